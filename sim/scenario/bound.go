@@ -1,0 +1,35 @@
+package scenario
+
+import "driftlock/clock"
+
+// A ClockBound says how wrong clocks may be. It decides nothing in a run: advice on the drift factor covers it.
+type ClockBound struct {
+	DriftPPM int64          `json:"drift_ppm,omitzero"` // no clock runs fast or slow by more than this
+	Jump     clock.Duration `json:"jump,omitzero"`      // no server's clock jumps ahead by more than this in all
+}
+
+// Including returns the smallest bound that includes both b and the clocks of a scenario.
+func (b ClockBound) Including(sc *Scenario) ClockBound {
+	include := func(r clock.Rate) {
+		fast := -r.Elapsed(-1e6) - 1e6 // Elapsed rounds down, so both are rounded away from 0
+		slow := 1e6 - r.Elapsed(1e6)
+		b.DriftPPM = max(b.DriftPPM, fast, slow)
+	}
+	jumps := map[string]clock.Duration{}
+	for _, f := range sc.Faults {
+		switch f.Kind {
+		case "rate":
+			include(f.Rate)
+		case "step":
+			jumps[f.On] += max(0, f.By)
+		}
+	}
+	for _, c := range sc.Clients {
+		include(c.Clock.Rate)
+	}
+	for _, n := range sc.Nodes {
+		include(n.Clock.Rate)
+		b.Jump = max(b.Jump, jumps[n.Name])
+	}
+	return b
+}
