@@ -1,0 +1,97 @@
+// Package grid holds the result of a sweep: safety and cost for each combination of settings.
+// [driftlock/sim/tune.Experiment] and "replay tune --sweep" produce it.
+package grid
+
+import (
+	"driftlock/clock"
+	"driftlock/sim/scenario"
+)
+
+// A Grid is the result of a sweep. It does not depend on the number of workers or shards.
+type Grid struct {
+	Command  string   `json:"command"`  // repeats the sweep
+	Axes     []Axis   `json:"axes"`     // what varies; none if there is one cell
+	Fixed    []Fixed  `json:"fixed"`    // what all cells share
+	Seed     uint64   `json:"seed"`     // the first seed; all cells run the same seeds
+	Complete bool     `json:"complete"` // false if runs are missing, because the sweep was stopped
+	Notes    []string `json:"notes"`    // what the result does not show, in sentences
+	Cells    []Cell   `json:"cells"`    // every combination; the first axis varies fastest
+}
+
+// An Axis is a setting and the values that it takes, in ascending order of their numbers.
+type Axis struct {
+	Name   string  `json:"name"` // such as "factor", "drift" or "ttl"
+	Values []Value `json:"values"`
+}
+
+// A Value is one value of an axis.
+type Value struct {
+	Text   string  `json:"text"`   // such as "200ppm" or "10s"
+	Number float64 `json:"number"` // such as 0.0002 or 10; its index if the value is no quantity
+}
+
+// Fixed is a setting that does not vary.
+type Fixed struct {
+	Name string `json:"name"`
+	Text string `json:"text"`
+}
+
+// A Status says what the runs of a cell show about safety.
+type Status string
+
+const (
+	Held         Status = "held"          // leases came near their deadline, and no invariant was violated
+	Violated     Status = "violated"      // at least one run violated an invariant
+	ShowsNothing Status = "shows-nothing" // neither; Cell.Reason says why
+)
+
+// A Cell sums up the runs with one combination of settings.
+type Cell struct {
+	At     map[string]Value `json:"at"` // by the name of the axis
+	Status Status           `json:"status"`
+	Reason string           `json:"reason,omitzero"` // why it shows nothing
+
+	Runs         int `json:"runs"`
+	Violations   int `json:"violations"`    // runs that violated an invariant, or whose workload failed
+	Grants       int `json:"grants"`        // leases
+	NearDeadline int `json:"near_deadline"` // leases that were held into the last tenth of their validity
+
+	// WorstMargin is the shortest time from the end of a lease until the servers would have let a
+	// rival in. It is negative for a violation, and nil if no lease was held to its deadline.
+	WorstMargin *clock.Duration `json:"worst_margin"`
+
+	Usable         float64        `json:"usable"`      // mean validity at the grant, as a share of the TTL
+	AcquireP50     clock.Duration `json:"acquire_p50"` // from the call to the grant, with retries and waiting
+	AcquireP99     clock.Duration `json:"acquire_p99"`
+	FailedAcquires int            `json:"failed_acquires"` // calls that returned an error
+	LostLeases     int            `json:"lost_leases"`     // leases that ended before their holder was done
+
+	Formula   *Formula   `json:"formula,omitzero"`   // nil if the workload does not use package redlock
+	Violation *Violation `json:"violation,omitzero"` // the one with the lowest seed
+}
+
+// Formula is what docs/drift-math.md predicts for the worst clocks of a cell.
+type Formula struct {
+	Factor float64 `json:"factor"` // the drift factor of the cell
+	Needed float64 `json:"needed"` // the smallest safe factor; 0 if the drift buffer is enough
+	Safe   bool    `json:"safe"`   // Factor is at least Needed
+}
+
+// A Violation is a run that violated an invariant.
+type Violation struct {
+	Seed      uint64            `json:"seed"`
+	Invariant string            `json:"invariant"` // such as "two-holders"; "failed" for Fatalf or a panic
+	Text      string            `json:"text"`
+	Command   string            `json:"command"`  // replays it with this version of Driftlock
+	Scenario  scenario.Scenario `json:"scenario"` // stays valid in later versions
+}
+
+// Cell returns the cell with these indices into the values of the axes. A missing index is 0.
+func (g *Grid) Cell(indices ...int) *Cell {
+	at, stride := 0, 1
+	for axis, index := range indices {
+		at += index * stride
+		stride *= len(g.Axes[axis].Values)
+	}
+	return &g.Cells[at]
+}
