@@ -1,9 +1,9 @@
 package clock
 
 import (
-	"errors"
-	"strings"
 	"time"
+
+	"driftlock/internal/input" // Not simulated: text is parsed before a run.
 )
 
 // A Duration is a time.Duration that is written as "10s" in JSON.
@@ -15,11 +15,11 @@ func (d Duration) String() string { return time.Duration(d).String() }
 // MarshalText implements encoding.TextMarshaler.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// UnmarshalText reads what time.ParseDuration reads.
+// UnmarshalText reads what time.ParseDuration reads, and also spellings such as "10 s", "5min" and "2d".
 func (d *Duration) UnmarshalText(text []byte) error {
-	v, err := time.ParseDuration(string(text))
+	v, err := input.Duration(string(text))
 	if err != nil {
-		return errors.New(strings.TrimPrefix(err.Error(), "time: "))
+		return err
 	}
 	*d = Duration(v)
 	return nil

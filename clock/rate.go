@@ -7,7 +7,8 @@ import (
 	"math/big"
 	"math/bits"
 	"strconv"
-	"strings"
+
+	"driftlock/internal/input" // Not simulated: text is parsed before a run.
 )
 
 // A Rate is the speed of a clock: how much it counts while a second of true time passes. It is an
@@ -92,24 +93,19 @@ func mulDiv(a, b, c int64, up bool) int64 {
 }
 
 // ParseRate reads a rate: a number or a fraction ("0.9998", "200/199"), or the difference from a perfect
-// clock ("+200ppm", "-5ppb", "+1/12").
+// clock ("+200ppm", "-5ppb", "+8.33 %", "+1/12").
 func ParseRate(s string) (Rate, error) {
-	number, unit := s, int64(1)
-	if n, ok := strings.CutSuffix(s, "ppm"); ok {
-		number, unit = n, 1e6
-	} else if n, ok := strings.CutSuffix(s, "ppb"); ok {
-		number, unit = n, 1e9
-	}
-	difference := strings.HasPrefix(s, "+") || strings.HasPrefix(s, "-")
-	r, ok := new(big.Rat).SetString(number)
+	p, err := input.ParseProportion(s)
 	switch {
-	case !ok || len(s) > 100:
-		return Rate{}, fmt.Errorf(`%.40q is no rate, such as "200/199", "0.9998", "+200ppm" or "-5ppb"`, s)
-	case unit > 1 && !difference:
+	case err != nil:
+		return Rate{}, err
+	case p.Value == nil:
+		return Rate{}, fmt.Errorf(`%.40q is no rate, such as "200/199", "0.9998", "+200ppm" or "-1%%"`, s)
+	case p.HasUnit && !p.HasSign:
 		return Rate{}, fmt.Errorf("the rate %q has no sign: write +%s or -%s", s, s, s)
 	}
-	r.Quo(r, big.NewRat(unit, 1))
-	if difference {
+	r := p.Value
+	if p.HasSign {
 		r.Add(r, big.NewRat(1, 1))
 	}
 	switch {

@@ -79,7 +79,7 @@ func TestWithBad(t *testing.T) {
 		{of("lock.facter", `'0.02'`), `lock.facter: no such field (did you mean "factor"?); allowed are kind, flaws, `},
 		{of("lock.factor", `2`), `lock.factor: "2": must be from 0 to below 1`},
 		{of("lock.factor.x", `'2'`), `lock.factor: got {, want text in quotes`},
-		{of("lock.ttl", `10`), `lock.ttl: got number, want a duration`},
+		{of("lock.ttl", `10`), `lock.ttl: missing unit`},
 		{of("nodes.D.alias", `'A'`), `nodes.D.alias: no element "D": the list has 3, and [3] adds one`},
 		{of("nodes[4].name", `'X'`), `nodes[4].name: no element "4": the list has 3, and [3] adds one`},
 		{of("lock.retry", `{'trys':1}`), `lock.retry.trys: no such field (did you mean "tries"?)`},

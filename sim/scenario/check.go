@@ -118,7 +118,7 @@ func (c *checker) head() {
 		within(c, "live.within", l.Within, 0, MaxSpan)
 	}
 	if e := c.Expect; e != nil && e.OK == (len(e.Breaks) > 0) {
-		c.problem("expect.breaks", `list the promises that break, such as ["trusted-too-long"], or set ok to true`)
+		c.problem("expect.breaks", `list the violated invariants, such as ["trusted-too-long"], or set ok to true`)
 	}
 }
 

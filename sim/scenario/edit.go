@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"driftlock/internal/input" // Not simulated: text is parsed before a run.
+
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 )
@@ -33,37 +35,58 @@ func (s Scenario) Clone() Scenario {
 // paths of the fields, such as "lock.factor" or "clients[0].steps[2].for". An element of a list
 // may also be named: "nodes.C.clock.rate". The index after the last one adds an element.
 //
-// Values are JSON, but text needs no quotes: 10s, +1/12, 3 or [].
+// Values are JSON, but text needs no quotes: 10s, +1/12, 3 or []. Paths and values may be spelled
+// in any way that a file allows.
 func (s Scenario) With(set map[string]string) (Scenario, error) {
+	// All edits apply to one text. Printing in between would drop a field that was set to 0, which
+	// would then take its default.
+	text := s.AppendJSON(nil)
 	for _, path := range slices.Sorted(maps.Keys(set)) {
-		plain := jsontext.Value(set[path])
-		text, err := jsontext.AppendQuote(nil, set[path])
-		if err != nil {
-			return s, fmt.Errorf("%s: %w", path, err)
-		}
-		if plain.Kind() == '"' && plain.IsValid() {
-			text = plain
-		}
-		next, err := s.with(path, text)
-		if err != nil && plain.IsValid() {
-			next, err = s.with(path, plain)
-		}
+		edited, next, err := setPath(text, path, set[path])
 		if err != nil {
 			return s, err
 		}
-		s = next
+		text, s = edited, next
 	}
 	return s, s.Check()
 }
 
-// with returns a copy of s in which the field with that path has another value.
-func (s Scenario) with(path string, value jsontext.Value) (Scenario, error) {
-	steps := strings.FieldsFunc(path, func(r rune) bool { return strings.ContainsRune(".[]", r) })
-	text, err := replace(s.AppendJSON(nil), steps, value)
+// setPath sets one field in the text of a scenario. It tries value as a string, and then as JSON.
+func setPath(text []byte, path, value string) (edited []byte, sc Scenario, err error) {
+	quoted, err := jsontext.AppendQuote(nil, value)
 	if err != nil {
-		return s, fmt.Errorf("%s: %w", path, err)
+		return nil, sc, fmt.Errorf("%s: %w", path, err)
 	}
-	return decode(text)
+	readings := []jsontext.Value{quoted}
+	if plain, err := input.JSON([]byte(value)); err == nil && jsontext.Value(plain).IsValid() {
+		if jsontext.Value(plain).Kind() == '"' {
+			readings = nil
+		}
+		readings = append(readings, plain)
+	}
+	steps := strings.FieldsFunc(path, func(r rune) bool { return strings.ContainsRune(".[] ", r) })
+	for _, reading := range readings {
+		if edited, err = replace(text, steps, reading); err != nil {
+			return nil, sc, fmt.Errorf("%s: %w", path, err)
+		}
+		if sc, err = decode(edited); err == nil {
+			break
+		}
+	}
+	return edited, sc, err
+}
+
+// spelledIn returns name as an object spells it, or as it is if the object lacks that field.
+func spelledIn(fields map[string]jsontext.Value, name string) string {
+	if strings.Contains(name, ">") { // a key of network.paths: the case of machine names matters
+		return name
+	}
+	for _, known := range slices.Sorted(maps.Keys(fields)) {
+		if folded(known) == folded(name) {
+			return known
+		}
+	}
+	return name
 }
 
 // replace returns v with another value at the end of a path.
@@ -75,7 +98,8 @@ func replace(v jsontext.Value, path []string, value jsontext.Value) (_ jsontext.
 	if v.Kind() != '[' && (v != nil || notNumber != nil) {
 		fields := map[string]jsontext.Value{}
 		_ = json.Unmarshal(v, &fields) // if v is no object, it becomes one, and decode refuses it
-		if fields[path[0]], err = replace(fields[path[0]], path[1:], value); err != nil {
+		name := spelledIn(fields, path[0])
+		if fields[name], err = replace(fields[name], path[1:], value); err != nil {
 			return nil, err
 		}
 		return json.Marshal(fields, json.Deterministic(true))

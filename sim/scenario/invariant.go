@@ -41,13 +41,14 @@ func (i Invariant) MarshalText() ([]byte, error) { return []byte(i.String()), ni
 // UnmarshalText reads a name such as "two-holders". Older scenario files number the
 // promises from "I1" to "I7".
 func (i *Invariant) UnmarshalText(b []byte) error {
-	if n := slices.Index(invariantNames[1:], string(b)); n >= 0 {
+	word := keyword(string(b))
+	if n := slices.Index(invariantNames[1:], word); n >= 0 {
 		*i = Invariant(n + 1)
 		return nil
 	}
-	if len(b) == 2 && b[0] == 'I' && '1' <= b[1] && b[1] <= '7' {
-		*i = Invariant(b[1] - '0')
+	if len(word) == 2 && word[0] == 'i' && '1' <= word[1] && word[1] <= '7' {
+		*i = Invariant(word[1] - '0')
 		return nil
 	}
-	return fmt.Errorf("unknown promise %q: use one of %s", b, strings.Join(invariantNames[1:], ", "))
+	return fmt.Errorf("unknown invariant %.40q: use one of %s", b, strings.Join(invariantNames[1:], ", "))
 }

@@ -1,27 +1,27 @@
 package scenario
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
-	"os" // Not simulated: scenarios are read before a run.
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
+	"driftlock/internal/input" // Not simulated: text is parsed before a run.
 	"driftlock/sim/spell"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Files are read strictly. An unknown field or one that appears twice is an error, because
-// somebody could draw wrong conclusions from a misspelt line without effect.
+// Spelling is lenient (spelling.go), but an unknown field or one that appears twice is an error:
+// a misspelt line without effect would lead to wrong conclusions.
 
-// Load reads a scenario file.
+// Load reads a scenario file of at most 8 MiB.
 func Load(file string) (Scenario, error) {
-	text, err := os.ReadFile(file)
+	text, err := input.ReadFile(file)
 	if err != nil {
 		return Scenario{}, fmt.Errorf("scenario: %w", err)
 	}
@@ -41,37 +41,29 @@ func Parse(name string, text []byte) (Scenario, error) {
 }
 
 // decode reads a scenario without checking what it says.
-func decode(text []byte) (sc Scenario, err error) {
-	err = json.Unmarshal(text, &sc, json.RejectUnknownMembers(true))
+func decode(file []byte) (sc Scenario, err error) {
+	text, err := input.JSON(file)
+	if err != nil {
+		return sc, err
+	}
+	err = json.Unmarshal(text, &sc, lenient, json.RejectUnknownMembers(true))
 	if sc.Version > Version { // then it may well have unknown fields, and Check refuses it anyway
 		return sc, nil
 	}
 	if err != nil {
 		return sc, readable(text, err)
 	}
-	var given struct { // what somebody might forget, although 0 is allowed
-		Lock struct {
-			Buffer jsontext.Value `json:"buffer"`
-		} `json:"lock"`
-		Network jsontext.Value `json:"network"`
-	}
-	switch err := json.Unmarshal(text, &given); {
-	case err != nil:
-		return sc, err
-	case given.Lock.Buffer == nil:
-		return sc, errors.New(`lock.buffer: missing: the drift buffer, such as "2ms"; "0s" means none`)
-	case given.Network == nil:
-		return sc, errors.New(`network: missing: how long messages take, such as {"request": {"delay": {"min": "1ms"}}}`)
-	}
 	sc.Remedies = nil
-	return sc, nil
+	sc.lowerKeywords()
+	err = sc.fillDefaults(text)
+	return sc, err
 }
 
 // readable returns an error that names the field, and says what it expects.
 func readable(text []byte, err error) error {
 	if bad, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
-		line := 1 + bytes.Count(text[:bad.ByteOffset], []byte("\n"))
-		return fmt.Errorf("%sline %d: %w", pathOf(bad.JSONPointer), line, bad.Err)
+		line := input.Line(text, int(bad.ByteOffset))
+		return fmt.Errorf("%sline %d: %w%s", pathOf(bad.JSONPointer), line, bad.Err, syntaxHint(bad.Err))
 	}
 	bad, ok := errors.AsType[*json.SemanticError](err)
 	if !ok {
@@ -81,19 +73,40 @@ func readable(text []byte, err error) error {
 	switch {
 	case errors.Is(err, json.ErrUnknownName):
 		known := fieldNames(bad.GoType)
-		return fmt.Errorf("%sno such field%s; allowed are %s", path, spell.Hint(bad.JSONPointer.LastToken(), known), strings.Join(known, ", "))
-	case bad.JSONKind == '"' && bad.Err != nil:
+		hint := fieldHint(bad.JSONPointer, known)
+		return fmt.Errorf("%sno such field%s; allowed are %s", path, hint, strings.Join(known, ", "))
+	case bad.Err != nil:
 		return fmt.Errorf("%s%w", path, bad.Err)
 	}
 	want := cmp.Or(expected[bad.GoType.String()], expected[bad.GoType.Kind().String()])
 	return fmt.Errorf("%sgot %.40s, want %s", path, cmp.Or(string(bad.JSONValue), bad.JSONKind.String()), want)
 }
 
+// syntaxHint returns the cure for a common mistake in JSON, or "".
+func syntaxHint(err error) string {
+	switch text := err.Error(); {
+	case strings.Contains(text, "invalid UTF-8"):
+		return ": save the file as UTF-8"
+	case strings.ContainsAny(text, "“”„‘’"), strings.Contains(text, `'\''`), strings.Contains(text, `expecting '"'`):
+		return `: names and text need straight double quotes, as in "ttl": "10s"`
+	}
+	return ""
+}
+
+// fieldHint suggests a field for an unknown one.
+func fieldHint(p jsontext.Pointer, known []string) string {
+	name := strings.ToLower(p.LastToken())
+	if p.Parent() == "" && slices.Contains(fieldNames(reflect.TypeFor[Lock]()), name) {
+		return fmt.Sprintf(" (did you mean %q?)", "lock."+name)
+	}
+	return spell.Hint(fmt.Sprintf("%.40s", name), known)
+}
+
 // expected says what a field of a type expects.
 var expected = map[string]string{
 	"clock.Duration":     `a duration in quotes, such as "10s"`,
 	"clock.Rate":         `a rate in quotes, such as "200/199" or "+200ppm"`,
-	"scenario.Invariant": `a promise in quotes, such as "two-holders"`,
+	"scenario.Invariant": `an invariant in quotes, such as "two-holders"`,
 	"string":             "text in quotes",
 	"bool":               "true or false",
 	"int":                "a whole number",
@@ -116,6 +129,10 @@ func fieldNames(t reflect.Type) (names []string) {
 // pathOf converts /nodes/2/clock to "nodes[2].clock: ".
 func pathOf(p jsontext.Pointer) (path string) {
 	for token := range p.Tokens() {
+		if len(path) > 200 {
+			path += "…"
+			break
+		}
 		if _, err := strconv.Atoi(token); err == nil {
 			path += "[" + token + "]"
 		} else {

@@ -108,7 +108,7 @@ func TestParseBad(t *testing.T) {
 	const step = `"kind": "step", "on": "c1", "at": "2s", "by": "-1s"`
 	for _, c := range []struct{ old, new, want string }{
 		// What is no scenario.
-		{good, ``, `line 1: unexpected EOF`},
+		{good, ``, `empty`},
 		{good, `[]`, `got [, want an object {…}`},
 		{`"seed": 7,`, `"seed": 7`, `line 5: invalid character '"' after object value`},
 		{`"seed": 7`, `"seed": 7, "seed": 8`, `seed: line 4: duplicate object member name`},
@@ -117,22 +117,24 @@ func TestParseBad(t *testing.T) {
 		{`"clock": {"rate": "-200ppm"}`, `"clcok": {"rate": "-200ppm"}`, `clients[0].clcok: no such field (did you mean "clock"?); allowed are name, clock, lives, repeat, steps`},
 		{`"expiry"`, `"expires"`, `nodes[0].expires: no such field (did you mean "expiry"?); allowed are name, alias, clock, expiry, persistence, quarantine, quarantine_on`},
 		{`"until": "30s"`, `"until": "30"`, `until: missing unit in duration "30"`},
-		{`"until": "30s"`, `"until": 30`, `until: got number, want a duration in quotes, such as "10s"`},
-		{`"seed": 7`, `"seed": -7`, `seed: got -7, want a whole number from 0 to 18446744073709551615`},
-		{`"0.01"`, `0.01`, `lock.factor: got number, want text in quotes`},
+		{`"until": "30s"`, `"until": 30`, `until: missing unit in duration "30"`},
+		{`"seed": 7`, `"seed": -7`, `seed: "-7": must be a whole number from 0`},
+		{`"0.01"`, `"1,000ppm"`, `lock.factor: "1,000ppm" is ambiguous`},
 		{`"lock": {`, `"lock": [{}], "x": {`, `lock: got [, want an object {…}`},
 		{`"-200ppm"`, `"fast"`, `clients[0].clock.rate: "fast" is no rate`},
-		{`["two-holders", "trusted-too-long"]`, `["I8"]`, `expect.breaks[0]: unknown promise "I8": use one of two-holders, trusted-too-long,`},
+		{`["two-holders", "trusted-too-long"]`, `["I8"]`, `expect.breaks[0]: unknown invariant "I8": use one of two-holders, trusted-too-long,`},
 		// The lock and the network.
 		{`"until": "30s"`, `"until": "-30s"`, `until: -30s: must be from 1ns to 720h0m0s`},
-		{`"buffer": "2ms", `, ``, `lock.buffer: missing: the drift buffer, such as "2ms"`},
-		{good, `{"version": 1, "lock": {"buffer": "0s"}}`, `network: missing: how long messages take`},
+		{`"ttl": "10s", `, ``, `lock.ttl: missing`},
+		{`"seed": 7`, `"seed": 7, "Seed": 8`, `Seed: line 4: duplicate`},
+		{`"seed": 7`, `"factor": 0.1`, `factor: no such field (did you mean "lock.factor"?)`},
+		{`"seed": 7`, "/*\n*/ 'seed': 7", `line 5: invalid character '\'' at start of value: names and text need`},
+		{good, `{"version": 1, "lock": {"ttl": "1s"}}`, `network: missing: how long messages take`},
 		{`"lock": {`, `"lock": {"kind": "redloc", `, `lock.kind: "redloc" is not one of redlock, flawed (did you mean "redlock"?)`},
 		{`"0.01"`, `"1"`, `lock.factor: "1": must be from 0 to below 1`},
-		{`"0.01"`, `"1e-2"`, `lock.factor: "1e-2": must be from 0 to below 1, as a decimal number`},
 		{`"ttl": "10s"`, `"ttl": "999us"`, `lock.ttl: 999µs: must be from 1ms to 720h0m0s`},
 		{`"ttl": "10s"`, `"ttl": "2.9ms"`, `lock.ttl: 2.9ms: -20µs is left of it after the factor 0.01 and the buffer 2ms`},
-		{`"retry": {"tries": 3, "max": "1s", "outage": "3s"}`, `"retry": {}`, `lock.retry.max: 0s: must be from 1ns to 720h0m0s`},
+		{`"retry": {"tries": 3, "max": "1s", "outage": "3s"}`, `"retry": {"max": "0s"}`, `lock.retry.max: 0s: must be from 1ns to 720h0m0s`},
 		{`"to": ["C"]`, `"to": ["D"]`, `network.cuts[0].to[0]: no machine "D"`},
 		{`"min": "3ms"`, `"min": "2000h"`, `network.paths["c1>A"].delay.min: 2000h0m0s: must be from 0s to 720h0m0s`},
 		// Machines and steps.
@@ -159,7 +161,7 @@ func TestParseBad(t *testing.T) {
 		{step, `"kind": "crash", "on": "c1", "at": "2s", "refuse": true`, `faults[2].refuse: not allowed for crash`},
 		{step, `"kind": "crash", "on": "B", "at": "1.5s", "for": "1s"`, `faults[2].at: 1.5s: this crash overlaps with that of faults[1]`},
 		{step, step + `}, {"kind": "step", "on": "c1", "at": "3s", "by": "87600h"`, `faults[3].by: c1 jumps by more than 87600h0m0s in all`},
-		{`"ok": false`, `"ok": true`, `expect.breaks: list the promises that break`},
+		{`"ok": false`, `"ok": true`, `expect.breaks: list the violated invariants`},
 	} {
 		before, after, ok := strings.Cut(good, c.old)
 		if !ok {

@@ -1,0 +1,105 @@
+package input
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"math"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf16"
+)
+
+// table checks the values of good texts, and the errors of bad ones.
+func table[T comparable](t *testing.T, parse func(string) (T, error), good map[string]T, bad map[string]string) {
+	t.Helper()
+	for text, want := range good {
+		if got, err := parse(text); err != nil || got != want {
+			t.Errorf("%q: got %v, %v; want %v", text, got, err, want)
+		}
+	}
+	for text, want := range bad {
+		if got, err := parse(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.40q: got %v, %v; want an error with %q", text, got, err, want)
+		}
+	}
+}
+
+func TestDuration(t *testing.T) {
+	const s = time.Second
+	table(t, Duration, map[string]time.Duration{
+		"0": 0, "10s": 10 * s, " 10 s ": 10 * s, "10S": 10 * s, "10\u00a0sec": 10 * s, "5min": 300 * s,
+		"1 Hour 30 min": 5400 * s, "1.5d": 36 * time.Hour, "\u22121,5 s": -3 * s / 2, "0,250s": s / 4, "3 µs": 3000,
+	}, map[string]string{
+		"": "invalid", "-": "invalid", "-+1 s": "invalid", "1s-": "invalid", "30": "missing unit",
+		"1 000ms": "missing unit", "1m30": "missing unit", "1.2.3s": "missing unit", "1 month": `unit "month"`,
+		"1,500ms": "ambiguous", "200000d": "out of range", strings.Repeat("1", 500) + "s": "invalid",
+	})
+}
+
+func TestFactor(t *testing.T) {
+	table(t, Factor, map[string]string{
+		"0": "0", "1%": "0.01", "1 %": "0.01", ".01": "0.01", "0,010": "0.01", "1E-2": "0.01", "10%": "0.1",
+		"200 PPM": "0.0002", "1/12": "0.083333334", "1e-20": "0.000000001", "010/100": "0.1",
+	}, map[string]string{
+		"": "must be", "1": "must be", "100%": "must be", "-1%": "must be", "0.9999999999": "must be",
+		"NaN": "must be", "1/0": "must be", "1e-999999": "must be", "1,000ppm": "ambiguous",
+	})
+}
+
+func TestDrift(t *testing.T) {
+	table(t, Drift, map[string]int64{"200ppm": 2e5, "±5 %": 5e7, "+/-1%": 1e7, "0.05": 5e7},
+		map[string]string{"200": "200ppm", "-1%": "must be"})
+}
+
+func TestCount(t *testing.T) {
+	table(t, Count, map[string]uint64{
+		"0": 0, "010": 10, "10k": 1e4, "10 K": 1e4, "1.5M": 15e5, "1e4": 1e4, "10,000": 1e4, "1_000_000": 1e6,
+		"3.0": 3, "18446744073709551615": math.MaxUint64,
+	}, map[string]string{
+		"": "whole", "-1": "whole", "1.5": "whole", "1,5": "whole", "1e20": "whole", "10.000": "ambiguous",
+	})
+}
+
+func inUTF16(order binary.ByteOrder, s string) string {
+	b, _ := binary.Append(nil, order, utf16.Encode([]rune(s)))
+	return string(b)
+}
+
+func TestJSON(t *testing.T) {
+	compact := func(s string) (string, error) {
+		text, err := JSON([]byte(s))
+		if err == nil {
+			text, err = json.Marshal(json.RawMessage(text))
+		}
+		return string(text), err
+	}
+	const plain = `["ü🔒","//",",]","\"/*#\\"]`
+	little := inUTF16(binary.LittleEndian, "\ufeff"+plain)
+	table(t, compact, map[string]string{
+		plain: plain, "\ufeff" + plain: plain, little: plain,
+		inUTF16(binary.BigEndian, "\ufeff"+plain):   plain,
+		inUTF16(binary.LittleEndian, plain):         plain,
+		"# \"\n{\"a\": [1, /* ] */ ], // x\r\n} //": `{"a":[1]}`,
+	}, map[string]string{
+		"": "empty", "// only": "empty", "[,]": "invalid", "[1,,]": "invalid", "[1/**/2]": "invalid",
+		"[\n/*/": "line 2", little + "x": "UTF-16", little + "\x00\xd8": "UTF-16",
+		strings.Repeat(" ", MaxSize+1): "8 MiB",
+	})
+}
+
+// endless counts the bytes that are read from it.
+type endless int
+
+func (e *endless) Read(p []byte) (int, error) {
+	*e += endless(len(p))
+	return len(p), nil
+}
+
+func TestReadAllStops(t *testing.T) {
+	var read endless
+	if _, err := ReadAll(&read); !errors.Is(err, ErrTooLarge) || read != MaxSize+1 {
+		t.Errorf("after %d bytes: %v", read, err)
+	}
+}
