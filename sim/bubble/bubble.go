@@ -26,7 +26,6 @@ import (
 	"driftlock/sim/world"
 	"errors"
 	"fmt"
-	"net"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -59,11 +58,10 @@ type driver struct {
 	alarm      *time.Timer         // ends the sleep of the driver
 	news       chan struct{}       // ends it earlier; has room for one
 	transports []redlock.Transport // of each client
-	servers    []*server
+	conns      *connections
 
 	set   atomic.Int64 // how many timers were set, and calls of Later and Go
 	late  atomic.Int64 // how many calls of Enter there were after the contexts had ended
-	pipes []net.Conn   // the servers' ends of all connections
 	mu    sync.Mutex   // guards the rest
 	turns []turn       // to come
 	notes []func()     // to be called when all goroutines wait
@@ -112,7 +110,7 @@ func (d *driver) Run(loop, cleanUp func()) (err error) {
 		d.ended, d.news = make(chan struct{}), make(chan struct{}, 1)
 		d.alarm = time.NewTimer(time.Hour)
 		defer d.alarm.Stop()
-		d.turns, d.notes, d.pipes = nil, nil, nil
+		d.turns, d.notes = nil, nil
 		d.late.Store(0)
 		d.connect()
 		loop()
@@ -133,9 +131,7 @@ func (d *driver) Close() {}
 // end lets all goroutines end.
 func (d *driver) end(cleanUp func()) {
 	close(d.ended)
-	for _, c := range d.pipes {
-		c.Close()
-	}
+	d.conns.close()
 	d.run(d.Now())
 	go cleanUp()
 	d.run(d.Now() + int64(time.Hour)) // code may sleep without a context

@@ -1,52 +1,62 @@
 package bubble
 
 import (
+	"bytes"
 	"context"
-	"driftlock/redlock"
-	"driftlock/sim/cluster"
-	"driftlock/sim/history"
-	simnode "driftlock/sim/node"
-	"driftlock/sim/world"
 	"errors"
+	"fmt"
+	"io"
 	"net"
+	"os"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
+
+	"driftlock/sim/cluster"
+	"driftlock/sim/history"
+	"driftlock/sim/world"
 )
 
-// A Protocol executes the requests of one server's connections. Package simredis has the
-// protocol of Redis.
-type Protocol interface {
-	// Split returns how many bytes at the beginning of b are whole requests, whether these only
-	// prepare the connection, and a text about them for the history.
-	Split(b []byte) (n int, setup bool, text string)
-
-	// Serve executes whole requests and returns the answers.
-	Serve(k *Keys, b []byte) []byte
+// connections has the servers of one run, and the connections to them.
+type connections struct {
+	hosts []*host // of each node of the scenario
+	all   []*conn
 }
 
-// A server has what connections need to know of one server.
-type server struct {
-	protocol Protocol
-	used     int64           // when it executed something last, in true time
-	locks    map[string]bool // the keys that are locks
-	setBy    map[string]int  // the client that has set each key
+func newConnections(d *driver) *connections {
+	cs := &connections{}
+	for i := range d.w.Scenario.Nodes {
+		cs.hosts = append(cs.hosts, newHost(d.w, i, d.newProtocol))
+	}
+	return cs
 }
 
-// A conn is a connection to a server. The client has one end of a pipe, and the answers are
-// written to the other.
+// close closes the servers' ends, so that no goroutine goes on waiting for an answer.
+func (cs *connections) close() {
+	for _, c := range cs.all {
+		c.receive(nil, true)
+	}
+}
+
+// A conn is the client's end of a connection to a server.
 type conn struct {
-	net.Conn
-	server    net.Conn // the other end of the pipe
 	d         *driver
 	p         *world.Process
 	name      string // of the server
 	at        int    // the server's number
+	peer      *peer
 	stream    *cluster.Stream
-	connected chan error // gets the result of the dial
-	out       []byte     // the beginning of a request
-	in        []byte     // answers that are not in the pipe yet
-	writing   bool
+	connected chan bool // gets the result of the dial
+
+	mu            sync.Mutex    // guards the rest; never held while waiting
+	out           []byte        // the beginning of a request
+	in            bytes.Buffer  // what has arrived and is unread
+	changed       chan struct{} // closed to wake the readers; nil if none waits
+	closed        bool          // by the client
+	hungUp        bool          // by the server
+	readDeadline  time.Time
+	writeDeadline time.Time
 }
 
 // Dialer returns a function that connects a process to a server of the scenario, whatever
@@ -57,125 +67,185 @@ func Dialer(p *world.Process, name string) func(ctx context.Context, network, ad
 		if !ok {
 			return nil, errors.New("sim: connections are for tests with package simtest")
 		}
-		c := &conn{d: k.d, p: p, name: name, at: slices.Index(p.Nodes(), name), connected: make(chan error, 1)}
-		c.Conn, c.server = net.Pipe()
-		k.d.Enter(p, history.Sent, name)
-		k.d.pipes = append(k.d.pipes, c.server)
-		c.stream = k.client.Stream(c.at)
-		c.stream.Serve, c.stream.Hear = c.serve, c.receive
-		c.stream.Send(nil, true, "connect")
-		var err error
-		select {
-		case err = <-c.connected:
-		case <-ctx.Done():
-			err = context.Cause(ctx)
-		case <-k.d.ended:
-			err = world.ErrEnded
+		c := &conn{d: k.d, p: p, name: name, at: slices.Index(p.Nodes(), name), connected: make(chan bool, 1)}
+		if c.at < 0 {
+			why := fmt.Sprintf("sim: the scenario has no server %q, only %q", name, p.Nodes())
+			k.d.Fail(p, why) // the code would take an error for an outage
+			return nil, errors.New(why)
 		}
-		if err != nil {
+		if err := c.connect(ctx, k.client); err != nil {
 			c.Close()
-			return nil, &net.OpError{Op: "dial", Net: network, Err: err}
+			return nil, c.failed("dial", err)
 		}
 		return c, nil
+	}
+}
+
+func (c *conn) connect(ctx context.Context, client *cluster.Client) error {
+	c.d.Enter(c.p, history.Sent, c.name)
+	c.d.conns.all = append(c.d.conns.all, c)
+	c.stream = client.Stream(c.at)
+	c.peer = &peer{host: c.d.conns.hosts[c.d.w.Scenario.Server(c.at)], p: c.p, stream: c.stream}
+	c.stream.Serve, c.stream.Hear = c.peer.serve, c.receive
+	c.stream.Send(nil, true, "connect")
+	select {
+	case accepted := <-c.connected:
+		if !accepted {
+			return syscall.ECONNREFUSED
+		}
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-c.d.ended:
+		return world.ErrEnded
 	}
 }
 
 // Write implements net.Conn. It sends as soon as there is a whole request, and does not
 // wait for the server.
 func (c *conn) Write(b []byte) (int, error) {
+	c.mu.Lock()
+	if err := c.unusable(c.writeDeadline); err != nil {
+		c.mu.Unlock()
+		return 0, c.failed("write", err)
+	}
 	c.out = append(c.out, b...)
-	if n, setup, text := c.d.servers[c.at].protocol.Split(c.out); n > 0 {
-		data := slices.Clone(c.out[:n])
-		c.out = append(c.out[:0], c.out[n:]...)
+	n, setup, text := c.peer.host.protocol.Split(c.out)
+	data := slices.Clone(c.out[:n])
+	c.out = append(c.out[:0], c.out[n:]...)
+	c.mu.Unlock()
+
+	if n > 0 {
 		c.d.Enter(c.p, history.Sent, c.name+string(data))
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case c.closed: // while it waited for its turn
+		return 0, c.failed("write", net.ErrClosed)
+	case c.hungUp:
+		return 0, c.failed("write", syscall.EPIPE)
+	case n > 0:
 		c.stream.Send(data, setup, text)
 	}
 	return len(b), nil
 }
 
-// receive writes an answer to the pipe, or closes it.
-func (c *conn) receive(answer []byte, refused bool) {
-	var err error
-	if refused {
-		err = syscall.ECONNREFUSED
-		c.server.Close()
+// Read implements net.Conn.
+func (c *conn) Read(b []byte) (int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for {
+		switch err := c.unusable(c.readDeadline); {
+		case err != nil:
+			return 0, c.failed("read", err)
+		case c.in.Len() > 0 || len(b) == 0:
+			return c.in.Read(b)
+		case c.hungUp:
+			return 0, io.EOF
+		}
+		c.await()
 	}
+}
+
+// await releases the mutex until the connection changes or the read deadline passes. The timer belongs to the
+// reading goroutine, so it follows the same clock as that goroutine's other timers.
+func (c *conn) await() {
+	if c.changed == nil {
+		c.changed = make(chan struct{})
+	}
+	changed, deadline := c.changed, c.readDeadline
+	c.mu.Unlock()
+	defer c.mu.Lock()
+	if deadline.IsZero() {
+		<-changed
+		return
+	}
+	timer := time.NewTimer(time.Until(deadline))
+	defer timer.Stop()
 	select {
-	case c.connected <- err:
+	case <-changed:
+	case <-timer.C:
+	}
+}
+
+// update calls change with the mutex held and wakes the readers, unless the client has closed the connection.
+func (c *conn) update(op string, change func()) error {
+	c.mu.Lock()
+	if c.closed {
+		c.mu.Unlock()
+		return c.failed(op, net.ErrClosed)
+	}
+	change()
+	changed := c.changed
+	c.changed = nil
+	c.mu.Unlock()
+	if changed != nil {
+		close(changed)
+	}
+	return nil
+}
+
+// receive takes what the server has sent.
+func (c *conn) receive(answer []byte, refused bool) {
+	_ = c.update("receive", func() { // a closed connection drops it
+		if c.hungUp = c.hungUp || refused; !c.hungUp {
+			c.in.Write(answer)
+		}
+	})
+	select {
+	case c.connected <- !refused:
 	default:
 	}
-	if c.in = append(c.in, answer...); len(c.in) > 0 && !c.writing {
-		c.writing = true
-		go c.write()
-	}
 }
 
-func (c *conn) write() {
-	var err error
-	for len(c.in) > 0 && err == nil {
-		data := c.in
-		c.in = nil
-		_, err = c.server.Write(data)
+// Close implements net.Conn. It does not wait for a turn, because pools close connections under their mutex.
+func (c *conn) Close() error {
+	tellServer := false
+	err := c.update("close", func() { c.closed, tellServer = true, !c.hungUp })
+	if tellServer {
+		c.d.Later(c.p, func() { c.stream.Close(c.peer.closed) })
 	}
-	c.writing = false
+	return err
 }
 
-// serve makes the server execute a message.
-func (c *conn) serve(at int, nth uint32, data []byte) (answer []byte, done []history.Event) {
-	s, now := c.d.servers[at], c.d.w.Now
-	if c.d.w.Servers[at].Crashes(s.used, now) < now {
-		s.protocol = c.d.newProtocol() // it has forgotten everything
-	}
-	s.used = now
-	if data == nil {
-		return nil, nil
-	}
-	k := &Keys{c: c, at: at, nth: nth}
-	answer = s.protocol.Serve(k, data)
-	return answer, k.done
+// SetDeadline implements net.Conn.
+func (c *conn) SetDeadline(t time.Time) error {
+	return c.update("set", func() { c.readDeadline, c.writeDeadline = t, t })
 }
 
-// Keys gives a Protocol access to a server's keys while it executes a message.
-type Keys struct {
-	c    *conn
-	at   int
-	nth  uint32
-	done []history.Event
+// SetReadDeadline implements net.Conn.
+func (c *conn) SetReadDeadline(t time.Time) error {
+	return c.update("set", func() { c.readDeadline = t })
 }
 
-// Wall returns what the server's wall clock shows, in nanoseconds.
-func (k *Keys) Wall() int64 { return k.c.d.w.Servers[k.at].Wall.At(k.c.d.w.Now) }
-
-// Get returns the value of a key, and when it expires, in whole milliseconds of the wall clock.
-// A time of node.Forever or more means never.
-func (k *Keys) Get(key string) (value string, when int64, ok bool) {
-	return k.c.d.w.Servers[k.at].Holder(k.Wall(), key)
+// SetWriteDeadline implements net.Conn.
+func (c *conn) SetWriteDeadline(t time.Time) error {
+	return c.update("set", func() { c.writeDeadline = t })
 }
 
-// Mine reports whether the client that sent the message has set the key.
-func (k *Keys) Mine(key string) bool {
-	by, ok := k.c.d.servers[k.at].setBy[key]
-	client, _ := k.c.d.w.Of(k.c.p)
-	return ok && by == client.ID
+// LocalAddr implements net.Conn. Both ends have addresses that are reserved for documentation.
+func (c *conn) LocalAddr() net.Addr {
+	client, _ := c.d.w.Of(c.p)
+	return &net.TCPAddr{IP: net.IPv4(198, 51, 100, byte(client.ID+1))}
 }
 
-// Do executes a request. If it sets a key with a TTL, and only if the key is free, the key
-// counts as a lock. From then on the verdict follows it.
-func (k *Keys) Do(req *redlock.Request) (reply redlock.Reply) {
-	w, s := k.c.d.w, k.c.d.servers[k.at]
-	client, process := w.Of(k.c.p)
-	e := w.Execute(k.at, req, w.History.Number(req.Key), w.History.Number(req.Owner), &reply)
-	if req.Op == redlock.OpAcquire {
-		s.locks[req.Key] = true
-		w.AskedItself(k.c.p, req, time.Duration(w.Scenario.Lock.GiveUp))
+// RemoteAddr implements net.Conn.
+func (c *conn) RemoteAddr() net.Addr {
+	return &net.TCPAddr{IP: net.IPv4(192, 0, 2, byte(c.at+1)), Port: 6379}
+}
+
+// unusable returns why an operation with that deadline fails at once, or nil.
+func (c *conn) unusable(deadline time.Time) error {
+	switch {
+	case c.closed:
+		return net.ErrClosed
+	case !deadline.IsZero() && time.Until(deadline) <= 0:
+		return os.ErrDeadlineExceeded
 	}
-	if s.locks[req.Key] {
-		e.Client, e.Proc, e.Nth = int16(client.ID), int16(process), k.nth
-		w.Note(&e)
-		k.done = append(k.done, e)
-	}
-	if reply.Status == redlock.Done && simnode.Acquires(req.Op) {
-		s.setBy[req.Key] = client.ID
-	}
-	return reply
+	return nil
+}
+
+func (c *conn) failed(op string, err error) error {
+	return &net.OpError{Op: op, Net: "tcp", Addr: c.RemoteAddr(), Err: err}
 }

@@ -12,14 +12,11 @@ import (
 
 // connect gives each client the transport that production uses.
 func (d *driver) connect() {
-	d.transports, d.servers = nil, nil
-	for range d.w.Scenario.Nodes {
-		d.servers = append(d.servers, &server{protocol: d.newProtocol(), locks: map[string]bool{}, setBy: map[string]int{}})
-	}
+	d.transports, d.conns = nil, newConnections(d)
 	for i := range d.w.Scenario.Clients {
 		c := d.w.Clients[i]
 		var nodes []redlock.Node
-		for j := range d.servers {
+		for j := range d.w.Scenario.Nodes {
 			n := &node{d: d, client: c, server: j, answers: make(chan []redlock.Reply, 1)}
 			c.Connection(j).User = n
 			nodes = append(nodes, n)

@@ -24,12 +24,13 @@ type Client struct {
 	connections []Connection
 	sent        []uint32 // messages to each server, and then writes to each resource
 	setups      []uint32 // messages to each server that only prepared a stream
+	pushes      uint32   // messages that servers have sent unasked
 	machine.Machine
 }
 
 func (c *Client) reset(conf *scenario.Client) {
 	sc := &c.cluster.Scenario
-	c.Conf, c.Dead, c.running = conf, false, 0
+	c.Conf, c.Dead, c.running, c.pushes = conf, false, 0, 0
 	c.Set(conf.Clock, sc.Faults, conf.Name, nil)
 	c.clock, c.readAt = c.Clock(sc.ClockOf(c.ID)), -1
 	c.sent = append(c.sent[:0], make([]uint32, len(sc.Nodes)+len(sc.Resources))...)

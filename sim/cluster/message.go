@@ -31,6 +31,8 @@ type message struct {
 	stream *Stream // if it carries bytes instead
 	data   []byte
 	done   []history.Event // what the data did with the keys of locks
+
+	task func() // if it is no message, but a call that Schedule has queued
 }
 
 // A part is one request of a message. It is a copy: whoever sent it may change the
@@ -54,6 +56,7 @@ func (c *Cluster) newMessage(client, server int) *message {
 	m := c.unused[len(c.unused)-1]
 	c.unused = c.unused[:len(c.unused)-1]
 	m.client, m.server, m.connection, m.to, m.stream, m.parts = client, server, nil, nil, nil, m.parts[:0]
+	m.task = nil
 	return m
 }
 
@@ -149,6 +152,11 @@ func (c *Cluster) noteEach(k history.EventKind, m *message, value int64) {
 
 // arrive makes a server execute a message, unless the server is down or paused.
 func (c *Cluster) arrive(m *message) {
+	if task := m.task; task != nil {
+		c.recycle(m)
+		task()
+		return
+	}
 	at := c.Servers[m.server].real
 	s := c.Servers[at]
 	if len(s.Away) > 0 && c.away(m, s) {

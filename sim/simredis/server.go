@@ -8,6 +8,7 @@
 package simredis
 
 import (
+	engine "driftlock/internal/redis/server"
 	"driftlock/sim/bubble"
 	"fmt"
 	"strings"
@@ -53,30 +54,12 @@ func (s *server) Split(b []byte) (n int, setup bool, text string) {
 		if c := commands[strings.ToLower(args[0])]; c == nil || !c.setup {
 			setup = false
 		}
-		texts = append(texts, describe(args))
+		texts = append(texts, engine.Describe(args))
 	}
 	if len(texts) > 8 {
 		texts = append(texts[:8], "…")
 	}
 	return n, setup, strings.Join(texts, "; ")
-}
-
-// describe returns a command as the history shows it.
-func describe(args []string) string {
-	var b strings.Builder
-	for i, a := range args {
-		switch {
-		case i > 0 && strings.Contains(a, "\n"):
-			a = "<script>"
-		case len(a) > 40:
-			a = a[:40] + "…"
-		}
-		if i > 0 {
-			b.WriteByte(' ')
-		}
-		b.WriteString(strings.ToValidUTF8(a, "?"))
-	}
-	return b.String()
 }
 
 // Serve implements bubble.Protocol. A transaction must arrive as one message, as client
@@ -145,6 +128,7 @@ func (s *server) lookUp(args []string) (*command, string) {
 	c := commands[strings.ToLower(args[0])]
 	switch {
 	case c == nil:
+		s.keys.Conn().Host().Unsimulated(strings.ToUpper(args[0]))
 		rest := ""
 		for _, a := range args[1:] {
 			if len(rest) > 128 {

@@ -1,0 +1,50 @@
+// Package endpoint is what the simulator gives to a server that keeps state for each connection, and that sends
+// without being asked. Package bubble implements it. All calls, in both directions, happen on the simulator's
+// goroutine.
+package endpoint
+
+import (
+	"driftlock/redlock"
+	"driftlock/sim/node"
+)
+
+// A Host is the machine that a server runs on. Times are in nanoseconds.
+type Host interface {
+	Now() int64   // true time
+	Wall() int64  // what the machine's wall clock shows
+	Seed() uint64 // for the server's random choices
+
+	// Store returns the server's keys, on which the scenario's faults act.
+	Store() *node.Store
+
+	// IsLock reports whether the verdict follows a key, so that its changes must go through Conn.Do.
+	IsLock(key string) bool
+
+	// At calls f once the wall clock has reached a reading and the machine runs, unless it crashes first.
+	At(wall int64, f func())
+
+	// Unsimulated records that the server lacks something: see package unsimulated.
+	Unsimulated(name string)
+}
+
+// A Conn is the server's end of a connection. It can be the key of a map.
+type Conn interface {
+	Host() Host
+
+	// Do executes a request for the client, and Mine reports whether the client has set a key with Do.
+	Do(req *redlock.Request) redlock.Reply
+	Mine(key string) bool
+
+	// Push sends bytes over the network, outside the answer to a message. Text describes them in the trace.
+	Push(data []byte, text string)
+
+	// ExpectPush says that the client may from now on read without writing. No failed write will tell it of a
+	// crash, so the host resets the connection then.
+	ExpectPush()
+
+	// Hangup closes the connection after the bytes that are sent at this instant.
+	Hangup()
+
+	// OnClose sets the function to call when the server learns that the client has closed the connection.
+	OnClose(f func())
+}
