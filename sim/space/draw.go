@@ -1,22 +1,22 @@
 package space
 
 import (
-	"driftlock/clock"
-	"driftlock/sim/draw"
-	"driftlock/sim/node"
-	"driftlock/sim/scenario"
 	"fmt"
 	"hash/fnv"
 	"slices"
 	"strconv"
 	"time"
+
+	"driftlock/clock"
+	"driftlock/sim/draw"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
 )
 
 // A Drawer makes random choices. Seeded makes them from a seed, and package simtest with rapid.
 type Drawer interface {
 	// Int returns a number from low to high, both included. The label says what it is for.
-	// A scenario uses each label once. The order of the choices must not change either: with
-	// rapid, it decides what the seeds in docs/your-own-tests.md find.
+	// A scenario uses each label once.
 	Int(label string, low, high int64) int64
 }
 
@@ -45,7 +45,8 @@ func Draw(sp Space, by Drawer) scenario.Scenario {
 	}
 	d := draft{Drawer: by, sp: sp}
 	d.withstood = sp.withstood == 8 || sp.withstood > 0 && d.happens("withstood", sp.withstood)
-	d.sc = scenario.Scenario{Version: scenario.Version, Name: sp.name, About: sp.about, Seed: uint64(d.Int("seed", 0, 1<<62))}
+	d.sc = scenario.Scenario{Version: scenario.Version, Name: sp.name, About: sp.about}
+	d.sc.Seed = uint64(d.Int("seed", 0, 1<<62))
 	d.lock()
 	d.machines()
 	d.clocks()
@@ -53,6 +54,12 @@ func Draw(sp Space, by Drawer) scenario.Scenario {
 	d.network()
 	d.faults()
 	d.extras()
+	if sp.workload {
+		d.dropSteps()
+	}
+	for _, edit := range sp.edits {
+		edit(&d.sc)
+	}
 	return d.sc
 }
 
@@ -102,11 +109,14 @@ func (d *draft) node(label string) string {
 	return d.sc.Nodes[d.Int(label+".node", 0, int64(len(d.sc.Nodes)-1))].Name
 }
 
+// largestFactor is the largest drift factor that is drawn.
+const largestFactor = "0.2"
+
 // lock draws the options of the lock. Most are a part of the TTL.
 func (d *draft) lock() {
 	l := &d.sc.Lock
 	if l.Factor = d.sp.factor; l.Factor == "" {
-		l.Factor = pick(d, "factor", "0.01", "0.01", "0.001", "0.2")
+		l.Factor = pick(d, "factor", "0.01", "0.01", "0.001", largestFactor)
 	}
 	if l.TTL = d.sp.ttl; l.TTL == 0 && len(d.sp.asked) > 0 {
 		one := d.sp.asked[d.Int("ttl.asked", 0, int64(len(d.sp.asked)-1))]
@@ -117,11 +127,23 @@ func (d *draft) lock() {
 	if l.Buffer = pick(d, "buffer", clock.Duration(2e6), 1e6, 0); l.Trust(l.TTL) <= 0 {
 		l.Buffer = 0
 	}
+	if d.sp.buffer != nil {
+		l.Buffer = *d.sp.buffer
+		for l.Trust(l.TTL) <= 0 && l.TTL < clock.Duration(maxTTL) { // Check has refused this for a TTL that is set
+			l.TTL = min(2*l.TTL, clock.Duration(maxTTL))
+		}
+	}
 	d.ttl, d.trust = l.TTL, l.Trust(l.TTL)
 	l.NodeTimeout = max(1e6, pick(d, "node_timeout", d.ttl/20, d.ttl/4, 2*d.ttl))
 	l.GiveUp = l.NodeTimeout * pick(d, "give_up", clock.Duration(4), 1, 20)
 	l.Retry = scenario.Retry{Tries: pick(d, "tries", 0, 0, 0, 1, 3), Min: d.ttl / 8, Max: d.ttl / 2}
-	if d.faulty() {
+	if t := d.sp.timeouts; t != nil {
+		l.NodeTimeout, l.GiveUp = t.node, t.giveUp
+	}
+	if d.sp.retry != nil {
+		l.Retry = *d.sp.retry
+	}
+	if d.faulty() && !d.sp.workload {
 		l.MinValidity = pick(d, "min_validity", 0, 0, d.trust/10)
 		if d.other = pick(d, "ttl.other", 0, 2*d.ttl, d.ttl/2); l.Trust(d.other) <= l.MinValidity {
 			d.other = 0 // the lock would refuse it
@@ -134,7 +156,9 @@ func (d *draft) lock() {
 func (d *draft) machines() {
 	offsets := d.has("offset", 6)
 	machine := func(name string) (c scenario.Clock) {
-		if offsets { // at the end of a millisecond, a server takes nearly all of it off the life of a key
+		if most := d.sp.offset; most != nil {
+			c.Offset = d.span(name+".offset.any", -*most, *most)
+		} else if offsets { // at the end of a millisecond, a server takes nearly all of it off the life of a key
 			c.Offset = pick(d, name+".offset", 999_999, 0, d.span(name+".offset.any", -3600e9, 3600e9))
 		}
 		return c

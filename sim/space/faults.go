@@ -1,11 +1,12 @@
 package space
 
 import (
+	"slices"
+
 	"driftlock/clock"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
-	"slices"
 )
 
 // classes are the sorts of things that can go wrong, besides drift. Each is left out of a
@@ -58,6 +59,10 @@ func (d *draft) faults() {
 	}
 	for _, c := range classes {
 		switch {
+		case c.name == "pause" && d.sp.pauses != nil:
+			if d.sp.pauses.high > 0 {
+				d.strike(c.name, clients)
+			}
 		case c.on == "" || !d.has(c.name, 3):
 		case c.on == "clients" || c.on == "both" && d.happens(c.name+".clients", 4):
 			d.strike(c.name, clients)
@@ -89,6 +94,9 @@ func (d *draft) strike(class string, machines []*scenario.Node) {
 func (d *draft) fault(label, class string, m *scenario.Node, at clock.Duration) scenario.Fault {
 	f := scenario.Fault{Kind: class, On: m.Name, At: at}
 	lasts, forGood := d.length(label), d.happens(label+".for_good", 1)
+	if p := d.sp.pauses; p != nil && class == "pause" {
+		lasts, forGood = d.span(label+".lasts", max(p.low, 1), p.high), false
+	}
 	switch class {
 	case "pause", "suspend", "freeze":
 		if f.For = lasts; forGood {
@@ -131,10 +139,14 @@ func (d *draft) lost(label string, n *scenario.Node) clock.Duration {
 
 // withstand takes out the faults that are more than the lock has to withstand.
 func (d *draft) withstand() {
+	drawn := d.sc.Faults
+	d.sc.Faults = nil
+	anyway := verdict.Assumptions(&d.sc, d.sp.asked...) // the space may ask for more drift than the lock covers
 	var kept []scenario.Fault
-	for _, f := range d.sc.Faults {
+	for _, f := range drawn {
 		d.sc.Faults = append(kept, f)
-		if len(verdict.Assumptions(&d.sc, d.sp.asked...)) == 0 {
+		addsDrift := len(anyway) > 0 && (f.Kind == "rate" || f.Kind == "step")
+		if !addsDrift && slices.Equal(verdict.Assumptions(&d.sc, d.sp.asked...), anyway) {
 			kept = d.sc.Faults
 		}
 	}
@@ -145,8 +157,9 @@ func (d *draft) withstand() {
 // after it was granted or about when it ends.
 func (d *draft) instant(label string) clock.Duration {
 	near := d.ttl / 50
-	return pick(d, label+".when", d.span(label+".early", 0, near), d.span(label+".first", 0, d.ttl),
+	at := pick(d, label+".when", d.span(label+".early", 0, near), d.span(label+".first", 0, d.ttl),
 		d.span(label+".late", max(0, d.trust-near), d.ttl+near), d.span(label+".any", 0, d.sc.Until))
+	return min(at, d.sc.Until)
 }
 
 // length draws how long something lasts: longer than a lock, shorter, or not long at all.

@@ -1,8 +1,9 @@
 package space
 
 import (
-	"driftlock/sim/network"
 	"fmt"
+
+	"driftlock/sim/network"
 )
 
 // network draws what happens to messages.
@@ -13,10 +14,14 @@ func (d *draft) network() {
 		name string
 		path *network.Path
 	}{{"request", &n.Request}, {"reply", &n.Reply}} {
-		if delays {
+		if l := d.sp.latency; l != nil {
+			way.path.Delay = l.delay()
+		} else if delays {
 			way.path.Delay = d.delay(way.name)
 		}
-		if losses {
+		if d.sp.loss != nil {
+			way.path.LossPPM = *d.sp.loss
+		} else if losses {
 			way.path.LossPPM = pick(d, way.name+".loss", 10_000, 1_000, 100_000, 300_000)
 			way.path.LossFor = pick(d, way.name+".loss_for", 0, d.ttl/10, d.ttl)
 		}
@@ -43,7 +48,15 @@ func (d *draft) network() {
 	}
 }
 
-// delay draws one of the four laws of delays. Most are small, compared with the TTL.
+// delay returns the uniform distribution over the interval.
+func (i interval) delay() network.Delay {
+	if i.low == i.high {
+		return network.Delay{Min: i.low}
+	}
+	return network.Delay{Law: network.Uniform, Min: i.low, Max: i.high}
+}
+
+// delay draws one of the four latency distributions. Most are small, compared with the TTL.
 func (d *draft) delay(label string) network.Delay {
 	size := pick(d, label+".delay", d.ttl/1000, d.ttl/10_000, d.ttl/100, d.ttl/10)
 	return pick(d, label+".law", network.Delay{Min: size},

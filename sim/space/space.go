@@ -6,14 +6,14 @@
 package space
 
 import (
-	"driftlock/clock"
-	"driftlock/sim/scenario"
-	"driftlock/sim/spell"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"driftlock/clock"
+	"driftlock/sim/scenario"
+	"driftlock/sim/spell"
 )
 
 // A Space is a kind of scenario. Its methods return a changed copy. Check reports wrong
@@ -34,10 +34,30 @@ type Space struct {
 	without   []string // what never does
 	withstood int64    // how many of 8 scenarios the lock has to withstand
 	jobs      bool     // clients run a scheduled job instead of other steps
+	workload  bool     // clients run code, and have no steps
+
+	// What is nil is drawn.
+	latency, pauses *interval
+	loss            *int // of a million messages
+	buffer, length  *clock.Duration
+	offset          *clock.Duration // how far a wall clock may be off at the start
+	timeouts        *timeouts
+	retry           *scenario.Retry
+
+	edits []func(*scenario.Scenario)
 }
 
+// An interval includes both of its ends.
+type interval struct{ low, high clock.Duration }
+
+type timeouts struct{ node, giveUp clock.Duration }
+
 func newSpace(name, about string, beyond ...int64) Space {
-	return Space{name: name, about: about, nodes: [2]int{3, 5}, clients: [2]int{1, 3}, beyond: beyond, classes: classNames[:ordinary]}
+	return Space{
+		name: name, about: about,
+		nodes: [2]int{3, 5}, clients: [2]int{1, 3},
+		beyond: beyond, classes: classNames[:ordinary],
+	}
 }
 
 // Drift is the space of clocks that are up to bound fast or slow, whether the lock allows
@@ -49,7 +69,7 @@ func Drift(bound clock.Drift) Space {
 }
 
 // DriftCovered is the space "drift". Clocks drift exactly as far as the drift factor and
-// the buffer allow, or less. No promise breaks.
+// the buffer allow, or less. No invariant is violated.
 func DriftCovered() Space { return newSpace("drift", "clocks drift as far as the lock allows for", 0) }
 
 // DriftWide is the space "drift-wide". Clocks drift up to 20 % more than the drift factor
@@ -67,7 +87,7 @@ func Faulty() Space {
 }
 
 // Tame is the space "tame": anything can go wrong, but no more than the lock has to
-// withstand. No promise breaks.
+// withstand. No invariant is violated.
 func Tame() Space {
 	sp := Faulty().Withstood()
 	sp.name, sp.about = "tame", "all sorts of faults that the lock must survive"
@@ -115,7 +135,8 @@ func FindSpace(name string) (Space, error) {
 }
 
 func unknown(what, name string, known []string) error {
-	return fmt.Errorf("no %s is called %.40q%s; choose one of %s", what, name, spell.Hint(name, known), strings.Join(known, ", "))
+	return fmt.Errorf("no %s is called %.40q%s; choose one of %s",
+		what, name, spell.Hint(name, known), strings.Join(known, ", "))
 }
 
 // Name returns a name such as "drift-wide".
@@ -127,82 +148,8 @@ func (sp Space) About() string { return sp.about }
 // Fewest returns the fewest nodes and clients of a scenario, or 0 for the zero Space.
 func (sp Space) Fewest() (nodes, clients int) { return sp.nodes[0], sp.clients[0] }
 
-// Nodes sets the fewest and the most nodes, instead of 3 and 5.
-func (sp Space) Nodes(low, high int) Space {
-	sp.nodes = [2]int{low, high}
-	return sp
-}
-
-// Clients sets the fewest and the most clients, instead of 1 and 3.
-func (sp Space) Clients(low, high int) Space {
-	sp.clients = [2]int{low, high}
-	return sp
-}
-
-// TTL sets the TTL. Otherwise it is drawn, from 1 ms to 60 s.
-func (sp Space) TTL(d time.Duration) Space {
-	sp.ttl = clock.Duration(d)
-	return sp
-}
-
-// Factor sets the drift factor, a decimal such as "0.01". Otherwise it is drawn.
-func (sp Space) Factor(f string) Space {
-	sp.factor = f
-	return sp
-}
-
-// Without leaves out a class of faults, such as "loss", "delay" or "crash".
-func (sp Space) Without(class string) Space {
-	sp.without = append(slices.Clip(sp.without), class)
-	return sp
-}
-
-// Calm leaves out everything that can go wrong: clocks are right, and messages take no time.
-func (sp Space) Calm() Space {
-	sp.bound, sp.beyond, sp.classes, sp.always = 0, nil, nil, nil
-	return sp
-}
-
-// Withstood leaves out the faults that the lock does not have to withstand, so that a test
-// can only fail because of its own code.
-func (sp Space) Withstood() Space {
-	sp.withstood = 8
-	return sp
-}
-
-const maxTTL = time.Duration(scenario.MaxSpan / 100)
-
-// Fit makes the scenarios fit code that asks for these TTLs: what the lock has to withstand
-// with one TTL may be too much with another. The scenario's own TTL, on which the length of
-// faults depends, is one of them, unless it has been set.
-func (sp Space) Fit(ttls ...time.Duration) Space {
-	sp.asked = ttls
-	return sp
-}
-
-// Check reports what is wrong with the arguments that the space was made with.
-func (sp Space) Check() error {
-	if sp.name == "" {
-		return errors.New("a space is made by Drift, DriftWide and the like: this one is empty")
-	}
-	for i, size := range [][2]int{sp.nodes, sp.clients} {
-		if size[0] < 1 || size[0] > size[1] || size[1] > scenario.MaxMachines {
-			return fmt.Errorf("space %s: %d to %d %s: must be within 1 to %d", sp.name, size[0], size[1], []string{"nodes", "clients"}[i], scenario.MaxMachines)
-		}
-	}
-	for _, class := range sp.without {
-		if !slices.Contains(classNames, class) {
-			return unknown("class of faults", class, classNames)
-		}
-	}
-	if ttl := time.Duration(sp.ttl); ttl != 0 && (ttl < time.Millisecond || ttl > maxTTL) {
-		return fmt.Errorf("space %s: a ttl of %v: must be from 1ms to %v", sp.name, ttl, maxTTL)
-	}
-	if sp.bound < 0 || sp.bound > 900_000*clock.PPM {
-		return fmt.Errorf("space %s: a drift of %v: must be from 0 to 900000ppm", sp.name, sp.bound)
-	}
-	if _, err := scenario.FactorPPB(sp.factor); sp.factor != "" && err != nil {
-		return fmt.Errorf("space %s: the drift factor %w", sp.name, err)
-	}
-	return nil
+// DriftBound returns how fast or slow a clock of the space may run, faults of the class "rate" aside. Ok is
+// false if the space has no bound of its own, because its drift follows the lock's drift factor.
+func (sp Space) DriftBound() (bound clock.Drift, ok bool) {
+	return sp.bound, sp.name != "" && len(sp.beyond) == 0
 }

@@ -1,24 +1,25 @@
 package space
 
 import (
+	"slices"
+
 	"driftlock/clock"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
-	"slices"
 )
 
 // steps draws what the clients do, and for how long.
 func (d *draft) steps() {
-	d.sc.Until = min(4*d.ttl*clock.Duration(len(d.sc.Clients)+1), scenario.MaxSpan/2)
+	d.sc.Until = d.until()
 	d.sc.Grace = d.ttl + 1e9 // enough to release all locks
-	if d.has("fence", 3) {
+	if !d.sp.workload && d.has("fence", 3) {
 		d.sc.Lock.Fencing = true
 		d.sc.Resources = []scenario.ResourceConfig{{Name: "store", Fenced: d.withstood || d.happens("fenced", 4)}}
 	}
 	// In some scenarios, the others ask again and again while the first lock is about to end.
 	// If they get it too early, two clients hold it.
 	uncovered, rush := max(d.ttl-d.trust, 8), d.happens("rush", 2)
-	if rush {
+	if rush && d.sp.retry == nil {
 		d.sc.Lock.Retry = scenario.Retry{Tries: 16, Min: uncovered / 8, Max: max(uncovered/4, 1e3)}
 	}
 	for i := range d.sc.Clients {
@@ -33,6 +34,29 @@ func (d *draft) steps() {
 		}
 		c.Steps = append(c.Steps, d.use(c.Name)...)
 	}
+}
+
+// until draws the length of the run.
+func (d *draft) until() clock.Duration {
+	if d.sp.length != nil {
+		return *d.sp.length
+	}
+	until := 4 * d.ttl * clock.Duration(len(d.sc.Clients)+1)
+	for _, ttl := range d.sp.asked {
+		until = max(until, 2*min(clock.Duration(ttl), scenario.MaxSpan))
+	}
+	if d.sp.workload && d.happens("long", 1) {
+		until = max(until, 60e9)
+	}
+	return min(until, scenario.MaxSpan/2)
+}
+
+// dropSteps removes what the code of the clients decides by itself.
+func (d *draft) dropSteps() {
+	for i := range d.sc.Clients {
+		d.sc.Clients[i].Steps, d.sc.Clients[i].Repeat = nil, 0
+	}
+	d.sc.Lock.Fencing = false
 }
 
 // use draws the steps of a client with one lock: it takes the lock, works, and mostly gives
@@ -82,9 +106,17 @@ func (d *draft) extras() {
 		of := d.node("alias")
 		d.sc.Nodes = append(d.sc.Nodes, scenario.Node{Name: of + "-again", Alias: of})
 		d.sc.Lock.Fencing = true // without it, a server that is asked twice does not grant twice
-	case d.faulty() && d.happens("live", 3):
+	case d.faulty() && d.mayDemandProgress() && d.happens("live", 3):
 		d.live()
 	}
+}
+
+// mayDemandProgress reports whether live would leave alone all that the space has set.
+func (d *draft) mayDemandProgress() bool {
+	sp := &d.sp
+	networkIsSet := sp.latency != nil || sp.loss != nil
+	timingIsSet := sp.length != nil || sp.retry != nil || sp.pauses != nil
+	return !sp.workload && !networkIsSet && !timingIsSet
 }
 
 // live appends a time in which all clients want the lock and one of them must get it: every

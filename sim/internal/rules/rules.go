@@ -1,0 +1,44 @@
+// Package rules carries what the options of package simtest say about a run. It lets them be ordinary
+// options of package world, without making each a part of that package's API.
+package rules
+
+import (
+	"strings"
+	"time"
+)
+
+// Rules say how a run is judged. The zero value is a run without options.
+type Rules struct {
+	LockKeys    []string // patterns of the Redis keys that are locks, see Match
+	Correctness bool     // writes take time, and a pause is no excuse
+	Allowed     []string // commands that may be missing from the simulated servers
+	Machines    bool     // the test demands that package time follows the simulated machines
+
+	// OnLateFailure is told the true time of each Process.Fatalf after the end of the run. It may be nil,
+	// and any goroutine may call it.
+	OnLateFailure func(at time.Duration)
+}
+
+// IsLockKey reports whether the test has named a key as a lock.
+func (r *Rules) IsLockKey(key string) bool {
+	for _, pattern := range r.LockKeys {
+		if Match(pattern, key) {
+			return true
+		}
+	}
+	return false
+}
+
+// Match reports whether a key matches a pattern in which * stands for any text. Nothing else is special,
+// because keys often contain slashes and brackets.
+func Match(pattern, key string) bool {
+	parts := strings.Split(pattern, "*")
+	if len(parts) == 1 {
+		return pattern == key
+	}
+	rest, ok := strings.CutPrefix(key, parts[0])
+	for i := 1; ok && i < len(parts)-1; i++ {
+		_, rest, ok = strings.Cut(rest, parts[i])
+	}
+	return ok && strings.HasSuffix(rest, parts[len(parts)-1])
+}

@@ -1,0 +1,72 @@
+package space
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+)
+
+// TestSetters: what is set stands in every scenario, whatever else the space draws.
+func TestSetters(t *testing.T) {
+	t.Parallel()
+	const ms = time.Millisecond
+	const bound = 50_000 * clock.PPM
+	for _, base := range []Space{DriftWide(), Faulty(), Tame(), Tame().Calm(), Tame().ForWorkload()} {
+		sp := base.Drift(bound).Offsets(ms).Latency(2*ms, 3*ms).Loss(0.07).Pauses(4*ms, 5*ms).
+			Buffer(6*ms).Timeouts(7*ms, 8*ms).Retry(2, 9*ms, 10*ms).Length(11 * ms).With("death").
+			Edit(func(sc *scenario.Scenario) { sc.Lock.MaxHold = 12e6 })
+		for seed := range uint64(100) {
+			sc := Generate(sp, seed)
+			if err := sc.Check(); err != nil {
+				t.Fatalf("%s: %v", sc.Name, err)
+			}
+			path, lock, c := sc.Network.Reply, sc.Lock, sc.Clients[0].Clock
+			pause := slices.IndexFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind == "pause" })
+			isDeath := func(f scenario.Fault) bool { return f.Kind == "crash" && f.On[0] == 'c' }
+			for setter, holds := range map[string]bool{
+				"Drift":    c.Rate.Cmp((-bound).Rate()) >= 0 && c.Rate.Cmp(bound.Rate()) <= 0,
+				"Offsets":  c.Offset >= -1e6 && c.Offset <= 1e6,
+				"Latency":  path.Delay == network.Delay{Law: network.Uniform, Min: 2e6, Max: 3e6},
+				"Loss":     path.LossPPM == 70_000 && sc.Network.QuietFrom == 0,
+				"Pauses":   pause >= 0 && sc.Faults[pause].For >= 4e6 && sc.Faults[pause].For <= 5e6,
+				"Buffer":   lock.Buffer == 6e6,
+				"Timeouts": lock.NodeTimeout == 7e6 && lock.GiveUp == 8e6,
+				"Retry":    lock.Retry == scenario.Retry{Tries: 2, Min: 9e6, Max: 10e6},
+				"Length":   sc.Until == 11e6,
+				"With":     slices.ContainsFunc(sc.Faults, isDeath),
+				"Edit":     lock.MaxHold == 12e6,
+			} {
+				if !holds {
+					t.Fatalf("%s does not hold in\n%s", setter, sc.AppendJSON(nil))
+				}
+			}
+		}
+	}
+}
+
+func TestSettersRefuseBadValues(t *testing.T) {
+	for want, sp := range map[string]Space{
+		"a drift of":        Tame().Drift(-1),
+		"an offset of":      Tame().Offsets(-1),
+		"the shorter first": Tame().Latency(2, 1),
+		"a share from":      Tame().Loss(5),
+		"the loss":          Tame().Loss(math.NaN()),
+		"pauses of":         Tame().Pauses(-1, 1),
+		"no validity":       Tame().TTL(time.Second).Buffer(time.Second),
+		"a node timeout":    Tame().Timeouts(0, 1),
+		"need a backoff":    Tame().Retry(0, 0, 0),
+		"a length of":       Tame().Length(0),
+		"class of faults":   Tame().With("paws"),
+		"Edit is nil":       Tame().Edit(nil),
+	} {
+		if err := sp.Check(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
