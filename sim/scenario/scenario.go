@@ -28,23 +28,24 @@ const Version = 1
 // except in Lock and Step: a clock of the client measures those. How long a key lives is measured by
 // the wall clock of its node. docs/scenario-format.md explains all fields.
 type Scenario struct {
-	Version   int              `json:"version"`
-	Name      string           `json:"name,omitzero"`
-	About     string           `json:"about,omitzero"`  // describes the scenario for people, in about two lines
-	Source    string           `json:"source,omitzero"` // where it comes from
-	Claim     string           `json:"claim,omitzero"`  // its subject, such as "clocks"
-	Seed      uint64           `json:"seed"`            // decides everything random
-	Until     clock.Duration   `json:"until"`           // when the contexts of all processes end
-	Grace     clock.Duration   `json:"grace,omitzero"`  // how long the run goes on after that; 0: 1 s
-	Lock      Lock             `json:"lock"`
-	Nodes     []Node           `json:"nodes"`
-	Clients   []Client         `json:"clients"`
-	Resources []ResourceConfig `json:"resources,omitempty"` // what the lock protects
-	Network   network.Config   `json:"network"`
-	Faults    []Fault          `json:"faults,omitempty"`
-	Live      *Live            `json:"live,omitzero"`
-	Expect    *Expect          `json:"expect,omitzero"`
-	Remedies  jsontext.Value   `json:"remedies,omitzero"` // older files have them; they are not read
+	Version    int              `json:"version"`
+	Name       string           `json:"name,omitzero"`
+	About      string           `json:"about,omitzero"`  // describes the scenario for people, in about two lines
+	Source     string           `json:"source,omitzero"` // where it comes from
+	Claim      string           `json:"claim,omitzero"`  // its subject, such as "clocks"
+	Seed       uint64           `json:"seed"`            // decides everything random
+	Until      clock.Duration   `json:"until"`           // when the contexts of all processes end
+	Grace      clock.Duration   `json:"grace,omitzero"`  // how long the run goes on after that; 0: 1 s
+	Lock       Lock             `json:"lock"`
+	Nodes      []Node           `json:"nodes"`
+	Clients    []Client         `json:"clients"`
+	Resources  []ResourceConfig `json:"resources,omitempty"` // what the lock protects
+	Network    network.Config   `json:"network"`
+	Faults     []Fault          `json:"faults,omitempty"`
+	Live       *Live            `json:"live,omitzero"`
+	ClockBound ClockBound       `json:"clock_bound,omitzero"` // of its space, or from before shrinking
+	Expect     *Expect          `json:"expect,omitzero"`
+	Remedies   jsontext.Value   `json:"remedies,omitzero"` // older files have them; they are not read
 }
 
 // A Lock has the options of the lock under test.
