@@ -1,15 +1,16 @@
 package explain
 
 import (
-	"driftlock/clock"
-	"driftlock/sim/network"
-	"driftlock/sim/node"
-	"driftlock/sim/scenario"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
+
+	"driftlock/clock"
+	"driftlock/sim/network"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
 )
 
 // deviations lists everything in a scenario that isn't perfect, each with the change that makes
@@ -36,8 +37,17 @@ func faults(sc scenario.Scenario) (list []change) {
 		if f.Kind == "crash" && f.For == 0 {
 			lasts = sc.Until - f.At // for good
 		}
-		list = append(list, change{text: f.Says(&sc, machines), still: still, loses: at >= 0 && f.Loses(&sc.Nodes[at]), at: f.At, lasts: lasts, clock: slices.Contains([]string{"step", "rate", "freeze", "suspend"}, f.Kind),
-			make: func(sc *scenario.Scenario) { sc.Faults = slices.DeleteFunc(sc.Faults, same) }})
+		list = append(list, change{
+			text:   f.Says(&sc, machines),
+			make:   func(sc *scenario.Scenario) { sc.Faults = slices.DeleteFunc(sc.Faults, same) },
+			at:     f.At,
+			lasts:  lasts,
+			still:  still,
+			loses:  at >= 0 && f.Loses(&sc.Nodes[at]),
+			clock:  slices.Contains([]string{"step", "rate", "freeze", "suspend"}, f.Kind),
+			jump:   f.Kind == "step" && f.By > 0,
+			rewind: f.Kind == "step" && f.By < 0 && at < 0,
+		})
 	}
 	return list
 }

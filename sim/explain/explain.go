@@ -1,85 +1,122 @@
-// Package explain says why a run broke a promise, by experiment.
+// Package explain says why a run violated an invariant, by experiment.
 //
 // It removes one deviation after another (a clock that drifts, a crash, a slow
-// link) for as long as the same promise still breaks. What can't be removed is the
+// link) for as long as the same violation recurs. What can't be removed is the
 // cause. Machines, steps and values stay as they are, so the explanation is about
 // the run that the user has.
 package explain
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
 	"driftlock/sim/verdict"
-	"slices"
-	"strings"
 )
 
 // An Explanation says why a run failed.
 type Explanation struct {
-	Causes     []string `json:"causes"`               // take one away and the run holds; none: the bug is in the clients' code
-	Prevention []string `json:"prevention,omitempty"` // changes of the configuration, each of which was tried and helps
-	Advice     []string `json:"advice,omitempty"`     // changes of the code, which nobody has tried
+	Causes     []string `json:"causes"`               // all that the failure needed; none: the bug is in the code
+	Prevention []string `json:"prevention,omitempty"` // settings, each of which was tried and helps
+	Advice     []string `json:"advice,omitempty"`     // changes of the code, which were not tried
 }
 
-// Explain says why a scenario fails. Fails runs a scenario and reports whether it still fails
-// in the same way. Holds reports whether a scenario runs without any failure. Bug means that
-// the lock should have withstood all that the scenario does to it.
-func Explain(sc scenario.Scenario, bug bool, fails, holds func(scenario.Scenario) bool) *Explanation {
+// A Failure is the one failure of a run that is to be explained.
+type Failure struct {
+	At int64 // when it began, in nanoseconds of true time
+	// Rerun runs a changed scenario, and reports whether and when it fails in the same way. For a violation,
+	// [Recurrence] decides that.
+	Rerun func(scenario.Scenario) (at int64, failed bool)
+}
+
+// Recurrence returns when another run first has a violation like x: of the same invariant, on the same key,
+// and by the same client.
+func Recurrence(x verdict.Violation, v verdict.Verdict) (at int64, found bool) {
+	for _, y := range v.Violations {
+		if y.Invariant == x.Invariant && y.Key == x.Key && offender(y) == offender(x) {
+			return y.At, true
+		}
+	}
+	return 0, false
+}
+
+// offender returns the client whose lease outlasted its keys, or "" for a violation of another kind.
+func offender(x verdict.Violation) string {
+	outlasted := x.Invariant == scenario.TwoHolders || x.Invariant == scenario.TrustedTooLong
+	if first := cmp.Or(x.Other, x.Lease); outlasted && first != nil {
+		return first.Client
+	}
+	return ""
+}
+
+// Explain says why the failure happens in sc, and what prevents it. Holds reports whether a scenario runs
+// without any failure. Bug means that the lock should have withstood all that the scenario does to it.
+//
+// A recommended drift factor covers sc.ClockBound and the clocks of sc, whatever the timing.
+func (f Failure) Explain(sc scenario.Scenario, bug bool, holds func(scenario.Scenario) bool) *Explanation {
 	e := &Explanation{Causes: []string{}}
-	needed := causes(sc, fails)
-	others := slices.ContainsFunc(needed, func(c change) bool { return !c.clock && !c.usual })
-	noFactor := slices.ContainsFunc(needed, func(c change) bool { return c.clock && c.still || c.loses })
-	for _, d := range needed {
-		if d.usual && len(needed) > 1 {
+	x := newExperiment(f, sc)
+	needed := x.causes(x.sc)
+	onlyClocks := !slices.ContainsFunc(needed, func(c change) bool { return !c.clock && !c.usual })
+	for i, text := range x.describe(needed) {
+		if needed[i].usual && len(needed) > 1 {
 			continue
 		}
-		text := withAlternatives(sc, d, needed, fails)
-		if !others {
-			text += d.effect
+		if onlyClocks {
+			text += needed[i].effect
 		}
 		e.Causes = append(e.Causes, text)
 	}
-	if len(needed) > 0 && needed[len(needed)-1].bug {
-		return e // the lock must be repaired; an option would only hide the bug
-	}
-	if bug {
+	switch {
+	case slices.ContainsFunc(needed, func(c change) bool { return c.bug }):
+		// The lock must be repaired; a setting would only hide the bug.
+	case bug:
 		e.Causes = append(e.Causes, "the lock has a bug: it must withstand this")
-		return e
-	}
-	helped, clocks := false, slices.ContainsFunc(needed, func(c change) bool { return c.clock })
-	for _, c := range changes(sc) {
-		if c.stronger && (helped || noFactor) || len(e.Prevention) == 2 || c.clock && !clocks || len(needed) == 0 && !c.fence {
-			continue
-		}
-		if helped = holds(c.changed(sc)); helped {
-			e.Prevention = append(e.Prevention, c.text)
-		}
-	}
-	if len(e.Prevention) == 0 && len(needed) > 0 {
-		e.Prevention = []string{"no setting that was tried helps: take away one of the causes"}
+	default:
+		e.Prevention = prevention(sc, needed, holds)
 	}
 	return e
 }
 
-// Work says why code failed that works under a lock. Fails is as for Explain. Ended means that
-// a lock ended before it was released.
-func Work(sc scenario.Scenario, ended bool, fails func(scenario.Scenario) bool) *Explanation {
+// Work says why the failure happens in code that works under a lock. Ended means that a lock ended before it
+// was released.
+func (f Failure) Work(sc scenario.Scenario, ended bool) *Explanation {
 	e := &Explanation{Causes: []string{}}
-	still := false
-	for _, d := range causes(sc, fails) {
+	x := newExperiment(f, sc)
+	paused := false
+	for _, d := range x.causes(x.sc) {
 		e.Causes = append(e.Causes, d.text)
-		still = still || d.still
+		paused = paused || d.still
 	}
 	if ended {
-		e.Advice = []string{"run the work in redlock.Do, and stop when the context that it passes to the work ends: give that to every call and every wait"}
-		if still { // no context can stop a machine that is paused
-			e.Advice = append(e.Advice, "make the lock with redlock.WithFencing, and send its fence number with each write, so that older ones are refused")
-		}
+		e.Advice = append(e.Advice, "run the work in redlock.Do, and stop when the context that it passes "+
+			"to the work ends: give that to every call and every wait")
+	}
+	if ended && paused { // no context can stop a machine that is paused
+		e.Advice = append(e.Advice, "make the lock with redlock.WithFencing, and send its fencing token "+
+			"with each write, so that older ones are refused")
 	}
 	return e
+}
+
+// Explain is [Failure.Explain] for a failure whose time is not known. Fails runs a scenario and reports
+// whether it still fails in the same way.
+func Explain(sc scenario.Scenario, bug bool, fails, holds func(scenario.Scenario) bool) *Explanation {
+	return atAnyTime(fails).Explain(sc, bug, holds)
+}
+
+// Work is [Failure.Work] for a failure whose time is not known. Fails is as for [Explain].
+func Work(sc scenario.Scenario, ended bool, fails func(scenario.Scenario) bool) *Explanation {
+	return atAnyTime(fails).Work(sc, ended)
+}
+
+func atAnyTime(fails func(scenario.Scenario) bool) Failure {
+	rerun := func(sc scenario.Scenario) (int64, bool) { return scenario.Never, fails(sc) }
+	return Failure{At: scenario.Never, Rerun: rerun}
 }
 
 // Paragraphs returns the explanation as it is printed.
@@ -122,16 +159,15 @@ func Why(sc scenario.Scenario, v verdict.Verdict, opts ...sim.Option) *Explanati
 		return nil
 	}
 	worst := v.Worst()
-	over := clock.Duration(worst.End())
 	r := search.NewRunner(opts...)
 	defer r.Close()
-	return Explain(sc, IsBug(sc, v, worst), func(sc scenario.Scenario) bool {
-		// What began after the violation did not cause it.
-		sc.Faults = slices.DeleteFunc(slices.Clone(sc.Faults), func(f scenario.Fault) bool { return f.At > over })
-		sc.Network.Cuts = slices.DeleteFunc(slices.Clone(sc.Network.Cuts), func(c network.Cut) bool { return c.At > over })
-		_, err := r.Run(sc)
-		return err == nil && slices.Contains(r.Check().Broken(), worst.Invariant)
-	}, func(sc scenario.Scenario) bool {
+	rerun := func(sc scenario.Scenario) (int64, bool) {
+		if _, err := r.Run(sc); err != nil {
+			return 0, false
+		}
+		return Recurrence(worst, *r.Check())
+	}
+	return Failure{At: worst.At, Rerun: rerun}.Explain(sc, IsBug(sc, v, worst), func(sc scenario.Scenario) bool {
 		if _, err := r.Run(sc); err != nil {
 			return false
 		}
@@ -151,70 +187,20 @@ func IsBug(sc scenario.Scenario, v verdict.Verdict, x verdict.Violation) bool {
 	return !v.IsExcused(x)
 }
 
-// causes returns the deviations that the failure needs. Without any one of them, the scenario
-// does not fail.
-func causes(sc scenario.Scenario, fails func(scenario.Scenario) bool) []change {
-	for {
-		all := deviations(sc)
-		i := slices.IndexFunc(all, func(d change) bool { return fails(d.changed(sc)) })
-		if i < 0 {
-			return all
-		}
-		sc = all[i].changed(sc)
-	}
-}
-
-// withAlternatives returns the text of a cause. If the promise breaks without this cause too,
-// because of something else, it adds that. It does not do so for a bug, which must be repaired
-// anyway.
-func withAlternatives(sc scenario.Scenario, cause change, needed []change, fails func(scenario.Scenario) bool) string {
-	text, others := cause.text, 0
-	for gone := []change{cause}; len(gone) > 0 && !cause.bug; {
-		if sc = without(sc, gone); !fails(sc) {
-			break
-		}
-		gone = slices.DeleteFunc(causes(sc, fails), func(c change) bool { return has(needed, c) })
-		for i, g := range gone {
-			text += []string{", or ", " with "}[min(i, 1)] + g.text
-			others++
-		}
-	}
-	if others > 0 {
-		text += " (one of these was enough)"
-	}
-	return text
-}
-
-// without returns the scenario without some of its deviations.
-func without(sc scenario.Scenario, gone []change) scenario.Scenario {
-	for {
-		all := deviations(sc)
-		i := slices.IndexFunc(all, func(c change) bool { return has(gone, c) })
-		if i < 0 {
-			return sc
-		}
-		sc = all[i].changed(sc)
-	}
-}
-
-func has(list []change, c change) bool {
-	return slices.ContainsFunc(list, func(o change) bool { return o.text == c.text })
-}
-
 // A change of a scenario.
 type change struct {
-	text     string
-	make     func(*scenario.Scenario)
-	at       clock.Duration // in true time, of a fault or a cut
-	lasts    clock.Duration
-	bug      bool   // it removes a bug from the lock
-	loses    bool   // it keeps a server from losing keys, against which no drift factor helps
-	effect   string // of a clock that runs fast or slow, if only clocks are to blame
-	usual    bool   // nobody would call it a fault
-	still    bool   // it keeps a client from being paused, or its clock from stopping
-	clock    bool   // it is about clocks, so it helps only against them
-	fence    bool   // it helps even if only the code is wrong
-	stronger bool   // it is a stronger form of the change before it, and not needed if that helps
+	text   string
+	make   func(*scenario.Scenario)
+	at     clock.Duration // in true time, of a fault or a cut
+	lasts  clock.Duration
+	bug    bool   // it removes a bug from the lock
+	loses  bool   // it keeps a server from losing keys, against which no drift factor helps
+	effect string // of a clock that runs fast or slow, if only clocks are to blame
+	usual  bool   // nobody would call it a fault
+	still  bool   // it keeps a client from being paused, or its clock from stopping
+	clock  bool   // it corrects a clock
+	jump   bool   // it keeps a clock from jumping ahead
+	rewind bool   // it keeps a client's clock from going back
 }
 
 // changed returns a copy of the scenario with the change.

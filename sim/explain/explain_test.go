@@ -53,8 +53,9 @@ func test(t *testing.T, file string) (scenario.Scenario, verdict.Verdict) {
 func TestPrevention(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string][]string{
-		"extension-lost-by-crash":                          {"servers that write every change to disk (appendfsync always)", "starting a crashed server again only after 10s, the longest TTL"},
-		"fast-servers":                                     {"a drift factor of 0.07 (redlock.WithClockDriftFactor)"},
+		"extension-lost-by-crash": {"servers that write every change to disk (appendfsync always)", "starting a crashed server again only after 10s, the longest TTL"},
+		"fast-servers": {"a drift factor of 0.16 (redlock.WithClockDriftFactor): " +
+			"with the default drift buffer it covers every clock within ±8.34 % of true time"},
 		"fence-numbers-lost-by-crash":                      {"servers that write every change to disk (appendfsync always)"},
 		"jump-ends-quarantine":                             {"correcting all clocks slowly, by at most 500 ppm (chrony: maxslewrate 500, no makestep)", "starting a crashed server again only after 10s, the longest TTL"},
 		"sleeping-holder":                                  {"the lock's default clock, which never stops or jumps (no redlock.WithClock)"},

@@ -1,21 +1,46 @@
 package explain
 
 import (
+	"fmt"
+	"slices"
+
 	"driftlock/clock"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
-	"fmt"
-	"slices"
 )
 
-// changes lists what an operator or a developer could have done. Explain tries them
-// in this order.
-func changes(sc scenario.Scenario) []change {
+// prevention returns up to two settings that address the causes, and with which the scenario holds.
+func prevention(sc scenario.Scenario, causes []change, holds func(scenario.Scenario) bool) (texts []string) {
+	asItIs := change{make: func(*scenario.Scenario) {}}.changed(sc).AppendJSON(nil)
+	for _, c := range changes(sc, causes) {
+		changed := c.changed(sc)
+		if slices.Equal(changed.AppendJSON(nil), asItIs) || !holds(changed) {
+			continue
+		}
+		if texts = append(texts, c.text); len(texts) == 2 {
+			break
+		}
+	}
+	if len(texts) == 0 && len(causes) > 0 {
+		return []string{"no setting that was tried helps: take away one of the causes"}
+	}
+	return texts
+}
+
+// changes lists what an operator or a developer could have done about the causes, in the order to try it.
+func changes(sc scenario.Scenario, causes []change) []change {
 	plain := func(text string, make func(*scenario.Scenario)) change { return change{text: text, make: make} }
-	list := append([]change{plain("redlock.OncePerTick, whose lock outlives the job", oncePerTick)}, clockChanges(sc)...)
+	fencing := plain("fencing tokens, which the resource compares (redlock.WithFencing)", fence)
+	if len(causes) == 0 {
+		return []change{fencing} // it helps even if only the code is wrong
+	}
+	list := []change{plain("redlock.OncePerTick, whose lock outlives the job", oncePerTick)}
+	if slices.ContainsFunc(causes, func(c change) bool { return c.clock }) {
+		list = append(list, clockChanges(sc, causes)...)
+	}
 	list = append(list,
 		plain("servers that never evict keys (maxmemory-policy noeviction)", noFault("evict")),
-		plain("lock servers that nobody flushes", noFault("flush")),
+		plain("lock servers that are never flushed", noFault("flush")),
 		plain("independent servers, and no replicas that take over", noFault("failover")),
 		plain("a server of its own for each address (replay measure finds one that has two)", func(sc *scenario.Scenario) {
 			for i := range sc.Nodes {
@@ -23,7 +48,7 @@ func changes(sc scenario.Scenario) []change {
 			}
 		}),
 		plain("servers that write every change to disk (appendfsync always)", persist))
-	if !sc.Lock.Fencing { // no TTL ends a fence number
+	if !sc.Lock.Fencing { // no TTL ends a fencing token
 		ttl := clock.Duration(slices.Max(sc.TTLs(nil)))
 		list = append(list, plain(fmt.Sprintf("starting a crashed server again only after %s, the longest TTL", scenario.Span(ttl)), func(sc *scenario.Scenario) {
 			for i := range sc.Nodes {
@@ -32,22 +57,25 @@ func changes(sc scenario.Scenario) []change {
 		}))
 	}
 	if sc.Live != nil && sc.Lock.Retry.Min == sc.Lock.Retry.Max { // waiters stay in step
-		list = append(list, plain("retrying after a random pause", func(sc *scenario.Scenario) {
+		list = append(list, plain("a backoff with jitter", func(sc *scenario.Scenario) {
 			sc.Lock.Retry.Min, sc.Lock.Retry.Max = 5e6, max(50e6, 2*sc.Lock.Retry.Max)
 		}))
 	}
-	return append(list, change{text: "fence numbers, which the resource compares (redlock.WithFencing)", fence: true, make: func(sc *scenario.Scenario) {
-		sc.Lock.Fencing = true
-		for i := range sc.Resources {
-			sc.Resources[i].Fenced = true
-		}
-	}})
+	return append(list, fencing)
+}
+
+// fence makes the lock issue fencing tokens, and the resources compare them.
+func fence(sc *scenario.Scenario) {
+	sc.Lock.Fencing = true
+	for i := range sc.Resources {
+		sc.Resources[i].Fenced = true
+	}
 }
 
 // clockChanges lists what helps against wrong clocks.
-func clockChanges(sc scenario.Scenario) (list []change) {
+func clockChanges(sc scenario.Scenario, causes []change) (list []change) {
 	add := func(text string, make func(*scenario.Scenario)) {
-		list = append(list, change{text: text, clock: true, make: make})
+		list = append(list, change{text: text, make: make})
 	}
 	ticks := slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool {
 		return slices.ContainsFunc(c.Steps, func(s scenario.Step) bool { return s.Do == "tick" && !s.Plain })
@@ -68,20 +96,13 @@ func clockChanges(sc scenario.Scenario) (list []change) {
 		}
 	})
 	add("correcting all clocks slowly, by at most 500 ppm (chrony: maxslewrate 500, no makestep)", slew)
-	add("a drift buffer of 2ms (redlock.WithClockDriftBuffer)", func(sc *scenario.Scenario) { sc.Lock.Buffer = max(sc.Lock.Buffer, 2e6) })
-	for percent := 1; percent <= 50 && !ticks; percent++ { // ticks are counted by the wall clock
-		factor := fmt.Sprint(float64(percent) / 100)
-		if now, err := scenario.FactorPPB(sc.Lock.Factor); err == nil && int64(percent)*1e7 <= now {
-			continue
-		}
-		list = append(list, change{text: "a drift factor of " + factor + " (redlock.WithClockDriftFactor)", clock: true, stronger: true, make: func(sc *scenario.Scenario) {
-			sc.Lock.Factor = factor
-			for i := range sc.Faults {
-				if sc.Faults[i].Kind == "rate" { // next time the clock may be wrong for longer
-					sc.Faults[i].At, sc.Faults[i].For = 0, sc.Until
-				}
-			}
-		}})
+	beyondAnyFactor := func(c change) bool { return c.loses || c.rewind || (c.clock && c.still) }
+	if ticks || slices.ContainsFunc(causes, beyondAnyFactor) { // ticks are counted by the wall clock
+		return list
+	}
+	jumps := slices.ContainsFunc(causes, func(c change) bool { return c.jump })
+	if c, ok := allowanceChange(sc, jumps); ok {
+		list = append(list, c)
 	}
 	return list
 }

@@ -1,104 +1,28 @@
 package story
 
 import (
-	"cmp"
+	"fmt"
+	"time"
+
 	"driftlock/clock"
 	"driftlock/redlock"
-	"driftlock/sim/explain"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
-	"fmt"
-	"slices"
-	"time"
 )
-
-// A Line is one sentence of a story.
-type Line struct {
-	Step   int    `json:"step"` // the event that it describes; 0: no machine notices it
-	At     int64  `json:"at"`   // true time in nanoseconds
-	Text   string `json:"text"`
-	Detail bool   `json:"detail,omitempty"` // the story can be understood without it
-	Broken bool   `json:"broken,omitempty"` // a promise breaks here
-}
-
-// Lines returns what happened in a run: every event and, between them, what no machine notices,
-// such as the end of a lock.
-func Lines(h *history.History, v verdict.Verdict) []Line {
-	lines := slices.Concat(faults(h), ends(h, v))
-	t := formatter{h: h, v: v, attempts: map[process]int{}}
-	for i, e := range h.All {
-		text, detail := t.event(e)
-		lines = append(lines, Line{Step: i + 1, At: e.At, Text: clean(text), Detail: detail})
-	}
-	for _, x := range v.Violations {
-		lines = append(lines, Line{At: x.At, Text: clean(fmt.Sprintf("BROKEN %v: %s", x.Invariant, x.Text)), Broken: true})
-	}
-	if n := h.Len(); n > 0 && h.All[n-1].Kind == history.Failed { // nothing came after that
-		lines = slices.DeleteFunc(lines, func(l Line) bool { return l.At > h.End })
-	}
-	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Compare(a.At, b.At) })
-	return lines
-}
-
-func faults(h *history.History) (lines []Line) {
-	for _, f := range explain.Faults(h.Scenario) {
-		if int64(f.At) <= h.End {
-			lines = append(lines, Line{At: int64(f.At), Text: clean(f.Text)})
-		}
-	}
-	return lines
-}
-
-// ends returns when holders stopped trusting their locks, and when servers dropped the keys,
-// unless the holder had released them.
-func ends(h *history.History, v verdict.Verdict) (lines []Line) {
-	holder := map[string]string{}
-	for _, l := range v.Leases {
-		holder[l.Owner] = l.Client
-		if l.RanOut() || l.Margin() < 0 {
-			lines = append(lines, Line{At: l.TrustEnds, Text: clean(fmt.Sprintf("%s no longer trusts its lock on %q", l.Client, l.Key))})
-		}
-	}
-	type end struct {
-		at         int64
-		owner, key string
-		how        verdict.BlockEnd
-	}
-	servers := map[end][]string{}
-	var order []end
-	for _, b := range v.Blocks {
-		e := end{b.To, b.Owner, b.Key, b.Ends}
-		if b.Ends == verdict.Freed || holder[b.Owner] == "" && len(v.Leases) > 0 || b.To == scenario.Never {
-			continue
-		}
-		if servers[e] == nil {
-			order = append(order, e)
-		}
-		servers[e] = append(servers[e], h.Scenario.Place(b.Node))
-	}
-	for _, e := range order {
-		what := fmt.Sprintf("the key %q", e.key)
-		if client := holder[e.owner]; client != "" {
-			what = fmt.Sprintf("%s's lock on %q", client, e.key)
-		}
-		lines = append(lines, Line{At: e.at, Text: clean(fmt.Sprintf("%s is gone from %s: %v", what, scenario.Names(servers[e]), e.how))})
-	}
-	return lines
-}
 
 type process struct{ client, proc int16 }
 
-// A formatter writes events as sentences. It must get them in their order.
+// A formatter writes events as sentences.
 type formatter struct {
 	h        *history.History
 	v        verdict.Verdict
 	attempts map[process]int // since the process called Acquire
 }
 
-// event returns the sentence of an event, and whether it is a detail.
-func (t *formatter) event(e history.Event) (text string, detail bool) {
+// count notes the attempts of each call of Acquire. It must get every event, in order.
+func (t *formatter) count(e *history.Event) {
 	who := process{e.Client, e.Proc}
 	switch {
 	case e.Kind == history.Wanted:
@@ -106,14 +30,34 @@ func (t *formatter) event(e history.Event) (text string, detail bool) {
 	case e.Kind == history.Asked && node.Acquires(e.Op):
 		t.attempts[who]++
 	}
-	if text = t.lock(e); text != "" {
-		return t.client(e) + " " + text, false
+}
+
+// isDetail reports whether a trace can be understood without an event.
+func (t *formatter) isDetail(e *history.Event) bool {
+	switch e.Kind {
+	case history.Started, history.Read, history.Slept, history.Sent, history.Dropped, history.Answered,
+		history.Heard, history.GaveUp, history.Faulted, history.Healed, history.Holds, history.Over:
+		return true
+	case history.Executed:
+		return len(t.v.Leases) > 0
+	case history.Ended, history.Released:
+		return e.Note == 0
+	case history.Asked:
+		return e.Op != node.OpDelete
+	}
+	return false
+}
+
+// event returns the sentence of an event.
+func (t *formatter) event(e history.Event) string {
+	if text := t.lock(e); text != "" {
+		return t.client(e) + " " + text
 	}
 	if e.Kind == history.Executed && len(t.v.Leases) == 0 { // the clients have locks of their own
-		return t.command(e), false
+		return t.command(e)
 	}
-	if text = t.message(e); text != "" {
-		return text, !(e.Kind == history.Wrote || e.Kind == history.Stored)
+	if text := t.message(e); text != "" {
+		return text
 	}
 	return t.rest(e)
 }
@@ -141,7 +85,7 @@ func (t *formatter) lock(e history.Event) string {
 		if from != "" {
 			from = " from " + from
 		}
-		return fmt.Sprintf("gets the lock on %s%s, and trusts it %s", key, from, trust(e))
+		return fmt.Sprintf("gets the lock on %s%s, valid %s", key, from, trust(e))
 	case history.Refused:
 		tries := ""
 		if n := t.attempts[process{e.Client, e.Proc}]; n > 1 {
@@ -149,7 +93,7 @@ func (t *formatter) lock(e history.Event) string {
 		}
 		return fmt.Sprintf("does not get the lock on %s%s: %s", key, tries, note)
 	case history.Extended:
-		return fmt.Sprintf("extends its lock on %s, and trusts it %s", key, trust(e))
+		return fmt.Sprintf("extends its lock on %s, valid %s", key, trust(e))
 	case history.Unextended:
 		return fmt.Sprintf("cannot extend its lock on %s: %s", key, note)
 	case history.Releasing:
@@ -165,7 +109,7 @@ func (t *formatter) lock(e history.Event) string {
 		}
 		return fmt.Sprintf("learns that it lost its lock on %s: %s", key, note)
 	case history.Fenced:
-		return fmt.Sprintf("has fence number %d for %s", e.Value, key)
+		return fmt.Sprintf("has fencing token %d for %s", e.Value, key)
 	}
 	return ""
 }
@@ -202,6 +146,9 @@ func (t *formatter) message(e history.Event) string {
 	case history.Dropped:
 		return fmt.Sprintf("%s is down and drops a message from %s", server, client)
 	case history.Answered:
+		if e.Note != 0 { // a push
+			return fmt.Sprintf("%s sends %s to %s%s", server, t.h.Text(e.Note), client, way)
+		}
 		return fmt.Sprintf("%s sends its answer to %s%s", server, client, way)
 	case history.Heard:
 		if e.Op == node.OpCommand {
@@ -216,7 +163,7 @@ func (t *formatter) message(e history.Event) string {
 		if e.Status == redlock.Done {
 			return fmt.Sprintf("%s accepts the write of %s", server, client)
 		}
-		return fmt.Sprintf("%s refuses the write of %s: it has seen a higher fence number than %d", server, client, e.Value)
+		return fmt.Sprintf("%s refuses the write of %s: it has seen a higher fencing token than %d", server, client, e.Value)
 	}
 	return ""
 }
@@ -238,7 +185,7 @@ func outcome(s redlock.Status) string {
 	case redlock.Gone:
 		return "the key is gone"
 	case redlock.Others:
-		return "somebody else has the lock"
+		return "another client has the key"
 	case redlock.Ours:
 		return "done already"
 	}
@@ -246,49 +193,46 @@ func outcome(s redlock.Status) string {
 }
 
 // rest returns the sentence of any other event.
-func (t *formatter) rest(e history.Event) (text string, detail bool) {
+func (t *formatter) rest(e history.Event) string {
 	who, note := t.client(e), t.h.Text(e.Note)
 	if who == "" && e.Node >= 0 {
 		who = t.h.Scenario.Place(int(e.Node))
 	}
 	switch e.Kind {
 	case history.Started:
-		return who + " starts", true
+		return who + " starts"
 	case history.Ended:
 		if note != "" {
-			return who + " ends: " + note, false
+			return who + " ends: " + note
 		}
-		return who + " ends", true
+		return who + " ends"
 	case history.Read:
-		return fmt.Sprintf("%s reads its clock: %v", who, clock.Duration(e.Local)), true
+		return fmt.Sprintf("%s reads its clock: %v", who, clock.Duration(e.Local))
 	case history.Slept:
-		return fmt.Sprintf("%s sleeps for %v", who, clock.Duration(e.Value)), true
+		return fmt.Sprintf("%s sleeps for %v", who, clock.Duration(e.Value))
 	case history.Asked:
-		return fmt.Sprintf("%s asks all servers: %s %q", who, node.OpName(e.Op), t.h.Text(e.Key)), e.Op != node.OpDelete
+		return fmt.Sprintf("%s asks all servers: %s %q", who, node.OpName(e.Op), t.h.Text(e.Key))
 	case history.Noted:
-		return who + " logs: " + note, false
+		return who + " logs: " + note
 	case history.Failed:
-		return who + " FAILS: " + note, false
+		return who + " FAILS: " + note
 	case history.Due:
-		return fmt.Sprintf("the job %q is due on %s", t.h.Text(e.Key), who), false
+		return fmt.Sprintf("the job %q is due on %s", t.h.Text(e.Key), who)
 	case history.Ran:
-		return fmt.Sprintf("%s runs the job %q", who, t.h.Text(e.Key)), false
+		return fmt.Sprintf("%s runs the job %q", who, t.h.Text(e.Key))
 	case history.Used:
 		if e.Status != redlock.Done {
-			return fmt.Sprintf("%s is refused by %s, which has seen a higher fence number than %d", who, note, e.Value), false
+			return fmt.Sprintf("%s is refused by %s, which has seen a higher fencing token than %d", who, note, e.Value)
 		}
-		return who + " writes to " + note, false
+		return who + " writes to " + note
 	case history.Faulted:
-		return fmt.Sprintf("%s: a fault begins (%s)", who, t.h.Scenario.Faults[e.Value].Kind), true
+		return fmt.Sprintf("%s: a fault begins (%s)", who, t.h.Scenario.Faults[e.Value].Kind)
 	case history.Healed:
-		return fmt.Sprintf("%s: the fault is over (%s)", who, t.h.Scenario.Faults[e.Value].Kind), true
+		return fmt.Sprintf("%s: the fault is over (%s)", who, t.h.Scenario.Faults[e.Value].Kind)
 	case history.Holds:
-		return fmt.Sprintf("%s still has the key %q", who, t.h.Text(e.Key)), true
+		return fmt.Sprintf("%s still has the key %q", who, t.h.Text(e.Key))
 	case history.Released:
-		return who + " has released its lock", true
+		return who + " has released its lock"
 	}
-	return "the run ends", true
+	return "the run ends"
 }
-
-// Seconds returns when it happened, in seconds of true time.
-func (l Line) Seconds() string { return seconds(l.At, 6) }

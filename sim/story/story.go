@@ -5,15 +5,18 @@
 package story
 
 import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"driftlock/redlock"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
-	"fmt"
-	"io"
-	"strings"
-	"unicode"
-	"unicode/utf8"
 )
 
 // Summary writes who took part and what broke. If why is not nil, it also writes the reasons.
@@ -22,7 +25,18 @@ func Summary(w io.Writer, sc scenario.Scenario, v verdict.Verdict, why *explain.
 	if v.OK() {
 		head = "OK:      "
 	}
-	for _, l := range append([]explain.Paragraph{{Head: "With:    ", Text: with(sc, v)}, {Head: head, Text: Headline(v)}}, Reasons(v, why)...) {
+	first := []explain.Paragraph{{Head: "With:    ", Text: Setup(sc, v)}, {Head: head, Text: Headline(v)}}
+	return paragraphs(w, append(first, Reasons(v, why)...))
+}
+
+// Explanation writes what [Summary] leaves out if it has no explanation. So a verdict can be printed at once,
+// and its explanation, which takes several more runs, when it is ready.
+func Explanation(w io.Writer, why *explain.Explanation) error {
+	return paragraphs(w, why.Paragraphs())
+}
+
+func paragraphs(w io.Writer, list []explain.Paragraph) error {
+	for _, l := range list {
 		if err := Para(w, l.Head, l.Text); err != nil {
 			return err
 		}
@@ -30,8 +44,8 @@ func Summary(w io.Writer, sc scenario.Scenario, v verdict.Verdict, why *explain.
 	return nil
 }
 
-// with lists the machines and the settings of the lock.
-func with(sc scenario.Scenario, v verdict.Verdict) string {
+// Setup lists the machines and the settings of the lock.
+func Setup(sc scenario.Scenario, v verdict.Verdict) string {
 	clients, places := sc.Machines()
 	var ttls []string
 	for _, ttl := range v.TTLs {
@@ -40,7 +54,16 @@ func with(sc scenario.Scenario, v verdict.Verdict) string {
 	if ttls == nil { // nobody asked for a lock
 		ttls = []string{sc.Lock.TTL.String()}
 	}
-	return fmt.Sprintf("%s; %s; %s; drift factor %s", several("client", clients), several("Redis server", places[:len(sc.Nodes)]), several("TTL", ttls), sc.Lock.Factor)
+	parts := []string{
+		several("client", clients),
+		several("Redis server", places[:len(sc.Nodes)]),
+		several("TTL", ttls),
+		"drift factor " + sc.Lock.Factor,
+	}
+	if time.Duration(sc.Lock.Buffer) != redlock.DefaultDriftBuffer {
+		parts = append(parts, "drift buffer "+sc.Lock.Buffer.String())
+	}
+	return strings.Join(parts, "; ")
 }
 
 func several(what string, names []string) string {
@@ -50,16 +73,16 @@ func several(what string, names []string) string {
 	return what + " " + strings.Join(names, ", ")
 }
 
-// Headline returns the worst broken promise or, if all held, how close it was.
+// Headline returns the worst violation or, if there is none, how close it was.
 func Headline(v verdict.Verdict) string {
 	if !v.OK() {
 		return v.Worst().Text + "."
 	}
 	l, ok := closest(v)
 	if !ok {
-		return "Nobody got a lock, so the run shows nothing."
+		return "No lock was granted, so the run shows nothing."
 	}
-	text := "Nobody used a lock for longer than the servers kept its key."
+	text := "No invariant was violated."
 	if l.RanOut() && l.ExclusionEnds != scenario.Never {
 		text += fmt.Sprintf(" The closest was %s on %q, with %v to spare.", l.Client, l.Key, verdict.Near(int64(l.Margin()), int64(l.Margin().Abs())))
 	}
@@ -101,20 +124,25 @@ func closest(v verdict.Verdict) (best verdict.Lease, ok bool) {
 // Story writes what happened, with a sentence for each step that matters. If all is true, it
 // writes every event on a line that begins with its step.
 func Story(w io.Writer, h *history.History, v verdict.Verdict, all bool) error {
+	return Trace(w, h, v, Filter{All: all})
+}
+
+// Trace is [Story] for the lines that a filter selects.
+func Trace(w io.Writer, h *history.History, v verdict.Verdict, f Filter) error {
 	if about := h.Scenario.About; about != "" {
 		if err := Para(w, "", about); err != nil {
 			return err
 		}
 		fmt.Fprintln(w)
 	}
-	for _, l := range Lines(h, v) {
+	for l := range Select(h, v, f) {
 		var err error
 		switch {
-		case all && l.Step == 0:
+		case f.All && l.Step == 0:
 			_, err = fmt.Fprintf(w, "%-7s%14s  %s\n", "", seconds(l.At, 9), l.Text)
-		case all:
+		case f.All:
 			_, err = fmt.Fprintf(w, "#%-6d%14s  %s\n", l.Step, seconds(l.At, 9), l.Text)
-		case !l.Detail:
+		default:
 			err = Para(w, fmt.Sprintf("%10s  ", seconds(l.At, 6)), l.Text)
 		}
 		if err != nil {

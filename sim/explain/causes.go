@@ -1,0 +1,146 @@
+package explain
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+)
+
+// An experiment reruns a failure without some of its scenario's deviations.
+type experiment struct {
+	Failure
+	sc       scenario.Scenario  // without what began after the failure
+	outcomes map[string]outcome // by the scenario's text: a long run takes seconds
+}
+
+type outcome struct {
+	at     int64
+	failed bool
+}
+
+func newExperiment(f Failure, sc scenario.Scenario) *experiment {
+	x := &experiment{Failure: f, sc: sc, outcomes: map[string]outcome{}}
+	past := sc.Clone()
+	past.Faults = slices.DeleteFunc(past.Faults, func(g scenario.Fault) bool { return int64(g.At) > f.At })
+	past.Network.Cuts = slices.DeleteFunc(past.Network.Cuts, func(c network.Cut) bool { return int64(c.At) > f.At })
+	trimmed := len(past.Faults) < len(sc.Faults) || len(past.Network.Cuts) < len(sc.Network.Cuts)
+	if trimmed && x.failsAboutThen(past) { // the deadline of a liveness check may depend on later faults
+		x.sc = past
+	}
+	return x
+}
+
+func (x *experiment) run(sc scenario.Scenario) outcome {
+	text := string(sc.AppendJSON(nil))
+	o, known := x.outcomes[text]
+	if !known {
+		o.at, o.failed = x.Rerun(sc)
+		x.outcomes[text] = o
+	}
+	return o
+}
+
+// failsThen reports whether a scenario has the failure at the very same instant.
+func (x *experiment) failsThen(sc scenario.Scenario) bool {
+	return x.run(sc) == outcome{at: x.At, failed: true}
+}
+
+// failsAboutThen reports whether a scenario has the failure, and not much later. A harmless deviation may
+// shift it by one backoff and some drift. A failure after that is another one, with causes of its own.
+func (x *experiment) failsAboutThen(sc scenario.Scenario) bool {
+	slack := int64(sc.Lock.Retry.Max + sc.Lock.TTL/20)
+	o := x.run(sc)
+	return o.failed && o.at-slack <= x.At
+}
+
+// causes returns the deviations of sc that the failure needs. Those that have no effect on it go first, so
+// that none of them can stand in for a real cause.
+func (x *experiment) causes(sc scenario.Scenario) []change {
+	sc = minimize(sc, x.failsThen)
+	sc = minimize(sc, x.failsAboutThen)
+	needed := deviations(sc)
+	if len(needed) > 0 && x.run(without(sc, needed)).failed {
+		return nil // they only decide when the code fails
+	}
+	return needed
+}
+
+// minimize removes deviations, the latest first, for as long as the scenario still fails.
+func minimize(sc scenario.Scenario, fails func(scenario.Scenario) bool) scenario.Scenario {
+	for removed := true; removed; {
+		removed = false
+		all := deviations(sc)
+		slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(b.at, a.at) })
+		for _, d := range all {
+			if !has(deviations(sc), d) {
+				continue // it went with another that reads the same
+			}
+			if smaller := without(sc, []change{d}); fails(smaller) {
+				sc, removed = smaller, true
+			}
+		}
+	}
+	return sc
+}
+
+// describe returns the text of each cause, with what would have had the same effect in its place.
+func (x *experiment) describe(needed []change) []string {
+	substitutes := make([]string, len(needed))
+	uses := map[string]int{}
+	for i, cause := range needed {
+		substitutes[i] = x.substitute(cause, needed)
+		uses[substitutes[i]]++
+	}
+	texts := make([]string, len(needed))
+	for i, cause := range needed {
+		texts[i] = cause.text
+		// "A or D, and B or D" would say that D alone is enough, when it takes any two of the three.
+		if s := substitutes[i]; s != "" && uses[s] == 1 {
+			texts[i] += s + " (one of these was enough)"
+		}
+	}
+	return texts
+}
+
+// substitute names what brings the failure about just as early without one of its causes, as ", or ...".
+// A bug has no substitute, because it must be repaired anyway.
+func (x *experiment) substitute(cause change, needed []change) (text string) {
+	if cause.bug || cause.usual {
+		return ""
+	}
+	sc := x.sc
+	for gone := []change{cause}; ; {
+		sc = without(sc, gone)
+		if o := x.run(sc); !o.failed || o.at > x.At {
+			return text
+		}
+		gone = slices.DeleteFunc(x.causes(sc), func(c change) bool { return has(needed, c) })
+		if len(gone) == 0 {
+			return text
+		}
+		var names []string
+		for _, g := range gone {
+			names = append(names, g.text)
+		}
+		text += ", or " + strings.Join(names, " with ")
+	}
+}
+
+// without returns the scenario without some of its deviations.
+func without(sc scenario.Scenario, gone []change) scenario.Scenario {
+	for {
+		all := deviations(sc)
+		i := slices.IndexFunc(all, func(c change) bool { return has(gone, c) })
+		if i < 0 {
+			return sc
+		}
+		sc = all[i].changed(sc)
+	}
+}
+
+func has(list []change, c change) bool {
+	return slices.ContainsFunc(list, func(o change) bool { return o.text == c.text })
+}

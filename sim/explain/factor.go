@@ -1,0 +1,88 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/redlock"
+	"driftlock/sim/scenario"
+)
+
+// A drift factor is calculated from a bound on the clocks (docs/drift-math.md), and not searched for:
+// the smallest one that saves a run depends on its timing, and on which of its clocks survived shrinking.
+
+const (
+	million       = 1_000_000
+	billion       = 1_000_000_000
+	largestFactor = billion * 9 / 10 // beyond it a lock is of no use
+	crystalPPM    = 100              // an ordinary oscillator: no advice assumes better clocks
+	defaultBuffer = clock.Duration(redlock.DefaultDriftBuffer)
+)
+
+// allowanceChange returns the drift factor or buffer that covers the clock bound of a scenario, if there is
+// one. It covers jumps only on request, because the result then depends on the TTL.
+func allowanceChange(sc scenario.Scenario, jumps bool) (c change, ok bool) {
+	bound := sc.ClockBound.Including(&sc)
+	if !jumps {
+		bound.Jump = 0
+	}
+	ttl := slices.Min(sc.TTLs(nil))
+	current, err := scenario.FactorPPB(sc.Lock.Factor)
+	if err != nil || bound.DriftPPM >= million || time.Duration(bound.Jump) >= ttl {
+		return change{}, false
+	}
+	bound.DriftPPM = max(roundUp(bound.DriftPPM, 1000), crystalPPM)
+	setBuffer := func(sc *scenario.Scenario) { sc.Lock.Buffer = max(sc.Lock.Buffer, defaultBuffer) }
+	if smallestFactor(bound, ttl) <= current {
+		text := fmt.Sprintf("a drift buffer of %v (redlock.WithClockDriftBuffer)", defaultBuffer)
+		return change{text: text, make: setBuffer}, sc.Lock.Buffer < defaultBuffer
+	}
+
+	// Where it costs at most 0.001, the factor also covers the millisecond that is the buffer's job.
+	padded := bound
+	padded.Jump += clock.Duration(min(time.Millisecond, ttl/1000))
+	ppb := max(roundUp(smallestFactor(padded, ttl), 100), redlock.DefaultDriftPPB)
+	factor := decimal(ppb, billion)
+	c.text = fmt.Sprintf("a drift factor of %s (redlock.WithClockDriftFactor): with the default drift buffer it covers %s",
+		factor, describeBound(bound, ttl))
+	c.make = func(sc *scenario.Scenario) {
+		sc.Lock.Factor = factor
+		setBuffer(sc)
+	}
+	return c, ppb <= largestFactor
+}
+
+// smallestFactor returns 1 − (slowest/fastest)·(1 − jump/TTL) in parts per billion, rounded up.
+func smallestFactor(b scenario.ClockBound, ttl time.Duration) int64 {
+	afterJump := billion - redlock.DriftFactor(ttl, time.Duration(b.Jump))
+	return billion - clock.Ratio(max(1, million-b.DriftPPM), million+b.DriftPPM).Elapsed(afterJump)
+}
+
+func describeBound(b scenario.ClockBound, ttl time.Duration) string {
+	drift := fmt.Sprintf("%d ppm", b.DriftPPM)
+	if b.DriftPPM >= 1000 {
+		drift = decimal(b.DriftPPM, million/100) + " %"
+	}
+	text := "every clock within ±" + drift + " of true time"
+	if b.Jump > 0 {
+		text += fmt.Sprintf(", and server clocks that also jump by %s in all, for a TTL of %s or more",
+			scenario.Span(b.Jump), scenario.Span(clock.Duration(ttl)))
+	}
+	return text
+}
+
+// roundUp rounds n up until its significant digits are at most limit: 100 leaves two.
+func roundUp(n, limit int64) int64 {
+	unit := int64(1)
+	for n/unit >= limit {
+		unit *= 10
+	}
+	return (n + unit - 1) / unit * unit
+}
+
+func decimal(n, unit int64) string {
+	return strconv.FormatFloat(float64(n)/float64(unit), 'f', -1, 64)
+}

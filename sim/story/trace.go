@@ -1,0 +1,146 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"driftlock/sim/explain"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+	"driftlock/sim/verdict"
+)
+
+// A Line is one sentence of a trace.
+type Line struct {
+	Step   int    `json:"step"` // the event that it describes; 0: no machine notices it
+	At     int64  `json:"at"`   // true time in nanoseconds
+	Text   string `json:"text"`
+	Detail bool   `json:"detail,omitempty"` // the trace can be understood without it
+	Broken bool   `json:"broken,omitempty"` // an invariant is violated here
+}
+
+// Seconds returns when it happened, in seconds of true time.
+func (l Line) Seconds() string { return seconds(l.At, 6) }
+
+// A Filter selects lines of a trace. The zero Filter selects the steps that matter, of the whole run.
+type Filter struct {
+	From, Until         time.Duration // in true time, both included; an Until of 0 means no limit
+	FirstStep, LastStep int           // the same in steps
+	All                 bool          // details too
+}
+
+func (f Filter) includesStep(step int) bool {
+	return step >= f.FirstStep && (f.LastStep == 0 || step <= f.LastStep)
+}
+
+// amongSteps reports whether an instant lies within the filter's steps.
+func (f Filter) amongSteps(h *history.History, at int64) bool {
+	before := f.FirstStep > h.Len() || (f.FirstStep > 1 && at < h.Event(f.FirstStep).At)
+	after := 0 < f.LastStep && f.LastStep < h.Len() && at > h.Event(f.LastStep).At
+	return !before && !after
+}
+
+func (f Filter) includes(at int64) bool {
+	return at >= int64(f.From) && (f.Until == 0 || at <= int64(f.Until))
+}
+
+// Lines returns the whole trace of a run. For a long run use [Select].
+func Lines(h *history.History, v verdict.Verdict) []Line {
+	return slices.Collect(Select(h, v, Filter{All: true}))
+}
+
+// Select yields what happened in a run, in order: its events and, between them, what no machine notices,
+// such as the expiry of a key. It formats only the events that it yields.
+func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
+	return func(yield func(Line) bool) {
+		pending := unnoticed(h, v, f)
+		t := formatter{h: h, v: v, attempts: map[process]int{}}
+		for step := 1; step <= h.Len(); step++ {
+			e := h.Event(step)
+			t.count(&e)
+			detail := t.isDetail(&e)
+			if !f.includes(e.At) || !f.includesStep(step) || (detail && !f.All) {
+				continue
+			}
+			for ; len(pending) > 0 && pending[0].precedes(e.At); pending = pending[1:] {
+				if !yield(pending[0]) {
+					return
+				}
+			}
+			if !yield(Line{Step: step, At: e.At, Text: clean(t.event(e)), Detail: detail}) {
+				return
+			}
+		}
+		slices.Values(pending)(yield)
+	}
+}
+
+// precedes reports whether a line comes before the events of an instant. A violation follows them.
+func (l Line) precedes(at int64) bool { return l.At < at || (l.At == at && !l.Broken) }
+
+// unnoticed returns the lines that belong to no event, in order.
+func unnoticed(h *history.History, v verdict.Verdict, f Filter) []Line {
+	lines := slices.Concat(faults(h), ends(h, v, f))
+	for _, x := range v.Violations {
+		text := fmt.Sprintf("VIOLATION %v: %s", x.Invariant, x.Text)
+		lines = append(lines, Line{At: x.At, Text: clean(text), Broken: true})
+	}
+	aborted := h.Len() > 0 && h.Event(h.Len()).Kind == history.Failed // nothing came after that
+	lines = slices.DeleteFunc(lines, func(l Line) bool {
+		return !f.includes(l.At) || !f.amongSteps(h, l.At) || (aborted && l.At > h.End)
+	})
+	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Compare(a.At, b.At) })
+	return lines
+}
+
+func faults(h *history.History) (lines []Line) {
+	for _, f := range explain.Faults(h.Scenario) {
+		if int64(f.At) <= h.End {
+			lines = append(lines, Line{At: int64(f.At), Text: clean(f.Text)})
+		}
+	}
+	return lines
+}
+
+// ends returns when holders stopped trusting their locks, and when servers dropped the keys,
+// unless the holder had released them.
+func ends(h *history.History, v verdict.Verdict, f Filter) (lines []Line) {
+	holder := map[string]string{}
+	for _, l := range v.Leases {
+		holder[l.Owner] = l.Client
+		if l.RanOut() || l.Margin() < 0 {
+			text := fmt.Sprintf("%s no longer trusts its lock on %q", l.Client, l.Key)
+			lines = append(lines, Line{At: l.TrustEnds, Text: clean(text)})
+		}
+	}
+	type end struct {
+		at         int64
+		owner, key string
+		how        verdict.BlockEnd
+	}
+	servers := map[end][]string{}
+	var order []end
+	for _, b := range v.Blocks {
+		e := end{b.To, b.Owner, b.Key, b.Ends}
+		neverGranted := holder[b.Owner] == "" && len(v.Leases) > 0
+		if b.Ends == verdict.Freed || neverGranted || b.To == scenario.Never || !f.includes(b.To) {
+			continue
+		}
+		if servers[e] == nil {
+			order = append(order, e)
+		}
+		servers[e] = append(servers[e], h.Scenario.Place(b.Node))
+	}
+	for _, e := range order {
+		what := fmt.Sprintf("the key %q", e.key)
+		if client := holder[e.owner]; client != "" {
+			what = fmt.Sprintf("%s's lock on %q", client, e.key)
+		}
+		text := fmt.Sprintf("%s is gone from %s: %v", what, scenario.Names(servers[e]), e.how)
+		lines = append(lines, Line{At: e.at, Text: clean(text)})
+	}
+	return lines
+}
