@@ -1,0 +1,62 @@
+package release
+
+import (
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/exp/apidiff"
+	"golang.org/x/tools/go/packages"
+)
+
+// importable are the folders of the modules that users import.
+var importable = []string{".", "redlock/otel"}
+
+func TestExportedNames(t *testing.T) {
+	eachRelease(t, func(t *testing.T, released tree) {
+		for _, dir := range importable {
+			for _, change := range apidiff.ModuleChanges(released.api(t, dir), current.api(t, dir)).Changes {
+				if !change.Compatible {
+					t.Error(change.Message)
+				}
+			}
+		}
+	})
+}
+
+// api loads the public packages of the module in dir.
+func (tr tree) api(t *testing.T, dir string) *apidiff.Module {
+	t.Helper()
+	config := &packages.Config{Dir: filepath.Join(string(tr), dir), Mode: packages.NeedName | packages.NeedTypes}
+	loaded, err := packages.Load(config, "./...")
+	check(t, err)
+	if len(loaded) == 0 || packages.PrintErrors(loaded) > 0 {
+		t.Fatalf("%s does not compile", config.Dir)
+	}
+	module := &apidiff.Module{Path: path.Join("driftlock", dir)}
+	for _, p := range loaded {
+		internal := slices.Contains(strings.Split(p.PkgPath, "/"), "internal")
+		if !internal && p.Name != "main" {
+			module.Packages = append(module.Packages, p.Types)
+		}
+	}
+	return module
+}
+
+// TestKeptPrograms compiles programs that were written against a release, with their tests. It sees what
+// apidiff does not: a change behind an alias.
+func TestKeptPrograms(t *testing.T) {
+	const programs = "./testdata/programs/..."
+	if succeed(t, ".", "go", "list", programs) == "" {
+		t.Fatal("no programs are kept")
+	}
+	succeed(t, ".", "go", "vet", "-atomic", programs) // one analyzer, because only the type check matters
+}
+
+// TestTestFlags checks the flags that package simtest gives to a user's test binary.
+func TestTestFlags(t *testing.T) {
+	succeed(t, ".", "go", "test", "./testdata/programs/1258cc0/simtest", "-run=^$",
+		"-driftlock.html=run.html", "-rapid.checks=1", "-rapid.seed=1", "-rapid.shrinktime=1s")
+}

@@ -1,0 +1,46 @@
+package release
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestScenarioFiles checks that today's replay reads each value of a scenario as a release does. The files are
+// the release's catalogue, which has every kind of fault, and those that its commands and tests wrote.
+func TestScenarioFiles(t *testing.T) {
+	eachRelease(t, func(t *testing.T, released tree) {
+		kept := glob(t, "testdata/files/*/scenario-*.json")
+		for _, file := range append(kept, released.catalogue(t)...) {
+			got := leaves(t, succeed(t, ".", current.replay(t), "run", file, "--print"))
+			for path, want := range leaves(t, succeed(t, ".", released.replay(t), "run", file, "--print")) {
+				if got[path] != want {
+					t.Errorf("%s: %s is %q, was %q", filepath.Base(file), path, got[path], want)
+				}
+			}
+		}
+	})
+}
+
+// TestCatalogueNames checks that the name of each scenario of a release is still an argument of run.
+func TestCatalogueNames(t *testing.T) {
+	eachRelease(t, func(t *testing.T, released tree) {
+		for _, file := range released.catalogue(t) {
+			succeed(t, ".", current.replay(t), "run", strings.TrimSuffix(filepath.Base(file), ".json"), "--print")
+		}
+	})
+}
+
+func (tr tree) catalogue(t *testing.T) []string {
+	return glob(t, filepath.Join(string(tr), "testdata/scenarios/*.json"))
+}
+
+// glob returns the files that match a pattern, of which there must be some.
+func glob(t *testing.T, pattern string) []string {
+	t.Helper()
+	files, err := filepath.Glob(pattern)
+	if len(files) == 0 {
+		t.Fatalf("no file matches %s: %v", pattern, err)
+	}
+	return files
+}
