@@ -34,7 +34,7 @@ import (
 
 // simulated lists the packages that run in a simulation.
 var simulated = []string{
-	"clock", "redlock", "sim/cluster", "sim/draw", "sim/flawed", "sim/history", "sim/machine", "sim/network", "sim/node", "sim/queue",
+	"clock", "redlock", "sim/cluster", "sim/draw", "sim/flawed", "sim/history", "sim/internal/rules", "sim/machine", "sim/network", "sim/node", "sim/queue",
 	"sim/scenario", "sim/space", "sim/spell", "sim/verdict", "sim/world",
 }
 

@@ -7,6 +7,7 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/rules"
 	"driftlock/sim/scenario"
 	"errors"
 	"fmt"
@@ -25,6 +26,7 @@ type options struct {
 	locker   func(p *Process) redlock.Locker
 	panics   func(Panic)
 	driver   func(w *World) Driver
+	rules    rules.Rules
 	most     int           // events
 	patience time.Duration // stuckAfter, except in tests
 }
@@ -128,7 +130,7 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 		w = nil
 	}
 	if w == nil {
-		w = &World{Cluster: new(cluster.Cluster), locker: r.opts.locker}
+		w = &World{Cluster: new(cluster.Cluster), locker: r.opts.locker, rules: r.opts.rules}
 		w.driver = r.opts.driver(w)
 	}
 	w.Scenario = sc

@@ -4,6 +4,7 @@ package world
 import (
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
+	"driftlock/sim/internal/rules"
 	"driftlock/sim/queue"
 	"fmt"
 	"slices"
@@ -20,6 +21,7 @@ type World struct {
 	failure   *Panic
 	stopped   bool                            // the run ends early: a process has failed, say
 	locker    func(p *Process) redlock.Locker // the user's own lock, if any
+	rules     rules.Rules                     // what the test has said about its code
 
 	mu     sync.Mutex // guards shared, and what goroutines of one process share
 	shared map[string]func() any
