@@ -62,6 +62,14 @@ const (
 	Due                             // a scheduled job was due; Key: its name; Value: the number of the tick
 	Ran                             // a process runs the job that was due last; Key: its name
 	Failed                          // a client's code panicked or ended the test, and so the run; Note: why
+
+	Named   // the test says that keys are locks; Key: their pattern
+	Writing // a process began a write that takes time and can't be taken back; Note: the resource
+
+	// Entered: a process entered its Nth critical section. Key: its name; Value: the true time of the call, which
+	// may have waited for the end of a pause; Status: Done if a pause is no excuse for an overlap.
+	Entered
+	Left // a process left its Nth critical section; Key: its name
 )
 
 // These values of Sent, Answered and Wrote are not times.
@@ -72,7 +80,8 @@ const (
 
 // kindNames has the order of the constants.
 var kindNames = strings.Fields(`unknown started ended read slept asked sent executed dropped answered heard gave-up granted refused
-	extended unextended releasing released lost faulted healed holds wanted fenced wrote stored noted over used due ran failed`)
+	extended unextended releasing released lost faulted healed holds wanted fenced wrote stored noted over used due ran failed
+	named writing entered left`)
 
 // String returns a word such as "granted".
 func (k EventKind) String() string {

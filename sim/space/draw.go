@@ -197,6 +197,7 @@ func (d *draft) clocks() {
 		drift := (life - trust) * (10 + pick(d, "beyond", d.sp.beyond[0], d.sp.beyond[1:]...))
 		d.spread(max(10*life-drift, life), 10*life)
 	} else {
+		d.sc.ClockBound.DriftPPM = int64((d.sp.bound + clock.PPM - 1) / clock.PPM)
 		d.slow, d.fast = (-d.sp.bound).Rate(), d.sp.bound.Rate()
 	}
 	for i := range d.sc.Clients {

@@ -112,6 +112,9 @@ func (d *draft) fault(label, class string, m *scenario.Node, at clock.Duration) 
 		f.By = lasts
 	case "evict":
 		f.Key = "k"
+		if d.sp.workload {
+			f.Key = "*" // the code has keys of its own
+		}
 	case "step": // as far as the lock allows if no clock drifts, or anything
 		f.By = pick(d, label+".by", max(d.ttl-d.trust, 1), lasts, -lasts)
 	case "rate": // as much as chrony corrects a clock

@@ -54,6 +54,7 @@ func (c *Checker) wanted(e *history.Event) {
 
 // asked notes that a process begins to ask the nodes for something.
 func (c *Checker) asked(e *history.Event) {
+	c.keys[e.Key].reported = true
 	of := &c.owners[e.Owner]
 	switch {
 	case node.Acquires(e.Op):

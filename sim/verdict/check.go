@@ -4,10 +4,11 @@ package verdict
 
 import (
 	"cmp"
-	"driftlock/sim/history"
 	"fmt"
 	"slices"
 	"time"
+
+	"driftlock/sim/history"
 )
 
 // Check finds the promises that a run broke. It knows only the history and its scenario, and
@@ -29,6 +30,9 @@ type Checker struct {
 	asks     []*history.Event // calls of Acquire, and their success
 	writes   []write
 	jobs     []*history.Event // scheduled jobs that were due, and that ran
+	keys     []keyUse         // by key
+	patterns []string         // of the keys that the test has named as locks
+	sections []Lease
 }
 
 // An owner has what is known about one owner value.
@@ -46,13 +50,20 @@ func (c *Checker) Check(h *history.History) *Verdict {
 	for i := range c.Leases {
 		c.Leases[i].ExclusionEnds = c.excluded(&c.Leases[i])
 	}
+	inferred := c.leasesOfKeys()
+	if len(c.Leases) == 0 && len(inferred) == 0 {
+		inferred = c.sections
+	}
+	c.Leases = slices.Grow(c.Leases, len(inferred)) // now, because violations point into it
 	trustedTooLong(c)
 	twoHolders(c)
 	staleWrite(c)
-	writeWithoutLock(c)
 	starvation(c)
 	ranTwice(c)
 	leftoverKey(c)
+	overlappingSections(c)
+	c.Leases = append(c.Leases, inferred...) // the checks above are about what a lock reports
+	writeWithoutLock(c)
 	slices.SortStableFunc(c.Violations, func(a, b Violation) int {
 		// Of one instant, trusted-too-long comes before two-holders, which it causes. Their numbers
 		// have the other order.
@@ -61,6 +72,7 @@ func (c *Checker) Check(h *history.History) *Verdict {
 	if !c.OK() {
 		sc := h.Scenario // code may ask for fence numbers even if the scenario does not
 		sc.Lock.Fencing = sc.Lock.Fencing || slices.ContainsFunc(c.Leases, func(l Lease) bool { return l.fence > 0 })
+		sc.Lock.Fencing = sc.Lock.Fencing || slices.ContainsFunc(c.writes, write.fenced)
 		c.Unmet = Assumptions(&sc, c.TTLs...)
 	}
 	if len(c.clients) == 1 {
@@ -76,6 +88,7 @@ func (c *Checker) reset(h *history.History) {
 		machines: c.machines,
 		h:        h,
 		owners:   append(c.owners[:0], make([]owner, len(h.Texts))...),
+		keys:     append(c.keys[:0], make([]keyUse, len(h.Texts))...),
 		attempts: append(c.attempts[:0], attempt{}),
 		callers:  c.callers[:0],
 		asks:     c.asks[:0],
@@ -87,6 +100,14 @@ func (c *Checker) take(e *history.Event) {
 	switch e.Kind {
 	case history.Executed:
 		c.execute(e)
+		c.askedForKey(e)
+	case history.Named:
+		c.patterns = append(c.patterns, c.h.Text(e.Key))
+	case history.Entered:
+		c.enter(e)
+		c.asks = append(c.asks, e)
+	case history.Left:
+		c.leave(e)
 	case history.Wanted:
 		c.wanted(e)
 	case history.Asked:

@@ -11,6 +11,9 @@ import (
 
 // A Lease is one lock that a client got. Instants are nanoseconds of true time. Something ends
 // at the first nanosecond at which it is over.
+//
+// A key that is named with simtest.LockKeys gives a lease for as long as the servers have it. In a run
+// without any other lease, each critical section (Process.Critical) is one. Both have a margin of 0.
 type Lease struct {
 	Client, Key, Owner string
 	Granted            int64 // Acquire returned
@@ -25,6 +28,7 @@ type Lease struct {
 	extended int64         // when its holder extended it last; 0: never
 	dropped  int64         // when its holder released it, even if it was over, or called Process.Drops
 	fence    int64         // its fence number; 0: none
+	inferred bool          // from a named key or a critical section: no lock has reported it
 }
 
 // Margin returns how much longer others were kept out than the holder trusted its lock. If it
@@ -52,7 +56,7 @@ const writeTime = 2000
 // A write may have begun under a lease that has just ended.
 func (c *Checker) leaseDuring(e *history.Event, key history.Text) *Lease {
 	return lastLease(c.Leases, func(l *Lease) bool {
-		return l.grant.Key == key && l.grant.Client == e.Client && l.Granted <= e.At && e.At < l.TrustEnds+writeTime
+		return l.grant.Key == key && l.grant.Client == e.Client && l.Granted <= e.At && e.At-writeTime < l.TrustEnds
 	})
 }
 
@@ -68,6 +72,7 @@ func (c *Checker) leaseOf(e *history.Event) *Lease {
 // over. So does the first extension by a client that got the token from another, because it has
 // another clock.
 func (c *Checker) grant(e *history.Event) {
+	c.keys[e.Key].reported, c.keys[e.Key].granted = true, true
 	l := c.leaseOf(e)
 	if e.Kind == history.Extended && l != nil {
 		checkExtension(c, e, l)

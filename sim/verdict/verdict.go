@@ -18,6 +18,7 @@ type Verdict struct {
 	TTLs       []time.Duration // that were used, each once, in whole milliseconds
 	Unmet      []Assumption    // if something broke: the assumptions that the scenario does not keep
 	Warnings   []string        // what the run does not show, and which writes were refused
+	Unjudged   []string        // resources that were written, but only by clients of which no lock is known
 }
 
 // A Violation is one broken promise.

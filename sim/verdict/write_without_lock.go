@@ -1,11 +1,12 @@
 package verdict
 
 import (
+	"fmt"
+	"slices"
+
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
-	"fmt"
-	"slices"
 )
 
 // writeWithoutLock finds stale writes to resources that the scenario does not declare. A write is stale
@@ -14,19 +15,56 @@ import (
 //   - had the lock at that time, or
 //   - had got the lock later, and had already written.
 //
-// Writes with a fence number are skipped, because the resource compares the numbers.
+// A write with a fencing token needs no lock, because the resource compares the tokens. It is stale only if
+// the later holder has written with the same token.
 func writeWithoutLock(c *Checker) {
-	writes := slices.DeleteFunc(slices.Clone(c.writes), func(w write) bool { return w.Kind != history.Used || w.Status != redlock.Done })
+	writes := slices.DeleteFunc(slices.Clone(c.writes), func(w write) bool {
+		return w.Kind != history.Used || w.Status != redlock.Done
+	})
+	if len(writes) == 0 {
+		return
+	}
+	contended := contendedKeys(c)
 	for i := range writes {
 		w := &writes[i]
-		w.key = protects(c, w)
+		w.key = protects(c, w, contended)
 		w.lease = latest(c, w, w.key)
 	}
 	for i := range writes {
-		if w := &writes[i]; w.Value == 0 && c.leaseDuring(w.Event, w.key) == nil {
+		if w := &writes[i]; c.leaseDuring(w.Event, w.key) == nil {
 			compareWrites(c, w, writes)
 		}
 	}
+	noteUnjudged(c, writes)
+}
+
+// fenced reports whether a write to a resource that the scenario does not declare has a fencing token.
+func (w write) fenced() bool { return w.Kind == history.Used && w.Value != 0 }
+
+// noteUnjudged lists the resources whose writers never had a lock that the simulator knows.
+func noteUnjudged(c *Checker, writes []write) {
+	settled := map[history.Text]bool{}
+	for _, w := range writes {
+		settled[w.Note] = settled[w.Note] || w.lease != nil
+	}
+	for _, w := range writes {
+		if !settled[w.Note] {
+			settled[w.Note] = true
+			c.Unjudged = append(c.Unjudged, c.h.Text(w.Note))
+		}
+	}
+}
+
+// contendedKeys returns the keys that more than one client has asked for.
+func contendedKeys(c *Checker) map[history.Text]bool {
+	contended, last := map[history.Text]bool{}, map[history.Text]int16{}
+	for _, a := range c.asks {
+		if client, asked := last[a.Key]; asked && client != a.Client {
+			contended[a.Key] = true
+		}
+		last[a.Key] = a.Client
+	}
+	return contended
 }
 
 // protects returns the key of the lock that should protect a write, or 0 if its client has never asked
@@ -38,17 +76,18 @@ func writeWithoutLock(c *Checker) {
 //  4. any lock that the process has asked for
 //
 // If there are several of one kind, it is the one that was asked for last.
-func protects(c *Checker, w *write) history.Text {
+func protects(c *Checker, w *write, contended map[history.Text]bool) history.Text {
 	asks := c.asks[:w.asks]
-	client := func(a *history.Event) bool { return a.Client == w.Client }
+	bySections := len(c.Leases) > 0 && c.Leases[0].grant.Kind == history.Entered
+	client := func(a *history.Event) bool {
+		return a.Client == w.Client && (a.Kind == history.Entered) == bySections
+	}
 	own := func(a *history.Event) bool { return client(a) && a.Proc == w.Proc }
 	if !slices.ContainsFunc(asks, own) {
 		own = client // the process works under the locks of its client
 	}
 	has := func(a *history.Event) bool { return client(a) && c.leaseDuring(w.Event, a.Key) != nil }
-	shared := func(a *history.Event) bool {
-		return own(a) && slices.ContainsFunc(c.asks, func(o *history.Event) bool { return o.Key == a.Key && o.Client != a.Client })
-	}
+	shared := func(a *history.Event) bool { return own(a) && contended[a.Key] }
 	lost := func(a *history.Event) bool { // and not released before the write, which takes a while
 		l := latest(c, w, a.Key)
 		return l != nil && l.dropped >= w.At
@@ -70,7 +109,11 @@ func protects(c *Checker, w *write) history.Text {
 
 // latest returns the last lease on a key that the writing client had got, or nil.
 func latest(c *Checker, w *write, key history.Text) *Lease {
-	return lastLease(c.Leases[:w.leases], func(l *Lease) bool { return l.grant.Client == w.Client && l.grant.Key == key })
+	its := func(l *Lease) bool { return l.grant.Client == w.Client && l.grant.Key == key }
+	if l := lastLease(c.Leases[:w.leases], its); l != nil {
+		return l
+	}
+	return lastLease(c.Leases, func(l *Lease) bool { return l.inferred && l.Granted <= w.At && its(l) })
 }
 
 // compareWrites reports a write without the lock if it is stale: another client has the lock, or
@@ -83,10 +126,13 @@ func compareWrites(c *Checker, w *write, writes []write) {
 			continue
 		}
 		for _, o := range writes {
-			if o.Note != w.Note || o.Client != l.grant.Client || o.key != l.grant.Key || keptApart(c, w, &o) {
+			if o.Note != w.Note || o.Client != l.grant.Client || o.key != l.grant.Key {
 				continue
 			}
-			if w.At < l.TrustEnds {
+			if tokensDiffer := w.fenced() && o.Value != w.Value; tokensDiffer || keptApart(c, w, &o) {
+				continue
+			}
+			if w.At < l.TrustEnds && !w.fenced() {
 				reportWrite(c, w, l, l.Client+" had the lock then")
 				return
 			}
@@ -107,6 +153,9 @@ func keptApart(c *Checker, w, o *write) bool {
 }
 
 func reportWrite(c *Checker, w *write, other *Lease, how string) {
+	if w.fenced() {
+		how += fmt.Sprintf(", with the same fencing token, %d", uint64(w.Value))
+	}
 	lock := fmt.Sprintf("without the lock on %q", other.Key)
 	if l := w.lease; l != nil {
 		ended := "its lock on %q had ended"

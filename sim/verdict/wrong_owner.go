@@ -12,6 +12,9 @@ func wrongOwner(c *Checker, e *history.Event, b *Block) {
 	if b.set.Owner == e.Owner && !ofAnother(c, e, b) {
 		return
 	}
+	if overConnection := e.Proc >= 0; overConnection && !c.isLock(e.Key) {
+		return
+	}
 	key := c.h.Text(e.Key)
 	c.broke(Violation{Invariant: scenario.WrongOwner, At: e.At, Key: key}, 1e9,
 		"%s's %s of %q changed a key on %s that belongs to another lock, at %v", c.client(e), node.OpName(e.Op), key, c.sc.Nodes[e.Node].Name, e.At)

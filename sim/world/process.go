@@ -2,17 +2,18 @@ package world
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/draw"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
-	"errors"
-	"fmt"
-	"sync"
-	"sync/atomic"
-	"time"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -38,6 +39,7 @@ type Process struct {
 	drawn      map[string]uint64
 	beliefs    []belief
 	held       int          // how often it has called Holds
+	sections   uint32       // how often it has called Critical
 	ttl        atomic.Int64 // ns, of the last acquire or extend
 	inLockedBy bool         // the function given to LockedBy runs
 	judged     atomic.Bool  // it has used a Witness, so its attempts to acquire are checked
@@ -45,6 +47,9 @@ type Process struct {
 }
 
 func newProcess(w *World, c *cluster.Client, n int, name string) *Process {
+	if first := c.ID == 0 && n == 0; first {
+		w.nameLockKeys()
+	}
 	p := &Process{w: w, client: c, n: n, name: name}
 	p.ctx, p.end = context.WithCancelCause(clockwork.AddToContext(context.Background(), p.Clock()))
 	p.stream = draw.NewStream(draw.Key(w.Scenario.Seed, draw.ProcessRand, uint64(c.ID), uint64(n), 0))
@@ -112,11 +117,15 @@ func (p *Process) Go(f Workload) {
 }
 
 // Fatalf reports that something is wrong, and ends the run. Any goroutine may call it. In a test with
-// package simtest it returns. It does nothing after the end of the run, except in a function given to
-// Cleanup.
+// package simtest it returns. Once the context of the run has ended, code may fail just because of that. So
+// a call after that counts only in a function given to Cleanup. Package simtest then repeats the scenario with
+// a later end, and reports the failure if it recurs before that.
 func (p *Process) Fatalf(format string, args ...any) {
-	if p.ctx.Err() != nil && !p.w.cleaning {
-		return // the run is over, and the code has noticed
+	if p.ctx.Err() != nil && !p.cleaning().Load() {
+		if tell := p.w.rules.OnLateFailure; tell != nil {
+			tell(p.TrueTime())
+		}
+		return
 	}
 	p.w.driver.Fail(p, fmt.Sprintf(format, args...))
 }
@@ -142,7 +151,16 @@ func (p *Process) Shared(name string, make func() any) any {
 func (p *Process) Cleanup(f func()) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
-	p.cleanups = append(p.cleanups, f)
+	p.cleanups = append(p.cleanups, func() {
+		p.cleaning().Store(true)
+		defer p.cleaning().Store(false)
+		f()
+	})
+}
+
+// cleaning returns the flag that is set while a function given to Cleanup runs, of whichever process.
+func (p *Process) cleaning() *atomic.Bool {
+	return p.Shared("sim: cleaning", func() any { return new(atomic.Bool) }).(*atomic.Bool)
 }
 
 // Rand returns a random number from 0 to below-1. The nth number for a label depends only on the seed,

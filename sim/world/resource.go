@@ -2,23 +2,25 @@ package world
 
 import (
 	"context"
-	"driftlock/clock"
-	"driftlock/redlock"
-	"driftlock/sim/history"
-	"driftlock/sim/scenario"
 	"errors"
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"driftlock/clock"
+	"driftlock/redlock"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
 )
 
 // A Resource is something that a lock protects. In a test, a fake of your own uses it:
 //
 //	func (l ledger) Book(ctx context.Context) error { return l.p.Resource("ledger").Write(ctx) }
 //
-// A client that writes without the lock while another client has it breaks a promise
+// A client that writes without the lock while another client has it violates an invariant
 // (stale-write), and so does one that writes after a later holder has. If a client has several locks, any
-// of them may protect the resource.
+// of them may protect the resource. For a lock other than [Process.Lock], the test must say who holds it:
+// with simtest.LockKeys, [Process.Critical] or [Process.Holds].
 //
 // A resource that the scenario declares is reached over the network, so writes take time and may get
 // lost.
@@ -34,17 +36,21 @@ func (p *Process) Resource(name string) *Resource {
 	return &Resource{p, slices.IndexFunc(p.w.Scenario.Resources, is), name}
 }
 
-// ErrStale means that a resource refused a write without a fence number, or with an old one.
+// ErrStale means that a resource refused a write without a fencing token, or with an old one.
 var ErrStale = errors.New("sim: the resource refused a stale write")
 
-// Write writes without a fence number. It returns nil if the resource accepted that, and otherwise
+// Write writes without a fencing token. It returns nil if the resource accepted that, and otherwise
 // ErrStale, redlock.ErrNoAnswer or the cause of ctx. If ctx ends, the write may still arrive.
 func (r *Resource) Write(ctx context.Context) error { return r.WriteFenced(ctx, 0) }
 
-// WriteFenced writes with the fence number of a token; 0 is none.
+// WriteFenced writes with a fencing token, see redlock.Token.Fence; 0 is none. The resource refuses a token
+// below the highest that it has seen.
 func (r *Resource) WriteFenced(ctx context.Context, fence uint64) error {
+	if err := r.approach(ctx); err != nil {
+		return err
+	}
 	if r.n < 0 {
-		return r.use(ctx, fence)
+		return r.use(fence)
 	}
 	p := r.p
 	answered, answer := context.WithCancelCause(ctx)
@@ -70,23 +76,36 @@ func (r *Resource) WriteFenced(ctx context.Context, fence uint64) error {
 // errAccepted ends the context of the code that waits for a resource.
 var errAccepted = errors.New("sim: the resource has accepted the write")
 
-// use writes to a resource that the scenario does not declare. It takes a microsecond, so that code
-// which was paused can learn that its context has ended.
-func (r *Resource) use(ctx context.Context, fence uint64) error {
-	if err := clock.Sleep(ctx, r.p.Clock(), time.Microsecond); err != nil {
+// slowWrite is how long a write takes in a test with simtest.ForCorrectness, on the client's clock.
+const slowWrite = 10 * time.Millisecond
+
+// approach is the time from the call until the write leaves the client, or reaches a resource that the
+// scenario does not declare.
+func (r *Resource) approach(ctx context.Context) error {
+	p := r.p
+	if r.n >= 0 && !p.w.rules.Correctness {
+		return nil
+	}
+	// In this microsecond, code that was paused can learn that its context has ended.
+	if err := clock.Sleep(ctx, p.Clock(), time.Microsecond); err != nil || !p.w.rules.Correctness {
 		return err
 	}
+	// That was the last check. Like a real client library, the write goes on whatever becomes of ctx.
+	p.note(history.Event{Kind: history.Writing}, "", "", r.name)
+	return p.w.driver.Wait(context.Background(), p, slowWrite)
+}
+
+// use writes to a resource that the scenario does not declare.
+func (r *Resource) use(fence uint64) (err error) {
+	p := r.p
+	highest := p.Shared("resource "+r.name, func() any { return new(atomic.Uint64) }).(*atomic.Uint64)
 	e := history.Event{Kind: history.Used, Status: redlock.Done, Value: int64(fence)}
-	newest := r.p.Shared("resource "+r.name, func() any { return new(atomic.Uint64) }).(*atomic.Uint64)
-	for seen := newest.Load(); fence > 0 && !newest.CompareAndSwap(seen, fence); seen = newest.Load() {
-		if fence < seen {
-			e.Status = redlock.Others
-			break
-		}
+	p.w.driver.Enter(p, history.Used, "")
+	if fence >= highest.Load() {
+		highest.Store(fence)
+	} else if fence > 0 {
+		e.Status, err = redlock.Others, ErrStale
 	}
-	r.p.note(e, "", "", r.name)
-	if e.Status != redlock.Done {
-		return ErrStale
-	}
-	return nil
+	p.w.Record(p, e, "", "", r.name)
+	return err
 }

@@ -12,7 +12,6 @@ type Rules struct {
 	LockKeys    []string // patterns of the Redis keys that are locks, see Match
 	Correctness bool     // writes take time, and a pause is no excuse
 	Allowed     []string // commands that may be missing from the simulated servers
-	Machines    bool     // the test demands that package time follows the simulated machines
 
 	// OnLateFailure is told the true time of each Process.Fatalf after the end of the run. It may be nil,
 	// and any goroutine may call it.

@@ -1,0 +1,28 @@
+package world
+
+import (
+	"driftlock/sim/history"
+	"driftlock/sim/internal/rules"
+)
+
+// WithRules changes how a run is judged. Only package simtest can use it: see its options.
+func WithRules(change func(*rules.Rules)) Option { return func(o *options) { change(&o.rules) } }
+
+// RulesOf returns what the options of package simtest among opts have set.
+func RulesOf(opts ...Option) rules.Rules {
+	var o options
+	for _, apply := range opts {
+		apply(&o)
+	}
+	return o.rules
+}
+
+// Rules returns what the options of package simtest have set for this run.
+func (w *World) Rules() *rules.Rules { return &w.rules }
+
+// nameLockKeys records which keys are locks, because the verdict knows only the history.
+func (w *World) nameLockKeys() {
+	for _, pattern := range w.rules.LockKeys {
+		w.Note(&history.Event{Kind: history.Named, Client: -1, Node: -1, Proc: -1, Key: w.History.Number(pattern)})
+	}
+}
