@@ -1,0 +1,132 @@
+// Package measurement estimates how the clocks of servers run against the local one, stores the
+// result, and turns it into a question for package tune.
+package measurement
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/input"
+)
+
+// Format identifies a measurement file.
+const Format = "driftlock-clocks-1"
+
+// A Result is the content of a measurement file. Rates and offsets are relative to the clock of the
+// machine that measured.
+type Result struct {
+	Format     string         `json:"format"`
+	Taken      time.Time      `json:"taken"`
+	For        clock.Duration `json:"for"`
+	Confidence float64        `json:"confidence"` // of the intervals; those of Estimate are bounds, so 1
+	Servers    []Server       `json:"servers"`
+}
+
+// A Server is what was measured at one address.
+type Server struct {
+	Name        string         `json:"name"`
+	RunID       string         `json:"run_id,omitzero"`
+	Version     string         `json:"version,omitzero"`
+	Rate        Interval       `json:"rate_ppm"`              // how much faster its clock ran, steps aside
+	FirstOffset clock.Duration `json:"first_offset,omitzero"` // how far it was ahead at the start
+	Offset      clock.Duration `json:"offset"`                // and at the end
+	OffsetError clock.Duration `json:"offset_error"`
+	Trip        clock.Duration `json:"round_trip"` // the shortest
+	Samples     int            `json:"samples"`
+	Steps       []Step         `json:"steps,omitempty"`
+	Slew        float64        `json:"slew_ppm,omitzero"` // the rate of a stretch that lay outside Rate
+	Frozen      clock.Duration `json:"frozen,omitzero"`   // the longest time for which it stood still
+	Failed      string         `json:"failed,omitzero"`   // why it could not be measured
+	Warnings    []string       `json:"warnings,omitempty"`
+}
+
+// An Interval is an estimate with its bounds.
+type Interval struct {
+	Value float64 `json:"value"`
+	Low   float64 `json:"low"`
+	High  float64 `json:"high"`
+}
+
+// atLeast and atMost bound the magnitude of the true value.
+func (i Interval) atLeast() float64 { return max(0, i.Low, -i.High) }
+func (i Interval) atMost() float64  { return max(math.Abs(i.Low), math.Abs(i.High)) }
+
+// A Step is a jump of a clock.
+type Step struct {
+	At clock.Duration `json:"at"` // since the start
+	By clock.Duration `json:"by"`
+}
+
+// Load reads a measurement file, or the output of "measure --json".
+func Load(file string) (*Result, error) {
+	text, err := input.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	r := new(Result)
+	if err := r.decode(text); err != nil {
+		return nil, fmt.Errorf("%s: not a measurement of \"replay measure\": %w", file, err)
+	}
+	return r, nil
+}
+
+func (r *Result) decode(file []byte) error {
+	text, err := input.JSON(file)
+	if err != nil {
+		return err
+	}
+	switch err := json.Unmarshal(text, r); {
+	case err != nil:
+		return err
+	case r.Format != Format:
+		return fmt.Errorf("format is %.40q, and must be %q", r.Format, Format)
+	case r.For <= 0:
+		return fmt.Errorf("for is %v, and must be above 0", r.For)
+	case len(r.Measured()) == 0:
+		return errors.New("no server was measured")
+	}
+	for _, s := range r.Measured() {
+		if s.Rate.Low > s.Rate.High {
+			return fmt.Errorf("rate_ppm of %s: low is above high", s.Name)
+		}
+	}
+	return nil
+}
+
+// Measured returns the servers that could be measured.
+func (r *Result) Measured() []Server {
+	return slices.DeleteFunc(slices.Clone(r.Servers), func(s Server) bool { return s.Failed != "" })
+}
+
+// Distinct is Measured without second addresses of the same server.
+func (r *Result) Distinct() (list []Server) {
+	for _, s := range r.Measured() {
+		if !slices.ContainsFunc(list, s.Is) {
+			list = append(list, s)
+		}
+	}
+	return list
+}
+
+// Is reports whether two addresses are known to be one server.
+func (s Server) Is(other Server) bool {
+	return s.Name == other.Name || s.RunID != "" && s.RunID == other.RunID
+}
+
+// Warnings returns the warnings of all servers, each after the server's name.
+func (r *Result) Warnings() (list []string) {
+	for _, s := range r.Servers {
+		if s.Failed != "" {
+			list = append(list, s.Name+" could not be measured: "+s.Failed)
+		}
+		for _, w := range s.Warnings {
+			list = append(list, s.Name+" "+w)
+		}
+	}
+	return list
+}
