@@ -1,0 +1,84 @@
+// What the settings cost: one plot for each figure, with a line for each row of the slice.
+import { svg } from '../../web/files/dom.js';
+import { duration, fit, parseDuration, setSize, threeDigits, ticks } from '../../web/files/plot.js';
+import { labelColumns } from './slice.js';
+
+/** @import { Cell, Slice } from './slice.js' */
+
+/**
+ * @typedef {object} Metric
+ * @property {string} name
+ * @property {(cell: Cell) => number} of not finite if it was not measured
+ * @property {(value: number) => string} format
+ */
+
+/** @param {number} share */
+const percentage = (share) => `${threeDigits(100 * share)} %`;
+
+/** @type {Metric[]} */
+export const metrics = [
+  { name: 'Usable share of the TTL', of: (c) => c.usable || NaN, format: percentage },
+  { name: 'Worst margin', of: (c) => (c.worst_margin ? parseDuration(c.worst_margin) : NaN), format: duration },
+  { name: 'Lost leases, of all grants', of: (c) => c.lost_leases / c.grants, format: percentage },
+  {
+    name: 'Acquire latency, median',
+    of: (c) => (parseDuration(c.acquire_p99) ? parseDuration(c.acquire_p50) : NaN),
+    format: duration,
+  },
+  { name: 'Acquire latency, 99th percentile', of: (c) => parseDuration(c.acquire_p99) || NaN, format: duration },
+  { name: 'Grants per run', of: (c) => c.grants / c.runs, format: threeDigits },
+];
+
+/**
+ * @param {SVGSVGElement} plot
+ * @param {Slice} slice
+ * @param {Metric} metric
+ * @param {string} rowName of the row of the chosen cell
+ */
+export function drawCost(plot, slice, metric, rowName) {
+  plot.replaceChildren();
+  const [width, left, top, bottom] = [plot.clientWidth, 58, 46, 166];
+  setSize(plot, width, bottom + 38);
+  svg(plot, 'text', { class: 'strong', y: 15 }, metric.name);
+  svg(plot, 'text', { class: 'tick', y: 30 }, fit(rowName, width));
+  const values = slice.rows.flat().map(metric.of).filter(Number.isFinite);
+  if (values.length === 0) {
+    svg(plot, 'text', { class: 'tick middle', x: width / 2, y: 100 }, 'not measured in these cells');
+    return;
+  }
+  const least = values.reduce((a, b) => Math.min(a, b), 0);
+  const most = values.reduce((a, b) => Math.max(a, b), 0);
+  const { step } = ticks(least, most > least ? most : 1, 5);
+  const low = Math.floor(least / step) * step;
+  const high = Math.max(Math.ceil(most / step) * step, low + step);
+  /** @param {number} column */
+  const x = (column) => left + (column + 0.5) * (width - left - 6) / slice.x.values.length;
+  /** @param {number} value */
+  const y = (value) => bottom - (value - low) / (high - low) * (bottom - top);
+
+  for (let value = low; value < high + step / 2; value += step) {
+    svg(plot, 'line', { class: 'rule', x1: left, x2: width, y1: y(value), y2: y(value) });
+    svg(plot, 'text', { class: 'tick end', x: left - 6, y: y(value) + 4 }, metric.format(value));
+  }
+  labelColumns(plot, slice.x, x, bottom);
+
+  const chosen = slice.rows.find((cells) => cells.includes(slice.chosen)) ?? [];
+  for (const cells of [...slice.rows.filter((row) => row !== chosen), chosen]) {
+    const steps = cells.map(metric.of).map((value, i, all) => {
+      if (!Number.isFinite(value)) return '';
+      return `${Number.isFinite(all[i - 1]) ? 'L' : 'M'}${x(i)},${y(value)}`;
+    });
+    svg(plot, 'path', { class: cells === chosen ? 'series chosen' : 'series', d: steps.join('') });
+  }
+  chosen.forEach((cell, i) => {
+    const value = metric.of(cell);
+    if (!Number.isFinite(value)) return;
+    const box = { x: x(i) - 4.5, y: y(value) - 4.5, width: 9, height: 9, rx: cell.status === 'violated' ? 0 : 5 };
+    const point = svg(plot, 'rect', { class: `point ${cell.status}`, ...box });
+    svg(point, 'title', {}, `${metric.format(value)}, ${cell.status}`);
+    point.onclick = () => slice.choose(cell);
+    if (cell !== slice.chosen) return;
+    const place = { x: Math.min(x(i), width - 26), y: y(value) + (y(value) < top + 12 ? 19 : -9) };
+    svg(plot, 'text', { class: 'strong middle halo', ...place }, metric.format(value));
+  });
+}
