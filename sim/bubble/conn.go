@@ -15,19 +15,20 @@ import (
 
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/serving"
 	"driftlock/sim/world"
 )
 
 // connections has the servers of one run, and the connections to them.
 type connections struct {
-	hosts []*host // of each node of the scenario
+	hosts []*serving.Host // of each node of the scenario
 	all   []*conn
 }
 
 func newConnections(d *driver) *connections {
 	cs := &connections{}
 	for i := range d.w.Scenario.Nodes {
-		cs.hosts = append(cs.hosts, newHost(d.w, i, d.newProtocol))
+		cs.hosts = append(cs.hosts, serving.NewHost(d.w, i, d.newProtocol))
 	}
 	return cs
 }
@@ -45,7 +46,8 @@ type conn struct {
 	p         *world.Process
 	name      string // of the server
 	at        int    // the server's number
-	peer      *peer
+	host      *serving.Host
+	peer      *serving.Peer
 	stream    *cluster.Stream
 	connected chan bool // gets the result of the dial
 
@@ -85,8 +87,9 @@ func (c *conn) connect(ctx context.Context, client *cluster.Client) error {
 	c.d.Enter(c.p, history.Sent, c.name)
 	c.d.conns.all = append(c.d.conns.all, c)
 	c.stream = client.Stream(c.at)
-	c.peer = &peer{host: c.d.conns.hosts[c.d.w.Scenario.Server(c.at)], p: c.p, stream: c.stream}
-	c.stream.Serve, c.stream.Hear = c.peer.serve, c.receive
+	c.host = c.d.conns.hosts[c.d.w.Scenario.Server(c.at)]
+	c.peer = c.host.Accept(c.p, c.stream)
+	c.stream.Hear = c.receive
 	c.stream.Send(nil, true, "connect")
 	select {
 	case accepted := <-c.connected:
@@ -110,7 +113,7 @@ func (c *conn) Write(b []byte) (int, error) {
 		return 0, c.failed("write", err)
 	}
 	c.out = append(c.out, b...)
-	n, setup, text := c.peer.host.protocol.Split(c.out)
+	n, setup, text := c.host.Split(c.out)
 	data := slices.Clone(c.out[:n])
 	c.out = append(c.out[:0], c.out[n:]...)
 	c.mu.Unlock()
@@ -204,7 +207,7 @@ func (c *conn) Close() error {
 	tellServer := false
 	err := c.update("close", func() { c.closed, tellServer = true, !c.hungUp })
 	if tellServer {
-		c.d.Later(c.p, func() { c.stream.Close(c.peer.closed) })
+		c.d.Later(c.p, func() { c.stream.Close(c.peer.Closed) })
 	}
 	return err
 }

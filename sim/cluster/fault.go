@@ -83,7 +83,7 @@ func (c *Cluster) change(e queue.Event) {
 		return
 	case f.Kind == "crash" && k == history.Healed:
 	case f.Kind == "evict":
-		c.Servers[server].Evict(c.Now, f.Key)
+		c.Servers[server].evict(c.Now, f.Key)
 	case f.Kind == "flush":
 		c.Servers[server].Flush(c.Now)
 	case f.Kind == "failover":
@@ -94,14 +94,27 @@ func (c *Cluster) change(e queue.Event) {
 	c.noteKeys(server)
 }
 
+// evict deletes a key. The name "*" stands for every key with a TTL, as under Redis' volatile policies.
+func (s *Server) evict(now int64, key string) {
+	s.Evict(now, key)
+	if key != "*" {
+		return
+	}
+	for _, name := range s.Names() {
+		if _, expires, _ := s.Holder(s.Wall.At(now), name); expires != node.Forever {
+			s.Evict(now, name)
+		}
+	}
+}
+
 // restart removes the keys that the server has not saved.
-func (n *Server) restart(now int64, p node.Persistence, f *scenario.Fault) {
+func (s *Server) restart(now int64, p node.Persistence, f *scenario.Fault) {
 	switch p {
 	case node.EverySecond, node.Snapshot:
-		n.Rollback(int64(f.At - f.By))
+		s.Rollback(int64(f.At - f.By))
 	case node.Always:
 	default:
-		n.Flush(now)
+		s.Flush(now)
 	}
 }
 

@@ -22,11 +22,24 @@ var (
 // concurrent use.
 //
 // The keys are a list, because most runs have one or two. With a map the simulator was 2 % slower, and it
-// must be 80 times as fast as the usual way to simulate a lock (see cmd/bench).
+// must be 80 times as fast as the usual way to simulate a lock (see cmd/bench). Only the keys after the
+// first few are in a map too.
 type Store struct {
+	Observer Observer // may be nil
+
 	expiry  Expiry
 	keys    []*key
-	journal []change // for Rollback, the latest last
+	index   map[string]*key // of keys[listed:]
+	journal []change        // for Rollback, the latest last
+}
+
+// listed is how many keys are searched one by one.
+const listed = 8
+
+// An Observer keeps more about the keys than a Store does. It must not change the store while it is told of a change.
+type Observer interface {
+	Changed(name string) // after every change of a key, by a request or by a fault
+	RolledBack(to int64) // after Rollback
 }
 
 // A key is what the server knows of one key.
@@ -52,6 +65,7 @@ func New(c Config) *Store { return &Store{expiry: c.Expiry} }
 // Reset empties the store for another run.
 func (s *Store) Reset(c Config) {
 	s.expiry, s.keys, s.journal = c.Expiry, s.keys[:0], s.journal[:0]
+	s.index, s.Observer = nil, nil
 }
 
 // Do executes a request and sets the reply. Expires is the millisecond of the wall clock at which the key
@@ -73,7 +87,7 @@ func (s *Store) Do(at, wall int64, req *redlock.Request, reply *redlock.Reply) (
 	}
 	reply.Status = k.execute(req, now)
 	if *k != old {
-		s.journal = append(s.journal, change{at, k, old})
+		s.record(at, k, old)
 	}
 	if Acquires(req.Op) && (req.Fence > 0 || req.Op == OpAcquireCount) {
 		reply.Fence = k.fence
@@ -133,18 +147,40 @@ func (s *Store) Holder(wall int64, name string) (owner string, expires int64, ok
 	return k.owner, k.expires, true
 }
 
+// Put sets a key, whoever holds it, until a millisecond of the wall clock.
+func (s *Store) Put(at int64, name, owner string, expires int64) {
+	k := s.find(name)
+	old := *k
+	k.owner, k.expires = owner, expires
+	s.record(at, k, old)
+}
+
+// Names returns the names of the keys, in the order of their first use. Some of them may have expired.
+func (s *Store) Names() []string {
+	var names []string
+	for _, k := range s.keys {
+		if k.expires != gone {
+			names = append(names, k.name)
+		}
+	}
+	return names
+}
+
 // Evict deletes a key. Its fence number stays, because it has no TTL.
 func (s *Store) Evict(at int64, name string) {
-	k := s.find(name)
-	s.journal = append(s.journal, change{at, k, *k})
-	k.expires = gone
+	if k := s.find(name); k.expires != gone {
+		s.Put(at, name, k.owner, gone)
+	}
 }
 
 // Flush deletes all keys and fence numbers.
 func (s *Store) Flush(at int64) {
 	for _, k := range s.keys {
-		s.journal = append(s.journal, change{at, k, *k})
+		old := *k
 		*k = key{name: k.name, expires: gone}
+		if *k != old {
+			s.record(at, k, old)
+		}
 	}
 }
 
@@ -154,17 +190,40 @@ func (s *Store) Rollback(to int64) {
 		c := s.journal[n]
 		*c.key = c.old
 		s.journal = s.journal[:n]
+		if s.Observer != nil {
+			s.Observer.Changed(c.key.name)
+		}
+	}
+	if s.Observer != nil {
+		s.Observer.RolledBack(to)
+	}
+}
+
+// record notes that a key has changed.
+func (s *Store) record(at int64, k *key, old key) {
+	s.journal = append(s.journal, change{at, k, old})
+	if s.Observer != nil {
+		s.Observer.Changed(k.name)
 	}
 }
 
 // find returns the key with that name, which may be gone.
 func (s *Store) find(name string) *key {
-	for _, k := range s.keys {
+	for _, k := range s.keys[:min(listed, len(s.keys))] {
 		if k.name == name {
 			return k
 		}
 	}
+	if k := s.index[name]; k != nil {
+		return k
+	}
 	k := &key{name: name, expires: gone}
+	if len(s.keys) == listed {
+		s.index = map[string]*key{}
+	}
+	if s.index != nil {
+		s.index[name] = k
+	}
 	s.keys = append(s.keys, k)
 	return k
 }

@@ -1,4 +1,5 @@
-package bubble
+// Package serving runs a Protocol on a simulated server: it has the servers' ends of connections.
+package serving
 
 import (
 	"time"
@@ -8,14 +9,14 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
-	simmachine "driftlock/sim/machine"
-	simnode "driftlock/sim/node"
+	"driftlock/sim/machine"
+	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/world"
 )
 
-// A host is the machine of one server, as its protocol sees it. It implements endpoint.Host.
-type host struct {
+// A Host is the machine of one server, as its protocol sees it. It implements endpoint.Host.
+type Host struct {
 	w           *world.World
 	at          int // the server's number
 	server      *cluster.Server
@@ -26,33 +27,44 @@ type host struct {
 	setBy       map[string]int  // the client that has set each key
 }
 
-func newHost(w *world.World, at int, newProtocol func() Protocol) *host {
-	return &host{
+// NewHost starts a protocol on a server, and a new one after each crash.
+func NewHost(w *world.World, at int, newProtocol func() Protocol) *Host {
+	return &Host{
 		w: w, at: at, server: w.Servers[at], newProtocol: newProtocol, protocol: newProtocol(),
 		locks: map[string]bool{}, setBy: map[string]int{},
 	}
 }
 
-func (h *host) Now() int64              { return h.w.Now }
-func (h *host) Wall() int64             { return h.server.Wall.At(h.w.Now) }
-func (h *host) Seed() uint64            { return h.w.Scenario.Seed<<8 ^ uint64(h.at) }
-func (h *host) Store() *simnode.Store   { return h.server.Store }
-func (h *host) IsLock(key string) bool  { return h.locks[key] }
-func (h *host) Unsimulated(name string) { h.w.Note(unsimulated.Event(&h.w.History, h.at, name)) }
+// Split calls Split of the protocol. Unlike the other methods, it is for the goroutines of clients.
+func (h *Host) Split(b []byte) (n int, setup bool, text string) { return h.protocol.Split(b) }
 
-func (h *host) At(wall int64, f func()) {
-	at := simmachine.Past(h.server.Paused, h.server.Wall.Reach(h.w.Now, wall))
+// Accept serves a stream that a process has opened.
+func (h *Host) Accept(p *world.Process, stream *cluster.Stream) *Peer {
+	c := &Peer{host: h, p: p, stream: stream}
+	stream.Serve = c.serve
+	return c
+}
+
+func (h *Host) Now() int64              { return h.w.Now }
+func (h *Host) Wall() int64             { return h.server.Wall.At(h.w.Now) }
+func (h *Host) Seed() uint64            { return h.w.Scenario.Seed<<8 ^ uint64(h.at) }
+func (h *Host) Store() *node.Store      { return h.server.Store }
+func (h *Host) IsLock(key string) bool  { return h.locks[key] || h.w.Rules().IsLockKey(key) }
+func (h *Host) Unsimulated(name string) { h.w.Note(unsimulated.Event(&h.w.History, h.at, name)) }
+
+func (h *Host) At(wall int64, f func()) {
+	at := machine.Past(h.server.Paused, h.server.Wall.Reach(h.w.Now, wall))
 	if at < h.crash() {
 		h.w.Schedule(at, f)
 	}
 }
 
 // crash returns when a crash ends the current protocol, or scenario.Never.
-func (h *host) crash() int64 { return h.server.Crashes(h.started, scenario.Never) }
+func (h *Host) crash() int64 { return h.server.Crashes(h.started, scenario.Never) }
 
-// A peer is the server's end of a connection. It implements endpoint.Conn.
-type peer struct {
-	host        *host
+// A Peer is the server's end of a connection. It implements endpoint.Conn.
+type Peer struct {
+	host        *Host
 	p           *world.Process // that has dialled
 	stream      *cluster.Stream
 	nth         uint32          // of the latest message
@@ -63,7 +75,7 @@ type peer struct {
 }
 
 // serve makes the server execute a message.
-func (c *peer) serve(_ int, nth uint32, data []byte) (answer []byte, done []history.Event) {
+func (c *Peer) serve(_ int, nth uint32, data []byte) (answer []byte, done []history.Event) {
 	h := c.host
 	if h.crash() < h.Now() {
 		h.protocol, h.started = h.newProtocol(), h.Now() // it has forgotten everything
@@ -78,36 +90,36 @@ func (c *peer) serve(_ int, nth uint32, data []byte) (answer []byte, done []hist
 	return answer, done
 }
 
-// closed is called when the server learns that the client has closed the connection.
-func (c *peer) closed() {
+// Closed is called when the server learns that the client has closed the connection.
+func (c *Peer) Closed() {
 	if c.open && c.onClose != nil {
 		c.onClose()
 	}
 	c.open = false
 }
 
-func (c *peer) Host() endpoint.Host { return c.host }
-func (c *peer) OnClose(f func())    { c.onClose = f }
-func (c *peer) Hangup()             { c.hangupAt(c.host.Now()) }
+func (c *Peer) Host() endpoint.Host { return c.host }
+func (c *Peer) OnClose(f func())    { c.onClose = f }
+func (c *Peer) Hangup()             { c.hangupAt(c.host.Now()) }
 
-func (c *peer) Push(data []byte, text string) {
+func (c *Peer) Push(data []byte, text string) {
 	c.stream.Push(data, c.done, text)
 	c.done = nil
 }
 
-func (c *peer) ExpectPush() {
+func (c *Peer) ExpectPush() {
 	if c.expectsPush {
 		return
 	}
 	c.expectsPush = true
 	at := c.host.crash()
-	if !simmachine.Within(c.host.server.Refusing, at) {
+	if !machine.Within(c.host.server.Refusing, at) {
 		at = c.host.server.Serves(at) // the whole machine is down; once back, it refuses TCP's keepalive probe
 	}
 	c.hangupAt(at)
 }
 
-func (c *peer) hangupAt(at int64) {
+func (c *Peer) hangupAt(at int64) {
 	c.host.w.Schedule(at, func() {
 		if c.open {
 			c.open = false
@@ -116,13 +128,13 @@ func (c *peer) hangupAt(at int64) {
 	})
 }
 
-func (c *peer) Mine(key string) bool {
+func (c *Peer) Mine(key string) bool {
 	by, ok := c.host.setBy[key]
 	client, _ := c.host.w.Of(c.p)
 	return ok && by == client.ID
 }
 
-func (c *peer) Do(req *redlock.Request) (reply redlock.Reply) {
+func (c *Peer) Do(req *redlock.Request) (reply redlock.Reply) {
 	h, w := c.host, c.host.w
 	client, process := w.Of(c.p)
 	e := w.Execute(h.at, req, w.History.Number(req.Key), w.History.Number(req.Owner), &reply)
@@ -135,7 +147,7 @@ func (c *peer) Do(req *redlock.Request) (reply redlock.Reply) {
 		w.Note(&e)
 		c.done = append(c.done, e)
 	}
-	if reply.Status == redlock.Done && simnode.Acquires(req.Op) {
+	if reply.Status == redlock.Done && node.Acquires(req.Op) {
 		h.setBy[req.Key] = client.ID
 	}
 	return reply
