@@ -60,9 +60,33 @@ func (h *History) Add(e *Event) {
 		h.Full, h.Closed = true, true
 	}
 	if !h.Closed {
+		if len(h.All) == cap(h.All) && len(h.All) >= longHistory {
+			h.All = append(make([]Event, 0, h.nextCapacity(e.At)), h.All...)
+		}
 		h.All = append(h.All, *e)
 		h.hash = h.hash.event(e)
 	}
+}
+
+// longHistory is the number of events from which on the copies that append leaves behind would dominate the
+// memory of a program.
+const longHistory = 1 << 16
+
+// nextCapacity returns room for the events that the whole run will have at its rate so far. It gets there in
+// bounded steps, because the run may calm down, and with a large last step, so that the last copy is small.
+func (h *History) nextCapacity(now int64) int {
+	const largestStep = 16
+	have := int64(len(h.All))
+	timePerEvent := max(1, now/have)
+	expected := int64(h.Scenario.Until) / timePerEvent
+	want := max(expected+expected/8, 2*have)
+	if h.Most > 0 && want > int64(h.Most)/2 {
+		want = int64(h.Most)
+	}
+	for want > largestStep*have {
+		want /= largestStep / 2
+	}
+	return int(want)
 }
 
 // FirstDifference returns the first step at which two histories differ, or 0 if they are the same.

@@ -30,7 +30,7 @@ type coroutines struct {
 	ready   []*coroutine // to be resumed now
 	current *coroutine
 	dirty   []*lane  // with new requests
-	timers  []*timer // by number
+	timers  []*timer // by number; nil unless it is set, so that a long run does not keep them all
 	calls   []*call  // free to use
 }
 
@@ -132,8 +132,8 @@ func (d *coroutines) fire(e queue.Event) {
 		t := d.timers[e.A]
 		d.spawn(c, t.p, t.f)
 	case timerFires:
-		if t := d.timers[e.A]; t.armed && t.times == e.B {
-			t.armed = false
+		if t := d.timers[e.A]; t != nil && t.times == e.B {
+			t.Stop()
 			c.Begin()
 			d.spawn(c, nil, t.f)
 		}
@@ -217,6 +217,7 @@ func (d *coroutines) resume(r *coroutine) {
 
 // work is the body of the coroutine.
 func (r *coroutine) work(yield func(struct{}) bool) {
+	r.d.w.watchdog.enlist()
 	for r.yield = yield; ; {
 		r.do()
 		if !yield(struct{}{}) {
@@ -256,11 +257,17 @@ func (r *coroutine) process() int16 {
 	return int16(r.p.n)
 }
 
-// Enter implements Driver. Only one coroutine runs at a time, so Enter returns at once. If the history is
-// full, it suspends the code until the end of the run: the code may be in an endless loop.
+// Enter implements Driver. Only one coroutine runs at a time, so Enter returns at once. When the run has
+// reached a limit, the code may go on to its next wait, because it may hold a mutex now. If it does not get
+// there, it is in an endless loop, and Enter ends it.
 func (d *coroutines) Enter(*Process, history.EventKind, string) {
-	if r := d.current; d.w.History.Full && r != nil && !r.killed {
-		r.park(context.Background(), scenario.Never, nil)
+	r := d.current
+	if r == nil || !d.w.overLimit() {
+		return
+	}
+	if r.spins++; r.spins > maxSpins {
+		r.killed, r.spins = true, 0
+		runtime.Goexit()
 	}
 }
 

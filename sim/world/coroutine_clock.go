@@ -82,7 +82,6 @@ type timer struct {
 	p     *Process
 	f     func()
 	n     int32 // its index in coroutines.timers
-	armed bool
 	times uint32 // how often it was set
 }
 
@@ -115,14 +114,17 @@ func (k coroutineClock) AfterFunc(d time.Duration, f func()) clockwork.Timer {
 func (t *timer) Chan() <-chan time.Time { return nil }
 
 func (t *timer) Stop() bool {
-	was := t.armed
-	t.armed = false
-	return was
+	timers := t.c.d.timers
+	armed := int(t.n) < len(timers) && timers[t.n] == t
+	if armed {
+		timers[t.n] = nil
+	}
+	return armed
 }
 
 func (t *timer) Reset(d time.Duration) bool {
-	was, w := t.armed, t.c.d.w
-	t.armed = true
+	was, w := t.Stop(), t.c.d.w
+	t.c.d.timers[t.n] = t
 	t.times++
 	w.Push(t.c.After(w.Now, d), timerFires, t.c.ID, 0, t.n, t.times)
 	return was

@@ -96,3 +96,42 @@ func TestTooManySteps(t *testing.T) {
 		r.Close()
 	}
 }
+
+// TestStandstill: a loop in which no time passes is reported as such, long before the event limit.
+func TestStandstill(t *testing.T) {
+	t.Parallel()
+	for name, w := range map[string]Workload{
+		"polls its token": func(p *Process) {
+			lock := p.Lock()
+			token, _ := lock.Acquire(p.Context(), "k", time.Second)
+			defer lock.Release(p.Context(), "k", token)
+			for token.Valid() {
+			}
+		},
+		"sets a timer in a timer": func(p *Process) {
+			var again func()
+			again = func() { clock.Go(p.Clock(), again) }
+			again()
+			p.Sleep(time.Second)
+		},
+	} {
+		_, err := Run(scenario.Plain(1, 3), Do(w))
+		if !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), "time stands still") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// TestEventLimitAtEveryStep: the limit may strike anywhere in a renewal, also under a mutex of the lock.
+func TestEventLimitAtEveryStep(t *testing.T) {
+	t.Parallel()
+	sc := scenario.Plain(1, 3)
+	sc.Until = clock.Duration(time.Hour)
+	sc.Clients[0].Steps = []scenario.Step{{Do: "acquire", Key: "k"}, {Do: "watch", Key: "k", For: sc.Until}}
+	for most := 1; most < 300; most++ {
+		_, err := Run(sc, func(o *options) { o.most = most })
+		if !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), "limit of") {
+			t.Fatalf("at most %d events: %v", most, err)
+		}
+	}
+}

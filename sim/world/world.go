@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 )
 
 // A World is a cluster and the processes that run on its clients.
@@ -23,6 +24,10 @@ type World struct {
 	locker    func(p *Process) redlock.Locker // the user's own lock, if any
 	rules     rules.Rules                     // what the test has said about its code
 
+	limits   limits
+	watchdog watchdog
+	aborted  atomic.Pointer[error] // why the simulator gave up on the run
+
 	mu     sync.Mutex // guards shared, and what goroutines of one process share
 	shared map[string]func() any
 }
@@ -31,6 +36,7 @@ type World struct {
 func (w *World) reset(most int) {
 	w.Cluster.Reset()
 	w.History.Most = most
+	w.limits.turns = 0
 	w.over, w.cleaning, w.stopped, w.failure, w.shared = false, false, false, nil, nil
 	w.processes = make([][]*Process, len(w.Scenario.Clients))
 }
@@ -54,17 +60,14 @@ func (w *World) begin(c *cluster.Client, name string, work Workload) {
 }
 
 // loop takes one event after another until nothing is left to do or the time is up.
-func (w *World) loop(work func(client string) Workload, ping func()) {
+func (w *World) loop(work func(client string) Workload) {
 	defer w.finish()
 	for i, c := range w.Scenario.Clients {
 		w.begin(w.Clients[i], c.Name, work(c.Name))
 	}
-	for n := uint(1); !w.stopped; n++ {
-		if n%128 == 0 {
-			if ping(); w.History.Full {
-				return
-			}
-		}
+	for !w.stopped && w.aborted.Load() == nil && !w.overLimit() {
+		w.watchdog.pulse.Add(1)
+		w.limits.countTurn(w.Now)
 		// This runs the code of the clients until all of it waits and the next event is due.
 		if !w.driver.Until(w.Next()) {
 			continue // code has run, so another event may be the next one
@@ -83,7 +86,7 @@ func (w *World) loop(work func(client string) Workload, ping func()) {
 
 // finish ends the history. What code does after that does not count.
 func (w *World) finish() {
-	w.stopped = w.stopped || w.History.Full
+	w.stopped = w.stopped || w.overLimit()
 	w.History.End, w.History.Closed = w.Now, true
 	for _, p := range slices.Concat(w.processes...) {
 		p.end(ErrEnded)
@@ -98,7 +101,9 @@ func (w *World) endContexts() {
 			p.end(ErrEnded)
 			// Until returns false as long as code has run. An event without a kind comes before all
 			// others of its instant. So the code that was woken runs, and no timer fires.
-			for now := w.Now; !w.driver.Until(queue.Event{At: now}); {
+			for now := w.Now; !w.driver.Until(queue.Event{At: now}) && !w.overLimit(); {
+				w.watchdog.pulse.Add(1)
+				w.limits.countTurn(now)
 			}
 		}
 	}

@@ -1,0 +1,40 @@
+// Not simulated: stacks go into error messages.
+
+package world
+
+import (
+	"runtime"
+	"strings"
+)
+
+// Stacks returns the stacks of some goroutines. Is gets the first line of a stack, and the whole.
+func Stacks(is func(head, stack string) bool) (stacks []string) {
+	for g := range strings.SplitSeq(string(allStacks()), "\n\n") {
+		if head, _, _ := strings.Cut(g, "\n"); is(head, g) {
+			stacks = append(stacks, g)
+		}
+	}
+	return stacks
+}
+
+// allStacks returns the stacks of all goroutines.
+func allStacks() []byte {
+	for size := 1 << 16; ; size *= 4 {
+		buf := make([]byte, size)
+		if n := runtime.Stack(buf, true); n < size || size >= 1<<30 {
+			return buf[:n]
+		}
+	}
+}
+
+// currentGoroutine returns the ID of the calling goroutine.
+func currentGoroutine() string {
+	head := make([]byte, 40)
+	return goroutineID(string(head[:runtime.Stack(head, false)]))
+}
+
+// goroutineID returns the 7 of "goroutine 7 [sleep]:".
+func goroutineID(head string) string {
+	id, _, _ := strings.Cut(strings.TrimPrefix(head, "goroutine "), " ")
+	return id
+}

@@ -1,0 +1,152 @@
+// Not simulated: the watchdog looks at a run from outside. It may end it with an error, but changes no history.
+
+package world
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// ErrStuck means that a process waits for something that is not part of the simulation, such as real time.
+var ErrStuck = errors.New("sim: some code waits for something outside of the simulation")
+
+const mayWait = "it may wait with p.Sleep and for p.Context(), and in tests with package simtest also for " +
+	"package time and for channels made there. It may not wait for t.Context(), a real connection, a file or a " +
+	`process, or spin. It may wait while it holds a mutex that others want only under "replay test"`
+
+const cureForSleep = "time.Sleep takes real time here, and no simulated time. Use p.Sleep, or run the workload " +
+	"in a bubble, where package time is simulated: with simtest.Check, or with the option simtest.InBubble(t)"
+
+const (
+	// stuckAfter is how long, in real time, nothing may happen in a run. A busy computer may take seconds.
+	stuckAfter = 10 * time.Second
+
+	// The watchdog wakes at one of these intervals; at the second if code might call time.Sleep.
+	slowTick, fastTick = 100 * time.Millisecond, 500 * time.Microsecond
+
+	// stoppedAfter is the gap between two ticks from which on the program counts as having been stopped.
+	stoppedAfter = time.Second
+)
+
+// A watchdog ends a run whose code has left the simulation.
+type watchdog struct {
+	patience time.Duration
+	pulse    atomic.Uint64 // counts the turns of the world's loop
+
+	// sleepIsReal means that a user's code runs outside of a bubble.
+	sleepIsReal bool
+	mu          sync.Mutex
+	goroutines  []string // that run such code, by ID
+}
+
+// enlist tells the watchdog that the calling goroutine runs the code of clients.
+func (d *watchdog) enlist() {
+	if d.sleepIsReal {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.goroutines = append(d.goroutines, currentGoroutine())
+	}
+}
+
+// watch waits until done is closed, or returns why waiting is of no use.
+func (d *watchdog) watch(done <-chan struct{}) error {
+	interval := slowTick
+	if d.sleepIsReal {
+		interval = fastTick
+	}
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+	s := stall{lastTick: time.Now()}
+	for {
+		select {
+		case <-done:
+			return nil
+		case <-ticker.C:
+		}
+		s.tick(time.Now(), d.pulse.Load())
+		if d.sleepIsReal {
+			if stacks := sampler.sample(&s, d.asleep); len(stacks) > 0 {
+				return fmt.Errorf("%w: %s:\n%s", ErrStuck, cureForSleep, stacks[0])
+			}
+		}
+		if s.length > d.patience && !debuggerAttached() {
+			return fmt.Errorf("%w (%s):\n%s", ErrStuck, mayWait, strings.Join(Stacks(stuck), "\n\n"))
+		}
+	}
+}
+
+// asleep reports whether a goroutine belongs to this run and is in time.Sleep.
+func (d *watchdog) asleep(head, stack string) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return strings.Contains(stack, "\ntime.Sleep(") && slices.Contains(d.goroutines, goroutineID(head))
+}
+
+// stuck reports whether a goroutine is a process that does not wait for the simulator.
+func stuck(head, stack string) bool {
+	if strings.Contains(stack, "world.(*coroutine).work(") {
+		return !strings.Contains(head, "[coroutine")
+	}
+	isLoop := strings.Contains(stack, "world.(*World).loop(")
+	return strings.Contains(head, "synctest bubble") && !strings.Contains(head, "durable") && !isLoop
+}
+
+// A stall is a time in which the program ran, and the simulation made no progress.
+type stall struct {
+	pulse     uint64
+	lastTick  time.Time
+	length    time.Duration
+	sampledAt time.Duration // its length when the stacks were last sampled
+}
+
+// tick extends the stall, or begins a new one. A breakpoint, Ctrl-Z or a laptop's sleep stops the watchdog too,
+// which it notices by a late tick.
+func (s *stall) tick(now time.Time, pulse uint64) {
+	gap := now.Sub(s.lastTick)
+	if pulse != s.pulse || gap > stoppedAfter {
+		*s = stall{pulse: pulse, lastTick: now}
+		return
+	}
+	s.lastTick = now
+	s.length += gap
+}
+
+// debuggerAttached reports whether Linux says that this process is traced.
+func debuggerAttached() bool {
+	status, _ := os.ReadFile("/proc/self/status")
+	_, tracer, known := strings.Cut(string(status), "TracerPid:\t")
+	return known && !strings.HasPrefix(tracer, "0")
+}
+
+// A stackSampler rations stack dumps, each of which stops all goroutines of the program.
+type stackSampler struct {
+	mu   sync.Mutex
+	last time.Time     // when the last dump ended
+	cost time.Duration // how long it took
+}
+
+var sampler stackSampler
+
+// sample returns the stacks that match, or nil if no dump is due. Routine dumps take a hundredth of the time,
+// and find sleeps that are short and frequent. A stalled run gets one whenever its stall has doubled.
+func (p *stackSampler) sample(s *stall, match func(head, stack string) bool) []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	begin := time.Now()
+	routine := begin.Sub(p.last) > 100*p.cost
+	stalled := s.length > 2*max(s.sampledAt, p.cost) // or one dump would pass for a stall of all other runs
+	if !routine && !stalled {
+		return nil
+	}
+	stacks := Stacks(match)
+	s.sampledAt = s.length
+	p.last = time.Now()
+	p.cost = p.last.Sub(begin)
+	return stacks
+}
