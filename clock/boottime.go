@@ -24,8 +24,8 @@ func Boottime() clockwork.Clock { return boottime }
 var boottime = newBootClock(readClocks)
 
 const (
-	// lookAgain is how often a timer looks whether the machine has slept.
-	lookAgain = 100 * time.Millisecond
+	// lookAgain is how often the clock looks whether the machine has slept, while it has timers.
+	lookAgain = 50 * time.Millisecond
 
 	// askAgain is how often the clock asks the system. That takes ten times as long as time.Now,
 	// and a lock reads its clock ten times in each call.
@@ -41,11 +41,19 @@ type bootClock struct {
 	slept atomic.Int64 // how long the machine has slept since then
 	asked atomic.Int64 // when the system was asked: time since began
 	mu    sync.Mutex   // held while somebody asks
+
+	// One lookout serves all timers, so a timer costs nothing until it is due or the machine has slept.
+	timersMu sync.Mutex              // guards the rest, and the timers
+	timers   map[*bootTimer]struct{} // those that are active
+	looking  bool                    // look will be called
+	adjusted int64                   // slept, when the timers were last adjusted to it
 }
 
 func newBootClock(read func() (boot, monotonic time.Duration)) *bootClock {
 	boot, monotonic := read()
-	return &bootClock{Clock: clockwork.NewRealClock(), read: read, began: time.Now(), first: boot - monotonic}
+	c := &bootClock{Clock: clockwork.NewRealClock(), read: read, began: time.Now(), first: boot - monotonic}
+	c.timers = map[*bootTimer]struct{}{}
+	return c
 }
 
 // Now returns time.Now plus the time that the machine has slept.
@@ -71,19 +79,39 @@ func (c *bootClock) Since(t time.Time) time.Duration { return c.Now().Sub(t) }
 func (c *bootClock) Until(t time.Time) time.Duration { return t.Sub(c.Now()) }
 
 func (c *bootClock) AfterFunc(d time.Duration, f func()) clockwork.Timer {
+	if bubbled(time.Now()) {
+		return c.Clock.AfterFunc(d, f)
+	}
 	t := &bootTimer{clock: c, f: f}
 	t.Reset(d)
 	return t
 }
 
-// A bootTimer is a timer of package time that fires early, looks at the clock and goes on.
+// look brings the timers forward if the machine has slept.
+func (c *bootClock) look() {
+	c.timersMu.Lock()
+	defer c.timersMu.Unlock()
+	c.Now()                                                           // updates slept
+	if slept := c.slept.Load(); slept-c.adjusted >= int64(askAgain) { // less is the noise of reading two clocks
+		c.adjusted = slept
+		for t := range c.timers {
+			if t.timer.Stop() {
+				t.timer.Reset(c.Until(t.due))
+			}
+		}
+	}
+	c.looking = len(c.timers) > 0
+	if c.looking {
+		time.AfterFunc(lookAgain, c.look)
+	}
+}
+
+// A bootTimer is a timer of package time that its clock adjusts after the machine has slept.
 type bootTimer struct {
 	clock *bootClock
 	f     func()
-
-	mu    sync.Mutex // guards the rest
 	timer *time.Timer
-	due   time.Time // zero: it has fired or was stopped
+	due   time.Time
 }
 
 // Chan returns nil, like that of every timer that calls a function.
@@ -91,55 +119,36 @@ func (t *bootTimer) Chan() <-chan time.Time { return nil }
 
 // Stop implements clockwork.Timer.
 func (t *bootTimer) Stop() (active bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	active = !t.due.IsZero()
-	t.due = time.Time{}
-	t.timer.Stop()
-	return active
+	t.clock.timersMu.Lock()
+	defer t.clock.timersMu.Unlock()
+	delete(t.clock.timers, t)
+	return t.timer.Stop()
 }
 
 // Reset implements clockwork.Timer.
 func (t *bootTimer) Reset(d time.Duration) (active bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	active = !t.due.IsZero()
-	now := t.clock.Now()
-	t.due = now.Add(d)
-	if wait := nextLook(now, d); t.timer == nil {
-		t.timer = time.AfterFunc(wait, t.look)
-	} else {
-		t.timer.Reset(wait)
+	c := t.clock
+	c.timersMu.Lock()
+	defer c.timersMu.Unlock()
+	t.due = c.Now().Add(d)
+	c.timers[t] = struct{}{}
+	if !c.looking {
+		c.looking = true
+		time.AfterFunc(lookAgain, c.look)
 	}
-	return active
-}
-
-// nextLook returns how long a timer that is due after left may wait before it looks at the clock.
-func nextLook(now time.Time, left time.Duration) time.Duration {
-	if bubbled(now) {
-		return left
-	}
-	return min(left, lookAgain)
-}
-
-func (t *bootTimer) look() {
-	if t.isDue() {
-		t.f()
-	}
-}
-
-// isDue reports whether the time has come. If it has not, the timer goes on.
-func (t *bootTimer) isDue() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.due.IsZero() {
+	if t.timer == nil {
+		t.timer = time.AfterFunc(d, t.fire)
 		return false
 	}
-	now := t.clock.Now()
-	if left := t.due.Sub(now); left > 0 {
-		t.timer.Reset(nextLook(now, left))
-		return false
+	return t.timer.Reset(d)
+}
+
+func (t *bootTimer) fire() {
+	c := t.clock
+	c.timersMu.Lock()
+	if c.Until(t.due) <= 0 { // or else it was reset after it had fired
+		delete(c.timers, t)
 	}
-	t.due = time.Time{}
-	return true
+	c.timersMu.Unlock()
+	t.f()
 }

@@ -1,5 +1,17 @@
 // Package clock has clocks for code that gets its time from outside: one that counts while the
 // machine sleeps, one that runs fast or slow, and the ways to wait on any clockwork.Clock.
+//
+// Let your code take a clockwork.Clock, and wait with [Sleep] and [WithTimeout]. In production pass it
+// [Boottime], in a simulation the clock of the process, and in a unit test a fake clock, which [Drifting]
+// can make wrong:
+//
+//	fake := clockwork.NewFakeClock()
+//	slow := clock.Drifting(fake, clock.Ratio(99, 100))
+//	start := slow.Now()
+//	fake.Advance(100 * time.Second)
+//	slow.Since(start) // 99 s
+//
+// Timers and tickers of these clocks stop and reset like those of the clock that they are built on.
 package clock
 
 import (
@@ -21,7 +33,7 @@ func Sleep(ctx context.Context, c clockwork.Clock, d time.Duration) error {
 	if s, ok := c.(Sleeper); ok {
 		return s.SleepContext(ctx, d)
 	}
-	if d > 0 && ctx.Err() == nil {
+	if d > 0 && cause(ctx) == nil {
 		t := c.NewTimer(d)
 		defer t.Stop()
 		select {
@@ -29,7 +41,19 @@ func Sleep(ctx context.Context, c clockwork.Clock, d time.Duration) error {
 		case <-ctx.Done():
 		}
 	}
-	return context.Cause(ctx)
+	return cause(ctx)
+}
+
+// cause is context.Cause, which would block on a context of clockwork that has not ended.
+//
+// Not simulated: only Sleep calls it.
+func cause(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	default:
+		return nil
+	}
 }
 
 // WithTimeout returns a context that ends with parent, or when d has passed on c. Its cause is then

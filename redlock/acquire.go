@@ -8,6 +8,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"driftlock/internal/broadcast"
 )
 
 // Acquire implements Locker. It waits while somebody else holds the lock.
@@ -44,13 +46,20 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 	p.outage = t.outage
 	var token Token
 	called := l.began()
+	defer l.waiters.Add(-1)
+	if l.waiters.Add(1) > int64(l.maxWaiters) {
+		f := &failure{op: OpAcquire.String(), key: key, class: ErrOverloaded}
+		f.note = fmt.Sprintf("%d calls are acquiring already, the limit of WithMaxWaiters", l.maxWaiters)
+		l.report(ctx, called, Event{Kind: Refused, Key: key, Err: f})
+		return Token{}, f
+	}
 	// try (in retry.go) calls this until it succeeds or patience ends.
 	n, f := l.try(ctx, OpAcquire, key, p, func(n int) (start time.Time, f *failure) {
 		// If only the fence number was too low, it asks again at once with a higher one, up to three
 		// times in all. For the retry policy and the observers, that is one attempt.
 		for range 3 {
 			token.l, start, f = l.attempt(ctx, key, t)
-			if f == nil || !f.tally.refusedByNumber() || ctx.Err() != nil {
+			if f == nil || !f.tally.refusedByNumber() || broadcast.Ended(ctx) {
 				break
 			}
 		}
@@ -62,6 +71,7 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 		return start, f
 	})
 	if f != nil {
+		f = explainNesting(ctx, f)
 		l.report(ctx, called, Event{Kind: Refused, Key: key, Attempt: n, Err: f})
 		return Token{}, f
 	}
@@ -72,6 +82,11 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 // attempt asks all nodes once. If it fails, it sends a release to every node, and waits for the
 // nodes that work. (Rules 1 to 5 of docs/design.md)
 func (l *core) attempt(ctx context.Context, key string, t terms) (_ *lease, start time.Time, _ *failure) {
+	l.attempts.Add(1)
+	defer l.endAttempt()
+	if l.closed.Load() { // Close may not have seen this attempt
+		return nil, start, &failure{op: OpAcquire.String(), key: key, class: ErrClosed}
+	}
 	req := Request{Op: OpAcquire, Key: key, Owner: l.owner(), TTL: t.ttl}
 	if l.fencing {
 		highest := l.fence.Load()
@@ -79,7 +94,11 @@ func (l *core) attempt(ctx context.Context, key string, t terms) (_ *lease, star
 	}
 	start = l.clock.Now() // before anything is sent, so no node's key is older
 	until := start.Add(t.trust)
-	v := l.ask(ctx, req, t.timeout, (*tally).acquireDecided)
+	s := &lease{owner: req.Owner, fence: req.Fence, lock: l, key: key, since: start, until: until, longest: t.ttl}
+	if l.own != nil && l.q < l.n {
+		s.coverage = new(broadcast.Coverage)
+	}
+	v := l.ask(ctx, s, req, t.timeout)
 	left, needed := until.Sub(l.clock.Now()), max(l.minValidity, 1)
 	if l.fencing {
 		// l.fence is the highest number that this lock has seen for any key. Gaps between numbers do
@@ -87,16 +106,22 @@ func (l *core) attempt(ctx context.Context, key string, t terms) (_ *lease, star
 		// numbers. Then the nodes may refuse the next attempt, and acquire asks again with a higher one.
 		l.fence.Store(max(l.fence.Load(), req.Fence, v.fence))
 	}
-	if v.won() && left >= needed {
-		return &lease{owner: req.Owner, fence: req.Fence, lock: l, key: key, since: start, until: until, longest: t.ttl}, start, nil
+	if v.won() && left >= needed && !l.closed.Load() {
+		return s, start, nil
 	}
-	l.giveBack(ctx, Request{Op: OpRelease, Key: key, Owner: req.Owner, TTL: t.ttl})
-	f := &failure{op: OpAcquire.String(), key: key, class: ErrNoQuorum, tally: v}
-	if v.won() {
+	l.giveBack(ctx, s, Request{Op: OpRelease, Key: key, Owner: req.Owner, TTL: t.ttl})
+	f := &failure{op: OpAcquire.String(), key: key, tally: v}
+	switch {
+	case l.closed.Load():
+		f.class = ErrClosed
+	case v.won():
 		f.class = ErrValidityExpired
-		f.note = fmt.Sprintf("it took %v. A ttl of %v may be trusted for %v, and at least %v must be left", t.trust-left, t.ttl, t.trust, needed)
-	} else if v.answered() {
+		f.note = fmt.Sprintf("it took %v. A ttl of %v may be trusted for %v, and at least %v must be left",
+			t.trust-left, t.ttl, t.trust, needed)
+	case v.answered():
 		f.class = ErrLockAlreadyHeld
+	default:
+		f.class = v.whyNoQuorum()
 	}
 	return nil, start, f
 }

@@ -21,6 +21,10 @@ var (
 	// ErrNoQuorum: an outage. Too few nodes answered to know whether the lock is held.
 	ErrNoQuorum = errors.New("quorum unreachable")
 
+	// ErrOverloaded: this process asks for more than it can send. Either too many calls wait
+	// (WithMaxWaiters), or a request spent too long in the lock's own queue. This is never an outage.
+	ErrOverloaded = errors.New("too many requests wait in this process")
+
 	// ErrLockLost matches every reason to stop working: ErrLockExpired, ErrLockNotHeld and
 	// ErrMaxHold.
 	ErrLockLost = errors.New("lock lost")
@@ -64,6 +68,11 @@ type NodeError struct {
 func (e *NodeError) Error() string { return fmt.Sprintf("%s: %v: %v", e.Name, e.Op, e.Err) }
 func (e *NodeError) Unwrap() error { return e.Err }
 
+// blamesNode reports whether the error of a reply is a failure of the node, and not the client's own doing.
+func blamesNode(err error) bool {
+	return err != errRecalled && !errors.Is(err, ErrClosed) && !errors.Is(err, ErrOverloaded)
+}
+
 // A failure is the error of one call. Its text is put together only when somebody reads
 // it, because a waiter gets one each time that it finds the lock held.
 type failure struct {
@@ -77,6 +86,9 @@ type failure struct {
 
 // lost reports whether the lock is lost, so that trying again makes no sense.
 func (e *failure) lost() bool { return e.class == ErrLockExpired || e.class == ErrLockNotHeld }
+
+// outage reports whether the nodes failed to answer, or to answer in time.
+func (e *failure) outage() bool { return e.class == ErrNoQuorum || e.class == ErrValidityExpired }
 
 func (e *failure) Error() string {
 	var b strings.Builder

@@ -12,9 +12,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
+
+	"driftlock/internal/broadcast"
 )
 
 // batchMax is how many requests one batch may hold. Half of it is for new requests, if so many
@@ -42,10 +45,12 @@ const forever = time.Duration(math.MaxInt64)
 // the node, and settles it with the replies. When the lane is not ready, Retry returns when
 // to look again. The lane guarantees:
 //
-//   - At most one batch is under way. A batch has up to 128 requests. Releases that are sent
-//     again come first, but leave room for 64 new requests. New requests keep their order.
+//   - At most one batch is in flight. A batch has up to 128 requests. Releases that are sent
+//     again come first, but leave room for 64 new requests.
+//   - The requests of one owner keep their order. So do all new requests, while they fit into one
+//     batch. If more wait, extends and releases go before acquires, and short TTLs before long ones.
 //   - A release never overtakes the acquire of its owner. If that acquire is still queued,
-//     neither is sent. If it is under way, the release waits for its result. If the acquire
+//     neither is sent. If it is in flight, the release waits for its result. If the acquire
 //     was certainly not executed, the release is not sent, and its reply is Gone.
 //   - A request that is still queued at the end of its wait is not sent. Its reply is
 //     ErrUnsent. A release is sent even then.
@@ -56,14 +61,16 @@ const forever = time.Duration(math.MaxInt64)
 //   - Every receiver gets exactly one reply. For a release that fails, that is the first
 //     failure. Nobody is told the result when it is sent again.
 //   - Memory is limited by the requests that wait, and by the locks of the last TTL, even if
-//     the node is down for days.
+//     the node is down for days. A request takes amortized logarithmic time in their number.
 //
 // Callers must use a new owner value for each attempt to acquire.
 type Lane struct {
 	Node int // set in every reply
 
-	waiting     []item        // requests, in order
-	batch       []item        // requests that are under way
+	waiting     []item        // requests in order, at most one batch; empty while there is a backlog
+	backlog     backlog       // the requests, if more have come
+	strays      strays        // acquires that may arrive after their release
+	batch       []item        // requests that are in flight
 	since       time.Duration // when they were sent
 	unanswered  bool          // the node answered no request of the last batch
 	unconfirmed []item        // releases to send again until the node confirms them
@@ -78,10 +85,24 @@ type Lane struct {
 
 // An item is a queued request.
 type item struct {
-	req   *Request
-	until time.Duration // then it is too late to send it
-	to    Receiver      // nil: nobody waits
+	req     *Request
+	until   time.Duration      // then it is too late to send it
+	to      Receiver           // nil: nobody waits
+	options *broadcast.Options // nil: a plain broadcast
 }
+
+// isAttempt reports whether it is the first acquire of its owner.
+func (it item) isAttempt() bool { return it.req.Op == OpAcquire && it.backfill() == nil }
+
+func (it item) backfill() *broadcast.Backfill {
+	if it.options == nil {
+		return nil
+	}
+	return it.options.Backfill
+}
+
+// An ownReceiver is a Receiver of this module's transports.
+type ownReceiver interface{ Options() *broadcast.Options }
 
 // A holding is what a release frees.
 type holding struct{ key, owner string }
@@ -98,15 +119,29 @@ var errBehind = fmt.Errorf("%w: the server did not answer the request before it"
 // errRecalled is the reply to an acquire that was released before it was sent.
 var errRecalled = fmt.Errorf("%w: it was released first", ErrUnsent)
 
+// errBacklog is the reply to a request whose time ran out behind others that the node was answering.
+var errBacklog = fmt.Errorf("%w: %w", ErrUnsent, ErrOverloaded)
+
+// errSilentConnection is the reply to the requests of a batch that was abandoned.
+var errSilentConnection = fmt.Errorf("%w on this connection, though the server answers on another", ErrNoAnswer)
+
 // Push queues req. The caller must not change req until to has the reply. The lane does not
 // send it after wait has passed, unless it is a release.
 //
 // Stuck reports that the node is probably down: the last batch got no answer, or the
 // present one has taken as long as wait. The caller should then wait for the node only if
-// the others are no quorum. While no batch is under way, an extend or a release is never
+// the others are no quorum. While no batch is in flight, an extend or a release is never
 // stuck, because the node may be back.
 func (l *Lane) Push(now time.Duration, req *Request, wait time.Duration, to Receiver) (stuck bool) {
 	it := item{req: req, until: now + min(wait, maxTTL), to: to} // the sum must not overflow
+	if own, ok := to.(ownReceiver); ok && own.Options().QueueLimit > 0 {
+		it.options = own.Options()
+		it.until = now + min(it.options.QueueLimit, maxTTL)
+	}
+	if b := it.backfill(); b != nil && b.Nodes>>l.Node&1 == 0 {
+		l.answer(now, it, Reply{Err: errRecalled})
+		return false
+	}
 	if req.Op == OpRelease {
 		it.until = forever
 		l.cancelAcquire(now, req)
@@ -115,23 +150,48 @@ func (l *Lane) Push(now time.Duration, req *Request, wait time.Duration, to Rece
 			return false
 		}
 	}
-	l.waiting = append(l.waiting, it)
+	l.enqueue(now, it)
+	stuck = len(l.batch) > 0 && (l.unanswered || now-l.since >= wait)
 	if l.kept() > l.sweepAt+few {
-		l.sweep(now)
+		l.sweep(now, stuck)
 		l.sweepAt = 2 * l.kept()
 	}
-	if l.unanswered && req.Op == OpAcquire {
-		return true
+	return stuck || l.unanswered && req.Op == OpAcquire
+}
+
+// enqueue adds a request to those that wait. Priorities matter only if they don't all leave together.
+func (l *Lane) enqueue(now time.Duration, it item) {
+	l.waiting = append(l.waiting, it)
+	if l.backlog.len == 0 && len(l.waiting) <= batchMax {
+		return
 	}
-	return len(l.batch) > 0 && (l.unanswered || now-l.since >= wait)
+	for _, it := range l.waiting {
+		l.backlog.push(now, it)
+	}
+	l.waiting = slices.Delete(l.waiting, 0, len(l.waiting))
+}
+
+// queued returns how many new requests wait.
+func (l *Lane) queued() int { return len(l.waiting) + l.backlog.len }
+
+// pending returns the requests that wait or are in flight.
+func (l *Lane) pending() []item {
+	all := slices.Concat(l.batch, l.waiting)
+	for _, q := range l.backlog.ranking {
+		all = append(all, q.items...)
+	}
+	return all
 }
 
 // cancelAcquire takes the acquire of a release out of the queue if it still waits there. The lane then
 // notes it as unsent: there is nothing to release.
 func (l *Lane) cancelAcquire(now time.Duration, release *Request) {
+	if it, ok := l.backlog.recall(release.holding()); ok {
+		l.answer(now, it, Reply{Err: errRecalled})
+	}
 	for i := len(l.waiting) - 1; i >= 0; i-- { // most callers release what they acquired last
 		it := l.waiting[i]
-		if it.req.Op == OpAcquire && it.req.holding() == release.holding() {
+		if it.isAttempt() && it.req.holding() == release.holding() {
 			l.waiting = slices.Delete(l.waiting, i, i+1)
 			l.answer(now, it, Reply{Err: errRecalled})
 			return
@@ -152,13 +212,24 @@ func (l *Lane) takeUnsent(req *Request) bool {
 
 // Ready reports whether there is something to send.
 func (l *Lane) Ready(now time.Duration) bool {
-	return len(l.batch) == 0 && (len(l.waiting) > 0 || len(l.unconfirmed) > 0 && l.retry <= now)
+	return len(l.batch) == 0 && (l.queued() > 0 || l.nextRetry() <= now)
+}
+
+// nextRetry returns when a release must be sent again, or forever.
+func (l *Lane) nextRetry() time.Duration {
+	if len(l.unconfirmed) > 0 {
+		return min(l.retry, l.strays.next())
+	}
+	return l.strays.next()
 }
 
 // Retry returns when the lane will send unconfirmed releases again. Ok is false if there are
-// none, or if a batch is under way.
+// none, or if a batch is in flight.
 func (l *Lane) Retry() (at time.Duration, ok bool) {
-	return l.retry, len(l.batch) == 0 && len(l.unconfirmed) > 0
+	if at = l.nextRetry(); at == forever {
+		return l.retry, false
+	}
+	return at, len(l.batch) == 0
 }
 
 // Take returns the next batch, or nil if there is none. The driver must settle a batch
@@ -168,31 +239,56 @@ func (l *Lane) Take(now time.Duration) (reqs []*Request) {
 		return nil
 	}
 	l.since = now
-	reserved := min(len(l.waiting), batchMax/2) // room for new requests
-	l.load(&l.unconfirmed, now, batchMax-reserved)
-	l.load(&l.waiting, now, batchMax)
+	l.unconfirmed = append(l.unconfirmed, l.strays.takeDue(now)...)
+	reserved := min(l.queued(), batchMax/2) // room for new requests
+	n := l.load(l.unconfirmed, now, batchMax-reserved)
+	clear(l.unconfirmed[:n])
+	l.unconfirmed = l.unconfirmed[n:] // there may be too many to move
+	n = l.load(l.waiting, now, batchMax)
+	l.waiting = slices.Delete(l.waiting, 0, n)
+	for l.backlog.len > 0 && len(l.batch) < batchMax {
+		l.admit(now, l.backlog.pop(), errBacklog)
+	}
+	reqs = slices.Grow(reqs, len(l.batch))
 	for _, it := range l.batch {
 		reqs = append(reqs, it.req)
 	}
 	return reqs
 }
 
-// load moves items from the front of a queue to the batch until that has most.
-func (l *Lane) load(queue *[]item, now time.Duration, most int) {
-	i := 0
-	for ; i < len(*queue) && len(l.batch) < most; i++ {
-		switch it := (*queue)[i]; {
-		case l.refuseIfLate(now, it):
-		case l.takeUnsent(it.req):
-			l.answer(now, it, Reply{Status: Gone})
-		default:
-			l.batch = append(l.batch, it)
-		}
+// load admits items from the front of a queue until the batch has that size. It returns how many it took.
+func (l *Lane) load(queue []item, now time.Duration, size int) (n int) {
+	for ; n < len(queue) && len(l.batch) < size; n++ {
+		l.admit(now, queue[n], ErrUnsent)
 	}
-	*queue = slices.Delete(*queue, 0, i)
+	return n
 }
 
-// Settle takes the replies to the batch that is under way, in the order of its requests.
+// admit adds an item to the batch, or answers it if it must not be sent any more.
+func (l *Lane) admit(now time.Duration, it item, ifLate error) {
+	switch backfill := it.backfill(); {
+	case l.refuseIfLate(now, it, ifLate):
+	case l.takeUnsent(it.req):
+		l.answer(now, it, Reply{Status: Gone})
+	case backfill == nil:
+		l.batch = append(l.batch, it)
+	case backfill.Held.Err() != nil: // the release may have left already
+		l.answer(now, it, Reply{Err: errRecalled})
+	default:
+		delete(l.unsent, it.req.holding()) // now there is something to release
+		l.batch = append(l.batch, it)
+	}
+}
+
+// abandon ends the batch in flight without an answer. The node works, so the requests behind it stay.
+func (l *Lane) abandon(now time.Duration) {
+	for _, it := range l.batch {
+		l.answer(now, it, Reply{Err: errSilentConnection})
+	}
+	l.batch, l.unanswered, l.retry = nil, false, now
+}
+
+// Settle takes the replies to the batch that is in flight, in the order of its requests.
 // A reply that is missing, or has neither a status nor an error, means that the node gave no
 // answer.
 func (l *Lane) Settle(now time.Duration, replies []Reply) {
@@ -236,7 +332,7 @@ func (l *Lane) failWaiting(now time.Duration, why error) {
 	} else if why != ErrNoAnswer { // there is more to say than errBehind does
 		behind = fmt.Errorf("%w: %w", errBehind, why)
 	}
-	for _, it := range l.waiting {
+	fail := func(it item) {
 		r := Reply{Err: behind}
 		if l.takeUnsent(it.req) {
 			r = Reply{Status: Gone}
@@ -245,6 +341,12 @@ func (l *Lane) failWaiting(now time.Duration, why error) {
 		}
 		l.answer(now, it, r)
 	}
+	for l.backlog.len > 0 {
+		fail(l.backlog.pop())
+	}
+	for _, it := range l.waiting {
+		fail(it)
+	}
 	clear(l.waiting)
 	l.waiting = l.waiting[:0]
 }
@@ -252,12 +354,14 @@ func (l *Lane) failWaiting(now time.Duration, why error) {
 // answer passes a reply on, and remembers what follows from it for the release.
 func (l *Lane) answer(now time.Duration, it item, r Reply) {
 	switch {
+	case r.Err == nil && it.req.Op == OpRelease:
+		l.strays.released(now, it.req, r.Status)
 	case r.Err == nil:
-	case it.req.Op == OpAcquire && errors.Is(r.Err, ErrUnsent):
-		if l.unsent == nil {
-			l.unsent = make(map[holding]time.Duration)
-		}
-		l.unsent[it.req.holding()] = it.until + it.req.TTL
+		l.cover(it, r.Status)
+	case it.isAttempt() && errors.Is(r.Err, ErrUnsent):
+		put(&l.unsent, it.req.holding(), it.until+it.req.TTL)
+	case it.req.Op == OpAcquire && it.options != nil && mayArriveLate(r.Err):
+		l.strays.suspect(now, it.req)
 	case it.req.Op == OpRelease:
 		// The key may live for its TTL from now: if its acquire got no answer, the node may have
 		// executed it only now.
@@ -269,26 +373,44 @@ func (l *Lane) answer(now time.Duration, it item, r Reply) {
 	}
 }
 
+func mayArriveLate(err error) bool { return errors.Is(err, ErrNoAnswer) && !errors.Is(err, ErrUnsent) }
+
+// cover records whether the node has the key of an acquire or extend.
+func (l *Lane) cover(it item, answer Status) {
+	switch {
+	case it.options == nil || it.options.Coverage == nil:
+	case answer == Done || answer == Ours:
+		it.options.Coverage.Had.Or(1 << l.Node)
+	default:
+		it.options.Coverage.Refused.Or(1 << l.Node)
+	}
+}
+
 // refuseIfLate reports whether it is too late to send an item, and if so tells its caller.
-func (l *Lane) refuseIfLate(now time.Duration, it item) bool {
+func (l *Lane) refuseIfLate(now time.Duration, it item, why error) bool {
 	// Among releases, only one that is sent again can be late. Its caller has a reply already.
 	if it.until <= now && it.req.Op != OpRelease {
-		l.answer(now, it, Reply{Err: ErrUnsent})
+		l.answer(now, it, Reply{Err: why})
 	}
 	return it.until <= now
 }
 
-// kept returns how many things the lane remembers besides the batch that is under way.
-func (l *Lane) kept() int { return len(l.waiting) + len(l.unconfirmed) + len(l.unsent) }
+// kept returns how many things the lane remembers besides the batch that is in flight.
+func (l *Lane) kept() int {
+	return l.queued() + len(l.unconfirmed) + len(l.unsent) + len(l.strays.until)
+}
 
 // sweep forgets everything that is too late to send.
-func (l *Lane) sweep(now time.Duration) {
-	for h, until := range l.unsent { // Deterministic: the order makes no difference.
-		if until <= now {
-			delete(l.unsent, h)
-		}
+func (l *Lane) sweep(now time.Duration, stuck bool) {
+	over := func(_ holding, until time.Duration) bool { return until <= now }
+	maps.DeleteFunc(l.unsent, over)
+	maps.DeleteFunc(l.strays.until, over)
+	why := ErrUnsent
+	if l.backlog.len > 0 && !stuck {
+		why = errBacklog
 	}
-	late := func(it item) bool { return l.refuseIfLate(now, it) }
+	late := func(it item) bool { return l.refuseIfLate(now, it, why) }
+	l.backlog.deleteFunc(late)
 	l.waiting = slices.DeleteFunc(l.waiting, late)
 	l.unconfirmed = slices.DeleteFunc(l.unconfirmed, late)
 }

@@ -9,13 +9,20 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"driftlock/internal/broadcast"
 )
 
 // A lease is what the copies of a Token share.
 type lease struct {
 	owner string
 	fence uint64 // 0: none
+
+	// See backfill.go.
+	coverage  *broadcast.Coverage // nil: this lease gets no backfill
+	probation atomic.Uint64       // the nodes whose yes does not count yet: one bit each
 
 	mu       sync.Mutex    // guards the rest; not held during a call that blocks
 	lock     *core         // since and until are readings of its clock; nil: parsed, and not used yet
@@ -147,11 +154,17 @@ func (l *core) extendOnce(ctx context.Context, key string, s *lease, t terms) (s
 	if f != nil {
 		return start, f
 	}
-	v := l.ask(ctx, Request{Op: OpExtend, Key: key, Owner: s.owner, TTL: t.ttl}, t.timeout, (*tally).extendDecided)
+	var had uint64 // the nodes that had the key before this extend began
+	if s.coverage != nil {
+		had = s.coverage.Had.Load()
+	}
+	v := l.ask(ctx, s, Request{Op: OpExtend, Key: key, Owner: s.owner, TTL: t.ttl}, t.timeout)
 	if f = s.extended(key, &v, start, start.Add(t.trust)); f != nil {
 		f.tally = v
+		return start, f
 	}
-	return start, f
+	s.probation.And(^had)
+	return start, nil
 }
 
 // extended moves the deadline to until if the nodes' answers allow it. The answers must
@@ -168,7 +181,7 @@ func (s *lease) extended(key string, v *tally, start, until time.Time) *failure 
 	case v.lost():
 		return &failure{class: ErrLockNotHeld}
 	case !v.won():
-		return &failure{class: ErrNoQuorum}
+		return &failure{class: v.whyNoQuorum()}
 	case !now.Before(until):
 		return &failure{class: ErrValidityExpired, note: "the last answer that was needed came after the new deadline"}
 	}
@@ -181,24 +194,24 @@ func (s *lease) extended(key string, v *tally, start, until time.Time) *failure 
 	return nil
 }
 
-// lose ends the lease because of why. Only the first call does anything: it ends the watch,
-// and then deletes the key everywhere, because an extend may have reached some of the nodes.
+// lose ends the lease because of why. When it returns, the watches have ended. The first call
+// then deletes the key everywhere, because an extend may have reached some of the nodes.
 func (l *core) lose(ctx context.Context, key string, s *lease, why error) {
 	s.mu.Lock()
 	first := s.releases == 0 && s.lost == nil
 	if first {
 		s.lost, s.until = why, time.Time{}
 	}
-	w := s.watch
+	w, lost := s.watch, s.lost
 	s.mu.Unlock()
+	for ; w != nil && lost != nil; w = w.before {
+		w.end(lost)
+	}
 	if !first {
 		return
 	}
-	for ; w != nil; w = w.before {
-		w.end(why)
-	}
 	l.report(ctx, l.began(), Event{Kind: Lost, Key: key, Err: why})
-	l.giveBack(ctx, s.request(key))
+	l.giveBack(ctx, s, s.request(key))
 }
 
 // Release implements Locker.
@@ -240,7 +253,7 @@ func (l *core) release(ctx context.Context, key string, s *lease) *failure {
 		return &failure{class: ErrClosed, note: "its keys expire"}
 	}
 	req := s.request(key)
-	v := l.giveBack(ctx, req)
+	v := l.giveBack(ctx, s, req)
 	l.queue.released(key)
 	if after := s.released(&v, until, req.TTL); f == nil {
 		f = after
@@ -281,7 +294,7 @@ func (s *lease) request(key string) Request {
 }
 
 // giveBack sends a release to all nodes and waits for each one that works (see Enough),
-// even if ctx has ended: the process may exit next, and could not send it any more.
-func (l *core) giveBack(ctx context.Context, release Request) tally {
-	return l.ask(context.WithoutCancel(ctx), release, l.nodeTimeout(release.TTL), func(*tally) bool { return false })
+// even if ctx has ended.
+func (l *core) giveBack(ctx context.Context, s *lease, release Request) tally {
+	return l.ask(ctx, s, release, l.nodeTimeout(release.TTL))
 }

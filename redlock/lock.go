@@ -7,8 +7,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"sync/atomic"
 	"time"
+
+	"driftlock/internal/broadcast"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -24,7 +27,7 @@ type Locker interface {
 	// gives up. By default it waits for as long as somebody else holds the lock,
 	// but gives up soon in an outage (WithOutageBudget).
 	//
-	// If it gave up, the error is ErrLockAlreadyHeld, ErrNoQuorum or
+	// If it gave up, the error is ErrLockAlreadyHeld, ErrNoQuorum, ErrOverloaded or
 	// ErrValidityExpired. If ctx ended, it is the cause of ctx, joined with the
 	// error of the last attempt. After an error the caller holds nothing. To make sure of
 	// that, Acquire may return up to a node timeout after ctx has ended.
@@ -58,8 +61,8 @@ type Locker interface {
 	//	ErrLockNotHeld     if too many nodes did not have the key any more
 	//	ErrReleaseUnknown  if too few nodes answered, or the token was released before
 	//
-	// It waits for the nodes even if ctx has ended, but not for longer than the node
-	// timeout. Nodes that have not answered by then are asked again later.
+	// It waits for the nodes even if ctx has ended, but then for at most one more node
+	// timeout. Nodes that have not answered are asked again later.
 	Release(ctx context.Context, key string, token Token) error
 }
 
@@ -97,6 +100,18 @@ type core struct {
 	closed    atomic.Bool
 	fence     atomic.Uint64 // the highest fence number that it has seen of any key
 	queue     queue
+	own       ownTransport // transport, if it is one
+	waiters   atomic.Int64 // calls that are acquiring
+
+	// For Close.
+	dependents dependents
+	attempts   atomic.Int64                       // in flight
+	drained    atomic.Pointer[context.CancelFunc] // called when none is left
+}
+
+// An ownTransport is a transport of this module: the production one, or the simulator's.
+type ownTransport interface {
+	BroadcastWith(context.Context, Request, time.Duration, broadcast.Options) iter.Seq[Reply]
 }
 
 func (l *core) use(t Transport) {
@@ -106,6 +121,7 @@ func (l *core) use(t Transport) {
 		})
 	}
 	l.transport, l.n, l.q = t, t.Len(), quorum(t.Len())
+	l.own, _ = t.(ownTransport)
 	l.queue.clock, l.queue.transport = l.clock, t
 }
 
@@ -127,15 +143,6 @@ func (l *core) Err() error {
 // Clock returns the clock of the lock: that of WithClock or the default.
 func (l *core) Clock() clockwork.Clock { return l.clock }
 
-// Close stops the lock. Calls that wait end with an error, and keys that are held expire.
-func (l *core) Close() error {
-	if l.closed.Swap(true) || l.transport == nil {
-		return nil
-	}
-	l.queue.close()
-	return l.transport.Close()
-}
-
 // check validates the arguments that all calls have.
 func (l *core) check(ctx context.Context, key string) error {
 	switch {
@@ -149,19 +156,43 @@ func (l *core) check(ctx context.Context, key string) error {
 	return nil
 }
 
-// ask sends a request to all nodes and counts their replies until enough returns true.
-func (l *core) ask(ctx context.Context, req Request, timeout time.Duration, enough func(*tally) bool) tally {
+// ask sends a request about s to all nodes, and counts their replies until they decide it.
+func (l *core) ask(ctx context.Context, s *lease, req Request, timeout time.Duration) tally {
+	options := broadcast.Options{QueueLimit: queueLimit(&req, timeout), Coverage: s.coverage}
+	if req.Op == OpRelease { // the process may exit next, and could not send it any more
+		options.Caller, ctx = ctx, context.WithoutCancel(ctx)
+	}
 	v := tally{op: req.Op, lock: l}
-	for r := range l.transport.Broadcast(ctx, req, timeout) {
-		e := v.count(&r)
-		if e != nil && (ctx.Err() == nil || !errors.Is(r.Err, context.Cause(ctx))) { // the end of ctx is no failure of the node
-			l.nodeFailed(ctx, req.Key, e)
+	for r := range l.broadcast(ctx, req, timeout, options) {
+		if r.Status == Done && s.probation.Load()>>uint(r.Node)&1 == 1 {
+			r.Status = Gone
 		}
-		if enough(&v) {
+		if e := v.count(&r); e != nil && blamesNode(r.Err) {
+			if cancelled := broadcast.Ended(ctx) && errors.Is(r.Err, context.Cause(ctx)); !cancelled {
+				l.nodeFailed(ctx, req.Key, e)
+			}
+		}
+		if v.decided() {
 			break
 		}
 	}
 	return v
+}
+
+func (l *core) broadcast(ctx context.Context, req Request, timeout time.Duration, o broadcast.Options) iter.Seq[Reply] {
+	if l.own != nil {
+		return l.own.BroadcastWith(ctx, req, timeout, o)
+	}
+	return l.transport.Broadcast(ctx, req, timeout)
+}
+
+// queueLimit returns how long a request may wait in a lane. That time counts against the validity, and a
+// new lock must have enough of it left to be renewed under the same load.
+func queueLimit(req *Request, timeout time.Duration) time.Duration {
+	if req.Op == OpAcquire {
+		return max(timeout, req.TTL/4)
+	}
+	return max(timeout, req.TTL)
 }
 
 func (l *core) nodeFailed(ctx context.Context, key string, e *NodeError) {

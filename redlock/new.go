@@ -31,8 +31,7 @@ func NewLock(client redis.UniversalClient, opts ...Option) *Lock {
 // independent of each other, and not replicas. If an argument is not allowed, Err and every
 // later call return the error.
 //
-// A server with two names would count twice, and this package does not notice. If you are
-// not sure, compare the run_id of each server: redis-cli -h HOST info server.
+// A server with two names would count twice. WithRunIDCheck detects that.
 func NewDistributedLock(locks []*Lock, opts ...Option) *DistributedLock {
 	l := new(DistributedLock)
 	nodes := make([]Node, len(locks))
@@ -58,7 +57,11 @@ func connect(l *core, nodes []Node, opts []Option) error {
 	if err := errors.Join(l.apply(opts), checkNodes(nodes)); err != nil {
 		return err
 	}
-	l.use(NewTransport(nodes, l.clock))
+	t := newTransport(nodes, l.clock)
+	if l.runIDs {
+		t.checkRunIDs()
+	}
+	l.use(t)
 	return nil
 }
 
@@ -106,6 +109,9 @@ func addressOf(n Node) string {
 				return ""
 			}
 		case *redis.ClusterClient:
+			if len(c.Options().Addrs) == 0 { // it asks Sentinel
+				return ""
+			}
 		default: // a wrapper of a client
 			return ""
 		}

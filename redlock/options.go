@@ -27,6 +27,10 @@ type config struct {
 	retry       RetryPolicy
 	outage      time.Duration // negative: two node timeouts
 	maxHold     time.Duration // 0: no limit
+	renew       time.Duration // 0: a third of the TTL
+	maxWaiters  int
+	ownRetry    bool // retry is the user's
+	runIDs      bool
 	fencing     bool
 	observers   []Observer
 	clock       clockwork.Clock
@@ -35,11 +39,14 @@ type config struct {
 	bad         []error
 }
 
+const defaultMaxWaiters = 100_000
+
 const billion = 1_000_000_000
 
 func (c *config) apply(opts []Option) error {
 	c.factor, c.buffer, c.retry, c.outage = DefaultDriftPPB, DefaultDriftBuffer, defaultRetry, -1
 	c.clock, c.next = clock.Boottime(), cryptoRand
+	c.maxWaiters = defaultMaxWaiters
 	for _, o := range opts {
 		if o != nil {
 			o(c)
@@ -86,9 +93,9 @@ func WithClockDriftBuffer(d time.Duration) Option {
 	}
 }
 
-// WithNodeTimeout sets how long a call waits for a node. The default is a twentieth of the
-// TTL, but at least 10 ms and at most 500 ms. The request stays under way after that: only
-// the timeout of the node's own connection ends it.
+// WithNodeTimeout sets how long a node may be silent before a call stops waiting for it. Time in the
+// lock's own queue, behind requests that the node answers, does not count. The default is a twentieth of
+// the TTL, but at least 10 ms and at most 500 ms. The request stays in flight after that.
 func WithNodeTimeout(d time.Duration) Option {
 	return func(c *config) {
 		c.timeout = d
@@ -109,7 +116,7 @@ func WithMinValidity(d time.Duration) Option {
 // WithRetry sets how Acquire and Extend try again. The default is Backoff(10 ms, 250 ms).
 func WithRetry(p RetryPolicy) Option {
 	return func(c *config) {
-		c.retry = p
+		c.retry, c.ownRetry = p, true
 		c.require(p != nil, "the retry policy is nil; for a single attempt use NoRetry()")
 	}
 }
@@ -130,6 +137,24 @@ func WithMaxHold(d time.Duration) Option {
 	return func(c *config) {
 		c.maxHold = d
 		c.require(d > 0, "maximum hold %v: must be more than 0", d)
+	}
+}
+
+// WithRenewInterval sets how often Do and Watch renew a lock. The default is a third of the TTL.
+// They renew at the latest when half of the validity is over.
+func WithRenewInterval(d time.Duration) Option {
+	return func(c *config) {
+		c.renew = d
+		c.require(d > 0, "renew interval %v: must be more than 0", d)
+	}
+}
+
+// WithMaxWaiters sets how many calls may be acquiring at the same time. A further one returns
+// ErrOverloaded at once. The default is 100,000. Locks that are held don't count.
+func WithMaxWaiters(n int) Option {
+	return func(c *config) {
+		c.maxWaiters = n
+		c.require(n > 0, "maximum of %d waiters: must be more than 0", n)
 	}
 }
 

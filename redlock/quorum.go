@@ -4,6 +4,7 @@ package redlock
 // which the nodes answer makes no difference.
 
 import (
+	"errors"
 	"fmt"
 	"math/bits"
 	"strings"
@@ -61,6 +62,28 @@ func (v *tally) lost() bool { return v.refused() > v.lock.n-v.lock.q }
 
 // answered reports whether a quorum answered, yes or no.
 func (v *tally) answered() bool { return v.done+v.refused() >= v.lock.q }
+
+// decided reports whether the caller may stop waiting. A release waits for every node that works.
+func (v *tally) decided() bool {
+	return v.op == OpAcquire && v.acquireDecided() || v.op == OpExtend && v.extendDecided()
+}
+
+// whyNoQuorum returns the class of error for a request that too few nodes answered.
+func (v *tally) whyNoQuorum() error {
+	queued := 0
+	for _, e := range v.failures {
+		if errors.Is(e.Err, ErrOverloaded) {
+			queued++
+		}
+	}
+	switch down := len(v.failures) - queued; {
+	case v.lock.closed.Load():
+		return ErrClosed
+	case queued > 0 && down <= v.lock.n-v.lock.q:
+		return ErrOverloaded
+	}
+	return ErrNoQuorum
+}
 
 // acquireDecided reports whether an acquire may stop waiting: it has won, or it cannot win and
 // the reason is clear. If a quorum answered, others hold the lock; if no quorum can answer any

@@ -11,43 +11,50 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/redis/go-redis/v9"
 )
 
-// RedisNode returns a node over any go-redis client: a *redis.Client (also one for
-// Sentinel), a *redis.ClusterClient, or a wrapper of one. A *redis.Ring is refused, because it
-// moves keys to another server when it can't reach the first. The node needs Redis 7.0
-// or Valkey 7.2, or later, and does not close the client.
+// RedisNode returns a node over any go-redis client: a *redis.Client (also one for Sentinel), a
+// *redis.ClusterClient, or a wrapper of one. A *redis.Ring is refused, because it moves keys to another
+// server when it can't reach the first. The node needs Redis 6.2 or Valkey 7.2, or later, and does not
+// close the client.
 //
-// The client's timeouts limit how long a batch may take. Neither the client nor a hook of it may send
-// a command again, because the key of a SET that was sent twice refuses the second. So the client's
-// retries are not used.
+// Any failover, even a planned one of Sentinel, can lose keys and so give two holders: replication is
+// asynchronous. A whole cluster is one node.
 //
-// The client's user needs the commands SET, GET, DEL, PEXPIRE and EVAL. If it also has
-// EVALSHA, a release takes one round trip and not two. If it has SPUBLISH, SSUBSCRIBE and
-// access to channels with the names of the keys, a release wakes waiters at once. With fencing
-// each key has a second key beside it, FenceKey.
+// Neither the client nor a hook of it may send a command again, because the key of a SET that was sent
+// twice refuses the second. So the client's retries are not used.
 //
-// An error that the server returned, such as LOADING or NOAUTH, is in Reply.Err as it is.
+// The client's user needs the commands SET, GET, DEL, PEXPIRE and EVAL, and also
+//
+//   - PTTL on Redis 6.2, and SELECT for a database other than 0,
+//   - CLUSTER SLOTS, COMMAND and ASKING in a cluster,
+//   - with fencing, access to the FenceKey of each key: ~{app:* beside ~app:*.
+//
+// With EVALSHA, a script takes one round trip and not two. With SPUBLISH, SSUBSCRIBE (Redis 7) and access
+// to channels with the names of the keys, a release wakes the waiters of other processes at once.
+//
+// An error that the server returned, such as LOADING or NOAUTH, is in Reply.Err.
 // Any other error wraps ErrUnsent if the command was certainly not sent, or else
 // ErrNoAnswer.
 func RedisNode(client redis.UniversalClient) Node {
-	return &redisNode{client}
+	n := &redisNode{client: client}
+	if c, ok := client.(clusterClient); ok {
+		n.cluster = &topology{client: c}
+	}
+	return n
 }
 
-type redisNode struct{ client redis.UniversalClient }
+type redisNode struct {
+	client  redis.UniversalClient
+	cluster *topology // nil: one server
 
-// Name returns the address of the server, or the addresses.
-func (n *redisNode) Name() string {
-	switch c := n.client.(type) {
-	case *redis.Client:
-		return c.Options().Addr
-	case *redis.ClusterClient:
-		return strings.Join(c.Options().Addrs, ",")
-	}
-	return fmt.Sprintf("%T", n.client)
+	// pipelineOnly is set once a probe was needed. Pipelines have a small pool of their own, which the
+	// probe has cleaned, and which the application's blocking commands don't use.
+	pipelineOnly atomic.Bool
 }
 
 // A command is the Redis command for a request.
@@ -85,42 +92,64 @@ func (s script) command(byHash bool, args ...any) *command {
 }
 
 // Do implements Node.
-func (n *redisNode) Do(reqs []*Request, replies []Reply) {
+func (n *redisNode) Do(reqs []*Request, replies []Reply) { n.do(context.Background(), reqs, replies) }
+
+// do is Do, but takes no further connection once ctx has ended.
+func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 	cmds := make([]*command, len(reqs))
 	for i, r := range reqs {
 		cmds[i] = newCommand(r, true)
 	}
-	n.send(cmds)
+	n.send(ctx, cmds)
 	var texts []*command
 	for i, c := range cmds {
-		if c.byHash && c.Err() != nil && (redis.HasErrorPrefix(c.Err(), "NOSCRIPT") || redis.HasErrorPrefix(c.Err(), "NOPERM")) {
+		if c.byHash && (c.failedWith("NOSCRIPT") || c.failedWith("NOPERM")) {
 			cmds[i] = newCommand(reqs[i], false)
 			texts = append(texts, cmds[i])
 		}
 	}
-	n.send(texts)
+	n.send(ctx, texts)
 	for i, c := range cmds {
 		replies[i] = c.reply()
+		if c.failedWith("NOPERM") {
+			replies[i].Err = fmt.Errorf("%w (the request uses %s)", replies[i].Err, keysOf(reqs[i]))
+		}
+		if c.Err() != nil && n.cluster != nil {
+			n.cluster.reload() // a replica may have taken over
+		}
 	}
 }
 
+func (c *command) failedWith(prefix string) bool {
+	return c.Err() != nil && redis.HasErrorPrefix(c.Err(), prefix)
+}
+
+// keysOf names the keys that a request touches. Redis does not say which one an ACL refused.
+func keysOf(r *Request) string {
+	if r.Op == OpAcquire && r.Fence > 0 {
+		return fmt.Sprintf("the keys %.200q and %.200q", r.Key, FenceKey(r.Key))
+	}
+	return fmt.Sprintf("the key %.200q", r.Key)
+}
+
 // send has the server execute commands in order.
-func (n *redisNode) send(cmds []*command) {
-	ctx := context.Background()
-	switch len(cmds) {
-	case 0:
-	case 1: // a pipeline costs a lone request twice the allocations
-		n.client.Process(ctx, cmds[0])
+func (n *redisNode) send(ctx context.Context, cmds []*command) {
+	var err error
+	switch {
+	case len(cmds) == 0:
+	case len(cmds) == 1 && !n.pipelineOnly.Load(): // a pipeline costs a lone request twice the allocations
+		err = n.client.Process(ctx, cmds[0])
 	default:
 		pipe := n.client.Pipeline()
 		for _, c := range cmds {
 			pipe.Process(ctx, c)
 		}
-		_, err := pipe.Exec(ctx)
-		if err != nil && !slices.ContainsFunc(cmds, func(c *command) bool { return c.Err() != nil }) {
-			for _, c := range cmds { // an error of the handshake, such as a wrong password, is Exec's alone
-				c.SetErr(err)
-			}
+		_, err = pipe.Exec(ctx)
+	}
+	// An error of the handshake, such as a wrong password, or of a wrapper is not set on the commands.
+	if err != nil && !slices.ContainsFunc(cmds, func(c *command) bool { return c.Err() != nil }) {
+		for _, c := range cmds {
+			c.SetErr(err)
 		}
 	}
 }
@@ -128,7 +157,7 @@ func (n *redisNode) send(cmds []*command) {
 // reply translates the answer to c.
 func (c *command) reply() Reply {
 	if err := c.Err(); err != nil {
-		return failedReply(err)
+		return failedReply(redact(err))
 	}
 	if set, ok := c.Cmder.(*redis.BoolCmd); ok {
 		if set.Val() {
@@ -209,7 +238,17 @@ end
 return 1`)
 
 	extendScript = newScript(ifHeld + `
-redis.call('pexpire', KEYS[1], ARGV[2], 'gt') -- never shorten a key
+local reply = redis.pcall('pexpire', KEYS[1], ARGV[2], 'gt') -- never shorten a key
+if type(reply) == 'number' then
+	return 1
+end
+if type(reply) == 'table' and not string.find(reply.err, 'number of arg') then
+	return reply
+end
+local left = redis.call('pttl', KEYS[1]) -- Redis 6 has no GT
+if left >= 0 and left < tonumber(ARGV[2]) then
+	redis.call('pexpire', KEYS[1], ARGV[2])
+end
 return 1`)
 
 	// fencedScript acquires with a fence number. It also returns the highest number that was
@@ -233,7 +272,7 @@ return {1, fence}`)
 // FenceKey returns the key in which a Redis node keeps the highest fence number that it has
 // accepted for the lock key. It never expires. Delete it only when no resource remembers a
 // number of the lock any more. In a cluster it is in the same slot as key, unless key
-// contains a } but no hash tag.
+// contains a } but no hash tag. Don't lock a key that is the FenceKey of another: it is held for ever.
 func FenceKey(key string) string {
 	if _, tag, ok := strings.Cut(key, "{"); ok && strings.IndexByte(tag, '}') > 0 { // it has a hash tag
 		return key + ":fence"

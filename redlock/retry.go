@@ -7,7 +7,7 @@ import (
 	"context"
 	"time"
 
-	"driftlock/clock"
+	"driftlock/internal/broadcast"
 )
 
 // A RetryPolicy decides what happens after the n-th attempt (counted from 1) has failed
@@ -37,7 +37,7 @@ func Backoff(first, most time.Duration) RetryPolicy {
 		bound := first
 		for range n - 1 {
 			if bound *= 2; bound <= 0 || bound > most { // 0 or less if it was 0 before, or overflows
-				bound = most
+				return 0, most, true
 			}
 		}
 		return 0, bound, true
@@ -78,10 +78,10 @@ type outage struct {
 	since  time.Time // when the first of them started
 }
 
-// count takes into account that an attempt has failed with f. If somebody else holds the lock, the
-// servers work.
+// count takes into account that an attempt has failed with f. If another client holds the lock or this
+// one is overloaded, the servers work.
 func (o *outage) count(f *failure, start time.Time) {
-	if f.class == ErrLockAlreadyHeld {
+	if !f.outage() {
 		*o = outage{}
 	} else if o.failed++; o.failed == 1 {
 		o.since = start
@@ -122,10 +122,13 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 		start, f := time.Time{}, w.checkTurn()
 		if f == nil {
 			start, f = attempt(n)
-			w.noteOutage(f != nil && f.class != ErrLockAlreadyHeld && ctx.Err() == nil)
+			w.noteOutage(f != nil && f.outage() && !broadcast.Ended(ctx))
 		}
 		if f == nil {
 			return n, nil
+		}
+		if f.class == ErrClosed {
+			return n, f
 		}
 		if f.lost() {
 			if f.tally.lock == nil && last != nil {
@@ -133,7 +136,7 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 			}
 			return n, f
 		}
-		if ctx.Err() != nil && f.class == ErrNoQuorum {
+		if broadcast.Ended(ctx) && f.class == ErrNoQuorum {
 			continue // the nodes had no time to answer
 		}
 		last = f
@@ -146,12 +149,15 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 			if w == nil {
 				w = l.queue.join(key, true)
 			}
+			if !l.ownRetry { // a user's policy may give up, so it is asked after each backoff
+				w.awaitTurn(ctx)
+			}
 			w.pause(ctx, pause)
 			continue
 		}
 		w.leave(false) // an outage is no reason to stand in line
 		w = nil
-		clock.Sleep(ctx, l.clock, pause)
+		l.sleep(ctx, pause)
 	}
 }
 
@@ -159,9 +165,9 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 // it may go on.
 func (l *core) ended(ctx context.Context, op Op, key string, last *failure) *failure {
 	switch {
-	case ctx.Err() == nil && l.closed.Load():
+	case !broadcast.Ended(ctx) && l.closed.Load():
 		return &failure{op: op.String(), key: key, class: ErrClosed}
-	case ctx.Err() == nil:
+	case !broadcast.Ended(ctx):
 		return nil
 	}
 	f := &failure{op: op.String(), key: key, class: ctx.Err()}

@@ -6,6 +6,7 @@ package redlock
 // the call waits for a shorter or longer time, and nothing else changes.
 
 import (
+	"container/list"
 	"context"
 	"maps"
 	"slices"
@@ -34,12 +35,13 @@ type queue struct {
 	mu        sync.Mutex // guards the rest, and all lines
 	lines     map[string]*line
 	listening int
+	closed    bool
 }
 
 type line struct {
 	queue   *queue
 	key     string
-	waiters []*waiter       // the first asks the nodes
+	waiters list.List       // of *waiter; the first asks the nodes
 	askNow  bool            // the first call asks without a pause, because the key may be free
 	outage  bool            // the last to ask found one, so all may ask
 	stop    func()          // stops listening; nil: the line does not listen
@@ -48,8 +50,10 @@ type line struct {
 
 // A waiter is a call that stands in line. A nil waiter is one that does not.
 type waiter struct {
-	line *line
-	wake context.CancelFunc // ends its pause; nil: it has not paused yet
+	line   *line
+	place  *list.Element
+	parked bool               // it waits for its turn, and not for the end of a backoff
+	wake   context.CancelFunc // ends its pause; nil: it has not paused yet
 }
 
 // join puts a call at the end of the line for key. A call that has not asked the nodes yet need not
@@ -59,7 +63,7 @@ func (q *queue) join(key string, refused bool) *waiter {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	l := q.lines[key]
-	if !refused && (l == nil || len(l.waiters) == 0) {
+	if !refused && (l == nil || l.waiters.Len() == 0) {
 		return nil
 	}
 	if l == nil {
@@ -70,7 +74,7 @@ func (q *queue) join(key string, refused bool) *waiter {
 		q.lines[key] = l
 	}
 	w := &waiter{line: l}
-	l.waiters = append(l.waiters, w)
+	w.place = l.waiters.PushBack(w)
 	return w
 }
 
@@ -82,7 +86,7 @@ func (w *waiter) checkTurn() *failure {
 	l := w.line
 	l.queue.mu.Lock()
 	defer l.queue.mu.Unlock()
-	if l.waiters[0] != w && !l.outage {
+	if l.first() != w && !l.outage {
 		return &failure{op: OpAcquire.String(), key: l.key, class: ErrLockAlreadyHeld, note: "other calls of this lock wait for it too"}
 	}
 	l.askNow = false
@@ -97,10 +101,29 @@ func (w *waiter) noteOutage(outage bool) {
 	}
 	w.line.queue.mu.Lock()
 	defer w.line.queue.mu.Unlock()
-	if w.line.outage = outage; outage {
+	if outage && !w.line.outage {
 		w.line.wakeAll()
 	}
+	w.line.outage = outage
 }
+
+// awaitTurn waits until the call is the first in line, so that a long line costs no processor time.
+func (w *waiter) awaitTurn(ctx context.Context) {
+	l, q := w.line, w.line.queue
+	q.mu.Lock()
+	if l.first() == w || l.outage || q.closed {
+		q.mu.Unlock()
+		return
+	}
+	ctx, wake := context.WithCancel(ctx)
+	defer wake()
+	w.wake, w.parked = wake, true
+	q.mu.Unlock()
+	clock.Sleep(ctx, q.clock, time.Minute) // the lock blocks only through its clock
+}
+
+// first returns the call whose turn it is. The line must not be empty.
+func (l *line) first() *waiter { return l.waiters.Front().Value.(*waiter) }
 
 // pause waits for d. The first in line also wakes when the key is released.
 func (w *waiter) pause(ctx context.Context, d time.Duration) {
@@ -108,9 +131,9 @@ func (w *waiter) pause(ctx context.Context, d time.Duration) {
 	ctx, wake := context.WithCancel(ctx)
 	defer wake()
 	q.mu.Lock()
-	w.wake = wake
-	now := l.askNow && l.waiters[0] == w
-	if t, ok := q.transport.(Listener); ok && l.stop == nil && q.listening < maxListening {
+	w.wake, w.parked = wake, false
+	now := q.closed || l.askNow && l.first() == w
+	if t, ok := q.transport.(Listener); ok && !q.closed && l.stop == nil && q.listening < maxListening {
 		q.listening++
 		l.stop = t.Listen(l.key, func() { q.released(l.key) })
 	}
@@ -124,7 +147,7 @@ func (w *waiter) pause(ctx context.Context, d time.Duration) {
 func (q *queue) released(key string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if l := q.lines[key]; l != nil && len(l.waiters) > 0 {
+	if l := q.lines[key]; l != nil && l.waiters.Len() > 0 {
 		l.wakeFirst()
 	}
 }
@@ -132,7 +155,7 @@ func (q *queue) released(key string) {
 // wakeFirst lets the first call ask the nodes now. The caller holds the mutex.
 func (l *line) wakeFirst() {
 	l.askNow = true
-	if wake := l.waiters[0].wake; wake != nil {
+	if wake := l.first().wake; wake != nil {
 		wake()
 	}
 }
@@ -146,12 +169,14 @@ func (w *waiter) leave(acquired bool) {
 	l, q := w.line, w.line.queue
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	first := l.waiters[0] == w
-	l.waiters = slices.DeleteFunc(l.waiters, func(o *waiter) bool { return o == w })
+	first := l.first() == w
+	l.waiters.Remove(w.place)
 	switch {
-	case len(l.waiters) > 0:
+	case l.waiters.Len() > 0:
 		if first && !acquired {
 			l.wakeFirst()
+		} else if next := l.first(); next.parked {
+			next.wake() // its backoff begins
 		}
 	case l.stop == nil:
 		delete(q.lines, l.key)
@@ -161,7 +186,7 @@ func (w *waiter) leave(acquired bool) {
 		l.idle = q.clock.AfterFunc(linger, func() {
 			q.mu.Lock()
 			defer q.mu.Unlock()
-			if len(l.waiters) == 0 && q.lines[l.key] == l {
+			if l.waiters.Len() == 0 && q.lines[l.key] == l {
 				l.stopListening()
 				delete(q.lines, l.key)
 			}
@@ -182,6 +207,7 @@ func (l *line) stopListening() {
 func (q *queue) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	q.closed = true
 	for _, key := range slices.Sorted(maps.Keys(q.lines)) {
 		l := q.lines[key]
 		l.stopListening()
@@ -191,8 +217,8 @@ func (q *queue) close() {
 
 // wakeAll ends the pauses of all calls. The caller holds the mutex.
 func (l *line) wakeAll() {
-	for _, w := range l.waiters {
-		if w.wake != nil {
+	for e := l.waiters.Front(); e != nil; e = e.Next() {
+		if w := e.Value.(*waiter); w.wake != nil {
 			w.wake()
 		}
 	}

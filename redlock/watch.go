@@ -4,6 +4,7 @@ package redlock
 // lost.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,8 @@ import (
 )
 
 // Watch keeps the lock of token alive. Every third of ttl it extends the lock, which then
-// lasts for ttl from that moment. If that fails, it tries again until the deadline.
+// lasts for ttl from that moment. If that fails, it tries again until the deadline. It also takes the nodes
+// that a contended grant has missed, so that the lock survives the failure of another one.
 //
 // Work under the context that Watch returns. It ends when ctx ends, when the lock is lost
 // or closed, at the latest at its deadline, and after WithMaxHold. context.Cause returns
@@ -55,6 +57,10 @@ type watch struct {
 	why    error // why the holder's context ended; nil if it has not, or if stop ended it
 	failed int   // how many renewals have failed in a row
 	last   error // the error of the last renewal; nil if it succeeded
+
+	backfillTimer clockwork.Timer
+	closer        *dependents // has the watch under closerID while it runs
+	closerID      uint64
 }
 
 func newWatch(ctx context.Context, l Locker, key string, token Token, ttl time.Duration, toTheEnd bool) *watch {
@@ -100,10 +106,26 @@ func (w *watch) start(ctx context.Context) error {
 	if why != nil || w.left() {
 		return why
 	}
+	if !w.endOnClose() {
+		return w.errClosed()
+	}
 	w.due = now.Add(w.interval(now, until))
 	w.timer = w.lock.clock.AfterFunc(w.next(end).Sub(now), w.tick)
+	w.planBackfill(w.lock.nodeTimeout(w.ttl) / firstBackfillDivisor)
 	return nil
 }
+
+// endOnClose has Close end the watch. It returns false if the lock that renews is closed already.
+func (w *watch) endOnClose() (open bool) {
+	w.closer = w.lock.closer()
+	if l, ok := w.locker.(interface{ closer() *dependents }); ok {
+		w.closer = l.closer()
+	}
+	w.closerID, open = w.closer.add(func() { w.giveUp(w.errClosed()) })
+	return open
+}
+
+func (w *watch) errClosed() error { return &failure{op: "watch", key: w.key, class: ErrClosed} }
 
 var errParsed = badArgument("extend a token from ParseToken once before you watch it")
 
@@ -112,7 +134,7 @@ func (w *watch) left() bool { return !w.toTheEnd && w.ctx.Err() != nil }
 
 // interval returns the time until the next renewal of a token with that deadline.
 func (w *watch) interval(now, until time.Time) time.Duration {
-	return min(w.ttl/3, until.Sub(now)/2)
+	return min(cmp.Or(w.lock.renew, w.ttl/3), until.Sub(now)/2)
 }
 
 // trust returns the deadline of the token, and the end of its watch, which WithMaxHold may
@@ -163,11 +185,22 @@ func (w *watch) tick() {
 	if renew {
 		err := w.locker.TryExtend(context.WithoutCancel(w.ctx), w.key, w.token, w.ttl)
 		_, why = w.plan(&err)
+		if err == nil && why == nil {
+			w.backfill()
+		}
 	}
-	if why == nil || !w.end(why) {
+	if why != nil {
+		w.giveUp(why)
+	}
+}
+
+// giveUp ends the watch while the holder still needs the lock.
+func (w *watch) giveUp(why error) {
+	left := w.left()
+	if !w.end(why) || left {
 		return
 	}
-	if errors.Is(why, ErrMaxHold) { // the lock is still held, so its keys stay
+	if errors.Is(why, ErrMaxHold) || errors.Is(why, ErrClosed) { // the lock is still held, so its keys stay
 		w.lock.report(w.ctx, w.lock.began(), Event{Kind: Lost, Key: w.key, Err: why})
 		return
 	}
@@ -184,6 +217,7 @@ func (w *watch) plan(renewed *error) (renew bool, why error) {
 		w.busy = false
 	}
 	if w.over = w.over || w.left(); w.over {
+		w.closer.remove(w.closerID)
 		return false, nil
 	}
 	now := w.lock.clock.Now()
@@ -230,52 +264,15 @@ func (w *watch) end(why error) bool {
 		return false
 	}
 	w.over, w.why = true, why
+	if w.backfillTimer != nil {
+		w.backfillTimer.Stop()
+	}
 	if w.timer != nil {
 		w.timer.Stop()
+		w.closer.remove(w.closerID)
 	}
 	w.cancel(why)
 	return true
 }
 
 func (w *watch) stop() { w.end(nil) }
-
-// Do runs fn while it holds the lock on key. It acquires the lock, waiting while somebody
-// else has it, keeps it alive, and releases it when fn returns or panics. The context of fn
-// ends with ctx and when the lock is lost; context.Cause says why. If ctx ends, Do still keeps
-// the lock until fn has returned.
-//
-// If Acquire fails, Do returns its error and fn does not run. Otherwise it returns
-// fn's error, joined with the reason if the lock was lost before fn returned. So
-// nil means that fn returned nil and held the lock all the while.
-//
-// A release that too few nodes confirm is no error: the work is done, and a caller that tries
-// again on any error would do it twice. Observers see it (Released).
-func Do(ctx context.Context, l Locker, key string, ttl time.Duration, fn func(ctx context.Context, token Token) error) error {
-	if l == nil || fn == nil {
-		return badArgument("the locker or function is nil")
-	}
-	token, err := l.Acquire(ctx, key, ttl)
-	if err != nil {
-		return err
-	}
-	return whileHeld(ctx, l, key, ttl, token, fn)
-}
-
-// whileHeld runs fn while it keeps token alive, and then releases it.
-func whileHeld(ctx context.Context, l Locker, key string, ttl time.Duration, token Token, fn func(context.Context, Token) error) (err error) {
-	w := newWatch(ctx, l, key, token, ttl, true)
-	defer func() {
-		w.stop()
-		lost := l.Release(ctx, key, token)
-		if errors.Is(lost, ErrReleaseUnknown) || errors.Is(lost, ErrClosed) {
-			lost = nil
-		}
-		if w.why != nil {
-			lost = w.why
-		}
-		if lost != nil && !errors.Is(err, lost) { // fn may have returned it
-			err = errors.Join(err, lost)
-		}
-	}()
-	return fn(w.ctx, token)
-}

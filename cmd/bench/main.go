@@ -3,6 +3,7 @@
 //
 //	go run . lock         locks that nobody else wants, also while a server hangs
 //	go run . contended    several processes compete for one key (takes 8 minutes)
+//	go run . load         up to 100,000 locks or waiters in one process (takes 15 minutes and 4 GB)
 //	go run . sim          how many runs the simulator makes in a second
 //	go run . ticks        looks for a scheduled job that runs twice
 //
@@ -16,21 +17,27 @@ import (
 	"log"
 	"os"
 	"os/exec"
+	"time"
 )
 
 var (
 	rounds  = flag.Int("rounds", 5, "how many rounds to measure; the medians are printed")
 	seconds = flag.Int("seconds", 5, "contended: how long each measurement takes")
 	ticks   = flag.Int("ticks", 1000, "ticks: how many ticks to watch")
+	holdFor = flag.Duration("hold", time.Minute, "load: how long locks are held")
+	loads   = flag.String("loads", "", "load: measure only loads whose names begin with this")
 	only    = flag.String("only", "", "measure only locks whose names begin with this")
 )
 
 func main() {
 	log.SetFlags(0)
-	commands := map[string]func() error{"lock": measureLocks, "contended": measureContention, "sim": measureSimulator, "ticks": watchTicks,
-		"worker": work, "replica": replicate} // started by contended and ticks
+	commands := map[string]func() error{
+		"lock": measureLocks, "contended": measureContention, "load": measureLoad,
+		"sim": measureSimulator, "ticks": watchTicks,
+		"worker": work, "replica": replicate, "loader": runLoad, // started by contended, ticks and load
+	}
 	flag.Usage = func() {
-		fmt.Fprintln(os.Stderr, "usage: bench lock|contended|sim|ticks [flags]")
+		fmt.Fprintln(os.Stderr, "usage: bench lock|contended|load|sim|ticks [flags]")
 		flag.PrintDefaults()
 	}
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {

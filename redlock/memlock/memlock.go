@@ -11,6 +11,7 @@ package memlock
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,8 +25,9 @@ type Lock struct {
 	server *server
 
 	mu      sync.Mutex
-	granted map[string]redlock.Token // the tokens of the keys that are held
-	changed *sync.Cond               // granted has changed
+	granted map[string][]redlock.Token // the holders of each key: ParseToken can make several
+	sweepAt int                        // see sweep
+	changed *sync.Cond                 // granted has changed
 }
 
 // New returns a lock that nobody holds. It takes the options of any other lock.
@@ -40,7 +42,7 @@ func New(options ...redlock.Option) *Lock {
 		panic(err)
 	}
 	server.clock = lock.Clock()
-	l := &Lock{DistributedLock: lock, server: server, granted: map[string]redlock.Token{}}
+	l := &Lock{DistributedLock: lock, server: server, granted: map[string][]redlock.Token{}}
 	l.changed = sync.NewCond(&l.mu)
 	return l
 }
@@ -50,18 +52,20 @@ func New(options ...redlock.Option) *Lock {
 func (l *Lock) Occupy(key string) (free func()) {
 	somebody := l.server.occupy(key)
 	l.mu.Lock()
-	token := l.granted[key]
+	holders := slices.Clone(l.granted[key])
 	l.mu.Unlock()
-	l.notify(key, token)
+	for _, token := range holders {
+		l.notify(key, token)
+	}
 	return func() { l.server.release(key, somebody) }
 }
 
-// Lose makes the holder of key lose the lock now. The holder's context, from
+// Lose makes every holder of key lose the lock now. A holder's context, from
 // redlock.Do or redlock.Watch, has ended when Lose returns, and before anybody else
 // can have the lock. If nobody holds key, Lose waits until somebody does.
 func (l *Lock) Lose(key string) {
 	l.mu.Lock()
-	for !l.granted[key].Valid() {
+	for !anyValid(l.granted[key]) {
 		l.changed.Wait()
 	}
 	l.mu.Unlock()
@@ -71,9 +75,36 @@ func (l *Lock) Lose(key string) {
 
 // notify lets the holder of token notice that it has lost the key.
 func (l *Lock) notify(key string, token redlock.Token) {
-	if token.Valid() {
-		l.TryExtend(context.Background(), key, token, 365*24*time.Hour) // enough for any minimum validity
+	const ttl = 365 * 24 * time.Hour // enough for any minimum validity
+	l.DistributedLock.TryExtend(context.Background(), key, token, ttl)
+}
+
+func anyValid(tokens []redlock.Token) bool { return slices.ContainsFunc(tokens, redlock.Token.Valid) }
+
+// sweep deletes the stale entries of a map when it has doubled, so that a call takes constant time on average.
+func sweep[V any](m map[string]V, sweepAt *int, stale func(V) bool) {
+	if len(m) > *sweepAt {
+		maps.DeleteFunc(m, func(_ string, v V) bool { return stale(v) })
+		*sweepAt = 2*len(m) + 16
 	}
+}
+
+// Extend implements redlock.Locker.
+func (l *Lock) Extend(ctx context.Context, key string, token redlock.Token, ttl time.Duration) error {
+	err := l.DistributedLock.Extend(ctx, key, token, ttl)
+	if err == nil {
+		l.grant(key, token)
+	}
+	return err
+}
+
+// TryExtend implements redlock.Locker.
+func (l *Lock) TryExtend(ctx context.Context, key string, token redlock.Token, ttl time.Duration) error {
+	err := l.DistributedLock.TryExtend(ctx, key, token, ttl)
+	if err == nil {
+		l.grant(key, token)
+	}
+	return err
 }
 
 // Acquire implements redlock.Locker.
@@ -99,8 +130,9 @@ func (l *Lock) AcquireOrExtend(ctx context.Context, key string, token redlock.To
 func (l *Lock) grant(key string, token redlock.Token) redlock.Token {
 	if token.Valid() {
 		l.mu.Lock()
-		maps.DeleteFunc(l.granted, func(_ string, t redlock.Token) bool { return !t.Valid() })
-		l.granted[key] = token
+		sweep(l.granted, &l.sweepAt, func(holders []redlock.Token) bool { return !anyValid(holders) })
+		others := slices.DeleteFunc(l.granted[key], func(t redlock.Token) bool { return t == token || !t.Valid() })
+		l.granted[key] = append(others, token)
 		l.changed.Broadcast()
 		l.mu.Unlock()
 		if !l.server.has(key, token.String()) {

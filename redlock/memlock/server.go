@@ -20,12 +20,15 @@ type server struct {
 	wake   map[string]func() // wakes the calls that wait for a key
 
 	occupants int // how many there have been
+	sweepAt   int // see sweep
 }
 
 type entry struct {
 	owner   string
 	expires time.Time // zero: never
 }
+
+func (e entry) expired(now time.Time) bool { return !e.expires.IsZero() && !now.Before(e.expires) }
 
 // Name implements redlock.Node.
 func (s *server) Name() string { return "memory" }
@@ -35,6 +38,7 @@ func (s *server) Do(requests []*redlock.Request, replies []redlock.Reply) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.clock.Now()
+	sweep(s.keys, &s.sweepAt, func(e entry) bool { return e.expired(now) })
 	for i, r := range requests {
 		if r.Op == redlock.OpAcquire {
 			replies[i] = s.acquire(r, now)
@@ -73,7 +77,7 @@ func (s *server) acquire(r *redlock.Request, now time.Time) redlock.Reply {
 func (s *server) holds(key, owner string, now time.Time) redlock.Status {
 	k, ok := s.keys[key]
 	switch {
-	case !ok || !k.expires.IsZero() && !now.Before(k.expires):
+	case !ok || k.expired(now):
 		delete(s.keys, key)
 		return redlock.Gone
 	case k.owner != owner:

@@ -2,12 +2,14 @@ package bubble
 
 import (
 	"context"
+	"iter"
+	"time"
+
+	"driftlock/internal/broadcast"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/world"
-	"iter"
-	"time"
 )
 
 // connect gives each client the transport that production uses.
@@ -73,11 +75,25 @@ func (t transport) Close() error { return nil }
 
 // Broadcast implements redlock.Transport.
 func (t transport) Broadcast(ctx context.Context, req redlock.Request, timeout time.Duration) iter.Seq[redlock.Reply] {
+	return t.BroadcastWith(ctx, req, timeout, broadcast.Options{})
+}
+
+// production is what the lock uses of redlock.NewTransport, beyond redlock.Transport.
+type production interface {
+	BroadcastWith(context.Context, redlock.Request, time.Duration, broadcast.Options) iter.Seq[redlock.Reply]
+}
+
+// BroadcastWith is Broadcast with the options of package redlock's own lock.
+func (t transport) BroadcastWith(
+	ctx context.Context, req redlock.Request, timeout time.Duration, options broadcast.Options,
+) iter.Seq[redlock.Reply] {
 	return func(yield func(redlock.Reply) bool) {
 		t.d.Enter(t.p, history.Asked, req.Key+req.Owner)
-		t.d.w.Asked(t.p, &req, timeout)
-		for r := range t.Transport.Broadcast(ctx, req, timeout) {
-			if ctx.Err() != nil {
+		if options.Backfill == nil { // a backfill is no new attempt
+			t.d.w.Asked(t.p, &req, timeout)
+		}
+		for r := range t.Transport.(production).BroadcastWith(ctx, req, timeout, options) {
+			if broadcast.Ended(ctx) {
 				t.d.Enter(t.p, contextEnded, req.Owner)
 			}
 			if !yield(r) {

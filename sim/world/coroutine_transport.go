@@ -2,12 +2,14 @@ package world
 
 import (
 	"context"
-	"driftlock/redlock"
-	"driftlock/sim/cluster"
-	"driftlock/sim/history"
 	"iter"
 	"math/bits"
 	"time"
+
+	"driftlock/internal/broadcast"
+	"driftlock/redlock"
+	"driftlock/sim/cluster"
+	"driftlock/sim/history"
 )
 
 // A lane is the client's connection to one server, and the requests that wait for it.
@@ -15,8 +17,9 @@ type lane struct {
 	redlock.Lane
 	client     *coroutineClient
 	connection *cluster.Connection
-	dirty      bool // it has new requests
-	retrying   bool // it will send releases again
+	sent       time.Duration // when the last batch left
+	dirty      bool          // it has new requests
+	retrying   bool          // it will send releases again
 }
 
 func (c *coroutineClient) reset(client *cluster.Client) {
@@ -45,6 +48,7 @@ func (l *lane) Idle() { l.pump() }
 func (l *lane) pump() {
 	c, now := l.client, time.Duration(l.client.Local())
 	if reqs := l.Take(now); reqs != nil {
+		l.sent = now
 		l.connection.Send(reqs)
 	}
 	at, again := l.Retry()
@@ -70,6 +74,8 @@ type call struct {
 	ctx        context.Context
 	req        redlock.Request // lanes keep a pointer to it
 	wait       time.Duration
+	began      time.Duration // on the client's clock
+	options    broadcast.Options
 	which      uint64
 	separate   bool
 	got        []redlock.Reply
@@ -80,6 +86,9 @@ type call struct {
 
 	iterator iter.Seq[redlock.Reply] // replies
 }
+
+// Options tells the lanes the options of the broadcast.
+func (x *call) Options() *broadcast.Options { return &x.options }
 
 // Receive implements redlock.Receiver.
 func (x *call) Receive(r redlock.Reply) {
@@ -132,6 +141,13 @@ type route struct {
 
 // Broadcast implements redlock.Transport.
 func (y route) Broadcast(ctx context.Context, req redlock.Request, timeout time.Duration) iter.Seq[redlock.Reply] {
+	return y.BroadcastWith(ctx, req, timeout, broadcast.Options{})
+}
+
+// BroadcastWith is Broadcast with the options of package redlock's own lock.
+func (y route) BroadcastWith(
+	ctx context.Context, req redlock.Request, timeout time.Duration, options broadcast.Options,
+) iter.Seq[redlock.Reply] {
 	var x *call
 	if k := len(y.d.calls); k > 0 {
 		x, y.d.calls = y.d.calls[k-1], y.d.calls[:k-1]
@@ -140,6 +156,7 @@ func (y route) Broadcast(ctx context.Context, req redlock.Request, timeout time.
 		x.iterator = x.replies
 	}
 	x.c, x.ctx, x.req, x.wait, x.which, x.separate, x.got, x.callerLeft = y.coroutineClient, ctx, req, timeout, y.which, y.separate, x.got[:0], false
+	x.options = options
 	return x.iterator
 }
 
@@ -174,7 +191,11 @@ func (x *call) replies(yield func(redlock.Reply) bool) {
 		if redlock.Enough(n, answered, heard, stuck) {
 			return
 		}
-		if why := x.ended(over); why != nil {
+		why := x.ended(over)
+		if why == redlock.ErrNoAnswer {
+			due, why = x.overtime(heard, answered)
+		}
+		if why != nil {
 			redlock.Silence(n, heard, why, yield)
 			return
 		}
@@ -188,8 +209,14 @@ func (x *call) replies(yield func(redlock.Reply) bool) {
 func (x *call) send() (due int64, stuck uint64) {
 	c, w, req := x.c, x.c.d.w, &x.req
 	key, owner := w.Texts(req)
-	w.Note(&history.Event{Kind: history.Asked, Op: req.Op, Client: int16(c.ID), Node: -1, Proc: x.r.process(), Key: key, Owner: owner, Value: int64(x.wait), Nth: uint32(req.Fence)})
+	if x.options.Backfill == nil { // a backfill is no new attempt
+		w.Note(&history.Event{
+			Kind: history.Asked, Op: req.Op, Client: int16(c.ID), Node: -1, Proc: x.r.process(),
+			Key: key, Owner: owner, Value: int64(x.wait), Nth: uint32(req.Fence),
+		})
+	}
 	now := time.Duration(c.Local())
+	x.began = now
 	for left := x.which; left != 0; left &= left - 1 {
 		i := bits.TrailingZeros64(left)
 		if x.separate {
@@ -206,6 +233,25 @@ func (x *call) send() (due int64, stuck uint64) {
 		}
 	}
 	return c.After(w.Now, x.wait), stuck
+}
+
+// overtime returns the true time until which the caller waits after its timeout, or else why it does not.
+func (x *call) overtime(heard uint64, answered int) (due int64, why error) {
+	c, now := x.c, time.Duration(x.c.Local())
+	wait := broadcast.Wait{Timeout: x.wait, Waited: now - x.began, Silence: x.wait}
+	wait.Settled = x.req.Op == redlock.OpRelease && answered > len(c.lanes)/2
+	for i := range c.lanes {
+		if heard>>i&1 == 0 {
+			wait.Silence = min(wait.Silence, max(0, now-c.lanes[i].sent))
+		}
+	}
+	switch more, overloaded := x.options.Overtime(wait); {
+	case more > 0:
+		return c.After(c.d.w.Now, more), nil
+	case overloaded:
+		return 0, redlock.ErrOverloaded
+	}
+	return 0, redlock.ErrNoAnswer
 }
 
 // ended returns why the caller stops waiting, or nil if it goes on.

@@ -1,0 +1,197 @@
+// Not simulated: the lock in production.
+
+package redlock
+
+import (
+	"context"
+	"runtime"
+	"sync"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/broadcast"
+)
+
+// A call is one broadcast. It lives until every node has replied, which may be long after
+// its caller has left.
+type call struct {
+	transport *transport
+	ctx       context.Context
+	req       Request
+	news      chan struct{} // wakes the caller when the replies may be enough
+	timeout   time.Duration
+	options   broadcast.Options
+	began     time.Duration
+	excuses   int // how often a silence was put down to this process
+
+	mu       sync.Mutex // guards the rest
+	replies  []Reply    // in the order of arrival
+	answered int        // how many of them did not fail
+	heard    uint64     // the nodes that replied: one bit each
+	stuck    uint64     // the nodes that are stuck
+	left     bool       // nobody reads replies any more
+	silent   uint64     // the nodes of which the caller knows that they did not answer in time
+}
+
+// maxExcuses is how many node timeouts a starved process adds before it believes in an outage.
+const maxExcuses = 4
+
+// Options implements ownReceiver.
+func (c *call) Options() *broadcast.Options { return &c.options }
+
+// run sends the request, and yields the replies.
+func (c *call) run(yield func(Reply) bool) {
+	t := c.transport
+	read := 0 // how many replies the caller has read
+	defer func() { c.leave(read) }()
+	for _, r := range t.routes {
+		if r.cluster != nil {
+			r.cluster.awaitFirstLoad(c.ctx, c.timeout)
+		}
+	}
+	c.began = t.now()
+	var stuck uint64
+	for i, r := range t.routes {
+		if r.assign(&c.req).push(c, c.began, c.timeout) {
+			stuck |= 1 << i
+		}
+	}
+	timer := t.clock.NewTimer(c.timeout)
+	defer timer.Stop()
+	var over error // why the wait is over
+	for {
+		replies, heard, enough := c.next(read, stuck)
+		for _, r := range replies {
+			read++
+			if !yield(r) {
+				return
+			}
+		}
+		if enough {
+			return
+		}
+		if t.interrupted.Load() && !c.req.Wake {
+			over = ErrClosed
+		}
+		if over != nil {
+			c.giveUp(heard, over, yield)
+			return
+		}
+		select {
+		case <-c.news:
+		case <-c.ctx.Done():
+			over = context.Cause(c.ctx)
+		case <-timer.Chan():
+			var more time.Duration
+			if more, over = c.overtime(); over == nil {
+				timer.Reset(more)
+			}
+		}
+	}
+}
+
+// overtime returns how much longer to wait after the timer has fired, or else why not.
+func (c *call) overtime() (time.Duration, error) {
+	t := c.transport
+	now := t.now()
+	wait := broadcast.Wait{Timeout: c.timeout, Waited: now - c.began, Silence: forever}
+	c.mu.Lock()
+	heard := c.heard
+	wait.Settled = c.req.Op == OpRelease && c.answered >= quorum(len(t.routes))
+	c.mu.Unlock()
+	for i, r := range t.routes {
+		if heard>>i&1 == 0 {
+			wait.Silence = min(wait.Silence, r.assigned(&c.req).silence(now, c.timeout))
+		}
+	}
+	excusable := wait.Silence >= c.timeout && c.excuses < maxExcuses && !t.simulated()
+	if excusable && starved(c.timeout) {
+		c.excuses++
+		return c.timeout, nil
+	}
+	switch more, overloaded := c.options.Overtime(wait); {
+	case more > 0:
+		return more, nil
+	case overloaded:
+		return 0, ErrOverloaded
+	}
+	return 0, ErrNoAnswer
+}
+
+// starved reports whether goroutines wait for a processor so long that a node's answer may have arrived
+// without being read. The scheduler's run queue is one of our own queues too.
+func starved(timeout time.Duration) bool {
+	began := time.Now()
+	runtime.Gosched()
+	return time.Since(began) > timeout/50
+}
+
+// giveUp yields a failure for each node that has not replied.
+func (c *call) giveUp(heard uint64, why error, yield func(Reply) bool) {
+	Silence(len(c.transport.routes), heard, why, func(r Reply) bool {
+		if why == ErrNoAnswer { // the other reasons say nothing about the node
+			c.silent |= 1 << r.Node
+			r.Err = c.transport.routes[r.Node].assigned(&c.req).noAnswer()
+		}
+		return yield(r)
+	})
+}
+
+func (c *call) wake() {
+	select {
+	case c.news <- struct{}{}:
+	default: // the caller is about to look
+	}
+}
+
+// next returns the replies after the first ones, which the caller has read, and which nodes have
+// replied. Enough means that the caller has heard enough, if these nodes are stuck.
+func (c *call) next(read int, stuck uint64) (replies []Reply, heard uint64, enough bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stuck = stuck
+	return c.replies[read:], c.heard, c.enough()
+}
+
+func (c *call) enough() bool {
+	return Enough(len(c.transport.routes), c.answered, c.heard, c.stuck)
+}
+
+// Receive implements Receiver.
+func (c *call) Receive(r Reply) {
+	defer c.transport.routes[r.Node].unpin(&c.req)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.replies = append(c.replies, r)
+	c.heard |= 1 << r.Node
+	if r.Status != Failed {
+		c.answered++
+	}
+	// An acquire may be decided when half of the nodes have replied. A release needs them all.
+	decisive := c.req.Op != OpRelease && 2*len(c.replies) >= len(c.transport.routes)
+	if c.left {
+		c.reportMissed(r)
+	} else if decisive || c.enough() {
+		c.wake()
+	}
+}
+
+// leave reports the failures among the replies that the caller has not read. It has read the
+// first ones, and reads no more.
+func (c *call) leave(read int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.left = true
+	for _, r := range c.replies[read:] {
+		c.reportMissed(r)
+	}
+}
+
+// reportMissed reports a failure that the caller has not read. A request that its own caller
+// withdrew has not failed.
+func (c *call) reportMissed(r Reply) {
+	t, known := c.transport, c.silent>>r.Node&1 == 1
+	if r.Status == Failed && !known && blamesNode(r.Err) && t.missed != nil {
+		clock.Go(t.clock, func() { t.missed(c.ctx, &c.req, r) }) // the worker's mutex may be held
+	}
+}

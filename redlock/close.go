@@ -1,0 +1,97 @@
+package redlock
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"driftlock/clock"
+)
+
+// Close stops the lock. Calls that wait return ErrClosed at once, and the contexts of Do and Watch end
+// with it. Locks that are held are not released, because their work may still be running: their keys
+// expire. Close waits up to a second for requests in flight, and does not close the clients.
+func (l *core) Close() error {
+	if l.closed.Swap(true) || l.transport == nil {
+		return nil
+	}
+	l.dependents.close()
+	l.queue.close()
+	if t, ok := l.transport.(*transport); ok {
+		t.interrupt()
+		l.awaitAttempts()
+	}
+	return l.transport.Close()
+}
+
+// awaitAttempts waits until the interrupted attempts have queued their releases, which a closed
+// transport would refuse.
+func (l *core) awaitAttempts() {
+	ctx, drained := context.WithCancel(context.Background())
+	defer drained()
+	l.drained.Store(&drained)
+	if l.attempts.Load() > 0 {
+		clock.Sleep(ctx, l.clock, closePatience)
+	}
+}
+
+func (l *core) endAttempt() {
+	if l.attempts.Add(-1) > 0 {
+		return
+	}
+	if drained := l.drained.Load(); drained != nil {
+		(*drained)()
+	}
+}
+
+// sleep waits until d has passed, ctx has ended or the lock is closed.
+func (l *core) sleep(ctx context.Context, d time.Duration) {
+	ctx, wake := context.WithCancel(ctx)
+	defer wake()
+	if id, ok := l.dependents.add(wake); ok {
+		defer l.dependents.remove(id)
+		clock.Sleep(ctx, l.clock, d)
+	}
+}
+
+// dependents are the watches and backoffs that Close must end. Unlike context.AfterFunc, it ends them
+// in a fixed order and without goroutines, as a simulation needs.
+type dependents struct {
+	mu     sync.Mutex
+	ends   map[uint64]func()
+	lastID uint64
+	closed bool
+}
+
+// add registers end, unless the lock is closed.
+func (d *dependents) add(end func()) (id uint64, ok bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.closed {
+		return 0, false
+	}
+	d.lastID++
+	put(&d.ends, d.lastID, end)
+	return d.lastID, true
+}
+
+func (d *dependents) remove(id uint64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.ends, id)
+}
+
+func (d *dependents) close() {
+	d.mu.Lock()
+	ends := d.ends
+	d.ends, d.closed = nil, true
+	d.mu.Unlock()
+	for _, id := range slices.Sorted(maps.Keys(ends)) {
+		ends[id]()
+	}
+}
+
+// closer returns what Close ends. A Locker that embeds a lock has this method too.
+func (l *core) closer() *dependents { return &l.dependents }

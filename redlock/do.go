@@ -1,0 +1,67 @@
+package redlock
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// Do runs fn while it holds the lock on key. It acquires the lock, waiting while somebody
+// else has it, keeps it alive, and releases it when fn returns or panics. The context of fn
+// ends with ctx and when the lock is lost; context.Cause says why. If ctx ends, Do still keeps
+// the lock until fn has returned.
+//
+// If Acquire fails, Do returns its error and fn does not run. Otherwise it returns
+// fn's error, joined with the reason if the lock was lost before fn returned. So
+// nil means that fn returned nil and held the lock all the while.
+//
+// The lock is not reentrant. A Do inside fn on the same key waits like any other caller, and when it
+// gives up, its error names the nesting.
+//
+// A release that too few nodes confirm is no error: the work is done, and a caller that tries
+// again on any error would do it twice. Observers see it (Released).
+func Do(ctx context.Context, l Locker, key string, ttl time.Duration, fn func(ctx context.Context, token Token) error) error {
+	if l == nil || fn == nil {
+		return badArgument("the locker or function is nil")
+	}
+	token, err := l.Acquire(ctx, key, ttl)
+	if err != nil {
+		return err
+	}
+	return whileHeld(ctx, l, key, ttl, token, fn)
+}
+
+// whileHeld runs fn while it keeps token alive, and then releases it.
+func whileHeld(ctx context.Context, l Locker, key string, ttl time.Duration, token Token, fn func(context.Context, Token) error) (err error) {
+	w := newWatch(ctx, l, key, token, ttl, true)
+	defer func() {
+		w.stop()
+		lost := l.Release(ctx, key, token)
+		if errors.Is(lost, ErrReleaseUnknown) || errors.Is(lost, ErrClosed) {
+			lost = nil
+		}
+		if w.why != nil {
+			lost = w.why
+		}
+		if lost != nil && !errors.Is(err, lost) { // fn may have returned it
+			err = errors.Join(err, lost)
+		}
+	}()
+	return fn(context.WithValue(w.ctx, heldKey(key), token), token)
+}
+
+// heldKey is the context key under which Do keeps its token.
+type heldKey string
+
+// explainNesting returns f, with a note if the call has waited for the Do that it runs in.
+func explainNesting(ctx context.Context, f *failure) *failure {
+	if !errors.Is(f, ErrLockAlreadyHeld) {
+		return f
+	}
+	if outer, _ := ctx.Value(heldKey(f.key)).(Token); !outer.Valid() {
+		return f
+	}
+	nested := *f // observers may have kept f
+	nested.note = "this call is nested inside a Do that holds the same key, and the lock is not reentrant"
+	return &nested
+}

@@ -1,0 +1,59 @@
+// Not simulated: the lock in production.
+
+package redlock
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// Name returns the address of the server, or the addresses, without credentials.
+func (n *redisNode) Name() string {
+	var names []string
+	for _, addr := range n.addresses() {
+		names = append(names, addr[len(credentials(addr)):])
+	}
+	if names == nil {
+		return fmt.Sprintf("%T", n.client)
+	}
+	return strings.Join(names, ",")
+}
+
+func (n *redisNode) addresses() []string {
+	switch c := n.client.(type) {
+	case interface{ Options() *redis.Options }:
+		return []string{c.Options().Addr}
+	case interface{ Options() *redis.ClusterOptions }:
+		return c.Options().Addrs
+	}
+	return nil
+}
+
+// credentials returns addr up to its last @, if a URL with a password was given in place of host:port.
+func credentials(addr string) string {
+	prefix := addr[:strings.LastIndexByte(addr, '@')+1]
+	if !strings.Contains(prefix, ":") { // the path of a socket may have an @
+		return ""
+	}
+	return prefix
+}
+
+// redact replaces an error of package net that repeats such an address, or a part of it. The result wraps
+// no error that has the password.
+func redact(err error) error {
+	var (
+		malformed *net.AddrError
+		unknown   *net.DNSError
+	)
+	aboutAddress := errors.As(err, &malformed) || errors.As(err, &unknown)
+	if aboutAddress && strings.Contains(err.Error(), "@") {
+		return &net.OpError{Op: "dial", Err: errCredentials}
+	}
+	return err
+}
+
+var errCredentials = errors.New("the address has credentials: Addr must be host:port; for a URL use redis.ParseURL")

@@ -1,0 +1,93 @@
+// Not simulated: the lock in production.
+
+package redlock
+
+// Is the server silent, or only the connection? A firewall may have dropped every connection of the pool,
+// or the application may occupy them all. Waiting for the client's timeouts, 5 s each by default, would
+// use up the time for renewal.
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// maxProbes limits how many idle connections one probe tries.
+const maxProbes = 64
+
+// probe reports whether the server of key answers on another connection. If it can't even be dialled,
+// probe returns why: go-redis tells that only after five dials.
+func (n *redisNode) probe(key string, timeout time.Duration) (alive bool, dialErr error) {
+	client := n.client
+	if n.cluster != nil {
+		n.cluster.reload()
+		if primary := n.cluster.primary(key); primary != nil {
+			client = primary
+		}
+	}
+	if c, ok := client.(*redis.Client); ok {
+		if err := dial(c.Options(), timeout); err != nil {
+			return false, redact(err)
+		}
+		client = c.WithTimeout(timeout) // the pool then discards a silent connection soon
+	}
+	// The first round takes all idle connections at once, so that the second gets a new one.
+	alive = anyAnswers(client, key, idleConnections(client), timeout) || anyAnswers(client, key, 1, timeout)
+	if alive {
+		n.pipelineOnly.Store(true)
+	}
+	return alive, nil
+}
+
+// dial returns the error of a dial that fails before the timeout.
+func dial(o *redis.Options, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	conn, err := o.Dialer(ctx, o.Network, o.Addr)
+	if err == nil {
+		conn.Close()
+	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		return nil
+	}
+	return err
+}
+
+// idleConnections returns how many connections wait in the pool that pipelines use.
+func idleConnections(client redis.UniversalClient) int {
+	stats := client.PoolStats()
+	idle := stats.IdleConns
+	if stats.PipelineStats != nil {
+		idle = stats.PipelineStats.IdleConns
+	}
+	return min(int(idle), maxProbes)
+}
+
+// anyAnswers sends n requests at once, and reports whether one is answered in time. Each is an extend
+// by an owner that does not exist: it changes nothing, and needs no further permission.
+func anyAnswers(client redis.UniversalClient, key string, n int, timeout time.Duration) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*timeout) // a new connection has a handshake
+	defer cancel()
+	answered := make(chan bool, n)
+	for range n {
+		go func() {
+			pipe := client.Pipeline()
+			pipe.Process(ctx, newCommand(&Request{Op: OpExtend, Key: key, Owner: "driftlock probe"}, false))
+			_, err := pipe.Exec(ctx)
+			answered <- err == nil
+		}()
+	}
+	for range n {
+		select {
+		case ok := <-answered:
+			if ok {
+				return true
+			}
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return false
+}

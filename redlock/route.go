@@ -1,0 +1,103 @@
+// Not simulated: the lock in production.
+
+package redlock
+
+import (
+	"slices"
+	"sync"
+)
+
+// A route leads to one node. It has one worker, and for a Redis Cluster one more for each shard, so
+// that a shard that hangs holds up only its own keys.
+type route struct {
+	transport *transport
+	index     int
+	node      Node
+	redis     *redisNode // node, if it is one
+	cluster   *topology  // nil unless node is a Redis Cluster
+	runID     *runIDCheck
+	main      *worker // in a cluster: for keys whose shard is not known
+
+	mu     sync.Mutex // guards the rest; no other mutex is taken under it
+	all    []*worker
+	shards map[string]*worker // by the address of the primary
+	pins   map[holding]pin
+}
+
+// A pin keeps an owner with one worker while it has requests there. Otherwise a release could overtake
+// its acquire when their slot moves to another shard.
+type pin struct {
+	worker   *worker
+	requests int
+}
+
+func newRoute(t *transport, index int, node Node) *route {
+	r := &route{transport: t, index: index, node: node}
+	if n, ok := node.(*redisNode); ok && !t.simulated() { // probes and reloads take goroutines and real time
+		r.redis, r.cluster = n, n.cluster
+	}
+	r.main = r.newWorker()
+	return r
+}
+
+func (r *route) newWorker() *worker {
+	w := &worker{route: r, lane: Lane{Node: r.index}}
+	r.all = append(r.all, w)
+	return w
+}
+
+func (r *route) workers() []*worker {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.all)
+}
+
+// assign returns the worker for req. Its reply must be followed by unpin.
+func (r *route) assign(req *Request) *worker {
+	if r.cluster == nil {
+		return r.main
+	}
+	primary := r.cluster.primary(req.Key)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	p := r.pins[req.holding()]
+	switch {
+	case p.requests > 0:
+	case primary == nil:
+		p.worker = r.main
+	default:
+		addr := primary.Options().Addr
+		if r.shards[addr] == nil {
+			put(&r.shards, addr, r.newWorker())
+		}
+		p.worker = r.shards[addr]
+	}
+	p.requests++
+	put(&r.pins, req.holding(), p)
+	return p.worker
+}
+
+// assigned returns the worker that has req. After the reply it may return any.
+func (r *route) assigned(req *Request) *worker {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if p, ok := r.pins[req.holding()]; ok {
+		return p.worker
+	}
+	return r.main
+}
+
+func (r *route) unpin(req *Request) {
+	if r.cluster == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	p := r.pins[req.holding()]
+	p.requests--
+	if p.requests > 0 {
+		r.pins[req.holding()] = p
+	} else {
+		delete(r.pins, req.holding())
+	}
+}

@@ -1,0 +1,234 @@
+// Not simulated: the lock in production.
+
+package redlock
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"runtime"
+	"sync"
+	"time"
+
+	"driftlock/clock"
+
+	"github.com/jonboulle/clockwork"
+)
+
+// shortestProbe keeps a lock with a tiny TTL from condemning a connection that others share.
+const shortestProbe = 100 * time.Millisecond
+
+// A worker sends the batches of one lane to its node. It has a goroutine only while there is
+// something to send.
+type worker struct {
+	route *route
+
+	mu       sync.Mutex // guards the rest; not held while the node works
+	lane     Lane
+	sender   *sender
+	busy     bool            // the sender runs
+	progress time.Duration   // when it started, or last ended a batch
+	batches  uint64          // how many have ended
+	probing  bool            // a probe is in flight
+	dialErr  error           // why the last probe could not connect; nil once the node has answered
+	idle     chan struct{}   // made by drain, and closed when nothing is in flight any more
+	retry    clockwork.Timer // starts the worker again for the releases that the lane owes
+}
+
+// A sender is the state of the goroutine that calls the node. A worker replaces one that is stuck on a
+// silent connection. The old one's context ends, so that it sends nothing more, and its replies are dropped.
+type sender struct {
+	ctx     context.Context
+	abandon context.CancelFunc
+	replies []Reply // to the batch in flight
+}
+
+// push queues the request of c, and reports whether the node is stuck.
+func (w *worker) push(c *call, now, timeout time.Duration) (stuck bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if c.transport.closed.Load() {
+		c.Receive(Reply{Node: w.lane.Node, Err: ErrClosed})
+		return false
+	}
+	stuck = w.lane.Push(now, &c.req, timeout, c)
+	w.start(now)
+	if stuck {
+		w.probeIfSilent(now, timeout)
+	}
+	return stuck
+}
+
+// start starts a goroutine if there is something to send and none runs. The caller holds mu.
+func (w *worker) start(now time.Duration) {
+	if !w.busy && w.lane.Ready(now) {
+		w.startSender(now)
+	}
+}
+
+func (w *worker) startSender(now time.Duration) {
+	if w.sender == nil {
+		w.sender = new(sender)
+		w.sender.ctx, w.sender.abandon = context.WithCancel(context.Background())
+	}
+	s := w.sender
+	w.busy, w.progress = true, now
+	clock.Go(w.route.transport.clock, func() {
+		for reqs := w.next(s); reqs != nil; reqs = w.next(s) {
+			w.send(s, reqs)
+		}
+	})
+}
+
+func (w *worker) send(s *sender, reqs []*Request) {
+	r := w.route
+	err := r.runID.check(s.ctx)
+	for range reqs {
+		s.replies = append(s.replies, Reply{Err: cmp.Or(err, ErrNoAnswer)})
+	}
+	switch {
+	case err != nil:
+	case r.redis != nil:
+		r.redis.do(s.ctx, reqs, s.replies)
+	default:
+		r.node.Do(reqs, s.replies)
+	}
+}
+
+// next settles the last batch and returns the next one. If there is none, it returns nil, and the
+// goroutine must end.
+func (w *worker) next(s *sender) []*Request {
+	t := w.route.transport
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.sender != s {
+		return nil
+	}
+	if len(s.replies) > 0 {
+		w.progress = t.now()
+		w.batches++
+		w.lane.Settle(w.progress, s.replies)
+		s.replies = s.replies[:0]
+		if !w.lane.unanswered {
+			w.dialErr = nil
+		}
+	}
+	if !t.simulated() && w.lane.backlog.len == 0 { // a simulation decides by itself who runs
+		w.mu.Unlock()
+		gather()
+		w.mu.Lock()
+	}
+	reqs := w.lane.Take(t.now())
+	if reqs == nil {
+		w.rest()
+	}
+	return reqs
+}
+
+// gather lets the callers who are about to ask join the batch. Without that, many goroutines get a tenth
+// fewer locks. In a process that is short of processor time, each yield delays the renewals.
+func gather() {
+	began := time.Now()
+	for i := 0; i < 5 && time.Since(began) < time.Millisecond; i++ {
+		runtime.Gosched()
+	}
+}
+
+// rest notes that the goroutine ends, and sets the timer for the releases that must be sent again.
+func (w *worker) rest() {
+	t := w.route.transport
+	w.busy = false
+	if w.idle != nil {
+		close(w.idle)
+	}
+	if w.retry != nil {
+		w.retry.Stop()
+	}
+	if at, owes := w.lane.Retry(); owes && !t.closed.Load() {
+		w.retry = t.clock.AfterFunc(at-t.now(), func() {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			if !t.closed.Load() {
+				w.start(t.now())
+			}
+		})
+	}
+}
+
+// silence returns how long the node has not answered, for a caller whose timer has fired.
+func (w *worker) silence(now, timeout time.Duration) time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.probeIfSilent(now, timeout)
+	return max(0, now-w.progress)
+}
+
+// noAnswer returns ErrNoAnswer, with the reason if a probe has found one.
+func (w *worker) noAnswer() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.dialErr != nil {
+		return fmt.Errorf("%w: %w", ErrNoAnswer, w.dialErr)
+	}
+	return ErrNoAnswer
+}
+
+// probeIfSilent starts a probe if Redis has not answered for timeout. The caller holds mu.
+func (w *worker) probeIfSilent(now, timeout time.Duration) {
+	silent := len(w.lane.batch) > 0 && now-w.progress >= timeout
+	if silent && w.route.redis != nil && !w.probing {
+		w.probing = true
+		go w.probe(w.batches, w.lane.batch[0].req.Key, max(timeout, shortestProbe))
+	}
+}
+
+// probe gives up a batch if the server answers on another connection. That is what the client's read
+// timeout would do later. The batch of a frozen server stays in flight, so that it is executed before
+// the next one when the server thaws.
+func (w *worker) probe(batch uint64, key string, timeout time.Duration) {
+	alive, dialErr := w.route.redis.probe(key, timeout)
+	w.mu.Lock()
+	if w.batches == batch {
+		w.dialErr = dialErr
+	}
+	w.mu.Unlock()
+
+	time.Sleep(shortestProbe) // a server that has just thawed answers the batch too
+	alive = alive && !starved(timeout)
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.probing = false
+	if alive && w.batches == batch {
+		now := w.route.transport.now()
+		w.sender.abandon()
+		w.sender = nil
+		w.batches++
+		w.lane.abandon(now)
+		w.startSender(now)
+	}
+}
+
+// interrupt wakes every caller that waits for this worker.
+func (w *worker) interrupt() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, it := range w.lane.pending() {
+		if c, ok := it.to.(*call); ok {
+			c.wake()
+		}
+	}
+}
+
+// drain returns a channel that is closed when nothing is in flight. The transport must be closed.
+func (w *worker) drain() <-chan struct{} {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.idle == nil {
+		w.idle = make(chan struct{})
+		if !w.busy {
+			w.rest()
+		}
+	}
+	return w.idle
+}
