@@ -44,6 +44,10 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 		return Token{}, err
 	}
 	p.outage = t.outage
+	t.maxWait = queueLimit(OpAcquire, t.ttl, t.timeout)
+	if p.inLine && !l.ownRetry { // the default policy never gives up, so the call keeps its place
+		t.maxWait = maxTTL
+	}
 	var token Token
 	called := l.began()
 	defer l.waiters.Add(-1)
@@ -58,8 +62,8 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 		// If only the fence number was too low, it asks again at once with a higher one, up to three
 		// times in all. For the retry policy and the observers, that is one attempt.
 		for range 3 {
-			token.l, start, f = l.attempt(ctx, key, t)
-			if f == nil || !f.tally.refusedByNumber() || broadcast.Ended(ctx) {
+			token.l, start, f = l.gatedAttempt(ctx, key, t)
+			if f == nil || f.class != ErrLockAlreadyHeld || !f.tally.refusedByNumber() || broadcast.Ended(ctx) {
 				break
 			}
 		}

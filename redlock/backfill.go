@@ -25,6 +25,9 @@ const (
 	backfillGrowth       = 4
 )
 
+// maxBackfills limits those in flight, so that they never crowd out renewals. Others wait for their next turn.
+const maxBackfills = 2 * batchMax
+
 // planBackfill sets the timer for a backfill, unless every node has had the key. The caller holds mu.
 func (w *watch) planBackfill(after time.Duration) {
 	coverage := w.token.l.coverage
@@ -41,14 +44,23 @@ func (w *watch) planBackfill(after time.Duration) {
 	})
 }
 
+// missing returns the nodes that have refused the key, and were never seen with it.
+func (w *watch) missing() uint64 {
+	if c := w.token.l.coverage; c != nil {
+		return c.Refused.Load() &^ c.Had.Load()
+	}
+	return 0
+}
+
 // backfill sets the key on the nodes that the grant missed, and ends their probation with an extend.
 func (w *watch) backfill() {
 	l, s := w.lock, w.token.l
-	if s.coverage == nil {
+	missing := w.missing()
+	if missing == 0 || w.ctx.Err() != nil || !w.token.Valid() {
 		return
 	}
-	missing := s.coverage.Refused.Load() &^ s.coverage.Had.Load()
-	if missing == 0 || w.ctx.Err() != nil || !w.token.Valid() {
+	defer l.backfills.Add(-1)
+	if l.backfills.Add(1) > maxBackfills {
 		return
 	}
 	req := Request{Op: OpAcquire, Key: w.key, Owner: s.owner, TTL: w.ttl.Truncate(time.Millisecond)}
@@ -59,7 +71,7 @@ func (w *watch) backfill() {
 
 	ctx, timeout := context.WithoutCancel(w.ctx), l.nodeTimeout(w.ttl)
 	options := broadcast.Options{
-		QueueLimit: queueLimit(&req, timeout),
+		QueueLimit: queueLimit(req.Op, req.TTL, timeout),
 		Coverage:   s.coverage,
 		Backfill:   &broadcast.Backfill{Nodes: missing, Held: w.ctx},
 	}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -94,14 +95,17 @@ func Over(t Transport, opts ...Option) (*DistributedLock, error) {
 // runs in a simulator as it is.
 type core struct {
 	config
-	transport Transport
-	n, q      int   // how many nodes there are, and how many make a quorum
-	bad       error // what every call returns
-	closed    atomic.Bool
-	fence     atomic.Uint64 // the highest fence number that it has seen of any key
-	queue     queue
-	own       ownTransport // transport, if it is one
-	waiters   atomic.Int64 // calls that are acquiring
+	transport  Transport
+	n, q       int   // how many nodes there are, and how many make a quorum
+	bad        error // what every call returns
+	closed     atomic.Bool
+	fence      atomic.Uint64 // the highest fence number that it has seen of any key
+	queue      queue
+	own        ownTransport // transport, if it is one
+	waiters    atomic.Int64 // calls that are acquiring
+	backfills  atomic.Int64 // in flight
+	gate       gate
+	shardGates sync.Map // a *gate for each result of shardsOf
 
 	// For Close.
 	dependents dependents
@@ -158,7 +162,7 @@ func (l *core) check(ctx context.Context, key string) error {
 
 // ask sends a request about s to all nodes, and counts their replies until they decide it.
 func (l *core) ask(ctx context.Context, s *lease, req Request, timeout time.Duration) tally {
-	options := broadcast.Options{QueueLimit: queueLimit(&req, timeout), Coverage: s.coverage}
+	options := broadcast.Options{QueueLimit: queueLimit(req.Op, req.TTL, timeout), Coverage: s.coverage}
 	if req.Op == OpRelease { // the process may exit next, and could not send it any more
 		options.Caller, ctx = ctx, context.WithoutCancel(ctx)
 	}
@@ -188,11 +192,11 @@ func (l *core) broadcast(ctx context.Context, req Request, timeout time.Duration
 
 // queueLimit returns how long a request may wait in a lane. That time counts against the validity, and a
 // new lock must have enough of it left to be renewed under the same load.
-func queueLimit(req *Request, timeout time.Duration) time.Duration {
-	if req.Op == OpAcquire {
-		return max(timeout, req.TTL/4)
+func queueLimit(op Op, ttl, timeout time.Duration) time.Duration {
+	if op == OpAcquire {
+		return max(timeout, ttl/4)
 	}
-	return max(timeout, req.TTL)
+	return max(timeout, ttl)
 }
 
 func (l *core) nodeFailed(ctx context.Context, key string, e *NodeError) {

@@ -117,6 +117,19 @@ func (t *transport) BroadcastWith(
 	}
 }
 
+// shardsOf names the shards that have key. It is "" if no node is a cluster.
+func (t *transport) shardsOf(key string) (shards string) {
+	for _, r := range t.routes {
+		if r.cluster == nil {
+			continue
+		}
+		if primary := r.cluster.primary(key); primary != nil {
+			shards += primary.Options().Addr
+		}
+	}
+	return shards
+}
+
 // interrupt ends the waits of all calls but Release, now and in future. Their requests are still sent.
 func (t *transport) interrupt() {
 	t.interrupted.Store(true)

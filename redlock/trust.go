@@ -61,6 +61,7 @@ type terms struct {
 	trust   time.Duration // from the start of an attempt, before it sends anything, to the deadline
 	timeout time.Duration // how long to wait for a node
 	outage  time.Duration // how long to try while no quorum answers in time
+	maxWait time.Duration // how long an attempt waits at the gate
 }
 
 // maxTTL is far more than makes sense, and far less than makes times overflow.

@@ -182,16 +182,28 @@ func (w *watch) explain(f *failure, now time.Time) error {
 // tick is called by the timer.
 func (w *watch) tick() {
 	renew, why := w.plan(nil)
-	if renew {
-		err := w.locker.TryExtend(context.WithoutCancel(w.ctx), w.key, w.token, w.ttl)
-		_, why = w.plan(&err)
-		if err == nil && why == nil {
-			w.backfill()
-		}
-	}
 	if why != nil {
 		w.giveUp(why)
+	} else if renew {
+		w.lock.gateOf(w.key).renew(w)
 	}
+}
+
+// renew extends the lock once, and returns the result.
+func (w *watch) renew() error {
+	w.mu.Lock()
+	over := w.over
+	w.mu.Unlock()
+	if over { // it has ended at the gate
+		return nil
+	}
+	err := w.locker.TryExtend(context.WithoutCancel(w.ctx), w.key, w.token, w.ttl)
+	if _, why := w.plan(&err); why != nil {
+		w.giveUp(why)
+	} else if err == nil && w.missing() != 0 {
+		w.lock.clock.AfterFunc(0, w.backfill) // it may wait for a node that hangs, so not in a renewal's slot
+	}
+	return err
 }
 
 // giveUp ends the watch while the holder still needs the lock.

@@ -32,7 +32,7 @@ import (
 //
 // The comment is on the same line, above the function, or above the package clause of the file.
 
-// simulated lists the packages that run in a simulation.
+// simulated lists the packages that run in a simulation. What they import of this module is checked too.
 var simulated = []string{
 	"clock", "redlock", "sim/cluster", "sim/draw", "sim/flawed", "sim/history", "sim/internal/rules", "sim/machine", "sim/network", "sim/node", "sim/queue",
 	"sim/scenario", "sim/space", "sim/spell", "sim/verdict", "sim/world",
@@ -42,6 +42,7 @@ var simulated = []string{
 var harmless = strings.Fields(`
 	bytes cmp context encoding/binary encoding/hex encoding/json errors fmt hash/fnv hash/maphash io iter maps math math/big
 	math/bits reflect slices sort strconv strings sync sync/atomic time unicode unicode/utf8
+	container/heap container/list
 	github.com/go-json-experiment/json github.com/go-json-experiment/json/jsontext github.com/jonboulle/clockwork`)
 
 // realTime lists the functions of package time that use the machine's clock.
@@ -116,8 +117,9 @@ func breaches(t *testing.T, dirs []string) (found []breach) {
 	}
 	files := token.NewFileSet()
 	compiled := importer.ForCompiler(files, "gc", func(path string) (io.ReadCloser, error) { return os.Open(packages[path].Export) })
-	for _, dir := range dirs {
-		p := packages["driftlock/"+dir]
+	dirs = slices.Clone(dirs)
+	for i := 0; i < len(dirs); i++ {
+		p := packages["driftlock/"+dirs[i]]
 		var syntax []*ast.File
 		for _, name := range p.GoFiles {
 			f, err := parser.ParseFile(files, filepath.Join(p.Dir, name), nil, parser.ParseComments|parser.SkipObjectResolution)
@@ -131,7 +133,13 @@ func breaches(t *testing.T, dirs []string) (found []breach) {
 			t.Fatal(err)
 		}
 		for _, f := range syntax {
-			found = append(found, inspect(files, f, info)...)
+			for _, b := range inspect(files, f, info) {
+				if dir, ours := strings.CutPrefix(b.what, "imports driftlock/"); !ours {
+					found = append(found, b)
+				} else if !slices.Contains(dirs, dir) {
+					dirs = append(dirs, dir)
+				}
+			}
 		}
 	}
 	return found
