@@ -74,7 +74,7 @@ func (d Dialect) Engine() string {
 var name = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,62}(\.[A-Za-z_][A-Za-z0-9_]{0,62})?$`)
 
 // CheckName returns an error unless s is a plain name, such as "orders" or "shop.orders". Names
-// become part of a statement as they are, so nothing else is safe. What says what s names.
+// become part of a statement, so nothing else is safe. What says what s names.
 func CheckName(what, s string) error {
 	if !name.MatchString(s) {
 		return fmt.Errorf("%s name %.64q: use up to 63 letters, digits and _, with or without a schema and a dot before it", what, s)

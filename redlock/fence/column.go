@@ -3,11 +3,16 @@ package fence
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"math"
+	"slices"
+	"strconv"
+	"strings"
 
 	"driftlock/redlock/dialect"
+	"driftlock/redlock/internal/sqltext"
 )
 
 // A DB is what *sql.DB, *sql.Conn and *sql.Tx have in common.
@@ -16,8 +21,8 @@ type DB interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
 
-// A Column is a column of a table in which each row keeps the fence number of its last write. Its
-// type is BIGINT NOT NULL DEFAULT 0. One statement compares the number and writes the row, so a
+// A Column is a column of a table in which each row keeps the fencing token of its last write. Its
+// type is BIGINT NOT NULL DEFAULT 0. One statement compares the token and writes the row, so a
 // writer that is paused blocks nobody.
 type Column struct {
 	Dialect dialect.Dialect
@@ -26,62 +31,145 @@ type Column struct {
 	Fence   string // the name of this column
 }
 
-// Update writes the row with this key and its fence number, unless the row has a higher one. Set is
+// Update writes the row with this key and its fencing token, unless the row has a higher one. Set is
 // what follows SET in the statement, with {1}, {2} and so on for its arguments:
 //
 //	err := column.Update(ctx, db, "alice", fence, "balance = {1}", 90)
 //
-// If there is no such row, the error is sql.ErrNoRows. If the row has a higher number, it is a
-// *Stale. Without a number it is ErrMissing. After any other error of the database, the row may
-// have been written. The highest number allowed is 2⁶³-1.
+// Set is SQL, so values from outside belong in args. It may have comments, but no semicolon.
+//
+// If there is no such row, the error is sql.ErrNoRows. If the row has a higher token, it is a
+// *Stale. Without a token it is ErrMissing. After any other error of the database, the row may
+// have been written. The write is never repeated. The highest token allowed is 2⁶³-1.
 func (c Column) Update(ctx context.Context, db DB, key any, fence uint64, set string, args ...any) error {
 	name := fmt.Sprint(c.Table, " ", key)
-	if err := errors.Join(c.Dialect.Check(), dialect.CheckName("table", c.Table), dialect.CheckName("column", c.Key), dialect.CheckName("column", c.Fence)); err != nil {
-		return fmt.Errorf("fence: %w", err)
+	if err := c.check(set, len(args)); err != nil {
+		return fmt.Errorf("fence: %s: %w", quoted(name), err)
 	}
 	if err := storable(name, fence); err != nil {
 		return err
 	}
-	n := len(args)
-	if highest := dialect.Arguments(set); highest != n {
-		return fmt.Errorf("fence: %s: SET %s needs %d arguments, and %d were given", quoted(name), set, highest, n)
+	key = c.exactKey(key)
+	// The line break ends a comment in set.
+	const text = "UPDATE {table} SET {set}\n, {fence} = {%[1]d} " +
+		"WHERE {key} = {%[2]d} AND COALESCE({fence}, 0) <= {%[1]d} AND {commits} = 1"
+	update := c.statement(db, fmt.Sprintf(text, len(args)+1, len(args)+2), set)
+	res, err := db.ExecContext(ctx, update.Text, update.Args(append(slices.Clip(args), int64(fence), key)...)...)
+	if err != nil {
+		return failed(name, err)
 	}
-	words := []string{"{table}", c.Table, "{key}", c.Key, "{fence}", c.Fence, "{set}", set}
-	update := c.Dialect.Statement(fmt.Sprintf("UPDATE {table} SET {set}, {fence} = {%d} WHERE {key} = {%d} AND COALESCE({fence}, 0) <= {%d}", n+1, n+2, n+1), words...)
-	text := "SELECT COALESCE({fence}, 0) FROM {table} WHERE {key} = {1}"
-	if c.Dialect == dialect.MySQL {
-		text += " FOR UPDATE" // reads the newest value, not that of the transaction's snapshot
+	switch rows, err := res.RowsAffected(); {
+	case err != nil:
+		return failed(name, err)
+	case rows > 1:
+		return failed(name, fmt.Errorf("%d rows were written: the column %s must be unique", rows, c.Key))
+	case rows == 0:
+		return c.explainNoRows(ctx, db, name, key, fence)
 	}
-	look := c.Dialect.Statement(text, words...)
-	for range 3 {
-		res, err := db.ExecContext(ctx, update.Text, update.Args(append(args[:n:n], int64(fence), key)...)...)
-		if err != nil {
-			return fmt.Errorf("fence: %s: %w", quoted(name), err)
-		}
-		if rows, err := res.RowsAffected(); err != nil || rows > 0 {
-			return err
-		}
-		var highest int64
-		switch err := db.QueryRowContext(ctx, look.Text, look.Args(key)...).Scan(&highest); {
-		case err != nil:
-			return fmt.Errorf("fence: %s: %w", quoted(name), err)
-		case uint64(highest) > fence:
-			return &Stale{name, fence, uint64(highest)}
-		case uint64(highest) == fence && c.Dialect == dialect.MySQL:
-			return nil // MySQL does not count a row that stays as it is
-		}
-		// Somebody has inserted the row since the update. Try again.
-	}
-	return fmt.Errorf("fence: %s: no such row: %w", quoted(name), sql.ErrNoRows)
+	return nil
 }
 
-// storable returns an error if a column can't hold the number.
+func (c Column) check(set string, args int) error {
+	err := errors.Join(
+		c.Dialect.Check(),
+		dialect.CheckName("table", c.Table),
+		dialect.CheckName("column", c.Key),
+		dialect.CheckName("column", c.Fence),
+	)
+	if err != nil {
+		return err
+	}
+	if err := sqltext.CheckFragment(c.Dialect, set); err != nil {
+		return fmt.Errorf("SET %q: %w", set, err)
+	}
+	if needed := dialect.Arguments(set); needed != args {
+		return fmt.Errorf("SET %s needs %d arguments, and %d were given", set, needed, args)
+	}
+	return nil
+}
+
+// exactKey passes an integer to MySQL as text. MySQL compares a text column with a number by
+// converting the column, so that the key 0 would match every row that begins with a letter.
+func (c Column) exactKey(key any) any {
+	if c.Dialect == dialect.MySQL {
+		value, _ := driver.DefaultParameterConverter.ConvertValue(key) // the driver may know more types
+		if n, isInteger := value.(int64); isInteger {
+			return strconv.FormatInt(n, 10)
+		}
+	}
+	return key
+}
+
+// statement fills in text. {commits} is 0 if no one could commit a write, which is so on a pooled
+// connection without autocommit.
+func (c Column) statement(db DB, text, set string) dialect.Statement {
+	commits := "1"
+	if _, isPool := db.(interface{ Stats() sql.DBStats }); isPool && c.Dialect == dialect.MySQL {
+		commits = "(@@autocommit + 0)"
+	}
+	return c.Dialect.Statement(text,
+		"{table}", sqltext.Quote(c.Dialect, c.Table),
+		"{key}", sqltext.Quote(c.Dialect, c.Key),
+		"{fence}", sqltext.Quote(c.Dialect, c.Fence),
+		"{commits}", commits,
+		"{set}", set,
+	)
+}
+
+// explainNoRows returns the result of an update for which the database counted no row.
+func (c Column) explainNoRows(ctx context.Context, db DB, name string, key any, fence uint64) error {
+	text := "SELECT COALESCE({fence}, 0) FROM {table} WHERE {key} = {1} AND {commits} = 1"
+	if c.Dialect == dialect.MySQL {
+		var commits bool
+		if err := db.QueryRowContext(ctx, c.statement(db, "SELECT {commits}", "").Text).Scan(&commits); err != nil {
+			return failed(name, err)
+		}
+		if !commits {
+			return failed(name, sqltext.ErrAutocommit)
+		}
+		text += " FOR UPDATE" // reads the newest value, not that of the transaction's snapshot
+	}
+	look := c.statement(db, text, "")
+	var highest int64
+	switch err := db.QueryRowContext(ctx, look.Text, look.Args(key)...).Scan(&highest); {
+	case err != nil:
+		return failed(name, err)
+	case highest > int64(fence):
+		return &Stale{name, fence, uint64(highest)}
+	case highest == int64(fence) && c.writesUncounted(ctx, db):
+		return nil
+	}
+	const why = "the update matched no row: it was inserted just now, or a trigger or policy hides it"
+	return failed(name, fmt.Errorf("%s: %w", why, sql.ErrNoRows))
+}
+
+// writesUncounted reports whether a successful write may count as no row: in MySQL one that changes
+// nothing, and in SQLite one through a view.
+func (c Column) writesUncounted(ctx context.Context, db DB) bool {
+	if c.Dialect != dialect.SQLite {
+		return c.Dialect == dialect.MySQL
+	}
+	catalog, table := "(SELECT * FROM sqlite_temp_master UNION ALL SELECT * FROM sqlite_master)", c.Table
+	if schema, name, ok := strings.Cut(c.Table, "."); ok {
+		catalog, table = sqltext.Quote(c.Dialect, schema)+".sqlite_master", name
+	}
+	var kind string
+	err := db.QueryRowContext(ctx, "SELECT type FROM "+catalog+" WHERE name = ? COLLATE NOCASE", table).Scan(&kind)
+	return err == nil && kind == "view"
+}
+
+// failed returns an error of the database about a row or a resource.
+func failed(name string, err error) error {
+	return fmt.Errorf("fence: %s: %w", quoted(name), sqltext.RedactError(err))
+}
+
+// storable returns an error if a column can't hold the token.
 func storable(key string, fence uint64) error {
 	switch {
 	case fence == 0:
 		return missing(key)
 	case fence > math.MaxInt64:
-		return fmt.Errorf("fence: %s: number %d: a column holds at most %d", quoted(key), fence, int64(math.MaxInt64))
+		return fmt.Errorf("fence: %s: token %d: a column holds at most %d", quoted(key), fence, int64(math.MaxInt64))
 	}
 	return nil
 }

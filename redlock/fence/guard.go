@@ -1,23 +1,24 @@
 // Package fence protects data from writers that have lost their lock without noticing. A holder may
 // be paused for longer than its lock lasts, and then write. So each holder of a lock gets a higher
-// fence number than all before it (redlock.WithFencing), and sends it with each write. This package
-// refuses a write if its number is lower than the highest one so far (ErrStale), or if it has none
+// fencing token than all before it (redlock.WithFencing), and sends it with each write. This package
+// refuses a write if its token is lower than the highest one so far (ErrStale), or if it has none
 // (ErrMissing).
 //
 // Use Column if the write changes one row of a database, Ledger for any other transaction, and
 // Guard for data in memory.
 //
-// The same number may come again, because a holder may write several times. So this package does
+// The same token may come again, because a holder may write several times. So this package does
 // not notice if one write is sent twice, or if the writes of one holder arrive in the wrong order.
 //
 // # Compare and write in one step
 //
-// If a program first compares the number and then writes, it may be paused in between: the holder
+// If a program first compares the token and then writes, it may be paused in between: the holder
 // of 41 passes, 42 writes, and then 41 writes. So Column compares in the statement that writes,
 // Ledger in the same transaction, and Guard lets 42 wait until 41 has written.
 package fence
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strconv"
@@ -25,19 +26,19 @@ import (
 )
 
 var (
-	// ErrStale: a write with a higher number came before. The writer has lost its lock, so trying
-	// again with this number is useless.
-	ErrStale = errors.New("stale fence number")
+	// ErrStale: a write with a higher token came before. The writer has lost its lock, so trying
+	// again with this token is useless.
+	ErrStale = errors.New("stale fencing token")
 
-	// ErrMissing: the write has no fence number. Zero is none.
-	ErrMissing = errors.New("no fence number")
+	// ErrMissing: the write has no fencing token. Zero is none.
+	ErrMissing = errors.New("no fencing token")
 )
 
 // A Stale is the error of a write that was refused. It matches ErrStale.
 type Stale struct {
 	Key     string
-	Fence   uint64 // the number of the write
-	Highest uint64 // the highest number so far
+	Fence   uint64 // the token of the write
+	Highest uint64 // the highest token so far
 }
 
 func (e *Stale) Error() string {
@@ -57,18 +58,86 @@ func quoted(key string) string {
 	return strconv.Quote(key)
 }
 
-// A Guard remembers the highest number of each key in memory. The zero Guard is ready for use. It
+// A Guard remembers the highest token of each key in memory. The zero Guard is ready for use. It
 // is safe for concurrent use.
 type Guard struct {
-	mu      sync.Mutex // held during a write
-	highest map[string]uint64
+	serial sync.Mutex // held during a write of Do
+
+	mu       sync.Mutex // never held during a write
+	highest  map[string]uint64
+	inFlight map[string]*writes
 }
 
-// Do runs write, unless a write for key with a higher number came before. Only one write runs at a
+// writes are the admitted writes of a key that have not finished. All have the same token.
+type writes struct {
+	fence uint64
+	count int
+	done  chan struct{} // made by the first writer that waits
+}
+
+// Do runs write, unless a write for key with a higher token came before. Only one write runs at a
 // time. Do returns the error of write, a *Stale or ErrMissing.
 func (g *Guard) Do(key string, fence uint64, write func() error) error {
+	if err := g.enter(context.Background(), key, fence); err != nil {
+		return err
+	}
+	defer g.leave(key)
+	g.serial.Lock()
+	defer g.serial.Unlock()
+	return write()
+}
+
+// enter admits a write once those with a lower token have finished. It may become stale meanwhile.
+func (g *Guard) enter(ctx context.Context, key string, fence uint64) error {
+	for {
+		older, err := g.tryEnter(key, fence)
+		if older == nil {
+			return err
+		}
+		select {
+		case <-older:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// tryEnter admits or refuses a write, or returns a channel that closes when it may try again.
+func (g *Guard) tryEnter(key string, fence uint64) (older <-chan struct{}, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if err := g.record(key, fence); err != nil {
+		return nil, err
+	}
+	switch w := g.inFlight[key]; {
+	case w == nil:
+		g.inFlight[key] = &writes{fence: fence, count: 1}
+	case w.fence == fence:
+		w.count++
+	default:
+		if w.done == nil {
+			w.done = make(chan struct{})
+		}
+		return w.done, nil
+	}
+	return nil, nil
+}
+
+func (g *Guard) leave(key string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	w := g.inFlight[key]
+	if w.count--; w.count > 0 {
+		return
+	}
+	delete(g.inFlight, key)
+	if w.done != nil {
+		close(w.done)
+	}
+}
+
+// record refuses a token, or makes it the highest. The caller holds g.mu.
+func (g *Guard) record(key string, fence uint64) error {
 	if fence == 0 {
 		return missing(key)
 	}
@@ -77,7 +146,8 @@ func (g *Guard) Do(key string, fence uint64, write func() error) error {
 	}
 	if g.highest == nil {
 		g.highest = map[string]uint64{}
+		g.inFlight = map[string]*writes{}
 	}
 	g.highest[key] = fence
-	return write()
+	return nil
 }

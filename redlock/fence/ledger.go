@@ -7,9 +7,10 @@ import (
 	"fmt"
 
 	"driftlock/redlock/dialect"
+	"driftlock/redlock/internal/sqltext"
 )
 
-// A Ledger is a table with the highest fence number of each resource. A resource is whatever your
+// A Ledger is a table with the highest fencing token of each resource. A resource is whatever your
 // transactions write under one lock. Each transaction begins with Admit, which locks the row of the
 // resource until the transaction ends.
 //
@@ -23,7 +24,7 @@ type Ledger struct {
 const (
 	ledgerSchema = `CREATE TABLE IF NOT EXISTS {table} (
 	resource {bytes} NOT NULL PRIMARY KEY,
-	fence    BIGINT NOT NULL -- the highest number so far
+	fence    BIGINT NOT NULL -- the highest token so far
 ){engine}`
 
 	ledgerAdmit = `INSERT INTO {table} AS seen (resource, fence) VALUES ({1}, {2})
@@ -36,7 +37,8 @@ ON DUPLICATE KEY UPDATE fence = GREATEST(fence, VALUES(fence))`
 )
 
 func (l Ledger) statement(text string) dialect.Statement {
-	return l.Dialect.Statement(text, "{table}", l.Table, "{bytes}", l.Dialect.Bytes(), "{engine}", l.Dialect.Engine())
+	table := sqltext.Quote(l.Dialect, l.Table)
+	return l.Dialect.Statement(text, "{table}", table, "{bytes}", l.Dialect.Bytes(), "{engine}", l.Dialect.Engine())
 }
 
 func (l Ledger) check() error {
@@ -54,7 +56,7 @@ func (l Ledger) Schema() (string, error) {
 	return l.statement(ledgerSchema).Text, nil
 }
 
-// Admit returns nil if tx may write to resource. If a higher number came before, the error is a
+// Admit returns nil if tx may write to resource. If a higher token came before, the error is a
 // *Stale. After any error, roll back.
 func (l Ledger) Admit(ctx context.Context, tx *sql.Tx, resource string, fence uint64) error {
 	if err := errors.Join(l.check(), storable(resource, fence)); err != nil {
@@ -66,14 +68,14 @@ func (l Ledger) Admit(ctx context.Context, tx *sql.Tx, resource string, fence ui
 	}
 	res, err := tx.ExecContext(ctx, admit.Text, admit.Args(dialect.Key(resource), int64(fence))...)
 	if err != nil {
-		return fmt.Errorf("fence: %s: %w", quoted(resource), err)
+		return failed(resource, err)
 	}
 	if rows, err := res.RowsAffected(); l.Dialect != dialect.MySQL && (err != nil || rows > 0) {
 		return err
 	}
 	var highest int64
 	if err := tx.QueryRowContext(ctx, look.Text, look.Args(dialect.Key(resource))...).Scan(&highest); err != nil {
-		return fmt.Errorf("fence: %s: %w", quoted(resource), err)
+		return failed(resource, err)
 	}
 	if uint64(highest) > fence {
 		return &Stale{resource, fence, uint64(highest)}
@@ -86,7 +88,7 @@ func (l Ledger) Admit(ctx context.Context, tx *sql.Tx, resource string, fence ui
 func (l Ledger) Do(ctx context.Context, db *sql.DB, resource string, fence uint64, write func(tx *sql.Tx) error) error {
 	tx, err := db.BeginTx(ctx, nil)
 	if err != nil {
-		return fmt.Errorf("fence: %s: %w", quoted(resource), err)
+		return failed(resource, err)
 	}
 	defer tx.Rollback() // after a commit it does nothing
 	if err := l.Admit(ctx, tx, resource, fence); err != nil {
@@ -96,7 +98,7 @@ func (l Ledger) Do(ctx context.Context, db *sql.DB, resource string, fence uint6
 		return err
 	}
 	if err := tx.Commit(); err != nil {
-		return fmt.Errorf("fence: %s: %w", quoted(resource), err)
+		return failed(resource, err)
 	}
 	return nil
 }

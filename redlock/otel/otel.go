@@ -21,14 +21,16 @@
 //
 // The spans redlock.acquire, redlock.extend and redlock.release are children of the caller's span.
 // They have the key and the number of attempts. If somebody else holds the lock, that is no error
-// of the span. A lost lock and a failed node are events of the caller's span.
+// of the span. A lost lock and a failed node are events of the caller's span. A key or an error
+// that is not UTF-8 is recorded as a quoted Go string.
 package otel
 
 import (
 	"context"
 	"errors"
-	"fmt"
+	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"driftlock/redlock"
 
@@ -83,8 +85,8 @@ func New(opts ...Option) (*Observer, error) {
 		wrong = append(wrong, err)
 		return h
 	}
-	counter := func(name, about string) metric.Int64Counter {
-		n, err := meter.Int64Counter(name, metric.WithUnit("1"), metric.WithDescription(about))
+	counter := func(name, unit, about string) metric.Int64Counter {
+		n, err := meter.Int64Counter(name, metric.WithUnit(unit), metric.WithDescription(about))
 		wrong = append(wrong, err)
 		return n
 	}
@@ -93,9 +95,9 @@ func New(opts ...Option) (*Observer, error) {
 	o.validity = histogram("redlock.validity", "How much validity was left when a lock was granted.", 0.01, 0.1, 0.5, 1, 2, 5, 10, 20, 30, 60, 300, 3600)
 	o.extend = histogram("redlock.extend.duration", "How long extensions that succeeded took.", short...)
 	o.release = histogram("redlock.release.duration", "How long releases took.", short...)
-	o.attempts = counter("redlock.acquire.attempts", "Attempts to acquire a lock.")
-	o.losses = counter("redlock.losses", "Locks that were lost before their release.")
-	o.failures = counter("redlock.node.failures", "Requests that failed on a node or got no answer.")
+	o.attempts = counter("redlock.acquire.attempts", "{attempt}", "Attempts to acquire a lock.")
+	o.losses = counter("redlock.losses", "{lock}", "Locks that were lost before their release.")
+	o.failures = counter("redlock.node.failures", "{failure}", "Requests that failed on a node or got no answer.")
 	return o, errors.Join(wrong...)
 }
 
@@ -162,7 +164,8 @@ func (o *Observer) span(ctx context.Context, name string, e redlock.Event, well 
 	end := time.Now()
 	_, s := o.tracer.Start(ctx, name, trace.WithTimestamp(end.Add(-e.Took)), trace.WithSpanKind(trace.SpanKindClient))
 	if s.IsRecording() {
-		s.SetAttributes(attribute.String("redlock.key", e.Key), attribute.String("redlock.outcome", outcomeOf(e.Err, well)))
+		s.SetAttributes(attribute.String("redlock.key", printable(e.Key)))
+		s.SetAttributes(attribute.String("redlock.outcome", outcomeOf(e.Err, well)))
 		if e.Attempt > 0 {
 			s.SetAttributes(attribute.Int("redlock.attempts", e.Attempt))
 		}
@@ -170,8 +173,12 @@ func (o *Observer) span(ctx context.Context, name string, e redlock.Event, well 
 			s.SetAttributes(attribute.Float64("redlock.validity", e.Remaining.Seconds()))
 		}
 		if e.Err != nil && !errors.Is(e.Err, redlock.ErrLockAlreadyHeld) {
-			s.RecordError(e.Err, trace.WithTimestamp(end))
-			s.SetStatus(codes.Error, fmt.Sprint(e.Err))
+			err := e.Err
+			if text := printable(err.Error()); text != err.Error() {
+				err = errors.New(text)
+			}
+			s.RecordError(err, trace.WithTimestamp(end))
+			s.SetStatus(codes.Error, err.Error())
 		}
 	}
 	s.End(trace.WithTimestamp(end))
@@ -183,9 +190,18 @@ func addEvent(ctx context.Context, name string, e redlock.Event, attrs ...attrib
 	if !s.IsRecording() {
 		return
 	}
-	attrs = append(attrs, attribute.String("redlock.key", e.Key))
+	attrs = append(attrs, attribute.String("redlock.key", printable(e.Key)))
 	if e.Err != nil {
-		attrs = append(attrs, attribute.String("error", e.Err.Error()))
+		attrs = append(attrs, attribute.String("error", printable(e.Err.Error())))
 	}
 	s.AddEvent(name, trace.WithAttributes(attrs...))
+}
+
+// printable returns s as valid UTF-8. For one invalid string, an OTLP exporter drops its whole batch,
+// with the application's spans. Quoting keeps binary keys apart, which replacing bytes would not.
+func printable(s string) string {
+	if utf8.ValidString(s) {
+		return s
+	}
+	return strconv.Quote(s)
 }

@@ -10,30 +10,36 @@
 //
 // # The table
 //
-// Each key has a row with its owner, the time at which it expires, and its highest fence number.
+// Each key has a row with its owner, the time at which it expires, and its highest fencing token.
 // Keys of more than 255 bytes are stored as their SHA-256. A release deletes the row. With fencing
-// the row stays for ever, because the number must not come again. A key that expired without a
-// release leaves its row too. You may delete such rows if their fence is 0.
+// the row stays for ever, because the token must not come again. A key that expired without a
+// release leaves its row too. Tidy deletes such rows.
 //
 // # What it needs
 //
 // A lock is safe only if its nodes forget no key before it expires. With their default settings
 // these databases keep their keys through a crash. They may lose some if an asynchronous replica
-// takes over, or with synchronous_commit=off, innodb_flush_log_at_trx_commit=0 or 2, an UNLOGGED
-// table, or PRAGMA synchronous below FULL.
+// takes over, or with synchronous_commit=off, innodb_flush_log_at_trx_commit=0 or 2, or an UNLOGGED
+// table. SQLite survives a power loss only with PRAGMA synchronous=FULL in WAL mode, or EXTRA with a
+// rollback journal; mattn/go-sqlite3 sets NORMAL unless its data source name has _sync.
 //
-// Each statement must commit by itself, which is the default (in MySQL autocommit=1). With
+// Give the lock its own sql.DB if the application limits its pool with SetMaxOpenConns, and its own
+// file in SQLite. Otherwise the transactions of the protected work can block a renewal until the
+// lock is lost. With lib/pq leave that pool unlimited: a silent connection keeps its place in it
+// until TCP gives up.
+//
+// Each statement must commit by itself. A MySQL connection with autocommit=0 is refused. Never send
+// BEGIN through sql.DB.Exec, which leaves a transaction open on a pooled connection. With
 // go-sql-driver/mysql set interpolateParams=true. Otherwise each statement is prepared first, and
-// an acquire takes three round trips.
+// an acquire takes three round trips. After half a second without requests, a ping comes first.
 //
 // Keys expire by the wall clock of the database server.
 //
-// This package is tested with PostgreSQL 15, MariaDB 10.11 and SQLite 3. MySQL gets the same
-// statements as MariaDB.
+// This package is tested with PostgreSQL 15 (pgx and lib/pq), MariaDB 10.11 and SQLite 3. MySQL
+// gets the same statements as MariaDB.
 package sqlnode
 
 import (
-	"context"
 	"database/sql"
 	"errors"
 	"fmt"
@@ -43,6 +49,7 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/redlock/dialect"
+	"driftlock/redlock/internal/sqltext"
 )
 
 // An Option changes a setting of a node. A nil Option does nothing.
@@ -55,8 +62,8 @@ const Table = "redlock"
 func WithTable(name string) Option { return func(n *Node) { n.table = name } }
 
 // WithTimeout sets how long a batch of requests may take. The default is 5 s. Callers of the lock
-// don't wait that long (redlock.WithNodeTimeout). SQLite may take longer by its PRAGMA
-// busy_timeout.
+// don't wait that long (redlock.WithNodeTimeout). Renewals wait behind a batch that hangs, so keep
+// it below half of the TTL.
 func WithTimeout(d time.Duration) Option { return func(n *Node) { n.timeout = d } }
 
 // A Node is a table in a database. It is safe for concurrent use.
@@ -67,16 +74,20 @@ type Node struct {
 	table   string
 	timeout time.Duration
 	sql     statements
-	fenced  atomic.Bool // the last acquire had a fence number, so the next release probably needs end
+	fenced  atomic.Bool // the last acquire had a fencing token, so the next release probably needs end
+
+	answeredAt atomic.Pointer[time.Time] // when the last batch ended; nil if it failed
+	abandoned  atomic.Int32              // calls of the driver that no batch waits for any more
 }
 
 // New returns a node over db, which the caller must close. Each node of a lock needs another name,
-// such as the address of its database. Errors show it. Several locks may share a node.
+// such as the address of its database. Errors show it, without a password.
+// Several locks may share a node.
 //
 // New sends nothing to the database. If an argument is not allowed, the error is
 // redlock.ErrBadArgument.
 func New(name string, db *sql.DB, d dialect.Dialect, opts ...Option) (*Node, error) {
-	n := &Node{name: name, db: db, dialect: d, table: Table, timeout: 5 * time.Second}
+	n := &Node{name: sqltext.Redact(name), db: db, dialect: d, table: Table, timeout: 5 * time.Second}
 	for _, o := range opts {
 		if o != nil {
 			o(n)
@@ -104,34 +115,6 @@ func (n *Node) Name() string { return n.name }
 // Store returns the database. Two nodes of a lock must not share one, even with different tables.
 func (n *Node) Store() any { return n.db }
 
-// Do implements redlock.Node. It sends one statement after the other on one connection, until one
-// gets no answer.
-func (n *Node) Do(reqs []*redlock.Request, replies []redlock.Reply) {
-	ctx, cancel := context.WithTimeout(context.Background(), n.timeout)
-	defer cancel()
-	conn, err := n.db.Conn(ctx)
-	if err != nil {
-		unsent(replies, err)
-		return
-	}
-	defer conn.Close()
-	s := session{Node: n, conn: conn}
-	for i, r := range reqs {
-		replies[i] = s.do(ctx, r)
-		if s.broken != nil {
-			unsent(replies[i+1:], s.broken)
-			return
-		}
-	}
-}
-
-// unsent sets the replies to requests that were certainly not executed.
-func unsent(replies []redlock.Reply, why error) {
-	for i := range replies {
-		replies[i] = redlock.Reply{Err: fmt.Errorf("%w: %w", redlock.ErrUnsent, why)}
-	}
-}
-
 // check returns an error if the table can't hold what r asks for.
 func check(r *redlock.Request) error {
 	switch {
@@ -140,7 +123,7 @@ func check(r *redlock.Request) error {
 	case len(r.Owner) > 255:
 		return fmt.Errorf("the owner has %d bytes, and at most 255 are allowed", len(r.Owner))
 	case r.Fence > math.MaxInt64:
-		return fmt.Errorf("fence number %d: a database holds at most %d", r.Fence, int64(math.MaxInt64))
+		return fmt.Errorf("fencing token %d: a database holds at most %d", r.Fence, int64(math.MaxInt64))
 	case r.Op != redlock.OpRelease && r.TTL < time.Millisecond:
 		return fmt.Errorf("TTL %v: must be at least 1ms", r.TTL)
 	}

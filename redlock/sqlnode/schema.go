@@ -8,6 +8,7 @@ import (
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/redlock/dialect"
+	"driftlock/redlock/internal/sqltext"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -21,7 +22,7 @@ func Schema(d dialect.Dialect, table string) (string, error) {
 	if err := dialect.CheckName("table", table); err != nil {
 		return "", fmt.Errorf("sqlnode: %w: %w", redlock.ErrBadArgument, err)
 	}
-	return d.Statement(schema, "{table}", table, "{bytes}", d.Bytes(), "{engine}", d.Engine()).Text, nil
+	return statement(d, table, schema).Text, nil
 }
 
 // Create creates the node's table if there is none. Several processes may do so at the same time.
@@ -32,6 +33,9 @@ func (n *Node) Create(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := n.checkAutocommit(ctx); err != nil {
+		return n.failed("create", err)
+	}
 	bounded, cancel := context.WithTimeout(ctx, n.timeout)
 	defer cancel()
 	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
@@ -40,14 +44,14 @@ func (n *Node) Create(ctx context.Context) error {
 			return nil
 		}
 		if n.dialect.FaultOf(err) != dialect.Again || clock.Sleep(bounded, clockwork.NewRealClock(), pause) != nil {
-			return fmt.Errorf("sqlnode: create table %s on %s: %w", n.table, n.name, err)
+			return n.failed("create", err)
 		}
 	}
 }
 
 // exists reports whether the table can be read.
 func (n *Node) exists(ctx context.Context) bool {
-	rows, err := n.db.QueryContext(ctx, n.dialect.Statement(exists, "{table}", n.table).Text)
+	rows, err := n.db.QueryContext(ctx, statement(n.dialect, n.table, exists).Text)
 	if err != nil {
 		return false
 	}
@@ -55,4 +59,20 @@ func (n *Node) exists(ctx context.Context) bool {
 	for rows.Next() {
 	}
 	return rows.Err() == nil
+}
+
+// checkAutocommit refuses a MySQL pool whose writes would not be committed.
+func (n *Node) checkAutocommit(ctx context.Context) error {
+	if n.dialect != dialect.MySQL {
+		return nil
+	}
+	var on bool
+	if err := n.db.QueryRowContext(ctx, "SELECT @@autocommit + 0").Scan(&on); err != nil || on {
+		return err
+	}
+	return sqltext.ErrAutocommit
+}
+
+func (n *Node) failed(action string, err error) error {
+	return fmt.Errorf("sqlnode: %s table %s on %s: %w", action, n.table, n.name, sqltext.RedactError(err))
 }

@@ -3,14 +3,15 @@ package sqlnode
 import (
 	"context"
 	"database/sql"
-	"database/sql/driver"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/redlock/dialect"
+	"driftlock/redlock/internal/sqltext"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -18,9 +19,9 @@ import (
 // A session is one connection during one batch.
 type session struct {
 	*Node
-	conn   *sql.Conn
-	sent   bool  // the database has executed a statement of this request
-	broken error // a statement got no answer, so nothing more is sent
+	conn     *sql.Conn
+	broken   error                 // a statement got no answer, so nothing more is sent
+	conflict atomic.Pointer[error] // why the request in flight was last retried
 }
 
 // do executes one request.
@@ -28,7 +29,7 @@ func (s *session) do(ctx context.Context, r *redlock.Request) redlock.Reply {
 	if err := check(r); err != nil {
 		return redlock.Reply{Err: err}
 	}
-	s.sent = false
+	s.conflict.Store(nil)
 	var reply redlock.Reply
 	err := s.retry(ctx, func() (err error) {
 		switch r.Op {
@@ -48,16 +49,13 @@ func (s *session) do(ctx context.Context, r *redlock.Request) redlock.Reply {
 }
 
 // retry calls f again while the database undoes it because of other statements. If the database did
-// not answer, the error wraps redlock.ErrUnsent or redlock.ErrNoAnswer.
+// not answer, the error wraps redlock.ErrNoAnswer. That holds for driver.ErrBadConn too: it should mean
+// that nothing was sent, but lib/pq and pgx also return it when a reply is cut off.
 func (s *session) retry(ctx context.Context, f func() error) error {
 	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
 		err := f()
-		switch {
-		case err == nil:
-			return nil
-		case !s.sent && errors.Is(err, driver.ErrBadConn): // drivers return this only if they have sent nothing
-			s.broken = err
-			return fmt.Errorf("%w: %w", redlock.ErrUnsent, err)
+		if err == nil || errors.Is(err, sqltext.ErrAutocommit) {
+			return err
 		}
 		switch s.dialect.FaultOf(err) {
 		case dialect.Answered:
@@ -66,6 +64,7 @@ func (s *session) retry(ctx context.Context, f func() error) error {
 			s.broken = err
 			return fmt.Errorf("%w: %w", redlock.ErrNoAnswer, err)
 		}
+		s.conflict.Store(&err)
 		if clock.Sleep(ctx, clockwork.NewRealClock(), pause) != nil {
 			s.broken = err
 			return fmt.Errorf("%w: %w", redlock.ErrNoAnswer, err)
@@ -73,10 +72,10 @@ func (s *session) retry(ctx context.Context, f func() error) error {
 	}
 }
 
-// acquire sets the key if it is free and the fence number, if there is one, is high enough.
+// acquire sets the key if it is free and the fencing token, if there is one, is high enough.
 func (s *session) acquire(ctx context.Context, r *redlock.Request) (redlock.Reply, error) {
 	s.fenced.Store(r.Fence > 0)
-	changed, err := s.exec(ctx, s.sql.acquire, dialect.Key(r.Key), []byte(r.Owner), r.TTL.Milliseconds(), int64(r.Fence))
+	changed, existed, err := s.upsert(ctx, r)
 	if err != nil {
 		return redlock.Reply{}, err
 	}
@@ -91,7 +90,7 @@ func (s *session) acquire(ctx context.Context, r *redlock.Request) (redlock.Repl
 	switch {
 	case err != nil:
 		return redlock.Reply{}, err
-	case row.mine && row.alive && changed > 0: // inserted
+	case row.mine && row.alive && changed > 0 && !existed:
 		reply.Status = redlock.Done
 	case row.mine && row.alive:
 		reply.Status = redlock.Ours
@@ -99,6 +98,27 @@ func (s *session) acquire(ctx context.Context, r *redlock.Request) (redlock.Repl
 		reply.Status = redlock.Gone
 	}
 	return reply, nil // Others may not be true any more, but was
+}
+
+// upsert sends the statement of an acquire. Only MySQL says whether the row existed.
+func (s *session) upsert(ctx context.Context, r *redlock.Request) (changed int64, existed bool, err error) {
+	const constraintViolated = "23000"
+	args := s.sql.acquire.Args(dialect.Key(r.Key), []byte(r.Owner), r.TTL.Milliseconds(), int64(r.Fence))
+	res, err := s.conn.ExecContext(ctx, s.sql.acquire.Text, args...)
+	if dialect.State(err) == constraintViolated {
+		if _, why := s.look(ctx, r); errors.Is(why, sqltext.ErrAutocommit) {
+			err = why
+		}
+	}
+	if err != nil {
+		return 0, false, err
+	}
+	if s.dialect == dialect.MySQL {
+		mark, _ := res.LastInsertId()
+		existed = mark == 1
+	}
+	changed, err = res.RowsAffected()
+	return changed, existed, err
 }
 
 // extend lets the key live for at least the TTL from now.
@@ -111,7 +131,7 @@ func (s *session) extend(ctx context.Context, r *redlock.Request) (redlock.Reply
 	return refused(row), err
 }
 
-// release frees the key. It deletes the row, or lets it expire if it has a fence number.
+// release frees the key. It deletes the row, or lets it expire if it has a fencing token.
 func (s *session) release(ctx context.Context, r *redlock.Request) (redlock.Reply, error) {
 	statements := [...]dialect.Statement{s.sql.delete, s.sql.end}
 	if s.fenced.Load() {
@@ -146,11 +166,12 @@ type row struct {
 func (s *session) look(ctx context.Context, r *redlock.Request) (row, error) {
 	var owner []byte
 	var alive, fence int64
-	err := s.conn.QueryRowContext(ctx, s.sql.look.Text, s.sql.look.Args(dialect.Key(r.Key))...).Scan(&owner, &alive, &fence)
-	if errors.Is(err, sql.ErrNoRows) {
-		return row{}, nil
+	var commits bool
+	result := s.conn.QueryRowContext(ctx, s.sql.look.Text, s.sql.look.Args(dialect.Key(r.Key))...)
+	err := result.Scan(&owner, &alive, &fence, &commits)
+	if err == nil && !commits {
+		err = sqltext.ErrAutocommit
 	}
-	s.sent = s.sent || err == nil
 	return row{string(owner) == r.Owner, alive == 1, uint64(fence)}, err
 }
 
@@ -160,6 +181,5 @@ func (s *session) exec(ctx context.Context, st dialect.Statement, args ...any) (
 	if err != nil {
 		return 0, err
 	}
-	s.sent = true
 	return res.RowsAffected()
 }
