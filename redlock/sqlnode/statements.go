@@ -26,7 +26,8 @@ WHERE held.expires < {now} AND (excluded.fence = 0 OR excluded.fence > held.fenc
 	// the old ones, and must hold for both.
 	//
 	// An existing row that was changed counts as two rows. One is a new row, or with
-	// clientFoundRows=true an unchanged one, which LAST_INSERT_ID(1) marks as existing.
+	// clientFoundRows=true an unchanged one, which LAST_INSERT_ID marks with 1. Its argument must
+	// not be a constant, which would be evaluated for a new row too.
 	//
 	// Without autocommit, the NULL makes the statement fail.
 	upsertMySQL = `INSERT INTO {table} (lock_key, owner, expires, fence)
@@ -34,7 +35,8 @@ VALUES ({1}, {2}, IF({commits}, {now} + {3}, NULL), {4})
 ON DUPLICATE KEY UPDATE
 	owner = IF(expires < {now} AND (VALUES(fence) = 0 OR fence < VALUES(fence)), VALUES(owner), owner),
 	expires = IF(expires < {now} AND (VALUES(fence) = 0 OR fence < VALUES(fence)), VALUES(expires), expires),
-	fence = IF(LAST_INSERT_ID(1) AND (expires < {now} OR (owner = VALUES(owner) AND expires = VALUES(expires))),
+	fence = IF(LAST_INSERT_ID(fence >= 0)
+			AND (expires < {now} OR (owner = VALUES(owner) AND expires = VALUES(expires))),
 		GREATEST(fence, VALUES(fence)), fence)`
 
 	held = `lock_key = {1} AND owner = {2} AND expires >= {now} AND {commits}`

@@ -22,6 +22,7 @@ type Block struct {
 	Ends       BlockEnd
 
 	set    history.Event // the request that set the key, or the fault that brought it back
+	lapse  int64         // when the key expires if nothing deletes it
 	when   int64         // the millisecond of the node's wall clock at which the key expires
 	before int           // the block before it of the same owner, counted from 1; 0: none
 }
@@ -91,6 +92,7 @@ func (c *Checker) expire(b *Block, e *history.Event) {
 		reading += 1e6
 	}
 	b.when, b.To = e.Value, machine.Past(n.Away, n.Wall.Reach(e.At, reading))
+	b.lapse = b.To
 }
 
 // execute notes what a node did with a key.

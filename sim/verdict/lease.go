@@ -22,6 +22,8 @@ type Lease struct {
 	ExclusionEnds      int64 // a rival could get a quorum; TrustEnds if the lock asks no node
 	Released           bool  // trust ended because the holder called Release
 
+	mustBlock int // how many nodes must have its key to keep others out; 0: its lock asks no node
+
 	grant    history.Event // with which it began
 	lock     int           // the first lease of the same lock: an extension that came too late begins another lease
 	begun    int64         // when the client had begun to ask for the lock
@@ -145,6 +147,7 @@ func (c *Checker) excluded(l *Lease) int64 {
 	if of := &c.owners[l.grant.Owner]; of.attempt == 0 && of.block == 0 {
 		return l.TrustEnds // its lock asks no node
 	}
+	l.mustBlock = c.mustBlock()
 	for at := l.Granted; ; {
 		blocking, next := 0, int64(scenario.Never)
 		for b := range c.blocksOf(l.grant.Owner) {
