@@ -27,14 +27,23 @@ import (
 // The scenario keeps at least as many nodes and clients as the space demands, and breaks no other
 // assumption than sc. So a bug stays a bug.
 func Shrink(ctx context.Context, sp space.Space, sc scenario.Scenario, keep scenario.Invariant, opts ...world.Option) (scenario.Scenario, error) {
+	small, _, err := ShrinkCounted(ctx, sp, sc, keep, opts...)
+	return small, err
+}
+
+// ShrinkCounted is Shrink, and also returns how many scenarios it tried.
+func ShrinkCounted(
+	ctx context.Context, sp space.Space, sc scenario.Scenario, keep scenario.Invariant, opts ...world.Option,
+) (small scenario.Scenario, runs int, err error) {
 	r := NewRunner(opts...)
 	defer r.Close()
 	goal, err := goalOf(r, sc, keep)
 	if err != nil {
-		return sc, err
+		return sc, runs, err
 	}
-	small := ShrinkWhile(ctx, sp, sc, func(c scenario.Scenario) (events int, fails bool) {
+	small = ShrinkWhile(ctx, sp, sc, func(c scenario.Scenario) (events int, fails bool) {
 		defer func() { _ = recover() }() // a process may panic; the Runner can still be used
+		runs++
 		h, err := r.Run(c)
 		if err != nil {
 			return 0, false
@@ -42,10 +51,10 @@ func Shrink(ctx context.Context, sp space.Space, sc scenario.Scenario, keep scen
 		return h.Len(), goal.reached(&c, r.Check())
 	})
 	if _, err := r.Run(small); err != nil {
-		return sc, err
+		return sc, runs, err
 	}
 	label(&small, &sc, keep, r.Check())
-	return small, nil
+	return small, runs, nil
 }
 
 // A goal is what a smaller scenario must have in common with the first one.

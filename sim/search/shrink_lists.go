@@ -34,6 +34,9 @@ type reducer struct {
 // had and whether it fails.
 func ShrinkWhile(ctx context.Context, sp space.Space, sc scenario.Scenario, run func(scenario.Scenario) (events int, fails bool)) scenario.Scenario {
 	sc.Claim, sc.Expect = "", nil // they describe the first scenario
+
+	// Advice must cover the clocks that shrinking takes away.
+	sc.ClockBound = sc.ClockBound.Including(&sc)
 	nodes, clients := sp.Fewest()
 	r := &reducer{ctx: ctx, run: run, best: sc, least: map[string]int{"Nodes": nodes, "Clients": clients}}
 	r.shortest, _ = run(sc)

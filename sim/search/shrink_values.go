@@ -17,7 +17,7 @@ var (
 		"version", "name", "about", "source", "lock.kind", "lock.flaws", "lock.factor", "lock.buffer",
 		"nodes.name", "nodes.alias", "clients.name", "resources.name", "clients.steps.do", "clients.steps.key", "clients.steps.to",
 		"faults.kind", "faults.on", "faults.key", "network.cuts.from", "network.cuts.to",
-		"network.rules.from", "network.rules.to", "network.rules.nth", "network.quiet_from",
+		"network.rules.from", "network.rules.to", "network.rules.nth", "network.quiet_from", "clock_bound",
 	}
 	// Here, 0 means that there is no limit.
 	notZero = []string{"lock.retry.tries", "network.cuts.for", "faults.for", "clients.steps.for"}
