@@ -1,4 +1,4 @@
-// Command replay finds out when and why a distributed lock breaks, and which settings
+// Command replay finds out when and why a distributed lock fails, and which settings
 // prevent it. Each of its commands has a file of its own.
 package main
 
@@ -10,61 +10,121 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
+
+	"driftlock/internal/cli"
+	"driftlock/internal/job"
+	"driftlock/internal/shell"
 
 	"github.com/spf13/cobra"
 )
 
-// errBroke ends a command with exit status 1. The command has said why.
-var errBroke = errors.New("broken")
+// An exitStatus ends a command that has already said why.
+type exitStatus int
+
+func (s exitStatus) Error() string { return fmt.Sprint("exit status ", int(s)) }
+func (s exitStatus) ExitCode() int { return int(s) }
+
+const (
+	errBroke      exitStatus = 1
+	errIncomplete exitStatus = 4
+)
 
 func main() {
 	signal.Ignore(syscall.SIGPIPE) // "replay run FILE | head" is no error
 	os.Exit(execute(os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// execute runs a command line and returns its exit status.
-func execute(args []string, stdout, stderr io.Writer) int {
+func init() {
+	cobra.EnableCaseInsensitive = true
+	cobra.AddTemplateFunc("build", job.Build)
+}
+
+func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "replay",
-		Short: "Find out when and why a distributed lock breaks",
-		Example: `  replay search        find a situation in which the lock breaks, and see why
-  replay run FILE      run that situation again, step by step
-  replay tune          find the drift factor that your clocks need`,
-		Long: `replay runs a real Redlock client in a simulated network of Redis servers, in which
-clocks drift, messages get lost and machines crash.
+		Short: "Find out when and why a distributed lock fails",
+		Example: `  replay search                      find a violation, and see its cause
+  replay run FILE                    replay that scenario, step by step
+  replay tune                        find the drift factor that your clocks need
+  replay tune --sweep factor,drift   measure safety and cost over a grid of settings`,
+		Long: `replay runs a real Redlock client in a deterministic simulation of Redis servers, in
+which clocks drift, messages get lost and machines crash.
 
-Exit status: 0 all is well; 1 a lock broke, or "measure" found one server twice; 2 an error.`,
-		SilenceErrors:     true,
-		SilenceUsage:      true,
-		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
+Exit status: 0 success; 1 a violation, or a problem that "measure" found; 2 an error;
+4 an incomplete result (interrupted, out of time, or a shard is missing).`,
+		Version:       "see the template", // job.Build may read the executable, so only on demand
+		SilenceErrors: true,
+		SilenceUsage:  true,
 	}
-	root.AddCommand(searchCommand(), runCommand(), scenariosCommand(), tuneCommand(), measureCommand(), playCommand())
+	root.AddCommand(searchCommand(), runCommand(), shrinkCommand(), scenariosCommand(), tuneCommand(), mergeCommand())
+	root.AddCommand(measureCommand(), playCommand())
+	addFormerNames(root)
+	root.SetVersionTemplate("replay {{build}}\n")
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 90 "))
+	return root
+}
+
+// execute runs a command line and returns its exit status.
+func execute(args []string, stdout, stderr io.Writer) int {
+	root := rootCommand()
 	if len(args) > 1 && args[0] == "help" { // cobra's own help command accepts an unknown command
-		args = append(args[1:], "--help")
+		args = slices.Concat(args[1:], []string{"--help"})
 	}
-	root.SetArgs(args)
+	root.SetArgs(cli.DoubleDashes(root, args))
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	cmd, err := root.ExecuteC()
-	switch {
-	case err == nil, errors.Is(err, syscall.EPIPE):
+	if err == nil || errors.Is(err, syscall.EPIPE) {
 		return 0
-	case errors.Is(err, errBroke):
-		return 1
 	}
-	fmt.Fprintf(stderr, "replay: %v\nFor help: %s --help\n", err, strings.Replace(cmd.CommandPath(), "replay", self(), 1))
+	// A wrapped status has more to say, and that of a process which was killed is negative.
+	if exit, ok := err.(interface{ ExitCode() int }); ok && exit.ExitCode() > 0 {
+		return exit.ExitCode()
+	}
+	if cmd.Hidden {
+		cmd = root
+	}
+	path := strings.Fields(cmd.CommandPath())[1:]
+	fmt.Fprintf(stderr, "replay: %v\nFor help: %s --help\n", err, commandLine(path...))
 	return 2
 }
 
-// self returns the program as the user called it, for the commands that it prints.
-func self() string {
-	if strings.Contains(filepath.ToSlash(os.Args[0]), "/go-build") { // go run puts it there
-		return "go run ./cmd/replay"
+// self returns the program as the user called it, quoted for a shell.
+func self() string { return commandLine() }
+
+// commandLine returns a call of this program for the terminal. Files say "replay" instead.
+func commandLine(args ...string) string { return shell.Join(argv(args...)...) }
+
+// argv returns the words of a call of this program.
+func argv(args ...string) []string {
+	if !strings.Contains(filepath.ToSlash(os.Args[0]), "/go-build") { // go run and go tool put it there
+		return append([]string{os.Args[0]}, args...)
 	}
-	return os.Args[0]
+	if _, err := os.Stat("cmd/replay"); err != nil && inModule() {
+		return append([]string{"go", "run", "driftlock/cmd/replay"}, args...)
+	}
+	return append([]string{"go", "run", "./cmd/replay"}, args...)
+}
+
+// inModule reports whether the current folder is part of a Go module.
+func inModule() bool {
+	for dir, _ := os.Getwd(); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// prose returns where text for people goes: out of the way of JSON, if that was asked for.
+func prose(cmd *cobra.Command) io.Writer {
+	if json, _ := cmd.Flags().GetBool("json"); json {
+		return cmd.ErrOrStderr()
+	}
+	return cmd.OutOrStdout()
 }
 
 // untilInterrupted returns a context that the first Ctrl-C ends, so that a command can

@@ -5,6 +5,9 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"driftlock/internal/catalog"
+	"driftlock/testdata/scenarios"
 )
 
 // replay runs a command line in the current folder.
@@ -32,9 +35,9 @@ func TestCommands(t *testing.T) {
 		want   string // in the output, or of an error in standard error
 	}{
 		{"", 0, "replay search"},
-		{"search --space drift --seeds 100", 0, "It held in all of 100 runs"},
+		{"search --space drift --seeds 100", 0, "none violated an invariant"},
 		{"search --space crash", 1, "without keys"},
-		{"search --space crash --bugs --seeds 100", 0, "It held"},
+		{"search --space crash --bugs --seeds 100", 0, "that --bugs excused"},
 		{"search --json", 1, `{"promise":"two-holders","text":"`},
 		{"search --space nowhere", 2, "no space is called"},
 		{"scenarios", 0, "chrony-slew  "},
@@ -45,10 +48,10 @@ func TestCommands(t *testing.T) {
 		{"run drift:7", 0, "OK:"},
 		{"run drift:x", 2, "a seed is a number"},
 		{"run nowhere", 2, "no such file"},
-		{"run code.json", 2, "DRIFTLOCK_SCENARIO=FILE go test -run '^TestShip$'"},
+		{"run code.json", 2, "/code.json go test -run '^TestShip$'"},
 		{"run mine.json --html mine.json", 2, "choose another name"},
-		{"run mine.json --html run.html", 1, "BROKEN"},
-		{"run mine.json --html run.html", 1, "BROKEN"}, // replaces the page
+		{"run mine.json --html run.html", 1, "Broken:"},
+		{"run mine.json --html run.html", 1, "Broken:"}, // replaces the page
 		{"tune --clock-error 10s", 2, "use a TTL of at least 40s"},
 	} {
 		status, out, errs := replay(c.line)
@@ -64,46 +67,82 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-// A search keeps what it finds, and never replaces another file.
-func TestSearchKeepsBreaks(t *testing.T) {
-	t.Chdir(t.TempDir())
-	if err := os.WriteFile("driftlock-drift-wide-829.json", []byte("mine"), 0o644); err != nil {
-		t.Fatal(err)
+// expect runs a command line, checks its exit status and that it prints each text, and returns its
+// standard output.
+func expect(t *testing.T, line string, status int, texts ...string) string {
+	t.Helper()
+	got, out, errs := replay(line)
+	if got != status {
+		t.Fatalf("replay %s: status %d, want %d:\n%s%s", line, got, status, out, errs)
 	}
-	for range 2 { // the second finds its own file
-		if _, out, _ := replay("search"); !strings.Contains(out, "run driftlock-drift-wide-829-2.json\n") {
-			t.Fatal(out)
+	unwrapped := strings.Join(strings.Fields(out+errs), " ")
+	for _, text := range texts {
+		if !strings.Contains(unwrapped, text) {
+			t.Errorf("replay %s does not print %q:\n%s%s", line, text, out, errs)
 		}
 	}
-	if text, _ := os.ReadFile("driftlock-drift-wide-829.json"); string(text) != "mine" {
-		t.Error("the search has replaced a file")
+	return out
+}
+
+// printed returns the arguments of the command that follows a label such as "Resume:".
+func printed(t *testing.T, out, label string) string {
+	t.Helper()
+	for line := range strings.Lines(out) {
+		if _, args, ok := strings.Cut(line, self()); ok && strings.HasPrefix(line, label) {
+			return strings.TrimSpace(args)
+		}
 	}
-	if status, out, errs := replay("run driftlock-drift-wide-829-2.json"); status != 1 || !strings.Contains(out, "two-holders") {
-		t.Error(status, out, errs)
+	t.Fatalf("no command after %q:\n%s", label, out)
+	return ""
+}
+
+func contentOf(t *testing.T, file string) string {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func create(t *testing.T, file, text string) {
+	t.Helper()
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
 	}
 }
 
-// The documents show what the program prints.
-func TestDocs(t *testing.T) {
-	for _, file := range []string{"../../README.md", "../../docs/choosing.md"} {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		blocks := strings.Split(string(text), "```\n$ go run ./cmd/replay ")[1:]
-		if len(blocks) == 0 {
-			t.Errorf("%s shows no command", file)
-		}
-		for _, block := range blocks {
-			block, _, _ = strings.Cut(block, "```")
-			line, want, _ := strings.Cut(block, "\n")
-			t.Run(line, func(t *testing.T) {
-				t.Chdir(t.TempDir())
-				_, got, errs := replay(line)
-				if !strings.HasPrefix(got, want) || want == "" {
-					t.Errorf("%s shows\n%s\nand it prints\n%s%s", file, want, got, errs)
-				}
-			})
+// catalogue returns the scenario files that the program contains, by name.
+func catalogue() map[string][]byte {
+	texts := make(map[string][]byte)
+	for _, name := range catalog.Names() {
+		texts[name], _ = scenarios.Files.ReadFile(name + ".json")
+	}
+	return texts
+}
+
+func TestFlagsAsPeopleWriteThem(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for clean, others := range map[string][]string{
+		"search --space drift --seeds 10": {
+			"search -space Drift -seeds=010", "SEARCH --Space drift --seeds 1e1", "search --space drift --seeds 0.01k",
+			"search --space drift --seeds 0xa",
+		},
+		"run chrony-slew --html -page.html": {"run -html -page.html Chrony_Slew", "run chrony-sl -html=-page.html"},
+		"tune --factor 0.01 --ttl 5m --nodes 3 --delay 1ms --runs 2": {
+			"tune -factor 1% --TTL 5min --servers 3 --latency 1000us -runs 2",
+		},
+	} {
+		status, want, _ := replay(clean)
+		for _, line := range others {
+			if got := expect(t, line, status); got != want || got == "" {
+				t.Errorf("replay %s prints\n%s\nwant\n%s", line, got, want)
+			}
 		}
 	}
+	expect(t, "search --seed 5", 2, `did you mean "seeds"`)
+	expect(t, "search --shard 0/4", 2, "counts from 1")
+	expect(t, "search --for -1s", 2, "must not be negative")
+	expect(t, "run 829", 2, "handover:829")
+	expect(t, "run g3", 2, "g3-plus-1ppm, g3-tie")
 }

@@ -1,56 +1,102 @@
 package main
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
+	"driftlock/internal/catalog"
+	"driftlock/internal/cli"
+	"driftlock/internal/job"
+	"driftlock/internal/subject"
 	"driftlock/sim/scenario"
-	"driftlock/testdata/scenarios"
+	"driftlock/sim/spell"
 
 	"github.com/spf13/cobra"
 )
 
+type scenariosFlags struct {
+	view       view
+	all, print bool
+}
+
 func scenariosCommand() *cobra.Command {
-	return &cobra.Command{
+	var f scenariosFlags
+	cmd := &cobra.Command{
 		Use:   "scenarios",
 		Short: "List known failures of locks",
 		Long: `scenarios lists failures that locks have had, each with a name and what happens.
 "replay run NAME" runs one.`,
 		Example: `  replay scenarios | grep -i redis`,
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			known := catalogue()
-			for _, name := range slices.Sorted(maps.Keys(known)) {
-				sc, err := scenario.Parse(name, known[name])
-				if err != nil {
-					return err
-				}
-				if sc.Expect.OK {
-					continue
-				}
-				about, _, _ := strings.Cut(sc.About, "\n")
-				if _, err := fmt.Fprintf(cmd.OutOrStdout(), "%-32s %s\n", name, about); err != nil {
-					return err
-				}
-			}
-			return nil
-		},
+		Args:    cobra.MaximumNArgs(1),
+		RunE:    f.run,
 	}
+	f.view.add(cmd)
+	fl := cmd.Flags()
+	fl.BoolVar(&f.all, "all", false, "run the whole catalogue, and compare each run with its expect")
+	fl.BoolVar(&f.print, "print", false, "print the scenario files")
+	cli.Hide(fl, "all", "print", "html")
+	return cmd
 }
 
-// catalogue returns the scenario files that the program contains, by name.
-func catalogue() map[string][]byte {
-	files, err := scenarios.Files.ReadDir(".")
-	if err != nil {
-		panic(err)
-	}
-	texts := make(map[string][]byte)
-	for _, file := range files {
-		if name, ok := strings.CutSuffix(file.Name(), ".json"); ok {
-			texts[name], _ = scenarios.Files.ReadFile(file.Name())
+// run lists the catalogue. With a name or --all it runs scenarios, and fails if one is not as expected.
+func (f *scenariosFlags) run(cmd *cobra.Command, args []string) error {
+	names := catalog.Names()
+	if len(args) > 0 {
+		if names = catalog.Match(args[0]); names == nil {
+			return fmt.Errorf("no scenario is called %q%s", args[0], spell.Hint(args[0], catalog.Names()))
 		}
 	}
-	return texts
+	if f.view.html != "" && len(names) > 1 {
+		return errors.New("--html draws one run: use replay run NAME --html FILE")
+	}
+	var status error
+	for _, name := range names {
+		sc, err := catalog.Scenario(name)
+		if err != nil {
+			return err
+		}
+		s := subject.Subject{Name: name, Scenario: sc}
+		var r *subject.Run
+		switch {
+		case f.print:
+			err = printScenario(cmd, sc)
+		case len(args) == 0 && !f.all:
+			err = f.list(cmd, s)
+		case len(names) == 1 || f.view.json:
+			r, err = f.view.show(cmd, s)
+		default:
+			if r, err = s.Run(printPanics); err == nil {
+				cmd.Printf("%-32s %s\n", name, cmp.Or(strings.Join(r.Unexpected(), "; "), "as expected"))
+			}
+		}
+		if err != nil {
+			return err
+		}
+		if r != nil && r.Unexpected() != nil {
+			status = errBroke
+		}
+	}
+	return status
+}
+
+// list prints the line of a scenario. The list for people has only failures.
+func (f *scenariosFlags) list(cmd *cobra.Command, s subject.Subject) error {
+	sc := s.Scenario
+	if f.view.json {
+		return job.WriteJSON(cmd.OutOrStdout(), struct {
+			Scenario string           `json:"scenario"`
+			About    string           `json:"about"`
+			Source   string           `json:"source"`
+			Expect   *scenario.Expect `json:"expect"`
+			Argv     []string         `json:"argv"`
+		}{s.Name, sc.About, sc.Source, sc.Expect, argv(s.RunArgs()...)})
+	}
+	if sc.Expect.OK {
+		return nil
+	}
+	about, _, _ := strings.Cut(sc.About, "\n")
+	_, err := fmt.Fprintf(cmd.OutOrStdout(), "%-32s %s\n", s.Name, about)
+	return err
 }

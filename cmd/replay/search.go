@@ -1,168 +1,198 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
 	"strings"
-	"time"
 
-	"driftlock/sim"
-	"driftlock/sim/explain"
-	"driftlock/sim/search"
-	"driftlock/sim/space"
+	"driftlock/internal/catalog"
+	"driftlock/internal/cli"
+	"driftlock/internal/hunt"
+	"driftlock/internal/job"
 	"driftlock/sim/story"
-	"driftlock/sim/world"
 
-	"github.com/go-json-experiment/json"
 	"github.com/spf13/cobra"
 )
 
-// firstExample is the seed with which a search without arguments begins. Two clients hold the
-// lock at once there, with an ordinary TTL.
-const firstExample = 829
+// A searcher has the flags and the state of a search.
+type searcher struct {
+	longFlags
+	plan                hunt.Plan
+	stop                uint64 // after so many violations; 0: never
+	all, json, noShrink bool
+	html                string
+
+	cmd    *cobra.Command
+	space  catalog.Space
+	record *hunt.Record
+}
 
 func searchCommand() *cobra.Command {
-	var s sim.Search
-	var name string
-	var all, lines bool
-	cmd := &cobra.Command{
+	var s searcher
+	s.cmd = &cobra.Command{
 		Use:   "search",
-		Short: "Find a situation in which the lock breaks, and see why",
-		Long: `search runs the lock in one random situation after another until it breaks. It removes
-whatever the break doesn't need, says why it happened, and writes the situation to a
-file in the current folder. "replay run FILE" runs it again. Ctrl-C ends the search.
+		Short: "Find a scenario that violates an invariant, and see why",
+		Long: `search runs the lock in one random scenario after another until it violates an invariant.
+It shrinks that scenario, names the cause, and saves it in the current folder for "replay
+run". After Ctrl-C it prints what it has, and how to resume. With --shard or --records it
+runs all its seeds, and prints one line for each violation.
 
-A space is a kind of situation:
+A space is a family of scenarios, of which a seed picks one:
 
 ` + spaces(),
 		Example: `  replay search
-  replay search --space crash
-  replay search --space faulty --bugs --seeds 1000000
-  replay search --space faulty --all --json > breaks; sort -u breaks machine2/breaks`,
+  replay search --set lock.factor=0.02
+  replay search --space faulty --bugs --for 10m
+  replay search --space faulty --bugs --seeds 1M --shard 2/4 --records shard-2.jsonl`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return fmt.Errorf("what is %q? A space is given as in: replay search --space crash", args[0])
 			}
 			return nil
 		},
-		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if s.Space, err = space.FindSpace(name); err != nil {
-				return err
-			}
-			if !cmd.Flags().Changed("space") && !cmd.Flags().Changed("first") {
-				s.First = firstExample
-			}
-			return runSearch(cmd.Context(), cmd.OutOrStdout(), s, all, lines)
-		},
+		RunE: func(*cobra.Command, []string) error { return s.run() },
 	}
-	fl := cmd.Flags()
-	fl.StringVar(&name, "space", "drift-wide", "the `space` to search")
-	fl.Uint64Var(&s.First, "first", 1, "the seed `N` to begin with; each seed is one situation, and a plain search begins at 829")
-	fl.Uint64Var(&s.Seeds, "seeds", 10_000, "try `N` seeds; 0: go on until Ctrl-C")
-	fl.BoolVar(&all, "all", false, "go on after the first break")
-	fl.BoolVar(&s.Bugs, "bugs", false, "ignore breaks that no lock can prevent, such as a server that loses its keys")
-	fl.BoolVar(&lines, "json", false, "print each break as one line, with its scenario and explanation; write no file")
-	return cmd
+	s.longFlags.add(s.cmd)
+	fl := s.cmd.Flags()
+	fl.StringVar(&s.plan.Space, "space", catalog.DefaultSpace, "the `space` to search")
+	cli.Count(fl, &s.plan.First, "first", 1, "the seed to begin with")
+	cli.Count(fl, &s.plan.Seeds, "seeds", 10_000, "try N seeds, such as 500, 10k or 2M; 0: go on until Ctrl-C")
+	fl.StringArrayVar(&s.plan.Set, "set", nil,
+		"set a field of each scenario after it is drawn, as `FIELD=VALUE`; may be repeated")
+	fl.BoolVar(&s.plan.Bugs, "bugs", false,
+		"only count the violations that no lock can prevent, as when a server loses its keys, and report the others")
+	fl.BoolVar(&s.all, "all", false, "go on after the first violation, and explain each")
+	fl.BoolVar(&s.json, "json", false, "print each violation as one line, with its scenario and cause, and save none")
+	fl.StringVar(&s.html, "html", "", "draw the first violation in this `file`, a page for the browser")
+	cli.Count(fl, &s.stop, "stop", 1, "stop after N violations")
+	fl.BoolVar(&s.noShrink, "no-shrink", false, "report each scenario as it was drawn")
+	cli.Hide(fl, "stop", "no-shrink")
+
+	var names []string
+	for _, sp := range catalog.Spaces() {
+		names = append(names, cobra.CompletionWithDesc(sp.Name, sp.About))
+	}
+	s.cmd.RegisterFlagCompletionFunc("space", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
+	return s.cmd
 }
 
 // spaces lists the spaces, one a line.
 func spaces() string {
 	var b strings.Builder
-	for _, sp := range space.Spaces() {
-		story.Para(&b, fmt.Sprintf("  %-12s", sp.Name()), sp.About())
+	for _, sp := range catalog.Spaces() {
+		story.Para(&b, fmt.Sprintf("  %-12s", sp.Name), sp.About)
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-func runSearch(ctx context.Context, w io.Writer, s sim.Search, all, lines bool) error {
-	ctx, stop := untilInterrupted(ctx)
-	defer stop()
-	if !lines {
-		story.Para(w, "", "Running the lock in random situations: "+s.Space.About()+".")
+// prepare checks the flags, fills in those that depend on others, and opens the record.
+func (s *searcher) prepare() (err error) {
+	given := s.cmd.Flags().Changed
+	if s.space, err = catalog.FindSpace(s.plan.Space); err != nil {
+		return err
 	}
-
-	var tried uint64
-	s.On = func(seeds uint64) { tried = seeds }
-	begin, found := time.Now(), false
-	for b := range s.Run(ctx, world.OnPanic(printPanic)) {
-		if b.Err != nil {
-			return fmt.Errorf("seed %d of %s: %w", b.Seed, s.Space.Name(), b.Err)
-		}
-		if err := printBreak(ctx, w, s, b, lines); err != nil {
-			return err
-		}
-		if found = true; !all {
-			break
-		}
+	s.plan.Space = s.space.Name
+	if s.budget > 0 && !given("seeds") {
+		s.plan.Seeds = 0
 	}
-	switch {
-	case found:
-		return errBroke
-	case lines:
-		return nil
+	if err := s.plan.Check(); err != nil {
+		return err
 	}
-	_, err := fmt.Fprintf(w, "It held in all of %d runs, in %v.\n", tried, time.Since(begin).Round(time.Millisecond))
-	return err
+	if given("shard") && s.records == "" {
+		s.records = s.recordName(s.plan)
+	}
+	if !given("stop") && (s.all || s.records != "") {
+		s.stop = 0
+	}
+	if s.record, err = job.Open[hunt.Plan, hunt.Result](s.records, s.plan, s.shard); err != nil {
+		return err
+	}
+	s.printResumed(s.cmd, s.record.Result.Seeds)
+	s.record.Finished = false
+	return s.checkpoint(s.record.Save)
 }
 
-// printBreak makes a break as small as possible and explains it. It keeps the scenario in
-// a file, or prints all on one line.
-func printBreak(ctx context.Context, w io.Writer, s sim.Search, b search.Break, line bool) error {
-	ctx, stop := context.WithTimeout(ctx, time.Minute)
+func (s *searcher) run() error {
+	interruptible, stop := untilInterrupted(s.cmd.Context())
 	defer stop()
-	sc, err := search.Shrink(ctx, s.Space, b.Scenario, b.Violation.Invariant)
-	if err != nil {
+	if err := s.prepare(); err != nil {
 		return err
 	}
-	v, err := sim.Test(sc)
-	if err != nil {
-		return err
-	}
-	broken, why := v.Worst(), explain.Why(sc, v)
-	if line {
-		text, err := json.Marshal(struct {
-			Promise sim.Invariant `json:"promise"`
-			Text    string        `json:"text"`
-			*explain.Explanation
-			Scenario sim.Scenario `json:"scenario"`
-		}{broken.Invariant, broken.Text, why, sc}, json.Deterministic(true))
-		if err == nil {
-			_, err = fmt.Fprintf(w, "%s\n", text)
+	if !s.json {
+		intro := fmt.Sprintf("Searching the space %s from seed %d: %s.", s.space.Name, s.plan.First, s.space.About)
+		if s.plan.Set != nil {
+			intro += " Changed by --set: " + strings.Join(s.plan.Set, ", ") + "."
 		}
+		story.Para(prose(s.cmd), "", intro)
+	}
+	ctx, cancel := s.withBudget(interruptible)
+	defer cancel()
+	enough, err := s.search(ctx, interruptible)
+
+	result, total := &s.record.Result, s.shard.Share(s.plan.Seeds)
+	s.record.Finished = result.Seeds == total
+	if s.plan.Seeds == 0 {
+		s.record.Finished = err == nil && outOfTime(ctx)
+	}
+	if err := errors.Join(err, s.record.Save(s.records)); err != nil {
 		return err
 	}
-	file, err := keep(fmt.Sprintf("driftlock-%s-%d", s.Space.Name(), b.Seed), sc.AppendJSON(nil))
-	if err != nil {
-		return err
+	if !enough || s.stop > 1 || s.plan.Bugs {
+		fmt.Fprintln(prose(s.cmd), result)
 	}
-	fmt.Fprintf(w, "\nSeed %d breaks it. This is all it takes (saved in %s):\n\n", b.Seed, file)
-	story.Summary(w, sc, v, why)
-	fmt.Fprintf(w, "\nSee every step:     %[1]s run %[2]s\nIn the browser:     %[1]s run %[2]s --html run.html\n", self(), file)
-	if strings.Contains(strings.Join(why.Prevention, " "), "drift factor") {
-		fmt.Fprintf(w, "For your clocks:    %s tune --clock-error 50ms --ttl 30s\n", self())
+	s.printRecord(s.cmd)
+	stopped := !enough && !s.record.Finished
+	if stopped {
+		printStopped(ctx, s.cmd, result.Seeds, total, s.resumeFlags())
+	}
+	switch {
+	case result.Violated > 0:
+		return errBroke
+	case stopped:
+		return errIncomplete
+	case result.ShowsNothing() && s.shard == job.Whole: // merge judges shards
+		return hunt.ErrShowsNothing
 	}
 	return nil
 }
 
-// keep writes a text to a new file, NAME.json or NAME-2.json and so on, unless one of them
-// has that text already.
-func keep(name string, text []byte) (string, error) {
-	for n := 1; ; n++ {
-		file := name + ".json"
-		if n > 1 {
-			file = fmt.Sprintf("%s-%d.json", name, n)
+// search runs seeds until ctx ends, or it has found enough. Shrinking has a context of its own, so
+// that the budget does not change what is reported.
+func (s *searcher) search(ctx, shrinking context.Context) (enough bool, err error) {
+	result := &s.record.Result
+	known := result.Violated
+	progress := job.NewProgress(s.cmd.ErrOrStderr(), result.Seeds, s.shard.Share(s.plan.Seeds), s.budget)
+	defer progress.Clear()
+	for one, err := range s.plan.Run(ctx, s.shard, result.Seeds, int(s.jobs), printPanics) {
+		if err != nil {
+			return false, err
 		}
-		old, err := os.ReadFile(file)
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-			return file, os.WriteFile(file, text, 0o644)
-		case err != nil || bytes.Equal(old, text):
-			return file, err
+		result.Add(one)
+		for _, f := range one.Findings {
+			progress.Clear()
+			if err := s.report(shrinking, f); err != nil {
+				return false, err
+			}
+		}
+		if s.stop > 0 && result.Violated-known >= s.stop {
+			return true, nil
+		}
+		progress.Update(result.Seeds, result.Violated)
+		if err := s.checkpoint(s.record.Save); err != nil {
+			return false, err
 		}
 	}
+	return false, nil
+}
+
+// resumeFlags returns the flags that run the seeds which are left.
+func (s *searcher) resumeFlags() []string {
+	if s.records != "" {
+		return cli.Given(s.cmd.Flags())
+	}
+	done := s.record.Result.Seeds
+	left := s.plan.Seeds - min(done, s.plan.Seeds) // 0 stays 0: no limit
+	flags := cli.Given(s.cmd.Flags(), "first", "seeds")
+	return append(flags, "--first", fmt.Sprint(s.plan.First+done), "--seeds", fmt.Sprint(left))
 }

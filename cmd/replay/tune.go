@@ -1,62 +1,190 @@
 package main
 
 import (
+	"errors"
 	"fmt"
-	"io"
+	"slices"
 	"strings"
 	"time"
 
+	"driftlock/clock"
+	"driftlock/internal/cli"
+	"driftlock/internal/measurement"
+	"driftlock/internal/sweep"
+	"driftlock/redlock"
+	"driftlock/sim/story"
 	"driftlock/sim/tune"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
+// A tuner has the flags of tune.
+type tuner struct {
+	longFlags
+	resultFlags
+	plan     sweep.Plan
+	question tune.Question
+	swept    []string
+	measured string
+	list     bool
+
+	cmd *cobra.Command
+}
+
+// parameterUsage has the help of the flags that set a parameter of a sweep.
+var parameterUsage = map[string]string{
+	sweep.Factor:  "the drift `factor` to test (default 0.01)",
+	sweep.Drift:   "the `bound` on how fast or slow a clock runs, such as 200ppm or 1%, instead of --clock-error",
+	sweep.TTL:     "the TTL of your locks, the shortest `duration` if there are several (default 30s)",
+	sweep.Delay:   "the mean one-way `latency` (default 500us)",
+	sweep.Loss:    "the `share` of messages that are lost, such as 1%",
+	sweep.Pause:   "each client stops once for this `duration`",
+	sweep.Nodes:   "the number `N` of lock servers (default 5)",
+	sweep.Down:    "the number `N` of servers that no client can reach",
+	sweep.Clients: "the number `N` of clients that compete (default 1)",
+	sweep.Buffer:  "the drift buffer, a `duration` (default 2ms)",
+	sweep.Timeout: "the `duration` for which a call waits for a server (default TTL/20, from 10ms to 500ms)",
+}
+
 func tuneCommand() *cobra.Command {
-	var q tune.Question
-	cmd := &cobra.Command{
+	var t tuner
+	t.cmd = &cobra.Command{
 		Use:   "tune",
-		Short: "Find the drift factor that your clocks need",
-		Long: `tune says which drift factor to use, why, and what it costs. What decides is how wrong
-a clock can be before somebody notices. Then the lock runs in the simulator with that
-factor, which holds, and with smaller ones, which break.`,
-		Example: `  replay tune
-  replay tune --clock-error 1s --ttl 60s
-  replay tune --clock chrony --clock-error 1h    # nobody watches the clocks`,
+		Short: "Find the drift factor that your clocks need, or sweep a grid of settings",
+		Long: `tune says which drift factor to use, why, and what it costs. The largest clock error and
+the TTL decide. It then runs the lock with that factor and with smaller ones.
+
+With --sweep, or a list of values in a flag, it measures safety and cost for every
+combination. The axes are factor, drift, ttl, delay, loss, pause, nodes, down, clients,
+buffer and timeout. Each is written NAME, NAME=A,B,C or NAME=LOW..HIGH:COUNT.
+
+A sweep exits with 0 although cells have violations. A single --factor that is violated
+exits with 1.`,
+		Example: `  replay tune --clock-error 1s --ttl 60s
+  replay tune --clock chrony --clock-error 1h    # nothing bounds the error
+  replay tune --sweep factor,drift --out report
+  replay tune --drift 1% --factor 0.01,0.02 --ttl 1s,30s --delay 1ms,50ms
+  replay tune --sweep loss=0..0.3:4,nodes=3,5,7 --show failed,lost`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			answer, err := q.Answer()
-			if err != nil {
-				return err
-			}
-			return try(cmd.OutOrStdout(), answer)
-		},
+		RunE: func(*cobra.Command, []string) error { return t.run() },
 	}
-	questionFlags(cmd.Flags(), &q)
-	return cmd
+	fl := t.cmd.Flags()
+	fl.SortFlags = false
+	clockFlags(fl, &t.question)
+	fl.Var((*clockKind)(&t.question.Clock), "clocks", "--clock, without a bound on the error")
+	cli.Hide(fl, "clocks")
+	fl.StringVar(&t.measured, "measured", "", "cover the clocks in this `file` of \"replay measure\"")
+	fl.BoolVar(&t.list, "list", false, "list the kinds of clock")
+	fl.StringArrayVar(&t.swept, "sweep", nil, "the `axes` of a grid, with commas between them")
+	for _, p := range sweep.Parameters {
+		fl.String(p.Flag, "", parameterUsage[p.Name])
+	}
+	fl.StringVar(&t.plan.Hold, "hold", "", "`how` long a lease is held: deadline, 8s, 50%, or watch:1m to renew it "+
+		"(default: one to its deadline, and one renewed)")
+	cli.Count(fl, &t.plan.Runs, "runs", sweep.DefaultRuns, "the runs for each cell of a sweep")
+	cli.Count(fl, &t.plan.Seed, "seed", 1, "the first seed")
+	t.resultFlags.add(t.cmd, "write CSV, JSON and a page with plots to this `folder`")
+	t.longFlags.add(t.cmd)
+	t.cmd.MarkFlagsMutuallyExclusive("list", "sweep")
+	clocks := cobra.FixedCompletions(tune.ClockNames(), cobra.ShellCompDirectiveNoFileComp)
+	t.cmd.RegisterFlagCompletionFunc("clock", clocks)
+	return t.cmd
 }
 
-// questionFlags adds the flags of tune and measure that describe the clocks.
+// questionFlags adds the flags that describe the clocks and the TTL.
 func questionFlags(fl *pflag.FlagSet, q *tune.Question) {
-	fl.DurationVar(&q.Error, "clock-error", 50*time.Millisecond, "the largest clock error that would not raise an alarm; Prometheus' usual alarm is at 50ms")
-	fl.StringVar(&q.Clock, "clock", "", "the kind of clock, or what corrects it, if you know: "+strings.Join(tune.ClockNames(), ", "))
-	fl.DurationVar(&q.TTL, "ttl", 30*time.Second, "the TTL of your locks, the shortest if there are several")
+	clockFlags(fl, q)
+	cli.Duration(fl, &q.TTL, "ttl", sweep.DefaultTTL, "the TTL of your locks, the shortest if there are several")
 }
 
-// try prints an answer, and how often the lock breaks in the simulator with it and with smaller
-// factors.
-func try(w io.Writer, answer tune.Answer) error {
-	fmt.Fprintln(w, answer)
-	const runs = 1000
-	trials, err := answer.Try(runs)
+func clockFlags(fl *pflag.FlagSet, q *tune.Question) {
+	cli.Duration(fl, &q.Error, "clock-error", sweep.DefaultClockError, "the largest error that any clock ever has")
+	fl.Var((*clockKind)(&q.Clock), "clock", "what corrects the clocks, if you know: "+strings.Join(tune.ClockNames(), ", "))
+}
+
+func (t *tuner) run() error {
+	if err := t.readAxes(); err != nil {
+		return err
+	}
+	if err := t.readClocks(); err != nil {
+		return err
+	}
+	if t.list {
+		return t.listClocks()
+	}
+	if len(t.swept) > 0 || t.plan.Cells() > 1 || t.plan.Axis(sweep.Factor).Values != nil {
+		return t.sweep()
+	}
+	answer, err := t.question.Answer()
 	if err != nil {
 		return err
 	}
-	if _, err := fmt.Fprintf(w, "Tried in %d simulated runs with each factor:\n\n%s", runs, tune.Curve(trials)); err != nil {
-		return err
+	t.printAnswer(answer)
+	t.answer = newAnswerJSON(answer)
+	onlyAsked := cli.Given(t.cmd.Flags(), "clock", "clocks", "clock-error", "drift", "ttl", "measured", "json") == nil
+	if onlyAsked {
+		return t.try(answer)
 	}
-	if last := trials[len(trials)-1]; last.Broken > 0 {
-		return fmt.Errorf("the lock broke in %d runs with a factor of %v: please report this with the command", last.Broken, last.Factor)
+	needed := int64(answer.Needed)
+	factors := sweep.NewAxis(sweep.Factor, 0, needed/4, needed/2, needed*3/4, needed, int64(answer.Factor))
+	t.plan.Axes = slices.Insert(t.plan.Axes, 0, factors)
+	return t.sweep()
+}
+
+// readAxes makes the axes of the plan from --sweep and from the flags of the parameters.
+func (t *tuner) readAxes() (err error) {
+	var swept, flags []sweep.Axis
+	if t.cmd.Flags().Changed("sweep") {
+		if swept, err = sweep.ParseAxes(strings.Join(t.swept, ",")); err != nil {
+			return fmt.Errorf("--sweep: %w", err)
+		}
 	}
-	return nil
+	for _, p := range sweep.Parameters {
+		if !t.cmd.Flags().Changed(p.Flag) {
+			continue
+		}
+		values, _ := t.cmd.Flags().GetString(p.Flag)
+		axis, err := p.Parse(values)
+		if err != nil {
+			return err
+		}
+		flags = append(flags, axis)
+	}
+	t.plan.Axes = sweep.Combine(swept, flags)
+	t.plan.Hold = cli.Keyword(t.plan.Hold)
+	return t.plan.Check()
+}
+
+// readClocks lets the question and the plan describe the same clocks.
+func (t *tuner) readClocks() error {
+	q, given := &t.question, t.cmd.Flags().Changed
+	q.TTL = time.Duration(t.plan.Setting(t.plan.Cells() - 1)[sweep.TTL]) // in the longest, drift adds up most
+	if given("clocks") && !given("clock-error") {
+		q.Error = largestSlewed(q.Clock) // the former flag assumed no bound on the error
+	}
+	if drifts := t.plan.Axis(sweep.Drift).Values; drifts != nil {
+		if slices.ContainsFunc([]string{"clock", "clocks", "clock-error", "measured"}, given) {
+			return errors.New("describe the clocks either by their drift, or by --clock, --clock-error and --measured")
+		}
+		q.Error = max(redlock.DriftAllowance(q.TTL, drifts[0]), 1)
+		return nil
+	}
+	if given("measured") {
+		measured, err := measurement.Load(t.measured)
+		if err != nil {
+			return err
+		}
+		var notes []string
+		*q, notes = measured.Cover(*q)
+		for _, note := range append(notes, measured.Warnings()...) {
+			story.Para(prose(t.cmd), "Note: ", note)
+		}
+		if servers := len(measured.Distinct()); t.plan.Axis(sweep.Nodes).Values == nil {
+			t.plan.Axes = append(t.plan.Axes, sweep.NewAxis(sweep.Nodes, int64(servers)))
+		}
+	}
+	t.plan.ClockError = clock.Duration(q.Error)
+	t.plan.Clock, t.plan.Slew = q.Clock, clockNamed(q.Clock).SlewFor(q.Error)
+	return t.plan.Check()
 }

@@ -13,16 +13,38 @@ import (
 type Clock struct {
 	Name  string
 	About string
-	Slew  clock.Drift   // how much faster or slower than true time it runs at most
+	Slew  clock.Drift   // how much faster or slower than true time it runs at most; 0: no known limit
 	Jump  time.Duration // a larger error is corrected at once; 0: none is
 }
 
 // Clocks are the clocks that have a name. The limits are those of docs/drift-math.md.
 var Clocks = []Clock{
 	{Name: "quartz", About: "nothing corrects it", Slew: 100 * clock.PPM},
-	{Name: "chrony", About: "chrony with its default settings", Slew: 83_333_334 * clock.PPB},
-	{Name: "chrony-limited", About: "chrony with maxslewrate 500", Slew: 500 * clock.PPM},
-	{Name: "ntpd", About: "ntpd, which corrects more than 128ms at once", Slew: 500 * clock.PPM, Jump: 128 * time.Millisecond},
+	{Name: "chrony", About: "chrony without makestep", Slew: 83_333_334 * clock.PPB},
+	{Name: "chrony-limited", About: "chrony with maxslewrate 500, without makestep", Slew: 500 * clock.PPM},
+	{Name: "ntpd", About: "ntpd, which steps beyond 128ms", Slew: 500 * clock.PPM, Jump: 128 * time.Millisecond},
+	{Name: "timesyncd", About: "systemd-timesyncd, which steps beyond 400ms", Jump: 400 * time.Millisecond},
+}
+
+// slewConditions says what must hold for a kind of clock to keep to its Slew.
+var slewConditions = map[string]string{
+	"quartz":         "No time daemon or hypervisor sets the clocks.",
+	"chrony":         noMakestep,
+	"chrony-limited": noMakestep,
+	"ntpd": "No clock is more than 128ms off, and ntp.conf has \"disable kernel\":\n" +
+		"the PLL of Linux can correct faster than 500ppm.",
+}
+
+const noMakestep = "chrony.conf has no \"makestep\" line. Debian's has one, so that the clock\n" +
+	"may jump after each start of chrony."
+
+// SlewFor returns the fastest rate at which the clock corrects an error of that size. It is 0 if
+// there is no limit, because the clock may jump.
+func (c Clock) SlewFor(clockError time.Duration) clock.Drift {
+	if c.Jump > 0 && clockError > c.Jump {
+		return 0
+	}
+	return c.Slew
 }
 
 // ClockNames are the names of Clocks.

@@ -65,7 +65,7 @@ func (a Answer) broken(f Factor, runs int) (n int, err error) {
 // Curve draws how often something broke with each factor.
 func Curve(trials []Trial) string {
 	var b strings.Builder
-	b.WriteString("  factor      runs in which the lock broke\n")
+	b.WriteString("  factor      runs with a violation\n")
 	for _, t := range trials {
 		bar := strings.Repeat("█", (t.Broken*40+t.Runs-1)/t.Runs)
 		fmt.Fprintf(&b, "  %-10v  %5.1f %%  %s\n", t.Factor, 100*float64(t.Broken)/float64(t.Runs), bar)

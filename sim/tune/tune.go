@@ -1,13 +1,9 @@
-// Package tune answers one question: which drift factor do my clocks need?
-//
-// The answer follows from the largest error that a clock can have without anybody
-// noticing (redlock/trust.go has the formula). Answer.Try then runs the real lock in
-// the simulator with that factor, and with smaller ones, which break.
 package tune
 
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"driftlock/clock"
@@ -18,7 +14,7 @@ import (
 
 // A Question is what an operator knows about the clocks.
 type Question struct {
-	Error time.Duration // the largest clock error that would not raise an alarm
+	Error time.Duration // the largest error that any clock ever has
 	Clock string        // one of ClockNames; empty: any clock
 	TTL   time.Duration // of the locks; the shortest if there are several
 }
@@ -54,15 +50,16 @@ func (q Question) Answer() (Answer, error) {
 		if err != nil {
 			return Answer{}, err
 		}
-		if c.Jump == 0 || q.Error <= c.Jump {
-			a.Shift = min(q.Error, redlock.DriftAllowance(q.TTL, int64(c.Slew)))
+		if slew := c.SlewFor(q.Error); slew > 0 {
+			a.Shift = min(q.Error, redlock.DriftAllowance(q.TTL, int64(slew)))
 		}
 	}
 	if a.Shift > longestTTL/4 {
-		return Answer{}, fmt.Errorf("a clock error of %v is too much for a lock: set an alarm for smaller ones", q.Error)
+		return Answer{}, fmt.Errorf("a clock error of %v is too much for a lock: keep the clocks closer", q.Error)
 	}
 	if a.Shift > q.TTL/4 {
-		return Answer{}, fmt.Errorf("a clock error of %v takes more than half of a %v lock: use a TTL of at least %v, or an alarm for smaller clock errors", q.Error, q.TTL, 4*a.Shift)
+		return Answer{}, fmt.Errorf("a clock error of %v takes more than half of a %v lock: "+
+			"use a TTL of at least %v, or keep the clocks closer", q.Error, q.TTL, 4*a.Shift)
 	}
 	a.Needed = roundUp(Factor(redlock.DriftFactor(q.TTL, 2*a.Shift)))
 	a.Factor = max(a.Needed, redlock.DefaultDriftPPB)
@@ -79,13 +76,14 @@ func roundUp(f Factor) Factor {
 	return (f + unit - 1) / unit * unit
 }
 
-// String returns the line to copy, why, and what it costs.
+// String returns the line to copy, why, what it costs, and what it assumes.
 func (a Answer) String() string {
 	const usual = Factor(redlock.DefaultDriftPPB)
 	comment, compare := " // the default", fmt.Sprintf("The default of %v covers that.", usual)
 	if a.Factor > usual {
 		comment = fmt.Sprintf(" // for a TTL of %v or more", short(a.TTL))
-		compare = fmt.Sprintf("With an alarm at %v the default of %v would be enough.", short(redlock.DriftAllowance(a.TTL, int64(usual))/2), usual)
+		compare = fmt.Sprintf("The default of %v covers errors up to %v.",
+			usual, short(redlock.DriftAllowance(a.TTL, int64(usual))/2))
 	}
 	shift := fmt.Sprintf("A clock that is %v off may be corrected while a lock is held.", short(a.Shift))
 	if a.Shift < a.Error {
@@ -97,7 +95,18 @@ Why:  %s
       In the worst case the server's clock gains that much and the holder's loses it.
       Together that is %v, or %v of a %v lock. %s
 Cost: Of a %v lock you may use %v.
-`, a.Factor, comment, shift, short(2*a.Shift), a.Needed, short(a.TTL), compare, short(a.TTL), short(a.Usable))
+If:   %s
+`, a.Factor, comment, shift, short(2*a.Shift), a.Needed, short(a.TTL), compare,
+		short(a.TTL), short(a.Usable), strings.ReplaceAll(a.condition(), "\n", "\n      "))
+}
+
+// condition returns what the answer rests on.
+func (a Answer) condition() string {
+	if condition := slewConditions[a.Clock]; a.Shift < a.Error && condition != "" {
+		return condition
+	}
+	return fmt.Sprintf("No clock is ever more than %v off. An alert does not enforce that.\n"+
+		`chrony with "maxslewrate 500" and no "makestep" limits every correction.`, short(a.Error))
 }
 
 // short writes a duration with about three digits, such as "29.7s" or "1m".

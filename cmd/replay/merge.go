@@ -1,0 +1,115 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"driftlock/internal/hunt"
+	"driftlock/internal/job"
+	"driftlock/internal/recorded"
+	"driftlock/internal/sweep"
+
+	"github.com/spf13/cobra"
+)
+
+func mergeCommand() *cobra.Command {
+	var f resultFlags
+	cmd := &cobra.Command{
+		Use:   "merge RECORD...",
+		Short: "Join the shards of a search or a sweep",
+		Long: `merge joins the records that "search --shard" or "tune --shard" wrote. The result is the
+same as without shards. If a shard is missing or did not finish, merge prints what there
+is, names the shard, and exits with status 4.`,
+		Example: `  replay merge shard-*.jsonl --out all.jsonl    # of a search
+  replay merge shard-*.jsonl --out report       # of a sweep`,
+		RunE: func(cmd *cobra.Command, files []string) error {
+			if len(files) == 0 {
+				return errors.New("merge needs the records of the shards, as in: replay merge shard-*.jsonl")
+			}
+			if _, err := os.Stat(files[0]); err != nil {
+				return err
+			}
+			switch kind := job.KindOf(files[0]); {
+			case kind == job.Search:
+				return mergeSearch(cmd, files, f)
+			case kind == job.Sweep:
+				return mergeSweep(cmd, files, f)
+			case recorded.IsFindings(job.Head(files[0])):
+				return mergeFormer(cmd, files, f)
+			}
+			return fmt.Errorf("%s is no record: search and tune write one with --shard or --records", files[0])
+		},
+	}
+	f.add(cmd, "write the result to this `path`: a record for a search, a folder with the report for a sweep")
+	return cmd
+}
+
+func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
+	record, gaps, err := job.Merge[hunt.Plan](files, (*hunt.Result).Add)
+	if err != nil {
+		return err
+	}
+	record.Merged = gaps != "" || record.Plan.Seeds == 0
+	if old, err := job.Load[hunt.Plan, hunt.Result](f.out); err == nil && old.Shard != job.Whole {
+		return fmt.Errorf("--out %s would replace shard %v: choose another name", f.out, old.Shard)
+	}
+	if err := record.Save(f.out); err != nil {
+		return err
+	}
+	w, result := prose(cmd), &record.Result
+	if f.json {
+		err = job.WriteJSON(cmd.OutOrStdout(), record)
+	} else {
+		for _, finding := range result.Findings {
+			err = printFinding(w, finding, record.Plan.RunArgs(finding.Seed))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(w, result)
+	if result.Violated > uint64(len(result.Findings)) {
+		fmt.Fprintf(w, "A record keeps the first %d violations of each invariant.\n", hunt.Kept)
+	}
+	if record.Build != job.Build() && result.Violated > 0 {
+		fmt.Fprintf(w, "The seeds are those of version %s. In any other: %s run RECORD:SEED\n", record.Build, self())
+	}
+	switch {
+	case gaps != "":
+		return incomplete(cmd, gaps)
+	case result.Violated > 0:
+		return errBroke
+	case result.ShowsNothing():
+		return hunt.ErrShowsNothing
+	}
+	return nil
+}
+
+func mergeSweep(cmd *cobra.Command, files []string, f resultFlags) error {
+	record, gaps, err := job.Merge[sweep.Plan](files, (*sweep.Result).Add)
+	if err != nil {
+		return err
+	}
+	s := sweep.Sweep{Plan: record.Plan}
+	g := s.Grid(&record.Result, gaps == "")
+	if gaps != "" {
+		g.Notes = append(g.Notes, "Incomplete: "+gaps+".")
+	}
+	if record.Build != job.Build() {
+		g.Notes = append(g.Notes, "The commands are for version "+record.Build+". The JSON has their scenarios.")
+	}
+	if err := f.printGrid(cmd, g); err != nil {
+		return err
+	}
+	if gaps != "" {
+		return incomplete(cmd, gaps)
+	}
+	return statusOf(g)
+}
+
+// incomplete names the shards that a merge lacks.
+func incomplete(cmd *cobra.Command, gaps string) error {
+	fmt.Fprintf(cmd.ErrOrStderr(), "replay: the result is incomplete: %s. Run each again, then merge.\n", gaps)
+	return errIncomplete
+}

@@ -1,0 +1,91 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"html"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestRunComparesWithExpect(t *testing.T) {
+	t.Chdir(t.TempDir())
+	text := expect(t, "run chrony-slew --print", 0)
+	create(t, "safe.json", strings.Replace(text, `"factor": "0.01"`, `"factor": "0.1"`, 1))
+	expect(t, "run safe.json", 0, `differs from the file's "expect"`, "two-holders was expected")
+	expect(t, "run safe.json --json", 0, `"expected":false`)
+	if out := expect(t, "run chrony-slew", 1); strings.Contains(out, "Expect:") {
+		t.Errorf("a run as expected is said to differ:\n%s", out)
+	}
+}
+
+func TestRunFromUntil(t *testing.T) {
+	out := expect(t, "run chrony-slew --all --from 20 --until 22", 1, "#20 ", "#22 ")
+	if n := strings.Count(out, "\n#"); n != 3 {
+		t.Errorf("%d steps, want 3:\n%s", n, out)
+	}
+	var report struct{ Trace []struct{ At int64 } }
+	out = expect(t, "run chrony-slew --from 9s --until 9.5s --json", 1)
+	if err := json.Unmarshal([]byte(out), &report); err != nil || len(report.Trace) == 0 {
+		t.Fatal(err, out)
+	}
+	for _, line := range report.Trace {
+		if line.At < 9e9 || line.At > 9.5e9 {
+			t.Errorf("a line at %dns", line.At)
+		}
+	}
+	expect(t, "run chrony-slew --from 9s --until 1s", 2, "is after")
+}
+
+func TestPageHasTheWholeCommand(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const file = "my run;echo x.json"
+	create(t, file, expect(t, "run g4-slew --print", 0))
+	var out bytes.Buffer
+	if status := execute([]string{"run", file, "--set", "lock.factor=0.1", "-html", "a.html"}, &out, &out); status != 0 {
+		t.Fatal(&out)
+	}
+	page := html.UnescapeString(contentOf(t, "a.html"))
+	if !strings.Contains(page, "replay run 'my run;echo x.json' --set lock.factor=0.1") {
+		t.Error("the page lacks the command")
+	}
+	if strings.Contains(page, os.Args[0]) || strings.Contains(page, self()) {
+		t.Error("the page has the path of the program")
+	}
+}
+
+func TestShrink(t *testing.T) {
+	t.Chdir(t.TempDir())
+	out := expect(t, "shrink chrony-slew --nodes 3", 1, "to 3 nodes, 2 clients")
+	expect(t, printed(t, out, "Replay:"), 1, "both held the lock")
+	expect(t, "shrink chrony-slew --keep I2", 1, "to 1 node, 1 client")
+	expect(t, "shrink chrony-slew --keep starvation", 2, "starvation")
+	expect(t, "shrink g1-baseline", 0, "nothing to shrink")
+}
+
+// With --json, standard output has only JSON, one object a line.
+func TestJSON(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, c := range []struct{ line, keys string }{
+		{"run chrony-slew", "scenario hash ok margin_ns leases violations causes expected argv"},
+		{"shrink g4-slew", "scenario hash ok violations argv"},
+		{"scenarios", "scenario about source expect argv"},
+		{"search --seeds 4 --records r.jsonl", "promise text causes scenario space seed argv"},
+		{"merge r.jsonl", "record build finished plan result"},
+		{"tune --list", "clock about factor"},
+		{"tune --runs 2", "factor needed usable cells"},
+		{"tune --sweep nodes --runs 2", "command axes fixed complete notes cells"},
+	} {
+		_, out, errs := replay(c.line + " --json")
+		for _, line := range strings.Split(strings.TrimSuffix(out, "\n"), "\n") {
+			var object map[string]json.RawMessage
+			err := json.Unmarshal([]byte(line), &object)
+			missing := slices.DeleteFunc(strings.Fields(c.keys), func(key string) bool { return object[key] != nil })
+			if len(missing) > 0 {
+				t.Errorf("replay %s --json lacks %v: %v\n%s", c.line, missing, err, errs)
+			}
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"driftlock/internal/hunt"
+	"driftlock/internal/job"
+	"driftlock/internal/subject"
+	"driftlock/sim"
+	"driftlock/sim/explain"
+	"driftlock/sim/search"
+)
+
+// report shrinks a finding, explains it and saves its scenario. A search with a record only lists it,
+// unless more was asked for.
+func (s *searcher) report(ctx context.Context, f hunt.Finding) (err error) {
+	w := s.cmd.OutOrStdout()
+	explained := s.records == "" || s.all || s.json || s.html != ""
+	if !explained {
+		return printFinding(w, f, s.plan.RunArgs(f.Seed))
+	}
+	found := subject.Subject{Scenario: f.Scenario}
+	if !s.noShrink {
+		ctx, stop := context.WithTimeout(ctx, time.Minute)
+		defer stop()
+		if found.Scenario, err = search.Shrink(ctx, s.space.Space, f.Scenario, f.Invariant); err != nil {
+			return err
+		}
+	}
+	if !s.json || s.html != "" { // the command on a page needs the file
+		if found, err = subject.Keep(fmt.Sprintf("%s-%d", s.space.Name, f.Seed), found.Scenario); err != nil {
+			return err
+		}
+	}
+	r, err := found.Run(printPanics)
+	if err != nil {
+		return err
+	}
+	if s.json {
+		err = s.printLine(w, f.Seed, r)
+	} else {
+		err = s.printExplained(w, f.Seed, r)
+	}
+	if err != nil {
+		return err
+	}
+	page := s.html
+	s.html = "" // it is for the first finding
+	return r.WritePage(page)
+}
+
+// printFinding prints one line: the invariant, and the command that replays the violation.
+func printFinding(w io.Writer, f hunt.Finding, args []string) error {
+	_, err := fmt.Fprintf(w, "%-17v %s\n", f.Invariant, commandLine(args...))
+	return err
+}
+
+func (s *searcher) printLine(w io.Writer, seed uint64, r *subject.Run) error {
+	worst := r.Verdict.Worst()
+	return job.WriteJSON(w, struct {
+		Promise sim.Invariant `json:"promise"`
+		Text    string        `json:"text"`
+		*explain.Explanation
+		Scenario sim.Scenario `json:"scenario"`
+		Space    string       `json:"space"`
+		Seed     uint64       `json:"seed"`
+		Argv     []string     `json:"argv"` // replays the seed, before shrinking
+	}{worst.Invariant, worst.Text, r.Why(), r.Scenario, s.space.Name, seed, argv(s.plan.RunArgs(seed)...)})
+}
+
+func (s *searcher) printExplained(w io.Writer, seed uint64, r *subject.Run) error {
+	saved := "Shrunk, and saved"
+	if s.noShrink {
+		saved = "Saved"
+	}
+	fmt.Fprintf(w, "\nSeed %d violates an invariant. %s in %s:\n\n", seed, saved, r.Name)
+	if err := r.WriteSummary(w); err != nil {
+		return err
+	}
+	replay := commandLine(r.RunArgs()...)
+	page := s.html
+	if page == "" {
+		page = replay + " --html run.html"
+	}
+	fmt.Fprintf(w, "\nSee every step:     %s\nIn the browser:     %s\n", replay, page)
+	if strings.Contains(strings.Join(r.Why().Prevention, " "), "drift factor") {
+		fmt.Fprintf(w, "For your clocks:    %s tune --clock-error 50ms --ttl 30s\n", self())
+	}
+	return nil
+}

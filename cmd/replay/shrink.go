@@ -1,0 +1,101 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+
+	"driftlock/internal/subject"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/search"
+
+	"github.com/spf13/cobra"
+)
+
+type shrinkFlags struct {
+	source         subjectFlags
+	view           view
+	keep           string
+	nodes, clients int
+	print          bool
+}
+
+func shrinkCommand() *cobra.Command {
+	f := shrinkFlags{view: view{noTrace: true}}
+	cmd := &cobra.Command{
+		Use:   "shrink SCENARIO",
+		Short: "Find the smallest scenario that violates the same invariant",
+		Long: `shrink removes the machines, faults and steps that a violation does not need, and rounds
+the numbers. It explains what is left, and saves it in the current folder. Ctrl-C ends it
+with the smallest scenario so far.
+
+` + aboutScenario,
+		Example: `  replay shrink chrony-slew --nodes 3
+  replay shrink chrony-slew --keep trusted-too-long --print > small.json`,
+		RunE: f.run,
+	}
+	f.source.add(cmd)
+	f.view.add(cmd)
+	fl := cmd.Flags()
+	fl.StringVar(&f.keep, "keep", "", "the `invariant` that must stay violated, if not the one that run reports")
+	fl.IntVar(&f.nodes, "nodes", 1, "leave at least `N` servers")
+	fl.IntVar(&f.clients, "clients", 1, "leave at least `N` clients")
+	fl.BoolVar(&f.print, "print", false, "print the shrunk scenario, and write no file")
+	return cmd
+}
+
+func (f *shrinkFlags) run(cmd *cobra.Command, args []string) error {
+	var keep sim.Invariant
+	if err := keep.UnmarshalText([]byte(f.keep)); f.keep != "" && err != nil {
+		return fmt.Errorf("--keep: %w", err)
+	}
+	least := sim.Faulty().Nodes(f.nodes, f.nodes).Clients(f.clients, f.clients) // Shrink reads only the sizes
+	if least.Check() != nil {
+		return fmt.Errorf("--nodes and --clients must be from 1 to %d", scenario.MaxMachines)
+	}
+	s, err := f.source.load(cmd, args)
+	if err != nil {
+		return err
+	}
+	s.Recorded = nil // only what can be run can be shrunk
+	first, err := s.Run(printPanics)
+	if err != nil {
+		return err
+	}
+	if first.Verdict.OK() {
+		fmt.Fprintln(cmd.ErrOrStderr(), "No invariant is violated, so there is nothing to shrink.")
+		if f.print {
+			return printScenario(cmd, s.Scenario)
+		}
+		_, err := f.view.show(cmd, s)
+		return err
+	}
+
+	ctx, stop := untilInterrupted(cmd.Context())
+	defer stop()
+	small, err := search.Shrink(ctx, least, s.Scenario, cmp.Or(keep, first.Verdict.Worst().Invariant))
+	if err != nil {
+		return err
+	}
+	if ctx.Err() != nil {
+		fmt.Fprintln(cmd.ErrOrStderr(), "Interrupted: this is the smallest scenario so far.")
+	}
+	if err := f.report(cmd, s.Scenario, small); err != nil {
+		return err
+	}
+	return errBroke
+}
+
+func (f *shrinkFlags) report(cmd *cobra.Command, first, small sim.Scenario) error {
+	if f.print {
+		return printScenario(cmd, small)
+	}
+	saved, err := subject.Keep(cmp.Or(small.Name, "shrunk"), small)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(prose(cmd), "Shrunk from %s to %s.\nReplay:  %s\n\n",
+		first.Size(), small.Size(), commandLine(saved.RunArgs()...))
+	_, err = f.view.show(cmd, saved)
+	return err
+}

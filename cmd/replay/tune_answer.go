@@ -1,0 +1,76 @@
+package main
+
+import (
+	"fmt"
+
+	"driftlock/clock"
+	"driftlock/internal/job"
+	"driftlock/internal/sweep"
+	"driftlock/sim/tune"
+)
+
+// printAnswer prints the factor to use. If the clocks were given by their drift, so is the reason.
+func (t *tuner) printAnswer(a tune.Answer) {
+	if t.plan.Axis(sweep.Drift).Values == nil {
+		fmt.Fprintln(prose(t.cmd), a)
+		return
+	}
+	drift, _ := t.cmd.Flags().GetString("drift")
+	fmt.Fprintf(prose(t.cmd), `  redlock.WithClockDriftFactor(%v)
+
+Why:  In the worst case the server's clock runs %s fast and the holder's as slow.
+      Together that takes %v of any TTL. tune never advises less than the default.
+Cost: Of a %v lock you may use %v.
+If:   No clock jumps, or is corrected at a higher rate.
+
+`, a.Factor, drift, a.Needed, a.TTL, a.Usable)
+}
+
+// answerJSON is what --json prints about an answer. Factors are decimals, as in scenarios.
+type answerJSON struct {
+	Factor string         `json:"factor"`
+	Needed string         `json:"needed"`
+	TTL    clock.Duration `json:"ttl"`
+	Shift  clock.Duration `json:"shift"`
+	Usable clock.Duration `json:"usable"`
+	Trials []trialJSON    `json:"trials,omitempty"`
+}
+
+type trialJSON struct {
+	Factor     string `json:"factor"`
+	Runs       int    `json:"runs"`
+	Violations int    `json:"violations"`
+}
+
+func newAnswerJSON(a tune.Answer) *answerJSON {
+	return &answerJSON{
+		Factor: a.Factor.String(),
+		Needed: a.Needed.String(),
+		TTL:    clock.Duration(a.TTL),
+		Shift:  clock.Duration(a.Shift),
+		Usable: clock.Duration(a.Usable),
+	}
+}
+
+// try prints how often the lock fails in the simulator with the answer's factor, and with smaller ones.
+func (t *tuner) try(answer tune.Answer) error {
+	const runs = 1000
+	trials, err := answer.Try(runs)
+	if err != nil {
+		return err
+	}
+	if t.json {
+		for _, trial := range trials {
+			t.answer.Trials = append(t.answer.Trials, trialJSON{trial.Factor.String(), trial.Runs, trial.Broken})
+		}
+		err = job.WriteJSON(t.cmd.OutOrStdout(), t.answer)
+	} else {
+		_, err = fmt.Fprintf(prose(t.cmd), "Tried in %d adversarial runs each; the rates are not "+
+			"probabilities in production:\n\n%s", runs, tune.Curve(trials))
+	}
+	if last := trials[len(trials)-1]; last.Broken > 0 {
+		return fmt.Errorf("%d runs had a violation with a factor of %v: please report this with the command",
+			last.Broken, last.Factor)
+	}
+	return err
+}

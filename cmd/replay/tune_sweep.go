@@ -1,0 +1,155 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"driftlock/internal/cli"
+	"driftlock/internal/job"
+	"driftlock/internal/sweep"
+	"driftlock/sim/tune/grid"
+
+	"github.com/spf13/cobra"
+)
+
+// sweep runs the plan, or one shard of it, and prints the grid.
+func (t *tuner) sweep() error {
+	ctx, stop := untilInterrupted(t.cmd.Context())
+	defer stop()
+	record, err := t.prepareSweep()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := t.withBudget(ctx)
+	defer cancel()
+
+	s := sweep.Sweep{Plan: t.plan, Jobs: int(t.jobs)}
+	result, total := &record.Result, s.Total(t.shard)
+	progress := job.NewProgress(t.cmd.ErrOrStderr(), result.Done, total, t.budget)
+	err = s.Run(ctx, t.shard, result, func() error {
+		progress.Update(result.Done, result.Violations)
+		return t.checkpoint(record.Save)
+	})
+	progress.Clear()
+	if err != nil {
+		return errors.Join(err, record.Save(t.records))
+	}
+
+	record.Finished = result.Done == total
+	if s.Runs == 0 {
+		record.Finished = outOfTime(ctx) && result.Done >= uint64(s.Cells())
+	}
+	if !record.Finished && t.records == "" {
+		t.records = filepath.Join(t.out, t.recordName(t.plan))
+	}
+	g := s.Grid(result, record.Finished && t.shard == job.Whole)
+	if err := errors.Join(record.Save(t.records), t.printGrid(t.cmd, g)); err != nil {
+		return err
+	}
+	t.printRecord(t.cmd)
+	if !record.Finished {
+		resume := append(cli.Given(t.cmd.Flags(), "records"), "--records", t.records)
+		printStopped(ctx, t.cmd, result.Done, total, resume)
+		return errIncomplete
+	}
+	if t.shard != job.Whole { // merge judges shards
+		return nil
+	}
+	return statusOf(g)
+}
+
+// prepareSweep finds mistakes before any time is spent, and opens the record.
+func (t *tuner) prepareSweep() (*sweep.Record, error) {
+	given := t.cmd.Flags().Changed
+	if t.budget > 0 && !given("runs") {
+		t.plan.Runs = 0
+	}
+	if t.plan.Runs == 0 && t.budget == 0 {
+		return nil, errors.New("--runs 0 sets no limit, so it needs a time budget such as --for 10m")
+	}
+	if _, err := t.table(new(grid.Grid)); err != nil {
+		return nil, err
+	}
+	if given("shard") && t.records == "" {
+		t.records = filepath.Join(t.out, t.recordName(t.plan))
+	}
+	if t.shard != job.Whole {
+		t.out = "" // shards would replace each other's report, so merge writes it
+	}
+	if t.out != "" {
+		if err := sweep.Prepare(t.out); err != nil {
+			return nil, err
+		}
+	}
+	record, err := job.Open[sweep.Plan, sweep.Result](t.records, t.plan, t.shard)
+	if err != nil {
+		return nil, err
+	}
+	t.printResumed(t.cmd, record.Result.Done)
+	record.Finished = false
+	return record, t.checkpoint(record.Save)
+}
+
+// statusOf returns how a complete sweep ends. A grid is meant to have violations; one cell is a test.
+func statusOf(g *grid.Grid) error {
+	switch cell := g.Cells[0]; {
+	case len(g.Cells) > 1, cell.Status == grid.Held:
+		return nil
+	case cell.Status == grid.ShowsNothing:
+		return errors.New("the runs show nothing, because " + cell.Reason)
+	}
+	return errBroke
+}
+
+// resultFlags say where the result of tune or merge goes.
+type resultFlags struct {
+	out    string
+	show   []string
+	json   bool
+	answer *answerJSON // nil unless tune chose the factors
+}
+
+func (f *resultFlags) add(cmd *cobra.Command, outUsage string) {
+	fl := cmd.Flags()
+	fl.StringVar(&f.out, "out", "", outUsage)
+	fl.StringSliceVar(&f.show, "show", nil, "the `figures` of a sweep to map: violations, margin, needed, grants, "+
+		"usable, acquire, failed, lost; or all, for a row for each cell")
+	fl.BoolVar(&f.json, "json", false, "print the result as JSON")
+}
+
+// table returns a grid as text, with the figures of --show.
+func (f *resultFlags) table(g *grid.Grid) (string, error) {
+	var names []string
+	for _, name := range f.show {
+		if name = cli.Keyword(name); name == "broken" { // its former name
+			name = "violations"
+		}
+		names = append(names, name)
+	}
+	text, err := g.Table(names...)
+	return strings.Replace(text, "\nReplay: replay ", "\nReplay: "+self()+" ", 1), err
+}
+
+// printGrid saves and prints a grid. If one of the two fails, the other still has the result.
+func (f *resultFlags) printGrid(cmd *cobra.Command, g *grid.Grid) error {
+	text, err := f.table(g)
+	if err != nil {
+		return err
+	}
+	var unsaved error
+	if f.out != "" {
+		if unsaved = sweep.Save(f.out, g); unsaved == nil {
+			text += fmt.Sprintf("Report: %s, beside sweep.csv and sweep.json\n", filepath.Join(f.out, sweep.PageName))
+		}
+	}
+	_, err = fmt.Fprint(prose(cmd), text)
+	if f.json {
+		err = job.WriteJSON(cmd.OutOrStdout(), struct {
+			*answerJSON
+			*grid.Grid
+		}{f.answer, g})
+	}
+	return errors.Join(unsaved, err)
+}

@@ -1,0 +1,100 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"driftlock/sim/spell"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// Spellings says what became of a command's former flags. Neither kind shows in its help.
+type Spellings struct {
+	Aliases map[string]string // today's name of a flag
+	Removed map[string]string // what to do instead
+}
+
+// Apply lets a command accept aliases and any letter case, and explain the flags that it lacks.
+func (s Spellings) Apply(cmd *cobra.Command) {
+	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		name = Keyword(name)
+		if today, ok := s.Aliases[name]; ok {
+			name = today
+		}
+		return pflag.NormalizedName(name)
+	})
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		unknown, ok := errors.AsType[*pflag.NotExistError](err)
+		if !ok {
+			return err
+		}
+		name := Keyword(unknown.GetSpecifiedName())
+		if instead, ok := s.Removed[name]; ok {
+			return Removed("--"+name, instead)
+		}
+		var known []string
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden {
+				known = append(known, f.Name)
+			}
+		})
+		return fmt.Errorf("%w%s", err, spell.Hint(name, known))
+	})
+}
+
+// Removed returns the error for something that an earlier release had.
+func Removed(what, instead string) error { return fmt.Errorf("%s was removed: %s", what, instead) }
+
+// Hide keeps flags out of the help.
+func Hide(fl *pflag.FlagSet, names ...string) {
+	for _, name := range names {
+		fl.Lookup(name).Hidden = true
+	}
+}
+
+// DoubleDashes returns args with -html, as Go programmers type it, written as --html. It leaves alone
+// the values of flags, all after "--", and the arguments of a command that parses its own.
+func DoubleDashes(root *cobra.Command, args []string) []string {
+	cmd, _, err := root.Find(args)
+	if err != nil || cmd.DisableFlagParsing {
+		return args
+	}
+	args = slices.Clone(args)
+	for i := 0; i < len(args) && args[i] != "--"; i++ {
+		flag, _, hasValue := strings.Cut(args[i], "=")
+		if len(flag) <= 2 || flag[0] != '-' {
+			continue
+		}
+		if flag[1] != '-' {
+			args[i] = "-" + args[i]
+		}
+		known := cmd.Flags().Lookup(strings.TrimLeft(flag, "-"))
+		if known != nil && known.NoOptDefVal == "" && !hasValue {
+			i++ // its value
+		}
+	}
+	return args
+}
+
+// Given returns the flags that were given, but for some, as words of a command line.
+func Given(fl *pflag.FlagSet, except ...string) (words []string) {
+	fl.Visit(func(f *pflag.Flag) {
+		list, repeated := f.Value.(pflag.SliceValue)
+		switch {
+		case slices.Contains(except, f.Name):
+		case repeated:
+			for _, value := range list.GetSlice() {
+				words = append(words, "--"+f.Name, value)
+			}
+		case f.NoOptDefVal == "":
+			words = append(words, "--"+f.Name, f.Value.String())
+		case f.Value.String() == f.NoOptDefVal:
+			words = append(words, "--"+f.Name)
+		}
+	})
+	return words
+}

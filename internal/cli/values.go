@@ -1,0 +1,92 @@
+// Package cli lets cobra commands read flags as people write them, and keeps old spellings working.
+package cli
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+
+	"driftlock/internal/input"
+
+	"github.com/spf13/pflag"
+)
+
+// Count adds a flag for a number such as 500, 10k or 1e4.
+func Count(fl *pflag.FlagSet, p *uint64, name string, value uint64, usage string) {
+	*p = value
+	fl.Var((*count)(p), name, usage)
+}
+
+type count uint64
+
+func (c *count) Type() string   { return "N" }
+func (c *count) String() string { return strconv.FormatUint(uint64(*c), 10) }
+
+func (c *count) Set(text string) error {
+	n, err := input.Count(text)
+	if err != nil {
+		if prefixed, e := strconv.ParseUint(text, 0, 64); e == nil { // such as 0x1f
+			n, err = prefixed, nil
+		}
+	}
+	*c = count(n)
+	return err
+}
+
+// Duration adds a flag for a time such as 10s, "10 s" or 5min.
+func Duration(fl *pflag.FlagSet, p *time.Duration, name string, value time.Duration, usage string) {
+	*p = value
+	fl.Var((*duration)(p), name, usage)
+}
+
+type duration time.Duration
+
+func (d *duration) Type() string { return "duration" }
+
+func (d *duration) String() string {
+	if *d == 0 {
+		return "0" // which the help does not show as a default
+	}
+	return time.Duration(*d).String()
+}
+
+func (d *duration) Set(text string) error {
+	value, err := input.Duration(text)
+	if err == nil && value < 0 {
+		return errors.New("must not be negative")
+	}
+	*d = duration(value)
+	return err
+}
+
+// A Position is a place in a trace: a step such as 20, or a true time such as 9.5s. It is a pflag.Value.
+type Position struct {
+	Step int
+	Time time.Duration
+	text string
+}
+
+// Type names the value in help texts.
+func (p *Position) Type() string { return "STEP|TIME" }
+
+// String returns the position as it was written.
+func (p *Position) String() string { return p.text }
+
+// Set reads a step or a time.
+func (p *Position) Set(text string) error {
+	*p = Position{text: text}
+	if step, err := input.Count(strings.TrimPrefix(text, "#")); err == nil {
+		p.Step = int(min(step, 1<<31-1))
+		return nil
+	}
+	if (*duration)(&p.Time).Set(text) != nil {
+		return errors.New("write a step such as 20, or a time such as 9.5s")
+	}
+	return nil
+}
+
+// Keyword returns a name in its plain form: "Chrony_Slew" becomes "chrony-slew".
+func Keyword(name string) string {
+	return strings.ReplaceAll(strings.ToLower(strings.TrimSpace(name)), "_", "-")
+}

@@ -1,0 +1,116 @@
+package sweep
+
+import (
+	"maps"
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/sim/tune/grid"
+)
+
+// A Tally sums up runs of one cell. It has only integers, sums and extremes, so tallies can be added
+// in any order, and shards merge into exactly the whole.
+type Tally struct {
+	Runs       int `json:"runs"`
+	Violations int `json:"violations"`
+	Grants     int `json:"grants"`
+	Near       int `json:"near_deadline"`
+	Failed     int `json:"failed_acquires"`
+	Lost       int `json:"lost_leases"`
+
+	Timed     int           `json:"timed"`      // grants with a known TTL and deadline
+	UsablePPM int64         `json:"usable_ppm"` // the sum of their usable shares
+	Acquires  map[int64]int `json:"acquires"`   // how many took so many nanoseconds, to three digits
+
+	Margin *clock.Duration `json:"margin,omitzero"`     // the smallest
+	Needed *int64          `json:"needed_ppb,omitzero"` // the formula's largest factor for the TTLs in use
+
+	OwnValidity bool            `json:"own_validity,omitzero"` // a lease was not timed by the cell's factor
+	Unjudged    int             `json:"unjudged,omitzero"`     // runs with writes under no known lock
+	Obstacle    string          `json:"obstacle,omitzero"`     // why the runs are no evidence
+	First       *grid.Violation `json:"first,omitzero"`
+}
+
+func (t *Tally) add(other *Tally) {
+	t.Runs += other.Runs
+	t.Violations += other.Violations
+	t.Grants += other.Grants
+	t.Near += other.Near
+	t.Failed += other.Failed
+	t.Lost += other.Lost
+	t.Timed += other.Timed
+	t.UsablePPM += other.UsablePPM
+	t.Unjudged += other.Unjudged
+	t.OwnValidity = t.OwnValidity || other.OwnValidity
+	t.Obstacle = max(t.Obstacle, other.Obstacle)
+	for latency, n := range other.Acquires {
+		t.addAcquires(latency, n)
+	}
+	if other.Margin != nil {
+		t.addMargin(*other.Margin)
+	}
+	if other.Needed != nil {
+		t.addNeeded(*other.Needed)
+	}
+	if other.First != nil && (t.First == nil || other.First.Seed < t.First.Seed) {
+		t.First = other.First
+	}
+}
+
+func (t *Tally) addAcquires(latency int64, n int) {
+	if t.Acquires == nil {
+		t.Acquires = make(map[int64]int)
+	}
+	t.Acquires[threeDigits(latency)] += n
+}
+
+func (t *Tally) addMargin(margin clock.Duration) {
+	if t.Margin == nil || margin < *t.Margin {
+		t.Margin = &margin
+	}
+}
+
+func (t *Tally) addNeeded(factor int64) {
+	if t.Needed == nil || factor > *t.Needed {
+		t.Needed = &factor
+	}
+}
+
+// percentile returns the latency that so many percent of the acquires did not exceed.
+func (t *Tally) percentile(percent int) clock.Duration {
+	total := 0
+	for _, n := range t.Acquires {
+		total += n
+	}
+	seen := 0
+	for _, latency := range slices.Sorted(maps.Keys(t.Acquires)) {
+		if seen += t.Acquires[latency]; seen*100 >= total*percent {
+			return clock.Duration(latency)
+		}
+	}
+	return 0
+}
+
+// A Result has the tallies of a sweep, or of one shard.
+type Result struct {
+	Done       uint64  `json:"done"` // runs, also those whose settings the lock refuses
+	Violations uint64  `json:"violations"`
+	Cells      []Tally `json:"cells"`
+}
+
+// Add adds the result of another shard.
+func (r *Result) Add(other *Result) {
+	r.Done += other.Done
+	r.Violations += other.Violations
+	for i := range other.Cells {
+		r.cell(i).add(&other.Cells[i])
+	}
+}
+
+// cell returns the tally of a cell, which is empty if it has not run yet.
+func (r *Result) cell(i int) *Tally {
+	for len(r.Cells) <= i {
+		r.Cells = append(r.Cells, Tally{})
+	}
+	return &r.Cells[i]
+}

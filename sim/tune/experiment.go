@@ -1,0 +1,130 @@
+package tune
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/job"
+	"driftlock/internal/sweep"
+	"driftlock/sim"
+	"driftlock/sim/tune/grid"
+)
+
+// An Experiment is a sweep: it runs the same seeds with every combination of the values of its axes.
+// Every field has a default.
+type Experiment struct {
+	// Axes are the settings that vary, or that differ from their defaults.
+	Axes []Dimension
+
+	// Workload runs on every client. A call of Process.Fatalf or a panic counts as a violation. If it
+	// is nil, a client holds one lease to its deadline and renews another.
+	//
+	// A run lasts for two turns of each client, and two more. A turn is the longest of the TTL and
+	// the durations on your own axes.
+	Workload func(p *sim.Process, s Setting)
+
+	// Edit changes each scenario before it runs, for example to add a fault or to set Until.
+	Edit func(sc *sim.Scenario, s Setting)
+
+	// Options apply to every run. A workload with goroutines, package time or a Redis client needs
+	// simtest.InBubble(t). With any option, one run is made at a time: bubbles share crypto/rand.
+	Options []sim.Option
+
+	Runs int    // for each cell; 0: 300
+	Seed uint64 // the first; 0: 1
+	Jobs int    // how many runs are made at once; 0: one for each processor
+}
+
+// Run runs the experiment, and shows its progress if standard error is a terminal. A violation is no
+// error: see the cells. If ctx ends or a run cannot be made, Run returns the grid so far, with the error.
+//
+// The command of a violation sets DRIFTLOCK_RUN. Run then makes only that run, prints its trace, and
+// returns the violation as an error.
+func (e Experiment) Run(ctx context.Context) (*grid.Grid, error) {
+	s, err := e.sweep()
+	if err != nil {
+		return nil, fmt.Errorf("tune: %w", err)
+	}
+	var result sweep.Result
+	if address := os.Getenv(sweep.ReplayVariable); address != "" {
+		cell, seed, err := s.Locate(address)
+		if err != nil {
+			return nil, fmt.Errorf("tune: %w", err)
+		}
+		if cell >= 0 {
+			err := s.Replay(os.Stdout, cell, seed, &result)
+			return s.Grid(&result, false), err
+		}
+		fmt.Fprintf(os.Stderr, "tune: %s is no run of this experiment, so all of it runs\n", address)
+	}
+	total := s.Total(job.Whole)
+	progress := job.NewProgress(os.Stderr, 0, total, 0)
+	defer progress.Clear()
+	err = s.Run(ctx, job.Whole, &result, func() error {
+		progress.Update(result.Done, result.Violations)
+		return nil
+	})
+	if result.Done < total {
+		err = fmt.Errorf("tune: stopped after %d of %d runs: %w", result.Done, total, cmp.Or(err, context.Cause(ctx)))
+	}
+	return s.Grid(&result, err == nil), err
+}
+
+// Save writes a report to a folder: sweep.csv, sweep.json, and index.html, a self-contained page with
+// plots. It replaces an earlier report, and no other file.
+func Save(dir string, g *grid.Grid) error { return sweep.Save(dir, g) }
+
+// sweep returns the checked sweep of the experiment.
+func (e Experiment) sweep() (*sweep.Sweep, error) {
+	if e.Runs < 0 || e.Jobs < 0 {
+		return nil, errors.New("the numbers of runs and jobs must not be negative")
+	}
+	s := &sweep.Sweep{Jobs: e.Jobs, Options: e.Options, Scale: e.turn}
+	s.Runs = uint64(cmp.Or(e.Runs, sweep.DefaultRuns))
+	s.Seed = cmp.Or(e.Seed, 1)
+	s.ClockError = clock.Duration(sweep.DefaultClockError)
+	for _, d := range e.Axes {
+		if d == nil {
+			return nil, errors.New("an axis is nil")
+		}
+		s.Axes = append(s.Axes, d.axis())
+	}
+	if e.Workload != nil {
+		s.Workload = func(p *sim.Process, values sweep.Setting) { e.Workload(p, Setting{values}) }
+		if s.Axis(sweep.Clients).Values == nil {
+			s.Axes = append(s.Axes, Clients(2).axis())
+		}
+	}
+	if e.Edit != nil {
+		s.Edit = func(sc *sim.Scenario, values sweep.Setting) { e.Edit(sc, Setting{values}) }
+	}
+	if len(e.Options) > 0 {
+		s.Jobs = 1
+	}
+	readsAxes := e.Workload != nil || e.Edit != nil
+	if readsAxes || len(e.Options) > 0 {
+		s.Program = sweep.Program()
+	}
+	if !readsAxes && slices.ContainsFunc(s.Axes, func(a sweep.Axis) bool { return a.Labels != nil }) {
+		return nil, errors.New("an axis of your own needs a Workload or an Edit that reads it")
+	}
+	return s, s.Check()
+}
+
+// turn returns the longest of the TTL and the user's own durations in a cell.
+func (e Experiment) turn(values sweep.Setting) time.Duration {
+	s := Setting{values}
+	longest := s.TTL()
+	for _, d := range e.Axes {
+		if v, ok := d.(Variable[time.Duration]); ok {
+			longest = max(longest, v.In(s))
+		}
+	}
+	return longest
+}

@@ -1,0 +1,63 @@
+package grid
+
+import (
+	"encoding/csv"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"driftlock/clock"
+)
+
+// WriteCSV writes a header, and a row for each cell. An axis has two columns, its number and its
+// text. Times are in seconds, and what was not measured is empty.
+func (g *Grid) WriteCSV(w io.Writer) error {
+	var header []string
+	for _, axis := range g.Axes {
+		header = append(header, axis.Name, axis.Name+"_text")
+	}
+	header = append(header, strings.Fields(`status runs violations grants near_deadline failed_acquires lost_leases
+		worst_margin_s usable acquire_p50_s acquire_p99_s formula_needed formula_safe reason replay`)...)
+	rows := [][]string{header}
+	for _, c := range g.Cells {
+		var row []string
+		for _, axis := range g.Axes {
+			row = append(row, number(c.At[axis.Name].Number), c.At[axis.Name].Text)
+		}
+		rows = append(rows, append(row, c.fields()...))
+	}
+	return csv.NewWriter(w).WriteAll(rows)
+}
+
+// fields returns the figures of a cell in the order of the header.
+func (c *Cell) fields() []string {
+	row := []string{string(c.Status)}
+	for _, n := range []int{c.Runs, c.Violations, c.Grants, c.NearDeadline, c.FailedAcquires, c.LostLeases} {
+		row = append(row, strconv.Itoa(n))
+	}
+	var margin, usable, p50, p99, needed, safe, replay string
+	if c.WorstMargin != nil {
+		margin = seconds(*c.WorstMargin)
+	}
+	if c.Usable > 0 {
+		usable = number(c.Usable)
+	}
+	if c.hasLatency() {
+		p50, p99 = seconds(c.AcquireP50), seconds(c.AcquireP99)
+	}
+	if c.Formula != nil {
+		needed, safe = number(c.Formula.Needed), strconv.FormatBool(c.Formula.Safe)
+	}
+	if c.Violation != nil {
+		replay = c.Violation.Command
+	}
+	return append(row, margin, usable, p50, p99, needed, safe, c.Reason, replay)
+}
+
+// hasLatency reports whether acquires were timed. On a network without latency they take 0s.
+func (c *Cell) hasLatency() bool { return c.AcquireP99 > 0 || (c.Grants > 0 && c.Formula != nil) }
+
+func number(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
+
+func seconds(d clock.Duration) string { return number(float64(d) / float64(time.Second)) }

@@ -1,0 +1,219 @@
+package grid
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+
+	"driftlock/sim/story"
+	"driftlock/sim/verdict"
+)
+
+// A figure is one number of each cell.
+type figure struct {
+	name, title string
+	of          func(*Cell) string
+}
+
+const unmeasured = "-"
+
+var figures = []figure{
+	{"violations", "Runs with a violation", (*Cell).violations},
+	{"margin", "Worst margin", (*Cell).margin},
+	{"needed", "Smallest safe factor, by the formula", (*Cell).needed},
+	{"grants", "Grants", func(c *Cell) string { return strconv.Itoa(c.Grants) }},
+	{"usable", "Usable share of the TTL", (*Cell).usable},
+	{"acquire", "Acquire latency, p50/p99", (*Cell).acquire},
+	{"failed", "Failed acquires", func(c *Cell) string { return strconv.Itoa(c.FailedAcquires) }},
+	{"lost", "Lost leases", func(c *Cell) string { return strconv.Itoa(c.LostLeases) }},
+}
+
+// maxListed is the most cells for which String prints a row each, if a map is possible.
+const maxListed = 24
+
+// String returns the result for a terminal: a row for each cell or, for a large grid, maps of the
+// violations and of the usable share.
+func (g *Grid) String() string {
+	text, _ := g.Table() // it fails only for an unknown name
+	return text
+}
+
+// Table is String with a map of each named figure: "violations", "margin", "needed", "grants",
+// "usable", "acquire", "failed" or "lost". The name "all" gives a row for each cell instead, as does
+// any name if the grid has fewer than two axes.
+func (g *Grid) Table(show ...string) (string, error) {
+	if len(show) == 0 && len(g.Cells) > maxListed {
+		show = []string{"violations", "usable"}
+	}
+	var mapped []figure
+	for _, name := range show {
+		if i := slices.IndexFunc(figures, func(f figure) bool { return f.name == name }); i >= 0 {
+			mapped = append(mapped, figures[i])
+		} else if name != "all" {
+			return "", fmt.Errorf("no figure is called %q; choose from %s, or all", name, figureNames(", "))
+		}
+	}
+	var b strings.Builder
+	g.writeHead(&b)
+	if len(mapped) == 0 || len(g.Axes) < 2 || slices.Contains(show, "all") {
+		g.writeRows(&b)
+	} else {
+		for _, f := range mapped {
+			g.writeMaps(&b, f)
+		}
+	}
+	g.writeFoot(&b)
+	return b.String(), nil
+}
+
+func figureNames(separator string) string {
+	var names []string
+	for _, f := range figures {
+		names = append(names, f.name)
+	}
+	return strings.Join(names, separator)
+}
+
+func (g *Grid) writeHead(w io.Writer) {
+	var settings []string
+	for _, f := range g.Fixed {
+		settings = append(settings, f.Name+" "+f.Text)
+	}
+	story.Para(w, "With:   ", strings.Join(settings, "; "))
+	fewest, most := math.MaxInt, 0
+	for _, c := range g.Cells {
+		fewest, most = min(fewest, c.Runs), max(most, c.Runs)
+	}
+	runs := fmt.Sprintf("%d for each cell, from seed %d", most, g.Seed)
+	if fewest < most {
+		runs = fmt.Sprintf("%d to %s", fewest, runs)
+	}
+	if !g.Complete {
+		runs += " (only a part of the sweep)"
+	}
+	story.Para(w, "Runs:   ", runs)
+}
+
+func newTable(w io.Writer) *tabwriter.Writer {
+	return tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
+}
+
+func (g *Grid) writeRows(w io.Writer) {
+	fmt.Fprintln(w)
+	table := newTable(w)
+	for _, axis := range g.Axes {
+		fmt.Fprint(table, axis.Name, "\t")
+	}
+	fmt.Fprint(table, figureNames("\t"), "\t\n")
+	for _, c := range g.Cells {
+		for _, axis := range g.Axes {
+			fmt.Fprint(table, c.At[axis.Name].Text, "\t")
+		}
+		for _, f := range figures {
+			fmt.Fprint(table, f.of(&c), "\t")
+		}
+		fmt.Fprintln(table)
+	}
+	table.Flush()
+}
+
+// writeMaps writes a figure over the first two axes, once for each combination of the others.
+func (g *Grid) writeMaps(w io.Writer, f figure) {
+	x, y := g.Axes[0], g.Axes[1]
+	for panel := range slices.Chunk(g.Cells, len(x.Values)*len(y.Values)) {
+		title := f.title
+		for _, axis := range g.Axes[2:] {
+			title += ", " + axis.Name + " " + panel[0].At[axis.Name].Text
+		}
+		fmt.Fprintf(w, "\n%s:\n", title)
+		table := newTable(w)
+		fmt.Fprintf(table, "%s \\ %s\t", y.Name, x.Name)
+		for _, v := range x.Values {
+			fmt.Fprint(table, v.Text, "\t")
+		}
+		for row := range slices.Chunk(panel, len(x.Values)) {
+			fmt.Fprint(table, "\n", row[0].At[y.Name].Text, "\t")
+			for _, c := range row {
+				fmt.Fprint(table, f.of(&c), "\t")
+			}
+		}
+		fmt.Fprintln(table)
+		table.Flush()
+	}
+}
+
+// writeFoot explains the marks, and gives one violation to replay.
+func (g *Grid) writeFoot(w io.Writer) {
+	fmt.Fprintln(w)
+	var first *Violation
+	explained := make(map[string]bool)
+	for _, c := range g.Cells {
+		if first == nil {
+			first = c.Violation
+		}
+		if c.Status == ShowsNothing && !explained[c.Reason] {
+			explained[c.Reason] = true
+			story.Para(w, "?       ", "The cell shows nothing, because "+c.Reason+".")
+		}
+	}
+	if slices.ContainsFunc(g.Cells, func(c Cell) bool { return c.heldByLuck() }) {
+		story.Para(w, "(0)     ", "No violation, but the formula asks for a larger factor.")
+	}
+	for _, note := range g.Notes {
+		story.Para(w, "Note:   ", note)
+	}
+	if first != nil {
+		story.Para(w, "First:  ", first.Invariant+": "+first.Text)
+		fmt.Fprintln(w, "Replay:", first.Command)
+	}
+}
+
+func (c *Cell) heldByLuck() bool { return c.Status == Held && c.Formula != nil && !c.Formula.Safe }
+
+func (c *Cell) violations() string {
+	switch {
+	case c.Status == ShowsNothing:
+		return "?"
+	case c.heldByLuck():
+		return "(0)"
+	}
+	return strconv.Itoa(c.Violations)
+}
+
+func (c *Cell) margin() string {
+	if c.WorstMargin == nil {
+		return unmeasured
+	}
+	ns := int64(*c.WorstMargin)
+	return verdict.Near(ns, max(ns, -ns)).String()
+}
+
+// needed rounds up to three digits, so that the printed factor is safe too.
+func (c *Cell) needed() string {
+	if c.Formula == nil {
+		return unmeasured
+	}
+	ppb, unit := math.Round(c.Formula.Needed*1e9), 1.0
+	for ppb/unit >= 1000 {
+		unit *= 10
+	}
+	return number(math.Ceil(ppb/unit) * unit / 1e9)
+}
+
+func (c *Cell) usable() string {
+	if c.Usable == 0 {
+		return unmeasured
+	}
+	return fmt.Sprintf("%.2f%%", 100*c.Usable)
+}
+
+func (c *Cell) acquire() string {
+	if !c.hasLatency() {
+		return unmeasured
+	}
+	return fmt.Sprintf("%v/%v", c.AcquireP50, c.AcquireP99)
+}
