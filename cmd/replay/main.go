@@ -34,6 +34,7 @@ const (
 
 func main() {
 	signal.Ignore(syscall.SIGPIPE) // "replay run FILE | head" is no error
+	collectEarly(os.Args[1:])
 	os.Exit(execute(os.Args[1:], os.Stdout, os.Stderr))
 }
 
