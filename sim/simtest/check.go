@@ -2,283 +2,180 @@ package simtest
 
 import (
 	"context"
-	"driftlock/sim"
-	"driftlock/sim/explain"
 	"errors"
-	"flag"
 	"fmt"
-	"math"
 	"os"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
+	"driftlock/sim"
+	"driftlock/sim/explain"
 )
 
-// Check runs w in random scenarios, as the code of every client. It fails t if a promise of the lock
-// breaks, if w panics or calls p.Fatalf, and if w does not end. If w is nil, the clients do random
-// steps: with sim.LockedBy, that tests a lock of your own.
+// Check runs w in random scenarios of a space, as the code of every client. It fails t if an invariant is
+// violated, if w panics or calls p.Fatalf, and if w does not end. If w is nil, the clients do random
+// steps: with [sim.LockedBy], that tests a lock of your own.
 //
 // Each scenario runs in a testing/synctest bubble, so w may start goroutines, wait for channels and use
-// package time. Package simredis connects it to the simulated servers, if it talks to Redis itself.
+// package time. The scenarios fit the TTLs that w uses, and have no faults that a lock does not have to
+// withstand, such as a server that forgets its keys and is back at once. If w sets a drift factor, tell the space
+// with its method Factor. To test the factor itself, set the clocks with the method Drift.
 //
-// Check then makes the scenario as small as possible, says what broke and why, and keeps the scenario
-// in testdata/driftlock. (It does not do so after t.Errorf or t.Fail, so use p.Fatalf instead.) The next
-// run of the test begins with that file. To see every step, run the
-// command that Check prints:
+// Check shrinks a failing scenario, prints the violation and its cause, and saves the scenario in
+// testdata/driftlock. (After t.Errorf or t.Fail it cannot shrink, so use p.Fatalf.) The next run of the test begins
+// with that file. To see the trace, run the command that Check prints:
 //
 //	DRIFTLOCK_SCENARIO=testdata/driftlock/TestMyWorker.json go test -run '^TestMyWorker$' example.com/worker
 //
 // With the flag -driftlock.html=FILE it also draws the run, as a page for the browser.
 //
-// Check tries 1,000 scenarios, or as many as it can in three seconds. With -rapid.checks it tries exactly
-// so many. They are different each time, unless you set -rapid.seed. If w sets a drift factor, tell the
-// space with its method Factor.
-//
-// If w is set, Check leaves out faults that the lock does not promise to withstand, such as a server that
-// forgets its keys. No code is correct under such faults.
+// Check tries 1,000 scenarios, or as many as it can in three seconds, and logs what they covered. It fails if
+// they showed nothing. It honours rapid's flags and their environment variables: -rapid.checks (exactly so
+// many, or the test fails), -rapid.seed, -rapid.shrinktime, -rapid.nofailfile, -rapid.v, -rapid.log, and
+// -rapid.failfile with a scenario file.
 func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 	t.Helper()
 	if err := sp.Check(); err != nil {
 		t.Fatal(err)
 	}
-	if file := os.Getenv(scenarioVariable); file != "" {
-		runOne(t, file, w, opts)
-		return
-	}
-	if w != nil {
-		sp = sp.Withstood()
-	}
-	c := &check{trials: newTrials(t, w, opts), t: t, base: sp, sp: sp, file: fileOf(t.Name())}
+	c := newCheck(t, sp, w, opts)
 	defer c.close()
-	if file := os.Getenv(reduceVariable); file != "" {
-		c.reduceForParent(file)
+	if file := os.Getenv(shrinkVariable); file != "" {
+		c.shrinkForParent(file)
 		return
 	}
-	c.tryKept()
+	if file := chosenFile(); file != "" {
+		c.runChosen(file)
+		return
+	}
+	c.trySaved()
 	c.search()
 }
 
 // A check is one call of Check.
 type check struct {
 	*trials
-	t    *testing.T
-	base sim.Space       // as it was given
-	sp   sim.Space       // fitted to ttls
-	ttls []time.Duration // that the code asks for
-	file string
-
-	seen seen
+	sp       sim.Space
+	ttls     []time.Duration // that the code has used so far
+	usesLock bool            // the code has used p.Lock so far
+	coverage coverage
 }
 
-// tryKept tries the scenario that an earlier run of this test has kept.
-func (c *check) tryKept() {
+func newCheck(t *testing.T, sp sim.Space, w sim.Workload, opts []sim.Option) *check {
+	c := &check{trials: newTrials(t, w, opts), sp: sp}
+	if w != nil {
+		c.sp = sp.Withstood().ForWorkload()
+		c.coverage.withstood = true
+	}
+	return c
+}
+
+// trySaved tries the scenario that an earlier run of this test has saved.
+func (c *check) trySaved() {
 	c.t.Helper()
-	sc, err := load(c.file)
-	switch {
-	case errors.Is(err, os.ErrNotExist):
-	case err != nil:
-		c.t.Logf("%s was kept by an earlier run and does not fit this version of the code. It was not used:\n%v", c.file, err)
+	file := fileOf(c.t.Name())
+	sc, err := load(file)
+	if errors.Is(err, os.ErrNotExist) {
+		return
+	}
+	if err != nil {
+		c.t.Logf("%s was saved by an earlier run and does not fit this version of the code. It was not used:\n%v",
+			file, err)
+		return
+	}
+	switch sc, f := c.judge(sc); {
+	case f == nil:
+		c.t.Logf("%s, in which an earlier run failed, passes now: delete it, or leave it to be tried first.", file)
+	case f.unfit(&sc):
+		c.t.Logf("%s was saved when the code asked for another TTL: delete it.", file)
 	default:
-		f := c.try(sc)
-		switch {
-		case f != nil && f.unfit(&sc):
-			c.t.Logf("%s was kept when the code asked for another TTL: delete it.", c.file)
-			return
-		case f != nil:
-			var why *explain.Explanation
-			if f.err == nil {
-				why = c.explain(sc, f)
-				f = c.try(sc) // explain has run other scenarios, so the old f is not valid any more
-			}
-			c.t.Fatal(f.report("in "+c.file+", which an earlier run has kept", why) + f.footer(c.t.Name(), c.file, why))
-		}
-		c.t.Logf("%s, in which an earlier run failed, passes now: delete it, or leave it to be tried first.", c.file)
+		why := c.explain(sc, f)
+		c.t.Fatal(f.report("in "+file+", which an earlier run has saved", why) + f.footer(c.t.Name(), file, why))
 	}
 }
 
-// search draws scenarios until one fails.
+// search draws scenarios until one fails or the budget is used up.
 func (c *check) search() {
 	c.t.Helper()
-	first, enough := firstSeed(), c.enough()
-	n, unfit := 0, 0
-	for ; !enough(n); n++ {
-		switch sc, f := c.fitting(first*1_000_000 + n); { // so that two seeds share no scenario
+	seed, budget := searchSeed(), newBudget(c.t)
+	source := fmt.Sprintf("%s, -rapid.seed=%d", c.sp.Name(), seed)
+	c.announce("searching (" + source + ")")
+	n, reason := 0, budget.stop(0)
+	for ; reason == goOn; reason = budget.stop(n) {
+		n++
+		where := fmt.Sprintf("in scenario %d (%s)", n, source)
+		if flagOf[bool]("v") || flagOf[bool]("log") {
+			c.announce(where)
+		}
+		switch sc, f := c.fitting(seed<<32 ^ seed>>32 ^ uint64(n)); { // so that small seeds share no scenario
 		case f == nil:
-			c.seen.add(c.runner.History(), c.verdict.Leases)
+			c.coverage.add(c.trials)
 		case f.unfit(&sc):
-			unfit++
+			c.coverage.unfit++
 		default:
-			c.failWith(sc, f, c.where(n+1, first)) // ends the test
+			again := fmt.Sprintf("%s -rapid.seed=%d -rapid.checks=%d", goTest(c.t.Name()), seed, n)
+			c.t.Fatal(c.diagnose(sc, f, where, again, c.shrink))
 		}
 	}
-	if unfit > 0 {
-		c.t.Logf("%d scenarios were not judged, because the code asks for ever new TTLs", unfit)
-	}
-	if c.seen.leases == 0 && c.seen.refusal != "" {
-		c.t.Fatalf("no lock was granted in %d scenarios (%s), so the test shows nothing. The last error: %s", n, c.sp.Name(), c.seen.refusal)
-	}
-	c.t.Logf("%d scenarios passed (%s, -rapid.seed=%d)%s", n-unfit, c.sp.Name(), first, c.seen.summary(n, c.code))
-}
-
-// maxTTLs is how many different TTLs are taken into account.
-const maxTTLs = 8
-
-// fitting draws the scenario of a seed and tries it. If the code asks for a new TTL, it draws the
-// scenario again: what is harmless for a TTL of 10 s may break a lock of 30 s.
-func (c *check) fitting(seed int) (sc sim.Scenario, f *failure) {
-	for {
-		sc = c.draw(seed)
-		f = c.try(sc)
-		missing := c.missing()
-		if len(missing) == 0 || len(c.ttls) >= maxTTLs || f != nil && (f.err != nil || f.exited || f.marked) {
-			return sc, f
+	if reason == deadlineNear {
+		if budget.explicit || n < fewest {
+			c.t.Fatal(cutShort(n, budget.count))
 		}
-		c.ttls = append(c.ttls, missing...)
-		c.sp = c.base.Fit(c.ttls...)
+		c.t.Log(cutShort(n, budget.count))
 	}
-}
-
-// missing returns the new TTLs that the code asked for in the last run.
-func (c *check) missing() (ttls []time.Duration) {
-	if !c.code || len(c.verdict.Leases) == 0 { // without a lock, the keys are for something else
-		return nil
+	if err := c.coverage.showedNothing(source); err != nil {
+		c.t.Fatal(err)
 	}
-	return slices.DeleteFunc(slices.Clone(c.verdict.TTLs), func(d time.Duration) bool { return slices.Contains(c.ttls, d) })
+	c.t.Log(c.coverage.summary(source))
 }
 
-// where returns which scenario failed, and its seed, because often only the log of a build is
-// left.
-func (c *check) where(n, first int) string {
-	return fmt.Sprintf("in scenario %d (%s, -rapid.seed=%d)", n, c.sp.Name(), first)
+func cutShort(ran, wanted int) string {
+	return fmt.Sprintf("only %d of %d scenarios ran before the deadline of go test: "+
+		"raise -timeout, or ask for fewer with -rapid.checks", ran, wanted)
 }
 
-// draw returns the scenario of a seed.
-func (c *check) draw(seed int) sim.Scenario {
-	sc := rapid.Custom(func(t *rapid.T) sim.Scenario { return Draw(t, c.sp) }).Example(seed)
-	if c.code {
-		for i := range sc.Clients {
-			sc.Clients[i].Steps, sc.Clients[i].Repeat = nil, 0
-		}
-		sc.Lock.MinValidity = 0 // the lock might refuse the TTLs of the code
-		sc.Lock.Fencing = false // the code asks for that if it wants it
-		sc.Resources = nil      // the code has its own
-		if sc.Live != nil {     // the time after the faults is for clients that only wait
-			sc.Until, sc.Live = sc.Live.From, nil
-		}
-	}
-	return sc
-}
-
-// failWith makes the scenario of a failure small, keeps it, and fails the test.
-func (c *check) failWith(sc sim.Scenario, f *failure, where string) {
+// announce writes a line that stays in the log if the test binary crashes. Without -v, that of t.Log would be lost.
+func (c *check) announce(text string) {
 	c.t.Helper()
-	sc.Name = strings.ToValidUTF8(c.t.Name(), "?")
-	var why *explain.Explanation
-	if !f.marked && f.err == nil {
-		if step := c.difference(sc, f); step > 0 {
-			c.t.Fatal(f.report(where, nil) + notRepeatable(step))
-		}
-		var small sim.Scenario
-		if f.exited {
-			small, why = c.reduceInProcess(sc)
-		} else {
-			small, why = c.reduce(sc, f)
-		}
-		if f = c.try(small); f == nil || why == nil {
-			c.t.Fatal("Something broke " + where + ". " + notRepeatable(0))
-		}
-		small.About, small.Name = f.summary(why), sc.Name
-		sc = small
-	}
-	told := f.report(where, why)
-	if err := keep(c.file, sc); err != nil {
-		told += fmt.Sprintf("The scenario could not be kept: %v. This is it:\n%s", err, sc.AppendJSON(nil))
+	if testing.Verbose() {
+		c.t.Log(text)
 	} else {
-		told += f.footer(c.t.Name(), c.file, why)
+		fmt.Printf("%s: %s\n", c.t.Name(), text)
 	}
-	c.t.Fatal(told)
 }
 
-// reduce returns a smaller scenario that fails in the same way, and explains the failure. The explanation
-// is nil if the failure could not be repeated.
+// shrink is the shrinker of Check.
+func (c *check) shrink(sc sim.Scenario, f *failure) (sim.Scenario, *explain.Explanation) {
+	if f.exited {
+		return c.shrinkInSubprocess(sc)
+	}
+	return c.reduce(sc, f)
+}
+
+// reduce shrinks in this process. It prefers a calm scenario of the space, if one fails in the same way.
 func (c *check) reduce(sc sim.Scenario, f *failure) (sim.Scenario, *explain.Explanation) {
-	ctx, cancel := context.WithTimeout(context.Background(), c.shrinkTime())
+	ctx, cancel := context.WithTimeout(context.Background(), shrinkTime(c.t))
 	defer cancel()
 	if c.code {
 		sc, f = c.calmer(ctx, sc, f)
 	}
-	small, err := c.smaller(ctx, c.sp, sc, f)
-	if f = c.try(small); f == nil || err != nil {
-		return small, nil
-	}
-	return small, c.explain(small, f)
+	return c.shrinkAndExplain(ctx, c.sp, sc, f)
 }
 
-// calmer looks for a scenario without faults in which the code fails in the same way as in sc. Then
-// nobody wonders whether the faults are to blame. It stops after 50,000 events, which take about half a
+// calmer looks for a scenario without faults in which the code fails in the same way as in sc, so that the
+// reader need not wonder whether the faults are to blame. It stops after 50,000 events, which take about half a
 // second. The limit is not a time, so that a seed always gives the same report.
 func (c *check) calmer(ctx context.Context, sc sim.Scenario, f *failure) (sim.Scenario, *failure) {
-	sp := c.sp
-	defer func() { c.sp = sp }()
-	c.sp = sp.Calm()
-	for seed, events := 0, 0; events < 50_000 && ctx.Err() == nil; seed++ {
-		calm := c.draw(seed)
-		if g := c.try(calm); f.like(g) && !g.unfit(&calm) {
+	for seed, events := uint64(0), 0; events < 50_000 && ctx.Err() == nil; seed++ {
+		calm, g := c.judge(c.draw(c.sp.Calm(), seed))
+		if f.like(g) && !g.unfit(&calm) {
+			calm.ClockBound = sc.ClockBound.Including(&sc)
 			return calm, g
 		}
 		if c.runner.History() == nil { // the run did not end
 			break
 		}
-		events += c.runner.History().Len()
+		events += max(c.runner.History().Len(), 100) // even an empty run has its cost
 	}
 	return sc, f
-}
-
-// flagOf returns the value of a flag of rapid.
-func flagOf[T any](name string) (value T) {
-	if f := flag.Lookup("rapid." + name); f != nil {
-		value, _ = f.Value.(flag.Getter).Get().(T)
-	}
-	return value
-}
-
-// A test searches for up to searchTime, and tries up to that many scenarios.
-const searchTime, scenarios = 3 * time.Second, 1000
-
-// enough returns a function that reports whether n scenarios are enough. With -rapid.checks, only
-// that number counts. A test that is almost out of time ends too.
-func (c *check) enough() func(n int) bool {
-	begin, most, exact := time.Now(), scenarios, false
-	flag.Visit(func(f *flag.Flag) {
-		if f.Name == "rapid.checks" {
-			most, exact = flagOf[int]("checks"), true
-		}
-	})
-	deadline, limited := c.t.Deadline()
-	return func(n int) bool {
-		return n >= most || n > 0 && !exact && time.Since(begin) > searchTime || limited && time.Until(deadline) < 2*reserve
-	}
-}
-
-// firstSeed returns the seed of the first scenario.
-func firstSeed() int {
-	if seed := flagOf[uint64]("seed"); seed != 0 {
-		return int(seed)
-	}
-	return int(time.Now().UnixNano() & math.MaxInt32)
-}
-
-// reserve is how long before the deadline of the test a search must end.
-const reserve = 3 * time.Second
-
-// shrinkTime returns how long it may take to make a scenario small.
-func (c *check) shrinkTime() time.Duration {
-	most := flagOf[time.Duration]("shrinktime")
-	if deadline, ok := c.t.Deadline(); ok {
-		most = min(most, time.Until(deadline)-reserve)
-	}
-	return most
 }

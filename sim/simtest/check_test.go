@@ -12,7 +12,7 @@ import (
 // draws.
 func TestScenariosFitTheCode(t *testing.T) {
 	t.Parallel()
-	c := &check{t: t, base: sim.Tame(), sp: sim.Tame(), trials: newTrials(t, func(p *sim.Process) {
+	c := newCheck(t, sim.Tame(), func(p *sim.Process) {
 		ttl := 5 * time.Second
 		if p.Client() == "c3" {
 			ttl = 50 * time.Millisecond
@@ -20,11 +20,11 @@ func TestScenariosFitTheCode(t *testing.T) {
 		if token, err := p.Lock().Acquire(p.Context(), "k", ttl); err == nil {
 			p.Sleep(token.Remaining())
 		}
-	}, nil)}
+	}, nil)
 	defer c.close()
-	for seed := range 300 {
+	for seed := range uint64(300) {
 		if seed%10 == 0 { // as at the beginning of a test
-			c.ttls, c.sp = nil, c.base
+			c.ttls = nil
 		}
 		if _, f := c.fitting(seed); f != nil {
 			t.Fatalf("seed %d: %s", seed, f.report("here", nil))

@@ -11,13 +11,35 @@ import (
 	"regexp"
 	"runtime/debug"
 	"strings"
+	"sync"
 	"unicode"
 
+	"driftlock/internal/shell"
 	"driftlock/sim"
 )
 
 // scenarioVariable is the environment variable with the scenario file to run.
 const scenarioVariable = "DRIFTLOCK_SCENARIO"
+
+// chosenFile returns the scenario file that the user wants to run instead of a search, or "".
+func chosenFile() string {
+	if file := flagOf[string]("failfile"); strings.HasSuffix(file, ".json") {
+		return file
+	}
+	return os.Getenv(scenarioVariable)
+}
+
+// warnOfOldVariables tells those who set the variables of an earlier release what to do instead.
+var warnOfOldVariables = sync.OnceFunc(func() {
+	for _, old := range []struct{ name, instead string }{
+		{"DRIFTLOCK_RECORD", "the saved scenario repeats the run; use DRIFTLOCK_SCENARIO=FILE"},
+		{"DRIFTLOCK_STOP", "run DRIFTLOCK_SCENARIO=FILE under the debugger, with a breakpoint on p.TrueTime()"},
+	} {
+		if os.Getenv(old.name) != "" {
+			fmt.Fprintf(os.Stderr, "%s is no longer read: %s\n", old.name, old.instead)
+		}
+	}
+})
 
 // home is the folder of the package under test. A test may change its folder later.
 var home, _ = os.Getwd()
@@ -59,21 +81,22 @@ func plain(part string) string {
 }
 
 // rerun returns the command that runs a test with one scenario.
-func rerun(test, file string) string {
-	return fmt.Sprintf("%s go test -run %s %s", only(file), pattern(test), importPath())
-}
+func rerun(test, file string) string { return only(file) + " " + goTest(test) }
+
+// goTest returns the command that runs one test.
+func goTest(test string) string { return "go test -run " + shell.Join(pattern(test), importPath()) }
 
 // debugger returns the command that runs a test with one scenario in a debugger.
 func debugger(test, file string) string {
-	return fmt.Sprintf("%s dlv test %s -- -test.run %s", only(file), importPath(), pattern(test))
+	return fmt.Sprintf("%s dlv test %s -- -test.run %s", only(file), importPath(), shell.Quote(pattern(test)))
 }
 
 // importPath returns the import path of the package under test. Commands with it work in every folder of
 // the module.
 func importPath() string {
 	info, _ := debug.ReadBuildInfo()
-	if info == nil || info.Path == "" || info.Path == "command-line-arguments.test" { // go test got files instead of a package
-		return "."
+	if info == nil || info.Path == "" || info.Path == "command-line-arguments.test" {
+		return "." // go test got files instead of a package
 	}
 	return strings.TrimSuffix(info.Path, ".test")
 }
@@ -84,19 +107,11 @@ func pattern(test string) string {
 	for i := range parts {
 		parts[i] = "^" + regexp.QuoteMeta(parts[i]) + "$"
 	}
-	return quoted(strings.Join(parts, "/"))
+	return strings.Join(parts, "/")
 }
 
 // only returns the setting of the environment that makes a test run only one scenario.
-func only(file string) string {
-	if !regexp.MustCompile(`^[\w./%-]+$`).MatchString(file) {
-		file = quoted(file)
-	}
-	return scenarioVariable + "=" + file
-}
-
-// quoted quotes a word for the shell.
-func quoted(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
+func only(file string) string { return scenarioVariable + "=" + shell.Quote(file) }
 
 // keep writes the file of a test.
 func keep(file string, sc sim.Scenario) error {
@@ -110,7 +125,8 @@ func keep(file string, sc sim.Scenario) error {
 func load(file string) (sim.Scenario, error) {
 	sc, err := sim.Load(path(file))
 	if errors.Is(err, os.ErrNotExist) && !filepath.IsAbs(file) {
-		err = fmt.Errorf("%w (from the package's folder, %s). If you have only the log of the test, run it with the -rapid.seed that the log names", err, home)
+		err = fmt.Errorf("%w (from the package's folder, %s). "+
+			"If you have only the log of the test, run it with the -rapid.seed that the log names", err, home)
 	}
 	return sc, err
 }

@@ -1,7 +1,6 @@
 package simtest
 
 import (
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -47,15 +46,4 @@ func TestFilesStayInTheirFolder(t *testing.T) {
 			t.Fatalf("%q and %q are kept in one file, %s", a, b, fileOf(a))
 		}
 	})
-}
-
-// TestQuoted: a shell reads a quoted word as it was.
-func TestQuoted(t *testing.T) {
-	t.Parallel()
-	for _, word := range []string{"^TestX$", "it's", `a\b`, "$HOME `ls` \"x\"", ""} {
-		out, err := exec.Command("sh", "-c", "printf %s "+quoted(word)).Output()
-		if err != nil || string(out) != word {
-			t.Errorf("%q is read as %q, %v", word, out, err)
-		}
-	}
 }

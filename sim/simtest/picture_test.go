@@ -49,7 +49,7 @@ func TestFailuresAreDrawn(t *testing.T) {
 			t.Fatalf("%s does not fail", name)
 		}
 		file := filepath.Join(t.TempDir(), "new", "a.html")
-		if err := page.Write(file, f.history, f.verdict, f.options("TestX", "file.json", nil)); err != nil {
+		if err := page.Write(file, f.history, f.verdict, f.options("TestX", rerun("TestX", "file.json"), nil)); err != nil {
 			t.Fatal(err)
 		}
 		mine := filepath.Join(t.TempDir(), "README.md")
@@ -60,7 +60,7 @@ func TestFailuresAreDrawn(t *testing.T) {
 			file string
 			over bool
 		}{{file, true}, {mine, false}} {
-			if err := page.Write(c.file, f.history, f.verdict, f.options("TestX", "file.json", nil)); (err == nil) != c.over {
+			if err := page.Write(c.file, f.history, f.verdict, f.options("TestX", rerun("TestX", "file.json"), nil)); (err == nil) != c.over {
 				t.Errorf("writing to %s: %v", c.file, err)
 			}
 		}

@@ -1,12 +1,14 @@
 package simtest
 
 import (
-	"driftlock/sim"
-	"driftlock/sim/page"
 	"errors"
 	"io/fs"
 	"strings"
 	"testing"
+
+	"driftlock/sim"
+	"driftlock/sim/explain"
+	"driftlock/sim/page"
 )
 
 // Replay runs a scenario file with w as the code of every client. If w is nil, the clients do the steps
@@ -20,44 +22,64 @@ func Replay(t *testing.T, file string, w sim.Workload, opts ...sim.Option) sim.V
 	}
 	x := newTrials(t, w, opts)
 	defer x.close()
-	f := x.try(sc)
+	_, f := x.tryToTheEnd(sc)
 	if f != nil && f.broken == nil {
 		t.Fatal(f.report("in "+file, nil) + steps(f.history, f.verdict))
 	}
 	v := *x.runner.Check()
 	if how := v.Mismatch(sc.Expect); len(how) > 0 {
 		o := page.Options{Title: t.Name(), Failure: strings.Join(how, "; ")}
-		t.Errorf("%s: %s\n\n%s\n%s", file, o.Failure, steps(x.runner.History(), v), draw(t.Name(), x.runner.History(), v, o))
+		h := x.runner.History()
+		t.Errorf("%s: %s\n\n%s\n%s", file, o.Failure, steps(h, v), draw(t.Name(), h, v, o))
 	}
 	return v
 }
 
-// runOne runs one scenario instead of a Check, and prints every step.
-func runOne(t *testing.T, file string, w sim.Workload, opts []sim.Option) {
+// loadChosen reads the file that chosenFile names.
+func loadChosen(t *testing.T, file string) sim.Scenario {
 	t.Helper()
 	sc, err := load(file)
 	if err != nil {
 		t.Fatalf("%s=%s: %s", scenarioVariable, file, unusable(err))
 	}
 	sc.About = "" // how an earlier version of the code failed
-	x := newTrials(t, w, opts)
-	defer x.close()
-	f := x.try(sc)
-	if f != nil {
-		t.Fatal(f.report("in "+file, nil) + "\n" + steps(f.history, f.verdict) + "\n" + f.footer(t.Name(), file, nil))
+	return sc
+}
+
+// runChosen runs one scenario instead of a search, and prints its trace.
+func (x *trials) runChosen(file string) {
+	x.t.Helper()
+	if sc, f := x.tryToTheEnd(loadChosen(x.t, file)); f != nil {
+		x.t.Fatal(x.failedText(sc, f, file))
 	}
-	h, v := x.runner.History(), *x.runner.Check()
-	text := file + " holds: nothing broke, and the code did not fail"
-	if sc.Expect != nil && !sc.Expect.OK {
+	x.t.Log(x.passedText(file))
+}
+
+// failedText returns the report and the trace of a file that fails.
+func (x *trials) failedText(sc sim.Scenario, f *failure, file string) string {
+	var why *explain.Explanation
+	if !f.exited { // each experiment would write to the log
+		why = x.explain(sc, f)
+	}
+	return f.report("in "+file, why) + "\n" + steps(f.history, f.verdict) + "\n" + f.footer(x.t.Name(), file, why)
+}
+
+// passedText returns the trace of the last run, which was of a file and has passed.
+func (x *trials) passedText(file string) string {
+	h, test := x.runner.History(), x.t.Name()
+	text := file + " holds: no invariant was violated, and the code did not fail"
+	if expect := h.Scenario.Expect; expect != nil && !expect.OK {
 		text = file + " passes now, with this version of the code"
 	}
-	t.Logf("%s\n\n%s\n%s", text, steps(h, v), draw(t.Name(), h, v, page.Options{Command: rerun(t.Name(), file)}))
+	picture := draw(test, h, x.verdict, page.Options{Command: rerun(test, file)})
+	return text + "\n\n" + steps(h, x.verdict) + "\n" + picture
 }
 
 // unusable explains what to do about a scenario file that cannot be used.
 func unusable(err error) string {
 	if _, ok := errors.AsType[*fs.PathError](err); !ok {
-		return err.Error() + "\nThe file does not fit this version of the code: edit it, or delete it and run the test again to search for the failure."
+		return err.Error() + "\nThe file does not fit this version of the code: " +
+			"edit it, or delete it and run the test again to search for the failure."
 	}
 	return err.Error()
 }

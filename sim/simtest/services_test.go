@@ -73,15 +73,14 @@ func plainly(p *sim.Process, work func(l redlock.Locker, token redlock.Token)) {
 }
 
 // searched runs a service in up to n scenarios, until it fails.
-func searched(t *testing.T, w sim.Workload, n int) (c *check, sc sim.Scenario, f *failure) {
-	sp := sim.Faulty().Withstood()
-	c = &check{trials: newTrials(t, w, nil), t: t, base: sp, sp: sp}
+func searched(t *testing.T, w sim.Workload, n int, opts ...sim.Option) (c *check, sc sim.Scenario, f *failure) {
+	c = newCheck(t, sim.Faulty(), w, opts)
 	t.Cleanup(c.close)
-	for seed := range n {
+	for seed := range uint64(n) {
 		if sc, f = c.fitting(seed); f != nil && !f.unfit(&sc) {
 			return c, sc, f
 		}
-		c.seen.add(c.runner.History(), c.verdict.Leases)
+		c.coverage.add(c.trials)
 	}
 	return c, sc, nil
 }
@@ -89,7 +88,7 @@ func searched(t *testing.T, w sim.Workload, n int) (c *check, sc sim.Scenario, f
 // TestPlantedBugs: Check finds each bug and names the right cause and advice. Without the bug,
 // the service passes.
 func TestPlantedBugs(t *testing.T) {
-	const do, fence = "in redlock.Do", "fence number"
+	const do, fence = "in redlock.Do", "fencing token"
 	for _, bug := range []struct {
 		name          string
 		wrong, right  sim.Workload
@@ -168,20 +167,42 @@ func TestPlantedBugs(t *testing.T) {
 	}
 }
 
-// TestCorrectServices: correct services pass. With DRIFTLOCK_SEEDS=N, each runs in N scenarios.
+// scenarioCount returns how many scenarios a test tries: short, long with DRIFTLOCK_LONG=1, or DRIFTLOCK_SEEDS.
+func scenarioCount(short, long int) int {
+	if n, err := strconv.Atoi(os.Getenv("DRIFTLOCK_SEEDS")); err == nil {
+		return n
+	}
+	if os.Getenv("DRIFTLOCK_LONG") == "1" {
+		return long
+	}
+	return short
+}
+
+// TestCorrectServices: correct services pass, and their tests show something.
 func TestCorrectServices(t *testing.T) {
-	n, _ := strconv.Atoi(os.Getenv("DRIFTLOCK_SEEDS"))
-	for name, w := range correct {
+	passes := func(name string, w sim.Workload, long int, opts ...sim.Option) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, sc, f := searched(t, w, max(n, 20))
+			c, sc, f := searched(t, w, scenarioCount(20, long), opts...)
 			if f != nil {
 				small, why := c.reduce(sc, f)
-				t.Errorf("%s\n%s", c.try(small).report("", why), small.AppendJSON(nil))
+				t.Fatalf("%s\n%#v", c.try(small).report("", why), small)
 			}
-			t.Log(c.seen.summary(max(n, 20), true))
+			if err := c.coverage.showedNothing(name); err != nil {
+				t.Error(err)
+			}
+			t.Log(c.coverage.summary(name))
 		})
 	}
+	for name, w := range correct {
+		passes(name, w, 100)
+	}
+	passes("deduplication", deduplicates, 2000)
+	passes("cache fill", fillsCache, 2000)
+	passes("renewal by script", withSetNX(5*time.Second, renewsByScript), 2000, LockKeys("lock:*"))
+	passes("fenced overlap", overlapsFenced(func(n uint64) uint64 { return n }), 2000)
+	passes("critical section", withSetNX(5*time.Second, worksInTime), 1000)
+	passes("key on a majority", onMajority(3*time.Second), 500, LockKeys(setNXKey))
 }
 
 // pay calls the bank and writes to the ledger, with the context of the lock.
@@ -406,8 +427,8 @@ func TestDeadlock(t *testing.T) {
 			return redlock.Do(ctx, p.Lock(), "k", 5*time.Second, pay(p))
 		})
 	}, 200)
-	if f != nil || !strings.Contains(c.seen.summary(200, true), "still waited for a lock") {
-		t.Errorf("%+v %+v", f, c.seen)
+	if f != nil || !strings.Contains(strings.Join(c.coverage.notes(), ""), "still waited for a lock") {
+		t.Errorf("%+v %+v", f, c.coverage)
 	}
 }
 

@@ -70,6 +70,9 @@ func (d *draft) faults() {
 			d.strike(c.name, nodes)
 		}
 	}
+	if k, ok := d.Drawer.(keeper); ok {
+		d.soften(k)
+	}
 	if d.withstood {
 		d.withstand()
 	}

@@ -54,7 +54,7 @@ func TestOwnLock(t *testing.T) {
 
 // TestOwnLocker uses it as a redlock.Locker, in scenarios with random steps.
 func TestOwnLocker(t *testing.T) {
-	simtest.Check(t, sim.DriftCovered(), nil, sim.LockedBy(NewLocker))
+	simtest.Check(t, sim.DriftCovered().Clients(1, 1), nil, sim.LockedBy(NewLocker))
 }
 
 func TestSub(t *testing.T) {
@@ -130,3 +130,19 @@ func TestReplayOwn(t *testing.T) {
 	v := simtest.Replay(t, os.Getenv("YOURS_REPLAY"), nil, sim.LockedBy(NewLocker))
 	t.Logf("replayed: %v, %d leases", v.Hash, len(v.Leases))
 }
+
+func TestApostrophe(t *testing.T) {
+	t.Run("customer's order", func(t *testing.T) {
+		simtest.Check(t, sim.Drift(0), func(*sim.Process) { t.Fatal("always wrong") })
+	})
+}
+
+func TestCrash(t *testing.T) {
+	simtest.Check(t, sim.Drift(0), func(*sim.Process) { os.Exit(3) })
+}
+
+func TestAlwaysWrong(t *testing.T) {
+	simtest.Check(t, sim.Drift(0), func(p *sim.Process) { p.Fatalf("always wrong") })
+}
+
+func TestFine(t *testing.T) { simtest.Check(t, sim.Drift(0), worker) }

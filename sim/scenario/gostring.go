@@ -1,0 +1,20 @@
+package scenario
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+)
+
+// GoString returns the text of the scenario's file. Rapid logs what it has drawn with %#v.
+func (s Scenario) GoString() string { return strings.TrimSpace(string(s.AppendJSON(nil))) }
+
+// GoString returns the fault as it stands in a scenario file. Rapid logs what it has drawn with %#v.
+func (f Fault) GoString() string {
+	text, err := json.Marshal(f)
+	if err != nil {
+		return fmt.Sprintf("%+v", f)
+	}
+	return string(text)
+}

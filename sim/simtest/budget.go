@@ -1,0 +1,93 @@
+package simtest
+
+import (
+	"flag"
+	"math"
+	"os"
+	"testing"
+	"time"
+)
+
+const (
+	defaultCount = 1000
+	defaultTime  = 3 * time.Second
+	fewest       = 100             // scenarios with which a search passes that the deadline has ended
+	reserve      = 3 * time.Second // before the deadline of the test binary, to report and to clean up
+)
+
+// A budget says how many scenarios Check tries.
+type budget struct {
+	count    int
+	explicit bool      // the user has asked for count
+	spent    time.Time // when a search of the default size has taken long enough
+	deadline time.Time // when any search must end; zero: never
+}
+
+// A stopReason is why a search ends.
+type stopReason int
+
+const (
+	goOn stopReason = iota
+	countReached
+	timeSpent
+	deadlineNear
+)
+
+func newBudget(t *testing.T) budget {
+	b := budget{count: defaultCount, spent: time.Now().Add(defaultTime)}
+	if testing.Short() { // as rapid does
+		b.count, b.spent = defaultCount/5, time.Now().Add(defaultTime/5)
+	}
+	if count, ok := explicitCount(); ok {
+		b.count, b.explicit = count, true
+	}
+	if deadline, ok := t.Deadline(); ok {
+		b.deadline = deadline.Add(-min(reserve, time.Until(deadline)/4))
+	}
+	return b
+}
+
+// stop says whether a search ends after n scenarios.
+func (b budget) stop(n int) stopReason {
+	switch now := time.Now(); {
+	case n >= b.count:
+		return countReached
+	case !b.explicit && n > 0 && now.After(b.spent):
+		return timeSpent
+	case !b.deadline.IsZero() && now.After(b.deadline):
+		return deadlineNear
+	}
+	return goOn
+}
+
+// explicitCount returns how many cases the user has asked rapid for.
+func explicitCount() (count int, ok bool) {
+	_, ok = os.LookupEnv("RAPID_CHECKS")
+	flag.Visit(func(f *flag.Flag) { ok = ok || f.Name == "rapid.checks" })
+	return flagOf[int]("checks"), ok
+}
+
+// flagOf returns the value of a flag of rapid, whose default is that of its environment variable.
+func flagOf[T any](name string) (value T) {
+	if f := flag.Lookup("rapid." + name); f != nil {
+		value, _ = f.Value.(flag.Getter).Get().(T)
+	}
+	return value
+}
+
+// searchSeed returns the seed from which those of a search's scenarios follow.
+func searchSeed() uint64 {
+	if seed := flagOf[uint64]("seed"); seed != 0 {
+		return seed
+	}
+	return uint64(1 + time.Now().UnixNano()%math.MaxInt32)
+}
+
+// shrinkTime returns how long it may take to shrink a scenario.
+func shrinkTime(t *testing.T) time.Duration {
+	most := flagOf[time.Duration]("shrinktime")
+	if deadline, ok := t.Deadline(); ok {
+		most = min(most, time.Until(deadline)/2)
+	}
+	return most
+}

@@ -1,0 +1,122 @@
+package simtest
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
+)
+
+func TestShowedNothing(t *testing.T) {
+	t.Parallel()
+	late, sp := withSetNX(5*time.Second, writesLate), sim.Drift(0).Calm()
+	for _, test := range []struct {
+		sp   sim.Space
+		w    sim.Workload
+		opts []sim.Option
+		want string
+	}{
+		{sp, late, nil, `simtest.LockKeys("lock:orders")`},
+		{sp, late, []sim.Option{LockKeys("locks:*")}, `no client held a key that matches LockKeys("locks:*")`},
+		{sp, func(p *sim.Process) { book(p, p.Context()) }, nil, `no write to p.Resource("ledger") could be judged`},
+		{sp, func(p *sim.Process) { p.Critical("k")() }, nil, "no critical section took any time"},
+		{sp.Clients(1, 1), bill, nil, "had no rival"},
+	} {
+		c := newCheck(t, test.sp, test.w, test.opts)
+		defer c.close()
+		for seed := range uint64(20) {
+			if _, f := c.fitting(seed); f != nil {
+				t.Fatal(f.report("", nil))
+			}
+			c.coverage.add(c.trials)
+		}
+		if err := c.coverage.showedNothing("calm"); err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("got %v, want %s", err, test.want)
+		}
+	}
+}
+
+// TestCoverageCounts: c1 is paused until its lock has expired. c2 gets the lock, and crashes when it is done.
+func TestCoverageCounts(t *testing.T) {
+	sc := scenario.Plain(2, 3)
+	sc.Faults = []scenario.Fault{{Kind: "pause", On: "c1", At: 5e8, For: 30e9}, {Kind: "crash", On: "c2", At: 25e9}}
+	x := newTrials(t, func(p *sim.Process) {
+		if p.Client() == "c2" {
+			p.Sleep(time.Second)
+		}
+		bill(p)
+	}, nil)
+	defer x.close()
+	if f := x.try(sc); f != nil {
+		t.Fatal(f.report("", nil))
+	}
+	var c coverage
+	c.add(x)
+	got := oneLine(c.summary("plain"))
+	for _, want := range []string{
+		"2 grants; 1 leases reached their deadline", "contention in 1 scenarios; clock drift in 0", " 1 writes",
+		"struck a holder: pause 1 Not tried: these faults on a holder: suspend, death,", "simtest.ForCorrectness",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("no %q in %s", want, got)
+		}
+	}
+}
+
+func TestUnsimulatedCommand(t *testing.T) {
+	work := func(p *sim.Process) { simredis.Client(p, "A").Do(p.Context(), "FCALL", "f", 0) }
+	if _, _, f := searched(t, work, 5); f == nil || !strings.Contains(f.report("", nil), `AllowCommands("FCALL")`) {
+		t.Errorf("FCALL is not reported: %+v", f)
+	}
+	if _, _, f := searched(t, work, 5, AllowCommands("fcall")); f != nil {
+		t.Error(f.report("", nil))
+	}
+}
+
+// TestFailureAfterTheEnd: a failure after until counts if it recurs in a longer run, and not if the end caused it.
+func TestFailureAfterTheEnd(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		wait  func(p *sim.Process)
+		fails bool
+	}{
+		{"in the grace period", func(*sim.Process) { time.Sleep(3600 * time.Millisecond) }, true},
+		{"long after it", func(*sim.Process) { time.Sleep(time.Minute) }, true},
+		{"because of the end", func(p *sim.Process) { <-p.Context().Done() }, false},
+		{"a while after the end", func(p *sim.Process) { <-p.Context().Done(); time.Sleep(time.Minute) }, false},
+	} {
+		sc := scenario.Plain(1, 1)
+		sc.Until = 3e9
+		x := newTrials(t, func(p *sim.Process) {
+			p.Cleanup(func() {})
+			c.wait(p)
+			p.Fatalf("wrong")
+		}, nil)
+		defer x.close()
+		if longer, f := x.judge(sc); (f != nil) != c.fails || longer.Until <= sc.Until {
+			t.Errorf("%s: failed: %v, in a run until %v", c.name, f != nil, longer.Until)
+		}
+	}
+}
+
+func TestBudget(t *testing.T) {
+	past, future := time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
+	for _, c := range []struct {
+		b    budget
+		n    int
+		want stopReason
+	}{
+		{budget{count: 5, spent: past}, 0, goOn},
+		{budget{count: 5, spent: past}, 1, timeSpent},
+		{budget{count: 5, spent: past, explicit: true, deadline: future}, 4, goOn},
+		{budget{count: 5, spent: future, deadline: past}, 0, deadlineNear},
+		{budget{count: 5, spent: future, deadline: past}, 5, countReached},
+	} {
+		if got := c.b.stop(c.n); got != c.want {
+			t.Errorf("%+v after %d: %v, want %v", c.b, c.n, got, c.want)
+		}
+	}
+}

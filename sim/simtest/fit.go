@@ -1,0 +1,101 @@
+package simtest
+
+import (
+	"slices"
+	"time"
+
+	"driftlock/sim"
+	"driftlock/sim/history"
+	"driftlock/sim/space"
+)
+
+// Check learns from each run which TTLs the code uses, and draws the next scenarios for those: what is harmless
+// for a TTL of 10 s may break a lock of 30 s, and a run of 1 s shows nothing about either.
+
+const (
+	maxTTLs      = 8                // how many are taken into account
+	longestGuess = 10 * time.Minute // a key that lives longer is more likely a cache entry than a lock
+)
+
+// fitting draws the scenario of a seed and judges it. If the code uses a new TTL, it does so again.
+func (c *check) fitting(seed uint64) (sim.Scenario, *failure) {
+	for {
+		sc, f := c.judge(c.draw(c.sp, seed))
+		final := f != nil && (!f.shrinkable() || f.exited)
+		if final || !c.code || !c.learn() {
+			return sc, f
+		}
+	}
+}
+
+// learn notes what the last run has shown about the code, and reports whether it had new TTLs.
+func (c *check) learn() bool {
+	h := c.runner.History()
+	c.usesLock = c.usesLock || hasEvent(h, history.Wanted)
+	ttls := lockTTLs(h, &c.verdict)
+	if len(ttls) == 0 && !c.usesLock && len(c.rules.LockKeys) == 0 {
+		ttls = likelyTTLs(&c.verdict)
+	}
+	known := len(c.ttls)
+	for _, ttl := range ttls {
+		// Beyond the limit, a TTL still counts if runs would be too short for it.
+		if !slices.Contains(c.ttls, ttl) && (len(c.ttls) < maxTTLs || ttl/2 > slices.Max(c.ttls)) {
+			c.ttls = append(c.ttls, ttl)
+		}
+	}
+	return len(c.ttls) > known
+}
+
+// lockTTLs returns the TTLs of the locks that were held in a run.
+func lockTTLs(h *sim.History, v *sim.Verdict) []time.Duration {
+	held := map[string]bool{}
+	for i := range v.Leases {
+		held[v.Leases[i].Key] = true
+	}
+	used := map[int64]bool{} // in milliseconds
+	for i := range h.All {
+		switch e := &h.All[i]; {
+		case e.Kind == history.Granted, e.Kind == history.Extended:
+			used[int64(e.Nth)] = true
+		case e.Kind == history.Executed && held[h.Text(e.Key)]:
+			used[(e.Value*1e6-e.Local+999_999)/1e6] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return !used[ttl.Milliseconds()] })
+}
+
+// likelyTTLs returns the TTLs of keys that were set as locks are, for code that has not named its lock. The guess
+// decides only the time scale of the scenarios, never a verdict.
+func likelyTTLs(v *sim.Verdict) []time.Duration {
+	short := slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return ttl > longestGuess })
+	if marksWork := len(v.Leases) > 0; marksWork && len(short) == 0 {
+		return v.TTLs
+	}
+	return short
+}
+
+func hasEvent(h *sim.History, kind history.EventKind) bool {
+	return slices.ContainsFunc(h.All, func(e history.Event) bool { return e.Kind == kind })
+}
+
+// draw returns the scenario of a seed.
+func (c *check) draw(sp sim.Space, seed uint64) sim.Scenario {
+	if len(c.ttls) > 0 {
+		sp = sp.Fit(c.ttls...)
+	}
+	if c.code && !c.usesLock {
+		return space.Draw(sp, usualFactor{space.Seeded(seed)})
+	}
+	return space.Draw(sp, space.Seeded(seed))
+}
+
+// usualFactor always draws the drift factor 0.01. Clocks drift as far as the factor covers, but only p.Lock gets
+// that factor: any other lock would be blamed for clocks that are 20 % off.
+type usualFactor struct{ space.Drawer }
+
+func (d usualFactor) Int(label string, low, high int64) int64 {
+	if label == "factor" {
+		return low
+	}
+	return d.Drawer.Int(label, low, high)
+}

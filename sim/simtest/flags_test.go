@@ -1,0 +1,43 @@
+package simtest_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// flags: Check honours the flags and variables of rapid, and never passes because time ran out.
+func (m *module) flags() {
+	m.wants(m.test("TestFine", true, "RAPID_CHECKS=7"), ` 7 scenarios passed`)
+	m.wants(m.test("TestFine", false, "RAPID_CHECKS=0"), `no scenario ran`)
+	m.wants(m.again("go test -run TestFine -rapid.checks=100000000 -test.timeout=2s"),
+		`only \d+ of 100000000 scenarios ran|test timed out`) // the second on a machine that stalls
+	m.wants(m.again("go test -run TestCrash"), `TestCrash: searching \(.*-rapid.seed=\d+\)`)
+
+	out := m.again("go test -run TestAlwaysWrong -rapid.nofailfile -test.timeout=5s")
+	m.wants(out, `always wrong`, `Rerun: +go test -run '\^TestAlwaysWrong\$' yours -rapid.seed=\d+ -rapid.checks=1\n`)
+	if _, err := os.Stat(filepath.Join(m.dir, "testdata/driftlock/TestAlwaysWrong.json")); err == nil {
+		m.Error("a file was saved despite -rapid.nofailfile")
+	}
+	m.wants(m.test("TestApostrophe", false, "RAPID_SHRINKTIME=1ms"), `Cause: `, `Rerun: `)
+}
+
+// ownProperties: Run reports once, about the shrunk case, and its command repeats the inputs too.
+func (m *module) ownProperties() {
+	for name, wants := range map[string][]string{
+		"TestDrawnInput":   {`draw orders: 7\n`, `no room for 7 orders`, `Cause: +Clocks, servers and network`},
+		"TestDrawnClock":   {`draw client clock: .* -1\d{4}ppm`, `Cause: +the clock of c1 runs 1`, `Prevent: `},
+		"TestOwnAssertion": {`draw clients: 2\n`, `too many grants`},
+	} {
+		out := m.test(name, false)
+		m.wants(out, wants...)
+		rerun := rerunLine.FindAllStringSubmatch(out, -1)
+		if len(rerun) != 1 || strings.Count(out, "no room") > 2 {
+			m.Fatalf("%s does not report exactly once:\n%s", name, out)
+		}
+		command := strings.TrimSuffix(rerun[0][1], "yours") + "-driftlock.html=" + name + ".html"
+		m.wants(m.again(command), wants...)
+		m.wants(m.read(name+".html"), "<title>"+name)
+	}
+	m.wants(m.test("TestDrawnUnjudged", false), `no write to p.Resource\("db"\) could be judged in 100 scenarios`)
+}

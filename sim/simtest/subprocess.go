@@ -1,0 +1,84 @@
+package simtest
+
+import (
+	"encoding/json"
+	"errors"
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"driftlock/sim"
+	"driftlock/sim/explain"
+)
+
+// Shrinking runs the code again and again. If it calls t.Fatal, each run would write to the test's log. So another
+// process does it.
+
+// shrinkVariable tells that process the file with the scenario.
+const shrinkVariable = "DRIFTLOCK_REDUCE"
+
+// shrinkInSubprocess calls reduce in another process. If that fails, the scenario stays as it is.
+func (c *check) shrinkInSubprocess(sc sim.Scenario) (sim.Scenario, *explain.Explanation) {
+	small, why, err := c.askSubprocess(sc)
+	if err != nil {
+		c.t.Logf("The scenario could not be shrunk in a subprocess, which p.Fatalf would not need: %v", err)
+		return sc, nil
+	}
+	return small, why
+}
+
+func (c *check) askSubprocess(sc sim.Scenario) (small sim.Scenario, why *explain.Explanation, err error) {
+	file := filepath.Join(c.t.TempDir(), "scenario.json")
+	binary, err := os.Executable()
+	if err = errors.Join(err, keep(file, sc)); err != nil {
+		return sc, nil, err
+	}
+	limit := shrinkTime(c.t)
+	timeout := 2*limit + time.Minute // to start, and to explain
+	if deadline, ok := c.t.Deadline(); ok {
+		timeout = min(timeout, time.Until(deadline)*3/4)
+	}
+	// The test may have flags of its own. Those of go test would make the child overwrite logs and profiles.
+	var args []string
+	flag.Visit(func(f *flag.Flag) {
+		if !strings.HasPrefix(f.Name, "test.") || f.Name == "test.short" {
+			args = append(args, "-"+f.Name+"="+f.Value.String())
+		}
+	})
+	args = append(args,
+		"-test.run="+pattern(c.t.Name()), "-test.timeout="+timeout.String(), "-rapid.shrinktime="+limit.String())
+	cmd := exec.Command(binary, args...)
+	cmd.Env, cmd.Dir = append(os.Environ(), shrinkVariable+"="+file), home
+	ended := cmd.Run() // always an error, because the test fails there too
+	text, err := os.ReadFile(file + ".why")
+	if err != nil {
+		return sc, nil, errors.Join(ended, err)
+	}
+	if err := json.Unmarshal(text, &why); err != nil {
+		return sc, nil, err
+	}
+	small, err = load(file)
+	return small, why, err
+}
+
+// shrinkForParent calls reduce in that other process, and writes the result to files.
+func (c *check) shrinkForParent(file string) {
+	sc, err := load(file)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	f := c.try(sc)
+	if f == nil || !f.exited {
+		return // a later Check of this test is meant
+	}
+	c.learn()
+	small, why := c.reduce(sc, f)
+	text, err := json.Marshal(why)
+	if err := errors.Join(err, keep(file, small), os.WriteFile(file+".why", text, 0o666)); err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.FailNow()
+}

@@ -1,0 +1,61 @@
+package space
+
+import (
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+)
+
+// A keeper is a Drawer that also decides how much to keep of each deviation that was drawn: 0, 1 or 2 halves.
+// That gives a shrinker a few choices whose simplest value is the calmest.
+type keeper interface {
+	Keep(what string) (halves int64)
+}
+
+// soften takes away what a keeper does not keep, but nothing that the space has set. It comes before withstand,
+// because with other clocks, other faults may be too much.
+func (d *draft) soften(k keeper) {
+	n := &d.sc.Network
+	d.softenPath(k, "requests", &n.Request)
+	d.softenPath(k, "replies", &n.Reply)
+	for i := range d.sc.Clients {
+		d.softenClock(k, d.sc.Clients[i].Name, &d.sc.Clients[i].Clock)
+	}
+	for i := range d.sc.Nodes {
+		d.softenClock(k, d.sc.Nodes[i].Name, &d.sc.Nodes[i].Clock)
+	}
+	if demanded := len(d.sp.always) > 0 || d.sp.pauses != nil; demanded {
+		return
+	}
+	d.sc.Faults = slices.DeleteFunc(d.sc.Faults, func(f scenario.Fault) bool { return k.Keep(f.Kind+" of "+f.On) == 0 })
+	n.Cuts = slices.DeleteFunc(n.Cuts, func(network.Cut) bool { return k.Keep("partition") == 0 })
+	n.Rules = slices.DeleteFunc(n.Rules, func(network.Rule) bool { return k.Keep("fault of a message") == 0 })
+}
+
+func (d *draft) softenPath(k keeper, name string, p *network.Path) {
+	if d.sp.latency == nil && !slices.Contains(d.sp.always, "delay") {
+		switch delay := &p.Delay; k.Keep("latency of " + name) {
+		case 0:
+			*delay = network.Delay{}
+		case 1:
+			delay.Min, delay.Mean, delay.Max = (delay.Min+1)/2, (delay.Mean+1)/2, (delay.Max+1)/2
+		}
+	}
+	if d.sp.loss == nil && len(d.sp.always) == 0 && k.Keep("lost and slow "+name) == 0 {
+		*p = network.Path{Delay: p.Delay}
+	}
+}
+
+func (d *draft) softenClock(k keeper, name string, c *scenario.Clock) {
+	switch k.Keep("clock error of " + name) {
+	case 0:
+		*c = scenario.Clock{}
+	case 1:
+		c.Rate, c.Offset = clock.Drift((c.Rate.Elapsed(1e9)-1e9)/2).Rate(), c.Offset/2
+	}
+	d.sc.Faults = slices.DeleteFunc(d.sc.Faults, func(f scenario.Fault) bool {
+		return f.Kind == "rate" && f.On == name && f.Rate == c.Rate // it would change nothing
+	})
+}
