@@ -7,6 +7,8 @@ import (
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simtest"
 
 	"github.com/alicebob/miniredis/v2"
 	"github.com/jonboulle/clockwork"
@@ -15,37 +17,51 @@ import (
 )
 
 // A lock is trusted for a little less than its TTL, because clocks drift. The drift factor says
-// how much less. Each test here searches for a seed that disproves this. To search longer, add
-// -rapid.checks=100000.
+// how much less. Each test here searches for a scenario that disproves this, and rapid shrinks its clocks and
+// latencies if there is one. To search longer, add -rapid.checks=100000.
 
-// TestNoSeedBreaksTheDriftFactor: if clocks drift no more than the factor allows for, two
+// TestNoScenarioBreaksTheDriftFactor: if clocks drift no more than the factor allows for, two
 // clients never hold the lock at once, however messages are delayed or lost.
-func TestNoSeedBreaksTheDriftFactor(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		seed := rapid.Uint64().Draw(t, "seed")
-		verdict, err := sim.Test(sim.Generate(sim.DriftCovered(), seed))
-		if err != nil || !verdict.OK() {
-			t.Fatalf("%v %v\ngo run ./cmd/replay run drift:%d", err, verdict.Err(), seed)
-		}
+func TestNoScenarioBreaksTheDriftFactor(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		sc := simtest.Scenarios(sim.DriftCovered()).Draw(rt, "scenario")
+		simtest.Run(t, rt, sc, nil)
 	})
 }
 
-// TestMoreDriftBreaksIt: if clocks may drift by up to 20 % more than the factor allows for, a
-// search soon finds a lock that is trusted for too long, wherever it begins.
-func TestMoreDriftBreaksIt(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		first := rapid.Uint64Max(1<<63).Draw(t, "first seed")
-		for seed := first; seed < first+200; seed++ {
-			verdict, err := sim.Test(sim.Generate(sim.DriftWide(), seed))
-			if err != nil {
-				t.Fatal(err)
+// TestDefaultFactorCoversHalfAPercent: with the factor 0.01, a holder may use all of its validity while each
+// clock is within 0.5 % of true time. Raise the bound to see a violation shrunk and explained.
+func TestDefaultFactorCoversHalfAPercent(t *testing.T) {
+	rates := simtest.Rates(5000 * clock.PPM)
+	rapid.Check(t, func(rt *rapid.T) {
+		sc := scenario.Plain(2, 1) // two clients, one server
+		sc.Clients[0].Clock.Rate = rates.Draw(rt, "clock of c1")
+		sc.Nodes[0].Clock.Rate = rates.Draw(rt, "clock of the server")
+		sc.Network = simtest.Networks(5*time.Millisecond, 0.05).Draw(rt, "network")
+		sc.Faults = simtest.Faults(sc, "pause", "death").Draw(rt, "faults")
+		ttl := time.Duration(rapid.IntRange(1, 30).Draw(rt, "TTL in seconds")) * time.Second
+
+		simtest.Run(t, rt, sc, func(p *sim.Process) {
+			if token, err := p.Lock().TryAcquire(p.Context(), "k", ttl); err == nil {
+				p.Sleep(token.Remaining())
 			}
-			if !verdict.OK() {
-				return
-			}
-		}
-		t.Fatal("no promise breaks in 200 seeds")
+		})
 	})
+}
+
+// TestMoreDriftBreaksIt: if clocks may drift by up to 20 % more than the factor allows for, the same
+// generator soon draws a lock that is trusted for too long.
+func TestMoreDriftBreaksIt(t *testing.T) {
+	for seed := range 100 {
+		verdict, err := sim.Test(simtest.Scenarios(sim.DriftWide()).Example(seed))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !verdict.OK() {
+			return
+		}
+	}
+	t.Fatal("no violation in 100 scenarios")
 }
 
 // TestDriftFactorIsTheLimit needs no simulator. A holder's clock runs slow. At the last

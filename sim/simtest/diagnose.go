@@ -119,18 +119,24 @@ func (x *trials) explain(sc sim.Scenario, f *failure) *explain.Explanation {
 	usesLock := hasEvent(f.history, history.Wanted)
 	why := experiment.Work(sc, usesLock && (f.broken != nil || f.lostLock()))
 	if f.broken != nil {
-		x.advise(why, f.broken, usesLock)
+		x.advise(why, f, usesLock)
 	}
 	return why
 }
 
 // advise says what to do about a violation by the code that works under a lock. The advice that why has already is
 // for work that outlasts a lock of p.Lock.
-func (x *trials) advise(why *explain.Explanation, v *sim.Violation, usesLock bool) {
+func (x *trials) advise(why *explain.Explanation, f *failure, usesLock bool) {
+	v := f.broken
+	fenced := slices.ContainsFunc(f.history.All, func(e history.Event) bool {
+		return e.Kind == history.Used && e.At == v.At && e.Value != 0
+	})
 	staleWrite, needsFault := v.Invariant == scenario.StaleWrite, len(why.Causes) > 0
 	switch {
 	case v.Invariant == scenario.WrongOwner:
 		why.Advice = []string{"store a random value in the key, and compare it in the script that deletes or renews it"}
+	case staleWrite && fenced:
+		why.Advice = []string{"give each holder a higher fencing token than the one before, as redlock.WithFencing does"}
 	case staleWrite && v.Lease == nil:
 		why.Advice = []string{"take the lock before you write, and don't write if Acquire returned an error"}
 	case staleWrite && v.Lease.Released:

@@ -51,7 +51,8 @@ func pausedAfterCheck(sc sim.Scenario, h *sim.History, ttls []time.Duration) (_ 
 		return sc, false
 	}
 	choice := space.Seeded(sc.Seed)
-	e := moments[choice.Int("paused write", 0, int64(len(moments)-1))]
+	latest := choice.Int("latest write", 0, int64(len(moments)-1)) // early on, more rivals are still to come
+	e := moments[choice.Int("paused write", 0, latest)]
 	ttl := sc.Lock.TTL
 	if len(ttls) > 0 && !slices.Contains(ttls, time.Duration(ttl)) { // the scenario was not drawn for the code
 		ttl = min(clock.Duration(slices.Min(ttls)), scenario.MaxSpan)

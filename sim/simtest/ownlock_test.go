@@ -166,14 +166,14 @@ func TestBugsFoundWithOneLine(t *testing.T) {
 		want   sim.Invariant
 		report string
 	}{
-		{"writes past its TTL", withSetNX(ttl, writesLate), named, scenario.StaleWrite, "renew it or stop"},
-		{"past a TTL of an hour", withSetNX(time.Hour, writesLate), named, scenario.StaleWrite, "TTL 1h"},
+		{"writes past its TTL", withSetNX(ttl, writesLate), named, scenario.StaleWrite, "fine: the bug is"},
+		{"past a long TTL", withSetNX(20*time.Minute, writesLate), named, scenario.StaleWrite, "TTL 20m"},
 		{"past its TTL on a majority", onMajority(7 * time.Second), named, scenario.StaleWrite, "had the lock"},
 		{"deletes another's key", withSetNX(ttl, deletesBlindly), named, scenario.WrongOwner, "random value"},
 		{"works past its TTL", withSetNX(ttl, worksTooLong), nil, scenario.TwoHolders, "bug is in the clients' code"},
 		{"no fencing", bill, correctness, scenario.StaleWrite, "Try: fence the writes"},
 		{"paused in a section", withSetNX(ttl, worksInTime), correctness, scenario.TwoHolders, "was paused"},
-		{"one token for all", overlapsFenced(func(uint64) uint64 { return 7 }), nil, scenario.StaleWrite, "token, 7"},
+		{"one token for all", overlapsFenced(func(uint64) uint64 { return 7 }), nil, scenario.StaleWrite, "higher"},
 	} {
 		t.Run(bug.name, func(t *testing.T) {
 			t.Parallel()

@@ -8,6 +8,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/explain"
+	"driftlock/sim/network"
 	"driftlock/sim/page"
 	"driftlock/sim/story"
 )
@@ -37,6 +38,9 @@ func (f *failure) report(where string, why *explain.Explanation) string {
 		fmt.Fprintf(&b, "the code failed the test %s (t.Errorf, t.Error or t.Fail)\n\n", where)
 	case f.err != nil:
 		fmt.Fprintf(&b, "the run did not reach its end %s: %v\n\n", where, f.err)
+		if f.history != nil && f.history.Scenario.Network.Request.Delay == (network.Delay{}) {
+			b.WriteString("Requests take no time in this scenario. If the code retries at once, set a latency.\n\n")
+		}
 	}
 	if !f.verdict.OK() {
 		story.Summary(&b, f.history.Scenario, f.verdict, why) // a Builder takes everything

@@ -47,6 +47,7 @@ func Draw(sp Space, by Drawer) scenario.Scenario {
 	d.withstood = sp.withstood == 8 || sp.withstood > 0 && d.happens("withstood", sp.withstood)
 	d.sc = scenario.Scenario{Version: scenario.Version, Name: sp.name, About: sp.about}
 	d.sc.Seed = uint64(d.Int("seed", 0, 1<<62))
+	d.mild = sp.workload && d.happens("mild", 4)
 	d.lock()
 	d.machines()
 	d.clocks()
@@ -68,6 +69,7 @@ type draft struct {
 	Drawer
 	sp         Space
 	withstood  bool // the lock has to withstand this scenario
+	mild       bool // faults are rare in it, so that code gets far enough to show its own bugs
 	sc         scenario.Scenario
 	ttl, trust clock.Duration  // of the lock, and for how long that is trusted
 	other      clock.Duration  // a second TTL, for extensions; 0: none
@@ -81,8 +83,16 @@ func (d *draft) happens(label string, n int64) bool { return d.Int(label, 0, 7) 
 // has reports whether a class of faults is in this scenario. It is in n of 8, unless the space
 // always has it or never does.
 func (d *draft) has(class string, n int64) bool {
-	return slices.Contains(d.sp.classes, class) && !slices.Contains(d.sp.without, class) &&
-		(slices.Contains(d.sp.always, class) || d.happens(class, n))
+	if !slices.Contains(d.sp.classes, class) || slices.Contains(d.sp.without, class) {
+		return false
+	}
+	if slices.Contains(d.sp.always, class) {
+		return true
+	}
+	if d.mild && class != "offset" && !d.happens(class+".mild", 1) {
+		return false
+	}
+	return d.happens(class, n)
 }
 
 // faulty reports whether more can go wrong than in the spaces of drift.
@@ -170,7 +180,11 @@ func (d *draft) machines() {
 		}
 		d.sc.Nodes = append(d.sc.Nodes, scenario.Node{Name: name, Clock: machine(name)})
 	}
-	for i := range d.Int("clients", int64(d.sp.clients[0]), int64(d.sp.clients[1])) {
+	clients := d.Int("clients", int64(d.sp.clients[0]), int64(d.sp.clients[1]))
+	if alone := clients == 1 && d.sp.clients[1] > 1; alone && d.sp.workload && d.happens("rival", 6) {
+		clients = 2
+	}
+	for i := range clients {
 		name := fmt.Sprintf("c%d", i+1)
 		lives := pick(d, name+".lives", "", scenario.Monotonic, scenario.Wall)
 		d.sc.Clients = append(d.sc.Clients, scenario.Client{Name: name, Clock: machine(name), ProgramClock: lives})

@@ -18,6 +18,8 @@ func (d *draft) network() {
 			way.path.Delay = l.delay()
 		} else if delays {
 			way.path.Delay = d.delay(way.name)
+		} else if d.sp.workload { // or time would stand still for code that retries at once
+			way.path.Delay.Min = d.ttl / 10_000
 		}
 		if d.sp.loss != nil {
 			way.path.LossPPM = *d.sp.loss

@@ -159,8 +159,9 @@ func (sp Space) Edit(edit func(*scenario.Scenario)) Space {
 }
 
 // ForWorkload draws scenarios for clients that run code instead of steps. They have no steps, resources, fencing,
-// minimum validity or demand for progress, because the code decides those. One in eight lasts at least a minute,
-// for work that takes many TTLs. simtest.Check calls it for you.
+// minimum validity or demand for progress, because the code decides those. Half of them have few faults, few have a single
+// client, and one in eight lasts at least a minute, for work that takes many TTLs. Messages always take some time,
+// unless Latency says otherwise. simtest.Check calls it for you.
 func (sp Space) ForWorkload() Space {
 	sp.workload = true
 	return sp

@@ -76,6 +76,6 @@ func reportOverlap(c *Checker, early, late *Lease) {
 		other = "other code of " + other
 	}
 	c.broke(v, early.TrustEnds-late.Granted,
-		"%s entered the critical section %q at %v, while %s was in it (from %v to %v)",
-		late.Client, late.Key, late.Granted, other, early.Granted, early.TrustEnds)
+		"%s entered the critical section %q at %v, while %s had been in it since %v",
+		late.Client, late.Key, late.Granted, other, early.Granted)
 }

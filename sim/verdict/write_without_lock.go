@@ -13,7 +13,8 @@ import (
 // if its client did not have the lock, and another client that writes to the same resource
 //
 //   - had the lock at that time, or
-//   - had got the lock later, and had already written.
+//   - had got the lock later, and had already written, or
+//   - had got the lock later, and was still at work: it had not released the lock, and wrote afterwards.
 //
 // A write with a fencing token needs no lock, because the resource compares the tokens. It is stale only if
 // the later holder has written with the same token.
@@ -117,7 +118,7 @@ func latest(c *Checker, w *write, key history.Text) *Lease {
 }
 
 // compareWrites reports a write without the lock if it is stale: another client has the lock, or
-// had got it later and has written. That client writes to the same resource, and no other lock
+// had got it later. That client writes to the same resource, and no other lock
 // keeps the two apart.
 func compareWrites(c *Checker, w *write, writes []write) {
 	for i := range c.Leases {
@@ -136,8 +137,17 @@ func compareWrites(c *Checker, w *write, writes []write) {
 				reportWrite(c, w, l, l.Client+" had the lock then")
 				return
 			}
-			if o.At < w.At && o.lease == l && w.lease != nil && l.Granted >= w.lease.Granted {
-				reportWrite(c, w, l, fmt.Sprintf("%s had got the lock and written to it at %v", l.Client, Near(o.At, 1e9)))
+			if tookOver := o.lease == l && w.lease != nil && l.Granted >= w.lease.Granted; !tookOver {
+				continue
+			}
+			if o.At < w.At {
+				reportWrite(c, w, l, fmt.Sprintf("%s had got the lock and written to it at %v",
+					l.Client, Near(o.At, 1e9)))
+				return
+			}
+			if stillWorks := l.dropped > w.At; stillWorks && !w.fenced() {
+				reportWrite(c, w, l, fmt.Sprintf("%s had got the lock at %v, and wrote to it at %v",
+					l.Client, Near(l.Granted, 1e9), Near(o.At, 1e9)))
 				return
 			}
 		}

@@ -81,7 +81,7 @@ type timer struct {
 	c     *coroutineClient
 	p     *Process
 	f     func()
-	n     int32 // its index in coroutines.timers
+	n     int32  // its index in coroutines.timers
 	times uint32 // how often it was set
 }
 

@@ -47,9 +47,6 @@ type Process struct {
 }
 
 func newProcess(w *World, c *cluster.Client, n int, name string) *Process {
-	if first := c.ID == 0 && n == 0; first {
-		w.nameLockKeys()
-	}
 	p := &Process{w: w, client: c, n: n, name: name}
 	p.ctx, p.end = context.WithCancelCause(clockwork.AddToContext(context.Background(), p.Clock()))
 	p.stream = draw.NewStream(draw.Key(w.Scenario.Seed, draw.ProcessRand, uint64(c.ID), uint64(n), 0))
@@ -121,7 +118,7 @@ func (p *Process) Go(f Workload) {
 // a call after that counts only in a function given to Cleanup. Package simtest then repeats the scenario with
 // a later end, and reports the failure if it recurs before that.
 func (p *Process) Fatalf(format string, args ...any) {
-	if p.ctx.Err() != nil && !p.cleaning().Load() {
+	if p.ctx.Err() != nil && !p.w.cleaning.Load() {
 		if tell := p.w.rules.OnLateFailure; tell != nil {
 			tell(p.TrueTime())
 		}
@@ -151,16 +148,7 @@ func (p *Process) Shared(name string, make func() any) any {
 func (p *Process) Cleanup(f func()) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
-	p.cleanups = append(p.cleanups, func() {
-		p.cleaning().Store(true)
-		defer p.cleaning().Store(false)
-		f()
-	})
-}
-
-// cleaning returns the flag that is set while a function given to Cleanup runs, of whichever process.
-func (p *Process) cleaning() *atomic.Bool {
-	return p.Shared("sim: cleaning", func() any { return new(atomic.Bool) }).(*atomic.Bool)
+	p.cleanups = append(p.cleanups, f)
 }
 
 // Rand returns a random number from 0 to below-1. The nth number for a label depends only on the seed,

@@ -2,14 +2,15 @@
 package world
 
 import (
-	"driftlock/redlock"
-	"driftlock/sim/cluster"
-	"driftlock/sim/internal/rules"
-	"driftlock/sim/queue"
 	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"driftlock/redlock"
+	"driftlock/sim/cluster"
+	"driftlock/sim/internal/rules"
+	"driftlock/sim/queue"
 )
 
 // A World is a cluster and the processes that run on its clients.
@@ -18,7 +19,7 @@ type World struct {
 	driver    Driver
 	processes [][]*Process // of each client
 	over      bool         // the contexts have ended
-	cleaning  bool         // the functions given to Cleanup run
+	cleaning  atomic.Bool  // the functions given to Cleanup run
 	failure   *Panic
 	stopped   bool                            // the run ends early: a process has failed, say
 	locker    func(p *Process) redlock.Locker // the user's own lock, if any
@@ -35,9 +36,10 @@ type World struct {
 // reset makes the world ready for a run with at most so many events.
 func (w *World) reset(most int) {
 	w.Cluster.Reset()
+	w.cleaning.Store(false)
 	w.History.Most = most
 	w.limits.turns = 0
-	w.over, w.cleaning, w.stopped, w.failure, w.shared = false, false, false, nil, nil
+	w.over, w.stopped, w.failure, w.shared = false, false, nil, nil
 	w.processes = make([][]*Process, len(w.Scenario.Clients))
 }
 
@@ -62,6 +64,7 @@ func (w *World) begin(c *cluster.Client, name string, work Workload) {
 // loop takes one event after another until nothing is left to do or the time is up.
 func (w *World) loop(work func(client string) Workload) {
 	defer w.finish()
+	w.nameLockKeys()
 	for i, c := range w.Scenario.Clients {
 		w.begin(w.Clients[i], c.Name, work(c.Name))
 	}
@@ -111,7 +114,8 @@ func (w *World) endContexts() {
 
 // cleanUp calls the functions that were registered with Process.Cleanup.
 func (w *World) cleanUp() {
-	w.cleaning = true
+	w.cleaning.Store(true)
+	defer w.cleaning.Store(false) // code that wakes up later is no cleanup
 	for _, p := range slices.Concat(w.processes...) {
 		for _, f := range slices.Backward(p.cleanups) {
 			w.Do(p.client, p, f, func(end func()) { end() }) // nobody else uses the world now
