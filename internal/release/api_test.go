@@ -14,11 +14,16 @@ import (
 // importable are the folders of the modules that users import.
 var importable = []string{".", "redlock/otel"}
 
+// behindAlias are names that apidiff takes for changed because their type is an alias now. Callers compile as
+// before, which testdata/programs/1258cc0/protocol checks for each.
+var behindAlias = []string{"./sim/bubble.In", "./sim/bubble.Keys", "./sim/bubble.Protocol", "./sim/simredis.New"}
+
 func TestExportedNames(t *testing.T) {
 	eachRelease(t, func(t *testing.T, released tree) {
 		for _, dir := range importable {
 			for _, change := range apidiff.ModuleChanges(released.api(t, dir), current.api(t, dir)).Changes {
-				if !change.Compatible {
+				name, _, _ := strings.Cut(change.Message, ": changed from ")
+				if !change.Compatible && !slices.Contains(behindAlias, name) {
 					t.Error(change.Message)
 				}
 			}
