@@ -54,24 +54,37 @@ type Driver interface {
 // Of returns the client of a process, and its number there.
 func (w *World) Of(p *Process) (*cluster.Client, int) { return p.client, p.n }
 
+// A supervisor is a Driver that takes part in Do. Both methods are called on the goroutine of the code.
+type supervisor interface {
+	Begins(c *cluster.Client, p *Process)
+	Excused() bool // reports whether it is no failure that the code did not return
+}
+
 // Do runs f, which is code of a client. P is its process, or nil if f belongs to a timer or to
-// the client's transport. If f panics or ends its goroutine, the run ends. Then Do calls then
-// with a function that tells the world that f has ended. The driver must call that function
-// when nobody else uses the world.
-func (w *World) Do(c *cluster.Client, p *Process, f func(), then func(func())) {
+// the client's transport. If f panics or ends its goroutine, the run ends. How f ended is recorded
+// through serialize, which must give exclusive access to the world.
+func (w *World) Do(c *cluster.Client, p *Process, f func(), serialize func(func())) {
+	driver, supervised := w.driver.(supervisor)
+	if supervised {
+		driver.Begins(c, p)
+	}
 	returned := false
 	defer func() {
-		var stack []byte
 		v := recover()
+		if returned || supervised && driver.Excused() {
+			serialize(c.End)
+			return
+		}
+		var stack []byte
 		if v != nil {
 			stack = debug.Stack()
 		}
-		then(func() {
+		serialize(func() {
 			c.End()
 			if v != nil {
 				w.Failed(c, p, v, stack)
 			}
-			w.stopped = w.stopped || !returned && !w.History.Closed
+			w.stopped = w.stopped || !w.History.Closed
 		})
 	}()
 	f()

@@ -1,0 +1,117 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+
+	"driftlock/internal/machines/overlay"
+	"driftlock/internal/shell"
+
+	"github.com/spf13/cobra"
+)
+
+func testCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "test [arguments of go test]",
+		Short: "Run go test with drifting clocks and repeatable runs for unmodified code",
+		Long: `test runs "go test" with a build overlay of the standard library. In tests that use
+package simtest, all code then runs on its simulated machine, dependencies included:
+package time shows that machine's clocks, a pause or crash stops its goroutines, net.Dial
+reaches the simulated servers, and the seed decides goroutine order and randomness.
+
+The Go installation is not changed. The first run compiles the standard library and your
+dependencies again. The overlay is kept in the user's cache folder, or in DRIFTLOCK_CACHE.
+
+The exit status is that of "go test".`,
+		Example: `  replay test ./...
+  replay test -race -run TestWorker ./worker -rapid.checks=10000
+  (eval "$(replay test --env)"; dlv test ./worker)`,
+		DisableFlagParsing:    true,
+		DisableFlagsInUseLine: true,
+		RunE:                  runGoTest,
+	}
+	cmd.Flags().Bool("env", false, "print the environment with which an editor or delve builds the same way")
+	return cmd
+}
+
+func runGoTest(cmd *cobra.Command, args []string) error {
+	dir, args := cutDirectory(args)
+	switch {
+	case hasGoFlag(args, "h"), hasGoFlag(args, "help"):
+		return cmd.Help()
+	case hasGoFlag(args, "overlay"):
+		return overlay.ErrOtherOverlay
+	}
+	build, err := overlay.Prepare(dir)
+	if err != nil {
+		return err
+	}
+	if len(args) > 0 && hasGoFlag(args[:1], "env") {
+		if len(args) > 1 {
+			return fmt.Errorf("--env runs no test, so leave out %s", shell.Join(args[1:]...))
+		}
+		return printExports(cmd.OutOrStdout(), build.Environment())
+	}
+	test := build.Command("test", args...)
+	test.Dir = dir
+	test.Stdin, test.Stdout, test.Stderr = os.Stdin, cmd.OutOrStdout(), cmd.ErrOrStderr()
+	return runWithSignals(test)
+}
+
+// cutDirectory takes off the flag -C, which the go command allows only in first place.
+func cutDirectory(args []string) (dir string, rest []string) {
+	if len(args) == 0 || !hasGoFlag(args[:1], "C") {
+		return "", args
+	}
+	if _, dir, ok := strings.Cut(args[0], "="); ok {
+		return dir, args[1:]
+	}
+	if len(args) == 1 {
+		return "", args // the go command says what is missing
+	}
+	return args[1], args[2:]
+}
+
+// hasGoFlag reports whether the go command gets a flag. What follows -args is for the test binary.
+func hasGoFlag(args []string, name string) bool {
+	if i := slices.Index(args, "-args"); i >= 0 {
+		args = args[:i]
+	}
+	return slices.ContainsFunc(args, func(arg string) bool {
+		flag, _, _ := strings.Cut(arg, "=")
+		return flag == "-"+name || flag == "--"+name
+	})
+}
+
+func printExports(w io.Writer, env []string) error {
+	for _, setting := range env {
+		name, value, _ := strings.Cut(setting, "=")
+		if _, err := fmt.Fprintf(w, "export %s=%s\n", name, shell.Quote(value)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runWithSignals runs a command, and passes on the signals that would end this program before it.
+func runWithSignals(cmd *exec.Cmd) error {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)
+	defer close(signals)
+	defer signal.Stop(signals)
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	go func() {
+		for s := range signals {
+			cmd.Process.Signal(s) // it may have ended
+		}
+	}()
+	return cmd.Wait()
+}

@@ -1,0 +1,158 @@
+package overlay
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A Build says how to run the go command so that it builds with machines.
+type Build struct {
+	Go      string   // the go command
+	Flag    string   // -overlay=FILE
+	Env     []string // what a downloaded toolchain needs besides; empty for any other
+	goflags string   // the user's
+}
+
+// A toolchain is what "go env" says.
+type toolchain struct{ GOROOT, GOVERSION, GOMODCACHE, GOFLAGS string }
+
+// Prepare writes the overlay for the toolchain that the go command chooses in dir.
+func Prepare(dir string) (*Build, error) {
+	tools, err := findToolchain(dir)
+	if err != nil {
+		return nil, err
+	}
+	version, err := tools.release()
+	if err != nil {
+		return nil, err
+	}
+	files, err := generate(tools.GOROOT, version, func(int) string { return "true" })
+	if err != nil {
+		return nil, fmt.Errorf("the source of %s in %s is not as expected; update Driftlock, or choose another Go: %w",
+			tools.GOVERSION, tools.GOROOT, err)
+	}
+	return tools.build(files)
+}
+
+// Command returns a go command, such as "test", that builds with machines.
+func (b *Build) Command(verb string, args ...string) *exec.Cmd {
+	cmd := exec.Command(b.Go, append([]string{verb, b.Flag}, args...)...)
+	cmd.Env = append(os.Environ(), b.Env...)
+	return cmd
+}
+
+// Environment returns the variables with which every go command builds with machines.
+func (b *Build) Environment() []string {
+	flag := b.Flag
+	if strings.ContainsAny(flag, " \t") {
+		flag = `"` + flag + `"`
+	}
+	flags := b.goflags
+	if !strings.Contains(flags, flag) {
+		flags = strings.TrimSpace(flags + " " + flag)
+	}
+	return append([]string{"GOFLAGS=" + flags}, b.Env...)
+}
+
+func findToolchain(dir string) (tools toolchain, err error) {
+	var stderr strings.Builder
+	cmd := exec.Command("go", "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE", "GOFLAGS")
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return tools, fmt.Errorf("go env: %w %s", err, strings.TrimSpace(stderr.String()))
+	}
+	err = json.Unmarshal(out, &tools)
+	return tools, err
+}
+
+// release returns "go1.26" for go1.26.8, or an error if the edits are not tested with that release.
+func (t toolchain) release() (string, error) {
+	version := regexp.MustCompile(`^go\d+\.\d+`).FindString(t.GOVERSION)
+	if !slices.Contains(versions, version) {
+		return "", fmt.Errorf("machines work with %s, and this is %s: update Driftlock, "+
+			`choose one of those with GOTOOLCHAIN, or use "go test", in which package time does not drift`,
+			strings.Join(versions, " and "), t.GOVERSION)
+	}
+	return version, nil
+}
+
+func (t toolchain) build(files sources) (*Build, error) {
+	cache, err := cacheDir()
+	if err != nil {
+		return nil, err
+	}
+	if strings.Contains(t.GOFLAGS, "-overlay=") && !strings.Contains(t.GOFLAGS, "-overlay="+cache) {
+		return nil, fmt.Errorf("GOFLAGS is %q: %w", t.GOFLAGS, ErrOtherOverlay)
+	}
+	b := &Build{Go: "go", goflags: t.GOFLAGS}
+	goroot := t.GOROOT
+	if inside, err := filepath.Rel(t.GOMODCACHE, goroot); err == nil && filepath.IsLocal(inside) {
+		if goroot, err = alias(cache, goroot); err != nil {
+			return nil, err
+		}
+		bin := filepath.Join(goroot, "bin")
+		b.Go = filepath.Join(bin, "go")
+		b.Env = []string{
+			"GOROOT=" + goroot,
+			"GOTOOLCHAIN=local",
+			"PATH=" + bin + string(filepath.ListSeparator) + os.Getenv("PATH"),
+		}
+	}
+	file, err := files.write(cache, goroot)
+	if err != nil {
+		return nil, fmt.Errorf("%w: set DRIFTLOCK_CACHE to a folder that you may write to", err)
+	}
+	b.Flag = "-overlay=" + file
+	return b, nil
+}
+
+// ErrOtherOverlay means that the user has an overlay of their own.
+var ErrOtherOverlay = errors.New("machines need the flag -overlay, and the go command takes only one: leave yours out")
+
+func cacheDir() (string, error) {
+	if dir := os.Getenv("DRIFTLOCK_CACHE"); dir != "" {
+		return filepath.Abs(dir)
+	}
+	dir, err := os.UserCacheDir()
+	if err != nil {
+		return "", fmt.Errorf("%w: set DRIFTLOCK_CACHE to a folder for the overlay", err)
+	}
+	return filepath.Join(dir, "driftlock", "machines"), nil
+}
+
+// alias gives a downloaded toolchain a path outside the module cache, in which overlays do not apply.
+// It is a symbolic link, or a copy on systems that have none.
+func alias(cache, goroot string) (string, error) {
+	name := filepath.Join(cache, fmt.Sprintf("goroot-%.8x", sha256.Sum256([]byte(goroot))))
+	exists := func() bool {
+		_, err := os.Stat(name)
+		return err == nil
+	}
+	if err := os.MkdirAll(cache, 0o777); err != nil {
+		return "", err
+	}
+	if os.Symlink(goroot, name) == nil || exists() {
+		return name, nil
+	}
+	temp, err := os.MkdirTemp(cache, "new-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(temp)
+	if err := os.CopyFS(temp, os.DirFS(goroot)); err != nil {
+		return "", err
+	}
+	if err := os.Rename(temp, name); err != nil && !exists() {
+		return "", err
+	}
+	return name, nil
+}

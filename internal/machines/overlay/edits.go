@@ -1,0 +1,244 @@
+package overlay
+
+import "slices"
+
+// versions lists the releases of Go with which the edits are tested.
+var versions = []string{"go1.26", "go1.27"}
+
+// A purpose is a group of edits with one reason.
+type purpose struct {
+	reason string
+	test   string // in package machines; it fails if any one of the edits is switched off
+	edits  []edit
+}
+
+// An edit replaces text that occurs exactly once in a file of the standard library. It adds no line, so
+// stack traces and debuggers still match the installed source.
+type edit struct {
+	file string // under GOROOT/src
+	at   string // "..." matches as little of a line as it can
+	with string // @ stands for the text at, and $on for a condition that only the test of the edits makes false
+}
+
+// field adds a field to a struct. Nothing compiles without it, so it has no switch.
+func field(file, after, declaration string) edit { return edit{file, after, "@; " + declaration} }
+
+// after runs code after a statement, or at the beginning of a block.
+func after(file, at, condition, code string) edit {
+	return edit{file, at, "@; if $on && " + condition + " { " + code + " };"}
+}
+
+// before runs code before a statement.
+func before(file, at, condition, code string) edit {
+	return edit{file, at, "if $on && " + condition + " { " + code + " }; @"}
+}
+
+// entry runs code at the beginning of a function that is called on a machine.
+func entry(file, function, code string) edit {
+	return after(file, "\nfunc "+function+"(...{", "onMachine()", code)
+}
+
+// stream makes a package draw from a stream of the machine where it would ask the runtime.
+func stream(file, name string) edit {
+	return edit{file, "runtime_rand runtime.rand\nfunc runtime_rand() uint64",
+		"systemRand runtime.rand\nfunc systemRand() uint64; func runtime_rand() uint64 { " +
+			"if $on && onMachine() { return machineDraw(" + name + ") }; return systemRand() }"}
+}
+
+// tryLock wraps a method such as TryLock, whose receiver is called name.
+func tryLock(file, name, receiverType, method, shared string) edit {
+	head, inner := "func ("+name+" *"+receiverType+") ", name+".real"+method
+	return edit{file, head + method + "() bool {",
+		"@ if $on && onMachine() { return tryOnMachine(" + name + ".key(), " + shared + ", " + inner + ") }; " +
+			"return " + inner + "() }; " + head + "real" + method + "() bool {"}
+}
+
+// purposes returns all edits for a release of Go.
+func purposes(version string) []purpose {
+	return slices.Concat(scheduling(), clocks(), synchronization(), randomness(version), isolation())
+}
+
+func scheduling() []purpose {
+	const proc = "runtime/proc.go"
+	return []purpose{{
+		"A goroutine belongs to the machine that started it, and runs only when the scheduler resumes it.",
+		"TestOneGoroutineAtATime", []edit{
+			field("runtime/runtime2.go", "bubble  *synctestBubble", "sim machineState"),
+			field("runtime/synctest.go", "timers  timers", "sim *simulation"),
+			after(proc, "newg.bubble = callergp.bubble", "newg.inheritMachine(callergp) && !parked",
+				"parked, waitreason = true, waitReasonSleep"),
+			after(proc, "newg := newproc1(fn, gp, pc, false, waitReasonZero)", "newg.sim.process != nil",
+				"newg.bubble.sim.hold(newg); return"),
+			after(proc, "\nfunc ready(...{", "machineReady(gp)", "return"),
+			after(proc, "\tgp.bubble = nil", "gp.sim.process != nil", "gp.sim = machineState{}"),
+		},
+	}, {
+		"A goroutine that spins lets others run, and time pass.",
+		"TestGosched", []edit{entry(proc, "Gosched", "if machineGosched() { return }")},
+	}, {
+		"A goroutine that polls lets others run, and is reported if it never blocks.",
+		"TestPolling", []edit{
+			entry("runtime/select.go", "selectgo", "machinePoll()"),
+			entry("runtime/chan.go", "selectnbrecv", "machinePoll()"),
+			entry("runtime/chan.go", "selectnbsend", "machinePoll()"),
+		},
+	}, {
+		"Time passes while a goroutine waits for a signal on a channel that is older than the run.",
+		"TestGlobalSignals", []edit{entry(proc, "gopark", "reason = machineWaitReason(reason)")},
+	}, {
+		"A panic fails the run, not the test binary.",
+		"TestPanic", []edit{before("runtime/panic.go", "preprintpanics(&p)", "onMachine()", "machinePanicked(e)")},
+	}, {
+		"Libraries size their pools by the number of processors.",
+		"TestProcessors", []edit{
+			entry("runtime/debug.go", "GOMAXPROCS", "return machineProcessors"),
+			entry("runtime/debug.go", "NumCPU", "return machineProcessors"),
+		},
+	}}
+}
+
+func clocks() []purpose {
+	const file, owned = "runtime/time.go", "t.process != nil"
+	return []purpose{{
+		"Package time reads the machine's clocks, whenever the test binary started.",
+		"TestReadings", []edit{
+			entry(file, "time_runtimeNow", "return machineNow()"),
+			after("time/time.go", "mono -= startNano", "onMachine()", "mono += startNano"),
+		},
+	}, {
+		"A timer counts in the monotonic clock of its machine, and fires on that machine.",
+		"TestTimers", []edit{
+			field(file, "\tperiod int64", "process *machineProcess"),
+			after(file, "\nfunc (t *timer) modify(...{", "t.isFake", "when = t.onMachineClock(when)"),
+			after(file, "\nfunc (t *timer) maybeAdd(...{", owned, "t.process.addTimer(t); return"),
+			// Only the scheduler fires timers from the heap, even those that are due at once.
+			{file, "when <= bubble.now", "@ && !($on && " + owned + ")"},
+			after(file, "now = getg().bubble.now", owned, "now = t.process.mono"),
+			after(file, "gp.bubble = bubble", "true", "gp.sim.process = t.process"),
+		},
+	}}
+}
+
+func synchronization() []purpose {
+	const mutex, rw, pool = "sync/mutex.go", "sync/rwmutex.go", "sync/pool.go"
+	return []purpose{{
+		"Time passes while a goroutine waits for a mutex that another of the simulation holds.",
+		"TestMutexes", []edit{
+			entry(mutex, "(m *Mutex) Lock", "machineClaim(m.key(), false, true)"),
+			entry(mutex, "(m *Mutex) Unlock", "machineRelease(m.key())"),
+			entry(rw, "(rw *RWMutex) Lock", "machineClaim(rw.key(), false, true)"),
+			entry(rw, "(rw *RWMutex) Unlock", "machineRelease(rw.key())"),
+			entry(rw, "(rw *RWMutex) RLock", "machineClaim(rw.key(), true, true)"),
+			entry(rw, "(rw *RWMutex) RUnlock", "machineRelease(rw.key())"),
+			tryLock(mutex, "m", "Mutex", "TryLock", "false"),
+			tryLock(rw, "rw", "RWMutex", "TryLock", "false"),
+			tryLock(rw, "rw", "RWMutex", "TryRLock", "true"),
+		},
+	}, {
+		"A pool carries no timer or channel from one machine or run to another.",
+		"TestPool", []edit{
+			entry(pool, "(p *Pool) Put", "machinePoolPut(unsafe.Pointer(p), x); return"),
+			entry(pool, "(p *Pool) Get", "return machinePoolGet(unsafe.Pointer(p), p.New)"),
+		},
+	}}
+}
+
+func randomness(version string) []purpose {
+	const random, context = "runtime/rand.go", "context/context.go"
+	hashKeys, maphash := "internal/runtime/maps/runtime_alg.go", "hash/maphash/maphash.go"
+	if version == "go1.26" {
+		hashKeys, maphash = "runtime/alg.go", "hash/maphash/maphash_runtime.go"
+	}
+	return []purpose{{
+		"The seed decides selects and random numbers.",
+		"TestSeedDecides", []edit{
+			after("runtime/select.go", "j := cheaprandn(uint32(norder + 1))", "onMachine()",
+				"j = uint32(machineDraw(streamSelect) % uint64(norder+1))"),
+			stream("math/rand/rand.go", "streamMath"),
+			stream("math/rand/v2/rand.go", "streamMath"),
+			stream(maphash, "streamHashes"),
+			stream("os/tempfile.go", "streamFiles"),
+			entry("crypto/internal/sysrand/rand.go", "Read",
+				"for i := range b { b[i] = byte(machineDraw(streamCrypto)) }; return"),
+			entry(random, "legacy_fastrand", "return uint32(machineDraw(streamHashes))"),
+			entry(random, "legacy_fastrandn", "return uint32(machineDraw(streamHashes) >> 32 * uint64(n) >> 32)"),
+			entry(random, "legacy_fastrand64", "return machineDraw(streamHashes)"),
+		},
+	}, {
+		"The seed decides where an iteration over a map begins.",
+		"TestSeedDecides", []edit{
+			after("internal/runtime/maps/table.go", "it.dirOffset = rand()", "true",
+				"it.entryOffset = machineMapOffset(); it.dirOffset = it.entryOffset >> 32"),
+		},
+	}, {
+		"A map has the same layout in every process, also if it is older than the run.",
+		"TestSameInAnotherProcess", []edit{
+			after(hashKeys, "key[i] = bootstrapRand()", "true", "key[i] = machineMix(0, uint64(i))"),
+			after(hashKeys, "hashkey[i] = uintptr(bootstrapRand())", "true",
+				"hashkey[i] = uintptr(machineMix(0, uint64(i)))"),
+			after(random, "\nfunc maps_rand(...{", "true", "return machineHashSeed"),
+			entry(random, "rand", "return machineHashSeed"), // the compiler seeds maps on the stack with it
+			after("internal/sync/hashtriemap.go", "ht.seed = uintptr(runtime_rand())", "true", "ht.seed = 1"),
+		},
+	}, {
+		"A context keeps its children in a map with pointer keys, but must cancel them in a repeatable order.",
+		"TestContextOrder", []edit{
+			field(context, "children map[canceler]struct{}", "born uint64"),
+			after(context, "\nfunc (c *cancelCtx) propagateCancel(...{", "true", "c.born = births.Add(1)"),
+			{context, "child := range c.children", "_, child := range inOrder(c.children, $on)"},
+		},
+	}}
+}
+
+func isolation() []purpose {
+	const (
+		lookup = "net/lookup.go"
+		opens  = `machineUnsupported(mode + " on a real " + net + " socket")`
+		uses   = `machineUnsupported("a real socket that was opened outside the run")`
+	)
+	return []purpose{{
+		"A machine dials the simulated network.",
+		"TestDial", []edit{
+			entry("net/dial.go", "(d *Dialer) DialContext", "return d.dialOnMachine(ctx, network, address)"),
+		},
+	}, {
+		"A machine asks no real resolver.",
+		"TestResolver", []edit{
+			entry(lookup, "(r *Resolver) lookupIPAddr", "return lookupIPOnMachine(host)"),
+			entry(lookup, "(r *Resolver) LookupHost", "return lookupHostOnMachine(host)"),
+			entry(lookup, "(r *Resolver) LookupCNAME", `return "", noSimulatedRecord(host)`),
+			entry(lookup, "(r *Resolver) LookupSRV", `return "", nil, noSimulatedRecord(name)`),
+			entry(lookup, "(r *Resolver) LookupMX", "return nil, noSimulatedRecord(name)"),
+			entry(lookup, "(r *Resolver) LookupNS", "return nil, noSimulatedRecord(name)"),
+			entry(lookup, "(r *Resolver) LookupTXT", "return nil, noSimulatedRecord(name)"),
+			entry(lookup, "(r *Resolver) LookupAddr", "return nil, noSimulatedRecord(addr)"),
+		},
+	}, {
+		"Every other way to a socket is a limit of the simulator.",
+		"TestRealSockets", []edit{
+			entry("net/ipsock_posix.go", "internetSocket", opens),
+			entry("net/unixsock_posix.go", "unixSocket", opens),
+			entry("net/net.go", "(c *conn) ok", uses),
+			entry("net/tcpsock_posix.go", "(ln *TCPListener) ok", uses),
+			entry("net/unixsock.go", "(ln *UnixListener) ok", uses),
+			// Other domains stay open: net.Interfaces needs one.
+			entry("syscall/syscall_unix.go", "Socket",
+				`if domain == AF_INET || domain == AF_INET6 || domain == AF_UNIX { machineUnsupported("syscall.Socket") }`),
+		},
+	}, {
+		"Signals and finalizers come from outside the bubble, and would crash the test binary on its channels.",
+		"TestNoSignalsOrFinalizers", []edit{
+			entry("os/signal/signal.go", "Notify", "return"),
+			entry("runtime/mfinal.go", "SetFinalizer", "if finalizer != nil { return }"),
+		},
+	}, {
+		"Services tell their instances apart by host name and process ID.",
+		"TestIdentity", []edit{
+			entry("os/sys.go", "Hostname", "return machineHost().(interface{ Hostname() string }).Hostname(), nil"),
+			entry("os/exec.go", "Getpid", "return machineHost().(interface{ Getpid() int }).Getpid()"),
+		},
+	}, {
+		"C code has its own clocks, threads and sockets.",
+		"TestCgo", []edit{entry("runtime/cgocall.go", "cgocall", `if cgocallIsForC { machineUnsupported("cgo") }`)},
+	}}
+}

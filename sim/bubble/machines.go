@@ -1,0 +1,175 @@
+package bubble
+
+import (
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"slices"
+
+	"driftlock/internal/machines"
+	"driftlock/sim/cluster"
+	"driftlock/sim/draw"
+	"driftlock/sim/queue"
+	"driftlock/sim/scenario"
+	"driftlock/sim/world"
+)
+
+// A fleet has the machines of a run, in a binary that "replay test" has built.
+type fleet struct {
+	*machines.Scheduler
+	clients  []*machines.Machine
+	cleaners []*machines.Machine // run the functions given to Cleanup, also for a client that has crashed
+	unwinds  bool                // the run is over, and even crashed machines run, so that their goroutines end
+	abort    error               // why the run ended early
+}
+
+// newFleet returns nil in an ordinary build.
+func (d *driver) newFleet() *fleet {
+	if !machines.Enabled() {
+		return nil
+	}
+	f := &fleet{Scheduler: machines.New(d.w.Scenario.Seed)}
+	for _, c := range d.w.Clients[:len(d.w.Scenario.Clients)] {
+		f.clients = append(f.clients, f.Add(machines.Config{
+			Name:    c.Conf.Name,
+			Seed:    draw.Key(d.w.Scenario.Seed, draw.ProcessRand, uint64(c.ID), 0, 1),
+			Wall:    &c.Wall,
+			Mono:    c.Clock(scenario.Monotonic),
+			Boot:    &c.Boot,
+			NextRun: func(now int64) int64 { return d.nextRun(c, now) },
+		}))
+	}
+	return f
+}
+
+// runMachines is runCode for machines. Turns of the stages beforeGoroutines come first, then runnable
+// goroutines, then the other turns, and last the timers of package time.
+func (d *driver) runMachines(now int64, next queue.Event) bool {
+	d.abortOnError()
+	if d.runTurn(now, next, beforeGoroutines) {
+		return true
+	}
+	if d.fleet.Step() {
+		d.settle()
+		d.abortOnError()
+		return true
+	}
+	return d.runTurn(now, next, anyStage) || precedes(sleeperWakes, now, next) && d.fleet.FireTimers()
+}
+
+// beforeGoroutines lets what a goroutine has left to Later precede its next step, and all processes
+// compete from their first step on.
+func beforeGoroutines(stage uint8) bool { return stage == codeRuns || stage == processStarts }
+
+// advanceMachines lets time pass until an instant, or until a machine has something to do.
+func (d *driver) advanceMachines(until int64) {
+	if !d.w.History.Closed {
+		d.fleet.CheckMutexes()
+		d.abortOnError()
+	}
+	until = min(until, d.fleet.Next())
+	d.fleet.Advance(until)
+	d.w.Advance(until)
+}
+
+// cleanUpOnMachines starts cleanUp, and lets crashed machines run only when it has ended or waits. So a
+// function given to Cleanup sees nothing that they did not do before their crash.
+func (d *driver) cleanUpOnMachines(cleanUp func()) {
+	f := d.fleet
+	for _, m := range f.clients {
+		config := m.Config
+		config.Seed = ^config.Seed
+		config.NextRun = func(now int64) int64 { return now }
+		f.cleaners = append(f.cleaners, f.Add(config))
+	}
+	if len(f.cleaners) > 0 {
+		f.cleaners[0].Go(process{d, d.w.Clients[0], nil}, func() {
+			f.Acquire()
+			cleanUp()
+		})
+	}
+	d.run(d.Now())
+	f.unwinds = true
+}
+
+// Begins is called by World.Do. All functions given to Cleanup share a goroutine, which moves from client
+// to client.
+func (d *driver) Begins(c *cluster.Client, p *world.Process) {
+	if m := machines.Current(); m != nil && m != d.fleet.clients[c.ID] {
+		d.fleet.cleaners[c.ID].Join(process{d, c, p})
+	}
+}
+
+// Excused reports whether a failure of the calling goroutine does not count: it follows from a limit of
+// the simulator, or its machine has crashed and only unwinds.
+func (d *driver) Excused() bool {
+	m := machines.Current()
+	if m == nil {
+		return false
+	}
+	d.fleet.Acquire()
+	return d.fleet.Err() != nil || d.stoppedForGood(m)
+}
+
+func (d *driver) stoppedForGood(m *machines.Machine) bool {
+	i := slices.Index(d.fleet.clients, m)
+	return i >= 0 && d.w.Clients[i].NextRun(d.Now()) == scenario.Never
+}
+
+// aborted is the panic with which Until leaves the loop of the world.
+type aborted struct{}
+
+// abortOnError ends a run that cannot be judged any more.
+func (d *driver) abortOnError() {
+	if err := d.fleet.Err(); err != nil && !d.w.History.Closed {
+		d.fleet.abort = err
+		panic(aborted{})
+	}
+}
+
+// untilAborted calls loop.
+func untilAborted(loop func()) {
+	defer func() {
+		if v := recover(); v != nil && v != (aborted{}) {
+			panic(v)
+		}
+	}()
+	loop()
+}
+
+// fleetError returns the error of a run on machines. Left says whether the bubble still has goroutines.
+func (d *driver) fleetError(left bool) error {
+	f := d.fleet
+	if errors.Is(f.Err(), machines.ErrLimit) {
+		return f.Err()
+	}
+	if f.abort != nil {
+		return fmt.Errorf("%w: %w", world.ErrTooLong, f.abort)
+	}
+	if !left {
+		return nil
+	}
+	// A crash ends a real program whatever its goroutines wait for.
+	if stacks := f.Left(func(m *machines.Machine) bool { return !d.stoppedForGood(m) }); stacks != "" {
+		return leftError(stacks)
+	}
+	return nil
+}
+
+// A process implements machines.Process.
+type process struct {
+	d      *driver
+	client *cluster.Client
+	p      *world.Process // nil: the client's transport, which does not dial
+}
+
+// Panicked implements machines.Process.
+func (p process) Panicked(value any) { p.d.fail(p.client, p.p, value) }
+
+// fail ends the run because of the calling goroutine.
+func (d *driver) fail(c *cluster.Client, p *world.Process, why any) {
+	if !d.Excused() {
+		stack := debug.Stack()
+		d.atRest(func() { d.w.Failed(c, p, why, stack) })
+	}
+}

@@ -1,0 +1,175 @@
+package bubble
+
+import (
+	"container/heap"
+	"time"
+
+	"driftlock/sim/machine"
+	"driftlock/sim/world"
+)
+
+// A timer fires at the true time at which the client's clock will have counted enough, which is known
+// in advance. Until then it is in the driver's heap, and then it waits for a turn.
+type timer struct {
+	clock
+	f  func()         // it calls f, or sends on ch
+	ch chan time.Time // has room for one
+
+	// The driver's mutex guards the rest.
+	period  time.Duration // 0: it is no ticker
+	nth     int64         // see turn; 0: it is not set
+	reading int64         // of the client's clock, at which it fires
+	due     int64         // the true time of that
+	index   int           // in the heap, or -1
+}
+
+func (k clock) newTimer(d, period time.Duration, f func()) *timer {
+	t := &timer{clock: k, f: f, index: -1}
+	if f == nil {
+		t.ch = make(chan time.Time, 1)
+	}
+	t.reset(d, period)
+	return t
+}
+
+// Chan implements clockwork.Timer.
+func (t *timer) Chan() <-chan time.Time { return t.ch }
+
+// Stop implements clockwork.Timer.
+func (t *timer) Stop() bool {
+	t.d.mu.Lock()
+	defer t.d.mu.Unlock()
+	return t.stop()
+}
+
+// Reset implements clockwork.Timer.
+func (t *timer) Reset(d time.Duration) bool { return t.reset(d, 0) }
+
+func (t *timer) reset(d, period time.Duration) (pending bool) {
+	now := t.d.Now()
+	t.d.mu.Lock()
+	defer t.d.mu.Unlock()
+	pending = t.stop()
+	t.period = period
+	t.set(now, machine.Later(t.client.Reading(now), d))
+	return pending
+}
+
+// stop reports whether the timer was pending. As in package time, it is until its time has been received.
+func (t *timer) stop() (pending bool) {
+	if pending = t.nth != 0; pending {
+		t.nth = 0
+		if t.keepsRunAlive() {
+			t.d.onIdle = append(t.d.onIdle, t.client.End)
+			t.d.wake()
+		}
+	}
+	if t.index >= 0 {
+		heap.Remove(&t.d.timers, t.index)
+	}
+	select {
+	case <-t.ch:
+		return true
+	default:
+		return pending
+	}
+}
+
+func (t *timer) set(now, reading int64) {
+	wait := time.Duration(reading - t.client.Reading(now))
+	if wait == 0 && t.f == nil { // as in package time, even a select with a default sees it
+		t.send(reading)
+		return
+	}
+	if t.keepsRunAlive() {
+		t.d.onIdle = append(t.d.onIdle, t.client.Begin)
+	}
+	t.nth = t.d.sequence.Add(1)
+	t.reading, t.due = reading, t.client.After(now, wait)
+	heap.Push(&t.d.timers, t)
+	t.d.wake()
+}
+
+// keepsRunAlive reports whether the run must wait for the timer. That is so for the timers of the
+// transport, because it will send a release again.
+func (t *timer) keepsRunAlive() bool { return t.p == nil && t.f != nil }
+
+// queueDueTimers lets the timers that are due wait for a turn. The caller holds d.mu.
+func (d *driver) queueDueTimers(now int64) {
+	for len(d.timers) > 0 && d.timers[0].due <= now {
+		t := heap.Pop(&d.timers).(*timer)
+		stage, nth := sleeperWakes, t.nth
+		if t.f != nil {
+			stage = timerFires
+		}
+		d.insert(turn{stage: stage, client: t.client, process: t.n, nth: nth, begin: func() { t.fire(nth) }})
+	}
+}
+
+func (t *timer) fire(nth int64) {
+	t.d.mu.Lock()
+	defer t.d.mu.Unlock()
+	if t.nth != nth { // it was stopped or set again
+		return
+	}
+	t.nth = 0
+	if t.f != nil {
+		if !t.keepsRunAlive() {
+			t.client.Begin()
+		}
+		t.run(t.f)
+		return
+	}
+	t.send(t.reading)
+	if t.period > 0 { // after a pause it drops the ticks that it missed, and keeps its phase
+		now := t.d.Now()
+		late := time.Duration(max(0, t.client.Reading(now)-t.reading))
+		t.set(now, machine.Later(t.reading+int64(late), t.period-late%t.period))
+	}
+}
+
+func (t *timer) send(reading int64) {
+	select {
+	case t.ch <- world.Reading(reading):
+	default:
+	}
+}
+
+// A ticker is a timer that sets itself again.
+type ticker struct{ *timer }
+
+// Reset implements clockwork.Ticker.
+func (t ticker) Reset(d time.Duration) {
+	if d <= 0 {
+		panic("sim: non-positive interval for Ticker.Reset")
+	}
+	t.reset(d, d)
+}
+
+// Stop implements clockwork.Ticker.
+func (t ticker) Stop() { t.timer.Stop() }
+
+// A timerHeap implements heap.Interface, with the timer that is due first on top.
+type timerHeap []*timer
+
+func (h timerHeap) Len() int           { return len(h) }
+func (h timerHeap) Less(i, j int) bool { return h[i].due < h[j].due }
+
+func (h timerHeap) Swap(i, j int) {
+	h[i], h[j] = h[j], h[i]
+	h[i].index, h[j].index = i, j
+}
+
+func (h *timerHeap) Push(x any) {
+	t := x.(*timer)
+	t.index = len(*h)
+	*h = append(*h, t)
+}
+
+func (h *timerHeap) Pop() any {
+	last := len(*h) - 1
+	t := (*h)[last]
+	t.index = -1
+	*h = (*h)[:last]
+	return t
+}
