@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"driftlock/internal/machines"
 	"driftlock/internal/machines/overlay"
 	"driftlock/internal/shell"
 
@@ -52,6 +53,7 @@ func runGoTest(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	build.Env = append(build.Env, machines.ReplayVariable+"="+self())
 	if len(args) > 0 && hasGoFlag(args[:1], "env") {
 		if len(args) > 1 {
 			return fmt.Errorf("--env runs no test, so leave out %s", shell.Join(args[1:]...))

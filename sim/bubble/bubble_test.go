@@ -102,6 +102,9 @@ func TestTime(t *testing.T) {
 		timer := p.Clock().NewTimer(time.Hour)
 		timer.Reset(time.Second)
 		want := map[string]time.Duration{"c1": 9 * time.Second, "c2": 5 * time.Second}[p.Client()]
+		if simtest.OnMachines() && p.Client() == "c1" {
+			want += time.Second // the deadline of the context drifts too
+		}
 		if <-timer.Chan(); p.TrueTime()-start != want || timer.Stop() {
 			t.Errorf("on %s it took %v, want %v", p.Client(), p.TrueTime()-start, want)
 		}

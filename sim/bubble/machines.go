@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"runtime/debug"
 	"slices"
+	"time"
 
 	"driftlock/internal/machines"
 	"driftlock/sim/cluster"
@@ -110,6 +111,9 @@ func (d *driver) Excused() bool {
 	d.fleet.Acquire()
 	return d.fleet.Err() != nil || d.stoppedForGood(m)
 }
+
+// TrueTime is called by Process.Holds.
+func (d *driver) TrueTime(t time.Time) (int64, bool) { return machines.TrueTime(t) }
 
 func (d *driver) stoppedForGood(m *machines.Machine) bool {
 	i := slices.Index(d.fleet.clients, m)

@@ -45,7 +45,8 @@ type Scenario struct {
 	Live       *Live            `json:"live,omitzero"`
 	ClockBound ClockBound       `json:"clock_bound,omitzero"` // of its space, or from before shrinking
 	Expect     *Expect          `json:"expect,omitzero"`
-	Remedies   jsontext.Value   `json:"remedies,omitzero"` // older files have them; they are not read
+	ReplayTest string           `json:"replay_test,omitzero"` // it needs "replay test", and was found with this Go
+	Remedies   jsontext.Value   `json:"remedies,omitzero"`    // older files have them; they are not read
 }
 
 // A Lock has the options of the lock under test.

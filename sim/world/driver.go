@@ -6,6 +6,7 @@ import (
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/queue"
+	"driftlock/sim/scenario"
 	"fmt"
 	"runtime/debug" // Deterministic: for the stack of a panic.
 	"time"
@@ -54,10 +55,27 @@ type Driver interface {
 // Of returns the client of a process, and its number there.
 func (w *World) Of(p *Process) (*cluster.Client, int) { return p.client, p.n }
 
-// A supervisor is a Driver that takes part in Do. Both methods are called on the goroutine of the code.
+// A supervisor is a Driver whose code may be on machines. Its methods are called on the goroutine of the code.
 type supervisor interface {
-	Begins(c *cluster.Client, p *Process)
-	Excused() bool // reports whether it is no failure that the code did not return
+	Begins(c *cluster.Client, p *Process) // Do is about to call code of that process
+	Excused() bool                        // reports whether it is no failure that the code did not return
+
+	// TrueTime returns when package time will show t to the caller, or false if it shows the true time.
+	TrueTime(t time.Time) (at int64, ok bool)
+}
+
+// readingAt returns what the client's clock shows when package time shows t.
+func (p *Process) readingAt(t time.Time) int64 {
+	at := max(0, t.UnixNano()-epoch)
+	if driver, ok := p.w.driver.(supervisor); ok {
+		if onMachine, ok := driver.TrueTime(t); ok {
+			at = onMachine
+		}
+	}
+	if at == scenario.Never {
+		return at
+	}
+	return p.client.Reading(at)
 }
 
 // Do runs f, which is code of a client. P is its process, or nil if f belongs to a timer or to

@@ -17,7 +17,7 @@ import (
 type Build struct {
 	Go      string   // the go command
 	Flag    string   // -overlay=FILE
-	Env     []string // what a downloaded toolchain needs besides; empty for any other
+	Env     []string // more variables; a downloaded toolchain needs some
 	goflags string   // the user's
 }
 

@@ -74,7 +74,9 @@ func scheduling() []purpose {
 		},
 	}, {
 		"A goroutine that spins lets others run, and time pass.",
-		"TestGosched", []edit{entry(proc, "Gosched", "if machineGosched() { return }")},
+		"TestGosched", []edit{
+			entry(proc, "Gosched", "if !isRuntimeCode(sys.GetCallerPC()) { machineGosched(); return }"),
+		},
 	}, {
 		"A goroutine that polls lets others run, and is reported if it never blocks.",
 		"TestPolling", []edit{

@@ -1,0 +1,67 @@
+package simtest
+
+import (
+	"fmt"
+	"testing"
+
+	"driftlock/internal/machines"
+	"driftlock/sim"
+)
+
+// OnMachines reports whether the test runs under "replay test". There package time, goroutines, randomness
+// and net.Dial follow the simulated machine of the code that uses them. See docs/unmodified-code.md.
+func OnMachines() bool { return machines.Enabled() }
+
+// RequireMachines fails the test unless it runs under "replay test". Call it first in a test whose code reads
+// package time or dials by address: under "go test" its clock would never be wrong, and it would dial for real.
+func RequireMachines(t testing.TB) {
+	t.Helper()
+	if !OnMachines() {
+		t.Fatalf(`this test needs simulated machines, which "go test" does not provide. %s`, useMachines(t))
+	}
+}
+
+func useMachines(t testing.TB) string {
+	return fmt.Sprintf("Run it with:\n\tgo tool replay test -run %s %s\n"+
+		"If the module lacks that tool: go get -tool driftlock/cmd/replay", pattern(t.Name()), importPath())
+}
+
+// checkMachines returns an error if a saved scenario needs machines and there are none. It logs if the
+// scenario was found with another Go.
+func checkMachines(t testing.TB, file string, sc sim.Scenario) error {
+	t.Helper()
+	if sc.ReplayTest == "" || sc.ReplayTest == machines.Platform() {
+		return nil
+	}
+	if !OnMachines() {
+		return fmt.Errorf(`%s was found on simulated machines (%s), so "go test" cannot repeat it. %s`,
+			file, sc.ReplayTest, useMachines(t))
+	}
+	t.Logf("%s was found with %s, and this is %s. Goroutines may run in another order, so a pass shows no fix.",
+		file, sc.ReplayTest, machines.Platform())
+	return nil
+}
+
+// machinesSummary returns the sentence about package time for the summary of a pass.
+func machinesSummary() string {
+	if OnMachines() {
+		return fmt.Sprintf("Package time followed each machine's clocks (%s).", machines.Platform())
+	}
+	return `Package time did not drift; it does under "replay test".`
+}
+
+// withPlatform adds the Go version to a command that repeats a run on machines, as a comment of the shell.
+func withPlatform(command string) string {
+	if !OnMachines() {
+		return command
+	}
+	return command + " # " + machines.Platform()
+}
+
+// withMachinesEnv makes a command that calls the go command build as this binary was built.
+func withMachinesEnv(command string) string {
+	if !OnMachines() {
+		return command
+	}
+	return fmt.Sprintf(`(eval "$(%s --env)"; %s)`, machines.TestCommand(), command)
+}
