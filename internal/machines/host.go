@@ -46,16 +46,18 @@ func (h *host) Unsupported(what string) {
 	h.stop(ErrLimit, fmt.Sprintf("%s uses %s, which is not simulated; replace that part in the test", h.machine.Name, what))
 }
 
-// maxPolls is how often a goroutine may select or read the clock without blocking.
-const maxPolls = 10_000_000
+// maxPolls is how often a goroutine may use a channel, a mutex, a context or the clock without blocking.
+const maxPolls = 5_000_000
 
 // Polls is called now and then while a goroutine does so. It stands in for preemption.
-func (h *host) Polls(inARow int) {
+func (h *host) Polls(inARow int, holdsMutex bool) {
 	if inARow >= maxPolls {
-		h.stop(ErrStandstill, fmt.Sprintf("%s polled a channel or the clock %d times in a row; let the loop sleep",
+		h.stop(ErrStandstill, fmt.Sprintf("%s polled %d times without blocking; let the loop sleep",
 			h.machine.Name, maxPolls))
 	}
-	h.machine.scheduler.kernel.Yield()
+	if !holdsMutex { // the goroutine that drives the scheduler may need it
+		h.machine.scheduler.kernel.Yield()
+	}
 }
 
 func (h *host) stop(kind error, what string) {

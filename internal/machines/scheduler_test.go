@@ -64,6 +64,8 @@ func TestGosched(t *testing.T) {
 
 func TestPolling(t *testing.T) {
 	var never, other chan int
+	var mu sync.RWMutex
+	ctx := t.Context()
 	for _, poll := range []func(){
 		func() {
 			select {
@@ -85,6 +87,12 @@ func TestPolling(t *testing.T) {
 			}
 		},
 		func() { _ = time.Now() },
+		func() { time.Sleep(0) },
+		func() { _ = ctx.Err() },
+		func() {
+			mu.RLock()
+			defer mu.RUnlock()
+		},
 	} {
 		simulate(t, 1, func() {
 			var ran atomic.Bool

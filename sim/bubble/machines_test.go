@@ -175,7 +175,7 @@ func TestLoopWithoutEvents(t *testing.T) {
 	needMachines(t)
 	_, err := run(t, func(p *sim.Process) {
 		for p.Context().Err() == nil {
-			<-time.After(0)
+			time.Sleep(0)
 		}
 	})
 	if !errors.Is(err, world.ErrTooLong) || !strings.Contains(err.Error(), "TestLoopWithoutEvents") {

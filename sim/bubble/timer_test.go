@@ -22,17 +22,17 @@ func TestTimersConform(t *testing.T) {
 		"Drifting":     func() clockwork.Clock { return clock.Drifting(clockwork.NewRealClock(), clock.Ratio(1, 2)) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { conformance{t, newClock()}.all() })
+			synctest.Test(t, func(t *testing.T) { conformance{t, newClock(), name == "Drifting"}.all() })
 		})
 		t.Run(name+" in a process", func(t *testing.T) {
-			onSlowClient(t, func(*sim.Process) { conformance{t, newClock()}.all() }, simtest.InBubble(t))
+			onSlowClient(t, func(*sim.Process) { conformance{t, newClock(), name == "Drifting"}.all() }, simtest.InBubble(t))
 		})
 	}
 	t.Run("Process.Clock in a bubble", func(t *testing.T) {
-		onSlowClient(t, func(p *sim.Process) { conformance{t, p.Clock()}.all() }, simtest.InBubble(t))
+		onSlowClient(t, func(p *sim.Process) { conformance{t: t, Clock: p.Clock()}.all() }, simtest.InBubble(t))
 	})
 	t.Run("Process.Clock of a coroutine", func(t *testing.T) { // it has no channels
-		onSlowClient(t, func(p *sim.Process) { conformance{t, p.Clock()}.functions() })
+		onSlowClient(t, func(p *sim.Process) { conformance{t: t, Clock: p.Clock()}.functions() })
 	})
 }
 
@@ -47,6 +47,7 @@ func onSlowClient(t *testing.T, code sim.Workload, opts ...sim.Option) {
 type conformance struct {
 	t *testing.T
 	clockwork.Clock
+	sendsBaseTime bool // as clock.Drifting documents
 }
 
 func (c conformance) all() {
@@ -102,13 +103,13 @@ func (c conformance) timers() {
 
 	start, fired := c.Now(), c.After(time.Second)
 	c.Sleep(2 * time.Second)
-	c.holds("the time sent is when the timer was due", (<-fired).Sub(start) == time.Second)
+	c.holds("the time sent is when the timer was due", (<-fired).Sub(start) == time.Second || c.sendsBaseTime)
 }
 
 func (c conformance) tickers() {
 	start, ticker := c.Now(), c.NewTicker(time.Second)
 	c.Sleep(3500 * time.Millisecond)
-	c.holds("the first tick is kept", (<-ticker.Chan()).Sub(start) == time.Second)
+	c.holds("the first tick is kept", (<-ticker.Chan()).Sub(start) == time.Second || c.sendsBaseTime)
 	<-ticker.Chan()
 	c.holds("later ticks are dropped, and the phase is kept", c.Since(start) == 4*time.Second)
 	c.Sleep(1500 * time.Millisecond)

@@ -81,8 +81,10 @@ func scheduling() []purpose {
 		"A goroutine that polls lets others run, and is reported if it never blocks.",
 		"TestPolling", []edit{
 			entry("runtime/select.go", "selectgo", "machinePoll()"),
-			entry("runtime/chan.go", "selectnbrecv", "machinePoll()"),
+			entry("runtime/chan.go", "chanrecv", "machinePoll()"),
 			entry("runtime/chan.go", "selectnbsend", "machinePoll()"),
+			entry("runtime/time.go", "timeSleep", "machinePoll()"),
+			entry("context/context.go", "(c *cancelCtx) Err", "machinePoll()"),
 		},
 	}, {
 		"Time passes while a goroutine waits for a signal on a channel that is older than the run.",
