@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"driftlock/internal/suspend"
+
 	"github.com/jonboulle/clockwork"
 )
 
@@ -62,6 +64,9 @@ func (c *bootClock) Now() time.Time {
 	if bubbled(now) {
 		return now
 	}
+	if m := suspend.Current(); m != nil {
+		return now.Add(m.Suspended())
+	}
 	if awake := int64(now.Sub(c.began)); awake-c.asked.Load() >= int64(askAgain) {
 		c.mu.Lock()
 		boot, monotonic := c.read()
@@ -82,10 +87,21 @@ func (c *bootClock) AfterFunc(d time.Duration, f func()) clockwork.Timer {
 	if bubbled(time.Now()) {
 		return c.Clock.AfterFunc(d, f)
 	}
+	if m := suspend.Current(); m != nil {
+		return simulatedTimer{c.Clock.AfterFunc(m.Awake(d), f), m}
+	}
 	t := &bootTimer{clock: c, f: f}
 	t.Reset(d)
 	return t
 }
+
+// A simulatedTimer is on a machine whose suspends are known in advance, so it needs no lookout.
+type simulatedTimer struct {
+	clockwork.Timer
+	machine suspend.Machine
+}
+
+func (t simulatedTimer) Reset(d time.Duration) bool { return t.Timer.Reset(t.machine.Awake(d)) }
 
 // look brings the timers forward if the machine has slept.
 func (c *bootClock) look() {

@@ -112,11 +112,19 @@ func TrueTime(t time.Time) (at int64, ok bool) {
 	return clock.Reach(now, clock.At(now)+left), true
 }
 
-func suspended() (time.Duration, bool) {
-	m := Current()
-	if m == nil {
-		return 0, false
-	}
+// Suspended implements suspend.Machine.
+func (m *Machine) Suspended() time.Duration {
 	now := m.scheduler.Now()
-	return time.Duration(m.Boot.At(now) - m.Mono.At(now)), true
+	return time.Duration(m.Boot.At(now) - m.Mono.At(now))
+}
+
+// Awake implements suspend.Machine.
+func (m *Machine) Awake(d time.Duration) time.Duration {
+	now := m.scheduler.Now()
+	end := m.Boot.Reach(now, m.Boot.At(now)+min(int64(d), Never/2))
+	if end == Never {
+		return d
+	}
+	// If d ends during a suspend, the extra nanosecond puts a timer after it.
+	return min(d, time.Duration(m.Mono.At(end)-m.Mono.At(now)+1))
 }

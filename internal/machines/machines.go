@@ -72,5 +72,10 @@ func init() {
 	if hooks.MachineProtocol() != protocol {
 		panic(`the replay command and this module use different versions of Driftlock: run "go tool replay test"`)
 	}
-	suspend.Simulated = suspended
+	suspend.Current = func() suspend.Machine {
+		if m := Current(); m != nil {
+			return m
+		}
+		return nil
+	}
 }

@@ -3,6 +3,14 @@ package suspend
 
 import "time"
 
-// Simulated returns for how long the caller's simulated machine has been suspended, or false if the
-// caller is on none. It is nil except in a binary that "replay test" has built.
-var Simulated func() (time.Duration, bool)
+// A Machine is a simulated computer that may be suspended.
+type Machine interface {
+	// Suspended returns for how long it has been suspended so far.
+	Suspended() time.Duration
+
+	// Awake returns for how much of the next d it will not be suspended.
+	Awake(d time.Duration) time.Duration
+}
+
+// Current returns the caller's machine, or nil. Only a test that "replay test" has built replaces it.
+var Current = func() Machine { return nil }

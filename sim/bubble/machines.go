@@ -43,9 +43,28 @@ func (d *driver) newFleet() *fleet {
 	return f
 }
 
-// runMachines is runCode for machines. Turns of the stages beforeGoroutines come first, then runnable
-// goroutines, then the other turns, and last the timers of package time.
-func (d *driver) runMachines(now int64, next queue.Event) bool {
+// stepsPerTurn is how many steps count as one turn of the world's loop. So in a loop without events the
+// scheduler, which can name the goroutine, reaches its limit before the world does.
+const stepsPerTurn = 16
+
+// runMachines is runCode for machines.
+func (d *driver) runMachines(now int64, next queue.Event) (ran bool) {
+	events := d.w.History.Len()
+	for range stepsPerTurn {
+		if !d.stepMachines(now, next) {
+			break
+		}
+		ran = true
+		if d.w.History.Len() != events { // the run may have failed, or have another next event
+			break
+		}
+	}
+	return ran
+}
+
+// stepMachines does the first that is possible of: a turn of the stages beforeGoroutines, a runnable
+// goroutine, another turn, and the timers of package time.
+func (d *driver) stepMachines(now int64, next queue.Event) bool {
 	d.abortOnError()
 	if d.runTurn(now, next, beforeGoroutines) {
 		return true

@@ -67,6 +67,17 @@ func TestFaultsReachPackageTime(t *testing.T) {
 	}
 }
 
+func TestBoottimeCountsASuspend(t *testing.T) {
+	on(t, "c2", func(p *sim.Process) {
+		ctx, cancel := clock.WithTimeout(p.Context(), clock.Boottime(), 3*time.Second)
+		defer cancel()
+		<-ctx.Done()
+		if at := p.TrueTime().Round(time.Microsecond); at != 6*time.Second {
+			t.Errorf("the timer fired at %v, not when the machine woke", at)
+		}
+	}, scenario.Fault{Kind: "suspend", On: "c2", At: second, For: 5 * second})
+}
+
 func TestCrashedMachineRunsNothing(t *testing.T) {
 	var ticks, seen atomic.Int64
 	on(t, "c2", func(p *sim.Process) {
