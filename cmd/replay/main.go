@@ -61,7 +61,7 @@ Exit status: 0 success; 1 a violation, or a problem that "measure" found; 2 an e
 		SilenceUsage:  true,
 	}
 	root.AddCommand(searchCommand(), runCommand(), shrinkCommand(), scenariosCommand(), tuneCommand(), mergeCommand())
-	root.AddCommand(measureCommand(), playCommand())
+	root.AddCommand(measureCommand(), playCommand(), testCommand())
 	addFormerNames(root)
 	root.SetVersionTemplate("replay {{build}}\n")
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 90 "))

@@ -6,6 +6,8 @@ import (
 	"net"
 	"net/netip"
 	"strings"
+
+	"driftlock/internal/machines"
 )
 
 // port is where each simulated server listens.
@@ -35,7 +37,7 @@ func (p process) unknown() string {
 	for i, name := range p.p.Nodes() {
 		list = append(list, fmt.Sprintf("%s:%s (%s:%s)", name, port, ipOf(i), port))
 	}
-	return "the simulated network has only the TCP addresses " + strings.Join(list, ", ")
+	return machines.UnknownAddress + strings.Join(list, ", ")
 }
 
 // Dial implements machines.Process.

@@ -121,9 +121,9 @@ func (d *driver) end(cleanUp func()) {
 	d.run(d.Now())
 	if d.fleet != nil {
 		d.cleanUpOnMachines(cleanUp)
-	} else {
-		go cleanUp()
+		return
 	}
+	go cleanUp()
 	d.run(d.Now() + int64(time.Hour)) // code may sleep without a context
 }
 

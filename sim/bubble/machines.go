@@ -110,6 +110,12 @@ func (d *driver) cleanUpOnMachines(cleanUp func()) {
 	}
 	d.run(d.Now())
 	f.unwinds = true
+
+	// Code may sleep without a context for as long as it likes, but not again and again.
+	const longest, maxTurns = 10 * 365 * 24 * time.Hour, 200_000
+	end := queue.Event{At: d.Now() + int64(longest)}
+	for turns := 0; turns < maxTurns && !d.Until(end); turns++ {
+	}
 }
 
 // Begins is called by World.Do. All functions given to Cleanup share a goroutine, which moves from client

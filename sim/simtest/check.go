@@ -83,6 +83,10 @@ func (c *check) trySaved() {
 			file, err)
 		return
 	}
+	if err := checkMachines(c.t, file, sc); err != nil {
+		c.t.Log(err)
+		return
+	}
 	switch sc, f := c.judge(sc); {
 	case f == nil:
 		c.t.Logf("%s, in which an earlier run failed, passes now: delete it, or leave it to be tried first.", file)

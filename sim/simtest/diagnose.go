@@ -42,6 +42,7 @@ func (x *trials) diagnose(sc sim.Scenario, f *failure, where, again string, shri
 // save saves a scenario unless rapid's flags forbid it, and returns the last lines of its report.
 func (x *trials) save(sc sim.Scenario, f *failure, why *explain.Explanation, again string) string {
 	test, file := x.t.Name(), fileOf(x.t.Name())
+	sc = stamped(sc)
 	sc.Name = strings.ToValidUTF8(test, "?")
 	if flagOf[bool]("nofailfile") {
 		return "Rerun:   " + again + "\n" + f.picture(test, again, why)

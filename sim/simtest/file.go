@@ -84,11 +84,14 @@ func plain(part string) string {
 func rerun(test, file string) string { return only(file) + " " + goTest(test) }
 
 // goTest returns the command that runs one test.
-func goTest(test string) string { return "go test -run " + shell.Join(pattern(test), importPath()) }
+func goTest(test string) string {
+	return testCommand() + " -run " + shell.Join(pattern(test), importPath())
+}
 
 // debugger returns the command that runs a test with one scenario in a debugger.
 func debugger(test, file string) string {
-	return fmt.Sprintf("%s dlv test %s -- -test.run %s", only(file), importPath(), shell.Quote(pattern(test)))
+	dlv := fmt.Sprintf("%s dlv test %s -- -test.run %s", only(file), importPath(), shell.Quote(pattern(test)))
+	return withMachinesEnv(dlv)
 }
 
 // importPath returns the import path of the package under test. Commands with it work in every folder of

@@ -2,9 +2,13 @@ package simtest
 
 import (
 	"fmt"
+	"regexp"
+	"runtime"
+	"strings"
 	"testing"
 
 	"driftlock/internal/machines"
+	"driftlock/internal/shell"
 	"driftlock/sim"
 )
 
@@ -22,8 +26,14 @@ func RequireMachines(t testing.TB) {
 }
 
 func useMachines(t testing.TB) string {
-	return fmt.Sprintf("Run it with:\n\tgo tool replay test -run %s %s\n"+
-		"If the module lacks that tool: go get -tool driftlock/cmd/replay", pattern(t.Name()), importPath())
+	return fmt.Sprintf("Run it with:\n\tgo tool replay test -run %s\n"+
+		"If the module lacks that tool: go get -tool driftlock/cmd/replay", shell.Join(pattern(t.Name()), importPath()))
+}
+
+// stamped returns a scenario that records whether it was found on machines.
+func stamped(sc sim.Scenario) sim.Scenario {
+	sc.ReplayTest = machines.Platform()
+	return sc
 }
 
 // checkMachines returns an error if a saved scenario needs machines and there are none. It logs if the
@@ -42,20 +52,14 @@ func checkMachines(t testing.TB, file string, sc sim.Scenario) error {
 	return nil
 }
 
-// machinesSummary returns the sentence about package time for the summary of a pass.
-func machinesSummary() string {
-	if OnMachines() {
-		return fmt.Sprintf("Package time followed each machine's clocks (%s).", machines.Platform())
-	}
-	return `Package time did not drift; it does under "replay test".`
-}
-
-// withPlatform adds the Go version to a command that repeats a run on machines, as a comment of the shell.
-func withPlatform(command string) string {
+// testCommand returns the command that builds a test as this one was built. On machines it names the
+// version of Go, because another may run goroutines in another order.
+func testCommand() string {
 	if !OnMachines() {
-		return command
+		return machines.TestCommand()
 	}
-	return command + " # " + machines.Platform()
+	version := regexp.MustCompile(`^[\w.]+`).FindString(runtime.Version())
+	return "GOTOOLCHAIN=" + version + " " + machines.TestCommand()
 }
 
 // withMachinesEnv makes a command that calls the go command build as this binary was built.
@@ -63,5 +67,15 @@ func withMachinesEnv(command string) string {
 	if !OnMachines() {
 		return command
 	}
-	return fmt.Sprintf(`(eval "$(%s --env)"; %s)`, machines.TestCommand(), command)
+	return fmt.Sprintf(`(eval "$(%s --env)"; %s)`, testCommand(), command)
+}
+
+// unknownDial returns the error that the code got for dialling an address that is not simulated, or "".
+func unknownDial(h *sim.History) string {
+	for _, text := range h.Texts {
+		if strings.Contains(text, machines.UnknownAddress) {
+			return text
+		}
+	}
+	return ""
 }

@@ -20,6 +20,9 @@ func Replay(t *testing.T, file string, w sim.Workload, opts ...sim.Option) sim.V
 	if err != nil {
 		t.Fatal(unusable(err))
 	}
+	if err := checkMachines(t, file, sc); err != nil {
+		t.Fatal(err)
+	}
 	x := newTrials(t, w, opts)
 	defer x.close()
 	_, f := x.tryToTheEnd(sc)
@@ -41,6 +44,9 @@ func loadChosen(t *testing.T, file string) sim.Scenario {
 	sc, err := load(file)
 	if err != nil {
 		t.Fatalf("%s=%s: %s", scenarioVariable, file, unusable(err))
+	}
+	if err := checkMachines(t, file, sc); err != nil {
+		t.Fatal(err)
 	}
 	sc.About = "" // how an earlier version of the code failed
 	return sc

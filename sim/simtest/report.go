@@ -79,10 +79,16 @@ func notRepeatable(step int) string {
 	if step > 0 {
 		text += fmt.Sprintf(" from step %d on", step)
 	}
-	return text + ", so the failure can't be shrunk or repeated. " +
+	text += ", so the failure can't be shrunk or repeated. "
+	if OnMachines() {
+		return text + "The code depends on something else than the run: on what an earlier run has left in a global " +
+			"variable, a map with pointer keys, a file, or a goroutine outside the run. Keep state in p.Shared."
+	}
+	return text +
 		"The code depends on something else than the run: on math/rand, the order of a map, " +
 		"a select with several cases that are ready, or on what an earlier run has left in a variable outside it. " +
-		"In a test that calls t.Parallel, crypto/rand differs too. Use p.Rand, and keep state in p.Shared."
+		"In a test that calls t.Parallel, crypto/rand differs too. " +
+		`Run the test with "replay test", or use p.Rand; and keep state in p.Shared.`
 }
 
 // footer returns the commands to run a failure again, and the file of its picture.

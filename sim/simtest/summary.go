@@ -114,6 +114,7 @@ func (c *coverage) notTried() (r remarks) {
 	r.addIf(c.grants > 0 && len(missed) > 0, "these faults on a holder: %s", strings.Join(missed, ", "))
 	r.addIf(c.code && !c.rules.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
 	r.addIf(c.rules.Correctness && c.writes+c.sections == 0, "a pause before a write: the code wrote to no p.Resource")
+	r.addIf(c.code && !OnMachines(), `package time did not drift (it does under "replay test")`)
 	r.addIf(c.withstood, "faults that no lock withstands, such as a server that loses live keys")
 	r.addIf(len(c.rules.Allowed) > 0, "commands that are not simulated: %s", strings.Join(c.rules.Allowed, ", "))
 	return r
