@@ -10,9 +10,10 @@ import (
 
 // A Host is the machine that a server runs on. Times are in nanoseconds.
 type Host interface {
-	Now() int64   // true time
-	Wall() int64  // what the machine's wall clock shows
-	Seed() uint64 // for the server's random choices
+	Now() int64    // true time
+	Wall() int64   // what the machine's wall clock shows
+	Booted() int64 // the true time at which the server came up last
+	Seed() uint64  // for the server's random choices
 
 	// Store returns the server's keys, on which the scenario's faults act.
 	Store() *node.Store

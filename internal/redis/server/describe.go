@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Describe returns a command as the trace shows it: short, and without passwords.
-func Describe(args []string) string {
+// describe returns a command as the trace shows it: short, and without passwords.
+func describe(args []string) string {
 	shown := publicArgs(args)
 	var b strings.Builder
 	for i, a := range args[:shown] {
@@ -45,4 +45,13 @@ func publicArgs(args []string) int {
 		}
 	}
 	return min(n, len(args))
+}
+
+// summarize returns the text of a message that has several commands or replies.
+func summarize(texts []string) string {
+	const shown = 8
+	if len(texts) > shown {
+		texts = append(texts[:shown], "…")
+	}
+	return strings.Join(texts, "; ")
 }

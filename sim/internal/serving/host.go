@@ -52,6 +52,15 @@ func (h *Host) Store() *node.Store      { return h.server.Store }
 func (h *Host) IsLock(key string) bool  { return h.locks[key] || h.w.Rules().IsLockKey(key) }
 func (h *Host) Unsimulated(name string) { h.w.Note(unsimulated.Event(&h.w.History, h.at, name)) }
 
+func (h *Host) Booted() (at int64) {
+	for _, down := range h.server.Down {
+		if down.To <= h.w.Now {
+			at = max(at, down.To)
+		}
+	}
+	return at
+}
+
 func (h *Host) At(wall int64, f func()) {
 	at := machine.Past(h.server.Paused, h.server.Wall.Reach(h.w.Now, wall))
 	if at < h.crash() {

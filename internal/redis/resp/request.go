@@ -1,24 +1,21 @@
-package simredis
-
-// RESP2: requests are arrays of bulk strings.
+package resp
 
 import (
 	"bytes"
-	"fmt"
 	"strconv"
 )
 
 // maxBulk is the length of the longest string that Redis accepts.
 const maxBulk = 512 << 20
 
-// request reads the first request in b. N is its length, or 0 if the rest has yet to come. Bad
+// Request reads the first request in b. N is its length, or 0 if the rest has yet to come. Bad
 // is the error if it is malformed.
-func request(b []byte) (args []string, n int, bad string) {
+func Request(b []byte) (args []string, n int, bad Error) {
 	line, n := header(b)
 	if n == 0 {
 		return nil, 0, ""
 	}
-	if line == "" || line[0] != '*' { // a line that somebody has typed
+	if line == "" || line[0] != '*' { // an inline command
 		for _, f := range bytes.Fields([]byte(line)) {
 			args = append(args, string(f))
 		}
@@ -34,7 +31,7 @@ func request(b []byte) (args []string, n int, bad string) {
 			return nil, 0, ""
 		}
 		if line == "" || line[0] != '$' {
-			return nil, len(b), fmt.Sprintf("ERR Protocol error: expected '$', got '%.1s'", line)
+			return nil, len(b), Errorf("Protocol error: expected '$', got '%.1s'", line)
 		}
 		length, err := strconv.Atoi(line[1:])
 		if err != nil || length < 0 || length > maxBulk {
@@ -58,33 +55,4 @@ func header(b []byte) (line string, n int) {
 		return "", 0
 	}
 	return string(bytes.TrimSuffix(b[:i], []byte("\r"))), i + 1
-}
-
-// A reply is nil, an int64, a string, a status, a failure, or a list of replies.
-type (
-	status  string
-	failure string
-)
-
-// encode appends a reply in the format of RESP2.
-func encode(b []byte, reply any) []byte {
-	switch r := reply.(type) {
-	case nil:
-		return append(b, "$-1\r\n"...)
-	case int64:
-		return fmt.Appendf(b, ":%d\r\n", r)
-	case string:
-		return fmt.Appendf(b, "$%d\r\n%s\r\n", len(r), r)
-	case status:
-		return fmt.Appendf(b, "+%s\r\n", string(r))
-	case failure:
-		return fmt.Appendf(b, "-%s\r\n", string(r))
-	case []any:
-		b = fmt.Appendf(b, "*%d\r\n", len(r))
-		for _, x := range r {
-			b = encode(b, x)
-		}
-		return b
-	}
-	panic(fmt.Sprintf("simredis: a reply of type %T", reply))
 }
