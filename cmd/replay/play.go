@@ -1,20 +1,20 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 
-	"driftlock/sim"
-	"driftlock/sim/explain"
-	"driftlock/sim/page"
-
+	"github.com/go-json-experiment/json"
 	"github.com/spf13/cobra"
+
+	"driftlock/internal/play"
 )
 
 func playCommand() *cobra.Command {
@@ -23,20 +23,19 @@ func playCommand() *cobra.Command {
 		Use:   "play",
 		Short: "Break the lock in your browser: slow down a clock, and see who holds the lock",
 		Long: `play serves a page on which you change clocks, pauses, servers and the drift factor, and
-see at once who holds the lock. With --out it writes the page to a folder instead, for any
-web server. It needs Go, and must run in a copy of Driftlock's repository.`,
+see at once who holds the lock. It works in any folder.
+
+With --out it writes a static site for any web server instead. That compiles the simulator
+to WebAssembly, so it needs Go, and a current folder in Driftlock's repository or in a
+module that requires Driftlock.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			out := dir
-			if out == "" {
-				var err error
-				if out, err = os.MkdirTemp("", "driftlock-play-"); err != nil {
-					return err
-				}
-				defer os.RemoveAll(out)
-			}
-			if err := writeSite(out); err != nil || dir != "" {
+			first, err := play.FirstPage()
+			if err != nil {
 				return err
+			}
+			if dir != "" {
+				return writeSite(dir, first)
 			}
 			l, err := net.Listen("tcp", address)
 			if err != nil && !cmd.Flags().Changed("listen") { // another program has the port
@@ -48,7 +47,7 @@ web server. It needs Go, and must run in a copy of Driftlock's repository.`,
 			fmt.Fprintf(cmd.OutOrStdout(), "Open http://%s in your browser. Press Ctrl-C to stop.\n", l.Addr())
 			ctx, stop := untilInterrupted(cmd.Context())
 			defer stop()
-			server := &http.Server{Handler: http.FileServer(http.Dir(out))}
+			server := &http.Server{Handler: playHandler(first)}
 			go func() {
 				<-ctx.Done()
 				server.Close()
@@ -64,20 +63,39 @@ web server. It needs Go, and must run in a copy of Driftlock's repository.`,
 	return cmd
 }
 
+// playHandler serves the page, and runs the scenarios that it sends.
+func playHandler(firstPage string) http.Handler {
+	const maxScenarioBytes = 256 << 10
+	var oneRun sync.Mutex // bounds the memory
+	mux := http.NewServeMux()
+	for _, pattern := range []string{"GET /{$}", "GET /index.html"} {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, firstPage) })
+	}
+	mux.HandleFunc("GET /wasm_exec.js", func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/javascript") // without a Go runtime, the page calls this server
+	})
+	mux.HandleFunc("POST /call/{name}", func(w http.ResponseWriter, r *http.Request) {
+		answer := play.Answer{Error: "play takes scenarios of up to 256 KiB: use replay run --html"}
+		if argument, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxScenarioBytes)); err == nil {
+			oneRun.Lock()
+			defer oneRun.Unlock()
+			answer = play.Call(r.PathValue("name"), string(argument))
+		}
+		w.Header().Set("Content-Type", "application/json")
+		json.MarshalWrite(w, answer) // it fails only if the page has gone
+	})
+	return http.NewCrossOriginProtection().Handler(mux)
+}
+
 // writeSite writes the page and what it needs to a folder. It compiles the lock and the
 // simulator to WebAssembly.
-func writeSite(dir string) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	dir, err := filepath.Abs(dir)
-	if err != nil {
-		return err
-	}
-	build := exec.Command("go", "build", "-ldflags=-s -w", "-o", filepath.Join(dir, "play.wasm"), "driftlock/sim/page/play")
+func writeSite(dir, firstPage string) error {
+	program := filepath.Join(dir, "play.wasm") // go build creates the folder
+	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", program, "driftlock/sim/page/play")
 	build.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm")
 	if text, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("play needs Go, and must run in a copy of Driftlock's repository: %w\n%s", err, text)
+		return fmt.Errorf("play --out needs Go and Driftlock's source: run it in Driftlock's repository, or in a "+
+			"module that requires Driftlock. Without --out, play works anywhere.\ngo build: %w\n%s", err, text)
 	}
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
@@ -90,18 +108,5 @@ func writeSite(dir string) error {
 	if err := os.WriteFile(filepath.Join(dir, "wasm_exec.js"), glue, 0o644); err != nil {
 		return err
 	}
-	sc, err := load("slow-clock", nil)
-	if err != nil {
-		return err
-	}
-	h, err := sim.Run(sc)
-	if err != nil {
-		return err
-	}
-	v := sim.Check(h)
-	var text bytes.Buffer
-	if err := page.HTML(&text, h, v, page.Options{Play: true, Why: explain.Why(sc, v)}); err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(dir, "index.html"), text.Bytes(), 0o644)
+	return os.WriteFile(filepath.Join(dir, "index.html"), []byte(firstPage), 0o644)
 }

@@ -34,10 +34,11 @@ type Failure struct {
 }
 
 // Recurrence returns when another run first has a violation like x: of the same invariant, on the same key,
-// and by the same client.
+// and by the same client. If nothing in that run excuses it, the code is wrong, and any client counts.
 func Recurrence(x verdict.Violation, v verdict.Verdict) (at int64, found bool) {
+	anyClient := !verdict.Explained(x.Invariant, v.Unmet)
 	for _, y := range v.Violations {
-		if y.Invariant == x.Invariant && y.Key == x.Key && offender(y) == offender(x) {
+		if y.Invariant == x.Invariant && y.Key == x.Key && (anyClient || offender(y) == offender(x)) {
 			return y.At, true
 		}
 	}

@@ -1,17 +1,20 @@
-// Package page writes a run as one page for the browser. The page loads nothing and
-// works from disk. It has the text of package story, and a chart with every message.
+// Package page writes a run as one page for the browser. The page loads nothing and works from disk. It has
+// the verdict, a chart of leases, clocks, keys and messages, and the trace.
 package page
 
 import (
+	"bytes"
+	"cmp"
+	"embed"
+	"io"
+	"strings"
+	"sync"
+
+	"driftlock/internal/web"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
-	"driftlock/sim/scenario"
 	"driftlock/sim/story"
 	"driftlock/sim/verdict"
-	"embed"
-	"html/template"
-	"io"
-	"slices"
 )
 
 // Options are what a page shows besides the run and its verdict.
@@ -26,72 +29,94 @@ type Options struct {
 //go:embed files
 var files embed.FS
 
-var layout = template.Must(template.New("page.html").ParseFS(files, "files/*.html"))
+var (
+	runLayout  = layoutWith("run.html", "run.js")
+	playLayout = layoutWith("play.html", "play.css", "controls.js", "play.js")
+)
 
-// HTML writes the page of a run.
+func layoutWith(names ...string) func() *web.Layout {
+	common := []string{
+		"parts.html", "chart.css",
+		"view.js", "canvas.js", "leases.js", "drift.js", "machines.js", "chart.js", "trace.js",
+	}
+	return sync.OnceValue(func() *web.Layout { return web.NewLayout(files, append(common, names...)...) })
+}
+
+const (
+	maxPageBytes     = 4_500_000
+	maxScenarioBytes = 400_000 // escaping makes it up to five times as long
+	maxReasons       = 30
+	mostEvents       = 16_000 // that a page tries to show
+	mostEventsInPlay = 2_000  // it draws a page for each move of a control
+	fewestEvents     = 100
+)
+
+// body is the part of the page that needs no script.
+type body struct {
+	Badge, Status     string // the verdict in a word, and its class
+	Headline, Command string
+	About, Setup      string
+	Reasons           []explain.Paragraph
+	Omitted           []string
+	Scenario          string
+	Hash              history.Hash
+}
+
+// HTML writes the page of a run. It stays under 5 MB: of a long run it has what is nearest to the violation,
+// and says what it leaves out.
 func HTML(w io.Writer, h *history.History, v verdict.Verdict, o Options) error {
-	if o.Title == "" {
-		o.Title = h.Scenario.Name
+	page := web.Page[body, chart]{Title: clip(cmp.Or(o.Title, h.Scenario.Name, "Run")), Body: bodyOf(h, v, o)}
+	layout, events := runLayout, mostEvents
+	if o.Play {
+		layout, events = playLayout, mostEventsInPlay
+		page.Title, page.Served = "Break Redlock", true
 	}
-	style, err1 := files.ReadFile("files/page.css")
-	script, err2 := files.ReadFile("files/page.js")
-	controls, err3 := files.ReadFile("files/play.js")
-	if err1 != nil || err2 != nil || err3 != nil {
-		panic("a file of the page is missing") // they are embedded
-	}
-	lines, run := story.Lines(h, v), chartOf(h, v)
-	if o.Play { // drawing everything takes too long while somebody drags a control
-		lines = slices.DeleteFunc(lines, func(l story.Line) bool { return l.Detail })
-		run.Machines, run.Messages = nil, nil
-	}
-	return layout.Execute(w, struct {
-		Options
-		Style    template.CSS
-		Script   template.JS
-		Controls template.JS
-		Broken   []scenario.Invariant
-		About    string // the scenario's description
-		Headline string
-		Reasons  []explain.Paragraph
-		Lines    []story.Line
-		Scenario string
-		Hash     history.Hash
-		Run      chart
-	}{
-		o, template.CSS(style), template.JS(script), template.JS(controls), v.Broken(), h.Scenario.About, story.Headline(v), story.Reasons(v, o.Why),
-		lines, string(h.Scenario.AppendJSON(nil)), v.Hash, run,
-	})
-}
-
-// A chart is what the page's script draws.
-type chart struct {
-	*story.Picture
-	End      int64     `json:"end"`
-	Machines []string  `json:"machines"` // clients, servers and resources
-	Messages []message `json:"messages"`
-}
-
-// A message goes from one machine to another, which are indices of Machines.
-type message struct {
-	Step    int   `json:"step"`
-	From    int   `json:"from"`
-	To      int   `json:"to"`
-	Sent    int64 `json:"sent"`
-	Arrives int64 `json:"arrives"` // negative: never
-}
-
-func chartOf(h *history.History, v verdict.Verdict) chart {
-	clients, places := h.Scenario.Machines()
-	c := chart{Picture: story.Draw(h, v), Machines: slices.Concat(clients, places)}
-	c.End = max(h.End, c.To)
-	for i, e := range h.All {
-		client, server := int(e.Client), len(clients)+int(e.Node)
-		switch e.Kind {
-		case history.Sent, history.Wrote:
-			c.Messages = append(c.Messages, message{i + 1, client, server, e.At, e.Value})
-		case history.Answered:
-			c.Messages = append(c.Messages, message{i + 1, server, client, e.At, e.Value})
+	subject := subjectOf(h, v, o.Failure != "")
+	for ; ; events /= 2 {
+		page.Data, page.Body.Omitted = chartOf(h, v, subject, events)
+		var text bytes.Buffer
+		if err := page.Write(&text, layout()); err != nil {
+			return err
+		}
+		if text.Len() <= maxPageBytes || events < fewestEvents {
+			_, err := text.WriteTo(w)
+			return err
 		}
 	}
-	return c
+}
+
+func bodyOf(h *history.History, v verdict.Verdict, o Options) body {
+	b := body{
+		Headline: clip(story.Headline(v)),
+		Command:  o.Command,
+		About:    clip(h.Scenario.About),
+		Setup:    clip(story.Setup(h.Scenario, v)),
+		Hash:     v.Hash,
+	}
+	reasons := story.Reasons(v, o.Why)
+	switch {
+	case o.Failure != "":
+		if v.OK() {
+			reasons = append(o.Why.Paragraphs(), reasons...)
+		} else {
+			b.Reasons = []explain.Paragraph{{Head: "Also:", Text: b.Headline}}
+		}
+		b.Badge, b.Status, b.Headline = "failed", "violated", clip(o.Failure)
+	case !v.OK():
+		b.Badge, b.Status = v.Worst().Invariant.String(), "violated"
+	case len(v.Leases) == 0:
+		b.Badge = "shows nothing"
+	default:
+		b.Badge, b.Status = "held", "held"
+	}
+	if len(reasons) > maxReasons {
+		reasons = append(reasons[:maxReasons], explain.Paragraph{Text: "Replay the run for the rest of this list."})
+	}
+	for _, r := range reasons {
+		b.Reasons = append(b.Reasons, explain.Paragraph{Head: strings.TrimRight(r.Head, " "), Text: clip(r.Text)})
+	}
+	if text := h.Scenario.AppendJSON(nil); len(text) <= maxScenarioBytes {
+		b.Scenario = string(text)
+	}
+	return b
 }

@@ -18,6 +18,7 @@ type process struct{ client, proc int16 }
 type formatter struct {
 	h        *history.History
 	v        verdict.Verdict
+	ownLocks bool            // no lock reports to the simulator, so the commands tell what happens
 	attempts map[process]int // since the process called Acquire
 }
 
@@ -36,10 +37,10 @@ func (t *formatter) count(e *history.Event) {
 func (t *formatter) isDetail(e *history.Event) bool {
 	switch e.Kind {
 	case history.Started, history.Read, history.Slept, history.Sent, history.Dropped, history.Answered,
-		history.Heard, history.GaveUp, history.Faulted, history.Healed, history.Holds, history.Over:
+		history.Heard, history.GaveUp, history.Faulted, history.Healed, history.Holds, history.Over, history.Named:
 		return true
 	case history.Executed:
-		return len(t.v.Leases) > 0
+		return !t.ownLocks
 	case history.Ended, history.Released:
 		return e.Note == 0
 	case history.Asked:
@@ -53,7 +54,7 @@ func (t *formatter) event(e history.Event) string {
 	if text := t.lock(e); text != "" {
 		return t.client(e) + " " + text
 	}
-	if e.Kind == history.Executed && len(t.v.Leases) == 0 { // the clients have locks of their own
+	if e.Kind == history.Executed && t.ownLocks {
 		return t.command(e)
 	}
 	if text := t.message(e); text != "" {
@@ -225,6 +226,16 @@ func (t *formatter) rest(e history.Event) string {
 			return fmt.Sprintf("%s is refused by %s, which has seen a higher fencing token than %d", who, note, e.Value)
 		}
 		return who + " writes to " + note
+	case history.Named:
+		return fmt.Sprintf("keys that match %q are locks", t.h.Text(e.Key))
+	case history.Writing:
+		return who + " begins to write to " + note
+	case history.Entered:
+		return fmt.Sprintf("%s enters the critical section %q", who, t.h.Text(e.Key))
+	case history.Left:
+		return fmt.Sprintf("%s leaves the critical section %q", who, t.h.Text(e.Key))
+	case history.Over:
+		return "the run ends"
 	case history.Faulted:
 		return fmt.Sprintf("%s: a fault begins (%s)", who, t.h.Scenario.Faults[e.Value].Kind)
 	case history.Healed:
@@ -234,5 +245,5 @@ func (t *formatter) rest(e history.Event) string {
 	case history.Released:
 		return who + " has released its lock"
 	}
-	return "the run ends"
+	return fmt.Sprintf("%s: %v %s", who, e.Kind, note)
 }

@@ -1,5 +1,5 @@
-// Package story writes a run as text: what broke and why, who held the lock when, and what
-// happened step by step.
+// Package story writes a run as text: which invariant was violated and why, who held the lock when,
+// and the trace.
 //
 // Times are seconds of true time since the start of the run.
 package story
@@ -7,6 +7,7 @@ package story
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -19,7 +20,7 @@ import (
 	"driftlock/sim/verdict"
 )
 
-// Summary writes who took part and what broke. If why is not nil, it also writes the reasons.
+// Summary writes who took part, and the verdict. If why is not nil, it also writes the reasons.
 func Summary(w io.Writer, sc scenario.Scenario, v verdict.Verdict, why *explain.Explanation) error {
 	head := "Broken:  "
 	if v.OK() {
@@ -46,20 +47,27 @@ func paragraphs(w io.Writer, list []explain.Paragraph) error {
 
 // Setup lists the machines and the settings of the lock.
 func Setup(sc scenario.Scenario, v verdict.Verdict) string {
+	const mostTTLs = 6 // code may draw them at random
 	clients, places := sc.Machines()
+	parts := []string{several("client", clients), several("Redis server", places[:len(sc.Nodes)])}
 	var ttls []string
 	for _, ttl := range v.TTLs {
 		ttls = append(ttls, ttl.String())
 	}
-	if ttls == nil { // nobody asked for a lock
-		ttls = []string{sc.Lock.TTL.String()}
+	if len(ttls) > mostTTLs {
+		ttls = append(ttls[:mostTTLs], "...")
 	}
-	parts := []string{
-		several("client", clients),
-		several("Redis server", places[:len(sc.Nodes)]),
-		several("TTL", ttls),
-		"drift factor " + sc.Lock.Factor,
+	if len(ttls) > 0 {
+		parts = append(parts, several("TTL", ttls))
 	}
+	reported := slices.ContainsFunc(v.Leases, func(l verdict.Lease) bool { return !l.Inferred() })
+	if len(v.Leases) > 0 && !reported { // the code has its own lock, which the scenario does not configure
+		return strings.Join(parts, "; ")
+	}
+	if len(ttls) == 0 {
+		parts = append(parts, "TTL "+sc.Lock.TTL.String())
+	}
+	parts = append(parts, "drift factor "+sc.Lock.Factor)
 	if time.Duration(sc.Lock.Buffer) != redlock.DefaultDriftBuffer {
 		parts = append(parts, "drift buffer "+sc.Lock.Buffer.String())
 	}
@@ -83,13 +91,13 @@ func Headline(v verdict.Verdict) string {
 		return "No lock was granted, so the run shows nothing."
 	}
 	text := "No invariant was violated."
-	if l.RanOut() && l.ExclusionEnds != scenario.Never {
+	if l.RanOut() && !l.Inferred() && l.ExclusionEnds != scenario.Never {
 		text += fmt.Sprintf(" The closest was %s on %q, with %v to spare.", l.Client, l.Key, verdict.Near(int64(l.Margin()), int64(l.Margin().Abs())))
 	}
 	return text
 }
 
-// Reasons returns what else broke, why, and what would have prevented it.
+// Reasons returns the other violations, the causes, and what would have prevented them.
 func Reasons(v verdict.Verdict, why *explain.Explanation) (list []explain.Paragraph) {
 	if v.OK() {
 		for _, text := range v.Warnings {

@@ -57,7 +57,8 @@ func Lines(h *history.History, v verdict.Verdict) []Line {
 func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
 	return func(yield func(Line) bool) {
 		pending := unnoticed(h, v, f)
-		t := formatter{h: h, v: v, attempts: map[process]int{}}
+		granted := slices.ContainsFunc(h.All, func(e history.Event) bool { return e.Kind == history.Granted })
+		t := formatter{h: h, v: v, ownLocks: !granted, attempts: map[process]int{}}
 		for step := 1; step <= h.Len(); step++ {
 			e := h.Event(step)
 			t.count(&e)

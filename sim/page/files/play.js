@@ -1,129 +1,170 @@
-// The controls change a scenario. The lock itself, compiled to WebAssembly, runs it again and
-// returns the page of that run.
-let scenario = JSON.parse($('scenario').textContent);
+// The controls change a scenario. The simulator runs it, and returns the page of that run.
+import { byId, html, typed } from '../../../internal/web/files/dom.js';
+import { presets, sliders } from './controls.js';
+import { load } from './view.js';
 
-// seconds reads a duration such as "1m0.5s".
-function seconds(text = '0s') {
-  const units = { h: 3600, m: 60, s: 1, ms: 1e-3, µs: 1e-6, ns: 1e-9 };
-  return [...text.matchAll(/([\d.]+)(h|ms|µs|ns|m|s)/g)].reduce((sum, [, n, unit]) => sum + n * units[unit], 0);
+/** @import { Scenario } from './controls.js' */
+/** @typedef {{text: string, error: string}} Answer see package play */
+/** @typedef {(call: string, argument: string) => Answer | Promise<Answer>} Simulator */
+/** @typedef {{importObject: WebAssembly.Imports, run: (program: WebAssembly.Instance) => void}} GoRuntime */
+
+/**
+ * A folder from "replay play --out" has the simulator as WebAssembly. "replay play" runs it itself, and
+ * serves no Go runtime.
+ * @returns {Promise<Simulator>}
+ */
+async function connect() {
+  /** @type {(new () => GoRuntime) | undefined} */
+  const Runtime = Reflect.get(globalThis, 'Go');
+  if (!Runtime) return async (call, body) => (await fetch(`call/${call}`, { method: 'POST', body })).json();
+  const go = new Runtime();
+  const program = await (await fetch('play.wasm')).arrayBuffer();
+  go.run((await WebAssembly.instantiate(program, go.importObject)).instance);
+  return Reflect.get(globalThis, 'driftlock');
 }
 
-// speed returns by how many thousandths a clock is fast. Its rate may be "11/12" or "-500ppm".
-function speed(machine) {
-  const rate = machine.clock?.rate ?? '1';
-  const [n, unit = 1] = rate.split('/');
-  const off = rate.endsWith('ppm') ? parseInt(rate) / 1e6 : rate.endsWith('ppb') ? parseInt(rate) / 1e9 : n / unit - 1;
-  return Math.round(off * 1000);
+const simulator = connect();
+
+/** @type {(call: 'run' | 'holds' | 'scenario', argument: string) => Promise<string>} */
+async function ask(call, argument) {
+  const answer = await simulator.then((simulate) => simulate(call, argument)).catch((cause) => {
+    throw new Error(`The simulator does not answer (${cause}). Start "replay play", or serve this folder over HTTP.`);
+  });
+  if (answer.error) throw new Error(answer.error);
+  return answer.text;
 }
 
-const setSpeed = (machine, n) => { machine.clock = { ...machine.clock, rate: `${1000 + n}/1000` }; };
-
-// setFaults replaces all faults of a kind.
-function setFaults(kind, machines, lasts) {
-  const others = (scenario.faults ?? []).filter((f) => f.kind !== kind);
-  scenario.faults = [...others, ...machines.map((m) => ({ kind, on: m.name, at: '3s', for: lasts }))];
+/** @param {unknown} error */
+function showProblem(error) {
+  byId('problem').textContent = `${error} Below is the last run that worked.`;
+  byId('problem').hidden = false;
 }
 
-const faults = (kind, machines) => (scenario.faults ?? []).filter((f) => f.kind === kind && machines.some((m) => m.name === f.on));
-const percent = (n) => n / 10 + ' %';
+/** @returns {Scenario} */
+const shownScenario = () => JSON.parse(byId('scenario').textContent);
 
-// Each control reads its value from the scenario, writes it there, and says it.
-const controls = {
-  slow: [() => -speed(scenario.clients[0]), (n) => setSpeed(scenario.clients[0], -n), percent],
-  fast: [() => speed(scenario.nodes[0]), (n) => scenario.nodes.forEach((m) => setSpeed(m, n)), percent],
-  pause: [() => seconds(faults('pause', scenario.clients)[0]?.for), (n) => setFaults('pause', n ? scenario.clients.slice(0, 1) : [], n + 's'), (n) => n + ' s'],
-  forget: [() => faults('crash', scenario.nodes).length, (n) => setFaults('crash', scenario.nodes.slice(0, n), '500ms'), (n) => `${n} of ${scenario.nodes.length}`],
-  late: [() => 1000 * seconds(scenario.network?.request?.delay?.min), (n) => {
-    const path = { delay: { min: n + 'ms' } };
-    scenario.network = { ...scenario.network, request: path, reply: path };
-  }, (n) => n + ' ms'],
-  ttl: [() => seconds(scenario.lock.ttl), (n) => {
-    scenario.lock.ttl = n + 's';
-    const wait = scenario.clients[1]?.steps[0];
-    if (wait?.do === 'sleep') wait.for = 950 * n + 'ms'; // c2 comes shortly before the key expires
-  }, (n) => n + ' s'],
-  factor: [() => 1000 * scenario.lock.factor, (n) => { scenario.lock.factor = String(n / 1000); }, (n) => `${n / 10} % earlier (drift factor ${n / 1000})`],
-};
+let scenario = shownScenario();
+let wanted = ''; // the text of the scenario that is to be shown
+let running = false;
+let resting = 0;
 
-function showControls() {
-  $('forget').max = scenario.nodes.length;
-  for (const [id, [read, , say]] of Object.entries(controls)) {
-    $(id).value = read();
-    $(id).parentElement.querySelector('output').textContent = say(read());
+/** Shows the run of a scenario. Of those that come in the meantime, only the last one runs. */
+async function show(text = JSON.stringify(scenario)) {
+  wanted = text;
+  if (running) return;
+  running = true;
+  clearTimeout(resting);
+  byId('result').ariaBusy = 'true';
+  try {
+    const page = new DOMParser().parseFromString(await ask('run', text), 'text/html');
+    for (const id of ['headline', 'reasons', 'about', 'scenario', 'hash', 'data']) {
+      byId(id).replaceChildren(...page.getElementById(id)?.childNodes ?? []);
+    }
+    byId('problem').hidden = true;
+    load();
+    resting = setTimeout(() => rest(text).catch(showProblem), 250);
+  } catch (error) {
+    showProblem(error);
   }
-  $('fence').checked = scenario.resources?.every((r) => r.fenced) ?? false;
-  $('fence').parentElement.hidden = !scenario.resources;
-}
-
-// show runs the scenario and puts the result into the page.
-function show() {
-  const answer = driftlock.run(JSON.stringify(scenario));
-  showControls();
-  const page = new DOMParser().parseFromString(answer, 'text/html');
-  if (!page.getElementById('result')) { // the scenario is not valid; the answer says why
-    $('why').textContent = page.body.textContent;
+  running = false;
+  if (wanted !== text) {
+    await show(wanted);
     return;
   }
-  for (const id of ['result', 'why', 'story', 'scenario', 'replay', 'run']) {
-    $(id).replaceChildren(...page.getElementById(id).childNodes);
+  scenario = shownScenario();
+  showControls();
+  byId('controls').inert = false;
+  byId('result').ariaBusy = 'false';
+}
+
+/**
+ * Does what can wait until no control moves: keeps the scenario in the address, and tries other factors.
+ * @param {string} text
+ */
+async function rest(text) {
+  history.replaceState(null, '', `#${encodeURIComponent(text)}`);
+  const outcomes = [];
+  const other = shownScenario();
+  for (let n = 0; n <= sliders.factor.max(other); n += 10) {
+    sliders.factor.write(other, n);
+    outcomes.push(await ask('holds', JSON.stringify(other)));
+    if (wanted !== text) return;
   }
-  run = JSON.parse($('run').textContent);
-  cursor = -1;
-  look(run.from, run.to);
-  clearTimeout(pending);
-  pending = setTimeout(rest, 300);
+  byId('outcomes').replaceChildren();
+  for (const holds of outcomes) html(byId('outcomes'), 'i', { class: holds === 'true' ? 'held' : 'violated' });
 }
 
-// rest does what can wait until nobody drags: it puts the scenario into the address, and looks
-// for the drift factors with which this run would have held.
-let pending;
-function rest() {
-  history.replaceState(null, '', '#' + encodeURIComponent(JSON.stringify(scenario)));
-  const factors = Array.from({ length: 21 }, (_, i) => i / 100);
-  const held = factors.map((factor) => driftlock.holds(JSON.stringify({ ...scenario, lock: { ...scenario.lock, factor: String(factor) } })));
-  const enough = held.lastIndexOf(false) + 1;
-  $('chances').style.background = `linear-gradient(to right, ${held.map((ok) => `var(--${ok ? 'held' : 'broken'})`)})`;
-  $('enough').textContent = held[0] || $('result').querySelector('.broken') === null ? '' :
-    enough === held.length ? 'Giving up the lock earlier does not help here.' : `It would be safe with a drift factor of ${factors[enough]} or more.`;
-}
-
-$('controls').oninput = (e) => {
-  delete scenario.expect; // these are about the scenario as it was
-  delete scenario.about;
-  mark();
-  if (e.target.id === 'fence') {
-    scenario.lock.fencing = e.target.checked;
-    for (const r of scenario.resources) r.fenced = e.target.checked;
-  } else {
-    controls[e.target.id][1](Number(e.target.value));
+function showControls() {
+  for (const [id, slider] of Object.entries(sliders)) {
+    const input = typed(id, HTMLInputElement);
+    input.max = String(slider.max(scenario));
+    input.valueAsNumber = slider.read(scenario);
+    input.ariaValueText = byId(`${id}-value`).textContent = slider.format(slider.read(scenario));
   }
-  show();
-};
-
-document.querySelector('nav').onclick = (e) => {
-  if (!e.target.value) return;
-  scenario = JSON.parse(driftlock.story(e.target.value));
-  for (const [control, n] of Object.entries(e.target.dataset)) controls[control][1](Number(n));
-  scenario.about = e.target.title || scenario.about;
-  mark(e.target);
-  show();
-};
-
-// mark shows which of the known failures is on the page.
-function mark(chosen) {
-  for (const b of document.querySelectorAll('nav button')) b.setAttribute('aria-pressed', b === chosen);
+  const fence = typed('fence', HTMLInputElement);
+  fence.checked = scenario.resources?.every((r) => r.fenced) ?? false;
+  fence.disabled = !scenario.resources;
+  byId('preset-about').textContent = scenario.about ?? '';
 }
 
-$('save').onclick = () => {
-  const a = document.createElement('a');
-  a.href = URL.createObjectURL(new Blob([$('scenario').textContent]));
-  a.download = scenario.name + '.json';
-  a.click();
-};
+/** @param {Element | null} chosen */
+function markPreset(chosen) {
+  for (const button of byId('presets').children) button.ariaPressed = String(button === chosen);
+}
 
-const go = new Go();
-WebAssembly.instantiateStreaming(fetch('play.wasm'), go.importObject).then((program) => {
-  go.run(program.instance);
-  if (location.hash) scenario = JSON.parse(decodeURIComponent(location.hash.slice(1)));
-  show();
-});
+function addControls() {
+  const form = byId('controls');
+  for (const [id, slider] of Object.entries(sliders)) {
+    const control = html(form, 'div', { class: 'control' });
+    html(control, 'label', { for: id }, slider.label);
+    html(control, 'output', { id: `${id}-value`, 'aria-hidden': 'true' });
+    const input = html(control, 'input', { id, type: 'range', min: slider.min ?? 0 });
+    input.oninput = () => slider.write(scenario, input.valueAsNumber);
+    if (id === 'factor') {
+      html(control, 'p', { id: 'outcomes' });
+      html(control, 'p', { class: 'hint' }, 'Red: factors with which this run fails.');
+    }
+  }
+  const label = html(form, 'label', { class: 'control' }, 'Fencing tokens');
+  const fence = html(label, 'input', { id: 'fence', type: 'checkbox' });
+  html(label, 'p', { class: 'hint' }, 'The database refuses an older token.');
+  fence.oninput = () => {
+    scenario.lock.fencing = fence.checked;
+    for (const resource of scenario.resources ?? []) resource.fenced = fence.checked;
+  };
+  html(form, 'p', { id: 'preset-about', class: 'hint notice' });
+  form.oninput = () => {
+    delete scenario.expect; // these describe the scenario as it was
+    delete scenario.about;
+    markPreset(null);
+    showControls();
+    show();
+  };
+}
+
+/** @param {typeof presets[number]} preset */
+async function showPreset({ name, set, about }) {
+  scenario = JSON.parse(await ask('scenario', name));
+  for (const [id, n] of Object.entries(set ?? {})) sliders[id].write(scenario, n);
+  if (set) scenario = { ...scenario, about, expect: undefined };
+  await show();
+}
+
+function showAddress() {
+  const linked = new URLSearchParams(`text=${location.hash.slice(1)}`).get('text'); // it never throws
+  markPreset(linked ? null : byId('presets').firstElementChild);
+  show(linked || undefined);
+}
+
+for (const preset of presets) {
+  const button = html(byId('presets'), 'button', {}, preset.label);
+  button.onclick = () => {
+    markPreset(button);
+    showPreset(preset).catch(showProblem);
+  };
+}
+addControls();
+showControls();
+load();
+showAddress();
+addEventListener('hashchange', showAddress);

@@ -1,0 +1,249 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+	"driftlock/sim/story"
+	"driftlock/sim/verdict"
+)
+
+// A chart is what the scripts draw: the type Run of files/view.js. Lanes are referred to by their index.
+type chart struct {
+	End        int64       `json:"end"`
+	At         int64       `json:"at"`       // of the subject
+	Key        string      `json:"key"`      // of the subject
+	Home       span        `json:"home"`     // what is shown first
+	Detailed   span        `json:"detailed"` // where Lines has every event
+	Lanes      []lane      `json:"lanes"`
+	Leases     []lease     `json:"leases,omitempty"`
+	Keys       []storedKey `json:"keys,omitempty"`
+	Faults     []fault     `json:"faults,omitempty"`
+	Violations []violation `json:"violations,omitempty"`
+	Lines      []line      `json:"lines,omitempty"`
+}
+
+const noLane = -1
+
+// A lease lasts for as long as its holder takes it to be valid.
+type lease struct {
+	span
+	Lane      int    `json:"lane"`
+	Key       string `json:"key"`
+	Exclusive int64  `json:"exclusive"`          // until then the servers keep rivals out
+	Subject   bool   `json:"subject,omitempty"`  // the page is about it
+	Inferred  bool   `json:"inferred,omitempty"` // Exclusive means nothing
+	Terms     []term `json:"terms,omitempty"`
+}
+
+// A storedKey is the lifetime of a key on a server.
+type storedKey struct {
+	span
+	Lane   int    `json:"lane"`
+	Key    string `json:"key"`
+	Holder int    `json:"holder"` // noLane if it was part of no lease
+	Ends   string `json:"ends"`
+}
+
+type violation struct {
+	span
+	Invariant scenario.Invariant `json:"invariant"`
+	Key       string             `json:"key"`
+	Lane      int                `json:"lane"`
+	Text      string             `json:"text"`
+}
+
+// A line is a line of the trace, with its place in the chart.
+type line struct {
+	story.Line
+	Kind    string   `json:"kind,omitempty"`
+	Lane    int      `json:"lane"`
+	Message *message `json:"message,omitempty"`
+}
+
+type message struct {
+	To      int   `json:"to"`
+	Arrives int64 `json:"arrives"` // negative: never
+}
+
+// A builder makes a chart.
+type builder struct {
+	chart
+	h       *history.History
+	v       verdict.Verdict
+	subject subject
+	events  int      // the most to keep; the limits of all other lists follow from it
+	names   []string // of the lanes
+	omitted []string
+}
+
+// chartOf returns the chart of a run, and for each list that it has shortened, what is left of it.
+func chartOf(h *history.History, v verdict.Verdict, s subject, events int) (c chart, omitted []string) {
+	b := builder{h: h, v: v, subject: s, events: events, names: slices.Concat(h.Scenario.Machines())}
+	b.frame()
+	b.addLines()
+	b.addLanes()
+	b.addLeases()
+	b.addKeys()
+	b.addFaults()
+	b.addViolations()
+	return b.chart, b.omitted
+}
+
+func (b *builder) laneOf(name string) int { return slices.Index(b.names, name) }
+
+// within returns a span that ends with the chart at the latest.
+func (b *builder) within(from, to int64) span { return span{min(from, b.End), min(to, b.End)} }
+
+// frame decides where the chart ends, and what it shows first: the subject's leases, but few TTLs of them.
+func (b *builder) frame() {
+	b.At, b.Key = b.subject.at, clip(b.subject.key)
+	ttl := time.Duration(b.h.Scenario.Lock.TTL)
+	if len(b.v.TTLs) > 0 {
+		ttl = slices.Max(b.v.TTLs)
+	}
+	reach := 3 * int64(min(ttl, time.Duration(scenario.MaxSpan)))
+	from, to := int64(0), b.At
+	if len(b.subject.leases) > 0 {
+		from = min(b.subject.leases[0].Granted, b.At)
+	}
+	for _, l := range b.subject.leases {
+		to = max(to, l.TrustEnds, l.ExclusionEnds)
+	}
+	if b.v.OK() || to > b.At+reach {
+		to = min(max(to, b.h.End), b.At+reach)
+	}
+	from = max(from, b.At-reach)
+	padding := max((to-from)/40, 1000)
+	b.Home = span{from - padding, to + padding}
+	b.End = max(b.h.End, b.Home.To)
+}
+
+// addLines adds every event around the subject, and the main steps of a longer stretch.
+func (b *builder) addLines() {
+	first, last := stepsAround(b.h, b.At, b.events)
+	b.Detailed = span{0, b.End}
+	if first > 1 {
+		b.Detailed.From = b.h.Event(first).At
+	}
+	if last < b.h.Len() {
+		b.Detailed.To = b.h.Event(last).At
+	}
+	var before, after []story.Line
+	if b.h.Len() > b.events {
+		before, after = b.mainStepsOutside(first, last)
+	}
+	detailed := slices.Collect(story.Select(b.h, b.v, story.Filter{FirstStep: first, LastStep: last, All: true}))
+	lines := excerpt(b, "lines of the trace", slices.Concat(before, detailed, after), 2*b.events, b.lineDistance)
+	for _, l := range lines {
+		b.Lines = append(b.Lines, b.place(l))
+	}
+	if b.h.Len() > b.events {
+		b.omitted = append(b.omitted,
+			fmt.Sprintf("every event %v (steps %d to %d of %d)", b.Detailed, first, last, b.h.Len()),
+			fmt.Sprintf("the main steps %v", span{lines[0].At, lines[len(lines)-1].At}))
+	}
+}
+
+func (b *builder) lineDistance(l *story.Line) int64 { return span{l.At, l.At}.distance(b.At) }
+
+// mainStepsOutside returns the lines without details before and after the detailed steps.
+func (b *builder) mainStepsOutside(first, last int) (before, after []story.Line) {
+	var wide story.Filter
+	wide.FirstStep, wide.LastStep = stepsAround(b.h, b.At, 20*b.events)
+	for l := range story.Select(b.h, b.v, wide) {
+		switch {
+		case l.At < b.Detailed.From || (0 < l.Step && l.Step < first):
+			before = append(before, l)
+		case last < b.h.Len() && (l.At > b.Detailed.To || l.Step > last):
+			after = append(after, l)
+		}
+	}
+	return nearest(before, b.events/8, b.lineDistance), nearest(after, b.events/16, b.lineDistance)
+}
+
+// place finds the lane of a line, and the message that it sends.
+func (b *builder) place(l story.Line) line {
+	l.Text = clip(l.Text)
+	if l.Step == 0 {
+		return line{Line: l, Lane: noLane}
+	}
+	e := b.h.Event(l.Step)
+	client, server := int(e.Client), noLane
+	if e.Node >= 0 {
+		server = len(b.h.Scenario.Clients) + int(e.Node)
+	}
+	placed := line{Line: l, Kind: e.Kind.String(), Lane: client}
+	switch e.Kind {
+	case history.Sent, history.Wrote:
+		placed.Message = &message{server, e.Value}
+	case history.Answered:
+		placed.Lane, placed.Message = server, &message{client, e.Value}
+	case history.Executed, history.Dropped, history.Stored:
+		placed.Lane = server
+	}
+	if client < 0 {
+		placed.Lane = server
+	}
+	return placed
+}
+
+func (b *builder) addLeases() {
+	kept := excerpt(b, "leases", b.v.Leases, b.events/4, func(l *verdict.Lease) int64 {
+		return b.subject.distance(l.Owner, span{l.Granted, l.TrustEnds})
+	})
+	terms := b.termsOf(kept)
+	for i, l := range kept {
+		b.Leases = append(b.Leases, lease{
+			span:      b.within(l.Granted, l.TrustEnds),
+			Lane:      b.laneOf(l.Client),
+			Key:       clip(l.Key),
+			Exclusive: min(l.ExclusionEnds, b.End),
+			Subject:   len(b.subject.leases) > 0 && b.subject.leases[0] == l,
+			Inferred:  l.Inferred(),
+			Terms:     terms[i],
+		})
+	}
+}
+
+func (b *builder) addKeys() {
+	holders := map[string]string{}
+	for _, l := range slices.Backward(b.v.Leases) {
+		holders[l.Owner] = l.Client
+	}
+	kept := excerpt(b, "key lifetimes", b.v.Blocks, b.events/4, func(k *verdict.Block) int64 {
+		return b.subject.distance(k.Owner, span{k.From, k.To})
+	})
+	for _, k := range kept {
+		ends := k.Ends.String()
+		if k.To > b.End {
+			ends = "still there"
+		}
+		b.Keys = append(b.Keys, storedKey{
+			span:   b.within(k.From, k.To),
+			Lane:   len(b.h.Scenario.Clients) + k.Node,
+			Key:    clip(k.Key),
+			Holder: b.laneOf(holders[k.Owner]),
+			Ends:   ends,
+		})
+	}
+}
+
+func (b *builder) addViolations() {
+	kept := excerpt(b, "violations", b.v.Violations, b.events/16, func(x *verdict.Violation) int64 {
+		return span{x.At, x.At}.distance(b.At)
+	})
+	for _, x := range kept {
+		shown := violation{span{x.At, x.At}, x.Invariant, clip(x.Key), noLane, clip(x.Text)}
+		if x.Invariant == scenario.TwoHolders || x.Invariant == scenario.TrustedTooLong {
+			shown.To = x.End()
+		}
+		if x.Lease != nil {
+			shown.Lane = b.laneOf(x.Lease.Client)
+		}
+		b.Violations = append(b.Violations, shown)
+	}
+}

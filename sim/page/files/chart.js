@@ -1,0 +1,176 @@
+// The chart as a whole: its overview and time axis, and what pointer and keys do to it.
+import { byId, download, html, onKeys, onWidthChange, svg, typed } from '../../../internal/web/files/dom.js';
+import { duration, savePlot, setSize, textWidth, ticks } from '../../../internal/web/files/plot.js';
+import { Canvas, colourOf } from './canvas.js';
+import { drawDrift } from './drift.js';
+import { drawLeases, violationsInSight } from './leases.js';
+import { drawMachines } from './machines.js';
+import { stepTrace } from './trace.js';
+import { centre, changes, look, pan, select, view, wholeRun, zoom } from './view.js';
+
+const chart = typed('chart', SVGSVGElement);
+const keyMenu = typed('key', HTMLSelectElement);
+const overviewHeight = 16;
+const axisBottom = 50;
+let drawing = new Canvas(chart);
+
+function drawChart() {
+  keyMenu.value = view.key;
+  drawing = new Canvas(chart);
+  drawOverview(drawing);
+  drawing.y = axisBottom;
+  drawLeases(drawing);
+  drawDrift(drawing);
+  drawMachines(drawing);
+  drawAxis(drawing);
+  for (const x of violationsInSight()) {
+    drawing.bar(x, { class: 'during', y: axisBottom, height: drawing.y - axisBottom });
+  }
+  const chosen = view.run.lines[view.line];
+  if (chosen) {
+    const x = drawing.x(chosen.at);
+    svg(drawing.marks, 'line', { class: 'cursor', x1: x, x2: x, y1: axisBottom, y2: drawing.y });
+  }
+  setSize(chart, drawing.width, drawing.y + 2);
+}
+
+/** @param {Canvas} canvas */
+function drawOverview({ back, left, right, narrow }) {
+  const whole = wholeRun();
+  const scale = (right - left) / (whole.to - whole.from);
+  /** @param {import('./view.js').Span} span */
+  const box = ({ from, to }) => ({
+    x: left + (from - whole.from) * scale,
+    width: Math.max((Math.min(to, whole.to) - from) * scale, 2),
+  });
+  svg(back, 'text', { class: 'tick', x: narrow ? 0 : 6, y: 12 }, narrow ? 'run' : `whole run, ${duration(whole.to)}`);
+  svg(back, 'rect', { class: 'band', ...box(whole), y: 1, height: overviewHeight - 2 });
+  let drawnTo = 0;
+  for (const lease of view.run.leases.filter((l) => l.key === view.key)) {
+    const { x, width } = box(lease);
+    if (x + width < drawnTo + 1) continue;
+    drawnTo = x + width;
+    svg(back, 'rect', { x, width, y: 6, height: 4, fill: colourOf(lease.lane), opacity: 0.5 });
+  }
+  for (const x of view.run.violations) svg(back, 'rect', { class: 'alarm', ...box(x), y: 4, height: 8 });
+  svg(back, 'rect', { class: 'viewport', ...box(view), y: 0.5, height: overviewHeight - 1, rx: 3 });
+}
+
+/** @param {Canvas} canvas */
+function drawAxis(canvas) {
+  /** @type {(at: number, step: number) => string} */
+  const label = (at, step) => `${(at / 1e9).toFixed(Math.max(0, 9 - Math.floor(Math.log10(step))))} s`;
+  const room = textWidth(label(view.to, (view.to - view.from) / 10)) + 28;
+  const { values, step } = ticks(view.from, view.to, (canvas.right - canvas.left) / room);
+  const y = axisBottom - 6;
+  svg(canvas.back, 'line', { class: 'rule', x2: canvas.width, y1: overviewHeight + 8.5, y2: overviewHeight + 8.5 });
+  svg(canvas.back, 'text', { class: 'tick', x: canvas.narrow ? 0 : 6, y }, canvas.narrow ? 'time' : 'true time');
+  for (const at of values.filter((at) => at >= 0)) {
+    const [x, text] = [canvas.x(at), label(at, step)];
+    svg(canvas.back, 'line', { class: 'rule', x1: x, x2: x, y1: axisBottom - 3, y2: canvas.y, opacity: 0.6 });
+    if (x + textWidth(text) / 2 < canvas.width) svg(canvas.back, 'text', { class: 'tick middle', x, y }, text);
+  }
+}
+
+let nextViolation = 0;
+
+function zoomToViolation() {
+  const { violations, lines, home, end } = view.run;
+  const x = violations[nextViolation++ % violations.length];
+  if (!x) return;
+  const size = Math.min(x.to, end) - x.from || (home.to - home.from) / 20;
+  view.key = x.key || view.key;
+  look({ from: x.from - size, to: x.from + 2 * size });
+  select(lines.findIndex((l) => l.broken && l.at === x.from && l.text.includes(x.invariant)));
+}
+
+/**
+ * Chooses what a click has hit, or else the nearest of the main steps.
+ * @param {EventTarget | null} target
+ * @param {number} at
+ */
+function choose(target, at) {
+  const hit = target instanceof Element && target.closest('[data-line], [data-lease]');
+  const { line, lease } = hit instanceof SVGElement ? hit.dataset : {};
+  if (lease) view.lease = view.run.leases[Number(lease)];
+  const distances = view.run.lines.map((l) => {
+    return l.detail || l.at < view.from || l.at > view.to ? Infinity : Math.abs(l.at - at);
+  });
+  const least = distances.reduce((a, b) => Math.min(a, b), Number.MAX_VALUE);
+  select(line ? Number(line) : distances.indexOf(least));
+  drawChart();
+}
+
+/** @param {MouseEvent} event */
+const pointerX = (event) => event.clientX - chart.getBoundingClientRect().left;
+
+/** @param {PointerEvent} press */
+chart.onpointerdown = (press) => {
+  if (press.button !== 0) return;
+  const inOverview = press.clientY - chart.getBoundingClientRect().top < overviewHeight;
+  const grabbed = drawing.time(pointerX(press));
+  let dragged = false;
+  /** @param {PointerEvent} event */
+  const follow = (event) => {
+    dragged ||= inOverview || Math.abs(event.clientX - press.clientX) > 3;
+    if (inOverview) centre(drawing.time(pointerX(event), wholeRun()));
+    else if (dragged) pan(grabbed - drawing.time(pointerX(event)));
+  };
+  if (press.isTrusted) chart.setPointerCapture(press.pointerId);
+  chart.onpointermove = follow;
+  chart.onpointerup = chart.onpointercancel = (release) => {
+    chart.onpointermove = chart.onpointerup = chart.onpointercancel = null;
+    if (!dragged && release.type === 'pointerup') choose(press.target, grabbed);
+  };
+  follow(press);
+};
+
+chart.addEventListener('wheel', (event) => {
+  if (!event.ctrlKey && !event.metaKey) return; // the page scrolls
+  event.preventDefault();
+  zoom(Math.exp(Math.tanh(event.deltaY / 200)), drawing.time(pointerX(event)));
+}, { passive: false });
+
+const commands = {
+  violation: zoomToViolation,
+  home: () => look(view.run.home),
+  whole: () => look(wholeRun()),
+  closer: () => zoom(0.5),
+  wider: () => zoom(2),
+  'save-chart': () => savePlot(chart, 'run'),
+  'save-scenario': () => download('scenario.json', byId('scenario').textContent),
+};
+for (const [id, command] of Object.entries(commands)) byId(id).onclick = command;
+
+onKeys(document.body, {
+  v: commands.violation,
+  r: commands.home,
+  0: commands.whole,
+  '+': commands.closer,
+  '=': commands.closer,
+  '-': commands.wider,
+  '/': () => byId('search').focus(),
+});
+onKeys(chart, {
+  ArrowLeft: () => pan((view.from - view.to) / 5),
+  ArrowRight: () => pan((view.to - view.from) / 5),
+  ArrowUp: () => stepTrace(-1),
+  ArrowDown: () => stepTrace(1),
+});
+
+keyMenu.onchange = () => {
+  view.key = keyMenu.value;
+  drawChart();
+};
+
+changes.addEventListener('load', () => {
+  const { leases, keys, violations, at } = view.run;
+  const names = new Set([...leases, ...keys, ...violations].map((item) => item.key));
+  keyMenu.replaceChildren();
+  for (const name of names) html(keyMenu, 'option', { value: name }, name.slice(0, 40));
+  keyMenu.hidden = names.size < 2;
+  byId('violation').hidden = violations.length === 0;
+  nextViolation = violations.findLastIndex((x) => x.from === at);
+});
+for (const change of ['load', 'look', 'select']) changes.addEventListener(change, drawChart);
+onWidthChange(byId('zoom'), drawChart);

@@ -1,0 +1,138 @@
+// What the controls of play read from a scenario and write to it.
+import { parseDuration, threeDigits } from '../../../internal/web/files/plot.js';
+
+/**
+ * The fields of docs/scenario-format.md that the controls use.
+ * @typedef {{name: string, clock?: {rate?: string}, steps?: {do: string, for?: string}[]}} Machine
+ * @typedef {{delay?: {min?: string}}} Path
+ * @typedef {{about?: string, expect?: object, lock: {ttl: string, factor: string, fencing?: boolean},
+ *   nodes: Machine[], clients: Machine[], resources?: {fenced?: boolean}[], network?: {request?: Path, reply?: Path},
+ *   faults?: {kind: string, on: string, at: string, for?: string}[]}} Scenario
+ */
+
+/**
+ * @typedef {object} Slider
+ * @property {string} label
+ * @property {number} [min]
+ * @property {(sc: Scenario) => number} max
+ * @property {(sc: Scenario) => number} read
+ * @property {(sc: Scenario, n: number) => void} write
+ * @property {(n: number) => string} format
+ */
+
+/**
+ * Returns by how many thousandths a clock is fast. Its rate may be "11/12" or "-500ppm".
+ * @param {Machine} machine
+ */
+function speed(machine) {
+  const rate = machine.clock?.rate ?? '1';
+  if (rate.endsWith('ppm')) return parseInt(rate) / 1e3;
+  if (rate.endsWith('ppb')) return parseInt(rate) / 1e6;
+  const [n, unit = 1] = rate.split('/').map(Number);
+  return 1000 * (n / unit - 1);
+}
+
+/** @type {(machine: Machine, thousandths: number) => void} */
+function setSpeed(machine, thousandths) {
+  machine.clock = { ...machine.clock, rate: `${1000 + thousandths}/1000` };
+}
+
+/**
+ * @param {Scenario} sc
+ * @param {string} kind
+ */
+const faultsOf = (sc, kind) => (sc.faults ?? []).filter((f) => f.kind === kind);
+
+/**
+ * Replaces all faults of a kind.
+ * @type {(sc: Scenario, kind: string, machines: Machine[], lasts: string) => void}
+ */
+function setFaults(sc, kind, machines, lasts) {
+  const others = (sc.faults ?? []).filter((f) => f.kind !== kind);
+  sc.faults = [...others, ...machines.map((m) => ({ kind, on: m.name, at: '3s', for: lasts }))];
+}
+
+/** @type {Record<string, Slider>} */
+export const sliders = {
+  factor: {
+    label: 'Drift factor',
+    max: () => 200,
+    read: (sc) => 1000 * Number(sc.lock.factor),
+    write(sc, n) { sc.lock.factor = String(n / 1000); },
+    format: (n) => threeDigits(n / 1000),
+  },
+  ttl: {
+    label: 'TTL',
+    min: 1,
+    max: () => 60,
+    read: (sc) => parseDuration(sc.lock.ttl) / 1e9,
+    write(sc, n) {
+      sc.lock.ttl = `${n}s`;
+      const wait = sc.clients[1]?.steps?.[0];
+      if (wait?.do === 'sleep') wait.for = `${950 * n}ms`; // c2 comes shortly before the key expires
+    },
+    format: (n) => `${n} s`,
+  },
+  slow: {
+    label: 'Clock of c1',
+    max: () => 200,
+    read: (sc) => -speed(sc.clients[0]),
+    write: (sc, n) => setSpeed(sc.clients[0], -n),
+    format: (n) => `${threeDigits(n / 10)} % slow`,
+  },
+  fast: {
+    label: 'Server clocks',
+    max: () => 200,
+    read: (sc) => speed(sc.nodes[0]),
+    write: (sc, n) => sc.nodes.forEach((node) => setSpeed(node, n)),
+    format: (n) => `${threeDigits(n / 10)} % fast`,
+  },
+  pause: {
+    label: 'Pause of c1',
+    max: () => 40,
+    read: (sc) => parseDuration(faultsOf(sc, 'pause')[0]?.for) / 1e9,
+    write: (sc, n) => setFaults(sc, 'pause', n ? [sc.clients[0]] : [], `${n}s`),
+    format: (n) => `${n} s`,
+  },
+  forget: {
+    label: 'Servers that lose keys',
+    max: (sc) => sc.nodes.length,
+    read: (sc) => faultsOf(sc, 'crash').length,
+    write: (sc, n) => setFaults(sc, 'crash', sc.nodes.slice(0, n), '500ms'),
+    format: String,
+  },
+  late: {
+    label: 'One-way latency',
+    max: () => 500,
+    read: (sc) => parseDuration(sc.network?.request?.delay?.min) / 1e6,
+    write(sc, n) {
+      const path = { delay: { min: `${n}ms` } };
+      sc.network = { ...sc.network, request: path, reply: path };
+    },
+    format: (n) => `${n} ms`,
+  },
+};
+
+/** @type {{label: string, name: string, set?: Record<string, number>, about?: string}[]} */
+export const presets = [
+  { label: 'A slow clock', name: 'slow-clock' },
+  {
+    label: 'A client that pauses',
+    name: 'slow-clock',
+    set: { slow: 0, pause: 20 },
+    about: 'c1 gets the lock, and its process stops for 20 s. Then it writes without looking at the clock.',
+  },
+  {
+    label: 'chrony corrects clocks',
+    name: 'slow-clock',
+    set: { slow: 0, fast: 83 },
+    about: 'To correct a clock that is far behind, chrony runs it up to 8.3 % fast, so keys expire early.',
+  },
+  {
+    label: 'Servers that forget',
+    name: 'slow-clock',
+    set: { slow: 0, forget: 2 },
+    about: 'Two of the three servers restart without their keys, and grant c2 the lock that c1 has.',
+  },
+  { label: 'One Redis with a replica', name: 'doc-one-redis-failover' },
+];

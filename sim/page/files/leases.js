@@ -1,0 +1,58 @@
+// The section of the chart with the leases of one key, and their violations.
+import { svg } from '../../../internal/web/files/dom.js';
+import { duration, textWidth } from '../../../internal/web/files/plot.js';
+import { colourOf } from './canvas.js';
+import { inSight, seconds, view } from './view.js';
+
+/** @import { Canvas } from './canvas.js' */
+/** @import { Violation } from './view.js' */
+
+export const violationsInSight = () => view.run.violations.filter((x) => inSight(x) && (x.key === view.key || !x.key));
+
+/** @param {Canvas} canvas */
+export function drawLeases(canvas) {
+  const { run } = view;
+  const ofKey = run.leases.filter((l) => l.key === view.key);
+  const leases = ofKey.filter((l) => inSight({ from: l.from, to: Math.max(l.to, l.exclusive) }));
+  const holders = new Set(ofKey.map((l) => l.lane));
+  const lanes = holders.size <= 6 ? holders : new Set(leases.map((l) => l.lane));
+  const violations = violationsInSight().sort((a, b) => Math.abs(a.from - run.at) - Math.abs(b.from - run.at));
+  canvas.heading('Leases', ofKey.length ? `on "${view.key}"` : 'none was granted');
+
+  for (const lane of [...lanes].sort((a, b) => a - b)) {
+    const y = canvas.y + 4;
+    canvas.name(lane, y + 13, 'holds the lock');
+    for (const l of leases.filter((l) => l.lane === lane)) {
+      const bar = { class: 'valid', y, height: 18, rx: 2, fill: colourOf(lane), 'data-lease': run.leases.indexOf(l) };
+      canvas.bar(l, bar, `${run.lanes[lane].name} holds the lock from ${seconds(l.from)} s to ${seconds(l.to)} s`);
+      if (l.inferred) continue;
+      canvas.bar({ from: l.from, to: l.exclusive }, { class: 'exclusive', y: y + 20, height: 4 },
+        `The servers keep rivals out until ${seconds(l.exclusive)} s`);
+    }
+    for (const x of violations.filter((x) => x.lane === lane)) drawViolation(canvas, x, y);
+    canvas.y += 31;
+  }
+  const others = violations.filter((x) => !lanes.has(x.lane));
+  for (const x of others) drawViolation(canvas, x, canvas.y + 4);
+  canvas.y += others.length ? 30 : 4;
+}
+
+/**
+ * @param {Canvas} canvas
+ * @param {Violation} violation
+ * @param {number} y
+ */
+function drawViolation(canvas, violation, y) {
+  const { from, to, invariant } = violation;
+  const line = view.run.lines.findIndex((l) => l.broken && l.at === from && l.text.includes(invariant));
+  const bar = { class: 'violation', y, height: 18, fill: canvas.violated, 'data-line': line };
+  canvas.bar(violation, bar, violation.text);
+  const endless = to > Number.MAX_SAFE_INTEGER;
+  const text = invariant.replaceAll('-', ' ') + (to > from && !endless ? `: ${duration(to - from)}` : '');
+  const before = canvas.x(from) - textWidth(text) - 9;
+  const places = [before, canvas.x(to) + 9].filter((x) => x > canvas.left).map((x) => [x, y + 13]);
+  const box = canvas.label(text, 'alarm strong', places);
+  if (!box) return;
+  const plate = { class: 'plate', x: box.x - 4, y: y + 1.5, width: box.width + 8, height: 15, rx: 3 };
+  canvas.front.prepend(svg(canvas.front, 'rect', plate));
+}

@@ -1,0 +1,115 @@
+// The section of the chart with a lane for each machine: its faults, its keys, and the messages between them.
+import { svg } from '../../../internal/web/files/dom.js';
+import { clamp, textWidth } from '../../../internal/web/files/plot.js';
+import { colourOf } from './canvas.js';
+import { inSight, seconds, view } from './view.js';
+
+/** @import { Canvas } from './canvas.js' */
+/** @typedef {(lane: number) => number} LaneHeight */
+
+const mostMessages = 1200; // more can't be told apart
+const [up, down, diamond, cross] = ['m0-5l5 9h-10z', 'm0 5l5-9h-10z', 'm0-5l5 5-5 5-5-5z', 'm-3-3l6 6m0-6l-6 6'];
+
+/** @type {Record<string, string>} */
+const shapes = {
+  granted: up, extended: up, entered: up,
+  releasing: down, left: down,
+  wrote: diamond, stored: diamond, used: diamond, ran: diamond,
+  refused: cross, unextended: cross, lost: cross, failed: cross, dropped: cross,
+};
+
+/** @param {Canvas} canvas */
+export function drawMachines(canvas) {
+  const { run } = view;
+  const lines = [...run.lines.keys()].filter((i) => {
+    const { at, message, lane } = run.lines[i];
+    return lane >= 0 && inSight({ from: at, to: Math.max(at, message?.arrives ?? at) });
+  });
+  const messages = lines.filter((i) => run.lines[i].message);
+  const crowded = messages.length > mostMessages;
+  canvas.heading('Machines', crowded ? 'zoom in to see the messages' : 'keys, faults and messages');
+  const top = canvas.y;
+  /** @type {LaneHeight} */
+  const y = (lane) => top + 30 * lane + 21;
+  canvas.y += 30 * run.lanes.length;
+
+  for (const span of [{ from: 0, to: run.detailed.from }, { from: run.detailed.to, to: run.end }]) {
+    if (span.from === span.to || !inSight(span)) continue;
+    canvas.bar(span, { y: top, height: canvas.y - top, fill: canvas.missing });
+    canvas.label('details left out', 'tick halo', [[canvas.x(span.from) + 4, top + 12]]);
+  }
+  run.lanes.forEach((lane, i) => {
+    svg(canvas.back, 'line', { class: 'rule', x1: canvas.left, x2: canvas.right, y1: y(i), y2: y(i) });
+    canvas.name(i, y(i) + 3, lane.speed ?? lane.role);
+  });
+  drawFaults(canvas, y);
+  const faded = svg(canvas.marks, 'g', { opacity: clamp(40 / messages.length, 0.3, 0.8) }); // many hide the keys
+  if (!crowded) messages.forEach((i) => drawMessage(canvas, i, y, i === view.line ? canvas.marks : faded));
+  drawKeys(canvas, y);
+  const marks = lines.filter((i) => shapes[run.lines[i].kind ?? '']);
+  if (marks.length <= mostMessages) marks.forEach((i) => drawMark(canvas, i, y));
+  const chosen = run.lines[view.line];
+  if (chosen?.lane >= 0) {
+    svg(canvas.marks, 'circle', { class: 'cursor', cx: canvas.x(chosen.at), cy: y(chosen.lane), r: 9 });
+  }
+}
+
+/** @type {(canvas: Canvas, y: LaneHeight) => void} */
+function drawFaults(canvas, y) {
+  for (const fault of view.run.faults.filter(inSight)) {
+    const box = { y: y(fault.lane) - 20, height: 28 };
+    canvas.bar(fault, { class: 'fault', ...box }, fault.text);
+    canvas.bar({ from: fault.from, to: fault.from }, { class: 'onset', ...box }, fault.text);
+    const [start, width] = [canvas.x(fault.from), textWidth(fault.text)];
+    const places = [start + 8, Math.min(canvas.x(fault.to), canvas.right) - width];
+    if (start + width > canvas.width) places.unshift(start - width);
+    canvas.label(fault.text, 'tick onset', places.map((x) => [x, box.y + 12]));
+  }
+}
+
+/** @type {(canvas: Canvas, y: LaneHeight) => void} */
+function drawKeys(canvas, y) {
+  const ofLock = view.run.keys.filter((k) => k.key === view.key); // none, if it is the name of a critical section
+  for (const key of (ofLock.length ? ofLock : view.run.keys).filter(inSight)) {
+    const holder = view.run.lanes[key.holder]?.name ?? 'no lease';
+    const tip = `"${key.key}" of ${holder}: set at ${seconds(key.from)} s, ${key.ends} at ${seconds(key.to)} s`;
+    canvas.bar(key, { class: 'key', y: y(key.lane) - 3, height: 6, fill: colourOf(key.holder) }, tip);
+    const x = canvas.x(key.to) - textWidth(key.ends);
+    const remarkable = key.ends !== 'freed' && key.to < view.to;
+    if (remarkable && x > canvas.x(key.from)) canvas.label(key.ends, 'tick halo', [[x, y(key.lane) - 8]]);
+  }
+}
+
+/** @type {(canvas: Canvas, index: number, y: LaneHeight, layer: SVGElement) => void} */
+function drawMessage(canvas, index, y, layer) {
+  const { at, lane, message, text } = view.run.lines[index];
+  if (!message) return;
+  const lost = message.arrives < 0;
+  const [x1, y1] = [canvas.x(at), y(lane)];
+  const direction = Math.sign(message.to - lane);
+  const x2 = lost ? x1 : canvas.x(message.arrives);
+  const y2 = y(message.to) - direction * (lost ? 6 : 3);
+  const group = svg(layer, 'g', { 'data-line': index });
+  svg(group, 'title', {}, text);
+  svg(group, 'line', { class: lost ? 'message lost' : 'message', x1, y1, x2, y2 });
+  if (lost) {
+    svg(group, 'path', { class: 'mark violation', d: `M${x2},${y2}${cross}` });
+  } else {
+    const transform = `translate(${x2} ${y2}) rotate(${Math.atan2(y2 - y1, x2 - x1) * 180 / Math.PI})`;
+    svg(group, 'path', { class: 'arrival', d: 'M0 0l-5-2.5v5z', transform });
+  }
+}
+
+/** @type {(canvas: Canvas, index: number, y: LaneHeight) => void} */
+function drawMark(canvas, index, y) {
+  const { at, lane, kind = '', text } = view.run.lines[index];
+  const shape = shapes[kind];
+  const mark = svg(canvas.marks, 'path', {
+    class: `mark ${kind}`,
+    d: `M${canvas.x(at)},${y(lane)}${shape}`,
+    stroke: shape === cross ? 'var(--violated)' : colourOf(lane),
+    fill: shape === down ? 'var(--card)' : colourOf(lane),
+    'data-line': index,
+  });
+  svg(mark, 'title', {}, text);
+}

@@ -1,0 +1,104 @@
+// The run, and the part of it that the reader looks at. Times are nanoseconds of true time.
+import { byId } from '../../../internal/web/files/dom.js';
+import { clamp } from '../../../internal/web/files/plot.js';
+
+/**
+ * The Go types of the same names explain the fields.
+ * @typedef {{from: number, to: number}} Span
+ * @typedef {{name: string, role: 'client' | 'server' | 'resource', speed?: string, clock?: number[][]}} Lane
+ * @typedef {{from: number, allowance?: number}} Term
+ * @typedef {Span & {lane: number, key: string, exclusive: number, subject?: boolean, inferred?: boolean,
+ *   terms?: Term[]}} Lease
+ * @typedef {Span & {lane: number, key: string, holder: number, ends: string}} StoredKey
+ * @typedef {Span & {lane: number, text: string}} Fault
+ * @typedef {Span & {lane: number, key: string, invariant: string, text: string}} Violation
+ * @typedef {{to: number, arrives: number}} Message
+ * @typedef {{step: number, at: number, text: string, detail?: boolean, broken?: boolean,
+ *   kind?: string, lane: number, message?: Message}} Line
+ * @typedef {{end: number, at: number, key: string, home: Span, detailed: Span, lanes: Lane[], leases: Lease[],
+ *   keys: StoredKey[], faults: Fault[], violations: Violation[], lines: Line[]}} Run
+ */
+
+function firstView() {
+  /** @type {Run} */
+  const run = { leases: [], keys: [], faults: [], violations: [], lines: [], ...JSON.parse(byId('data').textContent) };
+  return {
+    run,
+    ...run.home,
+    key: run.key || (run.leases.at(-1) ?? run.keys.at(-1))?.key || '',
+    /** The lease whose clocks are drawn while it is in sight. */
+    lease: run.leases.find((l) => l.subject),
+    /** The index of the chosen line of the trace, or -1. */
+    line: run.lines.findLastIndex((l) => l.at === run.at && (l.broken || l.kind === 'failed')),
+  };
+}
+
+export const view = firstView();
+
+/** Tells of a new run ("load"), another span ("look"), and another line ("select"). */
+export const changes = new EventTarget();
+
+/** Shows the run that the element "data" has now. */
+export function load() {
+  Object.assign(view, firstView());
+  changes.dispatchEvent(new Event('load'));
+}
+
+/** @returns {Span} */
+export const wholeRun = () => ({ from: Math.min(-view.run.end / 50, view.run.home.from), to: view.run.end });
+
+/** @param {Span} span */
+export const inSight = (span) => span.from <= view.to && span.to >= view.from;
+
+/** @param {Span} span */
+export function look({ from, to }) {
+  const whole = wholeRun();
+  const size = clamp(to - from, 20, whole.to - whole.from);
+  view.from = clamp(from, whole.from, whole.to - size);
+  view.to = view.from + size;
+  changes.dispatchEvent(new Event('look'));
+}
+
+/** @param {number} by */
+export const pan = (by) => look({ from: view.from + by, to: view.to + by });
+
+/** @param {number} at */
+export const centre = (at) => pan(at - (view.from + view.to) / 2);
+
+/**
+ * @param {number} factor
+ * @param {number} at stays in place, if it is in sight
+ */
+export function zoom(factor, at = view.run.lines[view.line]?.at) {
+  const fixed = inSight({ from: at, to: at }) ? at : (view.from + view.to) / 2;
+  look({ from: fixed - (fixed - view.from) * factor, to: fixed + (view.to - fixed) * factor });
+}
+
+/**
+ * Chooses a line of the trace, if there is such a one, and brings it into sight.
+ * @param {number} index
+ */
+export function select(index) {
+  const line = view.run.lines[index];
+  if (!line) return;
+  view.line = index;
+  const granted = view.run.leases.find((l) => line.kind === 'granted' && l.lane === line.lane && l.from === line.at);
+  if (granted) [view.lease, view.key] = [granted, granted.key];
+  if (!inSight({ from: line.at, to: line.at })) centre(line.at);
+  changes.dispatchEvent(new Event('select'));
+}
+
+/**
+ * Returns what a machine's clock has gained on true time since the start of the run.
+ * @param {Lane} lane
+ * @param {number} at
+ */
+export function gain({ clock }, at) {
+  if (!clock) return 0;
+  const next = clock.findIndex(([time], i) => i > 0 && (time >= at || i === clock.length - 1));
+  const [[t0, gain0], [t1, gain1]] = [clock[next - 1], clock[next]];
+  return gain0 + (gain1 - gain0) * (at - t0) / (t1 - t0);
+}
+
+/** @param {number} at */
+export const seconds = (at) => (Math.floor(at / 1000) / 1e6).toFixed(6);

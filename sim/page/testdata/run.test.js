@@ -1,0 +1,63 @@
+/** @import { Open, Page } from '../../../internal/web/webtest/harness.js' */
+
+/** @param {Open} open */
+export default async function (open) {
+  for (const width of [1280, 360]) {
+    const page = await open('/chrony-slew', width);
+    checkChart(page);
+    checkLinks(page);
+    page.check((page.box('#trace').left > page.box('#chart').right) === (width > 900), 'the trace is beside the chart');
+    const light = getComputedStyle(page.one('body')).backgroundColor;
+    page.click('#theme');
+    page.check(getComputedStyle(page.one('body')).backgroundColor !== light, 'the theme changes');
+  }
+
+  const tie = await open('/g3-tie');
+  tie.check(tie.all('#runs-out').length === 0, 'clocks at the limit stay within the allowance');
+  const beyond = await open('/g3-plus-1ppm#from=9900000000&to=10000000000');
+  beyond.check(beyond.all('#runs-out').length === 1, 'clocks 1 ppm beyond the limit do not');
+  beyond.check(beyond.text('#chart').includes('9.96 s'), 'the address restores the view');
+
+  for (const path of (await (await fetch('/others')).text()).split(' ')) {
+    const page = await open(path);
+    for (const key of 'v0') {
+      page.press('#chart', key);
+      page.checkDrawing();
+    }
+  }
+}
+
+/** @param {Page} page */
+function checkChart({ all, box, check, text }) {
+  check(all('#chart .valid').length === 2, 'both leases are drawn');
+  check(all('#chart .key').length === 6, 'each has its key on three servers');
+  check(all('#chart .fault').length === 4, 'the slew and both ends of the partition are drawn');
+  check(all('#chart .message.lost').length > 0, 'lost messages are drawn');
+  for (const label of ['two holders: 658 ms', 'drift allowance 102 ms', 'allowance runs out on C', 'C +825 ms']) {
+    check(text('#chart').includes(label), `the chart says "${label}"`);
+  }
+  const [lease, point] = [box('#chart .valid'), box('#runs-out')];
+  const at = (point.x + point.width / 2 - lease.x) / lease.width * 9.898;
+  check(Math.abs(at - 12 * 0.102) < 0.02, `a clock that is 1/12 fast gains 102 ms in ${at} s`);
+}
+
+/** @param {Page} page */
+function checkLinks(page) {
+  const { all, box, check, press, text } = page;
+  const chosen = () => text('#trace [aria-selected]');
+  check(chosen().includes('two-holders'), 'the trace opens at the violation');
+  const first = box('#chart rect.violation').width;
+  press('#chart', 'v');
+  check(box('#chart rect.violation').width > 3 * first, 'V zooms to the violation');
+  press('#chart', 'r');
+  check(box('#chart rect.violation').width === first, 'R goes back');
+  page.click('#chart .granted');
+  check(chosen().includes('c1 gets the lock'), 'a mark chooses its line');
+  press('#trace', 'ArrowDown');
+  check(chosen().includes('gone from C'), 'the arrow keys step');
+  check(Math.abs(box('line.cursor').x - box('#chart .exclusive').right) < 1, 'a line moves the cursor');
+  page.fill('#search', 'violation');
+  check(all('#trace li').length === 2, 'the search finds both violations');
+  page.click('#chart .message.lost');
+  check(chosen().includes('gets lost'), 'a message chooses its line, although that was hidden');
+}
