@@ -59,7 +59,7 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 	}
 	// try (in retry.go) calls this until it succeeds or patience ends.
 	n, f := l.try(ctx, OpAcquire, key, p, func(n int) (start time.Time, f *failure) {
-		// If only the fence number was too low, it asks again at once with a higher one, up to three
+		// If only the fencing token was too low, it asks again at once with a higher one, up to three
 		// times in all. For the retry policy and the observers, that is one attempt.
 		for range 3 {
 			token.l, start, f = l.gatedAttempt(ctx, key, t)

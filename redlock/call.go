@@ -10,6 +10,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/broadcast"
+
+	"github.com/jonboulle/clockwork"
 )
 
 // A call is one broadcast. It lives until every node has replied, which may be long after
@@ -104,10 +106,11 @@ func (c *call) overtime() (time.Duration, error) {
 			wait.Silence = min(wait.Silence, r.assigned(&c.req).silence(now, c.timeout))
 		}
 	}
-	excusable := wait.Silence >= c.timeout && c.excuses < maxExcuses && !t.simulated()
+	_, fake := t.clock.(*clockwork.FakeClock)
+	excusable := wait.Silence >= c.timeout && c.excuses < maxExcuses && !fake && !t.simulated()
 	if excusable && starved(c.timeout) {
 		c.excuses++
-		return c.timeout, nil
+		wait.Silence = 0
 	}
 	switch more, overloaded := c.options.Overtime(wait); {
 	case more > 0:

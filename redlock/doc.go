@@ -8,15 +8,31 @@
 //		return work(ctx) // ctx ends, with the cause, if the lock is lost
 //	})
 //
+// # Testing code that locks
+//
+// Let your code take a [Locker]. Package memlock has the real lock over a server in memory, and can take
+// it away:
+//
+//	lock := memlock.New()
+//	go lock.Lose("orders") // as soon as it is held
+//	err := redlock.Do(ctx, lock, "orders", 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
+//		<-ctx.Done()
+//		return nil
+//	})
+//	errors.Is(err, redlock.ErrLockLost) // true
+//
+// The example of [WithClock] uses miniredis and clockwork's fake clock. Package sim/simtest runs the same
+// code under clock drift, pauses and network faults.
+//
 // # Whether to use a lock at all
 //
 // What happens if two workers run at the same time? If work is only done twice, a lock over
 // one server is enough. If data is lost, no lock is enough by itself, because a holder may
 // be paused after it has checked its deadline, and write later. Then let the store decide,
-// by a transaction, a unique key or a conditional write. Or give it fence numbers to compare
+// by a transaction, a unique key or a conditional write. Or give it fencing tokens to compare
 // (WithFencing and package fence).
 //
-// # What it promises
+// # What it guarantees
 //
 // While a token is valid, nobody else acquires the same key, provided that
 //
@@ -43,6 +59,7 @@
 //
 //	ErrLockAlreadyHeld  somebody else has the lock
 //	ErrNoQuorum         an outage: too few servers answered
+//	ErrOverloaded       too many calls or requests wait in this process
 //	ErrValidityExpired  the servers answered too late
 //	ErrLockLost         stop working: ErrLockExpired, ErrLockNotHeld or ErrMaxHold
 //	ErrReleaseUnknown   too few servers confirmed a release, or it was the second one
@@ -54,5 +71,6 @@
 // # Reading the code
 //
 // Begin with trust.go, acquire.go, quorum.go and lane.go: how long to trust a lock, how to
-// get it, what the answers mean, and in which order a server gets the requests.
+// get it, what the answers mean, and in which order a server gets the requests. Then gate.go
+// and backlog.go for overload, and backfill.go. docs/lock-design.md has the arguments.
 package redlock

@@ -174,7 +174,7 @@ func acquire(t testing.TB, l redlock.Locker, ttl time.Duration) redlock.Token {
 }
 
 var classes = []error{redlock.ErrLockAlreadyHeld, redlock.ErrValidityExpired, redlock.ErrNoQuorum, redlock.ErrLockExpired, redlock.ErrLockNotHeld,
-	redlock.ErrReleaseUnknown, redlock.ErrMaxHold, redlock.ErrClosed, redlock.ErrBadArgument}
+	redlock.ErrReleaseUnknown, redlock.ErrMaxHold, redlock.ErrClosed, redlock.ErrBadArgument, redlock.ErrOverloaded}
 
 // wantError fails the test unless err matches all of want, and no other error of package
 // redlock. Without want, err must be nil.

@@ -229,7 +229,7 @@ func (l *core) Release(ctx context.Context, key string, token Token) error {
 	return err
 }
 
-// release ends the lease before it sends anything, so that an extend that is under way
+// release ends the lease before it sends anything, so that an extend that is in flight
 // cannot revive it. (Rule 7)
 func (l *core) release(ctx context.Context, key string, s *lease) *failure {
 	s.mu.Lock()

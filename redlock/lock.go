@@ -99,7 +99,7 @@ type core struct {
 	n, q       int   // how many nodes there are, and how many make a quorum
 	bad        error // what every call returns
 	closed     atomic.Bool
-	fence      atomic.Uint64 // the highest fence number that it has seen of any key
+	fence      atomic.Uint64 // the highest fencing token that it has seen of any key
 	queue      queue
 	own        ownTransport // transport, if it is one
 	waiters    atomic.Int64 // calls that are acquiring

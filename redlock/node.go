@@ -101,7 +101,7 @@ type Transport interface {
 	// ended. It yields one reply from each node in the order of arrival, until it has
 	// yielded Enough. For nodes that have not answered after timeout it yields
 	// ErrNoAnswer, and for those that have not when ctx ends, the cause of ctx. Replies
-	// that have arrived by then still count. The requests stay under way even if the
+	// that have arrived by then still count. The requests stay in flight even if the
 	// loop ends early.
 	//
 	// A node executes the requests of one owner in the order of their broadcasts, see

@@ -81,6 +81,7 @@ func TestBadOptions(t *testing.T) {
 	for i, o := range []redlock.Option{
 		redlock.WithClockDriftFactor(-0.01), redlock.WithClockDriftFactor(1), redlock.WithClockDriftBuffer(-1), redlock.WithNodeTimeout(0), redlock.WithMinValidity(-1),
 		redlock.WithRetry(nil), redlock.WithOutageBudget(-1), redlock.WithMaxHold(0), redlock.WithObserver(nil), redlock.WithClock(nil), redlock.WithRand(nil),
+		redlock.WithRenewInterval(0), redlock.WithMaxWaiters(0),
 	} {
 		if err := redlock.NewLock(c, nil, o).Err(); !errors.Is(err, redlock.ErrBadArgument) {
 			t.Errorf("option %d: %v", i, err)

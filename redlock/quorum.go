@@ -101,7 +101,7 @@ func (v *tally) extendDecided() bool {
 		v.done+v.open() < v.lock.q && v.refused()+v.open() <= v.lock.n-v.lock.q
 }
 
-// refusedByNumber reports whether a quorum would have granted a higher fence number.
+// refusedByNumber reports whether a quorum would have granted a higher fencing token.
 func (v *tally) refusedByNumber() bool { return !v.won() && v.done+v.gone >= v.lock.q }
 
 // String says, for somebody on call, what the nodes did, how many were needed, and which ones

@@ -251,7 +251,7 @@ if left >= 0 and left < tonumber(ARGV[2]) then
 end
 return 1`)
 
-	// fencedScript acquires with a fence number. It also returns the highest number that was
+	// fencedScript acquires with a fencing token. It also returns the highest number that was
 	// accepted. Numbers are decimal strings and are compared as such, because Lua's own are
 	// exact only up to 2⁵³.
 	fencedScript = newScript(`
@@ -269,7 +269,7 @@ redis.call('set', KEYS[2], fence)
 return {1, fence}`)
 )
 
-// FenceKey returns the key in which a Redis node keeps the highest fence number that it has
+// FenceKey returns the key in which a Redis node keeps the highest fencing token that it has
 // accepted for the lock key. It never expires. Delete it only when no resource remembers a
 // number of the lock any more. In a cluster it is in the same slot as key, unless key
 // contains a } but no hash tag. Don't lock a key that is the FenceKey of another: it is held for ever.

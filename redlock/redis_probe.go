@@ -22,7 +22,6 @@ const maxProbes = 64
 func (n *redisNode) probe(key string, timeout time.Duration) (alive bool, dialErr error) {
 	client := n.client
 	if n.cluster != nil {
-		n.cluster.reload()
 		if primary := n.cluster.primary(key); primary != nil {
 			client = primary
 		}

@@ -22,7 +22,8 @@ import (
 // belong to one tick. A call that comes up to half a second early (or half a tick, if that
 // is less) counts for the next tick, because schedulers are not exact. For a job that runs
 // less often than every hour, pass an hour. With longer ticks, two runs could fall into
-// one tick when summer time begins, and the second would be left out.
+// one tick when summer time begins, and the second would be left out. Schedule such a job in
+// UTC: when summer time ends, a local 02:00 comes twice, in two ticks, and some schedulers call twice.
 //
 // Two replicas never run the same tick as long as their wall clocks are less than one tick
 // apart and the nodes keep their keys. One lock that is held while the job runs would not be

@@ -53,7 +53,7 @@ func (t Token) ValidUntil() time.Time {
 	return t.l.until
 }
 
-// Fence returns the fence number, which is higher than that of every earlier holder of the key.
+// Fence returns the fencing token, which is higher than that of every earlier holder of the key.
 // Pass it to the resource with each write, see WithFencing. It is false without WithFencing
 // and for a token from ParseToken.
 func (t Token) Fence() (uint64, bool) {

@@ -52,7 +52,7 @@ type watch struct {
 	mu     sync.Mutex // guards the rest; not held during a call that blocks
 	timer  clockwork.Timer
 	due    time.Time // when the next renewal is to start, or the present one was
-	busy   bool      // a renewal is under way
+	busy   bool      // a renewal is in flight
 	over   bool
 	why    error // why the holder's context ended; nil if it has not, or if stop ended it
 	failed int   // how many renewals have failed in a row

@@ -176,6 +176,9 @@ func (w *worker) noAnswer() error {
 // probeIfSilent starts a probe if Redis has not answered for timeout. The caller holds mu.
 func (w *worker) probeIfSilent(now, timeout time.Duration) {
 	silent := len(w.lane.batch) > 0 && now-w.progress >= timeout
+	if silent && w.route.cluster != nil {
+		w.route.cluster.reload() // a replica may have taken over
+	}
 	if silent && w.route.redis != nil && !w.probing {
 		w.probing = true
 		go w.probe(w.batches, w.lane.batch[0].req.Key, max(timeout, shortestProbe))

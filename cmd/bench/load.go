@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"runtime"
@@ -90,7 +91,7 @@ func keepWithDriftlock(client *redis.Client) keeper {
 		_, stop := redlock.Watch(context.Background(), lock, key, token, ttl)
 		return func() bool {
 			stop()
-			return lock.Release(context.Background(), key, token) == nil
+			return !errors.Is(lock.Release(context.Background(), key, token), redlock.ErrLockLost)
 		}, nil
 	}
 }
@@ -110,8 +111,9 @@ func keepWithRedsync(client *redis.Client) keeper {
 			for wait := ttl / 3; time.Now().Before(mutex.Until()); {
 				select {
 				case <-stop:
-					ok, _ := mutex.Unlock()
-					kept <- ok
+					valid := time.Now().Before(mutex.Until())
+					mutex.Unlock()
+					kept <- valid
 					return
 				case <-time.After(wait):
 				}
@@ -169,7 +171,8 @@ func runLoad() error {
 	if err != nil {
 		return err
 	}
-	return json.NewEncoder(os.Stdout).Encode(append([]float64{float64(l.granted.Load()), float64(l.lost.Load())}, costs...))
+	counts := []float64{float64(l.granted.Load()), float64(l.lost.Load())}
+	return json.NewEncoder(os.Stdout).Encode(append(counts, costs...))
 }
 
 // take waits for a lock, and counts what becomes of it.
@@ -190,7 +193,7 @@ func (l *loader) hold(ctx context.Context, goroutines int, ttl time.Duration, me
 	releases := make([]func(), l.Calls)
 	l.each(goroutines, func(i int) { releases[i] = l.take(ctx, i, ttl) })
 	meanwhile()
-	l.each(64, func(i int) { releases[i]() })
+	l.each(goroutines, func(i int) { releases[i]() })
 }
 
 func (l *loader) wait(ctx context.Context, keys int) error {

@@ -28,6 +28,7 @@ const (
 	Redis       Kind = "redis"               // redis-server on the PATH
 	NewerRedis  Kind = "newer-redis-server"  // redis-server in the folder DRIFTLOCK_NEWER
 	NewerValkey Kind = "newer-valkey-server" // valkey-server in that folder
+	OlderRedis  Kind = "older-redis-server"  // redis-server in the folder DRIFTLOCK_OLDER
 	Postgres    Kind = "postgres"
 	MariaDB     Kind = "mariadb"
 )
@@ -271,14 +272,15 @@ func program(name string, places ...string) (string, error) {
 
 // redis returns the path of a Redis or Valkey server.
 func (k Kind) redis() (string, error) {
-	newer, ok := strings.CutPrefix(string(k), "newer-")
+	age, name, ok := strings.Cut(string(k), "-")
 	if !ok {
 		return program("redis-server")
 	}
-	dir := os.Getenv("DRIFTLOCK_NEWER")
-	path := filepath.Join(dir, newer)
+	variable := "DRIFTLOCK_" + strings.ToUpper(age)
+	dir := os.Getenv(variable)
+	path := filepath.Join(dir, name)
 	if dir == "" || exec.Command(path, "--version").Run() != nil {
-		return "", fmt.Errorf("%w: DRIFTLOCK_NEWER=%q has no %s that runs", ErrMissing, dir, newer)
+		return "", fmt.Errorf("%w: %s=%q has no %s that runs", ErrMissing, variable, dir, name)
 	}
 	return path, nil
 }

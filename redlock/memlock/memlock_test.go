@@ -125,3 +125,24 @@ func TestFreeWakesWaiters(t *testing.T) {
 		t.Error("still waiting")
 	}
 }
+
+// TestLoseReachesEveryHolder: also one that took the token over, before and after the first one's deadline.
+func TestLoseReachesEveryHolder(t *testing.T) {
+	for _, wait := range []time.Duration{0, time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			lock := memlock.New()
+			first, _ := lock.Acquire(t.Context(), "k", time.Minute)
+			second, _ := redlock.ParseToken(first.String())
+			if err := lock.Extend(t.Context(), "k", second, time.Minute); err != nil {
+				t.Fatal(err)
+			}
+			held, stop := redlock.Watch(t.Context(), lock, "k", second, time.Minute)
+			defer stop()
+			time.Sleep(wait)
+			lock.Lose("k")
+			if first.Valid() || !errors.Is(context.Cause(held), redlock.ErrLockLost) {
+				t.Errorf("after %v: first token valid: %v; second: %v", wait, first.Valid(), context.Cause(held))
+			}
+		})
+	}
+}

@@ -56,7 +56,7 @@ func (s *server) Do(requests []*redlock.Request, replies []redlock.Reply) {
 	}
 }
 
-// acquire sets the key if it is free and the fence number, if there is one, is
+// acquire sets the key if it is free and the fencing token, if there is one, is
 // higher than any before.
 func (s *server) acquire(r *redlock.Request, now time.Time) redlock.Reply {
 	status := s.holds(r.Key, r.Owner, now)

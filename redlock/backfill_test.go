@@ -1,0 +1,96 @@
+package redlock_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"driftlock/redlock"
+)
+
+// bareGrant watches a lock that nodes 0 and 1 granted. A competitor has node 2, with a higher fencing token.
+func bareGrant(t *testing.T) (l redlock.Locker, nodes fakeNodes, token redlock.Token, held context.Context) {
+	l, nodes = newLock(t, 3, redlock.WithFencing())
+	nodes.set(taken, 2)
+	nodes.set(func(n *fakeNode) { n.fences["k"] = 7 }, 2)
+	token = acquire(t, l, 10*time.Second)
+	held, _ = redlock.Watch(t.Context(), l, "k", token, 10*time.Second)
+	return l, nodes, token, held
+}
+
+func TestBackfillSurvivesFailure(t *testing.T) {
+	t.Parallel()
+	for freeAfter, failAfter := range map[time.Duration]time.Duration{ms: 10 * ms, time.Minute: 4 * time.Second} {
+		inBubble(t, func(t *testing.T) {
+			l, nodes, token, held := bareGrant(t)
+			time.Sleep(freeAfter)
+			nodes.set(flushed, 2)
+			time.Sleep(failAfter)
+			nodes.set(down, 0)
+			time.Sleep(time.Minute)
+			wantError(t, context.Cause(held))
+			wantError(t, l.Release(t.Context(), "k", token))
+			if fence, _ := token.Fence(); fence != 1 || nodes.holding() > 0 {
+				t.Errorf("fencing token %d, %d keys left", fence, nodes.holding())
+			}
+		})
+	}
+}
+
+// TestBackfillHidesNoLoss: nodes 1 and 2 were free together, so another client may have had the lock.
+func TestBackfillHidesNoLoss(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		_, nodes, _, held := bareGrant(t)
+		nodes.set(flushed, 1, 2)
+		time.Sleep(time.Second)
+		wantError(t, context.Cause(held), redlock.ErrLockNotHeld)
+	})
+}
+
+func TestBackfillKeepsDeadline(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		_, nodes, token, _ := bareGrant(t)
+		deadline := token.ValidUntil()
+		nodes.set(down, 0)
+		nodes.set(flushed, 2)
+		time.Sleep(5 * time.Second)
+		if nodes.holding() != 3 || !token.ValidUntil().Equal(deadline) {
+			t.Errorf("%d keys, and the deadline moved by %v", nodes.holding(), token.ValidUntil().Sub(deadline))
+		}
+	})
+}
+
+// TestBackfillIsReleased: also on a node to which the first acquire was never sent.
+func TestBackfillIsReleased(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes := newLock(t, 3)
+		nodes.set(func(n *fakeNode) { n.err = redlock.ErrUnsent }, 2)
+		token := acquire(t, l, 10*time.Second)
+		nodes.set(healthy)
+		redlock.Watch(t.Context(), l, "k", token, 10*time.Second)
+		time.Sleep(4 * time.Second)
+		before := nodes.holding()
+		wantError(t, l.Release(t.Context(), "k", token))
+		if after := nodes.holding(); before != 3 || after != 0 {
+			t.Errorf("%d keys before the release and %d after it", before, after)
+		}
+	})
+}
+
+// TestBackfillStopsAtRelease: one that is still queued is not sent.
+func TestBackfillStopsAtRelease(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes, token, _ := bareGrant(t)
+		nodes.set(slow(100*ms), 2)
+		l.TryAcquire(t.Context(), "occupies the lane", time.Second)
+		time.Sleep(50 * ms)
+		wantError(t, l.Release(t.Context(), "k", token))
+		if n := nodes.count("acquire k"); n != 3 {
+			t.Errorf("%d acquires, want only the first three", n)
+		}
+	})
+}

@@ -1,0 +1,74 @@
+package redlock_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"time"
+
+	"driftlock/redlock"
+	"driftlock/redlock/memlock"
+
+	"github.com/alicebob/miniredis/v2"
+	"github.com/jonboulle/clockwork"
+	"github.com/redis/go-redis/v9"
+)
+
+func Example_shipOnce() {
+	clients, stop := startMiniRedis(3)
+	defer stop()
+	ctx := context.Background()
+	shipped := func(context.Context, string) bool { return false }
+	ship := func(context.Context, string) error { return nil }
+
+	lock := redlock.NewDistributedLock([]*redlock.Lock{
+		redlock.NewLock(clients[0]), redlock.NewLock(clients[1]), redlock.NewLock(clients[2]),
+	})
+	defer lock.Close()
+
+	err := redlock.Do(ctx, lock, "order-7", 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
+		if shipped(ctx, "order-7") { // by another process, while this one waited
+			return nil
+		}
+		return ship(ctx, "order-7") // ctx ends if the lock is lost
+	})
+	fmt.Println(err)
+	// Output: <nil>
+}
+
+func Example_lostLock() {
+	ctx := context.Background()
+	lock := memlock.New()
+	go lock.Lose("order-7") // as soon as it is held
+	err := redlock.Do(ctx, lock, "order-7", 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
+		<-ctx.Done()
+		return nil
+	})
+	fmt.Println(errors.Is(err, redlock.ErrLockLost)) // true
+	// Output: true
+}
+
+// The client and the server each have a clock that the test moves.
+func ExampleWithClock() {
+	ctx := context.Background()
+	server, err := miniredis.Run()
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer server.Close()
+	client := redis.NewClient(&redis.Options{Addr: server.Addr()})
+	defer client.Close()
+
+	fake := clockwork.NewFakeClock()
+	lock := redlock.NewLock(client, redlock.WithClock(fake))
+	token, err := lock.TryAcquire(ctx, "order-7", 10*time.Second)
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	fake.Advance(9900 * time.Millisecond)
+	server.FastForward(9900 * time.Millisecond)
+	fmt.Println(token.Valid(), server.Exists("order-7")) // false true: validity ends before the key does
+	// Output: false true
+}

@@ -1,0 +1,193 @@
+package redlock_test
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"driftlock/internal/servers"
+	"driftlock/redlock"
+	"driftlock/redlock/locktest"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/maintnotifications"
+)
+
+// A firewall drops what is written to the connections that it has forgotten.
+type firewall struct{ era atomic.Int32 }
+
+type firewalledConn struct {
+	net.Conn
+	firewall *firewall
+	era      int32
+}
+
+func (f *firewall) dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, network, addr)
+	if err != nil {
+		return nil, err
+	}
+	return &firewalledConn{conn, f, f.era.Load()}, nil
+}
+
+func (c *firewalledConn) Write(b []byte) (int, error) {
+	if c.era != c.firewall.era.Load() {
+		return len(b), nil
+	}
+	return c.Conn.Write(b)
+}
+
+// TestUnusablePool: a lock is renewed although the client's own timeouts are longer than its TTL.
+func TestUnusablePool(t *testing.T) {
+	t.Parallel()
+	const poolSize = 10
+	for name, spoil := range map[string]func(*testing.T, *redis.Client, *firewall){
+		"silent": func(t *testing.T, c *redis.Client, f *firewall) {
+			crowd(2*poolSize, func(string) { // fills the pool for pipelines, and spills into the other
+				pipe := c.Pipeline()
+				pipe.Do(t.Context(), "blpop", "nothing", 0.2)
+				pipe.Exec(t.Context())
+			})
+			f.era.Add(1)
+		},
+		"busy": func(t *testing.T, c *redis.Client, _ *firewall) {
+			for range poolSize {
+				conn := c.Conn()
+				t.Cleanup(func() { conn.Close() })
+				wantError(t, conn.Ping(t.Context()).Err())
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := new(firewall)
+			c := newClient(t, startServers(t, 1)[0].Addr, func(o *redis.Options) {
+				o.Dialer, o.PoolSize, o.ReadTimeout = f.dial, poolSize, time.Hour
+			})
+			l := redlock.NewLock(c, redlock.WithOutageBudget(time.Minute))
+			defer l.Close()
+			token, err := l.Acquire(t.Context(), "k", 20*time.Second)
+			wantError(t, err)
+			spoil(t, c, f)
+			wantError(t, l.Extend(t.Context(), "k", token, 20*time.Second))
+		})
+	}
+}
+
+// The rules of docs/lock.md.
+const (
+	baseACL    = "on >secret ~app:* +set +get +del +pexpire +eval"
+	fencingACL = " ~{app:*"
+	clusterACL = " +cluster|slots +command +asking"
+)
+
+func addUser(t *testing.T, s *servers.Server, rules string) {
+	t.Helper()
+	wantError(t, newClient(t, s.Addr).ACLSetUser(t.Context(), "app", strings.Fields(rules)...).Err())
+}
+
+// lockOnce acquires, extends and releases.
+func lockOnce(ctx context.Context, l redlock.Locker, key string) error {
+	return redlock.Do(ctx, l, key, longTTL, func(ctx context.Context, token redlock.Token) error {
+		return l.TryExtend(ctx, key, token, 2*longTTL)
+	})
+}
+
+// patient keeps a busy machine from failing a test.
+var patient = redlock.WithNodeTimeout(20 * time.Second)
+
+func TestACL(t *testing.T) {
+	t.Parallel()
+	for kind, more := range map[servers.Kind]string{servers.Redis: "", servers.NewerValkey: "", servers.OlderRedis: " +pttl"} {
+		t.Run(string(kind), func(t *testing.T) {
+			s := servers.New(t, kind)
+			lock := func(db int, option redlock.Option) error {
+				c := newClient(t, s.Addr, func(o *redis.Options) { o.Username, o.Password, o.DB = "app", "secret", db })
+				l := redlock.NewLock(c, patient, redlock.WithOutageBudget(0), option)
+				defer l.Close()
+				return lockOnce(t.Context(), l, "app:k")
+			}
+			addUser(t, s, baseACL+more)
+			wantError(t, lock(0, nil))
+			if err := lock(0, redlock.WithFencing()); err == nil || !strings.Contains(err.Error(), `"{app:k}:fence"`) {
+				t.Errorf("the refusal does not name the key: %v", err)
+			}
+			addUser(t, s, fencingACL+" +select")
+			wantError(t, lock(1, redlock.WithFencing()))
+		})
+	}
+}
+
+func TestOlderRedis(t *testing.T) {
+	t.Parallel()
+	c := newClient(t, servers.New(t, servers.OlderRedis).Addr)
+	locktest.Node(t, func(testing.TB) redlock.Node { return redlock.RedisNode(c) })
+}
+
+func TestNoPasswordInErrors(t *testing.T) {
+	t.Parallel()
+	addr := startServers(t, 1)[0].Addr
+	for _, credentials := range []string{"redis://:hunter2@", "u:hunter2@", `rediss://u:a@"hunter2@`} {
+		off := &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
+		cluster := redis.NewClusterClient(&redis.ClusterOptions{
+			Addrs: []string{credentials + addr}, DialerRetries: 1, MaintNotificationsConfig: off,
+		})
+		defer cluster.Close()
+		plain := newClient(t, credentials+addr, func(o *redis.Options) { o.MaintNotificationsConfig = off })
+		for _, c := range []redis.UniversalClient{plain, cluster} {
+			_, err := redlock.NewLock(c, patient).TryAcquire(t.Context(), "k", longTTL)
+			if text := err.Error(); strings.Contains(text, "hunter2") || !strings.Contains(text, "redis.ParseURL") {
+				t.Errorf("%T: %v", c, err)
+			}
+		}
+	}
+}
+
+type openBreaker struct{ redis.UniversalClient }
+
+func (openBreaker) Process(context.Context, redis.Cmder) error { return errDown }
+
+func TestWrapperThatOnlyReturnsItsError(t *testing.T) {
+	t.Parallel()
+	if r := ask(redlock.RedisNode(openBreaker{}), redlock.OpAcquire, 0); !errors.Is(r.Err, errDown) {
+		t.Errorf("reply %+v", r)
+	}
+}
+
+// TestRefusedDialIsNamed: while go-redis is still dialling again.
+func TestRefusedDialIsNamed(t *testing.T) {
+	t.Parallel()
+	s := startServers(t, 1)[0]
+	s.Kill()
+	dialling := make(chan struct{})
+	defer close(dialling)
+	l := redlock.NewLock(newClient(t, s.Addr, func(o *redis.Options) {
+		o.DialerRetryBackoff = func(int) time.Duration {
+			<-dialling
+			return 0
+		}
+	}))
+	eventually(t, "the error names the refusal", func() bool {
+		_, err := l.Acquire(t.Context(), "k", time.Second)
+		return errors.Is(err, syscall.ECONNREFUSED)
+	})
+}
+
+func TestRunIDCheck(t *testing.T) {
+	t.Parallel()
+	all := startServers(t, 2)
+	addrs := append(addresses(all), strings.Replace(all[1].Addr, "127.0.0.1", "localhost", 1))
+	l := newRedisLock(t, addrs, redlock.WithRunIDCheck(), patient, redlock.WithOutageBudget(0))
+	all[0].Kill()
+	err := lockOnce(t.Context(), l, "k")
+	if !errors.Is(err, redlock.ErrBadArgument) || !strings.Contains(err.Error(), "the same server, run_id") {
+		t.Errorf("one server under two names: %v", err)
+	}
+	wantError(t, all[0].Run())
+	eventually(t, "the server that was down is asked again", func() bool { return lockOnce(t.Context(), l, "k") == nil })
+}

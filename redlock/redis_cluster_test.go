@@ -1,0 +1,92 @@
+//go:build unix
+
+package redlock_test
+
+import (
+	"net"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"driftlock/internal/servers"
+	"driftlock/redlock"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// startCluster starts three primaries, which have the hash tags {b}, {c} and {a}, and a replica of the first.
+func startCluster(t *testing.T) (all []*servers.Server, admins []*redis.Client) {
+	ctx := t.Context()
+	all = startServers(t, 4, "--cluster-enabled", "yes", "--cluster-require-full-coverage", "no",
+		"--cluster-node-timeout", "60000", "--repl-diskless-sync-delay", "0")
+	admins = newClients(t, addresses(all))
+	for i, admin := range admins {
+		addUser(t, all[i], baseACL+fencingACL+clusterACL)
+		wantError(t, admin.Do(ctx, "cluster", "set-config-epoch", i+1).Err())
+		if i < 3 {
+			wantError(t, admin.ClusterAddSlotsRange(ctx, i*16384/3, (i+1)*16384/3-1).Err())
+		}
+		for _, other := range all[:i] {
+			host, port, _ := net.SplitHostPort(other.Addr)
+			wantError(t, admin.ClusterMeet(ctx, host, port).Err())
+		}
+	}
+	for _, admin := range admins {
+		eventually(t, "the cluster is whole", func() bool {
+			info := admin.ClusterInfo(ctx).Val()
+			return strings.Contains(info, "cluster_state:ok") && strings.Contains(info, "slots_ok:16384")
+		})
+	}
+	wantError(t, admins[3].ClusterReplicate(ctx, admins[0].ClusterMyID(ctx).Val()).Err())
+	return all, admins
+}
+
+// TestClusterShardFails: its failure affects only its own keys, and those only until its replica takes over.
+// The client's timeouts and reloads are so slow that only the lock itself can achieve that.
+func TestClusterShardFails(t *testing.T) {
+	t.Parallel()
+	for name, signal := range map[string]os.Signal{"frozen": syscall.SIGSTOP, "dead": syscall.SIGKILL} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ctx := t.Context()
+			all, admins := startCluster(t)
+			newLock := func() *redlock.Lock {
+				c := redis.NewClusterClient(&redis.ClusterOptions{
+					Addrs: addresses(all[:3]), Username: "app", Password: "secret",
+					ReadTimeout: time.Hour, ClusterStateReloadInterval: time.Hour,
+				})
+				l := redlock.NewLock(c, redlock.WithFencing())
+				t.Cleanup(func() {
+					c.Close()
+					l.Close()
+					time.Sleep(time.Second) // go-redis looks once a second whether it may stop dialling
+				})
+				return l
+			}
+			works := func(l redlock.Locker, key string) {
+				t.Helper()
+				eventually(t, key+" can be locked", func() bool { return lockOnce(ctx, l, key) == nil })
+			}
+			l := newLock()
+			works(l, "app:untagged")
+			token, err := l.Acquire(ctx, "app:{b}held", longTTL)
+			wantError(t, err)
+			eventually(t, "the replica has the key", func() bool { return len(admins[3].Keys(ctx, "*held").Val()) == 1 })
+
+			wantError(t, all[0].Signal(signal))
+			eventually(t, "the shard fails", func() bool { return l.TryExtend(ctx, "app:{b}held", token, longTTL) != nil })
+			for _, l := range []redlock.Locker{l, newLock()} { // the second has no map of the slots yet
+				works(l, "app:{a}")
+				works(l, "app:{c}")
+			}
+
+			wantError(t, admins[3].Do(ctx, "cluster", "failover", "takeover").Err())
+			promoted := time.Now()
+			works(l, "app:{b}new")
+			wantError(t, l.Extend(ctx, "app:{b}held", token, longTTL))
+			t.Logf("new and held locks work %v after the promotion", time.Since(promoted))
+		})
+	}
+}
