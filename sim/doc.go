@@ -1,16 +1,24 @@
-// Package sim runs a lock on simulated machines, and says when and why its promise broke.
-// Clocks drift and jump, messages are late or lost, machines pause and crash. Each run can
-// be repeated exactly.
+// Package sim is a deterministic simulation of locks and leases. It runs code on simulated machines, and says when
+// and why an invariant such as mutual exclusion was violated. Clocks drift and jump, messages are late or lost,
+// machines pause and crash. No real time passes.
+//
+// To test your own code, give a [Space] and a [Workload] to [driftlock/sim/simtest.Check]:
+//
+//	simtest.Check(t, sim.Faulty().Clients(2, 3), func(p *sim.Process) {
+//		if _, err := p.Lock().Acquire(p.Context(), "order-7", 10*time.Second); err == nil {
+//			p.Sleep(12 * time.Second) // the bug: the lock is not renewed
+//			p.Resource("warehouse").Write(p.Context())
+//		}
+//	})
+//
+// Programs can take the steps one by one:
 //
 //	seed ─Generate→ Scenario ─Run→ History ─Check→ Verdict
 //
-// A Scenario says everything about a run: machines, clocks, network, faults, and what the
-// clients do. Run executes the real lock of package redlock in it. The History is everything
-// that happened, and equal hashes mean equal histories. The Verdict says which promises broke.
+// A [Scenario] says everything about a run: machines, clocks, network, faults, and what the clients do. [Run]
+// executes the real lock of package redlock in it. The [History] is everything that happened, and the [Verdict] says
+// which invariants were violated.
 //
-// To test code of your own, use package driftlock/sim/simtest.
-//
-// Nothing in a run depends on real time, a global random source, a second goroutine, the
-// order of a map, or a float. A test holds the code to this, and a comment "Not simulated" or
-// "Deterministic" gives the reason for each exception.
+// Nothing that the simulator decides depends on real time, a global random source, the order of goroutines or of a
+// map, or a float. So a scenario always gives the same history, unless a workload depends on one of those.
 package sim

@@ -11,21 +11,68 @@ import (
 	"driftlock/sim/world"
 )
 
-// What a test or a program needs. The types are those of packages below. To see the methods
-// of Process, for example, run: go doc driftlock/sim/world.Process
-type (
-	Scenario  = scenario.Scenario  // everything about a run, as plain data
-	Invariant = scenario.Invariant // a promise, such as TwoHolders
-	Space     = space.Space        // a family of scenarios, of which a seed picks one
-	Process   = world.Process      // code under test, on one simulated machine
-	Workload  = world.Workload     // a function that runs as a Process
-	Option    = world.Option       // changes how a scenario is run
-	History   = history.History    // what happened in a run
-	Verdict   = verdict.Verdict    // which promises broke, and by how much
-	Violation = verdict.Violation  // one broken promise
-	Runner    = search.Runner      // runs many scenarios with the same memory
-	Search    = search.Search      // looks for seeds that break
-)
+// A Scenario is everything about one run, as plain data: Lock (TTL, Factor, …), Nodes and Clients with their clocks,
+// Network, Faults, Seed and Until. Get one from [Generate], [Load] or [scenario.Plain], and change what you like.
+// [scenario.Scenario] has all fields.
+type Scenario = scenario.Scenario
+
+// An Invariant is what must hold in every run, named after its violation: [scenario.TwoHolders],
+// [scenario.TrustedTooLong], [scenario.StaleWrite] and others. See [scenario.Invariant].
+type Invariant = scenario.Invariant
+
+// A Space is a family of scenarios, of which a seed picks one. Begin with [Faulty], [Tame], [DriftCovered],
+// [DriftWide] or [Drift]. Each method returns a copy in which something is set instead of drawn:
+//
+//	machines  Nodes(3, 5), Clients(2, 3)
+//	clocks    Drift(200*clock.PPM), Offsets(most)
+//	network   Latency(low, high), Loss(0.01)
+//	faults    Pauses(low, high), With("crash"), Without("loss"), Calm()
+//	lock      TTL(d), Factor("0.01"), Buffer(d), Timeouts(node, giveUp), Retry(tries, low, high)
+//	the rest  Length(d), Edit(func(*Scenario))
+//
+// [space.Space] describes them all.
+type Space = space.Space
+
+// A Process is what a [Workload] sees of its simulated machine:
+//
+//	p.Context()                  ends with the run; all code must return then
+//	p.Lock(options...)           a redlock.Locker on the simulated servers
+//	p.Clock(), p.Sleep(d)        the machine's own clock, which drifts
+//	p.Resource(name).Write(ctx)  a write that the lock must protect; WriteFenced takes a fencing token
+//	defer p.Critical(name)()     work that must not overlap, under any lock
+//	p.Fatalf(…), p.Logf(…)       fail the run; add a line to its trace
+//	p.Rand(label, n)             a number below n that repeats with the scenario
+//	p.Shared(name, make)         a value that all machines of one run share
+//	p.Cleanup(f)                 runs at the end, to close things or for a last check
+//	p.Name(), p.Nodes()          "c1", "c2", …; the servers "A", "B", …
+//
+// [world.Process] describes them all.
+type Process = world.Process
+
+// A Workload is a func(p *Process): the code of a client. With package simtest it is ordinary Go code. Without,
+// it has the limits that [Do] names. See [world.Workload].
+type Workload = world.Workload
+
+// An Option changes how a scenario is run: [Do], [DoAs], [LockedBy], and those of package [driftlock/sim/simtest].
+type Option = world.Option
+
+// A History is every event of a run. If the Hash of two is equal, so are the runs. See [history.History].
+type History = history.History
+
+// A Verdict is what [Check] found. OK and Err say whether all invariants held, Violations lists those that did not,
+// Leases has each grant, and Margin says how close the run came. See [verdict.Verdict].
+type Verdict = verdict.Verdict
+
+// A Violation says which Invariant was violated, At which true time and on which Key. Text has it in a sentence.
+// See [verdict.Violation].
+type Violation = verdict.Violation
+
+// A Runner runs and checks one scenario after another in the same memory: call Run, then Check, and at the end Close.
+// See [NewRunner] and [search.Runner].
+type Runner = search.Runner
+
+// A Search looks for the seeds of a space that violate an invariant. See [search.Search].
+type Search = search.Search
 
 // Load reads a scenario file.
 func Load(path string) (Scenario, error) { return scenario.Load(path) }
@@ -33,7 +80,7 @@ func Load(path string) (Scenario, error) { return scenario.Load(path) }
 // Generate returns the scenario of a seed in a space.
 func Generate(s Space, seed uint64) Scenario { return space.Generate(s, seed) }
 
-// Run runs a scenario. A broken promise is not an error: Check finds it.
+// Run runs a scenario. A violation is not an error: Check finds it.
 func Run(s Scenario, options ...Option) (*History, error) { return world.Run(s, options...) }
 
 // Check judges what happened in a run.
@@ -46,6 +93,10 @@ func Test(s Scenario, options ...Option) (Verdict, error) { return search.Test(s
 func NewRunner(options ...Option) *Runner { return search.NewRunner(options...) }
 
 // Do makes every client of a scenario run w instead of its steps.
+//
+// Unless the run has the option simtest.InBubble, w may wait only with p.Sleep, p.Clock and p.Lock, and must start
+// no goroutine: time.Sleep would take real time and no simulated time. In a test, use simtest.Check or simtest.Run,
+// which have no such limits.
 func Do(w Workload) Option { return world.Do(w) }
 
 // DoAs makes one client run w.
@@ -65,7 +116,7 @@ func DriftWide() Space { return space.DriftWide() }
 // that forget, clocks that jump.
 func Faulty() Space { return space.Faulty() }
 
-// Tame is Faulty within what the lock promises to withstand.
+// Tame is Faulty within what the lock has to withstand.
 func Tame() Space { return space.Tame() }
 
 // LockedBy makes Process.Lock return a lock of your own.

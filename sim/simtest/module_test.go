@@ -203,17 +203,17 @@ func (m *module) failuresOfCode() {
 	m.wants(m.test("TestSkip", true), `--- SKIP`, "not today")
 }
 
-var update = flag.Bool("update", false, "rewrite the output of the commands in docs/your-own-tests.md")
+var update = flag.Bool("update", false, "rewrite the output of the commands in docs/property-tests.md")
 
-// varies matches what may differ between runs: times, hashes, how many scenarios there are, and
+// varies matches what may differ between runs: times, the counts of a summary, and
 // which scenario was drawn.
-var varies = regexp.MustCompile(`[0-9a-f]{16}|\d+ scenarios|\d+\.\d+s|\d+ of \d+|-{3,}| +\||in scenario \d+|[Ss]hrunk in \d+ steps from [^)]*|Made smaller .*|\d+ locks were.*`)
+var varies = regexp.MustCompile(`\d+\.\d+s|in scenario \d+|(?s:Covered:.*?Not tried:)`)
 
-// TestDocs follows docs/your-own-tests.md. It writes the files that the page shows, and
+// TestDocs follows docs/property-tests.md. It writes the files that the page shows, and
 // compares what the commands print with the page.
 func TestDocs(t *testing.T) {
 	t.Parallel()
-	const page = "../../docs/your-own-tests.md"
+	const page = "../../docs/property-tests.md"
 	m := &module{t, t.TempDir()}
 	m.begin("bills")
 	doc, err := os.ReadFile(page)
