@@ -10,6 +10,7 @@ import (
 
 	"driftlock/sim"
 	"driftlock/sim/explain"
+	"driftlock/sim/space"
 )
 
 // Check runs w in random scenarios of a space, as the code of every client. It fails t if an invariant is
@@ -171,7 +172,7 @@ func (c *check) reduce(sc sim.Scenario, f *failure) (sim.Scenario, *explain.Expl
 // second. The limit is not a time, so that a seed always gives the same report.
 func (c *check) calmer(ctx context.Context, sc sim.Scenario, f *failure) (sim.Scenario, *failure) {
 	for seed, events := uint64(0), 0; events < 50_000 && ctx.Err() == nil; seed++ {
-		calm, g := c.judge(c.draw(c.sp.Calm(), seed))
+		calm, g := c.judge(c.draw(c.sp.Calm(), space.Seeded(seed)))
 		if f.like(g) && !g.unfit(&calm) {
 			calm.ClockBound = sc.ClockBound.Including(&sc)
 			return calm, g

@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -34,11 +35,12 @@ type coverage struct {
 	sections, lasted int // critical sections, and those that took time
 	commands         int // that the code has sent to Redis by itself
 
-	refusal   string          // the last error of Acquire
-	struck    map[string]int  // by class of faults: scenarios in which it struck a holder
-	resources map[string]bool // whether some scenario could judge the writes to each
-	patterns  map[string]bool // of LockKeys: those that matched a lease
-	candidate map[string]bool // some keys that were set as locks are
+	refusal     string          // the last error of Acquire
+	unknownDial string          // the error of a dial to an address that is not simulated
+	struck      map[string]int  // by class of faults: scenarios in which it struck a holder
+	resources   map[string]bool // whether some scenario could judge the writes to each
+	patterns    map[string]bool // of LockKeys: those that matched a lease
+	candidate   map[string]bool // some keys that were set as locks are
 }
 
 // maxCandidates is how many keys are remembered in order to suggest LockKeys.
@@ -54,6 +56,7 @@ func (c *coverage) add(x *trials) {
 	h, v := x.runner.History(), &x.verdict
 	sc := &h.Scenario
 	c.passed++
+	c.unknownDial = cmp.Or(c.unknownDial, unknownDial(h))
 	c.excused += oneIf(!v.OK())
 	c.several += oneIf(len(sc.Clients) > 1)
 	c.contended += oneIf(contended(h, v))
@@ -165,7 +168,7 @@ func struckHolders(h *sim.History, leases []verdict.Lease) map[string]bool {
 		case onClient:
 			strikes(f.Kind, f.On, from, to)
 		default:
-			strikes("server "+f.Kind, "", from, to)
+			strikes("server-"+f.Kind, "", from, to)
 		}
 	}
 	for _, cut := range sc.Network.Cuts {

@@ -18,6 +18,7 @@ import (
 
 func TestFencedExample(t *testing.T) {
 	setFlag(t, "rapid.checks", "30")
+	setFlag(t, "rapid.seed", "1")
 	simtest.Check(t, sim.Faulty(), func(p *sim.Process) {
 		lock := p.Lock(redlock.WithFencing())
 		redlock.Do(p.Context(), lock, "customer-7", 5*time.Second, func(ctx context.Context, tok redlock.Token) error {
@@ -29,6 +30,7 @@ func TestFencedExample(t *testing.T) {
 
 func TestLockKeysExample(t *testing.T) {
 	setFlag(t, "rapid.checks", "30")
+	setFlag(t, "rapid.seed", "1")
 	simtest.Check(t, sim.Faulty().Nodes(1, 1), func(p *sim.Process) {
 		client := simredis.Client(p, "A")
 		p.Sleep(time.Duration(p.Rand("start", 10)) * time.Second)
@@ -43,6 +45,7 @@ func TestLockKeysExample(t *testing.T) {
 
 func TestCriticalExample(t *testing.T) {
 	setFlag(t, "rapid.checks", "30")
+	setFlag(t, "rapid.seed", "1")
 	space := sim.Faulty().Nodes(5, 5).Clients(2, 4).
 		Latency(time.Millisecond, 20*time.Millisecond).Loss(0.01).
 		With("partition").Without("suspend")
@@ -59,6 +62,7 @@ func TestCriticalExample(t *testing.T) {
 
 func TestRunExample(t *testing.T) {
 	setFlag(t, "rapid.checks", "30")
+	setFlag(t, "rapid.seed", "1")
 	rapid.Check(t, func(rt *rapid.T) {
 		sc := simtest.Scenarios(sim.Tame().Clients(2, 3).TTL(5*time.Second)).Draw(rt, "scenario")
 		parcels := rapid.IntRange(1, 20).Draw(rt, "parcels")

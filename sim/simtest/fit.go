@@ -2,10 +2,12 @@ package simtest
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"driftlock/sim"
 	"driftlock/sim/history"
+	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 )
 
@@ -20,7 +22,7 @@ const (
 // fitting draws the scenario of a seed and judges it. If the code uses a new TTL, it does so again.
 func (c *check) fitting(seed uint64) (sim.Scenario, *failure) {
 	for {
-		sc, f := c.judge(c.draw(c.sp, seed))
+		sc, f := c.judgeSeed(seed)
 		final := f != nil && (!f.shrinkable() || f.exited)
 		if final || !c.code || !c.learn() {
 			return sc, f
@@ -78,23 +80,34 @@ func hasEvent(h *sim.History, kind history.EventKind) bool {
 	return slices.ContainsFunc(h.All, func(e history.Event) bool { return e.Kind == kind })
 }
 
-// draw returns the scenario of a seed.
-func (c *check) draw(sp sim.Space, seed uint64) sim.Scenario {
+// draw returns a scenario for the TTLs that the code has used so far.
+func (c *check) draw(sp sim.Space, by space.Drawer) sim.Scenario {
 	if len(c.ttls) > 0 {
 		sp = sp.Fit(c.ttls...)
 	}
-	if c.code && !c.usesLock {
-		return space.Draw(sp, usualFactor{space.Seeded(seed)})
-	}
-	return space.Draw(sp, space.Seeded(seed))
+	return space.Draw(sp, by)
 }
 
-// usualFactor always draws the drift factor 0.01. Clocks drift as far as the factor covers, but only p.Lock gets
-// that factor: any other lock would be blamed for clocks that are 20 % off.
-type usualFactor struct{ space.Drawer }
+// judgeSeed judges the scenario of a seed.
+//
+// In some scenarios p.Clock is a wall clock, which may be an hour off, so that the test's own checks can find bugs
+// with timestamps. But p.Lock then uses it too, which it does not in production, and correct code that passes the
+// deadline of a token to package context would be blamed. So a violation must recur with the lock's real clock.
+func (c *check) judgeSeed(seed uint64) (sim.Scenario, *failure) {
+	sc, f := c.judge(c.draw(c.sp, space.Seeded(seed)))
+	underLock := c.code && f != nil && f.broken != nil && hasEvent(f.history, history.Wanted)
+	readsWall := func(c scenario.Client) bool { return c.ProgramClock == scenario.Wall }
+	if underLock && !f.ofTheLock() && slices.ContainsFunc(sc.Clients, readsWall) {
+		return c.judge(c.draw(c.sp, bootClocks{space.Seeded(seed)}))
+	}
+	return sc, f
+}
 
-func (d usualFactor) Int(label string, low, high int64) int64 {
-	if label == "factor" {
+// bootClocks draws for each client the clock that never jumps or stops.
+type bootClocks struct{ space.Drawer }
+
+func (d bootClocks) Int(label string, low, high int64) int64 {
+	if strings.HasSuffix(label, ".lives") {
 		return low
 	}
 	return d.Drawer.Int(label, low, high)

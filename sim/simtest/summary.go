@@ -22,6 +22,9 @@ func (c *coverage) showedNothing(source string) error {
 	if c.grants == 0 && c.refusal != "" {
 		return nothing("no lock was granted", "The last error: "+c.refusal)
 	}
+	if c.unknownDial != "" && c.commands+c.grants == 0 {
+		return nothing("no request reached a server", "The error: "+c.unknownDial)
+	}
 	for _, pattern := range c.rules.LockKeys {
 		if !c.patterns[pattern] {
 			return nothing(fmt.Sprintf("no client held a key that matches LockKeys(%q)", pattern), c.suggestion())
@@ -101,7 +104,7 @@ func (c *coverage) covered() (r remarks) {
 	r.addIf(c.commands > 0, "%d requests of the code's own Redis clients", c.commands)
 	var struck []string
 	for _, class := range slices.Sorted(maps.Keys(c.struck)) {
-		struck = append(struck, fmt.Sprintf("%s %d", class, c.struck[class]))
+		struck = append(struck, fmt.Sprintf("%s=%d", class, c.struck[class]))
 	}
 	r.addIf(len(struck) > 0, "scenarios in which a fault struck a holder: %s", strings.Join(struck, ", "))
 	return r
@@ -109,7 +112,7 @@ func (c *coverage) covered() (r remarks) {
 
 func (c *coverage) notTried() (r remarks) {
 	missed := slices.DeleteFunc(
-		[]string{"pause", "suspend", "death", "step", "loss", "partition", "server crash", "server step"},
+		[]string{"pause", "suspend", "death", "step", "loss", "partition", "server-crash", "server-step"},
 		func(class string) bool { return c.struck[class] > 0 })
 	r.addIf(c.grants > 0 && len(missed) > 0, "these faults on a holder: %s", strings.Join(missed, ", "))
 	r.addIf(c.code && !c.rules.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
@@ -122,6 +125,7 @@ func (c *coverage) notTried() (r remarks) {
 
 func (c *coverage) notes() (r remarks) {
 	locks := c.grants > 0
+	r.addIf(c.unknownDial != "", "%s", c.unknownDial)
 	r.addIf(!locks && c.commands == 0, "The code asked for no lock.")
 	r.addIf(!locks && c.commands > 0, "No lock is known, so only the test's own checks were made. "+
 		"See simtest.LockKeys and p.Critical.")

@@ -125,7 +125,9 @@ const largestFactor = "0.2"
 // lock draws the options of the lock. Most are a part of the TTL.
 func (d *draft) lock() {
 	l := &d.sc.Lock
-	if l.Factor = d.sp.factor; l.Factor == "" {
+	if l.Factor = d.sp.factor; l.Factor == "" && d.sp.workload {
+		l.Factor = "0.01" // code with a lock of its own would not know of another
+	} else if l.Factor == "" {
 		l.Factor = pick(d, "factor", "0.01", "0.01", "0.001", largestFactor)
 	}
 	if l.TTL = d.sp.ttl; l.TTL == 0 && len(d.sp.asked) > 0 {

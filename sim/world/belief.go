@@ -119,11 +119,11 @@ func (p *Process) latest(is func(e *history.Event) bool) (e history.Event) {
 }
 
 // reading returns t in nanoseconds of the client's clock since the start. In a bubble, t may
-// come from package time, which shows the true time there.
+// come from package time.
 func (p *Process) reading(t time.Time) int64 {
 	ns := t.UnixNano() - epoch
 	if t.Location() != ofClients {
-		return p.client.Reading(max(0, ns))
+		return p.readingAt(t)
 	}
 	return ns
 }
