@@ -1,133 +1,176 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
+	"slices"
+	"strings"
 	"sync"
-	"text/tabwriter"
 	"time"
 
+	"driftlock/clock"
+	"driftlock/internal/cli"
+	"driftlock/internal/input"
+	"driftlock/internal/measurement"
+	"driftlock/redlock"
+	"driftlock/sim/scenario"
 	"driftlock/sim/tune"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/spf13/cobra"
 )
 
+type measureFlags struct {
+	question      tune.Question
+	length, every time.Duration
+	factor, out   string
+	json          bool
+	nodes         []string // the former way to name servers, which implies --factor and --out
+}
+
 func measureCommand() *cobra.Command {
-	var q tune.Question
-	var length time.Duration
+	var f measureFlags
 	cmd := &cobra.Command{
 		Use:   "measure HOST:PORT…",
 		Short: "Measure the clocks of your Redis servers",
-		Long: `measure asks each server what time it is. It says how wrong its clock is, compared with
-this machine's, and which drift factor to use. If it measures a larger error than
---clock-error, it uses that. It also warns of settings that lose locks.
-It writes nothing to any server.
+		Long: `measure polls each server's clock, and reports its offset, rate and steps relative to
+this machine's. It recommends a drift factor that covers both --clock-error and the
+measured rate over a whole TTL, and warns of settings that lose locks. It writes nothing
+to any server. A measurement shows what the clocks did, not the worst that they can do.
 
-A server is HOST:PORT, redis://HOST:PORT or rediss://HOST:PORT. The password comes from
-` + passwordFrom + `, as for redis-cli. Ctrl-C ends it early with what it has.`,
+A server is HOST:PORT, redis://HOST:PORT or rediss://HOST:PORT. Name every primary of a
+cluster. The password comes from ` + passwordFrom + `, as for redis-cli. Ctrl-C ends the
+measurement early.
+
+Exit status: 1 if two addresses are one server, or --factor does not cover the measured
+rates; 2 if a server could not be measured, or no factor helps.`,
 		Example: `  replay measure 10.0.0.1:6379 10.0.0.2:6379 10.0.0.3:6379
-  ` + passwordFrom + `=secret replay measure --for 10m rediss://lock@a.example:6380`,
-		Args: cobra.MinimumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if length < time.Second {
-				return fmt.Errorf("--for %v: must be at least 1s", length)
-			}
-			if _, err := q.Answer(); err != nil {
-				return err
-			}
-			var servers []*server
-			for _, address := range args {
-				s, err := newServer(address)
-				if err != nil {
-					return err
-				}
-				servers = append(servers, s)
-			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "Measuring for %v …\n", length)
-			measure(cmd.Context(), servers, length)
-			return report(cmd.OutOrStdout(), servers, q)
-		},
+  ` + passwordFrom + `=secret replay measure --for 10m rediss://lock@a.example:6380
+  replay measure 10.0.0.1:6379 --out clocks.json && replay tune --measured clocks.json`,
+		RunE: f.run,
 	}
-	questionFlags(cmd.Flags(), &q)
-	cmd.Flags().DurationVar(&length, "for", 10*time.Second, "how long to measure")
+	fl := cmd.Flags()
+	questionFlags(fl, &f.question)
+	cli.Duration(fl, &f.length, "for", 10*time.Second, "how long to measure")
+	cli.Duration(fl, &f.every, "every", 50*time.Millisecond, "the time between two requests to a server")
+	fl.StringVar(&f.factor, "factor", "", "check that this drift `factor` covers the measured rates")
+	fl.StringVar(&f.out, "out", "", "save the measurement in this `file`, for tune --measured")
+	fl.BoolVar(&f.json, "json", false, "print the result as JSON, and the text on standard error")
+	fl.StringArrayVar(&f.nodes, "nodes", nil, "the servers, with commas between them")
+	cli.Hide(fl, "nodes")
 	return cmd
 }
 
-// measure asks all servers for the time, at the same time.
-func measure(ctx context.Context, servers []*server, length time.Duration) {
-	redis.SetLogger(silence{})
+func (f *measureFlags) run(cmd *cobra.Command, args []string) error {
+	if err := f.check(); err != nil {
+		return err
+	}
+	factor, err := f.factorToJudge()
+	if err != nil {
+		return fmt.Errorf("--factor %w", err)
+	}
+	servers, err := f.servers(args)
+	if err != nil {
+		return err
+	}
+	file := f.out
+	if file == "" && f.nodes != nil {
+		file = freeMeasurementFile()
+	}
+	if err := checkMeasurementFile(file); err != nil {
+		return err
+	}
+
+	fmt.Fprintf(cmd.ErrOrStderr(), "Measuring for %v …\n", f.length)
+	report := newMeasureReport(f.measure(cmd.Context(), servers), f.question, factor)
+	report.judged = f.factor != "" || f.nodes != nil
+	text := report.String()
+	var saveErr error
+	if file != "" && report.Distinct > 0 {
+		if saveErr = saveMeasurement(file, report.Result); saveErr == nil {
+			text += fmt.Sprintf("\nSaved for: %s\n", commandLine("tune", "--measured", file))
+		}
+	}
+	_, err = fmt.Fprint(prose(cmd), text)
+	if err == nil && f.json {
+		err = json.NewEncoder(cmd.OutOrStdout()).Encode(report)
+	}
+	return cmp.Or(saveErr, err, report.outcome())
+}
+
+func (f *measureFlags) check() error {
+	switch {
+	case f.length < time.Second:
+		return fmt.Errorf("--for %v: must be at least 1s", f.length)
+	case f.every < time.Millisecond || f.every > f.length/4:
+		return fmt.Errorf("--every %v: must be from 1ms to a quarter of --for, %v", f.every, f.length/4)
+	}
+	_, err := f.question.Answer()
+	return err
+}
+
+func (f *measureFlags) factorToJudge() (tune.Factor, error) {
+	if f.factor == "" {
+		return redlock.DefaultDriftPPB, nil
+	}
+	decimal, err := input.Factor(f.factor)
+	if err != nil {
+		return 0, err
+	}
+	ppb, err := scenario.FactorPPB(decimal)
+	return tune.Factor(ppb), err
+}
+
+func (f *measureFlags) servers(args []string) (list []*server, err error) {
+	for _, arg := range slices.Concat(args, f.nodes) {
+		for _, address := range splitAddresses(arg) {
+			s, err := newServer(strings.TrimSpace(address))
+			if err != nil {
+				return nil, fmt.Errorf("server %d: %w", len(list)+1, err)
+			}
+			list = append(list, s)
+		}
+	}
+	if list == nil {
+		return nil, errors.New("name at least one server, as in: replay measure localhost:6379")
+	}
+	return list, nil
+}
+
+// measure polls all servers concurrently.
+func (f *measureFlags) measure(ctx context.Context, servers []*server) *measurement.Result {
+	silenceRedis()
 	ctx, stop := untilInterrupted(ctx)
 	defer stop()
-	ctx, cancel := context.WithTimeout(ctx, length)
+	ctx, cancel := context.WithTimeout(ctx, f.length)
 	defer cancel()
 	start := time.Now()
 	var wait sync.WaitGroup
 	for _, s := range servers {
-		wait.Go(func() { s.measure(ctx, start) })
+		wait.Go(func() { s.measure(ctx, start, f.every) })
 	}
 	wait.Wait()
+	result := &measurement.Result{
+		Format:     measurement.Format,
+		Taken:      start.UTC().Truncate(time.Second),
+		For:        clock.Duration(time.Since(start).Round(time.Millisecond)),
+		Confidence: 1,
+	}
+	for _, s := range servers {
+		if i := slices.IndexFunc(result.Servers, s.Is); i >= 0 {
+			s.warn("is the same server as %s: a lock must count it once", result.Servers[i].Name)
+		}
+		result.Servers = append(result.Servers, s.Server)
+	}
+	return result
 }
 
-// report prints a table of the clocks, the warnings, and the drift factor that covers the clocks.
-func report(w io.Writer, servers []*server, q tune.Question) error {
-	table := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(table, "server\tahead at the start\tahead at the end\tround trip")
-	measured, same := make(map[string]string), false // addresses by run ID; whether two of them are one server
-	for _, s := range servers {
-		if len(s.readings) == 0 {
-			fmt.Fprintf(table, "%s\t%s\n", s.address, s.problem())
-			continue
-		}
-		c := clockErrorOf(s.readings)
-		fmt.Fprintf(table, "%s\t%v\t%v\t%v\n", s.address, rounded(c.first), rounded(c.last), rounded(c.trip))
-		q.Error = max(q.Error, c.largest())
-		for _, j := range c.jumps {
-			s.warn("its clock jumped by %v after %v: a running lock server's clock must be corrected slowly", rounded(j.by), j.at.Round(time.Second/10))
-			q.Clock = "" // a clock that jumps doesn't keep to the limits of its kind
-		}
-		if s.failed != nil {
-			s.warn("stopped answering: %s", s.problem())
-		}
-		if other, ok := measured[s.runID]; ok && s.runID != "" {
-			s.warn("is the same server as %s: a lock must count it once", other)
-			same = true
-		}
-		measured[s.runID] = s.address
-	}
-	table.Flush()
-	for _, s := range servers {
-		for _, warning := range s.warnings {
-			fmt.Fprintf(w, "Warning: %s %s\n", s.address, warning)
-		}
-	}
-	if len(measured) == 0 {
-		return errors.New("no server could be measured")
-	}
-	answer, err := q.Answer()
-	if err != nil {
-		return fmt.Errorf("no drift factor helps: %w", err)
-	}
-	if _, err := fmt.Fprintf(w, "\n%v", answer); err != nil {
-		return err
-	}
-	if same {
-		return errBroke
-	}
-	return nil
-}
+// silenceRedis drops the log of go-redis, which only repeats its errors.
+var silenceRedis = sync.OnceFunc(func() { redis.SetLogger(silence{}) })
 
-// silence drops the log of go-redis, which only repeats its errors.
 type silence struct{}
 
 func (silence) Printf(context.Context, string, ...any) {}
-
-// rounded rounds a duration for people.
-func rounded(d time.Duration) time.Duration {
-	if d.Abs() < 10*time.Millisecond {
-		return d.Round(10 * time.Microsecond)
-	}
-	return d.Round(time.Millisecond)
-}

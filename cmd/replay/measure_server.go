@@ -5,21 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
+	"regexp"
 	"strings"
 	"time"
+
+	"driftlock/internal/measurement"
 
 	"github.com/redis/go-redis/v9"
 )
 
 // server is one Redis server whose clock is measured.
 type server struct {
-	address  string
-	client   *redis.Client
-	runID    string // which process answers; two addresses may be one server
-	readings []reading
-	failed   error // the last question; nil if it was answered
-	warnings []string
+	measurement.Server
+	options *redis.Options
 }
 
 // passwordFrom is the environment variable with the password. redis-cli uses the same one.
@@ -28,96 +26,102 @@ const passwordFrom = "REDISCLI_AUTH"
 // answerTimeout is how long measure waits for an answer.
 const answerTimeout = 2 * time.Second
 
-// newServer returns the server at HOST:PORT or at a URL. Its errors never contain the password
-// of a URL.
+var (
+	hostAndPort = regexp.MustCompile(`^([^\s:@]+|\[[^\s@]+\]):\w+$`)
+	// In a URL whose password has an unescaped /, ? or #, the user would be taken for the host.
+	cutPassword = regexp.MustCompile(`://[^/?#@]*:[^/?#]*[/?#].*@`)
+	// The password of a URL may have commas. Any other comma separates two addresses.
+	listedAddress = regexp.MustCompile(`\w+://[^/]*@[^,]*|[^,\s][^,]*`)
+)
+
+func splitAddresses(list string) []string { return listedAddress.FindAllString(list, -1) }
+
+// newServer returns the server at HOST:PORT or at a URL. Its errors never repeat the address, in
+// which a password may stand anywhere if it is malformed.
 func newServer(address string) (*server, error) {
 	o := &redis.Options{Addr: address}
 	if strings.Contains(address, "://") {
 		var err error
-		if o, err = redis.ParseURL(address); err != nil {
-			return nil, errors.New("a URL such as redis://HOST:PORT or rediss://HOST:PORT is expected")
+		if o, err = redis.ParseURL(address); err != nil || cutPassword.MatchString(address) {
+			return nil, errors.New("a URL such as redis://HOST:PORT or rediss://HOST:PORT is expected; " +
+				"put a password with special characters in " + passwordFrom)
 		}
-	} else if host, port, ok := strings.Cut(address, ":"); !strings.HasPrefix(address, "[") && (!ok || host == "" || port == "" || strings.Contains(port, ":")) {
-		return nil, fmt.Errorf("%q: HOST:PORT is expected, or redis://HOST:PORT", address)
+	} else if !hostAndPort.MatchString(address) {
+		return nil, errors.New("HOST:PORT is expected, or redis://USER:PASSWORD@HOST:PORT")
 	}
 	if o.Password == "" {
 		o.Password = os.Getenv(passwordFrom)
 	}
 	o.PoolSize, o.MaxRetries, o.DialerRetries, o.DisableIdentity = 1, -1, 1, true
 	o.DialTimeout, o.ReadTimeout, o.WriteTimeout = answerTimeout, answerTimeout, answerTimeout
-	return &server{address: o.Addr, client: redis.NewClient(o)}, nil
+	return &server{Server: measurement.Server{Name: o.Addr}, options: o}, nil
 }
 
-// measure asks for the time again and again until ctx ends. Start is a reading of this
-// machine's clock.
-func (s *server) measure(ctx context.Context, start time.Time) {
-	defer s.client.Close()
+// measure asks for the time until ctx ends. Start is a reading of this machine's clock.
+func (s *server) measure(ctx context.Context, start time.Time, every time.Duration) {
+	client := redis.NewClient(s.options)
+	defer client.Close()
+	var readings []measurement.Reading
+	var lastErr error
 	for ctx.Err() == nil {
-		sent := time.Since(start)
-		now, err := s.client.Time(context.WithoutCancel(ctx)).Result()
-		trip := time.Since(start) - sent
-		if s.failed = err; err == nil {
-			if s.readings == nil {
-				s.inspect(context.WithoutCancel(ctx))
-			}
-			s.readings = append(s.readings, reading{at: sent, trip: trip, offset: now.Sub(start.Round(0).Add(sent + trip/2))})
+		var r measurement.Reading
+		if r, lastErr = readServerClock(client, start); lastErr == nil {
+			readings = append(readings, r)
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(50 * time.Millisecond):
+		case <-time.After(every):
 		}
 	}
-}
-
-// inspect looks for settings that lose locks.
-func (s *server) inspect(ctx context.Context) {
-	text, err := s.client.Info(ctx).Result()
-	if err != nil {
-		s.warnings = []string{"does not allow INFO, so its settings were not checked"}
+	if len(readings) < 2 {
+		s.Failed = measureProblem(lastErr)
 		return
 	}
-	info := make(map[string]string)
-	for line := range strings.Lines(text) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-		info[name] = value
+	s.Estimate(readings)
+	s.warnOfSteps()
+	if lastErr != nil {
+		s.warn("stopped answering, so its settings were not checked: %s", measureProblem(lastErr))
+		return
 	}
-	s.runID = info["run_id"]
-	fsync := s.client.ConfigGet(ctx, "appendfsync").Val()["appendfsync"] // empty if that is not allowed
-	s.warnings = risks(info, fsync)
+	s.inspect(context.WithoutCancel(ctx), client)
 }
 
-// risks returns why a server with these settings may lose locks.
-func risks(info map[string]string, fsync string) (list []string) {
-	if policy := info["maxmemory_policy"]; policy != "noeviction" && info["maxmemory"] != "0" {
-		list = append(list, fmt.Sprintf("deletes keys when its memory is full, and so may lose a lock: set maxmemory-policy noeviction (it is %s)", policy))
-	}
-	if info["aof_enabled"] != "1" || fsync != "always" {
-		list = append(list, "may forget locks when it restarts: set appendonly yes and appendfsync always, or wait for the longest TTL before you start it again")
-	}
-	if info["role"] == "slave" {
-		list = append(list, fmt.Sprintf("is a replica of %s:%s: lock on the primary instead", info["master_host"], info["master_port"]))
-	} else if n, _ := strconv.Atoi(info["connected_slaves"]); n > 0 {
-		list = append(list, "has replicas: a failover loses the locks that were not copied yet, so switch automatic failover off")
-	}
-	return list
+func readServerClock(client *redis.Client, start time.Time) (measurement.Reading, error) {
+	sent := time.Since(start)
+	now, err := client.Time(context.Background()).Result()
+	trip := time.Since(start) - sent
+	at := sent + trip/2
+	return measurement.Reading{At: at, Trip: trip, Offset: now.Sub(start.Round(0).Add(at))}, err
 }
 
-// warn adds a warning about the server.
+func (s *server) warnOfSteps() {
+	const shown = 3
+	for _, step := range s.Steps[:min(shown, len(s.Steps))] {
+		s.warn("has a clock that jumped by %v after %v: a lock server's clock must be slewed, not stepped",
+			rounded(step.By), time.Duration(step.At).Round(time.Second/10))
+	}
+	if len(s.Steps) > shown {
+		s.warn("has a clock that jumped %d times in all", len(s.Steps))
+	}
+}
+
+// warn adds a warning, which follows the name of the server.
 func (s *server) warn(format string, a ...any) {
-	s.warnings = append(s.warnings, fmt.Sprintf(format, a...))
+	s.Warnings = append(s.Warnings, fmt.Sprintf(format, a...))
 }
 
-// problem returns why a server could not be measured.
-func (s *server) problem() string {
-	text := "no answer"
-	if s.failed != nil {
-		text = s.failed.Error()
+// measureProblem returns why a server whose last request ended with err could not be measured.
+func measureProblem(err error) string {
+	if err == nil {
+		return "too few answers: measure for longer"
 	}
-	switch {
+	switch text := err.Error(); {
 	case strings.HasPrefix(text, "NOAUTH"), strings.HasPrefix(text, "WRONGPASS"):
 		return fmt.Sprintf("needs a password, or another one: set %s (%s)", passwordFrom, text)
 	case strings.Contains(text, "i/o timeout"):
 		return fmt.Sprintf("no answer within %v", answerTimeout)
+	default:
+		text, _, _ = strings.Cut(text, ", with args") // a server without AUTH repeats the password there
+		return text
 	}
-	return text
 }

@@ -2,12 +2,19 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"net"
+	"os"
+	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"driftlock/internal/measurement"
 	"driftlock/internal/servers"
+
+	miniserver "github.com/alicebob/miniredis/v2/server"
 )
 
 // runMeasure runs the command for a second.
@@ -26,21 +33,25 @@ func TestMeasureServers(t *testing.T) {
 	locked := servers.New(t, servers.Redis, append(safe, "--requirepass", "sesame")...).Addr
 	forgets := servers.New(t, servers.Redis).Addr
 	evicts := servers.New(t, servers.Redis, append(safe, "--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru")...).Addr
-	status, out, errs := runMeasure(t, locked, forgets, evicts)
+	rewrites := servers.New(t, servers.Redis, append(safe, "--no-appendfsync-on-rewrite", "yes")...).Addr
+	managed := servers.New(t, servers.Redis, append(safe, "--rename-command", "CONFIG", "")...).Addr
+	status, out, errs := runMeasure(t, locked, forgets, evicts, rewrites, managed)
 	if status != 0 {
 		t.Fatalf("status %d\n%s%s", status, out, errs)
 	}
 	for _, want := range []string{
 		"Warning: " + forgets + " may forget locks when it restarts",
 		"Warning: " + evicts + " deletes keys when its memory is full",
-		"redlock.WithClockDriftFactor(0.01) // the default",
+		"Warning: " + rewrites + " may forget locks when it restarts: set no-appendfsync-on-rewrite no",
+		"Warning: " + managed + " does not allow CONFIG GET",
+		"redlock.WithClockDriftFactor(",
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("does not say %q:\n%s", want, out)
 		}
 	}
-	if n := strings.Count(out, "Warning: "); n != 2 || strings.Contains(out+errs, "sesame") {
-		t.Errorf("%d warnings instead of 2, or the password:\n%s%s", n, out, errs)
+	if n := strings.Count(out, "Warning: "); n != 4 || strings.Contains(out+errs, "sesame") {
+		t.Errorf("%d warnings instead of 4, or the password:\n%s%s", n, out, errs)
 	}
 }
 
@@ -51,7 +62,7 @@ func TestMeasureProblems(t *testing.T) {
 	one := servers.New(t, servers.Redis).Addr
 	locked := servers.New(t, servers.Redis, "--requirepass", "sesame").Addr
 	_, port, _ := net.SplitHostPort(one)
-	status, out, errs := runMeasure(t, one, "localhost:"+port, locked, "127.0.0.1:1")
+	status, out, errs := runMeasure(t, one, "localhost:"+port, locked, closedAddress(t))
 	if status != 1 {
 		t.Errorf("status %d\n%s", status, errs)
 	}
@@ -64,52 +75,95 @@ func TestMeasureProblems(t *testing.T) {
 			t.Errorf("does not say %q:\n%s", want, out)
 		}
 	}
-	if status, _, errs := runMeasure(t, "127.0.0.1:1"); status != 2 || !strings.Contains(errs, "no server could be measured") {
+	if status, _, errs := runMeasure(t, closedAddress(t)); status != 2 || !strings.Contains(errs, "no server could be measured") {
 		t.Errorf("no server: status %d, %s", status, errs)
 	}
-	for want, args := range map[string][]string{
-		"requires at least 1 arg":       nil,
-		`"here": HOST:PORT is expected`: {"here"},
-		"a URL such as redis://":        {"ftp://me:secret@b:1"},
-	} {
-		if status, _, errs := runMeasure(t, args...); status != 2 || !strings.Contains(errs, want) || strings.Contains(errs, "secret") {
-			t.Errorf("%v: status %d, %q, want %q", args, status, errs, want)
-		}
-	}
 }
 
-// readingsOf returns the answers of a server whose clock is ahead by ahead(at). Some answers
-// are slow.
-func readingsOf(ahead func(at time.Duration) time.Duration) (list []reading) {
-	for i := range 600 {
-		r := reading{at: time.Duration(i) * 50 * time.Millisecond, trip: time.Millisecond}
-		r.offset = ahead(r.at)
-		if i%7 == 0 { // the way back was slow, so the server seems to be behind
-			r.trip += 80 * time.Millisecond
-			r.offset -= 40 * time.Millisecond
-		}
-		list = append(list, r)
+// mockServer starts a server that knows only the commands that the test registers.
+func mockServer(t *testing.T) *miniserver.Server {
+	t.Helper()
+	s, err := miniserver.NewServer("127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
 	}
-	return list
+	t.Cleanup(s.Close)
+	return s
 }
 
-func TestClockErrorOf(t *testing.T) {
-	t.Parallel()
-	slewed := readingsOf(func(at time.Duration) time.Duration { return time.Second - at/12 }) // as fast as chrony does it
-	if c := clockErrorOf(slewed); len(c.jumps) > 0 || c.first < 700*time.Millisecond || c.last > -1200*time.Millisecond {
-		t.Errorf("a clock that runs slow: %+v", c)
-	}
-	jumped := readingsOf(func(at time.Duration) time.Duration {
-		if at < 10*time.Second {
-			return 0
-		}
-		return -300 * time.Millisecond
+func closedAddress(t *testing.T) string {
+	s := mockServer(t)
+	defer s.Close()
+	return s.Addr().String()
+}
+
+// fastShard returns the address of a mock cluster node whose clock runs 2 % fast.
+func fastShard(t *testing.T) string {
+	s, start := mockServer(t), time.Now()
+	s.Register("INFO", func(c *miniserver.Peer, _ string, _ []string) { c.WriteBulk("cluster_enabled:1\r\n") })
+	s.Register("TIME", func(c *miniserver.Peer, _ string, _ []string) {
+		now := start.Add(time.Since(start) * 102 / 100)
+		c.WriteStrings([]string{strconv.FormatInt(now.Unix(), 10), strconv.Itoa(now.Nanosecond() / 1000)})
 	})
-	c := clockErrorOf(jumped)
-	if len(c.jumps) != 1 || c.jumps[0].by != -300*time.Millisecond || (c.jumps[0].at-10*time.Second).Abs() > 100*time.Millisecond {
-		t.Errorf("a clock that jumped: %+v", c)
+	return s.Addr().String()
+}
+
+func TestMeasureUsesTheRate(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "clocks.json")
+	status, out, text := runMeasure(t, "--nodes", fastShard(t)+","+fastShard(t),
+		"--every", "10 ms", "--factor", "1%", "--clock", "quartz", "--json", "--out", file)
+	var got struct {
+		Advised  float64 `json:"advised_factor"`
+		Needed   float64 `json:"needed_factor"`
+		Distinct int     `json:"distinct"`
 	}
-	if c.largest() != 300*time.Millisecond {
-		t.Errorf("the largest error is %v", c.largest())
+	err := json.Unmarshal([]byte(out), &got)
+	const needed = 0.0196 // 1 - 1/1.02
+	if err != nil || status != 1 || min(got.Advised, got.Needed) < needed || got.Distinct != 2 {
+		t.Errorf("status %d, %v\n%s%s", status, err, out, text)
+	}
+	for _, want := range []string{"0.01 does NOT cover", "--clock quartz, which is ignored", "name every primary"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("does not say %q:\n%s", want, text)
+		}
+	}
+	if saved, err := measurement.Load(file); err != nil || len(saved.Servers) != 2 {
+		t.Errorf("the file has %+v: %v", saved, err)
+	}
+}
+
+func TestMeasureWithAServerDown(t *testing.T) {
+	t.Parallel()
+	withoutAuth := "redis://:a,secret@" + mockServer(t).Addr().String()
+	status, out, errs := runMeasure(t, fastShard(t), closedAddress(t), withoutAuth)
+	if status != 2 || !strings.Contains(errs, "2 of 3 servers") || strings.Contains(out+errs, "secret") {
+		t.Errorf("status %d\n%s%s", status, out, errs)
+	}
+}
+
+func TestMeasureRefuses(t *testing.T) {
+	t.Parallel()
+	addr, notes := closedAddress(t), filepath.Join(t.TempDir(), "notes.txt")
+	if err := os.WriteFile(notes, []byte("mine"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	for line, want := range map[string]string{
+		"":                                     "name at least one server",
+		addr + " here":                         "server 2: HOST:PORT is expected",
+		"me:secret@" + addr:                    "HOST:PORT is expected",
+		"secret@" + addr:                       "HOST:PORT is expected",
+		addr + ",password=secret":              "HOST:PORT is expected",
+		"ftp://me:secret@" + addr:              "a URL such as redis://",
+		"redis://" + addr + "#secret@" + addr:  "a URL such as redis://",
+		addr + " --every 1s":                   "a quarter of --for",
+		addr + " --factor 2":                   "must be from 0 to below 1",
+		addr + " --out " + notes:               "is no measurement",
+		addr + " --out " + notes + ".d/x.json": "--out",
+	} {
+		status, _, errs := runMeasure(t, strings.Fields(line)...)
+		if status != 2 || !strings.Contains(errs, want) || strings.Contains(errs, "secret") {
+			t.Errorf("%s: status %d, %q, want %q", line, status, errs, want)
+		}
 	}
 }

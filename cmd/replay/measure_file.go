@@ -1,0 +1,51 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"driftlock/internal/measurement"
+)
+
+// freeMeasurementFile returns the first of driftlock-clocks.json, driftlock-clocks-2.json, … that
+// does not exist.
+func freeMeasurementFile() string {
+	file := "driftlock-clocks.json"
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(file); err != nil {
+			return file
+		}
+		file = fmt.Sprintf("driftlock-clocks-%d.json", n)
+	}
+}
+
+// checkMeasurementFile finds out before a long measurement whether file may and can be written.
+func checkMeasurementFile(file string) error {
+	if file == "" {
+		return nil
+	}
+	if info, err := os.Stat(file); err == nil {
+		if !info.Mode().IsRegular() {
+			return fmt.Errorf("--out %s: not a regular file; for standard output use --json", file)
+		}
+		if _, err := measurement.Load(file); err != nil && info.Size() > 0 {
+			return fmt.Errorf("--out %s: the file exists and is no measurement; choose another name", file)
+		}
+	}
+	probe, err := os.CreateTemp(filepath.Dir(file), ".measure")
+	if err != nil {
+		return fmt.Errorf("--out %s: %w", file, errors.Unwrap(err))
+	}
+	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}
+
+func saveMeasurement(file string, r *measurement.Result) error {
+	text, err := json.MarshalIndent(r, "", "  ")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, append(text, '\n'), 0o666)
+}
