@@ -1,12 +1,14 @@
 package sim
 
 import (
+	"context"
 	"fmt"
 	"io"
 
 	"driftlock/internal/input"
 	"driftlock/internal/simerr"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/serving"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
 	"driftlock/sim/space"
@@ -131,6 +133,12 @@ var (
 	ErrTooLong = world.ErrTooLong
 )
 
+// Deprecated: Use the types of package driftlock/sim/bubble.
+type (
+	Keys     = serving.Keys
+	Protocol = serving.Protocol
+)
+
 // ErrLeft means that goroutines were left at the end of a run.
 //
 // Deprecated: Use ErrLeft of package driftlock/sim/bubble.
@@ -200,6 +208,14 @@ func FaultsOf(class string) Space {
 		return misspelt // its Check names the class and suggests another
 	}
 	return sp
+}
+
+// Shrink returns the smallest scenario it finds that still violates keep, and how many it ran.
+//
+// Deprecated: Use [search.Shrink].
+func Shrink(ctx context.Context, sc Scenario, keep Invariant, opts ...Option) (Scenario, int, error) {
+	anySize := Faulty().Nodes(1, scenario.MaxMachines).Clients(1, scenario.MaxMachines)
+	return search.ShrinkCounted(ctx, anySize, sc, keep, opts...)
 }
 
 // FirstDifference returns the first step at which two histories differ, or that they are the same.

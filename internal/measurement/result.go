@@ -91,8 +91,8 @@ func (r *Result) decode(file []byte) error {
 		return errors.New("no server was measured")
 	}
 	for _, s := range r.Measured() {
-		if s.Rate.Low > s.Rate.High {
-			return fmt.Errorf("rate_ppm of %s: low is above high", s.Name)
+		if missing := s.Rate == (Interval{}) && s.Samples == 0; missing || s.Rate.Low > s.Rate.High {
+			return fmt.Errorf("rate_ppm of %s is missing, or its low is above its high", s.Name)
 		}
 	}
 	return nil

@@ -16,8 +16,8 @@
 //	redlock.node.failures     counter    redlock.node  failures of a node, by its index
 //
 // Histograms are in seconds. An outcome is granted, released, held (by somebody else), no_quorum,
-// too_late, expired, lost, unknown, max_hold, closed, cancelled or error. No metric has the key of
-// a lock, because there may be too many keys.
+// overloaded, too_late, expired, lost, unknown, max_hold, closed, cancelled or error. No metric has
+// the key of a lock, because there may be too many keys.
 //
 // The spans redlock.acquire, redlock.extend and redlock.release are children of the caller's span.
 // They have the key and the number of attempts. If somebody else holds the lock, that is no error
@@ -120,6 +120,8 @@ func outcomeOf(err error, well string) string {
 		return "unknown"
 	case errors.Is(err, redlock.ErrClosed):
 		return "closed"
+	case errors.Is(err, redlock.ErrOverloaded):
+		return "overloaded"
 	case errors.Is(err, redlock.ErrNoQuorum):
 		return "no_quorum"
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):

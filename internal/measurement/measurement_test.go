@@ -1,0 +1,134 @@
+package measurement
+
+import (
+	"bytes"
+	"encoding/json"
+	"math/rand/v2"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/sim/tune"
+)
+
+const ms, second = time.Millisecond, time.Second
+
+// A course says how far a clock is ahead at each time.
+type course func(at time.Duration) time.Duration
+
+// measure polls a clock for 10 s over a network with jitter and some very slow replies.
+func measure(random *rand.Rand, latency time.Duration, ahead course) *Result {
+	way := func() time.Duration { return latency + time.Duration(random.Int64N(int64(latency/4))) }
+	var readings []Reading
+	for sent := time.Duration(0); sent < 10*second; {
+		there, back := way(), way()
+		if random.IntN(7) == 0 {
+			back += 80 * ms
+		}
+		middle, read := sent+(there+back)/2, sent+there
+		readings = append(readings, Reading{At: middle, Trip: there + back, Offset: read + ahead(read) - middle})
+		sent += there + back + 50*ms
+	}
+	s := Server{Name: "A"}
+	s.Estimate(readings)
+	return &Result{For: clock.Duration(10 * second), Servers: []Server{s}}
+}
+
+func advise(t *testing.T, r *Result, kind string, ttl time.Duration) tune.Answer {
+	t.Helper()
+	q, _ := r.Cover(tune.Question{Error: 50 * ms, Clock: kind, TTL: ttl})
+	answer, err := q.Answer()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return answer
+}
+
+// Whatever the latency, the TTL and the claimed kind of clock, validity ends before the key expires.
+func TestAdviceCoversTheRate(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	kinds := append(tune.ClockNames(), "")
+	for range 500 {
+		drift := clock.Drift(random.IntN(90_000)>>random.IntN(6)) * clock.PPM
+		latency, ttl := 100*time.Microsecond<<random.IntN(11), 8*second<<random.IntN(7)
+		r := measure(random, latency, func(at time.Duration) time.Duration {
+			return time.Duration(drift.Rate().Elapsed(int64(at))) - at
+		})
+		answer := advise(t, r, kinds[random.IntN(len(kinds))], ttl)
+		expires := time.Duration(drift.Rate().Reached(int64(ttl)))
+		if answer.Usable > expires || r.Drift() < drift {
+			t.Fatalf("%v at a latency of %v: %+v\n%v", drift, latency, r.Servers, answer)
+		}
+	}
+}
+
+func TestAdviceForOtherCourses(t *testing.T) {
+	type span = time.Duration
+	for _, c := range []struct {
+		name        string
+		latency     time.Duration
+		ahead       course
+		steps       int
+		least, most float64
+	}{
+		{"perfect", ms, func(span) span { return 0 }, 0, 0.01, 0.01},
+		{"perfect and far away", 20 * ms, func(span) span { return 0 }, 0, 0.01, 0.01},
+		{"behind", ms, func(span) span { return -600 * ms }, 0, 0.04, 0.041},
+		{"slow", ms, func(at span) span { return -at / 50 }, 0, 0.04, 0.041},
+		{"a brief slew", ms, func(at span) span { return min(max(0, at-4*second), 2*second) / 12 }, 0, 0.16, 0.17},
+		{"there and back", ms, func(at span) span { return min(at, 10*second-at) / 50 }, 0, 0.039, 0.042},
+		{"one step", ms, func(at span) span { return at / (6 * second) * -300 * ms }, 1, 0.02, 0.022},
+		{"regular steps", ms, func(at span) span { return at / (3 * second) * 90 * ms }, 3, 0.054, 0.06},
+	} {
+		r := measure(rand.New(rand.NewPCG(1, 2)), c.latency, c.ahead)
+		factor := float64(advise(t, r, "", 30*second).Factor) / 1e9
+		if factor < c.least || factor > c.most || len(r.Servers[0].Steps) != c.steps {
+			t.Errorf("%s: factor %v for %+v", c.name, factor, r.Servers)
+		}
+	}
+}
+
+func TestKindOfClockStaysUnlessContradicted(t *testing.T) {
+	r := measure(rand.New(rand.NewPCG(1, 2)), ms, func(at time.Duration) time.Duration { return at / 2000 })
+	for kind, want := range map[string]string{"chrony-limited": "chrony-limited", "quartz": ""} {
+		if got := advise(t, r, kind, 30*second).Clock; got != want {
+			t.Errorf("500 ppm with %s: the answer relies on %q", kind, got)
+		}
+	}
+}
+
+// Release 2636878 wrote the file, of servers that run 2 % fast, step, freeze, are named twice or are down.
+func TestReleasedFile(t *testing.T) {
+	const file = "testdata/2636878.json"
+	r, err := Load(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want, _ := os.ReadFile(file)
+	if got, _ := json.MarshalIndent(r, "", "  "); !bytes.Equal(got, bytes.TrimSpace(want)) {
+		t.Errorf("read as %s", got)
+	}
+	if len(r.Servers) != 6 || len(r.Measured()) != 5 || len(r.Distinct()) != 4 {
+		t.Errorf("%d addresses, %d measured, %d distinct", len(r.Servers), len(r.Measured()), len(r.Distinct()))
+	}
+	if answer := advise(t, r, "quartz", 30*second); answer.Factor < 19_600_000 {
+		t.Error(answer)
+	}
+}
+
+func TestBadFiles(t *testing.T) {
+	const head = `{"format": "driftlock-clocks-1", "for": "1s", "servers": `
+	for text, want := range map[string]string{
+		``:                                   "empty",
+		`{"version": 1}`:                     "format",
+		head + `[{"failed": "down"}]}`:       "no server",
+		head + `[{"rate_ppm": {"low": 1}}]}`: "rate_ppm",
+		head + `[{"rate": {"high": 1}}]}`:    "rate_ppm",
+	} {
+		if err := new(Result).decode([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", text, err, want)
+		}
+	}
+}
