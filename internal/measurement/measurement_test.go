@@ -91,7 +91,7 @@ func TestAdviceForOtherCourses(t *testing.T) {
 }
 
 func TestKindOfClockStaysUnlessContradicted(t *testing.T) {
-	r := measure(rand.New(rand.NewPCG(1, 2)), ms, func(at time.Duration) time.Duration { return at / 2000 })
+	r := measure(rand.New(rand.NewPCG(1, 2)), ms/10, func(at time.Duration) time.Duration { return at / 2000 })
 	for kind, want := range map[string]string{"chrony-limited": "chrony-limited", "quartz": ""} {
 		if got := advise(t, r, kind, 30*second).Clock; got != want {
 			t.Errorf("500 ppm with %s: the answer relies on %q", kind, got)

@@ -81,7 +81,7 @@ func (c *checker) problem(field, format string, a ...any) {
 	c.problems = append(c.problems, fmt.Errorf(c.place+"%[3]s: %[4]s", c.i, c.j, field, fmt.Sprintf(format, a...)))
 }
 
-func within[T int | clock.Duration](c *checker, field string, x, low, high T) {
+func within[T int | int64 | clock.Duration](c *checker, field string, x, low, high T) {
 	if x < low || x > high {
 		c.problem(field, "%v: must be from %v to %v", x, low, high)
 	}
@@ -113,6 +113,8 @@ func (c *checker) head() {
 	c.word("claim", c.Claim)
 	within(c, "until", c.Until, 1, MaxSpan)
 	within(c, "grace", c.Grace, 0, MaxSpan)
+	within(c, "clock_bound.drift_ppm", c.ClockBound.DriftPPM, 0, maxSpeed*1e6)
+	within(c, "clock_bound.jump", c.ClockBound.Jump, 0, maxOffset)
 	if l := c.Live; l != nil {
 		within(c, "live.from", l.From, 0, MaxSpan)
 		within(c, "live.within", l.Within, 0, MaxSpan)

@@ -110,6 +110,7 @@ var expected = map[string]string{
 	"string":             "text in quotes",
 	"bool":               "true or false",
 	"int":                "a whole number",
+	"int64":              "a whole number",
 	"uint64":             "a whole number from 0 to 18446744073709551615",
 	"slice":              "a list […]",
 	"struct":             "an object {…}",

@@ -123,6 +123,7 @@ func TestParseBad(t *testing.T) {
 		{`"lock": {`, `"lock": [{}], "x": {`, `lock: got [, want an object {…}`},
 		{`"-200ppm"`, `"fast"`, `clients[0].clock.rate: "fast" is no rate`},
 		{`["two-holders", "trusted-too-long"]`, `["I8"]`, `expect.breaks[0]: unknown invariant "I8": use one of two-holders, trusted-too-long,`},
+		{`"seed": 7`, `"clock_bound": {"drift_ppm": "-5"}`, `clock_bound.drift_ppm: -5: must be from 0`},
 		// The lock and the network.
 		{`"until": "30s"`, `"until": "-30s"`, `until: -30s: must be from 1ns to 720h0m0s`},
 		{`"ttl": "10s", `, ``, `lock.ttl: missing`},

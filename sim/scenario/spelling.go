@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 
@@ -22,7 +21,8 @@ var lenient = json.JoinOptions(
 	json.WithUnmarshalers(json.JoinUnmarshalers(
 		scalar(fromText[*clock.Duration]),
 		scalar(fromText[*clock.Rate]),
-		scalar(readInt),
+		scalar(readInt[int]),
+		scalar(readInt[int64]),
 		scalar(readUint),
 		scalar(readBool),
 		json.UnmarshalFromFunc(readFactor),
@@ -58,13 +58,13 @@ func readUint(text string, into *uint64) (err error) {
 }
 
 // readInt accepts negative numbers, so that Check can say which range is allowed.
-func readInt(text string, into *int) error {
+func readInt[T int | int64](text string, into *T) error {
 	digits, negative := strings.CutPrefix(text, "-")
 	n, err := input.Count(digits)
-	if n > math.MaxInt {
+	if T(n) < 0 || uint64(T(n)) != n {
 		return fmt.Errorf("%.40q is too large", text)
 	}
-	*into = int(n)
+	*into = T(n)
 	if negative {
 		*into = -*into
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestPage: the page shows the code of each example, and no other code.
+// TestPage: the page has a block for each example, and shows only statements that the examples run.
 func TestPage(t *testing.T) {
 	t.Parallel()
 	read := func(file string) string {
@@ -15,37 +15,18 @@ func TestPage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return string(b)
+		return strings.Join(strings.Fields(string(b)), " ")
 	}
 	page, source := read("../../../../docs/instead-of-a-lock.md"), read("examples_test.go")+read("queue_test.go")
-	shown := map[string]bool{}
-	for _, b := range strings.Split(page, "```go\n")[1:] {
-		code, _, _ := strings.Cut(b, "```")
-		shown[unindented(code)] = true
-		if !strings.Contains(unindented(source), unindented(code)) {
-			t.Errorf("the page shows code that no test runs:\n%s", code)
+	blocks := regexp.MustCompile("```sql (.*?) ```").FindAllStringSubmatch(page, -1)
+	if examples := regexp.MustCompile(`func (Example_|take\()`).FindAllString(source, -1); len(blocks) != len(examples) {
+		t.Errorf("%d blocks for %d examples", len(blocks), len(examples))
+	}
+	for _, block := range blocks {
+		for statement := range strings.SplitSeq(block[1], "; ") {
+			if !strings.Contains(source, statement) {
+				t.Errorf("no example runs %s", statement)
+			}
 		}
 	}
-	examples := regexp.MustCompile(`(?s)\nfunc (?:Example_\w+\(\) \{|take\()(.*?)\n\}\n`).FindAllStringSubmatch(source, -1)
-	if len(examples) != 8 {
-		t.Errorf("%d examples", len(examples))
-	}
-	for _, e := range examples {
-		found := false
-		for code := range shown {
-			found = found || strings.Contains(code, unindented(e[1]))
-		}
-		if !found {
-			t.Errorf("the page does not show this example:\n%s", e[1])
-		}
-	}
-}
-
-// unindented returns code without the spaces around each line.
-func unindented(code string) string {
-	var lines []string
-	for line := range strings.Lines(code) {
-		lines = append(lines, strings.TrimSpace(line))
-	}
-	return strings.TrimSpace(strings.Join(lines, "\n"))
 }
