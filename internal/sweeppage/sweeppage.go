@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"sync"
 
 	"driftlock/clock"
@@ -27,6 +28,8 @@ type body struct {
 	*grid.Grid
 	Violated, Held, Nothing int // cells
 	Predicted, Unpredicted  int // violated cells on the formula's unsafe side, and on its safe side
+	Doubtful                int // cells that held, with a caveat
+	HasFormula              bool
 	Columns                 []string
 	Rows                    []row
 }
@@ -41,7 +44,8 @@ type data struct {
 // A row is a cell with its figures as text, and without its scenario.
 type row struct {
 	grid.Cell
-	Figures []string `json:"figures"` // one for each of columns
+	Caveat  string   `json:"caveat,omitempty"` // why not to rely on a cell that held
+	Figures []string `json:"figures"`          // one for each of columns
 	Example string   `json:"example,omitempty"`
 	Replay  string   `json:"replay,omitempty"`
 }
@@ -82,13 +86,31 @@ func (b *body) add(c grid.Cell) {
 	default:
 		b.Nothing++
 	}
-	r := row{Cell: c, Figures: figures(c)}
+	r := row{Cell: c, Figures: figures(c), Caveat: caveat(c)}
+	if r.Caveat != "" {
+		b.Doubtful++
+	}
+	b.HasFormula = b.HasFormula || c.Formula != nil
 	if x := c.Violation; x != nil {
 		r.Example = fmt.Sprintf("Seed %d, %s: %s", x.Seed, x.Invariant, x.Text)
 		r.Replay = x.Command
 		r.Violation = nil
 	}
 	b.Rows = append(b.Rows, r)
+}
+
+func caveat(c grid.Cell) string {
+	if c.Status != grid.Held {
+		return ""
+	}
+	var sentences []string
+	if c.Formula != nil && !c.Formula.Safe {
+		sentences = append(sentences, "By the formula the factor is too small, so a run with other timing may fail.")
+	}
+	if c.FailedAcquires > c.Grants {
+		sentences = append(sentences, "Most acquires failed.")
+	}
+	return strings.Join(sentences, " ")
 }
 
 var columns = []string{

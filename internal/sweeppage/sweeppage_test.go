@@ -64,6 +64,10 @@ func TestSummary(t *testing.T) {
 	if text := render(t, g); strings.Contains(text, agrees) || !strings.Contains(text, "Incomplete") {
 		t.Error("the page hides a violation on the safe side, or that runs are missing")
 	}
+	g.Cells[1].Formula.Safe, g.Cells[5].FailedAcquires = false, 100
+	if !strings.Contains(render(t, g), "2 of those with a caveat") {
+		t.Error("a cell below the formula, or one in which most acquires failed, passes for safe")
+	}
 	g.Cells = g.Cells[1:]
 	if HTML(new(strings.Builder), g) == nil {
 		t.Error("a grid with a missing cell is no error")

@@ -26,7 +26,7 @@ export const metrics = [
     format: duration,
   },
   { name: 'Acquire latency, 99th percentile', of: (c) => parseDuration(c.acquire_p99) || NaN, format: duration },
-  { name: 'Grants per run', of: (c) => c.grants / c.runs, format: threeDigits },
+  { name: 'Failed acquires', of: (c) => c.failed_acquires / (c.failed_acquires + c.grants), format: percentage },
 ];
 
 /**

@@ -6,6 +6,8 @@ import { labelColumns, position } from './slice.js';
 /** @import { Cell, Slice } from './slice.js' */
 /** @typedef {{x: (column: number) => number, y: (row: number) => number}} Centres of the cells, in pixels */
 
+const doubtful = 'held, but below the formula or most acquires failed';
+
 /**
  * @param {SVGSVGElement} plot which has an id
  * @param {Slice} slice
@@ -16,7 +18,7 @@ export function drawSafety(plot, slice) {
   const labels = slice.y.values.map((v) => fit(v.text, width / 4));
   const left = slice.y.name ? Math.max(...labels.map(textWidth)) + 26 : 2;
   const rowHeight = clamp(Math.min(400, width * 0.7) / labels.length, 8, 56);
-  const box = { x: left, y: 28, width: width - left - 6, height: rowHeight * labels.length };
+  const box = { x: left, y: slice.name ? 40 : 28, width: width - left - 6, height: rowHeight * labels.length };
   const bottom = box.y + box.height;
   /** @type {Centres} */
   const at = {
@@ -24,7 +26,8 @@ export function drawSafety(plot, slice) {
     y: (row) => bottom - (row + 0.5) * rowHeight,
   };
 
-  svg(plot, 'text', { class: 'strong', y: 15 }, fit(slice.name || 'Share of runs with a violation', width - 70));
+  svg(plot, 'text', { class: 'strong', y: 15 }, 'Share of runs with a violation');
+  svg(plot, 'text', { y: 32 }, fit(slice.name, width));
   labelColumns(plot, slice.x, at.x, bottom);
   labels.forEach((label, row) => {
     if (row % Math.ceil(14 / rowHeight) > 0) return;
@@ -36,6 +39,7 @@ export function drawSafety(plot, slice) {
   const fills = {
     violated: 'var(--violated)',
     held: 'var(--held-area)',
+    [doubtful]: 'var(--fault-area)',
     'shows-nothing': stripes(plot, plot.id + '-stripes', 'var(--line)'),
   };
   drawCells(plot, slice, at, fills);
@@ -51,16 +55,18 @@ export function drawSafety(plot, slice) {
  * @param {SVGElement} plot
  * @param {Slice} slice
  * @param {Centres} at
- * @param {Record<Cell['status'], string>} fills
+ * @param {Record<string, string>} fills
  */
 function drawCells(plot, slice, at, fills) {
   const [width, height] = [at.x(1) - at.x(0), at.y(0) - at.y(1)];
   slice.rows.forEach((cells, row) => cells.forEach((cell, column) => {
     const [x, y] = [at.x(column - 0.5), at.y(row + 0.5)];
-    const rect = svg(plot, 'rect', { class: `cell ${cell.status}`, x, y, width, height, fill: fills[cell.status] });
+    const fill = fills[cell.caveat ? doubtful : cell.status];
+    const rect = svg(plot, 'rect', { class: `cell ${cell.status}`, x, y, width, height, fill });
     rect.onclick = () => slice.choose(cell);
-    svg(rect, 'title', {}, cell.reason ?? `${cell.violations} of ${cell.runs} runs had a violation`);
+    svg(rect, 'title', {}, cell.reason ?? cell.caveat ?? `${cell.violations} of ${cell.runs} runs had a violation`);
     let label = cell.status === 'held' ? '0' : '?';
+    if (cell.caveat) label = '(0)';
     if (cell.status === 'violated') {
       const share = cell.violations / cell.runs;
       rect.setAttribute('fill-opacity', String(0.25 + 0.3 * share));

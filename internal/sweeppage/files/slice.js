@@ -11,6 +11,7 @@ import { fit, textWidth } from '../../web/files/plot.js';
  * @typedef {object} Cell see grid.Cell
  * @property {'held' | 'violated' | 'shows-nothing'} status
  * @property {string} [reason]
+ * @property {string} [caveat]
  * @property {number} runs
  * @property {number} violations
  * @property {number} grants

@@ -124,9 +124,7 @@ function showCell(cell) {
   html(heading, 'b', { class: `badge ${cell.status}` }, cell.status.replace('-', ' '));
   heading.append(' ', nameOf(chosen, roles));
   if (cell.reason) html(box, 'p', { class: 'notice' }, `This is no evidence of safety: ${cell.reason}`);
-  if (cell.status === 'held' && cell.formula?.safe === false) {
-    html(box, 'p', { class: 'notice' }, 'These runs held, but by the formula the factor is too small.');
-  }
+  if (cell.caveat) html(box, 'p', { class: 'notice' }, cell.caveat);
   const list = html(box, 'dl');
   sweep.columns.forEach((name, i) => {
     html(list, 'dt', {}, name);
