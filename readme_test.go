@@ -29,15 +29,15 @@ func TestReadme(t *testing.T) {
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
-	installs := regexp.MustCompile("(?m)^go mod edit .*$|go get [^`\n]*simtest").FindAllString(string(text), -1)
+	installs := regexp.MustCompile("(?m)^go mod edit .*$").FindAllString(string(text), -1)
 	for _, command := range append([]string{"go mod init yours"}, installs...) {
 		if out, err := sh(command); err != nil {
 			t.Fatalf("%s: %v\n%s", command, err, out)
 		}
 	}
 	examples := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(text), -1)
-	if len(examples) != 2 || len(installs) != 3 {
-		t.Fatalf("README.md has %d examples and %d commands to install, want 2 and 3", len(examples), len(installs))
+	if len(examples) != 2 || len(installs) != 2 {
+		t.Fatalf("README.md has %d examples and %d commands to install, want 2 and 2", len(examples), len(installs))
 	}
 	for file, code := range map[string]string{
 		"ship.go": `package yours
