@@ -24,7 +24,8 @@ import (
 // clients never hold the lock at once, however messages are delayed or lost.
 func TestNoScenarioBreaksTheDriftFactor(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		sc := simtest.Scenarios(sim.DriftCovered()).Draw(rt, "scenario")
+		factor := rapid.SampledFrom([]string{"0.01", "0.001", "0.2"}).Draw(rt, "drift factor")
+		sc := simtest.Scenarios(sim.DriftCovered().Factor(factor)).Draw(rt, "scenario")
 		simtest.Run(t, rt, sc, nil)
 	})
 }

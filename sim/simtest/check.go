@@ -104,13 +104,13 @@ func (c *check) search() {
 	c.t.Helper()
 	seed, budget := searchSeed(), newBudget(c.t)
 	source := fmt.Sprintf("%s, -rapid.seed=%d", c.sp.Name(), seed)
-	c.announce("searching (" + source + ")")
+	announce(c.t, "searching ("+source+")")
 	n, reason := 0, budget.stop(0)
 	for ; reason == goOn; reason = budget.stop(n) {
 		n++
 		where := fmt.Sprintf("in scenario %d (%s)", n, source)
 		if flagOf[bool]("v") || flagOf[bool]("log") {
-			c.announce(where)
+			announce(c.t, where)
 		}
 		switch sc, f := c.fitting(seed<<32 ^ seed>>32 ^ uint64(n)); { // so that small seeds share no scenario
 		case f == nil:
@@ -131,7 +131,7 @@ func (c *check) search() {
 	if err := c.coverage.showedNothing(source); err != nil {
 		c.t.Fatal(err)
 	}
-	c.t.Log(c.coverage.summary(source))
+	c.coverage.log(c.t, source)
 }
 
 func cutShort(ran, wanted int) string {
@@ -140,12 +140,12 @@ func cutShort(ran, wanted int) string {
 }
 
 // announce writes a line that stays in the log if the test binary crashes. Without -v, that of t.Log would be lost.
-func (c *check) announce(text string) {
-	c.t.Helper()
+func announce(t *testing.T, text string) {
+	t.Helper()
 	if testing.Verbose() {
-		c.t.Log(text)
+		t.Log(text)
 	} else {
-		fmt.Printf("%s: %s\n", c.t.Name(), text)
+		fmt.Printf("%s: %s\n", t.Name(), text)
 	}
 }
 

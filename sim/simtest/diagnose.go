@@ -137,7 +137,7 @@ func (x *trials) advise(why *explain.Explanation, f *failure, usesLock bool) {
 	case v.Invariant == scenario.WrongOwner:
 		why.Advice = []string{"store a random value in the key, and compare it in the script that deletes or renews it"}
 	case staleWrite && fenced:
-		why.Advice = []string{"give each holder a higher fencing token than the one before, as redlock.WithFencing does"}
+		why.Advice = []string{"give each holder a higher fencing token than the last, as redlock.WithFencing does"}
 	case staleWrite && v.Lease == nil:
 		why.Advice = []string{"take the lock before you write, and don't write if Acquire returned an error"}
 	case staleWrite && v.Lease.Released:

@@ -64,7 +64,7 @@ func TestRunExample(t *testing.T) {
 	setFlag(t, "rapid.checks", "30")
 	setFlag(t, "rapid.seed", "1")
 	rapid.Check(t, func(rt *rapid.T) {
-		sc := simtest.Scenarios(sim.Tame().Clients(2, 3).TTL(5*time.Second)).Draw(rt, "scenario")
+		sc := simtest.Scenarios(sim.Tame().ForWorkload().TTL(5*time.Second)).Draw(rt, "scenario")
 		parcels := rapid.IntRange(1, 20).Draw(rt, "parcels")
 
 		simtest.Run(t, rt, sc, func(p *sim.Process) {

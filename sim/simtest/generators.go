@@ -16,11 +16,12 @@ import (
 )
 
 // Scenarios generates the scenarios of a space, for [Run]. They shrink towards fewer machines and faults, exact
-// clocks and a network without latency, as far as the space allows. For a workload, set the space's TTL to that of
-// the code, and begin with [sim.Tame]: half of the scenarios of [sim.Faulty] are too much for any lock.
+// clocks and a network without latency, as far as the space allows. For a workload, begin with
+// sim.Tame().ForWorkload().TTL(ttl): half of the scenarios of [sim.Faulty] are too much for any lock.
 //
 // The scenarios suit both their own steps and a workload. So they have no resources, no minimum validity and no
-// demand for progress; those of [Draw] do. Scenarios panics if the space is not valid.
+// demand for progress, p.Clock never jumps, and the drift factor is 0.01 unless the space sets it. [Draw] draws all
+// of that. Scenarios panics if the space is not valid.
 func Scenarios(sp sim.Space) *rapid.Generator[sim.Scenario] {
 	if err := sp.Check(); err != nil {
 		panic("simtest.Scenarios: " + err.Error())
@@ -29,7 +30,7 @@ func Scenarios(sp sim.Space) *rapid.Generator[sim.Scenario] {
 	return rapid.Custom(func(t *rapid.T) sim.Scenario {
 		// Rapid prefers small numbers, so one draw alone would often repeat.
 		seed := rapid.Uint64().Draw(t, "timing") + 0x9e3779b97f4a7c15*rapid.Uint64().Draw(t, "more timing")
-		sc := space.Draw(sp, shrinkable{t, space.Seeded(seed)})
+		sc := space.Draw(sp, shrinkable{t, bootClocks{space.Seeded(seed)}})
 		sc.Source = drawnSource
 		return sc
 	})
@@ -42,14 +43,14 @@ const drawnSource = "simtest.Scenarios"
 // come from a seed: rapid would make most faults a few nanoseconds long, and take long to shrink them.
 type shrinkable struct {
 	t    *rapid.T
-	rest space.Seeded
+	rest space.Drawer
 }
 
 func (d shrinkable) Int(label string, low, high int64) int64 {
 	switch label {
 	case "nodes", "clients":
 		return rapid.Int64Range(low, high).Draw(d.t, label)
-	case "live", "min_validity":
+	case "live", "min_validity", "factor":
 		return low
 	}
 	return d.rest.Int(label, low, high)

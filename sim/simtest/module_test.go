@@ -139,7 +139,9 @@ func (m *module) ownLock() {
 		m.wants(m.again(rerun[1]), `trusted-too-long in `+file, regexp.QuoteMeta(line), `c1 gets the lock on "`)
 
 		// Without the variable, the test tries the same scenario first.
-		m.wants(m.test(name, false), `trusted-too-long in testdata/driftlock/`+name+`.json, which an earlier run has saved`, regexp.QuoteMeta(line))
+		m.wants(m.test(name, false),
+			`trusted-too-long in testdata/driftlock/`+name+`.json, which an earlier run has saved`,
+			regexp.QuoteMeta(line))
 	}
 	kept := m.read("testdata/driftlock/TestOwnLocker.json")
 
@@ -149,12 +151,15 @@ func (m *module) ownLock() {
 
 	// If a kept scenario doesn't fail any more, the test says so and goes on.
 	m.write("testdata/driftlock/TestHolds.json", kept)
-	m.wants(m.test("TestHolds", true, "RAPID_CHECKS=20"), `TestHolds.json, in which an earlier run failed, passes now`, `\d+ scenarios passed \(drift\+200ppm`)
+	m.wants(m.test("TestHolds", true, "RAPID_CHECKS=20"),
+		`TestHolds.json, in which an earlier run failed, passes now`, `\d+ scenarios passed \(drift\+200ppm`)
 	m.wants(m.test("TestHolds", true, "DRIFTLOCK_SCENARIO=testdata/driftlock/TestHolds.json"), `passes now, with this version of the code`, `c1 gets the lock on "orders"`)
 
 	// It also goes on if a kept scenario doesn't fit the code.
 	m.write("testdata/driftlock/TestHolds.json", strings.Replace(kept, `"ttl"`, `"time_to_live"`, 1))
-	m.wants(m.test("TestHolds", true, "RAPID_CHECKS=20"), `TestHolds.json was saved by an earlier run and does not fit`, `lock.time_to_live: no such field`, `\d+ scenarios`)
+	m.wants(m.test("TestHolds", true, "RAPID_CHECKS=20"),
+		`TestHolds.json was saved by an earlier run and does not fit`,
+		`lock.time_to_live: no such field`, `\d+ scenarios`)
 	m.wants(m.test("TestHolds", false, "DRIFTLOCK_SCENARIO=testdata/driftlock/TestHolds.json"), `lock.time_to_live: no such field`, `does not fit this version of the code: edit it, or delete it`)
 	m.wants(m.test("TestHolds", false, "DRIFTLOCK_SCENARIO=nowhere.json"), `nowhere.json: no such file`, `from the package's folder, `)
 	m.wants(m.test("TestReplay", false, "YOURS_REPLAY=testdata/driftlock/TestHolds.json"), `no such field`, `edit it`)

@@ -48,8 +48,9 @@ func TestFailuresAreDrawn(t *testing.T) {
 		if f == nil {
 			t.Fatalf("%s does not fail", name)
 		}
+		options := f.options("TestX", rerun("TestX", "file.json"), nil)
 		file := filepath.Join(t.TempDir(), "new", "a.html")
-		if err := page.Write(file, f.history, f.verdict, f.options("TestX", rerun("TestX", "file.json"), nil)); err != nil {
+		if err := page.Write(file, f.history, f.verdict, options); err != nil {
 			t.Fatal(err)
 		}
 		mine := filepath.Join(t.TempDir(), "README.md")
@@ -60,7 +61,7 @@ func TestFailuresAreDrawn(t *testing.T) {
 			file string
 			over bool
 		}{{file, true}, {mine, false}} {
-			if err := page.Write(c.file, f.history, f.verdict, f.options("TestX", rerun("TestX", "file.json"), nil)); (err == nil) != c.over {
+			if err := page.Write(c.file, f.history, f.verdict, options); (err == nil) != c.over {
 				t.Errorf("writing to %s: %v", c.file, err)
 			}
 		}

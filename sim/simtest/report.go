@@ -32,7 +32,8 @@ func (f *failure) report(where string, why *explain.Explanation) string {
 		fmt.Fprintf(&b, "%s %s %s, at step %d, true time %v: %v\n%s\n\n",
 			p.Process, how, where, p.Step, clock.Duration(p.At), p.Value, strings.Join(ownFrames(p.Stack), "\n"))
 	case f.exited:
-		fmt.Fprintf(&b, "the code ended the test %s, at step %d, true time %v (t.FailNow, t.Fatal or runtime.Goexit)\n\n",
+		fmt.Fprintf(&b, "the code ended the test %s, at step %d, true time %v "+
+			"(t.FailNow, t.Fatal or runtime.Goexit)\n\n",
 			where, f.history.Len(), clock.Duration(f.history.End))
 	case f.marked:
 		fmt.Fprintf(&b, "the code failed the test %s (t.Errorf, t.Error or t.Fail)\n\n", where)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"reflect"
 	"sync"
 	"testing"
@@ -20,7 +22,7 @@ import (
 // clients do the steps of the scenario. T is the test that was given to rapid.Check:
 //
 //	rapid.Check(t, func(rt *rapid.T) {
-//		sc := simtest.Scenarios(sim.Tame().TTL(5*time.Second)).Draw(rt, "scenario")
+//		sc := simtest.Scenarios(sim.Tame().ForWorkload().TTL(5*time.Second)).Draw(rt, "scenario")
 //		orders := rapid.IntRange(1, 20).Draw(rt, "orders")
 //		simtest.Run(t, rt, sc, func(p *sim.Process) { ship(p, orders) })
 //	})
@@ -49,6 +51,9 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 	// When rapid has shrunk a failure, it fails t, and then runs the property once more to show its log.
 	final := t.Failed() && rt.Output() != io.Discard
 
+	if err := os.WriteFile(p.inFlight, sc.AppendJSON(nil), 0o666); err != nil {
+		t.Fatal(err)
+	}
 	x := newTrials(t, w, opts)
 	defer x.close()
 	sc, f := x.judge(sc)
@@ -89,6 +94,7 @@ type property struct {
 	coverage coverage
 	bound    scenario.ClockBound // of the cases that have failed, so that advice does not shrink with them
 	reported bool
+	inFlight string // the file with the scenario that is running, which only a crash leaves behind
 
 	last     sim.Scenario // of the case that failed last while rapid did not log
 	lastWork sim.Workload
@@ -102,6 +108,12 @@ func propertyOf(t *testing.T) *property {
 	stored, known := properties.LoadOrStore(t, new(property))
 	p := stored.(*property)
 	if !known {
+		p.inFlight = filepath.Join(t.TempDir(), "scenario.json")
+		again := only(p.inFlight) // rapid does not tell a seed that it has chosen
+		if seed := flagOf[uint64]("seed"); seed != 0 {
+			again = fmt.Sprintf("-rapid.seed=%d", seed)
+		}
+		announce(t, "if the test binary crashes, rerun with "+again)
 		t.Cleanup(func() {
 			t.Helper()
 			properties.Delete(t)
@@ -126,7 +138,7 @@ func (p *property) conclude(t *testing.T) {
 	} else if err := p.coverage.showedNothing(source); err != nil {
 		t.Error(err)
 	} else {
-		t.Log(p.coverage.summary(source))
+		p.coverage.log(t, source)
 	}
 }
 

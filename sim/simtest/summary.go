@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"testing"
 
 	"driftlock/sim/story"
 )
@@ -64,6 +65,16 @@ func (c *coverage) suggestion() string {
 	patterns = slices.Compact(patterns)
 	return fmt.Sprintf("The code set these keys with SET NX and a TTL. Pass those that are locks as an option:\n\n"+
 		"\tsimtest.LockKeys(%s)\n\nOr %s", strings.Join(patterns[:min(len(patterns), 5)], ", "), critical)
+}
+
+// log logs the summary. That of a weak pass is printed without -v too.
+func (c *coverage) log(t *testing.T, source string) {
+	t.Helper()
+	if c.contended == 0 {
+		announce(t, c.summary(source))
+	} else {
+		t.Log(c.summary(source))
+	}
 }
 
 // summary returns what the scenarios covered, and what they did not.

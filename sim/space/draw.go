@@ -89,7 +89,7 @@ func (d *draft) has(class string, n int64) bool {
 	if slices.Contains(d.sp.always, class) {
 		return true
 	}
-	if d.mild && class != "offset" && !d.happens(class+".mild", 1) {
+	if blocksWork := class != "offset" && class != "pause"; d.mild && blocksWork && !d.happens(class+".mild", 1) {
 		return false
 	}
 	return d.happens(class, n)

@@ -64,7 +64,7 @@ func (d *draft) faults() {
 				d.strike(c.name, clients)
 			}
 		case c.on == "" || !d.has(c.name, 3):
-		case c.on == "clients" || c.on == "both" && d.happens(c.name+".clients", 4):
+		case c.on == "clients", c.on == "both" && (d.mild || d.happens(c.name+".clients", 4)):
 			d.strike(c.name, clients)
 		default:
 			d.strike(c.name, nodes)

@@ -18,8 +18,8 @@ func (d *draft) network() {
 			way.path.Delay = l.delay()
 		} else if delays {
 			way.path.Delay = d.delay(way.name)
-		} else if d.sp.workload { // or time would stand still for code that retries at once
-			way.path.Delay.Min = d.ttl / 10_000
+		} else {
+			way.path.Delay = d.leastDelay()
 		}
 		if d.sp.loss != nil {
 			way.path.LossPPM = *d.sp.loss
@@ -48,6 +48,14 @@ func (d *draft) network() {
 			n.Rules = append(n.Rules, d.message(fmt.Sprint("message.", i)))
 		}
 	}
+}
+
+// leastDelay returns the latency of a perfect network. Code gets some, or time would stand still if it retries at once.
+func (d *draft) leastDelay() network.Delay {
+	if d.sp.workload {
+		return network.Delay{Min: d.ttl / 10_000}
+	}
+	return network.Delay{}
 }
 
 // delay returns the uniform distribution over the interval.

@@ -159,9 +159,10 @@ func (sp Space) Edit(edit func(*scenario.Scenario)) Space {
 }
 
 // ForWorkload draws scenarios for clients that run code instead of steps. They have no steps, resources, fencing,
-// minimum validity or demand for progress, because the code decides those. Half of them have few faults, few have a single
-// client, and one in eight lasts at least a minute, for work that takes many TTLs. Messages always take some time,
-// unless Latency says otherwise, and the drift factor is 0.01 unless it is set. simtest.Check calls it for you.
+// minimum validity or demand for progress, because the code decides those. simtest.Check calls it for you.
+//
+// Half of them have few faults, few have a single client, and one in eight lasts at least a minute, for work that
+// takes many TTLs. Unless they are set, the latency is above 0 and the drift factor is 0.01.
 func (sp Space) ForWorkload() Space {
 	sp.workload = true
 	return sp

@@ -38,7 +38,7 @@ func (d *draft) softenPath(k keeper, name string, p *network.Path) {
 	if d.sp.latency == nil && !slices.Contains(d.sp.always, "delay") {
 		switch delay := &p.Delay; k.Keep("latency of " + name) {
 		case 0:
-			*delay = network.Delay{}
+			*delay = d.leastDelay()
 		case 1:
 			delay.Min, delay.Mean, delay.Max = (delay.Min+1)/2, (delay.Mean+1)/2, (delay.Max+1)/2
 		}

@@ -1,6 +1,7 @@
 package yours
 
 import (
+	"os"
 	"testing"
 	"time"
 
@@ -52,5 +53,16 @@ func TestOwnAssertion(t *testing.T) {
 func TestDrawnUnjudged(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		simtest.Run(t, rt, scenario.Plain(2, 1), func(p *sim.Process) { p.Resource("db").Write(p.Context()) })
+	})
+}
+
+func TestDrawnCrash(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		sc := scenario.Plain(rapid.IntRange(1, 3).Draw(rt, "clients"), 1)
+		simtest.Run(t, rt, sc, func(p *sim.Process) {
+			if p.Name() == "c3" {
+				os.Exit(3)
+			}
+		})
 	})
 }
