@@ -65,18 +65,20 @@ func (x *experiment) causes(sc scenario.Scenario) []change {
 	if len(needed) > 0 && x.run(without(sc, needed)).failed {
 		return nil // they only decide when the code fails
 	}
-	return needed
+	return slices.DeleteFunc(needed, func(d change) bool { return d.usual && x.failsAboutThen(d.changed(sc)) })
 }
 
-// minimize removes deviations, the latest first, for as long as the scenario still fails.
+// minimize removes deviations, the latest first, for as long as the scenario still fails. Ordinary latency
+// stays: it delays the expiry of keys, so without it fewer causes would do than the failure needed.
 func minimize(sc scenario.Scenario, fails func(scenario.Scenario) bool) scenario.Scenario {
 	for removed := true; removed; {
 		removed = false
 		all := deviations(sc)
 		slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(b.at, a.at) })
 		for _, d := range all {
-			if !has(deviations(sc), d) {
-				continue // it went with another that reads the same
+			gone := !has(deviations(sc), d) // with another that reads the same
+			if gone || d.usual {
+				continue
 			}
 			if smaller := without(sc, []change{d}); fails(smaller) {
 				sc, removed = smaller, true

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
+	"driftlock/sim/space"
 )
 
 // In five-crashes the third crash lets c2 in. The others would have done so later, whatever kind they are of,
@@ -39,6 +41,37 @@ func TestLaterFaultsAreNoCause(t *testing.T) {
 		}
 		if !slices.EqualFunc(causes, []string{"A", "B", "C"}, names) {
 			t.Errorf("%s: the causes are %q, want the faults of A, B and C", name, causes)
+		}
+	}
+}
+
+// In random scenarios, the causes alone bring the violation about, and none begins after it.
+func TestCausesAreEnoughAndEarlier(t *testing.T) {
+	t.Parallel()
+	count := 20
+	if os.Getenv("DRIFTLOCK_LONG") == "1" {
+		count = 300
+	}
+	for seed, explained := uint64(1), 0; explained < count; seed++ {
+		sc := space.Generate(space.Faulty(), seed)
+		v := judge(t, sc)
+		if v.OK() {
+			continue
+		}
+		explained++
+		worst, cause := v.Worst(), Why(sc, v).Cause()
+		var others []change
+		for _, d := range deviations(sc) {
+			named := strings.Contains(cause, d.text)
+			if named && int64(d.at) > worst.At {
+				t.Errorf("seed %d: %q comes after %q", seed, d.text, worst.Text)
+			}
+			if !named && !d.usual {
+				others = append(others, d)
+			}
+		}
+		if _, found := Recurrence(worst, judge(t, without(sc, others))); !found {
+			t.Errorf("seed %d: %q is not enough for %q", seed, cause, worst.Text)
 		}
 	}
 }
