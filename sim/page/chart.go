@@ -195,6 +195,11 @@ func (b *builder) addLeases() {
 	kept := excerpt(b, "leases", b.v.Leases, b.events/4, func(l *verdict.Lease) int64 {
 		return b.subject.distance(l.Owner, span{l.Granted, l.TrustEnds})
 	})
+	for _, l := range b.subject.leases {
+		if !slices.Contains(kept, l) { // a verdict lists no critical sections beside the leases of a lock
+			kept = append(slices.Clip(kept), l)
+		}
+	}
 	terms := b.termsOf(kept)
 	for i, l := range kept {
 		b.Leases = append(b.Leases, lease{

@@ -75,3 +75,16 @@ func TestLongLogLinesFitToo(t *testing.T) {
 		t.Error("the page does not say that it leaves something out")
 	}
 }
+
+func TestOverlappingSectionsAreDrawn(t *testing.T) {
+	t.Parallel()
+	_, c := render(t, scenario.Plain(2, 1), world.Do(func(p *world.Process) {
+		if _, err := p.Lock().Acquire(p.Context(), "k", 1e9); err == nil {
+			defer p.Critical("work")()
+			p.Sleep(2e9)
+		}
+	}))
+	if shown := slices.DeleteFunc(c.Leases, func(l lease) bool { return l.Key != c.Key }); len(shown) != 2 {
+		t.Errorf("the page opens with %+v, want both sections", shown)
+	}
+}

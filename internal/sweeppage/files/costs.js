@@ -9,6 +9,7 @@ import { labelColumns } from './slice.js';
  * @typedef {object} Metric
  * @property {string} name
  * @property {(cell: Cell) => number} of not finite if it was not measured
+ * @property {number} [base] is always on the scale; 0 if missing
  * @property {(value: number) => string} format
  */
 
@@ -17,7 +18,7 @@ const percentage = (share) => `${threeDigits(100 * share)} %`;
 
 /** @type {Metric[]} */
 export const metrics = [
-  { name: 'Usable share of the TTL', of: (c) => c.usable || NaN, format: percentage },
+  { name: 'Usable share of the TTL', of: (c) => c.usable || NaN, format: percentage, base: 1 },
   { name: 'Worst margin', of: (c) => (c.worst_margin ? parseDuration(c.worst_margin) : NaN), format: duration },
   { name: 'Lost leases, of all grants', of: (c) => c.lost_leases / c.grants, format: percentage },
   {
@@ -46,9 +47,9 @@ export function drawCost(plot, slice, metric, rowName) {
     svg(plot, 'text', { class: 'tick middle', x: width / 2, y: 100 }, 'not measured in these cells');
     return;
   }
-  const least = values.reduce((a, b) => Math.min(a, b), 0);
-  const most = values.reduce((a, b) => Math.max(a, b), 0);
-  const { step } = ticks(least, most > least ? most : 1, 5);
+  const least = values.reduce((a, b) => Math.min(a, b), metric.base ?? 0);
+  const most = values.reduce((a, b) => Math.max(a, b), metric.base ?? 0);
+  const { step } = ticks(least, Math.max(most, least + 0.05), 5);
   const low = Math.floor(least / step) * step;
   const high = Math.max(Math.ceil(most / step) * step, low + step);
   /** @param {number} column */
@@ -74,7 +75,7 @@ export function drawCost(plot, slice, metric, rowName) {
     const value = metric.of(cell);
     if (!Number.isFinite(value)) return;
     const box = { x: x(i) - 4.5, y: y(value) - 4.5, width: 9, height: 9, rx: cell.status === 'violated' ? 0 : 5 };
-    const point = svg(plot, 'rect', { class: `point ${cell.status}`, ...box });
+    const point = svg(plot, 'rect', { class: `point ${cell.caveat ? 'doubtful' : cell.status}`, ...box });
     svg(point, 'title', {}, `${metric.format(value)}, ${cell.status}`);
     point.onclick = () => slice.choose(cell);
     if (cell !== slice.chosen) return;

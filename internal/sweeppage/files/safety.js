@@ -8,6 +8,9 @@ import { labelColumns, position } from './slice.js';
 
 const doubtful = 'held, but below the formula or most acquires failed';
 
+/** @param {Cell} cell */
+const kindOf = (cell) => (cell.caveat ? doubtful : cell.status);
+
 /**
  * @param {SVGSVGElement} plot which has an id
  * @param {Slice} slice
@@ -48,7 +51,8 @@ export function drawSafety(plot, slice) {
   const formula = formulaPath(slice, at);
   svg(clipped(plot, plot.id + '-clip', box), 'path', { class: 'formula', d: formula });
   const lines = { boundary: measured && 'measured boundary', formula: formula && 'boundary by formula' };
-  setSize(plot, width, drawLegend(plot, bottom + 54, fills, lines));
+  const used = Object.entries(fills).filter(([kind]) => slice.rows.flat().some((cell) => kindOf(cell) === kind));
+  setSize(plot, width, drawLegend(plot, bottom + 54, used, lines));
 }
 
 /**
@@ -61,7 +65,7 @@ function drawCells(plot, slice, at, fills) {
   const [width, height] = [at.x(1) - at.x(0), at.y(0) - at.y(1)];
   slice.rows.forEach((cells, row) => cells.forEach((cell, column) => {
     const [x, y] = [at.x(column - 0.5), at.y(row + 0.5)];
-    const fill = fills[cell.caveat ? doubtful : cell.status];
+    const fill = fills[kindOf(cell)];
     const rect = svg(plot, 'rect', { class: `cell ${cell.status}`, x, y, width, height, fill });
     rect.onclick = () => slice.choose(cell);
     svg(rect, 'title', {}, cell.reason ?? cell.caveat ?? `${cell.violations} of ${cell.runs} runs had a violation`);
@@ -69,7 +73,7 @@ function drawCells(plot, slice, at, fills) {
     if (cell.caveat) label = '(0)';
     if (cell.status === 'violated') {
       const share = cell.violations / cell.runs;
-      rect.setAttribute('fill-opacity', String(0.25 + 0.3 * share));
+      rect.setAttribute('fill-opacity', String(0.22 + 0.25 * share));
       label = share < 0.01 ? '<1%' : `${Math.floor(100 * cell.violations / cell.runs)}%`;
       if (width < 36) label = '×';
     }
@@ -125,7 +129,7 @@ function formulaPath(slice, at) {
  * Draws the legend into the plot, so that a saved file has it. Returns its lower edge.
  * @param {SVGSVGElement} plot
  * @param {number} y
- * @param {Record<string, string>} fills by status
+ * @param {string[][]} fills each with its status
  * @param {Record<string, string>} lines labels by class; empty if there is no such line
  */
 function drawLegend(plot, y, fills, lines) {
@@ -140,7 +144,7 @@ function drawLegend(plot, y, fills, lines) {
     x += size;
     return group;
   };
-  for (const [status, fill] of Object.entries(fills)) {
+  for (const [status, fill] of fills) {
     const opacity = status === 'violated' ? 0.5 : 1;
     svg(entry(status.replace('-', ' ')), 'rect', { y: -6, width: 18, height: 12, fill, opacity });
   }

@@ -24,7 +24,7 @@ function drawChart() {
   drawMachines(drawing);
   drawAxis(drawing);
   for (const x of violationsInSight()) {
-    drawing.bar(x, { class: 'during', y: axisBottom, height: drawing.y - axisBottom });
+    drawing.marks.prepend(drawing.bar(x, { class: 'during', y: axisBottom, height: drawing.y - axisBottom }));
   }
   const chosen = view.run.lines[view.line];
   if (chosen) {

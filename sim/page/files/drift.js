@@ -70,8 +70,9 @@ export function drawDrift(canvas) {
     if (run.leases.length) canvas.y = bottom + 14;
     return;
   }
-  const since = `since ${run.lanes[lease.lane].name} ${terms.length > 1 ? 'last renewed' : 'asked for'} the lock`;
-  canvas.heading('Clock error', since + (lease.terms ? '' : '; its drift allowance is not known'));
+  const holder = run.lanes[lease.lane].name;
+  const since = `since ${holder} ${terms.length > 1 ? 'last renewed' : 'asked for'} the lock`;
+  canvas.heading('Clock error', lease.terms ? since : `during the lease of ${holder}, whose allowance is not known`);
   canvas.y = bottom + 14;
 
   const stretches = spans.map((span) => new Stretch(lease, span, span.to));
@@ -173,7 +174,8 @@ function labelClocks(canvas, s, groups, y) {
   const end = s.shown[s.shown.length - 1];
   for (const group of groups) {
     const error = s.error(group[0], end);
-    const text = laneNames(group, 4) + (Math.abs(error) < 1 ? '' : ` ${signed(error)}`);
+    const names = groups.length === 1 ? 'all clocks' : laneNames(group, 4);
+    const text = names + (Math.abs(error) < 1 ? '' : ` ${signed(error)}`);
     const x = canvas.x(end) + 6;
     const shifts = x + textWidth(text) <= canvas.width ? [4, -5, 12] : [-5, 12];
     canvas.label(text, 'halo', shifts.map((dy) => [x, y(error) + dy]), `fill: ${clockColour(s, group)}`);
