@@ -139,10 +139,14 @@ func (s Subject) Runnable() error {
 	if path, err := filepath.Abs(s.Name); err == nil && s.Name != "-" {
 		file = path
 	}
+	tool := "go"
+	if s.Scenario.ReplayTest != "" {
+		tool = "replay"
+	}
 	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(s.Scenario.Name), "/", "$/^") + "$"
 	return fmt.Errorf("%s: no client has steps, so what they do is in the code of a test. "+
-		"Run it in the folder of that test: DRIFTLOCK_SCENARIO=%s go test -run %s",
-		s.Name, shell.Quote(file), shell.Quote(pattern))
+		"Run it in the folder of that test: DRIFTLOCK_SCENARIO=%s %s test -run %s",
+		s.Name, shell.Quote(file), tool, shell.Quote(pattern))
 }
 
 var notInFileName = regexp.MustCompile(`[^\w.+-]+`)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/unsimulated"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
@@ -57,9 +56,6 @@ func observe(h *history.History, v *verdict.Verdict, drift int64) Tally {
 	}
 	if len(v.Unjudged) > 0 {
 		o.Unjudged = 1
-	}
-	if missing := unsimulated.In(h); len(missing) > 0 {
-		o.Obstacle = "the simulated Redis lacks " + missing[0]
 	}
 	return o.Tally
 }

@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"driftlock/internal/machines"
 	"driftlock/internal/shell"
 )
 
@@ -30,6 +31,9 @@ func Program() string {
 		return shell.Join(append([]string{"go", "run", pkg}, os.Args[1:]...)...)
 	}
 	words := []string{"go", "test", pkg, "-v"}
+	if machines.Enabled() {
+		words[0] = "replay"
+	}
 	if test != "" {
 		words = append(words, "-run", "^"+test+"$")
 	}

@@ -10,6 +10,7 @@ import (
 	"driftlock/internal/job"
 	"driftlock/internal/parallel"
 	"driftlock/internal/shell"
+	"driftlock/internal/unsimulated"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
 	"driftlock/sim/tune/grid"
@@ -123,6 +124,11 @@ func (w *worker) measure(cell int, seed uint64) (Tally, error) {
 		return Tally{}, fmt.Errorf("%w\nReplay: %s", err, w.sweep.replayCommand(w.setting, seed))
 	}
 	tally := observe(w.History(), v, w.setting[Drift])
+	for _, name := range unsimulated.In(w.History()) {
+		if !unsimulated.Allowed(name, world.RulesOf(w.sweep.Options...).Allowed) {
+			tally.Obstacle = "the simulated Redis lacks " + name + " (see simtest.AllowCommands)"
+		}
+	}
 	if v.OK() && w.failure == nil {
 		return tally, nil
 	}

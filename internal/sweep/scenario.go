@@ -8,6 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/input"
+	"driftlock/internal/machines"
 	"driftlock/sim/network"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
@@ -46,6 +47,9 @@ func (s *Sweep) scenario(setting Setting, seed uint64) scenario.Scenario {
 	}
 	if setting[Clients] > 1 || s.Workload != nil { // clients wait for each other
 		sc.Lock.Retry = scenario.Retry{Min: ttl / 50, Max: ttl / 10}
+	}
+	if s.Workload != nil {
+		sc.ReplayTest = machines.Platform()
 	}
 	drawMachines(&sc, setting)
 	drawFaults(&sc, setting, s.schedule(&sc, setting))

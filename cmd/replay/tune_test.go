@@ -1,0 +1,77 @@
+package main
+
+import (
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"driftlock/sim/tune/grid"
+)
+
+// The three files agree, and each command in them does what it says.
+func TestSweepReport(t *testing.T) {
+	t.Chdir(t.TempDir())
+	out := expect(t, "tune --sweep factor=0,1%,ttl=1s..100s:3 --loss 1% --hold 100% --runs 5 --out a --json", 0,
+		"not a probability in production")
+	var g grid.Grid
+	if err := json.Unmarshal([]byte(out), &g); err != nil || out != contentOf(t, "a/sweep.json") {
+		t.Fatal(err, out)
+	}
+	rows, err := csv.NewReader(strings.NewReader(contentOf(t, "a/sweep.csv"))).ReadAll()
+	if err != nil || len(rows) != 7 || g.Cells[0].Violation == nil {
+		t.Fatal(err, rows)
+	}
+	for i, c := range g.Cells {
+		want := map[string]any{
+			"ttl": c.At["ttl"].Number, "status": c.Status, "violations": c.Violations, "grants": c.Grants,
+			"usable": c.Usable, "formula_safe": c.Formula.Safe,
+		}
+		if x := c.Violation; x != nil {
+			want["replay"] = x.Command
+			expect(t, strings.TrimPrefix(x.Command, "replay "), 1, x.Text)
+		}
+		for column, name := range rows[0] {
+			if value, ok := want[name]; ok && rows[i+1][column] != fmt.Sprint(value) {
+				t.Errorf("row %d has %s %s, want %v", i, name, rows[i+1][column], value)
+			}
+		}
+	}
+	page := contentOf(t, "a/index.html")
+	expect(t, strings.TrimPrefix(g.Command, "replay ")+" --jobs 5 --out a", 0)
+	if contentOf(t, "a/index.html") != page || strings.Contains(page, self()) {
+		t.Error("the command of the page gives another page, or it has the path of the program")
+	}
+	create(t, "index.html", "mine")
+	expect(t, "tune --sweep factor --out .", 2, "choose another folder")
+}
+
+func TestSweepFlags(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, c := range []struct {
+		flags  string
+		status int
+		want   string
+	}{
+		{"--factor 0.01 --drift 1%", 1, "trusted-too-long"},
+		{"--factor 0.02 --drift 1%", 0, "drift 1%"},
+		{"--factor 0.02 --hold 50%", 2, "no lease came near its deadline"},
+		{"--factor 0.02 --down 3", 2, "no lock was granted"},
+		{"--factor 0.01 --clock chrony-limited --clock-error 1h", 0, "drift 500ppm"},
+		{"--clocks chrony-default", 0, "WithClockDriftFactor(0.17)"},
+		{"--sweep ttl=1ms,1s", 0, "leave nothing of a TTL of 1ms"},
+		{"--sweep latency=1ms..1s:4,servers=3..4 --show broken", 0, `nodes \ delay 1ms 10ms 100ms 1s 3 0 0`},
+		{"--sweep loss=0..0.2:3,nodes --nodes 1,3 --show lost", 0, `nodes \ loss 0 10% 20% 1`},
+		{"--sweep factr", 2, `did you mean "factor"`},
+		{"--sweep factor,factor", 2, "given twice"},
+		{"--sweep ttl=5s..1s", 2, "LOW below HIGH"},
+		{"--loss 0,01", 2, "a comma separates values"},
+		{"--nodes 0", 2, "must be from 1 to 64"},
+		{"--sweep factor,drift,ttl,delay,loss", 2, "more than 10000 cells"},
+		{"--sweep factor --show speed", 2, "no figure is called"},
+		{"--drift 1% --clock chrony", 2, "either by their drift"},
+	} {
+		expect(t, "tune --runs 2 "+c.flags, c.status, c.want)
+	}
+}

@@ -1,0 +1,232 @@
+package tune_test
+
+import (
+	"context"
+	"errors"
+	"math"
+	"os"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/redlock"
+	"driftlock/sim"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+	"driftlock/sim/tune"
+	"driftlock/sim/tune/grid"
+)
+
+const percent = 10_000 * clock.PPM
+
+func mustRun(t *testing.T, e tune.Experiment, axes ...tune.Dimension) *grid.Grid {
+	t.Helper()
+	e.Axes = axes
+	g, err := e.Run(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return g
+}
+
+func wantStatuses(t *testing.T, g *grid.Grid, want ...grid.Status) {
+	t.Helper()
+	for i, c := range g.Cells {
+		if c.Status != want[i] {
+			t.Fatalf("cell %d: %s, want %s\n%v", i, c.Status, want[i], g)
+		}
+	}
+}
+
+// runs returns few, or 50 times as many with DRIFTLOCK_LONG=1.
+func runs(few int) int {
+	if os.Getenv("DRIFTLOCK_LONG") == "1" {
+		return 50 * few
+	}
+	return few
+}
+
+func TestNoViolationOnTheFormulasSafeSide(t *testing.T) {
+	g := mustRun(t, tune.Experiment{Runs: runs(2)},
+		tune.Factors(0.001, 0.0188, 0.0198), tune.Drifts(500*clock.PPM, percent), tune.TTLs(time.Second, time.Minute),
+		tune.Latencies(0, 5*time.Millisecond), tune.Losses(0, 0.1), tune.Pauses(0, time.Second),
+		tune.Servers(1, 4), tune.Clients(1, 2))
+	seen := map[grid.Status]int{}
+	for _, c := range g.Cells {
+		seen[c.Status]++
+		if c.Violations > 0 && c.Formula.Safe {
+			t.Errorf("%s: %s", c.Violation.Command, c.Violation.Text)
+		}
+	}
+	if least := len(g.Cells) / 8; seen[grid.Held] < least || seen[grid.Violated] < least {
+		t.Errorf("the grid does not cross the boundary: %v", seen)
+	}
+}
+
+func TestFormulaIsTheBoundaryWithoutLatency(t *testing.T) {
+	g := mustRun(t, tune.Experiment{Runs: runs(2)},
+		tune.Factors(0, 0.0001, 0.0003, 0.001, 0.003, 0.01, 0.03, 0.1, 0.3),
+		tune.Drifts(10*clock.PPM, 100*clock.PPM, percent/10, percent, 10*percent),
+		tune.TTLs(100*time.Millisecond, 30*time.Second), tune.Latencies(0))
+	for _, c := range g.Cells {
+		if c.Formula.Safe != (c.Status == grid.Held) {
+			t.Errorf("%v: %s, and the formula says %+v", c.At, c.Status, c.Formula)
+		}
+	}
+	needed := g.Cell(0, 3, 1).Formula.Needed
+	if want := 1 - 0.99/1.01*(1-0.001/30) - 0.002/30; math.Abs(needed-want) > 1e-9 {
+		t.Errorf("needed %v, want %v", needed, want)
+	}
+	edge := mustRun(t, tune.Experiment{Runs: runs(20)},
+		tune.Factors(needed-1e-6, needed), tune.Drifts(percent), tune.Latencies(0))
+	wantStatuses(t, edge, grid.Violated, grid.Held)
+}
+
+func TestCost(t *testing.T) {
+	const latency = 10 * time.Millisecond
+	g := mustRun(t, tune.Experiment{Runs: 50}, tune.Latencies(0, latency, time.Second), tune.Pauses(0, time.Minute),
+		tune.TTLs(10*time.Second), tune.Factors(0.1), tune.Drifts(0))
+	calm, slow, far, paused := g.Cell(0), g.Cell(1), g.Cell(2), g.Cell(0, 1)
+	if calm.Runs != 50 || calm.Grants != 100 || calm.NearDeadline != 50 || calm.LostLeases+calm.FailedAcquires != 0 {
+		t.Errorf("counts: %+v", calm)
+	}
+	const margin = time.Second + time.Millisecond + 1 // factor and buffer, less the rounding of Redis
+	if calm.Usable != 0.8998 || time.Duration(*calm.WorstMargin) != margin {
+		t.Errorf("usable %v, margin %v", calm.Usable, calm.WorstMargin)
+	}
+	if p50 := time.Duration(slow.AcquireP50); (p50-2*latency).Abs() > latency/2 || slow.AcquireP99 <= slow.AcquireP50 {
+		t.Errorf("an acquire should take a round trip: %+v", slow)
+	}
+	if math.Abs(calm.Usable-slow.Usable-0.002) > 0.0005 {
+		t.Errorf("the round trip should count against the validity: %v", slow.Usable)
+	}
+	if far.Status != grid.ShowsNothing || far.Grants != 0 || far.FailedAcquires != 100 {
+		t.Errorf("beyond the node timeout: %+v", far)
+	}
+	if paused.LostLeases < 10 || paused.LostLeases > 40 {
+		t.Errorf("%d of 50 pauses cost a lease, want about half", paused.LostLeases)
+	}
+}
+
+func renewing(p *sim.Process, s tune.Setting) {
+	redlock.Do(p.Context(), p.Lock(), "job", s.TTL(), func(ctx context.Context, _ redlock.Token) error {
+		return clock.Sleep(ctx, p.Clock(), s.TTL()/2)
+	})
+}
+
+func TestRenewedLeasesShowNothingWithoutFaults(t *testing.T) {
+	axes := []tune.Dimension{tune.Factors(0, 0.02), tune.Pauses(0, time.Minute), tune.Drifts(percent)}
+	g := mustRun(t, tune.Experiment{Runs: 12, Jobs: 1, Workload: renewing}, axes...)
+	wantStatuses(t, g, grid.ShowsNothing, grid.ShowsNothing, grid.Violated, grid.Held)
+	if g.Cell(1, 0).LostLeases != 0 || g.Cell(1, 1).LostLeases == 0 {
+		t.Errorf("only pauses should cost leases:\n%v", g)
+	}
+	other := mustRun(t, tune.Experiment{Runs: 12, Jobs: 7, Workload: renewing}, axes...)
+	if !reflect.DeepEqual(g, other) {
+		t.Errorf("one worker:\n%v\nseven:\n%v", g, other)
+	}
+}
+
+func TestOwnLockInBubble(t *testing.T) {
+	lease := tune.Vary("lease", time.Second, 2100*time.Millisecond, 5*time.Second)
+	result, err := tune.Experiment{
+		Axes:    []tune.Dimension{lease, tune.Servers(1)},
+		Runs:    10,
+		Options: []sim.Option{simtest.InBubble(t), simtest.LockKeys("lock")},
+		Workload: func(p *sim.Process, s tune.Setting) {
+			ctx, rdb := p.Context(), simredis.Client(p, "A")
+			for !rdb.SetNX(ctx, "lock", p.Name(), lease.In(s)).Val() {
+				if p.Sleep(300*time.Millisecond) != nil {
+					return
+				}
+			}
+			leave := p.Critical("job")
+			time.Sleep(2 * time.Second)
+			leave()
+			rdb.Del(ctx, "lock")
+		},
+	}.Run(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantStatuses(t, result, grid.Violated, grid.Held, grid.ShowsNothing)
+	if result.Cells[1].Formula != nil {
+		t.Error("the formula is applied to a lock that has no drift factor")
+	}
+}
+
+// With "replay test", a lease that is timed by package time drifts too.
+func TestPackageTimeDriftsOnMachines(t *testing.T) {
+	if !simtest.OnMachines() {
+		t.Skip(`needs "replay test"`)
+	}
+	e := tune.Experiment{Runs: 4, Options: []sim.Option{simtest.InBubble(t)}}
+	e.Workload = func(p *sim.Process, s tune.Setting) {
+		deadline := time.Now().Add(s.TTL() * 985 / 1000) // covers the server's drift, but not the client's too
+		if simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), s.TTL()).Val() {
+			p.Holds("lock", deadline)
+			time.Sleep(s.TTL())
+		}
+	}
+	g := mustRun(t, e, tune.Drifts(0, percent), tune.Servers(1))
+	wantStatuses(t, g, grid.Held, grid.Violated)
+	if command := g.Cell(1).Violation.Command; !strings.Contains(command, " replay test ") {
+		t.Error(command)
+	}
+}
+
+func TestFailureOfTheWorkloadReplays(t *testing.T) {
+	mode := tune.Vary("mode", "good", "bad")
+	e := tune.Experiment{Runs: 5, Axes: []tune.Dimension{mode}, Workload: func(p *sim.Process, s tune.Setting) {
+		if mode.In(s) == "bad" && p.Scenario().Seed >= 3 {
+			p.Fatalf("wrong in %d", p.Scenario().Seed)
+		}
+	}}
+	g := mustRun(t, e, mode)
+	wantStatuses(t, g, grid.ShowsNothing, grid.Violated)
+	assignment, program, _ := strings.Cut(g.Cell(1).Violation.Command, " ")
+	want := " test driftlock/sim/tune -v -run '^" + t.Name() + "$'"
+	if !strings.HasSuffix(program, want) || g.Cell(1).Violations != 3 {
+		t.Errorf("want 3 violations and %s:\n%v", want, g)
+	}
+	name, address, _ := strings.Cut(assignment, "=")
+	t.Setenv(name, address)
+	g, err := e.Run(t.Context())
+	if err == nil || !strings.Contains(err.Error(), "wrong in 3") || g.Cell(1).Runs != 1 {
+		t.Errorf("%v\n%v", err, g)
+	}
+}
+
+func TestStoppedExperimentKeepsItsGrid(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	stopAtFive := func(sc *sim.Scenario, _ tune.Setting) {
+		if sc.Seed == 5 {
+			cancel()
+		}
+	}
+	g, err := tune.Experiment{Axes: []tune.Dimension{tune.Servers(1, 3)}, Jobs: 1, Edit: stopAtFive}.Run(ctx)
+	if !errors.Is(err, context.Canceled) || g.Complete || g.Cell(0).Runs != 5 || g.Cell(1).Runs != 4 {
+		t.Errorf("%v\n%v", err, g)
+	}
+}
+
+func TestBadExperiments(t *testing.T) {
+	forgotten := tune.Vary("forgotten", 1)
+	for want, axes := range map[string][]tune.Dimension{
+		"not in Experiment.Axes": nil,
+		"has no values":          {tune.Factors()},
+		"must be from":           {tune.Losses(math.NaN())},
+		"given twice":            {tune.Servers(1), tune.Servers(3)},
+		"cannot be called":       {tune.Vary("ttl", 1, 2)},
+		"the value 1 twice":      {tune.Vary("n", 1, 1)},
+		"leave nothing":          {tune.TTLs(time.Millisecond)},
+	} {
+		e := tune.Experiment{Axes: axes, Workload: func(_ *sim.Process, s tune.Setting) { forgotten.In(s) }}
+		if _, err := e.Run(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
