@@ -58,15 +58,21 @@ func TestDocsShowTheOutput(t *testing.T) {
 var needsMore = regexp.MustCompile(`^(measure|play|test)\b|--measured|\b(FILE|NAME|SCENARIO|SEED)\b`)
 
 // briefly makes the long runs of the documents short.
-var briefly = strings.NewReplacer(
-	"--seeds 1M", "--seeds 200", "--runs 10k", "--runs 4", "--for 10m", "--for 2s",
-	"drift --out", "drift --runs 4 --out", "0s --out", "0s --runs 4 --out",
-)
+func briefly(line string) string {
+	for flag, value := range map[string]string{"--seeds ": "200", "--runs ": "4", "--for ": "2s"} {
+		line = regexp.MustCompile(flag+`\S+`).ReplaceAllString(line, flag+value)
+	}
+	if !strings.Contains(line, "--for") {
+		line = strings.Replace(line, "--sweep", "--runs 4 --sweep", 1)
+	}
+	return line
+}
 
 // The commands of each page run in a shell, one after another. Of those that cannot, the flags are checked.
 func TestDocsCommandsRun(t *testing.T) {
 	installReplay(t)
 	eachDocument(t, func(t *testing.T, blocks []string) {
+		replay("search") // pages replay the file that it saves
 		text := strings.ReplaceAll(strings.Join(blocks, ""), "\\\n", "")
 		for _, match := range documented.FindAllStringSubmatch(text, -1) {
 			line, launcher, args := match[0], match[1], match[2]
@@ -74,7 +80,7 @@ func TestDocsCommandsRun(t *testing.T) {
 				if err := parseFlags(args); err != nil {
 					t.Errorf("%s: %v", line, err)
 				}
-			} else if status, out := inShell(t, launcher+"replay "+briefly.Replace(args)); status > 1 {
+			} else if status, out := inShell(t, launcher+"replay "+briefly(args)); status > 1 {
 				t.Errorf("%s: status %d\n%s", line, status, out)
 			}
 		}
@@ -96,7 +102,7 @@ func parseFlags(line string) error {
 func TestRecipes(t *testing.T) {
 	installReplay(t)
 	for _, file := range []string{"kubernetes.yaml", "github-actions.yml"} {
-		recipe := briefly.Replace(strings.ReplaceAll(contentOf(t, "../../docs/ci/"+file), "\\\n", ""))
+		recipe := briefly(strings.ReplaceAll(contentOf(t, "../../docs/ci/"+file), "\\\n", ""))
 		t.Run(file, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			t.Setenv("RECORDS", "records")

@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"driftlock/internal/cli"
+	"driftlock/internal/job"
 	"driftlock/internal/sweep"
 
 	"github.com/spf13/cobra"
@@ -35,7 +36,7 @@ func spellings() map[string]cli.Spellings {
 			"twice":    `use --json twice, and compare "hash"`,
 			"with":     useSet,
 		}},
-		"search": {Removed: map[string]string{
+		"search": {Aliases: map[string]string{"seed": "first"}, Removed: map[string]string{
 			"flaw":     useFlawed,
 			"guided":   useMoreRuns,
 			"perfetto": usePage,
@@ -77,6 +78,11 @@ func addFormerNames(root *cobra.Command) {
 	for _, cmd := range root.Commands() {
 		byCommand[cmd.Name()].Apply(cmd)
 	}
+	root.AddCommand(&cobra.Command{
+		Use:    "version",
+		Hidden: true,
+		Run:    func(cmd *cobra.Command, _ []string) { cmd.Println("replay", job.Build()) },
+	})
 	for name, instead := range removedCommands {
 		root.AddCommand(&cobra.Command{
 			Use:                name,

@@ -140,7 +140,7 @@ func TestFlagsAsPeopleWriteThem(t *testing.T) {
 			}
 		}
 	}
-	expect(t, "search --seed 5", 2, `did you mean "seeds"`)
+	expect(t, "search --seedz 5", 2, `did you mean "seeds"`)
 	expect(t, "search --shard 0/4", 2, "counts from 1")
 	expect(t, "search --for -1s", 2, "must not be negative")
 	expect(t, "run 829", 2, "handover:829")

@@ -105,7 +105,7 @@ func mergeSweep(cmd *cobra.Command, files []string, f resultFlags) error {
 	if gaps != "" {
 		return incomplete(cmd, gaps)
 	}
-	return statusOf(g)
+	return statusOf(g.Cells)
 }
 
 // incomplete names the shards that a merge lacks.

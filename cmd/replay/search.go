@@ -61,7 +61,7 @@ A space is a family of scenarios, of which a seed picks one:
 	fl.StringArrayVar(&s.plan.Set, "set", nil,
 		"set a field of each scenario after it is drawn, as `FIELD=VALUE`; may be repeated")
 	fl.BoolVar(&s.plan.Bugs, "bugs", false,
-		"only count the violations that no lock can prevent, as when a server loses its keys, and report the others")
+		"report only bugs: excuse the violations that no lock can prevent, as when a server loses its keys")
 	fl.BoolVar(&s.all, "all", false, "go on after the first violation, and explain each")
 	fl.BoolVar(&s.json, "json", false, "print each violation as one line, with its scenario and cause, and save none")
 	fl.StringVar(&s.html, "html", "", "draw the first violation in this `file`, a page for the browser")

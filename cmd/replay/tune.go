@@ -120,6 +120,10 @@ func (t *tuner) run() error {
 	if err != nil {
 		return err
 	}
+	answer = t.withBuffer(answer)
+	if answer.Usable <= 0 {
+		return fmt.Errorf("the drift buffer leaves nothing of a TTL of %v", answer.TTL)
+	}
 	t.printAnswer(answer)
 	t.answer = newAnswerJSON(answer)
 	onlyAsked := cli.Given(t.cmd.Flags(), "clock", "clocks", "clock-error", "drift", "ttl", "measured", "json") == nil
@@ -177,6 +181,10 @@ func (t *tuner) readClocks() error {
 		}
 		var notes []string
 		*q, notes = measured.Cover(*q)
+		if len(notes) == 0 {
+			notes = []string{fmt.Sprintf("The clocks in %s stayed within the assumed error of %v, so that decides.",
+				t.measured, q.Error)}
+		}
 		for _, note := range append(notes, measured.Warnings()...) {
 			story.Para(prose(t.cmd), "Note: ", note)
 		}

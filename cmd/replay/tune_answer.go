@@ -2,12 +2,27 @@ package main
 
 import (
 	"fmt"
+	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/job"
 	"driftlock/internal/sweep"
+	"driftlock/redlock"
 	"driftlock/sim/tune"
 )
+
+// withBuffer corrects an answer, which is for the default drift buffer, for that of --buffer.
+func (t *tuner) withBuffer(a tune.Answer) tune.Answer {
+	setting := t.plan.Setting(0)
+	buffer := time.Duration(setting[sweep.Buffer])
+	if needed := tune.Factor(setting.Needed()); buffer < time.Millisecond && needed > a.Factor {
+		const step = 1_000_000 // 0.001
+		a.Factor = (needed + step - 1) / step * step
+		fmt.Fprintf(prose(t.cmd), "Note: With a buffer of %v, the factor must also cover the rounding of Redis.\n", buffer)
+	}
+	a.Usable = redlock.Trust(a.TTL, int64(a.Factor), buffer)
+	return a
+}
 
 // printAnswer prints the factor to use. If the clocks were given by their drift, so is the reason.
 func (t *tuner) printAnswer(a tune.Answer) {

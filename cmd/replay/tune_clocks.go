@@ -55,7 +55,7 @@ func largestSlewed(kind string) time.Duration { return cmp.Or(clockNamed(kind).J
 // listClocks prints the kinds of clock, and the factor that each needs as long as it does not jump.
 func (t *tuner) listClocks() error {
 	table := tabwriter.NewWriter(prose(t.cmd), 0, 0, 3, ' ', 0)
-	fmt.Fprintf(table, "clock\twhat corrects it\tfactor for a TTL of %v, unless it steps\n", t.question.TTL)
+	fmt.Fprintf(table, "clock\twhat corrects it\tfactor for any error that it slews (TTL %v)\n", t.question.TTL)
 	for _, c := range tune.Clocks {
 		factor := "none"
 		q := tune.Question{Clock: c.Name, Error: largestSlewed(c.Name), TTL: t.question.TTL}

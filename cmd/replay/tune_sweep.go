@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"driftlock/internal/cli"
@@ -57,7 +58,10 @@ func (t *tuner) sweep() error {
 	if t.shard != job.Whole { // merge judges shards
 		return nil
 	}
-	return statusOf(g)
+	if advised := g.Cells[len(g.Cells)-1]; t.answer != nil && advised.Status == grid.Violated {
+		return errBroke
+	}
+	return statusOf(g.Cells)
 }
 
 // prepareSweep finds mistakes before any time is spent, and opens the record.
@@ -93,14 +97,15 @@ func (t *tuner) prepareSweep() (*sweep.Record, error) {
 }
 
 // statusOf returns how a complete sweep ends. A grid is meant to have violations; one cell is a test.
-func statusOf(g *grid.Grid) error {
-	switch cell := g.Cells[0]; {
-	case len(g.Cells) > 1, cell.Status == grid.Held:
-		return nil
-	case cell.Status == grid.ShowsNothing:
-		return errors.New("the runs show nothing, because " + cell.Reason)
+func statusOf(cells []grid.Cell) error {
+	granted := slices.ContainsFunc(cells, func(c grid.Cell) bool { return c.Grants > 0 })
+	if !granted || (len(cells) == 1 && cells[0].Status == grid.ShowsNothing) {
+		return errors.New("the runs show nothing about safety, because " + cells[0].Reason)
 	}
-	return errBroke
+	if len(cells) == 1 && cells[0].Status == grid.Violated {
+		return errBroke
+	}
+	return nil
 }
 
 // resultFlags say where the result of tune or merge goes.

@@ -69,7 +69,7 @@ func Change(sc scenario.Scenario, set []string) (scenario.Scenario, error) {
 	sc.Expect, sc.About = nil, "" // they describe the scenario before the change
 	sc, err := sc.With(values)
 	if err != nil {
-		return sc, fmt.Errorf("--set %w", err)
+		return sc, fmt.Errorf("after --set: %w", err)
 	}
 	return sc, nil
 }

@@ -11,6 +11,7 @@ import (
 	"regexp"
 
 	"driftlock/internal/input"
+	"driftlock/internal/recorded"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -69,7 +70,7 @@ func Open[P Plan, R any](file string, plan P, shard Shard) (*Record[P, R], error
 	default:
 		return r, nil
 	}
-	return nil, fmt.Errorf("%w; remove it, or choose another file with --records", err)
+	return nil, fmt.Errorf("%w; choose another file with --records", err)
 }
 
 var kindField = regexp.MustCompile(`^\W*\{\s*"record":\s*"(search|sweep)"`)
@@ -104,6 +105,8 @@ func Load[P Plan, R any](file string) (*Record[P, R], error) {
 	switch {
 	case err != nil:
 		return nil, err
+	case KindOf(file) == "" && recorded.IsFindings(Head(file)):
+		return nil, fmt.Errorf("%s has records of an earlier release, which only merge with each other", file)
 	case KindOf(file) != r.Plan.Kind():
 		return nil, fmt.Errorf("%s is not the record of a %s", file, r.Plan.Kind())
 	case info.Size() > maxRecordSize:

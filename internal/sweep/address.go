@@ -46,7 +46,7 @@ func ScenarioAt(address string) (sc scenario.Scenario, err error) {
 	var s Sweep
 	settings, s.Hold, _ = strings.Cut(settings, ",hold=")
 	if s.Axes, err = ParseAxes(settings); err != nil {
-		return sc, err
+		return sc, fmt.Errorf("%w. If the sweep was in Go, run its program with %s=ADDRESS", err, ReplayVariable)
 	}
 	if err := s.Check(); err != nil {
 		return sc, err

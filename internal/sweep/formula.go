@@ -17,3 +17,8 @@ func neededFactor(drift int64, ttl, buffer time.Duration) int64 {
 	rest.Mul(rest, big.NewRat(billion, 1))
 	return max(0, billion-new(big.Int).Quo(rest.Num(), rest.Denom()).Int64())
 }
+
+// Needed returns the smallest safe drift factor of a setting, in parts per billion.
+func (s Setting) Needed() int64 {
+	return neededFactor(s[Drift], time.Duration(s[TTL]), time.Duration(s[Buffer]))
+}

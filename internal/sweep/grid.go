@@ -31,12 +31,18 @@ func (s *Sweep) Grid(result *Result, complete bool) *grid.Grid {
 		g.Cells = append(g.Cells, cell)
 	}
 	g.Notes = s.notes(g)
+	if s.Workload != nil {
+		g.Notes = append(g.Notes, workloadNotes(result)...)
+	}
 	return g
 }
 
 // fixed lists the settings that no axis varies.
 func (s *Sweep) fixed() (list []grid.Fixed) {
 	first, last := s.Setting(0), s.Setting(s.Cells()-1)
+	if s.Axis(Drift).Values == nil { // a quotient, of which people need few digits
+		first[Drift], last[Drift] = threeDigits(first[Drift]), threeDigits(last[Drift])
+	}
 	for _, p := range Parameters {
 		if len(s.Axis(p.Name).Values) > 1 {
 			continue
@@ -84,6 +90,27 @@ func (s *Sweep) notes(g *grid.Grid) []string {
 	return notes
 }
 
+// workloadNotes says where a workload and the sweep do not fit each other.
+func workloadNotes(result *Result) (notes []string) {
+	var sum Tally
+	for i := range result.Cells {
+		sum.add(&result.Cells[i])
+	}
+	if sum.OwnTTL {
+		notes = append(notes, "The workload asked for TTLs of its own, and not for Setting.TTL. "+
+			"So ttl sets only the defaults of drift, timeout, backoff and the length of a run.")
+	}
+	if sum.CutShort > 0 {
+		notes = append(notes, fmt.Sprintf("%d of %d runs ended before their first holder was done.",
+			sum.CutShort, sum.Runs))
+	}
+	if sum.Lost > 0 && !sum.Marked {
+		notes = append(notes, "Some leases ended before their holder was done. Work after the deadline is "+
+			"a violation only if the workload marks it, with p.Resource, p.Critical or p.Fatalf.")
+	}
+	return notes
+}
+
 // cell returns the figures of a tally.
 func (t *Tally) cell(setting Setting) grid.Cell {
 	c := grid.Cell{
@@ -99,7 +126,7 @@ func (t *Tally) cell(setting Setting) grid.Cell {
 		LostLeases:     t.Lost,
 		Violation:      t.First,
 	}
-	c.Status, c.Reason = t.status()
+	c.Status, c.Reason = t.status(setting)
 	if t.Timed > 0 {
 		c.Usable = float64(t.UsablePPM/int64(t.Timed)) / 1e6
 	}
@@ -115,7 +142,7 @@ func (t *Tally) cell(setting Setting) grid.Cell {
 }
 
 // status says what the runs show. Held needs evidence: the absence of violations is not enough.
-func (t *Tally) status() (status grid.Status, reason string) {
+func (t *Tally) status(setting Setting) (status grid.Status, reason string) {
 	switch {
 	case t.Violations > 0:
 		return grid.Violated, ""
@@ -123,15 +150,22 @@ func (t *Tally) status() (status grid.Status, reason string) {
 		return grid.ShowsNothing, t.Obstacle
 	case t.Runs == 0:
 		return grid.ShowsNothing, "it did not run"
+	case t.Grants == 0 && 2*setting[Down] >= setting[Nodes]:
+		return grid.ShowsNothing, "no lock was granted: the servers that are up are no quorum"
+	case t.Grants == 0 && t.Failed > 0 && 2*setting[Delay] >= setting[Timeout]:
+		return grid.ShowsNothing, "no lock was granted: a round trip exceeds the node timeout"
 	case t.Grants == 0 && t.Failed > 0:
 		return grid.ShowsNothing, "no lock was granted: every acquire failed"
 	case t.Unjudged == t.Runs:
 		return grid.ShowsNothing, "writes were under no known lock: use simtest.LockKeys or p.Holds"
 	case t.Grants == 0:
 		return grid.ShowsNothing, "no lock was granted (a lock of your own needs simtest.LockKeys or p.Holds)"
+	case 2*t.CutShort > t.Runs:
+		return grid.ShowsNothing, "most runs ended before their first holder was done: " +
+			"set a longer Scenario.Until in Experiment.Edit"
 	case t.Near == 0 && t.Timed == 0:
-		return grid.ShowsNothing, "no lease was seen in use near its deadline: add pauses, and mark the work " +
-			"with p.Resource or the deadline with p.Holds"
+		return grid.ShowsNothing, "no lease was seen in use near its deadline: add pauses. A lock of your own " +
+			"needs p.Holds, or simtest.LockKeys together with p.Resource or p.Critical"
 	case t.Near == 0:
 		return grid.ShowsNothing, "no lease came near its deadline: hold it for longer, or add pauses or loss"
 	}

@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/redlock"
 	"driftlock/sim/history"
+	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
 )
@@ -18,7 +20,7 @@ type observer struct {
 
 	calls   map[call]int64     // when each acquire in flight began
 	holders map[string]*holder // by owner value
-	marked  bool               // the workload wrote to a resource, or marked a critical section
+	expires []*history.Event   // requests that gave a key its expiry
 }
 
 type call struct {
@@ -54,6 +56,8 @@ func observe(h *history.History, v *verdict.Verdict, drift int64) Tally {
 	for _, ttl := range v.TTLs {
 		o.addNeeded(neededFactor(drift, ttl, time.Duration(h.Scenario.Lock.Buffer)))
 	}
+	ttl := time.Duration(h.Scenario.Lock.TTL).Truncate(time.Millisecond)
+	o.OwnTTL = len(v.TTLs) > 0 && !slices.Contains(v.TTLs, ttl)
 	if len(v.Unjudged) > 0 {
 		o.Unjudged = 1
 	}
@@ -69,7 +73,11 @@ func (o *observer) event(e *history.Event) {
 	case history.Granted:
 		o.grant(e)
 	case history.Used, history.Entered:
-		o.marked = true
+		o.Marked = true
+	case history.Executed:
+		if e.Status == redlock.Done && 0 < e.Value && e.Value < node.Forever {
+			o.expires = append(o.expires, e)
+		}
 	case history.Extended, history.Unextended:
 		if h := o.holders[o.history.Text(e.Owner)]; h != nil {
 			h.failing = e.Kind == history.Unextended
@@ -107,7 +115,7 @@ func (o *observer) grant(e *history.Event) {
 func (o *observer) lease(l *verdict.Lease) {
 	h := o.holders[l.Owner]
 	if h == nil { // known only from a named key or a critical section
-		if o.marked && o.nearDeadline(l, 0) {
+		if o.Marked && (o.nearDeadline(l, 0) || o.nearExpiry(l)) {
 			o.Near++
 		}
 		if l.RanOut() && l.Deadline < int64(o.history.Scenario.Until) {
@@ -146,6 +154,39 @@ func (o *observer) nearDeadline(l *verdict.Lease, ttl time.Duration) bool {
 		validity = min(validity, int64(ttl)) // the lease may have been renewed
 	}
 	return l.Deadline-min(l.TrustEnds, until) <= validity/10
+}
+
+// nearExpiry reports whether a named key was deleted in the last tenth of its life.
+func (o *observer) nearExpiry(l *verdict.Lease) bool {
+	for _, e := range slices.Backward(o.expires) {
+		if e.At < l.TrustEnds && o.history.Text(e.Key) == l.Key {
+			life := e.Value*int64(time.Millisecond) - e.Local
+			return l.Released && l.TrustEnds-e.At >= life-life/10
+		}
+	}
+	return false
+}
+
+// cutShort reports whether a run ended before even its first holder was done. What that workload does
+// last, such as a write or a check, was then never judged.
+func cutShort(h *history.History, v *verdict.Verdict) bool {
+	if len(v.Leases) == 0 {
+		return false
+	}
+	first, until := v.Leases[0], int64(h.Scenario.Until)
+	released := first.Released && first.TrustEnds < until
+	again := slices.ContainsFunc(v.Leases[1:], func(l verdict.Lease) bool {
+		return l.Client == first.Client && l.Key == first.Key
+	})
+	ends := []history.EventKind{history.Releasing, history.Lost, history.Left, history.Ended}
+	done := slices.ContainsFunc(h.All, func(e history.Event) bool {
+		if e.Client < 0 || e.At < first.Granted || e.At >= until || h.Scenario.Clients[e.Client].Name != first.Client {
+			return false
+		}
+		crashed := e.Kind == history.Faulted && h.Scenario.Faults[e.Value].Kind == "crash"
+		return crashed || slices.Contains(ends, e.Kind)
+	})
+	return !released && !again && !done
 }
 
 // endless reports whether no run reaches an instant.

@@ -124,6 +124,9 @@ func (w *worker) measure(cell int, seed uint64) (Tally, error) {
 		return Tally{}, fmt.Errorf("%w\nReplay: %s", err, w.sweep.replayCommand(w.setting, seed))
 	}
 	tally := observe(w.History(), v, w.setting[Drift])
+	if w.sweep.Workload != nil && w.failure == nil && cutShort(w.History(), v) {
+		tally.CutShort = 1
+	}
 	for _, name := range unsimulated.In(w.History()) {
 		if !unsimulated.Allowed(name, world.RulesOf(w.sweep.Options...).Allowed) {
 			tally.Obstacle = "the simulated Redis lacks " + name + " (see simtest.AllowCommands)"

@@ -26,6 +26,9 @@ type Tally struct {
 	Needed *int64          `json:"needed_ppb,omitzero"` // the formula's largest factor for the TTLs in use
 
 	OwnValidity bool            `json:"own_validity,omitzero"` // a lease was not timed by the cell's factor
+	OwnTTL      bool            `json:"own_ttl,omitzero"`      // a run did not use the cell's TTL
+	Marked      bool            `json:"marked,omitzero"`       // a run had a write or a critical section
+	CutShort    int             `json:"cut_short,omitzero"`    // runs that ended before their first holder was done
 	Unjudged    int             `json:"unjudged,omitzero"`     // runs with writes under no known lock
 	Obstacle    string          `json:"obstacle,omitzero"`     // why the runs are no evidence
 	First       *grid.Violation `json:"first,omitzero"`
@@ -42,6 +45,9 @@ func (t *Tally) add(other *Tally) {
 	t.UsablePPM += other.UsablePPM
 	t.Unjudged += other.Unjudged
 	t.OwnValidity = t.OwnValidity || other.OwnValidity
+	t.OwnTTL = t.OwnTTL || other.OwnTTL
+	t.Marked = t.Marked || other.Marked
+	t.CutShort += other.CutShort
 	t.Obstacle = max(t.Obstacle, other.Obstacle)
 	for latency, n := range other.Acquires {
 		t.addAcquires(latency, n)

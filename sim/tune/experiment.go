@@ -22,7 +22,8 @@ type Experiment struct {
 	// Axes are the settings that vary, or that differ from their defaults.
 	Axes []Dimension
 
-	// Workload runs on every client. A call of Process.Fatalf or a panic counts as a violation. If it
+	// Workload runs on every client. A call of Process.Fatalf or a panic counts as a violation. Work
+	// after a lease's deadline does only if Process.Resource or Process.Critical marks it. If Workload
 	// is nil, a client holds one lease to its deadline and renews another.
 	//
 	// A run lasts for two turns of each client, and two more. A turn is the longest of the TTL and

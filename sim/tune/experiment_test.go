@@ -129,6 +129,25 @@ func TestRenewedLeasesShowNothingWithoutFaults(t *testing.T) {
 	}
 }
 
+// Work that outlasts the run never reaches its own check.
+func TestRunsThatEndTooEarlyShowNothing(t *testing.T) {
+	items := tune.Vary("items", 3, 1000)
+	e := tune.Experiment{Runs: 3, Workload: func(p *sim.Process, s tune.Setting) {
+		lock := p.Lock()
+		if token, err := lock.Acquire(p.Context(), "job", 2*time.Second); err == nil {
+			p.Sleep(time.Duration(items.In(s)) * time.Second)
+			lock.Release(p.Context(), "job", token)
+		}
+	}}
+	g := mustRun(t, e, items)
+	wantStatuses(t, g, grid.Held, grid.ShowsNothing)
+	for _, note := range []string{"3 of 6 runs ended", "TTLs of its own", "Work after the deadline"} {
+		if !strings.Contains(strings.Join(g.Notes, " "), note) {
+			t.Errorf("no note says %q:\n%v", note, g)
+		}
+	}
+}
+
 func TestOwnLockInBubble(t *testing.T) {
 	lease := tune.Vary("lease", time.Second, 2100*time.Millisecond, 5*time.Second)
 	result, err := tune.Experiment{

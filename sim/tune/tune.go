@@ -105,8 +105,12 @@ func (a Answer) condition() string {
 	if condition := slewConditions[a.Clock]; a.Shift < a.Error && condition != "" {
 		return condition
 	}
-	return fmt.Sprintf("No clock is ever more than %v off. An alert does not enforce that.\n"+
-		`chrony with "maxslewrate 500" and no "makestep" limits every correction.`, short(a.Error))
+	text := fmt.Sprintf("No clock is ever more than %v off. An alert does not enforce that.\n", short(a.Error))
+	unbounded := Question{Error: longestTTL, Clock: a.Clock, TTL: a.TTL}
+	if other, err := unbounded.Answer(); err == nil && other.Factor > a.Factor {
+		text += fmt.Sprintf("Without that bound, %s needs a factor of %v.\n", a.Clock, other.Factor)
+	}
+	return text + `chrony with "maxslewrate 500" and no "makestep" limits every correction.`
 }
 
 // short writes a duration with about three digits, such as "29.7s" or "1m".

@@ -65,6 +65,7 @@ func (g *Grid) Table(show ...string) (string, error) {
 		for _, f := range mapped {
 			g.writeMaps(&b, f)
 		}
+		fmt.Fprintln(&b)
 	}
 	g.writeFoot(&b)
 	return b.String(), nil
@@ -119,6 +120,9 @@ func (g *Grid) writeRows(w io.Writer) {
 		fmt.Fprintln(table)
 	}
 	table.Flush()
+	fmt.Fprintln(w)
+	story.Para(w, "Key:    ", "violations: runs with one; margin: the worst; needed: the formula's factor; "+
+		"usable: of the TTL; acquire: latency, p50/p99; failed: acquires; lost: leases")
 }
 
 // writeMaps writes a figure over the first two axes, once for each combination of the others.
@@ -148,7 +152,6 @@ func (g *Grid) writeMaps(w io.Writer, f figure) {
 
 // writeFoot explains the marks, and gives one violation to replay.
 func (g *Grid) writeFoot(w io.Writer) {
-	fmt.Fprintln(w)
 	var first *Violation
 	explained := make(map[string]bool)
 	for _, c := range g.Cells {
