@@ -66,7 +66,7 @@ var removedCommands = map[string]string{
 	"debugging":   "use docs/replay.md",
 	"exit-status": "use replay --help",
 	"files":       "use docs/command-line.md",
-	"invariants":  "use docs/failures.md",
+	"invariants":  "use docs/replay.md",
 	"json":        "use docs/command-line.md",
 	"scenario":    "use docs/scenario-format.md, or replay scenarios for the catalogue",
 	"spaces":      "use replay search --help",

@@ -36,7 +36,7 @@ func TestFormerSpellings(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for former, today := range map[string]string{
 		"run --space drift --seed 7":   "run drift:7",
-		"run g4 --level all":           "run g4-slew --all",
+		"run g4-slew --level all":      "run g4-slew --all",
 		"run g4-slew --lock no-buffer": `run g4-slew --set lock.kind=flawed --set lock.flaws=["no-buffer"]`,
 		"scenarios --print g4-slew":    "run g4-slew --print",
 		"tune --runs 1 --slew-max 1s":  "tune --runs 1 --clock-error 1s",

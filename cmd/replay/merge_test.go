@@ -77,14 +77,17 @@ func TestGNUParallel(t *testing.T) {
 // A job that a signal stops is incomplete, and resumes to the result of one that was not stopped.
 func TestSignals(t *testing.T) {
 	installReplay(t)
-	for _, line := range []string{"search --space drift --seeds 8k", "tune --factor 0,0.01 --runs 4k"} {
+	for _, line := range []string{"search --space drift --seeds 3k", "tune --factor 0,0.01 --runs 1500"} {
 		t.Chdir(t.TempDir())
 		inShell(t, "replay "+line+" --records whole")
 		for signal, want := range map[os.Signal]int{os.Interrupt: 4, os.Kill: -1} {
 			file := signal.String()
-			status := 0
-			for delay := 100 * time.Millisecond; status == 0; delay /= 2 { // 0: it was done before the signal
+			var status int
+			for _, delay := range []time.Duration{100 * time.Millisecond, 10 * time.Millisecond, 0, 0} {
 				status = signalJob(t, line, file, signal, delay)
+				if tooLate := contentOf(t, file) == contentOf(t, "whole"); !tooLate {
+					break
+				}
 			}
 			if status != want {
 				t.Errorf("%s, %v: status %d, want %d", line, signal, status, want)
