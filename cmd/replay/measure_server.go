@@ -97,11 +97,11 @@ func readServerClock(client *redis.Client, start time.Time) (measurement.Reading
 func (s *server) warnOfSteps() {
 	const shown = 3
 	for _, step := range s.Steps[:min(shown, len(s.Steps))] {
-		s.warn("has a clock that jumped by %v after %v: a lock server's clock must be slewed, not stepped",
+		s.warn("its clock jumped by %v after %v: a lock server's clock must be slewed, not stepped",
 			rounded(step.By), time.Duration(step.At).Round(time.Second/10))
 	}
 	if len(s.Steps) > shown {
-		s.warn("has a clock that jumped %d times in all", len(s.Steps))
+		s.warn("its clock jumped %d times in all", len(s.Steps))
 	}
 }
 

@@ -40,10 +40,10 @@ func TestMeasureServers(t *testing.T) {
 		t.Fatalf("status %d\n%s%s", status, out, errs)
 	}
 	for _, want := range []string{
-		"Warning: " + forgets + " may forget locks when it restarts",
-		"Warning: " + evicts + " deletes keys when its memory is full",
-		"Warning: " + rewrites + " may forget locks when it restarts: set no-appendfsync-on-rewrite no",
-		"Warning: " + managed + " does not allow CONFIG GET",
+		"Warning: " + forgets + ": may forget locks when it restarts",
+		"Warning: " + evicts + ": deletes keys when its memory is full",
+		"Warning: " + rewrites + ": may forget locks when it restarts: set no-appendfsync-on-rewrite no",
+		"Warning: " + managed + ": does not allow CONFIG GET",
 		"redlock.WithClockDriftFactor(",
 	} {
 		if !strings.Contains(out, want) {
@@ -67,7 +67,7 @@ func TestMeasureProblems(t *testing.T) {
 		t.Errorf("status %d\n%s", status, errs)
 	}
 	for _, want := range []string{
-		"Warning: localhost:" + port + " is the same server as " + one,
+		"Warning: localhost:" + port + ": is the same server as " + one,
 		"needs a password, or another one: set " + passwordFrom,
 		"connection refused",
 	} {

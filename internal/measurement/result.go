@@ -122,10 +122,10 @@ func (s Server) Is(other Server) bool {
 func (r *Result) Warnings() (list []string) {
 	for _, s := range r.Servers {
 		if s.Failed != "" {
-			list = append(list, s.Name+" could not be measured: "+s.Failed)
+			list = append(list, s.Name+": could not be measured: "+s.Failed)
 		}
 		for _, w := range s.Warnings {
-			list = append(list, s.Name+" "+w)
+			list = append(list, s.Name+": "+w)
 		}
 	}
 	return list

@@ -23,12 +23,14 @@ func (n *Node) Do(reqs []*redlock.Request, replies []redlock.Reply) {
 	s := &session{Node: n, conn: conn}
 	for i, r := range reqs {
 		var broken error
+		began := time.Now()
 		if replies[i], broken = s.doInTime(ctx, *r); broken != nil {
 			n.answeredAt.Store(nil)
 			unsent(replies[i+1:], broken)
 			n.abandon(func() { conn.Close() }) // Close waits for a statement in flight
 			return
 		}
+		n.latency.Store(int64(time.Since(began)))
 	}
 	n.answeredAt.Store(new(time.Now()))
 	conn.Close()

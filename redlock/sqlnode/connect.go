@@ -10,8 +10,9 @@ import (
 const (
 	// For this long after an answer, pooled connections are used without a ping.
 	trustPoolFor = 500 * time.Millisecond
-	// If a pooled connection has not answered after this long, the next one is tried beside it.
-	hedgeAfter = 50 * time.Millisecond
+	// If a pooled connection takes three times as long as the last request, but within these
+	// limits, the next one is tried beside it.
+	minHedge, maxHedge = 50 * time.Millisecond, 500 * time.Millisecond
 	// A node opens no connection while so many hang in a driver that ignores its context.
 	maxAbandoned = 64
 )
@@ -31,13 +32,16 @@ func (n *Node) connect(ctx context.Context) (*sql.Conn, error) {
 	}
 	last := n.answeredAt.Load()
 	ping := last == nil || time.Since(*last) > trustPoolFor
+	hedgeAfter := min(max(3*time.Duration(n.latency.Load()), minHedge), maxHedge)
 	results := make(chan connResult)
-	running, pooled := 0, true
+	running, untried := 0, n.db.Stats().Idle
+	pooled := true // no attempt has asked for a new connection yet
 	defer func() { n.discard(results, running) }()
 	for {
 		var hedge <-chan time.Time
 		if pooled {
-			pooled = n.db.Stats().Idle > 0
+			pooled = untried > 0 && n.db.Stats().Idle > 0
+			untried--
 			running++
 			go func(ping bool) { results <- n.takeConn(ping) }(ping && pooled)
 			hedge = time.After(hedgeAfter)
@@ -97,7 +101,8 @@ func (n *Node) blamePool(err error) error {
 		return nil
 	}
 	if pool := n.db.Stats(); pool.MaxOpenConnections > 0 && pool.InUse >= pool.MaxOpenConnections {
-		return fmt.Errorf("all %d connections of the pool are in use (give the lock its own sql.DB): %w", pool.InUse, err)
+		const cause = "all %d connections of the pool are in use (give the lock its own sql.DB): %w"
+		return fmt.Errorf(cause, pool.InUse, err)
 	}
 	return err
 }

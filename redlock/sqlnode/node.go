@@ -77,6 +77,7 @@ type Node struct {
 	fenced  atomic.Bool // the last acquire had a fencing token, so the next release probably needs end
 
 	answeredAt atomic.Pointer[time.Time] // when the last batch ended; nil if it failed
+	latency    atomic.Int64              // how long the last answered request took, in nanoseconds
 	abandoned  atomic.Int32              // calls of the driver that no batch waits for any more
 }
 

@@ -46,6 +46,9 @@ var words = map[string][]string{
 
 // Check returns what is wrong with the scenario, one problem a line, or nil if it can be run.
 func (s *Scenario) Check() error {
+	if s.Version == 0 {
+		return fmt.Errorf(`version: missing: add "version": %d`, Version)
+	}
 	if s.Version != Version {
 		return fmt.Errorf("version: %d: this program reads version %d", s.Version, Version)
 	}

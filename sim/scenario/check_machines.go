@@ -121,6 +121,6 @@ func (c *checker) step(s *Step, before []Step) {
 		}
 	}
 	if !slices.ContainsFunc(before, func(b Step) bool { return b.Do == "acquire" && b.Key == s.Key }) {
-		c.problem("key", "no step before this one acquires %.40q", s.Key)
+		c.problem("key", "no step before this one acquires %.40q; keys must match byte for byte", s.Key)
 	}
 }

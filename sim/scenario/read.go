@@ -63,7 +63,7 @@ func decode(file []byte) (sc Scenario, err error) {
 func readable(text []byte, err error) error {
 	if bad, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
 		line := input.Line(text, int(bad.ByteOffset))
-		return fmt.Errorf("%sline %d: %w%s", pathOf(bad.JSONPointer), line, bad.Err, syntaxHint(bad.Err))
+		return fmt.Errorf("%sline %d: %w%s", pathOf(bad.JSONPointer), line, bad.Err, syntaxHint(bad))
 	}
 	bad, ok := errors.AsType[*json.SemanticError](err)
 	if !ok {
@@ -83,12 +83,14 @@ func readable(text []byte, err error) error {
 }
 
 // syntaxHint returns the cure for a common mistake in JSON, or "".
-func syntaxHint(err error) string {
-	switch text := err.Error(); {
+func syntaxHint(bad *jsontext.SyntacticError) string {
+	switch text := bad.Err.Error(); {
 	case strings.Contains(text, "invalid UTF-8"):
 		return ": save the file as UTF-8"
 	case strings.ContainsAny(text, "“”„‘’"), strings.Contains(text, `'\''`), strings.Contains(text, `expecting '"'`):
 		return `: names and text need straight double quotes, as in "ttl": "10s"`
+	case strings.Contains(text, "invalid character"), errors.Is(bad.Err, jsontext.ErrNonStringName):
+		return `: a scenario is JSON, with commas between values, and quotes around all but plain numbers such as 0.01`
 	}
 	return ""
 }

@@ -112,7 +112,7 @@ func TestParseBad(t *testing.T) {
 		{good, `[]`, `got [, want an object {…}`},
 		{`"seed": 7,`, `"seed": 7`, `line 5: invalid character '"' after object value`},
 		{`"seed": 7`, `"seed": 7, "seed": 8`, `seed: line 4: duplicate object member name`},
-		{`"version": 1,`, ``, `version: 0: this program reads version 1`},
+		{`"version": 1,`, ``, `version: missing`},
 		{`"version": 1,`, `"version": 2, "new": {},`, `version: 2: this program reads version 1`},
 		{`"clock": {"rate": "-200ppm"}`, `"clcok": {"rate": "-200ppm"}`, `clients[0].clcok: no such field (did you mean "clock"?); allowed are name, clock, lives, repeat, steps`},
 		{`"expiry"`, `"expires"`, `nodes[0].expires: no such field (did you mean "expiry"?); allowed are name, alias, clock, expiry, persistence, quarantine, quarantine_on`},
@@ -124,6 +124,8 @@ func TestParseBad(t *testing.T) {
 		{`"-200ppm"`, `"fast"`, `clients[0].clock.rate: "fast" is no rate`},
 		{`["two-holders", "trusted-too-long"]`, `["I8"]`, `expect.breaks[0]: unknown invariant "I8": use one of two-holders, trusted-too-long,`},
 		{`"seed": 7`, `"clock_bound": {"drift_ppm": "-5"}`, `clock_bound.drift_ppm: -5: must be from 0`},
+		{`"-200ppm"`, `0.05`, `clients[0].clock.rate: 0.05 is ambiguous`},
+		{`"0.01"`, `.01`, `lock.factor: line 6: invalid character '.' at start of value: a scenario is JSON`},
 		// The lock and the network.
 		{`"until": "30s"`, `"until": "-30s"`, `until: -30s: must be from 1ns to 720h0m0s`},
 		{`"ttl": "10s", `, ``, `lock.ttl: missing`},

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"encoding" // Deterministic: it has only interfaces.
 	"errors"
 	"fmt"
 	"maps"
@@ -19,8 +18,9 @@ import (
 var lenient = json.JoinOptions(
 	json.MatchCaseInsensitiveNames(true),
 	json.WithUnmarshalers(json.JoinUnmarshalers(
-		scalar(fromText[*clock.Duration]),
-		scalar(fromText[*clock.Rate]),
+		scalar(readDuration),
+		json.UnmarshalFromFunc(readRate),
+		json.UnmarshalFromFunc(readPercent),
 		scalar(readInt[int]),
 		scalar(readInt[int64]),
 		scalar(readUint),
@@ -48,8 +48,36 @@ func scalar[T any](read func(text string, into T) error) *json.Unmarshalers {
 	})
 }
 
-func fromText[T encoding.TextUnmarshaler](text string, into T) error {
-	return into.UnmarshalText([]byte(text))
+func readDuration(text string, into *clock.Duration) error { return into.UnmarshalText([]byte(text)) }
+
+// readRate refuses a bare number far from 1. JSON has no plus sign, so 0.05 may mean +0.05.
+func readRate(d *jsontext.Decoder, into *clock.Rate) error {
+	bare := d.PeekKind() == '0'
+	text, err := scalarText(d)
+	if err != nil {
+		return err
+	}
+	if *into, err = clock.ParseRate(text); err != nil {
+		return err
+	}
+	nearOne := into.Cmp(clock.Ratio(1, 2)) > 0 && into.Cmp(clock.Ratio(2, 1)) < 0
+	if bare && text[0] != '-' && !nearOne {
+		return fmt.Errorf(`%s is ambiguous: write "%[1]s" for that many seconds per second, `+
+			`or how fast the clock is with a sign and a unit, such as "+5%%"`, text)
+	}
+	return nil
+}
+
+// readPercent reads the percent of a step with or without its sign, and leaves other numbers to readInt.
+func readPercent(d *jsontext.Decoder, into *int) error {
+	if folded(d.StackPointer().LastToken()) != "percent" {
+		return errors.ErrUnsupported
+	}
+	text, err := scalarText(d)
+	if err == nil && readInt(strings.TrimSuffix(text, "%"), into) != nil {
+		return fmt.Errorf("%.40q: must be a whole number from 1 to 100", text)
+	}
+	return err
 }
 
 func readUint(text string, into *uint64) (err error) {

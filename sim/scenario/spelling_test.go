@@ -39,7 +39,7 @@ func TestOtherSpellingsGiveTheSameScenario(t *testing.T) {
 		"trailing commas": with("}", ",}", "]", ",]"),
 		"numbers":         with(`"0.01"`, `0.01`, `"-200ppm"`, `0.9998`, `"repeat": 2`, `"repeat": 2.0`),
 		"quotes":          with(`"seed": 7`, `"seed": "7"`, `true`, `"True"`),
-		"percent":         with(`"0.01"`, `"1%"`, `"-200ppm"`, `"-0.02 %"`),
+		"percent":         with(`"0.01"`, `"1%"`, `"-200ppm"`, `"-0.02 %"`, `100`, `"100 %"`),
 		"units":           with(`"10s"`, `"10 s"`, `"30s"`, `"0.5 Min"`),
 		"field names":     upper(`"[a-z_]+":`),
 		"camel case":      with("node_timeout", "nodeTimeout", "give_up", "give-up"),

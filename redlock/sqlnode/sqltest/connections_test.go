@@ -115,7 +115,7 @@ func TestExhaustedPoolIsNamed(t *testing.T) {
 	t.Parallel()
 	db := databases.Fresh(t, &shared, dialect.SQLite)
 	db.SetMaxOpenConns(1)
-	n := newNode(t, db, sqlnode.WithTimeout(100*time.Millisecond))
+	n := newNode(t, db, sqlnode.WithTimeout(300*time.Millisecond))
 	tx, err := db.Begin()
 	must(t, err)
 	wantError(t, do(n, acquire("k", "a", 0))[0].Err, "give the lock its own sql.DB")

@@ -1,0 +1,45 @@
+package release
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+const filesOf2636878 = "testdata/files/2636878"
+
+// TestRecordedFiles opens the histories, the search records and the measurement that 2636878 wrote. The
+// hashes are those in the files, and cover every event.
+func TestRecordedFiles(t *testing.T) {
+	for _, c := range []struct {
+		args   string
+		status int
+		want   string
+	}{
+		{"run chrony-slew.history --json", 1, "da01e40bef5f7f36"},
+		{"run workload.history --json", 0, "cf83d5c4fab50d0f"},
+		{"run workload.history", 0, "packing"},
+		{"merge search/whole.jsonl", 1, "search/driftlock-drift-wide-26.json"},
+		{"merge search/shard-1.jsonl", 4, "shard 2/2"},
+		{"run search/driftlock-drift-wide-24.json --json", 1, "trusted-too-long"},
+		{"tune --measured measurement.json", 0, "WithClockDriftFactor(0.041)"},
+	} {
+		got := run(t, filesOf2636878, current.replay(t), strings.Fields(c.args)...)
+		if got.status != c.status || !strings.Contains(got.stdout+got.stderr, c.want) {
+			t.Errorf("%s: want status %d and %q, got %+v", c.args, c.status, c.want, got)
+		}
+	}
+}
+
+func TestRecordedShardsMerge(t *testing.T) {
+	dir, merged := filepath.Join(filesOf2636878, "search"), filepath.Join(t.TempDir(), "all.jsonl")
+	run(t, dir, current.replay(t), "merge", "shard-2.jsonl", "shard-1.jsonl", "--out", merged)
+	got, err := os.ReadFile(merged)
+	check(t, err)
+	want, err := os.ReadFile(filepath.Join(dir, "whole.jsonl"))
+	check(t, err)
+	if string(got) != string(want) {
+		t.Errorf("merged:\n%swithout shards:\n%s", got, want)
+	}
+}
