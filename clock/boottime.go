@@ -69,9 +69,11 @@ func (c *bootClock) Now() time.Time {
 	}
 	if awake := int64(now.Sub(c.began)); awake-c.asked.Load() >= int64(askAgain) {
 		c.mu.Lock()
-		boot, monotonic := c.read()
-		c.slept.Store(max(c.slept.Load(), int64(boot-monotonic-c.first)))
-		c.asked.Store(awake)
+		if awake-c.asked.Load() >= int64(askAgain) { // or else another goroutine has asked meanwhile
+			boot, monotonic := c.read()
+			c.slept.Store(max(c.slept.Load(), int64(boot-monotonic-c.first)))
+			c.asked.Store(awake)
+		}
 		c.mu.Unlock()
 	}
 	return now.Add(time.Duration(c.slept.Load()))

@@ -3,16 +3,19 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"net"
 	"os"
 	"runtime"
+	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/machines/overlay"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
@@ -29,31 +32,80 @@ import (
 // many the usual way to simulate a lock. Each run has the workload of reference.
 func measureSimulator() error {
 	// A synctest bubble needs a test.
-	testing.Main(func(string, string) (bool, error) { return true, nil }, []testing.InternalTest{{Name: "sim", F: func(t *testing.T) {
+	test := testing.InternalTest{Name: "sim", F: func(t *testing.T) {
 		runtime.GOMAXPROCS(1)
-		names := []string{"the simulator, with all checks", "the same with goroutines, in a synctest bubble", "redsync, go-redis and miniredis in a bubble, without checks"}
-		run := []func(seed uint64) error{simulator(), simulator(simtest.InBubble(t)), func(uint64) error { return usual(t) }}
-		speeds, err := medians(len(run), *rounds, func(i int) ([]float64, error) {
-			runtime.GC()
-			seed, began := uint64(0), time.Now()
-			for ; time.Since(began) < time.Second; seed++ {
-				if err := run[i](seed); err != nil {
-					return nil, err
-				}
-			}
-			return []float64{float64(seed) / time.Since(began).Seconds()}, nil
-		})
-		if err != nil {
+		measure := compareSimulators
+		if simtest.OnMachines() {
+			measure = reportMachines
+		}
+		if err := measure(t); err != nil {
 			t.Fatal(err)
 		}
-		table := [][]string{{"on one core", "runs per second"}}
-		for i, s := range speeds {
-			table = append(table, append([]string{names[i]}, cells(s)...))
-		}
-		printTable(table)
 		os.Exit(0)
-	}}}, nil, nil)
+	}}
+	testing.Main(func(string, string) (bool, error) { return true, nil }, []testing.InternalTest{test}, nil, nil)
 	return nil
+}
+
+func compareSimulators(t *testing.T) error {
+	build, err := overlay.Prepare("")
+	if err != nil {
+		return err
+	}
+	onMachines := func() (float64, error) {
+		cmd := build.Command("run", "driftlock/cmd/bench", "sim")
+		cmd.Stderr = os.Stderr
+		out, err := cmd.Output()
+		if err != nil {
+			return 0, fmt.Errorf("%v (run bench in its folder): %w\n%s", cmd, err, out)
+		}
+		return strconv.ParseFloat(string(out), 64)
+	}
+	rows := []struct {
+		name  string
+		speed func() (float64, error)
+	}{
+		{"the simulator, with all checks", speedOf(simulator())},
+		{"the same with goroutines, in a synctest bubble", speedOf(simulator(simtest.InBubble(t)))},
+		{"the same on machines (replay test)", onMachines},
+		{"redsync, go-redis and miniredis in a bubble, without checks", speedOf(func(uint64) error { return usual(t) })},
+	}
+	speeds, err := medians(len(rows), *rounds, func(i int) ([]float64, error) {
+		speed, err := rows[i].speed()
+		return []float64{speed}, err
+	})
+	if err != nil {
+		return err
+	}
+	baseline := speeds[len(rows)-1][0]
+	table := [][]string{{"on one core", "runs per second", "times the last row"}}
+	for i, row := range rows {
+		speed := speeds[i][0]
+		table = append(table, append([]string{row.name}, cells([]float64{speed, speed / baseline})...))
+	}
+	printTable(table)
+	return nil
+}
+
+// reportMachines measures one row for compareSimulators, which has built this program again with machines.
+func reportMachines(t *testing.T) error {
+	speed, err := speedOf(simulator(simtest.InBubble(t)))()
+	fmt.Print(speed)
+	return err
+}
+
+// speedOf returns a function that measures runs per second.
+func speedOf(run func(seed uint64) error) func() (float64, error) {
+	return func() (float64, error) {
+		runtime.GC()
+		seed, began := uint64(0), time.Now()
+		for ; time.Since(began) < time.Second; seed++ {
+			if err := run(seed); err != nil {
+				return 0, err
+			}
+		}
+		return float64(seed) / time.Since(began).Seconds(), nil
+	}
 }
 
 // reference is the workload: five nodes, and three clients that take the lock on one key three

@@ -13,11 +13,11 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// The job takes 3 s under a lock of 5 s. The misuse starts it however late the lock's reply arrives.
+// The job takes 4 s under a lock of 5 s. The misuse starts it however late the lock's reply arrives.
 func TestGocron(t *testing.T) {
 	suite.Subject{
-		Space:   faulty(5 * time.Second),
-		Correct: schedule(time.Second),
+		Space:   faulty(5*time.Second).Latency(time.Millisecond, 500*time.Millisecond).With("slow"),
+		Correct: schedule(800 * time.Millisecond),
 		Misuse:  schedule(time.Hour),
 		Report:  `two-holders.*Cause:.*(pause|message|repl|answer)`,
 	}.Run(t)
@@ -56,13 +56,13 @@ func schedule(patience time.Duration) sim.Workload {
 		defer scheduler.Shutdown()
 		bill := gocron.NewTask(func() {
 			defer p.Critical("billing")()
-			time.Sleep(3 * time.Second)
+			time.Sleep(4 * time.Second)
 		})
 		every := gocron.DurationRandomJob(time.Second, 3*time.Second)
 		if _, err := scheduler.NewJob(every, bill, gocron.WithName("billing")); err != nil {
 			panic(err)
 		}
 		scheduler.Start()
-		suite.Sleep(p.Context(), 15*time.Second)
+		suite.Sleep(p.Context(), 30*time.Second)
 	}
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"time"
 
+	"driftlock/internal/machines"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
+	"driftlock/sim/scenario"
 	"driftlock/sim/world"
 
 	"github.com/jonboulle/clockwork"
@@ -29,7 +31,16 @@ func (d *driver) Clock(p *world.Process) clockwork.Clock { return d.clock(p) }
 
 // Now reads the clock. It adds no event to the history, because the caller may hold a mutex and
 // must not wait for its turn.
-func (k clock) Now() time.Time { return world.Reading(k.client.Reading(k.d.Now())) }
+func (k clock) Now() time.Time { return k.timeOf(k.client.Reading(k.d.Now())) }
+
+// timeOf returns the time of a reading. Code may pass it to package time, as in context.WithDeadline. So on a
+// machine it has a monotonic reading, as in production, and the error of the wall clock does not count.
+func (k clock) timeOf(reading int64) time.Time {
+	if k.d.fleet == nil || k.d.w.Scenario.ClockOf(k.client.ID) == scenario.Wall {
+		return world.Reading(reading)
+	}
+	return machines.WithMonotonic(world.Reading(reading))
+}
 
 func (k clock) Since(t time.Time) time.Duration        { return k.Now().Sub(t) }
 func (k clock) Until(t time.Time) time.Duration        { return t.Sub(k.Now()) }

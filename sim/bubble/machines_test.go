@@ -78,6 +78,14 @@ func TestBoottimeCountsASuspend(t *testing.T) {
 	}, scenario.Fault{Kind: "suspend", On: "c2", At: second, For: 5 * second})
 }
 
+func TestDeadlineFromTheProcessClock(t *testing.T) {
+	on(t, "c2", func(p *sim.Process) {
+		if left := time.Until(p.Clock().Now().Add(time.Second)); left != time.Second {
+			t.Errorf("%v are left", left)
+		}
+	}, scenario.Fault{Kind: "step", On: "c2", By: -60 * second})
+}
+
 func TestCrashedMachineRunsNothing(t *testing.T) {
 	var ticks, seen atomic.Int64
 	on(t, "c2", func(p *sim.Process) {

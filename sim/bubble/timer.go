@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"driftlock/sim/machine"
-	"driftlock/sim/world"
 )
 
 // A timer fires at the true time at which the client's clock will have counted enough, which is known
@@ -130,7 +129,7 @@ func (t *timer) fire(nth int64) {
 
 func (t *timer) send(reading int64) {
 	select {
-	case t.ch <- world.Reading(reading):
+	case t.ch <- t.timeOf(reading):
 	default:
 	}
 }

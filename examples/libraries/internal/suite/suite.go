@@ -70,7 +70,7 @@ func (s Subject) findsMisuse(t *testing.T, test string) {
 	if err == nil || !regexp.MustCompile(s.Report).MatchString(oneLine) {
 		t.Errorf("want a failure that matches %q", s.Report)
 	}
-	t.Log(strings.ReplaceAll(report, "FAIL", "found"))
+	t.Log(report)
 }
 
 func scenarios() int {

@@ -1,0 +1,68 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+func TestTestArguments(t *testing.T) {
+	t.Setenv("DRIFTLOCK_CACHE", t.TempDir())
+	t.Setenv("GOFLAGS", "-tags=mine")
+	for args, want := range map[string]string{
+		"--env":               "export GOFLAGS='-tags=mine -overlay=",
+		"-C .. --env":         "export GOFLAGS=",
+		"--env ./...":         "--env runs no test",
+		"-overlay=mine.json":  "leave yours out",
+		"-run TestNothing -h": "The exit status is that of",
+	} {
+		var out strings.Builder
+		execute(append([]string{"test"}, strings.Fields(args)...), &out, &out)
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("replay test %s: no %q in\n%s", args, want, &out)
+		}
+	}
+}
+
+// TestTestFindsSavesAndReruns follows a user from "go test" to the Rerun line.
+func TestTestFindsSavesAndReruns(t *testing.T) {
+	if os.Getenv("DRIFTLOCK_LONG") != "1" {
+		t.Skip("compiles the standard library; set DRIFTLOCK_LONG=1")
+	}
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	sh := func(command string, status int, wants ...string) string {
+		t.Helper()
+		cmd := exec.Command("sh", "-c", command)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "ROOT="+root, "GOFLAGS=-vet=off -buildvcs=false")
+		out, _ := cmd.CombinedOutput()
+		if got := cmd.ProcessState.ExitCode(); got != status {
+			t.Fatalf("%s: exit status %d, want %d\n%s", command, got, status, out)
+		}
+		for _, want := range wants {
+			if !strings.Contains(string(out), want) {
+				t.Errorf("%s: no %q in\n%s", command, want, out)
+			}
+		}
+		return string(out)
+	}
+	sh(`cp "$ROOT/go.mod" "$ROOT/go.sum" "$ROOT"/cmd/replay/testdata/machines/*.go . && go mod edit -module service `+
+		`-require driftlock@v0.0.0 -replace "driftlock=$ROOT" -tool driftlock/cmd/replay`, 0)
+
+	const search, saved = " -v -run TestClock -rapid.seed=1 -rapid.checks=100", "testdata/driftlock/TestClock.json"
+	report := sh("go tool replay test"+search, 1, "panicked", "the clock is wrong", "Cause:   the clock of c")
+	sh("cat "+saved, 0, `"replay_test": "`+runtime.Version())
+	rerun := regexp.MustCompile(`DRIFTLOCK_SCENARIO=\S+ GOTOOLCHAIN=.*`).FindString(report)
+	sh(rerun, 1, "the clock is wrong")
+	sh("go test"+search, 0, "package time did not drift", `"go test" cannot repeat it`)
+	sh("DRIFTLOCK_SCENARIO="+saved+" go test -run TestClock", 1, "go tool replay test -run")
+	sh("go test -run TestDemands", 1, "go tool replay test -run")
+	sh(`eval "$(go tool replay test --env)"; go test -cover -run TestDemands`, 0)
+}
