@@ -75,7 +75,8 @@ func TestMeasureProblems(t *testing.T) {
 			t.Errorf("does not say %q:\n%s", want, out)
 		}
 	}
-	if status, _, errs := runMeasure(t, closedAddress(t)); status != 2 || !strings.Contains(errs, "no server could be measured") {
+	status, _, errs = runMeasure(t, closedAddress(t))
+	if status != 2 || !strings.Contains(errs, "no server could be measured") {
 		t.Errorf("no server: status %d, %s", status, errs)
 	}
 }

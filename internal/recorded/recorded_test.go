@@ -83,7 +83,8 @@ func (zeros) Read(p []byte) (int, error) {
 
 func TestEndlessInput(t *testing.T) {
 	for _, start := range []string{"", `{"history":`} {
-		if _, _, err := Open("x", io.MultiReader(strings.NewReader(start), zeros{})); !errors.Is(err, input.ErrTooLarge) {
+		_, _, err := Open("x", io.MultiReader(strings.NewReader(start), zeros{}))
+		if !errors.Is(err, input.ErrTooLarge) {
 			t.Errorf("after %q: %v", start, err)
 		}
 	}

@@ -30,7 +30,8 @@ func withdraw(ctx context.Context, db *sql.DB) error {
 
 	accounts := fence.Column{Dialect: dialect.PostgreSQL, Table: "account", Key: "id", Fence: "fence"}
 	return redlock.Do(ctx, lock, "account-2", 30*time.Second, func(ctx context.Context, token redlock.Token) error {
-		return accounts.Update(ctx, db, 2, token.Fence(), "balance = balance - {1}", 30)
+		fencingToken, _ := token.Fence()
+		return accounts.Update(ctx, db, 2, fencingToken, "balance = balance - {1}", 30)
 	})
 }
 

@@ -75,7 +75,8 @@ func TestWithoutAutocommit(t *testing.T) {
 
 		const want = "autocommit is off"
 		wantError(t, n.Create(t.Context()), want)
-		for _, r := range do(n, acquire("new", "b", 0), acquire("free", "b", 2), extend("held", "a"), release("held", "a")) {
+		replies := do(n, acquire("new", "b", 0), acquire("free", "b", 2), extend("held", "a"), release("held", "a"))
+		for _, r := range replies {
 			wantError(t, r.Err, want)
 		}
 		wantError(t, c.Update(t.Context(), db, 1, 40, "balance = 0"), want)

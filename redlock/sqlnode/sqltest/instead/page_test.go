@@ -19,7 +19,8 @@ func TestPage(t *testing.T) {
 	}
 	page, source := read("../../../../docs/instead-of-a-lock.md"), read("examples_test.go")+read("queue_test.go")
 	blocks := regexp.MustCompile("```sql (.*?) ```").FindAllStringSubmatch(page, -1)
-	if examples := regexp.MustCompile(`func (Example_|take\()`).FindAllString(source, -1); len(blocks) != len(examples) {
+	examples := regexp.MustCompile(`func (Example_|take\()`).FindAllString(source, -1)
+	if len(blocks) != len(examples) {
 		t.Errorf("%d blocks for %d examples", len(blocks), len(examples))
 	}
 	for _, block := range blocks {
