@@ -10,7 +10,7 @@ import (
 )
 
 // TestReadme follows README.md in an empty module beside this one. It installs the lock, builds
-// the first example, and runs the second, which must find its bug. The tests of cmd/replay
+// its example, and runs the property test, which must find its bug. The tests of cmd/replay
 // check what README.md shows of replay.
 func TestReadme(t *testing.T) {
 	t.Parallel()
@@ -43,10 +43,10 @@ func TestReadme(t *testing.T) {
 		"ship.go": `package yours
 import ("context"; "time"; "driftlock/redlock"; "github.com/redis/go-redis/v9")
 func run(ctx context.Context, shipped func(context.Context, string) bool, ship func(context.Context, string) error) error {
-` + examples[0][1] + "return err\n}\n",
+` + examples[1][1] + "return err\n}\n",
 		"ship_test.go": `package yours
 import ("testing"; "time"; "driftlock/sim"; "driftlock/sim/simtest")
-` + examples[1][1],
+` + examples[0][1],
 	} {
 		if err := os.WriteFile(filepath.Join(yours, file), []byte(code), 0o644); err != nil {
 			t.Fatal(err)
