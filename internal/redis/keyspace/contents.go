@@ -3,6 +3,7 @@ package keyspace
 import (
 	"bufio"
 	"bytes"
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -132,7 +133,10 @@ func (c *contents) dispatch(db int, args ...string) (reply resp.Value) {
 // plainScores writes whole scores without an exponent. miniredis has one for round times in microseconds.
 func plainScores(reply resp.Value) resp.Value {
 	if score, ok := reply.(resp.Double); ok {
-		f, _ := strconv.ParseFloat(string(score), 64) // miniredis has written it
+		f, err := strconv.ParseFloat(string(score), 64)
+		if err != nil { // "-nan"
+			f = math.NaN()
+		}
 		return resp.Float(f)
 	}
 	items := resp.Items(reply)

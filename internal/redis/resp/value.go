@@ -63,6 +63,9 @@ func Bulks(texts ...string) Array {
 
 // Float returns a number as Redis writes it.
 func Float(f float64) Double {
+	if math.IsNaN(f) {
+		return "nan" // its sign depends on the processor
+	}
 	if f == math.Trunc(f) && math.Abs(f) <= 1<<62 {
 		return Double(strconv.FormatInt(int64(f), 10))
 	}

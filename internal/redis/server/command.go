@@ -31,6 +31,7 @@ const (
 	writes                            // it may change keys
 	counts                            // it has changed nothing unless its reply is above 0
 	groupsOnly                        // it changes only consumer groups, which WATCH ignores
+	takesSets                         // its keys may be sets instead of sorted sets
 	random                            // it picks at random
 	prepares                          // it only prepares the connection
 	notInScripts                      // scripts may not call it
@@ -85,6 +86,8 @@ func (s *session) lookUp(args []string) (*command, resp.Error) {
 		return nil, s.unsimulated(strings.ToUpper(name))
 	case c == nil:
 		return nil, errUnknown(args)
+	case len(args) == 2 && c.word(1) == "subcommand" && strings.EqualFold(args[1], "help"):
+		return nil, s.unsimulated("HELP")
 	case len(args) < len(c.words), len(args) > len(c.words) && !c.variadic:
 		return nil, errArity(name)
 	}

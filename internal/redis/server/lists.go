@@ -12,7 +12,7 @@ func init() {
 	popEnd := popMany(map[string]string{"left": "lpop", "right": "rpop"})
 	define(keyspace.List, []row{
 		{"llen key", reads, mini},
-		{"lindex key int", reads, mini},
+		{"lindex key index", reads, (*session).lindex},
 		{"lrange key int int", reads, mini},
 		{"lpos key element ...", reads, mini},
 		{"lpush key element...", writes, mini},
@@ -35,6 +35,13 @@ func init() {
 		{"blmove key key end end timeout", writes, (*session).blockingMove},
 		{"brpoplpush key key timeout", writes, (*session).blockingMove},
 	})
+}
+
+func (s *session) lindex(args []string) resp.Value {
+	if !s.entry(args[1]).Exists() {
+		return resp.Null{}
+	}
+	return mini(s, args)
 }
 
 func (s *session) popList(args []string) resp.Value {

@@ -20,8 +20,7 @@ func (s *session) mini(args ...string) resp.Value {
 		case "key":
 			keys = append(keys, arg)
 		case "numkeys":
-			rest := args[i+1:]
-			keys = append(keys, rest[:max(0, min(integer(arg), int64(len(rest))))]...)
+			keys, _ = cutKeys(args[i:])
 		}
 	}
 	return s.delegate(args, keys...)
@@ -32,7 +31,7 @@ func (s *session) delegate(args []string, keys ...string) resp.Value {
 	c := commands[args[0]]
 	job := keyspace.Command{DB: s.db, Args: args, Writes: c.is(writes)}
 	for _, name := range keys {
-		if _, bad := s.typed(name, c.keyType); bad != nil {
+		if e, bad := s.typed(name, c.keyType); bad != nil && !(e.Type == keyspace.Set && c.is(takesSets)) {
 			return bad
 		}
 		job.Keys = append(job.Keys, s.key(name))
@@ -50,7 +49,7 @@ func (s *session) delegate(args []string, keys ...string) resp.Value {
 	switch {
 	case reply == nil:
 		return s.unsimulated(strings.ToUpper(args[0]) + " with these arguments")
-	case resp.IsError(reply):
+	case mayBeSyntax(reply):
 		return s.refuse(args[0], args[1:], reply)
 	case !c.hasWritten(reply):
 		return reply
@@ -65,9 +64,15 @@ func (s *session) delegate(args []string, keys ...string) resp.Value {
 	return reply
 }
 
+// mayBeSyntax reports whether an option that miniredis lacks may be the reason for a reply.
+func mayBeSyntax(reply resp.Value) bool {
+	text, _ := reply.(resp.Error)
+	return strings.HasPrefix(string(text), "ERR ") && text != errNoKey
+}
+
 // hasWritten reports whether a command with this reply has changed its keys, as WATCH sees it.
 func (c *command) hasWritten(reply resp.Value) bool {
-	if !c.is(writes) || c.is(groupsOnly) {
+	if !c.is(writes) || c.is(groupsOnly) || resp.IsError(reply) {
 		return false
 	}
 	switch reply := reply.(type) {
@@ -88,4 +93,13 @@ func checkCount(args []string) resp.Value {
 		return errPositive
 	}
 	return nil
+}
+
+// cutKeys takes "numkeys key..." off the arguments. There are no keys if the number is wrong.
+func cutKeys(args []string) (keys, rest []string) {
+	n := integer(args[0])
+	if n < 1 || n >= int64(len(args)) {
+		return nil, args
+	}
+	return args[1 : 1+n], args[1+n:]
 }

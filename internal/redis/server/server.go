@@ -106,6 +106,11 @@ func (srv *Server) changed(key keyspace.Key) {
 		s.tx.spoiled = s.tx.spoiled || slices.Contains(s.tx.watched, key)
 		s.invalidate(key)
 	}
+	srv.retryBlocked(key)
+}
+
+// retryBlocked marks the commands that wait for a key, for serveBlocked.
+func (srv *Server) retryBlocked(key keyspace.Key) {
 	for _, s := range srv.blocked {
 		if key.DB == s.db && slices.Contains(s.wait.keys, key.Name) {
 			s.wait.ready = true

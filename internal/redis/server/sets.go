@@ -17,7 +17,7 @@ func init() {
 		{"sinter key...", reads, asSet},
 		{"sdiff key...", reads, asSet},
 		{"sintercard numkeys source ...", reads, mini},
-		{"srandmember key ...", reads | random, withPairs},
+		{"srandmember key ...", reads | random, mini},
 		{"sscan key cursor ...", reads, scanAll(1, "smembers")},
 		{"sadd key member...", writes | counts, mini},
 		{"srem key member...", writes | counts, mini},
@@ -28,7 +28,7 @@ func init() {
 		{"sdiffstore dest key...", writes, mini},
 	})
 	define(keyspace.HyperLogLog, []row{
-		{"pfadd key ...", writes | counts, mini},
+		{"pfadd key ...", writes | counts, (*session).pfadd},
 		{"pfcount key...", reads, (*session).pfcount},
 		{"pfmerge key...", writes, mini},
 	})
@@ -66,6 +66,20 @@ func (s *session) smove(args []string) resp.Value {
 		s.call("sadd", to, member)
 	}
 	return found
+}
+
+// pfadd replies whether the count has changed. miniredis also reports elements as new that it has seen.
+func (s *session) pfadd(args []string) resp.Value {
+	existed, before := s.entry(args[1]).Exists(), s.mini("pfcount", args[1])
+	switch {
+	case resp.IsError(before):
+		return before
+	case len(args) > 2:
+		mini(s, args)
+	case !existed:
+		s.mini("pfmerge", args[1])
+	}
+	return resp.Flag(!existed || s.mini("pfcount", args[1]) != before)
 }
 
 // pfcount refuses several keys, for which miniredis returns the sum and not the size of the union.

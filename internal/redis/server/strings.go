@@ -36,10 +36,10 @@ func init() {
 		{"getrange key int int", reads, (*session).getrange},
 		{"substr key int int", reads, (*session).getrange},
 		{"setrange key int value", writes, (*session).setrange},
-		{"getbit key offset", reads, withBitOffset},
-		{"setbit key offset value", writes, withBitOffset},
+		{"getbit key offset", reads, (*session).getbit},
+		{"setbit key offset value", writes, (*session).setbit},
 		{"bitcount key ...", reads, mini},
-		{"bitpos key int ...", reads, mini},
+		{"bitpos key int ...", reads, (*session).bitpos},
 		{"bitop operation dest key...", writes, mini},
 	})
 }
@@ -277,9 +277,25 @@ func (s *session) setrange(args []string) resp.Value {
 	return mini(s, args)
 }
 
-func withBitOffset(s *session, args []string) resp.Value {
+func (s *session) getbit(args []string) resp.Value {
 	if offset := integer(args[2]); !isInteger(args[2]) || offset < 0 || offset/8 >= maxString {
 		return resp.Errorf("bit offset is not an integer or out of range")
+	}
+	return mini(s, args)
+}
+
+func (s *session) setbit(args []string) resp.Value {
+	old := s.call("getbit", args[1], args[2])
+	within := integer(args[2])/8 < int64(len(s.entry(args[1]).Value))
+	if resp.IsError(old) || within && resp.Text(old) == args[3] {
+		return old
+	}
+	return mini(s, args)
+}
+
+func (s *session) bitpos(args []string) resp.Value {
+	if args[2] != "0" && args[2] != "1" {
+		return resp.Errorf("The bit argument must be 1 or 0.")
 	}
 	return mini(s, args)
 }

@@ -23,7 +23,7 @@ func (s *session) setTracking(args []string) resp.Value {
 	case len(rest) > 0, mode != "on" && mode != "off":
 		return errSyntax
 	case mode == "off":
-		s.tracking = tracking{}
+		s.tracking.options = nil // Redis remembers the names
 		return resp.OK
 	case o.has("redirect"):
 		return s.unsimulated("CLIENT TRACKING REDIRECT")
@@ -74,7 +74,8 @@ func (s *session) invalidate(key keyspace.Key) {
 		s.keys.ExpireOnTime(key)
 	}
 	ownWrite := s.srv.current == s && !s.reading
-	if wanted && s.version == 3 && !(ownWrite && t.options.has("noloop")) {
+	muted := t.options == nil || s.version == 2 || ownWrite && t.options.has("noloop")
+	if wanted && !muted {
 		s.push(resp.Push{resp.Bulk("invalidate"), resp.Bulks(key.Name)})
 	}
 }

@@ -12,6 +12,7 @@ const (
 	hyperLogLogBytes = "HYPERLOGLOG AS STRING"
 	keyspaceEvents   = "KEYSPACE NOTIFICATIONS"
 	countOfUnion     = "PFCOUNT OF SEVERAL KEYS"
+	undefinedScore   = "NAN SCORE"
 	copyOfStream     = "COPY OF A STREAM"
 )
 
@@ -35,7 +36,23 @@ var lacking = slices.Concat(
 	parts("SCRIPT", "DEBUG SHOW"),
 	parts("SET", "IFDEQ IFDNE"),
 	parts("DELEX", "IFDEQ IFDNE"),
-	[]string{"CLIENT TRACKING REDIRECT", "WAIT", "HELP", hyperLogLogBytes, keyspaceEvents, copyOfStream, countOfUnion},
+	parts("BITCOUNT", "BIT BYTE"),
+	parts("BITPOS", "BIT BYTE"),
+	parts("BITOP", "ANDOR DIFF DIFF1 ONE"),
+	parts("GEOADD", "CH NX XX"),
+	parts("GEOSEARCH", "BYPOLYGON"),
+	parts("ZINTER", "COUNT"),
+	parts("ZUNION", "COUNT"),
+	parts("ZSCAN", "NOSCORES"),
+	parts("XADD", "ACKED DELREF IDMP IDMPAUTO KEEPREF"),
+	parts("XTRIM", "ACKED DELREF KEEPREF"),
+	parts("XCLAIM", "LASTID"),
+	parts("XGROUP", "ENTRIESREAD SETID"),
+	parts("XINFO", "STREAM"),
+	parts("XREAD", "+"),
+	parts("XREADGROUP", "CLAIM"),
+	[]string{"CLIENT TRACKING REDIRECT", "WAIT", "HELP"},
+	[]string{undefinedScore, hyperLogLogBytes, keyspaceEvents, copyOfStream, countOfUnion},
 )
 
 // parts returns the names of subcommands or options.
