@@ -34,11 +34,11 @@ func TestRueidislock(t *testing.T) {
 			return
 		}
 		defer release()
-		nap(ctx, ttl/2) // it allows nothing for drift, so the previous holder may not have stopped yet
-		if bug {
+		nap(ctx, ttl) // if an extension gets no reply, the previous holder's context outlasts its key
+		if bug && ctx.Err() == nil {
 			ctx = p.Context()
 		}
-		alone(ctx, p, 2*ttl)
+		alone(ctx, p, 3*ttl)
 	})
 }
 

@@ -10,6 +10,8 @@ import (
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+	"driftlock/sim/verdict"
 	"driftlock/sim/world"
 
 	"github.com/redis/go-redis/v9"
@@ -181,13 +183,14 @@ func TestScanWhileDeleting(t *testing.T) {
 }
 
 func TestSeedDecidesRandomReplies(t *testing.T) {
+	adds := []string{"sadd s %d", "zadd z 1 %d", "hset h %d v", "xgroup create x %d 0 mkstream"}
 	replies := func(seed uint64) (list []string) {
 		sc := plain(1)
 		sc.Seed = seed
 		run(t, sc, func(p *world.Process) {
 			u := newUser(t, p)
 			for i := range 12 {
-				for _, add := range []string{"sadd s %d", "zadd z 1 %d", "hset h %d v", "xgroup create x %d 0 mkstream"} {
+				for _, add := range adds {
 					u.do(fmt.Sprintf(add, i))
 				}
 			}
@@ -232,4 +235,22 @@ func TestCommandsWithoutExactCounterpart(t *testing.T) {
 			t.Error(info)
 		}
 	})
+}
+
+func TestVerdictFollowsALockInAHash(t *testing.T) {
+	h, err := world.Run(plain(1), simtest.InBubble(t), simtest.LockKeys("k"), world.Do(func(p *world.Process) {
+		u := newUser(t, p)
+		for range 2 {
+			u.do("hincrby k me 1")
+			u.do("pexpire k 1000")
+			u.do("hincrby k me 1")
+			time.Sleep(2 * time.Second)
+		}
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v := verdict.Check(h); !v.OK() || len(v.Leases) != 2 {
+		t.Errorf("%+v; %v", v.Leases, v.Err())
+	}
 }

@@ -104,7 +104,8 @@ func quoteJSON(text string) string {
 }
 
 func (j cjson) decode(text string) lua.LValue {
-	d := jsontext.NewDecoder(strings.NewReader(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	d := jsontext.NewDecoder(strings.NewReader(text),
+		jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	v := j.decodeValue(d)
 	if _, err := d.ReadToken(); err != io.EOF {
 		j.l.RaiseError("Expected the end but found invalid token at character %d", d.InputOffset()+1)

@@ -41,7 +41,10 @@ func (s *session) info(args []string) resp.Value {
 			fmt.Sprintf("run_id:%020x%020x", host.Seed(), host.Booted()),
 			fmt.Sprint("uptime_in_seconds:", (host.Now()-host.Booted())/1e9),
 		},
-		{"Clients", fmt.Sprint("connected_clients:", len(s.srv.sessions)), fmt.Sprint("blocked_clients:", len(s.srv.blocked))},
+		{
+			"Clients", fmt.Sprint("connected_clients:", len(s.srv.sessions)),
+			fmt.Sprint("blocked_clients:", len(s.srv.blocked)),
+		},
 		{"Persistence", "loading:0"},
 		{"Replication", "role:master", "connected_slaves:0"},
 		{"Cluster", "cluster_enabled:0"},

@@ -173,7 +173,8 @@ var conversations = []string{
 	`watch k;watch k l;unwatch;multi;multi;exec;exec;discard;set k 1;incr k;del k;rpush l a;lpop l;blpop l 0;incr l;
 	get;nosuch a;select 1;select 0;select 16;move k 1;flushdb;expire k 0;reset;eval return(redis.call('incr','k')) 0`,
 	`blpop l m 0;brpop m 0;blmove l m left right 0;brpoplpush m l 0;bzpopmin z 0;blmpop 0 1 l left count 2;rpush l a;
-	rpush l b c;zadd z 1 a 2 b;rename l m;set l x;del l;lrange m 0 -1;select 1;xadd x 1-* a b;xread block 0 streams x $`,
+	rpush l b c;zadd z 1 a 2 b;rename l m;set l x;del l;lrange m 0 -1;select 1;
+	xadd x 1-* a b;xread block 0 streams x $`,
 	`subscribe a;subscribe a b;psubscribe a*;ssubscribe a;unsubscribe a;unsubscribe b a;punsubscribe;sunsubscribe;ping;
 	ping x;get k;reset` + strings.Repeat(";publish a 1;publish ab 2;spublish a 3", 2),
 	`client tracking on;client tracking off;get k;hget h a;exists k;set k 1;hset h a 1;del k;hdel h a;expire k 9000;

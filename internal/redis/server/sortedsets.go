@@ -98,7 +98,7 @@ func (s *session) zrandmember(args []string) resp.Value {
 // combine is ZUNION and ZINTER. miniredis does not sort an intersection by score.
 func (s *session) combine(args []string) resp.Value {
 	_, rest := cutKeys(args[1:])
-	query := slices.Clone(args)
+	query := args
 	if i := indexOf(rest, "withscores"); i >= 0 { // miniredis wants it last
 		query = slices.Concat(args[:len(args)-len(rest)], rest[:i], rest[i+1:])
 	}

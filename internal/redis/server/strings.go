@@ -33,12 +33,12 @@ func init() {
 		{"incrbyfloat key increment", writes, (*session).incrbyfloat},
 		{"append key value", writes, mini},
 		{"strlen key", reads, mini},
-		{"getrange key int int", reads, (*session).getrange},
-		{"substr key int int", reads, (*session).getrange},
+		{"getrange key int int", reads, withRange("getrange")},
+		{"substr key int int", reads, withRange("getrange")},
 		{"setrange key int value", writes, (*session).setrange},
 		{"getbit key offset", reads, (*session).getbit},
 		{"setbit key offset value", writes, (*session).setbit},
-		{"bitcount key ...", reads, mini},
+		{"bitcount key ...", reads, withRange("bitcount")},
 		{"bitpos key int ...", reads, (*session).bitpos},
 		{"bitop operation dest key...", writes, mini},
 	})
@@ -254,11 +254,14 @@ func (s *session) incrbyfloat(args []string) resp.Value {
 	return mini(s, args)
 }
 
-func (s *session) getrange(args []string) resp.Value {
-	if first, last := integer(args[2]), integer(args[3]); last < first && first < 0 {
-		return s.mini("getrange", args[1], "1", "0") // empty, also if both are before the start
+// withRange returns a command on a range of bytes. A range that runs backwards is empty, also before the start.
+func withRange(command string) handler {
+	return func(s *session, args []string) resp.Value {
+		if len(args) == 4 && integer(args[3]) < integer(args[2]) && integer(args[2]) < 0 {
+			return s.mini(command, args[1], "1", "0")
+		}
+		return mini(s, append([]string{command}, args[1:]...))
 	}
-	return s.mini("getrange", args[1], args[2], args[3])
 }
 
 // maxString is the length of the longest string. miniredis would allocate any.
