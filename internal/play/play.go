@@ -25,8 +25,11 @@ type Answer struct {
 //	scenario NAME    the text of a scenario of the catalogue
 //	run SCENARIO     the page of its run
 //	holds SCENARIO   "true" if it violates no invariant
+//	hash SCENARIO    the hash of its run, to compare platforms
 func Call(name, argument string) Answer {
-	calls := map[string]func(string) (string, error){"scenario": fromCatalogue, "run": run, "holds": holds}
+	calls := map[string]func(string) (string, error){
+		"scenario": fromCatalogue, "run": run, "holds": holds, "hash": hash,
+	}
 	if calls[name] == nil {
 		return Answer{Error: fmt.Sprintf("unknown call %q", name)}
 	}
@@ -68,6 +71,14 @@ func holds(text string) (string, error) {
 		return "", err
 	}
 	return strconv.FormatBool(sim.Check(h).OK()), nil
+}
+
+func hash(text string) (string, error) {
+	h, err := simulate(text)
+	if err != nil {
+		return "", err
+	}
+	return h.Hash().String(), nil
 }
 
 func simulate(text string) (*sim.History, error) {

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"slices"
 	"strings"
 
@@ -12,8 +13,8 @@ import (
 // An experiment reruns a failure without some of its scenario's deviations.
 type experiment struct {
 	Failure
-	sc       scenario.Scenario  // without what began after the failure
-	outcomes map[string]outcome // by the scenario's text: a long run takes seconds
+	sc       scenario.Scenario             // without what began after the failure
+	outcomes map[[sha256.Size]byte]outcome // by the hash of the scenario: a long run takes seconds
 }
 
 type outcome struct {
@@ -22,7 +23,7 @@ type outcome struct {
 }
 
 func newExperiment(f Failure, sc scenario.Scenario) *experiment {
-	x := &experiment{Failure: f, sc: sc, outcomes: map[string]outcome{}}
+	x := &experiment{Failure: f, sc: sc, outcomes: map[[sha256.Size]byte]outcome{}}
 	past := sc.Clone()
 	past.Faults = slices.DeleteFunc(past.Faults, func(g scenario.Fault) bool { return int64(g.At) > f.At })
 	past.Network.Cuts = slices.DeleteFunc(past.Network.Cuts, func(c network.Cut) bool { return int64(c.At) > f.At })
@@ -34,11 +35,11 @@ func newExperiment(f Failure, sc scenario.Scenario) *experiment {
 }
 
 func (x *experiment) run(sc scenario.Scenario) outcome {
-	text := string(sc.AppendJSON(nil))
-	o, known := x.outcomes[text]
+	hash := sha256.Sum256(sc.AppendJSON(nil))
+	o, known := x.outcomes[hash]
 	if !known {
 		o.at, o.failed = x.Rerun(sc)
-		x.outcomes[text] = o
+		x.outcomes[hash] = o
 	}
 	return o
 }

@@ -22,7 +22,7 @@ import (
 type Explanation struct {
 	Causes     []string `json:"causes"`               // all that the failure needed; none: the bug is in the code
 	Prevention []string `json:"prevention,omitempty"` // settings, each of which was tried and helps
-	Advice     []string `json:"advice,omitempty"`     // changes of the code, which were not tried
+	Advice     []string `json:"advice,omitempty"`     // changes that no run has confirmed
 }
 
 // A Failure is the one failure of a run that is to be explained.
@@ -78,7 +78,7 @@ func (f Failure) Explain(sc scenario.Scenario, bug bool, holds func(scenario.Sce
 	case bug:
 		e.Causes = append(e.Causes, "the lock has a bug: it must withstand this")
 	default:
-		e.Prevention = prevention(sc, needed, holds)
+		e.Prevention, e.Advice = prevention(sc, needed, holds)
 	}
 	return e
 }
@@ -200,6 +200,7 @@ type change struct {
 	usual  bool   // nobody would call it a fault
 	still  bool   // it keeps a client from being paused, or its clock from stopping
 	clock  bool   // it corrects a clock
+	proven bool   // it is calculated to help, whatever a run shows
 	jump   bool   // it keeps a clock from jumping ahead
 	rewind bool   // it keeps a client's clock from going back
 }

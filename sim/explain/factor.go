@@ -46,8 +46,9 @@ func allowanceChange(sc scenario.Scenario, jumps bool) (c change, ok bool) {
 	padded.Jump += clock.Duration(min(time.Millisecond, ttl/1000))
 	ppb := max(roundUp(smallestFactor(padded, ttl), 100), redlock.DefaultDriftPPB)
 	factor := decimal(ppb, billion)
-	c.text = fmt.Sprintf("a drift factor of %s (redlock.WithClockDriftFactor): with the default drift buffer it covers %s",
-		factor, describeBound(bound, ttl))
+	c.text = fmt.Sprintf("a drift factor of %s (redlock.WithClockDriftFactor): "+
+		"with the default drift buffer it covers %s", factor, describeBound(bound, ttl))
+	c.proven = true
 	c.make = func(sc *scenario.Scenario) {
 		sc.Lock.Factor = factor
 		setBuffer(sc)

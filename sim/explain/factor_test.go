@@ -9,10 +9,12 @@ import (
 	"pgregory.net/rapid"
 
 	"driftlock/clock"
+	"driftlock/redlock"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
 	"driftlock/sim/space"
 	"driftlock/sim/verdict"
+	"driftlock/sim/world"
 )
 
 var factorPattern = regexp.MustCompile(`a drift factor of ([\d.]+)`)
@@ -89,5 +91,23 @@ func TestAdviceCoversJumpsAtAnyTime(t *testing.T) {
 		if err := judge(t, sc).Err(); err != nil {
 			t.Errorf("a jump at %v: %v", at, err)
 		}
+	}
+}
+
+func TestCodeWithItsOwnFactorGetsAdvice(t *testing.T) {
+	t.Parallel()
+	sc := wholeLease(10 * time.Second)
+	sc.Clients[0].Clock.Rate = clock.Ratio(95, 100)
+	work := world.Do(func(p *world.Process) {
+		p.Lock(redlock.WithClockDriftFactor(0.001)).Acquire(p.Context(), "k", 10*time.Second)
+		p.Sleep(20 * time.Second)
+	})
+	v, err := search.Test(sc, work)
+	if err != nil {
+		t.Fatal(err)
+	}
+	why := Why(sc, v, work)
+	if len(why.Prevention) > 0 || !strings.HasPrefix(strings.Join(why.Advice, ""), "a drift factor of 0.096") {
+		t.Errorf("%+v, want a factor that is not said to be tried", why)
 	}
 }

@@ -10,21 +10,27 @@ import (
 )
 
 // prevention returns up to two settings that address the causes, and with which the scenario holds.
-func prevention(sc scenario.Scenario, causes []change, holds func(scenario.Scenario) bool) (texts []string) {
+// If there is none, it may still have advice: code that sets its own drift factor ignores the scenario's.
+func prevention(sc scenario.Scenario, causes []change, holds func(scenario.Scenario) bool) (helped, advice []string) {
 	asItIs := change{make: func(*scenario.Scenario) {}}.changed(sc).AppendJSON(nil)
+	onlyDrift := !slices.ContainsFunc(causes, func(c change) bool { return c.effect == "" && !c.usual })
 	for _, c := range changes(sc, causes) {
 		changed := c.changed(sc)
-		if slices.Equal(changed.AppendJSON(nil), asItIs) || !holds(changed) {
-			continue
-		}
-		if texts = append(texts, c.text); len(texts) == 2 {
-			break
+		switch {
+		case len(helped) == 2, slices.Equal(changed.AppendJSON(nil), asItIs):
+		case holds(changed):
+			helped = append(helped, c.text)
+		case c.proven && onlyDrift:
+			advice = append(advice, c.text)
 		}
 	}
-	if len(texts) == 0 && len(causes) > 0 {
-		return []string{"no setting that was tried helps: take away one of the causes"}
+	switch {
+	case len(helped) > 0:
+		return helped, nil
+	case len(advice) == 0 && len(causes) > 0:
+		return []string{"no setting that was tried helps: take away one of the causes"}, nil
 	}
-	return texts
+	return nil, advice
 }
 
 // changes lists what an operator or a developer could have done about the causes, in the order to try it.

@@ -164,7 +164,8 @@ func (t *formatter) message(e history.Event) string {
 		if e.Status == redlock.Done {
 			return fmt.Sprintf("%s accepts the write of %s", server, client)
 		}
-		return fmt.Sprintf("%s refuses the write of %s: it has seen a higher fencing token than %d", server, client, e.Value)
+		return fmt.Sprintf("%s refuses the write of %s: it has seen a higher fencing token than %d",
+			server, client, e.Value)
 	}
 	return ""
 }

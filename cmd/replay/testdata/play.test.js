@@ -31,8 +31,8 @@ export default async function (open) {
   /** @type {(call: string, argument: string) => {text: string}} */
   const simulate = Reflect.get(site.window, 'driftlock');
   for (const [name, hash] of Object.entries(await (await fetch('/hashes')).json())) {
-    const { text } = simulate('run', simulate('scenario', name).text);
-    site.check(text.includes(`id="hash">${hash}<`), `${name} has the same hash in WebAssembly`);
+    const { text } = simulate('hash', simulate('scenario', name).text);
+    site.check(text === hash, `${name} has the same hash in WebAssembly`);
   }
 }
 

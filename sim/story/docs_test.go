@@ -1,0 +1,24 @@
+package story
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"driftlock/sim/explain"
+)
+
+func TestManualHasTheRealReport(t *testing.T) {
+	t.Parallel()
+	manual, err := os.ReadFile("../../docs/replay.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, v := run(t, "../../testdata/scenarios/chrony-slew.json", nil)
+	var report strings.Builder
+	Summary(&report, h.Scenario, v, nil)
+	Explanation(&report, explain.Why(h.Scenario, v))
+	if !strings.Contains(string(manual), report.String()+"```") {
+		t.Errorf("docs/replay.md lacks this report:\n%s", &report)
+	}
+}
