@@ -7,6 +7,8 @@ require (
 	github.com/go-co-op/gocron/v2 v2.23.2
 )
 
+require github.com/alicebob/miniredis/v2 v2.40.0 // indirect
+
 require (
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
 	github.com/go-json-experiment/json v1.27.2 // indirect
