@@ -206,12 +206,13 @@ func rule(r network.Rule, from, to []string) string {
 // delays lists what happens to messages at random, and how long they take.
 func delays(sc scenario.Scenario) (list []change) {
 	most, took := longest(sc.Network.Request, sc.Network.Reply)
+	late := scenario.Span(max(sc.Network.Request.SlowBy, sc.Network.Reply.SlowBy))
 	for i, d := range []struct {
 		text    string
 		perfect func(*network.Path)
 	}{
 		{"messages got lost", func(p *network.Path) { p.LossPPM, p.LossFor = 0, 0 }},
-		{"some messages were late", func(p *network.Path) { p.SlowPPM, p.SlowBy, p.SlowFor = 0, 0, 0 }},
+		{"some messages were up to " + late + " late", func(p *network.Path) { p.SlowPPM, p.SlowBy, p.SlowFor = 0, 0, 0 }},
 		{"messages took " + took, func(p *network.Path) { p.Delay = network.Delay{} }},
 	} {
 		c := change{text: d.text, usual: i == 2 && most <= usual, make: func(sc *scenario.Scenario) {
