@@ -17,14 +17,16 @@ import (
 // A call is one broadcast. It lives until every node has replied, which may be long after
 // its caller has left.
 type call struct {
-	transport *transport
-	ctx       context.Context
-	req       Request
-	news      chan struct{} // wakes the caller when the replies may be enough
-	timeout   time.Duration
-	options   broadcast.Options
-	began     time.Duration
-	excuses   int // how often a silence was put down to this process
+	transport  *transport
+	ctx        context.Context
+	req        Request
+	news       chan struct{} // wakes the caller when the replies may be enough
+	timeout    time.Duration
+	options    broadcast.Options
+	began      time.Duration
+	excuses    int             // how often a silence was put down to this process
+	overdue    bool            // it has had overtime
+	callerDone <-chan struct{} // ends an overtime that is longer than the node timeout
 
 	mu       sync.Mutex // guards the rest
 	replies  []Reply    // in the order of arrival
@@ -37,6 +39,10 @@ type call struct {
 
 // maxExcuses is how many node timeouts a starved process adds before it believes in an outage.
 const maxExcuses = 4
+
+// overtimeSpacing spreads the timers of calls in overtime, so that together they fire 10,000 times a second
+// at most. Otherwise 100,000 releases at once would leave no processor time to send them.
+const overtimeSpacing = 100 * time.Microsecond
 
 // Options implements ownReceiver.
 func (c *call) Options() *broadcast.Options { return &c.options }
@@ -79,17 +85,36 @@ func (c *call) run(yield func(Reply) bool) {
 			c.giveUp(heard, over, yield)
 			return
 		}
-		select {
-		case <-c.news:
-		case <-c.ctx.Done():
-			over = context.Cause(c.ctx)
-		case <-timer.Chan():
-			var more time.Duration
-			if more, over = c.overtime(); over == nil {
-				timer.Reset(more)
-			}
+		over = c.wait(timer)
+	}
+}
+
+// wait waits until there may be news. It returns an error if the caller must give up.
+func (c *call) wait(timer clockwork.Timer) error {
+	select {
+	case <-c.news:
+		return nil
+	case <-c.ctx.Done():
+		return context.Cause(c.ctx)
+	case <-c.callerDone:
+	case <-timer.Chan():
+	}
+	more, err := c.overtime()
+	if err != nil {
+		return err
+	}
+	if !c.overdue {
+		c.overdue = true
+		c.transport.overdue.Add(1)
+	}
+	if crowd := c.transport.overdue.Load(); crowd > batchMax {
+		more = max(more, time.Duration(crowd)*overtimeSpacing)
+		if c.options.Caller != nil {
+			c.callerDone = c.options.Caller.Done()
 		}
 	}
+	timer.Reset(more)
+	return nil
 }
 
 // overtime returns how much longer to wait after the timer has fired, or else why not.
@@ -182,6 +207,9 @@ func (c *call) Receive(r Reply) {
 // leave reports the failures among the replies that the caller has not read. It has read the
 // first ones, and reads no more.
 func (c *call) leave(read int) {
+	if c.overdue {
+		c.transport.overdue.Add(-1)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.left = true

@@ -79,6 +79,9 @@ func (r *route) assign(req *Request) *worker {
 
 // assigned returns the worker that has req. After the reply it may return any.
 func (r *route) assigned(req *Request) *worker {
+	if r.cluster == nil {
+		return r.main
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if p, ok := r.pins[req.holding()]; ok {

@@ -30,7 +30,13 @@ type transport struct {
 	routes []*route
 	missed func(context.Context, *Request, Reply) // see reporting
 
-	interrupted, closed *atomic.Bool // shared with the copies that reporting makes
+	*transportState
+}
+
+// transportState is shared with the copies that reporting makes.
+type transportState struct {
+	interrupted, closed atomic.Bool
+	overdue             atomic.Int64 // calls in overtime
 }
 
 // NewTransport returns the production transport over at most 64 nodes. It sends all
@@ -45,7 +51,7 @@ func NewTransport(nodes []Node, c clockwork.Clock) Transport {
 }
 
 func newTransport(nodes []Node, c clockwork.Clock) *transport {
-	t := &transport{clock: c, origin: c.Now(), interrupted: new(atomic.Bool), closed: new(atomic.Bool)}
+	t := &transport{clock: c, origin: c.Now(), transportState: new(transportState)}
 	for i, n := range nodes {
 		t.routes = append(t.routes, newRoute(t, i, n))
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"driftlock/clock"
@@ -23,16 +24,19 @@ const shortestProbe = 100 * time.Millisecond
 type worker struct {
 	route *route
 
-	mu       sync.Mutex // guards the rest; not held while the node works
-	lane     Lane
-	sender   *sender
-	busy     bool            // the sender runs
-	progress time.Duration   // when it started, or last ended a batch
-	batches  uint64          // how many have ended
-	probing  bool            // a probe is in flight
-	dialErr  error           // why the last probe could not connect; nil once the node has answered
-	idle     chan struct{}   // made by drain, and closed when nothing is in flight any more
-	retry    clockwork.Timer // starts the worker again for the releases that the lane owes
+	// progress is when the sender started or last ended a batch. Thousands of callers read it, and
+	// the sender must not queue for mu behind them.
+	progress atomic.Int64
+
+	mu      sync.Mutex // guards the rest; not held while the node works
+	lane    Lane
+	sender  *sender
+	busy    bool            // the sender runs
+	batches uint64          // how many have ended
+	probing bool            // a probe is in flight
+	dialErr error           // why the last probe could not connect; nil once the node has answered
+	idle    chan struct{}   // made by drain, and closed when nothing is in flight any more
+	retry   clockwork.Timer // starts the worker again for the releases that the lane owes
 }
 
 // A sender is the state of the goroutine that calls the node. A worker replaces one that is stuck on a
@@ -72,7 +76,8 @@ func (w *worker) startSender(now time.Duration) {
 		w.sender.ctx, w.sender.abandon = context.WithCancel(context.Background())
 	}
 	s := w.sender
-	w.busy, w.progress = true, now
+	w.busy = true
+	w.progress.Store(int64(now))
 	clock.Go(w.route.transport.clock, func() {
 		for reqs := w.next(s); reqs != nil; reqs = w.next(s) {
 			w.send(s, reqs)
@@ -105,9 +110,10 @@ func (w *worker) next(s *sender) []*Request {
 		return nil
 	}
 	if len(s.replies) > 0 {
-		w.progress = t.now()
+		now := t.now()
+		w.progress.Store(int64(now))
 		w.batches++
-		w.lane.Settle(w.progress, s.replies)
+		w.lane.Settle(now, s.replies)
 		s.replies = s.replies[:0]
 		if !w.lane.unanswered {
 			w.dialErr = nil
@@ -157,10 +163,16 @@ func (w *worker) rest() {
 
 // silence returns how long the node has not answered, for a caller whose timer has fired.
 func (w *worker) silence(now, timeout time.Duration) time.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.probeIfSilent(now, timeout)
-	return max(0, now-w.progress)
+	if w.silentFor(now) >= timeout {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.probeIfSilent(now, timeout)
+	}
+	return w.silentFor(now)
+}
+
+func (w *worker) silentFor(now time.Duration) time.Duration {
+	return max(0, now-time.Duration(w.progress.Load()))
 }
 
 // noAnswer returns ErrNoAnswer, with the reason if a probe has found one.
@@ -175,7 +187,7 @@ func (w *worker) noAnswer() error {
 
 // probeIfSilent starts a probe if Redis has not answered for timeout. The caller holds mu.
 func (w *worker) probeIfSilent(now, timeout time.Duration) {
-	silent := len(w.lane.batch) > 0 && now-w.progress >= timeout
+	silent := len(w.lane.batch) > 0 && w.silentFor(now) >= timeout
 	if silent && w.route.cluster != nil {
 		w.route.cluster.reload() // a replica may have taken over
 	}
