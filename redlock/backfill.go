@@ -2,7 +2,7 @@ package redlock
 
 // A contended lock is often granted by a bare quorum, because a competitor had the other nodes for a
 // moment. One failure would then cost the lock. So its watch takes those nodes afterwards.
-// docs/lock-design.md has the argument for these rules:
+// docs/design.md has the argument for these rules:
 //
 //  1. A backfill never moves the deadline.
 //  2. It goes only to nodes that have refused the key, and were never seen with it.

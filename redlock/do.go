@@ -20,7 +20,9 @@ import (
 //
 // A release that too few nodes confirm is no error: the work is done, and a caller that tries
 // again on any error would do it twice. Observers see it (Released).
-func Do(ctx context.Context, l Locker, key string, ttl time.Duration, fn func(ctx context.Context, token Token) error) error {
+func Do(
+	ctx context.Context, l Locker, key string, ttl time.Duration, fn func(ctx context.Context, token Token) error,
+) error {
 	if l == nil || fn == nil {
 		return badArgument("the locker or function is nil")
 	}
@@ -32,7 +34,9 @@ func Do(ctx context.Context, l Locker, key string, ttl time.Duration, fn func(ct
 }
 
 // whileHeld runs fn while it keeps token alive, and then releases it.
-func whileHeld(ctx context.Context, l Locker, key string, ttl time.Duration, token Token, fn func(context.Context, Token) error) (err error) {
+func whileHeld(
+	ctx context.Context, l Locker, key string, ttl time.Duration, token Token, fn func(context.Context, Token) error,
+) (err error) {
 	w := newWatch(ctx, l, key, token, ttl, true)
 	defer func() {
 		w.stop()

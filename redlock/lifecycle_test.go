@@ -14,7 +14,9 @@ import (
 
 func TestCloseEndsEveryWait(t *testing.T) {
 	t.Parallel()
-	for name, fault := range map[string]func(*fakeNode){"in line": taken, "in an outage": down, "in flight": slow(farAway)} {
+	for name, fault := range map[string]func(*fakeNode){
+		"in line": taken, "in an outage": down, "in flight": slow(farAway),
+	} {
 		inBubble(t, func(t *testing.T) {
 			l, nodes := newLock(t, 3, redlock.WithRetry(redlock.Between(time.Hour, time.Hour)))
 			nodes.set(fault)
@@ -91,7 +93,9 @@ func (n *lateNode) Do(reqs []*redlock.Request, replies []redlock.Reply) {
 
 func TestLateSetIsRemoved(t *testing.T) {
 	t.Parallel()
-	for late, wantKeys := range map[time.Duration]int{ms: 0, 3 * time.Second: 0, 110 * time.Second: 0, 3 * time.Minute: 1} {
+	for late, wantKeys := range map[time.Duration]int{
+		ms: 0, 3 * time.Second: 0, 110 * time.Second: 0, 3 * time.Minute: 1,
+	} {
 		inBubble(t, func(t *testing.T) {
 			_, nodes := newLock(t, 1)
 			l, _ := redlock.New([]redlock.Node{&lateNode{nodes[0], late}})
@@ -131,7 +135,9 @@ func TestClockworkContext(t *testing.T) {
 func TestRenewInterval(t *testing.T) {
 	t.Parallel()
 	const halfOfValidity = 14_849 * ms
-	for interval, want := range map[time.Duration]time.Duration{5 * time.Second: 5 * time.Second, time.Minute: halfOfValidity} {
+	for interval, want := range map[time.Duration]time.Duration{
+		5 * time.Second: 5 * time.Second, time.Minute: halfOfValidity,
+	} {
 		inBubble(t, func(t *testing.T) {
 			l, nodes := newLock(t, 1, redlock.WithRenewInterval(interval))
 			redlock.Watch(t.Context(), l, "k", acquire(t, l, 30*time.Second), 30*time.Second)

@@ -54,19 +54,21 @@ func TestOverloadCostsNoLock(t *testing.T) {
 	})
 }
 
-// TestWorkInFlightIsLimited: renewals that are due together don't get a goroutine each.
+// TestWorkInFlightIsLimited: renewals that are due together don't get a goroutine each, and no attempt
+// starts while they wait, even though the lane is empty.
 func TestWorkInFlightIsLimited(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
-		l, nodes := newLock(t, 1)
+		l, _ := newLock(t, 1)
 		counted := &countingLocker{Locker: l}
 		crowd(1000, func(key string) {
 			token, _ := l.Acquire(t.Context(), key, 30*time.Second)
 			redlock.Watch(t.Context(), counted, key, token, 30*time.Second)
 		})
-		nodes.set(slow(farAway))
 		time.Sleep(10*time.Second + ms)
 		atOnce := counted.extends.Load()
+		_, err := l.TryAcquire(t.Context(), "new", time.Second)
+		wantError(t, err, redlock.ErrOverloaded)
 		time.Sleep(5 * time.Second)
 		if all := counted.extends.Load(); atOnce != 512 || all != 1000 {
 			t.Errorf("%d renewals began at once and %d in all, want 512 and 1000", atOnce, all)
@@ -81,6 +83,7 @@ type countingLocker struct {
 
 func (l *countingLocker) TryExtend(ctx context.Context, key string, token redlock.Token, ttl time.Duration) error {
 	l.extends.Add(1)
+	time.Sleep(time.Second) // as if it waited for a processor
 	return l.Locker.TryExtend(ctx, key, token, ttl)
 }
 
@@ -162,7 +165,7 @@ func TestOverloadRespectsContext(t *testing.T) {
 			}
 		})
 		if took := time.Since(began); took > 600*ms || delayed.Load() > 128 {
-			t.Errorf("%d calls returned late, the last after %v; only one batch had keys to release", delayed.Load(), took)
+			t.Errorf("%d calls returned late, the last after %v; only one batch was sent", delayed.Load(), took)
 		}
 		time.Sleep(time.Second)
 		if n := nodes.holding(); n > 0 {
@@ -208,7 +211,9 @@ func TestBacklogPriorities(t *testing.T) {
 	fillLane(&l, 200, redlock.OpRelease)
 	l.Push(0, &redlock.Request{Op: redlock.OpExtend, Owner: "short TTL", TTL: time.Second}, time.Second, nil)
 	sent := drainLane(&l)
-	for i, want := range map[int]string{0: "short TTL", 1: "extend 0", 201: "release 0", 401: "acquire 0", 600: "acquire 199"} {
+	for i, want := range map[int]string{
+		0: "short TTL", 1: "extend 0", 201: "release 0", 401: "acquire 0", 600: "acquire 199",
+	} {
 		if sent[i].Owner != want {
 			t.Errorf("request %d is of %q, want %q", i, sent[i].Owner, want)
 		}

@@ -103,7 +103,9 @@ var patient = redlock.WithNodeTimeout(20 * time.Second)
 
 func TestACL(t *testing.T) {
 	t.Parallel()
-	for kind, more := range map[servers.Kind]string{servers.Redis: "", servers.NewerValkey: "", servers.OlderRedis: " +pttl"} {
+	for kind, more := range map[servers.Kind]string{
+		servers.Redis: "", servers.NewerValkey: "", servers.OlderRedis: " +pttl",
+	} {
 		t.Run(string(kind), func(t *testing.T) {
 			s := servers.New(t, kind)
 			lock := func(db int, option redlock.Option) error {
@@ -189,5 +191,7 @@ func TestRunIDCheck(t *testing.T) {
 		t.Errorf("one server under two names: %v", err)
 	}
 	wantError(t, all[0].Run())
-	eventually(t, "the server that was down is asked again", func() bool { return lockOnce(t.Context(), l, "k") == nil })
+	eventually(t, "the server that was down is asked again", func() bool {
+		return lockOnce(t.Context(), l, "k") == nil
+	})
 }

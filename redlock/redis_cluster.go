@@ -34,6 +34,22 @@ type topology struct {
 	next  time.Time       // no reload starts earlier
 }
 
+// shards returns nil unless the node is a cluster.
+func (n *redisNode) shards() shardMap {
+	if n.cluster == nil {
+		return nil
+	}
+	return n.cluster
+}
+
+// shardOf returns the address of the primary for key, or "" if that is not known.
+func (t *topology) shardOf(key string) (addr string) {
+	if primary := t.primary(key); primary != nil {
+		return primary.Options().Addr
+	}
+	return ""
+}
+
 // primary returns the client for the shard of key, or nil if that is not known. It does not block.
 func (t *topology) primary(key string) *redis.Client {
 	if !t.loaded.Load() {

@@ -73,10 +73,14 @@ func TestClusterShardFails(t *testing.T) {
 			works(l, "app:untagged")
 			token, err := l.Acquire(ctx, "app:{b}held", longTTL)
 			wantError(t, err)
-			eventually(t, "the replica has the key", func() bool { return len(admins[3].Keys(ctx, "*held").Val()) == 1 })
+			eventually(t, "the replica has the key", func() bool {
+				return len(admins[3].Keys(ctx, "*held").Val()) == 1
+			})
 
 			wantError(t, all[0].Signal(signal))
-			eventually(t, "the shard fails", func() bool { return l.TryExtend(ctx, "app:{b}held", token, longTTL) != nil })
+			eventually(t, "the shard fails", func() bool {
+				return l.TryExtend(ctx, "app:{b}held", token, longTTL) != nil
+			})
 			for _, l := range []redlock.Locker{l, newLock()} { // the second has no map of the slots yet
 				works(l, "app:{a}")
 				works(l, "app:{c}")

@@ -3,8 +3,10 @@
 package redlock
 
 import (
+	"context"
 	"slices"
 	"sync"
+	"time"
 )
 
 // A route leads to one node. It has one worker, and for a Redis Cluster one more for each shard, so
@@ -13,8 +15,8 @@ type route struct {
 	transport *transport
 	index     int
 	node      Node
-	redis     *redisNode // node, if it is one
-	cluster   *topology  // nil unless node is a Redis Cluster
+	redis     redisServer // node, if it is one
+	cluster   shardMap    // nil unless node is a Redis Cluster
 	runID     *runIDCheck
 	main      *worker // in a cluster: for keys whose shard is not known
 
@@ -22,6 +24,20 @@ type route struct {
 	all    []*worker
 	shards map[string]*worker // by the address of the primary
 	pins   map[holding]pin
+}
+
+// redisServer is a *redisNode, and shardMap its *topology. If the transport named those types, every
+// program with a lock would link all of go-redis, also the simulator in the browser.
+type redisServer interface {
+	do(ctx context.Context, reqs []*Request, replies []Reply)
+	probe(key string, timeout time.Duration) (alive bool, dialErr error)
+	shards() shardMap
+}
+
+type shardMap interface {
+	shardOf(key string) (addr string)
+	awaitFirstLoad(ctx context.Context, timeout time.Duration)
+	reload()
 }
 
 // A pin keeps an owner with one worker while it has requests there. Otherwise a release could overtake
@@ -33,8 +49,8 @@ type pin struct {
 
 func newRoute(t *transport, index int, node Node) *route {
 	r := &route{transport: t, index: index, node: node}
-	if n, ok := node.(*redisNode); ok && !t.simulated() { // probes and reloads take goroutines and real time
-		r.redis, r.cluster = n, n.cluster
+	if n, ok := node.(redisServer); ok && !t.simulated() { // probes and reloads take goroutines and real time
+		r.redis, r.cluster = n, n.shards()
 	}
 	r.main = r.newWorker()
 	return r
@@ -57,16 +73,15 @@ func (r *route) assign(req *Request) *worker {
 	if r.cluster == nil {
 		return r.main
 	}
-	primary := r.cluster.primary(req.Key)
+	addr := r.cluster.shardOf(req.Key)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := r.pins[req.holding()]
 	switch {
 	case p.requests > 0:
-	case primary == nil:
+	case addr == "": // the shard is not known
 		p.worker = r.main
 	default:
-		addr := primary.Options().Addr
 		if r.shards[addr] == nil {
 			put(&r.shards, addr, r.newWorker())
 		}

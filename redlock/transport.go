@@ -126,11 +126,8 @@ func (t *transport) BroadcastWith(
 // shardsOf names the shards that have key. It is "" if no node is a cluster.
 func (t *transport) shardsOf(key string) (shards string) {
 	for _, r := range t.routes {
-		if r.cluster == nil {
-			continue
-		}
-		if primary := r.cluster.primary(key); primary != nil {
-			shards += primary.Options().Addr
+		if r.cluster != nil {
+			shards += r.cluster.shardOf(key)
 		}
 	}
 	return shards
