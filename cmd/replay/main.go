@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"driftlock/internal/cli"
 	"driftlock/internal/job"
@@ -120,6 +121,14 @@ func inModule() bool {
 	return false
 }
 
+// unlessClosed drops the error of a closed pipe, which would hide the exit status of a result.
+func unlessClosed(err error) error {
+	if errors.Is(err, syscall.EPIPE) {
+		return nil
+	}
+	return err
+}
+
 // prose returns where text for people goes: out of the way of JSON, if that was asked for.
 func prose(cmd *cobra.Command) io.Writer {
 	if json, _ := cmd.Flags().GetBool("json"); json {
@@ -129,9 +138,10 @@ func prose(cmd *cobra.Command) io.Writer {
 }
 
 // untilInterrupted returns a context that the first Ctrl-C ends, so that a command can
-// print what it has. The second one ends the program.
+// print what it has. Another one ends the program, but only after a second: timeout(1) sends
+// its signal twice, to the process and to its group.
 func untilInterrupted(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop)
+	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, stop) })
 	return ctx, stop
 }

@@ -65,7 +65,7 @@ func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
 			err = printFinding(w, finding, record.Plan.RunArgs(finding.Seed))
 		}
 	}
-	if err != nil {
+	if unlessClosed(err) != nil {
 		return err
 	}
 	fmt.Fprintln(w, result)

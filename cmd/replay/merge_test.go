@@ -2,9 +2,11 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -22,6 +24,10 @@ var shardedJobs = []struct {
 	{"sweep", "tune --factor 0,0.01 --loss 0,10% --runs 8", "--out", 0, []string{"/sweep.json", "/index.html"}},
 }
 
+type closedPipe struct{}
+
+func (closedPipe) Write([]byte) (int, error) { return 0, syscall.EPIPE }
+
 func TestMerge(t *testing.T) {
 	for _, j := range shardedJobs {
 		t.Run(j.name, func(t *testing.T) {
@@ -30,6 +36,9 @@ func TestMerge(t *testing.T) {
 			expect(t, shard(1), j.status, "only shard 1/3")
 			expect(t, shard(3), j.status)
 			expect(t, "merge 1.jsonl 3.jsonl", 4, "shard 2/3 is missing")
+			if status := execute([]string{"merge", "1.jsonl"}, closedPipe{}, io.Discard); status != 4 {
+				t.Errorf("with a closed pipe, missing shards give status %d", status)
+			}
 			expect(t, shard(2)+" --for 1ns", 4, "Out of time", "Resume:")
 			expect(t, "merge 1.jsonl 2.jsonl 3.jsonl", 4, "shard 2/3 did not finish")
 			expect(t, shard(2), j.status)
@@ -46,11 +55,12 @@ func TestMerge(t *testing.T) {
 			expect(t, "merge 1.jsonl 1.jsonl", 2, "both shard 1/3")
 			expect(t, j.line+" --records 1.jsonl", 2, "another job")
 			record := contentOf(t, "2.jsonl")
+			otherPlan := strings.NewReplacer(`"first":5`, `"first":6`, `"runs":8`, `"runs":9`)
 			for want, text := range map[string]string{
 				"cannot be read":    record[:len(record)/2],
 				"is not the record": "",
 				"for one version":   strings.Replace(record, job.Build(), "v0.0.1", 1),
-				"different jobs":    strings.NewReplacer(`"first":5`, `"first":6`, `"runs":8`, `"runs":9`).Replace(record),
+				"different jobs":    otherPlan.Replace(record),
 			} {
 				create(t, "2.jsonl", text)
 				expect(t, "merge 1.jsonl 2.jsonl 3.jsonl", 2, want)

@@ -44,7 +44,8 @@ func TestPageHasTheWholeCommand(t *testing.T) {
 	const file = "my run;echo x.json"
 	create(t, file, expect(t, "run g4-slew --print", 0))
 	var out bytes.Buffer
-	if status := execute([]string{"run", file, "--set", "lock.factor=0.1", "-html", "a.html"}, &out, &out); status != 0 {
+	args := []string{"run", file, "--set", "lock.factor=0.1", "-html", "a.html"}
+	if status := execute(args, &out, &out); status != 0 {
 		t.Fatal(&out)
 	}
 	page := html.UnescapeString(contentOf(t, "a.html"))

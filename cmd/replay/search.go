@@ -135,7 +135,7 @@ func (s *searcher) run() error {
 	if s.plan.Seeds == 0 {
 		s.record.Finished = err == nil && outOfTime(ctx)
 	}
-	if err := errors.Join(err, s.record.Save(s.records)); err != nil {
+	if err := errors.Join(unlessClosed(err), s.record.Save(s.records)); err != nil {
 		return err
 	}
 	if !enough || s.stop > 1 || s.plan.Bugs {

@@ -100,7 +100,8 @@ func questionFlags(fl *pflag.FlagSet, q *tune.Question) {
 
 func clockFlags(fl *pflag.FlagSet, q *tune.Question) {
 	cli.Duration(fl, &q.Error, "clock-error", sweep.DefaultClockError, "the largest error that any clock ever has")
-	fl.Var((*clockKind)(&q.Clock), "clock", "what corrects the clocks, if you know: "+strings.Join(tune.ClockNames(), ", "))
+	fl.Var((*clockKind)(&q.Clock), "clock",
+		"what corrects the clocks, if you know: "+strings.Join(tune.ClockNames(), ", "))
 }
 
 func (t *tuner) run() error {

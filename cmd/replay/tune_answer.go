@@ -18,7 +18,7 @@ func (t *tuner) withBuffer(a tune.Answer) tune.Answer {
 	if needed := tune.Factor(setting.Needed()); buffer < time.Millisecond && needed > a.Factor {
 		const step = 1_000_000 // 0.001
 		a.Factor = (needed + step - 1) / step * step
-		fmt.Fprintf(prose(t.cmd), "Note: With a buffer of %v, the factor must also cover the rounding of Redis.\n", buffer)
+		fmt.Fprintf(prose(t.cmd), "Note: With a buffer of %v, the factor must also cover Redis' rounding.\n", buffer)
 	}
 	a.Usable = redlock.Trust(a.TTL, int64(a.Factor), buffer)
 	return a

@@ -156,5 +156,5 @@ func (f *resultFlags) printGrid(cmd *cobra.Command, g *grid.Grid) error {
 			*grid.Grid
 		}{f.answer, g})
 	}
-	return errors.Join(unsaved, err)
+	return errors.Join(unsaved, unlessClosed(err))
 }

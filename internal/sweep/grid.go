@@ -12,7 +12,9 @@ import (
 func (s *Sweep) Grid(result *Result, complete bool) *grid.Grid {
 	g := &grid.Grid{Command: s.Program, Seed: s.Seed, Complete: complete, Fixed: s.fixed()}
 	if s.Program == "" {
-		g.Command = s.Command()
+		made := s.Plan // a time budget does not repeat, but its number of runs does
+		made.Runs = cmp.Or(s.Runs, result.Done/uint64(s.Cells()), 1)
+		g.Command = made.Command()
 	}
 	varied := slices.DeleteFunc(slices.Clone(s.Axes), func(a Axis) bool { return len(a.Values) == 1 })
 	for _, axis := range varied {

@@ -63,7 +63,7 @@ var Parameters = []Parameter{
 	{Drift, "drift", share, 0, maxDrift, "10ppm..10%", 9},
 	{TTL, "ttl", duration, int64(time.Millisecond), hour, "100ms..100s", 7},
 	{Delay, "delay", duration, 0, hour, "100us..1s", 9},
-	{Loss, "loss", share, 0, billion, "0..0.4", 9},
+	{Loss, "loss", share, 0, billion - 1, "0..0.4", 9},
 	{Pause, "pause", duration, 0, hour, "100ms..100s", 7},
 	{Nodes, "nodes", count, 1, scenario.MaxMachines, "1..9:5", 0},
 	{Down, "down", count, 0, scenario.MaxMachines, "0..2", 0},

@@ -55,7 +55,7 @@ func TTLs(values ...time.Duration) Dimension { return integers(sweep.TTL, values
 // Latencies is the axis "delay": the mean one-way latency. The default is 500µs.
 func Latencies(values ...time.Duration) Dimension { return integers(sweep.Delay, values) }
 
-// Losses is the axis "loss": the share of messages that are lost, from 0 (the default) to 1.
+// Losses is the axis "loss": the share of messages that are lost, such as 0.01. The default is 0.
 func Losses(values ...float64) Dimension { return shares(sweep.Loss, values) }
 
 // Pauses is the axis "pause": each client stops once for so long, at a random time. The default is 0.

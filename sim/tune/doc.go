@@ -10,10 +10,10 @@
 // An [Experiment] runs the lock, or your workload, with every combination of some settings, as
 // "replay tune --sweep" does. This one has an axis of its own, the length of the work:
 //
-//	work := tune.Vary("work", 9500*time.Millisecond, 10*time.Second)
+//	work := tune.Vary("work", 5*time.Second, 9600*time.Millisecond, 10*time.Second)
 //	result, err := tune.Experiment{
 //		Axes: []tune.Dimension{
-//			tune.Factors(0.001, 0.01, 0.05), work,
+//			tune.Factors(0.001, 0.01, 0.02, 0.05), work,
 //			tune.TTLs(10 * time.Second), tune.Drifts(10_000 * clock.PPM), // one value: fixed
 //		},
 //		Workload: func(p *sim.Process, s tune.Setting) {
