@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"os"
 	"strings"
 
@@ -58,12 +57,6 @@ func (f *subjectFlags) load(cmd *cobra.Command, args []string) (subject.Subject,
 		set = []string{"lock.kind=flawed", `lock.flaws=["` + strings.ReplaceAll(lock, ",", `","`) + `"]`}
 	}
 	return subject.Load(args[0], cmd.InOrStdin(), append(set, f.set...)...)
-}
-
-// load reads the scenario that an argument names.
-func load(name string, stdin io.Reader) (sim.Scenario, error) {
-	s, err := subject.Load(name, stdin)
-	return s.Scenario, err
 }
 
 // printPanics prints where the code of a client panicked.

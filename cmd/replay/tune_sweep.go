@@ -43,7 +43,7 @@ func (t *tuner) sweep() error {
 		record.Finished = outOfTime(ctx) && result.Done >= uint64(s.Cells())
 	}
 	if !record.Finished && t.records == "" {
-		t.records = filepath.Join(t.out, t.recordName(t.plan))
+		t.records = unusedRecord(filepath.Join(t.out, t.recordName(t.plan)))
 	}
 	g := s.Grid(result, record.Finished && t.shard == job.Whole)
 	if err := errors.Join(record.Save(t.records), t.printGrid(t.cmd, g)); err != nil {
@@ -62,6 +62,15 @@ func (t *tuner) sweep() error {
 		return errBroke
 	}
 	return statusOf(g.Cells)
+}
+
+// unusedRecord returns name, with a number if an earlier attempt has left its record there.
+func unusedRecord(name string) string {
+	file := name
+	for n := 2; job.KindOf(file) != ""; n++ {
+		file = fmt.Sprintf("%s.%d.jsonl", strings.TrimSuffix(name, ".jsonl"), n)
+	}
+	return file
 }
 
 // prepareSweep finds mistakes before any time is spent, and opens the record.

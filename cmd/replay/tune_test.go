@@ -79,3 +79,15 @@ func TestSweepFlags(t *testing.T) {
 		expect(t, "tune --runs 2 "+c.flags, c.status, c.want)
 	}
 }
+
+func TestStoppedSweepResumes(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const line = "tune --nodes 1,3 --runs 3"
+	resume := printed(t, expect(t, line+" --for 1ns", 4), "Resume:")
+	if again := printed(t, expect(t, line+" --for 1ns", 4), "Resume:"); again == resume {
+		t.Error("the second attempt has replaced the record of the first")
+	}
+	if out := expect(t, resume+" --for 1h", 0); !strings.HasPrefix(out, expect(t, line, 0)) {
+		t.Errorf("the resumed sweep differs:\n%s", out)
+	}
+}
