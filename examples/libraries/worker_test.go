@@ -1,24 +1,18 @@
 package libraries
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
 	"driftlock/clock"
+	"driftlock/examples/libraries/internal/suite"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
 )
 
-func TestMain(m *testing.M) {
-	if !simtest.OnMachines() {
-		fmt.Println(`skipped: these tests need "go tool replay test"`)
-		return
-	}
-	m.Run()
-}
+func TestMain(m *testing.M) { suite.Main(m) }
 
 func TestWorker(t *testing.T) {
 	simtest.RequireMachines(t)

@@ -22,11 +22,18 @@ type Process interface {
 	Panicked(value any)
 }
 
-// Go starts f on the machine. The caller must be on none.
-func (m *Machine) Go(p Process, f func()) {
+// Go starts f on the machine. The caller must drive the scheduler.
+func (m *Machine) Go(p Process, f func()) { m.Visit(p, func() { go f() }) }
+
+// Visit calls f, which must not block, so that the goroutines that it starts are on the machine. The caller
+// must drive the scheduler.
+func (m *Machine) Visit(p Process, f func()) {
+	s := m.scheduler
+	s.visiting.Store(true)
 	m.Join(p)
-	go f()
-	m.scheduler.kernel.Join(nil, nil)
+	f()
+	s.kernel.Join(nil, nil)
+	s.visiting.Store(false)
 }
 
 // Join moves the caller to the machine, along with the goroutines and timers that it starts from now on.
@@ -54,7 +61,10 @@ const maxPolls = 5_000_000
 
 // Polls is called now and then while a goroutine does so. It stands in for preemption.
 func (h *host) Polls(inARow int, holdsMutex bool) {
-	if inARow >= maxPolls {
+	if h.machine.scheduler.visiting.Load() {
+		return
+	}
+	if inARow >= maxPolls || h.machine.unjudged.Load() && !holdsMutex {
 		h.stop(ErrStandstill, fmt.Sprintf("%s polled %d times without blocking; let the loop sleep",
 			h.machine.Name, maxPolls))
 	}
@@ -64,7 +74,9 @@ func (h *host) Polls(inARow int, holdsMutex bool) {
 }
 
 func (h *host) stop(kind error, what string) {
-	h.machine.scheduler.fail(kind, what, string(debug.Stack()))
+	if !h.machine.unjudged.Load() {
+		h.machine.scheduler.fail(kind, what, string(debug.Stack()))
+	}
 	runtime.Goexit()
 }
 

@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
@@ -35,6 +36,8 @@ type Machine struct {
 	runnable  []goroutine // by rank, so that the order in which they woke does not matter
 	clocksAt  int64       // when the kernel's clocks were set
 
+	unjudged atomic.Bool
+
 	timerMono, timerAt int64 // the kernel's next timer, and its true time
 }
 
@@ -42,6 +45,9 @@ type goroutine struct {
 	handle   uintptr
 	rank, id uint64
 }
+
+// Unwind says that the machine runs only so that its goroutines end. Nothing that they do sets Err.
+func (m *Machine) Unwind() { m.unjudged.Store(true) }
 
 func (m *Machine) add(g goroutine) {
 	i, _ := slices.BinarySearchFunc(m.runnable, g, func(a, b goroutine) int { return cmp.Compare(a.rank, b.rank) })

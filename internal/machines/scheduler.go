@@ -20,6 +20,7 @@ type Scheduler struct {
 	ready    []*Machine // scratch space of Step
 	steps    int        // at this instant
 	now      atomic.Int64
+	visiting atomic.Bool // the goroutine that drives it is on a machine for a moment
 	err      atomic.Pointer[error]
 
 	checkMutex func(waiter, holder int, id uint64) // s.contended, allocated once
@@ -105,7 +106,7 @@ func (s *Scheduler) Step() bool {
 	if s.steps++; s.steps > maxSteps {
 		// The goroutine stays parked for good, which ends its loop. The others get some steps to finish.
 		s.steps -= maxSteps / 100
-		if s.Err() == nil {
+		if s.Err() == nil && !m.unjudged.Load() {
 			what := fmt.Sprintf("goroutines woke each other %d times; let the loop on %s sleep", maxSteps, m.Name)
 			s.fail(ErrStandstill, what, stacks(g.id))
 		}

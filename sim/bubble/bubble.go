@@ -57,6 +57,7 @@ type driver struct {
 	transports []redlock.Transport // of each client
 	conns      *connections
 	fleet      *fleet // nil under "go test"
+	onStep     func()
 
 	alarm   *time.Timer   // ends the sleep of the driver
 	wakeup  chan struct{} // ends it earlier; has room for one
@@ -81,7 +82,7 @@ func (d *driver) Run(loop, cleanUp func()) (err error) {
 	defer func() {
 		left := recover() != nil
 		if d.fleet != nil {
-			err = d.fleetError(left)
+			err = d.fleetError()
 		} else if left {
 			stacks := world.Stacks(func(head, _ string) bool { return strings.Contains(head, "synctest bubble") })
 			err = leftError(strings.Join(stacks, "\n\n"))

@@ -26,7 +26,12 @@ func run(t *testing.T, code sim.Workload, faults ...scenario.Fault) (*sim.Histor
 // TestLeft: the error shows the goroutine that does not end.
 func TestLeft(t *testing.T) {
 	for _, code := range []sim.Workload{
-		func(p *sim.Process) { go func() { <-make(chan int) }() },
+		func(p *sim.Process) {
+			go func() { <-make(chan int) }()
+			if simtest.OnMachines() { // there only a process must end
+				select {}
+			}
+		},
 		func(p *sim.Process) {
 			for { // the end of the run does not end it
 				p.Sleep(time.Second)

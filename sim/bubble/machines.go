@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"runtime/debug"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"driftlock/internal/machines"
@@ -21,7 +22,8 @@ type fleet struct {
 	clients  []*machines.Machine
 	cleaners []*machines.Machine // run the functions given to Cleanup, also for a client that has crashed
 	unwinds  bool                // the run is over, and even crashed machines run, so that their goroutines end
-	abort    error               // why the run ended early
+	working  []atomic.Int64      // processes of each client that have not returned
+	cleaning atomic.Bool         // the functions given to Cleanup have not returned
 }
 
 // newFleet returns nil in an ordinary build.
@@ -40,7 +42,24 @@ func (d *driver) newFleet() *fleet {
 			NextRun: func(now int64) int64 { return d.nextRun(c, now) },
 		}))
 	}
+	f.working = make([]atomic.Int64, len(f.clients))
 	return f
+}
+
+// counted returns the code of a process, which counts as working until it ends.
+func (f *fleet) counted(c *cluster.Client, run func()) func() {
+	return func() {
+		f.working[c.ID].Add(1)
+		defer f.working[c.ID].Add(-1)
+		run()
+	}
+}
+
+// awaitProcesses gives the processes a minute to shut down, before Cleanup closes what they use.
+func (d *driver) awaitProcesses() {
+	end := queue.Event{At: d.Now() + int64(time.Minute)}
+	for !d.returned() && !d.Until(end) {
+	}
 }
 
 // stepsPerTurn is how many steps count as one turn of the world's loop. So in a loop without events the
@@ -70,6 +89,7 @@ func (d *driver) stepMachines(now int64, next queue.Event) bool {
 		return true
 	}
 	if d.fleet.Step() {
+		d.onStep()
 		d.settle()
 		d.abortOnError()
 		return true
@@ -95,15 +115,21 @@ func (d *driver) advanceMachines(until int64) {
 // cleanUpOnMachines starts cleanUp, and lets crashed machines run only when it has ended or waits. So a
 // function given to Cleanup sees nothing that they did not do before their crash.
 func (d *driver) cleanUpOnMachines(cleanUp func()) {
+	d.awaitProcesses()
 	f := d.fleet
 	for _, m := range f.clients {
+		if d.stoppedForGood(m) {
+			m.Unwind()
+		}
 		config := m.Config
 		config.Seed = ^config.Seed
 		config.NextRun = func(now int64) int64 { return now }
 		f.cleaners = append(f.cleaners, f.Add(config))
 	}
 	if len(f.cleaners) > 0 {
+		f.cleaning.Store(true)
 		f.cleaners[0].Go(process{d, d.w.Clients[0], nil}, func() {
+			defer f.cleaning.Store(false)
 			f.Acquire()
 			cleanUp()
 		})
@@ -111,11 +137,24 @@ func (d *driver) cleanUpOnMachines(cleanUp func()) {
 	d.run(d.Now())
 	f.unwinds = true
 
-	// Code may sleep without a context for as long as it likes, but not again and again.
-	const longest, maxTurns = 10 * 365 * 24 * time.Hour, 200_000
+	// A process may sleep without a context for as long as it likes, but not again and again. Other
+	// goroutines get a few turns to free their memory.
+	const longest, maxTurns, fewTurns = 10 * 365 * 24 * time.Hour, 200_000, 500
 	end := queue.Event{At: d.Now() + int64(longest)}
-	for turns := 0; turns < maxTurns && !d.Until(end); turns++ {
+	for turns := 0; turns < maxTurns && !d.returned() && !d.Until(end); turns++ {
 	}
+	for turns := 0; turns < fewTurns && !d.Until(end); turns++ {
+	}
+}
+
+// returned reports whether Cleanup's functions, and the processes of all machines that still run, have returned.
+func (d *driver) returned() bool {
+	for i, m := range d.fleet.clients {
+		if d.fleet.working[i].Load() > 0 && !d.stoppedForGood(m) {
+			return false
+		}
+	}
+	return !d.fleet.cleaning.Load()
 }
 
 // Begins is called by World.Do. All functions given to Cleanup share a goroutine, which moves from client
@@ -137,6 +176,19 @@ func (d *driver) Excused() bool {
 	return d.fleet.Err() != nil || d.stoppedForGood(m)
 }
 
+// OnStep lets the watchdog see progress within a turn of the world's loop, and after its end.
+func (d *driver) OnStep(f func()) { d.onStep = f }
+
+// Visit is called by the world to end the context of a process.
+func (d *driver) Visit(p *world.Process, f func()) {
+	if d.fleet == nil {
+		f()
+		return
+	}
+	c, _ := d.w.Of(p)
+	d.fleet.clients[c.ID].Visit(process{d, c, p}, f)
+}
+
 // TrueTime is called by Process.Holds.
 func (d *driver) TrueTime(t time.Time) (int64, bool) { return machines.TrueTime(t) }
 
@@ -150,8 +202,7 @@ type aborted struct{}
 
 // abortOnError ends a run that cannot be judged any more.
 func (d *driver) abortOnError() {
-	if err := d.fleet.Err(); err != nil && !d.w.History.Closed {
-		d.fleet.abort = err
+	if d.fleet.Err() != nil && !d.w.History.Closed {
 		panic(aborted{})
 	}
 }
@@ -166,23 +217,19 @@ func untilAborted(loop func()) {
 	loop()
 }
 
-// fleetError returns the error of a run on machines. Left says whether the bubble still has goroutines.
-func (d *driver) fleetError(left bool) error {
+// fleetError returns the error of a run on machines.
+func (d *driver) fleetError() error {
 	f := d.fleet
 	if errors.Is(f.Err(), machines.ErrLimit) {
 		return f.Err()
 	}
-	if f.abort != nil {
-		return fmt.Errorf("%w: %w", world.ErrTooLong, f.abort)
+	if f.Err() != nil {
+		return fmt.Errorf("%w: %w", world.ErrTooLong, f.Err())
 	}
-	if !left {
+	if d.returned() { // a real program ends then, whatever its other goroutines wait for
 		return nil
 	}
-	// A crash ends a real program whatever its goroutines wait for.
-	if stacks := f.Left(func(m *machines.Machine) bool { return !d.stoppedForGood(m) }); stacks != "" {
-		return leftError(stacks)
-	}
-	return nil
+	return leftError(f.Left(func(m *machines.Machine) bool { return !d.stoppedForGood(m) }))
 }
 
 // A process implements machines.Process.

@@ -91,6 +91,11 @@ func TestCrashedMachineRunsNothing(t *testing.T) {
 	on(t, "c2", func(p *sim.Process) {
 		p.Cleanup(func() { seen.Store(ticks.Load()) })
 		go func() { <-make(chan int) }() // no leak: the crash ends it
+		context.AfterFunc(p.Context(), func() {
+			for { // never reached before the crash
+				time.Sleep(0)
+			}
+		})
 		for p.Context().Err() == nil {
 			time.Sleep(time.Second)
 			ticks.Add(1)
@@ -100,6 +105,25 @@ func TestCrashedMachineRunsNothing(t *testing.T) {
 	if seen.Load() != 2 {
 		t.Errorf("%d ticks, want 2", seen.Load())
 	}
+}
+
+func TestCleanupWaitsForShutdown(t *testing.T) {
+	on(t, "c2", func(p *sim.Process) {
+		var down atomic.Bool
+		p.Cleanup(func() {
+			if !down.Load() {
+				t.Error("the process is still shutting down")
+			}
+		})
+		p.Go(func(*sim.Process) { time.Sleep(24 * time.Hour) }) // it ends, however late
+		go func() {
+			for range time.Tick(time.Minute) { // a library's janitor, which nothing stops
+			}
+		}()
+		<-p.Context().Done()
+		time.Sleep(10 * time.Second)
+		down.Store(true)
+	})
 }
 
 func TestHoldsTakesTheMachinesTime(t *testing.T) {

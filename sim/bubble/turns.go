@@ -174,5 +174,8 @@ func (d *driver) Later(p *world.Process, f func()) {
 // Start implements world.Driver.
 func (d *driver) Start(p *world.Process, run func()) {
 	c, n := d.w.Of(p)
+	if d.fleet != nil {
+		run = d.fleet.counted(c, run)
+	}
 	d.enqueue(turn{stage: processStarts, client: c, process: n, begin: func() { d.clock(p).run(run) }})
 }

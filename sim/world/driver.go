@@ -55,13 +55,30 @@ type Driver interface {
 // Of returns the client of a process, and its number there.
 func (w *World) Of(p *Process) (*cluster.Client, int) { return p.client, p.n }
 
-// A supervisor is a Driver whose code may be on machines. Its methods are called on the goroutine of the code.
+// A supervisor is a Driver whose code may be on machines.
 type supervisor interface {
 	Begins(c *cluster.Client, p *Process) // Do is about to call code of that process
-	Excused() bool                        // reports whether it is no failure that the code did not return
+	Excused() bool                        // reports whether it is no failure that the caller did not return
+
+	// Visit calls f on the driver's goroutine, so that the goroutines that it starts belong to p.
+	Visit(p *Process, f func())
+
+	// OnStep registers a function that the driver calls whenever code has made progress.
+	OnStep(f func())
 
 	// TrueTime returns when package time will show t to the caller, or false if it shows the true time.
 	TrueTime(t time.Time) (at int64, ok bool)
+}
+
+// supervise connects a new process to a supervisor.
+func (w *World) supervise(p *Process) {
+	driver, ok := w.driver.(supervisor)
+	if !ok {
+		return
+	}
+	driver.OnStep(func() { w.watchdog.pulse.Add(1) })
+	cancel := p.end // it starts the functions given to context.AfterFunc
+	p.end = func(cause error) { driver.Visit(p, func() { cancel(cause) }) }
 }
 
 // readingAt returns what the client's clock shows when package time shows t.

@@ -50,6 +50,7 @@ func newProcess(w *World, c *cluster.Client, n int, name string) *Process {
 	p := &Process{w: w, client: c, n: n, name: name}
 	p.ctx, p.end = context.WithCancelCause(clockwork.AddToContext(context.Background(), p.Clock()))
 	p.stream = draw.NewStream(draw.Key(w.Scenario.Seed, draw.ProcessRand, uint64(c.ID), uint64(n), 0))
+	w.supervise(p)
 	return p
 }
 

@@ -19,6 +19,8 @@ import (
 	"k8s.io/client-go/tools/leaderelection"
 )
 
+func TestMain(m *testing.M) { suite.Main(m) }
+
 // candidate has the usual lease of 15 s and retry period of 2 s. The client c1 gets a head start.
 func candidate(renewDeadline time.Duration) sim.Workload {
 	return func(p *sim.Process) {
@@ -64,7 +66,7 @@ func TestElection(t *testing.T) {
 
 // TestClockRate shows how slow the leader's clock may be: (10 s + 2 s) / 15 s = 0.8.
 func TestClockRate(t *testing.T) {
-	suite.SkipWithoutMachines(t)
+	simtest.RequireMachines(t)
 	runner := sim.NewRunner(simtest.InBubble(t), sim.Do(candidate(10*time.Second)))
 	defer runner.Close()
 	const runs = 200

@@ -3,6 +3,8 @@ package suite
 
 import (
 	"context"
+	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -26,7 +28,7 @@ type Subject struct {
 // Run checks that the correct use passes and repeats, and that the misuse is found. The last two need other
 // processes, in which it runs the calling test again.
 func (s Subject) Run(t *testing.T) {
-	SkipWithoutMachines(t)
+	simtest.RequireMachines(t)
 	switch {
 	case os.Getenv("MISUSE") != "":
 		simtest.Check(t, s.Space, s.Misuse)
@@ -40,11 +42,17 @@ func (s Subject) Run(t *testing.T) {
 	}
 }
 
-// SkipWithoutMachines lets "go test ./..." pass. A test of a service would call simtest.RequireMachines.
-func SkipWithoutMachines(t *testing.T) {
+// Main runs the tests of a package with a fixed seed and count, unless flags set others. Under "go test"
+// it skips them.
+func Main(m *testing.M) {
 	if !simtest.OnMachines() {
-		t.Skip(`needs "go tool replay test"`)
+		fmt.Println(`skipped: these tests need "go tool replay test"`)
+		return
 	}
+	if err := errors.Join(flag.Set("rapid.seed", "1"), flag.Set("rapid.checks", "200")); err != nil {
+		panic(err)
+	}
+	m.Run()
 }
 
 // Sleep waits for d of package time, and returns false if ctx ends first.
@@ -58,7 +66,7 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 }
 
 func rerun(test string, env ...string) (string, error) {
-	cmd := exec.Command(os.Args[0], "-test.run=^"+test+"$", "-rapid.seed=1", "-rapid.checks=1000", "-rapid.nofailfile")
+	cmd := exec.Command(os.Args[0], "-test.run=^"+test+"$", "-rapid.checks=2000", "-rapid.nofailfile")
 	cmd.Env = append(os.Environ(), env...)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
