@@ -44,7 +44,6 @@ func TestHistoriesOpenWhole(t *testing.T) {
 			}
 			v := verdict.Check(h)
 			margin, _ := v.Margin()
-			//lint:ignore SA1019 This is the test of Slack.
 			slack, _ := v.Slack()
 			got := fmt.Sprintf("%s %d %d %v %v %v\n", name, h.Len(), v.Broken(), margin, slack, h.Hash())
 			if got != want {
