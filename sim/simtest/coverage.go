@@ -28,6 +28,7 @@ type coverage struct {
 	contended int // two clients wanted the same lock
 	waited    int // a client still waited for a lock at the end
 	short     int // shorter than a TTL of the code
+	cutOff    int // ended before a write
 	drifted   int // a clock ran fast or slow
 
 	grants, expired  int // leases, and those that reached their deadline
@@ -56,6 +57,7 @@ func (c *coverage) add(x *trials) {
 	h, v := x.runner.History(), &x.verdict
 	sc := &h.Scenario
 	c.passed++
+	c.cutOff += oneIf(x.lateWrite.Load())
 	c.unknownDial = cmp.Or(c.unknownDial, unknownDial(h))
 	c.excused += oneIf(!v.OK())
 	c.several += oneIf(len(sc.Clients) > 1)

@@ -23,6 +23,8 @@ func TestShowedNothing(t *testing.T) {
 		{sp, late, []sim.Option{LockKeys("locks:*")}, `no client held a key that matches LockKeys("locks:*")`},
 		{sp, func(p *sim.Process) { book(p, p.Context()) }, nil, `no write to p.Resource("ledger") could be judged`},
 		{sp, func(p *sim.Process) { p.Critical("k")() }, nil, "no critical section took any time"},
+		{sp, func(p *sim.Process) { p.Sleep(time.Hour); book(p, p.Context()) }, nil, "a longer Length"},
+		{sp, func(*sim.Process) {}, []sim.Option{ForCorrectness()}, "no write to pause"},
 		{sp.Clients(1, 1), bill, nil, "had no rival"},
 	} {
 		c := newCheck(t, test.sp, test.w, test.opts)

@@ -152,6 +152,9 @@ func (x *trials) advise(why *explain.Explanation, f *failure, usesLock bool) {
 	case !usesLock:
 		why.Advice = []string{"work only while the lock is valid: count its TTL from before the request, " +
 			"allow for clock drift, and renew it or stop in time"}
+		if staleWrite && needsFault {
+			why.Causes = append(why.Causes, "the code went on after its key had expired")
+		}
 	case staleWrite && needsFault:
 		why.Causes = append(why.Causes, "the code went on after its lock had ended")
 	}

@@ -100,6 +100,11 @@ func (c *check) judgeSeed(seed uint64) (sim.Scenario, *failure) {
 	if underLock && !f.ofTheLock() && slices.ContainsFunc(sc.Clients, readsWall) {
 		return c.judge(c.draw(c.sp, bootClocks{space.Seeded(seed)}))
 	}
+	if f == nil && len(c.rules.LockKeys) > 0 && !c.rules.Correctness {
+		if paused, ok := c.pausedBeforeReply(sc); ok {
+			return c.judge(paused)
+		}
+	}
 	return sc, f
 }
 

@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/history"
+	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 )
@@ -69,4 +71,34 @@ func pausedAfterCheck(sc sim.Scenario, h *sim.History, ttls []time.Duration) (_ 
 	sc.Faults = append(slices.Clip(sc.Faults), pause)
 	sc.Until = max(sc.Until, pause.At+pause.For+ttl)
 	return sc, sc.Check() == nil // it may overlap with another pause
+}
+
+// pausedBeforeReply repeats a client's pause of the last run at a moment when a server has just granted or renewed a
+// named lock. That finds code which counts its validity from the reply. Ok is false if no client was paused, so a
+// space without pauses gets none.
+func (x *trials) pausedBeforeReply(sc sim.Scenario) (_ sim.Scenario, ok bool) {
+	clients, _ := sc.Machines()
+	drawn := slices.IndexFunc(sc.Faults, func(f scenario.Fault) bool {
+		return f.Kind == "pause" && slices.Contains(clients, f.On)
+	})
+	if drawn < 0 {
+		return sc, false
+	}
+	h := x.runner.History()
+	var grants []*history.Event
+	for i := range h.All {
+		e := &h.All[i]
+		done := e.Kind == history.Executed && e.Status == redlock.Done && e.Client >= 0
+		if done && node.EffectOf(e.Op, true) != node.Deletes && x.rules.IsLockKey(h.Text(e.Key)) {
+			grants = append(grants, e)
+		}
+	}
+	if len(grants) == 0 {
+		return sc, false
+	}
+	e := grants[space.Seeded(sc.Seed).Int("paused reply", 0, int64(len(grants)-1))]
+	pause := sc.Faults[drawn]
+	pause.On, pause.At = clients[e.Client], clock.Duration(e.At)
+	sc.Faults = append(slices.Clip(sc.Faults), pause)
+	return sc, sc.Check() == nil // the two may overlap
 }

@@ -159,6 +159,14 @@ func TestBugsFoundWithOneLine(t *testing.T) {
 		time.Sleep(2 * ttl)
 		l.redis.Del(l.p.Context(), setNXKey)
 	}
+	countsFromReply := func(l *setNX) {
+		l.asked = l.p.Clock().Now()
+		l.whileValid(func(ctx context.Context) {
+			for book(l.p, ctx) == nil {
+				clockSleep(l.p, ctx, time.Second)
+			}
+		})
+	}
 	for _, bug := range []struct {
 		name   string
 		w      sim.Workload
@@ -169,6 +177,7 @@ func TestBugsFoundWithOneLine(t *testing.T) {
 		{"writes past its TTL", withSetNX(ttl, writesLate), named, scenario.StaleWrite, "fine: the bug is"},
 		{"past a long TTL", withSetNX(20*time.Minute, writesLate), named, scenario.StaleWrite, "TTL 20m"},
 		{"past its TTL on a majority", onMajority(7 * time.Second), named, scenario.StaleWrite, "had the lock"},
+		{"counts from the reply", withSetNX(ttl, countsFromReply), named, scenario.StaleWrite, "before the request"},
 		{"deletes another's key", withSetNX(ttl, deletesBlindly), named, scenario.WrongOwner, "random value"},
 		{"works past its TTL", withSetNX(ttl, worksTooLong), nil, scenario.TwoHolders, "bug is in the clients' code"},
 		{"no fencing", bill, correctness, scenario.StaleWrite, "Try: fence the writes"},

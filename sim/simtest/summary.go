@@ -41,6 +41,12 @@ func (c *coverage) showedNothing(source string) error {
 	if len(c.resources) > 0 && c.several == 0 && c.passed >= noAccident {
 		return nothing("the writer of a p.Resource had no rival", "Give the space more clients: Clients(2, 3).")
 	}
+	if c.cutOff > 0 && c.writes == 0 && c.passed >= noAccident {
+		return nothing("the run ended before the code wrote to its p.Resource", "Give the space a longer Length.")
+	}
+	if c.rules.Correctness && c.writes+c.sections == 0 {
+		return nothing("ForCorrectness found no write to pause", "Call p.Resource(name).Write where the code writes.")
+	}
 	if c.sections > 0 && c.lasted == 0 && c.writes == 0 {
 		return nothing("no critical section took any time", "Let the work in it sleep for as long as it really takes.")
 	}
@@ -127,7 +133,6 @@ func (c *coverage) notTried() (r remarks) {
 		func(class string) bool { return c.struck[class] > 0 })
 	r.addIf(c.grants > 0 && len(missed) > 0, "these faults on a holder: %s", strings.Join(missed, ", "))
 	r.addIf(c.code && !c.rules.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
-	r.addIf(c.rules.Correctness && c.writes+c.sections == 0, "a pause before a write: the code wrote to no p.Resource")
 	r.addIf(c.code && !OnMachines(), `package time did not drift (it does under "replay test")`)
 	r.addIf(c.withstood, "faults that no lock withstands, such as a server that loses live keys")
 	r.addIf(len(c.rules.Allowed) > 0, "commands that are not simulated: %s", strings.Join(c.rules.Allowed, ", "))

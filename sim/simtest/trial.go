@@ -26,6 +26,7 @@ type trials struct {
 	verdict     sim.Verdict
 	panicked    *world.Panic
 	lateFailure atomic.Int64 // the true time of the first p.Fatalf after its end; 0: none
+	lateWrite   atomic.Bool  // the code tried to write after its end
 }
 
 func newTrials(t *testing.T, w sim.Workload, opts []sim.Option) *trials {
@@ -40,10 +41,11 @@ func newTrials(t *testing.T, w sim.Workload, opts []sim.Option) *trials {
 		x.opts = append(x.opts, sim.Do(w))
 	}
 	onPanic := world.OnPanic(func(p world.Panic) { x.panicked = &p })
-	onLateFailure := world.WithRules(func(r *rules.Rules) {
+	afterTheEnd := world.WithRules(func(r *rules.Rules) {
 		r.OnLateFailure = func(at time.Duration) { x.lateFailure.CompareAndSwap(0, int64(at)) }
+		r.OnLateWrite = func() { x.lateWrite.Store(true) }
 	})
-	x.runner = sim.NewRunner(append(slices.Clip(x.opts), onPanic, onLateFailure)...)
+	x.runner = sim.NewRunner(append(slices.Clip(x.opts), onPanic, afterTheEnd)...)
 	return x
 }
 
@@ -53,6 +55,7 @@ func (x *trials) close() { x.runner.Close() }
 func (x *trials) try(sc sim.Scenario) *failure {
 	x.panicked = nil
 	x.lateFailure.Store(0)
+	x.lateWrite.Store(false)
 	failedBefore := x.t.Failed()
 	f := &failure{}
 	returned := onGoroutine(func() { _, f.err = x.runner.Run(sc) })

@@ -83,6 +83,9 @@ const slowWrite = 10 * time.Millisecond
 // scenario does not declare.
 func (r *Resource) approach(ctx context.Context) error {
 	p := r.p
+	if tell := p.w.rules.OnLateWrite; tell != nil && p.ctx.Err() != nil {
+		tell()
+	}
 	if r.n >= 0 && !p.w.rules.Correctness {
 		return nil
 	}

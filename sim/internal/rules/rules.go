@@ -16,6 +16,9 @@ type Rules struct {
 	// OnLateFailure is told the true time of each Process.Fatalf after the end of the run. It may be nil,
 	// and any goroutine may call it.
 	OnLateFailure func(at time.Duration)
+
+	// OnLateWrite is the same for a write to a Resource.
+	OnLateWrite func()
 }
 
 // IsLockKey reports whether the test has named a key as a lock.
