@@ -251,3 +251,18 @@ func TestBacklogKeepsOrderOfOwner(t *testing.T) {
 		}
 	})
 }
+
+// TestOverloadKeepsLastAnswer: a call whose context ends at the gate still says that the lock was held.
+func TestOverloadKeepsLastAnswer(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes := newLock(t, 1)
+		nodes.set(func(n *fakeNode) { n.delay, n.status = farAway, redlock.Others })
+		ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second)
+		defer cancel()
+		crowd(400, func(key string) {
+			_, err := l.Acquire(ctx, key, time.Minute)
+			wantError(t, err, context.DeadlineExceeded, redlock.ErrLockAlreadyHeld)
+		})
+	})
+}

@@ -134,13 +134,16 @@ func TestOlderRedis(t *testing.T) {
 func TestNoPasswordInErrors(t *testing.T) {
 	t.Parallel()
 	addr := startServers(t, 1)[0].Addr
-	for _, credentials := range []string{"redis://:hunter2@", "u:hunter2@", `rediss://u:a@"hunter2@`} {
+	for _, url := range []string{
+		"redis://:hunter2@" + addr, "u:hunter2@" + addr, `rediss://u:a@"hunter2@` + addr, "u:hunter2?@" + addr,
+		"redis://" + addr + "?password=hunter2", "redis://" + addr + "?password=a@hunter2",
+	} {
 		off := &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
 		cluster := redis.NewClusterClient(&redis.ClusterOptions{
-			Addrs: []string{credentials + addr}, DialerRetries: 1, MaintNotificationsConfig: off,
+			Addrs: []string{url}, DialerRetries: 1, MaintNotificationsConfig: off,
 		})
 		defer cluster.Close()
-		plain := newClient(t, credentials+addr, func(o *redis.Options) { o.MaintNotificationsConfig = off })
+		plain := newClient(t, url, func(o *redis.Options) { o.MaintNotificationsConfig = off })
 		for _, c := range []redis.UniversalClient{plain, cluster} {
 			_, err := redlock.NewLock(c, patient).TryAcquire(t.Context(), "k", longTTL)
 			if text := err.Error(); strings.Contains(text, "hunter2") || !strings.Contains(text, "redis.ParseURL") {

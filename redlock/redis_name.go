@@ -15,7 +15,7 @@ import (
 func (n *redisNode) Name() string {
 	var names []string
 	for _, addr := range n.addresses() {
-		names = append(names, addr[len(credentials(addr)):])
+		names = append(names, withoutCredentials(addr))
 	}
 	if names == nil {
 		return fmt.Sprintf("%T", n.client)
@@ -33,13 +33,16 @@ func (n *redisNode) addresses() []string {
 	return nil
 }
 
-// credentials returns addr up to its last @, if a URL with a password was given in place of host:port.
-func credentials(addr string) string {
-	prefix := addr[:strings.LastIndexByte(addr, '@')+1]
-	if !strings.Contains(prefix, ":") { // the path of a socket may have an @
-		return ""
+// withoutCredentials removes the user and the query, if a URL was given in place of host:port.
+func withoutCredentials(addr string) string {
+	if !strings.Contains(addr, ":") { // the path of a socket may have an @
+		return addr
 	}
-	return prefix
+	addr, query, _ := strings.Cut(addr, "?")
+	if strings.Contains(query, "@") { // the password may be on either side
+		return "(a URL)"
+	}
+	return addr[strings.LastIndexByte(addr, '@')+1:]
 }
 
 // redact replaces an error of package net that repeats such an address, or a part of it. The result wraps
@@ -50,10 +53,10 @@ func redact(err error) error {
 		unknown   *net.DNSError
 	)
 	aboutAddress := errors.As(err, &malformed) || errors.As(err, &unknown)
-	if aboutAddress && strings.Contains(err.Error(), "@") {
+	if aboutAddress && strings.ContainsAny(err.Error(), "@?") {
 		return &net.OpError{Op: "dial", Err: errCredentials}
 	}
 	return err
 }
 
-var errCredentials = errors.New("the address has credentials: Addr must be host:port; for a URL use redis.ParseURL")
+var errCredentials = errors.New("the address looks like a URL: Addr must be host:port; for a URL use redis.ParseURL")

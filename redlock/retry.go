@@ -139,6 +139,9 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 		if broadcast.Ended(ctx) && f.class == ErrNoQuorum {
 			continue // the nodes had no time to answer
 		}
+		if broadcast.Ended(ctx) && f.class == ErrOverloaded && last != nil {
+			continue // it was cut short at the gate, and the nodes' last answer says more
+		}
 		last = f
 		o.count(f, start)
 		pause, again := p.wait(l, n, f, o)
