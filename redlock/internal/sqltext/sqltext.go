@@ -4,7 +4,9 @@ package sqltext
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"driftlock/redlock/dialect"
@@ -31,16 +33,26 @@ const (
 	mysqlOthers   = backquotes + `|(?:#|--[ \t\r])[^\n]*`
 )
 
-// lexers find quoted text, comments, and the tokens that end a statement outside of those. MySQL has
-// two, because sql_mode decides whether a backslash escapes a quote.
+// lexers find quoted text, comments, and outside of those the database's own placeholders and what ends a
+// statement. MySQL counts its placeholders itself. It has two lexers,
+// because sql_mode decides whether a backslash escapes a quote.
 var lexers = map[dialect.Dialect][]*regexp.Regexp{
-	dialect.PostgreSQL: {lexer(`\b[eE]`+escapedString, plainQuotes, `\$\$.*?\$\$`, `--[^\r\n]*`)},
-	dialect.SQLite:     {lexer(plainQuotes, backquotes, `\[[^\]]*\]`, `--[^\n]*`)},
+	dialect.PostgreSQL: {lexer(`\b[eE]`+escapedString, plainQuotes, `\$\$.*?\$\$`, `--[^\r\n]*`, `\B\$\d+`)},
+	dialect.SQLite:     {lexer(plainQuotes, backquotes, `\[[^\]]*\]`, `--[^\n]*`, `\?\d*|\B[:@$]\w+`)},
 	dialect.MySQL:      {lexer(escapedString, `"(?:[^"\\]|\\.)*"`, mysqlOthers), lexer(plainQuotes, mysqlOthers)},
 }
 
-func lexer(quotesAndComments ...string) *regexp.Regexp {
-	return regexp.MustCompile(`(?s)` + strings.Join(quotesAndComments, "|") + `|/\*.*?\*/|/\*|;`)
+func lexer(tokens ...string) *regexp.Regexp {
+	return regexp.MustCompile(`(?s)` + strings.Join(tokens, "|") + `|/\*.*?\*/|/\*|;`)
+}
+
+var placeholder = regexp.MustCompile(`^[?:@$]\w*$`)
+
+// isStrayPlaceholder reports whether a token is a placeholder for none of a fragment's arguments. The database
+// would bind it to one of the statement's own, such as the fencing token.
+func isStrayPlaceholder(token string, arguments int) bool {
+	n, err := strconv.Atoi(token[1:])
+	return placeholder.MatchString(token) && (err != nil || n > arguments)
 }
 
 // CheckFragment returns an error if a fragment of SQL would cut off the lines that follow it in a
@@ -59,6 +71,8 @@ func CheckFragment(d dialect.Dialect, fragment string) error {
 				return errors.New("a comment has no closing */")
 			case isString && dialect.Arguments(token) > 0:
 				return errors.New("an argument such as {1} must not stand in quotes")
+			case isStrayPlaceholder(token, dialect.Arguments(fragment)):
+				return fmt.Errorf("%s is no argument of yours: write {1}, {2} and so on", token)
 			}
 		}
 	}

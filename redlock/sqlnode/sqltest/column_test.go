@@ -60,6 +60,19 @@ func TestSetCannotCutOffTheCondition(t *testing.T) {
 	})
 }
 
+func TestSetCannotBindTheFencingToken(t *testing.T) {
+	eachDatabase(t, func(t *testing.T, db *databases.Database) {
+		c := newAccounts(t, db)
+		for _, placeholder := range []string{"$1", "?", "?1", ":amount"} {
+			if err := c.Update(t.Context(), db, 1, 41, "balance = "+placeholder); err == nil {
+				t.Errorf("%s was bound without an argument", placeholder)
+			}
+		}
+		must(t, c.Update(t.Context(), db, 1, 41, "balance = balance + length('$1?')"))
+		wantCount(t, db, "account WHERE id = 1 AND balance = 103", 1)
+	})
+}
+
 func TestKeywordsAsNames(t *testing.T) {
 	eachDatabase(t, func(t *testing.T, db *databases.Database) {
 		quote := strings.NewReplacer().Replace
