@@ -13,6 +13,11 @@ import (
 func TestShowedNothing(t *testing.T) {
 	t.Parallel()
 	late, sp := withSetNX(5*time.Second, writesLate), sim.Drift(0).Calm()
+	ownKey := func(p *sim.Process) {
+		if simredis.Client(p, "A").SetNX(p.Context(), "lock:"+p.Name(), 1, time.Second).Val() {
+			book(p, p.Context())
+		}
+	}
 	for _, test := range []struct {
 		sp   sim.Space
 		w    sim.Workload
@@ -26,6 +31,7 @@ func TestShowedNothing(t *testing.T) {
 		{sp, func(p *sim.Process) { p.Sleep(time.Hour); book(p, p.Context()) }, nil, "a longer Length"},
 		{sp, func(*sim.Process) {}, []sim.Option{ForCorrectness()}, "no write to pause"},
 		{sp.Clients(1, 1), bill, nil, "had no rival"},
+		{sp, ownKey, []sim.Option{LockKeys("lock:*")}, "must lock the same key"},
 	} {
 		c := newCheck(t, test.sp, test.w, test.opts)
 		defer c.close()

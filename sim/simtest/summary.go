@@ -41,6 +41,10 @@ func (c *coverage) showedNothing(source string) error {
 	if len(c.resources) > 0 && c.several == 0 && c.passed >= noAccident {
 		return nothing("the writer of a p.Resource had no rival", "Give the space more clients: Clients(2, 3).")
 	}
+	judgedByKeys := len(c.resources) > 0 && len(c.rules.LockKeys) > 0
+	if judgedByKeys && c.contended == 0 && c.passed >= noAccident {
+		return nothing("no two clients competed for one lock key", "The writers of a resource must lock the same key.")
+	}
 	if c.cutOff > 0 && c.writes == 0 && c.passed >= noAccident {
 		return nothing("the run ended before the code wrote to its p.Resource", "Give the space a longer Length.")
 	}
