@@ -28,7 +28,7 @@ type coverage struct {
 	contended int // two clients wanted the same lock
 	waited    int // a client still waited for a lock at the end
 	short     int // shorter than a TTL of the code
-	cutOff    int // ended before a write
+	cutOff    int // ended before a write, when none had yet had a write or a critical section
 	drifted   int // a clock ran fast or slow
 
 	grants, expired  int // leases, and those that reached their deadline
@@ -57,7 +57,6 @@ func (c *coverage) add(x *trials) {
 	h, v := x.runner.History(), &x.verdict
 	sc := &h.Scenario
 	c.passed++
-	c.cutOff += oneIf(x.lateWrite.Load())
 	c.unknownDial = cmp.Or(c.unknownDial, unknownDial(h))
 	c.excused += oneIf(!v.OK())
 	c.several += oneIf(len(sc.Clients) > 1)
@@ -66,6 +65,7 @@ func (c *coverage) add(x *trials) {
 	outlastsRun := func(ttl time.Duration) bool { return ttl > time.Duration(sc.Until) }
 	c.short += oneIf(slices.ContainsFunc(v.TTLs, outlastsRun))
 	c.addEvents(h, v)
+	c.cutOff += oneIf(x.lateWrite.Load() && c.writes+c.sections == 0)
 	c.addLeases(h, v)
 	for class := range struckHolders(h, v.Leases) {
 		c.struck[class]++

@@ -28,7 +28,7 @@ func TestShowedNothing(t *testing.T) {
 		{sp, late, []sim.Option{LockKeys("locks:*")}, `no client held a key that matches LockKeys("locks:*")`},
 		{sp, func(p *sim.Process) { book(p, p.Context()) }, nil, `no write to p.Resource("ledger") could be judged`},
 		{sp, func(p *sim.Process) { p.Critical("k")() }, nil, "no critical section took any time"},
-		{sp, func(p *sim.Process) { p.Sleep(time.Hour); book(p, p.Context()) }, nil, "a longer Length"},
+		{sp, func(p *sim.Process) { p.Sleep(700 * time.Hour); book(p, p.Context()) }, nil, "a longer Length"},
 		{sp, func(*sim.Process) {}, []sim.Option{ForCorrectness()}, "no write to pause"},
 		{sp.Clients(1, 1), bill, nil, "had no rival"},
 		{sp, ownKey, []sim.Option{LockKeys("lock:*")}, "must lock the same key"},
@@ -44,6 +44,18 @@ func TestShowedNothing(t *testing.T) {
 		if err := c.coverage.showedNothing("calm"); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("got %v, want %s", err, test.want)
 		}
+	}
+}
+
+func TestRunsGrowUntilTheWrite(t *testing.T) {
+	slow := func(p *sim.Process) {
+		if _, err := p.Lock().Acquire(p.Context(), "k", 5*time.Second); err == nil {
+			p.Sleep(5 * time.Minute)
+			book(p, p.Context())
+		}
+	}
+	if _, _, f := searched(t, slow, 100); f == nil || f.broken == nil || f.broken.Invariant != scenario.StaleWrite {
+		t.Errorf("a write after 60 TTLs is not found: %+v", f)
 	}
 }
 

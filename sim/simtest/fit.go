@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -85,7 +86,16 @@ func (c *check) draw(sp sim.Space, by space.Drawer) sim.Scenario {
 	if len(c.ttls) > 0 {
 		sp = sp.Fit(c.ttls...)
 	}
-	return space.Draw(sp, by)
+	sc := space.Draw(sp, by)
+	sc.Until = max(sc.Until, min(sc.Until*c.stretch(), scenario.MaxSpan))
+	return sc
+}
+
+// stretch returns how many times as long as drawn a run is. Work may take many TTLs, so the runs grow for as long
+// as all of them end before its write.
+func (c *check) stretch() clock.Duration {
+	const byChance, maxDoublings = 3, 6
+	return 1 << min(max(c.coverage.cutOff-byChance, 0), maxDoublings)
 }
 
 // judgeSeed judges the scenario of a seed.

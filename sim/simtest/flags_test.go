@@ -39,7 +39,7 @@ func (m *module) ownProperties() {
 		m.wants(m.again(command), wants...)
 		m.wants(m.read(name+".html"), "<title>"+name)
 	}
-	crash := m.again("TMPDIR=. GOTMPDIR=. go test -run TestDrawnCrash")
+	crash := m.again("RAPID_SEED=0 TMPDIR=. GOTMPDIR=. go test -run TestDrawnCrash")
 	_, file, _ := strings.Cut(strings.TrimSpace(crash), "rerun with DRIFTLOCK_SCENARIO=")
 	m.wants(m.read(file), `"name": "c3"`)
 	m.wants(m.test("TestDrawnUnjudged", false), `no write to p.Resource\("db"\) could be judged in 100 scenarios`)

@@ -45,7 +45,7 @@ func (c *coverage) showedNothing(source string) error {
 	if judgedByKeys && c.contended == 0 && c.passed >= noAccident {
 		return nothing("no two clients competed for one lock key", "The writers of a resource must lock the same key.")
 	}
-	if c.cutOff > 0 && c.writes == 0 && c.passed >= noAccident {
+	if c.cutOff > 0 && c.writes+c.sections == 0 && c.passed >= noAccident {
 		return nothing("the run ended before the code wrote to its p.Resource", "Give the space a longer Length.")
 	}
 	if c.rules.Correctness && c.writes+c.sections == 0 {
