@@ -30,7 +30,7 @@ func staleWrite(c *Checker) {
 		}
 		if l.fence > 0 && highest > 0 {
 			c.broke(Violation{Invariant: scenario.StaleWrite, At: l.Granted, Key: l.Key, Lease: l}, 1e9,
-				"%s got the lock on %q at %v with fence number %d, but an earlier lock had %d", l.Client, l.Key, l.Granted, uint64(l.fence), uint64(highest))
+				"%s got the lock on %q at %v with fencing token %d, but an earlier lock had %d", l.Client, l.Key, l.Granted, uint64(l.fence), uint64(highest))
 		}
 	}
 	lateWrites(c)
@@ -53,7 +53,7 @@ func lateWrites(c *Checker) {
 		}
 		name := c.sc.Place(int(e.Node))
 		if e.Status != redlock.Done {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("%s refused a late write of %s, because its fence number was too low", name, c.client(e.Event)))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("%s refused a late write of %s, because its fencing token was too low", name, c.client(e.Event)))
 			continue
 		}
 		l := writer(c, e.Event)

@@ -63,7 +63,7 @@ func checkFailedExtension(c *Checker, e *history.Event) {
 // checkFence: a client gets the fence number that the nodes accepted.
 func checkFence(c *Checker, e *history.Event) {
 	if a := c.attemptOf(e.Owner); a.Event != nil && a.Nth > 0 && a.Nth != uint32(e.Value) {
-		wrongResult(c, e, "holds", " with fence number %d, but the servers accepted %d", uint64(e.Value), a.Nth)
+		wrongResult(c, e, "holds", " with fencing token %d, but the servers accepted %d", uint64(e.Value), a.Nth)
 	}
 }
 
