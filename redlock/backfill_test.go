@@ -71,7 +71,7 @@ func TestBackfillIsReleased(t *testing.T) {
 		token := acquire(t, l, 10*time.Second)
 		nodes.set(healthy)
 		redlock.Watch(t.Context(), l, "k", token, 10*time.Second)
-		time.Sleep(4 * time.Second)
+		time.Sleep(7 * time.Second) // two renewals: the first may have its quorum before node 2 reports the key missing
 		before := nodes.holding()
 		wantError(t, l.Release(t.Context(), "k", token))
 		if after := nodes.holding(); before != 3 || after != 0 {
