@@ -2,6 +2,7 @@ package release
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -45,12 +46,14 @@ func (tr tree) flags(t *testing.T, command string) map[string]bool {
 	return flags
 }
 
-// TestCommandLines runs each line of testdata/commands.txt with a release and with today's replay. The exit
-// status must be the same, and JSON must keep its keys and their types.
+// TestCommandLines runs each line of testdata/commands/COMMIT.txt with that release, each later one, and today's
+// replay. The exit status must be the same, and JSON must keep its keys and their types.
 func TestCommandLines(t *testing.T) {
-	lines, err := os.ReadFile("testdata/commands.txt")
-	check(t, err)
+	var lines []byte
 	eachRelease(t, func(t *testing.T, released tree) {
+		added, err := os.ReadFile("testdata/commands/" + filepath.Base(string(released)) + ".txt")
+		check(t, err)
+		lines = append(lines, added...)
 		for line := range strings.Lines(string(lines)) {
 			args := strings.Fields(line)
 			t.Run(strings.TrimSpace(line), func(t *testing.T) {

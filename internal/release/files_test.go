@@ -2,6 +2,7 @@ package release
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -9,9 +10,10 @@ import (
 // TestScenarioFiles checks that today's replay reads each value of a scenario as a release does. The files are
 // the release's catalogue, which has every kind of fault, and those that its commands and tests wrote.
 func TestScenarioFiles(t *testing.T) {
+	kept := glob(t, filesOf2636878+"/scenario-*.json")
 	eachRelease(t, func(t *testing.T, released tree) {
-		kept := glob(t, "testdata/files/*/scenario-*.json")
-		for _, file := range append(kept, released.catalogue(t)...) {
+		kept = append(kept, glob(t, "testdata/files/"+filepath.Base(string(released))+"/scenario-*.json")...)
+		for _, file := range slices.Concat(kept, released.catalogue(t)) {
 			got := leaves(t, succeed(t, ".", current.replay(t), "run", file, "--print"))
 			for path, want := range leaves(t, succeed(t, ".", released.replay(t), "run", file, "--print")) {
 				if got[path] != want {

@@ -7,7 +7,10 @@ import (
 	"testing"
 )
 
-const filesOf2636878 = "testdata/files/2636878"
+const (
+	filesOf2636878 = "testdata/files/2636878"
+	filesOfE6fc82c = "testdata/files/e6fc82c"
+)
 
 // TestRecordedFiles opens the histories, the search records and the measurement that 2636878 wrote. The
 // hashes are those in the files, and cover every event.
@@ -42,4 +45,46 @@ func TestRecordedShardsMerge(t *testing.T) {
 	if string(got) != string(want) {
 		t.Errorf("merged:\n%swithout shards:\n%s", got, want)
 	}
+}
+
+// TestRecordsAndReports opens what e6fc82c wrote. Merged shards must have each value that they had there, and the
+// report of a sweep must be known as one, so that the next may replace it.
+func TestRecordsAndReports(t *testing.T) {
+	dir := t.TempDir()
+	check(t, os.CopyFS(dir, os.DirFS(filesOfE6fc82c)))
+	for _, c := range []struct {
+		args   string
+		status int
+		want   string
+	}{
+		{"merge search-2.jsonl search-1.jsonl --out search.jsonl", 1, "drift-wide:3"},
+		{"run search.jsonl:3", 1, "too long"},
+		{"merge sweep-2.jsonl sweep-1.jsonl --out report", 0, "-7.88ms"},
+		{"run tune:1,factor=0.01,drift=1%,ttl=1s,nodes=1", 1, "7.88ms"},
+		{"tune --measured measurement.json", 0, "WithClockDriftFactor(0.01)"},
+	} {
+		got := run(t, dir, current.replay(t), strings.Fields(c.args)...)
+		if got.status != c.status || !strings.Contains(got.stdout+got.stderr, c.want) {
+			t.Errorf("%s: want status %d and %q, got %+v", c.args, c.status, c.want, got)
+		}
+	}
+	for _, file := range []string{"search.jsonl", "report/sweep.json"} {
+		got := leaves(t, read(t, filepath.Join(dir, file)))
+		for path, want := range leaves(t, read(t, filepath.Join(filesOfE6fc82c, file))) {
+			if isProse := path.Parent() == "/notes"; !isProse && got[path] != want {
+				t.Errorf("%s: %s is %q, was %q", file, path, got[path], want)
+			}
+		}
+	}
+	got, want := read(t, filepath.Join(dir, "report/sweep.csv")), read(t, filesOfE6fc82c+"/report/sweep.csv")
+	if got != want {
+		t.Errorf("sweep.csv is\n%swas\n%s", got, want)
+	}
+}
+
+func read(t *testing.T, file string) string {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	check(t, err)
+	return string(text)
 }

@@ -1,0 +1,126 @@
+package simtest_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/redlock"
+	"driftlock/sim"
+	"driftlock/sim/history"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// A recordedWorkload has its hashes in testdata/hashes.
+type recordedWorkload struct {
+	name         string
+	work         sim.Workload
+	option       sim.Option
+	needMachines bool
+}
+
+var recordedWorkloads = []recordedWorkload{
+	{name: "steps"},
+	{name: "racing", work: racing},
+	{name: "fenced", work: writesFenced, option: simtest.ForCorrectness()},
+	{name: "own-lock", work: locksByItself, option: simtest.LockKeys("lock:*")},
+	{name: "unmodified", work: unmodified, needMachines: true},
+}
+
+func writesFenced(p *sim.Process) {
+	lock := p.Lock(redlock.WithFencing())
+	redlock.Do(p.Context(), lock, "k", time.Second, func(ctx context.Context, token redlock.Token) error {
+		p.Sleep(1500 * time.Millisecond)
+		fence, _ := token.Fence()
+		return p.Resource("ledger").WriteFenced(ctx, fence)
+	})
+}
+
+func locksByItself(p *sim.Process) {
+	ctx, client := p.Context(), simredis.Client(p, p.Nodes()[0])
+	for range 3 {
+		if client.SetNX(ctx, "lock:orders", p.Name(), time.Second).Val() {
+			leave := p.Critical("orders")
+			p.Sleep(300 * time.Millisecond)
+			leave()
+			client.Eval(ctx, `return redis.call('del', KEYS[1])`, []string{"lock:orders"})
+		}
+		client.Do(ctx, "client", "pause", 1) // is not simulated
+		p.Sleep(400 * time.Millisecond)
+	}
+}
+
+// unmodified uses what only machines simulate: addresses, package time, randomness and the order of goroutines.
+func unmodified(p *sim.Process) {
+	client := redis.NewClient(&redis.Options{Addr: p.Nodes()[0] + ":6379", PoolSize: 4})
+	defer client.Close()
+	elsewhere := redis.NewClient(&redis.Options{Addr: p.Nodes()[0] + ":9091", MaxRetries: -1, DialerRetries: 1})
+	defer elsewhere.Close()
+	elsewhere.Ping(p.Context())
+	lock := redlock.NewLock(client)
+	defer lock.Close()
+	context.AfterFunc(p.Context(), func() { p.Logf("shuts down") })
+	p.Cleanup(func() { time.Sleep(time.Second) })
+	redlock.Do(p.Context(), lock, "k", time.Second, func(ctx context.Context, _ redlock.Token) error {
+		go client.Incr(ctx, "jobs")
+		return clock.Sleep(ctx, p.Clock(), 1500*time.Millisecond)
+	})
+}
+
+// TestRecordedHashes compares runs in bubbles, and on machines under "replay test", with those recorded in
+// testdata/hashes. A change that only moves code must not change them. If the simulator is meant to behave
+// differently, run this test with -update, in both ways.
+func TestRecordedHashes(t *testing.T) {
+	file := "testdata/hashes/bubble.txt"
+	if simtest.OnMachines() { // these repeat within one version of Go and one architecture
+		version := regexp.MustCompile(`go\d+\.\d+`).FindString(runtime.Version())
+		file = fmt.Sprintf("testdata/hashes/machines-%s-%s.txt", version, runtime.GOARCH)
+	}
+	want, err := os.ReadFile(file)
+	if err != nil && simtest.OnMachines() && !*update {
+		t.Skipf("no hashes are recorded for this platform: %v", err)
+	}
+	var got strings.Builder
+	for _, w := range recordedWorkloads {
+		if simtest.OnMachines() || !w.needMachines {
+			fmt.Fprintln(&got, w.name, w.hash(t))
+		}
+	}
+	if *update {
+		if err := os.WriteFile(file, []byte(got.String()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if got.String() != string(want) {
+		t.Errorf("the hashes are\n%s%s has\n%s", &got, file, want)
+	}
+}
+
+// hash returns one hash for the runs of several seeds.
+func (w recordedWorkload) hash(t *testing.T) (all history.Hash) {
+	space, options := sim.Faulty(), []sim.Option{simtest.InBubble(t)}
+	if w.work != nil {
+		space, options = space.ForWorkload().TTL(time.Second), append(options, sim.Do(w.work))
+	}
+	if w.option != nil {
+		options = append(options, w.option)
+	}
+	runner := sim.NewRunner(options...)
+	defer runner.Close()
+	for seed := range uint64(60) {
+		h, err := runner.Run(sim.Generate(space, seed))
+		if err != nil {
+			t.Fatalf("%s, seed %d: %v", w.name, seed, err)
+		}
+		all = all.Text(h.Hash().String())
+	}
+	return all
+}
