@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 	"driftlock/redlock"
 	"driftlock/redlock/locktest"
 
@@ -86,7 +86,7 @@ const (
 	clusterACL = " +cluster|slots +command +asking"
 )
 
-func addUser(t *testing.T, s *servers.Server, rules string) {
+func addUser(t *testing.T, s *testservers.Server, rules string) {
 	t.Helper()
 	wantError(t, newClient(t, s.Addr).ACLSetUser(t.Context(), "app", strings.Fields(rules)...).Err())
 }
@@ -103,11 +103,11 @@ var patient = redlock.WithNodeTimeout(20 * time.Second)
 
 func TestACL(t *testing.T) {
 	t.Parallel()
-	for kind, more := range map[servers.Kind]string{
-		servers.Redis: "", servers.NewerValkey: "", servers.OlderRedis: " +pttl",
+	for kind, more := range map[testservers.Kind]string{
+		testservers.Redis: "", testservers.NewerValkey: "", testservers.OlderRedis: " +pttl",
 	} {
 		t.Run(string(kind), func(t *testing.T) {
-			s := servers.New(t, kind)
+			s := testservers.New(t, kind)
 			lock := func(db int, option redlock.Option) error {
 				c := newClient(t, s.Addr, func(o *redis.Options) { o.Username, o.Password, o.DB = "app", "secret", db })
 				l := redlock.NewLock(c, patient, redlock.WithOutageBudget(0), option)
@@ -127,7 +127,7 @@ func TestACL(t *testing.T) {
 
 func TestOlderRedis(t *testing.T) {
 	t.Parallel()
-	c := newClient(t, servers.New(t, servers.OlderRedis).Addr)
+	c := newClient(t, testservers.New(t, testservers.OlderRedis).Addr)
 	locktest.Node(t, func(testing.TB) redlock.Node { return redlock.RedisNode(c) })
 }
 

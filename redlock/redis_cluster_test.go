@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 	"driftlock/redlock"
 
 	"github.com/redis/go-redis/v9"
 )
 
 // startCluster starts three primaries, which have the hash tags {b}, {c} and {a}, and a replica of the first.
-func startCluster(t *testing.T) (all []*servers.Server, admins []*redis.Client) {
+func startCluster(t *testing.T) (all []*testservers.Server, admins []*redis.Client) {
 	ctx := t.Context()
 	all = startServers(t, 4, "--cluster-enabled", "yes", "--cluster-require-full-coverage", "no",
 		"--cluster-node-timeout", "60000", "--repl-diskless-sync-delay", "0")

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 	"driftlock/redlock"
 	"driftlock/redlock/locktest"
 
@@ -19,14 +19,14 @@ import (
 // TestRedisNode runs the tests for nodes on each kind of server and client.
 func TestRedisNode(t *testing.T) {
 	t.Parallel()
-	for _, kind := range []servers.Kind{servers.Redis, servers.NewerRedis, servers.NewerValkey} {
+	for _, kind := range []testservers.Kind{testservers.Redis, testservers.NewerRedis, testservers.NewerValkey} {
 		for name, open := range map[string]func(t *testing.T) redis.UniversalClient{
-			"client": func(t *testing.T) redis.UniversalClient { return newClient(t, servers.New(t, kind).Addr) },
+			"client": func(t *testing.T) redis.UniversalClient { return newClient(t, testservers.New(t, kind).Addr) },
 			"RESP2": func(t *testing.T) redis.UniversalClient {
-				return newClient(t, servers.New(t, kind).Addr, func(o *redis.Options) { o.Protocol, o.MaxRetries, o.ContextTimeoutEnabled = 2, -1, true })
+				return newClient(t, testservers.New(t, kind).Addr, func(o *redis.Options) { o.Protocol, o.MaxRetries, o.ContextTimeoutEnabled = 2, -1, true })
 			},
 			"cluster": func(t *testing.T) redis.UniversalClient {
-				s := servers.New(t, kind, "--cluster-enabled", "yes")
+				s := testservers.New(t, kind, "--cluster-enabled", "yes")
 				if err := newClient(t, s.Addr).Do(t.Context(), "cluster", "addslotsrange", 0, 16383).Err(); err != nil {
 					t.Fatal(err)
 				}

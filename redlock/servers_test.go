@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 	"driftlock/redlock"
 
 	"github.com/redis/go-redis/v9"
@@ -15,10 +15,10 @@ import (
 const longTTL = time.Minute
 
 // startServers starts n Redis servers with these arguments.
-func startServers(t testing.TB, n int, args ...string) (all []*servers.Server) {
+func startServers(t testing.TB, n int, args ...string) (all []*testservers.Server) {
 	t.Helper()
 	for range n {
-		all = append(all, servers.New(t, servers.Redis, args...))
+		all = append(all, testservers.New(t, testservers.Redis, args...))
 	}
 	return all
 }
@@ -56,7 +56,7 @@ func newRedisLock(t testing.TB, addrs []string, opts ...redlock.Option) *redlock
 	return l
 }
 
-func addresses(all []*servers.Server) (addrs []string) {
+func addresses(all []*testservers.Server) (addrs []string) {
 	for _, s := range all {
 		addrs = append(addrs, s.Addr)
 	}

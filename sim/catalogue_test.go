@@ -11,10 +11,10 @@ import (
 	"driftlock/sim/flawed"
 )
 
-// scenarioFiles reads the scenarios in ../testdata whose paths match a pattern.
+// scenarioFiles reads the scenarios whose paths in the repository match a pattern.
 func scenarioFiles(t *testing.T, pattern string) map[string]Scenario {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join("..", "testdata", pattern))
+	files, err := filepath.Glob(filepath.Join("..", pattern))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%s: %d files, %v", pattern, len(files), err)
 	}
@@ -45,7 +45,7 @@ func mustTest(t *testing.T, sc Scenario) Verdict {
 // the nanosecond.
 func TestCatalogue(t *testing.T) {
 	t.Parallel()
-	for _, pattern := range []string{"scenarios/*.json", "fixed/*.json"} {
+	for _, pattern := range []string{"internal/catalog/*.json", "testdata/fixed/*.json"} {
 		for name, sc := range scenarioFiles(t, pattern) {
 			if sc.Name != name || sc.Expect == nil {
 				t.Errorf("%s is called %q, or expects nothing", name, sc.Name)
@@ -63,7 +63,7 @@ func TestCatalogue(t *testing.T) {
 func TestFlaws(t *testing.T) {
 	t.Parallel()
 	shown := map[string]bool{}
-	for name, sc := range scenarioFiles(t, "scenarios/*.json") {
+	for name, sc := range scenarioFiles(t, "internal/catalog/*.json") {
 		if sc.Lock.Kind != "flawed" || sc.Expect.OK {
 			continue
 		}
@@ -88,7 +88,7 @@ func TestFlaws(t *testing.T) {
 // TestDriftMath compares the examples of docs/drift-math.md with exact arithmetic.
 func TestDriftMath(t *testing.T) {
 	t.Parallel()
-	all := scenarioFiles(t, "scenarios/*.json")
+	all := scenarioFiles(t, "internal/catalog/*.json")
 	for _, c := range []struct {
 		name     string
 		deadline reading // on the client's clock

@@ -103,7 +103,7 @@ func TestDeprecatedOptions(t *testing.T) {
 }
 
 func TestDeprecatedShrink(t *testing.T) {
-	sc := orPanic(sim.Load("../testdata/scenarios/chrony-slew.json"))
+	sc := orPanic(sim.Load("../internal/catalog/chrony-slew.json"))
 	small, runs, err := sim.Shrink(t.Context(), sc, sim.I2)
 	if err != nil || runs < 2 || len(small.Nodes) != 1 || len(small.Clients) != 1 {
 		t.Errorf("%s after %d runs: %v", small.Size(), runs, err)

@@ -10,7 +10,7 @@ import (
 
 // Clients can run your own code instead of the steps of a scenario.
 func ExampleRun() {
-	scenario, err := sim.Load("../testdata/scenarios/chrony-slew.json")
+	scenario, err := sim.Load("../internal/catalog/chrony-slew.json")
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -51,7 +51,7 @@ func ExampleSearch() {
 // With changes fields of a scenario. Here a larger drift factor covers a clock that runs
 // fast.
 func ExampleScenario_With() {
-	scenario, err := sim.Load("../testdata/scenarios/chrony-slew.json")
+	scenario, err := sim.Load("../internal/catalog/chrony-slew.json")
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -103,7 +103,7 @@ func perSecond(acquire acquirer, n int) float64 {
 }
 
 // hang measures acquire before a server hangs and while it does.
-func hang(acquire acquirer, server *servers.Server, clients []*redis.Client) ([]float64, error) {
+func hang(acquire acquirer, server *testservers.Server, clients []*redis.Client) ([]float64, error) {
 	measure := func(d time.Duration) (took []float64) {
 		for end := time.Now().Add(d); time.Now().Before(end); {
 			began := time.Now()

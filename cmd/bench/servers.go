@@ -4,17 +4,17 @@ import (
 	"context"
 	"time"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 
 	"github.com/redis/go-redis/v9"
 )
 
 // A farm is the Redis servers of one measurement.
-type farm []*servers.Server
+type farm []*testservers.Server
 
 func start(n int) (f farm, err error) {
 	for range n {
-		s, err := servers.Start(servers.Redis)
+		s, err := testservers.Start(testservers.Redis)
 		if err != nil {
 			f.stop()
 			return nil, err

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/machines/overlay"
+	"driftlock/internal/overlay"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/cli"
-	"driftlock/internal/servers"
+	"driftlock/cmd/replay/internal/cli"
+	"driftlock/internal/testservers"
 )
 
 // eachDocument runs a test for the README and each page, in an empty folder, with its code blocks.
@@ -133,7 +133,7 @@ func installReplay(t *testing.T) {
 		t.Skip("builds the program: set DRIFTLOCK_LONG=1")
 	}
 	if version, _ := exec.Command("parallel", "--version").Output(); !strings.HasPrefix(string(version), "GNU") {
-		servers.Need(t, "parallel", fmt.Errorf("GNU parallel: %w", servers.ErrMissing))
+		testservers.Need(t, "parallel", fmt.Errorf("GNU parallel: %w", testservers.ErrMissing))
 	}
 	dir := t.TempDir()
 	if out, err := exec.Command("go", "build", "-o", dir, ".").CombinedOutput(); err != nil {

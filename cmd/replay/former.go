@@ -3,7 +3,7 @@ package main
 import (
 	"maps"
 
-	"driftlock/internal/cli"
+	"driftlock/cmd/replay/internal/cli"
 	"driftlock/internal/job"
 	"driftlock/internal/sweep"
 

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/cli"
+	"driftlock/cmd/replay/internal/cli"
 )
 
 func TestFormerCommandLines(t *testing.T) {
 	lines := contentOf(t, "testdata/2636878.txt")
-	clocks := contentOf(t, "../../internal/measurement/testdata/2636878.json")
+	clocks := contentOf(t, "internal/measurement/testdata/2636878.json")
 	t.Chdir(t.TempDir())
 	create(t, "clocks.json", clocks)
 	for line := range strings.SplitSeq(strings.TrimSpace(lines), "\n") {
@@ -57,7 +57,7 @@ func TestFormerSpellings(t *testing.T) {
 
 func TestFormerFiles(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS("../../internal/recorded/testdata")); err != nil {
+	if err := os.CopyFS(dir, os.DirFS("internal/legacy/testdata")); err != nil {
 		t.Fatal(err)
 	}
 	t.Chdir(dir)

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"driftlock/internal/cli"
+	"driftlock/cmd/replay/internal/cli"
 	"driftlock/internal/job"
 
 	"github.com/spf13/cobra"

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/internal/cli"
+	"driftlock/cmd/replay/internal/cli"
 	"driftlock/internal/job"
 	"driftlock/internal/shell"
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"driftlock/cmd/replay/internal/lookup"
 	"driftlock/internal/catalog"
-	"driftlock/testdata/scenarios"
 )
 
 // replay runs a command line in the current folder.
@@ -115,8 +115,8 @@ func create(t *testing.T, file, text string) {
 // catalogue returns the scenario files that the program contains, by name.
 func catalogue() map[string][]byte {
 	texts := make(map[string][]byte)
-	for _, name := range catalog.Names() {
-		texts[name], _ = scenarios.Files.ReadFile(name + ".json")
+	for _, name := range lookup.Names() {
+		texts[name], _ = catalog.Files.ReadFile(name + ".json")
 	}
 	return texts
 }

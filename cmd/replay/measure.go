@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/cli"
+	"driftlock/cmd/replay/internal/cli"
+	"driftlock/cmd/replay/internal/measurement"
 	"driftlock/internal/input"
-	"driftlock/internal/measurement"
 	"driftlock/redlock"
 	"driftlock/sim/scenario"
 	"driftlock/sim/tune"

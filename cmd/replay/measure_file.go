@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"driftlock/internal/measurement"
+	"driftlock/cmd/replay/internal/measurement"
 )
 
 // freeMeasurementFile returns the first of driftlock-clocks.json, driftlock-clocks-2.json, … that

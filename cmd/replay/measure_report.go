@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/measurement"
+	"driftlock/cmd/replay/internal/measurement"
 	"driftlock/redlock"
 	"driftlock/sim/tune"
 )

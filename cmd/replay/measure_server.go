@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/measurement"
+	"driftlock/cmd/replay/internal/measurement"
 
 	"github.com/redis/go-redis/v9"
 )

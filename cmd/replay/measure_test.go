@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/measurement"
-	"driftlock/internal/servers"
+	"driftlock/cmd/replay/internal/measurement"
+	"driftlock/internal/testservers"
 
 	miniserver "github.com/alicebob/miniredis/v2/server"
 )
@@ -30,11 +30,11 @@ func runMeasure(t *testing.T, args ...string) (status int, out, errs string) {
 func TestMeasureServers(t *testing.T) {
 	t.Setenv(passwordFrom, "sesame")
 	safe := []string{"--appendonly", "yes", "--appendfsync", "always"}
-	locked := servers.New(t, servers.Redis, append(safe, "--requirepass", "sesame")...).Addr
-	forgets := servers.New(t, servers.Redis).Addr
-	evicts := servers.New(t, servers.Redis, append(safe, "--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru")...).Addr
-	rewrites := servers.New(t, servers.Redis, append(safe, "--no-appendfsync-on-rewrite", "yes")...).Addr
-	managed := servers.New(t, servers.Redis, append(safe, "--rename-command", "CONFIG", "")...).Addr
+	locked := testservers.New(t, testservers.Redis, append(safe, "--requirepass", "sesame")...).Addr
+	forgets := testservers.New(t, testservers.Redis).Addr
+	evicts := testservers.New(t, testservers.Redis, append(safe, "--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru")...).Addr
+	rewrites := testservers.New(t, testservers.Redis, append(safe, "--no-appendfsync-on-rewrite", "yes")...).Addr
+	managed := testservers.New(t, testservers.Redis, append(safe, "--rename-command", "CONFIG", "")...).Addr
 	status, out, errs := runMeasure(t, locked, forgets, evicts, rewrites, managed)
 	if status != 0 {
 		t.Fatalf("status %d\n%s%s", status, out, errs)
@@ -59,8 +59,8 @@ func TestMeasureServers(t *testing.T) {
 // needs another password.
 func TestMeasureProblems(t *testing.T) {
 	t.Parallel()
-	one := servers.New(t, servers.Redis).Addr
-	locked := servers.New(t, servers.Redis, "--requirepass", "sesame").Addr
+	one := testservers.New(t, testservers.Redis).Addr
+	locked := testservers.New(t, testservers.Redis, "--requirepass", "sesame").Addr
 	_, port, _ := net.SplitHostPort(one)
 	status, out, errs := runMeasure(t, one, "localhost:"+port, locked, closedAddress(t))
 	if status != 1 {

@@ -4,10 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
-	"driftlock/internal/hunt"
+	"driftlock/cmd/replay/internal/legacy"
+	"driftlock/cmd/replay/internal/searchjob"
 	"driftlock/internal/job"
-	"driftlock/internal/recorded"
 	"driftlock/internal/sweep"
 
 	"github.com/spf13/cobra"
@@ -30,12 +31,15 @@ is, names the shard, and exits with status 4.`,
 			if _, err := os.Stat(files[0]); err != nil {
 				return err
 			}
+			former := slices.IndexFunc(files, func(file string) bool { return legacy.IsFindings(job.Head(file)) })
 			switch kind := job.KindOf(files[0]); {
+			case kind != "" && former >= 0:
+				return fmt.Errorf("%s has records of an earlier release, which only merge with each other", files[former])
 			case kind == job.Search:
 				return mergeSearch(cmd, files, f)
 			case kind == job.Sweep:
 				return mergeSweep(cmd, files, f)
-			case recorded.IsFindings(job.Head(files[0])):
+			case former == 0:
 				return mergeFormer(cmd, files, f)
 			}
 			return fmt.Errorf("%s is no record: search and tune write one with --shard or --records", files[0])
@@ -46,12 +50,12 @@ is, names the shard, and exits with status 4.`,
 }
 
 func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
-	record, gaps, err := job.Merge[hunt.Plan](files, (*hunt.Result).Add)
+	record, gaps, err := job.Merge[searchjob.Plan](files, (*searchjob.Result).Add)
 	if err != nil {
 		return err
 	}
 	record.Merged = gaps != "" || record.Plan.Seeds == 0
-	if old, err := job.Load[hunt.Plan, hunt.Result](f.out); err == nil && old.Shard != job.Whole {
+	if old, err := job.Load[searchjob.Plan, searchjob.Result](f.out); err == nil && old.Shard != job.Whole {
 		return fmt.Errorf("--out %s would replace shard %v: choose another name", f.out, old.Shard)
 	}
 	if err := record.Save(f.out); err != nil {
@@ -70,7 +74,7 @@ func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
 	}
 	fmt.Fprintln(w, result)
 	if result.Violated > uint64(len(result.Findings)) {
-		fmt.Fprintf(w, "A record keeps the first %d violations of each invariant.\n", hunt.Kept)
+		fmt.Fprintf(w, "A record keeps the first %d violations of each invariant.\n", searchjob.Kept)
 	}
 	if record.Build != job.Build() && result.Violated > 0 {
 		fmt.Fprintf(w, "The seeds are those of version %s. In any other: %s run RECORD:SEED\n", record.Build, self())
@@ -81,7 +85,7 @@ func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
 	case result.Violated > 0:
 		return errBroke
 	case result.ShowsNothing():
-		return hunt.ErrShowsNothing
+		return searchjob.ErrShowsNothing
 	}
 	return nil
 }

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	"driftlock/cmd/replay/internal/legacy"
 	"driftlock/internal/input"
 	"driftlock/internal/job"
-	"driftlock/internal/recorded"
 
 	"github.com/spf13/cobra"
 )
@@ -19,7 +19,7 @@ import (
 // mergeFormer joins search records of release 2636878, as that release did: the records go to standard
 // output or to a file, and the summary goes elsewhere.
 func mergeFormer(cmd *cobra.Command, files []string, f resultFlags) error {
-	var parts []*recorded.Findings
+	var parts []*legacy.Findings
 	for _, name := range files {
 		part, err := readFormer(name)
 		if err != nil {
@@ -27,7 +27,7 @@ func mergeFormer(cmd *cobra.Command, files []string, f resultFlags) error {
 		}
 		parts = append(parts, part)
 	}
-	all := recorded.MergeFindings(parts...)
+	all := legacy.MergeFindings(parts...)
 	if f.out == "" {
 		fmt.Fprint(cmd.ErrOrStderr(), all.Summary(filepath.Dir(files[0])))
 	} else if err := saveFormer(f.out, all, files, parts); err != nil {
@@ -49,7 +49,7 @@ func mergeFormer(cmd *cobra.Command, files []string, f resultFlags) error {
 	return nil
 }
 
-func readFormer(name string) (*recorded.Findings, error) {
+func readFormer(name string) (*legacy.Findings, error) {
 	if job.KindOf(name) != "" {
 		return nil, fmt.Errorf("%s is from a later release than the first record: merge them separately", name)
 	}
@@ -58,12 +58,12 @@ func readFormer(name string) (*recorded.Findings, error) {
 		return nil, err
 	}
 	defer file.Close()
-	return recorded.ReadFindings(name, file)
+	return legacy.ReadFindings(name, file)
 }
 
 // saveFormer writes merged records, and copies the scenario files of their parts beside them.
-func saveFormer(out string, all *recorded.Findings, files []string, parts []*recorded.Findings) error {
-	if head := job.Head(out); len(head) > 0 && !recorded.IsFindings(head) {
+func saveFormer(out string, all *legacy.Findings, files []string, parts []*legacy.Findings) error {
+	if head := job.Head(out); len(head) > 0 && !legacy.IsFindings(head) {
 		return fmt.Errorf("%s has no such records: choose another name", out)
 	}
 	if err := os.MkdirAll(filepath.Dir(out), 0o777); err != nil {

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"driftlock/internal/cli"
+	"driftlock/cmd/replay/internal/cli"
+	"driftlock/cmd/replay/internal/playback"
 	"driftlock/internal/job"
-	"driftlock/internal/subject"
 	"driftlock/sim/story"
 
 	"github.com/spf13/cobra"
@@ -28,7 +28,7 @@ func (v *view) add(cmd *cobra.Command) {
 
 func runCommand() *cobra.Command {
 	var (
-		source      subjectFlags
+		source      sourceFlags
 		v           view
 		from, until cli.Position
 		level       string
@@ -97,7 +97,7 @@ func (v *view) narrow(level string, from, until cli.Position) error {
 }
 
 // show runs a scenario and prints what happened.
-func (v view) show(cmd *cobra.Command, s subject.Subject) (*subject.Run, error) {
+func (v view) show(cmd *cobra.Command, s playback.Source) (*playback.Run, error) {
 	r, err := s.Run(printPanics)
 	if err != nil {
 		return nil, err

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"strings"
 
-	"driftlock/internal/catalog"
-	"driftlock/internal/cli"
+	"driftlock/cmd/replay/internal/cli"
+	"driftlock/cmd/replay/internal/lookup"
+	"driftlock/cmd/replay/internal/playback"
 	"driftlock/internal/job"
-	"driftlock/internal/subject"
 	"driftlock/sim/scenario"
 	"driftlock/sim/spell"
 
@@ -42,10 +42,10 @@ func scenariosCommand() *cobra.Command {
 
 // run lists the catalogue. With a name or --all it runs scenarios, and fails if one is not as expected.
 func (f *scenariosFlags) run(cmd *cobra.Command, args []string) error {
-	names := catalog.Names()
+	names := lookup.Names()
 	if len(args) > 0 {
-		if names = catalog.Match(args[0]); names == nil {
-			return fmt.Errorf("no scenario is called %q%s", args[0], spell.Hint(args[0], catalog.Names()))
+		if names = lookup.Match(args[0]); names == nil {
+			return fmt.Errorf("no scenario is called %q%s", args[0], spell.Hint(args[0], lookup.Names()))
 		}
 	}
 	if f.view.html != "" && len(names) > 1 {
@@ -53,12 +53,12 @@ func (f *scenariosFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	var status error
 	for _, name := range names {
-		sc, err := catalog.Scenario(name)
+		sc, err := lookup.Scenario(name)
 		if err != nil {
 			return err
 		}
-		s := subject.Subject{Name: name, Scenario: sc}
-		var r *subject.Run
+		s := playback.Source{Name: name, Scenario: sc}
+		var r *playback.Run
 		switch {
 		case f.print:
 			err = printScenario(cmd, sc)
@@ -82,7 +82,7 @@ func (f *scenariosFlags) run(cmd *cobra.Command, args []string) error {
 }
 
 // list prints the line of a scenario. The list for people has only failures.
-func (f *scenariosFlags) list(cmd *cobra.Command, s subject.Subject) error {
+func (f *scenariosFlags) list(cmd *cobra.Command, s playback.Source) error {
 	sc := s.Scenario
 	if f.view.json {
 		return job.WriteJSON(cmd.OutOrStdout(), struct {

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"driftlock/internal/catalog"
-	"driftlock/internal/cli"
-	"driftlock/internal/hunt"
+	"driftlock/cmd/replay/internal/cli"
+	"driftlock/cmd/replay/internal/lookup"
+	"driftlock/cmd/replay/internal/searchjob"
 	"driftlock/internal/job"
 	"driftlock/sim/story"
 
@@ -18,14 +18,14 @@ import (
 // A searcher has the flags and the state of a search.
 type searcher struct {
 	longFlags
-	plan                hunt.Plan
+	plan                searchjob.Plan
 	stop                uint64 // after so many violations; 0: never
 	all, json, noShrink bool
 	html                string
 
 	cmd    *cobra.Command
-	space  catalog.Space
-	record *hunt.Record
+	space  lookup.Space
+	record *searchjob.Record
 }
 
 func searchCommand() *cobra.Command {
@@ -55,7 +55,7 @@ A space is a family of scenarios, of which a seed picks one:
 	}
 	s.longFlags.add(s.cmd)
 	fl := s.cmd.Flags()
-	fl.StringVar(&s.plan.Space, "space", catalog.DefaultSpace, "the `space` to search")
+	fl.StringVar(&s.plan.Space, "space", lookup.DefaultSpace, "the `space` to search")
 	cli.Count(fl, &s.plan.First, "first", 1, "the seed to begin with")
 	cli.Count(fl, &s.plan.Seeds, "seeds", 10_000, "try N seeds, such as 500, 10k or 2M; 0: go on until Ctrl-C")
 	fl.StringArrayVar(&s.plan.Set, "set", nil,
@@ -70,7 +70,7 @@ A space is a family of scenarios, of which a seed picks one:
 	cli.Hide(fl, "stop", "no-shrink")
 
 	var names []string
-	for _, sp := range catalog.Spaces() {
+	for _, sp := range lookup.Spaces() {
 		names = append(names, cobra.CompletionWithDesc(sp.Name, sp.About))
 	}
 	s.cmd.RegisterFlagCompletionFunc("space", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
@@ -80,7 +80,7 @@ A space is a family of scenarios, of which a seed picks one:
 // spaces lists the spaces, one a line.
 func spaces() string {
 	var b strings.Builder
-	for _, sp := range catalog.Spaces() {
+	for _, sp := range lookup.Spaces() {
 		story.Para(&b, fmt.Sprintf("  %-12s", sp.Name), sp.About)
 	}
 	return strings.TrimSuffix(b.String(), "\n")
@@ -89,7 +89,7 @@ func spaces() string {
 // prepare checks the flags, fills in those that depend on others, and opens the record.
 func (s *searcher) prepare() (err error) {
 	given := s.cmd.Flags().Changed
-	if s.space, err = catalog.FindSpace(s.plan.Space); err != nil {
+	if s.space, err = lookup.FindSpace(s.plan.Space); err != nil {
 		return err
 	}
 	s.plan.Space = s.space.Name
@@ -105,7 +105,7 @@ func (s *searcher) prepare() (err error) {
 	if !given("stop") && (s.all || s.records != "") {
 		s.stop = 0
 	}
-	if s.record, err = job.Open[hunt.Plan, hunt.Result](s.records, s.plan, s.shard); err != nil {
+	if s.record, err = job.Open[searchjob.Plan, searchjob.Result](s.records, s.plan, s.shard); err != nil {
 		return err
 	}
 	s.printResumed(s.cmd, s.record.Result.Seeds)
@@ -152,7 +152,7 @@ func (s *searcher) run() error {
 	case stopped:
 		return errIncomplete
 	case result.ShowsNothing() && s.shard == job.Whole: // merge judges shards
-		return hunt.ErrShowsNothing
+		return searchjob.ErrShowsNothing
 	}
 	return nil
 }

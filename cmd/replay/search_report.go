@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/hunt"
+	"driftlock/cmd/replay/internal/playback"
+	"driftlock/cmd/replay/internal/searchjob"
 	"driftlock/internal/job"
-	"driftlock/internal/subject"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/search"
@@ -17,13 +17,13 @@ import (
 
 // report shrinks a finding, explains it and saves its scenario. A search with a record only lists it,
 // unless more was asked for.
-func (s *searcher) report(ctx context.Context, f hunt.Finding) (err error) {
+func (s *searcher) report(ctx context.Context, f searchjob.Finding) (err error) {
 	w := s.cmd.OutOrStdout()
 	explained := s.records == "" || s.all || s.json || s.html != ""
 	if !explained {
 		return printFinding(w, f, s.plan.RunArgs(f.Seed))
 	}
-	found := subject.Subject{Scenario: f.Scenario}
+	found := playback.Source{Scenario: f.Scenario}
 	if !s.noShrink {
 		ctx, stop := context.WithTimeout(ctx, time.Minute)
 		defer stop()
@@ -32,7 +32,7 @@ func (s *searcher) report(ctx context.Context, f hunt.Finding) (err error) {
 		}
 	}
 	if !s.json || s.html != "" { // the command on a page needs the file
-		if found, err = subject.Keep(fmt.Sprintf("%s-%d", s.space.Name, f.Seed), found.Scenario); err != nil {
+		if found, err = playback.Keep(fmt.Sprintf("%s-%d", s.space.Name, f.Seed), found.Scenario); err != nil {
 			return err
 		}
 	}
@@ -54,12 +54,12 @@ func (s *searcher) report(ctx context.Context, f hunt.Finding) (err error) {
 }
 
 // printFinding prints one line: the invariant, and the command that replays the violation.
-func printFinding(w io.Writer, f hunt.Finding, args []string) error {
+func printFinding(w io.Writer, f searchjob.Finding, args []string) error {
 	_, err := fmt.Fprintf(w, "%-17v %s\n", f.Invariant, commandLine(args...))
 	return err
 }
 
-func (s *searcher) printLine(w io.Writer, seed uint64, r *subject.Run) error {
+func (s *searcher) printLine(w io.Writer, seed uint64, r *playback.Run) error {
 	worst := r.Verdict.Worst()
 	return job.WriteJSON(w, struct {
 		Promise sim.Invariant `json:"promise"`
@@ -72,7 +72,7 @@ func (s *searcher) printLine(w io.Writer, seed uint64, r *subject.Run) error {
 	}{worst.Invariant, worst.Text, r.Why(), r.Scenario, s.space.Name, seed, argv(s.plan.RunArgs(seed)...)})
 }
 
-func (s *searcher) printExplained(w io.Writer, seed uint64, r *subject.Run) error {
+func (s *searcher) printExplained(w io.Writer, seed uint64, r *playback.Run) error {
 	saved := "Shrunk, and saved"
 	if s.noShrink {
 		saved = "Saved"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"driftlock/internal/subject"
+	"driftlock/cmd/replay/internal/playback"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
@@ -13,7 +13,7 @@ import (
 )
 
 type shrinkFlags struct {
-	source         subjectFlags
+	source         sourceFlags
 	view           view
 	keep           string
 	nodes, clients int
@@ -90,7 +90,7 @@ func (f *shrinkFlags) report(cmd *cobra.Command, first, small sim.Scenario) erro
 	if f.print {
 		return printScenario(cmd, small)
 	}
-	saved, err := subject.Keep(cmp.Or(small.Name, "shrunk"), small)
+	saved, err := playback.Keep(cmp.Or(small.Name, "shrunk"), small)
 	if err != nil {
 		return err
 	}

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"syscall"
 
-	"driftlock/internal/machines"
-	"driftlock/internal/machines/overlay"
+	"driftlock/internal/overlay"
 	"driftlock/internal/shell"
+	"driftlock/internal/testcmd"
 
 	"github.com/spf13/cobra"
 )
@@ -53,7 +53,7 @@ func runGoTest(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	build.Env = append(build.Env, machines.ReplayVariable+"="+self())
+	build.Env = append(build.Env, testcmd.ReplayVariable+"="+self())
 	if len(args) > 0 && hasGoFlag(args[:1], "env") {
 		if len(args) > 1 {
 			return fmt.Errorf("--env runs no test, so leave out %s", shell.Join(args[1:]...))

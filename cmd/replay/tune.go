@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/cli"
-	"driftlock/internal/measurement"
+	"driftlock/cmd/replay/internal/cli"
+	"driftlock/cmd/replay/internal/measurement"
 	"driftlock/internal/sweep"
 	"driftlock/redlock"
 	"driftlock/sim/story"

@@ -7,7 +7,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"driftlock/internal/cli"
+	"driftlock/cmd/replay/internal/cli"
 	"driftlock/internal/job"
 	"driftlock/sim/spell"
 	"driftlock/sim/tune"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/cli"
+	"driftlock/cmd/replay/internal/cli"
 	"driftlock/internal/job"
 	"driftlock/internal/sweep"
 	"driftlock/sim/tune/grid"

@@ -2,12 +2,12 @@ package rivals
 
 import (
 	"context"
+	"driftlock/internal/catalog"
 	"driftlock/sim"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
 	"driftlock/sim/simtest"
-	"driftlock/testdata/scenarios"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -244,7 +244,7 @@ func catalogueTable(t *testing.T) string {
 		fmt.Fprintf(&b, " %s |", c.name)
 	}
 	b.WriteString("\n|---|" + strings.Repeat("---|", len(contenders)) + "\n")
-	entries, err := scenarios.Files.ReadDir(".")
+	entries, err := catalog.Files.ReadDir(".")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -256,7 +256,7 @@ func catalogueTable(t *testing.T) string {
 		runners = append(runners, r)
 	}
 	for _, e := range entries {
-		text, _ := scenarios.Files.ReadFile(e.Name())
+		text, _ := catalog.Files.ReadFile(e.Name())
 		sc, err := scenario.Parse(e.Name(), text)
 		if err != nil {
 			t.Fatal(err)

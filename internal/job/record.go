@@ -11,7 +11,6 @@ import (
 	"regexp"
 
 	"driftlock/internal/input"
-	"driftlock/internal/recorded"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -105,8 +104,6 @@ func Load[P Plan, R any](file string) (*Record[P, R], error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case KindOf(file) == "" && recorded.IsFindings(Head(file)):
-		return nil, fmt.Errorf("%s has records of an earlier release, which only merge with each other", file)
 	case KindOf(file) != r.Plan.Kind():
 		return nil, fmt.Errorf("%s is not the record of a %s", file, r.Plan.Kind())
 	case info.Size() > maxRecordSize:

@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
+	"driftlock/internal/catalog"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/page"
 	"driftlock/sim/scenario"
-	"driftlock/testdata/scenarios"
 )
 
 // An Answer is the result of a call, or why there is none.
@@ -50,7 +50,7 @@ func FirstPage() (string, error) {
 }
 
 func fromCatalogue(name string) (string, error) {
-	text, err := scenarios.Files.ReadFile(name + ".json")
+	text, err := catalog.Files.ReadFile(name + ".json")
 	return string(text), err
 }
 

@@ -3,6 +3,7 @@ package release
 import (
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -22,13 +23,21 @@ func TestExportedNames(t *testing.T) {
 	eachRelease(t, func(t *testing.T, released tree) {
 		for _, dir := range importable {
 			for _, change := range apidiff.ModuleChanges(released.api(t, dir), current.api(t, dir)).Changes {
-				name, _, _ := strings.Cut(change.Message, ": changed from ")
-				if !change.Compatible && !slices.Contains(behindAlias, name) {
+				name, how, _ := strings.Cut(change.Message, ": changed from ")
+				if !change.Compatible && !slices.Contains(behindAlias, name) && !onlyMoved(how) {
 					t.Error(change.Message)
 				}
 			}
 		}
 	})
+}
+
+var internalFolder = regexp.MustCompile(`driftlock/(\w+/)*internal/`)
+
+// onlyMoved reports whether "OLD to NEW" differ only in the folder of an internal type, which no user can name.
+func onlyMoved(change string) bool {
+	old, today, _ := strings.Cut(internalFolder.ReplaceAllString(change, ""), " to ")
+	return old != "" && old == today
 }
 
 // api loads the public packages of the module in dir.

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 )
 
 // releases are the commits with which the working tree is wholly compatible. Of the earlier 2636878, the kept
@@ -49,7 +49,7 @@ func checkOut(t *testing.T, commit string) tree {
 	}
 	archive, err := exec.Command("git", "-C", string(current), "archive", "--format=zip", commit).Output()
 	if err != nil {
-		servers.Need(t, "git", fmt.Errorf("git, with commit %s in its history: %w (%v)", commit, servers.ErrMissing, err))
+		testservers.Need(t, "git", fmt.Errorf("git, with commit %s in its history: %w (%v)", commit, testservers.ErrMissing, err))
 	}
 	files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
 	check(t, err)

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 )
 
 // TestSharedStores lets processes of a release and of today share a store, as during a rolling upgrade. Each in
@@ -17,7 +17,7 @@ func TestSharedStores(t *testing.T) {
 		old := released.buildPeer(t)
 		for name, order := range map[string][2]string{"upgrade": {old, today}, "rollback": {today, old}} {
 			t.Run(name+"/redis", func(t *testing.T) {
-				address := servers.New(t, servers.Redis).Addr
+				address := testservers.New(t, testservers.Redis).Addr
 				shareLocks(t, peer{order[0], "redis", address}, peer{order[1], "redis", address})
 			})
 			t.Run(name+"/sqlite", func(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"driftlock/internal/job"
-	"driftlock/internal/sweeppage"
+	"driftlock/internal/sweep/reportpage"
 	"driftlock/sim/tune/grid"
 )
 
@@ -22,7 +22,7 @@ var reportFiles = []struct {
 }{
 	{"sweep.csv", "status,runs,", func(w io.Writer, g *grid.Grid) error { return g.WriteCSV(w) }},
 	{"sweep.json", `{"command":`, func(w io.Writer, g *grid.Grid) error { return job.WriteJSON(w, g) }},
-	{PageName, " · Driftlock</title>", sweeppage.HTML},
+	{PageName, " · Driftlock</title>", reportpage.HTML},
 }
 
 // Prepare creates the folder of a report. It fails if Save would replace anything but a report.

@@ -8,7 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/input"
-	"driftlock/internal/machines"
+	"driftlock/internal/testcmd"
 	"driftlock/sim/network"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
@@ -49,7 +49,7 @@ func (s *Sweep) scenario(setting Setting, seed uint64) scenario.Scenario {
 		sc.Lock.Retry = scenario.Retry{Min: ttl / 50, Max: ttl / 10}
 	}
 	if s.Workload != nil {
-		sc.ReplayTest = machines.Platform()
+		sc.ReplayTest = testcmd.Platform()
 	}
 	drawMachines(&sc, setting)
 	drawFaults(&sc, setting, s.schedule(&sc, setting))

@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"driftlock/internal/machines"
+	"driftlock/sim/internal/scheduler"
 )
 
 // port is where each simulated server listens.
@@ -37,10 +37,10 @@ func (p process) unknown() string {
 	for i, name := range p.p.Nodes() {
 		list = append(list, fmt.Sprintf("%s:%s (%s:%s)", name, port, ipOf(i), port))
 	}
-	return machines.UnknownAddress + strings.Join(list, ", ")
+	return scheduler.UnknownAddress + strings.Join(list, ", ")
 }
 
-// Dial implements machines.Process.
+// Dial implements scheduler.Process.
 func (p process) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	host, askedPort, _ := net.SplitHostPort(address)
 	n := p.server(host)
@@ -52,7 +52,7 @@ func (p process) Dial(ctx context.Context, network, address string) (net.Conn, e
 	return nil, err
 }
 
-// Lookup implements machines.Process.
+// Lookup implements scheduler.Process.
 func (p process) Lookup(host string) (net.IP, error) {
 	if n := p.server(host); n >= 0 {
 		return ipOf(n), nil

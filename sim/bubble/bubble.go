@@ -27,8 +27,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"driftlock/internal/simerr"
 	"driftlock/redlock"
+	"driftlock/sim/internal/simerr"
 	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
 	"driftlock/sim/world"

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"driftlock/internal/machines"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/scenario"
 	"driftlock/sim/world"
 
@@ -39,7 +39,7 @@ func (k clock) timeOf(reading int64) time.Time {
 	if k.d.fleet == nil || k.d.w.Scenario.ClockOf(k.client.ID) == scenario.Wall {
 		return world.Reading(reading)
 	}
-	return machines.WithMonotonic(world.Reading(reading))
+	return scheduler.WithMonotonic(world.Reading(reading))
 }
 
 func (k clock) Since(t time.Time) time.Duration        { return k.Now().Sub(t) }

@@ -8,9 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/machines"
+	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/cluster"
 	"driftlock/sim/draw"
+	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
 	"driftlock/sim/world"
@@ -18,22 +19,22 @@ import (
 
 // A fleet has the machines of a run, in a binary that "replay test" has built.
 type fleet struct {
-	*machines.Scheduler
-	clients  []*machines.Machine
-	cleaners []*machines.Machine // run the functions given to Cleanup, also for a client that has crashed
-	unwinds  bool                // the run is over, and even crashed machines run, so that their goroutines end
-	working  []atomic.Int64      // processes of each client that have not returned
-	cleaning atomic.Bool         // the functions given to Cleanup have not returned
+	*scheduler.Scheduler
+	clients  []*scheduler.Machine
+	cleaners []*scheduler.Machine // run the functions given to Cleanup, also for a client that has crashed
+	unwinds  bool                 // the run is over, and even crashed machines run, so that their goroutines end
+	working  []atomic.Int64       // processes of each client that have not returned
+	cleaning atomic.Bool          // the functions given to Cleanup have not returned
 }
 
 // newFleet returns nil in an ordinary build.
 func (d *driver) newFleet() *fleet {
-	if !machines.Enabled() {
+	if !hooks.Enabled() {
 		return nil
 	}
-	f := &fleet{Scheduler: machines.New(d.w.Scenario.Seed)}
+	f := &fleet{Scheduler: scheduler.New(d.w.Scenario.Seed)}
 	for _, c := range d.w.Clients[:len(d.w.Scenario.Clients)] {
-		f.clients = append(f.clients, f.Add(machines.Config{
+		f.clients = append(f.clients, f.Add(scheduler.Config{
 			Name:    c.Conf.Name,
 			Seed:    draw.Key(d.w.Scenario.Seed, draw.ProcessRand, uint64(c.ID), 0, 1),
 			Wall:    &c.Wall,
@@ -160,7 +161,7 @@ func (d *driver) returned() bool {
 // Begins is called by World.Do. All functions given to Cleanup share a goroutine, which moves from client
 // to client.
 func (d *driver) Begins(c *cluster.Client, p *world.Process) {
-	if m := machines.Current(); m != nil && m != d.fleet.clients[c.ID] {
+	if m := scheduler.Current(); m != nil && m != d.fleet.clients[c.ID] {
 		d.fleet.cleaners[c.ID].Join(process{d, c, p})
 	}
 }
@@ -168,7 +169,7 @@ func (d *driver) Begins(c *cluster.Client, p *world.Process) {
 // Excused reports whether a failure of the calling goroutine does not count: it follows from a limit of
 // the simulator, or its machine has crashed and only unwinds.
 func (d *driver) Excused() bool {
-	m := machines.Current()
+	m := scheduler.Current()
 	if m == nil {
 		return false
 	}
@@ -190,9 +191,9 @@ func (d *driver) Visit(p *world.Process, f func()) {
 }
 
 // TrueTime is called by Process.Holds.
-func (d *driver) TrueTime(t time.Time) (int64, bool) { return machines.TrueTime(t) }
+func (d *driver) TrueTime(t time.Time) (int64, bool) { return scheduler.TrueTime(t) }
 
-func (d *driver) stoppedForGood(m *machines.Machine) bool {
+func (d *driver) stoppedForGood(m *scheduler.Machine) bool {
 	i := slices.Index(d.fleet.clients, m)
 	return i >= 0 && d.w.Clients[i].NextRun(d.Now()) == scenario.Never
 }
@@ -220,7 +221,7 @@ func untilAborted(loop func()) {
 // fleetError returns the error of a run on machines.
 func (d *driver) fleetError() error {
 	f := d.fleet
-	if errors.Is(f.Err(), machines.ErrLimit) {
+	if errors.Is(f.Err(), scheduler.ErrLimit) {
 		return f.Err()
 	}
 	if f.Err() != nil {
@@ -229,17 +230,17 @@ func (d *driver) fleetError() error {
 	if d.returned() { // a real program ends then, whatever its other goroutines wait for
 		return nil
 	}
-	return leftError(f.Left(func(m *machines.Machine) bool { return !d.stoppedForGood(m) }))
+	return leftError(f.Left(func(m *scheduler.Machine) bool { return !d.stoppedForGood(m) }))
 }
 
-// A process implements machines.Process.
+// A process implements scheduler.Process.
 type process struct {
 	d      *driver
 	client *cluster.Client
 	p      *world.Process // nil: the client's transport, which does not dial
 }
 
-// Panicked implements machines.Process.
+// Panicked implements scheduler.Process.
 func (p process) Panicked(value any) { p.d.fail(p.client, p.p, value) }
 
 // fail ends the run because of the calling goroutine.

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/machines"
 	"driftlock/sim"
+	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 	"driftlock/sim/world"
@@ -27,7 +27,7 @@ const second = clock.Duration(time.Second)
 
 func needMachines(t *testing.T) {
 	if !simtest.OnMachines() {
-		t.Skip(`needs "replay test"; with DRIFTLOCK_LONG=1, package internal/machines/overlay runs it`)
+		t.Skip(`needs "replay test"; with DRIFTLOCK_LONG=1, package internal/overlay runs it`)
 	}
 }
 
@@ -198,7 +198,7 @@ func TestLimitsAreNotBugs(t *testing.T) {
 			fault.For = 5 * second
 		}
 		_, err := run(t, holdsGlobal, fault)
-		if !errors.Is(err, machines.ErrLimit) || !strings.Contains(err.Error(), "mutex that c2 holds") {
+		if !errors.Is(err, scheduler.ErrLimit) || !strings.Contains(err.Error(), "mutex that c2 holds") {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}
@@ -209,7 +209,7 @@ func TestLimitsAreNotBugs(t *testing.T) {
 		defer p.Fatalf("a consequence")
 		net.Listen("tcp", "127.0.0.1:0")
 	})
-	if !errors.Is(err, machines.ErrLimit) || !strings.Contains(err.Error(), "listen") {
+	if !errors.Is(err, scheduler.ErrLimit) || !strings.Contains(err.Error(), "listen") {
 		t.Errorf("Listen: %v", err)
 	}
 }

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"driftlock/internal/machines"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
 	"driftlock/sim/world"
@@ -155,7 +155,7 @@ func (d *driver) Enter(p *world.Process, what history.EventKind, about string) {
 	if p.Context().Err() != nil && d.callsAfterCancel.Add(1) > maxLate {
 		select {}
 	}
-	if machines.Current() != nil { // it is the only goroutine that runs, and the seed decides the order
+	if scheduler.Current() != nil { // it is the only goroutine that runs, and the seed decides the order
 		d.fleet.Yield()
 		return
 	}

@@ -16,7 +16,7 @@ import (
 // explained wrongly, when the program argued instead of trying.
 func TestCauses(t *testing.T) {
 	t.Parallel()
-	for _, pattern := range []string{"testdata/*.json", "../../testdata/scenarios/*.json"} {
+	for _, pattern := range []string{"testdata/*.json", "../../internal/catalog/*.json"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) < 10 {
 			t.Fatalf("%s: %d files, %v", pattern, len(files), err)
@@ -56,12 +56,12 @@ func TestPrevention(t *testing.T) {
 		"extension-lost-by-crash": {"servers that write every change to disk (appendfsync always)", "starting a crashed server again only after 10s, the longest TTL"},
 		"fast-servers": {"a drift factor of 0.16 (redlock.WithClockDriftFactor): " +
 			"with the default drift buffer it covers every clock within ±8.34 % of true time"},
-		"fence-numbers-lost-by-crash":                      {"servers that write every change to disk (appendfsync always)"},
-		"jump-ends-quarantine":                             {"correcting all clocks slowly, by at most 500 ppm (chrony: maxslewrate 500, no makestep)", "starting a crashed server again only after 10s, the longest TTL"},
-		"sleeping-holder":                                  {"the lock's default clock, which never stops or jumps (no redlock.WithClock)"},
-		"stopped-clock":                                    {"no setting that was tried helps: take away one of the causes"},
-		"fence-from-wrong-clock":                           nil, // the lock has a bug
-		"../../../testdata/scenarios/scheduled-job-locked": {"redlock.OncePerTick, whose lock outlives the job"},
+		"fence-numbers-lost-by-crash":                    {"servers that write every change to disk (appendfsync always)"},
+		"jump-ends-quarantine":                           {"correcting all clocks slowly, by at most 500 ppm (chrony: maxslewrate 500, no makestep)", "starting a crashed server again only after 10s, the longest TTL"},
+		"sleeping-holder":                                {"the lock's default clock, which never stops or jumps (no redlock.WithClock)"},
+		"stopped-clock":                                  {"no setting that was tried helps: take away one of the causes"},
+		"fence-from-wrong-clock":                         nil, // the lock has a bug
+		"../../../internal/catalog/scheduled-job-locked": {"redlock.OncePerTick, whose lock outlives the job"},
 	} {
 		sc, v := test(t, "testdata/"+name+".json")
 		if got := Why(sc, v).Prevention; !slices.Equal(got, want) {
@@ -74,7 +74,7 @@ func TestPrevention(t *testing.T) {
 // clocks, servers and links. None of the faults around it is to blame.
 func TestTheBugIsInTheCode(t *testing.T) {
 	t.Parallel()
-	sc, _ := test(t, "../../testdata/scenarios/chrony-slew.json")
+	sc, _ := test(t, "../../internal/catalog/chrony-slew.json")
 	sc.Faults = append(sc.Faults, scenario.Fault{Kind: "crash", On: "E", At: 1e9, For: clock.Duration(1e9)})
 	work := world.Do(func(p *world.Process) {
 		l := p.Lock()

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 	"driftlock/redlock"
 	"driftlock/sim/node"
 
@@ -18,10 +18,10 @@ import (
 // them with -rapid.checks=10000.
 func TestConformance(t *testing.T) {
 	t.Run("miniredis", func(t *testing.T) { conforms(t, miniredis.RunT(t).Addr()) })
-	for _, kind := range []servers.Kind{servers.Redis, servers.NewerRedis, servers.NewerValkey} {
+	for _, kind := range []testservers.Kind{testservers.Redis, testservers.NewerRedis, testservers.NewerValkey} {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
-			conforms(t, servers.New(t, kind).Addr)
+			conforms(t, testservers.New(t, kind).Addr)
 		})
 	}
 }

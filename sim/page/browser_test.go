@@ -12,7 +12,7 @@ import (
 func TestInBrowser(t *testing.T) {
 	t.Parallel()
 	webtest.Run(t, func() http.Handler {
-		files, err := filepath.Glob("../../testdata/scenarios/*.json")
+		files, err := filepath.Glob("../../internal/catalog/*.json")
 		if err != nil {
 			t.Fatal(err)
 		}

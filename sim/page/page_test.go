@@ -15,7 +15,7 @@ import (
 // write changes a scenario of the catalogue, runs it, and writes its page.
 func write(t *testing.T, w io.Writer, name string, o Options, change func(*scenario.Scenario)) error {
 	t.Helper()
-	sc, err := scenario.Load("../../testdata/scenarios/" + name + ".json")
+	sc, err := scenario.Load("../../internal/catalog/" + name + ".json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -73,7 +73,7 @@ func inTime(t *testing.T, sc scenario.Scenario, keep scenario.Invariant) bool {
 // TestShrinkCatalogue shrinks every scenario of the catalogue, for each promise that it breaks.
 func TestShrinkCatalogue(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob("../../testdata/scenarios/*.json")
+	files, err := filepath.Glob("../../internal/catalog/*.json")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/redis/resp"
 	"driftlock/internal/unsimulated"
 	"driftlock/sim/bubble"
+	"driftlock/sim/internal/redis/resp"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"

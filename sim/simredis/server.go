@@ -7,8 +7,8 @@
 package simredis
 
 import (
-	"driftlock/internal/redis/server"
 	"driftlock/sim/bubble"
+	"driftlock/sim/internal/redis/server"
 )
 
 // New returns the protocol of one node, for bubble.In. It also silences the log of go-redis.

@@ -3,7 +3,7 @@ package simredis_test
 import (
 	"context"
 	"driftlock/clock"
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
@@ -99,7 +99,7 @@ func TestCommands(t *testing.T) {
 
 // TestCommandsOfRedis checks that a real server gives the same answers.
 func TestCommandsOfRedis(t *testing.T) {
-	c := redis.NewClient(&redis.Options{Addr: servers.New(t, servers.Redis).Addr, Protocol: 2, MaxRetries: -1})
+	c := redis.NewClient(&redis.Options{Addr: testservers.New(t, testservers.Redis).Addr, Protocol: 2, MaxRetries: -1})
 	defer c.Close()
 	compare(t, answers(context.Background(), c))
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/space"
@@ -118,7 +119,7 @@ func (c *check) search() {
 		case f.unfit(&sc):
 			c.coverage.unfit++
 		default:
-			again := fmt.Sprintf("%s -rapid.seed=%d -rapid.checks=%d", goTest(c.t.Name()), seed, n)
+			again := testcmd.Named(c.t.Name()).Command(fmt.Sprint("-rapid.seed=", seed), fmt.Sprint("-rapid.checks=", n))
 			c.t.Fatal(c.diagnose(sc, f, where, again, c.shrink))
 		}
 	}

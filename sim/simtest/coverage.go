@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/internal/rules"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/history"
-	"driftlock/sim/internal/rules"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"

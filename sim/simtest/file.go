@@ -8,25 +8,20 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
-	"runtime/debug"
 	"strings"
 	"sync"
 	"unicode"
 
-	"driftlock/internal/shell"
+	"driftlock/internal/testcmd"
 	"driftlock/sim"
 )
-
-// scenarioVariable is the environment variable with the scenario file to run.
-const scenarioVariable = "DRIFTLOCK_SCENARIO"
 
 // chosenFile returns the scenario file that the user wants to run instead of a search, or "".
 func chosenFile() string {
 	if file := flagOf[string]("failfile"); strings.HasSuffix(file, ".json") {
 		return file
 	}
-	return os.Getenv(scenarioVariable)
+	return os.Getenv(testcmd.ScenarioVariable)
 }
 
 // warnOfOldVariables tells those who set the variables of an earlier release what to do instead.
@@ -81,40 +76,7 @@ func plain(part string) string {
 }
 
 // rerun returns the command that runs a test with one scenario.
-func rerun(test, file string) string { return only(file) + " " + goTest(test) }
-
-// goTest returns the command that runs one test.
-func goTest(test string) string {
-	return testCommand() + " -run " + shell.Join(pattern(test), importPath())
-}
-
-// debugger returns the command that runs a test with one scenario in a debugger.
-func debugger(test, file string) string {
-	dlv := fmt.Sprintf("%s dlv test %s -- -test.run %s", only(file), importPath(), shell.Quote(pattern(test)))
-	return withMachinesEnv(dlv)
-}
-
-// importPath returns the import path of the package under test. Commands with it work in every folder of
-// the module.
-func importPath() string {
-	info, _ := debug.ReadBuildInfo()
-	if info == nil || info.Path == "" || info.Path == "command-line-arguments.test" {
-		return "." // go test got files instead of a package
-	}
-	return strings.TrimSuffix(info.Path, ".test")
-}
-
-// pattern returns a pattern that matches only one test.
-func pattern(test string) string {
-	parts := strings.Split(test, "/")
-	for i := range parts {
-		parts[i] = "^" + regexp.QuoteMeta(parts[i]) + "$"
-	}
-	return strings.Join(parts, "/")
-}
-
-// only returns the setting of the environment that makes a test run only one scenario.
-func only(file string) string { return scenarioVariable + "=" + shell.Quote(file) }
+func rerun(test, file string) string { return testcmd.Named(test).WithScenario(file) }
 
 // keep writes the file of a test.
 func keep(file string, sc sim.Scenario) error {

@@ -1,8 +1,8 @@
 package simtest
 
 import (
+	"driftlock/internal/rules"
 	"driftlock/sim"
-	"driftlock/sim/internal/rules"
 	"driftlock/sim/world"
 )
 

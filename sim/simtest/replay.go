@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/page"
@@ -43,7 +44,7 @@ func loadChosen(t *testing.T, file string) sim.Scenario {
 	t.Helper()
 	sc, err := load(file)
 	if err != nil {
-		t.Fatalf("%s=%s: %s", scenarioVariable, file, unusable(err))
+		t.Fatalf("%s=%s: %s", testcmd.ScenarioVariable, file, unusable(err))
 	}
 	if err := checkMachines(t, file, sc); err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"unicode"
 
 	"driftlock/clock"
+	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/network"
@@ -94,7 +95,7 @@ func notRepeatable(step int) string {
 
 // footer returns the commands to run a failure again, and the file of its picture.
 func (f *failure) footer(test, file string, why *explain.Explanation) string {
-	text := fmt.Sprintf("Rerun:   %s\nDebug:   %s\n", rerun(test, file), debugger(test, file))
+	text := fmt.Sprintf("Rerun:   %s\nDebug:   %s\n", rerun(test, file), testcmd.Named(test).Debugger(file))
 	return text + f.picture(test, rerun(test, file), why)
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/scenario"
@@ -109,7 +110,7 @@ func propertyOf(t *testing.T) *property {
 	p := stored.(*property)
 	if !known {
 		p.inFlight = filepath.Join(t.TempDir(), "scenario.json")
-		again := only(p.inFlight) // rapid does not tell a seed that it has chosen
+		again := testcmd.Only(p.inFlight) // rapid does not tell a seed that it has chosen
 		if seed := flagOf[uint64]("seed"); seed != 0 {
 			again = fmt.Sprintf("-rapid.seed=%d", seed)
 		}

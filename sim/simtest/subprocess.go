@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 )
@@ -49,7 +50,7 @@ func (c *check) askSubprocess(sc sim.Scenario) (small sim.Scenario, why *explain
 		}
 	})
 	args = append(args,
-		"-test.run="+pattern(c.t.Name()), "-test.timeout="+timeout.String(), "-rapid.shrinktime="+limit.String())
+		"-test.run="+testcmd.Pattern(c.t.Name()), "-test.timeout="+timeout.String(), "-rapid.shrinktime="+limit.String())
 	cmd := exec.Command(binary, args...)
 	cmd.Env, cmd.Dir = append(os.Environ(), shrinkVariable+"="+file), home
 	ended := cmd.Run() // always an error, because the test fails there too

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/rules"
 	"driftlock/internal/unsimulated"
 	"driftlock/sim"
-	"driftlock/sim/internal/rules"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
 	"driftlock/sim/world"

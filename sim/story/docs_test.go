@@ -14,7 +14,7 @@ func TestManualHasTheRealReport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, v := run(t, "../../testdata/scenarios/chrony-slew.json", nil)
+	h, v := run(t, "../../internal/catalog/chrony-slew.json", nil)
 	var report strings.Builder
 	Summary(&report, h.Scenario, v, nil)
 	Explanation(&report, explain.Why(h.Scenario, v))

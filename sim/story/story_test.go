@@ -81,7 +81,7 @@ func TestGolden(t *testing.T) {
 // Every event of every scenario has a sentence, and lines have at most 80 columns.
 func TestCatalogue(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob("../../testdata/scenarios/*.json")
+	files, err := filepath.Glob("../../internal/catalog/*.json")
 	if err != nil || len(files) < 100 {
 		t.Fatalf("%d scenarios, %v", len(files), err)
 	}

@@ -12,6 +12,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/job"
 	"driftlock/internal/sweep"
+	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/tune/grid"
 )
@@ -110,7 +111,7 @@ func (e Experiment) sweep() (*sweep.Sweep, error) {
 	}
 	readsAxes := e.Workload != nil || e.Edit != nil
 	if readsAxes || len(e.Options) > 0 {
-		s.Program = sweep.Program()
+		s.Program = testcmd.OfCaller()
 	}
 	if !readsAxes && slices.ContainsFunc(s.Axes, func(a sweep.Axis) bool { return a.Labels != nil }) {
 		return nil, errors.New("an axis of your own needs a Workload or an Edit that reads it")

@@ -206,7 +206,7 @@ func TestFailureOfTheWorkloadReplays(t *testing.T) {
 	g := mustRun(t, e, mode)
 	wantStatuses(t, g, grid.ShowsNothing, grid.Violated)
 	assignment, program, _ := strings.Cut(g.Cell(1).Violation.Command, " ")
-	want := " test driftlock/sim/tune -v -run '^" + t.Name() + "$'"
+	want := " test -run '^" + t.Name() + "$' driftlock/sim/tune -v"
 	if !strings.HasSuffix(program, want) || g.Cell(1).Violations != 3 {
 		t.Errorf("want 3 violations and %s:\n%v", want, g)
 	}

@@ -5,8 +5,8 @@ import (
 	"math/bits"
 	"slices"
 
+	"driftlock/internal/rules"
 	"driftlock/sim/history"
-	"driftlock/sim/internal/rules"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )

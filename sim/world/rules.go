@@ -1,8 +1,8 @@
 package world
 
 import (
+	"driftlock/internal/rules"
 	"driftlock/sim/history"
-	"driftlock/sim/internal/rules"
 )
 
 // WithRules changes how a run is judged. Only package simtest can use it: see its options.

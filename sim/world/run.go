@@ -6,10 +6,10 @@ import (
 	"runtime"
 	"time"
 
+	"driftlock/internal/rules"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
-	"driftlock/sim/internal/rules"
 	"driftlock/sim/scenario"
 )
 

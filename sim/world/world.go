@@ -7,9 +7,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"driftlock/internal/rules"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
-	"driftlock/sim/internal/rules"
 	"driftlock/sim/queue"
 )
 

@@ -1,10 +1,7 @@
-// Package scenarios is the catalogue: scenario files of named failures, each
-// with the verdict it must have.
+// Package scenarios has the catalogue under the import path that it had in earlier releases.
 package scenarios
 
-import "embed"
+import "driftlock/internal/catalog"
 
-// Files are the scenario files of the folder.
-//
-//go:embed *.json
-var Files embed.FS
+// Files are the scenario files of the catalogue.
+var Files = catalog.Files

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"driftlock/internal/child"
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 )
 
 //go:embed harness.js
@@ -33,7 +33,7 @@ func Run(t *testing.T, site func() http.Handler, script string) {
 	}
 	chromium, err := exec.LookPath("chromium")
 	if err != nil {
-		servers.Need(t, "chromium", fmt.Errorf("chromium is %w", servers.ErrMissing))
+		testservers.Need(t, "chromium", fmt.Errorf("chromium is %w", testservers.ErrMissing))
 	}
 	result := make(chan string, 1)
 	mux := http.NewServeMux()

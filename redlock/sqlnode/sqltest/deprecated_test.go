@@ -3,7 +3,7 @@ package sqltest
 import (
 	"testing"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 	"driftlock/redlock/dialect"
 	"driftlock/redlock/sqlnode/sqltest/databases"
 )
@@ -32,7 +32,7 @@ func TestRunID(t *testing.T) {
 		if first == "" && db.Dialect == dialect.MySQL {
 			t.Skip("this MariaDB has no server_uid")
 		}
-		var elsewhere servers.Shared
+		var elsewhere testservers.Shared
 		t.Cleanup(elsewhere.Stop)
 		same := id(databases.Open(t, db.Dialect, db.Driver, db.Source))
 		other := id(databases.Fresh(t, &elsewhere, db.Dialect))

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 	"driftlock/redlock"
 	"driftlock/redlock/dialect"
 	"driftlock/redlock/locktest"
@@ -21,7 +21,7 @@ import (
 )
 
 var (
-	shared servers.Shared
+	shared testservers.Shared
 	serial atomic.Int64
 )
 
@@ -69,7 +69,7 @@ func TestLock(t *testing.T) {
 		return func(t testing.TB) redlock.Node { return newNode(t, databases.Fresh(t, &shared, d)) }
 	}
 	onRedis := func(t testing.TB) redlock.Node {
-		c := redis.NewClient(&redis.Options{Addr: servers.New(t, servers.Redis).Addr})
+		c := redis.NewClient(&redis.Options{Addr: testservers.New(t, testservers.Redis).Addr})
 		t.Cleanup(func() { c.Close() })
 		return redlock.RedisNode(c)
 	}
@@ -110,10 +110,10 @@ func release(key, owner string) *redlock.Request {
 // works again as soon as it has used up the dead connections.
 func TestRestart(t *testing.T) {
 	t.Parallel()
-	for _, kind := range []servers.Kind{servers.Postgres, servers.MariaDB} {
+	for _, kind := range []testservers.Kind{testservers.Postgres, testservers.MariaDB} {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
-			s := servers.New(t, kind)
+			s := testservers.New(t, kind)
 			n := newNode(t, databases.In(t, s))
 			if r := do(n, acquire("k", "a", 41))[0]; r.Status != redlock.Done {
 				t.Fatal(r.Err)

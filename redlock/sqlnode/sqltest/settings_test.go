@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 	"driftlock/redlock"
 	"driftlock/redlock/dialect"
 	"driftlock/redlock/fence"
@@ -99,7 +99,7 @@ func TestWithoutAutocommit(t *testing.T) {
 
 func TestErrorsHidePasswords(t *testing.T) {
 	t.Parallel()
-	addr := shared.Server(t, servers.Postgres).Addr
+	addr := shared.Server(t, testservers.Postgres).Addr
 	keywords := "host=" + strings.Replace(addr, ":", " port=", 1) + " user=no sslmode=disable "
 	for _, driver := range []string{"postgres", "pgx"} {
 		for _, source := range []string{

@@ -4,11 +4,11 @@ package serving
 import (
 	"time"
 
-	"driftlock/internal/endpoint"
 	"driftlock/internal/unsimulated"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/machine"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"

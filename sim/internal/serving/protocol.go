@@ -1,8 +1,8 @@
 package serving
 
 import (
-	"driftlock/internal/endpoint"
 	"driftlock/redlock"
+	"driftlock/sim/internal/endpoint"
 )
 
 // A Protocol executes the requests of one server's connections. Package simredis has the

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 	"driftlock/redlock/dialect"
 
 	_ "github.com/go-sql-driver/mysql"
@@ -36,23 +36,23 @@ var serial atomic.Int64
 
 // Fresh opens an empty database, in the shared server of its kind or in a new file. It is closed
 // when the test ends.
-func Fresh(t testing.TB, shared *servers.Shared, d dialect.Dialect) *Database {
+func Fresh(t testing.TB, shared *testservers.Shared, d dialect.Dialect) *Database {
 	t.Helper()
 	if d == dialect.SQLite {
 		return SQLite(t, filepath.Join(t.TempDir(), "test.db"))
 	}
-	kind := servers.Postgres
+	kind := testservers.Postgres
 	if d == dialect.MySQL {
-		kind = servers.MariaDB
+		kind = testservers.MariaDB
 	}
 	return In(t, shared.Server(t, kind))
 }
 
 // In opens an empty database in server s.
-func In(t testing.TB, s *servers.Server) *Database {
+func In(t testing.TB, s *testservers.Server) *Database {
 	t.Helper()
 	name := fmt.Sprint("t", serial.Add(1))
-	if s.Kind == servers.MariaDB {
+	if s.Kind == testservers.MariaDB {
 		// With interpolateParams a statement takes one round trip, otherwise three.
 		all := Open(t, dialect.MySQL, "mysql", "root@tcp("+s.Addr+")/?interpolateParams=true")
 		create(t, all, name)

@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/servers"
+	"driftlock/internal/testservers"
 	"driftlock/redlock/dialect"
 	"driftlock/redlock/sqlnode/sqltest/databases"
 )
 
-var shared servers.Shared
+var shared testservers.Shared
 
 func TestMain(m *testing.M) {
 	code := m.Run()

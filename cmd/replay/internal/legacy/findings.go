@@ -1,0 +1,168 @@
+package legacy
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"driftlock/internal/input"
+	"driftlock/internal/shell"
+	"driftlock/sim/scenario"
+
+	"github.com/go-json-experiment/json"
+)
+
+// Findings are what "search --records" wrote. Their seeds give other scenarios today, so a
+// violation is rerun from its file.
+type Findings struct {
+	Breaks []Break
+	Sums   []Sum
+}
+
+// A Search identifies a search. All its shards have the same.
+type Search struct {
+	Code     string `json:"code"` // the version that ran
+	Space    string `json:"space"`
+	Sampling string `json:"sampling"`
+	Guided   bool   `json:"guided,omitzero"`
+	Flaws    string `json:"flaws,omitzero"`
+	Bugs     bool   `json:"bugs,omitzero"`
+	First    uint64 `json:"first"`
+	Seeds    uint64 `json:"seeds"` // 0: until stopped
+}
+
+// A Break is a seed that violated an invariant.
+type Break struct {
+	Search
+	Seed      uint64   `json:"seed"`
+	Invariant string   `json:"invariant"` // "I1" to "I7"
+	Margin    *int64   `json:"margin_ns"`
+	Unmet     []string `json:"unmet,omitempty"` // "A1" to "A6"
+	Hash      string   `json:"hash"`
+	File      string   `json:"file"` // the scenario, in the folder of the records
+}
+
+// A Sum has the totals of a search or of one shard.
+type Sum struct {
+	Search
+	Shard   string         `json:"shard,omitzero"`   // such as "2/4"
+	Stopped bool           `json:"stopped,omitzero"` // before its last seed
+	Held    uint64         `json:"held"`
+	Broke   uint64         `json:"broke"`
+	Leases  uint64         `json:"leases"`
+	Closest *Closest       `json:"closest"`
+	Probes  map[string]int `json:"probes"` // how often each dangerous state was reached
+}
+
+// Closest is the passing run with the least slack.
+type Closest struct {
+	Seed uint64 `json:"seed"`
+	Left int64  `json:"left_ns"`
+}
+
+type findingsLine struct {
+	Break *Break `json:"break,omitzero"`
+	Sum   *Sum   `json:"sum,omitzero"`
+}
+
+// IsFindings reports whether a file that begins with head has search records.
+func IsFindings(head []byte) bool {
+	text, _ := input.NewReader(bytes.NewReader(head)).Peek(32)
+	return findingsStart.Match(text)
+}
+
+// ReadFindings reads search records. It skips a last line that is cut off, which a search leaves
+// behind if its machine goes down; Missing then reports that the search has no totals.
+func ReadFindings(name string, r io.Reader) (*Findings, error) {
+	f, cutOff := new(Findings), false
+	err := eachLine(input.NewReader(r), func(text []byte) error {
+		if cutOff {
+			return errors.New("the record before this one is cut off")
+		}
+		var line findingsLine
+		err := json.Unmarshal(text, &line, json.RejectUnknownMembers(true))
+		if cutOff = errors.Is(err, io.ErrUnexpectedEOF); cutOff {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("not a search record: %w", err)
+		}
+		return f.add(line)
+	})
+	if err == nil && len(f.Breaks)+len(f.Sums) == 0 {
+		err = errors.New("there is no complete search record")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return f, nil
+}
+
+func (f *Findings) add(line findingsLine) error {
+	b, s := line.Break, line.Sum
+	switch {
+	case (b == nil) == (s == nil):
+		return errors.New(`a search record has either "break" or "sum"`)
+	case s != nil && s.Shard != "" && s.shards() == 0:
+		return fmt.Errorf("sum.shard %.40q: must be i/n, from 1/n to n/n", s.Shard)
+	case s != nil:
+		f.Sums = append(f.Sums, *s)
+	case !strings.HasSuffix(b.File, ".json") || strings.ContainsAny(b.File, `/\`):
+		return fmt.Errorf("break.file %.80q: must name a .json file in the same folder", b.File)
+	case b.invariant() == 0:
+		return fmt.Errorf("break.invariant %.40q: must be from I1 to I7", b.Invariant)
+	default:
+		f.Breaks = append(f.Breaks, *b)
+	}
+	return nil
+}
+
+// invariant returns the violated invariant, or 0 if it is unknown.
+func (b *Break) invariant() (i scenario.Invariant) {
+	_ = i.UnmarshalText([]byte(b.Invariant))
+	return i
+}
+
+// Text returns the records in the form that ReadFindings reads.
+func (f *Findings) Text() (text []byte) {
+	add := func(line findingsLine) {
+		b, _ := json.Marshal(line, json.Deterministic(true)) // it was read from JSON
+		text = append(append(text, b...), '\n')
+	}
+	for _, b := range f.Breaks {
+		add(findingsLine{Break: &b})
+	}
+	for _, s := range f.Sums {
+		add(findingsLine{Sum: &s})
+	}
+	return text
+}
+
+// Summary returns the totals, and each violation with the command that reruns it. Dir is the
+// folder of the scenario files.
+func (f *Findings) Summary(dir string) string {
+	var text strings.Builder
+	for _, s := range f.Sums {
+		fmt.Fprintf(&text, "%s: %d passed, %d failed, %d grants.\n", s.name(), s.Held, s.Broke, s.Leases)
+	}
+	for _, b := range f.Breaks {
+		fmt.Fprintf(&text, "%s, seed %d: %v", b.Space, b.Seed, b.invariant())
+		if b.Margin != nil {
+			fmt.Fprintf(&text, " by %v", time.Duration(*b.Margin).Abs())
+		}
+		fmt.Fprintf(&text, ". Rerun: replay run %s\n", shell.Quote(filepath.Join(dir, b.File)))
+	}
+	return text.String()
+}
+
+func (s *Sum) name() string {
+	name := fmt.Sprintf("%d seeds of %s from %d on", s.Seeds, s.Space, s.First)
+	if s.Shard != "" {
+		name = fmt.Sprintf("shard %s of %s", s.Shard, name)
+	}
+	return name
+}

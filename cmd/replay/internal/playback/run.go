@@ -1,0 +1,87 @@
+package playback
+
+import (
+	"io"
+	"strings"
+
+	"driftlock/internal/shell"
+	"driftlock/sim/explain"
+	"driftlock/sim/history"
+	"driftlock/sim/page"
+	"driftlock/sim/story"
+	"driftlock/sim/verdict"
+	"driftlock/sim/world"
+)
+
+// A Run is a source that has been run and judged.
+type Run struct {
+	Source
+	History *history.History
+	Verdict verdict.Verdict
+
+	why *explain.Explanation
+}
+
+// Run runs the source, unless it is a recording, and judges it.
+func (s Source) Run(options ...world.Option) (r *Run, err error) {
+	r = &Run{Source: s, History: s.Recorded}
+	if r.History == nil {
+		if err := s.Runnable(); err != nil {
+			return nil, err
+		}
+		if r.History, err = world.Run(s.Scenario, options...); err != nil {
+			return nil, err
+		}
+	}
+	r.Verdict = verdict.Check(r.History)
+	return r, nil
+}
+
+// Why returns the explanation, or nil if there is none. The first call reruns the scenario many times.
+func (r *Run) Why() *explain.Explanation {
+	if r.why == nil && !r.Verdict.OK() && r.recurs() {
+		r.why = explain.Why(r.Scenario, r.Verdict)
+	}
+	return r.why
+}
+
+// recurs reports whether a rerun has the violation. That of a recording may need other code.
+func (r *Run) recurs() bool {
+	if r.Recorded == nil {
+		return true
+	}
+	again, err := Source{Scenario: r.Scenario}.Run()
+	if err != nil {
+		return false
+	}
+	_, recurs := explain.Recurrence(r.Verdict.Worst(), again.Verdict)
+	return recurs
+}
+
+// Unexpected returns how the run differs from the scenario's "expect", if it has one.
+func (r *Run) Unexpected() []string {
+	if r.Scenario.Expect == nil {
+		return nil
+	}
+	return r.Verdict.Mismatch(r.Scenario.Expect)
+}
+
+// WriteSummary writes the verdict, and only then works out the explanation, which may take long.
+func (r *Run) WriteSummary(w io.Writer) error {
+	if err := story.Summary(w, r.Scenario, r.Verdict, nil); err != nil {
+		return err
+	}
+	if how := r.Unexpected(); how != nil {
+		story.Para(w, "Expect:  ", `The run differs from the file's "expect": `+strings.Join(how, "; ")+".")
+	}
+	return story.Explanation(w, r.Why())
+}
+
+// WritePage writes the page for the browser, unless file is "".
+func (r *Run) WritePage(file string) error {
+	if file == "" {
+		return nil
+	}
+	options := page.Options{Command: "replay " + shell.Join(r.RunArgs()...), Why: r.Why()}
+	return page.Write(file, r.History, r.Verdict, options)
+}

@@ -1,0 +1,168 @@
+// Package playback finds the scenario that a command line names, runs it, and reports on the run.
+package playback
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"driftlock/cmd/replay/internal/legacy"
+	"driftlock/cmd/replay/internal/lookup"
+	"driftlock/cmd/replay/internal/searchjob"
+	"driftlock/internal/job"
+	"driftlock/internal/shell"
+	"driftlock/internal/sweep"
+	"driftlock/internal/testcmd"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+	"driftlock/sim/spell"
+)
+
+// A Source is a scenario, and how the command line names it.
+type Source struct {
+	Name     string
+	Set      []string // the changes that Scenario already has
+	Scenario scenario.Scenario
+	Recorded *history.History // not nil: the run has happened, and is only judged
+}
+
+// Load reads a file, "-" for stdin, a name of the catalogue or its beginning, SPACE:SEED, RECORD:SEED,
+// or the address of a run in a sweep. Then it sets fields, each given as FIELD=VALUE.
+func Load(name string, stdin io.Reader, set ...string) (s Source, err error) {
+	s = Source{Name: name, Set: set}
+	if err := s.read(stdin); err != nil {
+		return s, err
+	}
+	if len(set) > 0 {
+		s.Recorded = nil
+	}
+	s.Scenario, err = lookup.Change(s.Scenario, set)
+	return s, err
+}
+
+func (s *Source) read(stdin io.Reader) (err error) {
+	if s.Name == "-" {
+		s.Scenario, s.Recorded, err = legacy.Open("standard input", stdin)
+		return err
+	}
+	if kind := job.KindOf(s.Name); kind != "" {
+		return fmt.Errorf("%s is the record of a %s. To read it: replay merge %s", s.Name, kind, shell.Quote(s.Name))
+	}
+	file, err := os.Open(s.Name)
+	switch {
+	case err == nil:
+		defer file.Close()
+		s.Scenario, s.Recorded, err = legacy.Open(s.Name, file)
+	case strings.HasPrefix(s.Name, sweep.AddressPrefix):
+		s.Scenario, err = sweep.ScenarioAt(s.Name)
+	case strings.Contains(filepath.Base(s.Name), ":"):
+		s.Scenario, err = ofSeed(s.Name)
+	case errors.Is(err, fs.ErrNotExist):
+		s.Scenario, err = named(s.Name)
+	}
+	return err
+}
+
+// ofSeed returns the scenario of SPACE:SEED or RECORD:SEED.
+func ofSeed(name string) (sc scenario.Scenario, err error) {
+	colon := strings.LastIndex(name, ":")
+	source := name[:colon]
+	seed, err := strconv.ParseUint(name[colon+1:], 10, 64)
+	if err != nil {
+		return sc, fmt.Errorf("%s: a seed is a number, as in %s:7", name, source)
+	}
+	if job.KindOf(source) == "" && filepath.Ext(source) == "" {
+		sp, err := lookup.FindSpace(source)
+		if err != nil {
+			return sc, err
+		}
+		return sp.Generate(seed), nil
+	}
+	record, err := job.Load[searchjob.Plan, searchjob.Result](source)
+	if err != nil {
+		return sc, err
+	}
+	for _, f := range record.Result.Findings {
+		if f.Seed == seed {
+			return f.Scenario, f.Scenario.Check()
+		}
+	}
+	return sc, fmt.Errorf("%s has no scenario for seed %d. To draw it again: replay %s",
+		source, seed, shell.Join(record.Plan.RunArgs(seed)...))
+}
+
+// named returns a scenario of the catalogue.
+func named(name string) (sc scenario.Scenario, err error) {
+	found := lookup.Match(name)
+	if _, err := strconv.ParseUint(name, 10, 64); err == nil {
+		hint := ""
+		if len(found) > 0 {
+			hint = "; or use the scenario's name, " + found[0]
+		}
+		return sc, fmt.Errorf("%s: a seed needs its space, as in %s:%[1]s%[3]s", name, lookup.DefaultSpace, hint)
+	}
+	switch len(found) {
+	case 0:
+		return sc, fmt.Errorf("%s: no such file, and no scenario has that name%s. For a list: replay scenarios",
+			name, spell.Hint(name, lookup.Names()))
+	case 1:
+		return lookup.Scenario(found[0])
+	}
+	return sc, fmt.Errorf("%s begins several names: %s", name, strings.Join(found, ", "))
+}
+
+// RunArgs returns the arguments with which replay runs the source.
+func (s Source) RunArgs() []string {
+	args := []string{"run", s.Name}
+	if s.Name != "-" && strings.HasPrefix(s.Name, "-") {
+		args[1] = "./" + s.Name
+	}
+	for _, change := range s.Set {
+		args = append(args, "--set", change)
+	}
+	return args
+}
+
+// Runnable returns an error if the clients' code is in a test, and not in the scenario.
+func (s Source) Runnable() error {
+	if slices.ContainsFunc(s.Scenario.Clients, func(c scenario.Client) bool { return len(c.Steps) > 0 }) {
+		return nil
+	}
+	file := "FILE"
+	if path, err := filepath.Abs(s.Name); err == nil && s.Name != "-" {
+		file = path
+	}
+	test := testcmd.Test{Name: s.Scenario.Name, Platform: s.Scenario.ReplayTest}
+	return fmt.Errorf("%s: no client has steps, so what they do is in the code of a test. "+
+		"Run it in the folder of that test: %s", s.Name, test.WithScenario(file))
+}
+
+var notInFileName = regexp.MustCompile(`[^\w.+-]+`)
+
+// Keep writes a scenario to a new file in the current folder, driftlock-NAME.json or
+// driftlock-NAME-2.json and so on, unless one of them has it already.
+func Keep(name string, sc scenario.Scenario) (Source, error) {
+	name = fmt.Sprintf("driftlock-%.100s", notInFileName.ReplaceAllString(name, "-"))
+	text := sc.AppendJSON(nil)
+	for n := 1; ; n++ {
+		s := Source{Name: name + ".json", Scenario: sc}
+		if n > 1 {
+			s.Name = fmt.Sprintf("%s-%d.json", name, n)
+		}
+		old, err := os.ReadFile(s.Name)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return s, os.WriteFile(s.Name, text, 0o644)
+		case err != nil || bytes.Equal(old, text):
+			return s, err
+		}
+	}
+}

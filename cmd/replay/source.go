@@ -1,0 +1,69 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"strings"
+
+	"driftlock/cmd/replay/internal/cli"
+	"driftlock/cmd/replay/internal/lookup"
+	"driftlock/cmd/replay/internal/playback"
+	"driftlock/sim"
+	"driftlock/sim/world"
+
+	"github.com/spf13/cobra"
+)
+
+const aboutScenario = `SCENARIO is a file, - for standard input, a name from "replay scenarios" or its beginning,
+SPACE:SEED (see "replay search --help"), or an address that a sweep has printed.`
+
+// sourceFlags choose and change the scenario of run and shrink.
+type sourceFlags struct {
+	set         []string
+	space, lock string
+	seed        uint64
+}
+
+func (f *sourceFlags) add(cmd *cobra.Command) {
+	fl := cmd.Flags()
+	fl.StringArrayVar(&f.set, "set", nil,
+		"set a field of the scenario, as `FIELD=VALUE`, such as lock.factor=0.1; may be repeated")
+	fl.StringVar(&f.space, "space", "", "with --seed: SPACE:SEED")
+	cli.Count(fl, &f.seed, "seed", 1, "with --space: SPACE:SEED")
+	fl.StringVar(&f.lock, "lock", "", "redlock, or the flaws of a flawed lock")
+	cli.Hide(fl, "space", "seed", "lock")
+	cmd.ValidArgsFunction = cobra.FixedCompletions(lookup.Names(), cobra.ShellCompDirectiveDefault)
+}
+
+// load returns the scenario that the arguments and flags name.
+func (f *sourceFlags) load(cmd *cobra.Command, args []string) (playback.Source, error) {
+	if f.space != "" || cmd.Flags().Changed("seed") {
+		args = append(args, fmt.Sprintf("%s:%d", cmp.Or(f.space, lookup.DefaultSpace), f.seed))
+	}
+	if len(args) > 1 {
+		return playback.Source{}, fmt.Errorf("%s takes one scenario, and got %q", cmd.Name(), args)
+	}
+	if len(args) == 0 {
+		args = []string{"chrony-slew"}
+		fmt.Fprintln(cmd.ErrOrStderr(), "No scenario was given, so this is the example chrony-slew.")
+	}
+	var set []string
+	switch lock := cli.Keyword(f.lock); lock {
+	case "":
+	case "redlock":
+		set = []string{"lock.kind=redlock", "lock.flaws=[]"}
+	default:
+		set = []string{"lock.kind=flawed", `lock.flaws=["` + strings.ReplaceAll(lock, ",", `","`) + `"]`}
+	}
+	return playback.Load(args[0], cmd.InOrStdin(), append(set, f.set...)...)
+}
+
+// printPanics prints where the code of a client panicked.
+var printPanics = world.OnPanic(func(p world.Panic) { fmt.Fprintf(os.Stderr, "replay: %v", p) })
+
+// printScenario writes a scenario file to standard output.
+func printScenario(cmd *cobra.Command, sc sim.Scenario) error {
+	_, err := cmd.OutOrStdout().Write(sc.AppendJSON(nil))
+	return err
+}

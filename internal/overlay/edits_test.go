@@ -1,0 +1,104 @@
+package overlay
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+)
+
+// switches reads the number of the edit to leave out from the first variable of the environment, such as
+// "E=007". Some edits run before the runtime has parsed the environment.
+const switches = `package runtime
+
+import "unsafe"
+
+//go:linkname editIsOn
+//go:nosplit
+func editIsOn(n int) bool {
+	v := (*[5]byte)(unsafe.Pointer(argv_index(argv, argc+1)))
+	return n != int(v[2]-'0')*100+int(v[3]-'0')*10+int(v[4]-'0')
+}
+`
+
+const declareSwitch = "\n//go:linkname editIsOn runtime.editIsOn\nfunc editIsOn(n int) bool\n"
+
+// TestEachEditIsNeeded builds the tests of package machines once, with a switch on every edit.
+func TestEachEditIsNeeded(t *testing.T) {
+	long(t)
+	if runtime.GOOS != "linux" {
+		t.Skip("the switches need Linux")
+	}
+	tools, version := installed(t)
+	files, err := generate(tools.GOROOT, version, func(n int) string { return fmt.Sprintf("editIsOn(%d)", n) })
+	must(t, err)
+	for name := range files {
+		if path.Base(name) == "machine_hooks.go" {
+			files[name] += declareSwitch
+		}
+	}
+	files["runtime/machine_switches.go"] = switches
+	build, err := tools.build(files)
+	must(t, err)
+	binary := filepath.Join(t.TempDir(), "machines.test")
+	succeed(t, build.Command("test", "-vet=off", "-c", "-o", binary, "driftlock/sim/internal/scheduler"))
+	without := func(ctx context.Context, n int, test string) *exec.Cmd {
+		cmd := exec.CommandContext(ctx, binary, "-test.v", "-test.run=^"+test+"$")
+		cmd.Env = []string{fmt.Sprintf("E=%03d", n), "TMPDIR=" + filepath.Dir(binary)}
+		return cmd
+	}
+
+	const none = 999
+	n := -1
+	for _, p := range purposes(version) {
+		start := time.Now()
+		skipped := strings.Contains(succeed(t, without(t.Context(), none, p.test)), "--- SKIP")
+		patience := time.Second + 10*time.Since(start) // without some edits, a test hangs
+		for _, e := range p.edits {
+			n++
+			if isField := !strings.Contains(e.with, "$on"); isField {
+				continue
+			}
+			if skipped || strings.Contains(e.at, "NumCPU") && runtime.NumCPU() == 4 {
+				t.Logf("%s, %q: makes no difference on this computer", e.file, e.at)
+				continue
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), patience)
+			if without(ctx, n, p.test).Run() == nil {
+				t.Errorf("%s passes without the edit of %s at %q", p.test, e.file, e.at)
+			}
+			cancel()
+		}
+	}
+	t.Logf("%d edits", n+1)
+}
+
+// TestOnMachines runs the tests that plain "go test" skips.
+func TestOnMachines(t *testing.T) {
+	long(t)
+	installed(t)
+	build, err := Prepare("")
+	must(t, err)
+	succeed(t, build.Command("test", "-vet=off", "driftlock/sim/internal/scheduler", "driftlock/sim/bubble"))
+}
+
+func long(t *testing.T) {
+	if os.Getenv("DRIFTLOCK_LONG") != "1" {
+		t.Skip("compiles the standard library; set DRIFTLOCK_LONG=1")
+	}
+}
+
+func succeed(t *testing.T, cmd *exec.Cmd) string {
+	t.Helper()
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %v\n%s", cmd, err, out)
+	}
+	return string(out)
+}

@@ -1,0 +1,72 @@
+// Package hooks declares the contract between the standard library, as package overlay edits it, and the scheduler of
+// simulated machines. The standard library cannot import it, so each side finds the other by a type assertion.
+package hooks
+
+import (
+	"context"
+	"net"
+	"runtime"
+)
+
+// protocol is the version of the interfaces in this file. The replay command may be of another version of
+// Driftlock than the test. Raise it, here and in the overlay, whenever they change.
+const protocol = 1
+
+// Runtime is nil in an ordinary build. The overlay adds these methods to a type of package runtime.
+var Runtime, _ = any(new(runtime.Frames)).(interface {
+	MachineProtocol() int
+	MachineHost() any   // what was given to Join, or nil
+	NewSimulation() any // the Kernel of the caller's bubble
+})
+
+// Enabled reports whether this binary was built with the overlay, as "replay test" does.
+func Enabled() bool { return Runtime != nil }
+
+// Compatible reports whether the overlay is of this version of the contract. It must be Enabled.
+func Compatible() bool { return Runtime.MachineProtocol() == protocol }
+
+// A Kernel is the runtime's side of a scheduler. An id is the number of a goroutine in stack traces.
+type Kernel interface {
+	// NewMachine returns a Machine.
+	NewMachine(number int, seed uint64) any
+	// Join moves the caller to a machine, or to none. The runtime calls the methods of host, a Host.
+	Join(machine, host any)
+	// TakeWoken returns a goroutine that has become runnable, or the handle 0.
+	TakeWoken() (handle uintptr, machine int, rank, id uint64)
+	// Resume runs such a goroutine, and returns when all goroutines of the bubble are blocked.
+	Resume(handle uintptr)
+	// Yield parks the caller as runnable.
+	Yield()
+	// Busy reports whether another goroutine of the bubble may be running.
+	Busy() bool
+	// Acquire tells the race detector that the caller comes after all goroutines that are blocked.
+	Acquire()
+	// Skip sets the bubble's time, unless a timer that belongs to no machine is due by then.
+	Skip(unixNano int64) bool
+	// Disturbed returns a goroutine that was woken from outside the bubble, or 0.
+	Disturbed() (id uint64)
+	// Contended visits each goroutine that waits for a mutex, with its machine and that of the holder.
+	Contended(visit func(waiter, holder int, id uint64))
+	// Goroutines visits each goroutine that has not ended.
+	Goroutines(visit func(machine int, id uint64))
+}
+
+// A Machine is the runtime's side of a simulated machine.
+type Machine interface {
+	SetClocks(wall, mono int64)
+	NextTimer() (mono int64) // 0: none; it may be too early
+	RunTimers()              // those that are due
+}
+
+// A Host is what the standard library calls in place of the operating system, on the goroutine concerned.
+type Host interface {
+	Dial(ctx context.Context, network, address string) (net.Conn, error)
+	Lookup(host string) (net.IP, error)
+	Hostname() string
+	Getpid() int
+
+	Panicked(value any)
+	Unsupported(what string)
+	Polls(inARow int, holdsMutex bool)
+	Gosched(inARow int)
+}

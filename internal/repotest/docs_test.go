@@ -1,0 +1,86 @@
+package repotest
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	sourcedExample = regexp.MustCompile("(?s)<!-- from: (\\S+) -->\\s*```\\w*\n(.*?)```")
+	codeBlock      = regexp.MustCompile("(?s)```.*?```")
+	link           = regexp.MustCompile(`\]\(([^):]+)\)`) // without a colon, so not a URL
+	heading        = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	notInAnchor    = regexp.MustCompile(`[^\pL\pN _-]`)
+)
+
+// pages returns the files of the manual.
+func pages(t *testing.T) []string {
+	t.Helper()
+	files, err := filepath.Glob("docs/*.md")
+	if len(files) == 0 {
+		t.Fatalf("no pages: %v", err)
+	}
+	return append(files, "README.md", "cmd/rivals/README.md")
+}
+
+func readText(t *testing.T, file string) string {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// TestDocsExamples checks that a block after <!-- from: FILE --> stands in that file, where a test runs it.
+func TestDocsExamples(t *testing.T) {
+	squeeze := func(code string) string { return strings.Join(strings.Fields(code), " ") }
+	for _, page := range pages(t) {
+		for _, match := range sourcedExample.FindAllStringSubmatch(readText(t, page), -1) {
+			source, example := match[1], match[2]
+			if !strings.Contains(squeeze(readText(t, source)), squeeze(example)) {
+				t.Errorf("%s: this example is not in %s:\n%s", page, source, example)
+			}
+		}
+	}
+}
+
+// TestDocsLinks checks that each relative link leads to a file, and to a heading if it names one.
+func TestDocsLinks(t *testing.T) {
+	for _, page := range pages(t) {
+		prose := codeBlock.ReplaceAllString(readText(t, page), "")
+		for _, match := range link.FindAllStringSubmatch(prose, -1) {
+			file, anchor, _ := strings.Cut(match[1], "#")
+			target := page
+			if file != "" {
+				target = filepath.Join(filepath.Dir(page), file)
+			}
+			if _, err := os.Stat(target); err != nil {
+				t.Errorf("%s: %v", page, err)
+			} else if anchor != "" && !slices.Contains(anchors(readText(t, target)), anchor) {
+				t.Errorf("%s: %s has no heading #%s", page, target, anchor)
+			}
+		}
+	}
+}
+
+func anchors(page string) (list []string) {
+	for _, match := range heading.FindAllStringSubmatch(page, -1) {
+		words := notInAnchor.ReplaceAllString(strings.ToLower(match[1]), "")
+		list = append(list, strings.ReplaceAll(words, " ", "-"))
+	}
+	return list
+}
+
+func TestReadmeListsEveryPage(t *testing.T) {
+	readme := readText(t, "README.md")
+	for _, page := range pages(t) {
+		if page != "README.md" && !strings.Contains(readme, "("+filepath.ToSlash(page)+")") {
+			t.Errorf("README.md has no link to %s", page)
+		}
+	}
+}

@@ -1,0 +1,112 @@
+package script
+
+import (
+	"crypto/sha1"
+	"encoding/hex"
+	"reflect"
+	"strings"
+
+	"driftlock/sim/internal/redis/resp"
+
+	lua "github.com/yuin/gopher-lua"
+	"github.com/yuin/gopher-lua/ast"
+	"github.com/yuin/gopher-lua/parse"
+)
+
+// A Script is compiled Lua.
+type Script struct {
+	Hash     string
+	Flagged  bool // it begins with "#!lua"
+	ReadOnly bool // it has the flag no-writes
+	proto    *lua.FunctionProto
+}
+
+// Hash returns the name under which Redis knows a script.
+func Hash(text string) string {
+	sum := sha1.Sum([]byte(text))
+	return hex.EncodeToString(sum[:])
+}
+
+// Compile returns a script, or the error reply.
+func Compile(text string) (*Script, resp.Error) {
+	s := &Script{Hash: Hash(text), Flagged: strings.HasPrefix(text, "#!")}
+	if s.Flagged {
+		end := strings.IndexByte(text, '\n')
+		if end < 0 {
+			return nil, "ERR Invalid script shebang"
+		}
+		if bad := s.readShebang(strings.Fields(text[:end])); bad != "" {
+			return nil, bad
+		}
+		text = text[end:]
+	}
+	chunk, err := parse.Parse(strings.NewReader(text), "user_script")
+	if err == nil {
+		if strings.Contains(text, "..") {
+			rewriteConcats(reflect.ValueOf(chunk))
+		}
+		s.proto, err = lua.Compile(chunk, "user_script")
+	}
+	if err != nil {
+		return nil, resp.Errorf("Error compiling script (new function): %s", strings.TrimSpace(err.Error()))
+	}
+	return s, ""
+}
+
+func (s *Script) readShebang(words []string) resp.Error {
+	if words[0] != "#!lua" {
+		return resp.Errorf("Unexpected engine in script shebang: %s", words[0])
+	}
+	for _, word := range words[1:] {
+		flags, ok := strings.CutPrefix(word, "flags=")
+		if !ok {
+			return resp.Errorf("Unknown lua shebang option: %s", word)
+		}
+		for flag := range strings.SplitSeq(flags, ",") {
+			switch flag {
+			case "no-writes":
+				s.ReadOnly = true
+			case "", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys":
+			default:
+				return resp.Errorf("Unexpected flag in script shebang: %s", flag)
+			}
+		}
+	}
+	return ""
+}
+
+// concatOperand is the global name of a function that turns numbers into text. No script can spell it.
+const concatOperand = "(operand)"
+
+// rewriteConcats passes the operands of each ".." in a syntax tree through concatOperand. Redis keeps 14 digits of
+// a number there, which cuts off a time in microseconds. gopher-lua keeps all, and has no hook to change that.
+func rewriteConcats(node reflect.Value) {
+	switch node.Kind() {
+	case reflect.Interface:
+		rewriteConcats(node.Elem())
+	case reflect.Pointer:
+		rewriteConcats(node.Elem())
+		if concat, ok := node.Interface().(*ast.StringConcatOpExpr); ok {
+			concat.Lhs, concat.Rhs = wrapOperand(concat.Lhs), wrapOperand(concat.Rhs)
+		}
+	case reflect.Slice:
+		for i := range node.Len() {
+			rewriteConcats(node.Index(i))
+		}
+	case reflect.Struct:
+		for i := range node.NumField() {
+			rewriteConcats(node.Field(i))
+		}
+	}
+}
+
+func wrapOperand(e ast.Expr) ast.Expr {
+	switch e.(type) {
+	case *ast.StringExpr, *ast.StringConcatOpExpr:
+		return e
+	}
+	call := &ast.FuncCallExpr{Func: &ast.IdentExpr{Value: concatOperand}, Args: []ast.Expr{e}, AdjustRet: true}
+	call.SetLine(e.Line())
+	call.SetLastLine(e.LastLine())
+	return call
+}

@@ -1,0 +1,90 @@
+package server
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"driftlock/sim/internal/redis/keyspace"
+	"driftlock/sim/internal/redis/resp"
+	"driftlock/sim/internal/redis/script"
+	"driftlock/sim/node"
+)
+
+const errNoCluster resp.Error = "ERR This instance has cluster support disabled"
+
+func init() {
+	define(keyspace.None, []row{
+		{"time", 0, (*session).time},
+		{"info ...", 0, (*session).info},
+		{"command ...", 0, (*session).command},
+		{"role", notInScripts, always(resp.Array{resp.Bulk("master"), resp.Int(0), resp.Array{}})},
+		{"wait int int", 0, (*session).waitForReplicas},
+		{"cluster subcommand ...", 0, always(errNoCluster)},
+		{"asking", 0, always(errNoCluster)},
+	})
+}
+
+func (s *session) time([]string) resp.Value {
+	wall := s.srv.host.Wall()
+	micros := s.keys.Now()*1000 + (wall-node.Milliseconds(wall)*1e6)/1000
+	return resp.Bulks(fmt.Sprint(micros/1e6), fmt.Sprint(micros%1e6))
+}
+
+// info has the fields by which clients tell what they are connected to.
+func (s *session) info(args []string) resp.Value {
+	host := s.srv.host
+	sections := [][]string{
+		{
+			"Server", "redis_version:" + script.RedisVersion, "redis_mode:standalone",
+			fmt.Sprintf("run_id:%020x%020x", host.Seed(), host.Booted()),
+			fmt.Sprint("uptime_in_seconds:", (host.Now()-host.Booted())/1e9),
+		},
+		{
+			"Clients", fmt.Sprint("connected_clients:", len(s.srv.sessions)),
+			fmt.Sprint("blocked_clients:", len(s.srv.blocked)),
+		},
+		{"Persistence", "loading:0"},
+		{"Replication", "role:master", "connected_slaves:0"},
+		{"Cluster", "cluster_enabled:0"},
+	}
+	all := len(args) == 1 || has(args, "all") || has(args, "default") || has(args, "everything")
+	var texts []string
+	for _, lines := range sections {
+		if all || has(args, lines[0]) {
+			texts = append(texts, "# "+strings.Join(lines, "\r\n")+"\r\n")
+		}
+	}
+	return s.refuse(args[0], args[1:], resp.Verbatim(strings.Join(texts, "\r\n")))
+}
+
+// command describes the commands as far as a client needs it to find the shard of a key.
+func (s *session) command(args []string) resp.Value {
+	if len(args) > 1 {
+		return s.refuseSubcommand(args)
+	}
+	var list resp.Array
+	for _, name := range slices.Sorted(maps.Keys(commands)) {
+		c := commands[name]
+		arity := resp.Int(len(c.words))
+		if c.variadic {
+			arity = -arity
+		}
+		var flags resp.Set
+		if c.is(reads) {
+			flags = resp.Set{resp.Status("readonly")}
+		}
+		firstKey := resp.Int(max(0, slices.Index(c.words, "key")))
+		list = append(list, resp.Array{resp.Bulk(name), arity, flags, firstKey, firstKey, min(firstKey, 1)})
+	}
+	return list
+}
+
+// waitForReplicas can't give the guarantee that its caller wants: a failover loses what the scenario says.
+func (s *session) waitForReplicas(args []string) resp.Value {
+	if integer(args[1]) > 0 {
+		return s.unsimulated("WAIT")
+	}
+	return resp.Int(0)
+}

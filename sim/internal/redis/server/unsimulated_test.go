@@ -1,0 +1,110 @@
+package server
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"driftlock/sim/internal/redis/resp"
+	"driftlock/sim/internal/redis/script"
+)
+
+// attempts has the commands that need each gap, unless its name is such a command. "_" is the option.
+var attempts = map[string]string{
+	"SET": "set k v _ x", "DELEX": "set k v;delex k _ x", "BITCOUNT": "bitcount k 0 1 _", "BITPOS": "bitpos k 0 0 1 _",
+	"BITOP": "bitop _ a b c", "GEOADD": "geoadd k _ 1 1 a", "GEOSEARCH": "geosearch k _ 3 1 1 2 2 3 1",
+	"ZINTER": "zinter 1 k aggregate _", "ZUNION": "zunion 1 k aggregate _", "ZSCAN": "zadd k 1 a;zscan k 0 _",
+	"XADD": "xadd k _ * a b", "XTRIM": "xtrim k maxlen 1 _", "XINFO": "xinfo _ k", "XREAD": "xread streams k _",
+	"XCLAIM": "xgroup create k g 0 mkstream;xclaim k g c 0 1 _ 1", "XREADGROUP": "xreadgroup group g c _ 1 streams k >",
+
+	"XGROUP SETID":             "xgroup setid k g 0",
+	"XGROUP ENTRIESREAD":       "xgroup create k g 0 entriesread 1",
+	"CLIENT TRACKING REDIRECT": "client tracking on redirect 1",
+	"WAIT":                     "wait 1 0",
+	"HELP":                     "client help",
+	"BUSY":                     "eval repeat\tuntil(false) 0",
+	undefinedScore:             "zadd k inf a;zunion 1 k weights 0",
+	hyperLogLogBytes:           "pfadd k a;get k",
+	keyspaceEvents:             "subscribe __keyevent@0__:expired",
+	copyOfStream:               "xadd k * a b;copy k l",
+	countOfUnion:               "pfcount a b",
+}
+
+// lackedBy sends commands to a new server, and returns what it has recorded, and its last reply.
+func lackedBy(commands string) ([]string, resp.Value) {
+	c := stillConn{host: newStillHost()}
+	for line := range strings.SplitSeq(commands, ";") {
+		c.send(strings.Split(line, " ")...)
+	}
+	replies := c.replies()
+	return c.host.lacked, replies[len(replies)-1]
+}
+
+func TestEachGapIsRecorded(t *testing.T) {
+	for _, name := range slices.Concat(lacking, script.Unsimulated) {
+		if name == "BUSY" && os.Getenv("DRIFTLOCK_LONG") == "" {
+			t.Log("BUSY is tried only with DRIFTLOCK_LONG=1")
+			continue
+		}
+		attempt := name
+		switch command, option, _ := strings.Cut(name, " "); {
+		case attempts[name] != "":
+			attempt = attempts[name]
+		case attempts[command] != "":
+			attempt = strings.Replace(attempts[command], "_", option, 1)
+		case isOneOf(name, "cmsgpack struct coroutine os"):
+			name += ".f"
+			fallthrough
+		case name == strings.ToLower(name):
+			attempt = "eval pcall(function()" + name + "(0)end) 0"
+		}
+		if got, reply := lackedBy(attempt); !slices.Equal(got, []string{name}) {
+			t.Errorf("%s: recorded %q, want %q; the reply is %v", attempt, got, name, reply)
+		}
+	}
+}
+
+func TestErrorsOfRedisAreNoGaps(t *testing.T) {
+	for _, attempt := range []string{
+		"nosuch", "get", "set k v odd", "client odd", "eval odd() 0", "eval redis.odd() 0", "eval print(1) 0",
+		"xinfo groups stream", "hello 4", "client maint_notifications on", "cluster slots",
+	} {
+		if got, reply := lackedBy(attempt); got != nil || !resp.IsError(reply) {
+			t.Errorf("%s: recorded %q; the reply is %v", attempt, got, reply)
+		}
+	}
+}
+
+func TestEachRealCommandIsSimulatedOrListed(t *testing.T) {
+	onEachRedis(t, func(t *testing.T, addr string) {
+		c := dialReal(t, addr)
+		defer c.Close()
+		for _, name := range resp.Texts(c.do("command", "list")) {
+			_, reply := lackedBy(strings.ReplaceAll(name, "|", " "))
+			if text, _ := reply.(resp.Error); strings.HasPrefix(string(text), "ERR unknown") {
+				t.Errorf("%s: %s", name, text)
+			}
+		}
+	})
+}
+
+func TestDocsListTheGaps(t *testing.T) {
+	page, err := os.ReadFile("../../../../docs/simulated-redis.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, table, _ := strings.Cut(string(page), "| not simulated |")
+	table, _, _ = strings.Cut(table, "\n\n")
+	gaps := slices.Concat(lacking, script.Unsimulated)
+	for _, match := range regexp.MustCompile("`(.+?)`").FindAllStringSubmatch(table, -1) {
+		if !slices.Contains(gaps, match[1]) {
+			t.Errorf("the table has %s, which is no gap", match[1])
+		}
+		gaps = without(gaps, match[1])
+	}
+	if len(gaps) > 0 {
+		t.Errorf("the table lacks %q", gaps)
+	}
+}

@@ -1,0 +1,34 @@
+// Package scheduler runs the goroutines of a synctest bubble on simulated machines: one goroutine at a
+// time, in an order that seeds decide, each with the clocks, randomness and network of its machine.
+//
+// It needs the hooks that package overlay adds to the runtime; the policy is here. Times are
+// nanoseconds of true time since the start of the run, unless they are readings of a clock.
+package scheduler
+
+import (
+	"errors"
+
+	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/suspend"
+)
+
+// ErrLimit means that code did something that cannot be simulated.
+var ErrLimit = errors.New("sim: a limit of the simulator, not a bug in the code")
+
+// ErrStandstill means that code runs on and on at one instant.
+var ErrStandstill = errors.New("time stands still")
+
+func init() {
+	if !hooks.Enabled() {
+		return
+	}
+	if !hooks.Compatible() {
+		panic(`the replay command and this module use different versions of Driftlock: run "go tool replay test"`)
+	}
+	suspend.Current = func() suspend.Machine {
+		if m := Current(); m != nil {
+			return m
+		}
+		return nil
+	}
+}

@@ -1,0 +1,137 @@
+package scheduler
+
+import (
+	"cmp"
+	"driftlock/internal/overlay/hooks"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+// Never is the time of something that does not happen.
+const Never = math.MaxInt64
+
+// A Clock says in advance what it shows at each true time.
+type Clock interface {
+	At(now int64) (reading int64)
+	Reach(from, reading int64) (at int64) // the first time, not before from, at which it shows reading
+}
+
+// A Config describes a machine.
+type Config struct {
+	Name             string
+	Seed             uint64
+	Wall, Mono, Boot Clock                 // Boot is Mono plus the time spent suspended
+	NextRun          func(now int64) int64 // now, the end of a pause, or Never
+}
+
+// A Machine is a simulated computer.
+type Machine struct {
+	Config
+	number    int
+	scheduler *Scheduler
+	kernel    hooks.Machine
+	lots      *rand.PCG   // its own, so that a change to one machine leaves the order on the others
+	runnable  []goroutine // by rank, so that the order in which they woke does not matter
+	clocksAt  int64       // when the kernel's clocks were set
+
+	unjudged atomic.Bool
+
+	timerMono, timerAt int64 // the kernel's next timer, and its true time
+}
+
+type goroutine struct {
+	handle   uintptr
+	rank, id uint64
+}
+
+// Unwind says that the machine runs only so that its goroutines end. Nothing that they do sets Err.
+func (m *Machine) Unwind() { m.unjudged.Store(true) }
+
+func (m *Machine) add(g goroutine) {
+	i, _ := slices.BinarySearchFunc(m.runnable, g, func(a, b goroutine) int { return cmp.Compare(a.rank, b.rank) })
+	m.runnable = slices.Insert(m.runnable, i, g)
+}
+
+// take removes a runnable goroutine, chosen by the seed.
+func (m *Machine) take() goroutine {
+	i := choose(m.lots, len(m.runnable))
+	g := m.runnable[i]
+	m.runnable = slices.Delete(m.runnable, i, i+1)
+	return g
+}
+
+// choose returns a number below n. It draws only if there is a choice.
+func choose(lots *rand.PCG, n int) int {
+	if n == 1 {
+		return 0
+	}
+	return int(lots.Uint64() % uint64(n))
+}
+
+func (m *Machine) runs(now int64) bool { return m.NextRun(now) == now }
+
+func (m *Machine) setClocks(now int64) {
+	if m.clocksAt != now {
+		m.clocksAt = now
+		m.kernel.SetClocks(m.scheduler.epoch+m.Wall.At(now), m.scheduler.epoch+m.Mono.At(now))
+	}
+}
+
+// nextTimer returns when the first timer is due, which may be in the past if the machine was paused.
+func (m *Machine) nextTimer(now int64) int64 {
+	mono := m.kernel.NextTimer()
+	if mono == 0 {
+		return Never
+	}
+	if mono != m.timerMono {
+		m.timerMono, m.timerAt = mono, m.Mono.Reach(now, mono-m.scheduler.epoch)
+	}
+	return m.timerAt
+}
+
+// Current returns the caller's machine, or nil.
+func Current() *Machine {
+	if !hooks.Enabled() {
+		return nil
+	}
+	if h, ok := hooks.Runtime.MachineHost().(*host); ok {
+		return h.machine
+	}
+	return nil
+}
+
+// TrueTime returns when time.Now, on the caller's machine, first reaches t: now at the earliest, and
+// possibly Never. It returns false if the caller is on no machine.
+func TrueTime(t time.Time) (at int64, ok bool) {
+	m := Current()
+	if m == nil {
+		return 0, false
+	}
+	clock := m.Wall
+	if hasMonotonic := t != t.Round(0); hasMonotonic {
+		clock = m.Mono
+	}
+	now := m.scheduler.Now()
+	left := min(max(int64(time.Until(t)), 0), Never/2)
+	return clock.Reach(now, clock.At(now)+left), true
+}
+
+// Suspended implements suspend.Machine.
+func (m *Machine) Suspended() time.Duration {
+	now := m.scheduler.Now()
+	return time.Duration(m.Boot.At(now) - m.Mono.At(now))
+}
+
+// Awake implements suspend.Machine.
+func (m *Machine) Awake(d time.Duration) time.Duration {
+	now := m.scheduler.Now()
+	end := m.Boot.Reach(now, m.Boot.At(now)+min(int64(d), Never/2))
+	if end == Never {
+		return d
+	}
+	// If d ends during a suspend, the extra nanosecond puts a timer after it.
+	return min(d, time.Duration(m.Mono.At(end)-m.Mono.At(now)+1))
+}

@@ -1,0 +1,188 @@
+package scheduler
+
+import (
+	"driftlock/internal/overlay/hooks"
+	"fmt"
+	"math/rand/v2"
+	"sync/atomic"
+	"time"
+)
+
+// maxSteps is how often goroutines may be resumed at one instant.
+const maxSteps = 1_000_000
+
+// A Scheduler runs the machines of one bubble. One goroutine, which is on no machine, drives it; others
+// may call only Now, Err, Yield and Acquire.
+type Scheduler struct {
+	kernel   hooks.Kernel
+	epoch    int64 // the bubble's Unix time at true time 0
+	machines []*Machine
+	lots     *rand.PCG
+	ready    []*Machine // scratch space of Step
+	steps    int        // at this instant
+	now      atomic.Int64
+	visiting atomic.Bool // the goroutine that drives it is on a machine for a moment
+	err      atomic.Pointer[error]
+
+	checkMutex func(waiter, holder int, id uint64) // s.contended, allocated once
+}
+
+// New returns the scheduler of the caller's bubble. The hooks must be enabled.
+func New(seed uint64) *Scheduler {
+	s := &Scheduler{kernel: hooks.Runtime.NewSimulation().(hooks.Kernel), epoch: time.Now().UnixNano(), lots: rand.NewPCG(seed, 1)}
+	s.checkMutex = s.contended
+	return s
+}
+
+// Add adds a machine.
+func (s *Scheduler) Add(c Config) *Machine {
+	m := &Machine{Config: c, number: len(s.machines), scheduler: s, lots: rand.NewPCG(c.Seed, 2), clocksAt: -1}
+	m.kernel = s.kernel.NewMachine(m.number, c.Seed).(hooks.Machine)
+	s.machines = append(s.machines, m)
+	return m
+}
+
+// Now returns the true time.
+func (s *Scheduler) Now() int64 { return s.now.Load() }
+
+// Err returns the first reason why the run cannot be judged: an ErrLimit, an ErrStandstill, or nil.
+func (s *Scheduler) Err() error {
+	if err := s.err.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+func (s *Scheduler) fail(kind error, what, stack string) {
+	err := fmt.Errorf("%w: at true time %v, %s:\n%s", kind, time.Duration(s.Now()), what, stack)
+	s.err.CompareAndSwap(nil, &err)
+}
+
+// Yield lets the other goroutines that are runnable compete with the caller, which must be on a machine.
+// For the race detector, the caller then comes after all of them.
+func (s *Scheduler) Yield() {
+	s.kernel.Yield()
+	s.kernel.Acquire()
+}
+
+// Acquire is Yield for the race detector alone: the caller goes on at once.
+func (s *Scheduler) Acquire() { s.kernel.Acquire() }
+
+// collect hands the goroutines that have become runnable to their machines.
+func (s *Scheduler) collect() {
+	for {
+		handle, machine, rank, id := s.kernel.TakeWoken()
+		if handle == 0 {
+			return
+		}
+		s.machines[machine].add(goroutine{handle, rank, id})
+	}
+}
+
+// setClocks sets those of all machines, because code may use a timer that another machine has made.
+func (s *Scheduler) setClocks(now int64) {
+	for _, m := range s.machines {
+		m.setClocks(now)
+	}
+}
+
+// Step runs one goroutine until it blocks. It returns false if none may run now.
+func (s *Scheduler) Step() bool {
+	s.collect()
+	now := s.Now()
+	s.ready = s.ready[:0]
+	for _, m := range s.machines {
+		if len(m.runnable) > 0 && m.runs(now) {
+			s.ready = append(s.ready, m)
+		}
+	}
+	if len(s.ready) == 0 {
+		return false
+	}
+	m := s.ready[choose(s.lots, len(s.ready))]
+	g := m.take()
+	if id := s.kernel.Disturbed(); id != 0 && s.Err() == nil {
+		s.fail(ErrLimit, "a goroutine outside the run woke one inside; start both in the workload", stacks(id))
+	}
+	if s.steps++; s.steps > maxSteps {
+		// The goroutine stays parked for good, which ends its loop. The others get some steps to finish.
+		s.steps -= maxSteps / 100
+		if s.Err() == nil && !m.unjudged.Load() {
+			what := fmt.Sprintf("goroutines woke each other %d times; let the loop on %s sleep", maxSteps, m.Name)
+			s.fail(ErrStandstill, what, stacks(g.id))
+		}
+		return true
+	}
+	s.setClocks(now)
+	s.kernel.Resume(g.handle)
+	return true
+}
+
+// FireTimers fires the timers that are due on running machines, and reports whether there were any.
+func (s *Scheduler) FireTimers() (fired bool) {
+	now := s.Now()
+	for _, m := range s.machines {
+		if m.nextTimer(now) <= now && m.runs(now) {
+			m.setClocks(now)
+			m.kernel.RunTimers()
+			fired = true
+		}
+	}
+	return fired
+}
+
+// Next returns when a machine next has something to do, or Never. Step must have returned false.
+func (s *Scheduler) Next() int64 {
+	now, next := s.Now(), int64(Never)
+	for _, m := range s.machines {
+		at := now
+		if len(m.runnable) == 0 {
+			at = max(now, m.nextTimer(now))
+		}
+		if at < next {
+			next = min(next, m.NextRun(at))
+		}
+	}
+	return next
+}
+
+// Advance lets time pass until an instant, which must not be after Next.
+func (s *Scheduler) Advance(to int64) {
+	if !s.kernel.Skip(s.epoch + to) {
+		time.Sleep(time.Duration(to - s.Now()))
+	}
+	s.now.Store(to)
+	s.steps = 0
+}
+
+// Settled reports whether the goroutines that are on no machine are blocked too, so that the caller can
+// do without synctest.Wait.
+func (s *Scheduler) Settled() bool {
+	busy := s.kernel.Busy()
+	s.kernel.Acquire()
+	return !busy
+}
+
+// CheckMutexes sets Err if a running machine waits for a mutex that a stopped one holds. Real machines
+// share no memory, so what follows could not happen to them.
+func (s *Scheduler) CheckMutexes() { s.kernel.Contended(s.checkMutex) }
+
+func (s *Scheduler) contended(waiter, holder int, id uint64) {
+	waits, holds := s.machines[waiter], s.machines[holder]
+	if now := s.Now(); waits.runs(now) && !holds.runs(now) {
+		s.fail(ErrLimit, fmt.Sprintf("%s waits for a mutex that %s holds while it is paused or has crashed. "+
+			"Simulated machines share global variables: give each its own instance, or leave out these faults",
+			waits.Name, holds.Name), stacks(id))
+	}
+}
+
+// Left returns the stacks of the goroutines that have not ended on some of the machines.
+func (s *Scheduler) Left(on func(*Machine) bool) string {
+	var ids []uint64
+	s.kernel.Goroutines(func(machine int, id uint64) {
+		if on(s.machines[machine]) {
+			ids = append(ids, id)
+		}
+	})
+	return stacks(ids...)
+}

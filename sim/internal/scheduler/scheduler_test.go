@@ -1,0 +1,180 @@
+package scheduler
+
+import (
+	"fmt"
+	"iter"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+func TestOneGoroutineAtATime(t *testing.T) {
+	simulate(t, 1, func() {
+		var wg sync.WaitGroup
+		start := make(chan struct{})
+		for range 100 {
+			wg.Go(func() { <-start })
+		}
+		time.Sleep(time.Second)
+		close(start)
+		wg.Wait()
+		s := Current().scheduler
+		s.Acquire()
+		equal(t, "goroutines that the scheduler resumed", s.steps, 102)
+		equal(t, "goroutines left", countGoroutines(s), 1)
+	})
+}
+
+func countGoroutines(s *Scheduler) (n int) {
+	s.kernel.Goroutines(func(int, uint64) { n++ })
+	return n
+}
+
+func TestCoroutines(t *testing.T) {
+	simulate(t, 1, func() {
+		next, stop := iter.Pull(func(yield func(time.Duration) bool) {
+			time.Sleep(time.Second)
+			runtime.GC()
+			yield(trueNow())
+		})
+		defer stop()
+		at, _ := next()
+		equal(t, "true time", at, 2*time.Second)
+	})
+}
+
+func TestGosched(t *testing.T) {
+	simulate(t, 1, func() {
+		var started, fired atomic.Bool
+		go started.Store(true)
+		for i := 0; i < 100 && !started.Load(); i++ {
+			runtime.Gosched()
+		}
+		equal(t, "the other goroutine ran", started.Load(), true)
+		equal(t, "a short spin takes", trueNow(), 0)
+		time.AfterFunc(time.Second, func() { fired.Store(true) })
+		for i := 0; i < 100_000 && !fired.Load(); i++ {
+			runtime.Gosched()
+		}
+		equal(t, "a long spin takes", trueNow().Truncate(time.Millisecond), 2*time.Second)
+	})
+}
+
+func TestPolling(t *testing.T) {
+	var never, other chan int
+	var mu sync.RWMutex
+	ctx := t.Context()
+	for _, poll := range []func(){
+		func() {
+			select {
+			case <-never:
+			default:
+			}
+		},
+		func() {
+			select {
+			case never <- 1:
+			default:
+			}
+		},
+		func() {
+			select {
+			case <-never:
+			case <-other:
+			default:
+			}
+		},
+		func() { _ = time.Now() },
+		func() { time.Sleep(0) },
+		func() { _ = ctx.Err() },
+		func() {
+			mu.RLock()
+			defer mu.RUnlock()
+		},
+	} {
+		simulate(t, 1, func() {
+			var ran atomic.Bool
+			go ran.Store(true)
+			for i := 0; i < maxPolls/10 && !ran.Load(); i++ {
+				poll()
+			}
+			equal(t, "the other goroutine ran", ran.Load(), true)
+		})
+	}
+}
+
+func TestEndlessLoops(t *testing.T) {
+	wantError(t, ErrStandstill, "TestEndlessLoops", func() {
+		for end := time.Now().Add(time.Second); time.Now().Before(end); {
+		}
+	})
+	wantError(t, ErrStandstill, "TestEndlessLoops", func() {
+		ball := make(chan int)
+		go func() {
+			for range ball {
+			}
+		}()
+		for {
+			ball <- 1
+		}
+	})
+}
+
+var globalGroup sync.WaitGroup
+
+func TestGlobalSignals(t *testing.T) {
+	semaphore, neverStop := make(chan struct{}, 1), make(chan struct{})
+	simulate(t, 1, func() {
+		for range 2 {
+			globalGroup.Go(func() {
+				semaphore <- struct{}{}
+				select {
+				case <-neverStop:
+				case <-time.After(time.Second):
+				}
+				<-semaphore
+			})
+		}
+		globalGroup.Wait()
+		equal(t, "true time", trueNow(), 4*time.Second)
+	})
+}
+
+func TestWokenFromOutside(t *testing.T) {
+	needMachines(t)
+	signal, worker := make(chan struct{}), make(chan int)
+	go func() {
+		<-worker
+		close(signal)
+		<-worker
+	}()
+	wantError(t, ErrLimit, "outside the run", func() {
+		go func() { <-signal }()
+		time.Sleep(time.Second)
+		worker <- 1
+		worker <- 2
+	})
+}
+
+func TestPanic(t *testing.T) {
+	c := computer{percent: 100}
+	err := c.run(t, func() {
+		go func() { panic("goroutine") }()
+		time.AfterFunc(time.Second, func() { panic("timer") })
+		defer func() { _ = recover() }()
+		panic("recovered")
+	})
+	equal(t, "error", err, nil)
+	equal(t, "panics", fmt.Sprint(c.panics), "[goroutine timer]")
+}
+
+func TestProcessors(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(3))
+	simulate(t, 1, func() {
+		equal(t, "GOMAXPROCS", runtime.GOMAXPROCS(0), 4)
+		equal(t, "NumCPU", runtime.NumCPU(), 4)
+	})
+	equal(t, "GOMAXPROCS outside", runtime.GOMAXPROCS(0), 3)
+}

@@ -1,0 +1,62 @@
+package scheduler
+
+import (
+	"context"
+	"math"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestReadings(t *testing.T) {
+	simulate(t, 1, func() {
+		now := time.Now()
+		equal(t, "wall", now.UTC().Format(time.DateTime), "2000-01-01 01:00:00")
+		_, mono, _ := strings.Cut(now.String(), " m=")
+		equal(t, "monotonic", mono, "+946684800.000000000")
+	})
+}
+
+func TestTimers(t *testing.T) {
+	const d = 10 * time.Second
+	for name, wait := range map[string]func(){
+		"Sleep": func() { time.Sleep(d) },
+		"After": func() { equal(t, "age of the time sent", time.Since(<-time.After(d)), 0) },
+		"Reset": func() {
+			timer := time.NewTimer(math.MaxInt64)
+			timer.Reset(d)
+			<-timer.C
+		},
+		"Ticker": func() {
+			ticker := time.NewTicker(d / 10)
+			time.Sleep(d / 2) // all ticks but one are dropped
+			for range 6 {
+				<-ticker.C
+			}
+		},
+		"context": func() {
+			ctx, cancel := context.WithTimeout(context.Background(), d)
+			defer cancel()
+			<-ctx.Done()
+		},
+	} {
+		for _, percent := range []int64{50, 200} {
+			c := computer{percent: percent}
+			equal(t, name, c.run(t, func() {
+				time.Sleep(time.Minute) // the clock is far from true time now
+				start, trueStart := time.Now(), trueNow()
+				wait()
+				equal(t, name+" on the machine", time.Since(start), d)
+				equal(t, name+" in true time", trueNow()-trueStart, d*100/time.Duration(percent))
+			}), nil)
+		}
+	}
+}
+
+func TestWithMonotonic(t *testing.T) {
+	simulate(t, 1, func() {
+		plain := time.Date(2000, 1, 1, 0, 0, 5, 7, time.FixedZone("mine", 0))
+		equal(t, "without the reading", WithMonotonic(plain).Round(0), plain)
+		equal(t, "time until then", time.Until(WithMonotonic(plain)), 5*time.Second+7)
+	})
+}
