@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/defaults"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -76,7 +77,7 @@ const shortestTick = 100 * time.Millisecond
 func markTick(ctx context.Context, l Locker, key string, every time.Duration) (mark string, token Token, err error) {
 	wall := clockwork.FromContext(ctx)
 	began := wall.Now().Round(0) // so that Sub uses the wall clock: the other one stops while the machine sleeps
-	tick := began.Add(min(every/2, 500*time.Millisecond)).UnixNano() / int64(every)
+	tick := began.Add(defaults.EarlyTick(every)).UnixNano() / int64(every)
 	// The clocks of two replicas may be almost one tick apart. So the calls for one tick may be spread
 	// over two ticks of true time. The mark lives for three, but must not be made late. The last digit
 	// tells a tick from its neighbours, and so a job has ten keys at most.

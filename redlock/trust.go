@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/defaults"
 )
 
 // The defaults of a lock.
@@ -95,5 +96,5 @@ func (c *config) nodeTimeout(ttl time.Duration) time.Duration {
 	if c.timeout > 0 {
 		return c.timeout
 	}
-	return min(max(ttl/20, 10*time.Millisecond), 500*time.Millisecond)
+	return defaults.NodeTimeout(ttl)
 }

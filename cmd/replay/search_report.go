@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
+	"slices"
 	"time"
 
 	"driftlock/cmd/replay/internal/playback"
@@ -13,6 +13,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/search"
+	"driftlock/sim/verdict"
 )
 
 // report shrinks a finding, explains it and saves its scenario. A search with a record only lists it,
@@ -87,7 +88,7 @@ func (s *searcher) printExplained(w io.Writer, seed uint64, r *playback.Run) err
 		page = replay + " --html run.html"
 	}
 	fmt.Fprintf(w, "\nSee every step:     %s\nIn the browser:     %s\n", replay, page)
-	if strings.Contains(strings.Join(r.Why().Prevention, " "), "drift factor") {
+	if slices.Contains(r.Verdict.Unmet, verdict.TooMuchDrift) || slices.Contains(r.Verdict.Unmet, verdict.ClockJump) {
 		fmt.Fprintf(w, "For your clocks:    %s tune --clock-error 50ms --ttl 30s\n", self())
 	}
 	return nil

@@ -127,13 +127,11 @@ func (t *tuner) run() error {
 	}
 	t.printAnswer(answer)
 	t.answer = newAnswerJSON(answer)
+	t.plan.Axes = slices.Insert(t.plan.Axes, 0, sweep.Around(int64(answer.Needed), int64(answer.Factor)))
 	onlyAsked := cli.Given(t.cmd.Flags(), "clock", "clocks", "clock-error", "drift", "ttl", "measured", "json") == nil
 	if onlyAsked {
-		return t.try(answer)
+		return t.try()
 	}
-	needed := int64(answer.Needed)
-	factors := sweep.NewAxis(sweep.Factor, 0, needed/4, needed/2, needed*3/4, needed, int64(answer.Factor))
-	t.plan.Axes = slices.Insert(t.plan.Axes, 0, factors)
 	return t.sweep()
 }
 

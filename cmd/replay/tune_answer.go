@@ -67,12 +67,18 @@ func newAnswerJSON(a tune.Answer) *answerJSON {
 	}
 }
 
-// try prints how often the lock fails in the simulator with the answer's factor, and with smaller ones.
-func (t *tuner) try(answer tune.Answer) error {
+// try runs the sweep, and prints only how often the lock fails with each factor.
+func (t *tuner) try() error {
 	const runs = 1000
-	trials, err := answer.Try(runs)
+	t.plan.Runs = runs
+	cells, err := t.plan.Tallies(t.cmd.Context())
 	if err != nil {
 		return err
+	}
+	var trials []tune.Trial
+	for i, cell := range cells {
+		factor := tune.Factor(t.plan.Setting(i)[sweep.Factor])
+		trials = append(trials, tune.Trial{Factor: factor, Runs: cell.Runs, Broken: cell.Violations})
 	}
 	if t.json {
 		for _, trial := range trials {

@@ -3,6 +3,7 @@
 package rules
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
@@ -12,12 +13,16 @@ type Rules struct {
 	LockKeys    []string // patterns of the Redis keys that are locks, see Match
 	Correctness bool     // writes take time, and a pause is no excuse
 	Allowed     []string // commands that may be missing from the simulated servers
+	HasWorkload bool     // an option has given all clients their code
 
 	// OnLateFailure is told the true time of each Process.Fatalf after the end of the run. It may be nil,
 	// and any goroutine may call it.
 	OnLateFailure func(at time.Duration)
 
-	// OnLateWrite is the same for a write to a Resource.
+	// OnFatalf is told the message of each call before that end.
+	OnFatalf func(message string)
+
+	// OnLateWrite is called for each write to a Resource after it.
 	OnLateWrite func()
 }
 
@@ -29,6 +34,15 @@ func (r *Rules) IsLockKey(key string) bool {
 		}
 	}
 	return false
+}
+
+// Allows reports whether the code may use a command that is not simulated. Case does not matter. "CLIENT" covers
+// "CLIENT PAUSE", and "struct" covers "struct.pack".
+func (r *Rules) Allows(name string) bool {
+	return slices.ContainsFunc(r.Allowed, func(allowed string) bool {
+		rest, ok := strings.CutPrefix(strings.ToLower(name), strings.ToLower(allowed))
+		return ok && (rest == "" || rest[0] == ' ' || rest[0] == '.')
+	})
 }
 
 // Match reports whether a key matches a pattern in which * stands for any text. Nothing else is special,

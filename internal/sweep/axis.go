@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"driftlock/internal/round"
 	"driftlock/sim/tune/grid"
 )
 
@@ -191,16 +192,7 @@ func (p Parameter) spread(low, high int64, steps int) []int64 {
 		if !linear {
 			v = float64(low) * math.Pow(float64(high)/float64(low), part)
 		}
-		values = append(values, min(max(threeDigits(int64(math.Round(v))), low), high))
+		values = append(values, min(max(round.Nearest(int64(math.Round(v)), 3), low), high))
 	}
 	return values
-}
-
-// threeDigits rounds a number that is not negative to three significant digits.
-func threeDigits(n int64) int64 {
-	unit := int64(1)
-	for n/unit >= 1000 {
-		unit *= 10
-	}
-	return (n + unit/2) / unit * unit
 }

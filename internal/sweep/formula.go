@@ -1,24 +1,23 @@
 package sweep
 
 import (
-	"math/big"
+	"driftlock/internal/driftmath"
 	"time"
 )
 
-// neededFactor returns the smallest safe drift factor in parts per billion, for clocks within drift
-// of true time. It is the condition of docs/drift-math.md, rounded up:
-//
-//	f ≥ 1 − (c/s)·(1 − g/T) − b/T, with c = 1 − drift, s = 1 + drift and g = 1 ms
+// neededFactor returns the smallest safe drift factor in parts per billion, for clocks within drift of true time.
 func neededFactor(drift int64, ttl, buffer time.Duration) int64 {
 	ttl = max(ttl.Truncate(time.Millisecond), time.Millisecond)
-	rest := big.NewRat(billion-drift, billion+drift) // becomes 1 − f
-	rest.Mul(rest, big.NewRat(int64(ttl-time.Millisecond), int64(ttl)))
-	rest.Add(rest, big.NewRat(int64(buffer), int64(ttl)))
-	rest.Mul(rest, big.NewRat(billion, 1))
-	return max(0, billion-new(big.Int).Quo(rest.Num(), rest.Denom()).Int64())
+	return driftmath.Clocks{Drift: drift, Shift: driftmath.Rounding}.Factor(ttl, buffer)
 }
 
 // Needed returns the smallest safe drift factor of a setting, in parts per billion.
 func (s Setting) Needed() int64 {
 	return neededFactor(s[Drift], time.Duration(s[TTL]), time.Duration(s[Buffer]))
+}
+
+// Around returns the factors with which an answer is tried: 0, parts of the one that is needed, that one, and the
+// one that is advised.
+func Around(needed, advised int64) Axis {
+	return NewAxis(Factor, 0, needed/4, needed/2, needed*3/4, needed, advised)
 }

@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
+	"driftlock/internal/judge"
+	"driftlock/internal/round"
 	"driftlock/sim/tune/grid"
 )
 
@@ -43,7 +46,7 @@ func (s *Sweep) Grid(result *Result, complete bool) *grid.Grid {
 func (s *Sweep) fixed() (list []grid.Fixed) {
 	first, last := s.Setting(0), s.Setting(s.Cells()-1)
 	if s.Axis(Drift).Values == nil { // a quotient, of which people need few digits
-		first[Drift], last[Drift] = threeDigits(first[Drift]), threeDigits(last[Drift])
+		first[Drift], last[Drift] = round.Nearest(first[Drift], 3), round.Nearest(last[Drift], 3)
 	}
 	for _, p := range Parameters {
 		if len(s.Axis(p.Name).Values) > 1 {
@@ -152,24 +155,27 @@ func (t *Tally) status(setting Setting) (status grid.Status, reason string) {
 		return grid.ShowsNothing, t.Obstacle
 	case t.Runs == 0:
 		return grid.ShowsNothing, "it did not run"
-	case t.Grants == 0 && 2*setting[Down] >= setting[Nodes]:
-		return grid.ShowsNothing, "no lock was granted: the servers that are up are no quorum"
-	case t.Grants == 0 && t.Failed > 0 && 2*setting[Delay] >= setting[Timeout]:
-		return grid.ShowsNothing, "no lock was granted: a round trip exceeds the node timeout"
-	case t.Grants == 0 && t.Failed > 0:
-		return grid.ShowsNothing, "no lock was granted: every acquire failed"
-	case t.Unjudged == t.Runs:
-		return grid.ShowsNothing, "writes were under no known lock: use simtest.LockKeys or p.Holds"
-	case t.Grants == 0:
-		return grid.ShowsNothing, "no lock was granted (a lock of your own needs simtest.LockKeys or p.Holds)"
-	case 2*t.CutShort > t.Runs:
-		return grid.ShowsNothing, "most runs ended before their first holder was done: " +
-			"set a longer Scenario.Until in Experiment.Edit"
-	case t.Near == 0 && t.Timed == 0:
-		return grid.ShowsNothing, "no lease was seen in use near its deadline: add pauses. A lock of your own " +
-			"needs p.Holds, or simtest.LockKeys together with p.Resource or p.Critical"
-	case t.Near == 0:
-		return grid.ShowsNothing, "no lease came near its deadline: hold it for longer, or add pauses or loss"
 	}
-	return grid.Held, ""
+	s := t.Shortfall(judge.DeadlinesHold)
+	if s == nil {
+		return grid.Held, ""
+	}
+	if why := t.whyNoGrant(setting); why != "" {
+		return grid.ShowsNothing, "no lock was granted: " + why
+	}
+	return grid.ShowsNothing, s.What + ". " + strings.TrimSuffix(strings.Join(strings.Fields(s.Cure), " "), ".")
+}
+
+// whyNoGrant returns what in a setting keeps every client out, or "".
+func (t *Tally) whyNoGrant(setting Setting) string {
+	switch {
+	case t.Grants > 0:
+	case 2*setting[Down] >= setting[Nodes]:
+		return "the servers that are up are no quorum"
+	case t.Failed > 0 && 2*setting[Delay] >= setting[Timeout]:
+		return "a round trip exceeds the node timeout"
+	case t.Failed > 0:
+		return "every acquire failed"
+	}
+	return ""
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/fault"
+	"driftlock/internal/judge"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
@@ -36,9 +38,9 @@ type holder struct {
 }
 
 // observe returns the tally of a run whose clocks are within drift.
-func observe(h *history.History, v *verdict.Verdict, drift int64) Tally {
+func observe(evidence judge.Evidence, h *history.History, v *verdict.Verdict, drift int64) Tally {
 	o := observer{history: h, verdict: v, calls: map[call]int64{}, holders: map[string]*holder{}}
-	o.Runs, o.Grants = 1, len(v.Leases)
+	o.Evidence = evidence
 	for i := range h.All {
 		if h.All[i].Kind == history.Over {
 			break // what fails because the run ends is no cost
@@ -58,9 +60,6 @@ func observe(h *history.History, v *verdict.Verdict, drift int64) Tally {
 	}
 	ttl := time.Duration(h.Scenario.Lock.TTL).Truncate(time.Millisecond)
 	o.OwnTTL = len(v.TTLs) > 0 && !slices.Contains(v.TTLs, ttl)
-	if len(v.Unjudged) > 0 {
-		o.Unjudged = 1
-	}
 	return o.Tally
 }
 
@@ -183,7 +182,7 @@ func cutShort(h *history.History, v *verdict.Verdict) bool {
 		if e.Client < 0 || e.At < first.Granted || e.At >= until || h.Scenario.Clients[e.Client].Name != first.Client {
 			return false
 		}
-		crashed := e.Kind == history.Faulted && h.Scenario.Faults[e.Value].Kind == "crash"
+		crashed := e.Kind == history.Faulted && h.Scenario.Faults[e.Value].Kind == fault.Crash
 		return crashed || slices.Contains(ends, e.Kind)
 	})
 	return !released && !again && !done

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/defaults"
 	"driftlock/internal/job"
 	"driftlock/internal/shell"
 	"driftlock/redlock"
@@ -134,8 +135,8 @@ func (p Plan) Setting(cell int) Setting {
 		cell /= len(axis.Values)
 	}
 	ttl := time.Duration(s[TTL])
-	if _, set := s[Timeout]; !set { // see redlock.WithNodeTimeout
-		s[Timeout] = int64(min(max(ttl/20, 10*time.Millisecond), 500*time.Millisecond))
+	if _, set := s[Timeout]; !set {
+		s[Timeout] = int64(defaults.NodeTimeout(ttl))
 	}
 	if _, set := s[Drift]; !set {
 		s[Drift] = min(redlock.DriftFactor(ttl, time.Duration(p.ClockError)), cmp.Or(int64(p.Slew), maxDrift))

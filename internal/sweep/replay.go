@@ -25,11 +25,11 @@ func (s *Sweep) Locate(address string) (cell int, seed uint64, err error) {
 	return -1, seed, nil
 }
 
-// Replay adds one run to result, and prints its verdict and trace. A violation is an error.
+// Replay adds one run to result, and prints its verdict, cause and trace. A violation is an error.
 func (s *Sweep) Replay(out io.Writer, cell int, seed uint64, result *Result) error {
 	w := s.newWorker(job.Whole)
 	defer w.Close()
-	tally, err := w.measure(cell, seed)
+	tally, o, err := w.measure(cell, seed)
 	if err != nil {
 		return err
 	}
@@ -38,16 +38,14 @@ func (s *Sweep) Replay(out io.Writer, cell int, seed uint64, result *Result) err
 	}
 	result.cell(cell).add(&tally)
 
-	h, v := w.History(), *w.Check()
-	if w.failure != nil {
-		fmt.Fprint(out, w.failure)
+	if o.Failed() {
+		fmt.Fprint(out, o.Report("in this run", w.Explain(o)))
 	} else {
-		story.Summary(out, h.Scenario, v, nil)
+		story.Summary(out, o.Scenario, o.Blamed, nil)
 	}
 	fmt.Fprintln(out)
-	story.Draw(h, v).Write(out)
-	fmt.Fprintln(out)
-	if err := story.Story(out, h, v, false); err != nil {
+	story.Draw(o.History, o.Blamed).Write(out)
+	if _, err := fmt.Fprint(out, "\n", o.Trace()); err != nil {
 		return err
 	}
 	if x := tally.First; x != nil {

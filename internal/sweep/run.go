@@ -1,20 +1,19 @@
 package sweep
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"driftlock/internal/job"
+	"driftlock/internal/judge"
 	"driftlock/internal/parallel"
 	"driftlock/internal/shell"
-	"driftlock/internal/unsimulated"
 	"driftlock/sim/scenario"
-	"driftlock/sim/search"
 	"driftlock/sim/tune/grid"
-	"driftlock/sim/verdict"
 	"driftlock/sim/world"
 )
 
@@ -59,6 +58,16 @@ func (s *Sweep) Run(ctx context.Context, shard job.Shard, result *Result, each f
 	return nil
 }
 
+// Tallies runs a whole plan without a workload, and returns the tally of each cell.
+func (p Plan) Tallies(ctx context.Context) ([]Tally, error) {
+	if err := p.Check(); err != nil {
+		return nil, err
+	}
+	var result Result
+	err := (&Sweep{Plan: p}).Run(ctx, job.Whole, &result, func() error { return nil })
+	return result.Cells, cmp.Or(err, context.Cause(ctx))
+}
+
 // runnable returns an error unless at least one cell has valid settings.
 func (s *Sweep) runnable() (err error) {
 	for cell := range s.Cells() {
@@ -84,20 +93,19 @@ type outcome struct {
 }
 
 type worker struct {
-	*search.Runner
+	*judge.Judge
 	sweep   *Sweep
 	shard   job.Shard
-	setting Setting      // of the current run
-	failure *world.Panic // of the current run
+	setting Setting // of the current run
 }
 
 func (s *Sweep) newWorker(shard job.Shard) *worker {
 	w := &worker{sweep: s, shard: shard}
-	options := append(slices.Clone(s.Options), world.OnPanic(func(p world.Panic) { w.failure = &p }))
+	var code world.Workload
 	if s.Workload != nil {
-		options = append(options, world.Do(func(p *world.Process) { s.Workload(p, w.setting) }))
+		code = func(p *world.Process) { s.Workload(p, w.setting) }
 	}
-	w.Runner = search.NewRunner(options...)
+	w.Judge = judge.New(nil, code, s.Options...)
 	return w
 }
 
@@ -105,45 +113,43 @@ func (s *Sweep) newWorker(shard job.Shard) *worker {
 func (w *worker) Do(run uint64) (o outcome, last bool) {
 	cells := uint64(w.sweep.Cells())
 	o.cell = int(run % cells)
-	o.tally, o.err = w.measure(o.cell, w.sweep.Seed+w.shard.Offset(run/cells))
+	o.tally, _, o.err = w.measure(o.cell, w.sweep.Seed+w.shard.Offset(run/cells))
 	return o, o.err != nil
 }
 
 // failed stands for the invariant if a workload calls Fatalf or panics.
 const failed = "failed"
 
-// measure runs a seed in a cell.
-func (w *worker) measure(cell int, seed uint64) (Tally, error) {
+// measure runs a seed in a cell. It returns the run that has failed, or else the scenario's own.
+func (w *worker) measure(cell int, seed uint64) (Tally, *judge.Outcome, error) {
 	w.setting = w.sweep.Setting(cell)
 	sc := w.sweep.scenario(w.setting, seed)
 	if err := valid(sc); err != nil {
-		return Tally{Obstacle: err.Error()}, nil
+		return Tally{Obstacle: err.Error()}, nil, nil
 	}
-	v, err := w.judge(sc)
-	if err != nil {
-		return Tally{}, fmt.Errorf("%w\nReplay: %s", err, w.sweep.replayCommand(w.setting, seed))
+	original, f := w.Judge.Judge(sc, judge.OwnFaults)
+	if err := fatalError(f); err != nil {
+		return Tally{}, nil, fmt.Errorf("%w\nReplay: %s", err, w.sweep.replayCommand(w.setting, seed))
 	}
-	tally := observe(w.History(), v, w.setting[Drift])
-	if w.sweep.Workload != nil && w.failure == nil && cutShort(w.History(), v) {
+	tally := observe(w.Evidence(original), original.History, &original.Verdict, w.setting[Drift])
+	if w.sweep.Workload != nil && original.Panic == nil && cutShort(original.History, &original.Verdict) {
 		tally.CutShort = 1
 	}
-	for _, name := range unsimulated.In(w.History()) {
-		if !unsimulated.Allowed(name, world.RulesOf(w.sweep.Options...).Allowed) {
-			tally.Obstacle = "the simulated Redis lacks " + name + " (see simtest.AllowCommands)"
-		}
+	switch {
+	case f == nil:
+		return tally, original, nil
+	case f.Failure == judge.Unsimulated:
+		tally.Obstacle = "the simulated Redis lacks " + f.Lacking[0] + " (see simtest.AllowCommands)"
+		return tally, f, nil
 	}
-	if v.OK() && w.failure == nil {
-		return tally, nil
-	}
-	first := grid.Violation{Seed: seed, Scenario: sc, Command: w.sweep.replayCommand(w.setting, seed)}
-	if w.failure != nil {
-		first.Invariant, first.Text = failed, fmt.Sprint(w.failure.Value)
+	first := grid.Violation{Seed: seed, Scenario: f.Scenario, Command: w.sweep.replayCommand(w.setting, seed)}
+	if f.Panic != nil {
+		first.Invariant, first.Text = failed, fmt.Sprint(f.Panic.Value)
 	} else {
-		worst := v.Worst()
-		first.Invariant, first.Text = worst.Invariant.String(), worst.Text
+		first.Invariant, first.Text = f.Violation.Invariant.String(), f.Violation.Text
 	}
 	tally.Violations, tally.First = 1, &first
-	return tally, nil
+	return tally, f, nil
 }
 
 // A Misuse is a panic that ends the sweep, instead of counting as a violation.
@@ -151,24 +157,20 @@ type Misuse string
 
 func (m Misuse) Error() string { return string(m) }
 
-// judge runs and checks a scenario. A failure of the workload is a result, and is left in w.failure.
-func (w *worker) judge(sc scenario.Scenario) (v *verdict.Verdict, err error) {
-	w.failure = nil
-	defer func() {
-		if w.failure == nil {
-			return
+// fatalError returns the error of a failure that is no result, and so ends the sweep. F may be nil.
+func fatalError(f *judge.Outcome) error {
+	switch {
+	case f == nil:
+	case f.Err != nil:
+		return f.Err
+	case f.Failure == judge.Exited:
+		return errors.New("the workload called t.FailNow or runtime.Goexit: call p.Fatalf, which counts as a violation")
+	case f.Panic != nil:
+		if misuse, ok := f.Panic.Value.(Misuse); ok {
+			return misuse
 		}
-		if misuse, ok := recover().(Misuse); ok {
-			err = misuse
-		}
-		if err == nil {
-			v = w.Check()
-		}
-	}()
-	if _, err := w.Run(sc); err != nil {
-		return nil, err
 	}
-	return w.Check(), nil
+	return nil
 }
 
 // replayCommand returns the command that repeats one run.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/internal/input"
 	"driftlock/internal/testcmd"
 	"driftlock/sim/network"
@@ -118,7 +119,7 @@ func drawFaults(sc *scenario.Scenario, setting Setting, busy clock.Duration) {
 	if pause := clock.Duration(setting[Pause]); pause > 0 {
 		for _, name := range clients {
 			at := clock.Duration(draw.Int(name+".pause", 0, int64(busy)))
-			sc.Faults = append(sc.Faults, scenario.Fault{Kind: "pause", On: name, At: at, For: pause})
+			sc.Faults = append(sc.Faults, scenario.Fault{Kind: fault.Pause, On: name, At: at, For: pause})
 		}
 	}
 	if down := min(setting[Down], setting[Nodes]); down > 0 {

@@ -5,21 +5,20 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/judge"
+	"driftlock/internal/round"
 	"driftlock/sim/tune/grid"
 )
 
 // A Tally sums up runs of one cell. It has only integers, sums and extremes, so tallies can be added
 // in any order, and shards merge into exactly the whole.
 type Tally struct {
-	Runs       int `json:"runs"`
+	judge.Evidence
 	Violations int `json:"violations"`
-	Grants     int `json:"grants"`
-	Near       int `json:"near_deadline"`
 	Failed     int `json:"failed_acquires"`
 	Lost       int `json:"lost_leases"`
 
-	Timed     int           `json:"timed"`      // grants with a known TTL and deadline
-	UsablePPM int64         `json:"usable_ppm"` // the sum of their usable shares
+	UsablePPM int64         `json:"usable_ppm"` // the sum of the usable shares of the timed grants
 	Acquires  map[int64]int `json:"acquires"`   // how many took so many nanoseconds, to three digits
 
 	Margin *clock.Duration `json:"margin,omitzero"`     // the smallest
@@ -28,26 +27,19 @@ type Tally struct {
 	OwnValidity bool            `json:"own_validity,omitzero"` // a lease was not timed by the cell's factor
 	OwnTTL      bool            `json:"own_ttl,omitzero"`      // a run did not use the cell's TTL
 	Marked      bool            `json:"marked,omitzero"`       // a run had a write or a critical section
-	CutShort    int             `json:"cut_short,omitzero"`    // runs that ended before their first holder was done
-	Unjudged    int             `json:"unjudged,omitzero"`     // runs with writes under no known lock
 	Obstacle    string          `json:"obstacle,omitzero"`     // why the runs are no evidence
 	First       *grid.Violation `json:"first,omitzero"`
 }
 
 func (t *Tally) add(other *Tally) {
-	t.Runs += other.Runs
+	t.Merge(&other.Evidence)
 	t.Violations += other.Violations
-	t.Grants += other.Grants
-	t.Near += other.Near
 	t.Failed += other.Failed
 	t.Lost += other.Lost
-	t.Timed += other.Timed
 	t.UsablePPM += other.UsablePPM
-	t.Unjudged += other.Unjudged
 	t.OwnValidity = t.OwnValidity || other.OwnValidity
 	t.OwnTTL = t.OwnTTL || other.OwnTTL
 	t.Marked = t.Marked || other.Marked
-	t.CutShort += other.CutShort
 	t.Obstacle = max(t.Obstacle, other.Obstacle)
 	for latency, n := range other.Acquires {
 		t.addAcquires(latency, n)
@@ -67,7 +59,7 @@ func (t *Tally) addAcquires(latency int64, n int) {
 	if t.Acquires == nil {
 		t.Acquires = make(map[int64]int)
 	}
-	t.Acquires[threeDigits(latency)] += n
+	t.Acquires[round.Nearest(latency, 3)] += n
 }
 
 func (t *Tally) addMargin(margin clock.Duration) {

@@ -2,26 +2,24 @@ package bubble
 
 import (
 	"context"
+	"driftlock/sim/history"
+	"driftlock/sim/internal/endpoint"
 	"fmt"
 	"net"
 	"net/netip"
+	"strconv"
 	"strings"
-
-	"driftlock/sim/internal/scheduler"
 )
 
-// port is where each simulated server listens.
-const port = "6379"
-
-// ipOf returns the address of the nth server, from a range that is reserved for documentation.
-func ipOf(n int) net.IP { return net.IPv4(192, 0, 2, byte(n+1)) }
+// unknownAddress begins the error for an address that is not simulated.
+const unknownAddress = "the simulated network has only the TCP addresses "
 
 // server returns the number of the server with a name or IP address, or -1. The case of a name matters
 // only if it tells two servers apart.
 func (p process) server(host string) int {
 	found := -1
 	for i, name := range p.p.Nodes() {
-		if host == name || host == ipOf(i).String() {
+		if host == name || host == endpoint.Address(i).IP.String() {
 			return i
 		}
 		if strings.EqualFold(host, name) {
@@ -35,27 +33,30 @@ func (p process) server(host string) int {
 func (p process) unknown() string {
 	var list []string
 	for i, name := range p.p.Nodes() {
-		list = append(list, fmt.Sprintf("%s:%s (%s:%s)", name, port, ipOf(i), port))
+		list = append(list, fmt.Sprintf("%s:%d (%v)", name, endpoint.Port, endpoint.Address(i)))
 	}
-	return scheduler.UnknownAddress + strings.Join(list, ", ")
+	return unknownAddress + strings.Join(list, ", ")
 }
 
 // Dial implements scheduler.Process.
 func (p process) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	host, askedPort, _ := net.SplitHostPort(address)
 	n := p.server(host)
-	if isTCP := network == "tcp" || network == "tcp4"; isTCP && n >= 0 && askedPort == port {
+	if isTCP := network == "tcp" || network == "tcp4"; isTCP && n >= 0 && askedPort == strconv.Itoa(endpoint.Port) {
 		return Dialer(p.p, p.p.Nodes()[n])(ctx, network, address)
 	}
 	err := &net.OpError{Op: "dial", Net: network, Err: &net.AddrError{Err: p.unknown(), Addr: address}}
-	p.p.Logf("%v", err) // the code may swallow it
+	p.d.Later(p.p, func() { // the code may swallow the error
+		p.d.w.Record(p.p, history.Event{Kind: history.Noted}, "", "", err.Error())
+		p.d.w.History.AddGap(history.UnknownAddress, address)
+	})
 	return nil, err
 }
 
 // Lookup implements scheduler.Process.
 func (p process) Lookup(host string) (net.IP, error) {
 	if n := p.server(host); n >= 0 {
-		return ipOf(n), nil
+		return endpoint.Address(n).IP, nil
 	}
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return ip.AsSlice(), nil

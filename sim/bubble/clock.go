@@ -6,8 +6,6 @@ import (
 
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
-	"driftlock/sim/internal/scheduler"
-	"driftlock/sim/scenario"
 	"driftlock/sim/world"
 
 	"github.com/jonboulle/clockwork"
@@ -15,32 +13,25 @@ import (
 
 // A clock is the clock of a client, as one of its processes or its transport uses it.
 type clock struct {
-	d      *driver
+	d      *core
 	client *cluster.Client
 	n      int            // of the process
 	p      *world.Process // nil: the transport
 }
 
-func (d *driver) clock(p *world.Process) clock {
+func (d *core) clock(p *world.Process) clock {
 	c, n := d.w.Of(p)
 	return clock{d, c, n, p}
 }
 
 // Clock implements world.Driver.
-func (d *driver) Clock(p *world.Process) clockwork.Clock { return d.clock(p) }
+func (d *core) Clock(p *world.Process) clockwork.Clock { return d.clock(p) }
 
 // Now reads the clock. It adds no event to the history, because the caller may hold a mutex and
 // must not wait for its turn.
-func (k clock) Now() time.Time { return k.timeOf(k.client.Reading(k.d.Now())) }
+func (k clock) Now() time.Time { return k.timeOf(k.client.Reading(k.d.driver.Now())) }
 
-// timeOf returns the time of a reading. Code may pass it to package time, as in context.WithDeadline. So on a
-// machine it has a monotonic reading, as in production, and the error of the wall clock does not count.
-func (k clock) timeOf(reading int64) time.Time {
-	if k.d.fleet == nil || k.d.w.Scenario.ClockOf(k.client.ID) == scenario.Wall {
-		return world.Reading(reading)
-	}
-	return scheduler.WithMonotonic(world.Reading(reading))
-}
+func (k clock) timeOf(reading int64) time.Time { return k.d.driver.timeOf(k.client, reading) }
 
 func (k clock) Since(t time.Time) time.Duration        { return k.Now().Sub(t) }
 func (k clock) Until(t time.Time) time.Duration        { return t.Sub(k.Now()) }
@@ -49,7 +40,7 @@ func (k clock) After(t time.Duration) <-chan time.Time { return k.NewTimer(t).Ch
 
 // SleepContext implements clock.Sleeper.
 func (k clock) SleepContext(ctx context.Context, t time.Duration) error {
-	k.d.Enter(k.p, history.Slept, "")
+	k.d.driver.Enter(k.p, history.Slept, "")
 	k.d.w.Record(k.p, history.Event{Kind: history.Slept, Value: int64(t)}, "", "", "")
 	return k.wait(ctx, t)
 }
@@ -66,7 +57,7 @@ func (k clock) wait(ctx context.Context, t time.Duration) error {
 		}
 	}
 	if ctx.Err() != nil {
-		k.d.Enter(k.p, contextEnded, "")
+		k.d.driver.Enter(k.p, contextEnded, "")
 		return context.Cause(ctx)
 	}
 	return nil
@@ -82,12 +73,7 @@ func (k clock) Go(f func()) {
 
 // run runs f on a goroutine, as code of the process.
 func (k clock) run(f func()) {
-	guarded := func() { k.d.w.Do(k.client, k.p, f, k.d.atRest) }
-	if k.d.fleet != nil {
-		k.d.fleet.clients[k.client.ID].Go(process{k.d, k.client, k.p}, guarded)
-		return
-	}
-	go guarded()
+	k.d.driver.spawn(k.client, k.p, func() { k.d.w.Do(k.client, k.p, f, k.d.atRest) })
 }
 
 // NewTimer implements clockwork.Clock.

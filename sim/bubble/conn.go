@@ -15,6 +15,7 @@ import (
 
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/serving"
 	"driftlock/sim/world"
 )
@@ -25,7 +26,7 @@ type connections struct {
 	all   []*conn
 }
 
-func newConnections(d *driver) *connections {
+func newConnections(d *core) *connections {
 	cs := &connections{}
 	for i := range d.w.Scenario.Nodes {
 		cs.hosts = append(cs.hosts, serving.NewHost(d.w, i, d.newProtocol))
@@ -42,7 +43,7 @@ func (cs *connections) close() {
 
 // A conn is the client's end of a connection to a server.
 type conn struct {
-	d         *driver
+	d         *core
 	p         *world.Process
 	name      string // of the server
 	at        int    // the server's number
@@ -72,7 +73,7 @@ func Dialer(p *world.Process, name string) func(ctx context.Context, network, ad
 		c := &conn{d: k.d, p: p, name: name, at: slices.Index(p.Nodes(), name), connected: make(chan bool, 1)}
 		if c.at < 0 {
 			why := fmt.Sprintf("sim: the scenario has no server %q, only %q", name, p.Nodes())
-			k.d.Fail(p, why) // the code would take an error for an outage
+			k.d.driver.Fail(p, why) // the code would take an error for an outage
 			return nil, errors.New(why)
 		}
 		if err := c.connect(ctx, k.client); err != nil {
@@ -84,7 +85,7 @@ func Dialer(p *world.Process, name string) func(ctx context.Context, network, ad
 }
 
 func (c *conn) connect(ctx context.Context, client *cluster.Client) error {
-	c.d.Enter(c.p, history.Sent, c.name)
+	c.d.driver.Enter(c.p, history.Sent, c.name)
 	c.d.conns.all = append(c.d.conns.all, c)
 	c.stream = client.Stream(c.at)
 	c.host = c.d.conns.hosts[c.d.w.Scenario.Server(c.at)]
@@ -113,13 +114,14 @@ func (c *conn) Write(b []byte) (int, error) {
 		return 0, c.failed("write", err)
 	}
 	c.out = append(c.out, b...)
-	n, setup, text := c.host.Split(c.out)
+	m := c.host.Split(c.out)
+	n := m.Length
 	data := slices.Clone(c.out[:n])
 	c.out = append(c.out[:0], c.out[n:]...)
 	c.mu.Unlock()
 
 	if n > 0 {
-		c.d.Enter(c.p, history.Sent, c.name+string(data))
+		c.d.driver.Enter(c.p, history.Sent, c.name+string(data))
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -129,7 +131,8 @@ func (c *conn) Write(b []byte) (int, error) {
 	case c.hungUp:
 		return 0, c.failed("write", syscall.EPIPE)
 	case n > 0:
-		c.stream.Send(data, setup, text)
+		c.stream.Send(data, m.Setup, m.Text)
+		c.d.w.History.AddCommands(m.Commands)
 	}
 	return len(b), nil
 }
@@ -235,7 +238,7 @@ func (c *conn) LocalAddr() net.Addr {
 
 // RemoteAddr implements net.Conn.
 func (c *conn) RemoteAddr() net.Addr {
-	return &net.TCPAddr{IP: net.IPv4(192, 0, 2, byte(c.at+1)), Port: 6379}
+	return endpoint.Address(c.at)
 }
 
 // unusable returns why an operation with that deadline fails at once, or nil.

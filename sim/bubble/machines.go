@@ -3,21 +3,104 @@ package bubble
 import (
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"slices"
 	"sync/atomic"
+	"testing"
+	"testing/synctest"
 	"time"
 
-	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/cluster"
 	"driftlock/sim/draw"
+	"driftlock/sim/history"
 	"driftlock/sim/internal/scheduler"
+	"driftlock/sim/internal/supervision"
 	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
 	"driftlock/sim/world"
 )
 
-// A fleet has the machines of a run, in a binary that "replay test" has built.
+// A machineDriver runs code in a binary that "replay test" has built. Each goroutine is on a machine, and one runs
+// at a time.
+type machineDriver struct {
+	core
+	fleet  *fleet
+	onStep func()
+}
+
+var (
+	_ driver                                 = (*machineDriver)(nil)
+	_ supervision.Supervisor[*world.Process] = (*machineDriver)(nil)
+)
+
+// Run implements world.Driver.
+func (d *machineDriver) Run(loop, cleanUp func()) error {
+	_, err := d.inBubble(func(*testing.T) {
+		d.fleet = d.newFleet()
+		d.begin()
+		untilAborted(loop)
+		d.end()
+		d.cleanUp(cleanUp)
+	})
+	if err != nil {
+		return err
+	}
+	return d.fleetError()
+}
+
+// Now implements world.Driver.
+func (d *machineDriver) Now() int64 { return d.fleet.Now() }
+
+// Enter implements world.Driver.
+func (d *machineDriver) Enter(p *world.Process, what history.EventKind, about string) {
+	d.limitLateCalls(p)
+	if scheduler.Current() == nil {
+		d.awaitTurn(p, what, about)
+		return
+	}
+	d.fleet.Yield() // the caller is the only goroutine that runs, and the seed decides the order
+}
+
+// Start implements world.Driver.
+func (d *machineDriver) Start(p *world.Process, run func()) {
+	c, _ := d.w.Of(p)
+	d.core.Start(p, d.fleet.counted(c, run))
+}
+
+// Fail implements world.Driver.
+func (d *machineDriver) Fail(p *world.Process, why string) {
+	c, _ := d.w.Of(p)
+	process{d, c, p}.Panicked(why)
+}
+
+func (d *machineDriver) spawn(c *cluster.Client, p *world.Process, f func()) {
+	d.fleet.clients[c.ID].Go(process{d, c, p}, f)
+}
+
+func (d *machineDriver) awaitRest() {
+	if !d.fleet.Settled() {
+		synctest.Wait()
+	}
+}
+
+// nextRun lets code run after the end, so that its goroutines return. Crashed machines wait until they unwind.
+func (d *machineDriver) nextRun(c *cluster.Client, now int64) int64 {
+	at := c.NextRun(now)
+	if staysDown := at == scenario.Never && !d.fleet.unwinds; d.w.History.Closed && !staysDown {
+		return now
+	}
+	return at
+}
+
+// timeOf gives the time a monotonic reading, as in production, because code may pass it to package time, as in
+// context.WithDeadline. Then the error of the wall clock does not count.
+func (d *machineDriver) timeOf(c *cluster.Client, reading int64) time.Time {
+	if d.w.Scenario.ClockOf(c.ID) == scenario.Wall {
+		return world.Reading(reading)
+	}
+	return scheduler.WithMonotonic(world.Reading(reading))
+}
+
+// A fleet has the machines of a run.
 type fleet struct {
 	*scheduler.Scheduler
 	clients  []*scheduler.Machine
@@ -27,11 +110,7 @@ type fleet struct {
 	cleaning atomic.Bool          // the functions given to Cleanup have not returned
 }
 
-// newFleet returns nil in an ordinary build.
-func (d *driver) newFleet() *fleet {
-	if !hooks.Enabled() {
-		return nil
-	}
+func (d *machineDriver) newFleet() *fleet {
 	f := &fleet{Scheduler: scheduler.New(d.w.Scenario.Seed)}
 	for _, c := range d.w.Clients[:len(d.w.Scenario.Clients)] {
 		f.clients = append(f.clients, f.Add(scheduler.Config{
@@ -57,7 +136,7 @@ func (f *fleet) counted(c *cluster.Client, run func()) func() {
 }
 
 // awaitProcesses gives the processes a minute to shut down, before Cleanup closes what they use.
-func (d *driver) awaitProcesses() {
+func (d *machineDriver) awaitProcesses() {
 	end := queue.Event{At: d.Now() + int64(time.Minute)}
 	for !d.returned() && !d.Until(end) {
 	}
@@ -67,11 +146,11 @@ func (d *driver) awaitProcesses() {
 // scheduler, which can name the goroutine, reaches its limit before the world does.
 const stepsPerTurn = 16
 
-// runMachines is runCode for machines.
-func (d *driver) runMachines(now int64, next queue.Event) (ran bool) {
+// runCode runs a few steps.
+func (d *machineDriver) runCode(now int64, next queue.Event) (ran bool) {
 	events := d.w.History.Len()
 	for range stepsPerTurn {
-		if !d.stepMachines(now, next) {
+		if !d.step(now, next) {
 			break
 		}
 		ran = true
@@ -82,9 +161,9 @@ func (d *driver) runMachines(now int64, next queue.Event) (ran bool) {
 	return ran
 }
 
-// stepMachines does the first that is possible of: a turn of the stages beforeGoroutines, a runnable
+// step does the first that is possible of: a turn of the stages beforeGoroutines, a runnable
 // goroutine, another turn, and the timers of package time.
-func (d *driver) stepMachines(now int64, next queue.Event) bool {
+func (d *machineDriver) step(now int64, next queue.Event) bool {
 	d.abortOnError()
 	if d.runTurn(now, next, beforeGoroutines) {
 		return true
@@ -102,8 +181,8 @@ func (d *driver) stepMachines(now int64, next queue.Event) bool {
 // compete from their first step on.
 func beforeGoroutines(stage uint8) bool { return stage == codeRuns || stage == processStarts }
 
-// advanceMachines lets time pass until an instant, or until a machine has something to do.
-func (d *driver) advanceMachines(until int64) {
+// sleep lets time pass until an instant, or until a machine has something to do.
+func (d *machineDriver) sleep(_, until int64) {
 	if !d.w.History.Closed {
 		d.fleet.CheckMutexes()
 		d.abortOnError()
@@ -113,9 +192,9 @@ func (d *driver) advanceMachines(until int64) {
 	d.w.Advance(until)
 }
 
-// cleanUpOnMachines starts cleanUp, and lets crashed machines run only when it has ended or waits. So a
+// cleanUp starts cleanUp, and lets crashed machines run only when it has ended or waits. So a
 // function given to Cleanup sees nothing that they did not do before their crash.
-func (d *driver) cleanUpOnMachines(cleanUp func()) {
+func (d *machineDriver) cleanUp(cleanUp func()) {
 	d.awaitProcesses()
 	f := d.fleet
 	for _, m := range f.clients {
@@ -149,7 +228,7 @@ func (d *driver) cleanUpOnMachines(cleanUp func()) {
 }
 
 // returned reports whether Cleanup's functions, and the processes of all machines that still run, have returned.
-func (d *driver) returned() bool {
+func (d *machineDriver) returned() bool {
 	for i, m := range d.fleet.clients {
 		if d.fleet.working[i].Load() > 0 && !d.stoppedForGood(m) {
 			return false
@@ -160,7 +239,7 @@ func (d *driver) returned() bool {
 
 // Begins is called by World.Do. All functions given to Cleanup share a goroutine, which moves from client
 // to client.
-func (d *driver) Begins(c *cluster.Client, p *world.Process) {
+func (d *machineDriver) Begins(c *cluster.Client, p *world.Process) {
 	if m := scheduler.Current(); m != nil && m != d.fleet.clients[c.ID] {
 		d.fleet.cleaners[c.ID].Join(process{d, c, p})
 	}
@@ -168,7 +247,7 @@ func (d *driver) Begins(c *cluster.Client, p *world.Process) {
 
 // Excused reports whether a failure of the calling goroutine does not count: it follows from a limit of
 // the simulator, or its machine has crashed and only unwinds.
-func (d *driver) Excused() bool {
+func (d *machineDriver) Excused() bool {
 	m := scheduler.Current()
 	if m == nil {
 		return false
@@ -178,22 +257,18 @@ func (d *driver) Excused() bool {
 }
 
 // OnStep lets the watchdog see progress within a turn of the world's loop, and after its end.
-func (d *driver) OnStep(f func()) { d.onStep = f }
+func (d *machineDriver) OnStep(f func()) { d.onStep = f }
 
 // Visit is called by the world to end the context of a process.
-func (d *driver) Visit(p *world.Process, f func()) {
-	if d.fleet == nil {
-		f()
-		return
-	}
+func (d *machineDriver) Visit(p *world.Process, f func()) {
 	c, _ := d.w.Of(p)
 	d.fleet.clients[c.ID].Visit(process{d, c, p}, f)
 }
 
 // TrueTime is called by Process.Holds.
-func (d *driver) TrueTime(t time.Time) (int64, bool) { return scheduler.TrueTime(t) }
+func (d *machineDriver) TrueTime(t time.Time) (int64, bool) { return scheduler.TrueTime(t) }
 
-func (d *driver) stoppedForGood(m *scheduler.Machine) bool {
+func (d *machineDriver) stoppedForGood(m *scheduler.Machine) bool {
 	i := slices.Index(d.fleet.clients, m)
 	return i >= 0 && d.w.Clients[i].NextRun(d.Now()) == scenario.Never
 }
@@ -202,7 +277,7 @@ func (d *driver) stoppedForGood(m *scheduler.Machine) bool {
 type aborted struct{}
 
 // abortOnError ends a run that cannot be judged any more.
-func (d *driver) abortOnError() {
+func (d *machineDriver) abortOnError() {
 	if d.fleet.Err() != nil && !d.w.History.Closed {
 		panic(aborted{})
 	}
@@ -219,7 +294,7 @@ func untilAborted(loop func()) {
 }
 
 // fleetError returns the error of a run on machines.
-func (d *driver) fleetError() error {
+func (d *machineDriver) fleetError() error {
 	f := d.fleet
 	if errors.Is(f.Err(), scheduler.ErrLimit) {
 		return f.Err()
@@ -235,18 +310,14 @@ func (d *driver) fleetError() error {
 
 // A process implements scheduler.Process.
 type process struct {
-	d      *driver
+	d      *machineDriver
 	client *cluster.Client
 	p      *world.Process // nil: the client's transport, which does not dial
 }
 
 // Panicked implements scheduler.Process.
-func (p process) Panicked(value any) { p.d.fail(p.client, p.p, value) }
-
-// fail ends the run because of the calling goroutine.
-func (d *driver) fail(c *cluster.Client, p *world.Process, why any) {
-	if !d.Excused() {
-		stack := debug.Stack()
-		d.atRest(func() { d.w.Failed(c, p, why, stack) })
+func (p process) Panicked(value any) {
+	if !p.d.Excused() {
+		p.d.fail(p.client, p.p, value)
 	}
 }

@@ -45,7 +45,7 @@ func (t *timer) Stop() bool {
 func (t *timer) Reset(d time.Duration) bool { return t.reset(d, 0) }
 
 func (t *timer) reset(d, period time.Duration) (pending bool) {
-	now := t.d.Now()
+	now := t.d.driver.Now()
 	t.d.mu.Lock()
 	defer t.d.mu.Unlock()
 	pending = t.stop()
@@ -94,7 +94,7 @@ func (t *timer) set(now, reading int64) {
 func (t *timer) keepsRunAlive() bool { return t.p == nil && t.f != nil }
 
 // queueDueTimers lets the timers that are due wait for a turn. The caller holds d.mu.
-func (d *driver) queueDueTimers(now int64) {
+func (d *core) queueDueTimers(now int64) {
 	for len(d.timers) > 0 && d.timers[0].due <= now {
 		t := heap.Pop(&d.timers).(*timer)
 		stage, nth := sleeperWakes, t.nth
@@ -121,7 +121,7 @@ func (t *timer) fire(nth int64) {
 	}
 	t.send(t.reading)
 	if t.period > 0 { // after a pause it drops the ticks that it missed, and keeps its phase
-		now := t.d.Now()
+		now := t.d.driver.Now()
 		late := time.Duration(max(0, t.client.Reading(now)-t.reading))
 		t.set(now, machine.Later(t.reading+int64(late), t.period-late%t.period))
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // connect gives each client the transport that production uses.
-func (d *driver) connect() {
+func (d *core) connect() {
 	d.transports, d.conns = nil, newConnections(d)
 	for i := range d.w.Scenario.Clients {
 		c := d.w.Clients[i]
@@ -29,7 +29,7 @@ func (d *driver) connect() {
 
 // A node is a server, as the transport of one client uses it.
 type node struct {
-	d       *driver
+	d       *core
 	client  *cluster.Client
 	server  int
 	answers chan []redlock.Reply // has room for one
@@ -57,12 +57,12 @@ func (n *node) Idle() {}
 // A transport is the transport of a client, as one of its processes uses it.
 type transport struct {
 	redlock.Transport
-	d *driver
+	d *core
 	p *world.Process
 }
 
 // Transport implements world.Driver.
-func (d *driver) Transport(p *world.Process) redlock.Transport {
+func (d *core) Transport(p *world.Process) redlock.Transport {
 	c, _ := d.w.Of(p)
 	return transport{d.transports[c.ID], d, p}
 }
@@ -88,13 +88,13 @@ func (t transport) BroadcastWith(
 	ctx context.Context, req redlock.Request, timeout time.Duration, options broadcast.Options,
 ) iter.Seq[redlock.Reply] {
 	return func(yield func(redlock.Reply) bool) {
-		t.d.Enter(t.p, history.Asked, req.Key+req.Owner)
+		t.d.driver.Enter(t.p, history.Asked, req.Key+req.Owner)
 		if options.Backfill == nil { // a backfill is no new attempt
 			t.d.w.Asked(t.p, &req, timeout)
 		}
 		for r := range t.Transport.(production).BroadcastWith(ctx, req, timeout, options) {
 			if broadcast.Ended(ctx) {
-				t.d.Enter(t.p, contextEnded, req.Owner)
+				t.d.driver.Enter(t.p, contextEnded, req.Owner)
 			}
 			if !yield(r) {
 				return

@@ -6,7 +6,6 @@ import (
 
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
-	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
 	"driftlock/sim/world"
@@ -57,7 +56,7 @@ func precedes(stage uint8, now int64, next queue.Event) bool {
 func anyStage(uint8) bool { return true }
 
 // runTurn runs the first turn of a wanted stage that comes before an event, and reports whether there was one.
-func (d *driver) runTurn(now int64, next queue.Event, wanted func(stage uint8) bool) bool {
+func (d *core) runTurn(now int64, next queue.Event, wanted func(stage uint8) bool) bool {
 	begin := d.takeTurn(now, next, wanted)
 	if begin == nil {
 		return false
@@ -65,17 +64,17 @@ func (d *driver) runTurn(now int64, next queue.Event, wanted func(stage uint8) b
 	d.w.Advance(now)
 	begin()
 	d.settled = false
-	d.settle() // the world is the code's until then
+	d.settle() // the code may use the world until it blocks
 	return true
 }
 
-func (d *driver) takeTurn(now int64, next queue.Event, wanted func(stage uint8) bool) (begin func()) {
+func (d *core) takeTurn(now int64, next queue.Event, wanted func(stage uint8) bool) (begin func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.queueDueTimers(now)
 	for i := range d.turns {
 		t := &d.turns[i]
-		if wanted(t.stage) && precedes(t.stage, now, next) && d.nextRun(t.client, now) == now {
+		if wanted(t.stage) && precedes(t.stage, now, next) && d.driver.nextRun(t.client, now) == now {
 			begin = t.begin
 			d.turns = slices.Delete(d.turns, i, i+1)
 			break
@@ -84,19 +83,8 @@ func (d *driver) takeTurn(now int64, next queue.Event, wanted func(stage uint8) 
 	return begin
 }
 
-// nextRun returns when code of a client may run. After the end it runs whatever the faults, so that its
-// goroutines return.
-func (d *driver) nextRun(c *cluster.Client, now int64) int64 {
-	at := c.NextRun(now)
-	staysDown := at == scenario.Never && d.fleet != nil && !d.fleet.unwinds
-	if d.w.History.Closed && !staysDown {
-		return now
-	}
-	return at
-}
-
 // nextTurn returns when a timer is due, or a pause ends for which a turn waits.
-func (d *driver) nextTurn(now int64) int64 {
+func (d *core) nextTurn(now int64) int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	next := int64(scenario.Never)
@@ -104,7 +92,7 @@ func (d *driver) nextTurn(now int64) int64 {
 		next = d.timers[0].due
 	}
 	for i := range d.turns {
-		if at := d.nextRun(d.turns[i].client, now); at > now {
+		if at := d.driver.nextRun(d.turns[i].client, now); at > now {
 			next = min(next, at)
 		}
 	}
@@ -112,7 +100,7 @@ func (d *driver) nextTurn(now int64) int64 {
 }
 
 // insert puts a turn in its place, after those that equal it. The caller holds d.mu.
-func (d *driver) insert(t turn) {
+func (d *core) insert(t turn) {
 	i := len(d.turns)
 	for i > 0 && t.before(&d.turns[i-1]) {
 		i--
@@ -121,7 +109,7 @@ func (d *driver) insert(t turn) {
 }
 
 // enqueue adds a turn that is to come.
-func (d *driver) enqueue(t turn) {
+func (d *core) enqueue(t turn) {
 	d.mu.Lock()
 	d.insert(t)
 	d.mu.Unlock()
@@ -129,14 +117,14 @@ func (d *driver) enqueue(t turn) {
 }
 
 // atRest makes Until call f when all goroutines wait.
-func (d *driver) atRest(f func()) {
+func (d *core) atRest(f func()) {
 	d.mu.Lock()
 	d.onIdle = append(d.onIdle, f)
 	d.mu.Unlock()
 	d.wake()
 }
 
-func (d *driver) wake() {
+func (d *core) wake() {
 	if !d.asleep.Load() {
 		return
 	}
@@ -149,16 +137,16 @@ func (d *driver) wake() {
 // maxLate is how often code may use the world after its context has ended, for example to release locks.
 const maxLate = 5000
 
-// Enter implements world.Driver. After the end of a context, waits take no time. So code that tries again
-// and again would never stop. Enter suspends it for good, and Run reports it.
-func (d *driver) Enter(p *world.Process, what history.EventKind, about string) {
+// limitLateCalls suspends the caller for good if it has used the world too often after the end of its context. Waits
+// take no time then, so code that tries again and again would never stop. Run reports it.
+func (d *core) limitLateCalls(p *world.Process) {
 	if p.Context().Err() != nil && d.callsAfterCancel.Add(1) > maxLate {
 		select {}
 	}
-	if scheduler.Current() != nil { // it is the only goroutine that runs, and the seed decides the order
-		d.fleet.Yield()
-		return
-	}
+}
+
+// awaitTurn returns when the world belongs to the caller.
+func (d *core) awaitTurn(p *world.Process, what history.EventKind, about string) {
 	c, n := d.w.Of(p)
 	goes := make(chan struct{})
 	d.enqueue(turn{stage: codeRuns, client: c, process: n, what: what, about: about, begin: func() { close(goes) }})
@@ -166,16 +154,13 @@ func (d *driver) Enter(p *world.Process, what history.EventKind, about string) {
 }
 
 // Later implements world.Driver.
-func (d *driver) Later(p *world.Process, f func()) {
+func (d *core) Later(p *world.Process, f func()) {
 	c, n := d.w.Of(p)
 	d.enqueue(turn{stage: codeRuns, client: c, process: n, nth: d.sequence.Add(1), begin: f})
 }
 
 // Start implements world.Driver.
-func (d *driver) Start(p *world.Process, run func()) {
+func (d *core) Start(p *world.Process, run func()) {
 	c, n := d.w.Of(p)
-	if d.fleet != nil {
-		run = d.fleet.counted(c, run)
-	}
 	d.enqueue(turn{stage: processStarts, client: c, process: n, begin: func() { d.clock(p).run(run) }})
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"driftlock/internal/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
 	"driftlock/sim/node"
@@ -31,7 +32,7 @@ func (c *Cluster) machineOf(name string) (m *machine.Machine, client, server int
 func (c *Cluster) plan(i int, f *scenario.Fault) {
 	m, client, server := c.machineOf(f.On)
 	begin := int64(f.At)
-	if f.Kind == "evict" || f.Kind == "flush" { // the server itself has to do it
+	if fault.Of(f.Kind).Has(fault.IsCommand) {
 		if begin = machine.Past(m.Paused, begin); begin == scenario.Never || machine.Within(m.Down, begin) {
 			return
 		}
@@ -39,7 +40,7 @@ func (c *Cluster) plan(i int, f *scenario.Fault) {
 	c.Push(begin, faultChanges, client, server, int32(i), 0)
 	c.faultsToCome += awaited(f)
 	end := f.End()
-	if f.Kind == "crash" && server >= 0 {
+	if f.Kind == fault.Crash && server >= 0 {
 		end = m.Serves(int64(f.At))
 	}
 	if end != scenario.Never {
@@ -52,8 +53,7 @@ func (c *Cluster) plan(i int, f *scenario.Fault) {
 // nobody has anything to do, but somebody may still trust a lock. So faults must happen if they
 // do more than change clocks or stop a machine for a while.
 func awaited(f *scenario.Fault) int {
-	switch f.Kind {
-	case "crash", "evict", "flush", "failover":
+	if fault.Of(f.Kind).Has(fault.ChangesKeys) {
 		return 1
 	}
 	return 0
@@ -68,7 +68,7 @@ func (c *Cluster) change(e queue.Event) {
 	if e.B == 1 {
 		k = history.Healed
 	}
-	if k == history.Healed && server >= 0 && f.Kind == "crash" {
+	if k == history.Healed && server >= 0 && f.Kind == fault.Crash {
 		c.Servers[server].restart(c.Now, c.Scenario.Nodes[server].Persistence, f)
 		if machine.Within(c.Servers[server].Down, c.Now) { // it has crashed again during its quarantine
 			return
@@ -77,16 +77,16 @@ func (c *Cluster) change(e queue.Event) {
 	c.Note(&history.Event{Kind: k, Client: int16(client), Node: int16(server), Proc: -1, Value: int64(e.A)})
 	switch {
 	case client >= 0:
-		if f.Kind == "crash" {
+		if f.Kind == fault.Crash {
 			c.Clients[client].Stop()
 		}
 		return
-	case f.Kind == "crash" && k == history.Healed:
-	case f.Kind == "evict":
+	case f.Kind == fault.Crash && k == history.Healed:
+	case f.Kind == fault.Evict:
 		c.Servers[server].evict(c.Now, f.Key)
-	case f.Kind == "flush":
+	case f.Kind == fault.Flush:
 		c.Servers[server].Flush(c.Now)
-	case f.Kind == "failover":
+	case f.Kind == fault.Failover:
 		c.Servers[server].Rollback(int64(f.At - f.By))
 	default:
 		return

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
@@ -31,10 +32,10 @@ func faults(sc scenario.Scenario) (list []change) {
 				machines = append(machines, g.On)
 			}
 		}
-		still := slices.Contains([]string{"pause", "suspend", "freeze"}, f.Kind) && slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return c.Name == f.On })
 		at := slices.IndexFunc(sc.Nodes, func(n scenario.Node) bool { return n.Name == f.On })
+		still := at < 0 && (fault.Of(f.Kind).Has(fault.Stalls) || f.Kind == fault.Freeze)
 		lasts := f.For
-		if f.Kind == "crash" && f.For == 0 {
+		if f.Kind == fault.Crash && f.For == 0 {
 			lasts = sc.Until - f.At // for good
 		}
 		list = append(list, change{
@@ -44,9 +45,9 @@ func faults(sc scenario.Scenario) (list []change) {
 			lasts:  lasts,
 			still:  still,
 			loses:  at >= 0 && f.Loses(&sc.Nodes[at]),
-			clock:  slices.Contains([]string{"step", "rate", "freeze", "suspend"}, f.Kind),
-			jump:   f.Kind == "step" && f.By > 0,
-			rewind: f.Kind == "step" && f.By < 0 && at < 0,
+			clock:  fault.Of(f.Kind).Has(fault.ChangesClocks),
+			jump:   f.Kind == fault.Step && f.By > 0,
+			rewind: f.Kind == fault.Step && f.By < 0 && at < 0,
 		})
 	}
 	return list

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/driftmath"
+	"driftlock/internal/round"
 	"driftlock/redlock"
 	"driftlock/sim/scenario"
 )
@@ -34,7 +36,7 @@ func allowanceChange(sc scenario.Scenario, jumps bool) (c change, ok bool) {
 	if err != nil || bound.DriftPPM >= million || time.Duration(bound.Jump) >= ttl {
 		return change{}, false
 	}
-	bound.DriftPPM = max(roundUp(bound.DriftPPM, 1000), crystalPPM)
+	bound.DriftPPM = max(round.Up(bound.DriftPPM, 3), crystalPPM)
 	setBuffer := func(sc *scenario.Scenario) { sc.Lock.Buffer = max(sc.Lock.Buffer, defaultBuffer) }
 	if smallestFactor(bound, ttl) <= current {
 		text := fmt.Sprintf("a drift buffer of %v (redlock.WithClockDriftBuffer)", defaultBuffer)
@@ -44,7 +46,7 @@ func allowanceChange(sc scenario.Scenario, jumps bool) (c change, ok bool) {
 	// Where it costs at most 0.001, the factor also covers the millisecond that is the buffer's job.
 	padded := bound
 	padded.Jump += clock.Duration(min(time.Millisecond, ttl/1000))
-	ppb := max(roundUp(smallestFactor(padded, ttl), 100), redlock.DefaultDriftPPB)
+	ppb := max(round.Up(smallestFactor(padded, ttl), 2), redlock.DefaultDriftPPB)
 	factor := decimal(ppb, billion)
 	c.text = fmt.Sprintf("a drift factor of %s (redlock.WithClockDriftFactor): "+
 		"with the default drift buffer it covers %s", factor, describeBound(bound, ttl))
@@ -56,10 +58,9 @@ func allowanceChange(sc scenario.Scenario, jumps bool) (c change, ok bool) {
 	return c, ppb <= largestFactor
 }
 
-// smallestFactor returns 1 − (slowest/fastest)·(1 − jump/TTL) in parts per billion, rounded up.
+// smallestFactor returns the factor that covers a bound, in parts per billion. The buffer covers Redis' rounding.
 func smallestFactor(b scenario.ClockBound, ttl time.Duration) int64 {
-	afterJump := billion - redlock.DriftFactor(ttl, time.Duration(b.Jump))
-	return billion - clock.Ratio(max(1, million-b.DriftPPM), million+b.DriftPPM).Elapsed(afterJump)
+	return driftmath.Clocks{Drift: b.DriftPPM * 1000, Shift: time.Duration(b.Jump)}.Factor(ttl, 0)
 }
 
 func describeBound(b scenario.ClockBound, ttl time.Duration) string {
@@ -73,15 +74,6 @@ func describeBound(b scenario.ClockBound, ttl time.Duration) string {
 			scenario.Span(b.Jump), scenario.Span(clock.Duration(ttl)))
 	}
 	return text
-}
-
-// roundUp rounds n up until its significant digits are at most limit: 100 leaves two.
-func roundUp(n, limit int64) int64 {
-	unit := int64(1)
-	for n/unit >= limit {
-		unit *= 10
-	}
-	return (n + unit - 1) / unit * unit
 }
 
 func decimal(n, unit int64) string {

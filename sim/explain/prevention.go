@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
@@ -45,9 +46,9 @@ func changes(sc scenario.Scenario, causes []change) []change {
 		list = append(list, clockChanges(sc, causes)...)
 	}
 	list = append(list,
-		plain("servers that never evict keys (maxmemory-policy noeviction)", noFault("evict")),
-		plain("lock servers that are never flushed", noFault("flush")),
-		plain("independent servers, and no replicas that take over", noFault("failover")),
+		plain("servers that never evict keys (maxmemory-policy noeviction)", noFault(fault.Evict)),
+		plain("lock servers that are never flushed", noFault(fault.Flush)),
+		plain("independent servers, and no replicas that take over", noFault(fault.Failover)),
 		plain("a server of its own for each address (replay measure finds one that has two)", func(sc *scenario.Scenario) {
 			for i := range sc.Nodes {
 				sc.Nodes[i].Alias = ""
@@ -91,7 +92,7 @@ func clockChanges(sc scenario.Scenario, causes []change) (list []change) {
 			for _, c := range clocks(*sc) {
 				c.make(sc)
 			}
-			for _, kind := range []string{"step", "rate", "freeze", "suspend"} {
+			for _, kind := range fault.With(fault.ChangesClocks) {
 				noFault(kind)(sc)
 			}
 		})
@@ -135,7 +136,7 @@ func persist(sc *scenario.Scenario) {
 		sc.Nodes[i].Persistence = node.Always
 	}
 	for i := range sc.Faults {
-		if sc.Faults[i].Kind == "crash" {
+		if sc.Faults[i].Kind == fault.Crash {
 			sc.Faults[i].By = 0
 		}
 	}
@@ -145,11 +146,11 @@ func persist(sc *scenario.Scenario) {
 func slew(sc *scenario.Scenario) {
 	rates := map[string]clock.Rate{}
 	sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool {
-		if f.Kind != "step" && f.Kind != "rate" {
+		if f.Kind != fault.Step && f.Kind != fault.Rate {
 			return false
 		}
 		rates[f.On] = clock.Ratio(2001, 2000)
-		if f.By < 0 || f.Kind == "rate" && f.Rate.Cmp(clock.Rate{}) < 0 {
+		if f.By < 0 || f.Kind == fault.Rate && f.Rate.Cmp(clock.Rate{}) < 0 {
 			rates[f.On] = clock.Ratio(1999, 2000)
 		}
 		return true

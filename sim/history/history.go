@@ -13,6 +13,9 @@ type History struct {
 	Most     int      // how many events it may have; 0 for any number
 	Full     bool     // there were more events
 
+	Commands []Command // in the order in which they were sent
+	Gaps     []Gap
+
 	numbers map[string]Text // of Texts
 	hash    Hash
 }
@@ -36,7 +39,10 @@ func (h *History) Reset(sc *scenario.Scenario) {
 		h.numbers = make(map[string]Text)
 	}
 	clear(h.numbers)
-	*h = History{Scenario: *sc, All: h.All[:0], Texts: append(h.Texts[:0], ""), Most: h.Most, numbers: h.numbers, hash: 0x9e3779b97f4a7c15}
+	*h = History{
+		Scenario: *sc, All: h.All[:0], Texts: append(h.Texts[:0], ""), Most: h.Most, Commands: h.Commands[:0],
+		numbers: h.numbers, hash: 0x9e3779b97f4a7c15,
+	}
 }
 
 // Number returns the number of a string, and adds the string if it is new.

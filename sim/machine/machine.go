@@ -4,6 +4,7 @@ package machine
 import (
 	"cmp"
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"slices"
@@ -57,13 +58,13 @@ func (m *Machine) changeClocks(usual clock.Rate, edges []edge) {
 	for _, e := range edges {
 		jump := int64(0)
 		switch e.fault.Kind {
-		case "step":
+		case fault.Step:
 			jump = int64(e.fault.By)
-		case "freeze":
+		case fault.Freeze:
 			frozen = e.begins
-		case "suspend":
+		case fault.Suspend:
 			suspended = e.begins
-		case "rate":
+		case fault.Rate:
 			if rate = usual; e.begins {
 				rate = e.fault.Rate
 			}
@@ -79,9 +80,9 @@ func (m *Machine) stop(edges []edge, conf *node.Config) {
 	for _, e := range edges {
 		switch {
 		case !e.begins:
-		case e.fault.Kind == "pause", e.fault.Kind == "suspend":
+		case fault.Of(e.fault.Kind).Has(fault.Stalls):
 			m.Paused = append(m.Paused, Interval{e.at, e.fault.End()})
-		case e.fault.Kind == "crash":
+		case e.fault.Kind == fault.Crash:
 			down := Interval{e.at, m.recovers(e.fault, conf)}
 			m.Down = append(m.Down, down)
 			if e.fault.Refuse {

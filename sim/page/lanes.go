@@ -4,6 +4,7 @@ package page
 
 import (
 	"cmp"
+	kinds "driftlock/internal/fault"
 	"slices"
 
 	"driftlock/sim/machine"
@@ -74,7 +75,7 @@ func (b *builder) addFaults() {
 	}
 	for _, f := range sc.Faults {
 		end := int64(f.At + f.For)
-		if f.Kind == "crash" {
+		if f.Kind == kinds.Crash {
 			end = f.End() // it may be for good
 		}
 		add(f.On, int64(f.At), end, f.Says(sc, []string{f.On}))

@@ -1,6 +1,9 @@
 package scenario
 
-import "driftlock/clock"
+import (
+	"driftlock/clock"
+	"driftlock/internal/fault"
+)
 
 // A ClockBound says how wrong clocks may be. It decides nothing in a run: advice on the drift factor covers it.
 type ClockBound struct {
@@ -18,9 +21,9 @@ func (b ClockBound) Including(sc *Scenario) ClockBound {
 	jumps := map[string]clock.Duration{}
 	for _, f := range sc.Faults {
 		switch f.Kind {
-		case "rate":
+		case fault.Rate:
 			include(f.Rate)
-		case "step":
+		case fault.Step:
 			jumps[f.On] += max(0, f.By)
 		}
 	}

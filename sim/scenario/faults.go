@@ -3,19 +3,13 @@ package scenario
 import (
 	"cmp"
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/sim/node"
 	"driftlock/sim/spell"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 )
-
-// A new kind of fault needs an entry in nodeFaults or clientFaults, and its words in Says. What it
-// does belongs in sim/machine/machine.go if it changes clocks or stops a machine, and in
-// sim/cluster/fault.go if it changes keys. A node that grants nothing for a while is Away: the
-// verdicts rely on that. sim/space/faults.go puts faults into random scenarios.
 
 // A Fault is something that goes wrong with one machine.
 //
@@ -41,14 +35,6 @@ type Fault struct {
 	Refuse bool `json:"refuse,omitzero"`
 }
 
-// nodeFaults and clientFaults have the kinds of faults with their fields: those that each must
-// have, and after a slash those that it may have.
-var (
-	nodeFaults = map[string]string{"pause": "for", "crash": "/ for by refuse", "step": "by", "rate": "for / rate", "freeze": "for",
-		"evict": "key", "flush": "", "failover": "/ by"}
-	clientFaults = map[string]string{"pause": "for", "suspend": "for", "crash": "", "step": "by", "rate": "for / rate", "freeze": "for"}
-)
-
 // EverySecondLoss is the most that Redis loses with appendfsync everysec.
 const EverySecondLoss = clock.Duration(2 * time.Second)
 
@@ -60,9 +46,9 @@ func (c *checker) faults() {
 		server := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.Name == f.On && n.Alias == "" })
 		switch {
 		case client >= 0:
-			c.fault(f, clientFaults, c.Clients[client].Clock, "")
+			c.fault(f, fault.OnClients, c.Clients[client].Clock, "")
 		case server >= 0:
-			c.fault(f, nodeFaults, c.Nodes[server].Clock, c.Nodes[server].Persistence)
+			c.fault(f, fault.OnServers, c.Nodes[server].Clock, c.Nodes[server].Persistence)
 		default:
 			c.problem("on", "%.40q: must be a client, or a node that is no alias%s", f.On, spell.Hint(f.On, c.names))
 		}
@@ -71,26 +57,30 @@ func (c *checker) faults() {
 }
 
 // fault checks a fault of a machine with that clock and persistence.
-func (c *checker) fault(f *Fault, kinds map[string]string, on Clock, saves node.Persistence) {
-	fields, ok := kinds[f.Kind]
-	if !ok {
-		c.oneOf("kind", f.Kind, slices.Sorted(maps.Keys(kinds)))
+func (c *checker) fault(f *Fault, machine fault.Trait, on Clock, saves node.Persistence) {
+	kind := fault.Of(f.Kind)
+	if !kind.Has(machine) {
+		c.oneOf("kind", f.Kind, fault.With(machine))
 		return
+	}
+	fields := kind.Fields
+	if machine == fault.OnClients {
+		fields = cmp.Or(kind.ClientFields, fields)
 	}
 	c.fields(f.Kind, fields, setField{"for", f.For != 0}, setField{"by", f.By != 0}, setField{"refuse", f.Refuse},
 		setField{"key", f.Key != ""}, setField{"rate", !f.Rate.IsZero()})
 	within(c, "at", f.At, 0, clock.Duration(c.Last()))
 	within(c, "for", f.For, 0, MaxSpan)
 	switch {
-	case f.Kind == "step":
+	case f.Kind == fault.Step:
 		within(c, "by", f.By, -maxOffset, maxOffset)
-	case f.Kind == "rate":
+	case f.Kind == fault.Rate:
 		if c.rate("rate", f.Rate); f.Rate == on.Rate {
 			c.problem("rate", "%v: the clocks of %s run at that rate anyway", f.Rate, f.On)
 		}
-	case f.Kind == "crash" && saves == node.EverySecond:
+	case f.Kind == fault.Crash && saves == node.EverySecond:
 		within(c, "by", f.By, 0, EverySecondLoss)
-	case f.Kind == "crash" && saves != node.Snapshot && f.By != 0:
+	case f.Kind == fault.Crash && saves != node.Snapshot && f.By != 0:
 		c.problem("by", "only a node with persistence everysec or snapshot loses just its last writes")
 	default:
 		within(c, "by", f.By, 0, MaxSpan)
@@ -105,12 +95,12 @@ func (c *checker) overlaps(f *Fault, others []Fault) {
 		o := &others[i]
 		switch {
 		case o.On != f.On || o.Kind != f.Kind:
-		case f.Kind == "step":
+		case f.Kind == fault.Step:
 			if jumps += max(o.By, -o.By); jumps > maxOffset {
 				c.problem("by", "%s jumps by more than %v in all", f.On, maxOffset)
 				return
 			}
-		case strings.Contains(nodeFaults[f.Kind]+clientFaults[f.Kind], "for") && int64(f.At) < o.End() && int64(o.At) < f.End():
+		case fault.Of(f.Kind).Has(fault.Lasts) && int64(f.At) < o.End() && int64(o.At) < f.End():
 			c.problem("at", "%v: this %s overlaps with that of faults[%d]", f.At, f.Kind, i)
 			return
 		}
@@ -120,11 +110,11 @@ func (c *checker) overlaps(f *Fault, others []Fault) {
 // Loses reports whether the fault makes a node lose keys.
 func (f *Fault) Loses(n *Node) bool {
 	switch f.Kind {
-	case "evict", "flush":
+	case fault.Evict, fault.Flush:
 		return true
-	case "failover":
+	case fault.Failover:
 		return f.By > 0
-	case "crash":
+	case fault.Crash:
 		forgets := n.Persistence != node.EverySecond && n.Persistence != node.Snapshot
 		return f.For > 0 && n.Persistence != node.Always && (forgets || f.By > 0)
 	}
@@ -147,7 +137,7 @@ func (f *Fault) Says(sc *Scenario, machines []string) string {
 		clocks, machine, was = "the clocks of "+who, "the machines of "+who, "were"
 	}
 	switch f.Kind {
-	case "crash":
+	case fault.Crash:
 		i := slices.IndexFunc(sc.Nodes, func(n Node) bool { return n.Name == f.On })
 		switch {
 		case f.For == 0 || i < 0:
@@ -158,24 +148,24 @@ func (f *Fault) Says(sc *Scenario, machines []string) string {
 			return fmt.Sprintf("%s crashed%s and restarted %s later without keys", who, at, Span(f.For))
 		}
 		return fmt.Sprintf("%s crashed%s and restarted %s later without the last %s of writes", who, at, Span(f.For), Span(f.By))
-	case "failover":
+	case fault.Failover:
 		return fmt.Sprintf("%s failed over%s to a replica that was %s behind", who, at, Span(f.By))
-	case "flush":
+	case fault.Flush:
 		return fmt.Sprintf("%s lost all keys%s (flush)", who, at)
-	case "evict":
+	case fault.Evict:
 		return fmt.Sprintf("%s evicted %q%s", who, f.Key, at)
-	case "pause":
+	case fault.Pause:
 		return fmt.Sprintf("%s %s paused%s", who, was, sc.During(f.At, f.For))
-	case "suspend":
+	case fault.Suspend:
 		return fmt.Sprintf("%s slept%s", machine, sc.During(f.At, f.For))
-	case "step":
+	case fault.Step:
 		if f.By < 0 {
 			return fmt.Sprintf("%s went back by %s%s", clocks, Span(-f.By), at)
 		}
 		return fmt.Sprintf("%s jumped ahead by %s%s", clocks, Span(f.By), at)
-	case "freeze":
+	case fault.Freeze:
 		return fmt.Sprintf("%s stopped%s", clocks, sc.During(f.At, f.For))
-	case "rate":
+	case fault.Rate:
 		return fmt.Sprintf("%s ran %s%s", clocks, cmp.Or(Speed(f.Rate), "at the right speed"), sc.During(f.At, f.For))
 	}
 	return f.Kind + " of " + who + at

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/sim/flawed"
 	"maps"
 	"os"
@@ -35,7 +36,7 @@ func TestFormatIsDocumented(t *testing.T) {
 			t.Errorf("the page describes %s, which is not a field", path)
 		}
 	}
-	known := slices.Concat(flawed.Flaws(), slices.Collect(maps.Keys(stepFields)), slices.Collect(maps.Keys(nodeFaults)), slices.Collect(maps.Keys(clientFaults)))
+	known := slices.Concat(flawed.Flaws(), slices.Collect(maps.Keys(stepFields)), fault.With(fault.OnClients|fault.OnServers))
 	for _, list := range words {
 		known = append(known, list...)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -107,7 +108,7 @@ func heals(s *scenario.Scenario) bool {
 	well := 0
 	for _, n := range s.Nodes {
 		broken := func(f scenario.Fault) bool {
-			return f.On == n.Name && (f.At+f.For > s.Live.From || f.Kind == "crash" && f.For == 0)
+			return f.On == n.Name && (f.At+f.For > s.Live.From || f.Kind == fault.Crash && f.For == 0)
 		}
 		cutOff := func(c network.Cut) bool {
 			return (c.For == 0 || c.At+c.For > s.Live.From) && slices.Contains(slices.Concat(c.From, c.To), n.Name)

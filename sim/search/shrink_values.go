@@ -2,6 +2,7 @@ package search
 
 import (
 	"driftlock/clock"
+	"driftlock/internal/round"
 	"driftlock/sim/scenario"
 	"reflect"
 	"slices"
@@ -155,8 +156,8 @@ func candidates(path string, v reflect.Value) (list []reflect.Value) {
 // rounded returns rounder numbers than n, with one, two and three digits. They are nearer to 0
 // than n or, if larger is true, further away.
 func rounded(n int64, larger bool) (list []int64) {
-	for _, limit := range []int64{10, 100, 1000} {
-		near, unit := truncate(n, limit)
+	for digits := 1; digits <= 3; digits++ {
+		near, unit := round.Truncate(n, digits), round.Unit(n, digits)
 		if near == n {
 			break
 		}
@@ -169,24 +170,14 @@ func rounded(n int64, larger bool) (list []int64) {
 	return list
 }
 
-// truncate sets the last digits of n to 0, so that the others are a number below limit. It also
-// returns the unit of the last digit that is left.
-func truncate(n, limit int64) (near, unit int64) {
-	for unit = 1; max(n, -n)/unit >= limit; {
-		unit *= 10
-	}
-	return n / unit * unit, unit
-}
-
 // shorter returns round numbers below n.
 func shorter(n int64) (list []int64) {
-	limit := int64(100)
-	if near, _ := truncate(n, 10); near == n {
-		limit = 10
+	digits := 2
+	if round.Truncate(n, 1) == n {
+		digits = 1
 	}
 	for _, d := range []int64{n / 4, n / 2, n / 4 * 3, n / 8 * 7} {
-		near, _ := truncate(d, limit)
-		list = append(list, near)
+		list = append(list, round.Truncate(d, digits))
 	}
 	return list
 }

@@ -3,8 +3,8 @@ package simredis
 import (
 	"context"
 	"driftlock/sim/bubble"
+	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/world"
-	"fmt"
 	"slices"
 	"sync"
 
@@ -27,7 +27,8 @@ import (
 // because a client that can't connect goes on trying in the background.
 func Options(p *world.Process, node string) *redis.Options {
 	return &redis.Options{
-		Addr: fmt.Sprintf("192.0.2.%d:6379", slices.Index(p.Nodes(), node)+1), Dialer: bubble.Dialer(p, node), MinRetryBackoff: -1, PoolSize: 256,
+		Addr:   endpoint.Address(slices.Index(p.Nodes(), node)).String(),
+		Dialer: bubble.Dialer(p, node), MinRetryBackoff: -1, PoolSize: 256,
 		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/unsimulated"
 	"driftlock/sim/bubble"
 	"driftlock/sim/internal/redis/resp"
 	"driftlock/sim/network"
@@ -185,7 +184,11 @@ func TestHistoryHasGapsAndNoPasswords(t *testing.T) {
 	if texts := strings.Join(h.Texts, "\n"); strings.Contains(texts, "secret") || !strings.Contains(texts, "hello 3") {
 		t.Error(texts)
 	}
-	if got := unsimulated.In(h); !slices.Equal(got, []string{"CONFIG", "ACL", "MIGRATE"}) {
+	var got []string
+	for _, gap := range h.Gaps {
+		got = append(got, gap.Name)
+	}
+	if got = slices.Compact(got); !slices.Equal(got, []string{"CONFIG", "ACL", "MIGRATE"}) {
 		t.Errorf("not simulated: %q", got)
 	}
 }

@@ -8,6 +8,7 @@ package simredis
 
 import (
 	"driftlock/sim/bubble"
+	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/redis/server"
 )
 
@@ -19,5 +20,13 @@ func New() bubble.Protocol {
 
 type protocol struct{ server server.Server }
 
-func (p *protocol) Split(b []byte) (n int, setup bool, text string) { return server.Split(b) }
-func (p *protocol) Serve(k *bubble.Keys, b []byte) []byte           { return p.server.Serve(k.Conn(), b) }
+var _ endpoint.Parser = (*protocol)(nil)
+
+func (p *protocol) Parse(b []byte) endpoint.Message { return server.Parse(b) }
+
+func (p *protocol) Split(b []byte) (n int, setup bool, text string) {
+	m := p.Parse(b)
+	return m.Length, m.Setup, m.Text
+}
+
+func (p *protocol) Serve(k *bubble.Keys, b []byte) []byte { return p.server.Serve(k.Conn(), b) }

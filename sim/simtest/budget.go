@@ -1,9 +1,7 @@
 package simtest
 
 import (
-	"flag"
 	"math"
-	"os"
 	"testing"
 	"time"
 )
@@ -58,21 +56,6 @@ func (b budget) stop(n int) stopReason {
 		return deadlineNear
 	}
 	return goOn
-}
-
-// explicitCount returns how many cases the user has asked rapid for.
-func explicitCount() (count int, ok bool) {
-	_, ok = os.LookupEnv("RAPID_CHECKS")
-	flag.Visit(func(f *flag.Flag) { ok = ok || f.Name == "rapid.checks" })
-	return flagOf[int]("checks"), ok
-}
-
-// flagOf returns the value of a flag of rapid, whose default is that of its environment variable.
-func flagOf[T any](name string) (value T) {
-	if f := flag.Lookup("rapid." + name); f != nil {
-		value, _ = f.Value.(flag.Getter).Get().(T)
-	}
-	return value
 }
 
 // searchSeed returns the seed from which those of a search's scenarios follow.

@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"os"
 	"testing"
-	"time"
 
+	"driftlock/internal/judge"
 	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/explain"
-	"driftlock/sim/space"
 )
 
 // Check runs w in random scenarios of a space, as the code of every client. It fails t if an invariant is
@@ -41,7 +40,7 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 		t.Fatal(err)
 	}
 	c := newCheck(t, sp, w, opts)
-	defer c.close()
+	defer c.judge.Close()
 	if file := os.Getenv(shrinkVariable); file != "" {
 		c.shrinkForParent(file)
 		return
@@ -51,25 +50,20 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 		return
 	}
 	c.trySaved()
-	c.search()
+	c.tryRandom()
 }
 
 // A check is one call of Check.
 type check struct {
-	*trials
-	sp       sim.Space
-	ttls     []time.Duration // that the code has used so far
-	usesLock bool            // the code has used p.Lock so far
-	coverage coverage
+	reporter
+	search *judge.Search
+	space  string // its name
 }
 
 func newCheck(t *testing.T, sp sim.Space, w sim.Workload, opts []sim.Option) *check {
-	c := &check{trials: newTrials(t, w, opts), sp: sp}
-	if w != nil {
-		c.sp = sp.Withstood().ForWorkload()
-		c.coverage.withstood = true
-	}
-	return c
+	t.Helper()
+	r := newReporter(t, w, opts)
+	return &check{r, judge.NewSearch(r.judge, sp), sp.Name()}
 }
 
 // trySaved tries the scenario that an earlier run of this test has saved.
@@ -89,22 +83,22 @@ func (c *check) trySaved() {
 		c.t.Log(err)
 		return
 	}
-	switch sc, f := c.judge(sc); {
+	switch _, f := c.judge.Judge(sc, judge.AsItIs); {
 	case f == nil:
 		c.t.Logf("%s, in which an earlier run failed, passes now: delete it, or leave it to be tried first.", file)
-	case f.unfit(&sc):
+	case f.Unfit():
 		c.t.Logf("%s was saved when the code asked for another TTL: delete it.", file)
 	default:
-		why := c.explain(sc, f)
-		c.t.Fatal(f.report("in "+file+", which an earlier run has saved", why) + f.footer(c.t.Name(), file, why))
+		why := c.judge.Explain(f)
+		c.t.Fatal(f.Report("in "+file+", which an earlier run has saved", why) + c.footer(f, file, why))
 	}
 }
 
-// search draws scenarios until one fails or the budget is used up.
-func (c *check) search() {
+// tryRandom draws scenarios until one fails or the budget is used up.
+func (c *check) tryRandom() {
 	c.t.Helper()
 	seed, budget := searchSeed(), newBudget(c.t)
-	source := fmt.Sprintf("%s, -rapid.seed=%d", c.sp.Name(), seed)
+	source := fmt.Sprintf("%s, -rapid.seed=%d", c.space, seed)
 	announce(c.t, "searching ("+source+")")
 	n, reason := 0, budget.stop(0)
 	for ; reason == goOn; reason = budget.stop(n) {
@@ -113,14 +107,9 @@ func (c *check) search() {
 		if flagOf[bool]("v") || flagOf[bool]("log") {
 			announce(c.t, where)
 		}
-		switch sc, f := c.fitting(seed<<32 ^ seed>>32 ^ uint64(n)); { // so that small seeds share no scenario
-		case f == nil:
-			c.coverage.add(c.trials)
-		case f.unfit(&sc):
-			c.coverage.unfit++
-		default:
+		if f := c.search.Seed(seed<<32 ^ seed>>32 ^ uint64(n)); f != nil { // so that small seeds share no scenario
 			again := testcmd.Named(c.t.Name()).Command(fmt.Sprint("-rapid.seed=", seed), fmt.Sprint("-rapid.checks=", n))
-			c.t.Fatal(c.diagnose(sc, f, where, again, c.shrink))
+			c.t.Fatal(c.diagnose(f, where, again, c.shrink))
 		}
 	}
 	if reason == deadlineNear {
@@ -129,10 +118,10 @@ func (c *check) search() {
 		}
 		c.t.Log(cutShort(n, budget.count))
 	}
-	if err := c.coverage.showedNothing(source); err != nil {
+	if err := c.search.Coverage.Err(source); err != nil {
 		c.t.Fatal(err)
 	}
-	c.coverage.log(c.t, source)
+	logCoverage(c.t, &c.search.Coverage, source)
 }
 
 func cutShort(ran, wanted int) string {
@@ -140,48 +129,16 @@ func cutShort(ran, wanted int) string {
 		"raise -timeout, or ask for fewer with -rapid.checks", ran, wanted)
 }
 
-// announce writes a line that stays in the log if the test binary crashes. Without -v, that of t.Log would be lost.
-func announce(t *testing.T, text string) {
-	t.Helper()
-	if testing.Verbose() {
-		t.Log(text)
-	} else {
-		fmt.Printf("%s: %s\n", t.Name(), text)
-	}
-}
-
 // shrink is the shrinker of Check.
-func (c *check) shrink(sc sim.Scenario, f *failure) (sim.Scenario, *explain.Explanation) {
-	if f.exited {
-		return c.shrinkInSubprocess(sc)
+func (c *check) shrink(o *judge.Outcome) (sim.Scenario, *explain.Explanation) {
+	if o.Failure == judge.Exited {
+		return c.shrinkInSubprocess(o.Scenario)
 	}
-	return c.reduce(sc, f)
+	return c.shrinkHere(o)
 }
 
-// reduce shrinks in this process. It prefers a calm scenario of the space, if one fails in the same way.
-func (c *check) reduce(sc sim.Scenario, f *failure) (sim.Scenario, *explain.Explanation) {
+func (c *check) shrinkHere(o *judge.Outcome) (sim.Scenario, *explain.Explanation) {
 	ctx, cancel := context.WithTimeout(context.Background(), shrinkTime(c.t))
 	defer cancel()
-	if c.code {
-		sc, f = c.calmer(ctx, sc, f)
-	}
-	return c.shrinkAndExplain(ctx, c.sp, sc, f)
-}
-
-// calmer looks for a scenario without faults in which the code fails in the same way as in sc, so that the
-// reader need not wonder whether the faults are to blame. It stops after 50,000 events, which take about half a
-// second. The limit is not a time, so that a seed always gives the same report.
-func (c *check) calmer(ctx context.Context, sc sim.Scenario, f *failure) (sim.Scenario, *failure) {
-	for seed, events := uint64(0), 0; events < 50_000 && ctx.Err() == nil; seed++ {
-		calm, g := c.judge(c.draw(c.sp.Calm(), space.Seeded(seed)))
-		if f.like(g) && !g.unfit(&calm) {
-			calm.ClockBound = sc.ClockBound.Including(&sc)
-			return calm, g
-		}
-		if c.runner.History() == nil { // the run did not end
-			break
-		}
-		events += max(c.runner.History().Len(), 100) // even an empty run has its cost
-	}
-	return sc, f
+	return c.search.Shrink(ctx, o)
 }

@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"driftlock/clock"
+	"driftlock/internal/judge"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"testing"
@@ -12,7 +13,8 @@ import (
 // draws.
 func TestScenariosFitTheCode(t *testing.T) {
 	t.Parallel()
-	c := newCheck(t, sim.Tame(), func(p *sim.Process) {
+	var c *judge.Search
+	j := newJudge(t, func(p *sim.Process) {
 		ttl := 5 * time.Second
 		if p.Client() == "c3" {
 			ttl = 50 * time.Millisecond
@@ -20,14 +22,16 @@ func TestScenariosFitTheCode(t *testing.T) {
 		if token, err := p.Lock().Acquire(p.Context(), "k", ttl); err == nil {
 			p.Sleep(token.Remaining())
 		}
-	}, nil)
-	defer c.close()
+	})
 	for seed := range uint64(300) {
 		if seed%10 == 0 { // as at the beginning of a test
-			c.ttls = nil
+			c = judge.NewSearch(j, sim.Tame())
 		}
-		if _, f := c.fitting(seed); f != nil {
-			t.Fatalf("seed %d: %s", seed, f.report("here", nil))
+		if f := c.Seed(seed); f != nil {
+			t.Fatalf("seed %d: %s", seed, f.Report("here", nil))
+		}
+		if c.Coverage.Unfit > 0 {
+			t.Fatalf("seed %d was drawn for another TTL", seed)
 		}
 	}
 }
@@ -42,14 +46,13 @@ func TestKeptForAnotherTTL(t *testing.T) {
 		sc.Faults = append(sc.Faults, scenario.Fault{Kind: "crash", On: sc.Nodes[i].Name, At: clock.Duration(500 * time.Millisecond), For: 1})
 	}
 	for ttl, want := range map[time.Duration]bool{time.Second: false, 10 * time.Second: true} {
-		x := newTrials(t, func(p *sim.Process) {
+		x := newJudge(t, func(p *sim.Process) {
 			if _, err := p.Lock().Acquire(p.Context(), "k", ttl); err == nil {
 				p.Holds("k", p.Clock().Now().Add(2*ttl))
 				p.Sleep(2 * ttl)
 			}
-		}, nil)
-		defer x.close()
-		if f := x.try(sc); f == nil || f.unfit(&sc) != want {
+		})
+		if f := x.Try(sc); !f.Failed() || f.Unfit() != want {
 			t.Errorf("a TTL of %v: %+v", ttl, f)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/judge"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -33,15 +34,11 @@ func TestShowedNothing(t *testing.T) {
 		{sp.Clients(1, 1), bill, nil, "had no rival"},
 		{sp, ownKey, []sim.Option{LockKeys("lock:*")}, "must lock the same key"},
 	} {
-		c := newCheck(t, test.sp, test.w, test.opts)
-		defer c.close()
-		for seed := range uint64(20) {
-			if _, f := c.fitting(seed); f != nil {
-				t.Fatal(f.report("", nil))
-			}
-			c.coverage.add(c.trials)
+		c, f := searchedIn(t, test.sp, test.w, 20, test.opts...)
+		if f != nil {
+			t.Fatal(f.Report("", nil))
 		}
-		if err := c.coverage.showedNothing("calm"); err == nil || !strings.Contains(err.Error(), test.want) {
+		if err := c.Coverage.Err("calm"); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("got %v, want %s", err, test.want)
 		}
 	}
@@ -54,7 +51,7 @@ func TestRunsGrowUntilTheWrite(t *testing.T) {
 			book(p, p.Context())
 		}
 	}
-	if _, _, f := searched(t, slow, 100); f == nil || f.broken == nil || f.broken.Invariant != scenario.StaleWrite {
+	if _, f := searched(t, slow, 100); f == nil || f.Violation == nil || f.Violation.Invariant != scenario.StaleWrite {
 		t.Errorf("a write after 60 TTLs is not found: %+v", f)
 	}
 }
@@ -63,19 +60,19 @@ func TestRunsGrowUntilTheWrite(t *testing.T) {
 func TestCoverageCounts(t *testing.T) {
 	sc := scenario.Plain(2, 3)
 	sc.Faults = []scenario.Fault{{Kind: "pause", On: "c1", At: 5e8, For: 30e9}, {Kind: "crash", On: "c2", At: 25e9}}
-	x := newTrials(t, func(p *sim.Process) {
+	x := newJudge(t, func(p *sim.Process) {
 		if p.Client() == "c2" {
 			p.Sleep(time.Second)
 		}
 		bill(p)
-	}, nil)
-	defer x.close()
-	if f := x.try(sc); f != nil {
-		t.Fatal(f.report("", nil))
+	})
+	o := x.Try(sc)
+	if o.Failed() {
+		t.Fatal(o.Report("", nil))
 	}
-	var c coverage
-	c.add(x)
-	got := oneLine(c.summary("plain"))
+	var c judge.Coverage
+	c.Add(x, o)
+	got := oneLine(c.Summary("plain"))
 	for _, want := range []string{
 		"2 grants; 1 leases reached their deadline", "contention in 1 scenarios; clock drift in 0", " 1 writes",
 		"struck a holder: pause=1 Not tried: these faults on a holder: suspend, death,", "simtest.ForCorrectness",
@@ -88,11 +85,11 @@ func TestCoverageCounts(t *testing.T) {
 
 func TestUnsimulatedCommand(t *testing.T) {
 	work := func(p *sim.Process) { simredis.Client(p, "A").Do(p.Context(), "FCALL", "f", 0) }
-	if _, _, f := searched(t, work, 5); f == nil || !strings.Contains(f.report("", nil), `AllowCommands("FCALL")`) {
+	if _, f := searched(t, work, 5); f == nil || !strings.Contains(f.Report("", nil), `AllowCommands("FCALL")`) {
 		t.Errorf("FCALL is not reported: %+v", f)
 	}
-	if _, _, f := searched(t, work, 5, AllowCommands("fcall")); f != nil {
-		t.Error(f.report("", nil))
+	if _, f := searched(t, work, 5, AllowCommands("fcall")); f != nil {
+		t.Error(f.Report("", nil))
 	}
 }
 
@@ -110,14 +107,13 @@ func TestFailureAfterTheEnd(t *testing.T) {
 	} {
 		sc := scenario.Plain(1, 1)
 		sc.Until = 3e9
-		x := newTrials(t, func(p *sim.Process) {
+		x := newJudge(t, func(p *sim.Process) {
 			p.Cleanup(func() {})
 			c.wait(p)
 			p.Fatalf("wrong")
-		}, nil)
-		defer x.close()
-		if longer, f := x.judge(sc); (f != nil) != c.fails || longer.Until <= sc.Until {
-			t.Errorf("%s: failed: %v, in a run until %v", c.name, f != nil, longer.Until)
+		})
+		if o, f := x.Judge(sc, judge.AsItIs); (f != nil) != c.fails || o.Scenario.Until != sc.Until {
+			t.Errorf("%s: failed: %v, after a run until %v", c.name, f != nil, o.Scenario.Until)
 		}
 	}
 }

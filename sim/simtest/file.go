@@ -75,9 +75,6 @@ func plain(part string) string {
 	return b.String()
 }
 
-// rerun returns the command that runs a test with one scenario.
-func rerun(test, file string) string { return testcmd.Named(test).WithScenario(file) }
-
 // keep writes the file of a test.
 func keep(file string, sc sim.Scenario) error {
 	if err := os.MkdirAll(filepath.Dir(path(file)), 0o777); err != nil {

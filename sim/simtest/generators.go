@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/sim"
+	"driftlock/sim/internal/shrinking"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -30,7 +32,7 @@ func Scenarios(sp sim.Space) *rapid.Generator[sim.Scenario] {
 	return rapid.Custom(func(t *rapid.T) sim.Scenario {
 		// Rapid prefers small numbers, so one draw alone would often repeat.
 		seed := rapid.Uint64().Draw(t, "timing") + 0x9e3779b97f4a7c15*rapid.Uint64().Draw(t, "more timing")
-		sc := space.Draw(sp, shrinkable{t, bootClocks{space.Seeded(seed)}})
+		sc := space.Draw(sp, shrinkable{space.Seeded(seed), t})
 		sc.Source = drawnSource
 		return sc
 	})
@@ -42,18 +44,14 @@ const drawnSource = "simtest.Scenarios"
 // shrinkable is a space.Drawer that leaves to rapid what is worth shrinking. The other choices, a hundred or more,
 // come from a seed: rapid would make most faults a few nanoseconds long, and take long to shrink them.
 type shrinkable struct {
-	t    *rapid.T
-	rest space.Drawer
+	space.Seeded
+	t *rapid.T
 }
 
-func (d shrinkable) Int(label string, low, high int64) int64 {
-	switch label {
-	case "nodes", "clients":
-		return rapid.Int64Range(low, high).Draw(d.t, label)
-	case "live", "min_validity", "factor":
-		return low
-	}
-	return d.rest.Int(label, low, high)
+var _ shrinking.Drawer = shrinkable{}
+
+func (d shrinkable) Count(what string, low, high int64) int64 {
+	return rapid.Int64Range(low, high).Draw(d.t, what)
 }
 
 // Keep draws 2 nine times in ten, and shrinks to 0.
@@ -128,16 +126,16 @@ func Faults(sc sim.Scenario, classes ...string) *rapid.Generator[[]scenario.Faul
 }
 
 var faultClasses = []string{
-	"pause", "suspend", "death", "crash", "step", "rate", "freeze", "failover", "evict", "flush",
+	fault.Pause, fault.Suspend, "death", fault.Crash, fault.Step, fault.Rate, fault.Freeze, fault.Failover, fault.Evict, fault.Flush,
 }
 
 func drawFault(t *rapid.T, sc *sim.Scenario, class string) scenario.Fault {
 	clients, places := sc.Machines()
 	machines := places[:len(sc.Nodes)]
 	switch class {
-	case "suspend", "death":
+	case fault.Suspend, "death":
 		machines = clients
-	case "pause", "step", "rate", "freeze":
+	case fault.Pause, fault.Step, fault.Rate, fault.Freeze:
 		machines = slices.Concat(clients, machines)
 	}
 	f := scenario.Fault{Kind: class, On: rapid.SampledFrom(machines).Draw(t, "machine")}
@@ -145,17 +143,17 @@ func drawFault(t *rapid.T, sc *sim.Scenario, class string) scenario.Fault {
 	f.At = part(t, "start", min(sc.Until, rapid.SampledFrom([]clock.Duration{ttl, sc.Until}).Draw(t, "latest start")))
 	size := max(part(t, "size", 3*ttl), ttl/100)
 	switch class {
-	case "pause", "suspend", "freeze", "crash":
+	case fault.Pause, fault.Suspend, fault.Freeze, fault.Crash:
 		f.For = size
 	case "death":
-		f.Kind = "crash"
-	case "step":
+		f.Kind = fault.Crash
+	case fault.Step:
 		f.By = rapid.SampledFrom([]clock.Duration{size, -size}).Draw(t, "jump")
-	case "rate":
+	case fault.Rate:
 		f.For, f.Rate = size, Rates(100_000*clock.PPM).Draw(t, "rate")
-	case "failover":
+	case fault.Failover:
 		f.By = size
-	case "evict":
+	case fault.Evict:
 		f.Key = "*"
 	}
 	return f

@@ -2,13 +2,11 @@ package simtest
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
 	"driftlock/internal/overlay/hooks"
 	"driftlock/internal/testcmd"
 	"driftlock/sim"
-	"driftlock/sim/internal/scheduler"
 )
 
 // OnMachines reports whether the test runs under "replay test". There package time, goroutines, randomness
@@ -49,14 +47,4 @@ func checkMachines(t testing.TB, file string, sc sim.Scenario) error {
 	t.Logf("%s was found with %s, and this is %s. Goroutines may run in another order, so a pass shows no fix.",
 		file, sc.ReplayTest, testcmd.Platform())
 	return nil
-}
-
-// unknownDial returns the error that the code got for dialling an address that is not simulated, or "".
-func unknownDial(h *sim.History) string {
-	for _, text := range h.Texts {
-		if strings.Contains(text, scheduler.UnknownAddress) {
-			return text
-		}
-	}
-	return ""
 }

@@ -142,7 +142,9 @@ func onMajority(work time.Duration) sim.Workload {
 		defer cancel()
 		granted := 0
 		for _, server := range simredis.Clients(p) {
-			granted += oneIf(server.SetNX(ctx, setNXKey, p.Name(), 5*time.Second).Val())
+			if server.SetNX(ctx, setNXKey, p.Name(), 5*time.Second).Val() {
+				granted++
+			}
 		}
 		if granted > len(p.Nodes())/2 {
 			p.Sleep(work)
@@ -154,7 +156,6 @@ func onMajority(work time.Duration) sim.Workload {
 // TestBugsFoundWithOneLine: each bug is found within 100 scenarios, and gets the advice that fits it.
 func TestBugsFoundWithOneLine(t *testing.T) {
 	const ttl = 5 * time.Second
-	named, correctness := []sim.Option{LockKeys("lock:*")}, []sim.Option{ForCorrectness()}
 	deletesBlindly := func(l *setNX) {
 		time.Sleep(2 * ttl)
 		l.redis.Del(l.p.Context(), setNXKey)
@@ -174,11 +175,11 @@ func TestBugsFoundWithOneLine(t *testing.T) {
 		want   sim.Invariant
 		report string
 	}{
-		{"writes past its TTL", withSetNX(ttl, writesLate), named, scenario.StaleWrite, "fine: the bug is"},
-		{"past a long TTL", withSetNX(20*time.Minute, writesLate), named, scenario.StaleWrite, "TTL 20m"},
-		{"past its TTL on a majority", onMajority(7 * time.Second), named, scenario.StaleWrite, "had the lock"},
-		{"counts from the reply", withSetNX(ttl, countsFromReply), named, scenario.StaleWrite, "before the request"},
-		{"deletes another's key", withSetNX(ttl, deletesBlindly), named, scenario.WrongOwner, "random value"},
+		{"writes past its TTL", withSetNX(ttl, writesLate), namedKeys, scenario.StaleWrite, "fine: the bug is"},
+		{"past a long TTL", withSetNX(20*time.Minute, writesLate), namedKeys, scenario.StaleWrite, "TTL 20m"},
+		{"past its TTL on a majority", onMajority(7 * time.Second), namedKeys, scenario.StaleWrite, "had the lock"},
+		{"counts from the reply", withSetNX(ttl, countsFromReply), namedKeys, scenario.StaleWrite, "before the request"},
+		{"deletes another's key", withSetNX(ttl, deletesBlindly), namedKeys, scenario.WrongOwner, "random value"},
 		{"works past its TTL", withSetNX(ttl, worksTooLong), nil, scenario.TwoHolders, "bug is in the clients' code"},
 		{"no fencing", bill, correctness, scenario.StaleWrite, "Try: fence the writes"},
 		{"paused in a section", withSetNX(ttl, worksInTime), correctness, scenario.TwoHolders, "was paused"},
@@ -186,14 +187,14 @@ func TestBugsFoundWithOneLine(t *testing.T) {
 	} {
 		t.Run(bug.name, func(t *testing.T) {
 			t.Parallel()
-			c, sc, f := searched(t, bug.w, 100, bug.opts...)
+			c, f := searched(t, bug.w, 100, bug.opts...)
 			if f == nil {
 				t.Fatal("not found")
 			}
-			small, why := c.reduce(sc, f)
-			report := c.try(small).report(fmt.Sprint("in scenario ", c.coverage.passed+1), why)
+			small, why := c.Shrink(t.Context(), f)
+			report := c.Try(small).Report(fmt.Sprint("in scenario ", c.Coverage.Runs+1), why)
 			t.Log(report)
-			if f.kind() != bug.want.String() || !strings.Contains(oneLine(report), bug.report) {
+			if f.Kind() != bug.want.String() || !strings.Contains(oneLine(report), bug.report) {
 				t.Errorf("want %v and %q", bug.want, bug.report)
 			}
 		})
@@ -226,10 +227,9 @@ func TestSectionsKnowAboutFaults(t *testing.T) {
 	} {
 		sc := scenario.Plain(2, 1)
 		sc.Faults = []scenario.Fault{c.fault}
-		x := newTrials(t, work, c.opts)
-		defer x.close()
-		if f := x.try(sc); (f != nil) != c.overlap {
-			t.Errorf("%#v, %d options: %v, want an overlap: %v", c.fault, len(c.opts), x.verdict.Err(), c.overlap)
+		x := newJudge(t, work, c.opts...)
+		if f := x.Try(sc); f.Failed() != c.overlap {
+			t.Errorf("%#v, %d options: %v, want an overlap: %v", c.fault, len(c.opts), f.Verdict.Err(), c.overlap)
 		}
 	}
 }
@@ -238,12 +238,12 @@ func TestSectionsKnowAboutFaults(t *testing.T) {
 // refused.
 func TestFencingWithstandsThePause(t *testing.T) {
 	t.Parallel()
-	c, _, f := searched(t, fenced, scenarioCount(40, 3000), ForCorrectness())
+	c, f := searched(t, fenced, scenarioCount(40, 3000), ForCorrectness())
 	if f != nil {
-		t.Fatal(f.report("", nil))
+		t.Fatal(f.Report("", nil))
 	}
-	t.Log(c.coverage.summary("faulty"))
-	if c.coverage.refused == 0 {
+	t.Log(c.Coverage.Summary("faulty"))
+	if strings.Contains(oneLine(c.Coverage.Summary("")), "; 0 refused") {
 		t.Error("no write was refused")
 	}
 }

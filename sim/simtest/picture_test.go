@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"driftlock/clock"
+	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/page"
 )
@@ -41,16 +42,15 @@ func TestFailuresAreDrawn(t *testing.T) {
 		},
 		"c1 panicked in this run, at step": func(p *sim.Process) { panic("oh") },
 	} {
-		x := newTrials(t, w, nil)
-		defer x.close()
+		x := newJudge(t, w)
 		sc := sim.Generate(sim.Drift(0*clock.PPM).Nodes(3, 3).Clients(1, 1), 1)
-		f := x.try(sc)
-		if f == nil {
+		f := x.Try(sc)
+		if !f.Failed() {
 			t.Fatalf("%s does not fail", name)
 		}
-		options := f.options("TestX", rerun("TestX", "file.json"), nil)
+		options := f.Page("TestX", testcmd.Named("TestX").WithScenario("file.json"), nil)
 		file := filepath.Join(t.TempDir(), "new", "a.html")
-		if err := page.Write(file, f.history, f.verdict, options); err != nil {
+		if err := page.Write(file, f.History, f.Verdict, options); err != nil {
 			t.Fatal(err)
 		}
 		mine := filepath.Join(t.TempDir(), "README.md")
@@ -61,7 +61,7 @@ func TestFailuresAreDrawn(t *testing.T) {
 			file string
 			over bool
 		}{{file, true}, {mine, false}} {
-			if err := page.Write(c.file, f.history, f.verdict, options); (err == nil) != c.over {
+			if err := page.Write(c.file, f.History, f.Verdict, options); (err == nil) != c.over {
 				t.Errorf("writing to %s: %v", c.file, err)
 			}
 		}

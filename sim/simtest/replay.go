@@ -1,11 +1,13 @@
 package simtest
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"strings"
 	"testing"
 
+	"driftlock/internal/judge"
 	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/explain"
@@ -24,19 +26,18 @@ func Replay(t *testing.T, file string, w sim.Workload, opts ...sim.Option) sim.V
 	if err := checkMachines(t, file, sc); err != nil {
 		t.Fatal(err)
 	}
-	x := newTrials(t, w, opts)
-	defer x.close()
-	_, f := x.tryToTheEnd(sc)
-	if f != nil && f.broken == nil {
-		t.Fatal(f.report("in "+file, nil) + steps(f.history, f.verdict))
+	r := newReporter(t, w, opts)
+	defer r.judge.Close()
+	o, failed := r.judge.Judge(sc, judge.AsItIs)
+	if o = cmp.Or(failed, o); o.Failed() && o.Failure != judge.Violated {
+		t.Fatal(o.Report("in "+file, nil) + o.Trace())
 	}
-	v := *x.runner.Check()
-	if how := v.Mismatch(sc.Expect); len(how) > 0 {
-		o := page.Options{Title: t.Name(), Failure: strings.Join(how, "; ")}
-		h := x.runner.History()
-		t.Errorf("%s: %s\n\n%s\n%s", file, o.Failure, steps(h, v), draw(t.Name(), h, v, o))
+	if how := o.Verdict.Mismatch(sc.Expect); len(how) > 0 {
+		o.Blamed = o.Verdict // a file says by itself what it expects
+		options := page.Options{Title: t.Name(), Failure: strings.Join(how, "; ")}
+		t.Errorf("%s: %s\n\n%s\n%s", file, options.Failure, o.Trace(), draw(t.Name(), o.History, o.Verdict, options))
 	}
-	return v
+	return o.Verdict
 }
 
 // loadChosen reads the file that chosenFile names.
@@ -54,32 +55,31 @@ func loadChosen(t *testing.T, file string) sim.Scenario {
 }
 
 // runChosen runs one scenario instead of a search, and prints its trace.
-func (x *trials) runChosen(file string) {
-	x.t.Helper()
-	if sc, f := x.tryToTheEnd(loadChosen(x.t, file)); f != nil {
-		x.t.Fatal(x.failedText(sc, f, file))
+func (r reporter) runChosen(file string) {
+	r.t.Helper()
+	o, failed := r.judge.Judge(loadChosen(r.t, file), judge.AsItIs)
+	if failed != nil {
+		r.t.Fatal(r.failedText(failed, file))
 	}
-	x.t.Log(x.passedText(file))
+	r.t.Log(r.passedText(o, file))
 }
 
 // failedText returns the report and the trace of a file that fails.
-func (x *trials) failedText(sc sim.Scenario, f *failure, file string) string {
+func (r reporter) failedText(o *judge.Outcome, file string) string {
 	var why *explain.Explanation
-	if !f.exited { // each experiment would write to the log
-		why = x.explain(sc, f)
+	if o.Failure != judge.Exited { // each experiment would write to the log
+		why = r.judge.Explain(o)
 	}
-	return f.report("in "+file, why) + "\n" + steps(f.history, f.verdict) + "\n" + f.footer(x.t.Name(), file, why)
+	return o.Report("in "+file, why) + "\n" + o.Trace() + "\n" + r.footer(o, file, why)
 }
 
-// passedText returns the trace of the last run, which was of a file and has passed.
-func (x *trials) passedText(file string) string {
-	h, test := x.runner.History(), x.t.Name()
+// passedText returns the trace of a file that passes.
+func (r reporter) passedText(o *judge.Outcome, file string) string {
 	text := file + " holds: no invariant was violated, and the code did not fail"
-	if expect := h.Scenario.Expect; expect != nil && !expect.OK {
+	if expect := o.Scenario.Expect; expect != nil && !expect.OK {
 		text = file + " passes now, with this version of the code"
 	}
-	picture := draw(test, h, x.verdict, page.Options{Command: rerun(test, file)})
-	return text + "\n\n" + steps(h, x.verdict) + "\n" + picture
+	return text + "\n\n" + o.Trace() + "\n" + r.picture(o, testcmd.Named(r.t.Name()).WithScenario(file), nil)
 }
 
 // unusable explains what to do about a scenario file that cannot be used.

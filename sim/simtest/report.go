@@ -1,117 +1,89 @@
 package simtest
 
 import (
-	"fmt"
-	"strings"
-	"unicode"
-
-	"driftlock/clock"
+	"driftlock/internal/judge"
 	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/explain"
-	"driftlock/sim/network"
-	"driftlock/sim/page"
-	"driftlock/sim/story"
+	"fmt"
+	"strings"
+	"testing"
 )
 
-// report returns how a run failed, and why if that is known.
-func (f *failure) report(where string, why *explain.Explanation) string {
-	var b strings.Builder
-	switch {
-	case len(f.unsimulated) > 0:
-		return fmt.Sprintf("the code uses what real Redis has and the simulated servers lack, %s: %s. "+
-			"It got an error instead, so the test shows nothing. docs/simulated-redis.md lists what is simulated. "+
-			"If the code works without it, pass the option simtest.AllowCommands(%q).\n",
-			where, strings.Join(f.unsimulated, ", "), f.unsimulated[0])
-	case f.broken != nil:
-		fmt.Fprintf(&b, "%v %s\n\n", f.broken.Invariant, where)
-	case f.panicked != nil:
-		p, how := f.panicked, "panicked"
-		if strings.Contains(p.Stack, ".(*Process).Fatalf(") {
-			how = "failed"
-		}
-		fmt.Fprintf(&b, "%s %s %s, at step %d, true time %v: %v\n%s\n\n",
-			p.Process, how, where, p.Step, clock.Duration(p.At), p.Value, strings.Join(ownFrames(p.Stack), "\n"))
-	case f.exited:
-		fmt.Fprintf(&b, "the code ended the test %s, at step %d, true time %v "+
-			"(t.FailNow, t.Fatal or runtime.Goexit)\n\n",
-			where, f.history.Len(), clock.Duration(f.history.End))
-	case f.marked:
-		fmt.Fprintf(&b, "the code failed the test %s (t.Errorf, t.Error or t.Fail)\n\n", where)
-	case f.err != nil:
-		fmt.Fprintf(&b, "the run did not reach its end %s: %v\n\n", where, f.err)
-		if f.history != nil && f.history.Scenario.Network.Request.Delay == (network.Delay{}) {
-			b.WriteString("Requests take no time in this scenario. If the code retries at once, set a latency.\n\n")
-		}
-	}
-	if !f.verdict.OK() {
-		story.Summary(&b, f.history.Scenario, f.verdict, why) // a Builder takes everything
-	} else {
-		for _, l := range why.Paragraphs() {
-			story.Para(&b, l.Head, l.Text)
-		}
-	}
-	return b.String()
+// A reporter is the judge of one test. It prints, saves and draws what that finds.
+type reporter struct {
+	t     *testing.T
+	judge *judge.Judge
 }
 
-// summary returns how and why a run failed, for the file of the scenario.
-func (f *failure) summary(why *explain.Explanation) string {
-	what, _, _ := strings.Cut(f.report("in this scenario", nil), "\n")
-	what = strings.Join(strings.FieldsFunc(what, unicode.IsControl), " ") + "."
-	if why == nil {
-		return what
+// newReporter fails t if an option cannot be honoured. Close its judge.
+func newReporter(t *testing.T, w sim.Workload, opts []sim.Option) reporter {
+	t.Helper()
+	warnOfOldVariables()
+	if err := judge.CheckOptions(w != nil, opts); err != nil {
+		t.Fatal(err)
 	}
-	return what + " Cause: " + why.Cause()
+	if w != nil || len(opts) > 0 { // code that doesn't know the simulator
+		t.Context().Done() // or the first bubble would make the channel, and the next could not use it
+		opts = append([]sim.Option{InBubble(t)}, opts...)
+	}
+	return reporter{t, judge.New(t, w, opts...)}
 }
 
-// steps returns what happened in a run, step by step.
-func steps(h *sim.History, v sim.Verdict) string {
-	if h == nil {
-		return ""
+// diagnose shrinks a failure, saves it, and returns the report. Again says how to repeat it without the file.
+func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.Shrinker) string {
+	d := r.judge.Diagnose(o, shrink)
+	if d.Failure == judge.Unsimulated || d.Unrepeatable != "" {
+		return d.Report(where, nil) + d.Unrepeatable
 	}
-	var b strings.Builder
-	story.Story(&b, h, v, false)
-	return b.String()
+	return d.Report(where, d.Why) + r.save(d.Outcome, d.Why, again)
 }
 
-// notRepeatable returns what to do about a failure that can't be repeated. Step is the first
-// one that differed, or 0.
-func notRepeatable(step int) string {
-	text := "Another run of this scenario was not the same"
-	if step > 0 {
-		text += fmt.Sprintf(" from step %d on", step)
+// save saves a scenario unless rapid's flags forbid it, and returns the last lines of its report.
+func (r reporter) save(o *judge.Outcome, why *explain.Explanation, again string) string {
+	sc, file := stamped(o.Scenario), fileOf(r.t.Name())
+	sc.Name = strings.ToValidUTF8(r.t.Name(), "?")
+	if flagOf[bool]("nofailfile") {
+		return "Rerun:   " + again + "\n" + r.picture(o, again, why)
 	}
-	text += ", so the failure can't be shrunk or repeated. "
-	if OnMachines() {
-		return text + "The code depends on something else than the run: on what an earlier run has left in a global " +
-			"variable, a map with pointer keys, a file, or a goroutine outside the run. Keep state in p.Shared."
+	if err := keep(file, sc); err != nil {
+		return fmt.Sprintf("Rerun:   %s\nThe scenario could not be saved: %v. This is it:\n%s",
+			again, err, sc.AppendJSON(nil))
 	}
-	return text +
-		"The code depends on something else than the run: on math/rand, the order of a map, " +
-		"a select with several cases that are ready, or on what an earlier run has left in a variable outside it. " +
-		"In a test that calls t.Parallel, crypto/rand differs too. " +
-		`Run the test with "replay test", or use p.Rand; and keep state in p.Shared.`
+	return r.footer(o, file, why)
 }
 
 // footer returns the commands to run a failure again, and the file of its picture.
-func (f *failure) footer(test, file string, why *explain.Explanation) string {
-	text := fmt.Sprintf("Rerun:   %s\nDebug:   %s\n", rerun(test, file), testcmd.Named(test).Debugger(file))
-	return text + f.picture(test, rerun(test, file), why)
+func (r reporter) footer(o *judge.Outcome, file string, why *explain.Explanation) string {
+	test := testcmd.Named(r.t.Name())
+	rerun := test.WithScenario(file)
+	return fmt.Sprintf("Rerun:   %s\nDebug:   %s\n", rerun, test.Debugger(file)) + r.picture(o, rerun, why)
 }
 
 // picture draws the run if the flag asks for it, and returns a line about that. Command repeats the run.
-func (f *failure) picture(test, command string, why *explain.Explanation) string {
-	if f.history == nil {
+func (r reporter) picture(o *judge.Outcome, command string, why *explain.Explanation) string {
+	if o.History == nil {
 		return ""
 	}
-	return draw(test, f.history, f.verdict, f.options(test, command, why))
+	return draw(r.t.Name(), o.History, o.Blamed, o.Page(r.t.Name(), command, why))
 }
 
-// options returns what the picture of a failure says.
-func (f *failure) options(test, command string, why *explain.Explanation) page.Options {
-	o := page.Options{Title: test, Command: command, Why: why}
-	if f.broken == nil {
-		o.Failure, _, _ = strings.Cut(f.report("in this run", nil), "\n")
+// logCoverage logs the summary of a pass. That of a weak pass is printed without -v too.
+func logCoverage(t *testing.T, c *judge.Coverage, source string) {
+	t.Helper()
+	if c.Weak() {
+		announce(t, c.Summary(source))
+	} else {
+		t.Log(c.Summary(source))
 	}
-	return o
+}
+
+// announce writes a line that stays in the log if the test binary crashes. Without -v, that of t.Log would be lost.
+func announce(t *testing.T, text string) {
+	t.Helper()
+	if testing.Verbose() {
+		t.Log(text)
+	} else {
+		fmt.Printf("%s: %s\n", t.Name(), text)
+	}
 }

@@ -3,7 +3,6 @@ package simtest
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -11,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/judge"
 	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/explain"
@@ -28,8 +28,8 @@ import (
 //		simtest.Run(t, rt, sc, func(p *sim.Process) { ship(p, orders) })
 //	})
 //
-// It judges the run as [Check] does, and returns the verdict if it passes. Unlike Check, it takes the scenario as it
-// is, also with faults that no lock withstands. After a failure rapid shrinks all that was drawn. Run then shrinks
+// It judges the run as [Check] does, and returns its verdict if it passes. Unlike Check, it takes the scenario as it
+// is, also with faults that no lock withstands, and adds no kind of fault but that of [ForCorrectness]. After a failure rapid shrinks all that was drawn. Run then shrinks
 // the scenario further, and reports once: the cause, the saved scenario and the picture. The inputs of w are in
 // rapid's fail file, which the printed command uses too.
 //
@@ -49,42 +49,49 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 		rt.Fatalf("the scenario is not valid:\n%v", err)
 	}
 	p := propertyOf(t)
-	// When rapid has shrunk a failure, it fails t, and then runs the property once more to show its log.
-	final := t.Failed() && rt.Output() != io.Discard
-
+	final := isFinalCase(t, rt)
 	if err := os.WriteFile(p.inFlight, sc.AppendJSON(nil), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	x := newTrials(t, w, opts)
-	defer x.close()
-	sc, f := x.judge(sc)
+	r := newReporter(t, w, opts)
+	defer r.judge.Close()
+	scope := judge.OwnFaults
+	if file != "" {
+		scope = judge.AsItIs
+	}
+	o, f := r.judge.Judge(sc, scope)
 	switch {
 	case f == nil && final:
-		p.saveIfUnreported(rt, x, sc)
+		p.saveIfUnreported(rt, r, o)
 	case f == nil:
-		p.coverage.add(x)
-		if file != "" && p.coverage.passed == 1 {
-			t.Log(x.passedText(file))
+		p.coverage.Add(r.judge, o)
+		if file != "" && p.coverage.Runs == 1 {
+			t.Log(r.passedText(o, file))
 		}
-	case sc.Source == drawnSource && f.unfit(&sc):
-		p.coverage.unfit++
+	case sc.Source == drawnSource && f.Unfit():
+		p.coverage.Unfit++
 		rt.Skip("the scenario was drawn for another TTL than the code's")
-	case f.skipsCase():
-		panic(f.panicked.Value)
-	case len(f.unsimulated) > 0:
-		t.Fatal(f.report("in a case of rapid", nil))
-	case f.exited || f.marked: // t has failed, so rapid could not go on
-		t.Fatal(f.report("in a case of rapid", nil) + x.save(sc, f, nil, byRapid) +
+	case f.Panic != nil && isSkip(f.Panic.Value):
+		panic(f.Panic.Value)
+	case f.Failure == judge.Unsimulated:
+		t.Fatal(f.Report("in a case of rapid", nil))
+	case f.Failure == judge.Exited, f.Failure == judge.Marked: // t has failed, so rapid could not go on
+		t.Fatal(f.Report("in a case of rapid", nil) + r.save(f, nil, byRapid) +
 			"Call p.Fatalf instead, so that rapid can shrink the case and save its inputs.")
 	case final:
 		p.reported = true
-		rt.Fatal(p.report(x, rt, sc, f, file))
+		if rt.Failed() && p.lastWork != nil && reflect.DeepEqual(p.last, f.Scenario) {
+			// The code calls rt.Fatalf, so each experiment would add a line to the log. The same case has run silently.
+			r = newReporter(t, p.lastWork, opts)
+			defer r.judge.Close()
+		}
+		rt.Fatal(p.report(r, f, file))
 	default:
-		p.bound = p.bound.Including(&sc)
-		p.last, p.lastWork = sc, w
-		rt.Fatal(f.kind())
+		p.bound = p.bound.Including(&f.Scenario)
+		p.last, p.lastWork = f.Scenario, w
+		rt.Fatal(f.Kind())
 	}
-	return x.verdict
+	return o.Verdict
 }
 
 // byRapid says how to repeat a failure of which no file is saved.
@@ -92,7 +99,7 @@ const byRapid = "with the -rapid.seed that rapid names above"
 
 // A property is what the calls of Run in one test share.
 type property struct {
-	coverage coverage
+	coverage judge.Coverage
 	bound    scenario.ClockBound // of the cases that have failed, so that advice does not shrink with them
 	reported bool
 	inFlight string // the file with the scenario that is running, which only a crash leaves behind
@@ -134,56 +141,45 @@ func (p *property) conclude(t *testing.T) {
 	count, explicit := explicitCount()
 	deadline, limited := t.Deadline()
 	outOfTime := limited && time.Until(deadline) < reserve // rapid then stops early, and passes
-	if explicit && outOfTime && p.coverage.passed < count {
-		t.Error(cutShort(p.coverage.passed, count))
-	} else if err := p.coverage.showedNothing(source); err != nil {
+	if explicit && outOfTime && p.coverage.Runs < count {
+		t.Error(cutShort(p.coverage.Runs, count))
+	} else if err := p.coverage.Err(source); err != nil {
 		t.Error(err)
 	} else {
-		p.coverage.log(t, source)
+		logCoverage(t, &p.coverage, source)
 	}
 }
 
 // report returns the report of the case that rapid has shrunk. File is the scenario file that the user chose, if any.
-func (p *property) report(x *trials, rt *rapid.T, sc sim.Scenario, f *failure, file string) string {
-	if rt.Failed() && p.lastWork != nil && reflect.DeepEqual(p.last, sc) {
-		// The code calls rt.Fatalf, so each experiment would add a line to the log. The same case has run silently.
-		x = newTrials(x.t, p.lastWork, x.opts)
-		defer x.close()
-	}
+func (p *property) report(r reporter, f *judge.Outcome, file string) string {
 	if file != "" {
-		return x.failedText(sc, f, file)
+		return r.failedText(f, file)
 	}
-	sc.ClockBound.DriftPPM = max(sc.ClockBound.DriftPPM, p.bound.DriftPPM)
-	sc.ClockBound.Jump = max(sc.ClockBound.Jump, p.bound.Jump)
-	shrink := func(sc sim.Scenario, f *failure) (sim.Scenario, *explain.Explanation) {
-		ctx, cancel := context.WithTimeout(context.Background(), shrinkTime(x.t))
+	bound := &f.Scenario.ClockBound
+	bound.DriftPPM, bound.Jump = max(bound.DriftPPM, p.bound.DriftPPM), max(bound.Jump, p.bound.Jump)
+	shrink := func(f *judge.Outcome) (sim.Scenario, *explain.Explanation) {
+		ctx, cancel := context.WithTimeout(context.Background(), shrinkTime(r.t))
 		defer cancel()
-		nodes, clients := len(sc.Nodes), len(sc.Clients) // only the generator knows how few it allows
-		return x.shrinkAndExplain(ctx, sim.Space{}.Nodes(nodes, nodes).Clients(clients, clients), sc, f)
+		nodes, clients := len(f.Scenario.Nodes), len(f.Scenario.Clients) // only the generator knows how few it allows
+		return r.judge.ShrinkWithin(ctx, sim.Space{}.Nodes(nodes, nodes).Clients(clients, clients), f)
 	}
-	return x.diagnose(sc, f, "in the shrunk case", byRapid, shrink)
+	return r.diagnose(f, "in the shrunk case", byRapid, shrink)
 }
 
 // saveIfUnreported saves and draws a run that has passed, if the property fails by a check of its own.
-func (p *property) saveIfUnreported(rt *rapid.T, x *trials, sc sim.Scenario) {
-	x.t.Helper()
-	run := &failure{history: x.runner.History(), verdict: x.verdict}
+func (p *property) saveIfUnreported(rt *rapid.T, r reporter, o *judge.Outcome) {
+	r.t.Helper()
 	rt.Cleanup(func() {
-		x.t.Helper()
+		r.t.Helper()
 		if p.reported {
 			return
 		}
 		p.reported = true
 		if file := chosenFile(); file != "" {
-			rt.Log(steps(run.history, run.verdict) + run.footer(x.t.Name(), file, nil))
+			rt.Log(o.Trace() + r.footer(o, file, nil))
 			return
 		}
 		rt.Log("the property failed by a check of its own, which would be explained if it called p.Fatalf\n\n" +
-			x.save(sc, run, nil, byRapid))
+			r.save(o, nil, byRapid))
 	})
-}
-
-// skipsCase reports whether the code has called Skip on a *rapid.T, which panics with a private type.
-func (f *failure) skipsCase() bool {
-	return f.panicked != nil && fmt.Sprintf("%T", f.panicked.Value) == "rapid.invalidData"
 }

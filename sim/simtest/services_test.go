@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/judge"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -73,16 +74,24 @@ func plainly(p *sim.Process, work func(l redlock.Locker, token redlock.Token)) {
 }
 
 // searched runs a service in up to n scenarios, until it fails.
-func searched(t *testing.T, w sim.Workload, n int, opts ...sim.Option) (c *check, sc sim.Scenario, f *failure) {
-	c = newCheck(t, sim.Faulty(), w, opts)
-	t.Cleanup(c.close)
+func searched(t *testing.T, w sim.Workload, n int, opts ...sim.Option) (*judge.Search, *judge.Outcome) {
+	return searchedIn(t, sim.Faulty(), w, n, opts...)
+}
+
+func searchedIn(t *testing.T, sp sim.Space, w sim.Workload, n int, opts ...sim.Option) (*judge.Search, *judge.Outcome) {
+	s := judge.NewSearch(newJudge(t, w, opts...), sp)
 	for seed := range uint64(n) {
-		if sc, f = c.fitting(seed); f != nil && !f.unfit(&sc) {
-			return c, sc, f
+		if f := s.Seed(seed); f != nil {
+			return s, f
 		}
-		c.coverage.add(c.trials)
 	}
-	return c, sc, nil
+	return s, nil
+}
+
+func newJudge(t *testing.T, w sim.Workload, opts ...sim.Option) *judge.Judge {
+	j := newReporter(t, w, opts).judge
+	t.Cleanup(j.Close)
+	return j
 }
 
 // TestPlantedBugs: Check finds each bug and names the right cause and advice. Without the bug,
@@ -151,17 +160,17 @@ func TestPlantedBugs(t *testing.T) {
 	} {
 		t.Run(bug.name, func(t *testing.T) {
 			t.Parallel()
-			c, sc, f := searched(t, bug.wrong, 2000)
+			c, f := searched(t, bug.wrong, 2000)
 			if f == nil {
 				t.Fatal("not found")
 			}
-			small, why := c.reduce(sc, f)
-			t.Logf("%s\n%s", c.try(small).report("", why), small.Size())
-			if f.broken == nil || f.broken.Invariant != scenario.StaleWrite || !strings.Contains(why.Cause(), bug.cause) || !strings.Contains(strings.Join(why.Advice, ""), bug.advice) {
+			small, why := c.Shrink(t.Context(), f)
+			t.Logf("%s\n%s", c.Try(small).Report("", why), small.Size())
+			if f.Violation == nil || f.Violation.Invariant != scenario.StaleWrite || !strings.Contains(why.Cause(), bug.cause) || !strings.Contains(strings.Join(why.Advice, ""), bug.advice) {
 				t.Errorf("want stale-write, cause %q and advice %q", bug.cause, bug.advice)
 			}
-			if _, _, f := searched(t, bug.right, 100); f != nil {
-				t.Errorf("fails without the bug: %s", f.report("", nil))
+			if _, f := searched(t, bug.right, 100); f != nil {
+				t.Errorf("fails without the bug: %s", f.Report("", nil))
 			}
 		})
 	}
@@ -183,15 +192,15 @@ func TestCorrectServices(t *testing.T) {
 	passes := func(name string, w sim.Workload, long int, opts ...sim.Option) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, sc, f := searched(t, w, scenarioCount(20, long), opts...)
+			c, f := searched(t, w, scenarioCount(20, long), opts...)
 			if f != nil {
-				small, why := c.reduce(sc, f)
-				t.Fatalf("%s\n%#v", c.try(small).report("", why), small)
+				small, why := c.Shrink(t.Context(), f)
+				t.Fatalf("%s\n%#v", c.Try(small).Report("", why), small)
 			}
-			if err := c.coverage.showedNothing(name); err != nil {
+			if err := c.Coverage.Err(name); err != nil {
 				t.Error(err)
 			}
-			t.Log(c.coverage.summary(name))
+			t.Log(c.Coverage.Summary(name))
 		})
 	}
 	for name, w := range correct {
@@ -422,13 +431,13 @@ var correct = map[string]sim.Workload{
 // TestDeadlock: a deadlock breaks no promise. But the test says that clients waited until the end.
 func TestDeadlock(t *testing.T) {
 	t.Parallel()
-	c, _, f := searched(t, func(p *sim.Process) {
+	c, f := searched(t, func(p *sim.Process) {
 		under(p, "k", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {
 			return redlock.Do(ctx, p.Lock(), "k", 5*time.Second, pay(p))
 		})
 	}, 200)
-	if f != nil || !strings.Contains(strings.Join(c.coverage.notes(), ""), "still waited for a lock") {
-		t.Errorf("%+v %+v", f, c.coverage)
+	if f != nil || !strings.Contains(oneLine(c.Coverage.Summary("")), "still waited for a lock") {
+		t.Errorf("%+v %+v", f, c.Coverage)
 	}
 }
 
@@ -445,20 +454,20 @@ func clockTimeout(p *sim.Process, token redlock.Token) (context.Context, context
 // must not fail because of that.
 func TestForgottenFenceNumbers(t *testing.T) {
 	t.Parallel()
-	if _, _, f := searched(t, func(p *sim.Process) {
+	if _, f := searched(t, func(p *sim.Process) {
 		for range 6 {
 			under(p, "k", time.Minute, func(ctx context.Context, _ redlock.Token) error { return charge(p, ctx) })
 			p.Sleep(20 * time.Second)
 		}
 	}, 150); f != nil {
-		t.Error(f.report("", nil))
+		t.Error(f.Report("", nil))
 	}
 }
 
 // TestFatalfIsExplained: if a service calls Fatalf, the test explains that failure too.
 func TestFatalfIsExplained(t *testing.T) {
 	t.Parallel()
-	c, sc, f := searched(t, func(p *sim.Process) {
+	c, f := searched(t, func(p *sim.Process) {
 		under(p, "k", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {
 			charge(p, p.Context())
 			if ctx.Err() != nil && p.Context().Err() == nil {
@@ -467,10 +476,10 @@ func TestFatalfIsExplained(t *testing.T) {
 			return nil
 		})
 	}, 2000)
-	if f == nil || f.panicked == nil {
+	if f == nil || f.Panic == nil {
 		t.Fatal("not found")
 	}
-	small, why := c.reduce(sc, f)
+	small, why := c.Shrink(t.Context(), f)
 	t.Log(small.Size(), why.Paragraphs())
 	if len(why.Causes) == 0 || len(why.Advice) == 0 || !strings.Contains(why.Advice[0], "in redlock.Do") {
 		t.Errorf("%+v", why)

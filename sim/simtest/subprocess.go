@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"driftlock/internal/judge"
 	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/explain"
@@ -21,7 +22,7 @@ import (
 // shrinkVariable tells that process the file with the scenario.
 const shrinkVariable = "DRIFTLOCK_REDUCE"
 
-// shrinkInSubprocess calls reduce in another process. If that fails, the scenario stays as it is.
+// shrinkInSubprocess calls shrinkHere in another process. If that fails, the scenario stays as it is.
 func (c *check) shrinkInSubprocess(sc sim.Scenario) (sim.Scenario, *explain.Explanation) {
 	small, why, err := c.askSubprocess(sc)
 	if err != nil {
@@ -65,18 +66,18 @@ func (c *check) askSubprocess(sc sim.Scenario) (small sim.Scenario, why *explain
 	return small, why, err
 }
 
-// shrinkForParent calls reduce in that other process, and writes the result to files.
+// shrinkForParent calls shrinkHere in that other process, and writes the result to files.
 func (c *check) shrinkForParent(file string) {
 	sc, err := load(file)
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	f := c.try(sc)
-	if f == nil || !f.exited {
+	f := c.judge.Try(sc)
+	if f.Failure != judge.Exited {
 		return // a later Check of this test is meant
 	}
-	c.learn()
-	small, why := c.reduce(sc, f)
+	c.search.Learn(f)
+	small, why := c.shrinkHere(f)
 	text, err := json.Marshal(why)
 	if err := errors.Join(err, keep(file, small), os.WriteFile(file+".why", text, 0o666)); err != nil {
 		c.t.Fatal(err)

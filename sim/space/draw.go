@@ -8,7 +8,11 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/defaults"
+	"driftlock/internal/fault"
+	"driftlock/redlock"
 	"driftlock/sim/draw"
+	"driftlock/sim/internal/shrinking"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
@@ -44,6 +48,7 @@ func Draw(sp Space, by Drawer) scenario.Scenario {
 		panic("sim: " + err.Error())
 	}
 	d := draft{Drawer: by, sp: sp}
+	d.shrinker, _ = by.(shrinking.Drawer)
 	d.withstood = sp.withstood == 8 || sp.withstood > 0 && d.happens("withstood", sp.withstood)
 	d.sc = scenario.Scenario{Version: scenario.Version, Name: sp.name, About: sp.about}
 	d.sc.Seed = uint64(d.Int("seed", 0, 1<<62))
@@ -67,6 +72,7 @@ func Draw(sp Space, by Drawer) scenario.Scenario {
 // A draft is a scenario that is being drawn.
 type draft struct {
 	Drawer
+	shrinker   shrinking.Drawer // the Drawer, if it is one
 	sp         Space
 	withstood  bool // the lock has to withstand this scenario
 	mild       bool // faults are rare in it, so that code gets far enough to show its own bugs
@@ -89,7 +95,7 @@ func (d *draft) has(class string, n int64) bool {
 	if slices.Contains(d.sp.always, class) {
 		return true
 	}
-	if blocksWork := class != "offset" && class != "pause"; d.mild && blocksWork && !d.happens(class+".mild", 1) {
+	if blocksWork := class != "offset" && class != fault.Pause; d.mild && blocksWork && !d.happens(class+".mild", 1) {
 		return false
 	}
 	return d.happens(class, n)
@@ -97,6 +103,14 @@ func (d *draft) has(class string, n int64) bool {
 
 // faulty reports whether more can go wrong than in the spaces of drift.
 func (d *draft) faulty() bool { return len(d.sp.classes) > ordinary }
+
+// count draws how many machines of a kind there are.
+func (d *draft) count(what string, limits [2]int) int64 {
+	if d.shrinker != nil {
+		return d.shrinker.Count(what, int64(limits[0]), int64(limits[1]))
+	}
+	return d.Int(what, int64(limits[0]), int64(limits[1]))
+}
 
 func (d *draft) span(label string, low, high clock.Duration) clock.Duration {
 	return clock.Duration(d.Int(label, int64(low), int64(high)))
@@ -125,10 +139,10 @@ const largestFactor = "0.2"
 // lock draws the options of the lock. Most are a part of the TTL.
 func (d *draft) lock() {
 	l := &d.sc.Lock
-	if l.Factor = d.sp.factor; l.Factor == "" && d.sp.workload {
-		l.Factor = "0.01" // code with a lock of its own would not know of another
+	if l.Factor = d.sp.factor; l.Factor == "" && (d.sp.workload || d.shrinker != nil) {
+		l.Factor = defaults.Factor // code with a lock of its own would not know of another
 	} else if l.Factor == "" {
-		l.Factor = pick(d, "factor", "0.01", "0.01", "0.001", largestFactor)
+		l.Factor = pick(d, "factor", defaults.Factor, defaults.Factor, "0.001", largestFactor)
 	}
 	if l.TTL = d.sp.ttl; l.TTL == 0 && len(d.sp.asked) > 0 {
 		one := d.sp.asked[d.Int("ttl.asked", 0, int64(len(d.sp.asked)-1))]
@@ -136,7 +150,7 @@ func (d *draft) lock() {
 	} else if l.TTL == 0 {
 		l.TTL = pick(d, "ttl", 10e9, 1e9, 30e9, 60e9, 100e6, 3e6, d.span("ttl.any", 1e6, 60e9))
 	}
-	if l.Buffer = pick(d, "buffer", clock.Duration(2e6), 1e6, 0); l.Trust(l.TTL) <= 0 {
+	if l.Buffer = pick(d, "buffer", clock.Duration(redlock.DefaultDriftBuffer), 1e6, 0); l.Trust(l.TTL) <= 0 {
 		l.Buffer = 0
 	}
 	if d.sp.buffer != nil {
@@ -156,7 +170,9 @@ func (d *draft) lock() {
 		l.Retry = *d.sp.retry
 	}
 	if d.faulty() && !d.sp.workload {
-		l.MinValidity = pick(d, "min_validity", 0, 0, d.trust/10)
+		if d.shrinker == nil {
+			l.MinValidity = pick(d, "min_validity", 0, 0, d.trust/10)
+		}
 		if d.other = pick(d, "ttl.other", 0, 2*d.ttl, d.ttl/2); l.Trust(d.other) <= l.MinValidity {
 			d.other = 0 // the lock would refuse it
 		}
@@ -175,20 +191,23 @@ func (d *draft) machines() {
 		}
 		return c
 	}
-	for i := range d.Int("nodes", int64(d.sp.nodes[0]), int64(d.sp.nodes[1])) {
+	for i := range d.count("nodes", d.sp.nodes) {
 		name := fmt.Sprintf("n%d", i+1)
 		if i < 26 {
 			name = string(rune('A' + i))
 		}
 		d.sc.Nodes = append(d.sc.Nodes, scenario.Node{Name: name, Clock: machine(name)})
 	}
-	clients := d.Int("clients", int64(d.sp.clients[0]), int64(d.sp.clients[1]))
+	clients := d.count("clients", d.sp.clients)
 	if alone := clients == 1 && d.sp.clients[1] > 1; alone && d.sp.workload && d.happens("rival", 6) {
 		clients = 2
 	}
 	for i := range clients {
 		name := fmt.Sprintf("c%d", i+1)
-		lives := pick(d, name+".lives", "", scenario.Monotonic, scenario.Wall)
+		var lives scenario.ClockKind
+		if d.shrinker == nil {
+			lives = pick(d, name+".lives", "", scenario.Monotonic, scenario.Wall)
+		}
 		d.sc.Clients = append(d.sc.Clients, scenario.Client{Name: name, Clock: machine(name), ProgramClock: lives})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
@@ -20,16 +21,16 @@ var classes = []struct {
 	{"delay", "messages take time", ""},
 	{"offset", "the clocks of machines don't agree at the start", ""},
 
-	{"pause", "machines stop for a while, but their clocks go on", "both"},
-	{"suspend", "machines sleep, and so does the clock that the lock uses", "clients"},
-	{"crash", "servers crash, and may lose their keys", "nodes"},
+	{fault.Pause, "machines stop for a while, but their clocks go on", "both"},
+	{fault.Suspend, "machines sleep, and so does the clock that the lock uses", "clients"},
+	{fault.Crash, "servers crash, and may lose their keys", "nodes"},
 	{"death", "clients crash", "clients"},
-	{"failover", "a replica that is behind replaces a server", "nodes"},
-	{"evict", "servers evict keys", "nodes"},
-	{"flush", "somebody flushes servers", "nodes"},
-	{"step", "clocks jump", "both"},
-	{"rate", "clocks run too fast or too slow for a while", "both"},
-	{"freeze", "clocks stop for a while", "both"},
+	{fault.Failover, "a replica that is behind replaces a server", "nodes"},
+	{fault.Evict, "servers evict keys", "nodes"},
+	{fault.Flush, "somebody flushes servers", "nodes"},
+	{fault.Step, "clocks jump", "both"},
+	{fault.Rate, "clocks run too fast or too slow for a while", "both"},
+	{fault.Freeze, "clocks stop for a while", "both"},
 	{"partition", "machines can't reach each other for a while", ""},
 	{"slow", "all messages are late for a while", ""},
 	{"message", "single messages are late, lost or doubled", ""},
@@ -59,7 +60,7 @@ func (d *draft) faults() {
 	}
 	for _, c := range classes {
 		switch {
-		case c.name == "pause" && d.sp.pauses != nil:
+		case c.name == fault.Pause && d.sp.pauses != nil:
 			if d.sp.pauses.high > 0 {
 				d.strike(c.name, clients)
 			}
@@ -70,8 +71,8 @@ func (d *draft) faults() {
 			d.strike(c.name, nodes)
 		}
 	}
-	if k, ok := d.Drawer.(keeper); ok {
-		d.soften(k)
+	if d.shrinker != nil {
+		d.soften(d.shrinker)
 	}
 	if d.withstood {
 		d.withstand()
@@ -97,30 +98,30 @@ func (d *draft) strike(class string, machines []*scenario.Node) {
 func (d *draft) fault(label, class string, m *scenario.Node, at clock.Duration) scenario.Fault {
 	f := scenario.Fault{Kind: class, On: m.Name, At: at}
 	lasts, forGood := d.length(label), d.happens(label+".for_good", 1)
-	if p := d.sp.pauses; p != nil && class == "pause" {
+	if p := d.sp.pauses; p != nil && class == fault.Pause {
 		lasts, forGood = d.span(label+".lasts", max(p.low, 1), p.high), false
 	}
 	switch class {
-	case "pause", "suspend", "freeze":
+	case fault.Pause, fault.Suspend, fault.Freeze:
 		if f.For = lasts; forGood {
 			f.For = scenario.MaxSpan
 		}
 	case "death":
-		f.Kind = "crash"
-	case "crash":
+		f.Kind = fault.Crash
+	case fault.Crash:
 		if f.Refuse = d.happens(label+".refuse", 4); !forGood {
 			f.For, f.By = lasts, d.lost(label, m)
 		}
-	case "failover":
+	case fault.Failover:
 		f.By = lasts
-	case "evict":
+	case fault.Evict:
 		f.Key = "k"
 		if d.sp.workload {
 			f.Key = "*" // the code has keys of its own
 		}
-	case "step": // as far as the lock allows if no clock drifts, or anything
+	case fault.Step: // as far as the lock allows if no clock drifts, or anything
 		f.By = pick(d, label+".by", max(d.ttl-d.trust, 1), lasts, -lasts)
-	case "rate": // as much as chrony corrects a clock
+	case fault.Rate: // as much as chrony corrects a clock
 		if f.For, f.Rate = lasts, pick(d, label+".rate", clock.Rate{}, clock.Ratio(13, 12), clock.Ratio(11, 12)); f.Rate == m.Clock.Rate {
 			f.Rate = clock.Ratio(11, 10)
 		}
@@ -151,7 +152,7 @@ func (d *draft) withstand() {
 	var kept []scenario.Fault
 	for _, f := range drawn {
 		d.sc.Faults = append(kept, f)
-		addsDrift := len(anyway) > 0 && (f.Kind == "rate" || f.Kind == "step")
+		addsDrift := len(anyway) > 0 && (f.Kind == fault.Rate || f.Kind == fault.Step)
 		if !addsDrift && slices.Equal(verdict.Assumptions(&d.sc, d.sp.asked...), anyway) {
 			kept = d.sc.Faults
 		}

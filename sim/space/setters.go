@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/sim/scenario"
 )
 
@@ -42,7 +43,7 @@ func (sp Space) Without(class string) Space {
 		sp.latency = nil
 	case "loss":
 		sp.loss = nil
-	case "pause":
+	case fault.Pause:
 		sp.pauses = nil
 	case "offset":
 		sp.offset = nil

@@ -4,19 +4,15 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/fault"
+	"driftlock/sim/internal/shrinking"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
 
-// A keeper is a Drawer that also decides how much to keep of each deviation that was drawn: 0, 1 or 2 halves.
-// That gives a shrinker a few choices whose simplest value is the calmest.
-type keeper interface {
-	Keep(what string) (halves int64)
-}
-
-// soften takes away what a keeper does not keep, but nothing that the space has set. It comes before withstand,
+// soften takes away what a shrinker does not keep, but nothing that the space has set. It comes before withstand,
 // because with other clocks, other faults may be too much.
-func (d *draft) soften(k keeper) {
+func (d *draft) soften(k shrinking.Drawer) {
 	n := &d.sc.Network
 	d.softenPath(k, "requests", &n.Request)
 	d.softenPath(k, "replies", &n.Reply)
@@ -34,7 +30,7 @@ func (d *draft) soften(k keeper) {
 	n.Rules = slices.DeleteFunc(n.Rules, func(network.Rule) bool { return k.Keep("fault of a message") == 0 })
 }
 
-func (d *draft) softenPath(k keeper, name string, p *network.Path) {
+func (d *draft) softenPath(k shrinking.Drawer, name string, p *network.Path) {
 	if d.sp.latency == nil && !slices.Contains(d.sp.always, "delay") {
 		switch delay := &p.Delay; k.Keep("latency of " + name) {
 		case 0:
@@ -48,7 +44,7 @@ func (d *draft) softenPath(k keeper, name string, p *network.Path) {
 	}
 }
 
-func (d *draft) softenClock(k keeper, name string, c *scenario.Clock) {
+func (d *draft) softenClock(k shrinking.Drawer, name string, c *scenario.Clock) {
 	switch k.Keep("clock error of " + name) {
 	case 0:
 		*c = scenario.Clock{}
@@ -56,6 +52,6 @@ func (d *draft) softenClock(k keeper, name string, c *scenario.Clock) {
 		c.Rate, c.Offset = clock.Drift((c.Rate.Elapsed(1e9)-1e9)/2).Rate(), c.Offset/2
 	}
 	d.sc.Faults = slices.DeleteFunc(d.sc.Faults, func(f scenario.Fault) bool {
-		return f.Kind == "rate" && f.On == name && f.Rate == c.Rate // it would change nothing
+		return f.Kind == fault.Rate && f.On == name && f.Rate == c.Rate // it would change nothing
 	})
 }

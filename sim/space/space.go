@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/sim/scenario"
 	"driftlock/sim/spell"
 )
@@ -114,7 +115,7 @@ func Spaces() []Space {
 		sp := Faulty()
 		sp.name, sp.about, sp.always, sp.withstood = c.name, c.about, []string{c.name}, 0
 		if c.name == "fence" { // writes come too late only if something delays them
-			sp.always = append(sp.always, "pause")
+			sp.always = append(sp.always, fault.Pause)
 		}
 		sp.classes = slices.Concat(classNames[:ordinary], sp.always)
 		all = append(all, sp)

@@ -116,7 +116,7 @@ func (d *draft) mayDemandProgress() bool {
 	sp := &d.sp
 	networkIsSet := sp.latency != nil || sp.loss != nil
 	timingIsSet := sp.length != nil || sp.retry != nil || sp.pauses != nil
-	return !sp.workload && !networkIsSet && !timingIsSet
+	return !sp.workload && d.shrinker == nil && !networkIsSet && !timingIsSet
 }
 
 // live appends a time in which all clients want the lock and one of them must get it: every

@@ -11,6 +11,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/job"
+	"driftlock/internal/judge"
 	"driftlock/internal/sweep"
 	"driftlock/internal/testcmd"
 	"driftlock/sim"
@@ -96,6 +97,9 @@ func (e Experiment) sweep() (*sweep.Sweep, error) {
 			return nil, errors.New("an axis is nil")
 		}
 		s.Axes = append(s.Axes, d.axis())
+	}
+	if err := judge.CheckOptions(e.Workload != nil, e.Options); err != nil {
+		return nil, err
 	}
 	if e.Workload != nil {
 		s.Workload = func(p *sim.Process, values sweep.Setting) { e.Workload(p, Setting{values}) }

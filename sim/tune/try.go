@@ -1,13 +1,11 @@
 package tune
 
 import (
+	"context"
 	"driftlock/clock"
-	"driftlock/redlock"
-	"driftlock/sim/search"
-	"driftlock/sim/space"
+	"driftlock/internal/sweep"
 	"fmt"
 	"strings"
-	"sync"
 )
 
 // A Trial is how often something broke with one drift factor.
@@ -21,45 +19,20 @@ type Trial struct {
 // needed, that one, and last the one to use. Each has the same runs, in which clocks gain or
 // lose up to Shift during a lock, and are often at that limit.
 func (a Answer) Try(runs int) ([]Trial, error) {
-	trials := []Trial{{Factor: 0}, {Factor: a.Needed / 4}, {Factor: a.Needed / 2}, {Factor: a.Needed * 3 / 4}, {Factor: a.Needed}}
-	if a.Factor > a.Needed {
-		trials = append(trials, Trial{Factor: a.Factor})
+	if runs <= 0 {
+		return nil, fmt.Errorf("%d runs: must be at least 1", runs)
 	}
-	errs := make([]error, len(trials))
-	var wait sync.WaitGroup
-	for i := range trials {
-		trials[i].Runs = runs
-		wait.Go(func() { trials[i].Broken, errs[i] = a.broken(trials[i].Factor, runs) })
+	factors := sweep.Around(int64(a.Needed), int64(a.Factor))
+	plan := sweep.Plan{
+		Axes: []sweep.Axis{factors, sweep.NewAxis(sweep.TTL, int64(a.TTL))},
+		Seed: 1, Runs: uint64(runs), ClockError: clock.Duration(a.Shift),
 	}
-	wait.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return nil, err
-		}
+	cells, err := plan.Tallies(context.Background())
+	var trials []Trial
+	for i, cell := range cells {
+		trials = append(trials, Trial{Factor(factors.Values[i]), cell.Runs, cell.Violations})
 	}
-	return trials, nil
-}
-
-// broken counts the runs in which the lock breaks a promise.
-func (a Answer) broken(f Factor, runs int) (n int, err error) {
-	drift := clock.Drift(redlock.DriftFactor(a.TTL, a.Shift))
-	clocks := space.Drift(drift).TTL(a.TTL).Factor(f.String())
-	if err := clocks.Check(); err != nil {
-		return 0, err
-	}
-	r := search.NewRunner()
-	defer r.Close()
-	for seed := range uint64(runs) {
-		sc := space.Generate(clocks, seed)
-		sc.Lock.Buffer = clock.Duration(redlock.DefaultDriftBuffer)
-		if _, err := r.Run(sc); err != nil {
-			return 0, fmt.Errorf("seed %d: %w", seed, err)
-		}
-		if !r.Check().OK() {
-			n++
-		}
-	}
-	return n, nil
+	return trials, err
 }
 
 // Curve draws how often something broke with each factor.
@@ -67,8 +40,8 @@ func Curve(trials []Trial) string {
 	var b strings.Builder
 	b.WriteString("  factor      runs with a violation\n")
 	for _, t := range trials {
-		bar := strings.Repeat("█", (t.Broken*40+t.Runs-1)/t.Runs)
-		fmt.Fprintf(&b, "  %-10v  %5.1f %%  %s\n", t.Factor, 100*float64(t.Broken)/float64(t.Runs), bar)
+		bar := strings.Repeat("█", (t.Broken*40+t.Runs-1)/max(t.Runs, 1))
+		fmt.Fprintf(&b, "  %-10v  %5.1f %%  %s\n", t.Factor, 100*float64(t.Broken)/float64(max(t.Runs, 1)), bar)
 	}
 	return b.String()
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/driftmath"
+	"driftlock/internal/round"
 	"driftlock/redlock"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
@@ -61,19 +63,11 @@ func (q Question) Answer() (Answer, error) {
 		return Answer{}, fmt.Errorf("a clock error of %v takes more than half of a %v lock: "+
 			"use a TTL of at least %v, or keep the clocks closer", q.Error, q.TTL, 4*a.Shift)
 	}
-	a.Needed = roundUp(Factor(redlock.DriftFactor(q.TTL, 2*a.Shift)))
+	// The server's clock gains the shift, and the holder's loses it. The default buffer covers Redis' rounding.
+	a.Needed = Factor(round.Up(driftmath.Clocks{Shift: 2 * a.Shift}.Factor(q.TTL, 0), 2))
 	a.Factor = max(a.Needed, redlock.DefaultDriftPPB)
 	a.Usable = redlock.Trust(q.TTL, int64(a.Factor), redlock.DefaultDriftBuffer)
 	return a, nil
-}
-
-// roundUp rounds a factor up to two digits.
-func roundUp(f Factor) Factor {
-	unit := Factor(1)
-	for f/unit >= 100 {
-		unit *= 10
-	}
-	return (f + unit - 1) / unit * unit
 }
 
 // String returns the line to copy, why, what it costs, and what it assumes.

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/sim/machine"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
@@ -89,15 +90,15 @@ func (a *assumer) client(i int) {
 			continue
 		}
 		switch f.Kind {
-		case "rate":
+		case fault.Rate:
 			a.rates = append(a.rates, f.Rate)
 			bends += 2
-		case "step":
+		case fault.Step:
 			bends++
 			a.breaks(StoppedClock, f.By < 0 && uses == scenario.Wall)
-		case "freeze":
+		case fault.Freeze:
 			a.breaks(StoppedClock, uses == scenario.Wall)
-		case "suspend":
+		case fault.Suspend:
 			a.breaks(StoppedClock, uses == scenario.Monotonic)
 		}
 	}
@@ -115,14 +116,14 @@ func (a *assumer) node(n *scenario.Node) {
 			continue
 		}
 		switch f.Kind {
-		case "rate":
+		case fault.Rate:
 			rates = append(rates, f.Rate)
-		case "step":
+		case fault.Step:
 			jumps += max(0, int64(f.By))
 		}
 		if f.Loses(n) {
-			a.breaks(LostKeys, f.Kind != "crash" || a.away(n, int64(f.At)) < int64(slices.Max(a.ttls)))
-			a.breaks(LostFence, a.Lock.Fencing && f.Kind != "evict") // numbers are not evicted, and no TTL ends them
+			a.breaks(LostKeys, f.Kind != fault.Crash || a.away(n, int64(f.At)) < int64(slices.Max(a.ttls)))
+			a.breaks(LostFence, a.Lock.Fencing && f.Kind != fault.Evict) // numbers are not evicted, and no TTL ends them
 		}
 	}
 	slowest, fastest := slices.MinFunc(a.rates, clock.Rate.Cmp), slices.MaxFunc(rates, clock.Rate.Cmp)

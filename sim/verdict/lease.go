@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"driftlock/internal/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"fmt"
@@ -139,7 +140,7 @@ func (c *Checker) endTrust(e *history.Event) {
 // exits reports whether a client's program ends with an event.
 func (c *Checker) exits(e *history.Event) bool {
 	return e.Kind == history.Ended && e.Value == 1 ||
-		e.Kind == history.Faulted && e.Client >= 0 && c.sc.Faults[e.Value].Kind == "crash"
+		e.Kind == history.Faulted && e.Client >= 0 && c.sc.Faults[e.Value].Kind == fault.Crash
 }
 
 // excluded returns when a rival could first get a quorum.

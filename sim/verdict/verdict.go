@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"driftlock/clock"
+	"driftlock/internal/round"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"fmt"
@@ -111,9 +112,5 @@ func (v Verdict) Err() error {
 // Near rounds a time to three digits of size, for people: a lock that was trusted for 53 ms
 // too long ended at 29.645 s, and not at 29.645256917 s.
 func Near(t, size int64) time.Duration {
-	unit := time.Duration(1)
-	for int64(unit) <= size/1000 { // size may be the largest there is
-		unit *= 10
-	}
-	return time.Duration(t).Round(unit)
+	return time.Duration(t).Round(time.Duration(round.Unit(max(size, 0), 3)))
 }

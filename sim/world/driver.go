@@ -5,6 +5,7 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/supervision"
 	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
 	"fmt"
@@ -56,19 +57,7 @@ type Driver interface {
 func (w *World) Of(p *Process) (*cluster.Client, int) { return p.client, p.n }
 
 // A supervisor is a Driver whose code may be on machines.
-type supervisor interface {
-	Begins(c *cluster.Client, p *Process) // Do is about to call code of that process
-	Excused() bool                        // reports whether it is no failure that the caller did not return
-
-	// Visit calls f on the driver's goroutine, so that the goroutines that it starts belong to p.
-	Visit(p *Process, f func())
-
-	// OnStep registers a function that the driver calls whenever code has made progress.
-	OnStep(f func())
-
-	// TrueTime returns when package time will show t to the caller, or false if it shows the true time.
-	TrueTime(t time.Time) (at int64, ok bool)
-}
+type supervisor = supervision.Supervisor[*Process]
 
 // supervise connects a new process to a supervisor.
 func (w *World) supervise(p *Process) {

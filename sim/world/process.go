@@ -125,7 +125,11 @@ func (p *Process) Fatalf(format string, args ...any) {
 		}
 		return
 	}
-	p.w.driver.Fail(p, fmt.Sprintf(format, args...))
+	message := fmt.Sprintf(format, args...)
+	if tell := p.w.rules.OnFatalf; tell != nil {
+		tell(message)
+	}
+	p.w.driver.Fail(p, message)
 }
 
 // Shared returns a value that all processes of the run share. Make makes it for the first one that

@@ -20,7 +20,7 @@ type options struct {
 	every    Workload
 	of       map[string]Workload
 	locker   func(p *Process) redlock.Locker
-	panics   func(Panic)
+	panics   []func(Panic)
 	driver   func(w *World) Driver
 	rules    rules.Rules
 	most     int           // events
@@ -29,7 +29,7 @@ type options struct {
 
 // Do lets every client run w instead of its steps. Outside of a bubble, w must wait with p.Sleep: if it is
 // seen in time.Sleep, the run ends with [ErrStuck].
-func Do(w Workload) Option { return func(o *options) { o.every = w } }
+func Do(w Workload) Option { return func(o *options) { o.every, o.rules.HasWorkload = w, w != nil } }
 
 // DoAs lets one client run w. It does nothing if the scenario has no such client.
 func DoAs(client string, w Workload) Option {
@@ -48,7 +48,13 @@ func LockedBy(f func(p *Process) redlock.Locker) Option {
 
 // OnPanic calls f when a process panics, before Run passes the panic on. A search may call it from
 // several goroutines.
-func OnPanic(f func(Panic)) Option { return func(o *options) { o.panics = f } }
+func OnPanic(f func(Panic)) Option {
+	return func(o *options) {
+		if f != nil {
+			o.panics = append(o.panics, f)
+		}
+	}
+}
 
 // DrivenBy lets another Driver run the code of the clients.
 func DrivenBy(f func(w *World) Driver) Option { return func(o *options) { o.driver = f } }
@@ -133,8 +139,8 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 	if w.failure == nil {
 		runtime.Goexit()
 	}
-	if r.opts.panics != nil {
-		r.opts.panics(*w.failure)
+	for _, tell := range r.opts.panics {
+		tell(*w.failure)
 	}
 	panic(w.failure.Value)
 }

@@ -3,6 +3,7 @@
 package world
 
 import (
+	"reflect"
 	"runtime"
 	"strings"
 )
@@ -37,4 +38,9 @@ func currentGoroutine() string {
 func goroutineID(head string) string {
 	id, _, _ := strings.Cut(strings.TrimPrefix(head, "goroutine "), " ")
 	return id
+}
+
+// calls reports whether a stack has a call of a function.
+func calls[F any](stack string, function F) bool {
+	return strings.Contains(stack, "\n"+runtime.FuncForPC(reflect.ValueOf(function).Pointer()).Name()+"(")
 }

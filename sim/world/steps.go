@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 	"driftlock/clock"
+	"driftlock/internal/defaults"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
@@ -175,7 +176,7 @@ func (s *stepper) delete(step *scenario.Step) {
 func (s *stepper) tick(step *scenario.Step) {
 	wall, every := wallClock{s.p.Clock().(sleeper), s.p}, time.Duration(step.Every)
 	s.p.Sleep(every - time.Duration(wall.Now().UnixNano()%int64(every)))
-	early := min(every/2, 500*time.Millisecond) // as in OncePerTick
+	early := defaults.EarlyTick(every)
 	s.p.note(history.Event{Kind: history.Due, Value: wall.Now().Add(early).UnixNano() / int64(every)}, step.Key, "", "")
 	job := func(ctx context.Context, _ redlock.Token) error {
 		s.p.note(history.Event{Kind: history.Ran}, step.Key, "", "")

@@ -85,15 +85,15 @@ func (d *watchdog) watch(done <-chan struct{}) error {
 func (d *watchdog) asleep(head, stack string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return strings.Contains(stack, "\ntime.Sleep(") && slices.Contains(d.goroutines, goroutineID(head))
+	return calls(stack, time.Sleep) && slices.Contains(d.goroutines, goroutineID(head))
 }
 
 // stuck reports whether a goroutine is a process that does not wait for the simulator.
 func stuck(head, stack string) bool {
-	if strings.Contains(stack, "world.(*coroutine).work(") {
+	if calls(stack, (*coroutine).work) {
 		return !strings.Contains(head, "[coroutine")
 	}
-	isLoop := strings.Contains(stack, "world.(*World).loop(")
+	isLoop := calls(stack, (*World).loop)
 	return strings.Contains(head, "synctest bubble") && !strings.Contains(head, "durable") && !isLoop
 }
 

@@ -5,8 +5,24 @@ package endpoint
 
 import (
 	"driftlock/redlock"
+	"driftlock/sim/history"
 	"driftlock/sim/node"
 )
+
+// A Message is whole requests that a client writes at once.
+type Message struct {
+	Length   int    // in bytes
+	Setup    bool   // they only prepare the connection
+	Text     string // about them, for the trace
+	Commands []history.Command
+}
+
+// A Parser is a protocol that knows its commands. The released interface bubble.Protocol cannot grow, so a host
+// finds this method by a type assertion.
+type Parser interface {
+	// Parse returns the message at the beginning of b.
+	Parse(b []byte) Message
+}
 
 // A Host is the machine that a server runs on. Times are in nanoseconds.
 type Host interface {
@@ -24,7 +40,8 @@ type Host interface {
 	// At calls f once the wall clock has reached a reading and the machine runs, unless it crashes first.
 	At(wall int64, f func())
 
-	// Unsimulated records that the server lacks something: see package unsimulated.
+	// Unsimulated records that the server lacks a command, option or Lua function. Code takes the error reply for
+	// an outage, so without the record its test would pass having shown nothing.
 	Unsimulated(name string)
 }
 

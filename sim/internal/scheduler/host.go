@@ -10,9 +10,6 @@ import (
 	"time"
 )
 
-// UnknownAddress is part of the error for an address that is not simulated, and of its note in the history.
-const UnknownAddress = "the simulated network has only the TCP addresses "
-
 // A Process is what goroutines on a machine have in place of the operating system. Its methods are
 // called on the goroutine concerned.
 type Process interface {

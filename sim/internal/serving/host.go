@@ -4,7 +4,6 @@ package serving
 import (
 	"time"
 
-	"driftlock/internal/unsimulated"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
@@ -35,8 +34,15 @@ func NewHost(w *world.World, at int, newProtocol func() Protocol) *Host {
 	}
 }
 
-// Split calls Split of the protocol. Unlike the other methods, it is for the goroutines of clients.
-func (h *Host) Split(b []byte) (n int, setup bool, text string) { return h.protocol.Split(b) }
+// Split returns the whole requests at the beginning of b. Unlike the other methods, it is for the goroutines of
+// clients.
+func (h *Host) Split(b []byte) (m endpoint.Message) {
+	if parser, ok := h.protocol.(endpoint.Parser); ok {
+		return parser.Parse(b)
+	}
+	m.Length, m.Setup, m.Text = h.protocol.Split(b)
+	return m
+}
 
 // Accept serves a stream that a process has opened.
 func (h *Host) Accept(p *world.Process, stream *cluster.Stream) *Peer {
@@ -45,12 +51,19 @@ func (h *Host) Accept(p *world.Process, stream *cluster.Stream) *Peer {
 	return c
 }
 
-func (h *Host) Now() int64              { return h.w.Now }
-func (h *Host) Wall() int64             { return h.server.Wall.At(h.w.Now) }
-func (h *Host) Seed() uint64            { return h.w.Scenario.Seed<<8 ^ uint64(h.at) }
-func (h *Host) Store() *node.Store      { return h.server.Store }
-func (h *Host) IsLock(key string) bool  { return h.locks[key] || h.w.Rules().IsLockKey(key) }
-func (h *Host) Unsimulated(name string) { h.w.Note(unsimulated.Event(&h.w.History, h.at, name)) }
+func (h *Host) Now() int64             { return h.w.Now }
+func (h *Host) Wall() int64            { return h.server.Wall.At(h.w.Now) }
+func (h *Host) Seed() uint64           { return h.w.Scenario.Seed<<8 ^ uint64(h.at) }
+func (h *Host) Store() *node.Store     { return h.server.Store }
+func (h *Host) IsLock(key string) bool { return h.locks[key] || h.w.Rules().IsLockKey(key) }
+
+func (h *Host) Unsimulated(name string) {
+	h.w.Note(&history.Event{
+		Kind: history.Noted, Op: node.OpCommand, Client: -1, Node: int16(h.at), Proc: -1,
+		Note: h.w.History.Number("not simulated: " + name),
+	})
+	h.w.History.AddGap(history.Unsimulated, name)
+}
 
 func (h *Host) Booted() (at int64) {
 	for _, down := range h.server.Down {

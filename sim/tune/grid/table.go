@@ -9,6 +9,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"driftlock/internal/round"
 	"driftlock/sim/story"
 	"driftlock/sim/verdict"
 )
@@ -200,11 +201,7 @@ func (c *Cell) needed() string {
 	if c.Formula == nil {
 		return unmeasured
 	}
-	ppb, unit := math.Round(c.Formula.Needed*1e9), 1.0
-	for ppb/unit >= 1000 {
-		unit *= 10
-	}
-	return number(math.Ceil(ppb/unit) * unit / 1e9)
+	return number(float64(round.Up(int64(math.Round(c.Formula.Needed*1e9)), 3)) / 1e9)
 }
 
 func (c *Cell) usable() string {

@@ -7,6 +7,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/cmd/replay/internal/cli"
+	"driftlock/internal/defaults"
 	"driftlock/redlock"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -45,7 +46,7 @@ func handover() Space {
 	acquire, release := scenario.Step{Do: "acquire", Key: "k"}, scenario.Step{Do: "release", Key: "k"}
 	hold := func(percent int) scenario.Step { return scenario.Step{Do: "hold", Key: "k", Percent: percent} }
 	wait := scenario.Step{Do: "sleep", For: clock.Duration(ttl * 98 / 100)}
-	sp := space.Drift(10_000*clock.PPM).TTL(ttl).Factor("0.01").Buffer(redlock.DefaultDriftBuffer).
+	sp := space.Drift(10_000*clock.PPM).TTL(ttl).Factor(defaults.Factor).Buffer(redlock.DefaultDriftBuffer).
 		Clients(2, 2).Without("loss").Without("cut").Latency(0, time.Millisecond).
 		Retry(0, 10*time.Millisecond, 50*time.Millisecond).
 		Edit(func(sc *scenario.Scenario) {

@@ -77,6 +77,19 @@ func (c *command) word(i int) string {
 	return c.words[min(i, len(c.words)-1)]
 }
 
+// firstKey returns the first key among the arguments of a command, which may be nil or malformed, or "".
+func (c *command) firstKey(args []string) string {
+	for i := 1; c != nil && i < len(args); i++ {
+		switch word := c.word(i); {
+		case word == "key", word == "dest":
+			return args[i]
+		case word == "numkeys" && i+1 < len(args) && integer(args[i]) > 0:
+			return args[i+1]
+		}
+	}
+	return ""
+}
+
 // lookUp returns a command and puts its name in lower case, or returns the error that refuses it.
 func (s *session) lookUp(args []string) (*command, resp.Error) {
 	name := strings.ToLower(args[0])

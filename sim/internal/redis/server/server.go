@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"driftlock/sim/draw"
+	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/redis/keyspace"
 	"driftlock/sim/internal/redis/resp"
@@ -38,27 +39,29 @@ type Server struct {
 	settling bool     // settle is going to be called
 }
 
-// Split returns how many bytes at the beginning of b are whole commands, whether these only prepare the connection,
-// and a text about them for the trace.
-func Split(b []byte) (n int, setup bool, text string) {
-	setup = true
+// Parse returns the whole commands at the beginning of b.
+func Parse(b []byte) endpoint.Message {
+	m := endpoint.Message{Setup: true}
 	var texts []string
-	for n < len(b) {
-		args, length, bad := resp.Request(b[n:])
+	for m.Length < len(b) {
+		args, length, bad := resp.Request(b[m.Length:])
 		if length == 0 {
 			break
 		}
-		n += length
+		m.Length += length
 		if bad != "" {
-			return n, false, string(bad)
+			m.Setup, m.Text = false, string(bad)
+			return m
 		}
 		if len(args) > 0 {
 			c := commands[strings.ToLower(args[0])]
-			setup = setup && c != nil && c.is(prepares)
+			m.Setup = m.Setup && c != nil && c.is(prepares)
+			m.Commands = append(m.Commands, history.Command{Name: strings.ToUpper(args[0]), Key: c.firstKey(args)})
 			texts = append(texts, describe(args))
 		}
 	}
-	return n, setup, summarize(texts)
+	m.Text = summarize(texts)
+	return m
 }
 
 // Serve executes whole commands, and returns the replies that are ready. It pushes the others later.

@@ -1,0 +1,69 @@
+# What .ci/run and .ci/long share. They need Go and nothing else: what is missing (servers, a browser, a C compiler
+# for the race detector) is taken from the machine's own package source. No server is left running.
+# shellcheck shell=bash
+set -euo pipefail
+exec </dev/null
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+export RAPID_SEED=${RAPID_SEED:-1} # property tests draw the same cases in each run
+
+say() { printf '\n== %s\n' "$*"; }
+
+# step NAME COMMAND...: runs the command and tells how long it took.
+step() {
+  local name=$1 begin=$SECONDS
+  shift
+  say "$name"
+  "$@"
+  echo "   $((SECONDS - begin)) s"
+}
+
+# missing COMMAND...: those that are not on the PATH.
+missing() {
+  local command
+  for command; do command -v "$command" >/dev/null || echo "$command"; done
+}
+
+# install PACKAGE...: without starting the services that the packages bring.
+install() {
+  local root=()
+  [ "$(id -u)" = 0 ] || root=(sudo -n)
+  if ! command -v apt-get >/dev/null || ! "${root[@]}" true 2>/dev/null; then
+    echo "please install: $* (that is done here only with apt-get, as root or with sudo)" >&2
+    exit 1
+  fi
+  "${root[@]}" env DEBIAN_FRONTEND=noninteractive bash -ec '
+    policy=/usr/sbin/policy-rc.d
+    if [ ! -e $policy ]; then
+      printf "#!/bin/sh\nexit 101\n" >$policy
+      chmod +x $policy
+      trap "rm -f $policy" EXIT
+    fi
+    apt-get -qq update
+    apt-get -qq install -y --no-install-recommends "$@" >/dev/null' install "$@"
+}
+
+# tools COMMAND:PACKAGE...: installs the packages whose command is missing, and those that both scripts need.
+tools() {
+  local tool wanted=()
+  for tool in redis-server:redis-server mariadbd:mariadb-server chromium:chromium git:git "$@"; do
+    [ -z "$(missing "${tool%:*}")" ] || wanted+=("${tool#*:}")
+  done
+  # Debian keeps PostgreSQL's own programs off the PATH.
+  [ -z "$(missing initdb)" ] || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || wanted+=(postgresql)
+  [ ${#wanted[@]} = 0 ] || install "${wanted[@]}"
+  export DRIFTLOCK_REQUIRE=redis,postgres,mariadb,chromium,git # a test that finds no such program fails here
+  go version
+  redis-server --version
+}
+
+# modules: the folders of the nested modules.
+modules() { find . -mindepth 2 -name go.mod -not -path '*/testdata/*' -exec dirname {} \; | sort; }
+
+# test_module FOLDER [FLAG...]: runs the tests of a nested module, on machines if it has replay as a tool.
+test_module() {
+  local folder=$1 command=(go test)
+  shift
+  if grep -q '^tool driftlock/cmd/replay' "$folder/go.mod"; then command=(go tool replay test); fi
+  (cd "$folder" && "${command[@]}" -vet=off -count=1 "$@" ./...)
+}

@@ -1,0 +1,16 @@
+// Package defaults has those defaults of the lock that the simulator needs too, and that package redlock does not
+// export.
+package defaults
+
+import "time"
+
+// Factor is redlock.DefaultDriftPPB as a scenario writes it.
+const Factor = "0.01"
+
+// NodeTimeout returns how long a call with this TTL waits for a node.
+func NodeTimeout(ttl time.Duration) time.Duration {
+	return min(max(ttl/20, 10*time.Millisecond), 500*time.Millisecond)
+}
+
+// EarlyTick returns how long before a tick a call of redlock.OncePerTick already counts for it.
+func EarlyTick(every time.Duration) time.Duration { return min(every/2, 500*time.Millisecond) }

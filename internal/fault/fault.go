@@ -1,0 +1,80 @@
+// Package fault names the kinds of scenario.Fault, and has the table of their traits.
+//
+// A new kind needs a row here, and its words in Fault.Says. What it does belongs in sim/machine if it changes
+// clocks or stops a machine, and otherwise in sim/cluster/fault.go. sim/space/faults.go draws it.
+package fault
+
+import "slices"
+
+// The kinds, as scenario files spell them. They have no type of their own, because Fault.Kind is a string.
+const (
+	Pause    = "pause"
+	Suspend  = "suspend"
+	Crash    = "crash"
+	Step     = "step"
+	Rate     = "rate"
+	Freeze   = "freeze"
+	Evict    = "evict"
+	Flush    = "flush"
+	Failover = "failover"
+)
+
+// A Trait is something that several kinds have in common.
+type Trait uint
+
+const (
+	OnClients Trait = 1 << iota
+	OnServers
+	Lasts         // it has a duration, so two of its kind on one machine must not overlap
+	Stalls        // the machine does nothing meanwhile, and messages wait for it
+	ChangesClocks // it makes a clock wrong
+	ChangesKeys   // a server may have other keys afterwards
+	IsCommand     // the server has to run to suffer it
+)
+
+// A Kind is a row of the table.
+type Kind struct {
+	Name   string
+	Traits Trait
+
+	// Fields has the fields that such a fault must have, and after a slash those that it may have.
+	Fields string
+
+	// ClientFields takes the place of Fields on a client, unless it is "".
+	ClientFields string
+}
+
+const onBoth = OnClients | OnServers
+
+var kinds = []Kind{
+	{Name: Crash, Traits: onBoth | Lasts | ChangesKeys, Fields: "/ for by refuse", ClientFields: "/"},
+	{Name: Evict, Traits: OnServers | ChangesKeys | IsCommand, Fields: "key"},
+	{Name: Failover, Traits: OnServers | ChangesKeys, Fields: "/ by"},
+	{Name: Flush, Traits: OnServers | ChangesKeys | IsCommand},
+	{Name: Freeze, Traits: onBoth | Lasts | ChangesClocks, Fields: "for"},
+	{Name: Pause, Traits: onBoth | Lasts | Stalls, Fields: "for"},
+	{Name: Rate, Traits: onBoth | Lasts | ChangesClocks, Fields: "for / rate"},
+	{Name: Step, Traits: onBoth | ChangesClocks, Fields: "by"},
+	{Name: Suspend, Traits: OnClients | Lasts | Stalls | ChangesClocks, Fields: "for"},
+}
+
+// Of returns the row of a kind. That of an unknown kind has no traits.
+func Of(name string) Kind {
+	if i := slices.IndexFunc(kinds, func(k Kind) bool { return k.Name == name }); i >= 0 {
+		return kinds[i]
+	}
+	return Kind{Name: name}
+}
+
+// Has reports whether the kind has one of these traits.
+func (k Kind) Has(t Trait) bool { return k.Traits&t != 0 }
+
+// With returns the names of the kinds that have one of these traits.
+func With(t Trait) (names []string) {
+	for _, k := range kinds {
+		if k.Has(t) {
+			names = append(names, k.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,105 @@
+package judge
+
+import (
+	"driftlock/clock"
+	"driftlock/internal/overlay/hooks"
+	"driftlock/sim/explain"
+	"driftlock/sim/network"
+	"driftlock/sim/page"
+	"driftlock/sim/story"
+	"fmt"
+	"strings"
+	"unicode"
+)
+
+// Report returns how a run failed, and why if that is known.
+func (o *Outcome) Report(where string, why *explain.Explanation) string {
+	var b strings.Builder
+	switch o.Failure {
+	case Unsimulated:
+		return fmt.Sprintf("the code uses what real Redis has and the simulated servers lack, %s: %s. "+
+			"It got an error instead, so the test shows nothing. docs/simulated-redis.md lists what is simulated. "+
+			"If the code works without it, pass the option simtest.AllowCommands(%q).\n",
+			where, strings.Join(o.Lacking, ", "), o.Lacking[0])
+	case Violated:
+		fmt.Fprintf(&b, "%v %s\n\n", o.Violation.Invariant, where)
+	case Panicked, Fatal:
+		p, how := o.Panic, "panicked"
+		if o.Failure == Fatal {
+			how = "failed"
+		}
+		fmt.Fprintf(&b, "%s %s %s, at step %d, true time %v: %v\n",
+			p.Process, how, where, p.Step, clock.Duration(p.At), p.Value)
+		for _, frame := range ownFrames(p) {
+			fmt.Fprintln(&b, frame)
+		}
+		b.WriteString("\n")
+	case Exited:
+		fmt.Fprintf(&b, "the code ended the test %s, at step %d, true time %v "+
+			"(t.FailNow, t.Fatal or runtime.Goexit)\n\n",
+			where, o.History.Len(), clock.Duration(o.History.End))
+	case Marked:
+		fmt.Fprintf(&b, "the code failed the test %s (t.Errorf, t.Error or t.Fail)\n\n", where)
+	case Unfinished:
+		fmt.Fprintf(&b, "the run did not reach its end %s: %v\n\n", where, o.Err)
+		if o.History != nil && o.History.Scenario.Network.Request.Delay == (network.Delay{}) {
+			b.WriteString("Requests take no time in this scenario. If the code retries at once, set a latency.\n\n")
+		}
+	}
+	if !o.Blamed.OK() {
+		story.Summary(&b, o.History.Scenario, o.Blamed, why) // a Builder takes everything
+	} else {
+		for _, l := range why.Paragraphs() {
+			story.Para(&b, l.Head, l.Text)
+		}
+	}
+	return b.String()
+}
+
+// About returns how and why a run failed, for the file of the scenario.
+func (o *Outcome) About(why *explain.Explanation) string {
+	what, _, _ := strings.Cut(o.Report("in this scenario", nil), "\n")
+	what = strings.Join(strings.FieldsFunc(what, unicode.IsControl), " ") + "."
+	if why == nil {
+		return what
+	}
+	return what + " Cause: " + why.Cause()
+}
+
+// Trace returns what happened in the run, step by step.
+func (o *Outcome) Trace() string {
+	if o.History == nil {
+		return ""
+	}
+	var b strings.Builder
+	story.Story(&b, o.History, o.Blamed, false)
+	return b.String()
+}
+
+// Page returns what the page of the run says. Command repeats the run, and why may be nil.
+func (o *Outcome) Page(title, command string, why *explain.Explanation) page.Options {
+	options := page.Options{Title: title, Command: command, Why: why}
+	if o.Failed() && o.Failure != Violated {
+		options.Failure, _, _ = strings.Cut(o.Report("in this run", nil), "\n")
+	}
+	return options
+}
+
+// notRepeatable returns what to do about a failure that can't be repeated. Step is the first
+// one that differed, or 0.
+func notRepeatable(step int) string {
+	text := "Another run of this scenario was not the same"
+	if step > 0 {
+		text += fmt.Sprintf(" from step %d on", step)
+	}
+	text += ", so the failure can't be shrunk or repeated. "
+	if hooks.Enabled() {
+		return text + "The code depends on something else than the run: on what an earlier run has left in a global " +
+			"variable, a map with pointer keys, a file, or a goroutine outside the run. Keep state in p.Shared."
+	}
+	return text +
+		"The code depends on something else than the run: on math/rand, the order of a map, " +
+		"a select with several cases that are ready, or on what an earlier run has left in a variable outside it. " +
+		"In a test that calls t.Parallel, crypto/rand differs too. " +
+		`Run the test with "replay test", or use p.Rand; and keep state in p.Shared.`
+}

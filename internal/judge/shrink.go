@@ -1,0 +1,106 @@
+package judge
+
+import (
+	"context"
+	"driftlock/sim/explain"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+	"driftlock/sim/search"
+	"driftlock/sim/space"
+	"driftlock/sim/verdict"
+	"slices"
+)
+
+// A Diagnosis is a failure, as small as it could be made.
+type Diagnosis struct {
+	*Outcome
+	Why *explain.Explanation // nil: the failure allows no experiments
+
+	// Unrepeatable says why the failure could not be shrunk, and would be of no use in a file. It is "" if it recurs.
+	Unrepeatable string
+}
+
+// A Shrinker returns a smaller scenario that fails in the same way, and why it does if that is known.
+type Shrinker func(*Outcome) (scenario.Scenario, *explain.Explanation)
+
+// Diagnose checks that a failure recurs, and shrinks it.
+func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
+	if !o.Shrinkable() {
+		return Diagnosis{Outcome: o}
+	}
+	if step := difference(o, j.Try(o.Scenario)); step > 0 {
+		return Diagnosis{Outcome: o, Unrepeatable: notRepeatable(step)}
+	}
+	small, why := shrink(o)
+	shrunk := j.Try(small)
+	if !o.Like(shrunk) {
+		return Diagnosis{Outcome: o, Unrepeatable: notRepeatable(0)}
+	}
+	shrunk.Scenario.About = shrunk.About(why)
+	return Diagnosis{Outcome: shrunk, Why: why}
+}
+
+// difference returns the first step at which two runs differ; 0: none.
+func difference(a, b *Outcome) (step int) {
+	if a.History == nil || b.History == nil {
+		return 1
+	}
+	return history.FirstDifference(a.History, b.History)
+}
+
+// Shrink shrinks and explains a failure of the search until ctx ends. It prefers a calm scenario of the space, if one
+// fails in the same way.
+func (s *Search) Shrink(ctx context.Context, o *Outcome) (scenario.Scenario, *explain.Explanation) {
+	if s.code {
+		o = s.calmer(ctx, o)
+	}
+	return s.ShrinkWithin(ctx, s.space, o)
+}
+
+// calmer looks for a scenario without faults in which the code fails in the same way, so that the
+// reader need not wonder whether the faults are to blame. It stops after 50,000 events, which take about half a
+// second. The limit is not a time, so that a seed always gives the same report.
+func (s *Search) calmer(ctx context.Context, o *Outcome) *Outcome {
+	for seed, events := uint64(0), 0; events < 50_000 && ctx.Err() == nil; seed++ {
+		original, failed := s.Judge.Judge(s.draw(s.space.Calm(), space.Seeded(seed)), OwnFaults)
+		if failed != nil && o.Like(failed) && !failed.Unfit() {
+			failed.Scenario.ClockBound = o.Scenario.ClockBound.Including(&o.Scenario)
+			return failed
+		}
+		if original.History == nil { // the run did not end
+			break
+		}
+		events += max(original.History.Len(), 100) // even an empty run has its cost
+	}
+	return o
+}
+
+// ShrinkWithin shrinks and explains a failure until ctx ends, and keeps as many machines as the space demands.
+func (j *Judge) ShrinkWithin(ctx context.Context, sp space.Space, o *Outcome) (scenario.Scenario, *explain.Explanation) {
+	if small, err := j.smaller(ctx, sp, o); err == nil {
+		if again := j.Try(small); o.Like(again) {
+			o = again
+		}
+	}
+	return o.Scenario, j.Explain(o)
+}
+
+// smaller returns a smaller scenario that fails in the same way, and is no harder on a lock.
+func (j *Judge) smaller(ctx context.Context, sp space.Space, o *Outcome) (small scenario.Scenario, err error) {
+	if o.Violation != nil {
+		small = o.Scenario
+		onGoroutine(func() { small, err = search.Shrink(ctx, sp, o.Scenario, o.Violation.Invariant, j.options...) })
+		return small, err
+	}
+	unmet := verdict.Assumptions(&o.Scenario)
+	isNew := func(a verdict.Assumption) bool { return !slices.Contains(unmet, a) }
+	return search.ShrinkWhile(ctx, sp, o.Scenario, func(c scenario.Scenario) (events int, fails bool) {
+		if slices.ContainsFunc(verdict.Assumptions(&c), isNew) {
+			return 0, false
+		}
+		if again := j.Try(c); o.Like(again) {
+			return again.History.Len(), true
+		}
+		return 0, false
+	}), nil
+}

@@ -1,0 +1,30 @@
+// Package round rounds integers to significant digits.
+package round
+
+// Unit returns the value of the last of so many significant digits of n: 100 for two digits of 1234.
+func Unit(n int64, digits int) int64 {
+	limit := int64(1)
+	for range digits {
+		limit *= 10
+	}
+	unit := int64(1)
+	for n/unit >= limit || n/unit <= -limit {
+		unit *= 10
+	}
+	return unit
+}
+
+// Up rounds up a number that is not negative.
+func Up(n int64, digits int) int64 {
+	unit := Unit(n, digits)
+	return (n + unit - 1) / unit * unit
+}
+
+// Nearest rounds a number that is not negative, and halves up.
+func Nearest(n int64, digits int) int64 {
+	unit := Unit(n, digits)
+	return (n + unit/2) / unit * unit
+}
+
+// Truncate rounds towards 0.
+func Truncate(n int64, digits int) int64 { return n - n%Unit(n, digits) }

@@ -1,0 +1,143 @@
+package bubble
+
+import (
+	"context"
+	"fmt"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"driftlock/redlock"
+	"driftlock/sim/cluster"
+	"driftlock/sim/queue"
+	"driftlock/sim/scenario"
+	"driftlock/sim/world"
+)
+
+// A driver is a bubbleDriver or a machineDriver. These are the methods in which they differ.
+type driver interface {
+	world.Driver
+
+	// spawn runs f on a new goroutine, as code of a process or, if p is nil, of the client's transport.
+	spawn(c *cluster.Client, p *world.Process, f func())
+
+	// runCode runs some code that comes before an event, and reports whether there was any.
+	runCode(now int64, next queue.Event) bool
+
+	// awaitRest returns when all goroutines are blocked.
+	awaitRest()
+
+	// sleep lets time pass until an instant. It returns earlier if code needs the driver.
+	sleep(now, until int64)
+
+	// nextRun returns when code of a client may run.
+	nextRun(c *cluster.Client, now int64) int64
+
+	// timeOf returns the time that Process.Clock shows for a reading.
+	timeOf(c *cluster.Client, reading int64) time.Time
+}
+
+// A core is what both drivers have: turns, timers, transports and connections. It makes one run at a time.
+type core struct {
+	driver      driver // that embeds it
+	w           *world.World
+	t           *testing.T
+	newProtocol func() Protocol
+
+	ended      chan struct{}       // closed at the end
+	transports []redlock.Transport // of each client
+	conns      *connections
+
+	wakeup  chan struct{} // ends the sleep of the driver; has room for one
+	asleep  atomic.Bool
+	settled bool // no goroutine can have woken since the driver last waited for them
+
+	sequence         atomic.Int64 // numbers timers, and calls of Later and Go
+	callsAfterCancel atomic.Int64 // of Enter, after the contexts had ended
+
+	mu     sync.Mutex // guards the rest, and the state of all timers
+	turns  []turn     // to come, in order
+	timers timerHeap  // that are not due yet
+	onIdle []func()   // to be called when all goroutines are blocked
+}
+
+// inBubble calls run in a new bubble, and reports whether goroutines were left in it.
+func (d *core) inBubble(run func(t *testing.T)) (left bool, err error) {
+	if d.w.Scenario.Lock.Kind == scenario.KindFlawed {
+		return false, fmt.Errorf(`sim: scenario %q: lock.kind: %q cannot run in a bubble; there it may be "redlock"`,
+			d.w.Scenario.Name, scenario.KindFlawed)
+	}
+	defer func() { left = recover() != nil }()
+	synctest.Test(d.t, run)
+	return false, nil
+}
+
+// begin prepares a run, in its bubble.
+func (d *core) begin() {
+	d.ended, d.wakeup = make(chan struct{}), make(chan struct{}, 1)
+	d.turns, d.timers, d.onIdle = nil, nil, nil
+	d.callsAfterCancel.Store(0)
+	d.connect()
+}
+
+// end wakes the goroutines that wait for the simulator.
+func (d *core) end() {
+	d.settled = false
+	close(d.ended)
+	d.conns.close()
+	d.run(d.driver.Now())
+}
+
+// Close implements world.Driver. Nothing is left of a run.
+func (d *core) Close() {}
+
+// run lets the code run until an instant.
+func (d *core) run(until int64) {
+	for !d.Until(queue.Event{At: until}) {
+	}
+}
+
+// Until implements world.Driver.
+func (d *core) Until(next queue.Event) bool {
+	d.settle()
+	now := d.driver.Now()
+	if d.driver.runCode(now, next) {
+		return false
+	}
+	d.settled = false // the caller's event may wake goroutines, and so may time
+	if finished := !d.w.History.Closed && !d.w.Busy(); finished || next.At <= now {
+		return true
+	}
+	d.driver.sleep(now, min(next.At, d.nextTurn(now)))
+	return false
+}
+
+// settle waits until all goroutines are blocked, and does what they have left for that moment.
+func (d *core) settle() {
+	if !d.settled {
+		d.driver.awaitRest()
+	}
+	d.settled = true
+	d.mu.Lock()
+	calls := d.onIdle
+	d.onIdle = nil
+	d.mu.Unlock()
+	for _, f := range calls {
+		f()
+	}
+}
+
+// fail ends the run because of the calling goroutine. It does not wait for a turn, because another goroutine may wait
+// for a mutex of the caller.
+func (d *core) fail(c *cluster.Client, p *world.Process, why any) {
+	stack := debug.Stack()
+	d.atRest(func() { d.w.Failed(c, p, why, stack) })
+}
+
+// Wait implements world.Driver.
+func (d *core) Wait(ctx context.Context, p *world.Process, t time.Duration) error {
+	return d.clock(p).wait(ctx, t)
+}

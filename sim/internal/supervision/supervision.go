@@ -1,0 +1,27 @@
+// Package supervision declares what a world.Driver does besides if its code runs on machines. The released interface
+// Driver cannot grow, so the world finds these methods by a type assertion.
+package supervision
+
+import (
+	"time"
+
+	"driftlock/sim/cluster"
+)
+
+// A Supervisor is such a driver. P is *world.Process, whose package imports this one.
+type Supervisor[P any] interface {
+	// Begins is told that the calling goroutine is about to run code of a process.
+	Begins(c *cluster.Client, p P)
+
+	// Excused reports whether it is no failure that the calling goroutine ends without returning.
+	Excused() bool
+
+	// Visit calls f on the driver's goroutine, so that the goroutines that it starts belong to p.
+	Visit(p P, f func())
+
+	// OnStep registers a function that the driver calls whenever code has made progress.
+	OnStep(f func())
+
+	// TrueTime returns when package time will show t to the caller, or false if it shows the true time.
+	TrueTime(t time.Time) (at int64, ok bool)
+}

@@ -1,0 +1,48 @@
+package simtest
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/sim"
+)
+
+// TestOwnFrames: a printed stack contains only the code of the workload, from where it
+// panicked.
+func TestOwnFrames(t *testing.T) {
+	t.Parallel()
+	x := newJudge(t, func(p *sim.Process) { index(nil) })
+	f := x.Try(sim.Generate(sim.Drift(0), 1))
+	lines := strings.Split(strings.TrimSpace(f.Report("", nil)), "\n")[1:]
+	if len(lines) != 4 || !strings.HasSuffix(lines[0], ".index") || !strings.HasSuffix(lines[2], ".TestOwnFrames.func1") {
+		t.Errorf("%q of\n%s", lines, f.Panic.Stack)
+	}
+	if !strings.Contains(f.Kind(), "panic_test.go:") {
+		t.Error(f.Kind())
+	}
+}
+
+//go:noinline
+func index(list []int) int { return list[len(list)] }
+
+// TestPanicsAreNotMixedUp: in the smaller scenario, the code panics in the same line.
+func TestPanicsAreNotMixedUp(t *testing.T) {
+	t.Parallel()
+	x := newJudge(t, func(p *sim.Process) {
+		switch p.Sleep(time.Second); p.Transport().Len() {
+		case 6:
+			panic("six")
+		case 3:
+			panic("three")
+		}
+	})
+	sc := sim.Generate(sim.Drift(0).Nodes(6, 6).Clients(3, 3), 1)
+	small, _ := x.ShrinkWithin(t.Context(), sim.Space{}, x.Try(sc))
+	if len(small.Nodes) != 6 || len(small.Clients) != 1 {
+		t.Errorf("%s left", small.Size())
+	}
+	if f := x.Try(small); f.Panic == nil || f.Panic.Value != "six" {
+		t.Errorf("it does not fail, or in another way: %+v", f)
+	}
+}
