@@ -111,11 +111,16 @@ func ExampleDo() {
 	defer stop()
 	err := redlock.Do(context.Background(), dl, "orders", 10*time.Second, func(ctx context.Context, token redlock.Token) error {
 		fence, _ := token.Fence()
+		// Claim the row before reading it, then read and write. Package fence has these statements.
+		fmt.Printf("UPDATE … SET fence = %d WHERE fence <= %[1]d\n", fence)
+		fmt.Println("SELECT …")
 		fmt.Println("UPDATE … WHERE fence <=", fence)
 		return ctx.Err() // nil for as long as the lock is held
 	})
 	fmt.Println(err)
 	// Output:
+	// UPDATE … SET fence = 1 WHERE fence <= 1
+	// SELECT …
 	// UPDATE … WHERE fence <= 1
 	// <nil>
 }

@@ -54,8 +54,8 @@ func (t Token) ValidUntil() time.Time {
 }
 
 // Fence returns the fencing token, which is higher than that of every earlier holder of the key.
-// Pass it to the resource with each write, see WithFencing. It is false without WithFencing
-// and for a token from ParseToken.
+// Present it to the resource before you read, and with each write: see package fence. It is false
+// without WithFencing and for a token from ParseToken.
 func (t Token) Fence() (uint64, bool) {
 	if t.l == nil {
 		return 0, false

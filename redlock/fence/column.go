@@ -21,9 +21,9 @@ type DB interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
 
-// A Column is a column of a table in which each row keeps the fencing token of its last write. Its
-// type is BIGINT NOT NULL DEFAULT 0. One statement compares the token and writes the row, so a
-// writer that is paused blocks nobody.
+// A Column is a column of a table in which each row keeps the highest fencing token that has claimed
+// or written it. Its type is BIGINT NOT NULL DEFAULT 0. One statement compares the token and writes the
+// row, so a writer that is paused blocks nobody.
 type Column struct {
 	Dialect dialect.Dialect
 	Table   string // with or without its schema, such as "shop.account"
@@ -31,10 +31,24 @@ type Column struct {
 	Fence   string // the name of this column
 }
 
-// Update writes the row with this key and its fencing token, unless the row has a higher one. Set is
-// what follows SET in the statement, with {1}, {2} and so on for its arguments:
+// Claim stores the fencing token in the row with this key, so that no earlier holder can write the row
+// any more. Call it for each row before you read that row, and read from the primary:
 //
-//	err := column.Update(ctx, db, "alice", fence, "balance = {1}", 90)
+//	err := column.Claim(ctx, db, "alice", fence)
+//	// read the balance, and decide
+//	err = column.Update(ctx, db, "alice", fence, "balance = {1}", balance-30)
+//
+// Claim is an UPDATE of this column alone, so triggers run. Its errors are those of Update. A row that
+// does not exist can't be claimed: insert it with the token, and let its key refuse a second insert.
+func (c Column) Claim(ctx context.Context, db DB, key any, fence uint64) error {
+	return c.update(ctx, db, key, fence, "{fence} = {1}", "", nil)
+}
+
+// Update writes the row with this key and its fencing token, unless the row has a higher one. If the
+// write depends on a read, call Claim before that read. Set is what follows SET in the statement, with
+// {1}, {2} and so on for its arguments:
+//
+//	err := column.Update(ctx, db, "alice", fence, "balance = balance - {1}", 30)
 //
 // Set is SQL, so values from outside belong in args. It may have comments, but no semicolon.
 //
@@ -42,6 +56,15 @@ type Column struct {
 // *Stale. Without a token it is ErrMissing. After any other error of the database, the row may
 // have been written. The write is never repeated. The highest token allowed is 2⁶³-1.
 func (c Column) Update(ctx context.Context, db DB, key any, fence uint64, set string, args ...any) error {
+	// The line break ends a comment in set.
+	return c.update(ctx, db, key, fence, fmt.Sprintf("{set}\n, {fence} = {%d}", len(args)+1), set, args)
+}
+
+// update runs a fenced UPDATE with these assignments. In them, {set} stands for the caller's SQL, and
+// the argument after args is the token.
+func (c Column) update(
+	ctx context.Context, db DB, key any, fence uint64, assignments, set string, args []any,
+) error {
 	name := fmt.Sprint(c.Table, " ", key)
 	if err := c.check(set, len(args)); err != nil {
 		return fmt.Errorf("fence: %s: %w", quoted(name), err)
@@ -50,10 +73,8 @@ func (c Column) Update(ctx context.Context, db DB, key any, fence uint64, set st
 		return err
 	}
 	key = c.exactKey(key)
-	// The line break ends a comment in set.
-	const text = "UPDATE {table} SET {set}\n, {fence} = {%[1]d} " +
-		"WHERE {key} = {%[2]d} AND COALESCE({fence}, 0) <= {%[1]d} AND {commits} = 1"
-	update := c.statement(db, fmt.Sprintf(text, len(args)+1, len(args)+2), set)
+	const text = "UPDATE {table} SET %s WHERE {key} = {%d} AND COALESCE({fence}, 0) <= {%d} AND {commits} = 1"
+	update := c.statement(db, fmt.Sprintf(text, assignments, len(args)+2, len(args)+1), set)
 	res, err := db.ExecContext(ctx, update.Text, update.Args(append(slices.Clip(args), int64(fence), key)...)...)
 	if err != nil {
 		return failed(name, err)

@@ -53,6 +53,9 @@ func FromHeader(h http.Header) (uint64, error) {
 // Handler passes a request to next only if guard accepts its fencing token for the request's key.
 // It answers other requests as Refuse does.
 //
+// Put the holder's reads behind it too, with the same key as its writes. A GET with the token claims
+// the key as Guard.Claim does. A read that bypasses the handler or comes from a cache can lose an update.
+//
 // A request waits for those in flight with the same key and a lower token, and gets status 503 if
 // its context ends first. All others run concurrently. Next must finish its writes before it
 // returns. A Guard lives in one process: with restarts or replicas, use Column or Ledger.

@@ -1,14 +1,23 @@
 // Package fence protects data from writers that have lost their lock without noticing. A holder may
 // be paused for longer than its lock lasts, and then write. So each holder of a lock gets a higher
-// fencing token than all before it (redlock.WithFencing), and sends it with each write. This package
-// refuses a write if its token is lower than the highest one so far (ErrStale), or if it has none
-// (ErrMissing).
+// fencing token than all before it (redlock.WithFencing). It claims the resource with that token before
+// it reads, and sends the token with each write. This package refuses a claim or a write if its token
+// is lower than the highest one so far (ErrStale), or if it has none (ErrMissing).
 //
 // Use Column if the write changes one row of a database, Ledger for any other transaction, and
 // Guard for data in memory.
 //
 // The same token may come again, because a holder may write several times. So this package does
 // not notice if one write is sent twice, or if the writes of one holder arrive in the wrong order.
+//
+// # Claim before you read
+//
+// Fenced writes alone lose updates: the holder of 41 reads and is paused, 42 reads, the late write of 41
+// is accepted because the resource has not seen 42 yet, and 42 overwrites it. So call Claim first. A
+// write of 41 then either comes before the claim, and 42 reads it, or is refused.
+//
+// A read inside Ledger.Do or Guard.Do, together with its write, needs no claim. Nor does a write that
+// depends on no read. Behind a Handler, a read is a claim.
 //
 // # Compare and write in one step
 //
@@ -75,8 +84,19 @@ type writes struct {
 	done  chan struct{} // made by the first writer that waits
 }
 
+// Claim returns when no write for key with a lower token is running, and none will. Call it before you
+// read outside of Do. Such a read needs synchronization of its own, since a later holder may be writing.
+// Claim returns a *Stale, ErrMissing, or the error of ctx if that ends while it waits.
+func (g *Guard) Claim(ctx context.Context, key string, fence uint64) error {
+	if err := g.enter(ctx, key, fence); err != nil {
+		return err
+	}
+	g.leave(key)
+	return nil
+}
+
 // Do runs write, unless a write for key with a higher token came before. Only one write runs at a
-// time. Do returns the error of write, a *Stale or ErrMissing.
+// time. Read inside write, or after Claim. Do returns the error of write, a *Stale or ErrMissing.
 func (g *Guard) Do(key string, fence uint64, write func() error) error {
 	if err := g.enter(context.Background(), key, fence); err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 
 // A Ledger is a table with the highest fencing token of each resource. A resource is whatever your
 // transactions write under one lock. Each transaction begins with Admit, which locks the row of the
-// resource until the transaction ends.
+// resource until the transaction ends. Read in that transaction, or else after Claim.
 //
 // A writer that is paused in its transaction keeps others waiting. Let the server end such
 // transactions, with idle_in_transaction_session_timeout in PostgreSQL or wait_timeout in MySQL.
@@ -83,8 +83,15 @@ func (l Ledger) Admit(ctx context.Context, tx *sql.Tx, resource string, fence ui
 	return nil
 }
 
+// Claim commits the fencing token, so that no earlier holder can write to resource any more. It waits
+// for one that is in its transaction. Call it before you read outside the transaction that writes, and
+// read from the primary. If a higher token came before, the error is a *Stale.
+func (l Ledger) Claim(ctx context.Context, db *sql.DB, resource string, fence uint64) error {
+	return l.Do(ctx, db, resource, fence, func(*sql.Tx) error { return nil })
+}
+
 // Do runs write in a transaction that begins with Admit, and commits it if there was no error.
-// Write must not commit or roll back.
+// Write must not commit or roll back. After an error the token is rolled back too, and claims nothing.
 func (l Ledger) Do(ctx context.Context, db *sql.DB, resource string, fence uint64, write func(tx *sql.Tx) error) error {
 	tx, err := db.BeginTx(ctx, nil)
 	if err != nil {

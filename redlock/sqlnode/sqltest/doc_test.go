@@ -31,7 +31,14 @@ func withdraw(ctx context.Context, db *sql.DB) error {
 	accounts := fence.Column{Dialect: dialect.PostgreSQL, Table: "account", Key: "id", Fence: "fence"}
 	return redlock.Do(ctx, lock, "account-2", 30*time.Second, func(ctx context.Context, token redlock.Token) error {
 		fencingToken, _ := token.Fence()
-		return accounts.Update(ctx, db, 2, fencingToken, "balance = balance - {1}", 30)
+		if err := accounts.Claim(ctx, db, 2, fencingToken); err != nil { // before the read
+			return err
+		}
+		var balance int
+		if err := db.QueryRowContext(ctx, "SELECT balance FROM account WHERE id = 2").Scan(&balance); err != nil {
+			return err
+		}
+		return accounts.Update(ctx, db, 2, fencingToken, "balance = {1}", balance-30)
 	})
 }
 

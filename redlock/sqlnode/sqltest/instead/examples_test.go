@@ -172,11 +172,11 @@ func Example_cacheLock() {
 }
 
 // Leader with a fence: a row says who leads, until when, and in which term. The term grows with each
-// election, and the leader sends it with each write.
+// election. The leader claims the data with it before it reads, and sends it with each write.
 func Example_leaderWithFence() {
 	db := database("CREATE TABLE leader (role TEXT PRIMARY KEY, holder TEXT NOT NULL, until INTEGER NOT NULL, term INTEGER NOT NULL)",
 		"INSERT INTO leader VALUES ('scheduler', '', 0, 40)",
-		"CREATE TABLE plan (id INTEGER PRIMARY KEY, next TEXT NOT NULL, fence INTEGER NOT NULL DEFAULT 0)", "INSERT INTO plan (id, next) VALUES (1, 'none')")
+		"CREATE TABLE plan (id INTEGER PRIMARY KEY, next TEXT NOT NULL, fence INTEGER NOT NULL DEFAULT 0)", "INSERT INTO plan (id, next) VALUES (1, 'vacuum')")
 	defer db.Close()
 
 	lead := func(holder string, lease time.Duration) (term uint64, ok bool) {
@@ -190,13 +190,20 @@ func Example_leaderWithFence() {
 		return term, true
 	}
 	plan := fence.Column{Dialect: dialect.SQLite, Table: "plan", Key: "id", Fence: "fence"}
+	read := func(term uint64) (next string) {
+		check(plan.Claim(ctx, db, 1, term))
+		check(db.QueryRowContext(ctx, "SELECT next FROM plan WHERE id = 1").Scan(&next))
+		return next
+	}
 
 	lateTerm, _ := lead("late", 50*time.Millisecond)
+	latePlan := read(lateTerm)
 	time.Sleep(100 * time.Millisecond) // late pauses
 	promptTerm, _ := lead("prompt", time.Minute)
-	fmt.Println("prompt leads in term", promptTerm, plan.Update(ctx, db, 1, promptTerm, "next = {1}", "backup"))
-	fmt.Println("late led in term", lateTerm, plan.Update(ctx, db, 1, lateTerm, "next = {1}", "restore"))
+	promptPlan := read(promptTerm)
+	fmt.Println("late led in term", lateTerm, plan.Update(ctx, db, 1, lateTerm, "next = {1}", latePlan+", restore"))
+	fmt.Println("prompt leads in term", promptTerm, plan.Update(ctx, db, 1, promptTerm, "next = {1}", promptPlan+", backup"))
 	// Output:
-	// prompt leads in term 42 <nil>
 	// late led in term 41 fence: "plan 1": stale fence number: 41, and 42 was seen
+	// prompt leads in term 42 <nil>
 }
