@@ -20,6 +20,9 @@ type lease struct {
 	owner string
 	fence uint64 // 0: none
 
+	// quorum is that of the lock that acquired it, or first extended it after ParseToken. See handover.go.
+	quorum atomic.Int32
+
 	// See backfill.go.
 	coverage  *broadcast.Coverage // nil: this lease gets no backfill
 	probation atomic.Uint64       // the nodes whose yes does not count yet: one bit each
@@ -110,6 +113,9 @@ func (l *core) extend(ctx context.Context, key string, token Token, ttl time.Dur
 	if err != nil {
 		return err
 	}
+	if err := l.checkCanExtend(s); err != nil {
+		return err
+	}
 	t, err := l.terms(ttl)
 	if err != nil {
 		return err
@@ -187,6 +193,7 @@ func (s *lease) extended(key string, v *tally, start, until time.Time) *failure 
 	}
 	if s.until.IsZero() {
 		s.key, s.since = key, start
+		s.quorum.Store(int32(v.quorum))
 	}
 	if until.After(s.until) {
 		s.until = until

@@ -44,6 +44,10 @@ type Locker interface {
 	// The lock is lost if the error is ErrLockExpired (the deadline has passed) or
 	// ErrLockNotHeld (the token was released, or so many nodes lost the key that
 	// somebody else could have it). After any other error the old deadline stands.
+	//
+	// The token may be from another lock over the same servers, in any order. Then the
+	// larger of the two quorums must agree. A lock with fewer servers than that, such as
+	// one Lock of a DistributedLock, returns ErrBadArgument.
 	Extend(ctx context.Context, key string, token Token, ttl time.Duration) error
 
 	// TryExtend is Extend with a single attempt.
@@ -162,13 +166,14 @@ func (l *core) check(ctx context.Context, key string) error {
 
 // ask sends a request about s to all nodes, and counts their replies until they decide it.
 func (l *core) ask(ctx context.Context, s *lease, req Request, timeout time.Duration) tally {
-	options := broadcast.Options{QueueLimit: queueLimit(req.Op, req.TTL, timeout), Coverage: s.coverage}
+	options := broadcast.Options{QueueLimit: queueLimit(req.Op, req.TTL, timeout), Coverage: l.coverageOf(s)}
 	if req.Op == OpRelease { // the process may exit next, and could not send it any more
 		options.Caller, ctx = ctx, context.WithoutCancel(ctx)
 	}
-	v := tally{op: req.Op, lock: l}
+	v := tally{op: req.Op, lock: l, quorum: l.q}
 	for r := range l.broadcast(ctx, req, timeout, options) {
-		if r.Status == Done && s.probation.Load()>>uint(r.Node)&1 == 1 {
+		v.quorum = l.quorumFor(req.Op, s) // a backfill may have changed it
+		if r.Status == Done && l.probationOf(s)>>uint(r.Node)&1 == 1 {
 			r.Status = Gone
 		}
 		if e := v.count(&r); e != nil && blamesNode(r.Err) {

@@ -20,6 +20,7 @@ const maxNodes = 64
 type tally struct {
 	op                 Op
 	lock               *core
+	quorum             int    // that of the lock, or more: see quorumFor
 	heard              uint64 // the nodes that have answered or failed: one bit each
 	done, gone, others int    // how many answered so
 	failures           []*NodeError
@@ -55,13 +56,13 @@ func (v *tally) refused() int { return v.gone + v.others }
 func (v *tally) open() int { return v.lock.n - bits.OnesCount64(v.heard) }
 
 // won reports whether a quorum did what it was asked.
-func (v *tally) won() bool { return v.done >= v.lock.q }
+func (v *tally) won() bool { return v.done >= v.quorum }
 
 // lost reports whether so many nodes refused that the others are no quorum.
-func (v *tally) lost() bool { return v.refused() > v.lock.n-v.lock.q }
+func (v *tally) lost() bool { return v.refused() > v.lock.n-v.quorum }
 
 // answered reports whether a quorum answered, yes or no.
-func (v *tally) answered() bool { return v.done+v.refused() >= v.lock.q }
+func (v *tally) answered() bool { return v.done+v.refused() >= v.quorum }
 
 // decided reports whether the caller may stop waiting. A release waits for every node that works.
 func (v *tally) decided() bool {
@@ -79,7 +80,7 @@ func (v *tally) whyNoQuorum() error {
 	switch down := len(v.failures) - queued; {
 	case v.lock.closed.Load():
 		return ErrClosed
-	case queued > 0 && down <= v.lock.n-v.lock.q:
+	case queued > 0 && down <= v.lock.n-v.quorum:
 		return ErrOverloaded
 	}
 	return ErrNoQuorum
@@ -90,7 +91,7 @@ func (v *tally) whyNoQuorum() error {
 // more, it is an outage. After two refusals and one failure of five nodes it could still be
 // either, so the lock waits for the other two.
 func (v *tally) acquireDecided() bool {
-	spare, failed := v.lock.n-v.lock.q, len(v.failures)
+	spare, failed := v.lock.n-v.quorum, len(v.failures)
 	return v.won() || failed > spare || v.answered() && v.refused()+failed > spare
 }
 
@@ -98,11 +99,11 @@ func (v *tally) acquireDecided() bool {
 // answers cannot decide it.
 func (v *tally) extendDecided() bool {
 	return v.won() || v.lost() ||
-		v.done+v.open() < v.lock.q && v.refused()+v.open() <= v.lock.n-v.lock.q
+		v.done+v.open() < v.quorum && v.refused()+v.open() <= v.lock.n-v.quorum
 }
 
 // refusedByNumber reports whether a quorum would have granted a higher fencing token.
-func (v *tally) refusedByNumber() bool { return !v.won() && v.done+v.gone >= v.lock.q }
+func (v *tally) refusedByNumber() bool { return !v.won() && v.done+v.gone >= v.quorum }
 
 // String says, for somebody on call, what the nodes did, how many were needed, and which ones
 // failed.
@@ -125,7 +126,7 @@ func (v *tally) String() string {
 	}
 	add(len(v.failures), "failed", "failed")
 	add(v.open(), "has not answered yet", "have not answered yet")
-	text += fmt.Sprintf("; needed %d", v.lock.q)
+	text += fmt.Sprintf("; needed %d", v.quorum)
 	var failed []string
 	for _, e := range v.failures {
 		failed = append(failed, fmt.Sprintf("%s: %v", e.Name, e.Err))

@@ -11,7 +11,7 @@ type Token struct{ l *lease }
 
 // ParseToken takes over a token from another process; s is the token's String. Extend it
 // before you rely on it: it has no deadline until then, because the other machine's clock
-// means nothing here.
+// means nothing here. Use a lock over the same servers: the string does not say which they are.
 //
 // You may also release it at once. If the other process acquired the lock just now, a slow
 // node may get that request after the release, and keep the key for its TTL.

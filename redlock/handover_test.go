@@ -1,0 +1,113 @@
+package redlock_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"driftlock/redlock"
+)
+
+func (f fakeNodes) reversed() fakeNodes {
+	r := slices.Clone(f)
+	slices.Reverse(r)
+	return r
+}
+
+// TestExtendThroughAnotherLock: the deadline moves only if a quorum of the granting lock keeps the key.
+func TestExtendThroughAnotherLock(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		granting, extending, down int // how many servers each lock has, and how many of them are down
+		want                      []error
+	}{
+		{3, 1, 0, []error{redlock.ErrBadArgument}},
+		{5, 2, 0, []error{redlock.ErrBadArgument}},
+		{5, 3, 1, []error{redlock.ErrNoQuorum}},
+		{5, 3, 0, nil},
+		{3, 3, 1, nil},
+		{3, 5, 1, []error{redlock.ErrNoQuorum}},
+		{1, 1, 0, nil},
+	} {
+		for _, parsed := range []bool{false, true} {
+			inBubble(t, func(t *testing.T) {
+				_, nodes := newLock(t, 5)
+				granting, other := nodes[:c.granting].lock(t), nodes[:c.extending].reversed().lock(t)
+				token := acquire(t, granting, 10*time.Second)
+				if parsed { // its first extend tells the quorum
+					token, _ = redlock.ParseToken(token.String())
+					wantError(t, granting.TryExtend(t.Context(), "k", token, 10*time.Second))
+				}
+				nodes[:c.down].set(down)
+				nodes[c.granting:].set(hang)
+				wantError(t, other.TryExtend(t.Context(), "k", token, time.Minute), c.want...)
+				if moved := token.Remaining() > 10*time.Second; moved != (c.want == nil) || !token.Valid() {
+					t.Errorf("%+v, parsed %v: the token is valid for %v", c, parsed, token.Remaining())
+				}
+			})
+		}
+	}
+}
+
+// TestParsedTokenAfterWrongLock: an extend that failed does not bind the token to that lock's quorum.
+func TestParsedTokenAfterWrongLock(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, _ := newLock(t, 1)
+		wrong, nodes := newLock(t, 3)
+		nodes.set(down)
+		token, _ := redlock.ParseToken(acquire(t, l, time.Minute).String())
+		wantError(t, wrong.TryExtend(t.Context(), "k", token, time.Minute), redlock.ErrNoQuorum)
+		wantError(t, l.TryExtend(t.Context(), "k", token, time.Minute))
+	})
+}
+
+func TestReleaseThroughAnotherLock(t *testing.T) {
+	t.Parallel()
+	for servers := 1; servers <= 5; servers++ {
+		inBubble(t, func(t *testing.T) {
+			l, nodes := newLock(t, 5)
+			token := acquire(t, l, time.Minute)
+			wantError(t, nodes[:servers].reversed().lock(t).Release(t.Context(), "k", token))
+			if token.Valid() || nodes.holding() != 5-servers {
+				t.Errorf("through %d servers: valid %v, %d keys left", servers, token.Valid(), nodes.holding())
+			}
+		})
+	}
+}
+
+// TestWatchThroughAnotherLock: a lock that nodes 0 and 1 granted is renewed through one that numbers them
+// 2 and 1. It is kept, gets its backfill, and hides no loss.
+func TestWatchThroughAnotherLock(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		flushed, down []int
+		want          []error
+	}{
+		"the competitor stays":           {nil, nil, nil},
+		"a failure after the backfill":   {[]int{2}, []int{0}, nil},
+		"a loss before the backfill":     {[]int{1, 2}, nil, []error{redlock.ErrLockNotHeld}},
+		"a loss where the orders differ": {[]int{0, 2}, nil, []error{redlock.ErrLockNotHeld}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T) {
+				l, nodes := newLock(t, 3)
+				nodes.set(taken, 2)
+				token, other := acquire(t, l, 10*time.Second), nodes.reversed().lock(t)
+				wantError(t, other.TryExtend(t.Context(), "k", token, 10*time.Second))
+				held, stop := redlock.Watch(t.Context(), other, "k", token, 10*time.Second)
+				defer stop()
+				for _, i := range c.flushed {
+					nodes.set(flushed, i)
+				}
+				time.Sleep(time.Second)
+				for _, i := range c.down {
+					nodes.set(down, i)
+				}
+				time.Sleep(time.Minute)
+				wantError(t, context.Cause(held), c.want...)
+			})
+		})
+	}
+}
