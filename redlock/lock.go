@@ -130,7 +130,7 @@ func (l *core) use(t Transport) {
 	}
 	l.transport, l.n, l.q = t, t.Len(), quorum(t.Len())
 	l.own, _ = t.(ownTransport)
-	l.queue.clock, l.queue.transport = l.clock, t
+	l.queue.clock, l.queue.transport, l.queue.maxListening = l.clock, t, l.maxSubscriptions
 }
 
 func checkLen(n int) error {

@@ -37,6 +37,8 @@ type config struct {
 	next        func() uint64
 	drawing     sync.Mutex // held while next runs
 	bad         []error
+
+	maxSubscriptions int
 }
 
 const defaultMaxWaiters = 100_000
@@ -47,6 +49,7 @@ func (c *config) apply(opts []Option) error {
 	c.factor, c.buffer, c.retry, c.outage = DefaultDriftPPB, DefaultDriftBuffer, defaultRetry, -1
 	c.clock, c.next = clock.Boottime(), cryptoRand
 	c.maxWaiters = defaultMaxWaiters
+	c.maxSubscriptions = defaultMaxSubscriptions
 	for _, o := range opts {
 		if o != nil {
 			o(c)

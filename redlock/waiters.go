@@ -18,19 +18,28 @@ import (
 	"github.com/jonboulle/clockwork"
 )
 
-const (
-	// linger is how long a line listens for releases when nobody stands in it any more.
-	// Somebody will probably come again soon.
-	linger = time.Second
+// linger is how long a line listens for releases when nobody stands in it any more.
+// Somebody will probably come again soon.
+const linger = time.Second
 
-	// maxListening is how many lines listen at a time. Each has a connection to each server.
-	maxListening = 16
-)
+const defaultMaxSubscriptions = 16
+
+// WithMaxSubscriptions sets for how many keys at a time the lock listens for releases while calls wait
+// for them. The default is 16. Each subscription has its own connection to each Redis server, which
+// go-redis does not count against PoolSize or MaxActiveConns. Waiters for further keys, and all with 0,
+// notice another process's release after their backoff.
+func WithMaxSubscriptions(n int) Option {
+	return func(c *config) {
+		c.maxSubscriptions = n
+		c.require(n >= 0, "maximum of %d subscriptions: must not be negative", n)
+	}
+}
 
 // A queue has the lines of a lock, one for each key that somebody waits for.
 type queue struct {
-	clock     clockwork.Clock
-	transport Transport
+	clock        clockwork.Clock
+	transport    Transport
+	maxListening int // how many lines may listen at a time
 
 	mu        sync.Mutex // guards the rest, and all lines
 	lines     map[string]*line
@@ -133,7 +142,7 @@ func (w *waiter) pause(ctx context.Context, d time.Duration) {
 	q.mu.Lock()
 	w.wake, w.parked = wake, false
 	now := q.closed || l.askNow && l.first() == w
-	if t, ok := q.transport.(Listener); ok && !q.closed && l.stop == nil && q.listening < maxListening {
+	if t, ok := q.transport.(Listener); ok && !q.closed && l.stop == nil && q.listening < q.maxListening {
 		q.listening++
 		l.stop = t.Listen(l.key, func() { q.released(l.key) })
 	}

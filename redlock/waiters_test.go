@@ -2,6 +2,7 @@ package redlock_test
 
 import (
 	"context"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -124,4 +125,47 @@ func TestWaitersNoticeOutage(t *testing.T) {
 			t.Errorf("the last waiter gave up after %v", time.Since(began))
 		}
 	})
+}
+
+// A listeningNode counts its subscriptions.
+type listeningNode struct {
+	*fakeNode
+	open atomic.Int32
+}
+
+func (n *listeningNode) Listen(string, func()) (stop func()) {
+	n.open.Add(1)
+	return func() { n.open.Add(-1) }
+}
+
+// TestMaxSubscriptions: waiters for 20 keys keep to the limit, and all get their locks.
+func TestMaxSubscriptions(t *testing.T) {
+	t.Parallel()
+	_, err := redlock.New([]redlock.Node{new(fakeNode)}, redlock.WithMaxSubscriptions(-1))
+	wantError(t, err, redlock.ErrBadArgument)
+	for want, option := range map[int32]redlock.Option{
+		0: redlock.WithMaxSubscriptions(0), 3: redlock.WithMaxSubscriptions(3), 16: nil,
+	} {
+		inBubble(t, func(t *testing.T) {
+			holder, nodes := newLock(t, 1)
+			node := &listeningNode{fakeNode: nodes[0]}
+			l, err := redlock.New([]redlock.Node{node}, option)
+			wantError(t, err)
+			defer l.Close()
+			var all sync.WaitGroup
+			for i := range 20 {
+				key := strconv.Itoa(i)
+				_, err := holder.TryAcquire(t.Context(), key, 2*time.Second)
+				wantError(t, err)
+				all.Go(func() { wantError(t, lockOnce(t.Context(), l, key)) })
+			}
+			time.Sleep(time.Second)
+			waiting := node.open.Load()
+			all.Wait()
+			time.Sleep(2 * time.Second)
+			if after := node.open.Load(); waiting != want || after != 0 {
+				t.Errorf("%d subscriptions while calls waited, and %d after; want %d and 0", waiting, after, want)
+			}
+		})
+	}
 }
