@@ -286,3 +286,20 @@ func TestFencing(t *testing.T) {
 		}
 	})
 }
+
+// TestFencedTryAcquireOfFreeKey: a new process does not know the highest token yet, and one server has a
+// leftover key. Whichever server answers last, the key is free.
+func TestFencedTryAcquireOfFreeKey(t *testing.T) {
+	t.Parallel()
+	for last := range 3 {
+		inBubble(t, func(t *testing.T) {
+			l, nodes := newLock(t, 3, redlock.WithFencing())
+			nodes.set(func(n *fakeNode) { n.fences["k"] = 7 })
+			nodes.set(taken, 0)
+			nodes.set(slow(20*ms), last)
+			if fence, _ := acquire(t, l, 10*time.Second).Fence(); fence != 8 {
+				t.Errorf("fencing token %d, want 8", fence)
+			}
+		})
+	}
+}

@@ -89,10 +89,12 @@ func (v *tally) whyNoQuorum() error {
 // acquireDecided reports whether an acquire may stop waiting: it has won, or it cannot win and
 // the reason is clear. If a quorum answered, others hold the lock; if no quorum can answer any
 // more, it is an outage. After two refusals and one failure of five nodes it could still be
-// either, so the lock waits for the other two.
+// either, so the lock waits for the other two. It also waits while the open answers decide whether
+// only the fencing token was too low, because then the key is free.
 func (v *tally) acquireDecided() bool {
 	spare, failed := v.lock.n-v.quorum, len(v.failures)
-	return v.won() || failed > spare || v.answered() && v.refused()+failed > spare
+	cannotWin := v.answered() && v.refused()+failed > spare
+	return v.won() || failed > spare || cannotWin && (v.others+failed > spare || v.refusedByNumber())
 }
 
 // extendDecided reports whether an extend may stop waiting: it has won or lost, or further
