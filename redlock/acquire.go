@@ -114,11 +114,13 @@ func (l *core) attempt(ctx context.Context, key string, t terms) (_ *lease, star
 	if v.won() && left >= needed && !l.closed.Load() {
 		return s, start, nil
 	}
-	l.giveBack(ctx, s, Request{Op: OpRelease, Key: key, Owner: req.Owner, TTL: t.ttl})
+	released := l.giveBack(ctx, s, Request{Op: OpRelease, Key: key, Owner: req.Owner, TTL: t.ttl})
 	f := &failure{op: OpAcquire.String(), key: key, tally: v}
 	switch {
 	case l.closed.Load():
 		f.class = ErrClosed
+	case released.notALock(): // to a SET NX, any key is just taken
+		f = wrongType(key)
 	case v.won():
 		f.class = ErrValidityExpired
 		f.note = fmt.Sprintf("it took %v. A ttl of %v may be trusted for %v, and at least %v must be left",

@@ -64,7 +64,7 @@
 //	ErrLockLost         stop working: ErrLockExpired, ErrLockNotHeld or ErrMaxHold
 //	ErrReleaseUnknown   too few servers confirmed a release, or it was the second one
 //	ErrClosed           the lock was closed
-//	ErrBadArgument      an argument is not allowed; nothing was sent
+//	ErrBadArgument      an argument is not allowed, or the key holds other data
 //
 // The text says what each server did, and errors.As finds a *NodeError for each that failed.
 //

@@ -46,7 +46,8 @@ var (
 	// ErrClosed: the lock was closed.
 	ErrClosed = errors.New("Close was called on this lock")
 
-	// ErrBadArgument: an argument is not allowed, and nothing was sent. The text says what is.
+	// ErrBadArgument: an argument is not allowed, and nothing was sent. The text says what is. It is
+	// also the error of an acquire whose key holds other data, such as a Redis hash.
 	ErrBadArgument = errors.New("bad argument")
 )
 
@@ -111,6 +112,12 @@ func (e *failure) Unwrap() []error {
 		all = append(all, n)
 	}
 	return all
+}
+
+// wrongType returns the failure of an acquire whose key is no lock.
+func wrongType(key string) *failure {
+	return &failure{op: OpAcquire.String(), key: key, class: ErrBadArgument,
+		note: "the key holds data of the wrong type (WRONGTYPE), not a lock: use a name that no other data has"}
 }
 
 // badArgument returns an ErrBadArgument. Say what is wrong, and what is allowed.

@@ -43,11 +43,15 @@ const (
 	Gone                 // no such key; of an acquire: it is free, but Fence is not above the node's own number
 	Others               // the key has another owner
 	Ours                 // acquire: the key had our owner already (a resent SET)
+
+	// WrongType is Others for a key that holds no lock but other data, such as a Redis hash. If a quorum
+	// can't be had without such nodes, an acquire does not wait. It goes by the answer to its release.
+	WrongType
 )
 
 // String returns the status as a word, such as "done".
 func (s Status) String() string {
-	return word(int(s), "failed", "done", "gone", "others", "ours")
+	return word(int(s), "failed", "done", "gone", "others", "ours", "wrong type")
 }
 
 // word returns the n-th of words, or the number if there is no such word.

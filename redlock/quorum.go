@@ -23,6 +23,7 @@ type tally struct {
 	quorum             int    // that of the lock, or more: see quorumFor
 	heard              uint64 // the nodes that have answered or failed: one bit each
 	done, gone, others int    // how many answered so
+	wrongType          int    // how many of others answered WrongType
 	failures           []*NodeError
 	fence              uint64 // the highest number that a node has accepted; only with fencing
 }
@@ -42,6 +43,9 @@ func (v *tally) count(r *Reply) *NodeError {
 		v.gone++
 	case r.Status == Others:
 		v.others++
+	case r.Status == WrongType:
+		v.others++
+		v.wrongType++
 	default:
 		e := v.lock.nodeError(v.op, r)
 		v.failures = append(v.failures, e)
@@ -60,6 +64,9 @@ func (v *tally) won() bool { return v.done >= v.quorum }
 
 // lost reports whether so many nodes refused that the others are no quorum.
 func (v *tally) lost() bool { return v.refused() > v.lock.n-v.quorum }
+
+// notALock reports whether so many nodes have other data under the key that the rest are no quorum.
+func (v *tally) notALock() bool { return v.wrongType > v.lock.n-v.quorum }
 
 // answered reports whether a quorum answered, yes or no.
 func (v *tally) answered() bool { return v.done+v.refused() >= v.quorum }
@@ -120,7 +127,8 @@ func (v *tally) String() string {
 			text += fmt.Sprintf(", %d %s", n, many)
 		}
 	}
-	add(v.others, "holds another's key", "hold another's key")
+	add(v.others-v.wrongType, "holds another's key", "hold another's key")
+	add(v.wrongType, "has a key of the wrong type", "have a key of the wrong type")
 	if v.op == OpAcquire {
 		add(v.gone, "refused the fence", "refused the fence")
 	} else {

@@ -111,7 +111,11 @@ func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 	n.send(ctx, texts)
 	for i, c := range cmds {
 		replies[i] = c.reply()
-		if c.failedWith("NOPERM") {
+		if c.wrongType() && reqs[i].Op != OpAcquire { // of a fenced acquire, it may be the other key
+			replies[i] = Reply{Status: WrongType}
+			continue
+		}
+		if c.failedWith("NOPERM") || c.wrongType() {
 			replies[i].Err = fmt.Errorf("%w (the request uses %s)", replies[i].Err, keysOf(reqs[i]))
 		}
 		if c.Err() != nil && n.cluster != nil {
@@ -124,7 +128,12 @@ func (c *command) failedWith(prefix string) bool {
 	return c.Err() != nil && redis.HasErrorPrefix(c.Err(), prefix)
 }
 
-// keysOf names the keys that a request touches. Redis does not say which one an ACL refused.
+// wrongType reports whether a script found a key that is no string. Redis 6 puts other text before that.
+func (c *command) wrongType() bool {
+	return c.Err() != nil && strings.Contains(c.Err().Error(), "WRONGTYPE ")
+}
+
+// keysOf names the keys that a request touches. Redis does not say which one it refused.
 func keysOf(r *Request) string {
 	if r.Op == OpAcquire && r.Fence > 0 {
 		return fmt.Sprintf("the keys %.200q and %.200q", r.Key, FenceKey(r.Key))

@@ -179,3 +179,43 @@ func TestOutages(t *testing.T) {
 		})
 	}
 }
+
+// TestKeyOfWrongType: the name of a lock is that of a hash. An acquire says so and does not wait, unless
+// the other servers are a quorum.
+func TestKeyOfWrongType(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []servers.Kind{servers.Redis, servers.OlderRedis} {
+		t.Run(string(kind), func(t *testing.T) {
+			t.Parallel()
+			ctx, cancel := context.WithTimeout(t.Context(), longTTL/2)
+			defer cancel()
+			addrs := append([]string{servers.New(t, kind).Addr}, addresses(startServers(t, 2))...)
+			admin := newClient(t, addrs[0])
+			wantError(t, admin.HSet(ctx, "order", "state", "new").Err())
+			for _, fencing := range []redlock.Option{nil, redlock.WithFencing()} {
+				_, err := newRedisLock(t, addrs[:1], patient, fencing).Acquire(ctx, "order", longTTL)
+				if wantError(t, err, redlock.ErrBadArgument); !strings.Contains(err.Error(), "wrong type") {
+					t.Errorf("the error does not name the reason: %v", err)
+				}
+				wantError(t, lockOnce(ctx, newRedisLock(t, addrs, patient, fencing), "order"))
+			}
+			if state := admin.HGet(ctx, "order", "state").Val(); state != "new" {
+				t.Errorf("the hash has %q", state)
+			}
+
+			// A release that is answered is not sent again, and a holder has lost its lock.
+			wantError(t, admin.HSet(ctx, "k", "state", "new").Err())
+			for _, op := range []redlock.Op{redlock.OpRelease, redlock.OpExtend} {
+				if r := ask(redlock.RedisNode(admin), op, 0); r.Status != redlock.WrongType || r.Err != nil {
+					t.Errorf("%v: %+v", op, r)
+				}
+			}
+
+			wantError(t, admin.HSet(ctx, redlock.FenceKey("free"), "state", "new").Err())
+			_, err := newRedisLock(t, addrs[:1], patient, redlock.WithFencing()).TryAcquire(ctx, "free", longTTL)
+			if wantError(t, err, redlock.ErrNoQuorum); !strings.Contains(err.Error(), redlock.FenceKey("free")) {
+				t.Errorf("the error does not name the key of the fencing token: %v", err)
+			}
+		})
+	}
+}

@@ -127,7 +127,7 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 		if f == nil {
 			return n, nil
 		}
-		if f.class == ErrClosed {
+		if f.class == ErrClosed || f.class == ErrBadArgument {
 			return n, f
 		}
 		if f.lost() {
