@@ -103,7 +103,7 @@ func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 	n.send(ctx, cmds)
 	var texts []*command
 	for i, c := range cmds {
-		if c.byHash && (c.failedWith("NOSCRIPT") || c.failedWith("NOPERM")) {
+		if c.needsText() {
 			cmds[i] = newCommand(reqs[i], false)
 			texts = append(texts, cmds[i])
 		}
@@ -122,6 +122,12 @@ func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 			n.cluster.reload() // a replica may have taken over
 		}
 	}
+}
+
+// needsText reports whether a script did not run by its hash: the server does not know the script, the
+// user may not call EVALSHA, or the server or a proxy has no such command.
+func (c *command) needsText() bool {
+	return c.byHash && (c.failedWith("NOSCRIPT") || c.failedWith("NOPERM") || c.failedWith("unknown command"))
 }
 
 func (c *command) failedWith(prefix string) bool {

@@ -102,6 +102,22 @@ func TestWithoutScripts(t *testing.T) {
 	wantError(t, l.Release(t.Context(), "k", token))
 }
 
+// TestOptionalCommands: a server may lack the commands that the manual calls optional.
+func TestOptionalCommands(t *testing.T) {
+	t.Parallel()
+	var args []string
+	for _, command := range []string{"evalsha", "script", "spublish", "ssubscribe"} {
+		args = append(args, "--rename-command", command, "")
+	}
+	c := newClient(t, startServers(t, 1, args...)[0].Addr)
+	l := redlock.NewLock(c, patient, redlock.WithFencing())
+	defer l.Close()
+	wantError(t, lockOnce(t.Context(), l, "k"))
+	if n, err := c.Exists(t.Context(), "k").Result(); n != 0 || err != nil {
+		t.Errorf("%d keys are left: %v", n, err)
+	}
+}
+
 // TestOutages: whatever an operator gets wrong, the error is an outage and has the server's own
 // words. Nobody waits for a lock that nobody holds.
 func TestOutages(t *testing.T) {
