@@ -209,28 +209,6 @@ func failedReply(err error) Reply {
 	return Reply{Err: err}
 }
 
-// Listen implements Listener. A release publishes a message on the channel that has the name of
-// the key.
-func (n *redisNode) Listen(key string, released func()) (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() {
-		channel := n.client.SSubscribe(ctx, key)
-		defer channel.Close()
-		for messages := channel.Channel(); ; {
-			select {
-			case _, open := <-messages:
-				if !open { // the client was closed
-					return
-				}
-				released()
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
-	return cancel
-}
-
 // A script does what no command of Redis does. Each returns a Status.
 type script struct{ byText, byHash []any } // how a command that calls it begins
 

@@ -94,3 +94,35 @@ func TestClusterShardFails(t *testing.T) {
 		})
 	}
 }
+
+// TestWaiterFollowsSlot: after its key has moved, a waiter listens at the new shard.
+func TestWaiterFollowsSlot(t *testing.T) {
+	t.Parallel()
+	const key = "{c}k"
+	ctx := t.Context()
+	all, admins := startCluster(t)
+	from, to := admins[1], admins[2]
+	c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addresses(all[:3])})
+	defer c.Close()
+	l := redlock.NewLock(c, patient, redlock.WithOutageBudget(longTTL))
+	defer l.Close()
+	wantError(t, from.Set(ctx, key, "another", longTTL).Err())
+	result := make(chan error, 1)
+	go func() { result <- lockOnce(ctx, l, key) }()
+	listensAt := func(shard *redis.Client) func() bool {
+		return func() bool { return shard.PubSubShardNumSub(ctx, key).Val()[key] > 0 }
+	}
+	eventually(t, "the waiter listens", listensAt(from))
+
+	slot, toID := from.ClusterKeySlot(ctx, key).Val(), to.ClusterMyID(ctx).Val()
+	host, port, _ := net.SplitHostPort(all[2].Addr)
+	wantError(t, to.Do(ctx, "cluster", "setslot", slot, "importing", from.ClusterMyID(ctx).Val()).Err())
+	wantError(t, from.Do(ctx, "cluster", "setslot", slot, "migrating", toID).Err())
+	wantError(t, from.Migrate(ctx, host, port, key, 0, longTTL).Err())
+	for _, admin := range []*redis.Client{to, from, admins[0]} {
+		wantError(t, admin.Do(ctx, "cluster", "setslot", slot, "node", toID).Err())
+	}
+	eventually(t, "the waiter listens at the new shard", listensAt(to))
+	wantError(t, to.Del(ctx, key).Err())
+	wantError(t, <-result)
+}
