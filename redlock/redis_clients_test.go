@@ -79,6 +79,40 @@ func TestUnusablePool(t *testing.T) {
 	}
 }
 
+// A dialHook is a go-redis hook that replaces the dial.
+type dialHook redis.DialHook
+
+func (h dialHook) DialHook(redis.DialHook) redis.DialHook             { return redis.DialHook(h) }
+func (dialHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return next }
+func (dialHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return next
+}
+
+// TestProbeDialsAsTheClientDoes: only the client's hook can reach the server. When the firewall has
+// dropped the connections, the next dial hangs and ignores its context. The lock is renewed all the same.
+func TestProbeDialsAsTheClientDoes(t *testing.T) {
+	t.Parallel()
+	f := new(firewall)
+	c := newClient(t, startServers(t, 1)[0].Addr, func(o *redis.Options) {
+		o.ReadTimeout = time.Hour
+		o.Dialer = func(context.Context, string, string) (net.Conn, error) { return nil, errDown }
+	})
+	var hangs atomic.Bool
+	c.AddHook(dialHook(func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if hangs.Swap(false) {
+			<-t.Context().Done()
+		}
+		return f.dial(ctx, network, addr)
+	}))
+	l := redlock.NewLock(c, redlock.WithOutageBudget(time.Minute), redlock.WithNodeTimeout(200*ms))
+	defer l.Close()
+	token, err := l.Acquire(t.Context(), "k", 20*time.Second)
+	wantError(t, err)
+	hangs.Store(true)
+	f.era.Add(1)
+	wantError(t, l.Extend(t.Context(), "k", token, 20*time.Second))
+}
+
 // The rules of docs/lock.md.
 const (
 	baseACL    = "on >secret ~app:* +set +get +del +pexpire +eval"

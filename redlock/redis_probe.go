@@ -9,6 +9,8 @@ package redlock
 import (
 	"context"
 	"errors"
+	"io"
+	"net"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -27,10 +29,11 @@ func (n *redisNode) probe(key string, timeout time.Duration) (alive bool, dialEr
 		}
 	}
 	if c, ok := client.(*redis.Client); ok {
-		if err := dial(c.Options(), timeout); err != nil {
+		c = c.WithTimeout(timeout) // the pool then discards a silent connection soon
+		if err := dial(c, timeout); err != nil {
 			return false, redact(err)
 		}
-		client = c.WithTimeout(timeout) // the pool then discards a silent connection soon
+		client = c
 	}
 	// The first round takes all idle connections at once, so that the second gets a new one.
 	alive = anyAnswers(client, key, idleConnections(client), timeout) || anyAnswers(client, key, 1, timeout)
@@ -40,18 +43,35 @@ func (n *redisNode) probe(key string, timeout time.Duration) (alive bool, dialEr
 	return alive, nil
 }
 
-// dial returns the error of a dial that fails before the timeout.
-func dial(o *redis.Options, timeout time.Duration) error {
+// dial returns the error of a dial that fails before the timeout. It opens a connection for subscriptions,
+// because only that is dialled just once and through the client's hooks. It sends no command of its own.
+func dial(c *redis.Client, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	conn, err := o.Dialer(ctx, o.Network, o.Addr)
-	if err == nil {
-		conn.Close()
+	result := make(chan error, 1)
+	go func() { // a dialer may ignore ctx, as that of go-redis does with TLS
+		conn := c.Subscribe(ctx)
+		defer conn.Close()
+		_, err := conn.ReceiveTimeout(ctx, time.Nanosecond)
+		result <- err
+	}()
+	select {
+	case err := <-result:
+		if failedToDial(err) {
+			return err
+		}
+	case <-ctx.Done():
 	}
-	if errors.Is(err, context.DeadlineExceeded) {
-		return nil
+	return nil
+}
+
+// failedToDial reports whether err is neither a timeout nor from a connection that was established.
+func failedToDial(err error) bool {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
+		return op.Op != "read" && op.Op != "write" && !op.Timeout()
 	}
-	return err
+	_, fromServer := errors.AsType[redis.Error](err)
+	return err != nil && !fromServer && !errors.Is(err, io.EOF) && !errors.Is(err, context.DeadlineExceeded)
 }
 
 // idleConnections returns how many connections wait in the pool that pipelines use.
