@@ -27,7 +27,7 @@ type Invariant = scenario.Invariant
 //	clocks    Drift(200*clock.PPM), Offsets(most)
 //	network   Latency(low, high), Loss(0.01)
 //	faults    Pauses(low, high), With("crash"), Without("loss"), Calm()
-//	lock      TTL(d), Factor("0.01"), Buffer(d), Timeouts(node, giveUp), Retry(tries, low, high)
+//	lock      TTL(d), Factor("0.01"), Buffer(d), Timeouts(node, giveUp), Retry(tries, low, high), DefaultRetry()
 //	the rest  Length(d), Edit(func(*Scenario))
 //
 // [space.Space] describes them all.

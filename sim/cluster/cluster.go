@@ -64,6 +64,8 @@ type Cluster struct {
 	pending      int            // how many things the run waits for: code, messages and writes
 	faultsToCome int            // how many faults the run waits for, see awaited
 	lastArrival  int64          // of the requests that are on their way
+
+	subscriptions []*Subscription
 }
 
 // Reset makes the cluster ready for a run of its scenario.
@@ -73,6 +75,7 @@ func (c *Cluster) Reset() {
 	c.queue.Reset()
 	c.History.Reset(sc)
 	c.keys, c.writes, c.latest = c.keys[:0], c.writes[:0], nil
+	c.subscriptions = nil
 	c.unused = append(c.unused[:0], c.messages...)
 	c.fences = append(c.fences[:0], make([]uint64, len(sc.Resources))...)
 	for i := range sc.Nodes {

@@ -177,6 +177,9 @@ func (c *Cluster) arrive(m *message) {
 		}
 		e.Client, e.Nth = int16(m.client), m.nth
 		c.add(&e)
+		if x.Wake && reply.Status == redlock.Done {
+			c.publish(m.server, x.Key)
+		}
 	}
 	c.answer(m, c.sendReply(m))
 }

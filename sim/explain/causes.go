@@ -52,7 +52,8 @@ func (x *experiment) failsThen(sc scenario.Scenario) bool {
 // failsAboutThen reports whether a scenario has the failure, and not much later. A harmless deviation may
 // shift it by one backoff and some drift. A failure after that is another one, with causes of its own.
 func (x *experiment) failsAboutThen(sc scenario.Scenario) bool {
-	slack := int64(sc.Lock.Retry.Max + sc.Lock.TTL/20)
+	_, backoff := sc.Lock.Retry.Pauses()
+	slack := int64(backoff) + int64(sc.Lock.TTL/20)
 	o := x.run(sc)
 	return o.failed && o.at-slack <= x.At
 }

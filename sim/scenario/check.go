@@ -147,6 +147,12 @@ func (c *checker) lock() {
 	c.ttl("lock.ttl", l.TTL)
 	within(c, "lock.retry.tries", r.Tries, 0, maxRepeat)
 	within(c, "lock.retry.outage", r.Outage, 0, MaxSpan)
+	if r.Default {
+		if r.Tries != 0 || r.Min != 0 || r.Max != 0 {
+			c.problem("lock.retry.default", `excludes tries, min and max: set lock.retry to {"default": true}`)
+		}
+		return
+	}
 	within(c, "lock.retry.min", r.Min, 0, MaxSpan)
 	shortest := r.Min
 	if r.Tries == 0 {

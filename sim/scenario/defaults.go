@@ -57,7 +57,7 @@ func (s *Scenario) fillDefaults(text []byte) error {
 	}
 	// {"tries": 3} is how a retry without backoff is printed.
 	withoutBackoff := l.Retry.Tries > 0 && l.Retry.Min == 0
-	if given.Lock.Retry.Max == nil && !withoutBackoff {
+	if given.Lock.Retry.Max == nil && !withoutBackoff && !l.Retry.Default {
 		if given.Lock.Retry.Min == nil {
 			l.Retry.Min = defaultMinBackoff
 		}

@@ -70,6 +70,10 @@ type Retry struct {
 	Min    clock.Duration `json:"min,omitzero"`   // each pause is drawn from [Min, Max]
 	Max    clock.Duration `json:"max,omitzero"`
 	Outage clock.Duration `json:"outage,omitzero"` // how long it goes on in an outage, on the client's clock; 0: the lock's default
+
+	// Default, in place of Tries, Min and Max, lets the lock wait as it does in production without
+	// redlock.WithRetry: it backs off exponentially, and a release wakes its waiters.
+	Default bool `json:"default,omitzero"`
 }
 
 // A Clock says how fast all clocks of a machine run, and how far its wall clock is ahead at the
@@ -166,8 +170,11 @@ func (l *Lock) Trust(ttl clock.Duration) clock.Duration {
 }
 
 // Pauses returns the shortest and the longest pause between two attempts. Each is at least a
-// millisecond, or true time could stand still.
+// millisecond, or true time could stand still. The default backoff alone may draw less.
 func (r Retry) Pauses() (least, most time.Duration) {
+	if r.Default {
+		return time.Millisecond, time.Duration(defaultMaxBackoff)
+	}
 	least = max(time.Duration(r.Min), time.Millisecond)
 	return least, max(time.Duration(r.Max), least)
 }

@@ -54,7 +54,7 @@ func racing(p *sim.Process) {
 const ms = 1_000_000
 
 // hashes returns the hashes of n scenarios with random steps, n with faults, and n with the
-// code of racing.
+// code of racing, without and with the default backoff and wake-ups.
 func hashes(t *testing.T, n uint64) (list []string) {
 	plain, racers := sim.NewRunner(simtest.InBubble(t)), sim.NewRunner(simtest.InBubble(t), sim.Do(racing))
 	defer plain.Close()
@@ -63,7 +63,10 @@ func hashes(t *testing.T, n uint64) (list []string) {
 		for i, run := range []struct {
 			r  *sim.Runner
 			sp sim.Space
-		}{{plain, sim.Drift(5_000 * clock.PPM)}, {plain, sim.Faulty()}, {racers, sim.Drift(5_000 * clock.PPM)}} {
+		}{
+			{plain, sim.Drift(5_000 * clock.PPM)}, {plain, sim.Faulty()}, {racers, sim.Drift(5_000 * clock.PPM)},
+			{racers, sim.Tame().TTL(300 * ms).DefaultRetry()},
+		} {
 			h, err := run.r.Run(sim.Generate(run.sp, seed))
 			if err != nil {
 				t.Fatal(seed, err)

@@ -74,7 +74,7 @@ func (sp *Space) checkWaiting() (err error) {
 	}
 	r := sp.retry
 	switch {
-	case err != nil || r == nil:
+	case err != nil || r == nil || r.Default:
 		return err
 	case r.Tries < 0 || r.Tries > 1_000_000:
 		return fmt.Errorf("%d tries: must be from 0 (no limit) to 1000000", r.Tries)

@@ -133,6 +133,14 @@ func (sp Space) Retry(tries int, low, high time.Duration) Space {
 	return sp
 }
 
+// DefaultRetry lets the lock wait as it does in production without redlock.WithRetry: it backs off exponentially
+// from 10 ms to 250 ms, and a release wakes its waiters. Otherwise the backoff is drawn in proportion to the TTL,
+// and only a release through the same lock wakes a waiter. Of this and [Space.Retry], the last counts.
+func (sp Space) DefaultRetry() Space {
+	sp.retry = &scenario.Retry{Default: true}
+	return sp
+}
+
 // Length sets the true time at which the contexts of all clients end. Otherwise a run lasts four TTLs for each
 // client, and four more.
 func (sp Space) Length(d time.Duration) Space {

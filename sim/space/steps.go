@@ -115,7 +115,7 @@ func (d *draft) extras() {
 func (d *draft) mayDemandProgress() bool {
 	sp := &d.sp
 	networkIsSet := sp.latency != nil || sp.loss != nil
-	timingIsSet := sp.length != nil || sp.retry != nil || sp.pauses != nil
+	timingIsSet := sp.length != nil || sp.retry != nil && !sp.retry.Default || sp.pauses != nil
 	return !sp.workload && !networkIsSet && !timingIsSet
 }
 
@@ -125,7 +125,9 @@ func (d *draft) live() {
 	sc, from := d.sc, d.sc.Until+6*d.ttl
 	sc.Live = &scenario.Live{From: from}
 	sc.Network.QuietFrom, sc.Network.Rules = from, nil
-	sc.Lock.Retry = scenario.Retry{Min: d.ttl / 8, Max: max(d.ttl/2, 2*sc.Lock.NodeTimeout, 4e6)}
+	if !sc.Lock.Retry.Default {
+		sc.Lock.Retry = scenario.Retry{Min: d.ttl / 8, Max: max(d.ttl/2, 2*sc.Lock.NodeTimeout, 4e6)}
+	}
 	bound, why := verdict.LiveBound(&sc, d.sp.asked)
 	if why != "" || bound > int64(scenario.MaxSpan)/4 {
 		return // too few servers are left, say

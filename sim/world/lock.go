@@ -36,7 +36,7 @@ func (p *Process) locker(opts []redlock.Option) redlock.Locker {
 	factor, _ := strconv.ParseFloat(s.Factor, 64) // Check has validated it
 	all := []redlock.Option{
 		redlock.WithClock(p.Clock()), redlock.WithRand(p.rand),
-		redlock.WithClockDriftFactor(factor), redlock.WithRetry(retryPolicy(s.Retry)),
+		redlock.WithClockDriftFactor(factor),
 		redlock.WithClockDriftBuffer(time.Duration(s.Buffer)),
 		redlock.WithNodeTimeout(time.Duration(s.NodeTimeout)),
 		redlock.WithMinValidity(time.Duration(s.MinValidity)),
@@ -50,7 +50,13 @@ func (p *Process) locker(opts []redlock.Option) redlock.Locker {
 	if s.Retry.Outage > 0 {
 		all = append(all, redlock.WithOutageBudget(time.Duration(s.Retry.Outage)))
 	}
-	l, err := redlock.Over(p.Transport(), append(all, opts...)...)
+	transport := p.Transport()
+	if s.Retry.Default {
+		transport = listener{transport.(driverTransport), p}
+	} else {
+		all = append(all, redlock.WithRetry(retryPolicy(s.Retry)))
+	}
+	l, err := redlock.Over(transport, append(all, opts...)...)
 	if err != nil {
 		panic(fmt.Sprintf("sim: the lock of %s: %v", p.name, err))
 	}
