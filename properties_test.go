@@ -1,12 +1,17 @@
 package driftlock_test
 
 import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
 	"testing"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
@@ -65,6 +70,170 @@ func TestMoreDriftBreaksIt(t *testing.T) {
 	t.Fatal("no violation in 100 scenarios")
 }
 
+// The next tests take the rest of the lock in turn: extend, watch, fencing, backfill and waiting. Clocks drift as far
+// as the default factor covers. Each run is also judged by the invariants of docs/replay.md.
+
+const (
+	ttl = 2 * time.Second
+	ms  = time.Millisecond
+)
+
+var (
+	// faulty has every fault that the lock must withstand: pauses, crashes, partitions, late and lost messages.
+	faulty = simtest.Scenarios(sim.Tame().ForWorkload().TTL(ttl).DefaultRetry())
+
+	// healthy has two clients, three servers and a fast network. Tests add faults of their own.
+	healthy = simtest.Scenarios(sim.DriftCovered().ForWorkload().TTL(ttl).DefaultRetry().Clients(2, 2).Nodes(3, 3).
+		Latency(ms/10, ms).Loss(0).Without("cut").Timeouts(100*ms, 100*ms).Length(10 * ttl))
+)
+
+// upTo draws a duration from the run's seed.
+func upTo(p *sim.Process, most time.Duration) time.Duration {
+	return time.Duration(p.Rand("duration", int64(most)))
+}
+
+// TestExtend: whenever a holder extends, and for whichever TTL, it trusts the lock no longer than a quorum keeps
+// it. The deadline never moves back, and a lock that has expired or was released stays so.
+func TestExtend(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		simtest.Run(t, rt, faulty.Draw(rt, "scenario"), func(p *sim.Process) {
+			lock := p.Lock()
+			for range 4 {
+				token, err := lock.Acquire(p.Context(), "k", ttl)
+				for ; err == nil && p.Rand("extends", 4) > 0; p.Sleep(upTo(p, ttl)) {
+					valid, deadline := token.Valid(), token.ValidUntil()
+					extended := lock.TryExtend(p.Context(), "k", token, []time.Duration{ttl, ttl / 4}[p.Rand("TTL", 2)]) == nil
+					if extended && (!valid || token.ValidUntil().Before(deadline)) {
+						p.Fatalf("an extend moved the deadline from %v to %v", deadline, token.ValidUntil())
+					}
+				}
+				if p.Rand("releases", 2) == 0 {
+					p.Sleep(token.Remaining()) // it uses all of its validity
+				} else if lock.Release(p.Context(), "k", token); token.Valid() {
+					p.Fatalf("the token is valid after its release")
+				}
+			}
+		})
+	})
+}
+
+// TestWorkEndsWithItsLock: the context of Do ends by the deadline, however renewals fare, and Do reports the loss.
+// A holder that writes all the same is fenced off, because each grant has a higher token.
+func TestWorkEndsWithItsLock(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		simtest.Run(t, rt, faulty.Draw(rt, "scenario"), func(p *sim.Process) {
+			lock := p.Lock(redlock.WithFencing())
+			for range 4 {
+				lost := false
+				err := redlock.Do(p.Context(), lock, "k", ttl, func(ctx context.Context, token redlock.Token) error {
+					for range p.Rand("steps", 6) {
+						clock.Sleep(ctx, p.Clock(), token.Remaining())
+						if lost = !token.Valid(); lost && clock.Sleep(ctx, p.Clock(), ms) == nil {
+							p.Fatalf("the context has outlived the lock")
+						}
+					}
+					fence, _ := token.Fence()
+					p.Resource("store").WriteFenced(p.Context(), fence)
+					return nil
+				})
+				if lost && !errors.Is(err, redlock.ErrLockLost) {
+					p.Fatalf("the lock was lost, and Do returned %v", err)
+				}
+			}
+		})
+	})
+}
+
+// bareQuorum draws a scenario in which A and B grant the lock to c1, because c2 has C for the first 100 ms.
+// Then c1 works for three TTLs, and check gets what Do returned.
+func bareQuorum(rt *rapid.T, check func(p *sim.Process, err error)) (sim.Scenario, sim.Workload) {
+	sc := healthy.Draw(rt, "scenario")
+	sc.Network.Cuts = []network.Cut{{From: []string{"c2"}, To: []string{"A", "B"}}}
+	return sc, func(p *sim.Process) {
+		if p.Client() == "c2" {
+			p.Lock().TryAcquire(p.Context(), "k", ttl)
+			return
+		}
+		p.Sleep(10 * ms)
+		check(p, redlock.Do(p.Context(), p.Lock(), "k", ttl, func(ctx context.Context, _ redlock.Token) error {
+			return clock.Sleep(ctx, p.Clock(), 3*ttl)
+		}))
+	}
+}
+
+// between draws a true time, in whole milliseconds.
+func between(rt *rapid.T, label string, low, high time.Duration) clock.Duration {
+	return clock.Duration(rapid.Int64Range(low.Milliseconds(), high.Milliseconds()).Draw(rt, label+" in ms") * int64(ms))
+}
+
+// TestWatchKeepsTheLock: a watch takes the server that its grant missed, and renews until the deadline. So the lock
+// survives the crash of any one server, and an outage of all that lasts a third of the TTL.
+func TestWatchKeepsTheLock(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		sc, work := bareQuorum(rt, func(p *sim.Process, err error) {
+			if err != nil {
+				p.Fatalf("%v", err)
+			}
+		})
+		servers := []string{"A", "B", "C"}
+		sc.Faults = []scenario.Fault{{
+			Kind: "crash", On: rapid.SampledFrom(servers).Draw(rt, "server"), At: between(rt, "crash", ttl/4, 2*ttl),
+		}}
+		sc.Network.Cuts = append(sc.Network.Cuts, network.Cut{
+			From: []string{"c1"}, To: servers, At: between(rt, "outage", ttl/4, 2*ttl), For: clock.Duration(ttl / 3),
+		})
+		simtest.Run(t, rt, sc, work)
+	})
+}
+
+// TestBackfillHidesNoLoss: if B forgets the key before c1 has C, a rival could have had B and C. So c1 must learn
+// of the loss, and before its deadline. No lock is safe on such a server, so only this check judges the run.
+func TestBackfillHidesNoLoss(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		var result error
+		sc, work := bareQuorum(rt, func(_ *sim.Process, err error) { result = err })
+		sc.Faults = []scenario.Fault{{Kind: "evict", On: "B", Key: "k", At: between(rt, "eviction", 20*ms, 90*ms)}}
+		if _, err := sim.Run(sc, sim.Do(work)); err != nil || !errors.Is(result, redlock.ErrLockNotHeld) {
+			rt.Fatalf("Do returned %v; the run's error: %v", result, err)
+		}
+	})
+}
+
+// TestWaitersTakeTurns: the calls of one process get the lock in the order in which they came. Each is woken by
+// the release before it, also by that of another process, and does not wait for the end of its backoff.
+func TestWaitersTakeTurns(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		waiters := rapid.IntRange(1, 4).Draw(rt, "waiters")
+		simtest.Run(t, rt, healthy.Draw(rt, "scenario"), func(p *sim.Process) {
+			ends := p.Shared("ends of turns", func() any { return new([]time.Duration) }).(*[]time.Duration)
+			lock := p.Lock()
+			take := func(turn int) {
+				err := redlock.Do(p.Context(), lock, "k", ttl, func(context.Context, redlock.Token) error {
+					if len(*ends) != turn || turn > 0 && p.TrueTime() > slices.Max(*ends)+10*ms {
+						p.Fatalf("turn %d begins at %v, and those before it ended at %v", turn, p.TrueTime(), *ends)
+					}
+					p.Sleep(ttl / 2)
+					*ends = append(*ends, p.TrueTime())
+					return nil
+				})
+				if err != nil {
+					p.Fatalf("turn %d: %v", turn, err)
+				}
+			}
+			if p.Client() == "c1" {
+				take(0)
+				return
+			}
+			var all sync.WaitGroup
+			for i := range waiters {
+				p.Sleep(50 * ms)
+				all.Go(func() { take(i + 1) })
+			}
+			all.Wait()
+		})
+	})
+}
+
 // TestDriftFactorIsTheLimit needs no simulator. A holder's clock runs slow. At the last
 // moment at which it still trusts its lock, a rival asks for the same lock. The rival
 // gets it only if the clock is slower than the holder's drift factor covers.
@@ -99,7 +268,45 @@ func TestDriftFactorIsTheLimit(t *testing.T) {
 	})
 }
 
-func newLock(t *rapid.T, servers []*miniredis.Miniredis, c clockwork.Clock, factorPercent int64) *redlock.DistributedLock {
+// TestScripts runs the Lua scripts, which simulated servers don't need. The holder's clock stands still, so it
+// asks whatever the server's clock shows. Its key lives until its last deadline, and then only the rival's counts.
+func TestScripts(t *testing.T) {
+	server := miniredis.RunT(t)
+	rapid.Check(t, func(t *rapid.T) {
+		server.FlushAll()
+		servers, stopped := []*miniredis.Miniredis{server}, clockwork.NewFakeClock()
+		holder := newLock(t, servers, stopped, 1, redlock.WithFencing())
+		rival := newLock(t, servers, stopped, 1, redlock.WithFencing())
+		seconds := rapid.Map(rapid.IntRange(1, 9), func(n int) time.Duration { return time.Duration(n) * time.Second })
+		first, second, later := seconds.Draw(t, "TTL"), seconds.Draw(t, "extend"), seconds.Draw(t, "the rival asks")
+		for range rapid.IntRange(0, 5).Draw(t, "earlier grants") {
+			token, _ := holder.TryAcquire(t.Context(), "k", first)
+			holder.Release(t.Context(), "k", token)
+		}
+		old, err := holder.TryAcquire(t.Context(), "k", first)
+		if err = errors.Join(err, holder.TryExtend(t.Context(), "k", old, second)); err != nil {
+			t.Fatal(err)
+		}
+
+		server.FastForward(later)
+		token, err := rival.TryAcquire(t.Context(), "k", time.Minute)
+		if granted := err == nil; granted != (later >= max(first, second)) {
+			t.Fatalf("the rival's error: %v", err)
+		} else if !granted {
+			return
+		}
+		oldFence, _ := old.Fence()
+		fence, _ := token.Fence()
+		late := holder.TryExtend(t.Context(), "k", old, time.Hour) // which ends with a release
+		if fence <= oldFence || !errors.Is(late, redlock.ErrLockNotHeld) || server.TTL("k") != time.Minute {
+			t.Fatalf("fencing tokens %d and %d; a late extend: %v; the key has %v", oldFence, fence, late, server.TTL("k"))
+		}
+	})
+}
+
+func newLock(
+	t *rapid.T, servers []*miniredis.Miniredis, c clockwork.Clock, factorPercent int64, opts ...redlock.Option,
+) *redlock.DistributedLock {
 	var locks []*redlock.Lock
 	for _, server := range servers {
 		client := redis.NewClient(&redis.Options{Addr: server.Addr()})
@@ -107,7 +314,8 @@ func newLock(t *rapid.T, servers []*miniredis.Miniredis, c clockwork.Clock, fact
 		locks = append(locks, redlock.NewLock(client))
 	}
 	factor := redlock.WithClockDriftFactor(float64(factorPercent) / 100)
-	lock := redlock.NewDistributedLock(locks, redlock.WithClock(c), factor, redlock.WithClockDriftBuffer(0))
+	opts = append(opts, redlock.WithClock(c), factor, redlock.WithClockDriftBuffer(0))
+	lock := redlock.NewDistributedLock(locks, opts...)
 	t.Cleanup(func() { lock.Close() })
 	return lock
 }
