@@ -103,7 +103,7 @@ func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 	n.send(ctx, cmds)
 	var texts []*command
 	for i, c := range cmds {
-		if c.byHash && (c.failedWith("NOSCRIPT") || c.failedWith("NOPERM")) {
+		if c.needsText() {
 			cmds[i] = newCommand(reqs[i], false)
 			texts = append(texts, cmds[i])
 		}
@@ -111,7 +111,11 @@ func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 	n.send(ctx, texts)
 	for i, c := range cmds {
 		replies[i] = c.reply()
-		if c.failedWith("NOPERM") {
+		if c.wrongType() && reqs[i].Op != OpAcquire { // of a fenced acquire, it may be the other key
+			replies[i] = Reply{Status: WrongType}
+			continue
+		}
+		if c.failedWith("NOPERM") || c.wrongType() {
 			replies[i].Err = fmt.Errorf("%w (the request uses %s)", replies[i].Err, keysOf(reqs[i]))
 		}
 		if c.Err() != nil && n.cluster != nil {
@@ -120,11 +124,22 @@ func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 	}
 }
 
+// needsText reports whether a script did not run by its hash: the server does not know the script, the
+// user may not call EVALSHA, or the server or a proxy has no such command.
+func (c *command) needsText() bool {
+	return c.byHash && (c.failedWith("NOSCRIPT") || c.failedWith("NOPERM") || c.failedWith("unknown command"))
+}
+
 func (c *command) failedWith(prefix string) bool {
 	return c.Err() != nil && redis.HasErrorPrefix(c.Err(), prefix)
 }
 
-// keysOf names the keys that a request touches. Redis does not say which one an ACL refused.
+// wrongType reports whether a script found a key that is no string. Redis 6 puts other text before that.
+func (c *command) wrongType() bool {
+	return c.Err() != nil && strings.Contains(c.Err().Error(), "WRONGTYPE ")
+}
+
+// keysOf names the keys that a request touches. Redis does not say which one it refused.
 func keysOf(r *Request) string {
 	if r.Op == OpAcquire && r.Fence > 0 {
 		return fmt.Sprintf("the keys %.200q and %.200q", r.Key, FenceKey(r.Key))
@@ -192,28 +207,6 @@ func failedReply(err error) Reply {
 		err = fmt.Errorf("%w: %w", ErrNoAnswer, err)
 	}
 	return Reply{Err: err}
-}
-
-// Listen implements Listener. A release publishes a message on the channel that has the name of
-// the key.
-func (n *redisNode) Listen(key string, released func()) (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() {
-		channel := n.client.SSubscribe(ctx, key)
-		defer channel.Close()
-		for messages := channel.Channel(); ; {
-			select {
-			case _, open := <-messages:
-				if !open { // the client was closed
-					return
-				}
-				released()
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
-	return cancel
 }
 
 // A script does what no command of Redis does. Each returns a Status.

@@ -102,6 +102,22 @@ func TestWithoutScripts(t *testing.T) {
 	wantError(t, l.Release(t.Context(), "k", token))
 }
 
+// TestOptionalCommands: a server may lack the commands that the manual calls optional.
+func TestOptionalCommands(t *testing.T) {
+	t.Parallel()
+	var args []string
+	for _, command := range []string{"evalsha", "script", "spublish", "ssubscribe"} {
+		args = append(args, "--rename-command", command, "")
+	}
+	c := newClient(t, startServers(t, 1, args...)[0].Addr)
+	l := redlock.NewLock(c, patient, redlock.WithFencing())
+	defer l.Close()
+	wantError(t, lockOnce(t.Context(), l, "k"))
+	if n, err := c.Exists(t.Context(), "k").Result(); n != 0 || err != nil {
+		t.Errorf("%d keys are left: %v", n, err)
+	}
+}
+
 // TestOutages: whatever an operator gets wrong, the error is an outage and has the server's own
 // words. Nobody waits for a lock that nobody holds.
 func TestOutages(t *testing.T) {
@@ -175,6 +191,46 @@ func TestOutages(t *testing.T) {
 					errors.Is(r.Err, redlock.ErrNoAnswer) != (c.sent == redlock.ErrNoAnswer) {
 					t.Errorf("a request of a batch failed with %v, want %q and %v", r.Err, c.text, c.sent)
 				}
+			}
+		})
+	}
+}
+
+// TestKeyOfWrongType: the name of a lock is that of a hash. An acquire says so and does not wait, unless
+// the other servers are a quorum.
+func TestKeyOfWrongType(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []servers.Kind{servers.Redis, servers.OlderRedis} {
+		t.Run(string(kind), func(t *testing.T) {
+			t.Parallel()
+			ctx, cancel := context.WithTimeout(t.Context(), longTTL/2)
+			defer cancel()
+			addrs := append([]string{servers.New(t, kind).Addr}, addresses(startServers(t, 2))...)
+			admin := newClient(t, addrs[0])
+			wantError(t, admin.HSet(ctx, "order", "state", "new").Err())
+			for _, fencing := range []redlock.Option{nil, redlock.WithFencing()} {
+				_, err := newRedisLock(t, addrs[:1], patient, fencing).Acquire(ctx, "order", longTTL)
+				if wantError(t, err, redlock.ErrBadArgument); !strings.Contains(err.Error(), "wrong type") {
+					t.Errorf("the error does not name the reason: %v", err)
+				}
+				wantError(t, lockOnce(ctx, newRedisLock(t, addrs, patient, fencing), "order"))
+			}
+			if state := admin.HGet(ctx, "order", "state").Val(); state != "new" {
+				t.Errorf("the hash has %q", state)
+			}
+
+			// A release that is answered is not sent again, and a holder has lost its lock.
+			wantError(t, admin.HSet(ctx, "k", "state", "new").Err())
+			for _, op := range []redlock.Op{redlock.OpRelease, redlock.OpExtend} {
+				if r := ask(redlock.RedisNode(admin), op, 0); r.Status != redlock.WrongType || r.Err != nil {
+					t.Errorf("%v: %+v", op, r)
+				}
+			}
+
+			wantError(t, admin.HSet(ctx, redlock.FenceKey("free"), "state", "new").Err())
+			_, err := newRedisLock(t, addrs[:1], patient, redlock.WithFencing()).TryAcquire(ctx, "free", longTTL)
+			if wantError(t, err, redlock.ErrNoQuorum); !strings.Contains(err.Error(), redlock.FenceKey("free")) {
+				t.Errorf("the error does not name the key of the fencing token: %v", err)
 			}
 		})
 	}

@@ -11,7 +11,7 @@ type Token struct{ l *lease }
 
 // ParseToken takes over a token from another process; s is the token's String. Extend it
 // before you rely on it: it has no deadline until then, because the other machine's clock
-// means nothing here.
+// means nothing here. Use a lock over the same servers: the string does not say which they are.
 //
 // You may also release it at once. If the other process acquired the lock just now, a slow
 // node may get that request after the release, and keep the key for its TTL.
@@ -54,8 +54,8 @@ func (t Token) ValidUntil() time.Time {
 }
 
 // Fence returns the fencing token, which is higher than that of every earlier holder of the key.
-// Pass it to the resource with each write, see WithFencing. It is false without WithFencing
-// and for a token from ParseToken.
+// Present it to the resource before you read, and with each write: see package fence. It is false
+// without WithFencing and for a token from ParseToken.
 func (t Token) Fence() (uint64, bool) {
 	if t.l == nil {
 		return 0, false
