@@ -20,14 +20,15 @@ type Scenario = scenario.Scenario
 // [scenario.TrustedTooLong], [scenario.StaleWrite] and others. See [scenario.Invariant].
 type Invariant = scenario.Invariant
 
-// A Space is a family of scenarios, of which a seed picks one. Begin with [Faulty], [Tame], [DriftCovered],
-// [DriftWide] or [Drift]. Each method returns a copy in which something is set instead of drawn:
+// A Space is a family of scenarios, of which a seed picks one. Begin with [Service], [Faulty], [Tame],
+// [DriftCovered], [DriftWide] or [Drift]. Each method returns a copy in which something is set instead of drawn:
 //
 //	machines  Nodes(3, 5), Clients(2, 3)
 //	clocks    Drift(200*clock.PPM), Offsets(most)
 //	network   Latency(low, high), Loss(0.01)
 //	faults    Pauses(low, high), With("crash"), Without("loss"), Calm()
 //	lock      TTL(d), Factor("0.01"), Buffer(d), Timeouts(node, giveUp), Retry(tries, low, high), DefaultRetry()
+//	service   Recovery(d), ShutdownGrace(d), Durable()
 //	the rest  Length(d), Edit(func(*Scenario))
 //
 // [space.Space] describes them all.
@@ -38,7 +39,8 @@ type Space = space.Space
 //	p.Context()                  ends with the run; all code must return then
 //	p.Lock(options...)           a redlock.Locker on the simulated servers
 //	p.Clock(), p.Sleep(d)        the machine's own clock, which drifts
-//	p.Resource(name).Write(ctx)  a write that the lock must protect; WriteFenced takes a fencing token
+//	p.Resource(name).Write(ctx)  a write that the lock must protect; Read before it finds lost updates
+//	p.Eventually(what, check)    what must hold in the end, after the faults
 //	defer p.Critical(name)()     work that must not overlap, under any lock
 //	p.Fatalf(…), p.Logf(…)       fail the run; add a line to its trace
 //	p.Rand(label, n)             a number below n that repeats with the scenario
@@ -115,6 +117,10 @@ func DriftWide() Space { return space.DriftWide() }
 // Faulty is the space of everything that can go wrong: lost messages, pauses, crashes
 // that forget, clocks that jump.
 func Faulty() Space { return space.Faulty() }
+
+// Service is the space for testing a service: faults that a lock withstands, restarts and shutdowns, and then a calm
+// time in which the code must recover. See [space.Service].
+func Service() Space { return space.Service() }
 
 // Tame is Faulty within what the lock has to withstand.
 func Tame() Space { return space.Tame() }

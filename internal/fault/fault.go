@@ -17,6 +17,11 @@ const (
 	Evict    = "evict"
 	Flush    = "flush"
 	Failover = "failover"
+	Shutdown = "shutdown"
+	Reset    = "reset"
+	Loading  = "loading"
+	ReadOnly = "readonly"
+	OOM      = "oom"
 )
 
 // A Trait is something that several kinds have in common.
@@ -30,6 +35,8 @@ const (
 	ChangesClocks // it makes a clock wrong
 	ChangesKeys   // a server may have other keys afterwards
 	IsCommand     // the server has to run to suffer it
+	Refuses       // the server answers some commands with an error meanwhile
+	EndsProgram   // on a client; its duration is the time until the program starts again
 )
 
 // A Kind is a row of the table.
@@ -47,13 +54,18 @@ type Kind struct {
 const onBoth = OnClients | OnServers
 
 var kinds = []Kind{
-	{Name: Crash, Traits: onBoth | Lasts | ChangesKeys, Fields: "/ for by refuse", ClientFields: "/"},
+	{Name: Crash, Traits: onBoth | Lasts | ChangesKeys | EndsProgram, Fields: "/ for by refuse", ClientFields: "/ for"},
 	{Name: Evict, Traits: OnServers | ChangesKeys | IsCommand, Fields: "key"},
 	{Name: Failover, Traits: OnServers | ChangesKeys, Fields: "/ by"},
 	{Name: Flush, Traits: OnServers | ChangesKeys | IsCommand},
 	{Name: Freeze, Traits: onBoth | Lasts | ChangesClocks, Fields: "for"},
+	{Name: Loading, Traits: OnServers | Lasts | Refuses, Fields: "for"},
+	{Name: OOM, Traits: OnServers | Lasts | Refuses, Fields: "for"},
 	{Name: Pause, Traits: onBoth | Lasts | Stalls, Fields: "for"},
 	{Name: Rate, Traits: onBoth | Lasts | ChangesClocks, Fields: "for / rate"},
+	{Name: ReadOnly, Traits: OnServers | Lasts | Refuses, Fields: "for"},
+	{Name: Reset, Traits: OnClients},
+	{Name: Shutdown, Traits: OnClients | EndsProgram, Fields: "/ for"},
 	{Name: Step, Traits: onBoth | ChangesClocks, Fields: "by"},
 	{Name: Suspend, Traits: OnClients | Lasts | Stalls | ChangesClocks, Fields: "for"},
 }

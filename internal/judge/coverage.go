@@ -18,6 +18,8 @@ type Coverage struct {
 
 	rules     rules.Rules
 	code      bool // the clients ran code, not steps
+	service   bool // the scenarios were of sim.Service
+	aimed     aimCoverage
 	withstood bool // faults that are too much for a lock were left out
 
 	// These count scenarios.
@@ -36,10 +38,10 @@ func (c *Coverage) Add(j *Judge, o *Outcome) {
 	if c.struck == nil {
 		c.struck = map[string]int{}
 	}
-	c.rules, c.code = j.rules, j.code
+	c.rules, c.code, c.service = j.rules, j.code, o.Scenario.Service != nil
 	h, v := o.History, &o.Verdict
 	evidence := j.Evidence(o)
-	if c.writes+c.sections > 0 { // runs grow only until the first of them has got that far
+	if c.marks() { // runs grow only until the first of them has got that far
 		evidence.cutOff = 0
 	}
 	c.Merge(&evidence)
@@ -54,6 +56,18 @@ func (c *Coverage) Add(j *Judge, o *Outcome) {
 	}
 	for class := range struckHolders(h, v.Leases) {
 		c.struck[class]++
+	}
+}
+
+// AimedRuns returns how many runs the aimed search has made.
+func (c *Coverage) AimedRuns() int { return c.aimed.runs }
+
+// addAimed adds a run of the aimed search.
+func (c *Coverage) addAimed(o *Outcome) {
+	c.aimed.runs++
+	c.refused += o.refused
+	if o.History != nil && len(o.History.Strikes) > 0 {
+		c.aimed.faults++
 	}
 }
 

@@ -36,6 +36,13 @@ type Evidence struct {
 	patterns       map[string]bool // of LockKeys: whether each matched a lease
 	candidates     map[string]bool // some keys that were set as locks are
 	correctness    bool
+
+	// Only sim.Service has these: whether each script, lock command and address ever worked, and an error of each.
+	worked map[string]bool
+	errors map[string]string
+
+	controls int    // runs of the negative control
+	noticed  string // how the test noticed in one of them
 }
 
 // maxCandidates is how many keys are remembered in order to suggest LockKeys.
@@ -47,11 +54,14 @@ func (j *Judge) Evidence(o *Outcome) Evidence {
 	e := Evidence{Runs: 1, Grants: len(v.Leases), several: oneIf(len(h.Scenario.Clients) > 1)}
 	e.correctness, e.contended = j.rules.Correctness, oneIf(contended(h, v))
 	e.addEvents(h, v)
-	e.cutOff = oneIf(o.lateWrite && e.writes+e.sections == 0)
+	e.cutOff = oneIf(o.lateWrite && !e.marks())
 	for _, gap := range h.Gaps {
 		if gap.Kind == history.UnknownAddress {
 			e.unknownAddress = h.Text(h.Event(gap.Step).Note)
 		}
+	}
+	if h.Scenario.Service != nil {
+		j.addReplies(&e, h)
 	}
 	for _, pattern := range j.rules.LockKeys {
 		matches := func(l verdict.Lease) bool { return rules.Match(pattern, l.Key) }
@@ -91,6 +101,50 @@ func (e *Evidence) addEvents(h *history.History, v *verdict.Verdict) {
 	e.lasted += len(entered) // until the end
 }
 
+// addReplies notes which scripts, lock commands and addresses have worked.
+func (j *Judge) addReplies(e *Evidence, h *history.History) {
+	add := func(name string, worked bool, reply string) {
+		if j.rules.MayFail(name) {
+			return
+		}
+		if note(&e.worked, name, worked); !worked {
+			e.noteError(name, reply)
+		}
+	}
+	for _, gap := range h.Gaps {
+		if gap.Kind == history.UnknownAddress {
+			add(gap.Name, false, h.Text(h.Event(gap.Step).Note))
+		}
+	}
+	for i := range h.Calls {
+		switch c := &h.Calls[i]; {
+		case !c.IsCommand() || c.Result == history.Unanswered || c.Result == history.Postponed:
+		case c.Script != "":
+			add("script "+c.Script[:min(len(c.Script), 8)], c.Result != history.Errored, replyAt(c))
+		case c.Name == "SET" || c.Name == "SETNX" || j.rules.IsLockKey(c.Key):
+			add(c.Name+" "+keyFamily(c.Key), c.Result != history.Errored, replyAt(c))
+		}
+	}
+}
+
+// replyAt returns an error reply, with the line that got it.
+func replyAt(c *history.Call) string {
+	if c.Result != history.Errored || c.Site == "" {
+		return c.Reply
+	}
+	return c.Reply + " (" + c.Site + ")"
+}
+
+func (e *Evidence) noteError(name, text string) {
+	if e.errors == nil {
+		e.errors = map[string]string{}
+	}
+	e.errors[name] = max(e.errors[name], text)
+}
+
+// marks reports whether the code has a resource or a section.
+func (e *Evidence) marks() bool { return e.writes+e.sections > 0 }
+
 // Merge adds the evidence of other runs.
 func (e *Evidence) Merge(other *Evidence) {
 	e.Runs += other.Runs
@@ -108,6 +162,12 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.refusal = max(e.refusal, other.refusal)
 	e.unknownAddress = max(e.unknownAddress, other.unknownAddress)
 	e.correctness = e.correctness || other.correctness
+	e.controls += other.controls
+	e.noticed = max(e.noticed, other.noticed)
+	for name, text := range other.errors {
+		e.noteError(name, text)
+	}
+	merge(&e.worked, other.worked)
 	merge(&e.resources, other.resources)
 	merge(&e.patterns, other.patterns)
 	merge(&e.candidates, other.candidates)

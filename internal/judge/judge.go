@@ -2,12 +2,15 @@
 // every sweep go through it, so they cannot disagree.
 //
 // [Judge.Try] makes one run. [Judge.Judge] adds the reruns that it calls for, from the list in reruns.go.
-// [Evidence.Shortfall] decides whether runs that passed have shown anything. A [Search] draws scenarios that fit the
-// code, and [Judge.Diagnose] shrinks and explains a failure.
+// [Evidence.Shortfall] decides whether runs that passed have shown anything. A [Search] aims faults at the calls of the
+// code, draws scenarios that fit it, and runs the negative control. [Judge.Diagnose]
+// shrinks and explains a failure.
 package judge
 
 import (
 	"errors"
+	"fmt"
+	"runtime/debug"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -29,11 +32,14 @@ type Test interface {
 
 // A Judge runs one scenario after another with the same code. Only one goroutine may use it at a time.
 type Judge struct {
+	BeforeRun func(scenario.Scenario) // may be nil
+
 	test    Test // nil in a sweep
 	options []world.Option
 	rules   rules.Rules
 	code    bool // the clients run a workload, not steps
 	runner  *search.Runner
+	mode    rules.Mode // of the next run
 
 	// The code reports these during a run.
 	panicked    *world.Panic
@@ -47,6 +53,8 @@ func CheckOptions(hasWorkload bool, options []world.Option) error {
 	switch {
 	case slices.ContainsFunc(options, func(o world.Option) bool { return o == nil }):
 		return errors.New("an option is nil")
+	case !hasWorkload && world.RulesOf(options...).Control == rules.On:
+		return errors.New("simtest.Control needs a workload")
 	case hasWorkload && world.RulesOf(options...).HasWorkload:
 		return errors.New("the clients have a workload, and another in the option sim.Do: " +
 			"leave one out, or give single clients theirs with sim.DoAs")
@@ -62,6 +70,7 @@ func New(test Test, w world.Workload, options ...world.Option) *Judge {
 	}
 	onPanic := world.OnPanic(func(p world.Panic) { j.panicked = &p })
 	reports := world.WithRules(func(r *rules.Rules) {
+		r.Mode = &j.mode
 		r.OnFatalf = func(message string) { j.fatal.CompareAndSwap(nil, &message) }
 		r.OnLateFailure = func(at time.Duration) { j.lateFailure.CompareAndSwap(0, int64(at)) }
 		r.OnLateWrite = func() { j.lateWrite.Store(true) }
@@ -73,18 +82,34 @@ func New(test Test, w world.Workload, options ...world.Option) *Judge {
 // Close frees what the Judge keeps between runs.
 func (j *Judge) Close() { j.runner.Close() }
 
+// Inspect is Try for a report. The history also says what was left in Redis, and where the code waited.
+func (j *Judge) Inspect(sc scenario.Scenario) *Outcome {
+	j.mode.Inspect = true
+	defer func() { j.mode.Inspect = false }()
+	return j.Try(sc)
+}
+
 // Try runs a scenario once. If it passes, the outcome is valid until the next run: see [Outcome.Keep].
 func (j *Judge) Try(sc scenario.Scenario) *Outcome {
+	if j.BeforeRun != nil {
+		j.BeforeRun(sc)
+	}
 	j.panicked = nil
 	j.fatal.Store(nil)
 	j.lateFailure.Store(0)
 	j.lateWrite.Store(false)
 	failedBefore := j.testFailed()
 	o := &Outcome{Scenario: sc}
-	returned := onGoroutine(func() { _, o.Err = j.runner.Run(sc) })
+	returned, crash := onGoroutine(func() { _, o.Err = j.runner.Run(sc) })
+	if j.panicked == nil && crash != nil { // of the simulator, or of a function in an option
+		o.Err = crash
+	}
 	o.lateFailure, o.lateWrite = j.lateFailure.Load(), j.lateWrite.Load()
 	if o.History = j.runner.History(); o.History != nil {
 		o.Verdict = *j.runner.Check()
+		if j.rules.Overruns && o.Verdict.OK() {
+			o.Verdict.Violations = overruns(o)
+		}
 		o.Blamed = j.blamed(o)
 		o.Lacking, o.refused = j.lacking(o.History), refusedWrites(o.History)
 	}
@@ -114,13 +139,13 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 
 func (j *Judge) testFailed() bool { return j.test != nil && j.test.Failed() }
 
-// blamed returns a verdict without what no code can prevent: stale writes after servers have lost their
-// fencing tokens. A scenario with resources of its own is about just that, so it keeps them.
+// blamed returns a verdict without what no code can prevent: stale writes and lost updates after servers have lost
+// their fencing tokens. A sweep, or a scenario with resources of its own, may be about just that, so it keeps them.
 func (j *Judge) blamed(o *Outcome) verdict.Verdict {
 	v := o.Verdict
-	if j.code && len(o.Scenario.Resources) == 0 && verdict.Explained(scenario.StaleWrite, v.Unmet) {
+	if j.test != nil && j.code && len(o.Scenario.Resources) == 0 && verdict.Explained(scenario.StaleWrite, v.Unmet) {
 		v.Violations = slices.DeleteFunc(slices.Clone(v.Violations), func(v verdict.Violation) bool {
-			return v.Invariant == scenario.StaleWrite
+			return v.Invariant == scenario.StaleWrite || v.Invariant == scenario.LostUpdate
 		})
 	}
 	return v
@@ -136,16 +161,19 @@ func (j *Judge) lacking(h *history.History) (names []string) {
 	return names
 }
 
-// onGoroutine runs f on another goroutine, and reports whether it returned. It may call runtime.Goexit or
-// panic.
-func onGoroutine(f func()) (returned bool) {
+// onGoroutine runs f on another goroutine, and reports whether it returned. It may call runtime.Goexit, or panic.
+func onGoroutine(f func()) (returned bool, crash error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		defer func() { _ = recover() }()
+		defer func() {
+			if v := recover(); v != nil {
+				crash = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
+			}
+		}()
 		f()
 		returned = true
 	}()
 	<-done
-	return returned
+	return returned, crash
 }

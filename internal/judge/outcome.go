@@ -53,7 +53,7 @@ func (o *Outcome) Keep() *Outcome {
 		return o
 	}
 	h := *o.History
-	h.All, h.Texts, h.Commands = slices.Clone(h.All), slices.Clone(h.Texts), slices.Clone(h.Commands)
+	h.All, h.Texts, h.Calls = slices.Clone(h.All), slices.Clone(h.Texts), slices.Clone(h.Calls)
 	o.History, o.kept = &h, true
 	o.Verdict.Blocks, o.Verdict.TTLs = slices.Clone(o.Verdict.Blocks), slices.Clone(o.Verdict.TTLs)
 	o.Blamed.Blocks, o.Blamed.TTLs = o.Verdict.Blocks, o.Verdict.TTLs
@@ -87,10 +87,16 @@ func (o *Outcome) Kind() string {
 	return "the run did not reach its end"
 }
 
+// ofTheWork are the invariants that only the code under a lock can violate.
+var ofTheWork = []scenario.Invariant{
+	scenario.StaleWrite, scenario.LostUpdate, scenario.NoRecovery, scenario.StuckShutdown,
+}
+
 // ofTheLock reports whether a violation is about a lock that reports its leases, and not about the work under it.
 func (o *Outcome) ofTheLock() bool {
 	v := o.Violation
-	if v.Invariant == scenario.StaleWrite {
+	overrun := v.Invariant == scenario.TrustedTooLong && v.At > v.Lease.TrustEnds
+	if overrun || slices.Contains(ofTheWork, v.Invariant) {
 		return false
 	}
 	return slices.ContainsFunc(o.History.All, func(e history.Event) bool {
@@ -113,13 +119,6 @@ func (o *Outcome) Like(other *Outcome) bool {
 		return other.Panic != nil && origin(other.Panic) == origin(o.Panic)
 	}
 	return o.Failure == Exited && other.Failure == Exited
-}
-
-// lostLock reports whether a lock ended before it was released.
-func (o *Outcome) lostLock() bool {
-	return slices.ContainsFunc(o.Verdict.Leases, func(l verdict.Lease) bool {
-		return l.RanOut() && l.Deadline <= o.History.End
-	})
 }
 
 // Unfit reports whether an invariant was violated only because the code asks for another TTL than

@@ -4,10 +4,15 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/explain"
+	"driftlock/sim/history"
 	"driftlock/sim/network"
 	"driftlock/sim/page"
+	"driftlock/sim/scenario"
 	"driftlock/sim/story"
+	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -53,7 +58,28 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 			story.Para(&b, l.Head, l.Text)
 		}
 	}
+	o.writeRemains(&b)
 	return b.String()
+}
+
+// writeRemains says what was left in Redis and where the code waited, if it did not recover or return.
+func (o *Outcome) writeRemains(w io.Writer) {
+	const shown = 20
+	v := o.Violation
+	if v == nil || v.Invariant != scenario.NoRecovery && v.Invariant != scenario.StuckShutdown {
+		return
+	}
+	list := func(head string, texts []string) {
+		if len(texts) > shown {
+			texts = append(texts[:shown:shown], fmt.Sprintf("and %d more", len(texts)-shown))
+		}
+		for _, text := range texts {
+			story.Para(w, fmt.Sprintf("%-9s", head), text)
+			head = ""
+		}
+	}
+	list("Redis:", o.History.Remains.Keys)
+	list("Waits:", o.History.Remains.Waits)
 }
 
 // About returns how and why a run failed, for the file of the scenario.
@@ -63,7 +89,13 @@ func (o *Outcome) About(why *explain.Explanation) string {
 	if why == nil {
 		return what
 	}
-	return what + " Cause: " + why.Cause()
+	cause := why.Cause()
+	for _, s := range o.History.Strikes { // a file has no line numbers, because they change
+		if s.Site != "" {
+			cause = strings.ReplaceAll(cause, " at "+s.Site, "")
+		}
+	}
+	return what + " Cause: " + cause
 }
 
 // Trace returns what happened in the run, step by step.
@@ -94,7 +126,7 @@ func notRepeatable(step int) string {
 	}
 	text += ", so the failure can't be shrunk or repeated. "
 	if hooks.Enabled() {
-		return text + "The code depends on something else than the run: on what an earlier run has left in a global " +
+		return text + "The code depends on something else than the run: on what an earlier run has left in a package " +
 			"variable, a map with pointer keys, a file, or a goroutine outside the run. Keep state in p.Shared."
 	}
 	return text +
@@ -102,4 +134,22 @@ func notRepeatable(step int) string {
 		"a select with several cases that are ready, or on what an earlier run has left in a variable outside it. " +
 		"In a test that calls t.Parallel, crypto/rand differs too. " +
 		`Run the test with "replay test", or use p.Rand; and keep state in p.Shared.`
+}
+
+// Doubt returns why the pass of a saved failure does not show that it is fixed, or "". If the run could not be judged
+// at all, that is an error.
+func (j *Judge) Doubt(o *Outcome) (doubt string, err error) {
+	sc := &o.Scenario
+	needsLock := func(i scenario.Invariant) bool { return i == scenario.WrongOwner || i == scenario.StaleWrite }
+	if sc.Expect != nil && slices.ContainsFunc(sc.Expect.Breaks, needsLock) && len(o.Verdict.Leases) == 0 {
+		if e := j.Evidence(o); len(e.candidates) > 0 && len(j.rules.LockKeys) == 0 {
+			return "", errors.New("it can no longer be judged, because no lock is known. " + e.suggestion())
+		}
+	}
+	for i, a := range sc.Aimed {
+		if !slices.ContainsFunc(o.History.Strikes, func(s history.Strike) bool { return s.Index == i }) {
+			return fmt.Sprintf("%s no longer makes the call that its fault waits for", a.On), nil
+		}
+	}
+	return "", nil
 }

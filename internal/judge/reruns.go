@@ -3,9 +3,7 @@ package judge
 import (
 	"driftlock/clock"
 	"driftlock/internal/fault"
-	"driftlock/redlock"
 	"driftlock/sim/history"
-	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 	"slices"
@@ -16,75 +14,80 @@ import (
 type Scope uint8
 
 const (
-	// AsItIs adds no fault. It is for a scenario file.
+	// AsItIs adds no fault. It is for a scenario file, whose run is reported.
 	AsItIs Scope = iota
 
-	// OwnFaults also aims the faults that the scenario has, and that of ForCorrectness. It is for a scenario that the
+	// OwnFaults also aims a pause that the scenario has, and that of ForCorrectness. It is for a scenario that the
 	// user has drawn, or a sweep.
 	OwnFaults
 
-	// Drawn is for a scenario of a Search, which may also be corrected where it is unfair to the code.
+	// Drawn is for a scenario of a Search, which aims its faults by itself. It corrects what is unfair to the code.
 	Drawn
 )
 
 // A rerun returns a variant of a run's scenario, if the run calls for one. A variant is an ordinary scenario, so it
 // is shrunk, explained and saved like any other.
 type rerun struct {
-	from    Scope // the narrowest that allows it
+	in      []Scope
 	variant func(*Judge, *Outcome) (_ scenario.Scenario, ok bool)
 }
 
 var (
 	// appeals decide in place of a run whose own outcome cannot be trusted.
 	appeals = []rerun{
-		{AsItIs, (*Judge).longer},
-		{Drawn, (*Judge).withBootClocks},
+		{[]Scope{AsItIs, OwnFaults, Drawn}, (*Judge).longer},
+		{[]Scope{Drawn}, (*Judge).withBootClocks},
 	}
 
 	// strikes look for a failure that a run which has passed came close to.
 	strikes = []rerun{
-		{OwnFaults, (*Judge).pausedAfterCheck},
-		{OwnFaults, (*Judge).pausedBeforeReply},
+		{[]Scope{OwnFaults}, (*Judge).pausedAfterCheck},
+		{[]Scope{OwnFaults}, (*Judge).pauseReaimed},
 	}
 )
 
-// Judge runs a scenario and its reruns. It returns the outcome of the scenario itself, and the first failure of any
-// of them, or nil.
-func (j *Judge) Judge(sc scenario.Scenario, scope Scope) (original, failed *Outcome) {
-	original, failed = j.tryWithAppeals(sc, scope)
-	for _, r := range strikes {
-		if failed != nil || scope < r.from {
-			continue
-		}
-		if variant, ok := r.variant(j, original); ok {
-			original.Keep()
-			var struck *Outcome
-			struck, failed = j.tryWithAppeals(variant, scope)
-			original.refused += struck.refused
-		}
-	}
-	return original, failed
+// A Ruling is what came of a scenario and its reruns.
+type Ruling struct {
+	Original *Outcome // of the scenario itself
+	Final    *Outcome // the first failure; or else the run that stands for the scenario, which may be a longer one
 }
 
-func (j *Judge) tryWithAppeals(sc scenario.Scenario, scope Scope) (original, failed *Outcome) {
-	original = j.Try(sc)
+// Judge runs a scenario and its reruns.
+func (j *Judge) Judge(sc scenario.Scenario, scope Scope) Ruling {
+	ruling := j.tryWithAppeals(sc, scope)
+	for _, r := range strikes {
+		if ruling.Final.Failed() || !slices.Contains(r.in, scope) {
+			continue
+		}
+		if variant, ok := r.variant(j, ruling.Final); ok {
+			ruling.Final.Keep()
+			if struck := j.tryWithAppeals(variant, scope).Final; struck.Failed() {
+				ruling.Final = struck
+			} else {
+				ruling.Final.refused += struck.refused
+			}
+		}
+	}
+	return ruling
+}
+
+func (j *Judge) tryWithAppeals(sc scenario.Scenario, scope Scope) Ruling {
+	try := j.Try
+	if scope == AsItIs {
+		try = j.Inspect
+	}
+	original := try(sc)
 	final := original
 	for _, r := range appeals {
-		if scope < r.from {
+		if !slices.Contains(r.in, scope) {
 			continue
 		}
 		if variant, ok := r.variant(j, final); ok {
 			original.Keep()
-			final = j.Try(variant)
+			final = try(variant)
 		}
 	}
-	switch {
-	case final.Failed():
-		return original, final
-	case original.Failed(): // and was overruled
-		return final, nil
-	}
-	return original, nil
+	return Ruling{original, final}
 }
 
 // longer decides whether the code called p.Fatalf after the end of a run only because of that end.
@@ -112,71 +115,60 @@ func (j *Judge) withBootClocks(o *Outcome) (sc scenario.Scenario, ok bool) {
 	return sc, true
 }
 
-// pausedAfterCheck adds a pause to the scenario of a run. It strikes a client that has just begun a write or entered
-// a critical section, and lasts long enough for another to take the lock and use it. The run stays the same until
-// then, so the pause cannot miss. Ok is false if the run had no such moment.
+// pausedAfterCheck is the fault of ForCorrectness, at one of the run's writes or sections.
 func (j *Judge) pausedAfterCheck(o *Outcome) (_ scenario.Scenario, ok bool) {
-	sc, h, ttls := o.Scenario, o.History, o.Verdict.TTLs
-	if !j.rules.Correctness {
-		return sc, false
+	if !j.rules.Correctness || len(o.Scenario.Clients) == 1 {
+		return o.Scenario, false
 	}
-	var moments []*history.Event
-	for i := range h.All {
-		e := &h.All[i]
-		if begins := e.Kind == history.Writing || e.Kind == history.Entered; begins && e.At < int64(sc.Until) {
-			moments = append(moments, e)
-		}
+	t, ok := pickTarget(o, isWork)
+	if !ok {
+		return o.Scenario, false
 	}
-	if len(moments) == 0 || len(sc.Clients) == 1 {
-		return sc, false
+	ttl := o.Scenario.Lock.TTL
+	if used := o.Verdict.TTLs; len(used) > 0 && !slices.Contains(used, time.Duration(ttl)) { // not drawn for the code
+		ttl = min(clock.Duration(slices.Min(used)), scenario.MaxSpan)
 	}
-	choice := space.Seeded(sc.Seed)
-	latest := choice.Int("latest write", 0, int64(len(moments)-1)) // early on, more rivals are still to come
-	e := moments[choice.Int("paused write", 0, latest)]
-	ttl := sc.Lock.TTL
-	if len(ttls) > 0 && !slices.Contains(ttls, time.Duration(ttl)) { // the scenario was not drawn for the code
-		ttl = min(clock.Duration(slices.Min(ttls)), scenario.MaxSpan)
-	}
-	pause := scenario.Fault{
-		Kind: fault.Pause,
-		On:   sc.Clients[e.Client].Name,
-		At:   clock.Duration(e.At) + clock.Duration(time.Microsecond),
-		For:  ttl * clock.Duration(choice.Int("paused for", 2, 5)),
-	}
-	if e.Kind == history.Writing { // which takes 10 ms, so there is room for a rounder number
-		pause.At = clock.Duration(time.Duration(e.At).Truncate(time.Millisecond) + time.Millisecond)
-	}
-	sc.Faults = append(slices.Clip(sc.Faults), pause)
-	sc.Until = max(sc.Until, pause.At+pause.For+ttl)
-	return sc, sc.Check() == nil // it may overlap with another pause
+	return t.afterCheck(ttl*clock.Duration(space.Seeded(o.Scenario.Seed).Int("paused for", 2, 5)), ttl)
 }
 
-// pausedBeforeReply repeats a client's pause of the last run at a moment when a server has just granted or renewed a
-// named lock. That finds code which counts its validity from the reply. Ok is false if no client was paused, so a
-// space without pauses gets none.
-func (j *Judge) pausedBeforeReply(o *Outcome) (_ scenario.Scenario, ok bool) {
-	sc, h := o.Scenario, o.History
-	clients, _ := sc.Machines()
-	drawn := slices.IndexFunc(sc.Faults, func(f scenario.Fault) bool {
-		return f.Kind == fault.Pause && slices.Contains(clients, f.On)
+// pauseReaimed moves a client's pause to the reply of one of its calls. That finds code which counts its validity from
+// the reply. In older spaces, only calls with a named lock key are struck, as their tests expect.
+func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
+	sc := o.Scenario
+	pauseOf := func(c *history.Call) int {
+		return slices.IndexFunc(sc.Faults, func(f scenario.Fault) bool {
+			return f.Kind == fault.Pause && f.On == sc.Clients[c.Client].Name
+		})
+	}
+	t, ok := pickTarget(o, func(c *history.Call) bool {
+		known := sc.Service != nil || j.rules.IsLockKey(c.Key)
+		return known && isRequest(c) && c.Result == history.Succeeded && pauseOf(c) >= 0
 	})
-	if drawn < 0 || len(j.rules.LockKeys) == 0 || j.rules.Correctness {
+	if !ok {
 		return sc, false
 	}
-	var grants []*history.Event
-	for i := range h.All {
-		e := &h.All[i]
-		done := e.Kind == history.Executed && e.Status == redlock.Done && e.Client >= 0
-		if done && node.EffectOf(e.Op, true) != node.Deletes && j.rules.IsLockKey(h.Text(e.Key)) {
-			grants = append(grants, e)
+	i := pauseOf(&t.call)
+	pause := t.aim(scenario.PauseBeforeReply, sc.Faults[i].For)
+	if int64(sc.Faults[i].At) < t.call.At { // without the pause, the call may come earlier
+		pause.From = min(pause.From, sc.Faults[i].At)
+	}
+	sc.Faults, sc.Aimed = slices.Delete(slices.Clone(sc.Faults), i, i+1), append(slices.Clip(sc.Aimed), pause)
+	return sc, sc.Check() == nil
+}
+
+// pickTarget returns one of a run's calls of some sort, by its seed. It prefers early ones, after which more rivals
+// are still to come.
+func pickTarget(o *Outcome, is func(*history.Call) bool) (_ target, ok bool) {
+	var numbers []int
+	for i := range o.History.Calls {
+		if c := &o.History.Calls[i]; c.At < int64(o.Scenario.Until) && is(c) {
+			numbers = append(numbers, i)
 		}
 	}
-	if len(grants) == 0 {
-		return sc, false
+	if len(numbers) == 0 {
+		return target{}, false
 	}
-	e := grants[space.Seeded(sc.Seed).Int("paused reply", 0, int64(len(grants)-1))]
-	pause := sc.Faults[drawn]
-	pause.On, pause.At = clients[e.Client], clock.Duration(e.At)
-	sc.Faults = append(slices.Clip(sc.Faults), pause)
-	return sc, sc.Check() == nil // the two may overlap
+	choice := space.Seeded(o.Scenario.Seed)
+	latest := choice.Int("latest call", 0, int64(len(numbers)-1))
+	return newTarget(o, numbers[choice.Int("struck call", 0, latest)]), true
 }

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"driftlock/clock"
+	"driftlock/internal/shrinking"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -36,27 +37,29 @@ func NewSearch(j *Judge, sp space.Space) *Search {
 	return s
 }
 
+// IsService reports whether the space is sim.Service.
+func (s *Search) IsService() bool { return s.calm(0, 1).Service != nil }
+
 // Seed judges the scenario of a seed. It returns a failure, or adds the run to the coverage and returns nil.
 func (s *Search) Seed(seed uint64) *Outcome {
-	original, failed := s.fitting(seed)
-	switch {
-	case failed == nil:
-		s.Coverage.Add(s.Judge, original)
-	case failed.Unfit():
+	switch o := s.fitting(func() scenario.Scenario { return s.draw(space.Seeded(seed)) }); {
+	case !o.Failed():
+		s.Coverage.Add(s.Judge, o)
+	case o.Unfit():
 		s.Coverage.Unfit++
 	default:
-		return failed
+		return o
 	}
 	return nil
 }
 
-// fitting draws the scenario of a seed and judges it. If the code uses a new TTL, it does so again.
-func (s *Search) fitting(seed uint64) (original, failed *Outcome) {
+// fitting draws a scenario and judges it. If the code uses a new TTL, it does so again.
+func (s *Search) fitting(draw func() scenario.Scenario) *Outcome {
 	for {
-		original, failed = s.Judge.Judge(s.draw(s.space, space.Seeded(seed)), Drawn)
-		final := failed != nil && (!failed.Shrinkable() || failed.Failure == Exited)
-		if final || !s.code || !s.Learn(original) {
-			return original, failed
+		o := s.Judge.Judge(draw(), Drawn).Final
+		final := o.Failed() && (!o.Shrinkable() || o.Failure == Exited)
+		if final || !s.code || !s.Learn(o) {
+			return o
 		}
 	}
 }
@@ -106,12 +109,34 @@ func likelyTTLs(v *verdict.Verdict) []time.Duration {
 	return short
 }
 
-// draw returns a scenario for the TTLs that the code has used so far.
-func (s *Search) draw(sp space.Space, by space.Drawer) scenario.Scenario {
-	if len(s.ttls) > 0 {
-		sp = sp.Fit(s.ttls...)
+// fitted returns the space for the TTLs that the code has used so far.
+func (s *Search) fitted() space.Space {
+	if len(s.ttls) == 0 {
+		return s.space
 	}
-	sc := space.Draw(sp, by)
+	return s.space.Fit(s.ttls...)
+}
+
+// calm returns a scenario with only what the space demands, and with as near to so many clients and servers as it allows.
+func (s *Search) calm(seed uint64, machines int64) scenario.Scenario {
+	sc := s.draw(calmest{machines})
+	sc.Seed = seed
+	return sc
+}
+
+// calmest is a Drawer that leaves out all it can.
+type calmest struct{ machines int64 }
+
+var _ shrinking.Drawer = calmest{}
+
+func (calmest) Int(_ string, low, _ int64) int64 { return low }
+func (calmest) Keep(string) int64                { return 0 }
+
+func (c calmest) Count(_ string, low, high int64) int64 { return min(max(c.machines, low), high) }
+
+// draw returns a scenario that fits the code.
+func (s *Search) draw(by space.Drawer) scenario.Scenario {
+	sc := space.Draw(s.fitted(), by)
 	sc.Until = max(sc.Until, min(sc.Until*s.stretch(), scenario.MaxSpan))
 	return sc
 }

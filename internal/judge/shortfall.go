@@ -53,28 +53,58 @@ var longerRuns = [...]string{
 
 // ofTheCode returns why the runs could not have shown a bug in the code, or nil.
 func (e *Evidence) ofTheCode(claim Claim) *Shortfall {
+	name, neverWorked := firstFalse(e.worked)
 	pattern, unmatched := firstFalse(e.patterns)
-	resource, unjudged := firstFalse(e.resources)
-	wrote, worked, often := len(e.resources) > 0, e.writes+e.sections > 0, e.Runs >= noAccident
-	needsRival := claim == CodeIsCorrect || e.Timed == 0 // a deadline that is known can be judged without one
 	switch {
+	case neverWorked:
+		return &Shortfall{name + " never worked", fmt.Sprintf("The error: %s\nIf the code works without it, "+
+			"pass the option simtest.AllowErrors(%q).", e.errors[name], name)}
 	case e.Grants == 0 && e.refusal != "":
 		return &Shortfall{"no lock was granted", "One of the errors: " + e.refusal}
 	case e.unknownAddress != "" && e.commands+e.Grants == 0:
 		return &Shortfall{"no request reached a server", "The error: " + e.unknownAddress}
-	case unmatched:
+	case unmatched && (claim == CodeIsCorrect || e.Grants == 0): // the other cells of a sweep may use it
 		return &Shortfall{fmt.Sprintf("no client held a key that matches LockKeys(%q)", pattern), e.suggestion()}
+	case e.cutOff > 0 && !e.marks() && e.Runs >= noAccident:
+		return &Shortfall{"the run ended before the code wrote to its p.Resource", longerRuns[claim]}
+	case e.correctness && !e.marks():
+		return &Shortfall{"ForCorrectness found no write to pause", "Call p.Resource(name).Write where the code writes."}
+	case e.controls == 0:
+		return e.blindSpot(claim)
+	case e.marks() && e.noticed == "":
+		return &Shortfall{"the test passed without its lock too", fmt.Sprintf("In %d runs of a negative control, "+
+			"each client had servers of its own, and nothing noticed. %s", e.controls, e.likelyReasons())}
+	}
+	return nil
+}
+
+// likelyReasons says why a test may not notice that its lock is gone.
+func (e *Evidence) likelyReasons() string {
+	const general = `The likely reasons:
+  - What keeps the clients apart is not in Redis, such as a sync.Mutex or a package variable. Simulated machines share
+    those, and real ones do not.
+  - Each client has a key, a section or a resource of its own, or only one client ever works.
+  - The work takes no simulated time.
+If the lock really is not in Redis, pass the option simtest.Control(false).`
+	if s := e.blindSpot(CodeIsCorrect); s != nil && e.commands+len(e.candidates) > 0 {
+		return "Besides, " + s.What + ". " + s.Cure + "\n" + general
+	}
+	return general
+}
+
+// blindSpot guesses, for a test without a control, that it could not have seen a broken lock.
+func (e *Evidence) blindSpot(claim Claim) *Shortfall {
+	resource, unjudged := firstFalse(e.resources)
+	wrote := len(e.resources) > 0 && e.Runs >= noAccident
+	needsRival := claim == CodeIsCorrect || e.Timed == 0 // a deadline that is known can be judged without one
+	switch {
 	case unjudged:
 		return &Shortfall{fmt.Sprintf("no write to p.Resource(%q) could be judged", resource),
-			"Its writers had no lock that the simulator knows. " + e.suggestion()}
-	case wrote && needsRival && e.several == 0 && often:
+			"Its writers had no lock that the simulator knows, and did not Read it first. " + e.suggestion()}
+	case wrote && e.several == 0 && needsRival:
 		return &Shortfall{"the writer of a p.Resource had no rival", "Run more clients, as with Clients(2, 3)."}
-	case wrote && e.several > 0 && len(e.patterns) > 0 && e.contended == 0 && often:
+	case wrote && e.several > 0 && len(e.patterns) > 0 && e.contended == 0:
 		return &Shortfall{"no two clients competed for one lock key", "The writers of a resource must lock the same key."}
-	case e.cutOff > 0 && !worked && often:
-		return &Shortfall{"the run ended before the code wrote to its p.Resource", longerRuns[claim]}
-	case e.correctness && !worked:
-		return &Shortfall{"ForCorrectness found no write to pause", "Call p.Resource(name).Write where the code writes."}
 	case e.sections > 0 && e.lasted == 0 && e.writes == 0:
 		return &Shortfall{"no critical section took any time", "Let the work in it sleep for as long as it really takes."}
 	}

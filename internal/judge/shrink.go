@@ -28,16 +28,28 @@ func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
 	if !o.Shrinkable() {
 		return Diagnosis{Outcome: o}
 	}
-	if step := difference(o, j.Try(o.Scenario)); step > 0 {
+	step := difference(o, j.Try(o.Scenario))
+	if step > 0 && !j.recurs(o) {
 		return Diagnosis{Outcome: o, Unrepeatable: notRepeatable(step)}
 	}
 	small, why := shrink(o)
-	shrunk := j.Try(small)
+	shrunk := j.Inspect(small)
 	if !o.Like(shrunk) {
-		return Diagnosis{Outcome: o, Unrepeatable: notRepeatable(0)}
+		return Diagnosis{Outcome: o, Unrepeatable: notRepeatable(step)}
 	}
 	shrunk.Scenario.About = shrunk.About(why)
 	return Diagnosis{Outcome: shrunk, Why: why}
+}
+
+// recurs reports whether a failure comes at the same instant in several more runs. Then they differ only in what does
+// not matter, such as the text of an ID with the real time in it.
+func (j *Judge) recurs(o *Outcome) bool {
+	for range 3 {
+		if again := j.Try(o.Scenario); !o.Like(again) || again.at() != o.at() {
+			return false
+		}
+	}
+	return true
 }
 
 // difference returns the first step at which two runs differ; 0: none.
@@ -51,7 +63,7 @@ func difference(a, b *Outcome) (step int) {
 // Shrink shrinks and explains a failure of the search until ctx ends. It prefers a calm scenario of the space, if one
 // fails in the same way.
 func (s *Search) Shrink(ctx context.Context, o *Outcome) (scenario.Scenario, *explain.Explanation) {
-	if s.code {
+	if isRandom := len(o.History.Strikes) == 0 || len(o.Scenario.Faults) > 0; s.code && isRandom {
 		o = s.calmer(ctx, o)
 	}
 	return s.ShrinkWithin(ctx, s.space, o)
@@ -62,34 +74,34 @@ func (s *Search) Shrink(ctx context.Context, o *Outcome) (scenario.Scenario, *ex
 // second. The limit is not a time, so that a seed always gives the same report.
 func (s *Search) calmer(ctx context.Context, o *Outcome) *Outcome {
 	for seed, events := uint64(0), 0; events < 50_000 && ctx.Err() == nil; seed++ {
-		original, failed := s.Judge.Judge(s.draw(s.space.Calm(), space.Seeded(seed)), OwnFaults)
-		if failed != nil && o.Like(failed) && !failed.Unfit() {
-			failed.Scenario.ClockBound = o.Scenario.ClockBound.Including(&o.Scenario)
-			return failed
+		calm := s.Judge.Judge(s.calm(seed, int64(2+seed%2)), Drawn).Final
+		if o.Like(calm) && !calm.Unfit() {
+			calm.Scenario.ClockBound = o.Scenario.ClockBound.Including(&o.Scenario)
+			return calm
 		}
-		if original.History == nil { // the run did not end
+		if calm.History == nil { // the run did not end
 			break
 		}
-		events += max(original.History.Len(), 100) // even an empty run has its cost
+		events += max(calm.History.Len(), 100) // even an empty run has its cost
 	}
 	return o
 }
 
-// ShrinkWithin shrinks and explains a failure until ctx ends, and keeps as many machines as the space demands.
+// ShrinkWithin shrinks and explains a failure until ctx ends, and stays inside the space.
 func (j *Judge) ShrinkWithin(ctx context.Context, sp space.Space, o *Outcome) (scenario.Scenario, *explain.Explanation) {
 	if small, err := j.smaller(ctx, sp, o); err == nil {
 		if again := j.Try(small); o.Like(again) {
 			o = again
 		}
 	}
-	return o.Scenario, j.Explain(o)
+	return o.Scenario, j.explain(o, sp)
 }
 
 // smaller returns a smaller scenario that fails in the same way, and is no harder on a lock.
 func (j *Judge) smaller(ctx context.Context, sp space.Space, o *Outcome) (small scenario.Scenario, err error) {
 	if o.Violation != nil {
 		small = o.Scenario
-		onGoroutine(func() { small, err = search.Shrink(ctx, sp, o.Scenario, o.Violation.Invariant, j.options...) })
+		_, _ = onGoroutine(func() { small, err = search.Shrink(ctx, sp, o.Scenario, o.Violation.Invariant, j.options...) })
 		return small, err
 	}
 	unmet := verdict.Assumptions(&o.Scenario)

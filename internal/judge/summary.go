@@ -35,6 +35,7 @@ func (c *Coverage) Summary(source string) string {
 		}
 	}
 	list("Covered:", c.covered()...)
+	list("Control:", c.control()...)
 	list("Not tried:", c.notTried()...)
 	list("Note:", c.notes()...)
 	return strings.TrimSuffix(b.String(), "\n")
@@ -56,6 +57,7 @@ func (c *Coverage) onlySections() bool {
 
 func (c *Coverage) covered() (r remarks) {
 	r.addIf(c.Grants > 0 && !c.onlySections(), "%d grants; %d leases reached their deadline", c.Grants, c.expired)
+	r.addIf(c.aimed.faults > 0, "%d distinct calls met %d aimed faults", c.aimed.calls, c.aimed.faults)
 	r.addIf(c.sections > 0, "%d critical sections", c.sections)
 	r.addIf(c.Grants > 0, "contention in %d scenarios; clock drift in %d", c.contended, c.drifted)
 	r.addIf(c.writes > 0, "%d writes to a resource; %d refused for an old fencing token", c.writes, c.refused)
@@ -68,7 +70,25 @@ func (c *Coverage) covered() (r remarks) {
 	return r
 }
 
+func (c *Coverage) control() (r remarks) {
+	r.addIf(c.noticed != "", "without its lock the test would fail: %s", c.noticed)
+	r.addIf(c.noticed == "" && c.controls > 0, "without a lock the test passes too, so it shows nothing about one")
+	return r
+}
+
+// some lists the first names.
+func some(names []string) string {
+	const shown = 12
+	if len(names) > shown {
+		return fmt.Sprintf("%s, and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+	}
+	return strings.Join(names, ", ")
+}
+
 func (c *Coverage) notTried() (r remarks) {
+	r.addIf(len(c.aimed.leftOut) > 0, "all aimed faults at these calls: %s", some(c.aimed.leftOut))
+	r.addIf(len(c.aimed.ruledOut) > 0, "aimed faults that the space rules out: %s", some(c.aimed.ruledOut))
+	r.addIf(c.code && !c.service, "restarts, shutdowns and recovery after faults (sim.Service)")
 	missed := slices.DeleteFunc(
 		[]string{"pause", "suspend", "death", "step", "loss", "partition", "server-crash", "server-step"},
 		func(class string) bool { return c.struck[class] > 0 })
@@ -97,7 +117,7 @@ func (c *Coverage) notes() (r remarks) {
 	r.addIf(locks && c.contended == 0, "No two clients wanted the same lock.")
 	r.addIf(locks && c.expired == 0 && !c.onlySections(),
 		"No lock was lost: let the work take longer, or try sim.Faulty().")
-	r.addIf(locks && c.code && c.writes+c.sections == 0, "The code wrote to no p.Resource and entered no p.Critical, "+
+	r.addIf(locks && c.code && !c.marks(), "The code wrote to no p.Resource and entered no p.Critical, "+
 		"so only the test's own checks can notice two clients that work at the same time.")
 	return r
 }

@@ -13,7 +13,13 @@ type Rules struct {
 	LockKeys    []string // patterns of the Redis keys that are locks, see Match
 	Correctness bool     // writes take time, and a pause is no excuse
 	Allowed     []string // commands that may be missing from the simulated servers
+	Erring      []string // commands, scripts and addresses that may always fail
+	Control     Choice   // whether a pass is followed by the negative control
+	Overruns    bool     // marked work must not outlast its key, whether or not a rival asks
 	HasWorkload bool     // an option has given all clients their code
+
+	// Mode says how the next run is made. It may be nil.
+	Mode *Mode
 
 	// OnLateFailure is told the true time of each Process.Fatalf after the end of the run. It may be nil,
 	// and any goroutine may call it.
@@ -24,6 +30,21 @@ type Rules struct {
 
 	// OnLateWrite is called for each write to a Resource after it.
 	OnLateWrite func()
+}
+
+// A Choice is an option that can be turned on or off.
+type Choice uint8
+
+const (
+	ByDefault Choice = iota
+	On
+	Off
+)
+
+// A Mode has what may differ between the runs of one test, and is no part of their scenarios.
+type Mode struct {
+	Apart   bool // each client has servers of its own: the negative control
+	Inspect bool // the history gets its Remains, which takes a dump of all goroutines
 }
 
 // IsLockKey reports whether the test has named a key as a lock.
@@ -38,8 +59,13 @@ func (r *Rules) IsLockKey(key string) bool {
 
 // Allows reports whether the code may use a command that is not simulated. Case does not matter. "CLIENT" covers
 // "CLIENT PAUSE", and "struct" covers "struct.pack".
-func (r *Rules) Allows(name string) bool {
-	return slices.ContainsFunc(r.Allowed, func(allowed string) bool {
+func (r *Rules) Allows(name string) bool { return covers(r.Allowed, name) }
+
+// MayFail reports whether a command, a script or an address may always fail. "SET" covers "SET lock:order".
+func (r *Rules) MayFail(name string) bool { return covers(r.Erring, name) }
+
+func covers(names []string, name string) bool {
+	return slices.ContainsFunc(names, func(allowed string) bool {
 		rest, ok := strings.CutPrefix(strings.ToLower(name), strings.ToLower(allowed))
 		return ok && (rest == "" || rest[0] == ' ' || rest[0] == '.')
 	})

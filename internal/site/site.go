@@ -1,9 +1,12 @@
+// Not simulated: lines of code go into reports, and decide nothing in a run.
+
 // Package site finds the code under test in a stack: it tells the user's frames from those of libraries, of the
 // standard library and of the simulator.
 package site
 
 import (
 	"reflect"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -61,9 +64,21 @@ func (f Frame) within(paths ...string) bool {
 }
 
 func (f Frame) isSimulator() bool {
-	return f.within(module+"/sim", module+"/internal") && !strings.HasSuffix(f.File, "_test.go")
+	return f.within(module+"/sim", module+"/internal") && !f.inTest()
 }
 
 func (f Frame) isHarness() bool {
 	return f.isSimulator() || f.within("panic", "runtime", "iter", "pgregory.net/rapid")
+}
+
+// Goroutine returns the ID of the calling goroutine.
+func Goroutine() string {
+	head := make([]byte, 40)
+	return GoroutineOf(string(head[:runtime.Stack(head, false)]))
+}
+
+// GoroutineOf returns the 7 of "goroutine 7 [sleep]:".
+func GoroutineOf(head string) string {
+	id, _, _ := strings.Cut(strings.TrimPrefix(head, "goroutine "), " ")
+	return id
 }

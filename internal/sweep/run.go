@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"driftlock/internal/job"
 	"driftlock/internal/judge"
 	"driftlock/internal/parallel"
+	"driftlock/internal/rules"
 	"driftlock/internal/shell"
 	"driftlock/sim/scenario"
 	"driftlock/sim/tune/grid"
@@ -105,9 +107,11 @@ func (s *Sweep) newWorker(shard job.Shard) *worker {
 	if s.Workload != nil {
 		code = func(p *world.Process) { s.Workload(p, w.setting) }
 	}
-	w.Judge = judge.New(nil, code, s.Options...)
+	w.Judge = judge.New(nil, code, append(slices.Clip(s.Options), world.WithRules(blameOverruns))...)
 	return w
 }
+
+func blameOverruns(r *rules.Rules) { r.Overruns = true }
 
 // Do implements parallel.Worker.
 func (w *worker) Do(run uint64) (o outcome, last bool) {
@@ -116,6 +120,9 @@ func (w *worker) Do(run uint64) (o outcome, last bool) {
 	o.tally, _, o.err = w.measure(o.cell, w.sweep.Seed+w.shard.Offset(run/cells))
 	return o, o.err != nil
 }
+
+// controlSeeds is how many of the first seeds of a cell are also run as a negative control, if that is on.
+const controlSeeds = 20
 
 // failed stands for the invariant if a workload calls Fatalf or panics.
 const failed = "failed"
@@ -127,19 +134,24 @@ func (w *worker) measure(cell int, seed uint64) (Tally, *judge.Outcome, error) {
 	if err := valid(sc); err != nil {
 		return Tally{Obstacle: err.Error()}, nil, nil
 	}
-	original, f := w.Judge.Judge(sc, judge.OwnFaults)
+	ruling := w.Judge.Judge(sc, judge.OwnFaults)
+	original, f := ruling.Original, ruling.Final
 	if err := fatalError(f); err != nil {
 		return Tally{}, nil, fmt.Errorf("%w\nReplay: %s", err, w.sweep.replayCommand(w.setting, seed))
 	}
-	tally := observe(w.Evidence(original), original.History, &original.Verdict, w.setting[Drift])
+	tally := observe(w.Evidence(f), original.History, &original.Verdict, w.setting[Drift])
 	if w.sweep.Workload != nil && original.Panic == nil && cutShort(original.History, &original.Verdict) {
 		tally.CutShort = 1
 	}
 	switch {
-	case f == nil:
-		return tally, original, nil
 	case f.Failure == judge.Unsimulated:
 		tally.Obstacle = "the simulated Redis lacks " + f.Lacking[0] + " (see simtest.AllowCommands)"
+		return tally, f, nil
+	case !f.Failed() && w.Controls(&sc) && seed-w.sweep.Seed < controlSeeds:
+		f.Keep()
+		err := w.ControlRun(sc, &tally.Evidence)
+		return tally, f, err
+	case !f.Failed():
 		return tally, f, nil
 	}
 	first := grid.Violation{Seed: seed, Scenario: f.Scenario, Command: w.sweep.replayCommand(w.setting, seed)}
@@ -157,10 +169,9 @@ type Misuse string
 
 func (m Misuse) Error() string { return string(m) }
 
-// fatalError returns the error of a failure that is no result, and so ends the sweep. F may be nil.
+// fatalError returns the error of a failure that is no result, and so ends the sweep.
 func fatalError(f *judge.Outcome) error {
 	switch {
-	case f == nil:
 	case f.Err != nil:
 		return f.Err
 	case f.Failure == judge.Exited:

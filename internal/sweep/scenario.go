@@ -17,7 +17,7 @@ import (
 )
 
 // A Space draws timeouts, backoff and steps too, which suits a search. The cost of a cell means
-// something only if those stay fixed. So a sweep draws only clocks, the times of pauses, the servers
+// something only if those stay fixed. So a sweep draws only clocks, starts, pauses, the servers
 // that are down, and the fate of each message.
 
 const millisecond = clock.Duration(time.Millisecond)
@@ -56,6 +56,9 @@ func (s *Sweep) scenario(setting Setting, seed uint64) scenario.Scenario {
 	drawFaults(&sc, setting, s.schedule(&sc, setting))
 	if s.Edit != nil {
 		s.Edit(&sc, setting)
+	}
+	for i := range sc.Clients { // the edit may have shortened the run
+		sc.Clients[i].Start = min(sc.Clients[i].Start, max(sc.Until, 0))
 	}
 	return sc
 }
@@ -109,6 +112,10 @@ func (s *Sweep) schedule(sc *scenario.Scenario, setting Setting) (busy clock.Dur
 	clients := clock.Duration(len(sc.Clients))
 	turn := 2*busy + clock.Duration(setting[Pause]+4*setting[Delay])
 	sc.Until = min(turn*(clients+1), scenario.MaxSpan/2)
+	for i := 1; s.Workload != nil && i < len(sc.Clients); i++ { // or a rival would ask at the same instants in each run
+		c := &sc.Clients[i]
+		c.Start = clock.Duration(space.Seeded(sc.Seed).Int(c.Name+".start", 0, int64(min(busy*3/2, sc.Until/2))))
+	}
 	return min(busy*clients, sc.Until)
 }
 

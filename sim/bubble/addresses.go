@@ -4,6 +4,7 @@ import (
 	"context"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
+	"driftlock/sim/internal/serving"
 	"fmt"
 	"net"
 	"net/netip"
@@ -48,7 +49,7 @@ func (p process) Dial(ctx context.Context, network, address string) (net.Conn, e
 	err := &net.OpError{Op: "dial", Net: network, Err: &net.AddrError{Err: p.unknown(), Addr: address}}
 	p.d.Later(p.p, func() { // the code may swallow the error
 		p.d.w.Record(p.p, history.Event{Kind: history.Noted}, "", "", err.Error())
-		p.d.w.History.AddGap(history.UnknownAddress, address)
+		serving.NoteGap(&p.d.w.History, history.UnknownAddress, address)
 	})
 	return nil, err
 }

@@ -3,6 +3,7 @@ package bubble
 import (
 	"bytes"
 	"context"
+	simnode "driftlock/sim/node"
 	"errors"
 	"fmt"
 	"io"
@@ -22,16 +23,27 @@ import (
 
 // connections has the servers of one run, and the connections to them.
 type connections struct {
-	hosts []*serving.Host // of each node of the scenario
+	hosts map[*simnode.Store]*serving.Host // one for each server, or for each server and client if they are kept apart
 	all   []*conn
 }
 
+// newConnections starts the protocol of each server. Those for single clients start when they are needed.
 func newConnections(d *core) *connections {
-	cs := &connections{}
+	cs := &connections{hosts: map[*simnode.Store]*serving.Host{}}
 	for i := range d.w.Scenario.Nodes {
-		cs.hosts = append(cs.hosts, serving.NewHost(d.w, i, d.newProtocol))
+		cs.hosts[d.w.Servers[i].Store] = serving.NewHost(d.w, i, d.newProtocol)
 	}
 	return cs
+}
+
+// host returns the machine of a server, as a client sees it.
+func (d *core) host(server int, c *cluster.Client) *serving.Host {
+	at := d.w.Scenario.Server(server)
+	store := d.w.Servers[at].Facing(c.ID).Store
+	if d.conns.hosts[store] == nil {
+		d.conns.hosts[store] = serving.NewHost(d.w, at, d.newProtocol)
+	}
+	return d.conns.hosts[store]
 }
 
 // close closes the servers' ends, so that no goroutine goes on waiting for an answer.
@@ -58,6 +70,8 @@ type conn struct {
 	changed       chan struct{} // closed to wake the readers; nil if none waits
 	closed        bool          // by the client
 	hungUp        bool          // by the server
+	wasReset      bool          // by a fault
+	onReply       func()        // an aimed fault, for when the client has read its next bytes
 	readDeadline  time.Time
 	writeDeadline time.Time
 }
@@ -88,7 +102,7 @@ func (c *conn) connect(ctx context.Context, client *cluster.Client) error {
 	c.d.driver.Enter(c.p, history.Sent, c.name)
 	c.d.conns.all = append(c.d.conns.all, c)
 	c.stream = client.Stream(c.at)
-	c.host = c.d.conns.hosts[c.d.w.Scenario.Server(c.at)]
+	c.host = c.d.host(c.at, client)
 	c.peer = c.host.Accept(c.p, c.stream)
 	c.stream.Hear = c.receive
 	c.stream.Send(nil, true, "connect")
@@ -120,8 +134,15 @@ func (c *conn) Write(b []byte) (int, error) {
 	c.out = append(c.out[:0], c.out[n:]...)
 	c.mu.Unlock()
 
+	var onReply func()
 	if n > 0 {
 		c.d.driver.Enter(c.p, history.Sent, c.name+string(data))
+	}
+	for i := range m.Calls {
+		m.Calls[i].At = c.d.driver.Now()
+	}
+	if n > 0 && !m.Setup && c.open() {
+		onReply = c.d.w.Aim(c.p, c.at, m.Calls...)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -132,21 +153,44 @@ func (c *conn) Write(b []byte) (int, error) {
 		return 0, c.failed("write", syscall.EPIPE)
 	case n > 0:
 		c.stream.Send(data, m.Setup, m.Text)
-		c.d.w.History.AddCommands(m.Commands)
+		c.peer.Sent(m)
+	}
+	if onReply != nil {
+		c.onReply = onReply
 	}
 	return len(b), nil
 }
 
-// Read implements net.Conn.
-func (c *conn) Read(b []byte) (int, error) {
+func (c *conn) open() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	return !c.closed && !c.hungUp
+}
+
+// Read implements net.Conn.
+func (c *conn) Read(b []byte) (int, error) {
+	var onReply func()
+	c.mu.Lock()
+	n, err := c.read(b)
+	if n > 0 {
+		onReply, c.onReply = c.onReply, nil
+	}
+	c.mu.Unlock()
+	if onReply != nil {
+		onReply()
+	}
+	return n, err
+}
+
+func (c *conn) read(b []byte) (int, error) {
 	for {
 		switch err := c.unusable(c.readDeadline); {
 		case err != nil:
 			return 0, c.failed("read", err)
 		case c.in.Len() > 0 || len(b) == 0:
 			return c.in.Read(b)
+		case c.wasReset:
+			return 0, c.failed("read", syscall.ECONNRESET)
 		case c.hungUp:
 			return 0, io.EOF
 		}
@@ -195,6 +239,7 @@ func (c *conn) update(op string, change func()) error {
 // receive takes what the server has sent.
 func (c *conn) receive(answer []byte, refused bool) {
 	_ = c.update("receive", func() { // a closed connection drops it
+		c.wasReset = c.wasReset || refused && c.stream.WasReset()
 		if c.hungUp = c.hungUp || refused; !c.hungUp {
 			c.in.Write(answer)
 		}

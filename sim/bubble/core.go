@@ -48,20 +48,21 @@ type core struct {
 	newProtocol func() Protocol
 
 	ended      chan struct{}       // closed at the end
-	transports []redlock.Transport // of each client
+	transports []redlock.Transport // of each client, by its Slot
 	conns      *connections
 
 	wakeup  chan struct{} // ends the sleep of the driver; has room for one
 	asleep  atomic.Bool
 	settled bool // no goroutine can have woken since the driver last waited for them
 
-	sequence         atomic.Int64 // numbers timers, and calls of Later and Go
-	callsAfterCancel atomic.Int64 // of Enter, after the contexts had ended
+	sequence atomic.Int64 // numbers timers, and calls of Later and Go
 
 	mu     sync.Mutex // guards the rest, and the state of all timers
 	turns  []turn     // to come, in order
 	timers timerHeap  // that are not due yet
 	onIdle []func()   // to be called when all goroutines are blocked
+	late   map[lateCaller]lateCalls
+	mains  map[*world.Process]string // the goroutine of each process
 }
 
 // inBubble calls run in a new bubble, and reports whether goroutines were left in it.
@@ -79,7 +80,8 @@ func (d *core) inBubble(run func(t *testing.T)) (left bool, err error) {
 func (d *core) begin() {
 	d.ended, d.wakeup = make(chan struct{}), make(chan struct{}, 1)
 	d.turns, d.timers, d.onIdle = nil, nil, nil
-	d.callsAfterCancel.Store(0)
+	d.late, d.mains = map[lateCaller]lateCalls{}, map[*world.Process]string{}
+	d.transports, d.conns = nil, newConnections(d)
 	d.connect()
 }
 

@@ -35,7 +35,8 @@ var (
 // Run implements world.Driver.
 func (d *machineDriver) Run(loop, cleanUp func()) error {
 	_, err := d.inBubble(func(*testing.T) {
-		d.fleet = d.newFleet()
+		d.fleet = &fleet{Scheduler: scheduler.New(d.w.Scenario.Seed)}
+		d.addMachines()
 		d.begin()
 		untilAborted(loop)
 		d.end()
@@ -63,6 +64,7 @@ func (d *machineDriver) Enter(p *world.Process, what history.EventKind, about st
 // Start implements world.Driver.
 func (d *machineDriver) Start(p *world.Process, run func()) {
 	c, _ := d.w.Of(p)
+	d.addMachines()
 	d.core.Start(p, d.fleet.counted(c, run))
 }
 
@@ -73,7 +75,7 @@ func (d *machineDriver) Fail(p *world.Process, why string) {
 }
 
 func (d *machineDriver) spawn(c *cluster.Client, p *world.Process, f func()) {
-	d.fleet.clients[c.ID].Go(process{d, c, p}, f)
+	d.fleet.clients[c.Slot].Go(process{d, c, p}, f)
 }
 
 func (d *machineDriver) awaitRest() {
@@ -106,31 +108,33 @@ type fleet struct {
 	clients  []*scheduler.Machine
 	cleaners []*scheduler.Machine // run the functions given to Cleanup, also for a client that has crashed
 	unwinds  bool                 // the run is over, and even crashed machines run, so that their goroutines end
-	working  []atomic.Int64       // processes of each client that have not returned
+	working  []*atomic.Int64      // processes of each client that have not returned
 	cleaning atomic.Bool          // the functions given to Cleanup have not returned
 }
 
-func (d *machineDriver) newFleet() *fleet {
-	f := &fleet{Scheduler: scheduler.New(d.w.Scenario.Seed)}
-	for _, c := range d.w.Clients[:len(d.w.Scenario.Clients)] {
+// addMachines gives each client that has none yet a machine. A program that starts again gets a new one with the
+// same name and clocks, so it has no goroutine or timer of its predecessor.
+func (d *machineDriver) addMachines() {
+	f := d.fleet
+	for _, c := range d.w.Clients[len(f.clients):] {
+		f.working = append(f.working, new(atomic.Int64))
 		f.clients = append(f.clients, f.Add(scheduler.Config{
 			Name:    c.Conf.Name,
-			Seed:    draw.Key(d.w.Scenario.Seed, draw.ProcessRand, uint64(c.ID), 0, 1),
+			Seed:    draw.Key(d.w.Scenario.Seed, draw.ProcessRand, uint64(c.Slot), 0, 1),
 			Wall:    &c.Wall,
 			Mono:    c.Clock(scenario.Monotonic),
 			Boot:    &c.Boot,
 			NextRun: func(now int64) int64 { return d.nextRun(c, now) },
 		}))
 	}
-	f.working = make([]atomic.Int64, len(f.clients))
-	return f
 }
 
 // counted returns the code of a process, which counts as working until it ends.
 func (f *fleet) counted(c *cluster.Client, run func()) func() {
+	working := f.working[c.Slot]
 	return func() {
-		f.working[c.ID].Add(1)
-		defer f.working[c.ID].Add(-1)
+		working.Add(1)
+		defer working.Add(-1)
 		run()
 	}
 }
@@ -240,8 +244,8 @@ func (d *machineDriver) returned() bool {
 // Begins is called by World.Do. All functions given to Cleanup share a goroutine, which moves from client
 // to client.
 func (d *machineDriver) Begins(c *cluster.Client, p *world.Process) {
-	if m := scheduler.Current(); m != nil && m != d.fleet.clients[c.ID] {
-		d.fleet.cleaners[c.ID].Join(process{d, c, p})
+	if m := scheduler.Current(); m != nil && m != d.fleet.clients[c.Slot] {
+		d.fleet.cleaners[c.Slot].Join(process{d, c, p})
 	}
 }
 
@@ -262,7 +266,12 @@ func (d *machineDriver) OnStep(f func()) { d.onStep = f }
 // Visit is called by the world to end the context of a process.
 func (d *machineDriver) Visit(p *world.Process, f func()) {
 	c, _ := d.w.Of(p)
-	d.fleet.clients[c.ID].Visit(process{d, c, p}, f)
+	d.fleet.clients[c.Slot].Visit(process{d, c, p}, f)
+}
+
+// Stacks is called for a report.
+func (d *machineDriver) Stacks(c *cluster.Client) string {
+	return d.fleet.Left(func(m *scheduler.Machine) bool { return m == d.fleet.clients[c.Slot] })
 }
 
 // TrueTime is called by Process.Holds.

@@ -12,11 +12,9 @@ import (
 	"driftlock/sim/world"
 )
 
-// connect gives each client the transport that production uses.
+// connect gives each client that has none yet the transport that production uses.
 func (d *core) connect() {
-	d.transports, d.conns = nil, newConnections(d)
-	for i := range d.w.Scenario.Clients {
-		c := d.w.Clients[i]
+	for _, c := range d.w.Clients[len(d.transports):] {
 		var nodes []redlock.Node
 		for j := range d.w.Scenario.Nodes {
 			n := &node{d: d, client: c, server: j, answers: make(chan []redlock.Reply, 1)}
@@ -64,7 +62,7 @@ type transport struct {
 // Transport implements world.Driver.
 func (d *core) Transport(p *world.Process) redlock.Transport {
 	c, _ := d.w.Of(p)
-	return transport{d.transports[c.ID], d, p}
+	return transport{d.transports[c.Slot], d, p}
 }
 
 // NodeName names a node in errors.

@@ -40,7 +40,7 @@ const contextEnded history.EventKind = 255
 func (t *turn) before(u *turn) bool {
 	return cmp.Or(
 		cmp.Compare(t.stage, u.stage),
-		cmp.Compare(t.client.ID, u.client.ID),
+		cmp.Compare(t.client.Slot, u.client.Slot),
 		cmp.Compare(t.process, u.process),
 		cmp.Compare(t.what, u.what),
 		cmp.Compare(t.about, u.about),
@@ -134,17 +134,6 @@ func (d *core) wake() {
 	}
 }
 
-// maxLate is how often code may use the world after its context has ended, for example to release locks.
-const maxLate = 5000
-
-// limitLateCalls suspends the caller for good if it has used the world too often after the end of its context. Waits
-// take no time then, so code that tries again and again would never stop. Run reports it.
-func (d *core) limitLateCalls(p *world.Process) {
-	if p.Context().Err() != nil && d.callsAfterCancel.Add(1) > maxLate {
-		select {}
-	}
-}
-
 // awaitTurn returns when the world belongs to the caller.
 func (d *core) awaitTurn(p *world.Process, what history.EventKind, about string) {
 	c, n := d.w.Of(p)
@@ -162,5 +151,10 @@ func (d *core) Later(p *world.Process, f func()) {
 // Start implements world.Driver.
 func (d *core) Start(p *world.Process, run func()) {
 	c, n := d.w.Of(p)
-	d.enqueue(turn{stage: processStarts, client: c, process: n, begin: func() { d.clock(p).run(run) }})
+	d.connect()
+	main := func() {
+		d.noteMain(p)
+		run()
+	}
+	d.enqueue(turn{stage: processStarts, client: c, process: n, begin: func() { d.clock(p).run(main) }})
 }

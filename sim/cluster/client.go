@@ -9,9 +9,11 @@ import (
 	"time"
 )
 
-// A Client is a machine that code runs on.
+// A Client is a program on a machine. One that starts again is another Client with the same ID, so nothing that its
+// predecessor has left behind can run.
 type Client struct {
-	ID   int
+	ID   int // in the scenario
+	Slot int // in Cluster.Clients
 	Conf *scenario.Client
 	Dead bool // it has crashed, or its program has ended
 
@@ -22,16 +24,18 @@ type Client struct {
 	read        int64          // what it showed when Local was last called
 	readAt      int64
 	connections []Connection
-	sent        []uint32 // messages to each server, and then writes to each resource
-	setups      []uint32 // messages to each server that only prepared a stream
-	pushes      uint32   // messages that servers have sent unasked
+	sent        []uint32  // messages to each server, and then writes to each resource
+	setups      []uint32  // messages to each server that only prepared a stream
+	pushes      uint32    // messages that servers have sent unasked
+	streams     []*Stream // that it has opened, and not closed
 	machine.Machine
 }
 
-func (c *Client) reset(conf *scenario.Client) {
+func (c *Client) reset(conf *scenario.Client, faults []scenario.Fault) {
 	sc := &c.cluster.Scenario
 	c.Conf, c.Dead, c.running, c.pushes = conf, false, 0, 0
-	c.Set(conf.Clock, sc.Faults, conf.Name, nil)
+	c.streams = nil
+	c.Set(conf.Clock, faults, conf.Name, nil)
 	c.clock, c.readAt = c.Clock(sc.ClockOf(c.ID)), -1
 	c.sent = append(c.sent[:0], make([]uint32, len(sc.Nodes)+len(sc.Resources))...)
 	c.setups = append(c.setups[:0], make([]uint32, len(sc.Nodes))...)
@@ -147,7 +151,7 @@ func (c *Connection) deadline() int64 {
 func (c *Connection) Wake(at int64) {
 	c.early = false
 	if c.alarm.Set(at) {
-		c.client.cluster.Push(at, timesOut, c.client.ID, c.server, int32(c.server), 0)
+		c.client.cluster.Push(at, timesOut, c.client.Slot, c.server, int32(c.server), 0)
 	}
 }
 
@@ -163,9 +167,14 @@ func (c *Connection) ring() {
 	case c.deadline() > w.Now: // the alarm was for an earlier batch
 		c.Wake(c.deadline())
 	default:
-		w.Note(&history.Event{Kind: history.GaveUp, Client: int16(c.client.ID), Node: int16(c.server), Proc: -1, Nth: c.nth})
-		c.settle(nil)
+		c.giveUp()
 	}
+}
+
+func (c *Connection) giveUp() {
+	e := history.Event{Kind: history.GaveUp, Client: int16(c.client.ID), Node: int16(c.server), Proc: -1, Nth: c.nth}
+	c.client.cluster.Note(&e)
+	c.settle(nil)
 }
 
 func (c *Connection) settle(replies []redlock.Reply) {

@@ -4,6 +4,7 @@
 package cluster
 
 import (
+	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
@@ -38,6 +39,8 @@ type Server struct {
 	aliased bool // another server is an alias of it
 	*node.Store
 	machine.Machine
+
+	own []*node.Store // of each client, if they are kept apart
 }
 
 // A Cluster is one run: set its Scenario, and call Reset. It can be used for run after run, and keeps
@@ -47,9 +50,11 @@ type Cluster struct {
 	History  history.History
 	Now      int64 // true time
 	Servers  []*Server
-	Clients  []*Client
+	Clients  []*Client         // those of the scenario, and then each program that has started again
 	Code     func(queue.Event) // handles the events of the clients' code, if there are any
 
+	current      []*Client     // the latest program of each client of the scenario
+	rules        []messageRule // of aimed faults
 	queue        queue.Queue
 	steps        int // since Now last changed
 	net          *network.Network
@@ -73,7 +78,11 @@ func (c *Cluster) Reset() {
 	sc := &c.Scenario
 	c.Now, c.steps, c.pending, c.faultsToCome, c.lastArrival = 0, 0, 0, 0, 0
 	c.queue.Reset()
+	if calm := clock.Duration(sc.CalmFrom()); sc.Service != nil && (sc.Network.QuietFrom == 0 || sc.Network.QuietFrom > calm) {
+		sc.Network.QuietFrom = calm
+	}
 	c.History.Reset(sc)
+	c.History.Scenario.Aimed, c.rules = nil, nil
 	c.keys, c.writes, c.latest = c.keys[:0], c.writes[:0], nil
 	c.subscriptions = nil
 	c.unused = append(c.unused[:0], c.messages...)
@@ -81,17 +90,13 @@ func (c *Cluster) Reset() {
 	for i := range sc.Nodes {
 		c.resetServer(i)
 	}
-	for len(c.Clients) < len(sc.Clients) {
-		c.Clients = append(c.Clients, &Client{cluster: c, ID: len(c.Clients)})
-	}
-	for i := range sc.Clients {
-		c.Clients[i].reset(&sc.Clients[i])
-	}
+	c.resetClients()
 	clients, places := sc.Machines()
 	c.net = network.New(sc.Network, sc.Seed, clients, places)
 	for i := range sc.Faults {
 		c.plan(i, &sc.Faults[i])
 	}
+	c.Schedule(sc.CalmFrom(), c.heal)
 	c.Push(int64(sc.Until), ends, 0, 0, 0, 0)
 }
 
@@ -102,8 +107,39 @@ func (c *Cluster) resetServer(i int) {
 	s, conf := c.Servers[i], &c.Scenario.Nodes[i]
 	s.Machine.Set(conf.Clock, c.Scenario.Faults, conf.Name, &conf.Config)
 	s.Store.Reset(conf.Config)
+	s.own = nil
 	s.real = c.Scenario.Server(i)
 	s.aliased = slices.ContainsFunc(c.Scenario.Nodes, func(o scenario.Node) bool { return o.Alias == conf.Name })
+}
+
+func (c *Cluster) resetClients() {
+	sc := &c.Scenario
+	c.Clients = slices.DeleteFunc(c.Clients, func(client *Client) bool { return client.Slot != client.ID })
+	for len(c.Clients) < len(sc.Clients) {
+		c.Clients = append(c.Clients, &Client{cluster: c, ID: len(c.Clients), Slot: len(c.Clients)})
+	}
+	c.Clients = c.Clients[:len(sc.Clients)]
+	for i, client := range c.Clients {
+		client.reset(&sc.Clients[i], sc.Faults)
+	}
+	c.current = append(c.current[:0], c.Clients...)
+}
+
+// KeepApart gives each client servers of its own for this run, so that no lock keeps anybody out.
+func (c *Cluster) KeepApart() {
+	for i, conf := range c.Scenario.Nodes {
+		for range c.Scenario.Clients {
+			c.Servers[i].own = append(c.Servers[i].own, node.New(conf.Config))
+		}
+	}
+}
+
+// Facing returns the server as a client sees it. That is the one with the client's own keys if they are kept apart.
+func (s *Server) Facing(client int) *Server {
+	if s.own != nil {
+		s.Store = s.own[client]
+	}
+	return s
 }
 
 // Next returns the event that Deliver will take.

@@ -22,7 +22,7 @@ func (c *Cluster) machineOf(name string) (m *machine.Machine, client, server int
 	}
 	for i := range c.Scenario.Clients {
 		if c.Scenario.Clients[i].Name == name {
-			return &c.Clients[i].Machine, i, -1
+			return &c.current[i].Machine, i, -1
 		}
 	}
 	panic("sim: a fault on no machine: " + name) // Check has refused it
@@ -39,11 +39,16 @@ func (c *Cluster) plan(i int, f *scenario.Fault) {
 	}
 	c.Push(begin, faultChanges, client, server, int32(i), 0)
 	c.faultsToCome += awaited(f)
+	c.planEnd(i, f)
+}
+
+func (c *Cluster) planEnd(i int, f *scenario.Fault) {
+	m, client, server := c.machineOf(f.On)
 	end := f.End()
 	if f.Kind == fault.Crash && server >= 0 {
 		end = m.Serves(int64(f.At))
 	}
-	if end != scenario.Never {
+	if end != scenario.Never && fault.Of(f.Kind).Has(fault.Lasts) {
 		c.Push(end, faultChanges, client, server, int32(i), 1)
 		c.faultsToCome += awaited(f)
 	}
@@ -77,8 +82,10 @@ func (c *Cluster) change(e queue.Event) {
 	c.Note(&history.Event{Kind: k, Client: int16(client), Node: int16(server), Proc: -1, Value: int64(e.A)})
 	switch {
 	case client >= 0:
-		if f.Kind == fault.Crash {
-			c.Clients[client].Stop()
+		if f.Kind == fault.Crash && k == history.Faulted {
+			c.current[client].Stop()
+		} else if f.Kind == fault.Reset {
+			c.current[client].resetConnections()
 		}
 		return
 	case f.Kind == fault.Crash && k == history.Healed:

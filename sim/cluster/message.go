@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"driftlock/internal/fault"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
@@ -17,7 +18,8 @@ import (
 type message struct {
 	id         int32 // its index in Cluster.messages
 	nth        uint32
-	client     int
+	client     int // the ID of from; -1: none
+	from       *Client
 	server     int
 	to         redlock.Receiver // gets the replies
 	connection *Connection      // gets them if to is nil; nil: the network has sent a copy, and nobody waits
@@ -47,7 +49,7 @@ type part struct {
 var errRefused = fmt.Errorf("%w: connection refused", redlock.ErrUnsent)
 
 // newMessage returns a message from a client to a server.
-func (c *Cluster) newMessage(client, server int) *message {
+func (c *Cluster) newMessage(from *Client, server int) *message {
 	if len(c.unused) == 0 {
 		m := &message{id: int32(len(c.messages))}
 		m.parts, m.replies = m.onePart[:0], m.oneReply[:0]
@@ -55,32 +57,35 @@ func (c *Cluster) newMessage(client, server int) *message {
 	}
 	m := c.unused[len(c.unused)-1]
 	c.unused = c.unused[:len(c.unused)-1]
-	m.client, m.server, m.connection, m.to, m.stream, m.parts = client, server, nil, nil, nil, m.parts[:0]
-	m.task = nil
+	m.from, m.server, m.connection, m.to, m.stream, m.parts = from, server, nil, nil, nil, m.parts[:0]
+	m.task, m.client = nil, -1
+	if from != nil {
+		m.client = from.ID
+	}
 	return m
 }
 
 func (c *Cluster) recycle(m *message) {
 	if m.to != nil || m.stream != nil {
-		c.Clients[m.client].End()
+		m.from.End()
 	}
 	c.unused = append(c.unused, m)
 }
 
 // send sends a batch. Its replies go to a receiver or, without one, to the connection.
 func (c *Cluster) send(by *Connection, reqs []*redlock.Request, to redlock.Receiver) {
-	m := c.newMessage(by.client.ID, by.server)
+	m := c.newMessage(by.client, by.server)
 	by.client.sent[m.server]++
 	m.nth, m.to = by.client.sent[m.server], to
 	if to == nil {
 		m.connection, by.nth = by, m.nth
 	}
 	c.fill(m, reqs)
-	delivery := c.net.Send(c.Now, network.Message{Client: m.client, Node: m.server, Nth: m.nth})
+	delivery := c.transmit(network.Message{Client: m.client, Node: m.server, Nth: m.nth})
 	c.noteEach(history.Sent, m, arrival(delivery))
 	c.dispatch(m, delivery)
 	if delivery.Again != 0 {
-		again := c.newMessage(m.client, m.server)
+		again := c.newMessage(m.from, m.server)
 		again.nth, again.parts = m.nth, append(again.parts, m.parts...)
 		c.post(delivery.Again, arrives, again)
 	}
@@ -134,12 +139,16 @@ func arrival(f network.Delivery) int64 {
 
 // post queues the next event of a message.
 func (c *Cluster) post(at int64, kind uint8, m *message) {
-	c.Push(at, kind, m.client, m.server, m.id, 0)
+	slot := -1
+	if m.from != nil {
+		slot = m.from.Slot
+	}
+	c.Push(at, kind, slot, m.server, m.id, 0)
 }
 
 // noteEach adds an event for each request of a message.
 func (c *Cluster) noteEach(k history.EventKind, m *message, value int64) {
-	e := history.Event{Kind: k, Client: int16(m.client), Node: int16(m.server), Proc: -1, Nth: m.nth, Value: value, Local: c.Clients[m.client].Local()}
+	e := history.Event{Kind: k, Client: int16(m.client), Node: int16(m.server), Proc: -1, Nth: m.nth, Value: value, Local: m.from.Local()}
 	for i := range m.parts {
 		x := &m.parts[i]
 		e.Op, e.Key, e.Owner = x.Op, x.key, x.owner
@@ -158,12 +167,16 @@ func (c *Cluster) arrive(m *message) {
 		return
 	}
 	at := c.Servers[m.server].real
-	s := c.Servers[at]
+	s := c.Servers[at].Facing(m.client)
 	if len(s.Away) > 0 && c.away(m, s) {
 		return
 	}
 	if m.stream != nil {
 		m.stream.serve(m, at)
+		return
+	}
+	if s.refuses(c.Now, m) {
+		c.drop(m, true)
 		return
 	}
 	m.replies = slices.Grow(m.replies[:0], len(m.parts))[:len(m.parts)]
@@ -182,6 +195,15 @@ func (c *Cluster) arrive(m *message) {
 		}
 	}
 	c.answer(m, c.sendReply(m))
+}
+
+// refuses reports whether the server answers a batch with an error. Without memory it still extends and releases.
+func (s *Server) refuses(now int64, m *message) bool {
+	kind := s.Refusal(now)
+	if kind == fault.OOM {
+		return slices.ContainsFunc(m.parts, func(x part) bool { return node.Acquires(x.Op) })
+	}
+	return kind != ""
 }
 
 // throughAlias returns how a server answers an acquire if the owner already has the key. The
@@ -229,12 +251,12 @@ func (c *Cluster) drop(m *message, refuse bool) {
 
 // sendReply sends the reply to a message, and returns what the network does with it.
 func (c *Cluster) sendReply(m *message) network.Delivery {
-	return c.net.Send(c.Now, network.Message{Client: m.client, Node: m.server, Nth: m.nth, Reply: true})
+	return c.transmit(network.Message{Client: m.client, Node: m.server, Nth: m.nth, Reply: true})
 }
 
 // answer sends the replies of a message back.
 func (c *Cluster) answer(m *message, delivery network.Delivery) {
-	e := history.Event{Kind: history.Answered, Client: int16(m.client), Node: int16(m.server), Proc: -1, Nth: m.nth, Value: arrival(delivery), Local: c.Clients[m.client].Local()}
+	e := history.Event{Kind: history.Answered, Client: int16(m.client), Node: int16(m.server), Proc: -1, Nth: m.nth, Value: arrival(delivery), Local: m.from.Local()}
 	c.add(&e)
 	if delivery.Lost {
 		c.recycle(m)

@@ -10,6 +10,7 @@ import (
 // are servers that come after the others.
 type write struct {
 	client, resource int
+	slot             int // of the client
 	nth              uint32
 	fence            uint64
 	status           redlock.Status
@@ -23,7 +24,7 @@ func (x *write) place(c *Cluster) int { return len(c.Scenario.Nodes) + x.resourc
 // refuses it.
 func (c *Client) Write(resource int, fence uint64, proc int16, answered func(redlock.Status)) {
 	w := c.cluster
-	x := write{client: c.ID, resource: resource, fence: fence, answered: answered}
+	x := write{client: c.ID, slot: c.Slot, resource: resource, fence: fence, answered: answered}
 	at := x.place(w)
 	c.sent[at]++
 	x.nth = c.sent[at]
@@ -52,7 +53,7 @@ func (c *Cluster) write(id int32) {
 	}
 	c.Note(&history.Event{Kind: history.Stored, Status: x.status, Client: int16(x.client), Node: int16(at), Proc: -1, Nth: x.nth, Value: int64(x.fence)})
 	if fate := c.net.Send(c.Now, network.Message{Client: x.client, Node: at, Nth: x.nth, Reply: true}); !fate.Lost {
-		c.Push(fate.At, confirms, x.client, at, id, 0)
+		c.Push(fate.At, confirms, x.slot, at, id, 0)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"driftlock/sim/network"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
+	"slices"
 )
 
 // Messages that ask for nothing are numbered apart, from these numbers on. So a rule of the scenario about the third
@@ -26,17 +27,23 @@ type Stream struct {
 	// stream.
 	Hear func(answer []byte, refused bool)
 
+	// Closed, unless nil, is called when the server learns that a fault has ended the stream.
+	Closed func()
+
 	client      *Client
 	server      int
 	began       int64
 	sent, heard int64  // when the last message arrives, in each direction
 	unanswered  uint32 // the number of the message that Serve has not answered, or 0
 	cut         bool
+	wasReset    bool
 }
 
 // Stream opens a stream from the client to a server.
 func (c *Client) Stream(server int) *Stream {
-	return &Stream{client: c, server: server, began: c.cluster.Now}
+	s := &Stream{client: c, server: server, began: c.cluster.Now}
+	c.streams = append(c.streams, s)
+	return s
 }
 
 // Send sends whole requests. Text describes them. Setup means that they only prepare the
@@ -51,7 +58,7 @@ func (s *Stream) Send(data []byte, setup bool, text string) {
 		s.client.sent[s.server]++
 		m.nth = s.client.sent[s.server]
 	}
-	fate := c.net.Send(c.Now, network.Message{Client: m.client, Node: m.server, Nth: m.nth})
+	fate := c.transmit(network.Message{Client: m.client, Node: m.server, Nth: m.nth})
 	fate.Lost = fate.Lost || s.cut
 	s.cut = fate.Lost || fate.Refused
 	if !fate.Refused {
@@ -84,9 +91,33 @@ func (s *Stream) Hangup() {
 // calls closed there.
 func (s *Stream) Close(closed func()) {
 	c := s.client.cluster
+	if !s.cut { // otherwise the server is still to learn of it
+		s.client.streams = slices.DeleteFunc(s.client.streams, func(open *Stream) bool { return open == s })
+	}
 	roundTrip, connected := c.net.RoundTrip(s.client.ID, s.server, c.Now, c.Now+1)
 	if connected && !s.cut {
 		c.Schedule(s.host().notices(max(s.sent, c.Now+roundTrip/2)), closed)
+	}
+}
+
+// WasReset reports whether a fault has ended the stream, and not the server.
+func (s *Stream) WasReset() bool { return s.wasReset }
+
+// end ends the server's side, after what the client has sent.
+func (s *Stream) end() {
+	s.cut = true
+	if c := s.client.cluster; s.Closed != nil {
+		c.Schedule(s.host().notices(max(s.sent, c.Now)), s.Closed)
+	}
+}
+
+// reset ends both sides.
+func (s *Stream) reset() {
+	if !s.wasReset {
+		s.wasReset = true
+		s.end()
+		c := s.client.cluster
+		c.post(machine.Past(s.client.Paused, c.Now), refuses, s.newPush(nil))
 	}
 }
 
@@ -95,7 +126,7 @@ func (c *Cluster) Schedule(at int64, f func()) {
 	if at == scenario.Never {
 		return
 	}
-	m := c.newMessage(-1, -1)
+	m := c.newMessage(nil, -1)
 	m.task = f
 	c.post(at, arrives, m)
 }
@@ -116,7 +147,7 @@ func (s *Server) notices(at int64) int64 {
 
 // newMessage returns a message of the stream. The run waits for it until it is recycled.
 func (s *Stream) newMessage(data []byte) *message {
-	m := s.client.cluster.newMessage(s.client.ID, s.server)
+	m := s.client.cluster.newMessage(s.client, s.server)
 	m.stream, m.data, m.done = s, data, nil
 	s.client.Begin()
 	return m

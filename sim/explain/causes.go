@@ -8,12 +8,14 @@ import (
 
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
+	"driftlock/sim/verdict"
 )
 
 // An experiment reruns a failure without some of its scenario's deviations.
 type experiment struct {
 	Failure
 	sc       scenario.Scenario             // without what began after the failure
+	certain  []scenario.Fault              // causes that no experiment can rule out
 	outcomes map[[sha256.Size]byte]outcome // by the hash of the scenario: a long run takes seconds
 }
 
@@ -23,16 +25,67 @@ type outcome struct {
 }
 
 func newExperiment(f Failure, sc scenario.Scenario) *experiment {
-	x := &experiment{Failure: f, sc: sc, outcomes: map[[sha256.Size]byte]outcome{}}
+	x := &experiment{Failure: f, sc: sc, certain: tookKeys(sc, f.Verdict), outcomes: map[[sha256.Size]byte]outcome{}}
 	past := sc.Clone()
 	past.Faults = slices.DeleteFunc(past.Faults, func(g scenario.Fault) bool { return int64(g.At) > f.At })
 	past.Network.Cuts = slices.DeleteFunc(past.Network.Cuts, func(c network.Cut) bool { return int64(c.At) > f.At })
 	trimmed := len(past.Faults) < len(sc.Faults) || len(past.Network.Cuts) < len(sc.Network.Cuts)
-	if trimmed && x.failsAboutThen(past) { // the deadline of a liveness check may depend on later faults
+	if trimmed && x.inside(past) && x.failsAboutThen(past) { // the deadline of a liveness check may depend on later faults
 		x.sc = past
 	}
+	x.sc = x.thinOut(x.sc)
 	return x
 }
+
+func (x *experiment) inside(sc scenario.Scenario) bool { return x.Inside == nil || x.Inside(sc) }
+
+// tookKeys returns the faults with which servers have forgotten a key of the lease that was trusted for too long.
+func tookKeys(sc scenario.Scenario, v verdict.Verdict) (took []scenario.Fault) {
+	if v.OK() {
+		return nil
+	}
+	worst := v.Worst()
+	lease := cmp.Or(worst.Other, worst.Lease)
+	for _, b := range v.Blocks {
+		if offender(worst) == "" || b.Ends != verdict.Forgotten || b.Owner != lease.Owner || b.To != lease.ExclusionEnds {
+			continue
+		}
+		n, last := &sc.Nodes[b.Node], scenario.Fault{}
+		for _, f := range sc.Faults {
+			if f.On == n.Name && f.Loses(n) && last.At <= f.At && int64(f.At) <= b.To {
+				last = f
+			}
+		}
+		took = append(took, last)
+	}
+	return took
+}
+
+// fewFaults is how many faults are tried one by one.
+const fewFaults = 16
+
+// thinOut removes runs of faults that have no effect on the failure, so that thousands take few experiments.
+func (x *experiment) thinOut(sc scenario.Scenario) scenario.Scenario {
+	for size := len(sc.Faults) / 2; size > 0 && len(sc.Faults) > fewFaults; size /= 2 {
+		for end := len(sc.Faults); end > 0; end -= size {
+			fewer := sc
+			fewer.Faults = slices.Concat(sc.Faults[:max(0, end-size)], sc.Faults[end:])
+			if x.mayTry(fewer) && x.failsThen(fewer) {
+				sc = fewer
+			}
+		}
+	}
+	return sc
+}
+
+// mayTry reports whether an experiment may go on from a scenario.
+func (x *experiment) mayTry(sc scenario.Scenario) bool {
+	missing := func(f scenario.Fault) bool { return slices.Contains(x.sc.Faults, f) && !slices.Contains(sc.Faults, f) }
+	return len(x.outcomes) < maxExperiments && x.inside(sc) && !slices.ContainsFunc(x.certain, missing)
+}
+
+// maxExperiments bounds the runs for one explanation. What has not been ruled out by then counts as a cause.
+const maxExperiments = 2000
 
 func (x *experiment) run(sc scenario.Scenario) outcome {
 	hash := sha256.Sum256(sc.AppendJSON(nil))
@@ -61,28 +114,34 @@ func (x *experiment) failsAboutThen(sc scenario.Scenario) bool {
 // causes returns the deviations of sc that the failure needs. Those that have no effect on it go first, so
 // that none of them can stand in for a real cause.
 func (x *experiment) causes(sc scenario.Scenario) []change {
-	sc = minimize(sc, x.failsThen)
-	sc = minimize(sc, x.failsAboutThen)
+	sc = x.minimize(sc, x.failsThen)
+	sc = x.minimize(sc, x.failsAboutThen)
 	needed := deviations(sc)
-	if len(needed) > 0 && x.run(without(sc, needed)).failed {
-		return nil // they only decide when the code fails
+	fixed := slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return x.inside(d.changed(sc)) })
+	free := slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return has(fixed, d) })
+	if calm := without(sc, free); len(free) > 0 && x.run(calm).failed {
+		sc, needed = calm, deviations(calm) // they only decide when the code fails
 	}
-	return slices.DeleteFunc(needed, func(d change) bool { return d.usual && x.failsAboutThen(d.changed(sc)) })
+	return slices.DeleteFunc(needed, func(d change) bool {
+		return d.usual && x.failsAboutThen(d.changed(sc)) || has(fixed, d) && x.run(d.changed(sc)).failed
+	})
 }
 
 // minimize removes deviations, the latest first, for as long as the scenario still fails. Ordinary latency
 // stays: it delays the expiry of keys, so without it fewer causes would do than the failure needed.
-func minimize(sc scenario.Scenario, fails func(scenario.Scenario) bool) scenario.Scenario {
+func (x *experiment) minimize(sc scenario.Scenario, fails func(scenario.Scenario) bool) scenario.Scenario {
 	for removed := true; removed; {
 		removed = false
 		all := deviations(sc)
 		slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(b.at, a.at) })
 		for _, d := range all {
-			gone := !has(deviations(sc), d) // with another that reads the same
-			if gone || d.usual {
+			if len(x.outcomes) >= maxExperiments {
+				return sc
+			}
+			if gone := !has(deviations(sc), d); gone || d.usual { // it may have gone with another that reads the same
 				continue
 			}
-			if smaller := without(sc, []change{d}); fails(smaller) {
+			if smaller := without(sc, []change{d}); x.mayTry(smaller) && fails(smaller) {
 				sc, removed = smaller, true
 			}
 		}

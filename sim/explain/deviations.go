@@ -17,7 +17,7 @@ import (
 // deviations lists everything in a scenario that isn't perfect, each with the change that makes
 // it so. If several machines have the same fault, that is one deviation.
 func deviations(sc scenario.Scenario) []change {
-	return slices.Concat(faults(sc), clocks(sc), links(sc), servers(sc), code(sc))
+	return slices.Concat(faults(sc), aimed(sc), clocks(sc), links(sc), servers(sc), code(sc))
 }
 
 func faults(sc scenario.Scenario) (list []change) {
@@ -48,6 +48,16 @@ func faults(sc scenario.Scenario) (list []change) {
 			clock:  fault.Of(f.Kind).Has(fault.ChangesClocks),
 			jump:   f.Kind == fault.Step && f.By > 0,
 			rewind: f.Kind == fault.Step && f.By < 0 && at < 0,
+		})
+	}
+	return list
+}
+
+func aimed(sc scenario.Scenario) (list []change) {
+	for i, a := range sc.Aimed {
+		list = append(list, change{
+			text: a.Says(), at: a.From, still: a.Kind == scenario.PauseBefore || a.Kind == scenario.PauseBeforeReply,
+			make: func(sc *scenario.Scenario) { sc.Aimed = slices.Delete(sc.Aimed, i, i+1) },
 		})
 	}
 	return list

@@ -31,6 +31,14 @@ type Failure struct {
 	// Rerun runs a changed scenario, and reports whether and when it fails in the same way. For a violation,
 	// [Recurrence] decides that.
 	Rerun func(scenario.Scenario) (at int64, failed bool)
+
+	// Inside, unless nil, reports whether a changed scenario is still of its space. What it cannot lose stays in all
+	// experiments, but for the one that asks whether that is a cause.
+	Inside func(scenario.Scenario) bool
+
+	// Verdict is that of the run, if it has a violation. A fault that has taken the key of the offender's lease is
+	// then a cause, even if a later one would have done so too.
+	Verdict verdict.Verdict
 }
 
 // Recurrence returns when another run first has a violation like x: of the same invariant, on the same key,
@@ -89,7 +97,11 @@ func (f Failure) Work(sc scenario.Scenario, ended bool) *Explanation {
 	e := &Explanation{Causes: []string{}}
 	x := newExperiment(f, sc)
 	paused := false
-	for _, d := range x.causes(x.sc) {
+	needed := x.causes(x.sc)
+	for _, d := range needed {
+		if d.usual && len(needed) > 1 {
+			continue
+		}
 		e.Causes = append(e.Causes, d.text)
 		paused = paused || d.still
 	}
@@ -168,7 +180,7 @@ func Why(sc scenario.Scenario, v verdict.Verdict, opts ...sim.Option) *Explanati
 		}
 		return Recurrence(worst, *r.Check())
 	}
-	return Failure{At: worst.At, Rerun: rerun}.Explain(sc, IsBug(sc, v, worst), func(sc scenario.Scenario) bool {
+	return Failure{At: worst.At, Rerun: rerun, Verdict: v}.Explain(sc, IsBug(sc, v, worst), func(sc scenario.Scenario) bool {
 		if _, err := r.Run(sc); err != nil {
 			return false
 		}

@@ -1,12 +1,44 @@
 package history
 
+import "driftlock/sim/scenario"
+
 // Details say more about some events, as data. The hash does not cover them, because it covers those events.
 
-// A Command is a Redis command that a client has sent over a connection of its own.
-type Command struct {
-	Step int    // of the event Sent; the commands of a pipeline share it
-	Name string // in upper case, such as "SET"
-	Key  string // its first key; "" if it has none
+// A Call is something that a client's code has asked of the world outside its machine.
+type Call struct {
+	// Step is that of the event Sent of a Redis command, which the commands of a pipeline share. Of any other call,
+	// it is the event with the result.
+	Step   int
+	At     int64 // the true time at which it began
+	Client int
+	Name   string // a Redis command in upper case, such as "SET", or a constant such as scenario.CallWrite
+	Key    string // its first key, its resource or its section; "" if it has none
+	Site   string // the line that made it, such as "lock.go:98": the user's, or else a library's
+	Result Result
+
+	// Only a Redis command has these.
+	Script      string // the SHA-1 of the script that it runs
+	Text, Reply string // as the trace shows them
+}
+
+// IsCommand reports whether the call is a Redis command.
+func (c *Call) IsCommand() bool { return c.Text != "" }
+
+// A Result is the kind of answer that a call got, or that a server sent.
+type Result uint8
+
+const (
+	Unanswered Result = iota
+	Succeeded
+	Nothing   // nil, 0 or an empty list; a lock or a resource has refused
+	Errored   // an error reply
+	Postponed // NOSCRIPT, or an error that a fault of the scenario has caused
+)
+
+// A Strike is an aimed fault that has struck. In the history's Scenario it has become an ordinary fault, or rules.
+type Strike struct {
+	scenario.Aimed     // with the name, key and site of the call, and its time as From
+	Index          int // among the aimed faults of the scenario that was run
 }
 
 // A Gap is something that the code has asked for, and that the simulator lacks.
@@ -28,18 +60,20 @@ const (
 	UnknownAddress
 )
 
-// AddGap says that the last event tells of a gap, unless the history is closed.
-func (h *History) AddGap(kind GapKind, name string) {
-	if !h.Closed {
-		h.Gaps = append(h.Gaps, Gap{h.Len(), kind, name})
-	}
-}
-
-// AddCommands says that the last event has sent commands, unless the history is closed.
-func (h *History) AddCommands(commands []Command) {
-	for _, c := range commands {
-		if c.Step = h.Len(); !h.Closed {
-			h.Commands = append(h.Commands, c)
+// CallOf returns the call that an event belongs to, or nil. Of a pipeline it is the first with the event's key.
+func (h *History) CallOf(e *Event) (found *Call) {
+	for i := range h.Calls {
+		call := &h.Calls[i]
+		switch own := h.Event(call.Step); {
+		case own == *e, own.Kind == Fenced && e.Kind == Granted && own.Owner == e.Owner:
+			return call
+		case e.Kind != Executed || !call.IsCommand() || own.Client != e.Client || own.Nth != e.Nth:
+		case h.Scenario.Server(int(own.Node)) != int(e.Node):
+		case call.Key == h.Text(e.Key):
+			return call
+		case found == nil:
+			found = call
 		}
 	}
+	return found
 }

@@ -31,7 +31,7 @@ type Text int32
 type EventKind uint8
 
 const (
-	Started    EventKind = iota + 1 // a process began
+	Started    EventKind = iota + 1 // a process began; Value 1: it is the first of a program that has started again
 	Ended                           // a process returned; Note: how, unless normally; Value 1: the client's program ended with it
 	Read                            // a process read its clock; Local: the reading
 	Slept                           // a process began to sleep; Value: for how long, on its clock
@@ -70,6 +70,12 @@ const (
 	// may have waited for the end of a pause; Status: Done if a pause is no excuse for an overlap.
 	Entered
 	Left // a process left its Nth critical section; Key: its name
+
+	// Looked: a process read a resource. Note, Value and Status are as for Used. A write that rests on the read has
+	// its step as Nth.
+	Looked
+	Unmet  // after the calm time, what a process had said must hold did not; Key: what; Note: the error
+	Killed // a client had not returned at the end of its shutdown's grace period, so its program was ended
 )
 
 // These values of Sent, Answered and Wrote are not times.
@@ -81,7 +87,7 @@ const (
 // kindNames has the order of the constants.
 var kindNames = strings.Fields(`unknown started ended read slept asked sent executed dropped answered heard gave-up granted refused
 	extended unextended releasing released lost faulted healed holds wanted fenced wrote stored noted over used due ran failed
-	named writing entered left`)
+	named writing entered left looked unmet killed`)
 
 // String returns a word such as "granted".
 func (k EventKind) String() string {

@@ -13,8 +13,13 @@ type History struct {
 	Most     int      // how many events it may have; 0 for any number
 	Full     bool     // there were more events
 
-	Commands []Command // in the order in which they were sent
-	Gaps     []Gap
+	Calls   []Call // in the order of their steps; none if the clients ran steps
+	Gaps    []Gap
+	Strikes []Strike
+
+	// Remains says what was left in Redis and where the code waited, when a recovery or a shutdown was judged. Only
+	// the runs that package simtest reports have it.
+	Remains struct{ Keys, Waits []string }
 
 	numbers map[string]Text // of Texts
 	hash    Hash
@@ -40,7 +45,7 @@ func (h *History) Reset(sc *scenario.Scenario) {
 	}
 	clear(h.numbers)
 	*h = History{
-		Scenario: *sc, All: h.All[:0], Texts: append(h.Texts[:0], ""), Most: h.Most, Commands: h.Commands[:0],
+		Scenario: *sc, All: h.All[:0], Texts: append(h.Texts[:0], ""), Most: h.Most, Calls: h.Calls[:0],
 		numbers: h.numbers, hash: 0x9e3779b97f4a7c15,
 	}
 }

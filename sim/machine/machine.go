@@ -18,6 +18,8 @@ type Machine struct {
 	Down       []Interval // messages are lost, because it has crashed and may still be in quarantine
 	Refusing   []Interval // the part of Down during which senders get an error
 	Away       []Interval // Paused and Down
+
+	errors []*scenario.Fault // during which a server answers with errors
 }
 
 // An edge is the beginning or the end of a fault.
@@ -33,6 +35,7 @@ func (m *Machine) Set(c scenario.Clock, faults []scenario.Fault, name string, co
 	m.mono.start(0, c.Rate)
 	m.Boot.start(0, c.Rate)
 	m.Paused, m.Down, m.Refusing, m.Away = m.Paused[:0], m.Down[:0], m.Refusing[:0], m.Away[:0]
+	m.errors = nil
 	var begins, ends []edge
 	for i := range faults {
 		f := &faults[i]
@@ -82,6 +85,8 @@ func (m *Machine) stop(edges []edge, conf *node.Config) {
 		case !e.begins:
 		case fault.Of(e.fault.Kind).Has(fault.Stalls):
 			m.Paused = append(m.Paused, Interval{e.at, e.fault.End()})
+		case fault.Of(e.fault.Kind).Has(fault.Refuses):
+			m.errors = append(m.errors, e.fault)
 		case e.fault.Kind == fault.Crash:
 			down := Interval{e.at, m.recovers(e.fault, conf)}
 			m.Down = append(m.Down, down)
@@ -113,6 +118,16 @@ func (m *Machine) Clock(kind scenario.ClockKind) *Clock {
 		return &m.mono
 	}
 	return &m.Boot
+}
+
+// Refusal returns the kind of the fault because of which a server answers with errors at a true time, or "".
+func (m *Machine) Refusal(at int64) (kind string) {
+	for _, f := range m.errors {
+		if int64(f.At) <= at && at < f.End() {
+			return f.Kind
+		}
+	}
+	return ""
 }
 
 // Crashes returns when the machine first crashes in the interval, or the end of the interval if it does

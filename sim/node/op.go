@@ -12,9 +12,10 @@ const (
 	OpAcquireForever                          // OpAcquire without a TTL (SETNX)
 	OpAcquireCount                            // OpAcquire with the next fence number of the server (SET and INCR)
 	OpCommand                                 // any other command of a connection; a Store refuses it
+	OpChange                                  // OpAcquireForever for a key that a client has changed in place, such as a counter
 )
 
-var opNames = [...]string{"delete", "expire", "expire own", "extend or acquire", "acquire forever", "acquire and count", "command"}
+var opNames = [...]string{"delete", "expire", "expire own", "extend or acquire", "acquire forever", "acquire and count", "command", "change"}
 
 // OpName returns the name of an operation, such as "acquire".
 func OpName(op redlock.Op) string {
@@ -26,7 +27,7 @@ func OpName(op redlock.Op) string {
 
 // Acquires reports whether an operation sets a key only if there is none.
 func Acquires(op redlock.Op) bool {
-	return op == redlock.OpAcquire || op == OpAcquireForever || op == OpAcquireCount
+	return op == redlock.OpAcquire || op == OpAcquireForever || op == OpAcquireCount || op == OpChange
 }
 
 // An Effect is what an operation does to its key.

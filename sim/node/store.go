@@ -121,7 +121,7 @@ func (k *key) execute(req *redlock.Request, now int64) redlock.Status {
 func (k *key) acquire(req *redlock.Request, expires int64) redlock.Status {
 	fence := req.Fence
 	switch req.Op {
-	case OpAcquireForever:
+	case OpAcquireForever, OpChange:
 		expires = Forever
 	case OpAcquireCount:
 		fence = k.fence + 1

@@ -66,6 +66,8 @@ func (s *Scenario) Check() error {
 		}
 		c.machines()
 		c.faults()
+		c.aimed()
+		c.service()
 	}
 	return errors.Join(c.problems[:min(len(c.problems), maxProblems)]...)
 }

@@ -17,6 +17,7 @@ func (c *checker) machines() {
 		c.name(i)
 		c.clock(cl.Clock)
 		c.word("lives", string(cl.ProgramClock))
+		within(c, "start", cl.Start, 0, c.Until)
 		within(c, "repeat", cl.Repeat, 0, maxRepeat)
 		within(c, "steps", len(cl.Steps), 0, maxList)
 		for j := range cl.Steps[:min(len(cl.Steps), maxList)] {

@@ -25,6 +25,10 @@ func (s Scenario) Clone() Scenario {
 	for i := range n.Cuts {
 		n.Cuts[i].From, n.Cuts[i].To = slices.Clone(n.Cuts[i].From), slices.Clone(n.Cuts[i].To)
 	}
+	s.Aimed = slices.Clone(s.Aimed)
+	if s.Service != nil {
+		s.Service = new(*s.Service)
+	}
 	if s.Live != nil {
 		s.Live = new(*s.Live)
 	}

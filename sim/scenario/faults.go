@@ -8,6 +8,7 @@ import (
 	"driftlock/sim/spell"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -16,13 +17,16 @@ import (
 //	pause     the machine does nothing for For, but its clocks go on
 //	suspend   a client pauses, and its monotonic clock stops too
 //	crash     a node is down for For (0: for good) and its quarantine, and comes back with the keys
-//	          that it has saved; the program of a client ends
+//	          that it has saved; the program of a client ends, and starts again after For (0: never)
 //	step      the wall clock jumps by By
 //	rate      the clocks run at Rate for For
 //	freeze    the wall clock stops for For
 //	evict     a node drops Key
 //	flush     a node drops all keys
 //	failover  a node becomes its replica, which is By behind
+//	shutdown  the contexts of a client end; For after its program has ended, it starts again (0: never)
+//	reset     the connections of a client are reset
+//	loading, readonly, oom  a node answers with that error of Redis for For
 type Fault struct {
 	Kind string         `json:"kind"`
 	On   string         `json:"on"` // a machine's name
@@ -72,6 +76,8 @@ func (c *checker) fault(f *Fault, machine fault.Trait, on Clock, saves node.Pers
 	within(c, "at", f.At, 0, clock.Duration(c.Last()))
 	within(c, "for", f.For, 0, MaxSpan)
 	switch {
+	case f.Kind == fault.Shutdown && c.Service == nil:
+		c.problem("kind", `a shutdown needs "service", which has its grace period`)
 	case f.Kind == fault.Step:
 		within(c, "by", f.By, -maxOffset, maxOffset)
 	case f.Kind == fault.Rate:
@@ -140,14 +146,22 @@ func (f *Fault) Says(sc *Scenario, machines []string) string {
 	case fault.Crash:
 		i := slices.IndexFunc(sc.Nodes, func(n Node) bool { return n.Name == f.On })
 		switch {
-		case f.For == 0 || i < 0:
+		case f.For == 0:
 			return who + " crashed" + at + " for good"
+		case i < 0:
+			return who + " crashed" + at + restart(f.For)
 		case sc.Nodes[i].Persistence == node.Always:
 			return fmt.Sprintf("%s crashed%s for %s", who, at, Span(f.For))
 		case sc.Nodes[i].Persistence == "" || sc.Nodes[i].Persistence == node.Forgets:
 			return fmt.Sprintf("%s crashed%s and restarted %s later without keys", who, at, Span(f.For))
 		}
 		return fmt.Sprintf("%s crashed%s and restarted %s later without the last %s of writes", who, at, Span(f.For), Span(f.By))
+	case fault.Shutdown:
+		return fmt.Sprintf("%s %s shut down%s%s", who, was, at, restart(f.For))
+	case fault.Reset:
+		return "the connections of " + who + " were reset" + at
+	case fault.Loading, fault.ReadOnly, fault.OOM:
+		return who + " answered " + strings.ToUpper(f.Kind) + sc.During(f.At, f.For)
 	case fault.Failover:
 		return fmt.Sprintf("%s failed over%s to a replica that was %s behind", who, at, Span(f.By))
 	case fault.Flush:
@@ -169,4 +183,12 @@ func (f *Fault) Says(sc *Scenario, machines []string) string {
 		return fmt.Sprintf("%s ran %s%s", clocks, cmp.Or(Speed(f.Rate), "at the right speed"), sc.During(f.At, f.For))
 	}
 	return f.Kind + " of " + who + at
+}
+
+// restart returns the end of a sentence about a program that starts again after some time, or never.
+func restart(after clock.Duration) string {
+	if after == 0 {
+		return ""
+	}
+	return " and started again " + Span(after) + " later"
 }

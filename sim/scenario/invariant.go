@@ -18,11 +18,15 @@ const (
 	WrongResult                         // a call reported what was not true
 	LeftoverKey                         // a key outlived its release or its failed attempt
 	RanTwice                            // a scheduled job ran twice for one tick
+	LostUpdate                          // a write rested on a read that another write had outdated
+	NoRecovery                          // after the calm time, something that must hold in the end did not
+	StuckShutdown                       // a client did not return within the grace period of its shutdown
 )
 
 var invariantNames = [...]string{
 	TwoHolders: "two-holders", TrustedTooLong: "trusted-too-long", StaleWrite: "stale-write", Starvation: "starvation",
 	WrongOwner: "wrong-owner", WrongResult: "wrong-result", LeftoverKey: "leftover-key", RanTwice: "ran-twice",
+	LostUpdate: "lost-update", NoRecovery: "no-recovery", StuckShutdown: "stuck-shutdown",
 }
 
 // String returns a name such as "two-holders".

@@ -42,10 +42,13 @@ type Scenario struct {
 	Resources  []ResourceConfig `json:"resources,omitempty"` // what the lock protects
 	Network    network.Config   `json:"network"`
 	Faults     []Fault          `json:"faults,omitempty"`
+	Aimed      []Aimed          `json:"aimed,omitempty"` // faults that wait for a call
+	Service    *Service         `json:"service,omitzero"`
 	Live       *Live            `json:"live,omitzero"`
 	ClockBound ClockBound       `json:"clock_bound,omitzero"` // of its space, or from before shrinking
 	Expect     *Expect          `json:"expect,omitzero"`
 	ReplayTest string           `json:"replay_test,omitzero"` // it needs "replay test", and was found with this Go
+	SavedBy    int              `json:"saved_by,omitzero"`    // which call of simtest.Check in its test, from 1; 0: any
 	Remedies   jsontext.Value   `json:"remedies,omitzero"`    // older files have them; they are not read
 }
 
@@ -94,11 +97,12 @@ type Node struct {
 
 // A Client is a machine that wants the lock.
 type Client struct {
-	Name         string    `json:"name"`
-	Clock        Clock     `json:"clock,omitzero"`
-	ProgramClock ClockKind `json:"lives,omitzero"`  // the clock that its program uses; "lives" in files
-	Repeat       int       `json:"repeat,omitzero"` // how often it goes through the steps; 0: once
-	Steps        []Step    `json:"steps,omitempty"` // none if a test runs code instead
+	Name         string         `json:"name"`
+	Clock        Clock          `json:"clock,omitzero"`
+	ProgramClock ClockKind      `json:"lives,omitzero"`  // the clock that its program uses; "lives" in files
+	Start        clock.Duration `json:"start,omitzero"`  // when its program starts
+	Repeat       int            `json:"repeat,omitzero"` // how often it goes through the steps; 0: once
+	Steps        []Step         `json:"steps,omitempty"` // none if a test runs code instead
 }
 
 // A ClockKind is a clock that a client's program can use.
@@ -244,7 +248,7 @@ func (s *Scenario) Size() (text string) {
 	for _, part := range []struct {
 		n    int
 		what string
-	}{{len(s.Nodes), "node"}, {len(s.Clients), "client"}, {len(s.Faults), "fault"}, {len(s.Network.Cuts), "cut"}, {len(s.Network.Rules), "rule"}} {
+	}{{len(s.Nodes), "node"}, {len(s.Clients), "client"}, {len(s.Faults) + len(s.Aimed), "fault"}, {len(s.Network.Cuts), "cut"}, {len(s.Network.Rules), "rule"}} {
 		if part.n > 0 {
 			text += fmt.Sprintf(", %d %s", part.n, part.what)
 		}

@@ -25,8 +25,8 @@ import (
 // Shrink returns the smallest scenario it can find that still breaks the promise keep. Nothing else
 // can be taken away, unless ctx ended or 20,000 runs were not enough.
 //
-// The scenario keeps at least as many nodes and clients as the space demands, and breaks no other
-// assumption than sc. So a bug stays a bug.
+// The scenario keeps at least as many nodes and clients as the space demands and, if its clients run code, all
+// that [space.Space.Contains] does. It breaks no other assumption than sc. So a bug stays a bug.
 func Shrink(ctx context.Context, sp space.Space, sc scenario.Scenario, keep scenario.Invariant, opts ...world.Option) (scenario.Scenario, error) {
 	small, _, err := ShrinkCounted(ctx, sp, sc, keep, opts...)
 	return small, err
@@ -67,8 +67,8 @@ type goal struct {
 	asked  bool                 // the code uses the scenario's TTL
 }
 
-// goalOf returns what a smaller scenario must do. It runs sc twice, to check that the run can
-// be repeated.
+// goalOf returns what a smaller scenario must do. It runs sc twice, to check that the violation
+// recurs.
 func goalOf(r *Runner, sc scenario.Scenario, keep scenario.Invariant) (goal, error) {
 	h, err := r.Run(sc)
 	if err != nil {
@@ -79,7 +79,7 @@ func goalOf(r *Runner, sc scenario.Scenario, keep scenario.Invariant) (goal, err
 	if g.inTime = g.reached(&sc, v); !g.reached(&sc, v) {
 		return g, fmt.Errorf("sim: the scenario does not break %v", keep)
 	}
-	if h, err = r.Run(sc); err == nil && h.Hash() != hash {
+	if h, err = r.Run(sc); err == nil && h.Hash() != hash && !g.reached(&sc, r.Check()) {
 		err = errors.New("sim: two runs of one scenario differ: the code depends on something outside of the simulation")
 	}
 	return g, err

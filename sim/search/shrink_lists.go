@@ -25,6 +25,7 @@ type reducer struct {
 	ctx      context.Context
 	run      func(scenario.Scenario) (events int, fails bool)
 	least    map[string]int // how many clients and nodes must be left
+	inside   func(scenario.Scenario) bool
 	best     scenario.Scenario
 	shortest int // how many events the shortest run had
 	runs     int
@@ -39,6 +40,9 @@ func ShrinkWhile(ctx context.Context, sp space.Space, sc scenario.Scenario, run 
 	sc.ClockBound = sc.ClockBound.Including(&sc)
 	nodes, clients := sp.Fewest()
 	r := &reducer{ctx: ctx, run: run, best: sc, least: map[string]int{"Nodes": nodes, "Clients": clients}}
+	// Code may rely on all that its space has fixed. Steps are shrunk along with the rest, whatever has set them.
+	hasSteps := slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return len(c.Steps) > 0 })
+	r.inside = func(c scenario.Scenario) bool { return hasSteps && sc.Service == nil || sp.Contains(c, sc) }
 	r.shortest, _ = run(sc)
 	for again := true; again; {
 		again = r.removeParts()
@@ -69,7 +73,7 @@ func (r *reducer) try(edit func(*scenario.Scenario)) bool {
 	}
 	c := r.best.Clone()
 	edit(&c)
-	if c.Check() != nil || reflect.DeepEqual(c, r.best) {
+	if c.Check() != nil || reflect.DeepEqual(c, r.best) || !r.inside(c) {
 		return false
 	}
 	r.runs++
@@ -85,6 +89,7 @@ func (r *reducer) try(edit func(*scenario.Scenario)) bool {
 func (r *reducer) removeParts() bool {
 	less := r.removeMachines("Clients") // first, because they make a run long
 	less = shorten(r, func(s *scenario.Scenario) *[]scenario.Fault { return &s.Faults }) || less
+	less = shorten(r, func(s *scenario.Scenario) *[]scenario.Aimed { return &s.Aimed }) || less
 	less = r.removeMachines("Nodes") || less
 	less = r.removeMachines("Resources") || less
 	less = shorten(r, func(s *scenario.Scenario) *[]network.Cut { return &s.Network.Cuts }) || less
@@ -185,6 +190,7 @@ func remove(s *scenario.Scenario, names []string) {
 	s.Clients = slices.DeleteFunc(s.Clients, func(c scenario.Client) bool { return gone(c.Name) })
 	s.Resources = slices.DeleteFunc(s.Resources, func(r scenario.ResourceConfig) bool { return gone(r.Name) })
 	s.Faults = slices.DeleteFunc(s.Faults, func(f scenario.Fault) bool { return gone(f.On) })
+	s.Aimed = slices.DeleteFunc(s.Aimed, func(a scenario.Aimed) bool { return gone(a.On) })
 	for i := range s.Clients {
 		c := &s.Clients[i]
 		c.Steps = slices.DeleteFunc(c.Steps, func(st scenario.Step) bool { return gone(st.To) })

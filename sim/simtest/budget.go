@@ -9,13 +9,15 @@ import (
 const (
 	defaultCount = 1000
 	defaultTime  = 3 * time.Second
-	fewest       = 100             // scenarios with which a search passes that the deadline has ended
+	fewest       = 100             // scenarios of a service, and of a search that the deadline has ended
 	reserve      = 3 * time.Second // before the deadline of the test binary, to report and to clean up
 )
 
 // A budget says how many scenarios Check tries.
 type budget struct {
 	count    int
+	least    int       // how many it tries, however long that takes
+	half     time.Time // when the aimed search has had its share of the time; zero: it has no limit
 	explicit bool      // the user has asked for count
 	spent    time.Time // when a search of the default size has taken long enough
 	deadline time.Time // when any search must end; zero: never
@@ -31,13 +33,17 @@ const (
 	deadlineNear
 )
 
-func newBudget(t *testing.T) budget {
-	b := budget{count: defaultCount, spent: time.Now().Add(defaultTime)}
+func newBudget(t *testing.T, service bool) budget {
+	b, allowed := budget{count: defaultCount, least: 1}, defaultTime
 	if testing.Short() { // as rapid does
-		b.count, b.spent = defaultCount/5, time.Now().Add(defaultTime/5)
+		b.count, allowed = defaultCount/5, defaultTime/5
+	}
+	b.spent, b.half = time.Now().Add(allowed), time.Now().Add(allowed/2)
+	if service && !testing.Short() {
+		b.least, b.half = fewest, time.Time{}
 	}
 	if count, ok := explicitCount(); ok {
-		b.count, b.explicit = count, true
+		b.count, b.explicit, b.half = count, true, time.Time{}
 	}
 	if deadline, ok := t.Deadline(); ok {
 		b.deadline = deadline.Add(-min(reserve, time.Until(deadline)/4))
@@ -45,12 +51,18 @@ func newBudget(t *testing.T) budget {
 	return b
 }
 
+// mayAim reports whether there is time for another run of the aimed search.
+func (b budget) mayAim() bool {
+	passed := func(t time.Time) bool { return !t.IsZero() && time.Now().After(t) }
+	return !passed(b.half) && !passed(b.deadline)
+}
+
 // stop says whether a search ends after n scenarios.
 func (b budget) stop(n int) stopReason {
 	switch now := time.Now(); {
 	case n >= b.count:
 		return countReached
-	case !b.explicit && n > 0 && now.After(b.spent):
+	case !b.explicit && n >= max(b.least, 1) && now.After(b.spent):
 		return timeSpent
 	case !b.deadline.IsZero() && now.After(b.deadline):
 		return deadlineNear

@@ -2,9 +2,10 @@ package simtest
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"driftlock/internal/judge"
@@ -13,27 +14,31 @@ import (
 	"driftlock/sim/explain"
 )
 
-// Check runs w in random scenarios of a space, as the code of every client. It fails t if an invariant is
-// violated, if w panics or calls p.Fatalf, and if w does not end. If w is nil, the clients do random
-// steps: with [sim.LockedBy], that tests a lock of your own.
+// Check runs w as the code of every client, in scenarios of a space. It fails t if an invariant is violated, if w
+// panics or calls p.Fatalf, and if w does not end. If w is nil, the clients do random steps: with [sim.LockedBy],
+// that tests a lock of your own.
+//
+// First it runs w calmly, notes its distinct calls, and strikes each with each fault that the space allows. Random
+// scenarios follow. In [sim.Service] a pass ends with a negative control: see [Control].
 //
 // Each scenario runs in a testing/synctest bubble, so w may start goroutines, wait for channels and use
 // package time. The scenarios fit the TTLs that w uses, and have no faults that a lock does not have to
 // withstand, such as a server that forgets its keys and is back at once. If w sets a drift factor, tell the space
 // with its method Factor. To test the factor itself, set the clocks with the method Drift.
 //
-// Check shrinks a failing scenario, prints the violation and its cause, and saves the scenario in
-// testdata/driftlock. (After t.Errorf or t.Fail it cannot shrink, so use p.Fatalf.) The next run of the test begins
-// with that file. To see the trace, run the command that Check prints:
+// Check shrinks a failing scenario, prints the violation with its line and its cause, and saves the scenario in
+// testdata/driftlock. (After t.Errorf or t.Fail it cannot shrink, so use p.Fatalf.) Later runs of the test begin
+// with its files. To see the trace, run the command that Check prints:
 //
 //	DRIFTLOCK_SCENARIO=testdata/driftlock/TestMyWorker.json go test -run '^TestMyWorker$' example.com/worker
 //
 // With the flag -driftlock.html=FILE it also draws the run, as a page for the browser.
 //
-// Check tries 1,000 scenarios, or as many as it can in three seconds, and logs what they covered. It fails if
-// they showed nothing. It honours rapid's flags and their environment variables: -rapid.checks (exactly so
-// many, or the test fails), -rapid.seed, -rapid.shrinktime, -rapid.nofailfile, -rapid.v, -rapid.log, and
-// -rapid.failfile with a scenario file.
+// Check tries 1,000 random scenarios, or as many as it can in three seconds. In sim.Service it makes all aimed runs and
+// tries at least 100, however long that takes, except with -short. It logs what they covered, and fails if they showed
+// nothing. It honours rapid's flags and their environment variables: -rapid.checks (exactly so many random scenarios,
+// or the test fails), -rapid.seed, -rapid.shrinktime, -rapid.nofailfile, -rapid.v, -rapid.log, and -rapid.failfile
+// with a scenario file.
 func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 	t.Helper()
 	if err := sp.Check(); err != nil {
@@ -49,57 +54,88 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 		c.runChosen(file)
 		return
 	}
-	c.trySaved()
-	c.tryRandom()
+	for _, file := range savedFiles(t.Name()) {
+		c.trySaved(file)
+	}
+	c.searchAll()
 }
 
 // A check is one call of Check.
 type check struct {
 	reporter
 	search *judge.Search
-	space  string // its name
+	space  sim.Space
 }
 
 func newCheck(t *testing.T, sp sim.Space, w sim.Workload, opts []sim.Option) *check {
 	t.Helper()
 	r := newReporter(t, w, opts)
-	return &check{r, judge.NewSearch(r.judge, sp), sp.Name()}
+	r.check = countCheck(t)
+	return &check{r, judge.NewSearch(r.judge, sp), sp}
 }
 
-// trySaved tries the scenario that an earlier run of this test has saved.
-func (c *check) trySaved() {
-	c.t.Helper()
-	file := fileOf(c.t.Name())
-	sc, err := load(file)
-	if errors.Is(err, os.ErrNotExist) {
-		return
+// checks has the number of calls of Check for each *testing.T that is running.
+var checks sync.Map
+
+// countCheck returns which call of Check this is in its test.
+func countCheck(t *testing.T) int {
+	stored, known := checks.LoadOrStore(t, new(atomic.Int64))
+	calls := stored.(*atomic.Int64)
+	if !known {
+		t.Cleanup(func() {
+			checks.Delete(t)
+			if sc, err := load(chosenFile()); err == nil && int64(sc.SavedBy) > calls.Load() && !t.Failed() {
+				t.Errorf("%s was saved by call %d of Check, which this test no longer makes", chosenFile(), sc.SavedBy)
+			}
+		})
 	}
+	return int(calls.Add(1))
+}
+
+// owns reports whether a scenario is for this call of Check. One that does not say is for each.
+func (r reporter) owns(sc sim.Scenario) bool { return sc.SavedBy == 0 || sc.SavedBy == r.check }
+
+// trySaved tries a scenario that an earlier run of this test has saved.
+func (c *check) trySaved(file string) {
+	c.t.Helper()
+	sc, err := load(file)
 	if err != nil {
 		c.t.Logf("%s was saved by an earlier run and does not fit this version of the code. It was not used:\n%v",
 			file, err)
+		return
+	}
+	if !c.owns(sc) {
 		return
 	}
 	if err := checkMachines(c.t, file, sc); err != nil {
 		c.t.Log(err)
 		return
 	}
-	switch _, f := c.judge.Judge(sc, judge.AsItIs); {
-	case f == nil:
-		c.t.Logf("%s, in which an earlier run failed, passes now: delete it, or leave it to be tried first.", file)
-	case f.Unfit():
+	switch o := c.judge.Judge(sc, judge.AsItIs).Final; {
+	case !o.Failed():
+		c.t.Logf("%s Delete it, or leave it to be tried first.", c.passesNow(o, file+", in which an earlier run failed,"))
+	case o.Unfit():
 		c.t.Logf("%s was saved when the code asked for another TTL: delete it.", file)
 	default:
-		why := c.judge.Explain(f)
-		c.t.Fatal(f.Report("in "+file+", which an earlier run has saved", why) + c.footer(f, file, why))
+		why := c.judge.Explain(o)
+		c.t.Fatal(o.Report("in "+file+", which an earlier run has saved", why) + c.footer(o, file, why))
 	}
 }
 
-// tryRandom draws scenarios until one fails or the budget is used up.
-func (c *check) tryRandom() {
+// searchAll aims faults, and then draws scenarios, until one fails or the budget is used up.
+func (c *check) searchAll() {
 	c.t.Helper()
-	seed, budget := searchSeed(), newBudget(c.t)
-	source := fmt.Sprintf("%s, -rapid.seed=%d", c.space, seed)
+	seed, budget := searchSeed(), newBudget(c.t, c.search.IsService())
+	source := fmt.Sprintf("%s, -rapid.seed=%d", c.space.Name(), seed)
 	announce(c.t, "searching ("+source+")")
+	fail := func(o *judge.Outcome, where string, n int) {
+		c.t.Helper()
+		again := testcmd.Named(c.t.Name()).Command(fmt.Sprint("-rapid.seed=", seed), fmt.Sprint("-rapid.checks=", n))
+		c.t.Fatal(c.diagnose(o, where, again, c.shrink))
+	}
+	if o := c.search.Aim(budget.mayAim); o != nil {
+		fail(o, fmt.Sprintf("in aimed run %d (%s)", c.search.Coverage.AimedRuns(), source), 1)
+	}
 	n, reason := 0, budget.stop(0)
 	for ; reason == goOn; reason = budget.stop(n) {
 		n++
@@ -107,9 +143,8 @@ func (c *check) tryRandom() {
 		if flagOf[bool]("v") || flagOf[bool]("log") {
 			announce(c.t, where)
 		}
-		if f := c.search.Seed(seed<<32 ^ seed>>32 ^ uint64(n)); f != nil { // so that small seeds share no scenario
-			again := testcmd.Named(c.t.Name()).Command(fmt.Sprint("-rapid.seed=", seed), fmt.Sprint("-rapid.checks=", n))
-			c.t.Fatal(c.diagnose(f, where, again, c.shrink))
+		if o := c.search.Seed(seed<<32 ^ seed>>32 ^ uint64(n)); o != nil { // so that small seeds share no scenario
+			fail(o, where, n)
 		}
 	}
 	if reason == deadlineNear {
@@ -117,6 +152,15 @@ func (c *check) tryRandom() {
 			c.t.Fatal(cutShort(n, budget.count))
 		}
 		c.t.Log(cutShort(n, budget.count))
+	}
+	c.conclude(source)
+}
+
+// conclude makes the control, and says what the search has shown.
+func (c *check) conclude(source string) {
+	c.t.Helper()
+	if err := c.search.Control(); err != nil {
+		c.t.Fatal(err)
 	}
 	if err := c.search.Coverage.Err(source); err != nil {
 		c.t.Fatal(err)

@@ -112,8 +112,8 @@ func TestFailureAfterTheEnd(t *testing.T) {
 			c.wait(p)
 			p.Fatalf("wrong")
 		})
-		if o, f := x.Judge(sc, judge.AsItIs); (f != nil) != c.fails || o.Scenario.Until != sc.Until {
-			t.Errorf("%s: failed: %v, after a run until %v", c.name, f != nil, o.Scenario.Until)
+		if r := x.Judge(sc, judge.AsItIs); r.Final.Failed() != c.fails || r.Final.Scenario.Until <= sc.Until {
+			t.Errorf("%s: failed: %v, in a run until %v", c.name, r.Final.Failed(), r.Final.Scenario.Until)
 		}
 	}
 }

@@ -1,13 +1,16 @@
 package simtest
 
-// Each test keeps the scenario in which it fails in a file of its own, which always has the
-// same name. So a command from an old log still works.
+// Each test keeps the scenarios in which it has failed in files with its name. None is ever replaced, because the
+// user may have committed it. So a command from an old log still works.
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"unicode"
@@ -54,6 +57,41 @@ func fileOf(test string) string {
 		parts[i] = plain(parts[i])
 	}
 	return "testdata/driftlock/" + strings.Join(parts, "/") + ".json"
+}
+
+// nthFileOf returns a test's file for its nth failure. No test has a plus sign in the name of its file.
+func nthFileOf(test string, n int) string {
+	if n == 1 {
+		return fileOf(test)
+	}
+	return fmt.Sprintf("%s+%d.json", strings.TrimSuffix(fileOf(test), ".json"), n)
+}
+
+// savedFiles returns the files that a test has saved.
+func savedFiles(test string) (files []string) {
+	folder, first := filepath.Split(fileOf(test))
+	own := regexp.MustCompile(`^` + regexp.QuoteMeta(strings.TrimSuffix(first, ".json")) + `(\+\d+)?\.json$`)
+	entries, _ := os.ReadDir(path(folder)) // there is no folder before the first failure
+	for _, entry := range entries {
+		if own.MatchString(entry.Name()) {
+			files = append(files, folder+entry.Name())
+		}
+	}
+	slices.SortStableFunc(files, func(a, b string) int { return len(a) - len(b) })
+	return files
+}
+
+// keepNew writes a scenario to the first free file of a test, unless one has it already, and returns that file.
+func keepNew(test string, sc sim.Scenario) (string, error) {
+	for n := 1; ; n++ {
+		file := nthFileOf(test, n)
+		switch old, err := os.ReadFile(path(file)); {
+		case errors.Is(err, os.ErrNotExist):
+			return file, keep(file, sc)
+		case err != nil || bytes.Equal(old, sc.AppendJSON(nil)):
+			return file, err
+		}
+	}
 }
 
 // plain makes a file name of a part of a test's name. Characters that some systems don't allow are

@@ -8,8 +8,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/fault"
+	"driftlock/internal/shrinking"
 	"driftlock/sim"
-	"driftlock/sim/internal/shrinking"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -126,7 +126,8 @@ func Faults(sc sim.Scenario, classes ...string) *rapid.Generator[[]scenario.Faul
 }
 
 var faultClasses = []string{
-	fault.Pause, fault.Suspend, "death", fault.Crash, fault.Step, fault.Rate, fault.Freeze, fault.Failover, fault.Evict, fault.Flush,
+	fault.Pause, fault.Suspend, "death", fault.Crash, fault.Step, fault.Rate, fault.Freeze,
+	fault.Failover, fault.Evict, fault.Flush,
 }
 
 func drawFault(t *rapid.T, sc *sim.Scenario, class string) scenario.Fault {

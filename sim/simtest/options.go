@@ -22,8 +22,8 @@ func LockKeys(patterns ...string) sim.Option {
 
 // ForCorrectness is for a lock that guards correctness rather than efficiency: one late write would do harm.
 //
-// A write to a p.Resource then takes 10 ms after its last look at the context. [Check] and [Run] repeat each
-// scenario with a pause that strikes a client in that time, or in a critical section, and outlasts the lock.
+// A write to a p.Resource then takes 10 ms after its last look at the context. [Check], [Run] and sweeps aim a pause
+// that outlasts the lock at that time, and into critical sections.
 // No lock with a TTL withstands that by itself. Code passes if it writes with fencing tokens: see
 // [driftlock/redlock.WithFencing] and [world.Resource.WriteFenced].
 func ForCorrectness() sim.Option {
@@ -35,4 +35,24 @@ func ForCorrectness() sim.Option {
 // that fails the test, because code that takes the error for an outage does nothing, and would pass.
 func AllowCommands(names ...string) sim.Option {
 	return world.WithRules(func(r *rules.Rules) { r.Allowed = append(r.Allowed, names...) })
+}
+
+// AllowErrors lets a script, a lock command or an address always fail, by the name that the failing test prints, such
+// as "metrics:9091". In [sim.Service] that otherwise fails the test, because code that never worked would pass.
+func AllowErrors(names ...string) sim.Option {
+	return world.WithRules(func(r *rules.Rules) { r.Erring = append(r.Erring, names...) })
+}
+
+// Control turns the negative control of [Check] or of a sweep on or off. By default only [sim.Service] has it.
+//
+// After a pass, the code runs a few more times with its lock taken away: each client gets servers of its own. The
+// test should notice: sections overlap, an update is lost, two holders of one key write to one resource, or a check of
+// its own fails. A test with a resource or a section fails if nothing notices. Turn the control off for a lock that
+// is not in Redis.
+func Control(on bool) sim.Option {
+	return world.WithRules(func(r *rules.Rules) {
+		if r.Control = rules.Off; on {
+			r.Control = rules.On
+		}
+	})
 }

@@ -1,7 +1,6 @@
 package simtest
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"strings"
@@ -28,8 +27,9 @@ func Replay(t *testing.T, file string, w sim.Workload, opts ...sim.Option) sim.V
 	}
 	r := newReporter(t, w, opts)
 	defer r.judge.Close()
-	o, failed := r.judge.Judge(sc, judge.AsItIs)
-	if o = cmp.Or(failed, o); o.Failed() && o.Failure != judge.Violated {
+	refuseControl(t, "Replay", opts)
+	o := r.judge.Judge(sc, judge.AsItIs).Final
+	if o.Failed() && o.Failure != judge.Violated {
 		t.Fatal(o.Report("in "+file, nil) + o.Trace())
 	}
 	if how := o.Verdict.Mismatch(sc.Expect); len(how) > 0 {
@@ -50,24 +50,29 @@ func loadChosen(t *testing.T, file string) sim.Scenario {
 	if err := checkMachines(t, file, sc); err != nil {
 		t.Fatal(err)
 	}
-	sc.About = "" // how an earlier version of the code failed
 	return sc
 }
 
 // runChosen runs one scenario instead of a search, and prints its trace.
 func (r reporter) runChosen(file string) {
 	r.t.Helper()
-	o, failed := r.judge.Judge(loadChosen(r.t, file), judge.AsItIs)
-	if failed != nil {
-		r.t.Fatal(r.failedText(failed, file))
+	sc := loadChosen(r.t, file)
+	if !r.owns(sc) {
+		return
+	}
+	o := r.judge.Judge(sc, judge.AsItIs).Final
+	if o.Failed() {
+		r.t.Fatal(r.failedText(o, file))
 	}
 	r.t.Log(r.passedText(o, file))
 }
 
-// failedText returns the report and the trace of a file that fails.
+// failedText returns the report and the trace of a file that fails. It runs the code no more, so that logs and
+// breakpoints are those of the failing run: the trace begins with the cause that was saved. Only a picture, which is
+// for other people, gets new experiments.
 func (r reporter) failedText(o *judge.Outcome, file string) string {
 	var why *explain.Explanation
-	if o.Failure != judge.Exited { // each experiment would write to the log
+	if *htmlFlag != "" && o.Failure != judge.Exited { // each experiment would write to the log
 		why = r.judge.Explain(o)
 	}
 	return o.Report("in "+file, why) + "\n" + o.Trace() + "\n" + r.footer(o, file, why)
@@ -75,11 +80,28 @@ func (r reporter) failedText(o *judge.Outcome, file string) string {
 
 // passedText returns the trace of a file that passes.
 func (r reporter) passedText(o *judge.Outcome, file string) string {
+	r.t.Helper()
 	text := file + " holds: no invariant was violated, and the code did not fail"
-	if expect := o.Scenario.Expect; expect != nil && !expect.OK {
-		text = file + " passes now, with this version of the code"
+	if expect := o.Scenario.Expect; expect != nil && !expect.OK || o.Scenario.SavedBy > 0 {
+		text = r.passesNow(o, file)
 	}
+	o.History.Scenario.About = "" // how an earlier version of the code failed
 	return text + "\n\n" + o.Trace() + "\n" + r.picture(o, testcmd.Named(r.t.Name()).WithScenario(file), nil)
+}
+
+// passesNow says what it means that a saved failure has not recurred. It fails the test if it could not have.
+func (r reporter) passesNow(o *judge.Outcome, file string) string {
+	r.t.Helper()
+	doubt, err := r.judge.Doubt(o)
+	switch {
+	case err != nil:
+		r.t.Fatalf("%s did not fail, but %v\nOr delete the file.", file, err)
+	case doubt != "":
+		return file + " shows nothing now: " + doubt + "."
+	}
+	return file + " passes now, with this version of the code. If you have fixed nothing, the failure may depend " +
+		"on a random value that the code draws outside the run, in an init function or a sync.Once: " +
+		"draw it in the workload."
 }
 
 // unusable explains what to do about a scenario file that cannot be used.

@@ -2,9 +2,11 @@ package simtest
 
 import (
 	"driftlock/internal/judge"
+	"driftlock/internal/rules"
 	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/explain"
+	"driftlock/sim/world"
 	"fmt"
 	"strings"
 	"testing"
@@ -14,6 +16,7 @@ import (
 type reporter struct {
 	t     *testing.T
 	judge *judge.Judge
+	check int // which call of Check it is for; 0: none
 }
 
 // newReporter fails t if an option cannot be honoured. Close its judge.
@@ -27,7 +30,15 @@ func newReporter(t *testing.T, w sim.Workload, opts []sim.Option) reporter {
 		t.Context().Done() // or the first bubble would make the channel, and the next could not use it
 		opts = append([]sim.Option{InBubble(t)}, opts...)
 	}
-	return reporter{t, judge.New(t, w, opts...)}
+	return reporter{t: t, judge: judge.New(t, w, opts...)}
+}
+
+// refuseControl fails a test that asks an entry point for a control, which only a search can make.
+func refuseControl(t *testing.T, entry string, opts []sim.Option) {
+	t.Helper()
+	if world.RulesOf(opts...).Control == rules.On {
+		t.Fatalf("simtest.%s runs one scenario, so it has no negative control: use Check, or leave out Control(true)", entry)
+	}
 }
 
 // diagnose shrinks a failure, saves it, and returns the report. Again says how to repeat it without the file.
@@ -41,12 +52,14 @@ func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.S
 
 // save saves a scenario unless rapid's flags forbid it, and returns the last lines of its report.
 func (r reporter) save(o *judge.Outcome, why *explain.Explanation, again string) string {
-	sc, file := stamped(o.Scenario), fileOf(r.t.Name())
+	sc := stamped(o.Scenario)
+	sc.SavedBy = r.check
 	sc.Name = strings.ToValidUTF8(r.t.Name(), "?")
 	if flagOf[bool]("nofailfile") {
 		return "Rerun:   " + again + "\n" + r.picture(o, again, why)
 	}
-	if err := keep(file, sc); err != nil {
+	file, err := keepNew(r.t.Name(), sc)
+	if err != nil {
 		return fmt.Sprintf("Rerun:   %s\nThe scenario could not be saved: %v. This is it:\n%s",
 			again, err, sc.AppendJSON(nil))
 	}

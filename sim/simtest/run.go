@@ -29,9 +29,11 @@ import (
 //	})
 //
 // It judges the run as [Check] does, and returns its verdict if it passes. Unlike Check, it takes the scenario as it
-// is, also with faults that no lock withstands, and adds no kind of fault but that of [ForCorrectness]. After a failure rapid shrinks all that was drawn. Run then shrinks
-// the scenario further, and reports once: the cause, the saved scenario and the picture. The inputs of w are in
-// rapid's fail file, which the printed command uses too.
+// is, also with faults that no lock withstands, and adds no kind of fault but that of [ForCorrectness].
+//
+// After a failure rapid shrinks all that was drawn. Run then shrinks the scenario further, and reports once: the
+// cause, the saved scenario and the picture. The inputs of w are in rapid's fail file, which the printed command uses
+// too.
 //
 // Run may call w for more than one run. So draw the inputs before, and keep state in p.Shared. When t ends, Run logs
 // what all cases covered, or fails t if they showed nothing.
@@ -50,23 +52,27 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 	}
 	p := propertyOf(t)
 	final := isFinalCase(t, rt)
-	if err := os.WriteFile(p.inFlight, sc.AppendJSON(nil), 0o666); err != nil {
-		t.Fatal(err)
-	}
 	r := newReporter(t, w, opts)
 	defer r.judge.Close()
+	refuseControl(t, "Run", opts)
 	scope := judge.OwnFaults
 	if file != "" {
 		scope = judge.AsItIs
 	}
-	o, f := r.judge.Judge(sc, scope)
-	switch {
-	case f == nil && final:
-		p.saveIfUnreported(rt, r, o)
-	case f == nil:
-		p.coverage.Add(r.judge, o)
+	r.judge.BeforeRun = func(sc sim.Scenario) {
+		if err := os.WriteFile(p.inFlight, sc.AppendJSON(nil), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ruling := r.judge.Judge(sc, scope)
+	r.judge.BeforeRun = nil
+	switch f := ruling.Final; {
+	case !f.Failed() && final:
+		p.saveIfUnreported(rt, r, ruling.Original)
+	case !f.Failed():
+		p.coverage.Add(r.judge, f)
 		if file != "" && p.coverage.Runs == 1 {
-			t.Log(r.passedText(o, file))
+			t.Log(r.passedText(f, file))
 		}
 	case sc.Source == drawnSource && f.Unfit():
 		p.coverage.Unfit++
@@ -91,7 +97,7 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 		p.last, p.lastWork = f.Scenario, w
 		rt.Fatal(f.Kind())
 	}
-	return o.Verdict
+	return ruling.Original.Verdict
 }
 
 // byRapid says how to repeat a failure of which no file is saved.

@@ -16,8 +16,8 @@ func (sp Space) Check() error {
 		return errors.New("a space is made by Drift, DriftWide and the like: this one is empty")
 	}
 	for _, class := range slices.Concat(sp.without, sp.always) {
-		if !slices.Contains(classNames, class) {
-			return unknown("class of faults", class, classNames)
+		if known := slices.Concat(classNames, serviceNames); !slices.Contains(known, class) {
+			return unknown("class of faults", class, known)
 		}
 	}
 	err := cmp.Or(
@@ -26,6 +26,7 @@ func (sp Space) Check() error {
 		sp.checkFaults(),
 		sp.checkValidity(),
 		sp.checkWaiting(),
+		sp.checkService(),
 		checkSpan("a length", sp.length, 1),
 	)
 	if slices.ContainsFunc(sp.edits, func(edit func(*scenario.Scenario)) bool { return edit == nil }) {

@@ -10,9 +10,9 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/defaults"
 	"driftlock/internal/fault"
+	"driftlock/internal/shrinking"
 	"driftlock/redlock"
 	"driftlock/sim/draw"
-	"driftlock/sim/internal/shrinking"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
@@ -57,6 +57,9 @@ func Draw(sp Space, by Drawer) scenario.Scenario {
 	d.machines()
 	d.clocks()
 	d.steps()
+	if sp.service {
+		d.service()
+	}
 	d.network()
 	d.faults()
 	d.extras()
@@ -80,6 +83,7 @@ type draft struct {
 	ttl, trust clock.Duration  // of the lock, and for how long that is trusted
 	other      clock.Duration  // a second TTL, for extensions; 0: none
 	ttls       []time.Duration // these, and those that code asks for
+	storm      clock.Duration  // of a service: when the faults end
 	slow, fast clock.Rate      // of the slowest and of the fastest clock
 }
 
@@ -147,6 +151,8 @@ func (d *draft) lock() {
 	if l.TTL = d.sp.ttl; l.TTL == 0 && len(d.sp.asked) > 0 {
 		one := d.sp.asked[d.Int("ttl.asked", 0, int64(len(d.sp.asked)-1))]
 		l.TTL = clock.Duration(min(max(one, time.Millisecond), maxTTL))
+	} else if l.TTL == 0 && d.sp.service {
+		l.TTL = serviceTTL
 	} else if l.TTL == 0 {
 		l.TTL = pick(d, "ttl", 10e9, 1e9, 30e9, 60e9, 100e6, 3e6, d.span("ttl.any", 1e6, 60e9))
 	}
@@ -186,6 +192,8 @@ func (d *draft) machines() {
 	machine := func(name string) (c scenario.Clock) {
 		if most := d.sp.offset; most != nil {
 			c.Offset = d.span(name+".offset.any", -*most, *most)
+		} else if offsets && d.sp.service { // a service that stores timestamps needs as long to recover
+			c.Offset = pick(d, name+".offset", 0, d.span(name+".offset.any", -d.ttl, d.ttl))
 		} else if offsets { // at the end of a millisecond, a server takes nearly all of it off the life of a key
 			c.Offset = pick(d, name+".offset", 999_999, 0, d.span(name+".offset.any", -3600e9, 3600e9))
 		}
@@ -205,7 +213,7 @@ func (d *draft) machines() {
 	for i := range clients {
 		name := fmt.Sprintf("c%d", i+1)
 		var lives scenario.ClockKind
-		if d.shrinker == nil {
+		if d.shrinker == nil && !d.sp.service {
 			lives = pick(d, name+".lives", "", scenario.Monotonic, scenario.Wall)
 		}
 		d.sc.Clients = append(d.sc.Clients, scenario.Client{Name: name, Clock: machine(name), ProgramClock: lives})

@@ -10,12 +10,15 @@ import (
 	"driftlock/sim/verdict"
 )
 
-// classes are the sorts of things that can go wrong, besides drift. Each is left out of a
-// random part of the scenarios, so that it does not hide what another one would show.
-var classes = []struct {
+// A class is a sort of thing that can go wrong.
+type class struct {
 	name, about string
 	on          string // what its faults strike: "nodes", "clients" or "both"; empty: no single machine
-}{
+}
+
+// classes are the sorts of things that can go wrong, besides drift. Each is left out of a
+// random part of the scenarios, so that it does not hide what another one would show.
+var classes = []class{
 	{"loss", "messages get lost", ""},
 	{"cut", "clients can reach only just enough servers", ""},
 	{"delay", "messages take time", ""},
@@ -42,12 +45,14 @@ var classes = []struct {
 // The first classes can happen in every space. Each of the others has a space of its own.
 const ordinary = 4
 
-var classNames = func() (names []string) {
-	for _, c := range classes {
+var classNames = namesOf(classes)
+
+func namesOf(list []class) (names []string) {
+	for _, c := range list {
 		names = append(names, c.name)
 	}
 	return names
-}()
+}
 
 // faults draws what goes wrong with single machines.
 func (d *draft) faults() {
@@ -58,18 +63,24 @@ func (d *draft) faults() {
 	for _, c := range d.sc.Clients { // a fault needs only the name and the clock of a client
 		clients = append(clients, &scenario.Node{Name: c.Name, Clock: c.Clock})
 	}
-	for _, c := range classes {
+	for _, c := range slices.Concat(classes, serviceClasses) {
 		switch {
 		case c.name == fault.Pause && d.sp.pauses != nil:
 			if d.sp.pauses.high > 0 {
 				d.strike(c.name, clients)
 			}
-		case c.on == "" || !d.has(c.name, 3):
+		case c.on == "" || !d.has(c.name, c.eighths()):
 		case c.on == "clients", c.on == "both" && (d.mild || d.happens(c.name+".clients", 4)):
 			d.strike(c.name, clients)
 		default:
 			d.strike(c.name, nodes)
 		}
+	}
+	if d.sp.durable {
+		d.keepData()
+	}
+	if d.sp.service {
+		d.endFaults()
 	}
 	if d.shrinker != nil {
 		d.soften(d.shrinker)
@@ -98,16 +109,19 @@ func (d *draft) strike(class string, machines []*scenario.Node) {
 func (d *draft) fault(label, class string, m *scenario.Node, at clock.Duration) scenario.Fault {
 	f := scenario.Fault{Kind: class, On: m.Name, At: at}
 	lasts, forGood := d.length(label), d.happens(label+".for_good", 1)
+	forGood = forGood && !d.sp.service
 	if p := d.sp.pauses; p != nil && class == fault.Pause {
 		lasts, forGood = d.span(label+".lasts", max(p.low, 1), p.high), false
 	}
 	switch class {
-	case fault.Pause, fault.Suspend, fault.Freeze:
+	case fault.Pause, fault.Suspend, fault.Freeze, fault.Loading, fault.ReadOnly, fault.OOM:
 		if f.For = lasts; forGood {
 			f.For = scenario.MaxSpan
 		}
 	case "death":
-		f.Kind = fault.Crash
+		f.Kind, f.For = fault.Crash, d.restart(label, lasts)
+	case fault.Shutdown:
+		f.For = d.restart(label, lasts)
 	case fault.Crash:
 		if f.Refuse = d.happens(label+".refuse", 4); !forGood {
 			f.For, f.By = lasts, d.lost(label, m)
@@ -163,6 +177,9 @@ func (d *draft) withstand() {
 // instant draws when something happens: mostly while the first lock is held, and often right
 // after it was granted or about when it ends.
 func (d *draft) instant(label string) clock.Duration {
+	if d.sp.service {
+		return d.stormInstant(label)
+	}
 	near := d.ttl / 50
 	at := pick(d, label+".when", d.span(label+".early", 0, near), d.span(label+".first", 0, d.ttl),
 		d.span(label+".late", max(0, d.trust-near), d.ttl+near), d.span(label+".any", 0, d.sc.Until))

@@ -45,7 +45,11 @@ func (d *draft) network() {
 	}
 	if d.has("message", 2) {
 		for i := range d.Int("messages", 1, 3) {
-			n.Rules = append(n.Rules, d.message(fmt.Sprint("message.", i)))
+			if label := fmt.Sprint("message.", i); d.sp.service {
+				d.sc.Aimed = append(d.sc.Aimed, d.anyMessage(label))
+			} else {
+				n.Rules = append(n.Rules, d.message(label))
+			}
 		}
 	}
 }
@@ -69,6 +73,9 @@ func (i interval) delay() network.Delay {
 // delay draws one of the four latency distributions. Most are small, compared with the TTL.
 func (d *draft) delay(label string) network.Delay {
 	size := pick(d, label+".delay", d.ttl/1000, d.ttl/10_000, d.ttl/100, d.ttl/10)
+	if d.sp.service { // in the calm time, a message takes the least
+		return network.Delay{Law: network.Uniform, Min: d.leastDelay().Min, Max: 2 * size}
+	}
 	return pick(d, label+".law", network.Delay{Min: size},
 		network.Delay{Law: network.Uniform, Min: size / 4, Max: 2 * size},
 		network.Delay{Law: network.Exponential, Min: size / 4, Mean: size, Max: 10 * size},

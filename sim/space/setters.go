@@ -143,7 +143,7 @@ func (sp Space) DefaultRetry() Space {
 }
 
 // Length sets the true time at which the contexts of all clients end. Otherwise a run lasts four TTLs for each
-// client, and four more.
+// client, and four more. In [Service] that is the time in which faults fall, and the calm time follows it.
 func (sp Space) Length(d time.Duration) Space {
 	sp.length = new(clock.Duration(d))
 	return sp

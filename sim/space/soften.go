@@ -5,7 +5,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/fault"
-	"driftlock/sim/internal/shrinking"
+	"driftlock/internal/shrinking"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -26,6 +26,7 @@ func (d *draft) soften(k shrinking.Drawer) {
 		return
 	}
 	d.sc.Faults = slices.DeleteFunc(d.sc.Faults, func(f scenario.Fault) bool { return k.Keep(f.Kind+" of "+f.On) == 0 })
+	d.sc.Aimed = slices.DeleteFunc(d.sc.Aimed, func(scenario.Aimed) bool { return k.Keep("fault of a message") == 0 })
 	n.Cuts = slices.DeleteFunc(n.Cuts, func(network.Cut) bool { return k.Keep("partition") == 0 })
 	n.Rules = slices.DeleteFunc(n.Rules, func(network.Rule) bool { return k.Keep("fault of a message") == 0 })
 }

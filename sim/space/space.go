@@ -36,11 +36,14 @@ type Space struct {
 	withstood int64    // how many of 8 scenarios the lock has to withstand
 	jobs      bool     // clients run a scheduled job instead of other steps
 	workload  bool     // clients run code, and have no steps
+	service   bool     // see Service
+	durable   bool     // servers keep their data
 
 	// What is nil is drawn.
 	latency, pauses *interval
 	loss            *int // of a million messages
 	buffer, length  *clock.Duration
+	recovery, grace *clock.Duration // of a service
 	offset          *clock.Duration // how far a wall clock may be off at the start
 	timeouts        *timeouts
 	retry           *scenario.Retry

@@ -20,12 +20,22 @@ type formatter struct {
 	v        verdict.Verdict
 	ownLocks bool            // no lock reports to the simulator, so the commands tell what happens
 	attempts map[process]int // since the process called Acquire
+	first    map[int16]int16 // the first process of each client's latest program
+	calls    []history.Call  // of the event that take got last
+	taken    int             // how many of the history's calls belong to events up to that one
 }
 
-// count notes the attempts of each call of Acquire. It must get every event, in order.
-func (t *formatter) count(e *history.Event) {
+// take notes what later sentences need to know. It must get every event, in order.
+func (t *formatter) take(step int, e *history.Event) {
+	from := t.taken
+	for t.taken < len(t.h.Calls) && t.h.Calls[t.taken].Step <= step {
+		t.taken++
+	}
+	t.calls = t.h.Calls[from:t.taken]
 	who := process{e.Client, e.Proc}
 	switch {
+	case e.Kind == history.Started && e.Value == 1:
+		t.first[e.Client] = e.Proc
 	case e.Kind == history.Wanted:
 		t.attempts[who] = 0
 	case e.Kind == history.Asked && node.Acquires(e.Op):
@@ -36,11 +46,15 @@ func (t *formatter) count(e *history.Event) {
 // isDetail reports whether a trace can be understood without an event.
 func (t *formatter) isDetail(e *history.Event) bool {
 	switch e.Kind {
-	case history.Started, history.Read, history.Slept, history.Sent, history.Dropped, history.Answered,
+	case history.Started:
+		return e.At == 0 || e.Proc != t.first[e.Client]
+	case history.Sent:
+		return len(t.calls) == 0
+	case history.Read, history.Slept, history.Dropped, history.Answered,
 		history.Heard, history.GaveUp, history.Faulted, history.Healed, history.Holds, history.Over, history.Named:
 		return true
 	case history.Executed:
-		return !t.ownLocks
+		return !t.ownLocks || e.Proc >= 0 && len(t.h.Calls) > 0 // its command has a line
 	case history.Ended, history.Released:
 		return e.Note == 0
 	case history.Asked:
@@ -51,6 +65,16 @@ func (t *formatter) isDetail(e *history.Event) bool {
 
 // event returns the sentence of an event.
 func (t *formatter) event(e history.Event) string {
+	switch {
+	case len(t.calls) == 0:
+		return t.sentence(e)
+	case t.calls[0].IsCommand():
+		return t.commands(e) + siteOf(&t.calls[0])
+	}
+	return t.sentence(e) + siteOf(&t.calls[0])
+}
+
+func (t *formatter) sentence(e history.Event) string {
 	if text := t.lock(e); text != "" {
 		return t.client(e) + " " + text
 	}
@@ -69,7 +93,7 @@ func (t *formatter) client(e history.Event) string {
 		return ""
 	}
 	name := t.h.Scenario.Clients[e.Client].Name
-	if e.Proc > 0 {
+	if e.Proc > 0 && e.Proc != t.first[e.Client] {
 		return fmt.Sprintf("%s/%d", name, e.Proc+1)
 	}
 	return name
@@ -201,7 +225,19 @@ func (t *formatter) rest(e history.Event) string {
 		who = t.h.Scenario.Place(int(e.Node))
 	}
 	switch e.Kind {
+	case history.Looked:
+		if e.Status != redlock.Done {
+			return fmt.Sprintf("%s may not read %s, which has seen a higher fencing token than %d", who, note, e.Value)
+		}
+		return who + " reads " + note
+	case history.Unmet:
+		return fmt.Sprintf("%q does not hold: %s", t.h.Text(e.Key), note)
+	case history.Killed:
+		return who + " has not returned, and is killed"
 	case history.Started:
+		if e.Value == 1 {
+			return who + " starts again"
+		}
 		return who + " starts"
 	case history.Ended:
 		if note != "" {

@@ -105,6 +105,9 @@ func Reasons(v verdict.Verdict, why *explain.Explanation) (list []explain.Paragr
 		}
 		return list
 	}
+	if call := v.Worst().Call; call != nil && call.Site != "" {
+		list = append(list, explain.Paragraph{Head: "Line:    ", Text: call.Site})
+	}
 	told := map[scenario.Invariant]bool{v.Worst().Invariant: true}
 	if told[scenario.TwoHolders] {
 		told[scenario.TrustedTooLong] = true // says the same

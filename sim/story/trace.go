@@ -58,13 +58,20 @@ func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
 	return func(yield func(Line) bool) {
 		pending := unnoticed(h, v, f)
 		granted := slices.ContainsFunc(h.All, func(e history.Event) bool { return e.Kind == history.Granted })
-		t := formatter{h: h, v: v, ownLocks: !granted, attempts: map[process]int{}}
+		t := formatter{h: h, v: v, ownLocks: !granted, attempts: map[process]int{}, first: map[int16]int16{}}
+		var repeats folder
 		for step := 1; step <= h.Len(); step++ {
 			e := h.Event(step)
-			t.count(&e)
-			detail := t.isDetail(&e)
-			if !f.includes(e.At) || !f.includesStep(step) || (detail && !f.All) {
+			t.take(step, &e)
+			if !f.includes(e.At) || !f.includesStep(step) {
 				continue
+			}
+			detail := t.isDetail(&e) || repeats.hides(t.calls, e.At)
+			if detail && !f.All {
+				continue
+			}
+			if !detail {
+				pending = repeats.end(pending)
 			}
 			for ; len(pending) > 0 && pending[0].precedes(e.At); pending = pending[1:] {
 				if !yield(pending[0]) {
@@ -75,7 +82,7 @@ func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
 				return
 			}
 		}
-		slices.Values(pending)(yield)
+		slices.Values(repeats.end(pending))(yield)
 	}
 }
 
@@ -86,7 +93,7 @@ func (l Line) precedes(at int64) bool { return l.At < at || (l.At == at && !l.Br
 func unnoticed(h *history.History, v verdict.Verdict, f Filter) []Line {
 	lines := slices.Concat(faults(h), ends(h, v, f))
 	for _, x := range v.Violations {
-		text := fmt.Sprintf("VIOLATION %v: %s", x.Invariant, x.Text)
+		text := fmt.Sprintf("VIOLATION %v: %s", x.Invariant, x.Text) + siteOf(x.Call)
 		lines = append(lines, Line{At: x.At, Text: clean(text), Broken: true})
 	}
 	aborted := h.Len() > 0 && h.Event(h.Len()).Kind == history.Failed // nothing came after that
@@ -98,6 +105,12 @@ func unnoticed(h *history.History, v verdict.Verdict, f Filter) []Line {
 }
 
 func faults(h *history.History) (lines []Line) {
+	for _, s := range h.Strikes {
+		lines = append(lines, Line{At: int64(s.From), Text: clean(s.Says())})
+	}
+	if calm := h.Scenario.CalmFrom(); calm <= h.End {
+		lines = append(lines, Line{At: calm, Text: "the faults are over"})
+	}
 	for _, f := range explain.Faults(h.Scenario) {
 		if int64(f.At) <= h.End {
 			lines = append(lines, Line{At: int64(f.At), Text: clean(f.Text)})

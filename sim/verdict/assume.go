@@ -59,7 +59,7 @@ func Assumptions(sc *scenario.Scenario, asked ...time.Duration) (unmet []Assumpt
 func Explained(inv scenario.Invariant, unmet []Assumption) bool {
 	return slices.ContainsFunc(unmet, func(a Assumption) bool {
 		switch inv {
-		case scenario.Starvation:
+		case scenario.Starvation, scenario.NoRecovery, scenario.StuckShutdown:
 			return false
 		case scenario.StaleWrite: // two quorums share a node, and it remembers
 			return a == SharedServer || a == LostFence

@@ -123,7 +123,7 @@ func (c *Checker) execute(e *history.Event) {
 		a.freed++
 		if there {
 			b.To, b.Ends = e.At, Deleted
-			if b.set.Owner == e.Owner {
+			if b.set.Owner == e.Owner && !c.sharesValue(e, b) {
 				b.Ends = Freed
 			}
 		}

@@ -64,6 +64,8 @@ func (c *Checker) Check(h *history.History) *Verdict {
 	overlappingSections(c)
 	c.Leases = append(c.Leases, inferred...) // the checks above are about what a lock reports
 	writeWithoutLock(c)
+	lostUpdate(c)
+	noRecovery(c)
 	slices.SortStableFunc(c.Violations, func(a, b Violation) int {
 		// Of one instant, trusted-too-long comes before two-holders, which it causes. Their numbers
 		// have the other order.
@@ -130,6 +132,10 @@ func (c *Checker) take(e *history.Event) {
 		} else {
 			checkFailedExtension(c, e)
 		}
+	case history.Killed:
+		stuckShutdown(c, e)
+		c.endTrust(e)
+		c.endSections(e)
 	case history.Releasing, history.Lost, history.Faulted, history.Over:
 		c.endTrust(e)
 	case history.Released:
@@ -139,6 +145,7 @@ func (c *Checker) take(e *history.Event) {
 		}
 	case history.Ended:
 		c.ended(e)
+		c.endSections(e)
 		c.endTrust(e)
 	case history.Holds:
 		c.restore(e)
@@ -160,8 +167,23 @@ func (c *Checker) broke(v Violation, size int64, text string, args ...any) {
 			args[i] = Near(int64(a), int64(a))
 		}
 	}
+	if v.Call == nil && v.Lease != nil {
+		v.Call = c.callOf(&v.Lease.grant)
+	}
 	v.Text = fmt.Sprintf(text, args...)
 	c.Violations = append(c.Violations, v)
+}
+
+// callOf returns a copy of the call that an event belongs to, or nil. That takes a search, so of a run with very many
+// violations only the first get theirs.
+func (c *Checker) callOf(e *history.Event) *history.Call {
+	const located = 100
+	if len(c.Violations) < located {
+		if call := c.h.CallOf(e); call != nil {
+			return new(*call)
+		}
+	}
+	return nil
 }
 
 // client returns the name of an event's client.

@@ -5,6 +5,7 @@ import (
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -123,7 +124,7 @@ func (c *Checker) endTrust(e *history.Event) {
 		switch e.Kind {
 		case history.Over: // all code stops
 			ends = l.Deadline > scenario.Never/2
-		case history.Ended, history.Faulted:
+		case history.Ended, history.Faulted, history.Killed:
 			ends = mine && c.exits(e)
 		default:
 			ends = l.grant.Owner == e.Owner && (mine || own == nil || e.Kind == history.Releasing && l.lock == own.lock)
@@ -139,7 +140,7 @@ func (c *Checker) endTrust(e *history.Event) {
 
 // exits reports whether a client's program ends with an event.
 func (c *Checker) exits(e *history.Event) bool {
-	return e.Kind == history.Ended && e.Value == 1 ||
+	return e.Kind == history.Ended && e.Value == 1 || e.Kind == history.Killed ||
 		e.Kind == history.Faulted && e.Client >= 0 && c.sc.Faults[e.Value].Kind == fault.Crash
 }
 
@@ -175,4 +176,11 @@ func (c *Checker) grantedFrom(l *Lease, size int64) string {
 		text += fmt.Sprintf(" (extended at %v)", Near(l.extended, size))
 	}
 	return text
+}
+
+// exitsBetween reports whether a client's program ends between two instants, which count too.
+func (c *Checker) exitsBetween(client int16, from, until int64) bool {
+	return slices.ContainsFunc(c.h.All, func(e history.Event) bool {
+		return e.Client == client && from <= e.At && e.At <= until && c.exits(&e)
+	})
 }

@@ -58,7 +58,7 @@ func excusedRequest(c *Checker, b *Block) bool {
 // time.
 func due(c *Checker, a *attempt, b *Block, timeout, longest int64) int64 {
 	const unlimited = scenario.Never / 4
-	if max(longest, timeout) > unlimited {
+	if max(longest, timeout) > unlimited || c.mayRestart() && c.exitsBetween(a.Client, a.At, b.To) {
 		return scenario.Never
 	}
 	due := a.over + max(timeout, longest) + 2*longest
@@ -100,7 +100,8 @@ func problem(c *Checker, a *attempt, node int, from, until int64, exited bool) i
 			continue
 		}
 		lost := (e.Kind == history.Sent || e.Kind == history.Answered) && e.Value < 0
-		if lost || e.Kind == history.GaveUp || exited && e.Kind == history.Answered && late(c, e) {
+		refused := e.Kind == history.Dropped && c.nodes[node].Refusal(e.At) != ""
+		if lost || refused || e.Kind == history.GaveUp || exited && e.Kind == history.Answered && late(c, e) {
 			return e.At
 		}
 	}

@@ -54,16 +54,20 @@ func (c *Checker) keyChanges() (changes []keyChange) {
 		if use := c.keys[b.set.Key]; use.servers == 0 || use.granted {
 			continue
 		}
-		origin := b // a fault may have brought the key back
-		for origin.set.Client < 0 && origin.before > 0 {
-			origin = &c.Blocks[origin.before-1]
-		}
-		if origin.set.Client >= 0 && b.From <= b.To {
-			changes = append(changes, keyChange{b.From, +1, b, &origin.set}, keyChange{b.To, -1, b, &origin.set})
+		if set := c.origin(b); set.Client >= 0 && b.From <= b.To {
+			changes = append(changes, keyChange{b.From, +1, b, set}, keyChange{b.To, -1, b, set})
 		}
 	}
 	slices.SortStableFunc(changes, func(a, b keyChange) int { return cmp.Or(cmp.Compare(a.at, b.at), b.by-a.by) })
 	return changes
+}
+
+// origin returns the request that has set the key of a block, also if a fault has brought it back.
+func (c *Checker) origin(b *Block) *history.Event {
+	for b.set.Client < 0 && b.before > 0 {
+		b = &c.Blocks[b.before-1]
+	}
+	return &b.set
 }
 
 // leasesOfKeys returns who held the named keys, and when.

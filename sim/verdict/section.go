@@ -1,12 +1,14 @@
 package verdict
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"driftlock/redlock"
 	"driftlock/sim/history"
+	"driftlock/sim/machine"
 	"driftlock/sim/scenario"
 )
 
@@ -32,50 +34,74 @@ func (c *Checker) leave(e *history.Event) {
 	}
 }
 
-// judgedUntil returns the instant from which a section may overlap with others: the run is over, so that
-// nothing renews its lock, or its machine has been paused.
-func (c *Checker) judgedUntil(s *Lease) int64 {
-	until := int64(c.sc.Until)
+// endSections ends those of a program that has been shut down.
+func (c *Checker) endSections(e *history.Event) {
+	for i := 0; c.exits(e) && i < len(c.sections); i++ {
+		if s := &c.sections[i]; s.grant.Client == e.Client && e.At < s.TrustEnds {
+			s.TrustEnds, s.ExclusionEnds = e.At, e.At
+		}
+	}
+}
+
+// excuses returns the times in which a section may overlap with others, because its machine has been paused.
+func (c *Checker) excuses(s *Lease) (times []machine.Interval) {
 	if pausesCount := s.grant.Status == redlock.Done; pausesCount {
-		return until
+		return nil
 	}
 	called := s.grant.Value // during a pause, if package time woke the code
 	for _, pause := range c.clients[s.grant.Client].Paused {
-		if pause.To > called {
-			until = min(until, pause.From)
+		switch leavesAtOnce := s.TrustEnds-writeTime <= pause.To; {
+		case c.sc.Service != nil: // by then the code must have noticed that it has lost its lock
+			times = append(times, machine.Interval{From: pause.From, To: pause.To + int64(c.sc.Lock.TTL)})
+		case pause.To > called, leavesAtOnce: // code that wakes up may get there before its context ends
+			times = append(times, machine.Interval{From: pause.From, To: scenario.Never})
 		}
 	}
-	return until
+	return times
 }
 
-// overlappingSections finds code that entered a section while other code was in it.
+// overlapBegins returns the first instant at which two sections overlap without an excuse. When the run is over,
+// nothing renews their locks, so that is one.
+func (c *Checker) overlapBegins(early, late *Lease) (at int64, found bool) {
+	excuses := append(c.excuses(early), c.excuses(late)...)
+	slices.SortFunc(excuses, func(a, b machine.Interval) int { return cmp.Compare(a.From, b.From) })
+	at = machine.Past(excuses, late.Granted)
+	return at, at < min(early.TrustEnds, int64(c.sc.Until)) && (at == late.Granted || at < late.TrustEnds)
+}
+
+// overlappingSections finds code that was in a section while other code was in it.
 func overlappingSections(c *Checker) {
 	var open []*Lease
 	for i := range c.sections {
 		late := &c.sections[i]
-		if late.Granted >= c.judgedUntil(late) {
-			continue
-		}
-		open = slices.DeleteFunc(open, func(s *Lease) bool {
-			return min(s.TrustEnds, c.judgedUntil(s)) <= late.Granted
-		})
-		if j := slices.IndexFunc(open, func(s *Lease) bool { return s.Key == late.Key }); j >= 0 {
-			reportOverlap(c, open[j], late)
+		open = slices.DeleteFunc(open, func(s *Lease) bool { return s.TrustEnds <= late.Granted })
+		for _, early := range open {
+			if early.Key != late.Key {
+				continue
+			}
+			if at, found := c.overlapBegins(early, late); found {
+				reportOverlap(c, early, late, at)
+				break
+			}
 		}
 		open = append(open, late)
 	}
 }
 
-func reportOverlap(c *Checker, early, late *Lease) {
+func reportOverlap(c *Checker, early, late *Lease, at int64) {
 	v := Violation{
-		Invariant: scenario.TwoHolders, At: late.Granted, Key: late.Key, Lease: late, Other: early,
+		Invariant: scenario.TwoHolders, At: at, Key: late.Key, Lease: late, Other: early,
 		Margin: time.Duration(late.Granted - early.TrustEnds),
 	}
 	other := early.Client
 	if other == late.Client {
 		other = "other code of " + other
 	}
+	still := ""
+	if at > late.Granted {
+		still = fmt.Sprintf(". Both were still in it at %v, a TTL after the pause", Near(at, at))
+	}
 	c.broke(v, early.TrustEnds-late.Granted,
-		"%s entered the critical section %q at %v, while %s had been in it since %v",
-		late.Client, late.Key, late.Granted, other, early.Granted)
+		"%s entered the critical section %q at %v, while %s had been in it since %v%s",
+		late.Client, late.Key, late.Granted, other, early.Granted, still)
 }

@@ -32,6 +32,7 @@ type Violation struct {
 	Margin    time.Duration // of what was broken, negative
 	Excused   bool          // the lock does not promise to withstand this, whatever Unmet says
 	Text      string        // what happened, in a sentence
+	Call      *history.Call // of the code, with which it happened; nil if none is known
 }
 
 // End returns when the violation ended.

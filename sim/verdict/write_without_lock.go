@@ -42,11 +42,11 @@ func writeWithoutLock(c *Checker) {
 // fenced reports whether a write to a resource that the scenario does not declare has a fencing token.
 func (w write) fenced() bool { return w.Kind == history.Used && w.Value != 0 }
 
-// noteUnjudged lists the resources whose writers never had a lock that the simulator knows.
+// noteUnjudged lists the resources whose writers never had a lock that the simulator knows, and never read.
 func noteUnjudged(c *Checker, writes []write) {
 	settled := map[history.Text]bool{}
 	for _, w := range writes {
-		settled[w.Note] = settled[w.Note] || w.lease != nil
+		settled[w.Note] = settled[w.Note] || w.lease != nil || w.Nth != 0
 	}
 	for _, w := range writes {
 		if !settled[w.Note] {
@@ -174,6 +174,7 @@ func reportWrite(c *Checker, w *write, other *Lease, how string) {
 		}
 		lock = fmt.Sprintf("%v after "+ended, Near(w.At-l.TrustEnds, w.At-l.TrustEnds), other.Key)
 	}
-	c.broke(Violation{Invariant: scenario.StaleWrite, At: w.At, Key: other.Key, Lease: w.lease, Other: other}, 1e9,
-		"%s wrote to %s at %v, %s. %s", c.client(w.Event), c.h.Text(w.Note), w.At, lock, how)
+	v := Violation{Invariant: scenario.StaleWrite, At: w.At, Key: other.Key, Lease: w.lease, Other: other}
+	v.Call = c.callOf(w.Event)
+	c.broke(v, 1e9, "%s wrote to %s at %v, %s. %s", c.client(w.Event), c.h.Text(w.Note), w.At, lock, how)
 }

@@ -15,9 +15,30 @@ func wrongOwner(c *Checker, e *history.Event, b *Block) {
 	if overConnection := e.Proc >= 0; overConnection && !c.isLock(e.Key) {
 		return
 	}
-	key := c.h.Text(e.Key)
-	c.broke(Violation{Invariant: scenario.WrongOwner, At: e.At, Key: key}, 1e9,
-		"%s's %s of %q changed a key on %s that belongs to another lock, at %v", c.client(e), node.OpName(e.Op), key, c.sc.Nodes[e.Node].Name, e.At)
+	v := Violation{Invariant: scenario.WrongOwner, At: e.At, Key: c.h.Text(e.Key), Call: c.callOf(e)}
+	what, whose := node.OpName(e.Op), "another lock"
+	if v.Call != nil {
+		what = v.Call.Name
+	}
+	if b.set.Client >= 0 && b.set.Client != e.Client {
+		whose = c.client(&b.set)
+	}
+	c.broke(v, 1e9, "%s's %s of %q changed a key on %s that belongs to %s, at %v",
+		c.client(e), what, v.Key, c.sc.Nodes[e.Node].Name, whose, e.At)
+}
+
+// sharesValue reports whether the client of an event has set the key of another client's block to the same value
+// before. Then it deletes that key for itself, and not for the other.
+func (c *Checker) sharesValue(e *history.Event, b *Block) bool {
+	if overConnection := e.Proc >= 0; !overConnection || b.set.Client == e.Client {
+		return false
+	}
+	for own := range c.blocksOf(e.Owner) {
+		if own.set.Client == e.Client && own.set.Key == e.Key {
+			return true
+		}
+	}
+	return false
 }
 
 // ofAnother reports whether a key belongs to another attempt, although it has the owner value of

@@ -74,11 +74,9 @@ func (d *coroutines) Run(loop, cleanUp func()) error {
 	for i, r := range d.all {
 		r.number = int32(i)
 	}
-	for len(d.clients) < len(d.w.Scenario.Clients) {
-		d.clients = append(d.clients, &coroutineClient{d: d})
-	}
-	for i := range d.w.Scenario.Clients {
-		d.clients[i].reset(d.w.Clients[i])
+	d.clients = d.clients[:min(len(d.clients), len(d.w.Clients))]
+	for i, c := range d.clients {
+		c.reset(d.w.Clients[i])
 	}
 	defer func() { // also if a process has called runtime.Goexit, which ends its caller too
 		d.unwind()
@@ -86,6 +84,15 @@ func (d *coroutines) Run(loop, cleanUp func()) error {
 	}()
 	loop()
 	return nil
+}
+
+// client returns the driver's side of a client, which it makes when it first meets the client.
+func (d *coroutines) client(c *cluster.Client) *coroutineClient {
+	for len(d.clients) <= c.Slot {
+		d.clients = append(d.clients, &coroutineClient{d: d})
+		d.clients[len(d.clients)-1].reset(d.w.Clients[len(d.clients)-1])
+	}
+	return d.clients[c.Slot]
 }
 
 // unwind ends the code that is left at the end of a run. Its deferred calls run, and what
@@ -308,7 +315,7 @@ func (r *coroutine) park(ctx context.Context, due int64, x *call) {
 
 func (r *coroutine) setAlarm(at int64) {
 	if r.alarm.Set(at) {
-		r.d.w.Push(at, wakes, r.client.ID, 0, r.number, 0)
+		r.d.w.Push(at, wakes, r.client.Slot, 0, r.number, 0)
 	}
 }
 

@@ -24,7 +24,7 @@ func Reading(ns int64) time.Time { return time.Unix(0, epoch+ns).In(ofClients) }
 type coroutineClock struct{ c *coroutineClient }
 
 // Clock implements Driver.
-func (d *coroutines) Clock(p *Process) clockwork.Clock { return coroutineClock{d.clients[p.client.ID]} }
+func (d *coroutines) Clock(p *Process) clockwork.Clock { return coroutineClock{d.client(p.client)} }
 
 // Now reads the clock, and notes that in the history.
 func (k coroutineClock) Now() time.Time {
@@ -56,7 +56,7 @@ func (k coroutineClock) SleepContext(ctx context.Context, d time.Duration) error
 
 // Wait implements Driver.
 func (d *coroutines) Wait(ctx context.Context, p *Process, t time.Duration) error {
-	return d.running("Wait", d.clients[p.client.ID]).wait(ctx, t)
+	return d.running("Wait", d.client(p.client)).wait(ctx, t)
 }
 
 func (r *coroutine) wait(ctx context.Context, d time.Duration) error {
@@ -93,8 +93,8 @@ func (d *coroutines) newTimer(c *coroutineClient, p *Process, f func()) *timer {
 
 // Start implements Driver.
 func (d *coroutines) Start(p *Process, run func()) {
-	t := d.newTimer(d.clients[p.client.ID], p, run)
-	d.w.Push(d.w.Now, starts, p.client.ID, 0, t.n, 0)
+	t := d.newTimer(d.client(p.client), p, run)
+	d.w.Push(d.w.Now, starts, p.client.Slot, 0, t.n, 0)
 }
 
 // Go implements clock.Starter.
@@ -126,7 +126,7 @@ func (t *timer) Reset(d time.Duration) bool {
 	was, w := t.Stop(), t.c.d.w
 	t.c.d.timers[t.n] = t
 	t.times++
-	w.Push(t.c.After(w.Now, d), timerFires, t.c.ID, 0, t.n, t.times)
+	w.Push(t.c.After(w.Now, d), timerFires, t.c.Slot, 0, t.n, t.times)
 	return was
 }
 

@@ -109,7 +109,7 @@ func (x *call) free() {
 
 // Transport implements Driver.
 func (d *coroutines) Transport(p *Process) redlock.Transport {
-	c := d.clients[p.client.ID]
+	c := d.client(p.client)
 	return route{c, c.all(), false}
 }
 

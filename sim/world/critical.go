@@ -5,6 +5,7 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/sim/history"
+	"driftlock/sim/scenario"
 )
 
 // Critical marks the start of a critical section, and returns the function that marks its end:
@@ -16,17 +17,19 @@ import (
 // take simulated time. Any goroutine may call Critical and leave, and only the first call of leave counts.
 //
 // A section ends when its machine crashes. No lock with a TTL keeps others out while its holder is paused,
-// so a section is judged only until its machine is paused, unless the test has the option
-// simtest.ForCorrectness.
+// so a pause of its machine excuses it: in sim.Service until one TTL after the pause, and in other spaces for good.
+// With the option simtest.ForCorrectness it does not.
 func (p *Process) Critical(name string) (leave func()) {
 	entered := history.Event{Kind: history.Entered, Value: p.w.driver.Now()}
 	if p.w.rules.Correctness {
 		entered.Status = redlock.Done
 	}
+	call := p.beginCall(scenario.CallSection, name)
 	p.w.driver.Enter(p, history.Entered, name)
 	p.sections++
 	entered.Nth = p.sections
 	p.w.Record(p, entered, name, "", "")
+	call.end(true)
 
 	var left atomic.Bool
 	return func() {

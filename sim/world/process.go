@@ -44,6 +44,7 @@ type Process struct {
 	inLockedBy bool         // the function given to LockedBy runs
 	judged     atomic.Bool  // it has used a Witness, so its attempts to acquire are checked
 	cleanups   []func()
+	reads      []read // on which no write rests yet
 }
 
 func newProcess(w *World, c *cluster.Client, n int, name string) *Process {
@@ -55,9 +56,17 @@ func newProcess(w *World, c *cluster.Client, n int, name string) *Process {
 }
 
 func (p *Process) run(work Workload) {
-	p.note(history.Event{Kind: history.Started}, "", "", "")
+	started := history.Event{Kind: history.Started}
+	if restarted := p.client.Slot != p.client.ID; restarted && p.name == p.Client() {
+		started.Value = 1
+	}
+	p.note(started, "", "", "")
 	work(p)
 	p.note(history.Event{Kind: history.Ended}, "", "", "")
+	if !p.client.Dead { // or it only unwinds, beside others
+		p.w.programs[p.client.Slot].running--
+		p.w.exitIfDone(p.client)
+	}
 }
 
 // exit ends the client's program, as a return from main does. Requests that wait in line are never
@@ -74,7 +83,8 @@ func (p *Process) note(e history.Event, key, owner, text string) {
 	p.w.Record(p, e, key, owner, text)
 }
 
-// Context returns a context that ends when the run does. clockwork.FromContext finds the process's
+// Context returns a context that ends when the run does, or when the client is shut down.
+// clockwork.FromContext finds the process's
 // clock in it.
 func (p *Process) Context() context.Context { return p.ctx }
 
@@ -119,7 +129,7 @@ func (p *Process) Go(f Workload) {
 // a call after that counts only in a function given to Cleanup. Package simtest then repeats the scenario with
 // a later end, and reports the failure if it recurs before that.
 func (p *Process) Fatalf(format string, args ...any) {
-	if p.ctx.Err() != nil && !p.w.cleaning.Load() {
+	if p.w.over.Load() && !p.w.cleaning.Load() {
 		if tell := p.w.rules.OnLateFailure; tell != nil {
 			tell(p.TrueTime())
 		}

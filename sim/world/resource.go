@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/site"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -36,7 +37,7 @@ func (p *Process) Resource(name string) *Resource {
 	return &Resource{p, slices.IndexFunc(p.w.Scenario.Resources, is), name}
 }
 
-// ErrStale means that a resource refused a write without a fencing token, or with an old one.
+// ErrStale means that a resource refused a write without a fencing token, or a call with an old one.
 var ErrStale = errors.New("sim: the resource refused a stale write")
 
 // Write writes without a fencing token. It returns nil if the resource accepted that, and otherwise
@@ -46,12 +47,51 @@ func (r *Resource) Write(ctx context.Context) error { return r.WriteFenced(ctx, 
 // WriteFenced writes with a fencing token, see redlock.Token.Fence; 0 is none. The resource refuses a token
 // below the highest that it has seen.
 func (r *Resource) WriteFenced(ctx context.Context, fence uint64) error {
-	if err := r.approach(ctx); err != nil {
-		return err
+	p := r.p
+	if tell := p.w.rules.OnLateWrite; tell != nil && p.w.over.Load() {
+		tell()
+	}
+	if r.n < 0 || p.w.rules.Correctness {
+		if err := r.lastCheck(ctx); err != nil {
+			return err
+		}
+	}
+	call := p.beginCall(scenario.CallWrite, r.name)
+	if p.w.rules.Correctness { // like a real client library, the write goes on whatever becomes of ctx
+		p.note(history.Event{Kind: history.Writing}, "", "", r.name)
+		if err := p.w.driver.Wait(context.Background(), p, slowWrite); err != nil {
+			return err
+		}
 	}
 	if r.n < 0 {
-		return r.use(fence)
+		return r.use(call, history.Used, fence)
 	}
+	return r.send(ctx, call, fence)
+}
+
+// Read reads without a fencing token. It returns nil, or the cause of ctx. The resource has no content: keep that in
+// your fake.
+//
+// The next write of the same goroutine rests on the read. If that has not read, the write rests on the latest read of
+// its process that no write rests on yet. A write that rests on an outdated read is a violation (lost-update),
+// whatever locks there are.
+func (r *Resource) Read(ctx context.Context) error { return r.ReadFenced(ctx, 0) }
+
+// ReadFenced presents a fencing token, and reads. From then on the resource refuses lower tokens, so that no late
+// write can outdate the read. It returns ErrStale if it has seen a higher one.
+func (r *Resource) ReadFenced(ctx context.Context, fence uint64) error {
+	if r.n >= 0 {
+		r.p.Fatalf("the scenario declares the resource %q, so it can only be written", r.name)
+		return ErrStale
+	}
+	if err := r.lastCheck(ctx); err != nil {
+		return err
+	}
+	return r.use(r.p.beginCall(scenario.CallRead, r.name), history.Looked, fence)
+}
+
+// send writes to a resource that the scenario declares.
+func (r *Resource) send(ctx context.Context, call ownCall, fence uint64) error {
 	p := r.p
 	answered, answer := context.WithCancelCause(ctx)
 	defer answer(nil)
@@ -63,6 +103,7 @@ func (r *Resource) WriteFenced(ctx context.Context, fence uint64) error {
 		}
 		answer(why)
 	})
+	call.end(true)
 	switch err := p.w.driver.Wait(answered, p, time.Duration(p.w.Scenario.Lock.GiveUp)); err {
 	case nil:
 		return redlock.ErrNoAnswer
@@ -79,36 +120,61 @@ var errAccepted = errors.New("sim: the resource has accepted the write")
 // slowWrite is how long a write takes in a test with simtest.ForCorrectness, on the client's clock.
 const slowWrite = 10 * time.Millisecond
 
-// approach is the time from the call until the write leaves the client, or reaches a resource that the
-// scenario does not declare.
-func (r *Resource) approach(ctx context.Context) error {
-	p := r.p
-	if tell := p.w.rules.OnLateWrite; tell != nil && p.ctx.Err() != nil {
-		tell()
-	}
-	if r.n >= 0 && !p.w.rules.Correctness {
-		return nil
-	}
-	// In this microsecond, code that was paused can learn that its context has ended.
-	if err := clock.Sleep(ctx, p.Clock(), time.Microsecond); err != nil || !p.w.rules.Correctness {
-		return err
-	}
-	// That was the last check. Like a real client library, the write goes on whatever becomes of ctx.
-	p.note(history.Event{Kind: history.Writing}, "", "", r.name)
-	return p.w.driver.Wait(context.Background(), p, slowWrite)
+// lastCheck takes a microsecond, in which code that was paused can learn that its context has ended.
+func (r *Resource) lastCheck(ctx context.Context) error {
+	return clock.Sleep(ctx, r.p.Clock(), time.Microsecond)
 }
 
-// use writes to a resource that the scenario does not declare.
-func (r *Resource) use(fence uint64) (err error) {
+// use reads (Looked) or writes (Used) a resource that the scenario does not declare.
+func (r *Resource) use(call ownCall, kind history.EventKind, fence uint64) (err error) {
 	p := r.p
 	highest := p.Shared("resource "+r.name, func() any { return new(atomic.Uint64) }).(*atomic.Uint64)
-	e := history.Event{Kind: history.Used, Status: redlock.Done, Value: int64(fence)}
-	p.w.driver.Enter(p, history.Used, "")
+	e := history.Event{Kind: kind, Status: redlock.Done, Value: int64(fence)}
+	p.w.driver.Enter(p, kind, "")
 	if fence >= highest.Load() {
 		highest.Store(fence)
 	} else if fence > 0 {
 		e.Status, err = redlock.Others, ErrStale
 	}
+	if kind == history.Used {
+		e.Nth = r.takeRead()
+	} else if err == nil {
+		r.noteRead(uint32(p.w.History.Len() + 1))
+	}
 	p.w.Record(p, e, "", "", r.name)
+	call.end(err == nil)
 	return err
+}
+
+// A read is the latest one of a resource by a goroutine.
+type read struct {
+	resource, goroutine string
+	step                uint32
+}
+
+func (r *Resource) noteRead(step uint32) {
+	latest := read{r.name, site.Goroutine(), step}
+	earlier := func(o read) bool { return o.resource == latest.resource && o.goroutine == latest.goroutine }
+	r.p.reads = append(slices.DeleteFunc(r.p.reads, earlier), latest)
+}
+
+// takeRead returns the step of the read on which a write of the caller rests, or 0.
+func (r *Resource) takeRead() (step uint32) {
+	p, found := r.p, -1
+	if len(p.reads) == 0 {
+		return 0
+	}
+	goroutine := site.Goroutine()
+	for i, o := range p.reads {
+		if o.resource == r.name {
+			if found = i; o.goroutine == goroutine {
+				break
+			}
+		}
+	}
+	if found >= 0 {
+		step = p.reads[found].step
+		p.reads = slices.Delete(p.reads, found, found+1)
+	}
+	return step
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/internal/rules"
+	"driftlock/internal/site"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
@@ -148,6 +149,7 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 func (r *Runner) newWorld() *World {
 	w := &World{Cluster: new(cluster.Cluster), locker: r.opts.locker, rules: r.opts.rules}
 	w.driver = r.opts.driver(w)
+	w.calls = callLog{recorded: !r.Steps(), numbers: map[site.Stack]int{}}
 	_, onCoroutines := w.driver.(*coroutines)
 	w.watchdog.patience = r.opts.patience
 	w.watchdog.sleepIsReal = onCoroutines && !r.Steps()
@@ -171,6 +173,7 @@ func (r *Runner) drive(w *World) error {
 		w.abort(stuck)
 		return *w.aborted.Load()
 	}
+	w.calls.locate(&w.History)
 	if aborted := w.aborted.Load(); aborted != nil {
 		w.driver.Close()
 		r.last = &w.History

@@ -28,18 +28,6 @@ func allStacks() []byte {
 	}
 }
 
-// currentGoroutine returns the ID of the calling goroutine.
-func currentGoroutine() string {
-	head := make([]byte, 40)
-	return goroutineID(string(head[:runtime.Stack(head, false)]))
-}
-
-// goroutineID returns the 7 of "goroutine 7 [sleep]:".
-func goroutineID(head string) string {
-	id, _, _ := strings.Cut(strings.TrimPrefix(head, "goroutine "), " ")
-	return id
-}
-
 // calls reports whether a stack has a call of a function.
 func calls[F any](stack string, function F) bool {
 	return strings.Contains(stack, "\n"+runtime.FuncForPC(reflect.ValueOf(function).Pointer()).Name()+"(")

@@ -3,6 +3,7 @@
 package world
 
 import (
+	"driftlock/internal/site"
 	"errors"
 	"fmt"
 	"os"
@@ -50,7 +51,7 @@ func (d *watchdog) enlist() {
 	if d.sleepIsReal {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		d.goroutines = append(d.goroutines, currentGoroutine())
+		d.goroutines = append(d.goroutines, site.Goroutine())
 	}
 }
 
@@ -85,7 +86,7 @@ func (d *watchdog) watch(done <-chan struct{}) error {
 func (d *watchdog) asleep(head, stack string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return calls(stack, time.Sleep) && slices.Contains(d.goroutines, goroutineID(head))
+	return calls(stack, time.Sleep) && slices.Contains(d.goroutines, site.GoroutineOf(head))
 }
 
 // stuck reports whether a goroutine is a process that does not wait for the simulator.

@@ -5,6 +5,7 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
+	"driftlock/sim/scenario"
 	"errors"
 	"time"
 )
@@ -33,13 +34,17 @@ func (w *witness) note(k history.EventKind, key, owner string, value int64, ttl 
 	w.p.note(history.Event{Kind: k, Value: value, Nth: milliseconds(ttl)}, key, owner, text)
 }
 
-func (w *witness) acquired(ctx context.Context, key string, t redlock.Token, ttl time.Duration, err error) (redlock.Token, error) {
+func (w *witness) acquired(
+	ctx context.Context, call ownCall, t redlock.Token, ttl time.Duration, err error,
+) (redlock.Token, error) {
+	key := call.Key
 	if err != nil {
 		why := classify(err)
 		if ctx.Err() != nil {
 			why = history.RefusedOther // the rest of the error is about an earlier attempt
 		}
 		w.note(history.Refused, key, w.owner(key, t), int64(why), 0, err)
+		call.end(false)
 		return t, err
 	}
 	if !w.reported(key, t) {
@@ -47,6 +52,7 @@ func (w *witness) acquired(ctx context.Context, key string, t redlock.Token, ttl
 		if fence, ok := t.Fence(); ok {
 			w.note(history.Fenced, key, w.owner(key, t), int64(fence), 0, nil)
 		}
+		call.end(true)
 	}
 	return t, err
 }
@@ -75,23 +81,28 @@ func (w *witness) noteWanted(key string, ttl time.Duration) {
 
 // Acquire implements redlock.Locker.
 func (w *witness) Acquire(ctx context.Context, key string, ttl time.Duration) (redlock.Token, error) {
-	w.p.forget(key)
-	w.noteWanted(key, ttl)
-	t, err := w.inner.Acquire(ctx, key, ttl)
-	return w.acquired(ctx, key, t, ttl, err)
+	return w.acquire(ctx, key, ttl, w.inner.Acquire)
 }
 
 // TryAcquire implements redlock.Locker.
 func (w *witness) TryAcquire(ctx context.Context, key string, ttl time.Duration) (redlock.Token, error) {
-	w.p.forget(key)
-	w.noteWanted(key, ttl)
-	t, err := w.inner.TryAcquire(ctx, key, ttl)
-	return w.acquired(ctx, key, t, ttl, err)
+	return w.acquire(ctx, key, ttl, w.inner.TryAcquire)
 }
 
-func (w *witness) extended(key string, t redlock.Token, ttl time.Duration, err error) error {
-	switch {
+type acquirer func(ctx context.Context, key string, ttl time.Duration) (redlock.Token, error)
+
+func (w *witness) acquire(ctx context.Context, key string, ttl time.Duration, do acquirer) (redlock.Token, error) {
+	call := w.p.beginCall(scenario.CallAcquire, key)
+	w.p.forget(key)
+	w.noteWanted(key, ttl)
+	t, err := do(ctx, key, ttl)
+	return w.acquired(ctx, call, t, ttl, err)
+}
+
+func (w *witness) extended(call ownCall, t redlock.Token, ttl time.Duration, err error) error {
+	switch key := call.Key; {
 	case err == nil && w.reported(key, t):
+		return nil
 	case err == nil:
 		w.note(history.Extended, key, w.owner(key, t), w.until(t, ttl), ttl, nil)
 	case errors.Is(err, redlock.ErrLockNotHeld), errors.Is(err, redlock.ErrLockExpired):
@@ -100,39 +111,45 @@ func (w *witness) extended(key string, t redlock.Token, ttl time.Duration, err e
 	default:
 		w.note(history.Unextended, key, w.owner(key, t), 0, 0, err)
 	}
+	call.end(err == nil)
 	return err
 }
 
 // Extend implements redlock.Locker.
 func (w *witness) Extend(ctx context.Context, key string, t redlock.Token, ttl time.Duration) error {
 	w.p.noteTTL(ttl)
-	return w.extended(key, t, ttl, w.inner.Extend(ctx, key, t, ttl))
+	call := w.p.beginCall(scenario.CallExtend, key)
+	return w.extended(call, t, ttl, w.inner.Extend(ctx, key, t, ttl))
 }
 
 // TryExtend implements redlock.Locker.
 func (w *witness) TryExtend(ctx context.Context, key string, t redlock.Token, ttl time.Duration) error {
 	w.p.noteTTL(ttl)
-	return w.extended(key, t, ttl, w.inner.TryExtend(ctx, key, t, ttl))
+	call := w.p.beginCall(scenario.CallExtend, key)
+	return w.extended(call, t, ttl, w.inner.TryExtend(ctx, key, t, ttl))
 }
 
 // AcquireOrExtend implements redlock.Locker.
 func (w *witness) AcquireOrExtend(ctx context.Context, key string, t redlock.Token, ttl time.Duration) (redlock.Token, bool, error) {
+	call := w.p.beginCall(scenario.CallAcquire, key)
 	w.noteWanted(key, ttl)
 	got, again, err := w.inner.AcquireOrExtend(ctx, key, t, ttl)
 	if err == nil && !again {
-		return got, again, w.extended(key, got, ttl, nil)
+		return got, again, w.extended(call, got, ttl, nil)
 	}
-	got, err = w.acquired(ctx, key, got, ttl, err)
+	got, err = w.acquired(ctx, call, got, ttl, err)
 	return got, again, err
 }
 
 // Release implements redlock.Locker.
 func (w *witness) Release(ctx context.Context, key string, t redlock.Token) error {
+	call := w.p.beginCall(scenario.CallRelease, key)
 	owner := w.owner(key, t)
 	w.p.forget(key)
 	w.note(history.Releasing, key, owner, 0, 0, nil)
 	err := w.inner.Release(ctx, key, t)
 	w.note(history.Released, key, owner, 0, 0, err)
+	call.end(err == nil)
 	return err
 }
 

@@ -17,13 +17,19 @@ import (
 type World struct {
 	*cluster.Cluster
 	driver    Driver
+	workload  func(client string) Workload
 	processes [][]*Process // of each client
-	over      bool         // the contexts have ended
+	programs  []program    // by the Slot of their client
+	downs     []int        // how often the program of each client was ended
+	over      atomic.Bool  // the contexts have ended
 	cleaning  atomic.Bool  // the functions given to Cleanup run
 	failure   *Panic
 	stopped   bool                            // the run ends early: a process has failed, say
 	locker    func(p *Process) redlock.Locker // the user's own lock, if any
 	rules     rules.Rules                     // what the test has said about its code
+
+	calls    callLog
+	expected []expectation // see Process.Eventually
 
 	limits   limits
 	watchdog watchdog
@@ -39,8 +45,22 @@ func (w *World) reset(most int) {
 	w.cleaning.Store(false)
 	w.History.Most = most
 	w.limits.turns = 0
-	w.over, w.stopped, w.failure, w.shared = false, false, nil, nil
+	w.over.Store(false)
+	w.stopped, w.failure, w.shared, w.expected = false, nil, nil, nil
 	w.processes = make([][]*Process, len(w.Scenario.Clients))
+	w.programs, w.downs = make([]program, len(w.Clients)), make([]int, len(w.Clients))
+	w.calls.reset(&w.Scenario)
+	if w.mode().Apart {
+		w.KeepApart()
+	}
+}
+
+// mode returns how this run is made.
+func (w *World) mode() rules.Mode {
+	if w.rules.Mode == nil {
+		return rules.Mode{}
+	}
+	return *w.rules.Mode
 }
 
 // maxProcesses is how many processes a client may start: events have 16 bits for their numbers.
@@ -48,26 +68,35 @@ const maxProcesses = 1<<15 - 1
 
 // begin begins a process of a client.
 func (w *World) begin(c *cluster.Client, name string, work Workload) {
+	p := w.newProcess(c, name)
+	w.programs[c.Slot].running++
+	c.Begin()
+	w.driver.Start(p, func() { p.run(work) })
+}
+
+// newProcess adds a process to a client.
+func (w *World) newProcess(c *cluster.Client, name string) *Process {
 	n := len(w.processes[c.ID])
 	if n == maxProcesses {
 		panic(fmt.Sprintf("sim: %s has started %d processes: more are not allowed", c.Conf.Name, n))
 	}
+	for len(w.programs) <= c.Slot {
+		w.programs = append(w.programs, program{})
+	}
 	p := newProcess(w, c, n, name)
-	if w.over || w.History.Closed {
+	if w.over.Load() || w.History.Closed || w.programs[c.Slot].stopping {
 		p.end(ErrEnded)
 	}
 	w.processes[c.ID] = append(w.processes[c.ID], p)
-	c.Begin()
-	w.driver.Start(p, func() { p.run(work) })
+	return p
 }
 
 // loop takes one event after another until nothing is left to do or the time is up.
 func (w *World) loop(work func(client string) Workload) {
 	defer w.finish()
 	w.nameLockKeys()
-	for i, c := range w.Scenario.Clients {
-		w.begin(w.Clients[i], c.Name, work(c.Name))
-	}
+	w.planPrograms(work)
+	w.planRecovery()
 	for !w.stopped && w.aborted.Load() == nil && !w.overLimit() {
 		w.watchdog.pulse.Add(1)
 		w.limits.countTurn(w.Now)
@@ -79,7 +108,7 @@ func (w *World) loop(work func(client string) Workload) {
 			return
 		}
 		if timeIsUp := w.Deliver(); timeIsUp {
-			if w.over {
+			if w.over.Load() {
 				return // the grace period is over too
 			}
 			w.endContexts()
@@ -91,6 +120,7 @@ func (w *World) loop(work func(client string) Workload) {
 func (w *World) finish() {
 	w.stopped = w.stopped || w.overLimit()
 	w.History.End, w.History.Closed = w.Now, true
+	w.over.Store(true)
 	for _, p := range slices.Concat(w.processes...) {
 		p.end(ErrEnded)
 	}
@@ -98,17 +128,21 @@ func (w *World) finish() {
 
 // endContexts ends the context of each process, one after another, and lets the process react.
 func (w *World) endContexts() {
-	w.over = true
+	w.over.Store(true)
 	for _, list := range w.processes {
 		for _, p := range list {
-			p.end(ErrEnded)
-			// Until returns false as long as code has run. An event without a kind comes before all
-			// others of its instant. So the code that was woken runs, and no timer fires.
-			for now := w.Now; !w.driver.Until(queue.Event{At: now}) && !w.overLimit(); {
-				w.watchdog.pulse.Add(1)
-				w.limits.countTurn(now)
-			}
+			w.endContext(p, ErrEnded)
 		}
+	}
+}
+
+func (w *World) endContext(p *Process, cause error) {
+	p.end(cause)
+	// Until returns false as long as code has run. An event without a kind comes before all
+	// others of its instant. So the code that was woken runs, and no timer fires.
+	for now := w.Now; !w.driver.Until(queue.Event{At: now}) && !w.overLimit(); {
+		w.watchdog.pulse.Add(1)
+		w.limits.countTurn(now)
 	}
 }
 

@@ -11,10 +11,10 @@ import (
 
 // A Message is whole requests that a client writes at once.
 type Message struct {
-	Length   int    // in bytes
-	Setup    bool   // they only prepare the connection
-	Text     string // about them, for the trace
-	Commands []history.Command
+	Length int            // in bytes
+	Setup  bool           // they only prepare the connection
+	Text   string         // about them, for the trace
+	Calls  []history.Call // one for each request
 }
 
 // A Parser is a protocol that knows its commands. The released interface bubble.Protocol cannot grow, so a host
@@ -37,6 +37,9 @@ type Host interface {
 	// IsLock reports whether the verdict follows a key, so that its changes must go through Conn.Do.
 	IsLock(key string) bool
 
+	// Refusal returns the kind of the fault because of which the server now answers with errors, or "".
+	Refusal() string
+
 	// At calls f once the wall clock has reached a reading and the machine runs, unless it crashes first.
 	At(wall int64, f func())
 
@@ -49,9 +52,15 @@ type Host interface {
 type Conn interface {
 	Host() Host
 
-	// Do executes a request for the client, and Mine reports whether the client has set a key with Do.
+	// Do executes a request for the client.
 	Do(req *redlock.Request) redlock.Reply
-	Mine(key string) bool
+
+	// Owns reports whether the client acts as the owner of a key with that value. Knows means that it has sent the
+	// value along, as to a script that compares it.
+	Owns(key, value string, knows bool) bool
+
+	// Replied records the reply to the oldest request that has none.
+	Replied(result history.Result, text string)
 
 	// Push sends bytes over the network, outside the answer to a message. Text describes them in the trace.
 	Push(data []byte, text string)

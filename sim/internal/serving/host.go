@@ -19,18 +19,26 @@ type Host struct {
 	w           *world.World
 	at          int // the server's number
 	server      *cluster.Server
+	store       *node.Store
 	newProtocol func() Protocol
 	protocol    Protocol
 	started     int64           // when protocol was made, in true time
 	locks       map[string]bool // the keys that are locks
 	setBy       map[string]int  // the client that has set each key
+	used        map[ownValue]bool
+}
+
+// An ownValue is a value that a client has given to a key.
+type ownValue struct {
+	client     int
+	key, value string
 }
 
 // NewHost starts a protocol on a server, and a new one after each crash.
 func NewHost(w *world.World, at int, newProtocol func() Protocol) *Host {
 	return &Host{
-		w: w, at: at, server: w.Servers[at], newProtocol: newProtocol, protocol: newProtocol(),
-		locks: map[string]bool{}, setBy: map[string]int{},
+		w: w, at: at, server: w.Servers[at], store: w.Servers[at].Store, newProtocol: newProtocol, protocol: newProtocol(),
+		locks: map[string]bool{}, setBy: map[string]int{}, used: map[ownValue]bool{},
 	}
 }
 
@@ -47,14 +55,15 @@ func (h *Host) Split(b []byte) (m endpoint.Message) {
 // Accept serves a stream that a process has opened.
 func (h *Host) Accept(p *world.Process, stream *cluster.Stream) *Peer {
 	c := &Peer{host: h, p: p, stream: stream}
-	stream.Serve = c.serve
+	stream.Serve, stream.Closed = c.serve, c.Closed
 	return c
 }
 
 func (h *Host) Now() int64             { return h.w.Now }
 func (h *Host) Wall() int64            { return h.server.Wall.At(h.w.Now) }
 func (h *Host) Seed() uint64           { return h.w.Scenario.Seed<<8 ^ uint64(h.at) }
-func (h *Host) Store() *node.Store     { return h.server.Store }
+func (h *Host) Store() *node.Store     { return h.store }
+func (h *Host) Refusal() string        { return h.server.Refusal(h.w.Now) }
 func (h *Host) IsLock(key string) bool { return h.locks[key] || h.w.Rules().IsLockKey(key) }
 
 func (h *Host) Unsimulated(name string) {
@@ -62,7 +71,14 @@ func (h *Host) Unsimulated(name string) {
 		Kind: history.Noted, Op: node.OpCommand, Client: -1, Node: int16(h.at), Proc: -1,
 		Note: h.w.History.Number("not simulated: " + name),
 	})
-	h.w.History.AddGap(history.Unsimulated, name)
+	NoteGap(&h.w.History, history.Unsimulated, name)
+}
+
+// NoteGap says that the last event of a history tells of something that the simulator lacks.
+func NoteGap(h *history.History, kind history.GapKind, name string) {
+	if !h.Closed {
+		h.Gaps = append(h.Gaps, history.Gap{Step: h.Len(), Kind: kind, Name: name})
+	}
 }
 
 func (h *Host) Booted() (at int64) {
@@ -91,6 +107,7 @@ type Peer struct {
 	stream      *cluster.Stream
 	nth         uint32          // of the latest message
 	done        []history.Event // what has happened to locks since the latest answer
+	unanswered  []int           // the numbers in the history of the calls that were sent; -1: it is not there
 	onClose     func()
 	open        bool
 	expectsPush bool
@@ -110,6 +127,33 @@ func (c *Peer) serve(_ int, nth uint32, data []byte) (answer []byte, done []hist
 	answer = h.protocol.Serve(&Keys{peer: c}, data)
 	done, c.done = c.done, nil
 	return answer, done
+}
+
+// Sent records the calls of a message that the client has just sent, unless they only prepare the connection.
+func (c *Peer) Sent(m endpoint.Message) {
+	w := c.host.w
+	first := len(w.History.Calls)
+	if !m.Setup {
+		w.Called(c.p, m.Calls...)
+	}
+	for i := range m.Calls {
+		if first+i < len(w.History.Calls) {
+			c.unanswered = append(c.unanswered, first+i)
+		} else {
+			c.unanswered = append(c.unanswered, -1)
+		}
+	}
+}
+
+func (c *Peer) Replied(result history.Result, text string) {
+	if len(c.unanswered) == 0 {
+		return
+	}
+	if n := c.unanswered[0]; n >= 0 {
+		call := &c.host.w.History.Calls[n]
+		call.Result, call.Reply = result, text
+	}
+	c.unanswered = c.unanswered[1:]
 }
 
 // Closed is called when the server learns that the client has closed the connection.
@@ -156,9 +200,18 @@ func (c *Peer) Mine(key string) bool {
 	return ok && by == client.ID
 }
 
+// Owns takes a client that knows the value for the owner, because a token may be handed to another. But if the client
+// has itself set the key to that value before, the value tells no holders apart. Only sim.Service blames that.
+func (c *Peer) Owns(key, value string, knows bool) bool {
+	client, _ := c.host.w.Of(c.p)
+	reused := c.host.w.Scenario.Service != nil && c.host.used[ownValue{client.ID, key, value}]
+	return c.Mine(key) || knows && !reused
+}
+
 func (c *Peer) Do(req *redlock.Request) (reply redlock.Reply) {
 	h, w := c.host, c.host.w
 	client, process := w.Of(c.p)
+	h.server.Facing(client.ID)
 	e := w.Execute(h.at, req, w.History.Number(req.Key), w.History.Number(req.Owner), &reply)
 	if req.Op == redlock.OpAcquire {
 		h.locks[req.Key] = true
@@ -171,6 +224,7 @@ func (c *Peer) Do(req *redlock.Request) (reply redlock.Reply) {
 	}
 	if reply.Status == redlock.Done && node.Acquires(req.Op) {
 		h.setBy[req.Key] = client.ID
+		h.used[ownValue{client.ID, req.Key, req.Owner}] = true
 	}
 	return reply
 }

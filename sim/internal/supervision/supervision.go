@@ -22,6 +22,9 @@ type Supervisor[P any] interface {
 	// OnStep registers a function that the driver calls whenever code has made progress.
 	OnStep(f func())
 
+	// Stacks returns the stack traces of the goroutines of a client.
+	Stacks(c *cluster.Client) string
+
 	// TrueTime returns when package time will show t to the caller, or false if it shows the true time.
 	TrueTime(t time.Time) (at int64, ok bool)
 }

@@ -50,6 +50,22 @@ func (w *Writer) Put(key Key, e Entry) {
 	w.put(key, e)
 }
 
+// Change is Put for a command that changes a key in place, such as INCR or HSET. Without a TTL, such a key is a
+// counter, or has its lease in a field. So it belongs to whoever has changed it last, and nobody is to blame for that.
+func (w *Writer) Change(key Key, e Entry) {
+	name := w.storedName(key)
+	if !e.Exists() || e.Expires != Never || !w.host.IsLock(name) {
+		w.Put(key, e)
+		return
+	}
+	e.Value = w.storedValue(e)
+	if e.Value != w.Get(key).Value || !w.Conn.Owns(name, e.Value, false) {
+		w.store.Evict(w.host.Now(), name)
+		w.Conn.Do(&redlock.Request{Op: node.OpChange, Key: name, Owner: e.Value, TTL: anyTTL})
+	}
+	w.put(key, e)
+}
+
 // Delete deletes a key, and reports whether there was one.
 func (w *Writer) Delete(key Key) bool {
 	if !w.Get(key).Exists() {
@@ -78,7 +94,7 @@ func (w *Writer) request(key Key, asOwner, asOther redlock.Op, ttl time.Duration
 	if !w.host.IsLock(req.Key) {
 		return
 	}
-	if value := w.Get(key).Value; w.Conn.Mine(req.Key) || slices.Contains(w.Known, value) {
+	if value := w.Get(key).Value; w.Conn.Owns(req.Key, value, slices.Contains(w.Known, value)) {
 		req.Op, req.Owner = asOwner, value
 	}
 	w.Conn.Do(&req)

@@ -41,7 +41,7 @@ func (s *session) unblock(reply resp.Value) {
 	s.wait = nil
 	s.srv.blocked = without(s.srv.blocked, s)
 	s.srv.unblocked = append(s.srv.unblocked, s)
-	s.send(reply)
+	s.answer(reply)
 }
 
 // serveBlocked tries the commands again whose keys have changed, the longest waiting first.

@@ -1,7 +1,13 @@
 package server
 
 import (
+	"cmp"
+	"driftlock/sim/history"
+	"driftlock/sim/internal/redis/resp"
+	"driftlock/sim/internal/redis/script"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -25,6 +31,74 @@ func describe(args []string) string {
 		b.WriteString(" <redacted>")
 	}
 	return b.String()
+}
+
+// call returns a command, which may be nil or malformed, as data.
+func (c *command) call(args []string) history.Call {
+	call := history.Call{Name: strings.ToUpper(args[0]), Key: c.firstKey(args)}
+	shown := slices.Clone(args)
+	switch {
+	case c == nil || len(args) < 2:
+	case c.word(1) == "hash":
+		call.Script = strings.ToLower(args[1])
+	case c.word(1) == "script":
+		call.Script = script.Hash(args[1])
+	}
+	if shown[0] = call.Name; call.Script != "" {
+		shown[1] = fmt.Sprintf("<script %.8s>", call.Script)
+	}
+	call.Text = cmp.Or(describe(shown), `""`)
+	return call
+}
+
+// resultOf returns the kind of a reply, and a short text for the trace.
+func resultOf(reply resp.Value) (history.Result, string) {
+	switch v := reply.(type) {
+	case resp.Null, resp.NullArray:
+		return history.Nothing, "nil"
+	case resp.Error:
+		return history.Errored, string(v)
+	case resp.Int:
+		if v == 0 {
+			return history.Nothing, "0"
+		}
+		return history.Succeeded, strconv.FormatInt(int64(v), 10)
+	case resp.Bool:
+		return resultOf(resp.Flag(bool(v)))
+	case resp.Status:
+		return history.Succeeded, string(v)
+	case resp.Bulk:
+		return history.Succeeded, fmt.Sprintf("%.40q", string(v))
+	case resp.Double:
+		return history.Succeeded, string(v)
+	case resp.Array:
+		return resultOfList(v)
+	case resp.Set:
+		return resultOfList(v)
+	case resp.Map:
+		return resultOfList(v)
+	case resp.Pairs:
+		return resultOfList(v)
+	case resp.PairedMap:
+		return resultOfList(v)
+	}
+	return history.Succeeded, "done"
+}
+
+func resultOfList(list []resp.Value) (history.Result, string) {
+	const shown = 4
+	if len(list) == 0 {
+		return history.Nothing, "[]"
+	}
+	var texts []string
+	for _, v := range list[:min(len(list), shown)] {
+		_, text := resultOf(v)
+		texts = append(texts, text)
+	}
+	if len(list) > shown {
+		texts = append(texts, "…")
+	}
+	return history.Succeeded, "[" + strings.Join(texts, " ") + "]"
 }
 
 // publicArgs returns how many arguments come before the first that may be a password, even in a malformed command.

@@ -58,8 +58,10 @@ func (s *session) delegate(args []string, keys ...string) resp.Value {
 		e := s.keys.Result(key)
 		if dest > 0 {
 			e.Expires, e.Fields = keyspace.Never, nil
+			s.keys.Put(key, e)
+		} else {
+			s.keys.Change(key, e)
 		}
-		s.keys.Put(key, e)
 	}
 	return reply
 }

@@ -56,6 +56,8 @@ func (s *session) script(args []string) resp.Value {
 	return s.refuseSubcommand(args)
 }
 
+const errNoScript resp.Error = "NOSCRIPT No matching script. Please use EVAL."
+
 func (s *session) eval(args []string) resp.Value {
 	numKeys, rest := integer(args[2]), args[3:]
 	switch {
@@ -66,7 +68,7 @@ func (s *session) eval(args []string) resp.Value {
 	}
 	name, readOnly := strings.CutSuffix(args[0], "_ro")
 	var compiled *script.Script
-	bad := resp.Error("NOSCRIPT No matching script. Please use EVAL.")
+	bad := errNoScript
 	if name == "eval" {
 		compiled, bad = s.srv.load(args[1])
 	} else {
@@ -81,9 +83,9 @@ func (s *session) eval(args []string) resp.Value {
 		s.srv.lua = script.New(s.srv.random.Next())
 	}
 	db, atomic := s.db, s.atomic
-	s.atomic, s.keys.Known = true, rest[numKeys:]
+	s.atomic, s.wrote, s.keys.Known = true, false, rest[numKeys:]
 	reply := s.srv.lua.Run(compiled, scriptSession{s, readOnly || compiled.ReadOnly}, rest[:numKeys], rest[numKeys:])
-	s.db, s.atomic, s.keys.Known = db, atomic, nil
+	s.db, s.atomic, s.wrote, s.keys.Known = db, atomic, false, nil
 	return reply
 }
 
@@ -109,5 +111,9 @@ func (s scriptSession) Call(args []string) resp.Value {
 	case c.is(writes) && s.readOnly:
 		return resp.Errorf("Write commands are not allowed from read-only scripts.")
 	}
+	if refusal := s.refusal(c); refusal != "" {
+		return refusal
+	}
+	s.wrote = s.wrote || c.is(writes)
 	return s.run(args)
 }

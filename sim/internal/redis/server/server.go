@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"driftlock/sim/draw"
-	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/redis/keyspace"
 	"driftlock/sim/internal/redis/resp"
@@ -56,7 +55,7 @@ func Parse(b []byte) endpoint.Message {
 		if len(args) > 0 {
 			c := commands[strings.ToLower(args[0])]
 			m.Setup = m.Setup && c != nil && c.is(prepares)
-			m.Commands = append(m.Commands, history.Command{Name: strings.ToUpper(args[0]), Key: c.firstKey(args)})
+			m.Calls = append(m.Calls, c.call(args))
 			texts = append(texts, describe(args))
 		}
 	}

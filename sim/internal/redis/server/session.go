@@ -1,6 +1,7 @@
 package server
 
 import (
+	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/redis/keyspace"
 	"driftlock/sim/internal/redis/resp"
@@ -24,6 +25,8 @@ type session struct {
 
 	reading  bool // the command that runs only reads
 	atomic   bool // it runs in a transaction or a script, and so must not block
+	wrote    bool // the script that runs has written
+	refused  bool // a fault has refused the command that runs, or a part of it
 	wait     *wait
 	tx       transaction
 	channels [channelKinds][]string
@@ -53,7 +56,7 @@ func (s *session) execute(args []string) {
 	reply := s.dispatch(args)
 	s.srv.current = nil
 	if s.wait == nil {
-		s.send(reply)
+		s.answer(reply)
 	}
 	for _, p := range s.delayed {
 		s.push(p)
@@ -68,8 +71,11 @@ func (s *session) execute(args []string) {
 // dispatch executes a command of the client, or queues it in a transaction.
 func (s *session) dispatch(args []string) resp.Value {
 	c, refusal := s.lookUp(args)
+	if c != nil {
+		refusal = s.refusal(c)
+	}
 	switch {
-	case c == nil:
+	case refusal != "":
 		s.tx.refused = s.tx.open
 		return refusal
 	case s.onlyListens() && !c.is(whileSubscribed):
@@ -96,6 +102,17 @@ func (s *session) call(args ...string) resp.Value {
 		return bad
 	}
 	return c.do(s, args)
+}
+
+// answer sends the reply to the oldest command that has none.
+func (s *session) answer(reply resp.Value) {
+	result, text := resultOf(reply)
+	if result == history.Errored && (s.refused || reply == errNoScript) {
+		result = history.Postponed
+	}
+	s.refused = s.refused && s.tx.open
+	s.conn.Replied(result, text)
+	s.send(reply)
 }
 
 func (s *session) send(reply resp.Value) {

@@ -234,7 +234,8 @@ func (s *session) incr(args []string) resp.Value {
 	case overflows(n, by):
 		return errOverflow
 	}
-	s.putString(args[1], strconv.FormatInt(n+by, 10), e.Expires)
+	counter := keyspace.Entry{Type: keyspace.String, Value: strconv.FormatInt(n+by, 10), Expires: e.Expires}
+	s.keys.Change(s.key(args[1]), counter)
 	return resp.Int(n + by)
 }
 

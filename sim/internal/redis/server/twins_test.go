@@ -14,6 +14,7 @@ import (
 
 	"driftlock/internal/testservers"
 	"driftlock/redlock"
+	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/redis/resp"
 	"driftlock/sim/node"
@@ -53,12 +54,14 @@ type stillConn struct {
 	received bytes.Buffer
 }
 
-func (c *stillConn) Host() endpoint.Host        { return c.host }
-func (c *stillConn) Mine(string) bool           { return true }
-func (c *stillConn) Push(data []byte, _ string) { c.received.Write(data) }
-func (c *stillConn) ExpectPush()                {}
-func (c *stillConn) Hangup()                    {}
-func (c *stillConn) OnClose(func())             {}
+func (c *stillConn) Host() endpoint.Host            { return c.host }
+func (c *stillConn) Owns(_, _ string, _ bool) bool  { return true }
+func (c *stillConn) Replied(history.Result, string) {}
+func (*stillHost) Refusal() string                  { return "" }
+func (c *stillConn) Push(data []byte, _ string)     { c.received.Write(data) }
+func (c *stillConn) ExpectPush()                    {}
+func (c *stillConn) Hangup()                        {}
+func (c *stillConn) OnClose(func())                 {}
 
 func (c *stillConn) Do(req *redlock.Request) (reply redlock.Reply) {
 	c.host.store.Do(0, c.host.wall, req, &reply)

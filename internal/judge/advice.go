@@ -1,0 +1,85 @@
+package judge
+
+import (
+	"cmp"
+	"driftlock/redlock"
+	"driftlock/sim/history"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
+	"driftlock/sim/verdict"
+	"fmt"
+	"slices"
+)
+
+// advice returns what to do about a violation by the code, if the history shows its mistake, or else "".
+func advice(o *Outcome, needsFault bool) string {
+	v := o.Violation
+	if v == nil {
+		return ""
+	}
+	call := cmp.Or(v.Call, &history.Call{Step: 1})
+	afterCheck := slices.ContainsFunc(o.History.Strikes, func(s history.Strike) bool {
+		return isWork(&history.Call{Name: s.Call}) && s.Kind != scenario.CrashAfter
+	})
+	switch e := o.History.Event(call.Step); {
+	case v.Invariant == scenario.WrongOwner:
+		return ownerAdvice(o, call)
+	case v.Invariant == scenario.NoRecovery && call.IsCommand():
+		return "set the key and its TTL in one command: SET with NX and PX"
+	case v.Invariant == scenario.LostUpdate && e.Value != 0 && o.History.Event(int(e.Nth)).Value == 0:
+		return "present the fencing token before you read (ReadFenced), so that no late write can come in between"
+	case v.Invariant == scenario.StaleWrite && e.Kind == history.Used && e.Value != 0:
+		return "give each holder a higher fencing token than the last, as redlock.WithFencing does"
+	case needsFault && afterCheck && (e.Kind == history.Entered || e.Value == 0):
+		return "fence the writes, because a pause can follow any check: get a fencing token with the lock " +
+			"(redlock.WithFencing), and send it with each read and write (ReadFenced, WriteFenced). " +
+			"Test those instead of a p.Critical, because fenced work may overlap"
+	case v.Invariant == scenario.StaleWrite:
+		return leaseAdvice(o, v, e.Client)
+	}
+	return ""
+}
+
+// ownerAdvice is for a call that has changed the key of another client.
+func ownerAdvice(o *Outcome, call *history.Call) string {
+	switch call.Name {
+	case "DEL", "UNLINK", "GETDEL", "EXPIRE", "PEXPIRE":
+		return "compare the key's value and change the key in one script: " + call.Name + " alone hits whoever holds it"
+	case "SET", "SETEX", "PSETEX", "GETSET", "MSET":
+		return "take the key with SET NX, and renew it in a script that compares its value: " +
+			"this " + call.Name + " replaces it, whoever holds it"
+	}
+	setBy := map[history.Text]int16{}
+	for _, e := range o.History.All {
+		if e.Kind != history.Executed || e.Status != redlock.Done || !node.Acquires(e.Op) {
+			continue
+		}
+		if other, used := setBy[e.Owner]; used && other != e.Client {
+			return fmt.Sprintf("store a new random value each time: two clients have stored %.40q", o.History.Text(e.Owner))
+		}
+		setBy[e.Owner] = e.Client
+	}
+	return ""
+}
+
+// leaseAdvice is for a client that has written without its lock.
+func leaseAdvice(o *Outcome, v *verdict.Violation, client int16) string {
+	did := func(kinds ...history.EventKind) bool {
+		return slices.ContainsFunc(o.History.All, func(e history.Event) bool {
+			return e.Client == client && e.At <= v.At && o.History.Text(e.Key) == v.Key && slices.Contains(kinds, e.Kind)
+		})
+	}
+	switch {
+	case v.Lease == nil && did(history.Refused):
+		return "don't write if Acquire returned an error"
+	case v.Lease == nil:
+		return ""
+	case v.Lease.Released:
+		return "write before you release the lock, or acquire it again"
+	case v.Lease.Inferred():
+		return ""
+	case did(history.Extended, history.Unextended):
+		return "stop when the lock ends: in redlock.Do, give the context of the work to every call and every wait"
+	}
+	return "the lock was never renewed: run the work in redlock.Do, and give its context to every call and every wait"
+}

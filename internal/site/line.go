@@ -1,0 +1,84 @@
+// Not simulated: lines of code go into reports, and decide nothing in a run.
+
+package site
+
+import (
+	"path"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// A Stack is the innermost calls of a goroutine. It can be the key of a map.
+type Stack [48]uintptr
+
+// Here returns the stack of the caller. It takes no lock, so code that runs in a simulation may call it.
+func Here() (s Stack) {
+	runtime.Callers(2, s[:])
+	return s
+}
+
+// Frames returns the frames of the stack, the innermost first.
+func (s Stack) Frames() (frames []Frame) {
+	pcs := s[:]
+	if end := slices.Index(pcs, 0); end >= 0 {
+		pcs = pcs[:end]
+	}
+	for all, more := runtime.CallersFrames(pcs), len(pcs) > 0; more; {
+		var f runtime.Frame
+		f, more = all.Next()
+		frames = append(frames, Frame{f.Function, f.File, f.Line})
+	}
+	return frames
+}
+
+// Line returns the line that a reader would look at, such as "lock.go:98", or "". That is the user's innermost one,
+// and in a test file only if there is no other, because that is often a fake. Or else it is a library's.
+func Line(frames []Frame) string {
+	own := slices.DeleteFunc(slices.Clone(frames), func(f Frame) bool { return !f.isUsers() })
+	if len(own) > 0 {
+		f := own[max(0, slices.IndexFunc(own, func(f Frame) bool { return !f.inTest() }))]
+		return path.Base(f.File) + ":" + strconv.Itoa(f.Line)
+	}
+	foreign := slices.DeleteFunc(slices.Clone(frames), func(f Frame) bool { return f.isHarness() || f.isStandard() })
+	if len(foreign) == 0 {
+		return ""
+	}
+	// The innermost library is the Redis client, unless it is the only one. The line that calls it says more.
+	f := foreign[max(0, slices.IndexFunc(foreign, func(f Frame) bool { return f.repository() != foreign[0].repository() }))]
+	folder, _, _ := strings.Cut(path.Base(path.Dir(f.File)), "@")
+	return folder + "/" + path.Base(f.File) + ":" + strconv.Itoa(f.Line)
+}
+
+// mainModule returns the path of the module whose test or program runs.
+var mainModule = sync.OnceValue(func() string {
+	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Path != "" {
+		return info.Main.Path
+	}
+	return "command-line-arguments"
+})
+
+func (f Frame) inTest() bool { return strings.HasSuffix(f.File, "_test.go") }
+
+func (f Frame) isUsers() bool {
+	ours := f.isSimulator() || f.within(module+"/redlock", module+"/clock")
+	return f.inTest() || !ours && f.within(mainModule(), "main", "command-line-arguments")
+}
+
+func (f Frame) isStandard() bool {
+	host, _, hasPath := strings.Cut(f.Function, "/")
+	return !f.within(module) && (!hasPath || !strings.Contains(host, "."))
+}
+
+// repository returns the first elements of the frame's import path, such as "github.com/redis/go-redis".
+func (f Frame) repository() string {
+	elements := strings.SplitN(f.Function, "/", 4)
+	if len(elements) <= 3 {
+		last := len(elements) - 1
+		elements[last], _, _ = strings.Cut(elements[last], ".")
+	}
+	return strings.Join(elements[:min(3, len(elements))], "/")
+}

@@ -1,0 +1,52 @@
+package scenario
+
+import (
+	"driftlock/clock"
+	"driftlock/internal/fault"
+	"slices"
+)
+
+// Service marks a scenario of sim.Service. Its run ends with a calm time, after which the code must have recovered,
+// and it is judged by the stricter rules of that space.
+type Service struct {
+	Recovery clock.Duration `json:"recovery"` // how long the calm time before Until is
+	Shutdown clock.Duration `json:"shutdown"` // how long a client that is shut down has to return
+}
+
+// CalmFrom returns the true time at which the calm time begins, or Never if the scenario has none.
+func (s *Scenario) CalmFrom() int64 {
+	if s.Service == nil {
+		return Never
+	}
+	return int64(s.Until - s.Service.Recovery)
+}
+
+// maxRestarts keeps the number of programs in a run within the 8 bits that the event queue has for it.
+const maxRestarts = 128
+
+func (c *checker) service() {
+	c.place = ""
+	if s := c.Service; s != nil {
+		within(c, "service.recovery", s.Recovery, 1, c.Until-1)
+		within(c, "service.shutdown", s.Shutdown, 1, MaxSpan)
+	}
+	within(c, "saved_by", c.SavedBy, 0, maxList)
+	restarts := 0
+	for _, f := range c.Faults {
+		if fault.Of(f.Kind).Has(fault.EndsProgram) && f.For > 0 && c.isClient(f.On) {
+			restarts++
+		}
+	}
+	for _, a := range c.Aimed {
+		if a.Kind == CrashAfter && a.For > 0 {
+			restarts++
+		}
+	}
+	if restarts > maxRestarts {
+		c.problem("faults", "clients start again %d times: at most %d are possible", restarts, maxRestarts)
+	}
+}
+
+func (s *Scenario) isClient(name string) bool {
+	return slices.ContainsFunc(s.Clients, func(c Client) bool { return c.Name == name })
+}

@@ -1,0 +1,115 @@
+package space
+
+import (
+	"driftlock/internal/fault"
+	"driftlock/sim/network"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
+	"reflect"
+	"slices"
+)
+
+// Contains reports whether a scenario that was derived from one of the space, as by shrinking, is still of the space.
+// It may have fewer and smaller faults. It must keep what the setters and the edits have fixed, and its calm time.
+func (sp Space) Contains(sc, original scenario.Scenario) bool {
+	enough := len(sc.Nodes) >= sp.nodes[0] && len(sc.Clients) >= sp.clients[0]
+	return enough && sp.keepsLock(&sc.Lock, &original.Lock) && sp.keepsFaults(&sc, &original) &&
+		keepsCalmTime(&sc, &original) && sp.keepsEdits(sc, original)
+}
+
+// keeps reports whether a value is as it was, or is not set.
+func keeps[T comparable](set bool, now, was T) bool { return !set || now == was }
+
+func (sp *Space) keepsLock(now, was *scenario.Lock) bool {
+	return keeps(sp.ttl != 0, now.TTL, was.TTL) && keeps(sp.retry != nil, now.Retry, was.Retry) &&
+		keeps(sp.timeouts != nil, timeouts{now.NodeTimeout, now.GiveUp}, timeouts{was.NodeTimeout, was.GiveUp})
+}
+
+func (sp *Space) keepsFaults(sc, original *scenario.Scenario) bool {
+	for _, p := range [][2]*network.Path{
+		{&sc.Network.Request, &original.Network.Request}, {&sc.Network.Reply, &original.Network.Reply},
+	} {
+		if !keeps(sp.latency != nil, p[0].Delay, p[1].Delay) || !keeps(sp.loss != nil, p[0].LossPPM, p[1].LossPPM) {
+			return false
+		}
+	}
+	forgets := func(n scenario.Node) bool { return n.Persistence != node.Always }
+	tooShort := func(f scenario.Fault) bool { return f.Kind == fault.Pause && f.For < sp.pauses.low }
+	switch {
+	case !keeps(sp.length != nil, sc.Until, original.Until):
+	case sp.durable && !noMore(sc.Nodes, original.Nodes, forgets):
+	case sp.pauses != nil && !noMore(sc.Faults, original.Faults, tooShort):
+	default:
+		return true
+	}
+	return false
+}
+
+// noMore reports whether a list has no more such elements than it had.
+func noMore[T any](now, was []T, is func(T) bool) bool {
+	others := func(list []T) int { return len(slices.DeleteFunc(slices.Clone(list), is)) }
+	return len(now)-others(now) <= len(was)-others(was)
+}
+
+func keepsCalmTime(sc, original *scenario.Scenario) bool {
+	if sc.Service == nil || original.Service == nil {
+		return sc.Service == original.Service
+	}
+	return *sc.Service == *original.Service && disturbances(sc) <= disturbances(original)
+}
+
+// disturbances counts what spoils the calm time of a scenario. Only an edit can have drawn any.
+func disturbances(sc *scenario.Scenario) (n int) {
+	spoils := []bool{!hasSurvivor(sc)}
+	for i := range sc.Faults {
+		spoils = append(spoils, outlastsStorm(sc, &sc.Faults[i]))
+	}
+	for _, c := range sc.Network.Cuts {
+		spoils = append(spoils, c.For == 0 || int64(c.At+c.For) > sc.CalmFrom())
+	}
+	for _, c := range sc.Clients {
+		spoils = append(spoils, int64(c.Start) > sc.CalmFrom())
+	}
+	return len(slices.DeleteFunc(spoils, func(b bool) bool { return !b }))
+}
+
+// keepsEdits reports whether each field of a scenario is either as the edits would leave it, or as it was. The second
+// is for edits that change a field again each time, as by doubling it.
+func (sp *Space) keepsEdits(sc, original scenario.Scenario) bool {
+	if len(sp.edits) == 0 {
+		return true
+	}
+	edited, ok := sp.edited(sc)
+	now, wanted, was := reflect.ValueOf(normal(sc)), reflect.ValueOf(normal(edited)), reflect.ValueOf(normal(original))
+	for i := 0; ok && i < now.NumField(); i++ {
+		value := now.Field(i).Interface()
+		ok = reflect.DeepEqual(value, wanted.Field(i).Interface()) || reflect.DeepEqual(value, was.Field(i).Interface())
+	}
+	return ok
+}
+
+// edited returns a copy of a scenario after the edits. Ok is false if one panics, as when it misses a machine.
+func (sp *Space) edited(sc scenario.Scenario) (_ scenario.Scenario, ok bool) {
+	defer func() { _ = recover() }()
+	sc = sc.Clone()
+	for _, edit := range sp.edits {
+		edit(&sc)
+	}
+	return sc, true
+}
+
+// normal returns a scenario without what an edit has appended a second time.
+func normal(sc scenario.Scenario) scenario.Scenario {
+	n := &sc.Network
+	sc.Faults, sc.Aimed, n.Cuts, n.Rules = distinct(sc.Faults), distinct(sc.Aimed), distinct(n.Cuts), distinct(n.Rules)
+	return sc
+}
+
+func distinct[T any](list []T) (kept []T) {
+	for _, x := range list {
+		if !slices.ContainsFunc(kept, func(y T) bool { return reflect.DeepEqual(x, y) }) {
+			kept = append(kept, x)
+		}
+	}
+	return kept
+}

@@ -1,0 +1,193 @@
+package space
+
+import (
+	"cmp"
+	"driftlock/clock"
+	"driftlock/internal/fault"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Service is the space "service", for testing code that runs as several replicas. It has the faults of [Faulty] that
+// a lock withstands, except suspends, and besides:
+//
+//   - Clients start at drawn times. One that crashes may start again, or stay down while another goes on.
+//   - A client is shut down, and must return within a grace period: see [Space.ShutdownGrace].
+//   - Connections are reset, and servers answer LOADING, READONLY or OOM for a while.
+//
+// All faults end, and a calm time follows: see [Space.Recovery]. After that, what the test has said with
+// p.Eventually must hold. It has one server and two or three clients, unless you set others.
+func Service() Space {
+	sp := Tame().ForWorkload().Nodes(1, 1).Clients(2, 3).Without(fault.Suspend)
+	sp.name, sp.about = "service", "faults that end, and then a calm time in which a service must recover"
+	sp.service, sp.classes = true, slices.Concat(classNames, serviceNames)
+	return sp
+}
+
+// Recovery sets how long the calm time of [Service] is. Otherwise it is a minute, or six TTLs if that is longer.
+func (sp Space) Recovery(d time.Duration) Space {
+	sp.recovery = new(clock.Duration(d))
+	return sp
+}
+
+// ShutdownGrace sets how long a client of [Service] has to return when it is shut down. Otherwise that is 30 s, or
+// three TTLs if that is longer.
+func (sp Space) ShutdownGrace(d time.Duration) Space {
+	sp.grace = new(clock.Duration(d))
+	return sp
+}
+
+// Durable gives servers that keep their data: they write every change to disk, and never fail over, evict or flush.
+// They still crash, and forget their scripts.
+func (sp Space) Durable() Space {
+	sp.durable = true
+	return sp.Without(fault.Failover).Without(fault.Evict).Without(fault.Flush)
+}
+
+// restartClass lets clients start again after a crash or a shutdown.
+const restartClass = "restart"
+
+// serviceClasses are those that only Service has.
+var serviceClasses = []class{
+	{restartClass, "clients start again", ""},
+	{fault.Shutdown, "clients are shut down", "clients"},
+	{fault.Reset, "connections are reset", "clients"},
+	{fault.Loading, "servers load their data", "nodes"},
+	{fault.ReadOnly, "servers take themselves for replicas", "nodes"},
+	{fault.OOM, "servers have no memory left", "nodes"},
+}
+
+var serviceNames = namesOf(serviceClasses)
+
+// eighths returns in how many of 8 scenarios a class is. The three errors of a server are one sort of trouble.
+func (c class) eighths() int64 {
+	if fault.Of(c.name).Has(fault.Refuses) {
+		return 1
+	}
+	return 3
+}
+
+// serviceTTL is the time scale of a service whose lock is not known.
+const serviceTTL = clock.Duration(10 * time.Second)
+
+func (sp *Space) checkService() error {
+	own := slices.IndexFunc(sp.always, func(class string) bool { return slices.Contains(serviceNames, class) })
+	switch {
+	case sp.service:
+		return cmp.Or(checkSpan("a recovery", sp.recovery, 1), checkSpan("a grace period", sp.grace, 1))
+	case own >= 0:
+		return fmt.Errorf("only sim.Service() has the class %q", sp.always[own])
+	case sp.recovery != nil || sp.grace != nil:
+		return errors.New("only sim.Service() has a Recovery and a ShutdownGrace")
+	}
+	return nil
+}
+
+// service adds the calm time, and draws when the clients start.
+func (d *draft) service() {
+	setOr := func(set *clock.Duration, least time.Duration, ttls clock.Duration) clock.Duration {
+		return *cmp.Or(set, new(max(clock.Duration(least), ttls*d.ttl)))
+	}
+	s := scenario.Service{Recovery: setOr(d.sp.recovery, time.Minute, 6), Shutdown: setOr(d.sp.grace, 30*time.Second, 3)}
+	d.storm = d.sc.Until
+	d.sc.Service, d.sc.Until = &s, d.storm+s.Recovery
+	for i := range d.sc.Clients {
+		c := &d.sc.Clients[i]
+		label := c.Name + ".start"
+		start := pick(d, label, d.span(label+".soon", 0, d.ttl), 0, d.span(label+".later", 0, 3*d.ttl))
+		c.Start = min(start, d.storm/2)
+	}
+}
+
+// stormInstant draws when something happens to a service: at any time, and often while its clients start.
+func (d *draft) stormInstant(label string) clock.Duration {
+	anyTime, early := d.span(label+".any", 0, d.storm-1), d.span(label+".first", 0, min(2*d.ttl, d.storm-1))
+	return pick(d, label+".when", anyTime, early)
+}
+
+// restart returns after how long a client starts again, or 0.
+func (d *draft) restart(label string, after clock.Duration) clock.Duration {
+	if !d.sp.service || !d.sp.allows(restartClass) {
+		return 0
+	}
+	if slices.Contains(d.sp.always, restartClass) || d.happens(label+".restart", 5) {
+		return after
+	}
+	return 0
+}
+
+// anyMessage draws what happens to the first request of a client after some time.
+func (d *draft) anyMessage(label string) scenario.Aimed {
+	a := scenario.Aimed{On: d.client(label), From: d.instant(label)}
+	kinds := []scenario.AimedKind{scenario.LateRequest, scenario.LostRequest, scenario.LostReply}
+	if a.Kind = kinds[d.Int(label+".what", 0, 2)]; a.Kind == scenario.LateRequest {
+		a.For = d.length(label)
+	}
+	return a
+}
+
+// keepData makes the servers durable.
+func (d *draft) keepData() {
+	for i := range d.sc.Nodes {
+		d.sc.Nodes[i].Persistence, d.sc.Nodes[i].Quarantine = node.Always, 0
+	}
+	for i := range d.sc.Faults {
+		if f := &d.sc.Faults[i]; f.Kind == fault.Crash {
+			f.By = 0
+		}
+	}
+}
+
+// endFaults makes all faults end before the calm time, and spares a client if none would be left.
+func (d *draft) endFaults() {
+	sc := &d.sc
+	for i := range sc.Faults {
+		f := &sc.Faults[i]
+		if lasts := d.storm - lingers(sc, f) - f.At; lasts < f.For { // it comes earlier, or else is shorter
+			f.At = max(0, f.At+lasts-f.For)
+			f.For = max(1, min(f.For, d.storm-lingers(sc, f)))
+		}
+	}
+	for i := range sc.Network.Cuts {
+		if c := &sc.Network.Cuts[i]; c.For == 0 || c.At+c.For > d.storm {
+			c.For = d.storm - c.At
+		}
+	}
+	sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return outlastsStorm(sc, &f) })
+	if !hasSurvivor(sc) {
+		spared := d.client("survivor")
+		sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == spared && staysDown(&f) })
+	}
+}
+
+// lingers returns how much longer than For a fault may keep its machine away.
+func lingers(sc *scenario.Scenario, f *scenario.Fault) clock.Duration {
+	for _, n := range sc.Nodes {
+		if n.Name == f.On && f.Kind == fault.Crash {
+			return max(0, n.Quarantine*5/4-f.For) // on a clock that may be slow
+		}
+	}
+	return 0
+}
+
+// outlastsStorm reports whether a fault reaches into the calm time, other than by a client that stays down.
+func outlastsStorm(sc *scenario.Scenario, f *scenario.Fault) bool {
+	onServer := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Name == f.On })
+	return int64(f.At+f.For+lingers(sc, f)) > sc.CalmFrom() || onServer && staysDown(f)
+}
+
+func staysDown(f *scenario.Fault) bool { return fault.Of(f.Kind).Has(fault.EndsProgram) && f.For == 0 }
+
+// hasSurvivor reports whether some client runs in the calm time.
+func hasSurvivor(sc *scenario.Scenario) bool {
+	return slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool {
+		ended := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == c.Name && staysDown(&f) })
+		return !ended && !slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool {
+			return a.On == c.Name && a.Kind == scenario.CrashAfter && a.For == 0
+		})
+	})
+}

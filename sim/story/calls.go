@@ -1,0 +1,82 @@
+package story
+
+import (
+	"cmp"
+	"driftlock/sim/history"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// siteOf returns the line of a call, which may be nil, for the end of a sentence.
+func siteOf(call *history.Call) string {
+	if call == nil || call.Site == "" {
+		return ""
+	}
+	return " (" + call.Site + ")"
+}
+
+// commands returns the Redis commands of an event Sent, with their replies.
+func (t *formatter) commands(e history.Event) string {
+	const shown = 8
+	var texts []string
+	for _, c := range t.calls[:min(len(t.calls), shown)] {
+		texts = append(texts, c.Text+" → "+cmp.Or(c.Reply, "no reply"))
+	}
+	if len(t.calls) > shown {
+		texts = append(texts, "…")
+	}
+	text := fmt.Sprintf("%s to %s: %s", t.client(e), t.h.Scenario.Place(int(e.Node)), strings.Join(texts, "; "))
+	if e.Value == history.LostOnWay {
+		text += ", because it gets lost"
+	}
+	return text
+}
+
+// A folder hides commands that only repeat earlier ones, as those of a client that polls do.
+type folder struct {
+	seen   map[repeat]bool
+	hidden int   // since the last line that was shown
+	last   int64 // when the last of them was sent
+}
+
+// A repeat is what two commands have in common if one says nothing new.
+type repeat struct {
+	client                  int
+	name, key, script, site string
+	reply, text             string
+}
+
+// hides reports whether the calls of an event are repeats.
+func (f *folder) hides(calls []history.Call, at int64) bool {
+	if len(calls) == 0 || !calls[0].IsCommand() {
+		clear(f.seen) // something else has happened, so the same command may matter again
+		return false
+	}
+	if f.seen == nil {
+		f.seen = map[repeat]bool{}
+	}
+	known := true
+	for _, c := range calls {
+		r := repeat{c.Client, c.Name, c.Key, c.Script, c.Site, c.Reply, ""}
+		if c.Result == history.Succeeded { // an attempt that fails is the same with any random value
+			r.text = c.Text
+		}
+		known, f.seen[r] = known && f.seen[r], true
+	}
+	if known {
+		f.hidden, f.last = f.hidden+1, at
+	}
+	return known
+}
+
+// end adds a line about the hidden commands to those that are to come, if there are any.
+func (f *folder) end(pending []Line) []Line {
+	if f.hidden == 0 {
+		return pending
+	}
+	line := Line{At: f.last, Text: fmt.Sprintf("(%d more of these requests, with the same replies)", f.hidden)}
+	f.hidden = 0
+	i, _ := slices.BinarySearchFunc(pending, line, func(a, b Line) int { return cmp.Compare(a.At, b.At) })
+	return slices.Insert(pending, i, line)
+}

@@ -1,0 +1,201 @@
+package world
+
+import (
+	"context"
+	"driftlock/clock"
+	"driftlock/internal/fault"
+	"driftlock/internal/site"
+	"driftlock/sim/history"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+	"slices"
+)
+
+// This file records the calls of the clients' code, and strikes them with the scenario's aimed faults.
+
+// callLog is what a run knows about calls.
+type callLog struct {
+	recorded bool // the clients run code
+	aims     []aim
+
+	// Each call and each strike has the number of a stack. Lines are looked up after the run, which takes locks.
+	ofCalls, ofStrikes []int
+	numbers            map[site.Stack]int
+	stacks             []site.Stack
+	lines              []string
+}
+
+// An aim is the state of an aimed fault.
+type aim struct {
+	scenario.Aimed
+	struckAt int64 // -1: not yet
+	awaited  int   // how many of the calls that it has struck have not returned
+}
+
+func (l *callLog) reset(sc *scenario.Scenario) {
+	l.aims, l.ofCalls, l.ofStrikes = nil, l.ofCalls[:0], nil
+	for _, a := range sc.Aimed {
+		l.aims = append(l.aims, aim{Aimed: a, struckAt: -1})
+	}
+}
+
+// here returns the number of the caller's stack.
+func (l *callLog) here() int {
+	stack := site.Here()
+	n, known := l.numbers[stack]
+	if !known {
+		n = len(l.stacks)
+		l.numbers[stack], l.stacks = n, append(l.stacks, stack)
+	}
+	return n
+}
+
+// locate gives the calls and strikes of a run their lines of code.
+func (l *callLog) locate(h *history.History) {
+	for _, stack := range l.stacks[len(l.lines):] {
+		l.lines = append(l.lines, site.Line(stack.Frames()))
+	}
+	for i, n := range l.ofCalls {
+		h.Calls[i].Site = l.lines[n]
+	}
+	for i, n := range l.ofStrikes {
+		h.Strikes[i].Site = l.lines[n]
+	}
+}
+
+// Called adds calls of a process to the history, for its last event. It is for a Driver. The world must belong to p.
+func (w *World) Called(p *Process, calls ...history.Call) {
+	if w.calls.recorded {
+		w.record(p, w.calls.here(), calls...)
+	}
+}
+
+func (w *World) record(p *Process, stack int, calls ...history.Call) {
+	if w.History.Closed {
+		return
+	}
+	for _, c := range calls {
+		c.Step, c.Client = w.History.Len(), p.client.ID
+		w.History.Calls, w.calls.ofCalls = append(w.History.Calls, c), append(w.calls.ofCalls, stack)
+	}
+}
+
+// allServers stands for the server of a call that goes to each, or to none.
+const allServers = -1
+
+// Aim strikes the calls that a process is about to make to a server, if a fault waits for one of them. It is for a
+// Driver. The world must belong to p, and does so again when Aim returns. If returned is not nil, p must call it when
+// it has the reply, before its code sees that.
+func (w *World) Aim(p *Process, server int, calls ...history.Call) (returned func()) {
+	for i := range w.calls.aims {
+		a := &w.calls.aims[i]
+		n := slices.IndexFunc(calls, func(c history.Call) bool { return w.waitsFor(a, p, &c) })
+		if n < 0 {
+			continue
+		}
+		if a.struckAt < 0 {
+			w.noteStrike(i, &calls[n])
+		} else if server == allServers || a.awaited == 0 && !a.Kind.StrikesMessage() {
+			continue // it is not the same call to another server
+		}
+		if after := w.strike(a, p, server, &calls[n]); after != nil && returned == nil {
+			returned = after
+		}
+	}
+	return returned
+}
+
+func (w *World) waitsFor(a *aim, p *Process, c *history.Call) bool {
+	matches := a.Call == c.Name || a.Call == "" && !isLocal(c)
+	if !matches || a.On != p.Client() || a.Key != "" && a.Key != c.Key || w.over.Load() {
+		return false
+	}
+	inTime := int64(a.From) <= w.Now && w.Now+int64(a.For) < w.Scenario.CalmFrom()
+	return inTime && (a.struckAt < 0 || a.struckAt == w.Now)
+}
+
+// isLocal reports whether a call sends no message.
+func isLocal(c *history.Call) bool {
+	return c.Name == scenario.CallRead || c.Name == scenario.CallWrite || c.Name == scenario.CallSection
+}
+
+func (w *World) noteStrike(i int, c *history.Call) {
+	a := &w.calls.aims[i]
+	a.struckAt = w.Now
+	s := history.Strike{Aimed: a.Aimed, Index: i}
+	s.Call, s.Key, s.From = c.Name, c.Key, clock.Duration(w.Now)
+	w.History.Strikes, w.calls.ofStrikes = append(w.History.Strikes, s), append(w.calls.ofStrikes, w.calls.here())
+}
+
+// strike does what comes before a call, and returns what comes after it, or nil.
+func (w *World) strike(a *aim, p *Process, server int, c *history.Call) (after func()) {
+	// A pause after a reply has been read trips no read timeout, which correct tests of older spaces rely on. And
+	// a lock looks at its clock after the reply, so there it would be a pause after the last check.
+	inFlight := !isLocal(c) && (w.Scenario.Service == nil || !c.IsCommand())
+	switch {
+	case a.Kind.StrikesMessage():
+		rule := network.Rule{Late: a.For, Drop: a.Kind != scenario.LateRequest}
+		for i := range w.Scenario.Nodes {
+			if i == server || server == allServers {
+				p.client.Disturb(i, a.Kind == scenario.LostReply, rule)
+			}
+		}
+	case a.Kind == scenario.PauseBefore:
+		w.stop(p, fault.Pause, a.For)
+	case a.Kind == scenario.PauseBeforeReply && inFlight:
+		w.Inject(scenario.Fault{Kind: fault.Pause, On: a.On, At: clock.Duration(w.Now + 1), For: a.For})
+	default:
+		a.awaited++
+		return func() { w.strikeAfter(a, p) }
+	}
+	return nil
+}
+
+func (w *World) strikeAfter(a *aim, p *Process) {
+	w.driver.Enter(p, history.Faulted, "")
+	switch a.awaited--; {
+	case a.awaited > 0 || w.over.Load():
+	case a.Kind == scenario.CrashAfter:
+		w.ended(p.client.ID, a.For)
+		w.stop(p, fault.Crash, a.For)
+	default:
+		w.stop(p, fault.Pause, a.For)
+	}
+}
+
+// stop pauses or crashes the machine of the calling process, and returns when it runs again.
+func (w *World) stop(p *Process, kind string, lasts clock.Duration) {
+	w.Inject(scenario.Fault{Kind: kind, On: p.Client(), At: clock.Duration(w.Now), For: lasts})
+	if _, onCoroutines := w.driver.(*coroutines); onCoroutines { // their Enter never waits
+		_ = w.driver.Wait(context.Background(), p, 1) // it fails only when the run is over
+	}
+	w.driver.Enter(p, history.Healed, "")
+}
+
+// An ownCall is a call of a lock, a resource or a section, while it is in progress.
+type ownCall struct {
+	history.Call
+	p        *Process
+	returned func()
+}
+
+// beginCall strikes a call that is about to be made. Without aimed faults it leaves the order of goroutines alone.
+func (p *Process) beginCall(name, key string) ownCall {
+	c := ownCall{Call: history.Call{Name: name, Key: key, At: p.w.driver.Now()}, p: p}
+	if len(p.w.calls.aims) > 0 {
+		p.w.driver.Enter(p, history.Asked, name+key)
+		c.returned = p.w.Aim(p, allServers, c.Call)
+	}
+	return c
+}
+
+// end records the call with the last event, which has its result. The world must belong to the process.
+func (c ownCall) end(succeeded bool) {
+	if c.Result = history.Nothing; succeeded {
+		c.Result = history.Succeeded
+	}
+	c.p.w.Called(c.p, c.Call)
+	if c.returned != nil {
+		c.returned()
+	}
+}
