@@ -60,6 +60,9 @@ Exit status: 0 success; 1 a violation, or a problem that "measure" found; 2 an e
 		Version:       "see the template", // job.Build may read the executable, so only on demand
 		SilenceErrors: true,
 		SilenceUsage:  true,
+		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
+			cli.NoteDecimalCommas(cmd.ErrOrStderr(), cmd.Flags())
+		},
 	}
 	root.AddCommand(searchCommand(), runCommand(), shrinkCommand(), scenariosCommand(), tuneCommand(), mergeCommand())
 	root.AddCommand(measureCommand(), playCommand(), testCommand())

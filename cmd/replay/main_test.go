@@ -146,3 +146,19 @@ func TestFlagsAsPeopleWriteThem(t *testing.T) {
 	expect(t, "run 829", 2, "handover:829")
 	expect(t, "run g3", 2, "g3-plus-1ppm,", "g3-tie,")
 }
+
+func TestListIsNotOneValue(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, line := range []string{
+		"tune --clock-error 50ms,200ms --ttl 5s", "tune --for 100ms,1s", "tune --runs 100,200",
+		"run chrony-slew --set lock.ttl=10s,30s", "run chrony-slew --set lock.factor=1%,2%",
+		"measure --ttl 1s,2s", "search --seeds 1k,2k",
+	} {
+		expect(t, line, 2, "list")
+	}
+	expect(t, "tune --factor 0.01 --hold 1s,2s", 2, `hold "1s,2s"`)
+	expect(t, "tune --list --clock-error 20,50ms", 0, "20,50ms is read as 20.5ms")
+	if minute, want := expect(t, "run chrony-slew --until 0.1m", 1), expect(t, "run chrony-slew --until 6s", 1); minute != want {
+		t.Errorf("--until 0.1m is not 6s:\n%s", minute)
+	}
+}

@@ -33,7 +33,9 @@ func TestDuration(t *testing.T) {
 		"1 Hour 30 min": 5400 * s, "1.5d": 36 * time.Hour, "\u22121,5 s": -3 * s / 2, "0,250s": s / 4, "3 µs": 3000,
 	}, map[string]string{
 		"": "invalid", "-": "invalid", "-+1 s": "invalid", "1s-": "invalid", "30": "missing unit",
-		"1 000ms": "missing unit", "1m30": "missing unit", "1.2.3s": "missing unit", "1 month": `unit "month"`,
+		"1 000ms": "missing unit", "1m30": "missing unit", "1.2.3s": "missing unit",
+		"50ms,200ms": "list", "100ms,1s": "list", "10s, 30s": "list", "10s 30s": "list", "1,2,3s": "list",
+		"1s;2s": "list", "1 month": `unit "month"`,
 		"1,500ms": "ambiguous", "200000d": "out of range", strings.Repeat("1", 500) + "s": "invalid",
 	})
 }
@@ -45,6 +47,7 @@ func TestFactor(t *testing.T) {
 	}, map[string]string{
 		"": "must be", "1": "must be", "100%": "must be", "-1%": "must be", "0.9999999999": "must be",
 		"NaN": "must be", "1/0": "must be", "1e-999999": "must be", "1,000ppm": "ambiguous",
+		"0.01,0.02": "list", "1%,2%": "list", "0,0.5": "list",
 	})
 }
 
@@ -59,6 +62,7 @@ func TestCount(t *testing.T) {
 		"3.0": 3, "18446744073709551615": math.MaxUint64,
 	}, map[string]string{
 		"": "whole", "-1": "whole", "1.5": "whole", "1,5": "whole", "1e20": "whole", "10.000": "ambiguous",
+		"100,200": "may be a list", "1k,2k": "not a list",
 	})
 }
 

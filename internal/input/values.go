@@ -4,6 +4,7 @@ package input
 
 import (
 	"fmt"
+	"math"
 	"math/big"
 	"regexp"
 	"strings"
@@ -22,11 +23,23 @@ var (
 	decimalNumber = regexp.MustCompile(`^(\d[\d_]*\.?[\d_]*|\.[\d_]+)(e[+-]?\d{1,2})?$`)
 	thousands     = regexp.MustCompile(`^[1-9]\d{0,2}([,_' ]\d{3})+$`)
 	eitherComma   = regexp.MustCompile(`(^|[^\d.])[1-9]\d{0,2},\d{3}($|\D)`)
+	eitherList    = regexp.MustCompile(`^[1-9]\d{0,2}([, ][1-9]\d\d)+$`)
 	eitherPoint   = regexp.MustCompile(`^[1-9]\d{0,2}\.\d{3}$`)
 )
 
+// separator matches a semicolon, and each comma that cannot be the decimal mark of a number: one
+// after a unit, before anything but a digit, or in a number that has a mark already.
+var separator = regexp.MustCompile(`;|[^\d +-] *,|\d +,|,\D|[.,][\d_]*,|,[\d_]*\.|e[+-]?\d+,|/.*,.*/`)
+
+func listError(s string) error {
+	return fmt.Errorf("%.40q is a list, and only one value is allowed here", s)
+}
+
 // withPoints cleans s and turns its decimal commas into points.
 func withPoints(s string) (string, error) {
+	if separator.MatchString(clean(s)) {
+		return "", listError(s)
+	}
 	if eitherComma.MatchString(s) {
 		return "", fmt.Errorf("%.40q is ambiguous: the comma may mark thousands or decimals; drop it or use a point", s)
 	}
@@ -128,8 +141,14 @@ func Count(s string) (uint64, error) {
 	if eitherPoint.MatchString(text) {
 		return 0, fmt.Errorf("%.40q is ambiguous: the point may mark thousands or decimals; write digits only", s)
 	}
+	if eitherList.MatchString(text) {
+		return 0, fmt.Errorf("%.40q is ambiguous: it may be a list or have thousands; write one number, in digits only", s)
+	}
 	if thousands.MatchString(text) {
 		text = strings.NewReplacer(",", "", "_", "", "'", "", " ", "").Replace(text)
+	}
+	if strings.ContainsAny(text, ",;") {
+		return 0, fmt.Errorf("%.40q: must be one whole number, and not a list or a fraction", s)
 	}
 	scale := int64(1)
 	for suffix, times := range map[string]int64{"k": 1e3, "m": 1e6, "g": 1e9} {
@@ -171,6 +190,7 @@ func unitOf(name string) time.Duration {
 var durationTerm = regexp.MustCompile(`^ *(\d+\.?\d*|\.\d+) *(\pL*)`)
 
 // Duration parses what time.ParseDuration does, and also "10 s", "5min", "1 Hour 30 min" and "2d".
+// Terms with a space between them must have falling units, because "10s 30s" is a list.
 func Duration(s string) (time.Duration, error) {
 	const advice = `write it as "10s", "1.5ms" or "1m30s"; the units are ns, us, ms, s, m, h and d`
 	if d, err := time.ParseDuration(strings.TrimSpace(s)); err == nil {
@@ -184,7 +204,7 @@ func Duration(s string) (time.Duration, error) {
 	if !negative {
 		text = strings.TrimPrefix(text, "+")
 	}
-	sum := new(big.Rat)
+	sum, previous := new(big.Rat), time.Duration(math.MaxInt64)
 	for more := true; more; more = text != "" {
 		term := durationTerm.FindStringSubmatch(text)
 		if term == nil || len(text) > maxValue {
@@ -196,7 +216,10 @@ func Duration(s string) (time.Duration, error) {
 			return 0, fmt.Errorf("missing unit in duration %.40q: %s", s, advice)
 		case unitOf(unit) == 0:
 			return 0, fmt.Errorf("unknown unit %q in duration %.40q: %s", unit, s, advice)
+		case text[0] == ' ' && unitOf(unit) >= previous:
+			return 0, listError(s)
 		}
+		previous = unitOf(unit)
 		sum.Add(sum, number.Mul(number, big.NewRat(int64(unitOf(unit)), 1)))
 		text = text[len(term[0]):]
 	}

@@ -3,6 +3,8 @@ package cli
 
 import (
 	"errors"
+	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -37,27 +39,45 @@ func (c *count) Set(text string) error {
 // Duration adds a flag for a time such as 10s, "10 s" or 5min.
 func Duration(fl *pflag.FlagSet, p *time.Duration, name string, value time.Duration, usage string) {
 	*p = value
-	fl.Var((*duration)(p), name, usage)
+	fl.Var(&duration{value: p}, name, usage)
 }
 
-type duration time.Duration
+type duration struct {
+	value *time.Duration
+	text  string // as it was written
+}
 
 func (d *duration) Type() string { return "duration" }
 
 func (d *duration) String() string {
-	if *d == 0 {
+	if *d.value == 0 {
 		return "0" // which the help does not show as a default
 	}
-	return time.Duration(*d).String()
+	return d.value.String()
 }
 
-func (d *duration) Set(text string) error {
-	value, err := input.Duration(text)
-	if err == nil && value < 0 {
-		return errors.New("must not be negative")
-	}
-	*d = duration(value)
+func (d *duration) Set(text string) (err error) {
+	d.text = text
+	*d.value, err = parseLength(text)
 	return err
+}
+
+func parseLength(text string) (time.Duration, error) {
+	length, err := input.Duration(text)
+	if err == nil && length < 0 {
+		return 0, errors.New("must not be negative")
+	}
+	return length, err
+}
+
+// NoteDecimalCommas says how each duration with a comma was read. Other flags take lists, so the
+// user may have meant "20,50ms" as one.
+func NoteDecimalCommas(w io.Writer, fl *pflag.FlagSet) {
+	fl.Visit(func(f *pflag.Flag) {
+		if d, ok := f.Value.(*duration); ok && strings.Contains(d.text, ",") {
+			fmt.Fprintf(w, "Note: --%s takes one value, so %s is read as %v.\n", f.Name, d.text, d)
+		}
+	})
 }
 
 // A Position is a place in a trace: a step such as 20, or a true time such as 9.5s. It is a pflag.Value.
@@ -76,12 +96,15 @@ func (p *Position) String() string { return p.text }
 // Set reads a step or a time.
 func (p *Position) Set(text string) error {
 	*p = Position{text: text}
-	if step, err := input.Count(strings.TrimPrefix(text, "#")); err == nil {
+	step, notStep := input.Count(strings.TrimPrefix(text, "#"))
+	at, notTime := parseLength(text)
+	switch {
+	case notTime == nil && (notStep != nil || strings.HasSuffix(text, "m")): // 5m is minutes, and 5M steps
+		p.Time = at
+	case notStep == nil:
 		p.Step = int(min(step, 1<<31-1))
-		return nil
-	}
-	if (*duration)(&p.Time).Set(text) != nil {
-		return errors.New("write a step such as 20, or a time such as 9.5s")
+	default:
+		return errors.New("write one step such as 20, or one time such as 9.5s")
 	}
 	return nil
 }
