@@ -34,7 +34,7 @@ func (s *Scenario) fillDefaults(text []byte) error {
 		}
 		Network jsontext.Value
 	}
-	switch err := json.Unmarshal(text, &given, lenient); {
+	switch err := json.Unmarshal(text, &given, files.Options()); {
 	case err != nil:
 		return err
 	case given.Lock.TTL == nil:

@@ -7,7 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/internal/input" // Not simulated: text is parsed before a run.
+	"driftlock/internal/input"          // Not simulated: text is parsed before a run.
+	"driftlock/internal/input/jsonfile" // Not simulated: the same.
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -82,7 +83,7 @@ func spelledIn(fields map[string]jsontext.Value, name string) string {
 		return name
 	}
 	for _, known := range slices.Sorted(maps.Keys(fields)) {
-		if folded(known) == folded(name) {
+		if jsonfile.Folded(known) == jsonfile.Folded(name) {
 			return known
 		}
 	}

@@ -125,7 +125,7 @@ func TestParseBad(t *testing.T) {
 		{`["two-holders", "trusted-too-long"]`, `["I8"]`, `expect.breaks[0]: unknown invariant "I8": use one of two-holders, trusted-too-long,`},
 		{`"seed": 7`, `"clock_bound": {"drift_ppm": "-5"}`, `clock_bound.drift_ppm: -5: must be from 0`},
 		{`"-200ppm"`, `0.05`, `clients[0].clock.rate: 0.05 is ambiguous`},
-		{`"0.01"`, `.01`, `lock.factor: line 6: invalid character '.' at start of value: a scenario is JSON`},
+		{`"0.01"`, `.01`, `lock.factor: line 6: invalid character '.' at start of value: the file is JSON`},
 		// The lock and the network.
 		{`"until": "30s"`, `"until": "-30s"`, `until: -30s: must be from 1ns to 720h0m0s`},
 		{`"ttl": "10s", `, ``, `lock.ttl: missing`},
