@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -126,9 +127,34 @@ func TestBadFiles(t *testing.T) {
 		head + `[{"failed": "down"}]}`:       "no server",
 		head + `[{"rate_ppm": {"low": 1}}]}`: "rate_ppm",
 		head + `[{"rate": {"high": 1}}]}`:    "rate_ppm",
+		head + `[{"samples": 1, "slew_pmm": 9}]}`: `servers[0].slew_pmm: no such field (did you mean "slew_ppm"?)`,
+		head + `[{"samples": 1, "samples": 2}]}`:  "line 1: duplicate",
+		head + `[{"samples": true}]}`:             "servers[0].samples: got true, want a whole number",
+		head + `[{"slew_ppm": "NaN"}]}`:           "want a number",
+		head + `[{"slew_ppm": "2%"}]}`:            "without a unit",
+		head + `[{"offset": "1s,2s"}]}`:           "servers[0].offset: \"1s,2s\" is a list",
+		head + "\n[{name: 1}]}":                   "line 2",
 	} {
 		if err := new(Result).decode([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
+	}
+}
+
+func TestFilesAsPeopleWriteThem(t *testing.T) {
+	var r Result
+	err := r.decode([]byte(`{"Format": "Driftlock-Clocks-1", "for": "10 s", "comment": {"by": ["ops"]}, // edited
+		"servers": [{"Name": "A", "samples": 190.0, "ratePpm": {"value": "1,5", "low": "-2", "high": 3e0},}]}`))
+	want := []Server{{Name: "A", Samples: 190, Rate: Interval{Value: 1.5, Low: -2, High: 3}}}
+	if err != nil || !reflect.DeepEqual(r.Servers, want) {
+		t.Errorf("got %+v, %v", r.Servers, err)
+	}
+}
+
+func TestHugeListIsRefusedEarly(t *testing.T) {
+	var r Result
+	err := r.decode([]byte(`{"servers": [` + strings.Repeat("{},", 10*maxServers) + `]}`))
+	if err == nil || !strings.Contains(err.Error(), "at most 10000") || len(r.Servers) > maxServers+1 {
+		t.Errorf("after %d servers: %v", len(r.Servers), err)
 	}
 }

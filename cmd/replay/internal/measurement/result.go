@@ -3,15 +3,11 @@
 package measurement
 
 import (
-	"encoding/json"
-	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/input"
 )
 
 // Format identifies a measurement file.
@@ -60,42 +56,6 @@ func (i Interval) atMost() float64  { return max(math.Abs(i.Low), math.Abs(i.Hig
 type Step struct {
 	At clock.Duration `json:"at"` // since the start
 	By clock.Duration `json:"by"`
-}
-
-// Load reads a measurement file, or the output of "measure --json".
-func Load(file string) (*Result, error) {
-	text, err := input.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	r := new(Result)
-	if err := r.decode(text); err != nil {
-		return nil, fmt.Errorf("%s: not a measurement of \"replay measure\": %w", file, err)
-	}
-	return r, nil
-}
-
-func (r *Result) decode(file []byte) error {
-	text, err := input.JSON(file)
-	if err != nil {
-		return err
-	}
-	switch err := json.Unmarshal(text, r); {
-	case err != nil:
-		return err
-	case r.Format != Format:
-		return fmt.Errorf("format is %.40q, and must be %q", r.Format, Format)
-	case r.For <= 0:
-		return fmt.Errorf("for is %v, and must be above 0", r.For)
-	case len(r.Measured()) == 0:
-		return errors.New("no server was measured")
-	}
-	for _, s := range r.Measured() {
-		if missing := s.Rate == (Interval{}) && s.Samples == 0; missing || s.Rate.Low > s.Rate.High {
-			return fmt.Errorf("rate_ppm of %s is missing, or its low is above its high", s.Name)
-		}
-	}
-	return nil
 }
 
 // Measured returns the servers that could be measured.

@@ -1,0 +1,69 @@
+package measurement
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"driftlock/internal/input"
+	"driftlock/internal/input/jsonfile"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// maxServers bounds the memory for a file: three bytes of text make a Server.
+const maxServers = 10_000
+
+// files allows foreign fields, because "measure --json" prints its advice beside the measurement.
+var files = jsonfile.Reader{AllowForeign: true, Scalars: json.UnmarshalFromFunc(limitServers)}
+
+// limitServers refuses one server too many, and leaves the others to the default decoder.
+func limitServers(d *jsontext.Decoder, _ *Server) error {
+	if _, before := d.StackIndex(d.StackDepth()); before >= maxServers {
+		return fmt.Errorf("a measurement has at most %d servers", maxServers)
+	}
+	return errors.ErrUnsupported
+}
+
+// Load reads a measurement file, or the output of "measure --json".
+func Load(file string) (*Result, error) {
+	text, err := input.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	r := new(Result)
+	if err := r.decode(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return r, nil
+}
+
+func (r *Result) decode(file []byte) error {
+	text, err := input.JSON(file)
+	if err != nil {
+		return err
+	}
+	if err := files.Decode(text, r); err != nil {
+		return err
+	}
+	return r.check()
+}
+
+func (r *Result) check() error {
+	switch {
+	case !strings.EqualFold(strings.TrimSpace(r.Format), Format):
+		return fmt.Errorf(`not a measurement of "replay measure": format is %.40q, and must be %q`, r.Format, Format)
+	case r.For <= 0:
+		return fmt.Errorf("for: is %v, and must be above 0", r.For)
+	case len(r.Measured()) == 0:
+		return errors.New("servers: no server was measured")
+	}
+	for i, s := range r.Servers {
+		missing := s.Rate == (Interval{}) && s.Samples == 0
+		if s.Failed == "" && (missing || s.Rate.Low > s.Rate.High) {
+			return fmt.Errorf("servers[%d].rate_ppm: is missing, or its low is above its high", i)
+		}
+	}
+	return nil
+}
