@@ -3,6 +3,7 @@ package grid
 import (
 	"encoding/csv"
 	"io"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -11,7 +12,8 @@ import (
 )
 
 // WriteCSV writes a header, and a row for each cell. An axis has two columns, its number and its
-// text. Times are in seconds, and what was not measured is empty.
+// text. Times are in seconds, and what was not measured is empty. Text that a spreadsheet would take for
+// a formula gets an apostrophe in front.
 func (g *Grid) WriteCSV(w io.Writer) error {
 	var header []string
 	for _, axis := range g.Axes {
@@ -27,7 +29,24 @@ func (g *Grid) WriteCSV(w io.Writer) error {
 		}
 		rows = append(rows, append(row, c.fields()...))
 	}
+	for _, row := range rows {
+		for i, field := range row {
+			row[i] = noFormula(field)
+		}
+	}
 	return csv.NewWriter(w).WriteAll(rows)
+}
+
+var (
+	formulaStart = regexp.MustCompile(`^\s*[-+=@]`)
+	signedNumber = regexp.MustCompile(`^[-+](\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
+)
+
+func noFormula(field string) string {
+	if formulaStart.MatchString(field) && !signedNumber.MatchString(field) {
+		return "'" + field
+	}
+	return field
 }
 
 // fields returns the figures of a cell in the order of the header.
