@@ -27,13 +27,11 @@ func checkMeasurementFile(file string) error {
 	if file == "" {
 		return nil
 	}
-	if info, err := os.Stat(file); err == nil {
-		if !info.Mode().IsRegular() {
-			return fmt.Errorf("--out %s: not a regular file; for standard output use --json", file)
-		}
-		if _, err := measurement.Load(file); err != nil && info.Size() > 0 {
-			return fmt.Errorf("--out %s: the file exists and is no measurement; choose another name", file)
-		}
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+		return fmt.Errorf("--out %s: not a regular file; for standard output use --json", file)
+	}
+	if err := measurement.Output.Check(file); err != nil {
+		return err
 	}
 	probe, err := os.CreateTemp(filepath.Dir(file), ".measure")
 	if err != nil {
@@ -47,5 +45,5 @@ func saveMeasurement(file string, r *measurement.Result) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(file, append(text, '\n'), 0o666)
+	return measurement.Output.Write(file, append(text, '\n'))
 }

@@ -159,7 +159,7 @@ func TestMeasureRefuses(t *testing.T) {
 		"redis://" + addr + "#secret@" + addr:  "a URL such as redis://",
 		addr + " --every 1s":                   "a quarter of --for",
 		addr + " --factor 2":                   "must be from 0 to below 1",
-		addr + " --out " + notes:               "is no measurement",
+		addr + " --out " + notes:               "is not a measurement",
 		addr + " --out " + notes + ".d/x.json": "--out",
 	} {
 		status, _, errs := runMeasure(t, strings.Fields(line)...)

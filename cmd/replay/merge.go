@@ -9,6 +9,7 @@ import (
 	"driftlock/cmd/replay/internal/legacy"
 	"driftlock/cmd/replay/internal/searchjob"
 	"driftlock/internal/job"
+	"driftlock/internal/output"
 	"driftlock/internal/sweep"
 
 	"github.com/spf13/cobra"
@@ -31,7 +32,7 @@ is, names the shard, and exits with status 4.`,
 			if _, err := os.Stat(files[0]); err != nil {
 				return err
 			}
-			former := slices.IndexFunc(files, func(file string) bool { return legacy.IsFindings(job.Head(file)) })
+			former := slices.IndexFunc(files, func(file string) bool { return legacy.IsFindings(output.Head(file)) })
 			switch kind := job.KindOf(files[0]); {
 			case kind != "" && former >= 0:
 				return fmt.Errorf("%s has records of an earlier release, which only merge with each other", files[former])

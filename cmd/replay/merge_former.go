@@ -12,6 +12,7 @@ import (
 	"driftlock/cmd/replay/internal/legacy"
 	"driftlock/internal/input"
 	"driftlock/internal/job"
+	"driftlock/internal/output"
 
 	"github.com/spf13/cobra"
 )
@@ -61,10 +62,15 @@ func readFormer(name string) (*legacy.Findings, error) {
 	return legacy.ReadFindings(name, file)
 }
 
+var formerRecords = output.Kind{Name: "a file of such records", Is: func(file string) bool {
+	_, err := readFormer(file)
+	return err == nil
+}}
+
 // saveFormer writes merged records, and copies the scenario files of their parts beside them.
 func saveFormer(out string, all *legacy.Findings, files []string, parts []*legacy.Findings) error {
-	if head := job.Head(out); len(head) > 0 && !legacy.IsFindings(head) {
-		return fmt.Errorf("%s has no such records: choose another name", out)
+	if err := formerRecords.Check(out); err != nil {
+		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(out), 0o777); err != nil {
 		return err
@@ -76,7 +82,7 @@ func saveFormer(out string, all *legacy.Findings, files []string, parts []*legac
 			}
 		}
 	}
-	return os.WriteFile(out, all.Text(), 0o666)
+	return formerRecords.Write(out, all.Text())
 }
 
 // copyScenario copies a file between folders, if it was kept. It replaces no other text.

@@ -5,10 +5,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strings"
 	"sync"
 
 	"github.com/go-json-experiment/json"
@@ -85,28 +81,4 @@ func playHandler(firstPage string) http.Handler {
 		json.MarshalWrite(w, answer) // it fails only if the page has gone
 	})
 	return http.NewCrossOriginProtection().Handler(mux)
-}
-
-// writeSite writes the page and what it needs to a folder. It compiles the lock and the
-// simulator to WebAssembly.
-func writeSite(dir, firstPage string) error {
-	program := filepath.Join(dir, "play.wasm") // go build creates the folder
-	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", program, "driftlock/sim/page/play")
-	build.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm")
-	if text, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("play --out needs Go and Driftlock's source: run it in Driftlock's repository, or in a "+
-			"module that requires Driftlock. Without --out, play works anywhere.\ngo build: %w\n%s", err, text)
-	}
-	root, err := exec.Command("go", "env", "GOROOT").Output()
-	if err != nil {
-		return err
-	}
-	glue, err := os.ReadFile(filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "wasm_exec.js"))
-	if err != nil {
-		return err
-	}
-	if err := os.WriteFile(filepath.Join(dir, "wasm_exec.js"), glue, 0o644); err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(dir, "index.html"), []byte(firstPage), 0o644)
 }

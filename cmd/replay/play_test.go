@@ -42,8 +42,10 @@ func TestPlay(t *testing.T) {
 			t.Fatal(err)
 		}
 		dir := t.TempDir() + "/new/folder"
-		if err := writeSite(dir, first); err != nil {
-			t.Fatal(err)
+		for range 2 { // the second replaces the first
+			if err := writeSite(dir, first); err != nil {
+				t.Fatal(err)
+			}
 		}
 		mux := http.NewServeMux()
 		mux.Handle("/", playHandler(first))

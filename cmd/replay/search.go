@@ -10,6 +10,7 @@ import (
 	"driftlock/cmd/replay/internal/lookup"
 	"driftlock/cmd/replay/internal/searchjob"
 	"driftlock/internal/job"
+	"driftlock/internal/output"
 	"driftlock/sim/story"
 
 	"github.com/spf13/cobra"
@@ -97,6 +98,9 @@ func (s *searcher) prepare() (err error) {
 		s.plan.Seeds = 0
 	}
 	if err := s.plan.Check(); err != nil {
+		return err
+	}
+	if err := output.RunPage.Check(s.html); err != nil {
 		return err
 	}
 	if given("shard") && s.records == "" {

@@ -44,7 +44,7 @@ func TestSweepReport(t *testing.T) {
 		t.Error("the command of the page gives another page, or it has the path of the program")
 	}
 	create(t, "index.html", "mine")
-	expect(t, "tune --sweep factor --out .", 2, "choose another folder")
+	expect(t, "tune --sweep factor --out .", 2, "would be replaced")
 }
 
 func TestSweepFlags(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"regexp"
 
 	"driftlock/internal/input"
+	"driftlock/internal/output"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -76,26 +77,23 @@ var kindField = regexp.MustCompile(`^\W*\{\s*"record":\s*"(search|sweep)"`)
 
 // KindOf returns the kind of the record in a regular file, or "" if there is none.
 func KindOf(file string) Kind {
-	head := bytes.ReplaceAll(Head(file), []byte{0}, nil) // UTF-16 too
-	if match := kindField.FindSubmatch(head); match != nil {
+	if match := kindField.FindSubmatch(head(file)); match != nil {
 		return Kind(match[1])
 	}
 	return ""
 }
 
-// Head returns the first bytes of a regular file, or none if it cannot be read.
-func Head(file string) []byte {
-	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
-		return nil // reading would take the bytes out of a pipe
-	}
-	f, err := os.Open(file)
-	if err != nil {
-		return nil
-	}
-	defer f.Close()
-	head, _ := io.ReadAll(io.LimitReader(f, 1<<14))
-	return head
+var recordFields = regexp.MustCompile(`(?s)"version":.*"build":.*"shard":.*"plan":`)
+
+// output returns the kind of file that a record of this kind may replace.
+func (k Kind) output() output.Kind {
+	return output.Kind{Name: "the record of a " + string(k), Is: func(file string) bool {
+		return KindOf(file) == k && recordFields.Match(head(file))
+	}}
 }
+
+// head returns the beginning of a file. Without its zero bytes, UTF-16 matches as well.
+func head(file string) []byte { return bytes.ReplaceAll(output.Head(file), []byte{0}, nil) }
 
 // Load reads a record.
 func Load[P Plan, R any](file string) (*Record[P, R], error) {
@@ -142,10 +140,14 @@ func (r *Record[P, R]) Save(file string) error {
 	if file == "" {
 		return nil
 	}
-	if info, err := os.Stat(file); err == nil && KindOf(file) != r.Kind {
-		if !info.Mode().IsRegular() || info.Size() > 0 {
-			return fmt.Errorf("%s is not the record of a %s: choose another name", file, r.Kind)
-		}
+	if err := r.Kind.output().Check(file); err != nil {
+		return err
+	}
+	if target, err := filepath.EvalSymlinks(file); err == nil { // or the rename would replace the link
+		file = target
+	}
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+		return fmt.Errorf("%s is no regular file, which a record needs: choose another name", file)
 	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
 		return err

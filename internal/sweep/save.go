@@ -2,12 +2,12 @@ package sweep
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 
 	"driftlock/internal/job"
+	"driftlock/internal/output"
 	"driftlock/internal/sweep/reportpage"
 	"driftlock/sim/tune/grid"
 )
@@ -15,22 +15,22 @@ import (
 // PageName is the name of the page in the folder of a report.
 const PageName = "index.html"
 
-// reportFiles are the files of a report. An earlier report has the mark near the start of each.
+// reportFiles are the files of a report.
 var reportFiles = []struct {
-	name, mark string
-	write      func(io.Writer, *grid.Grid) error
+	name  string
+	kind  output.Kind
+	write func(io.Writer, *grid.Grid) error
 }{
-	{"sweep.csv", "status,runs,", func(w io.Writer, g *grid.Grid) error { return g.WriteCSV(w) }},
-	{"sweep.json", `{"command":`, func(w io.Writer, g *grid.Grid) error { return job.WriteJSON(w, g) }},
-	{PageName, " · Driftlock</title>", reportpage.HTML},
+	{"sweep.csv", output.SweepCSV, func(w io.Writer, g *grid.Grid) error { return g.WriteCSV(w) }},
+	{"sweep.json", output.SweepJSON, func(w io.Writer, g *grid.Grid) error { return job.WriteJSON(w, g) }},
+	{PageName, output.SweepPage, reportpage.HTML},
 }
 
 // Prepare creates the folder of a report. It fails if Save would replace anything but a report.
 func Prepare(dir string) error {
 	for _, f := range reportFiles {
-		path := filepath.Join(dir, f.name)
-		if head := job.Head(path); len(head) > 0 && !bytes.Contains(head, []byte(f.mark)) {
-			return fmt.Errorf("%s would be replaced, and is not from such a report: choose another folder", path)
+		if err := f.kind.Check(filepath.Join(dir, f.name)); err != nil {
+			return err
 		}
 	}
 	return os.MkdirAll(dir, 0o777)
@@ -46,7 +46,7 @@ func Save(dir string, g *grid.Grid) error {
 		if err := f.write(&text, g); err != nil {
 			return err
 		}
-		if err := os.WriteFile(filepath.Join(dir, f.name), text.Bytes(), 0o666); err != nil {
+		if err := f.kind.Write(filepath.Join(dir, f.name), text.Bytes()); err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"driftlock/internal/input"
 	"driftlock/internal/input/jsonfile"
+	"driftlock/internal/output"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -25,6 +26,12 @@ func limitServers(d *jsontext.Decoder, _ *Server) error {
 	}
 	return errors.ErrUnsupported
 }
+
+// Output is the kind of file that a measurement may replace.
+var Output = output.Kind{Name: "a measurement", Is: func(file string) bool {
+	_, err := Load(file)
+	return err == nil
+}}
 
 // Load reads a measurement file, or the output of "measure --json".
 func Load(file string) (*Result, error) {
