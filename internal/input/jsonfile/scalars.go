@@ -6,6 +6,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/input"
@@ -22,6 +23,7 @@ var scalars = json.JoinUnmarshalers(
 	scalar(readUint),
 	scalar(readFloat),
 	scalar(readBool),
+	scalar(readTime),
 )
 
 // ScalarText reads the next string or number. It leaves other values to the default decoder.
@@ -96,4 +98,14 @@ func readFloat(text string, into *float64) (err error) {
 		return fmt.Errorf("got %.40q, want a number without a unit", text)
 	}
 	return nil
+}
+
+// readTime reads RFC 3339, also with a space for the T, or without the colon of the offset.
+func readTime(text string, into *time.Time) (err error) {
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700"} {
+		if *into, err = time.Parse(layout, strings.Replace(strings.TrimSpace(text), " ", "T", 1)); err == nil {
+			return nil
+		}
+	}
+	return fmt.Errorf("got %.40q, want %s", text, expected["time.Time"])
 }

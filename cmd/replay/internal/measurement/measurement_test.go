@@ -144,9 +144,10 @@ func TestBadFiles(t *testing.T) {
 func TestFilesAsPeopleWriteThem(t *testing.T) {
 	var r Result
 	err := r.decode([]byte(`{"Format": "Driftlock-Clocks-1", "for": "10 s", "comment": {"by": ["ops"]}, // edited
+		"taken": "2026-01-31 13:00:00+0100",
 		"servers": [{"Name": "A", "samples": 190.0, "ratePpm": {"value": "1,5", "low": "-2", "high": 3e0},}]}`))
 	want := []Server{{Name: "A", Samples: 190, Rate: Interval{Value: 1.5, Low: -2, High: 3}}}
-	if err != nil || !reflect.DeepEqual(r.Servers, want) {
+	if err != nil || !reflect.DeepEqual(r.Servers, want) || r.Taken.UTC().Hour() != 12 {
 		t.Errorf("got %+v, %v", r.Servers, err)
 	}
 }
