@@ -20,3 +20,5 @@ require (
 	github.com/inconshreveable/mousetrap v1.1.0 // indirect
 	go.uber.org/atomic v1.12.0 // indirect
 )
+
+tool driftlock/cmd/replay

@@ -30,14 +30,14 @@ func eachDocument(t *testing.T, test func(t *testing.T, blocks []string)) {
 	}
 }
 
-var documented = regexp.MustCompile(`(?m)^(?:\$ )?(parallel )?(?:go run \./cmd/|go tool )?replay (.*)$`)
+var documented = regexp.MustCompile(`(?m)^(?:\$ )?(parallel )?(?:go tool )?replay (.*)$`)
 
 // A block that begins with a prompt shows a part of what the program prints.
 func TestDocsShowTheOutput(t *testing.T) {
 	shown := 0
 	eachDocument(t, func(t *testing.T, blocks []string) {
 		for _, block := range blocks {
-			rest, isCommand := strings.CutPrefix(block, "$ go run ./cmd/replay ")
+			rest, isCommand := strings.CutPrefix(block, "$ go tool replay ")
 			if !isCommand || needsMore.MatchString(strings.SplitN(rest, "\n", 2)[0]) {
 				continue
 			}
@@ -47,7 +47,7 @@ func TestDocsShowTheOutput(t *testing.T) {
 				line += " --runs 1" // the page shows only the answer, which needs no runs
 			}
 			_, got, errs := replay(line)
-			if got = strings.ReplaceAll(got, self(), "go run ./cmd/replay"); !strings.Contains(got, want) {
+			if got = strings.ReplaceAll(got, self(), "go tool replay"); !strings.Contains(got, want) {
 				t.Errorf("replay %s: the page shows\n%s\nand it prints\n%s%s", line, want, got, errs)
 			}
 		}

@@ -9,13 +9,14 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"driftlock/cmd/replay/internal/cli"
+	"driftlock/internal/invocation"
 	"driftlock/internal/job"
 	"driftlock/internal/shell"
 
@@ -44,6 +45,9 @@ func init() {
 	cobra.AddTemplateFunc("build", job.Build)
 }
 
+// exampleCall matches the name of this program where it begins a command.
+var exampleCall = regexp.MustCompile(`(?m)(^  |&& |\$\(|=\w+ )replay `)
+
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "replay",
@@ -66,6 +70,9 @@ Exit status: 0 success; 1 a violation, or a problem that "measure" found; 2 an e
 	}
 	root.AddCommand(searchCommand(), runCommand(), shrinkCommand(), scenariosCommand(), tuneCommand(), mergeCommand())
 	root.AddCommand(measureCommand(), playCommand(), testCommand())
+	for _, cmd := range append(root.Commands(), root) {
+		cmd.Example = exampleCall.ReplaceAllString(cmd.Example, "${1}"+invocation.Name()+" ")
+	}
 	addFormerNames(root)
 	root.SetVersionTemplate("replay {{build}}\n")
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 90 "))
@@ -100,29 +107,11 @@ func execute(args []string, stdout, stderr io.Writer) int {
 // self returns the program as the user called it, quoted for a shell.
 func self() string { return commandLine() }
 
-// commandLine returns a call of this program for the terminal. Files say "replay" instead.
+// commandLine returns a call of this program for the terminal. Pages use invocation.Name instead.
 func commandLine(args ...string) string { return shell.Join(argv(args...)...) }
 
 // argv returns the words of a call of this program.
-func argv(args ...string) []string {
-	if !strings.Contains(filepath.ToSlash(os.Args[0]), "/go-build") { // go run and go tool put it there
-		return append([]string{os.Args[0]}, args...)
-	}
-	if _, err := os.Stat("cmd/replay"); err != nil && inModule() {
-		return append([]string{"go", "run", "driftlock/cmd/replay"}, args...)
-	}
-	return append([]string{"go", "run", "./cmd/replay"}, args...)
-}
-
-// inModule reports whether the current folder is part of a Go module.
-func inModule() bool {
-	for dir, _ := os.Getwd(); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			return true
-		}
-	}
-	return false
-}
+func argv(args ...string) []string { return append(invocation.Words(), args...) }
 
 // unlessClosed drops the error of a closed pipe, which would hide the exit status of a result.
 func unlessClosed(err error) error {

@@ -49,10 +49,10 @@ func TestPageHasTheWholeCommand(t *testing.T) {
 		t.Fatal(&out)
 	}
 	page := html.UnescapeString(contentOf(t, "a.html"))
-	if !strings.Contains(page, "replay run 'my run;echo x.json' --set lock.factor=0.1") {
+	if !strings.Contains(page, "<code>go tool replay run 'my run;echo x.json' --set lock.factor=0.1") {
 		t.Error("the page lacks the command")
 	}
-	if strings.Contains(page, os.Args[0]) || strings.Contains(page, self()) {
+	if strings.Contains(page, os.Args[0]) {
 		t.Error("the page has the path of the program")
 	}
 }

@@ -20,10 +20,9 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
-      - run: go install ./cmd/replay
       - run: |
           mkdir -p records
-          replay search --space faulty --bugs --seeds 1M \
+          go tool replay search --space faulty --bugs --seeds 1M \
             --shard ${{ matrix.shard }}/4 \
             --records records/shard-${{ matrix.shard }}.jsonl
       - uses: actions/upload-artifact@v4
@@ -40,14 +39,13 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
-      - run: go install ./cmd/replay
       - uses: actions/download-artifact@v4
         with:
           pattern: records-*
           path: records
           merge-multiple: true
       - run: |
-          replay merge records/shard-*.jsonl --out records/all.jsonl
+          go tool replay merge records/shard-*.jsonl --out records/all.jsonl
       - uses: actions/upload-artifact@v4
         if: always()
         with:

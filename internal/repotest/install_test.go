@@ -5,94 +5,138 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// TestInstallFromGit runs the commands of the README's section Install against a git repository with
-// the files of this tree. Then it uses the library, and the installed tool without its source.
-func TestInstallFromGit(t *testing.T) {
+// address is where the test's repository seems to be. Git is told to look for it on disk.
+const address = "git.example.invalid/acme/driftlock.git"
+
+// A machine runs shell commands in one folder.
+type machine struct {
+	t   *testing.T
+	dir string
+	env []string
+}
+
+// in returns the machine in another folder, and with more environment.
+func (m machine) in(dir string, env ...string) machine {
+	m.t.Helper()
+	if err := os.MkdirAll(dir, 0o777); err != nil {
+		m.t.Fatal(err)
+	}
+	return machine{m.t, dir, slices.Concat(m.env, env)}
+}
+
+// run runs a script, which must end with that status and print each of the texts.
+func (m machine) run(script string, status int, texts ...string) string {
+	m.t.Helper()
+	cmd := exec.Command("bash", "-eo", "pipefail", "-c", script)
+	cmd.Dir, cmd.Env = m.dir, append(os.Environ(), m.env...)
+	out, err := cmd.CombinedOutput()
+	lacks := func(text string) bool { return !strings.Contains(string(out), text) }
+	if cmd.ProcessState.ExitCode() != status || slices.ContainsFunc(texts, lacks) {
+		m.t.Fatalf("%s: %v, want status %d and %q\n%s", script, err, status, texts, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// TestInstall follows the README against a git repository with the files of this tree. Then a teammate
+// builds a clone of that module from git, and CI from a module proxy's zip, each with an empty module cache.
+func TestInstall(t *testing.T) {
 	if os.Getenv("DRIFTLOCK_LONG") == "" {
 		t.Skip("compiles the module again: set DRIFTLOCK_LONG=1")
 	}
 	t.Parallel()
 	top := t.TempDir()
-	origin, bin := filepath.Join(top, "origin.git"), filepath.Join(top, "bin")
-	env := append(os.Environ(), "GOWORK=off", "GOBIN="+bin, "PATH="+bin+":"+os.Getenv("PATH"),
-		"ORIGIN="+origin, "DRIFTLOCK_GIT=file://"+origin, "GIT_CONFIG_GLOBAL="+os.DevNull)
-	sh := func(dir, script string, status int, want string) {
-		t.Helper()
-		if err := os.MkdirAll(dir, 0o777); err != nil {
-			t.Fatal(err)
-		}
-		cmd := exec.Command("sh", "-ec", script)
-		cmd.Dir, cmd.Env = dir, env
-		out, err := cmd.CombinedOutput()
-		if cmd.ProcessState.ExitCode() != status || !strings.Contains(string(out), want) {
-			t.Fatalf("%s: %v, want status %d and %q\n%s", script, err, status, want, out)
-		}
-	}
-	sh(".", `export GIT_DIR="$ORIGIN" GIT_INDEX_FILE="$ORIGIN/index"
-		git init -q --bare
-		git --work-tree=. add .
-		git --work-tree=. -c user.name=test -c user.email=test@example.invalid commit -qm snapshot`, 0, "")
+	here := machine{t, ".", nil}
+	proxies := here.run(`echo "file://$(go env GOMODCACHE)/cache/download,$(go env GOPROXY)"`, 0)
+	here = here.in(".", "TOP="+top, "GOWORK=off", "GOFLAGS=-modcacherw -trimpath", "GOMODCACHE="+top+"/modules",
+		"GOPROXY="+proxies, "GOSUMDB=off", "GOPRIVATE="+address, "DRIFTLOCK="+address,
+		"GIT_CONFIG_GLOBAL="+top+"/gitconfig")
+	commit := here.run(publish, 0)
 
-	yours := filepath.Join(top, "src", "yours")
-	sh(yours, "go mod init yours", 0, "")
-	for _, command := range installCommands(t) {
-		sh(yours, command, 0, "")
-	}
-	if err := os.WriteFile(filepath.Join(yours, "lock_test.go"), []byte(installedProgram), 0o666); err != nil {
-		t.Fatal(err)
-	}
-	sh(yours, "go test -v -rapid.checks=20 -rapid.seed=1", 0, "--- PASS: TestLock")
+	author := here.in(top+"/author", "COMMIT="+commit)
+	author.run("git init -q && go mod init yours", 0)
+	author.run(strings.Join(installCommands(t), "\n"), 0)
+	writeExamples(t, author.dir)
+	author.run("go mod tidy && git add . && git commit -qm service && cat go.mod", 0, address+" v0.0.0-", commit[:12])
+	author.run(`mv "$GOMODCACHE/cache/download" "$TOP/proxy" && rm -r "$GOMODCACHE"`, 0)
 
-	if err := os.RemoveAll(filepath.Join(top, "src")); err != nil {
-		t.Fatal(err)
-	}
-	empty := filepath.Join(top, "empty")
-	sh(empty, "command -v replay", 0, bin)
-	sh(empty, "replay search", 1, "replay run driftlock-")
-	sh(empty, "replay run driftlock-*.json --html run.html", 1, "run.html")
-	sh(empty, "replay run chrony-slew --set lock.factor=10%", 0, "c1")
-	sh(empty, "replay tune", 0, "redlock.WithClockDriftFactor(")
+	teammate := here.in(top + "/teammate")
+	teammate.run("git clone -q ../author . && go build ./... && go tool replay --version", 0, commit[:12])
+	teammate.run("go test . -rapid.seed=1", 1, "wrote to warehouse")
+	teammate.run("go tool replay search", 1, "go tool replay run driftlock-")
+	teammate.run("go tool replay run driftlock-*.json --html run.html || cat run.html", 0, "<code>go tool replay run ")
+	teammate.run(`GOBIN="$TOP/bin" go install driftlock/cmd/replay`, 0)
+	teammate.run(`rm -r "$GOMODCACHE" "$TOP/driftlock.git"`, 0)
+	here.in(top+"/empty", "PATH="+top+"/bin:"+os.Getenv("PATH")).run("replay search", 1, "  replay run driftlock-")
+
+	ci := here.in(top+"/ci", "GOPRIVATE=", "GOPROXY=file://"+top+"/proxy,"+proxies)
+	ci.run("git clone -q ../author .", 0)
+	followRecipe(ci, readText(t, "docs/ci/test.yml"))
 }
 
-const installedProgram = `package yours
+// publish commits this tree to a new repository at the address, and prints the commit.
+const publish = `git config --global user.name test
+git config --global user.email test@example.invalid
+git config --global protocol.allow never
+git config --global protocol.file.allow always
+git config --global "url.file://$TOP/driftlock.git.insteadOf" "https://${DRIFTLOCK%.git}"
+export GIT_DIR="$TOP/driftlock.git" GIT_INDEX_FILE="$TOP/index"
+git init -q --bare -b main
+git --work-tree=. add .
+git --work-tree=. commit -qm snapshot
+git rev-parse HEAD`
 
-import (
-	"context"
-	"testing"
-	"time"
-
-	"driftlock/redlock"
-	"driftlock/sim"
-	"driftlock/sim/simtest"
-)
-
-func TestLock(t *testing.T) {
-	simtest.Check(t, sim.DriftCovered(), func(p *sim.Process) {
-		redlock.Do(p.Context(), p.Lock(), "k", 10*time.Second, func(context.Context, redlock.Token) error {
-			return p.Sleep(time.Second)
-		})
-	})
+// followRecipe runs the test step of the CI recipe on the README's failing test. What the recipe uploads must
+// be enough to rerun the failure in a clean checkout.
+func followRecipe(ci machine, recipe string) {
+	step := regexp.MustCompile(`(?m)^ +run: (.*)$`).FindStringSubmatch(recipe)[1]
+	log := ci.run(step, 1, "wrote to warehouse")
+	_, uploaded, _ := strings.Cut(recipe[strings.Index(recipe, "upload-artifact"):], "path: |")
+	ci.run("shopt -s globstar nullglob; tar -cf ../failures.tar "+strings.Join(strings.Fields(uploaded), " "), 0)
+	ci.run("git clean -qfd && tar -xf ../failures.tar && cat test.log", 0, "wrote to warehouse")
+	rerun := regexp.MustCompile(`Rerun: +(.*go tool replay test .*)`).FindStringSubmatch(log)
+	if rerun == nil {
+		ci.t.Fatalf("the log has no command Rerun with go tool replay:\n%s", log)
+	}
+	ci.run(rerun[1], 1, "wrote to warehouse")
 }
-`
 
 // installCommands returns the lines of each code block in the README that installs something.
 func installCommands(t *testing.T) (commands []string) {
 	t.Helper()
-	readme, err := os.ReadFile("README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, block := range regexp.MustCompile("(?s)```\\w*\n(.*?)\n```").FindAllStringSubmatch(string(readme), -1) {
+	for _, block := range regexp.MustCompile("(?s)```\\w*\n(.*?)\n```").FindAllStringSubmatch(readText(t, "README.md"), -1) {
 		if strings.Contains(block[1], "go mod edit") {
 			commands = append(commands, strings.Split(block[1], "\n")...)
 		}
 	}
-	if commands == nil || !strings.Contains(commands[0], "$DRIFTLOCK_GIT") {
-		t.Fatalf("README.md does not install from the git URL in $DRIFTLOCK_GIT: %q", commands)
+	if commands == nil || !strings.Contains(commands[0], "$DRIFTLOCK@$COMMIT") {
+		t.Fatalf("README.md does not install a commit from the address in $DRIFTLOCK: %q", commands)
 	}
 	return commands
+}
+
+// writeExamples puts the README's two examples into a module.
+func writeExamples(t *testing.T, dir string) {
+	t.Helper()
+	examples := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(readText(t, "README.md"), -1)
+	if len(examples) != 2 {
+		t.Fatalf("README.md has %d examples, want 2", len(examples))
+	}
+	for file, code := range map[string]string{
+		"ship.go": `package yours
+import ("context"; "time"; "driftlock/redlock"; _ "driftlock/redlock/otel"; "github.com/redis/go-redis/v9")
+func run(ctx context.Context, shipped func(context.Context, string) bool, ship func(context.Context, string) error) error {
+` + examples[1][1] + "return err\n}\n",
+		"ship_test.go": `package yours
+import ("testing"; "time"; "driftlock/sim"; "driftlock/sim/simtest")
+` + examples[0][1],
+	} {
+		if err := os.WriteFile(filepath.Join(dir, file), []byte(code), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
 }

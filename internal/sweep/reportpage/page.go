@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"driftlock/clock"
+	"driftlock/internal/invocation"
 	"driftlock/internal/web"
 	"driftlock/sim/scenario"
 	"driftlock/sim/tune/grid"
@@ -26,9 +27,10 @@ var layout = sync.OnceValue(func() *web.Layout {
 // body is the part of the page that needs no script.
 type body struct {
 	*grid.Grid
-	Violated, Held, Nothing int // cells
-	Predicted, Unpredicted  int // violated cells on the formula's unsafe side, and on its safe side
-	Doubtful                int // cells that held, with a caveat
+	Violated, Held, Nothing int    // cells
+	Predicted, Unpredicted  int    // violated cells on the formula's unsafe side, and on its safe side
+	Doubtful                int    // cells that held, with a caveat
+	Repeat                  string // the command of the sweep
 	HasFormula              bool
 	Columns                 []string
 	Rows                    []row
@@ -62,6 +64,7 @@ func HTML(w io.Writer, g *grid.Grid) error {
 		return fmt.Errorf("the sweep has %d cells, and its axes have %d combinations", len(g.Cells), size)
 	}
 	page := web.Page[body, data]{Title: "Sweep of one setting", Body: body{Grid: g, Columns: columns}}
+	page.Body.Repeat = invocation.Respell(g.Command)
 	if len(names) > 0 {
 		page.Title = "Sweep over " + scenario.Names(names)
 	}
@@ -93,7 +96,7 @@ func (b *body) add(c grid.Cell) {
 	b.HasFormula = b.HasFormula || c.Formula != nil
 	if x := c.Violation; x != nil {
 		r.Example = fmt.Sprintf("Seed %d, %s: %s", x.Seed, x.Invariant, x.Text)
-		r.Replay = x.Command
+		r.Replay = invocation.Respell(x.Command)
 		r.Violation = nil
 	}
 	b.Rows = append(b.Rows, r)

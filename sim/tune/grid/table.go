@@ -9,6 +9,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"driftlock/internal/invocation"
 	"driftlock/internal/round"
 	"driftlock/sim/story"
 	"driftlock/sim/verdict"
@@ -172,7 +173,7 @@ func (g *Grid) writeFoot(w io.Writer) {
 	}
 	if first != nil {
 		story.Para(w, "First:  ", first.Invariant+": "+first.Text)
-		fmt.Fprintln(w, "Replay:", first.Command)
+		fmt.Fprintln(w, "Replay:", invocation.Respell(first.Command))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"driftlock/internal/input"
+	"driftlock/internal/invocation"
 	"driftlock/internal/shell"
 	"driftlock/sim/scenario"
 
@@ -154,7 +155,7 @@ func (f *Findings) Summary(dir string) string {
 		if b.Margin != nil {
 			fmt.Fprintf(&text, " by %v", time.Duration(*b.Margin).Abs())
 		}
-		fmt.Fprintf(&text, ". Rerun: replay run %s\n", shell.Quote(filepath.Join(dir, b.File)))
+		fmt.Fprintf(&text, ". Rerun: %s run %s\n", invocation.Name(), shell.Quote(filepath.Join(dir, b.File)))
 	}
 	return text.String()
 }

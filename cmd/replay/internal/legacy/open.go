@@ -10,6 +10,7 @@ import (
 	"regexp"
 
 	"driftlock/internal/input"
+	"driftlock/internal/invocation"
 	"driftlock/internal/shell"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -34,9 +35,11 @@ func Open(name string, r io.Reader) (scenario.Scenario, *history.History, error)
 	case err != nil && err != io.EOF:
 		return fail(err)
 	case findingsStart.Match(head):
-		return fail(errors.New("search records, not a scenario. To read them: replay merge " + shell.Quote(name)))
+		return fail(fmt.Errorf("search records, not a scenario. To read them: %s merge %s",
+			invocation.Name(), shell.Quote(name)))
 	case measurementStart.Match(head):
-		return fail(errors.New("a measurement, not a scenario. To use it: replay tune --measured " + shell.Quote(name)))
+		return fail(fmt.Errorf("a measurement, not a scenario. To use it: %s tune --measured %s",
+			invocation.Name(), shell.Quote(name)))
 	case historyStart.Match(head):
 		h, err := readHistory(text)
 		if err != nil {

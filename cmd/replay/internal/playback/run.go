@@ -4,6 +4,7 @@ import (
 	"io"
 	"strings"
 
+	"driftlock/internal/invocation"
 	"driftlock/internal/shell"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
@@ -82,6 +83,6 @@ func (r *Run) WritePage(file string) error {
 	if file == "" {
 		return nil
 	}
-	options := page.Options{Command: "replay " + shell.Join(r.RunArgs()...), Why: r.Why()}
+	options := page.Options{Command: invocation.Name() + " " + shell.Join(r.RunArgs()...), Why: r.Why()}
 	return page.Write(file, r.History, r.Verdict, options)
 }

@@ -17,6 +17,7 @@ import (
 	"driftlock/cmd/replay/internal/legacy"
 	"driftlock/cmd/replay/internal/lookup"
 	"driftlock/cmd/replay/internal/searchjob"
+	"driftlock/internal/invocation"
 	"driftlock/internal/job"
 	"driftlock/internal/shell"
 	"driftlock/internal/sweep"
@@ -54,7 +55,8 @@ func (s *Source) read(stdin io.Reader) (err error) {
 		return err
 	}
 	if kind := job.KindOf(s.Name); kind != "" {
-		return fmt.Errorf("%s is the record of a %s. To read it: replay merge %s", s.Name, kind, shell.Quote(s.Name))
+		return fmt.Errorf("%s is the record of a %s. To read it: %s merge %s",
+			s.Name, kind, invocation.Name(), shell.Quote(s.Name))
 	}
 	file, err := os.Open(s.Name)
 	switch {

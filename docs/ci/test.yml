@@ -1,0 +1,48 @@
+# Your service's tests on GitHub Actions. Copy it to .github/workflows/test.yml.
+#
+# go.mod pins Driftlock, so go fetches it like any other module. If its repository is private,
+# set GOPRIVATE as on your own machine, and let git sign in to it before the tests.
+name: test
+on: [push, pull_request]
+permissions:
+  contents: read
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        id: go
+        with:
+          go-version-file: go.mod
+          cache: false # it would be saved only after a pass, and only when go.sum changes
+      - uses: actions/cache/restore@v4
+        id: cache
+        with:
+          path: |
+            ~/.cache/go-build
+            ~/.cache/driftlock
+            ~/go/pkg/mod
+          key: go-${{ runner.os }}-${{ steps.go.outputs.go-version }}-${{ github.sha }}
+          restore-keys: go-${{ runner.os }}-${{ steps.go.outputs.go-version }}-
+      # Without -count=1, go would repeat a cached pass instead of trying new scenarios.
+      - name: Test
+        shell: bash # with pipefail
+        run: go tool replay test -count=1 ./... 2>&1 | tee test.log
+      - uses: actions/cache/save@v4
+        if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' }}
+        with:
+          path: |
+            ~/.cache/go-build
+            ~/.cache/driftlock
+            ~/go/pkg/mod
+          key: ${{ steps.cache.outputs.cache-primary-key }}
+      # Unpack it in your checkout of the same commit, and the log's command Rerun works.
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: failures
+          path: |
+            test.log
+            **/testdata/driftlock/
+            **/testdata/rapid/

@@ -1,0 +1,54 @@
+// Package invocation knows how the user calls the command replay, so that printed commands work when pasted.
+package invocation
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// Words returns the words with which the running replay was called.
+func Words() []string {
+	if builtByGo(os.Args[0]) {
+		return strings.Fields(Name())
+	}
+	return []string{os.Args[0]}
+}
+
+// Name returns the call of replay for text that may be read on another machine, so it has no path.
+func Name() string {
+	dir, _ := os.Getwd() // without it, there is no module
+	return name(os.Args[0], dir)
+}
+
+// Respell returns a command line with Name for its first word, if that is "replay".
+func Respell(command string) string {
+	if args, ok := strings.CutPrefix(command, "replay "); ok {
+		return Name() + " " + args
+	}
+	return command
+}
+
+// toolLine matches the tool directive of a go.mod file, alone or in a block.
+var toolLine = regexp.MustCompile(`(?m)^\s*(tool\s+)?driftlock/cmd/replay\s*(//.*)?$`)
+
+func name(program, dir string) string {
+	if !builtByGo(program) {
+		return "replay"
+	}
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if text, err := os.ReadFile(filepath.Join(dir, "go.mod")); err == nil {
+			if !toolLine.Match(text) {
+				return "go run driftlock/cmd/replay"
+			}
+			break
+		}
+	}
+	return "go tool replay"
+}
+
+// goFolder matches where go run and go tool put a program: a temporary folder, or an entry of any GOCACHE.
+var goFolder = regexp.MustCompile(`/go-build\d+/|/[0-9a-f]{64}-d/`)
+
+func builtByGo(program string) bool { return goFolder.MatchString(filepath.ToSlash(program)) }
