@@ -43,6 +43,7 @@ func main() {
 func init() {
 	cobra.EnableCaseInsensitive = true
 	cobra.AddTemplateFunc("build", job.Build)
+	cobra.AddTemplateFunc("flagHelp", cli.FlagHelp)
 }
 
 // exampleCall matches the name of this program where it begins a command.
@@ -75,7 +76,8 @@ Exit status: 0 success; 1 a violation, or a problem that "measure" found; 2 an e
 	}
 	addFormerNames(root)
 	root.SetVersionTemplate("replay {{build}}\n")
-	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 90 "))
+	const flatList = "Flags:\n{{.LocalFlags.FlagUsages | trimTrailingWhitespaces}}"
+	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), flatList, "{{flagHelp .}}", 1))
 	return root
 }
 

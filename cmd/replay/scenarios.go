@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 
 	"driftlock/cmd/replay/internal/cli"
@@ -19,6 +20,7 @@ import (
 type scenariosFlags struct {
 	view       view
 	all, print bool
+	find       string
 }
 
 func scenariosCommand() *cobra.Command {
@@ -27,13 +29,14 @@ func scenariosCommand() *cobra.Command {
 		Use:   "scenarios",
 		Short: "List known failures of locks",
 		Long: `scenarios lists failures that locks have had, each with a name and what happens.
-"replay run NAME" runs one.`,
-		Example: `  replay scenarios | grep -i redis`,
+"replay run NAME" runs one. --json also has the scenarios that pass, and their sources.`,
+		Example: `  replay scenarios --find restart`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE:    f.run,
 	}
 	f.view.add(cmd)
 	fl := cmd.Flags()
+	fl.StringVar(&f.find, "find", "", "only scenarios with this `text` in their name or description")
 	fl.BoolVar(&f.all, "all", false, "run the whole catalogue, and compare each run with its expect")
 	fl.BoolVar(&f.print, "print", false, "print the scenario files")
 	cli.Hide(fl, "all", "print", "html")
@@ -42,33 +45,30 @@ func scenariosCommand() *cobra.Command {
 
 // run lists the catalogue. With a name or --all it runs scenarios, and fails if one is not as expected.
 func (f *scenariosFlags) run(cmd *cobra.Command, args []string) error {
-	names := lookup.Names()
-	if len(args) > 0 {
-		if names = lookup.Match(args[0]); names == nil {
-			return fmt.Errorf("no scenario is called %q%s", args[0], spell.Hint(args[0], lookup.Names()))
-		}
+	chosen, err := f.choose(args)
+	if err != nil {
+		return err
 	}
-	if f.view.html != "" && len(names) > 1 {
+	if f.view.html != "" && len(chosen) > 1 {
 		return errors.New("--html draws one run: use replay run NAME --html FILE")
 	}
+	listed := len(args) == 0 && !f.all && !f.print
+	if listed && !f.view.json {
+		return listFailures(cmd.OutOrStdout(), chosen)
+	}
 	var status error
-	for _, name := range names {
-		sc, err := lookup.Scenario(name)
-		if err != nil {
-			return err
-		}
-		s := playback.Source{Name: name, Scenario: sc}
+	for _, s := range chosen {
 		var r *playback.Run
 		switch {
 		case f.print:
-			err = printScenario(cmd, sc)
-		case len(args) == 0 && !f.all:
-			err = f.list(cmd, s)
-		case len(names) == 1 || f.view.json:
+			err = printScenario(cmd, s.Scenario)
+		case listed:
+			err = listAsJSON(cmd.OutOrStdout(), s)
+		case len(chosen) == 1 || f.view.json:
 			r, err = f.view.show(cmd, s)
 		default:
 			if r, err = s.Run(printPanics); err == nil {
-				cmd.Printf("%-32s %s\n", name, cmp.Or(strings.Join(r.Unexpected(), "; "), "as expected"))
+				cmd.Printf("%-32s %s\n", s.Name, cmp.Or(strings.Join(r.Unexpected(), "; "), "as expected"))
 			}
 		}
 		if err != nil {
@@ -81,22 +81,36 @@ func (f *scenariosFlags) run(cmd *cobra.Command, args []string) error {
 	return status
 }
 
-// list prints the line of a scenario. The list for people has only failures.
-func (f *scenariosFlags) list(cmd *cobra.Command, s playback.Source) error {
+// choose returns the scenarios that the argument and --find leave.
+func (f *scenariosFlags) choose(args []string) (chosen []playback.Source, err error) {
+	names := lookup.Names()
+	if len(args) > 0 {
+		if names = lookup.Match(args[0]); names == nil {
+			return nil, fmt.Errorf("no scenario is called %q%s", args[0], spell.Hint(args[0], lookup.Names()))
+		}
+	}
+	for _, name := range names {
+		sc, err := lookup.Scenario(name)
+		if err != nil {
+			return nil, err
+		}
+		if strings.Contains(strings.ToLower(name+" "+sc.About), strings.ToLower(f.find)) {
+			chosen = append(chosen, playback.Source{Name: name, Scenario: sc})
+		}
+	}
+	if chosen == nil {
+		return nil, fmt.Errorf("--find: no scenario mentions %q", f.find)
+	}
+	return chosen, nil
+}
+
+func listAsJSON(w io.Writer, s playback.Source) error {
 	sc := s.Scenario
-	if f.view.json {
-		return job.WriteJSON(cmd.OutOrStdout(), struct {
-			Scenario string           `json:"scenario"`
-			About    string           `json:"about"`
-			Source   string           `json:"source"`
-			Expect   *scenario.Expect `json:"expect"`
-			Argv     []string         `json:"argv"`
-		}{s.Name, sc.About, sc.Source, sc.Expect, argv(s.RunArgs()...)})
-	}
-	if sc.Expect.OK {
-		return nil
-	}
-	about, _, _ := strings.Cut(sc.About, "\n")
-	_, err := fmt.Fprintf(cmd.OutOrStdout(), "%-32s %s\n", s.Name, about)
-	return err
+	return job.WriteJSON(w, struct {
+		Scenario string           `json:"scenario"`
+		About    string           `json:"about"`
+		Source   string           `json:"source"`
+		Expect   *scenario.Expect `json:"expect"`
+		Argv     []string         `json:"argv"`
+	}{s.Name, sc.About, sc.Source, sc.Expect, argv(s.RunArgs()...)})
 }

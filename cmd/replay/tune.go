@@ -35,16 +35,16 @@ type tuner struct {
 // parameterUsage has the help of the flags that set a parameter of a sweep.
 var parameterUsage = map[string]string{
 	sweep.Factor:  "the drift `factor` to test (default 0.01)",
-	sweep.Drift:   "the `bound` on how fast or slow a clock runs, such as 200ppm or 1%, instead of --clock-error",
-	sweep.TTL:     "the TTL of your locks, the shortest `duration` if there are several (default 30s)",
+	sweep.Drift:   "a `bound` on clock drift, such as 200ppm or 1%, instead of --clock-error; a list is an axis",
+	sweep.TTL:     "the shortest `time` to live of your locks (default 30s)",
 	sweep.Delay:   "the mean one-way `latency` (default 500us)",
 	sweep.Loss:    "the `share` of messages that are lost, such as 1%",
-	sweep.Pause:   "each client stops once for this `duration`",
-	sweep.Nodes:   "the number `N` of lock servers (default 5)",
-	sweep.Down:    "the number `N` of servers that no client can reach",
-	sweep.Clients: "the number `N` of clients that compete (default 1)",
-	sweep.Buffer:  "the drift buffer, a `duration` (default 2ms)",
-	sweep.Timeout: "the `duration` for which a call waits for a server (default TTL/20, from 10ms to 500ms)",
+	sweep.Pause:   "pause each client once for this `time`",
+	sweep.Nodes:   "use `N` lock servers (default 5)",
+	sweep.Down:    "make `N` servers unreachable",
+	sweep.Clients: "let `N` clients compete (default 1)",
+	sweep.Buffer:  "the drift buffer: a fixed `time` that validity leaves unused (default 2ms)",
+	sweep.Timeout: "the `time` that a call waits for a server (default TTL/20, from 10ms to 500ms)",
 }
 
 func tuneCommand() *cobra.Command {
@@ -52,15 +52,17 @@ func tuneCommand() *cobra.Command {
 	t.cmd = &cobra.Command{
 		Use:   "tune",
 		Short: "Find the drift factor that your clocks need, or sweep a grid of settings",
-		Long: `tune says which drift factor to use, why, and what it costs. The largest clock error and
-the TTL decide. It then runs the lock with that factor and with smaller ones.
+		Long: `tune says which drift factor to use, why, and what it costs. The largest clock
+error and the TTL decide. It then runs the lock with that factor and with
+smaller ones.
 
-With --sweep, or a list of values in a flag, it measures safety and cost for every
-combination. The axes are factor, drift, ttl, delay, loss, pause, nodes, down, clients,
-buffer and timeout. Each is written NAME, NAME=A,B,C or NAME=LOW..HIGH:COUNT.
+A sweep measures safety and cost for every combination of some settings, and
+ends with the factor to use. Its axes are factor, drift, ttl, delay, loss,
+pause, nodes, down, clients, buffer and timeout. In --sweep, each is written
+NAME, NAME=A,B,C or NAME=LOW..HIGH:COUNT.
 
-A sweep exits with 0 although cells have violations. A single --factor that is violated
-exits with 1.`,
+A sweep exits with 0 although cells have violations. A single --factor that is
+violated exits with 1.`,
 		Example: `  replay tune --clock-error 1s --ttl 60s
   replay tune --clock chrony --clock-error 1h    # nothing bounds the error
   replay tune --sweep factor,drift --out report
@@ -69,27 +71,44 @@ exits with 1.`,
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return t.run() },
 	}
-	fl := t.cmd.Flags()
-	fl.SortFlags = false
-	clockFlags(fl, &t.question)
-	fl.Var((*clockKind)(&t.question.Clock), "clocks", "--clock, without a bound on the error")
-	cli.Hide(fl, "clocks")
-	fl.StringVar(&t.measured, "measured", "", "cover the clocks in this `file` of \"replay measure\"")
-	fl.BoolVar(&t.list, "list", false, "list the kinds of clock")
-	fl.StringArrayVar(&t.swept, "sweep", nil, "the `axes` of a grid, with commas between them")
-	for _, p := range sweep.Parameters {
-		fl.String(p.Flag, "", parameterUsage[p.Name])
-	}
-	fl.StringVar(&t.plan.Hold, "hold", "", "`how` long a lease is held: deadline, 8s, 50%, or watch:1m to renew it "+
-		"(default: one to its deadline, and one renewed)")
-	cli.Count(fl, &t.plan.Runs, "runs", sweep.DefaultRuns, "the runs for each cell of a sweep")
-	cli.Count(fl, &t.plan.Seed, "seed", 1, "the first seed")
-	t.resultFlags.add(t.cmd, "write CSV, JSON and a page with plots to this `folder`")
-	t.longFlags.add(t.cmd)
+	t.addFlags(t.cmd.Flags())
 	t.cmd.MarkFlagsMutuallyExclusive("list", "sweep")
 	clocks := cobra.FixedCompletions(tune.ClockNames(), cobra.ShellCompDirectiveNoFileComp)
 	t.cmd.RegisterFlagCompletionFunc("clock", clocks)
 	return t.cmd
+}
+
+func (t *tuner) addFlags(fl *pflag.FlagSet) {
+	fl.SortFlags = false
+	parameters := func(names ...string) {
+		for _, name := range names {
+			p, _ := sweep.Find(name)
+			fl.String(p.Flag, "", parameterUsage[name])
+		}
+	}
+	cli.Group(fl, "Your clocks", func() {
+		clockFlags(fl, &t.question)
+		fl.Var((*clockKind)(&t.question.Clock), "clocks", "--clock, without a bound on the error")
+		cli.Hide(fl, "clocks")
+		fl.BoolVar(&t.list, "list", false, "list the kinds of clock")
+		fl.StringVar(&t.measured, "measured", "", "cover the clocks in this `file` of \"replay measure\"")
+		parameters(sweep.Drift)
+	})
+	cli.Group(fl, "Your lock (a list or range in one of these is an axis)", func() {
+		parameters(sweep.TTL, sweep.Factor, sweep.Buffer, sweep.Timeout, sweep.Nodes)
+	})
+	cli.Group(fl, "Network and load (likewise)", func() {
+		parameters(sweep.Delay, sweep.Loss, sweep.Pause, sweep.Down, sweep.Clients)
+	})
+	cli.Group(fl, "Sweep", func() {
+		fl.StringArrayVar(&t.swept, "sweep", nil, "the `axes` of a grid, with commas between them")
+		fl.StringVar(&t.plan.Hold, "hold", "", "`how` long a lease is held: deadline, 8s, 50%, or watch:1m to renew it "+
+			"(default: one to its deadline, and one renewed)")
+		cli.Count(fl, &t.plan.Runs, "runs", sweep.DefaultRuns, "the runs for each cell")
+		cli.Count(fl, &t.plan.Seed, "seed", 1, "the first seed")
+	})
+	cli.Group(fl, "Long runs", func() { t.longFlags.add(t.cmd) })
+	cli.Group(fl, "Output", func() { t.resultFlags.add(t.cmd, "write CSV, JSON and a page with plots to this `folder`") })
 }
 
 // questionFlags adds the flags that describe the clocks and the TTL.
