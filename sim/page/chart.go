@@ -39,15 +39,6 @@ type lease struct {
 	Terms     []term `json:"terms,omitempty"`
 }
 
-// A storedKey is the lifetime of a key on a server.
-type storedKey struct {
-	span
-	Lane   int    `json:"lane"`
-	Key    string `json:"key"`
-	Holder int    `json:"holder"` // noLane if it was part of no lease
-	Ends   string `json:"ends"`
-}
-
 type violation struct {
 	span
 	Invariant scenario.Invariant `json:"invariant"`
@@ -210,29 +201,6 @@ func (b *builder) addLeases() {
 			Subject:   len(b.subject.leases) > 0 && b.subject.leases[0] == l,
 			Inferred:  l.Inferred(),
 			Terms:     terms[i],
-		})
-	}
-}
-
-func (b *builder) addKeys() {
-	holders := map[string]string{}
-	for _, l := range slices.Backward(b.v.Leases) {
-		holders[l.Owner] = l.Client
-	}
-	kept := excerpt(b, "key lifetimes", b.v.Blocks, b.events/4, func(k *verdict.Block) int64 {
-		return b.subject.distance(k.Owner, span{k.From, k.To})
-	})
-	for _, k := range kept {
-		ends := k.Ends.String()
-		if k.To > b.End {
-			ends = "still there"
-		}
-		b.Keys = append(b.Keys, storedKey{
-			span:   b.within(k.From, k.To),
-			Lane:   len(b.h.Scenario.Clients) + k.Node,
-			Key:    clip(k.Key),
-			Holder: b.laneOf(holders[k.Owner]),
-			Ends:   ends,
 		})
 	}
 }

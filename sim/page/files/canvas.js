@@ -19,10 +19,11 @@ export class Canvas {
     this.right = this.width - (this.narrow ? 2 : 60);
     /** Where the next section begins. */
     this.y = 0;
-    this.violated = stripes(plot, 'violated', 'var(--violated)');
-    this.missing = stripes(plot, 'missing', 'var(--page)');
+    this.violated = stripes(plot, `${plot.id}-violated`, 'var(--violated)');
+    this.missing = stripes(plot, `${plot.id}-missing`, 'var(--page)');
     this.back = svg(plot, 'g');
-    this.marks = clipped(plot, 'timeline', { x: this.left, y: 0, width: this.right - this.left, height: 1e5 });
+    const timeline = { x: this.left, y: 0, width: this.right - this.left, height: 1e5 };
+    this.marks = clipped(plot, `${plot.id}-timeline`, timeline);
     this.front = svg(plot, 'g');
     /** @type {{x: number, y: number, width: number}[]} */
     this.labels = [];
@@ -65,7 +66,10 @@ export class Canvas {
     const style = role === 'client' ? `fill: ${colourOf(lane)}` : '';
     const label = svg(this.front, 'text', { x: this.narrow ? 0 : 6, y });
     svg(label, 'tspan', { class: 'strong', style }, fit(name, this.left - (this.narrow ? 2 : 10)));
-    if (!this.narrow) svg(label, 'tspan', { class: 'tick', dx: 6 }, fit(note, this.left - textWidth(name) - 8));
+    if (this.narrow) return;
+    const beside = textWidth(name) + textWidth(note) * 0.9 + 12 <= this.left;
+    if (!beside) label.setAttribute('y', String(y - 7));
+    svg(label, 'tspan', { class: 'tick', ...(beside ? { dx: 6 } : { x: 6, dy: 12 }) }, fit(note, this.left));
   }
 
   /**
@@ -78,6 +82,19 @@ export class Canvas {
     const rect = svg(this.marks, 'rect', { x, width: Math.max(end - x, 2), ...attributes });
     if (tip) svg(rect, 'title', {}, tip);
     return rect;
+  }
+
+  /**
+   * Is label, on a plate that hides the lines behind it.
+   * @param {string} text
+   * @param {string} classes
+   * @param {number[][]} places
+   */
+  plate(text, classes, places) {
+    const box = this.label(text, classes, places);
+    if (!box) return;
+    const plate = { class: 'plate', x: box.x - 3, y: box.y - 10.5, width: box.width + 5, height: 14, rx: 3 };
+    this.front.prepend(svg(this.front, 'rect', plate));
   }
 
   /**

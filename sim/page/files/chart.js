@@ -2,13 +2,14 @@
 import { byId, download, html, onKeys, onWidthChange, svg, typed } from '../../../internal/web/files/dom.js';
 import { duration, savePlot, setSize, textWidth, ticks } from '../../../internal/web/files/plot.js';
 import { Canvas, colourOf } from './canvas.js';
-import { drawDrift } from './drift.js';
+import { drawDrift, hasDrift } from './drift.js';
 import { drawLeases, violationsInSight } from './leases.js';
 import { drawMachines } from './machines.js';
 import { stepTrace } from './trace.js';
-import { centre, changes, look, pan, select, view, wholeRun, zoom } from './view.js';
+import { centre, changes, look, lookingAt, pan, select, view, wholeRun, zoom } from './view.js';
 
 const chart = typed('chart', SVGSVGElement);
+const closeUp = typed('close-up', SVGSVGElement);
 const keyMenu = typed('key', HTMLSelectElement);
 const overviewHeight = 16;
 const axisBottom = 50;
@@ -22,7 +23,7 @@ function drawChart() {
   drawLeases(drawing);
   drawDrift(drawing);
   drawMachines(drawing);
-  drawAxis(drawing);
+  drawAxis(drawing, axisBottom);
   for (const x of violationsInSight()) {
     drawing.marks.prepend(drawing.bar(x, { class: 'during', y: axisBottom, height: drawing.y - axisBottom }));
   }
@@ -34,8 +35,25 @@ function drawChart() {
   setSize(chart, drawing.width, drawing.y + 2);
 }
 
+/** Magnifies the violation that the page is about, if it is too short to see in the first view. */
+function drawCloseUp() {
+  const { violations, at, key, home, end } = view.run;
+  const x = violations.find((x) => x.from === at && x.key === key && x.to > x.from);
+  const size = x ? Math.min(x.to, end) - x.from : 0;
+  const needed = size > 0 && size / (home.to - home.from) * (drawing.right - drawing.left) < 24;
+  byId('close-up-frame').hidden = !needed;
+  if (!needed) return;
+  lookingAt({ from: at - 2 * size, to: at + 3 * size, key }, () => {
+    const canvas = new Canvas(closeUp);
+    canvas.y = 18;
+    drawLeases(canvas, 'Close-up');
+    drawAxis(canvas, 18);
+    setSize(closeUp, canvas.width, canvas.y);
+  });
+}
+
 /** @param {Canvas} canvas */
-function drawOverview({ back, left, right, narrow }) {
+function drawOverview({ back, left, right, narrow, width }) {
   const whole = wholeRun();
   const scale = (right - left) / (whole.to - whole.from);
   /** @param {import('./view.js').Span} span */
@@ -54,20 +72,23 @@ function drawOverview({ back, left, right, narrow }) {
   }
   for (const x of view.run.violations) svg(back, 'rect', { class: 'alarm', ...box(x), y: 4, height: 8 });
   svg(back, 'rect', { class: 'viewport', ...box(view), y: 0.5, height: overviewHeight - 1, rx: 3 });
+  svg(back, 'line', { class: 'rule', x2: width, y1: overviewHeight + 8.5, y2: overviewHeight + 8.5 });
 }
 
-/** @param {Canvas} canvas */
-function drawAxis(canvas) {
+/**
+ * @param {Canvas} canvas
+ * @param {number} bottom of the labels; the rules go on to the end of what is drawn
+ */
+function drawAxis(canvas, bottom) {
   /** @type {(at: number, step: number) => string} */
   const label = (at, step) => `${(at / 1e9).toFixed(Math.max(0, 9 - Math.floor(Math.log10(step))))} s`;
   const room = textWidth(label(view.to, (view.to - view.from) / 10)) + 28;
   const { values, step } = ticks(view.from, view.to, (canvas.right - canvas.left) / room);
-  const y = axisBottom - 6;
-  svg(canvas.back, 'line', { class: 'rule', x2: canvas.width, y1: overviewHeight + 8.5, y2: overviewHeight + 8.5 });
+  const y = bottom - 6;
   svg(canvas.back, 'text', { class: 'tick', x: canvas.narrow ? 0 : 6, y }, canvas.narrow ? 'time' : 'true time');
   for (const at of values.filter((at) => at >= 0)) {
     const [x, text] = [canvas.x(at), label(at, step)];
-    svg(canvas.back, 'line', { class: 'rule', x1: x, x2: x, y1: axisBottom - 3, y2: canvas.y, opacity: 0.6 });
+    svg(canvas.back, 'line', { class: 'rule', x1: x, x2: x, y1: bottom - 3, y2: canvas.y, opacity: 0.6 });
     if (x + textWidth(text) / 2 < canvas.width) svg(canvas.back, 'text', { class: 'tick middle', x, y }, text);
   }
 }
@@ -169,8 +190,13 @@ changes.addEventListener('load', () => {
   keyMenu.replaceChildren();
   for (const name of names) html(keyMenu, 'option', { value: name }, name.slice(0, 40));
   keyMenu.hidden = names.size < 2;
+  byId('allowance-legend').hidden = !hasDrift();
   byId('violation').hidden = violations.length === 0;
   nextViolation = violations.findLastIndex((x) => x.from === at);
 });
 for (const change of ['load', 'look', 'select']) changes.addEventListener(change, drawChart);
-onWidthChange(byId('zoom'), drawChart);
+changes.addEventListener('load', drawCloseUp);
+onWidthChange(byId('zoom'), () => {
+  drawChart();
+  drawCloseUp();
+});

@@ -57,31 +57,44 @@ function bends({ from, to }) {
   return [from, ...[...times].filter((at) => from < at && at < to).sort((a, b) => a - b), to];
 }
 
+/** A smaller error, in nanoseconds, is rounding. */
+const leastError = 1000;
+
+/** Reports whether the run has a lease, and a clock that is ever wrong. */
+export function hasDrift() {
+  const { leases, lanes } = view.run;
+  return leases.length > 0 && lanes.some((lane) => lane.clock?.some(([, gained]) => Math.abs(gained) >= leastError));
+}
+
 /** @param {Canvas} canvas */
 export function drawDrift(canvas) {
+  if (!hasDrift()) return;
   const { run } = view;
   const leases = run.leases.filter((l) => l.key === view.key && inSight(l));
   const lease = leases.find((l) => l === view.lease) ?? leases[0];
-  const [top, bottom] = [canvas.y + 40, canvas.y + 136];
+  const [top, bottom] = [canvas.y + 62, canvas.y + 158];
   const terms = lease ? lease.terms ?? [{ from: lease.from }] : [];
   const spans = terms.map((term, i) => ({ ...term, to: terms[i + 1]?.from ?? lease.to })).filter(inSight);
   if (spans.length === 0 || spans.length > 200) {
     canvas.heading('Clock error', spans.length ? 'zoom in to see it' : 'no lease in sight');
-    if (run.leases.length) canvas.y = bottom + 14;
     return;
   }
   const holder = run.lanes[lease.lane].name;
+  const stretches = spans.map((span) => new Stretch(lease, span, span.to));
+  const groups = groupClocks(stretches);
+  if (groups.length === 1 && stretches.every((s) => s.shown.every((at) => Math.abs(s.error(0, at)) < leastError))) {
+    canvas.heading('Clock error', `none during this lease of ${holder}`);
+    return;
+  }
   const since = `since ${holder} ${terms.length > 1 ? 'last renewed' : 'asked for'} the lock`;
   canvas.heading('Clock error', lease.terms ? since : `during the lease of ${holder}, whose allowance is not known`);
   canvas.y = bottom + 14;
 
-  const stretches = spans.map((span) => new Stretch(lease, span, span.to));
-  const groups = groupClocks(stretches);
   const errors = stretches.flatMap((s) => s.shown.flatMap((at) => {
     return [s.limit(at), ...groups.map(([lane]) => s.error(lane, at))];
   }));
   const low = errors.reduce((a, b) => Math.min(a, b), 0);
-  const high = errors.reduce((a, b) => Math.max(a, b), low + 1000);
+  const high = errors.reduce((a, b) => Math.max(a, b), low + leastError);
   /** @type {Scale} */
   const y = (error) => bottom - (error - low) / (Math.max(high, 0) - low) * (bottom - top);
   for (const error of ticks(low, Math.max(high, 0), 5).values) {
@@ -90,7 +103,7 @@ export function drawDrift(canvas) {
   }
   for (const s of stretches) drawStretch(canvas, s, groups, y);
   const main = stretches.findLast((s) => s.from < run.at) ?? stretches[0];
-  labelAllowance(canvas, main, y);
+  labelAllowance(canvas, main, y, top);
   labelClocks(canvas, main, groups, y);
 }
 
@@ -140,33 +153,25 @@ function laneNames(lanes, most) {
   return lanes.slice(0, most).map((lane) => view.run.lanes[lane].name).join(', ') + (lanes.length > most ? ', …' : '');
 }
 
-/** @type {(canvas: Canvas, s: Stretch, y: Scale) => void} */
-function labelAllowance(canvas, s, y) {
+/** @type {(canvas: Canvas, s: Stretch, y: Scale, top: number) => void} */
+function labelAllowance(canvas, s, y, top) {
   if (s.allowance === undefined) return;
+  // Above the plot, where no clock's line can cross it.
+  svg(canvas.front, 'rect', { class: 'allowance limit', x: canvas.left + 3, y: top - 35, width: 18, height: 10 });
+  canvas.plate(`drift allowance ${duration(s.allowance)}`, 'allowed strong', [[canvas.left + 28, top - 26]]);
   const times = view.run.lanes.map((_, lane) => s.runsOut(lane));
   const at = Math.min(...times);
   if (inSight({ from: at, to: at })) {
     const [cx, cy] = [canvas.x(at), y(s.limit(at))];
     const servers = laneNames([...times.keys()].filter((lane) => times[lane] - at < 1000), 5);
     const text = `allowance runs out on ${servers}`;
-    const above = Math.max(cy - 46, canvas.y - 115);
+    const above = Math.max(cy - 46, top - 5);
     svg(canvas.marks, 'line', { class: 'violation', x1: cx, x2: cx, y1: cy, y2: above + 2 });
     const point = svg(canvas.marks, 'circle', { id: 'runs-out', class: 'alarm', cx, cy, r: 4 });
     svg(point, 'title', {}, `${duration(at - s.from)} after the request`);
     const x = cx - textWidth(text) - 4;
     canvas.label(text, 'alarm strong halo', [[x, above]]);
   }
-  const text = `drift allowance ${duration(s.allowance)}`;
-  const [from, to] = [s.shown[0], s.shown[s.shown.length - 1]];
-  const early = at < (from + to) / 2;
-  const middle = from + (to - from) * (early ? 0.6 : 0.3);
-  const thickness = y(0) - y(s.allowance);
-  const baseline = y(s.limit(middle)) + (thickness > 20 ? Math.min(thickness / 2 + 4, 22) : -5);
-  const x = canvas.x(middle) - textWidth(text) / 2;
-  const pixel = canvas.time(1) - canvas.time(0);
-  const slope = Math.atan(y(s.limit(middle + pixel)) - y(s.limit(middle))) * 180 / Math.PI;
-  const label = canvas.label(text, 'allowed strong', [[x, baseline], [x, baseline + 14]]);
-  if (Math.abs(slope) < 25) label?.element.setAttribute('transform', `rotate(${slope} ${canvas.x(middle)} ${label.y})`);
 }
 
 /** @type {(canvas: Canvas, s: Stretch, groups: number[][], y: Scale) => void} */

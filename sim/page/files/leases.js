@@ -1,5 +1,4 @@
 // The section of the chart with the leases of one key, and their violations.
-import { svg } from '../../../internal/web/files/dom.js';
 import { duration, textWidth } from '../../../internal/web/files/plot.js';
 import { colourOf } from './canvas.js';
 import { inSight, seconds, view } from './view.js';
@@ -10,14 +9,14 @@ import { inSight, seconds, view } from './view.js';
 export const violationsInSight = () => view.run.violations.filter((x) => inSight(x) && (x.key === view.key || !x.key));
 
 /** @param {Canvas} canvas */
-export function drawLeases(canvas) {
+export function drawLeases(canvas, title = 'Leases') {
   const { run } = view;
   const ofKey = run.leases.filter((l) => l.key === view.key);
   const leases = ofKey.filter((l) => inSight({ from: l.from, to: Math.max(l.to, l.exclusive) }));
   const holders = new Set(ofKey.map((l) => l.lane));
   const lanes = holders.size <= 6 ? holders : new Set(leases.map((l) => l.lane));
   const violations = violationsInSight().sort((a, b) => Math.abs(a.from - run.at) - Math.abs(b.from - run.at));
-  canvas.heading('Leases', ofKey.length ? `on "${view.key}"` : 'none was granted');
+  canvas.heading(title, ofKey.length ? `on "${view.key}"` : 'none was granted');
 
   for (const lane of [...lanes].sort((a, b) => a - b)) {
     const y = canvas.y + 4;
@@ -50,9 +49,8 @@ function drawViolation(canvas, violation, y) {
   const endless = to > Number.MAX_SAFE_INTEGER;
   const text = invariant.replaceAll('-', ' ') + (to > from && !endless ? `: ${duration(to - from)}` : '');
   const before = canvas.x(from) - textWidth(text) - 9;
-  const places = [before, canvas.x(to) + 9].filter((x) => x > canvas.left).map((x) => [x, y + 13]);
-  const box = canvas.label(text, 'alarm strong', places);
-  if (!box) return;
-  const plate = { class: 'plate', x: box.x - 4, y: y + 1.5, width: box.width + 8, height: 15, rx: 3 };
-  canvas.front.prepend(svg(canvas.front, 'rect', plate));
+  const after = canvas.x(to) + 9;
+  const trails = to === from && after + textWidth(text) <= canvas.width; // and leaves the end of the lease in sight
+  const places = (trails ? [after, before] : [before, after]).filter((x) => x > canvas.left);
+  canvas.plate(text, 'alarm strong', places.map((x) => [x, y + 13]));
 }

@@ -74,9 +74,9 @@ function drawKeys(canvas, y) {
     const holder = view.run.lanes[key.holder]?.name ?? 'no lease';
     const tip = `"${key.key}" of ${holder}: set at ${seconds(key.from)} s, ${key.ends} at ${seconds(key.to)} s`;
     canvas.bar(key, { class: 'key', y: y(key.lane) - 3, height: 6, fill: colourOf(key.holder) }, tip);
-    const x = canvas.x(key.to) - textWidth(key.ends);
+    const x = canvas.x(key.to) - textWidth(key.ends) - 4;
     const remarkable = key.ends !== 'freed' && key.to < view.to;
-    if (remarkable && x > canvas.x(key.from)) canvas.label(key.ends, 'tick halo', [[x, y(key.lane) - 8]]);
+    if (remarkable && x > canvas.x(key.from)) canvas.plate(key.ends, 'tick', [[x, y(key.lane) - 7]]);
   }
 }
 

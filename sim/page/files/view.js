@@ -59,6 +59,18 @@ export function look({ from, to }) {
   changes.dispatchEvent(new Event('look'));
 }
 
+/**
+ * Calls draw with another view, and tells no listener of it.
+ * @param {Span & {key: string}} other
+ * @param {() => void} draw
+ */
+export function lookingAt(other, draw) {
+  const { from, to, key } = view;
+  Object.assign(view, other);
+  draw();
+  Object.assign(view, { from, to, key });
+}
+
 /** @param {number} by */
 export const pan = (by) => look({ from: view.from + by, to: view.to + by });
 

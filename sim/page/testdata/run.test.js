@@ -18,6 +18,15 @@ export default async function (open) {
   beyond.check(beyond.all('#runs-out').length === 1, 'clocks 1 ppm beyond the limit do not');
   beyond.check(beyond.text('#chart').includes('9.96 s'), 'the address restores the view');
 
+  checkCloseUp(await open('/g3-plus-1ppm'));
+  const exact = await open('/doc-pause-30s');
+  exact.check(!exact.text('#chart').includes('Clock error'), 'clocks without an error get no panel');
+  exact.check(exact.box('#close-up').height === 0, 'an instant gets no close-up');
+  const slow = await open('/slow-clock');
+  slow.check(slow.text('#chart').includes('databaseresource'), 'a role that does not fit beside its name is not cut');
+  const lowest = Math.max(...slow.all('#chart tspan').map((name) => name.getBoundingClientRect().bottom));
+  slow.check(lowest <= slow.box('#chart').bottom, 'nor does it leave the chart');
+
   for (const path of (await (await fetch('/others')).text()).split(' ')) {
     const page = await open(path);
     for (const key of 'v0') {
@@ -60,4 +69,13 @@ function checkLinks(page) {
   check(all('#trace li').length === 2, 'the search finds both violations');
   page.click('#chart .message.lost');
   check(chosen().includes('gets lost'), 'a message chooses its line, although that was hidden');
+}
+
+/** @param {Page} page */
+function checkCloseUp({ box, check, text }) {
+  check(box('#chart rect.violation').width < 5, 'a short violation is a sliver of the first view');
+  check(box('#close-up rect.violation').width > 100, 'the close-up magnifies it');
+  check(text('#close-up').includes('trusted too long: 19.9 µs'), 'and says how long it is');
+  const top = Math.min(box('#chart .limit[points]').top, box('#chart .clock').top);
+  check(box('#chart .allowed').bottom < top, 'no line reaches the label of the allowance');
 }
