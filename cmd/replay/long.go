@@ -64,14 +64,15 @@ func (f *longFlags) printResumed(cmd *cobra.Command, done uint64) {
 	}
 }
 
-// printRecord says where the record is.
-func (f *longFlags) printRecord(cmd *cobra.Command) {
+// recordLine says where the record is, if there is one.
+func (f *longFlags) recordLine() string {
 	switch {
 	case f.shard != job.Whole:
-		fmt.Fprintf(prose(cmd), "This is only shard %v. Its record, for %s merge, is %s\n", f.shard, self(), f.records)
+		return fmt.Sprintf("This is only shard %v. Its record, for %s merge, is %s\n", f.shard, self(), f.records)
 	case f.records != "":
-		fmt.Fprintln(prose(cmd), "Record:", f.records)
+		return "Record: " + f.records + "\n"
 	}
+	return ""
 }
 
 // printStopped says why a job is incomplete, and with which flags it resumes.

@@ -104,7 +104,7 @@ func mergeSweep(cmd *cobra.Command, files []string, f resultFlags) error {
 	if record.Build != job.Build() {
 		g.Notes = append(g.Notes, "The commands are for version "+record.Build+". The JSON has their scenarios.")
 	}
-	if err := f.printGrid(cmd, g); err != nil {
+	if err := f.printGrid(cmd, g, ""); err != nil {
 		return err
 	}
 	if gaps != "" {

@@ -145,7 +145,7 @@ func (s *searcher) run() error {
 	if !enough || s.stop > 1 || s.plan.Bugs {
 		fmt.Fprintln(prose(s.cmd), result)
 	}
-	s.printRecord(s.cmd)
+	fmt.Fprint(prose(s.cmd), s.recordLine())
 	stopped := !enough && !s.record.Finished
 	if stopped {
 		printStopped(ctx, s.cmd, result.Seeds, total, s.resumeFlags())

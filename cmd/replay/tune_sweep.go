@@ -46,10 +46,9 @@ func (t *tuner) sweep() error {
 		t.records = unusedRecord(filepath.Join(t.out, t.recordName(t.plan)))
 	}
 	g := s.Grid(result, record.Finished && t.shard == job.Whole)
-	if err := errors.Join(record.Save(t.records), t.printGrid(t.cmd, g)); err != nil {
+	if err := errors.Join(record.Save(t.records), t.printGrid(t.cmd, g, t.recordLine())); err != nil {
 		return err
 	}
-	t.printRecord(t.cmd)
 	if !record.Finished {
 		resume := append(cli.Given(t.cmd.Flags(), "records"), "--records", t.records)
 		printStopped(ctx, t.cmd, result.Done, total, resume)
@@ -147,7 +146,8 @@ func (f *resultFlags) table(g *grid.Grid) (string, error) {
 }
 
 // printGrid saves and prints a grid. If one of the two fails, the other still has the result.
-func (f *resultFlags) printGrid(cmd *cobra.Command, g *grid.Grid) error {
+// Saved has lines about other files, which go before the answer.
+func (f *resultFlags) printGrid(cmd *cobra.Command, g *grid.Grid, saved string) error {
 	text, err := f.table(g)
 	if err != nil {
 		return err
@@ -155,9 +155,11 @@ func (f *resultFlags) printGrid(cmd *cobra.Command, g *grid.Grid) error {
 	var unsaved error
 	if f.out != "" {
 		if unsaved = sweep.Save(f.out, g); unsaved == nil {
-			text += fmt.Sprintf("Report: %s, beside sweep.csv and sweep.json\n", filepath.Join(f.out, sweep.PageName))
+			saved += fmt.Sprintf("Report: %s, beside sweep.csv and sweep.json\n", filepath.Join(f.out, sweep.PageName))
 		}
 	}
+	answer := strings.LastIndex(text, "\nAnswer: ")
+	text = text[:answer] + saved + text[answer:]
 	_, err = fmt.Fprint(prose(cmd), text)
 	if f.json {
 		err = job.WriteJSON(cmd.OutOrStdout(), struct {

@@ -4,6 +4,8 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -40,7 +42,7 @@ func TestSweepReport(t *testing.T) {
 	}
 	page := contentOf(t, "a/index.html")
 	expect(t, strings.TrimPrefix(g.Command, "replay ")+" --jobs 5 --out a", 0)
-	if contentOf(t, "a/index.html") != page || strings.Contains(page, self()) {
+	if contentOf(t, "a/index.html") != page || strings.Contains(page, os.Args[0]) {
 		t.Error("the command of the page gives another page, or it has the path of the program")
 	}
 	create(t, "index.html", "mine")
@@ -87,7 +89,8 @@ func TestStoppedSweepResumes(t *testing.T) {
 	if again := printed(t, expect(t, line+" --for 1ns", 4), "Resume:"); again == resume {
 		t.Error("the second attempt has replaced the record of the first")
 	}
-	if out := expect(t, resume+" --for 1h", 0); !strings.HasPrefix(out, expect(t, line, 0)) {
+	out := expect(t, resume+" --for 1h", 0)
+	if regexp.MustCompile(`Record: .*\n`).ReplaceAllString(out, "") != expect(t, line, 0) {
 		t.Errorf("the resumed sweep differs:\n%s", out)
 	}
 }

@@ -28,7 +28,7 @@ var layout = sync.OnceValue(func() *web.Layout {
 type body struct {
 	*grid.Grid
 	Violated, Held, Nothing int    // cells
-	Predicted, Unpredicted  int    // violated cells on the formula's unsafe side, and on its safe side
+	Predicted, Unpredicted  int    // violated cells whose factor is below the formula's, and the others
 	Doubtful                int    // cells that held, with a caveat
 	Repeat                  string // the command of the sweep
 	HasFormula              bool

@@ -21,7 +21,7 @@ func example(axes ...string) *grid.Grid {
 		size *= len(values)
 	}
 	for n := range size {
-		c := grid.Cell{At: map[string]grid.Value{}, Status: grid.Held, Runs: 10, Grants: 20, Usable: 0.9}
+		c := grid.Cell{At: map[string]grid.Value{}, Status: grid.Held, Runs: 10, Grants: 20, Usable: 0.9 - float64(n%3)/10}
 		rest := n
 		for _, name := range axes {
 			c.At[name] = values[rest%len(values)]
@@ -52,13 +52,16 @@ func render(t *testing.T, g *grid.Grid) string {
 }
 
 func TestSummary(t *testing.T) {
-	const agrees = "No violation lies on the formula's safe side"
+	const agrees = "Every violated cell has a smaller factor than the formula asks for"
 	g := example("factor", "drift")
 	text := render(t, g)
-	for _, want := range []string{"6 violated", "2 held", "1 showed nothing", agrees, "<code>replay run cell-8.json"} {
+	for _, want := range []string{"6 violated", "2 held", "1 showed nothing", agrees, "<code>go tool replay run cell-8.json"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q", want)
 		}
+	}
+	if answer := strings.Index(text, "<p>Use a drift factor of 4 for"); answer < 0 || answer > strings.Index(text, "Cells:") {
+		t.Error("the page does not begin with its answer")
 	}
 	g.Cells[0].Formula.Safe, g.Complete = true, false
 	if text := render(t, g); strings.Contains(text, agrees) || !strings.Contains(text, "Incomplete") {
@@ -83,6 +86,11 @@ func TestNamesStayText(t *testing.T) {
 func TestInBrowser(t *testing.T) {
 	webtest.Run(t, func() http.Handler {
 		pages := webtest.Pages{"/own": render(t, example("lease"))}
+		named := example("retry")
+		named.Axes[0].Values = []grid.Value{
+			{Text: "none"}, {Text: "exponential backoff with full jitter", Number: 1}, {Text: "fixed", Number: 2},
+		}
+		pages["/named"] = render(t, named)
 		axes := []string{"factor", "drift", "ttl", "lease"}
 		for n := range len(axes) + 1 {
 			pages[fmt.Sprint("/", n)] = render(t, example(axes[:n]...))

@@ -38,7 +38,7 @@ var figures = []figure{
 const maxListed = 24
 
 // String returns the result for a terminal: a row for each cell or, for a large grid, maps of the
-// violations and of the usable share.
+// violations and of the usable share. It ends with the Answer.
 func (g *Grid) String() string {
 	text, _ := g.Table() // it fails only for an unknown name
 	return text
@@ -70,6 +70,7 @@ func (g *Grid) Table(show ...string) (string, error) {
 		fmt.Fprintln(&b)
 	}
 	g.writeFoot(&b)
+	g.writeAnswer(&b)
 	return b.String(), nil
 }
 
@@ -174,6 +175,15 @@ func (g *Grid) writeFoot(w io.Writer) {
 	if first != nil {
 		story.Para(w, "First:  ", first.Invariant+": "+first.Text)
 		fmt.Fprintln(w, "Replay:", invocation.Respell(first.Command))
+	}
+}
+
+func (g *Grid) writeAnswer(w io.Writer) {
+	head := "Answer: "
+	fmt.Fprintln(w)
+	for _, paragraph := range g.Answer() {
+		story.Para(w, head, paragraph)
+		head = strings.Repeat(" ", len(head))
 	}
 }
 

@@ -31,6 +31,20 @@ export const metrics = [
 ];
 
 /**
+ * Returns what was measured of a figure in a slice, and whether a plot of it would be a level line.
+ * @param {Slice} slice
+ * @param {Metric} metric
+ */
+export function spreadOf(slice, metric) {
+  const values = slice.rows.flat().map(metric.of).filter(Number.isFinite).sort((a, b) => a - b);
+  const [least, most] = [values[0], values[values.length - 1]];
+  const base = metric.base ?? 0;
+  const flat = most - least <= 0.05 * (Math.max(most, base) - Math.min(least, base));
+  return { measured: values.length > 0, flat, least, most };
+}
+
+/**
+ * Draws a figure that was measured.
  * @param {SVGSVGElement} plot
  * @param {Slice} slice
  * @param {Metric} metric
@@ -39,16 +53,10 @@ export const metrics = [
 export function drawCost(plot, slice, metric, rowName) {
   plot.replaceChildren();
   const [width, left, top, bottom] = [plot.clientWidth, 58, 46, 166];
-  setSize(plot, width, bottom + 38);
   svg(plot, 'text', { class: 'strong', y: 15 }, metric.name);
   svg(plot, 'text', { class: 'tick', y: 30 }, fit(rowName, width));
-  const values = slice.rows.flat().map(metric.of).filter(Number.isFinite);
-  if (values.length === 0) {
-    svg(plot, 'text', { class: 'tick middle', x: width / 2, y: 100 }, 'not measured in these cells');
-    return;
-  }
-  const least = values.reduce((a, b) => Math.min(a, b), metric.base ?? 0);
-  const most = values.reduce((a, b) => Math.max(a, b), metric.base ?? 0);
+  const spread = spreadOf(slice, metric);
+  const [least, most] = [Math.min(spread.least, metric.base ?? 0), Math.max(spread.most, metric.base ?? 0)];
   const { step } = ticks(least, Math.max(most, least + 0.05), 5);
   const low = Math.floor(least / step) * step;
   const high = Math.max(Math.ceil(most / step) * step, low + step);
@@ -61,7 +69,7 @@ export function drawCost(plot, slice, metric, rowName) {
     svg(plot, 'line', { class: 'rule', x1: left, x2: width, y1: y(value), y2: y(value) });
     svg(plot, 'text', { class: 'tick end', x: left - 6, y: y(value) + 4 }, metric.format(value));
   }
-  labelColumns(plot, slice.x, x, bottom);
+  setSize(plot, width, labelColumns(plot, slice.x, x, bottom) + 5);
 
   const chosen = slice.rows.find((cells) => cells.includes(slice.chosen)) ?? [];
   for (const cells of [...slice.rows.filter((row) => row !== chosen), chosen]) {

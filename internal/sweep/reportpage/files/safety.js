@@ -31,7 +31,7 @@ export function drawSafety(plot, slice) {
 
   svg(plot, 'text', { class: 'strong', y: 15 }, 'Share of runs with a violation');
   svg(plot, 'text', { y: 32 }, fit(slice.name, width));
-  labelColumns(plot, slice.x, at.x, bottom);
+  const below = labelColumns(plot, slice.x, at.x, bottom);
   labels.forEach((label, row) => {
     if (row % Math.ceil(14 / rowHeight) > 0) return;
     svg(plot, 'text', { class: 'tick end', x: left - 6, y: at.y(row) + 4 }, label);
@@ -52,7 +52,7 @@ export function drawSafety(plot, slice) {
   svg(clipped(plot, plot.id + '-clip', box), 'path', { class: 'formula', d: formula });
   const lines = { boundary: measured && 'measured boundary', formula: formula && 'boundary by formula' };
   const used = Object.entries(fills).filter(([kind]) => slice.rows.flat().some((cell) => kindOf(cell) === kind));
-  setSize(plot, width, drawLegend(plot, bottom + 54, used, lines));
+  setSize(plot, width, drawLegend(plot, below + 21, used, lines));
 }
 
 /**

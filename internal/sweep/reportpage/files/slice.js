@@ -54,17 +54,26 @@ export function position(axis, number) {
 }
 
 /**
- * Labels a horizontal axis, with as many of its values as fit.
+ * Labels a horizontal axis, and returns the lower edge. If quantities don't fit, some are left out. Names can't be
+ * told from their neighbours, so they are slanted instead.
  * @param {SVGElement} plot
  * @param {Axis} axis
  * @param {(column: number) => number} x
  * @param {number} top
  */
 export function labelColumns(plot, axis, x, top) {
-  const labels = axis.values.map((v) => fit(v.text, 120));
-  const every = Math.ceil((Math.max(...labels.map(textWidth)) + 2) / (x(1) - x(0)));
+  const labels = axis.values.map((v) => fit(v.text, 160));
+  const widest = Math.max(...labels.map(textWidth));
+  const names = axis.values.every((v, i) => v.number === i && v.text !== String(i));
+  const slanted = names && widest + 2 > x(1) - x(0);
+  const every = Math.ceil((slanted ? 14 : widest + 2) / (x(1) - x(0)));
   labels.forEach((label, i) => {
-    if (i % every === 0) svg(plot, 'text', { class: 'tick middle', x: x(i), y: top + 16 }, label);
+    if (i % every > 0) return;
+    const place = { class: 'tick middle column', x: x(i), y: top + 16 };
+    const slant = { class: 'tick end column', transform: `translate(${x(i) + 4} ${top + 11}) rotate(-45)` };
+    svg(plot, 'text', slanted ? slant : place, slanted ? fit(label, x(i) * Math.SQRT2 + 5) : label);
   });
-  svg(plot, 'text', { class: 'middle', x: x((labels.length - 1) / 2), y: top + 33 }, axis.name);
+  const y = top + 33 + (slanted ? widest * Math.SQRT1_2 - 6 : 0);
+  svg(plot, 'text', { class: 'middle', x: x((labels.length - 1) / 2), y }, axis.name);
+  return y;
 }

@@ -1,7 +1,7 @@
 // The page of a sweep. Two axes span a plot, a third has a plot for each value, and further ones have a menu.
 import { byId, html, onKeys, onWidthChange, svg } from '../../web/files/dom.js';
 import { clamp, savePlot } from '../../web/files/plot.js';
-import { drawCost, metrics } from './costs.js';
+import { drawCost, metrics, spreadOf } from './costs.js';
 import { drawSafety } from './safety.js';
 
 /** @import { Axis, Cell, Slice, Sweep } from './slice.js' */
@@ -138,19 +138,36 @@ function showCell(cell) {
   }
 }
 
+/**
+ * Plots the figures that vary in a slice, and lists the others.
+ * @param {Slice} slice
+ */
+function drawCosts(slice) {
+  const others = slice.rows.length > 1 ? `; grey: other values of ${slice.y.name}` : '';
+  const figures = metrics.map((metric, i) => ({ metric, id: `cost-${i + 1}`, ...spreadOf(slice, metric) }));
+  const varying = figures.filter((f) => f.measured && !f.flat);
+  byId('cost-card').hidden = !figures.some((f) => f.measured);
+  const { scrollX, scrollY } = window;
+  byId('costs').replaceChildren();
+  const plots = varying.map((f) => addPlot(byId('costs'), f.id, f.metric.name));
+  plots.forEach((plot, i) => drawCost(plot, slice, varying[i].metric, nameOf(chosen, roles.slice(1)) + others));
+  const level = figures.filter((f) => f.measured && f.flat).map(({ metric, least, most }) => {
+    return `${metric.name}: ${[...new Set([least, most].map(metric.format))].join(' to ')}.`;
+  });
+  byId('flat').textContent = level.length ? `About the same in all these cells. ${level.join(' ')}` : '';
+  byId('cost-legend').hidden = varying.length === 0;
+  scrollTo(scrollX, scrollY); // the page was shorter for a moment
+}
+
 function draw() {
   byId('panels').querySelectorAll('svg').forEach((plot, panel) => {
     drawSafety(plot, sliceThrough(chosen.with(roles[2], panel)));
   });
   const slice = sliceThrough(chosen);
-  const others = slice.rows.length > 1 ? `; grey: other values of ${slice.y.name}` : '';
-  byId('costs').querySelectorAll('svg').forEach((plot, i) => {
-    drawCost(plot, slice, metrics[i], nameOf(chosen, roles.slice(1)) + others);
-  });
+  if (named.length > 0) drawCosts(slice);
   showCell(slice.chosen);
 }
 
-if (named.length > 0) metrics.forEach((metric, i) => addPlot(byId('costs'), `cost-${i + 1}`, metric.name));
 addMenus();
 addPanels();
 onWidthChange(byId('panels'), draw);

@@ -1,0 +1,49 @@
+package main
+
+import (
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+func fitsTerminal(t *testing.T, text string) {
+	t.Helper()
+	for line := range strings.SplitSeq(text, "\n") {
+		if utf8.RuneCountInString(line) > 80 {
+			t.Errorf("this line is too long: %s", line)
+		}
+	}
+}
+
+func TestScenariosFitATerminal(t *testing.T) {
+	list := expect(t, "scenarios", 0, "fencing token", "(s, with a number): s01-forward-step")
+	fitsTerminal(t, list)
+	if strings.Contains(list, "fence number") {
+		t.Error(`the list says "fence number"`)
+	}
+	if found := expect(t, "scenarios --find CHRONY", 0, "g4-slew"); strings.Contains(found, "Textbook") {
+		t.Errorf("--find leaves other scenarios:\n%s", found)
+	}
+	expect(t, "scenarios --find nowhere", 2, "no scenario mentions")
+}
+
+func TestTuneGroupsItsFlags(t *testing.T) {
+	help := expect(t, "tune --help", 0, "Your clocks: --clock-error", "Sweep: --sweep", "Output: --out")
+	fitsTerminal(t, help[strings.Index(help, "Your clocks:"):])
+	expect(t, "run --help", 0, "Flags: --all")
+}
+
+func TestSweepEndsWithItsAnswer(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const answer = "Use a drift factor of 0.02 for clocks that drift by up to 1%."
+	for _, flags := range []string{"--factor 0.01,0.02,0.1 --records r.jsonl", ""} { // without factors, tune chooses
+		out := expect(t, "tune --drift 1% --ttl 1s --nodes 1 --runs 5 --out report "+flags, 0)
+		last := strings.Join(strings.Fields(out[strings.LastIndex(out, "\n\n"):]), " ")
+		if !strings.HasPrefix(last, "Answer: "+answer) || !strings.HasSuffix(last, "at least 0.0188.") {
+			t.Errorf("the sweep ends with %q", last)
+		}
+		if !strings.Contains(contentOf(t, "report/index.html"), "<p>"+answer) {
+			t.Error("the page has another answer")
+		}
+	}
+}

@@ -1,0 +1,189 @@
+package grid
+
+// Which drift factor a grid supports, and at what cost.
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// A scope is the cells that one advice must cover.
+type scope struct {
+	name string // such as "clocks that drift by up to 1%"
+	has  func(*Cell) bool
+}
+
+// scopes returns ever wider scopes: up to each drift or else, since shorter locks need a larger factor, down
+// to each TTL.
+func (g *Grid) scopes() (list []scope) {
+	for _, v := range g.values(driftAxis) {
+		list = append(list, scope{driftingBy(v.Text), func(c *Cell) bool { return c.At[driftAxis].Number <= v.Number }})
+	}
+	if list != nil {
+		return list
+	}
+	for _, v := range slices.Backward(g.values(ttlAxis)) {
+		name := fmt.Sprintf("%s, with a TTL of %s or more", g.clocks(), v.Text)
+		list = append(list, scope{name, func(c *Cell) bool { return c.At[ttlAxis].Number >= v.Number }})
+	}
+	if list != nil {
+		return list
+	}
+	return []scope{{g.clocks(), func(*Cell) bool { return true }}}
+}
+
+// An advice is the factor for a scope.
+type advice struct {
+	clocks   string // the name of the scope
+	covered  cells  // with any factor
+	factor   Value  // to use; its text is "" if none is safe
+	smallest Value  // that is safe
+}
+
+// answerWithFactor has a paragraph for each factor with the widest scope for which it is the one to use, and
+// one for the narrowest scope that no factor covers.
+func (g *Grid) answerWithFactor(shown cells) (answer []string) {
+	var list []advice
+	covered := 0
+	for _, s := range g.scopes() {
+		within := shown.where(s.has)
+		if len(within) == covered {
+			continue // what the scope adds shows nothing
+		}
+		covered = len(within)
+		a := g.advise(within)
+		a.clocks = s.name
+		if last := len(list) - 1; last >= 0 && list[last].factor == a.factor {
+			list = list[:last]
+		}
+		if list = append(list, a); a.factor.Text == "" {
+			break
+		}
+	}
+	for _, a := range list {
+		if a.factor.Text == "" {
+			answer = append(answer, g.whyNone(a))
+		} else {
+			answer = append(answer, g.recommend(a))
+		}
+	}
+	if shown.neediest() == nil && list[0].factor.Text != "" {
+		answer = append(answer, "The formula is not known for this lock, so only the runs support this.")
+	}
+	return answer
+}
+
+// advise chooses among the factors that are safe in all of some cells. Like "replay tune", it goes below
+// the lock's default only if it must.
+func (g *Grid) advise(covered cells) advice {
+	a := advice{covered: covered}
+	var safe []Value
+	for _, factor := range g.factors() {
+		switch with := covered.withFactor(factor); {
+		case with.any((*Cell).violated):
+			safe = nil // a smaller one held by chance
+		case !with.any((*Cell).unsafe):
+			safe = append(safe, factor)
+		}
+	}
+	if safe == nil {
+		return a
+	}
+	a.smallest = safe[0]
+	for len(safe) > 1 && (safe[0].Number < defaultFactor || roundsUpTo(safe[0], safe[1])) {
+		safe = safe[1:]
+	}
+	a.factor = safe[0]
+	return a
+}
+
+// roundsUpTo reports whether b is a rounder spelling of about the same factor, as 0.02 is of 0.019801981.
+func roundsUpTo(a, b Value) bool { return len(a.Text) > len(b.Text)+2 && b.Number-a.Number < 0.001 }
+
+// factors returns the factors of the grid. The number of a fixed one is 0, as in Cell.At.
+func (g *Grid) factors() []Value {
+	if values := g.values(factorAxis); values != nil {
+		return values
+	}
+	return []Value{{Text: g.fixed(factorAxis)}}
+}
+
+func (cs cells) withFactor(factor Value) cells {
+	return cs.where(func(c *Cell) bool { return c.At[factorAxis].Number == factor.Number })
+}
+
+func (g *Grid) recommend(a advice) string {
+	text := fmt.Sprintf("Use a drift factor of %s for %s.", a.factor.Text, a.clocks)
+	if g.values(factorAxis) == nil {
+		text = fmt.Sprintf("A drift factor of %s is enough for %s.", a.factor.Text, a.clocks)
+	}
+	with := a.covered.withFactor(a.factor)
+	text += g.cost(with)
+	if worst := with.neediest(); worst != nil && worst.Formula.Needed > 0 {
+		text += fmt.Sprintf(" The formula asks for at least %s.", worst.needed())
+	} else if worst == nil && a.smallest != a.factor {
+		text += fmt.Sprintf(" The smallest factor that held is %s.", a.smallest.Text)
+	}
+	return text
+}
+
+// neediest returns the cell for which the formula asks for the largest factor, or nil if none has a formula.
+func (cs cells) neediest() (worst *Cell) {
+	for _, c := range cs {
+		if c.Formula != nil && (worst == nil || c.Formula.Needed > worst.Formula.Needed) {
+			worst = c
+		}
+	}
+	return worst
+}
+
+// cost describes the worst of some cells, in sentences that each follow a space.
+func (g *Grid) cost(with cells) (text string) {
+	if measured := with.where(func(c *Cell) bool { return c.Usable > 0 }); len(measured) > 0 {
+		worst := slices.MinFunc(measured, func(a, b *Cell) int { return cmp.Compare(a.Usable, b.Usable) })
+		ttl := cmp.Or(worst.At[ttlAxis].Text, g.fixed(ttlAxis))
+		text = fmt.Sprintf(" A holder may use %s of %s.", worst.usable(), strings.TrimSuffix("the TTL of "+ttl, " of "))
+	}
+	var failed, lost float64
+	for _, c := range with {
+		failed = max(failed, float64(c.FailedAcquires)/float64(max(c.FailedAcquires+c.Grants, 1)))
+		lost = max(lost, float64(c.LostLeases)/float64(max(c.Grants, 1)))
+	}
+	var losses []string
+	if failed > 0 {
+		losses = append(losses, fmt.Sprintf("%.3g%% of acquires failed", 100*failed))
+	}
+	if lost > 0 {
+		losses = append(losses, fmt.Sprintf("%.3g%% of leases were lost", 100*lost))
+	}
+	if losses != nil {
+		text += " Up to " + strings.Join(losses, ", and up to ") + "."
+	}
+	return text
+}
+
+// whyNone explains why no factor is safe, by the cells with the largest one.
+func (g *Grid) whyNone(a advice) string {
+	factors := g.factors()
+	largest := factors[len(factors)-1]
+	text := fmt.Sprintf("No factor of this sweep is safe for %s", a.clocks)
+	if len(factors) == 1 {
+		text = fmt.Sprintf("A drift factor of %s is not safe for %s", largest.Text, a.clocks)
+	}
+	with := a.covered.withFactor(largest)
+	if worst := with.neediest(); worst != nil && !worst.Formula.Safe {
+		return fmt.Sprintf("%s: the formula asks for at least %s.", text, worst.needed())
+	}
+	violated := with.where((*Cell).violated)
+	switch {
+	case len(violated) == 0:
+		return fmt.Sprintf("No factor of this sweep is shown to be safe for %s: with %s, cells%s show nothing.",
+			a.clocks, largest.Text, g.sharedBy(with.where((*Cell).unsafe)))
+	case violated[0].Formula == nil:
+		return fmt.Sprintf("%s: with %s, cells%s still have violations.", text, largest.Text, g.sharedBy(violated))
+	}
+	return fmt.Sprintf("%s: cells%s have violations although %s covers the drift. Replay one to see its cause.",
+		text, g.sharedBy(violated), largest.Text)
+}

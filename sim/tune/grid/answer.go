@@ -1,0 +1,156 @@
+package grid
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"driftlock/redlock"
+)
+
+// The names of the settings that an answer is about.
+const (
+	factorAxis = "factor"
+	driftAxis  = "drift"
+	ttlAxis    = "ttl"
+)
+
+const defaultFactor = redlock.DefaultDriftPPB / 1e9
+
+// Answer returns what to conclude from the sweep, in short paragraphs: which drift factor to use, for
+// which clocks, and what it costs. If the factor plays no part, it names the settings that held.
+func (g *Grid) Answer() []string {
+	shown := g.conclusive()
+	var answer []string
+	switch {
+	case len(shown) == 0:
+		return []string{"None: no cell shows anything about safety."}
+	case g.values(factorAxis) == nil && (shown.neediest() == nil || g.fixed(factorAxis) == ""):
+		answer = g.answerWithoutFactor(shown)
+	default:
+		answer = g.answerWithFactor(shown)
+	}
+	if left := len(g.Cells) - len(shown); left > 0 {
+		answer = append(answer, fmt.Sprintf("Not covered: %d of %d cells%s, which show nothing.",
+			left, len(g.Cells), g.sharedBy(g.cells().without(shown))))
+	}
+	if !g.Complete {
+		answer[0] = "From only a part of the sweep: " + answer[0]
+	}
+	return answer
+}
+
+// cells is a selection of the cells of a grid.
+type cells []*Cell
+
+func (g *Grid) cells() (all cells) {
+	for i := range g.Cells {
+		all = append(all, &g.Cells[i])
+	}
+	return all
+}
+
+func (cs cells) any(is func(*Cell) bool) bool { return slices.ContainsFunc(cs, is) }
+
+func (cs cells) where(is func(*Cell) bool) cells {
+	return slices.DeleteFunc(slices.Clone(cs), func(c *Cell) bool { return !is(c) })
+}
+
+func (cs cells) without(others cells) cells {
+	left := make(map[*Cell]bool)
+	for _, c := range others {
+		left[c] = true
+	}
+	return cs.where(func(c *Cell) bool { return !left[c] })
+}
+
+func (c *Cell) violated() bool { return c.Status == Violated }
+func (c *Cell) unsafe() bool   { return c.Status != Held || c.heldByLuck() }
+
+// values returns the values of an axis, or nil if the grid does not vary it.
+func (g *Grid) values(axis string) []Value {
+	if i := slices.IndexFunc(g.Axes, func(a Axis) bool { return a.Name == axis }); i >= 0 {
+		return g.Axes[i].Values
+	}
+	return nil
+}
+
+// fixed returns the value of a setting that does not vary, or "".
+func (g *Grid) fixed(name string) string {
+	if i := slices.IndexFunc(g.Fixed, func(f Fixed) bool { return f.Name == name }); i >= 0 {
+		return g.Fixed[i].Text
+	}
+	return ""
+}
+
+// conclusive returns the cells whose setting shows something with at least one factor.
+func (g *Grid) conclusive() cells {
+	setting := func(c *Cell) string {
+		var texts []string
+		for _, axis := range g.Axes {
+			if axis.Name != factorAxis {
+				texts = append(texts, c.At[axis.Name].Text)
+			}
+		}
+		return fmt.Sprintf("%q", texts)
+	}
+	shows := make(map[string]bool)
+	for _, c := range g.cells() {
+		if c.Status != ShowsNothing {
+			shows[setting(c)] = true
+		}
+	}
+	return g.cells().where(func(c *Cell) bool { return shows[setting(c)] })
+}
+
+// sharedBy names the values that some cells have in common, as in " with delay 1s".
+func (g *Grid) sharedBy(some cells) string {
+	var shared []string
+	for _, axis := range g.Axes {
+		v := some[0].At[axis.Name]
+		if axis.Name != factorAxis && !some.any(func(c *Cell) bool { return c.At[axis.Name] != v }) {
+			shared = append(shared, axis.Name+" "+v.Text)
+		}
+	}
+	if shared == nil {
+		return ""
+	}
+	return " with " + strings.Join(shared, " and ")
+}
+
+// answerWithoutFactor counts the violations, and names each value with which no cell had one.
+func (g *Grid) answerWithoutFactor(shown cells) []string {
+	violated := shown.where((*Cell).violated)
+	if len(violated) == 0 {
+		return []string{fmt.Sprintf("No run had a violation, for %s.", g.clocks())}
+	}
+	answer := []string{fmt.Sprintf("Cells with violations: %d of %d.", len(violated), len(g.Cells))}
+	for _, axis := range g.Axes {
+		var held []string
+		for _, v := range axis.Values {
+			with := shown.where(func(c *Cell) bool { return c.At[axis.Name] == v })
+			if len(with) > 0 && !with.any((*Cell).unsafe) {
+				held = append(held, v.Text)
+			}
+		}
+		if held != nil {
+			answer = append(answer, fmt.Sprintf("No run had one with %s %s.", axis.Name, strings.Join(held, " or ")))
+		}
+	}
+	return answer
+}
+
+// clocks describes the worst clocks of the sweep.
+func (g *Grid) clocks() string {
+	switch drifts, offset := g.values(driftAxis), g.fixed("clock-error"); {
+	case drifts != nil:
+		return driftingBy(drifts[len(drifts)-1].Text)
+	case offset != "":
+		return strings.TrimSpace(g.fixed("clock") + " clocks that are at most " + offset + " off")
+	case g.fixed(driftAxis) != "":
+		return driftingBy(g.fixed(driftAxis))
+	}
+	return "the clocks of this sweep"
+}
+
+func driftingBy(bound string) string { return "clocks that drift by up to " + bound }
