@@ -47,6 +47,10 @@ func (s *Sweep) fixed() (list []grid.Fixed) {
 	first, last := s.Setting(0), s.Setting(s.Cells()-1)
 	if s.Axis(Drift).Values == nil { // a quotient, of which people need few digits
 		first[Drift], last[Drift] = round.Nearest(first[Drift], 3), round.Nearest(last[Drift], 3)
+		list = append(list, grid.Fixed{Name: "clock-error", Text: s.ClockError.String()})
+		if s.Clock != "" {
+			list = append(list, grid.Fixed{Name: "clock", Text: s.Clock})
+		}
 	}
 	for _, p := range Parameters {
 		if len(s.Axis(p.Name).Values) > 1 {
