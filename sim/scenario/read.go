@@ -9,6 +9,7 @@ import (
 
 	"driftlock/internal/input"          // Not simulated: text is parsed before a run.
 	"driftlock/internal/input/jsonfile" // Not simulated: the same.
+	"driftlock/sim/spell"
 
 	"github.com/go-json-experiment/json/jsontext"
 )
@@ -58,6 +59,7 @@ func decode(file []byte) (sc Scenario, err error) {
 
 // files reads scenario files.
 var files = jsonfile.Reader{
+	Hint:    spell.Hint,
 	Scalars: scalars,
 	Expected: map[string]string{
 		"clock.Rate":         `a rate in quotes, such as "200/199" or "+200ppm"`,

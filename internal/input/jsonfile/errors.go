@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"driftlock/internal/input"
-	"driftlock/sim/spell"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -52,15 +51,15 @@ func syntaxHint(bad *jsontext.SyntacticError) string {
 
 // unknownField returns the error for a field that is none of the known ones.
 func (r Reader) unknownField(p jsontext.Pointer, known []string) error {
-	hint := nearMiss(p.LastToken(), known)
+	hint := r.nearMiss(p.LastToken(), known)
 	if r.Elsewhere != nil && r.Elsewhere(p) != "" {
 		hint = fmt.Sprintf(" (did you mean %q?)", r.Elsewhere(p))
 	}
 	return fmt.Errorf("%sno such field%s; allowed are %s", pathOf(p), hint, strings.Join(known, ", "))
 }
 
-func nearMiss(name string, known []string) string {
-	return spell.Hint(fmt.Sprintf("%.40s", strings.ToLower(name)), known)
+func (r Reader) nearMiss(name string, known []string) string {
+	return r.Hint(fmt.Sprintf("%.40s", strings.ToLower(name)), known)
 }
 
 // expected says what a field of a type expects.

@@ -10,8 +10,10 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// A Reader decodes one kind of file. All its fields are optional.
+// A Reader decodes one kind of file. It needs only Hint.
 type Reader struct {
+	Hint func(word string, known []string) string // spell.Hint, which a shared package may not import
+
 	Scalars  *json.Unmarshalers // tried before those of this package
 	Expected map[string]string  // what a field expects, by the name of its type
 
@@ -73,7 +75,7 @@ func (r Reader) checkField(d *jsontext.Decoder, t reflect.Type) error {
 			return r.checkNames(d, fieldType)
 		}
 	}
-	if known := FieldNames(t); nearMiss(name, known) != "" {
+	if known := FieldNames(t); r.nearMiss(name, known) != "" {
 		return r.unknownField(d.StackPointer(), known)
 	}
 	return d.SkipValue()

@@ -8,6 +8,7 @@ import (
 	"driftlock/internal/input"
 	"driftlock/internal/input/jsonfile"
 	"driftlock/internal/output"
+	"driftlock/sim/spell"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -17,7 +18,7 @@ import (
 const maxServers = 10_000
 
 // files allows foreign fields, because "measure --json" prints its advice beside the measurement.
-var files = jsonfile.Reader{AllowForeign: true, Scalars: json.UnmarshalFromFunc(limitServers)}
+var files = jsonfile.Reader{Hint: spell.Hint, AllowForeign: true, Scalars: json.UnmarshalFromFunc(limitServers)}
 
 // limitServers refuses one server too many, and leaves the others to the default decoder.
 func limitServers(d *jsontext.Decoder, _ *Server) error {
