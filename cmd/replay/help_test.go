@@ -46,4 +46,6 @@ func TestSweepEndsWithItsAnswer(t *testing.T) {
 			t.Error("the page has another answer")
 		}
 	}
+	expect(t, "tune --clock chrony-limited --clock-error 1h --factor 0.01 --runs 1", 0,
+		"0.01 is enough for chrony-limited clocks that are at most 1h0m0s off")
 }

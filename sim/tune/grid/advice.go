@@ -79,9 +79,13 @@ func (g *Grid) answerWithFactor(shown cells) (answer []string) {
 // the lock's default only if it must.
 func (g *Grid) advise(covered cells) advice {
 	a := advice{covered: covered}
+	byFactor := make(map[float64]cells)
+	for _, c := range covered {
+		byFactor[c.At[factorAxis].Number] = append(byFactor[c.At[factorAxis].Number], c)
+	}
 	var safe []Value
 	for _, factor := range g.factors() {
-		switch with := covered.withFactor(factor); {
+		switch with := byFactor[factor.Number]; {
 		case with.any((*Cell).violated):
 			safe = nil // a smaller one held by chance
 		case !with.any((*Cell).unsafe):

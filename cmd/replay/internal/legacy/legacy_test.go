@@ -110,7 +110,7 @@ func TestShardsMergeToTheWholeSearch(t *testing.T) {
 	if missing := MergeFindings(one).Missing(); len(missing) != 1 || !strings.HasPrefix(missing[0], "shard 2/2") {
 		t.Errorf("without the second shard: %q", missing)
 	}
-	const want = "seed 24: trusted-too-long by 15.467436ms. Rerun: replay run driftlock-drift-wide-24.json"
+	const want = "seed 24: trusted-too-long by 15.467436ms. Rerun: go tool replay run driftlock-drift-wide-24.json"
 	if summary := one.Summary("."); !strings.Contains(summary, want) {
 		t.Error(summary)
 	}
