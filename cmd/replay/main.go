@@ -66,7 +66,7 @@ Exit status: 0 success; 1 a violation, or a problem that "measure" found; 2 an e
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
-			cli.NoteDecimalCommas(cmd.ErrOrStderr(), cmd.Flags())
+			cli.NoteCommas(cmd.ErrOrStderr(), cmd.Flags())
 		},
 	}
 	root.AddCommand(searchCommand(), runCommand(), shrinkCommand(), scenariosCommand(), tuneCommand(), mergeCommand())

@@ -59,7 +59,7 @@ func TestDrift(t *testing.T) {
 func TestCount(t *testing.T) {
 	table(t, Count, map[string]uint64{
 		"0": 0, "010": 10, "10k": 1e4, "10 K": 1e4, "1.5M": 15e5, "1e4": 1e4, "10,000": 1e4, "1_000_000": 1e6,
-		"3.0": 3, "18446744073709551615": math.MaxUint64,
+		"1,500": 1500, "3.0": 3, "18446744073709551615": math.MaxUint64,
 	}, map[string]string{
 		"": "whole", "-1": "whole", "1.5": "whole", "1,5": "whole", "1e20": "whole", "10.000": "ambiguous",
 		"100,200": "may be a list", "1k,2k": "not a list",

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"math/big"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -103,6 +104,9 @@ func TestListIsNeverOneValue(t *testing.T) {
 				texts = append(texts, item.text)
 			}
 			list := strings.Join(texts, between)
+			if name == "Count" && regexp.MustCompile(`^[1-9](,\d{3})+$`).MatchString(list) {
+				t.Skip("thousands, as in 1,500")
+			}
 			if got, err := p.parse(list); err == nil {
 				t.Fatalf("%q was read as %d", list, got)
 			}

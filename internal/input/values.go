@@ -23,7 +23,7 @@ var (
 	decimalNumber = regexp.MustCompile(`^(\d[\d_]*\.?[\d_]*|\.[\d_]+)(e[+-]?\d{1,2})?$`)
 	thousands     = regexp.MustCompile(`^[1-9]\d{0,2}([,_' ]\d{3})+$`)
 	eitherComma   = regexp.MustCompile(`(^|[^\d.])[1-9]\d{0,2},\d{3}($|\D)`)
-	eitherList    = regexp.MustCompile(`^[1-9]\d{0,2}([, ][1-9]\d\d)+$`)
+	eitherList    = regexp.MustCompile(`^[1-9]\d\d?([, ][1-9]\d\d)+$`)
 	eitherPoint   = regexp.MustCompile(`^[1-9]\d{0,2}\.\d{3}$`)
 )
 
@@ -135,7 +135,7 @@ func Drift(s string) (int64, error) {
 }
 
 // Count parses a whole number such as "10000", "10,000", "10k", "1.5M" or "1e4". Leading zeros do
-// not make it octal.
+// not make it octal. "50,100" may well be a list, and is refused; "1,500" has thousands.
 func Count(s string) (uint64, error) {
 	text := strings.TrimPrefix(clean(s), "+")
 	if eitherPoint.MatchString(text) {

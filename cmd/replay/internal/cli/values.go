@@ -17,13 +17,21 @@ import (
 // Count adds a flag for a number such as 500, 10k or 1e4.
 func Count(fl *pflag.FlagSet, p *uint64, name string, value uint64, usage string) {
 	*p = value
-	fl.Var((*count)(p), name, usage)
+	fl.Var(&count{value: p}, name, usage)
 }
 
-type count uint64
+// written is the text of a flag that takes one value.
+type written struct{ text string }
+
+func (w written) asWritten() string { return w.text }
+
+type count struct {
+	written
+	value *uint64
+}
 
 func (c *count) Type() string   { return "N" }
-func (c *count) String() string { return strconv.FormatUint(uint64(*c), 10) }
+func (c *count) String() string { return strconv.FormatUint(*c.value, 10) }
 
 func (c *count) Set(text string) error {
 	n, err := input.Count(text)
@@ -32,7 +40,7 @@ func (c *count) Set(text string) error {
 			n, err = prefixed, nil
 		}
 	}
-	*c = count(n)
+	c.text, *c.value = text, n
 	return err
 }
 
@@ -43,8 +51,8 @@ func Duration(fl *pflag.FlagSet, p *time.Duration, name string, value time.Durat
 }
 
 type duration struct {
+	written
 	value *time.Duration
-	text  string // as it was written
 }
 
 func (d *duration) Type() string { return "duration" }
@@ -70,12 +78,12 @@ func parseLength(text string) (time.Duration, error) {
 	return length, err
 }
 
-// NoteDecimalCommas says how each duration with a comma was read. Other flags take lists, so the
-// user may have meant "20,50ms" as one.
-func NoteDecimalCommas(w io.Writer, fl *pflag.FlagSet) {
+// NoteCommas says how each count and duration with a comma was read. Other flags take lists, so the
+// user may have meant "20,50ms" or "1,100" as one.
+func NoteCommas(w io.Writer, fl *pflag.FlagSet) {
 	fl.Visit(func(f *pflag.Flag) {
-		if d, ok := f.Value.(*duration); ok && strings.Contains(d.text, ",") {
-			fmt.Fprintf(w, "Note: --%s takes one value, so %s is read as %v.\n", f.Name, d.text, d)
+		if v, ok := f.Value.(interface{ asWritten() string }); ok && strings.Contains(v.asWritten(), ",") {
+			fmt.Fprintf(w, "Note: --%s takes one value, so %s is read as %v.\n", f.Name, v.asWritten(), f.Value)
 		}
 	})
 }
