@@ -15,7 +15,7 @@ export class Canvas {
     plot.replaceChildren();
     this.width = Math.max(plot.clientWidth, 200);
     this.narrow = this.width < 560;
-    this.left = this.narrow ? 58 : 124;
+    this.left = this.narrow ? 68 : 124;
     this.right = this.width - (this.narrow ? 2 : 60);
     /** Where the next section begins. */
     this.y = 0;
