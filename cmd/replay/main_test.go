@@ -158,7 +158,8 @@ func TestListIsNotOneValue(t *testing.T) {
 	}
 	expect(t, "tune --factor 0.01 --hold 1s,2s", 2, `hold "1s,2s"`)
 	expect(t, "tune --list --clock-error 20,50ms --runs 1,100", 0, "20,50ms is read as 20.5ms", "read as 1100")
-	if minute, want := expect(t, "run chrony-slew --until 0.1m", 1), expect(t, "run chrony-slew --until 6s", 1); minute != want {
+	minute := expect(t, "run chrony-slew --until 0.1m", 1)
+	if minute != expect(t, "run chrony-slew --until 6s", 1) {
 		t.Errorf("--until 0.1m is not 6s:\n%s", minute)
 	}
 }

@@ -1,6 +1,6 @@
 // The map of a slice: what each cell showed, the measured boundary, and the formula's line.
-import { svg } from '../../web/files/dom.js';
-import { clamp, clipped, fit, setSize, stripes, textWidth } from '../../web/files/plot.js';
+import { svg } from '../../../web/files/dom.js';
+import { clamp, clipped, fit, setSize, stripes, textWidth } from '../../../web/files/plot.js';
 import { labelColumns, position } from './slice.js';
 
 /** @import { Cell, Slice } from './slice.js' */
