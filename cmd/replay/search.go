@@ -10,6 +10,7 @@ import (
 	"driftlock/cmd/replay/internal/lookup"
 	"driftlock/cmd/replay/internal/searchjob"
 	"driftlock/internal/job"
+	"driftlock/internal/output"
 	"driftlock/sim/story"
 
 	"github.com/spf13/cobra"
@@ -99,6 +100,9 @@ func (s *searcher) prepare() (err error) {
 	if err := s.plan.Check(); err != nil {
 		return err
 	}
+	if err := output.RunPage.Check(s.html); err != nil {
+		return err
+	}
 	if given("shard") && s.records == "" {
 		s.records = s.recordName(s.plan)
 	}
@@ -141,7 +145,7 @@ func (s *searcher) run() error {
 	if !enough || s.stop > 1 || s.plan.Bugs {
 		fmt.Fprintln(prose(s.cmd), result)
 	}
-	s.printRecord(s.cmd)
+	fmt.Fprint(prose(s.cmd), s.recordLine())
 	stopped := !enough && !s.record.Finished
 	if stopped {
 		printStopped(ctx, s.cmd, result.Seeds, total, s.resumeFlags())

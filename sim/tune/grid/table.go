@@ -9,6 +9,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"driftlock/internal/invocation"
 	"driftlock/internal/round"
 	"driftlock/sim/story"
 	"driftlock/sim/verdict"
@@ -37,7 +38,7 @@ var figures = []figure{
 const maxListed = 24
 
 // String returns the result for a terminal: a row for each cell or, for a large grid, maps of the
-// violations and of the usable share.
+// violations and of the usable share. It ends with the Answer.
 func (g *Grid) String() string {
 	text, _ := g.Table() // it fails only for an unknown name
 	return text
@@ -69,6 +70,7 @@ func (g *Grid) Table(show ...string) (string, error) {
 		fmt.Fprintln(&b)
 	}
 	g.writeFoot(&b)
+	g.writeAnswer(&b)
 	return b.String(), nil
 }
 
@@ -172,7 +174,16 @@ func (g *Grid) writeFoot(w io.Writer) {
 	}
 	if first != nil {
 		story.Para(w, "First:  ", first.Invariant+": "+first.Text)
-		fmt.Fprintln(w, "Replay:", first.Command)
+		fmt.Fprintln(w, "Replay:", invocation.Respell(first.Command))
+	}
+}
+
+func (g *Grid) writeAnswer(w io.Writer) {
+	head := "Answer: "
+	fmt.Fprintln(w)
+	for _, paragraph := range g.Answer() {
+		story.Para(w, head, paragraph)
+		head = strings.Repeat(" ", len(head))
 	}
 }
 

@@ -3,6 +3,8 @@ package cli
 
 import (
 	"errors"
+	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -15,13 +17,21 @@ import (
 // Count adds a flag for a number such as 500, 10k or 1e4.
 func Count(fl *pflag.FlagSet, p *uint64, name string, value uint64, usage string) {
 	*p = value
-	fl.Var((*count)(p), name, usage)
+	fl.Var(&count{value: p}, name, usage)
 }
 
-type count uint64
+// written is the text of a flag that takes one value.
+type written struct{ text string }
+
+func (w written) asWritten() string { return w.text }
+
+type count struct {
+	written
+	value *uint64
+}
 
 func (c *count) Type() string   { return "N" }
-func (c *count) String() string { return strconv.FormatUint(uint64(*c), 10) }
+func (c *count) String() string { return strconv.FormatUint(*c.value, 10) }
 
 func (c *count) Set(text string) error {
 	n, err := input.Count(text)
@@ -30,34 +40,52 @@ func (c *count) Set(text string) error {
 			n, err = prefixed, nil
 		}
 	}
-	*c = count(n)
+	c.text, *c.value = text, n
 	return err
 }
 
 // Duration adds a flag for a time such as 10s, "10 s" or 5min.
 func Duration(fl *pflag.FlagSet, p *time.Duration, name string, value time.Duration, usage string) {
 	*p = value
-	fl.Var((*duration)(p), name, usage)
+	fl.Var(&duration{value: p}, name, usage)
 }
 
-type duration time.Duration
+type duration struct {
+	written
+	value *time.Duration
+}
 
 func (d *duration) Type() string { return "duration" }
 
 func (d *duration) String() string {
-	if *d == 0 {
+	if *d.value == 0 {
 		return "0" // which the help does not show as a default
 	}
-	return time.Duration(*d).String()
+	return d.value.String()
 }
 
-func (d *duration) Set(text string) error {
-	value, err := input.Duration(text)
-	if err == nil && value < 0 {
-		return errors.New("must not be negative")
-	}
-	*d = duration(value)
+func (d *duration) Set(text string) (err error) {
+	d.text = text
+	*d.value, err = parseLength(text)
 	return err
+}
+
+func parseLength(text string) (time.Duration, error) {
+	length, err := input.Duration(text)
+	if err == nil && length < 0 {
+		return 0, errors.New("must not be negative")
+	}
+	return length, err
+}
+
+// NoteCommas says how each count and duration with a comma was read. Other flags take lists, so the
+// user may have meant "20,50ms" or "1,100" as one.
+func NoteCommas(w io.Writer, fl *pflag.FlagSet) {
+	fl.Visit(func(f *pflag.Flag) {
+		if v, ok := f.Value.(interface{ asWritten() string }); ok && strings.Contains(v.asWritten(), ",") {
+			fmt.Fprintf(w, "Note: --%s takes one value, so %s is read as %v.\n", f.Name, v.asWritten(), f.Value)
+		}
+	})
 }
 
 // A Position is a place in a trace: a step such as 20, or a true time such as 9.5s. It is a pflag.Value.
@@ -76,12 +104,15 @@ func (p *Position) String() string { return p.text }
 // Set reads a step or a time.
 func (p *Position) Set(text string) error {
 	*p = Position{text: text}
-	if step, err := input.Count(strings.TrimPrefix(text, "#")); err == nil {
+	step, notStep := input.Count(strings.TrimPrefix(text, "#"))
+	at, notTime := parseLength(text)
+	switch {
+	case notTime == nil && (notStep != nil || strings.HasSuffix(text, "m")): // 5m is minutes, and 5M steps
+		p.Time = at
+	case notStep == nil:
 		p.Step = int(min(step, 1<<31-1))
-		return nil
-	}
-	if (*duration)(&p.Time).Set(text) != nil {
-		return errors.New("write a step such as 20, or a time such as 9.5s")
+	default:
+		return errors.New("write one step such as 20, or one time such as 9.5s")
 	}
 	return nil
 }
