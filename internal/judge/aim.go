@@ -30,7 +30,8 @@ var aimedKinds = []scenario.AimedKind{
 type aimCoverage struct {
 	runs, calls, faults int
 	ruledOut            []string // kinds of fault that the space does not allow
-	leftOut             []string // calls that met none, or not all
+	leftOut             []string // calls that met none
+	outOfTime           bool
 }
 
 // An aimer is one aimed search.
@@ -39,6 +40,7 @@ type aimer struct {
 	goOn    func() bool
 	queue   []queued
 	seen    map[callID][]history.Result
+	met     map[callID]bool             // those that a fault has struck
 	allowed map[scenario.AimedKind]bool // of those that were wanted
 }
 
@@ -52,9 +54,11 @@ func (s *Search) Aim(goOn func() bool) *Outcome {
 	if !s.code {
 		return nil
 	}
-	a := aimer{Search: s, goOn: goOn, seen: map[callID][]history.Result{}, allowed: map[scenario.AimedKind]bool{}}
+	a := aimer{Search: s, goOn: goOn}
+	a.seen, a.met, a.allowed = map[callID][]history.Result{}, map[callID]bool{}, map[scenario.AimedKind]bool{}
 	for i, draw := range []func() scenario.Scenario{a.together, a.inTurns} {
 		if !goOn() {
+			s.Coverage.aimed.outOfTime = true
 			break
 		}
 		o := s.fitting(draw)
@@ -105,63 +109,58 @@ func (a *aimer) notice(o *Outcome, depth int) {
 	}
 }
 
+// strikeAll strikes the calls of the calm runs, and then those that the faults have brought to light.
 func (a *aimer) strikeAll() *Outcome {
-	covered := &a.Coverage.aimed
-	struck := map[callID]bool{}
-	for n := 0; n < len(a.queue); n++ {
-		t, before := a.queue[n], covered.faults
-		if n < maxTargets && t.depth < maxDepth {
-			if failed := a.strike(t); failed != nil {
-				return failed
+	for depth, begin := 0, 0; depth < maxDepth; depth++ {
+		wave := a.queue[begin:min(len(a.queue), maxTargets)]
+		begin += len(wave)
+		for _, kind := range aimedKinds {
+			for _, t := range wave {
+				if failed := a.strike(t, kind); failed != nil {
+					return failed
+				}
 			}
 		}
-		id := idOf(&t.call)
-		struck[id] = struck[id] || covered.faults > before && a.goOn()
 	}
-	for id, met := range struck {
-		if met {
-			covered.calls++
-		} else {
+	a.sumUp()
+	return nil
+}
+
+// sumUp adds to the coverage which calls and kinds of fault were left out.
+func (a *aimer) sumUp() {
+	covered := &a.Coverage.aimed
+	for _, t := range a.queue {
+		if id := idOf(&t.call); !a.met[id] && !slices.Contains(covered.leftOut, id.String()) {
 			covered.leftOut = append(covered.leftOut, id.String())
 		}
 	}
-	slices.Sort(covered.leftOut)
-	covered.leftOut = slices.Compact(covered.leftOut)
+	covered.calls = len(a.met)
 	for _, kind := range aimedKinds {
 		if allowed, wanted := a.allowed[kind]; wanted && !allowed {
 			covered.ruledOut = append(covered.ruledOut, string(kind))
 		}
 	}
-	return nil
 }
 
-// strike strikes a call with each fault that fits it.
-func (a *aimer) strike(t queued) *Outcome {
+// strike strikes a call with a kind of fault, if that fits it.
+func (a *aimer) strike(t queued, kind scenario.AimedKind) *Outcome {
 	ttl := t.in.Lock.TTL
-	if a.rules.Correctness && isWork(&t.call) {
+	if kind == scenario.PauseBefore && a.rules.Correctness && isWork(&t.call) {
 		variant := func(lasts clock.Duration) (scenario.Scenario, bool) { return t.afterCheck(lasts, ttl) }
-		if failed := a.tryLengths(t, variant, pauseTTLs*ttl); failed != nil {
-			return failed
-		}
+		return a.tryLengths(t, variant, pauseTTLs*ttl)
 	}
-	for _, kind := range aimedKinds {
-		if !a.fits(kind, &t.target) {
-			continue
-		}
-		variant := func(lasts clock.Duration) (scenario.Scenario, bool) {
-			sc, ok := a.space.Admit(t.in, t.aim(kind, lasts), clock.Duration(t.call.At))
-			a.allowed[kind] = a.allowed[kind] || ok
-			return sc, ok
-		}
-		lasts := pauseTTLs * ttl
-		if kind == scenario.CrashAfter || kind == scenario.LostRequest || kind == scenario.LostReply {
-			lasts = 0
-		}
-		if failed := a.tryLengths(t, variant, lasts); failed != nil {
-			return failed
-		}
+	if !a.fits(kind, &t.target) {
+		return nil
 	}
-	return nil
+	variant := func(lasts clock.Duration) (scenario.Scenario, bool) {
+		sc, ok := a.space.Admit(t.in, t.aim(kind, lasts), clock.Duration(t.call.At))
+		a.allowed[kind] = a.allowed[kind] || ok
+		return sc, ok
+	}
+	if kind == scenario.CrashAfter || kind == scenario.LostRequest || kind == scenario.LostReply {
+		return a.tryLengths(t, variant, 0)
+	}
+	return a.tryLengths(t, variant, pauseTTLs*ttl)
 }
 
 // fits reports whether a kind of fault may be aimed at a call. A pause just before work comes after the code's last
@@ -182,13 +181,19 @@ func (a *aimer) fits(kind scenario.AimedKind, t *target) bool {
 // done when it ends.
 func (a *aimer) tryLengths(t queued, variant func(clock.Duration) (scenario.Scenario, bool), long clock.Duration) *Outcome {
 	lengths := []clock.Duration{long}
-	for i := 0; i < len(lengths) && a.goOn(); i++ {
+	for i := 0; i < len(lengths); i++ {
 		sc, ok := variant(lengths[i])
 		if !ok {
 			break
 		}
+		if !a.goOn() {
+			a.Coverage.aimed.outOfTime = true
+			break
+		}
 		o := a.Judge.Judge(sc, Drawn).Final
-		a.Coverage.addAimed(o)
+		if a.Coverage.addAimed(o) {
+			a.met[idOf(&t.call)] = true
+		}
 		if o.Failed() && !o.Unfit() {
 			return o
 		}

@@ -62,13 +62,14 @@ func (c *Coverage) Add(j *Judge, o *Outcome) {
 // AimedRuns returns how many runs the aimed search has made.
 func (c *Coverage) AimedRuns() int { return c.aimed.runs }
 
-// addAimed adds a run of the aimed search.
-func (c *Coverage) addAimed(o *Outcome) {
+// addAimed adds a run of the aimed search, and reports whether its last fault has struck.
+func (c *Coverage) addAimed(o *Outcome) (struck bool) {
+	isLast := func(s history.Strike) bool { return s.Index == len(o.Scenario.Aimed)-1 }
+	struck = o.History != nil && slices.ContainsFunc(o.History.Strikes, isLast)
 	c.aimed.runs++
+	c.aimed.faults += oneIf(struck)
 	c.refused += o.refused
-	if o.History != nil && len(o.History.Strikes) > 0 {
-		c.aimed.faults++
-	}
+	return struck
 }
 
 func (c *Coverage) addEvents(h *history.History) {

@@ -72,8 +72,8 @@ func (e *Evidence) ofTheCode(claim Claim) *Shortfall {
 	case e.controls == 0:
 		return e.blindSpot(claim)
 	case e.marks() && e.noticed == "":
-		return &Shortfall{"the test passed without its lock too", fmt.Sprintf("In %d runs of a negative control, "+
-			"each client had servers of its own, and nothing noticed. %s", e.controls, e.likelyReasons())}
+		return &Shortfall{"nothing could have noticed a broken lock", fmt.Sprintf("It also passed %d runs of a "+
+			"negative control, in which each client had servers of its own.\n%s", e.controls, e.likelyReasons())}
 	}
 	return nil
 }
@@ -81,9 +81,10 @@ func (e *Evidence) ofTheCode(claim Claim) *Shortfall {
 // likelyReasons says why a test may not notice that its lock is gone.
 func (e *Evidence) likelyReasons() string {
 	const general = `The likely reasons:
-  - What keeps the clients apart is not in Redis, such as a sync.Mutex or a package variable. Simulated machines share
-    those, and real ones do not.
-  - Each client has a key, a section or a resource of its own, or only one client ever works.
+  - What keeps the clients apart is not in Redis, such as a sync.Mutex or a
+    package variable. Simulated machines share those, and real ones do not.
+  - Each client has a key, a section or a resource of its own.
+  - Only one client ever works.
   - The work takes no simulated time.
 If the lock really is not in Redis, pass the option simtest.Control(false).`
 	if s := e.blindSpot(CodeIsCorrect); s != nil && e.commands+len(e.candidates) > 0 {

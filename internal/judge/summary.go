@@ -86,7 +86,8 @@ func some(names []string) string {
 }
 
 func (c *Coverage) notTried() (r remarks) {
-	r.addIf(len(c.aimed.leftOut) > 0, "all aimed faults at these calls: %s", some(c.aimed.leftOut))
+	r.addIf(len(c.aimed.leftOut) > 0, "aimed faults at these calls: %s", some(c.aimed.leftOut))
+	r.addIf(c.aimed.outOfTime, "some aimed faults, for lack of time (with -rapid.checks, all are tried)")
 	r.addIf(len(c.aimed.ruledOut) > 0, "aimed faults that the space rules out: %s", some(c.aimed.ruledOut))
 	r.addIf(c.code && !c.service, "restarts, shutdowns and recovery after faults (sim.Service)")
 	missed := slices.DeleteFunc(

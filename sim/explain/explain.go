@@ -97,9 +97,8 @@ func (f Failure) Work(sc scenario.Scenario, ended bool) *Explanation {
 	e := &Explanation{Causes: []string{}}
 	x := newExperiment(f, sc)
 	paused := false
-	needed := x.causes(x.sc)
-	for _, d := range needed {
-		if d.usual && len(needed) > 1 {
+	for _, d := range x.causes(x.sc) {
+		if d.usual { // code must work with ordinary latency
 			continue
 		}
 		e.Causes = append(e.Causes, d.text)

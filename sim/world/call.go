@@ -5,10 +5,12 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/fault"
 	"driftlock/internal/site"
+	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"slices"
+	"time"
 )
 
 // This file records the calls of the clients' code, and strikes them with the scenario's aimed faults.
@@ -143,7 +145,7 @@ func (w *World) strike(a *aim, p *Process, server int, c *history.Call) (after f
 	case a.Kind == scenario.PauseBefore:
 		w.stop(p, fault.Pause, a.For)
 	case a.Kind == scenario.PauseBeforeReply && inFlight:
-		w.Inject(scenario.Fault{Kind: fault.Pause, On: a.On, At: clock.Duration(w.Now + 1), For: a.For})
+		w.Inject(scenario.Fault{Kind: fault.Pause, On: a.On, At: clock.Duration(w.Now) + moment, For: a.For})
 	default:
 		a.awaited++
 		return func() { w.strikeAfter(a, p) }
@@ -163,9 +165,21 @@ func (w *World) strikeAfter(a *aim, p *Process) {
 	}
 }
 
+// moment is longer than a write takes, and shorter than a round trip.
+const moment = clock.Duration(3 * time.Microsecond)
+
+// isWriting reports whether a program has begun a write that must not be paused.
+func (w *World) isWriting(c *cluster.Client) bool {
+	return slices.ContainsFunc(w.processes[c.ID], func(p *Process) bool { return p.client == c && p.writing.Load() > 0 })
+}
+
 // stop pauses or crashes the machine of the calling process, and returns when it runs again.
 func (w *World) stop(p *Process, kind string, lasts clock.Duration) {
-	w.Inject(scenario.Fault{Kind: kind, On: p.Client(), At: clock.Duration(w.Now), For: lasts})
+	f := scenario.Fault{Kind: kind, On: p.Client(), At: clock.Duration(w.Now), For: lasts}
+	if kind == fault.Pause && w.isWriting(p.client) { // another goroutine is, so the pause lets that write go first
+		f.At += moment
+	}
+	w.Inject(f)
 	if _, onCoroutines := w.driver.(*coroutines); onCoroutines { // their Enter never waits
 		_ = w.driver.Wait(context.Background(), p, 1) // it fails only when the run is over
 	}

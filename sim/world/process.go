@@ -44,7 +44,8 @@ type Process struct {
 	inLockedBy bool         // the function given to LockedBy runs
 	judged     atomic.Bool  // it has used a Witness, so its attempts to acquire are checked
 	cleanups   []func()
-	reads      []read // on which no write rests yet
+	writing    atomic.Int32 // writes that are past the code's last check, where no aimed pause may strike
+	reads      []read       // on which no write rests yet
 }
 
 func newProcess(w *World, c *cluster.Client, n int, name string) *Process {

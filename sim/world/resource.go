@@ -48,6 +48,10 @@ func (r *Resource) Write(ctx context.Context) error { return r.WriteFenced(ctx, 
 // below the highest that it has seen.
 func (r *Resource) WriteFenced(ctx context.Context, fence uint64) error {
 	p := r.p
+	if !p.w.rules.Correctness {
+		p.writing.Add(1)
+		defer p.writing.Add(-1)
+	}
 	if tell := p.w.rules.OnLateWrite; tell != nil && p.w.over.Load() {
 		tell()
 	}
@@ -120,9 +124,18 @@ var errAccepted = errors.New("sim: the resource has accepted the write")
 // slowWrite is how long a write takes in a test with simtest.ForCorrectness, on the client's clock.
 const slowWrite = 10 * time.Millisecond
 
-// lastCheck takes a microsecond, in which code that was paused can learn that its context has ended.
+// lastCheck takes a microsecond, in which code that was paused can learn that its context has ended. If a pause
+// falls into that very microsecond, it takes another.
 func (r *Resource) lastCheck(ctx context.Context) error {
-	return clock.Sleep(ctx, r.p.Clock(), time.Microsecond)
+	for {
+		began := r.p.w.driver.Now()
+		if err := clock.Sleep(ctx, r.p.Clock(), time.Microsecond); err != nil {
+			return err
+		}
+		if r.p.w.driver.Now()-began < int64(time.Millisecond) {
+			return nil
+		}
+	}
 }
 
 // use reads (Looked) or writes (Used) a resource that the scenario does not declare.

@@ -1,0 +1,74 @@
+package realbugs
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"driftlock/sim/simtest"
+)
+
+// onRequest skips a test unless it is asked for, because most of them are meant to fail.
+func onRequest(t *testing.T) {
+	if os.Getenv("REALBUGS") == "" {
+		t.Skip("set REALBUGS=1; TestTable does")
+	}
+	simtest.RequireMachines(t)
+}
+
+// table is that of docs/real-bugs.md. A report is a regular expression, or "" for a pass.
+var table = []struct {
+	test   string
+	fixed  bool
+	report string
+}{
+	{"TestRedsyncExtends", false, `stale-write .* Cause: c\d was paused for \S+ before the reply to its EVAL\w* at \S+ (Try|Rerun):`},
+	{"TestRedsyncExtends", true, ""},
+	{"TestWorkDoesEachJob", false, `no-recovery .* Cause: c\d crashed after its \w+ at \S+ Redis: .*inprogress`},
+	{"TestWorkStops", false, `stuck-shutdown .* Cause: c\d was shut down at \S+( and started again \S+ later)? Redis:`},
+	{"TestWorkStops", true, ""},
+	{"TestWorkDoesEachJob", true, `no-recovery .* Cause: the reply to c\d's EVAL\w* at work/worker.go:\d+ got lost Redis:`},
+	{"TestAsynqDoesEachTask", true, ""},
+}
+
+// TestTable searches with the default budget. Each bug must be found with five seeds.
+func TestTable(t *testing.T) {
+	if os.Getenv("DRIFTLOCK_LONG") == "" {
+		t.Skip("takes minutes: set DRIFTLOCK_LONG=1")
+	}
+	binaries := map[bool]string{false: build(t), true: build(t, "-modfile=fixed.mod", "-tags=fixed")}
+	for _, row := range table {
+		seeds := 5
+		if row.report == "" {
+			seeds = 1
+		}
+		for seed := 1; seed <= seeds; seed++ {
+			t.Run(fmt.Sprintf("%s/fixed=%v/%d", row.test, row.fixed, seed), func(t *testing.T) {
+				t.Parallel()
+				search := exec.Command(binaries[row.fixed], "-test.v", "-test.run=^"+row.test+"$",
+					fmt.Sprint("-rapid.seed=", seed), "-rapid.nofailfile", "-rapid.shrinktime=5m")
+				search.Env = append(os.Environ(), "REALBUGS=1")
+				out, err := search.CombinedOutput()
+				text := strings.Join(strings.Fields(string(out)), " ")
+				if passed := err == nil; passed != (row.report == "") || !regexp.MustCompile(row.report).MatchString(text) {
+					t.Errorf("%v, want %q in:\n%s", err, row.report, out[max(0, len(out)-4000):])
+				}
+			})
+		}
+	}
+}
+
+// build returns the test binary of this package.
+func build(t *testing.T, flags ...string) (binary string) {
+	t.Helper()
+	binary = filepath.Join(t.TempDir(), "realbugs.test")
+	args := append([]string{"tool", "replay", "test", "-vet=off", "-c", "-o", binary}, flags...)
+	if out, err := exec.Command("go", args...).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return binary
+}
