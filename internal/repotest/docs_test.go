@@ -36,9 +36,11 @@ func readText(t *testing.T, file string) string {
 	return string(text)
 }
 
+// squeeze makes one space of all white space.
+func squeeze(text string) string { return strings.Join(strings.Fields(text), " ") }
+
 // TestDocsExamples checks that a block after <!-- from: FILE --> stands in that file, where a test runs it.
 func TestDocsExamples(t *testing.T) {
-	squeeze := func(code string) string { return strings.Join(strings.Fields(code), " ") }
 	for _, page := range pages(t) {
 		for _, match := range sourcedExample.FindAllStringSubmatch(readText(t, page), -1) {
 			source, example := match[1], match[2]

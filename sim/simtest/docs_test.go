@@ -1,77 +1,78 @@
 package simtest_test
 
 import (
-	"context"
+	"flag"
+	"os"
+	"regexp"
+	"strings"
 	"testing"
-	"time"
-
-	"driftlock/clock"
-	"driftlock/redlock"
-	"driftlock/sim"
-	"driftlock/sim/simredis"
-	"driftlock/sim/simtest"
-
-	"pgregory.net/rapid"
 )
 
-// These are the examples of docs/property-tests.md and docs/spaces.md.
+var update = flag.Bool("update", false, "rewrite the output of the commands in docs/tutorial.md")
 
-func TestFencedExample(t *testing.T) {
-	setFlag(t, "rapid.checks", "30")
-	setFlag(t, "rapid.seed", "1")
-	simtest.Check(t, sim.Faulty(), func(p *sim.Process) {
-		lock := p.Lock(redlock.WithFencing())
-		redlock.Do(p.Context(), lock, "customer-7", 5*time.Second, func(ctx context.Context, tok redlock.Token) error {
-			fence, _ := tok.Fence()
-			return p.Resource("ledger").WriteFenced(ctx, fence)
-		})
-	}, simtest.ForCorrectness())
-}
+// varies matches what may change without making the tutorial wrong: real times, the number of the run that failed, and
+// the counts of a summary.
+var varies = regexp.MustCompile(`\(\d+\.\d+s\)|\t\d+\.\d+s|in (scenario|aimed run) \d+|(?s:Covered:.*?Control:)`)
 
-func TestLockKeysExample(t *testing.T) {
-	setFlag(t, "rapid.checks", "30")
-	setFlag(t, "rapid.seed", "1")
-	simtest.Check(t, sim.Faulty().Nodes(1, 1), func(p *sim.Process) {
-		client := simredis.Client(p, "A")
-		p.Sleep(time.Duration(p.Rand("start", 10)) * time.Second)
-		ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), 4*time.Second) // with 9 s, the test fails
-		defer cancel()
-		if client.SetNX(ctx, "lock:orders", p.Name(), 5*time.Second).Val() {
-			p.Sleep(time.Duration(p.Rand("work", 8)) * time.Second)
-			p.Resource("orders").Write(ctx)
+// TestDocs follows docs/tutorial.md. It writes the files that the page shows, applies its diffs, and compares what the
+// commands print with the page.
+func TestDocs(t *testing.T) {
+	t.Parallel()
+	const page = "../../docs/tutorial.md"
+	m := &module{t, t.TempDir()}
+	m.begin("wallet")
+	doc, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	blocks := strings.Split(string(doc), "```")
+	for i := 1; i < len(blocks); i += 2 {
+		language, body, _ := strings.Cut(blocks[i], "\n")
+		first, rest, _ := strings.Cut(body, "\n")
+		switch command, isCommand := strings.CutPrefix(first, "$ "); {
+		case language == "go":
+			m.write(strings.TrimPrefix(first, "// "), body) // with its name, so that line numbers are the reader's
+		case language == "diff":
+			m.patch(body)
+		case isCommand:
+			out, _ := m.command("sh", "-c", command).CombinedOutput()
+			blocks[i] = "\n" + first + "\n" + string(out)
+			if !*update && varies.ReplaceAllString(string(out), "…") != varies.ReplaceAllString(rest, "…") {
+				t.Errorf("%s shows another output of %q. To rewrite it, run go test ./sim/simtest -run TestDocs -update\n"+
+					"--- now\n%s--- there\n%s", page, command, out, rest)
+			}
 		}
-	}, simtest.LockKeys("lock:*"))
-}
-
-func TestCriticalExample(t *testing.T) {
-	setFlag(t, "rapid.checks", "30")
-	setFlag(t, "rapid.seed", "1")
-	space := sim.Faulty().Nodes(5, 5).Clients(2, 4).
-		Latency(time.Millisecond, 20*time.Millisecond).Loss(0.01).
-		With("partition").Without("suspend")
-	simtest.Check(t, space, func(p *sim.Process) {
-		work := func(ctx context.Context) error {
-			defer p.Critical("orders")()
-			return clock.Sleep(ctx, p.Clock(), 7*time.Second)
+	}
+	if *update {
+		if err := os.WriteFile(page, []byte(strings.Join(blocks, "```")), 0o644); err != nil {
+			t.Fatal(err)
 		}
-		redlock.Do(p.Context(), p.Lock(), "orders", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {
-			return work(ctx)
-		})
-	})
+	}
 }
 
-func TestRunExample(t *testing.T) {
-	setFlag(t, "rapid.checks", "30")
-	setFlag(t, "rapid.seed", "1")
-	rapid.Check(t, func(rt *rapid.T) {
-		sc := simtest.Scenarios(sim.Tame().ForWorkload().TTL(5*time.Second)).Draw(rt, "scenario")
-		parcels := rapid.IntRange(1, 20).Draw(rt, "parcels")
+// patch applies a diff without context. Each file begins with "--- NAME", and "@@" parts its hunks.
+func (m *module) patch(diff string) {
+	m.Helper()
+	for _, part := range strings.Split("\n"+diff, "\n--- ")[1:] {
+		file, hunks, _ := strings.Cut(part, "\n")
+		text := m.read(file)
+		for hunk := range strings.SplitSeq(hunks, "\n@@\n") {
+			removed, added := linesWith("-", hunk), linesWith("+", hunk)
+			if strings.Count(text, removed) != 1 {
+				m.Fatalf("%s does not have these lines once:\n%s", file, removed)
+			}
+			text = strings.Replace(text, removed, added, 1)
+		}
+		m.write(file, text)
+	}
+}
 
-		simtest.Run(t, rt, sc, func(p *sim.Process) {
-			redlock.Do(p.Context(), p.Lock(), "order", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {
-				time.Sleep(time.Duration(parcels) * time.Second)
-				return p.Resource("warehouse").Write(ctx)
-			})
-		})
-	})
+// linesWith returns the lines of a hunk that begin with a sign, without it.
+func linesWith(sign, hunk string) (lines string) {
+	for line := range strings.SplitSeq(hunk, "\n") {
+		if rest, ok := strings.CutPrefix(line, sign); ok {
+			lines += rest + "\n"
+		}
+	}
+	return lines
 }

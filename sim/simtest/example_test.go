@@ -1,58 +1,160 @@
 package simtest_test
 
 import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"time"
+
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
-	"driftlock/sim/world"
-	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 )
 
-// TestMyWorker shows what a test looks like.
-func TestMyWorker(t *testing.T) {
-	simtest.Check(t, sim.Drift(200*clock.PPM).Nodes(3, 7), func(p *sim.Process) { // ordinary blocking code
-		dl := p.Lock(redlock.WithClockDriftFactor(0.01))
-		token, err := dl.Acquire(p.Context(), "orders", 10*time.Second)
-		if err != nil {
-			return
-		}
-		defer dl.Release(p.Context(), "orders", token)
-		p.Sleep(token.Remaining() / 2)
+// inTest gives an example the *testing.T that it needs. TestExamples sets it.
+var inTest func(test func(t *testing.T))
+
+// TestExamples runs the examples, which go test would only compile.
+func TestExamples(t *testing.T) {
+	setFlag(t, "rapid.checks", "30")
+	setFlag(t, "rapid.seed", "1")
+	for _, example := range []struct {
+		name string
+		run  func()
+	}{
+		{"Check", ExampleCheck},
+		{"Check_recovery", ExampleCheck_recovery},
+		{"Check_ownLocker", ExampleCheck_ownLocker},
+		{"ForCorrectness", ExampleForCorrectness},
+		{"LockKeys", ExampleLockKeys},
+		{"Run", ExampleRun},
+		{"Replay", ExampleReplay},
+		{"Draw", ExampleDraw},
+	} {
+		inTest = func(test func(*testing.T)) { t.Run(example.name, test) }
+		example.run()
+	}
+}
+
+// The work takes longer than the TTL, but redlock.Do renews the lock. So no update is lost.
+func ExampleCheck() {
+	inTest(func(t *testing.T) {
+		simtest.Check(t, sim.Service(), func(p *sim.Process) { // runs on every client
+			stock := p.Resource("stock")
+			redlock.Do(p.Context(), p.Lock(), "stock", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {
+				if err := stock.Read(ctx); err != nil {
+					return err
+				}
+				time.Sleep(7 * time.Second) // no real time passes
+				return stock.Write(ctx)
+			})
+		})
 	})
 }
 
-func ExampleCheck() {
-	// Without code of your own, the clients do random steps. Here they use a lock of your own.
-	_ = func(t *testing.T) {
-		simtest.Check(t, sim.DriftCovered(), nil, world.LockedBy(func(p *sim.Process) redlock.Locker {
-			return p.Lock() // yours, over p.Transport(), p.Clock() and p.Rand
-		}))
-	}
+// Each client tries until the report is built, so a crash of the builder does not lose it.
+func ExampleCheck_recovery() {
+	inTest(func(t *testing.T) {
+		simtest.Check(t, sim.Service(), func(p *sim.Process) {
+			built := p.Shared("built", func() any { return new(atomic.Bool) }).(*atomic.Bool)
+			p.Eventually("the report is built", func() error {
+				if !built.Load() {
+					return errors.New("no client has built it")
+				}
+				return nil
+			})
+			build := func(ctx context.Context, _ redlock.Token) error {
+				defer p.Critical("report")()
+				err := clock.Sleep(ctx, p.Clock(), 7*time.Second)
+				built.CompareAndSwap(false, err == nil)
+				return err
+			}
+			for lock := p.Lock(); !built.Load() && p.Sleep(time.Second) == nil; {
+				redlock.Do(p.Context(), lock, "report", 5*time.Second, build)
+			}
+		})
+	})
 }
 
-func ExampleReplay() {
-	// The test fails if something else happens than the file expects.
-	_ = func(t *testing.T) {
-		v := simtest.Replay(t, "testdata/two-workers.json", nil)
-		t.Logf("%d locks were granted", len(v.Leases))
+// Without a workload, the clients do random steps. Here they use a lock of your own.
+func ExampleCheck_ownLocker() {
+	inTest(func(t *testing.T) {
+		simtest.Check(t, sim.DriftCovered(), nil, sim.LockedBy(func(p *sim.Process) redlock.Locker {
+			return p.Lock() // yours, over p.Transport(), p.Clock() and p.Rand
+		}))
+	})
+}
+
+func ExampleForCorrectness() {
+	inTest(func(t *testing.T) {
+		simtest.Check(t, sim.Service().Durable(), func(p *sim.Process) {
+			lock, balance := p.Lock(redlock.WithFencing()), p.Resource("balance")
+			redlock.Do(p.Context(), lock, "wallet", 5*time.Second, func(ctx context.Context, token redlock.Token) error {
+				fence, _ := token.Fence()
+				if err := balance.ReadFenced(ctx, fence); err != nil {
+					return err
+				}
+				return balance.WriteFenced(ctx, fence)
+			})
+		}, simtest.ForCorrectness())
+	})
+}
+
+func ExampleLockKeys() {
+	inTest(func(t *testing.T) {
+		simtest.Check(t, sim.Service(), func(p *sim.Process) {
+			client := simredis.Client(p, "A")
+			ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), 4*time.Second) // ends before the key expires
+			defer cancel()
+			if client.SetNX(ctx, "lock:orders", p.Name(), 5*time.Second).Val() {
+				p.Sleep(time.Duration(p.Rand("work", 8)) * time.Second)
+				p.Resource("orders").Write(ctx)
+			}
+		}, simtest.LockKeys("lock:*"))
+	})
+}
+
+func ExampleRun() {
+	ship := func(p *sim.Process, parcels int) {
+		redlock.Do(p.Context(), p.Lock(), "order", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {
+			time.Sleep(time.Duration(parcels) * time.Second)
+			return p.Resource("warehouse").Write(ctx)
+		})
 	}
+	inTest(func(t *testing.T) {
+		rapid.Check(t, func(rt *rapid.T) {
+			sc := simtest.Scenarios(sim.Tame().ForWorkload().TTL(5*time.Second)).Draw(rt, "scenario")
+			parcels := rapid.IntRange(1, 20).Draw(rt, "parcels")
+
+			simtest.Run(t, rt, sc, func(p *sim.Process) { ship(p, parcels) })
+		})
+	})
+}
+
+// The test fails if something else happens than the file expects.
+func ExampleReplay() {
+	inTest(func(t *testing.T) {
+		v := simtest.Replay(t, "../../internal/catalog/chrony-slew.json", nil)
+		t.Logf("%d locks were granted", len(v.Leases))
+	})
 }
 
 func ExampleDraw() {
-	_ = func(t *testing.T) { // a property of your own
-		rapid.Check(t, func(t *rapid.T) {
-			sc := simtest.Draw(t, sim.DriftCovered())
+	inTest(func(t *testing.T) {
+		rapid.Check(t, func(rt *rapid.T) {
+			sc := simtest.Draw(rt, sim.DriftCovered())
 			v, err := sim.Test(sc)
 			if err != nil {
-				t.Fatal(err)
+				rt.Fatal(err)
 			}
 			if bugs := v.Bugs(); len(bugs) > 0 {
-				t.Fatalf("%v\n%s", bugs, sc.AppendJSON(nil))
+				rt.Fatalf("%v\n%s", bugs, sc.AppendJSON(nil))
 			}
 		})
-	}
+	})
 }

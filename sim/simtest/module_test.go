@@ -1,7 +1,6 @@
 package simtest_test
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -207,46 +206,4 @@ func (m *module) failuresOfCode() {
 		m.wants(m.test(name, false), want)
 	}
 	m.wants(m.test("TestSkip", true), `--- SKIP`, "not today")
-}
-
-var update = flag.Bool("update", false, "rewrite the output of the commands in docs/property-tests.md")
-
-// varies matches what may differ between runs: times, the counts of a summary, and
-// which scenario was drawn.
-var varies = regexp.MustCompile(`\d+\.\d+s|in scenario \d+|(?s:Covered:.*?Not tried:)`)
-
-// TestDocs follows docs/property-tests.md. It writes the files that the page shows, and
-// compares what the commands print with the page.
-func TestDocs(t *testing.T) {
-	t.Parallel()
-	const page = "../../docs/property-tests.md"
-	m := &module{t, t.TempDir()}
-	m.begin("bills")
-	doc, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	blocks := strings.Split(string(doc), "```")
-	for i := 1; i < len(blocks); i += 2 {
-		if file, ok := strings.CutPrefix(blocks[i], "go\n// "); ok {
-			name, text, _ := strings.Cut(file, "\n")
-			m.write(name, text)
-			continue
-		}
-		line, want, _ := strings.Cut(strings.TrimPrefix(blocks[i], "\n"), "\n")
-		command, ok := strings.CutPrefix(line, "$ ")
-		if !ok {
-			continue
-		}
-		out, _ := m.command("sh", "-c", command).CombinedOutput()
-		blocks[i] = "\n" + line + "\n" + string(out)
-		if got := varies.ReplaceAllString(string(out), "…"); got != varies.ReplaceAllString(want, "…") && !*update {
-			t.Errorf("%s shows another output of %q. To rewrite it, run go test ./sim/simtest -run TestDocs -update\n--- now\n%s--- there\n%s", page, command, out, want)
-		}
-	}
-	if *update {
-		if err := os.WriteFile(page, []byte(strings.Join(blocks, "```")), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 }
