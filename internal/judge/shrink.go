@@ -90,7 +90,7 @@ func (s *Search) calmer(ctx context.Context, o *Outcome) *Outcome {
 // ShrinkWithin shrinks and explains a failure until ctx ends, and stays inside the space.
 func (j *Judge) ShrinkWithin(ctx context.Context, sp space.Space, o *Outcome) (scenario.Scenario, *explain.Explanation) {
 	if small, err := j.smaller(ctx, sp, o); err == nil {
-		if again := j.Try(small); o.Like(again) {
+		if again := j.Inspect(small); o.Like(again) {
 			o = again
 		}
 	}

@@ -43,7 +43,7 @@ func Line(frames []Frame) string {
 		f := own[max(0, slices.IndexFunc(own, func(f Frame) bool { return !f.inTest() }))]
 		return path.Base(f.File) + ":" + strconv.Itoa(f.Line)
 	}
-	foreign := slices.DeleteFunc(slices.Clone(frames), func(f Frame) bool { return f.isHarness() || f.isStandard() })
+	foreign := libraries(frames)
 	if len(foreign) == 0 {
 		return ""
 	}
@@ -51,6 +51,32 @@ func Line(frames []Frame) string {
 	f := foreign[max(0, slices.IndexFunc(foreign, func(f Frame) bool { return f.repository() != foreign[0].repository() }))]
 	folder, _, _ := strings.Cut(path.Base(path.Dir(f.File)), "@")
 	return folder + "/" + path.Base(f.File) + ":" + strconv.Itoa(f.Line)
+}
+
+// libraries returns the frames that are neither of the simulator nor of the standard library.
+func libraries(frames []Frame) []Frame {
+	return slices.DeleteFunc(slices.Clone(frames), func(f Frame) bool { return f.isHarness() || f.isStandard() })
+}
+
+// OfRequest returns the frames of a request, from the stack traces of all goroutines with the caller's first. A client
+// library may send from a goroutine of its own, for which the one that started it waits. Then that one's frames follow.
+func OfRequest(stacks []string) []Frame {
+	frames := Parse(stacks[0])
+	_, creator, _ := strings.Cut(stacks[0], "\ncreated by ")
+	creator, _, _ = strings.Cut(creator, "\n")
+	_, id, _ := strings.Cut(creator, " in goroutine ")
+	i := slices.IndexFunc(stacks, func(stack string) bool { return GoroutineOf(stack) == id })
+	own := libraries(frames)
+	if i < 0 || len(own) == 0 || slices.ContainsFunc(own, Frame.isUsers) {
+		return frames
+	}
+	starter := Parse(stacks[i])
+	waiting := libraries(starter)
+	isOther := func(f Frame) bool { return f.repository() != own[0].repository() }
+	if len(waiting) == 0 || isOther(waiting[0]) || slices.ContainsFunc(own, isOther) {
+		return frames
+	}
+	return append(frames, starter...)
 }
 
 // mainModule returns the path of the module whose test or program runs.

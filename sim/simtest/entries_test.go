@@ -49,6 +49,7 @@ var entryCases = []entryCase{
 	{"counts from the reply", usesKey(sharedKey, true), namedKeys, true, grid.Violated, "stale-write"},
 	{"unfenced", writesAtDeadline(false), correctness, false, grid.Violated, "stale-write"},
 	{"fails after the end", failsLate, nil, false, grid.Violated, "too late"},
+	{"updates without a lock", updatesUnlocked, nil, false, grid.Violated, "lost-update"},
 	{"a key for each writer", usesKey((*sim.Process).Name, false), namedKeys, false, grid.ShowsNothing, "competed"},
 	{"another pattern", usesKey(sharedKey, false), []sim.Option{LockKeys("x")}, false, grid.ShowsNothing, `LockKeys("x")`},
 	{"nothing to pause", func(*sim.Process) {}, correctness, false, grid.ShowsNothing, "no write to pause"},

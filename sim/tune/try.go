@@ -19,20 +19,29 @@ type Trial struct {
 // needed, that one, and last the one to use. Each has the same runs, in which clocks gain or
 // lose up to Shift during a lock, and are often at that limit.
 func (a Answer) Try(runs int) ([]Trial, error) {
-	if runs <= 0 {
-		return nil, fmt.Errorf("%d runs: must be at least 1", runs)
+	if runs < 0 {
+		return nil, fmt.Errorf("%d runs: must not be negative", runs)
 	}
 	factors := sweep.Around(int64(a.Needed), int64(a.Factor))
+	var trials []Trial
+	for _, f := range factors.Values {
+		trials = append(trials, Trial{Factor: Factor(f)})
+	}
+	if runs == 0 { // which a plan would take for its default
+		return trials, nil
+	}
 	plan := sweep.Plan{
 		Axes: []sweep.Axis{factors, sweep.NewAxis(sweep.TTL, int64(a.TTL))},
 		Seed: 1, Runs: uint64(runs), ClockError: clock.Duration(a.Shift),
 	}
 	cells, err := plan.Tallies(context.Background())
-	var trials []Trial
-	for i, cell := range cells {
-		trials = append(trials, Trial{Factor(factors.Values[i]), cell.Runs, cell.Violations})
+	if err != nil {
+		return nil, err
 	}
-	return trials, err
+	for i, cell := range cells {
+		trials[i].Runs, trials[i].Broken = cell.Runs, cell.Violations
+	}
+	return trials, nil
 }
 
 // Curve draws how often something broke with each factor.

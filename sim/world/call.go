@@ -25,6 +25,8 @@ type callLog struct {
 	numbers            map[site.Stack]int
 	stacks             []site.Stack
 	lines              []string
+
+	goroutines [][]string // in a run for a report: the stack traces at each strike
 }
 
 // An aim is the state of an aimed fault.
@@ -35,7 +37,7 @@ type aim struct {
 }
 
 func (l *callLog) reset(sc *scenario.Scenario) {
-	l.aims, l.ofCalls, l.ofStrikes = nil, l.ofCalls[:0], nil
+	l.aims, l.ofCalls, l.ofStrikes, l.goroutines = nil, l.ofCalls[:0], nil, nil
 	for _, a := range sc.Aimed {
 		l.aims = append(l.aims, aim{Aimed: a, struckAt: -1})
 	}
@@ -62,6 +64,9 @@ func (l *callLog) locate(h *history.History) {
 	}
 	for i, n := range l.ofStrikes {
 		h.Strikes[i].Site = l.lines[n]
+	}
+	for i, stacks := range l.goroutines {
+		h.Strikes[i].Site = site.Line(site.OfRequest(stacks))
 	}
 }
 
@@ -127,6 +132,9 @@ func (w *World) noteStrike(i int, c *history.Call) {
 	s := history.Strike{Aimed: a.Aimed, Index: i}
 	s.Call, s.Key, s.From = c.Name, c.Key, clock.Duration(w.Now)
 	w.History.Strikes, w.calls.ofStrikes = append(w.History.Strikes, s), append(w.calls.ofStrikes, w.calls.here())
+	if w.mode().Inspect {
+		w.calls.goroutines = append(w.calls.goroutines, Stacks(func(_, _ string) bool { return true }))
+	}
 }
 
 // strike does what comes before a call, and returns what comes after it, or nil.

@@ -5,6 +5,7 @@ package world
 import (
 	"driftlock/internal/site"
 	"driftlock/sim/cluster"
+	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/node"
 	"fmt"
 	"regexp"
@@ -26,7 +27,8 @@ func (w *World) inspect(clients ...*cluster.Client) {
 		now := s.Wall.At(w.Now)
 		for _, name := range slices.Sorted(slices.Values(s.Names())) {
 			if value, expires, ok := s.Holder(now, name); ok {
-				remains.Keys = append(remains.Keys, fmt.Sprintf("%s: %.100q = %.40s, %s", conf.Name, name, value, life(expires, now)))
+				key := fmt.Sprintf("%s: %.100q %s, %s", conf.Name, name, endpoint.Content(value), life(expires, now))
+				remains.Keys = append(remains.Keys, key)
 			}
 		}
 	}

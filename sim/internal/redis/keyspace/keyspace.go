@@ -189,7 +189,7 @@ func (ks *Keyspace) storedValue(e Entry) string {
 	if e.Type == String || meant.Type == e.Type && maps.Equal(meant.Fields, e.Fields) {
 		return e.Value
 	}
-	placeholder := fmt.Sprintf("‹simulated %s %d›", e.Type, len(ks.placeholders)+1)
+	placeholder := endpoint.Placeholder(string(e.Type), len(ks.placeholders)+1)
 	ks.placeholders[placeholder] = e
 	return placeholder
 }

@@ -1,0 +1,215 @@
+package simtest
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/internal/judge"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
+
+	"github.com/redis/go-redis/v9"
+)
+
+const (
+	bookKey = "lock:order"
+	bookTTL = 10 * time.Second
+)
+
+// A textbook is a lock on one server, of which a test replaces a part by a well-known mistake.
+type textbook struct {
+	owner   func(p *sim.Process) string
+	acquire func(ctx context.Context, c *redis.Client, owner string) bool
+	release func(ctx context.Context, c *redis.Client, owner string)
+}
+
+func (l textbook) work(p *sim.Process) {
+	c, ctx := simredis.Client(p, "A"), p.Context()
+	for done := 0; done < 2 && ctx.Err() == nil; p.Sleep(time.Second) {
+		owner, asked := fmt.Sprint(p.Name(), p.Rand("owner", 1<<30)), p.Clock().Now()
+		if l.owner != nil {
+			owner = l.owner(p)
+		}
+		if !l.take(ctx, c, owner) {
+			continue
+		}
+		if p.Sleep(2 * time.Second); p.Clock().Since(asked) < bookTTL/2 {
+			book(p, ctx)
+		}
+		l.giveBack(ctx, c, owner)
+		done++
+	}
+}
+
+func (l textbook) take(ctx context.Context, c *redis.Client, owner string) bool {
+	if l.acquire != nil {
+		return l.acquire(ctx, c, owner)
+	}
+	return c.SetNX(ctx, bookKey, owner, bookTTL).Val()
+}
+
+func (l textbook) giveBack(ctx context.Context, c *redis.Client, owner string) {
+	if l.release != nil {
+		l.release(ctx, c, owner)
+		return
+	}
+	const script = `if redis.call('get', KEYS[1]) ~= ARGV[1] then return 0 end return redis.call('del', KEYS[1])`
+	c.Eval(ctx, script, []string{bookKey}, owner)
+}
+
+var getThenDelete = textbook{release: func(ctx context.Context, c *redis.Client, owner string) {
+	if c.Get(ctx, bookKey).Val() == owner {
+		c.Del(ctx, bookKey)
+	}
+}}
+
+var textbookBugs = []struct {
+	name   string
+	lock   textbook
+	report string
+}{
+	{"no TTL", textbook{acquire: func(ctx context.Context, c *redis.Client, owner string) bool {
+		return c.SetNX(ctx, bookKey, owner, 0).Val()
+	}}, `no-recovery .* stays taken for good.* Line: aim_test.go:\d+ .* Redis: A: "lock:order" = "c\d+", no TTL`},
+	{"SET, then EXPIRE", textbook{acquire: func(ctx context.Context, c *redis.Client, owner string) bool {
+		return c.SetNX(ctx, bookKey, owner, 0).Val() && c.Expire(ctx, bookKey, bookTTL).Val()
+	}}, `no-recovery .* Cause: c\d crashed after its SETNX at aim_test.go:\d+ Try: set the key and its TTL in one`},
+	{"a constant owner", textbook{owner: func(*sim.Process) string { return "1" }},
+		`wrong-owner .* Try: store a new random value`},
+	{"a bare DEL", textbook{release: func(ctx context.Context, c *redis.Client, _ string) { c.Del(ctx, bookKey) }},
+		`wrong-owner .* Line: aim_test.go:\d+ .* Try: compare`},
+	{"GET, then DEL", getThenDelete, `wrong-owner .* Cause: c\d was paused for \S+ before its DEL at aim_test.go:\d+ Try:`},
+	{"EXISTS, then SET", textbook{acquire: func(ctx context.Context, c *redis.Client, owner string) bool {
+		n, err := c.Exists(ctx, bookKey).Result()
+		return err == nil && n == 0 && c.Set(ctx, bookKey, owner, bookTTL).Err() == nil
+	}}, `wrong-owner .* Try: take the key with SET NX`},
+}
+
+func always() bool { return true }
+
+// reportOf shrinks and explains a failure as Check does.
+func reportOf(t *testing.T, s *judge.Search, o *judge.Outcome) (judge.Diagnosis, string) {
+	t.Helper()
+	if o == nil {
+		t.Fatal("nothing was found")
+	}
+	c := check{reporter{t: t, judge: s.Judge}, s, sim.Space{}}
+	d := s.Diagnose(o, c.shrinkHere)
+	if d.Unrepeatable != "" {
+		t.Fatal(d.Unrepeatable)
+	}
+	return d, oneLine(d.Report("here", d.Why))
+}
+
+func mustMatch(t *testing.T, text, pattern string) {
+	t.Helper()
+	if !regexp.MustCompile(pattern).MatchString(text) {
+		t.Errorf("want %q in:\n%s", pattern, text)
+	}
+}
+
+// The aimed runs do not depend on the seed of the search, so this holds for every seed.
+func TestAimFindsTextbookBugs(t *testing.T) {
+	for _, bug := range textbookBugs {
+		t.Run(bug.name, func(t *testing.T) {
+			t.Parallel()
+			s, o := searchedIn(t, sim.Service(), bug.lock.work, 0, namedKeys...)
+			if runs := s.Coverage.AimedRuns(); runs > 100 {
+				t.Errorf("it took %d runs", runs)
+			}
+			d, report := reportOf(t, s, o)
+			mustMatch(t, report, bug.report)
+			if len(d.Why.Causes) > 1 {
+				t.Errorf("more than one cause: %s", report)
+			}
+			if file := d.Scenario.GoString(); strings.Contains(file, ".go:") {
+				t.Errorf("the file has a line number:\n%s", file)
+			}
+		})
+	}
+}
+
+func TestAimFindsValidityFromReply(t *testing.T) {
+	s, o := searchedIn(t, sim.Service(), usesKey(sharedKey, true), 0, namedKeys...)
+	_, report := reportOf(t, s, o)
+	mustMatch(t, report, `stale-write .* Cause: c\d was paused for \S+ before the reply to its SET at entries_test.go:\d+`)
+}
+
+func TestAimRespectsTheSpace(t *testing.T) {
+	isPause := func(a scenario.Aimed) bool {
+		return a.Kind == scenario.PauseBefore || a.Kind == scenario.PauseBeforeReply
+	}
+	for name, c := range map[string]struct {
+		space     sim.Space
+		forbidden func(scenario.Aimed) bool
+	}{
+		"no pauses":     {sim.Service().Without("pause"), isPause},
+		"short pauses":  {sim.Service().Pauses(time.Millisecond, time.Second), func(a scenario.Aimed) bool { return isPause(a) && time.Duration(a.For) > time.Second }},
+		"no deaths":     {sim.Service().Without("death"), func(a scenario.Aimed) bool { return a.Kind == scenario.CrashAfter }},
+		"calm":          {sim.Service().Calm(), func(scenario.Aimed) bool { return true }},
+		"no last check": {sim.Service(), func(a scenario.Aimed) bool { return isPause(a) && a.Call == scenario.CallWrite }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := judge.NewSearch(newJudge(t, textbook{}.work, namedKeys...), c.space)
+			runs := 0
+			s.BeforeRun = func(sc scenario.Scenario) {
+				if runs++; slices.ContainsFunc(sc.Aimed, c.forbidden) {
+					t.Errorf("aimed %+v", sc.Aimed)
+				}
+			}
+			if o := s.Aim(func() bool { return runs < 40 }); o != nil || runs < 2 {
+				t.Errorf("%d runs, and the failure %v", runs, o)
+			}
+		})
+	}
+}
+
+func TestSummaryCountsAimedFaults(t *testing.T) {
+	s, o := searchedIn(t, sim.Service().Without("death"), textbook{}.work, 3, namedKeys...)
+	if o != nil {
+		t.Fatal(o.Report("", nil))
+	}
+	mustMatch(t, oneLine(s.Coverage.Summary("")), `\d distinct calls met \d\d+ aimed faults .* rules out: crash-after`)
+}
+
+func TestTraceHasCommands(t *testing.T) {
+	sc := scenario.Plain(2, 1)
+	polls := func(p *sim.Process) {
+		for c, n := simredis.Client(p, "A"), 0; n < 20; n++ {
+			c.SetNX(p.Context(), bookKey, p.Name(), time.Minute)
+			p.Sleep(time.Second)
+		}
+	}
+	trace := newJudge(t, polls).Try(sc).Trace()
+	mustMatch(t, oneLine(trace), `(?i)SET "?lock:order.*aim_test.go:\d+`)
+	if n := strings.Count(trace, bookKey); n > 16 {
+		t.Errorf("the repeats are not folded:\n%s", trace)
+	}
+}
+
+func TestCallsAreData(t *testing.T) {
+	o := newJudge(t, func(p *sim.Process) {
+		c, ctx := simredis.Client(p, "A"), p.Context()
+		c.Eval(ctx, "return 1", []string{"scripted"}, "argument")
+		c.Eval(ctx, "return nil", nil, "argument")
+		c.Pipelined(ctx, func(pipe redis.Pipeliner) error {
+			pipe.Set(ctx, "a b", "1", 0)
+			pipe.LPush(ctx, "a b", "1")
+			return nil
+		})
+	}).Try(scenario.Plain(1, 1))
+	var got []string
+	for _, c := range o.History.Calls {
+		got = append(got, fmt.Sprintf("%s %q", c.Name, c.Key))
+	}
+	if want := []string{`EVAL "scripted"`, `EVAL ""`, `SET "a b"`, `LPUSH "a b"`}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

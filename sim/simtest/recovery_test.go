@@ -1,0 +1,221 @@
+package simtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/fault"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
+	"driftlock/sim/space"
+)
+
+// serviceWith returns a scenario of two clients and a server, with a minute of faults and a calm minute.
+func serviceWith(faults ...scenario.Fault) scenario.Scenario {
+	sc := scenario.Plain(2, 1)
+	sc.Until, sc.Faults = seconds(120), faults
+	sc.Service = &scenario.Service{Recovery: seconds(60), Shutdown: seconds(10)}
+	return sc
+}
+
+func seconds(n int) clock.Duration { return clock.Duration(time.Duration(n) * time.Second) }
+
+// A diary collects what the clients of one run have seen, without repeats.
+type diary struct {
+	mu      sync.Mutex
+	entries []string
+}
+
+func (d *diary) add(format string, args ...any) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if entry := fmt.Sprintf(format, args...); len(d.entries) == 0 || d.entries[len(d.entries)-1] != entry {
+		d.entries = append(d.entries, entry)
+	}
+}
+
+func (d *diary) mustBe(t *testing.T, want ...string) {
+	t.Helper()
+	if !slices.Equal(d.entries, want) {
+		t.Errorf("got %q, want %q", d.entries, want)
+	}
+}
+
+func mustPass(t *testing.T, sc scenario.Scenario, w sim.Workload) {
+	t.Helper()
+	if o := newJudge(t, w).Try(sc); o.Failed() {
+		t.Fatal(o.Report("", nil))
+	}
+}
+
+func TestProgramsStartAndEnd(t *testing.T) {
+	sc := serviceWith(
+		scenario.Fault{Kind: fault.Crash, On: "c1", At: seconds(5), For: seconds(2)},
+		scenario.Fault{Kind: fault.Shutdown, On: "c1", At: seconds(20), For: seconds(3)},
+	)
+	sc.Clients[0].Start = seconds(1)
+	var d diary
+	mustPass(t, sc, func(p *sim.Process) {
+		if p.Name() != "c1" {
+			return
+		}
+		began := p.Clock().Now()
+		d.add("start %d", simredis.Client(p, "A").Incr(p.Context(), "starts").Val())
+		if p.Sleep(time.Hour); p.Clock().Since(began).Round(time.Second) == 13*time.Second {
+			d.add("shut down")
+		}
+	})
+	d.mustBe(t, "start 1", "start 2", "shut down", "start 3")
+}
+
+func TestStuckShutdown(t *testing.T) {
+	sc := serviceWith(scenario.Fault{Kind: fault.Shutdown, On: "c1", At: seconds(5)})
+	stopsIn := func(d time.Duration) sim.Workload {
+		return func(p *sim.Process) {
+			<-p.Context().Done()
+			clockSleep(p, context.Background(), d)
+		}
+	}
+	mustPass(t, sc, stopsIn(9*time.Second))
+	report := oneLine(newJudge(t, stopsIn(11*time.Second)).Inspect(sc).Report("here", nil))
+	mustMatch(t, report, `^stuck-shutdown .* c1 was shut down at 5s, and had not returned 10s later.* Waits: .*_test.go:\d+`)
+}
+
+func TestServersRefuse(t *testing.T) {
+	for kind, want := range map[string][]string{
+		fault.Loading:  {"ok ok ok", "LOADING LOADING LOADING", "ok ok ok"},
+		fault.ReadOnly: {"ok ok ok", "READONLY ok READONLY", "ok ok ok"},
+		fault.OOM:      {"ok ok ok", "OOM ok ok", "ok ok ok"},
+	} {
+		var d diary
+		mustPass(t, serviceWith(scenario.Fault{Kind: kind, On: "A", At: seconds(5), For: seconds(10)}), func(p *sim.Process) {
+			c, ctx := simredis.Client(p, "A"), p.Context()
+			for n := 0; n < 3 && p.Name() == "c1"; n++ {
+				set, exists, del := c.Set(ctx, "k", 1, 0).Err(), c.Exists(ctx, "k").Err(), c.Del(ctx, "k").Err()
+				d.add("%s %s %s", firstWord(set), firstWord(exists), firstWord(del))
+				p.Sleep(8 * time.Second)
+			}
+		})
+		d.mustBe(t, want...)
+	}
+}
+
+func firstWord(err error) string {
+	if err == nil {
+		return "ok"
+	}
+	return strings.Fields(err.Error())[0]
+}
+
+func TestResetEndsABlockedCall(t *testing.T) {
+	var d diary
+	mustPass(t, serviceWith(scenario.Fault{Kind: fault.Reset, On: "c1", At: seconds(5)}), func(p *sim.Process) {
+		if p.Name() == "c1" {
+			subscription := simredis.Client(p, "A").Subscribe(p.Context(), "news")
+			defer subscription.Close()
+			_, err := subscription.ReceiveMessage(p.Context())
+			d.add("%v", strings.Contains(fmt.Sprint(err), "reset"))
+		}
+	})
+	d.mustBe(t, "true")
+}
+
+// queue has one job, which a worker takes and then does. If it leases the job, another takes it over after a crash.
+func queue(leases bool) sim.Workload {
+	return func(p *sim.Process) {
+		done := p.Shared("done", func() any { return new(atomic.Bool) }).(*atomic.Bool)
+		p.Eventually("the job is done", func() error {
+			if !done.Load() {
+				return errors.New("it is not")
+			}
+			return nil
+		})
+		lease := map[bool]time.Duration{true: 5 * time.Second}[leases]
+		for c := simredis.Client(p, "A"); !done.Load() && p.Sleep(time.Second) == nil; {
+			if c.SetNX(p.Context(), "job", p.Name(), lease).Val() && p.Sleep(time.Second) == nil {
+				done.Store(true)
+			}
+		}
+	}
+}
+
+func TestEventually(t *testing.T) {
+	s, o := searchedIn(t, sim.Service(), queue(false), 0)
+	d, report := reportOf(t, s, o)
+	mustMatch(t, report, `^no-recovery .* "the job is done" did not hold after 1m\S* without faults: it is not\. `+
+		`Line: recovery_test.go:\d+ Cause: c\d crashed after its SETNX at recovery_test.go:\d+ Redis: A: "job" .* Waits:`)
+	if sc := d.Scenario; len(sc.Clients) < 2 || sc.Service.Recovery < seconds(60) {
+		t.Errorf("shrinking left the space: %s", sc.GoString())
+	}
+	mustMatch(t, oneLine(newJudge(t, queue(true)).Try(scenario.Plain(1, 1)).Report("", nil)), `needs faults that end`)
+}
+
+func TestEventuallyOutlivesItsMachine(t *testing.T) {
+	o := newJudge(t, func(p *sim.Process) {
+		if p.Name() == "c1" {
+			p.Eventually("x", func() error { return errors.New("never") })
+		}
+		p.Sleep(time.Hour)
+	}).Try(serviceWith(scenario.Fault{Kind: fault.Crash, On: "c1", At: seconds(5)}))
+	if o.Violation == nil || o.Violation.Invariant != scenario.NoRecovery || o.Violation.At != int64(seconds(120)) {
+		t.Errorf("got %+v", o.Violation)
+	}
+}
+
+// TestShrinkingStaysInside shrinks a failure that every scenario has, and looks at each scenario that is tried.
+func TestShrinkingStaysInside(t *testing.T) {
+	sp := sim.Service().Clients(3, 4).Nodes(2, 3).Durable().Recovery(7*time.Second).Latency(time.Millisecond, 2*time.Millisecond).
+		Edit(func(sc *sim.Scenario) { sc.Grace = seconds(3) })
+	fails := func(p *sim.Process) { p.Eventually("x", func() error { return errors.New("never") }) }
+	for seed := range uint64(scenarioCount(8, 200)) {
+		j := newJudge(t, fails)
+		o := j.Try(space.Generate(sp, seed))
+		j.BeforeRun = func(sc scenario.Scenario) {
+			forgets := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Persistence != o.Scenario.Nodes[0].Persistence })
+			late := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return int64(f.At+f.For) > sc.CalmFrom() })
+			if len(sc.Clients) < 3 || len(sc.Nodes) < 2 || forgets || late || sc.Service.Recovery != seconds(7) ||
+				sc.Grace != seconds(3) || sc.Network.Request.Delay != o.Scenario.Network.Request.Delay {
+				t.Fatalf("seed %d: outside the space:\n%s", seed, sc.GoString())
+			}
+		}
+		if small, _ := j.ShrinkWithin(t.Context(), sp, o); len(small.Faults) > 0 {
+			t.Errorf("seed %d: faults are left:\n%s", seed, small.GoString())
+		}
+	}
+}
+
+// TestCorrectServicesRecover: a false alarm is as bad as a false pass.
+func TestCorrectServicesRecover(t *testing.T) {
+	passes := func(name string, w sim.Workload, opts ...sim.Option) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, o := searchedIn(t, sim.Service(), w, scenarioCount(10, 1000), opts...)
+			if o != nil {
+				d, report := reportOf(t, s, o)
+				t.Fatalf("%s\n%s", report, d.Scenario.GoString())
+			}
+			if err := errors.Join(s.Control(), s.Coverage.Err(name)); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	passes("textbook", textbook{}.work, namedKeys...)
+	passes("queue", queue(true))
+	passes("update", locked(sharedKey, update))
+	passes("fenced update", fencedUpdate(true), correctness...)
+	passes("leader", leads(true))
+	for name, w := range correct {
+		if scenarioCount(0, 1) > 0 {
+			passes(name, w, Control(false))
+		}
+	}
+}

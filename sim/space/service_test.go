@@ -1,0 +1,69 @@
+package space
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/fault"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
+)
+
+func TestServiceEndsItsFaults(t *testing.T) {
+	seen := map[string]bool{}
+	for _, sp := range []Space{Service(), Service().Nodes(3, 5).Clients(1, 4).TTL(time.Second), Service().Length(time.Second)} {
+		for seed := range uint64(500) {
+			sc := Generate(sp, seed)
+			if err := sc.Check(); err != nil {
+				t.Fatalf("seed %d: %v", seed, err)
+			}
+			down := map[string]bool{}
+			for _, f := range sc.Faults {
+				seen[f.Kind] = true
+				ends := fault.Of(f.Kind).Has(fault.EndsProgram)
+				seen["restart"] = seen["restart"] || ends && f.For > 0 && f.On[0] == 'c'
+				if ends && f.For == 0 {
+					down[f.On] = true
+				}
+				if int64(f.At+f.For) > sc.CalmFrom() || down[f.On] && f.On[0] != 'c' {
+					t.Fatalf("seed %d: %+v reaches into the calm time", seed, f)
+				}
+			}
+			for _, c := range sc.Network.Cuts {
+				if c.For == 0 || int64(c.At+c.For) > sc.CalmFrom() {
+					t.Fatalf("seed %d: %+v reaches into the calm time", seed, c)
+				}
+			}
+			if len(down) == len(sc.Clients) {
+				t.Fatalf("seed %d: no client survives", seed)
+			}
+			seen["start"] = seen["start"] || sc.Clients[0].Start > 0
+		}
+	}
+	for _, kind := range append([]string{"start", fault.Crash, fault.Pause}, serviceNames...) {
+		if !seen[kind] {
+			t.Errorf("no scenario has %s", kind)
+		}
+	}
+	if seen[fault.Suspend] {
+		t.Error("a suspend was not asked for")
+	}
+}
+
+func TestServiceSetters(t *testing.T) {
+	want := scenario.Service{Recovery: clock.Duration(time.Hour), Shutdown: clock.Duration(time.Second)}
+	for seed := range uint64(200) {
+		sc := Generate(Service().Recovery(time.Hour).ShutdownGrace(time.Second).Durable().With("crash"), seed)
+		forgets := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Persistence != node.Always })
+		if *sc.Service != want || forgets {
+			t.Fatalf("seed %d: %+v, %+v", seed, sc.Service, sc.Nodes)
+		}
+	}
+	for i, sp := range []Space{Service().Recovery(0), Service().ShutdownGrace(-1), Faulty().Recovery(time.Hour), Faulty().With("reset")} {
+		if sp.Check() == nil {
+			t.Errorf("space %d is accepted", i)
+		}
+	}
+}
