@@ -200,12 +200,12 @@ func TestOutages(t *testing.T) {
 // the other servers are a quorum.
 func TestKeyOfWrongType(t *testing.T) {
 	t.Parallel()
-	for _, kind := range []servers.Kind{servers.Redis, servers.OlderRedis} {
+	for _, kind := range []testservers.Kind{testservers.Redis, testservers.OlderRedis} {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeout(t.Context(), longTTL/2)
 			defer cancel()
-			addrs := append([]string{servers.New(t, kind).Addr}, addresses(startServers(t, 2))...)
+			addrs := append([]string{testservers.New(t, kind).Addr}, addresses(startServers(t, 2))...)
 			admin := newClient(t, addrs[0])
 			wantError(t, admin.HSet(ctx, "order", "state", "new").Err())
 			for _, fencing := range []redlock.Option{nil, redlock.WithFencing()} {
