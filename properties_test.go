@@ -102,7 +102,7 @@ func TestExtend(t *testing.T) {
 				token, err := lock.Acquire(p.Context(), "k", ttl)
 				for ; err == nil && p.Rand("extends", 4) > 0; p.Sleep(upTo(p, ttl)) {
 					valid, deadline := token.Valid(), token.ValidUntil()
-					extended := lock.TryExtend(p.Context(), "k", token, []time.Duration{ttl, ttl / 4}[p.Rand("TTL", 2)]) == nil
+					extended := lock.TryExtend(p.Context(), "k", token, ttl>>p.Rand("halvings", 3)) == nil
 					if extended && (!valid || token.ValidUntil().Before(deadline)) {
 						p.Fatalf("an extend moved the deadline from %v to %v", deadline, token.ValidUntil())
 					}

@@ -40,7 +40,7 @@ func TestBugs(t *testing.T) {
 				return
 			}
 			if !sound[b.where] { // otherwise they would fail with any bug
-				if out, failed := runTests(t, b.where); len(failed) > 0 {
+				if out, failed := runTests(t, strings.Fields(b.where)...); len(failed) > 0 {
 					t.Fatalf("the tests fail without a bug:\n%s", out)
 				}
 				sound[b.where] = true
@@ -62,7 +62,7 @@ func (b *bug) plant(t *testing.T, file, text string) {
 			t.Fatal(err)
 		}
 	}
-	out, failed := runTests(t, "-overlay", overlay, b.where)
+	out, failed := runTests(t, append([]string{"-overlay", overlay}, strings.Fields(b.where)...)...)
 	if len(failed) == 0 {
 		t.Fatalf("no test of %s notices the bug:\n%s", b.where, out)
 	}
@@ -83,7 +83,8 @@ func runTests(t *testing.T, args ...string) (out []byte, failed [][]byte) {
 	return out, failed
 }
 
-// readBugs reads testdata/bugs.txt. Each paragraph has a description, a package and a change.
+// readBugs reads testdata/bugs.txt. Each paragraph has a description, a package with any flags
+// for its tests, and a change.
 func readBugs(t *testing.T) (bugs []bug) {
 	text, err := os.ReadFile("testdata/bugs.txt")
 	if err != nil {

@@ -41,8 +41,8 @@ func checkFailedExtension(c *Checker, e *history.Event) {
 	sent, refused := uint64(0), uint64(0) // the nodes, one bit each
 	for i := 0; &c.h.All[i] != e; i++ {
 		x := &c.h.All[i]
-		if x.Kind == history.Unextended && x.Owner == e.Owner { // that call has returned, and its late answers tell no caller
-			sent, refused = 0, 0
+		if x.Kind == history.Unextended && x.Owner == e.Owner {
+			sent, refused = 0, 0 // that call has returned, so its late answers reach no caller
 		}
 		if x.Op != redlock.OpExtend || x.Owner != e.Owner {
 			continue

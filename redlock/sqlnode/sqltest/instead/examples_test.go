@@ -202,7 +202,8 @@ func Example_leaderWithFence() {
 	promptTerm, _ := lead("prompt", time.Minute)
 	promptPlan := read(promptTerm)
 	fmt.Println("late led in term", lateTerm, plan.Update(ctx, db, 1, lateTerm, "next = {1}", latePlan+", restore"))
-	fmt.Println("prompt leads in term", promptTerm, plan.Update(ctx, db, 1, promptTerm, "next = {1}", promptPlan+", backup"))
+	err := plan.Update(ctx, db, 1, promptTerm, "next = {1}", promptPlan+", backup")
+	fmt.Println("prompt leads in term", promptTerm, err)
 	// Output:
 	// late led in term 41 fence: "plan 1": stale fence number: 41, and 42 was seen
 	// prompt leads in term 42 <nil>
