@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "rewrite the output of the commands in docs/tutorial.md")
+var update = flag.Bool("update", false, "rewrite the recorded hashes, and the outputs in docs/tutorial.md")
 
 // varies matches what may change without making the tutorial wrong: real times, the number of the run that failed, and
 // the counts of a summary.
