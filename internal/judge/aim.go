@@ -61,7 +61,7 @@ func (s *Search) Aim(goOn func() bool) *Outcome {
 			s.Coverage.aimed.outOfTime = true
 			break
 		}
-		o := s.fitting(draw)
+		o := s.fitting(draw, Aimed)
 		if s.Coverage.aimed.runs++; o.Failed() && !o.Unfit() {
 			return o
 		}
@@ -157,8 +157,11 @@ func (a *aimer) strike(t queued, kind scenario.AimedKind) *Outcome {
 		a.allowed[kind] = a.allowed[kind] || ok
 		return sc, ok
 	}
-	if kind == scenario.CrashAfter || kind == scenario.LostRequest || kind == scenario.LostReply {
+	switch kind {
+	case scenario.CrashAfter, scenario.LostRequest, scenario.LostReply:
 		return a.tryLengths(t, variant, 0)
+	case scenario.PauseBeforeReply: // a short one trips no timeout, and the code goes on with less time than it thinks
+		return a.tryLengths(t, variant, pauseTTLs*ttl, ttl/4)
 	}
 	return a.tryLengths(t, variant, pauseTTLs*ttl)
 }
@@ -177,10 +180,12 @@ func (a *aimer) fits(kind scenario.AimedKind, t *target) bool {
 	return mayBeLate
 }
 
-// tryLengths tries a fault. If it lasts, its end is aimed too: a long one alone finds little, because the rivals are
-// done when it ends.
-func (a *aimer) tryLengths(t queued, variant func(clock.Duration) (scenario.Scenario, bool), long clock.Duration) *Outcome {
-	lengths := []clock.Duration{long}
+// A variant returns a scenario with a fault of some length, if there is one.
+type variant func(lasts clock.Duration) (_ scenario.Scenario, ok bool)
+
+// tryLengths tries a fault with some lengths, the longest first. If it lasts, its end is aimed too: a long one alone
+// finds little, because the rivals are done when it ends.
+func (a *aimer) tryLengths(t queued, variant variant, lengths ...clock.Duration) *Outcome {
 	for i := 0; i < len(lengths); i++ {
 		sc, ok := variant(lengths[i])
 		if !ok {
@@ -190,15 +195,15 @@ func (a *aimer) tryLengths(t queued, variant func(clock.Duration) (scenario.Scen
 			a.Coverage.aimed.outOfTime = true
 			break
 		}
-		o := a.Judge.Judge(sc, Drawn).Final
+		o := a.Judge.Judge(sc, Aimed).Final
 		if a.Coverage.addAimed(o) {
 			a.met[idOf(&t.call)] = true
 		}
 		if o.Failed() && !o.Unfit() {
 			return o
 		}
-		if i == 0 && long > 0 {
-			lengths = append(lengths, rivalMoments(o, &t.target, long)...)
+		if i == 0 && lengths[0] > 0 {
+			lengths = append(lengths, rivalMoments(o, &t.target, lengths[0])...)
 		}
 		a.notice(o, t.depth+1)
 	}

@@ -21,8 +21,11 @@ const (
 	// user has drawn, or a sweep.
 	OwnFaults
 
-	// Drawn is for a scenario of a Search, which aims its faults by itself. It corrects what is unfair to the code.
+	// Drawn is OwnFaults for a random scenario of a Search. It also corrects what is unfair to the code.
 	Drawn
+
+	// Aimed is for the other scenarios of a Search. It only corrects what is unfair.
+	Aimed
 )
 
 // A rerun returns a variant of a run's scenario, if the run calls for one. A variant is an ordinary scenario, so it
@@ -35,14 +38,15 @@ type rerun struct {
 var (
 	// appeals decide in place of a run whose own outcome cannot be trusted.
 	appeals = []rerun{
-		{[]Scope{AsItIs, OwnFaults, Drawn}, (*Judge).longer},
-		{[]Scope{Drawn}, (*Judge).withBootClocks},
+		{[]Scope{AsItIs, OwnFaults, Drawn, Aimed}, (*Judge).longer},
+		{[]Scope{Drawn, Aimed}, (*Judge).withBootClocks},
 	}
 
-	// strikes look for a failure that a run which has passed came close to.
+	// strikes look for a failure that a run which has passed came close to. The aimed search does that for its calm
+	// runs, but a bug may need what the code draws with another seed.
 	strikes = []rerun{
-		{[]Scope{OwnFaults}, (*Judge).pausedAfterCheck},
-		{[]Scope{OwnFaults}, (*Judge).pauseReaimed},
+		{[]Scope{OwnFaults, Drawn}, (*Judge).pausedAfterCheck},
+		{[]Scope{OwnFaults, Drawn}, (*Judge).pauseReaimed},
 	}
 )
 

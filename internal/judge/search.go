@@ -42,7 +42,7 @@ func (s *Search) IsService() bool { return s.calm(0, 1).Service != nil }
 
 // Seed judges the scenario of a seed. It returns a failure, or adds the run to the coverage and returns nil.
 func (s *Search) Seed(seed uint64) *Outcome {
-	switch o := s.fitting(func() scenario.Scenario { return s.draw(space.Seeded(seed)) }); {
+	switch o := s.fitting(func() scenario.Scenario { return s.draw(space.Seeded(seed)) }, Drawn); {
 	case !o.Failed():
 		s.Coverage.Add(s.Judge, o)
 	case o.Unfit():
@@ -54,9 +54,9 @@ func (s *Search) Seed(seed uint64) *Outcome {
 }
 
 // fitting draws a scenario and judges it. If the code uses a new TTL, it does so again.
-func (s *Search) fitting(draw func() scenario.Scenario) *Outcome {
+func (s *Search) fitting(draw func() scenario.Scenario, scope Scope) *Outcome {
 	for {
-		o := s.Judge.Judge(draw(), Drawn).Final
+		o := s.Judge.Judge(draw(), scope).Final
 		final := o.Failed() && (!o.Shrinkable() || o.Failure == Exited)
 		if final || !s.code || !s.Learn(o) {
 			return o

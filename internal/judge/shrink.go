@@ -63,7 +63,7 @@ func difference(a, b *Outcome) (step int) {
 // Shrink shrinks and explains a failure of the search until ctx ends. It prefers a calm scenario of the space, if one
 // fails in the same way.
 func (s *Search) Shrink(ctx context.Context, o *Outcome) (scenario.Scenario, *explain.Explanation) {
-	if isRandom := len(o.History.Strikes) == 0 || len(o.Scenario.Faults) > 0; s.code && isRandom {
+	if s.code {
 		o = s.calmer(ctx, o)
 	}
 	return s.ShrinkWithin(ctx, s.space, o)
@@ -74,7 +74,7 @@ func (s *Search) Shrink(ctx context.Context, o *Outcome) (scenario.Scenario, *ex
 // second. The limit is not a time, so that a seed always gives the same report.
 func (s *Search) calmer(ctx context.Context, o *Outcome) *Outcome {
 	for seed, events := uint64(0), 0; events < 50_000 && ctx.Err() == nil; seed++ {
-		calm := s.Judge.Judge(s.calm(seed, int64(2+seed%2)), Drawn).Final
+		calm := s.Judge.Judge(s.calm(seed, int64(2+seed%2)), Aimed).Final
 		if o.Like(calm) && !calm.Unfit() {
 			calm.Scenario.ClockBound = o.Scenario.ClockBound.Including(&o.Scenario)
 			return calm

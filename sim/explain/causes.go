@@ -78,9 +78,13 @@ func (x *experiment) thinOut(sc scenario.Scenario) scenario.Scenario {
 	return sc
 }
 
-// mayTry reports whether an experiment may go on from a scenario.
+// mayTry reports whether an experiment may go on from a scenario. A fault that has taken a key stays for as long as
+// another on its server could stand in for it.
 func (x *experiment) mayTry(sc scenario.Scenario) bool {
-	missing := func(f scenario.Fault) bool { return slices.Contains(x.sc.Faults, f) && !slices.Contains(sc.Faults, f) }
+	missing := func(f scenario.Fault) bool {
+		sameServer := func(other scenario.Fault) bool { return other.On == f.On }
+		return slices.Contains(x.sc.Faults, f) && !slices.Contains(sc.Faults, f) && slices.ContainsFunc(sc.Faults, sameServer)
+	}
 	return len(x.outcomes) < maxExperiments && x.inside(sc) && !slices.ContainsFunc(x.certain, missing)
 }
 
@@ -123,7 +127,10 @@ func (x *experiment) causes(sc scenario.Scenario) []change {
 		sc, needed = calm, deviations(calm) // they only decide when the code fails
 	}
 	return slices.DeleteFunc(needed, func(d change) bool {
-		return d.usual && x.failsAboutThen(d.changed(sc)) || has(fixed, d) && x.run(d.changed(sc)).failed
+		if d.usual {
+			return has(fixed, d) || x.failsAboutThen(d.changed(sc))
+		}
+		return has(fixed, d) && x.run(d.changed(sc)).failed
 	})
 }
 

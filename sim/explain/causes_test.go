@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"driftlock/clock"
+	"driftlock/sim"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -74,4 +75,39 @@ func TestCausesAreEnoughAndEarlier(t *testing.T) {
 			t.Errorf("seed %d: %q is not enough for %q", seed, cause, worst.Text)
 		}
 	}
+}
+
+// C forgot the key in its crash. Its jump was needed to end the quarantine, and would have expired the key as well.
+func TestCauseIsWhatTookTheKey(t *testing.T) {
+	sc, err := sim.Load("testdata/crash-then-jump.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if cause := causeOf(t, sc); !strings.Contains(cause, "C crashed") || !strings.Contains(cause, "jumped") {
+		t.Error(cause)
+	}
+}
+
+func TestThousandsOfFaultsTakeFewExperiments(t *testing.T) {
+	sc := scenario.Plain(1, 1)
+	for i := range 2000 {
+		sc.Faults = append(sc.Faults, scenario.Fault{Kind: "step", On: "c1", At: clock.Duration(i + 1), By: 1})
+	}
+	guilty, runs := sc.Faults[1234], 0
+	why := Work(sc, false, func(sc scenario.Scenario) bool {
+		runs++
+		return slices.Contains(sc.Faults, guilty)
+	})
+	if len(why.Causes) != 1 || runs > 100 {
+		t.Errorf("%d experiments found %q", runs, why.Causes)
+	}
+}
+
+func causeOf(t *testing.T, sc scenario.Scenario) string {
+	t.Helper()
+	h, err := sim.Run(sc)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Why(sc, sim.Check(h)).Cause()
 }

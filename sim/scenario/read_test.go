@@ -114,7 +114,7 @@ func TestParseBad(t *testing.T) {
 		{`"seed": 7`, `"seed": 7, "seed": 8`, `seed: line 4: duplicate object member name`},
 		{`"version": 1,`, ``, `version: missing`},
 		{`"version": 1,`, `"version": 2, "new": {},`, `version: 2: this program reads version 1`},
-		{`"clock": {"rate": "-200ppm"}`, `"clcok": {"rate": "-200ppm"}`, `clients[0].clcok: no such field (did you mean "clock"?); allowed are name, clock, lives, repeat, steps`},
+		{`"clock": {"rate": "-200ppm"}`, `"clcok": {"rate": "-200ppm"}`, `clients[0].clcok: no such field (did you mean "clock"?); allowed are name, clock, lives, start, repeat, steps`},
 		{`"expiry"`, `"expires"`, `nodes[0].expires: no such field (did you mean "expiry"?); allowed are name, alias, clock, expiry, persistence, quarantine, quarantine_on`},
 		{`"until": "30s"`, `"until": "30"`, `until: missing unit in duration "30"`},
 		{`"until": "30s"`, `"until": 30`, `until: missing unit in duration "30"`},
@@ -154,7 +154,7 @@ func TestParseBad(t *testing.T) {
 		{`"percent": 100`, `"percent": 101`, `clients[0].steps[1].percent: 101: must be from 0 to 100`},
 		{`"ttl": "20s"`, `"ttl": "1ms"`, `clients[0].steps[2].ttl: 1ms: -1.01ms is left of it`},
 		// Faults.
-		{`"kind": "step"`, `"kind": "stpe"`, `faults[2].kind: "stpe" is not one of crash, freeze, pause, rate, step, suspend (did you mean "step"?)`},
+		{`"kind": "step"`, `"kind": "stpe"`, `faults[2].kind: "stpe" is not one of crash, freeze, pause, rate, reset, shutdown, step, suspend (did you mean "step"?)`},
 		{`"on": "A"`, `"on": "a"`, `faults[0].on: "a": must be a client, or a node that is no alias (did you mean "A"?)`},
 		{`"at": "2s"`, `"at": "31.1s"`, `faults[2].at: 31.1s: must be from 0s to 31s`},
 		{`"for": "1s", "rate"`, `"rate"`, `faults[0].for: missing for rate`},

@@ -173,9 +173,9 @@ func TestShrinkErrors(t *testing.T) {
 	broken.Clients[0].Steps = broken.Clients[0].Steps[:1]
 	n := 0
 	unsteady := world.Do(func(p *world.Process) {
-		n++
-		p.Logf("%d", n)
-		p.Lock().Acquire(p.Context(), "k", 10*time.Second)
+		if n++; n == 1 {
+			p.Lock().Acquire(p.Context(), "k", 10*time.Second)
+		}
 	})
 	for _, c := range []struct {
 		sc   scenario.Scenario

@@ -46,7 +46,7 @@ var (
 var entryCases = []entryCase{
 	{"in time", usesKey(sharedKey, false), namedKeys, true, grid.Held, ""},
 	{"fenced", writesAtDeadline(true), correctness, false, grid.Held, ""},
-	{"counts from the reply", usesKey(sharedKey, true), namedKeys, true, grid.Violated, "stale-write"},
+	{"counts from the reply", usesKey(sharedKey, true), namedKeys, true, grid.Violated, `"lock:orders" had e`},
 	{"unfenced", writesAtDeadline(false), correctness, false, grid.Violated, "stale-write"},
 	{"fails after the end", failsLate, nil, false, grid.Violated, "too late"},
 	{"updates without a lock", updatesUnlocked, nil, false, grid.Violated, "lost-update"},

@@ -100,7 +100,7 @@ func newJudge(t *testing.T, w sim.Workload, opts ...sim.Option) *judge.Judge {
 // TestPlantedBugs: Check finds each bug and names the right cause and advice. Without the bug,
 // the service passes.
 func TestPlantedBugs(t *testing.T) {
-	const do, fence = "in redlock.Do", "fencing token"
+	const do = "in redlock.Do"
 	for _, bug := range []struct {
 		name          string
 		wrong, right  sim.Workload
@@ -159,7 +159,7 @@ func TestPlantedBugs(t *testing.T) {
 					book(p, p.Context())
 				}
 			})
-		}, fenced, "s", fence},
+		}, fenced, "was paused", do},
 	} {
 		t.Run(bug.name, func(t *testing.T) {
 			t.Parallel()

@@ -61,7 +61,7 @@ func Setup(sc scenario.Scenario, v verdict.Verdict) string {
 		parts = append(parts, several("TTL", ttls))
 	}
 	reported := slices.ContainsFunc(v.Leases, func(l verdict.Lease) bool { return !l.Inferred() })
-	if len(v.Leases) > 0 && !reported { // the code has its own lock, which the scenario does not configure
+	if !reported && (len(v.Leases) > 0 || sc.Service != nil) { // the scenario does not configure the code's own lock
 		return strings.Join(parts, "; ")
 	}
 	if len(ttls) == 0 {
