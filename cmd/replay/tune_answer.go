@@ -6,6 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/job"
+	"driftlock/internal/round"
 	"driftlock/internal/sweep"
 	"driftlock/redlock"
 	"driftlock/sim/tune"
@@ -16,8 +17,7 @@ func (t *tuner) withBuffer(a tune.Answer) tune.Answer {
 	setting := t.plan.Setting(0)
 	buffer := time.Duration(setting[sweep.Buffer])
 	if needed := tune.Factor(setting.Needed()); buffer < time.Millisecond && needed > a.Factor {
-		const step = 1_000_000 // 0.001
-		a.Factor = (needed + step - 1) / step * step
+		a.Factor = tune.Factor(round.Up(int64(needed), 2))
 		fmt.Fprintf(prose(t.cmd), "Note: With a buffer of %v, the factor must also cover Redis' rounding.\n", buffer)
 	}
 	a.Usable = redlock.Trust(a.TTL, int64(a.Factor), buffer)

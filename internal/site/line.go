@@ -49,8 +49,7 @@ func Line(frames []Frame) string {
 	}
 	// The innermost library is the Redis client, unless it is the only one. The line that calls it says more.
 	f := foreign[max(0, slices.IndexFunc(foreign, func(f Frame) bool { return f.repository() != foreign[0].repository() }))]
-	folder, _, _ := strings.Cut(path.Base(path.Dir(f.File)), "@")
-	return folder + "/" + path.Base(f.File) + ":" + strconv.Itoa(f.Line)
+	return path.Base(f.repository()) + "/" + path.Base(f.File) + ":" + strconv.Itoa(f.Line)
 }
 
 // libraries returns the frames that are neither of the simulator nor of the standard library.

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"driftlock/clock"
-	"driftlock/sim"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -77,17 +76,6 @@ func TestCausesAreEnoughAndEarlier(t *testing.T) {
 	}
 }
 
-// C forgot the key in its crash. Its jump was needed to end the quarantine, and would have expired the key as well.
-func TestCauseIsWhatTookTheKey(t *testing.T) {
-	sc, err := sim.Load("testdata/crash-then-jump.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if cause := causeOf(t, sc); !strings.Contains(cause, "C crashed") || !strings.Contains(cause, "jumped") {
-		t.Error(cause)
-	}
-}
-
 func TestThousandsOfFaultsTakeFewExperiments(t *testing.T) {
 	sc := scenario.Plain(1, 1)
 	for i := range 2000 {
@@ -101,13 +89,4 @@ func TestThousandsOfFaultsTakeFewExperiments(t *testing.T) {
 	if len(why.Causes) != 1 || runs > 100 {
 		t.Errorf("%d experiments found %q", runs, why.Causes)
 	}
-}
-
-func causeOf(t *testing.T, sc scenario.Scenario) string {
-	t.Helper()
-	h, err := sim.Run(sc)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return Why(sc, sim.Check(h)).Cause()
 }

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"driftlock/internal/fault"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
@@ -143,8 +144,8 @@ func (c *Checker) noteTTL(ttl time.Duration) {
 
 // restore notes whose key a node has after a fault. What it has lost counts from when it is
 // back, because until then it grants nothing.
-func (c *Checker) restore(fault *history.Event) {
-	e := *fault
+func (c *Checker) restore(holds *history.Event) {
+	e := *holds
 	e.At = machine.Past(c.nodes[e.Node].Away, e.At)
 	if b := c.newestBlock(&e); b != nil && e.At < b.To {
 		if b.set.Owner == e.Owner {
@@ -152,8 +153,19 @@ func (c *Checker) restore(fault *history.Event) {
 			return
 		}
 		b.To, b.Ends = e.At, Forgotten
+	} else if b != nil && b.To == e.At && c.restartsEmpty(&e) { // before the key could expire
+		b.Ends = Forgotten
 	}
 	if e.Owner != 0 {
 		c.addBlock(&e)
 	}
+}
+
+// restartsEmpty reports whether the node of an event is just back from a crash in which it has lost all keys.
+func (c *Checker) restartsEmpty(e *history.Event) bool {
+	n := &c.sc.Nodes[e.Node]
+	return slices.ContainsFunc(c.sc.Faults, func(f scenario.Fault) bool {
+		f.By = 0
+		return f.On == n.Name && f.Kind == fault.Crash && f.Loses(n) && c.nodes[e.Node].Serves(int64(f.At)) == e.At
+	})
 }
