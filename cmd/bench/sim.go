@@ -31,20 +31,10 @@ import (
 // measureSimulator counts how many runs per second the simulator makes on one core, and how
 // many the usual way to simulate a lock. Each run has the workload of reference.
 func measureSimulator() error {
-	// A synctest bubble needs a test.
-	test := testing.InternalTest{Name: "sim", F: func(t *testing.T) {
-		runtime.GOMAXPROCS(1)
-		measure := compareSimulators
-		if simtest.OnMachines() {
-			measure = reportMachines
-		}
-		if err := measure(t); err != nil {
-			t.Fatal(err)
-		}
-		os.Exit(0)
-	}}
-	testing.Main(func(string, string) (bool, error) { return true, nil }, []testing.InternalTest{test}, nil, nil)
-	return nil
+	if simtest.OnMachines() {
+		return inTest(reportMachines)
+	}
+	return inTest(compareSimulators)
 }
 
 func compareSimulators(t *testing.T) error {

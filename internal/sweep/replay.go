@@ -1,10 +1,15 @@
 package sweep
 
 import (
+	"flag"
 	"fmt"
 	"io"
 
 	"driftlock/internal/job"
+	"driftlock/internal/judge"
+	"driftlock/internal/testcmd"
+	"driftlock/sim/explain"
+	"driftlock/sim/page"
 	"driftlock/sim/story"
 )
 
@@ -39,7 +44,11 @@ func (s *Sweep) Replay(out io.Writer, cell int, seed uint64, result *Result) err
 	result.cell(cell).add(&tally)
 
 	if o.Failed() {
-		fmt.Fprint(out, o.Report("in this run", w.Explain(o)))
+		why := w.Explain(o)
+		fmt.Fprint(out, o.Report("in this run", why))
+		if err := draw(out, o, why); err != nil {
+			return err
+		}
 	} else {
 		story.Summary(out, o.Scenario, o.Blamed, nil)
 	}
@@ -51,5 +60,23 @@ func (s *Sweep) Replay(out io.Writer, cell int, seed uint64, result *Result) err
 	if x := tally.First; x != nil {
 		return fmt.Errorf("replayed %s: %s: %s", s.address(w.setting, seed), x.Invariant, x.Text)
 	}
+	return nil
+}
+
+// draw writes the page of a failure, if the program is a test whose flag asks for that.
+func draw(out io.Writer, o *judge.Outcome, why *explain.Explanation) error {
+	asked := flag.Lookup(testcmd.PictureFlag)
+	if asked == nil || o.History == nil {
+		return nil
+	}
+	file := asked.Value.String()
+	if file == "" {
+		fmt.Fprintf(out, "Picture: add -%s=picture.html\n", asked.Name)
+		return nil
+	}
+	if err := page.Write(file, o.History, o.Blamed, o.Page("A run of a sweep", "", why)); err != nil {
+		return err
+	}
+	fmt.Fprintln(out, "Picture:", file)
 	return nil
 }

@@ -20,6 +20,9 @@ const (
 
 	// ScenarioVariable is the environment variable with the scenario file that a test runs instead of a search.
 	ScenarioVariable = "DRIFTLOCK_SCENARIO"
+
+	// PictureFlag is the flag of a test binary that asks for the page of a failing run.
+	PictureFlag = "driftlock.html"
 )
 
 // Platform returns the Go version and architecture within which runs on machines repeat, or "" in an

@@ -3,9 +3,12 @@ package tune_test
 import (
 	"context"
 	"errors"
+	"flag"
 	"math"
 	"os"
+	"path/filepath"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -247,5 +250,35 @@ func TestBadExperiments(t *testing.T) {
 		if _, err := e.Run(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
+	}
+}
+
+// The simulator sees the keys of such a lock, and not its calls.
+func TestLeaseShorterThanTheWork(t *testing.T) {
+	e := tune.Experiment{
+		Axes: []tune.Dimension{tune.Servers(1), tune.TTLs(100 * time.Millisecond), tune.Clients(1)},
+		Runs: 3, Options: []sim.Option{simtest.InBubble(t), simtest.LockKeys("k")},
+		Workload: func(p *sim.Process, s tune.Setting) {
+			if simredis.Client(p, "A").SetNX(p.Context(), "k", p.Name(), s.TTL()).Val() {
+				p.Sleep(2 * s.TTL())
+				p.Resource("r").Write(p.Context())
+			}
+		},
+	}
+	g, err := e.Run(t.Context())
+	if err != nil || g.Cell().Violation == nil {
+		t.Fatalf("without a rival: %v\n%v", err, g)
+	}
+	if !regexp.MustCompile(`(?m)- +- +- +3$`).MatchString(g.String()) {
+		t.Errorf("the number of failed acquires is not known:\n%v", g)
+	}
+	_, address, _ := strings.Cut(strings.Fields(g.Cell().Violation.Command)[0], "=")
+	t.Setenv("DRIFTLOCK_RUN", strings.Trim(address, "'"))
+	file := filepath.Join(t.TempDir(), "run.html")
+	flag.Set("driftlock.html", file)
+	defer flag.Set("driftlock.html", "")
+	_, err = e.Run(t.Context())
+	if text, _ := os.ReadFile(file); err == nil || !strings.Contains(string(text), "still worked") {
+		t.Errorf("the replay returned %v, and its page has %d bytes", err, len(text))
 	}
 }

@@ -52,9 +52,10 @@ func noFormula(field string) string {
 // fields returns the figures of a cell in the order of the header.
 func (c *Cell) fields() []string {
 	row := []string{string(c.Status)}
-	for _, n := range []int{c.Runs, c.Violations, c.Grants, c.NearDeadline, c.FailedAcquires, c.LostLeases} {
+	for _, n := range []int{c.Runs, c.Violations, c.Grants, c.NearDeadline} {
 		row = append(row, strconv.Itoa(n))
 	}
+	row = append(row, c.failed(), c.lost())
 	var margin, usable, p50, p99, needed, safe, replay string
 	if c.WorstMargin != nil {
 		margin = seconds(*c.WorstMargin)
@@ -76,6 +77,19 @@ func (c *Cell) fields() []string {
 
 // hasLatency reports whether acquires were timed. On a network without latency they take 0s.
 func (c *Cell) hasLatency() bool { return c.AcquireP99 > 0 || (c.Grants > 0 && c.Formula != nil) }
+
+// failed returns the number of failed acquires, or "" if the simulator saw only the lock's keys, and not its calls.
+func (c *Cell) failed() string { return count(c.FailedAcquires, c.hasLatency()) }
+
+// lost returns the number of lost leases, or "" if the lock did not tell its deadlines.
+func (c *Cell) lost() string { return count(c.LostLeases, c.Usable > 0) }
+
+func count(n int, measured bool) string {
+	if n == 0 && !measured {
+		return ""
+	}
+	return strconv.Itoa(n)
+}
 
 func number(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 

@@ -1,6 +1,7 @@
 package grid
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
@@ -30,8 +31,8 @@ var figures = []figure{
 	{"grants", "Grants", func(c *Cell) string { return strconv.Itoa(c.Grants) }},
 	{"usable", "Usable share of the TTL", (*Cell).usable},
 	{"acquire", "Acquire latency, p50/p99", (*Cell).acquire},
-	{"failed", "Failed acquires", func(c *Cell) string { return strconv.Itoa(c.FailedAcquires) }},
-	{"lost", "Lost leases", func(c *Cell) string { return strconv.Itoa(c.LostLeases) }},
+	{"failed", "Failed acquires", func(c *Cell) string { return cmp.Or(c.failed(), unmeasured) }},
+	{"lost", "Lost leases", func(c *Cell) string { return cmp.Or(c.lost(), unmeasured) }},
 }
 
 // maxListed is the most cells for which String prints a row each, if a map is possible.
