@@ -85,10 +85,11 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 
 // attempt asks all nodes once. If it fails, it sends a release to every node, and waits for the
 // nodes that work. (Rules 1 to 5 of docs/design.md)
-func (l *core) attempt(ctx context.Context, key string, t terms) (_ *lease, start time.Time, _ *failure) {
+func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *lease, start time.Time, _ *failure) {
 	l.attempts.Add(1)
 	defer l.endAttempt()
 	if l.closed.Load() { // Close may not have seen this attempt
+		slot.leave(nil)
 		return nil, start, &failure{op: OpAcquire.String(), key: key, class: ErrClosed}
 	}
 	req := Request{Op: OpAcquire, Key: key, Owner: l.owner(), TTL: t.ttl}
@@ -103,7 +104,7 @@ func (l *core) attempt(ctx context.Context, key string, t terms) (_ *lease, star
 	if l.own != nil && l.q < l.n {
 		s.coverage = new(broadcast.Coverage)
 	}
-	v := l.ask(ctx, s, req, t.timeout)
+	v := l.ask(ctx, s, req, t.timeout, nil)
 	left, needed := until.Sub(l.clock.Now()), max(l.minValidity, 1)
 	if l.fencing {
 		// l.fence is the highest number that this lock has seen for any key. Gaps between numbers do
@@ -112,8 +113,13 @@ func (l *core) attempt(ctx context.Context, key string, t terms) (_ *lease, star
 		l.fence.Store(max(l.fence.Load(), req.Fence, v.fence))
 	}
 	if v.won() && left >= needed && !l.closed.Load() {
+		slot.leave(s)
 		return s, start, nil
 	}
+	if v.unreachable() && !broadcast.Ended(ctx) {
+		slot.gate.shareOutage(l, &v, start, t.timeout)
+	}
+	slot.leave(nil) // the release also waits for a slow minority
 	released := l.giveBack(ctx, s, Request{Op: OpRelease, Key: key, Owner: req.Owner, TTL: t.ttl})
 	f := &failure{op: OpAcquire.String(), key: key, tally: v}
 	switch {

@@ -26,7 +26,7 @@ const (
 )
 
 // maxBackfills limits those in flight, so that they never crowd out renewals. Others wait for their next turn.
-const maxBackfills = 2 * batchMax
+const maxBackfills = 256
 
 // planBackfill sets the timer for a backfill, unless every node has had the key. The caller holds mu.
 func (w *watch) planBackfill(after time.Duration) {

@@ -94,3 +94,21 @@ func TestBackfillStopsAtRelease(t *testing.T) {
 		}
 	})
 }
+
+// TestBackfillHidesNoLateSet: the release deletes the backfilled key, and then the first SET arrives.
+func TestBackfillHidesNoLateSet(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		nodes := newFakeNodes(3)
+		l := lockOver(t, []redlock.Node{nodes[0], nodes[1], &lateNode{nodes[2], 45 * time.Second}})
+		wantError(t, redlock.Do(t.Context(), l, "k", time.Minute, func(context.Context, redlock.Token) error {
+			if time.Sleep(42 * time.Second); nodes.holding() != 3 {
+				t.Error("there was no backfill")
+			}
+			return nil
+		}))
+		if time.Sleep(8 * time.Second); nodes.holding() > 0 {
+			t.Error("the late SET kept its key")
+		}
+	})
+}

@@ -1,7 +1,6 @@
 package redlock
 
 import (
-	"cmp"
 	"container/heap"
 	"slices"
 	"time"
@@ -9,58 +8,110 @@ import (
 
 // A backlog orders the requests of a lane when more wait than fit into one batch.
 //
-// It ranks owners, not requests, so the requests of one owner are never reordered. Owners that extend
-// or release come first, earliest deadline first: a lock with a short TTL does not wait behind
-// thousands with a long one. Owners that only acquire follow in the order of arrival.
+// Any single priority starves somebody, so three orders take turns. It ranks owners, not requests, so the
+// requests of one owner are never reordered.
 type backlog struct {
-	ranking ranking
-	owners  map[holding]*ownerQueue
-	len     int    // requests
-	arrived uint64 // owners so far
+	rankings [orders]ranking
+	owners   map[holding]*ownerQueue
+	len      int    // requests
+	arrived  uint64 // owners so far
+	turn     int    // index in turns
+}
+
+// An order is one way to rank owners. Ties go by arrival.
+type order int
+
+const (
+	byDeadline order = iota // extends that are due, by the deadline of their lock; then releases; then the rest
+	byChange                // releases, then acquires, then extends
+	byArrival
+	byDue  // gets no turn: it finds the early extends that have become due
+	orders // how many there are
+)
+
+// turns gives the renewals two thirds of a batch, whatever else waits, and every request a share.
+var turns = [...]order{byDeadline, byDeadline, byChange, byDeadline, byDeadline, byArrival}
+
+// ranks are the place of a request in each order. The lowest goes first.
+type ranks [orders]time.Duration
+
+func (it *item) ranks() ranks {
+	switch own := it.options != nil; { // a user's transport has one order, see Lane
+	case !own && it.req.Op == OpAcquire:
+		return ranks{forever, forever, forever, forever}
+	case !own:
+		return ranks{it.deadline(), it.deadline(), it.deadline(), forever}
+	case it.req.Op == OpRelease:
+		return ranks{byDeadline: forever - 1, byChange: 0, byDue: forever}
+	case it.req.Op == OpAcquire:
+		return ranks{byDeadline: forever, byChange: 1, byDue: forever}
+	case it.options.Renewal != nil && it.options.Renewal.Early > 0:
+		return ranks{byDeadline: forever, byChange: 2, byDue: it.since + it.options.Renewal.Early}
+	}
+	return ranks{byDeadline: it.deadline(), byChange: 2, byDue: forever}
 }
 
 // An ownerQueue has the requests of one owner, in order. It is never empty.
 type ownerQueue struct {
-	items    []item
-	deadline time.Duration // the earliest among its extends and releases; forever if there was none
-	arrival  uint64
-	index    int // in the ranking
+	items   []item
+	ranks   ranks // the lowest that any of its requests has had
+	arrival uint64
+	index   [orders]int // in each ranking
 }
 
-func (b *backlog) push(now time.Duration, it item) {
-	q := b.owners[it.req.holding()]
-	if q == nil {
-		b.arrived++
-		q = &ownerQueue{deadline: forever, arrival: b.arrived}
-		put(&b.owners, it.req.holding(), q)
-		heap.Push(&b.ranking, q)
-	}
-	q.items = append(q.items, it)
+func (b *backlog) push(it *item) {
 	b.len++
-	if it.req.Op != OpAcquire {
-		// A renewal starts with about two thirds of the TTL left.
-		q.deadline = min(q.deadline, now+it.req.TTL/2)
-		heap.Fix(&b.ranking, q.index)
+	if q := b.owners[it.req.holding()]; q != nil {
+		q.items = append(q.items, *it)
+		for o, rank := range it.ranks() {
+			q.ranks[o] = min(q.ranks[o], rank)
+		}
+		b.fix(q)
+		return
+	}
+	b.arrived++
+	q := &ownerQueue{items: []item{*it}, ranks: it.ranks(), arrival: b.arrived}
+	put(&b.owners, it.req.holding(), q)
+	for o := range orders {
+		b.rankings[o].order = o
+		heap.Push(&b.rankings[o], q)
 	}
 }
 
-// pop removes the most urgent request. The backlog must not be empty.
-func (b *backlog) pop() item { return b.remove(b.ranking[0], 0) }
-
-// recall removes the acquire of an owner, if it is here.
-func (b *backlog) recall(h holding) (it item, ok bool) {
-	q := b.owners[h]
-	if q == nil || !q.items[0].isAttempt() {
-		return item{}, false
+// promote ranks the early extends that are due by now by their deadlines.
+func (b *backlog) promote(now time.Duration) {
+	for b.len > 0 && b.rankings[byDue].owners[0].ranks[byDue] <= now {
+		q := b.rankings[byDue].owners[0]
+		for _, it := range q.items {
+			if it.req.Op == OpExtend {
+				q.ranks[byDeadline] = min(q.ranks[byDeadline], it.deadline())
+			}
+		}
+		q.ranks[byDue] = forever
+		b.fix(q)
 	}
-	return b.remove(q, 0), true
+}
+
+func (b *backlog) fix(q *ownerQueue) {
+	for o := range orders {
+		heap.Fix(&b.rankings[o], q.index[o])
+	}
+}
+
+// pop removes the request whose turn it is. The backlog must not be empty.
+func (b *backlog) pop() item {
+	first := b.rankings[turns[b.turn]].owners[0]
+	b.turn = (b.turn + 1) % len(turns)
+	return b.remove(first, 0)
 }
 
 func (b *backlog) remove(q *ownerQueue, i int) item {
 	it := q.items[i]
 	q.items = slices.Delete(q.items, i, i+1)
 	if len(q.items) == 0 {
-		heap.Remove(&b.ranking, q.index)
+		for o := range orders {
+			heap.Remove(&b.rankings[o], q.index[o])
+		}
 		delete(b.owners, it.req.holding())
 	}
 	b.len--
@@ -70,9 +121,12 @@ func (b *backlog) remove(q *ownerQueue, i int) item {
 	return it
 }
 
+// queues returns those of all owners, in an order that does not depend on a map's.
+func (b *backlog) queues() []*ownerQueue { return slices.Clone(b.rankings[byArrival].owners) }
+
 // deleteFunc removes the requests for which del returns true.
 func (b *backlog) deleteFunc(del func(item) bool) {
-	for _, q := range slices.Clone(b.ranking) {
+	for _, q := range b.queues() {
 		for i := len(q.items) - 1; i >= 0; i-- {
 			if del(q.items[i]) {
 				b.remove(q, i)
@@ -81,30 +135,37 @@ func (b *backlog) deleteFunc(del func(item) bool) {
 	}
 }
 
-// A ranking is a heap with the most urgent owner on top.
-type ranking []*ownerQueue
-
-func (r ranking) Len() int { return len(r) }
-
-func (r ranking) Less(i, j int) bool {
-	return cmp.Or(cmp.Compare(r[i].deadline, r[j].deadline), cmp.Compare(r[i].arrival, r[j].arrival)) < 0
+// A ranking is a heap with the first owner of one order on top.
+type ranking struct {
+	order  order
+	owners []*ownerQueue
 }
 
-func (r ranking) Swap(i, j int) {
-	r[i], r[j] = r[j], r[i]
-	r[i].index, r[j].index = i, j
+func (r *ranking) Len() int { return len(r.owners) }
+
+func (r *ranking) Less(i, j int) bool {
+	a, b := r.owners[i], r.owners[j]
+	if a.ranks[r.order] != b.ranks[r.order] {
+		return a.ranks[r.order] < b.ranks[r.order]
+	}
+	return r.order != byDue && a.arrival < b.arrival // there ties don't matter, and most owners tie
+}
+
+func (r *ranking) Swap(i, j int) {
+	r.owners[i], r.owners[j] = r.owners[j], r.owners[i]
+	r.owners[i].index[r.order], r.owners[j].index[r.order] = i, j
 }
 
 func (r *ranking) Push(x any) {
 	q := x.(*ownerQueue)
-	q.index = len(*r)
-	*r = append(*r, q)
+	q.index[r.order] = len(r.owners)
+	r.owners = append(r.owners, q)
 }
 
 func (r *ranking) Pop() any {
-	last := len(*r) - 1
-	q := (*r)[last]
-	*r = slices.Delete(*r, last, last+1)
+	last := len(r.owners) - 1
+	q := r.owners[last]
+	r.owners = slices.Delete(r.owners, last, last+1)
 	return q
 }
 

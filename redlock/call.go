@@ -31,6 +31,7 @@ type call struct {
 	mu       sync.Mutex // guards the rest
 	replies  []Reply    // in the order of arrival
 	answered int        // how many of them did not fail
+	done     int        // how many of them said Done
 	heard    uint64     // the nodes that replied: one bit each
 	stuck    uint64     // the nodes that are stuck
 	left     bool       // nobody reads replies any more
@@ -107,7 +108,7 @@ func (c *call) wait(timer clockwork.Timer) error {
 		c.overdue = true
 		c.transport.overdue.Add(1)
 	}
-	if crowd := c.transport.overdue.Load(); crowd > batchMax {
+	if crowd := c.transport.overdue.Load(); crowd > defaultBatch {
 		more = max(more, time.Duration(crowd)*overtimeSpacing)
 		if c.options.Caller != nil {
 			c.callerDone = c.options.Caller.Done()
@@ -124,7 +125,7 @@ func (c *call) overtime() (time.Duration, error) {
 	wait := broadcast.Wait{Timeout: c.timeout, Waited: now - c.began, Silence: forever}
 	c.mu.Lock()
 	heard := c.heard
-	wait.Settled = c.req.Op == OpRelease && c.answered >= quorum(len(t.routes))
+	wait.Settled = c.req.Op == OpRelease && broadcast.Decided(len(t.routes), c.answered, c.done)
 	c.mu.Unlock()
 	for i, r := range t.routes {
 		if heard>>i&1 == 0 {
@@ -185,6 +186,13 @@ func (c *call) enough() bool {
 	return Enough(len(c.transport.routes), c.answered, c.heard, c.stuck)
 }
 
+// callerLeft reports whether the caller has stopped waiting.
+func (c *call) callerLeft() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.left
+}
+
 // Receive implements Receiver.
 func (c *call) Receive(r Reply) {
 	defer c.transport.routes[r.Node].unpin(&c.req)
@@ -194,6 +202,9 @@ func (c *call) Receive(r Reply) {
 	c.heard |= 1 << r.Node
 	if r.Status != Failed {
 		c.answered++
+	}
+	if r.Status == Done {
+		c.done++
 	}
 	// An acquire may be decided when half of the nodes have replied. A release needs them all.
 	decisive := c.req.Op != OpRelease && 2*len(c.replies) >= len(c.transport.routes)

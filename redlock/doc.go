@@ -71,6 +71,7 @@
 // # Reading the code
 //
 // Begin with trust.go, acquire.go, quorum.go and lane.go: how long to trust a lock, how to
-// get it, what the answers mean, and in which order a server gets the requests. Then gate.go
-// and backlog.go for overload, and backfill.go. docs/design.md has the arguments.
+// get it, what the answers mean, and in which order a server gets the requests. Then gate.go,
+// backlog.go and batchsize.go for overload, extension.go, and backfill.go.
+// docs/design.md has the arguments.
 package redlock

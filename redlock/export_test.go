@@ -2,3 +2,19 @@ package redlock
 
 // Kept returns how many things the lane remembers, for the test that this is limited.
 func (l *Lane) Kept() int { return l.kept() }
+
+// The limits that tests of overload scale with.
+const (
+	LargestBatch    = largestBatch
+	BatchRoundTrips = batchRoundTrips
+	BriefBatch      = briefBatch
+)
+
+// LimitBatches sets the least and the largest batch of a lock that has not been used. Everything else
+// follows from the size of a batch, so a small one lets few calls overload the lock.
+func (l *DistributedLock) LimitBatches(least, most int) {
+	for _, w := range l.gate.workers {
+		w.size = batchSize{least: least, limit: least, most: most}
+		w.applySize()
+	}
+}

@@ -103,11 +103,15 @@ type fakeNodes []*fakeNode
 // newLock returns a lock over n nodes in memory. It must be called in a bubble.
 func newLock(t testing.TB, n int, opts ...redlock.Option) (*redlock.DistributedLock, fakeNodes) {
 	t.Helper()
-	var fakes fakeNodes
+	fakes := newFakeNodes(n)
+	return fakes.lock(t, opts...), fakes
+}
+
+func newFakeNodes(n int) (fakes fakeNodes) {
 	for i := range n {
 		fakes = append(fakes, &fakeNode{name: fmt.Sprint("node", i), keys: map[string]fakeKey{}, fences: map[string]uint64{}})
 	}
-	return fakes.lock(t, opts...), fakes
+	return fakes
 }
 
 func (f fakeNodes) lock(t testing.TB, opts ...redlock.Option) *redlock.DistributedLock {
@@ -116,6 +120,11 @@ func (f fakeNodes) lock(t testing.TB, opts ...redlock.Option) *redlock.Distribut
 	for _, n := range f {
 		nodes = append(nodes, n)
 	}
+	return lockOver(t, nodes, opts...)
+}
+
+func lockOver(t testing.TB, nodes []redlock.Node, opts ...redlock.Option) *redlock.DistributedLock {
+	t.Helper()
 	l, err := redlock.New(nodes, opts...)
 	if err != nil {
 		t.Fatal(err)

@@ -5,16 +5,15 @@ package redlock
 // lanes full. What waits at the gate costs no processor time.
 //
 //   - Renewals and attempts have separate slots, so an attempt never holds up a renewal.
-//   - Renewals pass earliest deadline first, and attempts in the order of arrival.
-//   - No attempt passes while a renewal waits. So a lock stops granting when it can just renew what it
-//     holds in a third of the TTL, and has the other two thirds in reserve.
+//   - Renewals pass earliest deadline first (renewals.go). Attempts pass in the order of tickets.go.
+//   - The gate is full while more renewals are due than it has slots. Then no attempt passes. So a lock
+//     stops granting when it can just renew what it holds in a third of the TTL, and has the other two
+//     thirds in reserve. It is also full while it is overbooked.
+//   - A few nested attempts pass even then, because their callers hold the capacity that they wait for.
 //   - An attempt that finds the servers silent tells those that wait, so an outage is reported in time.
 
 import (
-	"container/heap"
-	"container/list"
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -22,28 +21,24 @@ import (
 	"driftlock/internal/broadcast"
 )
 
+// The slots of a gate, in batches.
 const (
-	attemptSlots = 2 * batchMax
-	renewalSlots = 4 * batchMax
+	attemptBatches = 2
+	renewalBatches = 4
 )
 
 type gate struct {
+	workers []*worker // one for each node; nil unless the transport is the production one
+
 	mu                 sync.Mutex // guards the rest, and the tickets
 	attempts, renewals int        // in flight
-	tickets            list.List  // of *ticket: the attempts that wait
+	dueExtends         int        // extends in flight whose lock is due, also those of the user
+	booked             perHour    // to renew each watched lock twice in its TTL
+	tickets            tickets    // the attempts that wait
 	due                renewalHeap
+	reserves           reserves
 	failing            bool      // the last renewal found an outage
 	lastOutage         time.Time // when the tickets were last told of one
-}
-
-// A ticket is an attempt that waits at a gate.
-type ticket struct {
-	timeout time.Duration // its node timeout
-	wake    context.CancelFunc
-
-	admitted bool
-	outage   *failure  // or else: what another attempt has found
-	since    time.Time // when that one started
 }
 
 // gateOf returns the gate for a key. Each shard of a cluster has its own, or one that hangs would take
@@ -51,141 +46,187 @@ type ticket struct {
 func (l *core) gateOf(key string) *gate {
 	if t, ok := l.transport.(*transport); ok {
 		if shards := t.shardsOf(key); shards != "" {
-			g, _ := l.shardGates.LoadOrStore(shards, new(gate))
+			g, ok := l.shardGates.Load(shards)
+			if !ok {
+				g, _ = l.shardGates.LoadOrStore(shards, &gate{workers: t.workersOf(key)})
+			}
 			return g.(*gate)
 		}
 	}
 	return &l.gate
 }
 
+// batch returns how many requests a quorum of the nodes takes at once.
+func (g *gate) batch() int {
+	if len(g.workers) == 0 {
+		return defaultBatch
+	}
+	limit := g.ofQuorum(func(w *worker) int64 { return w.limit.Load() })
+	return max(int(limit), batchRoundTrips) // a node that has not answered yet takes one
+}
+
+// ofQuorum returns the highest value that a quorum of the workers reaches.
+func (g *gate) ofQuorum(value func(*worker) int64) int64 {
+	values := make([]int64, 0, 8)
+	for _, w := range g.workers {
+		values = append(values, value(w))
+	}
+	slices.Sort(values)
+	return values[len(values)-quorum(len(values))]
+}
+
+func (g *gate) attemptSlots() int { return attemptBatches * g.batch() }
+func (g *gate) renewalSlots() int { return renewalBatches * g.batch() }
+
+// full reports whether the lock holds as much as it can renew. Renewals also pile up in an outage, which
+// attempts must find. The caller holds mu.
+func (g *gate) full() bool {
+	behind := len(g.due) > 0 || g.dueExtends > 0 && g.dueExtends > g.renewalSlots()
+	return !g.failing && (behind || g.overbooked())
+}
+
+// overbooked reports whether the nodes, at their best, could not renew every watched lock in half of its
+// TTL. That happens without a renewal being late, if short TTLs are granted before long ones are first due.
+func (g *gate) overbooked() bool {
+	if g.booked == 0 || len(g.workers) == 0 {
+		return false
+	}
+	return g.booked > perHour(g.ofQuorum(func(w *worker) int64 { return w.peak.Load() }))
+}
+
+// booking returns the renewals that a watch books.
+func booking(ttl time.Duration) perHour { return rate(2, ttl) }
+
+// book adds to the rate of renewals that the watches need, or takes from it.
+func (g *gate) book(renewals perHour) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.booked += renewals
+	g.admit()
+}
+
+func (g *gate) isFull() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.full()
+}
+
 // gatedAttempt makes an attempt when it has a slot, for which it waits up to t.maxWait.
 func (l *core) gatedAttempt(ctx context.Context, key string, t terms) (*lease, time.Time, *failure) {
 	g := l.gateOf(key)
-	switch k := g.enter(ctx, l, t.timeout, t.maxWait); {
+	switch k := g.enter(ctx, l, key, t); {
+	case k.admitted:
+		return l.attempt(ctx, key, t, slot{g, k.claim})
 	case k.outage != nil:
-		f := &failure{op: OpAcquire.String(), key: key, class: ErrNoQuorum, tally: k.outage.tally}
+		f := &failure{op: OpAcquire.String(), key: key, class: ErrNoQuorum, tally: *k.outage}
 		f.note = "not sent, because an attempt before it failed"
 		return nil, k.since, f
-	case !k.admitted && l.closed.Load():
+	case l.closed.Load():
 		return nil, l.began(), &failure{op: OpAcquire.String(), key: key, class: ErrClosed}
-	case !k.admitted:
-		f := &failure{op: OpAcquire.String(), key: key, class: ErrOverloaded}
-		f.note = "it waited behind renewals and other attempts"
-		return nil, l.began(), f
 	}
-	defer g.leave()
-	s, start, f := l.attempt(ctx, key, t)
-	unreachable := f != nil && f.class == ErrNoQuorum && (errors.Is(f, ErrNoAnswer) || errors.Is(f, ErrUnsent))
-	if unreachable && !broadcast.Ended(ctx) {
-		g.shareOutage(l, f, start, t.timeout)
-	}
-	return s, start, f
+	return nil, l.began(), errAtGate(key)
 }
 
-// enter waits for the slot of an attempt. If the ticket is admitted, the caller must leave.
-func (g *gate) enter(ctx context.Context, l *core, timeout, maxWait time.Duration) ticket {
+func errAtGate(key string) *failure {
+	f := &failure{op: OpAcquire.String(), key: key, class: ErrOverloaded}
+	f.note = "it waited behind renewals and other attempts"
+	return f
+}
+
+// enter waits for the slot of an attempt. If the verdict admits it, the caller must leave the slot.
+func (g *gate) enter(ctx context.Context, l *core, key string, t terms) verdict {
 	g.mu.Lock()
-	if g.open() { // then no ticket waits
+	if g.tickets.len == 0 && !g.full() && g.attempts < g.attemptSlots() {
 		g.attempts++
 		g.mu.Unlock()
-		return ticket{admitted: true}
+		return verdict{admitted: true}
 	}
-	ctx, wake := context.WithCancel(ctx)
-	defer wake()
-	k := &ticket{timeout: timeout, wake: wake}
-	place := g.tickets.PushBack(k)
 	g.mu.Unlock()
 
-	l.sleep(ctx, maxWait)
+	waiting, wake := context.WithCancel(ctx)
+	defer wake()
+	k := &ticket{depth: depthOf(ctx), terms: t, wake: wake}
+	g.mu.Lock()
+	g.tickets.add(k)
+	g.admit()
+	g.mu.Unlock()
+
+	l.awaitCapacity(waiting, key, t)
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.tickets.Remove(place)
-	return *k
+	g.tickets.remove(k)
+	return k.verdict
 }
 
-// open reports whether an attempt may pass. Renewals also pile up in an outage, which attempts must find.
-func (g *gate) open() bool { return g.attempts < attemptSlots && (len(g.due) == 0 || g.failing) }
+// awaitCapacity sleeps until ctx ends, at most for t.maxWait. It tells the observers if that takes long.
+func (l *core) awaitCapacity(ctx context.Context, key string, t terms) {
+	if len(l.observers) > 0 && t.timeout < t.maxWait {
+		began := l.began()
+		if l.sleep(ctx, t.timeout); broadcast.Ended(ctx) || l.closed.Load() {
+			return
+		}
+		l.report(ctx, began, Event{Kind: Delayed, Key: key, Err: errAtGate(key)})
+		t.maxWait -= t.timeout
+	}
+	l.sleep(ctx, t.maxWait)
+}
 
-func (g *gate) leave() {
+// A slot is the permission for one attempt.
+type slot struct {
+	gate  *gate
+	claim *claim // nil unless it came from a reserve
+}
+
+// leave frees the slot. Granted is the lease that the attempt got, if any.
+func (s slot) leave(granted *lease) {
+	g := s.gate
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.attempts--
+	s.claim.settle(granted)
 	g.admit()
 }
 
 // admit gives the free slots to the attempts that wait. The caller holds mu.
 func (g *gate) admit() {
-	for g.open() && g.tickets.Len() > 0 {
-		k := g.tickets.Remove(g.tickets.Front()).(*ticket)
+	full := g.full()
+	if !full {
+		g.reserves = nil // the locks that came from them are renewed in time, like all others
+	} else if g.reserves == nil {
+		g.reserves = reserves{}
+	}
+	for g.tickets.len > 0 && g.attempts < g.attemptSlots() {
+		var k *ticket
+		if !full {
+			k = g.tickets.next()
+		} else if k = g.reserves.admit(&g.tickets, g.batch(), g.booked); k == nil {
+			return
+		}
 		g.attempts++
 		k.admitted = true
-		k.wake()
+		g.tickets.call(k)
 	}
+}
+
+// unreachable reports whether a request has failed because too many nodes gave no answer.
+func (v *tally) unreachable() bool {
+	silent := func(e *NodeError) bool { return isUnanswered(e.Err) }
+	return !v.answered() && slices.ContainsFunc(v.failures, silent) && v.whyNoQuorum() == ErrNoQuorum
 }
 
 // shareOutage fails the attempts that wait, up to one that has more patience than the request that failed.
 // Requests that were in flight together have seen the same silence, so only the first of them counts.
-func (g *gate) shareOutage(l *core, f *failure, start time.Time, timeout time.Duration) {
+func (g *gate) shareOutage(l *core, v *tally, start time.Time, timeout time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.tickets.Len() == 0 || start.Before(g.lastOutage) {
+	if g.tickets.len == 0 || start.Before(g.lastOutage) {
 		return
 	}
 	g.lastOutage = l.clock.Now()
-	for e := g.tickets.Front(); e != nil && e.Value.(*ticket).timeout <= timeout; e = g.tickets.Front() {
-		k := g.tickets.Remove(e).(*ticket)
-		k.outage, k.since = f, start
-		k.wake()
+	outage := verdict{outage: new(*v), since: start}
+	for k := g.tickets.oldest(); k != nil && k.terms.timeout <= timeout; k = g.tickets.oldest() {
+		k.verdict = outage
+		g.tickets.call(k)
 	}
-}
-
-// renew runs the renewal of w, and then those that wait. If no slot is free, it leaves w to the goroutines
-// that have one.
-func (g *gate) renew(w *watch) {
-	r := renewal{w, w.token.ValidUntil()}
-	g.mu.Lock()
-	if g.renewals == renewalSlots {
-		heap.Push(&g.due, r)
-		g.mu.Unlock()
-		return
-	}
-	g.renewals++
-	g.mu.Unlock()
-	for w != nil {
-		w = g.nextRenewal(w.renew())
-	}
-}
-
-// nextRenewal takes the result of a renewal, and returns the watch that gets its slot, if any.
-func (g *gate) nextRenewal(err error) *watch {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	defer g.admit()
-	g.failing = errors.Is(err, ErrNoQuorum)
-	if len(g.due) == 0 {
-		g.renewals--
-		return nil
-	}
-	return heap.Pop(&g.due).(renewal).watch
-}
-
-type renewal struct {
-	watch    *watch
-	deadline time.Time
-}
-
-// A renewalHeap has the earliest deadline on top.
-type renewalHeap []renewal
-
-func (h renewalHeap) Len() int           { return len(h) }
-func (h renewalHeap) Less(i, j int) bool { return h[i].deadline.Before(h[j].deadline) }
-func (h renewalHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *renewalHeap) Push(x any)        { *h = append(*h, x.(renewal)) }
-
-func (h *renewalHeap) Pop() any {
-	last := len(*h) - 1
-	r := (*h)[last]
-	*h = slices.Delete(*h, last, last+1)
-	return r
 }

@@ -16,13 +16,7 @@ import (
 	"math"
 	"slices"
 	"time"
-
-	"driftlock/internal/broadcast"
 )
-
-// batchMax is how many requests one batch may hold. Half of it is for new requests, if so many
-// wait. Releases that are sent again get the rest.
-const batchMax = 128
 
 // firstPause is how long a lane waits before it sends an unconfirmed release again.
 const firstPause = 10 * time.Millisecond
@@ -30,6 +24,8 @@ const firstPause = 10 * time.Millisecond
 // LongestPause is the longest time before a release that a server did not confirm is sent
 // again.
 const LongestPause = 10 * time.Second
+
+func longerPause(pause time.Duration) time.Duration { return min(2*pause+firstPause, LongestPause) }
 
 // few is how many things a lane may keep before it looks for some that it can forget.
 const few = 16
@@ -57,23 +53,29 @@ const forever = time.Duration(math.MaxInt64)
 //   - If a whole batch gets no answer, the requests behind it fail as well. Their callers
 //     would wait in vain, because the node is probably down.
 //   - A release that failed, even with an error from the node, is sent again until the node
-//     has executed it, or until its key must have expired.
+//     has executed it, or until its key must have expired. If the node keeps refusing it, it is
+//     sent with backoff, and not in every batch.
 //   - Every receiver gets exactly one reply. For a release that fails, that is the first
 //     failure. Nobody is told the result when it is sent again.
 //   - Memory is limited by the requests that wait, and by the locks of the last TTL, even if
 //     the node is down for days. A request takes amortized logarithmic time in their number.
 //
 // Callers must use a new owner value for each attempt to acquire.
+//
+// The production transport fits the size of a batch to the node. And since it knows the deadlines of its
+// locks, it orders a backlog by them, and keeps a share of each batch for releases and acquires.
 type Lane struct {
 	Node int // set in every reply
 
+	limit       int           // of a batch; 0: defaultBatch
 	waiting     []item        // requests in order, at most one batch; empty while there is a backlog
 	backlog     backlog       // the requests, if more have come
 	strays      strays        // acquires that may arrive after their release
+	refusals    refusals      // releases that the node has answered with an error
 	batch       []item        // requests that are in flight
 	since       time.Duration // when they were sent
 	unanswered  bool          // the node answered no request of the last batch
-	unconfirmed []item        // releases to send again until the node confirms them
+	unconfirmed []item        // releases to send again in the next batch
 	retry       time.Duration // when to send them again, unless an earlier batch takes them along
 	pause       time.Duration // the current pause between retries
 	sweepAt     int           // when the lane keeps a few things more than this, it looks for some to forget
@@ -83,32 +85,6 @@ type Lane struct {
 	unsent map[holding]time.Duration
 }
 
-// An item is a queued request.
-type item struct {
-	req     *Request
-	until   time.Duration      // then it is too late to send it
-	to      Receiver           // nil: nobody waits
-	options *broadcast.Options // nil: a plain broadcast
-}
-
-// isAttempt reports whether it is the first acquire of its owner.
-func (it item) isAttempt() bool { return it.req.Op == OpAcquire && it.backfill() == nil }
-
-func (it item) backfill() *broadcast.Backfill {
-	if it.options == nil {
-		return nil
-	}
-	return it.options.Backfill
-}
-
-// An ownReceiver is a Receiver of this module's transports.
-type ownReceiver interface{ Options() *broadcast.Options }
-
-// A holding is what a release frees.
-type holding struct{ key, owner string }
-
-func (r *Request) holding() holding { return holding{r.Key, r.Owner} }
-
 // A Receiver gets the reply to a request, possibly long after its caller has stopped
 // waiting. Receive must neither block nor call the lane.
 type Receiver interface{ Receive(Reply) }
@@ -116,7 +92,8 @@ type Receiver interface{ Receive(Reply) }
 // errBehind is the reply to a request that waited behind a batch without an answer.
 var errBehind = fmt.Errorf("%w: the server did not answer the request before it", ErrUnsent)
 
-// errRecalled is the reply to an acquire that was released before it was sent.
+// errRecalled is the reply to a request that a later one has made needless, such as an acquire that was
+// released before it was sent.
 var errRecalled = fmt.Errorf("%w: it was released first", ErrUnsent)
 
 // errBacklog is the reply to a request whose time ran out behind others that the node was answering.
@@ -133,7 +110,7 @@ var errSilentConnection = fmt.Errorf("%w on this connection, though the server a
 // the others are no quorum. While no batch is in flight, an extend or a release is never
 // stuck, because the node may be back.
 func (l *Lane) Push(now time.Duration, req *Request, wait time.Duration, to Receiver) (stuck bool) {
-	it := item{req: req, until: now + min(wait, maxTTL), to: to} // the sum must not overflow
+	it := item{req: req, since: now, until: now + min(wait, maxTTL), to: to} // the sum must not overflow
 	if own, ok := to.(ownReceiver); ok && own.Options().QueueLimit > 0 {
 		it.options = own.Options()
 		it.until = now + min(it.options.QueueLimit, maxTTL)
@@ -145,12 +122,14 @@ func (l *Lane) Push(now time.Duration, req *Request, wait time.Duration, to Rece
 	if req.Op == OpRelease {
 		it.until = forever
 		l.cancelAcquire(now, req)
+		l.dropSuperseded(now, &it) // first, or it would overtake other releases from the place of an extend
 		if l.takeUnsent(req) {
 			l.answer(now, it, Reply{Status: Gone})
 			return false
 		}
 	}
-	l.enqueue(now, it)
+	l.waiting = append(l.waiting, it)
+	l.spill(now)
 	stuck = len(l.batch) > 0 && (l.unanswered || now-l.since >= wait)
 	if l.kept() > l.sweepAt+few {
 		l.sweep(now, stuck)
@@ -159,16 +138,39 @@ func (l *Lane) Push(now time.Duration, req *Request, wait time.Duration, to Rece
 	return stuck || l.unanswered && req.Op == OpAcquire
 }
 
-// enqueue adds a request to those that wait. Priorities matter only if they don't all leave together.
-func (l *Lane) enqueue(now time.Duration, it item) {
-	l.waiting = append(l.waiting, it)
-	if l.backlog.len == 0 && len(l.waiting) <= batchMax {
+func (l *Lane) batchLimit() int { return cmp.Or(l.limit, defaultBatch) }
+
+// spill moves the requests that wait to the backlog, unless they all leave together.
+//
+// A backlog may last, if the node is slower than the quorum. That node must still get every lock that the
+// others grant. So an attempt stays until its caller recalls it, and each lock keeps only its latest extend.
+func (l *Lane) spill(now time.Duration) {
+	if l.backlog.len == 0 && len(l.waiting) <= l.batchLimit() {
 		return
 	}
-	for _, it := range l.waiting {
-		l.backlog.push(now, it)
+	for i := range l.waiting {
+		it := &l.waiting[i]
+		if it.options != nil && it.isAttempt() {
+			it.until = max(it.until, now+it.req.TTL)
+		}
+		l.backlog.push(it)
+		if it.req.Op == OpExtend { // afterwards, so that the owner keeps its place
+			l.dropSuperseded(now, it)
+		}
 	}
 	l.waiting = slices.Delete(l.waiting, 0, len(l.waiting))
+}
+
+// dropSuperseded takes the requests out of the backlog that a later one has made needless.
+func (l *Lane) dropSuperseded(now time.Duration, by *item) {
+	q := l.backlog.owners[by.req.holding()]
+	for i := 0; q != nil && i < len(q.items); {
+		if by.supersedes(&q.items[i]) {
+			l.answer(now, l.backlog.remove(q, i), Reply{Err: errRecalled})
+		} else {
+			i++
+		}
+	}
 }
 
 // queued returns how many new requests wait.
@@ -177,18 +179,15 @@ func (l *Lane) queued() int { return len(l.waiting) + l.backlog.len }
 // pending returns the requests that wait or are in flight.
 func (l *Lane) pending() []item {
 	all := slices.Concat(l.batch, l.waiting)
-	for _, q := range l.backlog.ranking {
+	for _, q := range l.backlog.queues() {
 		all = append(all, q.items...)
 	}
 	return all
 }
 
-// cancelAcquire takes the acquire of a release out of the queue if it still waits there. The lane then
+// cancelAcquire takes the acquire of a release out of waiting, if it is there. The lane then
 // notes it as unsent: there is nothing to release.
 func (l *Lane) cancelAcquire(now time.Duration, release *Request) {
-	if it, ok := l.backlog.recall(release.holding()); ok {
-		l.answer(now, it, Reply{Err: errRecalled})
-	}
 	for i := len(l.waiting) - 1; i >= 0; i-- { // most callers release what they acquired last
 		it := l.waiting[i]
 		if it.isAttempt() && it.req.holding() == release.holding() {
@@ -217,10 +216,11 @@ func (l *Lane) Ready(now time.Duration) bool {
 
 // nextRetry returns when a release must be sent again, or forever.
 func (l *Lane) nextRetry() time.Duration {
+	next := min(l.strays.next(), l.refusals.next())
 	if len(l.unconfirmed) > 0 {
-		return min(l.retry, l.strays.next())
+		return min(l.retry, next)
 	}
-	return l.strays.next()
+	return next
 }
 
 // Retry returns when the lane will send unconfirmed releases again. Ok is false if there are
@@ -240,13 +240,17 @@ func (l *Lane) Take(now time.Duration) (reqs []*Request) {
 	}
 	l.since = now
 	l.unconfirmed = append(l.unconfirmed, l.strays.takeDue(now)...)
-	reserved := min(l.queued(), batchMax/2) // room for new requests
-	n := l.load(l.unconfirmed, now, batchMax-reserved)
+	l.unconfirmed = append(l.unconfirmed, l.refusals.takeDue(now)...)
+	l.spill(now) // the limit may have fallen
+	limit := l.batchLimit()
+	reserved := min(l.queued(), (limit+1)/2) // room for new requests
+	n := l.load(l.unconfirmed, now, limit-reserved)
 	clear(l.unconfirmed[:n])
 	l.unconfirmed = l.unconfirmed[n:] // there may be too many to move
-	n = l.load(l.waiting, now, batchMax)
+	n = l.load(l.waiting, now, limit)
 	l.waiting = slices.Delete(l.waiting, 0, n)
-	for l.backlog.len > 0 && len(l.batch) < batchMax {
+	l.backlog.promote(now)
+	for l.backlog.len > 0 && len(l.batch) < limit {
 		l.admit(now, l.backlog.pop(), errBacklog)
 	}
 	reqs = slices.Grow(reqs, len(l.batch))
@@ -297,6 +301,7 @@ func (l *Lane) Settle(now time.Duration, replies []Reply) {
 	}
 	before := len(l.unconfirmed)
 	var last error
+	executed := false
 	l.unanswered = true
 	for i, it := range l.batch {
 		var r Reply
@@ -304,25 +309,31 @@ func (l *Lane) Settle(now time.Duration, replies []Reply) {
 			r = replies[i]
 		}
 		if r.Status != Failed {
-			r.Err = nil
+			r.Err, executed = nil, true
 		} else {
 			r.Err = cmp.Or(r.Err, ErrNoAnswer)
 		}
 		last = r.Err
-		l.unanswered = l.unanswered && (errors.Is(r.Err, ErrNoAnswer) || errors.Is(r.Err, ErrUnsent))
+		l.unanswered = l.unanswered && isUnanswered(r.Err)
 		l.answer(now, it, r)
 	}
 	if l.unanswered {
 		l.failWaiting(now, last)
 	}
-	l.pause = min(2*l.pause+firstPause, LongestPause)
+	l.pause = longerPause(l.pause)
 	if len(l.unconfirmed) == before { // no release has failed
 		l.pause = 0
 	}
 	l.retry = now + l.pause
+	if executed {
+		l.unconfirmed = append(l.unconfirmed, l.refusals.takeRecent()...)
+	}
 	clear(l.batch)
 	l.batch = l.batch[:0]
 }
+
+// isUnanswered reports whether a request has failed without an error reply of the node.
+func isUnanswered(err error) bool { return errors.Is(err, ErrNoAnswer) || errors.Is(err, ErrUnsent) }
 
 // failWaiting fails everything that waits behind a batch that failed with why.
 func (l *Lane) failWaiting(now time.Duration, why error) {
@@ -358,18 +369,30 @@ func (l *Lane) answer(now time.Duration, it item, r Reply) {
 		l.strays.released(now, it.req, r.Status)
 	case r.Err == nil:
 		l.cover(it, r.Status)
+		l.confirm(it, r.Status)
 	case it.isAttempt() && errors.Is(r.Err, ErrUnsent):
 		put(&l.unsent, it.req.holding(), it.until+it.req.TTL)
 	case it.req.Op == OpAcquire && it.options != nil && mayArriveLate(r.Err):
 		l.strays.suspect(now, it.req)
 	case it.req.Op == OpRelease:
-		// The key may live for its TTL from now: if its acquire got no answer, the node may have
-		// executed it only now.
-		l.unconfirmed = append(l.unconfirmed, item{req: it.req, until: min(it.until, now+it.req.TTL)})
+		l.sendAgain(now, it, r.Err)
 	}
 	if it.to != nil {
 		r.Node = l.Node
 		it.to.Receive(r)
+	}
+}
+
+// sendAgain keeps a release that has failed.
+func (l *Lane) sendAgain(now time.Duration, release item, why error) {
+	// The key may live for its TTL from now: if its acquire got no answer, the node may have
+	// executed it only now.
+	release.until = min(release.until, now+release.req.TTL)
+	release.to, release.options = nil, nil
+	if isUnanswered(why) {
+		l.unconfirmed = append(l.unconfirmed, release)
+	} else {
+		l.refusals.add(now, release)
 	}
 }
 
@@ -386,6 +409,17 @@ func (l *Lane) cover(it item, answer Status) {
 	}
 }
 
+// confirm notes the yes to a backfill or an extend.
+func (l *Lane) confirm(it item, answer Status) {
+	switch {
+	case answer != Done || it.options == nil:
+	case it.options.Backfill != nil:
+		l.strays.backfilled(it.req)
+	case it.options.Renewal != nil && it.options.Renewal.Votes != nil:
+		it.options.Renewal.Votes.Confirm(l.Node)
+	}
+}
+
 // refuseIfLate reports whether it is too late to send an item, and if so tells its caller.
 func (l *Lane) refuseIfLate(now time.Duration, it item, why error) bool {
 	// Among releases, only one that is sent again can be late. Its caller has a reply already.
@@ -397,14 +431,13 @@ func (l *Lane) refuseIfLate(now time.Duration, it item, why error) bool {
 
 // kept returns how many things the lane remembers besides the batch that is in flight.
 func (l *Lane) kept() int {
-	return l.queued() + len(l.unconfirmed) + len(l.unsent) + len(l.strays.until)
+	return l.queued() + len(l.unconfirmed) + l.refusals.len() + len(l.unsent) + len(l.strays.suspects)
 }
 
 // sweep forgets everything that is too late to send.
 func (l *Lane) sweep(now time.Duration, stuck bool) {
-	over := func(_ holding, until time.Duration) bool { return until <= now }
-	maps.DeleteFunc(l.unsent, over)
-	maps.DeleteFunc(l.strays.until, over)
+	maps.DeleteFunc(l.unsent, func(_ holding, until time.Duration) bool { return until <= now })
+	maps.DeleteFunc(l.strays.suspects, func(_ holding, s suspect) bool { return s.until <= now })
 	why := ErrUnsent
 	if l.backlog.len > 0 && !stuck {
 		why = errBacklog
@@ -413,4 +446,6 @@ func (l *Lane) sweep(now time.Duration, stuck bool) {
 	l.backlog.deleteFunc(late)
 	l.waiting = slices.DeleteFunc(l.waiting, late)
 	l.unconfirmed = slices.DeleteFunc(l.unconfirmed, late)
+	l.refusals.recent = slices.DeleteFunc(l.refusals.recent, late)
+	l.refusals.lasting = slices.DeleteFunc(l.refusals.lasting, late)
 }

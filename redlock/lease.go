@@ -120,13 +120,13 @@ func (l *core) extend(ctx context.Context, key string, token Token, ttl time.Dur
 	if err != nil {
 		return err
 	}
-	p := patience{policy: policy, outage: t.outage}
+	p := patience{policy: policy, outage: t.outage, extension: l.extensionOf(ctx, s, t)}
 	if !token.ValidUntil().IsZero() {
 		p.lease = s
 	}
 	called := l.began()
 	n, f := l.try(ctx, OpExtend, key, p, func(int) (time.Time, *failure) {
-		start, f := l.extendOnce(ctx, key, s, t)
+		start, f := l.extendOnce(ctx, key, s, t, p.extension)
 		if f != nil {
 			f.op, f.key = OpExtend.String(), key
 		}
@@ -149,10 +149,10 @@ func isLoss(err error) bool {
 }
 
 // extendOnce asks all nodes once to keep the key for longer. (Rule 8)
-func (l *core) extendOnce(ctx context.Context, key string, s *lease, t terms) (start time.Time, _ *failure) {
+func (l *core) extendOnce(ctx context.Context, key string, s *lease, t terms, e *extension) (start time.Time, _ *failure) {
 	s.mu.Lock()
 	start = s.lock.clock.Now()
-	f := s.ended(start)
+	f, until := s.ended(start), s.until
 	if f == nil {
 		s.longest = max(s.longest, t.ttl)
 	}
@@ -160,16 +160,17 @@ func (l *core) extendOnce(ctx context.Context, key string, s *lease, t terms) (s
 	if f != nil {
 		return start, f
 	}
-	var had uint64 // the nodes that had the key before this extend began
-	if s.coverage != nil {
-		had = s.coverage.Had.Load()
+	var v tally
+	a := e.begin(ctx, key, start, until)
+	if !a.needless {
+		v = l.ask(a.ctx, s, Request{Op: OpExtend, Key: key, Owner: s.owner, TTL: t.ttl}, t.timeout, &a.Renewal)
 	}
-	v := l.ask(ctx, s, Request{Op: OpExtend, Key: key, Owner: s.owner, TTL: t.ttl}, t.timeout)
-	if f = s.extended(key, &v, start, start.Add(t.trust)); f != nil {
+	a.end(&v)
+	if f = s.extended(key, &v, a.since, a.since.Add(t.trust)); f != nil {
 		f.tally = v
 		return start, f
 	}
-	s.probation.And(^had)
+	s.probation.And(^a.had)
 	return start, nil
 }
 
@@ -303,5 +304,5 @@ func (s *lease) request(key string) Request {
 // giveBack sends a release to all nodes and waits for each one that works (see Enough),
 // even if ctx has ended.
 func (l *core) giveBack(ctx context.Context, s *lease, release Request) tally {
-	return l.ask(ctx, s, release, l.nodeTimeout(release.TTL))
+	return l.ask(ctx, s, release, l.nodeTimeout(release.TTL), nil)
 }

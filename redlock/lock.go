@@ -124,6 +124,7 @@ type ownTransport interface {
 
 func (l *core) use(t Transport) {
 	if real, ok := t.(*transport); ok {
+		l.gate.workers = real.mainWorkers()
 		t = real.reporting(func(ctx context.Context, r *Request, failed Reply) {
 			l.nodeFailed(ctx, r.Key, l.nodeError(r.Op, &failed))
 		})
@@ -165,8 +166,8 @@ func (l *core) check(ctx context.Context, key string) error {
 }
 
 // ask sends a request about s to all nodes, and counts their replies until they decide it.
-func (l *core) ask(ctx context.Context, s *lease, req Request, timeout time.Duration) tally {
-	options := broadcast.Options{QueueLimit: queueLimit(req.Op, req.TTL, timeout), Coverage: l.coverageOf(s)}
+func (l *core) ask(ctx context.Context, s *lease, req Request, timeout time.Duration, r *broadcast.Renewal) tally {
+	options := broadcast.Options{QueueLimit: queueLimit(req.Op, req.TTL, timeout), Coverage: l.coverageOf(s), Renewal: r}
 	if req.Op == OpRelease { // the process may exit next, and could not send it any more
 		options.Caller, ctx = ctx, context.WithoutCancel(ctx)
 	}

@@ -28,6 +28,7 @@ type Kind string
 
 const (
 	Attempted  Kind = "attempted"   // one attempt to acquire has ended; Err says how
+	Delayed    Kind = "delayed"     // an attempt has waited a node timeout for capacity, and goes on waiting
 	Granted    Kind = "granted"     // Acquire or TryAcquire returned a token
 	Refused    Kind = "refused"     // Acquire or TryAcquire gave up; Err says why
 	NodeFailed Kind = "node failed" // a node failed or did not answer; Err is a *NodeError

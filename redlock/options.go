@@ -98,7 +98,8 @@ func WithClockDriftBuffer(d time.Duration) Option {
 
 // WithNodeTimeout sets how long a node may be silent before a call stops waiting for it. Time in the
 // lock's own queue, behind requests that the node answers, does not count. The default is a twentieth of
-// the TTL, but at least 10 ms and at most 500 ms. The request stays in flight after that.
+// the TTL, but at least 10 ms and at most 500 ms. The request stays in flight after that, and
+// a late answer still counts for a renewal or Extend.
 func WithNodeTimeout(d time.Duration) Option {
 	return func(c *config) {
 		c.timeout = d
@@ -116,7 +117,8 @@ func WithMinValidity(d time.Duration) Option {
 	}
 }
 
-// WithRetry sets how Acquire and Extend try again. The default is Backoff(10 ms, 250 ms).
+// WithRetry sets how Acquire and Extend try again. The default is Backoff(10 ms, 250 ms). Extend pauses
+// for at most half of the validity that is left. The renewals of Do and Watch always use the default.
 func WithRetry(p RetryPolicy) Option {
 	return func(c *config) {
 		c.retry, c.ownRetry = p, true
@@ -144,7 +146,8 @@ func WithMaxHold(d time.Duration) Option {
 }
 
 // WithRenewInterval sets how often Do and Watch renew a lock. The default is a third of the TTL.
-// They renew at the latest when half of the validity is over.
+// They renew at the latest when half of the validity is over. A lock that is short of capacity skips
+// renewals in the first third.
 func WithRenewInterval(d time.Duration) Option {
 	return func(c *config) {
 		c.renew = d

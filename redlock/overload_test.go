@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,12 +12,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"driftlock/internal/broadcast"
 	"driftlock/redlock"
 
 	"pgregory.net/rapid"
 )
 
-// With this round trip a lane carries 320 requests a second, so a few thousand calls overload it.
+// With this round trip, batches of 128 carry 320 requests a second, so a few thousand calls overload it.
 const farAway = 400 * ms
 
 // crowd runs n calls at once, each with its own key, and waits for them.
@@ -33,6 +35,7 @@ func TestOverloadCostsNoLock(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		l, nodes := newLock(t, 1)
+		l.LimitBatches(128, 128)
 		nodes.set(slow(farAway))
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
@@ -60,6 +63,7 @@ func TestWorkInFlightIsLimited(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		l, _ := newLock(t, 1)
+		l.LimitBatches(128, 128)
 		counted := &countingLocker{Locker: l}
 		crowd(1000, func(key string) {
 			token, _ := l.Acquire(t.Context(), key, 30*time.Second)
@@ -216,6 +220,41 @@ func TestBacklogPriorities(t *testing.T) {
 	} {
 		if sent[i].Owner != want {
 			t.Errorf("request %d is of %q, want %q", i, sent[i].Owner, want)
+		}
+	}
+}
+
+// An ownCall is a request of this module's own lock.
+type ownCall broadcast.Options
+
+func (c *ownCall) Options() *broadcast.Options { return (*broadcast.Options)(c) }
+func (*ownCall) Receive(redlock.Reply)         {}
+
+// TestBacklogShares: who gets the 128 places of a batch, when 200 of each kind wait.
+func TestBacklogShares(t *testing.T) {
+	t.Parallel()
+	for now, want := range map[time.Duration]map[string]int{
+		0:           {"oldest": 21, "long TTL, near its deadline": 86, "release": 21},
+		time.Second: {"oldest": 21, "early": 86, "release": 21},
+	} {
+		var l redlock.Lane
+		push := func(key string, op redlock.Op, ttl time.Duration, renewal *broadcast.Renewal) {
+			call := ownCall{QueueLimit: time.Minute, Renewal: renewal}
+			for i := range 200 {
+				l.Push(0, &redlock.Request{Op: op, Key: key, Owner: fmt.Sprint(i), TTL: ttl}, time.Second, &call)
+			}
+		}
+		push("oldest", redlock.OpAcquire, time.Minute, nil)
+		push("short TTL", redlock.OpExtend, 9*time.Second, &broadcast.Renewal{Validity: 6 * time.Second})
+		push("long TTL, near its deadline", redlock.OpExtend, time.Hour, &broadcast.Renewal{Validity: 5 * time.Second})
+		push("early", redlock.OpExtend, 3*time.Second, &broadcast.Renewal{Validity: 3 * time.Second, Early: time.Second})
+		push("release", redlock.OpRelease, time.Hour, nil)
+		got := map[string]int{}
+		for _, r := range l.Take(now) {
+			got[r.Key]++
+		}
+		if !maps.Equal(got, want) {
+			t.Errorf("after %v the batch has %v, want %v", now, got, want)
 		}
 	}
 }

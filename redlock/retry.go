@@ -4,9 +4,11 @@ package redlock
 // the policy says, but gives up an outage soon, because that may last for hours.
 
 import (
+	"cmp"
 	"context"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/broadcast"
 )
 
@@ -70,6 +72,8 @@ type patience struct {
 	outage time.Duration // how long to go on while no quorum answers in time
 	lease  *lease        // the call ends with this lease instead; nil: there is none
 	inLine bool          // wait behind other calls of this lock for the same key
+
+	extension *extension // its late answers end a backoff; nil: the call is no extend
 }
 
 // An outage is a time in which no quorum has answered.
@@ -95,7 +99,7 @@ func (p *patience) wait(l *core, n int, f *failure, o outage) (pause time.Durati
 	case !again:
 	case p.lease != nil:
 		if left := p.lease.remaining(); left > 0 {
-			pause = min(pause, left)
+			pause = renewalPause(pause, left)
 		}
 	case o.failed > 0:
 		// One failed attempt does not prove an outage: this process may have been paused.
@@ -119,7 +123,7 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 			return n, f
 		}
 		n++
-		start, f := time.Time{}, w.checkTurn()
+		start, f := time.Time{}, l.checkTurn(ctx, key, w)
 		if f == nil {
 			start, f = attempt(n)
 			w.noteOutage(f != nil && f.outage() && !broadcast.Ended(ctx))
@@ -139,8 +143,9 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 		if broadcast.Ended(ctx) && f.class == ErrNoQuorum {
 			continue // the nodes had no time to answer
 		}
-		if broadcast.Ended(ctx) && f.class == ErrOverloaded && last != nil {
-			continue // it was cut short at the gate, and the nodes' last answer says more
+		if broadcast.Ended(ctx) && f.class == ErrOverloaded {
+			last = cmp.Or(last, f) // it was cut short at the gate, and the nodes' last answer says more
+			continue
 		}
 		last = f
 		o.count(f, start)
@@ -153,15 +158,45 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 				w = l.queue.join(key, true)
 			}
 			if !l.ownRetry { // a user's policy may give up, so it is asked after each backoff
-				w.awaitTurn(ctx)
+				l.awaitTurn(ctx, w, n)
 			}
 			w.pause(ctx, pause)
 			continue
 		}
 		w.leave(false) // an outage is no reason to stand in line
 		w = nil
-		l.sleep(ctx, pause)
+		p.sleep(ctx, l, pause)
 	}
+}
+
+func (p *patience) sleep(ctx context.Context, l *core, pause time.Duration) {
+	if p.extension != nil {
+		var stop context.CancelFunc
+		ctx, stop = p.extension.untilWon(ctx)
+		defer stop()
+	}
+	l.sleep(ctx, pause)
+}
+
+// checkTurn returns an error unless the call may ask the nodes. While the gate is full, a nested call need
+// not be the first in line: that one may be waiting for the capacity that the nested call's job holds.
+func (l *core) checkTurn(ctx context.Context, key string, w *waiter) *failure {
+	f := w.checkTurn()
+	if f != nil && depthOf(ctx) > 0 && l.gateOf(key).isFull() {
+		return nil
+	}
+	return f
+}
+
+// awaitTurn waits for the turn of a call after its n-th attempt. A nested call looks again with backoff,
+// because the gate may have become full.
+func (l *core) awaitTurn(ctx context.Context, w *waiter, n int) {
+	if depthOf(ctx) > 0 {
+		var stop context.CancelFunc
+		ctx, stop = clock.WithTimeout(ctx, l.clock, time.Second<<min(n-1, 6))
+		defer stop()
+	}
+	w.awaitTurn(ctx)
 }
 
 // ended returns the error of a call whose context has ended or whose lock was closed; nil if

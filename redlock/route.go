@@ -57,9 +57,20 @@ func newRoute(t *transport, index int, node Node) *route {
 }
 
 func (r *route) newWorker() *worker {
-	w := &worker{route: r, lane: Lane{Node: r.index}}
+	w := &worker{route: r, lane: Lane{Node: r.index}, size: r.firstBatchSize()}
+	w.applySize()
 	r.all = append(r.all, w)
 	return w
+}
+
+func (r *route) firstBatchSize() batchSize {
+	switch {
+	case r.transport.simulated(): // as the simulator's other driver, which has zero Lanes
+		return batchSize{least: defaultBatch, limit: defaultBatch, most: defaultBatch}
+	case r.redis != nil:
+		return batchSize{least: defaultBatch, limit: defaultBatch, most: largestBatch}
+	}
+	return batchSize{least: 1, limit: 1, most: largestBatch}
 }
 
 func (r *route) workers() []*worker {
@@ -77,19 +88,34 @@ func (r *route) assign(req *Request) *worker {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := r.pins[req.holding()]
-	switch {
-	case p.requests > 0:
-	case addr == "": // the shard is not known
-		p.worker = r.main
-	default:
-		if r.shards[addr] == nil {
-			put(&r.shards, addr, r.newWorker())
-		}
-		p.worker = r.shards[addr]
+	if p.requests == 0 {
+		p.worker = r.shardWorker(addr)
 	}
 	p.requests++
 	put(&r.pins, req.holding(), p)
 	return p.worker
+}
+
+// shardWorker returns the worker for the shard at addr. The caller holds mu.
+func (r *route) shardWorker(addr string) *worker {
+	switch {
+	case addr == "": // the shard is not known
+		return r.main
+	case r.shards[addr] == nil:
+		put(&r.shards, addr, r.newWorker())
+	}
+	return r.shards[addr]
+}
+
+// workerOf returns the worker that a new owner of key would get.
+func (r *route) workerOf(key string) *worker {
+	if r.cluster == nil {
+		return r.main
+	}
+	addr := r.cluster.shardOf(key)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.shardWorker(addr)
 }
 
 // assigned returns the worker that has req. After the reply it may return any.

@@ -133,6 +133,22 @@ func (t *transport) shardsOf(key string) (shards string) {
 	return shards
 }
 
+// mainWorkers returns the worker of each node for keys without a shard.
+func (t *transport) mainWorkers() (all []*worker) {
+	for _, r := range t.routes {
+		all = append(all, r.main)
+	}
+	return all
+}
+
+// workersOf returns the worker of each node for key.
+func (t *transport) workersOf(key string) (all []*worker) {
+	for _, r := range t.routes {
+		all = append(all, r.workerOf(key))
+	}
+	return all
+}
+
 // interrupt ends the waits of all calls but Release, now and in future. Their requests are still sent.
 func (t *transport) interrupt() {
 	t.interrupted.Store(true)

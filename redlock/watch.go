@@ -58,9 +58,12 @@ type watch struct {
 	failed int   // how many renewals have failed in a row
 	last   error // the error of the last renewal; nil if it succeeded
 
+	extension *extension // of the renewals since the last that succeeded; nil: there was none
+
 	backfillTimer clockwork.Timer
 	closer        *dependents // has the watch under closerID while it runs
 	closerID      uint64
+	booked        *gate // has its renewals on the books while it runs
 }
 
 func newWatch(ctx context.Context, l Locker, key string, token Token, ttl time.Duration, toTheEnd bool) *watch {
@@ -69,7 +72,7 @@ func newWatch(ctx context.Context, l Locker, key string, token Token, ttl time.D
 		parent = context.Background()
 	}
 	w := &watch{locker: l, key: key, token: token, ttl: ttl, toTheEnd: toTheEnd}
-	w.ctx, w.cancel = context.WithCancelCause(parent)
+	w.ctx, w.cancel = context.WithCancelCause(deeper(parent))
 	w.mu.Lock() // the timer may fire at once
 	defer w.mu.Unlock()
 	if w.why = w.start(ctx); w.why != nil {
@@ -109,6 +112,8 @@ func (w *watch) start(ctx context.Context) error {
 	if !w.endOnClose() {
 		return w.errClosed()
 	}
+	w.booked = w.lock.gateOf(w.key)
+	w.booked.book(booking(w.ttl))
 	w.due = now.Add(w.interval(now, until))
 	w.timer = w.lock.clock.AfterFunc(w.next(end).Sub(now), w.tick)
 	w.planBackfill(w.lock.nodeTimeout(w.ttl) / firstBackfillDivisor)
@@ -185,22 +190,52 @@ func (w *watch) tick() {
 	if why != nil {
 		w.giveUp(why)
 	} else if renew {
-		w.lock.gateOf(w.key).renew(w)
+		w.requestRenewal()
 	}
+}
+
+// requestRenewal takes a renewal to the gate. If that has no room for an early one, it waits until it is due.
+func (w *watch) requestRenewal() {
+	l := w.lock
+	due := dueAt(w.token.ValidUntil(), Trust(w.ttl, l.factor, l.buffer))
+	if l.gateOf(w.key).renew(w, l.renew > 0 && l.clock.Now().Before(due)) {
+		return
+	}
+	w.mu.Lock()
+	w.busy, w.due = false, due
+	w.mu.Unlock()
+	w.tick()
+}
+
+// hurry starts the next renewal now, because late answers have made a quorum for e.
+func (w *watch) hurry(e *extension) {
+	w.mu.Lock()
+	if w.extension == e && !w.busy && !e.hurried { // only once: a wrapper of the lock may fail every call
+		w.due, e.hurried = w.lock.clock.Now(), true
+	}
+	w.mu.Unlock()
+	w.tick()
 }
 
 // renew extends the lock once, and returns the result.
 func (w *watch) renew() error {
 	w.mu.Lock()
-	over := w.over
+	if w.extension == nil || w.extension.outdated() {
+		w.extension = &extension{lease: w.token.l}
+	}
+	over, e := w.over, w.extension
 	w.mu.Unlock()
 	if over { // it has ended at the gate
 		return nil
 	}
-	err := w.locker.TryExtend(context.WithoutCancel(w.ctx), w.key, w.token, w.ttl)
-	if _, why := w.plan(&err); why != nil {
+	ctx := context.WithValue(context.WithoutCancel(w.ctx), extensionKey{}, e)
+	err := w.locker.TryExtend(ctx, w.key, w.token, w.ttl)
+	switch _, why := w.plan(&err); {
+	case why != nil:
 		w.giveUp(why)
-	} else if err == nil && w.missing() != 0 {
+	case err != nil:
+		e.onWon(func() { w.lock.clock.AfterFunc(0, func() { w.hurry(e) }) })
+	case w.missing() != 0:
 		w.lock.clock.AfterFunc(0, w.backfill) // it may wait for a node that hangs, so not in a renewal's slot
 	}
 	return err
@@ -229,7 +264,7 @@ func (w *watch) plan(renewed *error) (renew bool, why error) {
 		w.busy = false
 	}
 	if w.over = w.over || w.left(); w.over {
-		w.closer.remove(w.closerID)
+		w.retire()
 		return false, nil
 	}
 	now := w.lock.clock.Now()
@@ -244,16 +279,13 @@ func (w *watch) plan(renewed *error) (renew bool, why error) {
 		renew = !w.busy && !now.Before(w.due)
 		w.busy = w.busy || renew
 	case *renewed == nil:
-		w.failed, w.last = 0, nil
+		w.failed, w.last, w.extension = 0, nil, nil
 		w.due = now.Add(w.interval(now, until))
 	default:
 		w.failed++
 		w.last = *renewed
-		wait, again := w.lock.pause(w.lock.retry, w.failed, w.last)
-		if !again { // a watch tries until the deadline, whatever the policy says
-			wait, _ = w.lock.pause(defaultRetry, w.failed, w.last)
-		}
-		w.due = now.Add(wait)
+		backoff, _ := w.lock.pause(defaultRetry, w.failed, w.last) // the user's policy is for waiters
+		w.due = now.Add(renewalPause(backoff, until.Sub(now)))
 	}
 	w.timer.Reset(w.next(end).Sub(now))
 	return renew, nil
@@ -281,10 +313,19 @@ func (w *watch) end(why error) bool {
 	}
 	if w.timer != nil {
 		w.timer.Stop()
-		w.closer.remove(w.closerID)
+		w.retire()
 	}
 	w.cancel(why)
 	return true
+}
+
+// retire takes back what start has registered. The caller holds mu.
+func (w *watch) retire() {
+	if w.booked != nil {
+		w.closer.remove(w.closerID)
+		w.booked.book(-booking(w.ttl))
+		w.booked = nil
+	}
 }
 
 func (w *watch) stop() { w.end(nil) }

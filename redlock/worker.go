@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -28,8 +29,12 @@ type worker struct {
 	// the sender must not queue for mu behind them.
 	progress atomic.Int64
 
+	// limit and peak are those of size, for the gate.
+	limit, peak atomic.Int64
+
 	mu      sync.Mutex // guards the rest; not held while the node works
 	lane    Lane
+	size    batchSize
 	sender  *sender
 	busy    bool            // the sender runs
 	batches uint64          // how many have ended
@@ -114,10 +119,12 @@ func (w *worker) next(s *sender) []*Request {
 		w.progress.Store(int64(now))
 		w.batches++
 		w.lane.Settle(now, s.replies)
-		s.replies = s.replies[:0]
 		if !w.lane.unanswered {
 			w.dialErr = nil
+			w.size.observe(len(s.replies), now-w.lane.since)
+			w.applySize()
 		}
+		s.replies = s.replies[:0]
 	}
 	if !t.simulated() && w.lane.backlog.len == 0 { // a simulation decides by itself who runs
 		w.mu.Unlock()
@@ -129,6 +136,12 @@ func (w *worker) next(s *sender) []*Request {
 		w.rest()
 	}
 	return reqs
+}
+
+func (w *worker) applySize() {
+	w.lane.limit = w.size.limit
+	w.limit.Store(int64(w.size.limit))
+	w.peak.Store(cmp.Or(int64(w.size.peak), math.MaxInt64))
 }
 
 // gather lets the callers who are about to ask join the batch. Without that, many goroutines get a tenth

@@ -21,8 +21,21 @@ type Options struct {
 	// Coverage, unless nil, records each node's answer, also after the caller has left.
 	Coverage *Coverage
 
+	// Renewal is nil unless the request is an extend.
+	Renewal *Renewal
+
 	// Backfill, unless nil, makes the request a second acquire of a lock that is held.
 	Backfill *Backfill
+}
+
+// A Renewal says how urgent an extend is, and who counts its answers.
+type Renewal struct {
+	Validity time.Duration // how much its lock has left; 0: not known
+	Early    time.Duration // how long that lock could have done without it. Until then it has no priority
+
+	// Votes, unless nil, learns of each node that says yes, also after the caller has left. Confirm must
+	// neither block nor call the transport.
+	Votes interface{ Confirm(node int) }
 }
 
 // A Backfill takes nodes that the grant of a lock missed.
@@ -42,7 +55,13 @@ type Wait struct {
 	Timeout time.Duration // the node timeout
 	Waited  time.Duration // since the request was queued
 	Silence time.Duration // the shortest silence among the nodes that have not replied
-	Settled bool          // a release that a quorum has answered
+	Settled bool          // a release whose result is Decided
+}
+
+// Decided reports whether further answers can't change the result of a request to n nodes.
+func Decided(n, answered, yes int) bool {
+	quorum := n/2 + 1
+	return yes >= quorum || answered-yes > n-quorum
 }
 
 // Overtime returns how much longer a caller waits, because its request has spent time in the client's

@@ -239,7 +239,13 @@ func (x *call) send() (due int64, stuck uint64) {
 func (x *call) overtime(heard uint64, answered int) (due int64, why error) {
 	c, now := x.c, time.Duration(x.c.Local())
 	wait := broadcast.Wait{Timeout: x.wait, Waited: now - x.began, Silence: x.wait}
-	wait.Settled = x.req.Op == redlock.OpRelease && answered > len(c.lanes)/2
+	done := 0
+	for _, r := range x.got {
+		if r.Status == redlock.Done {
+			done++
+		}
+	}
+	wait.Settled = x.req.Op == redlock.OpRelease && broadcast.Decided(len(c.lanes), answered, done)
 	for i := range c.lanes {
 		if heard>>i&1 == 0 {
 			wait.Silence = min(wait.Silence, max(0, now-c.lanes[i].sent))

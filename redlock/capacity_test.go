@@ -1,0 +1,105 @@
+package redlock_test
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+)
+
+// TestOverloadProperty runs workloads over healthy servers, and checks what docs/lock.md says about load:
+// see workload.run. Workloads are drawn in shares of the capacity, so they follow the limits of the lock.
+// With DRIFTLOCK_LONG=1 rapid searches for -rapid.checks of them, and shrinks a failure.
+func TestOverloadProperty(t *testing.T) {
+	t.Parallel()
+	if os.Getenv("DRIFTLOCK_LONG") != "" {
+		rapid.Check(t, func(r *rapid.T) {
+			if err := workloads(16, 12).Draw(r, "workload").run(t); err != nil {
+				r.Fatal(err)
+			}
+		})
+		return
+	}
+	for seed := range 12 {
+		w := workloads(4, 3).Example(seed)
+		if err := w.run(t); err != nil {
+			t.Errorf("%+v: %v", w, err)
+		}
+	}
+}
+
+// workloads draws batches up to that size, and TTLs up to that multiple of the shortest.
+func workloads(batch, ttl int) *rapid.Generator[workload] {
+	servers := rapid.Custom(func(t *rapid.T) server {
+		took := time.Duration(rapid.SampledFrom([]int{50, 20, 5, 2}).Draw(t, "ms")) * ms
+		each := took * time.Duration(rapid.SampledFrom([]int{0, 10, 100}).Draw(t, "percent for each request")) / 100
+		return server{Latency: took - each, Each: each}
+	})
+	groups := rapid.Custom(func(t *rapid.T) group {
+		return group{
+			Percent:     rapid.SampledFrom([]int{1, 20, 60, 95, 150}).Draw(t, "percent"),
+			TTLs:        rapid.SliceOfN(rapid.IntRange(1, ttl), 1, 3).Draw(t, "TTLs"),
+			Style:       rapid.SampledFrom([]style{holds, works, extends, hammers}).Draw(t, "style"),
+			Start:       rapid.IntRange(0, 40*ttl).Draw(t, "start"),
+			UnderLeader: rapid.Bool().Draw(t, "under a leader"),
+		}
+	})
+	return rapid.Custom(func(t *rapid.T) workload {
+		n := rapid.SampledFrom([]int{1, 3}).Draw(t, "n")
+		return workload{
+			Servers:      rapid.SliceOfN(servers, n, n).Draw(t, "servers"),
+			Batch:        rapid.IntRange(4, batch).Draw(t, "batch"),
+			RenewPercent: rapid.SampledFrom([]int{0, 3, 25, 50}).Draw(t, "renew interval"),
+			Retry:        rapid.SampledFrom([]policy{byDefault, once, standby}).Draw(t, "retry"),
+			Groups:       rapid.SliceOfN(groups, 1, 4).Draw(t, "groups"),
+		}
+	})
+}
+
+// TestOverloadCases are workloads that each need one rule of the gate or the backlog.
+func TestOverloadCases(t *testing.T) {
+	t.Parallel()
+	for name, w := range map[string]workload{
+		"a long TTL among short ones": {Groups: []group{
+			{Percent: 1, TTLs: []int{3}}, {Percent: 150, TTLs: []int{1}},
+		}},
+		"a short TTL among long ones": {Groups: []group{
+			{Percent: 1, TTLs: []int{1}}, {Percent: 60, TTLs: []int{6}, Style: hammers},
+		}},
+		"a short TTL that is extended early": {Groups: []group{
+			{Percent: 1, TTLs: []int{1}, Style: hammers}, {Percent: 75, TTLs: []int{9}, Style: hammers},
+		}},
+		"nested jobs":                {Groups: []group{{Percent: 400, TTLs: []int{1, 1}, Style: works}}},
+		"nested jobs under a leader": {Groups: []group{{Percent: 400, TTLs: []int{1, 1}, Style: works, UnderLeader: true}}},
+		"too many under a leader": {Groups: []group{
+			{Percent: 1, TTLs: []int{3}}, {Percent: 400, TTLs: []int{1}, UnderLeader: true},
+		}},
+		"too many that extend": {Groups: []group{
+			{Percent: 1, TTLs: []int{4}}, {Percent: 400, TTLs: []int{1}, Style: extends},
+		}},
+		"a short renew interval": {RenewPercent: 3, Groups: []group{{Percent: 60, TTLs: []int{2}}}},
+		"extends after each item": {Groups: []group{
+			{Percent: 60, TTLs: []int{2}, Style: hammers}, {Percent: 5, TTLs: []int{1}, Start: 200},
+		}},
+		"ever shorter TTLs": {Servers: []server{{Each: 5 * ms}}, Groups: []group{
+			{Percent: 65, TTLs: []int{81}}, {Percent: 65, TTLs: []int{27}, Start: 1800},
+			{Percent: 65, TTLs: []int{9}, Start: 2400}, {Percent: 65, TTLs: []int{3}, Start: 2600},
+			{Percent: 95, TTLs: []int{1}, Start: 2666},
+		}},
+		"a database": {Servers: []server{{Each: 5 * ms}}, Batch: 1024, Groups: []group{
+			{Percent: 1, TTLs: []int{3}}, {Percent: 400, TTLs: []int{1}, Style: works},
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if w.Servers == nil {
+				w.Servers = []server{{Latency: 50 * ms}}
+			}
+			w.Batch = max(w.Batch, 4)
+			if err := w.run(t); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}

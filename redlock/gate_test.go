@@ -1,0 +1,172 @@
+package redlock_test
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"driftlock/redlock"
+)
+
+// smallLock returns a lock that can renew 267 locks with a TTL of 10 s.
+func smallLock(t *testing.T, opts ...redlock.Option) (*redlock.DistributedLock, fakeNodes) {
+	l, nodes := pacedLock(t, []server{{Latency: 50 * ms}}, opts...)
+	l.LimitBatches(4, 4)
+	return l, nodes
+}
+
+// holdMany starts n calls that keep their locks until the test ends, and counts those that hold one.
+func holdMany(t *testing.T, l redlock.Locker, n int) (holding *atomic.Int32) {
+	holding = new(atomic.Int32)
+	go crowd(n, func(key string) {
+		redlock.Do(t.Context(), l, key, 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
+			holding.Add(1)
+			<-ctx.Done()
+			holding.Add(-1)
+			return nil
+		})
+	})
+	return holding
+}
+
+func TestGateIsObserved(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		var delays []redlock.Event
+		l, _ := smallLock(t, redlock.WithObserver(observer(func(e redlock.Event) {
+			if e.Kind == redlock.Delayed && e.Key == "k" {
+				delays = append(delays, e)
+			}
+		})))
+		wantError(t, redlock.Do(t.Context(), l, "k", 10*time.Second, noWork))
+		holdMany(t, l, 400)
+		time.Sleep(10 * time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		_, err := l.Acquire(ctx, "k", 10*time.Second)
+		wantError(t, err, context.DeadlineExceeded, redlock.ErrOverloaded)
+		if len(delays) != 1 || delays[0].Took != 500*ms {
+			t.Fatalf("observed %v, want one delay after the node timeout", delays)
+		}
+		wantError(t, delays[0].Err, redlock.ErrOverloaded)
+	})
+}
+
+func TestContextEndsAtGate(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, _ := smallLock(t)
+		holdMany(t, l, 100)
+		time.Sleep(ms)
+		ctx, cancel := context.WithTimeout(t.Context(), 10*ms)
+		defer cancel()
+		_, err := l.TryAcquire(ctx, "k", 10*time.Second)
+		wantError(t, err, context.DeadlineExceeded, redlock.ErrOverloaded)
+	})
+}
+
+// TestNestedCallsGoFirst, but they don't shut out the others.
+func TestNestedCallsGoFirst(t *testing.T) {
+	t.Parallel()
+	for _, crowdIsNested := range []bool{false, true} {
+		inBubble(t, func(t *testing.T) {
+			l, _ := smallLock(t)
+			held, stop := redlock.Watch(t.Context(), l, "k", acquire(t, l, time.Hour), time.Hour)
+			defer stop()
+			many, one, patience := t.Context(), held, 200*ms
+			if crowdIsNested {
+				many, one, patience = one, many, 5*time.Second
+			}
+			go crowd(100, func(key string) {
+				for redlock.Do(many, l, key, time.Hour, noWork) == nil {
+				}
+			})
+			time.Sleep(ms)
+			ctx, cancel := context.WithTimeout(one, patience)
+			defer cancel()
+			_, err := l.Acquire(ctx, "free", time.Hour)
+			wantError(t, err)
+		})
+	}
+}
+
+// TestNestedCallPassesLine: the first in line for a key waits at a full gate, and a nested call behind it.
+func TestNestedCallPassesLine(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes := smallLock(t)
+		nodes.set(taken)
+		go l.Acquire(t.Context(), "k", 10*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		defer cancel()
+		wantError(t, redlock.Do(ctx, l, "outer", 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
+			time.Sleep(time.Second)
+			holdMany(t, l, 600)
+			time.AfterFunc(10*time.Second, func() { nodes.set(func(n *fakeNode) { delete(n.keys, "k") }) })
+			return redlock.Do(ctx, l, "k", 10*time.Second, noWork)
+		}))
+	})
+}
+
+// TestEarlyExtendsYield: with a longer TTL, a renewal that is due goes before them all the same.
+func TestEarlyExtendsYield(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, _ := smallLock(t)
+		token := acquire(t, l, time.Hour)
+		time.Sleep(30 * time.Minute)
+		go crowd(100, func(key string) {
+			token, err := l.Acquire(t.Context(), key, time.Minute)
+			for err == nil {
+				err = l.Extend(t.Context(), key, token, time.Minute)
+			}
+		})
+		time.Sleep(10 * time.Second)
+		began := time.Now()
+		if wantError(t, l.Extend(t.Context(), "k", token, time.Hour)); time.Since(began) > 100*ms {
+			t.Errorf("the extend took %v, more than two batches", time.Since(began))
+		}
+	})
+}
+
+// TestFarServerGetsEveryLock: it can't keep up with the renewals, but takes over when a near one fails.
+func TestFarServerGetsEveryLock(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes := pacedLock(t, []server{{Latency: ms}, {Latency: ms}, {Latency: 50 * ms}})
+		l.LimitBatches(4, 4)
+		const n = 330 // the far server renews 267 in time
+		holding := holdMany(t, l, n)
+		time.Sleep(9 * time.Second)
+		if keys := nodes[2:].holding(); keys != n {
+			t.Errorf("the far server has %d of %d keys", keys, n)
+		}
+		time.Sleep(time.Minute)
+		nodes.set(down, 0)
+		if time.Sleep(20 * time.Second); holding.Load() != n {
+			t.Errorf("%d of %d locks are left", holding.Load(), n)
+		}
+	})
+}
+
+// TestSlowMinorityHoldsNoSlot: attempts that wait for it to confirm their release don't delay a free key.
+func TestSlowMinorityHoldsNoSlot(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes := pacedLock(t, []server{{Latency: ms}, {Latency: ms}, {Latency: 200 * ms}})
+		l.LimitBatches(4, 4)
+		nodes.set(func(n *fakeNode) {
+			for i := range 50 {
+				n.keys[fmt.Sprint(i)] = fakeKey{"somebody else", time.Now().Add(time.Hour)}
+			}
+		})
+		holdMany(t, l, 50)
+		time.Sleep(time.Second)
+		began := time.Now()
+		if acquire(t, l, 10*time.Second); time.Since(began) > 20*ms {
+			t.Errorf("a free key took %v", time.Since(began))
+		}
+	})
+}

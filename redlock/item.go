@@ -1,0 +1,56 @@
+package redlock
+
+import (
+	"time"
+
+	"driftlock/internal/broadcast"
+)
+
+// An item is a queued request.
+type item struct {
+	req     *Request
+	since   time.Duration      // when it was queued
+	until   time.Duration      // then it is too late to send it
+	to      Receiver           // nil: nobody waits
+	options *broadcast.Options // nil: a plain broadcast
+
+	refused, lasting bool // of a release that is sent again: see refusals
+}
+
+// deadline returns that of the lock that an extend or release is about.
+func (it *item) deadline() time.Duration {
+	if it.options != nil && it.options.Renewal != nil && it.options.Renewal.Validity > 0 {
+		return it.since + it.options.Renewal.Validity
+	}
+	return it.since + it.req.TTL/2 // a guess: a renewal starts with about two thirds left
+}
+
+// isAttempt reports whether it is the first acquire of its owner.
+func (it *item) isAttempt() bool { return it.req.Op == OpAcquire && it.backfill() == nil }
+
+func (it *item) backfill() *broadcast.Backfill {
+	if it.options == nil {
+		return nil
+	}
+	return it.options.Backfill
+}
+
+// An ownReceiver is a Receiver of this module's transports.
+type ownReceiver interface{ Options() *broadcast.Options }
+
+// A holding is what a release frees.
+type holding struct{ key, owner string }
+
+func (r *Request) holding() holding { return holding{r.Key, r.Owner} }
+
+// supersedes reports whether a release or an extend makes an earlier request of its owner needless.
+func (it *item) supersedes(old *item) bool {
+	if old.isAttempt() {
+		return it.req.Op == OpRelease
+	}
+	c, ok := old.to.(interface{ callerLeft() bool }) // a call of the production transport
+	if !ok || old.options == nil || old.req == it.req || old.req.Op != OpExtend {
+		return false
+	}
+	return it.req.Op == OpRelease || it.req.TTL >= old.req.TTL && c.callerLeft()
+}

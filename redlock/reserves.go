@@ -1,0 +1,63 @@
+package redlock
+
+// reserveShare is the part of the booked renewals that the locks of the first depth may add.
+const reserveShare = 16
+
+// reserves let nested attempts through a gate that is full. There is one for each depth, so that the deepest
+// jobs can finish whatever the others hold. Each is half as large as the one before it.
+type reserves map[int]*reserve
+
+type reserve struct {
+	claims   []*claim
+	renewals perHour // of them all
+}
+
+// A claim is one place in a reserve. It lasts for the attempt, and then as long as the lock is held.
+type claim struct {
+	renewals perHour
+	settled  bool
+	granted  *lease
+}
+
+func (c *claim) settle(granted *lease) {
+	if c != nil {
+		c.settled, c.granted = true, granted
+	}
+}
+
+func (c *claim) over() bool { return c.settled && (c.granted == nil || c.granted.remaining() == 0) }
+
+// admit returns the deepest ticket that gets a claim, or nil.
+func (rs reserves) admit(q *tickets, batch int, booked perHour) *ticket {
+	for depth := len(q.byDepth) - 1; depth > 0; depth-- {
+		k := q.first(depth)
+		if k == nil {
+			continue
+		}
+		if rs[depth] == nil {
+			rs[depth] = new(reserve)
+		}
+		r := rs[depth]
+		r.tidy()
+		if len(r.claims) < max(batch>>(depth-1), 1) || r.renewals < booked/reserveShare>>(depth-1) {
+			k.claim = &claim{renewals: max(booking(k.terms.ttl), 1)}
+			r.claims, r.renewals = append(r.claims, k.claim), r.renewals+k.claim.renewals
+			return k
+		}
+	}
+	return nil
+}
+
+// tidy looks at one claim in turn, and drops it if it is over. That is enough, because a full gate comes
+// here after every renewal.
+func (r *reserve) tidy() {
+	if len(r.claims) == 0 {
+		return
+	}
+	c := r.claims[0]
+	if r.claims = r.claims[1:]; c.over() {
+		r.renewals -= c.renewals
+	} else {
+		r.claims = append(r.claims, c)
+	}
+}
