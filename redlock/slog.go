@@ -13,15 +13,15 @@ import (
 )
 
 // Slog returns an Observer that writes to a logger; nil stands for slog.Default. A lost lock
-// is an error. An Acquire that failed in an outage, a failed release and a node that fails are warnings.
-// Everything else is for debugging. So is a further failure of a node that has already
-// failed within the last minute.
+// is an error. An Acquire that failed in an outage or waits for capacity, a failed release and a node that
+// fails are warnings. Everything else is for debugging. So is a further delay, or a further failure of a
+// node, within a minute of the last one.
 func Slog(l *slog.Logger) Observer { return &slogger{l: l, failed: map[string]time.Time{}} }
 
 type slogger struct {
 	l      *slog.Logger
 	mu     sync.Mutex
-	failed map[string]time.Time // when each node failed last
+	failed map[string]time.Time // when each node failed last, and under "" when a call was delayed
 }
 
 // Observe implements Observer.
@@ -30,7 +30,8 @@ func (s *slogger) Observe(ctx context.Context, e Event) {
 	switch {
 	case e.Kind == Lost:
 		level = slog.LevelError
-	case e.Kind == Refused && !errors.Is(e.Err, ErrLockAlreadyHeld), e.Kind == Released && e.Err != nil, e.Kind == NodeFailed && s.news(e.Err):
+	case e.Kind == Refused && !errors.Is(e.Err, ErrLockAlreadyHeld), e.Kind == Released && e.Err != nil,
+		e.Kind == NodeFailed && s.news(e.Err), e.Kind == Delayed && s.firstInAMinute(""):
 		level = slog.LevelWarn
 	}
 	l := cmp.Or(s.l, slog.Default())
@@ -57,9 +58,12 @@ func (s *slogger) news(err error) bool {
 	if !errors.As(err, &node) {
 		return true
 	}
+	return s.firstInAMinute(fmt.Sprint(node.Node, " ", node.Name)) // all clients of Sentinel have the same name
+}
+
+func (s *slogger) firstInAMinute(name string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	name := fmt.Sprint(node.Node, " ", node.Name) // all clients of Sentinel have the same name
 	last, failed := s.failed[name]
 	s.failed[name] = time.Now()
 	return !failed || time.Since(last) > time.Minute

@@ -57,6 +57,18 @@ level=WARN msg="lock released" key=k
 	})
 }
 
+func TestSlogWarnsOnceOfDelays(t *testing.T) {
+	t.Parallel()
+	var log bytes.Buffer
+	o := redlock.Slog(slog.New(slog.NewTextHandler(&log, nil)))
+	for range 3 {
+		o.Observe(t.Context(), redlock.Event{Kind: redlock.Delayed, Key: "k", Node: -1})
+	}
+	if n := bytes.Count(log.Bytes(), []byte(`level=WARN msg="lock delayed"`)); n != 1 {
+		t.Errorf("%d warnings:\n%s", n, &log)
+	}
+}
+
 func ExampleSlog() {
 	log := slog.New(slog.NewTextHandler(os.Stdout, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == slog.TimeKey || a.Key == "took" || a.Key == "remaining" {

@@ -9,6 +9,7 @@
 //	name                      type       attribute     what it measures
 //	redlock.acquire.duration  histogram  outcome       how long Acquire and TryAcquire took
 //	redlock.acquire.attempts  counter    outcome       attempts to acquire
+//	redlock.acquire.delays    counter                  attempts that waited for capacity (redlock.Delayed)
 //	redlock.validity          histogram                how much validity was left when a lock was granted
 //	redlock.extend.duration   histogram                how long extensions took that succeeded
 //	redlock.release.duration  histogram  outcome       how long releases took
@@ -21,8 +22,8 @@
 //
 // The spans redlock.acquire, redlock.extend and redlock.release are children of the caller's span.
 // They have the key and the number of attempts. If somebody else holds the lock, that is no error
-// of the span. A lost lock and a failed node are events of the caller's span. A key or an error
-// that is not UTF-8 is recorded as a quoted Go string.
+// of the span. A delay, a lost lock and a failed node are events of the caller's span. A key or an
+// error that is not UTF-8 is recorded as a quoted Go string.
 package otel
 
 import (
@@ -63,7 +64,7 @@ type Observer struct {
 	tracer trace.Tracer
 
 	acquire, validity, extend, release metric.Float64Histogram
-	attempts, losses, failures         metric.Int64Counter
+	attempts, delays, losses, failures metric.Int64Counter
 }
 
 // New returns an Observer. The error comes from the meter provider, or says that a provider is nil.
@@ -96,6 +97,7 @@ func New(opts ...Option) (*Observer, error) {
 	o.extend = histogram("redlock.extend.duration", "How long extensions that succeeded took.", short...)
 	o.release = histogram("redlock.release.duration", "How long releases took.", short...)
 	o.attempts = counter("redlock.acquire.attempts", "{attempt}", "Attempts to acquire a lock.")
+	o.delays = counter("redlock.acquire.delays", "{attempt}", "Attempts that waited a node timeout for capacity.")
 	o.losses = counter("redlock.losses", "{lock}", "Locks that were lost before their release.")
 	o.failures = counter("redlock.node.failures", "{failure}", "Requests that failed on a node or got no answer.")
 	return o, errors.Join(wrong...)
@@ -136,6 +138,9 @@ func (o *Observer) Observe(ctx context.Context, e redlock.Event) {
 	switch e.Kind {
 	case redlock.Attempted:
 		o.attempts.Add(ctx, 1, outcome(e.Err, "granted"))
+	case redlock.Delayed:
+		o.delays.Add(ctx, 1)
+		addEvent(ctx, "redlock.delayed", e)
 	case redlock.Granted, redlock.Refused:
 		o.acquire.Record(ctx, took, outcome(e.Err, "granted"))
 		if e.Kind == redlock.Granted {

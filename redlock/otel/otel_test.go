@@ -69,6 +69,7 @@ func TestObserver(t *testing.T) {
 			t.Errorf("step %d: %v, want %v", i, err, s.want)
 		}
 	}
+	observer.Observe(ctx, redlock.Event{Kind: redlock.Delayed, Key: "orders", Err: redlock.ErrOverloaded})
 	caller.End()
 
 	want := map[string]int{
@@ -78,6 +79,7 @@ func TestObserver(t *testing.T) {
 		"redlock.acquire.duration outcome=granted":   2,
 		"redlock.acquire.duration outcome=held":      1,
 		"redlock.acquire.duration outcome=no_quorum": 1,
+		"redlock.acquire.delays":                     1,
 		"redlock.validity":                           2,
 		"redlock.extend.duration":                    1,
 		"redlock.release.duration outcome=released":  1,
@@ -103,7 +105,7 @@ func TestObserver(t *testing.T) {
 		"redlock.acquire Unset", "caller Unset"}; !slices.Equal(spans, want) {
 		t.Errorf("spans %v, want %v", spans, want)
 	}
-	if want := []string{"redlock.node_failed", "redlock.node_failed", "redlock.lost"}; !slices.Equal(events, want) {
+	if want := []string{"redlock.node_failed", "redlock.node_failed", "redlock.lost", "redlock.delayed"}; !slices.Equal(events, want) {
 		t.Errorf("events %v, want %v", events, want)
 	}
 }
