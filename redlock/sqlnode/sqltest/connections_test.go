@@ -22,6 +22,7 @@ import (
 // A proxy stands between a pool and the test's database, and damages replies.
 type proxy struct {
 	generation  atomic.Int32 // connections of an earlier one are silent
+	delay       atomic.Int64 // of each reply, in nanoseconds
 	afterInsert atomic.Pointer[func(client net.Conn)]
 }
 
@@ -63,6 +64,7 @@ func (p *proxy) serve(ctx context.Context, client net.Conn, target string) {
 				(*damage)(client)
 			}
 		}
+		time.Sleep(time.Duration(p.delay.Load()))
 		if born == p.generation.Load() {
 			client.Write(reply[:n])
 		}
