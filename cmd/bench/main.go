@@ -2,6 +2,7 @@
 // so that driftlock doesn't depend on the other libraries.
 //
 //	go run . lock         locks that nobody else wants, also while a server hangs
+//	go run . distant      the same on one server that is 50 ms away (takes 4 minutes)
 //	go run . contended    several processes compete for one key (takes 8 minutes)
 //	go run . load         up to 100,000 locks or waiters in one process (takes 15 minutes and 4 GB)
 //	go run . sim          how many runs the simulator makes in a second
@@ -32,12 +33,12 @@ var (
 func main() {
 	log.SetFlags(0)
 	commands := map[string]func() error{
-		"lock": measureLocks, "contended": measureContention, "load": measureLoad,
+		"lock": measureLocks, "distant": measureDistance, "contended": measureContention, "load": measureLoad,
 		"sim": measureSimulator, "ticks": watchTicks,
 		"worker": work, "replica": replicate, "loader": runLoad, // started by contended, ticks and load
 	}
 	flag.Usage = func() {
-		fmt.Fprintln(os.Stderr, "usage: bench lock|contended|load|sim|ticks [flags]")
+		fmt.Fprintln(os.Stderr, "usage: bench lock|distant|contended|load|sim|ticks [flags]")
 		flag.PrintDefaults()
 	}
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
