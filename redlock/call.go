@@ -45,7 +45,12 @@ const maxExcuses = 4
 // at most. Otherwise 100,000 releases at once would leave no processor time to send them.
 const overtimeSpacing = 100 * time.Microsecond
 
-// Options implements ownReceiver.
+var (
+	_ broadcast.Receiver = (*call)(nil)
+	_ leaver             = (*call)(nil)
+)
+
+// Options implements broadcast.Receiver.
 func (c *call) Options() *broadcast.Options { return &c.options }
 
 // run sends the request, and yields the replies.

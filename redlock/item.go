@@ -35,8 +35,8 @@ func (it *item) backfill() *broadcast.Backfill {
 	return it.options.Backfill
 }
 
-// An ownReceiver is a Receiver of this module's transports.
-type ownReceiver interface{ Options() *broadcast.Options }
+// A leaver is a Receiver that knows whether its caller still waits: a call of the production transport.
+type leaver interface{ callerLeft() bool }
 
 // A holding is what a release frees.
 type holding struct{ key, owner string }
@@ -48,7 +48,7 @@ func (it *item) supersedes(old *item) bool {
 	if old.isAttempt() {
 		return it.req.Op == OpRelease
 	}
-	c, ok := old.to.(interface{ callerLeft() bool }) // a call of the production transport
+	c, ok := old.to.(leaver)
 	if !ok || old.options == nil || old.req == it.req || old.req.Op != OpExtend {
 		return false
 	}

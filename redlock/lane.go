@@ -10,6 +10,7 @@ package redlock
 
 import (
 	"cmp"
+	"driftlock/internal/broadcast"
 	"errors"
 	"fmt"
 	"maps"
@@ -111,7 +112,7 @@ var errSilentConnection = fmt.Errorf("%w on this connection, though the server a
 // stuck, because the node may be back.
 func (l *Lane) Push(now time.Duration, req *Request, wait time.Duration, to Receiver) (stuck bool) {
 	it := item{req: req, since: now, until: now + min(wait, maxTTL), to: to} // the sum must not overflow
-	if own, ok := to.(ownReceiver); ok && own.Options().QueueLimit > 0 {
+	if own, ok := to.(broadcast.Receiver); ok && own.Options().QueueLimit > 0 {
 		it.options = own.Options()
 		it.until = now + min(it.options.QueueLimit, maxTTL)
 	}

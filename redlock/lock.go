@@ -117,10 +117,7 @@ type core struct {
 	drained    atomic.Pointer[context.CancelFunc] // called when none is left
 }
 
-// An ownTransport is a transport of this module: the production one, or the simulator's.
-type ownTransport interface {
-	BroadcastWith(context.Context, Request, time.Duration, broadcast.Options) iter.Seq[Reply]
-}
+type ownTransport = broadcast.Transport[Request, Reply]
 
 func (l *core) use(t Transport) {
 	if real, ok := t.(*transport); ok {
@@ -211,7 +208,7 @@ func (l *core) nodeFailed(ctx context.Context, key string, e *NodeError) {
 
 func (l *core) nodeError(op Op, r *Reply) *NodeError {
 	name := fmt.Sprint("node ", r.Node)
-	if t, ok := l.transport.(interface{ NodeName(int) string }); ok {
+	if t, ok := l.transport.(broadcast.Namer); ok {
 		name = t.NodeName(r.Node)
 	}
 	return &NodeError{Node: r.Node, Name: name, Op: op, Err: cmp.Or(r.Err, ErrNoAnswer)}

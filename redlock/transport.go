@@ -111,7 +111,12 @@ func (t *transport) Broadcast(ctx context.Context, req Request, timeout time.Dur
 	return t.BroadcastWith(ctx, req, timeout, broadcast.Options{})
 }
 
-// BroadcastWith implements ownTransport.
+var (
+	_ ownTransport    = (*transport)(nil)
+	_ broadcast.Namer = (*transport)(nil)
+)
+
+// BroadcastWith implements broadcast.Transport.
 func (t *transport) BroadcastWith(
 	ctx context.Context, req Request, timeout time.Duration, options broadcast.Options,
 ) iter.Seq[Reply] {

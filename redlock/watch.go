@@ -123,7 +123,7 @@ func (w *watch) start(ctx context.Context) error {
 // endOnClose has Close end the watch. It returns false if the lock that renews is closed already.
 func (w *watch) endOnClose() (open bool) {
 	w.closer = w.lock.closer()
-	if l, ok := w.locker.(interface{ closer() *dependents }); ok {
+	if l, ok := w.locker.(closable); ok {
 		w.closer = l.closer()
 	}
 	w.closerID, open = w.closer.add(func() { w.giveUp(w.errClosed()) })

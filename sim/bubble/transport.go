@@ -77,9 +77,12 @@ func (t transport) Broadcast(ctx context.Context, req redlock.Request, timeout t
 }
 
 // production is what the lock uses of redlock.NewTransport, beyond redlock.Transport.
-type production interface {
-	BroadcastWith(context.Context, redlock.Request, time.Duration, broadcast.Options) iter.Seq[redlock.Reply]
-}
+type production = broadcast.Transport[redlock.Request, redlock.Reply]
+
+var (
+	_ production      = transport{}
+	_ broadcast.Namer = transport{}
+)
 
 // BroadcastWith is Broadcast with the options of package redlock's own lock.
 func (t transport) BroadcastWith(

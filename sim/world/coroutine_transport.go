@@ -90,6 +90,11 @@ type call struct {
 // Options tells the lanes the options of the broadcast.
 func (x *call) Options() *broadcast.Options { return &x.options }
 
+var (
+	_ broadcast.Receiver = (*call)(nil)
+	_ driverTransport    = route{}
+)
+
 // Receive implements redlock.Receiver.
 func (x *call) Receive(r redlock.Reply) {
 	x.missing--

@@ -1,10 +1,6 @@
 package world
 
 import (
-	"context"
-	"iter"
-	"time"
-
 	"driftlock/internal/broadcast"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
@@ -13,8 +9,8 @@ import (
 // A driverTransport is all that package redlock uses of a driver's transport.
 type driverTransport interface {
 	redlock.Transport
-	BroadcastWith(context.Context, redlock.Request, time.Duration, broadcast.Options) iter.Seq[redlock.Reply]
-	NodeName(i int) string
+	broadcast.Transport[redlock.Request, redlock.Reply]
+	broadcast.Namer
 }
 
 // A listener is the transport of a process whose waiters are woken by releases, as they are on Redis.
