@@ -211,7 +211,7 @@ func (g *gate) admit() {
 
 // unreachable reports whether a request has failed because too many nodes gave no answer.
 func (v *tally) unreachable() bool {
-	silent := func(e *NodeError) bool { return isUnanswered(e.Err) }
+	silent := func(e *NodeError) bool { return isUnanswered(e.Err) && blamesNode(e.Err) }
 	return !v.answered() && slices.ContainsFunc(v.failures, silent) && v.whyNoQuorum() == ErrNoQuorum
 }
 

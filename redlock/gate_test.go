@@ -170,3 +170,21 @@ func TestSlowMinorityHoldsNoSlot(t *testing.T) {
 		}
 	})
 }
+
+// TestRecalledExtendIsNoOutage: an outage would open the gate.
+func TestRecalledExtendIsNoOutage(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, _ := smallLock(t)
+		token := acquire(t, l, 30*time.Second)
+		holding := holdMany(t, l, 600)
+		time.Sleep(15*time.Second + 10*ms)
+		before := holding.Load()
+		go l.Extend(t.Context(), "k", token, 30*time.Second)
+		time.Sleep(ms)
+		wantError(t, l.Release(t.Context(), "k", token))
+		if time.Sleep(2 * time.Second); holding.Load() > before {
+			t.Errorf("%d locks were granted at a full gate", holding.Load()-before)
+		}
+	})
+}
