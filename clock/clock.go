@@ -69,10 +69,6 @@ func WithTimeout(parent context.Context, c clockwork.Clock, d time.Duration) (co
 }
 
 // A Starter is a clock that runs what others run in a goroutine. A simulator decides when.
-//
-// This interface marks a clock as simulated. On such a clock, the transport of package redlock does nothing that
-// needs real time or goroutines of its own: it listens for no releases, probes no connections, and does not tell
-// a cluster's shards apart. So don't give a production clock a method Go.
 type Starter interface{ Go(f func()) }
 
 // Go runs f in a goroutine, unless c is a Starter.

@@ -138,7 +138,8 @@ func (c *call) overtime() (time.Duration, error) {
 		}
 	}
 	_, fake := t.clock.(*clockwork.FakeClock)
-	excusable := wait.Silence >= c.timeout && c.excuses < maxExcuses && !fake && !t.simulated()
+	_, scheduled := t.clock.(clock.Starter) // it may not show real time either
+	excusable := wait.Silence >= c.timeout && c.excuses < maxExcuses && !fake && !scheduled
 	if excusable && starved(c.timeout) {
 		c.excuses++
 		wait.Silence = 0

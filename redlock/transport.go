@@ -102,7 +102,7 @@ func (t *transport) now() time.Duration { return t.clock.Since(t.origin) }
 
 // simulated reports whether the clock belongs to package sim/bubble, which runs this transport too.
 func (t *transport) simulated() bool {
-	_, is := t.clock.(clock.Starter)
+	_, is := t.clock.(broadcast.Simulated)
 	return is
 }
 

@@ -19,3 +19,7 @@ type Namer interface{ NodeName(i int) string }
 
 // A Receiver is a redlock.Receiver of this module's transports.
 type Receiver interface{ Options() *Options }
+
+// Simulated marks the clock of package sim/bubble, which runs the production transport too. On it, the transport does
+// nothing that takes real time or goroutines of its own.
+type Simulated interface{ Simulated() }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"driftlock/internal/broadcast"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/world"
@@ -23,6 +24,11 @@ func (d *core) clock(p *world.Process) clock {
 	c, n := d.w.Of(p)
 	return clock{d, c, n, p}
 }
+
+var _ broadcast.Simulated = clock{}
+
+// Simulated implements broadcast.Simulated.
+func (clock) Simulated() {}
 
 // Clock implements world.Driver.
 func (d *core) Clock(p *world.Process) clockwork.Clock { return d.clock(p) }
