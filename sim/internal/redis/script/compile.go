@@ -9,7 +9,6 @@ import (
 	"driftlock/sim/internal/redis/resp"
 
 	lua "github.com/yuin/gopher-lua"
-	"github.com/yuin/gopher-lua/ast"
 	"github.com/yuin/gopher-lua/parse"
 )
 
@@ -42,9 +41,7 @@ func Compile(text string) (*Script, resp.Error) {
 	}
 	chunk, err := parse.Parse(strings.NewReader(text), "user_script")
 	if err == nil {
-		if strings.Contains(text, "..") {
-			rewriteConcats(reflect.ValueOf(chunk))
-		}
+		rewrite(reflect.ValueOf(chunk))
 		s.proto, err = lua.Compile(chunk, "user_script")
 	}
 	if err != nil {
@@ -73,40 +70,4 @@ func (s *Script) readShebang(words []string) resp.Error {
 		}
 	}
 	return ""
-}
-
-// concatOperand is the global name of a function that turns numbers into text. No script can spell it.
-const concatOperand = "(operand)"
-
-// rewriteConcats passes the operands of each ".." in a syntax tree through concatOperand. Redis keeps 14 digits of
-// a number there, which cuts off a time in microseconds. gopher-lua keeps all, and has no hook to change that.
-func rewriteConcats(node reflect.Value) {
-	switch node.Kind() {
-	case reflect.Interface:
-		rewriteConcats(node.Elem())
-	case reflect.Pointer:
-		rewriteConcats(node.Elem())
-		if concat, ok := node.Interface().(*ast.StringConcatOpExpr); ok {
-			concat.Lhs, concat.Rhs = wrapOperand(concat.Lhs), wrapOperand(concat.Rhs)
-		}
-	case reflect.Slice:
-		for i := range node.Len() {
-			rewriteConcats(node.Index(i))
-		}
-	case reflect.Struct:
-		for i := range node.NumField() {
-			rewriteConcats(node.Field(i))
-		}
-	}
-}
-
-func wrapOperand(e ast.Expr) ast.Expr {
-	switch e.(type) {
-	case *ast.StringExpr, *ast.StringConcatOpExpr:
-		return e
-	}
-	call := &ast.FuncCallExpr{Func: &ast.IdentExpr{Value: concatOperand}, Args: []ast.Expr{e}, AdjustRet: true}
-	call.SetLine(e.Line())
-	call.SetLastLine(e.LastLine())
-	return call
 }

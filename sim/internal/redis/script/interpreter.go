@@ -28,23 +28,28 @@ var Unsimulated = []string{
 	"cmsgpack", "struct", "coroutine", "os", "load", "loadstring", "collectgarbage", "gcinfo", "string.dump",
 	"redis.set_repl", "cjson.new", "cjson.decode_array_with_array_mt", "cjson.decode_invalid_numbers",
 	"cjson.decode_max_depth", "cjson.encode_invalid_numbers", "cjson.encode_keep_buffer", "cjson.encode_max_depth",
-	"cjson.encode_number_precision", "cjson.encode_sparse_array", busyScript,
+	"cjson.encode_number_precision", "cjson.encode_sparse_array", busyScript, frontier,
 }
 
 const (
 	// busyScript names a script that takes over maxSteps instructions. Redis would answer BUSY to all others.
 	busyScript = "BUSY"
 	maxSteps   = 20_000_000
+
+	frontier = "%f" // in a pattern
 )
 
 // An Interpreter runs one script at a time.
 type Interpreter struct {
-	state  *lua.LState
-	random draw.Stream
-	budget budget
+	state       *lua.LState // within pcall, the thread of that call
+	environment *lua.LTable
+	readOnly    []*lua.LTable
+	random      draw.Stream
+	budget      budget
 
 	// Of the script that runs:
 	server  Server
+	nesting int    // calls of pcall that have not returned
 	version int    // of the protocol in which it gets replies
 	where   string // the place of its latest error, such as "user_script:1"
 }
@@ -57,13 +62,10 @@ func New(seed uint64) *Interpreter {
 	})
 	in := &Interpreter{state: l, random: draw.NewStream(seed), budget: budget{Context: context.Background()}}
 	in.openBase()
-	l.SetMetatable(l.G.Global, in.table(functions{
-		"__index": in.global,
-		"__newindex": func(l *lua.LState) int {
-			l.RaiseError("Attempt to modify a readonly table")
-			return 0
-		},
-	}))
+	metatable := in.table(functions{"__index": in.global})
+	l.SetMetatable(l.G.Global, metatable)
+	in.protect(metatable)
+	in.environment = in.newEnvironment()
 	l.SetContext(&in.budget)
 	return in
 }
@@ -75,7 +77,9 @@ func (in *Interpreter) Run(s *Script, server Server, keys, args []string) resp.V
 	defer l.SetTop(0)
 	l.G.Global.RawSetString("KEYS", in.toLua(resp.Bulks(keys...)))
 	l.G.Global.RawSetString("ARGV", in.toLua(resp.Bulks(args...)))
-	l.Push(l.NewFunctionFromProto(s.proto))
+	main := l.NewFunctionFromProto(s.proto)
+	main.Env = in.environment
+	l.Push(main)
 	err := l.PCall(0, 1, l.NewFunction(in.notePlace))
 	if in.budget.Err() != nil {
 		return server.Unsimulated(busyScript)
@@ -116,13 +120,13 @@ func (in *Interpreter) global(l *lua.LState) int {
 	var library *lua.LTable
 	switch name {
 	case "redis", "server":
-		library = in.openRedis()
+		library = coerce(in.openRedis(), signatures{"setresp": "n", "set_repl": "n", "log": "n-"})
 	case "math":
-		library = in.openMath()
+		library = numeric(in.openMath())
 	case "cjson":
 		library = in.openJSON()
 	case "bit":
-		library = in.openBit()
+		library = numeric(in.openBit())
 	case "cmsgpack", "struct", "coroutine", "os":
 		library = l.NewTable()
 	default:
@@ -134,6 +138,7 @@ func (in *Interpreter) global(l *lua.LState) int {
 		return 0
 	}}))
 	l.G.Global.RawSetString(name, library)
+	in.protect(library)
 	return result(l, library)
 }
 

@@ -30,42 +30,70 @@ func (in *Interpreter) openBase() {
 		globals.RawSetString(name, lua.LNil)
 	}
 	l.SetFuncs(globals, functions{
-		"tostring":    luaToString,
-		"tonumber":    toNumber,
-		"pcall":       unwrapErrors(builtin(globals, "pcall")),
-		"unpack":      limitResults(builtin(globals, "unpack")),
-		concatOperand: func(l *lua.LState) int { return result(l, numberAsText(l.Get(1))) },
+		"tostring": luaToString, "tonumber": toNumber, "pcall": in.pcall, "xpcall": in.xpcall,
+		"unpack":       limitResults(builtin(globals, "unpack")),
+		"rawset":       in.changing(builtin(globals, "rawset")),
+		"setmetatable": in.changing(builtin(globals, "setmetatable")),
 	})
-	l.SetFuncs(in.open(lua.OpenTable), functions{"concat": concat, "foreach": forEach, "foreachi": forEachIndex})
+	in.protect(coerce(globals, signatures{"unpack": "-n", "select": "n-", "tonumber": "-n", "error": "-n"}))
+	in.openTable()
+	in.openString()
+}
 
-	text := in.open(lua.OpenString)
-	for _, name := range []string{"byte", "find", "gsub", "len", "lower", "match", "rep", "reverse", "sub", "upper"} {
-		original := builtin(text, name)
-		text.RawSetString(name, l.NewFunction(func(l *lua.LState) int {
-			l.Replace(1, numberAsText(l.Get(1)))
-			return original(l)
-		}))
+func (in *Interpreter) openTable() {
+	library := in.open(lua.OpenTable)
+	in.state.SetFuncs(library, functions{
+		"concat": concat, "foreach": forEach, "foreachi": forEachIndex, "remove": remove,
+		"insert": in.changing(insert(builtin(library, "insert"))), "sort": sortList(builtin(library, "sort")),
+	})
+	in.protect(coerce(library, signatures{"concat": "-sn", "remove": "-n"}))
+}
+
+func insert(original lua.LGFunction) lua.LGFunction {
+	return func(l *lua.LState) int {
+		switch l.GetTop() {
+		case 2:
+		case 3:
+			l.Replace(2, textAsNumber(l.Get(2)))
+		default:
+			l.RaiseError("wrong number of arguments to 'insert'")
+		}
+		return original(l)
 	}
-	l.SetFuncs(text, functions{"format": format, "dump": func(*lua.LState) int {
-		in.refuseIfUnsimulated("string.dump")
+}
+
+// remove is table.remove. That of gopher-lua, like its sort, still counts the last items after they were set to nil.
+func remove(l *lua.LState) int {
+	t := l.CheckTable(1)
+	last := t.Len()
+	at := l.OptInt(2, last)
+	if at < 1 || at > last {
 		return 0
-	}})
+	}
+	return result(l, t.Remove(at))
+}
+
+func sortList(original lua.LGFunction) lua.LGFunction {
+	return func(l *lua.LState) int {
+		t := l.CheckTable(1)
+		list := l.CreateTable(t.Len(), 0)
+		for i := range t.Len() {
+			list.RawSetInt(i+1, t.RawGetInt(i+1))
+		}
+		l.Replace(1, list)
+		if l.Get(2) == lua.LNil {
+			l.SetTop(1)
+		}
+		original(l)
+		for i := range t.Len() {
+			t.RawSetInt(i+1, list.RawGetInt(i+1))
+		}
+		return 0
+	}
 }
 
 func builtin(library *lua.LTable, name string) lua.LGFunction {
 	return library.RawGetString(name).(*lua.LFunction).GFunction
-}
-
-// unwrapErrors makes pcall return the text of an error reply, and not its table.
-func unwrapErrors(pcall lua.LGFunction) lua.LGFunction {
-	return func(l *lua.LState) int {
-		n := pcall(l)
-		failed := n == 2 && l.Get(-2) == lua.LFalse
-		if text, ok := field(l.Get(-1), "err").(lua.LString); failed && ok {
-			l.Replace(-1, text)
-		}
-		return n
-	}
 }
 
 // limitResults gives unpack the limit of Redis, which scripts meet that pass a long list to a command.

@@ -64,27 +64,27 @@ func toNumber(l *lua.LState) int {
 			digits = strings.TrimPrefix(digits, "0x")
 		}
 		n, err := strconv.ParseUint(digits, base, 64)
-		return parsed(l, float64(n), err)
+		if err != nil && !errors.Is(err, strconv.ErrRange) {
+			return result(l, lua.LNil)
+		}
+		return result(l, lua.LNumber(n))
 	}
-	if v.Type() == lua.LTNumber {
-		return result(l, v)
+	if n, ok := textAsNumber(v).(lua.LNumber); ok {
+		return result(l, n)
 	}
-	text := strings.ToLower(strings.TrimSpace(lua.LVAsString(v)))
+	return result(l, lua.LNil)
+}
+
+func parseNumber(text string) (n lua.LNumber, ok bool) {
+	text = strings.ToLower(strings.TrimSpace(text))
 	if strings.Contains(text, "_") { // only Go allows it between digits
-		return result(l, lua.LNil)
+		return 0, false
 	}
 	if strings.Contains(text, "0x") && !strings.Contains(text, "p") {
 		text += "p0"
 	}
 	f, err := strconv.ParseFloat(text, 64)
-	return parsed(l, f, err)
-}
-
-func parsed(l *lua.LState, f float64, err error) int {
-	if err != nil && !errors.Is(err, strconv.ErrRange) {
-		return result(l, lua.LNil)
-	}
-	return result(l, lua.LNumber(f))
+	return lua.LNumber(f), err == nil || errors.Is(err, strconv.ErrRange)
 }
 
 // concat is table.concat.
@@ -119,6 +119,9 @@ func format(l *lua.LState) int {
 }
 
 func formatArgument(l *lua.LState, i int, flags, verb string) string {
+	if verb != "s" && verb != "q" && i <= l.GetTop() {
+		l.Replace(i, textAsNumber(l.Get(i)))
+	}
 	switch verb {
 	case "d", "i":
 		return fmt.Sprintf(flags+"d", truncate(l.CheckNumber(i)))

@@ -116,7 +116,7 @@ func (dr *drawer) values(kind, name string) string {
 	case strings.Contains(command, "lex") && isOneOf(name, "min max"):
 		return "- + [a (a [b (c x"
 	case dr.group == "sorted-set" && isOneOf(name, "min max start stop") && kind != "integer":
-		return "0 -1 1 2 -inf +inf (1 (2 1.5 - + [b"
+		return "0 -1 1 2 -inf +inf (-inf (+inf nan (1 (2 1.5 - + [b"
 	case isOneOf(name, "increment decrement") && kind == "integer":
 		return "1 -3 0 9223372036854775807 -9223372036854775808 x"
 	case kind == "integer":

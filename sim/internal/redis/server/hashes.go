@@ -18,7 +18,7 @@ func init() {
 		{"hlen key", reads, mini},
 		{"hexists key field", reads, mini},
 		{"hstrlen key field", reads, mini},
-		{"hrandfield key ...", reads | random, withPairs},
+		{"hrandfield key ...", reads | random, picking(withPairs)},
 		{"hscan key cursor ...", reads, scanAll(2, "hgetall")},
 		{"hset key field value ...", writes, replacingFields(2)},
 		{"hmset key field value ...", writes, replacingFields(2)},

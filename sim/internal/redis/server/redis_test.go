@@ -137,7 +137,11 @@ func (tw *twins) undefined(args []string) bool {
 	case command == "bitcount", command == "bitpos": // 7.0 does not look at the range if the key is missing
 		return has(args, "x")
 	case command == "set": // 7.0 stores a key that has expired, which WATCH notices
-		return args[len(args)-1] == "1" && len(args) > 3 && !tw.session(0).entry(args[1]).Exists()
+		past := func(option string) bool {
+			i := indexOf(args[3:], option) + 3
+			return i >= 3 && i+1 < len(args) && args[i+1] == "1"
+		}
+		return len(args) > 3 && (past("exat") || past("pxat")) && !tw.session(0).entry(args[1]).Exists()
 	case strings.HasSuffix(command, "incrbyfloat"): // the processor decides how long a long double is
 		values := fmt.Sprint(tw.admin.do("get", args[1]), tw.admin.do("hvals", args[1]))
 		return strings.Contains(values, "92233")

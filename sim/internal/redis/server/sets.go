@@ -17,7 +17,7 @@ func init() {
 		{"sinter key...", reads, asSet},
 		{"sdiff key...", reads, asSet},
 		{"sintercard numkeys source ...", reads, mini},
-		{"srandmember key ...", reads | random, mini},
+		{"srandmember key ...", reads | random, picking(mini)},
 		{"sscan key cursor ...", reads, scanAll(1, "smembers")},
 		{"sadd key member...", writes | counts, mini},
 		{"srem key member...", writes | counts, mini},

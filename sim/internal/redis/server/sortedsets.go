@@ -14,7 +14,7 @@ func init() {
 	popEnd := popMany(map[string]string{"min": "zpopmin", "max": "zpopmax"})
 	define(keyspace.SortedSet, []row{
 		{"zcard key", reads, mini},
-		{"zcount key min max", reads, mini},
+		{"zcount key min max", reads, byScore(mini)},
 		{"zlexcount key min max", reads, mini},
 		{"zscore key member", reads, mini},
 		{"zmscore key member...", reads, mini},
@@ -22,11 +22,11 @@ func init() {
 		{"zrevrank key member ...", reads, mini},
 		{"zrange key start stop ...", reads, (*session).zrange},
 		{"zrevrange key int int ...", reads, withPairs},
-		{"zrangebyscore key min max ...", reads, withPairs},
-		{"zrevrangebyscore key max min ...", reads, withPairs},
+		{"zrangebyscore key min max ...", reads, byScore(withPairs)},
+		{"zrevrangebyscore key max min ...", reads, byScore(withPairs)},
 		{"zrangebylex key min max ...", reads, mini},
 		{"zrevrangebylex key max min ...", reads, mini},
-		{"zrandmember key ...", reads | random, (*session).zrandmember},
+		{"zrandmember key ...", reads | random, picking((*session).zrandmember)},
 		{"zscan key cursor ...", reads, scanAll(2, "zrange", "0", "-1", "withscores")},
 		{"zunion numkeys source ...", reads | takesSets, (*session).combine},
 		{"zinter numkeys source ...", reads | takesSets, (*session).combine},
@@ -37,7 +37,7 @@ func init() {
 		{"zincrby key float member", writes, (*session).zincrby},
 		{"zrem key member...", writes | counts, mini},
 		{"zremrangebyrank key int int", writes | counts, mini},
-		{"zremrangebyscore key min max", writes | counts, mini},
+		{"zremrangebyscore key min max", writes | counts, byScore(mini)},
 		{"zremrangebylex key min max", writes | counts, mini},
 		{"zunionstore key numkeys source ...", writes, (*session).storeSorted},
 		{"zinterstore key numkeys source ...", writes, (*session).storeSorted},
@@ -83,6 +83,9 @@ func (s *session) zrange(args []string) resp.Value {
 	if byRank && o.value("limit", "") == "-1" && isInteger(o["limit"][0]) { // Redis takes that for no LIMIT
 		i := 4 + indexOf(args[4:], "limit")
 		args = slices.Delete(args, i, i+3)
+	}
+	if o.has("byscore") {
+		return byScore(withPairs)(s, args)
 	}
 	return withPairs(s, args)
 }

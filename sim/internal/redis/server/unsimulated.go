@@ -14,6 +14,7 @@ const (
 	countOfUnion     = "PFCOUNT OF SEVERAL KEYS"
 	undefinedScore   = "NAN SCORE"
 	copyOfStream     = "COPY OF A STREAM"
+	manyPicks        = "OVER A MILLION RANDOM MEMBERS"
 )
 
 // lacking lists what Redis or Valkey has and this server lacks. docs/simulated-redis.md has the same names.
@@ -52,7 +53,7 @@ var lacking = slices.Concat(
 	parts("XREAD", "+"),
 	parts("XREADGROUP", "CLAIM"),
 	[]string{"CLIENT TRACKING REDIRECT", "WAIT", "HELP"},
-	[]string{undefinedScore, hyperLogLogBytes, keyspaceEvents, copyOfStream, countOfUnion},
+	[]string{undefinedScore, hyperLogLogBytes, keyspaceEvents, manyPicks, copyOfStream, countOfUnion},
 )
 
 // parts returns the names of subcommands or options.

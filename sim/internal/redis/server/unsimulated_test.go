@@ -29,6 +29,8 @@ var attempts = map[string]string{
 	hyperLogLogBytes:           "pfadd k a;get k",
 	keyspaceEvents:             "subscribe __keyevent@0__:expired",
 	copyOfStream:               "xadd k * a b;copy k l",
+	manyPicks:                  "zadd k 1 a;zrandmember k -9223372036854770000",
+	"%f":                       "eval string.find('a','%f[a]') 0",
 	countOfUnion:               "pfcount a b",
 }
 
