@@ -17,6 +17,9 @@ type History struct {
 	Gaps    []Gap
 	Strikes []Strike
 
+	Logs     []Log
+	LogsLost int // how many came before those
+
 	// Remains says what was left in Redis and where the code waited, when a recovery or a shutdown was judged. Only
 	// the runs that package simtest reports have it.
 	Remains struct{ Keys, Waits []string }

@@ -60,8 +60,10 @@ func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
 		granted := slices.ContainsFunc(h.All, func(e history.Event) bool { return e.Kind == history.Granted })
 		t := formatter{h: h, v: v, ownLocks: !granted, attempts: map[process]int{}, first: map[int16]int16{}}
 		var repeats folder
+		logged := logs{h: h, f: f, last: map[int]string{}}
 		for step := 1; step <= h.Len(); step++ {
 			e := h.Event(step)
+			pending = logged.add(pending, step)
 			t.take(step, &e)
 			if !f.includes(e.At) || !f.includesStep(step) {
 				continue
@@ -82,6 +84,7 @@ func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
 				return
 			}
 		}
+		pending = logged.add(pending, h.Len()+1)
 		slices.Values(repeats.end(pending))(yield)
 	}
 }
