@@ -67,3 +67,18 @@ func (p process) Lookup(host string) (net.IP, error) {
 	}
 	return nil, &net.DNSError{Err: p.unknown(), Name: host, IsNotFound: true}
 }
+
+// dialError returns the error of a dial whose context has ended. As that of a real one, it is the context's Err,
+// whatever the cause.
+func dialError(ctx context.Context) error {
+	if ctx.Err() == context.Canceled {
+		return canceledDial{context.Cause(ctx)}
+	}
+	return ctx.Err()
+}
+
+// A canceledDial is also its cause, such as sim.ErrEnded, because tests ask for that.
+type canceledDial struct{ cause error }
+
+func (canceledDial) Error() string     { return "operation was canceled" }
+func (e canceledDial) Unwrap() []error { return []error{context.Canceled, e.cause} }

@@ -113,7 +113,7 @@ func (c *conn) connect(ctx context.Context, client *cluster.Client) error {
 		}
 		return nil
 	case <-ctx.Done():
-		return context.Cause(ctx)
+		return dialError(ctx)
 	case <-c.d.ended:
 		return world.ErrEnded
 	}
