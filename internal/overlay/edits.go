@@ -23,6 +23,9 @@ type edit struct {
 // field adds a field to a struct. Nothing compiles without it, so it has no switch.
 func field(file, after, declaration string) edit { return edit{file, after, "@; " + declaration} }
 
+// imports adds an import after another. Like a field, it has no switch.
+func imports(file, after, path string) edit { return field(file, `"`+after+`"`, `"`+path+`"`) }
+
 // after runs code after a statement, or at the beginning of a block.
 func after(file, at, condition, code string) edit {
 	return edit{file, at, "@; if $on && " + condition + " { " + code + " };"}
@@ -55,7 +58,8 @@ func tryLock(file, name, receiverType, method, shared string) edit {
 
 // purposes returns all edits for a release of Go.
 func purposes(version string) []purpose {
-	return slices.Concat(scheduling(), clocks(), synchronization(), randomness(version), isolation())
+	return slices.Concat(scheduling(), clocks(), synchronization(), randomness(version), isolation(), leftovers(),
+		logging(), programs())
 }
 
 func scheduling() []purpose {
@@ -230,10 +234,11 @@ func isolation() []purpose {
 				`if domain == AF_INET || domain == AF_INET6 || domain == AF_UNIX { machineUnsupported("syscall.Socket") }`),
 		},
 	}, {
-		"Signals and finalizers come from outside the bubble, and would crash the test binary on its channels.",
+		"Signals, finalizers and cleanups come from outside the bubble, and would crash the test binary on its channels.",
 		"TestNoSignalsOrFinalizers", []edit{
 			entry("os/signal/signal.go", "Notify", "return"),
 			entry("runtime/mfinal.go", "SetFinalizer", "if finalizer != nil { return }"),
+			before("runtime/mcleanup.go", "if debug.sbrk != 0 {", "onMachine()", "return Cleanup{}"),
 		},
 	}, {
 		"Services tell their instances apart by host name and process ID.",
@@ -244,5 +249,30 @@ func isolation() []purpose {
 	}, {
 		"C code has its own clocks, threads and sockets.",
 		"TestCgo", []edit{entry("runtime/cgocall.go", "cgocall", `if cgocallIsForC { machineUnsupported("cgo") }`)},
+	}}
+}
+
+func leftovers() []purpose {
+	return []purpose{{
+		"A goroutine that is left at the end does not keep its run in memory.",
+		"TestDiscard", []edit{after("runtime/proc.go", "mcall(park_m)", "gp.sim.discarded", "machineDiscarded()")},
+	}, {
+		"A channel that an earlier run has left in a package variable fails the run, not the test binary.",
+		"TestLeftoverChannel", []edit{
+			after("runtime/panic.go", "\nfunc fatal(...{", "onMachine() && mayPark(getg())", "machineFatal(s)"),
+		},
+	}}
+}
+
+func logging() []purpose {
+	return []purpose{{
+		"What a machine logs goes into the trace, unless the default logger has been given another writer.",
+		"TestDefaultLogger", []edit{
+			before("log/log.go", "_, err := l.out.Write(*buf)", "l == std && l.out == firstOutput && onMachine()",
+				"logOnMachine(*buf, now, prefix, flag, file, line); return nil"),
+		},
+	}, {
+		"There is no trace after os.Exit, so the last lines must be printed.",
+		"TestExit", []edit{entry("os/proc.go", "Exit", "machineExits()")},
 	}}
 }

@@ -1,7 +1,7 @@
 // Package overlay writes the build overlay that gives the Go runtime its machines. It reads the Go
 // installation, and changes nothing in it.
 //
-// edits.go lists the changes to the standard library. The folder added has the code that they call: a
+// The files edits*.go list the changes to the standard library. The folder added has the code that they call: a
 // file PACKAGE_TOPIC.go.txt becomes part of that package. docs/design.md has the whole picture.
 package overlay
 

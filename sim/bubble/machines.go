@@ -1,6 +1,7 @@
 package bubble
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -34,6 +35,7 @@ var (
 
 // Run implements world.Driver.
 func (d *machineDriver) Run(loop, cleanUp func()) error {
+	var failure error
 	_, err := d.inBubble(func(*testing.T) {
 		d.fleet = &fleet{Scheduler: scheduler.New(d.w.Scenario.Seed)}
 		d.addMachines()
@@ -41,11 +43,10 @@ func (d *machineDriver) Run(loop, cleanUp func()) error {
 		untilAborted(loop)
 		d.end()
 		d.cleanUp(cleanUp)
+		failure = d.fleetError() // it has the stacks of the goroutines that are left
+		d.fleet.Discard()
 	})
-	if err != nil {
-		return err
-	}
-	return d.fleetError()
+	return cmp.Or(err, failure)
 }
 
 // Now implements world.Driver.
@@ -99,7 +100,16 @@ func (d *machineDriver) timeOf(c *cluster.Client, reading int64) time.Time {
 	if d.w.Scenario.ClockOf(c.ID) == scenario.Wall {
 		return world.Reading(reading)
 	}
-	return scheduler.WithMonotonic(world.Reading(reading))
+	return scheduler.WithMonotonic(world.Reading(reading), d.program(c))
+}
+
+// program returns the scheduler.Config.Program of a client. Scenarios of other spaces than sim.Service have none, so
+// that those which were saved keep their meaning.
+func (d *machineDriver) program(c *cluster.Client) int {
+	if d.w.Scenario.Service == nil {
+		return 0
+	}
+	return 1 + c.Slot
 }
 
 // A fleet has the machines of a run.
@@ -110,6 +120,7 @@ type fleet struct {
 	unwinds  bool                 // the run is over, and even crashed machines run, so that their goroutines end
 	working  []*atomic.Int64      // processes of each client that have not returned
 	cleaning atomic.Bool          // the functions given to Cleanup have not returned
+	logged   lastLines
 }
 
 // addMachines gives each client that has none yet a machine. A program that starts again gets a new one with the
@@ -125,6 +136,7 @@ func (d *machineDriver) addMachines() {
 			Mono:    c.Clock(scenario.Monotonic),
 			Boot:    &c.Boot,
 			NextRun: func(now int64) int64 { return d.nextRun(c, now) },
+			Program: d.program(c),
 		}))
 	}
 }
@@ -222,7 +234,7 @@ func (d *machineDriver) cleanUp(cleanUp func()) {
 	f.unwinds = true
 
 	// A process may sleep without a context for as long as it likes, but not again and again. Other
-	// goroutines get a few turns to free their memory.
+	// goroutines get a few turns to release their global mutexes.
 	const longest, maxTurns, fewTurns = 10 * 365 * 24 * time.Hour, 200_000, 500
 	end := queue.Event{At: d.Now() + int64(longest)}
 	for turns := 0; turns < maxTurns && !d.returned() && !d.Until(end); turns++ {

@@ -6,11 +6,12 @@ import (
 	"context"
 	"net"
 	"runtime"
+	"time"
 )
 
 // protocol is the version of the interfaces in this file. The replay command may be of another version of
 // Driftlock than the test. Raise it, here and in the overlay, whenever they change.
-const protocol = 1
+const protocol = 2
 
 // Runtime is nil in an ordinary build. The overlay adds these methods to a type of package runtime.
 var Runtime, _ = any(new(runtime.Frames)).(interface {
@@ -49,6 +50,8 @@ type Kernel interface {
 	Contended(visit func(waiter, holder int, id uint64))
 	// Goroutines visits each goroutine that has not ended.
 	Goroutines(visit func(machine int, id uint64))
+	// Discard ends those goroutines, without their deferred calls. It is the last use of the kernel.
+	Discard()
 }
 
 // A Machine is the runtime's side of a simulated machine.
@@ -56,6 +59,16 @@ type Machine interface {
 	SetClocks(wall, mono int64)
 	NextTimer() (mono int64) // 0: none; it may be too early
 	RunTimers()              // those that are due
+
+	// SetProgram says which program runs on the machine, from 1. Only then is Host.SwitchesAt called, are generators
+	// from before the run replaced, and do the times that it reads have a Zone.
+	SetProgram(program int)
+}
+
+// A Zone is a *time.Location. Times whose zones are of two different programs compare by their wall clocks.
+type Zone interface {
+	InProgram(program int) *time.Location // a stand-in, only for a time with a monotonic reading
+	Program() int                         // of a stand-in, or else 0
 }
 
 // A Host is what the standard library calls in place of the operating system, on the goroutine concerned.
@@ -69,4 +82,10 @@ type Host interface {
 	Unsupported(what string)
 	Polls(inARow int, holdsMutex bool)
 	Gosched(inARow int)
+	UsesLeftover(message string) // in place of a fatal error about another bubble; it must not return
+
+	// While these run, the goroutine is on no machine. They must not wait for another goroutine of the run.
+	SwitchesAt(pc uintptr) bool // may others run before the call that returns to pc locks a mutex?
+	Logged(text string)         // in place of a write of the default logger
+	Exits()                     // os.Exit was called
 }

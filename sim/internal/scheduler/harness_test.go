@@ -31,7 +31,11 @@ func (c linear) Reach(from, reading int64) int64 {
 type computer struct {
 	seed    uint64
 	percent int64
+	program int
 	panics  []any
+	logged  []string
+
+	discards bool // the goroutines that are left at the end
 }
 
 var errSimulated = errors.New("simulated")
@@ -47,6 +51,10 @@ func (c *computer) Panicked(value any) {
 	Current().scheduler.Acquire()
 	c.panics = append(c.panics, value)
 }
+
+func (c *computer) Logged(text string) { c.logged = append(c.logged, text) }
+
+func (c *computer) Exits() { fmt.Printf("exits after %q", c.logged) }
 
 func needMachines(t *testing.T) {
 	if !hooks.Enabled() {
@@ -66,7 +74,9 @@ func (c *computer) run(t *testing.T, code func()) (err error) {
 		s := New(c.seed)
 		mono, wall := linear{0, c.percent}, linear{int64(time.Hour), c.percent}
 		always := func(now int64) int64 { return now }
-		s.Add(Config{Name: "c1", Seed: c.seed, Wall: wall, Mono: mono, Boot: mono, NextRun: always}).Go(c, code)
+		s.Add(Config{
+			Name: "c1", Seed: c.seed, Wall: wall, Mono: mono, Boot: mono, NextRun: always, Program: c.program,
+		}).Go(c, code)
 		for {
 			for s.Step() || s.FireTimers() {
 			}
@@ -76,6 +86,9 @@ func (c *computer) run(t *testing.T, code func()) (err error) {
 			s.Advance(s.Next())
 		}
 		err = s.Err()
+		if c.discards {
+			s.Discard()
+		}
 	})
 	return err
 }

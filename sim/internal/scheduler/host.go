@@ -18,6 +18,11 @@ type Process interface {
 
 	// Panicked is called after a panic that nothing has recovered. Then the goroutine ends.
 	Panicked(value any)
+
+	// Logged gets what the default logger would write. Exits is called by os.Exit. While they run, the goroutine is on
+	// no machine, so they have no effect on the run.
+	Logged(text string)
+	Exits()
 }
 
 // Go starts f on the machine. The caller must drive the scheduler.
@@ -54,6 +59,14 @@ func (h *host) Getpid() int { return 1_000_000_001 + h.machine.number }
 // Unsupported ends the calling goroutine before it does something that is not simulated.
 func (h *host) Unsupported(what string) {
 	h.stop(ErrLimit, fmt.Sprintf("%s uses %s, which is not simulated; replace that part in the test", h.machine.Name, what))
+}
+
+// UsesLeftover ends the calling goroutine where the runtime would end the test binary.
+func (h *host) UsesLeftover(message string) {
+	h.stop(ErrLimit, fmt.Sprintf("%s uses a channel, timer or WaitGroup that was made in another run (%s). A package "+
+		"variable has kept it, such as a library's cache of clients: all machines and runs share those. Make the "+
+		"client in the workload with a constructor that caches nothing, or empty the cache in p.Cleanup",
+		h.machine.Name, message))
 }
 
 // maxPolls is how often a goroutine may use a channel, a mutex, a context or the clock without blocking.

@@ -114,6 +114,7 @@ func TestNoSignalsOrFinalizers(t *testing.T) {
 		for range 2 { // a second finalizer would be fatal
 			runtime.SetFinalizer(object, func(*[64]byte) {})
 		}
+		equal(t, "cleanup", runtime.AddCleanup(object, func(c chan int) { close(c) }, make(chan int)), runtime.Cleanup{})
 	})
 }
 

@@ -25,6 +25,11 @@ type Config struct {
 	Seed             uint64
 	Wall, Mono, Boot Clock                 // Boot is Mono plus the time spent suspended
 	NextRun          func(now int64) int64 // now, the end of a pause, or Never
+
+	// Program numbers the program that runs on it, from 1, or is 0. With a number, the seed may switch goroutines at a
+	// mutex, generators from before the run are replaced, and times compare with those of other programs by their wall
+	// clocks.
+	Program int
 }
 
 // A Machine is a simulated computer.
@@ -111,7 +116,7 @@ func TrueTime(t time.Time) (at int64, ok bool) {
 		return 0, false
 	}
 	clock := m.Wall
-	if hasMonotonic := t != t.Round(0); hasMonotonic {
+	if m.sharesMonotonic(t) {
 		clock = m.Mono
 	}
 	now := m.scheduler.Now()

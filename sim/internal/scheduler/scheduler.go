@@ -38,6 +38,7 @@ func New(seed uint64) *Scheduler {
 func (s *Scheduler) Add(c Config) *Machine {
 	m := &Machine{Config: c, number: len(s.machines), scheduler: s, lots: rand.NewPCG(c.Seed, 2), clocksAt: -1}
 	m.kernel = s.kernel.NewMachine(m.number, c.Seed).(hooks.Machine)
+	m.kernel.SetProgram(c.Program)
 	s.machines = append(s.machines, m)
 	return m
 }
@@ -186,3 +187,7 @@ func (s *Scheduler) Left(on func(*Machine) bool) string {
 	})
 	return stacks(ids...)
 }
+
+// Discard ends the goroutines that are left, so that they keep nothing in memory. They run no more code, not even
+// deferred calls. It is the last use of the scheduler.
+func (s *Scheduler) Discard() { s.kernel.Discard() }

@@ -56,7 +56,7 @@ func TestTimers(t *testing.T) {
 func TestWithMonotonic(t *testing.T) {
 	simulate(t, 1, func() {
 		plain := time.Date(2000, 1, 1, 0, 0, 5, 7, time.FixedZone("mine", 0))
-		equal(t, "without the reading", WithMonotonic(plain).Round(0), plain)
-		equal(t, "time until then", time.Until(WithMonotonic(plain)), 5*time.Second+7)
+		equal(t, "without the reading", WithMonotonic(plain, 0).Round(0), plain)
+		equal(t, "time until then", time.Until(WithMonotonic(plain, 0)), 5*time.Second+7)
 	})
 }
