@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"driftlock/internal/testservers"
 	"driftlock/sim/internal/redis/resp"
@@ -137,11 +138,12 @@ func (tw *twins) undefined(args []string) bool {
 	case command == "bitcount", command == "bitpos": // 7.0 does not look at the range if the key is missing
 		return has(args, "x")
 	case command == "set": // 7.0 stores a key that has expired, which WATCH notices
-		past := func(option string) bool {
-			i := indexOf(args[3:], option) + 3
-			return i >= 3 && i+1 < len(args) && args[i+1] == "1"
+		past := func(option string, now int64) bool {
+			i := indexOf(args, option)
+			return i >= 3 && i+1 < len(args) && integer(args[i+1]) > 0 && integer(args[i+1]) < now
 		}
-		return len(args) > 3 && (past("exat") || past("pxat")) && !tw.session(0).entry(args[1]).Exists()
+		expired := past("exat", time.Now().Unix()) || past("pxat", time.Now().UnixMilli())
+		return expired && !tw.session(0).entry(args[1]).Exists()
 	case strings.HasSuffix(command, "incrbyfloat"): // the processor decides how long a long double is
 		values := fmt.Sprint(tw.admin.do("get", args[1]), tw.admin.do("hvals", args[1]))
 		return strings.Contains(values, "92233")
