@@ -60,7 +60,8 @@ func generators() []edit {
 		replaces(source, "(rng *rngSource) Uint64", "rng.era", draws),
 
 		field(v1, "\treadPos int8", era),
-		{v1, "return &Rand{src: src, s64: s64}", "r := &Rand{src: src, s64: s64}; if $on { r.era = machineEra() }; return r"},
+		{v1, "return &Rand{src: src, s64: s64}",
+			"r := &Rand{src: src, s64: s64}; if $on { r.era = machineEra() }; return r"},
 		seeds(v1, "(r *Rand) Seed", "r"),
 		replaces(v1, "(r *Rand) Read", "max(r.era, 1)", fills("r")), // that of rand.Read is not made by New
 

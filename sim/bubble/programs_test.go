@@ -85,7 +85,8 @@ func TestFirstRunRepeats(t *testing.T) {
 			}
 			all.Wait()
 		}
-		if mustRun(t, plain(true, seed), code).Hash() != mustRun(t, plain(true, seed), code).Hash() {
+		first := mustRun(t, plain(true, seed), code).Hash()
+		if mustRun(t, plain(true, seed), code).Hash() != first {
 			t.Errorf("seed %d: the second run differs", seed)
 		}
 	}
