@@ -31,6 +31,7 @@ type call struct {
 	mu       sync.Mutex // guards the rest
 	replies  []Reply    // in the order of arrival
 	answered int        // how many of them did not fail
+	done     int        // how many of them said Done
 	heard    uint64     // the nodes that replied: one bit each
 	stuck    uint64     // the nodes that are stuck
 	left     bool       // nobody reads replies any more
@@ -44,7 +45,12 @@ const maxExcuses = 4
 // at most. Otherwise 100,000 releases at once would leave no processor time to send them.
 const overtimeSpacing = 100 * time.Microsecond
 
-// Options implements ownReceiver.
+var (
+	_ broadcast.Receiver = (*call)(nil)
+	_ leaver             = (*call)(nil)
+)
+
+// Options implements broadcast.Receiver.
 func (c *call) Options() *broadcast.Options { return &c.options }
 
 // run sends the request, and yields the replies.
@@ -107,7 +113,7 @@ func (c *call) wait(timer clockwork.Timer) error {
 		c.overdue = true
 		c.transport.overdue.Add(1)
 	}
-	if crowd := c.transport.overdue.Load(); crowd > batchMax {
+	if crowd := c.transport.overdue.Load(); crowd > defaultBatch {
 		more = max(more, time.Duration(crowd)*overtimeSpacing)
 		if c.options.Caller != nil {
 			c.callerDone = c.options.Caller.Done()
@@ -124,7 +130,7 @@ func (c *call) overtime() (time.Duration, error) {
 	wait := broadcast.Wait{Timeout: c.timeout, Waited: now - c.began, Silence: forever}
 	c.mu.Lock()
 	heard := c.heard
-	wait.Settled = c.req.Op == OpRelease && c.answered >= quorum(len(t.routes))
+	wait.Settled = c.req.Op == OpRelease && broadcast.Decided(len(t.routes), c.answered, c.done)
 	c.mu.Unlock()
 	for i, r := range t.routes {
 		if heard>>i&1 == 0 {
@@ -132,7 +138,8 @@ func (c *call) overtime() (time.Duration, error) {
 		}
 	}
 	_, fake := t.clock.(*clockwork.FakeClock)
-	excusable := wait.Silence >= c.timeout && c.excuses < maxExcuses && !fake && !t.simulated()
+	_, scheduled := t.clock.(clock.Starter) // it may not show real time either
+	excusable := wait.Silence >= c.timeout && c.excuses < maxExcuses && !fake && !scheduled
 	if excusable && starved(c.timeout) {
 		c.excuses++
 		wait.Silence = 0
@@ -185,6 +192,13 @@ func (c *call) enough() bool {
 	return Enough(len(c.transport.routes), c.answered, c.heard, c.stuck)
 }
 
+// callerLeft reports whether the caller has stopped waiting.
+func (c *call) callerLeft() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.left
+}
+
 // Receive implements Receiver.
 func (c *call) Receive(r Reply) {
 	defer c.transport.routes[r.Node].unpin(&c.req)
@@ -194,6 +208,9 @@ func (c *call) Receive(r Reply) {
 	c.heard |= 1 << r.Node
 	if r.Status != Failed {
 		c.answered++
+	}
+	if r.Status == Done {
+		c.done++
 	}
 	// An acquire may be decided when half of the nodes have replied. A release needs them all.
 	decisive := c.req.Op != OpRelease && 2*len(c.replies) >= len(c.transport.routes)

@@ -117,13 +117,11 @@ type core struct {
 	drained    atomic.Pointer[context.CancelFunc] // called when none is left
 }
 
-// An ownTransport is a transport of this module: the production one, or the simulator's.
-type ownTransport interface {
-	BroadcastWith(context.Context, Request, time.Duration, broadcast.Options) iter.Seq[Reply]
-}
+type ownTransport = broadcast.Transport[Request, Reply]
 
 func (l *core) use(t Transport) {
 	if real, ok := t.(*transport); ok {
+		l.gate.workers = real.mainWorkers()
 		t = real.reporting(func(ctx context.Context, r *Request, failed Reply) {
 			l.nodeFailed(ctx, r.Key, l.nodeError(r.Op, &failed))
 		})
@@ -165,8 +163,8 @@ func (l *core) check(ctx context.Context, key string) error {
 }
 
 // ask sends a request about s to all nodes, and counts their replies until they decide it.
-func (l *core) ask(ctx context.Context, s *lease, req Request, timeout time.Duration) tally {
-	options := broadcast.Options{QueueLimit: queueLimit(req.Op, req.TTL, timeout), Coverage: l.coverageOf(s)}
+func (l *core) ask(ctx context.Context, s *lease, req Request, timeout time.Duration, r *broadcast.Renewal) tally {
+	options := broadcast.Options{QueueLimit: queueLimit(req.Op, req.TTL, timeout), Coverage: l.coverageOf(s), Renewal: r}
 	if req.Op == OpRelease { // the process may exit next, and could not send it any more
 		options.Caller, ctx = ctx, context.WithoutCancel(ctx)
 	}
@@ -210,7 +208,7 @@ func (l *core) nodeFailed(ctx context.Context, key string, e *NodeError) {
 
 func (l *core) nodeError(op Op, r *Reply) *NodeError {
 	name := fmt.Sprint("node ", r.Node)
-	if t, ok := l.transport.(interface{ NodeName(int) string }); ok {
+	if t, ok := l.transport.(broadcast.Namer); ok {
 		name = t.NodeName(r.Node)
 	}
 	return &NodeError{Node: r.Node, Name: name, Op: op, Err: cmp.Or(r.Err, ErrNoAnswer)}

@@ -102,7 +102,7 @@ func (t *transport) now() time.Duration { return t.clock.Since(t.origin) }
 
 // simulated reports whether the clock belongs to package sim/bubble, which runs this transport too.
 func (t *transport) simulated() bool {
-	_, is := t.clock.(clock.Starter)
+	_, is := t.clock.(broadcast.Simulated)
 	return is
 }
 
@@ -111,7 +111,12 @@ func (t *transport) Broadcast(ctx context.Context, req Request, timeout time.Dur
 	return t.BroadcastWith(ctx, req, timeout, broadcast.Options{})
 }
 
-// BroadcastWith implements ownTransport.
+var (
+	_ ownTransport    = (*transport)(nil)
+	_ broadcast.Namer = (*transport)(nil)
+)
+
+// BroadcastWith implements broadcast.Transport.
 func (t *transport) BroadcastWith(
 	ctx context.Context, req Request, timeout time.Duration, options broadcast.Options,
 ) iter.Seq[Reply] {
@@ -131,6 +136,22 @@ func (t *transport) shardsOf(key string) (shards string) {
 		}
 	}
 	return shards
+}
+
+// mainWorkers returns the worker of each node for keys without a shard.
+func (t *transport) mainWorkers() (all []*worker) {
+	for _, r := range t.routes {
+		all = append(all, r.main)
+	}
+	return all
+}
+
+// workersOf returns the worker of each node for key.
+func (t *transport) workersOf(key string) (all []*worker) {
+	for _, r := range t.routes {
+		all = append(all, r.workerOf(key))
+	}
+	return all
 }
 
 // interrupt ends the waits of all calls but Release, now and in future. Their requests are still sent.

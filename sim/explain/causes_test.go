@@ -75,3 +75,18 @@ func TestCausesAreEnoughAndEarlier(t *testing.T) {
 		}
 	}
 }
+
+func TestThousandsOfFaultsTakeFewExperiments(t *testing.T) {
+	sc := scenario.Plain(1, 1)
+	for i := range 2000 {
+		sc.Faults = append(sc.Faults, scenario.Fault{Kind: "step", On: "c1", At: clock.Duration(i + 1), By: 1})
+	}
+	guilty, runs := sc.Faults[1234], 0
+	why := Work(sc, false, func(sc scenario.Scenario) bool {
+		runs++
+		return slices.Contains(sc.Faults, guilty)
+	})
+	if len(why.Causes) != 1 || runs > 100 {
+		t.Errorf("%d experiments found %q", runs, why.Causes)
+	}
+}
