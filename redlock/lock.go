@@ -72,11 +72,11 @@ type Locker interface {
 }
 
 // A DistributedLock locks keys over N independent nodes.
-type DistributedLock struct{ core }
+type DistributedLock struct{ front }
 
 // A Lock locks keys over one node.
 type Lock struct {
-	core
+	front
 	node Node
 }
 

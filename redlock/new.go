@@ -8,6 +8,7 @@ import (
 	"errors"
 	"reflect"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -23,7 +24,7 @@ func NewLock(client redis.UniversalClient, opts ...Option) *Lock {
 	if !isNil(client) {
 		l.node = RedisNode(client)
 	}
-	l.bad = connect(&l.core, []Node{l.node}, opts)
+	l.bad = l.connect([]Node{l.node}, opts)
 	return l
 }
 
@@ -40,20 +41,20 @@ func NewDistributedLock(locks []*Lock, opts ...Option) *DistributedLock {
 			nodes[i] = one.node
 		}
 	}
-	l.bad = connect(&l.core, nodes, opts)
+	l.bad = l.connect(nodes, opts)
 	return l
 }
 
 // New returns a lock over any independent stores.
 func New(nodes []Node, opts ...Option) (*DistributedLock, error) {
 	l := new(DistributedLock)
-	if err := connect(&l.core, nodes, opts); err != nil {
+	if err := l.connect(nodes, opts); err != nil {
 		return nil, err
 	}
 	return l, nil
 }
 
-func connect(l *core, nodes []Node, opts []Option) error {
+func (l *front) connect(nodes []Node, opts []Option) error {
 	if err := errors.Join(l.apply(opts), checkNodes(nodes)); err != nil {
 		return err
 	}
@@ -62,6 +63,7 @@ func connect(l *core, nodes []Node, opts []Option) error {
 		t.checkRunIDs()
 	}
 	l.use(t)
+	l.overRedis = !slices.ContainsFunc(nodes, func(n Node) bool { _, is := n.(*redisNode); return !is })
 	return nil
 }
 

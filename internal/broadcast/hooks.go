@@ -23,3 +23,7 @@ type Receiver interface{ Options() *Options }
 // Simulated marks the clock of package sim/bubble, which runs the production transport too. On it, the transport does
 // nothing that takes real time or goroutines of its own.
 type Simulated interface{ Simulated() }
+
+// Witness is nil, unless the program has the simulator. It is given a redlock.Locker over Redis servers, and returns
+// one that the caller's call is to go through, or nil.
+var Witness func(lock any, servers int) any

@@ -17,7 +17,7 @@ func (p *Process) Lock(opts ...redlock.Option) redlock.Locker {
 		return p.locker(opts)
 	}
 	if p.w.locker == nil {
-		return p.Witness(p.locker(opts))
+		return &witness{p.locker(opts), p}
 	}
 	p.inLockedBy = true
 	defer func() { p.inLockedBy = false }()
@@ -25,7 +25,10 @@ func (p *Process) Lock(opts ...redlock.Option) redlock.Locker {
 }
 
 // Witness wraps a lock of your own, so that the simulator checks its promises.
-func (p *Process) Witness(l redlock.Locker) redlock.Locker { return &witness{l, p} }
+func (p *Process) Witness(l redlock.Locker) redlock.Locker {
+	p.hasWitness.Store(true)
+	return &witness{l, p}
+}
 
 // locker returns the lock that the scenario describes.
 func (p *Process) locker(opts []redlock.Option) redlock.Locker {

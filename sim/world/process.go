@@ -41,6 +41,7 @@ type Process struct {
 	held       int          // how often it has called Holds
 	sections   uint32       // how often it has called Critical
 	ttl        atomic.Int64 // ns, of the last acquire or extend
+	hasWitness atomic.Bool  // the test has called Witness
 	inLockedBy bool         // the function given to LockedBy runs
 	judged     atomic.Bool  // it has used a Witness, so its attempts to acquire are checked
 	cleanups   []func()

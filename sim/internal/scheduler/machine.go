@@ -108,6 +108,14 @@ func Current() *Machine {
 	return nil
 }
 
+// CurrentProcess returns the process of the caller, or nil if that is on no machine.
+func CurrentProcess() Process {
+	if Current() == nil {
+		return nil
+	}
+	return hooks.Runtime.MachineHost().(*host).Process
+}
+
 // TrueTime returns when time.Now, on the caller's machine, first reaches t: now at the earliest, and
 // possibly Never. It returns false if the caller is on no machine.
 func TrueTime(t time.Time) (at int64, ok bool) {

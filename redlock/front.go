@@ -1,0 +1,56 @@
+package redlock
+
+import (
+	"context"
+	"time"
+
+	"driftlock/internal/broadcast"
+)
+
+// A front has the methods of a Locker. It passes each call to the core: through the simulator's witness, if the caller
+// is on a simulated machine.
+type front struct {
+	core
+	overRedis bool // all its nodes are Redis servers
+}
+
+func (l *front) locker() Locker {
+	if l.overRedis && broadcast.Witness != nil {
+		if witness, ok := broadcast.Witness(&l.core, l.n).(Locker); ok {
+			return witness
+		}
+	}
+	return &l.core
+}
+
+// Acquire implements [Locker].
+func (l *front) Acquire(ctx context.Context, key string, ttl time.Duration) (Token, error) {
+	return l.locker().Acquire(ctx, key, ttl)
+}
+
+// TryAcquire implements [Locker].
+func (l *front) TryAcquire(ctx context.Context, key string, ttl time.Duration) (Token, error) {
+	return l.locker().TryAcquire(ctx, key, ttl)
+}
+
+// Extend implements [Locker].
+func (l *front) Extend(ctx context.Context, key string, token Token, ttl time.Duration) error {
+	return l.locker().Extend(ctx, key, token, ttl)
+}
+
+// TryExtend implements [Locker].
+func (l *front) TryExtend(ctx context.Context, key string, token Token, ttl time.Duration) error {
+	return l.locker().TryExtend(ctx, key, token, ttl)
+}
+
+// AcquireOrExtend implements [Locker].
+func (l *front) AcquireOrExtend(
+	ctx context.Context, key string, token Token, ttl time.Duration,
+) (t Token, again bool, err error) {
+	return l.locker().AcquireOrExtend(ctx, key, token, ttl)
+}
+
+// Release implements [Locker].
+func (l *front) Release(ctx context.Context, key string, token Token) error {
+	return l.locker().Release(ctx, key, token)
+}

@@ -1,0 +1,17 @@
+package bubble
+
+import (
+	"driftlock/internal/broadcast"
+	"driftlock/redlock"
+	"driftlock/sim/internal/scheduler"
+)
+
+func init() { broadcast.Witness = witnessOnMachine }
+
+// witnessOnMachine returns the witness of a lock that code has made itself, or nil if the caller is on no machine.
+func witnessOnMachine(lock any, servers int) any {
+	if p, ok := scheduler.CurrentProcess().(process); ok && p.p != nil {
+		return p.d.w.Recognise(p.p, lock.(redlock.Locker), servers)
+	}
+	return nil
+}

@@ -1,0 +1,105 @@
+package simtest
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/redlock"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/tune"
+	"driftlock/sim/tune/grid"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// ownRedlock makes its lock as production code does, and passes it to work.
+func ownRedlock(p *sim.Process, work func(redlock.Locker), opts ...redlock.Option) {
+	var locks []*redlock.Lock
+	for _, name := range p.Nodes() {
+		client := redis.NewClient(&redis.Options{Addr: name + ":6379"})
+		defer client.Close()
+		locks = append(locks, redlock.NewLock(client))
+	}
+	lock := redlock.NewDistributedLock(locks, opts...)
+	defer lock.Close()
+	work(lock)
+}
+
+func shipsUnder(p *sim.Process) func(redlock.Locker) {
+	return func(lock redlock.Locker) {
+		redlock.Do(p.Context(), lock, "k", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {
+			clockSleep(p, ctx, time.Duration(p.Rand("work", 8))*time.Second)
+			return book(p, ctx)
+		})
+	}
+}
+
+func skipUnlessOnMachines(t *testing.T) {
+	if !OnMachines() {
+		t.Skip(`needs "replay test"`)
+	}
+}
+
+func TestOwnRedlockOnMachines(t *testing.T) {
+	skipUnlessOnMachines(t)
+	correct := func(p *sim.Process) { ownRedlock(p, shipsUnder(p)) }
+	s, o := searchedIn(t, sim.Service().Nodes(1, 3), correct, scenarioCount(30, 2000))
+	if o != nil {
+		d, report := reportOf(t, s, o)
+		t.Fatalf("%s\n%s", report, d.Scenario.GoString())
+	}
+	if err := errors.Join(s.Control(), s.Coverage.Err("")); err != nil {
+		t.Error(err)
+	}
+
+	s, o = searchedIn(t, sim.Service(), func(p *sim.Process) {
+		ownRedlock(p, func(lock redlock.Locker) {
+			if _, err := lock.Acquire(p.Context(), "k", 5*time.Second); err == nil {
+				p.Sleep(7 * time.Second)
+				book(p, p.Context())
+			}
+		})
+	}, 0)
+	_, report := reportOf(t, s, o)
+	mustMatch(t, report, `^stale-write .* never renewed`)
+
+	witnessed := func(p *sim.Process) { ownRedlock(p, func(l redlock.Locker) { shipsUnder(p)(p.Witness(l)) }) }
+	for name, c := range map[string]struct {
+		work   sim.Workload
+		sc     scenario.Scenario
+		leases int
+	}{
+		"witnessed by the test": {witnessed, serviceWith(), 2},
+		"in an older space":     {correct, scenario.Plain(2, 1), 0},
+	} {
+		if o := newJudge(t, c.work).Try(c.sc); o.Failed() || len(o.Verdict.Leases) != c.leases {
+			t.Errorf("%s: %d leases\n%s", name, len(o.Verdict.Leases), o.Report("", nil))
+		}
+	}
+}
+
+func TestSweepOfOwnRedlockOnMachines(t *testing.T) {
+	skipUnlessOnMachines(t)
+	g, err := tune.Experiment{
+		Axes: []tune.Dimension{
+			tune.Factors(0.001, 0.01), tune.Drifts(2000 * clock.PPM), tune.TTLs(5 * time.Second), tune.Servers(1),
+			tune.Pauses(5 * time.Second),
+		},
+		Runs: 30, Options: []sim.Option{InBubble(t)},
+		Workload: func(p *sim.Process, s tune.Setting) {
+			ownRedlock(p, shipsUnder(p), redlock.WithClockDriftFactor(s.Factor()))
+		},
+	}.Run(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	unsafe, safe := g.Cell(0), g.Cell(1)
+	measured := safe.Usable > 0.9 && safe.AcquireP99 > 0 && safe.WorstMargin != nil && safe.Formula != nil
+	if unsafe.Status != grid.Violated || safe.Status != grid.Held || !measured {
+		t.Error(g)
+	}
+}

@@ -1,0 +1,13 @@
+package world
+
+import "driftlock/redlock"
+
+// Recognise returns a witness for a call of a lock of package redlock that the code of p has made itself, or nil. It
+// is for a Driver. Tests of older spaces expect such a lock to be unknown, a quorum is judged among all servers, and a
+// witness of the test's own may wrap this very lock.
+func (w *World) Recognise(p *Process, l redlock.Locker, servers int) redlock.Locker {
+	if w.Scenario.Service == nil && !w.rules.Overruns || servers != len(w.Scenario.Nodes) || p.hasWitness.Load() {
+		return nil
+	}
+	return &witness{l, p}
+}
