@@ -7,6 +7,7 @@ import (
 	"driftlock/sim/history"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
+	"driftlock/sim/space"
 	"slices"
 	"time"
 )
@@ -84,7 +85,7 @@ func (a *aimer) inTurns() scenario.Scenario {
 	for i := range late.Clients {
 		late.Clients[i].Start = sc.Lock.TTL * clock.Duration(i) * 5 / 4
 	}
-	if sc.Service != nil && late.Check() == nil && a.space.Contains(late, sc) {
+	if sc.Service != nil && late.Check() == nil && space.Contains(a.space, late, sc) {
 		return late
 	}
 	return sc
@@ -153,7 +154,7 @@ func (a *aimer) strike(t queued, kind scenario.AimedKind) *Outcome {
 		return nil
 	}
 	variant := func(lasts clock.Duration) (scenario.Scenario, bool) {
-		sc, ok := a.space.Admit(t.in, t.aim(kind, lasts), clock.Duration(t.call.At))
+		sc, ok := space.Admit(a.space, t.in, t.aim(kind, lasts), clock.Duration(t.call.At))
 		a.allowed[kind] = a.allowed[kind] || ok
 		return sc, ok
 	}
@@ -176,7 +177,7 @@ func (a *aimer) fits(kind scenario.AimedKind, t *target) bool {
 	case kind != scenario.PauseBefore || t.in.Service != nil || !t.call.IsCommand() || a.rules.IsLockKey(t.call.Key):
 		return true
 	}
-	_, mayBeLate := a.space.Admit(t.in, t.aim(scenario.LateRequest, t.in.Lock.TTL), clock.Duration(t.call.At))
+	_, mayBeLate := space.Admit(a.space, t.in, t.aim(scenario.LateRequest, t.in.Lock.TTL), clock.Duration(t.call.At))
 	return mayBeLate
 }
 

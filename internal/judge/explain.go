@@ -38,7 +38,7 @@ func (j *Judge) explain(o *Outcome, sp space.Space) *explain.Explanation {
 		}
 		return experiment.Explain(sc, explain.IsBug(sc, o.Blamed, *o.Violation), holds)
 	}
-	experiment.Inside = func(changed scenario.Scenario) bool { return sp.Contains(changed, sc) }
+	experiment.Inside = func(changed scenario.Scenario) bool { return space.Contains(sp, changed, sc) }
 	why := experiment.Work(sc, false)
 	if text := advice(o, len(why.Causes) > 0); text != "" {
 		why.Advice = []string{text}

@@ -26,7 +26,7 @@ import (
 // can be taken away, unless ctx ended or 20,000 runs were not enough.
 //
 // The scenario keeps at least as many nodes and clients as the space demands and, if its clients run code, all
-// that [space.Space.Contains] does. It breaks no other assumption than sc. So a bug stays a bug.
+// that [space.Contains] does. It breaks no other assumption than sc. So a bug stays a bug.
 func Shrink(ctx context.Context, sp space.Space, sc scenario.Scenario, keep scenario.Invariant, opts ...world.Option) (scenario.Scenario, error) {
 	small, _, err := ShrinkCounted(ctx, sp, sc, keep, opts...)
 	return small, err

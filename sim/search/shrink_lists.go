@@ -42,7 +42,7 @@ func ShrinkWhile(ctx context.Context, sp space.Space, sc scenario.Scenario, run 
 	r := &reducer{ctx: ctx, run: run, best: sc, least: map[string]int{"Nodes": nodes, "Clients": clients}}
 	// Code may rely on all that its space has fixed. Steps are shrunk along with the rest, whatever has set them.
 	hasSteps := slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return len(c.Steps) > 0 })
-	r.inside = func(c scenario.Scenario) bool { return hasSteps && sc.Service == nil || sp.Contains(c, sc) }
+	r.inside = func(c scenario.Scenario) bool { return hasSteps && sc.Service == nil || space.Contains(sp, c, sc) }
 	r.shortest, _ = run(sc)
 	for again := true; again; {
 		again = r.removeParts()

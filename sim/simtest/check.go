@@ -46,6 +46,9 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 	}
 	c := newCheck(t, sp, w, opts)
 	defer c.judge.Close()
+	if w == nil && c.search.IsService() {
+		t.Fatal("sim.Service() has no random steps: pass the workload as the argument of Check")
+	}
 	if file := os.Getenv(shrinkVariable); file != "" {
 		c.shrinkForParent(file)
 		return
@@ -84,12 +87,24 @@ func countCheck(t *testing.T) int {
 	if !known {
 		t.Cleanup(func() {
 			checks.Delete(t)
-			if sc, err := load(chosenFile()); err == nil && int64(sc.SavedBy) > calls.Load() && !t.Failed() {
-				t.Errorf("%s was saved by call %d of Check, which this test no longer makes", chosenFile(), sc.SavedBy)
-			}
+			reportOrphans(t, int(calls.Load()))
 		})
 	}
 	return int(calls.Add(1))
+}
+
+// reportOrphans fails a test that has a file which none of its calls of Check has tried.
+func reportOrphans(t *testing.T, calls int) {
+	files := savedFiles(t.Name())
+	if chosen := chosenFile(); chosen != "" {
+		files = []string{chosen}
+	}
+	for _, file := range files {
+		if sc, err := load(file); err == nil && sc.SavedBy > calls && !t.Failed() && !t.Skipped() {
+			t.Errorf("%s was saved by call %d of Check, which this test no longer makes: "+
+				"delete it, or correct its field saved_by", file, sc.SavedBy)
+		}
+	}
 }
 
 // owns reports whether a scenario is for this call of Check. One that does not say is for each.

@@ -183,6 +183,7 @@ func TestShrinkingStaysInside(t *testing.T) {
 			forgets := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Persistence != o.Scenario.Nodes[0].Persistence })
 			late := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return int64(f.At+f.For) > sc.CalmFrom() })
 			if len(sc.Clients) < 3 || len(sc.Nodes) < 2 || forgets || late || sc.Service.Recovery != seconds(7) ||
+				sc.Until != o.Scenario.Until ||
 				sc.Grace != seconds(3) || sc.Network.Request.Delay != o.Scenario.Network.Request.Delay {
 				t.Fatalf("seed %d: outside the space:\n%s", seed, sc.GoString())
 			}
@@ -213,9 +214,30 @@ func TestCorrectServicesRecover(t *testing.T) {
 	passes("update", locked(sharedKey, update))
 	passes("fenced update", fencedUpdate(true), correctness...)
 	passes("leader", leads(true))
+	passes("update beside a monitor", func(p *sim.Process) {
+		read := make(chan error)
+		go func() { read <- p.Resource("ledger").Read(p.Context()) }()
+		<-read
+		locked(sharedKey, func(p *sim.Process, ctx context.Context) error {
+			return errors.Join(update(p, ctx), book(p, ctx))
+		})(p)
+	})
 	for name, w := range correct {
-		if scenarioCount(0, 1) > 0 {
+		// These two don't return when they are shut down, which only older spaces allow.
+		stuck := name == "sleeps without a context" || name == "another machine ends the work"
+		if !stuck && scenarioCount(0, 1) > 0 {
 			passes(name, w, Control(false))
 		}
 	}
+}
+
+func TestShortKeyDoesNotShortenTheExcuse(t *testing.T) {
+	sc := serviceWith(scenario.Fault{Kind: fault.Pause, On: "c1", At: seconds(1), For: seconds(20)})
+	sc.Lock.TTL, sc.Clients[1].Start = seconds(2), seconds(11)
+	mustPass(t, sc, func(p *sim.Process) {
+		simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), 10*time.Second)
+		defer p.Critical("work")()
+		p.Sleep(2 * time.Second) // c1 wakes at 21 s
+		p.Sleep(map[string]time.Duration{"c1": 5 * time.Second, "c2": 20 * time.Second}[p.Name()])
+	})
 }

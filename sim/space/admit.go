@@ -11,11 +11,11 @@ import (
 // Admit returns one of the space's scenarios with an aimed fault more. It fits the length of a pause to
 // [Space.Pauses], lets a client that crashes stay down if another goes on, and lengthens the run for the fault unless
 // its length is set. Ok is false if the space has no such faults, or if an edit would change the fault.
-func (sp Space) Admit(sc scenario.Scenario, a scenario.Aimed, at clock.Duration) (_ scenario.Scenario, ok bool) {
+func Admit(sp Space, sc scenario.Scenario, a scenario.Aimed, at clock.Duration) (_ scenario.Scenario, ok bool) {
 	if !sp.allowsAimed(a.Kind) {
 		return sc, false
 	}
-	if pauses := a.Kind == scenario.PauseBefore || a.Kind == scenario.PauseBeforeReply; pauses && sp.pauses != nil {
+	if isPause(a.Kind) && sp.pauses != nil {
 		a.For = min(max(a.For, sp.pauses.low), sp.pauses.high)
 	}
 	with := sc.Clone()
@@ -36,6 +36,10 @@ func (sp Space) Admit(sc scenario.Scenario, a scenario.Aimed, at clock.Duration)
 		added.For = min(added.For, faultsEnd-at-1)
 	}
 	return with, at < faultsEnd && with.Check() == nil && sp.editsSpare(sc, *added, at)
+}
+
+func isPause(k scenario.AimedKind) bool {
+	return k == scenario.PauseBefore || k == scenario.PauseBeforeReply
 }
 
 // allows reports whether a class of faults can happen.

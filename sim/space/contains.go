@@ -10,8 +10,9 @@ import (
 )
 
 // Contains reports whether a scenario that was derived from one of the space, as by shrinking, is still of the space.
-// It may have fewer and smaller faults. It must keep what the setters and the edits have fixed, and its calm time.
-func (sp Space) Contains(sc, original scenario.Scenario) bool {
+// It may have fewer and smaller faults. It must keep what the setters and the edits have fixed, and for a service
+// the length of the run and of its calm time.
+func Contains(sp Space, sc, original scenario.Scenario) bool {
 	enough := len(sc.Nodes) >= sp.nodes[0] && len(sc.Clients) >= sp.clients[0]
 	return enough && sp.keepsLock(&sc.Lock, &original.Lock) && sp.keepsFaults(&sc, &original) &&
 		keepsCalmTime(&sc, &original) && sp.keepsEdits(sc, original)
@@ -35,10 +36,12 @@ func (sp *Space) keepsFaults(sc, original *scenario.Scenario) bool {
 	}
 	forgets := func(n scenario.Node) bool { return n.Persistence != node.Always }
 	tooShort := func(f scenario.Fault) bool { return f.Kind == fault.Pause && f.For < sp.pauses.low }
+	aimedTooShort := func(a scenario.Aimed) bool { return isPause(a.Kind) && a.For < sp.pauses.low }
 	switch {
 	case !keeps(sp.length != nil, sc.Until, original.Until):
 	case sp.durable && !noMore(sc.Nodes, original.Nodes, forgets):
 	case sp.pauses != nil && !noMore(sc.Faults, original.Faults, tooShort):
+	case sp.pauses != nil && !noMore(sc.Aimed, original.Aimed, aimedTooShort):
 	default:
 		return true
 	}
@@ -55,7 +58,8 @@ func keepsCalmTime(sc, original *scenario.Scenario) bool {
 	if sc.Service == nil || original.Service == nil {
 		return sc.Service == original.Service
 	}
-	return *sc.Service == *original.Service && disturbances(sc) <= disturbances(original)
+	// In a shorter run, correct code may not get its work done.
+	return *sc.Service == *original.Service && sc.Until == original.Until && disturbances(sc) <= disturbances(original)
 }
 
 // disturbances counts what spoils the calm time of a scenario. Only an edit can have drawn any.

@@ -89,11 +89,18 @@ func (sp *Space) checkService() error {
 
 // service adds the calm time, and draws when the clients start.
 func (d *draft) service() {
+	longest := clock.Duration(min(slices.Max(d.ttls), maxTTL))
 	setOr := func(set *clock.Duration, least time.Duration, ttls clock.Duration) clock.Duration {
-		return *cmp.Or(set, new(max(clock.Duration(least), ttls*d.ttl)))
+		return *cmp.Or(set, new(max(clock.Duration(least), ttls*longest)))
 	}
 	s := scenario.Service{Recovery: setOr(d.sp.recovery, time.Minute, 6), Shutdown: setOr(d.sp.grace, 30*time.Second, 3)}
-	d.storm = d.sc.Until
+	if l := &d.sc.Lock; d.sp.timeouts == nil { // or a request that was lost would block its connection in the calm time
+		l.GiveUp = min(l.GiveUp, max(s.Recovery/8, clock.Duration(time.Millisecond)))
+		l.NodeTimeout = min(l.NodeTimeout, l.GiveUp)
+	}
+	if d.storm = d.sc.Until; d.sp.pauses != nil && d.sp.length == nil {
+		d.storm = max(d.storm, min(2*d.sp.pauses.high, scenario.MaxSpan-s.Recovery))
+	}
 	d.sc.Service, d.sc.Until = &s, d.storm+s.Recovery
 	for i := range d.sc.Clients {
 		c := &d.sc.Clients[i]
@@ -160,7 +167,7 @@ func (d *draft) endFaults() {
 	sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return outlastsStorm(sc, &f) })
 	if !hasSurvivor(sc) {
 		spared := d.client("survivor")
-		sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == spared && staysDown(&f) })
+		sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == spared && missesCalm(sc, &f) })
 	}
 }
 
@@ -182,10 +189,17 @@ func outlastsStorm(sc *scenario.Scenario, f *scenario.Fault) bool {
 
 func staysDown(f *scenario.Fault) bool { return fault.Of(f.Kind).Has(fault.EndsProgram) && f.For == 0 }
 
-// hasSurvivor reports whether some client runs in the calm time.
+// missesCalm reports whether a fault may keep its client away in the calm time. A program that is shut down starts
+// again only after it has returned.
+func missesCalm(sc *scenario.Scenario, f *scenario.Fault) bool {
+	drains := f.Kind == fault.Shutdown && int64(f.At+sc.Service.Shutdown+f.For) > sc.CalmFrom()
+	return drains || staysDown(f)
+}
+
+// hasSurvivor reports whether some client runs for all of the calm time.
 func hasSurvivor(sc *scenario.Scenario) bool {
 	return slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool {
-		ended := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == c.Name && staysDown(&f) })
+		ended := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == c.Name && missesCalm(sc, &f) })
 		return !ended && !slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool {
 			return a.On == c.Name && a.Kind == scenario.CrashAfter && a.For == 0
 		})

@@ -24,7 +24,7 @@ func TestServiceEndsItsFaults(t *testing.T) {
 				seen[f.Kind] = true
 				ends := fault.Of(f.Kind).Has(fault.EndsProgram)
 				seen["restart"] = seen["restart"] || ends && f.For > 0 && f.On[0] == 'c'
-				if ends && f.For == 0 {
+				if drains := f.Kind == fault.Shutdown && int64(f.At+f.For+sc.Service.Shutdown) > sc.CalmFrom(); drains || ends && f.For == 0 {
 					down[f.On] = true
 				}
 				if int64(f.At+f.For) > sc.CalmFrom() || down[f.On] && f.On[0] != 'c' {
@@ -38,6 +38,9 @@ func TestServiceEndsItsFaults(t *testing.T) {
 			}
 			if len(down) == len(sc.Clients) {
 				t.Fatalf("seed %d: no client survives", seed)
+			}
+			if sc.Lock.GiveUp > sc.Service.Recovery/4 {
+				t.Fatalf("seed %d: a lost request blocks its connection for %v", seed, sc.Lock.GiveUp)
 			}
 			seen["start"] = seen["start"] || sc.Clients[0].Start > 0
 		}
@@ -59,6 +62,11 @@ func TestServiceSetters(t *testing.T) {
 		forgets := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Persistence != node.Always })
 		if *sc.Service != want || forgets {
 			t.Fatalf("seed %d: %+v, %+v", seed, sc.Service, sc.Nodes)
+		}
+	}
+	for _, f := range Generate(Service().Calm().Pauses(5*time.Minute, 10*time.Minute), 1).Faults {
+		if time.Duration(f.For) < 5*time.Minute {
+			t.Errorf("%+v is too short", f)
 		}
 	}
 	for i, sp := range []Space{Service().Recovery(0), Service().ShutdownGrace(-1), Faulty().Recovery(time.Hour), Faulty().With("reset")} {

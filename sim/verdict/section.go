@@ -52,12 +52,24 @@ func (c *Checker) excuses(s *Lease) (times []machine.Interval) {
 	for _, pause := range c.clients[s.grant.Client].Paused {
 		switch leavesAtOnce := s.TrustEnds-writeTime <= pause.To; {
 		case c.sc.Service != nil: // by then the code must have noticed that it has lost its lock
-			times = append(times, machine.Interval{From: pause.From, To: pause.To + int64(c.sc.Lock.TTL)})
+			times = append(times, machine.Interval{From: pause.From, To: pause.To + c.longestTTL()})
 		case pause.To > called, leavesAtOnce: // code that wakes up may get there before its context ends
 			times = append(times, machine.Interval{From: pause.From, To: scenario.Never})
 		}
 	}
 	return times
+}
+
+// longestTTL returns the longest TTL that the lock may have. A key that outlives half of the run is no lock, because
+// runs are drawn to fit those.
+func (c *Checker) longestTTL() int64 {
+	longest := int64(c.sc.Lock.TTL)
+	for _, ttl := range c.TTLs {
+		if int64(ttl) <= int64(c.sc.Until/2) {
+			longest = max(longest, int64(ttl))
+		}
+	}
+	return longest
 }
 
 // overlapBegins returns the first instant at which two sections overlap without an excuse. When the run is over,

@@ -1,6 +1,11 @@
 package world
 
-import "driftlock/sim/history"
+import (
+	"context"
+	"driftlock/sim/history"
+	"errors"
+	"fmt"
+)
 
 // An expectation is something that must hold after the calm time.
 type expectation struct {
@@ -20,6 +25,10 @@ type expectation struct {
 func (p *Process) Eventually(what string, check func() error) {
 	if p.w.Scenario.Service == nil {
 		p.Fatalf("p.Eventually(%q) needs faults that end: use the space sim.Service()", what)
+		return
+	}
+	if check == nil {
+		p.Fatalf("p.Eventually(%q): the function is nil", what)
 		return
 	}
 	p.w.driver.Enter(p, history.Unmet, what)
@@ -45,7 +54,11 @@ func (w *World) planRecovery() {
 
 func (w *World) checkExpectations(observer *Process) {
 	for _, x := range w.expected {
+		began := w.driver.Now()
 		if err := x.check(); err != nil {
+			if w.driver.Now() > began || errors.Is(err, context.Canceled) {
+				err = fmt.Errorf("%w (the function given to Eventually must not wait: the run ends meanwhile)", err)
+			}
 			w.driver.Enter(observer, history.Unmet, x.what)
 			w.Record(x.by, history.Event{Kind: history.Unmet}, x.what, "", err.Error())
 			w.record(x.by, x.stack, history.Call{Name: history.Unmet.String(), Key: x.what, At: w.Now})

@@ -76,7 +76,7 @@ func (r *Resource) WriteFenced(ctx context.Context, fence uint64) error {
 // Read reads without a fencing token. It returns nil, or the cause of ctx. The resource has no content: keep that in
 // your fake.
 //
-// The next write of the same goroutine rests on the read. If that has not read, the write rests on the latest read of
+// The next write of the same goroutine rests on the read. If that has never read, the write rests on the latest read of
 // its process that no write rests on yet. A write that rests on an outdated read is a violation (lost-update),
 // whatever locks there are.
 func (r *Resource) Read(ctx context.Context) error { return r.ReadFenced(ctx, 0) }
@@ -162,7 +162,7 @@ func (r *Resource) use(call ownCall, kind history.EventKind, fence uint64) (err 
 // A read is the latest one of a resource by a goroutine.
 type read struct {
 	resource, goroutine string
-	step                uint32
+	step                uint32 // 0: a write rests on it already
 }
 
 func (r *Resource) noteRead(step uint32) {
@@ -179,15 +179,14 @@ func (r *Resource) takeRead() (step uint32) {
 	}
 	goroutine := site.Goroutine()
 	for i, o := range p.reads {
-		if o.resource == r.name {
+		if o.resource == r.name && (o.step != 0 || o.goroutine == goroutine) {
 			if found = i; o.goroutine == goroutine {
 				break
 			}
 		}
 	}
 	if found >= 0 {
-		step = p.reads[found].step
-		p.reads = slices.Delete(p.reads, found, found+1)
+		step, p.reads[found].step = p.reads[found].step, 0
 	}
 	return step
 }
