@@ -262,17 +262,30 @@ func (c *conn) Close() error {
 
 // SetDeadline implements net.Conn.
 func (c *conn) SetDeadline(t time.Time) error {
+	t = monotonic(t)
 	return c.update("set", func() { c.readDeadline, c.writeDeadline = t, t })
 }
 
 // SetReadDeadline implements net.Conn.
 func (c *conn) SetReadDeadline(t time.Time) error {
+	t = monotonic(t)
 	return c.update("set", func() { c.readDeadline = t })
 }
 
 // SetWriteDeadline implements net.Conn.
 func (c *conn) SetWriteDeadline(t time.Time) error {
+	t = monotonic(t)
 	return c.update("set", func() { c.writeDeadline = t })
+}
+
+// monotonic fixes a deadline on the caller's monotonic clock, as package net does. One on a wall clock that has
+// stopped would otherwise never come.
+func monotonic(deadline time.Time) time.Time {
+	if deadline.IsZero() {
+		return deadline
+	}
+	now := time.Now()
+	return now.Add(deadline.Sub(now))
 }
 
 // LocalAddr implements net.Conn. Both ends have addresses that are reserved for documentation.

@@ -52,7 +52,7 @@ const (
 	Faulted                         // a fault began; Value: its index in the scenario
 	Healed                          // a fault ended; Value: its index in the scenario
 	Holds                           // a node had Key after a fault; Owner: 0 if it had no such key; Value: the millisecond at which the key expires
-	Wanted                          // a process called Acquire or AcquireOrExtend; Key
+	Wanted                          // a process called Acquire or AcquireOrExtend; Key; Value is 1 if the code has made the lock itself
 	Fenced                          // the lock that was just granted has a fence number; Key, Owner; Value: the number
 	Wrote                           // a process sent write Nth to a resource; Value: when it arrives, LostOnWay or RefusedByHost
 	Stored                          // a resource executed write Nth of a client; Status: Done, or Others if it refused; Value: the fence number, 0 for none

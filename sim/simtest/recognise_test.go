@@ -3,10 +3,12 @@ package simtest
 import (
 	"context"
 	"errors"
+	"net"
 	"testing"
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/fault"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -102,4 +104,22 @@ func TestSweepOfOwnRedlockOnMachines(t *testing.T) {
 	if unsafe.Status != grid.Violated || safe.Status != grid.Held || !measured {
 		t.Error(g)
 	}
+}
+
+// go-redis makes its deadlines from Unix times.
+func TestDeadlineComesDuringAFreezeOnMachines(t *testing.T) {
+	skipUnlessOnMachines(t)
+	sc := scenario.Plain(1, 1)
+	sc.Faults = []scenario.Fault{{Kind: fault.Freeze, On: "c1", For: seconds(30)}}
+	mustPass(t, sc, func(p *sim.Process) {
+		conn, err := net.Dial("tcp", "A:6379")
+		if err != nil {
+			p.Fatalf("%v", err)
+		}
+		defer conn.Close()
+		conn.SetReadDeadline(time.Now().Round(0).Add(time.Second))
+		if _, err := conn.Read(make([]byte, 1)); p.TrueTime() > 2*time.Second {
+			p.Fatalf("%v came at %v", err, p.TrueTime())
+		}
+	})
 }

@@ -19,6 +19,9 @@ func leftoverKey(c *Checker) {
 	delays := sync.OnceValues(c.delays) // most runs don't need them
 	for i := range c.Blocks {
 		b, next := &c.Blocks[i], int64(scenario.Never)
+		if c.keys[b.set.Key].ownMake {
+			continue
+		}
 		// A flawed lock may use an owner value again. Then each attempt must delete what was set
 		// before the next one began.
 		for n := c.owners[b.set.Owner].attempt; n > 0 && b.From < next; n = c.attempts[n].before {

@@ -19,6 +19,7 @@ import (
 type keyUse struct {
 	reported bool   // a lock tells the simulator about its attempts or its leases
 	granted  bool   // about its leases
+	ownMake  bool   // the code has made that lock, with timeouts and retries that the scenario does not know
 	servers  uint64 // a bit for each server that was asked for it, if the test has named it
 }
 

@@ -17,7 +17,7 @@ func (p *Process) Lock(opts ...redlock.Option) redlock.Locker {
 		return p.locker(opts)
 	}
 	if p.w.locker == nil {
-		return &witness{p.locker(opts), p}
+		return &witness{inner: p.locker(opts), p: p}
 	}
 	p.inLockedBy = true
 	defer func() { p.inLockedBy = false }()
@@ -27,7 +27,7 @@ func (p *Process) Lock(opts ...redlock.Option) redlock.Locker {
 // Witness wraps a lock of your own, so that the simulator checks its promises.
 func (p *Process) Witness(l redlock.Locker) redlock.Locker {
 	p.hasWitness.Store(true)
-	return &witness{l, p}
+	return &witness{inner: l, p: p}
 }
 
 // locker returns the lock that the scenario describes.

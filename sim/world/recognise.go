@@ -9,5 +9,5 @@ func (w *World) Recognise(p *Process, l redlock.Locker, servers int) redlock.Loc
 	if w.Scenario.Service == nil && !w.rules.Overruns || servers != len(w.Scenario.Nodes) || p.hasWitness.Load() {
 		return nil
 	}
-	return &witness{l, p}
+	return &witness{inner: l, p: p, recognised: true}
 }

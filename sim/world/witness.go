@@ -16,6 +16,8 @@ import (
 type witness struct {
 	inner redlock.Locker
 	p     *Process
+
+	recognised bool // the code has made the lock, so it does not have the scenario's settings
 }
 
 // owner returns the owner value of a token, or what the lock has reported with Holds.
@@ -76,7 +78,11 @@ func (w *witness) until(t redlock.Token, ttl time.Duration) int64 {
 func (w *witness) noteWanted(key string, ttl time.Duration) {
 	w.p.judged.Store(true)
 	w.p.noteTTL(ttl)
-	w.note(history.Wanted, key, "", 0, 0, nil)
+	wanted := history.Event{Kind: history.Wanted}
+	if w.recognised {
+		wanted.Value = 1
+	}
+	w.p.note(wanted, key, "", "")
 }
 
 // Acquire implements redlock.Locker.
