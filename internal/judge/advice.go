@@ -34,10 +34,26 @@ func advice(o *Outcome, needsFault bool) string {
 		return "fence the writes, because a pause can follow any check: get a fencing token with the lock " +
 			"(redlock.WithFencing), and send it with each read and write (ReadFenced, WriteFenced). " +
 			"Test those instead of a p.Critical, because fenced work may overlap"
+	case needsFault && (v.Invariant == scenario.StaleWrite || v.Invariant == scenario.LostUpdate) && lateGrant(o):
+		return "read the clock before the request that takes or renews the lock, and stop a TTL after that: " +
+			"the key may have expired before the reply is read"
 	case v.Invariant == scenario.StaleWrite:
 		return leaseAdvice(o, v, e.Client)
 	}
 	return ""
+}
+
+// lateGrant reports whether the only fault of a run made the code read late that a command had got it a lock.
+func lateGrant(o *Outcome) bool {
+	h := o.History
+	if len(h.Strikes) != 1 || len(o.Scenario.Faults) > 0 || h.Strikes[0].Kind != scenario.PauseBeforeReply {
+		return false
+	}
+	s := &h.Strikes[0]
+	return slices.ContainsFunc(h.Calls, func(c history.Call) bool {
+		struck := c.At == int64(s.From) && c.Name == s.Call && o.Scenario.Clients[c.Client].Name == s.On
+		return struck && c.IsCommand() && takesLock(o, &c)
+	})
 }
 
 // ownerAdvice is for a call that has changed the key of another client.

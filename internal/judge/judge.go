@@ -44,6 +44,7 @@ type Judge struct {
 	// The code reports these during a run.
 	panicked    *world.Panic
 	fatal       atomic.Pointer[string] // the message of the first p.Fatalf
+	misuse      atomic.Pointer[string] // why the first call could not be honoured
 	lateFailure atomic.Int64           // the true time of the first p.Fatalf after the end; 0: none
 	lateWrite   atomic.Bool            // the code tried to write after the end
 }
@@ -72,6 +73,7 @@ func New(test Test, w world.Workload, options ...world.Option) *Judge {
 	reports := world.WithRules(func(r *rules.Rules) {
 		r.Mode = &j.mode
 		r.OnFatalf = func(message string) { j.fatal.CompareAndSwap(nil, &message) }
+		r.OnMisuse = func(message string) { j.misuse.CompareAndSwap(nil, &message) }
 		r.OnLateFailure = func(at time.Duration) { j.lateFailure.CompareAndSwap(0, int64(at)) }
 		r.OnLateWrite = func() { j.lateWrite.Store(true) }
 	})
@@ -96,6 +98,7 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 	}
 	j.panicked = nil
 	j.fatal.Store(nil)
+	j.misuse.Store(nil)
 	j.lateFailure.Store(0)
 	j.lateWrite.Store(false)
 	failedBefore := j.testFailed()
@@ -114,6 +117,8 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 		o.Lacking, o.refused = j.lacking(o.History), refusedWrites(o.History)
 	}
 	switch {
+	case j.misuse.Load() != nil:
+		o.Failure, o.Err = Misused, errors.New(*j.misuse.Load())
 	case len(o.Lacking) > 0: // whatever else went wrong may follow from that
 		o.Failure = Unsimulated
 	case j.panicked != nil:

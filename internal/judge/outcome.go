@@ -23,6 +23,7 @@ const (
 	Marked              // the code called t.Errorf, or t.Fail
 	Unfinished          // the scenario could not be run to its end: see Outcome.Err
 	Unsimulated         // the code needs what the servers lack: see Outcome.Lacking
+	Misused             // the test has made a call that the scenario cannot honour: see Outcome.Err
 )
 
 // An Outcome is what came of one run.

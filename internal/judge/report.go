@@ -26,6 +26,8 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 			"It got an error instead, so the test shows nothing. docs/simulated-redis.md lists what is simulated. "+
 			"If the code works without it, pass the option simtest.AllowCommands(%q).\n",
 			where, strings.Join(o.Lacking, ", "), o.Lacking[0])
+	case Misused:
+		return o.Err.Error() + "\n"
 	case Violated:
 		fmt.Fprintf(&b, "%v %s\n\n", o.Violation.Invariant, where)
 	case Panicked, Fatal:
@@ -133,7 +135,7 @@ func notRepeatable(step int) string {
 		"The code depends on something else than the run: on math/rand, the order of a map, " +
 		"a select with several cases that are ready, or on what an earlier run has left in a variable outside it. " +
 		"In a test that calls t.Parallel, crypto/rand differs too. " +
-		`Run the test with "replay test", or use p.Rand; and keep state in p.Shared.`
+		`Run the test with "go tool replay test", or use p.Rand; and keep state in p.Shared.`
 }
 
 // Doubt returns why the pass of a saved failure does not show that it is fixed, or "". If the run could not be judged

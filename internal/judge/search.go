@@ -42,6 +42,8 @@ func (s *Search) IsService() bool { return s.calm(0, 1).Service != nil }
 
 // Seed judges the scenario of a seed. It returns a failure, or adds the run to the coverage and returns nil.
 func (s *Search) Seed(seed uint64) *Outcome {
+	s.mode.NoLines = s.Coverage.Runs > 0 // the first run names the lines of errors, and a failure is run again
+	defer func() { s.mode.NoLines = false }()
 	switch o := s.fitting(func() scenario.Scenario { return s.draw(space.Seeded(seed)) }, Drawn); {
 	case !o.Failed():
 		s.Coverage.Add(s.Judge, o)

@@ -28,7 +28,11 @@ func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
 	if !o.Shrinkable() {
 		return Diagnosis{Outcome: o}
 	}
-	step := difference(o, j.Try(o.Scenario))
+	again := j.Try(o.Scenario)
+	step := difference(o, again)
+	if o.Like(again) {
+		o = again // it has the lines of all calls
+	}
 	if step > 0 && !j.recurs(o) {
 		return Diagnosis{Outcome: o, Unrepeatable: notRepeatable(step)}
 	}

@@ -92,10 +92,10 @@ func (c *Coverage) notTried() (r remarks) {
 	r.addIf(c.code && !c.service, "restarts, shutdowns and recovery after faults (sim.Service)")
 	missed := slices.DeleteFunc(
 		[]string{"pause", "suspend", "death", "step", "loss", "partition", "server-crash", "server-step"},
-		func(class string) bool { return c.struck[class] > 0 })
+		func(class string) bool { return c.struck[class] > 0 || c.service && class == "suspend" })
 	r.addIf(c.Grants > 0 && len(missed) > 0, "these faults on a holder: %s", strings.Join(missed, ", "))
 	r.addIf(c.code && !c.rules.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
-	r.addIf(c.code && !hooks.Enabled(), `package time did not drift (it does under "replay test")`)
+	r.addIf(c.code && !hooks.Enabled(), `package time did not drift (it does under "go tool replay test")`)
 	r.addIf(c.withstood, "faults that no lock withstands, such as a server that loses live keys")
 	r.addIf(len(c.rules.Allowed) > 0, "commands that are not simulated: %s", strings.Join(c.rules.Allowed, ", "))
 	return r

@@ -28,6 +28,9 @@ type Rules struct {
 	// OnFatalf is told the message of each call before that end.
 	OnFatalf func(message string)
 
+	// OnMisuse is told of a call that the scenario cannot honour.
+	OnMisuse func(message string)
+
 	// OnLateWrite is called for each write to a Resource after it.
 	OnLateWrite func()
 }
@@ -45,6 +48,7 @@ const (
 type Mode struct {
 	Apart   bool // each client has servers of its own: the negative control
 	Inspect bool // the history gets its Remains, which takes a dump of all goroutines
+	NoLines bool // calls get no line, because a stack costs as much as a request
 }
 
 // IsLockKey reports whether the test has named a key as a lock.

@@ -91,8 +91,6 @@ var textbookBugs = []struct {
 	}}, `wrong-owner .* Try: take the key with SET NX`},
 }
 
-func always() bool { return true }
-
 // reportOf shrinks and explains a failure as Check does.
 func reportOf(t *testing.T, s *judge.Search, o *judge.Outcome) (judge.Diagnosis, string) {
 	t.Helper()
@@ -138,7 +136,8 @@ func TestAimFindsTextbookBugs(t *testing.T) {
 func TestAimFindsValidityFromReply(t *testing.T) {
 	s, o := searchedIn(t, sim.Service(), usesKey(sharedKey, true), 0, namedKeys...)
 	_, report := reportOf(t, s, o)
-	mustMatch(t, report, `stale-write .* Cause: c\d was paused for \S+ before the reply to its SET at entries_test.go:\d+`)
+	mustMatch(t, report, `stale-write .* Cause: c\d was paused for \S+ before the reply to its SET at entries_test.go:\d+ `+
+		`Try: read the clock before`)
 }
 
 func TestAimRespectsTheSpace(t *testing.T) {

@@ -114,7 +114,7 @@ func TestCodeThatNeverWorked(t *testing.T) {
 		simredis.Client(p, "A").Eval(p.Context(), "return redis.call('get')", []string{"k"})
 	}
 	_, err := concluded(t, sim.Service().Calm(), work)
-	if err == nil || !strings.Contains(err.Error(), "never worked") {
+	if err == nil || !strings.Contains(err.Error(), "never worked") || !strings.Contains(err.Error(), "control_test.go:") {
 		t.Fatalf("got %v", err)
 	}
 	_, name, _ := strings.Cut(err.Error(), `AllowErrors("`)

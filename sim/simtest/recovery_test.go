@@ -156,7 +156,7 @@ func TestEventually(t *testing.T) {
 	if sc := d.Scenario; len(sc.Clients) < 2 || sc.Service.Recovery < seconds(60) {
 		t.Errorf("shrinking left the space: %s", sc.GoString())
 	}
-	mustMatch(t, oneLine(newJudge(t, queue(true)).Try(scenario.Plain(1, 1)).Report("", nil)), `needs faults that end`)
+	mustMatch(t, oneLine(newJudge(t, queue(true)).Try(scenario.Plain(1, 1)).Report("", nil)), `^p.Eventually.* end: [^:]*$`)
 }
 
 func TestEventuallyOutlivesItsMachine(t *testing.T) {

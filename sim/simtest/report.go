@@ -44,7 +44,7 @@ func refuseControl(t *testing.T, entry string, opts []sim.Option) {
 // diagnose shrinks a failure, saves it, and returns the report. Again says how to repeat it without the file.
 func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.Shrinker) string {
 	d := r.judge.Diagnose(o, shrink)
-	if d.Failure == judge.Unsimulated || d.Unrepeatable != "" {
+	if d.Failure == judge.Unsimulated || d.Failure == judge.Misused || d.Unrepeatable != "" {
 		return d.Report(where, nil) + d.Unrepeatable
 	}
 	return d.Report(where, d.Why) + r.save(d.Outcome, d.Why, again)

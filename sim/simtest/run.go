@@ -79,7 +79,7 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 		rt.Skip("the scenario was drawn for another TTL than the code's")
 	case f.Panic != nil && isSkip(f.Panic.Value):
 		panic(f.Panic.Value)
-	case f.Failure == judge.Unsimulated:
+	case f.Failure == judge.Unsimulated, f.Failure == judge.Misused:
 		t.Fatal(f.Report("in a case of rapid", nil))
 	case f.Failure == judge.Exited, f.Failure == judge.Marked: // t has failed, so rapid could not go on
 		t.Fatal(f.Report("in a case of rapid", nil) + r.save(f, nil, byRapid) +

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"driftlock/internal/fault"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
@@ -94,6 +95,12 @@ func problem(c *Checker, a *attempt, node int, from, until int64, exited bool) i
 	if end := max(overlap(c.nodes[node].Away, from, until), overlap(c.clients[a.Client].Away, from, until)); end >= 0 {
 		return end
 	}
+	for _, f := range c.sc.Faults {
+		refuses := f.On == c.sc.Nodes[node].Name && fault.Of(f.Kind).Has(fault.Refuses)
+		if refuses && int64(f.At) <= until && from < f.End() {
+			return f.End()
+		}
+	}
 	for i := range c.h.All {
 		e := &c.h.All[i]
 		if e.At > until {
@@ -103,8 +110,7 @@ func problem(c *Checker, a *attempt, node int, from, until int64, exited bool) i
 			continue
 		}
 		lost := (e.Kind == history.Sent || e.Kind == history.Answered) && e.Value < 0
-		refused := e.Kind == history.Dropped && c.nodes[node].Refusal(e.At) != ""
-		if lost || refused || e.Kind == history.GaveUp || exited && e.Kind == history.Answered && late(c, e) {
+		if lost || e.Kind == history.GaveUp || exited && e.Kind == history.Answered && late(c, e) {
 			return e.At
 		}
 	}

@@ -43,6 +43,8 @@ func (l *callLog) reset(sc *scenario.Scenario) {
 	}
 }
 
+const noStack = -1
+
 // here returns the number of the caller's stack.
 func (l *callLog) here() int {
 	stack := site.Here()
@@ -60,7 +62,9 @@ func (l *callLog) locate(h *history.History) {
 		l.lines = append(l.lines, site.Line(stack.Frames()))
 	}
 	for i, n := range l.ofCalls {
-		h.Calls[i].Site = l.lines[n]
+		if n != noStack {
+			h.Calls[i].Site = l.lines[n]
+		}
 	}
 	for i, n := range l.ofStrikes {
 		h.Strikes[i].Site = l.lines[n]
@@ -72,7 +76,11 @@ func (l *callLog) locate(h *history.History) {
 
 // Called adds calls of a process to the history, for its last event. It is for a Driver. The world must belong to p.
 func (w *World) Called(p *Process, calls ...history.Call) {
-	if w.calls.recorded {
+	switch {
+	case !w.calls.recorded:
+	case w.mode().NoLines:
+		w.record(p, noStack, calls...)
+	default:
 		w.record(p, w.calls.here(), calls...)
 	}
 }

@@ -21,18 +21,27 @@ type expectation struct {
 //
 // Check is called once, after the calm time of sim.Service and before the contexts end, even if p has crashed or was
 // shut down. If it returns an error, that is a violation (no-recovery). It should look at the test's own state, as
-// in [Process.Shared], and not wait. In a scenario without a calm time, Eventually fails the run.
+// in [Process.Shared], and not wait. Without a calm time Eventually is an error, except in a sweep, which does not
+// ask about recovery.
 func (p *Process) Eventually(what string, check func() error) {
-	if p.w.Scenario.Service == nil {
-		p.Fatalf("p.Eventually(%q) needs faults that end: use the space sim.Service()", what)
+	switch {
+	case check == nil:
+		p.misused(fmt.Sprintf("p.Eventually(%q): the function is nil", what))
+	case p.w.Scenario.Service != nil:
+		p.w.driver.Enter(p, history.Unmet, what)
+		p.w.expected = append(p.w.expected, expectation{p, what, check, p.w.calls.here()})
+	case !p.w.rules.Overruns:
+		p.misused(fmt.Sprintf("p.Eventually(%q) needs faults that end: use the space sim.Service()", what))
+	}
+}
+
+// misused fails the run, without blaming the code under test.
+func (p *Process) misused(message string) {
+	if tell := p.w.rules.OnMisuse; tell != nil {
+		tell(message)
 		return
 	}
-	if check == nil {
-		p.Fatalf("p.Eventually(%q): the function is nil", what)
-		return
-	}
-	p.w.driver.Enter(p, history.Unmet, what)
-	p.w.expected = append(p.w.expected, expectation{p, what, check, p.w.calls.here()})
+	p.Fatalf("%s", message)
 }
 
 // planRecovery makes a run with a calm time last until its end, and judges the expectations then.

@@ -5,6 +5,8 @@ import (
 	"encoding/hex"
 	"reflect"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"driftlock/sim/internal/redis/resp"
 
@@ -26,8 +28,27 @@ func Hash(text string) string {
 	return hex.EncodeToString(sum[:])
 }
 
+// compiled has the first scripts of the process, by their text, because each run sends the same. A Script never changes.
+var (
+	compiled      sync.Map
+	compiledBytes atomic.Int64
+)
+
+const maxCompiledBytes = 1 << 20
+
 // Compile returns a script, or the error reply.
 func Compile(text string) (*Script, resp.Error) {
+	if known, ok := compiled.Load(text); ok {
+		return known.(*Script), ""
+	}
+	s, bad := compile(text)
+	if s != nil && compiledBytes.Add(int64(len(text))) <= maxCompiledBytes {
+		compiled.Store(text, s)
+	}
+	return s, bad
+}
+
+func compile(text string) (*Script, resp.Error) {
 	s := &Script{Hash: Hash(text), Flagged: strings.HasPrefix(text, "#!")}
 	if s.Flagged {
 		end := strings.IndexByte(text, '\n')
