@@ -55,7 +55,8 @@ type core struct {
 	asleep  atomic.Bool
 	settled bool // no goroutine can have woken since the driver last waited for them
 
-	sequence atomic.Int64 // numbers timers, and calls of Later and Go
+	sequence  atomic.Int64 // numbers timers, and calls of Later and Go
+	lateInAll atomic.Int64 // calls after the end of a context
 
 	mu     sync.Mutex // guards the rest, and the state of all timers
 	turns  []turn     // to come, in order

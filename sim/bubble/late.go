@@ -11,6 +11,9 @@ import (
 // run goes on, as in a shutdown, that counts for each instant.
 const maxLate = 5000
 
+// fewLate is how many such calls of a run are not counted, because telling goroutines apart takes a stack trace.
+const fewLate = 100
+
 // A lateCaller has a count of its own, so that a library's leftover heartbeat does not use up that of a workload.
 type lateCaller struct {
 	p    *world.Process
@@ -32,7 +35,7 @@ func (d *core) noteMain(p *world.Process) {
 
 // limitLateCalls suspends the caller for good if it has used the world too often. Run reports it.
 func (d *core) limitLateCalls(p *world.Process) {
-	if p.Context().Err() != nil && d.countLateCall(p) > maxLate {
+	if p.Context().Err() != nil && d.lateInAll.Add(1) > fewLate && d.countLateCall(p) > maxLate {
 		select {}
 	}
 }
