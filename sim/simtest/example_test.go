@@ -128,7 +128,7 @@ func ExampleRun() {
 	}
 	inTest(func(t *testing.T) {
 		rapid.Check(t, func(rt *rapid.T) {
-			sc := simtest.Scenarios(sim.Tame().ForWorkload().TTL(5*time.Second)).Draw(rt, "scenario")
+			sc := simtest.Scenarios(sim.Service().TTL(5*time.Second)).Draw(rt, "scenario")
 			parcels := rapid.IntRange(1, 20).Draw(rt, "parcels")
 
 			simtest.Run(t, rt, sc, func(p *sim.Process) { ship(p, parcels) })
