@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -202,4 +203,67 @@ func TestOptionsAreNotIgnored(t *testing.T) {
 	if f := j.Try(scenario.Plain(1, 1)); f.Failure != judge.Panicked || !told {
 		t.Errorf("the failure is %v, and OnPanic was called: %v", f.Failure, told)
 	}
+}
+
+// TestTwoChecksChild has two calls of Check. Those fail that the variable names.
+func TestTwoChecksChild(t *testing.T) {
+	failing := os.Getenv(entryVariable)
+	if failing == "" {
+		t.Skip("for a child process")
+	}
+	for _, call := range []string{"first", "second"} {
+		if call == "second" && failing == "only one" {
+			return
+		}
+		Check(t, sim.Tame().Calm(), func(p *sim.Process) {
+			if strings.Contains(failing, call) {
+				p.Fatalf("the %s is wrong", call)
+			}
+		})
+	}
+}
+
+func TestErrorfInControlChild(t *testing.T) {
+	if os.Getenv(entryVariable) == "" {
+		t.Skip("for a child process")
+	}
+	Check(t, sim.Service().Calm(), func(p *sim.Process) {
+		winners := p.Shared("winners", func() any { return new(atomic.Int64) }).(*atomic.Int64)
+		if simredis.Client(p, "A").SetNX(p.Context(), "k", 1, 0).Val() && winners.Add(1) > 1 {
+			t.Error("two winners")
+		}
+	})
+}
+
+// failingChild runs a test that must fail, and returns its output.
+func failingChild(t *testing.T, dir, test, variable string) string {
+	t.Helper()
+	binary, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	child := exec.Command(binary, "-test.run=^"+test+"$", "-rapid.seed=1", "-rapid.checks=2", "-rapid.shrinktime=1ms")
+	child.Dir, child.Env = dir, append(os.Environ(), entryVariable+"="+variable, testcmd.ScenarioVariable+"=")
+	out, err := child.CombinedOutput()
+	if err == nil {
+		t.Errorf("%s passes with %q:\n%s", test, variable, out)
+	}
+	return oneLine(string(out))
+}
+
+func TestEachCheckKeepsItsFailures(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for _, step := range []struct{ failing, want string }{
+		{"second", `Child.json go test`},
+		{"first", `Child\+2.json'? go test`},
+		{"second", `Child\+2.json, in which an earlier run failed, passes now.* c1 failed in \S+Child.json, which an earlier`},
+		{"only one", `Child.json was saved by call 2 of Check, which this test no longer makes`},
+	} {
+		mustMatch(t, failingChild(t, dir, "TestTwoChecksChild", step.failing), step.want)
+	}
+}
+
+func TestErrorfInControlIsExplained(t *testing.T) {
+	mustMatch(t, failingChild(t, t.TempDir(), "TestErrorfInControlChild", "yes"), `during the negative control`)
 }

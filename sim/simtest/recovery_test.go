@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -13,7 +15,9 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/fault"
+	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/page"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/space"
@@ -240,4 +244,39 @@ func TestShortKeyDoesNotShortenTheExcuse(t *testing.T) {
 		p.Sleep(2 * time.Second) // c1 wakes at 21 s
 		p.Sleep(map[string]time.Duration{"c1": 5 * time.Second, "c2": 20 * time.Second}[p.Name()])
 	})
+}
+
+// neverWakes is a lock whose Acquire waits for good.
+type neverWakes struct{ redlock.Locker }
+
+func (neverWakes) Acquire(ctx context.Context, _ string, _ time.Duration) (redlock.Token, error) {
+	<-ctx.Done()
+	return redlock.Token{}, ctx.Err()
+}
+
+func TestAcquireWaitsForAFreeLock(t *testing.T) {
+	o := newJudge(t, func(p *sim.Process) { p.Witness(neverWakes{}).Acquire(p.Context(), "k", time.Second) }).Inspect(serviceWith())
+	mustMatch(t, oneLine(o.Report("here", nil)), `^no-recovery .* has waited for the lock on "k" .* Waits: .*recovery_test.go`)
+}
+
+func TestFaultsOfAServiceAreShown(t *testing.T) {
+	sc := serviceWith(
+		scenario.Fault{Kind: fault.Shutdown, On: "c2", At: seconds(3), For: seconds(1)},
+		scenario.Fault{Kind: fault.Reset, On: "c2", At: seconds(6)},
+		scenario.Fault{Kind: fault.OOM, On: "A", At: seconds(50), For: seconds(1)},
+	)
+	sc.Aimed = []scenario.Aimed{{Kind: scenario.PauseBefore, On: "c1", Call: "DEL", For: seconds(12)}}
+	o := newJudge(t, getThenDelete.work, namedKeys...).Inspect(sc)
+	file := filepath.Join(t.TempDir(), "run.html")
+	if err := page.Write(file, o.History, o.Blamed, o.Page("", "", nil)); err != nil {
+		t.Fatal(err)
+	}
+	html, _ := os.ReadFile(file)
+	for _, text := range []string{oneLine(o.Trace()), string(html)} {
+		for _, want := range []string{"c2 was shut down at 3s", "reset at 6s", "OOM", "before its DEL at aim_test.go:"} {
+			if !strings.Contains(text, want) {
+				t.Errorf("no %q in %.3000s", want, text)
+			}
+		}
+	}
 }
