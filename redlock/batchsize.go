@@ -11,12 +11,8 @@ const (
 	largestBatch = 1024
 )
 
-// A batch may take batchRoundTrips times as long as the fastest one, or briefBatch if that is longer. A node
-// timeout is at least ten round trips and 10 ms, so a node that works through a batch does not look silent.
-const (
-	batchRoundTrips = 4
-	briefBatch      = 10 * time.Millisecond
-)
+// budgetOf returns how long a batch may take, so that a node that works through it does not look silent.
+func budgetOf(timeout time.Duration) time.Duration { return timeout / 5 * 2 }
 
 // requestCost is about the processor time of one request. More of them than the process can make in a round
 // trip gain nothing, and the gate would let in so many goroutines that they delay the renewals.
@@ -27,17 +23,35 @@ const requestCost = 25 * time.Microsecond
 type batchSize struct {
 	least, most int
 	limit       int
-	fastest     time.Duration // the node's round trip; 0: not known yet
-	nearest     time.Duration // the same, but it never rises: a process that is short of processor time looks distant
+	timeout     time.Duration // the shortest node timeout in use
+	inUseUntil  time.Duration // when the last lock with that timeout has expired
+	roundTrip   time.Duration // of the last batch of the least size, or a faster one since
+	nearest     time.Duration // the fastest batch ever: a process that is short of processor time looks distant
 	peak        perHour       // the best rate since a batch was as large as it could be; 0: none was
+}
+
+// expect notes the node timeout of a request, and reports whether that may have changed the limit.
+func (b *batchSize) expect(now, timeout, ttl time.Duration) (changed bool) {
+	if timeout > b.timeout && now < b.inUseUntil {
+		return false
+	}
+	if timeout == b.timeout {
+		b.inUseUntil = max(b.inUseUntil, now+ttl)
+		return false
+	}
+	before := b.budget()
+	b.timeout, b.inUseUntil = timeout, now+ttl
+	if after := b.budget(); after < before {
+		b.limit = max(b.least, int(time.Duration(b.limit)*after/before))
+	}
+	return true
 }
 
 // observe adjusts the limit after the node has answered a batch of n requests.
 func (b *batchSize) observe(n int, took time.Duration) {
 	took = max(took, 1)
-	slowerNode := n <= b.least && took > b.budget() // a smaller batch can't help
-	if b.fastest == 0 || took < b.fastest || slowerNode {
-		b.fastest = took
+	if n <= b.least || took < b.roundTrip {
+		b.roundTrip = took
 	}
 	b.nearest = min(cmp.Or(b.nearest, took), took)
 	most := min(time.Duration(b.most), max(defaultBatch, b.nearest/requestCost))
@@ -58,4 +72,16 @@ type perHour int64
 
 func rate(n int, in time.Duration) perHour { return perHour(time.Duration(n) * time.Hour / in) }
 
-func (b *batchSize) budget() time.Duration { return max(batchRoundTrips*b.fastest, briefBatch) }
+// budget is at least two round trips. Otherwise a node that is distant for its timeout would get one request
+// at a time, however many it can take. An hour is no limit in practice, and keeps the products from overflowing.
+func (b *batchSize) budget() time.Duration {
+	return min(max(budgetOf(b.timeout), 2*b.roundTrip), time.Hour)
+}
+
+// planned returns the budget that a batch of n requests may use up; 0 if it could not have been smaller.
+func (b *batchSize) planned(n int) time.Duration {
+	if n <= b.least {
+		return 0
+	}
+	return budgetOf(b.timeout)
+}

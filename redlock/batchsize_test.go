@@ -1,6 +1,7 @@
 package redlock_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -53,14 +54,18 @@ func TestBatchesFitNode(t *testing.T) {
 	}{
 		"pipelined":           {server{Latency: 50 * ms}, 0, 2 * redlock.LargestBatch, redlock.LargestBatch},
 		"near":                {server{Latency: 3 * ms}, 0, 300, 128},
-		"one after the other": {server{Each: 5 * ms}, 0, 200, redlock.BatchRoundTrips},
+		"one after the other": {server{Each: 5 * ms}, 0, 200, 40},
+		"near its timeout":    {server{Latency: 300 * ms}, 0, 300, 128},
 		"the latency grows":   {server{Latency: 20 * ms}, 100 * ms, 200, 100},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				n := &measuredNode{pacedNode: pacedNode{newFakeNodes(1)[0], c.server}}
 				l := lockOver(t, []redlock.Node{n})
-				end := time.Now().Add(500*ms + 30*c.further)
+				if c.want == redlock.LargestBatch {
+					l.LimitBatches(128, redlock.LargestBatch) // as for Redis
+				}
+				end := time.Now().Add(500*ms + 10*c.Latency + 30*c.further)
 				time.AfterFunc(200*ms, func() { n.further.Store(int64(c.further)) })
 				crowd(c.callers, func(key string) {
 					for time.Now().Before(end) && !t.Failed() {
@@ -76,4 +81,71 @@ func TestBatchesFitNode(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestJitterCostsNoLock: one fast batch does not make the others look too large.
+func TestJitterCostsNoLock(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, _ := pacedLock(t, []server{{Latency: 100 * ms, JitterPercent: 99}}, redlock.WithNodeTimeout(time.Second))
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		var kept atomic.Int32
+		crowd(1000, func(key string) {
+			redlock.Do(ctx, l, key, 3*time.Second, func(held context.Context, _ redlock.Token) error {
+				if <-held.Done(); ctx.Err() != nil {
+					kept.Add(1)
+				}
+				return nil
+			})
+		})
+		if kept.Load() != 1000 {
+			t.Errorf("%d of 1000 locks were granted and kept", kept.Load())
+		}
+	})
+}
+
+// TestSlowFirstBatch: the time to connect is no measure for the batches after it.
+func TestSlowFirstBatch(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		n := &measuredNode{pacedNode: pacedNode{newFakeNodes(1)[0], server{Each: 5 * ms}}}
+		l := lockOver(t, []redlock.Node{n}, redlock.WithNodeTimeout(50*ms))
+		n.further.Store(int64(20 * ms))
+		time.AfterFunc(ms, func() { n.further.Store(0) })
+		crowd(200, func(key string) {
+			if err := redlock.Do(t.Context(), l, key, 10*time.Second, noWork); err != nil && !t.Failed() {
+				t.Error(err)
+			}
+		})
+	})
+}
+
+// TestBatchesFollowTimeouts: a short TTL neither fails behind a long batch, nor keeps batches small for ever.
+func TestBatchesFollowTimeouts(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		n := &measuredNode{pacedNode: pacedNode{newFakeNodes(1)[0], server{Each: 5 * ms}}}
+		l := lockOver(t, []redlock.Node{n})
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go crowd(100, func(key string) {
+			for ctx.Err() == nil {
+				redlock.Do(ctx, l, key, 10*time.Second, noWork)
+			}
+		})
+		wantBatch := func(want int) {
+			n.mu.Lock()
+			defer n.mu.Unlock()
+			if got := n.sizes[len(n.sizes)-1]; got != want {
+				t.Errorf("a batch of %d, want %d", got, want)
+			}
+		}
+		time.Sleep(time.Second + 20*ms)
+		wantBatch(40)
+		wantError(t, redlock.Do(ctx, l, "short", time.Second, noWork))
+		wantBatch(4)
+		time.Sleep(2 * time.Second)
+		wantBatch(40)
+	})
 }

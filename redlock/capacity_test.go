@@ -34,7 +34,8 @@ func workloads(batch, ttl int) *rapid.Generator[workload] {
 	servers := rapid.Custom(func(t *rapid.T) server {
 		took := time.Duration(rapid.SampledFrom([]int{50, 20, 5, 2}).Draw(t, "ms")) * ms
 		each := took * time.Duration(rapid.SampledFrom([]int{0, 10, 100}).Draw(t, "percent for each request")) / 100
-		return server{Latency: took - each, Each: each}
+		jitter := rapid.SampledFrom([]int{0, 50, 99}).Draw(t, "jitter")
+		return server{Latency: took - each, Each: each, JitterPercent: jitter}
 	})
 	groups := rapid.Custom(func(t *rapid.T) group {
 		return group{

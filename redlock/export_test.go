@@ -3,12 +3,8 @@ package redlock
 // Kept returns how many things the lane remembers, for the test that this is limited.
 func (l *Lane) Kept() int { return l.kept() }
 
-// The limits that tests of overload scale with.
-const (
-	LargestBatch    = largestBatch
-	BatchRoundTrips = batchRoundTrips
-	BriefBatch      = briefBatch
-)
+// LargestBatch is the limit for Redis.
+const LargestBatch = largestBatch
 
 // LimitBatches sets the least and the largest batch of a lock that has not been used. Everything else
 // follows from the size of a batch, so a small one lets few calls overload the lock.

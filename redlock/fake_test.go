@@ -3,6 +3,7 @@ package redlock_test
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"testing"
@@ -28,6 +29,7 @@ type fakeNode struct {
 	mu     sync.Mutex // guards the rest
 	keys   map[string]fakeKey
 	fences map[string]uint64
+	jitter rand.PCG // of a pacedNode
 	log    []string // the requests that it got, such as "acquire k"
 
 	delay  time.Duration  // from a request to its reply; it executes the request halfway

@@ -25,6 +25,7 @@ import (
 const (
 	attemptBatches = 2
 	renewalBatches = 4
+	leastGateBatch = 4 // in requests: a node that has not answered yet takes only one
 )
 
 type gate struct {
@@ -62,7 +63,7 @@ func (g *gate) batch() int {
 		return defaultBatch
 	}
 	limit := g.ofQuorum(func(w *worker) int64 { return w.limit.Load() })
-	return max(int(limit), batchRoundTrips) // a node that has not answered yet takes one
+	return max(int(limit), leastGateBatch)
 }
 
 // ofQuorum returns the highest value that a quorum of the workers reaches.

@@ -29,6 +29,9 @@ type worker struct {
 	// the sender must not queue for mu behind them.
 	progress atomic.Int64
 
+	// planned is that of size, for the batch in flight.
+	planned atomic.Int64
+
 	// limit and peak are those of size, for the gate.
 	limit, peak atomic.Int64
 
@@ -59,6 +62,9 @@ func (w *worker) push(c *call, now, timeout time.Duration) (stuck bool) {
 	if c.transport.closed.Load() {
 		c.Receive(Reply{Node: w.lane.Node, Err: ErrClosed})
 		return false
+	}
+	if w.size.expect(now, timeout, c.req.TTL) {
+		w.applySize()
 	}
 	stuck = w.lane.Push(now, &c.req, timeout, c)
 	w.start(now)
@@ -132,6 +138,7 @@ func (w *worker) next(s *sender) []*Request {
 		w.mu.Lock()
 	}
 	reqs := w.lane.Take(t.now())
+	w.planned.Store(int64(w.size.planned(len(reqs))))
 	if reqs == nil {
 		w.rest()
 	}
@@ -174,8 +181,10 @@ func (w *worker) rest() {
 	}
 }
 
-// silence returns how long the node has not answered, for a caller whose timer has fired.
+// silence returns how long the node has not answered, for a caller whose timer has fired. If the batch
+// in flight was sized for a longer timeout than the caller's, its extra time is not the node's fault.
 func (w *worker) silence(now, timeout time.Duration) time.Duration {
+	now -= max(0, time.Duration(w.planned.Load())-budgetOf(timeout))
 	if w.silentFor(now) >= timeout {
 		w.mu.Lock()
 		defer w.mu.Unlock()

@@ -23,16 +23,23 @@ type workload struct {
 	Groups       []group
 }
 
-// A server needs Latency for a batch, and Each for every request in it.
-type server struct{ Latency, Each time.Duration }
+// A server needs Latency for a batch, and Each for every request in it. A batch is faster by a random part
+// of JitterPercent of Latency.
+type server struct {
+	Latency, Each time.Duration
+	JitterPercent int
+}
 
 func (s server) roundTrip() time.Duration { return s.Latency + s.Each }
 
-// perRequest returns the time for one request in a batch that takes at most four round trips.
-func (s server) perRequest(batch int) time.Duration {
+// batchTime returns how long a batch may take if the shortest TTL is ttl.
+func (s server) batchTime(ttl time.Duration) time.Duration { return max(ttl/20*2/5, 2*s.roundTrip()) }
+
+// perRequest returns the time for one request in a full batch.
+func (s server) perRequest(batch int, ttl time.Duration) time.Duration {
 	n := time.Duration(batch)
 	if s.Each > 0 {
-		n = min(n, (max(redlock.BatchRoundTrips*s.roundTrip(), redlock.BriefBatch)-s.Latency)/s.Each)
+		n = min(n, (s.batchTime(ttl)-s.Latency)/s.Each)
 	}
 	return s.Latency/n + s.Each
 }
@@ -70,7 +77,10 @@ type pacedNode struct {
 }
 
 func (n pacedNode) Do(reqs []*redlock.Request, replies []redlock.Reply) {
-	took := n.Latency + time.Duration(len(reqs))*n.Each
+	n.mu.Lock()
+	saved := n.Latency / 100 * time.Duration(n.jitter.Uint64()%uint64(n.JitterPercent+1))
+	n.mu.Unlock()
+	took := n.Latency - saved + time.Duration(len(reqs))*n.Each
 	time.Sleep(took / 2)
 	n.mu.Lock()
 	for i, r := range reqs {
@@ -147,7 +157,7 @@ func (w workload) newTrial(t *testing.T) *trial {
 		return slices.Sorted(slices.Values(all))[len(all)/2]
 	}
 	r := &trial{workload: w, unit: 200 * ofQuorum(server.roundTrip)}
-	r.perRequest = ofQuorum(func(s server) time.Duration { return s.perRequest(w.Batch) })
+	r.perRequest = ofQuorum(func(s server) time.Duration { return s.perRequest(w.Batch, r.unit) })
 	options := []redlock.Option{map[policy]redlock.Option{
 		once: redlock.WithRetry(redlock.NoRetry()), standby: redlock.WithRetry(redlock.Between(r.unit*7/10, r.unit)),
 	}[w.Retry]}
@@ -268,7 +278,7 @@ func (r *trial) Release(ctx context.Context, key string, token redlock.Token) er
 	if len(r.Servers) > 1 {
 		prompt += 500 * ms
 	}
-	silent := func(s server) bool { return redlock.BatchRoundTrips*s.roundTrip() >= r.unit/20 } // for a node timeout
+	silent := func(s server) bool { return s.batchTime(r.unit) >= r.unit/20 } // for a node timeout
 	if !errors.Is(err, redlock.ErrReleaseUnknown) || !slices.ContainsFunc(r.Servers, silent) {
 		r.check(err)
 	}
