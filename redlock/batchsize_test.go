@@ -53,6 +53,7 @@ func TestBatchesFitNode(t *testing.T) {
 		callers, want int
 	}{
 		"pipelined":           {server{Latency: 50 * ms}, 0, 2 * redlock.LargestBatch, redlock.LargestBatch},
+		"not Redis":           {server{Latency: 50 * ms}, 0, 300, 128},
 		"near":                {server{Latency: 3 * ms}, 0, 300, 128},
 		"one after the other": {server{Each: 5 * ms}, 0, 200, 40},
 		"near its timeout":    {server{Latency: 300 * ms}, 0, 300, 128},
@@ -62,7 +63,7 @@ func TestBatchesFitNode(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				n := &measuredNode{pacedNode: pacedNode{newFakeNodes(1)[0], c.server}}
 				l := lockOver(t, []redlock.Node{n})
-				if c.want == redlock.LargestBatch {
+				if name == "pipelined" || name == "near" {
 					l.LimitBatches(128, redlock.LargestBatch) // as for Redis
 				}
 				end := time.Now().Add(500*ms + 10*c.Latency + 30*c.further)

@@ -63,8 +63,9 @@ const forever = time.Duration(math.MaxInt64)
 //
 // Callers must use a new owner value for each attempt to acquire.
 //
-// The production transport fits the size of a batch to the node. And since it knows the deadlines of its
-// locks, it orders a backlog by them, and keeps a share of each batch for releases and acquires.
+// The production transport fits the size of a batch to the node, and only Redis gets more than 128. And since
+// it knows the deadlines of its locks, it orders a backlog by them, and keeps a share of each batch for
+// releases and acquires.
 type Lane struct {
 	Node int // set in every reply
 

@@ -70,7 +70,7 @@ func (r *route) firstBatchSize() batchSize {
 	case r.redis != nil:
 		return batchSize{least: defaultBatch, limit: defaultBatch, most: largestBatch}
 	}
-	return batchSize{least: 1, limit: 1, most: largestBatch}
+	return batchSize{least: 1, limit: 1, most: defaultBatch} // a Node may rely on the limit that Lane states
 }
 
 func (r *route) workers() []*worker {
