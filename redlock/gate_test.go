@@ -188,3 +188,26 @@ func TestRecalledExtendIsNoOutage(t *testing.T) {
 		}
 	})
 }
+
+// TestRenewIntervalAtLowLoad: watches that ask for their early renewals together all get them.
+func TestRenewIntervalAtLowLoad(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes := smallLock(t, redlock.WithRenewInterval(time.Second))
+		tokens := make([]redlock.Token, 20)
+		for i := range tokens {
+			tokens[i], _ = l.Acquire(t.Context(), fmt.Sprint(i), time.Minute)
+		}
+		for i, token := range tokens {
+			redlock.Watch(t.Context(), l, fmt.Sprint(i), token, time.Minute)
+		}
+		time.Sleep(1400 * ms)
+		nodes.set(flushed)
+		time.Sleep(3 * time.Second)
+		for i, token := range tokens {
+			if token.Valid() {
+				t.Fatalf("lock %d has not noticed its loss after three intervals", i)
+			}
+		}
+	})
+}

@@ -194,15 +194,18 @@ func (w *watch) tick() {
 	}
 }
 
-// requestRenewal takes a renewal to the gate. If that has no room for an early one, it waits until it is due.
+// requestRenewal takes a renewal to the gate. If that has no room for an early one, it asks again after about
+// an interval. The jitter spreads the watches that were refused together.
 func (w *watch) requestRenewal() {
 	l := w.lock
 	due := dueAt(w.token.ValidUntil(), Trust(w.ttl, l.factor, l.buffer))
 	if l.gateOf(w.key).renew(w, l.renew > 0 && l.clock.Now().Before(due)) {
 		return
 	}
+	now := l.clock.Now()
+	again, _ := l.pause(Between(l.renew/2+1, l.renew+l.renew/2), 1, nil)
 	w.mu.Lock()
-	w.busy, w.due = false, due
+	w.busy, w.due = false, now.Add(min(again, due.Sub(now)))
 	w.mu.Unlock()
 	w.tick()
 }
