@@ -44,7 +44,8 @@ func TestLateQuorumRenews(t *testing.T) {
 	}
 }
 
-// TestLateAnswersCountFromFirstAttempt: a node may have executed the first attempt at once.
+// TestLateAnswersCountFromFirstAttempt: a node may have executed the first attempt at once. The fresh attempt
+// after the pooled quorum times out, and changes nothing.
 func TestLateAnswersCountFromFirstAttempt(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -54,7 +55,7 @@ func TestLateAnswersCountFromFirstAttempt(t *testing.T) {
 		began := time.Now()
 		wantError(t, l.Extend(t.Context(), "k", token, 10*time.Second))
 		took, valid := time.Since(began), token.ValidUntil().Sub(began)
-		if took != 3*time.Second || valid != tenSecondDeadline {
+		if took != 3*time.Second+500*ms || valid != tenSecondDeadline {
 			t.Errorf("Extend took %v, and the lock is valid for %v from its start", took, valid)
 		}
 	})
@@ -108,4 +109,21 @@ func TestRenewalBackoff(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestExtendAfterOutage: an Extend that has waited for a quorum returns with a whole TTL.
+func TestExtendAfterOutage(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes := newLock(t, 3)
+		token := acquire(t, l, 10*time.Second)
+		time.Sleep(time.Second)
+		nodes.set(slow(2*ms), 0)
+		nodes.set(down, 1, 2)
+		time.AfterFunc(8*time.Second, func() { nodes.set(healthy, 1) })
+		wantError(t, l.Extend(t.Context(), "k", token, 10*time.Second))
+		if left := token.Remaining(); left < tenSecondDeadline-10*ms {
+			t.Errorf("Extend returned with %v left", left)
+		}
+	})
 }

@@ -125,13 +125,22 @@ func (l *core) extend(ctx context.Context, key string, token Token, ttl time.Dur
 		p.lease = s
 	}
 	called := l.began()
-	n, f := l.try(ctx, OpExtend, key, p, func(int) (time.Time, *failure) {
-		start, f := l.extendOnce(ctx, key, s, t, p.extension)
-		if f != nil {
+	var pooled bool
+	attempt := func(int) (start time.Time, f *failure) {
+		if start, pooled, f = l.extendOnce(ctx, key, s, t, p.extension); f != nil {
 			f.op, f.key = OpExtend.String(), key
 		}
 		return start, f
-	})
+	}
+	n, f := l.try(ctx, OpExtend, key, p, attempt)
+	if f == nil && pooled && n > 1 && !broadcast.Ended(ctx) {
+		// The new deadline counts from the first attempt, so little of it may be left. It stands if this fails.
+		n++
+		p.extension = &extension{lease: s, lock: l, terms: t}
+		if _, fresh := attempt(n); fresh != nil && fresh.lost() {
+			f = fresh
+		}
+	}
 	if f == nil {
 		l.report(ctx, called, Event{Kind: Renewed, Key: key, Attempt: n, Remaining: s.remaining()})
 		return nil
@@ -148,8 +157,11 @@ func isLoss(err error) bool {
 	return (errors.Is(err, ErrLockExpired) || errors.Is(err, ErrLockNotHeld)) && !errors.Is(err, ErrNoQuorum)
 }
 
-// extendOnce asks all nodes once to keep the key for longer. (Rule 8)
-func (l *core) extendOnce(ctx context.Context, key string, s *lease, t terms, e *extension) (start time.Time, _ *failure) {
+// extendOnce asks all nodes once to keep the key for longer. Pooled reports that the new deadline counts from
+// an earlier attempt. (Rule 8)
+func (l *core) extendOnce(ctx context.Context, key string, s *lease, t terms, e *extension) (
+	start time.Time, pooled bool, _ *failure,
+) {
 	s.mu.Lock()
 	start = s.lock.clock.Now()
 	f, until := s.ended(start), s.until
@@ -158,7 +170,7 @@ func (l *core) extendOnce(ctx context.Context, key string, s *lease, t terms, e 
 	}
 	s.mu.Unlock()
 	if f != nil {
-		return start, f
+		return start, false, f
 	}
 	var v tally
 	a := e.begin(ctx, key, start, until)
@@ -168,10 +180,10 @@ func (l *core) extendOnce(ctx context.Context, key string, s *lease, t terms, e 
 	a.end(&v)
 	if f = s.extended(key, &v, a.since, a.since.Add(t.trust)); f != nil {
 		f.tally = v
-		return start, f
+		return start, false, f
 	}
 	s.probation.And(^a.had)
-	return start, nil
+	return start, a.since.Before(start), nil
 }
 
 // extended moves the deadline to until if the nodes' answers allow it. The answers must

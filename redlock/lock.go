@@ -39,7 +39,8 @@ type Locker interface {
 
 	// Extend holds the lock for ttl from now, as Acquire would. It never moves the
 	// deadline to an earlier time. It tries as often as the retry policy says, but
-	// not after the deadline.
+	// not after the deadline. If a quorum answers only late, and not the one further
+	// attempt that Extend then makes, ttl counts from the start of the call.
 	//
 	// The lock is lost if the error is ErrLockExpired (the deadline has passed) or
 	// ErrLockNotHeld (the token was released, or so many nodes lost the key that
