@@ -88,8 +88,9 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *lease, start time.Time, _ *failure) {
 	l.attempts.Add(1)
 	defer l.endAttempt()
+	defer slot.leave(nil) // an observer may panic
+
 	if l.closed.Load() { // Close may not have seen this attempt
-		slot.leave(nil)
 		return nil, start, &failure{op: OpAcquire.String(), key: key, class: ErrClosed}
 	}
 	req := Request{Op: OpAcquire, Key: key, Owner: l.owner(), TTL: t.ttl}

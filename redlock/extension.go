@@ -90,18 +90,24 @@ func (e *extension) begin(ctx context.Context, key string, now, until time.Time)
 
 // end takes the answers to the attempt. If they decide nothing, it puts a pooled quorum in their place.
 func (a *extendAttempt) end(v *tally) {
-	if a.gate != nil {
-		a.gate.endDueExtend(!a.needless && !broadcast.Ended(a.ctx) && v.unreachable())
-	}
-	if a.stop != nil {
-		a.stop()
-	}
+	a.leave(a.gate != nil && !a.needless && !broadcast.Ended(a.ctx) && v.unreachable())
 	if !a.needless && (v.won() || v.lost()) {
 		return
 	}
 	e := a.extension
 	if pooled, won := e.won(); won || a.needless {
 		*v, a.since, a.had = pooled, e.start, e.had
+	}
+}
+
+// leave gives back what begin has taken. Only the first call counts.
+func (a *extendAttempt) leave(outage bool) {
+	if a.gate != nil {
+		a.gate.endDueExtend(outage)
+		a.gate = nil
+	}
+	if a.stop != nil {
+		a.stop()
 	}
 }
 

@@ -179,9 +179,13 @@ type slot struct {
 	claim *claim // nil unless it came from a reserve
 }
 
-// leave frees the slot. Granted is the lease that the attempt got, if any.
-func (s slot) leave(granted *lease) {
+// leave frees the slot. Granted is the lease that the attempt got, if any. Only the first call counts.
+func (s *slot) leave(granted *lease) {
 	g := s.gate
+	if g == nil {
+		return
+	}
+	s.gate = nil
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.attempts--

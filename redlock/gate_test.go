@@ -211,3 +211,35 @@ func TestRenewIntervalAtLowLoad(t *testing.T) {
 		}
 	})
 }
+
+// TestObserverPanicLeaksNoSlot: a caller that recovers, as net/http does, can go on using the lock.
+func TestObserverPanicLeaksNoSlot(t *testing.T) {
+	t.Parallel()
+	for _, op := range []redlock.Op{redlock.OpAcquire, redlock.OpExtend} {
+		inBubble(t, func(t *testing.T) {
+			var armed atomic.Bool
+			l, nodes := smallLock(t, redlock.WithObserver(observer(func(e redlock.Event) {
+				if e.Kind == redlock.NodeFailed && armed.Swap(false) {
+					panic("a bug in the observer")
+				}
+			})))
+			token := acquire(t, l, time.Minute)
+			time.Sleep(30 * time.Second) // it is due
+			nodes.set(down)
+			for range 20 { // more than the gate has slots
+				func() {
+					defer func() { recover() }()
+					if armed.Store(true); op == redlock.OpAcquire {
+						l.TryAcquire(t.Context(), "other", 10*time.Second)
+					} else {
+						l.TryExtend(t.Context(), "k", token, time.Minute)
+					}
+					t.Error(op, "did not panic")
+				}()
+			}
+			nodes.set(healthy)
+			_, err := l.TryAcquire(t.Context(), "new", 10*time.Second)
+			wantError(t, err)
+		})
+	}
+}

@@ -174,6 +174,7 @@ func (l *core) extendOnce(ctx context.Context, key string, s *lease, t terms, e 
 	}
 	var v tally
 	a := e.begin(ctx, key, start, until)
+	defer a.leave(false) // an observer may panic
 	if !a.needless {
 		v = l.ask(a.ctx, s, Request{Op: OpExtend, Key: key, Owner: s.owner, TTL: t.ttl}, t.timeout, &a.Renewal)
 	}
