@@ -101,7 +101,7 @@ func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *
 	start = l.clock.Now() // before anything is sent, so no node's key is older
 	until := start.Add(t.trust)
 	s := &lease{owner: req.Owner, fence: req.Fence, lock: l, key: key, since: start, until: until, longest: t.ttl}
-	s.quorum.Store(int32(l.q))
+	s.servers.Store(int32(l.n))
 	if l.own != nil && l.q < l.n {
 		s.coverage = new(broadcast.Coverage)
 	}

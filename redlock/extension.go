@@ -144,7 +144,8 @@ func (e *extension) wonLocked() (tally, bool) {
 	}
 	l, s := e.lock, e.lease
 	yes := e.confirmed &^ l.probationOf(s)
-	v := tally{op: OpExtend, lock: l, quorum: l.quorumFor(OpExtend, s), heard: yes, done: bits.OnesCount64(yes)}
+	v := tally{op: OpExtend, lock: l, heard: yes, done: bits.OnesCount64(yes)}
+	v.quorum, v.spare = l.quorumFor(OpExtend, s)
 	return v, v.won() && !e.outdatedLocked()
 }
 

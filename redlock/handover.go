@@ -12,24 +12,26 @@ import (
 
 // checkCanExtend returns an error if l has too few nodes to confirm the quorum that granted s.
 func (l *core) checkCanExtend(s *lease) error {
-	if needed := int(s.quorum.Load()); l.n < needed {
+	if needed := quorum(int(s.servers.Load())); l.n < needed {
 		return badArgument("the token needs a quorum of %d servers, and this lock has %d: "+
 			"extend it through a lock over all of its servers", needed, l.n)
 	}
 	return nil
 }
 
-// quorumFor returns how many nodes of l must agree to a request about s. Only an extend moves the
-// deadline, so only it can need more than the quorum of l.
-func (l *core) quorumFor(op Op, s *lease) int {
-	if op != OpExtend {
-		return l.q
+// quorumFor returns how many nodes of l must agree to a request about s, and how many may refuse it before s
+// is lost. Only an extend moves the deadline, so only it can need more than the quorum of l. And it proves a
+// loss only if the granting lock has no quorum left, even with the servers that l can't ask.
+func (l *core) quorumFor(op Op, s *lease) (needed, spare int) {
+	granting := int(s.servers.Load())
+	if op != OpExtend || granting == 0 {
+		return l.q, l.n - l.q
 	}
-	needed := int(s.quorum.Load())
+	needed = quorum(granting)
 	if s.coverage != nil && l.coverageOf(s) == nil { // any yes may be that of a node on probation
-		needed = min(l.n, needed+bits.OnesCount64(s.probation.Load()&s.coverage.Had.Load()))
+		needed += bits.OnesCount64(s.probation.Load() & s.coverage.Had.Load())
 	}
-	return max(l.q, needed)
+	return max(l.q, min(l.n, needed)), max(0, max(l.n, granting)-needed)
 }
 
 // coverageOf returns the coverage of s, or nil if its bits are not the nodes of l.

@@ -111,3 +111,28 @@ func TestWatchThroughAnotherLock(t *testing.T) {
 		})
 	}
 }
+
+// TestLossThroughAnotherLock: a token is lost only if the lock that granted it has no quorum left.
+func TestLossThroughAnotherLock(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		granting, extending, taken int // how many servers each lock has, and on how many a rival has the key
+		want                       error
+	}{
+		{5, 3, 1, redlock.ErrNoQuorum},
+		{5, 3, 2, redlock.ErrNoQuorum},
+		{5, 3, 3, redlock.ErrLockNotHeld},
+		{3, 5, 1, redlock.ErrNoQuorum},
+		{3, 5, 2, redlock.ErrLockNotHeld},
+	} {
+		inBubble(t, func(t *testing.T) {
+			nodes := newFakeNodes(5)
+			token := acquire(t, nodes[:c.granting].lock(t), 10*time.Second)
+			nodes[:c.taken].set(taken)
+			wantError(t, nodes[:c.extending].lock(t).TryExtend(t.Context(), "k", token, time.Minute), c.want)
+			if left := token.Remaining(); left > 10*time.Second || (left > 0) != (c.want == redlock.ErrNoQuorum) {
+				t.Errorf("%+v: the token is valid for %v", c, left)
+			}
+		})
+	}
+}

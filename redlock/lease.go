@@ -20,8 +20,8 @@ type lease struct {
 	owner string
 	fence uint64 // 0: none
 
-	// quorum is that of the lock that acquired it, or first extended it after ParseToken. See handover.go.
-	quorum atomic.Int32
+	// servers is the size of the lock that acquired it, or first extended it after ParseToken. See handover.go.
+	servers atomic.Int32
 
 	// See backfill.go.
 	coverage  *broadcast.Coverage // nil: this lease gets no backfill
@@ -207,7 +207,7 @@ func (s *lease) extended(key string, v *tally, start, until time.Time) *failure 
 	}
 	if s.until.IsZero() {
 		s.key, s.since = key, start
-		s.quorum.Store(int32(v.quorum))
+		s.servers.Store(int32(v.lock.n))
 	}
 	if until.After(s.until) {
 		s.until = until

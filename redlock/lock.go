@@ -169,9 +169,9 @@ func (l *core) ask(ctx context.Context, s *lease, req Request, timeout time.Dura
 	if req.Op == OpRelease { // the process may exit next, and could not send it any more
 		options.Caller, ctx = ctx, context.WithoutCancel(ctx)
 	}
-	v := tally{op: req.Op, lock: l, quorum: l.q}
+	v := tally{op: req.Op, lock: l, quorum: l.q, spare: l.n - l.q}
 	for r := range l.broadcast(ctx, req, timeout, options) {
-		v.quorum = l.quorumFor(req.Op, s) // a backfill may have changed it
+		v.quorum, v.spare = l.quorumFor(req.Op, s) // a backfill may have changed it
 		if r.Status == Done && l.probationOf(s)>>uint(r.Node)&1 == 1 {
 			r.Status = Gone
 		}

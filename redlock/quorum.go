@@ -21,6 +21,7 @@ type tally struct {
 	op                 Op
 	lock               *core
 	quorum             int    // that of the lock, or more: see quorumFor
+	spare              int    // how many nodes may refuse without a loss: see quorumFor
 	heard              uint64 // the nodes that have answered or failed: one bit each
 	done, gone, others int    // how many answered so
 	wrongType          int    // how many of others answered WrongType
@@ -62,8 +63,8 @@ func (v *tally) open() int { return v.lock.n - bits.OnesCount64(v.heard) }
 // won reports whether a quorum did what it was asked.
 func (v *tally) won() bool { return v.done >= v.quorum }
 
-// lost reports whether so many nodes refused that the others are no quorum.
-func (v *tally) lost() bool { return v.refused() > v.lock.n-v.quorum }
+// lost reports whether so many nodes refused that the others are no quorum of the granting lock.
+func (v *tally) lost() bool { return v.refused() > v.spare }
 
 // notALock reports whether so many nodes have other data under the key that the rest are no quorum.
 func (v *tally) notALock() bool { return v.wrongType > v.lock.n-v.quorum }
@@ -108,7 +109,7 @@ func (v *tally) acquireDecided() bool {
 // answers cannot decide it.
 func (v *tally) extendDecided() bool {
 	return v.won() || v.lost() ||
-		v.done+v.open() < v.quorum && v.refused()+v.open() <= v.lock.n-v.quorum
+		v.done+v.open() < v.quorum && v.refused()+v.open() <= v.spare
 }
 
 // refusedByNumber reports whether a quorum would have granted a higher fencing token.
