@@ -129,7 +129,7 @@ func TestLossThroughAnotherLock(t *testing.T) {
 			nodes := newFakeNodes(5)
 			token := acquire(t, nodes[:c.granting].lock(t), 10*time.Second)
 			nodes[:c.taken].set(taken)
-			wantError(t, nodes[:c.extending].lock(t).TryExtend(t.Context(), "k", token, time.Minute), c.want)
+			wantError(t, nodes[:c.extending].lock(t).Extend(t.Context(), "k", token, time.Minute), c.want)
 			if left := token.Remaining(); left > 10*time.Second || (left > 0) != (c.want == redlock.ErrNoQuorum) {
 				t.Errorf("%+v: the token is valid for %v", c, left)
 			}

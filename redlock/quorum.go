@@ -66,6 +66,9 @@ func (v *tally) won() bool { return v.done >= v.quorum }
 // lost reports whether so many nodes refused that the others are no quorum of the granting lock.
 func (v *tally) lost() bool { return v.refused() > v.spare }
 
+// outOfReach reports whether an extend can't win through this lock, because too many of its nodes refused.
+func (v *tally) outOfReach() bool { return v.op == OpExtend && v.refused() > v.lock.n-v.quorum }
+
 // notALock reports whether so many nodes have other data under the key that the rest are no quorum.
 func (v *tally) notALock() bool { return v.wrongType > v.lock.n-v.quorum }
 

@@ -150,7 +150,7 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 		last = f
 		o.count(f, start)
 		pause, again := p.wait(l, n, f, o)
-		if !again {
+		if !again || f.tally.outOfReach() {
 			return n, f
 		}
 		if p.inLine && o.failed == 0 {
