@@ -27,7 +27,7 @@ type batchSize struct {
 	inUseUntil  time.Duration // when the last lock with that timeout has expired
 	roundTrip   time.Duration // of the last batch of the least size, or a faster one since
 	nearest     time.Duration // the fastest batch ever: a process that is short of processor time looks distant
-	peak        perHour       // the best rate since a batch was as large as it could be; 0: none was
+	rates       rates         // since a batch was as large as it could be
 }
 
 // expect notes the node timeout of a request, and reports whether that may have changed the limit.
@@ -57,14 +57,40 @@ func (b *batchSize) observe(n int, took time.Duration) {
 	most := min(time.Duration(b.most), max(defaultBatch, b.nearest/requestCost))
 	// This underestimates what fits, since a part of the time does not grow with n.
 	fits := int(min(time.Duration(n)*b.budget()/took, most))
-	if saturated := n >= b.limit && fits <= n; saturated || b.peak > 0 {
-		b.peak = max(b.peak, rate(n, took))
+	if saturated := n >= b.limit && fits <= n; saturated || b.rates.peak() > 0 {
+		b.rates.add(n, took)
 	}
 	if took <= b.budget() {
 		b.limit = max(b.limit, fits)
 	} else { // halving soon reaches the least size, if the round trip has grown
 		b.limit = max(b.least, min(fits, b.limit/2))
 	}
+}
+
+// rateWindow is how many batches make one rate. The best single batch of a node with varying latency would
+// promise many times its capacity.
+const rateWindow = 256
+
+// rates measures how many requests a node answers in the time that it works.
+type rates struct {
+	best              perHour // of the windows that have ended
+	batches, requests int     // of the present window
+	took              time.Duration
+}
+
+func (r *rates) add(n int, took time.Duration) {
+	r.batches, r.requests, r.took = r.batches+1, r.requests+n, r.took+took
+	if r.batches == rateWindow {
+		*r = rates{best: max(r.best, rate(r.requests, r.took))}
+	}
+}
+
+// peak returns the best rate of a window, or that of the first one so far; 0 if there was no batch.
+func (r *rates) peak() perHour {
+	if r.best == 0 && r.batches > 0 {
+		return rate(r.requests, r.took)
+	}
+	return r.best
 }
 
 // perHour is a rate of requests.

@@ -88,6 +88,10 @@ func TestOverloadCases(t *testing.T) {
 			{Percent: 65, TTLs: []int{9}, Start: 2400}, {Percent: 65, TTLs: []int{3}, Start: 2600},
 			{Percent: 95, TTLs: []int{1}, Start: 2666},
 		}},
+		"ever shorter TTLs with jitter": {Servers: []server{{Latency: 50 * ms, JitterPercent: 99}}, Groups: []group{
+			{Percent: 130, TTLs: []int{9}}, {Percent: 130, TTLs: []int{3}, Start: 200},
+			{Percent: 190, TTLs: []int{1}, Start: 266},
+		}},
 		"a database": {Servers: []server{{Each: 5 * ms}}, Batch: 1024, Groups: []group{
 			{Percent: 1, TTLs: []int{3}}, {Percent: 400, TTLs: []int{1}, Style: works},
 		}},
