@@ -55,7 +55,20 @@ func workloads(batch, ttl int) *rapid.Generator[workload] {
 			Retry:        rapid.SampledFrom([]policy{byDefault, once, standby}).Draw(t, "retry"),
 			Groups:       rapid.SliceOfN(groups, 1, 4).Draw(t, "groups"),
 		}
-	})
+	}).Filter(func(w workload) bool { return !w.overbooksByHand() })
+}
+
+// overbooksByHand reports whether w may run into a limit that docs/lock.md states: locks that are renewed with
+// Extend count only once they are due, so a burst of them with different TTLs can exceed the capacity.
+func (w workload) overbooksByHand() bool {
+	percent, ttls := 0, map[int]bool{}
+	for _, g := range w.Groups {
+		percent += g.Percent
+		if g.Style == extends || g.Style == hammers {
+			ttls[g.TTLs[len(g.TTLs)-1]] = true
+		}
+	}
+	return len(ttls) > 1 && percent > 150
 }
 
 // TestOverloadCases are workloads that each need one rule of the gate or the backlog.
