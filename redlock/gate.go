@@ -33,6 +33,7 @@ type gate struct {
 
 	mu                 sync.Mutex // guards the rest, and the tickets
 	attempts, renewals int        // in flight
+	renewalsByTTL      [64]int32  // in flight, by ttlClass
 	dueExtends         int        // extends in flight whose lock is due, also those of the user
 	booked             perHour    // to renew each watched lock twice in its TTL
 	tickets            tickets    // the attempts that wait

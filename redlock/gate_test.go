@@ -243,3 +243,20 @@ func TestObserverPanicLeaksNoSlot(t *testing.T) {
 		})
 	}
 }
+
+// TestLongRenewalsLeaveSlots: renewals of a long TTL may take their time, so a short one does not wait for them.
+func TestLongRenewalsLeaveSlots(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, _ := newLock(t, 1)
+		l.LimitBatches(4, 4)
+		crowd(100, func(key string) {
+			token, _ := l.Acquire(t.Context(), key, 30*time.Second)
+			redlock.Watch(t.Context(), &countingLocker{Locker: l}, key, token, 30*time.Second)
+		})
+		held, stop := redlock.Watch(t.Context(), l, "k", acquire(t, l, time.Second), time.Second)
+		defer stop()
+		time.Sleep(20 * time.Second)
+		wantError(t, context.Cause(held))
+	})
+}

@@ -5,6 +5,7 @@ package redlock
 import (
 	"container/heap"
 	"errors"
+	"math/bits"
 	"slices"
 	"time"
 
@@ -21,33 +22,50 @@ func (g *gate) renew(w *watch, early bool) (accepted bool) {
 	case early && (2*g.renewals >= slots || len(g.due) > 0):
 		g.mu.Unlock()
 		return false
-	case g.renewals >= slots:
+	case !g.hasSlotFor(w, slots) || len(g.due) > 0 && g.due[0].deadline.Before(r.deadline):
 		heap.Push(&g.due, r)
 		g.mu.Unlock()
 		return true
 	}
-	g.renewals++
+	g.countRenewal(w, 1)
 	g.mu.Unlock()
 	g.runRenewals(w)
 	return true
 }
 
+// hasSlotFor does not count the renewals of longer TTLs. They may wait in a lane for longer than the lock of w
+// lasts. The caller holds mu.
+func (g *gate) hasSlotFor(w *watch, slots int) bool {
+	for _, n := range g.renewalsByTTL[:ttlClass(w.ttl)+1] {
+		slots -= int(n)
+	}
+	return slots > 0
+}
+
+func (g *gate) countRenewal(w *watch, n int32) {
+	g.renewals += int(n)
+	g.renewalsByTTL[ttlClass(w.ttl)] += n
+}
+
+// ttlClass grows by one when the TTL doubles.
+func ttlClass(ttl time.Duration) int { return bits.Len64(uint64(ttl)) }
+
 func (g *gate) runRenewals(w *watch) {
 	for w != nil {
-		w = g.nextRenewal(w.renew())
+		w = g.nextRenewal(w, w.renew())
 	}
 }
 
 // nextRenewal takes the result of a renewal, and returns the watch that gets its slot, if any. The number
 // of slots may have changed meanwhile.
-func (g *gate) nextRenewal(err error) (next *watch) {
+func (g *gate) nextRenewal(done *watch, err error) (next *watch) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.failing = errors.Is(err, ErrNoQuorum)
-	g.renewals--
-	for len(g.due) > 0 && g.renewals < g.renewalSlots() {
-		g.renewals++
-		if w := heap.Pop(&g.due).(renewal).watch; next == nil {
+	g.countRenewal(done, -1)
+	for len(g.due) > 0 && g.hasSlotFor(g.due[0].watch, g.renewalSlots()) {
+		w := heap.Pop(&g.due).(renewal).watch
+		if g.countRenewal(w, 1); next == nil {
 			next = w
 		} else {
 			clock.Go(w.lock.clock, func() { g.runRenewals(w) })
