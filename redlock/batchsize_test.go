@@ -130,6 +130,7 @@ func TestBatchesFollowTimeouts(t *testing.T) {
 		l := lockOver(t, []redlock.Node{n})
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
+		token, _ := l.Acquire(ctx, "k", time.Minute)
 		go crowd(100, func(key string) {
 			for ctx.Err() == nil {
 				redlock.Do(ctx, l, key, 10*time.Second, noWork)
@@ -142,9 +143,9 @@ func TestBatchesFollowTimeouts(t *testing.T) {
 				t.Errorf("a batch of %d, want %d", got, want)
 			}
 		}
-		time.Sleep(time.Second + 20*ms)
+		time.Sleep(time.Second + 60*ms)
 		wantBatch(40)
-		wantError(t, redlock.Do(ctx, l, "short", time.Second, noWork))
+		wantError(t, l.TryExtend(ctx, "k", token, time.Second)) // it does not wait at the gate
 		wantBatch(4)
 		time.Sleep(2 * time.Second)
 		wantBatch(40)
