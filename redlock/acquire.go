@@ -88,8 +88,9 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *lease, start time.Time, _ *failure) {
 	l.attempts.Add(1)
 	defer l.endAttempt()
+	defer slot.leave(nil) // an observer may panic
+
 	if l.closed.Load() { // Close may not have seen this attempt
-		slot.leave(nil)
 		return nil, start, &failure{op: OpAcquire.String(), key: key, class: ErrClosed}
 	}
 	req := Request{Op: OpAcquire, Key: key, Owner: l.owner(), TTL: t.ttl}
@@ -100,7 +101,7 @@ func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *
 	start = l.clock.Now() // before anything is sent, so no node's key is older
 	until := start.Add(t.trust)
 	s := &lease{owner: req.Owner, fence: req.Fence, lock: l, key: key, since: start, until: until, longest: t.ttl}
-	s.quorum.Store(int32(l.q))
+	s.servers.Store(int32(l.n))
 	if l.own != nil && l.q < l.n {
 		s.coverage = new(broadcast.Coverage)
 	}

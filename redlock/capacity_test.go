@@ -34,7 +34,8 @@ func workloads(batch, ttl int) *rapid.Generator[workload] {
 	servers := rapid.Custom(func(t *rapid.T) server {
 		took := time.Duration(rapid.SampledFrom([]int{50, 20, 5, 2}).Draw(t, "ms")) * ms
 		each := took * time.Duration(rapid.SampledFrom([]int{0, 10, 100}).Draw(t, "percent for each request")) / 100
-		return server{Latency: took - each, Each: each}
+		jitter := rapid.SampledFrom([]int{0, 50, 99}).Draw(t, "jitter")
+		return server{Latency: took - each, Each: each, JitterPercent: jitter}
 	})
 	groups := rapid.Custom(func(t *rapid.T) group {
 		return group{
@@ -54,7 +55,20 @@ func workloads(batch, ttl int) *rapid.Generator[workload] {
 			Retry:        rapid.SampledFrom([]policy{byDefault, once, standby}).Draw(t, "retry"),
 			Groups:       rapid.SliceOfN(groups, 1, 4).Draw(t, "groups"),
 		}
-	})
+	}).Filter(func(w workload) bool { return !w.overbooksByHand() })
+}
+
+// overbooksByHand reports whether w may run into a limit that docs/lock.md states: locks that are renewed with
+// Extend count only once they are due, so a burst of them with different TTLs can exceed the capacity.
+func (w workload) overbooksByHand() bool {
+	percent, ttls := 0, map[int]bool{}
+	for _, g := range w.Groups {
+		percent += g.Percent
+		if g.Style == extends || g.Style == hammers {
+			ttls[g.TTLs[len(g.TTLs)-1]] = true
+		}
+	}
+	return len(ttls) > 1 && percent > 150
 }
 
 // TestOverloadCases are workloads that each need one rule of the gate or the backlog.
@@ -86,6 +100,10 @@ func TestOverloadCases(t *testing.T) {
 			{Percent: 65, TTLs: []int{81}}, {Percent: 65, TTLs: []int{27}, Start: 1800},
 			{Percent: 65, TTLs: []int{9}, Start: 2400}, {Percent: 65, TTLs: []int{3}, Start: 2600},
 			{Percent: 95, TTLs: []int{1}, Start: 2666},
+		}},
+		"ever shorter TTLs with jitter": {Servers: []server{{Latency: 50 * ms, JitterPercent: 99}}, Groups: []group{
+			{Percent: 130, TTLs: []int{9}}, {Percent: 130, TTLs: []int{3}, Start: 200},
+			{Percent: 190, TTLs: []int{1}, Start: 266},
 		}},
 		"a database": {Servers: []server{{Each: 5 * ms}}, Batch: 1024, Groups: []group{
 			{Percent: 1, TTLs: []int{3}}, {Percent: 400, TTLs: []int{1}, Style: works},

@@ -25,6 +25,7 @@ import (
 const (
 	attemptBatches = 2
 	renewalBatches = 4
+	leastGateBatch = 4 // in requests: a node that has not answered yet takes only one
 )
 
 type gate struct {
@@ -32,6 +33,7 @@ type gate struct {
 
 	mu                 sync.Mutex // guards the rest, and the tickets
 	attempts, renewals int        // in flight
+	renewalsByTTL      [64]int32  // in flight, by ttlClass
 	dueExtends         int        // extends in flight whose lock is due, also those of the user
 	booked             perHour    // to renew each watched lock twice in its TTL
 	tickets            tickets    // the attempts that wait
@@ -62,7 +64,7 @@ func (g *gate) batch() int {
 		return defaultBatch
 	}
 	limit := g.ofQuorum(func(w *worker) int64 { return w.limit.Load() })
-	return max(int(limit), batchRoundTrips) // a node that has not answered yet takes one
+	return max(int(limit), leastGateBatch)
 }
 
 // ofQuorum returns the highest value that a quorum of the workers reaches.
@@ -178,9 +180,13 @@ type slot struct {
 	claim *claim // nil unless it came from a reserve
 }
 
-// leave frees the slot. Granted is the lease that the attempt got, if any.
-func (s slot) leave(granted *lease) {
+// leave frees the slot. Granted is the lease that the attempt got, if any. Only the first call counts.
+func (s *slot) leave(granted *lease) {
 	g := s.gate
+	if g == nil {
+		return
+	}
+	s.gate = nil
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.attempts--

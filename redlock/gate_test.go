@@ -188,3 +188,75 @@ func TestRecalledExtendIsNoOutage(t *testing.T) {
 		}
 	})
 }
+
+// TestRenewIntervalAtLowLoad: watches that ask for their early renewals together all get them.
+func TestRenewIntervalAtLowLoad(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes := smallLock(t, redlock.WithRenewInterval(time.Second))
+		tokens := make([]redlock.Token, 20)
+		for i := range tokens {
+			tokens[i], _ = l.Acquire(t.Context(), fmt.Sprint(i), time.Minute)
+		}
+		for i, token := range tokens {
+			redlock.Watch(t.Context(), l, fmt.Sprint(i), token, time.Minute)
+		}
+		time.Sleep(1400 * ms)
+		nodes.set(flushed)
+		time.Sleep(3 * time.Second)
+		for i, token := range tokens {
+			if token.Valid() {
+				t.Fatalf("lock %d has not noticed its loss after three intervals", i)
+			}
+		}
+	})
+}
+
+// TestObserverPanicLeaksNoSlot: a caller that recovers, as net/http does, can go on using the lock.
+func TestObserverPanicLeaksNoSlot(t *testing.T) {
+	t.Parallel()
+	for _, op := range []redlock.Op{redlock.OpAcquire, redlock.OpExtend} {
+		inBubble(t, func(t *testing.T) {
+			var armed atomic.Bool
+			l, nodes := smallLock(t, redlock.WithObserver(observer(func(e redlock.Event) {
+				if e.Kind == redlock.NodeFailed && armed.Swap(false) {
+					panic("a bug in the observer")
+				}
+			})))
+			token := acquire(t, l, time.Minute)
+			time.Sleep(30 * time.Second) // it is due
+			nodes.set(down)
+			for range 20 { // more than the gate has slots
+				func() {
+					defer func() { recover() }()
+					if armed.Store(true); op == redlock.OpAcquire {
+						l.TryAcquire(t.Context(), "other", 10*time.Second)
+					} else {
+						l.TryExtend(t.Context(), "k", token, time.Minute)
+					}
+					t.Error(op, "did not panic")
+				}()
+			}
+			nodes.set(healthy)
+			_, err := l.TryAcquire(t.Context(), "new", 10*time.Second)
+			wantError(t, err)
+		})
+	}
+}
+
+// TestLongRenewalsLeaveSlots: renewals of a long TTL may take their time, so a short one does not wait for them.
+func TestLongRenewalsLeaveSlots(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, _ := newLock(t, 1)
+		l.LimitBatches(4, 4)
+		crowd(100, func(key string) {
+			token, _ := l.Acquire(t.Context(), key, 30*time.Second)
+			redlock.Watch(t.Context(), &countingLocker{Locker: l}, key, token, 30*time.Second)
+		})
+		held, stop := redlock.Watch(t.Context(), l, "k", acquire(t, l, time.Second), time.Second)
+		defer stop()
+		time.Sleep(20 * time.Second)
+		wantError(t, context.Cause(held))
+	})
+}

@@ -39,7 +39,8 @@ type Locker interface {
 
 	// Extend holds the lock for ttl from now, as Acquire would. It never moves the
 	// deadline to an earlier time. It tries as often as the retry policy says, but
-	// not after the deadline.
+	// not after the deadline. If a quorum answers only late, and not the one further
+	// attempt that Extend then makes, ttl counts from the start of the call.
 	//
 	// The lock is lost if the error is ErrLockExpired (the deadline has passed) or
 	// ErrLockNotHeld (the token was released, or so many nodes lost the key that
@@ -168,9 +169,9 @@ func (l *core) ask(ctx context.Context, s *lease, req Request, timeout time.Dura
 	if req.Op == OpRelease { // the process may exit next, and could not send it any more
 		options.Caller, ctx = ctx, context.WithoutCancel(ctx)
 	}
-	v := tally{op: req.Op, lock: l, quorum: l.q}
+	v := tally{op: req.Op, lock: l, quorum: l.q, spare: l.n - l.q}
 	for r := range l.broadcast(ctx, req, timeout, options) {
-		v.quorum = l.quorumFor(req.Op, s) // a backfill may have changed it
+		v.quorum, v.spare = l.quorumFor(req.Op, s) // a backfill may have changed it
 		if r.Status == Done && l.probationOf(s)>>uint(r.Node)&1 == 1 {
 			r.Status = Gone
 		}
