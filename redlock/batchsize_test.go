@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/slowtest"
 	"driftlock/redlock"
 )
 
@@ -46,6 +47,7 @@ func TestSlowBatchesLimitNothingLater(t *testing.T) {
 }
 
 func TestBatchesFitNode(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		server

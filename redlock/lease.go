@@ -139,6 +139,8 @@ func (l *core) extend(ctx context.Context, key string, token Token, ttl time.Dur
 		p.extension = &extension{lease: s, lock: l, terms: t}
 		if _, fresh := attempt(n); fresh != nil && fresh.lost() {
 			f = fresh
+		} else if fresh != nil {
+			f = s.endedAfter(fresh)
 		}
 	}
 	if f == nil {
@@ -155,6 +157,17 @@ func (l *core) extend(ctx context.Context, key string, token Token, ttl time.Dur
 // not, even if a node's own error wraps ErrLockNotHeld.
 func isLoss(err error) bool {
 	return (errors.Is(err, ErrLockExpired) || errors.Is(err, ErrLockNotHeld)) && !errors.Is(err, ErrNoQuorum)
+}
+
+// endedAfter returns why the lease is over after an extend has failed, or nil if it is still valid.
+func (s *lease) endedAfter(failed *failure) *failure {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f := s.ended(s.lock.clock.Now())
+	if f != nil {
+		f.op, f.key, f.tally = failed.op, failed.key, failed.tally
+	}
+	return f
 }
 
 // extendOnce asks all nodes once to keep the key for longer. Pooled reports that the new deadline counts from

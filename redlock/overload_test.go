@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"driftlock/internal/broadcast"
+	"driftlock/internal/slowtest"
 	"driftlock/redlock"
 
 	"pgregory.net/rapid"
@@ -32,6 +33,7 @@ func crowd(n int, call func(key string)) {
 
 // TestOverloadCostsNoLock: more locks are asked for than can be renewed. The lock stops granting.
 func TestOverloadCostsNoLock(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		l, nodes := newLock(t, 1)
@@ -92,6 +94,7 @@ func (l *countingLocker) TryExtend(ctx context.Context, key string, token redloc
 }
 
 func TestOverloadServesAllWaiters(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for _, oneKey := range []bool{false, true} {
 		inBubble(t, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/slowtest"
 	"driftlock/internal/testservers"
 	"driftlock/redlock"
 
@@ -46,6 +47,7 @@ func startCluster(t *testing.T) (all []*testservers.Server, admins []*redis.Clie
 // TestClusterShardFails: its failure affects only its own keys, and those only until its replica takes over.
 // The client's timeouts and reloads are so slow that only the lock itself can achieve that.
 func TestClusterShardFails(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, signal := range map[string]os.Signal{"frozen": syscall.SIGSTOP, "dead": syscall.SIGKILL} {
 		t.Run(name, func(t *testing.T) {
@@ -97,6 +99,7 @@ func TestClusterShardFails(t *testing.T) {
 
 // TestWaiterFollowsSlot: after its key has moved, a waiter listens at the new shard.
 func TestWaiterFollowsSlot(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	const key = "{c}k"
 	ctx := t.Context()

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/slowtest"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -62,6 +63,7 @@ func TestDefaultRetryInFiles(t *testing.T) {
 
 // TestDefaultRetrySearch: the shipped backoff and wake-ups violate no invariant, liveness included, and runs repeat.
 func TestDefaultRetrySearch(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	r := NewRunner()
 	defer r.Close()

@@ -1,6 +1,7 @@
 package repotest
 
 import (
+	"driftlock/internal/slowtest"
 	"driftlock/sim"
 	"driftlock/sim/history"
 	"driftlock/sim/space"
@@ -24,6 +25,7 @@ var update = flag.Bool("update", false, "rewrite testdata/hashes.txt")
 //
 //	go test ./internal/repotest -run TestHashes -update
 func TestHashes(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	const file = "testdata/hashes.txt"
 	got := hashes(t)

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"driftlock/internal/slowtest"
 )
 
 var shownReport = regexp.MustCompile("(?s)```\n(With: .*?)```")
@@ -13,6 +15,7 @@ var shownReport = regexp.MustCompile("(?s)```\n(With: .*?)```")
 // property test, which must print the report shown. To use the build cache, it takes this folder for the repository;
 // TestInstall takes a commit. The tests of cmd/replay check what README.md shows of replay.
 func TestReadme(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	root, err := filepath.Abs(".")
 	if err != nil {

@@ -5,11 +5,14 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"driftlock/internal/slowtest"
 )
 
 // Each server starts, accepts connections, starts again on the same address after Kill, and
 // leaves no files behind.
 func TestServers(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for _, k := range []Kind{Redis, Postgres, MariaDB} {
 		t.Run(string(k), func(t *testing.T) {

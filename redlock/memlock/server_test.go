@@ -3,6 +3,7 @@ package memlock
 import (
 	"testing"
 
+	"driftlock/internal/slowtest"
 	"driftlock/redlock"
 	"driftlock/redlock/locktest"
 
@@ -10,6 +11,7 @@ import (
 )
 
 func TestServer(t *testing.T) {
+	slowtest.Mark(t)
 	locktest.Node(t, func(testing.TB) redlock.Node {
 		return &server{clock: clockwork.NewRealClock(), keys: map[string]entry{}, fences: map[string]uint64{}}
 	})

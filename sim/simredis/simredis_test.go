@@ -3,6 +3,7 @@ package simredis_test
 import (
 	"context"
 	"driftlock/clock"
+	"driftlock/internal/slowtest"
 	"driftlock/internal/testservers"
 	"driftlock/redlock"
 	"driftlock/sim/history"
@@ -121,6 +122,7 @@ func compare(t *testing.T, got []string) {
 
 // TestLockOverGoRedis runs the lock with its real transport and go-redis, on simulated servers.
 func TestLockOverGoRedis(t *testing.T) {
+	slowtest.Mark(t)
 	work := func(p *world.Process) {
 		var nodes []redlock.Node
 		for _, c := range simredis.Clients(p) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"driftlock/internal/judge"
+	"driftlock/internal/slowtest"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -114,6 +115,7 @@ func mustMatch(t *testing.T, text, pattern string) {
 
 // The aimed runs do not depend on the seed of the search, so this holds for every seed.
 func TestAimFindsTextbookBugs(t *testing.T) {
+	slowtest.Mark(t)
 	for _, bug := range textbookBugs {
 		t.Run(bug.name, func(t *testing.T) {
 			t.Parallel()
@@ -134,6 +136,7 @@ func TestAimFindsTextbookBugs(t *testing.T) {
 }
 
 func TestAimFindsValidityFromReply(t *testing.T) {
+	slowtest.Mark(t)
 	s, o := searchedIn(t, sim.Service(), usesKey(sharedKey, true), 0, namedKeys...)
 	_, report := reportOf(t, s, o)
 	mustMatch(t, report, `stale-write .* Cause: c\d was paused for \S+ before the reply to its SET at entries_test.go:\d+ `+
@@ -141,6 +144,7 @@ func TestAimFindsValidityFromReply(t *testing.T) {
 }
 
 func TestAimRespectsTheSpace(t *testing.T) {
+	slowtest.Mark(t)
 	isPause := func(a scenario.Aimed) bool {
 		return a.Kind == scenario.PauseBefore || a.Kind == scenario.PauseBeforeReply
 	}

@@ -3,6 +3,7 @@ package simtest
 import (
 	"driftlock/clock"
 	"driftlock/internal/judge"
+	"driftlock/internal/slowtest"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"testing"
@@ -12,6 +13,7 @@ import (
 // TestScenariosFitTheCode: correct code does not fail because it uses other TTLs than the space
 // draws.
 func TestScenariosFitTheCode(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	var c *judge.Search
 	j := newJudge(t, func(p *sim.Process) {
@@ -23,7 +25,7 @@ func TestScenariosFitTheCode(t *testing.T) {
 			p.Sleep(token.Remaining())
 		}
 	})
-	for seed := range uint64(300) {
+	for seed := range uint64(scenarioCount(100, 300)) {
 		if seed%10 == 0 { // as at the beginning of a test
 			c = judge.NewSearch(j, sim.Tame())
 		}

@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"driftlock/internal/judge"
+	"driftlock/internal/slowtest"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 )
 
 func TestShowedNothing(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	late, sp := withSetNX(5*time.Second, writesLate), sim.Drift(0).Calm()
 	ownKey := func(p *sim.Process) {

@@ -2,6 +2,7 @@ package simtest_test
 
 import (
 	"cmp"
+	"driftlock/internal/slowtest"
 	"driftlock/sim"
 	"driftlock/sim/history"
 	"driftlock/sim/simtest"
@@ -55,6 +56,7 @@ func eventsOf(h *sim.History, v *sim.Verdict) []string {
 
 // TestEnginesAgree runs scenarios of every space on both engines: 10,000 with DRIFTLOCK_LONG=1.
 func TestEnginesAgree(t *testing.T) {
+	slowtest.Mark(t)
 	each := uint64(20)
 	if raced() {
 		each = 1

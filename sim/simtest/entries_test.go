@@ -15,6 +15,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/judge"
+	"driftlock/internal/slowtest"
 	"driftlock/internal/testcmd"
 	"driftlock/redlock"
 	"driftlock/sim"
@@ -134,6 +135,7 @@ func TestEntryChild(t *testing.T) {
 }
 
 func TestEntryPointsAgree(t *testing.T) {
+	slowtest.Mark(t)
 	for _, c := range entryCases {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

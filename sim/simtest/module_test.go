@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"driftlock/internal/slowtest"
 )
 
 // yours builds the module in testdata/yours in a temporary folder, like the module of somebody
@@ -117,6 +119,7 @@ var (
 
 // TestModuleOfYourOwn does what somebody does who tests a lock or a service of their own.
 func TestModuleOfYourOwn(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	m := yours(t)
 	t.Run("lock", func(t *testing.T) { t.Parallel(); m.in(t).ownLock() })

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/slowtest"
 	"driftlock/sim"
 )
 
@@ -28,6 +29,7 @@ func index(list []int) int { return list[len(list)] }
 
 // TestPanicsAreNotMixedUp: in the smaller scenario, the code panics in the same line.
 func TestPanicsAreNotMixedUp(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	x := newJudge(t, func(p *sim.Process) {
 		switch p.Sleep(time.Second); p.Transport().Len() {

@@ -15,6 +15,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/fault"
+	"driftlock/internal/slowtest"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/page"
@@ -200,6 +201,7 @@ func TestShrinkingStaysInside(t *testing.T) {
 
 // TestCorrectServicesRecover: a false alarm is as bad as a false pass.
 func TestCorrectServicesRecover(t *testing.T) {
+	slowtest.Mark(t)
 	passes := func(name string, w sim.Workload, opts ...sim.Option) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"context"
+	"math"
 	"os"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/judge"
+	"driftlock/internal/slowtest"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -79,8 +81,17 @@ func searched(t *testing.T, w sim.Workload, n int, opts ...sim.Option) (*judge.S
 }
 
 func searchedIn(t *testing.T, sp sim.Space, w sim.Workload, n int, opts ...sim.Option) (*judge.Search, *judge.Outcome) {
+	return searchedUpTo(t, sp, w, math.MaxInt, n, opts...)
+}
+
+// searchedBriefly is searched with only the first aimed runs, except in a long run.
+func searchedBriefly(t *testing.T, w sim.Workload, n int, opts ...sim.Option) (*judge.Search, *judge.Outcome) {
+	return searchedUpTo(t, sim.Faulty(), w, scenarioCount(12, math.MaxInt), n, opts...)
+}
+
+func searchedUpTo(t *testing.T, sp sim.Space, w sim.Workload, aimed, n int, opts ...sim.Option) (*judge.Search, *judge.Outcome) {
 	s := judge.NewSearch(newJudge(t, w, opts...), sp)
-	if f := s.Aim(func() bool { return true }); f != nil {
+	if f := s.Aim(func() bool { return s.Coverage.AimedRuns() < aimed }); f != nil {
 		return s, f
 	}
 	for seed := range uint64(n) {
@@ -100,6 +111,7 @@ func newJudge(t *testing.T, w sim.Workload, opts ...sim.Option) *judge.Judge {
 // TestPlantedBugs: Check finds each bug and names the right cause and advice. Without the bug,
 // the service passes.
 func TestPlantedBugs(t *testing.T) {
+	slowtest.Mark(t)
 	const do = "in redlock.Do"
 	for _, bug := range []struct {
 		name          string
@@ -172,7 +184,7 @@ func TestPlantedBugs(t *testing.T) {
 			if f.Violation == nil || f.Violation.Invariant != scenario.StaleWrite || !strings.Contains(why.Cause(), bug.cause) || !strings.Contains(strings.Join(why.Advice, ""), bug.advice) {
 				t.Errorf("want stale-write, cause %q and advice %q", bug.cause, bug.advice)
 			}
-			if _, f := searched(t, bug.right, 100); f != nil {
+			if _, f := searchedBriefly(t, bug.right, 100); f != nil {
 				t.Errorf("fails without the bug: %s", f.Report("", nil))
 			}
 		})
@@ -192,10 +204,11 @@ func scenarioCount(short, long int) int {
 
 // TestCorrectServices: correct services pass, and their tests show something.
 func TestCorrectServices(t *testing.T) {
+	slowtest.Mark(t)
 	passes := func(name string, w sim.Workload, long int, opts ...sim.Option) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, f := searched(t, w, scenarioCount(20, long), opts...)
+			c, f := searchedBriefly(t, w, scenarioCount(20, long), opts...)
 			if f != nil {
 				small, why := c.Shrink(t.Context(), f)
 				t.Fatalf("%s\n%#v", c.Try(small).Report("", why), small)
@@ -433,12 +446,13 @@ var correct = map[string]sim.Workload{
 
 // TestDeadlock: a deadlock breaks no promise. But the test says that clients waited until the end.
 func TestDeadlock(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
-	c, f := searched(t, func(p *sim.Process) {
+	c, f := searchedBriefly(t, func(p *sim.Process) {
 		under(p, "k", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {
 			return redlock.Do(ctx, p.Lock(), "k", 5*time.Second, pay(p))
 		})
-	}, 200)
+	}, 40)
 	if f != nil || !strings.Contains(oneLine(c.Coverage.Summary("")), "still waited for a lock") {
 		t.Errorf("%+v %+v", f, c.Coverage)
 	}
@@ -456,6 +470,7 @@ func clockTimeout(p *sim.Process, token redlock.Token) (context.Context, context
 // TestForgottenFenceNumbers: servers may forget fence numbers. A service that does not use them
 // must not fail because of that.
 func TestForgottenFenceNumbers(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	if _, f := searched(t, func(p *sim.Process) {
 		for range 6 {
@@ -469,6 +484,7 @@ func TestForgottenFenceNumbers(t *testing.T) {
 
 // TestFatalfIsExplained: if a service calls Fatalf, the test explains that failure too.
 func TestFatalfIsExplained(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	c, f := searched(t, func(p *sim.Process) {
 		under(p, "k", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {

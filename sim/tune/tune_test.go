@@ -1,6 +1,7 @@
 package tune
 
 import (
+	"driftlock/internal/slowtest"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
 	"fmt"
@@ -49,6 +50,7 @@ func TestAnswer(t *testing.T) {
 
 // The lock holds with the recommended factor, and breaks with half of the needed one.
 func TestTry(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for _, ask := range []Question{
 		{50 * time.Millisecond, "", 30 * time.Second},

@@ -2,6 +2,7 @@ package world
 
 import (
 	"driftlock/clock"
+	"driftlock/internal/slowtest"
 	"driftlock/sim/scenario"
 	"errors"
 	"strings"
@@ -13,6 +14,7 @@ import (
 // TestStuck: if a process blocks on something outside of the simulation, the error shows its
 // stack.
 func TestStuck(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	var mu sync.Mutex
 	mu.Lock()
