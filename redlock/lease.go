@@ -135,6 +135,7 @@ func (l *core) extend(ctx context.Context, key string, token Token, ttl time.Dur
 	n, f := l.try(ctx, OpExtend, key, p, attempt)
 	if f == nil && pooled && n > 1 && !broadcast.Ended(ctx) {
 		// The new deadline counts from the first attempt, so little of it may be left. It stands if this fails.
+		broadcast.Extended(ctx)
 		n++
 		p.extension = &extension{lease: s, lock: l, terms: t}
 		if _, fresh := attempt(n); fresh != nil && fresh.lost() {

@@ -2,6 +2,7 @@ package world
 
 import (
 	"context"
+	"driftlock/internal/broadcast"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
@@ -121,11 +122,16 @@ func (w *witness) extended(call ownCall, t redlock.Token, ttl time.Duration, err
 	return err
 }
 
+// following returns the context for an extend, which may move the deadline before it returns.
+func (w *witness) following(ctx context.Context, key string, t redlock.Token, ttl time.Duration) context.Context {
+	return broadcast.OnExtended(ctx, func() { w.note(history.Extended, key, w.owner(key, t), w.until(t, ttl), ttl, nil) })
+}
+
 // Extend implements redlock.Locker.
 func (w *witness) Extend(ctx context.Context, key string, t redlock.Token, ttl time.Duration) error {
 	w.p.noteTTL(ttl)
 	call := w.p.beginCall(scenario.CallExtend, key)
-	return w.extended(call, t, ttl, w.inner.Extend(ctx, key, t, ttl))
+	return w.extended(call, t, ttl, w.inner.Extend(w.following(ctx, key, t, ttl), key, t, ttl))
 }
 
 // TryExtend implements redlock.Locker.
@@ -139,7 +145,7 @@ func (w *witness) TryExtend(ctx context.Context, key string, t redlock.Token, tt
 func (w *witness) AcquireOrExtend(ctx context.Context, key string, t redlock.Token, ttl time.Duration) (redlock.Token, bool, error) {
 	call := w.p.beginCall(scenario.CallAcquire, key)
 	w.noteWanted(key, ttl)
-	got, again, err := w.inner.AcquireOrExtend(ctx, key, t, ttl)
+	got, again, err := w.inner.AcquireOrExtend(w.following(ctx, key, t, ttl), key, t, ttl)
 	if err == nil && !again {
 		return got, again, w.extended(call, got, ttl, nil)
 	}
