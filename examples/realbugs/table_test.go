@@ -54,7 +54,8 @@ func TestTable(t *testing.T) {
 				search.Env = append(os.Environ(), "REALBUGS=1")
 				out, err := search.CombinedOutput()
 				text := strings.Join(strings.Fields(string(out)), " ")
-				if passed := err == nil; passed != (row.report == "") || !regexp.MustCompile(row.report).MatchString(text) {
+				passed := err == nil && strings.Contains(text, "--- PASS: "+row.test+" ")
+				if passed != (row.report == "") || !regexp.MustCompile(row.report).MatchString(text) {
 					t.Errorf("%v, want %q in:\n%s", err, row.report, out[max(0, len(out)-4000):])
 				}
 			})

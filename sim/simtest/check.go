@@ -93,16 +93,15 @@ func countCheck(t *testing.T) int {
 	return int(calls.Add(1))
 }
 
-// reportOrphans fails a test that has a file which none of its calls of Check has tried.
+// reportOrphans names the files of a test that none of its calls of Check has tried.
 func reportOrphans(t *testing.T, calls int) {
-	files := savedFiles(t.Name())
+	files, report := savedFiles(t.Name()), t.Logf // the test may leave out a call on purpose, as with -short
 	if chosen := chosenFile(); chosen != "" {
-		files = []string{chosen}
+		files, report = []string{chosen}, t.Errorf
 	}
 	for _, file := range files {
 		if sc, err := load(file); err == nil && sc.SavedBy > calls && !t.Failed() && !t.Skipped() {
-			t.Errorf("%s was saved by call %d of Check, which this test no longer makes: "+
-				"delete it, or correct its field saved_by", file, sc.SavedBy)
+			report("%s was saved by call %d of Check, which this test did not make", file, sc.SavedBy)
 		}
 	}
 }

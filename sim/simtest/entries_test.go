@@ -237,18 +237,18 @@ func TestErrorfInControlChild(t *testing.T) {
 	})
 }
 
-// failingChild runs a test that must fail, and returns its output.
-func failingChild(t *testing.T, dir, test, variable string) string {
+// childOutput runs a test that must fail or pass, and returns its output.
+func childOutput(t *testing.T, dir, test, variable string, fails bool) string {
 	t.Helper()
 	binary, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	child := exec.Command(binary, "-test.run=^"+test+"$", "-rapid.seed=1", "-rapid.checks=2", "-rapid.shrinktime=1ms")
+	child := exec.Command(binary, "-test.v", "-test.run=^"+test+"$", "-rapid.seed=1", "-rapid.checks=2", "-rapid.shrinktime=1ms")
 	child.Dir, child.Env = dir, append(os.Environ(), entryVariable+"="+variable, testcmd.ScenarioVariable+"=")
 	out, err := child.CombinedOutput()
-	if err == nil {
-		t.Errorf("%s passes with %q:\n%s", test, variable, out)
+	if (err != nil) != fails {
+		t.Errorf("%s with %q: %v\n%s", test, variable, err, out)
 	}
 	return oneLine(string(out))
 }
@@ -260,12 +260,12 @@ func TestEachCheckKeepsItsFailures(t *testing.T) {
 		{"second", `Child.json go test`},
 		{"first", `Child\+2.json'? go test`},
 		{"second", `Child\+2.json, in which an earlier run failed, passes now.* c1 failed in \S+Child.json, which an earlier`},
-		{"only one", `Child.json was saved by call 2 of Check, which this test no longer makes`},
+		{"only one", `Child.json was saved by call 2 of Check, which this test did not make`},
 	} {
-		mustMatch(t, failingChild(t, dir, "TestTwoChecksChild", step.failing), step.want)
+		mustMatch(t, childOutput(t, dir, "TestTwoChecksChild", step.failing, step.failing != "only one"), step.want)
 	}
 }
 
 func TestErrorfInControlIsExplained(t *testing.T) {
-	mustMatch(t, failingChild(t, t.TempDir(), "TestErrorfInControlChild", "yes"), `during the negative control`)
+	mustMatch(t, childOutput(t, t.TempDir(), "TestErrorfInControlChild", "yes", true), `during the negative control`)
 }

@@ -98,8 +98,12 @@ func (d *draft) service() {
 		l.GiveUp = min(l.GiveUp, max(s.Recovery/8, clock.Duration(time.Millisecond)))
 		l.NodeTimeout = min(l.NodeTimeout, l.GiveUp)
 	}
-	if d.storm = d.sc.Until; d.sp.pauses != nil && d.sp.length == nil {
-		d.storm = max(d.storm, min(2*d.sp.pauses.high, scenario.MaxSpan-s.Recovery))
+	if d.storm = d.sc.Until; d.sp.length == nil { // there must be room for a shutdown, and for the pauses that are set
+		room := s.Shutdown
+		if d.sp.pauses != nil {
+			room = max(room, d.sp.pauses.high)
+		}
+		d.storm = max(d.storm, min(2*room, scenario.MaxSpan-s.Recovery))
 	}
 	d.sc.Service, d.sc.Until = &s, d.storm+s.Recovery
 	for i := range d.sc.Clients {
@@ -167,12 +171,15 @@ func (d *draft) endFaults() {
 	sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return outlastsStorm(sc, &f) })
 	if !hasSurvivor(sc) {
 		spared := d.client("survivor")
-		sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == spared && missesCalm(sc, &f) })
+		sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == spared && staysDown(&f) })
 	}
 }
 
 // lingers returns how much longer than For a fault may keep its machine away.
 func lingers(sc *scenario.Scenario, f *scenario.Fault) clock.Duration {
+	if f.Kind == fault.Shutdown && f.For > 0 { // the program starts again only after it has returned
+		return sc.Service.Shutdown
+	}
 	for _, n := range sc.Nodes {
 		if n.Name == f.On && f.Kind == fault.Crash {
 			return max(0, n.Quarantine*5/4-f.For) // on a clock that may be slow
@@ -189,17 +196,10 @@ func outlastsStorm(sc *scenario.Scenario, f *scenario.Fault) bool {
 
 func staysDown(f *scenario.Fault) bool { return fault.Of(f.Kind).Has(fault.EndsProgram) && f.For == 0 }
 
-// missesCalm reports whether a fault may keep its client away in the calm time. A program that is shut down starts
-// again only after it has returned.
-func missesCalm(sc *scenario.Scenario, f *scenario.Fault) bool {
-	drains := f.Kind == fault.Shutdown && int64(f.At+sc.Service.Shutdown+f.For) > sc.CalmFrom()
-	return drains || staysDown(f)
-}
-
 // hasSurvivor reports whether some client runs for all of the calm time.
 func hasSurvivor(sc *scenario.Scenario) bool {
 	return slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool {
-		ended := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == c.Name && missesCalm(sc, &f) })
+		ended := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == c.Name && staysDown(&f) })
 		return !ended && !slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool {
 			return a.On == c.Name && a.Kind == scenario.CrashAfter && a.For == 0
 		})

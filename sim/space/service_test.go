@@ -24,7 +24,10 @@ func TestServiceEndsItsFaults(t *testing.T) {
 				seen[f.Kind] = true
 				ends := fault.Of(f.Kind).Has(fault.EndsProgram)
 				seen["restart"] = seen["restart"] || ends && f.For > 0 && f.On[0] == 'c'
-				if drains := f.Kind == fault.Shutdown && int64(f.At+f.For+sc.Service.Shutdown) > sc.CalmFrom(); drains || ends && f.For == 0 {
+				if f.Kind == fault.Shutdown && f.For > 0 {
+					f.For += sc.Service.Shutdown
+				}
+				if ends && f.For == 0 {
 					down[f.On] = true
 				}
 				if int64(f.At+f.For) > sc.CalmFrom() || down[f.On] && f.On[0] != 'c' {

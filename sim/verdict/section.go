@@ -60,12 +60,12 @@ func (c *Checker) excuses(s *Lease) (times []machine.Interval) {
 	return times
 }
 
-// longestTTL returns the longest TTL that the lock may have. A key that outlives half of the run is no lock, because
-// runs are drawn to fit those.
+// longestTTL returns the longest TTL that the lock may have. A key that outlives half of the time of faults is no
+// lock, because that time is drawn to fit those.
 func (c *Checker) longestTTL() int64 {
 	longest := int64(c.sc.Lock.TTL)
 	for _, ttl := range c.TTLs {
-		if int64(ttl) <= int64(c.sc.Until/2) {
+		if int64(ttl) <= c.sc.CalmFrom()/2 {
 			longest = max(longest, int64(ttl))
 		}
 	}
