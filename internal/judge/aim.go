@@ -21,11 +21,18 @@ const (
 	pauseTTLs  = 3  // how long a pause or a delay is at first
 )
 
-// aimedKinds are in the order in which they are tried. The likeliest causes come first.
-var aimedKinds = []scenario.AimedKind{
-	scenario.CrashAfter, scenario.PauseBefore, scenario.PauseBeforeReply,
-	scenario.LostReply, scenario.LostRequest, scenario.LateRequest,
-}
+// These are in the order in which they are tried, with the likeliest causes first. The second is for requests between
+// machines.
+var (
+	aimedKinds = [...]scenario.AimedKind{
+		scenario.CrashAfter, scenario.PauseBefore, scenario.PauseBeforeReply,
+		scenario.LostReply, scenario.LostRequest, scenario.LateRequest,
+	}
+	peerKinds = [len(aimedKinds)]scenario.AimedKind{
+		scenario.LateRequest, scenario.LostReply, scenario.CrashAfter,
+		scenario.LostRequest, scenario.PauseBeforeReply, scenario.PauseBefore,
+	}
+)
 
 // aimCoverage is what the aimed search has done.
 type aimCoverage struct {
@@ -63,7 +70,7 @@ func (s *Search) Aim(goOn func() bool) *Outcome {
 			break
 		}
 		o := s.fitting(draw, Aimed)
-		if s.Coverage.aimed.runs++; o.Failed() && !o.Unfit() {
+		if s.Coverage.addAimed(s.Judge, o); o.Failed() && !o.Unfit() {
 			return o
 		}
 		if i == 0 || o.Scenario.Service != nil {
@@ -83,7 +90,9 @@ func (a *aimer) inTurns() scenario.Scenario {
 	sc := a.calm(2, scenario.MaxMachines)
 	late := sc.Clone()
 	for i := range late.Clients {
-		late.Clients[i].Start = sc.Lock.TTL * clock.Duration(i) * 5 / 4
+		if !late.Clients[i].Host {
+			late.Clients[i].Start = sc.Lock.TTL * clock.Duration(i) * 5 / 4
+		}
 	}
 	if sc.Service != nil && late.Check() == nil && space.Contains(a.space, late, sc) {
 		return late
@@ -115,8 +124,12 @@ func (a *aimer) strikeAll() *Outcome {
 	for depth, begin := 0, 0; depth < maxDepth; depth++ {
 		wave := a.queue[begin:min(len(a.queue), maxTargets)]
 		begin += len(wave)
-		for _, kind := range aimedKinds {
+		for i := range aimedKinds {
 			for _, t := range wave {
+				kind := aimedKinds[i]
+				if t.call.ToPeer {
+					kind = peerKinds[i]
+				}
 				if failed := a.strike(t, kind); failed != nil {
 					return failed
 				}
@@ -163,17 +176,36 @@ func (a *aimer) strike(t queued, kind scenario.AimedKind) *Outcome {
 		return a.tryLengths(t, variant, 0)
 	case scenario.PauseBeforeReply: // a short one trips no timeout, and the code goes on with less time than it thinks
 		return a.tryLengths(t, variant, pauseTTLs*ttl, ttl/4)
+	case scenario.LateRequest:
+		if failed := a.tryLengths(t, variant, pauseTTLs*ttl); failed != nil || !t.call.ToPeer {
+			return failed
+		}
+		return a.tryLengths(t, a.lateAndPaused(t, variant), pauseTTLs*ttl)
 	}
 	return a.tryLengths(t, variant, pauseTTLs*ttl)
 }
 
+// lateAndPaused also pauses the sender of a late request. Otherwise it may well wait, and renew its lock meanwhile.
+func (a *aimer) lateAndPaused(t queued, late variant) variant {
+	return func(lasts clock.Duration) (scenario.Scenario, bool) {
+		sc, ok := late(lasts)
+		if !ok {
+			return sc, false
+		}
+		return space.Admit(a.space, sc, t.aim(scenario.PauseBeforeReply, lasts), clock.Duration(t.call.At))
+	}
+}
+
 // fits reports whether a kind of fault may be aimed at a call. A pause just before work comes after the code's last
 // check, which only ForCorrectness blames. Any Redis command may be such work. So tests of older spaces get a pause
-// before one only if it is about a lock, or if their space could as well deliver it late.
+// before one only if it is about a lock, or if their space could as well deliver it late. A request to
+// another client is work.
 func (a *aimer) fits(kind scenario.AimedKind, t *target) bool {
 	switch {
 	case !isRequest(&t.call):
 		return kind == scenario.CrashAfter
+	case kind == scenario.PauseBefore && t.call.ToPeer:
+		return a.rules.Correctness
 	case kind != scenario.PauseBefore || t.in.Service != nil || !t.call.IsCommand() || a.rules.IsLockKey(t.call.Key):
 		return true
 	}
@@ -189,15 +221,20 @@ type variant func(lasts clock.Duration) (_ scenario.Scenario, ok bool)
 func (a *aimer) tryLengths(t queued, variant variant, lengths ...clock.Duration) *Outcome {
 	for i := 0; i < len(lengths); i++ {
 		sc, ok := variant(lengths[i])
+		for thirds := clock.Duration(2); i == 0 && !ok && thirds > 0 && lengths[0] > 0; thirds-- { // an edit may cap it
+			if sc, ok = variant(lengths[0] * thirds / 3); ok {
+				lengths[0] = lengths[0] * thirds / 3
+			}
+		}
 		if !ok {
-			break
+			continue
 		}
 		if !a.goOn() {
 			a.Coverage.aimed.outOfTime = true
 			break
 		}
 		o := a.Judge.Judge(sc, Aimed).Final
-		if a.Coverage.addAimed(o) {
+		if a.Coverage.addAimed(a.Judge, o) {
 			a.met[idOf(&t.call)] = true
 		}
 		if o.Failed() && !o.Unfit() {
@@ -224,7 +261,7 @@ func rivalMoments(o *Outcome, t *target, longest clock.Duration) (lengths []cloc
 		}
 		if rival < 0 && takesLock(o, c) {
 			rival = c.Client
-		} else if c.Client != rival || isRequest(c) {
+		} else if c.Client != rival || isRequest(c) && !c.ToPeer {
 			continue
 		}
 		roundTrip := o.Scenario.Network.Request.Delay.Min + o.Scenario.Network.Reply.Delay.Min
@@ -239,7 +276,7 @@ func rivalMoments(o *Outcome, t *target, longest clock.Duration) (lengths []cloc
 // takesLock reports whether a call that has succeeded gave its client a lock, as far as the history shows.
 func takesLock(o *Outcome, c *history.Call) bool {
 	if !c.IsCommand() {
-		return c.Name != scenario.CallExtend && c.Name != scenario.CallRelease
+		return !c.ToPeer && c.Name != scenario.CallExtend && c.Name != scenario.CallRelease
 	}
 	sent := o.History.Event(c.Step)
 	for _, e := range o.History.All[c.Step:] {

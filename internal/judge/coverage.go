@@ -5,6 +5,7 @@ import (
 	"driftlock/internal/rules"
 	"driftlock/redlock"
 	"driftlock/sim/history"
+	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
 	"slices"
@@ -63,7 +64,10 @@ func (c *Coverage) Add(j *Judge, o *Outcome) {
 func (c *Coverage) AimedRuns() int { return c.aimed.runs }
 
 // addAimed adds a run of the aimed search, and reports whether its last fault has struck.
-func (c *Coverage) addAimed(o *Outcome) (struck bool) {
+func (c *Coverage) addAimed(j *Judge, o *Outcome) (struck bool) {
+	if o.History != nil {
+		j.addWhatWorked(&c.Evidence, o.History)
+	}
 	isLast := func(s history.Strike) bool { return s.Index == len(o.Scenario.Aimed)-1 }
 	struck = o.History != nil && slices.ContainsFunc(o.History.Strikes, isLast)
 	c.aimed.runs++
@@ -125,7 +129,7 @@ func struckHolders(h *history.History, leases []verdict.Lease) map[string]bool {
 		if cut.For == 0 {
 			class, to = "cut", scenario.Never
 		}
-		for _, machine := range slices.Concat(cut.From, cut.To) {
+		for _, machine := range cutOff(sc, cut) {
 			strikes(class, machine, int64(cut.At), to)
 		}
 	}
@@ -136,4 +140,14 @@ func struckHolders(h *history.History, leases []verdict.Lease) map[string]bool {
 		}
 	}
 	return struck
+}
+
+// cutOff returns the machines that a cut parts from a server or a host.
+func cutOff(sc *scenario.Scenario, cut network.Cut) []string {
+	_, serving := sc.Machines()
+	serving = append(serving, sc.Hosts()...)
+	if slices.ContainsFunc(cut.To, func(name string) bool { return slices.Contains(serving, name) }) {
+		return cut.From
+	}
+	return cut.To
 }

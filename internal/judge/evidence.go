@@ -4,6 +4,7 @@ import (
 	"driftlock/internal/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
+	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
 	"maps"
 	"slices"
@@ -29,17 +30,19 @@ type Evidence struct {
 	writes           int // to a resource
 	sections, lasted int // critical sections, and those that took time
 	commands         int // messages that the code has sent to Redis by itself
+	requests         int // to other clients and hosts
 
-	refusal        string          // an error of Acquire
-	unknownAddress string          // the error of a dial to an address that is not simulated
-	resources      map[string]bool // whether some run could judge the writes to each
-	patterns       map[string]bool // of LockKeys: whether each matched a lease
-	candidates     map[string]bool // some keys that were set as locks are
-	correctness    bool
+	refusal     string          // an error of Acquire
+	resources   map[string]bool // whether some run could judge the writes to each
+	patterns    map[string]bool // of LockKeys: whether each matched a lease
+	candidates  map[string]bool // some keys that were set as locks are
+	correctness bool
 
-	// Only sim.Service has these: whether each script, lock command and address ever worked, and an error of each.
-	worked map[string]bool
-	errors map[string]string
+	// Whether each of these ever worked. All runs count, also the aimed ones.
+	hosts     map[string]bool
+	addresses map[string]bool
+	worked    map[string]bool   // only in sim.Service: scripts, lock commands and addresses
+	errors    map[string]string // one of each
 
 	controls int    // runs of the negative control
 	noticed  string // how the test noticed in one of them
@@ -51,18 +54,11 @@ const maxCandidates = 100
 // Evidence returns that of one run.
 func (j *Judge) Evidence(o *Outcome) Evidence {
 	h, v := o.History, &o.Verdict
-	e := Evidence{Runs: 1, Grants: len(v.Leases), several: oneIf(len(h.Scenario.Clients) > 1)}
+	e := Evidence{Runs: 1, Grants: len(v.Leases), several: oneIf(hasRivals(&h.Scenario))}
 	e.correctness, e.contended = j.rules.Correctness, oneIf(contended(h, v))
 	e.addEvents(h, v)
 	e.cutOff = oneIf(o.lateWrite && !e.marks())
-	for _, gap := range h.Gaps {
-		if gap.Kind == history.UnknownAddress {
-			e.unknownAddress = h.Text(h.Event(gap.Step).Note)
-		}
-	}
-	if h.Scenario.Service != nil {
-		j.addReplies(&e, h)
-	}
+	j.addWhatWorked(&e, h)
 	for _, pattern := range j.rules.LockKeys {
 		matches := func(l verdict.Lease) bool { return rules.Match(pattern, l.Key) }
 		note(&e.patterns, pattern, slices.ContainsFunc(v.Leases, matches))
@@ -85,6 +81,8 @@ func (e *Evidence) addEvents(h *history.History, v *verdict.Verdict) {
 			e.refusal = h.Text(x.Note)
 		case history.Sent:
 			e.commands += oneIf(x.Op == node.OpCommand)
+		case history.Requested:
+			e.requests++
 		case history.Entered:
 			e.sections++
 			entered[section{x.Client, x.Proc, x.Nth}] = x.At
@@ -99,47 +97,6 @@ func (e *Evidence) addEvents(h *history.History, v *verdict.Verdict) {
 		}
 	}
 	e.lasted += len(entered) // until the end
-}
-
-// addReplies notes which scripts, lock commands and addresses have worked.
-func (j *Judge) addReplies(e *Evidence, h *history.History) {
-	add := func(name string, worked bool, reply string) {
-		if j.rules.MayFail(name) {
-			return
-		}
-		if note(&e.worked, name, worked); !worked {
-			e.noteError(name, reply)
-		}
-	}
-	for _, gap := range h.Gaps {
-		if gap.Kind == history.UnknownAddress {
-			add(gap.Name, false, h.Text(h.Event(gap.Step).Note))
-		}
-	}
-	for i := range h.Calls {
-		switch c := &h.Calls[i]; {
-		case !c.IsCommand() || c.Result == history.Unanswered || c.Result == history.Postponed:
-		case c.Script != "":
-			add("script "+c.Script[:min(len(c.Script), 8)], c.Result != history.Errored, replyAt(c))
-		case c.Name == "SET" || c.Name == "SETNX" || j.rules.IsLockKey(c.Key):
-			add(c.Name+" "+keyFamily(c.Key), c.Result != history.Errored, replyAt(c))
-		}
-	}
-}
-
-// replyAt returns an error reply, with the line that got it.
-func replyAt(c *history.Call) string {
-	if c.Result != history.Errored || c.Site == "" {
-		return c.Reply
-	}
-	return c.Reply + " (" + c.Site + ")"
-}
-
-func (e *Evidence) noteError(name, text string) {
-	if e.errors == nil {
-		e.errors = map[string]string{}
-	}
-	e.errors[name] = max(e.errors[name], text)
 }
 
 // marks reports whether the code has a resource or a section.
@@ -160,13 +117,15 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.lasted += other.lasted
 	e.commands += other.commands
 	e.refusal = max(e.refusal, other.refusal)
-	e.unknownAddress = max(e.unknownAddress, other.unknownAddress)
+	e.requests += other.requests
 	e.correctness = e.correctness || other.correctness
 	e.controls += other.controls
 	e.noticed = max(e.noticed, other.noticed)
 	for name, text := range other.errors {
 		e.noteError(name, text)
 	}
+	merge(&e.hosts, other.hosts)
+	merge(&e.addresses, other.addresses)
 	merge(&e.worked, other.worked)
 	merge(&e.resources, other.resources)
 	merge(&e.patterns, other.patterns)
@@ -201,6 +160,8 @@ func firstFalse(set map[string]bool) (name string, found bool) {
 	}
 	return "", false
 }
+
+func hasRivals(sc *scenario.Scenario) bool { return len(sc.Clients)-len(sc.Hosts()) > 1 }
 
 func oneIf(b bool) int {
 	if b {

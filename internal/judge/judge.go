@@ -54,6 +54,8 @@ func CheckOptions(hasWorkload bool, options []world.Option) error {
 	switch {
 	case slices.ContainsFunc(options, func(o world.Option) bool { return o == nil }):
 		return errors.New("an option is nil")
+	case !hasWorkload && len(world.RulesOf(options...).Hosts) > 0:
+		return errors.New("a host needs clients with a workload, which dial it")
 	case !hasWorkload && world.RulesOf(options...).Control == rules.On:
 		return errors.New("simtest.Control needs a workload")
 	case hasWorkload && world.RulesOf(options...).HasWorkload:
@@ -93,6 +95,7 @@ func (j *Judge) Inspect(sc scenario.Scenario) *Outcome {
 
 // Try runs a scenario once. If it passes, the outcome is valid until the next run: see [Outcome.Keep].
 func (j *Judge) Try(sc scenario.Scenario) *Outcome {
+	sc = sc.WithHosts(j.rules.Hosts...)
 	if j.BeforeRun != nil {
 		j.BeforeRun(sc)
 	}
@@ -110,7 +113,7 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 	o.lateFailure, o.lateWrite = j.lateFailure.Load(), j.lateWrite.Load()
 	if o.History = j.runner.History(); o.History != nil {
 		o.Verdict = *j.runner.Check()
-		if j.rules.Overruns && o.Verdict.OK() {
+		if j.rules.Sweep && o.Verdict.OK() {
 			o.Verdict.Violations = overruns(o)
 		}
 		o.Blamed = j.blamed(o)

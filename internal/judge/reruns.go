@@ -121,7 +121,7 @@ func (j *Judge) withBootClocks(o *Outcome) (sc scenario.Scenario, ok bool) {
 
 // pausedAfterCheck is the fault of ForCorrectness, at one of the run's writes or sections.
 func (j *Judge) pausedAfterCheck(o *Outcome) (_ scenario.Scenario, ok bool) {
-	if !j.rules.Correctness || len(o.Scenario.Clients) == 1 {
+	if !j.rules.Correctness || !hasRivals(&o.Scenario) {
 		return o.Scenario, false
 	}
 	t, ok := pickTarget(o, isWork)

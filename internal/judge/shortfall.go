@@ -55,14 +55,18 @@ var longerRuns = [...]string{
 func (e *Evidence) ofTheCode(claim Claim) *Shortfall {
 	name, neverWorked := firstFalse(e.worked)
 	pattern, unmatched := firstFalse(e.patterns)
+	host, idle := firstFalse(e.hosts)
 	switch {
+	case idle:
+		return &Shortfall{fmt.Sprintf("the host %q accepted no connection", host), strings.TrimSpace(
+			"Does it listen on the port that the clients dial, and not only on localhost? " + e.unreachable())}
 	case neverWorked:
 		return &Shortfall{name + " never worked", fmt.Sprintf("The error: %s\nIf the code works without it, "+
 			"pass the option simtest.AllowErrors(%q).", e.errors[name], name)}
 	case e.Grants == 0 && e.refusal != "":
 		return &Shortfall{"no lock was granted", "One of the errors: " + e.refusal}
-	case e.unknownAddress != "" && e.commands+e.Grants == 0:
-		return &Shortfall{"no request reached a server", "The error: " + e.unknownAddress}
+	case e.unreachable() != "" && e.commands+e.requests+e.Grants == 0:
+		return &Shortfall{"no request reached a server", "The error: " + e.unreachable()}
 	case unmatched && (claim == CodeIsCorrect || e.Grants == 0): // the other cells of a sweep may use it
 		return &Shortfall{fmt.Sprintf("no client held a key that matches LockKeys(%q)", pattern), e.suggestion()}
 	case e.cutOff > 0 && !e.marks() && e.Runs >= noAccident:

@@ -62,6 +62,7 @@ func (c *Coverage) covered() (r remarks) {
 	r.addIf(c.Grants > 0, "contention in %d scenarios; clock drift in %d", c.contended, c.drifted)
 	r.addIf(c.writes > 0, "%d writes to a resource; %d refused for an old fencing token", c.writes, c.refused)
 	r.addIf(c.commands > 0, "%d requests of the code's own Redis clients", c.commands)
+	r.addIf(c.requests > 0, "%d requests between machines", c.requests)
 	var struck []string
 	for _, class := range slices.Sorted(maps.Keys(c.struck)) {
 		struck = append(struck, fmt.Sprintf("%s=%d", class, c.struck[class]))
@@ -103,7 +104,7 @@ func (c *Coverage) notTried() (r remarks) {
 
 func (c *Coverage) notes() (r remarks) {
 	locks := c.Grants > 0
-	r.addIf(c.unknownAddress != "", "%s", c.unknownAddress)
+	r.addIf(c.unreachable() != "", "%s", c.unreachable())
 	r.addIf(!locks && c.commands == 0, "The code asked for no lock.")
 	r.addIf(!locks && c.commands > 0, "No lock is known, so only the test's own checks were made. "+
 		"See simtest.LockKeys and p.Critical.")

@@ -58,23 +58,30 @@ func isWork(c *history.Call) bool {
 	return c.Name == scenario.CallWrite || c.Name == scenario.CallSection
 }
 
-// isRequest reports whether a call goes to the servers.
+// isRequest reports whether a call goes to other machines.
 func isRequest(c *history.Call) bool {
-	return c.IsCommand() || c.Name == scenario.CallAcquire || c.Name == scenario.CallExtend || c.Name == scenario.CallRelease
+	ofLock := c.Name == scenario.CallAcquire || c.Name == scenario.CallExtend || c.Name == scenario.CallRelease
+	return ofLock || c.IsCommand() || c.ToPeer
 }
 
 // A callID is what calls have in common that need to be struck only once.
 type callID struct {
 	name, script, site string
 	key                string // without its numbers
+	nth                int    // of the first messages on a connection, whose meaning is not known
 }
+
+// maxSends is how many messages of a connection count as distinct.
+const maxSends = 8
 
 var numbers = regexp.MustCompile(`[\pL\d-]*\d[\pL\d-]*`)
 
 // keyFamily returns a key without its words that have digits, which tell orders or workers apart.
 func keyFamily(key string) string { return numbers.ReplaceAllLiteralString(key, "*") }
 
-func idOf(c *history.Call) callID { return callID{c.Name, c.Script, c.Site, keyFamily(c.Key)} }
+func idOf(c *history.Call) callID {
+	return callID{c.Name, c.Script, c.Site, keyFamily(c.Key), min(c.Nth, maxSends)}
+}
 
 func (id callID) String() string {
 	if id.site == "" {

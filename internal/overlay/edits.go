@@ -8,7 +8,7 @@ var versions = []string{"go1.26", "go1.27"}
 // A purpose is a group of edits with one reason.
 type purpose struct {
 	reason string
-	test   string // in package machines; it fails if any one of the edits is switched off
+	test   string // in package scheduler; it fails if any one of the edits is switched off
 	edits  []edit
 }
 
@@ -59,7 +59,7 @@ func tryLock(file, name, receiverType, method, shared string) edit {
 // purposes returns all edits for a release of Go.
 func purposes(version string) []purpose {
 	return slices.Concat(scheduling(), clocks(), synchronization(), randomness(version), isolation(), leftovers(),
-		logging(), programs())
+		logging(), programs(), sockets(), web())
 }
 
 func scheduling() []purpose {
@@ -226,17 +226,22 @@ func isolation() []purpose {
 		"TestRealSockets", []edit{
 			entry("net/ipsock_posix.go", "internetSocket", opens),
 			entry("net/unixsock_posix.go", "unixSocket", opens),
-			entry("net/net.go", "(c *conn) ok", uses),
-			entry("net/tcpsock_posix.go", "(ln *TCPListener) ok", uses),
+			entry("net/net.go", "(c *conn) ok", "if c == nil || !c.fd.simulated() { "+uses+" }"),
+			entry("net/tcpsock_posix.go", "(ln *TCPListener) ok", "if ln == nil || !ln.fd.simulated() { "+uses+" }"),
 			entry("net/unixsock.go", "(ln *UnixListener) ok", uses),
 			// Other domains stay open: net.Interfaces needs one.
 			entry("syscall/syscall_unix.go", "Socket",
 				`if domain == AF_INET || domain == AF_INET6 || domain == AF_UNIX { machineUnsupported("syscall.Socket") }`),
 		},
 	}, {
-		"Signals, finalizers and cleanups come from outside the bubble, and would crash the test binary on its channels.",
-		"TestNoSignalsOrFinalizers", []edit{
-			entry("os/signal/signal.go", "Notify", "return"),
+		"A machine gets no real signals, which come from outside the bubble, but those of its shutdown.",
+		"TestSignals", []edit{
+			entry("os/signal/signal.go", "Notify", "machineHost().(machineSignals).Notify(c, sig); return"),
+			entry("os/signal/signal.go", "Stop", "machineHost().(machineSignals).StopNotify(c); return"),
+		},
+	}, {
+		"Finalizers and cleanups run outside the bubble, and would crash the test binary on its channels.",
+		"TestNoFinalizers", []edit{
 			entry("runtime/mfinal.go", "SetFinalizer", "if finalizer != nil { return }"),
 			before("runtime/mcleanup.go", "if debug.sbrk != 0 {", "onMachine()", "return Cleanup{}"),
 		},

@@ -2,7 +2,8 @@
 // installation, and changes nothing in it.
 //
 // The files edits*.go list the changes to the standard library. The folder added has the code that they call: a
-// file PACKAGE_TOPIC.go.txt becomes part of that package. docs/design.md has the whole picture.
+// file PACKAGE_TOPIC.go.txt becomes part of that package, in whose path a dash stands for a slash.
+// docs/design.md has the whole picture.
 package overlay
 
 import (
@@ -52,7 +53,7 @@ func generate(goroot, version string, condition func(n int) string) (sources, er
 			return nil, err
 		}
 		dir, name, _ := strings.Cut(strings.TrimSuffix(entry.Name(), ".txt"), "_")
-		files[dir+"/machine_"+name] = string(text)
+		files[strings.ReplaceAll(dir, "-", "/")+"/machine_"+name] = string(text)
 	}
 	return files, nil
 }

@@ -15,7 +15,8 @@ type Rules struct {
 	Allowed     []string // commands that may be missing from the simulated servers
 	Erring      []string // commands, scripts and addresses that may always fail
 	Control     Choice   // whether a pass is followed by the negative control
-	Overruns    bool     // marked work must not outlast its key, whether or not a rival asks
+	Sweep       bool     // the run is a sweep's: marked work must not outlast its key, whether or not a rival asks
+	Hosts       []string // the machines to which options have given a program of their own
 	HasWorkload bool     // an option has given all clients their code
 
 	// Mode says how the next run is made. It may be nil.

@@ -4,6 +4,7 @@ package site
 
 import (
 	"path"
+	"reflect"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -90,8 +91,25 @@ func (f Frame) inTest() bool { return strings.HasSuffix(f.File, "_test.go") }
 
 func (f Frame) isUsers() bool {
 	ours := f.isSimulator() || f.within(module+"/redlock", module+"/clock")
-	return f.inTest() || !ours && f.within(mainModule(), "main", "command-line-arguments")
+	return f.inTest() || !ours && f.within(mainModule(), "main", "command-line-arguments") && !f.isBorrowed()
 }
+
+// isBorrowed reports whether the frame's file belongs to a dependency. A closure has the name of the function into which
+// it was inlined, so that of a middleware may look like the user's.
+func (f Frame) isBorrowed() bool {
+	return strings.Contains(f.File, "@v") || slices.ContainsFunc(borrowedFolders(), func(folder string) bool {
+		return strings.HasPrefix(f.File, folder+"/")
+	})
+}
+
+// borrowedFolders returns those of the standard library and of the lock.
+var borrowedFolders = sync.OnceValue(func() []string {
+	const standard, own = "/strings/strings.go", "/internal/site/line.go"
+	pc := reflect.ValueOf(strings.Fields).Pointer()
+	ofStrings, _ := runtime.FuncForPC(pc).FileLine(pc)
+	_, here, _, _ := runtime.Caller(0)
+	return []string{strings.TrimSuffix(ofStrings, standard), strings.TrimSuffix(here, own) + "/redlock"}
+})
 
 func (f Frame) isStandard() bool {
 	host, _, hasPath := strings.Cut(f.Function, "/")

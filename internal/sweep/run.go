@@ -111,7 +111,7 @@ func (s *Sweep) newWorker(shard job.Shard) *worker {
 	return w
 }
 
-func blameOverruns(r *rules.Rules) { r.Overruns = true }
+func blameOverruns(r *rules.Rules) { r.Sweep = true }
 
 // Do implements parallel.Worker.
 func (w *worker) Do(run uint64) (o outcome, last bool) {

@@ -5,6 +5,7 @@ import (
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/serving"
+	"driftlock/sim/internal/tcp"
 	"fmt"
 	"net"
 	"net/netip"
@@ -30,13 +31,31 @@ func (p process) server(host string) int {
 	return found
 }
 
+// peer returns the number and the address of the client with a name or IP address, or -1.
+func (p process) peer(host string) (int, net.IP) {
+	ip := net.ParseIP(host)
+	if host == "" || strings.EqualFold(host, "localhost") || ip.IsUnspecified() {
+		ip = net.IPv4(127, 0, 0, 1)
+	}
+	if ip.IsLoopback() {
+		return p.client.ID, ip
+	}
+	for i, c := range p.d.w.Scenario.Clients {
+		if strings.EqualFold(strings.TrimSuffix(host, "."), c.Name) || ip.Equal(tcp.IP(i)) {
+			return i, tcp.IP(i)
+		}
+	}
+	return -1, nil
+}
+
 // unknown returns the text of the error for any other address.
 func (p process) unknown() string {
 	var list []string
 	for i, name := range p.p.Nodes() {
 		list = append(list, fmt.Sprintf("%s:%d (%v)", name, endpoint.Port, endpoint.Address(i)))
 	}
-	return unknownAddress + strings.Join(list, ", ")
+	clients, _ := p.d.w.Scenario.Machines()
+	return unknownAddress + strings.Join(list, ", ") + ", and the ports of " + strings.Join(clients, ", ")
 }
 
 // Dial implements scheduler.Process.
@@ -46,12 +65,22 @@ func (p process) Dial(ctx context.Context, network, address string) (net.Conn, e
 	if isTCP := network == "tcp" || network == "tcp4"; isTCP && n >= 0 && askedPort == strconv.Itoa(endpoint.Port) {
 		return Dialer(p.p, p.p.Nodes()[n])(ctx, network, address)
 	}
+	if to, ip := p.peer(host); to >= 0 && strings.HasPrefix(network, "tcp") {
+		if port, err := net.LookupPort(network, askedPort); err == nil && askedPort != "" {
+			return p.dialPeer(ctx, to, net.TCPAddr{IP: ip, Port: port}, address)
+		}
+	}
 	err := &net.OpError{Op: "dial", Net: network, Err: &net.AddrError{Err: p.unknown(), Addr: address}}
-	p.d.Later(p.p, func() { // the code may swallow the error
-		p.d.w.Record(p.p, history.Event{Kind: history.Noted}, "", "", err.Error())
-		serving.NoteGap(&p.d.w.History, history.UnknownAddress, address)
-	})
+	p.noteGap(history.UnknownAddress, address, err.Error())
 	return nil, err
+}
+
+// noteGap records a dial that has failed, because the code may swallow the error.
+func (p process) noteGap(kind history.GapKind, address, text string) {
+	p.d.Later(p.p, func() {
+		p.d.w.Record(p.p, history.Event{Kind: history.Noted}, "", "", text)
+		serving.NoteGap(&p.d.w.History, kind, address)
+	})
 }
 
 // Lookup implements scheduler.Process.
@@ -62,8 +91,8 @@ func (p process) Lookup(host string) (net.IP, error) {
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return ip.AsSlice(), nil
 	}
-	if host == "localhost" { // so that Listen gets as far as being reported
-		return net.IPv4(127, 0, 0, 1), nil
+	if to, ip := p.peer(host); to >= 0 && host != "" {
+		return ip, nil
 	}
 	return nil, &net.DNSError{Err: p.unknown(), Name: host, IsNotFound: true}
 }

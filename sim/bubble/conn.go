@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"slices"
 	"sync"
 	"syscall"
@@ -18,6 +17,7 @@ import (
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/serving"
+	"driftlock/sim/internal/tcp"
 	"driftlock/sim/world"
 )
 
@@ -123,7 +123,7 @@ func (c *conn) connect(ctx context.Context, client *cluster.Client) error {
 // wait for the server.
 func (c *conn) Write(b []byte) (int, error) {
 	c.mu.Lock()
-	if err := c.unusable(c.writeDeadline); err != nil {
+	if err := unusable(c.closed, c.writeDeadline); err != nil {
 		c.mu.Unlock()
 		return 0, c.failed("write", err)
 	}
@@ -184,7 +184,7 @@ func (c *conn) Read(b []byte) (int, error) {
 
 func (c *conn) read(b []byte) (int, error) {
 	for {
-		switch err := c.unusable(c.readDeadline); {
+		switch err := unusable(c.closed, c.readDeadline); {
 		case err != nil:
 			return 0, c.failed("read", err)
 		case c.in.Len() > 0 || len(b) == 0:
@@ -198,8 +198,7 @@ func (c *conn) read(b []byte) (int, error) {
 	}
 }
 
-// await releases the mutex until the connection changes or the read deadline passes. The timer belongs to the
-// reading goroutine, so it follows the same clock as that goroutine's other timers.
+// await releases the mutex until the connection changes or the read deadline passes.
 func (c *conn) await() {
 	if c.changed == nil {
 		c.changed = make(chan struct{})
@@ -207,16 +206,7 @@ func (c *conn) await() {
 	changed, deadline := c.changed, c.readDeadline
 	c.mu.Unlock()
 	defer c.mu.Lock()
-	if deadline.IsZero() {
-		<-changed
-		return
-	}
-	timer := time.NewTimer(time.Until(deadline))
-	defer timer.Stop()
-	select {
-	case <-changed:
-	case <-timer.C:
-	}
+	awaitChange(changed, nil, deadline)
 }
 
 // update calls change with the mutex held and wakes the readers, unless the client has closed the connection.
@@ -278,36 +268,15 @@ func (c *conn) SetWriteDeadline(t time.Time) error {
 	return c.update("set", func() { c.writeDeadline = t })
 }
 
-// monotonic fixes a deadline on the caller's monotonic clock, as package net does. One on a wall clock that has
-// stopped would otherwise never come.
-func monotonic(deadline time.Time) time.Time {
-	if deadline.IsZero() {
-		return deadline
-	}
-	now := time.Now()
-	return now.Add(deadline.Sub(now))
-}
-
 // LocalAddr implements net.Conn. Both ends have addresses that are reserved for documentation.
 func (c *conn) LocalAddr() net.Addr {
 	client, _ := c.d.w.Of(c.p)
-	return &net.TCPAddr{IP: net.IPv4(198, 51, 100, byte(client.ID+1))}
+	return &net.TCPAddr{IP: tcp.IP(client.ID)}
 }
 
 // RemoteAddr implements net.Conn.
 func (c *conn) RemoteAddr() net.Addr {
 	return endpoint.Address(c.at)
-}
-
-// unusable returns why an operation with that deadline fails at once, or nil.
-func (c *conn) unusable(deadline time.Time) error {
-	switch {
-	case c.closed:
-		return net.ErrClosed
-	case !deadline.IsZero() && time.Until(deadline) <= 0:
-		return os.ErrDeadlineExceeded
-	}
-	return nil
 }
 
 func (c *conn) failed(op string, err error) error {

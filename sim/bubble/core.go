@@ -105,7 +105,9 @@ func (d *core) run(until int64) {
 
 // Until implements world.Driver.
 func (d *core) Until(next queue.Event) bool {
-	d.settle()
+	if d.settle() { // that may have queued an earlier event
+		return false
+	}
 	now := d.driver.Now()
 	if d.driver.runCode(now, next) {
 		return false
@@ -118,8 +120,8 @@ func (d *core) Until(next queue.Event) bool {
 	return false
 }
 
-// settle waits until all goroutines are blocked, and does what they have left for that moment.
-func (d *core) settle() {
+// settle waits until all goroutines are blocked, and does what was left for that moment, if anything.
+func (d *core) settle() (didSomething bool) {
 	if !d.settled {
 		d.driver.awaitRest()
 	}
@@ -131,6 +133,7 @@ func (d *core) settle() {
 	for _, f := range calls {
 		f()
 	}
+	return len(calls) > 0
 }
 
 // fail ends the run because of the calling goroutine. It does not wait for a turn, because another goroutine may wait

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -25,6 +26,7 @@ import (
 type machineDriver struct {
 	core
 	fleet  *fleet
+	peers  *peers // nil until code listens, or dials a machine
 	onStep func()
 }
 
@@ -40,7 +42,9 @@ func (d *machineDriver) Run(loop, cleanUp func()) error {
 		d.fleet = &fleet{Scheduler: scheduler.New(d.w.Scenario.Seed)}
 		d.addMachines()
 		d.begin()
+		d.peers = nil
 		untilAborted(loop)
+		d.peers.end()
 		d.end()
 		d.cleanUp(cleanUp)
 		failure = d.fleetError() // it has the stacks of the goroutines that are left
@@ -72,11 +76,11 @@ func (d *machineDriver) Start(p *world.Process, run func()) {
 // Fail implements world.Driver.
 func (d *machineDriver) Fail(p *world.Process, why string) {
 	c, _ := d.w.Of(p)
-	process{d, c, p}.Panicked(why)
+	process{d: d, client: c, p: p}.Panicked(why)
 }
 
 func (d *machineDriver) spawn(c *cluster.Client, p *world.Process, f func()) {
-	d.fleet.clients[c.Slot].Go(process{d, c, p}, f)
+	d.fleet.clients[c.Slot].Go(process{d: d, client: c, p: p}, f)
 }
 
 func (d *machineDriver) awaitRest() {
@@ -121,6 +125,7 @@ type fleet struct {
 	working  []*atomic.Int64      // processes of each client that have not returned
 	cleaning atomic.Bool          // the functions given to Cleanup have not returned
 	logged   lastLines
+	notified map[chan<- os.Signal]func() bool // each channel of signal.Notify, and how to stop that
 }
 
 // addMachines gives each client that has none yet a machine. A program that starts again gets a new one with the
@@ -224,7 +229,7 @@ func (d *machineDriver) cleanUp(cleanUp func()) {
 	}
 	if len(f.cleaners) > 0 {
 		f.cleaning.Store(true)
-		f.cleaners[0].Go(process{d, d.w.Clients[0], nil}, func() {
+		f.cleaners[0].Go(process{d: d, client: d.w.Clients[0]}, func() {
 			defer f.cleaning.Store(false)
 			f.Acquire()
 			cleanUp()
@@ -232,6 +237,7 @@ func (d *machineDriver) cleanUp(cleanUp func()) {
 	}
 	d.run(d.Now())
 	f.unwinds = true
+	d.peers.endListeners()
 
 	// A process may sleep without a context for as long as it likes, but not again and again. Other
 	// goroutines get a few turns to release their global mutexes.
@@ -243,10 +249,11 @@ func (d *machineDriver) cleanUp(cleanUp func()) {
 	}
 }
 
-// returned reports whether Cleanup's functions, and the processes of all machines that still run, have returned.
+// returned reports whether Cleanup's functions, and the processes of all clients that still run, have returned. A host
+// may serve for ever.
 func (d *machineDriver) returned() bool {
 	for i, m := range d.fleet.clients {
-		if d.fleet.working[i].Load() > 0 && !d.stoppedForGood(m) {
+		if d.fleet.working[i].Load() > 0 && !d.stoppedForGood(m) && !d.w.Clients[i].Conf.Host {
 			return false
 		}
 	}
@@ -257,7 +264,7 @@ func (d *machineDriver) returned() bool {
 // to client.
 func (d *machineDriver) Begins(c *cluster.Client, p *world.Process) {
 	if m := scheduler.Current(); m != nil && m != d.fleet.clients[c.Slot] {
-		d.fleet.cleaners[c.Slot].Join(process{d, c, p})
+		d.fleet.cleaners[c.Slot].Join(process{d: d, client: c, p: p})
 	}
 }
 
@@ -278,7 +285,7 @@ func (d *machineDriver) OnStep(f func()) { d.onStep = f }
 // Visit is called by the world to end the context of a process.
 func (d *machineDriver) Visit(p *world.Process, f func()) {
 	c, _ := d.w.Of(p)
-	d.fleet.clients[c.Slot].Visit(process{d, c, p}, f)
+	d.fleet.clients[c.Slot].Visit(process{d: d, client: c, p: p}, f)
 }
 
 // Stacks is called for a report.
@@ -334,6 +341,7 @@ type process struct {
 	d      *machineDriver
 	client *cluster.Client
 	p      *world.Process // nil: the client's transport, which does not dial
+	serves *socket        // from which the goroutine, or the one that started it, has last read a request
 }
 
 // Panicked implements scheduler.Process.

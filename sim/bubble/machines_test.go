@@ -207,10 +207,10 @@ func TestLimitsAreNotBugs(t *testing.T) {
 	}
 	_, err := run(t, func(p *sim.Process) {
 		defer p.Fatalf("a consequence")
-		net.Listen("tcp", "127.0.0.1:0")
+		net.ListenPacket("udp", "127.0.0.1:0")
 	})
 	if !errors.Is(err, scheduler.ErrLimit) || !strings.Contains(err.Error(), "listen") {
-		t.Errorf("Listen: %v", err)
+		t.Errorf("UDP: %v", err)
 	}
 }
 

@@ -52,6 +52,7 @@ type Cluster struct {
 	Servers  []*Server
 	Clients  []*Client         // those of the scenario, and then each program that has started again
 	Code     func(queue.Event) // handles the events of the clients' code, if there are any
+	Peers    Peers             // nil: the clients have no connections to each other
 
 	current      []*Client     // the latest program of each client of the scenario
 	rules        []messageRule // of aimed faults
@@ -84,7 +85,7 @@ func (c *Cluster) Reset() {
 	c.History.Reset(sc)
 	c.History.Scenario.Aimed, c.rules = nil, nil
 	c.keys, c.writes, c.latest = c.keys[:0], c.writes[:0], nil
-	c.subscriptions = nil
+	c.subscriptions, c.Peers = nil, nil
 	c.unused = append(c.unused[:0], c.messages...)
 	c.fences = append(c.fences[:0], make([]uint64, len(sc.Resources))...)
 	for i := range sc.Nodes {

@@ -2,6 +2,12 @@ package cluster
 
 import "driftlock/sim/scenario"
 
+// Peers is told of what ends the connections between clients. It is for a driver.
+type Peers interface {
+	Exited(*Client) // its program has ended, and its machine closes the connections
+	Reset(*Client)  // by a fault, or because the other ends learn that its program is gone
+}
+
 // Current returns the latest program of a client of the scenario.
 func (c *Cluster) Current(id int) *Client { return c.current[id] }
 
@@ -10,7 +16,7 @@ func (c *Cluster) Current(id int) *Client { return c.current[id] }
 func (c *Cluster) Restart(id int) *Client {
 	old, client := c.current[id], c.addClient(id, c.Scenario.Faults)
 	client.sent, client.setups, client.pushes = old.sent, old.setups, old.pushes
-	old.CloseStreams() // the machine is back, and refuses what the servers send
+	old.forgetConnections() // the machine is back, and refuses what the servers send
 	c.current[id] = client
 	return client
 }
@@ -40,10 +46,29 @@ func (c *Cluster) Await(at int64, f func()) {
 
 // CloseStreams tells the servers that the connections of a program have ended with it.
 func (c *Client) CloseStreams() {
+	c.endStreams()
+	if peers := c.cluster.Peers; peers != nil {
+		peers.Exited(c)
+	}
+}
+
+// forgetConnections is CloseStreams for a program that may have crashed.
+func (c *Client) forgetConnections() {
+	c.endStreams()
+	c.resetPeers()
+}
+
+func (c *Client) endStreams() {
 	for _, s := range c.streams {
 		s.end()
 	}
 	c.streams = nil
+}
+
+func (c *Client) resetPeers() {
+	if peers := c.cluster.Peers; peers != nil {
+		peers.Reset(c)
+	}
 }
 
 // resetConnections ends the connections of a client. Requests that are in flight still arrive, and their replies do not.
@@ -52,6 +77,7 @@ func (c *Client) resetConnections() {
 		s.reset()
 	}
 	c.streams = nil
+	c.resetPeers()
 	for i := range c.connections {
 		if connection := &c.connections[i]; connection.busy && c.NextRun(c.cluster.Now) == c.cluster.Now {
 			connection.giveUp()
@@ -64,7 +90,7 @@ func (c *Client) resetConnections() {
 func (c *Cluster) heal() {
 	for _, client := range c.Clients {
 		if client.Dead {
-			client.CloseStreams()
+			client.forgetConnections()
 		}
 		for _, s := range client.streams {
 			if s.cut {

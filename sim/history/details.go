@@ -6,23 +6,25 @@ import "driftlock/sim/scenario"
 
 // A Call is something that a client's code has asked of the world outside its machine.
 type Call struct {
-	// Step is that of the event Sent of a Redis command, which the commands of a pipeline share. Of any other call,
-	// it is the event with the result.
+	// Step is that of the event Sent of a Redis command, which the commands of a pipeline share, or of the event
+	// Requested. Of any other call, it is the event with the result.
 	Step   int
 	At     int64 // the true time at which it began
 	Client int
-	Name   string // a Redis command in upper case, such as "SET", or a constant such as scenario.CallWrite
-	Key    string // its first key, its resource or its section; "" if it has none
+	Name   string // a Redis command or an HTTP method in upper case, or a constant such as scenario.CallWrite
+	Key    string // its first key, its address and path, its resource or its section; "" if it has none
 	Site   string // the line that made it, such as "lock.go:98": the user's, or else a library's
 	Result Result
 
-	// Only a Redis command has these.
-	Script      string // the SHA-1 of the script that it runs
-	Text, Reply string // as the trace shows them
+	Text, Reply string // of a Redis command or a request to another client, as the trace shows them
+	Script      string // the SHA-1 of the script that a Redis command runs
+
+	ToPeer bool // it goes to another client or a host
+	Nth    int  // of a scenario.CallSend: its number on its connection
 }
 
 // IsCommand reports whether the call is a Redis command.
-func (c *Call) IsCommand() bool { return c.Text != "" }
+func (c *Call) IsCommand() bool { return c.Text != "" && !c.ToPeer }
 
 // A Result is the kind of answer that a call got, or that a server sent.
 type Result uint8
@@ -58,6 +60,9 @@ const (
 
 	// UnknownAddress is an address that the code has dialled, such as "db:5432".
 	UnknownAddress
+
+	// ClosedPort is an address of a simulated machine at which nothing listened.
+	ClosedPort
 )
 
 // CallOf returns the call that an event belongs to, or nil. Of a pipeline it is the first with the event's key.

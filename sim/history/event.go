@@ -16,7 +16,7 @@ type Event struct {
 	Op     redlock.Op
 	Status redlock.Status
 	Client int16
-	Node   int16  // a node, or a resource, whose numbers follow those of the nodes
+	Node   int16  // a node, a resource or another client: see Scenario.Place
 	Proc   int16  // the process of the client; -1 for its connection or a timer
 	Nth    uint32 // the number of the message from the client to the node, from 1; of Granted and Extended: the TTL in ms; of Asked: the fence number
 	Key    Text
@@ -76,6 +76,12 @@ const (
 	Looked
 	Unmet  // after the calm time, what a process had said must hold did not; Key: what; Note: the error
 	Killed // a client had not returned at the end of its shutdown's grace period, so its program was ended
+
+	// These are about connections between clients. Node is the other one. If an event Looked or Used has a Node, that
+	// machine has used the resource for a request of the event's client.
+	Requested // a process made a request; Note: what
+	Carried   // a client sent a TCP segment; Note: what; Value: when it arrives, LostOnWay or RefusedByHost
+	Accepted  // a client's program accepted a connection; Key: the address that was dialled
 )
 
 // These values of Sent, Answered and Wrote are not times.
@@ -87,7 +93,7 @@ const (
 // kindNames has the order of the constants.
 var kindNames = strings.Fields(`unknown started ended read slept asked sent executed dropped answered heard gave-up granted refused
 	extended unextended releasing released lost faulted healed holds wanted fenced wrote stored noted over used due ran failed
-	named writing entered left looked unmet killed`)
+	named writing entered left looked unmet killed requested carried accepted`)
 
 // String returns a word such as "granted".
 func (k EventKind) String() string {

@@ -72,8 +72,8 @@ func (c Cut) check(field string, m machines) error {
 	switch {
 	case err != nil:
 		return err
-	case !slices.ContainsFunc(both, m.isClient) || !slices.ContainsFunc(both, m.isNode):
-		return fmt.Errorf("%s: must have a client on one side and a node on the other", field)
+	case !slices.ContainsFunc(both, m.isClient):
+		return fmt.Errorf("%s: must have a client on one side, because nodes send each other nothing", field)
 	}
 	for i, name := range c.To {
 		if slices.Contains(c.From, name) {
@@ -89,8 +89,9 @@ func (r Rule) check(field string, m machines) error {
 		return unknown(field+".from", "machine", r.From, m.all)
 	case r.To != "" && !slices.Contains(m.all, r.To):
 		return unknown(field+".to", "machine", r.To, m.all)
-	case r.From != "" && r.To != "" && m.isClient(r.From) == m.isClient(r.To):
-		return fmt.Errorf("%s: from %s to %s nothing is sent: messages go between a client and a node", field, r.From, r.To)
+	case r.From != "" && r.From == r.To, m.isNode(r.From) && m.isNode(r.To):
+		return fmt.Errorf("%s: from %s to %s nothing is sent: messages go between a client and another machine",
+			field, r.From, r.To)
 	case r.Nth < 0:
 		return fmt.Errorf("%s.nth: %d: messages are counted from 1; 0 is every one", field, r.Nth)
 	case !r.Drop && !r.Twice && r.Late == 0:
@@ -113,7 +114,7 @@ func (m machines) checkPath(field, key string) error {
 		return fmt.Errorf(`%s: a path is written "client>node" or "node>client"`, field)
 	case !slices.Contains(m.all, from):
 		return unknown(field, "machine", from, m.all)
-	case m.isClient(from) && !m.isNode(to):
+	case m.isClient(from) && (from == to || !slices.Contains(m.all, to)):
 		return unknown(field, "node", to, m.nodes)
 	case m.isNode(from) && !m.isClient(to):
 		return unknown(field, "client", to, m.clients)

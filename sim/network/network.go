@@ -6,7 +6,7 @@ package network
 import "driftlock/clock"
 
 // A Config describes the network of a scenario. Clients send requests to nodes, and nodes
-// send replies to clients.
+// send replies to clients. Between two clients, the one that has dialled sends the requests.
 type Config struct {
 	Request Path            `json:"request"`
 	Reply   Path            `json:"reply"`

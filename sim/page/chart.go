@@ -165,16 +165,20 @@ func (b *builder) place(l story.Line) line {
 	e := b.h.Event(l.Step)
 	client, server := int(e.Client), noLane
 	if e.Node >= 0 {
-		server = len(b.h.Scenario.Clients) + int(e.Node)
+		server = b.laneOf(b.h.Scenario.Place(int(e.Node)))
 	}
 	placed := line{Line: l, Kind: e.Kind.String(), Lane: client}
 	switch e.Kind {
-	case history.Sent, history.Wrote:
+	case history.Sent, history.Wrote, history.Carried:
 		placed.Message = &message{server, e.Value}
 	case history.Answered:
 		placed.Lane, placed.Message = server, &message{client, e.Value}
 	case history.Executed, history.Dropped, history.Stored:
 		placed.Lane = server
+	case history.Looked, history.Used:
+		if server != noLane { // a host has done it for the client
+			placed.Lane = server
+		}
 	}
 	if client < 0 {
 		placed.Lane = server

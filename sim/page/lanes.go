@@ -14,7 +14,7 @@ import (
 // A lane is a machine. Clients come first, then servers, then resources.
 type lane struct {
 	Name  string `json:"name"`
-	Role  string `json:"role"`            // "client", "server" or "resource"
+	Role  string `json:"role"`            // "client", "host", "server" or "resource"
 	Speed string `json:"speed,omitempty"` // of its clock, unless that is right
 	// Clock has pairs of a true time and what the clock has gained by then. In between it gains evenly. It is
 	// the clock that a client's program uses, or by which a server's keys expire.
@@ -31,7 +31,11 @@ func (b *builder) addLanes() {
 	sc := &b.h.Scenario
 	for i, c := range sc.Clients {
 		gains := b.gains(c.Name, c.Clock, sc.ClockOf(i))
-		b.Lanes = append(b.Lanes, lane{c.Name, "client", scenario.Speed(c.Clock.Rate), gains})
+		role := "client"
+		if c.Host {
+			role = "host"
+		}
+		b.Lanes = append(b.Lanes, lane{c.Name, role, scenario.Speed(c.Clock.Rate), gains})
 	}
 	for i, address := range sc.Nodes {
 		n := sc.Nodes[sc.Server(i)]

@@ -15,8 +15,8 @@ import (
 type Aimed struct {
 	Kind AimedKind      `json:"kind"`
 	On   string         `json:"on"`            // a client's name
-	Call string         `json:"call,omitzero"` // a Redis command such as "DEL", or a Call constant; "": any request
-	Key  string         `json:"key,omitzero"`  // the call's key, resource or section; "": any
+	Call string         `json:"call,omitzero"` // a Redis command, an HTTP method or a Call constant; "": any request
+	Key  string         `json:"key,omitzero"`  // the call's key, address, resource or section; "": any
 	From clock.Duration `json:"from,omitzero"` // it strikes the first such call from then on
 	For  clock.Duration `json:"for,omitzero"`  // how long the pause or delay is; when a crashed client starts again
 
@@ -45,6 +45,7 @@ const (
 	CallRead    = "read" // of a resource
 	CallWrite   = "write"
 	CallSection = "section"
+	CallSend    = "send" // to another machine, of what is no HTTP/1 request
 )
 
 // aimedFields has the fields that each kind must have, and after a slash those that it may have.
@@ -54,7 +55,7 @@ var aimedFields = map[string]string{
 }
 
 var (
-	requests   = []string{CallAcquire, CallExtend, CallRelease}
+	requests   = []string{CallAcquire, CallExtend, CallRelease, CallSend}
 	localCalls = []string{CallRead, CallWrite, CallSection}
 )
 
@@ -80,7 +81,7 @@ func (c *checker) aimed() {
 		within(c, "key", len(a.Key), 0, maxKey)
 		if isCommand := a.Call == strings.ToUpper(a.Call); !isCommand && !slices.Contains(requests, a.Call) {
 			if c.oneOf("call", a.Call, slices.Concat(requests, localCalls)); a.Kind.StrikesMessage() {
-				c.problem("call", "%.40q: must be a Redis command in upper case, or a call of a lock", a.Call)
+				c.problem("call", "%.40q: must be a Redis command or an HTTP method in upper case, or a call of a lock", a.Call)
 			}
 		}
 	}
@@ -89,9 +90,14 @@ func (c *checker) aimed() {
 // Says returns what the fault did, as a sentence without a full stop.
 func (a *Aimed) Says() string {
 	call := cmp.Or(a.Call, "request")
+	if a.Call == CallSend {
+		call = "message"
+	}
 	switch {
 	case a.Site != "":
 		call += " at " + a.Site
+	case a.Call == CallSend && a.Key != "":
+		call += " to " + a.Key
 	case a.Key != "":
 		call += fmt.Sprintf(" of %.60q", a.Key)
 	}

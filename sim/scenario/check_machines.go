@@ -18,6 +18,9 @@ func (c *checker) machines() {
 		c.clock(cl.Clock)
 		c.word("lives", string(cl.ProgramClock))
 		within(c, "start", cl.Start, 0, c.Until)
+		if cl.Host && len(cl.Steps) > 0 {
+			c.problem("steps", "a host has none: the test gives it a program")
+		}
 		within(c, "repeat", cl.Repeat, 0, maxRepeat)
 		within(c, "steps", len(cl.Steps), 0, maxList)
 		for j := range cl.Steps[:min(len(cl.Steps), maxList)] {

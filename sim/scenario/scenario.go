@@ -95,9 +95,10 @@ type Node struct {
 	node.Config
 }
 
-// A Client is a machine that wants the lock.
+// A Client is a machine that wants the lock, or a host: one that runs a program of its own, which the others dial.
 type Client struct {
 	Name         string         `json:"name"`
+	Host         bool           `json:"host,omitzero"` // see simtest.Host
 	Clock        Clock          `json:"clock,omitzero"`
 	ProgramClock ClockKind      `json:"lives,omitzero"`  // the clock that its program uses; "lives" in files
 	Start        clock.Duration `json:"start,omitzero"`  // when its program starts
@@ -210,12 +211,39 @@ func (s *Scenario) ClockOf(client int) ClockKind {
 }
 
 // Place returns the name of the node or resource with that number. Resources are counted after
-// the nodes.
+// the nodes, and then come the clients, as the receivers of each other's messages.
 func (s *Scenario) Place(node int) string {
-	if node < len(s.Nodes) {
+	switch resource := node - len(s.Nodes); {
+	case resource < 0:
 		return s.Nodes[node].Name
+	case resource < len(s.Resources):
+		return s.Resources[resource].Name
+	default:
+		return s.Clients[resource-len(s.Resources)].Name
 	}
-	return s.Resources[node-len(s.Nodes)].Name
+}
+
+// PlaceOf returns the number that Place has for a client.
+func (s *Scenario) PlaceOf(client int) int { return len(s.Nodes) + len(s.Resources) + client }
+
+// Hosts returns the names of the clients that are hosts.
+func (s *Scenario) Hosts() (names []string) {
+	for i := range s.Clients {
+		if s.Clients[i].Host {
+			names = append(names, s.Clients[i].Name)
+		}
+	}
+	return names
+}
+
+// WithHosts returns a scenario that has these hosts. Those that it adds have no faults.
+func (s Scenario) WithHosts(names ...string) Scenario {
+	for _, name := range names {
+		if !s.isClient(name) {
+			s.Clients = append(slices.Clip(s.Clients), Client{Name: name, Host: true})
+		}
+	}
+	return s
 }
 
 // Machines returns the names of the clients, and of all places: the nodes, and then the resources.
@@ -245,10 +273,14 @@ func (s *Scenario) Server(i int) int {
 
 // Size returns a summary such as "3 nodes, 2 clients, 1 fault".
 func (s *Scenario) Size() (text string) {
+	hosts := len(s.Hosts())
 	for _, part := range []struct {
 		n    int
 		what string
-	}{{len(s.Nodes), "node"}, {len(s.Clients), "client"}, {len(s.Faults) + len(s.Aimed), "fault"}, {len(s.Network.Cuts), "cut"}, {len(s.Network.Rules), "rule"}} {
+	}{
+		{len(s.Nodes), "node"}, {len(s.Clients) - hosts, "client"}, {hosts, "host"},
+		{len(s.Faults) + len(s.Aimed), "fault"}, {len(s.Network.Cuts), "cut"}, {len(s.Network.Rules), "rule"},
+	} {
 		if part.n > 0 {
 			text += fmt.Sprintf(", %d %s", part.n, part.what)
 		}

@@ -139,12 +139,17 @@ func machines(s *scenario.Scenario, list string) (names []string) {
 	return names
 }
 
+// removable returns those of a list that are no hosts. The code needs these.
+func removable(s *scenario.Scenario, list string) []string {
+	return slices.DeleteFunc(machines(s, list), func(name string) bool { return slices.Contains(s.Hosts(), name) })
+}
+
 // maxChoices is how many machines there may be if every subset of them is to be tried.
 const maxChoices = 8
 
 // removeMachines removes machines from a list of them.
 func (r *reducer) removeMachines(list string) (less bool) {
-	names := func() []string { return machines(&r.best, list) }
+	names := func() []string { return removable(&r.best, list) }
 	if len(names()) > maxChoices {
 		less = r.removePieces(func() int { return len(names()) - r.least[list] }, func(s *scenario.Scenario, from, to int) { remove(s, names()[from:to]) })
 	}
@@ -154,7 +159,7 @@ func (r *reducer) removeMachines(list string) (less bool) {
 // chooseMachines looks for the smallest subset of a few machines with which the scenario fails
 // with that seed.
 func (r *reducer) chooseMachines(list string, seed uint64) bool {
-	names := machines(&r.best, list)
+	names := removable(&r.best, list)
 	if len(names) > maxChoices {
 		return false
 	}

@@ -12,6 +12,7 @@ import (
 	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/explain"
+	"driftlock/sim/world"
 )
 
 // Check runs w as the code of every client, in scenarios of a space. It fails t if an invariant is violated, if w
@@ -41,9 +42,6 @@ import (
 // with a scenario file.
 func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 	t.Helper()
-	if err := sp.Check(); err != nil {
-		t.Fatal(err)
-	}
 	c := newCheck(t, sp, w, opts)
 	defer c.judge.Close()
 	if w == nil && c.search.IsService() {
@@ -73,6 +71,10 @@ type check struct {
 func newCheck(t *testing.T, sp sim.Space, w sim.Workload, opts []sim.Option) *check {
 	t.Helper()
 	r := newReporter(t, w, opts)
+	sp = sp.Hosts(world.RulesOf(opts...).Hosts...)
+	if err := sp.Check(); err != nil {
+		t.Fatal(err)
+	}
 	r.check = countCheck(t)
 	return &check{r, judge.NewSearch(r.judge, sp), sp}
 }

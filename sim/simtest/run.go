@@ -166,7 +166,8 @@ func (p *property) report(r reporter, f *judge.Outcome, file string) string {
 	shrink := func(f *judge.Outcome) (sim.Scenario, *explain.Explanation) {
 		ctx, cancel := context.WithTimeout(context.Background(), shrinkTime(r.t))
 		defer cancel()
-		nodes, clients := len(f.Scenario.Nodes), len(f.Scenario.Clients) // only the generator knows how few it allows
+		// Only the generator knows how few it allows.
+		nodes, clients := len(f.Scenario.Nodes), len(f.Scenario.Clients)-len(f.Scenario.Hosts())
 		return r.judge.ShrinkWithin(ctx, sim.Space{}.Nodes(nodes, nodes).Clients(clients, clients), f)
 	}
 	return r.diagnose(f, "in the shrunk case", byRapid, shrink)

@@ -21,6 +21,11 @@ func Admit(sp Space, sc scenario.Scenario, a scenario.Aimed, at clock.Duration) 
 	with := sc.Clone()
 	with.Aimed = append(with.Aimed, a)
 	added := &with.Aimed[len(with.Aimed)-1]
+	if a.Kind == scenario.CrashAfter && isHost(&sc, a.On) {
+		if added.For = sc.Lock.TTL; !sp.hostsEnd() {
+			return sc, false
+		}
+	}
 	if sp.service && !hasSurvivor(&with) {
 		if added.For = sc.Lock.TTL; !sp.allows(restartClass) {
 			return sc, false

@@ -29,6 +29,9 @@ func (sp Space) Check() error {
 		sp.checkService(),
 		checkSpan("a length", sp.length, 1),
 	)
+	if err == nil {
+		err = sp.checkHosts()
+	}
 	if slices.ContainsFunc(sp.edits, func(edit func(*scenario.Scenario)) bool { return edit == nil }) {
 		err = errors.New("the function given to Edit is nil")
 	}

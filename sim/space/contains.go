@@ -13,7 +13,7 @@ import (
 // It may have fewer and smaller faults. It must keep what the setters and the edits have fixed, and for a service
 // the length of the run and of its calm time.
 func Contains(sp Space, sc, original scenario.Scenario) bool {
-	enough := len(sc.Nodes) >= sp.nodes[0] && len(sc.Clients) >= sp.clients[0]
+	enough := len(sc.Nodes) >= sp.nodes[0] && len(sc.Clients)-len(sc.Hosts()) >= sp.clients[0]
 	return enough && sp.keepsLock(&sc.Lock, &original.Lock) && sp.keepsFaults(&sc, &original) &&
 		keepsCalmTime(&sc, &original) && sp.keepsEdits(sc, original)
 }
@@ -67,6 +67,9 @@ func disturbances(sc *scenario.Scenario) (n int) {
 	spoils := []bool{!hasSurvivor(sc)}
 	for i := range sc.Faults {
 		spoils = append(spoils, outlastsStorm(sc, &sc.Faults[i]))
+	}
+	for _, a := range sc.Aimed {
+		spoils = append(spoils, a.Kind == scenario.CrashAfter && a.For == 0 && isHost(sc, a.On))
 	}
 	for _, c := range sc.Network.Cuts {
 		spoils = append(spoils, c.For == 0 || int64(c.At+c.For) > sc.CalmFrom())

@@ -66,6 +66,9 @@ func Draw(sp Space, by Drawer) scenario.Scenario {
 	if sp.workload {
 		d.dropSteps()
 	}
+	for i := len(d.sc.Clients) - len(sp.hosts); i < len(d.sc.Clients); i++ {
+		d.sc.Clients[i].Steps, d.sc.Clients[i].Repeat = nil, 0
+	}
 	for _, edit := range sp.edits {
 		edit(&d.sc)
 	}
@@ -79,6 +82,7 @@ type draft struct {
 	sp         Space
 	withstood  bool // the lock has to withstand this scenario
 	mild       bool // faults are rare in it, so that code gets far enough to show its own bugs
+	offsets    bool // the clocks of machines don't agree at the start
 	sc         scenario.Scenario
 	ttl, trust clock.Duration  // of the lock, and for how long that is trusted
 	other      clock.Duration  // a second TTL, for extensions; 0: none
@@ -129,8 +133,9 @@ func pick[T any](d *draft, label string, usual T, others ...T) T {
 	return usual
 }
 
+// client draws one that is no host. Those come last.
 func (d *draft) client(label string) string {
-	return d.sc.Clients[d.Int(label+".client", 0, int64(len(d.sc.Clients)-1))].Name
+	return d.sc.Clients[d.Int(label+".client", 0, int64(len(d.sc.Clients)-len(d.sc.Hosts())-1))].Name
 }
 
 func (d *draft) node(label string) string {
@@ -186,25 +191,27 @@ func (d *draft) lock() {
 	d.ttls = append([]time.Duration{time.Duration(d.ttl), time.Duration(d.other)}, d.sp.asked...)
 }
 
-// machines draws how many there are, and what their wall clocks show at the start.
-func (d *draft) machines() {
-	offsets := d.has("offset", 6)
-	machine := func(name string) (c scenario.Clock) {
-		if most := d.sp.offset; most != nil {
-			c.Offset = d.span(name+".offset.any", -*most, *most)
-		} else if offsets && d.sp.service { // a service that stores timestamps needs as long to recover
-			c.Offset = pick(d, name+".offset", 0, d.span(name+".offset.any", -d.ttl, d.ttl))
-		} else if offsets { // at the end of a millisecond, a server takes nearly all of it off the life of a key
-			c.Offset = pick(d, name+".offset", 999_999, 0, d.span(name+".offset.any", -3600e9, 3600e9))
-		}
-		return c
+// startClock draws what the wall clock of a machine shows at the start.
+func (d *draft) startClock(name string) (c scenario.Clock) {
+	if most := d.sp.offset; most != nil {
+		c.Offset = d.span(name+".offset.any", -*most, *most)
+	} else if d.offsets && d.sp.service { // a service that stores timestamps needs as long to recover
+		c.Offset = pick(d, name+".offset", 0, d.span(name+".offset.any", -d.ttl, d.ttl))
+	} else if d.offsets { // at the end of a millisecond, a server takes nearly all of it off the life of a key
+		c.Offset = pick(d, name+".offset", 999_999, 0, d.span(name+".offset.any", -3600e9, 3600e9))
 	}
+	return c
+}
+
+// machines draws how many there are, and their clocks at the start.
+func (d *draft) machines() {
+	d.offsets = d.has("offset", 6)
 	for i := range d.count("nodes", d.sp.nodes) {
 		name := fmt.Sprintf("n%d", i+1)
 		if i < 26 {
 			name = string(rune('A' + i))
 		}
-		d.sc.Nodes = append(d.sc.Nodes, scenario.Node{Name: name, Clock: machine(name)})
+		d.sc.Nodes = append(d.sc.Nodes, scenario.Node{Name: name, Clock: d.startClock(name)})
 	}
 	clients := d.count("clients", d.sp.clients)
 	if alone := clients == 1 && d.sp.clients[1] > 1; alone && d.sp.workload && d.happens("rival", 6) {
@@ -216,7 +223,7 @@ func (d *draft) machines() {
 		if d.shrinker == nil && !d.sp.service {
 			lives = pick(d, name+".lives", "", scenario.Monotonic, scenario.Wall)
 		}
-		d.sc.Clients = append(d.sc.Clients, scenario.Client{Name: name, Clock: machine(name), ProgramClock: lives})
+		d.sc.Clients = append(d.sc.Clients, scenario.Client{Name: name, Clock: d.startClock(name), ProgramClock: lives})
 	}
 }
 

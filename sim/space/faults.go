@@ -76,6 +76,7 @@ func (d *draft) faults() {
 			d.strike(c.name, nodes)
 		}
 	}
+	d.hosts()
 	if d.sp.durable {
 		d.keepData()
 	}

@@ -93,10 +93,17 @@ func (d *draft) cut(label, client string, nodes int64) network.Cut {
 	return cut
 }
 
-// partition parts a client from some nodes for a while. In some, only requests or only
-// replies are lost.
+// partition parts a client from some nodes for a while, and perhaps from the other clients and the hosts.
 func (d *draft) partition(label string) network.Cut {
 	cut := d.cut(label, d.client(label), d.Int(label+".nodes", 1, int64(len(d.sc.Nodes))))
+	if peers := d.peersOf(cut.From[0]); len(peers) > 0 && d.happens(label+".peers", 4) {
+		cut.To = append(cut.To, peers...)
+	}
+	return d.forAWhile(label, cut)
+}
+
+// forAWhile draws when a cut is. In some, only requests or only replies are lost.
+func (d *draft) forAWhile(label string, cut network.Cut) network.Cut {
 	cut.At, cut.For, cut.OneWay = d.instant(label), d.length(label), d.happens(label+".one_way", 4)
 	if d.happens(label+".replies", 4) {
 		cut.From, cut.To = cut.To, cut.From

@@ -42,7 +42,7 @@ func (sp Space) ShutdownGrace(d time.Duration) Space {
 }
 
 // Durable gives servers that keep their data: they write every change to disk, and never fail over, evict or flush.
-// They still crash, and forget their scripts.
+// They still crash, and forget their scripts. Hosts keep their memory: they never crash, and are not shut down.
 func (sp Space) Durable() Space {
 	sp.durable = true
 	return sp.Without(fault.Failover).Without(fault.Evict).Without(fault.Flush)
@@ -191,7 +191,7 @@ func lingers(sc *scenario.Scenario, f *scenario.Fault) clock.Duration {
 // outlastsStorm reports whether a fault reaches into the calm time, other than by a client that stays down.
 func outlastsStorm(sc *scenario.Scenario, f *scenario.Fault) bool {
 	onServer := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Name == f.On })
-	return int64(f.At+f.For+lingers(sc, f)) > sc.CalmFrom() || onServer && staysDown(f)
+	return int64(f.At+f.For+lingers(sc, f)) > sc.CalmFrom() || staysDown(f) && (onServer || isHost(sc, f.On))
 }
 
 func staysDown(f *scenario.Fault) bool { return fault.Of(f.Kind).Has(fault.EndsProgram) && f.For == 0 }
@@ -200,7 +200,7 @@ func staysDown(f *scenario.Fault) bool { return fault.Of(f.Kind).Has(fault.EndsP
 func hasSurvivor(sc *scenario.Scenario) bool {
 	return slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool {
 		ended := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == c.Name && staysDown(&f) })
-		return !ended && !slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool {
+		return !c.Host && !ended && !slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool {
 			return a.On == c.Name && a.Kind == scenario.CrashAfter && a.For == 0
 		})
 	})

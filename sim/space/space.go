@@ -23,6 +23,7 @@ type Space struct {
 	name, about string
 
 	nodes, clients [2]int          // fewest, most
+	hosts          []string        // their names
 	ttl            clock.Duration  // 0: drawn
 	asked          []time.Duration // TTLs that the code under test asks for
 	factor         string          // empty: drawn

@@ -16,7 +16,7 @@ func siteOf(call *history.Call) string {
 	return " (" + call.Site + ")"
 }
 
-// commands returns the Redis commands of an event Sent, with their replies.
+// commands returns the Redis commands of an event Sent, or the request of an event Requested, with their replies.
 func (t *formatter) commands(e history.Event) string {
 	const shown = 8
 	var texts []string
@@ -49,7 +49,7 @@ type repeat struct {
 
 // hides reports whether the calls of an event are repeats.
 func (f *folder) hides(calls []history.Call, at int64) bool {
-	if len(calls) == 0 || !calls[0].IsCommand() {
+	if len(calls) == 0 || calls[0].Text == "" {
 		clear(f.seen) // something else has happened, so the same command may matter again
 		return false
 	}
@@ -59,7 +59,8 @@ func (f *folder) hides(calls []history.Call, at int64) bool {
 	known := true
 	for _, c := range calls {
 		r := repeat{c.Client, c.Name, c.Key, c.Script, c.Site, c.Reply, ""}
-		if c.Result == history.Succeeded { // an attempt that fails is the same with any random value
+		// An attempt that fails is the same with any random value, and a known lock has lines for its results.
+		if c.Result == history.Succeeded && !strings.HasPrefix(c.Site, "redlock/") {
 			r.text = c.Text
 		}
 		known, f.seen[r] = known && f.seen[r], true

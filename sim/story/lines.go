@@ -51,7 +51,8 @@ func (t *formatter) isDetail(e *history.Event) bool {
 	case history.Sent:
 		return len(t.calls) == 0
 	case history.Read, history.Slept, history.Dropped, history.Answered,
-		history.Heard, history.GaveUp, history.Faulted, history.Healed, history.Holds, history.Over, history.Named:
+		history.Heard, history.GaveUp, history.Faulted, history.Healed, history.Holds, history.Over, history.Named,
+		history.Carried, history.Accepted:
 		return true
 	case history.Executed:
 		return !t.ownLocks || e.Proc >= 0 && len(t.h.Calls) > 0 // its command has a line
@@ -68,7 +69,7 @@ func (t *formatter) event(e history.Event) string {
 	switch {
 	case len(t.calls) == 0:
 		return t.sentence(e)
-	case t.calls[0].IsCommand():
+	case t.calls[0].Text != "":
 		return t.commands(e) + siteOf(&t.calls[0])
 	}
 	return t.sentence(e) + siteOf(&t.calls[0])
@@ -166,6 +167,14 @@ func (t *formatter) message(e history.Event) string {
 	switch e.Kind {
 	case history.Sent:
 		return fmt.Sprintf("%s sends %s to %s%s", client, op, server, way)
+	case history.Carried, history.Requested:
+		return fmt.Sprintf("%s sends %s to %s%s", client, t.h.Text(e.Note), server, way)
+	case history.Accepted:
+		return fmt.Sprintf("%s accepts a connection from %s", client, server)
+	case history.Looked, history.Used:
+		served := e
+		served.Client, served.Proc = e.Node-int16(t.h.Scenario.PlaceOf(0)), 0
+		return t.rest(served) + ", for " + client
 	case history.Executed:
 		return fmt.Sprintf("%s executes %s for %s: %s", server, op, client, outcome(e.Status))
 	case history.Dropped:

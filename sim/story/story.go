@@ -49,7 +49,12 @@ func paragraphs(w io.Writer, list []explain.Paragraph) error {
 func Setup(sc scenario.Scenario, v verdict.Verdict) string {
 	const mostTTLs = 6 // code may draw them at random
 	clients, places := sc.Machines()
+	hosts := sc.Hosts()
+	clients = slices.DeleteFunc(clients, func(name string) bool { return slices.Contains(hosts, name) })
 	parts := []string{several("client", clients), several("Redis server", places[:len(sc.Nodes)])}
+	if len(hosts) > 0 {
+		parts = slices.Insert(parts, 1, several("host", hosts))
+	}
 	var ttls []string
 	for _, ttl := range v.TTLs {
 		ttls = append(ttls, ttl.String())

@@ -17,7 +17,8 @@ import (
 //   - had got the lock later, and was still at work: it had not released the lock, and wrote afterwards.
 //
 // A write with a fencing token needs no lock, because the resource compares the tokens. It is stale only if
-// the later holder has written with the same token.
+// the later holder has written with the same token. One that a host has made for a request may have been on its way
+// for long, and the host may compare tokens, so it is stale only if the later holder had already written.
 func writeWithoutLock(c *Checker) {
 	writes := slices.DeleteFunc(slices.Clone(c.writes), func(w write) bool {
 		return w.Kind != history.Used || w.Status != redlock.Done
@@ -41,6 +42,9 @@ func writeWithoutLock(c *Checker) {
 
 // fenced reports whether a write to a resource that the scenario does not declare has a fencing token.
 func (w write) fenced() bool { return w.Kind == history.Used && w.Value != 0 }
+
+// needsLock reports whether a write must come while its client has the lock.
+func (w write) needsLock() bool { return !w.fenced() && w.Node < 0 }
 
 // noteUnjudged lists the resources whose writers never had a lock that the simulator knows, and never read.
 func noteUnjudged(c *Checker, writes []write) {
@@ -133,7 +137,7 @@ func compareWrites(c *Checker, w *write, writes []write) {
 			if tokensDiffer := w.fenced() && o.Value != w.Value; tokensDiffer || keptApart(c, w, &o) {
 				continue
 			}
-			if w.At < l.TrustEnds && !w.fenced() {
+			if w.At < l.TrustEnds && w.needsLock() {
 				reportWrite(c, w, l, l.Client+" had the lock then")
 				return
 			}
@@ -145,7 +149,7 @@ func compareWrites(c *Checker, w *write, writes []write) {
 					l.Client, Near(o.At, 1e9)))
 				return
 			}
-			if stillWorks := l.dropped > w.At; stillWorks && !w.fenced() {
+			if stillWorks := l.dropped > w.At; stillWorks && w.needsLock() {
 				reportWrite(c, w, l, fmt.Sprintf("%s had got the lock at %v, and wrote to it at %v",
 					l.Client, Near(l.Granted, 1e9), Near(o.At, 1e9)))
 				return

@@ -102,6 +102,41 @@ const allServers = -1
 // Driver. The world must belong to p, and does so again when Aim returns. If returned is not nil, p must call it when
 // it has the reply, before its code sees that.
 func (w *World) Aim(p *Process, server int, calls ...history.Call) (returned func()) {
+	if len(w.calls.aims) == 0 {
+		return nil
+	}
+	return w.aim(p, server, calls, func(a scenario.Aimed) {
+		rule := network.Rule{Late: a.For, Drop: a.Kind != scenario.LateRequest}
+		for i := range w.Scenario.Nodes {
+			if i == server || server == allServers {
+				p.client.Disturb(i, a.Kind == scenario.LostReply, rule)
+			}
+		}
+	})
+}
+
+// Request is Aim and Called for a request to another client. Disturb applies a fault to its messages. The result is to
+// be called with the reply, before the code sees that.
+func (w *World) Request(p *Process, to int, c history.Call, disturb func(scenario.Aimed)) (answered func(reply string)) {
+	c.At, c.ToPeer = w.Now, true
+	returned := w.aim(p, allServers, []history.Call{c}, disturb)
+	w.Note(&history.Event{
+		Kind: history.Requested, Client: int16(p.client.ID), Node: int16(w.Scenario.PlaceOf(to)), Proc: int16(p.n),
+		Note: w.History.Number(c.Text),
+	})
+	n := len(w.History.Calls)
+	w.Called(p, c)
+	return func(reply string) {
+		if n < len(w.History.Calls) && !w.History.Closed {
+			w.History.Calls[n].Reply, w.History.Calls[n].Result = reply, history.Succeeded
+		}
+		if returned != nil {
+			returned()
+		}
+	}
+}
+
+func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(scenario.Aimed)) (returned func()) {
 	for i := range w.calls.aims {
 		a := &w.calls.aims[i]
 		n := slices.IndexFunc(calls, func(c history.Call) bool { return w.waitsFor(a, p, &c) })
@@ -113,7 +148,9 @@ func (w *World) Aim(p *Process, server int, calls ...history.Call) (returned fun
 		} else if server == allServers || a.awaited == 0 && !a.Kind.StrikesMessage() {
 			continue // it is not the same call to another server
 		}
-		if after := w.strike(a, p, server, &calls[n]); after != nil && returned == nil {
+		if a.Kind.StrikesMessage() {
+			disturb(a.Aimed)
+		} else if after := w.strike(a, p, &calls[n]); after != nil && returned == nil {
 			returned = after
 		}
 	}
@@ -145,19 +182,12 @@ func (w *World) noteStrike(i int, c *history.Call) {
 	}
 }
 
-// strike does what comes before a call, and returns what comes after it, or nil.
-func (w *World) strike(a *aim, p *Process, server int, c *history.Call) (after func()) {
+// strike does what happens to the machine before a call, and returns what comes after it, or nil.
+func (w *World) strike(a *aim, p *Process, c *history.Call) (after func()) {
 	// A pause after a reply has been read trips no read timeout, which correct tests of older spaces rely on. And
 	// a lock looks at its clock after the reply, so there it would be a pause after the last check.
 	inFlight := !isLocal(c) && (w.Scenario.Service == nil || !c.IsCommand())
 	switch {
-	case a.Kind.StrikesMessage():
-		rule := network.Rule{Late: a.For, Drop: a.Kind != scenario.LateRequest}
-		for i := range w.Scenario.Nodes {
-			if i == server || server == allServers {
-				p.client.Disturb(i, a.Kind == scenario.LostReply, rule)
-			}
-		}
 	case a.Kind == scenario.PauseBefore:
 		w.stop(p, fault.Pause, a.For)
 	case a.Kind == scenario.PauseBeforeReply && inFlight:

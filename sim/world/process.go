@@ -46,7 +46,6 @@ type Process struct {
 	judged     atomic.Bool  // it has used a Witness, so its attempts to acquire are checked
 	cleanups   []func()
 	writing    atomic.Int32 // writes that are past the code's last check, where no aimed pause may strike
-	reads      []read       // on which no write rests yet
 }
 
 func newProcess(w *World, c *cluster.Client, n int, name string) *Process {

@@ -7,6 +7,7 @@ import (
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"errors"
+	"fmt"
 	"slices"
 )
 
@@ -23,7 +24,7 @@ type program struct {
 var errShutdown = errors.New("sim: the client is being shut down")
 
 // planPrograms starts the clients at their times, and plans what follows from the faults that end them.
-func (w *World) planPrograms(workload func(client string) Workload) {
+func (w *World) planPrograms(workload func(*scenario.Client) Workload) {
 	w.workload = workload
 	for _, c := range w.Clients {
 		if c.Conf.Start == 0 {
@@ -48,7 +49,24 @@ func (w *World) planPrograms(workload func(client string) Workload) {
 
 func (w *World) start(c *cluster.Client) {
 	if !c.Dead {
-		w.begin(c, c.Conf.Name, w.workload(c.Conf.Name))
+		w.begin(c, c.Conf.Name, w.workload(c.Conf))
+	}
+}
+
+// hosted returns the program of a host, which may be nil, if it can run.
+func hosted(program Workload) Workload {
+	return func(p *Process) {
+		switch _, onMachines := p.w.driver.(supervisor); {
+		case !p.client.Conf.Host:
+			p.misused(fmt.Sprintf("the host %q has the name of a client", p.Client()))
+		case program == nil:
+			p.misused(fmt.Sprintf("the host %q has no program: give it one with simtest.Host", p.Client()))
+		case !onMachines:
+			p.misused(fmt.Sprintf(`the host %q needs simulated machines: use package simtest, and "go tool replay test"`,
+				p.Client()))
+		default:
+			program(p)
+		}
 	}
 }
 

@@ -6,7 +6,7 @@ import "driftlock/redlock"
 // is for a Driver. Tests of older spaces expect such a lock to be unknown, a quorum is judged among all servers, and a
 // witness of the test's own may wrap this very lock.
 func (w *World) Recognise(p *Process, l redlock.Locker, servers int) redlock.Locker {
-	if w.Scenario.Service == nil && !w.rules.Overruns || servers != len(w.Scenario.Nodes) || p.hasWitness.Load() {
+	if w.Scenario.Service == nil && !w.rules.Sweep || servers != len(w.Scenario.Nodes) || p.hasWitness.Load() {
 		return nil
 	}
 	return &witness{inner: l, p: p, recognised: true}

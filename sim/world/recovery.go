@@ -30,7 +30,7 @@ func (p *Process) Eventually(what string, check func() error) {
 	case p.w.Scenario.Service != nil:
 		p.w.driver.Enter(p, history.Unmet, what)
 		p.w.expected = append(p.w.expected, expectation{p, what, check, p.w.calls.here()})
-	case !p.w.rules.Overruns:
+	case !p.w.rules.Sweep:
 		p.misused(fmt.Sprintf("p.Eventually(%q) needs faults that end: use the space sim.Service()", what))
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/site"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -78,7 +77,7 @@ func (r *Resource) WriteFenced(ctx context.Context, fence uint64) error {
 //
 // The next write of the same goroutine rests on the read. If that has never read, the write rests on the latest read of
 // its process that no write rests on yet. A write that rests on an outdated read is a violation (lost-update),
-// whatever locks there are.
+// whatever locks there are. What a handler does for a request counts for the goroutine that sent it, too.
 func (r *Resource) Read(ctx context.Context) error { return r.ReadFenced(ctx, 0) }
 
 // ReadFenced presents a fencing token, and reads. From then on the resource refuses lower tokens, so that no late
@@ -149,44 +148,18 @@ func (r *Resource) use(call ownCall, kind history.EventKind, fence uint64) (err 
 	} else if fence > 0 {
 		e.Status, err = redlock.Others, ErrStale
 	}
+	request := p.w.serving()
 	if kind == history.Used {
-		e.Nth = r.takeRead()
+		e.Nth = r.takeRead(request)
 	} else if err == nil {
-		r.noteRead(uint32(p.w.History.Len() + 1))
+		r.noteRead(request)
 	}
-	p.w.Record(p, e, "", "", r.name)
+	e.Client, e.Proc, e.Node, e.Note = int16(p.client.ID), int16(p.n), -1, p.w.History.Number(r.name)
+	if request != nil && !p.client.UsesServers() { // it has no lock, so it works under that of its caller
+		e.Client, e.Proc = int16(request.From.client.ID), int16(request.From.n)
+		e.Node = int16(p.w.Scenario.PlaceOf(p.client.ID))
+	}
+	p.w.Note(&e)
 	call.end(err == nil)
 	return err
-}
-
-// A read is the latest one of a resource by a goroutine.
-type read struct {
-	resource, goroutine string
-	step                uint32 // 0: a write rests on it already
-}
-
-func (r *Resource) noteRead(step uint32) {
-	latest := read{r.name, site.Goroutine(), step}
-	earlier := func(o read) bool { return o.resource == latest.resource && o.goroutine == latest.goroutine }
-	r.p.reads = append(slices.DeleteFunc(r.p.reads, earlier), latest)
-}
-
-// takeRead returns the step of the read on which a write of the caller rests, or 0.
-func (r *Resource) takeRead() (step uint32) {
-	p, found := r.p, -1
-	if len(p.reads) == 0 {
-		return 0
-	}
-	goroutine := site.Goroutine()
-	for i, o := range p.reads {
-		if o.resource == r.name && (o.step != 0 || o.goroutine == goroutine) {
-			if found = i; o.goroutine == goroutine {
-				break
-			}
-		}
-	}
-	if found >= 0 {
-		step, p.reads[found].step = p.reads[found].step, 0
-	}
-	return step
 }

@@ -4,6 +4,7 @@ package world
 
 import (
 	"runtime"
+	"slices"
 	"time"
 
 	"driftlock/internal/rules"
@@ -42,6 +43,14 @@ func DoAs(client string, w Workload) Option {
 	}
 }
 
+// DoAsHost lets a host run w, and adds it to a scenario that lacks it. See simtest.Host.
+func DoAsHost(name string, w Workload) Option {
+	return func(o *options) {
+		DoAs(name, w)(o)
+		o.rules.Hosts = append(o.rules.Hosts, name)
+	}
+}
+
 // LockedBy lets Process.Lock return a lock of your own.
 func LockedBy(f func(p *Process) redlock.Locker) Option {
 	return func(o *options) { o.locker = f }
@@ -61,8 +70,11 @@ func OnPanic(f func(Panic)) Option {
 func DrivenBy(f func(w *World) Driver) Option { return func(o *options) { o.driver = f } }
 
 // workload returns the code that a client runs.
-func (o *options) workload(client string) Workload {
-	if w := o.of[client]; w != nil {
+func (o *options) workload(c *scenario.Client) Workload {
+	if c.Host || slices.Contains(o.rules.Hosts, c.Name) {
+		return hosted(o.of[c.Name])
+	}
+	if w := o.of[c.Name]; w != nil {
 		return w
 	}
 	if o.every != nil {
@@ -122,7 +134,7 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 	if w == nil {
 		w = r.newWorld()
 	}
-	w.Scenario = sc
+	w.Scenario = sc.WithHosts(r.opts.rules.Hosts...)
 	if err := w.Scenario.Check(); err != nil {
 		r.w = w
 		return nil, err

@@ -11,13 +11,14 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/queue"
+	"driftlock/sim/scenario"
 )
 
 // A World is a cluster and the processes that run on its clients.
 type World struct {
 	*cluster.Cluster
 	driver    Driver
-	workload  func(client string) Workload
+	workload  func(*scenario.Client) Workload
 	processes [][]*Process // of each client
 	programs  []program    // by the Slot of their client
 	downs     []int        // how often the program of each client was ended
@@ -30,6 +31,7 @@ type World struct {
 
 	calls    callLog
 	expected []expectation // see Process.Eventually
+	reads    map[reader][]*read
 
 	limits   limits
 	watchdog watchdog
@@ -46,7 +48,7 @@ func (w *World) reset(most int) {
 	w.History.Most = most
 	w.limits.turns = 0
 	w.over.Store(false)
-	w.stopped, w.failure, w.shared, w.expected = false, nil, nil, nil
+	w.stopped, w.failure, w.shared, w.expected, w.reads = false, nil, nil, nil, nil
 	w.processes = make([][]*Process, len(w.Scenario.Clients))
 	w.programs, w.downs = make([]program, len(w.Clients)), make([]int, len(w.Clients))
 	w.calls.reset(&w.Scenario)
@@ -92,7 +94,7 @@ func (w *World) newProcess(c *cluster.Client, name string) *Process {
 }
 
 // loop takes one event after another until nothing is left to do or the time is up.
-func (w *World) loop(work func(client string) Workload) {
+func (w *World) loop(work func(*scenario.Client) Workload) {
 	defer w.finish()
 	w.nameLockKeys()
 	w.planPrograms(work)

@@ -5,13 +5,14 @@ package hooks
 import (
 	"context"
 	"net"
+	"os"
 	"runtime"
 	"time"
 )
 
 // protocol is the version of the interfaces in this file. The replay command may be of another version of
 // Driftlock than the test. Raise it, here and in the overlay, whenever they change.
-const protocol = 2
+const protocol = 3
 
 // Runtime is nil in an ordinary build. The overlay adds these methods to a type of package runtime.
 var Runtime, _ = any(new(runtime.Frames)).(interface {
@@ -75,8 +76,19 @@ type Zone interface {
 type Host interface {
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
 	Lookup(host string) (net.IP, error)
+	Listen(at *net.TCPAddr) (net.Conn, error) // a Socket
+	RawRead(b []byte, peek bool) (int, error) // in place of a system call on RawFD
 	Hostname() string
 	Getpid() int
+	Notify(c chan<- os.Signal, signals []os.Signal)
+	StopNotify(c chan<- os.Signal)
+
+	// Local returns the machine's own instance of a global value, which create makes when it first asks.
+	Local(global any, create func() any) any
+	// Request is called before an HTTP/1 request goes out from a local address. Answered may be nil.
+	Request(from net.Addr, method, host, path string) (answered func(status int))
+	// HandlerPanicked is called before net/http recovers.
+	HandlerPanicked(value any)
 
 	Panicked(value any)
 	Unsupported(what string)
@@ -89,3 +101,15 @@ type Host interface {
 	Logged(text string)         // in place of a write of the default logger
 	Exits()                     // os.Exit was called
 }
+
+// A Socket is a simulated TCP socket, which listens or is connected. Package net makes a TCPListener or a TCPConn of
+// it, also if Host.Dial returns one, and wraps its errors.
+type Socket interface {
+	net.Conn
+	Accept() (net.Conn, error) // a Socket
+	Shutdown(write bool) error
+	RawRead(try func(fd uintptr) bool) error // as syscall.RawConn's Read, with RawFD
+}
+
+// RawFD is -2, which no file has. It stands for the Socket whose RawRead is running.
+const RawFD = ^uintptr(1)

@@ -36,11 +36,17 @@ type computer struct {
 	logged  []string
 
 	discards bool // the goroutines that are left at the end
+
+	dial  func() net.Conn // nil: dials hang
+	calls []string        // of the hooks for sockets, HTTP and signals
 }
 
 var errSimulated = errors.New("simulated")
 
-func (*computer) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
+func (c *computer) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
+	if c.dial != nil {
+		return c.dial(), nil
+	}
 	<-ctx.Done()
 	return nil, errSimulated
 }

@@ -5,6 +5,7 @@ import (
 	"driftlock/internal/overlay/hooks"
 	"fmt"
 	"net"
+	"os"
 	"runtime"
 	"runtime/debug"
 	"time"
@@ -15,6 +16,14 @@ import (
 type Process interface {
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
 	Lookup(host string) (net.IP, error)
+
+	// These are as in hooks.Host.
+	Listen(at *net.TCPAddr) (net.Conn, error)
+	RawRead(b []byte, peek bool) (int, error)
+	Notify(c chan<- os.Signal, signals []os.Signal)
+	StopNotify(c chan<- os.Signal)
+	Request(from net.Addr, method, host, path string) (answered func(status int))
+	HandlerPanicked(value any)
 
 	// Panicked is called after a panic that nothing has recovered. Then the goroutine ends.
 	Panicked(value any)
@@ -55,6 +64,22 @@ func (h *host) Hostname() string { return h.machine.Name }
 
 // Getpid stands in for os.Getpid. The number is above those of real processes, so a signal reaches none.
 func (h *host) Getpid() int { return 1_000_000_001 + h.machine.number }
+
+// Local implements hooks.Host.
+func (h *host) Local(global any, create func() any) any {
+	m := h.machine
+	if m.scheduler.Acquire(); m.locals[global] != nil {
+		return m.locals[global]
+	}
+	own := create()
+	if m.scheduler.Acquire(); m.locals == nil {
+		m.locals = map[any]any{}
+	}
+	if m.locals[global] == nil { // create may have let another goroutine run
+		m.locals[global] = own
+	}
+	return m.locals[global]
+}
 
 // Unsupported ends the calling goroutine before it does something that is not simulated.
 func (h *host) Unsupported(what string) {

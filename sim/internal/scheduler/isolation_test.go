@@ -97,7 +97,6 @@ func TestRealSockets(t *testing.T) {
 	}
 	defer conn.Close()
 	loopback := net.IPv4(127, 0, 0, 1)
-	wantError(t, ErrLimit, "listen on a real tcp", func() { net.ListenTCP("tcp", &net.TCPAddr{IP: loopback}) })
 	wantError(t, ErrLimit, "listen on a real udp", func() { net.ListenUDP("udp", &net.UDPAddr{IP: loopback}) })
 	wantError(t, ErrLimit, "dial on a real tcp", func() { net.DialTCP("tcp", nil, tcp.Addr().(*net.TCPAddr)) })
 	wantError(t, ErrLimit, "dial on a real unix", func() { net.DialUnix("unix", nil, unix.Addr().(*net.UnixAddr)) })
@@ -107,9 +106,16 @@ func TestRealSockets(t *testing.T) {
 	wantError(t, ErrLimit, "uses syscall.Socket", func() { syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0) })
 }
 
-func TestNoSignalsOrFinalizers(t *testing.T) {
+func TestSignals(t *testing.T) {
+	wantCalls(t, &computer{}, "notify [terminated], stop", func() {
+		c := make(chan os.Signal, 1)
+		signal.Notify(c, syscall.SIGTERM)
+		signal.Stop(c)
+	})
+}
+
+func TestNoFinalizers(t *testing.T) {
 	simulate(t, 1, func() {
-		signal.Notify(make(chan os.Signal, 1), syscall.SIGUSR1) // it would start a goroutine that never ends
 		object := new([64]byte)
 		for range 2 { // a second finalizer would be fatal
 			runtime.SetFinalizer(object, func(*[64]byte) {})
@@ -127,11 +133,6 @@ func TestIdentity(t *testing.T) {
 }
 
 func TestCgo(t *testing.T) {
-	needMachines(t)
-	before := runtime.NumCgoCall()
-	user.LookupGroupId("0")
-	if runtime.NumCgoCall() == before {
-		t.Skip("package os/user does not use cgo here")
-	}
+	needCgo(t)
 	wantError(t, ErrLimit, "uses cgo", func() { user.LookupGroupId("0") })
 }

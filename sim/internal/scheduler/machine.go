@@ -43,6 +43,7 @@ type Machine struct {
 	clocksAt  int64       // when the kernel's clocks were set
 
 	unjudged atomic.Bool
+	locals   map[any]any // its own instances of global values
 
 	timerMono, timerAt int64 // the kernel's next timer, and its true time
 }

@@ -25,6 +25,16 @@ type Supervisor[P any] interface {
 	// Stacks returns the stack traces of the goroutines of a client.
 	Stacks(c *cluster.Client) string
 
+	// Serving returns the request on which the calling goroutine works, or nil.
+	Serving() *Request[P]
+
 	// TrueTime returns when package time will show t to the caller, or false if it shows the true time.
 	TrueTime(t time.Time) (at int64, ok bool)
+}
+
+// A Request is what one machine has sent to another that listens.
+type Request[P any] struct {
+	From      P
+	Goroutine string // that made it, if that is known
+	Step      int    // of its event
 }

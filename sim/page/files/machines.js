@@ -14,7 +14,7 @@ const [up, down, diamond, cross] = ['m0-5l5 9h-10z', 'm0 5l5-9h-10z', 'm0-5l5 5-
 const shapes = {
   granted: up, extended: up, entered: up,
   releasing: down, left: down,
-  wrote: diamond, stored: diamond, used: diamond, ran: diamond,
+  wrote: diamond, stored: diamond, used: diamond, ran: diamond, looked: diamond,
   refused: cross, unextended: cross, lost: cross, failed: cross, dropped: cross,
 };
 
@@ -108,7 +108,7 @@ function drawMark(canvas, index, y) {
     class: `mark ${kind}`,
     d: `M${canvas.x(at)},${y(lane)}${shape}`,
     stroke: shape === cross ? 'var(--violated)' : colourOf(lane),
-    fill: shape === down ? 'var(--card)' : colourOf(lane),
+    fill: shape === down || kind === 'looked' ? 'var(--card)' : colourOf(lane),
     'data-line': index,
   });
   svg(mark, 'title', {}, text);

@@ -22,6 +22,7 @@ import (
 type Subject struct {
 	Space           sim.Space
 	Correct, Misuse sim.Workload
+	Options         []sim.Option
 	Report          string // a regular expression for the report of the misuse, with its cause
 }
 
@@ -31,12 +32,12 @@ func (s Subject) Run(t *testing.T) {
 	simtest.RequireMachines(t)
 	switch {
 	case os.Getenv("MISUSE") != "":
-		simtest.Check(t, s.Space, s.Misuse)
+		simtest.Check(t, s.Space, s.Misuse, s.Options...)
 	case os.Getenv("HASHES") != "":
 		s.printHashes(t, os.Getenv("HASHES") == "backward")
 	default:
 		test := t.Name()
-		t.Run("correct", func(t *testing.T) { simtest.Check(t, s.Space, s.Correct) })
+		t.Run("correct", func(t *testing.T) { simtest.Check(t, s.Space, s.Correct, s.Options...) })
 		t.Run("misuse", func(t *testing.T) { s.findsMisuse(t, test) })
 		t.Run("repeats", func(t *testing.T) { repeats(t, test) })
 	}
@@ -90,7 +91,7 @@ func scenarios() int {
 
 // printHashes can run the scenarios backward, to show that none depends on those before it.
 func (s Subject) printHashes(t *testing.T, backward bool) {
-	runner := sim.NewRunner(simtest.InBubble(t), sim.Do(s.Correct))
+	runner := sim.NewRunner(append(s.Options, simtest.InBubble(t), sim.Do(s.Correct))...)
 	defer runner.Close()
 	space, lines := s.Space.Withstood().ForWorkload(), make([]string, scenarios())
 	seeds := slices.All(lines)

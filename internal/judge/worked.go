@@ -1,0 +1,65 @@
+package judge
+
+import "driftlock/sim/history"
+
+// This file notes what has ever worked, because code that only gets errors does nothing, and would pass.
+
+// addWhatWorked notes that for the hosts, addresses, scripts and lock commands of a run.
+func (j *Judge) addWhatWorked(e *Evidence, h *history.History) {
+	add := func(name string, worked bool, reply string) {
+		if !worked {
+			e.noteError(name, reply)
+		}
+		if h.Scenario.Service != nil && !j.rules.MayFail(name) {
+			note(&e.worked, name, worked)
+		}
+	}
+	for _, name := range h.Scenario.Hosts() {
+		note(&e.hosts, name, j.rules.MayFail(name))
+	}
+	for i := range h.All {
+		if x := &h.All[i]; x.Kind == history.Accepted {
+			note(&e.hosts, h.Scenario.Clients[x.Client].Name, true)
+			note(&e.addresses, h.Text(x.Key), true)
+			add(h.Text(x.Key), true, "")
+		}
+	}
+	for _, gap := range h.Gaps {
+		if gap.Kind == history.UnknownAddress || gap.Kind == history.ClosedPort {
+			note(&e.addresses, gap.Name, false)
+			add(gap.Name, false, h.Text(h.Event(gap.Step).Note))
+		}
+	}
+	for i := 0; h.Scenario.Service != nil && i < len(h.Calls); i++ {
+		switch c := &h.Calls[i]; {
+		case !c.IsCommand() || c.Result == history.Unanswered || c.Result == history.Postponed:
+		case c.Script != "":
+			add("script "+c.Script[:min(len(c.Script), 8)], c.Result != history.Errored, replyAt(c))
+		case c.Name == "SET" || c.Name == "SETNX" || j.rules.IsLockKey(c.Key):
+			add(c.Name+" "+keyFamily(c.Key), c.Result != history.Errored, replyAt(c))
+		}
+	}
+}
+
+// replyAt returns an error reply, with the line that got it.
+func replyAt(c *history.Call) string {
+	if c.Result != history.Errored || c.Site == "" {
+		return c.Reply
+	}
+	return c.Reply + " (" + c.Site + ")"
+}
+
+func (e *Evidence) noteError(name, text string) {
+	if e.errors == nil {
+		e.errors = map[string]string{}
+	}
+	e.errors[name] = max(e.errors[name], text)
+}
+
+// unreachable returns the error of an address that was dialled and never reached, or "".
+func (e *Evidence) unreachable() string {
+	if address, found := firstFalse(e.addresses); found {
+		return e.errors[address]
+	}
+	return ""
+}

@@ -1,0 +1,78 @@
+package overlay
+
+// onSocket runs code at the beginning of a function of package net if fd is a simulated socket.
+func onSocket(file, function, fd, code string) edit {
+	return after("net/"+file, "\nfunc "+function+"(...{", fd+".simulated()", code)
+}
+
+// sockets returns the edits with which machines listen, and talk to each other.
+func sockets() []purpose {
+	const (
+		fd, tcp, options = "fd_posix.go", "tcpsock_posix.go", "internal/poll/sockopt.go"
+		isSimulated      = "int(fd.Sysfd) == -2"
+		rawRead          = "machineHost().(interface{ RawRead([]byte, bool) (int, error) }).RawRead"
+	)
+	return []purpose{{
+		"A machine listens on the simulated network, and its sockets have the types that libraries expect.",
+		"TestSockets", []edit{
+			field("net/"+fd, "\tpfd poll.FD", "sim machineSocket"),
+			entry("net/"+tcp, "(sl *sysListener) listenTCPProto", "return listenOnMachine(laddr)"),
+			// It would probe with a real socket.
+			entry("net/mptcpsock_linux.go", "(sl *sysListener) listenMPTCP", "return listenOnMachine(laddr)"),
+			onSocket(tcp, "(ln *TCPListener) accept", "ln.fd", "return ln.acceptOnMachine()"),
+			onSocket(tcp, "(c *TCPConn) readFrom", "c.fd", "return genericReadFrom(c, r)"), // it would splice
+			onSocket(fd, "(fd *netFD) Read", "fd", "return fd.sim.Read(p)"),
+			onSocket(fd, "(fd *netFD) Write", "fd", "return fd.sim.Write(p)"),
+			onSocket(fd, "(fd *netFD) Close", "fd", "return fd.sim.Close()"),
+			onSocket(fd, "(fd *netFD) shutdown", "fd", "return fd.sim.Shutdown(how == syscall.SHUT_WR)"),
+			onSocket(fd, "(fd *netFD) SetDeadline", "fd", "return fd.sim.SetDeadline(t)"),
+			onSocket(fd, "(fd *netFD) SetReadDeadline", "fd", "return fd.sim.SetReadDeadline(t)"),
+			onSocket(fd, "(fd *netFD) SetWriteDeadline", "fd", "return fd.sim.SetWriteDeadline(t)"),
+			onSocket("writev_unix.go", "(fd *netFD) writeBuffers", "fd", "return fd.writeBuffersOnMachine(v)"),
+		},
+	}, {
+		"Socket options succeed, and do nothing.",
+		"TestSocketOptions", []edit{
+			after(options, "\nfunc (fd *FD) SetsockoptInt(...{", isSimulated, "return nil"),
+			after(options, "\nfunc (fd *FD) SetsockoptLinger(...{", isSimulated, "return nil"),
+			onSocket("rawconn.go", "(c *rawConn) Control", "c.fd", "return nil"),
+		},
+	}, {
+		"gRPC and the health checks of pools read from the descriptor of a TCPConn.",
+		"TestRawRead", []edit{
+			onSocket("rawconn.go", "(c *rawConn) Read", "c.fd", "return c.fd.sim.RawRead(f)"),
+			entry("syscall/syscall_unix.go", "Read", "if fd == -2 { return "+rawRead+"(p, false) }"),
+			entry("syscall/syscall_unix.go", "Recvfrom", "if fd == -2 { n, err = "+rawRead+"(p, flags&MSG_PEEK != 0); return }"),
+		},
+	}, {
+		`A port with a name, as in ":http", would be looked up through cgo.`,
+		"TestPortNames", []edit{
+			entry("net/lookup_unix.go", "(r *Resolver) lookupPort", "return lookupPortMap(network, service)"),
+		},
+	}}
+}
+
+// web returns the edits of net/http.
+func web() []purpose {
+	const transport, server = "net/http/transport.go", "net/http/server.go"
+	return []purpose{{
+		"Machines and runs share no HTTP connections or routes, and know no proxy.",
+		"TestHTTPGlobals", []edit{
+			field(transport, "\tidleLRU      connLRU", "machineOwned bool"),
+			entry(transport, "(t *Transport) roundTrip", "t = t.ofMachine()"),
+			entry(transport, "(t *Transport) CloseIdleConnections", "t = t.ofMachine()"),
+			entry(transport, "(t *Transport) CancelRequest", "t = t.ofMachine()"),
+			entry(transport, "ProxyFromEnvironment", "return nil, nil"),
+			entry(server, "(mux *ServeMux) registerErr", "mux = mux.ofMachine()"),
+			entry(server, "(mux *ServeMux) findHandler", "mux = mux.ofMachine()"),
+		},
+	}, {
+		"Another goroutine writes a request, so only here are its line and its sender known.",
+		"TestHTTPRequests", []edit{
+			entry(transport, "(pc *persistConn) roundTrip", "defer pc.requestOnMachine(req.Request)(&resp)"),
+		},
+	}, {
+		"A server recovers from the panic of a handler, which would then pass.",
+		"TestHandlerPanic", []edit{entry(server, "(sh serverHandler) ServeHTTP", "defer reportPanicOnMachine()")},
+	}}
+}

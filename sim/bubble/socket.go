@@ -1,0 +1,209 @@
+package bubble
+
+import (
+	"context"
+	"io"
+	"net"
+	"os"
+	"runtime"
+	"syscall"
+	"time"
+
+	"driftlock/internal/overlay/hooks"
+	"driftlock/sim/history"
+	"driftlock/sim/internal/scheduler"
+	"driftlock/sim/internal/tcp"
+	"driftlock/sim/scenario"
+	"driftlock/sim/world"
+)
+
+// A socket lets goroutines on a machine wait for a socket of its kernel. It needs no mutex, because one goroutine runs
+// at a time.
+type socket struct {
+	d      *machineDriver
+	p      *world.Process // that has made it
+	peers  *peers
+	kernel *tcp.Socket
+
+	changed                     chan struct{} // closed to wake those who wait; nil if nobody does
+	readDeadline, writeDeadline time.Time
+
+	carriesHTTP bool               // its requests are announced, so its writes are no calls
+	sends       int                // writes that were calls
+	answered    func(reply string) // of the last of them, until data is read
+}
+
+var _ hooks.Socket = (*socket)(nil)
+
+func (p process) newSocket(kernel *tcp.Socket) *socket {
+	s := &socket{d: p.d, p: p.p, peers: p.d.peers, kernel: kernel}
+	kernel.Wake = s.wake
+	return s
+}
+
+func (s *socket) awaitConnection(ctx context.Context) error {
+	for ; ; s.await(ctx.Done()) {
+		switch connected, err := s.kernel.Connected(); {
+		case connected || err != nil:
+			return err
+		case ctx.Err() != nil:
+			return dialError(ctx)
+		}
+	}
+}
+
+// Accept implements hooks.Socket. After the run it ends the goroutine, and returns no error, because of
+// log.Fatal(http.ListenAndServe(…)).
+func (s *socket) Accept() (net.Conn, error) {
+	for ; ; s.await(nil) {
+		if err := s.unusable(&s.readDeadline); s.peers.gone || s.kernel.Client.Dead {
+			runtime.Goexit()
+		} else if err != nil {
+			return nil, err
+		}
+		if c := s.kernel.Accept(); c != nil {
+			w := s.d.w
+			w.Note(&history.Event{
+				Kind: history.Accepted, Client: int16(c.Client.ID), Node: int16(w.Scenario.PlaceOf(c.Other)), Proc: -1,
+				Key: w.History.Number(c.Address),
+			})
+			return process{d: s.d, p: s.p}.newSocket(c), nil
+		}
+	}
+}
+
+// Read implements net.Conn.
+func (s *socket) Read(b []byte) (int, error) {
+	for ; ; s.await(nil) {
+		if err := s.unusable(&s.readDeadline); err != nil {
+			return 0, err
+		}
+		switch n, err := s.read(b, false); err {
+		case syscall.EAGAIN:
+		case nil, io.EOF:
+			return n, err
+		default:
+			return 0, os.NewSyscallError("read", err)
+		}
+	}
+}
+
+// RawRead implements hooks.Socket.
+func (s *socket) RawRead(try func(fd uintptr) bool) error {
+	for ; ; s.await(nil) {
+		if err := s.unusable(&s.readDeadline); err != nil {
+			return err
+		}
+		if s.peers.raw = s; try(hooks.RawFD) {
+			return nil
+		}
+	}
+}
+
+// readRaw has the results of the system call.
+func (s *socket) readRaw(b []byte, peek bool) (int, error) {
+	switch n, err := s.read(b, peek); err {
+	case nil, io.EOF:
+		return n, nil
+	default:
+		return -1, err
+	}
+}
+
+// read does not wait for data. A goroutine that reads a request works for it from then on, and so do those it starts.
+func (s *socket) read(b []byte, peek bool) (int, error) {
+	n, err := s.kernel.Read(b, peek)
+	if n == 0 || peek {
+		return n, err
+	}
+	if p, ok := scheduler.CurrentProcess().(process); ok && !s.kernel.Dialled && p.serves != s {
+		p.serves = s
+		scheduler.Current().Join(p)
+	}
+	if answered := s.answered; answered != nil {
+		s.answered = nil
+		answered(tcp.Describe(b[:n]))
+	}
+	return n, err
+}
+
+// Write implements net.Conn. It never waits for the other end.
+func (s *socket) Write(b []byte) (int, error) {
+	if err := s.unusable(&s.writeDeadline); err != nil {
+		return 0, err
+	}
+	if k := s.kernel; k.Dialled && k.Writable() && !s.carriesHTTP && len(b) > 0 {
+		s.sends++
+		s.answered = s.request(history.Call{Name: scenario.CallSend, Key: k.Address, Text: tcp.Describe(b), Nth: s.sends}, "")
+	}
+	if !s.kernel.Writable() {
+		return 0, os.NewSyscallError("write", syscall.EPIPE)
+	}
+	s.kernel.Write(b)
+	return len(b), nil
+}
+
+// Shutdown implements hooks.Socket.
+func (s *socket) Shutdown(write bool) error { return s.update(func() { s.kernel.Shutdown(write) }) }
+
+// Close implements net.Conn.
+func (s *socket) Close() error { return s.update(s.kernel.Close) }
+
+// SetDeadline implements net.Conn.
+func (s *socket) SetDeadline(t time.Time) error {
+	t = monotonic(t)
+	return s.update(func() { s.readDeadline, s.writeDeadline = t, t })
+}
+
+// SetReadDeadline implements net.Conn.
+func (s *socket) SetReadDeadline(t time.Time) error {
+	return s.update(func() { s.readDeadline = monotonic(t) })
+}
+
+// SetWriteDeadline implements net.Conn.
+func (s *socket) SetWriteDeadline(t time.Time) error {
+	return s.update(func() { s.writeDeadline = monotonic(t) })
+}
+
+// LocalAddr implements net.Conn.
+func (s *socket) LocalAddr() net.Addr { return s.kernel.Local }
+
+// RemoteAddr implements net.Conn.
+func (s *socket) RemoteAddr() net.Addr {
+	if s.kernel.Remote == nil {
+		return nil
+	}
+	return s.kernel.Remote
+}
+
+// update calls change and wakes those who wait, unless the socket is closed.
+func (s *socket) update(change func()) error {
+	if s.d.fleet.Acquire(); s.kernel.Closed() {
+		return net.ErrClosed
+	}
+	change()
+	s.wake()
+	return nil
+}
+
+// unusable returns why an operation with that deadline fails at once, or nil.
+func (s *socket) unusable(deadline *time.Time) error {
+	s.d.fleet.Acquire()
+	return unusable(s.kernel.Closed(), *deadline)
+}
+
+func (s *socket) wake() {
+	if s.changed != nil {
+		close(s.changed)
+		s.changed = nil
+	}
+}
+
+// await returns when the socket has changed, its read deadline has passed, or done is closed.
+func (s *socket) await(done <-chan struct{}) {
+	if s.changed == nil {
+		s.changed = make(chan struct{})
+	}
+	awaitChange(s.changed, done, s.readDeadline)
+	s.d.fleet.Acquire()
+}

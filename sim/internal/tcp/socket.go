@@ -1,0 +1,152 @@
+package tcp
+
+import (
+	"bytes"
+	"io"
+	"net"
+	"syscall"
+
+	"driftlock/sim/cluster"
+	"driftlock/sim/scenario"
+)
+
+// A Socket listens, or is one end of a connection. Its errors are those of system calls.
+type Socket struct {
+	Client        *cluster.Client
+	Local, Remote *net.TCPAddr // a listener has no Remote
+	Other         int          // the client at the other end
+	Address       string       // that was dialled
+	Dialled       bool         // this end has done so
+
+	Wake     func() // unless nil, is called when a call may have another result
+	Tag      any    // goes along with the data that is written from now on
+	Received any    // the Tag of the last data that has arrived
+
+	network *Network
+	nth     int
+	peer    *Socket
+	backlog []*Socket
+
+	established, eof, shut, closed bool
+	err                            error
+
+	nextOut, nextIn int
+	last            *segment         // that was sent with data
+	early           map[int]*segment // those that wait for an earlier one
+	in              bytes.Buffer
+
+	fault scenario.Aimed // for the next data, unless its Kind is ""
+}
+
+// Connected reports whether a dial has succeeded, or else why it has failed, if it has.
+func (s *Socket) Connected() (bool, error) {
+	if s.established {
+		return true, nil
+	}
+	return false, s.err
+}
+
+// Accept returns the next connection of a listener, or nil.
+func (s *Socket) Accept() (c *Socket) {
+	if len(s.backlog) > 0 {
+		c, s.backlog = s.backlog[0], s.backlog[1:]
+	}
+	return c
+}
+
+// Read returns data, io.EOF, or an error such as syscall.EAGAIN. With peek, the data stays.
+func (s *Socket) Read(b []byte, peek bool) (int, error) {
+	switch {
+	case s.in.Len() > 0 && peek:
+		return copy(b, s.in.Bytes()), nil
+	case s.in.Len() > 0 || len(b) == 0:
+		return s.in.Read(b)
+	case s.eof:
+		return 0, io.EOF
+	case s.err != nil:
+		return 0, s.err
+	}
+	return 0, syscall.EAGAIN
+}
+
+// Writable reports whether data can still be sent.
+func (s *Socket) Writable() bool { return s.err == nil && !s.shut }
+
+// Write sends data, if the socket is Writable.
+func (s *Socket) Write(b []byte) {
+	if s.Writable() && len(b) > 0 {
+		s.send(data, bytes.Clone(b))
+	}
+}
+
+// Disturb applies an aimed fault to the next data, or to the reply. Since TCP sends again, they are lost for good only
+// with their connection.
+func (s *Socket) Disturb(fault scenario.Aimed) {
+	if fault.Kind == scenario.LostReply && s.peer != nil {
+		s = s.peer
+	}
+	s.fault = fault
+}
+
+// Shutdown ends one direction.
+func (s *Socket) Shutdown(write bool) {
+	if write && s.Writable() && s.established {
+		s.send(finish, nil)
+	}
+	s.shut, s.eof = s.shut || write, s.eof || !write
+	s.wake()
+}
+
+// Close closes the socket. What it has sent still arrives.
+func (s *Socket) Close() {
+	if s.closed {
+		return
+	}
+	if s.Remote == nil {
+		delete(s.network.listeners, binding{s.Client, s.Local.Port})
+	}
+	for _, c := range s.backlog {
+		c.abort()
+	}
+	s.backlog, s.closed = nil, true
+	s.Shutdown(true)
+}
+
+// Closed reports whether Close was called.
+func (s *Socket) Closed() bool { return s.closed }
+
+func (s *Socket) wake() {
+	if s.Wake != nil {
+		s.Wake()
+	}
+}
+
+// reset makes the socket learn that its connection does not exist.
+func (s *Socket) reset() {
+	if s.established {
+		s.fail(syscall.ECONNRESET)
+	} else {
+		s.fail(syscall.ECONNREFUSED)
+	}
+}
+
+func (s *Socket) fail(err error) {
+	if s.err == nil {
+		s.err = err
+		s.wake()
+	}
+}
+
+// abort ends a connection at this end at once, and at the other after what is on its way there.
+func (s *Socket) abort() {
+	if s.err != nil && s.peer.err != nil {
+		return
+	}
+	s.reset()
+	c := s.network.cluster
+	at := c.Now + loopbackDelay
+	if s.last != nil {
+		at += max(0, s.last.arrives-s.last.sent)
+	}
+	c.Schedule(at, s.peer.reset)
+}

@@ -1,0 +1,49 @@
+package simtest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+
+	"driftlock/sim"
+	"driftlock/sim/world"
+)
+
+// Host adds a machine that runs a program of its own, and that the clients dial by its name:
+//
+//	simtest.Host("api", func(p *sim.Process) { http.ListenAndServe(":8080", newAPI()) })
+//
+// It needs "replay test". The program need not return. The test fails if it accepts no connection in any run.
+//
+// A host is paused and cut off as clients are. In [sim.Service] it also crashes or is shut down, and always starts
+// again, unless the space is Durable. Only p.Shared outlives that.
+func Host(name string, program sim.Workload) sim.Option {
+	return world.DoAsHost(name, program)
+}
+
+// HTTPHost is [Host] for a handler. The address is a name, or has a port other than 80, as in "store:8080".
+// NewHandler is called whenever the host starts, so each run has a state of its own.
+//
+// What the handler does with a p.Resource counts for the client whose request it serves. So a read in one request and
+// a write in the next can lose an update.
+func HTTPHost(address string, newHandler func(p *sim.Process) http.Handler) sim.Option {
+	name, port, _ := strings.Cut(address, ":")
+	if newHandler == nil {
+		return Host(name, nil)
+	}
+	return Host(name, func(p *sim.Process) {
+		server := &http.Server{Addr: ":" + cmp.Or(port, "80"), Handler: newHandler(p)}
+		stopped := make(chan struct{})
+		context.AfterFunc(p.Context(), func() {
+			defer close(stopped)
+			_ = server.Shutdown(context.Background()) // the host is killed if that takes too long
+		})
+		if err := server.ListenAndServe(); !errors.Is(err, http.ErrServerClosed) {
+			p.Fatalf("simtest.HTTPHost(%q): %v", address, err)
+			return
+		}
+		<-stopped
+	})
+}

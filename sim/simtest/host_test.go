@@ -1,0 +1,178 @@
+package simtest
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"driftlock/internal/judge"
+	"driftlock/redlock"
+	"driftlock/redlock/fence"
+	"driftlock/sim"
+	"driftlock/sim/page"
+	"driftlock/sim/scenario"
+)
+
+// ledger reads for a GET, writes for a PUT, and does both for a POST.
+func ledger(p *sim.Process) http.Handler {
+	return http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPut && p.Resource("ledger").Read(r.Context()) != nil || r.Method == http.MethodGet {
+			return
+		}
+		p.Resource("ledger").Write(r.Context())
+	})
+}
+
+func fencedLedger(p *sim.Process) http.Handler {
+	return fence.Handler(new(fence.Guard), func(*http.Request) string { return "ledger" }, ledger(p))
+}
+
+func ask(ctx context.Context, method string, token uint64) bool {
+	req, _ := http.NewRequestWithContext(ctx, method, "http://store/ledger", nil)
+	fence.SetHeader(req.Header, token)
+	resp, err := http.DefaultClient.Do(req)
+	return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
+}
+
+// asksUnderLock makes requests, each if the one before has succeeded. It has no timeout.
+func asksUnderLock(methods ...string) sim.Workload {
+	return func(p *sim.Process) {
+		redlock.Do(p.Context(), p.Lock(redlock.WithFencing()), "k", bookTTL, func(ctx context.Context, t redlock.Token) error {
+			token, _ := t.Fence()
+			for i := 0; i < len(methods) && ask(ctx, methods[i], token); i++ {
+				clockSleep(p, ctx, 100*time.Millisecond)
+			}
+			return nil
+		})
+	}
+}
+
+func always() bool { return true }
+
+func searchWith(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) *judge.Search {
+	return judge.NewSearch(newJudge(t, w, opts...), sp.Hosts("store"))
+}
+
+func TestLateRequestOnMachines(t *testing.T) {
+	skipUnlessOnMachines(t)
+	s := searchWith(t, sim.Service(), asksUnderLock("GET", "PUT"), HTTPHost("store", ledger))
+	d, report := reportOf(t, s, s.Aim(always))
+	mustMatch(t, report, `With: clients c1, c2; host store; .* Cause: c\d's PUT at host_test.go:\d+ arrived \S+ late`)
+	mustMatch(t, oneLine(d.Trace()), `c\d to store: GET /ledger → 200 OK \(host_test.go:\d+\).* store writes to ledger, for c\d`)
+	file := filepath.Join(t.TempDir(), "run.html")
+	if err := page.Write(file, d.History, d.Blamed, d.Page("", "", d.Why)); err != nil {
+		t.Fatal(err)
+	}
+	html, _ := os.ReadFile(file)
+	mustMatch(t, string(html), `"name":"store","role":"host"`)
+	mustMatch(t, string(html), `PUT /ledger HTTP/1.1\\" to store","detail":true,"kind":"carried","lane":\d,"message":\{"to":2,`)
+
+	s = searchWith(t, sim.Service(), asksUnderLock("PUT", "PUT"), HTTPHost("store", ledger))
+	_, report = reportOf(t, s, s.Aim(always))
+	mustMatch(t, report, `^stale-write .* had got the lock and written to it`)
+}
+
+func TestFencedHostPassesOnMachines(t *testing.T) {
+	skipUnlessOnMachines(t)
+	for _, opts := range [][]sim.Option{nil, {ForCorrectness()}} {
+		opts = append(opts, HTTPHost("store", fencedLedger))
+		Check(t, sim.Service().Durable(), asksUnderLock("GET", "PUT"), opts...)
+	}
+}
+
+// The holder is paused before its PUT. The next holder writes, and then the host starts again without its tokens.
+func TestForgetfulHostOnMachines(t *testing.T) {
+	skipUnlessOnMachines(t)
+	sc := serviceWith().WithHosts("store")
+	sc.Clients[1].Start = seconds(1)
+	sc.Aimed = []scenario.Aimed{{Kind: scenario.PauseBeforeReply, On: "c1", Call: "GET", For: seconds(20)}}
+	ignoresLoss := func(p *sim.Process) {
+		if t, err := p.Lock(redlock.WithFencing()).Acquire(p.Context(), "k", bookTTL); err == nil {
+			token, _ := t.Fence()
+			for done := !ask(p.Context(), "GET", token); !done; p.Sleep(time.Second) {
+				done = ask(p.Context(), "PUT", token) || p.TrueTime() > 25*time.Second
+			}
+		}
+	}
+	j := newJudge(t, ignoresLoss, HTTPHost("store", fencedLedger))
+	if o := j.Try(sc); o.Failed() {
+		t.Fatal(o.Report("without the crash", nil))
+	}
+	sc.Faults = []scenario.Fault{{Kind: "crash", On: "store", At: seconds(17), For: seconds(1)}}
+	mustMatch(t, j.Try(sc).Report("here", nil), `^lost-update`)
+}
+
+func TestReadsOfRequestsOnMachines(t *testing.T) {
+	skipUnlessOnMachines(t)
+	inTurn := func(methods ...string) func(*sim.Process) {
+		return func(p *sim.Process) {
+			for _, method := range methods {
+				ask(p.Context(), method, 1)
+				p.Sleep(time.Second)
+			}
+		}
+	}
+	together := func(a, b sim.Workload) sim.Workload {
+		return func(p *sim.Process) {
+			var both sync.WaitGroup
+			both.Go(func() { a(p) })
+			p.Sleep(time.Second / 2)
+			b(p)
+			both.Wait()
+		}
+	}
+	for name, c := range map[string]struct {
+		work sim.Workload
+		lost bool
+	}{
+		"one after the other":          {inTurn("GET", "PUT", "GET", "GET", "PUT"), false},
+		"both in one request":          {together(inTurn("POST", "POST"), inTurn("POST")), false},
+		"a write that rests on none":   {together(inTurn("GET"), inTurn("POST", "PUT", "PUT")), false},
+		"two goroutines":               {together(inTurn("GET", "PUT"), inTurn("GET", "PUT")), true},
+		"a later read is not its read": {together(inTurn("GET", "PUT"), inTurn("POST", "GET")), true},
+	} {
+		o := newJudge(t, c.work, HTTPHost("store", ledger)).Try(scenario.Plain(1, 1))
+		if lost := o.Violation != nil && o.Violation.Invariant == scenario.LostUpdate; lost != c.lost || o.Failed() != lost {
+			t.Errorf("%s: want a lost update: %t\n%s%s", name, c.lost, o.Report("", nil), o.Trace())
+		}
+	}
+}
+
+func TestBrokenHostsFailByNameOnMachines(t *testing.T) {
+	skipUnlessOnMachines(t)
+	panics := func(value error) sim.Option {
+		return HTTPHost("store", func(*sim.Process) http.Handler {
+			return http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(value) })
+		})
+	}
+	for want, host := range map[string]sim.Option{
+		`the host "store" accepted no connection .* dial tcp store:80: connect: connection refused`: HTTPHost("store:81", ledger),
+		`the host "store" has no program`:                    Control(false),
+		`^store panicked .* EOF .*host_test.go`:              panics(io.EOF),
+		`^\d+ scenarios passed .* requests between machines`: panics(http.ErrAbortHandler),
+	} {
+		s := searchWith(t, sim.Service().Calm(), asksUnderLock("GET"), host)
+		var said string
+		if o := s.Seed(1); o != nil {
+			said = o.Report("", nil)
+		} else if err := s.Coverage.Err(""); err != nil {
+			said = err.Error()
+		} else {
+			said = s.Coverage.Summary("")
+		}
+		mustMatch(t, oneLine(said), want)
+	}
+}
+
+func TestHostNeedsMachines(t *testing.T) {
+	if OnMachines() {
+		t.Skip(`it is about "go test"`)
+	}
+	o := newJudge(t, func(*sim.Process) {}, HTTPHost("store", ledger)).Try(scenario.Plain(1, 1))
+	mustMatch(t, o.Report("", nil), `the host "store" needs simulated machines`)
+}

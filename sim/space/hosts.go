@@ -1,0 +1,77 @@
+package space
+
+import (
+	"fmt"
+	"slices"
+
+	"driftlock/internal/fault"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+)
+
+// Hosts adds hosts with these names to every scenario, with faults of their own. simtest.Check calls it for those of
+// simtest.Host. It is for scenarios that you draw yourself.
+func (sp Space) Hosts(names ...string) Space {
+	for _, name := range names {
+		if !slices.Contains(sp.hosts, name) {
+			sp.hosts = append(slices.Clip(sp.hosts), name)
+		}
+	}
+	return sp
+}
+
+// checkHosts lets a scenario check their names.
+func (sp *Space) checkHosts() error {
+	if len(sp.hosts) == 0 {
+		return nil
+	}
+	sc := scenario.Plain(sp.clients[1], min(sp.nodes[1], 26))
+	for _, name := range sp.hosts {
+		if sc.Clients = append(sc.Clients, scenario.Client{Name: name, Host: true}); sc.Check() != nil {
+			return fmt.Errorf("the host %.40q: %w", name, sc.Check())
+		}
+	}
+	return nil
+}
+
+// hostsEnd reports whether hosts may crash and be shut down. They must start again then.
+func (sp *Space) hostsEnd() bool { return sp.service && sp.allows(restartClass) && !sp.durable }
+
+// hosts draws the hosts and what happens to them. It comes after all else, so that they change nothing for the others.
+func (d *draft) hosts() {
+	for _, name := range d.sp.hosts {
+		c := scenario.Client{Name: name, Host: true, Clock: d.startClock(name)}
+		c.Clock.Rate = d.rate(name, d.slow)
+		for _, class := range []string{fault.Pause, "death", fault.Shutdown, fault.Reset, fault.Step} {
+			d.strikeHost(class, &c)
+		}
+		if label := name + ".partition"; d.has("partition", 4) && d.happens(label, 4) {
+			cut := network.Cut{From: []string{d.client(label)}, To: []string{name}}
+			d.sc.Network.Cuts = append(d.sc.Network.Cuts, d.forAWhile(label, cut))
+		}
+		d.sc.Clients = append(d.sc.Clients, c)
+	}
+}
+
+func (d *draft) strikeHost(class string, c *scenario.Client) {
+	label, ends := class+"."+c.Name, class == "death" || class == fault.Shutdown
+	if !d.has(class, 3) || !d.happens(label, 4) || ends && !d.sp.hostsEnd() || class == fault.Pause && d.sp.pauses != nil {
+		return
+	}
+	f := d.fault(label, class, &scenario.Node{Name: c.Name, Clock: c.Clock}, d.instant(label))
+	if ends {
+		f.For = d.length(label)
+	}
+	d.sc.Faults = append(d.sc.Faults, f)
+}
+
+// peersOf returns the machines other than servers that a client may talk to. Older spaces part no two clients.
+func (d *draft) peersOf(client string) []string {
+	var others []string
+	if d.sp.service {
+		others, _ = d.sc.Machines()
+	}
+	return append(slices.DeleteFunc(others, func(name string) bool { return name == client }), d.sp.hosts...)
+}
+
+func isHost(sc *scenario.Scenario, name string) bool { return slices.Contains(sc.Hosts(), name) }

@@ -1,0 +1,109 @@
+package world
+
+import (
+	"slices"
+
+	"driftlock/internal/site"
+	"driftlock/sim/internal/supervision"
+)
+
+// This file decides on which read of a resource a write rests.
+
+// A request is what another process has sent to the machine that uses a resource.
+type request = supervision.Request[*Process]
+
+// serving returns the request on which the calling goroutine works, or nil.
+func (w *World) serving() *request {
+	if driver, ok := w.driver.(supervisor); ok {
+		return driver.Serving()
+	}
+	return nil
+}
+
+// A reader is a goroutine, or all of a process.
+type reader struct {
+	resource  string
+	p         *Process
+	goroutine string // "": any
+}
+
+type read struct {
+	step     int
+	request  *request // for which it was made, if any
+	used     bool     // a write rests on it
+	repeated bool     // its goroutine has read again
+}
+
+// noteRead notes the read that is the next event.
+func (r *Resource) noteRead(request *request) {
+	w, own := r.p.w, reader{r.name, r.p, site.Goroutine()}
+	if w.reads == nil {
+		w.reads = map[reader][]*read{}
+	}
+	if earlier := w.reads[own]; len(earlier) > 0 && earlier[len(earlier)-1].request == request {
+		earlier[len(earlier)-1].repeated = true
+	}
+	readers := []reader{own, {r.name, r.p, ""}}
+	if request != nil {
+		readers = append(readers, reader{r.name, request.From, request.Goroutine}, reader{r.name, request.From, ""})
+	}
+	latest := &read{step: w.History.Len() + 1, request: request}
+	for _, who := range readers {
+		w.reads[who] = append(w.reads[who], latest)
+	}
+}
+
+// takeRead returns the step of the read on which a write of the caller rests, or 0.
+func (r *Resource) takeRead(request *request) (step uint32) {
+	if len(r.p.w.reads) == 0 {
+		return 0
+	}
+	found := r.basis(request)
+	if found == nil || found.used {
+		return 0
+	}
+	found.used = true
+	return uint32(found.step)
+}
+
+// basis returns the latest read that a write of the caller can know of, or nil.
+func (r *Resource) basis(request *request) *read {
+	reads := r.p.w.reads
+	var own *read
+	if list := reads[reader{r.name, r.p, site.Goroutine()}]; len(list) > 0 {
+		own = list[len(list)-1]
+	}
+	switch {
+	case own != nil && (own.request == request || request == nil || request.Goroutine == ""):
+		return own
+	case request == nil:
+		return r.unused(nil)
+	}
+	if forRequest := r.unused(request); forRequest != nil {
+		return forRequest
+	}
+	// A request that is late knows nothing of what its sender has read since.
+	earlier := func(x *read) bool { return x.step < request.Step }
+	if x := last(reads[reader{r.name, request.From, request.Goroutine}], earlier); x != nil {
+		return x
+	}
+	return last(reads[reader{r.name, request.From, ""}], earlier)
+}
+
+// unused returns the latest read of the process for a request, or for none, on which no write rests yet.
+func (r *Resource) unused(request *request) *read {
+	reads, all := r.p.w.reads, reader{r.name, r.p, ""}
+	if list, ok := reads[all]; ok && request == nil {
+		reads[all] = slices.DeleteFunc(list, func(x *read) bool { return x.request == nil && (x.used || x.repeated) })
+	}
+	return last(reads[all], func(x *read) bool { return x.request == request && !x.used && !x.repeated })
+}
+
+func last(reads []*read, is func(*read) bool) *read {
+	for _, x := range slices.Backward(reads) {
+		if is(x) {
+			return x
+		}
+	}
+	return nil
+}
