@@ -37,10 +37,10 @@ import (
 var (
 	// ErrStale: a write with a higher token came before. The writer has lost its lock, so trying
 	// again with this token is useless.
-	ErrStale = errors.New("stale fence number")
+	ErrStale = errors.New("stale fencing token")
 
 	// ErrMissing: the write has no fencing token. Zero is none.
-	ErrMissing = errors.New("no fence number")
+	ErrMissing = errors.New("no fencing token")
 )
 
 // A Stale is the error of a write that was refused. It matches ErrStale.

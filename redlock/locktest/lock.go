@@ -118,7 +118,7 @@ func contention(c *cluster) {
 					}
 					fence, _ := token.Fence()
 					if fence <= last {
-						c.Errorf("fence number %d after %d", fence, last)
+						c.Errorf("fencing token %d after %d", fence, last)
 					}
 					count, last = count+1, fence
 					holders.Add(-1)

@@ -205,6 +205,6 @@ func Example_leaderWithFence() {
 	err := plan.Update(ctx, db, 1, promptTerm, "next = {1}", promptPlan+", backup")
 	fmt.Println("prompt leads in term", promptTerm, err)
 	// Output:
-	// late led in term 41 fence: "plan 1": stale fence number: 41, and 42 was seen
+	// late led in term 41 fence: "plan 1": stale fencing token: 41, and 42 was seen
 	// prompt leads in term 42 <nil>
 }
