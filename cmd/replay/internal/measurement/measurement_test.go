@@ -127,13 +127,16 @@ func TestBadFiles(t *testing.T) {
 		head + `[{"failed": "down"}]}`:       "no server",
 		head + `[{"rate_ppm": {"low": 1}}]}`: "rate_ppm",
 		head + `[{"rate": {"high": 1}}]}`:    "rate_ppm",
-		head + `[{"samples": 1, "slew_pmm": 9}]}`: `servers[0].slew_pmm: no such field (did you mean "slew_ppm"?)`,
-		head + `[{"samples": 1, "samples": 2}]}`:  "line 1: duplicate",
-		head + `[{"samples": true}]}`:             "servers[0].samples: got true, want a whole number",
-		head + `[{"slew_ppm": "NaN"}]}`:           "want a number",
-		head + `[{"slew_ppm": "2%"}]}`:            "without a unit",
-		head + `[{"offset": "1s,2s"}]}`:           "servers[0].offset: \"1s,2s\" is a list",
-		head + "\n[{name: 1}]}":                   "line 2",
+		head + `[{"samples": 1, "slew_pmm": 9}]}`:            `servers[0].slew_pmm: no such field (did you mean "slew_ppm"?)`,
+		head + `[{"samples": 1, "samples": 2}]}`:             "line 1: duplicate",
+		head + `[{"samples": 40}]}`:                          "rate_ppm: is missing",
+		head + `[{"samples": 40, "rate_ppm": null}]}`:        "rate_ppm: is missing",
+		head + `[{"samples": 40, "rate_ppm": {"mean": 9}}]}`: "rate_ppm: is missing",
+		head + `[{"samples": true}]}`:                        "servers[0].samples: got true, want a whole number",
+		head + `[{"slew_ppm": "NaN"}]}`:                      "want a number",
+		head + `[{"slew_ppm": "2%"}]}`:                       "without a unit",
+		head + `[{"offset": "1s,2s"}]}`:                      "servers[0].offset: \"1s,2s\" is a list",
+		head + "\n[{name: 1}]}":                              "line 2",
 	} {
 		if err := new(Result).decode([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)

@@ -55,7 +55,10 @@ func (r *Result) decode(file []byte) error {
 	if err := files.Decode(text, r); err != nil {
 		return err
 	}
-	return r.check()
+	if err := r.check(); err != nil {
+		return err
+	}
+	return r.checkRates(text)
 }
 
 func (r *Result) check() error {
@@ -67,8 +70,22 @@ func (r *Result) check() error {
 	case len(r.Measured()) == 0:
 		return errors.New("servers: no server was measured")
 	}
+	return nil
+}
+
+// checkRates reads the text again, because in a Server a missing rate looks like a perfect clock.
+func (r *Result) checkRates(text []byte) error {
+	var written struct {
+		Servers []struct {
+			Rate struct{ Value, Low, High *float64 } `json:"rate_ppm"`
+		} `json:"servers"`
+	}
+	if err := json.Unmarshal(text, &written, files.Options()); err != nil {
+		return err
+	}
 	for i, s := range r.Servers {
-		missing := s.Rate == (Interval{}) && s.Samples == 0
+		rate := written.Servers[i].Rate
+		missing := rate.Value == nil && rate.Low == nil && rate.High == nil
 		if s.Failed == "" && (missing || s.Rate.Low > s.Rate.High) {
 			return fmt.Errorf("servers[%d].rate_ppm: is missing, or its low is above its high", i)
 		}
