@@ -164,8 +164,8 @@ func (f *resultFlags) printGrid(cmd *cobra.Command, g *grid.Grid, saved string) 
 	if f.json {
 		err = job.WriteJSON(cmd.OutOrStdout(), struct {
 			*answerJSON
-			*grid.Grid
-		}{f.answer, g})
+			sweep.Report
+		}{f.answer, sweep.NewReport(g)})
 	}
 	return errors.Join(unsaved, unlessClosed(err))
 }

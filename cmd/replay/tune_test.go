@@ -94,3 +94,17 @@ func TestStoppedSweepResumes(t *testing.T) {
 		t.Errorf("the resumed sweep differs:\n%s", out)
 	}
 }
+
+// At a given drift a longer TTL needs a larger factor, so the answer must not reach beyond the TTLs of the sweep.
+func TestSweepAnswerInJSON(t *testing.T) {
+	out := expect(t, "tune --drift 1% --ttl 100ms,200ms --factor 0.005,0.015 --runs 5 --json", 0)
+	var report struct{ Answer []grid.Conclusion }
+	if err := json.Unmarshal([]byte(out), &report); err != nil || len(report.Answer) != 1 {
+		t.Fatal(err, report)
+	}
+	const scope = "clocks that drift by up to 1%, with a TTL from 100ms to 200ms"
+	if got := report.Answer[0]; got.Factor != "0.015" || got.Scope != scope || !strings.Contains(got.Text, scope) {
+		t.Errorf("the answer is %#v", got)
+	}
+	expect(t, "tune --drift 1% --ttl 30s --factor 0.015 --runs 5", 1, "0.015 is not safe")
+}

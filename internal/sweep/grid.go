@@ -94,7 +94,8 @@ func (s *Sweep) notes(g *grid.Grid) []string {
 			"hid the drift there: do not rely on it.")
 	}
 	if against(grid.Violated, true) {
-		notes = append(notes, "Some violations lie on the formula's safe side, so drift alone does not explain them.")
+		notes = append(notes, "Some cells have violations although their factor covers the drift, "+
+			"so they have another cause.")
 	}
 	return notes
 }

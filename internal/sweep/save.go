@@ -15,6 +15,15 @@ import (
 // PageName is the name of the page in the folder of a report.
 const PageName = "index.html"
 
+// A Report is the JSON of a sweep.
+type Report struct {
+	*grid.Grid
+	Answer []grid.Conclusion `json:"answer"`
+}
+
+// NewReport returns a grid with its answer.
+func NewReport(g *grid.Grid) Report { return Report{g, g.Answer()} }
+
 // reportFiles are the files of a report.
 var reportFiles = []struct {
 	name  string
@@ -22,7 +31,7 @@ var reportFiles = []struct {
 	write func(io.Writer, *grid.Grid) error
 }{
 	{"sweep.csv", output.SweepCSV, func(w io.Writer, g *grid.Grid) error { return g.WriteCSV(w) }},
-	{"sweep.json", output.SweepJSON, func(w io.Writer, g *grid.Grid) error { return job.WriteJSON(w, g) }},
+	{"sweep.json", output.SweepJSON, func(w io.Writer, g *grid.Grid) error { return job.WriteJSON(w, NewReport(g)) }},
 	{PageName, output.SweepPage, reportpage.HTML},
 }
 

@@ -15,23 +15,37 @@ type scope struct {
 	has  func(*Cell) bool
 }
 
-// scopes returns ever wider scopes: up to each drift or else, since shorter locks need a larger factor, down
-// to each TTL.
+// scopes returns ever wider scopes: up to each drift or else, since a clock error weighs more in a shorter
+// lock, down to each TTL.
 func (g *Grid) scopes() (list []scope) {
+	ttls := g.values(ttlAxis)
 	for _, v := range g.values(driftAxis) {
-		list = append(list, scope{driftingBy(v.Text), func(c *Cell) bool { return c.At[driftAxis].Number <= v.Number }})
+		name := driftingBy(v.Text) + withTTLs(ttls)
+		list = append(list, scope{name, func(c *Cell) bool { return c.At[driftAxis].Number <= v.Number }})
 	}
 	if list != nil {
 		return list
 	}
-	for _, v := range slices.Backward(g.values(ttlAxis)) {
-		name := fmt.Sprintf("%s, with a TTL of %s or more", g.clocks(), v.Text)
+	for i, v := range slices.Backward(ttls) {
+		name := g.clocks() + withTTLs(ttls[i:])
 		list = append(list, scope{name, func(c *Cell) bool { return c.At[ttlAxis].Number >= v.Number }})
 	}
 	if list != nil {
 		return list
 	}
 	return []scope{{g.clocks(), func(*Cell) bool { return true }}}
+}
+
+// withTTLs names both ends of a range of TTLs. At a given drift a longer lock needs a larger factor, because
+// the drift buffer covers less of it, so no advice holds beyond the longest.
+func withTTLs(ttls []Value) string {
+	switch len(ttls) {
+	case 0:
+		return ""
+	case 1:
+		return ", with a TTL of " + ttls[0].Text
+	}
+	return fmt.Sprintf(", with a TTL from %s to %s", ttls[0].Text, ttls[len(ttls)-1].Text)
 }
 
 // An advice is the factor for a scope.
@@ -44,7 +58,7 @@ type advice struct {
 
 // answerWithFactor has a paragraph for each factor with the widest scope for which it is the one to use, and
 // one for the narrowest scope that no factor covers.
-func (g *Grid) answerWithFactor(shown cells) (answer []string) {
+func (g *Grid) answerWithFactor(shown cells) (answer []Conclusion) {
 	var list []advice
 	covered := 0
 	for _, s := range g.scopes() {
@@ -64,13 +78,13 @@ func (g *Grid) answerWithFactor(shown cells) (answer []string) {
 	}
 	for _, a := range list {
 		if a.factor.Text == "" {
-			answer = append(answer, g.whyNone(a))
+			answer = append(answer, Conclusion{Text: g.whyNone(a), Scope: a.clocks})
 		} else {
-			answer = append(answer, g.recommend(a))
+			answer = append(answer, Conclusion{Text: g.recommend(a), Scope: a.clocks, Factor: a.factor.Text})
 		}
 	}
 	if shown.neediest() == nil && list[0].factor.Text != "" {
-		answer = append(answer, "The formula is not known for this lock, so only the runs support this.")
+		answer = append(answer, remark("The formula is not known for this lock, so only the runs support this."))
 	}
 	return answer
 }
@@ -130,6 +144,12 @@ func (g *Grid) recommend(a advice) string {
 	} else if worst == nil && a.smallest != a.factor {
 		text += fmt.Sprintf(" The smallest factor that held is %s.", a.smallest.Text)
 	}
+	if below := slices.Index(g.factors(), a.factor) - 1; below >= 0 {
+		smaller := g.factors()[below]
+		if with := a.covered.withFactor(smaller); with.any((*Cell).heldByLuck) && !with.any((*Cell).violated) {
+			text += fmt.Sprintf(" Only the formula rules out %s: no run had a violation with it.", smaller.Text)
+		}
+	}
 	return text
 }
 
@@ -177,10 +197,14 @@ func (g *Grid) whyNone(a advice) string {
 		text = fmt.Sprintf("A drift factor of %s is not safe for %s", largest.Text, a.clocks)
 	}
 	with := a.covered.withFactor(largest)
-	if worst := with.neediest(); worst != nil && !worst.Formula.Safe {
-		return fmt.Sprintf("%s: the formula asks for at least %s.", text, worst.needed())
-	}
 	violated := with.where((*Cell).violated)
+	if worst := with.neediest(); worst != nil && !worst.Formula.Safe {
+		text = fmt.Sprintf("%s: the formula asks for at least %s.", text, worst.needed())
+		if len(violated) == 0 {
+			text += fmt.Sprintf(" Only the formula says so: no run had a violation with %s.", largest.Text)
+		}
+		return text
+	}
 	switch {
 	case len(violated) == 0:
 		return fmt.Sprintf("No factor of this sweep is shown to be safe for %s: with %s, cells%s show nothing.",

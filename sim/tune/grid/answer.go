@@ -17,25 +17,40 @@ const (
 
 const defaultFactor = redlock.DefaultDriftPPB / 1e9
 
+// A Conclusion is one paragraph of the answer of a sweep.
+type Conclusion struct {
+	Text   string `json:"text"`
+	Scope  string `json:"scope,omitzero"`  // such as "clocks that drift by up to 1%"; "" if it is about no factor
+	Factor string `json:"factor,omitzero"` // the drift factor to use in Scope, such as "0.02"; "" if none is safe
+}
+
+// String returns the text.
+func (c Conclusion) String() string { return c.Text }
+
+// remark returns a conclusion that is about no factor.
+func remark(format string, args ...any) Conclusion {
+	return Conclusion{Text: fmt.Sprintf(format, args...)}
+}
+
 // Answer returns what to conclude from the sweep, in short paragraphs: which drift factor to use, for
 // which clocks, and what it costs. If the factor plays no part, it names the settings that held.
-func (g *Grid) Answer() []string {
+func (g *Grid) Answer() []Conclusion {
 	shown := g.conclusive()
-	var answer []string
+	var answer []Conclusion
 	switch {
 	case len(shown) == 0:
-		return []string{"None: no cell shows anything about safety."}
+		return []Conclusion{remark("None: no cell shows anything about safety.")}
 	case g.values(factorAxis) == nil && (shown.neediest() == nil || g.fixed(factorAxis) == ""):
 		answer = g.answerWithoutFactor(shown)
 	default:
 		answer = g.answerWithFactor(shown)
 	}
 	if left := len(g.Cells) - len(shown); left > 0 {
-		answer = append(answer, fmt.Sprintf("Not covered: %d of %d cells%s, which show nothing.",
+		answer = append(answer, remark("Not covered: %d of %d cells%s, which show nothing.",
 			left, len(g.Cells), g.sharedBy(g.cells().without(shown))))
 	}
 	if !g.Complete {
-		answer[0] = "From only a part of the sweep: " + answer[0]
+		answer[0].Text = "From only a part of the sweep: " + answer[0].Text
 	}
 	return answer
 }
@@ -119,12 +134,12 @@ func (g *Grid) sharedBy(some cells) string {
 }
 
 // answerWithoutFactor counts the violations, and names each value with which no cell had one.
-func (g *Grid) answerWithoutFactor(shown cells) []string {
+func (g *Grid) answerWithoutFactor(shown cells) []Conclusion {
 	violated := shown.where((*Cell).violated)
 	if len(violated) == 0 {
-		return []string{fmt.Sprintf("No run had a violation, for %s.", g.clocks())}
+		return []Conclusion{remark("No run had a violation, for %s.", g.clocks())}
 	}
-	answer := []string{fmt.Sprintf("Cells with violations: %d of %d.", len(violated), len(g.Cells))}
+	answer := []Conclusion{remark("Cells with violations: %d of %d.", len(violated), len(g.Cells))}
 	for _, axis := range g.Axes {
 		var held []string
 		for _, v := range axis.Values {
@@ -134,7 +149,7 @@ func (g *Grid) answerWithoutFactor(shown cells) []string {
 			}
 		}
 		if held != nil {
-			answer = append(answer, fmt.Sprintf("No run had one with %s %s.", axis.Name, strings.Join(held, " or ")))
+			answer = append(answer, remark("No run had one with %s %s.", axis.Name, strings.Join(held, " or ")))
 		}
 	}
 	return answer

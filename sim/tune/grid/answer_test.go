@@ -61,12 +61,19 @@ func TestAnswer(t *testing.T) {
 				"No factor of this sweep is safe for clocks that drift by up to 0.1: the formula asks for at least 0.2.",
 			}},
 		"a factor for each TTL": {example(factors, axis("ttl", 4, 20, 100), nil), []string{
-			"Use a drift factor of 0.01 for clocks that are at most 50ms off, with a TTL of 20 or more. " +
+			"Use a drift factor of 0.01 for clocks that are at most 50ms off, with a TTL from 20 to 100. " +
 				"A holder may use 99.00% of the TTL of 20.",
-			"Use a drift factor of 0.05 for clocks that are at most 50ms off, with a TTL of 4 or more.",
+			"Use a drift factor of 0.05 for clocks that are at most 50ms off, with a TTL from 4 to 100.",
 		}},
 		"a cell that held by luck": {example(factors, oneDrift, at(0.01, 0.02, Held)),
-			[]string{"Use a drift factor of 0.01 for clocks that drift by up to 0.001.", "Use a drift factor of 0.05 "}},
+			[]string{"Use a drift factor of 0.01 for clocks that drift by up to 0.001.",
+				"Use a drift factor of 0.05 for clocks that drift by up to 0.02. A holder may use 95.00% of the TTL. " +
+					"The formula asks for at least 0.04. Only the formula rules out 0.01: no run had a violation with it."}},
+		"only luck": {example(axis("factor", 0.001, 0.01), axis("drift", 0.02), at(0, 0.02, Held)), []string{
+			"No factor of this sweep is safe for clocks that drift by up to 0.02: the formula asks for at least 0.04. " +
+				"Only the formula says so: no run had a violation with 0.01."}},
+		"drifts and TTLs": {example(axis("ttl", 20, 100), oneDrift, nil), []string{
+			"A drift factor of 0.01 is enough for clocks that drift by up to 0.02, with a TTL from 20 to 100."}},
 		"a violation with a larger factor": {example(factors, axis("pause", 1, 2), at(0.05, 2, Violated)),
 			[]string{"Use a drift factor of 0.1 "}},
 		"a cell that shows nothing": {example(factors, axis("delay", 1, 2), at(0.01, 2, ShowsNothing)),
@@ -92,8 +99,11 @@ func TestAnswer(t *testing.T) {
 	} {
 		got := c.grid.Answer()
 		ok := len(got) == len(c.want)
+		if strings.Contains(fmt.Sprint(got), "Only the formula") != strings.Contains(name, "luck") {
+			t.Errorf("%s: only luck leaves the decision to the formula: %q", name, got)
+		}
 		for i := 0; ok && i < len(got); i++ {
-			ok = strings.HasPrefix(got[i], c.want[i])
+			ok = strings.HasPrefix(got[i].Text, c.want[i])
 		}
 		if !ok {
 			t.Errorf("%s:\ngot  %q\nwant %q", name, got, c.want)

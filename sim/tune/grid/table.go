@@ -183,7 +183,7 @@ func (g *Grid) writeAnswer(w io.Writer) {
 	head := "Answer: "
 	fmt.Fprintln(w)
 	for _, paragraph := range g.Answer() {
-		story.Para(w, head, paragraph)
+		story.Para(w, head, paragraph.Text)
 		head = strings.Repeat(" ", len(head))
 	}
 }
