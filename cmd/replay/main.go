@@ -65,9 +65,6 @@ Exit status: 0 success; 1 a violation, or a problem that "measure" found; 2 an e
 		Version:       "see the template", // job.Build may read the executable, so only on demand
 		SilenceErrors: true,
 		SilenceUsage:  true,
-		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
-			cli.NoteCommas(cmd.ErrOrStderr(), cmd.Flags())
-		},
 	}
 	root.AddCommand(searchCommand(), runCommand(), shrinkCommand(), scenariosCommand(), tuneCommand(), mergeCommand())
 	root.AddCommand(measureCommand(), playCommand(), testCommand())
@@ -87,7 +84,9 @@ func execute(args []string, stdout, stderr io.Writer) int {
 	if len(args) > 1 && args[0] == "help" { // cobra's own help command accepts an unknown command
 		args = slices.Concat(args[1:], []string{"--help"})
 	}
-	root.SetArgs(cli.DoubleDashes(root, args))
+	args = cli.DoubleDashes(root, args)
+	root.SetArgs(args)
+	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) { cli.NoteLists(stderr, cmd, args) }
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	cmd, err := root.ExecuteC()

@@ -158,6 +158,13 @@ func TestListIsNotOneValue(t *testing.T) {
 	}
 	expect(t, "tune --factor 0.01 --hold 1s,2s", 2, `hold "1s,2s"`)
 	expect(t, "tune --list --clock-error 20,50ms --runs 1,100", 0, "20,50ms is read as 20.5ms", "read as 1100")
+	expect(t, "tune --list --ttl 1s -TTL=30s", 0, "--ttl is given again, so 30s replaces 1s")
+	expect(t, "run chrony-slew --print --set lock.ttl=10,30s", 0, "the comma in lock.ttl=10,30s makes no list")
+	if out := expect(t, "run chrony-slew --print --set lock.ttl=1s --set seed=2", 0); strings.Contains(out, "Note:") {
+		t.Errorf("--set may be given again:\n%s", out)
+	}
+	expect(t, "search --jobs 1,2", 2, `--jobs "1,2": must be one whole number`)
+	expect(t, "shrink chrony-slew --nodes 1,3", 2, `--nodes "1,3": must be one whole number`)
 	minute := expect(t, "run chrony-slew --until 0.1m", 1)
 	if minute != expect(t, "run chrony-slew --until 6s", 1) {
 		t.Errorf("--until 0.1m is not 6s:\n%s", minute)

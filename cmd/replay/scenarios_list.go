@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -41,6 +42,9 @@ func listFailures(w io.Writer, all []playback.Source) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(s playback.Source) bool {
 		return s.Scenario.Expect.OK || strings.HasSuffix(s.Name, "-strict") // a variant with other rounding
 	})
+	if len(all) == 0 {
+		return errors.New("--find: only scenarios that pass mention that; --json lists them")
+	}
 	var text strings.Builder
 	for i, f := range families {
 		heading := f.heading + ":\n"
@@ -67,5 +71,5 @@ func writeEntry(text *strings.Builder, s playback.Source) {
 		head = ""
 	}
 	about, _, _ := strings.Cut(s.Scenario.About, "\n")
-	story.Para(text, fmt.Sprintf("%-*s", column, head), about)
+	story.Para(text, fmt.Sprintf("%-*s", column, head), strings.ReplaceAll(about, " %", "%")) // never split "8 %"
 }

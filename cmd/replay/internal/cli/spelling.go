@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"driftlock/sim/spell"
@@ -28,6 +29,10 @@ func (s Spellings) Apply(cmd *cobra.Command) {
 		return pflag.NormalizedName(name)
 	})
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		bad, _ := errors.AsType[*pflag.InvalidValueError](err)
+		if errors.Is(err, strconv.ErrSyntax) && bad != nil && strings.Contains(bad.GetFlag().Value.Type(), "int") {
+			return fmt.Errorf("--%s %.40q: must be one whole number", bad.GetFlag().Name, bad.GetValue())
+		}
 		unknown, ok := errors.AsType[*pflag.NotExistError](err)
 		if !ok {
 			return err

@@ -3,8 +3,6 @@ package cli
 
 import (
 	"errors"
-	"fmt"
-	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -17,21 +15,13 @@ import (
 // Count adds a flag for a number such as 500, 10k or 1e4.
 func Count(fl *pflag.FlagSet, p *uint64, name string, value uint64, usage string) {
 	*p = value
-	fl.Var(&count{value: p}, name, usage)
+	fl.Var((*count)(p), name, usage)
 }
 
-// written is the text of a flag that takes one value.
-type written struct{ text string }
-
-func (w written) asWritten() string { return w.text }
-
-type count struct {
-	written
-	value *uint64
-}
+type count uint64
 
 func (c *count) Type() string   { return "N" }
-func (c *count) String() string { return strconv.FormatUint(*c.value, 10) }
+func (c *count) String() string { return strconv.FormatUint(uint64(*c), 10) }
 
 func (c *count) Set(text string) error {
 	n, err := input.Count(text)
@@ -40,33 +30,30 @@ func (c *count) Set(text string) error {
 			n, err = prefixed, nil
 		}
 	}
-	c.text, *c.value = text, n
+	*c = count(n)
 	return err
 }
 
 // Duration adds a flag for a time such as 10s, "10 s" or 5min.
 func Duration(fl *pflag.FlagSet, p *time.Duration, name string, value time.Duration, usage string) {
 	*p = value
-	fl.Var(&duration{value: p}, name, usage)
+	fl.Var((*duration)(p), name, usage)
 }
 
-type duration struct {
-	written
-	value *time.Duration
-}
+type duration time.Duration
 
 func (d *duration) Type() string { return "duration" }
 
 func (d *duration) String() string {
-	if *d.value == 0 {
+	if *d == 0 {
 		return "0" // which the help does not show as a default
 	}
-	return d.value.String()
+	return time.Duration(*d).String()
 }
 
-func (d *duration) Set(text string) (err error) {
-	d.text = text
-	*d.value, err = parseLength(text)
+func (d *duration) Set(text string) error {
+	length, err := parseLength(text)
+	*d = duration(length)
 	return err
 }
 
@@ -76,16 +63,6 @@ func parseLength(text string) (time.Duration, error) {
 		return 0, errors.New("must not be negative")
 	}
 	return length, err
-}
-
-// NoteCommas says how each count and duration with a comma was read. Other flags take lists, so the
-// user may have meant "20,50ms" or "1,100" as one.
-func NoteCommas(w io.Writer, fl *pflag.FlagSet) {
-	fl.Visit(func(f *pflag.Flag) {
-		if v, ok := f.Value.(interface{ asWritten() string }); ok && strings.Contains(v.asWritten(), ",") {
-			fmt.Fprintf(w, "Note: --%s takes one value, so %s is read as %v.\n", f.Name, v.asWritten(), f.Value)
-		}
-	})
 }
 
 // A Position is a place in a trace: a step such as 20, or a true time such as 9.5s. It is a pflag.Value.
