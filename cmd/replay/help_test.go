@@ -24,6 +24,7 @@ func TestScenariosFitATerminal(t *testing.T) {
 	if found := expect(t, "scenarios --find CHRONY", 0, "g4-slew"); strings.Contains(found, "Textbook") {
 		t.Errorf("--find leaves other scenarios:\n%s", found)
 	}
+	expect(t, "scenarios --find d2-enough", 2, "only scenarios that pass")
 	expect(t, "scenarios --find nowhere", 2, "no scenario mentions")
 }
 
