@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"crypto/sha256"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,6 +18,8 @@ type experiment struct {
 	sc       scenario.Scenario             // without what began after the failure
 	certain  []scenario.Fault              // causes that no experiment can rule out
 	outcomes map[[sha256.Size]byte]outcome // by the hash of the scenario: a long run takes seconds
+
+	faultsRun int
 }
 
 type outcome struct {
@@ -85,11 +88,18 @@ func (x *experiment) mayTry(sc scenario.Scenario) bool {
 		sameServer := func(other scenario.Fault) bool { return other.On == f.On }
 		return slices.Contains(x.sc.Faults, f) && !slices.Contains(sc.Faults, f) && slices.ContainsFunc(sc.Faults, sameServer)
 	}
-	return len(x.outcomes) < maxExperiments && x.inside(sc) && !slices.ContainsFunc(x.certain, missing)
+	return !x.spent() && x.inside(sc) && !slices.ContainsFunc(x.certain, missing)
 }
 
 // maxExperiments bounds the runs for one explanation. What has not been ruled out by then counts as a cause.
 const maxExperiments = 2000
+
+// maxFaultsRun bounds the faults in all those runs together, since each experiment takes time for each fault.
+const maxFaultsRun = 200_000
+
+func (x *experiment) spent() bool {
+	return len(x.outcomes) >= maxExperiments || x.faultsRun >= maxFaultsRun
+}
 
 func (x *experiment) run(sc scenario.Scenario) outcome {
 	hash := sha256.Sum256(sc.AppendJSON(nil))
@@ -97,6 +107,7 @@ func (x *experiment) run(sc scenario.Scenario) outcome {
 	if !known {
 		o.at, o.failed = x.Rerun(sc)
 		x.outcomes[hash] = o
+		x.faultsRun += len(sc.Faults)
 	}
 	return o
 }
@@ -121,6 +132,9 @@ func (x *experiment) causes(sc scenario.Scenario) []change {
 	sc = x.minimize(sc, x.failsThen)
 	sc = x.minimize(sc, x.failsAboutThen)
 	needed := deviations(sc)
+	if x.spent() {
+		return needed
+	}
 	fixed := slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return x.inside(d.changed(sc)) })
 	free := slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return has(fixed, d) })
 	if calm := without(sc, free); len(free) > 0 && x.run(calm).failed {
@@ -142,7 +156,7 @@ func (x *experiment) minimize(sc scenario.Scenario, fails func(scenario.Scenario
 		all := deviations(sc)
 		slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(b.at, a.at) })
 		for _, d := range all {
-			if len(x.outcomes) >= maxExperiments {
+			if x.spent() {
 				return sc
 			}
 			if gone := !has(deviations(sc), d); gone || d.usual { // it may have gone with another that reads the same
@@ -182,13 +196,13 @@ func (x *experiment) substitute(cause change, needed []change) (text string) {
 		return ""
 	}
 	sc := x.sc
-	for gone := []change{cause}; ; {
+	for gone := []change{cause}; !x.spent(); {
 		sc = without(sc, gone)
 		if o := x.run(sc); !o.failed || o.at > x.At {
 			return text
 		}
 		gone = slices.DeleteFunc(x.causes(sc), func(c change) bool { return has(needed, c) })
-		if len(gone) == 0 {
+		if len(gone) == 0 || x.spent() {
 			return text
 		}
 		var names []string
@@ -197,6 +211,7 @@ func (x *experiment) substitute(cause change, needed []change) (text string) {
 		}
 		text += ", or " + strings.Join(names, " with ")
 	}
+	return text
 }
 
 // without returns the scenario without some of its deviations.
@@ -213,4 +228,13 @@ func without(sc scenario.Scenario, gone []change) scenario.Scenario {
 
 func has(list []change, c change) bool {
 	return slices.ContainsFunc(list, func(o change) bool { return o.text == c.text })
+}
+
+// bounded shortens the causes of an explanation that reached a bound, and says so.
+func (x *experiment) bounded(causes []string) []string {
+	if !x.spent() || len(causes) <= fewFaults {
+		return causes
+	}
+	return append(causes[:fewFaults], fmt.Sprintf("%d more that were not ruled out: the search stopped after %d experiments",
+		len(causes)-fewFaults, len(x.outcomes)))
 }

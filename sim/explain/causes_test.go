@@ -90,3 +90,19 @@ func TestThousandsOfFaultsTakeFewExperiments(t *testing.T) {
 		t.Errorf("%d experiments found %q", runs, why.Causes)
 	}
 }
+
+func TestThousandsOfCausesStopAtTheBound(t *testing.T) {
+	sc := scenario.Plain(1, 1)
+	for i := range 2000 {
+		at := clock.Duration(i+1) * 1e6
+		sc.Faults = append(sc.Faults, scenario.Fault{Kind: "step", On: "c1", At: at, By: 1})
+	}
+	runs := 0
+	why := Work(sc, false, func(sc scenario.Scenario) bool {
+		runs++
+		return len(sc.Faults) == 2000
+	})
+	if len(why.Causes) != fewFaults+1 || runs > 200 {
+		t.Errorf("%d experiments found %d causes", runs, len(why.Causes))
+	}
+}

@@ -80,6 +80,7 @@ func (f Failure) Explain(sc scenario.Scenario, bug bool, holds func(scenario.Sce
 		}
 		e.Causes = append(e.Causes, text)
 	}
+	e.Causes = x.bounded(e.Causes)
 	switch {
 	case slices.ContainsFunc(needed, func(c change) bool { return c.bug }):
 		// The lock must be repaired; a setting would only hide the bug.
@@ -104,6 +105,7 @@ func (f Failure) Work(sc scenario.Scenario, ended bool) *Explanation {
 		e.Causes = append(e.Causes, d.text)
 		paused = paused || d.still
 	}
+	e.Causes = x.bounded(e.Causes)
 	if ended {
 		e.Advice = append(e.Advice, "run the work in redlock.Do, and stop when the context that it passes "+
 			"to the work ends: give that to every call and every wait")
