@@ -12,11 +12,12 @@ import (
 type front struct {
 	core
 	overRedis bool // all its nodes are Redis servers
+	db        int  // the database that the first of them uses
 }
 
-func (l *front) locker() Locker {
+func (l *front) locker(key string) Locker {
 	if l.overRedis && broadcast.Witness != nil {
-		if witness, ok := broadcast.Witness(&l.core, l.n).(Locker); ok {
+		if witness, ok := broadcast.Witness(&l.core, l.n, l.db, key).(Locker); ok {
 			return witness
 		}
 	}
@@ -25,32 +26,32 @@ func (l *front) locker() Locker {
 
 // Acquire implements [Locker].
 func (l *front) Acquire(ctx context.Context, key string, ttl time.Duration) (Token, error) {
-	return l.locker().Acquire(ctx, key, ttl)
+	return l.locker(key).Acquire(ctx, key, ttl)
 }
 
 // TryAcquire implements [Locker].
 func (l *front) TryAcquire(ctx context.Context, key string, ttl time.Duration) (Token, error) {
-	return l.locker().TryAcquire(ctx, key, ttl)
+	return l.locker(key).TryAcquire(ctx, key, ttl)
 }
 
 // Extend implements [Locker].
 func (l *front) Extend(ctx context.Context, key string, token Token, ttl time.Duration) error {
-	return l.locker().Extend(ctx, key, token, ttl)
+	return l.locker(key).Extend(ctx, key, token, ttl)
 }
 
 // TryExtend implements [Locker].
 func (l *front) TryExtend(ctx context.Context, key string, token Token, ttl time.Duration) error {
-	return l.locker().TryExtend(ctx, key, token, ttl)
+	return l.locker(key).TryExtend(ctx, key, token, ttl)
 }
 
 // AcquireOrExtend implements [Locker].
 func (l *front) AcquireOrExtend(
 	ctx context.Context, key string, token Token, ttl time.Duration,
 ) (t Token, again bool, err error) {
-	return l.locker().AcquireOrExtend(ctx, key, token, ttl)
+	return l.locker(key).AcquireOrExtend(ctx, key, token, ttl)
 }
 
 // Release implements [Locker].
 func (l *front) Release(ctx context.Context, key string, token Token) error {
-	return l.locker().Release(ctx, key, token)
+	return l.locker(key).Release(ctx, key, token)
 }

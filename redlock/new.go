@@ -64,6 +64,9 @@ func (l *front) connect(nodes []Node, opts []Option) error {
 	}
 	l.use(t)
 	l.overRedis = !slices.ContainsFunc(nodes, func(n Node) bool { _, is := n.(*redisNode); return !is })
+	if l.overRedis && len(nodes) > 0 {
+		l.db = nodes[0].(*redisNode).database()
+	}
 	return nil
 }
 

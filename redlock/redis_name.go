@@ -33,6 +33,14 @@ func (n *redisNode) addresses() []string {
 	return nil
 }
 
+// database returns the number that the client selects, as far as that is known.
+func (n *redisNode) database() int {
+	if c, ok := n.client.(*redis.Client); ok && c != nil {
+		return c.Options().DB
+	}
+	return 0
+}
+
 // withoutCredentials removes the user and the query, if a URL was given in place of host:port.
 func withoutCredentials(addr string) string {
 	if !strings.Contains(addr, ":") { // the path of a socket may have an @

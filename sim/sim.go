@@ -23,7 +23,7 @@ type Invariant = scenario.Invariant
 // A Space is a family of scenarios, of which a seed picks one. Begin with [Service], [Faulty], [Tame],
 // [DriftCovered], [DriftWide] or [Drift]. Each method returns a copy in which something is set instead of drawn:
 //
-//	machines  Nodes(3, 5), Clients(2, 3)
+//	machines  Nodes(3, 5), Clients(2, 3), Hosts(names...)
 //	clocks    Drift(200*clock.PPM), Offsets(most)
 //	network   Latency(low, high), Loss(0.01)
 //	faults    Pauses(low, high), With("crash"), Without("loss"), Calm()

@@ -25,8 +25,8 @@ type Receiver interface{ Options() *Options }
 type Simulated interface{ Simulated() }
 
 // Witness is nil, unless the program has the simulator. It is given a redlock.Locker over Redis servers, and returns
-// one that the caller's call is to go through, or nil.
-var Witness func(lock any, servers int) any
+// one that the caller's call for a key in a database is to go through, or nil.
+var Witness func(lock any, servers, db int, key string) any
 
 type extendedKey struct{}
 

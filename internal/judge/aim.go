@@ -94,7 +94,7 @@ func (a *aimer) inTurns() scenario.Scenario {
 			late.Clients[i].Start = sc.Lock.TTL * clock.Duration(i) * 5 / 4
 		}
 	}
-	if sc.Service != nil && late.Check() == nil && space.Contains(a.space, late, sc) {
+	if sc.Service != nil && late.Check() == nil && space.Contains(*a.space, late, sc) {
 		return late
 	}
 	return sc
@@ -167,7 +167,7 @@ func (a *aimer) strike(t queued, kind scenario.AimedKind) *Outcome {
 		return nil
 	}
 	variant := func(lasts clock.Duration) (scenario.Scenario, bool) {
-		sc, ok := space.Admit(a.space, t.in, t.aim(kind, lasts), clock.Duration(t.call.At))
+		sc, ok := space.Admit(*a.space, t.in, t.aim(kind, lasts), clock.Duration(t.call.At))
 		a.allowed[kind] = a.allowed[kind] || ok
 		return sc, ok
 	}
@@ -192,7 +192,7 @@ func (a *aimer) lateAndPaused(t queued, late variant) variant {
 		if !ok {
 			return sc, false
 		}
-		return space.Admit(a.space, sc, t.aim(scenario.PauseBeforeReply, lasts), clock.Duration(t.call.At))
+		return space.Admit(*a.space, sc, t.aim(scenario.PauseBeforeReply, lasts), clock.Duration(t.call.At))
 	}
 }
 
@@ -209,7 +209,7 @@ func (a *aimer) fits(kind scenario.AimedKind, t *target) bool {
 	case kind != scenario.PauseBefore || t.in.Service != nil || !t.call.IsCommand() || a.rules.IsLockKey(t.call.Key):
 		return true
 	}
-	_, mayBeLate := space.Admit(a.space, t.in, t.aim(scenario.LateRequest, t.in.Lock.TTL), clock.Duration(t.call.At))
+	_, mayBeLate := space.Admit(*a.space, t.in, t.aim(scenario.LateRequest, t.in.Lock.TTL), clock.Duration(t.call.At))
 	return mayBeLate
 }
 

@@ -8,6 +8,7 @@ import (
 	"driftlock/sim/verdict"
 	"errors"
 	"slices"
+	"strings"
 )
 
 // The negative control runs the code with its lock taken away: each client gets servers of its own. A test that
@@ -53,13 +54,18 @@ func (j *Judge) ControlRun(sc scenario.Scenario, e *Evidence) error {
 			"Call p.Fatalf instead, or pass the option simtest.Control(false)")
 	}
 	e.controls++
-	e.noticed = max(e.noticed, notices(o))
+	e.noticed = max(e.noticed, notices(o, e.marks()))
+	if o.Failure == Unfinished || o.Failure == Unsimulated || o.Failure == Panicked {
+		line, _, _ := strings.Cut(o.Report("in the control", nil), "\n")
+		e.spoilt = max(e.spoilt, line)
+	}
 	return nil
 }
 
 // notices returns how a test has noticed that its lock keeps nobody out, or "". The lock's own invariants don't count.
-func notices(o *Outcome) string {
-	if o.Panic != nil {
+// Nor does a lack of recovery if the code marks its work, because a queue in Redis is taken away too.
+func notices(o *Outcome, marks bool) string {
+	if o.Failure == Fatal {
 		return "its own check failed"
 	}
 	if o.History == nil {
@@ -74,7 +80,7 @@ func notices(o *Outcome) string {
 		}
 	}
 	switch {
-	case o.has(history.Unmet):
+	case !marks && o.has(history.Unmet):
 		return "its own check failed"
 	case writeTogether(o.History):
 		return "two holders of one key wrote to one resource"

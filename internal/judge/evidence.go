@@ -46,6 +46,7 @@ type Evidence struct {
 
 	controls int    // runs of the negative control
 	noticed  string // how the test noticed in one of them
+	spoilt   string // how one of them has failed for another reason
 }
 
 // maxCandidates is how many keys are remembered in order to suggest LockKeys.
@@ -120,7 +121,7 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.requests += other.requests
 	e.correctness = e.correctness || other.correctness
 	e.controls += other.controls
-	e.noticed = max(e.noticed, other.noticed)
+	e.noticed, e.spoilt = max(e.noticed, other.noticed), max(e.spoilt, other.spoilt)
 	for name, text := range other.errors {
 		e.noteError(name, text)
 	}

@@ -19,6 +19,7 @@ import (
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
+	"driftlock/sim/space"
 	"driftlock/sim/verdict"
 	"driftlock/sim/world"
 )
@@ -39,7 +40,8 @@ type Judge struct {
 	rules   rules.Rules
 	code    bool // the clients run a workload, not steps
 	runner  *search.Runner
-	mode    rules.Mode // of the next run
+	space   *space.Space // of the Search, if there is one
+	mode    rules.Mode   // of the next run
 
 	// The code reports these during a run.
 	panicked    *world.Panic

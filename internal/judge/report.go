@@ -80,8 +80,10 @@ func (o *Outcome) writeRemains(w io.Writer) {
 			head = ""
 		}
 	}
-	list("Redis:", o.History.Remains.Keys)
-	list("Waits:", o.History.Remains.Waits)
+	if i := slices.IndexFunc(o.History.Remains, func(r history.Remains) bool { return r.At == v.At }); i >= 0 {
+		list("Redis:", o.History.Remains[i].Keys)
+		list("Waits:", o.History.Remains[i].Waits)
+	}
 }
 
 // About returns how and why a run failed, for the file of the scenario.
@@ -148,10 +150,33 @@ func (j *Judge) Doubt(o *Outcome) (doubt string, err error) {
 			return "", errors.New("it can no longer be judged, because no lock is known. " + e.suggestion())
 		}
 	}
+	if lacking := o.lacksForExpected(); lacking != "" {
+		return lacking, nil
+	}
 	for i, a := range sc.Aimed {
 		if !slices.ContainsFunc(o.History.Strikes, func(s history.Strike) bool { return s.Index == i }) {
 			return fmt.Sprintf("%s no longer makes the call that its fault waits for", a.On), nil
 		}
 	}
 	return "", nil
+}
+
+// lacksForExpected says what the run lacks without which its saved failure could not recur, or "".
+func (o *Outcome) lacksForExpected() string {
+	if o.Scenario.Expect == nil {
+		return ""
+	}
+	expects := func(i scenario.Invariant) bool { return slices.Contains(o.Scenario.Expect.Breaks, i) }
+	knowsLock := len(o.Verdict.Leases) > 0 || o.has(history.Named) || o.has(history.Wanted)
+	switch {
+	case expects(scenario.LostUpdate) && !o.has(history.Looked):
+		return "the code reads no p.Resource in it"
+	case (expects(scenario.LostUpdate) || expects(scenario.StaleWrite)) && !o.has(history.Used) && !o.has(history.Wrote):
+		return "the code writes to no p.Resource in it"
+	case expects(scenario.TwoHolders) && !knowsLock:
+		return "the code enters no p.Critical in it, and has no known lock"
+	case expects(scenario.NoRecovery) && !knowsLock && o.History.Expectations == 0:
+		return "the code does not call p.Eventually in it, and has no known lock"
+	}
+	return ""
 }

@@ -156,7 +156,13 @@ func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
 	if int64(sc.Faults[i].At) < t.call.At { // without the pause, the call may come earlier
 		pause.From = min(pause.From, sc.Faults[i].At)
 	}
-	sc.Faults, sc.Aimed = slices.Delete(slices.Clone(sc.Faults), i, i+1), append(slices.Clip(sc.Aimed), pause)
+	sc.Faults = slices.Delete(slices.Clone(sc.Faults), i, i+1)
+	if j.space != nil { // an edit may say when pauses are
+		if _, ok := space.Admit(*j.space, sc, pause, clock.Duration(t.call.At)); !ok {
+			return sc, false
+		}
+	}
+	sc.Aimed = append(slices.Clip(sc.Aimed), pause)
 	return sc, sc.Check() == nil
 }
 

@@ -17,7 +17,6 @@ type Search struct {
 	*Judge
 	Coverage Coverage // of the scenarios that have passed
 
-	space    space.Space
 	ttls     []time.Duration // that the code has used so far
 	usesLock bool            // the code has used p.Lock so far
 }
@@ -29,9 +28,10 @@ const (
 
 // NewSearch returns a search in a space. Code gets no faults that a lock need not withstand.
 func NewSearch(j *Judge, sp space.Space) *Search {
-	s := &Search{Judge: j, space: sp}
+	s := &Search{Judge: j}
+	j.space = &sp
 	if j.code {
-		s.space = sp.Withstood().ForWorkload()
+		sp = sp.Withstood().ForWorkload()
 		s.Coverage.withstood = true
 	}
 	return s
@@ -114,7 +114,7 @@ func likelyTTLs(v *verdict.Verdict) []time.Duration {
 // fitted returns the space for the TTLs that the code has used so far.
 func (s *Search) fitted() space.Space {
 	if len(s.ttls) == 0 {
-		return s.space
+		return *s.space
 	}
 	return s.space.Fit(s.ttls...)
 }

@@ -75,6 +75,9 @@ func (e *Evidence) ofTheCode(claim Claim) *Shortfall {
 		return &Shortfall{"ForCorrectness found no write to pause", "Call p.Resource(name).Write where the code writes."}
 	case e.controls == 0:
 		return e.blindSpot(claim)
+	case e.marks() && e.noticed == "" && e.spoilt != "":
+		return &Shortfall{"the negative control could not be judged", "Each client had servers of its own in it, and " +
+			e.spoilt + "\nIf the code cannot run like that, pass the option simtest.Control(false)."}
 	case e.marks() && e.noticed == "":
 		return &Shortfall{"nothing could have noticed a broken lock", fmt.Sprintf("It also passed %d runs of a "+
 			"negative control, in which each client had servers of its own.\n%s", e.controls, e.likelyReasons())}

@@ -70,7 +70,7 @@ func (s *Search) Shrink(ctx context.Context, o *Outcome) (scenario.Scenario, *ex
 	if s.code {
 		o = s.calmer(ctx, o)
 	}
-	return s.ShrinkWithin(ctx, s.space, o)
+	return s.ShrinkWithin(ctx, *s.space, o)
 }
 
 // calmer looks for a scenario without faults in which the code fails in the same way, so that the

@@ -56,7 +56,7 @@ func (c *Coverage) onlySections() bool {
 }
 
 func (c *Coverage) covered() (r remarks) {
-	r.addIf(c.Grants > 0 && !c.onlySections(), "%d grants; %d leases reached their deadline", c.Grants, c.expired)
+	r.addIf(c.Grants > 0 && !c.onlySections(), "%d grants, of which %d reached their deadline", c.Grants, c.expired)
 	r.addIf(c.aimed.faults > 0, "%d distinct calls met %d aimed faults", c.aimed.calls, c.aimed.faults)
 	r.addIf(c.sections > 0, "%d critical sections", c.sections)
 	r.addIf(c.Grants > 0, "contention in %d scenarios; clock drift in %d", c.contended, c.drifted)
@@ -94,7 +94,8 @@ func (c *Coverage) notTried() (r remarks) {
 	missed := slices.DeleteFunc(
 		[]string{"pause", "suspend", "death", "step", "loss", "partition", "server-crash", "server-step"},
 		func(class string) bool { return c.struck[class] > 0 || c.service && class == "suspend" })
-	r.addIf(c.Grants > 0 && len(missed) > 0, "these faults on a holder: %s", strings.Join(missed, ", "))
+	r.addIf(c.Grants > 0 && len(missed) > 0, "these faults on a holder: %s",
+		strings.ReplaceAll(strings.Join(missed, ", "), "server-", "a server's "))
 	r.addIf(c.code && !c.rules.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
 	r.addIf(c.code && !hooks.Enabled(), `package time did not drift (it does under "go tool replay test")`)
 	r.addIf(c.withstood, "faults that no lock withstands, such as a server that loses live keys")

@@ -116,12 +116,16 @@ func (f Frame) isStandard() bool {
 	return !f.within(module) && (!hasPath || !strings.Contains(host, "."))
 }
 
-// repository returns the first elements of the frame's import path, such as "github.com/redis/go-redis".
+// repository returns the first elements of the frame's import path, such as "github.com/redis/go-redis" or
+// "google.golang.org/grpc".
 func (f Frame) repository() string {
-	elements := strings.SplitN(f.Function, "/", 4)
-	if len(elements) <= 3 {
-		last := len(elements) - 1
+	n := 2
+	if f.within("github.com", "gitlab.com", "bitbucket.org", "codeberg.org", "golang.org") {
+		n = 3
+	}
+	elements := strings.SplitN(f.Function, "/", n+1)
+	if last := len(elements) - 1; last < n {
 		elements[last], _, _ = strings.Cut(elements[last], ".")
 	}
-	return strings.Join(elements[:min(3, len(elements))], "/")
+	return strings.Join(elements[:min(n, len(elements))], "/")
 }

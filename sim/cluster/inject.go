@@ -15,6 +15,7 @@ func (c *Cluster) Inject(f scenario.Fault) {
 	sc, i := &c.Scenario, len(c.Scenario.Faults)
 	sc.Faults = append(slices.Clip(sc.Faults), f)
 	c.History.Scenario.Faults = sc.Faults
+	c.History.Injected++
 	m, client, _ := c.machineOf(f.On)
 	m.Set(sc.Clients[client].Clock, sc.Faults, f.On, nil) // what it has shown so far stays
 	if int64(f.At) > c.Now {

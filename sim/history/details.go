@@ -41,6 +41,13 @@ const (
 type Strike struct {
 	scenario.Aimed     // with the name, key and site of the call, and its time as From
 	Index          int // among the aimed faults of the scenario that was run
+	Step           int // the last event before it
+}
+
+// Remains are what was left in Redis and where the code waited, when a recovery or a shutdown was judged.
+type Remains struct {
+	At          int64
+	Keys, Waits []string
 }
 
 // A Gap is something that the code has asked for, and that the simulator lacks.

@@ -37,7 +37,7 @@ const (
 	Slept                           // a process began to sleep; Value: for how long, on its clock
 	Asked                           // a process began to send a request to all nodes; Op, Key, Owner; Value: how long it waits, on its clock
 	Sent                            // a client sent request Nth to a node; Op, Key, Owner; Value: when it arrives, LostOnWay or RefusedByHost
-	Executed                        // a node executed request Nth of a client; Op, Key, Owner, Status; Value: the millisecond at which the key expires, or 0
+	Executed                        // a node executed request Nth of a client; Op, Key, Owner, Status; Value: the millisecond at which the key expires, or 0; Note: why a release was none
 	Dropped                         // a node was down and did not execute request Nth; Value: when the client learns that, 0 for never
 	Answered                        // a node replied to request Nth; Value: when the reply arrives, or LostOnWay
 	Heard                           // a client received the reply to request Nth; Op, Status

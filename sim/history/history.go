@@ -17,12 +17,13 @@ type History struct {
 	Gaps    []Gap
 	Strikes []Strike
 
+	Injected int // how many faults at the end of the Scenario's come from Strikes
+
 	Logs     []Log
 	LogsLost int // how many came before those
 
-	// Remains says what was left in Redis and where the code waited, when a recovery or a shutdown was judged. Only
-	// the runs that package simtest reports have it.
-	Remains struct{ Keys, Waits []string }
+	Expectations int       // calls of Process.Eventually
+	Remains      []Remains // only in the runs that package simtest reports
 
 	numbers map[string]Text // of Texts
 	hash    Hash

@@ -218,6 +218,9 @@ func (b *builder) addViolations() {
 		if x.Invariant == scenario.TwoHolders || x.Invariant == scenario.TrustedTooLong {
 			shown.To = x.End()
 		}
+		if x.Invariant == scenario.LostUpdate { // its key is a resource, whatever the lock
+			shown.Key = ""
+		}
 		if x.Lease != nil {
 			shown.Lane = b.laneOf(x.Lease.Client)
 		}

@@ -41,6 +41,9 @@ func subjectOf(h *history.History, v verdict.Verdict, failed bool) subject {
 				s.leases = append(s.leases, *l)
 			}
 		}
+		if x.Invariant == scenario.LostUpdate && len(v.Leases) > 0 { // its key is a resource
+			s.key = nearest(v.Leases, 1, func(l *verdict.Lease) int64 { return span{l.Granted, l.TrustEnds}.distance(x.At) })[0].Key
+		}
 		slices.SortStableFunc(s.leases, func(a, b verdict.Lease) int { return cmp.Compare(a.Granted, b.Granted) })
 		return s
 	}

@@ -216,3 +216,79 @@ func TestCallsAreData(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestTimeInThePastIsNoRelease(t *testing.T) {
+	sc := scenario.Plain(2, 1)
+	sc.Clients[1].Start = seconds(2)
+	o := newJudge(t, func(p *sim.Process) {
+		c, ctx := simredis.Client(p, "A"), p.Context()
+		if c.SetNX(ctx, bookKey, p.Name(), bookTTL); p.Name() == "c1" {
+			c.PExpireAt(ctx, bookKey, p.Clock().Now().Add(-time.Second))
+			p.Sleep(3 * time.Second)
+		}
+		book(p, ctx)
+	}, namedKeys...).Try(sc)
+	mustMatch(t, oneLine(o.Report("", nil)), `after its lock on "lock:order" had ended`)
+}
+
+func TestTraceTellsOfAStrikeOnce(t *testing.T) {
+	s, o := searchedIn(t, sim.Service(), getThenDelete.work, 0, namedKeys...)
+	d, _ := reportOf(t, s, o)
+	_, lines, _ := strings.Cut(d.Trace(), "0.0")
+	if strings.Count(lines, "paused") != 1 {
+		t.Errorf("want one pause in:\n%s", lines)
+	}
+	mustMatch(t, oneLine(lines), `(?i)GET lock:order .* paused .* DEL lock:order .* is gone from A: deleted`)
+}
+
+func TestEditsBindAllPauses(t *testing.T) {
+	pauses := func(edit func(*scenario.Fault)) (aimed []scenario.Aimed) {
+		s := judge.NewSearch(newJudge(t, textbook{}.work, namedKeys...), sim.Service().With("pause").Edit(func(sc *sim.Scenario) {
+			for i := range sc.Faults {
+				if f := &sc.Faults[i]; f.Kind == "pause" {
+					edit(f)
+				}
+			}
+		}))
+		runs := 0
+		s.BeforeRun = func(sc scenario.Scenario) {
+			if runs++; len(sc.Aimed) > 0 && strings.HasPrefix(string(sc.Aimed[len(sc.Aimed)-1].Kind), "pause") {
+				aimed = append(aimed, sc.Aimed[len(sc.Aimed)-1])
+			}
+		}
+		s.Aim(func() bool { return runs < 20 })
+		for seed := range uint64(8) {
+			s.Seed(seed)
+		}
+		return aimed
+	}
+	if aimed := pauses(func(f *scenario.Fault) { f.At, f.For = seconds(55), seconds(4) }); len(aimed) > 0 {
+		t.Errorf("the edit fixes when pauses are, but %+v", aimed)
+	}
+	capped := pauses(func(f *scenario.Fault) { f.For = min(f.For, seconds(20)) })
+	if !slices.ContainsFunc(capped, func(a scenario.Aimed) bool { return a.Kind == scenario.PauseBefore && a.For == seconds(20) }) {
+		t.Errorf("no pause as long as the edit allows: %+v", capped)
+	}
+}
+
+func TestScriptThatOnlyFaultsReachMustWork(t *testing.T) {
+	complains := textbook{release: func(ctx context.Context, c *redis.Client, owner string) {
+		if c.Get(ctx, bookKey).Err() == redis.Nil {
+			c.Eval(ctx, `return redis.cal('incr', 'lost')`, nil)
+		}
+	}}
+	s, _ := searchedIn(t, sim.Service(), complains.work, 1, namedKeys...)
+	mustMatch(t, fmt.Sprint(s.Coverage.Err("")), `script \w+ never worked`)
+}
+
+func TestSavedFailureThatCannotRecur(t *testing.T) {
+	for invariant, want := range map[scenario.Invariant]string{
+		scenario.LostUpdate: "reads no p.Resource", scenario.StaleWrite: "writes to no p.Resource",
+		scenario.TwoHolders: "enters no p.Critical", scenario.NoRecovery: "does not call p.Eventually",
+	} {
+		sc, j := serviceWith(), newJudge(t, func(*sim.Process) {})
+		sc.Expect = &scenario.Expect{Breaks: []scenario.Invariant{invariant}}
+		doubt, _ := j.Doubt(j.Try(sc))
+		mustMatch(t, doubt, want)
+	}
+}

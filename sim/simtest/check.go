@@ -129,7 +129,7 @@ func (c *check) trySaved(file string) {
 	}
 	switch o := c.judge.Judge(sc, judge.AsItIs).Final; {
 	case !o.Failed():
-		c.t.Logf("%s Delete it, or leave it to be tried first.", c.passesNow(o, file+", in which an earlier run failed,"))
+		c.t.Log(c.passesNow(o, file+", in which an earlier run failed,"))
 	case o.Unfit():
 		c.t.Logf("%s was saved when the code asked for another TTL: delete it.", file)
 	default:

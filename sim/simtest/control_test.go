@@ -2,7 +2,9 @@ package simtest
 
 import (
 	"context"
+	"errors"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -60,6 +62,37 @@ func behindVariable(p *sim.Process) {
 	}
 }
 
+// consumesBehindVariable is behindVariable for jobs from a queue, which the control takes away too.
+func consumesBehindVariable(p *sim.Process) {
+	c, done := simredis.Client(p, "A"), p.Shared("done", func() any { return new(atomic.Int64) }).(*atomic.Int64)
+	if p.Name() == "c1" {
+		c.RPush(p.Context(), "jobs", 1, 2, 3, 4)
+		p.Eventually("the jobs are done", func() error {
+			if done.Load() < 4 {
+				return errors.New("not all")
+			}
+			return nil
+		})
+		return
+	}
+	for p.Sleep(5*time.Second) == nil {
+		if c.LPop(p.Context(), "jobs").Err() == nil {
+			behindVariable(p)
+			done.Add(1)
+		}
+	}
+}
+
+// panicsApart needs what another client has stored.
+func panicsApart(p *sim.Process) {
+	c := simredis.Client(p, "A")
+	c.SAdd(p.Context(), "members", p.Name())
+	behindVariable(p)
+	if p.Sleep(40*time.Second) == nil && c.SCard(p.Context(), "members").Val() < 2 {
+		panic("alone")
+	}
+}
+
 // concluded returns what Check would say after a few scenarios and the control.
 func concluded(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) (summary string, err error) {
 	t.Helper()
@@ -76,7 +109,7 @@ func concluded(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) (
 }
 
 func TestControl(t *testing.T) {
-	const blind = "nothing could have noticed a broken lock"
+	const blind, spoilt = "nothing could have noticed a broken lock", "panicked in the control"
 	calm, old := sim.Service().Calm(), sim.Tame().Calm().Clients(2, 3)
 	own := (*sim.Process).Name
 	for name, c := range map[string]struct {
@@ -90,6 +123,8 @@ func TestControl(t *testing.T) {
 		"writes under a key":   {calm, textbook{}.work, namedKeys, "two holders of one key wrote"},
 		"nothing marked":       {calm, locked(sharedKey, charge), nil, "without a lock the test passes too"},
 		"a package variable":   {calm, behindVariable, nil, blind},
+		"a queue":              {calm.Clients(3, 3), consumesBehindVariable, nil, blind},
+		"a panic":              {calm, panicsApart, nil, spoilt},
 		"a section for each":   {calm, locked(sharedKey, inSection(own, time.Second)), nil, blind},
 		"a key for each":       {calm, locked(own, book), nil, blind},
 		"one client":           {calm.Clients(1, 1), locked(sharedKey, update), nil, blind},
@@ -103,7 +138,7 @@ func TestControl(t *testing.T) {
 			if err != nil {
 				said = err.Error()
 			}
-			if (err != nil) != (c.want == blind) || !strings.Contains(said, c.want) {
+			if (err != nil) != (c.want == blind || c.want == spoilt) || !strings.Contains(said, c.want) {
 				t.Errorf("want %q in:\n%s", c.want, said)
 			}
 		})

@@ -76,7 +76,7 @@ func TestCoverageCounts(t *testing.T) {
 	c.Add(x, o)
 	got := oneLine(c.Summary("plain"))
 	for _, want := range []string{
-		"2 grants; 1 leases reached their deadline", "contention in 1 scenarios; clock drift in 0", " 1 writes",
+		"2 grants, of which 1 reached their deadline", "contention in 1 scenarios; clock drift in 0", " 1 writes",
 		"struck a holder: pause=1 Not tried: restarts, shutdowns and recovery after faults (sim.Service) these faults on a holder: suspend, death,", "simtest.ForCorrectness",
 	} {
 		if !strings.Contains(got, want) {

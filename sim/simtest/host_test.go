@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -81,7 +82,13 @@ func TestFencedHostPassesOnMachines(t *testing.T) {
 	skipUnlessOnMachines(t)
 	for _, opts := range [][]sim.Option{nil, {ForCorrectness()}} {
 		opts = append(opts, HTTPHost("store", fencedLedger))
-		Check(t, sim.Service().Durable(), asksUnderLock("GET", "PUT"), opts...)
+		s, o := searchedIn(t, sim.Service().Durable().Hosts("store"), asksUnderLock("GET", "PUT"), 100, opts...)
+		if o != nil {
+			t.Fatal(o.Report("", nil))
+		}
+		if err := errors.Join(s.Control(), s.Coverage.Err("")); err != nil {
+			t.Error(err)
+		}
 	}
 }
 

@@ -40,7 +40,7 @@ func pictureOf(asked, test string) string {
 // draw draws a run if the flag is set. It returns a line that names the file.
 func draw(test string, h *sim.History, v sim.Verdict, o page.Options) string {
 	if *htmlFlag == "" {
-		return "Picture: add -driftlock.html=picture.html\n"
+		return "Picture: add -driftlock.html=picture.html (written to the package's folder)\n"
 	}
 	file := pictureOf(*htmlFlag, test)
 	if err := page.Write(path(file), h, v, o); err != nil {

@@ -123,3 +123,18 @@ func TestDeadlineComesDuringAFreezeOnMachines(t *testing.T) {
 		}
 	})
 }
+
+func TestOneKeyInTwoDatabasesOnMachines(t *testing.T) {
+	skipUnlessOnMachines(t)
+	mustPass(t, serviceWith(), func(p *sim.Process) {
+		for db := range 2 {
+			client := redis.NewClient(&redis.Options{Addr: "A:6379", DB: db})
+			defer client.Close()
+			lock := redlock.NewLock(client)
+			defer lock.Close()
+			redlock.Do(p.Context(), lock, "k", bookTTL, func(ctx context.Context, _ redlock.Token) error {
+				return clockSleep(p, ctx, time.Second)
+			})
+		}
+	})
+}

@@ -282,3 +282,16 @@ func TestFaultsOfAServiceAreShown(t *testing.T) {
 		}
 	}
 }
+
+func TestLongKeyDoesNotLengthenTheExcuse(t *testing.T) {
+	sc := serviceWith(scenario.Fault{Kind: fault.Pause, On: "c1", At: seconds(1), For: seconds(3)})
+	sc.Clients[1].Start = seconds(3)
+	o := newJudge(t, func(p *sim.Process) {
+		c := simredis.Client(p, "A")
+		c.SetNX(p.Context(), "cache", p.Name(), 14*time.Second)
+		c.SetNX(p.Context(), "lock", p.Name(), 2*time.Second)
+		defer p.Critical("work")()
+		p.Sleep(8 * time.Second)
+	}, LockKeys("lock")).Try(sc)
+	mustMatch(t, oneLine(o.Report("", nil)), `Both were still in it at 6s`)
+}

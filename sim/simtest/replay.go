@@ -97,7 +97,7 @@ func (r reporter) passesNow(o *judge.Outcome, file string) string {
 	case err != nil:
 		r.t.Fatalf("%s did not fail, but %v\nOr delete the file.", file, err)
 	case doubt != "":
-		return file + " shows nothing now: " + doubt + "."
+		return file + " shows nothing now: " + doubt + ". Delete it."
 	}
 	return file + " passes now, with this version of the code. If you have fixed nothing, the failure may depend " +
 		"on a random value that the code draws outside the run, in an init function or a sync.Once: " +

@@ -144,6 +144,7 @@ func (sp Space) DefaultRetry() Space {
 
 // Length sets the true time at which the contexts of all clients end. Otherwise a run lasts four TTLs for each
 // client, and four more. In [Service] that is the time in which faults fall, and the calm time follows it.
+// A shutdown after which the client starts again needs a length above the grace period.
 func (sp Space) Length(d time.Duration) Space {
 	sp.length = new(clock.Duration(d))
 	return sp

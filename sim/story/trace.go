@@ -9,6 +9,7 @@ import (
 
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
+	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
 )
@@ -20,6 +21,8 @@ type Line struct {
 	Text   string `json:"text"`
 	Detail bool   `json:"detail,omitempty"` // the trace can be understood without it
 	Broken bool   `json:"broken,omitempty"` // an invariant is violated here
+
+	after int // of a line without a step: it does not come before this one
 }
 
 // Seconds returns when it happened, in seconds of true time.
@@ -75,7 +78,7 @@ func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
 			if !detail {
 				pending = repeats.end(pending)
 			}
-			for ; len(pending) > 0 && pending[0].precedes(e.At); pending = pending[1:] {
+			for ; len(pending) > 0 && pending[0].precedes(e.At) && pending[0].after < step; pending = pending[1:] {
 				if !yield(pending[0]) {
 					return
 				}
@@ -109,17 +112,24 @@ func unnoticed(h *history.History, v verdict.Verdict, f Filter) []Line {
 
 func faults(h *history.History) (lines []Line) {
 	for _, s := range h.Strikes {
-		lines = append(lines, Line{At: int64(s.From), Text: clean(s.Says())})
+		lines = append(lines, Line{At: int64(s.From), Text: clean(s.Says()), after: s.Step})
 	}
 	if calm := h.Scenario.CalmFrom(); calm <= h.End {
 		lines = append(lines, Line{At: calm, Text: "the faults are over"})
 	}
-	for _, f := range explain.Faults(h.Scenario) {
+	for _, f := range explain.Faults(withoutStrikes(h)) {
 		if int64(f.At) <= h.End {
 			lines = append(lines, Line{At: int64(f.At), Text: clean(f.Text)})
 		}
 	}
 	return lines
+}
+
+// withoutStrikes returns the scenario without the pauses and crashes into which aimed faults have turned.
+func withoutStrikes(h *history.History) scenario.Scenario {
+	sc := h.Scenario
+	sc.Faults = sc.Faults[:len(sc.Faults)-h.Injected]
+	return sc
 }
 
 // ends returns when holders stopped trusting their locks, and when servers dropped the keys,
@@ -157,7 +167,18 @@ func ends(h *history.History, v verdict.Verdict, f Filter) (lines []Line) {
 			what = fmt.Sprintf("%s's lock on %q", client, e.key)
 		}
 		text := fmt.Sprintf("%s is gone from %s: %v", what, scenario.Names(servers[e]), e.how)
-		lines = append(lines, Line{At: e.at, Text: clean(text)})
+		lines = append(lines, Line{At: e.at, Text: clean(text), after: deletion(h, e.at, e.key)})
 	}
 	return lines
+}
+
+// deletion returns the step at which a command has deleted a key at an instant, or 0.
+func deletion(h *history.History, at int64, key string) (step int) {
+	i, _ := slices.BinarySearchFunc(h.All, at, func(e history.Event, at int64) int { return cmp.Compare(e.At, at) })
+	for ; i < len(h.All) && h.All[i].At == at; i++ {
+		if e := &h.All[i]; e.Kind == history.Executed && h.Text(e.Key) == key && node.EffectOf(e.Op, true) == node.Deletes {
+			return i + 1
+		}
+	}
+	return 0
 }

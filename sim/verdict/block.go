@@ -22,10 +22,11 @@ type Block struct {
 	From, To   int64
 	Ends       BlockEnd
 
-	set    history.Event // the request that set the key, or the fault that brought it back
-	lapse  int64         // when the key expires if nothing deletes it
-	when   int64         // the millisecond of the node's wall clock at which the key expires
-	before int           // the block before it of the same owner, counted from 1; 0: none
+	set     history.Event // the request that set the key, or the fault that brought it back
+	longest int64         // its longest TTL
+	lapse   int64         // when the key expires if nothing deletes it
+	when    int64         // the millisecond of the node's wall clock at which the key expires
+	before  int           // the block before it of the same owner, counted from 1; 0: none
 }
 
 // A BlockEnd is why a node stopped keeping others out.
@@ -87,7 +88,9 @@ func (c *Checker) addBlock(e *history.Event) {
 func (c *Checker) expire(b *Block, e *history.Event) {
 	n, reading := &c.nodes[e.Node], e.Value*1e6
 	if e.Kind == history.Executed && e.Value != b.when && e.Value < node.Forever { // otherwise the request did not set the TTL
-		c.noteTTL(time.Duration(reading - e.Local + 999_999).Truncate(time.Millisecond))
+		ttl := time.Duration(reading - e.Local + 999_999).Truncate(time.Millisecond)
+		c.noteTTL(ttl)
+		b.longest = max(b.longest, int64(ttl))
 	}
 	if c.sc.Nodes[e.Node].Expiry != node.NonStrict {
 		reading += 1e6
@@ -126,6 +129,9 @@ func (c *Checker) execute(e *history.Event) {
 			b.To, b.Ends = e.At, Deleted
 			if b.set.Owner == e.Owner && !c.sharesValue(e, b) {
 				b.Ends = Freed
+			}
+			if b.Ends == Freed && e.Note != 0 {
+				b.Ends = Expired
 			}
 		}
 	case node.ChangesTTL:

@@ -60,9 +60,18 @@ func (c *Checker) excuses(s *Lease) (times []machine.Interval) {
 	return times
 }
 
-// longestTTL returns the longest TTL that the lock may have. A key that outlives half of the time of faults is no
-// lock, because that time is drawn to fit those.
+// longestTTL returns the longest TTL that the lock may have. If no lock is known, a key that outlives half of the time
+// of faults is none, because that time is drawn to fit those.
 func (c *Checker) longestTTL() int64 {
+	var known int64
+	for i := range c.Blocks {
+		if b := &c.Blocks[i]; c.isLock(b.set.Key) {
+			known = max(known, b.longest)
+		}
+	}
+	if known > 0 {
+		return known
+	}
 	longest := int64(c.sc.Lock.TTL)
 	for _, ttl := range c.TTLs {
 		if int64(ttl) <= c.sc.CalmFrom()/2 {

@@ -174,7 +174,7 @@ func isLocal(c *history.Call) bool {
 func (w *World) noteStrike(i int, c *history.Call) {
 	a := &w.calls.aims[i]
 	a.struckAt = w.Now
-	s := history.Strike{Aimed: a.Aimed, Index: i}
+	s := history.Strike{Aimed: a.Aimed, Index: i, Step: w.History.Len()}
 	s.Call, s.Key, s.From = c.Name, c.Key, clock.Duration(w.Now)
 	w.History.Strikes, w.calls.ofStrikes = append(w.History.Strikes, s), append(w.calls.ofStrikes, w.calls.here())
 	if w.mode().Inspect {

@@ -1,9 +1,7 @@
 package world
 
 import (
-	"context"
 	"driftlock/sim/history"
-	"errors"
 	"fmt"
 )
 
@@ -29,6 +27,7 @@ func (p *Process) Eventually(what string, check func() error) {
 		p.misused(fmt.Sprintf("p.Eventually(%q): the function is nil", what))
 	case p.w.Scenario.Service != nil:
 		p.w.driver.Enter(p, history.Unmet, what)
+		p.w.History.Expectations++
 		p.w.expected = append(p.w.expected, expectation{p, what, check, p.w.calls.here()})
 	case !p.w.rules.Sweep:
 		p.misused(fmt.Sprintf("p.Eventually(%q) needs faults that end: use the space sim.Service()", what))
@@ -65,7 +64,7 @@ func (w *World) checkExpectations(observer *Process) {
 	for _, x := range w.expected {
 		began := w.driver.Now()
 		if err := x.check(); err != nil {
-			if w.driver.Now() > began || errors.Is(err, context.Canceled) {
+			if w.driver.Now() > began || w.over.Load() {
 				err = fmt.Errorf("%w (the function given to Eventually must not wait: the run ends meanwhile)", err)
 			}
 			w.driver.Enter(observer, history.Unmet, x.what)

@@ -5,6 +5,7 @@ package world
 import (
 	"driftlock/internal/site"
 	"driftlock/sim/cluster"
+	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/node"
 	"fmt"
@@ -15,13 +16,13 @@ import (
 	"time"
 )
 
-// inspect notes what is in Redis and where the code of some clients waits, if the run is for a report. The first call
-// counts, because a shutdown that is stuck comes before the end.
+// inspect notes what is in Redis and where the code of some clients waits, if the run is for a report.
 func (w *World) inspect(clients ...*cluster.Client) {
-	remains := &w.History.Remains
-	if !w.mode().Inspect || remains.Keys != nil || remains.Waits != nil {
+	if !w.mode().Inspect {
 		return
 	}
+	w.History.Remains = append(w.History.Remains, history.Remains{At: w.Now})
+	remains := &w.History.Remains[len(w.History.Remains)-1]
 	for i, conf := range w.Scenario.Nodes {
 		s := w.Servers[i]
 		now := s.Wall.At(w.Now)

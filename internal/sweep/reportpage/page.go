@@ -50,6 +50,9 @@ type row struct {
 	Figures []string `json:"figures"`          // one for each of columns
 	Example string   `json:"example,omitempty"`
 	Replay  string   `json:"replay,omitempty"`
+
+	KnowsFailed bool `json:"knows_failed"`
+	KnowsLost   bool `json:"knows_lost"`
 }
 
 // HTML writes the page of a sweep. It loads nothing, and works from disk.
@@ -90,6 +93,7 @@ func (b *body) add(c grid.Cell) {
 		b.Nothing++
 	}
 	r := row{Cell: c, Figures: figures(c), Caveat: caveat(c)}
+	r.KnowsFailed, r.KnowsLost = c.Measured()
 	if r.Caveat != "" {
 		b.Doubtful++
 	}
@@ -137,9 +141,17 @@ func figures(c grid.Cell) []string {
 		p50, p99 = rounded(c.AcquireP50), rounded(c.AcquireP99)
 	}
 	count := strconv.Itoa
+	failed, lost := none, none
+	knowsFailed, knowsLost := c.Measured()
+	if knowsFailed {
+		failed = count(c.FailedAcquires)
+	}
+	if knowsLost {
+		lost = count(c.LostLeases)
+	}
 	return []string{
 		count(c.Runs), count(c.Violations), count(c.Grants), count(c.NearDeadline), margin, needed,
-		usable, p50, p99, count(c.FailedAcquires), count(c.LostLeases),
+		usable, p50, p99, failed, lost,
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
+	"time"
 )
 
 // A Message is whole requests that a client writes at once.
@@ -75,3 +76,6 @@ type Conn interface {
 	// OnClose sets the function to call when the server learns that the client has closed the connection.
 	OnClose(f func())
 }
+
+// Lapsed is the TTL of a release that stands for a time of expiry in the past.
+const Lapsed = time.Millisecond

@@ -219,6 +219,9 @@ func (c *Peer) Do(req *redlock.Request) (reply redlock.Reply) {
 	}
 	if h.IsLock(req.Key) {
 		e.Client, e.Proc, e.Nth = int16(client.ID), int16(process), c.nth
+		if req.Op == redlock.OpRelease && req.TTL == endpoint.Lapsed {
+			e.Note = w.History.Number("its time of expiry is in the past")
+		}
 		w.Note(&e)
 		c.done = append(c.done, e)
 	}

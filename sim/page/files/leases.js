@@ -16,7 +16,7 @@ export function drawLeases(canvas, title = 'Leases') {
   const holders = new Set(ofKey.map((l) => l.lane));
   const lanes = holders.size <= 6 ? holders : new Set(leases.map((l) => l.lane));
   const violations = violationsInSight().sort((a, b) => Math.abs(a.from - run.at) - Math.abs(b.from - run.at));
-  canvas.heading(title, ofKey.length ? `on "${view.key}"` : 'none was granted');
+  canvas.heading(title, ofKey.length ? `on "${view.key}"` : 'none is known');
 
   for (const lane of [...lanes].sort((a, b) => a - b)) {
     const y = canvas.y + 4;

@@ -78,14 +78,24 @@ func (c *Cell) fields() []string {
 // hasLatency reports whether acquires were timed. On a network without latency they take 0s.
 func (c *Cell) hasLatency() bool { return c.AcquireP99 > 0 || (c.Grants > 0 && c.Formula != nil) }
 
-// failed returns the number of failed acquires, or "" if the simulator saw only the lock's keys, and not its calls.
-func (c *Cell) failed() string { return count(c.FailedAcquires, c.hasLatency()) }
+// Measured reports whether the cell's counts mean anything. If the simulator saw only a lock's keys, it knows neither
+// its failed acquires nor its deadlines.
+func (c *Cell) Measured() (failedAcquires, lostLeases bool) {
+	return c.FailedAcquires > 0 || c.hasLatency(), c.LostLeases > 0 || c.Usable > 0
+}
 
-// lost returns the number of lost leases, or "" if the lock did not tell its deadlines.
-func (c *Cell) lost() string { return count(c.LostLeases, c.Usable > 0) }
+func (c *Cell) failed() string {
+	measured, _ := c.Measured()
+	return count(c.FailedAcquires, measured)
+}
+
+func (c *Cell) lost() string {
+	_, measured := c.Measured()
+	return count(c.LostLeases, measured)
+}
 
 func count(n int, measured bool) string {
-	if n == 0 && !measured {
+	if !measured {
 		return ""
 	}
 	return strconv.Itoa(n)

@@ -21,6 +21,8 @@ import { fit, textWidth } from '../../../web/files/plot.js';
  * @property {string} acquire_p99
  * @property {number} failed_acquires
  * @property {number} lost_leases
+ * @property {boolean} knows_failed
+ * @property {boolean} knows_lost
  * @property {{needed: number, safe: boolean}} [formula]
  * @property {string[]} figures
  * @property {string} [example]

@@ -32,8 +32,12 @@ func (w *Writer) Acquire(key Key, value string, expires int64) {
 
 // Put replaces the entry of a key.
 func (w *Writer) Put(key Key, e Entry) {
-	if !e.Exists() || e.Expires < w.Now() {
+	switch {
+	case !e.Exists():
 		w.Delete(key)
+		return
+	case e.Expires < w.Now():
+		w.Lapse(key)
 		return
 	}
 	e.Value = w.storedValue(e)
@@ -67,11 +71,16 @@ func (w *Writer) Change(key Key, e Entry) {
 }
 
 // Delete deletes a key, and reports whether there was one.
-func (w *Writer) Delete(key Key) bool {
+func (w *Writer) Delete(key Key) bool { return w.remove(key, anyTTL) }
+
+// Lapse deletes a key whose new time of expiry has passed. Its holder meant to keep it, so that is no release.
+func (w *Writer) Lapse(key Key) { w.remove(key, endpoint.Lapsed) }
+
+func (w *Writer) remove(key Key, ttl time.Duration) bool {
 	if !w.Get(key).Exists() {
 		return false
 	}
-	w.request(key, redlock.OpRelease, node.OpDelete, anyTTL)
+	w.request(key, redlock.OpRelease, node.OpDelete, ttl)
 	w.put(key, Entry{})
 	return true
 }

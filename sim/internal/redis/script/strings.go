@@ -24,6 +24,8 @@ func (in *Interpreter) openString() {
 		f := library.RawGetString(name).(*lua.LFunction)
 		f.GFunction = in.withPattern(f.GFunction, name == "find")
 	}
+	gsub := library.RawGetString("gsub").(*lua.LFunction)
+	gsub.GFunction = withCount(gsub.GFunction)
 	library.RawSetString("gfind", library.RawGetString("gmatch"))
 	coerce(library, signatures{
 		"byte": "sn", "char": "n", "find": "ssn-", "gmatch": "s", "gsub": "sssn", "len": "s", "lower": "s",
@@ -103,6 +105,18 @@ func (in *Interpreter) withPattern(f lua.LGFunction, mayBePlain bool) lua.LGFunc
 			l.Replace(2, lua.LString(in.respell(l.CheckString(2))))
 		}
 		return f(l)
+	}
+}
+
+// withCount returns gsub such that a count below 1 replaces nothing. Gopher-lua takes it for no limit.
+func withCount(gsub lua.LGFunction) lua.LGFunction {
+	return func(l *lua.LState) int {
+		if l.OptInt(4, 1) > 0 {
+			return gsub(l)
+		}
+		l.Push(lua.LString(l.CheckString(1)))
+		l.Push(lua.LNumber(0))
+		return 2
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // describe returns a command as the trace shows it: short, and without passwords.
@@ -17,8 +18,10 @@ func describe(args []string) string {
 	var b strings.Builder
 	for i, a := range args[:shown] {
 		switch {
-		case i > 0 && strings.Contains(a, "\n"):
+		case i > 0 && strings.Contains(a, "\n") && utf8.ValidString(a):
 			a = "<script>"
+		case !utf8.ValidString(a):
+			a = fmt.Sprintf("<%d bytes %.4x>", len(a), a)
 		case len(a) > 40:
 			a = a[:40] + "…"
 		}

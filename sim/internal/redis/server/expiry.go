@@ -117,8 +117,11 @@ func (f timeForm) expire(s *session, args []string) resp.Value {
 		return errExpireTime(args[0])
 	case !e.Exists() || !mayMove(o, e.Expires, when):
 		return resp.Int(0)
+	case !f.relative && when <= s.keys.Now():
+		s.keys.Lapse(s.key(args[1]))
+	default:
+		s.keys.Expire(s.key(args[1]), when)
 	}
-	s.keys.Expire(s.key(args[1]), when)
 	return resp.Int(1)
 }
 

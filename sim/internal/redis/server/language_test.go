@@ -46,6 +46,8 @@ return {string.find('a:b', ':', 1, true)}
 return {string.match('a:12', '^(%a):(%d+)$')}
 return tonumber(string.match('abc', '%d+')) == nil
 return (string.gsub('a b', '%s', 1))
+return {string.gsub('aaa', 'a', 'x', 0)}
+return {string.gsub('aaa', 'a', 'x', -1)}
 local t = {}; for w in string.gmatch('a,b', '[^,]+') do t[#t + 1] = w end; return t
 return {string.byte('abc')}
 return string.upper('é')
