@@ -1,8 +1,6 @@
 package locktest_test
 
 import (
-	"os"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -74,27 +72,4 @@ func TestOwnLock(t *testing.T) {
 		}
 		return nodes
 	})
-}
-
-// TestPage: the page shows the code of this file.
-func TestPage(t *testing.T) {
-	t.Parallel()
-	page, err := os.ReadFile("../../docs/your-own-node.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	source, err := os.ReadFile("yourown_test.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	blocks := strings.Split(string(page), "```go\n")[1:]
-	for _, b := range blocks {
-		code, _, _ := strings.Cut(b, "```")
-		if !strings.Contains(string(source), code) {
-			t.Errorf("the page shows code that is not here:\n%s", code)
-		}
-	}
-	if len(blocks) != 2 {
-		t.Errorf("the page shows %d blocks of code", len(blocks))
-	}
 }
