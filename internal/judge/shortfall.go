@@ -87,13 +87,17 @@ func (e *Evidence) ofTheCode(claim Claim) *Shortfall {
 
 // likelyReasons says why a test may not notice that its lock is gone.
 func (e *Evidence) likelyReasons() string {
-	const general = `The likely reasons:
+	general := `The likely reasons:
   - What keeps the clients apart is not in Redis, such as a sync.Mutex or a
     package variable. Simulated machines share those, and real ones do not.
   - Each client has a key, a section or a resource of its own.
   - Only one client ever works.
   - The work takes no simulated time.
-If the lock really is not in Redis, pass the option simtest.Control(false).`
+`
+	if e.requests > 0 {
+		general += "  - A handler uses p.Resource on another goroutine, without the request's context.\n"
+	}
+	general += "If the lock really is not in Redis, pass the option simtest.Control(false)."
 	if s := e.blindSpot(CodeIsCorrect); s != nil && e.commands+len(e.candidates) > 0 {
 		return "Besides, " + s.What + ". " + s.Cure + "\n" + general
 	}

@@ -19,7 +19,9 @@ func (j *Judge) addWhatWorked(e *Evidence, h *history.History) {
 	}
 	for i := range h.All {
 		if x := &h.All[i]; x.Kind == history.Accepted {
-			note(&e.hosts, h.Scenario.Clients[x.Client].Name, true)
+			if fromItself := int(x.Node) == h.Scenario.PlaceOf(int(x.Client)); !fromItself {
+				note(&e.hosts, h.Scenario.Clients[x.Client].Name, true)
+			}
 			note(&e.addresses, h.Text(x.Key), true)
 			add(h.Text(x.Key), true, "")
 		}

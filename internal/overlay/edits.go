@@ -277,7 +277,9 @@ func logging() []purpose {
 				"logOnMachine(*buf, now, prefix, flag, file, line); return nil"),
 		},
 	}, {
-		"There is no trace after os.Exit, so the last lines must be printed.",
-		"TestExit", []edit{entry("os/proc.go", "Exit", "machineExits()")},
+		"After SIGTERM, os.Exit ends only its program. Otherwise there will be no trace, so the last lines are printed.",
+		"TestExit", []edit{
+			entry("os/proc.go", "Exit", "machineHost().(interface{ ExitIfAsked() }).ExitIfAsked(); machineExits()"),
+		},
 	}}
 }

@@ -54,7 +54,7 @@ func sockets() []purpose {
 
 // web returns the edits of net/http.
 func web() []purpose {
-	const transport, server = "net/http/transport.go", "net/http/server.go"
+	const transport, server, httptest = "net/http/transport.go", "net/http/server.go", "net/http/httptest/server.go"
 	return []purpose{{
 		"Machines and runs share no HTTP connections or routes, and know no proxy.",
 		"TestHTTPGlobals", []edit{
@@ -63,13 +63,20 @@ func web() []purpose {
 			entry(transport, "(t *Transport) CloseIdleConnections", "t = t.ofMachine()"),
 			entry(transport, "(t *Transport) CancelRequest", "t = t.ofMachine()"),
 			entry(transport, "ProxyFromEnvironment", "return nil, nil"),
-			entry(server, "(mux *ServeMux) registerErr", "mux = mux.ofMachine()"),
+			entry(server, "(mux *ServeMux) registerErr", "if !inOnce() { mux = mux.ofMachine() }"),
 			entry(server, "(mux *ServeMux) findHandler", "mux = mux.ofMachine()"),
 		},
 	}, {
 		"Another goroutine writes a request, so only here are its line and its sender known.",
 		"TestHTTPRequests", []edit{
 			entry(transport, "(pc *persistConn) roundTrip", "defer pc.requestOnMachine(req.Request)(&resp)"),
+		},
+	}, {
+		"With t.Cleanup, a test closes a server after the run in which it was, and would crash on its WaitGroup.",
+		"TestHTTPTestServer", []edit{
+			field(httptest, "\twg sync.WaitGroup", "ofMachine bool"),
+			entry(httptest, "(s *Server) goServe", "s.ofMachine = true"),
+			after(httptest, "\nfunc (s *Server) Close(...{", "s.ofMachine && !onMachine()", "return"),
 		},
 	}, {
 		"A server recovers from the panic of a handler, which would then pass.",

@@ -10,6 +10,8 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/signal"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -36,16 +38,21 @@ func text(resp *http.Response, err error) string {
 	return string(body)
 }
 
+var registerOnce = sync.OnceFunc(func() { http.HandleFunc("/once", whoAndWho) })
+
 var globalClient = &http.Client{Transport: &http.Transport{}}
 
 func TestHTTPGlobals(t *testing.T) {
 	for range 2 {
 		runWith(t, scenario.Plain(3, 1), func(p *sim.Process) {
 			http.HandleFunc("/main", whoAndWho)
+			registerOnce()
 			go func() { log.Fatal(http.ListenAndServe(":80", nil)) }()
 			time.Sleep(time.Duration(1+p.Rand("start", 1000)) * time.Millisecond)
 			ips, _ := net.LookupHost(p.Name())
-			for _, got := range []string{text(http.Get("http://c1/main")), text(globalClient.Get("http://c1/init"))} {
+			for _, got := range []string{
+				text(http.Get("http://c1/main")), text(http.Get("http://c1/once")), text(globalClient.Get("http://c1/init")),
+			} {
 				if want := "c1 " + ips[0] + " 1"; got != want {
 					t.Errorf("%s got %q, want %q", p.Name(), got, want)
 				}
@@ -115,5 +122,24 @@ func TestShutdownIsSIGTERM(t *testing.T) {
 	})
 	if got := fmt.Sprint(ended); got != "map[c1:3s c2:1m0s]" {
 		t.Errorf("the signals came at %s", got)
+	}
+}
+
+func TestExitAfterSIGTERM(t *testing.T) {
+	sc := scenario.Plain(2, 1)
+	sc.Service = &scenario.Service{Recovery: 10 * second, Shutdown: 5 * second}
+	sc.Faults = []scenario.Fault{
+		{Kind: "shutdown", On: "c1", At: 3 * second, For: second}, {Kind: "crash", On: "c2", At: second},
+	}
+	var starts atomic.Int64
+	h := runWith(t, sc, func(*sim.Process) {
+		starts.Add(1)
+		signals := make(chan os.Signal, 1)
+		signal.Notify(signals, syscall.SIGTERM)
+		<-signals
+		os.Exit(3)
+	})
+	if err := sim.Check(h).Err(); err != nil || starts.Load() != 3 {
+		t.Errorf("%d starts: %v", starts.Load(), err)
 	}
 }

@@ -1,6 +1,7 @@
 package bubble
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -28,7 +29,7 @@ type request = supervision.Request[*world.Process]
 type peers struct {
 	*tcp.Network
 	listeners []*socket
-	dialled   map[*net.TCPAddr]*socket // by the pointer that LocalAddr returns, which TLS passes on
+	connected map[*net.TCPAddr]*socket // by the pointer that LocalAddr returns, which TLS and net/http pass on
 	raw       *socket                  // whose RawRead runs
 	gone      bool                     // the run is over and cleaned up
 }
@@ -37,7 +38,7 @@ type peers struct {
 func (p process) network() *peers {
 	d := p.d
 	if d.fleet.Acquire(); d.peers == nil {
-		d.peers = &peers{Network: tcp.New(d.w.Cluster, d.atRest), dialled: map[*net.TCPAddr]*socket{}}
+		d.peers = &peers{Network: tcp.New(d.w.Cluster, d.atRest), connected: map[*net.TCPAddr]*socket{}}
 		if d.w.History.Closed {
 			d.peers.End()
 		}
@@ -88,7 +89,7 @@ func (p process) dialPeer(ctx context.Context, to int, remote net.TCPAddr, addre
 	s := p.newSocket(n.Dial(p.client, to, remote, address))
 	err := s.awaitConnection(ctx)
 	if err == nil {
-		n.dialled[s.kernel.Local] = s
+		n.connected[s.kernel.Local] = s
 		return s, nil
 	}
 	s.kernel.Close()
@@ -104,7 +105,7 @@ func (p process) dialPeer(ctx context.Context, to int, remote net.TCPAddr, addre
 // Request implements scheduler.Process.
 func (p process) Request(from net.Addr, method, host, path string) (answered func(status int)) {
 	local, _ := from.(*net.TCPAddr)
-	s := p.network().dialled[local]
+	s := p.network().connected[local]
 	if s == nil || !s.kernel.Writable() {
 		return nil
 	}
@@ -131,13 +132,24 @@ func (s *socket) request(call history.Call, goroutine string) (answered func(rep
 	return answered
 }
 
-// Serving is called by the world when a resource is used.
-func (d *machineDriver) Serving() *request {
-	if p, ok := scheduler.CurrentProcess().(process); ok && p.serves != nil {
-		r, _ := p.serves.kernel.Received.(*request)
-		return r
+// Serving is called by the world when a resource is used. The context of an HTTP request names its connection. Without
+// one, a goroutine works for the connection from which it or its creator has read, but not beyond an HTTP response: it
+// may be a worker that the first request has started.
+func (d *machineDriver) Serving(ctx context.Context) *request {
+	p, ok := scheduler.CurrentProcess().(process)
+	if !ok || d.peers == nil {
+		return nil
 	}
-	return nil
+	local, _ := ctx.Value(http.LocalAddrContextKey).(*net.TCPAddr)
+	s := cmp.Or(d.peers.connected[local], p.serves)
+	if s == nil {
+		return nil
+	}
+	r, _ := s.kernel.Received.(*request)
+	if isHTTP := r != nil && r.Goroutine != ""; isHTTP && local == nil && s.respondedTo == r {
+		return nil
+	}
+	return r
 }
 
 // HandlerPanicked implements scheduler.Process. Tests of older spaces may serve from memory, and rely on the recovery.

@@ -7,11 +7,23 @@ import (
 	"syscall"
 )
 
-// Notify implements scheduler.Process. SIGTERM comes when the context of the process ends. Clients of older spaces get
-// none, because code that calls os.Exit then would end tests that have passed so far.
+// getsSIGTERM reports whether the end of the process's context is that signal. Tests of older spaces expect none.
+func (p process) getsSIGTERM() bool {
+	return p.p != nil && (p.d.w.Scenario.Service != nil || p.client.Conf.Host)
+}
+
+// ExitIfAsked implements scheduler.Process.
+func (p process) ExitIfAsked() {
+	if p.getsSIGTERM() && p.p.Context().Err() != nil {
+		p.d.atRest(func() { p.d.w.Exited(p.client) })
+		select {}
+	}
+}
+
+// Notify implements scheduler.Process.
 func (p process) Notify(c chan<- os.Signal, signals []os.Signal) {
 	wanted := len(signals) == 0 || slices.Contains(signals, os.Signal(syscall.SIGTERM))
-	if !wanted || p.p == nil || p.d.w.Scenario.Service == nil && !p.client.Conf.Host {
+	if !wanted || !p.getsSIGTERM() {
 		return
 	}
 	p.StopNotify(c)

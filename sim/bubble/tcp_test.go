@@ -147,3 +147,13 @@ func TestListenerRules(t *testing.T) {
 		want(syscall.ECONNREFUSED)(net.Dial("tcp", "localhost:80"))
 	}, simtest.Host("store", func(*sim.Process) { net.Listen("tcp", "localhost:80") }))
 }
+
+func TestDialGoesOnIfItsRefusalIsLost(t *testing.T) {
+	sc := withStore()
+	sc.Network.Cuts = []network.Cut{{From: []string{"store"}, To: []string{"c1"}, For: second / 2, OneWay: true}}
+	runWith(t, sc, func(p *sim.Process) {
+		if _, err := net.DialTimeout("tcp", "store:8", time.Minute); !errors.Is(err, syscall.ECONNREFUSED) {
+			t.Errorf("%v at %v", err, p.TrueTime())
+		}
+	}, serving(nil))
+}

@@ -6,7 +6,6 @@ import (
 	"driftlock/sim/machine"
 	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
-	"slices"
 	"time"
 )
 
@@ -98,11 +97,6 @@ func (c *Client) Stop() {
 		c.End()
 	}
 	c.Dead = true
-}
-
-// UsesServers reports whether the client's machine has sent anything to a server.
-func (c *Client) UsesServers() bool {
-	return slices.ContainsFunc(c.sent[:len(c.setups)], func(n uint32) bool { return n > 0 })
 }
 
 // Connection returns the client's connection to a server.

@@ -3,6 +3,7 @@ package simtest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/page"
 	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
 )
 
 // ledger reads for a GET, writes for a PUT, and does both for a POST.
@@ -73,9 +75,36 @@ func TestLateRequestOnMachines(t *testing.T) {
 	mustMatch(t, string(html), `"name":"store","role":"host"`)
 	mustMatch(t, string(html), `PUT /ledger HTTP/1.1\\" to store","detail":true,"kind":"carried","lane":\d,"message":\{"to":2,`)
 
-	s = searchWith(t, sim.Service(), asksUnderLock("PUT", "PUT"), HTTPHost("store", ledger))
-	_, report = reportOf(t, s, s.Aim(always))
+}
+
+// queuedLedger writes on a goroutine that its first request starts. It has Redis for something else.
+func queuedLedger(passContext bool) sim.Option {
+	return HTTPHost("store", func(p *sim.Process) http.Handler {
+		simredis.Client(p, "A").Ping(p.Context())
+		jobs, done := make(chan context.Context), make(chan error)
+		start := sync.OnceFunc(func() {
+			go func() {
+				for ctx := range jobs {
+					done <- p.Resource("ledger").Write(ctx)
+				}
+			}()
+		})
+		return http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			start()
+			jobs <- map[bool]context.Context{true: r.Context(), false: context.Background()}[passContext]
+			<-done
+		})
+	})
+}
+
+func TestWritesCountForTheSenderOnMachines(t *testing.T) {
+	skipUnlessOnMachines(t)
+	s := searchWith(t, sim.Service(), asksUnderLock("PUT", "PUT"), queuedLedger(true))
+	_, report := reportOf(t, s, s.Aim(always))
 	mustMatch(t, report, `^stale-write .* had got the lock and written to it`)
+
+	_, err := concluded(t, sim.Service().Calm(), asksUnderLock("PUT", "PUT"), queuedLedger(false))
+	mustMatch(t, fmt.Sprint(err), `without the request's context`)
 }
 
 func TestFencedHostPassesOnMachines(t *testing.T) {
@@ -159,6 +188,11 @@ func TestBrokenHostsFailByNameOnMachines(t *testing.T) {
 	}
 	for want, host := range map[string]sim.Option{
 		`the host "store" accepted no connection .* dial tcp store:80: connect: connection refused`: HTTPHost("store:81", ledger),
+		`the host "store" accepted no connection .* only on localhost`: Host("store", func(p *sim.Process) {
+			go http.ListenAndServe("localhost:80", ledger(p))
+			p.Sleep(time.Second)
+			http.Get("http://localhost")
+		}),
 		`the host "store" has no program`:                    Control(false),
 		`^store panicked .* EOF .*host_test.go`:              panics(io.EOF),
 		`^\d+ scenarios passed .* requests between machines`: panics(http.ErrAbortHandler),

@@ -295,3 +295,22 @@ func TestLongKeyDoesNotLengthenTheExcuse(t *testing.T) {
 	}, LockKeys("lock")).Try(sc)
 	mustMatch(t, oneLine(o.Report("", nil)), `Both were still in it at 6s`)
 }
+
+func TestOtherLockDoesNotShortenTheExcuse(t *testing.T) {
+	sc := serviceWith(scenario.Fault{Kind: fault.Pause, On: "c1", At: seconds(2), For: seconds(9)})
+	sc.Clients[1].Start = seconds(10)
+	mustPass(t, sc, func(p *sim.Process) {
+		redlock.Do(p.Context(), p.Lock(), p.Name(), time.Second/2, func(context.Context, redlock.Token) error { return nil })
+		simredis.Client(p, "A").SetNX(p.Context(), "leader", p.Name(), 9*time.Second) // which is left to expire
+		defer p.Critical("work")()
+		p.Sleep(3 * time.Second)
+		p.Sleep(2 * time.Second)
+	})
+}
+
+func TestKeyBesideALockIsNoLeftover(t *testing.T) {
+	mustPass(t, scenario.Plain(2, 1), func(p *sim.Process) {
+		redlock.Do(p.Context(), p.Lock(), p.Name(), time.Second, func(context.Context, redlock.Token) error { return nil })
+		simredis.Client(p, "A").SetNX(p.Context(), "cache", p.Name(), 10*time.Second)
+	})
+}

@@ -52,7 +52,7 @@ func (c *Checker) excuses(s *Lease) (times []machine.Interval) {
 	for _, pause := range c.clients[s.grant.Client].Paused {
 		switch leavesAtOnce := s.TrustEnds-writeTime <= pause.To; {
 		case c.sc.Service != nil: // by then the code must have noticed that it has lost its lock
-			times = append(times, machine.Interval{From: pause.From, To: pause.To + c.longestTTL()})
+			times = append(times, machine.Interval{From: pause.From, To: pause.To + c.longestTTL(s)})
 		case pause.To > called, leavesAtOnce: // code that wakes up may get there before its context ends
 			times = append(times, machine.Interval{From: pause.From, To: scenario.Never})
 		}
@@ -60,12 +60,13 @@ func (c *Checker) excuses(s *Lease) (times []machine.Interval) {
 	return times
 }
 
-// longestTTL returns the longest TTL that the lock may have. If no lock is known, a key that outlives half of the time
-// of faults is none, because that time is drawn to fit those.
-func (c *Checker) longestTTL() int64 {
+// longestTTL returns the longest TTL that the lock of a section may have. If it was entered without a known lock, a key
+// that outlives half of the time of faults is none, because that time is drawn to fit those.
+func (c *Checker) longestTTL(s *Lease) int64 {
 	var known int64
 	for i := range c.Blocks {
-		if b := &c.Blocks[i]; c.isLock(b.set.Key) {
+		b := &c.Blocks[i]
+		if b.From <= s.Granted && s.Granted < b.To && c.origin(b).Client == s.grant.Client && c.isLock(b.set.Key) {
 			known = max(known, b.longest)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"driftlock/sim/scenario"
 	"fmt"
 	"runtime/debug" // Deterministic: for the stack of a panic.
+	"strings"
 	"time"
 
 	"github.com/jonboulle/clockwork"
@@ -148,7 +149,10 @@ func (w *World) AskedItself(p *Process, req *redlock.Request, timeout time.Durat
 	again := func(e *history.Event) bool {
 		return e.Kind == history.Asked && w.History.Text(e.Owner) == req.Owner && w.History.Text(e.Key) == req.Key
 	}
-	if p.judged.Load() && p.latest(again).Kind == 0 {
+	wants := func(e *history.Event) bool { // the lock may add a prefix
+		return e.Kind == history.Wanted && strings.Contains(req.Key, w.History.Text(e.Key))
+	}
+	if p.judged.Load() && p.latest(wants).Kind != 0 && p.latest(again).Kind == 0 {
 		w.Asked(p, req, timeout)
 	}
 }

@@ -109,6 +109,15 @@ func (w *World) exitIfDone(c *cluster.Client) {
 	}
 }
 
+// Exited ends a program that has called os.Exit. It is for a Driver.
+func (w *World) Exited(c *cluster.Client) {
+	if c.Dead || w.History.Closed {
+		c.Stop()
+		return
+	}
+	w.exit(c, history.Event{Kind: history.Ended, Value: 1, Note: w.History.Number("it has called os.Exit")})
+}
+
 func (w *World) exit(c *cluster.Client, e history.Event) {
 	e.Client, e.Node, e.Proc = int16(c.ID), -1, -1
 	w.Note(&e)

@@ -1,23 +1,45 @@
 package world
 
 import (
+	"context"
 	"slices"
 
 	"driftlock/internal/site"
+	"driftlock/sim/history"
 	"driftlock/sim/internal/supervision"
+	"driftlock/sim/node"
 )
 
-// This file decides on which read of a resource a write rests.
+// This file decides on which read of a resource a write rests, and for whom a handler makes them.
 
 // A request is what another process has sent to the machine that uses a resource.
 type request = supervision.Request[*Process]
 
 // serving returns the request on which the calling goroutine works, or nil.
-func (w *World) serving() *request {
+func (w *World) serving(ctx context.Context) *request {
 	if driver, ok := w.driver.(supervisor); ok {
-		return driver.Serving()
+		return driver.Serving(ctx)
 	}
 	return nil
+}
+
+// lockers are the clients that have asked for a known lock or entered a section, as of some event.
+type lockers struct {
+	clients uint64 // a bit for each
+	events  int
+}
+
+// hasLocked reports whether a client is among them by now.
+func (w *World) hasLocked(client int) bool {
+	l, h := &w.lockers, &w.History
+	for ; l.events < h.Len(); l.events++ {
+		switch e := &h.All[l.events]; {
+		case e.Kind == history.Wanted, e.Kind == history.Granted, e.Kind == history.Entered,
+			e.Kind == history.Executed && e.Client >= 0 && node.Acquires(e.Op) && w.rules.IsLockKey(h.Text(e.Key)):
+			l.clients |= 1 << e.Client
+		}
+	}
+	return l.clients>>client&1 == 1
 }
 
 // A reader is a goroutine, or all of a process.

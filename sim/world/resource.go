@@ -67,7 +67,7 @@ func (r *Resource) WriteFenced(ctx context.Context, fence uint64) error {
 		}
 	}
 	if r.n < 0 {
-		return r.use(call, history.Used, fence)
+		return r.use(ctx, call, history.Used, fence)
 	}
 	return r.send(ctx, call, fence)
 }
@@ -90,7 +90,7 @@ func (r *Resource) ReadFenced(ctx context.Context, fence uint64) error {
 	if err := r.lastCheck(ctx); err != nil {
 		return err
 	}
-	return r.use(r.p.beginCall(scenario.CallRead, r.name), history.Looked, fence)
+	return r.use(ctx, r.p.beginCall(scenario.CallRead, r.name), history.Looked, fence)
 }
 
 // send writes to a resource that the scenario declares.
@@ -138,7 +138,7 @@ func (r *Resource) lastCheck(ctx context.Context) error {
 }
 
 // use reads (Looked) or writes (Used) a resource that the scenario does not declare.
-func (r *Resource) use(call ownCall, kind history.EventKind, fence uint64) (err error) {
+func (r *Resource) use(ctx context.Context, call ownCall, kind history.EventKind, fence uint64) (err error) {
 	p := r.p
 	highest := p.Shared("resource "+r.name, func() any { return new(atomic.Uint64) }).(*atomic.Uint64)
 	e := history.Event{Kind: kind, Status: redlock.Done, Value: int64(fence)}
@@ -148,14 +148,14 @@ func (r *Resource) use(call ownCall, kind history.EventKind, fence uint64) (err 
 	} else if fence > 0 {
 		e.Status, err = redlock.Others, ErrStale
 	}
-	request := p.w.serving()
+	request := p.w.serving(ctx)
 	if kind == history.Used {
 		e.Nth = r.takeRead(request)
 	} else if err == nil {
 		r.noteRead(request)
 	}
 	e.Client, e.Proc, e.Node, e.Note = int16(p.client.ID), int16(p.n), -1, p.w.History.Number(r.name)
-	if request != nil && !p.client.UsesServers() { // it has no lock, so it works under that of its caller
+	if request != nil && !p.w.hasLocked(p.client.ID) { // so it works under the lock of its caller
 		e.Client, e.Proc = int16(request.From.client.ID), int16(request.From.n)
 		e.Node = int16(p.w.Scenario.PlaceOf(p.client.ID))
 	}

@@ -32,6 +32,7 @@ type World struct {
 	calls    callLog
 	expected []expectation // see Process.Eventually
 	reads    map[reader][]*read
+	lockers  lockers
 
 	limits   limits
 	watchdog watchdog
@@ -51,6 +52,7 @@ func (w *World) reset(most int) {
 	w.stopped, w.failure, w.shared, w.expected, w.reads = false, nil, nil, nil, nil
 	w.processes = make([][]*Process, len(w.Scenario.Clients))
 	w.programs, w.downs = make([]program, len(w.Clients)), make([]int, len(w.Clients))
+	w.lockers = lockers{}
 	w.calls.reset(&w.Scenario)
 	if w.mode().Apart {
 		w.KeepApart()

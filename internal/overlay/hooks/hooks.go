@@ -82,6 +82,7 @@ type Host interface {
 	Getpid() int
 	Notify(c chan<- os.Signal, signals []os.Signal)
 	StopNotify(c chan<- os.Signal)
+	ExitIfAsked() // os.Exit was called; it returns unless the program was told to end
 
 	// Local returns the machine's own instance of a global value, which create makes when it first asks.
 	Local(global any, create func() any) any

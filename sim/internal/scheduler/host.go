@@ -22,6 +22,7 @@ type Process interface {
 	RawRead(b []byte, peek bool) (int, error)
 	Notify(c chan<- os.Signal, signals []os.Signal)
 	StopNotify(c chan<- os.Signal)
+	ExitIfAsked()
 	Request(from net.Addr, method, host, path string) (answered func(status int))
 	HandlerPanicked(value any)
 

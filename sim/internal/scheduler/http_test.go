@@ -96,3 +96,24 @@ func TestHTTPGlobals(t *testing.T) {
 		time.Sleep(time.Second)
 	}), 1)
 }
+
+// A stuckListener blocks in Accept, and fails the test if it is closed.
+type stuckListener struct {
+	pipeListener
+	t *testing.T
+}
+
+func (*stuckListener) Accept() (net.Conn, error) { select {} }
+
+func (l *stuckListener) Close() error {
+	l.t.Error("a server of a run that is over was closed")
+	return nil
+}
+
+func TestHTTPTestServer(t *testing.T) {
+	countCalls(t, &computer{discards: true}, "", func() {
+		s := &httptest.Server{Listener: &stuckListener{t: t}, Config: new(http.Server)}
+		s.Start()
+		t.Cleanup(s.Close)
+	})
+}

@@ -50,6 +50,7 @@ func (c *computer) Request(_ net.Addr, method, host, path string) func(int) {
 
 func (c *computer) Notify(_ chan<- os.Signal, signals []os.Signal) { c.note("notify %v", signals) }
 func (c *computer) StopNotify(chan<- os.Signal)                    { c.note("stop") }
+func (*computer) ExitIfAsked()                                     {}
 func (c *computer) HandlerPanicked(value any)                      { c.note("panic %v", value) }
 
 // A mockSocket notes its calls.
@@ -73,7 +74,7 @@ func (s mockSocket) SetWriteDeadline(time.Time) error { return s.did("write dead
 func (mockSocket) LocalAddr() net.Addr                { return &net.TCPAddr{} }
 func (mockSocket) RemoteAddr() net.Addr               { return &net.TCPAddr{} }
 
-func (mockSocket) RawRead(try func(uintptr) bool) error {
+func (s mockSocket) RawRead(try func(uintptr) bool) error {
 	try(hooks.RawFD)
-	return nil
+	return s.did("raw read")
 }

@@ -65,7 +65,7 @@ func TestSocketOptions(t *testing.T) {
 }
 
 func TestRawRead(t *testing.T) {
-	onConnection(t, "raw, peek=false, raw, peek=true", func(c *net.TCPConn) {
+	onConnection(t, "raw, peek=false, raw, peek=true, raw read", func(c *net.TCPConn) {
 		raw, err := c.SyscallConn()
 		succeed(t, err, raw.Read(func(fd uintptr) bool {
 			b := make([]byte, 1)

@@ -3,6 +3,7 @@
 package supervision
 
 import (
+	"context"
 	"time"
 
 	"driftlock/sim/cluster"
@@ -25,8 +26,8 @@ type Supervisor[P any] interface {
 	// Stacks returns the stack traces of the goroutines of a client.
 	Stacks(c *cluster.Client) string
 
-	// Serving returns the request on which the calling goroutine works, or nil.
-	Serving() *Request[P]
+	// Serving returns the request on which the calling goroutine works with a context, or nil.
+	Serving(ctx context.Context) *Request[P]
 
 	// TrueTime returns when package time will show t to the caller, or false if it shows the true time.
 	TrueTime(t time.Time) (at int64, ok bool)

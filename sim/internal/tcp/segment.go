@@ -43,7 +43,8 @@ type segment struct {
 	tag           any
 	fault         scenario.Aimed
 	tries         int
-	sent, arrives int64 // when it was first sent, and when it arrives if that is known
+	refused       *segment // of a refusal: what it answers
+	sent, arrives int64    // when it was first sent, and when it arrives if that is known
 }
 
 // A route counts segments. Only the first tries of data are numbered from 1, so that a rule about the third message is
@@ -132,7 +133,8 @@ func (g *segment) receiverIsDown() bool {
 func (g *segment) retry() {
 	wait, most := firstRetry, retries
 	switch g.kind {
-	case refusal:
+	case refusal: // nothing has acknowledged what it answers
+		g.refused.retry()
 		return
 	case connect, accept:
 		wait, most = firstDialRetry, dialRetries
@@ -147,7 +149,9 @@ func (g *segment) retry() {
 		switch g.tries++; {
 		case crashed, gaveUp, s.err != nil:
 		case g.tries > most:
-			s.fail(syscall.ETIMEDOUT)
+			if s.fail(syscall.ETIMEDOUT); g.kind == accept {
+				s.peer.fail(syscall.ETIMEDOUT)
+			}
 		default:
 			g.transmit()
 		}
@@ -156,7 +160,7 @@ func (g *segment) retry() {
 
 // arrive hands the segment to the other machine.
 func (g *segment) arrive() {
-	switch s, peer := g.from, g.from.peer; {
+	switch peer := g.from.peer; {
 	case g.receiverIsDown():
 		g.retry()
 	case g.kind == refusal:
@@ -164,7 +168,7 @@ func (g *segment) arrive() {
 	case g.kind == connect:
 		g.connect()
 	case peer.Client.Dead, peer.err != nil, peer.closed && g.kind != finish:
-		s.refuse()
+		g.refuse()
 	default:
 		peer.receive(g)
 	}
@@ -179,7 +183,7 @@ func (g *segment) connect() {
 	}
 	l := n.listeners[binding{there, s.Remote.Port}]
 	if l == nil || !l.Local.IP.IsUnspecified() && !l.Local.IP.Equal(s.Remote.IP) {
-		s.refuse()
+		g.refuse()
 		return
 	}
 	peer := n.newSocket(there, *s.Remote)
@@ -191,11 +195,12 @@ func (g *segment) connect() {
 }
 
 // refuse lets the other machine answer that it has no such connection.
-func (s *Socket) refuse() {
+func (g *segment) refuse() {
+	s := g.from
 	other := &Socket{
 		Client: s.network.cluster.Current(s.Other), Other: s.Client.ID, Dialled: !s.Dialled, network: s.network, peer: s,
 	}
-	(&segment{kind: refusal, from: other}).transmit()
+	(&segment{kind: refusal, from: other, refused: g}).transmit()
 }
 
 // receive takes the segments in their order. The end of a connection keeps its distance from the data that has held it
