@@ -26,6 +26,9 @@ func advice(o *Outcome, needsFault bool) string {
 		return ownerAdvice(o, call)
 	case v.Invariant == scenario.NoRecovery && call.IsCommand():
 		return "set the key and its TTL in one command: SET with NX and PX"
+	case servedLate(o, e):
+		return "a request can arrive after its sender has lost the lock: send a fencing token with each read and " +
+			"write, and let the receiver refuse older ones (fence.Handler)"
 	case v.Invariant == scenario.LostUpdate && e.Value != 0 && o.History.Event(int(e.Nth)).Value == 0:
 		return "present the fencing token before you read (ReadFenced), so that no late write can come in between"
 	case v.Invariant == scenario.StaleWrite && e.Kind == history.Used && e.Value != 0:
@@ -37,10 +40,17 @@ func advice(o *Outcome, needsFault bool) string {
 	case needsFault && (v.Invariant == scenario.StaleWrite || v.Invariant == scenario.LostUpdate) && lateGrant(o):
 		return "read the clock before the request that takes or renews the lock, and stop a TTL after that: " +
 			"the key may have expired before the reply is read"
-	case v.Invariant == scenario.StaleWrite:
+	case v.Invariant == scenario.StaleWrite && (e.Kind != history.Used || e.Node < 0):
 		return leaseAdvice(o, v, e.Client)
 	}
 	return ""
+}
+
+// servedLate reports whether an event is a write without a token, for a request that an aimed fault has made late.
+func servedLate(o *Outcome, e history.Event) bool {
+	late := func(s history.Strike) bool { return s.Kind == scenario.LateRequest }
+	return e.Kind == history.Used && e.Node >= 0 && e.Value == 0 && len(o.Scenario.Faults) == 0 &&
+		slices.ContainsFunc(o.History.Strikes, late)
 }
 
 // lateGrant reports whether the only fault of a run made the code read late that a command had got it a lock.

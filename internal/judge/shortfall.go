@@ -57,7 +57,7 @@ func (e *Evidence) ofTheCode(claim Claim) *Shortfall {
 	pattern, unmatched := firstFalse(e.patterns)
 	host, idle := firstFalse(e.hosts)
 	switch {
-	case idle:
+	case idle && (!neverWorked || strings.HasPrefix(name, host+":")):
 		return &Shortfall{fmt.Sprintf("the host %q accepted no connection", host), strings.TrimSpace(
 			"Does it listen on the port that the clients dial, and not only on localhost? " + e.unreachable())}
 	case neverWorked:
@@ -93,11 +93,12 @@ func (e *Evidence) likelyReasons() string {
   - Each client has a key, a section or a resource of its own.
   - Only one client ever works.
   - The work takes no simulated time.
+  - The resource protects itself, as by compare-and-set.
 `
 	if e.requests > 0 {
 		general += "  - A handler uses p.Resource on another goroutine, without the request's context.\n"
 	}
-	general += "If the lock really is not in Redis, pass the option simtest.Control(false)."
+	general += "If the code is meant to be safe without a lock in Redis, pass the option simtest.Control(false)."
 	if s := e.blindSpot(CodeIsCorrect); s != nil && e.commands+len(e.candidates) > 0 {
 		return "Besides, " + s.What + ". " + s.Cure + "\n" + general
 	}

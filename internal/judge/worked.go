@@ -1,6 +1,10 @@
 package judge
 
-import "driftlock/sim/history"
+import (
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+	"strings"
+)
 
 // This file notes what has ever worked, because code that only gets errors does nothing, and would pass.
 
@@ -34,6 +38,9 @@ func (j *Judge) addWhatWorked(e *Evidence, h *history.History) {
 	}
 	for i := 0; h.Scenario.Service != nil && i < len(h.Calls); i++ {
 		switch c := &h.Calls[i]; {
+		case c.ToPeer && c.Name != scenario.CallSend && c.Result != history.Unanswered:
+			address, _, _ := strings.Cut(c.Key, "/")
+			add("HTTP to "+address, !isBroken(c.Reply), c.Text+": "+c.Reply)
 		case !c.IsCommand() || c.Result == history.Unanswered || c.Result == history.Postponed:
 		case c.Script != "":
 			add("script "+c.Script[:min(len(c.Script), 8)], c.Result != history.Errored, replyAt(c))
@@ -41,6 +48,11 @@ func (j *Judge) addWhatWorked(e *Evidence, h *history.History) {
 			add(c.Name+" "+keyFamily(c.Key), c.Result != history.Errored, replyAt(c))
 		}
 	}
+}
+
+// isBroken reports whether an HTTP status says that there is no such handler, or that it has failed.
+func isBroken(status string) bool {
+	return strings.HasPrefix(status, "404") || strings.HasPrefix(status, "405") || strings.HasPrefix(status, "5")
 }
 
 // replyAt returns an error reply, with the line that got it.

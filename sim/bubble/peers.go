@@ -128,7 +128,9 @@ func (s *socket) request(call history.Call, goroutine string) (answered func(rep
 	if k.Other != k.Client.ID {
 		answered = s.d.w.Request(from, k.Other, call, k.Disturb)
 	}
-	k.Tag = &request{From: from, Goroutine: goroutine, Step: s.d.w.History.Len() + 1}
+	k.Tag = &request{
+		From: from, Goroutine: goroutine, Step: s.d.w.History.Len() + 1, For: s.d.Serving(context.Background()),
+	}
 	return answered
 }
 

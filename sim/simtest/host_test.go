@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"sync"
@@ -65,7 +67,7 @@ func TestLateRequestOnMachines(t *testing.T) {
 	skipUnlessOnMachines(t)
 	s := searchWith(t, sim.Service(), asksUnderLock("GET", "PUT"), HTTPHost("store", ledger))
 	d, report := reportOf(t, s, s.Aim(always))
-	mustMatch(t, report, `With: clients c1, c2; host store; .* Cause: c\d's PUT at host_test.go:\d+ arrived \S+ late`)
+	mustMatch(t, report, `With: clients c1, c2; host store; .* Cause: c\d's PUT at host_test.go:\d+ arrived \S+ late .* Try: a request can`)
 	mustMatch(t, oneLine(d.Trace()), `c\d to store: GET /ledger → 200 OK \(host_test.go:\d+\).* store writes to ledger, for c\d`)
 	file := filepath.Join(t.TempDir(), "run.html")
 	if err := page.Write(file, d.History, d.Blamed, d.Page("", "", d.Why)); err != nil {
@@ -102,6 +104,13 @@ func TestWritesCountForTheSenderOnMachines(t *testing.T) {
 	s := searchWith(t, sim.Service(), asksUnderLock("PUT", "PUT"), queuedLedger(true))
 	_, report := reportOf(t, s, s.Aim(always))
 	mustMatch(t, report, `^stale-write .* had got the lock and written to it`)
+
+	proxy := HTTPHost("store", func(*sim.Process) http.Handler {
+		return httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "behind"})
+	})
+	s = searchWith(t, sim.Service().Hosts("behind"), asksUnderLock("PUT", "PUT"), proxy, HTTPHost("behind", ledger))
+	_, report = reportOf(t, s, s.Aim(always))
+	mustMatch(t, report, `^stale-write .* c\d wrote to ledger`)
 
 	_, err := concluded(t, sim.Service().Calm(), asksUnderLock("PUT", "PUT"), queuedLedger(false))
 	mustMatch(t, fmt.Sprint(err), `without the request's context`)
@@ -192,6 +201,9 @@ func TestBrokenHostsFailByNameOnMachines(t *testing.T) {
 			go http.ListenAndServe("localhost:80", ledger(p))
 			p.Sleep(time.Second)
 			http.Get("http://localhost")
+		}),
+		`HTTP to store never worked .* GET /ledger: 404 Not Found`: HTTPHost("store", func(*sim.Process) http.Handler {
+			return http.NotFoundHandler()
 		}),
 		`the host "store" has no program`:                    Control(false),
 		`^store panicked .* EOF .*host_test.go`:              panics(io.EOF),

@@ -12,6 +12,7 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
 	"driftlock/sim/tune"
 	"driftlock/sim/tune/grid"
 
@@ -136,5 +137,29 @@ func TestOneKeyInTwoDatabasesOnMachines(t *testing.T) {
 				return clockSleep(p, ctx, time.Second)
 			})
 		}
+	})
+}
+
+// slowToReturn is a lock whose Extend returns a second after it has succeeded.
+type slowToReturn struct {
+	redlock.Locker
+	p *sim.Process
+}
+
+func (l slowToReturn) Extend(ctx context.Context, key string, t redlock.Token, ttl time.Duration) error {
+	defer l.p.Sleep(time.Second)
+	return l.Locker.Extend(ctx, key, t, ttl)
+}
+
+func TestExtendThatReturnsAfterTheRelease(t *testing.T) {
+	mustPass(t, scenario.Plain(1, 1), func(p *sim.Process) {
+		inner := redlock.NewLock(simredis.Client(p, "A"), redlock.WithClock(p.Clock()))
+		defer inner.Close()
+		lock := p.Witness(slowToReturn{inner, p})
+		token, _ := lock.Acquire(p.Context(), "k", bookTTL)
+		go lock.Extend(p.Context(), "k", token, bookTTL)
+		p.Sleep(time.Second / 2)
+		lock.Release(p.Context(), "k", token)
+		p.Sleep(time.Second)
 	})
 }

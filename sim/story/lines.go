@@ -52,8 +52,10 @@ func (t *formatter) isDetail(e *history.Event) bool {
 		return len(t.calls) == 0
 	case history.Read, history.Slept, history.Dropped, history.Answered,
 		history.Heard, history.GaveUp, history.Faulted, history.Healed, history.Holds, history.Over, history.Named,
-		history.Carried, history.Accepted:
+		history.Accepted:
 		return true
+	case history.Carried:
+		return e.Value >= 0
 	case history.Executed:
 		return !t.ownLocks || e.Proc >= 0 && len(t.h.Calls) > 0 // its command has a line
 	case history.Ended, history.Released:

@@ -15,12 +15,16 @@ import (
 // A request is what another process has sent to the machine that uses a resource.
 type request = supervision.Request[*Process]
 
-// serving returns the request on which the calling goroutine works, or nil.
-func (w *World) serving(ctx context.Context) *request {
+// serving returns the request on which the calling goroutine works, or nil. It looks through proxies, which are
+// senders without a lock that have served a request themselves.
+func (w *World) serving(ctx context.Context) (r *request) {
 	if driver, ok := w.driver.(supervisor); ok {
-		return driver.Serving(ctx)
+		r = driver.Serving(ctx)
 	}
-	return nil
+	for r != nil && r.For != nil && !w.hasLocked(r.From.client.ID) {
+		r = r.For
+	}
+	return r
 }
 
 // lockers are the clients that have asked for a known lock or entered a section, as of some event.

@@ -111,7 +111,7 @@ func (w *witness) extended(call ownCall, t redlock.Token, ttl time.Duration, err
 	case err == nil && w.reported(key, t):
 		return nil
 	case err == nil:
-		w.note(history.Extended, key, w.owner(key, t), w.until(t, ttl), ttl, nil)
+		w.noteExtended(call, t, ttl)
 	case errors.Is(err, redlock.ErrLockNotHeld), errors.Is(err, redlock.ErrLockExpired):
 		w.note(history.Unextended, key, w.owner(key, t), 1, 0, err)
 		w.p.forget(key)
@@ -122,16 +122,30 @@ func (w *witness) extended(call ownCall, t redlock.Token, ttl time.Duration, err
 	return err
 }
 
+// noteExtended notes that a call has moved the deadline, unless a release has ended the token meanwhile. Then the extend
+// came first, and only its note comes later.
+func (w *witness) noteExtended(call ownCall, t redlock.Token, ttl time.Duration) {
+	p, h, owner := w.p, &w.p.w.History, w.owner(call.Key, t)
+	e := history.Event{Kind: history.Extended, Value: w.until(t, ttl), Nth: milliseconds(ttl)}
+	p.w.driver.Enter(p, e.Kind, call.Key)
+	for i := h.Len() - 1; i >= 0 && h.All[i].At > call.At; i-- {
+		if x := &h.All[i]; x.Kind == history.Releasing && h.Text(x.Owner) == owner && !t.Valid() {
+			return
+		}
+	}
+	p.w.Record(p, e, call.Key, owner, "")
+}
+
 // following returns the context for an extend, which may move the deadline before it returns.
-func (w *witness) following(ctx context.Context, key string, t redlock.Token, ttl time.Duration) context.Context {
-	return broadcast.OnExtended(ctx, func() { w.note(history.Extended, key, w.owner(key, t), w.until(t, ttl), ttl, nil) })
+func (w *witness) following(ctx context.Context, call ownCall, t redlock.Token, ttl time.Duration) context.Context {
+	return broadcast.OnExtended(ctx, func() { w.noteExtended(call, t, ttl) })
 }
 
 // Extend implements redlock.Locker.
 func (w *witness) Extend(ctx context.Context, key string, t redlock.Token, ttl time.Duration) error {
 	w.p.noteTTL(ttl)
 	call := w.p.beginCall(scenario.CallExtend, key)
-	return w.extended(call, t, ttl, w.inner.Extend(w.following(ctx, key, t, ttl), key, t, ttl))
+	return w.extended(call, t, ttl, w.inner.Extend(w.following(ctx, call, t, ttl), key, t, ttl))
 }
 
 // TryExtend implements redlock.Locker.
@@ -145,7 +159,7 @@ func (w *witness) TryExtend(ctx context.Context, key string, t redlock.Token, tt
 func (w *witness) AcquireOrExtend(ctx context.Context, key string, t redlock.Token, ttl time.Duration) (redlock.Token, bool, error) {
 	call := w.p.beginCall(scenario.CallAcquire, key)
 	w.noteWanted(key, ttl)
-	got, again, err := w.inner.AcquireOrExtend(w.following(ctx, key, t, ttl), key, t, ttl)
+	got, again, err := w.inner.AcquireOrExtend(w.following(ctx, call, t, ttl), key, t, ttl)
 	if err == nil && !again {
 		return got, again, w.extended(call, got, ttl, nil)
 	}

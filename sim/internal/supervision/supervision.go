@@ -38,4 +38,6 @@ type Request[P any] struct {
 	From      P
 	Goroutine string // that made it, if that is known
 	Step      int    // of its event
+
+	For *Request[P] // that its sender was serving, as a proxy does; nil: none
 }
