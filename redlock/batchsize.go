@@ -27,7 +27,7 @@ type batchSize struct {
 	inUseUntil  time.Duration // when the last lock with that timeout has expired
 	roundTrip   time.Duration // of the last batch of the least size, or a faster one since
 	nearest     time.Duration // the fastest batch ever: a process that is short of processor time looks distant
-	rates       rates         // since a batch was as large as it could be
+	all, full   rates         // of the batches since one was as large as it could be, and of those at the limit
 }
 
 // expect notes the node timeout of a request, and reports whether that may have changed the limit.
@@ -54,18 +54,25 @@ func (b *batchSize) observe(n int, took time.Duration) {
 		b.roundTrip = took
 	}
 	b.nearest = min(cmp.Or(b.nearest, took), took)
-	most := min(time.Duration(b.most), max(defaultBatch, b.nearest/requestCost))
+	most := int(min(time.Duration(b.most), max(defaultBatch, b.nearest/requestCost)))
 	// This underestimates what fits, since a part of the time does not grow with n.
-	fits := int(min(time.Duration(n)*b.budget()/took, most))
-	if saturated := n >= b.limit && fits <= n; saturated || b.rates.peak() > 0 {
-		b.rates.add(n, took)
+	fits := int(min(time.Duration(n)*b.budget()/took, time.Duration(most)))
+	if saturated := n >= b.limit && fits <= n; saturated || b.peak() > 0 {
+		b.all.add(n, took)
+		if n >= b.limit {
+			b.full.add(n, took)
+		}
 	}
 	if took <= b.budget() {
-		b.limit = max(b.limit, fits)
+		b.limit = min(max(b.limit, fits), most)
 	} else { // halving soon reaches the least size, if the round trip has grown
 		b.limit = max(b.least, min(fits, b.limit/2))
 	}
 }
+
+// peak returns the capacity of the node; 0 if it is not known. Only full batches show it. The others correct it
+// if those were slow, because a gate that believes in a low capacity may never let a batch fill again.
+func (b *batchSize) peak() perHour { return max(b.all.peak(), b.full.peak()) }
 
 // rateWindow is how many batches make one rate. The best single batch of a node with varying latency would
 // promise many times its capacity.

@@ -153,3 +153,50 @@ func TestBatchesFollowTimeouts(t *testing.T) {
 		wantBatch(40)
 	})
 }
+
+// TestQuietTimeLimitsNothingLater: the rate of batches that were nearly empty is not a node's capacity.
+func TestQuietTimeLimitsNothingLater(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes := newLock(t, 1)
+		l.LimitBatches(16, 16) // at 50 ms, that renews 1,066 locks in a third of their TTL
+		nodes.set(slow(50 * ms))
+		crowd(32, func(key string) { wantError(t, redlock.Do(t.Context(), l, key, 10*time.Second, noWork)) })
+		for range 150 {
+			wantError(t, redlock.Do(t.Context(), l, "k", 10*time.Second, noWork))
+		}
+		var granted atomic.Int32
+		crowd(400, func(key string) {
+			if token, err := l.TryAcquire(t.Context(), key, 10*time.Second); err == nil {
+				granted.Add(1)
+				redlock.Watch(t.Context(), l, key, token, 10*time.Second)
+			}
+		})
+		if granted.Load() != 400 {
+			t.Errorf("%d of 400 locks were granted", granted.Load())
+		}
+	})
+}
+
+// TestSlowConnectIsNoDistance: a near Redis gets no large batches because its first answer was slow.
+func TestSlowConnectIsNoDistance(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		n := &measuredNode{pacedNode: pacedNode{newFakeNodes(1)[0], server{Latency: ms}}}
+		l := lockOver(t, []redlock.Node{n})
+		l.LimitBatches(128, redlock.LargestBatch)
+		n.further.Store(int64(10 * ms))
+		time.AfterFunc(15*ms, func() { n.further.Store(0) })
+		work := func(key string) { wantError(t, redlock.Do(t.Context(), l, key, 10*time.Second, noWork)) }
+		crowd(300, work)
+		n.mu.Lock()
+		n.sizes = nil
+		n.mu.Unlock()
+		crowd(600, work)
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		if got := slices.Max(n.sizes); got != 128 {
+			t.Errorf("a batch of %d, want 128", got)
+		}
+	})
+}

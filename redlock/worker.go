@@ -148,7 +148,7 @@ func (w *worker) next(s *sender) []*Request {
 func (w *worker) applySize() {
 	w.lane.limit = w.size.limit
 	w.limit.Store(int64(w.size.limit))
-	w.peak.Store(cmp.Or(int64(w.size.rates.peak()), math.MaxInt64))
+	w.peak.Store(cmp.Or(int64(w.size.peak()), math.MaxInt64))
 }
 
 // gather lets the callers who are about to ask join the batch. Without that, many goroutines get a tenth
