@@ -79,7 +79,7 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 		l.report(ctx, called, Event{Kind: Refused, Key: key, Attempt: n, Err: f})
 		return Token{}, f
 	}
-	l.report(ctx, called, Event{Kind: Granted, Key: key, Attempt: n, Remaining: token.Remaining()})
+	l.reportHeld(ctx, called, Granted, key, n, token.l)
 	return token, nil
 }
 
@@ -105,7 +105,7 @@ func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *
 	if l.own != nil && l.q < l.n {
 		s.coverage = new(broadcast.Coverage)
 	}
-	v := l.ask(ctx, s, req, t.timeout, nil)
+	v := l.ask(ctx, s, &req, t.timeout, nil)
 	left, needed := until.Sub(l.clock.Now()), max(l.minValidity, 1)
 	if l.fencing {
 		// l.fence is the highest number that this lock has seen for any key. Gaps between numbers do
@@ -118,11 +118,11 @@ func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *
 		return s, start, nil
 	}
 	if v.unreachable() && !broadcast.Ended(ctx) {
-		slot.gate.shareOutage(l, &v, start, t.timeout)
+		slot.gate.shareOutage(l, v, start, t.timeout)
 	}
 	slot.leave(nil) // the release also waits for a slow minority
 	released := l.giveBack(ctx, s, Request{Op: OpRelease, Key: key, Owner: req.Owner, TTL: t.ttl})
-	f := &failure{op: OpAcquire.String(), key: key, tally: v}
+	f := &failure{op: OpAcquire.String(), key: key, tally: *v}
 	switch {
 	case l.closed.Load():
 		f.class = ErrClosed

@@ -55,7 +55,7 @@ func (e *extension) bind(l *core, t terms) bool {
 // An extendAttempt is one attempt of an extension. Its caller asks the nodes between begin and end, because
 // Go starts new goroutines with the stack size of those that wait: deeper renewals would double them all.
 type extendAttempt struct {
-	broadcast.Renewal
+	renewal   *broadcast.Renewal
 	extension *extension
 	ctx       context.Context
 	stop      context.CancelFunc // nil: the first attempt, which needs no wake-up
@@ -67,8 +67,8 @@ type extendAttempt struct {
 }
 
 // begin starts an attempt for a lease with the deadline until.
-func (e *extension) begin(ctx context.Context, key string, now, until time.Time) *extendAttempt {
-	a := &extendAttempt{Renewal: broadcast.Renewal{Votes: e}, extension: e, ctx: ctx, since: now}
+func (e *extension) begin(ctx context.Context, key string, now, until time.Time) extendAttempt {
+	a := extendAttempt{renewal: &broadcast.Renewal{Votes: e}, extension: e, ctx: ctx, since: now}
 	if c := e.lease.coverage; c != nil {
 		a.had = c.Had.Load()
 	}
@@ -77,10 +77,10 @@ func (e *extension) begin(ctx context.Context, key string, now, until time.Time)
 		_, a.needless = e.won()
 	}
 	if !until.IsZero() {
-		a.Validity = until.Sub(now)
+		a.renewal.Validity = until.Sub(now)
 	}
 	if due := dueAt(until, e.terms.trust); now.Before(due) {
-		a.Early = due.Sub(now)
+		a.renewal.Early = due.Sub(now)
 	} else {
 		a.gate = e.lock.gateOf(key)
 		a.gate.beginDueExtend()
@@ -88,16 +88,18 @@ func (e *extension) begin(ctx context.Context, key string, now, until time.Time)
 	return a
 }
 
-// end takes the answers to the attempt. If they decide nothing, it puts a pooled quorum in their place.
-func (a *extendAttempt) end(v *tally) {
+// end takes the answers to the attempt, which are nil if it was needless. It returns them, or a pooled quorum
+// if they decide nothing.
+func (a *extendAttempt) end(v *tally) *tally {
 	a.leave(a.gate != nil && !a.needless && !broadcast.Ended(a.ctx) && v.unreachable())
 	if !a.needless && (v.won() || v.lost()) {
-		return
+		return v
 	}
 	e := a.extension
 	if pooled, won := e.won(); won || a.needless {
-		*v, a.since, a.had = pooled, e.start, e.had
+		v, a.since, a.had = new(pooled), e.start, e.had
 	}
+	return v
 }
 
 // leave gives back what begin has taken. Only the first call counts.

@@ -18,6 +18,7 @@ import (
 	"sync"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/broadcast"
 )
 
@@ -69,6 +70,9 @@ func (g *gate) batch() int {
 
 // ofQuorum returns the highest value that a quorum of the workers reaches.
 func (g *gate) ofQuorum(value func(*worker) int64) int64 {
+	if len(g.workers) == 1 {
+		return value(g.workers[0])
+	}
 	values := make([]int64, 0, 8)
 	for _, w := range g.workers {
 		values = append(values, value(w))
@@ -136,42 +140,70 @@ func errAtGate(key string) *failure {
 }
 
 // enter waits for the slot of an attempt. If the verdict admits it, the caller must leave the slot.
+//
+// It sleeps without a helper. Any number of goroutines may wait here, and a few more frames would double
+// their stacks.
 func (g *gate) enter(ctx context.Context, l *core, key string, t terms) verdict {
-	g.mu.Lock()
-	if g.tickets.len == 0 && !g.full() && g.attempts < g.attemptSlots() {
-		g.attempts++
-		g.mu.Unlock()
+	if g.enterAtOnce() {
 		return verdict{admitted: true}
 	}
-	g.mu.Unlock()
-
 	waiting, wake := context.WithCancel(ctx)
 	defer wake()
+	id, open := l.dependents.add(wake)
+	if !open {
+		return verdict{}
+	}
+	defer l.dependents.remove(id)
+
 	k := &ticket{depth: depthOf(ctx), terms: t, wake: wake}
+	g.join(k)
+	if len(l.observers) > 0 && t.timeout < t.maxWait {
+		began := l.began()
+		if clock.Sleep(waiting, l.clock, t.timeout); broadcast.Ended(waiting) {
+			return g.withdraw(k)
+		}
+		g.reportDelay(ctx, l, key, k, began)
+		t.maxWait -= t.timeout
+	}
+	clock.Sleep(waiting, l.clock, t.maxWait)
+	return g.withdraw(k)
+}
+
+func (g *gate) enterAtOnce() bool {
 	g.mu.Lock()
+	defer g.mu.Unlock()
+	free := g.tickets.len == 0 && g.attempts < g.attemptSlots() && !g.full()
+	if free {
+		g.attempts++
+	}
+	return free
+}
+
+func (g *gate) join(k *ticket) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
 	g.tickets.add(k)
 	g.admit()
-	g.mu.Unlock()
+}
 
-	l.awaitCapacity(waiting, key, t)
-
+// withdraw ends the wait of a ticket, if nothing else has.
+func (g *gate) withdraw(k *ticket) verdict {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.tickets.remove(k)
 	return k.verdict
 }
 
-// awaitCapacity sleeps until ctx ends, at most for t.maxWait. It tells the observers if that takes long.
-func (l *core) awaitCapacity(ctx context.Context, key string, t terms) {
-	if len(l.observers) > 0 && t.timeout < t.maxWait {
-		began := l.began()
-		if l.sleep(ctx, t.timeout); broadcast.Ended(ctx) || l.closed.Load() {
-			return
+// reportDelay tells the observers that k waits. If one panics, nobody will use the slot of k.
+func (g *gate) reportDelay(ctx context.Context, l *core, key string, k *ticket, began time.Time) {
+	panicked := true
+	defer func() {
+		if panicked && g.withdraw(k).admitted {
+			(&slot{g, k.claim}).leave(nil)
 		}
-		l.report(ctx, began, Event{Kind: Delayed, Key: key, Err: errAtGate(key)})
-		t.maxWait -= t.timeout
-	}
-	l.sleep(ctx, t.maxWait)
+	}()
+	l.report(ctx, began, Event{Kind: Delayed, Key: key, Err: errAtGate(key)})
+	panicked = false
 }
 
 // A slot is the permission for one attempt.
@@ -196,6 +228,9 @@ func (s *slot) leave(granted *lease) {
 
 // admit gives the free slots to the attempts that wait. The caller holds mu.
 func (g *gate) admit() {
+	if g.tickets.len == 0 && g.reserves == nil {
+		return
+	}
 	full := g.full()
 	if !full {
 		g.reserves = nil // the locks that came from them are renewed in time, like all others

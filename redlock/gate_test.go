@@ -262,3 +262,31 @@ func TestLongRenewalsLeaveSlots(t *testing.T) {
 		wantError(t, context.Cause(held))
 	})
 }
+
+// TestObserverPanicAtGateLeaksNoSlot: the same for a call that waits for capacity.
+func TestObserverPanicAtGateLeaksNoSlot(t *testing.T) {
+	t.Parallel()
+	for _, after := range []time.Duration{0, time.Minute} { // in a minute it gets its slot
+		inBubble(t, func(t *testing.T) {
+			var panics atomic.Int32
+			l, nodes := newLock(t, 1, redlock.WithObserver(observer(func(e redlock.Event) {
+				if e.Kind == redlock.Delayed {
+					panics.Add(1)
+					time.Sleep(after)
+					panic("a bug in the observer")
+				}
+			})))
+			l.LimitBatches(4, 4)
+			nodes.set(slow(400 * ms))
+			crowd(50, func(key string) {
+				defer func() { recover() }()
+				l.TryAcquire(t.Context(), key, time.Minute)
+			})
+			if panics.Load() < 20 {
+				t.Fatalf("%d calls panicked, want more than the gate has slots", panics.Load())
+			}
+			_, err := l.TryAcquire(t.Context(), "new", time.Minute)
+			wantError(t, err)
+		})
+	}
+}

@@ -145,7 +145,7 @@ func (l *core) extend(ctx context.Context, key string, token Token, ttl time.Dur
 		}
 	}
 	if f == nil {
-		l.report(ctx, called, Event{Kind: Renewed, Key: key, Attempt: n, Remaining: s.remaining()})
+		l.reportHeld(ctx, called, Renewed, key, n, s)
 		return nil
 	}
 	if f.lost() {
@@ -186,15 +186,15 @@ func (l *core) extendOnce(ctx context.Context, key string, s *lease, t terms, e 
 	if f != nil {
 		return start, false, f
 	}
-	var v tally
+	var v *tally
 	a := e.begin(ctx, key, start, until)
 	defer a.leave(false) // an observer may panic
 	if !a.needless {
-		v = l.ask(a.ctx, s, Request{Op: OpExtend, Key: key, Owner: s.owner, TTL: t.ttl}, t.timeout, &a.Renewal)
+		v = l.ask(a.ctx, s, &Request{Op: OpExtend, Key: key, Owner: s.owner, TTL: t.ttl}, t.timeout, a.renewal)
 	}
-	a.end(&v)
-	if f = s.extended(key, &v, a.since, a.since.Add(t.trust)); f != nil {
-		f.tally = v
+	v = a.end(v)
+	if f = s.extended(key, v, a.since, a.since.Add(t.trust)); f != nil {
+		f.tally = *v
 		return start, false, f
 	}
 	s.probation.And(^a.had)
@@ -282,7 +282,7 @@ func (l *core) release(ctx context.Context, key string, s *lease) *failure {
 	w := s.watch
 	s.mu.Unlock()
 	for ; w != nil; w = w.before {
-		w.end(&failure{op: "watch", key: key, class: ErrLockNotHeld, note: "the token was released"})
+		w.endByRelease()
 	}
 	if f == nil && l.closed.Load() {
 		return &failure{class: ErrClosed, note: "its keys expire"}
@@ -290,11 +290,11 @@ func (l *core) release(ctx context.Context, key string, s *lease) *failure {
 	req := s.request(key)
 	v := l.giveBack(ctx, s, req)
 	l.queue.released(key)
-	if after := s.released(&v, until, req.TTL); f == nil {
+	if after := s.released(v, until, req.TTL); f == nil {
 		f = after
 	}
 	if f != nil {
-		f.tally = v
+		f.tally = *v
 	}
 	return f
 }
@@ -330,6 +330,6 @@ func (s *lease) request(key string) Request {
 
 // giveBack sends a release to all nodes and waits for each one that works (see Enough),
 // even if ctx has ended.
-func (l *core) giveBack(ctx context.Context, s *lease, release Request) tally {
-	return l.ask(ctx, s, release, l.nodeTimeout(release.TTL), nil)
+func (l *core) giveBack(ctx context.Context, s *lease, release Request) *tally {
+	return l.ask(ctx, s, &release, l.nodeTimeout(release.TTL), nil)
 }

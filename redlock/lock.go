@@ -163,35 +163,47 @@ func (l *core) check(ctx context.Context, key string) error {
 	return nil
 }
 
+// An inquiry is a request about a lease, and the count of its replies.
+type inquiry struct {
+	tally
+	ctx   context.Context
+	key   string
+	lease *lease
+}
+
 // ask sends a request about s to all nodes, and counts their replies until they decide it.
-func (l *core) ask(ctx context.Context, s *lease, req Request, timeout time.Duration, r *broadcast.Renewal) tally {
+func (l *core) ask(ctx context.Context, s *lease, req *Request, timeout time.Duration, r *broadcast.Renewal) *tally {
 	options := broadcast.Options{QueueLimit: queueLimit(req.Op, req.TTL, timeout), Coverage: l.coverageOf(s), Renewal: r}
 	if req.Op == OpRelease { // the process may exit next, and could not send it any more
 		options.Caller, ctx = ctx, context.WithoutCancel(ctx)
 	}
-	v := tally{op: req.Op, lock: l, quorum: l.q, spare: l.n - l.q}
-	for r := range l.broadcast(ctx, req, timeout, options) {
-		v.quorum, v.spare = l.quorumFor(req.Op, s) // a backfill may have changed it
-		if r.Status == Done && l.probationOf(s)>>uint(r.Node)&1 == 1 {
-			r.Status = Gone
-		}
-		if e := v.count(&r); e != nil && blamesNode(r.Err) {
-			if cancelled := broadcast.Ended(ctx) && errors.Is(r.Err, context.Cause(ctx)); !cancelled {
-				l.nodeFailed(ctx, req.Key, e)
-			}
-		}
-		if v.decided() {
-			break
-		}
-	}
-	return v
+	q := &inquiry{tally{op: req.Op, lock: l, quorum: l.q, spare: l.n - l.q}, ctx, req.Key, s}
+	l.broadcast(ctx, req, timeout, &options)(q.hear) // a range loop would move each of its variables to the heap
+	return &q.tally
 }
 
-func (l *core) broadcast(ctx context.Context, req Request, timeout time.Duration, o broadcast.Options) iter.Seq[Reply] {
-	if l.own != nil {
-		return l.own.BroadcastWith(ctx, req, timeout, o)
+// hear counts a reply, and reports whether more are needed.
+func (q *inquiry) hear(r Reply) (more bool) {
+	l := q.lock
+	q.quorum, q.spare = l.quorumFor(q.op, q.lease) // a backfill may have changed it
+	if r.Status == Done && l.probationOf(q.lease)>>uint(r.Node)&1 == 1 {
+		r.Status = Gone
 	}
-	return l.transport.Broadcast(ctx, req, timeout)
+	if e := q.count(&r); e != nil && blamesNode(r.Err) {
+		if cancelled := broadcast.Ended(q.ctx) && errors.Is(r.Err, context.Cause(q.ctx)); !cancelled {
+			l.nodeFailed(q.ctx, q.key, e)
+		}
+	}
+	return !q.decided()
+}
+
+func (l *core) broadcast(
+	ctx context.Context, req *Request, timeout time.Duration, o *broadcast.Options,
+) iter.Seq[Reply] {
+	if l.own != nil {
+		return l.own.BroadcastWith(ctx, *req, timeout, *o)
+	}
+	return l.transport.Broadcast(ctx, *req, timeout)
 }
 
 // queueLimit returns how long a request may wait in a lane. That time counts against the validity, and a

@@ -24,7 +24,9 @@ type RetryPolicy func(n int, err error) (least, most time.Duration, again bool)
 var defaultRetry = Backoff(10*time.Millisecond, 250*time.Millisecond)
 
 // NoRetry makes one attempt.
-func NoRetry() RetryPolicy { return Between(0, 0).Times(1) }
+func NoRetry() RetryPolicy {
+	return func(int, error) (time.Duration, time.Duration, bool) { return 0, 0, false }
+}
 
 // Between pauses for a time drawn evenly from [least, most]. If least and most are the same, waiters
 // that started together stay in step, and may split the nodes between them every time.

@@ -108,7 +108,7 @@ func (t *transport) simulated() bool {
 
 // Broadcast implements Transport.
 func (t *transport) Broadcast(ctx context.Context, req Request, timeout time.Duration) iter.Seq[Reply] {
-	return t.BroadcastWith(ctx, req, timeout, broadcast.Options{})
+	return func(yield func(Reply) bool) { t.BroadcastWith(ctx, req, timeout, broadcast.Options{})(yield) }
 }
 
 var (
@@ -116,16 +116,14 @@ var (
 	_ broadcast.Namer = (*transport)(nil)
 )
 
-// BroadcastWith implements broadcast.Transport.
+// BroadcastWith implements broadcast.Transport. Its iterator is for a single use.
 func (t *transport) BroadcastWith(
 	ctx context.Context, req Request, timeout time.Duration, options broadcast.Options,
 ) iter.Seq[Reply] {
-	return func(yield func(Reply) bool) {
-		c := &call{transport: t, ctx: ctx, req: req, timeout: timeout, options: options}
-		c.news = make(chan struct{}, 1)
-		c.replies = make([]Reply, 0, len(t.routes))
-		c.run(yield)
-	}
+	c := &call{transport: t, ctx: ctx, req: req, timeout: timeout, options: options}
+	c.news = make(chan struct{}, 1)
+	c.replies = make([]Reply, 0, len(t.routes))
+	return c.run
 }
 
 // shardsOf names the shards that have key. It is "" if no node is a cluster.

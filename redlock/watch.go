@@ -322,6 +322,15 @@ func (w *watch) end(why error) bool {
 	return true
 }
 
+func (w *watch) endByRelease() {
+	w.mu.Lock()
+	over := w.over
+	w.mu.Unlock()
+	if !over { // most have been stopped, and need no error
+		w.end(&failure{op: "watch", key: w.key, class: ErrLockNotHeld, note: "the token was released"})
+	}
+}
+
 // retire takes back what start has registered. The caller holds mu.
 func (w *watch) retire() {
 	if w.booked != nil {
