@@ -57,6 +57,7 @@ type ownerQueue struct {
 	ranks   ranks // the lowest that any of its requests has had
 	arrival uint64
 	index   [orders]int // in each ranking
+	first   [1]item     // items starts here, since most owners have only one
 }
 
 func (b *backlog) push(it *item) {
@@ -70,7 +71,8 @@ func (b *backlog) push(it *item) {
 		return
 	}
 	b.arrived++
-	q := &ownerQueue{items: []item{*it}, ranks: it.ranks(), arrival: b.arrived}
+	q := &ownerQueue{first: [1]item{*it}, ranks: it.ranks(), arrival: b.arrived}
+	q.items = q.first[:]
 	put(&b.owners, it.req.holding(), q)
 	for o := range orders {
 		b.rankings[o].order = o

@@ -20,21 +20,21 @@ type call struct {
 	transport  *transport
 	ctx        context.Context
 	req        Request
-	news       chan struct{} // wakes the caller when the replies may be enough
+	alarm      *alarm
 	timeout    time.Duration
 	options    broadcast.Options
 	began      time.Duration
-	excuses    int             // how often a silence was put down to this process
+	excuses    uint8           // how often a silence was put down to this process
 	overdue    bool            // it has had overtime
 	callerDone <-chan struct{} // ends an overtime that is longer than the node timeout
 
 	mu       sync.Mutex // guards the rest
 	replies  []Reply    // in the order of arrival
-	answered int        // how many of them did not fail
-	done     int        // how many of them said Done
+	answered uint8      // how many of them did not fail
+	done     uint8      // how many of them said Done
+	left     bool       // nobody reads replies any more
 	heard    uint64     // the nodes that replied: one bit each
 	stuck    uint64     // the nodes that are stuck
-	left     bool       // nobody reads replies any more
 	silent   uint64     // the nodes of which the caller knows that they did not answer in time
 }
 
@@ -63,15 +63,16 @@ func (c *call) run(yield func(Reply) bool) {
 			r.cluster.awaitFirstLoad(c.ctx, c.timeout)
 		}
 	}
-	c.began = t.now()
+	now := t.clock.Now()
+	c.began, c.alarm = now.Sub(t.origin), newAlarm(t.clock, now)
 	var stuck uint64
 	for i, r := range t.routes {
 		if r.assign(&c.req).push(c, c.began, c.timeout) {
 			stuck |= 1 << i
 		}
 	}
-	timer := t.clock.NewTimer(c.timeout)
-	defer timer.Stop()
+	c.alarm.set(t.clock, c.timeout)
+	defer c.alarm.free()
 	var over error // why the wait is over
 	for {
 		replies, heard, enough := c.next(read, stuck)
@@ -91,19 +92,19 @@ func (c *call) run(yield func(Reply) bool) {
 			c.giveUp(heard, over, yield)
 			return
 		}
-		over = c.wait(timer)
+		over = c.wait()
 	}
 }
 
 // wait waits until there may be news. It returns an error if the caller must give up.
-func (c *call) wait(timer clockwork.Timer) error {
+func (c *call) wait() error {
 	select {
-	case <-c.news:
+	case <-c.alarm.news:
 		return nil
 	case <-c.ctx.Done():
 		return context.Cause(c.ctx)
 	case <-c.callerDone:
-	case <-timer.Chan():
+	case <-c.alarm.timer.Chan():
 	}
 	more, err := c.overtime()
 	if err != nil {
@@ -119,7 +120,7 @@ func (c *call) wait(timer clockwork.Timer) error {
 			c.callerDone = c.options.Caller.Done()
 		}
 	}
-	timer.Reset(more)
+	c.alarm.set(c.transport.clock, more)
 	return nil
 }
 
@@ -130,7 +131,7 @@ func (c *call) overtime() (time.Duration, error) {
 	wait := broadcast.Wait{Timeout: c.timeout, Waited: now - c.began, Silence: forever}
 	c.mu.Lock()
 	heard := c.heard
-	wait.Settled = c.req.Op == OpRelease && broadcast.Decided(len(t.routes), c.answered, c.done)
+	wait.Settled = c.req.Op == OpRelease && broadcast.Decided(len(t.routes), int(c.answered), int(c.done))
 	c.mu.Unlock()
 	for i, r := range t.routes {
 		if heard>>i&1 == 0 {
@@ -174,7 +175,7 @@ func (c *call) giveUp(heard uint64, why error, yield func(Reply) bool) {
 
 func (c *call) wake() {
 	select {
-	case c.news <- struct{}{}:
+	case c.alarm.news <- struct{}{}:
 	default: // the caller is about to look
 	}
 }
@@ -189,7 +190,7 @@ func (c *call) next(read int, stuck uint64) (replies []Reply, heard uint64, enou
 }
 
 func (c *call) enough() bool {
-	return Enough(len(c.transport.routes), c.answered, c.heard, c.stuck)
+	return Enough(len(c.transport.routes), int(c.answered), c.heard, c.stuck)
 }
 
 // callerLeft reports whether the caller has stopped waiting.

@@ -66,14 +66,15 @@ type extendAttempt struct {
 	had   uint64    // the nodes that had the key before that
 }
 
-// begin starts an attempt for a lease with the deadline until.
-func (e *extension) begin(ctx context.Context, key string, now, until time.Time) extendAttempt {
-	a := extendAttempt{renewal: &broadcast.Renewal{Votes: e}, extension: e, ctx: ctx, since: now}
+// begin starts the attempt at a.since, for a lease with the deadline until.
+func (a *extendAttempt) begin(key string, until time.Time) {
+	e, now := a.extension, a.since
+	a.renewal = &broadcast.Renewal{Votes: e}
 	if c := e.lease.coverage; c != nil {
 		a.had = c.Had.Load()
 	}
 	if first := e.join(now, a.had); !first {
-		a.ctx, a.stop = e.untilWon(ctx)
+		a.ctx, a.stop = e.untilWon(a.ctx)
 		_, a.needless = e.won()
 	}
 	if !until.IsZero() {
@@ -85,7 +86,6 @@ func (e *extension) begin(ctx context.Context, key string, now, until time.Time)
 		a.gate = e.lock.gateOf(key)
 		a.gate.beginDueExtend()
 	}
-	return a
 }
 
 // end takes the answers to the attempt, which are nil if it was needless. It returns them, or a pooled quorum

@@ -126,23 +126,12 @@ func (l *core) extend(ctx context.Context, key string, token Token, ttl time.Dur
 	}
 	called := l.began()
 	var pooled bool
-	attempt := func(int) (start time.Time, f *failure) {
-		if start, pooled, f = l.extendOnce(ctx, key, s, t, p.extension); f != nil {
-			f.op, f.key = OpExtend.String(), key
-		}
+	n, f := l.try(ctx, OpExtend, key, p, func(int) (start time.Time, f *failure) {
+		start, pooled, f = l.extendOnce(ctx, key, p.extension)
 		return start, f
-	}
-	n, f := l.try(ctx, OpExtend, key, p, attempt)
+	})
 	if f == nil && pooled && n > 1 && !broadcast.Ended(ctx) {
-		// The new deadline counts from the first attempt, so little of it may be left. It stands if this fails.
-		broadcast.Extended(ctx)
-		n++
-		p.extension = &extension{lease: s, lock: l, terms: t}
-		if _, fresh := attempt(n); fresh != nil && fresh.lost() {
-			f = fresh
-		} else if fresh != nil {
-			f = s.endedAfter(fresh)
-		}
+		n, f = n+1, l.extendAfresh(ctx, key, s, t)
 	}
 	if f == nil {
 		l.reportHeld(ctx, called, Renewed, key, n, s)
@@ -160,22 +149,23 @@ func isLoss(err error) bool {
 	return (errors.Is(err, ErrLockExpired) || errors.Is(err, ErrLockNotHeld)) && !errors.Is(err, ErrNoQuorum)
 }
 
-// endedAfter returns why the lease is over after an extend has failed, or nil if it is still valid.
-func (s *lease) endedAfter(failed *failure) *failure {
+// extendAfresh makes one more attempt after a pooled quorum. The new deadline counts from the first attempt, so
+// little of it may be left. It stands if this fails, so the result is nil unless the lease is over.
+func (l *core) extendAfresh(ctx context.Context, key string, s *lease, t terms) *failure {
+	broadcast.Extended(ctx)
+	_, _, failed := l.extendOnce(ctx, key, &extension{lease: s, lock: l, terms: t})
+	if failed == nil || failed.lost() {
+		return failed
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f := s.ended(s.lock.clock.Now())
-	if f != nil {
-		f.op, f.key, f.tally = failed.op, failed.key, failed.tally
-	}
-	return f
+	return s.ended(s.lock.clock.Now()).ofExtend(key, &failed.tally)
 }
 
 // extendOnce asks all nodes once to keep the key for longer. Pooled reports that the new deadline counts from
 // an earlier attempt. (Rule 8)
-func (l *core) extendOnce(ctx context.Context, key string, s *lease, t terms, e *extension) (
-	start time.Time, pooled bool, _ *failure,
-) {
+func (l *core) extendOnce(ctx context.Context, key string, e *extension) (start time.Time, pooled bool, _ *failure) {
+	s, t := e.lease, &e.terms
 	s.mu.Lock()
 	start = s.lock.clock.Now()
 	f, until := s.ended(start), s.until
@@ -184,21 +174,32 @@ func (l *core) extendOnce(ctx context.Context, key string, s *lease, t terms, e 
 	}
 	s.mu.Unlock()
 	if f != nil {
-		return start, false, f
+		return start, false, f.ofExtend(key, nil)
 	}
 	var v *tally
-	a := e.begin(ctx, key, start, until)
+	a := extendAttempt{extension: e, ctx: ctx, since: start}
+	a.begin(key, until)
 	defer a.leave(false) // an observer may panic
 	if !a.needless {
 		v = l.ask(a.ctx, s, &Request{Op: OpExtend, Key: key, Owner: s.owner, TTL: t.ttl}, t.timeout, a.renewal)
 	}
 	v = a.end(v)
 	if f = s.extended(key, v, a.since, a.since.Add(t.trust)); f != nil {
-		f.tally = *v
-		return start, false, f
+		return start, false, f.ofExtend(key, v)
 	}
 	s.probation.And(^a.had)
 	return start, a.since.Before(start), nil
+}
+
+// ofExtend completes e, unless it is nil, as the failure of an extend. Answers is nil if no node was asked.
+func (e *failure) ofExtend(key string, answers *tally) *failure {
+	if e != nil {
+		e.op, e.key = OpExtend.String(), key
+		if answers != nil {
+			e.tally = *answers
+		}
+	}
+	return e
 }
 
 // extended moves the deadline to until if the nodes' answers allow it. The answers must

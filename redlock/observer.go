@@ -53,11 +53,9 @@ func (c *config) report(ctx context.Context, began time.Time, e Event) {
 	}
 }
 
-// reportHeld reports that the n-th attempt has granted or renewed s. Without observers it does not read the clock.
+// reportHeld reports that the n-th attempt has granted or renewed s.
 func (c *config) reportHeld(ctx context.Context, began time.Time, kind Kind, key string, n int, s *lease) {
-	if len(c.observers) > 0 {
-		c.report(ctx, began, Event{Kind: kind, Key: key, Attempt: n, Remaining: s.remaining()})
-	}
+	c.report(ctx, began, Event{Kind: kind, Key: key, Attempt: n, Remaining: s.remaining()})
 }
 
 func (c *config) observe(ctx context.Context, e Event) {

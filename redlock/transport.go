@@ -121,7 +121,6 @@ func (t *transport) BroadcastWith(
 	ctx context.Context, req Request, timeout time.Duration, options broadcast.Options,
 ) iter.Seq[Reply] {
 	c := &call{transport: t, ctx: ctx, req: req, timeout: timeout, options: options}
-	c.news = make(chan struct{}, 1)
 	c.replies = make([]Reply, 0, len(t.routes))
 	return c.run
 }
