@@ -55,7 +55,7 @@ func (e *extension) bind(l *core, t terms) bool {
 // An extendAttempt is one attempt of an extension. Its caller asks the nodes between begin and end, because
 // Go starts new goroutines with the stack size of those that wait: deeper renewals would double them all.
 type extendAttempt struct {
-	broadcast.Renewal
+	renewal   *broadcast.Renewal
 	extension *extension
 	ctx       context.Context
 	stop      context.CancelFunc // nil: the first attempt, which needs no wake-up
@@ -66,38 +66,40 @@ type extendAttempt struct {
 	had   uint64    // the nodes that had the key before that
 }
 
-// begin starts an attempt for a lease with the deadline until.
-func (e *extension) begin(ctx context.Context, key string, now, until time.Time) *extendAttempt {
-	a := &extendAttempt{Renewal: broadcast.Renewal{Votes: e}, extension: e, ctx: ctx, since: now}
+// begin starts the attempt at a.since, for a lease with the deadline until.
+func (a *extendAttempt) begin(key string, until time.Time) {
+	e, now := a.extension, a.since
+	a.renewal = &broadcast.Renewal{Votes: e}
 	if c := e.lease.coverage; c != nil {
 		a.had = c.Had.Load()
 	}
 	if first := e.join(now, a.had); !first {
-		a.ctx, a.stop = e.untilWon(ctx)
+		a.ctx, a.stop = e.untilWon(a.ctx)
 		_, a.needless = e.won()
 	}
 	if !until.IsZero() {
-		a.Validity = until.Sub(now)
+		a.renewal.Validity = until.Sub(now)
 	}
 	if due := dueAt(until, e.terms.trust); now.Before(due) {
-		a.Early = due.Sub(now)
+		a.renewal.Early = due.Sub(now)
 	} else {
 		a.gate = e.lock.gateOf(key)
 		a.gate.beginDueExtend()
 	}
-	return a
 }
 
-// end takes the answers to the attempt. If they decide nothing, it puts a pooled quorum in their place.
-func (a *extendAttempt) end(v *tally) {
+// end takes the answers to the attempt, which are nil if it was needless. It returns them, or a pooled quorum
+// if they decide nothing.
+func (a *extendAttempt) end(v *tally) *tally {
 	a.leave(a.gate != nil && !a.needless && !broadcast.Ended(a.ctx) && v.unreachable())
 	if !a.needless && (v.won() || v.lost()) {
-		return
+		return v
 	}
 	e := a.extension
 	if pooled, won := e.won(); won || a.needless {
-		*v, a.since, a.had = pooled, e.start, e.had
+		v, a.since, a.had = new(pooled), e.start, e.had
 	}
+	return v
 }
 
 // leave gives back what begin has taken. Only the first call counts.
