@@ -14,6 +14,7 @@ import (
 // A task that was enqueued is run. The recoverer looks for expired leases once a minute, and a retry waits a minute.
 func TestAsynqDoesEachTask(t *testing.T) {
 	onRequest(t)
+	needsJobs(t)
 	simtest.Check(t, sim.Service().Durable().Recovery(5*time.Minute), func(p *sim.Process) {
 		jobs, redis := bookOf(p), asynq.RedisClientOpt{Addr: "A:6379"}
 		server := asynq.NewServer(redis, asynq.Config{Concurrency: 2, LogLevel: asynq.FatalLevel})

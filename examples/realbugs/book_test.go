@@ -3,6 +3,8 @@ package realbugs
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
+	"testing"
 
 	"driftlock/sim"
 )
@@ -21,7 +23,21 @@ func bookOf(p *sim.Process) *book {
 	return b
 }
 
+// acceptedInAll counts the jobs of all runs.
+var acceptedInAll atomic.Int64
+
+// needsJobs fails a test that has passed only because no job was ever accepted.
+func needsJobs(t *testing.T) {
+	before := acceptedInAll.Load()
+	t.Cleanup(func() {
+		if acceptedInAll.Load() == before {
+			t.Error("no job was accepted")
+		}
+	})
+}
+
 func (b *book) accepted(id string) {
+	acceptedInAll.Add(1)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.enqueued = append(b.enqueued, id)

@@ -26,9 +26,12 @@ var table = []struct {
 	fixed  bool
 	report string
 }{
-	{"TestRedsyncExtends", false, `stale-write .* Cause: c\d was paused for \S+ before the reply to its EVAL\w* at \S+ (Try|Rerun):`},
+	{"TestRedsyncExtends", false,
+		`stale-write .* Cause: c\d was paused for \S+ before the reply to its EVAL\w* at \S+ (Try|Rerun):`},
 	{"TestRedsyncExtends", true, ""},
 	{"TestWorkDoesEachJob", false, `no-recovery .* Cause: c\d crashed after its \w+ at \S+ Redis: .*inprogress`},
+	{"TestWorkSurvivesCrashes", false, `no-recovery .* Cause: c\d crashed .* Redis: .*inprogress`},
+	{"TestWorkSurvivesCrashes", true, ""},
 	{"TestWorkStops", false, `stuck-shutdown .* Cause: c\d was shut down at \S+( and started again \S+ later)? Redis:`},
 	{"TestWorkStops", true, ""},
 	{"TestWorkDoesEachJob", true, `no-recovery .* Cause: the reply to c\d's EVAL\w* at work/worker.go:\d+ got lost Redis:`},

@@ -53,7 +53,8 @@ type core struct {
 
 	wakeup  chan struct{} // ends the sleep of the driver; has room for one
 	asleep  atomic.Bool
-	settled bool // no goroutine can have woken since the driver last waited for them
+	spare   []func() // memory for onIdle
+	settled bool     // no goroutine can have woken since the driver last waited for them
 
 	sequence  atomic.Int64 // numbers timers, and calls of Later and Go
 	lateInAll atomic.Int64 // calls after the end of a context
@@ -63,7 +64,6 @@ type core struct {
 	timers timerHeap  // that are not due yet
 	onIdle []func()   // to be called when all goroutines are blocked
 	late   map[lateCaller]lateCalls
-	mains  map[*world.Process]string // the goroutine of each process
 }
 
 // inBubble calls run in a new bubble, and reports whether goroutines were left in it.
@@ -81,7 +81,8 @@ func (d *core) inBubble(run func(t *testing.T)) (left bool, err error) {
 func (d *core) begin() {
 	d.ended, d.wakeup = make(chan struct{}), make(chan struct{}, 1)
 	d.turns, d.timers, d.onIdle = nil, nil, nil
-	d.late, d.mains = map[lateCaller]lateCalls{}, map[*world.Process]string{}
+	d.late = map[lateCaller]lateCalls{}
+	d.lateInAll.Store(0)
 	d.transports, d.conns = nil, newConnections(d)
 	d.connect()
 }
@@ -128,11 +129,13 @@ func (d *core) settle() (didSomething bool) {
 	d.settled = true
 	d.mu.Lock()
 	calls := d.onIdle
-	d.onIdle = nil
+	d.onIdle, d.spare = d.spare[:0], nil
 	d.mu.Unlock()
 	for _, f := range calls {
 		f()
 	}
+	clear(calls)
+	d.spare = calls
 	return len(calls) > 0
 }
 

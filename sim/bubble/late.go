@@ -1,7 +1,9 @@
 package bubble
 
 import (
-	"driftlock/internal/site"
+	"bytes"
+	"runtime/debug" // Deterministic: it only tells which function is at the bottom of the stack.
+
 	"driftlock/sim/world"
 )
 
@@ -12,7 +14,7 @@ import (
 const maxLate = 5000
 
 // fewLate is how many such calls of a run are not counted, because telling goroutines apart takes a stack trace.
-const fewLate = 100
+const fewLate = 2000
 
 // A lateCaller has a count of its own, so that a library's leftover heartbeat does not use up that of a workload.
 type lateCaller struct {
@@ -25,13 +27,8 @@ type lateCalls struct {
 	at int64
 }
 
-// noteMain notes that the caller is the goroutine of a process.
-func (d *core) noteMain(p *world.Process) {
-	id := site.Goroutine()
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.mains[p] = id
-}
+// onMain reports whether the caller is the goroutine of its process.
+func onMain() bool { return bytes.Contains(debug.Stack(), []byte("/world.(*Process).run(")) }
 
 // limitLateCalls suspends the caller for good if it has used the world too often. Run reports it.
 func (d *core) limitLateCalls(p *world.Process) {
@@ -41,10 +38,9 @@ func (d *core) limitLateCalls(p *world.Process) {
 }
 
 func (d *core) countLateCall(p *world.Process) int {
-	id, now := site.Goroutine(), d.driver.Now()
+	caller, now := lateCaller{p, onMain()}, d.driver.Now()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	caller := lateCaller{p, d.mains[p] == id}
 	calls := d.late[caller]
 	if calls.at < now && now < int64(d.w.Scenario.Until) {
 		calls = lateCalls{at: now}

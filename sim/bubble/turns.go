@@ -152,9 +152,5 @@ func (d *core) Later(p *world.Process, f func()) {
 func (d *core) Start(p *world.Process, run func()) {
 	c, n := d.w.Of(p)
 	d.connect()
-	main := func() {
-		d.noteMain(p)
-		run()
-	}
-	d.enqueue(turn{stage: processStarts, client: c, process: n, begin: func() { d.clock(p).run(main) }})
+	d.enqueue(turn{stage: processStarts, client: c, process: n, begin: func() { d.clock(p).run(run) }})
 }

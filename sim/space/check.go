@@ -16,8 +16,8 @@ func (sp Space) Check() error {
 		return errors.New("a space is made by Drift, DriftWide and the like: this one is empty")
 	}
 	for _, class := range slices.Concat(sp.without, sp.always) {
-		if known := slices.Concat(classNames, serviceNames); !slices.Contains(known, class) {
-			return unknown("class of faults", class, known)
+		if !slices.Contains(classNames, class) && !slices.Contains(serviceNames, class) {
+			return unknown("class of faults", class, namesOf(allClasses))
 		}
 	}
 	err := cmp.Or(

@@ -63,7 +63,7 @@ func (d *draft) faults() {
 	for _, c := range d.sc.Clients { // a fault needs only the name and the clock of a client
 		clients = append(clients, &scenario.Node{Name: c.Name, Clock: c.Clock})
 	}
-	for _, c := range slices.Concat(classes, serviceClasses) {
+	for _, c := range allClasses {
 		switch {
 		case c.name == fault.Pause && d.sp.pauses != nil:
 			if d.sp.pauses.high > 0 {

@@ -61,7 +61,10 @@ var serviceClasses = []class{
 	{fault.OOM, "servers have no memory left", "nodes"},
 }
 
-var serviceNames = namesOf(serviceClasses)
+var (
+	serviceNames = namesOf(serviceClasses)
+	allClasses   = slices.Concat(classes, serviceClasses)
+)
 
 // eighths returns in how many of 8 scenarios a class is. The three errors of a server are one sort of trouble.
 func (c class) eighths() int64 {
