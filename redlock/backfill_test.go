@@ -2,6 +2,7 @@ package redlock_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -111,4 +112,38 @@ func TestBackfillHidesNoLateSet(t *testing.T) {
 			t.Error("the late SET kept its key")
 		}
 	})
+}
+
+// TestReleaseOnProbationWaitsForBusyNode: the yes of a node on probation decides nothing.
+func TestReleaseOnProbationWaitsForBusyNode(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes := newLock(t, 3)
+		l.LimitBatches(1, 1)
+		nodes.set(taken, 2)
+		token := acquire(t, l, time.Minute)
+		time.Sleep(ms)
+		nodes.set(flushed, 2)
+		_, stop := redlock.Watch(t.Context(), failingExtends{l}, "k", token, time.Minute)
+		time.Sleep(time.Second) // the third node has the key now, and stays on probation
+		stop()
+		var others []redlock.Token
+		for i := range 5 {
+			other, _ := l.Acquire(t.Context(), fmt.Sprint(i), time.Minute)
+			others = append(others, other)
+		}
+		time.Sleep(ms)
+		nodes.set(slow(300*ms), 0)
+		for i, other := range others {
+			go l.Release(t.Context(), fmt.Sprint(i), other)
+		}
+		time.Sleep(ms)
+		wantError(t, l.Release(t.Context(), "k", token))
+	})
+}
+
+type failingExtends struct{ redlock.Locker }
+
+func (failingExtends) TryExtend(context.Context, string, redlock.Token, time.Duration) error {
+	return redlock.ErrNoQuorum
 }

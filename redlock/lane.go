@@ -369,6 +369,9 @@ func (l *Lane) answer(now time.Duration, it item, r Reply) {
 	switch {
 	case r.Err == nil && it.req.Op == OpRelease:
 		l.strays.released(now, it.req, r.Status)
+		if r.Status == Done && it.options != nil && it.options.Probation>>l.Node&1 == 1 {
+			r.Status = Gone
+		}
 	case r.Err == nil:
 		l.cover(it, r.Status)
 		l.confirm(it, r.Status)

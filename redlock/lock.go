@@ -176,6 +176,7 @@ func (l *core) ask(ctx context.Context, s *lease, req *Request, timeout time.Dur
 	options := broadcast.Options{QueueLimit: queueLimit(req.Op, req.TTL, timeout), Coverage: l.coverageOf(s), Renewal: r}
 	if req.Op == OpRelease { // the process may exit next, and could not send it any more
 		options.Caller, ctx = ctx, context.WithoutCancel(ctx)
+		options.Probation = l.probationOf(s)
 	}
 	q := &inquiry{tally{op: req.Op, lock: l, quorum: l.q, spare: l.n - l.q}, ctx, req.Key, s}
 	l.broadcast(ctx, req, timeout, &options)(q.hear) // a range loop would move each of its variables to the heap

@@ -21,6 +21,10 @@ type Options struct {
 	// Coverage, unless nil, records each node's answer, also after the caller has left.
 	Coverage *Coverage
 
+	// Probation has a bit for each node whose yes to a release counts as a no. The lane replies Gone for it, so
+	// that the transport does not take the result for Decided.
+	Probation uint64
+
 	// Renewal is nil unless the request is an extend.
 	Renewal *Renewal
 
