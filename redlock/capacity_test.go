@@ -1,7 +1,9 @@
 package redlock_test
 
 import (
+	"math"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -62,16 +64,16 @@ func workloads(batch, ttl int) *rapid.Generator[workload] {
 }
 
 // overbooksByHand reports whether w may run into a limit that docs/lock.md states: locks that are renewed with
-// Extend count only once they are due, so a burst of them with different TTLs can exceed the capacity.
+// Extend count only once they are due, so until then locks with a shorter TTL can take the same capacity.
 func (w workload) overbooksByHand() bool {
-	percent, ttls := 0, map[int]bool{}
+	percent, shortest, longestByHand := 0, math.MaxInt, 0
 	for _, g := range w.Groups {
-		percent += g.Percent
+		percent, shortest = percent+g.Percent, min(shortest, slices.Min(g.TTLs))
 		if g.Style == extends || g.Style == hammers {
-			ttls[g.TTLs[len(g.TTLs)-1]] = true
+			longestByHand = max(longestByHand, g.TTLs[len(g.TTLs)-1])
 		}
 	}
-	return len(ttls) > 1 && percent > 150
+	return longestByHand > shortest && percent > 150
 }
 
 // TestOverloadCases are workloads that each need one rule of the gate or the backlog.
