@@ -22,10 +22,10 @@ type backlog struct {
 type order int
 
 const (
-	byDeadline order = iota // extends that are due, by the deadline of their lock; then releases; then the rest
+	byDeadline order = iota // requests of locks that are due, by their deadline; then other releases; then the rest
 	byChange                // releases, then acquires, then extends
 	byArrival
-	byDue  // gets no turn: it finds the early extends that have become due
+	byDue  // gets no turn: it finds the requests whose locks have become due
 	orders // how many there are
 )
 
@@ -41,6 +41,8 @@ func (it *item) ranks() ranks {
 		return ranks{forever, forever, forever, forever}
 	case !own:
 		return ranks{it.deadline(), it.deadline(), it.deadline(), forever}
+	case it.req.Op == OpRelease && it.options.Renewal != nil: // it is due in place of the renewal
+		return ranks{byDeadline: forever - 1, byChange: 0, byDue: it.since + it.options.Renewal.Early}
 	case it.req.Op == OpRelease:
 		return ranks{byDeadline: forever - 1, byChange: 0, byDue: forever}
 	case it.req.Op == OpAcquire:
@@ -80,12 +82,12 @@ func (b *backlog) push(it *item) {
 	}
 }
 
-// promote ranks the early extends that are due by now by their deadlines.
+// promote ranks the early extends and the releases that are due by now by their deadlines.
 func (b *backlog) promote(now time.Duration) {
 	for b.len > 0 && b.rankings[byDue].owners[0].ranks[byDue] <= now {
 		q := b.rankings[byDue].owners[0]
 		for _, it := range q.items {
-			if it.req.Op == OpExtend {
+			if it.req.Op == OpExtend || it.options != nil && it.options.Renewal != nil {
 				q.ranks[byDeadline] = min(q.ranks[byDeadline], it.deadline())
 			}
 		}

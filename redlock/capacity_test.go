@@ -90,6 +90,10 @@ func TestOverloadCases(t *testing.T) {
 		"a short TTL that is extended early": {Groups: []group{
 			{Percent: 1, TTLs: []int{1}, Style: hammers}, {Percent: 75, TTLs: []int{9}, Style: hammers},
 		}},
+		"jobs that end together among short TTLs": {Groups: []group{
+			{Percent: 95, TTLs: []int{5}, Style: works, Start: 2, UnderLeader: true},
+			{Percent: 60, TTLs: []int{3, 12, 1}, Style: extends, Start: 2, UnderLeader: true},
+		}, Servers: []server{{Each: 2 * ms}}, Batch: 12, Retry: once},
 		"nested jobs":                {Groups: []group{{Percent: 400, TTLs: []int{1, 1}, Style: works}}},
 		"nested jobs under a leader": {Groups: []group{{Percent: 400, TTLs: []int{1, 1}, Style: works, UnderLeader: true}}},
 		"too many under a leader": {Groups: []group{

@@ -289,7 +289,11 @@ func (l *core) release(ctx context.Context, key string, s *lease) *failure {
 		return &failure{class: ErrClosed, note: "its keys expire"}
 	}
 	req := s.request(key)
-	v := l.giveBack(ctx, s, req)
+	var urgency *broadcast.Renewal
+	if left := until.Sub(now); left > 0 { // after the deadline, it would report a loss
+		urgency = &broadcast.Renewal{Validity: left, Early: max(0, dueAt(until, req.TTL).Sub(now))}
+	}
+	v := l.ask(ctx, s, &req, l.nodeTimeout(req.TTL), urgency)
 	l.queue.released(key)
 	if after := s.released(v, until, req.TTL); f == nil {
 		f = after
