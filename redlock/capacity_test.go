@@ -115,6 +115,15 @@ func TestOverloadCases(t *testing.T) {
 			{Percent: 130, TTLs: []int{9}}, {Percent: 130, TTLs: []int{3}, Start: 200},
 			{Percent: 190, TTLs: []int{1}, Start: 266},
 		}},
+		"many long TTLs behind short ones": {RenewPercent: 50, Groups: []group{
+			{Percent: 20, TTLs: []int{9, 2}, Start: 2},
+			{Percent: 1, TTLs: []int{3, 4, 4}, Start: 459, UnderLeader: true},
+			{Percent: 20, TTLs: []int{1}, Style: hammers, Start: 122, UnderLeader: true},
+			{Percent: 150, TTLs: []int{1, 8}, Start: 1, UnderLeader: true},
+		}, Servers: []server{
+			{Each: 50 * ms}, {Latency: 45 * ms, Each: 5 * ms, JitterPercent: 50},
+			{Latency: 9 * ms / 2, Each: ms / 2, JitterPercent: 50},
+		}},
 		"a database": {Servers: []server{{Each: 5 * ms}}, Batch: 1024, Groups: []group{
 			{Percent: 1, TTLs: []int{3}}, {Percent: 400, TTLs: []int{1}, Style: works},
 		}},

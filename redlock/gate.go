@@ -36,7 +36,7 @@ type gate struct {
 	attempts, renewals int        // in flight
 	renewalsByTTL      [64]int32  // in flight, by ttlClass
 	dueExtends         int        // extends in flight whose lock is due, also those of the user
-	booked             perHour    // to renew each watched lock twice in its TTL
+	booked             perHour    // to renew each watched lock after 2/5 of its TTL
 	tickets            tickets    // the attempts that wait
 	due                renewalHeap
 	reserves           reserves
@@ -91,7 +91,7 @@ func (g *gate) full() bool {
 	return !g.failing && (behind || g.overbooked())
 }
 
-// overbooked reports whether the nodes, at their best, could not renew every watched lock in half of its
+// overbooked reports whether the nodes, at their best, could not renew every watched lock in 2/5 of its
 // TTL. That happens without a renewal being late, if short TTLs are granted before long ones are first due.
 func (g *gate) overbooked() bool {
 	if g.booked == 0 || len(g.workers) == 0 {
@@ -101,7 +101,7 @@ func (g *gate) overbooked() bool {
 }
 
 // booking returns the renewals that a watch books.
-func booking(ttl time.Duration) perHour { return rate(2, ttl) }
+func booking(ttl time.Duration) perHour { return rate(5, 2*ttl) }
 
 // book adds to the rate of renewals that the watches need, or takes from it.
 func (g *gate) book(renewals perHour) {
