@@ -1,9 +1,7 @@
 package redlock_test
 
 import (
-	"math"
 	"os"
-	"slices"
 	"testing"
 	"time"
 
@@ -64,16 +62,18 @@ func workloads(batch, ttl int) *rapid.Generator[workload] {
 }
 
 // overbooksByHand reports whether w may run into a limit that docs/lock.md states: locks that are renewed with
-// Extend count only once they are due, so until then locks with a shorter TTL can take the same capacity.
+// Extend count only while they are due, so many of them beside locks with other TTLs can exceed the capacity.
 func (w workload) overbooksByHand() bool {
-	percent, shortest, longestByHand := 0, math.MaxInt, 0
+	percent, byHand, ttls := 0, 0, map[int]bool{}
 	for _, g := range w.Groups {
-		percent, shortest = percent+g.Percent, min(shortest, slices.Min(g.TTLs))
-		if g.Style == extends || g.Style == hammers {
-			longestByHand = max(longestByHand, g.TTLs[len(g.TTLs)-1])
+		if percent += g.Percent; g.Style == extends || g.Style == hammers {
+			byHand += g.Percent
+		}
+		for _, ttl := range g.TTLs {
+			ttls[ttl] = true
 		}
 	}
-	return longestByHand > shortest && percent > 150
+	return byHand > 20 && len(ttls) > 1 && percent > 150
 }
 
 // TestOverloadCases are workloads that each need one rule of the gate or the backlog.
