@@ -30,7 +30,7 @@ func NewLock(client redis.UniversalClient, opts ...Option) *Lock {
 
 // NewDistributedLock returns a lock over the servers of several locks, which must be
 // independent of each other, and not replicas. If an argument is not allowed, Err and every
-// later call return the error.
+// later call return the error. The options of those locks are ignored: pass them here.
 //
 // A server with two names would count twice. WithRunIDCheck detects that.
 func NewDistributedLock(locks []*Lock, opts ...Option) *DistributedLock {

@@ -27,7 +27,7 @@ type Evidence struct {
 	contended int // two clients wanted the same lock
 	cutOff    int // ended before the code's first write or critical section, and it tried to write afterwards
 
-	writes           int // to a resource
+	reads, writes    int // of a resource
 	sections, lasted int // critical sections, and those that took time
 	commands         int // messages that the code has sent to Redis by itself
 	requests         int // to other clients and hosts
@@ -90,6 +90,8 @@ func (e *Evidence) addEvents(h *history.History, v *verdict.Verdict) {
 		case history.Left:
 			e.lasted += oneIf(x.At > entered[section{x.Client, x.Proc, x.Nth}])
 			delete(entered, section{x.Client, x.Proc, x.Nth})
+		case history.Looked:
+			e.reads++
 		case history.Stored:
 			e.writes++
 		case history.Used:
@@ -113,6 +115,7 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.several += other.several
 	e.contended += other.contended
 	e.cutOff += other.cutOff
+	e.reads += other.reads
 	e.writes += other.writes
 	e.sections += other.sections
 	e.lasted += other.lasted

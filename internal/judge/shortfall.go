@@ -59,7 +59,7 @@ func (e *Evidence) ofTheCode(claim Claim) *Shortfall {
 	switch {
 	case idle && (!neverWorked || strings.HasPrefix(name, host+":")):
 		return &Shortfall{fmt.Sprintf("the host %q accepted no connection", host), strings.TrimSpace(
-			"Does it listen on the port that the clients dial, and not only on localhost? " + e.unreachable())}
+			"Do the clients get as far as calling it? Does it listen on their port, and not only on localhost? " + e.unreachable())}
 	case neverWorked:
 		return &Shortfall{name + " never worked", fmt.Sprintf("The error: %s\nIf the code works without it, "+
 			"pass the option simtest.AllowErrors(%q).", e.errors[name], name)}
@@ -75,6 +75,8 @@ func (e *Evidence) ofTheCode(claim Claim) *Shortfall {
 		return &Shortfall{"ForCorrectness found no write to pause", "Call p.Resource(name).Write where the code writes."}
 	case e.controls == 0:
 		return e.blindSpot(claim)
+	case !e.marks() && e.reads > 0 && e.noticed == "":
+		return &Shortfall{"the code read a p.Resource, but never wrote to one", "Is every write refused, or does it fail?"}
 	case e.marks() && e.noticed == "" && e.spoilt != "":
 		return &Shortfall{"the negative control could not be judged", "Each client had servers of its own in it, and " +
 			e.spoilt + "\nIf the code cannot run like that, pass the option simtest.Control(false)."}

@@ -60,7 +60,8 @@ func (c *Coverage) covered() (r remarks) {
 	r.addIf(c.aimed.faults > 0, "%d distinct calls met %d aimed faults", c.aimed.calls, c.aimed.faults)
 	r.addIf(c.sections > 0, "%d critical sections", c.sections)
 	r.addIf(c.Grants > 0, "contention in %d scenarios; clock drift in %d", c.contended, c.drifted)
-	r.addIf(c.writes > 0, "%d writes to a resource; %d refused for an old fencing token", c.writes, c.refused)
+	r.addIf(c.writes > 0 && c.refused == 0, "%d writes to a resource", c.writes)
+	r.addIf(c.writes > 0 && c.refused > 0, "%d writes to a resource; %d refused for an old fencing token", c.writes, c.refused)
 	r.addIf(c.commands > 0, "%d requests of the code's own Redis clients", c.commands)
 	r.addIf(c.requests > 0, "%d requests between machines", c.requests)
 	var struck []string
@@ -87,7 +88,7 @@ func some(names []string) string {
 }
 
 func (c *Coverage) notTried() (r remarks) {
-	r.addIf(len(c.aimed.leftOut) > 0, "aimed faults at these calls: %s", some(c.aimed.leftOut))
+	r.addIf(len(c.aimed.leftOut) > 0, "aimed faults at these calls, by the bound or the space: %s", some(c.aimed.leftOut))
 	r.addIf(c.aimed.outOfTime, "some aimed faults, for lack of time (with -rapid.checks, all are tried)")
 	r.addIf(len(c.aimed.ruledOut) > 0, "aimed faults that the space rules out: %s", some(c.aimed.ruledOut))
 	r.addIf(c.code && !c.service, "restarts, shutdowns and recovery after faults (sim.Service)")

@@ -63,8 +63,8 @@ func web() []purpose {
 			entry(transport, "(t *Transport) CloseIdleConnections", "t = t.ofMachine()"),
 			entry(transport, "(t *Transport) CancelRequest", "t = t.ofMachine()"),
 			entry(transport, "ProxyFromEnvironment", "return nil, nil"),
-			entry(server, "(mux *ServeMux) registerErr", "if !inOnce() { mux = mux.ofMachine() }"),
-			entry(server, "(mux *ServeMux) findHandler", "mux = mux.ofMachine()"),
+			entry(server, "(mux *ServeMux) registerErr", "mux = mux.forRoute(patstr, handler)"),
+			entry(server, "(mux *ServeMux) findHandler", "mux = mux.forRequest(r)"),
 		},
 	}, {
 		"Another goroutine writes a request, so only here are its line and its sender known.",
@@ -79,7 +79,7 @@ func web() []purpose {
 			after(httptest, "\nfunc (s *Server) Close(...{", "s.ofMachine && !onMachine()", "return"),
 		},
 	}, {
-		"A server recovers from the panic of a handler, which would then pass.",
-		"TestHandlerPanic", []edit{entry(server, "(sh serverHandler) ServeHTTP", "defer reportPanicOnMachine()")},
+		"A handler works for the sender of its request. And a server recovers from its panic, which would then pass.",
+		"TestHandlerPanic", []edit{entry(server, "(sh serverHandler) ServeHTTP", "defer handleOnMachine(req)()")},
 	}}
 }

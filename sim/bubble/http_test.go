@@ -45,7 +45,7 @@ var globalClient = &http.Client{Transport: &http.Transport{}}
 func TestHTTPGlobals(t *testing.T) {
 	for range 2 {
 		runWith(t, scenario.Plain(3, 1), func(p *sim.Process) {
-			http.HandleFunc("/main", whoAndWho)
+			sync.OnceFunc(func() { http.HandleFunc("/main", whoAndWho) })()
 			registerOnce()
 			go func() { log.Fatal(http.ListenAndServe(":80", nil)) }()
 			time.Sleep(time.Duration(1+p.Rand("start", 1000)) * time.Millisecond)
@@ -132,14 +132,18 @@ func TestExitAfterSIGTERM(t *testing.T) {
 		{Kind: "shutdown", On: "c1", At: 3 * second, For: second}, {Kind: "crash", On: "c2", At: second},
 	}
 	var starts atomic.Int64
-	h := runWith(t, sc, func(*sim.Process) {
+	var global sync.Mutex
+	h := runWith(t, sc, func(p *sim.Process) {
 		starts.Add(1)
 		signals := make(chan os.Signal, 1)
 		signal.Notify(signals, syscall.SIGTERM)
-		<-signals
+		if <-signals; p.TrueTime() == 3*time.Second {
+			global.Lock()
+			defer global.Unlock()
+		}
 		os.Exit(3)
 	})
-	if err := sim.Check(h).Err(); err != nil || starts.Load() != 3 {
+	if err := sim.Check(h).Err(); err != nil || starts.Load() != 3 || !global.TryLock() {
 		t.Errorf("%d starts: %v", starts.Load(), err)
 	}
 }

@@ -1,7 +1,6 @@
 package bubble
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -29,7 +28,7 @@ type request = supervision.Request[*world.Process]
 type peers struct {
 	*tcp.Network
 	listeners []*socket
-	connected map[*net.TCPAddr]*socket // by the pointer that LocalAddr returns, which TLS and net/http pass on
+	dialled   map[*net.TCPAddr]*socket // by the pointer that LocalAddr returns, which TLS passes on
 	raw       *socket                  // whose RawRead runs
 	gone      bool                     // the run is over and cleaned up
 }
@@ -38,7 +37,7 @@ type peers struct {
 func (p process) network() *peers {
 	d := p.d
 	if d.fleet.Acquire(); d.peers == nil {
-		d.peers = &peers{Network: tcp.New(d.w.Cluster, d.atRest), connected: map[*net.TCPAddr]*socket{}}
+		d.peers = &peers{Network: tcp.New(d.w.Cluster, d.atRest), dialled: map[*net.TCPAddr]*socket{}}
 		if d.w.History.Closed {
 			d.peers.End()
 		}
@@ -89,7 +88,7 @@ func (p process) dialPeer(ctx context.Context, to int, remote net.TCPAddr, addre
 	s := p.newSocket(n.Dial(p.client, to, remote, address))
 	err := s.awaitConnection(ctx)
 	if err == nil {
-		n.connected[s.kernel.Local] = s
+		n.dialled[s.kernel.Local] = s
 		return s, nil
 	}
 	s.kernel.Close()
@@ -105,7 +104,7 @@ func (p process) dialPeer(ctx context.Context, to int, remote net.TCPAddr, addre
 // Request implements scheduler.Process.
 func (p process) Request(from net.Addr, method, host, path string) (answered func(status int)) {
 	local, _ := from.(*net.TCPAddr)
-	s := p.network().connected[local]
+	s := p.network().dialled[local]
 	if s == nil || !s.kernel.Writable() {
 		return nil
 	}
@@ -134,30 +133,41 @@ func (s *socket) request(call history.Call, goroutine string) (answered func(rep
 	return answered
 }
 
-// Serving is called by the world when a resource is used. The context of an HTTP request names its connection. Without
-// one, a goroutine works for the connection from which it or its creator has read, but not beyond an HTTP response: it
-// may be a worker that the first request has started.
+// requestKey is that of the request in a handler's context.
+type requestKey struct{}
+
+// Serving is called by the world when a resource is used. Unless the context names a request, a goroutine works for the
+// connection from which it or its creator has read, but not after the handler has returned: it may be a worker that the
+// first request has started.
 func (d *machineDriver) Serving(ctx context.Context) *request {
+	if r, ok := ctx.Value(requestKey{}).(*request); ok {
+		return r
+	}
 	p, ok := scheduler.CurrentProcess().(process)
-	if !ok || d.peers == nil {
+	if !ok || p.serves == nil {
 		return nil
 	}
-	local, _ := ctx.Value(http.LocalAddrContextKey).(*net.TCPAddr)
-	s := cmp.Or(d.peers.connected[local], p.serves)
-	if s == nil {
-		return nil
+	if r, _ := p.serves.kernel.Received.(*request); r != p.serves.handled {
+		return r
 	}
-	r, _ := s.kernel.Received.(*request)
-	if isHTTP := r != nil && r.Goroutine != ""; isHTTP && local == nil && s.respondedTo == r {
-		return nil
-	}
-	return r
+	return nil
 }
 
-// HandlerPanicked implements scheduler.Process. Tests of older spaces may serve from memory, and rely on the recovery.
-func (p process) HandlerPanicked(value any) {
-	if p.serves != nil || p.d.w.Scenario.Service != nil {
-		p.Panicked(value)
+// Handle implements scheduler.Process.
+func (p process) Handle(ctx context.Context) (_ context.Context, finished func(panicked any)) {
+	p.d.fleet.Acquire()
+	r := p.d.Serving(context.Background())
+	if r != nil {
+		ctx = context.WithValue(ctx, requestKey{}, r)
+	}
+	return ctx, func(panicked any) {
+		if p.d.fleet.Acquire(); r != nil && r.Goroutine != "" { // with HTTP/2, other handlers may share it
+			p.serves.handled = r
+		}
+		// Tests of older spaces may serve from memory, and rely on the recovery.
+		if panicked != nil && (p.serves != nil || p.d.w.Scenario.Service != nil) {
+			p.Panicked(panicked)
+		}
 	}
 }
 

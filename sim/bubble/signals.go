@@ -2,7 +2,9 @@ package bubble
 
 import (
 	"context"
+	"driftlock/sim/internal/scheduler"
 	"os"
+	"runtime"
 	"slices"
 	"syscall"
 )
@@ -12,11 +14,14 @@ func (p process) getsSIGTERM() bool {
 	return p.p != nil && (p.d.w.Scenario.Service != nil || p.client.Conf.Host)
 }
 
-// ExitIfAsked implements scheduler.Process.
+// ExitIfAsked implements scheduler.Process. The goroutine ends when its machine unwinds, as after a crash.
 func (p process) ExitIfAsked() {
-	if p.getsSIGTERM() && p.p.Context().Err() != nil {
+	f := p.d.fleet
+	cleansUp := scheduler.Current() != f.clients[p.client.Slot]
+	if !cleansUp && p.getsSIGTERM() && p.p.Context().Err() != nil {
 		p.d.atRest(func() { p.d.w.Exited(p.client) })
-		select {}
+		f.Yield()
+		runtime.Goexit()
 	}
 }
 

@@ -31,7 +31,7 @@ type socket struct {
 	carriesHTTP bool               // its requests are announced, so its writes are no calls
 	sends       int                // writes that were calls
 	answered    func(reply string) // of the last of them, until data is read
-	respondedTo *request           // the last one that had arrived at a write
+	handled     *request           // the last one whose handler has returned
 }
 
 var _ hooks.Socket = (*socket)(nil)
@@ -68,9 +68,7 @@ func (s *socket) Accept() (net.Conn, error) {
 				Kind: history.Accepted, Client: int16(c.Client.ID), Node: int16(w.Scenario.PlaceOf(c.Other)), Proc: -1,
 				Key: w.History.Number(c.Address),
 			})
-			accepted := process{d: s.d, p: s.p}.newSocket(c)
-			s.peers.connected[c.Local] = accepted
-			return accepted, nil
+			return process{d: s.d, p: s.p}.newSocket(c), nil
 		}
 	}
 }
@@ -143,7 +141,6 @@ func (s *socket) Write(b []byte) (int, error) {
 		return 0, os.NewSyscallError("write", syscall.EPIPE)
 	}
 	s.kernel.Write(b)
-	s.respondedTo, _ = s.kernel.Received.(*request)
 	return len(b), nil
 }
 

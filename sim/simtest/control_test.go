@@ -3,6 +3,7 @@ package simtest
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -25,6 +26,8 @@ func update(p *sim.Process, ctx context.Context) error {
 	}
 	return book(p, ctx)
 }
+
+func readsLedger(p *sim.Process, ctx context.Context) error { return p.Resource("ledger").Read(ctx) }
 
 func updatesUnlocked(p *sim.Process) {
 	for range 5 {
@@ -110,6 +113,7 @@ func concluded(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) (
 
 func TestControl(t *testing.T) {
 	const blind, spoilt = "nothing could have noticed a broken lock", "panicked in the control"
+	const unwritten = "never wrote"
 	calm, old := sim.Service().Calm(), sim.Tame().Calm().Clients(2, 3)
 	own := (*sim.Process).Name
 	for name, c := range map[string]struct {
@@ -123,6 +127,7 @@ func TestControl(t *testing.T) {
 		"writes under a key":   {calm, textbook{}.work, namedKeys, "two holders of one key wrote"},
 		"nothing marked":       {calm, locked(sharedKey, charge), nil, "without a lock the test passes too"},
 		"a package variable":   {calm, behindVariable, nil, blind},
+		"only reads":           {calm, locked(sharedKey, readsLedger), nil, unwritten},
 		"a queue":              {calm.Clients(3, 3), consumesBehindVariable, nil, blind},
 		"a panic":              {calm, panicsApart, nil, spoilt},
 		"a section for each":   {calm, locked(sharedKey, inSection(own, time.Second)), nil, blind},
@@ -138,7 +143,7 @@ func TestControl(t *testing.T) {
 			if err != nil {
 				said = err.Error()
 			}
-			if (err != nil) != (c.want == blind || c.want == spoilt) || !strings.Contains(said, c.want) {
+			if (err != nil) != slices.Contains([]string{blind, spoilt, unwritten}, c.want) || !strings.Contains(said, c.want) {
 				t.Errorf("want %q in:\n%s", c.want, said)
 			}
 		})

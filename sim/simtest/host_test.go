@@ -75,7 +75,7 @@ func TestLateRequestOnMachines(t *testing.T) {
 	}
 	html, _ := os.ReadFile(file)
 	mustMatch(t, string(html), `"name":"store","role":"host"`)
-	mustMatch(t, string(html), `PUT /ledger HTTP/1.1\\" to store","detail":true,"kind":"carried","lane":\d,"message":\{"to":2,`)
+	mustMatch(t, string(html), `PUT /ledger HTTP/1.1\\" to store",[^{]*"message":\{"to":2,`)
 
 }
 
@@ -92,6 +92,7 @@ func queuedLedger(passContext bool) sim.Option {
 			}()
 		})
 		return http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			defer p.Critical(r.RemoteAddr)()
 			start()
 			jobs <- map[bool]context.Context{true: r.Context(), false: context.Background()}[passContext]
 			<-done

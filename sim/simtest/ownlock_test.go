@@ -246,7 +246,7 @@ func TestFencingWithstandsThePause(t *testing.T) {
 		t.Fatal(f.Report("", nil))
 	}
 	t.Log(c.Coverage.Summary("faulty"))
-	if strings.Contains(oneLine(c.Coverage.Summary("")), "; 0 refused") {
+	if !strings.Contains(oneLine(c.Coverage.Summary("")), "refused for an old") {
 		t.Error("no write was refused")
 	}
 }

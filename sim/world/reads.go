@@ -27,7 +27,8 @@ func (w *World) serving(ctx context.Context) (r *request) {
 	return r
 }
 
-// lockers are the clients that have asked for a known lock or entered a section, as of some event.
+// lockers are the clients that have asked for a known lock, as of some event. A section stands for one, except on a
+// host, where it may only check the callers' lock.
 type lockers struct {
 	clients uint64 // a bit for each
 	events  int
@@ -38,7 +39,7 @@ func (w *World) hasLocked(client int) bool {
 	l, h := &w.lockers, &w.History
 	for ; l.events < h.Len(); l.events++ {
 		switch e := &h.All[l.events]; {
-		case e.Kind == history.Wanted, e.Kind == history.Granted, e.Kind == history.Entered,
+		case e.Kind == history.Wanted, e.Kind == history.Granted, e.Kind == history.Entered && !h.Scenario.Clients[e.Client].Host,
 			e.Kind == history.Executed && e.Client >= 0 && node.Acquires(e.Op) && w.rules.IsLockKey(h.Text(e.Key)):
 			l.clients |= 1 << e.Client
 		}

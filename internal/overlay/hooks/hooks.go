@@ -88,8 +88,9 @@ type Host interface {
 	Local(global any, create func() any) any
 	// Request is called before an HTTP/1 request goes out from a local address. Answered may be nil.
 	Request(from net.Addr, method, host, path string) (answered func(status int))
-	// HandlerPanicked is called before net/http recovers.
-	HandlerPanicked(value any)
+	// Handle is called before a handler, which gets the context that it returns. Finished is called afterwards, and
+	// before net/http recovers from a panic.
+	Handle(ctx context.Context) (_ context.Context, finished func(panicked any))
 
 	Panicked(value any)
 	Unsupported(what string)

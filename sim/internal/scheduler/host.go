@@ -24,7 +24,7 @@ type Process interface {
 	StopNotify(c chan<- os.Signal)
 	ExitIfAsked()
 	Request(from net.Addr, method, host, path string) (answered func(status int))
-	HandlerPanicked(value any)
+	Handle(ctx context.Context) (_ context.Context, finished func(panicked any))
 
 	// Panicked is called after a panic that nothing has recovered. Then the goroutine ends.
 	Panicked(value any)

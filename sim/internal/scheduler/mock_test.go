@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"os"
@@ -51,7 +52,14 @@ func (c *computer) Request(_ net.Addr, method, host, path string) func(int) {
 func (c *computer) Notify(_ chan<- os.Signal, signals []os.Signal) { c.note("notify %v", signals) }
 func (c *computer) StopNotify(chan<- os.Signal)                    { c.note("stop") }
 func (*computer) ExitIfAsked()                                     {}
-func (c *computer) HandlerPanicked(value any)                      { c.note("panic %v", value) }
+
+func (c *computer) Handle(ctx context.Context) (context.Context, func(any)) {
+	return ctx, func(panicked any) {
+		if panicked != nil {
+			c.note("panic %v", panicked)
+		}
+	}
+}
 
 // A mockSocket notes its calls.
 type mockSocket struct{ c *computer }
