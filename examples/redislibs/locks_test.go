@@ -16,10 +16,11 @@ import (
 	"github.com/redis/rueidis/rueidislock"
 )
 
-// rueidislock sends the client's time with PXAT, so it needs clocks that agree. Its waiters rely on client tracking.
+// rueidislock sends the client's time with PXAT, so it needs clocks that agree. After a pause, an extension without a
+// reply keeps its context alive although the key is gone. Its waiters rely on client tracking.
 // The bug: the work ignores the lock's context.
 func TestRueidislock(t *testing.T) {
-	space := durable.Without("offset").Without("step").Without("freeze")
+	space := durable.Without("offset").Without("step").Without("freeze").Without("pause")
 	show(t, space, "two-holders", func(p *sim.Process, bug bool) {
 		locker, err := rueidislock.NewLocker(rueidislock.LockerOption{
 			ClientOption: rueidis.ClientOption{InitAddress: []string{"A:6379"}}, KeyMajority: 1, KeyValidity: ttl,
