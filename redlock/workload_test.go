@@ -107,6 +107,7 @@ type trial struct {
 	workload
 	*redlock.DistributedLock
 	unit       time.Duration // the shortest TTL
+	longest    time.Duration // TTL
 	perRequest time.Duration // of the slowest server that a quorum needs
 	ctx        context.Context
 	fail       context.CancelCauseFunc // ends the run
@@ -125,20 +126,19 @@ var errTrialOver = errors.New("the trial is over")
 func (w workload) run(t *testing.T) (violation error) {
 	inBubble(t, func(t *testing.T) {
 		r := w.newTrial(t)
-		longest, standing := r.unit, 0
+		standing := 0
 		for i, g := range w.Groups {
 			r.start(fmt.Sprint(i), g)
-			longest = max(longest, r.unit*time.Duration(slices.Max(g.TTLs)))
 			if g.Style != works {
 				standing += g.Percent
 			}
 		}
 		if standing <= 80 {
-			r.awaitCallers(20 * longest)
+			r.awaitCallers(20 * r.longest)
 		} else {
-			r.sleep(r.ctx, longest)
+			r.sleep(r.ctx, r.longest)
 		}
-		r.sleep(r.ctx, longest)
+		r.sleep(r.ctx, r.longest)
 		r.fail(errTrialOver)
 		r.callers.Wait()
 		if violation = context.Cause(r.ctx); violation == errTrialOver {
@@ -157,6 +157,9 @@ func (w workload) newTrial(t *testing.T) *trial {
 		return slices.Sorted(slices.Values(all))[len(all)/2]
 	}
 	r := &trial{workload: w, unit: 200 * ofQuorum(server.roundTrip)}
+	for _, g := range w.Groups {
+		r.longest = max(r.longest, r.unit*time.Duration(slices.Max(g.TTLs)))
+	}
 	r.perRequest = ofQuorum(func(s server) time.Duration { return s.perRequest(w.Batch, r.unit) })
 	options := []redlock.Option{map[policy]redlock.Option{
 		once: redlock.WithRetry(redlock.NoRetry()), standby: redlock.WithRetry(redlock.Between(r.unit*7/10, r.unit)),
@@ -274,7 +277,8 @@ func (r *trial) Release(ctx context.Context, key string, token redlock.Token) er
 	began, ahead := time.Now(), r.releasing.Add(1)
 	defer r.releasing.Add(-1)
 	err := r.DistributedLock.Release(ctx, key, token)
-	prompt := 6*time.Duration(ahead)*r.perRequest + r.unit/10
+	twoBatches := min(2*time.Duration(r.Batch)*r.perRequest, r.longest/10) // they are sized for the TTLs in use
+	prompt := 6*time.Duration(ahead)*r.perRequest + max(r.unit/10, twoBatches)
 	if len(r.Servers) > 1 {
 		prompt += 500 * ms
 	}
