@@ -20,7 +20,7 @@ import (
 // reply keeps its context alive although the key is gone. Its waiters rely on client tracking.
 // The bug: the work ignores the lock's context.
 func TestRueidislock(t *testing.T) {
-	space := durable.Without("offset").Without("step").Without("freeze").Without("pause").Without("suspend")
+	space := awake.Without("offset").Without("step").Without("freeze").Without("pause")
 	show(t, space, "two-holders", func(p *sim.Process, bug bool) {
 		locker, err := rueidislock.NewLocker(rueidislock.LockerOption{
 			ClientOption: rueidis.ClientOption{InitAddress: []string{"A:6379"}}, KeyMajority: 1, KeyValidity: ttl,
@@ -57,7 +57,6 @@ var (
 
 // The bug: go-redis sends a command again whose reply is lost, so that the inner leave counts twice.
 func TestReentrantLock(t *testing.T) {
-	// Its deadline is of package time, which does not count a suspend.
 	show(t, oneServer.Without("suspend"), "two-holders", func(p *sim.Process, bug bool) {
 		options := redis.Options{Addr: "A:6379", ReadTimeout: ttl / 10, MaxRetries: -1}
 		if bug {

@@ -35,7 +35,7 @@ func workOn(p *sim.Process, job string, asked time.Time) bool {
 
 // The bug: leases are by the worker's clock and not the server's.
 func TestQueueWithLeases(t *testing.T) {
-	show(t, durable, "two-holders", func(p *sim.Process, bug bool) {
+	show(t, awake, "two-holders", func(p *sim.Process, bug bool) {
 		client, ctx := connect(p, "A"), p.Context()
 		client.ZAddNX(ctx, "jobs", redis.Z{Member: p.Client() + "-a"}, redis.Z{Member: p.Client() + "-b"})
 		for nap(ctx, ttl/4) {
@@ -53,7 +53,7 @@ func TestQueueWithLeases(t *testing.T) {
 
 // The bug: consumers claim entries that others may still work on.
 func TestStreamConsumers(t *testing.T) {
-	show(t, durable, "two-holders", func(p *sim.Process, bug bool) {
+	show(t, awake, "two-holders", func(p *sim.Process, bug bool) {
 		client, ctx := connect(p, "A"), p.Context()
 		claim := redis.XAutoClaimArgs{Stream: "jobs", Group: "g", Consumer: p.Client(), Start: "0", Count: 1}
 		if claim.MinIdle = ttl; bug {
