@@ -189,6 +189,20 @@ func TestReadsOfRequestsOnMachines(t *testing.T) {
 	}
 }
 
+func TestLateRequestRestsOnAnEarlierReadOnMachines(t *testing.T) {
+	skipUnlessOnMachines(t)
+	sc := scenario.Plain(1, 1)
+	sc.Aimed = []scenario.Aimed{{Kind: scenario.LateRequest, On: "c1", Call: "PUT", For: seconds(5)}}
+	o := newJudge(t, func(p *sim.Process) {
+		for _, method := range []string{"GET", "PUT", "POST", "GET"} {
+			ctx, cancel := context.WithTimeout(p.Context(), time.Second)
+			ask(ctx, method, 1)
+			cancel()
+		}
+	}, HTTPHost("store", ledger)).Try(sc)
+	mustMatch(t, o.Report("here", nil), `^lost-update`)
+}
+
 func TestBrokenHostsFailByNameOnMachines(t *testing.T) {
 	skipUnlessOnMachines(t)
 	panics := func(value error) sim.Option {
