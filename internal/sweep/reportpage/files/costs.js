@@ -20,7 +20,11 @@ const percentage = (share) => `${threeDigits(100 * share)} %`;
 export const metrics = [
   { name: 'Usable share of the TTL', of: (c) => c.usable || NaN, format: percentage, base: 1 },
   { name: 'Worst margin', of: (c) => (c.worst_margin ? parseDuration(c.worst_margin) : NaN), format: duration },
-  { name: 'Lost leases, of all grants', of: (c) => (c.knows_lost ? c.lost_leases / c.grants : NaN), format: percentage },
+  {
+    name: 'Lost leases, of all grants',
+    of: (c) => (c.knows_lost ? c.lost_leases / c.grants : NaN),
+    format: percentage,
+  },
   {
     name: 'Acquire latency, median',
     of: (c) => (parseDuration(c.acquire_p99) ? parseDuration(c.acquire_p50) : NaN),
