@@ -4,7 +4,8 @@ package redlock
 const reserveShare = 16
 
 // reserves let nested attempts through a gate that is full. There is one for each depth, so that the deepest
-// jobs can finish whatever the others hold. Each is half as large as the one before it.
+// jobs can finish whatever the others hold. The first has a batch of locks or its reserveShare, whichever is more.
+// Each further one is half as large, down to one lock, so a leader that starts any number of jobs is still stopped.
 type reserves map[int]*reserve
 
 type reserve struct {
