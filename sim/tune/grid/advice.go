@@ -78,7 +78,7 @@ func (g *Grid) answerWithFactor(shown cells) (answer []Conclusion) {
 	}
 	for _, a := range list {
 		if a.factor.Text == "" {
-			answer = append(answer, Conclusion{Text: g.whyNone(a), Scope: a.clocks})
+			answer = append(answer, Conclusion{Text: g.whyNone(a) + shown.needBeyond(a.covered), Scope: a.clocks})
 		} else {
 			answer = append(answer, Conclusion{Text: g.recommend(a), Scope: a.clocks, Factor: a.factor.Text})
 		}
@@ -161,6 +161,16 @@ func (cs cells) neediest() (worst *Cell) {
 		}
 	}
 	return worst
+}
+
+// needBeyond returns a sentence if the formula asks for more outside some of the cells. Without it, the figure for
+// those could be taken for that of all.
+func (cs cells) needBeyond(some cells) string {
+	all, within := cs.neediest(), some.neediest()
+	if within == nil || all.needed() == within.needed() {
+		return ""
+	}
+	return fmt.Sprintf(" To cover the whole sweep, it takes at least %s.", all.needed())
 }
 
 // cost describes the worst of some cells, in sentences that each follow a space.

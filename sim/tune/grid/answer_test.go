@@ -58,8 +58,13 @@ func TestAnswer(t *testing.T) {
 				"Use a drift factor of 0.01 for clocks that drift by up to 0.004. A holder may use 99.00% of the TTL. " +
 					"The formula asks for at least 0.008.",
 				"Use a drift factor of 0.05 for clocks that drift by up to 0.02. A holder may use 95.00%",
-				"No factor of this sweep is safe for clocks that drift by up to 0.1: the formula asks for at least 0.2.",
+				"No factor of this sweep is safe for clocks that drift by up to 0.1: the formula asks for at least 0.2. " +
+					"To cover the whole sweep, it takes at least 0.4.",
 			}},
+		"no factor for any TTL": {example(axis("ttl", 1, 2), axis("delay", 1), nil), []string{
+			"A drift factor of 0.01 is not safe for clocks that are at most 50ms off, with a TTL of 2: " +
+				"the formula asks for at least 0.05. To cover the whole sweep, it takes at least 0.1.",
+		}},
 		"a factor for each TTL": {example(factors, axis("ttl", 4, 20, 100), nil), []string{
 			"Use a drift factor of 0.01 for clocks that are at most 50ms off, with a TTL from 20 to 100. " +
 				"A holder may use 99.00% of the TTL of 20.",
