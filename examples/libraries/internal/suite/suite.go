@@ -100,11 +100,11 @@ func (s Subject) printHashes(t *testing.T, backward bool) {
 	}
 	for seed := range seeds {
 		h, err := runner.Run(sim.Generate(space, uint64(seed)))
-		if err == nil {
-			err = runner.Check().Err()
-		}
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
+		}
+		if bugs := runner.Check().Bugs(); len(bugs) > 0 { // like Check, it excuses lost fencing tokens
+			t.Fatalf("seed %d: %v", seed, bugs[0])
 		}
 		lines[seed] = fmt.Sprintf("seed %d: %v", seed, h.Hash())
 	}
