@@ -70,7 +70,7 @@ func (c *config) require(ok bool, format string, args ...any) {
 //
 // The default is enough for a TTL of 10 s or more if no clock is ever more than 50 ms
 // off. In general f must be at least 2·E/T, where T is the TTL and E the largest error
-// of a clock that would not raise an alarm. "replay tune" works it out and tries it.
+// that any clock ever has. "replay tune" works it out and tries it.
 //
 // f is rounded up to parts per billion.
 func WithClockDriftFactor(f float64) Option {

@@ -19,7 +19,7 @@ import (
 
 // Scenarios generates the scenarios of a space, for [Run]. They shrink towards fewer machines and faults, exact
 // clocks and a network without latency, as far as the space allows. For a workload, begin with
-// sim.Tame().ForWorkload().TTL(ttl): half of the scenarios of [sim.Faulty] are too much for any lock.
+// sim.Service().TTL(ttl): half of the scenarios of [sim.Faulty] are too much for any lock.
 //
 // The scenarios suit both their own steps and a workload. So they have no resources, no minimum validity and no
 // demand for progress, p.Clock never jumps, and the drift factor is 0.01 unless the space sets it. [Draw] draws all

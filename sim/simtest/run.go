@@ -23,7 +23,7 @@ import (
 // clients do the steps of the scenario. T is the test that was given to rapid.Check:
 //
 //	rapid.Check(t, func(rt *rapid.T) {
-//		sc := simtest.Scenarios(sim.Tame().ForWorkload().TTL(5*time.Second)).Draw(rt, "scenario")
+//		sc := simtest.Scenarios(sim.Service().TTL(5*time.Second)).Draw(rt, "scenario")
 //		orders := rapid.IntRange(1, 20).Draw(rt, "orders")
 //		simtest.Run(t, rt, sc, func(p *sim.Process) { ship(p, orders) })
 //	})

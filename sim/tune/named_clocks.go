@@ -17,7 +17,7 @@ type Clock struct {
 	Jump  time.Duration // a larger error is corrected at once; 0: none is
 }
 
-// Clocks are the clocks that have a name. The limits are those of docs/drift-math.md.
+// Clocks are the clocks that have a name. The limits are those of docs/tuning.md.
 var Clocks = []Clock{
 	{Name: "quartz", About: "nothing corrects it", Slew: 100 * clock.PPM},
 	{Name: "chrony", About: "chrony without makestep", Slew: 83_333_334 * clock.PPB},
