@@ -47,6 +47,7 @@ func TestHTTPGlobals(t *testing.T) {
 		runWith(t, scenario.Plain(3, 1), func(p *sim.Process) {
 			sync.OnceFunc(func() { http.HandleFunc("/main", whoAndWho) })()
 			registerOnce()
+			http.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "index of ", p.Name()) })
 			go func() { log.Fatal(http.ListenAndServe(":80", nil)) }()
 			time.Sleep(time.Duration(1+p.Rand("start", 1000)) * time.Millisecond)
 			ips, _ := net.LookupHost(p.Name())
@@ -56,6 +57,9 @@ func TestHTTPGlobals(t *testing.T) {
 				if want := "c1 " + ips[0] + " 1"; got != want {
 					t.Errorf("%s got %q, want %q", p.Name(), got, want)
 				}
+			}
+			if got := text(http.Get("http://c2/other")); got != "index of c2" {
+				t.Errorf("%s got %q from c2", p.Name(), got)
 			}
 			<-p.Context().Done()
 		})

@@ -102,7 +102,7 @@ func (p process) dialPeer(ctx context.Context, to int, remote net.TCPAddr, addre
 }
 
 // Request implements scheduler.Process.
-func (p process) Request(from net.Addr, method, host, path string) (answered func(status int)) {
+func (p process) Request(ctx context.Context, from net.Addr, method, host, path string) (answered func(status int)) {
 	local, _ := from.(*net.TCPAddr)
 	s := p.network().dialled[local]
 	if s == nil || !s.kernel.Writable() {
@@ -110,7 +110,7 @@ func (p process) Request(from net.Addr, method, host, path string) (answered fun
 	}
 	s.carriesHTTP = true
 	call := history.Call{Name: strings.ToUpper(method), Key: host + path, Text: strings.TrimSpace(method + " " + path)}
-	returned := s.request(call, site.Goroutine())
+	returned := s.request(ctx, call, site.Goroutine())
 	return func(status int) {
 		p.d.fleet.Acquire()
 		returned(strings.TrimSpace(strconv.Itoa(status) + " " + http.StatusText(status)))
@@ -118,7 +118,7 @@ func (p process) Request(from net.Addr, method, host, path string) (answered fun
 }
 
 // request records what the socket is about to send, and lets aimed faults strike it, unless it stays on its machine.
-func (s *socket) request(call history.Call, goroutine string) (answered func(reply string)) {
+func (s *socket) request(ctx context.Context, call history.Call, goroutine string) (answered func(reply string)) {
 	k, from := s.kernel, s.p
 	if caller, ok := scheduler.CurrentProcess().(process); ok && caller.client == k.Client && caller.p != nil {
 		from = caller.p
@@ -127,9 +127,7 @@ func (s *socket) request(call history.Call, goroutine string) (answered func(rep
 	if k.Other != k.Client.ID {
 		answered = s.d.w.Request(from, k.Other, call, k.Disturb)
 	}
-	k.Tag = &request{
-		From: from, Goroutine: goroutine, Step: s.d.w.History.Len() + 1, For: s.d.Serving(context.Background()),
-	}
+	k.Tag = &request{From: from, Goroutine: goroutine, Step: s.d.w.History.Len() + 1, For: s.d.Serving(ctx)}
 	return answered
 }
 

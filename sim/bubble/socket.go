@@ -135,7 +135,8 @@ func (s *socket) Write(b []byte) (int, error) {
 	}
 	if k := s.kernel; k.Dialled && k.Writable() && !s.carriesHTTP && len(b) > 0 {
 		s.sends++
-		s.answered = s.request(history.Call{Name: scenario.CallSend, Key: k.Address, Text: tcp.Describe(b), Nth: s.sends}, "")
+		call := history.Call{Name: scenario.CallSend, Key: k.Address, Text: tcp.Describe(b), Nth: s.sends}
+		s.answered = s.request(context.Background(), call, "")
 	}
 	if !s.kernel.Writable() {
 		return 0, os.NewSyscallError("write", syscall.EPIPE)

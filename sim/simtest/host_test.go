@@ -100,18 +100,42 @@ func queuedLedger(passContext bool) sim.Option {
 	})
 }
 
+func proxy(*sim.Process) http.Handler {
+	return httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "behind"})
+}
+
+// queuedProxy forwards on a worker, which only the context of a request links to its sender.
+func queuedProxy(p *sim.Process) http.Handler {
+	forward, jobs := proxy(p), make(chan func())
+	for range 3 {
+		go func() {
+			for job := range jobs {
+				job()
+			}
+		}()
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		done := make(chan struct{})
+		jobs <- func() {
+			defer close(done)
+			forward.ServeHTTP(w, r)
+		}
+		<-done
+	})
+}
+
 func TestWritesCountForTheSenderOnMachines(t *testing.T) {
 	skipUnlessOnMachines(t)
 	s := searchWith(t, sim.Service(), asksUnderLock("PUT", "PUT"), queuedLedger(true))
 	_, report := reportOf(t, s, s.Aim(always))
 	mustMatch(t, report, `^stale-write .* had got the lock and written to it`)
 
-	proxy := HTTPHost("store", func(*sim.Process) http.Handler {
-		return httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "behind"})
-	})
-	s = searchWith(t, sim.Service().Hosts("behind"), asksUnderLock("PUT", "PUT"), proxy, HTTPHost("behind", ledger))
-	_, report = reportOf(t, s, s.Aim(always))
-	mustMatch(t, report, `^stale-write .* c\d wrote to ledger`)
+	for _, newProxy := range []func(*sim.Process) http.Handler{proxy, queuedProxy} {
+		hosts := []sim.Option{HTTPHost("store", newProxy), HTTPHost("behind", ledger)}
+		s = searchWith(t, sim.Service().Hosts("behind"), asksUnderLock("PUT", "PUT"), hosts...)
+		_, report = reportOf(t, s, s.Aim(always))
+		mustMatch(t, report, `^stale-write .* c\d wrote to ledger`)
+	}
 
 	_, err := concluded(t, sim.Service().Calm(), asksUnderLock("PUT", "PUT"), queuedLedger(false))
 	mustMatch(t, fmt.Sprint(err), `without the request's context`)

@@ -87,7 +87,7 @@ type Host interface {
 	// Local returns the machine's own instance of a global value, which create makes when it first asks.
 	Local(global any, create func() any) any
 	// Request is called before an HTTP/1 request goes out from a local address. Answered may be nil.
-	Request(from net.Addr, method, host, path string) (answered func(status int))
+	Request(ctx context.Context, from net.Addr, method, host, path string) (answered func(status int))
 	// Handle is called before a handler, which gets the context that it returns. Finished is called afterwards, and
 	// before net/http recovers from a panic.
 	Handle(ctx context.Context) (_ context.Context, finished func(panicked any))

@@ -23,7 +23,7 @@ type Process interface {
 	Notify(c chan<- os.Signal, signals []os.Signal)
 	StopNotify(c chan<- os.Signal)
 	ExitIfAsked()
-	Request(from net.Addr, method, host, path string) (answered func(status int))
+	Request(ctx context.Context, from net.Addr, method, host, path string) (answered func(status int))
 	Handle(ctx context.Context) (_ context.Context, finished func(panicked any))
 
 	// Panicked is called after a panic that nothing has recovered. Then the goroutine ends.

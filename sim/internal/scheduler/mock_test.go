@@ -44,7 +44,7 @@ func (c *computer) RawRead(_ []byte, peek bool) (int, error) {
 	return 1, nil
 }
 
-func (c *computer) Request(_ net.Addr, method, host, path string) func(int) {
+func (c *computer) Request(_ context.Context, _ net.Addr, method, host, path string) func(int) {
 	c.note("%s %s%s", method, host, path)
 	return func(status int) { c.note("status %d", status) }
 }
