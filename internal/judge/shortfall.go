@@ -73,10 +73,10 @@ func (e *Evidence) ofTheCode(claim Claim) *Shortfall {
 		return &Shortfall{"the run ended before the code wrote to its p.Resource", longerRuns[claim]}
 	case e.correctness && !e.marks():
 		return &Shortfall{"ForCorrectness found no write to pause", "Call p.Resource(name).Write where the code writes."}
+	case e.reads > 0 && e.writes == 0:
+		return &Shortfall{"the code read a p.Resource, but never wrote to one", "Is every write refused, or does it fail?"}
 	case e.controls == 0:
 		return e.blindSpot(claim)
-	case !e.marks() && e.reads > 0 && e.noticed == "":
-		return &Shortfall{"the code read a p.Resource, but never wrote to one", "Is every write refused, or does it fail?"}
 	case e.marks() && e.noticed == "" && e.spoilt != "":
 		return &Shortfall{"the negative control could not be judged", "Each client had servers of its own in it, and " +
 			e.spoilt + "\nIf the code cannot run like that, pass the option simtest.Control(false)."}

@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -28,6 +29,10 @@ func update(p *sim.Process, ctx context.Context) error {
 }
 
 func readsLedger(p *sim.Process, ctx context.Context) error { return p.Resource("ledger").Read(ctx) }
+
+func readsInSection(p *sim.Process, ctx context.Context) error {
+	return cmp.Or(readsLedger(p, ctx), inSection(sharedKey, time.Second)(p, ctx))
+}
 
 func updatesUnlocked(p *sim.Process) {
 	for range 5 {
@@ -128,6 +133,8 @@ func TestControl(t *testing.T) {
 		"nothing marked":       {calm, locked(sharedKey, charge), nil, "without a lock the test passes too"},
 		"a package variable":   {calm, behindVariable, nil, blind},
 		"only reads":           {calm, locked(sharedKey, readsLedger), nil, unwritten},
+		"reads in a section":   {calm, locked(sharedKey, readsInSection), nil, unwritten},
+		"reads, no control":    {calm, locked(sharedKey, readsLedger), []sim.Option{Control(false)}, unwritten},
 		"a queue":              {calm.Clients(3, 3), consumesBehindVariable, nil, blind},
 		"a panic":              {calm, panicsApart, nil, spoilt},
 		"a section for each":   {calm, locked(sharedKey, inSection(own, time.Second)), nil, blind},
