@@ -128,7 +128,7 @@ func (w *witness) noteExtended(call ownCall, t redlock.Token, ttl time.Duration)
 	p, h, owner := w.p, &w.p.w.History, w.owner(call.Key, t)
 	e := history.Event{Kind: history.Extended, Value: w.until(t, ttl), Nth: milliseconds(ttl)}
 	p.w.driver.Enter(p, e.Kind, call.Key)
-	for i := h.Len() - 1; i >= 0 && h.All[i].At > call.At; i-- {
+	for i := h.Len() - 1; i >= 0 && h.All[i].At >= call.At; i-- {
 		if x := &h.All[i]; x.Kind == history.Releasing && h.Text(x.Owner) == owner && !t.Valid() {
 			return
 		}
