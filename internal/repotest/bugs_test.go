@@ -69,7 +69,7 @@ func (b *bug) plant(t *testing.T, file, text string) {
 	t.Logf("noticed by %s", bytes.Join(failed, []byte(", ")))
 }
 
-var failedTest = regexp.MustCompile(`(?m)^--- FAIL: \S+|^panic: .*`)
+var failedTest = regexp.MustCompile(`(?m)^--- FAIL: \S+|^(panic|fatal error): .*`)
 
 // runTests runs go test. It returns the output and the tests that failed.
 func runTests(t *testing.T, args ...string) (out []byte, failed [][]byte) {

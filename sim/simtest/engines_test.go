@@ -67,7 +67,7 @@ func TestEnginesAgree(t *testing.T) {
 	coroutines, goroutines := sim.NewRunner(), sim.NewRunner(simtest.InBubble(t))
 	defer coroutines.Close()
 	defer goroutines.Close()
-	leases, broken, runs := 0, 0, 0
+	leases, broken, runs, parted := 0, 0, 0, 0
 	for _, sp := range space.Spaces() {
 		for seed := range each {
 			sc := sim.Generate(sp, seed)
@@ -85,15 +85,38 @@ func TestEnginesAgree(t *testing.T) {
 			if !v.OK() {
 				broken++
 			}
-			if where := differ(eventsOf(a, v), eventsOf(b, goroutines.Check())); where != "" {
+			switch where := differ(eventsOf(a, v), eventsOf(b, goroutines.Check())); {
+			case where == "":
+			case partAfterPause(a, b):
+				parted++
+			default:
 				t.Errorf("%s, seed %d: %s", sp.Name(), seed, where)
 			}
 		}
 	}
-	t.Logf("%d scenarios, %d leases, %d broken", runs, leases, broken)
+	t.Logf("%d scenarios, %d leases, %d broken, %d parted after a pause", runs, leases, broken, parted)
+	if parted > runs/500 {
+		t.Errorf("%d runs parted after a pause, which is too many to be ties", parted)
+	}
 	if leases == 0 || broken == 0 {
 		t.Error("no lock was granted, or no promise broke")
 	}
+}
+
+// partAfterPause reports whether two runs agree until the very instant at which a client goes on after a fault.
+// All its timers are then due together, and either order is right: coroutines first send again the releases that
+// got no answer, whereas the production transport has an ordinary timer for that.
+func partAfterPause(a, b *sim.History) bool {
+	agreeBefore := func(end int64) bool {
+		before := func(h sim.History) []string {
+			h.All = slices.DeleteFunc(slices.Clone(h.All), func(e history.Event) bool { return e.At >= end })
+			return eventsOf(&h, new(sim.Verdict))
+		}
+		return slices.Equal(before(*a), before(*b))
+	}
+	return slices.ContainsFunc(a.All, func(e history.Event) bool {
+		return e.Kind == history.Healed && e.Client >= 0 && agreeBefore(e.At) && !agreeBefore(e.At+1)
+	})
 }
 
 // differ returns the first lines that are not the same.

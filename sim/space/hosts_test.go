@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"driftlock/clock"
 	"driftlock/internal/fault"
 	"driftlock/sim/scenario"
 )
@@ -28,6 +29,17 @@ func TestHostsComeBack(t *testing.T) {
 		}
 		if got := strings.Join(slices.Compact(slices.Sorted(slices.Values(seen))), " "); got != c.want {
 			t.Errorf("%s: a host met %s, want %s", c.space.Name(), got, c.want)
+		}
+	}
+}
+
+func TestHostThatStaysDownIsOutside(t *testing.T) {
+	sp := Service().Calm().Hosts("store")
+	sc := Generate(sp, 1)
+	for down, want := range map[clock.Duration]int{0: 1, 1: 0} {
+		sc.Faults = []scenario.Fault{{Kind: fault.Crash, On: "store", For: down}}
+		if got := disturbances(&sc); got != want {
+			t.Errorf("with a crash for %v, %d faults reach into the calm time, want %d", down, got, want)
 		}
 	}
 }

@@ -35,6 +35,9 @@ func TestRefusalsFollowRedisFlags(t *testing.T) {
 				fault.ReadOnly: slices.Contains(flags, "write"),
 				fault.OOM:      slices.Contains(flags, "denyoom"),
 			} {
+				if kind == fault.OOM && strings.HasSuffix(name, "subscribe") {
+					continue // Redis 8.8 refuses to subscribe then, and Redis 7 does not
+				}
 				s := session{srv: &Server{host: refusingHost{newStillHost(), kind}}}
 				if refused := s.refusal(commands[name]) != ""; refused != want {
 					t.Errorf("%s with %s: refused is %v, and Redis has the flags %s", name, kind, refused, flags)
