@@ -1,6 +1,7 @@
 package redlock_test
 
 import (
+	"errors"
 	"os"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"driftlock/internal/slowtest"
+	"driftlock/redlock"
 )
 
 // TestOverloadProperty runs workloads over healthy servers, and checks what docs/lock.md says about load:
@@ -18,7 +20,7 @@ func TestOverloadProperty(t *testing.T) {
 	t.Parallel()
 	if os.Getenv("DRIFTLOCK_LONG") != "" {
 		rapid.Check(t, func(r *rapid.T) {
-			if err := workloads(16, 12).Draw(r, "workload").run(t); err != nil {
+			if err := workloads(16, 12).Draw(r, "workload").runWithinLimits(t); err != nil {
 				r.Fatal(err)
 			}
 		})
@@ -26,7 +28,7 @@ func TestOverloadProperty(t *testing.T) {
 	}
 	for seed := range 12 {
 		w := workloads(4, 3).Example(seed)
-		if err := w.run(t); err != nil {
+		if err := w.runWithinLimits(t); err != nil {
 			t.Errorf("%+v: %v", w, err)
 		}
 	}
@@ -58,7 +60,16 @@ func workloads(batch, ttl int) *rapid.Generator[workload] {
 			Retry:        rapid.SampledFrom([]policy{byDefault, once, standby}).Draw(t, "retry"),
 			Groups:       rapid.SliceOfN(groups, 1, 4).Draw(t, "groups"),
 		}
-	}).Filter(func(w workload) bool { return !w.overbooksByHand() })
+	})
+}
+
+// runWithinLimits is run, but it excuses a lost lock where the manual does.
+func (w workload) runWithinLimits(t *testing.T) error {
+	err := w.run(t)
+	if errors.Is(err, redlock.ErrLockLost) && w.overbooksByHand() {
+		return nil
+	}
+	return err
 }
 
 // overbooksByHand reports whether w may run into a limit that docs/lock.md states: locks that are renewed with

@@ -55,8 +55,7 @@ func cutOffLeader(sc *sim.Scenario) {
 // A leader gives up a retry period plus the renew deadline after its last renewal. In the misuse that is
 // 14.9 s of the lease's 15 s, which is too little for clocks within 5 % of true time.
 //
-// No reply gets lost. A renewal that is retried after that writes the same record again, so rivals count from the first
-// write and the leader from the last, and two can lead.
+// No reply gets lost, because that can give two leaders: see ../README.md.
 func TestElection(t *testing.T) {
 	drifting := sim.Drift(50_000*clock.PPM).Nodes(1, 1).Clients(2, 3)
 	suite.Subject{
