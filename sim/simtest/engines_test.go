@@ -3,6 +3,7 @@ package simtest_test
 import (
 	"cmp"
 	"driftlock/internal/slowtest"
+	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/history"
 	"driftlock/sim/simtest"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"runtime/debug"
 	"slices"
+	"sort"
 	"strings"
 	"testing"
 )
@@ -87,36 +89,40 @@ func TestEnginesAgree(t *testing.T) {
 			}
 			switch where := differ(eventsOf(a, v), eventsOf(b, goroutines.Check())); {
 			case where == "":
-			case partAfterPause(a, b):
+			case partAtTie(a, b):
 				parted++
 			default:
 				t.Errorf("%s, seed %d: %s", sp.Name(), seed, where)
 			}
 		}
 	}
-	t.Logf("%d scenarios, %d leases, %d broken, %d parted after a pause", runs, leases, broken, parted)
+	t.Logf("%d scenarios, %d leases, %d broken, %d parted at a tie", runs, leases, broken, parted)
 	if parted > runs/500 {
-		t.Errorf("%d runs parted after a pause, which is too many to be ties", parted)
+		t.Errorf("%d runs parted at a tie, which is too many to be chance", parted)
 	}
 	if leases == 0 || broken == 0 {
 		t.Error("no lock was granted, or no promise broke")
 	}
 }
 
-// partAfterPause reports whether two runs agree until the very instant at which a client goes on after a fault.
-// All its timers are then due together, and either order is right: coroutines first send again the releases that
-// got no answer, whereas the production transport has an ordinary timer for that.
-func partAfterPause(a, b *sim.History) bool {
-	agreeBefore := func(end int64) bool {
-		before := func(h sim.History) []string {
-			h.All = slices.DeleteFunc(slices.Clone(h.All), func(e history.Event) bool { return e.At >= end })
-			return eventsOf(&h, new(sim.Verdict))
-		}
-		return slices.Equal(before(*a), before(*b))
+// partAtTie reports whether two runs agree until an instant at which either order is right. That is so if a release
+// is sent again then: coroutines do that before any timer fires, and the production transport has an ordinary timer
+// for it. It is also so if a fault ends after the run's time is up, because the last client may return before or after that.
+func partAtTie(a, b *sim.History) bool {
+	until := func(h sim.History, end int64) []string {
+		h.All = slices.DeleteFunc(slices.Clone(h.All), func(e history.Event) bool { return e.At > end })
+		return eventsOf(&h, new(sim.Verdict))
 	}
-	return slices.ContainsFunc(a.All, func(e history.Event) bool {
-		return e.Kind == history.Healed && e.Client >= 0 && agreeBefore(e.At) && !agreeBefore(e.At+1)
-	})
+	first := sort.Search(len(a.All), func(i int) bool { return !slices.Equal(until(*a, a.All[i].At), until(*b, a.All[i].At)) })
+	releases := func(e history.Event) bool { return e.Kind == history.Sent && e.Op == redlock.OpRelease }
+	for i := first; i < len(a.All) && a.All[i].At == a.All[first].At; i++ {
+		e := a.All[i]
+		same := func(x history.Event) bool { return releases(x) && x.Node == e.Node && x.Owner == e.Owner }
+		if releases(e) && slices.ContainsFunc(a.All[:first], same) || e.Kind == history.Healed && e.At >= int64(a.Scenario.Until) {
+			return true
+		}
+	}
+	return false
 }
 
 // differ returns the first lines that are not the same.
