@@ -73,7 +73,7 @@ func (e *Evidence) ofTheCode(claim Claim) *Shortfall {
 		return &Shortfall{"the run ended before the code wrote to its p.Resource", longerRuns[claim]}
 	case e.correctness && !e.marks():
 		return &Shortfall{"ForCorrectness found no write to pause", "Call p.Resource(name).Write where the code writes."}
-	case e.reads > 0 && e.writes == 0:
+	case e.reads > 0 && e.writes == 0 && (e.sections > 0 || e.noticed == ""): // else it rests on its own checks
 		return &Shortfall{"the code read a p.Resource, but never wrote to one", "Is every write refused, or does it fail?"}
 	case e.controls == 0:
 		return e.blindSpot(claim)

@@ -38,7 +38,10 @@ func text(resp *http.Response, err error) string {
 	return string(body)
 }
 
-var registerOnce = sync.OnceFunc(func() { http.HandleFunc("/once", whoAndWho) })
+var registerOnce = sync.OnceFunc(func() {
+	http.HandleFunc("/once", whoAndWho)
+	http.HandleFunc("/init/", http.NotFound) // no redirect leads here
+})
 
 var globalClient = &http.Client{Transport: &http.Transport{}}
 

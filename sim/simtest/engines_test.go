@@ -113,7 +113,11 @@ func partAtTie(a, b *sim.History) bool {
 		h.All = slices.DeleteFunc(slices.Clone(h.All), func(e history.Event) bool { return e.At > end })
 		return eventsOf(&h, new(sim.Verdict))
 	}
-	first := sort.Search(len(a.All), func(i int) bool { return !slices.Equal(until(*a, a.All[i].At), until(*b, a.All[i].At)) })
+	agree := func(end int64) bool { return slices.Equal(until(*a, end), until(*b, end)) }
+	first := sort.Search(len(a.All), func(i int) bool { return !agree(a.All[i].At) })
+	if first == len(a.All) || !agree(a.All[first].At-1) {
+		return false
+	}
 	releases := func(e history.Event) bool { return e.Kind == history.Sent && e.Op == redlock.OpRelease }
 	for i := first; i < len(a.All) && a.All[i].At == a.All[first].At; i++ {
 		e := a.All[i]

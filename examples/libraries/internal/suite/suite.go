@@ -15,7 +15,9 @@ import (
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
+	"driftlock/sim/verdict"
 )
 
 // A Subject is two uses of a library.
@@ -103,8 +105,12 @@ func (s Subject) printHashes(t *testing.T, backward bool) {
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if bugs := runner.Check().Bugs(); len(bugs) > 0 { // like Check, it excuses lost fencing tokens
-			t.Fatalf("seed %d: %v", seed, bugs[0])
+		v := runner.Check()
+		for _, x := range v.Violations {
+			late := x.Invariant == scenario.StaleWrite || x.Invariant == scenario.LostUpdate
+			if !late || !verdict.Explained(scenario.StaleWrite, v.Unmet) { // Check too excuses lost fencing tokens
+				t.Fatalf("seed %d: %v", seed, x)
+			}
 		}
 		lines[seed] = fmt.Sprintf("seed %d: %v", seed, h.Hash())
 	}

@@ -35,7 +35,7 @@ func TestRefusalsFollowRedisFlags(t *testing.T) {
 				fault.ReadOnly: slices.Contains(flags, "write"),
 				fault.OOM:      slices.Contains(flags, "denyoom"),
 			} {
-				if kind == fault.OOM && strings.HasSuffix(name, "subscribe") {
+				if kind == fault.OOM && slices.Contains([]string{"subscribe", "psubscribe", "ssubscribe"}, name) {
 					continue // Redis 8.8 refuses to subscribe then, and Redis 7 does not
 				}
 				s := session{srv: &Server{host: refusingHost{newStillHost(), kind}}}
