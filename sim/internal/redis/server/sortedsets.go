@@ -100,7 +100,7 @@ func (s *session) zrandmember(args []string) resp.Value {
 
 // combine is ZUNION and ZINTER. miniredis does not sort an intersection by score.
 func (s *session) combine(args []string) resp.Value {
-	_, rest := cutKeys(args[1:])
+	keys, rest := cutKeys(args[1:])
 	query := args
 	if i := indexOf(rest, "withscores"); i >= 0 { // miniredis wants it last
 		query = slices.Concat(args[:len(args)-len(rest)], rest[:i], rest[i+1:])
@@ -111,11 +111,26 @@ func (s *session) combine(args []string) resp.Value {
 	}
 	pairs := slices.Collect(slices.Chunk(resp.Items(reply), 2))
 	score := func(pair []resp.Value) float64 { return float(resp.Text(pair[1])) }
-	if slices.ContainsFunc(pairs, func(pair []resp.Value) bool { return math.IsNaN(score(pair)) }) {
+	hidden := s.weightedToNaN(keys, rest) // MIN and MAX pass over them
+	if slices.ContainsFunc(pairs, func(pair []resp.Value) bool { return math.IsNaN(score(pair)) || hidden[resp.Text(pair[0])] }) {
 		return s.unsimulated(undefinedScore) // Redis goes on with 0
 	}
 	slices.SortStableFunc(pairs, func(a, b []resp.Value) int { return cmp.Compare(score(a), score(b)) })
 	return scored(pairs, has(rest, "withscores"))
+}
+
+// weightedToNaN returns the members whose score in one of the keys, times its weight, is 0 times infinity.
+func (s *session) weightedToNaN(keys, rest []string) map[string]bool {
+	o, _ := grammar{"weights": len(keys), "aggregate": 1, "withscores": 0}.parse(rest)
+	members := map[string]bool{}
+	for i, weight := range o["weights"][:min(len(keys), len(o["weights"]))] {
+		for pair := range slices.Chunk(resp.Texts(s.mini("zunion", "1", keys[i], "withscores")), 2) {
+			if math.IsNaN(float(pair[1]) * float(weight)) {
+				members[pair[0]] = true
+			}
+		}
+	}
+	return members
 }
 
 // scored returns the reply for pairs of a member and its score.

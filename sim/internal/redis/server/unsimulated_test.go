@@ -110,3 +110,20 @@ func TestDocsListTheGaps(t *testing.T) {
 		t.Errorf("the table lacks %q", gaps)
 	}
 }
+
+// MIN and MAX pass over a score that is no number, so the result does not show it.
+func TestUndefinedScoreBehindAnother(t *testing.T) {
+	for attempt, undefined := range map[string]bool{
+		"zunion 2 k l weights -1 0 aggregate max":       true,
+		"zinterstore m 2 k l aggregate min weights 1 0": true,
+		"zunion 2 l zero weights 1 inf aggregate min":   true,
+		"zinter 2 k l weights 0 1 aggregate max":        false,
+		"zinter 2 other l weights 1 0 aggregate max":    false,
+		"zunion 2 l l weights 1 -1 aggregate max":       false,
+	} {
+		got, reply := lackedBy("zadd k 2 a;zadd l inf a 1 b;zadd zero 0 a;zadd other 1 b;" + attempt)
+		if slices.Equal(got, []string{undefinedScore}) != undefined {
+			t.Errorf("%s: recorded %q; the reply is %v", attempt, got, reply)
+		}
+	}
+}
