@@ -31,6 +31,7 @@ const (
 	writes                            // it may change keys
 	counts                            // it has changed nothing unless its reply is above 0
 	groupsOnly                        // it changes only consumer groups, which WATCH ignores
+	intoFirst                         // it only reads the keys after the first
 	takesSets                         // its keys may be sets instead of sorted sets
 	random                            // it picks at random
 	prepares                          // it only prepares the connection

@@ -37,6 +37,9 @@ func (s *session) delegate(args []string, keys ...string) resp.Value {
 		job.Keys = append(job.Keys, s.key(name))
 	}
 	written := job.Keys
+	if c.is(intoFirst) {
+		written = written[:1]
+	}
 	dest := slices.Index(c.words, "dest")
 	if dest > 0 {
 		written = []keyspace.Key{s.key(args[dest])}

@@ -172,6 +172,13 @@ func TestSameAnswersAsRedis(t *testing.T) {
 	})
 }
 
+// Random sequences seldom get this far.
+func TestMergeOnlyReadsItsSources(t *testing.T) {
+	onEachRedis(t, func(t *testing.T, addr string) {
+		compareSequence(t, addr, "3", [][]string{{"pfadd", "e2", "a"}, {"pfmerge", "p1", "e2"}, {"pfcount", "p1"}})
+	})
+}
+
 var protocols = rapid.SampledFrom([]string{"2", "3"})
 
 // conversations has groups of commands by which connections affect each other.

@@ -30,7 +30,7 @@ func init() {
 	define(keyspace.HyperLogLog, []row{
 		{"pfadd key ...", writes | counts, (*session).pfadd},
 		{"pfcount key...", reads, (*session).pfcount},
-		{"pfmerge key...", writes, mini},
+		{"pfmerge key...", writes | intoFirst, mini},
 	})
 }
 
