@@ -12,6 +12,7 @@ import (
 	"driftlock/internal/judge"
 	"driftlock/internal/slowtest"
 	"driftlock/sim"
+	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 
@@ -229,6 +230,29 @@ func TestTimeInThePastIsNoRelease(t *testing.T) {
 		book(p, ctx)
 	}, namedKeys...).Try(sc)
 	mustMatch(t, oneLine(o.Report("", nil)), `after its lock on "lock:order" had ended`)
+}
+
+// An attempt fails and cleans up. If the next one has the same value, a late clean-up deletes its key.
+func TestLateCleanUpIsNoRelease(t *testing.T) {
+	sc := scenario.Plain(2, 1)
+	sc.Clients[1].Start = seconds(3)
+	sc.Network.Rules = []network.Rule{{From: "c1", To: "A", Nth: 1, Late: seconds(2)}}
+	o := newJudge(t, func(p *sim.Process) {
+		ctx := p.Context()
+		if p.Name() == "c1" {
+			p.Go(func(p *sim.Process) { simredis.Client(p, "A").Eval(p.Context(), unlockScript, []string{bookKey}, "c1") })
+			p.Sleep(time.Second)
+		}
+		if simredis.Client(p, "A").SetNX(ctx, bookKey, p.Name(), bookTTL); p.Name() == "c1" {
+			p.Sleep(3 * time.Second)
+		}
+		book(p, ctx)
+	}, namedKeys...).Try(sc)
+	report := oneLine(o.Report("", nil))
+	mustMatch(t, report, `after its lock on "lock:order" had been deleted by a late release, which it had sent before it got that lock`)
+	if strings.Contains(report, "Try:") {
+		t.Errorf("want no advice in %s", report)
+	}
 }
 
 func TestTraceTellsOfAStrikeOnce(t *testing.T) {

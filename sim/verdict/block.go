@@ -22,11 +22,12 @@ type Block struct {
 	From, To   int64
 	Ends       BlockEnd
 
-	set     history.Event // the request that set the key, or the fault that brought it back
-	longest int64         // its longest TTL
-	lapse   int64         // when the key expires if nothing deletes it
-	when    int64         // the millisecond of the node's wall clock at which the key expires
-	before  int           // the block before it of the same owner, counted from 1; 0: none
+	set      history.Event // the request that set the key, or the fault that brought it back
+	longest  int64         // its longest TTL
+	lapse    int64         // when the key expires if nothing deletes it
+	when     int64         // the millisecond of the node's wall clock at which the key expires
+	before   int           // the block before it of the same owner, counted from 1; 0: none
+	overtook bool          // the request that set the key was sent after the release that freed it
 }
 
 // A BlockEnd is why a node stopped keeping others out.
@@ -128,7 +129,8 @@ func (c *Checker) execute(e *history.Event) {
 		if there {
 			b.To, b.Ends = e.At, Deleted
 			if b.set.Owner == e.Owner && !c.sharesValue(e, b) {
-				b.Ends = Freed
+				set := c.origin(b)
+				b.Ends, b.overtook = Freed, e.Client == set.Client && e.Nth < set.Nth
 			}
 			if b.Ends == Freed && e.Note != 0 {
 				b.Ends = Expired

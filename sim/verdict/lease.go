@@ -33,6 +33,7 @@ type Lease struct {
 	dropped  int64         // when its holder released it, even if it was over, or called Process.Drops
 	fence    int64         // its fence number; 0: none
 	inferred bool          // from a named key or a critical section: no lock has reported it
+	overtook bool          // it ended by a release that its holder had sent before it asked for the lock
 }
 
 // Margin returns how much longer others were kept out than the holder trusted its lock. If it

@@ -108,6 +108,6 @@ func (l *Lease) endWith(b *Block) {
 	case Expired:
 		l.Deadline = b.To
 	case Freed:
-		l.Released, l.dropped = true, b.To
+		l.Released, l.overtook, l.dropped = !b.overtook, b.overtook, b.To
 	}
 }

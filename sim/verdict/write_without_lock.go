@@ -175,6 +175,8 @@ func reportWrite(c *Checker, w *write, other *Lease, how string) {
 		ended := "its lock on %q had ended"
 		if l.Released {
 			ended = "it had released its lock on %q"
+		} else if l.overtook {
+			ended = "its lock on %q had been deleted by a late release, which it had sent before it got that lock"
 		}
 		lock = fmt.Sprintf("%v after "+ended, Near(w.At-l.TrustEnds, w.At-l.TrustEnds), other.Key)
 	}
