@@ -129,8 +129,7 @@ func (c *Checker) execute(e *history.Event) {
 		if there {
 			b.To, b.Ends = e.At, Deleted
 			if b.set.Owner == e.Owner && !c.sharesValue(e, b) {
-				set := c.origin(b)
-				b.Ends, b.overtook = Freed, e.Client == set.Client && e.Nth < set.Nth
+				b.Ends, b.overtook = Freed, e.Client == b.set.Client && e.Nth < b.set.Nth
 			}
 			if b.Ends == Freed && e.Note != 0 {
 				b.Ends = Expired
