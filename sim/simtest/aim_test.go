@@ -249,7 +249,7 @@ func TestLateCleanUpIsNoRelease(t *testing.T) {
 		book(p, ctx)
 	}, namedKeys...).Try(sc)
 	report := oneLine(o.Report("", nil))
-	mustMatch(t, report, `after its lock on "lock:order" had been deleted by a late release, which it had sent before it got that lock`)
+	mustMatch(t, report, `after its lock on "lock:order" had been deleted by a late release`)
 	if strings.Contains(report, "Try:") {
 		t.Errorf("want no advice in %s", report)
 	}

@@ -107,7 +107,8 @@ func TestEnginesAgree(t *testing.T) {
 
 // partAtTie reports whether two runs agree until an instant at which either order is right. That is so if a release
 // is sent again then: coroutines do that before any timer fires, and the production transport has an ordinary timer
-// for it. It is also so if a fault ends after the run's time is up, because the last client may return before or after that.
+// for it. It is also so if a fault ends after the run's time is up, because the last client may return before or
+// after that.
 func partAtTie(a, b *sim.History) bool {
 	until := func(h sim.History, end int64) []string {
 		h.All = slices.DeleteFunc(slices.Clone(h.All), func(e history.Event) bool { return e.At > end })
@@ -122,7 +123,9 @@ func partAtTie(a, b *sim.History) bool {
 	for i := first; i < len(a.All) && a.All[i].At == a.All[first].At; i++ {
 		e := a.All[i]
 		same := func(x history.Event) bool { return releases(x) && x.Node == e.Node && x.Owner == e.Owner }
-		if releases(e) && slices.ContainsFunc(a.All[:first], same) || e.Kind == history.Healed && e.At >= int64(a.Scenario.Until) {
+		resent := releases(e) && slices.ContainsFunc(a.All[:first], same)
+		healedLate := e.Kind == history.Healed && e.At >= int64(a.Scenario.Until)
+		if resent || healedLate {
 			return true
 		}
 	}

@@ -30,7 +30,7 @@ type Lease struct {
 	lock     int           // the first lease of the same lock: an extension that came too late begins another lease
 	begun    int64         // when the client had begun to ask for the lock
 	extended int64         // when its holder extended it last; 0: never
-	dropped  int64         // when a release of its holder's ended it or found it over, or the holder called Process.Drops
+	dropped  int64         // when its holder's release came, even if it was over, or its holder called Process.Drops
 	fence    int64         // its fence number; 0: none
 	inferred bool          // from a named key or a critical section: no lock has reported it
 	overtook bool          // it ended by a release that its holder had sent before the request that set the key

@@ -111,9 +111,12 @@ func (s *session) combine(args []string) resp.Value {
 	}
 	pairs := slices.Collect(slices.Chunk(resp.Items(reply), 2))
 	score := func(pair []resp.Value) float64 { return float(resp.Text(pair[1])) }
-	hidden := s.weightedToNaN(keys, rest) // MIN and MAX pass over them
-	if slices.ContainsFunc(pairs, func(pair []resp.Value) bool { return math.IsNaN(score(pair)) || hidden[resp.Text(pair[0])] }) {
-		return s.unsimulated(undefinedScore) // Redis goes on with 0
+	hidden := s.weightedToNaN(keys, rest) // MIN and MAX have passed over these scores
+	for _, pair := range pairs {
+		zeroWins := has(rest, "min") && score(pair) > 0 || has(rest, "max") && score(pair) < 0
+		if math.IsNaN(score(pair)) || zeroWins && hidden[resp.Text(pair[0])] {
+			return s.unsimulated(undefinedScore) // Redis goes on with 0
+		}
 	}
 	slices.SortStableFunc(pairs, func(a, b []resp.Value) int { return cmp.Compare(score(a), score(b)) })
 	return scored(pairs, has(rest, "withscores"))

@@ -117,8 +117,10 @@ func TestUndefinedScoreBehindAnother(t *testing.T) {
 		"zunion 2 k l weights -1 0 aggregate max":       true,
 		"zinterstore m 2 k l aggregate min weights 1 0": true,
 		"zunion 2 l zero weights 1 inf aggregate min":   true,
+		"zunion 2 k l weights 1 0 aggregate max":        false,
+		"zunion 2 k l weights -1 0 aggregate min":       false,
 		"zinter 2 k l weights 0 1 aggregate max":        false,
-		"zinter 2 other l weights 1 0 aggregate max":    false,
+		"zinter 2 other l weights 1 0 aggregate min":    false,
 		"zunion 2 l l weights 1 -1 aggregate max":       false,
 	} {
 		got, reply := lackedBy("zadd k 2 a;zadd l inf a 1 b;zadd zero 0 a;zadd other 1 b;" + attempt)
