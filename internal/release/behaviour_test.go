@@ -9,25 +9,25 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// keptTests is a package of tests that users of e6fc82c wrote.
-const keptTests = "testdata/programs/e6fc82c/tests"
-
-// An engine is a command that builds tests. Only "replay test" can run those with OnMachines in their name.
-type engine struct {
-	name, command string
-	skip          string // a pattern for -test.skip
+// A suite is a package of tests that users of a release wrote, as "go test" or "replay test" has built it.
+type suite struct {
+	dir, binary string
+	onMachines  bool // only then can it run the tests with OnMachines in their name
 }
 
-// eachEngine runs a subtest with the binary of keptTests, as "go test" and "replay test" build it.
-func eachEngine(t *testing.T, test func(t *testing.T, e engine, binary string)) {
-	for _, e := range []engine{{"go", "go", "OnMachines"}, {"replay", current.replay(t), "^$"}} {
-		t.Run(e.name, func(t *testing.T) {
-			binary := filepath.Join(scratch, e.name+".test")
-			if _, err := os.Stat(binary); err != nil {
-				succeed(t, keptTests, e.command, "test", "-vet=off", "-c", "-o", binary)
-			}
-			test(t, e, binary)
-		})
+// eachSuite runs a subtest with each build of each package in testdata/programs/COMMIT/tests.
+func eachSuite(t *testing.T, test func(t *testing.T, s suite)) {
+	for _, dir := range glob(t, "testdata/programs/*/tests") {
+		for _, builder := range []string{"go", current.replay(t)} {
+			name := filepath.Base(filepath.Dir(dir)) + "-" + filepath.Base(builder)
+			t.Run(name, func(t *testing.T) {
+				s := suite{dir, filepath.Join(scratch, name+".test"), builder != "go"}
+				if _, err := os.Stat(s.binary); err != nil {
+					succeed(t, dir, builder, "test", "-vet=off", "-c", "-o", s.binary)
+				}
+				test(t, s)
+			})
+		}
 	}
 }
 
@@ -38,10 +38,12 @@ func TestCorrectTestsPass(t *testing.T) {
 	if long() {
 		checks = "-rapid.checks=500"
 	}
-	eachEngine(t, func(t *testing.T, e engine, binary string) {
-		out := succeed(t, keptTests, binary, "-test.v", "-test.run=^TestCorrect", "-test.skip="+e.skip,
-			"-rapid.seed=1", "-rapid.nofailfile", checks)
-		if !strings.Contains(out, "--- PASS: TestCorrectServices/bill ") {
+	eachSuite(t, func(t *testing.T, s suite) {
+		args := []string{"-test.v", "-test.run=^TestCorrect", "-rapid.seed=1", "-rapid.nofailfile", checks}
+		if !s.onMachines {
+			args = append(args, "-test.skip=OnMachines")
+		}
+		if out := succeed(t, s.dir, s.binary, args...); !strings.Contains(out, "--- PASS: TestCorrect") {
 			t.Errorf("the tests did not run:\n%s", out)
 		}
 	})
@@ -49,17 +51,17 @@ func TestCorrectTestsPass(t *testing.T) {
 
 // TestSavedFailuresFail runs each buggy test with its saved scenario: as the first of a search, and by itself.
 func TestSavedFailuresFail(t *testing.T) {
-	eachEngine(t, func(t *testing.T, e engine, binary string) {
-		for _, path := range glob(t, keptTests+"/testdata/driftlock/*.json") {
+	eachSuite(t, func(t *testing.T, s suite) {
+		for _, path := range glob(t, s.dir+"/testdata/driftlock/*.json") {
 			sc, err := scenario.Load(path)
 			check(t, err)
-			if sc.ReplayTest != "" && e.name == "go" {
+			if sc.ReplayTest != "" && !s.onMachines {
 				continue
 			}
 			file := "testdata/driftlock/" + filepath.Base(path)
 			failure, _, _ := strings.Cut(sc.About, " in this scenario") // such as "stale-write" or "c1 failed"
 			for _, flag := range []string{"-rapid.checks=1", "-rapid.failfile=" + file} {
-				got := run(t, keptTests, binary, "-test.run=^"+sc.Name+"$", "-rapid.nofailfile", flag)
+				got := run(t, s.dir, s.binary, "-test.run=^"+sc.Name+"$", "-rapid.nofailfile", flag)
 				if want := failure + " in " + file; got.status == 0 || !strings.Contains(got.stdout, want) {
 					t.Errorf("%s %s: want the failure %q, got %+v", sc.Name, flag, want, got)
 				}
@@ -68,18 +70,33 @@ func TestSavedFailuresFail(t *testing.T) {
 	})
 }
 
-// TestLibraryExamples runs the correct uses of other people's libraries that a release has, on today's simulator.
-func TestLibraryExamples(t *testing.T) {
-	if !long() {
-		t.Skip("compiles large libraries: set DRIFTLOCK_LONG=1")
-	}
-	released := checkOut(t, "e6fc82c")
+// TestExamples runs the correct tests among the examples of a release, on today's simulator.
+func TestExamples(t *testing.T) {
+	const correctUses = "/^(correct|passes)$"
 	today, err := filepath.Abs(string(current))
 	check(t, err)
-	for _, module := range []string{"examples/libraries", "examples/redislibs"} {
-		dir := filepath.Join(string(released), module)
-		succeed(t, dir, "go", "mod", "edit", "-replace=driftlock="+today)
-		succeed(t, dir, current.replay(t), "test", "-mod=mod", "-vet=off", "-run=/^(correct|passes)$",
-			"-skip=TestOtherProcessesRepeat", "./...")
+	for _, c := range []struct {
+		release, module, tests string
+		large                  bool
+	}{
+		{"e6fc82c", "examples/libraries", correctUses, true},
+		{"e6fc82c", "examples/redislibs", correctUses, true},
+		{"c20d61c", "examples", ".", true},
+		{"c20d61c", "examples/deposits", "^TestDeposits$", false},
+		{"c20d61c", "examples/libraries", correctUses, true},
+		{"c20d61c", "examples/redislibs", correctUses, true},
+	} {
+		t.Run(c.release+"/"+c.module, func(t *testing.T) {
+			if c.large && !long() {
+				t.Skip("compiles large libraries: set DRIFTLOCK_LONG=1")
+			}
+			dir := filepath.Join(string(checkOut(t, c.release)), c.module)
+			succeed(t, dir, "go", "mod", "edit", "-replace=driftlock="+today)
+			out := succeed(t, dir, current.replay(t), "test", "-v", "-mod=mod", "-vet=off", "-run="+c.tests,
+				"-skip=TestOtherProcessesRepeat", "./...")
+			if !strings.Contains(out, "--- PASS") {
+				t.Errorf("no test ran:\n%s", out)
+			}
+		})
 	}
 }

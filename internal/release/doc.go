@@ -4,4 +4,5 @@
 //
 // A release is a commit, whose source the tests take from git. To add one, append it to releases, and keep
 // programs and files of it in testdata/programs/COMMIT and testdata/files/COMMIT. Never edit what is kept there.
+// Then empty testdata/exports.txt.
 package release

@@ -34,7 +34,10 @@ func TestCatalogueNames(t *testing.T) {
 }
 
 func (tr tree) catalogue(t *testing.T) []string {
-	return glob(t, filepath.Join(string(tr), "testdata/scenarios/*.json"))
+	if files, _ := filepath.Glob(filepath.Join(string(tr), "testdata/scenarios/*.json")); len(files) > 0 {
+		return files // of a release before c20d61c
+	}
+	return glob(t, filepath.Join(string(tr), "internal/catalog/*.json"))
 }
 
 // glob returns the files that match a pattern, of which there must be some.

@@ -14,6 +14,8 @@
 // Under "replay test", each goroutine is on its client's machine: package time shows that machine's
 // clocks, one goroutine runs at a time, and none while its machine is stopped. See
 // docs/unmodified-code.md.
+//
+// It is a part of the simulator, which tests don't need to import.
 package bubble
 
 import (

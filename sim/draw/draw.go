@@ -4,6 +4,8 @@
 //
 // The package calculates only with integers, because the last bit of a float may differ between
 // processors. All functions are safe for concurrent use, but a Stream is not.
+//
+// It is a part of the simulator, which tests don't need to import.
 package draw
 
 import (

@@ -4,6 +4,8 @@
 // link) for as long as the same violation recurs. What can't be removed is the
 // cause. Machines, steps and values stay as they are, so the explanation is about
 // the run that the user has.
+//
+// It is a part of the simulator, which tests don't need to import.
 package explain
 
 import (

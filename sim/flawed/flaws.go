@@ -4,6 +4,8 @@
 //
 // The lock works only in the simulator, because it sends requests that no real server knows
 // (see package node).
+//
+// It is a part of the simulator, which tests don't need to import.
 package flawed
 
 import "slices"

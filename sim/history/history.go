@@ -1,4 +1,6 @@
 // Package history records what happens in a run.
+//
+// It is a part of the simulator, which tests don't need to import.
 package history
 
 import "driftlock/sim/scenario"

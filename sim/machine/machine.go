@@ -1,4 +1,6 @@
 // Package machine calculates what the clocks of a machine show, and when the machine runs.
+//
+// It is a part of the simulator, which tests don't need to import.
 package machine
 
 import (

@@ -1,6 +1,8 @@
 // Package network decides when a message arrives, and whether it does. What chance does to
 // a message depends only on the seed and on the message's number. So a scenario can change
 // in one place, and the messages elsewhere still take the same time.
+//
+// It is a part of the simulator, which tests don't need to import.
 package network
 
 import "driftlock/clock"

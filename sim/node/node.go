@@ -1,4 +1,6 @@
 // Package node contains the keys of a simulated lock server.
+//
+// It is a part of the simulator, which tests don't need to import.
 package node
 
 import "driftlock/clock"

@@ -1,5 +1,7 @@
 // Package page writes a run as one page for the browser. The page loads nothing and works from disk. It has
 // the verdict, a chart of leases, clocks, keys and messages, and the trace.
+//
+// It is a part of the simulator, which tests don't need to import.
 package page
 
 import (

@@ -1,4 +1,6 @@
 // Package queue keeps the events of a run in the order in which they will happen.
+//
+// It is a part of the simulator, which tests don't need to import.
 package queue
 
 // An Event is something that will happen. What A and B mean depends on the kind of event.

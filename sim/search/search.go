@@ -1,4 +1,6 @@
 // Package search runs random scenarios until one violates an invariant, and shrinks such a scenario.
+//
+// It is a part of the simulator, which tests don't need to import.
 package search
 
 import (

@@ -3,6 +3,8 @@
 //
 // Faults are drawn at random. If the lock has to withstand the scenario, package verdict
 // then judges it, and the faults that are too much for the lock are removed.
+//
+// It is a part of the simulator, which tests don't need to import.
 package space
 
 import (

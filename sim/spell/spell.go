@@ -1,4 +1,6 @@
 // Package spell suggests the right word for a misspelt one.
+//
+// It is a part of the simulator, which tests don't need to import.
 package spell
 
 import (

@@ -2,6 +2,8 @@
 // and the trace.
 //
 // Times are seconds of true time since the start of the run.
+//
+// It is a part of the simulator, which tests don't need to import.
 package story
 
 import (

@@ -1,5 +1,7 @@
 // Package verdict finds the promises of the lock that a run broke. Each promise has a file, and
 // assume.go has the assumptions on which they rest.
+//
+// It is a part of the simulator, which tests don't need to import.
 package verdict
 
 import (

@@ -1,4 +1,6 @@
 // Package world runs a scenario, with the code of its clients, and returns what happened.
+//
+// It is a part of the simulator, which tests don't need to import.
 package world
 
 import (
