@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/network"
@@ -96,7 +96,7 @@ func upTo(p *sim.Process, most time.Duration) time.Duration {
 // TestExtend: whenever a holder extends, and for whichever TTL, it trusts the lock no longer than a quorum keeps
 // it. The deadline never moves back, and a lock that has expired or was released stays so.
 func TestExtend(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		simtest.Run(t, rt, faulty.Draw(rt, "scenario"), func(p *sim.Process) {
 			lock := p.Lock()
@@ -122,7 +122,7 @@ func TestExtend(t *testing.T) {
 // TestWorkEndsWithItsLock: the context of Do ends by the deadline, however renewals fare, and Do reports the loss.
 // A holder that writes all the same is fenced off, because each grant has a higher token.
 func TestWorkEndsWithItsLock(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		simtest.Run(t, rt, faulty.Draw(rt, "scenario"), func(p *sim.Process) {
 			lock := p.Lock(redlock.WithFencing())
@@ -274,7 +274,7 @@ func TestDriftFactorIsTheLimit(t *testing.T) {
 // TestScripts runs the Lua scripts, which simulated servers don't need. The holder's clock stands still, so it
 // asks whatever the server's clock shows. Its key lives until its last deadline, and then only the rival's counts.
 func TestScripts(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	server := miniredis.RunT(t)
 	rapid.Check(t, func(t *rapid.T) {
 		server.FlushAll()

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/suspend"
+	"driftlock/internal/lock/simhook"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -64,7 +64,7 @@ func (c *bootClock) Now() time.Time {
 	if bubbled(now) {
 		return now
 	}
-	if m := suspend.Current(); m != nil {
+	if m := simhook.CurrentMachine(); m != nil {
 		return now.Add(m.Suspended())
 	}
 	if awake := int64(now.Sub(c.began)); awake-c.asked.Load() >= int64(askAgain) {
@@ -89,7 +89,7 @@ func (c *bootClock) AfterFunc(d time.Duration, f func()) clockwork.Timer {
 	if bubbled(time.Now()) {
 		return c.Clock.AfterFunc(d, f)
 	}
-	if m := suspend.Current(); m != nil {
+	if m := simhook.CurrentMachine(); m != nil {
 		return simulatedTimer{c.Clock.AfterFunc(m.Awake(d), f), m}
 	}
 	t := &bootTimer{clock: c, f: f}
@@ -100,7 +100,7 @@ func (c *bootClock) AfterFunc(d time.Duration, f func()) clockwork.Timer {
 // A simulatedTimer is on a machine whose suspends are known in advance, so it needs no lookout.
 type simulatedTimer struct {
 	clockwork.Timer
-	machine suspend.Machine
+	machine simhook.Machine
 }
 
 func (t simulatedTimer) Reset(d time.Duration) bool { return t.Timer.Reset(t.machine.Awake(d)) }

@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"time"
 
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
 )
 
 // Acquire implements Locker. It waits while somebody else holds the lock.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/redlock/memlock"
 
@@ -19,7 +19,7 @@ import (
 // TestAnswers gives five nodes every combination of answers, in every order. Only the counts
 // decide what a call returns.
 func TestAnswers(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		for combination := range 4 * 4 * 4 * 4 * 4 {
@@ -266,7 +266,7 @@ func TestWaitInVain(t *testing.T) {
 // TestFencing: each holder gets a higher fence number than all before it, whichever two of the
 // five nodes are down.
 func TestFencing(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		_, nodes := newLock(t, 5)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/suspend"
+	"driftlock/internal/lock/simhook"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -27,7 +27,7 @@ var spareAlarms sync.Pool // of *alarm
 // Only alarms in real time are shared, because the channels of a synctest bubble work only inside it. A bubble
 // shows in a time without a monotonic reading, or in a simulated machine.
 func newAlarm(c clockwork.Clock, now time.Time) *alarm {
-	reusable := c == clock.Boottime() && now != now.Round(0) && suspend.Current() == nil
+	reusable := c == clock.Boottime() && now != now.Round(0) && simhook.CurrentMachine() == nil
 	if reusable {
 		if a, ok := spareAlarms.Get().(*alarm); ok {
 			return a

@@ -15,7 +15,7 @@ import (
 	"context"
 	"time"
 
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
 )
 
 // The first backfill is due after this part of the node timeout, when the loser of the race has probably

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 )
 
@@ -47,7 +47,7 @@ func TestSlowBatchesLimitNothingLater(t *testing.T) {
 }
 
 func TestBatchesFitNode(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		server

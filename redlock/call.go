@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
 
 	"github.com/jonboulle/clockwork"
 )

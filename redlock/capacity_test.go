@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 )
 
@@ -16,7 +16,7 @@ import (
 // see workload.run. Workloads are drawn in shares of the capacity, so they follow the limits of the lock.
 // With DRIFTLOCK_LONG=1 rapid searches for -rapid.checks of them, and shrinks a failure.
 func TestOverloadProperty(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	if os.Getenv("DRIFTLOCK_LONG") != "" {
 		rapid.Check(t, func(r *rapid.T) {
@@ -89,7 +89,7 @@ func (w workload) overbooksByHand() bool {
 
 // TestOverloadCases are workloads that each need one rule of the gate or the backlog.
 func TestOverloadCases(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	for name, w := range map[string]workload{
 		"a long TTL among short ones": {Groups: []group{

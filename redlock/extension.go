@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
 )
 
 // An extension is the attempts of one Extend, or those of a watch until one succeeds. A node that confirms

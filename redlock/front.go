@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/simhook"
 )
 
 // A front has the methods of a Locker. It passes each call to the core: through the simulator's witness, if the caller
@@ -16,8 +16,8 @@ type front struct {
 }
 
 func (l *front) locker(key string) Locker {
-	if l.overRedis && broadcast.Witness != nil {
-		if witness, ok := broadcast.Witness(&l.core, l.n, l.db, key).(Locker); ok {
+	if l.overRedis && simhook.Witness != nil {
+		if witness, ok := simhook.Witness(&l.core, l.n, l.db, key).(Locker); ok {
 			return witness
 		}
 	}

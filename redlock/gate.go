@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
 )
 
 // The slots of a gate, in batches.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 )
 
@@ -134,7 +134,7 @@ func TestEarlyExtendsYield(t *testing.T) {
 
 // TestFarServerGetsEveryLock: it can't keep up with the renewals, but takes over when a near one fails.
 func TestFarServerGetsEveryLock(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		l, nodes := pacedLock(t, []server{{Latency: ms}, {Latency: ms}, {Latency: 50 * ms}})

@@ -7,7 +7,7 @@ package redlock
 import (
 	"math/bits"
 
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
 )
 
 // checkCanExtend returns an error if l has too few nodes to confirm the quorum that granted s.

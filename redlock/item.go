@@ -3,7 +3,7 @@ package redlock
 import (
 	"time"
 
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
 )
 
 // An item is a queued request.

@@ -10,7 +10,7 @@ package redlock
 
 import (
 	"cmp"
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
 	"errors"
 	"fmt"
 	"maps"

@@ -12,7 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
+	"driftlock/internal/lock/simhook"
 )
 
 // A lease is what the copies of a Token share.
@@ -152,7 +153,7 @@ func isLoss(err error) bool {
 // extendAfresh makes one more attempt after a pooled quorum. The new deadline counts from the first attempt, so
 // little of it may be left. It stands if this fails, so the result is nil unless the lease is over.
 func (l *core) extendAfresh(ctx context.Context, key string, s *lease, t terms) *failure {
-	broadcast.Extended(ctx)
+	simhook.Extended(ctx)
 	_, _, failed := l.extendOnce(ctx, key, &extension{lease: s, lock: l, terms: t})
 	if failed == nil || failed.lost() {
 		return failed

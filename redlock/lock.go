@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
 
 	"github.com/jonboulle/clockwork"
 )

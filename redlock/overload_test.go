@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"driftlock/internal/broadcast"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/lock/broadcast"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 
 	"pgregory.net/rapid"
@@ -33,7 +33,7 @@ func crowd(n int, call func(key string)) {
 
 // TestOverloadCostsNoLock: more locks are asked for than can be renewed. The lock stops granting.
 func TestOverloadCostsNoLock(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		l, nodes := newLock(t, 1)
@@ -94,7 +94,7 @@ func (l *countingLocker) TryExtend(ctx context.Context, key string, token redloc
 }
 
 func TestOverloadServesAllWaiters(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	for _, oneKey := range []bool{false, true} {
 		inBubble(t, func(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/slowtest"
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 	"driftlock/redlock/locktest"
 
@@ -45,7 +45,7 @@ func (c *firewalledConn) Write(b []byte) (int, error) {
 
 // TestUnusablePool: a lock is renewed although the client's own timeouts are longer than its TTL.
 func TestUnusablePool(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	const poolSize = 10
 	for name, spoil := range map[string]func(*testing.T, *redis.Client, *firewall){
@@ -93,7 +93,7 @@ func (dialHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Proces
 // TestProbeDialsAsTheClientDoes: only the client's hook can reach the server. When the firewall has
 // dropped the connections, the next dial hangs and ignores its context. The lock is renewed all the same.
 func TestProbeDialsAsTheClientDoes(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	f := new(firewall)
 	c := newClient(t, startServers(t, 1)[0].Addr, func(o *redis.Options) {

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/slowtest"
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 
 	"github.com/redis/go-redis/v9"
@@ -47,7 +47,7 @@ func startCluster(t *testing.T) (all []*testservers.Server, admins []*redis.Clie
 // TestClusterShardFails: its failure affects only its own keys, and those only until its replica takes over.
 // The client's timeouts and reloads are so slow that only the lock itself can achieve that.
 func TestClusterShardFails(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	for name, signal := range map[string]os.Signal{"frozen": syscall.SIGSTOP, "dead": syscall.SIGKILL} {
 		t.Run(name, func(t *testing.T) {
@@ -99,7 +99,7 @@ func TestClusterShardFails(t *testing.T) {
 
 // TestWaiterFollowsSlot: after its key has moved, a waiter listens at the new shard.
 func TestWaiterFollowsSlot(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	const key = "{c}k"
 	ctx := t.Context()

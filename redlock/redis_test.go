@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/slowtest"
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 	"driftlock/redlock/locktest"
 
@@ -122,7 +122,7 @@ func TestOptionalCommands(t *testing.T) {
 // TestOutages: whatever an operator gets wrong, the error is an outage and has the server's own
 // words. Nobody waits for a lock that nobody holds.
 func TestOutages(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	// a server with these arguments and this setting, and a client with these options
 	server := func(args []string, setting [2]string, options ...func(*redis.Options)) func(t *testing.T) *redis.Client {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
 )
 
 // A RetryPolicy decides what happens after the n-th attempt (counted from 1) has failed

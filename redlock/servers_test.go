@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 
 	"github.com/redis/go-redis/v9"

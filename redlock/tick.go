@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/defaults"
+	"driftlock/internal/lock/defaults"
 
 	"github.com/jonboulle/clockwork"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/redlock/memlock"
 
@@ -21,7 +21,7 @@ func noWork(context.Context, redlock.Token) error { return nil }
 // TestOncePerTick: five replicas, whose clocks are up to 0.9 ticks apart, run a job once in each
 // tick.
 func TestOncePerTick(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		const every, ticks = time.Second, 1000
@@ -103,7 +103,7 @@ func (failing) TryAcquire(context.Context, string, time.Duration) (redlock.Token
 // that all are refused. One of them must run the job, even if a server is down and the lock's own retry
 // policy gives up.
 func TestOncePerTickCollision(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	for _, spoil := range []func(*fakeNode){healthy, down, hang} {
 		inBubble(t, func(t *testing.T) {

@@ -16,7 +16,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
+	"driftlock/internal/lock/simhook"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -102,7 +103,7 @@ func (t *transport) now() time.Duration { return t.clock.Since(t.origin) }
 
 // simulated reports whether the clock belongs to package sim/bubble, which runs this transport too.
 func (t *transport) simulated() bool {
-	_, is := t.clock.(broadcast.Simulated)
+	_, is := t.clock.(simhook.Simulated)
 	return is
 }
 

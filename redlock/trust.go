@@ -24,7 +24,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/defaults"
+	"driftlock/internal/lock/defaults"
 )
 
 // The defaults of a lock.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 )
 
@@ -82,7 +82,7 @@ func TestCloseWakesWaiters(t *testing.T) {
 
 // TestFairness: of two processes that lock again and again, both get the lock.
 func TestFairness(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	addrs := addresses(startServers(t, 3))
 	var turns [2]atomic.Int32

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -90,7 +90,7 @@ func backfills(h *History) (n int, late bool) {
 // TestBackfillSearch searches for a violation by the backfill of redlock.Watch: under the faults that the
 // lock must withstand, and where servers lose keys. DRIFTLOCK_RUNS and DRIFTLOCK_FIRST choose the seeds.
 func TestBackfillSearch(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	evict, err := space.FindSpace("evict")
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -63,7 +63,7 @@ func TestDefaultRetryInFiles(t *testing.T) {
 
 // TestDefaultRetrySearch: the shipped backoff and wake-ups violate no invariant, liveness included, and runs repeat.
 func TestDefaultRetrySearch(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	r := NewRunner()
 	defer r.Close()

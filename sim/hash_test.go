@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim/history"
 	"driftlock/sim/space"
 	"fmt"
@@ -74,7 +74,7 @@ func sameHash(t *testing.T, how, want string, command []string, env []string) {
 // TestHashesAnywhere: the same seeds have the same hashes with one processor or two, without a
 // garbage collector, in other time zones and languages, and with almost no environment.
 func TestHashesAnywhere(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	if printsHash(t) {
 		return
 	}

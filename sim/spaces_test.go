@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -15,7 +15,7 @@ import (
 // TestNothingBreaksInTame: with every class of faults, but none beyond the assumptions, no
 // promise breaks, except for stale-write if fence numbers got lost.
 func TestNothingBreaksInTame(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	seeds := runs(t, 3000)
 	r := NewRunner()
@@ -145,7 +145,7 @@ func compareDraws(t *testing.T, seed uint64, a, b *History, skip string) (alike 
 // TestFaultsAreIndependent: without one fault of a scenario, the same happens to all messages
 // as before.
 func TestFaultsAreIndependent(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	alike, differ := 0, 0
 	for seed := range uint64(500) {

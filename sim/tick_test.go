@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -14,7 +14,7 @@ import (
 // for each tick, whatever else happens within the limits of the lock. If the clocks are further
 // apart, two of them may run it.
 func TestOncePerTickInAnyScenario(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	twice := 0
 	for seed := range uint64(500) {

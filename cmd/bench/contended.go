@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/child"
+	"driftlock/internal/testkit"
 )
 
 // A job is what each of several processes does: its goroutines acquire the key, work, and
@@ -72,7 +72,7 @@ func compete(processes int, j job) ([]float64, error) {
 	for i := range workers {
 		workers[i] = again("worker", j)
 		workers[i].Stdout = &outputs[i]
-		if err := child.Start(workers[i]); err != nil {
+		if err := testkit.StartChild(workers[i]); err != nil {
 			return nil, err
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/judge"
+	"driftlock/internal/harness/judge"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"

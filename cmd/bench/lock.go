@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit/testservers"
 
 	"github.com/redis/go-redis/v9"
 )

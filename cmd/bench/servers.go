@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit/testservers"
 
 	"github.com/redis/go-redis/v9"
 )

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/internal/child"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 
 	"github.com/jonboulle/clockwork"
@@ -44,7 +44,7 @@ func watchTicks() error {
 		}
 		replicas[i] = again("replica", schedule{farm.addresses(), time.Duration(i) * tick * 9 / 40})
 		replicas[i].Stdout = &outputs[i]
-		return child.Start(replicas[i])
+		return testkit.StartChild(replicas[i])
 	}
 	for i := range replicas {
 		if err := replace(i); err != nil {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"driftlock/cmd/replay/internal/cli"
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit/testservers"
 )
 
 // eachDocument runs a test for the README and each page, in an empty folder, with its code blocks.

@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"driftlock/cmd/replay/internal/cli"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 )
 
 func TestFormerCommandLines(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	lines := contentOf(t, "testdata/2636878.txt")
 	clocks := contentOf(t, "internal/measurement/testdata/2636878.json")
 	t.Chdir(t.TempDir())
@@ -35,7 +35,7 @@ func TestFormerCommandLines(t *testing.T) {
 }
 
 func TestFormerSpellings(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Chdir(t.TempDir())
 	for former, today := range map[string]string{
 		"run --space drift --seed 7":   "run drift:7",

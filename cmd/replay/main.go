@@ -16,9 +16,8 @@ import (
 	"time"
 
 	"driftlock/cmd/replay/internal/cli"
-	"driftlock/internal/invocation"
+	"driftlock/internal/cmdline"
 	"driftlock/internal/job"
-	"driftlock/internal/shell"
 
 	"github.com/spf13/cobra"
 )
@@ -69,7 +68,7 @@ Exit status: 0 success; 1 a violation, or a problem that "measure" found; 2 an e
 	root.AddCommand(searchCommand(), runCommand(), shrinkCommand(), scenariosCommand(), tuneCommand(), mergeCommand())
 	root.AddCommand(measureCommand(), playCommand(), testCommand())
 	for _, cmd := range append(root.Commands(), root) {
-		cmd.Example = exampleCall.ReplaceAllString(cmd.Example, "${1}"+invocation.Name()+" ")
+		cmd.Example = exampleCall.ReplaceAllString(cmd.Example, "${1}"+cmdline.Replay()+" ")
 	}
 	addFormerNames(root)
 	root.SetVersionTemplate("replay {{build}}\n")
@@ -108,11 +107,11 @@ func execute(args []string, stdout, stderr io.Writer) int {
 // self returns the program as the user called it, quoted for a shell.
 func self() string { return commandLine() }
 
-// commandLine returns a call of this program for the terminal. Pages use invocation.Name instead.
-func commandLine(args ...string) string { return shell.Join(argv(args...)...) }
+// commandLine returns a call of this program for the terminal. Pages use cmdline.Replay instead.
+func commandLine(args ...string) string { return cmdline.Join(argv(args...)...) }
 
 // argv returns the words of a call of this program.
-func argv(args ...string) []string { return append(invocation.Words(), args...) }
+func argv(args ...string) []string { return append(cmdline.ReplayWords(), args...) }
 
 // unlessClosed drops the error of a closed pipe, which would hide the exit status of a result.
 func unlessClosed(err error) error {

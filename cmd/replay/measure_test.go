@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"driftlock/cmd/replay/internal/measurement"
-	"driftlock/internal/slowtest"
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/testservers"
 
 	miniserver "github.com/alicebob/miniredis/v2/server"
 )
@@ -29,7 +29,7 @@ func runMeasure(t *testing.T, args ...string) (status int, out, errs string) {
 // The command prints a table of the clocks, a warning for each setting that loses locks, and
 // the answer of tune.
 func TestMeasureServers(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Setenv(passwordFrom, "sesame")
 	safe := []string{"--appendonly", "yes", "--appendfsync", "always"}
 	locked := testservers.New(t, testservers.Redis, append(safe, "--requirepass", "sesame")...).Addr
@@ -60,7 +60,7 @@ func TestMeasureServers(t *testing.T) {
 // The command reports an address that is listed twice, one that does not answer, and one that
 // needs another password.
 func TestMeasureProblems(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	one := testservers.New(t, testservers.Redis).Addr
 	locked := testservers.New(t, testservers.Redis, "--requirepass", "sesame").Addr
@@ -113,7 +113,7 @@ func fastShard(t *testing.T) string {
 }
 
 func TestMeasureUsesTheRate(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "clocks.json")
 	status, out, text := runMeasure(t, "--nodes", fastShard(t)+","+fastShard(t),
@@ -139,7 +139,7 @@ func TestMeasureUsesTheRate(t *testing.T) {
 }
 
 func TestMeasureWithAServerDown(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	withoutAuth := "redis://:a,secret@" + mockServer(t).Addr().String()
 	status, out, errs := runMeasure(t, fastShard(t), closedAddress(t), withoutAuth)

@@ -10,7 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/spf13/cobra"
 
-	"driftlock/internal/play"
+	"driftlock/internal/harness/play"
 )
 
 func playCommand() *cobra.Command {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/play"
-	"driftlock/internal/web/webtest"
+	"driftlock/internal/harness/play"
+	"driftlock/internal/testkit/webtest"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 )

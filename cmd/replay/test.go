@@ -10,9 +10,8 @@ import (
 	"strings"
 	"syscall"
 
+	"driftlock/internal/cmdline"
 	"driftlock/internal/overlay"
-	"driftlock/internal/shell"
-	"driftlock/internal/testcmd"
 
 	"github.com/spf13/cobra"
 )
@@ -54,10 +53,10 @@ func runGoTest(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	build.Env = append(build.Env, testcmd.ReplayVariable+"="+self())
+	build.Env = append(build.Env, cmdline.ReplayVariable+"="+self())
 	if len(args) > 0 && hasGoFlag(args[:1], "env") {
 		if len(args) > 1 {
-			return fmt.Errorf("--env runs no test, so leave out %s", shell.Join(args[1:]...))
+			return fmt.Errorf("--env runs no test, so leave out %s", cmdline.Join(args[1:]...))
 		}
 		return printExports(cmd.OutOrStdout(), build.Environment())
 	}
@@ -95,7 +94,7 @@ func hasGoFlag(args []string, name string) bool {
 func printExports(w io.Writer, env []string) error {
 	for _, setting := range env {
 		name, value, _ := strings.Cut(setting, "=")
-		if _, err := fmt.Fprintf(w, "export %s=%s\n", name, shell.Quote(value)); err != nil {
+		if _, err := fmt.Fprintf(w, "export %s=%s\n", name, cmdline.Quote(value)); err != nil {
 			return err
 		}
 	}

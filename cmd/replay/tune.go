@@ -10,7 +10,7 @@ import (
 	"driftlock/clock"
 	"driftlock/cmd/replay/internal/cli"
 	"driftlock/cmd/replay/internal/measurement"
-	"driftlock/internal/sweep"
+	"driftlock/internal/harness/sweep"
 	"driftlock/redlock"
 	"driftlock/sim/story"
 	"driftlock/sim/tune"

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/sweep"
 	"driftlock/internal/job"
-	"driftlock/internal/round"
-	"driftlock/internal/sweep"
+	"driftlock/internal/model/arith"
 	"driftlock/redlock"
 	"driftlock/sim/tune"
 )
@@ -17,7 +17,7 @@ func (t *tuner) withBuffer(a tune.Answer) tune.Answer {
 	setting := t.plan.Setting(0)
 	buffer := time.Duration(setting[sweep.Buffer])
 	if needed := tune.Factor(setting.Needed()); buffer < time.Millisecond && needed > a.Factor {
-		a.Factor = tune.Factor(round.Up(int64(needed), 2))
+		a.Factor = tune.Factor(arith.RoundUp(int64(needed), 2))
 		fmt.Fprintf(prose(t.cmd), "Note: With a buffer of %v, the factor must also cover Redis' rounding.\n", buffer)
 	}
 	a.Usable = redlock.Trust(a.TTL, int64(a.Factor), buffer)

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"driftlock/cmd/replay/internal/cli"
+	"driftlock/internal/harness/sweep"
 	"driftlock/internal/job"
-	"driftlock/internal/sweep"
 	"driftlock/sim/tune/grid"
 
 	"github.com/spf13/cobra"

@@ -3,7 +3,7 @@ package memlock
 import (
 	"testing"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/redlock/locktest"
 
@@ -11,7 +11,7 @@ import (
 )
 
 func TestServer(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	locktest.Node(t, func(testing.TB) redlock.Node {
 		return &server{clock: clockwork.NewRealClock(), keys: map[string]entry{}, fences: map[string]uint64{}}
 	})

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/simhook"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/world"
@@ -25,9 +25,9 @@ func (d *core) clock(p *world.Process) clock {
 	return clock{d, c, n, p}
 }
 
-var _ broadcast.Simulated = clock{}
+var _ simhook.Simulated = clock{}
 
-// Simulated implements broadcast.Simulated.
+// Simulated implements simhook.Simulated.
 func (clock) Simulated() {}
 
 // Clock implements world.Driver.

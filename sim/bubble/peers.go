@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/internal/site"
+	"driftlock/internal/model/callsite"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/internal/supervision"
@@ -110,7 +110,7 @@ func (p process) Request(ctx context.Context, from net.Addr, method, host, path 
 	}
 	s.carriesHTTP = true
 	call := history.Call{Name: strings.ToUpper(method), Key: host + path, Text: strings.TrimSpace(method + " " + path)}
-	returned := s.request(ctx, call, site.Goroutine())
+	returned := s.request(ctx, call, callsite.Goroutine())
 	return func(status int) {
 		p.d.fleet.Acquire()
 		returned(strings.TrimSpace(strconv.Itoa(status) + " " + http.StatusText(status)))

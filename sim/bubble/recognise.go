@@ -1,12 +1,12 @@
 package bubble
 
 import (
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/simhook"
 	"driftlock/redlock"
 	"driftlock/sim/internal/scheduler"
 )
 
-func init() { broadcast.Witness = witnessOnMachine }
+func init() { simhook.Witness = witnessOnMachine }
 
 // witnessOnMachine returns the witness of a lock that code has made itself, or nil if the caller is on no machine.
 func witnessOnMachine(lock any, servers, db int, key string) any {

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"time"
 
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"

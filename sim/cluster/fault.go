@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
 	"driftlock/sim/node"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"

@@ -2,7 +2,7 @@ package explain
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
 	"driftlock/sim/verdict"
@@ -16,7 +16,7 @@ import (
 // Each scenario that breaks a promise lists the causes. The ones in testdata were once
 // explained wrongly, when the program argued instead of trying.
 func TestCauses(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	for _, pattern := range []string{"testdata/*.json", "../../internal/catalog/*.json"} {
 		files, err := filepath.Glob(pattern)

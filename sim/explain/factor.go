@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/driftmath"
-	"driftlock/internal/round"
+	"driftlock/internal/model/arith"
 	"driftlock/redlock"
 	"driftlock/sim/scenario"
 )
@@ -36,7 +35,7 @@ func allowanceChange(sc scenario.Scenario, jumps bool) (c change, ok bool) {
 	if err != nil || bound.DriftPPM >= million || time.Duration(bound.Jump) >= ttl {
 		return change{}, false
 	}
-	bound.DriftPPM = max(round.Up(bound.DriftPPM, 3), crystalPPM)
+	bound.DriftPPM = max(arith.RoundUp(bound.DriftPPM, 3), crystalPPM)
 	setBuffer := func(sc *scenario.Scenario) { sc.Lock.Buffer = max(sc.Lock.Buffer, defaultBuffer) }
 	if smallestFactor(bound, ttl) <= current {
 		text := fmt.Sprintf("a drift buffer of %v (redlock.WithClockDriftBuffer)", defaultBuffer)
@@ -46,7 +45,7 @@ func allowanceChange(sc scenario.Scenario, jumps bool) (c change, ok bool) {
 	// Where it costs at most 0.001, the factor also covers the millisecond that is the buffer's job.
 	padded := bound
 	padded.Jump += clock.Duration(min(time.Millisecond, ttl/1000))
-	ppb := max(round.Up(smallestFactor(padded, ttl), 2), redlock.DefaultDriftPPB)
+	ppb := max(arith.RoundUp(smallestFactor(padded, ttl), 2), redlock.DefaultDriftPPB)
 	factor := decimal(ppb, billion)
 	c.text = fmt.Sprintf("a drift factor of %s (redlock.WithClockDriftFactor): "+
 		"with the default drift buffer it covers %s", factor, describeBound(bound, ttl))
@@ -60,7 +59,7 @@ func allowanceChange(sc scenario.Scenario, jumps bool) (c change, ok bool) {
 
 // smallestFactor returns the factor that covers a bound, in parts per billion. The buffer covers Redis' rounding.
 func smallestFactor(b scenario.ClockBound, ttl time.Duration) int64 {
-	return driftmath.Clocks{Drift: b.DriftPPM * 1000, Shift: time.Duration(b.Jump)}.Factor(ttl, 0)
+	return arith.Clocks{Drift: b.DriftPPM * 1000, Shift: time.Duration(b.Jump)}.Factor(ttl, 0)
 }
 
 func describeBound(b scenario.ClockBound, ttl time.Duration) string {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )

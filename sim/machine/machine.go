@@ -6,7 +6,7 @@ package machine
 import (
 	"cmp"
 	"driftlock/clock"
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"slices"

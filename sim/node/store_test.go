@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/slowtest"
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 	"driftlock/sim/node"
 
@@ -18,7 +18,7 @@ import (
 // TestConformance sends random requests to a Store and to Redis, and compares the replies. Run more of
 // them with -rapid.checks=10000.
 func TestConformance(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Run("miniredis", func(t *testing.T) { conforms(t, miniredis.RunT(t).Addr()) })
 	for _, kind := range []testservers.Kind{testservers.Redis, testservers.NewerRedis, testservers.NewerValkey} {
 		t.Run(string(kind), func(t *testing.T) {

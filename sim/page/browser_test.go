@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/web/webtest"
+	"driftlock/internal/testkit/webtest"
 )
 
 func TestInBrowser(t *testing.T) {

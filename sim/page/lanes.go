@@ -4,7 +4,7 @@ package page
 
 import (
 	"cmp"
-	kinds "driftlock/internal/fault"
+	kinds "driftlock/internal/model/fault"
 	"slices"
 
 	"driftlock/sim/machine"

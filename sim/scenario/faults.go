@@ -3,7 +3,7 @@ package scenario
 import (
 	"cmp"
 	"driftlock/clock"
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/node"
 	"driftlock/sim/spell"
 	"fmt"

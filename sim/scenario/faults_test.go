@@ -1,7 +1,7 @@
 package scenario
 
 import (
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"strings"
 	"testing"
 )

@@ -2,7 +2,7 @@ package scenario
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"slices"
 )
 

@@ -9,7 +9,7 @@ import (
 	"iter"
 	"math"
 
-	"driftlock/internal/parallel"
+	"driftlock/internal/job"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 	"driftlock/sim/verdict"
@@ -41,10 +41,10 @@ func (s Search) Run(ctx context.Context, opts ...world.Option) iter.Seq[Break] {
 	if err := s.Space.Check(); err != nil {
 		panic("sim: " + err.Error())
 	}
-	newWorker := func() parallel.Worker[*Break] { return worker{NewRunner(opts...), s} }
+	newWorker := func() job.Worker[*Break] { return worker{NewRunner(opts...), s} }
 	return func(yield func(Break) bool) {
 		var done uint64
-		for found := range parallel.Ordered(ctx, s.Jobs, 0, cmp.Or(s.Seeds, math.MaxUint64), newWorker) {
+		for found := range job.Parallel(ctx, s.Jobs, 0, cmp.Or(s.Seeds, math.MaxUint64), newWorker) {
 			if ctx.Err() != nil {
 				return
 			}
@@ -52,7 +52,7 @@ func (s Search) Run(ctx context.Context, opts ...world.Option) iter.Seq[Break] {
 				return
 			}
 			done++
-			if s.On != nil && (done%parallel.Wave == 0 || done == s.Seeds) {
+			if s.On != nil && (done%job.Wave == 0 || done == s.Seeds) {
 				s.On(done)
 			}
 		}

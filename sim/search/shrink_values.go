@@ -2,7 +2,7 @@ package search
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/round"
+	"driftlock/internal/model/arith"
 	"driftlock/sim/scenario"
 	"reflect"
 	"slices"
@@ -158,7 +158,7 @@ func candidates(path string, v reflect.Value) (list []reflect.Value) {
 // than n or, if larger is true, further away.
 func rounded(n int64, larger bool) (list []int64) {
 	for digits := 1; digits <= 3; digits++ {
-		near, unit := round.Truncate(n, digits), round.Unit(n, digits)
+		near, unit := arith.Truncate(n, digits), arith.LastDigit(n, digits)
 		if near == n {
 			break
 		}
@@ -174,11 +174,11 @@ func rounded(n int64, larger bool) (list []int64) {
 // shorter returns round numbers below n.
 func shorter(n int64) (list []int64) {
 	digits := 2
-	if round.Truncate(n, 1) == n {
+	if arith.Truncate(n, 1) == n {
 		digits = 1
 	}
 	for _, d := range []int64{n / 4, n / 2, n / 4 * 3, n / 8 * 7} {
-		list = append(list, round.Truncate(d, digits))
+		list = append(list, arith.Truncate(d, digits))
 	}
 	return list
 }

@@ -3,8 +3,8 @@ package simredis_test
 import (
 	"context"
 	"driftlock/clock"
-	"driftlock/internal/slowtest"
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
@@ -122,7 +122,7 @@ func compare(t *testing.T, got []string) {
 
 // TestLockOverGoRedis runs the lock with its real transport and go-redis, on simulated servers.
 func TestLockOverGoRedis(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	work := func(p *world.Process) {
 		var nodes []redlock.Node
 		for _, c := range simredis.Clients(p) {

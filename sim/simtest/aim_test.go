@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/judge"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -116,7 +116,7 @@ func mustMatch(t *testing.T, text, pattern string) {
 
 // The aimed runs do not depend on the seed of the search, so this holds for every seed.
 func TestAimFindsTextbookBugs(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	for _, bug := range textbookBugs {
 		t.Run(bug.name, func(t *testing.T) {
 			t.Parallel()
@@ -137,7 +137,7 @@ func TestAimFindsTextbookBugs(t *testing.T) {
 }
 
 func TestAimFindsValidityFromReply(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	s, o := searchedIn(t, sim.Service(), usesKey(sharedKey, true), 0, namedKeys...)
 	_, report := reportOf(t, s, o)
 	mustMatch(t, report, `stale-write .* Cause: c\d was paused for \S+ before the reply to its SET at entries_test.go:\d+ `+
@@ -145,7 +145,7 @@ func TestAimFindsValidityFromReply(t *testing.T) {
 }
 
 func TestAimRespectsTheSpace(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	isPause := func(a scenario.Aimed) bool {
 		return a.Kind == scenario.PauseBefore || a.Kind == scenario.PauseBeforeReply
 	}

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"driftlock/internal/judge"
-	"driftlock/internal/testcmd"
+	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/judge"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/world"
@@ -146,7 +146,7 @@ func (c *check) searchAll() {
 	announce(c.t, "searching ("+source+")")
 	fail := func(o *judge.Outcome, where string, n int) {
 		c.t.Helper()
-		again := testcmd.Named(c.t.Name()).Command(fmt.Sprint("-rapid.seed=", seed), fmt.Sprint("-rapid.checks=", n))
+		again := cmdline.TestNamed(c.t.Name()).Command(fmt.Sprint("-rapid.seed=", seed), fmt.Sprint("-rapid.checks=", n))
 		c.t.Fatal(c.diagnose(o, where, again, c.shrink))
 	}
 	if o := c.search.Aim(budget.mayAim); o != nil {

@@ -2,8 +2,8 @@ package simtest
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/judge"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"testing"
@@ -13,7 +13,7 @@ import (
 // TestScenariosFitTheCode: correct code does not fail because it uses other TTLs than the space
 // draws.
 func TestScenariosFitTheCode(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	var c *judge.Search
 	j := newJudge(t, func(p *sim.Process) {

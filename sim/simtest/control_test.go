@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/judge"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
@@ -224,7 +224,7 @@ func tokenForEachWrite(p *sim.Process) {
 }
 
 func TestLostUpdates(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	spelling := func(p *sim.Process) string { return map[bool]string{true: "Order", false: "order"}[p.Name() == "c1"] }
 	for name, c := range map[string]struct {
 		work    sim.Workload
@@ -261,7 +261,7 @@ func leads(stepsDown bool) sim.Workload {
 }
 
 func TestPauseExcusesForOneTTL(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	onlyPauses := sim.Service().Calm().Pauses(2*bookTTL, 3*bookTTL)
 	s, o := searchedIn(t, onlyPauses, leads(false), 5)
 	_, report := reportOf(t, s, o)

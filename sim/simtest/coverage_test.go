@@ -5,15 +5,15 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/judge"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 )
 
 func TestShowedNothing(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	late, sp := withSetNX(5*time.Second, writesLate), sim.Drift(0).Calm()
 	ownKey := func(p *sim.Process) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 )
 
 var update = flag.Bool("update", false, "rewrite the recorded hashes, and the outputs in docs/tutorial.md")
@@ -19,7 +19,7 @@ var varies = regexp.MustCompile(`\(\d+\.\d+s\)|\t\d+\.\d+s|in (scenario|aimed ru
 // TestDocs follows docs/tutorial.md. It writes the files that the page shows, applies its diffs, and compares what the
 // commands print with the page.
 func TestDocs(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	const page = "../../docs/tutorial.md"
 	m := &module{t, t.TempDir()}

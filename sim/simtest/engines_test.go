@@ -2,7 +2,7 @@ package simtest_test
 
 import (
 	"cmp"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/history"
@@ -58,7 +58,7 @@ func eventsOf(h *sim.History, v *sim.Verdict) []string {
 
 // TestEnginesAgree runs scenarios of every space on both engines: 10,000 with DRIFTLOCK_LONG=1.
 func TestEnginesAgree(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	each := uint64(20)
 	if raced() {
 		each = 1

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/judge"
-	"driftlock/internal/slowtest"
-	"driftlock/internal/testcmd"
+	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -135,7 +135,7 @@ func TestEntryChild(t *testing.T) {
 }
 
 func TestEntryPointsAgree(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	for _, c := range entryCases {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -162,7 +162,7 @@ func (c entryCase) throughChild(t *testing.T, entry, dir string) {
 		t.Fatal(err)
 	}
 	child := exec.Command(binary, "-test.run=^TestEntryChild$", "-rapid.seed=1", "-rapid.checks=40", "-rapid.shrinktime=1ms")
-	child.Dir, child.Env = dir, append(os.Environ(), entryVariable+"="+entry+" "+c.name, testcmd.ScenarioVariable+"=")
+	child.Dir, child.Env = dir, append(os.Environ(), entryVariable+"="+entry+" "+c.name, cmdline.ScenarioVariable+"=")
 	out, err := child.CombinedOutput()
 	if passed := err == nil; passed != (c.status == grid.Held) || !strings.Contains(oneLine(string(out)), c.want) {
 		t.Errorf("%s: %v, want %s and %q\n%s", entry, err, c.status, c.want, out)
@@ -245,7 +245,7 @@ func childOutput(t *testing.T, dir, test, variable string, fails bool) string {
 		t.Fatal(err)
 	}
 	child := exec.Command(binary, "-test.v", "-test.run=^"+test+"$", "-rapid.seed=1", "-rapid.checks=2", "-rapid.shrinktime=1ms")
-	child.Dir, child.Env = dir, append(os.Environ(), entryVariable+"="+variable, testcmd.ScenarioVariable+"=")
+	child.Dir, child.Env = dir, append(os.Environ(), entryVariable+"="+variable, cmdline.ScenarioVariable+"=")
 	out, err := child.CombinedOutput()
 	if (err != nil) != fails {
 		t.Errorf("%s with %q: %v\n%s", test, variable, err, out)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
@@ -22,7 +22,7 @@ var inTest func(test func(t *testing.T))
 
 // TestExamples runs the examples, which go test would only compile.
 func TestExamples(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	setFlag(t, "rapid.checks", "30")
 	setFlag(t, "rapid.seed", "1")
 	for _, example := range []struct {

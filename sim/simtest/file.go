@@ -15,7 +15,7 @@ import (
 	"sync"
 	"unicode"
 
-	"driftlock/internal/testcmd"
+	"driftlock/internal/cmdline"
 	"driftlock/sim"
 )
 
@@ -24,7 +24,7 @@ func chosenFile() string {
 	if file := flagOf[string]("failfile"); strings.HasSuffix(file, ".json") {
 		return file
 	}
-	return os.Getenv(testcmd.ScenarioVariable)
+	return os.Getenv(cmdline.ScenarioVariable)
 }
 
 // warnOfOldVariables tells those who set the variables of an earlier release what to do instead.

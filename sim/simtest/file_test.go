@@ -1,7 +1,7 @@
 package simtest
 
 import (
-	"driftlock/internal/testcmd"
+	"driftlock/internal/cmdline"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -24,7 +24,7 @@ func TestFilesAndCommands(t *testing.T) {
 		if got := fileOf(c.test); got != c.file {
 			t.Errorf("%s is kept in %s, want %s", c.test, got, c.file)
 		}
-		if got := testcmd.Named(c.test).WithScenario(fileOf(c.test)); got != c.command {
+		if got := cmdline.TestNamed(c.test).WithScenario(fileOf(c.test)); got != c.command {
 			t.Errorf("%s is run by\n%s, want\n%s", c.test, got, c.command)
 		}
 	}

@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/fault"
-	"driftlock/internal/shrinking"
+	"driftlock/internal/model/fault"
 	"driftlock/sim"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -47,8 +46,6 @@ type shrinkable struct {
 	space.Seeded
 	t *rapid.T
 }
-
-var _ shrinking.Drawer = shrinkable{}
 
 func (d shrinkable) Count(what string, low, high int64) int64 {
 	return rapid.Int64Range(low, high).Draw(d.t, what)

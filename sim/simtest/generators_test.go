@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
@@ -15,7 +15,7 @@ import (
 
 // TestScenariosStayInTheirSpace: whatever rapid takes away, a lock withstands the rest, and what is set stays.
 func TestScenariosStayInTheirSpace(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	tame, slow := Scenarios(sim.Tame()), Scenarios(sim.Tame().Latency(time.Second, time.Second))
 	for seed := range scenarioCount(200, 5000) {

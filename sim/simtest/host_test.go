@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/judge"
+	"driftlock/internal/harness/judge"
 	"driftlock/redlock"
 	"driftlock/redlock/fence"
 	"driftlock/sim"

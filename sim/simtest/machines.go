@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"driftlock/internal/cmdline"
 	"driftlock/internal/overlay/hooks"
-	"driftlock/internal/testcmd"
 	"driftlock/sim"
 )
 
@@ -24,12 +24,12 @@ func RequireMachines(t testing.TB) {
 
 func useMachines(t testing.TB) string {
 	return fmt.Sprintf("Run it with:\n\t%s\n"+
-		"If the module lacks that tool: go get -tool driftlock/cmd/replay", testcmd.Named(t.Name()).OnMachines())
+		"If the module lacks that tool: go get -tool driftlock/cmd/replay", cmdline.TestNamed(t.Name()).OnMachines())
 }
 
 // stamped returns a scenario that records whether it was found on machines.
 func stamped(sc sim.Scenario) sim.Scenario {
-	sc.ReplayTest = testcmd.Platform()
+	sc.ReplayTest = cmdline.Platform()
 	return sc
 }
 
@@ -37,7 +37,7 @@ func stamped(sc sim.Scenario) sim.Scenario {
 // scenario was found with another Go.
 func checkMachines(t testing.TB, file string, sc sim.Scenario) error {
 	t.Helper()
-	if sc.ReplayTest == "" || sc.ReplayTest == testcmd.Platform() {
+	if sc.ReplayTest == "" || sc.ReplayTest == cmdline.Platform() {
 		return nil
 	}
 	if !OnMachines() {
@@ -45,6 +45,6 @@ func checkMachines(t testing.TB, file string, sc sim.Scenario) error {
 			file, sc.ReplayTest, useMachines(t))
 	}
 	t.Logf("%s was found with %s, and this is %s. Goroutines may run in another order, so a pass shows no fix.",
-		file, sc.ReplayTest, testcmd.Platform())
+		file, sc.ReplayTest, cmdline.Platform())
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 )
 
 // yours builds the module in testdata/yours in a temporary folder, like the module of somebody
@@ -119,7 +119,7 @@ var (
 
 // TestModuleOfYourOwn does what somebody does who tests a lock or a service of their own.
 func TestModuleOfYourOwn(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	m := yours(t)
 	t.Run("lock", func(t *testing.T) { t.Parallel(); m.in(t).ownLock() })

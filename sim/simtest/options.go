@@ -1,7 +1,7 @@
 package simtest
 
 import (
-	"driftlock/internal/rules"
+	"driftlock/internal/model/rules"
 	"driftlock/sim"
 	"driftlock/sim/world"
 )

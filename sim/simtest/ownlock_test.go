@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -156,7 +156,7 @@ func onMajority(work time.Duration) sim.Workload {
 
 // TestBugsFoundWithOneLine: each bug is found within 100 scenarios, and gets the advice that fits it.
 func TestBugsFoundWithOneLine(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	const ttl = 5 * time.Second
 	deletesBlindly := func(l *setNX) {
 		time.Sleep(2 * ttl)
@@ -239,7 +239,7 @@ func TestSectionsKnowAboutFaults(t *testing.T) {
 // TestFencingWithstandsThePause: the service of the bug "no fencing" passes with fencing, because its late writes are
 // refused.
 func TestFencingWithstandsThePause(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	c, f := searched(t, fenced, scenarioCount(40, 3000), ForCorrectness())
 	if f != nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 )
 
@@ -29,7 +29,7 @@ func index(list []int) int { return list[len(list)] }
 
 // TestPanicsAreNotMixedUp: in the smaller scenario, the code panics in the same line.
 func TestPanicsAreNotMixedUp(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	x := newJudge(t, func(p *sim.Process) {
 		switch p.Sleep(time.Second); p.Transport().Len() {

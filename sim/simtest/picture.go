@@ -7,12 +7,12 @@ import (
 	"strings"
 	"sync"
 
-	"driftlock/internal/testcmd"
+	"driftlock/internal/cmdline"
 	"driftlock/sim"
 	"driftlock/sim/page"
 )
 
-var htmlFlag = flag.String(testcmd.PictureFlag, "", "draw the run in which a test fails as a page for the browser in this `file`; in a folder, a page for each test")
+var htmlFlag = flag.String(cmdline.PictureFlag, "", "draw the run in which a test fails as a page for the browser in this `file`; in a folder, a page for each test")
 
 // drawn has the files that this process has drawn, and for which test.
 var drawn = struct {

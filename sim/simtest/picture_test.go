@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"driftlock/clock"
-	"driftlock/internal/testcmd"
+	"driftlock/internal/cmdline"
 	"driftlock/sim"
 	"driftlock/sim/page"
 )
@@ -48,7 +48,7 @@ func TestFailuresAreDrawn(t *testing.T) {
 		if !f.Failed() {
 			t.Fatalf("%s does not fail", name)
 		}
-		options := f.Page("TestX", testcmd.Named("TestX").WithScenario("file.json"), nil)
+		options := f.Page("TestX", cmdline.TestNamed("TestX").WithScenario("file.json"), nil)
 		file := filepath.Join(t.TempDir(), "new", "a.html")
 		if err := page.Write(file, f.History, f.Verdict, options); err != nil {
 			t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"

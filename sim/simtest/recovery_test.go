@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/fault"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/page"
@@ -201,7 +201,7 @@ func TestShrinkingStaysInside(t *testing.T) {
 
 // TestCorrectServicesRecover: a false alarm is as bad as a false pass.
 func TestCorrectServicesRecover(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	passes := func(name string, w sim.Workload, opts ...sim.Option) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

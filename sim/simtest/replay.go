@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/judge"
-	"driftlock/internal/testcmd"
+	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/judge"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/page"
@@ -45,7 +45,7 @@ func loadChosen(t *testing.T, file string) sim.Scenario {
 	t.Helper()
 	sc, err := load(file)
 	if err != nil {
-		t.Fatalf("%s=%s: %s", testcmd.ScenarioVariable, file, unusable(err))
+		t.Fatalf("%s=%s: %s", cmdline.ScenarioVariable, file, unusable(err))
 	}
 	if err := checkMachines(t, file, sc); err != nil {
 		t.Fatal(err)
@@ -86,7 +86,7 @@ func (r reporter) passedText(o *judge.Outcome, file string) string {
 		text = r.passesNow(o, file)
 	}
 	o.History.Scenario.About = "" // how an earlier version of the code failed
-	return text + "\n\n" + o.Trace() + "\n" + r.picture(o, testcmd.Named(r.t.Name()).WithScenario(file), nil)
+	return text + "\n\n" + o.Trace() + "\n" + r.picture(o, cmdline.TestNamed(r.t.Name()).WithScenario(file), nil)
 }
 
 // passesNow says what it means that a saved failure has not recurred. It fails the test if it could not have.

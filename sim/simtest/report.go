@@ -1,9 +1,9 @@
 package simtest
 
 import (
-	"driftlock/internal/judge"
-	"driftlock/internal/rules"
-	"driftlock/internal/testcmd"
+	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/model/rules"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/world"
@@ -68,7 +68,7 @@ func (r reporter) save(o *judge.Outcome, why *explain.Explanation, again string)
 
 // footer returns the commands to run a failure again, and the file of its picture.
 func (r reporter) footer(o *judge.Outcome, file string, why *explain.Explanation) string {
-	test := testcmd.Named(r.t.Name())
+	test := cmdline.TestNamed(r.t.Name())
 	rerun := test.WithScenario(file)
 	return fmt.Sprintf("Rerun:   %s\nDebug:   %s\n", rerun, test.Debugger(file)) + r.picture(o, rerun, why)
 }

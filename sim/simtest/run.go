@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/judge"
-	"driftlock/internal/testcmd"
+	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/judge"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/scenario"
@@ -123,7 +123,7 @@ func propertyOf(t *testing.T) *property {
 	p := stored.(*property)
 	if !known {
 		p.inFlight = filepath.Join(t.TempDir(), "scenario.json")
-		again := testcmd.Only(p.inFlight) // rapid does not tell a seed that it has chosen
+		again := cmdline.OnlyScenario(p.inFlight) // rapid does not tell a seed that it has chosen
 		if seed := flagOf[uint64]("seed"); seed != 0 {
 			again = fmt.Sprintf("-rapid.seed=%d", seed)
 		}

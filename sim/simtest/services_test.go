@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/judge"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -111,7 +111,7 @@ func newJudge(t *testing.T, w sim.Workload, opts ...sim.Option) *judge.Judge {
 // TestPlantedBugs: Check finds each bug and names the right cause and advice. Without the bug,
 // the service passes.
 func TestPlantedBugs(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	const do = "in redlock.Do"
 	for _, bug := range []struct {
 		name          string
@@ -204,7 +204,7 @@ func scenarioCount(short, long int) int {
 
 // TestCorrectServices: correct services pass, and their tests show something.
 func TestCorrectServices(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	passes := func(name string, w sim.Workload, long int, opts ...sim.Option) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -446,7 +446,7 @@ var correct = map[string]sim.Workload{
 
 // TestDeadlock: a deadlock breaks no promise. But the test says that clients waited until the end.
 func TestDeadlock(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	c, f := searchedBriefly(t, func(p *sim.Process) {
 		under(p, "k", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {
@@ -470,7 +470,7 @@ func clockTimeout(p *sim.Process, token redlock.Token) (context.Context, context
 // TestForgottenFenceNumbers: servers may forget fence numbers. A service that does not use them
 // must not fail because of that.
 func TestForgottenFenceNumbers(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	if _, f := searched(t, func(p *sim.Process) {
 		for range 6 {
@@ -484,7 +484,7 @@ func TestForgottenFenceNumbers(t *testing.T) {
 
 // TestFatalfIsExplained: if a service calls Fatalf, the test explains that failure too.
 func TestFatalfIsExplained(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	c, f := searched(t, func(p *sim.Process) {
 		under(p, "k", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {

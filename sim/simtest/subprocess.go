@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/judge"
-	"driftlock/internal/testcmd"
+	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/judge"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 )
@@ -51,7 +51,7 @@ func (c *check) askSubprocess(sc sim.Scenario) (small sim.Scenario, why *explain
 		}
 	})
 	args = append(args,
-		"-test.run="+testcmd.Pattern(c.t.Name()), "-test.timeout="+timeout.String(), "-rapid.shrinktime="+limit.String())
+		"-test.run="+cmdline.RunPattern(c.t.Name()), "-test.timeout="+timeout.String(), "-rapid.shrinktime="+limit.String())
 	cmd := exec.Command(binary, args...)
 	cmd.Env, cmd.Dir = append(os.Environ(), shrinkVariable+"="+file), home
 	ended := cmd.Run() // always an error, because the test fails there too

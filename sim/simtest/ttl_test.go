@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
@@ -75,7 +75,7 @@ func another(p *sim.Process) {
 // TestCorrectCodeHolds: if scenarios contain only what the lock must withstand, correct code
 // fails with no seed, whatever TTL it uses.
 func TestCorrectCodeHolds(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	for _, c := range []struct {
 		name  string
 		sp    sim.Space

@@ -2,7 +2,7 @@ package space
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"slices"

@@ -1,7 +1,7 @@
 package space
 
 import (
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"

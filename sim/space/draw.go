@@ -8,9 +8,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/defaults"
-	"driftlock/internal/fault"
-	"driftlock/internal/shrinking"
+	"driftlock/internal/lock/defaults"
+	"driftlock/internal/model/fault"
 	"driftlock/redlock"
 	"driftlock/sim/draw"
 	"driftlock/sim/node"
@@ -48,7 +47,7 @@ func Draw(sp Space, by Drawer) scenario.Scenario {
 		panic("sim: " + err.Error())
 	}
 	d := draft{Drawer: by, sp: sp}
-	d.shrinker, _ = by.(shrinking.Drawer)
+	d.shrinker, _ = by.(shrinkingDrawer)
 	d.withstood = sp.withstood == 8 || sp.withstood > 0 && d.happens("withstood", sp.withstood)
 	d.sc = scenario.Scenario{Version: scenario.Version, Name: sp.name, About: sp.about}
 	d.sc.Seed = uint64(d.Int("seed", 0, 1<<62))
@@ -78,7 +77,7 @@ func Draw(sp Space, by Drawer) scenario.Scenario {
 // A draft is a scenario that is being drawn.
 type draft struct {
 	Drawer
-	shrinker   shrinking.Drawer // the Drawer, if it is one
+	shrinker   shrinkingDrawer // the Drawer, if it is one
 	sp         Space
 	withstood  bool // the lock has to withstand this scenario
 	mild       bool // faults are rare in it, so that code gets far enough to show its own bugs

@@ -2,7 +2,7 @@ package space
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"math/big"
@@ -53,7 +53,7 @@ func TestDrawnScenarios(t *testing.T) {
 // TestGeneratedScenarios: every seed gives a valid scenario, which depends only on the seed and
 // the space.
 func TestGeneratedScenarios(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	for _, sp := range append(Spaces(), Drift(200*clock.PPM)) {
 		texts := map[string]bool{}
@@ -104,7 +104,7 @@ func drift(sc *scenario.Scenario, c *scenario.Client, n *scenario.Node) (drift, 
 // TestDriftIsAtItsBound: in the space "drift", clocks never drift by more than the lock allows
 // for, and often by exactly as much. In "drift-wide", the limit is 1.2 times that.
 func TestDriftIsAtItsBound(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	for _, c := range []struct {
 		sp    Space

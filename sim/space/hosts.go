@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )

@@ -3,7 +3,7 @@ package space
 import (
 	"cmp"
 	"driftlock/clock"
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"errors"

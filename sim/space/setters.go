@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/scenario"
 )
 

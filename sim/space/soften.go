@@ -4,15 +4,25 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/fault"
-	"driftlock/internal/shrinking"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
 
+// A shrinkingDrawer leaves a few choices to a shrinker such as rapid's, each with the calmest value as its simplest. Its
+// scenarios suit both their own steps and a workload: they have no minimum validity and no demand for progress, the
+// default drift factor, and clients whose clock never jumps.
+type shrinkingDrawer interface {
+	// Count returns how many machines of a kind there are.
+	Count(what string, low, high int64) int64
+
+	// Keep returns how much to keep of a deviation that was drawn: 0, 1 or 2 halves.
+	Keep(what string) (halves int64)
+}
+
 // soften takes away what a shrinker does not keep, but nothing that the space has set. It comes before withstand,
 // because with other clocks, other faults may be too much.
-func (d *draft) soften(k shrinking.Drawer) {
+func (d *draft) soften(k shrinkingDrawer) {
 	n := &d.sc.Network
 	d.softenPath(k, "requests", &n.Request)
 	d.softenPath(k, "replies", &n.Reply)
@@ -31,7 +41,7 @@ func (d *draft) soften(k shrinking.Drawer) {
 	n.Rules = slices.DeleteFunc(n.Rules, func(network.Rule) bool { return k.Keep("fault of a message") == 0 })
 }
 
-func (d *draft) softenPath(k shrinking.Drawer, name string, p *network.Path) {
+func (d *draft) softenPath(k shrinkingDrawer, name string, p *network.Path) {
 	if d.sp.latency == nil && !slices.Contains(d.sp.always, "delay") {
 		switch delay := &p.Delay; k.Keep("latency of " + name) {
 		case 0:
@@ -45,7 +55,7 @@ func (d *draft) softenPath(k shrinking.Drawer, name string, p *network.Path) {
 	}
 }
 
-func (d *draft) softenClock(k shrinking.Drawer, name string, c *scenario.Clock) {
+func (d *draft) softenClock(k shrinkingDrawer, name string, c *scenario.Clock) {
 	switch k.Keep("clock error of " + name) {
 	case 0:
 		*c = scenario.Clock{}

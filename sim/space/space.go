@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/scenario"
 	"driftlock/sim/spell"
 )

@@ -2,7 +2,7 @@ package story
 
 import (
 	"bytes"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -81,7 +81,7 @@ func TestGolden(t *testing.T) {
 
 // Every event of every scenario has a sentence, and lines have at most 80 columns.
 func TestCatalogue(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	files, err := filepath.Glob("../../internal/catalog/*.json")
 	if err != nil || len(files) < 100 {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/sweep"
+	"driftlock/internal/harness/sweep"
 	"driftlock/sim/tune/grid"
 )
 

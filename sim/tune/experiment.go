@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/sweep"
 	"driftlock/internal/job"
-	"driftlock/internal/judge"
-	"driftlock/internal/sweep"
-	"driftlock/internal/testcmd"
 	"driftlock/sim"
 	"driftlock/sim/tune/grid"
 )
@@ -115,7 +115,7 @@ func (e Experiment) sweep() (*sweep.Sweep, error) {
 	}
 	readsAxes := e.Workload != nil || e.Edit != nil
 	if readsAxes || len(e.Options) > 0 {
-		s.Program = testcmd.OfCaller()
+		s.Program = cmdline.OfCaller()
 	}
 	if !readsAxes && slices.ContainsFunc(s.Axes, func(a sweep.Axis) bool { return a.Labels != nil }) {
 		return nil, errors.New("an axis of your own needs a Workload or an Edit that reads it")

@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/driftmath"
-	"driftlock/internal/round"
+	"driftlock/internal/model/arith"
 	"driftlock/redlock"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
@@ -64,7 +63,7 @@ func (q Question) Answer() (Answer, error) {
 			"use a TTL of at least %v, or keep the clocks closer", q.Error, q.TTL, 4*a.Shift)
 	}
 	// The server's clock gains the shift, and the holder's loses it. The default buffer covers Redis' rounding.
-	a.Needed = Factor(round.Up(driftmath.Clocks{Shift: 2 * a.Shift}.Factor(q.TTL, 0), 2))
+	a.Needed = Factor(arith.RoundUp(arith.Clocks{Shift: 2 * a.Shift}.Factor(q.TTL, 0), 2))
 	a.Factor = max(a.Needed, redlock.DefaultDriftPPB)
 	a.Usable = redlock.Trust(q.TTL, int64(a.Factor), redlock.DefaultDriftBuffer)
 	return a, nil

@@ -1,7 +1,7 @@
 package tune
 
 import (
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
 	"fmt"
@@ -50,7 +50,7 @@ func TestAnswer(t *testing.T) {
 
 // The lock holds with the recommended factor, and breaks with half of the needed one.
 func TestTry(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	for _, ask := range []Question{
 		{50 * time.Millisecond, "", 30 * time.Second},

@@ -2,7 +2,7 @@ package verdict
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/machine"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"

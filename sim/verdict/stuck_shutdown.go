@@ -1,7 +1,7 @@
 package verdict
 
 import (
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"slices"

@@ -2,7 +2,7 @@ package verdict
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/round"
+	"driftlock/internal/model/arith"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"fmt"
@@ -113,5 +113,5 @@ func (v Verdict) Err() error {
 // Near rounds a time to three digits of size, for people: a lock that was trusted for 53 ms
 // too long ended at 29.645 s, and not at 29.645256917 s.
 func Near(t, size int64) time.Duration {
-	return time.Duration(t).Round(time.Duration(round.Unit(max(size, 0), 3)))
+	return time.Duration(t).Round(time.Duration(arith.LastDigit(max(size, 0), 3)))
 }

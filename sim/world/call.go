@@ -3,8 +3,8 @@ package world
 import (
 	"context"
 	"driftlock/clock"
-	"driftlock/internal/fault"
-	"driftlock/internal/site"
+	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
@@ -22,8 +22,8 @@ type callLog struct {
 
 	// Each call and each strike has the number of a stack. Lines are looked up after the run, which takes locks.
 	ofCalls, ofStrikes []int
-	numbers            map[site.Stack]int
-	stacks             []site.Stack
+	numbers            map[callsite.Stack]int
+	stacks             []callsite.Stack
 	lines              []string
 
 	goroutines [][]string // in a run for a report: the stack traces at each strike
@@ -47,7 +47,7 @@ const noStack = -1
 
 // here returns the number of the caller's stack.
 func (l *callLog) here() int {
-	stack := site.Here()
+	stack := callsite.Here()
 	n, known := l.numbers[stack]
 	if !known {
 		n = len(l.stacks)
@@ -59,7 +59,7 @@ func (l *callLog) here() int {
 // locate gives the calls and strikes of a run their lines of code.
 func (l *callLog) locate(h *history.History) {
 	for _, stack := range l.stacks[len(l.lines):] {
-		l.lines = append(l.lines, site.Line(stack.Frames()))
+		l.lines = append(l.lines, callsite.Line(stack.Frames()))
 	}
 	for i, n := range l.ofCalls {
 		if n != noStack {
@@ -70,7 +70,7 @@ func (l *callLog) locate(h *history.History) {
 		h.Strikes[i].Site = l.lines[n]
 	}
 	for i, stacks := range l.goroutines {
-		h.Strikes[i].Site = site.Line(site.OfRequest(stacks))
+		h.Strikes[i].Site = callsite.Line(callsite.OfRequest(stacks))
 	}
 }
 

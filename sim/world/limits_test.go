@@ -2,7 +2,7 @@ package world
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim/scenario"
 	"errors"
 	"strings"
@@ -14,7 +14,7 @@ import (
 // TestStuck: if a process blocks on something outside of the simulation, the error shows its
 // stack.
 func TestStuck(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	t.Parallel()
 	var mu sync.Mutex
 	mu.Lock()

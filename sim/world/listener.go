@@ -1,7 +1,7 @@
 package world
 
 import (
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/broadcast"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 )

@@ -2,7 +2,7 @@ package world
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"

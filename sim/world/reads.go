@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"driftlock/internal/site"
+	"driftlock/internal/model/callsite"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/supervision"
 	"driftlock/sim/node"
@@ -63,7 +63,7 @@ type read struct {
 
 // noteRead notes the read that is the next event.
 func (r *Resource) noteRead(request *request) {
-	w, own := r.p.w, reader{r.name, r.p, site.Goroutine()}
+	w, own := r.p.w, reader{r.name, r.p, callsite.Goroutine()}
 	if w.reads == nil {
 		w.reads = map[reader][]*read{}
 	}
@@ -97,7 +97,7 @@ func (r *Resource) takeRead(request *request) (step uint32) {
 func (r *Resource) basis(request *request) *read {
 	reads := r.p.w.reads
 	var own *read
-	if list := reads[reader{r.name, r.p, site.Goroutine()}]; len(list) > 0 {
+	if list := reads[reader{r.name, r.p, callsite.Goroutine()}]; len(list) > 0 {
 		own = list[len(list)-1]
 	}
 	switch {

@@ -3,7 +3,7 @@
 package world
 
 import (
-	"driftlock/internal/site"
+	"driftlock/internal/model/callsite"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
@@ -57,7 +57,7 @@ func life(expires, wall int64) string {
 func waits(who string, stacks []string) []string {
 	var lines []string
 	for _, stack := range stacks {
-		if line := site.Line(site.Parse(stack)); line != "" && !calls(stack, (*World).loop) {
+		if line := callsite.Line(callsite.Parse(stack)); line != "" && !calls(stack, (*World).loop) {
 			lines = append(lines, line)
 		}
 	}

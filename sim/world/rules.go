@@ -1,7 +1,7 @@
 package world
 
 import (
-	"driftlock/internal/rules"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/rules"
-	"driftlock/internal/site"
+	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/rules"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
@@ -161,7 +161,7 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 func (r *Runner) newWorld() *World {
 	w := &World{Cluster: new(cluster.Cluster), locker: r.opts.locker, rules: r.opts.rules}
 	w.driver = r.opts.driver(w)
-	w.calls = callLog{recorded: !r.Steps(), numbers: map[site.Stack]int{}}
+	w.calls = callLog{recorded: !r.Steps(), numbers: map[callsite.Stack]int{}}
 	_, onCoroutines := w.driver.(*coroutines)
 	w.watchdog.patience = r.opts.patience
 	w.watchdog.sleepIsReal = onCoroutines && !r.Steps()

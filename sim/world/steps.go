@@ -3,7 +3,7 @@ package world
 import (
 	"context"
 	"driftlock/clock"
-	"driftlock/internal/defaults"
+	"driftlock/internal/lock/defaults"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"

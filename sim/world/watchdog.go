@@ -3,7 +3,7 @@
 package world
 
 import (
-	"driftlock/internal/site"
+	"driftlock/internal/model/callsite"
 	"errors"
 	"fmt"
 	"os"
@@ -51,7 +51,7 @@ func (d *watchdog) enlist() {
 	if d.sleepIsReal {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		d.goroutines = append(d.goroutines, site.Goroutine())
+		d.goroutines = append(d.goroutines, callsite.Goroutine())
 	}
 }
 
@@ -86,7 +86,7 @@ func (d *watchdog) watch(done <-chan struct{}) error {
 func (d *watchdog) asleep(head, stack string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return calls(stack, time.Sleep) && slices.Contains(d.goroutines, site.GoroutineOf(head))
+	return calls(stack, time.Sleep) && slices.Contains(d.goroutines, callsite.GoroutineOf(head))
 }
 
 // stuck reports whether a goroutine is a process that does not wait for the simulator.

@@ -2,7 +2,7 @@ package world
 
 import (
 	"context"
-	"driftlock/internal/broadcast"
+	"driftlock/internal/lock/simhook"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
@@ -138,7 +138,7 @@ func (w *witness) noteExtended(call ownCall, t redlock.Token, ttl time.Duration)
 
 // following returns the context for an extend, which may move the deadline before it returns.
 func (w *witness) following(ctx context.Context, call ownCall, t redlock.Token, ttl time.Duration) context.Context {
-	return broadcast.OnExtended(ctx, func() { w.noteExtended(call, t, ttl) })
+	return simhook.OnExtended(ctx, func() { w.noteExtended(call, t, ttl) })
 }
 
 // Extend implements redlock.Locker.

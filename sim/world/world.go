@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"driftlock/internal/rules"
+	"driftlock/internal/model/rules"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/queue"

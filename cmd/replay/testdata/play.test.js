@@ -1,4 +1,4 @@
-/** @import { Open, Page } from '../../../internal/web/webtest/harness.js' */
+/** @import { Open, Page } from '../../../internal/testkit/webtest/harness.js' */
 
 /** @param {Page} page */
 const settled = (page) => page.until(() => page.one('#result').ariaBusy === 'false');

@@ -3,7 +3,7 @@ package sqltest
 import (
 	"testing"
 
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock/dialect"
 	"driftlock/redlock/sqlnode/sqltest/databases"
 )

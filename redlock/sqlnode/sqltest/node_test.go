@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 	"driftlock/redlock/dialect"
 	"driftlock/redlock/locktest"

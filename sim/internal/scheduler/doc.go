@@ -8,8 +8,8 @@ package scheduler
 import (
 	"errors"
 
+	"driftlock/internal/lock/simhook"
 	"driftlock/internal/overlay/hooks"
-	"driftlock/internal/suspend"
 )
 
 // ErrLimit means that code did something that cannot be simulated.
@@ -25,7 +25,7 @@ func init() {
 	if !hooks.Compatible() {
 		panic(`the replay command and this module use different versions of Driftlock: run "go tool replay test"`)
 	}
-	suspend.Current = func() suspend.Machine {
+	simhook.CurrentMachine = func() simhook.Machine {
 		if m := Current(); m != nil {
 			return m
 		}

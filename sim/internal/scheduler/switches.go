@@ -3,7 +3,7 @@ package scheduler
 import (
 	"sync"
 
-	"driftlock/internal/site"
+	"driftlock/internal/model/callsite"
 )
 
 // switchingSteps is for how many steps of one instant goroutines switch at a mutex. So code that locks often does not
@@ -28,7 +28,7 @@ var usersCode sync.Map
 func isUsers(pc uintptr) bool {
 	is, known := usersCode.Load(pc)
 	if !known {
-		is = site.IsUsers(pc)
+		is = callsite.IsUsers(pc)
 		usersCode.Store(pc, is)
 	}
 	return is.(bool)

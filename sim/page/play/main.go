@@ -8,7 +8,7 @@ import (
 	"runtime/debug"
 	"syscall/js"
 
-	"driftlock/internal/play"
+	"driftlock/internal/harness/play"
 )
 
 func main() {

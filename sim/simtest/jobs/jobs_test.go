@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/slowtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -89,7 +89,7 @@ func TestPlanted(t *testing.T) {
 // TestFindsIt: Check finds a job that runs twice, makes the scenario small, and repeats the
 // failure from its file.
 func TestFindsIt(t *testing.T) {
-	slowtest.Mark(t)
+	testkit.Slow(t)
 	binary, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"driftlock/internal/invocation"
-	"driftlock/internal/round"
+	"driftlock/internal/cmdline"
+	"driftlock/internal/model/arith"
 	"driftlock/sim/story"
 	"driftlock/sim/verdict"
 )
@@ -175,7 +175,7 @@ func (g *Grid) writeFoot(w io.Writer) {
 	}
 	if first != nil {
 		story.Para(w, "First:  ", first.Invariant+": "+first.Text)
-		fmt.Fprintln(w, "Replay:", invocation.Respell(first.Command))
+		fmt.Fprintln(w, "Replay:", cmdline.Respell(first.Command))
 	}
 }
 
@@ -213,7 +213,7 @@ func (c *Cell) needed() string {
 	if c.Formula == nil {
 		return unmeasured
 	}
-	return number(float64(round.Up(int64(math.Round(c.Formula.Needed*1e9)), 3)) / 1e9)
+	return number(float64(arith.RoundUp(int64(math.Round(c.Formula.Needed*1e9)), 3)) / 1e9)
 }
 
 func (c *Cell) usable() string {

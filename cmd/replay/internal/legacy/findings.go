@@ -9,9 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"driftlock/internal/cmdline"
 	"driftlock/internal/input"
-	"driftlock/internal/invocation"
-	"driftlock/internal/shell"
 	"driftlock/sim/scenario"
 
 	"github.com/go-json-experiment/json"
@@ -155,7 +154,7 @@ func (f *Findings) Summary(dir string) string {
 		if b.Margin != nil {
 			fmt.Fprintf(&text, " by %v", time.Duration(*b.Margin).Abs())
 		}
-		fmt.Fprintf(&text, ". Rerun: %s run %s\n", invocation.Name(), shell.Quote(filepath.Join(dir, b.File)))
+		fmt.Fprintf(&text, ". Rerun: %s run %s\n", cmdline.Replay(), cmdline.Quote(filepath.Join(dir, b.File)))
 	}
 	return text.String()
 }

@@ -9,9 +9,8 @@ import (
 	"io"
 	"regexp"
 
+	"driftlock/internal/cmdline"
 	"driftlock/internal/input"
-	"driftlock/internal/invocation"
-	"driftlock/internal/shell"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -36,10 +35,10 @@ func Open(name string, r io.Reader) (scenario.Scenario, *history.History, error)
 		return fail(err)
 	case findingsStart.Match(head):
 		return fail(fmt.Errorf("search records, not a scenario. To read them: %s merge %s",
-			invocation.Name(), shell.Quote(name)))
+			cmdline.Replay(), cmdline.Quote(name)))
 	case measurementStart.Match(head):
 		return fail(fmt.Errorf("a measurement, not a scenario. To use it: %s tune --measured %s",
-			invocation.Name(), shell.Quote(name)))
+			cmdline.Replay(), cmdline.Quote(name)))
 	case historyStart.Match(head):
 		h, err := readHistory(text)
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/cmd/replay/internal/cli"
-	"driftlock/internal/defaults"
+	"driftlock/internal/lock/defaults"
 	"driftlock/redlock"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"

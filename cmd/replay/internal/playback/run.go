@@ -4,8 +4,7 @@ import (
 	"io"
 	"strings"
 
-	"driftlock/internal/invocation"
-	"driftlock/internal/shell"
+	"driftlock/internal/cmdline"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
 	"driftlock/sim/page"
@@ -83,6 +82,6 @@ func (r *Run) WritePage(file string) error {
 	if file == "" {
 		return nil
 	}
-	options := page.Options{Command: invocation.Name() + " " + shell.Join(r.RunArgs()...), Why: r.Why()}
+	options := page.Options{Command: cmdline.Replay() + " " + cmdline.Join(r.RunArgs()...), Why: r.Why()}
 	return page.Write(file, r.History, r.Verdict, options)
 }

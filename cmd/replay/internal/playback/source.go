@@ -17,11 +17,9 @@ import (
 	"driftlock/cmd/replay/internal/legacy"
 	"driftlock/cmd/replay/internal/lookup"
 	"driftlock/cmd/replay/internal/searchjob"
-	"driftlock/internal/invocation"
+	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/sweep"
 	"driftlock/internal/job"
-	"driftlock/internal/shell"
-	"driftlock/internal/sweep"
-	"driftlock/internal/testcmd"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/spell"
@@ -56,7 +54,7 @@ func (s *Source) read(stdin io.Reader) (err error) {
 	}
 	if kind := job.KindOf(s.Name); kind != "" {
 		return fmt.Errorf("%s is the record of a %s. To read it: %s merge %s",
-			s.Name, kind, invocation.Name(), shell.Quote(s.Name))
+			s.Name, kind, cmdline.Replay(), cmdline.Quote(s.Name))
 	}
 	file, err := os.Open(s.Name)
 	switch {
@@ -98,7 +96,7 @@ func ofSeed(name string) (sc scenario.Scenario, err error) {
 		}
 	}
 	return sc, fmt.Errorf("%s has no scenario for seed %d. To draw it again: replay %s",
-		source, seed, shell.Join(record.Plan.RunArgs(seed)...))
+		source, seed, cmdline.Join(record.Plan.RunArgs(seed)...))
 }
 
 // named returns a scenario of the catalogue.
@@ -142,7 +140,7 @@ func (s Source) Runnable() error {
 	if path, err := filepath.Abs(s.Name); err == nil && s.Name != "-" {
 		file = path
 	}
-	test := testcmd.Test{Name: s.Scenario.Name, Platform: s.Scenario.ReplayTest}
+	test := cmdline.Test{Name: s.Scenario.Name, Platform: s.Scenario.ReplayTest}
 	return fmt.Errorf("%s: no client has steps, so what they do is in the code of a test. "+
 		"Run it in the folder of that test: %s", s.Name, test.WithScenario(file))
 }

@@ -10,9 +10,8 @@ import (
 	"math"
 
 	"driftlock/cmd/replay/internal/lookup"
+	"driftlock/internal/cmdline"
 	"driftlock/internal/job"
-	"driftlock/internal/parallel"
-	"driftlock/internal/shell"
 	"driftlock/sim/search"
 	"driftlock/sim/world"
 )
@@ -53,7 +52,7 @@ func (p Plan) Command() string {
 	if p.Bugs {
 		words = append(words, "--bugs")
 	}
-	return fmt.Sprintf("%s --first %d --seeds %d", shell.Join(words...), p.First, p.Seeds)
+	return fmt.Sprintf("%s --first %d --seeds %d", cmdline.Join(words...), p.First, p.Seeds)
 }
 
 // RunArgs returns the arguments with which replay runs a seed again.
@@ -82,8 +81,8 @@ func (p Plan) Run(
 		if p.Seeds == 0 {
 			end = math.MaxUint64
 		}
-		newWorker := func() parallel.Worker[outcome] { return worker{search.NewRunner(options...), p, sp, shard} }
-		for o := range parallel.Ordered(ctx, jobs, done, end, newWorker) {
+		newWorker := func() job.Worker[outcome] { return worker{search.NewRunner(options...), p, sp, shard} }
+		for o := range job.Parallel(ctx, jobs, done, end, newWorker) {
 			if ctx.Err() != nil || !yield(&o.result, o.err) {
 				return
 			}
@@ -103,7 +102,7 @@ type worker struct {
 	shard job.Shard
 }
 
-// Do implements parallel.Worker.
+// Do implements job.Worker.
 func (w worker) Do(n uint64) (_ outcome, last bool) {
 	seed := w.plan.First + w.shard.Offset(n)
 	r := Result{Seeds: 1}

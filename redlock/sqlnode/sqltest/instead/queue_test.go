@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock/dialect"
 	"driftlock/redlock/sqlnode/sqltest/databases"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/sim/internal/redis/resp"
 
 	"pgregory.net/rapid"

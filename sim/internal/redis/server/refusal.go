@@ -1,7 +1,7 @@
 package server
 
 import (
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/internal/redis/resp"
 	"slices"
 	"strings"

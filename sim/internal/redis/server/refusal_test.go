@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/fault"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/internal/redis/resp"
 )
 

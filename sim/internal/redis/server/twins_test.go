@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/testservers"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"

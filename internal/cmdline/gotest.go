@@ -1,0 +1,125 @@
+package cmdline
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"regexp"
+	"runtime"
+	"runtime/debug"
+	"strings"
+
+	"driftlock/internal/overlay/hooks"
+)
+
+const (
+	// ReplayVariable is the environment variable in which "replay test" says how the user calls replay.
+	ReplayVariable = "DRIFTLOCK_REPLAY"
+
+	// ScenarioVariable is the environment variable with the scenario file that a test runs instead of a search.
+	ScenarioVariable = "DRIFTLOCK_SCENARIO"
+
+	// PictureFlag is the flag of a test binary that asks for the page of a failing run.
+	PictureFlag = "driftlock.html"
+)
+
+// Platform returns the Go version and architecture within which runs on machines repeat, or "" in an
+// ordinary build.
+func Platform() string {
+	if !hooks.Enabled() {
+		return ""
+	}
+	return runtime.Version() + " " + runtime.GOARCH
+}
+
+// A Test is a test, and how it must be built.
+type Test struct {
+	Name     string // "": all tests
+	Package  string // its import path; "": that of the current folder
+	Tags     string // its build tags, with commas between them
+	Platform string // see Platform; "": it needs no machines
+	Replay   string // how the user calls replay; "": by that name
+}
+
+// TestNamed returns a test of this binary.
+func TestNamed(name string) Test {
+	t := Test{Name: name, Package: ".", Platform: Platform(), Replay: os.Getenv(ReplayVariable)}
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return t
+	}
+	// With an import path, the command works in every folder of the module. There is none if go was given files.
+	if path := strings.TrimSuffix(info.Path, ".test"); path != "" && path != "command-line-arguments" {
+		t.Package = path
+	}
+	for _, setting := range info.Settings {
+		if setting.Key == "-tags" {
+			t.Tags = setting.Value
+		}
+	}
+	return t
+}
+
+// Command returns the command that runs the test, with more flags.
+func (t Test) Command(flags ...string) string {
+	var args []string
+	if t.Tags != "" {
+		args = append(args, "-tags", t.Tags)
+	}
+	if t.Name != "" {
+		args = append(args, "-run", RunPattern(t.Name))
+	}
+	if t.Package != "" {
+		args = append(args, t.Package)
+	}
+	return t.tool() + " " + Join(append(args, flags...)...)
+}
+
+// WithScenario returns the command that runs the test with one scenario file.
+func (t Test) WithScenario(file string) string { return OnlyScenario(file) + " " + t.Command() }
+
+// Debugger returns the command that does so in a debugger.
+func (t Test) Debugger(file string) string {
+	args := []string{"dlv", "test"}
+	if t.Tags != "" {
+		args = append(args, "--build-flags=-tags="+t.Tags)
+	}
+	dlv := OnlyScenario(file) + " " + Join(append(args, t.Package, "--", "-test.run", RunPattern(t.Name))...)
+	if t.Platform == "" {
+		return dlv
+	}
+	return fmt.Sprintf(`(eval "$(%s --env)"; %s)`, t.tool(), dlv)
+}
+
+// OnMachines returns the command that runs the test on machines, for a user who has run it without.
+func (t Test) OnMachines() string {
+	t.Platform, t.Replay = "any", "go tool replay"
+	return t.Command()
+}
+
+var goVersion = regexp.MustCompile(`^go[\w.]+`)
+
+// tool returns the words that begin the command. On machines they name the version of Go, because another may run
+// goroutines in another order.
+func (t Test) tool() string {
+	if t.Platform == "" {
+		return "go test"
+	}
+	tool := cmp.Or(t.Replay, "replay") + " test"
+	if version := goVersion.FindString(t.Platform); version != "" {
+		return "GOTOOLCHAIN=" + version + " " + tool
+	}
+	return tool
+}
+
+// OnlyScenario returns the setting of the environment that makes a test run only one scenario.
+func OnlyScenario(file string) string { return ScenarioVariable + "=" + Quote(file) }
+
+// RunPattern returns a pattern for -run that matches only one test.
+func RunPattern(test string) string {
+	parts := strings.Split(test, "/")
+	for i := range parts {
+		parts[i] = "^" + regexp.QuoteMeta(parts[i]) + "$"
+	}
+	return strings.Join(parts, "/")
+}

@@ -1,0 +1,153 @@
+package judge
+
+import (
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
+	"driftlock/redlock"
+	"driftlock/sim/history"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+	"driftlock/sim/verdict"
+	"slices"
+	"time"
+)
+
+// Coverage is what has happened in the scenarios of a test that passed.
+type Coverage struct {
+	Evidence
+	Unfit int // scenarios that were not judged, because they were drawn for other TTLs
+
+	rules     rules.Rules
+	code      bool // the clients ran code, not steps
+	service   bool // the scenarios were of sim.Service
+	aimed     aimCoverage
+	withstood bool // faults that are too much for a lock were left out
+
+	// These count scenarios.
+	excused int // a stale write was excused, because servers lost fencing tokens
+	waited  int // a client still waited for a lock at the end
+	short   int // shorter than a TTL of the code
+	drifted int // a clock ran fast or slow
+
+	expired int            // leases that reached their deadline
+	refused int            // writes that a resource refused
+	struck  map[string]int // by class of faults: scenarios in which it struck a holder
+}
+
+// Add adds a run that has passed.
+func (c *Coverage) Add(j *Judge, o *Outcome) {
+	if c.struck == nil {
+		c.struck = map[string]int{}
+	}
+	c.rules, c.code, c.service = j.rules, j.code, o.Scenario.Service != nil
+	h, v := o.History, &o.Verdict
+	evidence := j.Evidence(o)
+	if c.marks() { // runs grow only until the first of them has got that far
+		evidence.cutOff = 0
+	}
+	c.Merge(&evidence)
+	c.excused += oneIf(!v.OK())
+	c.drifted += oneIf(scenario.ClockBound{}.Including(&h.Scenario).DriftPPM > 0)
+	outlastsRun := func(ttl time.Duration) bool { return ttl > time.Duration(h.Scenario.Until) }
+	c.short += oneIf(slices.ContainsFunc(v.TTLs, outlastsRun))
+	c.addEvents(h)
+	c.refused += o.refused
+	for _, l := range v.Leases {
+		c.expired += oneIf(l.RanOut() && l.Deadline <= h.End)
+	}
+	for class := range struckHolders(h, v.Leases) {
+		c.struck[class]++
+	}
+}
+
+// AimedRuns returns how many runs the aimed search has made.
+func (c *Coverage) AimedRuns() int { return c.aimed.runs }
+
+// addAimed adds a run of the aimed search, and reports whether its last fault has struck.
+func (c *Coverage) addAimed(j *Judge, o *Outcome) (struck bool) {
+	if o.History != nil {
+		j.addWhatWorked(&c.Evidence, o.History)
+	}
+	isLast := func(s history.Strike) bool { return s.Index == len(o.Scenario.Aimed)-1 }
+	struck = o.History != nil && slices.ContainsFunc(o.History.Strikes, isLast)
+	c.aimed.runs++
+	c.aimed.faults += oneIf(struck)
+	c.refused += o.refused
+	return struck
+}
+
+func (c *Coverage) addEvents(h *history.History) {
+	over := 0    // 1 when the run is over
+	waiting := 0 // calls of Acquire that failed because the run ended
+	for i := range h.All {
+		switch e := &h.All[i]; e.Kind {
+		case history.Over:
+			over = 1
+		case history.Wanted:
+			waiting -= over
+		case history.Refused:
+			waiting += over
+		}
+	}
+	c.waited += oneIf(waiting > 0)
+}
+
+func refusedWrites(h *history.History) (n int) {
+	for i := range h.All {
+		e := &h.All[i]
+		n += oneIf((e.Kind == history.Used || e.Kind == history.Stored) && e.Status != redlock.Done)
+	}
+	return n
+}
+
+// struckHolders returns the classes of faults that struck a client, its messages or a server while that client held
+// a lock.
+func struckHolders(h *history.History, leases []verdict.Lease) map[string]bool {
+	sc, struck := &h.Scenario, map[string]bool{}
+	clients, _ := sc.Machines()
+	strikes := func(class, client string, from, to int64) { // without a client, it strikes them all
+		hit := func(l verdict.Lease) bool {
+			return (client == "" || client == l.Client) && from <= min(l.TrustEnds, h.End) && l.Granted < to
+		}
+		if !struck[class] && slices.ContainsFunc(leases, hit) {
+			struck[class] = true
+		}
+	}
+	for _, f := range sc.Faults {
+		from, to := int64(f.At), int64(f.At+max(f.For, 1))
+		switch onClient := slices.Contains(clients, f.On); {
+		case onClient && f.Kind == fault.Crash:
+			strikes("death", f.On, from, to)
+		case onClient:
+			strikes(f.Kind, f.On, from, to)
+		default:
+			strikes("server-"+f.Kind, "", from, to)
+		}
+	}
+	for _, cut := range sc.Network.Cuts {
+		class, to := "partition", int64(cut.At+cut.For)
+		if cut.For == 0 {
+			class, to = "cut", scenario.Never
+		}
+		for _, machine := range cutOff(sc, cut) {
+			strikes(class, machine, int64(cut.At), to)
+		}
+	}
+	for i := range h.All {
+		e := &h.All[i]
+		if message := e.Kind == history.Sent || e.Kind == history.Answered; message && e.Value == history.LostOnWay {
+			strikes("loss", clients[e.Client], e.At, e.At+1)
+		}
+	}
+	return struck
+}
+
+// cutOff returns the machines that a cut parts from a server or a host.
+func cutOff(sc *scenario.Scenario, cut network.Cut) []string {
+	_, serving := sc.Machines()
+	serving = append(serving, sc.Hosts()...)
+	if slices.ContainsFunc(cut.To, func(name string) bool { return slices.Contains(serving, name) }) {
+		return cut.From
+	}
+	return cut.To
+}

@@ -1,0 +1,189 @@
+// Package judge runs a scenario with a test's code, and decides what that shows. simtest.Check, Run and Replay and
+// every sweep go through it, so they cannot disagree.
+//
+// [Judge.Try] makes one run. [Judge.Judge] adds the reruns that it calls for, from the list in reruns.go.
+// [Evidence.Shortfall] decides whether runs that passed have shown anything. A [Search] aims faults at the calls of the
+// code, draws scenarios that fit it, and runs the negative control. [Judge.Diagnose]
+// shrinks and explains a failure.
+package judge
+
+import (
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"driftlock/internal/model/rules"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+	"driftlock/sim/search"
+	"driftlock/sim/space"
+	"driftlock/sim/verdict"
+	"driftlock/sim/world"
+)
+
+// A Test is the *testing.T that the code may use.
+type Test interface {
+	Failed() bool
+	Skipped() bool
+	SkipNow()
+}
+
+// A Judge runs one scenario after another with the same code. Only one goroutine may use it at a time.
+type Judge struct {
+	BeforeRun func(scenario.Scenario) // may be nil
+
+	test    Test // nil in a sweep
+	options []world.Option
+	rules   rules.Rules
+	code    bool // the clients run a workload, not steps
+	runner  *search.Runner
+	space   *space.Space // of the Search, if there is one
+	mode    rules.Mode   // of the next run
+
+	// The code reports these during a run.
+	panicked    *world.Panic
+	fatal       atomic.Pointer[string] // the message of the first p.Fatalf
+	misuse      atomic.Pointer[string] // why the first call could not be honoured
+	lateFailure atomic.Int64           // the true time of the first p.Fatalf after the end; 0: none
+	lateWrite   atomic.Bool            // the code tried to write after the end
+}
+
+// CheckOptions returns an error if an option could not be honoured.
+func CheckOptions(hasWorkload bool, options []world.Option) error {
+	switch {
+	case slices.ContainsFunc(options, func(o world.Option) bool { return o == nil }):
+		return errors.New("an option is nil")
+	case !hasWorkload && len(world.RulesOf(options...).Hosts) > 0:
+		return errors.New("a host needs clients with a workload, which dial it")
+	case !hasWorkload && world.RulesOf(options...).Control == rules.On:
+		return errors.New("simtest.Control needs a workload")
+	case hasWorkload && world.RulesOf(options...).HasWorkload:
+		return errors.New("the clients have a workload, and another in the option sim.Do: " +
+			"leave one out, or give single clients theirs with sim.DoAs")
+	}
+	return nil
+}
+
+// New returns a Judge whose clients run w or, if that is nil, the steps of their scenario. Test may be nil.
+func New(test Test, w world.Workload, options ...world.Option) *Judge {
+	j := &Judge{test: test, code: w != nil, rules: world.RulesOf(options...), options: slices.Clone(options)}
+	if w != nil {
+		j.options = append(j.options, world.Do(w))
+	}
+	onPanic := world.OnPanic(func(p world.Panic) { j.panicked = &p })
+	reports := world.WithRules(func(r *rules.Rules) {
+		r.Mode = &j.mode
+		r.OnFatalf = func(message string) { j.fatal.CompareAndSwap(nil, &message) }
+		r.OnMisuse = func(message string) { j.misuse.CompareAndSwap(nil, &message) }
+		r.OnLateFailure = func(at time.Duration) { j.lateFailure.CompareAndSwap(0, int64(at)) }
+		r.OnLateWrite = func() { j.lateWrite.Store(true) }
+	})
+	j.runner = search.NewRunner(append(slices.Clip(j.options), onPanic, reports)...)
+	return j
+}
+
+// Close frees what the Judge keeps between runs.
+func (j *Judge) Close() { j.runner.Close() }
+
+// Inspect is Try for a report. The history also says what was left in Redis, and where the code waited.
+func (j *Judge) Inspect(sc scenario.Scenario) *Outcome {
+	j.mode.Inspect = true
+	defer func() { j.mode.Inspect = false }()
+	return j.Try(sc)
+}
+
+// Try runs a scenario once. If it passes, the outcome is valid until the next run: see [Outcome.Keep].
+func (j *Judge) Try(sc scenario.Scenario) *Outcome {
+	sc = sc.WithHosts(j.rules.Hosts...)
+	if j.BeforeRun != nil {
+		j.BeforeRun(sc)
+	}
+	j.panicked = nil
+	j.fatal.Store(nil)
+	j.misuse.Store(nil)
+	j.lateFailure.Store(0)
+	j.lateWrite.Store(false)
+	failedBefore := j.testFailed()
+	o := &Outcome{Scenario: sc}
+	returned, crash := onGoroutine(func() { _, o.Err = j.runner.Run(sc) })
+	if j.panicked == nil && crash != nil { // of the simulator, or of a function in an option
+		o.Err = crash
+	}
+	o.lateFailure, o.lateWrite = j.lateFailure.Load(), j.lateWrite.Load()
+	if o.History = j.runner.History(); o.History != nil {
+		o.Verdict = *j.runner.Check()
+		if j.rules.Sweep && o.Verdict.OK() {
+			o.Verdict.Violations = overruns(o)
+		}
+		o.Blamed = j.blamed(o)
+		o.Lacking, o.refused = j.lacking(o.History), refusedWrites(o.History)
+	}
+	switch {
+	case j.misuse.Load() != nil:
+		o.Failure, o.Err = Misused, errors.New(*j.misuse.Load())
+	case len(o.Lacking) > 0: // whatever else went wrong may follow from that
+		o.Failure = Unsimulated
+	case j.panicked != nil:
+		o.Failure, o.Panic = Panicked, j.panicked
+		if message := j.fatal.Load(); message != nil && o.Panic.Value == *message {
+			o.Failure = Fatal
+		}
+	case o.Err != nil:
+		o.Failure = Unfinished
+	case !returned && j.test != nil && j.test.Skipped():
+		j.test.SkipNow()
+	case !returned:
+		o.Failure = Exited
+	case !failedBefore && j.testFailed():
+		o.Failure = Marked
+	case !o.Blamed.OK():
+		o.Failure, o.Violation = Violated, new(o.Blamed.Worst())
+	default:
+		return o
+	}
+	return o.Keep()
+}
+
+func (j *Judge) testFailed() bool { return j.test != nil && j.test.Failed() }
+
+// blamed returns a verdict without what no code can prevent: stale writes and lost updates after servers have lost
+// their fencing tokens. A sweep, or a scenario with resources of its own, may be about just that, so it keeps them.
+func (j *Judge) blamed(o *Outcome) verdict.Verdict {
+	v := o.Verdict
+	if j.test != nil && j.code && len(o.Scenario.Resources) == 0 && verdict.Explained(scenario.StaleWrite, v.Unmet) {
+		v.Violations = slices.DeleteFunc(slices.Clone(v.Violations), func(v verdict.Violation) bool {
+			return v.Invariant == scenario.StaleWrite || v.Invariant == scenario.LostUpdate
+		})
+	}
+	return v
+}
+
+// lacking returns what the code needs of Redis and the servers lack, unless the test allows it.
+func (j *Judge) lacking(h *history.History) (names []string) {
+	for _, gap := range h.Gaps {
+		if gap.Kind == history.Unsimulated && !j.rules.Allows(gap.Name) && !slices.Contains(names, gap.Name) {
+			names = append(names, gap.Name)
+		}
+	}
+	return names
+}
+
+// onGoroutine runs f on another goroutine, and reports whether it returned. It may call runtime.Goexit, or panic.
+func onGoroutine(f func()) (returned bool, crash error) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer func() {
+			if v := recover(); v != nil {
+				crash = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
+			}
+		}()
+		f()
+		returned = true
+	}()
+	<-done
+	return returned, crash
+}

@@ -1,0 +1,152 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+
+	"driftlock/internal/model/callsite"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+	"driftlock/sim/verdict"
+	"driftlock/sim/world"
+)
+
+// A Failure is a way in which a run fails.
+type Failure uint8
+
+const (
+	None        Failure = iota
+	Violated            // an invariant: see Outcome.Violation
+	Fatal               // the code called p.Fatalf: see Outcome.Panic
+	Panicked            // see Outcome.Panic
+	Exited              // the code called t.FailNow, or runtime.Goexit
+	Marked              // the code called t.Errorf, or t.Fail
+	Unfinished          // the scenario could not be run to its end: see Outcome.Err
+	Unsimulated         // the code needs what the servers lack: see Outcome.Lacking
+	Misused             // the test has made a call that the scenario cannot honour: see Outcome.Err
+)
+
+// An Outcome is what came of one run.
+type Outcome struct {
+	Scenario scenario.Scenario
+	History  *history.History // nil if the run was given up
+	Verdict  verdict.Verdict
+	Blamed   verdict.Verdict // Verdict without the violations that no code can prevent
+
+	Failure   Failure
+	Violation *verdict.Violation
+	Panic     *world.Panic
+	Err       error
+	Lacking   []string
+
+	lateFailure int64 // see Judge
+	lateWrite   bool
+	refused     int // writes that a resource refused, in this run and its reruns
+	kept        bool
+}
+
+// Failed reports whether the run has failed.
+func (o *Outcome) Failed() bool { return o.Failure != None }
+
+// Keep copies the memory that the next run would use again, and returns o.
+func (o *Outcome) Keep() *Outcome {
+	if o.History == nil || o.kept {
+		return o
+	}
+	h := *o.History
+	h.All, h.Texts, h.Calls = slices.Clone(h.All), slices.Clone(h.Texts), slices.Clone(h.Calls)
+	o.History, o.kept = &h, true
+	o.Verdict.Blocks, o.Verdict.TTLs = slices.Clone(o.Verdict.Blocks), slices.Clone(o.Verdict.TTLs)
+	o.Blamed.Blocks, o.Blamed.TTLs = o.Verdict.Blocks, o.Verdict.TTLs
+	return o
+}
+
+// Shrinkable reports whether the failure can be recognized in another run.
+func (o *Outcome) Shrinkable() bool {
+	return o.History != nil && (o.Violation != nil || o.Panic != nil || o.Failure == Exited)
+}
+
+// at returns the true time of a shrinkable failure.
+func (o *Outcome) at() int64 {
+	switch {
+	case o.Violation != nil:
+		return o.Violation.At
+	case o.Panic != nil:
+		return o.Panic.At
+	}
+	return o.History.End
+}
+
+// Kind returns a few words that are the same in each run of a scenario, as rapid demands.
+func (o *Outcome) Kind() string {
+	switch {
+	case o.Violation != nil:
+		return o.Violation.Invariant.String()
+	case o.Panic != nil:
+		return "the code failed at " + place(o.Panic)
+	}
+	return "the run did not reach its end"
+}
+
+// ofTheWork are the invariants that only the code under a lock can violate.
+var ofTheWork = []scenario.Invariant{
+	scenario.StaleWrite, scenario.LostUpdate, scenario.NoRecovery, scenario.StuckShutdown,
+}
+
+// ofTheLock reports whether a violation is about a lock that reports its leases, and not about the work under it.
+func (o *Outcome) ofTheLock() bool {
+	v := o.Violation
+	overrun := v.Invariant == scenario.TrustedTooLong && v.At > v.Lease.TrustEnds
+	if overrun || slices.Contains(ofTheWork, v.Invariant) {
+		return false
+	}
+	return slices.ContainsFunc(o.History.All, func(e history.Event) bool {
+		if v.Lease == nil {
+			return e.Kind == history.Wanted || e.Kind == history.Granted
+		}
+		reports := e.Kind == history.Granted || e.Kind == history.Extended
+		return reports && o.History.Text(e.Owner) == v.Lease.Owner
+	})
+}
+
+// Like reports whether another run failed in the same way.
+func (o *Outcome) Like(other *Outcome) bool {
+	switch {
+	case !other.Failed():
+		return false
+	case o.Violation != nil:
+		return slices.Contains(other.Blamed.Broken(), o.Violation.Invariant)
+	case o.Panic != nil:
+		return other.Panic != nil && origin(other.Panic) == origin(o.Panic)
+	}
+	return o.Failure == Exited && other.Failure == Exited
+}
+
+// Unfit reports whether an invariant was violated only because the code asks for another TTL than
+// the scenario was drawn for.
+func (o *Outcome) Unfit() bool {
+	if o.Violation == nil {
+		return false
+	}
+	excused := verdict.Explained(o.Violation.Invariant, o.Verdict.Unmet)
+	return excused && !verdict.Explained(o.Violation.Invariant, verdict.Assumptions(&o.Scenario))
+}
+
+// has reports whether the run has an event of a kind.
+func (o *Outcome) has(kind history.EventKind) bool {
+	return slices.ContainsFunc(o.History.All, func(e history.Event) bool { return e.Kind == kind })
+}
+
+// origin returns the type of a panic's value, and the line of code where it happened.
+func origin(p *world.Panic) string { return fmt.Sprintf("%T %s", p.Value, place(p)) }
+
+// place returns the line of code where a panic happened.
+func place(p *world.Panic) string {
+	if frames := ownFrames(p); len(frames) > 0 {
+		return fmt.Sprintf("%s:%d", frames[0].File, frames[0].Line)
+	}
+	return ""
+}
+
+// ownFrames returns the part of a panic's stack that belongs to the workload.
+func ownFrames(p *world.Panic) []callsite.Frame { return callsite.Workload(callsite.Parse(p.Stack)) }

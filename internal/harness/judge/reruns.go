@@ -1,0 +1,184 @@
+package judge
+
+import (
+	"driftlock/clock"
+	"driftlock/internal/model/fault"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+	"driftlock/sim/space"
+	"slices"
+	"time"
+)
+
+// A Scope says how far the reruns of a scenario may go.
+type Scope uint8
+
+const (
+	// AsItIs adds no fault. It is for a scenario file, whose run is reported.
+	AsItIs Scope = iota
+
+	// OwnFaults also aims a pause that the scenario has, and that of ForCorrectness. It is for a scenario that the
+	// user has drawn, or a sweep.
+	OwnFaults
+
+	// Drawn is OwnFaults for a random scenario of a Search. It also corrects what is unfair to the code.
+	Drawn
+
+	// Aimed is for the other scenarios of a Search. It only corrects what is unfair.
+	Aimed
+)
+
+// A rerun returns a variant of a run's scenario, if the run calls for one. A variant is an ordinary scenario, so it
+// is shrunk, explained and saved like any other.
+type rerun struct {
+	in      []Scope
+	variant func(*Judge, *Outcome) (_ scenario.Scenario, ok bool)
+}
+
+var (
+	// appeals decide in place of a run whose own outcome cannot be trusted.
+	appeals = []rerun{
+		{[]Scope{AsItIs, OwnFaults, Drawn, Aimed}, (*Judge).longer},
+		{[]Scope{Drawn, Aimed}, (*Judge).withBootClocks},
+	}
+
+	// strikes look for a failure that a run which has passed came close to. The aimed search does that for its calm
+	// runs, but a bug may need what the code draws with another seed.
+	strikes = []rerun{
+		{[]Scope{OwnFaults, Drawn}, (*Judge).pausedAfterCheck},
+		{[]Scope{OwnFaults, Drawn}, (*Judge).pauseReaimed},
+	}
+)
+
+// A Ruling is what came of a scenario and its reruns.
+type Ruling struct {
+	Original *Outcome // of the scenario itself
+	Final    *Outcome // the first failure; or else the run that stands for the scenario, which may be a longer one
+}
+
+// Judge runs a scenario and its reruns.
+func (j *Judge) Judge(sc scenario.Scenario, scope Scope) Ruling {
+	ruling := j.tryWithAppeals(sc, scope)
+	for _, r := range strikes {
+		if ruling.Final.Failed() || !slices.Contains(r.in, scope) {
+			continue
+		}
+		if variant, ok := r.variant(j, ruling.Final); ok {
+			ruling.Final.Keep()
+			if struck := j.tryWithAppeals(variant, scope).Final; struck.Failed() {
+				ruling.Final = struck
+			} else {
+				ruling.Final.refused += struck.refused
+			}
+		}
+	}
+	return ruling
+}
+
+func (j *Judge) tryWithAppeals(sc scenario.Scenario, scope Scope) Ruling {
+	try := j.Try
+	if scope == AsItIs {
+		try = j.Inspect
+	}
+	original := try(sc)
+	final := original
+	for _, r := range appeals {
+		if !slices.Contains(r.in, scope) {
+			continue
+		}
+		if variant, ok := r.variant(j, final); ok {
+			original.Keep()
+			final = try(variant)
+		}
+	}
+	return Ruling{original, final}
+}
+
+// longer decides whether the code called p.Fatalf after the end of a run only because of that end.
+func (*Judge) longer(o *Outcome) (_ scenario.Scenario, ok bool) {
+	sc := o.Scenario
+	sc.Until = min(clock.Duration(2*max(o.lateFailure, sc.Last())), scenario.MaxSpan)
+	return sc, !o.Failed() && o.lateFailure != 0
+}
+
+// withBootClocks gives every client the clock that never jumps or stops.
+//
+// In some scenarios p.Clock is a wall clock, which may be an hour off, so that the test's own checks can find bugs
+// with timestamps. But p.Lock then uses it too, which it does not in production, and correct code that passes the
+// deadline of a token to package context would be blamed. So a violation must recur with the lock's real clock.
+func (j *Judge) withBootClocks(o *Outcome) (sc scenario.Scenario, ok bool) {
+	underLock := j.code && o.Failure == Violated && o.has(history.Wanted) && !o.ofTheLock()
+	readsWall := func(c scenario.Client) bool { return c.ProgramClock == scenario.Wall }
+	if !underLock || !slices.ContainsFunc(o.Scenario.Clients, readsWall) {
+		return sc, false
+	}
+	sc = o.Scenario.Clone()
+	for i := range sc.Clients {
+		sc.Clients[i].ProgramClock = ""
+	}
+	return sc, true
+}
+
+// pausedAfterCheck is the fault of ForCorrectness, at one of the run's writes or sections.
+func (j *Judge) pausedAfterCheck(o *Outcome) (_ scenario.Scenario, ok bool) {
+	if !j.rules.Correctness || !hasRivals(&o.Scenario) {
+		return o.Scenario, false
+	}
+	t, ok := pickTarget(o, isWork)
+	if !ok {
+		return o.Scenario, false
+	}
+	ttl := o.Scenario.Lock.TTL
+	if used := o.Verdict.TTLs; len(used) > 0 && !slices.Contains(used, time.Duration(ttl)) { // not drawn for the code
+		ttl = min(clock.Duration(slices.Min(used)), scenario.MaxSpan)
+	}
+	return t.afterCheck(ttl*clock.Duration(space.Seeded(o.Scenario.Seed).Int("paused for", 2, 5)), ttl)
+}
+
+// pauseReaimed moves a client's pause to the reply of one of its calls. That finds code which counts its validity from
+// the reply. In older spaces, only calls with a named lock key are struck, as their tests expect.
+func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
+	sc := o.Scenario
+	pauseOf := func(c *history.Call) int {
+		return slices.IndexFunc(sc.Faults, func(f scenario.Fault) bool {
+			return f.Kind == fault.Pause && f.On == sc.Clients[c.Client].Name
+		})
+	}
+	t, ok := pickTarget(o, func(c *history.Call) bool {
+		known := sc.Service != nil || j.rules.IsLockKey(c.Key)
+		return known && isRequest(c) && c.Result == history.Succeeded && pauseOf(c) >= 0
+	})
+	if !ok {
+		return sc, false
+	}
+	i := pauseOf(&t.call)
+	pause := t.aim(scenario.PauseBeforeReply, sc.Faults[i].For)
+	if int64(sc.Faults[i].At) < t.call.At { // without the pause, the call may come earlier
+		pause.From = min(pause.From, sc.Faults[i].At)
+	}
+	sc.Faults = slices.Delete(slices.Clone(sc.Faults), i, i+1)
+	if j.space != nil { // an edit may say when pauses are
+		if _, ok := space.Admit(*j.space, sc, pause, clock.Duration(t.call.At)); !ok {
+			return sc, false
+		}
+	}
+	sc.Aimed = append(slices.Clip(sc.Aimed), pause)
+	return sc, sc.Check() == nil
+}
+
+// pickTarget returns one of a run's calls of some sort, by its seed. It prefers early ones, after which more rivals
+// are still to come.
+func pickTarget(o *Outcome, is func(*history.Call) bool) (_ target, ok bool) {
+	var numbers []int
+	for i := range o.History.Calls {
+		if c := &o.History.Calls[i]; c.At < int64(o.Scenario.Until) && is(c) {
+			numbers = append(numbers, i)
+		}
+	}
+	if len(numbers) == 0 {
+		return target{}, false
+	}
+	choice := space.Seeded(o.Scenario.Seed)
+	latest := choice.Int("latest call", 0, int64(len(numbers)-1))
+	return newTarget(o, numbers[choice.Int("struck call", 0, latest)]), true
+}

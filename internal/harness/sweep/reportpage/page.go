@@ -1,0 +1,158 @@
+// Package reportpage writes the result of a sweep as one page for the browser.
+package reportpage
+
+import (
+	"embed"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"sync"
+
+	"driftlock/clock"
+	"driftlock/internal/cmdline"
+	"driftlock/internal/web"
+	"driftlock/sim/scenario"
+	"driftlock/sim/tune/grid"
+	"driftlock/sim/verdict"
+)
+
+//go:embed files
+var files embed.FS
+
+var layout = sync.OnceValue(func() *web.Layout {
+	return web.NewLayout(files, "sweep.html", "sweep.css", "slice.js", "safety.js", "costs.js", "sweep.js")
+})
+
+// body is the part of the page that needs no script.
+type body struct {
+	*grid.Grid
+	Violated, Held, Nothing int    // cells
+	Predicted, Unpredicted  int    // violated cells whose factor is below the formula's, and the others
+	Doubtful                int    // cells that held, with a caveat
+	Repeat                  string // the command of the sweep
+	HasFormula              bool
+	Columns                 []string
+	Rows                    []row
+}
+
+// data is the type Sweep of files/slice.js.
+type data struct {
+	Axes    []grid.Axis `json:"axes,omitempty"`
+	Columns []string    `json:"columns"`
+	Cells   []row       `json:"cells"`
+}
+
+// A row is a cell with its figures as text, and without its scenario.
+type row struct {
+	grid.Cell
+	Caveat  string   `json:"caveat,omitempty"` // why not to rely on a cell that held
+	Figures []string `json:"figures"`          // one for each of columns
+	Example string   `json:"example,omitempty"`
+	Replay  string   `json:"replay,omitempty"`
+
+	KnowsFailed bool `json:"knows_failed"`
+	KnowsLost   bool `json:"knows_lost"`
+}
+
+// HTML writes the page of a sweep. It loads nothing, and works from disk.
+func HTML(w io.Writer, g *grid.Grid) error {
+	var names []string
+	size := 1
+	for _, axis := range g.Axes {
+		names = append(names, axis.Name)
+		size *= len(axis.Values)
+	}
+	if size == 0 || size != len(g.Cells) {
+		return fmt.Errorf("the sweep has %d cells, and its axes have %d combinations", len(g.Cells), size)
+	}
+	page := web.Page[body, data]{Title: "Sweep of one setting", Body: body{Grid: g, Columns: columns}}
+	page.Body.Repeat = cmdline.Respell(g.Command)
+	if len(names) > 0 {
+		page.Title = "Sweep over " + scenario.Names(names)
+	}
+	for _, c := range g.Cells {
+		page.Body.add(c)
+	}
+	page.Data = data{Axes: g.Axes, Columns: columns, Cells: page.Body.Rows}
+	return page.Write(w, layout())
+}
+
+func (b *body) add(c grid.Cell) {
+	switch c.Status {
+	case grid.Held:
+		b.Held++
+	case grid.Violated:
+		b.Violated++
+		if c.Formula != nil && c.Formula.Safe {
+			b.Unpredicted++
+		} else if c.Formula != nil {
+			b.Predicted++
+		}
+	default:
+		b.Nothing++
+	}
+	r := row{Cell: c, Figures: figures(c), Caveat: caveat(c)}
+	r.KnowsFailed, r.KnowsLost = c.Measured()
+	if r.Caveat != "" {
+		b.Doubtful++
+	}
+	b.HasFormula = b.HasFormula || c.Formula != nil
+	if x := c.Violation; x != nil {
+		r.Example = fmt.Sprintf("Seed %d, %s: %s", x.Seed, x.Invariant, x.Text)
+		r.Replay = cmdline.Respell(x.Command)
+		r.Violation = nil
+	}
+	b.Rows = append(b.Rows, r)
+}
+
+func caveat(c grid.Cell) string {
+	if c.Status != grid.Held {
+		return ""
+	}
+	var sentences []string
+	if c.Formula != nil && !c.Formula.Safe {
+		sentences = append(sentences, "By the formula the factor is too small, so a run with other timing may fail.")
+	}
+	if c.FailedAcquires > c.Grants {
+		sentences = append(sentences, "Most acquires failed.")
+	}
+	return strings.Join(sentences, " ")
+}
+
+var columns = []string{
+	"Runs", "Runs with a violation", "Grants", "Leases near their deadline", "Worst margin", "Factor by formula",
+	"Usable share of TTL", "Acquire p50", "Acquire p99", "Failed acquires", "Lost leases",
+}
+
+func figures(c grid.Cell) []string {
+	const none = "–"
+	margin, needed, usable, p50, p99 := none, none, none, none, none
+	if c.WorstMargin != nil {
+		margin = rounded(*c.WorstMargin)
+	}
+	if c.Formula != nil {
+		needed = fmt.Sprintf("%.4g", c.Formula.Needed)
+	}
+	if c.Usable > 0 {
+		usable = fmt.Sprintf("%.2f %%", 100*c.Usable)
+	}
+	if c.AcquireP99 > 0 {
+		p50, p99 = rounded(c.AcquireP50), rounded(c.AcquireP99)
+	}
+	count := strconv.Itoa
+	failed, lost := none, none
+	knowsFailed, knowsLost := c.Measured()
+	if knowsFailed {
+		failed = count(c.FailedAcquires)
+	}
+	if knowsLost {
+		lost = count(c.LostLeases)
+	}
+	return []string{
+		count(c.Runs), count(c.Violations), count(c.Grants), count(c.NearDeadline), margin, needed,
+		usable, p50, p99, failed, lost,
+	}
+}
+
+func rounded(d clock.Duration) string { return verdict.Near(int64(d), int64(max(d, -d))).String() }

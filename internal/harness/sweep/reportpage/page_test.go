@@ -1,0 +1,100 @@
+package reportpage
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"driftlock/internal/testkit/webtest"
+	"driftlock/sim/tune/grid"
+)
+
+// example returns a grid whose axes have the values 1, 4 and 16. It needs a factor of twice the drift, and its
+// third cell shows nothing.
+func example(axes ...string) *grid.Grid {
+	g := &grid.Grid{Complete: true}
+	values := []grid.Value{{Text: "1", Number: 1}, {Text: "4", Number: 4}, {Text: "16", Number: 16}}
+	size := 1
+	for _, name := range axes {
+		g.Axes = append(g.Axes, grid.Axis{Name: name, Values: values})
+		size *= len(values)
+	}
+	for n := range size {
+		c := grid.Cell{At: map[string]grid.Value{}, Status: grid.Held, Runs: 10, Grants: 20, Usable: 0.9 - float64(n%3)/10}
+		rest := n
+		for _, name := range axes {
+			c.At[name] = values[rest%len(values)]
+			rest /= len(values)
+		}
+		factor, needed := c.At["factor"].Number, 2*c.At["drift"].Number
+		if factor > 0 {
+			c.Formula = &grid.Formula{Factor: factor, Needed: needed, Safe: factor >= needed}
+		}
+		if factor < needed {
+			c.Status, c.Violations = grid.Violated, 5
+			c.Violation = &grid.Violation{Command: fmt.Sprintf("replay run cell-%d.json", n)}
+		} else if n == 2 {
+			c = grid.Cell{At: c.At, Status: grid.ShowsNothing, Reason: "no lock was granted"}
+		}
+		g.Cells = append(g.Cells, c)
+	}
+	return g
+}
+
+func render(t *testing.T, g *grid.Grid) string {
+	t.Helper()
+	var b strings.Builder
+	if err := HTML(&b, g); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+func TestSummary(t *testing.T) {
+	const agrees = "Every violated cell has a smaller factor than the formula asks for"
+	g := example("factor", "drift")
+	text := render(t, g)
+	for _, want := range []string{"6 violated", "2 held", "1 showed nothing", agrees, "<code>go tool replay run cell-8.json"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the page lacks %q", want)
+		}
+	}
+	if answer := strings.Index(text, "<p>Use a drift factor of 4 for"); answer < 0 || answer > strings.Index(text, "Cells:") {
+		t.Error("the page does not begin with its answer")
+	}
+	g.Cells[0].Formula.Safe, g.Complete = true, false
+	if text := render(t, g); strings.Contains(text, agrees) || !strings.Contains(text, "Incomplete") {
+		t.Error("the page hides a violation on the safe side, or that runs are missing")
+	}
+	g.Cells[1].Formula.Safe, g.Cells[5].FailedAcquires = false, 100
+	if !strings.Contains(render(t, g), "2 of those with a caveat") {
+		t.Error("a cell below the formula, or one in which most acquires failed, passes for safe")
+	}
+	g.Cells = g.Cells[1:]
+	if HTML(new(strings.Builder), g) == nil {
+		t.Error("a grid with a missing cell is no error")
+	}
+}
+
+func TestNamesStayText(t *testing.T) {
+	if strings.Contains(render(t, example("</script><img>")), "<img>") {
+		t.Error("the name of an axis is markup")
+	}
+}
+
+func TestInBrowser(t *testing.T) {
+	webtest.Run(t, func() http.Handler {
+		pages := webtest.Pages{"/own": render(t, example("lease"))}
+		named := example("retry")
+		named.Axes[0].Values = []grid.Value{
+			{Text: "none"}, {Text: "exponential backoff with full jitter", Number: 1}, {Text: "fixed", Number: 2},
+		}
+		pages["/named"] = render(t, named)
+		axes := []string{"factor", "drift", "ttl", "lease"}
+		for n := range len(axes) + 1 {
+			pages[fmt.Sprint("/", n)] = render(t, example(axes[:n]...))
+		}
+		return pages
+	}, "testdata/sweep.test.js")
+}

@@ -1,0 +1,21 @@
+package broadcast
+
+import (
+	"context"
+	"iter"
+	"time"
+)
+
+// The lock finds these by type assertion. Each transport of this module asserts at compile time that it has them.
+
+// A Transport is one of this module: the production one, or a simulator's. Request and Reply are those of package
+// redlock, which imports this one.
+type Transport[Request, Reply any] interface {
+	BroadcastWith(context.Context, Request, time.Duration, Options) iter.Seq[Reply]
+}
+
+// A Namer is a transport that knows the names of its nodes.
+type Namer interface{ NodeName(i int) string }
+
+// A Receiver is a redlock.Receiver of this module's transports.
+type Receiver interface{ Options() *Options }

@@ -1,0 +1,30 @@
+// Package simhook has the hooks by which the simulator follows packages redlock and clock, which cannot import it.
+package simhook
+
+import "context"
+
+// Simulated marks the clock of package sim/bubble, which runs the production transport too. On it, the transport does
+// nothing that takes real time or goroutines of its own.
+type Simulated interface{ Simulated() }
+
+// Witness is nil, unless the program has the simulator. It is given a redlock.Locker over Redis servers, and returns
+// one that the caller's call for a key in a database is to go through, or nil.
+var Witness func(lock any, servers, db int, key string) any
+
+type extendedKey struct{}
+
+// OnExtended returns a context for an extend. F is called if that moves the token's deadline and then goes on. The
+// simulator would otherwise take the lease for ended if the call returns after the old deadline.
+func OnExtended(ctx context.Context, f func()) context.Context {
+	if ctx == nil { // the lock reports that
+		return nil
+	}
+	return context.WithValue(ctx, extendedKey{}, f)
+}
+
+// Extended calls the function of OnExtended, if the context has one.
+func Extended(ctx context.Context) {
+	if f, ok := ctx.Value(extendedKey{}).(func()); ok {
+		f()
+	}
+}

@@ -1,0 +1,31 @@
+// Package arith has the exact arithmetic that verdicts, reports and sweeps share: the formula of docs/drift-math.md, and
+// rounding to significant digits.
+package arith
+
+import (
+	"math/big"
+	"time"
+)
+
+const billion = 1_000_000_000
+
+// ExpiryRounding is what Redis may take off the life of a key, because it counts whole milliseconds.
+const ExpiryRounding = time.Millisecond
+
+// Clocks bound how wrong the clocks of a holder and of a server are while a lock is held.
+type Clocks struct {
+	Drift int64         // each runs up to so many parts per billion fast or slow
+	Shift time.Duration // and together they take up to so much off the life of a key, by jumps or by ExpiryRounding
+}
+
+// Factor returns the smallest safe drift factor in parts per billion, rounded up:
+//
+//	f ≥ 1 − (c/s)·(1 − Shift/T) − b/T, with c = 1 − Drift and s = 1 + Drift
+func (c Clocks) Factor(ttl, buffer time.Duration) int64 {
+	ttl = max(ttl, 1)
+	rest := big.NewRat(billion-c.Drift, billion+c.Drift) // becomes 1 − f
+	rest.Mul(rest, big.NewRat(int64(ttl-c.Shift), int64(ttl)))
+	rest.Add(rest, big.NewRat(int64(buffer), int64(ttl)))
+	rest.Mul(rest, big.NewRat(billion, 1))
+	return max(0, billion-new(big.Int).Div(rest.Num(), rest.Denom()).Int64())
+}

@@ -1,0 +1,84 @@
+// Not simulated: lines of code go into reports, and decide nothing in a run.
+
+// Package callsite finds the code under test in a stack: it tells the user's frames from those of libraries, of the
+// standard library and of the simulator.
+package callsite
+
+import (
+	"reflect"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A Frame is one call in a stack.
+type Frame struct {
+	Function string // with its package's import path
+	File     string
+	Line     int
+}
+
+// String returns the frame as Go prints it, without arguments.
+func (f Frame) String() string { return f.Function + "\n\t" + f.File + ":" + strconv.Itoa(f.Line) }
+
+// Parse returns the frames of one goroutine's stack trace, the innermost first.
+func Parse(stack string) (frames []Frame) {
+	lines := strings.Split(stack, "\n")
+	for i := 1; i < len(lines); i++ {
+		place, isPlace := strings.CutPrefix(lines[i], "\t")
+		arguments := strings.LastIndex(lines[i-1], "(")
+		if !isPlace || arguments < 0 || !strings.HasSuffix(lines[i-1], ")") { // "created by" has none
+			continue
+		}
+		place, _, _ = strings.Cut(place, " +0x")
+		colon := max(strings.LastIndex(place, ":"), 0)
+		line, _ := strconv.Atoi(place[colon+1:])
+		frames = append(frames, Frame{lines[i-1][:arguments], place[:colon], line})
+	}
+	return frames
+}
+
+// Workload returns the frames from the innermost to the outermost that are not of the simulator, the runtime or rapid,
+// or all of them if there is none.
+func Workload(frames []Frame) []Frame {
+	first := slices.IndexFunc(frames, func(f Frame) bool { return !f.isHarness() })
+	if first < 0 {
+		return frames
+	}
+	for frames[len(frames)-1].isHarness() {
+		frames = frames[:len(frames)-1]
+	}
+	return frames[first:]
+}
+
+// module is the path of Driftlock's module.
+var module = strings.TrimSuffix(reflect.TypeFor[Frame]().PkgPath(), "/internal/model/callsite")
+
+// within reports whether the frame's package is one of these, or below it.
+func (f Frame) within(paths ...string) bool {
+	return slices.ContainsFunc(paths, func(path string) bool {
+		rest, ok := strings.CutPrefix(f.Function, path)
+		return ok && (rest == "" || rest[0] == '.' || rest[0] == '/')
+	})
+}
+
+func (f Frame) isSimulator() bool {
+	return f.within(module+"/sim", module+"/internal") && !f.inTest()
+}
+
+func (f Frame) isHarness() bool {
+	return f.isSimulator() || f.within("panic", "runtime", "iter", "pgregory.net/rapid")
+}
+
+// Goroutine returns the ID of the calling goroutine.
+func Goroutine() string {
+	head := make([]byte, 40)
+	return GoroutineOf(string(head[:runtime.Stack(head, false)]))
+}
+
+// GoroutineOf returns the 7 of "goroutine 7 [sleep]:".
+func GoroutineOf(head string) string {
+	id, _, _ := strings.Cut(strings.TrimPrefix(head, "goroutine "), " ")
+	return id
+}

@@ -1,0 +1,131 @@
+// Not simulated: lines of code go into reports, and decide nothing in a run.
+
+package callsite
+
+import (
+	"path"
+	"reflect"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// A Stack is the innermost calls of a goroutine. It can be the key of a map.
+type Stack [48]uintptr
+
+// Here returns the stack of the caller. It takes no lock, so code that runs in a simulation may call it.
+func Here() (s Stack) {
+	runtime.Callers(2, s[:])
+	return s
+}
+
+// Frames returns the frames of the stack, the innermost first.
+func (s Stack) Frames() (frames []Frame) {
+	pcs := s[:]
+	if end := slices.Index(pcs, 0); end >= 0 {
+		pcs = pcs[:end]
+	}
+	for all, more := runtime.CallersFrames(pcs), len(pcs) > 0; more; {
+		var f runtime.Frame
+		f, more = all.Next()
+		frames = append(frames, Frame{f.Function, f.File, f.Line})
+	}
+	return frames
+}
+
+// Line returns the line that a reader would look at, such as "lock.go:98", or "". That is the user's innermost one,
+// and in a test file only if there is no other, because that is often a fake. Or else it is a library's.
+func Line(frames []Frame) string {
+	own := slices.DeleteFunc(slices.Clone(frames), func(f Frame) bool { return !f.isUsers() })
+	if len(own) > 0 {
+		f := own[max(0, slices.IndexFunc(own, func(f Frame) bool { return !f.inTest() }))]
+		return path.Base(f.File) + ":" + strconv.Itoa(f.Line)
+	}
+	foreign := libraries(frames)
+	if len(foreign) == 0 {
+		return ""
+	}
+	// The innermost library is the Redis client, unless it is the only one. The line that calls it says more.
+	f := foreign[max(0, slices.IndexFunc(foreign, func(f Frame) bool { return f.repository() != foreign[0].repository() }))]
+	return path.Base(f.repository()) + "/" + path.Base(f.File) + ":" + strconv.Itoa(f.Line)
+}
+
+// libraries returns the frames that are neither of the simulator nor of the standard library.
+func libraries(frames []Frame) []Frame {
+	return slices.DeleteFunc(slices.Clone(frames), func(f Frame) bool { return f.isHarness() || f.isStandard() })
+}
+
+// OfRequest returns the frames of a request, from the stack traces of all goroutines with the caller's first. A client
+// library may send from a goroutine of its own, for which the one that started it waits. Then that one's frames follow.
+func OfRequest(stacks []string) []Frame {
+	frames := Parse(stacks[0])
+	_, creator, _ := strings.Cut(stacks[0], "\ncreated by ")
+	creator, _, _ = strings.Cut(creator, "\n")
+	_, id, _ := strings.Cut(creator, " in goroutine ")
+	i := slices.IndexFunc(stacks, func(stack string) bool { return GoroutineOf(stack) == id })
+	own := libraries(frames)
+	if i < 0 || len(own) == 0 || slices.ContainsFunc(own, Frame.isUsers) {
+		return frames
+	}
+	starter := Parse(stacks[i])
+	waiting := libraries(starter)
+	isOther := func(f Frame) bool { return f.repository() != own[0].repository() }
+	if len(waiting) == 0 || isOther(waiting[0]) || slices.ContainsFunc(own, isOther) {
+		return frames
+	}
+	return append(frames, starter...)
+}
+
+// mainModule returns the path of the module whose test or program runs.
+var mainModule = sync.OnceValue(func() string {
+	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Path != "" {
+		return info.Main.Path
+	}
+	return "command-line-arguments"
+})
+
+func (f Frame) inTest() bool { return strings.HasSuffix(f.File, "_test.go") }
+
+func (f Frame) isUsers() bool {
+	ours := f.isSimulator() || f.within(module+"/redlock", module+"/clock")
+	return f.inTest() || !ours && f.within(mainModule(), "main", "command-line-arguments") && !f.isBorrowed()
+}
+
+// isBorrowed reports whether the frame's file belongs to a dependency. A closure has the name of the function into which
+// it was inlined, so that of a middleware may look like the user's.
+func (f Frame) isBorrowed() bool {
+	return strings.Contains(f.File, "@v") || slices.ContainsFunc(borrowedFolders(), func(folder string) bool {
+		return strings.HasPrefix(f.File, folder+"/")
+	})
+}
+
+// borrowedFolders returns those of the standard library and of the lock.
+var borrowedFolders = sync.OnceValue(func() []string {
+	const standard, own = "/strings/strings.go", "/internal/model/callsite/line.go"
+	pc := reflect.ValueOf(strings.Fields).Pointer()
+	ofStrings, _ := runtime.FuncForPC(pc).FileLine(pc)
+	_, here, _, _ := runtime.Caller(0)
+	return []string{strings.TrimSuffix(ofStrings, standard), strings.TrimSuffix(here, own) + "/redlock"}
+})
+
+func (f Frame) isStandard() bool {
+	host, _, hasPath := strings.Cut(f.Function, "/")
+	return !f.within(module) && (!hasPath || !strings.Contains(host, "."))
+}
+
+// repository returns the first elements of the frame's import path, such as "github.com/redis/go-redis" or
+// "google.golang.org/grpc".
+func (f Frame) repository() string {
+	n := 2
+	if f.within("github.com", "gitlab.com", "bitbucket.org", "codeberg.org", "golang.org") {
+		n = 3
+	}
+	elements := strings.SplitN(f.Function, "/", n+1)
+	if last := len(elements) - 1; last < n {
+		elements[last], _, _ = strings.Cut(elements[last], ".")
+	}
+	return strings.Join(elements[:min(n, len(elements))], "/")
+}

@@ -1,0 +1,105 @@
+package release
+
+import (
+	"archive/zip"
+	"bytes"
+	"fmt"
+	"log"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"driftlock/internal/testkit/testservers"
+)
+
+// releases are the commits with which the working tree is wholly compatible. Of the earlier 2636878, the kept
+// programs and files are guarded; docs/upgrading.md lists the rest.
+var releases = []string{"1258cc0", "e6fc82c", "c20d61c"}
+
+// A tree is the folder of one version of the repository.
+type tree string
+
+const current tree = "../../.."
+
+// scratch holds the trees of releases and their binaries. The tests don't run in parallel.
+var scratch string
+
+func TestMain(m *testing.M) {
+	var err error
+	if scratch, err = os.MkdirTemp("", "driftlock-release"); err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(scratch)
+	m.Run()
+}
+
+// eachRelease runs a subtest with the tree of each release.
+func eachRelease(t *testing.T, test func(t *testing.T, released tree)) {
+	for _, commit := range releases {
+		t.Run(commit, func(t *testing.T) { test(t, checkOut(t, commit)) })
+	}
+}
+
+func checkOut(t *testing.T, commit string) tree {
+	t.Helper()
+	dir := filepath.Join(scratch, commit)
+	if _, err := os.Stat(dir); err == nil {
+		return tree(dir)
+	}
+	archive, err := exec.Command("git", "-C", string(current), "archive", "--format=zip", commit).Output()
+	if err != nil {
+		testservers.Need(t, "git", fmt.Errorf("git, with commit %s in its history: %w (%v)", commit, testservers.ErrMissing, err))
+	}
+	files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+	check(t, err)
+	check(t, os.CopyFS(dir, files))
+	return tree(dir)
+}
+
+var replayBinaries = map[tree]string{}
+
+// replay returns the path of the tree's replay command, which it builds once.
+func (tr tree) replay(t *testing.T) string {
+	t.Helper()
+	if replayBinaries[tr] == "" {
+		binary := filepath.Join(scratch, fmt.Sprint("bin", len(replayBinaries)), "replay")
+		succeed(t, string(tr), "go", "build", "-o", binary, "./cmd/replay")
+		replayBinaries[tr] = binary
+	}
+	return replayBinaries[tr]
+}
+
+// An outcome is what a program printed, and its exit status.
+type outcome struct {
+	stdout, stderr string
+	status         int
+}
+
+func run(t *testing.T, dir, program string, args ...string) outcome {
+	t.Helper()
+	var stdout, stderr bytes.Buffer
+	cmd := exec.Command(program, args...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &stdout, &stderr
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		t.Fatal(err)
+	}
+	return outcome{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
+}
+
+// succeed runs a program that must exit with status 0, and returns its output.
+func succeed(t *testing.T, dir, program string, args ...string) string {
+	t.Helper()
+	got := run(t, dir, program, args...)
+	if got.status != 0 {
+		t.Fatalf("%s %q: exit status %d\n%s%s", filepath.Base(program), args, got.status, got.stdout, got.stderr)
+	}
+	return got.stdout
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,129 @@
+package repotest
+
+import (
+	"bytes"
+	"encoding/json"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// A bug is a change to the code that some test must notice. testdata/bugs.txt lists them.
+type bug struct{ what, where, old, new string }
+
+// TestBugs plants one bug after another, and wants the tests of its package to fail. That takes
+// minutes, so it needs DRIFTLOCK_LONG=1. Otherwise it only checks that each bug can still be
+// planted. To plant only some, use a word of their description:
+//
+//	DRIFTLOCK_LONG=1 go test ./internal/testkit/repotest -run TestBugs/watchdog -v
+func TestBugs(t *testing.T) {
+	code, sound := readCode(t), map[string]bool{}
+	for _, b := range readBugs(t) {
+		t.Run(b.what, func(t *testing.T) {
+			file := ""
+			for name, text := range code {
+				switch n := strings.Count(text, b.old); {
+				case n > 1 || n == 1 && file != "":
+					t.Fatalf("testdata/bugs.txt: this text is in the code more than once, so add more lines to it\n%s", b.old)
+				case n == 1:
+					file = name
+				}
+			}
+			if file == "" {
+				t.Fatalf("testdata/bugs.txt: this text is not in the code any more, so update it\n%s", b.old)
+			}
+			if os.Getenv("DRIFTLOCK_LONG") == "" {
+				return
+			}
+			if !sound[b.where] { // otherwise they would fail with any bug
+				if out, failed := runTests(t, strings.Fields(b.where)...); len(failed) > 0 {
+					t.Fatalf("the tests fail without a bug:\n%s", out)
+				}
+				sound[b.where] = true
+			}
+			b.plant(t, file, strings.Replace(code[file], b.old, b.new, 1))
+		})
+	}
+}
+
+// plant runs the tests of the bug's package, with text as the content of file.
+func (b *bug) plant(t *testing.T, file, text string) {
+	planted, overlay := filepath.Join(t.TempDir(), filepath.Base(file)), filepath.Join(t.TempDir(), "overlay.json")
+	replace, err := json.Marshal(map[string]map[string]string{"Replace": {file: planted}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, data := range map[string][]byte{planted: []byte(text), overlay: replace} {
+		if err := os.WriteFile(name, data, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	out, failed := runTests(t, append([]string{"-overlay", overlay}, strings.Fields(b.where)...)...)
+	if len(failed) == 0 {
+		t.Fatalf("no test of %s notices the bug:\n%s", b.where, out)
+	}
+	t.Logf("noticed by %s", bytes.Join(failed, []byte(", ")))
+}
+
+var failedTest = regexp.MustCompile(`(?m)^--- FAIL: \S+|^(panic|fatal error): .*`)
+
+// runTests runs go test. It returns the output and the tests that failed.
+func runTests(t *testing.T, args ...string) (out []byte, failed [][]byte) {
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-count=1", "-failfast", "-vet=off", "-timeout=2m"}, args...)...)
+	cmd.Env = append(os.Environ(), "DRIFTLOCK_LONG=")
+	out, err := cmd.CombinedOutput()
+	failed = failedTest.FindAll(out, -1)
+	if bytes.Contains(out, []byte(" failed]")) || err != nil && len(failed) == 0 {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return out, failed
+}
+
+// readBugs reads testdata/bugs.txt. Each paragraph has a description, a package with any flags
+// for its tests, and a change.
+func readBugs(t *testing.T) (bugs []bug) {
+	text, err := os.ReadFile("testdata/bugs.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, paragraph := range strings.Split(strings.TrimSpace(string(text)), "\n\n")[1:] {
+		lines := strings.Split(paragraph, "\n")
+		b := bug{what: lines[0], where: lines[1]}
+		var old, new []string
+		for _, line := range lines[2:] {
+			if rest, ok := strings.CutPrefix(line, "-"); ok {
+				old = append(old, rest)
+			} else {
+				new = append(new, strings.TrimPrefix(line, "+"))
+			}
+		}
+		b.old, b.new = strings.Join(old, "\n"), strings.Join(new, "\n")
+		bugs = append(bugs, b)
+	}
+	return bugs
+}
+
+// readCode returns the text of each Go file except tests, by its absolute name.
+func readCode(t *testing.T) map[string]string {
+	code := make(map[string]string)
+	root, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = filepath.WalkDir(root, func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
+			return err
+		}
+		text, err := os.ReadFile(name)
+		code[name] = string(text)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return code
+}

@@ -1,0 +1,84 @@
+package repotest
+
+import (
+	"driftlock/internal/testkit"
+	"driftlock/sim"
+	"driftlock/sim/history"
+	"driftlock/sim/space"
+	"encoding/binary"
+	"flag"
+	"fmt"
+	"hash/fnv"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var update = flag.Bool("update", false, "rewrite testdata/hashes.txt")
+
+// TestHashes compares what the simulator does now with testdata/hashes.txt. That file has a
+// hash of the history of each scenario in the catalogue, and of 1,000 seeds of each space, 100
+// in a line. A change that only moves or deletes code must not change it. If the simulator is
+// meant to behave differently, run
+//
+//	go test ./internal/testkit/repotest -run TestHashes -update
+func TestHashes(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	const file = "testdata/hashes.txt"
+	got := hashes(t)
+	if *update {
+		if err := os.WriteFile(file, []byte(strings.Join(got, "")), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := strings.SplitAfter(string(text), "\n")
+	for _, line := range got {
+		if !slices.Contains(want, line) {
+			t.Errorf("not in %s: %s", file, line)
+		}
+	}
+	if len(got) != len(want)-1 {
+		t.Errorf("%s has %d lines, want %d", file, len(want)-1, len(got))
+	}
+}
+
+// hashes returns the lines of testdata/hashes.txt.
+func hashes(t *testing.T) (lines []string) {
+	r := sim.NewRunner()
+	defer r.Close()
+	run := func(sc sim.Scenario) history.Hash {
+		h, err := r.Run(sc)
+		if err != nil {
+			t.Fatalf("%s: %v", sc.Name, err)
+		}
+		return h.Hash()
+	}
+	files, err := filepath.Glob("internal/catalog/*.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		sc, err := sim.Load(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines = append(lines, fmt.Sprintf("%s %v\n", strings.TrimSuffix(filepath.Base(file), ".json"), run(sc)))
+	}
+	for _, space := range space.Spaces() {
+		for first := uint64(1); first <= 1000; first += 100 {
+			sum := fnv.New64a()
+			for seed := first; seed < first+100; seed++ {
+				binary.Write(sum, binary.BigEndian, uint64(run(sim.Generate(space, seed))))
+			}
+			lines = append(lines, fmt.Sprintf("%s %d-%d %016x\n", space.Name(), first, first+99, sum.Sum64()))
+		}
+	}
+	return lines
+}

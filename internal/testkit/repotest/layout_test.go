@@ -1,0 +1,52 @@
+package repotest
+
+import (
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func within(pkg string, folders ...string) bool {
+	return slices.ContainsFunc(folders, func(folder string) bool {
+		return strings.HasPrefix(pkg+"/", "driftlock/"+folder+"/")
+	})
+}
+
+// forbidden returns the rule that an import breaks, or "".
+func forbidden(pkg, imported string) string {
+	switch {
+	case strings.Contains(imported, "/testdata/"):
+		return "shipped code imports nothing from testdata"
+	case within(pkg, "redlock", "clock") && within(imported, "sim"):
+		return "the lock never imports the simulator"
+	case within(pkg, "internal") && !within(pkg, "internal/harness") && within(imported, "sim", "redlock", "cmd"):
+		return "only internal/harness lies above the simulator"
+	case within(imported, "internal/testkit") && !within(pkg, "internal/testkit"):
+		return "only tests import internal/testkit"
+	}
+	return ""
+}
+
+func TestImportsRunOneWay(t *testing.T) {
+	t.Parallel()
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./...").Output()
+	if err != nil || len(out) == 0 {
+		t.Fatalf("go list: %v", err)
+	}
+	for line := range strings.Lines(string(out)) {
+		paths := strings.Fields(line)
+		for _, imported := range paths[1:] {
+			if rule := forbidden(paths[0], imported); rule != "" {
+				t.Errorf("%s imports %s, but %s", paths[0], imported, rule)
+			}
+		}
+	}
+}
+
+func TestOneGoFileAtTheTop(t *testing.T) {
+	if files, _ := filepath.Glob("*.go"); !slices.Equal(files, []string{"properties_test.go"}) {
+		t.Errorf("the Go files at the top are %q", files)
+	}
+}

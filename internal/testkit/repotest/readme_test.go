@@ -1,0 +1,33 @@
+package repotest
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"driftlock/internal/testkit"
+)
+
+var shownReport = regexp.MustCompile("(?s)```\n(With: .*?)```")
+
+// TestReadme follows README.md in an empty module. It installs the lock, builds its example, and runs the
+// property test, which must print the report shown. To use the build cache, it takes this folder for the repository;
+// TestInstall takes a commit. The tests of cmd/replay check what README.md shows of replay.
+func TestReadme(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	root, err := filepath.Abs(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	yours := machine{t, t.TempDir(), []string{"GOWORK=off", "DRIFTLOCK=" + root}}
+	yours.run("go mod init yours", 0)
+	yours.run(strings.ReplaceAll(strings.Join(installCommands(t), "\n"), "@$COMMIT", ""), 0)
+	writeExamples(t, yours.dir)
+	got := yours.run("go test . -rapid.seed=1", 1, "lost-update")
+	shown := shownReport.FindStringSubmatch(readText(t, "README.md"))
+	if shown == nil || !strings.Contains(squeeze(got), squeeze(shown[1])) {
+		t.Errorf("README.md does not show the report of its test:\n%s", got)
+	}
+}
