@@ -64,6 +64,7 @@ type core struct {
 	timers timerHeap  // that are not due yet
 	onIdle []func()   // to be called when all goroutines are blocked
 	late   map[lateCaller]lateCalls
+	mains  map[*world.Process]string // the ID of each one's goroutine
 }
 
 // inBubble calls run in a new bubble, and reports whether goroutines were left in it.
@@ -81,7 +82,7 @@ func (d *core) inBubble(run func(t *testing.T)) (left bool, err error) {
 func (d *core) begin() {
 	d.ended, d.wakeup = make(chan struct{}), make(chan struct{}, 1)
 	d.turns, d.timers, d.onIdle = nil, nil, nil
-	d.late = map[lateCaller]lateCalls{}
+	d.late, d.mains = map[lateCaller]lateCalls{}, map[*world.Process]string{}
 	d.lateInAll.Store(0)
 	d.transports, d.conns = nil, newConnections(d)
 	d.connect()

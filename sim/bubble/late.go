@@ -1,9 +1,8 @@
 package bubble
 
 import (
-	"bytes"
-	"runtime/debug" // Deterministic: it only tells which function is at the bottom of the stack.
-
+	"driftlock/internal/model/callsite"
+	// Deterministic: it only tells which function is at the bottom of the stack.
 	"driftlock/sim/world"
 )
 
@@ -27,8 +26,16 @@ type lateCalls struct {
 	at int64
 }
 
-// onMain reports whether the caller is the goroutine of its process.
-func onMain() bool { return bytes.Contains(debug.Stack(), []byte("/world.(*Process).run(")) }
+// asMain returns the code of a process, which first notes its goroutine.
+func (d *core) asMain(p *world.Process, run func()) func() {
+	return func() {
+		id := callsite.Goroutine()
+		d.mu.Lock()
+		d.mains[p] = id
+		d.mu.Unlock()
+		run()
+	}
+}
 
 // limitLateCalls suspends the caller for good if it has used the world too often. Run reports it.
 func (d *core) limitLateCalls(p *world.Process) {
@@ -38,9 +45,10 @@ func (d *core) limitLateCalls(p *world.Process) {
 }
 
 func (d *core) countLateCall(p *world.Process) int {
-	caller, now := lateCaller{p, onMain()}, d.driver.Now()
+	id, now := callsite.Goroutine(), d.driver.Now()
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	caller := lateCaller{p, d.mains[p] == id}
 	calls := d.late[caller]
 	if calls.at < now && now < int64(d.w.Scenario.Until) {
 		calls = lateCalls{at: now}

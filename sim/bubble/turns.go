@@ -152,5 +152,5 @@ func (d *core) Later(p *world.Process, f func()) {
 func (d *core) Start(p *world.Process, run func()) {
 	c, n := d.w.Of(p)
 	d.connect()
-	d.enqueue(turn{stage: processStarts, client: c, process: n, begin: func() { d.clock(p).run(run) }})
+	d.enqueue(turn{stage: processStarts, client: c, process: n, begin: func() { d.clock(p).run(d.asMain(p, run)) }})
 }

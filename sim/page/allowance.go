@@ -1,8 +1,7 @@
 package page
 
 import (
-	"time"
-
+	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
@@ -43,17 +42,17 @@ func (b *builder) termsOf(leases []verdict.Lease) [][]term {
 			requests[who] = e
 		}
 		request := requests[who]
-		if asks || request == nil || e.Nth == 0 || e.Value == scenario.Never {
+		if asks || request == nil || event.TTL(e) == 0 || event.Deadline(e) == scenario.Never {
 			continue
 		}
 		delete(requests, who)
-		ttl := int64(e.Nth) * int64(time.Millisecond)
+		ttl, until := int64(event.TTL(e)), event.Deadline(e)
 		for _, n := range leasesOf[who] {
 			deadline, extends := deadlines[n]
 			during := leases[n].Granted <= e.At && e.At <= leases[n].TrustEnds
-			if during && (!extends || e.Value > deadline) {
-				deadlines[n] = e.Value
-				all = append(all, found{term{request.At, ttl - (e.Value - request.Local)}, n})
+			if during && (!extends || until > deadline) {
+				deadlines[n] = until
+				all = append(all, found{term{request.At, ttl - (until - request.Local)}, n})
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/story"
@@ -170,9 +171,9 @@ func (b *builder) place(l story.Line) line {
 	placed := line{Line: l, Kind: e.Kind.String(), Lane: client}
 	switch e.Kind {
 	case history.Sent, history.Wrote, history.Carried:
-		placed.Message = &message{server, e.Value}
+		placed.Message = &message{server, event.Arrival(&e)}
 	case history.Answered:
-		placed.Lane, placed.Message = server, &message{client, e.Value}
+		placed.Lane, placed.Message = server, &message{client, event.Arrival(&e)}
 	case history.Executed, history.Dropped, history.Stored:
 		placed.Lane = server
 	case history.Looked, history.Used:

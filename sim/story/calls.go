@@ -2,10 +2,12 @@ package story
 
 import (
 	"cmp"
-	"driftlock/sim/history"
 	"fmt"
 	"slices"
 	"strings"
+
+	"driftlock/internal/model/event"
+	"driftlock/sim/history"
 )
 
 // siteOf returns the line of a call, which may be nil, for the end of a sentence.
@@ -27,7 +29,7 @@ func (t *formatter) commands(e history.Event) string {
 		texts = append(texts, "…")
 	}
 	text := fmt.Sprintf("%s to %s: %s", t.client(e), t.h.Scenario.Place(int(e.Node)), strings.Join(texts, "; "))
-	if e.Value == history.LostOnWay {
+	if event.IsLost(&e) {
 		text += ", because it gets lost"
 	}
 	return text
@@ -47,9 +49,9 @@ type repeat struct {
 	reply, text             string
 }
 
-// hides reports whether the calls of an event are repeats.
-func (f *folder) hides(calls []history.Call, at int64) bool {
-	if len(calls) == 0 || calls[0].Text == "" {
+// hides reports whether the calls of an event are repeats. IsLock knows the keys of locks that report to the simulator.
+func (f *folder) hides(calls []history.Call, at int64, isLock func(key string) bool) bool {
+	if len(calls) == 0 || !event.IsMessage(&calls[0]) {
 		clear(f.seen) // something else has happened, so the same command may matter again
 		return false
 	}
@@ -60,7 +62,7 @@ func (f *folder) hides(calls []history.Call, at int64) bool {
 	for _, c := range calls {
 		r := repeat{c.Client, c.Name, c.Key, c.Script, c.Site, c.Reply, ""}
 		// An attempt that fails is the same with any random value, and a known lock has lines for its results.
-		if c.Result == history.Succeeded && !strings.HasPrefix(c.Site, "redlock/") {
+		if c.Result == history.Succeeded && !isLock(c.Key) {
 			r.text = c.Text
 		}
 		known, f.seen[r] = known && f.seen[r], true

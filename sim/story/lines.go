@@ -2,9 +2,12 @@ package story
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
@@ -12,17 +15,16 @@ import (
 	"driftlock/sim/verdict"
 )
 
-type process struct{ client, proc int16 }
-
 // A formatter writes events as sentences.
 type formatter struct {
 	h        *history.History
 	v        verdict.Verdict
-	ownLocks bool            // no lock reports to the simulator, so the commands tell what happens
-	attempts map[process]int // since the process called Acquire
-	first    map[int16]int16 // the first process of each client's latest program
-	calls    []history.Call  // of the event that take got last
-	taken    int             // how many of the history's calls belong to events up to that one
+	ownLocks bool                  // no lock reports to the simulator, so the commands tell what happens
+	attempts map[event.Process]int // since the process called Acquire
+	first    map[int16]int16       // the first process of each client's latest program
+	locks    []string              // the keys for which a process has called Acquire
+	calls    []history.Call        // of the event that take got last
+	taken    int                   // how many of the history's calls belong to events up to that one
 }
 
 // take notes what later sentences need to know. It must get every event, in order.
@@ -32,22 +34,30 @@ func (t *formatter) take(step int, e *history.Event) {
 		t.taken++
 	}
 	t.calls = t.h.Calls[from:t.taken]
-	who := process{e.Client, e.Proc}
+	who := event.ProcessOf(e)
 	switch {
-	case e.Kind == history.Started && e.Value == 1:
-		t.first[e.Client] = e.Proc
+	case event.IsRestart(e):
+		t.first[e.Client] = who.Number
 	case e.Kind == history.Wanted:
+		if key := t.h.Text(e.Key); !slices.Contains(t.locks, key) {
+			t.locks = append(t.locks, key)
+		}
 		t.attempts[who] = 0
 	case e.Kind == history.Asked && node.Acquires(e.Op):
 		t.attempts[who]++
 	}
 }
 
+// isLock reports whether a Redis key belongs to a lock that reports to the simulator. That may add a prefix.
+func (t *formatter) isLock(key string) bool {
+	return slices.ContainsFunc(t.locks, func(lock string) bool { return strings.Contains(key, lock) })
+}
+
 // isDetail reports whether a trace can be understood without an event.
 func (t *formatter) isDetail(e *history.Event) bool {
 	switch e.Kind {
 	case history.Started:
-		return e.At == 0 || e.Proc != t.first[e.Client]
+		return e.At == 0 || event.ProcessOf(e).Number != t.first[e.Client]
 	case history.Sent:
 		return len(t.calls) == 0
 	case history.Read, history.Slept, history.Dropped, history.Answered,
@@ -55,9 +65,9 @@ func (t *formatter) isDetail(e *history.Event) bool {
 		history.Accepted:
 		return true
 	case history.Carried:
-		return e.Value >= 0
+		return !event.NeverArrives(e)
 	case history.Executed:
-		return !t.ownLocks || e.Proc >= 0 && len(t.h.Calls) > 0 // its command has a line
+		return !t.ownLocks || event.IsCommand(e) && len(t.h.Calls) > 0 // its command has a line
 	case history.Ended, history.Released:
 		return e.Note == 0
 	case history.Asked:
@@ -66,12 +76,12 @@ func (t *formatter) isDetail(e *history.Event) bool {
 	return false
 }
 
-// event returns the sentence of an event.
-func (t *formatter) event(e history.Event) string {
+// describe returns the sentence of an event.
+func (t *formatter) describe(e history.Event) string {
 	switch {
 	case len(t.calls) == 0:
 		return t.sentence(e)
-	case t.calls[0].Text != "":
+	case event.IsMessage(&t.calls[0]):
 		return t.commands(e) + siteOf(&t.calls[0])
 	}
 	return t.sentence(e) + siteOf(&t.calls[0])
@@ -96,8 +106,8 @@ func (t *formatter) client(e history.Event) string {
 		return ""
 	}
 	name := t.h.Scenario.Clients[e.Client].Name
-	if e.Proc > 0 && e.Proc != t.first[e.Client] {
-		return fmt.Sprintf("%s/%d", name, e.Proc+1)
+	if n := event.ProcessOf(&e).Number; n > 0 && n != t.first[e.Client] {
+		return fmt.Sprintf("%s/%d", name, n+1)
 	}
 	return name
 }
@@ -116,7 +126,7 @@ func (t *formatter) lock(e history.Event) string {
 		return fmt.Sprintf("gets the lock on %s%s, valid %s", key, from, trust(e))
 	case history.Refused:
 		tries := ""
-		if n := t.attempts[process{e.Client, e.Proc}]; n > 1 {
+		if n := t.attempts[event.ProcessOf(&e)]; n > 1 {
 			tries = fmt.Sprintf(" in %d attempts", n)
 		}
 		return fmt.Sprintf("does not get the lock on %s%s: %s", key, tries, note)
@@ -137,17 +147,17 @@ func (t *formatter) lock(e history.Event) string {
 		}
 		return fmt.Sprintf("learns that it lost its lock on %s: %s", key, note)
 	case history.Fenced:
-		return fmt.Sprintf("has fencing token %d for %s", e.Value, key)
+		return fmt.Sprintf("has fencing token %d for %s", event.FencingToken(&e), key)
 	}
 	return ""
 }
 
 // trust returns how long a holder will trust its lock, by its own clock.
 func trust(e history.Event) string {
-	if e.Value == scenario.Never {
+	if event.Deadline(&e) == scenario.Never {
 		return "without a deadline"
 	}
-	return fmt.Sprintf("for %v of its own clock", time.Duration(e.Value-e.Local).Round(time.Microsecond))
+	return fmt.Sprintf("for %v of its own clock", event.Validity(&e).Round(time.Microsecond))
 }
 
 // message returns what happens to a message, or "" for any other event.
@@ -160,10 +170,10 @@ func (t *formatter) message(e history.Event) string {
 		op = t.h.Text(e.Note)
 	}
 	way := ""
-	switch e.Value {
-	case history.LostOnWay:
+	switch {
+	case event.IsLost(&e):
 		way = ", which gets lost"
-	case history.RefusedByHost:
+	case event.IsRefused(&e):
 		way = ", which refuses the connection"
 	}
 	switch e.Kind {
@@ -174,9 +184,7 @@ func (t *formatter) message(e history.Event) string {
 	case history.Accepted:
 		return fmt.Sprintf("%s accepts a connection from %s", client, server)
 	case history.Looked, history.Used:
-		served := e
-		served.Client, served.Proc = e.Node-int16(t.h.Scenario.PlaceOf(0)), 0
-		return t.rest(served) + ", for " + client
+		return t.use(server, e) + ", for " + client
 	case history.Executed:
 		return fmt.Sprintf("%s executes %s for %s: %s", server, op, client, outcome(e.Status))
 	case history.Dropped:
@@ -200,7 +208,7 @@ func (t *formatter) message(e history.Event) string {
 			return fmt.Sprintf("%s accepts the write of %s", server, client)
 		}
 		return fmt.Sprintf("%s refuses the write of %s: it has seen a higher fencing token than %d",
-			server, client, e.Value)
+			server, client, event.FencingToken(&e))
 	}
 	return ""
 }
@@ -229,6 +237,19 @@ func outcome(s redlock.Status) string {
 	return "failed"
 }
 
+// use returns the sentence of a read or a write of a resource.
+func (t *formatter) use(who string, e history.Event) string {
+	resource, does, refused := t.h.Text(event.Resource(&e)), "reads", "may not read"
+	if e.Kind == history.Used {
+		does, refused = "writes to", "is refused by"
+	}
+	if e.Status == redlock.Done {
+		return fmt.Sprintf("%s %s %s", who, does, resource)
+	}
+	return fmt.Sprintf("%s %s %s, which has seen a higher fencing token than %d",
+		who, refused, resource, event.FencingToken(&e))
+}
+
 // rest returns the sentence of any other event.
 func (t *formatter) rest(e history.Event) string {
 	who, note := t.client(e), t.h.Text(e.Note)
@@ -236,17 +257,14 @@ func (t *formatter) rest(e history.Event) string {
 		who = t.h.Scenario.Place(int(e.Node))
 	}
 	switch e.Kind {
-	case history.Looked:
-		if e.Status != redlock.Done {
-			return fmt.Sprintf("%s may not read %s, which has seen a higher fencing token than %d", who, note, e.Value)
-		}
-		return who + " reads " + note
+	case history.Looked, history.Used:
+		return t.use(who, e)
 	case history.Unmet:
 		return fmt.Sprintf("%q does not hold: %s", t.h.Text(e.Key), note)
 	case history.Killed:
 		return who + " has not returned, and is killed"
 	case history.Started:
-		if e.Value == 1 {
+		if event.IsRestart(&e) {
 			return who + " starts again"
 		}
 		return who + " starts"
@@ -258,7 +276,7 @@ func (t *formatter) rest(e history.Event) string {
 	case history.Read:
 		return fmt.Sprintf("%s reads its clock: %v", who, clock.Duration(e.Local))
 	case history.Slept:
-		return fmt.Sprintf("%s sleeps for %v", who, clock.Duration(e.Value))
+		return fmt.Sprintf("%s sleeps for %v", who, clock.Duration(event.Sleep(&e)))
 	case history.Asked:
 		return fmt.Sprintf("%s asks all servers: %s %q", who, node.OpName(e.Op), t.h.Text(e.Key))
 	case history.Noted:
@@ -269,11 +287,6 @@ func (t *formatter) rest(e history.Event) string {
 		return fmt.Sprintf("the job %q is due on %s", t.h.Text(e.Key), who)
 	case history.Ran:
 		return fmt.Sprintf("%s runs the job %q", who, t.h.Text(e.Key))
-	case history.Used:
-		if e.Status != redlock.Done {
-			return fmt.Sprintf("%s is refused by %s, which has seen a higher fencing token than %d", who, note, e.Value)
-		}
-		return who + " writes to " + note
 	case history.Named:
 		return fmt.Sprintf("keys that match %q are locks", t.h.Text(e.Key))
 	case history.Writing:
@@ -285,9 +298,9 @@ func (t *formatter) rest(e history.Event) string {
 	case history.Over:
 		return "the run ends"
 	case history.Faulted:
-		return fmt.Sprintf("%s: a fault begins (%s)", who, t.h.Scenario.Faults[e.Value].Kind)
+		return fmt.Sprintf("%s: a fault begins (%s)", who, event.Fault(&t.h.Scenario, &e).Kind)
 	case history.Healed:
-		return fmt.Sprintf("%s: the fault is over (%s)", who, t.h.Scenario.Faults[e.Value].Kind)
+		return fmt.Sprintf("%s: the fault is over (%s)", who, event.Fault(&t.h.Scenario, &e).Kind)
 	case history.Holds:
 		return fmt.Sprintf("%s still has the key %q", who, t.h.Text(e.Key))
 	case history.Released:

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/internal/model/event"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
@@ -61,7 +62,7 @@ func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
 	return func(yield func(Line) bool) {
 		pending := unnoticed(h, v, f)
 		granted := slices.ContainsFunc(h.All, func(e history.Event) bool { return e.Kind == history.Granted })
-		t := formatter{h: h, v: v, ownLocks: !granted, attempts: map[process]int{}, first: map[int16]int16{}}
+		t := formatter{h: h, v: v, ownLocks: !granted, attempts: map[event.Process]int{}, first: map[int16]int16{}}
 		var repeats folder
 		logged := logs{h: h, f: f, last: map[int]string{}}
 		for step := 1; step <= h.Len(); step++ {
@@ -71,7 +72,7 @@ func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
 			if !f.includes(e.At) || !f.includesStep(step) {
 				continue
 			}
-			detail := t.isDetail(&e) || repeats.hides(t.calls, e.At)
+			detail := t.isDetail(&e) || repeats.hides(t.calls, e.At, t.isLock)
 			if detail && !f.All {
 				continue
 			}
@@ -83,7 +84,7 @@ func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
 					return
 				}
 			}
-			if !yield(Line{Step: step, At: e.At, Text: clean(t.event(e)), Detail: detail}) {
+			if !yield(Line{Step: step, At: e.At, Text: clean(t.describe(e)), Detail: detail}) {
 				return
 			}
 		}

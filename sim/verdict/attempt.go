@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
@@ -26,28 +27,28 @@ func (c *Checker) attemptOf(owner history.Text) *attempt { return &c.attempts[c.
 
 // A caller is a process that wants a lock.
 type caller struct {
-	client, proc int16
-	key          history.Text
-	calls        int  // of Acquire that have not returned
-	several      bool // some of them overlap, so nobody can tell whose attempt is whose
-	attempt      int  // the newest of a call that has not returned
+	event.Process
+	key     history.Text
+	calls   int  // of Acquire that have not returned
+	several bool // some of them overlap, so nobody can tell whose attempt is whose
+	attempt int  // the newest of a call that has not returned
 }
 
 // caller returns the process of an event.
 func (c *Checker) caller(e *history.Event) *caller {
 	for i := range c.callers {
-		if p := &c.callers[i]; p.client == e.Client && p.proc == e.Proc && p.key == e.Key {
+		if p := &c.callers[i]; p.Process == event.ProcessOf(e) && p.key == e.Key {
 			return p
 		}
 	}
-	c.callers = append(c.callers, caller{client: e.Client, proc: e.Proc, key: e.Key})
+	c.callers = append(c.callers, caller{Process: event.ProcessOf(e), key: e.Key})
 	return &c.callers[len(c.callers)-1]
 }
 
 // wanted notes that a process calls Acquire.
 func (c *Checker) wanted(e *history.Event) {
 	c.asks = append(c.asks, e)
-	c.keys[e.Key].ownMake = c.keys[e.Key].ownMake || e.Value == 1
+	c.keys[e.Key].ownMake = c.keys[e.Key].ownMake || event.WantsOwnLock(e)
 	p := c.caller(e)
 	p.calls++
 	p.several = p.several || p.calls > 1
@@ -98,7 +99,7 @@ func (c *Checker) returned(e *history.Event) {
 // ended notes that a process has returned.
 func (c *Checker) ended(e *history.Event) {
 	for _, p := range c.callers {
-		if p.client == e.Client && p.proc == e.Proc {
+		if p.Process == event.ProcessOf(e) {
 			c.end(p.attempt, e.At)
 		}
 	}

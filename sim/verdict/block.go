@@ -1,15 +1,17 @@
 package verdict
 
 import (
+	"iter"
+	"slices"
+	"time"
+
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
-	"iter"
-	"slices"
-	"time"
 )
 
 // Which node has whose key, and from when to when.
@@ -87,16 +89,17 @@ func (c *Checker) addBlock(e *history.Event) {
 // expire calculates when the key of a block expires if nobody deletes it. The node's wall clock
 // decides. A node that is away keeps others out until it is back.
 func (c *Checker) expire(b *Block, e *history.Event) {
-	n, reading := &c.nodes[e.Node], e.Value*1e6
-	if e.Kind == history.Executed && e.Value != b.when && e.Value < node.Forever { // otherwise the request did not set the TTL
-		ttl := time.Duration(reading - e.Local + 999_999).Truncate(time.Millisecond)
+	n, expiry := &c.nodes[e.Node], event.Expiry(e)
+	reading := expiry * 1e6
+	if setsTTL := e.Kind == history.Executed && expiry != b.when && expiry < node.Forever; setsTTL {
+		ttl := event.KeyTTL(e)
 		c.noteTTL(ttl)
 		b.longest = max(b.longest, int64(ttl))
 	}
 	if c.sc.Nodes[e.Node].Expiry != node.NonStrict {
 		reading += 1e6
 	}
-	b.when, b.To = e.Value, machine.Past(n.Away, n.Wall.Reach(e.At, reading))
+	b.when, b.To = expiry, machine.Past(n.Away, n.Wall.Reach(e.At, reading))
 	b.lapse = b.To
 }
 
@@ -129,9 +132,9 @@ func (c *Checker) execute(e *history.Event) {
 		if there {
 			b.To, b.Ends = e.At, Deleted
 			if b.set.Owner == e.Owner && !c.sharesValue(e, b) {
-				b.Ends, b.overtook = Freed, e.Client == b.set.Client && e.Nth < b.set.Nth
+				b.Ends, b.overtook = Freed, e.Client == b.set.Client && sentBefore(e, &b.set)
 			}
-			if b.Ends == Freed && e.Note != 0 {
+			if b.Ends == Freed && event.ExpiresAtOnce(e) {
 				b.Ends = Expired
 			}
 		}

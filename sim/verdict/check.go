@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 )
 
@@ -129,7 +130,7 @@ func (c *Checker) take(e *history.Event) {
 		c.returned(e) // from AcquireOrExtend
 		c.grant(e)
 	case history.Unextended:
-		if e.Value == 1 { // the client knows that it has lost the lock
+		if event.LearnsOfLoss(e) {
 			c.endTrust(e)
 		} else {
 			checkFailedExtension(c, e)
@@ -194,13 +195,14 @@ func (c *Checker) client(e *history.Event) string { return c.sc.Clients[e.Client
 // request returns the event of that kind that is about the same message, or nil.
 func (c *Checker) request(k history.EventKind, message *history.Event) *history.Event {
 	for i := range c.h.All {
-		if e := &c.h.All[i]; e.Kind == k && sameRequest(e, message) {
+		if e := &c.h.All[i]; e.Kind == k && event.MessageOf(e) == event.MessageOf(message) {
 			return e
 		}
 	}
 	return nil
 }
 
-func sameRequest(a, b *history.Event) bool {
-	return a.Client == b.Client && a.Node == b.Node && a.Nth == b.Nth
+// sentBefore reports whether the request of one event has a lower number than that of another.
+func sentBefore(a, b *history.Event) bool {
+	return event.MessageOf(a).Number < event.MessageOf(b).Number
 }

@@ -1,12 +1,13 @@
 package verdict
 
 import (
-	"driftlock/internal/model/fault"
-	"driftlock/sim/history"
-	"driftlock/sim/scenario"
 	"fmt"
 	"slices"
 	"time"
+
+	"driftlock/internal/model/event"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
 )
 
 // Who trusts which lock, from when to when, and for how long the nodes keep others out.
@@ -89,9 +90,9 @@ func (c *Checker) grant(e *history.Event) {
 	} else {
 		l.extended = e.At
 	}
-	l.Deadline = max(l.Deadline, c.clock(int(e.Client)).Reach(l.Granted, e.Value))
+	l.Deadline = max(l.Deadline, c.clock(int(e.Client)).Reach(l.Granted, event.Deadline(e)))
 	l.TrustEnds = l.Deadline
-	c.noteTTL(time.Duration(e.Nth) * time.Millisecond)
+	c.noteTTL(event.TTL(e))
 }
 
 // newLease returns the lease that begins with an event.
@@ -111,7 +112,7 @@ func (c *Checker) newLease(e *history.Event) Lease {
 // fenced notes the fence number of a lease.
 func (c *Checker) fenced(e *history.Event) {
 	if l := c.leaseOf(e); l != nil {
-		l.fence = e.Value
+		l.fence = int64(event.FencingToken(e))
 	}
 }
 
@@ -140,10 +141,7 @@ func (c *Checker) endTrust(e *history.Event) {
 }
 
 // exits reports whether a client's program ends with an event.
-func (c *Checker) exits(e *history.Event) bool {
-	return e.Kind == history.Ended && e.Value == 1 || e.Kind == history.Killed ||
-		e.Kind == history.Faulted && e.Client >= 0 && c.sc.Faults[e.Value].Kind == fault.Crash
-}
+func (c *Checker) exits(e *history.Event) bool { return event.EndsProgram(c.sc, e) }
 
 // excluded returns when a rival could first get a quorum.
 func (c *Checker) excluded(l *Lease) int64 {

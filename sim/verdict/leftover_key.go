@@ -1,14 +1,16 @@
 package verdict
 
 import (
+	"slices"
+	"sync"
+	"time"
+
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
-	"slices"
-	"sync"
-	"time"
 )
 
 // leftoverKey finds keys that are still there long after a release or a failed attempt has
@@ -49,7 +51,8 @@ func excusedRequest(c *Checker, b *Block) bool {
 		return true
 	}
 	sent := c.request(history.Sent, &b.set)
-	return sent != nil && c.network().Send(sent.At, network.Message{Client: int(sent.Client), Node: int(sent.Node), Nth: sent.Nth}).Again > 0
+	m := event.MessageOf(&b.set)
+	return sent != nil && c.network().Send(sent.At, network.Message{Client: int(m.Client), Node: int(m.Server), Nth: m.Number}).Again > 0
 }
 
 // due returns when a node must have deleted the key of an attempt, or Never if it need not.
@@ -66,7 +69,7 @@ func due(c *Checker, a *attempt, b *Block, timeout, longest int64) int64 {
 		return scenario.Never
 	}
 	due := a.over + max(timeout, longest) + 2*longest
-	exited := slices.ContainsFunc(c.h.All, func(e history.Event) bool { return e.Kind == history.Ended && e.Value == 1 && e.Client == a.Client })
+	exited := slices.ContainsFunc(c.h.All, func(e history.Event) bool { return event.IsExit(&e) && e.Client == a.Client })
 	from, line, expired := a.At, c.clock(int(a.Client)), int64(scenario.Never)
 	if exited {
 		from = 0
@@ -109,8 +112,7 @@ func problem(c *Checker, a *attempt, node int, from, until int64, exited bool) i
 		if e.At < from || int(e.Node) != node || e.Client != a.Client {
 			continue
 		}
-		lost := (e.Kind == history.Sent || e.Kind == history.Answered) && e.Value < 0
-		if lost || e.Kind == history.GaveUp || exited && e.Kind == history.Answered && late(c, e) {
+		if event.NeverArrives(e) || e.Kind == history.GaveUp || exited && e.Kind == history.Answered && late(c, e) {
 			return e.At
 		}
 	}
@@ -120,5 +122,5 @@ func problem(c *Checker, a *attempt, node int, from, until int64, exited bool) i
 // late reports whether an answer came later than the node timeout.
 func late(c *Checker, answer *history.Event) bool {
 	sent := c.request(history.Sent, answer)
-	return sent != nil && c.clock(int(sent.Client)).At(answer.Value)-sent.Local >= int64(c.sc.Lock.NodeTimeout)
+	return sent != nil && c.clock(int(sent.Client)).At(event.Arrival(answer))-sent.Local >= int64(c.sc.Lock.NodeTimeout)
 }

@@ -1,30 +1,32 @@
 package verdict
 
 import (
-	"driftlock/redlock"
+	"slices"
+
+	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
-	"slices"
 )
 
 // lostUpdate finds writes that rest on a read, although the resource has accepted another write since that read.
 // It needs to know nothing about locks.
 func lostUpdate(c *Checker) {
-	if !slices.ContainsFunc(c.writes, func(w write) bool { return w.Kind == history.Used && w.Nth != 0 }) {
+	if !slices.ContainsFunc(c.writes, func(w write) bool { return w.Kind == history.Used && event.ReadStep(w.Event) != 0 }) {
 		return
 	}
 	latest := map[history.Text]int{} // the step of the last write that each resource has accepted
 	for i := range c.h.All {
 		e := &c.h.All[i]
-		if e.Kind != history.Used || e.Status != redlock.Done {
+		if !event.IsWrite(e) {
 			continue
 		}
-		if read := int(e.Nth); read != 0 && latest[e.Note] > read {
-			lost := c.h.Event(latest[e.Note])
-			v := Violation{Invariant: scenario.LostUpdate, At: e.At, Key: c.h.Text(e.Note), Call: c.callOf(e)}
+		resource := event.Resource(e)
+		if read := event.ReadStep(e); read != 0 && latest[resource] > read {
+			lost := c.h.Event(latest[resource])
+			v := Violation{Invariant: scenario.LostUpdate, At: e.At, Key: c.h.Text(resource), Call: c.callOf(e)}
 			c.broke(v, e.At-c.h.Event(read).At, "%s read %s at %v and wrote it at %v, which lost the write of %s at %v",
 				c.client(e), v.Key, c.h.Event(read).At, e.At, c.client(&lost), lost.At)
 		}
-		latest[e.Note] = i + 1
+		latest[resource] = i + 1
 	}
 }

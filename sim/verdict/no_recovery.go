@@ -2,12 +2,14 @@ package verdict
 
 import (
 	"cmp"
-	"driftlock/sim/history"
-	"driftlock/sim/node"
-	"driftlock/sim/scenario"
 	"math/bits"
 	"slices"
 	"strings"
+
+	"driftlock/internal/model/event"
+	"driftlock/sim/history"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
 )
 
 // noRecovery finds what is still wrong at the end of the calm time.
@@ -80,7 +82,7 @@ func waitsInVain(c *Checker, end int64) {
 		case e.Kind == history.Wanted && e.At <= since:
 			waiting = append(waiting, e)
 		case e.Kind == history.Granted, e.Kind == history.Refused, e.Kind == history.Extended:
-			returns := func(w *history.Event) bool { return w.Client == e.Client && w.Proc == e.Proc && w.Key == e.Key }
+			returns := func(w *history.Event) bool { return event.ProcessOf(w) == event.ProcessOf(e) && w.Key == e.Key }
 			waiting = slices.DeleteFunc(waiting, returns)
 		case c.exits(e):
 			waiting = slices.DeleteFunc(waiting, func(w *history.Event) bool { return w.Client == e.Client })

@@ -1,10 +1,12 @@
 package verdict
 
 import (
-	"driftlock/sim/history"
-	"driftlock/sim/scenario"
 	"slices"
 	"time"
+
+	"driftlock/internal/model/event"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
 )
 
 // A run is one run of a scheduled job.
@@ -24,7 +26,7 @@ func ranTwice(c *Checker) {
 			continue
 		}
 		r := run{e, due[e.Client], job(c, e)}
-		if first := slices.IndexFunc(runs, func(o run) bool { return o.Key == r.Key && o.due.Value == r.due.Value }); first >= 0 {
+		if first := slices.IndexFunc(runs, func(o run) bool { return o.Key == r.Key && event.Tick(o.due) == event.Tick(r.due) }); first >= 0 {
 			ranAgain(c, runs[first], r)
 		}
 		runs = append(runs, r)

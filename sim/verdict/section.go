@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/redlock"
+	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
 	"driftlock/sim/scenario"
@@ -26,9 +26,7 @@ func (c *Checker) enter(e *history.Event) {
 
 // leave ends a section.
 func (c *Checker) leave(e *history.Event) {
-	s := lastLease(c.sections, func(s *Lease) bool {
-		return s.grant.Client == e.Client && s.grant.Proc == e.Proc && s.grant.Nth == e.Nth
-	})
+	s := lastLease(c.sections, func(s *Lease) bool { return event.SectionOf(&s.grant) == event.SectionOf(e) })
 	if s != nil && e.At <= s.TrustEnds {
 		s.TrustEnds, s.ExclusionEnds, s.dropped, s.Released = e.At, e.At, e.At, true
 	}
@@ -45,10 +43,10 @@ func (c *Checker) endSections(e *history.Event) {
 
 // excuses returns the times in which a section may overlap with others, because its machine has been paused.
 func (c *Checker) excuses(s *Lease) (times []machine.Interval) {
-	if pausesCount := s.grant.Status == redlock.Done; pausesCount {
+	if event.IsStrictSection(&s.grant) {
 		return nil
 	}
-	called := s.grant.Value // during a pause, if package time woke the code
+	called := event.SectionCalled(&s.grant) // during a pause, if package time woke the code
 	for _, pause := range c.clients[s.grant.Client].Paused {
 		switch leavesAtOnce := s.TrustEnds-writeTime <= pause.To; {
 		case c.sc.Service != nil: // by then the code must have noticed that it has lost its lock

@@ -1,11 +1,13 @@
 package verdict
 
 import (
+	"fmt"
+	"slices"
+
+	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
-	"fmt"
-	"slices"
 )
 
 // stale-write: each lock on a key has a higher fence number than the one before, and a resource
@@ -79,6 +81,6 @@ func lateWrites(c *Checker) {
 // writer returns the lease under which a write was sent that a resource has accepted: the last
 // one of its process; nil: it had none.
 func writer(c *Checker, stored *history.Event) *Lease {
-	w := c.writes[slices.IndexFunc(c.writes, func(w write) bool { return sameRequest(w.Event, stored) })]
-	return lastLease(c.Leases[:w.leases], func(l *Lease) bool { return l.grant.Client == w.Client && l.grant.Proc == w.Proc })
+	w := c.writes[slices.IndexFunc(c.writes, func(w write) bool { return event.MessageOf(w.Event) == event.MessageOf(stored) })]
+	return lastLease(c.Leases[:w.leases], func(l *Lease) bool { return event.ProcessOf(&l.grant) == event.ProcessOf(w.Event) })
 }

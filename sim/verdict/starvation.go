@@ -1,11 +1,13 @@
 package verdict
 
 import (
+	"fmt"
+	"time"
+
+	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
 	"driftlock/sim/scenario"
-	"fmt"
-	"time"
 )
 
 // starvation finds clients that wait for a free lock although all faults are over, and no client
@@ -41,7 +43,7 @@ func waitsUntil(c *Checker, wanted int) int64 {
 		switch {
 		case e.Kind == history.Over, e.Client == w.Client && c.exits(e):
 			return e.At
-		case e.Client != w.Client || e.Proc != w.Proc:
+		case event.ProcessOf(e) != event.ProcessOf(w):
 		case e.Kind == history.Ended, e.Key == w.Key && (e.Kind == history.Granted || e.Kind == history.Extended || e.Kind == history.Refused):
 			return e.At
 		}

@@ -1,10 +1,12 @@
 package verdict
 
 import (
+	"slices"
+
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
-	"slices"
 )
 
 // stuckShutdown blames a client that was killed at the end of its grace period, unless a fault held it up. A host
@@ -31,8 +33,8 @@ func (c *Checker) heldUp(client int16, from, until int64) bool {
 			peers[clients[e.Client]], peers[c.sc.Place(int(e.Node))] = true, true
 		}
 		isMessage := e.Kind == history.Sent || e.Kind == history.Answered || e.Kind == history.Carried
-		slow := e.Value > from && e.Value-e.At > (until-from)/100
-		if isMessage && (e.Value < 0 || slow) || e.Kind == history.Dropped {
+		slow := isMessage && event.Arrival(&e) > max(from, e.At+(until-from)/100)
+		if isMessage && event.NeverArrives(&e) || slow || e.Kind == history.Dropped {
 			return true
 		}
 	}

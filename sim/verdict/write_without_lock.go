@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"driftlock/redlock"
+	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -20,9 +20,7 @@ import (
 // the later holder has written with the same token. One that a host has made for a request may have been on its way
 // for long, and the host may compare tokens, so it is stale only if the later holder had already written.
 func writeWithoutLock(c *Checker) {
-	writes := slices.DeleteFunc(slices.Clone(c.writes), func(w write) bool {
-		return w.Kind != history.Used || w.Status != redlock.Done
-	})
+	writes := slices.DeleteFunc(slices.Clone(c.writes), func(w write) bool { return !event.IsWrite(w.Event) })
 	if len(writes) == 0 {
 		return
 	}
@@ -41,21 +39,24 @@ func writeWithoutLock(c *Checker) {
 }
 
 // fenced reports whether a write to a resource that the scenario does not declare has a fencing token.
-func (w write) fenced() bool { return w.Kind == history.Used && w.Value != 0 }
+func (w write) fenced() bool { return event.IsFencedWrite(w.Event) }
+
+func (w write) resource() history.Text { return event.Resource(w.Event) }
+func (w write) token() uint64          { return event.FencingToken(w.Event) }
 
 // needsLock reports whether a write must come while its client has the lock.
-func (w write) needsLock() bool { return !w.fenced() && w.Node < 0 }
+func (w write) needsLock() bool { return !w.fenced() && !event.ByHandler(w.Event) }
 
 // noteUnjudged lists the resources whose writers never had a lock that the simulator knows, and never read.
 func noteUnjudged(c *Checker, writes []write) {
 	settled := map[history.Text]bool{}
 	for _, w := range writes {
-		settled[w.Note] = settled[w.Note] || w.lease != nil || w.Nth != 0
+		settled[w.resource()] = settled[w.resource()] || w.lease != nil || event.ReadStep(w.Event) != 0
 	}
 	for _, w := range writes {
-		if !settled[w.Note] {
-			settled[w.Note] = true
-			c.Unjudged = append(c.Unjudged, c.h.Text(w.Note))
+		if !settled[w.resource()] {
+			settled[w.resource()] = true
+			c.Unjudged = append(c.Unjudged, c.h.Text(w.resource()))
 		}
 	}
 }
@@ -87,7 +88,7 @@ func protects(c *Checker, w *write, contended map[history.Text]bool) history.Tex
 	client := func(a *history.Event) bool {
 		return a.Client == w.Client && (a.Kind == history.Entered) == bySections
 	}
-	own := func(a *history.Event) bool { return client(a) && a.Proc == w.Proc }
+	own := func(a *history.Event) bool { return client(a) && event.ProcessOf(a) == event.ProcessOf(w.Event) }
 	if !slices.ContainsFunc(asks, own) {
 		own = client // the process works under the locks of its client
 	}
@@ -131,10 +132,10 @@ func compareWrites(c *Checker, w *write, writes []write) {
 			continue
 		}
 		for _, o := range writes {
-			if o.Note != w.Note || o.Client != l.grant.Client || o.key != l.grant.Key {
+			if o.resource() != w.resource() || o.Client != l.grant.Client || o.key != l.grant.Key {
 				continue
 			}
-			if tokensDiffer := w.fenced() && o.Value != w.Value; tokensDiffer || keptApart(c, w, &o) {
+			if tokensDiffer := w.fenced() && o.token() != w.token(); tokensDiffer || keptApart(c, w, &o) {
 				continue
 			}
 			if w.At < l.TrustEnds && w.needsLock() {
@@ -168,7 +169,7 @@ func keptApart(c *Checker, w, o *write) bool {
 
 func reportWrite(c *Checker, w *write, other *Lease, how string) {
 	if w.fenced() {
-		how += fmt.Sprintf(", with the same fencing token, %d", uint64(w.Value))
+		how += fmt.Sprintf(", with the same fencing token, %d", w.token())
 	}
 	lock := fmt.Sprintf("without the lock on %q", other.Key)
 	if l := w.lease; l != nil {
@@ -182,5 +183,5 @@ func reportWrite(c *Checker, w *write, other *Lease, how string) {
 	}
 	v := Violation{Invariant: scenario.StaleWrite, At: w.At, Key: other.Key, Lease: w.lease, Other: other}
 	v.Call = c.callOf(w.Event)
-	c.broke(v, 1e9, "%s wrote to %s at %v, %s. %s", c.client(w.Event), c.h.Text(w.Note), w.At, lock, how)
+	c.broke(v, 1e9, "%s wrote to %s at %v, %s. %s", c.client(w.Event), c.h.Text(w.resource()), w.At, lock, how)
 }

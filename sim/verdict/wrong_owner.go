@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
@@ -12,7 +13,7 @@ func wrongOwner(c *Checker, e *history.Event, b *Block) {
 	if b.set.Owner == e.Owner && !ofAnother(c, e, b) {
 		return
 	}
-	if overConnection := e.Proc >= 0; overConnection && !c.isLock(e.Key) {
+	if event.IsCommand(e) && !c.isLock(e.Key) {
 		return
 	}
 	v := Violation{Invariant: scenario.WrongOwner, At: e.At, Key: c.h.Text(e.Key), Call: c.callOf(e)}
@@ -30,7 +31,7 @@ func wrongOwner(c *Checker, e *history.Event, b *Block) {
 // sharesValue reports whether the client of an event has set the key of another client's block to the same value
 // before. Then it deletes that key for itself, and not for the other.
 func (c *Checker) sharesValue(e *history.Event, b *Block) bool {
-	if overConnection := e.Proc >= 0; !overConnection || b.set.Client == e.Client {
+	if !event.IsCommand(e) || b.set.Client == e.Client {
 		return false
 	}
 	for own := range c.blocksOf(e.Owner) {
@@ -53,7 +54,7 @@ func ofAnother(c *Checker, e *history.Event, b *Block) bool {
 	if b.set.Kind == history.Holds || b.set.Client == e.Client {
 		// A key that had expired may be back because its node's clock was set back.
 		// Then an extend begins the block, and one that was sent before may come later.
-		return e.Nth < b.set.Nth && attempts > 1
+		return sentBefore(e, &b.set) && attempts > 1
 	}
 	return attempts > 0
 }

@@ -1,11 +1,13 @@
 package verdict
 
 import (
+	"math/bits"
+	"time"
+
+	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
-	"math/bits"
-	"time"
 )
 
 // The checks of wrong-result compare what a client was told with what the nodes really did.
@@ -20,8 +22,8 @@ func wrongResult(c *Checker, e *history.Event, told, format string, args ...any)
 
 // checkGrant: a lock that a client gets was granted by a quorum and has not expired.
 func checkGrant(c *Checker, e *history.Event) {
-	if e.Local >= e.Value {
-		wrongResult(c, e, "holds", ", which had expired %v before", time.Duration(e.Local-e.Value))
+	if validity := event.Validity(e); validity <= 0 {
+		wrongResult(c, e, "holds", ", which had expired %v before", -validity)
 	}
 	if a := c.attemptOf(e.Owner); a.Event != nil && a.granted < c.quorum() {
 		wrongResult(c, e, "holds", ", which only %d of %d servers had granted", a.granted, len(c.nodes))
@@ -65,15 +67,19 @@ func checkFailedExtension(c *Checker, e *history.Event) {
 
 // checkFence: a client gets the fence number that the nodes accepted.
 func checkFence(c *Checker, e *history.Event) {
-	if a := c.attemptOf(e.Owner); a.Event != nil && a.Nth > 0 && a.Nth != uint32(e.Value) {
-		wrongResult(c, e, "holds", " with fencing token %d, but the servers accepted %d", uint64(e.Value), a.Nth)
+	a, token := c.attemptOf(e.Owner), event.FencingToken(e)
+	if a.Event == nil {
+		return
+	}
+	if proposed := event.ProposedToken(a.Event); proposed > 0 && proposed != uint32(token) {
+		wrongResult(c, e, "holds", " with fencing token %d, but the servers accepted %d", token, proposed)
 	}
 }
 
 // checkRefusal: a client may be told that another holds the lock only if a quorum answered and
 // at least one node had another's key. Otherwise it is an outage.
 func checkRefusal(c *Checker, e *history.Event, a *attempt) {
-	if a.Event != nil && history.Refusal(e.Value) == history.RefusedHeld && (a.granted+a.held < c.quorum() || a.held == 0) {
+	if a.Event != nil && event.Refusal(e) == history.RefusedHeld && (a.granted+a.held < c.quorum() || a.held == 0) {
 		wrongResult(c, e, "did not get", " because another holds it, but only %d of %d servers had another's key", a.held, len(c.nodes))
 	}
 }

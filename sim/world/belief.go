@@ -2,12 +2,14 @@ package world
 
 import (
 	"cmp"
+	"fmt"
+	"time"
+
+	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
-	"fmt"
-	"time"
 )
 
 // The simulator must know when a client believes that it has a lock. The tokens of package redlock
@@ -111,7 +113,7 @@ func (p *Process) lastSet(key string) string {
 // latest returns the last such event of the process, or the zero Event.
 func (p *Process) latest(is func(e *history.Event) bool) (e history.Event) {
 	for i := len(p.w.History.All) - 1; i >= 0; i-- {
-		if e := &p.w.History.All[i]; int(e.Client) == p.client.ID && int(e.Proc) == p.n && is(e) {
+		if e := &p.w.History.All[i]; event.ProcessOf(e) == (event.Process{Client: int16(p.client.ID), Number: int16(p.n)}) && is(e) {
 			return *e
 		}
 	}

@@ -2,15 +2,17 @@ package world
 
 import (
 	"context"
+	"slices"
+	"time"
+
 	"driftlock/clock"
 	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
-	"slices"
-	"time"
 )
 
 // This file records the calls of the clients' code, and strikes them with the scenario's aimed faults.
@@ -158,17 +160,12 @@ func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(s
 }
 
 func (w *World) waitsFor(a *aim, p *Process, c *history.Call) bool {
-	matches := a.Call == c.Name || a.Call == "" && !isLocal(c)
+	matches := a.Call == c.Name || a.Call == "" && !event.IsLocal(c.Name)
 	if !matches || a.On != p.Client() || a.Key != "" && a.Key != c.Key || w.over.Load() {
 		return false
 	}
 	inTime := int64(a.From) <= w.Now && w.Now+int64(a.For) < w.Scenario.CalmFrom()
 	return inTime && (a.struckAt < 0 || a.struckAt == w.Now)
-}
-
-// isLocal reports whether a call sends no message.
-func isLocal(c *history.Call) bool {
-	return c.Name == scenario.CallRead || c.Name == scenario.CallWrite || c.Name == scenario.CallSection
 }
 
 func (w *World) noteStrike(i int, c *history.Call) {
@@ -186,7 +183,7 @@ func (w *World) noteStrike(i int, c *history.Call) {
 func (w *World) strike(a *aim, p *Process, c *history.Call) (after func()) {
 	// A pause after a reply has been read trips no read timeout, which correct tests of older spaces rely on. And
 	// a lock looks at its clock after the reply, so there it would be a pause after the last check.
-	inFlight := !isLocal(c) && (w.Scenario.Service == nil || !c.IsCommand())
+	inFlight := !event.IsLocal(c.Name) && (w.Scenario.Service == nil || !c.IsCommand())
 	switch {
 	case a.Kind == scenario.PauseBefore:
 		w.stop(p, fault.Pause, a.For)

@@ -2,13 +2,15 @@ package judge
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
+
+	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
-	"fmt"
-	"slices"
 )
 
 // advice returns what to do about a violation by the code, if the history shows its mistake, or else "".
@@ -19,9 +21,10 @@ func advice(o *Outcome, needsFault bool) string {
 	}
 	call := cmp.Or(v.Call, &history.Call{Step: 1})
 	afterCheck := slices.ContainsFunc(o.History.Strikes, func(s history.Strike) bool {
-		return isWork(&history.Call{Name: s.Call}) && s.Kind != scenario.CrashAfter
+		return event.IsWork(s.Call) && s.Kind != scenario.CrashAfter
 	})
-	switch e := o.History.Event(call.Step); {
+	e := &o.History.All[call.Step-1]
+	switch {
 	case v.Invariant == scenario.WrongOwner:
 		return ownerAdvice(o, call)
 	case v.Invariant == scenario.NoRecovery && call.IsCommand():
@@ -29,27 +32,32 @@ func advice(o *Outcome, needsFault bool) string {
 	case servedLate(o, e):
 		return "a request can arrive after its sender has lost the lock: send a fencing token with each read and " +
 			"write, and let the receiver refuse older ones (fence.Handler)"
-	case v.Invariant == scenario.LostUpdate && e.Value != 0 && o.History.Event(int(e.Nth)).Value == 0:
+	case v.Invariant == scenario.LostUpdate && event.IsFencedWrite(e) && readWithoutToken(o.History, e):
 		return "present the fencing token before you read (ReadFenced), so that no late write can come in between"
-	case v.Invariant == scenario.StaleWrite && e.Kind == history.Used && e.Value != 0:
+	case v.Invariant == scenario.StaleWrite && event.IsFencedWrite(e):
 		return "give each holder a higher fencing token than the last, as redlock.WithFencing does"
-	case needsFault && afterCheck && (e.Kind == history.Entered || e.Value == 0):
+	case needsFault && afterCheck && !event.IsFencedWrite(e):
 		return "fence the writes, because a pause can follow any check: get a fencing token with the lock " +
 			"(redlock.WithFencing), and send it with each read and write (ReadFenced, WriteFenced). " +
 			"Test those instead of a p.Critical, because fenced work may overlap"
 	case needsFault && (v.Invariant == scenario.StaleWrite || v.Invariant == scenario.LostUpdate) && lateGrant(o):
 		return "read the clock before the request that takes or renews the lock, and stop a TTL after that: " +
 			"the key may have expired before the reply is read"
-	case v.Invariant == scenario.StaleWrite && (e.Kind != history.Used || e.Node < 0):
+	case v.Invariant == scenario.StaleWrite && !event.ByHandler(e):
 		return leaseAdvice(o, v, e.Client)
 	}
 	return ""
 }
 
+// readWithoutToken reports whether the read on which a write rests has presented no fencing token.
+func readWithoutToken(h *history.History, write *history.Event) bool {
+	return event.FencingToken(&h.All[event.ReadStep(write)-1]) == 0
+}
+
 // servedLate reports whether an event is a write without a token, for a request that an aimed fault has made late.
-func servedLate(o *Outcome, e history.Event) bool {
+func servedLate(o *Outcome, e *history.Event) bool {
 	late := func(s history.Strike) bool { return s.Kind == scenario.LateRequest }
-	return e.Kind == history.Used && e.Node >= 0 && e.Value == 0 && len(o.Scenario.Faults) == 0 &&
+	return event.IsUnfencedWrite(e) && event.ByHandler(e) && len(o.Scenario.Faults) == 0 &&
 		slices.ContainsFunc(o.History.Strikes, late)
 }
 

@@ -1,15 +1,17 @@
 package judge
 
 import (
+	"slices"
+	"time"
+
 	"driftlock/clock"
 	"driftlock/internal/model/arith"
+	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
-	"slices"
-	"time"
 )
 
 // The aimed search runs the code calmly, notes its distinct calls, and strikes each with each fault in a run of its
@@ -107,7 +109,7 @@ func (a *aimer) notice(o *Outcome, depth int) {
 	}
 	for i := range o.History.Calls {
 		c := &o.History.Calls[i]
-		strikable := isRequest(c) || isWork(c) || c.Name == scenario.CallRead
+		strikable := event.IsRequest(c) || event.IsLocal(c.Name)
 		if !strikable || c.At >= int64(o.Scenario.Until) || c.Result == history.Postponed {
 			continue
 		}
@@ -159,7 +161,7 @@ func (a *aimer) sumUp() {
 // strike strikes a call with a kind of fault, if that fits it.
 func (a *aimer) strike(t queued, kind scenario.AimedKind) *Outcome {
 	ttl := t.in.Lock.TTL
-	if kind == scenario.PauseBefore && a.rules.Correctness && isWork(&t.call) {
+	if kind == scenario.PauseBefore && a.rules.Correctness && event.IsWork(t.call.Name) {
 		variant := func(lasts clock.Duration) (scenario.Scenario, bool) { return t.afterCheck(lasts, ttl) }
 		return a.tryLengths(t, variant, pauseTTLs*ttl)
 	}
@@ -202,7 +204,7 @@ func (a *aimer) lateAndPaused(t queued, late variant) variant {
 // another client is work.
 func (a *aimer) fits(kind scenario.AimedKind, t *target) bool {
 	switch {
-	case !isRequest(&t.call):
+	case !event.IsRequest(&t.call):
 		return kind == scenario.CrashAfter
 	case kind == scenario.PauseBefore && t.call.ToPeer:
 		return a.rules.Correctness
@@ -261,7 +263,7 @@ func rivalMoments(o *Outcome, t *target, longest clock.Duration) (lengths []cloc
 		}
 		if rival < 0 && takesLock(o, c) {
 			rival = c.Client
-		} else if c.Client != rival || isRequest(c) && !c.ToPeer {
+		} else if c.Client != rival || event.IsRequest(c) && !c.ToPeer {
 			continue
 		}
 		roundTrip := o.Scenario.Network.Request.Delay.Min + o.Scenario.Network.Reply.Delay.Min
@@ -278,9 +280,9 @@ func takesLock(o *Outcome, c *history.Call) bool {
 	if !c.IsCommand() {
 		return !c.ToPeer && c.Name != scenario.CallExtend && c.Name != scenario.CallRelease
 	}
-	sent := o.History.Event(c.Step)
+	sent := event.MessageOf(&o.History.All[c.Step-1])
 	for _, e := range o.History.All[c.Step:] {
-		if e.Client != sent.Client || e.Nth != sent.Nth {
+		if m := event.MessageOf(&e); m.Client != sent.Client || m.Number != sent.Number {
 			continue
 		}
 		if e.Kind == history.Executed && e.Status == redlock.Done && node.Acquires(e.Op) {

@@ -1,14 +1,15 @@
 package judge
 
 import (
+	"errors"
+	"slices"
+
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 	"driftlock/sim/verdict"
-	"errors"
-	"slices"
-	"strings"
 )
 
 // The negative control runs the code with its lock taken away: each client gets servers of its own. A test that
@@ -56,8 +57,7 @@ func (j *Judge) ControlRun(sc scenario.Scenario, e *Evidence) error {
 	e.controls++
 	e.noticed = max(e.noticed, notices(o, e.marks()))
 	if o.Failure == Unfinished || o.Failure == Unsimulated || o.Failure == Panicked {
-		line, _, _ := strings.Cut(o.Report("in the control", nil), "\n")
-		e.spoilt = max(e.spoilt, line)
+		e.spoilt = max(e.spoilt, o.title("in the control"))
 	}
 	return nil
 }
@@ -121,14 +121,14 @@ func lockedWrites(h *history.History, client int16) (writes []lockedWrite) {
 	var work []history.Event
 	for i := range alone.All {
 		if e := &alone.All[i]; e.Kind == history.Used {
-			e.Nth = 0 // its read has another step now
+			*e = event.WithoutRead(*e)
 			work = append(work, *e)
 		}
 	}
 	for _, l := range verdict.Check(&alone).Leases {
 		for _, e := range work {
 			if l.Granted <= e.At && e.At <= l.TrustEnds {
-				writes = append(writes, lockedWrite{e.Note, l})
+				writes = append(writes, lockedWrite{event.Resource(&e), l})
 			}
 		}
 	}

@@ -1,6 +1,10 @@
 package judge
 
 import (
+	"slices"
+	"time"
+
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
 	"driftlock/redlock"
@@ -8,8 +12,6 @@ import (
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
-	"slices"
-	"time"
 )
 
 // Coverage is what has happened in the scenarios of a test that passed.
@@ -135,7 +137,7 @@ func struckHolders(h *history.History, leases []verdict.Lease) map[string]bool {
 	}
 	for i := range h.All {
 		e := &h.All[i]
-		if message := e.Kind == history.Sent || e.Kind == history.Answered; message && e.Value == history.LostOnWay {
+		if message := e.Kind == history.Sent || e.Kind == history.Answered; message && event.IsLost(e) {
 			strikes("loss", clients[e.Client], e.At, e.At+1)
 		}
 	}

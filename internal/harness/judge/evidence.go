@@ -1,13 +1,15 @@
 package judge
 
 import (
+	"maps"
+	"slices"
+
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
-	"maps"
-	"slices"
 )
 
 // Evidence is what decides whether runs have shown anything. It has only sums, sets and extremes, so it can be merged
@@ -71,11 +73,7 @@ func (j *Judge) Evidence(o *Outcome) Evidence {
 }
 
 func (e *Evidence) addEvents(h *history.History, v *verdict.Verdict) {
-	type section struct {
-		client, proc int16
-		nth          uint32
-	}
-	entered := map[section]int64{}
+	entered := map[event.Section]int64{}
 	for i := range h.All {
 		switch x := &h.All[i]; x.Kind {
 		case history.Refused:
@@ -86,17 +84,18 @@ func (e *Evidence) addEvents(h *history.History, v *verdict.Verdict) {
 			e.requests++
 		case history.Entered:
 			e.sections++
-			entered[section{x.Client, x.Proc, x.Nth}] = x.At
+			entered[event.SectionOf(x)] = x.At
 		case history.Left:
-			e.lasted += oneIf(x.At > entered[section{x.Client, x.Proc, x.Nth}])
-			delete(entered, section{x.Client, x.Proc, x.Nth})
+			e.lasted += oneIf(x.At > entered[event.SectionOf(x)])
+			delete(entered, event.SectionOf(x))
 		case history.Looked:
 			e.reads++
 		case history.Stored:
 			e.writes++
 		case history.Used:
 			e.writes++
-			note(&e.resources, h.Text(x.Note), !slices.Contains(v.Unjudged, h.Text(x.Note)))
+			name := h.Text(event.Resource(x))
+			note(&e.resources, name, !slices.Contains(v.Unjudged, name))
 		}
 	}
 	e.lasted += len(entered) // until the end

@@ -14,13 +14,7 @@ func (j *Judge) explain(o *Outcome, sp space.Space) *explain.Explanation {
 	if !o.Shrinkable() {
 		return nil
 	}
-	sc := o.Scenario.Clone()
-	for _, s := range o.History.Strikes {
-		sc.Aimed[s.Index].Site = s.Site
-		if sc.Aimed[s.Index].Call == "" {
-			sc.Aimed[s.Index].Call, sc.Aimed[s.Index].Key = s.Call, s.Key
-		}
-	}
+	sc := o.located()
 	experiment := explain.Failure{At: o.at(), Verdict: o.Blamed, Rerun: func(sc scenario.Scenario) (int64, bool) {
 		switch again := j.Try(sc); {
 		case !o.Like(again):
@@ -44,4 +38,16 @@ func (j *Judge) explain(o *Outcome, sp space.Space) *explain.Explanation {
 		why.Advice = []string{text}
 	}
 	return why
+}
+
+// located returns the scenario of a run, in which each aimed fault names the call and the line that it has struck.
+func (o *Outcome) located() scenario.Scenario {
+	sc := o.Scenario.Clone()
+	for _, s := range o.History.Strikes {
+		sc.Aimed[s.Index].Site = s.Site
+		if sc.Aimed[s.Index].Call == "" {
+			sc.Aimed[s.Index].Call, sc.Aimed[s.Index].Key = s.Call, s.Key
+		}
+	}
+	return sc
 }

@@ -1,13 +1,15 @@
 package judge
 
 import (
+	"fmt"
+	"slices"
+	"time"
+
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
-	"fmt"
-	"slices"
-	"time"
 )
 
 // overruns returns the first marked work that went on after its client's lock had expired on the servers, as a
@@ -19,8 +21,7 @@ func overruns(o *Outcome) []verdict.Violation {
 		if e.Kind == history.Over {
 			break
 		}
-		unfenced := e.Kind == history.Used && e.Value == 0
-		if !unfenced && (e.Kind != history.Left || justPaused(&h.Scenario, e)) {
+		if !event.IsUnfencedWrite(e) && (e.Kind != history.Left || justPaused(&h.Scenario, e)) {
 			continue
 		}
 		if l := expiredLease(o, e); l != nil {

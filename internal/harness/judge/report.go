@@ -17,42 +17,59 @@ import (
 	"unicode"
 )
 
-// Report returns how a run failed, and why if that is known.
-func (o *Outcome) Report(where string, why *explain.Explanation) string {
-	var b strings.Builder
+// Headline says in one sentence how a run failed. Where is a phrase such as "in scenario 7".
+func (o *Outcome) Headline(where string) string {
 	switch o.Failure {
 	case Unsimulated:
-		return fmt.Sprintf("the code uses what real Redis has and the simulated servers lack, %s: %s. "+
-			"It got an error instead, so the test shows nothing. docs/simulated-redis.md lists what is simulated. "+
-			"If the code works without it, pass the option simtest.AllowCommands(%q).\n",
-			where, strings.Join(o.Lacking, ", "), o.Lacking[0])
+		return fmt.Sprintf("the code uses what real Redis has and the simulated servers lack, %s: %s",
+			where, strings.Join(o.Lacking, ", "))
 	case Misused:
-		return o.Err.Error() + "\n"
+		return o.Err.Error()
 	case Violated:
-		fmt.Fprintf(&b, "%v %s\n\n", o.Violation.Invariant, where)
+		return fmt.Sprintf("%v %s", o.Violation.Invariant, where)
 	case Panicked, Fatal:
 		p, how := o.Panic, "panicked"
 		if o.Failure == Fatal {
 			how = "failed"
 		}
-		fmt.Fprintf(&b, "%s %s %s, at step %d, true time %v: %v\n",
+		return fmt.Sprintf("%s %s %s, at step %d, true time %v: %v",
 			p.Process, how, where, p.Step, clock.Duration(p.At), p.Value)
-		for _, frame := range ownFrames(p) {
-			fmt.Fprintln(&b, frame)
-		}
-		b.WriteString("\n")
 	case Exited:
-		fmt.Fprintf(&b, "the code ended the test %s, at step %d, true time %v "+
-			"(t.FailNow, t.Fatal or runtime.Goexit)\n\n",
+		return fmt.Sprintf("the code ended the test %s, at step %d, true time %v (t.FailNow, t.Fatal or runtime.Goexit)",
 			where, o.History.Len(), clock.Duration(o.History.End))
 	case Marked:
-		fmt.Fprintf(&b, "the code failed the test %s (t.Errorf, t.Error or t.Fail)\n\n", where)
+		return fmt.Sprintf("the code failed the test %s (t.Errorf, t.Error or t.Fail)", where)
+	}
+	return fmt.Sprintf("the run did not reach its end %s: %v", where, o.Err)
+}
+
+// title is the headline without further lines that the code's own message may have.
+func (o *Outcome) title(where string) string {
+	line, _, _ := strings.Cut(o.Headline(where), "\n")
+	return line
+}
+
+// Report returns how a run failed, and why if that is known.
+func (o *Outcome) Report(where string, why *explain.Explanation) string {
+	var b strings.Builder
+	b.WriteString(o.Headline(where))
+	switch o.Failure {
+	case Unsimulated:
+		return b.String() + fmt.Sprintf(". It got an error instead, so the test shows nothing. "+
+			"docs/simulated-redis.md lists what is simulated. "+
+			"If the code works without it, pass the option simtest.AllowCommands(%q).\n", o.Lacking[0])
+	case Misused:
+		return b.String() + "\n"
+	case Panicked, Fatal:
+		for _, frame := range ownFrames(o.Panic) {
+			fmt.Fprint(&b, "\n", frame)
+		}
 	case Unfinished:
-		fmt.Fprintf(&b, "the run did not reach its end %s: %v\n\n", where, o.Err)
 		if o.History != nil && o.History.Scenario.Network.Request.Delay == (network.Delay{}) {
-			b.WriteString("Requests take no time in this scenario. If the code retries at once, set a latency.\n\n")
+			b.WriteString("\n\nRequests take no time in this scenario. If the code retries at once, set a latency.")
 		}
 	}
+	b.WriteString("\n\n")
 	if !o.Blamed.OK() {
 		story.Summary(&b, o.History.Scenario, o.Blamed, why) // a Builder takes everything
 	} else {
@@ -88,18 +105,18 @@ func (o *Outcome) writeRemains(w io.Writer) {
 
 // About returns how and why a run failed, for the file of the scenario.
 func (o *Outcome) About(why *explain.Explanation) string {
-	what, _, _ := strings.Cut(o.Report("in this scenario", nil), "\n")
-	what = strings.Join(strings.FieldsFunc(what, unicode.IsControl), " ") + "."
+	what := strings.Join(strings.FieldsFunc(o.title("in this scenario"), unicode.IsControl), " ") + "."
 	if why == nil {
 		return what
 	}
-	cause := why.Cause()
-	for _, s := range o.History.Strikes { // a file has no line numbers, because they change
-		if s.Site != "" {
-			cause = strings.ReplaceAll(cause, " at "+s.Site, "")
+	saved := explain.Explanation{Causes: slices.Clone(why.Causes)}
+	for _, a := range o.located().Aimed { // a file has no line numbers, because they change
+		if i := slices.Index(saved.Causes, a.Says()); i >= 0 {
+			a.Site = ""
+			saved.Causes[i] = a.Says()
 		}
 	}
-	return what + " Cause: " + cause
+	return what + " Cause: " + saved.Cause()
 }
 
 // Trace returns what happened in the run, step by step.
@@ -116,7 +133,7 @@ func (o *Outcome) Trace() string {
 func (o *Outcome) Page(title, command string, why *explain.Explanation) page.Options {
 	options := page.Options{Title: title, Command: command, Why: why}
 	if o.Failed() && o.Failure != Violated {
-		options.Failure, _, _ = strings.Cut(o.Report("in this run", nil), "\n")
+		options.Failure = o.title("in this run")
 	}
 	return options
 }

@@ -1,13 +1,15 @@
 package judge
 
 import (
+	"slices"
+	"time"
+
 	"driftlock/clock"
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
-	"slices"
-	"time"
 )
 
 // A Scope says how far the reruns of a scenario may go.
@@ -124,7 +126,7 @@ func (j *Judge) pausedAfterCheck(o *Outcome) (_ scenario.Scenario, ok bool) {
 	if !j.rules.Correctness || !hasRivals(&o.Scenario) {
 		return o.Scenario, false
 	}
-	t, ok := pickTarget(o, isWork)
+	t, ok := pickTarget(o, func(c *history.Call) bool { return event.IsWork(c.Name) })
 	if !ok {
 		return o.Scenario, false
 	}
@@ -146,7 +148,7 @@ func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
 	}
 	t, ok := pickTarget(o, func(c *history.Call) bool {
 		known := sc.Service != nil || j.rules.IsLockKey(c.Key)
-		return known && isRequest(c) && c.Result == history.Succeeded && pauseOf(c) >= 0
+		return known && event.IsRequest(c) && c.Result == history.Succeeded && pauseOf(c) >= 0
 	})
 	if !ok {
 		return sc, false

@@ -1,13 +1,15 @@
 package judge
 
 import (
+	"slices"
+	"time"
+
 	"driftlock/clock"
+	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 	"driftlock/sim/verdict"
-	"slices"
-	"time"
 )
 
 // A Search learns from each run which TTLs the code uses, and draws the next scenarios for those: what is harmless
@@ -88,16 +90,16 @@ func lockTTLs(h *history.History, v *verdict.Verdict) []time.Duration {
 	for i := range v.Leases {
 		held[v.Leases[i].Key] = true
 	}
-	used := map[int64]bool{} // in milliseconds
+	used := map[time.Duration]bool{}
 	for i := range h.All {
 		switch e := &h.All[i]; {
 		case e.Kind == history.Granted, e.Kind == history.Extended:
-			used[int64(e.Nth)] = true
+			used[event.TTL(e)] = true
 		case e.Kind == history.Executed && held[h.Text(e.Key)]:
-			used[(e.Value*1e6-e.Local+999_999)/1e6] = true
+			used[event.KeyTTL(e)] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return !used[ttl.Milliseconds()] })
+	return slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return !used[ttl] })
 }
 
 // likelyTTLs returns the TTLs of keys that were set as locks are, for code that has not named its lock. The guess

@@ -53,17 +53,6 @@ func faultsEnd(sc *scenario.Scenario) clock.Duration {
 	return clock.Duration(min(sc.CalmFrom(), int64(sc.Until)))
 }
 
-// isWork reports whether a call is what a lock protects.
-func isWork(c *history.Call) bool {
-	return c.Name == scenario.CallWrite || c.Name == scenario.CallSection
-}
-
-// isRequest reports whether a call goes to other machines.
-func isRequest(c *history.Call) bool {
-	ofLock := c.Name == scenario.CallAcquire || c.Name == scenario.CallExtend || c.Name == scenario.CallRelease
-	return ofLock || c.IsCommand() || c.ToPeer
-}
-
 // A callID is what calls have in common that need to be struck only once.
 type callID struct {
 	name, script, site string

@@ -6,6 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/redlock"
 	"driftlock/sim/history"
@@ -26,8 +27,8 @@ type observer struct {
 }
 
 type call struct {
-	client, process int16
-	key             history.Text
+	event.Process
+	key history.Text
 }
 
 // A holder is what a client reported about one lease.
@@ -45,7 +46,7 @@ func observe(evidence judge.Evidence, h *history.History, v *verdict.Verdict, dr
 		if h.All[i].Kind == history.Over {
 			break // what fails because the run ends is no cost
 		}
-		o.event(&h.All[i])
+		o.take(&h.All[i])
 	}
 	for i := range v.Leases {
 		o.lease(&v.Leases[i])
@@ -63,10 +64,10 @@ func observe(evidence judge.Evidence, h *history.History, v *verdict.Verdict, dr
 	return o.Tally
 }
 
-func (o *observer) event(e *history.Event) {
+func (o *observer) take(e *history.Event) {
 	switch e.Kind {
 	case history.Wanted:
-		o.calls[call{e.Client, e.Proc, e.Key}] = e.At
+		o.calls[call{event.ProcessOf(e), e.Key}] = e.At
 	case history.Refused:
 		o.Failed++
 	case history.Granted:
@@ -74,7 +75,7 @@ func (o *observer) event(e *history.Event) {
 	case history.Used, history.Entered:
 		o.Marked = true
 	case history.Executed:
-		if e.Status == redlock.Done && 0 < e.Value && e.Value < node.Forever {
+		if expiry := event.Expiry(e); e.Status == redlock.Done && 0 < expiry && expiry < node.Forever {
 			o.expires = append(o.expires, e)
 		}
 	case history.Extended, history.Unextended:
@@ -91,17 +92,17 @@ func (o *observer) event(e *history.Event) {
 
 // grant notes how long an acquire took, and how much of the TTL it left.
 func (o *observer) grant(e *history.Event) {
-	ttl := time.Duration(e.Nth) * time.Millisecond
+	ttl := event.TTL(e)
 	o.holders[o.history.Text(e.Owner)] = &holder{ttl: ttl}
-	begun, witnessed := o.calls[call{e.Client, e.Proc, e.Key}]
+	begun, witnessed := o.calls[call{event.ProcessOf(e), e.Key}]
 	if witnessed {
 		o.addAcquires(e.At-begun, 1)
 	}
-	if ttl == 0 || endless(e.Value) {
+	if ttl == 0 || endless(event.Deadline(e)) {
 		o.OwnValidity = true
 		return
 	}
-	validity := max(0, e.Value-e.Local)
+	validity := max(0, int64(event.Validity(e)))
 	o.Timed++
 	o.UsablePPM += validity / ttl.Milliseconds()
 	allowed := o.history.Scenario.Lock.Trust(clock.Duration(ttl))
@@ -159,7 +160,7 @@ func (o *observer) nearDeadline(l *verdict.Lease, ttl time.Duration) bool {
 func (o *observer) nearExpiry(l *verdict.Lease) bool {
 	for _, e := range slices.Backward(o.expires) {
 		if e.At < l.TrustEnds && o.history.Text(e.Key) == l.Key {
-			life := e.Value*int64(time.Millisecond) - e.Local
+			life := int64(event.Lifetime(e))
 			return l.Released && l.TrustEnds-e.At >= life-life/10
 		}
 	}
@@ -182,7 +183,7 @@ func cutShort(h *history.History, v *verdict.Verdict) bool {
 		if e.Client < 0 || e.At < first.Granted || e.At >= until || h.Scenario.Clients[e.Client].Name != first.Client {
 			return false
 		}
-		crashed := e.Kind == history.Faulted && h.Scenario.Faults[e.Value].Kind == fault.Crash
+		crashed := e.Kind == history.Faulted && event.Fault(&h.Scenario, &e).Kind == fault.Crash
 		return crashed || slices.Contains(ends, e.Kind)
 	})
 	return !released && !again && !done

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
@@ -166,7 +167,7 @@ func damaged(why error) error { return fmt.Errorf("the recorded history is damag
 
 // fits reports whether an event has the machines and the fault that readers of its kind index by.
 func fits(e *history.Event, sc *scenario.Scenario) bool {
-	hasClient := e.Client >= 0 && e.Proc >= -1
+	hasClient := e.Client >= 0 && event.ProcessOf(e).Number >= -1
 	hasResource := int(e.Node) >= len(sc.Nodes)
 	hasNode := e.Node >= 0 && !hasResource
 	switch e.Kind {
@@ -175,8 +176,7 @@ func fits(e *history.Event, sc *scenario.Scenario) bool {
 	case history.Over:
 		return true
 	case history.Faulted, history.Healed:
-		hasFault := 0 <= e.Value && e.Value < int64(len(sc.Faults))
-		return hasFault && (hasClient || hasNode)
+		return event.Fault(sc, e) != nil && (hasClient || hasNode)
 	case history.Holds:
 		return hasNode
 	case history.Wrote, history.Stored:

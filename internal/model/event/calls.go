@@ -1,0 +1,23 @@
+package event
+
+import (
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+)
+
+// IsWork reports whether a call is what a lock protects: a write to a resource, or a critical section.
+func IsWork(call string) bool { return call == scenario.CallWrite || call == scenario.CallSection }
+
+// IsLocal reports whether a call sends no message.
+func IsLocal(call string) bool { return IsWork(call) || call == scenario.CallRead }
+
+// IsOfLock reports whether a call is one of a lock that the simulator knows.
+func IsOfLock(call string) bool {
+	return call == scenario.CallAcquire || call == scenario.CallExtend || call == scenario.CallRelease
+}
+
+// IsMessage reports whether a call is a Redis command, or a request to another client or a host.
+func IsMessage(c *history.Call) bool { return c.IsCommand() || c.ToPeer }
+
+// IsRequest reports whether a call goes to other machines.
+func IsRequest(c *history.Call) bool { return IsOfLock(c.Name) || IsMessage(c) }

@@ -1,0 +1,58 @@
+package event
+
+import (
+	"time"
+
+	"driftlock/sim/history"
+)
+
+const (
+	grants kinds = 1<<history.Granted | 1<<history.Extended
+	ofKey  kinds = 1<<history.Executed | 1<<history.Holds
+	fenced kinds = 1<<history.Fenced | 1<<history.Stored | 1<<history.Used | 1<<history.Looked
+)
+
+// Deadline returns the reading of its own clock until which a holder trusts the lock that it has got or extended, or
+// scenario.Never.
+func Deadline(e *history.Event) int64 { return grants.must(e).Value }
+
+// Validity returns for how long from now a holder trusts that lock, on its own clock.
+func Validity(e *history.Event) time.Duration { return time.Duration(Deadline(e) - e.Local) }
+
+// TTL returns the TTL with which a lock was got or extended, or 0 if that is not known.
+func TTL(e *history.Event) time.Duration { return time.Duration(grants.must(e).Nth) * time.Millisecond }
+
+// Refusal returns why an acquire has failed.
+func Refusal(e *history.Event) history.Refusal {
+	return history.Refusal(kinds(1 << history.Refused).must(e).Value)
+}
+
+// LearnsOfLoss reports whether an extend has failed in a way that tells the holder that its lock is gone.
+func LearnsOfLoss(e *history.Event) bool { return e.Kind == history.Unextended && e.Value == 1 }
+
+// WantsOwnLock reports whether a process asks a redlock that its code has built, with settings of its own.
+func WantsOwnLock(e *history.Event) bool { return e.Kind == history.Wanted && e.Value == 1 }
+
+// FencingToken returns the token of a grant, or the one that a read or write presents, or 0.
+func FencingToken(e *history.Event) uint64 { return uint64(fenced.must(e).Value) }
+
+// ProposedToken returns the low bits of the fencing token that an attempt proposes, or 0.
+func ProposedToken(e *history.Event) uint32 { return kinds(1 << history.Asked).must(e).Nth }
+
+// Expiry returns the millisecond of a server's wall clock at which a key expires: 0 if the server has no such key, and
+// node.Forever or more if it has no TTL.
+func Expiry(e *history.Event) (millisecond int64) { return ofKey.must(e).Value }
+
+// Lifetime returns for how long from now that key lives, on the server's clock.
+func Lifetime(e *history.Event) time.Duration {
+	return time.Duration(Expiry(e)*int64(time.Millisecond) - e.Local)
+}
+
+// KeyTTL returns the TTL of a key that a server has just set: its lifetime, before the server has cut off a part of a
+// millisecond.
+func KeyTTL(e *history.Event) time.Duration {
+	return (Lifetime(e) + time.Millisecond - 1).Truncate(time.Millisecond)
+}
+
+// ExpiresAtOnce reports whether a server deletes a key because it was given a time of expiry in the past.
+func ExpiresAtOnce(e *history.Event) bool { return e.Kind == history.Executed && e.Note != 0 }
