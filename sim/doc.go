@@ -4,7 +4,7 @@
 //
 // To test your own code, give a [Space] and a [Workload] to [driftlock/sim/simtest.Check]:
 //
-//	simtest.Check(t, sim.Faulty().Clients(2, 3), func(p *sim.Process) {
+//	simtest.Check(t, sim.Service(), func(p *sim.Process) {
 //		if _, err := p.Lock().Acquire(p.Context(), "order-7", 10*time.Second); err == nil {
 //			p.Sleep(12 * time.Second) // the bug: the lock is not renewed
 //			p.Resource("warehouse").Write(p.Context())

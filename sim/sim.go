@@ -73,7 +73,8 @@ type Violation = verdict.Violation
 // See [NewRunner] and [search.Runner].
 type Runner = search.Runner
 
-// A Search looks for the seeds of a space that violate an invariant. See [search.Search].
+// A Search looks for the seeds of a space that violate an invariant. It only runs them: to test code, use
+// [driftlock/sim/simtest.Check]. [search.Search] lists what that adds.
 type Search = search.Search
 
 // Load reads a scenario file.

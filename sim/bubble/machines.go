@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"driftlock/internal/model/rules"
 	"driftlock/sim/cluster"
 	"driftlock/sim/draw"
 	"driftlock/sim/history"
@@ -107,10 +108,9 @@ func (d *machineDriver) timeOf(c *cluster.Client, reading int64) time.Time {
 	return scheduler.WithMonotonic(world.Reading(reading), d.program(c))
 }
 
-// program returns the scheduler.Config.Program of a client. Scenarios of other spaces than sim.Service have none, so
-// that those which were saved keep their meaning.
+// program returns the scheduler.Config.Program of a client.
 func (d *machineDriver) program(c *cluster.Client) int {
-	if d.w.Scenario.Service == nil {
+	if !rules.SeparatePrograms.In(&d.w.Scenario) {
 		return 0
 	}
 	return 1 + c.Slot

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/internal/supervision"
@@ -162,8 +163,7 @@ func (p process) Handle(ctx context.Context) (_ context.Context, finished func(p
 		if p.d.fleet.Acquire(); r != nil && r.Goroutine != "" { // with HTTP/2, other handlers may share it
 			p.serves.handled = r
 		}
-		// Tests of older spaces may serve from memory, and rely on the recovery.
-		if panicked != nil && (p.serves != nil || p.d.w.Scenario.Service != nil) {
+		if panicked != nil && (p.serves != nil || rules.HandlerPanics.In(&p.d.w.Scenario)) {
 			p.Panicked(panicked)
 		}
 	}

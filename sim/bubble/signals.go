@@ -2,16 +2,18 @@ package bubble
 
 import (
 	"context"
-	"driftlock/sim/internal/scheduler"
 	"os"
 	"runtime"
 	"slices"
 	"syscall"
+
+	"driftlock/internal/model/rules"
+	"driftlock/sim/internal/scheduler"
 )
 
-// getsSIGTERM reports whether the end of the process's context is that signal. Tests of older spaces expect none.
+// getsSIGTERM reports whether the end of the process's context is that signal.
 func (p process) getsSIGTERM() bool {
-	return p.p != nil && (p.d.w.Scenario.Service != nil || p.client.Conf.Host)
+	return p.p != nil && (rules.SIGTERM.In(&p.d.w.Scenario) || p.client.Conf.Host)
 }
 
 // ExitIfAsked implements scheduler.Process. The goroutine ends when its machine unwinds, as after a crash.

@@ -6,7 +6,11 @@
 package cluster
 
 import (
+	"cmp"
+	"slices"
+
 	"driftlock/clock"
+	"driftlock/internal/model/rules"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
@@ -14,7 +18,6 @@ import (
 	"driftlock/sim/node"
 	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
-	"slices"
 )
 
 // The kinds of events. At the same instant, events of an earlier kind come first. So a client
@@ -57,7 +60,7 @@ type Cluster struct {
 	Peers    Peers             // nil: the clients have no connections to each other
 
 	current      []*Client     // the latest program of each client of the scenario
-	rules        []messageRule // of aimed faults
+	aimed        []messageRule // of aimed faults
 	queue        queue.Queue
 	steps        int // since Now last changed
 	net          *network.Network
@@ -81,11 +84,11 @@ func (c *Cluster) Reset() {
 	sc := &c.Scenario
 	c.Now, c.steps, c.pending, c.faultsToCome, c.lastArrival = 0, 0, 0, 0, 0
 	c.queue.Reset()
-	if calm := clock.Duration(sc.CalmFrom()); sc.Service != nil && (sc.Network.QuietFrom == 0 || sc.Network.QuietFrom > calm) {
-		sc.Network.QuietFrom = calm
+	if calm := clock.Duration(sc.CalmFrom()); rules.Recovery.In(sc) {
+		sc.Network.QuietFrom = min(cmp.Or(sc.Network.QuietFrom, calm), calm)
 	}
 	c.History.Reset(sc)
-	c.History.Scenario.Aimed, c.rules = nil, nil
+	c.History.Scenario.Aimed, c.aimed = nil, nil
 	c.keys, c.writes, c.latest = c.keys[:0], c.writes[:0], nil
 	c.subscriptions, c.Peers = nil, nil
 	c.unused = append(c.unused[:0], c.messages...)

@@ -42,14 +42,14 @@ func (c *Client) Disturb(server int, reply bool, rule network.Rule) {
 		rule.From, rule.To = rule.To, rule.From
 	}
 	h.Scenario.Network.Rules = append(slices.Clip(h.Scenario.Network.Rules), rule)
-	c.cluster.rules = append(c.cluster.rules, messageRule{m, rule})
+	c.cluster.aimed = append(c.cluster.aimed, messageRule{m, rule})
 }
 
 // transmit returns what happens to a message that is sent now.
 func (c *Cluster) transmit(m network.Message) network.Delivery {
 	d := c.net.Send(c.Now, m)
-	for i := range c.rules {
-		switch r := &c.rules[i]; {
+	for i := range c.aimed {
+		switch r := &c.aimed[i]; {
 		case r.Message != m || d.Lost || d.Refused:
 		case r.Drop:
 			return network.Delivery{Lost: true}

@@ -44,6 +44,7 @@ type Scenario struct {
 	Faults     []Fault          `json:"faults,omitempty"`
 	Aimed      []Aimed          `json:"aimed,omitempty"` // faults that wait for a call
 	Service    *Service         `json:"service,omitzero"`
+	Sweep      bool             `json:"sweep,omitzero"` // it is judged as the runs of a sweep are
 	Live       *Live            `json:"live,omitzero"`
 	ClockBound ClockBound       `json:"clock_bound,omitzero"` // of its space, or from before shrinking
 	Expect     *Expect          `json:"expect,omitzero"`

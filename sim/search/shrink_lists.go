@@ -2,14 +2,16 @@ package search
 
 import (
 	"context"
-	"driftlock/sim/network"
-	"driftlock/sim/scenario"
-	"driftlock/sim/space"
 	"maps"
 	"math/bits"
 	"reflect"
 	"slices"
 	"strings"
+
+	"driftlock/internal/model/rules"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+	"driftlock/sim/space"
 )
 
 // Shrink removes parts of a scenario. In a list, it tries to remove large pieces before small
@@ -42,7 +44,9 @@ func ShrinkWhile(ctx context.Context, sp space.Space, sc scenario.Scenario, run 
 	r := &reducer{ctx: ctx, run: run, best: sc, least: map[string]int{"Nodes": nodes, "Clients": clients}}
 	// Code may rely on all that its space has fixed. Steps are shrunk along with the rest, whatever has set them.
 	hasSteps := slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return len(c.Steps) > 0 })
-	r.inside = func(c scenario.Scenario) bool { return hasSteps && sc.Service == nil || space.Contains(sp, c, sc) }
+	r.inside = func(c scenario.Scenario) bool {
+		return hasSteps && !rules.Recovery.In(&sc) || space.Contains(sp, c, sc)
+	}
 	r.shortest, _ = run(sc)
 	for again := true; again; {
 		again = r.removeParts()

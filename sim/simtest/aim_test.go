@@ -312,7 +312,7 @@ func TestSavedFailureThatCannotRecur(t *testing.T) {
 	} {
 		sc, j := serviceWith(), newJudge(t, func(*sim.Process) {})
 		sc.Expect = &scenario.Expect{Breaks: []scenario.Invariant{invariant}}
-		doubt, _ := j.Doubt(j.Try(sc))
-		mustMatch(t, doubt, want)
+		why, _ := j.WhyNoFix(j.Try(sc))
+		mustMatch(t, why, want)
 	}
 }

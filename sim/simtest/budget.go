@@ -4,6 +4,8 @@ import (
 	"math"
 	"testing"
 	"time"
+
+	"driftlock/internal/harness/judge"
 )
 
 const (
@@ -33,13 +35,13 @@ const (
 	deadlineNear
 )
 
-func newBudget(t *testing.T, service bool) budget {
-	b, allowed := budget{count: defaultCount, least: 1}, defaultTime
+func newBudget(t *testing.T, full bool) budget {
+	b, allowed := budget{count: defaultCount, least: judge.EnoughRuns}, defaultTime
 	if testing.Short() { // as rapid does
 		b.count, allowed = defaultCount/5, defaultTime/5
 	}
 	b.spent, b.half = time.Now().Add(allowed), time.Now().Add(allowed/2)
-	if service && !testing.Short() {
+	if full && !testing.Short() {
 		b.least, b.half = fewest, time.Time{}
 	}
 	if count, ok := explicitCount(); ok {
@@ -57,12 +59,13 @@ func (b budget) mayAim() bool {
 	return !passed(b.half) && !passed(b.deadline)
 }
 
-// stop says whether a search ends after n scenarios.
-func (b budget) stop(n int) stopReason {
+// stop says whether a search ends after n scenarios. Undecided means that they are too few to tell whether the test
+// shows anything.
+func (b budget) stop(n int, undecided bool) stopReason {
 	switch now := time.Now(); {
-	case n >= b.count:
+	case n >= b.count && (!undecided || n >= defaultCount):
 		return countReached
-	case !b.explicit && n >= max(b.least, 1) && now.After(b.spent):
+	case !b.explicit && n >= b.least && !undecided && now.After(b.spent):
 		return timeSpent
 	case !b.deadline.IsZero() && now.After(b.deadline):
 		return deadlineNear

@@ -10,6 +10,7 @@ import (
 
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/model/rules"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/world"
@@ -35,16 +36,15 @@ import (
 //
 // With the flag -driftlock.html=FILE it also draws the run, as a page for the browser.
 //
-// Check tries 1,000 random scenarios, or as many as it can in three seconds. In sim.Service it makes all aimed runs and
-// tries at least 100, however long that takes, except with -short. It logs what they covered, and fails if they showed
-// nothing. It honours rapid's flags and their environment variables: -rapid.checks (exactly so many random scenarios,
-// or the test fails), -rapid.seed, -rapid.shrinktime, -rapid.nofailfile, -rapid.v, -rapid.log, and -rapid.failfile
-// with a scenario file.
+// Check tries 1,000 random scenarios, or as many as it can in three seconds, but at least 20. In sim.Service it makes all
+// aimed runs and tries at least 100, except with -short. It logs what they covered, and fails if they showed nothing.
+// It honours rapid's flags and their environment variables: -rapid.checks (so many random scenarios, or the test fails),
+// -rapid.seed, -rapid.shrinktime, -rapid.nofailfile, -rapid.v, -rapid.log, and -rapid.failfile with a scenario file.
 func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 	t.Helper()
 	c := newCheck(t, sp, w, opts)
 	defer c.judge.Close()
-	if w == nil && c.search.IsService() {
+	if w == nil && c.search.Has(rules.Recovery) {
 		t.Fatal("sim.Service() has no random steps: pass the workload as the argument of Check")
 	}
 	if file := os.Getenv(shrinkVariable); file != "" {
@@ -130,7 +130,7 @@ func (c *check) trySaved(file string) {
 	switch o := c.judge.Judge(sc, judge.AsItIs).Final; {
 	case !o.Failed():
 		c.t.Log(c.passesNow(o, file+", in which an earlier run failed,"))
-	case o.Unfit():
+	case o.HasMismatchedTTL():
 		c.t.Logf("%s was saved when the code asked for another TTL: delete it.", file)
 	default:
 		why := c.judge.Explain(o)
@@ -141,7 +141,7 @@ func (c *check) trySaved(file string) {
 // searchAll aims faults, and then draws scenarios, until one fails or the budget is used up.
 func (c *check) searchAll() {
 	c.t.Helper()
-	seed, budget := searchSeed(), newBudget(c.t, c.search.IsService())
+	seed, budget := searchSeed(), newBudget(c.t, c.search.Has(rules.FullSearch))
 	source := fmt.Sprintf("%s, -rapid.seed=%d", c.space.Name(), seed)
 	announce(c.t, "searching ("+source+")")
 	fail := func(o *judge.Outcome, where string, n int) {
@@ -152,8 +152,8 @@ func (c *check) searchAll() {
 	if o := c.search.Aim(budget.mayAim); o != nil {
 		fail(o, fmt.Sprintf("in aimed run %d (%s)", c.search.Coverage.AimedRuns(), source), 1)
 	}
-	n, reason := 0, budget.stop(0)
-	for ; reason == goOn; reason = budget.stop(n) {
+	n, reason := 0, budget.stop(0, false)
+	for ; reason == goOn; reason = budget.stop(n, c.search.Coverage.Undecided()) {
 		n++
 		where := fmt.Sprintf("in scenario %d (%s)", n, source)
 		if flagOf[bool]("v") || flagOf[bool]("log") {

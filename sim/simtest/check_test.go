@@ -32,7 +32,7 @@ func TestScenariosFitTheCode(t *testing.T) {
 		if f := c.Seed(seed); f != nil {
 			t.Fatalf("seed %d: %s", seed, f.Report("here", nil))
 		}
-		if c.Coverage.Unfit > 0 {
+		if c.Coverage.Mismatched > 0 {
 			t.Fatalf("seed %d was drawn for another TTL", seed)
 		}
 	}
@@ -54,7 +54,7 @@ func TestKeptForAnotherTTL(t *testing.T) {
 				p.Sleep(2 * ttl)
 			}
 		})
-		if f := x.Try(sc); !f.Failed() || f.Unfit() != want {
+		if f := x.Try(sc); !f.Failed() || f.HasMismatchedTTL() != want {
 			t.Errorf("a TTL of %v: %+v", ttl, f)
 		}
 	}

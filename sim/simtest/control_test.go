@@ -117,7 +117,7 @@ func concluded(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) (
 }
 
 func TestControl(t *testing.T) {
-	const blind, spoilt = "nothing could have noticed a broken lock", "panicked in the control"
+	const blind, controlError = "nothing could have noticed a broken lock", "panicked in the control"
 	const unwritten = "never wrote"
 	calm, old := sim.Service().Calm(), sim.Tame().Calm().Clients(2, 3)
 	own := (*sim.Process).Name
@@ -136,7 +136,7 @@ func TestControl(t *testing.T) {
 		"reads in a section":   {calm, locked(sharedKey, readsInSection), nil, unwritten},
 		"reads, no control":    {calm, locked(sharedKey, readsLedger), []sim.Option{Control(false)}, unwritten},
 		"a queue":              {calm.Clients(3, 3), consumesBehindVariable, nil, blind},
-		"a panic":              {calm, panicsApart, nil, spoilt},
+		"a panic":              {calm, panicsApart, nil, controlError},
 		"a section for each":   {calm, locked(sharedKey, inSection(own, time.Second)), nil, blind},
 		"a key for each":       {calm, locked(own, book), nil, blind},
 		"one client":           {calm.Clients(1, 1), locked(sharedKey, update), nil, blind},
@@ -150,7 +150,7 @@ func TestControl(t *testing.T) {
 			if err != nil {
 				said = err.Error()
 			}
-			if (err != nil) != slices.Contains([]string{blind, spoilt, unwritten}, c.want) || !strings.Contains(said, c.want) {
+			if (err != nil) != slices.Contains([]string{blind, controlError, unwritten}, c.want) || !strings.Contains(said, c.want) {
 				t.Errorf("want %q in:\n%s", c.want, said)
 			}
 		})

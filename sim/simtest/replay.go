@@ -92,12 +92,12 @@ func (r reporter) passedText(o *judge.Outcome, file string) string {
 // passesNow says what it means that a saved failure has not recurred. It fails the test if it could not have.
 func (r reporter) passesNow(o *judge.Outcome, file string) string {
 	r.t.Helper()
-	doubt, err := r.judge.Doubt(o)
+	why, err := r.judge.WhyNoFix(o)
 	switch {
 	case err != nil:
 		r.t.Fatalf("%s did not fail, but %v\nOr delete the file.", file, err)
-	case doubt != "":
-		return file + " shows nothing now: " + doubt + ". Delete it."
+	case why != "":
+		return file + " shows nothing now: " + why + ". Delete it."
 	}
 	return file + " passes now, with this version of the code. If you have fixed nothing, the failure may depend " +
 		"on a random value that the code draws outside the run, in an init function or a sync.Once: " +

@@ -74,8 +74,8 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 		if file != "" && p.coverage.Runs == 1 {
 			t.Log(r.passedText(f, file))
 		}
-	case sc.Source == drawnSource && f.Unfit():
-		p.coverage.Unfit++
+	case sc.Source == drawnSource && f.HasMismatchedTTL():
+		p.coverage.Mismatched++
 		rt.Skip("the scenario was drawn for another TTL than the code's")
 	case f.Panic != nil && isSkip(f.Panic.Value):
 		panic(f.Panic.Value)

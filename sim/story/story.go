@@ -15,6 +15,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"driftlock/internal/model/rules"
 	"driftlock/redlock"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
@@ -68,7 +69,7 @@ func Setup(sc scenario.Scenario, v verdict.Verdict) string {
 		parts = append(parts, several("TTL", ttls))
 	}
 	reported := slices.ContainsFunc(v.Leases, func(l verdict.Lease) bool { return !l.Inferred() })
-	if !reported && (len(v.Leases) > 0 || sc.Service != nil) { // the scenario does not configure the code's own lock
+	if !reported && (len(v.Leases) > 0 || rules.Recovery.In(&sc)) { // the scenario does not configure the code's own lock
 		return strings.Join(parts, "; ")
 	}
 	if len(ttls) == 0 {

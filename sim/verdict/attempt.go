@@ -48,7 +48,7 @@ func (c *Checker) caller(e *history.Event) *caller {
 // wanted notes that a process calls Acquire.
 func (c *Checker) wanted(e *history.Event) {
 	c.asks = append(c.asks, e)
-	c.keys[e.Key].ownMake = c.keys[e.Key].ownMake || event.WantsOwnLock(e)
+	c.keys[e.Key].ownRedlock = c.keys[e.Key].ownRedlock || event.WantsOwnLock(e)
 	p := c.caller(e)
 	p.calls++
 	p.several = p.several || p.calls > 1

@@ -1,5 +1,5 @@
 // Package verdict finds the promises of the lock that a run broke. Each promise has a file, and
-// assume.go has the assumptions on which they rest.
+// assumptions.go and excuses.go say when a violation is no bug.
 //
 // It is a part of the simulator, which tests don't need to import.
 package verdict
@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"driftlock/internal/model/event"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 )
 
@@ -79,6 +80,8 @@ func (c *Checker) Check(h *history.History) *Verdict {
 		sc.Lock.Fencing = sc.Lock.Fencing || slices.ContainsFunc(c.Leases, func(l Lease) bool { return l.fence > 0 })
 		sc.Lock.Fencing = sc.Lock.Fencing || slices.ContainsFunc(c.writes, write.fenced)
 		c.Unmet = Assumptions(&sc, c.TTLs...)
+	} else if rules.Overrun.In(c.sc) {
+		overrun(c)
 	}
 	if len(c.clients) == 1 {
 		c.Warnings = append(c.Warnings, "there was only one client, so this does not show that the lock keeps others out")

@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"driftlock/internal/model/event"
@@ -175,11 +174,4 @@ func (c *Checker) grantedFrom(l *Lease, size int64) string {
 		text += fmt.Sprintf(" (extended at %v)", Near(l.extended, size))
 	}
 	return text
-}
-
-// exitsBetween reports whether a client's program ends between two instants, which count too.
-func (c *Checker) exitsBetween(client int16, from, until int64) bool {
-	return slices.ContainsFunc(c.h.All, func(e history.Event) bool {
-		return e.Client == client && from <= e.At && e.At <= until && c.exits(&e)
-	})
 }

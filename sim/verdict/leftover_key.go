@@ -9,50 +9,33 @@ import (
 	"driftlock/internal/model/fault"
 	"driftlock/redlock"
 	"driftlock/sim/history"
-	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
 
 // leftoverKey finds keys that are still there long after a release or a failed attempt has
 // returned.
-//
-// Some keys are nobody's fault: one that a fault brought back, or that was set by a request
-// which arrived twice or after its client had given up.
 func leftoverKey(c *Checker) {
 	delays := sync.OnceValues(c.delays) // most runs don't need them
 	for i := range c.Blocks {
 		b, next := &c.Blocks[i], int64(scenario.Never)
-		if c.keys[b.set.Key].ownMake {
-			continue
-		}
 		// A flawed lock may use an owner value again. Then each attempt must delete what was set
 		// before the next one began.
 		for n := c.owners[b.set.Owner].attempt; n > 0 && b.From < next; n = c.attempts[n].before {
 			a := &c.attempts[n]
 			next = a.At
-			if b.To-a.over <= int64(c.sc.Lock.NodeTimeout) || b.set.Key != a.Key || b.set.Kind == history.Holds {
+			if b.To-a.over <= int64(c.sc.Lock.NodeTimeout) || b.set.Key != a.Key {
 				continue
 			}
 			timeout, longest := delays()
 			due := due(c, a, b, timeout, longest)
-			if due >= b.To || due > c.sc.Last() || excusedRequest(c, b) {
+			s := suspect{client: a.Client, from: a.At, until: b.To, key: b}
+			if due >= b.To || due > c.sc.Last() || c.isExcused(scenario.LeftoverKey, s) {
 				continue
 			}
 			c.broke(Violation{Invariant: scenario.LeftoverKey, At: due, Key: b.Key, Margin: time.Duration(due - b.To)}, b.To-due,
 				"%s was done with %q at %v. %s should have deleted its key by %v, but kept it until %v", c.client(a.Event), b.Key, a.over, c.sc.Nodes[b.Node].Name, due, b.To)
 		}
 	}
-}
-
-// excusedRequest reports whether the key was set by a request that arrived twice, or after its client
-// had given up.
-func excusedRequest(c *Checker, b *Block) bool {
-	if late := c.request(history.GaveUp, &b.set); late != nil && late.At <= b.From {
-		return true
-	}
-	sent := c.request(history.Sent, &b.set)
-	m := event.MessageOf(&b.set)
-	return sent != nil && c.network().Send(sent.At, network.Message{Client: int(m.Client), Node: int(m.Server), Nth: m.Number}).Again > 0
 }
 
 // due returns when a node must have deleted the key of an attempt, or Never if it need not.
@@ -65,7 +48,7 @@ func excusedRequest(c *Checker, b *Block) bool {
 // time.
 func due(c *Checker, a *attempt, b *Block, timeout, longest int64) int64 {
 	const unlimited = scenario.Never / 4
-	if max(longest, timeout) > unlimited || c.mayRestart() && c.exitsBetween(a.Client, a.At, b.To) {
+	if max(longest, timeout) > unlimited {
 		return scenario.Never
 	}
 	due := a.over + max(timeout, longest) + 2*longest

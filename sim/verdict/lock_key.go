@@ -17,10 +17,10 @@ import (
 
 // A keyUse is what is known about one key.
 type keyUse struct {
-	reported bool   // a lock tells the simulator about its attempts or its leases
-	granted  bool   // about its leases
-	ownMake  bool   // the code has made that lock, with timeouts and retries that the scenario does not know
-	servers  uint64 // a bit for each server that was asked for it, if the test has named it
+	reported   bool   // a lock tells the simulator about its attempts or its leases
+	granted    bool   // about its leases
+	ownRedlock bool   // the code has made that lock, with timeouts and retries that the scenario does not know
+	servers    uint64 // a bit for each server that was asked for it, if the test has named it
 }
 
 // isNamed reports whether the test has named a key as a lock.

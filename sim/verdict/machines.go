@@ -30,14 +30,6 @@ func (m *machines) clock(client int) *machine.Clock {
 	return m.clients[client].Clock(m.sc.ClockOf(client))
 }
 
-// mayRestart reports whether a client's program may end while its machine goes on. Its successor knows nothing of
-// the requests that it still had to send.
-func (m *machines) mayRestart() bool {
-	return m.sc.Service != nil || slices.ContainsFunc(m.clients, func(c machine.Machine) bool {
-		return len(c.Down) > 0 && c.Down[0].To != scenario.Never
-	})
-}
-
 // quorum returns how many nodes must grant a lock, and mustBlock how many must have its key so
 // that no rival can get a quorum.
 func (m *machines) quorum() int    { return len(m.nodes)/2 + 1 }

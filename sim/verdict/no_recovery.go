@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"driftlock/internal/model/event"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
@@ -15,7 +16,7 @@ import (
 // noRecovery finds what is still wrong at the end of the calm time.
 func noRecovery(c *Checker) {
 	end := int64(c.sc.Until)
-	if c.sc.Service == nil || c.h.End < end {
+	if !rules.Recovery.In(c.sc) || c.h.End < end {
 		return
 	}
 	unmet := map[history.Text]bool{} // every client may have said the same

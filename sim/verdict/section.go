@@ -1,14 +1,12 @@
 package verdict
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"driftlock/internal/model/event"
 	"driftlock/sim/history"
-	"driftlock/sim/machine"
 	"driftlock/sim/scenario"
 )
 
@@ -41,23 +39,6 @@ func (c *Checker) endSections(e *history.Event) {
 	}
 }
 
-// excuses returns the times in which a section may overlap with others, because its machine has been paused.
-func (c *Checker) excuses(s *Lease) (times []machine.Interval) {
-	if event.IsStrictSection(&s.grant) {
-		return nil
-	}
-	called := event.SectionCalled(&s.grant) // during a pause, if package time woke the code
-	for _, pause := range c.clients[s.grant.Client].Paused {
-		switch leavesAtOnce := s.TrustEnds-writeTime <= pause.To; {
-		case c.sc.Service != nil: // by then the code must have noticed that it has lost its lock
-			times = append(times, machine.Interval{From: pause.From, To: pause.To + c.longestTTL(s)})
-		case pause.To > called, leavesAtOnce: // code that wakes up may get there before its context ends
-			times = append(times, machine.Interval{From: pause.From, To: scenario.Never})
-		}
-	}
-	return times
-}
-
 // longestTTL returns the longest TTL that the lock of a section may have. If it was entered without a known lock, a key
 // that outlives half of the time of faults is none, because that time is drawn to fit those.
 func (c *Checker) longestTTL(s *Lease) int64 {
@@ -80,13 +61,21 @@ func (c *Checker) longestTTL(s *Lease) int64 {
 	return longest
 }
 
-// overlapBegins returns the first instant at which two sections overlap without an excuse. When the run is over,
-// nothing renews their locks, so that is one.
+// overlapBegins returns the first instant at which two sections overlap without an excuse. That is when the second
+// begins, or when an excuse ends.
 func (c *Checker) overlapBegins(early, late *Lease) (at int64, found bool) {
-	excuses := append(c.excuses(early), c.excuses(late)...)
-	slices.SortFunc(excuses, func(a, b machine.Interval) int { return cmp.Compare(a.From, b.From) })
-	at = machine.Past(excuses, late.Granted)
-	return at, at < min(early.TrustEnds, int64(c.sc.Until)) && (at == late.Granted || at < late.TrustEnds)
+	both, instants := [2]*Lease{early, late}, []int64{late.Granted}
+	for _, pause := range c.pauses(both) {
+		if late.Granted < pause.To && pause.To < min(early.TrustEnds, late.TrustEnds) {
+			instants = append(instants, pause.To)
+		}
+	}
+	for _, at := range slices.Sorted(slices.Values(instants)) {
+		if !c.isExcused(scenario.TwoHolders, suspect{sections: both, from: at}) {
+			return at, true
+		}
+	}
+	return 0, false
 }
 
 // overlappingSections finds code that was in a section while other code was in it.

@@ -9,6 +9,7 @@ import (
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
@@ -181,9 +182,9 @@ func (w *World) noteStrike(i int, c *history.Call) {
 
 // strike does what happens to the machine before a call, and returns what comes after it, or nil.
 func (w *World) strike(a *aim, p *Process, c *history.Call) (after func()) {
-	// A pause after a reply has been read trips no read timeout, which correct tests of older spaces rely on. And
-	// a lock looks at its clock after the reply, so there it would be a pause after the last check.
-	inFlight := !event.IsLocal(c.Name) && (w.Scenario.Service == nil || !c.IsCommand())
+	// A lock looks at its clock before it returns, so a pause after its reply would come after the last check.
+	afterArrival := c.IsCommand() && rules.PauseAfterArrival.In(&w.Scenario)
+	inFlight := !event.IsLocal(c.Name) && !afterArrival
 	switch {
 	case a.Kind == scenario.PauseBefore:
 		w.stop(p, fault.Pause, a.For)

@@ -1,14 +1,16 @@
 package world
 
 import (
-	"driftlock/clock"
-	"driftlock/internal/model/fault"
-	"driftlock/sim/cluster"
-	"driftlock/sim/history"
-	"driftlock/sim/scenario"
 	"errors"
 	"fmt"
 	"slices"
+
+	"driftlock/clock"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
+	"driftlock/sim/cluster"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
 )
 
 // This file starts the program of each client, shuts it down, and starts it again.
@@ -41,7 +43,7 @@ func (w *World) planPrograms(workload func(*scenario.Client) Workload) {
 			w.Await(int64(f.At), func() { w.shutDown(w.Current(id), f.For) })
 		case f.Kind == fault.Crash && f.For > 0:
 			w.Await(int64(f.At), func() { w.ended(id, f.For) })
-		case f.Kind == fault.Crash && w.Scenario.Service != nil: // it cancels a start that is still to come
+		case f.Kind == fault.Crash && rules.Recovery.In(&w.Scenario): // it cancels a start that is still to come
 			w.Schedule(int64(f.At), func() { w.ended(id, 0) })
 		}
 	}

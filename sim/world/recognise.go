@@ -1,17 +1,29 @@
 package world
 
-import "driftlock/redlock"
+import (
+	"driftlock/internal/model/rules"
+	"driftlock/redlock"
+)
 
 // Recognise returns a witness for a call of a lock of package redlock that the code of p has made itself, or nil. It
-// is for a Driver. Tests of older spaces expect such a lock to be unknown, a quorum is judged among all servers, and a
-// witness of the test's own may wrap this very lock. A history knows keys by their names, so of those with one name it
-// follows the first database.
+// is for a Driver. A quorum is judged among all servers, and a witness of the test's own may wrap this very lock. A
+// history knows keys by their names, so of those with one name it follows the first database.
 func (w *World) Recognise(p *Process, l redlock.Locker, servers, db int, key string) redlock.Locker {
-	if w.Scenario.Service == nil && !w.rules.Sweep || servers != len(w.Scenario.Nodes) || p.hasWitness.Load() {
+	if !rules.OwnRedlock.In(&w.Scenario) || servers != len(w.Scenario.Nodes) || p.hasWitness.Load() {
 		return nil
 	}
-	if first := p.Shared("database of "+key, func() any { return db }); first != db {
+	if w.firstDatabase(key, db) != db {
 		return nil
 	}
 	return &witness{inner: l, p: p, recognised: true}
+}
+
+// firstDatabase returns the database in which a key was first locked, which may be this one.
+func (w *World) firstDatabase(key string, db int) int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if _, known := w.databases[key]; !known {
+		w.databases[key] = db
+	}
+	return w.databases[key]
 }

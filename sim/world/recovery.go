@@ -1,8 +1,10 @@
 package world
 
 import (
-	"driftlock/sim/history"
 	"fmt"
+
+	"driftlock/internal/model/rules"
+	"driftlock/sim/history"
 )
 
 // An expectation is something that must hold after the calm time.
@@ -25,11 +27,11 @@ func (p *Process) Eventually(what string, check func() error) {
 	switch {
 	case check == nil:
 		p.misused(fmt.Sprintf("p.Eventually(%q): the function is nil", what))
-	case p.w.Scenario.Service != nil:
+	case rules.Recovery.In(&p.w.Scenario):
 		p.w.driver.Enter(p, history.Unmet, what)
 		p.w.History.Expectations++
 		p.w.expected = append(p.w.expected, expectation{p, what, check, p.w.calls.here()})
-	case !p.w.rules.Sweep:
+	case !p.w.Scenario.Sweep:
 		p.misused(fmt.Sprintf("p.Eventually(%q) needs faults that end: use the space sim.Service()", what))
 	}
 }
@@ -45,7 +47,7 @@ func (p *Process) misused(message string) {
 
 // planRecovery makes a run with a calm time last until its end, and judges the expectations then.
 func (w *World) planRecovery() {
-	if w.Scenario.Service == nil {
+	if !rules.Recovery.In(&w.Scenario) {
 		return
 	}
 	w.Await(int64(w.Scenario.Until), func() {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"driftlock/clock"
@@ -140,11 +139,10 @@ func (r *Resource) lastCheck(ctx context.Context) error {
 // use reads (Looked) or writes (Used) a resource that the scenario does not declare.
 func (r *Resource) use(ctx context.Context, call ownCall, kind history.EventKind, fence uint64) (err error) {
 	p := r.p
-	highest := p.Shared("resource "+r.name, func() any { return new(atomic.Uint64) }).(*atomic.Uint64)
 	e := history.Event{Kind: kind, Status: redlock.Done, Value: int64(fence)}
 	p.w.driver.Enter(p, kind, "")
-	if fence >= highest.Load() {
-		highest.Store(fence)
+	if fence >= p.w.tokens[r.name] {
+		p.w.tokens[r.name] = fence
 	} else if fence > 0 {
 		e.Status, err = redlock.Others, ErrStale
 	}

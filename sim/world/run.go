@@ -160,6 +160,7 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 
 func (r *Runner) newWorld() *World {
 	w := &World{Cluster: new(cluster.Cluster), locker: r.opts.locker, rules: r.opts.rules}
+	w.tokens, w.databases = map[string]uint64{}, map[string]int{}
 	w.driver = r.opts.driver(w)
 	w.calls = callLog{recorded: !r.Steps(), numbers: map[callsite.Stack]int{}}
 	_, onCoroutines := w.driver.(*coroutines)

@@ -34,14 +34,16 @@ type World struct {
 	calls    callLog
 	expected []expectation // see Process.Eventually
 	reads    map[reader][]*read
+	tokens   map[string]uint64 // the highest fencing token that each resource has seen
 	lockers  lockers
 
 	limits   limits
 	watchdog watchdog
 	aborted  atomic.Pointer[error] // why the simulator gave up on the run
 
-	mu     sync.Mutex // guards shared, and what goroutines of one process share
-	shared map[string]func() any
+	mu        sync.Mutex // guards the rest, and what goroutines of one process share
+	shared    map[string]func() any
+	databases map[string]int // see Recognise
 }
 
 // reset makes the world ready for a run with at most so many events.
@@ -55,6 +57,8 @@ func (w *World) reset(most int) {
 	w.processes = make([][]*Process, len(w.Scenario.Clients))
 	w.programs, w.downs = make([]program, len(w.Clients)), make([]int, len(w.Clients))
 	w.lockers = lockers{}
+	clear(w.tokens)
+	clear(w.databases)
 	w.calls.reset(&w.Scenario)
 	if w.mode().Apart {
 		w.KeepApart()

@@ -7,6 +7,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/model/arith"
 	"driftlock/internal/model/event"
+	"driftlock/internal/model/rules"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
@@ -72,10 +73,10 @@ func (s *Search) Aim(goOn func() bool) *Outcome {
 			break
 		}
 		o := s.fitting(draw, Aimed)
-		if s.Coverage.addAimed(s.Judge, o); o.Failed() && !o.Unfit() {
+		if s.Coverage.addAimed(s.Judge, o); o.Failed() && !o.HasMismatchedTTL() {
 			return o
 		}
-		if i == 0 || o.Scenario.Service != nil {
+		if i == 0 || rules.LateRivals.In(&o.Scenario) {
 			clear(a.seen) // with rivals that come later, the same fault has other effects
 		}
 		a.notice(o, 0)
@@ -96,7 +97,7 @@ func (a *aimer) inTurns() scenario.Scenario {
 			late.Clients[i].Start = sc.Lock.TTL * clock.Duration(i) * 5 / 4
 		}
 	}
-	if sc.Service != nil && late.Check() == nil && space.Contains(*a.space, late, sc) {
+	if rules.LateRivals.In(&sc) && late.Check() == nil && space.Contains(*a.space, late, sc) {
 		return late
 	}
 	return sc
@@ -208,7 +209,7 @@ func (a *aimer) fits(kind scenario.AimedKind, t *target) bool {
 		return kind == scenario.CrashAfter
 	case kind == scenario.PauseBefore && t.call.ToPeer:
 		return a.rules.Correctness
-	case kind != scenario.PauseBefore || t.in.Service != nil || !t.call.IsCommand() || a.rules.IsLockKey(t.call.Key):
+	case kind != scenario.PauseBefore, rules.PauseBeforeAnyCommand.In(&t.in), !t.call.IsCommand(), a.rules.IsLockKey(t.call.Key):
 		return true
 	}
 	_, mayBeLate := space.Admit(*a.space, t.in, t.aim(scenario.LateRequest, t.in.Lock.TTL), clock.Duration(t.call.At))
@@ -239,7 +240,7 @@ func (a *aimer) tryLengths(t queued, variant variant, lengths ...clock.Duration)
 		if a.Coverage.addAimed(a.Judge, o) {
 			a.met[idOf(&t.call)] = true
 		}
-		if o.Failed() && !o.Unfit() {
+		if o.Failed() && !o.HasMismatchedTTL() {
 			return o
 		}
 		if i == 0 && lengths[0] > 0 {

@@ -23,7 +23,7 @@ const (
 
 // Controls reports whether a pass in a scenario is to be followed by the control.
 func (j *Judge) Controls(sc *scenario.Scenario) bool {
-	return j.code && (j.rules.Control == rules.On || j.rules.Control == rules.ByDefault && sc.Service != nil)
+	return j.code && (j.rules.Control == rules.On || j.rules.Control == rules.ByDefault && rules.NegativeControl.In(sc))
 }
 
 // Control makes the control's runs, if the test is to have them, and adds them to the coverage.
@@ -57,7 +57,7 @@ func (j *Judge) ControlRun(sc scenario.Scenario, e *Evidence) error {
 	e.controls++
 	e.noticed = max(e.noticed, notices(o, e.marks()))
 	if o.Failure == Unfinished || o.Failure == Unsimulated || o.Failure == Panicked {
-		e.spoilt = max(e.spoilt, o.title("in the control"))
+		e.controlError = max(e.controlError, o.title("in the control"))
 	}
 	return nil
 }

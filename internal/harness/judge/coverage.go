@@ -17,7 +17,7 @@ import (
 // Coverage is what has happened in the scenarios of a test that passed.
 type Coverage struct {
 	Evidence
-	Unfit int // scenarios that were not judged, because they were drawn for other TTLs
+	Mismatched int // scenarios that were not judged, because they were drawn for other TTLs
 
 	rules     rules.Rules
 	code      bool // the clients ran code, not steps
@@ -41,7 +41,7 @@ func (c *Coverage) Add(j *Judge, o *Outcome) {
 	if c.struck == nil {
 		c.struck = map[string]int{}
 	}
-	c.rules, c.code, c.service = j.rules, j.code, o.Scenario.Service != nil
+	c.rules, c.code, c.service = j.rules, j.code, rules.Recovery.In(&o.Scenario)
 	h, v := o.History, &o.Verdict
 	evidence := j.Evidence(o)
 	if c.marks() { // runs grow only until the first of them has got that far

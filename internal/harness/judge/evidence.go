@@ -46,9 +46,9 @@ type Evidence struct {
 	worked    map[string]bool   // only in sim.Service: scripts, lock commands and addresses
 	errors    map[string]string // one of each
 
-	controls int    // runs of the negative control
-	noticed  string // how the test noticed in one of them
-	spoilt   string // how one of them has failed for another reason
+	controls     int    // runs of the negative control
+	noticed      string // how the test noticed in one of them
+	controlError string // how one of them has failed for another reason
 }
 
 // maxCandidates is how many keys are remembered in order to suggest LockKeys.
@@ -123,7 +123,7 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.requests += other.requests
 	e.correctness = e.correctness || other.correctness
 	e.controls += other.controls
-	e.noticed, e.spoilt = max(e.noticed, other.noticed), max(e.spoilt, other.spoilt)
+	e.noticed, e.controlError = max(e.noticed, other.noticed), max(e.controlError, other.controlError)
 	for name, text := range other.errors {
 		e.noteError(name, text)
 	}

@@ -2,7 +2,7 @@
 // every sweep go through it, so they cannot disagree.
 //
 // [Judge.Try] makes one run. [Judge.Judge] adds the reruns that it calls for, from the list in reruns.go.
-// [Evidence.Shortfall] decides whether runs that passed have shown anything. A [Search] aims faults at the calls of the
+// [Evidence.Inconclusive] decides whether runs that passed have shown anything. A [Search] aims faults at the calls of the
 // code, draws scenarios that fit it, and runs the negative control. [Judge.Diagnose]
 // shrinks and explains a failure.
 package judge
@@ -20,7 +20,6 @@ import (
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
 	"driftlock/sim/space"
-	"driftlock/sim/verdict"
 	"driftlock/sim/world"
 )
 
@@ -115,9 +114,6 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 	o.lateFailure, o.lateWrite = j.lateFailure.Load(), j.lateWrite.Load()
 	if o.History = j.runner.History(); o.History != nil {
 		o.Verdict = *j.runner.Check()
-		if j.rules.Sweep && o.Verdict.OK() {
-			o.Verdict.Violations = overruns(o)
-		}
 		o.Blamed = j.blamed(o)
 		o.Lacking, o.refused = j.lacking(o.History), refusedWrites(o.History)
 	}
@@ -148,18 +144,6 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 }
 
 func (j *Judge) testFailed() bool { return j.test != nil && j.test.Failed() }
-
-// blamed returns a verdict without what no code can prevent: stale writes and lost updates after servers have lost
-// their fencing tokens. A sweep, or a scenario with resources of its own, may be about just that, so it keeps them.
-func (j *Judge) blamed(o *Outcome) verdict.Verdict {
-	v := o.Verdict
-	if j.test != nil && j.code && len(o.Scenario.Resources) == 0 && verdict.Explained(scenario.StaleWrite, v.Unmet) {
-		v.Violations = slices.DeleteFunc(slices.Clone(v.Violations), func(v verdict.Violation) bool {
-			return v.Invariant == scenario.StaleWrite || v.Invariant == scenario.LostUpdate
-		})
-	}
-	return v
-}
 
 // lacking returns what the code needs of Redis and the servers lack, unless the test allows it.
 func (j *Judge) lacking(h *history.History) (names []string) {

@@ -122,16 +122,6 @@ func (o *Outcome) Like(other *Outcome) bool {
 	return o.Failure == Exited && other.Failure == Exited
 }
 
-// Unfit reports whether an invariant was violated only because the code asks for another TTL than
-// the scenario was drawn for.
-func (o *Outcome) Unfit() bool {
-	if o.Violation == nil {
-		return false
-	}
-	excused := verdict.Explained(o.Violation.Invariant, o.Verdict.Unmet)
-	return excused && !verdict.Explained(o.Violation.Invariant, verdict.Assumptions(&o.Scenario))
-}
-
 // has reports whether the run has an event of a kind.
 func (o *Outcome) has(kind history.EventKind) bool {
 	return slices.ContainsFunc(o.History.All, func(e history.Event) bool { return e.Kind == kind })

@@ -1,6 +1,12 @@
 package judge
 
 import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode"
+
 	"driftlock/clock"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/explain"
@@ -9,12 +15,6 @@ import (
 	"driftlock/sim/page"
 	"driftlock/sim/scenario"
 	"driftlock/sim/story"
-	"errors"
-	"fmt"
-	"io"
-	"slices"
-	"strings"
-	"unicode"
 )
 
 // Headline says in one sentence how a run failed. Where is a phrase such as "in scenario 7".
@@ -155,45 +155,4 @@ func notRepeatable(step int) string {
 		"a select with several cases that are ready, or on what an earlier run has left in a variable outside it. " +
 		"In a test that calls t.Parallel, crypto/rand differs too. " +
 		`Run the test with "go tool replay test", or use p.Rand; and keep state in p.Shared.`
-}
-
-// Doubt returns why the pass of a saved failure does not show that it is fixed, or "". If the run could not be judged
-// at all, that is an error.
-func (j *Judge) Doubt(o *Outcome) (doubt string, err error) {
-	sc := &o.Scenario
-	needsLock := func(i scenario.Invariant) bool { return i == scenario.WrongOwner || i == scenario.StaleWrite }
-	if sc.Expect != nil && slices.ContainsFunc(sc.Expect.Breaks, needsLock) && len(o.Verdict.Leases) == 0 {
-		if e := j.Evidence(o); len(e.candidates) > 0 && len(j.rules.LockKeys) == 0 {
-			return "", errors.New("it can no longer be judged, because no lock is known. " + e.suggestion())
-		}
-	}
-	if lacking := o.lacksForExpected(); lacking != "" {
-		return lacking, nil
-	}
-	for i, a := range sc.Aimed {
-		if !slices.ContainsFunc(o.History.Strikes, func(s history.Strike) bool { return s.Index == i }) {
-			return fmt.Sprintf("%s no longer makes the call that its fault waits for", a.On), nil
-		}
-	}
-	return "", nil
-}
-
-// lacksForExpected says what the run lacks without which its saved failure could not recur, or "".
-func (o *Outcome) lacksForExpected() string {
-	if o.Scenario.Expect == nil {
-		return ""
-	}
-	expects := func(i scenario.Invariant) bool { return slices.Contains(o.Scenario.Expect.Breaks, i) }
-	knowsLock := len(o.Verdict.Leases) > 0 || o.has(history.Named) || o.has(history.Wanted)
-	switch {
-	case expects(scenario.LostUpdate) && !o.has(history.Looked):
-		return "the code reads no p.Resource in it"
-	case (expects(scenario.LostUpdate) || expects(scenario.StaleWrite)) && !o.has(history.Used) && !o.has(history.Wrote):
-		return "the code writes to no p.Resource in it"
-	case expects(scenario.TwoHolders) && !knowsLock:
-		return "the code enters no p.Critical in it, and has no known lock"
-	case expects(scenario.NoRecovery) && !knowsLock && o.History.Expectations == 0:
-		return "the code does not call p.Eventually in it, and has no known lock"
-	}
-	return ""
 }

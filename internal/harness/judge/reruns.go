@@ -7,6 +7,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -37,20 +38,12 @@ type rerun struct {
 	variant func(*Judge, *Outcome) (_ scenario.Scenario, ok bool)
 }
 
-var (
-	// appeals decide in place of a run whose own outcome cannot be trusted.
-	appeals = []rerun{
-		{[]Scope{AsItIs, OwnFaults, Drawn, Aimed}, (*Judge).longer},
-		{[]Scope{Drawn, Aimed}, (*Judge).withBootClocks},
-	}
-
-	// strikes look for a failure that a run which has passed came close to. The aimed search does that for its calm
-	// runs, but a bug may need what the code draws with another seed.
-	strikes = []rerun{
-		{[]Scope{OwnFaults, Drawn}, (*Judge).pausedAfterCheck},
-		{[]Scope{OwnFaults, Drawn}, (*Judge).pauseReaimed},
-	}
-)
+// nearMisses look for a failure that a run which has passed came close to. The aimed search does that for its calm runs,
+// but a bug may need what the code draws with another seed.
+var nearMisses = []rerun{
+	{[]Scope{OwnFaults, Drawn}, (*Judge).pausedAfterCheck},
+	{[]Scope{OwnFaults, Drawn}, (*Judge).pauseReaimed},
+}
 
 // A Ruling is what came of a scenario and its reruns.
 type Ruling struct {
@@ -60,14 +53,14 @@ type Ruling struct {
 
 // Judge runs a scenario and its reruns.
 func (j *Judge) Judge(sc scenario.Scenario, scope Scope) Ruling {
-	ruling := j.tryWithAppeals(sc, scope)
-	for _, r := range strikes {
+	ruling := j.tryFairly(sc, scope)
+	for _, r := range nearMisses {
 		if ruling.Final.Failed() || !slices.Contains(r.in, scope) {
 			continue
 		}
 		if variant, ok := r.variant(j, ruling.Final); ok {
 			ruling.Final.Keep()
-			if struck := j.tryWithAppeals(variant, scope).Final; struck.Failed() {
+			if struck := j.tryFairly(variant, scope).Final; struck.Failed() {
 				ruling.Final = struck
 			} else {
 				ruling.Final.refused += struck.refused
@@ -77,14 +70,15 @@ func (j *Judge) Judge(sc scenario.Scenario, scope Scope) Ruling {
 	return ruling
 }
 
-func (j *Judge) tryWithAppeals(sc scenario.Scenario, scope Scope) Ruling {
+// tryFairly runs a scenario, and replaces the run if it may have an excuse.
+func (j *Judge) tryFairly(sc scenario.Scenario, scope Scope) Ruling {
 	try := j.Try
 	if scope == AsItIs {
 		try = j.Inspect
 	}
 	original := try(sc)
 	final := original
-	for _, r := range appeals {
+	for _, r := range replacements {
 		if !slices.Contains(r.in, scope) {
 			continue
 		}
@@ -94,31 +88,6 @@ func (j *Judge) tryWithAppeals(sc scenario.Scenario, scope Scope) Ruling {
 		}
 	}
 	return Ruling{original, final}
-}
-
-// longer decides whether the code called p.Fatalf after the end of a run only because of that end.
-func (*Judge) longer(o *Outcome) (_ scenario.Scenario, ok bool) {
-	sc := o.Scenario
-	sc.Until = min(clock.Duration(2*max(o.lateFailure, sc.Last())), scenario.MaxSpan)
-	return sc, !o.Failed() && o.lateFailure != 0
-}
-
-// withBootClocks gives every client the clock that never jumps or stops.
-//
-// In some scenarios p.Clock is a wall clock, which may be an hour off, so that the test's own checks can find bugs
-// with timestamps. But p.Lock then uses it too, which it does not in production, and correct code that passes the
-// deadline of a token to package context would be blamed. So a violation must recur with the lock's real clock.
-func (j *Judge) withBootClocks(o *Outcome) (sc scenario.Scenario, ok bool) {
-	underLock := j.code && o.Failure == Violated && o.has(history.Wanted) && !o.ofTheLock()
-	readsWall := func(c scenario.Client) bool { return c.ProgramClock == scenario.Wall }
-	if !underLock || !slices.ContainsFunc(o.Scenario.Clients, readsWall) {
-		return sc, false
-	}
-	sc = o.Scenario.Clone()
-	for i := range sc.Clients {
-		sc.Clients[i].ProgramClock = ""
-	}
-	return sc, true
 }
 
 // pausedAfterCheck is the fault of ForCorrectness, at one of the run's writes or sections.
@@ -138,7 +107,7 @@ func (j *Judge) pausedAfterCheck(o *Outcome) (_ scenario.Scenario, ok bool) {
 }
 
 // pauseReaimed moves a client's pause to the reply of one of its calls. That finds code which counts its validity from
-// the reply. In older spaces, only calls with a named lock key are struck, as their tests expect.
+// the reply.
 func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
 	sc := o.Scenario
 	pauseOf := func(c *history.Call) int {
@@ -147,7 +116,7 @@ func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
 		})
 	}
 	t, ok := pickTarget(o, func(c *history.Call) bool {
-		known := sc.Service != nil || j.rules.IsLockKey(c.Key)
+		known := rules.PauseAtAnyReply.In(&sc) || j.rules.IsLockKey(c.Key)
 		return known && event.IsRequest(c) && c.Result == history.Succeeded && pauseOf(c) >= 0
 	})
 	if !ok {

@@ -6,6 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/model/event"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -38,8 +39,11 @@ func NewSearch(j *Judge, sp space.Space) *Search {
 	return s
 }
 
-// IsService reports whether the space is sim.Service.
-func (s *Search) IsService() bool { return s.calm(0, 1).Service != nil }
+// Has reports whether a rule holds in the space.
+func (s *Search) Has(r rules.Rule) bool {
+	sc := s.calm(0, 1)
+	return r.In(&sc)
+}
 
 // Seed judges the scenario of a seed. It returns a failure, or adds the run to the coverage and returns nil.
 func (s *Search) Seed(seed uint64) *Outcome {
@@ -48,8 +52,8 @@ func (s *Search) Seed(seed uint64) *Outcome {
 	switch o := s.fitting(func() scenario.Scenario { return s.draw(space.Seeded(seed)) }, Drawn); {
 	case !o.Failed():
 		s.Coverage.Add(s.Judge, o)
-	case o.Unfit():
-		s.Coverage.Unfit++
+	case o.HasMismatchedTTL():
+		s.Coverage.Mismatched++
 	default:
 		return o
 	}

@@ -79,7 +79,7 @@ func (s *Search) Shrink(ctx context.Context, o *Outcome) (scenario.Scenario, *ex
 func (s *Search) calmer(ctx context.Context, o *Outcome) *Outcome {
 	for seed, events := uint64(0), 0; events < 50_000 && ctx.Err() == nil; seed++ {
 		calm := s.Judge.Judge(s.calm(seed, int64(2+seed%2)), Aimed).Final
-		if o.Like(calm) && !calm.Unfit() {
+		if o.Like(calm) && !calm.HasMismatchedTTL() {
 			calm.Scenario.ClockBound = o.Scenario.ClockBound.Including(&o.Scenario)
 			return calm
 		}

@@ -15,7 +15,7 @@ func (c *Coverage) Err(source string) error {
 	if c.Runs == 0 {
 		return errors.New("no scenario ran and was judged, so the test shows nothing: ask for more with -rapid.checks")
 	}
-	if s := c.Shortfall(CodeIsCorrect); s != nil {
+	if s := c.Inconclusive(CodeIsCorrect); s != nil {
 		return fmt.Errorf("%s in %d scenarios (%s), so the test shows nothing. %s", s.What, c.Runs, source, s.Cure)
 	}
 	return nil
@@ -110,8 +110,8 @@ func (c *Coverage) notes() (r remarks) {
 	r.addIf(!locks && c.commands == 0, "The code asked for no lock.")
 	r.addIf(!locks && c.commands > 0, "No lock is known, so only the test's own checks were made. "+
 		"See simtest.LockKeys and p.Critical.")
-	r.addIf(c.Unfit > 0, "%d more scenarios were not judged, because they were drawn for other TTLs than the code's: "+
-		"set the space's TTL.", c.Unfit)
+	r.addIf(c.Mismatched > 0, "%d more scenarios were not judged, because they were drawn for other TTLs than the code's: "+
+		"set the space's TTL.", c.Mismatched)
 	r.addIf(c.excused > 0, "In %d scenarios, servers lost their fencing tokens, and stale writes were excused.",
 		c.excused)
 	r.addIf(c.short > 0, "%d scenarios were shorter than the TTL of a key. If that is a lock, set the space's TTL.",
@@ -120,7 +120,7 @@ func (c *Coverage) notes() (r remarks) {
 		c.waited)
 	r.addIf(locks && c.contended == 0, "No two clients wanted the same lock.")
 	r.addIf(locks && c.expired == 0 && !c.onlySections(),
-		"No lock was lost: let the work take longer, or try sim.Faulty().")
+		"No lock was lost: let the work take longer.")
 	r.addIf(locks && c.code && !c.marks(), "The code wrote to no p.Resource and entered no p.Critical, "+
 		"so only the test's own checks can notice two clients that work at the same time.")
 	return r

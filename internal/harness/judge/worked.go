@@ -1,9 +1,11 @@
 package judge
 
 import (
+	"strings"
+
+	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
-	"strings"
 )
 
 // This file notes what has ever worked, because code that only gets errors does nothing, and would pass.
@@ -14,7 +16,7 @@ func (j *Judge) addWhatWorked(e *Evidence, h *history.History) {
 		if !worked {
 			e.noteError(name, reply)
 		}
-		if h.Scenario.Service != nil && !j.rules.MayFail(name) {
+		if rules.MustWork.In(&h.Scenario) && !j.rules.MayFail(name) {
 			note(&e.worked, name, worked)
 		}
 	}
@@ -36,7 +38,7 @@ func (j *Judge) addWhatWorked(e *Evidence, h *history.History) {
 			add(gap.Name, false, h.Text(h.Event(gap.Step).Note))
 		}
 	}
-	for i := 0; h.Scenario.Service != nil && i < len(h.Calls); i++ {
+	for i := 0; rules.MustWork.In(&h.Scenario) && i < len(h.Calls); i++ {
 		switch c := &h.Calls[i]; {
 		case c.ToPeer && c.Name != scenario.CallSend && c.Result != history.Unanswered:
 			address, _, _ := strings.Cut(c.Key, "/")

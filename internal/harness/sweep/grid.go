@@ -161,7 +161,7 @@ func (t *Tally) status(setting Setting) (status grid.Status, reason string) {
 	case t.Runs == 0:
 		return grid.ShowsNothing, "it did not run"
 	}
-	s := t.Shortfall(judge.DeadlinesHold)
+	s := t.Inconclusive(judge.DeadlinesHold)
 	if s == nil {
 		return grid.Held, ""
 	}

@@ -6,13 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/job"
-	"driftlock/internal/model/rules"
 	"driftlock/sim/scenario"
 	"driftlock/sim/tune/grid"
 	"driftlock/sim/world"
@@ -106,11 +104,9 @@ func (s *Sweep) newWorker(shard job.Shard) *worker {
 	if s.Workload != nil {
 		code = func(p *world.Process) { s.Workload(p, w.setting) }
 	}
-	w.Judge = judge.New(nil, code, append(slices.Clip(s.Options), world.WithRules(blameOverruns))...)
+	w.Judge = judge.New(nil, code, s.Options...)
 	return w
 }
-
-func blameOverruns(r *rules.Rules) { r.Sweep = true }
 
 // Do implements job.Worker.
 func (w *worker) Do(run uint64) (o outcome, last bool) {

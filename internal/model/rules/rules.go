@@ -1,91 +1,85 @@
-// Package rules carries what the options of package simtest say about a run. It lets them be ordinary
-// options of package world, without making each a part of that package's API.
+// Package rules says how a run is judged: by which rules, with which excuses, and with which options of the test.
+//
+// Rules and excuses are rows of tables, and code asks for one by its name. A test holds the manual against both.
 package rules
 
-import (
-	"slices"
-	"strings"
-	"time"
-)
+import "driftlock/sim/scenario"
 
-// Rules say how a run is judged. The zero value is a run without options.
-type Rules struct {
-	LockKeys    []string // patterns of the Redis keys that are locks, see Match
-	Correctness bool     // writes take time, and a pause is no excuse
-	Allowed     []string // commands that may be missing from the simulated servers
-	Erring      []string // commands, scripts and addresses that may always fail
-	Control     Choice   // whether a pass is followed by the negative control
-	Sweep       bool     // the run is a sweep's: marked work must not outlast its key, whether or not a rival asks
-	Hosts       []string // the machines to which options have given a program of their own
-	HasWorkload bool     // an option has given all clients their code
-
-	// Mode says how the next run is made. It may be nil.
-	Mode *Mode
-
-	// OnLateFailure is told the true time of each Process.Fatalf after the end of the run. It may be nil,
-	// and any goroutine may call it.
-	OnLateFailure func(at time.Duration)
-
-	// OnFatalf is told the message of each call before that end.
-	OnFatalf func(message string)
-
-	// OnMisuse is told of a call that the scenario cannot honour.
-	OnMisuse func(message string)
-
-	// OnLateWrite is called for each write to a Resource after it.
-	OnLateWrite func()
-}
-
-// A Choice is an option that can be turned on or off.
-type Choice uint8
+// A Rule holds only in some scenarios. Each would fail a correct test of a space that was released without it, or change
+// what a saved scenario does.
+type Rule uint8
 
 const (
-	ByDefault Choice = iota
-	On
-	Off
+	Recovery Rule = iota
+	FullSearch
+	LateRivals
+	PauseBeforeAnyCommand
+	PauseAtAnyReply
+	PauseAfterArrival
+	BoundedPause
+	NegativeControl
+	MustWork
+	OwnRedlock
+	UniqueValues
+	SeparatePrograms
+	SIGTERM
+	HandlerPanics
+	Overrun
+	ruleCount
 )
 
-// A Mode has what may differ between the runs of one test, and is no part of their scenarios.
-type Mode struct {
-	Apart   bool // each client has servers of its own: the negative control
-	Inspect bool // the history gets its Remains, which takes a dump of all goroutines
-	NoLines bool // calls get no line, because a stack costs as much as a request
+// A Scope is a set of kinds of scenario.
+type Scope uint8
+
+const (
+	Service Scope = 1 << iota // those of sim.Service
+	Sweep                     // those of a sweep
+)
+
+// A RuleRow describes a rule.
+type RuleRow struct {
+	Name     string
+	Scope    Scope
+	Sentence string
 }
 
-// IsLockKey reports whether the test has named a key as a lock.
-func (r *Rules) IsLockKey(key string) bool {
-	for _, pattern := range r.LockKeys {
-		if Match(pattern, key) {
-			return true
-		}
-	}
-	return false
+// Table has each Rule.
+var Table = [ruleCount]RuleRow{
+	Recovery: {"recovery", Service,
+		"The faults end, and a calm time follows, after which the code must have recovered."},
+	FullSearch: {"full-search", Service,
+		"`Check` makes all aimed runs and tries at least 100 random scenarios, however long that takes."},
+	LateRivals: {"late-rivals", Service,
+		"Each aimed fault is tried again with clients that start one after another."},
+	PauseBeforeAnyCommand: {"pause-before-any-command", Service,
+		"A pause is aimed before every Redis command, also in a space that delivers no message late."},
+	PauseAtAnyReply: {"pause-at-any-reply", Service,
+		"The pause of a random scenario is also moved to the reply of any request, and not only to one about a lock key."},
+	PauseAfterArrival: {"pause-after-arrival", Service,
+		"A pause before the reply to a Redis command begins when the reply has arrived, so it trips no read timeout."},
+	BoundedPause: {"bounded-pause", Service,
+		"A pause excuses a critical section until one TTL after its end, and not for good."},
+	NegativeControl: {"negative-control", Service,
+		"A pass is followed by the negative control."},
+	MustWork: {"must-work", Service,
+		"A script, a lock command, an address or an HTTP server that gives only errors fails the test."},
+	OwnRedlock: {"own-redlock", Service | Sweep,
+		"A `redlock` that the code builds over all servers is judged as `p.Lock()` is."},
+	UniqueValues: {"unique-values", Service,
+		"A client that stores the same value in a lock key as another does not own the other's key."},
+	SeparatePrograms: {"separate-programs", Service,
+		"Goroutines may switch at a mutex, times of two programs compare by their wall clocks, " +
+			"and generators of `math/rand` from before the run follow the seed."},
+	SIGTERM: {"sigterm", Service,
+		"When its context ends, a client gets SIGTERM, and `os.Exit` ends only its program."},
+	HandlerPanics: {"handler-panics", Service,
+		"A panic in an HTTP handler fails the test, also if no other machine has sent the request."},
+	Overrun: {"overrun", Sweep,
+		"Marked work must end before its lock key expires, whether or not a rival asks for the lock."},
 }
 
-// Allows reports whether the code may use a command that is not simulated. Case does not matter. "CLIENT" covers
-// "CLIENT PAUSE", and "struct" covers "struct.pack".
-func (r *Rules) Allows(name string) bool { return covers(r.Allowed, name) }
-
-// MayFail reports whether a command, a script or an address may always fail. "SET" covers "SET lock:order".
-func (r *Rules) MayFail(name string) bool { return covers(r.Erring, name) }
-
-func covers(names []string, name string) bool {
-	return slices.ContainsFunc(names, func(allowed string) bool {
-		rest, ok := strings.CutPrefix(strings.ToLower(name), strings.ToLower(allowed))
-		return ok && (rest == "" || rest[0] == ' ' || rest[0] == '.')
-	})
-}
-
-// Match reports whether a key matches a pattern in which * stands for any text. Nothing else is special,
-// because keys often contain slashes and brackets.
-func Match(pattern, key string) bool {
-	parts := strings.Split(pattern, "*")
-	if len(parts) == 1 {
-		return pattern == key
-	}
-	rest, ok := strings.CutPrefix(key, parts[0])
-	for i := 1; ok && i < len(parts)-1; i++ {
-		_, rest, ok = strings.Cut(rest, parts[i])
-	}
-	return ok && strings.HasSuffix(rest, parts[len(parts)-1])
+// In reports whether the rule holds in a scenario.
+func (r Rule) In(sc *scenario.Scenario) bool {
+	scope := Table[r].Scope
+	return scope&Service != 0 && sc.Service != nil || scope&Sweep != 0 && sc.Sweep
 }

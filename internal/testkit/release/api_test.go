@@ -32,7 +32,7 @@ func TestExportedNames(t *testing.T) {
 	})
 }
 
-var internalFolder = regexp.MustCompile(`driftlock/(\w+/)*internal/`)
+var internalFolder = regexp.MustCompile(`driftlock/(\w+/)*internal/(\w+/)*`)
 
 // onlyMoved reports whether "OLD to NEW" differ only in the folder of an internal type, which no user can name.
 func onlyMoved(change string) bool {

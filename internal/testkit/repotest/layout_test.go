@@ -8,6 +8,9 @@ import (
 	"testing"
 )
 
+// plainData are the packages with the types that internal/model is about.
+var plainData = []string{"driftlock/redlock", "driftlock/sim/history", "driftlock/sim/scenario"}
+
 func within(pkg string, folders ...string) bool {
 	return slices.ContainsFunc(folders, func(folder string) bool {
 		return strings.HasPrefix(pkg+"/", "driftlock/"+folder+"/")
@@ -21,6 +24,7 @@ func forbidden(pkg, imported string) string {
 		return "shipped code imports nothing from testdata"
 	case within(pkg, "redlock", "clock") && within(imported, "sim"):
 		return "the lock never imports the simulator"
+	case within(pkg, "internal/model") && slices.Contains(plainData, imported):
 	case within(pkg, "internal") && !within(pkg, "internal/harness") && within(imported, "sim", "redlock", "cmd"):
 		return "only internal/harness lies above the simulator"
 	case within(imported, "internal/testkit") && !within(pkg, "internal/testkit"):

@@ -4,6 +4,7 @@ package serving
 import (
 	"time"
 
+	"driftlock/internal/model/rules"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
@@ -201,10 +202,10 @@ func (c *Peer) Mine(key string) bool {
 }
 
 // Owns takes a client that knows the value for the owner, because a token may be handed to another. But if the client
-// has itself set the key to that value before, the value tells no holders apart. Only sim.Service blames that.
+// has itself set the key to that value before, the value tells no holders apart.
 func (c *Peer) Owns(key, value string, knows bool) bool {
 	client, _ := c.host.w.Of(c.p)
-	reused := c.host.w.Scenario.Service != nil && c.host.used[ownValue{client.ID, key, value}]
+	reused := rules.UniqueValues.In(&c.host.w.Scenario) && c.host.used[ownValue{client.ID, key, value}]
 	return c.Mine(key) || knows && !reused
 }
 

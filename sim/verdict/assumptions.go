@@ -1,13 +1,15 @@
 package verdict
 
 import (
+	"slices"
+	"time"
+
 	"driftlock/clock"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/machine"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
-	"slices"
-	"time"
 )
 
 // Assumption is a condition of the lock's promises, named after what is wrong when
@@ -24,13 +26,13 @@ const (
 	LostFence                          // fence numbers got lost, or a resource does not compare them
 )
 
-var assumptionNames = [...]string{
-	TooMuchDrift: "too-much-drift", LostKeys: "lost-keys", ClockJump: "clock-jump",
-	StoppedClock: "stopped-clock", SharedServer: "shared-server", LostFence: "lost-fence",
-}
-
 // String returns a name such as "too-much-drift".
-func (a Assumption) String() string { return assumptionNames[a] }
+func (a Assumption) String() string {
+	if a == 0 {
+		return ""
+	}
+	return rules.Excuses[assumptionExcuses[a]].Name
+}
 
 // Assumptions returns the assumptions that a scenario does not keep. Even then the promises may
 // hold, because a lock often has more nodes than it needs. Asked has TTLs that code uses
@@ -52,22 +54,6 @@ func Assumptions(sc *scenario.Scenario, asked ...time.Duration) (unmet []Assumpt
 		}
 	}
 	return unmet
-}
-
-// Explained reports whether one of the unmet assumptions can explain that a promise broke. If
-// none can, it is a bug.
-func Explained(inv scenario.Invariant, unmet []Assumption) bool {
-	return slices.ContainsFunc(unmet, func(a Assumption) bool {
-		switch inv {
-		case scenario.Starvation, scenario.NoRecovery, scenario.StuckShutdown:
-			return false
-		case scenario.StaleWrite: // two quorums share a node, and it remembers
-			return a == SharedServer || a == LostFence
-		case scenario.WrongResult: // a server that loses keys answers truly that it has none
-			return a == StoppedClock || a == SharedServer
-		}
-		return a != LostFence
-	})
 }
 
 // An assumer looks at one machine after another. Clients come first.

@@ -1,0 +1,89 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// Rules are what the options of package simtest say about a run. So those can be ordinary options of package world,
+// and none is a part of its API. The zero value is a run without options.
+type Rules struct {
+	LockKeys    []string // patterns of the Redis keys that are locks, see Match
+	Correctness bool     // writes take time, and a pause is no excuse
+	Allowed     []string // commands that may be missing from the simulated servers
+	Erring      []string // commands, scripts and addresses that may always fail
+	Control     Choice   // whether a pass is followed by the negative control
+	Hosts       []string // the machines to which options have given a program of their own
+	HasWorkload bool     // an option has given all clients their code
+
+	// Mode says how the next run is made. It may be nil.
+	Mode *Mode
+
+	// OnLateFailure is told the true time of each Process.Fatalf after the end of the run. It may be nil,
+	// and any goroutine may call it.
+	OnLateFailure func(at time.Duration)
+
+	// OnFatalf is told the message of each call before that end.
+	OnFatalf func(message string)
+
+	// OnMisuse is told of a call that the scenario cannot honour.
+	OnMisuse func(message string)
+
+	// OnLateWrite is called for each write to a Resource after it.
+	OnLateWrite func()
+}
+
+// A Choice is an option that can be turned on or off.
+type Choice uint8
+
+const (
+	ByDefault Choice = iota
+	On
+	Off
+)
+
+// A Mode has what may differ between the runs of one test, and is no part of their scenarios.
+type Mode struct {
+	Apart   bool // each client has servers of its own: the negative control
+	Inspect bool // the history gets its Remains, which takes a dump of all goroutines
+	NoLines bool // calls get no line, because a stack costs as much as a request
+}
+
+// IsLockKey reports whether the test has named a key as a lock.
+func (r *Rules) IsLockKey(key string) bool {
+	for _, pattern := range r.LockKeys {
+		if Match(pattern, key) {
+			return true
+		}
+	}
+	return false
+}
+
+// Allows reports whether the code may use a command that is not simulated. Case does not matter. "CLIENT" covers
+// "CLIENT PAUSE", and "struct" covers "struct.pack".
+func (r *Rules) Allows(name string) bool { return covers(r.Allowed, name) }
+
+// MayFail reports whether a command, a script or an address may always fail. "SET" covers "SET lock:order".
+func (r *Rules) MayFail(name string) bool { return covers(r.Erring, name) }
+
+func covers(names []string, name string) bool {
+	return slices.ContainsFunc(names, func(allowed string) bool {
+		rest, ok := strings.CutPrefix(strings.ToLower(name), strings.ToLower(allowed))
+		return ok && (rest == "" || rest[0] == ' ' || rest[0] == '.')
+	})
+}
+
+// Match reports whether a key matches a pattern in which * stands for any text. Nothing else is special,
+// because keys often contain slashes and brackets.
+func Match(pattern, key string) bool {
+	parts := strings.Split(pattern, "*")
+	if len(parts) == 1 {
+		return pattern == key
+	}
+	rest, ok := strings.CutPrefix(key, parts[0])
+	for i := 1; ok && i < len(parts)-1; i++ {
+		_, rest, ok = strings.Cut(rest, parts[i])
+	}
+	return ok && strings.HasSuffix(rest, parts[len(parts)-1])
+}

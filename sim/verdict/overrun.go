@@ -1,0 +1,53 @@
+package verdict
+
+import (
+	"slices"
+	"time"
+
+	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+)
+
+// overrun finds the first marked work that went on after its client's lock had expired on the servers. A sweep asks
+// whether a lease is long enough, and that does not depend on whether a rival happened to ask.
+func overrun(c *Checker) {
+	for i := 0; i < len(c.h.All) && c.h.All[i].Kind != history.Over; i++ {
+		e := &c.h.All[i]
+		if !event.IsUnfencedWrite(e) && (e.Kind != history.Left || justPaused(c.sc, e)) {
+			continue
+		}
+		if l := c.expiredLease(e); l != nil {
+			late := time.Duration(e.At - l.ExclusionEnds)
+			v := Violation{Invariant: scenario.TrustedTooLong, At: e.At, Key: l.Key, Lease: l, Margin: -late, Call: c.callOf(e)}
+			c.broke(v, int64(late), "%s still worked at %v, %v after its key %q had expired", l.Client, e.At, late, l.Key)
+			return
+		}
+	}
+}
+
+// expiredLease returns the last lease of an event's client, if it has run out and the client has no other.
+func (c *Checker) expiredLease(e *history.Event) (last *Lease) {
+	for i := range c.Leases {
+		switch l := &c.Leases[i]; {
+		case l.Client != c.client(e) || l.Granted > e.At:
+		case e.At <= max(l.ExclusionEnds, l.TrustEnds):
+			return nil
+		default:
+			last = l
+		}
+	}
+	if last == nil || !last.RanOut() {
+		return nil
+	}
+	return last
+}
+
+// justPaused reports whether the client of an event has been paused within a TTL before it.
+func justPaused(sc *scenario.Scenario, e *history.Event) bool {
+	return slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool {
+		stalls := f.On == sc.Clients[e.Client].Name && fault.Of(f.Kind).Has(fault.Stalls)
+		return stalls && int64(f.At) <= e.At && e.At <= int64(f.At+f.For+sc.Lock.TTL)
+	})
+}
