@@ -42,7 +42,7 @@ type bootClock struct {
 
 	slept atomic.Int64 // how long the machine has slept since then
 	asked atomic.Int64 // when the system was asked: time since began
-	mu    sync.Mutex   // held while somebody asks
+	mu    sync.Mutex   // held while a caller reads
 
 	// One lookout serves all timers, so a timer costs nothing until it is due or the machine has slept.
 	timersMu sync.Mutex              // guards the rest, and the timers

@@ -58,7 +58,7 @@ func TestCatalogue(t *testing.T) {
 	}
 }
 
-// TestFlaws: for each flaw there is a scenario that shows it. The real lock keeps its promises
+// TestFlaws: for each flaw there is a scenario that shows it. The real lock keeps its invariants
 // in the same scenario.
 func TestFlaws(t *testing.T) {
 	t.Parallel()

@@ -31,7 +31,7 @@ func TestSearchFindsFlaws(t *testing.T) {
 		switch f {
 		case "lockstep-retry": // breaks a promise only if votes are split 200 times in a row
 			continue
-		case "watch-survives-loss": // shows only if a resource accepts writes without fence numbers
+		case "watch-survives-loss": // shows only if a resource accepts writes without fencing tokens
 			var err error
 			if sp, err = space.FindSpace("fence"); err != nil {
 				t.Fatal(err)

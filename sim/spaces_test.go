@@ -13,7 +13,7 @@ import (
 )
 
 // TestNothingBreaksInTame: with every class of faults, but none beyond the assumptions, no
-// promise breaks, except for stale-write if fence numbers got lost.
+// promise breaks, except for stale-write if fencing tokens got lost.
 func TestNothingBreaksInTame(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()

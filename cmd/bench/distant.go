@@ -17,7 +17,7 @@ const (
 	distantPool      = 160 // the default of go-redis on 16 cores
 )
 
-// measureDistance measures locks that nobody else wants, on one server that is far away.
+// measureDistance measures locks that no other client wants, on one server that is far away.
 func measureDistance() error {
 	farm, err := start(1)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// measureLocks measures locks that nobody else wants, on five servers.
+// measureLocks measures locks that no other client wants, on five servers.
 func measureLocks() error {
 	farm, err := start(5)
 	if err != nil {

@@ -1,7 +1,7 @@
 // Command bench compares driftlock with what people would use instead. It is a separate module,
 // so that driftlock doesn't depend on the other libraries.
 //
-//	go run . lock         locks that nobody else wants, also while a server hangs
+//	go run . lock         locks that no other client wants, also while a server hangs
 //	go run . distant      the same on one server that is 50 ms away (takes 4 minutes)
 //	go run . contended    several processes compete for one key (takes 8 minutes)
 //	go run . load         up to 100,000 locks or waiters in one process (takes 15 minutes and 4 GB)

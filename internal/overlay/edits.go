@@ -236,8 +236,8 @@ func isolation() []purpose {
 	}, {
 		"A machine gets no real signals, which come from outside the bubble, but those of its shutdown.",
 		"TestSignals", []edit{
-			entry("os/signal/signal.go", "Notify", "machineHost().(machineSignals).Notify(c, sig); return"),
-			entry("os/signal/signal.go", "Stop", "machineHost().(machineSignals).StopNotify(c); return"),
+			entry("os/signal/signal.go", "Notify", "machineSystem().(machineSignals).Notify(c, sig); return"),
+			entry("os/signal/signal.go", "Stop", "machineSystem().(machineSignals).StopNotify(c); return"),
 		},
 	}, {
 		"Finalizers and cleanups run outside the bubble, and would crash the test binary on its channels.",
@@ -248,8 +248,8 @@ func isolation() []purpose {
 	}, {
 		"Services tell their instances apart by host name and process ID.",
 		"TestIdentity", []edit{
-			entry("os/sys.go", "Hostname", "return machineHost().(interface{ Hostname() string }).Hostname(), nil"),
-			entry("os/exec.go", "Getpid", "return machineHost().(interface{ Getpid() int }).Getpid()"),
+			entry("os/sys.go", "Hostname", "return machineSystem().(interface{ Hostname() string }).Hostname(), nil"),
+			entry("os/exec.go", "Getpid", "return machineSystem().(interface{ Getpid() int }).Getpid()"),
 		},
 	}, {
 		"C code has its own clocks, threads and sockets.",
@@ -279,7 +279,7 @@ func logging() []purpose {
 	}, {
 		"After SIGTERM, os.Exit ends only its program. Otherwise there will be no trace, so the last lines are printed.",
 		"TestExit", []edit{
-			entry("os/proc.go", "Exit", "machineHost().(interface{ ExitIfAsked() }).ExitIfAsked(); machineExits()"),
+			entry("os/proc.go", "Exit", "machineSystem().(interface{ ExitIfAsked() }).ExitIfAsked(); machineExits()"),
 		},
 	}}
 }

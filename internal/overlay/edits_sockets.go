@@ -10,7 +10,7 @@ func sockets() []purpose {
 	const (
 		fd, tcp, options = "fd_posix.go", "tcpsock_posix.go", "internal/poll/sockopt.go"
 		isSimulated      = "int(fd.Sysfd) == -2"
-		rawRead          = "machineHost().(interface{ RawRead([]byte, bool) (int, error) }).RawRead"
+		rawRead          = "machineSystem().(interface{ RawRead([]byte, bool) (int, error) }).RawRead"
 	)
 	return []purpose{{
 		"A machine listens on the simulated network, and its sockets have the types that libraries expect.",

@@ -25,7 +25,7 @@ type socket struct {
 	peers  *peers
 	kernel *tcp.Socket
 
-	changed                     chan struct{} // closed to wake those who wait; nil if nobody does
+	changed                     chan struct{} // closed to wake those who wait; nil if none does
 	readDeadline, writeDeadline time.Time
 
 	carriesHTTP bool               // its requests are announced, so its writes are no calls

@@ -134,7 +134,7 @@ func (d *core) wake() {
 	}
 }
 
-// awaitTurn returns when the world belongs to the caller.
+// awaitTurn returns when the caller has exclusive access to the world.
 func (d *core) awaitTurn(p *world.Process, what history.EventKind, about string) {
 	c, n := d.w.Of(p)
 	goes := make(chan struct{})

@@ -71,7 +71,7 @@ type Cluster struct {
 	owner        history.Text
 	writes       []write
 	fences       []uint64       // the highest number that each resource has seen
-	keys         []history.Text // all keys that somebody has asked for
+	keys         []history.Text // all keys that a client has asked for
 	pending      int            // how many things the run waits for: code, messages and writes
 	faultsToCome int            // how many faults the run waits for, see awaited
 	lastArrival  int64          // of the requests that are on their way
@@ -131,7 +131,7 @@ func (c *Cluster) resetClients() {
 	c.current = append(c.current[:0], c.Clients...)
 }
 
-// KeepApart gives each client servers of its own for this run, so that no lock keeps anybody out.
+// KeepApart gives each client servers of its own for this run, so that no lock keeps a rival out.
 func (c *Cluster) KeepApart() {
 	for i, conf := range c.Scenario.Nodes {
 		for range c.Scenario.Clients {
@@ -140,12 +140,14 @@ func (c *Cluster) KeepApart() {
 	}
 }
 
-// Facing returns the server as a client sees it. That is the one with the client's own keys if they are kept apart.
+// Facing returns the server as a client sees it. If the clients are kept apart, that is a copy with the client's own keys.
 func (s *Server) Facing(client int) *Server {
-	if s.own != nil {
-		s.Store = s.own[client]
+	if s.own == nil {
+		return s
 	}
-	return s
+	view := *s
+	view.Store = s.own[client]
+	return &view
 }
 
 // Next returns the event that Deliver will take.

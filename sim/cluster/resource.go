@@ -28,12 +28,12 @@ func (c *Client) Write(resource int, fence uint64, proc int16, answered func(red
 	at := x.place(w)
 	c.sent[at]++
 	x.nth = c.sent[at]
-	fate := w.net.Send(w.Now, network.Message{Client: c.ID, Node: at, Nth: x.nth})
-	e := history.Event{Kind: history.Wrote, Client: int16(c.ID), Node: int16(at), Proc: proc, Nth: x.nth, Value: arrival(fate)}
+	delivery := w.net.Send(w.Now, network.Message{Client: c.ID, Node: at, Nth: x.nth})
+	e := history.Event{Kind: history.Wrote, Client: int16(c.ID), Node: int16(at), Proc: proc, Nth: x.nth, Value: arrival(delivery)}
 	w.Note(&e)
 	if e.Value >= 0 {
 		w.pending++
-		w.Push(fate.At, writes, c.ID, at, int32(len(w.writes)), 0)
+		w.Push(delivery.At, writes, c.ID, at, int32(len(w.writes)), 0)
 		w.writes = append(w.writes, x)
 	}
 }
@@ -52,8 +52,8 @@ func (c *Cluster) write(id int32) {
 		}
 	}
 	c.Note(&history.Event{Kind: history.Stored, Status: x.status, Client: int16(x.client), Node: int16(at), Proc: -1, Nth: x.nth, Value: int64(x.fence)})
-	if fate := c.net.Send(c.Now, network.Message{Client: x.client, Node: at, Nth: x.nth, Reply: true}); !fate.Lost {
-		c.Push(fate.At, confirms, x.slot, at, id, 0)
+	if delivery := c.net.Send(c.Now, network.Message{Client: x.client, Node: at, Nth: x.nth, Reply: true}); !delivery.Lost {
+		c.Push(delivery.At, confirms, x.slot, at, id, 0)
 	}
 }
 

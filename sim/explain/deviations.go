@@ -279,7 +279,7 @@ func between(links []string) string {
 	return scenario.Names(links)
 }
 
-// usual is the longest delay that nobody would call slow.
+// usual is the longest delay that does not count as a fault.
 const usual = clock.Duration(10 * time.Millisecond)
 
 // longest returns how long a message may take, also as text.

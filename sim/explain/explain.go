@@ -195,7 +195,7 @@ func Why(sc scenario.Scenario, v verdict.Verdict, opts ...sim.Option) *Explanati
 // IsBug reports whether a scenario does nothing to the lock that excuses a violation.
 func IsBug(sc scenario.Scenario, v verdict.Verdict, x verdict.Violation) bool {
 	switch x.Invariant {
-	case scenario.Starvation: // the lock does not promise progress, whatever happens
+	case scenario.Starvation: // no lock guarantees progress under every fault
 		return false
 	case scenario.StaleWrite:
 		return sc.Lock.Fencing && !v.IsExcused(x)
@@ -212,7 +212,7 @@ type change struct {
 	bug    bool   // it removes a bug from the lock
 	loses  bool   // it keeps a server from losing keys, against which no drift factor helps
 	effect string // of a clock that runs fast or slow, if only clocks are to blame
-	usual  bool   // nobody would call it a fault
+	usual  bool   // it does not count as a fault
 	still  bool   // it keeps a client from being paused, or its clock from stopping
 	clock  bool   // it corrects a clock
 	proven bool   // it is calculated to help, whatever a run shows

@@ -58,7 +58,7 @@ func (l *Lock) grant(s *lease) (redlock.Token, error) {
 }
 
 // attempts makes one attempt. With fencing it tries again at once, up to three times, if only
-// the fence number was refused.
+// the fencing token was refused.
 func (l *Lock) attempts(ctx context.Context, key, owner string, t terms, first time.Time) (s *lease, granted uint64, err error) {
 	for range 3 {
 		var v *votes
@@ -144,7 +144,7 @@ func (l *Lock) set(ctx context.Context, v *votes, s *lease, t terms) {
 	}
 }
 
-// setFence sets the fence number of a lock. (Rule 12)
+// setFence sets the fencing token of a lock. (Rule 12)
 func (l *Lock) setFence(s *lease, v *votes) {
 	switch {
 	case !l.Fencing:

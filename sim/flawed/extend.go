@@ -129,7 +129,7 @@ type watch struct {
 	cancel context.CancelCauseFunc
 	timer  clockwork.Timer
 	due    time.Time // of the next renewal
-	busy   bool      // a renewal is under way
+	busy   bool      // a renewal is in flight
 	over   bool
 }
 

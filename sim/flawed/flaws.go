@@ -25,7 +25,7 @@ const (
 	// When the lock is granted.
 	QuorumOfReachable = "quorum-of-reachable"  // more than half of the nodes that answer are enough
 	HalfQuorum        = "half-quorum"          // half of the nodes are enough
-	ErrorCountsAsHeld = "error-counts-as-held" // an outage is reported as a lock that somebody else has
+	ErrorCountsAsHeld = "error-counts-as-held" // an outage is reported as a lock that another client has
 	OwnKeyRefused     = "own-key-refused"      // the library sends a SET again, and takes the client's own key for another's
 	WaitForAll        = "wait-for-all"         // waits for all nodes, up to the timeout
 	LocalMutex        = "local-mutex"          // a mutex in the process, which asks no node
@@ -35,8 +35,8 @@ const (
 	ConstantToken   = "constant-token"    // all clients have the same owner value
 	SetNXThenExpire = "setnx-then-expire" // the key and its TTL are set by two commands
 	NoTTL           = "no-ttl"
-	FenceInSetRound = "fence-in-set-round" // each node increments a counter, and the highest answer is the fence number
-	FenceByClock    = "fence-by-clock"     // the fence number is a reading of the client's clock
+	FenceInSetRound = "fence-in-set-round" // each node increments a counter, and the highest answer is the fencing token
+	FenceByClock    = "fence-by-clock"     // the fencing token is a reading of the client's clock
 
 	// How the lock is released.
 	ReleaseWithoutCompare  = "release-without-compare"

@@ -33,7 +33,7 @@ type Believer interface {
 	// Holds reports that the lock on key is held until the client's clock shows until. The zero
 	// Time means until it is released.
 	Holds(key string, until time.Time)
-	// Fence reports the fence number of a lock that is held.
+	// Fence reports the fencing token of a lock that is held.
 	Fence(key string, n uint64)
 }
 
@@ -58,7 +58,7 @@ type Lock struct {
 	n, q   int    // the number of nodes, and how many are a quorum
 	all    uint64 // has a bit for each node
 	leases []*lease
-	seen   map[string]uint64 // the highest fence number of each key
+	seen   map[string]uint64 // the highest fencing token of each key
 	taken  map[string]bool   // keys that the mutex of LocalMutex guards now
 }
 
@@ -150,7 +150,7 @@ func ceilProduct(d time.Duration, ppb int64) time.Duration {
 type votes struct {
 	n, q                       int
 	done, gone, others, failed uint64 // one bit for each node
-	highest                    uint64 // the highest fence number in an answer
+	highest                    uint64 // the highest fencing token in an answer
 }
 
 func count(b uint64) int { return bits.OnesCount64(b) }

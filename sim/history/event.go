@@ -18,7 +18,7 @@ type Event struct {
 	Client int16
 	Node   int16  // a node, a resource or another client: see Scenario.Place
 	Proc   int16  // the process of the client; -1 for its connection or a timer
-	Nth    uint32 // the number of the message from the client to the node, from 1; of Granted and Extended: the TTL in ms; of Asked: the fence number
+	Nth    uint32 // the number of the message from the client to the node, from 1; of Granted and Extended: the TTL in ms; of Asked: the fencing token
 	Key    Text
 	Owner  Text // the owner value of one attempt
 	Note   Text // an error or a log line
@@ -53,12 +53,12 @@ const (
 	Healed                          // a fault ended; Value: its index in the scenario
 	Holds                           // a node had Key after a fault; Owner: 0 if it had no such key; Value: the millisecond at which the key expires
 	Wanted                          // a process called Acquire or AcquireOrExtend; Key; Value is 1 if the code has made the lock itself
-	Fenced                          // the lock that was just granted has a fence number; Key, Owner; Value: the number
+	Fenced                          // the lock that was just granted has a fencing token; Key, Owner; Value: the number
 	Wrote                           // a process sent write Nth to a resource; Value: when it arrives, LostOnWay or RefusedByHost
-	Stored                          // a resource executed write Nth of a client; Status: Done, or Others if it refused; Value: the fence number, 0 for none
+	Stored                          // a resource executed write Nth of a client; Status: Done, or Others if it refused; Value: the fencing token, 0 for none
 	Noted                           // a process logged Note
 	Over                            // the time of the run was up, and all contexts ended
-	Used                            // a process used what the lock protects; Note: its name; Value: the fence number, 0 for none; Status: Done, or Others if it was refused
+	Used                            // a process used what the lock protects; Note: its name; Value: the fencing token, 0 for none; Status: Done, or Others if it was refused
 	Due                             // a scheduled job was due; Key: its name; Value: the number of the tick
 	Ran                             // a process runs the job that was due last; Key: its name
 	Failed                          // a client's code panicked or ended the test, and so the run; Note: why
@@ -87,7 +87,7 @@ const (
 // These values of Sent, Answered and Wrote are not times.
 const (
 	LostOnWay     = -1 // the message never arrives
-	RefusedByHost = -2 // nobody listens there, and the sender gets an error
+	RefusedByHost = -2 // nothing listens there, and the sender gets an error
 )
 
 // kindNames has the order of the constants.

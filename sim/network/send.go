@@ -82,7 +82,7 @@ type Message struct {
 // A Delivery says what happens to a message. Times are true time.
 type Delivery struct {
 	At      int64 // when it arrives, or when the client learns that it was refused
-	Lost    bool  // it never arrives, and nobody learns that
+	Lost    bool  // it never arrives, and neither side learns that
 	Refused bool  // it never arrives, and the client learns that
 	Again   int64 // when a copy of it arrives; 0: there is no copy
 }

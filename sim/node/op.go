@@ -10,7 +10,7 @@ const (
 	OpExpireOwn                               // OpExpire if Owner holds Key
 	OpExtendOrAcquire                         // OpExtend, or OpAcquire if there is no such key
 	OpAcquireForever                          // OpAcquire without a TTL (SETNX)
-	OpAcquireCount                            // OpAcquire with the next fence number of the server (SET and INCR)
+	OpAcquireCount                            // OpAcquire with the next fencing token of the server (SET and INCR)
 	OpCommand                                 // any other command of a connection; a Store refuses it
 	OpChange                                  // OpAcquireForever for a key that a client has changed in place, such as a counter
 )

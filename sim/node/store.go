@@ -166,14 +166,14 @@ func (s *Store) Names() []string {
 	return names
 }
 
-// Evict deletes a key. Its fence number stays, because it has no TTL.
+// Evict deletes a key. Its fencing token stays, because it has no TTL.
 func (s *Store) Evict(at int64, name string) {
 	if k := s.find(name); k.expires != gone {
 		s.Put(at, name, k.owner, gone)
 	}
 }
 
-// Flush deletes all keys and fence numbers.
+// Flush deletes all keys and fencing tokens.
 func (s *Store) Flush(at int64) {
 	for _, k := range s.keys {
 		old := *k

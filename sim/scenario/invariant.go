@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// Invariant is a promise of the lock, named after what goes wrong when it breaks.
+// An Invariant is what must hold in every run, named after its violation.
 type Invariant uint8
 
 const (
 	TwoHolders     Invariant = iota + 1 // two clients trusted their lock on one key at the same time
 	TrustedTooLong                      // a client still trusted its lock when the servers could have given it to another
-	StaleWrite                          // fence numbers did not grow, or a resource accepted an older one after a newer one
+	StaleWrite                          // fencing tokens did not grow, or a resource accepted an older one after a newer one
 	Starvation                          // no waiting client got the lock in time, although all faults were over
 	WrongOwner                          // a release or an extension touched another client's key
 	WrongResult                         // a call reported what was not true
@@ -43,7 +43,7 @@ func (i Invariant) known() bool { return 0 < i && int(i) < len(invariantNames) }
 func (i Invariant) MarshalText() ([]byte, error) { return []byte(i.String()), nil }
 
 // UnmarshalText reads a name such as "two-holders". Older scenario files number the
-// promises from "I1" to "I7".
+// invariants from "I1" to "I7".
 func (i *Invariant) UnmarshalText(b []byte) error {
 	word := keyword(string(b))
 	if n := slices.Index(invariantNames[1:], word); n >= 0 {

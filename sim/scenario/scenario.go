@@ -145,7 +145,7 @@ type Step struct {
 // A ResourceConfig is something that the lock protects, such as a database row.
 type ResourceConfig struct {
 	Name string `json:"name"`
-	// Fenced resources refuse writes without a fence number, or with a lower one than they have
+	// Fenced resources refuse writes without a fencing token, or with a lower one than they have
 	// seen.
 	Fenced bool `json:"fenced,omitzero"`
 }
@@ -175,7 +175,7 @@ func (l *Lock) Trust(ttl clock.Duration) clock.Duration {
 	return clock.Duration(redlock.Trust(time.Duration(ttl), ppb, time.Duration(l.Buffer)))
 }
 
-// Pauses returns the shortest and the longest pause between two attempts. Each is at least a
+// Pauses returns the shortest and the longest backoff between two attempts. Each is at least a
 // millisecond, or true time could stand still. The default backoff alone may draw less.
 func (r Retry) Pauses() (least, most time.Duration) {
 	if r.Default {

@@ -17,16 +17,16 @@ import (
 	"time"
 )
 
-// Shrink edits a scenario again and again, and keeps each edit with which the promise still
-// breaks. It removes parts (shrink_lists.go), and sets fields to their defaults and to round
+// Shrink edits a scenario again and again, and keeps each edit with which the invariant is still
+// violated. It removes parts (shrink_lists.go), and sets fields to their defaults and to round
 // numbers (shrink_values.go). An edit doesn't change the random numbers of the rest, because
 // each is a hash of what it is for.
 
-// Shrink returns the smallest scenario it can find that still breaks the promise keep. Nothing else
+// Shrink returns the smallest scenario it can find that still violates the invariant keep. Nothing else
 // can be taken away, unless ctx ended or 20,000 runs were not enough.
 //
 // The scenario keeps at least as many nodes and clients as the space demands and, if its clients run code, all
-// that [space.Contains] does. It breaks no other assumption than sc. So a bug stays a bug.
+// that [space.Contains] does. It meets each assumption that sc meets. So a bug stays a bug.
 func Shrink(ctx context.Context, sp space.Space, sc scenario.Scenario, keep scenario.Invariant, opts ...world.Option) (scenario.Scenario, error) {
 	small, _, err := ShrinkCounted(ctx, sp, sc, keep, opts...)
 	return small, err
@@ -61,9 +61,9 @@ func ShrinkCounted(
 // A goal is what a smaller scenario must have in common with the first one.
 type goal struct {
 	keep   scenario.Invariant
-	unmet  []verdict.Assumption // the only assumptions that it may break
-	inTime bool                 // the break ends before the run
-	heals  bool                 // a quorum works when somebody must get the lock
+	unmet  []verdict.Assumption // the only assumptions that it need not meet
+	inTime bool                 // the violation ends before the run
+	heals  bool                 // a quorum works when a client must get the lock
 	asked  bool                 // the code uses the scenario's TTL
 }
 
@@ -100,7 +100,7 @@ func usesTTL(v *verdict.Verdict, sc *scenario.Scenario) bool {
 	return slices.Contains(v.TTLs, time.Duration(sc.Lock.TTL).Truncate(time.Millisecond))
 }
 
-// heals reports whether a quorum of nodes works and can be reached when somebody must get the lock.
+// heals reports whether a quorum of nodes works and can be reached when a client must get the lock.
 func heals(s *scenario.Scenario) bool {
 	if s.Live == nil {
 		return false

@@ -22,8 +22,8 @@ import (
 // maxRuns is how many scenarios Shrink runs at most.
 const maxRuns = 20_000
 
-// A reducer makes one scenario smaller.
-type reducer struct {
+// A shrinker shrinks one scenario.
+type shrinker struct {
 	ctx      context.Context
 	run      func(scenario.Scenario) (events int, fails bool)
 	least    map[string]int // how many clients and nodes must be left
@@ -41,7 +41,7 @@ func ShrinkWhile(ctx context.Context, sp space.Space, sc scenario.Scenario, run 
 	// Advice must cover the clocks that shrinking takes away.
 	sc.ClockBound = sc.ClockBound.Including(&sc)
 	nodes, clients := sp.Fewest()
-	r := &reducer{ctx: ctx, run: run, best: sc, least: map[string]int{"Nodes": nodes, "Clients": clients}}
+	r := &shrinker{ctx: ctx, run: run, best: sc, least: map[string]int{"Nodes": nodes, "Clients": clients}}
 	// Code may rely on all that its space has fixed. Steps are shrunk along with the rest, whatever has set them.
 	hasSteps := slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return len(c.Steps) > 0 })
 	r.inside = func(c scenario.Scenario) bool {
@@ -60,7 +60,7 @@ func ShrinkWhile(ctx context.Context, sp space.Space, sc scenario.Scenario, run 
 // tryOtherSeeds removes machines and changes the seed at the same time. Random numbers depend
 // on the number of a machine: without the first client, the second gets the delays of the
 // first, and then the scenario may not fail with its own seed.
-func (r *reducer) tryOtherSeeds() bool {
+func (r *shrinker) tryOtherSeeds() bool {
 	for seed := range uint64(8) {
 		if r.chooseMachines("Clients", seed) || r.chooseMachines("Nodes", seed) {
 			return true
@@ -71,7 +71,7 @@ func (r *reducer) tryOtherSeeds() bool {
 
 // try edits a copy of the best scenario. If the copy is valid, still fails and is not much
 // longer to run, it becomes the best.
-func (r *reducer) try(edit func(*scenario.Scenario)) bool {
+func (r *shrinker) try(edit func(*scenario.Scenario)) bool {
 	if r.runs >= maxRuns || r.ctx.Err() != nil {
 		return false
 	}
@@ -90,7 +90,7 @@ func (r *reducer) try(edit func(*scenario.Scenario)) bool {
 }
 
 // removeParts removes what the failure doesn't need.
-func (r *reducer) removeParts() bool {
+func (r *shrinker) removeParts() bool {
 	less := r.removeMachines("Clients") // first, because they make a run long
 	less = shorten(r, func(s *scenario.Scenario) *[]scenario.Fault { return &s.Faults }) || less
 	less = shorten(r, func(s *scenario.Scenario) *[]scenario.Aimed { return &s.Aimed }) || less
@@ -113,7 +113,7 @@ func (r *reducer) removeParts() bool {
 }
 
 // shorten removes elements from a list.
-func shorten[T any](r *reducer, list func(*scenario.Scenario) *[]T) bool {
+func shorten[T any](r *shrinker, list func(*scenario.Scenario) *[]T) bool {
 	return r.removePieces(func() int { return len(*list(&r.best)) }, func(s *scenario.Scenario, from, to int) {
 		*list(s) = slices.Delete(*list(s), from, to)
 	})
@@ -121,7 +121,7 @@ func shorten[T any](r *reducer, list func(*scenario.Scenario) *[]T) bool {
 
 // removePieces removes elements from a list with that length: first all, then in pieces of half
 // its length, a quarter, and so on down to single elements.
-func (r *reducer) removePieces(length func() int, remove func(s *scenario.Scenario, from, to int)) (less bool) {
+func (r *shrinker) removePieces(length func() int, remove func(s *scenario.Scenario, from, to int)) (less bool) {
 	for size := length(); size > 0; size /= 2 {
 		for from := 0; from < length(); {
 			if r.try(func(s *scenario.Scenario) { remove(s, from, min(from+size, length())) }) {
@@ -152,7 +152,7 @@ func removable(s *scenario.Scenario, list string) []string {
 const maxChoices = 8
 
 // removeMachines removes machines from a list of them.
-func (r *reducer) removeMachines(list string) (less bool) {
+func (r *shrinker) removeMachines(list string) (less bool) {
 	names := func() []string { return removable(&r.best, list) }
 	if len(names()) > maxChoices {
 		less = r.removePieces(func() int { return len(names()) - r.least[list] }, func(s *scenario.Scenario, from, to int) { remove(s, names()[from:to]) })
@@ -162,7 +162,7 @@ func (r *reducer) removeMachines(list string) (less bool) {
 
 // chooseMachines looks for the smallest subset of a few machines with which the scenario fails
 // with that seed.
-func (r *reducer) chooseMachines(list string, seed uint64) bool {
+func (r *shrinker) chooseMachines(list string, seed uint64) bool {
 	names := removable(&r.best, list)
 	if len(names) > maxChoices {
 		return false
@@ -209,7 +209,7 @@ func remove(s *scenario.Scenario, names []string) {
 	for i := range n.Cuts {
 		n.Cuts[i].From, n.Cuts[i].To = slices.DeleteFunc(n.Cuts[i].From, gone), slices.DeleteFunc(n.Cuts[i].To, gone)
 	}
-	n.Cuts = slices.DeleteFunc(n.Cuts, func(c network.Cut) bool { // those that separate nobody any more
+	n.Cuts = slices.DeleteFunc(n.Cuts, func(c network.Cut) bool { // those that separate no machines any more
 		return network.Config{Cuts: []network.Cut{c}}.Check(clients, others) != nil
 	})
 	maps.DeleteFunc(n.Paths, func(link string, _ network.Path) bool {

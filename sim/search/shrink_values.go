@@ -85,13 +85,13 @@ func fields(v reflect.Value, path string, steps []int) (all []field) {
 }
 
 // fields returns the fields of the best scenario that are not zero.
-func (r *reducer) fields(which func(field) bool) []field {
+func (r *shrinker) fields(which func(field) bool) []field {
 	all := fields(reflect.ValueOf(&r.best).Elem(), "", nil)
 	return slices.DeleteFunc(all, func(f field) bool { return !which(f) })
 }
 
 // useDefaults sets fields to their default values. It begins with whole structures.
-func (r *reducer) useDefaults() bool {
+func (r *shrinker) useDefaults() bool {
 	less := r.clear(r.fields(func(f field) bool {
 		needed := func(name string) bool { return within(name, f.path) }
 		return f.holds && f.path != "" && !slices.ContainsFunc(unchanged, needed) && !slices.ContainsFunc(notZero, needed)
@@ -100,7 +100,7 @@ func (r *reducer) useDefaults() bool {
 }
 
 // clear sets as many fields to zero as it can: all of them, or else it tries each half.
-func (r *reducer) clear(list []field) bool {
+func (r *shrinker) clear(list []field) bool {
 	if r.try(func(s *scenario.Scenario) {
 		for _, f := range list {
 			if v := f.in(s); v.IsValid() {
@@ -118,7 +118,7 @@ func (r *reducer) clear(list []field) bool {
 }
 
 // roundNumbers gives each number the simplest candidate with which the scenario still fails.
-func (r *reducer) roundNumbers() (less bool) {
+func (r *shrinker) roundNumbers() (less bool) {
 	for _, f := range r.fields(func(f field) bool { return !f.holds }) {
 		less = slices.ContainsFunc(candidates(f.path, f.in(&r.best)), func(c reflect.Value) bool {
 			return r.try(func(s *scenario.Scenario) { f.in(s).Set(c) })

@@ -15,7 +15,7 @@ import (
 // Options returns the options of a go-redis client that runs on p's machine and connects to a
 // node of the scenario over the simulated network. You may change them, except for these:
 //
-//   - Dialer connects to the node. Addr is a number, so that nobody looks it up.
+//   - Dialer connects to the node. Addr is a number, so that it is not looked up.
 //   - MinRetryBackoff is -1. Otherwise go-redis would wait between retries for a time from the
 //     global random source, and the run could not be repeated. It still retries.
 //   - PoolSize would depend on the number of processors. Never let a pool run out of

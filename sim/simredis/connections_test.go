@@ -179,7 +179,7 @@ func TestExpiryAndEvictionAreChanges(t *testing.T) {
 func TestHistoryHasGapsAndNoPasswords(t *testing.T) {
 	h := run(t, plain(1), func(p *world.Process) {
 		dial(t, p, "AUTH secret", "auth me secret", "hello 3 auth me secret", "hello auth secret",
-			"config set requirepass secret", "acl setuser me >secret", "migrate host 1 k 0 1 auth2 me secret")
+			"config set requirepass secret", "acl setuser me >secret", "migrate machine 1 k 0 1 auth2 me secret")
 	})
 	if texts := strings.Join(h.Texts, "\n"); strings.Contains(texts, "secret") || !strings.Contains(texts, "hello 3") {
 		t.Error(texts)

@@ -467,7 +467,7 @@ func clockTimeout(p *sim.Process, token redlock.Token) (context.Context, context
 	return clock.WithTimeout(p.Context(), p.Clock(), token.Remaining())
 }
 
-// TestForgottenFenceNumbers: servers may forget fence numbers. A service that does not use them
+// TestForgottenFenceNumbers: servers may forget fencing tokens. A service that does not use them
 // must not fail because of that.
 func TestForgottenFenceNumbers(t *testing.T) {
 	testkit.Slow(t)

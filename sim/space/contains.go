@@ -62,22 +62,22 @@ func keepsCalmTime(sc, original *scenario.Scenario) bool {
 	return *sc.Service == *original.Service && sc.Until == original.Until && disturbances(sc) <= disturbances(original)
 }
 
-// disturbances counts what spoils the calm time of a scenario. Only an edit can have drawn any.
+// disturbances counts what disturbs the calm time of a scenario. Only an edit can have drawn any.
 func disturbances(sc *scenario.Scenario) (n int) {
-	spoils := []bool{!hasSurvivor(sc)}
+	disturbs := []bool{!hasSurvivor(sc)}
 	for i := range sc.Faults {
-		spoils = append(spoils, outlastsStorm(sc, &sc.Faults[i]))
+		disturbs = append(disturbs, outlastsFaultPhase(sc, &sc.Faults[i]))
 	}
 	for _, a := range sc.Aimed {
-		spoils = append(spoils, a.Kind == scenario.CrashAfter && a.For == 0 && isHost(sc, a.On))
+		disturbs = append(disturbs, a.Kind == scenario.CrashAfter && a.For == 0 && isHost(sc, a.On))
 	}
 	for _, c := range sc.Network.Cuts {
-		spoils = append(spoils, c.For == 0 || int64(c.At+c.For) > sc.CalmFrom())
+		disturbs = append(disturbs, c.For == 0 || int64(c.At+c.For) > sc.CalmFrom())
 	}
 	for _, c := range sc.Clients {
-		spoils = append(spoils, int64(c.Start) > sc.CalmFrom())
+		disturbs = append(disturbs, int64(c.Start) > sc.CalmFrom())
 	}
-	return len(slices.DeleteFunc(spoils, func(b bool) bool { return !b }))
+	return len(slices.DeleteFunc(disturbs, func(b bool) bool { return !b }))
 }
 
 // keepsEdits reports whether each field of a scenario is either as the edits would leave it, or as it was. The second

@@ -179,7 +179,7 @@ func (d *draft) withstand() {
 // after it was granted or about when it ends.
 func (d *draft) instant(label string) clock.Duration {
 	if d.sp.service {
-		return d.stormInstant(label)
+		return d.faultPhaseInstant(label)
 	}
 	near := d.ttl / 50
 	at := pick(d, label+".when", d.span(label+".early", 0, near), d.span(label+".first", 0, d.ttl),

@@ -101,25 +101,25 @@ func (d *draft) service() {
 		l.GiveUp = min(l.GiveUp, max(s.Recovery/8, clock.Duration(time.Millisecond)))
 		l.NodeTimeout = min(l.NodeTimeout, l.GiveUp)
 	}
-	if d.storm = d.sc.Until; d.sp.length == nil { // there must be room for a shutdown, and for the pauses that are set
+	if d.faultsEnd = d.sc.Until; d.sp.length == nil { // there must be room for a shutdown, and for the pauses that are set
 		room := s.Shutdown
 		if d.sp.pauses != nil {
 			room = max(room, d.sp.pauses.high)
 		}
-		d.storm = max(d.storm, min(2*room, scenario.MaxSpan-s.Recovery))
+		d.faultsEnd = max(d.faultsEnd, min(2*room, scenario.MaxSpan-s.Recovery))
 	}
-	d.sc.Service, d.sc.Until = &s, d.storm+s.Recovery
+	d.sc.Service, d.sc.Until = &s, d.faultsEnd+s.Recovery
 	for i := range d.sc.Clients {
 		c := &d.sc.Clients[i]
 		label := c.Name + ".start"
 		start := pick(d, label, d.span(label+".soon", 0, d.ttl), 0, d.span(label+".later", 0, 3*d.ttl))
-		c.Start = min(start, d.storm/2)
+		c.Start = min(start, d.faultsEnd/2)
 	}
 }
 
-// stormInstant draws when something happens to a service: at any time, and often while its clients start.
-func (d *draft) stormInstant(label string) clock.Duration {
-	anyTime, early := d.span(label+".any", 0, d.storm-1), d.span(label+".first", 0, min(2*d.ttl, d.storm-1))
+// faultPhaseInstant draws when something happens to a service: at any time, and often while its clients start.
+func (d *draft) faultPhaseInstant(label string) clock.Duration {
+	anyTime, early := d.span(label+".any", 0, d.faultsEnd-1), d.span(label+".first", 0, min(2*d.ttl, d.faultsEnd-1))
 	return pick(d, label+".when", anyTime, early)
 }
 
@@ -161,17 +161,17 @@ func (d *draft) endFaults() {
 	sc := &d.sc
 	for i := range sc.Faults {
 		f := &sc.Faults[i]
-		if lasts := d.storm - lingers(sc, f) - f.At; lasts < f.For { // it comes earlier, or else is shorter
+		if lasts := d.faultsEnd - lingers(sc, f) - f.At; lasts < f.For { // it comes earlier, or else is shorter
 			f.At = max(0, f.At+lasts-f.For)
-			f.For = max(1, min(f.For, d.storm-lingers(sc, f)))
+			f.For = max(1, min(f.For, d.faultsEnd-lingers(sc, f)))
 		}
 	}
 	for i := range sc.Network.Cuts {
-		if c := &sc.Network.Cuts[i]; c.For == 0 || c.At+c.For > d.storm {
-			c.For = d.storm - c.At
+		if c := &sc.Network.Cuts[i]; c.For == 0 || c.At+c.For > d.faultsEnd {
+			c.For = d.faultsEnd - c.At
 		}
 	}
-	sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return outlastsStorm(sc, &f) })
+	sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return outlastsFaultPhase(sc, &f) })
 	if !hasSurvivor(sc) {
 		spared := d.client("survivor")
 		sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == spared && staysDown(&f) })
@@ -191,8 +191,8 @@ func lingers(sc *scenario.Scenario, f *scenario.Fault) clock.Duration {
 	return 0
 }
 
-// outlastsStorm reports whether a fault reaches into the calm time, other than by a client that stays down.
-func outlastsStorm(sc *scenario.Scenario, f *scenario.Fault) bool {
+// outlastsFaultPhase reports whether a fault reaches into the calm time, other than by a client that stays down.
+func outlastsFaultPhase(sc *scenario.Scenario, f *scenario.Fault) bool {
 	onServer := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Name == f.On })
 	return int64(f.At+f.For+lingers(sc, f)) > sc.CalmFrom() || staysDown(f) && (onServer || isHost(sc, f.On))
 }

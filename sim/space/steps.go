@@ -70,7 +70,7 @@ func (d *draft) use(client string) []scenario.Step {
 	release := d.happens(client+".release", 5)
 	if n := d.Int(client+".work", 0, 3); d.faulty() && n == 2 {
 		work = []scenario.Step{{Do: "watch", TTL: d.other}}
-		release = true // otherwise nobody else would ever get the lock
+		release = true // otherwise no other client would ever get the lock
 	} else if d.faulty() && n == 3 {
 		part := scenario.Step{Do: "hold", Percent: int(d.Int(client+".extend", 30, 100))}
 		work = []scenario.Step{part, {Do: "extend", TTL: d.other}, part, {Do: "extend"}}
@@ -88,7 +88,7 @@ func (d *draft) use(client string) []scenario.Step {
 }
 
 // extras draws what some scenarios have besides: programs that end, a server with two names,
-// or a time in which somebody must get the lock.
+// or a time in which a client must get the lock.
 func (d *draft) extras() {
 	switch {
 	case d.sp.jobs: // instead of other steps
@@ -133,7 +133,7 @@ func (d *draft) live() {
 		return // too few servers are left, say
 	}
 	sc.Until = from + d.ttl + clock.Duration(bound)
-	sc.Lock.Retry.Outage = sc.Until // nobody gives up
+	sc.Lock.Retry.Outage = sc.Until // no client gives up
 	for i := range sc.Clients {
 		c := &sc.Clients[i]
 		c.Repeat = 1

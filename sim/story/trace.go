@@ -3,6 +3,7 @@ package story
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"iter"
 	"slices"
 	"time"
@@ -182,4 +183,35 @@ func deletion(h *history.History, at int64, key string) (step int) {
 		}
 	}
 	return 0
+}
+
+// Story writes what happened, with a sentence for each step that matters. If all is true, it
+// writes every event on a line that begins with its step.
+func Story(w io.Writer, h *history.History, v verdict.Verdict, all bool) error {
+	return Trace(w, h, v, Filter{All: all})
+}
+
+// Trace is [Story] for the lines that a filter selects.
+func Trace(w io.Writer, h *history.History, v verdict.Verdict, f Filter) error {
+	if about := h.Scenario.About; about != "" {
+		if err := Para(w, "", about); err != nil {
+			return err
+		}
+		fmt.Fprintln(w)
+	}
+	for l := range Select(h, v, f) {
+		var err error
+		switch {
+		case f.All && l.Step == 0:
+			_, err = fmt.Fprintf(w, "%-7s%14s  %s\n", "", seconds(l.At, 9), l.Text)
+		case f.All:
+			_, err = fmt.Fprintf(w, "#%-6d%14s  %s\n", l.Step, seconds(l.At, 9), l.Text)
+		default:
+			err = Para(w, fmt.Sprintf("%10s  ", seconds(l.At, 6)), l.Text)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

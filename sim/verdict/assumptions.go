@@ -12,9 +12,9 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// Assumption is a condition of the lock's promises, named after what is wrong when
+// Assumption is a condition of the lock's invariants, named after what is wrong when
 // a scenario does not meet it (docs/design.md, section 4). While all but LostFence
-// are met, nothing may break but StaleWrite, Starvation and RanTwice.
+// are met, nothing may be violated but StaleWrite, Starvation and RanTwice.
 type Assumption uint8
 
 const (
@@ -23,7 +23,7 @@ const (
 	ClockJump                          // a server's clock jumped by more than is left of the factor and buffer
 	StoppedClock                       // a client's clock stopped or went back
 	SharedServer                       // two of the servers are one
-	LostFence                          // fence numbers got lost, or a resource does not compare them
+	LostFence                          // fencing tokens got lost, or a resource does not compare them
 )
 
 // String returns a name such as "too-much-drift".
@@ -34,11 +34,11 @@ func (a Assumption) String() string {
 	return rules.Excuses[assumptionExcuses[a]].Name
 }
 
-// Assumptions returns the assumptions that a scenario does not keep. Even then the promises may
+// Assumptions returns the assumptions that a scenario does not keep. Even then the invariants may
 // hold, because a lock often has more nodes than it needs. Asked has TTLs that code uses
 // besides those in the scenario.
 func Assumptions(sc *scenario.Scenario, asked ...time.Duration) (unmet []Assumption) {
-	a := assumer{Scenario: sc, ttls: sc.TTLs(asked)}
+	a := assumptionChecker{Scenario: sc, ttls: sc.TTLs(asked)}
 	for i := range sc.Clients {
 		a.client(i)
 	}
@@ -46,7 +46,7 @@ func Assumptions(sc *scenario.Scenario, asked ...time.Duration) (unmet []Assumpt
 		a.node(&sc.Nodes[i])
 	}
 	for _, r := range sc.Resources {
-		a.breaks(LostFence, !r.Fenced)
+		a.unmetIf(LostFence, !r.Fenced)
 	}
 	for i, broken := range a.unmet {
 		if broken {
@@ -56,8 +56,8 @@ func Assumptions(sc *scenario.Scenario, asked ...time.Duration) (unmet []Assumpt
 	return unmet
 }
 
-// An assumer looks at one machine after another. Clients come first.
-type assumer struct {
+// An assumptionChecker looks at one machine after another. Clients come first.
+type assumptionChecker struct {
 	*scenario.Scenario
 	ttls  []time.Duration
 	rates []clock.Rate // of the clients' clocks
@@ -65,10 +65,12 @@ type assumer struct {
 	unmet [LostFence + 1]bool
 }
 
-// breaks notes that an assumption is not met, if that is so.
-func (a *assumer) breaks(what Assumption, really bool) { a.unmet[what] = a.unmet[what] || really }
+// unmetIf notes that an assumption is not met, if that is so.
+func (a *assumptionChecker) unmetIf(what Assumption, really bool) {
+	a.unmet[what] = a.unmet[what] || really
+}
 
-func (a *assumer) client(i int) {
+func (a *assumptionChecker) client(i int) {
 	c, uses, bends := &a.Clients[i], a.ClockOf(i), int64(0)
 	a.rates = append(a.rates, c.Clock.Rate)
 	for _, f := range a.Faults {
@@ -81,21 +83,21 @@ func (a *assumer) client(i int) {
 			bends += 2
 		case fault.Step:
 			bends++
-			a.breaks(StoppedClock, f.By < 0 && uses == scenario.Wall)
+			a.unmetIf(StoppedClock, f.By < 0 && uses == scenario.Wall)
 		case fault.Freeze:
-			a.breaks(StoppedClock, uses == scenario.Wall)
+			a.unmetIf(StoppedClock, uses == scenario.Wall)
 		case fault.Suspend:
-			a.breaks(StoppedClock, uses == scenario.Monotonic)
+			a.unmetIf(StoppedClock, uses == scenario.Monotonic)
 		}
 	}
 	a.bends = max(a.bends, bends)
 	for _, s := range c.Steps {
-		a.breaks(LostKeys, s.Do == "delete")
+		a.unmetIf(LostKeys, s.Do == "delete")
 	}
 }
 
-func (a *assumer) node(n *scenario.Node) {
-	a.breaks(SharedServer, n.Alias != "")
+func (a *assumptionChecker) node(n *scenario.Node) {
+	a.unmetIf(SharedServer, n.Alias != "")
 	rates, jumps := []clock.Rate{n.Clock.Rate}, int64(0)
 	for _, f := range a.Faults {
 		if f.On != n.Name {
@@ -108,8 +110,8 @@ func (a *assumer) node(n *scenario.Node) {
 			jumps += max(0, int64(f.By))
 		}
 		if f.Loses(n) {
-			a.breaks(LostKeys, f.Kind != fault.Crash || a.away(n, int64(f.At)) < int64(slices.Max(a.ttls)))
-			a.breaks(LostFence, a.Lock.Fencing && f.Kind != fault.Evict) // numbers are not evicted, and no TTL ends them
+			a.unmetIf(LostKeys, f.Kind != fault.Crash || a.away(n, int64(f.At)) < int64(slices.Max(a.ttls)))
+			a.unmetIf(LostFence, a.Lock.Fencing && f.Kind != fault.Evict) // numbers are not evicted, and no TTL ends them
 		}
 	}
 	slowest, fastest := slices.MinFunc(a.rates, clock.Rate.Cmp), slices.MaxFunc(rates, clock.Rate.Cmp)
@@ -120,13 +122,13 @@ func (a *assumer) node(n *scenario.Node) {
 		}
 		trusted := slowest.Reached(trust + a.bends)
 		drift := fastest.Reached(life) < trusted
-		a.breaks(TooMuchDrift, drift)
-		a.breaks(ClockJump, !drift && fastest.Reached(life-jumps) < trusted)
+		a.unmetIf(TooMuchDrift, drift)
+		a.unmetIf(ClockJump, !drift && fastest.Reached(life-jumps) < trusted)
 	}
 }
 
 // away returns how long a node that crashed did not serve, on its own clock.
-func (a *assumer) away(n *scenario.Node, crashed int64) int64 {
+func (a *assumptionChecker) away(n *scenario.Node, crashed int64) int64 {
 	var m machine.Machine
 	m.Set(n.Clock, a.Faults, n.Name, &n.Config)
 	return m.Boot.At(min(m.Serves(crashed), scenario.Never/4)) - m.Boot.At(crashed)

@@ -8,7 +8,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// What became of each attempt to acquire a lock. Three promises need this: wrong-owner,
+// What became of each attempt to acquire a lock. Three invariants need this: wrong-owner,
 // wrong-result and leftover-key.
 
 // An attempt is one attempt to acquire a lock.
@@ -18,7 +18,7 @@ type attempt struct {
 	freeing        int64 // when its release began; 0: not yet
 	over           int64 // when it had failed, or its release returned
 	granted        int   // how many nodes granted it
-	held           int   // how many had another's key, or a higher fence number
+	held           int   // how many had another's key, or a higher fencing token
 	freed          int   // how many deleted its key when it was released
 }
 
@@ -30,12 +30,12 @@ type caller struct {
 	event.Process
 	key     history.Text
 	calls   int  // of Acquire that have not returned
-	several bool // some of them overlap, so nobody can tell whose attempt is whose
+	several bool // some of them overlap, so it is not known whose attempt is whose
 	attempt int  // the newest of a call that has not returned
 }
 
-// caller returns the process of an event.
-func (c *Checker) caller(e *history.Event) *caller {
+// findOrAddCaller returns the process of an event.
+func (c *Checker) findOrAddCaller(e *history.Event) *caller {
 	for i := range c.callers {
 		if p := &c.callers[i]; p.Process == event.ProcessOf(e) && p.key == e.Key {
 			return p
@@ -45,22 +45,22 @@ func (c *Checker) caller(e *history.Event) *caller {
 	return &c.callers[len(c.callers)-1]
 }
 
-// wanted notes that a process calls Acquire.
-func (c *Checker) wanted(e *history.Event) {
+// noteWanted notes that a process calls Acquire.
+func (c *Checker) noteWanted(e *history.Event) {
 	c.asks = append(c.asks, e)
 	c.keys[e.Key].ownRedlock = c.keys[e.Key].ownRedlock || event.WantsOwnLock(e)
-	p := c.caller(e)
+	p := c.findOrAddCaller(e)
 	p.calls++
 	p.several = p.several || p.calls > 1
 }
 
-// asked notes that a process begins to ask the nodes for something.
-func (c *Checker) asked(e *history.Event) {
+// noteAsked notes that a process begins to ask the nodes for something.
+func (c *Checker) noteAsked(e *history.Event) {
 	c.keys[e.Key].reported = true
 	of := &c.owners[e.Owner]
 	switch {
 	case node.Acquires(e.Op):
-		p := c.caller(e)
+		p := c.findOrAddCaller(e)
 		if !p.several {
 			c.end(p.attempt, e.At)
 		}
@@ -80,24 +80,24 @@ func (c *Checker) end(attempt int, at int64) {
 	a.over = min(a.over, at)
 }
 
-// refused notes that a call of Acquire failed.
-func (c *Checker) refused(e *history.Event) {
-	if p := c.caller(e); !p.several {
+// noteRefused notes that a call of Acquire failed.
+func (c *Checker) noteRefused(e *history.Event) {
+	if p := c.findOrAddCaller(e); !p.several {
 		c.end(p.attempt, e.At)
 		checkRefusal(c, e, &c.attempts[p.attempt])
 	}
-	c.returned(e)
+	c.noteReturned(e)
 }
 
-// returned notes that a call of Acquire returned.
-func (c *Checker) returned(e *history.Event) {
-	p := c.caller(e)
+// noteReturned notes that a call of Acquire returned.
+func (c *Checker) noteReturned(e *history.Event) {
+	p := c.findOrAddCaller(e)
 	p.attempt, p.calls = 0, max(0, p.calls-1)
 	p.several = p.several && p.calls > 0
 }
 
-// ended notes that a process has returned.
-func (c *Checker) ended(e *history.Event) {
+// noteEnded notes that a process has returned.
+func (c *Checker) noteEnded(e *history.Event) {
 	for _, p := range c.callers {
 		if p.Process == event.ProcessOf(e) {
 			c.end(p.attempt, e.At)

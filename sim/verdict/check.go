@@ -1,4 +1,4 @@
-// Package verdict finds the promises of the lock that a run broke. Each promise has a file, and
+// Package verdict finds the invariants that a run has violated. Each invariant has a file, and
 // assumptions.go and excuses.go say when a violation is no bug.
 //
 // It is a part of the simulator, which tests don't need to import.
@@ -15,7 +15,7 @@ import (
 	"driftlock/sim/history"
 )
 
-// Check finds the promises that a run broke. It knows only the history and its scenario, and
+// Check finds the invariants that a run has violated. It knows only the history and its scenario, and
 // calculates every instant exactly.
 func Check(h *history.History) Verdict {
 	var c Checker
@@ -76,7 +76,7 @@ func (c *Checker) Check(h *history.History) *Verdict {
 		return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(b.Invariant, a.Invariant))
 	})
 	if !c.OK() {
-		sc := h.Scenario // code may ask for fence numbers even if the scenario does not
+		sc := h.Scenario // code may ask for fencing tokens even if the scenario does not
 		sc.Lock.Fencing = sc.Lock.Fencing || slices.ContainsFunc(c.Leases, func(l Lease) bool { return l.fence > 0 })
 		sc.Lock.Fencing = sc.Lock.Fencing || slices.ContainsFunc(c.writes, write.fenced)
 		c.Unmet = Assumptions(&sc, c.TTLs...)
@@ -91,7 +91,7 @@ func (c *Checker) Check(h *history.History) *Verdict {
 
 func (c *Checker) reset(h *history.History) {
 	c.machines.set(&h.Scenario)
-	*c = Checker{ // leases are not overwritten, because somebody may have kept a Violation that points to one
+	*c = Checker{ // leases are not overwritten, because the caller may have kept a Violation that points to one
 		Verdict:  Verdict{Hash: h.Hash(), Leases: make([]Lease, 0, cap(c.Leases)), Blocks: c.Blocks[:0], TTLs: c.TTLs[:0]},
 		machines: c.machines,
 		h:        h,
@@ -108,7 +108,7 @@ func (c *Checker) take(e *history.Event) {
 	switch e.Kind {
 	case history.Executed:
 		c.execute(e)
-		c.askedForKey(e)
+		c.noteAskedForKey(e)
 	case history.Named:
 		c.patterns = append(c.patterns, c.h.Text(e.Key))
 	case history.Entered:
@@ -117,21 +117,21 @@ func (c *Checker) take(e *history.Event) {
 	case history.Left:
 		c.leave(e)
 	case history.Wanted:
-		c.wanted(e)
+		c.noteWanted(e)
 	case history.Asked:
-		c.asked(e)
+		c.noteAsked(e)
 	case history.Refused:
-		c.refused(e)
+		c.noteRefused(e)
 	case history.Granted:
 		checkGrant(c, e)
-		c.returned(e)
-		c.grant(e)
+		c.noteReturned(e)
+		c.noteGrant(e)
 	case history.Fenced:
 		checkFence(c, e)
-		c.fenced(e)
+		c.noteFenced(e)
 	case history.Extended:
-		c.returned(e) // from AcquireOrExtend
-		c.grant(e)
+		c.noteReturned(e) // from AcquireOrExtend
+		c.noteGrant(e)
 	case history.Unextended:
 		if event.LearnsOfLoss(e) {
 			c.endTrust(e)
@@ -150,7 +150,7 @@ func (c *Checker) take(e *history.Event) {
 			c.end(c.owners[e.Owner].attempt, e.At)
 		}
 	case history.Ended:
-		c.ended(e)
+		c.noteEnded(e)
 		c.endSections(e)
 		c.endTrust(e)
 	case history.Holds:
@@ -162,9 +162,9 @@ func (c *Checker) take(e *history.Event) {
 	}
 }
 
-// broke adds a violation. In the arguments of its text, an int64 is an instant. It is rounded to
+// report adds a violation. In the arguments of its text, an int64 is an instant. It is rounded to
 // three digits of size, such as the length of the violation. A duration is rounded to three digits.
-func (c *Checker) broke(v Violation, size int64, text string, args ...any) {
+func (c *Checker) report(v Violation, size int64, text string, args ...any) {
 	for i, a := range args {
 		switch a := a.(type) {
 		case int64:

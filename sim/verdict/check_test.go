@@ -331,7 +331,7 @@ func TestLeftoverKey(t *testing.T) {
 	}
 }
 
-// TestFenceNumbers: a lock has a higher fence number than each lock that was granted before its
+// TestFenceNumbers: a lock has a higher fencing token than each lock that was granted before its
 // attempt began, and no two locks have the same.
 func TestFenceNumbers(t *testing.T) {
 	t.Parallel()

@@ -9,7 +9,7 @@ import (
 )
 
 // Mismatch returns how a verdict differs from what was expected. A nil Expect expects that
-// nothing breaks.
+// all invariants hold.
 func (v Verdict) Mismatch(e *scenario.Expect) (how []string) {
 	if e == nil {
 		e = &scenario.Expect{OK: true}

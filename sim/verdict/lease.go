@@ -31,13 +31,13 @@ type Lease struct {
 	begun    int64         // when the client had begun to ask for the lock
 	extended int64         // when its holder extended it last; 0: never
 	dropped  int64         // when its holder's release came, even if it was over, or its holder called Process.Drops
-	fence    int64         // its fence number; 0: none
+	fence    int64         // its fencing token; 0: none
 	inferred bool          // from a named key or a critical section: no lock has reported it
 	overtook bool          // it ended by a release that its holder had sent before the request that set the key
 }
 
 // Margin returns how much longer others were kept out than the holder trusted its lock. If it
-// is negative, trusted-too-long broke.
+// is negative, that is trusted-too-long.
 func (l Lease) Margin() time.Duration { return time.Duration(l.ExclusionEnds - l.TrustEnds) }
 
 // RanOut reports whether trust ended at the deadline, and not before.
@@ -72,11 +72,11 @@ func (c *Checker) leaseOf(e *history.Event) *Lease {
 	})
 }
 
-// grant notes until when a client trusts a lock that it has got or extended. If trust had ended
+// noteGrant notes until when a client trusts a lock that it has got or extended. If trust had ended
 // before an extension, that begins another lease: from now on the holder trusts a lock that was
 // over. So does the first extension by a client that got the token from another, because it has
 // another clock.
-func (c *Checker) grant(e *history.Event) {
+func (c *Checker) noteGrant(e *history.Event) {
 	c.keys[e.Key].reported, c.keys[e.Key].granted = true, true
 	l := c.leaseOf(e)
 	if e.Kind == history.Extended && l != nil {
@@ -108,8 +108,8 @@ func (c *Checker) newLease(e *history.Event) Lease {
 	return l
 }
 
-// fenced notes the fence number of a lease.
-func (c *Checker) fenced(e *history.Event) {
+// noteFenced notes the fencing token of a lease.
+func (c *Checker) noteFenced(e *history.Event) {
 	if l := c.leaseOf(e); l != nil {
 		l.fence = int64(event.FencingToken(e))
 	}

@@ -32,7 +32,7 @@ func leftoverKey(c *Checker) {
 			if due >= b.To || due > c.sc.Last() || c.isExcused(scenario.LeftoverKey, s) {
 				continue
 			}
-			c.broke(Violation{Invariant: scenario.LeftoverKey, At: due, Key: b.Key, Margin: time.Duration(due - b.To)}, b.To-due,
+			c.report(Violation{Invariant: scenario.LeftoverKey, At: due, Key: b.Key, Margin: time.Duration(due - b.To)}, b.To-due,
 				"%s was done with %q at %v. %s should have deleted its key by %v, but kept it until %v", c.client(a.Event), b.Key, a.over, c.sc.Nodes[b.Node].Name, due, b.To)
 		}
 	}

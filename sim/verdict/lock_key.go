@@ -31,8 +31,8 @@ func (c *Checker) isNamed(key history.Text) bool {
 // isLock reports whether a key is known to be a lock. SET NX alone does not show that: caches use it too.
 func (c *Checker) isLock(key history.Text) bool { return c.keys[key].reported || c.isNamed(key) }
 
-// askedForKey notes a request that sets a named key, or fails to.
-func (c *Checker) askedForKey(e *history.Event) {
+// noteAskedForKey notes a request that sets a named key, or fails to.
+func (c *Checker) noteAskedForKey(e *history.Event) {
 	if len(c.patterns) > 0 && node.Acquires(e.Op) && c.isNamed(e.Key) {
 		c.keys[e.Key].servers |= 1 << e.Node
 		c.asks = append(c.asks, e)

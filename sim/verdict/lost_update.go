@@ -24,7 +24,7 @@ func lostUpdate(c *Checker) {
 		if read := event.ReadStep(e); read != 0 && latest[resource] > read {
 			lost := c.h.Event(latest[resource])
 			v := Violation{Invariant: scenario.LostUpdate, At: e.At, Key: c.h.Text(resource), Call: c.callOf(e)}
-			c.broke(v, e.At-c.h.Event(read).At, "%s read %s at %v and wrote it at %v, which lost the write of %s at %v",
+			c.report(v, e.At-c.h.Event(read).At, "%s read %s at %v and wrote it at %v, which lost the write of %s at %v",
 				c.client(e), v.Key, c.h.Event(read).At, e.At, c.client(&lost), lost.At)
 		}
 		latest[resource] = i + 1

@@ -24,7 +24,7 @@ func noRecovery(c *Checker) {
 		if e := &c.h.All[i]; e.Kind == history.Unmet && !unmet[e.Key] {
 			unmet[e.Key] = true
 			v := Violation{Invariant: scenario.NoRecovery, At: end, Key: c.h.Text(e.Key), Call: c.callOf(e)}
-			c.broke(v, end, "%q did not hold after %s without faults: %s",
+			c.report(v, end, "%q did not hold after %s without faults: %s",
 				v.Key, scenario.Span(c.sc.Service.Recovery), strings.TrimSuffix(c.h.Text(e.Note), "."))
 		}
 	}
@@ -44,7 +44,7 @@ func takenForGood(c *Checker, end int64) {
 		}
 		asked := cmp.Or(bits.OnesCount64(c.keys[set.Key].servers), len(c.nodes))
 		if stuck[set.Key]++; stuck[set.Key] == asked-asked/2 { // no rival can get a majority
-			c.broke(Violation{Invariant: scenario.NoRecovery, At: end, Key: b.Key, Call: c.callOf(set)}, set.At,
+			c.report(Violation{Invariant: scenario.NoRecovery, At: end, Key: b.Key, Call: c.callOf(set)}, set.At,
 				"the lock on %q stays taken for good: %s set its key at %v, it has no TTL, and that program has ended",
 				b.Key, c.client(set), set.At)
 		}
@@ -94,7 +94,7 @@ func waitsInVain(c *Checker, end int64) {
 		held := slices.ContainsFunc(c.Leases, func(l Lease) bool { return l.Key == key && l.TrustEnds > since })
 		taken := slices.ContainsFunc(c.Blocks, func(b Block) bool { return b.Key == key && b.From < since && since < b.To })
 		if !held && !taken {
-			c.broke(Violation{Invariant: scenario.NoRecovery, At: end, Key: key}, end,
+			c.report(Violation{Invariant: scenario.NoRecovery, At: end, Key: key}, end,
 				"%s has waited for the lock on %q since %v, although it has been free since %v or longer",
 				c.client(w), key, w.At, since)
 		}

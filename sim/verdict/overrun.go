@@ -21,7 +21,7 @@ func overrun(c *Checker) {
 		if l := c.expiredLease(e); l != nil {
 			late := time.Duration(e.At - l.ExclusionEnds)
 			v := Violation{Invariant: scenario.TrustedTooLong, At: e.At, Key: l.Key, Lease: l, Margin: -late, Call: c.callOf(e)}
-			c.broke(v, int64(late), "%s still worked at %v, %v after its key %q had expired", l.Client, e.At, late, l.Key)
+			c.report(v, int64(late), "%s still worked at %v, %v after its key %q had expired", l.Client, e.At, late, l.Key)
 			return
 		}
 	}

@@ -43,7 +43,7 @@ func ranAgain(c *Checker, o, r jobRun) {
 	excused := c.isExcused(scenario.RanTwice, suspect{runs: [2]jobRun{o, r}})
 	v := Violation{Invariant: scenario.RanTwice, At: r.At, Key: r.step.Key, Excused: excused}
 	v.Lease, v.Other = c.leaseDuring(r.Event, r.Key), c.leaseDuring(o.Event, o.Key)
-	c.broke(v, 1e9,
+	c.report(v, 1e9,
 		"the job %q ran twice for one tick of %v: at %v on %s, whose clock showed %v, and at %v on %s, whose clock showed %v",
 		r.step.Key, r.step.Every, o.At, c.client(o.Event), wall(o, o.At), r.At, c.client(r.Event), wall(r, r.At))
 }

@@ -10,7 +10,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// stale-write: each lock on a key has a higher fence number than the one before, and a resource
+// stale-write: each lock on a key has a higher fencing token than the one before, and a resource
 // accepts no write of a holder after it has accepted one of a later holder.
 //
 // A lock is later than another if its attempt began after the other client had got its answer.
@@ -31,7 +31,7 @@ func staleWrite(c *Checker) {
 			}
 		}
 		if l.fence > 0 && highest > 0 {
-			c.broke(Violation{Invariant: scenario.StaleWrite, At: l.Granted, Key: l.Key, Lease: l}, 1e9,
+			c.report(Violation{Invariant: scenario.StaleWrite, At: l.Granted, Key: l.Key, Lease: l}, 1e9,
 				"%s got the lock on %q at %v with fencing token %d, but an earlier lock had %d", l.Client, l.Key, l.Granted, uint64(l.fence), uint64(highest))
 		}
 	}
@@ -70,7 +70,7 @@ func lateWrites(c *Checker) {
 			if late := e.At - l.TrustEnds; late > 0 {
 				over = fmt.Sprintf(", %v after the lock of %s on %q had ended", Near(late, late), l.Client, l.Key)
 			}
-			c.broke(Violation{Invariant: scenario.StaleWrite, At: e.At, Key: l.Key, Lease: l, Other: o}, size,
+			c.report(Violation{Invariant: scenario.StaleWrite, At: e.At, Key: l.Key, Lease: l, Other: o}, size,
 				"%s accepted a write of %s at %v%s. %s had got the lock on %q at %v, and had already written", name, l.Client, e.At, over, o.Client, l.Key, o.Granted)
 			break
 		}

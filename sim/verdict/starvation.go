@@ -54,7 +54,7 @@ func waitsUntil(c *Checker, wanted int) int64 {
 // waits checks how long a process waits for a free lock from one instant until another.
 func waits(c *Checker, wanted *history.Event, from, until, bound int64) {
 	for from < until {
-		held, granted := from, until // until when somebody has the lock, and when somebody gets it
+		held, granted := from, until // until when a client has the lock, and when one gets it
 		for i := range c.Leases {
 			switch l := &c.Leases[i]; {
 			case l.grant.Key != wanted.Key:
@@ -65,12 +65,12 @@ func waits(c *Checker, wanted *history.Event, from, until, bound int64) {
 			}
 		}
 		if held = max(held, machine.Past(c.clients[wanted.Client].Away, from)); held > from {
-			from = held // nobody can get it, or the client is paused
+			from = held // no client can get it, or the client is paused
 			continue
 		}
 		if late := granted - from - bound; late > 0 {
 			key := c.h.Text(wanted.Key)
-			c.broke(Violation{Invariant: scenario.Starvation, At: from + bound, Key: key, Margin: time.Duration(-late)}, bound,
+			c.report(Violation{Invariant: scenario.Starvation, At: from + bound, Key: key, Margin: time.Duration(-late)}, bound,
 				"%s waited for the lock on %q from %v on. Nobody held it, and still nobody got it within %v", c.client(wanted), key, from, time.Duration(bound))
 			return
 		}

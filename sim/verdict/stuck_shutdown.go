@@ -10,7 +10,7 @@ func stuckShutdown(c *Checker, killed *history.Event) {
 	grace := c.sc.Service.Shutdown
 	began := killed.At - int64(grace)
 	if !c.isExcused(scenario.StuckShutdown, suspect{client: killed.Client, from: began, until: killed.At}) {
-		c.broke(Violation{Invariant: scenario.StuckShutdown, At: killed.At}, killed.At,
+		c.report(Violation{Invariant: scenario.StuckShutdown, At: killed.At}, killed.At,
 			"%s was shut down at %v, and had not returned %s later", c.client(killed), began, scenario.Span(grace))
 	}
 }

@@ -11,7 +11,7 @@ func trustedTooLong(c *Checker) {
 	for i := range c.Leases {
 		l := &c.Leases[i]
 		if over := l.TrustEnds - l.ExclusionEnds; over > 0 {
-			c.broke(Violation{Invariant: scenario.TrustedTooLong, At: l.ExclusionEnds, Key: l.Key, Lease: l, Margin: l.Margin()}, over,
+			c.report(Violation{Invariant: scenario.TrustedTooLong, At: l.ExclusionEnds, Key: l.Key, Lease: l, Margin: l.Margin()}, over,
 				"%s got the lock on %q%s and trusted it until %v, %v too long: others could get it from %v on",
 				l.Client, l.Key, c.grantedFrom(l, over), l.TrustEnds, time.Duration(over), l.ExclusionEnds)
 		}

@@ -21,7 +21,7 @@ func twoHolders(c *Checker) {
 			if early.Client == late.Client {
 				holders = early.Client + " held the lock twice"
 			}
-			c.broke(Violation{Invariant: scenario.TwoHolders, At: late.Granted, Key: late.Key, Lease: late, Other: early, Margin: time.Duration(late.Granted - early.TrustEnds)}, both,
+			c.report(Violation{Invariant: scenario.TwoHolders, At: late.Granted, Key: late.Key, Lease: late, Other: early, Margin: time.Duration(late.Granted - early.TrustEnds)}, both,
 				"%s on %q for %v, until %v: %s got it%s, and %s%s",
 				holders, late.Key, time.Duration(both), until, early.Client, c.grantedFrom(early, both), late.Client, c.grantedFrom(late, both))
 		}

@@ -17,20 +17,20 @@ type Verdict struct {
 	Violations []Violation     // in the order in which they happened
 	Blocks     []Block         // which node had whose key, and when
 	TTLs       []time.Duration // that were used, each once, in whole milliseconds
-	Unmet      []Assumption    // if something broke: the assumptions that the scenario does not keep
+	Unmet      []Assumption    // after a violation: the assumptions that the scenario does not keep
 	Warnings   []string        // what the run does not show, and which writes were refused
 	Unjudged   []string        // resources that were written, but only by clients of which no lock is known
 }
 
-// A Violation is one broken promise.
+// A Violation is one violation of an invariant.
 type Violation struct {
 	Invariant scenario.Invariant
 	At        int64 // true time in nanoseconds
 	Key       string
 	Lease     *Lease        // nil: the client had none
 	Other     *Lease        // of another client, if two are involved
-	Margin    time.Duration // of what was broken, negative
-	Excused   bool          // the lock does not promise to withstand this, whatever Unmet says
+	Margin    time.Duration // of what was violated, negative
+	Excused   bool          // the lock need not withstand this, whatever Unmet says
 	Text      string        // what happened, in a sentence
 	Call      *history.Call // of the code, with which it happened; nil if none is known
 }
@@ -49,7 +49,7 @@ func (x *Violation) End() int64 {
 	return max(x.At, end)
 }
 
-// OK reports whether nothing broke.
+// OK reports whether all invariants held.
 func (v Verdict) OK() bool { return len(v.Violations) == 0 }
 
 // Bugs returns the violations that are the lock's fault, or the simulator's.
@@ -92,7 +92,7 @@ func (v Verdict) Gap() (gap time.Duration, ok bool) {
 	return gap, ok
 }
 
-// Broken returns the promises that broke, each once.
+// Broken returns the invariants that were violated, each once.
 func (v Verdict) Broken() (broken []scenario.Invariant) {
 	for _, x := range v.Violations {
 		broken = append(broken, x.Invariant)
@@ -101,7 +101,7 @@ func (v Verdict) Broken() (broken []scenario.Invariant) {
 	return slices.Compact(broken)
 }
 
-// Err returns the first violation as an error, or nil if nothing broke.
+// Err returns the first violation as an error, or nil if there is none.
 func (v Verdict) Err() error {
 	if v.OK() {
 		return nil

@@ -183,5 +183,5 @@ func reportWrite(c *Checker, w *write, other *Lease, how string) {
 	}
 	v := Violation{Invariant: scenario.StaleWrite, At: w.At, Key: other.Key, Lease: w.lease, Other: other}
 	v.Call = c.callOf(w.Event)
-	c.broke(v, 1e9, "%s wrote to %s at %v, %s. %s", c.client(w.Event), c.h.Text(w.resource()), w.At, lock, how)
+	c.report(v, 1e9, "%s wrote to %s at %v, %s. %s", c.client(w.Event), c.h.Text(w.resource()), w.At, lock, how)
 }

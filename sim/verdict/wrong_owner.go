@@ -24,7 +24,7 @@ func wrongOwner(c *Checker, e *history.Event, b *Block) {
 	if b.set.Client >= 0 && b.set.Client != e.Client {
 		whose = c.client(&b.set)
 	}
-	c.broke(v, 1e9, "%s's %s of %q changed a key on %s that belongs to %s, at %v",
+	c.report(v, 1e9, "%s's %s of %q changed a key on %s that belongs to %s, at %v",
 		c.client(e), what, v.Key, c.sc.Nodes[e.Node].Name, whose, e.At)
 }
 

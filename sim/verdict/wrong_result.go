@@ -16,7 +16,7 @@ import (
 // "holds" it. The format says what is wrong with that.
 func wrongResult(c *Checker, e *history.Event, told, format string, args ...any) {
 	key := c.h.Text(e.Key)
-	c.broke(Violation{Invariant: scenario.WrongResult, At: e.At, Key: key}, 1e9,
+	c.report(Violation{Invariant: scenario.WrongResult, At: e.At, Key: key}, 1e9,
 		"%s was told at %v that it %s the lock on %q"+format, append([]any{c.client(e), e.At, told, key}, args...)...)
 }
 
@@ -65,7 +65,7 @@ func checkFailedExtension(c *Checker, e *history.Event) {
 	}
 }
 
-// checkFence: a client gets the fence number that the nodes accepted.
+// checkFence: a client gets the fencing token that the nodes accepted.
 func checkFence(c *Checker, e *history.Event) {
 	a, token := c.attemptOf(e.Owner), event.FencingToken(e)
 	if a.Event == nil {

@@ -65,7 +65,7 @@ func (l *lane) pump() {
 	}
 }
 
-// A call is one broadcast: the request, and the replies so far. It is reused when nobody needs
+// A call is one broadcast: the request, and the replies so far. It is reused when no caller or lane needs
 // its request any more. Without this, the simulator would not be 80 times as fast as the usual
 // way to simulate a lock (see cmd/bench).
 type call struct {

@@ -34,12 +34,12 @@ type Driver interface {
 	Start(p *Process, run func())
 
 	// Enter is called by the code of p before it reads or changes the world. It returns
-	// when no other code does so; from then on the world belongs to p until it waits for
+	// when no other code does so; from then on p has exclusive access until it waits for
 	// something. What and about order those who enter at the same instant.
 	Enter(p *Process, what history.EventKind, about string)
 
 	// Later is Enter for a caller that must not wait, because it may hold a mutex that others
-	// want. It calls f when the world belongs to p.
+	// want. It calls f when p has exclusive access.
 	Later(p *Process, f func())
 
 	// Wait waits until d has passed on the clock of p, or until ctx ends, whose cause it
@@ -96,7 +96,7 @@ func (w *World) Do(c *cluster.Client, p *Process, f func(), serialize func(func(
 	returned := false
 	defer func() {
 		v := recover()
-		if returned || supervised && driver.Excused() {
+		if returned || supervised && driver.IgnoresFailure() {
 			serialize(c.End)
 			return
 		}

@@ -10,7 +10,7 @@ import (
 )
 
 // Lock returns a lock on the simulated servers, with the options of the scenario and then opts. The
-// simulator checks its promises. With the option LockedBy it is your own lock; in the function that
+// simulator checks its invariants. With the option LockedBy it is your own lock; in the function that
 // makes that, Lock returns the usual one.
 func (p *Process) Lock(opts ...redlock.Option) redlock.Locker {
 	if p.inLockedBy { // the simulator checks your own lock, which uses this one
@@ -24,7 +24,7 @@ func (p *Process) Lock(opts ...redlock.Option) redlock.Locker {
 	return p.Witness(p.w.locker(p))
 }
 
-// Witness wraps a lock of your own, so that the simulator checks its promises.
+// Witness wraps a lock of your own, so that the simulator checks its invariants.
 func (p *Process) Witness(l redlock.Locker) redlock.Locker {
 	p.hasWitness.Store(true)
 	return &witness{inner: l, p: p}

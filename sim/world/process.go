@@ -37,7 +37,7 @@ type Process struct {
 	end        context.CancelCauseFunc // ends ctx
 	stream     draw.Stream
 	drawn      map[string]uint64
-	beliefs    []belief
+	claims     []claim
 	held       int          // how often it has called Holds
 	sections   uint32       // how often it has called Critical
 	ttl        atomic.Int64 // ns, of the last acquire or extend

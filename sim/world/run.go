@@ -83,7 +83,7 @@ func (o *options) workload(c *scenario.Client) Workload {
 	return steps
 }
 
-// Run runs a scenario to its end. A broken promise is no error: the verdict tells of it. Run passes on
+// Run runs a scenario to its end. A violation is no error: the verdict tells of it. Run passes on
 // a panic of a process, and also runtime.Goexit, which t.FailNow calls.
 func Run(sc scenario.Scenario, opts ...Option) (*history.History, error) {
 	r := NewRunner(opts...)

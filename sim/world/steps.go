@@ -81,7 +81,7 @@ func (s *stepper) do(step *scenario.Step) {
 		}
 	case "release":
 		s.lock.Release(context.Background(), step.Key, h.token) // also when the run ends
-		s.drop(step.Key)                                        // only now: a renewal under way must not revive the token
+		s.drop(step.Key)                                        // only now: a renewal in flight must not revive the token
 	}
 	s.holding(step.Key) // the step may have ended with the lock
 }
@@ -219,15 +219,15 @@ func (s *stepper) ttl(step *scenario.Step) time.Duration {
 
 // remaining returns how long the client may still trust its lock.
 func (s *stepper) remaining(key string, t redlock.Token) time.Duration {
-	if b := s.p.believed(key); b != nil && !b.until.IsZero() {
+	if b := s.p.claimOn(key); b != nil && !b.until.IsZero() {
 		return b.until.Sub(s.p.Clock().Now())
 	}
 	return t.Remaining()
 }
 
-// fence returns the fence number of the client's lock; 0: none.
+// fence returns the fencing token of the client's lock; 0: none.
 func (s *stepper) fence(h *holding) uint64 {
-	if b := s.p.believed(h.key); b != nil {
+	if b := s.p.claimOn(h.key); b != nil {
 		return b.fence
 	}
 	n, _ := h.token.Fence()

@@ -162,7 +162,7 @@ func (w *World) cleanUp() {
 	defer w.cleaning.Store(false) // code that wakes up later is no cleanup
 	for _, p := range slices.Concat(w.processes...) {
 		for _, f := range slices.Backward(p.cleanups) {
-			w.Do(p.client, p, f, func(end func()) { end() }) // nobody else uses the world now
+			w.Do(p.client, p, f, func(end func()) { end() }) // no other code runs now
 		}
 	}
 }

@@ -119,7 +119,7 @@ func struckHolders(h *history.History, leases []verdict.Lease) map[string]bool {
 		from, to := int64(f.At), int64(f.At+max(f.For, 1))
 		switch onClient := slices.Contains(clients, f.On); {
 		case onClient && f.Kind == fault.Crash:
-			strikes("death", f.On, from, to)
+			strikes("client-crash", f.On, from, to)
 		case onClient:
 			strikes(f.Kind, f.On, from, to)
 		default:

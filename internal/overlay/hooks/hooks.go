@@ -12,12 +12,12 @@ import (
 
 // protocol is the version of the interfaces in this file. The replay command may be of another version of
 // Driftlock than the test. Raise it, here and in the overlay, whenever they change.
-const protocol = 3
+const protocol = 4
 
 // Runtime is nil in an ordinary build. The overlay adds these methods to a type of package runtime.
 var Runtime, _ = any(new(runtime.Frames)).(interface {
 	MachineProtocol() int
-	MachineHost() any   // what was given to Join, or nil
+	MachineSystem() any // what was given to Join, or nil
 	NewSimulation() any // the Kernel of the caller's bubble
 })
 
@@ -31,8 +31,8 @@ func Compatible() bool { return Runtime.MachineProtocol() == protocol }
 type Kernel interface {
 	// NewMachine returns a Machine.
 	NewMachine(number int, seed uint64) any
-	// Join moves the caller to a machine, or to none. The runtime calls the methods of host, a Host.
-	Join(machine, host any)
+	// Join moves the caller to a machine, or to none. The runtime calls the methods of system, a System.
+	Join(machine, system any)
 	// TakeWoken returns a goroutine that has become runnable, or the handle 0.
 	TakeWoken() (handle uintptr, machine int, rank, id uint64)
 	// Resume runs such a goroutine, and returns when all goroutines of the bubble are blocked.
@@ -61,7 +61,7 @@ type Machine interface {
 	NextTimer() (mono int64) // 0: none; it may be too early
 	RunTimers()              // those that are due
 
-	// SetProgram says which program runs on the machine, from 1. Only then is Host.SwitchesAt called, are generators
+	// SetProgram says which program runs on the machine, from 1. Only then is System.SwitchesAt called, are generators
 	// from before the run replaced, and do the times that it reads have a Zone.
 	SetProgram(program int)
 }
@@ -72,8 +72,8 @@ type Zone interface {
 	Program() int                         // of a stand-in, or else 0
 }
 
-// A Host is what the standard library calls in place of the operating system, on the goroutine concerned.
-type Host interface {
+// A System is what the standard library calls in place of the operating system, on the goroutine concerned.
+type System interface {
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
 	Lookup(host string) (net.IP, error)
 	Listen(at *net.TCPAddr) (net.Conn, error) // a Socket
@@ -105,7 +105,7 @@ type Host interface {
 }
 
 // A Socket is a simulated TCP socket, which listens or is connected. Package net makes a TCPListener or a TCPConn of
-// it, also if Host.Dial returns one, and wraps its errors.
+// it, also if System.Dial returns one, and wraps its errors.
 type Socket interface {
 	net.Conn
 	Accept() (net.Conn, error) // a Socket

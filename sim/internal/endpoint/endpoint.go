@@ -18,15 +18,15 @@ type Message struct {
 	Calls  []history.Call // one for each request
 }
 
-// A Parser is a protocol that knows its commands. The released interface bubble.Protocol cannot grow, so a host
+// A Parser is a protocol that knows its commands. The released interface bubble.Protocol cannot grow, so a machine
 // finds this method by a type assertion.
 type Parser interface {
 	// Parse returns the message at the beginning of b.
 	Parse(b []byte) Message
 }
 
-// A Host is the machine that a server runs on. Times are in nanoseconds.
-type Host interface {
+// A Machine is what a server runs on. Times are in nanoseconds.
+type Machine interface {
 	Now() int64    // true time
 	Wall() int64   // what the machine's wall clock shows
 	Booted() int64 // the true time at which the server came up last
@@ -51,7 +51,7 @@ type Host interface {
 
 // A Conn is the server's end of a connection. It can be the key of a map.
 type Conn interface {
-	Host() Host
+	Machine() Machine
 
 	// Do executes a request for the client.
 	Do(req *redlock.Request) redlock.Reply
@@ -67,7 +67,7 @@ type Conn interface {
 	Push(data []byte, text string)
 
 	// ExpectPush says that the client may from now on read without writing. No failed write will tell it of a
-	// crash, so the host resets the connection then.
+	// crash, so the machine resets the connection then.
 	ExpectPush()
 
 	// Hangup closes the connection after the bytes that are sent at this instant.

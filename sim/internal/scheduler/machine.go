@@ -38,7 +38,7 @@ type Machine struct {
 	number    int
 	scheduler *Scheduler
 	kernel    hooks.Machine
-	lots      *rand.PCG   // its own, so that a change to one machine leaves the order on the others
+	random    *rand.PCG   // its own, so that a change to one machine leaves the order on the others
 	runnable  []goroutine // by rank, so that the order in which they woke does not matter
 	clocksAt  int64       // when the kernel's clocks were set
 
@@ -63,18 +63,18 @@ func (m *Machine) add(g goroutine) {
 
 // take removes a runnable goroutine, chosen by the seed.
 func (m *Machine) take() goroutine {
-	i := choose(m.lots, len(m.runnable))
+	i := choose(m.random, len(m.runnable))
 	g := m.runnable[i]
 	m.runnable = slices.Delete(m.runnable, i, i+1)
 	return g
 }
 
 // choose returns a number below n. It draws only if there is a choice.
-func choose(lots *rand.PCG, n int) int {
+func choose(random *rand.PCG, n int) int {
 	if n == 1 {
 		return 0
 	}
-	return int(lots.Uint64() % uint64(n))
+	return int(random.Uint64() % uint64(n))
 }
 
 func (m *Machine) runs(now int64) bool { return m.NextRun(now) == now }
@@ -103,8 +103,8 @@ func Current() *Machine {
 	if !hooks.Enabled() {
 		return nil
 	}
-	if h, ok := hooks.Runtime.MachineHost().(*host); ok {
-		return h.machine
+	if sys, ok := hooks.Runtime.MachineSystem().(*system); ok {
+		return sys.machine
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func CurrentProcess() Process {
 	if Current() == nil {
 		return nil
 	}
-	return hooks.Runtime.MachineHost().(*host).Process
+	return hooks.Runtime.MachineSystem().(*system).Process
 }
 
 // TrueTime returns when time.Now, on the caller's machine, first reaches t: now at the earliest, and

@@ -17,7 +17,7 @@ type Scheduler struct {
 	kernel   hooks.Kernel
 	epoch    int64 // the bubble's Unix time at true time 0
 	machines []*Machine
-	lots     *rand.PCG
+	random   *rand.PCG
 	ready    []*Machine // scratch space of Step
 	steps    int        // at this instant
 	now      atomic.Int64
@@ -29,14 +29,14 @@ type Scheduler struct {
 
 // New returns the scheduler of the caller's bubble. The hooks must be enabled.
 func New(seed uint64) *Scheduler {
-	s := &Scheduler{kernel: hooks.Runtime.NewSimulation().(hooks.Kernel), epoch: time.Now().UnixNano(), lots: rand.NewPCG(seed, 1)}
+	s := &Scheduler{kernel: hooks.Runtime.NewSimulation().(hooks.Kernel), epoch: time.Now().UnixNano(), random: rand.NewPCG(seed, 1)}
 	s.checkMutex = s.contended
 	return s
 }
 
 // Add adds a machine.
 func (s *Scheduler) Add(c Config) *Machine {
-	m := &Machine{Config: c, number: len(s.machines), scheduler: s, lots: rand.NewPCG(c.Seed, 2), clocksAt: -1}
+	m := &Machine{Config: c, number: len(s.machines), scheduler: s, random: rand.NewPCG(c.Seed, 2), clocksAt: -1}
 	m.kernel = s.kernel.NewMachine(m.number, c.Seed).(hooks.Machine)
 	m.kernel.SetProgram(c.Program)
 	s.machines = append(s.machines, m)
@@ -100,7 +100,7 @@ func (s *Scheduler) Step() bool {
 	if len(s.ready) == 0 {
 		return false
 	}
-	m := s.ready[choose(s.lots, len(s.ready))]
+	m := s.ready[choose(s.random, len(s.ready))]
 	g := m.take()
 	if id := s.kernel.Disturbed(); id != 0 && s.Err() == nil {
 		s.fail(ErrLimit, "a goroutine outside the run woke one inside; start both in the workload", stacks(id))

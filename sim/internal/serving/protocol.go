@@ -22,12 +22,12 @@ type Keys struct {
 }
 
 // Wall returns what the server's wall clock shows, in nanoseconds.
-func (k *Keys) Wall() int64 { return k.peer.host.Wall() }
+func (k *Keys) Wall() int64 { return k.peer.machine.Wall() }
 
 // Get returns the value of a key, and when it expires, in whole milliseconds of the wall clock.
 // A time of node.Forever or more means never.
 func (k *Keys) Get(key string) (value string, when int64, ok bool) {
-	return k.peer.host.Store().Holder(k.Wall(), key)
+	return k.peer.machine.Store().Holder(k.Wall(), key)
 }
 
 // Mine reports whether the client that sent the message has set the key.

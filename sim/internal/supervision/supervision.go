@@ -14,8 +14,8 @@ type Supervisor[P any] interface {
 	// Begins is told that the calling goroutine is about to run code of a process.
 	Begins(c *cluster.Client, p P)
 
-	// Excused reports whether it is no failure that the calling goroutine ends without returning.
-	Excused() bool
+	// IgnoresFailure reports whether it is no failure that the calling goroutine ends without returning.
+	IgnoresFailure() bool
 
 	// Visit calls f on the driver's goroutine, so that the goroutines that it starts belong to p.
 	Visit(p P, f func())

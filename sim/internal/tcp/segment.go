@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"syscall"
 	"time"
 
 	"driftlock/sim/history"
@@ -13,15 +12,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// These are about those of Linux.
-const (
-	loopbackDelay  = int64(10 * time.Microsecond)
-	firstRetry     = 200 * time.Millisecond
-	firstDialRetry = time.Second
-	longestRetry   = 2 * time.Minute
-	retries        = 15
-	dialRetries    = 6
-)
+const loopbackDelay = int64(10 * time.Microsecond)
 
 // A kind is what a segment is for, as the trace calls it.
 type kind string
@@ -89,25 +80,25 @@ func (g *segment) transmit() {
 	if s.network.over {
 		return
 	}
-	switch fate := g.fate(); {
+	switch delivery := g.drawDelivery(); {
 	case g.fault.Kind == scenario.LostRequest, g.fault.Kind == scenario.LostReply:
 		g.note(history.LostOnWay)
 		s.abort()
-	case fate.Refused:
+	case delivery.Refused:
 		g.note(history.RefusedByHost)
-		c.Schedule(fate.At, s.reset)
-	case fate.Lost || g.receiverIsDown():
+		c.Schedule(delivery.At, s.reset)
+	case delivery.Lost || g.receiverIsDown():
 		g.note(history.LostOnWay)
 		g.retry()
 	default:
-		g.arrives = max(fate.At, g.sent+int64(g.fault.For)) // the fault may make it late
+		g.arrives = max(delivery.At, g.sent+int64(g.fault.For)) // the fault may make it late
 		g.note(g.arrives)
 		c.Schedule(g.arrives, g.arrive)
 	}
 }
 
-// fate returns what the network does with the segment.
-func (g *segment) fate() network.Delivery {
+// drawDelivery counts the segment, and returns what the network does with it.
+func (g *segment) drawDelivery() network.Delivery {
 	s, n := g.from, g.from.network
 	if s.Other == s.Client.ID {
 		return network.Delivery{At: n.cluster.Now + loopbackDelay}
@@ -127,35 +118,6 @@ func (g *segment) fate() network.Delivery {
 func (g *segment) receiverIsDown() bool {
 	s := g.from
 	return s.Other != s.Client.ID && s.network.cluster.Current(s.Other).Dead
-}
-
-// retry sends the segment again after a backoff. That does not reach into a calm time, in which code must recover.
-func (g *segment) retry() {
-	wait, most := firstRetry, retries
-	switch g.kind {
-	case refusal: // nothing has acknowledged what it answers
-		g.refused.retry()
-		return
-	case connect, accept:
-		wait, most = firstDialRetry, dialRetries
-	}
-	s, c := g.from, g.from.network.cluster
-	at := s.Client.After(c.Now, min(wait<<g.tries, longestRetry))
-	if calm := c.Scenario.CalmFrom(); c.Now < calm {
-		at = min(at, calm)
-	}
-	c.Schedule(at, func() {
-		crashed, gaveUp := s.Client.Dead && !s.closed, s.closed && !s.established
-		switch g.tries++; {
-		case crashed, gaveUp, s.err != nil:
-		case g.tries > most:
-			if s.fail(syscall.ETIMEDOUT); g.kind == accept {
-				s.peer.fail(syscall.ETIMEDOUT)
-			}
-		default:
-			g.transmit()
-		}
-	})
 }
 
 // arrive hands the segment to the other machine.

@@ -45,7 +45,7 @@ type step struct {
 }
 
 func (ks *Keyspace) newStep(c Command) step {
-	s := step{Command: c, at: ks.host.Now(), wall: ks.Now()}
+	s := step{Command: c, at: ks.machine.Now(), wall: ks.Now()}
 	for _, key := range c.Keys {
 		s.entries = append(s.entries, ks.Get(key))
 	}

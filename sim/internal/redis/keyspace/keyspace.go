@@ -75,7 +75,7 @@ type Keyspace struct {
 	// OnChange is called after each change of a key, whatever the cause. It must not read or change keys.
 	OnChange func(Key)
 
-	host         endpoint.Host
+	machine      endpoint.Machine
 	store        *node.Store
 	names        map[Key]string   // see storedName
 	keys         map[string]Key   // the reverse
@@ -84,13 +84,13 @@ type Keyspace struct {
 }
 
 // Of returns the keyspace of a server.
-func Of(host endpoint.Host) *Keyspace {
-	store := host.Store()
+func Of(machine endpoint.Machine) *Keyspace {
+	store := machine.Store()
 	if ks, ok := store.Observer.(*Keyspace); ok {
 		return ks
 	}
 	ks := &Keyspace{
-		host: host, store: store, names: map[Key]string{}, keys: map[string]Key{}, placeholders: map[string]Entry{},
+		machine: machine, store: store, names: map[Key]string{}, keys: map[string]Key{}, placeholders: map[string]Entry{},
 	}
 	store.Observer = ks
 	return ks
@@ -119,7 +119,7 @@ func (ks *Keyspace) storedName(key Key) string {
 // taken reports whether a name in the store belongs to another key.
 func (ks *Keyspace) taken(name string, key Key) bool {
 	_, given := ks.keys[name]
-	_, _, stored := ks.store.Holder(ks.host.Wall(), name)
+	_, _, stored := ks.store.Holder(ks.machine.Wall(), name)
 	return (given || stored) && ks.keyOf(name) != key
 }
 
@@ -132,12 +132,12 @@ func (ks *Keyspace) keyOf(name string) Key {
 }
 
 // Now returns what the server's clock shows.
-func (ks *Keyspace) Now() int64 { return node.Milliseconds(ks.host.Wall()) + epoch }
+func (ks *Keyspace) Now() int64 { return node.Milliseconds(ks.machine.Wall()) + epoch }
 
 // At calls f when the server's clock shows a time.
 func (ks *Keyspace) At(when int64, f func()) {
 	if when-epoch < node.Forever {
-		ks.host.At((when-epoch)*1e6, f)
+		ks.machine.At((when-epoch)*1e6, f)
 	}
 }
 
@@ -151,7 +151,7 @@ func (ks *Keyspace) Get(key Key) Entry {
 }
 
 func (ks *Keyspace) peek(key Key) Entry {
-	value, expires, ok := ks.store.Holder(ks.host.Wall(), ks.storedName(key))
+	value, expires, ok := ks.store.Holder(ks.machine.Wall(), ks.storedName(key))
 	if !ok {
 		return Entry{Expires: Never}
 	}
@@ -169,7 +169,7 @@ func (ks *Keyspace) peek(key Key) Entry {
 func (ks *Keyspace) put(key Key, e Entry) {
 	name := ks.storedName(key)
 	if !e.Exists() {
-		ks.store.Evict(ks.host.Now(), name)
+		ks.store.Evict(ks.machine.Now(), name)
 		return
 	}
 	expires := e.Expires - epoch
@@ -179,7 +179,7 @@ func (ks *Keyspace) put(key Key, e Entry) {
 	case expires == node.Forever: // a TTL of a hundred years, set at the start of the run
 		expires++
 	}
-	ks.store.Put(ks.host.Now(), name, ks.storedValue(e), expires)
+	ks.store.Put(ks.machine.Now(), name, ks.storedValue(e), expires)
 }
 
 // storedValue returns a string, or a placeholder. Each new key gets a new placeholder, which stays while the content

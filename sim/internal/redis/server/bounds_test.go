@@ -15,7 +15,7 @@ func TestSameBoundsAsRedis(t *testing.T) {
 		tw := newTwins(t, addr, "2")
 		defer tw.close()
 		for _, line := range strings.FieldsFunc(commands, func(c rune) bool { return c == ';' || c == '\n' }) {
-			if tw.do(0, strings.Fields(line)...); len(tw.host.lacked) > 0 {
+			if tw.do(0, strings.Fields(line)...); len(tw.machine.lacked) > 0 {
 				t.Errorf("%s: not simulated", line)
 			}
 		}

@@ -27,19 +27,19 @@ func init() {
 }
 
 func (s *session) time([]string) resp.Value {
-	wall := s.srv.host.Wall()
+	wall := s.srv.machine.Wall()
 	micros := s.keys.Now()*1000 + (wall-node.Milliseconds(wall)*1e6)/1000
 	return resp.Bulks(fmt.Sprint(micros/1e6), fmt.Sprint(micros%1e6))
 }
 
 // info has the fields by which clients tell what they are connected to.
 func (s *session) info(args []string) resp.Value {
-	host := s.srv.host
+	machine := s.srv.machine
 	sections := [][]string{
 		{
 			"Server", "redis_version:" + script.RedisVersion, "redis_mode:standalone",
-			fmt.Sprintf("run_id:%020x%020x", host.Seed(), host.Booted()),
-			fmt.Sprint("uptime_in_seconds:", (host.Now()-host.Booted())/1e9),
+			fmt.Sprintf("run_id:%020x%020x", machine.Seed(), machine.Booted()),
+			fmt.Sprint("uptime_in_seconds:", (machine.Now()-machine.Booted())/1e9),
 		},
 		{
 			"Clients", fmt.Sprint("connected_clients:", len(s.srv.sessions)),

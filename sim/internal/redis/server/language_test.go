@@ -122,7 +122,7 @@ return {type(1), string.len('a'), next({}) == nil}`
 // The scripts share a server, as they would change each other's results if they could. Errors may have other texts.
 func TestSameLanguageAsRedis(t *testing.T) {
 	onEachRedis(t, func(t *testing.T, addr string) {
-		ours, real := stillConn{host: newStillHost()}, dialReal(t, addr)
+		ours, real := stillConn{machine: newStillMachine()}, dialReal(t, addr)
 		defer real.Close()
 		for text := range strings.SplitSeq(language, "\n") {
 			ours.send("eval", text, "0", "3")
@@ -132,8 +132,8 @@ func TestSameLanguageAsRedis(t *testing.T) {
 				t.Errorf("%s\n\tgives %q\n\twant  %q", text, got, want)
 			}
 		}
-		if len(ours.host.lacked) > 0 {
-			t.Errorf("not simulated: %q", ours.host.lacked)
+		if len(ours.machine.lacked) > 0 {
+			t.Errorf("not simulated: %q", ours.machine.lacked)
 		}
 	})
 }

@@ -31,7 +31,7 @@ var (
 
 // refusal returns the error with which a fault of the scenario refuses a command, or "".
 func (s *session) refusal(c *command) (refusal resp.Error) {
-	switch name := c.words[0]; s.srv.host.Refusal() {
+	switch name := c.words[0]; s.srv.machine.Refusal() {
 	case fault.Loading:
 		if !slices.Contains(whileLoading, name) {
 			refusal = errLoading

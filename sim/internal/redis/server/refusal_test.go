@@ -10,12 +10,12 @@ import (
 	"driftlock/sim/internal/redis/resp"
 )
 
-type refusingHost struct {
-	*stillHost
+type refusingMachine struct {
+	*stillMachine
 	fault string
 }
 
-func (h refusingHost) Refusal() string { return h.fault }
+func (h refusingMachine) Refusal() string { return h.fault }
 
 // Redis decides by the flags of a command whether to refuse it.
 func TestRefusalsFollowRedisFlags(t *testing.T) {
@@ -38,7 +38,7 @@ func TestRefusalsFollowRedisFlags(t *testing.T) {
 				if kind == fault.OOM && slices.Contains([]string{"subscribe", "psubscribe", "ssubscribe"}, name) {
 					continue // Redis 8.8 refuses to subscribe then, and Redis 7 does not
 				}
-				s := session{srv: &Server{host: refusingHost{newStillHost(), kind}}}
+				s := session{srv: &Server{machine: refusingMachine{newStillMachine(), kind}}}
 				if refused := s.refusal(commands[name]) != ""; refused != want {
 					t.Errorf("%s with %s: refused is %v, and Redis has the flags %s", name, kind, refused, flags)
 				}

@@ -54,15 +54,15 @@ func TestSameScriptsAsRedis(t *testing.T) {
 			tw.log = nil
 			tw.do(0, "eval", text, "0")
 			tw.do(1, "eval", text, "0")
-			if len(tw.host.lacked) > 0 {
-				t.Errorf("%s: not simulated: %q", text, tw.host.lacked)
+			if len(tw.machine.lacked) > 0 {
+				t.Errorf("%s: not simulated: %q", text, tw.machine.lacked)
 			}
 		}
 	})
 }
 
 func TestResultThatContainsItself(t *testing.T) {
-	c := stillConn{host: newStillHost()}
+	c := stillConn{machine: newStillMachine()}
 	c.send("eval", "local t = {} t[1], t[2] = t, t return t", "0")
 	if items := resp.Items(c.replies()[0]); len(items) != 2 || !resp.IsError(items[1]) {
 		t.Errorf("%.100v", items)

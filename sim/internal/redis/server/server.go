@@ -18,7 +18,7 @@ import (
 
 // A Server is a Redis process, from its start until it crashes. The zero Server is ready to use.
 type Server struct {
-	host    endpoint.Host
+	machine endpoint.Machine
 	keys    *keyspace.Keyspace
 	random  draw.Stream
 	lua     *script.Interpreter // nil until a script runs
@@ -65,8 +65,8 @@ func Parse(b []byte) endpoint.Message {
 
 // Serve executes whole commands, and returns the replies that are ready. It pushes the others later.
 func (srv *Server) Serve(conn endpoint.Conn, b []byte) []byte {
-	if srv.host == nil {
-		srv.start(conn.Host())
+	if srv.machine == nil {
+		srv.start(conn.Machine())
 	}
 	s := srv.session(conn)
 	s.in = append(s.in, b...)
@@ -79,10 +79,10 @@ func (srv *Server) Serve(conn endpoint.Conn, b []byte) []byte {
 	return answer
 }
 
-func (srv *Server) start(host endpoint.Host) {
-	srv.host, srv.keys = host, keyspace.Of(host)
+func (srv *Server) start(machine endpoint.Machine) {
+	srv.machine, srv.keys = machine, keyspace.Of(machine)
 	srv.keys.OnChange = srv.changed
-	srv.random = draw.NewStream(host.Seed() + uint64(host.Now()))
+	srv.random = draw.NewStream(machine.Seed() + uint64(machine.Now()))
 	srv.scripts = map[string]*script.Script{}
 	srv.sessions = map[endpoint.Conn]*session{}
 }
@@ -105,7 +105,7 @@ func (srv *Server) session(conn endpoint.Conn) *session {
 // changed tells the sessions that care about a key. The cause may be a command, an expiry or a fault.
 func (srv *Server) changed(key keyspace.Key) {
 	for _, s := range srv.listeners {
-		s.tx.spoiled = s.tx.spoiled || slices.Contains(s.tx.watched, key)
+		s.tx.dirty = s.tx.dirty || slices.Contains(s.tx.watched, key)
 		s.invalidate(key)
 	}
 	srv.retryBlocked(key)
@@ -125,7 +125,7 @@ func (srv *Server) retryBlocked(key keyspace.Key) {
 func (srv *Server) settleSoon() {
 	if !srv.settling {
 		srv.settling = true
-		srv.host.At(srv.host.Wall(), srv.settle)
+		srv.machine.At(srv.machine.Wall(), srv.settle)
 	}
 }
 

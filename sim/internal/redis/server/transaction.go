@@ -20,7 +20,7 @@ type transaction struct {
 	queue   [][]string
 	refused bool // a command could not be queued
 	watched []keyspace.Key
-	spoiled bool // one of them has changed
+	dirty   bool // one of them has changed
 }
 
 func (s *session) multi([]string) resp.Value {
@@ -43,7 +43,7 @@ func (s *session) exec([]string) resp.Value {
 	switch {
 	case tx.refused:
 		return resp.Error("EXECABORT Transaction discarded because of previous errors.")
-	case tx.spoiled:
+	case tx.dirty:
 		return resp.NullArray{}
 	}
 	var replies resp.Array
@@ -76,6 +76,6 @@ func (s *session) watch(args []string) resp.Value {
 }
 
 func (s *session) unwatch([]string) resp.Value {
-	s.tx.watched, s.tx.spoiled = nil, false
+	s.tx.watched, s.tx.dirty = nil, false
 	return resp.OK
 }

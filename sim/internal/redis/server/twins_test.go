@@ -28,48 +28,48 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// A stillHost has no network, and its clock stands still. Package simredis has the tests with both.
-type stillHost struct {
+// A stillMachine has no network, and its clock stands still. Package simredis has the tests with both.
+type stillMachine struct {
 	server Server
 	store  *node.Store
 	wall   int64
 	lacked []string
 }
 
-func newStillHost() *stillHost {
-	return &stillHost{store: node.New(node.Config{}), wall: int64(time.Since(time.Unix(946684800, 0)))}
+func newStillMachine() *stillMachine {
+	return &stillMachine{store: node.New(node.Config{}), wall: int64(time.Since(time.Unix(946684800, 0)))}
 }
 
-func (h *stillHost) Now() int64              { return 0 }
-func (h *stillHost) Booted() int64           { return 0 }
-func (h *stillHost) Wall() int64             { return h.wall }
-func (h *stillHost) Seed() uint64            { return 1 }
-func (h *stillHost) Store() *node.Store      { return h.store }
-func (h *stillHost) IsLock(key string) bool  { return strings.HasSuffix(key, "1") } // so that both ways are tried
-func (h *stillHost) At(int64, func())        {}
-func (h *stillHost) Unsimulated(name string) { h.lacked = append(h.lacked, name) }
+func (h *stillMachine) Now() int64              { return 0 }
+func (h *stillMachine) Booted() int64           { return 0 }
+func (h *stillMachine) Wall() int64             { return h.wall }
+func (h *stillMachine) Seed() uint64            { return 1 }
+func (h *stillMachine) Store() *node.Store      { return h.store }
+func (h *stillMachine) IsLock(key string) bool  { return strings.HasSuffix(key, "1") } // so that both ways are tried
+func (h *stillMachine) At(int64, func())        {}
+func (h *stillMachine) Unsimulated(name string) { h.lacked = append(h.lacked, name) }
 
 type stillConn struct {
-	host     *stillHost
+	machine  *stillMachine
 	received bytes.Buffer
 }
 
-func (c *stillConn) Host() endpoint.Host            { return c.host }
+func (c *stillConn) Machine() endpoint.Machine      { return c.machine }
 func (c *stillConn) Owns(_, _ string, _ bool) bool  { return true }
 func (c *stillConn) Replied(history.Result, string) {}
-func (*stillHost) Refusal() string                  { return "" }
+func (*stillMachine) Refusal() string               { return "" }
 func (c *stillConn) Push(data []byte, _ string)     { c.received.Write(data) }
 func (c *stillConn) ExpectPush()                    {}
 func (c *stillConn) Hangup()                        {}
 func (c *stillConn) OnClose(func())                 {}
 
 func (c *stillConn) Do(req *redlock.Request) (reply redlock.Reply) {
-	c.host.store.Do(0, c.host.wall, req, &reply)
+	c.machine.store.Do(0, c.machine.wall, req, &reply)
 	return reply
 }
 
 func (c *stillConn) send(args ...string) {
-	c.received.Write(c.host.server.Serve(c, resp.Bulks(args...).AppendTo(nil, 2)))
+	c.received.Write(c.machine.server.Serve(c, resp.Bulks(args...).AppendTo(nil, 2)))
 }
 
 func (c *stillConn) replies() (list []resp.Value) {
@@ -124,13 +124,13 @@ func (c *realConn) do(args ...string) resp.Value {
 
 // twins are an empty simulated and an empty real server, with the same connections to both.
 type twins struct {
-	t     failer
-	host  *stillHost
-	admin *realConn
-	ours  []*stillConn
-	real  []*realConn
-	ids   []string // of the real connections
-	log   []string
+	t       failer
+	machine *stillMachine
+	admin   *realConn
+	ours    []*stillConn
+	real    []*realConn
+	ids     []string // of the real connections
+	log     []string
 
 	// A random command often has two mistakes, one of them among commonErrors. A server may report either.
 	eitherError bool
@@ -139,12 +139,12 @@ type twins struct {
 var commonErrors = []resp.Value{errWrongType, errInteger, errStreamID}
 
 func newTwins(t failer, addr string, versions ...string) *twins {
-	tw := &twins{t: t, host: newStillHost()}
+	tw := &twins{t: t, machine: newStillMachine()}
 	tw.admin = dialReal(tw, addr)
 	tw.admin.do("client", "kill", "skipme", "yes")
 	tw.admin.do("flushall")
 	for _, version := range versions {
-		ours, real := &stillConn{host: tw.host}, dialReal(tw, addr)
+		ours, real := &stillConn{machine: tw.machine}, dialReal(tw, addr)
 		ours.send("hello", version)
 		ours.replies()
 		tw.ids = append(tw.ids, docOf(real.do("hello", version)).text("id"))
@@ -163,19 +163,19 @@ func (tw *twins) close() {
 	}
 }
 
-func (tw *twins) session(conn int) *session { return tw.host.server.sessions[tw.ours[conn]] }
+func (tw *twins) session(conn int) *session { return tw.machine.server.sessions[tw.ours[conn]] }
 
 // do sends a command to both servers, unless ours names it as not simulated, and compares what all connections get.
 func (tw *twins) do(conn int, args ...string) {
 	tw.log = append(tw.log, fmt.Sprintf("%d: %q", conn, args))
-	tw.host.lacked = nil
+	tw.machine.lacked = nil
 	tw.ours[conn].send(args...)
-	for _, name := range tw.host.lacked {
+	for _, name := range tw.machine.lacked {
 		if !slices.Contains(lacking, name) {
 			tw.Fatalf("%s is not simulated, and not listed", name)
 		}
 	}
-	if len(tw.host.lacked) > 0 {
+	if len(tw.machine.lacked) > 0 {
 		tw.ours[conn].replies()
 		return
 	}
@@ -194,7 +194,7 @@ func (tw *twins) do(conn int, args ...string) {
 }
 
 func (tw *twins) awaitBlocked() {
-	want := fmt.Sprintf("\nblocked_clients:%d\r", len(tw.host.server.blocked))
+	want := fmt.Sprintf("\nblocked_clients:%d\r", len(tw.machine.server.blocked))
 	for start := time.Now(); !strings.Contains(resp.Text(tw.admin.do("info", "clients")), want); {
 		if time.Since(start) > patience {
 			tw.Fatalf("only the simulated server blocks")

@@ -74,7 +74,7 @@ func lacksCommand(name string) bool {
 
 // unsimulated records that the client needs something that the server lacks, and returns the reply.
 func (s *session) unsimulated(name string) resp.Error {
-	s.srv.host.Unsimulated(name)
+	s.srv.machine.Unsimulated(name)
 	return resp.Errorf("%s is not simulated: see docs/simulated-redis.md", name)
 }
 

@@ -36,12 +36,12 @@ var attempts = map[string]string{
 
 // lackedBy sends commands to a new server, and returns what it has recorded, and its last reply.
 func lackedBy(commands string) ([]string, resp.Value) {
-	c := stillConn{host: newStillHost()}
+	c := stillConn{machine: newStillMachine()}
 	for line := range strings.SplitSeq(commands, ";") {
 		c.send(strings.Split(line, " ")...)
 	}
 	replies := c.replies()
-	return c.host.lacked, replies[len(replies)-1]
+	return c.machine.lacked, replies[len(replies)-1]
 }
 
 func TestEachGapIsRecorded(t *testing.T) {

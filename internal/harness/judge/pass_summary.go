@@ -1,0 +1,128 @@
+package judge
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"driftlock/internal/overlay/hooks"
+	"driftlock/sim/story"
+)
+
+// Err returns why the scenarios are no evidence, or nil. Source says where they came from.
+func (c *Coverage) Err(source string) error {
+	if c.Runs == 0 {
+		return errors.New("no scenario ran and was judged, so the test shows nothing: ask for more with -rapid.checks")
+	}
+	if s := c.Inconclusive(CodeIsCorrect); s != nil {
+		return fmt.Errorf("%s in %d scenarios (%s), so the test shows nothing. %s", s.What, c.Runs, source, s.Cure)
+	}
+	return nil
+}
+
+// Weak reports whether the pass rests on the test's own checks alone.
+func (c *Coverage) Weak() bool { return c.contended == 0 }
+
+// Summary returns what the scenarios covered, and what they did not.
+func (c *Coverage) Summary(source string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%d scenarios passed (%s)\n", c.Runs, source)
+	list := func(head string, texts ...string) {
+		for _, text := range texts {
+			story.Para(&b, fmt.Sprintf("%-11s", head), text) // a Builder takes everything
+			head = ""
+		}
+	}
+	list("Covered:", c.covered()...)
+	list("Control:", c.control()...)
+	list("Not tried:", c.notTried()...)
+	list("Note:", c.notes()...)
+	return strings.TrimSuffix(b.String(), "\n")
+}
+
+// remarks are the lines of one part of a summary.
+type remarks []string
+
+func (r *remarks) addIf(applies bool, format string, args ...any) {
+	if applies {
+		*r = append(*r, fmt.Sprintf(format, args...))
+	}
+}
+
+// onlySections reports whether all leases were critical sections, whose deadlines are not known.
+func (c *Coverage) onlySections() bool {
+	return c.sections > 0 && c.Grants == c.sections && c.expired == 0
+}
+
+func (c *Coverage) covered() (r remarks) {
+	r.addIf(c.Grants > 0 && !c.onlySections(), "%d grants, of which %d reached their deadline", c.Grants, c.expired)
+	r.addIf(c.aimed.faults > 0, "%d distinct calls met %d aimed faults", c.aimed.calls, c.aimed.faults)
+	r.addIf(c.sections > 0, "%d critical sections", c.sections)
+	r.addIf(c.Grants > 0, "contention in %d scenarios; clock drift in %d", c.contended, c.drifted)
+	r.addIf(c.writes > 0 && c.refused == 0, "%d writes to a resource", c.writes)
+	r.addIf(c.writes > 0 && c.refused > 0, "%d writes to a resource; %d refused for an old fencing token", c.writes, c.refused)
+	r.addIf(c.commands > 0, "%d requests of the code's own Redis clients", c.commands)
+	r.addIf(c.requests > 0, "%d requests between machines", c.requests)
+	var struck []string
+	for _, class := range slices.Sorted(maps.Keys(c.struck)) {
+		struck = append(struck, fmt.Sprintf("%s=%d", class, c.struck[class]))
+	}
+	r.addIf(len(struck) > 0, "scenarios in which a fault struck a holder: %s", strings.Join(struck, ", "))
+	return r
+}
+
+func (c *Coverage) control() (r remarks) {
+	r.addIf(c.noticed != "", "without its lock the test would fail: %s", c.noticed)
+	r.addIf(c.noticed == "" && c.controls > 0, "without a lock the test passes too, so it shows nothing about one")
+	return r
+}
+
+// some lists the first names.
+func some(names []string) string {
+	const shown = 12
+	if len(names) > shown {
+		return fmt.Sprintf("%s, and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+	}
+	return strings.Join(names, ", ")
+}
+
+func (c *Coverage) notTried() (r remarks) {
+	r.addIf(len(c.aimed.leftOut) > 0, "aimed faults at these calls, by the bound or the space: %s", some(c.aimed.leftOut))
+	r.addIf(c.aimed.outOfTime, "some aimed faults, for lack of time (with -rapid.checks, all are tried)")
+	r.addIf(len(c.aimed.ruledOut) > 0, "aimed faults that the space rules out: %s", some(c.aimed.ruledOut))
+	r.addIf(c.code && !c.service, "restarts, shutdowns and recovery after faults (sim.Service)")
+	missed := slices.DeleteFunc(
+		[]string{"pause", "suspend", "client-crash", "step", "loss", "partition", "server-crash", "server-step"},
+		func(class string) bool { return c.struck[class] > 0 || c.service && class == "suspend" })
+	r.addIf(c.Grants > 0 && len(missed) > 0, "these faults on a holder: %s",
+		strings.NewReplacer("server-", "a server's ", "client-", "a client's ").Replace(strings.Join(missed, ", ")))
+	r.addIf(c.code && !c.rules.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
+	r.addIf(c.code && !hooks.Enabled(), `package time did not drift (it does under "go tool replay test")`)
+	r.addIf(c.withstood, "faults that no lock withstands, such as a server that loses live keys")
+	r.addIf(len(c.rules.Allowed) > 0, "commands that are not simulated: %s", strings.Join(c.rules.Allowed, ", "))
+	return r
+}
+
+func (c *Coverage) notes() (r remarks) {
+	locks := c.Grants > 0
+	r.addIf(c.unreachable() != "", "%s", c.unreachable())
+	r.addIf(!locks && c.commands == 0, "The code asked for no lock.")
+	r.addIf(!locks && c.commands > 0, "No lock is known, so only the test's own checks were made. "+
+		"See simtest.LockKeys and p.Critical.")
+	r.addIf(c.Mismatched > 0, "%d more scenarios were not judged, because they were drawn for other TTLs than the code's: "+
+		"set the space's TTL.", c.Mismatched)
+	r.addIf(c.excused > 0, "In %d scenarios, servers lost their fencing tokens, and stale writes were excused.",
+		c.excused)
+	r.addIf(c.short > 0, "%d scenarios were shorter than the TTL of a key. If that is a lock, set the space's TTL.",
+		c.short)
+	r.addIf(15*c.waited > c.Runs, "In %d scenarios a client still waited for a lock at the end: is there a deadlock?",
+		c.waited)
+	r.addIf(locks && c.contended == 0, "No two clients wanted the same lock.")
+	r.addIf(locks && c.expired == 0 && !c.onlySections(),
+		"No lock was lost: let the work take longer.")
+	r.addIf(locks && c.code && !c.marks(), "The code wrote to no p.Resource and entered no p.Critical, "+
+		"so only the test's own checks can notice two clients that work at the same time.")
+	return r
+}

@@ -1,0 +1,74 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/event"
+	"driftlock/sim/history"
+	"driftlock/sim/space"
+	"driftlock/sim/verdict"
+)
+
+// This file fits the length of runs and faults to the TTLs that the code uses.
+
+// Learn notes what a run has shown about the code, and reports whether it had new TTLs.
+func (s *Search) Learn(o *Outcome) bool {
+	s.usesLock = s.usesLock || o.has(history.Wanted)
+	ttls := lockTTLs(o.History, &o.Verdict)
+	if len(ttls) == 0 && !s.usesLock && len(s.rules.LockKeys) == 0 {
+		ttls = likelyTTLs(&o.Verdict)
+	}
+	known := len(s.ttls)
+	for _, ttl := range ttls {
+		// Beyond the limit, a TTL still counts if runs would be too short for it.
+		if !slices.Contains(s.ttls, ttl) && (len(s.ttls) < maxTTLs || ttl/2 > slices.Max(s.ttls)) {
+			s.ttls = append(s.ttls, ttl)
+		}
+	}
+	return len(s.ttls) > known
+}
+
+// lockTTLs returns the TTLs of the locks that were held in a run.
+func lockTTLs(h *history.History, v *verdict.Verdict) []time.Duration {
+	held := map[string]bool{}
+	for i := range v.Leases {
+		held[v.Leases[i].Key] = true
+	}
+	used := map[time.Duration]bool{}
+	for i := range h.All {
+		switch e := &h.All[i]; {
+		case e.Kind == history.Granted, e.Kind == history.Extended:
+			used[event.TTL(e)] = true
+		case e.Kind == history.Executed && held[h.Text(e.Key)]:
+			used[event.KeyTTL(e)] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return !used[ttl] })
+}
+
+// likelyTTLs returns the TTLs of keys that were set as locks are, for code that has not named its lock. The guess
+// decides only the time scale of the scenarios, never a verdict.
+func likelyTTLs(v *verdict.Verdict) []time.Duration {
+	short := slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return ttl > longestGuess })
+	if marksWork := len(v.Leases) > 0; marksWork && len(short) == 0 {
+		return v.TTLs
+	}
+	return short
+}
+
+// fitted returns the space for the TTLs that the code has used so far.
+func (s *Search) fitted() space.Space {
+	if len(s.ttls) == 0 {
+		return *s.space
+	}
+	return s.space.Fit(s.ttls...)
+}
+
+// stretch returns how many times as long as drawn a run is. Work may take many TTLs, so the runs grow for as long
+// as all of them end before its write.
+func (s *Search) stretch() clock.Duration {
+	const byChance, maxDoublings = 3, 6
+	return 1 << min(max(s.Coverage.cutOff-byChance, 0), maxDoublings)
+}

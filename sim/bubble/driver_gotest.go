@@ -1,0 +1,93 @@
+package bubble
+
+import (
+	"strings"
+	"testing"
+	"testing/cryptotest"
+	"testing/synctest"
+	"time"
+
+	"driftlock/sim/cluster"
+	"driftlock/sim/history"
+	"driftlock/sim/queue"
+	"driftlock/sim/world"
+)
+
+// A bubbleDriver runs code in an ordinary build. Its goroutines run in parallel, and take turns to use the world.
+type bubbleDriver struct {
+	core
+	start time.Time   // when true time was 0
+	alarm *time.Timer // ends its sleep
+}
+
+var _ driver = (*bubbleDriver)(nil)
+
+// Run implements world.Driver.
+func (d *bubbleDriver) Run(loop, cleanUp func()) error {
+	left, err := d.inBubble(func(t *testing.T) {
+		seedCryptoRand(t)
+		d.start, d.alarm = time.Now(), time.NewTimer(time.Hour)
+		defer d.alarm.Stop()
+		d.begin()
+		loop()
+		d.end()
+		go cleanUp()
+		d.run(d.Now() + int64(time.Hour)) // code may sleep without a context
+	})
+	if left {
+		stacks := world.Stacks(func(head, _ string) bool { return strings.Contains(head, "synctest bubble") })
+		return leftError(strings.Join(stacks, "\n\n"))
+	}
+	return err
+}
+
+// seedCryptoRand makes crypto/rand repeatable until the bubble ends.
+func seedCryptoRand(t *testing.T) {
+	defer func() { _ = recover() }() // it panics in a parallel test
+	cryptotest.SetGlobalRandom(t, 1)
+}
+
+// Now implements world.Driver.
+func (d *bubbleDriver) Now() int64 { return int64(time.Since(d.start)) }
+
+// Enter implements world.Driver.
+func (d *bubbleDriver) Enter(p *world.Process, what history.EventKind, about string) {
+	d.limitLateCalls(p)
+	d.awaitTurn(p, what, about)
+}
+
+// Fail implements world.Driver.
+func (d *bubbleDriver) Fail(p *world.Process, why string) {
+	c, _ := d.w.Of(p)
+	d.fail(c, p, why)
+}
+
+func (d *bubbleDriver) spawn(_ *cluster.Client, _ *world.Process, f func()) { go f() }
+
+func (d *bubbleDriver) runCode(now int64, next queue.Event) bool {
+	return d.runTurn(now, next, anyStage)
+}
+
+func (d *bubbleDriver) awaitRest() { synctest.Wait() }
+
+func (d *bubbleDriver) sleep(now, until int64) {
+	d.asleep.Store(true)
+	d.alarm.Reset(time.Duration(until - now))
+	select {
+	case <-d.alarm.C:
+	case <-d.wakeup: // if it is left from an earlier sleep, the driver only looks around once more
+	}
+	d.asleep.Store(false)
+}
+
+// nextRun lets all code run after the end, whatever the faults, so that its goroutines return.
+func (d *bubbleDriver) nextRun(c *cluster.Client, now int64) int64 {
+	if d.w.History.Closed {
+		return now
+	}
+	return c.NextRun(now)
+}
+
+func (d *bubbleDriver) timeOf(_ *cluster.Client, reading int64) time.Time {
+	return world.Reading(reading)
+}

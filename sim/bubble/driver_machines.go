@@ -1,0 +1,284 @@
+package bubble
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"driftlock/internal/model/rules"
+	"driftlock/sim/cluster"
+	"driftlock/sim/draw"
+	"driftlock/sim/history"
+	"driftlock/sim/internal/scheduler"
+	"driftlock/sim/internal/supervision"
+	"driftlock/sim/queue"
+	"driftlock/sim/scenario"
+	"driftlock/sim/world"
+)
+
+// A machineDriver runs code in a binary that "replay test" has built. Each goroutine is on a machine, and one runs
+// at a time.
+type machineDriver struct {
+	core
+	fleet  *fleet
+	peers  *peers // nil until code listens, or dials a machine
+	onStep func()
+}
+
+var (
+	_ driver                                 = (*machineDriver)(nil)
+	_ supervision.Supervisor[*world.Process] = (*machineDriver)(nil)
+)
+
+// Run implements world.Driver.
+func (d *machineDriver) Run(loop, cleanUp func()) error {
+	var failure error
+	_, err := d.inBubble(func(*testing.T) {
+		d.fleet = &fleet{Scheduler: scheduler.New(d.w.Scenario.Seed)}
+		d.addMachines()
+		d.begin()
+		d.peers = nil
+		untilAborted(loop)
+		d.peers.end()
+		d.end()
+		d.cleanUp(cleanUp)
+		failure = d.fleetError() // it has the stacks of the goroutines that are left
+		d.fleet.Discard()
+	})
+	return cmp.Or(err, failure)
+}
+
+// Now implements world.Driver.
+func (d *machineDriver) Now() int64 { return d.fleet.Now() }
+
+// Enter implements world.Driver.
+func (d *machineDriver) Enter(p *world.Process, what history.EventKind, about string) {
+	d.limitLateCalls(p)
+	if scheduler.Current() == nil {
+		d.awaitTurn(p, what, about)
+		return
+	}
+	d.fleet.Yield() // the caller is the only goroutine that runs, and the seed decides the order
+}
+
+// Start implements world.Driver.
+func (d *machineDriver) Start(p *world.Process, run func()) {
+	c, _ := d.w.Of(p)
+	d.addMachines()
+	d.core.Start(p, d.fleet.counted(c, run))
+}
+
+// Fail implements world.Driver.
+func (d *machineDriver) Fail(p *world.Process, why string) {
+	c, _ := d.w.Of(p)
+	process{d: d, client: c, p: p}.Panicked(why)
+}
+
+func (d *machineDriver) spawn(c *cluster.Client, p *world.Process, f func()) {
+	d.fleet.clients[c.Slot].Go(process{d: d, client: c, p: p}, f)
+}
+
+func (d *machineDriver) awaitRest() {
+	if !d.fleet.Settled() {
+		synctest.Wait()
+	}
+}
+
+// nextRun lets code run after the end, so that its goroutines return. Crashed machines wait until they unwind.
+func (d *machineDriver) nextRun(c *cluster.Client, now int64) int64 {
+	at := c.NextRun(now)
+	if staysDown := at == scenario.Never && !d.fleet.unwinds; d.w.History.Closed && !staysDown {
+		return now
+	}
+	return at
+}
+
+// timeOf gives the time a monotonic reading, as in production, because code may pass it to package time, as in
+// context.WithDeadline. Then the error of the wall clock does not count.
+func (d *machineDriver) timeOf(c *cluster.Client, reading int64) time.Time {
+	if d.w.Scenario.ClockOf(c.ID) == scenario.Wall {
+		return world.Reading(reading)
+	}
+	return scheduler.WithMonotonic(world.Reading(reading), d.program(c))
+}
+
+// program returns the scheduler.Config.Program of a client.
+func (d *machineDriver) program(c *cluster.Client) int {
+	if !rules.SeparatePrograms.In(&d.w.Scenario) {
+		return 0
+	}
+	return 1 + c.Slot
+}
+
+// A fleet has the machines of a run.
+type fleet struct {
+	*scheduler.Scheduler
+	clients  []*scheduler.Machine
+	cleaners []*scheduler.Machine // run the functions given to Cleanup, also for a client that has crashed
+	unwinds  bool                 // the run is over, and even crashed machines run, so that their goroutines end
+	working  []*atomic.Int64      // processes of each client that have not returned
+	cleaning atomic.Bool          // the functions given to Cleanup have not returned
+	logged   lastLines
+	notified map[chan<- os.Signal]func() bool // each channel of signal.Notify, and how to stop that
+}
+
+// addMachines gives each client that has none yet a machine. A program that starts again gets a new one with the
+// same name and clocks, so it has no goroutine or timer of its predecessor.
+func (d *machineDriver) addMachines() {
+	f := d.fleet
+	for _, c := range d.w.Clients[len(f.clients):] {
+		f.working = append(f.working, new(atomic.Int64))
+		f.clients = append(f.clients, f.Add(scheduler.Config{
+			Name:    c.Conf.Name,
+			Seed:    draw.Key(d.w.Scenario.Seed, draw.ProcessRand, uint64(c.Slot), 0, 1),
+			Wall:    &c.Wall,
+			Mono:    c.Clock(scenario.Monotonic),
+			Boot:    &c.Boot,
+			NextRun: func(now int64) int64 { return d.nextRun(c, now) },
+			Program: d.program(c),
+		}))
+	}
+}
+
+// counted returns the code of a process, which counts as working until it ends.
+func (f *fleet) counted(c *cluster.Client, run func()) func() {
+	working := f.working[c.Slot]
+	return func() {
+		working.Add(1)
+		defer working.Add(-1)
+		run()
+	}
+}
+
+// stepsPerTurn is how many steps count as one turn of the world's loop. So in a loop without events the
+// scheduler, which can name the goroutine, reaches its limit before the world does.
+const stepsPerTurn = 16
+
+// runCode runs a few steps.
+func (d *machineDriver) runCode(now int64, next queue.Event) (ran bool) {
+	events := d.w.History.Len()
+	for range stepsPerTurn {
+		if !d.step(now, next) {
+			break
+		}
+		ran = true
+		if d.w.History.Len() != events { // the run may have failed, or have another next event
+			break
+		}
+	}
+	return ran
+}
+
+// step does the first that is possible of: a turn of the stages beforeGoroutines, a runnable
+// goroutine, another turn, and the timers of package time.
+func (d *machineDriver) step(now int64, next queue.Event) bool {
+	d.abortOnError()
+	if d.runTurn(now, next, beforeGoroutines) {
+		return true
+	}
+	if d.fleet.Step() {
+		d.onStep()
+		d.settle()
+		d.abortOnError()
+		return true
+	}
+	return d.runTurn(now, next, anyStage) || precedes(sleeperWakes, now, next) && d.fleet.FireTimers()
+}
+
+// beforeGoroutines lets what a goroutine has left to Later precede its next step, and all processes
+// compete from their first step on.
+func beforeGoroutines(stage uint8) bool { return stage == codeRuns || stage == processStarts }
+
+// sleep lets time pass until an instant, or until a machine has something to do.
+func (d *machineDriver) sleep(_, until int64) {
+	if !d.w.History.Closed {
+		d.fleet.CheckMutexes()
+		d.abortOnError()
+	}
+	until = min(until, d.fleet.Next())
+	d.fleet.Advance(until)
+	d.w.Advance(until)
+}
+
+// IgnoresFailure reports whether a failure of the calling goroutine does not count: it follows from a limit of
+// the simulator, or its machine has crashed and only unwinds.
+func (d *machineDriver) IgnoresFailure() bool {
+	m := scheduler.Current()
+	if m == nil {
+		return false
+	}
+	d.fleet.Acquire()
+	return d.fleet.Err() != nil || d.stoppedForGood(m)
+}
+
+// OnStep lets the watchdog see progress within a turn of the world's loop, and after its end.
+func (d *machineDriver) OnStep(f func()) { d.onStep = f }
+
+// Visit is called by the world to end the context of a process.
+func (d *machineDriver) Visit(p *world.Process, f func()) {
+	c, _ := d.w.Of(p)
+	d.fleet.clients[c.Slot].Visit(process{d: d, client: c, p: p}, f)
+}
+
+// Stacks is called for a report.
+func (d *machineDriver) Stacks(c *cluster.Client) string {
+	return d.fleet.Left(func(m *scheduler.Machine) bool { return m == d.fleet.clients[c.Slot] })
+}
+
+// TrueTime is called by Process.Holds.
+func (d *machineDriver) TrueTime(t time.Time) (int64, bool) { return scheduler.TrueTime(t) }
+
+// aborted is the panic with which Until leaves the loop of the world.
+type aborted struct{}
+
+// abortOnError ends a run that cannot be judged any more.
+func (d *machineDriver) abortOnError() {
+	if d.fleet.Err() != nil && !d.w.History.Closed {
+		panic(aborted{})
+	}
+}
+
+// untilAborted calls loop.
+func untilAborted(loop func()) {
+	defer func() {
+		if v := recover(); v != nil && v != (aborted{}) {
+			panic(v)
+		}
+	}()
+	loop()
+}
+
+// fleetError returns the error of a run on machines.
+func (d *machineDriver) fleetError() error {
+	f := d.fleet
+	if errors.Is(f.Err(), scheduler.ErrLimit) {
+		return f.Err()
+	}
+	if f.Err() != nil {
+		return fmt.Errorf("%w: %w", world.ErrTooLong, f.Err())
+	}
+	if d.returned() { // a real program ends then, whatever its other goroutines wait for
+		return nil
+	}
+	return leftError(f.Left(func(m *scheduler.Machine) bool { return !d.stoppedForGood(m) }))
+}
+
+// A process implements scheduler.Process.
+type process struct {
+	d      *machineDriver
+	client *cluster.Client
+	p      *world.Process // nil: the client's transport, which does not dial
+	serves *socket        // from which the goroutine, or the one that started it, has last read a request
+}
+
+// Panicked implements scheduler.Process.
+func (p process) Panicked(value any) {
+	if !p.d.IgnoresFailure() {
+		p.d.fail(p.client, p.p, value)
+	}
+}

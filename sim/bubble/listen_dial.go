@@ -1,0 +1,178 @@
+package bubble
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/rules"
+	"driftlock/sim/history"
+	"driftlock/sim/internal/scheduler"
+	"driftlock/sim/internal/supervision"
+	"driftlock/sim/internal/tcp"
+	"driftlock/sim/world"
+)
+
+// This file has what machines do with each other: they listen, dial, and make requests.
+
+// A request goes along with its data, so that a handler is known to work for the sender.
+type request = supervision.Request[*world.Process]
+
+// peers has the sockets of a run on machines.
+type peers struct {
+	*tcp.Network
+	listeners []*socket
+	dialled   map[*net.TCPAddr]*socket // by the pointer that LocalAddr returns, which TLS passes on
+	raw       *socket                  // whose RawRead runs
+	gone      bool                     // the run is over and cleaned up
+}
+
+// acquirePeers returns the peers of the run. The caller then has exclusive access to the world.
+func (p process) acquirePeers() *peers {
+	d := p.d
+	if d.fleet.Acquire(); d.peers == nil {
+		d.peers = &peers{Network: tcp.New(d.w.Cluster, d.atRest), dialled: map[*net.TCPAddr]*socket{}}
+		if d.w.History.Closed {
+			d.peers.End()
+		}
+	}
+	return d.peers
+}
+
+func (n *peers) end() {
+	if n != nil {
+		n.End()
+	}
+}
+
+// endListeners ends the goroutines that still accept.
+func (n *peers) endListeners() {
+	if n != nil {
+		n.gone = true
+		for _, l := range n.listeners {
+			l.wake()
+		}
+	}
+}
+
+// Listen implements scheduler.Process.
+func (p process) Listen(at *net.TCPAddr) (net.Conn, error) {
+	n := p.acquirePeers()
+	kernel, err := n.Listen(p.client, *at)
+	if err != nil {
+		return nil, err
+	}
+	l := p.newSocket(kernel)
+	n.listeners = append(n.listeners, l)
+	return l, nil
+}
+
+// dialPeer connects to a port of a client. Address is how the code has called it.
+func (p process) dialPeer(ctx context.Context, to int, remote net.TCPAddr, address string) (net.Conn, error) {
+	p.d.Enter(p.p, history.Carried, address)
+	failed := func(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Addr: &remote, Err: err} }
+	switch {
+	case ctx.Err() != nil:
+		return nil, failed(dialError(ctx))
+	case p.d.w.History.Closed:
+		time.Sleep(time.Millisecond) // or a loop that dials again would make time stand still
+		return nil, failed(world.ErrEnded)
+	}
+	n := p.acquirePeers()
+	s := p.newSocket(n.Dial(p.client, to, remote, address))
+	err := s.awaitConnection(ctx)
+	if err == nil {
+		n.dialled[s.kernel.Local] = s
+		return s, nil
+	}
+	s.kernel.Close()
+	if err == syscall.ECONNREFUSED {
+		if err = os.NewSyscallError("connect", err); remote.IP.IsLoopback() { // as in localhost:6379
+			err = fmt.Errorf("%w (%s)", err, p.unknown())
+		}
+		p.noteGap(history.ClosedPort, address, fmt.Sprintf("dial tcp %s: %v", address, err))
+	}
+	return nil, failed(err)
+}
+
+// Request implements scheduler.Process.
+func (p process) Request(ctx context.Context, from net.Addr, method, host, path string) (answered func(status int)) {
+	local, _ := from.(*net.TCPAddr)
+	s := p.acquirePeers().dialled[local]
+	if s == nil || !s.kernel.Writable() {
+		return nil
+	}
+	s.carriesHTTP = true
+	call := history.Call{Name: strings.ToUpper(method), Key: host + path, Text: strings.TrimSpace(method + " " + path)}
+	returned := s.request(ctx, call, callsite.Goroutine())
+	return func(status int) {
+		p.d.fleet.Acquire()
+		returned(strings.TrimSpace(strconv.Itoa(status) + " " + http.StatusText(status)))
+	}
+}
+
+// request records what the socket is about to send, and lets aimed faults strike it, unless it stays on its machine.
+func (s *socket) request(ctx context.Context, call history.Call, goroutine string) (answered func(reply string)) {
+	k, from := s.kernel, s.p
+	if caller, ok := scheduler.CurrentProcess().(process); ok && caller.client == k.Client && caller.p != nil {
+		from = caller.p
+	}
+	answered = func(string) {}
+	if k.Other != k.Client.ID {
+		answered = s.d.w.Request(from, k.Other, call, k.Disturb)
+	}
+	k.Tag = &request{From: from, Goroutine: goroutine, Step: s.d.w.History.Len() + 1, For: s.d.Serving(ctx)}
+	return answered
+}
+
+// requestKey is that of the request in a handler's context.
+type requestKey struct{}
+
+// Serving is called by the world when a resource is used. Unless the context names a request, a goroutine works for the
+// connection from which it or its creator has read, but not after the handler has returned: it may be a worker that the
+// first request has started.
+func (d *machineDriver) Serving(ctx context.Context) *request {
+	if r, ok := ctx.Value(requestKey{}).(*request); ok {
+		return r
+	}
+	p, ok := scheduler.CurrentProcess().(process)
+	if !ok || p.serves == nil {
+		return nil
+	}
+	if r, _ := p.serves.kernel.Received.(*request); r != p.serves.handled {
+		return r
+	}
+	return nil
+}
+
+// Handle implements scheduler.Process.
+func (p process) Handle(ctx context.Context) (_ context.Context, finished func(panicked any)) {
+	p.d.fleet.Acquire()
+	r := p.d.Serving(context.Background())
+	if r != nil {
+		ctx = context.WithValue(ctx, requestKey{}, r)
+	}
+	return ctx, func(panicked any) {
+		if p.d.fleet.Acquire(); r != nil && r.Goroutine != "" { // with HTTP/2, other handlers may share it
+			p.serves.handled = r
+		}
+		if panicked != nil && (p.serves != nil || rules.HandlerPanics.In(&p.d.w.Scenario)) {
+			p.Panicked(panicked)
+		}
+	}
+}
+
+// RawRead implements scheduler.Process.
+func (p process) RawRead(b []byte, peek bool) (int, error) {
+	if s := p.acquirePeers().raw; s != nil {
+		return s.readRaw(b, peek)
+	}
+	return -1, syscall.EBADF
+}

@@ -1,0 +1,62 @@
+package cluster
+
+import (
+	"slices"
+
+	"driftlock/sim/network"
+	"driftlock/sim/queue"
+	"driftlock/sim/scenario"
+)
+
+// This file turns aimed faults into ordinary ones while a run goes on. The history's scenario gets them, so the
+// verdict, the trace and the page need not know the difference.
+
+// Inject adds a pause or a crash of a client, which begins now or later.
+func (c *Cluster) Inject(f scenario.Fault) {
+	sc, i := &c.Scenario, len(c.Scenario.Faults)
+	sc.Faults = append(slices.Clip(sc.Faults), f)
+	c.History.Scenario.Faults = sc.Faults
+	c.History.Injected++
+	m, client, _ := c.machineOf(f.On)
+	m.Set(sc.Clients[client].Clock, sc.Faults, f.On, nil) // what it has shown so far stays
+	if int64(f.At) > c.Now {
+		c.plan(i, &f)
+		return
+	}
+	c.faultsToCome += awaited(&f)
+	c.change(queue.Event{A: int32(i)})
+	c.planEnd(i, &f)
+}
+
+// A messageRule is a rule about one message.
+type messageRule struct {
+	network.Message
+	network.Rule
+}
+
+// Disturb delays or drops the client's next request to a server, or the reply to it.
+func (c *Client) Disturb(server int, reply bool, rule network.Rule) {
+	m := network.Message{Client: c.ID, Node: server, Nth: c.sent[server] + 1, Reply: reply}
+	h := &c.cluster.History
+	rule.From, rule.To, rule.Nth = c.Conf.Name, h.Scenario.Place(server), int(m.Nth)
+	if reply {
+		rule.From, rule.To = rule.To, rule.From
+	}
+	h.Scenario.Network.Rules = append(slices.Clip(h.Scenario.Network.Rules), rule)
+	c.cluster.aimed = append(c.cluster.aimed, messageRule{m, rule})
+}
+
+// transmit returns what happens to a message that is sent now.
+func (c *Cluster) transmit(m network.Message) network.Delivery {
+	d := c.net.Send(c.Now, m)
+	for i := range c.aimed {
+		switch r := &c.aimed[i]; {
+		case r.Message != m || d.Lost || d.Refused:
+		case r.Drop:
+			return network.Delivery{Lost: true}
+		default:
+			d.At += int64(r.Late)
+		}
+	}
+	return d
+}

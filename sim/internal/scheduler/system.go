@@ -1,0 +1,134 @@
+package scheduler
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"time"
+
+	"driftlock/internal/overlay/hooks"
+)
+
+// A Process is what goroutines on a machine have in place of the operating system. Its methods are
+// called on the goroutine concerned.
+type Process interface {
+	Dial(ctx context.Context, network, address string) (net.Conn, error)
+	Lookup(host string) (net.IP, error)
+
+	// These are as in hooks.System.
+	Listen(at *net.TCPAddr) (net.Conn, error)
+	RawRead(b []byte, peek bool) (int, error)
+	Notify(c chan<- os.Signal, signals []os.Signal)
+	StopNotify(c chan<- os.Signal)
+	ExitIfAsked()
+	Request(ctx context.Context, from net.Addr, method, host, path string) (answered func(status int))
+	Handle(ctx context.Context) (_ context.Context, finished func(panicked any))
+
+	// Panicked is called after a panic that nothing has recovered. Then the goroutine ends.
+	Panicked(value any)
+
+	// Logged gets what the default logger would write. Exits is called by os.Exit. While they run, the goroutine is on
+	// no machine, so they have no effect on the run.
+	Logged(text string)
+	Exits()
+}
+
+// Go starts f on the machine. The caller must drive the scheduler.
+func (m *Machine) Go(p Process, f func()) { m.Visit(p, func() { go f() }) }
+
+// Visit calls f, which must not block, so that the goroutines that it starts are on the machine. The caller
+// must drive the scheduler.
+func (m *Machine) Visit(p Process, f func()) {
+	s := m.scheduler
+	s.visiting.Store(true)
+	m.Join(p)
+	f()
+	s.kernel.Join(nil, nil)
+	s.visiting.Store(false)
+}
+
+// Join moves the caller to the machine, along with the goroutines and timers that it starts from now on.
+func (m *Machine) Join(p Process) { m.scheduler.kernel.Join(m.kernel, &system{p, m}) }
+
+// A system has the methods that the edited standard library calls.
+type system struct {
+	Process
+	machine *Machine
+}
+
+var _ hooks.System = (*system)(nil)
+
+// Hostname stands in for os.Hostname.
+func (sys *system) Hostname() string { return sys.machine.Name }
+
+// Getpid stands in for os.Getpid. The number is above those of real processes, so a signal reaches none.
+func (sys *system) Getpid() int { return 1_000_000_001 + sys.machine.number }
+
+// Local implements hooks.System.
+func (sys *system) Local(global any, create func() any) any {
+	m := sys.machine
+	if m.scheduler.Acquire(); m.locals[global] != nil {
+		return m.locals[global]
+	}
+	own := create()
+	if m.scheduler.Acquire(); m.locals == nil {
+		m.locals = map[any]any{}
+	}
+	if m.locals[global] == nil { // create may have let another goroutine run
+		m.locals[global] = own
+	}
+	return m.locals[global]
+}
+
+// Unsupported ends the calling goroutine before it does something that is not simulated.
+func (sys *system) Unsupported(what string) {
+	sys.stop(ErrLimit, fmt.Sprintf("%s uses %s, which is not simulated; replace that part in the test", sys.machine.Name, what))
+}
+
+// UsesLeftover ends the calling goroutine where the runtime would end the test binary.
+func (sys *system) UsesLeftover(message string) {
+	sys.stop(ErrLimit, fmt.Sprintf("%s uses a channel, timer or WaitGroup that was made in another run (%s). A package "+
+		"variable has kept it, such as a library's cache of clients: all machines and runs share those. Make the "+
+		"client in the workload with a constructor that caches nothing, or empty the cache in p.Cleanup",
+		sys.machine.Name, message))
+}
+
+// maxPolls is how often a goroutine may use a channel, a mutex, a context or the clock without blocking.
+const maxPolls = 5_000_000
+
+// Polls is called now and then while a goroutine does so. It stands in for preemption.
+func (sys *system) Polls(inARow int, holdsMutex bool) {
+	if sys.machine.scheduler.visiting.Load() {
+		return
+	}
+	if inARow >= maxPolls || sys.machine.unjudged.Load() && !holdsMutex {
+		sys.stop(ErrStandstill, fmt.Sprintf("%s polled %d times without blocking; let the loop sleep",
+			sys.machine.Name, maxPolls))
+	}
+	if !holdsMutex { // the goroutine that drives the scheduler may need it
+		sys.machine.scheduler.kernel.Yield()
+	}
+}
+
+func (sys *system) stop(kind error, what string) {
+	if !sys.machine.unjudged.Load() {
+		sys.machine.scheduler.fail(kind, what, string(debug.Stack()))
+	}
+	runtime.Goexit()
+}
+
+// freeYields is how many calls of runtime.Gosched in a row take no time.
+const freeYields = 1000
+
+// Gosched lets others run. A goroutine that goes on spinning may be waiting for a timer or a reply, so
+// its nth call takes n ns: a spin of one second needs 45,000 calls, and one of a minute 350,000.
+func (sys *system) Gosched(inARow int) {
+	if inARow <= freeYields {
+		sys.machine.scheduler.kernel.Yield()
+		return
+	}
+	time.Sleep(time.Duration(inARow))
+}

@@ -1,0 +1,234 @@
+// Package serving runs a Protocol on a simulated server: it has the servers' ends of connections.
+package serving
+
+import (
+	"time"
+
+	"driftlock/internal/model/rules"
+	"driftlock/redlock"
+	"driftlock/sim/cluster"
+	"driftlock/sim/history"
+	"driftlock/sim/internal/endpoint"
+	"driftlock/sim/machine"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
+	"driftlock/sim/world"
+)
+
+// A Machine is that of one server, as its protocol sees it. It implements endpoint.Machine.
+type Machine struct {
+	w           *world.World
+	at          int // the server's number
+	server      *cluster.Server
+	store       *node.Store
+	newProtocol func() Protocol
+	protocol    Protocol
+	started     int64           // when protocol was made, in true time
+	locks       map[string]bool // the keys that are locks
+	setBy       map[string]int  // the client that has set each key
+	used        map[ownValue]bool
+}
+
+// An ownValue is a value that a client has given to a key.
+type ownValue struct {
+	client     int
+	key, value string
+}
+
+// NewMachine starts a protocol on the store of a server, and a new one after each crash.
+func NewMachine(w *world.World, at int, store *node.Store, newProtocol func() Protocol) *Machine {
+	return &Machine{
+		w: w, at: at, server: w.Servers[at], store: store, newProtocol: newProtocol, protocol: newProtocol(),
+		locks: map[string]bool{}, setBy: map[string]int{}, used: map[ownValue]bool{},
+	}
+}
+
+// Split returns the whole requests at the beginning of b. Unlike the other methods, it is for the goroutines of
+// clients.
+func (m *Machine) Split(b []byte) (whole endpoint.Message) {
+	if parser, ok := m.protocol.(endpoint.Parser); ok {
+		return parser.Parse(b)
+	}
+	whole.Length, whole.Setup, whole.Text = m.protocol.Split(b)
+	return whole
+}
+
+// Accept serves a stream that a process has opened.
+func (m *Machine) Accept(p *world.Process, stream *cluster.Stream) *Peer {
+	c := &Peer{machine: m, p: p, stream: stream}
+	stream.Serve, stream.Closed = c.serve, c.Closed
+	return c
+}
+
+func (m *Machine) Now() int64             { return m.w.Now }
+func (m *Machine) Wall() int64            { return m.server.Wall.At(m.w.Now) }
+func (m *Machine) Seed() uint64           { return m.w.Scenario.Seed<<8 ^ uint64(m.at) }
+func (m *Machine) Store() *node.Store     { return m.store }
+func (m *Machine) Refusal() string        { return m.server.Refusal(m.w.Now) }
+func (m *Machine) IsLock(key string) bool { return m.locks[key] || m.w.Rules().IsLockKey(key) }
+
+func (m *Machine) Unsimulated(name string) {
+	m.w.Note(&history.Event{
+		Kind: history.Noted, Op: node.OpCommand, Client: -1, Node: int16(m.at), Proc: -1,
+		Note: m.w.History.Number("not simulated: " + name),
+	})
+	NoteGap(&m.w.History, history.Unsimulated, name)
+}
+
+// NoteGap says that the last event of a history tells of something that the simulator lacks.
+func NoteGap(h *history.History, kind history.GapKind, name string) {
+	if !h.Closed {
+		h.Gaps = append(h.Gaps, history.Gap{Step: h.Len(), Kind: kind, Name: name})
+	}
+}
+
+func (m *Machine) Booted() (at int64) {
+	for _, down := range m.server.Down {
+		if down.To <= m.w.Now {
+			at = max(at, down.To)
+		}
+	}
+	return at
+}
+
+func (m *Machine) At(wall int64, f func()) {
+	at := machine.Past(m.server.Paused, m.server.Wall.Reach(m.w.Now, wall))
+	if at < m.crash() {
+		m.w.Schedule(at, f)
+	}
+}
+
+// crash returns when a crash ends the current protocol, or scenario.Never.
+func (m *Machine) crash() int64 { return m.server.Crashes(m.started, scenario.Never) }
+
+// A Peer is the server's end of a connection. It implements endpoint.Conn.
+type Peer struct {
+	machine     *Machine
+	p           *world.Process // that has dialled
+	stream      *cluster.Stream
+	nth         uint32          // of the latest message
+	done        []history.Event // what has happened to locks since the latest answer
+	unanswered  []int           // the numbers in the history of the calls that were sent; -1: it is not there
+	onClose     func()
+	open        bool
+	expectsPush bool
+}
+
+// serve makes the server execute a message.
+func (c *Peer) serve(_ int, nth uint32, data []byte) (answer []byte, done []history.Event) {
+	m := c.machine
+	if m.crash() < m.Now() {
+		m.protocol, m.started = m.newProtocol(), m.Now() // it has forgotten everything
+	}
+	if data == nil {
+		c.open = true
+		return nil, nil
+	}
+	c.nth = nth
+	answer = m.protocol.Serve(&Keys{peer: c}, data)
+	done, c.done = c.done, nil
+	return answer, done
+}
+
+// Sent records the calls of a message that the client has just sent, unless they only prepare the connection.
+func (c *Peer) Sent(m endpoint.Message) {
+	w := c.machine.w
+	first := len(w.History.Calls)
+	if !m.Setup {
+		w.Called(c.p, m.Calls...)
+	}
+	for i := range m.Calls {
+		if first+i < len(w.History.Calls) {
+			c.unanswered = append(c.unanswered, first+i)
+		} else {
+			c.unanswered = append(c.unanswered, -1)
+		}
+	}
+}
+
+func (c *Peer) Replied(result history.Result, text string) {
+	if len(c.unanswered) == 0 {
+		return
+	}
+	if n := c.unanswered[0]; n >= 0 {
+		call := &c.machine.w.History.Calls[n]
+		call.Result, call.Reply = result, text
+	}
+	c.unanswered = c.unanswered[1:]
+}
+
+// Closed is called when the server learns that the client has closed the connection.
+func (c *Peer) Closed() {
+	if c.open && c.onClose != nil {
+		c.onClose()
+	}
+	c.open = false
+}
+
+func (c *Peer) Machine() endpoint.Machine { return c.machine }
+func (c *Peer) OnClose(f func())          { c.onClose = f }
+func (c *Peer) Hangup()                   { c.hangupAt(c.machine.Now()) }
+
+func (c *Peer) Push(data []byte, text string) {
+	c.stream.Push(data, c.done, text)
+	c.done = nil
+}
+
+func (c *Peer) ExpectPush() {
+	if c.expectsPush {
+		return
+	}
+	c.expectsPush = true
+	at := c.machine.crash()
+	if !machine.Within(c.machine.server.Refusing, at) {
+		at = c.machine.server.Serves(at) // the whole machine is down; once back, it refuses TCP's keepalive probe
+	}
+	c.hangupAt(at)
+}
+
+func (c *Peer) hangupAt(at int64) {
+	c.machine.w.Schedule(at, func() {
+		if c.open {
+			c.open = false
+			c.stream.Hangup()
+		}
+	})
+}
+
+func (c *Peer) Mine(key string) bool {
+	by, ok := c.machine.setBy[key]
+	client, _ := c.machine.w.Of(c.p)
+	return ok && by == client.ID
+}
+
+// Owns takes a client that knows the value for the owner, because a token may be handed to another. But if the client
+// has itself set the key to that value before, the value tells no holders apart.
+func (c *Peer) Owns(key, value string, knows bool) bool {
+	client, _ := c.machine.w.Of(c.p)
+	reused := rules.UniqueValues.In(&c.machine.w.Scenario) && c.machine.used[ownValue{client.ID, key, value}]
+	return c.Mine(key) || knows && !reused
+}
+
+func (c *Peer) Do(req *redlock.Request) (reply redlock.Reply) {
+	m, w := c.machine, c.machine.w
+	client, process := w.Of(c.p)
+	m.server.Store = m.store // in the negative control, each client has its own
+	e := w.Execute(m.at, req, w.History.Number(req.Key), w.History.Number(req.Owner), &reply)
+	if req.Op == redlock.OpAcquire {
+		m.locks[req.Key] = true
+		w.AskedItself(c.p, req, time.Duration(w.Scenario.Lock.GiveUp))
+	}
+	if m.IsLock(req.Key) {
+		e.Client, e.Proc, e.Nth = int16(client.ID), int16(process), c.nth
+		if req.Op == redlock.OpRelease && req.TTL == endpoint.Lapsed {
+			e.Note = w.History.Number("its time of expiry is in the past")
+		}
+		w.Note(&e)
+		c.done = append(c.done, e)
+	}
+	if reply.Status == redlock.Done && node.Acquires(req.Op) {
+		m.setBy[req.Key] = client.ID
+		m.used[ownValue{client.ID, req.Key, req.Owner}] = true
+	}
+	return reply
+}

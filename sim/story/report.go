@@ -1,0 +1,181 @@
+// Package story writes a run as text: which invariant was violated and why, who held the lock when,
+// and the trace.
+//
+// Times are seconds of true time since the start of the run.
+//
+// It is a part of the simulator, which tests don't need to import.
+package story
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"driftlock/internal/model/rules"
+	"driftlock/redlock"
+	"driftlock/sim/explain"
+	"driftlock/sim/scenario"
+	"driftlock/sim/verdict"
+)
+
+// Summary writes who took part, and the verdict. If why is not nil, it also writes the reasons.
+func Summary(w io.Writer, sc scenario.Scenario, v verdict.Verdict, why *explain.Explanation) error {
+	head := "Broken:  "
+	if v.OK() {
+		head = "OK:      "
+	}
+	first := []explain.Paragraph{{Head: "With:    ", Text: Setup(sc, v)}, {Head: head, Text: Headline(v)}}
+	return paragraphs(w, append(first, Reasons(v, why)...))
+}
+
+// Explanation writes what [Summary] leaves out if it has no explanation. So a verdict can be printed at once,
+// and its explanation, which takes several more runs, when it is ready.
+func Explanation(w io.Writer, why *explain.Explanation) error {
+	return paragraphs(w, why.Paragraphs())
+}
+
+func paragraphs(w io.Writer, list []explain.Paragraph) error {
+	for _, l := range list {
+		if err := Para(w, l.Head, l.Text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Setup lists the machines and the settings of the lock.
+func Setup(sc scenario.Scenario, v verdict.Verdict) string {
+	const mostTTLs = 6 // code may draw them at random
+	clients, places := sc.Machines()
+	hosts := sc.Hosts()
+	clients = slices.DeleteFunc(clients, func(name string) bool { return slices.Contains(hosts, name) })
+	parts := []string{several("client", clients), several("Redis server", places[:len(sc.Nodes)])}
+	if len(hosts) > 0 {
+		parts = slices.Insert(parts, 1, several("host", hosts))
+	}
+	var ttls []string
+	for _, ttl := range v.TTLs {
+		ttls = append(ttls, ttl.String())
+	}
+	if len(ttls) > mostTTLs {
+		ttls = append(ttls[:mostTTLs], "...")
+	}
+	if len(ttls) > 0 {
+		parts = append(parts, several("TTL", ttls))
+	}
+	reported := slices.ContainsFunc(v.Leases, func(l verdict.Lease) bool { return !l.Inferred() })
+	if !reported && (len(v.Leases) > 0 || rules.Recovery.In(&sc)) { // the scenario does not configure the code's own lock
+		return strings.Join(parts, "; ")
+	}
+	if len(ttls) == 0 {
+		parts = append(parts, "TTL "+sc.Lock.TTL.String())
+	}
+	parts = append(parts, "drift factor "+sc.Lock.Factor)
+	if time.Duration(sc.Lock.Buffer) != redlock.DefaultDriftBuffer {
+		parts = append(parts, "drift buffer "+sc.Lock.Buffer.String())
+	}
+	return strings.Join(parts, "; ")
+}
+
+func several(what string, names []string) string {
+	if len(names) > 1 {
+		what += "s"
+	}
+	return what + " " + strings.Join(names, ", ")
+}
+
+// Headline returns the worst violation or, if there is none, how close it was.
+func Headline(v verdict.Verdict) string {
+	if !v.OK() {
+		return v.Worst().Text + "."
+	}
+	l, ok := closest(v)
+	if !ok {
+		return "No lock was granted, so the run shows nothing."
+	}
+	text := "No invariant was violated."
+	if l.RanOut() && !l.Inferred() && l.ExclusionEnds != scenario.Never {
+		text += fmt.Sprintf(" The closest was %s on %q, with %v to spare.", l.Client, l.Key, verdict.Near(int64(l.Margin()), int64(l.Margin().Abs())))
+	}
+	return text
+}
+
+// Reasons returns the other violations, the causes, and what would have prevented them.
+func Reasons(v verdict.Verdict, why *explain.Explanation) (list []explain.Paragraph) {
+	if v.OK() {
+		for _, text := range v.Warnings {
+			list = append(list, explain.Paragraph{Head: "Note:    ", Text: text + "."})
+		}
+		return list
+	}
+	if call := v.Worst().Call; call != nil && call.Site != "" {
+		list = append(list, explain.Paragraph{Head: "Line:    ", Text: call.Site})
+	}
+	told := map[scenario.Invariant]bool{v.Worst().Invariant: true}
+	if told[scenario.TwoHolders] {
+		told[scenario.TrustedTooLong] = true // says the same
+	}
+	for _, x := range v.Violations {
+		if !told[x.Invariant] {
+			told[x.Invariant] = true
+			list = append(list, explain.Paragraph{Head: "Also:    ", Text: x.Text + "."})
+		}
+	}
+	return append(list, why.Paragraphs()...)
+}
+
+// closest returns the lease with the smallest margin. Those that ran out come first, because
+// after an early release the margin is only the time that the release took to arrive.
+func closest(v verdict.Verdict) (best verdict.Lease, ok bool) {
+	for _, l := range v.Leases {
+		if !ok || l.RanOut() && !best.RanOut() || l.RanOut() == best.RanOut() && l.Margin() < best.Margin() {
+			best, ok = l, true
+		}
+	}
+	return best, ok
+}
+
+// Para writes text in lines of at most 80 columns, the first after head and the others
+// indented by as much.
+func Para(w io.Writer, head, text string) error {
+	var b strings.Builder
+	indent := utf8.RuneCountInString(head)
+	b.WriteString(head)
+	used := indent
+	for i, word := range strings.Fields(clean(text)) {
+		n := utf8.RuneCountInString(word)
+		switch {
+		case i > 0 && used+1+n > 80:
+			b.WriteString("\n" + strings.Repeat(" ", indent))
+			used = indent
+		case i > 0:
+			b.WriteByte(' ')
+			used++
+		}
+		b.WriteString(word)
+		used += n
+	}
+	_, err := fmt.Fprintln(w, b.String())
+	return err
+}
+
+// clean removes line breaks and escape sequences from a string of the run, so that it is safe
+// to print.
+func clean(s string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsPrint(r) {
+			return r
+		}
+		return ' '
+	}, s)
+}
+
+// seconds writes a time. It cuts digits off instead of rounding, so that the times stay in
+// order.
+func seconds(ns int64, decimals int) string {
+	return fmt.Sprintf("%d.%s", ns/1e9, fmt.Sprintf("%09d", ns%1e9)[:decimals])
+}

@@ -1,0 +1,157 @@
+package world
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
+	"driftlock/sim/cluster"
+	"driftlock/sim/history"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+)
+
+// This file strikes the calls of the clients' code with the scenario's aimed faults.
+
+// An aim is the state of an aimed fault.
+type aim struct {
+	scenario.Aimed
+	struckAt int64 // -1: not yet
+	awaited  int   // how many of the calls that it has struck have not returned
+}
+
+// allServers stands for the server of a call that goes to each, or to none.
+const allServers = -1
+
+// Aim strikes the calls that a process is about to make to a server, if a fault waits for one of them. It is for a
+// Driver. P must have exclusive access to the world (see Driver.Enter), and has it again when Aim returns. If returned is not nil, p must call it when
+// it has the reply, before its code sees that.
+func (w *World) Aim(p *Process, server int, calls ...history.Call) (returned func()) {
+	if len(w.calls.aims) == 0 {
+		return nil
+	}
+	return w.aim(p, server, calls, func(a scenario.Aimed) {
+		rule := network.Rule{Late: a.For, Drop: a.Kind != scenario.LateRequest}
+		for i := range w.Scenario.Nodes {
+			if i == server || server == allServers {
+				p.client.Disturb(i, a.Kind == scenario.LostReply, rule)
+			}
+		}
+	})
+}
+
+// Request is Aim and Called for a request to another client. Disturb applies a fault to its messages. The result is to
+// be called with the reply, before the code sees that.
+func (w *World) Request(p *Process, to int, c history.Call, disturb func(scenario.Aimed)) (answered func(reply string)) {
+	c.At, c.ToPeer = w.Now, true
+	returned := w.aim(p, allServers, []history.Call{c}, disturb)
+	w.Note(&history.Event{
+		Kind: history.Requested, Client: int16(p.client.ID), Node: int16(w.Scenario.PlaceOf(to)), Proc: int16(p.n),
+		Note: w.History.Number(c.Text),
+	})
+	n := len(w.History.Calls)
+	w.Called(p, c)
+	return func(reply string) {
+		if n < len(w.History.Calls) && !w.History.Closed {
+			w.History.Calls[n].Reply, w.History.Calls[n].Result = reply, history.Succeeded
+		}
+		if returned != nil {
+			returned()
+		}
+	}
+}
+
+func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(scenario.Aimed)) (returned func()) {
+	for i := range w.calls.aims {
+		a := &w.calls.aims[i]
+		n := slices.IndexFunc(calls, func(c history.Call) bool { return w.waitsFor(a, p, &c) })
+		if n < 0 {
+			continue
+		}
+		if a.struckAt < 0 {
+			w.noteStrike(i, &calls[n])
+		} else if server == allServers || a.awaited == 0 && !a.Kind.StrikesMessage() {
+			continue // it is not the same call to another server
+		}
+		if a.Kind.StrikesMessage() {
+			disturb(a.Aimed)
+		} else if after := w.strike(a, p, &calls[n]); after != nil && returned == nil {
+			returned = after
+		}
+	}
+	return returned
+}
+
+func (w *World) waitsFor(a *aim, p *Process, c *history.Call) bool {
+	matches := a.Call == c.Name || a.Call == "" && !event.IsLocal(c.Name)
+	if !matches || a.On != p.Client() || a.Key != "" && a.Key != c.Key || w.over.Load() {
+		return false
+	}
+	inTime := int64(a.From) <= w.Now && w.Now+int64(a.For) < w.Scenario.CalmFrom()
+	return inTime && (a.struckAt < 0 || a.struckAt == w.Now)
+}
+
+func (w *World) noteStrike(i int, c *history.Call) {
+	a := &w.calls.aims[i]
+	a.struckAt = w.Now
+	s := history.Strike{Aimed: a.Aimed, Index: i, Step: w.History.Len()}
+	s.Call, s.Key, s.From = c.Name, c.Key, clock.Duration(w.Now)
+	w.History.Strikes, w.calls.ofStrikes = append(w.History.Strikes, s), append(w.calls.ofStrikes, w.calls.noteStack())
+	if w.mode().Inspect {
+		w.calls.goroutines = append(w.calls.goroutines, Stacks(func(_, _ string) bool { return true }))
+	}
+}
+
+// strike does what happens to the machine before a call, and returns what comes after it, or nil.
+func (w *World) strike(a *aim, p *Process, c *history.Call) (after func()) {
+	// A lock looks at its clock before it returns, so a pause after its reply would come after the last check.
+	afterArrival := c.IsCommand() && rules.PauseAfterArrival.In(&w.Scenario)
+	inFlight := !event.IsLocal(c.Name) && !afterArrival
+	switch {
+	case a.Kind == scenario.PauseBefore:
+		w.stop(p, fault.Pause, a.For)
+	case a.Kind == scenario.PauseBeforeReply && inFlight:
+		w.Inject(scenario.Fault{Kind: fault.Pause, On: a.On, At: clock.Duration(w.Now) + moment, For: a.For})
+	default:
+		a.awaited++
+		return func() { w.strikeAfter(a, p) }
+	}
+	return nil
+}
+
+func (w *World) strikeAfter(a *aim, p *Process) {
+	w.driver.Enter(p, history.Faulted, "")
+	switch a.awaited--; {
+	case a.awaited > 0 || w.over.Load():
+	case a.Kind == scenario.CrashAfter:
+		w.noteEnd(p.client.ID, a.For)
+		w.stop(p, fault.Crash, a.For)
+	default:
+		w.stop(p, fault.Pause, a.For)
+	}
+}
+
+// moment is longer than a write takes, and shorter than a round trip.
+const moment = clock.Duration(3 * time.Microsecond)
+
+// isWriting reports whether a program has begun a write that must not be paused.
+func (w *World) isWriting(c *cluster.Client) bool {
+	return slices.ContainsFunc(w.processes[c.ID], func(p *Process) bool { return p.client == c && p.writing.Load() > 0 })
+}
+
+// stop pauses or crashes the machine of the calling process, and returns when it runs again.
+func (w *World) stop(p *Process, kind string, lasts clock.Duration) {
+	f := scenario.Fault{Kind: kind, On: p.Client(), At: clock.Duration(w.Now), For: lasts}
+	if kind == fault.Pause && w.isWriting(p.client) { // another goroutine is, so the pause lets that write go first
+		f.At += moment
+	}
+	w.Inject(f)
+	if _, onCoroutines := w.driver.(*coroutines); onCoroutines { // their Enter never waits
+		_ = w.driver.Wait(context.Background(), p, 1) // it fails only when the run is over
+	}
+	w.driver.Enter(p, history.Healed, "")
+}

@@ -1,0 +1,110 @@
+package world
+
+import (
+	"driftlock/internal/model/callsite"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+)
+
+// This file records the calls of the clients' code.
+
+// callLog is what a run knows about calls.
+type callLog struct {
+	recorded bool // the clients run code
+	aims     []aim
+
+	// Each call and each strike has the number of a stack. Lines are looked up after the run, which takes locks.
+	ofCalls, ofStrikes []int
+	numbers            map[callsite.Stack]int
+	stacks             []callsite.Stack
+	lines              []string
+
+	goroutines [][]string // in a run for a report: the stack traces at each strike
+}
+
+func (l *callLog) reset(sc *scenario.Scenario) {
+	l.aims, l.ofCalls, l.ofStrikes, l.goroutines = nil, l.ofCalls[:0], nil, nil
+	for _, a := range sc.Aimed {
+		l.aims = append(l.aims, aim{Aimed: a, struckAt: -1})
+	}
+}
+
+const noStack = -1
+
+// noteStack remembers the caller's stack, and returns its number.
+func (l *callLog) noteStack() int {
+	stack := callsite.Here()
+	n, known := l.numbers[stack]
+	if !known {
+		n = len(l.stacks)
+		l.numbers[stack], l.stacks = n, append(l.stacks, stack)
+	}
+	return n
+}
+
+// locate gives the calls and strikes of a run their lines of code.
+func (l *callLog) locate(h *history.History) {
+	for _, stack := range l.stacks[len(l.lines):] {
+		l.lines = append(l.lines, callsite.Line(stack.Frames()))
+	}
+	for i, n := range l.ofCalls {
+		if n != noStack {
+			h.Calls[i].Site = l.lines[n]
+		}
+	}
+	for i, n := range l.ofStrikes {
+		h.Strikes[i].Site = l.lines[n]
+	}
+	for i, stacks := range l.goroutines {
+		h.Strikes[i].Site = callsite.Line(callsite.OfRequest(stacks))
+	}
+}
+
+// Called adds calls of a process to the history, for its last event. It is for a Driver. P must have called Enter.
+func (w *World) Called(p *Process, calls ...history.Call) {
+	switch {
+	case !w.calls.recorded:
+	case w.mode().NoLines:
+		w.record(p, noStack, calls...)
+	default:
+		w.record(p, w.calls.noteStack(), calls...)
+	}
+}
+
+func (w *World) record(p *Process, stack int, calls ...history.Call) {
+	if w.History.Closed {
+		return
+	}
+	for _, c := range calls {
+		c.Step, c.Client = w.History.Len(), p.client.ID
+		w.History.Calls, w.calls.ofCalls = append(w.History.Calls, c), append(w.calls.ofCalls, stack)
+	}
+}
+
+// An ownCall is a call of a lock, a resource or a section, while it is in progress.
+type ownCall struct {
+	history.Call
+	p        *Process
+	returned func()
+}
+
+// beginCall strikes a call that is about to be made. Without aimed faults it leaves the order of goroutines alone.
+func (p *Process) beginCall(name, key string) ownCall {
+	c := ownCall{Call: history.Call{Name: name, Key: key, At: p.w.driver.Now()}, p: p}
+	if len(p.w.calls.aims) > 0 {
+		p.w.driver.Enter(p, history.Asked, name+key)
+		c.returned = p.w.Aim(p, allServers, c.Call)
+	}
+	return c
+}
+
+// end records the call with the last event, which has its result. The process must have called Enter.
+func (c ownCall) end(succeeded bool) {
+	if c.Result = history.Nothing; succeeded {
+		c.Result = history.Succeeded
+	}
+	c.p.w.Called(c.p, c.Call)
+	if c.returned != nil {
+		c.returned()
+	}
+}

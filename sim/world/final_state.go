@@ -1,0 +1,78 @@
+// Not simulated: what this file finds goes into reports, and decides nothing in a run.
+
+package world
+
+import (
+	"fmt"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"driftlock/internal/model/callsite"
+	"driftlock/sim/cluster"
+	"driftlock/sim/history"
+	"driftlock/sim/internal/endpoint"
+	"driftlock/sim/node"
+)
+
+// inspect notes what is in Redis and where the code of some clients waits, if the run is for a report.
+func (w *World) inspect(clients ...*cluster.Client) {
+	if !w.mode().Inspect {
+		return
+	}
+	w.History.Remains = append(w.History.Remains, history.Remains{At: w.Now})
+	remains := &w.History.Remains[len(w.History.Remains)-1]
+	for i, conf := range w.Scenario.Nodes {
+		s := w.Servers[i]
+		now := s.Wall.At(w.Now)
+		for _, name := range slices.Sorted(slices.Values(s.Names())) {
+			if value, expires, ok := s.Holder(now, name); ok {
+				key := fmt.Sprintf("%s: %.100q %s, %s", conf.Name, name, endpoint.Content(value), life(expires, now))
+				remains.Keys = append(remains.Keys, key)
+			}
+		}
+	}
+	driver, onMachines := w.driver.(supervisor)
+	if !onMachines {
+		remains.Waits = waits("code", stacksInBubble())
+		return
+	}
+	for _, c := range clients {
+		if !c.Dead {
+			remains.Waits = append(remains.Waits, waits(c.Conf.Name, strings.Split(driver.Stacks(c), "\n\n"))...)
+		}
+	}
+}
+
+// life says when a key expires.
+func life(expires, wall int64) string {
+	if expires >= node.Forever {
+		return "no TTL"
+	}
+	return "TTL " + (time.Duration(expires-node.Milliseconds(wall)) * time.Millisecond).String()
+}
+
+// waits names the lines at which goroutines wait.
+func waits(who string, stacks []string) []string {
+	var lines []string
+	for _, stack := range stacks {
+		if line := callsite.Line(callsite.Parse(stack)); line != "" && !calls(stack, (*World).loop) {
+			lines = append(lines, line)
+		}
+	}
+	if lines = slices.Compact(slices.Sorted(slices.Values(lines))); len(lines) == 0 {
+		return nil
+	}
+	return []string{who + " at " + strings.Join(lines, ", ")}
+}
+
+var bubbleName = regexp.MustCompile(`synctest bubble \d+\]`)
+
+// stacksInBubble returns the stacks of the goroutines in the caller's bubble.
+func stacksInBubble() []string {
+	own := make([]byte, 200)
+	bubble := string(bubbleName.Find(own[:runtime.Stack(own, false)]))
+	return Stacks(func(head, _ string) bool { return bubble != "" && strings.Contains(head, bubble) })
+}

@@ -1,0 +1,137 @@
+package world
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"driftlock/internal/model/event"
+	"driftlock/redlock"
+	"driftlock/sim/history"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
+)
+
+// The simulator must know when a client believes that it has a lock. The tokens of package redlock
+// tell it. Any other lock can say so with Holds and Drops.
+
+// A claim is a lock that a process believes it has.
+type claim struct {
+	key   string
+	owner string
+	until time.Time // zero: until it calls Drops
+	fence uint64
+}
+
+// claimOn returns the process's claim about key, or nil.
+func (p *Process) claimOn(key string) *claim {
+	for i := range p.claims {
+		if p.claims[i].key == key {
+			return &p.claims[i]
+		}
+	}
+	return nil
+}
+
+// forget ends the process's claim about key.
+func (p *Process) forget(key string) {
+	for i := range p.claims {
+		if p.claims[i].key == key {
+			p.claims = append(p.claims[:i], p.claims[i+1:]...)
+			return
+		}
+	}
+}
+
+// Holds tells the simulator that the process now believes that it has the lock on key, until the
+// client's clock shows until. The zero Time means until Drops is called or the run ends. Another call
+// before Drops changes the time, as an extension does.
+//
+// A lock of your own calls it right before it returns to its user. The last request with which the
+// process set the key tells which keys on the servers belong to the lock. If it asked no server, only
+// two-holders is checked.
+func (p *Process) Holds(key string, until time.Time) {
+	p.w.driver.Enter(p, history.Extended, key)
+	owner, value := p.lastSet(key), int64(scenario.Never)
+	if !until.IsZero() {
+		value = p.reading(until)
+		until = Reading(value)
+	}
+	e := history.Event{Kind: history.Extended, Value: value, Nth: milliseconds(time.Duration(p.ttl.Load()))}
+	if b := p.claimOn(key); b != nil && (owner == "" || b.owner == owner) {
+		owner, b.until = b.owner, until
+	} else {
+		p.forget(key)
+		p.held++
+		if owner == "" {
+			owner = fmt.Sprintf("%s, lock %d", p.name, p.held)
+		}
+		if !p.granted(owner) {
+			e.Kind = history.Granted
+		}
+		p.claims = append(p.claims, claim{key: key, owner: owner, until: until})
+	}
+	p.note(e, key, owner, "")
+}
+
+// Drops tells the simulator that the process no longer believes that it has the lock on key.
+func (p *Process) Drops(key string) {
+	if b := p.claimOn(key); b != nil {
+		p.note(history.Event{Kind: history.Lost}, key, b.owner, "")
+		p.forget(key)
+	}
+}
+
+// Fence tells the simulator the fencing token of a lock that was reported with Holds.
+func (p *Process) Fence(key string, n uint64) {
+	if b := p.claimOn(key); b != nil {
+		b.fence = n
+		p.note(history.Event{Kind: history.Fenced, Value: int64(n)}, key, b.owner, "")
+	}
+}
+
+// granted reports whether the process got a token with that owner value, and has neither released
+// nor lost it.
+func (p *Process) granted(owner string) bool {
+	e := p.latest(func(e *history.Event) bool {
+		return p.w.History.Text(e.Owner) == owner && (e.Kind == history.Granted || e.Kind == history.Releasing || e.Kind == history.Lost)
+	})
+	return e.Kind == history.Granted
+}
+
+// lastSet returns the owner value with which the process set key last, or "". If it used its Transport,
+// only the connections know which server did that. So its last attempt counts.
+func (p *Process) lastSet(key string) string {
+	last := func(k history.EventKind, s redlock.Status) history.Event {
+		return p.latest(func(e *history.Event) bool {
+			return e.Kind == k && e.Status == s && node.Acquires(e.Op) && p.w.History.Text(e.Key) == key
+		})
+	}
+	return p.w.History.Text(cmp.Or(last(history.Executed, redlock.Done).Owner, last(history.Asked, 0).Owner))
+}
+
+// latest returns the last such event of the process, or the zero Event.
+func (p *Process) latest(is func(e *history.Event) bool) (e history.Event) {
+	for i := len(p.w.History.All) - 1; i >= 0; i-- {
+		if e := &p.w.History.All[i]; event.ProcessOf(e) == (event.Process{Client: int16(p.client.ID), Number: int16(p.n)}) && is(e) {
+			return *e
+		}
+	}
+	return e
+}
+
+// reading returns t in nanoseconds of the client's clock since the start. In a bubble, t may
+// come from package time.
+func (p *Process) reading(t time.Time) int64 {
+	ns := t.UnixNano() - epoch
+	if t.Location() != ofClients {
+		return p.readingAt(t)
+	}
+	return ns
+}
+
+// noteTTL remembers the TTL of an acquire or extend, for Holds.
+func (p *Process) noteTTL(ttl time.Duration) { p.ttl.Store(int64(ttl)) }
+
+// milliseconds returns a TTL as events store it.
+func milliseconds(ttl time.Duration) uint32 { return uint32(min(ttl.Milliseconds(), 1<<32-1)) }
