@@ -95,6 +95,25 @@ func (b breach) String() string { return b.at.String() + ": " + b.what }
 // breaches returns the breaches in some packages of this module.
 func breaches(t *testing.T, dirs []string) (found []breach) {
 	t.Helper()
+	typeCheck(t, dirs, func(_ string, files *token.FileSet, f *ast.File, info *types.Info) (imports []string) {
+		for _, b := range inspect(files, f, info) {
+			if dir, ours := strings.CutPrefix(b.what, "imports driftlock/"); ours {
+				imports = append(imports, dir)
+			} else {
+				found = append(found, b)
+			}
+		}
+		return imports
+	})
+	return found
+}
+
+// A visitor is given a file of the package in dir. It returns the packages among its imports that are to be visited too.
+type visitor func(dir string, files *token.FileSet, f *ast.File, info *types.Info) (dirs []string)
+
+// typeCheck visits each file of some packages of this module.
+func typeCheck(t *testing.T, dirs []string, visit visitor) {
+	t.Helper()
 	type listed struct {
 		ImportPath, Dir, Export string
 		GoFiles                 []string
@@ -133,16 +152,13 @@ func breaches(t *testing.T, dirs []string) (found []breach) {
 			t.Fatal(err)
 		}
 		for _, f := range syntax {
-			for _, b := range inspect(files, f, info) {
-				if dir, ours := strings.CutPrefix(b.what, "imports driftlock/"); !ours {
-					found = append(found, b)
-				} else if !slices.Contains(dirs, dir) {
+			for _, dir := range visit(dirs[i], files, f, info) {
+				if !slices.Contains(dirs, dir) {
 					dirs = append(dirs, dir)
 				}
 			}
 		}
 	}
-	return found
 }
 
 // inspect returns the breaches in a file.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
@@ -31,7 +32,7 @@ func (c *Client) Write(resource int, fence uint64, proc int16, answered func(red
 	delivery := w.net.Send(w.Now, network.Message{Client: c.ID, Node: at, Nth: x.nth})
 	e := history.Event{Kind: history.Wrote, Client: int16(c.ID), Node: int16(at), Proc: proc, Nth: x.nth, Value: arrival(delivery)}
 	w.Note(&e)
-	if e.Value >= 0 {
+	if !event.NeverArrives(&e) {
 		w.pending++
 		w.Push(delivery.At, writes, c.ID, at, int32(len(w.writes)), 0)
 		w.writes = append(w.writes, x)

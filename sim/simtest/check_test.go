@@ -1,13 +1,16 @@
 package simtest
 
 import (
+	"strings"
+	"testing"
+	"time"
+
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
-	"testing"
-	"time"
+	"driftlock/sim/simredis"
 )
 
 // TestScenariosFitTheCode: correct code does not fail because it uses other TTLs than the space
@@ -57,5 +60,39 @@ func TestKeptForAnotherTTL(t *testing.T) {
 		if f := x.Try(sc); !f.Failed() || f.HasMismatchedTTL() != want {
 			t.Errorf("a TTL of %v: %+v", ttl, f)
 		}
+	}
+}
+
+func TestSharedNamesAreTheUsers(t *testing.T) {
+	var names []string
+	_, err := sim.Run(scenario.Plain(1, 1), sim.Do(func(p *sim.Process) {
+		p.Resource("ledger").Write(p.Context())
+		for _, name := range []string{"ledger", "resource ledger"} {
+			p.Shared(name, func() any { names = append(names, name); return nil })
+		}
+	}))
+	if err != nil || len(names) != 2 {
+		t.Errorf("made %q: %v", names, err)
+	}
+}
+
+// Each client locks a key of its own, which only the twentieth scenario can tell from bad luck.
+func TestSearchGoesOnWhileUndecided(t *testing.T) {
+	ownKey := func(p *sim.Process) {
+		if simredis.Client(p, "A").SetNX(p.Context(), "lock:"+p.Name(), 1, 5*time.Second).Val() {
+			p.Resource("ledger").Write(p.Context())
+		}
+	}
+	c := newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, []sim.Option{LockKeys("lock:*")})
+	defer c.judge.Close()
+	covered := &c.search.Coverage
+	for n, b := 0, (budget{count: 5, explicit: true}); b.stop(n, covered.Undecided()) == goOn; n++ {
+		c.search.Seed(uint64(n))
+	}
+	if err := covered.Err("test"); err == nil || !strings.Contains(err.Error(), "no two clients competed") {
+		t.Errorf("after %d scenarios: %v", covered.Runs, err)
+	}
+	if few, full := newBudget(t, false), newBudget(t, true); few.least != judge.EnoughRuns || !testing.Short() && full.least != fewest {
+		t.Errorf("a slow computer runs %d scenarios, and %d of a service", few.least, full.least)
 	}
 }

@@ -27,14 +27,15 @@ func (p *Process) Critical(name string) (leave func()) {
 	call := p.beginCall(scenario.CallSection, name)
 	p.w.driver.Enter(p, history.Entered, name)
 	p.sections++
-	entered.Nth = p.sections
+	nth := p.sections
+	entered.Nth = nth
 	p.w.Record(p, entered, name, "", "")
 	call.end(true)
 
 	var left atomic.Bool
 	return func() {
 		if !left.Swap(true) {
-			p.note(history.Event{Kind: history.Left, Nth: entered.Nth}, name, "", "")
+			p.note(history.Event{Kind: history.Left, Nth: nth}, name, "", "")
 		}
 	}
 }

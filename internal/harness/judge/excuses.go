@@ -55,8 +55,7 @@ func (*Judge) longer(o *Outcome) (_ scenario.Scenario, ok bool) {
 // with timestamps. But p.Lock then uses it too, which it does not in production, and correct code that passes the
 // deadline of a token to package context would be blamed. So a violation must recur with the lock's real clock.
 func (j *Judge) withBootClocks(o *Outcome) (sc scenario.Scenario, ok bool) {
-	underLock := j.code && o.Failure == Violated && rules.WallClockLock.Covers(o.Violation.Invariant) &&
-		o.has(history.Wanted) && !o.ofTheLock()
+	underLock := j.code && o.Failure == Violated && o.has(history.Wanted) && !o.ofTheLock()
 	readsWall := func(c scenario.Client) bool { return c.ProgramClock == scenario.Wall }
 	if !underLock || !slices.ContainsFunc(o.Scenario.Clients, readsWall) {
 		return sc, false

@@ -79,7 +79,7 @@ func (j *Judge) tryFairly(sc scenario.Scenario, scope Scope) Ruling {
 	original := try(sc)
 	final := original
 	for _, r := range replacements {
-		if !slices.Contains(r.in, scope) {
+		if !slices.Contains(r.in, scope) || final.Violation != nil && !r.Covers(final.Violation.Invariant) {
 			continue
 		}
 		if variant, ok := r.variant(j, final); ok {

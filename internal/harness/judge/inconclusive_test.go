@@ -1,0 +1,102 @@
+package judge
+
+import (
+	"strings"
+	"testing"
+
+	"driftlock/sim/scenario"
+	"driftlock/sim/world"
+)
+
+// conclusive returns the evidence of a test or a sweep that has shown something.
+func conclusive() Evidence {
+	return Evidence{
+		Runs: EnoughRuns, Grants: 40, Near: 5, Timed: 40, several: 20, contended: 20, reads: 40, writes: 40, commands: 80,
+		resources: map[string]bool{"stock": true}, patterns: map[string]bool{"lock:*": true},
+	}
+}
+
+func TestEachReasonToShowNothing(t *testing.T) {
+	never := func(name string) map[string]bool { return map[string]bool{name: false} }
+	changes := map[string]func(e *Evidence){
+		"idle-host":     func(e *Evidence) { e.hosts = never("storage") },
+		"never-worked":  func(e *Evidence) { e.worked = never("script 1a2b") },
+		"only-refusals": func(e *Evidence) { e.Grants, e.refusal = 0, "no quorum" },
+		"no-request": func(e *Evidence) {
+			e.Grants, e.commands, e.addresses, e.errors = 0, 0, never("db:5432"), map[string]string{"db:5432": "unknown"}
+		},
+		"unmatched-lock-keys": func(e *Evidence) { e.Grants, e.patterns = 0, never("lock:*") },
+		"ended-before-write":  func(e *Evidence) { e.writes, e.cutOff = 0, 1 },
+		"nothing-to-pause":    func(e *Evidence) { e.writes, e.correctness = 0, true },
+		"only-reads":          func(e *Evidence) { e.writes = 0 },
+		"unjudged-writes":     func(e *Evidence) { e.resources = never("stock") },
+		"no-rival":            func(e *Evidence) { e.several, e.Timed = 0, 0 },
+		"no-common-key":       func(e *Evidence) { e.contended = 0 },
+		"instant-sections":    func(e *Evidence) { e.reads, e.writes, e.sections = 0, 0, 3 },
+		"control-failed":      func(e *Evidence) { e.controls, e.controlError = 20, "c1 panicked" },
+		"control-passed":      func(e *Evidence) { e.controls = 20 },
+		"no-grant":            func(e *Evidence) { e.Grants = 0 },
+		"runs-too-short":      func(e *Evidence) { e.CutShort = 11 },
+		"unknown-deadline":    func(e *Evidence) { e.Near, e.Timed = 0, 0 },
+		"far-from-deadline":   func(e *Evidence) { e.Near = 0 },
+	}
+	if e := conclusive(); e.Inconclusive(DeadlinesHold) != nil || e.Undecided() {
+		t.Fatalf("unchanged evidence shows nothing: %v", e.Inconclusive(DeadlinesHold))
+	}
+	for _, r := range reasons {
+		t.Run(r.name, func(t *testing.T) {
+			e := conclusive()
+			if changes[r.name] == nil {
+				t.Fatal("the row has no test")
+			}
+			changes[r.name](&e)
+			counts := func(e Evidence, claim Claim) bool {
+				got, own := e.Inconclusive(claim), r.check(&e, claim)
+				return got != nil && own != nil && *got == *own
+			}
+			if !counts(e, DeadlinesHold) {
+				t.Fatalf("the reason is %+v", e.Inconclusive(DeadlinesHold))
+			}
+			if want := r.when&inSweeps == 0; counts(e, CodeIsCorrect) != want {
+				t.Errorf("counts in a test: %v", !want)
+			}
+			few := e
+			few.Runs--
+			if want := r.when&afterEnoughRuns != 0; few.Undecided() != want || counts(few, DeadlinesHold) == want {
+				t.Errorf("with one run less, undecided is %v, and the reason %+v", !want, few.Inconclusive(DeadlinesHold))
+			}
+			if e.controls, e.noticed = 1, "an update was lost"; r.when&withoutControl != 0 && counts(e, DeadlinesHold) {
+				t.Error("the guess overrules the control")
+			}
+		})
+	}
+}
+
+func TestEachReasonWhyAPassIsNoFix(t *testing.T) {
+	reads := func(p *world.Process) { p.Resource("stock").Read(p.Context()) }
+	cases := map[string]struct {
+		saved scenario.Invariant
+		code  world.Workload
+		want  string
+	}{
+		"no-read":     {scenario.LostUpdate, func(*world.Process) {}, "reads no p.Resource"},
+		"no-write":    {scenario.LostUpdate, reads, "writes to no p.Resource"},
+		"no-section":  {scenario.TwoHolders, reads, "enters no p.Critical"},
+		"no-check":    {scenario.NoRecovery, reads, "does not call p.Eventually"},
+		"missed-call": {scenario.StuckShutdown, reads, "c1 no longer makes the call"},
+	}
+	for _, r := range savedReasons {
+		c, known := cases[r.name]
+		if !known {
+			t.Fatalf("%s has no test", r.name)
+		}
+		sc := scenario.Plain(2, 1)
+		sc.Expect = &scenario.Expect{Breaks: []scenario.Invariant{c.saved}}
+		sc.Aimed = []scenario.Aimed{{Kind: scenario.CrashAfter, On: "c1", Call: "SET"}}
+		j := New(nil, c.code)
+		if why, err := j.WhyNoFix(j.Try(sc)); err != nil || !strings.Contains(why, c.want) {
+			t.Errorf("%s: got %q, %v; want %q", r.name, why, err, c.want)
+		}
+		j.Close()
+	}
+}

@@ -1,0 +1,173 @@
+package judge_test
+
+import (
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/signal"
+	"syscall"
+	"testing"
+	"time"
+
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
+	"driftlock/redlock"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// effects has a function for each rule, which reports whether the rule has its effect.
+var effects = map[rules.Rule]func(t *testing.T) bool{
+	rules.Recovery: func(t *testing.T) bool {
+		never := func(p *sim.Process) { p.Eventually("never", func() error { return io.EOF }) }
+		return violates(newJudge(t, never).Try(service()), scenario.NoRecovery)
+	},
+	rules.FullSearch: func(t *testing.T) bool { // package simtest tests its budget
+		return judge.NewSearch(newJudge(t, count), sim.Service()).Has(rules.FullSearch)
+	},
+	rules.LateRivals: func(t *testing.T) bool {
+		return aims(t, sim.Service(), func(sc scenario.Scenario) bool { return sc.Clients[1].Start > 0 && len(sc.Aimed) > 0 })
+	},
+	rules.PauseBeforeAnyCommand: func(t *testing.T) bool {
+		return aims(t, sim.Service().Without("message"), func(sc scenario.Scenario) bool {
+			return len(sc.Aimed) > 0 && sc.Aimed[0].Kind == scenario.PauseBefore
+		})
+	},
+	rules.PauseAtAnyReply: func(t *testing.T) (moved bool) {
+		j := newJudge(t, count)
+		j.BeforeRun = func(sc scenario.Scenario) { moved = moved || len(sc.Aimed) > 0 }
+		j.Judge(service(scenario.Fault{Kind: fault.Pause, On: "c1", At: 9 * second, For: second}), judge.OwnFaults)
+		return moved
+	},
+	rules.PauseAfterArrival: func(t *testing.T) bool {
+		sc := service()
+		sc.Aimed = []scenario.Aimed{{Kind: scenario.PauseBeforeReply, On: "c1", Call: "INCR", For: 30 * second}}
+		retried := len(newJudge(t, first(count)).Try(sc).History.Calls) > 1
+		return !retried
+	},
+	rules.BoundedPause: func(t *testing.T) bool {
+		sc := service(scenario.Fault{Kind: fault.Pause, On: "c1", At: second, For: second})
+		sc.Clients[1].Start = 30 * second
+		return violates(newJudge(t, stays(40*time.Second)).Try(sc), scenario.TwoHolders)
+	},
+	rules.NegativeControl: func(t *testing.T) bool { return newJudge(t, count).Controls(new(service())) },
+	rules.MustWork: func(t *testing.T) bool {
+		j := newJudge(t, func(p *sim.Process) { simredis.Client(p, "A").Eval(p.Context(), "return redis.cal()", nil) })
+		e := j.Evidence(j.Try(service()))
+		return e.Inconclusive(judge.CodeIsCorrect) != nil
+	},
+	rules.UniqueValues: func(t *testing.T) bool {
+		const release = `if redis.call("GET", KEYS[1]) == ARGV[1] then redis.call("DEL", KEYS[1]) end`
+		sc := service()
+		sc.Clients[1].Start = 11 * second
+		return violates(newJudge(t, func(p *sim.Process) {
+			rdb := simredis.Client(p, "A")
+			rdb.SetNX(p.Context(), "lock", "same", 10*time.Second)
+			p.Sleep(12 * time.Second)
+			rdb.Eval(p.Context(), release, []string{"lock"}, "same")
+		}, simtest.LockKeys("lock")).Try(sc), scenario.WrongOwner)
+	},
+	rules.Overrun: func(t *testing.T) bool {
+		sc := scenario.Plain(2, 1)
+		sc.Sweep = true
+		return violates(newJudge(t, first(func(p *sim.Process) {
+			p.Lock().Acquire(p.Context(), "k", time.Second)
+			p.Sleep(2 * time.Second)
+			p.Resource("stock").Write(p.Context())
+		})).Try(sc), scenario.TrustedTooLong)
+	},
+}
+
+var effectsOnMachines = map[rules.Rule]func(t *testing.T) bool{
+	rules.OwnRedlock: func(t *testing.T) bool {
+		return len(newJudge(t, func(p *sim.Process) {
+			rdb := redis.NewClient(&redis.Options{Addr: "A:6379"})
+			defer rdb.Close()
+			redlock.NewDistributedLock([]*redlock.Lock{redlock.NewLock(rdb)}).TryAcquire(p.Context(), "k", time.Second)
+		}).Try(service()).Verdict.Leases) > 0
+	},
+	rules.SeparatePrograms: func(t *testing.T) (seesOffset bool) {
+		sc := service()
+		sc.Clients[1].Start, sc.Clients[1].Clock.Offset = second, minute
+		newJudge(t, func(p *sim.Process) {
+			seesOffset = time.Since(p.Shared("first", func() any { return time.Now() }).(time.Time)) > time.Minute
+		}).Try(sc)
+		return seesOffset
+	},
+	rules.SIGTERM: func(t *testing.T) (got bool) {
+		newJudge(t, first(func(p *sim.Process) {
+			signals := make(chan os.Signal, 1)
+			signal.Notify(signals, syscall.SIGTERM)
+			<-p.Context().Done()
+			time.Sleep(time.Millisecond)
+			got = len(signals) > 0
+		})).Try(service())
+		return got
+	},
+	rules.HandlerPanics: func(t *testing.T) bool {
+		return newJudge(t, first(func(*sim.Process) {
+			near, far := net.Pipe()
+			go http.Serve(&oneConn{conn: far}, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic("bug") }))
+			io.WriteString(near, "GET / HTTP/1.0\r\n\r\n")
+			io.Copy(io.Discard, near)
+		})).Try(service()).Failure == judge.Panicked
+	},
+}
+
+func TestEachRule(t *testing.T) {
+	for r, row := range rules.Table {
+		t.Run(row.Name, func(t *testing.T) {
+			effect := effects[rules.Rule(r)]
+			if onMachines := effectsOnMachines[rules.Rule(r)]; onMachines != nil {
+				if effect = onMachines; !simtest.OnMachines() {
+					t.Skip(`needs "replay test"`)
+				}
+			}
+			if effect == nil {
+				t.Fatal("the row has no test")
+			}
+			if !effect(t) {
+				t.Error("the rule has no effect")
+			}
+			rules.Table[r].Scope = 0
+			defer func() { rules.Table[r] = row }()
+			if effect(t) {
+				t.Error("the effect does not depend on the row")
+			}
+		})
+	}
+}
+
+func count(p *sim.Process) { simredis.Client(p, "A").Incr(p.Context(), "k") }
+
+// aims reports whether the aimed search of a workload with one command tries such a scenario.
+func aims(t *testing.T, sp sim.Space, is func(scenario.Scenario) bool) (tried bool) {
+	j := newJudge(t, count)
+	j.BeforeRun = func(sc scenario.Scenario) { tried = tried || is(sc) }
+	judge.NewSearch(j, sp).Aim(func() bool { return !tried })
+	return tried
+}
+
+// A oneConn is a listener with a single connection.
+type oneConn struct {
+	net.Listener
+	conn net.Conn
+}
+
+func (l *oneConn) Close() error { return nil }
+
+func (l *oneConn) Addr() net.Addr { return &net.TCPAddr{} }
+
+func (l *oneConn) Accept() (net.Conn, error) {
+	conn := l.conn
+	if l.conn = nil; conn == nil {
+		return nil, net.ErrClosed
+	}
+	return conn, nil
+}
