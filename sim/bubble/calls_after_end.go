@@ -2,7 +2,6 @@ package bubble
 
 import (
 	"driftlock/internal/model/callsite"
-	// Deterministic: it only tells which function is at the bottom of the stack.
 	"driftlock/sim/world"
 )
 

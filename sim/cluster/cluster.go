@@ -70,7 +70,7 @@ type Cluster struct {
 	key          history.Text
 	owner        history.Text
 	writes       []write
-	fences       []uint64       // the highest number that each resource has seen
+	fences       []uint64       // the highest fencing token that each resource has seen
 	keys         []history.Text // all keys that a client has asked for
 	pending      int            // how many things the run waits for: code, messages and writes
 	faultsToCome int            // how many faults the run waits for, see awaited

@@ -14,7 +14,7 @@ import (
 	"unicode"
 )
 
-// Check refuses everything that could not happen or would have no effect, so that nobody draws
+// Check refuses everything that could not happen or would have no effect, so that no user draws
 // conclusions from a typo. The limits keep all times within int64 nanoseconds.
 
 const (

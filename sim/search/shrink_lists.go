@@ -45,7 +45,7 @@ func ShrinkWhile(ctx context.Context, sp space.Space, sc scenario.Scenario, run 
 	// Code may rely on all that its space has fixed. Steps are shrunk along with the rest, whatever has set them.
 	hasSteps := slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return len(c.Steps) > 0 })
 	r.inside = func(c scenario.Scenario) bool {
-		return hasSteps && !rules.Recovery.In(&sc) || space.Contains(sp, c, sc)
+		return hasSteps && !rules.OnlyCode.In(&sc) || space.Contains(sp, c, sc)
 	}
 	r.shortest, _ = run(sc)
 	for again := true; again; {

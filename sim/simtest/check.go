@@ -38,13 +38,14 @@ import (
 //
 // Check tries 1,000 random scenarios, or as many as it can in three seconds, but at least 20. In sim.Service it makes all
 // aimed runs and tries at least 100, except with -short. It logs what they covered, and fails if they showed nothing.
-// It honours rapid's flags and their environment variables: -rapid.checks (so many random scenarios, or the test fails),
-// -rapid.seed, -rapid.shrinktime, -rapid.nofailfile, -rapid.v, -rapid.log, and -rapid.failfile with a scenario file.
+// It honours rapid's flags and their environment variables: -rapid.checks (so many random scenarios, or the test fails;
+// up to 20 if fewer leave open whether it shows anything), -rapid.seed, -rapid.shrinktime, -rapid.nofailfile, -rapid.v,
+// -rapid.log, and -rapid.failfile with a scenario file.
 func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 	t.Helper()
 	c := newCheck(t, sp, w, opts)
 	defer c.judge.Close()
-	if w == nil && c.search.Has(rules.Recovery) {
+	if w == nil && c.search.Has(rules.OnlyCode) {
 		t.Fatal("sim.Service() has no random steps: pass the workload as the argument of Check")
 	}
 	if file := os.Getenv(shrinkVariable); file != "" {
@@ -138,10 +139,12 @@ func (c *check) trySaved(file string) {
 	}
 }
 
+func (c *check) budget() budget { return newBudget(c.t, c.search.Has(rules.FullSearch)) }
+
 // searchAll aims faults, and then draws scenarios, until one fails or the budget is used up.
 func (c *check) searchAll() {
 	c.t.Helper()
-	seed, budget := searchSeed(), newBudget(c.t, c.search.Has(rules.FullSearch))
+	seed, budget := searchSeed(), c.budget()
 	source := fmt.Sprintf("%s, -rapid.seed=%d", c.space.Name(), seed)
 	announce(c.t, "searching ("+source+")")
 	fail := func(o *judge.Outcome, where string, n int) {

@@ -92,7 +92,7 @@ func TestSearchGoesOnWhileUndecided(t *testing.T) {
 	if err := covered.Err("test"); err == nil || !strings.Contains(err.Error(), "no two clients competed") {
 		t.Errorf("after %d scenarios: %v", covered.Runs, err)
 	}
-	if few, full := newBudget(t, false), newBudget(t, true); few.least != judge.EnoughRuns || !testing.Short() && full.least != fewest {
+	if few, full := c.budget(), newCheck(t, sim.Service(), ownKey, nil).budget(); few.least != judge.EnoughRuns || !testing.Short() && full.least != fewest {
 		t.Errorf("a slow computer runs %d scenarios, and %d of a service", few.least, full.least)
 	}
 }

@@ -30,7 +30,7 @@ var classes = []class{
 	{"death", "clients crash", "clients"},
 	{fault.Failover, "a replica that is behind replaces a server", "nodes"},
 	{fault.Evict, "servers evict keys", "nodes"},
-	{fault.Flush, "somebody flushes servers", "nodes"},
+	{fault.Flush, "servers are flushed", "nodes"},
 	{fault.Step, "clocks jump", "both"},
 	{fault.Rate, "clocks run too fast or too slow for a while", "both"},
 	{fault.Freeze, "clocks stop for a while", "both"},

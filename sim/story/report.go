@@ -68,7 +68,7 @@ func Setup(sc scenario.Scenario, v verdict.Verdict) string {
 		parts = append(parts, several("TTL", ttls))
 	}
 	reported := slices.ContainsFunc(v.Leases, func(l verdict.Lease) bool { return !l.Inferred() })
-	if !reported && (len(v.Leases) > 0 || rules.Recovery.In(&sc)) { // the scenario does not configure the code's own lock
+	if !reported && (len(v.Leases) > 0 || rules.OnlyCode.In(&sc)) { // the scenario does not configure the code's own lock
 		return strings.Join(parts, "; ")
 	}
 	if len(ttls) == 0 {

@@ -3,7 +3,6 @@ package story
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"driftlock/clock"
@@ -48,10 +47,8 @@ func (t *formatter) take(step int, e *history.Event) {
 	}
 }
 
-// isLock reports whether a Redis key belongs to a lock that reports to the simulator. That may add a prefix.
-func (t *formatter) isLock(key string) bool {
-	return slices.ContainsFunc(t.locks, func(lock string) bool { return strings.Contains(key, lock) })
-}
+// isLock reports whether a Redis key is that of a lock which reports to the simulator.
+func (t *formatter) isLock(key string) bool { return slices.Contains(t.locks, key) }
 
 // isDetail reports whether a trace can be understood without an event.
 func (t *formatter) isDetail(e *history.Event) bool {

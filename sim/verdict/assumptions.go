@@ -111,7 +111,7 @@ func (a *assumptionChecker) node(n *scenario.Node) {
 		}
 		if f.Loses(n) {
 			a.unmetIf(LostKeys, f.Kind != fault.Crash || a.away(n, int64(f.At)) < int64(slices.Max(a.ttls)))
-			a.unmetIf(LostFence, a.Lock.Fencing && f.Kind != fault.Evict) // numbers are not evicted, and no TTL ends them
+			a.unmetIf(LostFence, a.Lock.Fencing && f.Kind != fault.Evict) // tokens are not evicted, and no TTL ends them
 		}
 	}
 	slowest, fastest := slices.MinFunc(a.rates, clock.Rate.Cmp), slices.MaxFunc(rates, clock.Rate.Cmp)

@@ -31,6 +31,7 @@ var excuses = []struct {
 }{
 	{rules.SkewedTicks, skewedTicks},
 	{rules.PausedSection, func(c *Checker, s *suspect) bool { return machine.Within(c.pauses(s.sections), s.from) }},
+	{rules.PausedOverrun, justPaused},
 	{rules.SectionAfterEnd, func(c *Checker, s *suspect) bool { return s.from >= int64(c.sc.Until) }},
 	{rules.HostShutdown, func(c *Checker, s *suspect) bool { return c.sc.Clients[s.client].Host }},
 	{rules.DelayedShutdown, heldUp},
@@ -99,7 +100,8 @@ func lateSet(c *Checker, s *suspect) bool {
 // programEnded holds only if a program may end while its machine goes on.
 func programEnded(c *Checker, s *suspect) bool {
 	comesBack := func(m machine.Machine) bool { return len(m.Down) > 0 && m.Down[0].To != scenario.Never }
-	mayRestart := rules.Recovery.In(c.sc) || slices.ContainsFunc(c.clients, comesBack)
+	canShutDown := c.sc.Service != nil // that has the grace period
+	mayRestart := canShutDown || slices.ContainsFunc(c.clients, comesBack)
 	return mayRestart && slices.ContainsFunc(c.h.All, func(e history.Event) bool {
 		return e.Client == s.client && s.from <= e.At && e.At <= s.until && c.exits(&e)
 	})
@@ -131,5 +133,12 @@ func heldUp(c *Checker, s *suspect) bool {
 		}
 		matters := f.On == clients[client] || peers[f.On] || slices.Contains(servers, f.On)
 		return matters && f.Kind != fault.Shutdown && int64(f.At) <= until && from <= end
+	})
+}
+
+func justPaused(c *Checker, s *suspect) bool {
+	return slices.ContainsFunc(c.sc.Faults, func(f scenario.Fault) bool {
+		stalls := f.On == c.sc.Clients[s.client].Name && fault.Of(f.Kind).Has(fault.Stalls)
+		return stalls && int64(f.At) <= s.from && s.from <= int64(f.At+f.For+c.sc.Lock.TTL)
 	})
 }

@@ -18,13 +18,13 @@ func (v Verdict) Mismatch(e *scenario.Expect) (how []string) {
 	if !e.OK && v.OK() {
 		add("expected to break, but it held")
 	}
-	broke := v.Broken()
+	violated := v.Broken()
 	for _, i := range e.Breaks {
-		if !slices.Contains(broke, i) {
+		if !slices.Contains(violated, i) {
 			add("%v was expected and did not happen", i)
 		}
 	}
-	for _, i := range broke {
+	for _, i := range violated {
 		if !slices.Contains(e.Breaks, i) {
 			add("%v happened and was not expected", i)
 		}

@@ -1,11 +1,9 @@
 package verdict
 
 import (
-	"slices"
 	"time"
 
 	"driftlock/internal/model/event"
-	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -15,7 +13,8 @@ import (
 func overrun(c *Checker) {
 	for i := 0; i < len(c.h.All) && c.h.All[i].Kind != history.Over; i++ {
 		e := &c.h.All[i]
-		if !event.IsUnfencedWrite(e) && (e.Kind != history.Left || justPaused(c.sc, e)) {
+		leaves := e.Kind == history.Left && !c.isExcused(scenario.TrustedTooLong, suspect{client: e.Client, from: e.At})
+		if !leaves && !event.IsUnfencedWrite(e) {
 			continue
 		}
 		if l := c.expiredLease(e); l != nil {
@@ -42,12 +41,4 @@ func (c *Checker) expiredLease(e *history.Event) (last *Lease) {
 		return nil
 	}
 	return last
-}
-
-// justPaused reports whether the client of an event has been paused within a TTL before it.
-func justPaused(sc *scenario.Scenario, e *history.Event) bool {
-	return slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool {
-		stalls := f.On == sc.Clients[e.Client].Name && fault.Of(f.Kind).Has(fault.Stalls)
-		return stalls && int64(f.At) <= e.At && e.At <= int64(f.At+f.For+sc.Lock.TTL)
-	})
 }

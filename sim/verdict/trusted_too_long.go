@@ -6,7 +6,7 @@ import (
 )
 
 // trustedTooLong finds leases that were trusted for longer than the nodes kept others out. It does not
-// matter whether anybody else wanted the lock. It is no violation if both end at the same instant.
+// matter whether a rival wanted the lock. It is no violation if both end at the same instant.
 func trustedTooLong(c *Checker) {
 	for i := range c.Leases {
 		l := &c.Leases[i]

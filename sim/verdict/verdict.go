@@ -22,7 +22,7 @@ type Verdict struct {
 	Unjudged   []string        // resources that were written, but only by clients of which no lock is known
 }
 
-// A Violation is one violation of an invariant.
+// A Violation says when and how an invariant did not hold.
 type Violation struct {
 	Invariant scenario.Invariant
 	At        int64 // true time in nanoseconds

@@ -22,8 +22,8 @@ func wrongResult(c *Checker, e *history.Event, told, format string, args ...any)
 
 // checkGrant: a lock that a client gets was granted by a quorum and has not expired.
 func checkGrant(c *Checker, e *history.Event) {
-	if validity := event.Validity(e); validity <= 0 {
-		wrongResult(c, e, "holds", ", which had expired %v before", -validity)
+	if e.Local >= event.Deadline(e) {
+		wrongResult(c, e, "holds", ", which had expired %v before", -event.Validity(e))
 	}
 	if a := c.attemptOf(e.Owner); a.Event != nil && a.granted < c.quorum() {
 		wrongResult(c, e, "holds", ", which only %d of %d servers had granted", a.granted, len(c.nodes))

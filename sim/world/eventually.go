@@ -31,7 +31,7 @@ func (p *Process) Eventually(what string, check func() error) {
 		p.w.driver.Enter(p, history.Unmet, what)
 		p.w.History.Expectations++
 		p.w.expected = append(p.w.expected, expectation{p, what, check, p.w.calls.noteStack()})
-	case !p.w.Scenario.Sweep:
+	case !rules.BareLock.In(&p.w.Scenario):
 		p.misused(fmt.Sprintf("p.Eventually(%q) needs faults that end: use the space sim.Service()", what))
 	}
 }

@@ -16,7 +16,7 @@ import (
 // with resources of its own, may be about just that, so it keeps them.
 func (j *Judge) blamed(o *Outcome) verdict.Verdict {
 	v, sc := o.Verdict, &o.Scenario
-	if j.code && !sc.Sweep && len(sc.Resources) == 0 && verdict.Explained(scenario.StaleWrite, v.Unmet) {
+	if j.code && !rules.BareLock.In(sc) && len(sc.Resources) == 0 && verdict.Explained(scenario.StaleWrite, v.Unmet) {
 		v.Violations = slices.DeleteFunc(slices.Clone(v.Violations), func(v verdict.Violation) bool {
 			return rules.LostTokens.Covers(v.Invariant)
 		})

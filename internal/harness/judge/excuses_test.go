@@ -32,6 +32,14 @@ var blames = map[rules.Excuse]func(t *testing.T) bool{
 		sc.Clients[1].Start = 2 * second
 		return newJudge(t, stays(3*time.Second)).Try(sc).Failed()
 	},
+	rules.PausedOverrun: func(t *testing.T) bool {
+		sc := scenario.Plain(2, 1)
+		sc.Sweep, sc.Faults = true, []scenario.Fault{{Kind: fault.Pause, On: "c1", At: second / 2, For: 2 * second}}
+		return newJudge(t, first(func(p *sim.Process) {
+			p.Lock().Acquire(p.Context(), "k", time.Second)
+			stays(900 * time.Millisecond)(p)
+		})).Try(sc).Failed()
+	},
 	rules.SectionAfterEnd: func(t *testing.T) bool {
 		return newJudge(t, func(p *sim.Process) {
 			<-p.Context().Done()
@@ -139,5 +147,13 @@ func leavesKey(change func(*history.History)) func(*testing.T) bool {
 		}}
 		change(h)
 		return slices.Contains(sim.Check(h).Broken(), scenario.LeftoverKey)
+	}
+}
+
+func TestLockWithoutDeadlineOnAClockThatIsBehind(t *testing.T) {
+	sc := scenario.Plain(1, 1)
+	sc.Clients[0].ProgramClock, sc.Clients[0].Clock.Offset = scenario.Wall, -minute
+	if o := newJudge(t, func(p *sim.Process) { p.Holds("k", time.Time{}) }).Try(sc); o.Failed() {
+		t.Error(o.Report("", nil))
 	}
 }

@@ -113,6 +113,8 @@ func (c *Coverage) notes() (r remarks) {
 		"See simtest.LockKeys and p.Critical.")
 	r.addIf(c.Mismatched > 0, "%d more scenarios were not judged, because they were drawn for other TTLs than the code's: "+
 		"set the space's TTL.", c.Mismatched)
+	r.addIf(c.Undecided(), "%d scenarios are too few to tell whether the test shows anything: run at least %d.",
+		c.Runs, EnoughRuns)
 	r.addIf(c.excused > 0, "In %d scenarios, servers lost their fencing tokens, and stale writes were excused.",
 		c.excused)
 	r.addIf(c.short > 0, "%d scenarios were shorter than the TTL of a key. If that is a lock, set the space's TTL.",

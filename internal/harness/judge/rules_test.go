@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
+	"driftlock/sim/story"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -27,6 +29,14 @@ var effects = map[rules.Rule]func(t *testing.T) bool{
 	rules.Recovery: func(t *testing.T) bool {
 		never := func(p *sim.Process) { p.Eventually("never", func() error { return io.EOF }) }
 		return violates(newJudge(t, never).Try(service()), scenario.NoRecovery)
+	},
+	rules.OnlyCode: func(t *testing.T) bool {
+		return !strings.Contains(story.Setup(service(), sim.Verdict{}), "drift factor") // which only steps would use
+	},
+	rules.BareLock: func(t *testing.T) bool {
+		sc := scenario.Plain(2, 1)
+		sc.Sweep = true
+		return !newJudge(t, func(p *sim.Process) { p.Eventually("never", func() error { return io.EOF }) }).Try(sc).Failed()
 	},
 	rules.FullSearch: func(t *testing.T) bool { // package simtest tests its budget
 		return judge.NewSearch(newJudge(t, count), sim.Service()).Has(rules.FullSearch)

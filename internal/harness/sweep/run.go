@@ -154,6 +154,7 @@ func (w *worker) measure(cell int, seed uint64) (Tally, *judge.Outcome, error) {
 		first.Invariant, first.Text = failed, fmt.Sprint(f.Panic.Value)
 	} else {
 		first.Invariant, first.Text = f.Violation.Invariant.String(), f.Violation.Text
+		first.Scenario.Expect = &scenario.Expect{Breaks: f.Verdict.Broken()}
 	}
 	tally.Violations, tally.First = 1, &first
 	return tally, f, nil

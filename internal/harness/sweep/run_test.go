@@ -48,7 +48,7 @@ func TestViolationReplaysFromItsFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	v, err := sim.Test(sc, sim.Do(late))
-	if err != nil || v.OK() || v.Worst().Text != first.Text {
+	if err != nil || v.OK() || v.Worst().Text != first.Text || len(v.Mismatch(sc.Expect)) > 0 {
 		t.Errorf("the sweep says %q, and its scenario %v, %v", first.Text, v.Err(), err)
 	}
 }

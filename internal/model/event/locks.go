@@ -16,7 +16,7 @@ const (
 // scenario.Never.
 func Deadline(e *history.Event) int64 { return grants.must(e).Value }
 
-// Validity returns for how long from now a holder trusts that lock, on its own clock.
+// Validity returns for how long from now a holder trusts that lock, on its own clock. The lock must have a deadline.
 func Validity(e *history.Event) time.Duration { return time.Duration(Deadline(e) - e.Local) }
 
 // TTL returns the TTL with which a lock was got or extended, or 0 if that is not known.

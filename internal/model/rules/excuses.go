@@ -20,6 +20,7 @@ const (
 
 	SkewedTicks
 	PausedSection
+	PausedOverrun
 	SectionAfterEnd
 	HostShutdown
 	DelayedShutdown
@@ -52,6 +53,13 @@ var (
 	anyAssumption = with(exclusion, scenario.WrongResult, scenario.StaleWrite)
 )
 
+func every() (all []scenario.Invariant) {
+	for i := scenario.TwoHolders; new(scenario.Invariant).UnmarshalText([]byte(i.String())) == nil; i++ {
+		all = append(all, i)
+	}
+	return all
+}
+
 func only(i scenario.Invariant) []scenario.Invariant { return []scenario.Invariant{i} }
 
 func with(list []scenario.Invariant, more ...scenario.Invariant) []scenario.Invariant {
@@ -78,12 +86,15 @@ var Excuses = [excuseCount]ExcuseRow{
 		"The job does not use `redlock.OncePerTick`, or the clocks are a tick or more apart."},
 	PausedSection: {"paused-section", only(scenario.TwoHolders),
 		"The machine of one of two critical sections is paused or has been, and the test is not `ForCorrectness`."},
+	PausedOverrun: {"paused-overrun", only(scenario.TrustedTooLong),
+		"In a sweep, a critical section outlasts its lock key, and its machine was paused less than a TTL before."},
 	SectionAfterEnd: {"section-after-end", only(scenario.TwoHolders),
 		"Two critical sections overlap only after the end of the run, when nothing renews their locks."},
 	HostShutdown: {"host-shutdown", only(scenario.StuckShutdown),
 		"The program that does not return is a host's."},
 	DelayedShutdown: {"delayed-shutdown", only(scenario.StuckShutdown),
-		"A fault has struck the client, or a machine that it talks to, during its grace period."},
+		"A fault has struck the client, or a machine that it talks to, during its grace period; " +
+			"or one of its messages was lost at any time, which may have silenced a connection."},
 	OwnRetries: {"own-retries", only(scenario.LeftoverKey),
 		"The code has built the lock itself, with timeouts that the scenario does not know."},
 	RestoredKey: {"restored-key", only(scenario.LeftoverKey),
@@ -97,7 +108,7 @@ var Excuses = [excuseCount]ExcuseRow{
 		"In a test of your code, servers have lost their fencing tokens."},
 	MismatchedTTL: {"mismatched-ttl", anyAssumption,
 		"The scenario was drawn for another TTL than the code's, and is too much for that one."},
-	WallClockLock: {"wall-clock-lock", with(anyAssumption, scenario.Starvation, scenario.NoRecovery, scenario.StuckShutdown),
+	WallClockLock: {"wall-clock-lock", every(),
 		"The scenario has given `p.Lock()` a wall clock, and with the lock's real clock nothing fails."},
 	FatalAfterEnd: {"fatal-after-end", nil,
 		"The code calls `p.Fatalf` after the end of the run, and does not before the end of a longer one."},

@@ -1,8 +1,10 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -19,11 +21,25 @@ func TestManualHasTheTables(t *testing.T) {
 		fmt.Fprintf(&ruleRows, "| `%s` | %s | %s |\n", r.Name, scopes[r.Scope], r.Sentence)
 	}
 	for _, x := range Excuses {
-		fmt.Fprintf(&excuseRows, "| `%s` | %s |\n", x.Name, x.Sentence)
+		fmt.Fprintf(&excuseRows, "| `%s` | %s | %s |\n", x.Name, covered(x), x.Sentence)
 	}
 	for _, rows := range []string{ruleRows.String(), excuseRows.String()} {
 		if !strings.Contains(string(page), "---|\n"+rows+"\n") {
 			t.Errorf("docs/rules.md has no table with just these rows:\n%s", rows)
 		}
 	}
+}
+
+func covered(x ExcuseRow) string {
+	if len(x.Invariants) == len(every()) {
+		return "any violation"
+	}
+	var names []string
+	if len(x.Invariants) >= len(exclusion) && slices.Equal(x.Invariants[:len(exclusion)], exclusion) {
+		names, x.Invariants = []string{"exclusion"}, x.Invariants[len(exclusion):]
+	}
+	for _, i := range x.Invariants {
+		names = append(names, "`"+i.String()+"`")
+	}
+	return cmp.Or(strings.Join(names, ", "), "`p.Fatalf`")
 }

@@ -11,6 +11,7 @@ type Rule uint8
 
 const (
 	Recovery Rule = iota
+	OnlyCode
 	FullSearch
 	LateRivals
 	PauseBeforeAnyCommand
@@ -25,6 +26,7 @@ const (
 	SIGTERM
 	HandlerPanics
 	Overrun
+	BareLock
 	ruleCount
 )
 
@@ -47,8 +49,10 @@ type RuleRow struct {
 var Table = [ruleCount]RuleRow{
 	Recovery: {"recovery", Service,
 		"The faults end, and a calm time follows, after which the code must have recovered."},
+	OnlyCode: {"only-code", Service,
+		"The clients run a workload, and never random steps. Shrinking keeps all that the space has set."},
 	FullSearch: {"full-search", Service,
-		"`Check` makes all aimed runs and tries at least 100 random scenarios, however long that takes."},
+		"`Check` makes all aimed runs and tries at least 100 random scenarios, unless `-short` or `-rapid.checks` asks for fewer."},
 	LateRivals: {"late-rivals", Service,
 		"Each aimed fault is tried again with clients that start one after another."},
 	PauseBeforeAnyCommand: {"pause-before-any-command", Service,
@@ -75,7 +79,9 @@ var Table = [ruleCount]RuleRow{
 	HandlerPanics: {"handler-panics", Service,
 		"A panic in an HTTP handler fails the test, also if no other machine has sent the request."},
 	Overrun: {"overrun", Sweep,
-		"Marked work must end before its lock key expires, whether or not a rival asks for the lock."},
+		"Sections and writes without a fencing token must end before the lock key expires, whether or not a rival asks."},
+	BareLock: {"bare-lock", Sweep,
+		"Only the lock is judged: `p.Eventually` is not checked, and a loss of fencing tokens excuses nothing."},
 }
 
 // In reports whether the rule holds in a scenario.

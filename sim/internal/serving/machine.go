@@ -15,7 +15,7 @@ import (
 	"driftlock/sim/world"
 )
 
-// A Machine is that of one server, as its protocol sees it. It implements endpoint.Machine.
+// A Machine is what one server runs on, as its protocol sees it. It implements endpoint.Machine.
 type Machine struct {
 	w           *world.World
 	at          int // the server's number
