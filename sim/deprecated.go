@@ -6,9 +6,9 @@ import (
 	"io"
 
 	"driftlock/internal/input"
+	"driftlock/internal/model/simerr"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/serving"
-	"driftlock/sim/internal/simerr"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
 	"driftlock/sim/space"

@@ -24,7 +24,7 @@ type Invariant = scenario.Invariant
 // [DriftCovered], [DriftWide] or [Drift]. Each method returns a copy in which something is set instead of drawn:
 //
 //	machines  Nodes(3, 5), Clients(2, 3), Hosts(names...)
-//	clocks    Drift(200*clock.PPM), Offsets(most)
+//	clocks    Skew(500*time.Millisecond), Drift(200*clock.PPM), Offsets(most)
 //	network   Latency(low, high), Loss(0.01)
 //	faults    Pauses(low, high), With("crash"), Without("loss"), Calm()
 //	lock      TTL(d), Factor("0.01"), Buffer(d), Timeouts(node, giveUp), Retry(tries, low, high), DefaultRetry()

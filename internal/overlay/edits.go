@@ -56,6 +56,11 @@ func tryLock(file, name, receiverType, method, shared string) edit {
 			"return " + inner + "() }; " + head + "real" + method + "() bool {"}
 }
 
+// realNow renames the function time.now, where that is written in assembly.
+func realNow(platform string) edit {
+	return edit{"runtime/time_" + platform + ".s", "TEXT time·now", "TEXT runtime·realNow"}
+}
+
 // purposes returns all edits for a release of Go.
 func purposes(version string) []purpose {
 	return slices.Concat(scheduling(), clocks(), synchronization(), randomness(version), isolation(), leftovers(),
@@ -112,6 +117,17 @@ func clocks() []purpose {
 		"TestReadings", []edit{
 			entry(file, "time_runtimeNow", "return machineNow()"),
 			after("time/time.go", "mono -= startNano", "onMachine()", "mono += startNano"),
+		},
+	}, {
+		"Libraries reach the runtime's clocks by linkname, for speed.",
+		"TestLinknamedClocks", []edit{
+			// A platform has only one of these two, so they have no switch.
+			{"runtime/timestub.go", "func time_now(...{", "@ if onMachine() { return machineNow() };"},
+			{"runtime/timeasm.go", "func time_now() (sec int64, nsec int32, mono int64)",
+				"@ { if onMachine() { return machineNow() }; return realNow() }; func realNow() (int64, int32, int64)"},
+			realNow("linux_amd64"), realNow("windows_386"), realNow("windows_amd64"), realNow("windows_arm64"),
+			entry("runtime/time_nofake.go", "nanotime", "if mono, ok := machineNanotime(sys.GetCallerPC()); ok { return mono }"),
+			{"runtime/time_nofake.go", `import "unsafe"`, `@; import "internal/runtime/sys"`},
 		},
 	}, {
 		"A timer counts in the monotonic clock of its machine, and fires on that machine.",

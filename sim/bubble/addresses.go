@@ -94,6 +94,9 @@ func (p process) Lookup(host string) (net.IP, error) {
 	if to, ip := p.peer(host); to >= 0 && host != "" {
 		return ip, nil
 	}
+	p.d.atRest(func() {
+		p.d.w.Rules().Notes.AddUnreached(host, "the look-up of that name failed, because "+p.unknown())
+	})
 	return nil, &net.DNSError{Err: p.unknown(), Name: host, IsNotFound: true}
 }
 

@@ -22,8 +22,9 @@ import (
 	"fmt"
 	"testing"
 
+	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/simerr"
 	"driftlock/internal/overlay/hooks"
-	"driftlock/sim/internal/simerr"
 	"driftlock/sim/world"
 )
 
@@ -44,4 +45,6 @@ func In(t *testing.T, newProtocol func() Protocol) world.Option {
 // ErrLeft means that goroutines were left at the end of a run.
 var ErrLeft = simerr.ErrLeft
 
-func leftError(stacks string) error { return fmt.Errorf("%w. It waits here:\n%s", ErrLeft, stacks) }
+func leftError(stacks string) error {
+	return callsite.WithStacks(fmt.Errorf("%w. It waits here", ErrLeft), stacks)
+}

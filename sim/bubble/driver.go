@@ -12,6 +12,7 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
+	"driftlock/sim/internal/supervision"
 	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
 	"driftlock/sim/world"
@@ -35,6 +36,10 @@ type driver interface {
 
 	// nextRun returns when code of a client may run.
 	nextRun(c *cluster.Client, now int64) int64
+
+	// enterCheck reports whether the caller is a check of the test, which then has exclusive access to the world.
+	enterCheck() bool
+	supervision.Checks[*world.Process]
 
 	// timeOf returns the time that Process.Clock shows for a reading.
 	timeOf(c *cluster.Client, reading int64) time.Time

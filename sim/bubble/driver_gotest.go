@@ -18,6 +18,8 @@ type bubbleDriver struct {
 	core
 	start time.Time   // when true time was 0
 	alarm *time.Timer // ends its sleep
+
+	checks map[string]*world.Process // by the ID of their goroutine; mu guards it
 }
 
 var _ driver = (*bubbleDriver)(nil)
@@ -28,6 +30,7 @@ func (d *bubbleDriver) Run(loop, cleanUp func()) error {
 		seedCryptoRand(t)
 		d.start, d.alarm = time.Now(), time.NewTimer(time.Hour)
 		defer d.alarm.Stop()
+		d.checks = nil
 		d.begin()
 		loop()
 		d.end()

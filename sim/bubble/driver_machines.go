@@ -120,6 +120,7 @@ type fleet struct {
 	*scheduler.Scheduler
 	clients  []*scheduler.Machine
 	cleaners []*scheduler.Machine // run the functions given to Cleanup, also for a client that has crashed
+	checking []*scheduler.Machine // those on which a check has begun
 	unwinds  bool                 // the run is over, and even crashed machines run, so that their goroutines end
 	working  []*atomic.Int64      // processes of each client that have not returned
 	cleaning atomic.Bool          // the functions given to Cleanup have not returned
@@ -134,13 +135,14 @@ func (d *machineDriver) addMachines() {
 	for _, c := range d.w.Clients[len(f.clients):] {
 		f.working = append(f.working, new(atomic.Int64))
 		f.clients = append(f.clients, f.Add(scheduler.Config{
-			Name:    c.Conf.Name,
-			Seed:    draw.Key(d.w.Scenario.Seed, draw.ProcessRand, uint64(c.Slot), 0, 1),
-			Wall:    &c.Wall,
-			Mono:    c.Clock(scenario.Monotonic),
-			Boot:    &c.Boot,
-			NextRun: func(now int64) int64 { return d.nextRun(c, now) },
-			Program: d.program(c),
+			Name:      c.Conf.Name,
+			Seed:      draw.Key(d.w.Scenario.Seed, draw.ProcessRand, uint64(c.Slot), 0, 1),
+			Wall:      &c.Wall,
+			Mono:      c.Clock(scenario.Monotonic),
+			Boot:      &c.Boot,
+			NextRun:   func(now int64) int64 { return d.nextRun(c, now) },
+			Program:   d.program(c),
+			LongTimer: d.longTimer(),
 		}))
 	}
 }

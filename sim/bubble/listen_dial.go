@@ -118,16 +118,13 @@ func (p process) Request(ctx context.Context, from net.Addr, method, host, path 
 	}
 }
 
-// request records what the socket is about to send, and lets aimed faults strike it, unless it stays on its machine.
+// request records what the socket is about to send, and lets aimed faults strike it.
 func (s *socket) request(ctx context.Context, call history.Call, goroutine string) (answered func(reply string)) {
 	k, from := s.kernel, s.p
 	if caller, ok := scheduler.CurrentProcess().(process); ok && caller.client == k.Client && caller.p != nil {
 		from = caller.p
 	}
-	answered = func(string) {}
-	if k.Other != k.Client.ID {
-		answered = s.d.w.Request(from, k.Other, call, k.Disturb)
-	}
+	answered = s.d.w.Request(from, k.Other, call, k.Disturb)
 	k.Tag = &request{From: from, Goroutine: goroutine, Step: s.d.w.History.Len() + 1, For: s.d.Serving(ctx)}
 	return answered
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"slices"
 	"sync"
 	"syscall"
@@ -62,12 +63,16 @@ type conn struct {
 	machine   *serving.Machine
 	peer      *serving.Peer
 	stream    *cluster.Stream
-	connected chan bool // gets the result of the dial
+	connected chan bool     // gets the result of the dial
+	setup     []byte        // the requests that have prepared it
+	ofChecks  *serving.Peer // see redis_checks.go
 
 	mu            sync.Mutex    // guards the rest; never held while waiting
 	out           []byte        // the beginning of a request
 	in            bytes.Buffer  // what has arrived and is unread
 	changed       chan struct{} // closed to wake the readers; nil if none waits
+	used          bool          // something has been written
+	foreign       string        // its protocol, if that is not Redis'
 	closed        bool          // by the client
 	hungUp        bool          // by the server
 	wasReset      bool          // by a fault
@@ -99,6 +104,10 @@ func Dialer(p *world.Process, name string) func(ctx context.Context, network, ad
 }
 
 func (c *conn) connect(ctx context.Context, client *cluster.Client) error {
+	if c.d.driver.enterCheck() {
+		c.machine, c.hungUp = c.d.serverMachine(c.at, client), true // for all other code
+		return nil
+	}
 	c.d.driver.Enter(c.p, history.Sent, c.name)
 	c.d.conns.all = append(c.d.conns.all, c)
 	c.stream = client.Stream(c.at)
@@ -128,15 +137,26 @@ func (c *conn) Write(b []byte) (int, error) {
 		return 0, c.failed("write", err)
 	}
 	c.out = append(c.out, b...)
-	m := c.machine.Split(c.out)
+	m := c.split()
 	n := m.Length
 	data := slices.Clone(c.out[:n])
 	c.out = append(c.out[:0], c.out[n:]...)
 	c.mu.Unlock()
 
+	if n > 0 && c.d.driver.enterCheck() {
+		c.serveCheck(data)
+		return len(b), nil
+	}
 	var onReply func()
 	if n > 0 {
 		c.d.driver.Enter(c.p, history.Sent, c.name+string(data))
+	}
+	if n > 0 && m.Setup {
+		c.setup = append(c.setup, data...)
+	}
+	if n > 0 && c.foreign != "" {
+		why := "the code spoke " + c.foreign + " to it, but it is a Redis server, and has no TLS"
+		c.d.w.Rules().Notes.AddUnreached(fmt.Sprintf("%s:%d", c.name, endpoint.Port), why)
 	}
 	for i := range m.Calls {
 		m.Calls[i].At = c.d.driver.Now()
@@ -161,6 +181,19 @@ func (c *conn) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
+// split returns the whole requests among what has been written. Bytes of another protocol are none, so a trace shows
+// only their number. The caller holds the mutex.
+func (c *conn) split() endpoint.Message {
+	m := c.machine.Split(c.out)
+	if !c.used && c.machine.SpeaksRedis() {
+		c.used, c.foreign = true, serving.Foreign(c.out)
+	}
+	if c.foreign != "" {
+		return endpoint.Message{Length: len(c.out), Text: fmt.Sprintf("%d bytes of %s", len(c.out), c.foreign)}
+	}
+	return m
+}
+
 func (c *conn) open() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -172,6 +205,9 @@ func (c *conn) Read(b []byte) (int, error) {
 	var onReply func()
 	c.mu.Lock()
 	n, err := c.read(b)
+	if errors.Is(err, os.ErrDeadlineExceeded) && c.peer != nil {
+		c.d.atRest(c.peer.TimedOut)
+	}
 	if n > 0 {
 		onReply, c.onReply = c.onReply, nil
 	}

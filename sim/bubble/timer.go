@@ -47,10 +47,12 @@ func (t *timer) Reset(d time.Duration) bool { return t.reset(d, 0) }
 func (t *timer) reset(d, period time.Duration) (pending bool) {
 	now := t.d.driver.Now()
 	t.d.mu.Lock()
-	defer t.d.mu.Unlock()
 	pending = t.stop()
 	t.period = period
 	t.set(now, machine.Later(t.client.Reading(now), d))
+	nth := t.nth
+	t.d.mu.Unlock()
+	t.noteIfLong(d, nth)
 	return pending
 }
 

@@ -11,14 +11,17 @@ import (
 // This file turns aimed faults into ordinary ones while a run goes on. The history's scenario gets them, so the
 // verdict, the trace and the page need not know the difference.
 
-// Inject adds a pause or a crash of a client, which begins now or later.
+// Inject adds a pause or a crash of a client, or errors of a server, which begins now or later.
 func (c *Cluster) Inject(f scenario.Fault) {
 	sc, i := &c.Scenario, len(c.Scenario.Faults)
 	sc.Faults = append(slices.Clip(sc.Faults), f)
 	c.History.Scenario.Faults = sc.Faults
 	c.History.Injected++
-	m, client, _ := c.machineOf(f.On)
-	m.Set(sc.Clients[client].Clock, sc.Faults, f.On, nil) // what it has shown so far stays
+	if m, client, server := c.machineOf(f.On); client >= 0 { // what it has shown so far stays
+		m.Set(sc.Clients[client].Clock, sc.Faults, f.On, nil)
+	} else {
+		m.Set(sc.Nodes[server].Clock, sc.Faults, f.On, &sc.Nodes[server].Config)
+	}
 	if int64(f.At) > c.Now {
 		c.plan(i, &f)
 		return

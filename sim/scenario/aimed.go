@@ -35,6 +35,8 @@ const (
 	LateRequest      AimedKind = "late-request"
 	LostRequest      AimedKind = "lost-request"
 	LostReply        AimedKind = "lost-reply"
+	LateReply        AimedKind = "late-reply"
+	ErrorReply       AimedKind = "error-reply" // the Redis server answers LOADING, from this call on and for some time
 )
 
 // These calls are no Redis commands.
@@ -52,6 +54,7 @@ const (
 var aimedFields = map[string]string{
 	string(PauseBefore): "for", string(PauseBeforeReply): "for", string(CrashAfter): "/ for",
 	string(LateRequest): "for", string(LostRequest): "", string(LostReply): "",
+	string(LateReply): "for", string(ErrorReply): "for",
 }
 
 var (
@@ -61,7 +64,7 @@ var (
 
 // StrikesMessage reports whether the fault happens to the call's messages, and not to its machine.
 func (k AimedKind) StrikesMessage() bool {
-	return k == LateRequest || k == LostRequest || k == LostReply
+	return k == LateRequest || k == LostRequest || k == LostReply || k == LateReply
 }
 
 func (c *checker) aimed() {
@@ -80,7 +83,7 @@ func (c *checker) aimed() {
 		within(c, "for", a.For, 0, MaxSpan)
 		within(c, "key", len(a.Key), 0, maxKey)
 		if isCommand := a.Call == strings.ToUpper(a.Call); !isCommand && !slices.Contains(requests, a.Call) {
-			if c.oneOf("call", a.Call, slices.Concat(requests, localCalls)); a.Kind.StrikesMessage() {
+			if c.oneOf("call", a.Call, slices.Concat(requests, localCalls)); a.Kind.StrikesMessage() || a.Kind == ErrorReply {
 				c.problem("call", "%.40q: must be a Redis command or an HTTP method in upper case, or a call of a lock", a.Call)
 			}
 		}
@@ -113,6 +116,10 @@ func (a *Aimed) Says() string {
 		return fmt.Sprintf("%s crashed after its %s%s", a.On, call, restart(a.For))
 	case LateRequest:
 		return fmt.Sprintf("%s's %s arrived %s late", a.On, call, Span(a.For))
+	case LateReply:
+		return fmt.Sprintf("the reply to %s's %s arrived %s late", a.On, call, Span(a.For))
+	case ErrorReply:
+		return fmt.Sprintf("%s's %s got an error, because Redis was loading for %s", a.On, call, Span(a.For))
 	case LostRequest:
 		return fmt.Sprintf("%s's %s got lost", a.On, call)
 	}

@@ -48,6 +48,9 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 	if w == nil && c.search.Has(rules.OnlyCode) {
 		t.Fatal("sim.Service() has no random steps: pass the workload as the argument of Check")
 	}
+	if world.RulesOf(opts...).MinMargin != nil && !c.search.Has(rules.LeaseEdge) {
+		t.Fatal("simtest.MinMargin needs the space sim.Service(), in which the drift margin is measured")
+	}
 	if file := os.Getenv(shrinkVariable); file != "" {
 		c.shrinkForParent(file)
 		return
@@ -147,8 +150,11 @@ func (c *check) searchAll() {
 	seed, budget := searchSeed(), c.budget()
 	source := fmt.Sprintf("%s, -rapid.seed=%d", c.space.Name(), seed)
 	announce(c.t, "searching ("+source+")")
+	progress := newProgress(c.t, &c.search.Coverage)
+	c.judge.BeforeRun = progress.beforeRun
 	fail := func(o *judge.Outcome, where string, n int) {
 		c.t.Helper()
+		progress.found(o.Headline(where))
 		again := cmdline.TestNamed(c.t.Name()).Command(fmt.Sprint("-rapid.seed=", seed), fmt.Sprint("-rapid.checks=", n))
 		c.t.Fatal(c.diagnose(o, where, again, c.shrink))
 	}

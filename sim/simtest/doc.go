@@ -7,5 +7,5 @@
 // runs a scenario file.
 //
 // [sim.Process] lists the calls that say what must hold. The options are [LockKeys], [ForCorrectness], [Control],
-// [AllowCommands] and [AllowErrors]. [Host] and [HTTPHost] add machines that the clients dial.
+// [MinMargin], [Accept], [AllowCommands] and [AllowErrors]. [Host] and [HTTPHost] add machines that the clients dial.
 package simtest

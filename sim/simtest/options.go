@@ -1,6 +1,8 @@
 package simtest
 
 import (
+	"time"
+
 	"driftlock/internal/model/rules"
 	"driftlock/sim"
 	"driftlock/sim/world"
@@ -55,4 +57,26 @@ func Control(on bool) sim.Option {
 			r.Control = rules.On
 		}
 	})
+}
+
+// MinMargin makes the drift margin a part of the test. [Check] then fails if it is less than d, or can't be measured.
+//
+// The margin is the time from the last moment at which a holder still works to the first at which a rival can, under the
+// worst clocks that the space allows. It needs [sim.Service], and work that is marked with p.Critical or p.Resource.
+func MinMargin(d time.Duration) sim.Option {
+	return world.WithRules(func(r *rules.Rules) { r.MinMargin = &d })
+}
+
+// Accept lets a known failure pass, so that the search goes on past it:
+//
+//	simtest.Accept("each job is done", "crashed")
+//
+// The name is that of an invariant, such as "stale-write", or of a check of p.Eventually, or it is a part of a message of
+// p.Fatalf. With parts of a cause, it accepts only the failures whose Cause has them all. Leave out numbers, which
+// differ from one scenario to the next. For another cause, pass the option again.
+//
+// A pass says how often each accepted failure has occurred, and warns of one that has not.
+func Accept(name string, cause ...string) sim.Option {
+	known := rules.Accepted{Name: name, Cause: cause}
+	return world.WithRules(func(r *rules.Rules) { r.Accepted = append(r.Accepted, known) })
 }

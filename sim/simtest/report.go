@@ -33,11 +33,14 @@ func newReporter(t *testing.T, w sim.Workload, opts []sim.Option) reporter {
 	return reporter{t: t, judge: judge.New(t, w, opts...)}
 }
 
-// refuseControl fails a test that asks an entry point for a control, which only a search can make.
+// refuseControl fails a test that asks an entry point for a control or a margin, which only a search can make.
 func refuseControl(t *testing.T, entry string, opts []sim.Option) {
 	t.Helper()
 	if world.RulesOf(opts...).Control == rules.On {
 		t.Fatalf("simtest.%s runs one scenario, so it has no negative control: use Check, or leave out Control(true)", entry)
+	}
+	if world.RulesOf(opts...).MinMargin != nil {
+		t.Fatalf("simtest.%s runs one scenario, so it measures no drift margin: use Check, or leave out MinMargin", entry)
 	}
 }
 
@@ -81,13 +84,16 @@ func (r reporter) picture(o *judge.Outcome, command string, why *explain.Explana
 	return draw(r.t.Name(), o.History, o.Blamed, o.Page(r.t.Name(), command, why))
 }
 
-// logCoverage logs the summary of a pass. That of a weak pass is printed without -v too.
+// logCoverage logs the summary of a pass. That of a weak pass is printed without -v too, and so are warnings.
 func logCoverage(t *testing.T, c *judge.Coverage, source string) {
 	t.Helper()
 	if c.Weak() {
 		announce(t, c.Summary(source))
 	} else {
 		t.Log(c.Summary(source))
+	}
+	if warnings := c.Warnings(); warnings != "" && !c.Weak() && !testing.Verbose() {
+		announce(t, "passed, but\n"+warnings)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -32,12 +33,8 @@ func Admit(sp Space, sc scenario.Scenario, a scenario.Aimed, at clock.Duration) 
 			return sc, false
 		}
 	}
-	faultsEnd := clock.Duration(min(with.CalmFrom(), int64(with.Until)))
-	if longer := with; sp.length == nil {
-		if longer.Until += max(0, at+added.For+sc.Lock.TTL-faultsEnd); sp.keepsEdits(longer, sc) {
-			with, faultsEnd = longer, faultsEnd+longer.Until-with.Until
-		}
-	}
+	with = sp.lengthen(with, at+added.For+sc.Lock.TTL)
+	faultsEnd := faultsEndOf(&with)
 	if sp.service && added.For > 0 {
 		added.For = min(added.For, faultsEnd-at-1)
 	}
@@ -62,7 +59,9 @@ func (sp *Space) allowsAimed(kind scenario.AimedKind) bool {
 	switch {
 	case kind == scenario.CrashAfter:
 		return sp.allows("death")
-	case kind == scenario.LateRequest:
+	case kind == scenario.ErrorReply:
+		return sp.allows(fault.Loading)
+	case kind == scenario.LateRequest, kind == scenario.LateReply:
 		return sp.allowsEither("message", "slow")
 	case kind.StrikesMessage() && sp.loss != nil:
 		return *sp.loss > 0
@@ -87,6 +86,8 @@ func (sp *Space) editsSpare(sc scenario.Scenario, a scenario.Aimed, at clock.Dur
 	f := scenario.Fault{Kind: fault.Pause, On: a.On, At: at, For: a.For}
 	if a.Kind == scenario.CrashAfter {
 		f.Kind = fault.Crash
+	} else if a.Kind == scenario.ErrorReply {
+		f.Kind, f.On = fault.Loading, sc.Nodes[0].Name
 	}
 	sc.Faults = append(sc.Faults, f)
 	edited, _ := sp.edited(sc)
@@ -94,9 +95,9 @@ func (sp *Space) editsSpare(sc scenario.Scenario, a scenario.Aimed, at clock.Dur
 }
 
 func (sp *Space) editsSpareMessage(sc scenario.Scenario, a scenario.Aimed) bool {
-	rule := network.Rule{From: a.On, To: sc.Nodes[0].Name, Nth: 1, Late: a.For, Drop: a.Kind != scenario.LateRequest}
+	rule := network.Rule{From: a.On, To: sc.Nodes[0].Name, Nth: 1, Late: a.For, Drop: a.For == 0}
 	path := &sc.Network.Request
-	if a.Kind == scenario.LostReply {
+	if event.StrikesReply(a.Kind) {
 		rule.From, rule.To, path = rule.To, rule.From, &sc.Network.Reply
 	}
 	if rule.Drop {
@@ -107,7 +108,7 @@ func (sp *Space) editsSpareMessage(sc scenario.Scenario, a scenario.Aimed) bool 
 	sc.Network.Rules, sc.Aimed = append(sc.Network.Rules, rule), append(sc.Aimed, a)
 	edited, _ := sp.edited(sc)
 	after := edited.Network.Request
-	if a.Kind == scenario.LostReply {
+	if event.StrikesReply(a.Kind) {
 		after = edited.Network.Reply
 	}
 	sameOdds := after.LossPPM >= path.LossPPM && after.SlowPPM >= path.SlowPPM && after.SlowBy >= path.SlowBy

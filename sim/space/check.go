@@ -48,7 +48,8 @@ func (sp *Space) checkFaults() error {
 	if sp.loss != nil && *sp.loss < 0 {
 		return errors.New("the loss must be a share from 0 to 1, such as 0.01 for 1 %")
 	}
-	return cmp.Or(sp.latency.check("a latency"), sp.pauses.check("pauses"), checkSpan("an offset", sp.offset, 0))
+	return cmp.Or(sp.latency.check("a latency"), sp.pauses.check("pauses"),
+		checkSpan("an offset", sp.offset, 0), checkSpan("a skew", sp.skew, 0))
 }
 
 // checkValidity checks the TTL, and what the lock takes off it.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/model/settings"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
@@ -33,7 +34,7 @@ func (d *draft) clocks() {
 	}
 	for i := range d.sc.Clients {
 		c := &d.sc.Clients[i]
-		c.Clock.Rate = d.rate(c.Name, d.slow)
+		c.Clock.Rate = d.clientRate(c.Name)
 	}
 	for i := range d.sc.Nodes {
 		n := &d.sc.Nodes[i]
@@ -74,13 +75,64 @@ func (d *draft) tightest(less time.Duration) (trust, life int64) {
 // between the slowest and the fastest.
 func (d *draft) rate(name string, worst clock.Rate) clock.Rate {
 	slow, fast := -d.slow.Elapsed(-1e9), d.fast.Elapsed(1e9) // in parts per billion
-	return pick(d, name+".rate", worst, clock.Rate{}, clock.Ratio(d.Int(name+".ppb", slow, fast), 1e9))
+	rate := pick(d, name+".rate", worst, clock.Rate{}, clock.Ratio(d.Int(name+".ppb", slow, fast), 1e9))
+	if d.sp.skew != nil {
+		return nearly(rate)
+	}
+	return rate
+}
+
+// clientRate draws the rate of a client or a host. Against a server, a slow one is the worst. But those of a service may
+// also grant leases to each other, so there each is as often fast.
+func (d *draft) clientRate(name string) clock.Rate {
+	if d.sp.service && d.happens(name+".fast", 4) {
+		return d.rate(name, d.fast)
+	}
+	return d.rate(name, d.slow)
+}
+
+// nearly returns a rate that is a millionth nearer to 1. With each change, a clock may lose a part of a nanosecond, so
+// at the very limit of drift a lock withstands none.
+func nearly(r clock.Rate) clock.Rate {
+	const billion, millionth = 1_000_000_000, 1000
+	off := r.Elapsed(billion) - billion
+	return clock.Ratio(billion+off-min(max(off, -millionth), millionth), billion)
+}
+
+// extremeClocks puts the clocks at the limits of the space.
+func (d *draft) extremeClocks(want settings.Clocks) {
+	var offset clock.Duration // of the machine that is ahead
+	if d.sp.offset != nil {
+		offset = *d.sp.offset
+	} else if d.sp.skew != nil && d.sp.allows("offset") {
+		offset = *d.sp.skew / 2
+	}
+	set := func(name string, c *scenario.Clock) {
+		if want.Slow == name {
+			c.Rate = nearly(d.slow)
+		} else if want.Slow != "" {
+			c.Rate = nearly(d.fast)
+		}
+		if want.Ahead == name || want.Behind != "" && want.Behind != name {
+			c.Offset = offset
+		} else if want.Behind == name || want.Ahead != "" {
+			c.Offset = -offset
+		}
+	}
+	for i := range d.sc.Clients {
+		set(d.sc.Clients[i].Name, &d.sc.Clients[i].Clock)
+	}
+	for i := range d.sc.Nodes {
+		set(d.sc.Nodes[i].Name, &d.sc.Nodes[i].Clock)
+	}
 }
 
 // startClock draws what the wall clock of a machine shows at the start.
 func (d *draft) startClock(name string) (c scenario.Clock) {
 	if most := d.sp.offset; most != nil {
 		c.Offset = d.span(name+".offset.any", -*most, *most)
+	} else if d.offsets && d.sp.skew != nil {
+		c.Offset = d.skewedOffset(name)
 	} else if d.offsets && d.sp.service { // a service that stores timestamps needs as long to recover
 		c.Offset = pick(d, name+".offset", 0, d.span(name+".offset.any", -d.ttl, d.ttl))
 	} else if d.offsets { // at the end of a millisecond, a server takes nearly all of it off the life of a key

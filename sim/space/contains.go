@@ -1,12 +1,14 @@
 package space
 
 import (
+	"reflect"
+	"slices"
+
 	"driftlock/internal/model/fault"
+	"driftlock/internal/model/skew"
 	"driftlock/sim/network"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
-	"reflect"
-	"slices"
 )
 
 // Contains reports whether a scenario that was derived from one of the space, as by shrinking, is still of the space.
@@ -39,6 +41,7 @@ func (sp *Space) keepsFaults(sc, original *scenario.Scenario) bool {
 	aimedTooShort := func(a scenario.Aimed) bool { return isPause(a.Kind) && a.For < sp.pauses.low }
 	switch {
 	case !keeps(sp.length != nil, sc.Until, original.Until):
+	case sp.skew != nil && skew.Of(sc) > max(*sp.skew, skew.Of(original)):
 	case sp.durable && !noMore(sc.Nodes, original.Nodes, forgets):
 	case sp.pauses != nil && !noMore(sc.Faults, original.Faults, tooShort):
 	case sp.pauses != nil && !noMore(sc.Aimed, original.Aimed, aimedTooShort):

@@ -10,6 +10,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/lock/defaults"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/model/settings"
 	"driftlock/redlock"
 	"driftlock/sim/draw"
 	"driftlock/sim/scenario"
@@ -60,6 +61,12 @@ func Draw(sp Space, by Drawer) scenario.Scenario {
 	}
 	d.network()
 	d.faults()
+	if extreme, ok := by.(settings.ClockDrawer); ok {
+		d.extremeClocks(extreme.Clocks())
+	}
+	if sp.skew != nil {
+		d.boundSkew()
+	}
 	d.extras()
 	if sp.workload {
 		d.dropSteps()

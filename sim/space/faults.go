@@ -136,6 +136,9 @@ func (d *draft) fault(label, class string, m *scenario.Node, at clock.Duration) 
 		}
 	case fault.Step: // as far as the lock allows if no clock drifts, or anything
 		f.By = pick(d, label+".by", max(d.ttl-d.trust, 1), lasts, -lasts)
+		if d.sp.skew != nil && !isServer(&d.sc, m.Name) {
+			f.By = d.skewedStep(label, f.By)
+		}
 	case fault.Rate: // as much as chrony corrects a clock
 		if f.For, f.Rate = lasts, pick(d, label+".rate", clock.Rate{}, clock.Ratio(13, 12), clock.Ratio(11, 12)); f.Rate == m.Clock.Rate {
 			f.Rate = clock.Ratio(11, 10)

@@ -41,7 +41,7 @@ func (sp *Space) hostsEnd() bool { return sp.service && sp.allows(restartClass) 
 func (d *draft) hosts() {
 	for _, name := range d.sp.hosts {
 		c := scenario.Client{Name: name, Host: true, Clock: d.startClock(name)}
-		c.Clock.Rate = d.rate(name, d.slow)
+		c.Clock.Rate = d.clientRate(name)
 		for _, class := range []string{fault.Pause, "death", fault.Shutdown, fault.Reset, fault.Step} {
 			d.strikeHost(class, &c)
 		}
@@ -75,3 +75,7 @@ func (d *draft) peersOf(client string) []string {
 }
 
 func isHost(sc *scenario.Scenario, name string) bool { return slices.Contains(sc.Hosts(), name) }
+
+func isServer(sc *scenario.Scenario, name string) bool {
+	return slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Name == name })
+}

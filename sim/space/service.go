@@ -193,8 +193,7 @@ func lingers(sc *scenario.Scenario, f *scenario.Fault) clock.Duration {
 
 // outlastsFaultPhase reports whether a fault reaches into the calm time, other than by a client that stays down.
 func outlastsFaultPhase(sc *scenario.Scenario, f *scenario.Fault) bool {
-	onServer := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Name == f.On })
-	return int64(f.At+f.For+lingers(sc, f)) > sc.CalmFrom() || staysDown(f) && (onServer || isHost(sc, f.On))
+	return int64(f.At+f.For+lingers(sc, f)) > sc.CalmFrom() || staysDown(f) && (isServer(sc, f.On) || isHost(sc, f.On))
 }
 
 func staysDown(f *scenario.Fault) bool { return fault.Of(f.Kind).Has(fault.EndsProgram) && f.For == 0 }

@@ -54,7 +54,7 @@ func (sp Space) Without(class string) Space {
 // Calm leaves out everything that can go wrong: clocks are right, and messages take no time.
 func (sp Space) Calm() Space {
 	sp.bound, sp.beyond, sp.classes, sp.always = 0, nil, nil, nil
-	sp.latency, sp.loss, sp.pauses, sp.offset = nil, nil, nil, nil
+	sp.latency, sp.loss, sp.pauses, sp.offset, sp.skew = nil, nil, nil, nil, nil
 	return sp
 }
 
@@ -84,9 +84,10 @@ func (sp Space) Drift(bound clock.Drift) Space {
 	return sp
 }
 
-// Offsets lets each wall clock start up to most ahead of true time or behind it.
+// Offsets lets each wall clock start up to most ahead of true time or behind it. [Space.Skew] bounds them
+// for the whole run.
 func (sp Space) Offsets(most time.Duration) Space {
-	sp.offset = new(clock.Duration(most))
+	sp.offset, sp.skew = new(clock.Duration(most)), nil
 	return sp
 }
 

@@ -48,6 +48,7 @@ type Space struct {
 	buffer, length  *clock.Duration
 	recovery, grace *clock.Duration // of a service
 	offset          *clock.Duration // how far a wall clock may be off at the start
+	skew            *clock.Duration // how far wall clocks may be apart
 	timeouts        *timeouts
 	retry           *scenario.Retry
 

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -35,10 +36,13 @@ func (w *World) Aim(p *Process, server int, calls ...history.Call) (returned fun
 		return nil
 	}
 	return w.aim(p, server, calls, func(a scenario.Aimed) {
-		rule := network.Rule{Late: a.For, Drop: a.Kind != scenario.LateRequest}
-		for i := range w.Scenario.Nodes {
-			if i == server || server == allServers {
-				p.client.Disturb(i, a.Kind == scenario.LostReply, rule)
+		for i, n := range w.Scenario.Nodes {
+			switch {
+			case i != server && server != allServers:
+			case a.Kind == scenario.ErrorReply:
+				w.Inject(scenario.Fault{Kind: fault.Loading, On: cmp.Or(n.Alias, n.Name), At: clock.Duration(w.Now), For: a.For})
+			default:
+				p.client.Disturb(i, event.StrikesReply(a.Kind), network.Rule{Late: a.For, Drop: a.For == 0})
 			}
 		}
 	})
@@ -48,7 +52,10 @@ func (w *World) Aim(p *Process, server int, calls ...history.Call) (returned fun
 // be called with the reply, before the code sees that.
 func (w *World) Request(p *Process, to int, c history.Call, disturb func(scenario.Aimed)) (answered func(reply string)) {
 	c.At, c.ToPeer = w.Now, true
-	returned := w.aim(p, allServers, []history.Call{c}, disturb)
+	var returned func()
+	if to != p.client.ID {
+		returned = w.aim(p, allServers, []history.Call{c}, disturb)
+	}
 	w.Note(&history.Event{
 		Kind: history.Requested, Client: int16(p.client.ID), Node: int16(w.Scenario.PlaceOf(to)), Proc: int16(p.n),
 		Note: w.History.Number(c.Text),
@@ -74,10 +81,10 @@ func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(s
 		}
 		if a.struckAt < 0 {
 			w.noteStrike(i, &calls[n])
-		} else if server == allServers || a.awaited == 0 && !a.Kind.StrikesMessage() {
+		} else if server == allServers || a.awaited == 0 && strikesClient(a.Kind) {
 			continue // it is not the same call to another server
 		}
-		if a.Kind.StrikesMessage() {
+		if !strikesClient(a.Kind) {
 			disturb(a.Aimed)
 		} else if after := w.strike(a, p, &calls[n]); after != nil && returned == nil {
 			returned = after
@@ -86,9 +93,12 @@ func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(s
 	return returned
 }
 
+// strikesClient reports whether a kind of fault happens to the caller's machine, and not to a message or a server.
+func strikesClient(k scenario.AimedKind) bool { return !k.StrikesMessage() && k != scenario.ErrorReply }
+
 func (w *World) waitsFor(a *aim, p *Process, c *history.Call) bool {
 	matches := a.Call == c.Name || a.Call == "" && !event.IsLocal(c.Name)
-	if !matches || a.On != p.Client() || a.Key != "" && a.Key != c.Key || w.over.Load() {
+	if a.Kind == scenario.ErrorReply && c.ToPeer || !matches || a.On != p.Client() || a.Key != "" && a.Key != c.Key || w.over.Load() {
 		return false
 	}
 	inTime := int64(a.From) <= w.Now && w.Now+int64(a.For) < w.Scenario.CalmFrom()

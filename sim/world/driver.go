@@ -127,6 +127,9 @@ func (w *World) Failed(c *cluster.Client, p *Process, v any, stack []byte) {
 	if p != nil {
 		w.failure.Process = p.name
 	}
+	if !w.History.Closed {
+		w.inspect()
+	}
 	w.Note(&history.Event{Kind: history.Failed, Client: int16(c.ID), Node: -1, Note: w.History.Number(fmt.Sprint(v))})
 }
 

@@ -2,9 +2,11 @@ package world
 
 import (
 	"fmt"
+	"time"
 
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/supervision"
 )
 
 // An expectation is something that must hold after the calm time.
@@ -19,10 +21,14 @@ type expectation struct {
 //
 //	p.Eventually("each accepted job is done", jobs.AllDone)
 //
-// Check is called once, after the calm time of sim.Service and before the contexts end, even if p has crashed or was
-// shut down. If it returns an error, that is a violation (no-recovery). It should look at the test's own state, as
-// in [Process.Shared], and not wait. Without a calm time Eventually is an error, except in a sweep, which does not
-// ask about recovery.
+// Check is called once, after the calm time of sim.Service, even if p has crashed or was shut down. If it returns an
+// error, that is a violation (no-recovery). Unless the space has a Recovery, simtest.Check first gives the code longer.
+//
+// It may read the test's own state, as in [Process.Shared], and Redis. There its commands take no time and meet no fault,
+// through any client of the workload that is still open, or through a new one of simredis.Client. Give them
+// context.Background, because that of p may have ended. If it waits for anything else, the run ends meanwhile.
+//
+// Without a calm time Eventually is an error, except in a sweep, which does not ask about recovery.
 func (p *Process) Eventually(what string, check func() error) {
 	switch {
 	case check == nil:
@@ -52,26 +58,39 @@ func (w *World) planRecovery() {
 	}
 	w.Await(int64(w.Scenario.Until), func() {
 		w.inspect(w.Clients...)
+		w.rules.Notes.EndTimers()
 		if len(w.expected) == 0 {
 			return
 		}
 		c := w.Observer()
-		observer := w.newProcess(c, c.Conf.Name)
-		c.Begin()
-		w.driver.Start(observer, func() { w.checkExpectations(observer) })
+		for _, x := range w.expected { // each in a process of its own, so that one that waits holds up no other
+			observer, judged := w.newProcess(c, c.Conf.Name), w.rules.Notes.BeginCheck(x.what)
+			c.Begin()
+			w.driver.Start(observer, func() { w.check(observer, x, judged) })
+		}
 	})
 }
 
-func (w *World) checkExpectations(observer *Process) {
-	for _, x := range w.expected {
-		began := w.driver.Now()
-		if err := x.check(); err != nil {
-			if w.driver.Now() > began || w.over.Load() {
-				err = fmt.Errorf("%w (the function given to Eventually must not wait: the run ends meanwhile)", err)
-			}
-			w.driver.Enter(observer, history.Unmet, x.what)
-			w.Record(x.by, history.Event{Kind: history.Unmet}, x.what, "", err.Error())
-			w.record(x.by, x.stack, history.Call{Name: history.Unmet.String(), Key: x.what, At: w.Now})
-		}
+func (w *World) check(observer *Process, x expectation, judged func()) {
+	w.beginCheck(observer)
+	began := w.driver.Now()
+	err := x.check()
+	if w.driver.Enter(observer, history.Unmet, x.what); w.History.Closed {
+		return
+	}
+	if judged(); err == nil {
+		return
+	}
+	if w.over.Load() {
+		err = fmt.Errorf("%w (the check has waited for %v, and the run has ended meanwhile)", err, time.Duration(w.Now-began))
+	}
+	w.Record(x.by, history.Event{Kind: history.Unmet}, x.what, "", err.Error())
+	w.record(x.by, x.stack, history.Call{Name: history.Unmet.String(), Key: x.what, At: w.Now})
+}
+
+// beginCheck tells the driver that the calling goroutine runs a check of the test.
+func (w *World) beginCheck(p *Process) {
+	if driver, ok := w.driver.(supervision.Checks[*Process]); ok {
+		driver.BeginsCheck(p)
 	}
 }

@@ -34,6 +34,9 @@ func (w *World) inspect(clients ...*cluster.Client) {
 			}
 		}
 	}
+	if len(clients) == 0 {
+		return
+	}
 	driver, onMachines := w.driver.(supervisor)
 	if !onMachines {
 		remains.Waits = waits("code", stacksInBubble())
@@ -58,7 +61,7 @@ func life(expires, wall int64) string {
 func waits(who string, stacks []string) []string {
 	var lines []string
 	for _, stack := range stacks {
-		if line := callsite.Line(callsite.Parse(stack)); line != "" && !calls(stack, (*World).loop) {
+		if line := callsite.Lines(callsite.Parse(stack)); line != "" && !calls(stack, (*World).loop) {
 			lines = append(lines, line)
 		}
 	}

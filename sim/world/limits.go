@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"driftlock/clock"
+	"driftlock/internal/model/simerr"
 	"driftlock/sim/history"
 )
 
@@ -63,10 +64,10 @@ func (w *World) abort(err error) { w.aborted.CompareAndSwap(nil, &err) }
 func (w *World) limitError() error {
 	now := clock.Duration(w.Now)
 	if w.standsStill() {
-		return fmt.Errorf("%w: time stands still at %v, where more than %d events have happened%s. "+
+		return fmt.Errorf("%w: %w at %v, where more than %d events have happened%s. "+
 			"Code takes no simulated time, and neither does a round trip without latency: "+
 			"let the loop sleep before it tries again, or give the network a latency",
-			ErrTooLong, now, w.limits.atOneInstant, w.describeLoop())
+			ErrTooLong, simerr.ErrStandstill, now, w.limits.atOneInstant, w.describeLoop())
 	}
 	return fmt.Errorf("%w: it reached the simulator's limit of %d events at %v of %v. "+
 		`Shorten it ("until" in the scenario), or use fewer clients or longer waits`,

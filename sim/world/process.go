@@ -160,7 +160,7 @@ func (p *Process) Shared(name string, make func() any) any {
 }
 
 // Cleanup registers a function that is called when the run has ended: to close things, or to check
-// what all processes have done. The last one is called first.
+// what all processes have done. The last one is called first. It can read Redis, as a check of [Process.Eventually] can.
 func (p *Process) Cleanup(f func()) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()

@@ -195,12 +195,13 @@ func (r *Runner) drive(w *World) error {
 	if w.failure != nil {
 		return nil // Run passes the panic on
 	}
+	r.last = &w.History
 	return err
 }
 
 // Steps reports whether all clients run the steps of their scenario.
 func (r *Runner) Steps() bool { return r.opts.every == nil && r.opts.of == nil && r.opts.locker == nil }
 
-// History returns the history of the last run, even if that ended with a panic or at a limit. After
-// another error it is nil.
+// History returns the history of the last run, even if that ended with a panic or an error. It is nil if the
+// scenario is not valid, or if the code is stuck outside of the simulation.
 func (r *Runner) History() *history.History { return r.last }

@@ -77,7 +77,7 @@ func (d *watchdog) watch(done <-chan struct{}) error {
 			}
 		}
 		if s.length > d.patience && !debuggerAttached() {
-			return fmt.Errorf("%w (%s):\n%s", ErrStuck, mayWait, strings.Join(Stacks(stuck), "\n\n"))
+			return callsite.WithStacks(fmt.Errorf("%w (%s)", ErrStuck, mayWait), strings.Join(Stacks(stuck), "\n\n"))
 		}
 	}
 }

@@ -162,7 +162,11 @@ func (w *World) cleanUp() {
 	defer w.cleaning.Store(false) // code that wakes up later is no cleanup
 	for _, p := range slices.Concat(w.processes...) {
 		for _, f := range slices.Backward(p.cleanups) {
-			w.Do(p.client, p, f, func(end func()) { end() }) // no other code runs now
+			check := func() {
+				w.beginCheck(p)
+				f()
+			}
+			w.Do(p.client, p, check, func(end func()) { end() }) // no other code runs now
 		}
 	}
 }

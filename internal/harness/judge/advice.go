@@ -57,14 +57,19 @@ func readWithoutToken(h *history.History, write *history.Event) bool {
 // servedLate reports whether an event is a write without a token, for a request that an aimed fault has made late.
 func servedLate(o *Outcome, e *history.Event) bool {
 	late := func(s history.Strike) bool { return s.Kind == scenario.LateRequest }
-	return event.IsUnfencedWrite(e) && event.ByHandler(e) && len(o.Scenario.Faults) == 0 &&
+	return event.IsUnfencedWrite(e) && event.ByHandler(e) && o.hasOnlyAimedFaults() &&
 		slices.ContainsFunc(o.History.Strikes, late)
+}
+
+// hasOnlyAimedFaults reports whether nothing else goes wrong in a run, so that advice about those fits its whole cause.
+func (o *Outcome) hasOnlyAimedFaults() bool {
+	return len(o.Scenario.Faults) == 0 && len(o.Scenario.Network.Cuts) == 0 && !o.drifts()
 }
 
 // lateGrant reports whether the only fault of a run made the code read late that a command had got it a lock.
 func lateGrant(o *Outcome) bool {
 	h := o.History
-	if len(h.Strikes) != 1 || len(o.Scenario.Faults) > 0 || h.Strikes[0].Kind != scenario.PauseBeforeReply {
+	if len(h.Strikes) != 1 || !o.hasOnlyAimedFaults() || h.Strikes[0].Kind != scenario.PauseBeforeReply {
 		return false
 	}
 	s := &h.Strikes[0]

@@ -2,15 +2,13 @@ package judge
 
 import (
 	"slices"
-	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/arith"
 	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
-	"driftlock/redlock"
+	"driftlock/internal/model/settings"
 	"driftlock/sim/history"
-	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 )
@@ -29,11 +27,11 @@ const (
 var (
 	aimedKinds = [...]scenario.AimedKind{
 		scenario.CrashAfter, scenario.PauseBefore, scenario.PauseBeforeReply,
-		scenario.LostReply, scenario.LostRequest, scenario.LateRequest,
+		scenario.LostReply, scenario.LostRequest, scenario.LateRequest, scenario.ErrorReply,
 	}
 	peerKinds = [len(aimedKinds)]scenario.AimedKind{
 		scenario.LateRequest, scenario.LostReply, scenario.CrashAfter,
-		scenario.LostRequest, scenario.PauseBeforeReply, scenario.PauseBefore,
+		scenario.LostRequest, scenario.PauseBeforeReply, scenario.PauseBefore, scenario.ErrorReply,
 	}
 )
 
@@ -43,6 +41,9 @@ type aimCoverage struct {
 	ruledOut            []string // kinds of fault that the space does not allow
 	leftOut             []string // calls that met none
 	outOfTime           bool
+
+	margin   *margin // the least
+	noMargin noMargin
 }
 
 // An aimer is one aimed search.
@@ -53,6 +54,15 @@ type aimer struct {
 	seen    map[callID][]history.Result
 	met     map[callID]bool             // those that a fault has struck
 	allowed map[scenario.AimedKind]bool // of those that were wanted
+
+	failed  *Outcome // the first failure
+	lastRun *Outcome // valid until the next
+
+	// The calm runs show these.
+	seesMarks bool
+	seesPeers bool            // clients send requests to each other
+	isBusy    bool            // the code sends so many requests that it seems to retry at once
+	renewed   []rules.Renewal // one of each sort of key that is renewed again and again
 }
 
 type queued struct {
@@ -67,21 +77,99 @@ func (s *Search) Aim(goOn func() bool) *Outcome {
 	}
 	a := aimer{Search: s, goOn: goOn}
 	a.seen, a.met, a.allowed = map[callID][]history.Result{}, map[callID]bool{}, map[scenario.AimedKind]bool{}
-	for i, draw := range []func() scenario.Scenario{a.together, a.inTurns} {
-		if !goOn() {
-			s.Coverage.aimed.outOfTime = true
-			break
+	for _, phase := range []struct {
+		wanted bool
+		run    func()
+	}{
+		{true, a.runCalmly},
+		{true, a.strikeAll},
+		{true, a.stepBySkew},
+		{s.Has(rules.LeaseEdge), a.aimAtEdges},
+		{s.Has(rules.RenewedKeys), a.outlastRenewedKeys},
+	} {
+		if phase.wanted && a.failed == nil {
+			phase.run()
 		}
-		o := s.judgeFitted(draw, Aimed)
-		if s.Coverage.addAimed(s.Judge, o); o.Failed() && !o.HasMismatchedTTL() {
-			return o
-		}
-		if i == 0 || rules.LateRivals.In(&o.Scenario) {
-			clear(a.seen) // with rivals that come later, the same fault has other effects
-		}
-		a.queueCalls(o, 0)
 	}
-	return a.strikeAll()
+	return a.failed
+}
+
+// runCalmly makes the calm runs, and queues their calls.
+func (a *aimer) runCalmly() {
+	for _, clocks := range a.offsets() {
+		together := func() scenario.Scenario { return a.calmWith(clocks, 0) }
+		inTurns := func() scenario.Scenario { return a.inTurns(clocks) }
+		for i, draw := range []func() scenario.Scenario{together, inTurns} {
+			if !a.mayGoOn() {
+				return
+			}
+			o := a.judgeFitted(draw, Aimed)
+			if a.note(o); a.failed != nil {
+				return
+			}
+			if i == 0 || rules.LateRivals.In(&o.Scenario) {
+				clear(a.seen) // with rivals that come later, the same fault has other effects
+			}
+			a.queueCalls(o, 0)
+			a.observe(o)
+		}
+	}
+}
+
+// observe notes what a calm run shows about the code.
+func (a *aimer) observe(o *Outcome) {
+	const manyCalls = 5000
+	if o.Failed() {
+		return
+	}
+	h := o.History
+	a.isBusy = a.isBusy || len(h.Calls) > manyCalls
+	for i := range h.Calls {
+		c := &h.Calls[i]
+		a.seesMarks = a.seesMarks || event.IsWork(c.Name)
+		if to := int(h.Event(c.Step).Node) - h.Scenario.PlaceOf(0); c.ToPeer && to != c.Client {
+			a.seesPeers = a.seesPeers || !h.Scenario.Clients[to].Host && !h.Scenario.Clients[c.Client].Host
+		}
+	}
+	a.noteRenewals(o)
+}
+
+// mayGoOn reports whether there is time for another run. A violation does not end a measurement, which its report needs.
+func (a *aimer) mayGoOn() bool {
+	if a.failed != nil && a.failed.Failure != Violated {
+		return false
+	}
+	a.Coverage.aimed.outOfTime = a.Coverage.aimed.outOfTime || !a.goOn()
+	return !a.Coverage.aimed.outOfTime
+}
+
+// run judges a scenario, if there is one. It returns nil unless the run has a history.
+func (a *aimer) run(sc scenario.Scenario, ok bool) *Outcome {
+	if a.lastRun = nil; !ok || !a.mayGoOn() {
+		return nil
+	}
+	o := a.Judge.Judge(sc, Aimed).Final
+	if a.note(o); o.History != nil {
+		a.lastRun = o
+	}
+	return a.lastRun
+}
+
+// note counts a run, and keeps the first failure.
+func (a *aimer) note(o *Outcome) {
+	if a.failed != nil {
+		return
+	}
+	if a.Coverage.addAimed(a.Judge, o); o.Failed() && !o.HasMismatchedTTL() {
+		a.failed = o
+	}
+}
+
+// admit returns a changed copy of a scenario, and whether that is still of the space.
+func (a *aimer) admit(sc scenario.Scenario, change func(*scenario.Scenario)) (_ scenario.Scenario, ok bool) {
+	changed := sc.Clone()
+	change(&changed)
+	return changed, changed.Check() == nil && space.Contains(*a.space, changed, sc)
 }
 
 // together is a calm scenario in which few clients compete from the start.
@@ -89,8 +177,9 @@ func (a *aimer) together() scenario.Scenario { return a.calm(1, 2) }
 
 // inTurns is a calm scenario with as many clients as there may be. Where they can start late, each does so after the
 // lock of the one before has expired, so that even a rival that asks only once can get it.
-func (a *aimer) inTurns() scenario.Scenario {
-	sc := a.calm(2, scenario.MaxMachines)
+func (a *aimer) inTurns(clocks settings.Clocks) scenario.Scenario {
+	sc := a.draw(extreme{calmest{scenario.MaxMachines}, clocks})
+	sc.Seed = 2
 	late := sc.Clone()
 	for i := range late.Clients {
 		if !late.Clients[i].Host {
@@ -110,8 +199,7 @@ func (a *aimer) queueCalls(o *Outcome, depth int) {
 	}
 	for i := range o.History.Calls {
 		c := &o.History.Calls[i]
-		strikable := event.IsRequest(c) || event.IsLocal(c.Name)
-		if !strikable || c.At >= int64(o.Scenario.Until) || c.Result == history.Postponed {
+		if !isStrikable(o.History, c) {
 			continue
 		}
 		id := idOf(c)
@@ -123,7 +211,7 @@ func (a *aimer) queueCalls(o *Outcome, depth int) {
 }
 
 // strikeAll strikes the calls of the calm runs, and then those that the faults have brought to light.
-func (a *aimer) strikeAll() *Outcome {
+func (a *aimer) strikeAll() {
 	for depth, begin := 0, 0; depth < maxDepth; depth++ {
 		wave := a.queue[begin:min(len(a.queue), maxTargets)]
 		begin += len(wave)
@@ -133,14 +221,13 @@ func (a *aimer) strikeAll() *Outcome {
 				if t.call.ToPeer {
 					kind = peerKinds[i]
 				}
-				if failed := a.strike(t, kind); failed != nil {
-					return failed
+				if a.strike(t, kind); a.failed != nil {
+					return
 				}
 			}
 		}
 	}
 	a.sumUp()
-	return nil
 }
 
 // sumUp adds to the coverage which calls and kinds of fault were left out.
@@ -160,14 +247,15 @@ func (a *aimer) sumUp() {
 }
 
 // strike strikes a call with a kind of fault, if that fits it.
-func (a *aimer) strike(t queued, kind scenario.AimedKind) *Outcome {
+func (a *aimer) strike(t queued, kind scenario.AimedKind) {
 	ttl := t.in.Lock.TTL
 	if kind == scenario.PauseBefore && a.rules.Correctness && event.IsWork(t.call.Name) {
 		variant := func(lasts clock.Duration) (scenario.Scenario, bool) { return t.afterCheck(lasts, ttl) }
-		return a.tryLengths(t, variant, pauseTTLs*ttl)
+		a.tryLengths(t, variant, rivalMoments, pauseTTLs*ttl)
+		return
 	}
 	if !a.fits(kind, &t.target) {
-		return nil
+		return
 	}
 	variant := func(lasts clock.Duration) (scenario.Scenario, bool) {
 		sc, ok := space.Admit(*a.space, t.in, t.aim(kind, lasts), clock.Duration(t.call.At))
@@ -176,16 +264,17 @@ func (a *aimer) strike(t queued, kind scenario.AimedKind) *Outcome {
 	}
 	switch kind {
 	case scenario.CrashAfter, scenario.LostRequest, scenario.LostReply:
-		return a.tryLengths(t, variant, 0)
+		a.tryLengths(t, variant, nil, 0)
+	case scenario.ErrorReply:
+		a.tryLengths(t, variant, endOfRetries, ttl/2)
 	case scenario.PauseBeforeReply: // a short one trips no timeout, and the code goes on with less time than it thinks
-		return a.tryLengths(t, variant, pauseTTLs*ttl, ttl/4)
-	case scenario.LateRequest:
-		if failed := a.tryLengths(t, variant, pauseTTLs*ttl); failed != nil || !t.call.ToPeer {
-			return failed
-		}
-		return a.tryLengths(t, a.lateAndPaused(t, variant), pauseTTLs*ttl)
+		a.tryLengths(t, variant, rivalMoments, pauseTTLs*ttl, ttl/4)
+	default:
+		a.tryLengths(t, variant, rivalMoments, pauseTTLs*ttl)
 	}
-	return a.tryLengths(t, variant, pauseTTLs*ttl)
+	if kind == scenario.LateRequest && t.call.ToPeer {
+		a.tryLengths(t, a.lateAndPaused(t, variant), rivalMoments, pauseTTLs*ttl)
+	}
 }
 
 // lateAndPaused also pauses the sender of a late request. Otherwise it may well wait, and renew its lock meanwhile.
@@ -207,6 +296,8 @@ func (a *aimer) fits(kind scenario.AimedKind, t *target) bool {
 	switch {
 	case !event.IsRequest(&t.call):
 		return kind == scenario.CrashAfter
+	case kind == scenario.ErrorReply:
+		return !t.call.ToPeer && a.settings.Allows(fault.Loading)
 	case kind == scenario.PauseBefore && t.call.ToPeer:
 		return a.rules.Correctness
 	case kind != scenario.PauseBefore, rules.PauseBeforeAnyCommand.In(&t.in), !t.call.IsCommand(), a.rules.IsLockKey(t.call.Key):
@@ -214,84 +305,4 @@ func (a *aimer) fits(kind scenario.AimedKind, t *target) bool {
 	}
 	_, mayBeLate := space.Admit(*a.space, t.in, t.aim(scenario.LateRequest, t.in.Lock.TTL), clock.Duration(t.call.At))
 	return mayBeLate
-}
-
-// A variant returns a scenario with a fault of some length, if there is one.
-type variant func(lasts clock.Duration) (_ scenario.Scenario, ok bool)
-
-// tryLengths tries a fault with some lengths, the longest first. If it lasts, its end is aimed too: a long one alone
-// finds little, because the rivals are done when it ends.
-func (a *aimer) tryLengths(t queued, variant variant, lengths ...clock.Duration) *Outcome {
-	for i := 0; i < len(lengths); i++ {
-		sc, ok := variant(lengths[i])
-		for thirds := clock.Duration(2); i == 0 && !ok && thirds > 0 && lengths[0] > 0; thirds-- { // an edit may cap it
-			if sc, ok = variant(lengths[0] * thirds / 3); ok {
-				lengths[0] = lengths[0] * thirds / 3
-			}
-		}
-		if !ok {
-			continue
-		}
-		if !a.goOn() {
-			a.Coverage.aimed.outOfTime = true
-			break
-		}
-		o := a.Judge.Judge(sc, Aimed).Final
-		if a.Coverage.addAimed(a.Judge, o) {
-			a.met[idOf(&t.call)] = true
-		}
-		if o.Failed() && !o.HasMismatchedTTL() {
-			return o
-		}
-		if i == 0 && lengths[0] > 0 {
-			lengths = append(lengths, rivalMoments(o, &t.target, lengths[0])...)
-		}
-		a.queueCalls(o, t.depth+1)
-	}
-	return nil
-}
-
-// rivalMoments returns after how long a fault on a call would end just after a rival has got the lock, and just after
-// that rival's next two steps of work.
-func rivalMoments(o *Outcome, t *target, longest clock.Duration) (lengths []clock.Duration) {
-	const most = 3
-	calls, rival := o.History.Calls, -1
-	for i := 0; i < len(calls) && len(lengths) < most; i++ {
-		c := &calls[i]
-		done := o.History.Event(c.Step).At
-		if c.Client == t.call.Client || done <= t.call.At || c.Result != history.Succeeded {
-			continue
-		}
-		if rival < 0 && takesLock(o, c) {
-			rival = c.Client
-		} else if c.Client != rival || event.IsRequest(c) && !c.ToPeer {
-			continue
-		}
-		roundTrip := o.Scenario.Network.Request.Delay.Min + o.Scenario.Network.Reply.Delay.Min
-		lasts := clock.Duration(done-t.call.At) + 2*roundTrip + clock.Duration(time.Millisecond)
-		if lasts = clock.Duration(arith.RoundUp(int64(lasts), 4)); lasts < longest && !slices.Contains(lengths, lasts) {
-			lengths = append(lengths, lasts)
-		}
-	}
-	return lengths
-}
-
-// takesLock reports whether a call that has succeeded gave its client a lock, as far as the history shows.
-func takesLock(o *Outcome, c *history.Call) bool {
-	if !c.IsCommand() {
-		return !c.ToPeer && c.Name != scenario.CallExtend && c.Name != scenario.CallRelease
-	}
-	sent := event.MessageOf(&o.History.All[c.Step-1])
-	for _, e := range o.History.All[c.Step:] {
-		if m := event.MessageOf(&e); m.Client != sent.Client || m.Number != sent.Number {
-			continue
-		}
-		if e.Kind == history.Executed && e.Status == redlock.Done && node.Acquires(e.Op) {
-			return true
-		}
-		if e.Kind == history.Answered {
-			break
-		}
-	}
-	return false
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -54,6 +55,13 @@ func faultsEnd(sc *scenario.Scenario) clock.Duration {
 	return clock.Duration(min(sc.CalmFrom(), int64(sc.Until)))
 }
 
+// isStrikable reports whether a fault may be aimed at a call. One that only tells the client to send a script in full
+// belongs to a handshake.
+func isStrikable(h *history.History, c *history.Call) bool {
+	known := event.IsRequest(c) || event.IsLocal(c.Name)
+	return known && c.At < int64(h.Scenario.Until) && c.Result != history.Postponed && !event.StaysOnMachine(h, c)
+}
+
 // A callID is what calls have in common that need to be struck only once.
 type callID struct {
 	name, script, site string
@@ -70,7 +78,11 @@ var numbers = regexp.MustCompile(`[\pL\d-]*\d[\pL\d-]*`)
 func keyFamily(key string) string { return numbers.ReplaceAllLiteralString(key, "*") }
 
 func idOf(c *history.Call) callID {
-	return callID{c.Name, c.Script, c.Site, keyFamily(c.Key), min(c.Nth, maxSends)}
+	name := c.Name
+	if c.Script != "" { // the first run of a script sends its text, and the others its hash
+		name = "EVAL"
+	}
+	return callID{name, c.Script, c.Site, keyFamily(c.Key), min(c.Nth, maxSends)}
 }
 
 func (id callID) String() string {

@@ -4,9 +4,12 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
+	"driftlock/internal/model/settings"
+	"driftlock/internal/model/skew"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
@@ -20,9 +23,11 @@ type Coverage struct {
 	Mismatched int // scenarios that were not judged, because they were drawn for other TTLs
 
 	rules     rules.Rules
-	code      bool // the clients ran code, not steps
-	service   bool // the scenarios were of sim.Service
+	code      bool            // the clients ran code, not steps
+	service   bool            // the scenarios were of sim.Service
+	settings  *settings.Space // nil without a Search
 	aimed     aimCoverage
+	usesLock  bool // the code has called p.Lock
 	withstood bool // faults that are too much for a lock were left out
 
 	// These count scenarios.
@@ -30,6 +35,14 @@ type Coverage struct {
 	waited  int // a client still waited for a lock at the end
 	short   int // shorter than a TTL of the code
 	drifted int // a clock ran fast or slow
+
+	skew     clock.Duration // the largest
+	timers   timers
+	missing  []string     // classes that With asks for, and that no scenario has had
+	accepted map[int]int  // runs with each known failure
+	slow     slowRecovery // the slowest
+	slowRuns int
+	unjudged map[string]int // by check: runs in which it has not returned
 
 	expired int            // leases that reached their deadline
 	refused int            // writes that a resource refused
@@ -49,11 +62,13 @@ func (c *Coverage) Add(j *Judge, o *Outcome) {
 	}
 	c.Merge(&evidence)
 	c.excused += oneIf(!v.OK())
-	c.drifted += oneIf(scenario.ClockBound{}.Including(&h.Scenario).DriftPPM > 0)
+	c.drifted += oneIf(o.drifts())
+	c.usesLock = c.usesLock || o.has(history.Wanted)
+	c.addMissing(&o.Scenario)
 	outlastsRun := func(ttl time.Duration) bool { return ttl > time.Duration(h.Scenario.Until) }
 	c.short += oneIf(slices.ContainsFunc(v.TTLs, outlastsRun))
 	c.addEvents(h)
-	c.refused += o.refused
+	c.addAny(o)
 	for _, l := range v.Leases {
 		c.expired += oneIf(l.RanOut() && l.Deadline <= h.End)
 	}
@@ -65,17 +80,47 @@ func (c *Coverage) Add(j *Judge, o *Outcome) {
 // AimedRuns returns how many runs the aimed search has made.
 func (c *Coverage) AimedRuns() int { return c.aimed.runs }
 
-// addAimed adds a run of the aimed search, and reports whether its last fault has struck.
-func (c *Coverage) addAimed(j *Judge, o *Outcome) (struck bool) {
+// addAimed adds a run of the aimed search.
+func (c *Coverage) addAimed(j *Judge, o *Outcome) {
 	if o.History != nil {
-		j.addWhatWorked(&c.Evidence, o.History)
+		j.addWhatWorked(&c.Evidence, o)
 	}
-	isLast := func(s history.Strike) bool { return s.Index == len(o.Scenario.Aimed)-1 }
-	struck = o.History != nil && slices.ContainsFunc(o.History.Strikes, isLast)
 	c.aimed.runs++
-	c.aimed.faults += oneIf(struck)
+	c.aimed.faults += oneIf(o.lastAimedStruck())
+	c.addAny(o)
+}
+
+// addAny adds what counts in random and in aimed runs.
+func (c *Coverage) addAny(o *Outcome) {
+	if c.accepted == nil {
+		c.accepted, c.unjudged = map[int]int{}, map[string]int{}
+	}
 	c.refused += o.refused
-	return struck
+	c.skew = max(c.skew, skew.Of(&o.Scenario))
+	c.timers.add(o)
+	for _, n := range slices.Compact(slices.Sorted(slices.Values(o.accepted))) {
+		c.accepted[n]++
+	}
+	for _, check := range slices.Compact(slices.Sorted(slices.Values(o.notes.Unjudged))) {
+		c.unjudged[check]++
+	}
+	if o.slow != nil {
+		if c.slowRuns++; o.slow.enough > c.slow.enough {
+			c.slow = *o.slow
+		}
+	}
+}
+
+// addMissing notes which of the classes that With asks for a random scenario has.
+func (c *Coverage) addMissing(sc *scenario.Scenario) {
+	if c.settings == nil || !c.code {
+		return
+	}
+	lacks := c.settings.Missing(sc)
+	if c.Runs == 1 {
+		c.missing = lacks
+	}
+	c.missing = slices.DeleteFunc(c.missing, func(class string) bool { return !slices.Contains(lacks, class) })
 }
 
 func (c *Coverage) addEvents(h *history.History) {

@@ -41,10 +41,14 @@ type Evidence struct {
 	correctness bool
 
 	// Whether each of these ever worked. All runs count, also the aimed ones.
-	hosts     map[string]bool
-	addresses map[string]bool
-	worked    map[string]bool   // only in sim.Service: scripts, lock commands and addresses
-	errors    map[string]string // one of each
+	hosts      map[string]bool
+	addresses  map[string]bool
+	worked     map[string]bool   // only in sim.Service: scripts, lock commands and addresses
+	errors     map[string]string // one of each
+	checks     map[string]bool   // of p.Eventually: whether each has ever returned
+	unanswered string            // an address to which the code has sent an HTTP request in vain
+	attempts   int               // runs in which the code tried to reach another machine
+	exchanges  int               // and in which one has answered it in its protocol
 
 	controls     int    // runs of the negative control
 	noticed      string // how the test noticed in one of them
@@ -61,7 +65,7 @@ func (j *Judge) Evidence(o *Outcome) Evidence {
 	e.correctness, e.contended = j.rules.Correctness, oneIf(contended(h, v))
 	e.addEvents(h, v)
 	e.cutOff = oneIf(o.lateWrite && !e.marks())
-	j.addWhatWorked(&e, h)
+	j.addWhatWorked(&e, o)
 	for _, pattern := range j.rules.LockKeys {
 		matches := func(l verdict.Lease) bool { return rules.Match(pattern, l.Key) }
 		note(&e.patterns, pattern, slices.ContainsFunc(v.Leases, matches))
@@ -81,7 +85,7 @@ func (e *Evidence) addEvents(h *history.History, v *verdict.Verdict) {
 		case history.Sent:
 			e.commands += oneIf(x.Op == node.OpCommand)
 		case history.Requested:
-			e.requests++
+			e.requests += oneIf(int(x.Node) != h.Scenario.PlaceOf(int(x.Client)))
 		case history.Entered:
 			e.sections++
 			entered[event.SectionOf(x)] = x.At
@@ -127,6 +131,10 @@ func (e *Evidence) Merge(other *Evidence) {
 	for name, text := range other.errors {
 		e.noteError(name, text)
 	}
+	e.unanswered = max(e.unanswered, other.unanswered)
+	e.attempts += other.attempts
+	e.exchanges += other.exchanges
+	merge(&e.checks, other.checks)
 	merge(&e.hosts, other.hosts)
 	merge(&e.addresses, other.addresses)
 	merge(&e.worked, other.worked)

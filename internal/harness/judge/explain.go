@@ -1,6 +1,8 @@
 package judge
 
 import (
+	"cmp"
+
 	"driftlock/sim/explain"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -14,6 +16,34 @@ func (j *Judge) explain(o *Outcome, sp space.Space) *explain.Explanation {
 	if !o.Shrinkable() {
 		return nil
 	}
+	why := j.causes(o, sp)
+	if o.Violation != nil && (!j.code || o.ofTheLock()) {
+		return why
+	}
+	if o.Failure != Exited {
+		why.Prevention = j.setters(o)
+	}
+	if text := cmp.Or(j.marginAdvice(o), advice(o, len(why.Causes) > 0)); text != "" {
+		why.Advice = []string{text}
+	}
+	return why
+}
+
+// marginAdvice is for a collision that the search has aimed at the edge of a lease, or that drift has caused.
+func (j *Judge) marginAdvice(o *Outcome) string {
+	if j.margin == nil || j.margin() == nil || j.margin().rounded() >= 0 || o.Violation == nil {
+		return ""
+	}
+	if o.crossedBy == 0 && (!o.drifts() || o.Like(j.Try(withoutDrift(o.Scenario)))) {
+		return ""
+	}
+	return j.margin().advice()
+}
+
+// causes finds what a failure needs. For one of a lock, it also finds the settings of the lock that prevent it.
+func (j *Judge) causes(o *Outcome, sp space.Space) *explain.Explanation {
+	defer func(was bool) { j.explaining = was }(j.explaining)
+	j.explaining = true
 	sc := o.located()
 	experiment := explain.Failure{At: o.at(), Verdict: o.Blamed, Rerun: func(sc scenario.Scenario) (int64, bool) {
 		switch again := j.Try(sc); {
@@ -33,11 +63,7 @@ func (j *Judge) explain(o *Outcome, sp space.Space) *explain.Explanation {
 		return experiment.Explain(sc, explain.IsBug(sc, o.Blamed, *o.Violation), holds)
 	}
 	experiment.Inside = func(changed scenario.Scenario) bool { return space.Contains(sp, changed, sc) }
-	why := experiment.Work(sc, false)
-	if text := advice(o, len(why.Causes) > 0); text != "" {
-		why.Advice = []string{text}
-	}
-	return why
+	return experiment.Work(sc, false)
 }
 
 // located returns the scenario of a run, in which each aimed fault names the call and the line that it has struck.

@@ -1,13 +1,16 @@
 package judge
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"driftlock/clock"
+	"driftlock/internal/model/callsite"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
@@ -40,7 +43,11 @@ func (o *Outcome) Headline(where string) string {
 	case Marked:
 		return fmt.Sprintf("the code failed the test %s (t.Errorf, t.Error or t.Fail)", where)
 	}
-	return fmt.Sprintf("the run did not reach its end %s: %v", where, o.Err)
+	err := o.Err
+	if stacks, ok := errors.AsType[*callsite.StackError](err); ok && o.isOfTheCode() {
+		err = stacks.Err
+	}
+	return fmt.Sprintf("the run did not reach its end %s: %v", where, err)
 }
 
 // title is the headline without further lines that the code's own message may have.
@@ -60,11 +67,7 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 			"If the code works without it, pass the option simtest.AllowCommands(%q).\n", o.Lacking[0])
 	case Misused:
 		return b.String() + "\n"
-	case Panicked, Fatal:
-		for _, frame := range ownFrames(o.Panic) {
-			fmt.Fprint(&b, "\n", frame)
-		}
-	case Unfinished:
+	case Spins, TooLong:
 		if o.History != nil && o.History.Scenario.Network.Request.Delay == (network.Delay{}) {
 			b.WriteString("\n\nRequests take no time in this scenario. If the code retries at once, set a latency.")
 		}
@@ -72,20 +75,43 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 	b.WriteString("\n\n")
 	if !o.Blamed.OK() {
 		story.Summary(&b, o.History.Scenario, o.Blamed, why) // a Builder takes everything
-	} else {
-		for _, l := range why.Paragraphs() {
-			story.Para(&b, l.Head, l.Text)
+	} else if o.History != nil {
+		story.Para(&b, "With:    ", story.Setup(o.History.Scenario, o.Verdict))
+		if line := o.line(); line != "" {
+			story.Para(&b, "Line:    ", line)
 		}
+		story.Explanation(&b, why)
 	}
 	o.writeFinalState(&b)
+	if stacks := o.stacks(); stacks != nil && o.Failure != Fatal && (o.Panic != nil || o.isOfTheCode()) {
+		fmt.Fprintf(&b, "Stack:   %s\n", strings.NewReplacer("\n\n", "\n\n         ", "\n", "\n         ", "\t", "    ").Replace(stacks.Stacks()))
+	}
 	return b.String()
 }
 
-// writeFinalState says what was left in Redis and where the code waited, if it did not recover or return.
+// stacks returns the goroutines that a failure is about, or nil.
+func (o *Outcome) stacks() *callsite.StackError {
+	if o.Panic != nil {
+		return callsite.WithStacks(nil, o.Panic.Stack)
+	}
+	stacks, _ := errors.AsType[*callsite.StackError](o.Err)
+	return stacks
+}
+
+// line returns where the code has failed or is stuck, or "".
+func (o *Outcome) line() string {
+	if stacks := o.stacks(); stacks != nil {
+		return stacks.Line()
+	}
+	return ""
+}
+
+// writeFinalState says what was left in Redis and where the code waited, if it did not recover or return, or
+// called p.Fatalf.
 func (o *Outcome) writeFinalState(w io.Writer) {
 	const shown = 20
 	v := o.Violation
-	if v == nil || v.Invariant != scenario.NoRecovery && v.Invariant != scenario.StuckShutdown {
+	if o.Failure != Fatal && (v == nil || v.Invariant != scenario.NoRecovery && v.Invariant != scenario.StuckShutdown) {
 		return
 	}
 	list := func(head string, texts []string) {
@@ -97,7 +123,7 @@ func (o *Outcome) writeFinalState(w io.Writer) {
 			head = ""
 		}
 	}
-	if i := slices.IndexFunc(o.History.Remains, func(r history.Remains) bool { return r.At == v.At }); i >= 0 {
+	if i := slices.IndexFunc(o.History.Remains, func(r history.Remains) bool { return r.At == o.at() }); i >= 0 {
 		list("Redis:", o.History.Remains[i].Keys)
 		list("Waits:", o.History.Remains[i].Waits)
 	}
@@ -119,13 +145,31 @@ func (o *Outcome) About(why *explain.Explanation) string {
 	return what + " Cause: " + saved.Cause()
 }
 
-// Trace returns what happened in the run, step by step.
+// Trace returns what happened in the run, step by step. Of what came after a violation, it has only a few lines.
 func (o *Outcome) Trace() string {
+	const afterwards = 8
 	if o.History == nil {
 		return ""
 	}
+	var filter story.Filter
+	later := 0
+	if o.Violation != nil {
+		for line := range story.Select(o.History, o.Blamed, story.Filter{}) {
+			if line.At <= max(o.Violation.At, 1) {
+				continue
+			}
+			if later++; later <= afterwards {
+				filter.Until = time.Duration(line.At)
+			}
+		}
+	}
 	var b strings.Builder
-	story.Story(&b, o.History, o.Blamed, false)
+	if later <= 2*afterwards {
+		story.Story(&b, o.History, o.Blamed, false)
+		return b.String()
+	}
+	story.Trace(&b, o.History, o.Blamed, filter)
+	fmt.Fprintf(&b, "%12s(the rest of the run is left out; the picture has it)\n", "")
 	return b.String()
 }
 

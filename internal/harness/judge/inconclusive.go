@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -55,6 +56,8 @@ var reasons = slices.Concat([]reason{
 	{"never-worked", always, neverWorked},
 	{"only-refusals", always, onlyRefusals},
 	{"no-request", always, noRequest},
+	{"no-exchange", always, noExchange},
+	{"check-never-returned", always, checkNeverReturned},
 	{"unmatched-lock-keys", always, unmatchedLockKeys},
 	{"ended-before-write", afterEnoughRuns, endedBeforeWrite},
 	{"nothing-to-pause", always, nothingToPause},
@@ -132,6 +135,20 @@ func onlyRefusals(e *Evidence, _ Claim) *Inconclusive {
 func noRequest(e *Evidence, _ Claim) *Inconclusive {
 	return because(e.unreachable() != "" && e.commands+e.requests+e.Grants == 0,
 		"no request reached a server", "The error: "+e.unreachable())
+}
+
+func noExchange(e *Evidence, _ Claim) *Inconclusive {
+	why := "No request was ever answered."
+	if e.unanswered != "" {
+		why = e.unanswered + " never answered an HTTP request. Does it speak another protocol?"
+	}
+	return because(e.attempts > 0 && e.exchanges == 0, "the code exchanged nothing with any machine", cmp.Or(e.unreachable(), why))
+}
+
+func checkNeverReturned(e *Evidence, _ Claim) *Inconclusive {
+	check, found := firstFalse(e.checks)
+	return because(found, fmt.Sprintf("the check %q never returned", check),
+		"The run ends soon after p.Eventually calls it, so it may read Redis and the test's own state, but not wait.")
 }
 
 func unmatchedLockKeys(e *Evidence, claim Claim) *Inconclusive {

@@ -15,7 +15,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"driftlock/clock"
+	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
+	"driftlock/internal/model/settings"
+	"driftlock/internal/model/simerr"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
@@ -34,15 +38,21 @@ type Test interface {
 type Judge struct {
 	BeforeRun func(scenario.Scenario) // may be nil
 
-	test    Test // nil in a sweep
-	options []world.Option
-	rules   rules.Rules
-	code    bool // the clients run a workload, not steps
-	runner  *search.Runner
-	space   *space.Space // of the Search, if there is one
-	mode    rules.Mode   // of the next run
+	test     Test // nil in a sweep
+	options  []world.Option
+	rules    rules.Rules
+	code     bool // the clients run a workload, not steps
+	runner   *search.Runner
+	space    *space.Space   // of the Search, if there is one
+	settings settings.Space // of that space
+	mode     rules.Mode     // of the next run
+
+	explaining     bool           // the runs are experiments for a cause
+	enoughRecovery clock.Duration // the calm time after which the last slow recovery was over
+	margin         func() *margin // that the Search has measured; nil: there is no Search
 
 	// The code reports these during a run.
+	notes       rules.Notes
 	panicked    *world.Panic
 	fatal       atomic.Pointer[string] // the message of the first p.Fatalf
 	misuse      atomic.Pointer[string] // why the first call could not be honoured
@@ -59,6 +69,8 @@ func CheckOptions(hasWorkload bool, options []world.Option) error {
 		return errors.New("a host needs clients with a workload, which dial it")
 	case !hasWorkload && world.RulesOf(options...).Control == rules.On:
 		return errors.New("simtest.Control needs a workload")
+	case slices.ContainsFunc(world.RulesOf(options...).Accepted, func(a rules.Accepted) bool { return a.Name == "" }):
+		return errors.New("simtest.Accept needs the name of an invariant or a check, or a part of a message of p.Fatalf")
 	case hasWorkload && world.RulesOf(options...).HasWorkload:
 		return errors.New("the clients have a workload, and another in the option sim.Do: " +
 			"leave one out, or give single clients theirs with sim.DoAs")
@@ -74,7 +86,7 @@ func New(test Test, w world.Workload, options ...world.Option) *Judge {
 	}
 	onPanic := world.OnPanic(func(p world.Panic) { j.panicked = &p })
 	reports := world.WithRules(func(r *rules.Rules) {
-		r.Mode = &j.mode
+		r.Mode, r.Notes = &j.mode, &j.notes
 		r.OnFatalf = func(message string) { j.fatal.CompareAndSwap(nil, &message) }
 		r.OnMisuse = func(message string) { j.misuse.CompareAndSwap(nil, &message) }
 		r.OnLateFailure = func(at time.Duration) { j.lateFailure.CompareAndSwap(0, int64(at)) }
@@ -100,7 +112,7 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 	if j.BeforeRun != nil {
 		j.BeforeRun(sc)
 	}
-	j.panicked = nil
+	j.panicked, j.notes = nil, rules.Notes{}
 	j.fatal.Store(nil)
 	j.misuse.Store(nil)
 	j.lateFailure.Store(0)
@@ -111,6 +123,7 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 	if j.panicked == nil && crash != nil { // of the simulator, or of a function in an option
 		o.Err = crash
 	}
+	o.notes = j.notes
 	o.lateFailure, o.lateWrite = j.lateFailure.Load(), j.lateWrite.Load()
 	if o.History = j.runner.History(); o.History != nil {
 		o.Verdict = *j.runner.Check()
@@ -128,7 +141,7 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 			o.Failure = Fatal
 		}
 	case o.Err != nil:
-		o.Failure = Unfinished
+		o.Failure = failureOf(o.Err)
 	case !returned && j.test != nil && j.test.Skipped():
 		j.test.SkipNow()
 	case !returned:
@@ -140,7 +153,24 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 	default:
 		return o
 	}
-	return o.Keep()
+	if o.Keep(); !j.mode.Apart { // in the control, an accepted failure still shows that the test notices
+		j.dropAccepted(o)
+	}
+	return o
+}
+
+// failureOf returns the kind of failure of a run that has ended with an error.
+func failureOf(err error) Failure {
+	_, hasStacks := errors.AsType[*callsite.StackError](err)
+	switch {
+	case errors.Is(err, simerr.ErrLeft):
+		return NeverEnds
+	case errors.Is(err, world.ErrTooLong) && (hasStacks || errors.Is(err, simerr.ErrStandstill)):
+		return Spins
+	case errors.Is(err, world.ErrTooLong):
+		return TooLong
+	}
+	return Unfinished
 }
 
 func (j *Judge) testFailed() bool { return j.test != nil && j.test.Failed() }

@@ -56,7 +56,7 @@ func (j *Judge) ControlRun(sc scenario.Scenario, e *Evidence) error {
 	}
 	e.controls++
 	e.noticed = max(e.noticed, notices(o, e.marks()))
-	if o.Failure == Unfinished || o.Failure == Unsimulated || o.Failure == Panicked {
+	if o.Err != nil && o.Failure != Misused || o.Failure == Unsimulated || o.Failure == Panicked {
 		e.controlError = max(e.controlError, o.title("in the control"))
 	}
 	return nil

@@ -1,8 +1,10 @@
 package judge
 
 import (
+	"fmt"
 	"strings"
 
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -11,7 +13,12 @@ import (
 // This file notes what has ever worked, because code that only gets errors does nothing, and would pass.
 
 // addWhatWorked notes that for the hosts, addresses, scripts and lock commands of a run.
-func (j *Judge) addWhatWorked(e *Evidence, h *history.History) {
+func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
+	h := o.History
+	j.addExchanges(e, o)
+	for check, returned := range o.notes.Checks {
+		note(&e.checks, check, returned)
+	}
 	add := func(name string, worked bool, reply string) {
 		if !worked {
 			e.noteError(name, reply)
@@ -40,6 +47,7 @@ func (j *Judge) addWhatWorked(e *Evidence, h *history.History) {
 	}
 	for i := 0; rules.MustWork.In(&h.Scenario) && i < len(h.Calls); i++ {
 		switch c := &h.Calls[i]; {
+		case event.StaysOnMachine(h, c):
 		case c.ToPeer && c.Name != scenario.CallSend && c.Result != history.Unanswered:
 			address, _, _ := strings.Cut(c.Key, "/")
 			add("HTTP to "+address, !isBroken(c.Reply), c.Text+": "+c.Reply)
@@ -50,6 +58,39 @@ func (j *Judge) addWhatWorked(e *Evidence, h *history.History) {
 			add(c.Name+" "+keyFamily(c.Key), c.Result != history.Errored, replyAt(c))
 		}
 	}
+}
+
+// addExchanges notes whether the code has tried to reach another machine, and whether it has exchanged anything with one.
+func (j *Judge) addExchanges(e *Evidence, o *Outcome) {
+	h, tried, reached := o.History, false, false
+	fail := func(name, why string) {
+		if !j.rules.MayFail(name) {
+			tried = true
+			note(&e.addresses, name, false)
+			e.noteError(name, why)
+		}
+	}
+	for name, why := range o.notes.Unreached {
+		fail(name, fmt.Sprintf("%s was never reached: %s.", name, why))
+	}
+	for i := range h.Calls {
+		switch c := &h.Calls[i]; {
+		case !event.IsRequest(c) || event.StaysOnMachine(h, c):
+		case c.Name == scenario.CallSend && strings.HasPrefix(c.Reply, `"HTTP/1.`) && !strings.Contains(c.Text, "HTTP/1."):
+			fail(c.Key, c.Key+" speaks plain HTTP, and the code speaks TLS or another protocol to it.")
+		case c.ToPeer && c.Name != scenario.CallSend && c.Result == history.Unanswered:
+			address, _, _ := strings.Cut(c.Key, "/")
+			if tried = tried || !j.rules.MayFail(address); !reached {
+				e.unanswered = max(e.unanswered, address)
+			}
+		case c.IsCommand() && c.Result == history.Unanswered:
+			tried = true
+		default:
+			reached = true
+		}
+	}
+	e.attempts += oneIf(tried)
+	e.exchanges += oneIf(reached)
 }
 
 // isBroken reports whether an HTTP status says that there is no such handler, or that it has failed.

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"driftlock/clock"
 	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
@@ -21,7 +23,10 @@ const (
 	Panicked            // see Outcome.Panic
 	Exited              // the code called t.FailNow, or runtime.Goexit
 	Marked              // the code called t.Errorf, or t.Fail
-	Unfinished          // the scenario could not be run to its end: see Outcome.Err
+	NeverEnds           // the code does not return when its context ends: see Outcome.Err, as for the next three
+	Spins               // it loops without waiting
+	TooLong             // the run has too many events
+	Unfinished          // the scenario could not be run to its end for another reason
 	Unsimulated         // the code needs what the servers lack: see Outcome.Lacking
 	Misused             // the test has made a call that the scenario cannot honour: see Outcome.Err
 )
@@ -43,6 +48,14 @@ type Outcome struct {
 	lateWrite   bool
 	refused     int // writes that a resource refused, in this run and its reruns
 	kept        bool
+	notes       rules.Notes
+	accepted    []int         // the known failures that it has had, by their number
+	slow        *slowRecovery // nil, unless it has passed only with its longer calm time
+	short       *Outcome      // of a run that has not recovered in the longest calm time: the same with the usual one
+
+	// These are for a run in which a holder and a rival cross at the edge of a lease.
+	crossedBy clock.Duration
+	keeps     func(smaller *Outcome) bool // what shrinking must keep, besides the failure
 }
 
 // Failed reports whether the run has failed.
@@ -63,7 +76,7 @@ func (o *Outcome) Keep() *Outcome {
 
 // Shrinkable reports whether the failure can be recognized in another run.
 func (o *Outcome) Shrinkable() bool {
-	return o.History != nil && (o.Violation != nil || o.Panic != nil || o.Failure == Exited)
+	return o.History != nil && (o.Violation != nil || o.Panic != nil || o.isOfTheCode())
 }
 
 // at returns the true time of a shrinkable failure.
@@ -119,7 +132,18 @@ func (o *Outcome) Like(other *Outcome) bool {
 	case o.Panic != nil:
 		return other.Panic != nil && origin(other.Panic) == origin(o.Panic)
 	}
-	return o.Failure == Exited && other.Failure == Exited
+	return o.isOfTheCode() && other.Failure == o.Failure && other.History != nil
+}
+
+// isOfTheCode reports whether the code has ended the run, or has kept it from ending.
+func (o *Outcome) isOfTheCode() bool {
+	return o.Failure == Exited || o.Failure == NeverEnds || o.Failure == Spins
+}
+
+// lastAimedStruck reports whether the last aimed fault of the scenario has struck.
+func (o *Outcome) lastAimedStruck() bool {
+	isLast := func(s history.Strike) bool { return s.Index == len(o.Scenario.Aimed)-1 }
+	return o.History != nil && slices.ContainsFunc(o.History.Strikes, isLast)
 }
 
 // has reports whether the run has an event of a kind.

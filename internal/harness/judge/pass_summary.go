@@ -7,7 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"driftlock/clock"
+	"driftlock/internal/model/arith"
+	"driftlock/internal/model/fault"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/sim/scenario"
 	"driftlock/sim/story"
 )
 
@@ -19,7 +23,7 @@ func (c *Coverage) Err(source string) error {
 	if s := c.Inconclusive(CodeIsCorrect); s != nil {
 		return fmt.Errorf("%s in %d scenarios (%s), so the test shows nothing. %s", s.What, c.Runs, source, s.Cure)
 	}
-	return nil
+	return c.marginError()
 }
 
 // Weak reports whether the pass rests on the test's own checks alone.
@@ -29,16 +33,20 @@ func (c *Coverage) Weak() bool { return c.contended == 0 }
 func (c *Coverage) Summary(source string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d scenarios passed (%s)\n", c.Runs, source)
-	list := func(head string, texts ...string) {
-		for _, text := range texts {
-			story.Para(&b, fmt.Sprintf("%-11s", head), text) // a Builder takes everything
-			head = ""
-		}
-	}
-	list("Covered:", c.covered()...)
-	list("Control:", c.control()...)
-	list("Not tried:", c.notTried()...)
-	list("Note:", c.notes()...)
+	c.covered().write(&b, "Covered:")
+	c.driftMargin().write(&b, "Margin:")
+	c.control().write(&b, "Control:")
+	c.acceptedFailures().write(&b, "Accepted:")
+	c.notTried().write(&b, "Not tried:")
+	c.notes().write(&b, "Note:")
+	c.warnings().write(&b, "Warning:")
+	return strings.TrimSuffix(b.String(), "\n")
+}
+
+// Warnings returns the part of the summary that the user should see in any case, or "".
+func (c *Coverage) Warnings() string {
+	var b strings.Builder
+	c.warnings().write(&b, "Warning:")
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
@@ -49,6 +57,62 @@ func (r *remarks) addIf(applies bool, format string, args ...any) {
 	if applies {
 		*r = append(*r, fmt.Sprintf(format, args...))
 	}
+}
+
+func (r remarks) write(b *strings.Builder, head string) {
+	for _, text := range r {
+		story.Para(b, fmt.Sprintf("%-11s", head), text) // a Builder takes everything
+		head = ""
+	}
+}
+
+// mayLock reports whether the code has a lock, marks work that needs one, or sets a key as a lock does.
+func (c *Coverage) mayLock() bool {
+	return c.Grants > 0 || c.marks() || len(c.candidates) > 0 || !c.code
+}
+
+// isIdle reports whether the code has done nothing that the simulator sees.
+func (c *Coverage) isIdle() bool { return !c.mayLock() && c.commands+c.requests+c.reads == 0 }
+
+func (c *Coverage) driftMargin() (r remarks) {
+	switch m := c.aimed.margin; {
+	case m != nil && !hooks.Enabled() && !c.usesLock:
+		r.addIf(true, "%v. Package time did not drift, so a deadline that is kept with it has less", m)
+	case m != nil:
+		r.addIf(true, "%v", m)
+	default:
+		r.addIf(c.aimed.noMargin != "" && c.mayLock(), "none was measured: %s", c.aimed.noMargin)
+	}
+	return r
+}
+
+func (c *Coverage) acceptedFailures() (r remarks) {
+	for n, known := range c.rules.Accepted {
+		r.addIf(c.accepted[n] > 0, "%s occurred in %d runs", describe(known), c.accepted[n])
+	}
+	return r
+}
+
+func (c *Coverage) warnings() (r remarks) {
+	if m := c.aimed.margin; m != nil && m.rounded() < 0 {
+		r.addIf(true, "The drift margin is %v. No run has failed by it, because a pause excuses sections that overlap, "+
+			"and fencing refuses a late write. To make it fail the test, pass the option simtest.MinMargin(0).", m)
+	}
+	r.addIf(c.slowRuns > 0, "Recovery is slow in %d runs: %q did not hold after %s without faults, but it did after %s. "+
+		"Recovery(d) on the space sets a limit.",
+		c.slowRuns, c.slow.check, scenario.Span(c.slow.failed), scenario.Span(c.slow.enough))
+	for _, check := range slices.Sorted(maps.Keys(c.unjudged)) {
+		r.addIf(true, "The check %q was not judged in %d runs, because it had not returned when they ended.",
+			check, c.unjudged[check])
+	}
+	for n, known := range c.rules.Accepted {
+		r.addIf(c.accepted[n] == 0, "The failure of %s did not occur. If it is fixed, remove the option.", describe(known))
+	}
+	for _, class := range c.missing {
+		r.addIf(true, "With(%q) has had no effect. Check leaves out faults that no lock withstands, and those that are "+
+			"about steps. To have them anyway, add them with Edit.", class)
+	}
+	return r
 }
 
 // onlySections reports whether all leases were critical sections, whose deadlines are not known.
@@ -65,6 +129,8 @@ func (c *Coverage) covered() (r remarks) {
 	r.addIf(c.writes > 0 && c.refused > 0, "%d writes to a resource; %d refused for an old fencing token", c.writes, c.refused)
 	r.addIf(c.commands > 0, "%d requests of the code's own Redis clients", c.commands)
 	r.addIf(c.requests > 0, "%d requests between machines", c.requests)
+	r.addIf(c.service && c.skew > 0, "wall clocks up to %s apart (Skew on the space sets that)",
+		scenario.Span(clock.Duration(arith.RoundNearest(int64(c.skew), 3))))
 	var struck []string
 	for _, class := range slices.Sorted(maps.Keys(c.struck)) {
 		struck = append(struck, fmt.Sprintf("%s=%d", class, c.struck[class]))
@@ -74,6 +140,9 @@ func (c *Coverage) covered() (r remarks) {
 }
 
 func (c *Coverage) control() (r remarks) {
+	if !c.mayLock() {
+		return nil
+	}
 	r.addIf(c.noticed != "", "without its lock the test would fail: %s", c.noticed)
 	r.addIf(c.noticed == "" && c.controls > 0, "without a lock the test passes too, so it shows nothing about one")
 	return r
@@ -98,9 +167,14 @@ func (c *Coverage) notTried() (r remarks) {
 		func(class string) bool { return c.struck[class] > 0 || c.service && class == "suspend" })
 	r.addIf(c.Grants > 0 && len(missed) > 0, "these faults on a holder: %s",
 		strings.NewReplacer("server-", "a server's ", "client-", "a client's ").Replace(strings.Join(missed, ", ")))
-	r.addIf(c.code && !c.rules.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
+	r = append(r, c.timers.unfired(c.isIdle())...)
+	r.addIf(c.settings != nil && c.service && !c.settings.Allows(fault.Suspend),
+		`suspends, during which the monotonic clock stops (With("suspend"))`)
+	r.addIf(c.code && c.service && hooks.Enabled(), "switches between goroutines at a mutex inside a dependency")
+	r.addIf(c.code && c.mayLock() && !c.rules.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
 	r.addIf(c.code && !hooks.Enabled(), `package time did not drift (it does under "go tool replay test")`)
-	r.addIf(c.withstood, "faults that no lock withstands, such as a server that loses live keys")
+	r.addIf(c.withstood && c.mayLock(), "faults that no lock withstands, such as a server that loses live keys")
+	r.addIf(c.withstood && !c.mayLock() && c.commands > 0, "a server that loses keys and is back at once")
 	r.addIf(len(c.rules.Allowed) > 0, "commands that are not simulated: %s", strings.Join(c.rules.Allowed, ", "))
 	return r
 }
@@ -108,8 +182,7 @@ func (c *Coverage) notTried() (r remarks) {
 func (c *Coverage) notes() (r remarks) {
 	locks := c.Grants > 0
 	r.addIf(c.unreachable() != "", "%s", c.unreachable())
-	r.addIf(!locks && c.commands == 0, "The code asked for no lock.")
-	r.addIf(!locks && c.commands > 0, "No lock is known, so only the test's own checks were made. "+
+	r.addIf(!locks && c.mayLock() && c.commands > 0, "No lock is known, so only the test's own checks were made. "+
 		"See simtest.LockKeys and p.Critical.")
 	r.addIf(c.Mismatched > 0, "%d more scenarios were not judged, because they were drawn for other TTLs than the code's: "+
 		"set the space's TTL.", c.Mismatched)
@@ -117,12 +190,12 @@ func (c *Coverage) notes() (r remarks) {
 		c.Runs, EnoughRuns)
 	r.addIf(c.excused > 0, "In %d scenarios, servers lost their fencing tokens, and stale writes were excused.",
 		c.excused)
-	r.addIf(c.short > 0, "%d scenarios were shorter than the TTL of a key. If that is a lock, set the space's TTL.",
+	r.addIf(c.short > 0 && c.mayLock(), "%d scenarios were shorter than the TTL of a key. If that is a lock, set the space's TTL.",
 		c.short)
 	r.addIf(15*c.waited > c.Runs, "In %d scenarios a client still waited for a lock at the end: is there a deadlock?",
 		c.waited)
 	r.addIf(locks && c.contended == 0, "No two clients wanted the same lock.")
-	r.addIf(locks && c.expired == 0 && !c.onlySections(),
+	r.addIf(locks && c.expired == 0 && !c.onlySections() && c.aimed.margin == nil,
 		"No lock was lost: let the work take longer.")
 	r.addIf(locks && c.code && !c.marks(), "The code wrote to no p.Resource and entered no p.Critical, "+
 		"so only the test's own checks can notice two clients that work at the same time.")

@@ -53,21 +53,32 @@ type Ruling struct {
 
 // Judge runs a scenario and its reruns.
 func (j *Judge) Judge(sc scenario.Scenario, scope Scope) Ruling {
-	ruling := j.tryFairly(sc, scope)
+	ruling := j.tryPatiently(sc, scope)
 	for _, r := range nearMisses {
 		if ruling.Final.Failed() || !slices.Contains(r.in, scope) {
 			continue
 		}
 		if variant, ok := r.variant(j, ruling.Final); ok {
 			ruling.Final.Keep()
-			if struck := j.tryFairly(variant, scope).Final; struck.Failed() {
+			if struck := j.tryPatiently(variant, scope).Final; struck.Failed() {
 				ruling.Final = struck
 			} else {
 				ruling.Final.refused += struck.refused
+				ruling.Final.accepted = append(ruling.Final.accepted, struck.accepted...)
 			}
 		}
 	}
 	return ruling
+}
+
+// tryPatiently is tryFairly, with the further runs that it takes to believe a failure, or the pass of a saved one.
+func (j *Judge) tryPatiently(sc scenario.Scenario, scope Scope) Ruling {
+	r := j.tryFairly(sc, scope)
+	if scope == AsItIs {
+		return j.untilWarm(r)
+	}
+	r.Final = j.awaitRecovery(r.Final, func(sc scenario.Scenario) *Outcome { return j.tryFairly(sc, scope).Final })
+	return r
 }
 
 // tryFairly runs a scenario, and replaces the run if it may have an excuse.
@@ -88,6 +99,21 @@ func (j *Judge) tryFairly(sc scenario.Scenario, scope Scope) Ruling {
 		}
 	}
 	return Ruling{original, final}
+}
+
+// untilWarm runs a saved failure again for as long as it passes, and differs from the run before. It was found in a
+// process whose libraries had long set themselves up. Doing so on first use changes the order of goroutines and maps.
+func (j *Judge) untilWarm(r Ruling) Ruling {
+	const most = 3
+	sc := r.Original.Scenario
+	wasFailure := sc.SavedBy > 0 || sc.Expect != nil && !sc.Expect.OK
+	for n := 0; j.code && wasFailure && n < most && !r.Final.Failed() && len(r.Final.accepted) == 0; n++ {
+		before := r.Final.History.Hash()
+		if r = j.tryFairly(sc, AsItIs); !r.Final.Failed() && r.Final.History.Hash() == before {
+			break
+		}
+	}
+	return r
 }
 
 // pausedAfterCheck is the fault of ForCorrectness, at one of the run's writes or sections.
@@ -117,7 +143,7 @@ func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
 	}
 	t, ok := pickTarget(o, func(c *history.Call) bool {
 		known := rules.PauseAtAnyReply.In(&sc) || j.rules.IsLockKey(c.Key)
-		return known && event.IsRequest(c) && c.Result == history.Succeeded && pauseOf(c) >= 0
+		return known && event.IsRequest(c) && !event.StaysOnMachine(o.History, c) && c.Result == history.Succeeded && pauseOf(c) >= 0
 	})
 	if !ok {
 		return sc, false

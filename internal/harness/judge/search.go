@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"driftlock/internal/model/rules"
+	"driftlock/internal/model/settings"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 )
@@ -31,6 +32,8 @@ func NewSearch(j *Judge, sp space.Space) *Search {
 		sp = sp.Withstood().ForWorkload()
 		s.Coverage.withstood = true
 	}
+	j.settings, j.margin = settings.Of(sp), func() *margin { return s.Coverage.aimed.margin }
+	s.Coverage.settings = &j.settings
 	return s
 }
 

@@ -2,13 +2,17 @@ package judge
 
 import (
 	"context"
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/settings"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
 	"driftlock/sim/space"
 	"driftlock/sim/verdict"
-	"slices"
 )
 
 // A Diagnosis is a failure, as small as it could be made.
@@ -31,7 +35,7 @@ func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
 	again := j.Try(o.Scenario)
 	step := difference(o, again)
 	if o.Like(again) {
-		o = again // it has the lines of all calls
+		o = again.inPlaceOf(o) // it has the lines of all calls
 	}
 	if step > 0 && !j.recurs(o) {
 		return Diagnosis{Outcome: o, Unrepeatable: notRepeatable(step)}
@@ -70,6 +74,10 @@ func (s *Search) Shrink(ctx context.Context, o *Outcome) (scenario.Scenario, *ex
 	if s.code {
 		o = s.calmer(ctx, o)
 	}
+	if o.short != nil {
+		o = s.shrinkNeverRecovers(ctx, o)
+		return o.Scenario, s.explain(o, *s.space)
+	}
 	return s.ShrinkWithin(ctx, *s.space, o)
 }
 
@@ -93,30 +101,69 @@ func (s *Search) calmer(ctx context.Context, o *Outcome) *Outcome {
 
 // ShrinkWithin shrinks and explains a failure until ctx ends, and stays inside the space.
 func (j *Judge) ShrinkWithin(ctx context.Context, sp space.Space, o *Outcome) (scenario.Scenario, *explain.Explanation) {
+	o = j.shrunk(ctx, sp, o)
+	return o.Scenario, j.explain(o, sp)
+}
+
+// shrunk returns the run of the smallest scenario that it can find. If a stopped clock and a step both give the failure,
+// it takes the step, which is what happens in production.
+func (j *Judge) shrunk(ctx context.Context, sp space.Space, o *Outcome) *Outcome {
 	if small, err := j.smaller(ctx, sp, o); err == nil {
 		if again := j.Inspect(small); o.Like(again) {
-			o = again
+			o = again.inPlaceOf(o)
 		}
 	}
-	return o.Scenario, j.explain(o, sp)
+	for _, sc := range stepsForFreezes(o.Scenario) {
+		if j.code && sc.Check() == nil && space.Contains(sp, sc, o.Scenario) && settings.Of(sp).Allows(fault.Step) {
+			if stepped := j.Inspect(sc); o.Like(stepped) && !stepped.HasMismatchedTTL() {
+				return j.shrunk(ctx, sp, stepped.inPlaceOf(o))
+			}
+		}
+	}
+	return o
+}
+
+// stepsForFreezes returns scenarios in which a clock steps back by as much as it has stopped for: at the start of that
+// time, in the middle, or at its end.
+func stepsForFreezes(sc scenario.Scenario) (variants []scenario.Scenario) {
+	for i, f := range sc.Faults {
+		for halves := range clock.Duration(3) {
+			if f.Kind == fault.Freeze {
+				stepped := sc.Clone()
+				stepped.Faults[i] = scenario.Fault{Kind: fault.Step, On: f.On, At: f.At + f.For*halves/2, By: -f.For}
+				variants = append(variants, stepped)
+			}
+		}
+	}
+	return variants
+}
+
+// inPlaceOf gives a run what the search knows about another with the same failure, and returns it.
+func (o *Outcome) inPlaceOf(other *Outcome) *Outcome {
+	o.short, o.crossedBy, o.keeps = other.short, other.crossedBy, other.keeps
+	return o
 }
 
 // smaller returns a smaller scenario that fails in the same way, and is no harder on a lock.
 func (j *Judge) smaller(ctx context.Context, sp space.Space, o *Outcome) (small scenario.Scenario, err error) {
-	if o.Violation != nil {
+	if o.Violation != nil && o.keeps == nil && len(j.rules.Accepted) == 0 {
 		small = o.Scenario
 		_, _ = onGoroutine(func() { small, err = search.Shrink(ctx, sp, o.Scenario, o.Violation.Invariant, j.options...) })
 		return small, err
 	}
 	unmet := verdict.Assumptions(&o.Scenario)
 	isNew := func(a verdict.Assumption) bool { return !slices.Contains(unmet, a) }
-	return search.ShrinkWhile(ctx, sp, o.Scenario, func(c scenario.Scenario) (events int, fails bool) {
+	small = search.ShrinkWhile(ctx, sp, o.Scenario, func(c scenario.Scenario) (events int, fails bool) {
 		if slices.ContainsFunc(verdict.Assumptions(&c), isNew) {
 			return 0, false
 		}
-		if again := j.Try(c); o.Like(again) {
+		if again := j.Try(c); o.Like(again) && (o.keeps == nil || o.keeps(again)) {
 			return again.History.Len(), true
 		}
 		return 0, false
-	}), nil
+	})
+	if o.Violation != nil {
+		small.Expect = &scenario.Expect{Breaks: j.Try(small).Verdict.Broken()}
+	}
+	return small, nil
 }

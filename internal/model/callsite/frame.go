@@ -82,3 +82,11 @@ func GoroutineOf(head string) string {
 	id, _, _ := strings.Cut(strings.TrimPrefix(head, "goroutine "), " ")
 	return id
 }
+
+// CreatorOf returns the ID of the goroutine that has started that of a stack trace.
+func CreatorOf(stack string) string {
+	_, creator, _ := strings.Cut(stack, "\ncreated by ")
+	creator, _, _ = strings.Cut(creator, "\n")
+	_, id, _ := strings.Cut(creator, " in goroutine ")
+	return id
+}

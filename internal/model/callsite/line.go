@@ -42,7 +42,7 @@ func Line(frames []Frame) string {
 	own := slices.DeleteFunc(slices.Clone(frames), func(f Frame) bool { return !f.isUsers() })
 	if len(own) > 0 {
 		f := own[max(0, slices.IndexFunc(own, func(f Frame) bool { return !f.inTest() }))]
-		return path.Base(f.File) + ":" + strconv.Itoa(f.Line)
+		return f.place()
 	}
 	foreign := libraries(frames)
 	if len(foreign) == 0 {
@@ -50,8 +50,27 @@ func Line(frames []Frame) string {
 	}
 	// The innermost library is the Redis client, unless it is the only one. The line that calls it says more.
 	f := foreign[max(0, slices.IndexFunc(foreign, func(f Frame) bool { return f.repository() != foreign[0].repository() }))]
-	return path.Base(f.repository()) + "/" + path.Base(f.File) + ":" + strconv.Itoa(f.Line)
+	return path.Base(f.repository()) + "/" + f.place()
 }
+
+// Lines is Line, followed by the user's line that has called that one. A helper such as sleep alone says little.
+func Lines(frames []Frame) string {
+	line := Line(frames)
+	own := slices.DeleteFunc(slices.Clone(frames), func(f Frame) bool { return !f.isUsers() })
+	if i := slices.IndexFunc(own, func(f Frame) bool { return f.place() == line }); 0 <= i && i < len(own)-1 {
+		return line + " from " + own[i+1].place()
+	}
+	return line
+}
+
+// Origin is Line for a call that the standard library or the simulator has passed on, such as one that sets a timer.
+// Own says that the user's code has made it, and no library.
+func Origin(frames []Frame) (line string, own bool) {
+	i := slices.IndexFunc(frames, func(f Frame) bool { return !f.isStandard() && !f.isOurs() })
+	return Line(frames), i >= 0 && frames[i].isUsers()
+}
+
+func (f Frame) place() string { return path.Base(f.File) + ":" + strconv.Itoa(f.Line) }
 
 // libraries returns the frames that are neither of the simulator nor of the standard library.
 func libraries(frames []Frame) []Frame {
@@ -62,9 +81,7 @@ func libraries(frames []Frame) []Frame {
 // library may send from a goroutine of its own, for which the one that started it waits. Then that one's frames follow.
 func OfRequest(stacks []string) []Frame {
 	frames := Parse(stacks[0])
-	_, creator, _ := strings.Cut(stacks[0], "\ncreated by ")
-	creator, _, _ = strings.Cut(creator, "\n")
-	_, id, _ := strings.Cut(creator, " in goroutine ")
+	id := CreatorOf(stacks[0])
 	i := slices.IndexFunc(stacks, func(stack string) bool { return GoroutineOf(stack) == id })
 	own := libraries(frames)
 	if i < 0 || len(own) == 0 || slices.ContainsFunc(own, Frame.isUsers) {
@@ -89,9 +106,10 @@ var mainModule = sync.OnceValue(func() string {
 
 func (f Frame) inTest() bool { return strings.HasSuffix(f.File, "_test.go") }
 
+func (f Frame) isOurs() bool { return f.isSimulator() || f.within(module+"/redlock", module+"/clock") }
+
 func (f Frame) isUsers() bool {
-	ours := f.isSimulator() || f.within(module+"/redlock", module+"/clock")
-	return f.inTest() || !ours && f.within(mainModule(), "main", "command-line-arguments") && !f.isBorrowed()
+	return f.inTest() || !f.isOurs() && f.within(mainModule(), "main", "command-line-arguments") && !f.isBorrowed()
 }
 
 // isBorrowed reports whether the frame's file belongs to a dependency. A closure has the name of the function into which

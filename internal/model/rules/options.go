@@ -17,6 +17,15 @@ type Rules struct {
 	Hosts       []string // the machines to which options have given a program of their own
 	HasWorkload bool     // an option has given all clients their code
 
+	// Notes gets what the run tells besides its history. It may be nil.
+	Notes *Notes
+
+	// Accepted are known failures, past which a search goes on.
+	Accepted []Accepted
+
+	// MinMargin is the least drift margin that the test demands, or nil.
+	MinMargin *time.Duration
+
 	// Mode says how the next run is made. It may be nil.
 	Mode *Mode
 
@@ -32,6 +41,12 @@ type Rules struct {
 
 	// OnLateWrite is called for each write to a Resource after it.
 	OnLateWrite func()
+}
+
+// An Accepted is a known failure. See simtest.Accept.
+type Accepted struct {
+	Name  string
+	Cause []string // parts of it
 }
 
 // A Choice is an option that can be turned on or off.

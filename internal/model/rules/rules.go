@@ -17,6 +17,10 @@ const (
 	PauseBeforeAnyCommand
 	PauseAtAnyReply
 	PauseAfterArrival
+	LeaseEdge
+	RenewedKeys
+	AimedClocks
+	SlowRecovery
 	BoundedPause
 	NegativeControl
 	MustWork
@@ -61,6 +65,14 @@ var Table = [ruleCount]RuleRow{
 		"The pause of a random scenario is also moved to the reply of any request, and not only to one about a lock key."},
 	PauseAfterArrival: {"pause-after-arrival", Service,
 		"A pause before the reply to a Redis command begins when the reply has arrived, so it trips no read timeout."},
+	LeaseEdge: {"lease-edge", Service,
+		"The search aims at the edge of a lease, and measures its drift margin."},
+	RenewedKeys: {"renewed-keys", Service,
+		"Unless the space has a `TTL`, a client that keeps renewing a key is cut off for twice the TTL of that key."},
+	AimedClocks: {"aimed-clocks", Service,
+		"Aimed faults meet clocks that are as far apart as a set `Skew` or `Offsets` allows."},
+	SlowRecovery: {"slow-recovery", Service,
+		"Unless the space has a `Recovery`, the calm time grows to up to 55 minutes while a check of `p.Eventually` fails."},
 	BoundedPause: {"bounded-pause", Service,
 		"A pause excuses a critical section until one TTL after its end, and not for good."},
 	NegativeControl: {"negative-control", Service,

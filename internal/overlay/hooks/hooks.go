@@ -61,6 +61,9 @@ type Machine interface {
 	NextTimer() (mono int64) // 0: none; it may be too early
 	RunTimers()              // those that are due
 
+	// WatchTimers makes the machine tell its System of each timer that is set for longer than that.
+	WatchTimers(longerThan int64)
+
 	// SetProgram says which program runs on the machine, from 1. Only then is System.SwitchesAt called, are generators
 	// from before the run replaced, and do the times that it reads have a Zone.
 	SetProgram(program int)
@@ -94,14 +97,15 @@ type System interface {
 
 	Panicked(value any)
 	Unsupported(what string)
-	Polls(inARow int, holdsMutex bool)
+	Polls(inARow int, holdsMutex, readsClock bool)
 	Gosched(inARow int)
 	UsesLeftover(message string) // in place of a fatal error about another bubble; it must not return
 
 	// While these run, the goroutine is on no machine. They must not wait for another goroutine of the run.
-	SwitchesAt(pc uintptr) bool // may others run before the call that returns to pc locks a mutex?
-	Logged(text string)         // in place of a write of the default logger
-	Exits()                     // os.Exit was called
+	SwitchesAt(pc uintptr) bool                                    // may others run before the call that returns to pc locks a mutex?
+	Logged(text string)                                            // in place of a write of the default logger
+	Exits()                                                        // os.Exit was called
+	SetsLongTimer(wait int64, timer interface{ IsPending() bool }) // see Machine.WatchTimers
 }
 
 // A Socket is a simulated TCP socket, which listens or is connected. Package net makes a TCPListener or a TCPConn of

@@ -60,6 +60,9 @@ type Conn interface {
 	// value along, as to a script that compares it.
 	Owns(key, value string, knows bool) bool
 
+	// Renewed records that the client has given a key that had a TTL a later time of expiry.
+	Renewed(key string, ttl time.Duration)
+
 	// Replied records the reply to the oldest request that has none.
 	Replied(result history.Result, text string)
 

@@ -9,6 +9,7 @@ import (
 	"errors"
 
 	"driftlock/internal/lock/simhook"
+	"driftlock/internal/model/simerr"
 	"driftlock/internal/overlay/hooks"
 )
 
@@ -16,7 +17,10 @@ import (
 var ErrLimit = errors.New("sim: a limit of the simulator, not a bug in the code")
 
 // ErrStandstill means that code runs on and on at one instant.
-var ErrStandstill = errors.New("time stands still")
+var ErrStandstill = simerr.ErrStandstill
+
+// ErrSpin means that code waits for its clock in a loop that does not block, and for long.
+var ErrSpin = errors.New("the code spins")
 
 func init() {
 	if !hooks.Enabled() {

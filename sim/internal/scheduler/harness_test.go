@@ -37,8 +37,9 @@ type computer struct {
 
 	discards bool // the goroutines that are left at the end
 
-	dial  func() net.Conn // nil: dials hang
-	calls []string        // of the hooks for sockets, HTTP and signals
+	dial   func() net.Conn // nil: dials hang
+	timers []func() bool   // whether each long one is pending
+	calls  []string        // of the hooks for sockets, HTTP and signals
 }
 
 var errSimulated = errors.New("simulated")
@@ -49,6 +50,10 @@ func (c *computer) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	}
 	<-ctx.Done()
 	return nil, errSimulated
+}
+
+func (c *computer) SetsLongTimer(_ int64, t interface{ IsPending() bool }) {
+	c.timers = append(c.timers, t.IsPending)
 }
 
 func (*computer) Lookup(string) (net.IP, error) { return nil, errSimulated }
@@ -81,7 +86,7 @@ func (c *computer) run(t *testing.T, code func()) (err error) {
 		mono, wall := linear{0, c.percent}, linear{int64(time.Hour), c.percent}
 		always := func(now int64) int64 { return now }
 		s.Add(Config{
-			Name: "c1", Seed: c.seed, Wall: wall, Mono: mono, Boot: mono, NextRun: always, Program: c.program,
+			Name: "c1", Seed: c.seed, Wall: wall, Mono: mono, Boot: mono, NextRun: always, Program: c.program, LongTimer: time.Hour,
 		}).Go(c, code)
 		for {
 			for s.Step() || s.FireTimers() {

@@ -30,6 +30,9 @@ type Config struct {
 	// mutex, generators from before the run are replaced, and times compare with those of other programs by their wall
 	// clocks.
 	Program int
+
+	// LongTimer is the wait above which the Process is told of a timer, or 0.
+	LongTimer time.Duration
 }
 
 // A Machine is a simulated computer.

@@ -1,11 +1,13 @@
 package scheduler
 
 import (
-	"driftlock/internal/overlay/hooks"
 	"fmt"
 	"math/rand/v2"
 	"sync/atomic"
 	"time"
+
+	"driftlock/internal/model/callsite"
+	"driftlock/internal/overlay/hooks"
 )
 
 // maxSteps is how often goroutines may be resumed at one instant.
@@ -21,7 +23,8 @@ type Scheduler struct {
 	ready    []*Machine // scratch space of Step
 	steps    int        // at this instant
 	now      atomic.Int64
-	visiting atomic.Bool // the goroutine that drives it is on a machine for a moment
+	visiting atomic.Bool     // the goroutine that drives it is on a machine for a moment
+	spins    map[string]spin // by the ID of their goroutine
 	err      atomic.Pointer[error]
 
 	checkMutex func(waiter, holder int, id uint64) // s.contended, allocated once
@@ -39,6 +42,7 @@ func (s *Scheduler) Add(c Config) *Machine {
 	m := &Machine{Config: c, number: len(s.machines), scheduler: s, random: rand.NewPCG(c.Seed, 2), clocksAt: -1}
 	m.kernel = s.kernel.NewMachine(m.number, c.Seed).(hooks.Machine)
 	m.kernel.SetProgram(c.Program)
+	m.kernel.WatchTimers(int64(c.LongTimer))
 	s.machines = append(s.machines, m)
 	return m
 }
@@ -46,7 +50,7 @@ func (s *Scheduler) Add(c Config) *Machine {
 // Now returns the true time.
 func (s *Scheduler) Now() int64 { return s.now.Load() }
 
-// Err returns the first reason why the run cannot be judged: an ErrLimit, an ErrStandstill, or nil.
+// Err returns the first reason why the run cannot be judged: an ErrLimit, an ErrStandstill, an ErrSpin, or nil.
 func (s *Scheduler) Err() error {
 	if err := s.err.Load(); err != nil {
 		return *err
@@ -55,7 +59,7 @@ func (s *Scheduler) Err() error {
 }
 
 func (s *Scheduler) fail(kind error, what, stack string) {
-	err := fmt.Errorf("%w: at true time %v, %s:\n%s", kind, time.Duration(s.Now()), what, stack)
+	var err error = callsite.WithStacks(fmt.Errorf("%w: at true time %v, %s", kind, time.Duration(s.Now()), what), stack)
 	s.err.CompareAndSwap(nil, &err)
 }
 

@@ -106,8 +106,13 @@ func TestPolling(t *testing.T) {
 }
 
 func TestEndlessLoops(t *testing.T) {
+	wantError(t, ErrSpin, "TestEndlessLoops", func() {
+		for end := time.Now().Add(time.Minute); time.Now().Before(end); {
+		}
+	})
 	wantError(t, ErrStandstill, "TestEndlessLoops", func() {
-		for end := time.Now().Add(time.Second); time.Now().Before(end); {
+		for time.Now(); ; {
+			time.Sleep(0)
 		}
 	})
 	wantError(t, ErrStandstill, "TestEndlessLoops", func() {
@@ -118,6 +123,21 @@ func TestEndlessLoops(t *testing.T) {
 		}()
 		for {
 			ball <- 1
+		}
+	})
+}
+
+func TestSpinOnTheClockEnds(t *testing.T) {
+	var mu sync.Mutex
+	simulate(t, 1, func() {
+		mu.Lock()
+		defer mu.Unlock()
+		for _, d := range []time.Duration{time.Millisecond, 4 * time.Second, 4 * time.Second} {
+			start := time.Now()
+			for time.Since(start) < d {
+			}
+			equal(t, "it has ended in time", time.Since(start) <= d+d/8, true)
+			time.Sleep(time.Second)
 		}
 	})
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
-	"time"
 
 	"driftlock/internal/overlay/hooks"
 )
@@ -30,10 +29,11 @@ type Process interface {
 	// Panicked is called after a panic that nothing has recovered. Then the goroutine ends.
 	Panicked(value any)
 
-	// Logged gets what the default logger would write. Exits is called by os.Exit. While they run, the goroutine is on
-	// no machine, so they have no effect on the run.
+	// Logged gets what the default logger would write. Exits is called by os.Exit, and SetsLongTimer for a timer above
+	// Config.LongTimer. While they run, the goroutine is on no machine, so they have no effect on the run.
 	Logged(text string)
 	Exits()
+	SetsLongTimer(wait int64, timer interface{ IsPending() bool })
 }
 
 // Go starts f on the machine. The caller must drive the scheduler.
@@ -96,39 +96,9 @@ func (sys *system) UsesLeftover(message string) {
 		sys.machine.Name, message))
 }
 
-// maxPolls is how often a goroutine may use a channel, a mutex, a context or the clock without blocking.
-const maxPolls = 5_000_000
-
-// Polls is called now and then while a goroutine does so. It stands in for preemption.
-func (sys *system) Polls(inARow int, holdsMutex bool) {
-	if sys.machine.scheduler.visiting.Load() {
-		return
-	}
-	if inARow >= maxPolls || sys.machine.unjudged.Load() && !holdsMutex {
-		sys.stop(ErrStandstill, fmt.Sprintf("%s polled %d times without blocking; let the loop sleep",
-			sys.machine.Name, maxPolls))
-	}
-	if !holdsMutex { // the goroutine that drives the scheduler may need it
-		sys.machine.scheduler.kernel.Yield()
-	}
-}
-
 func (sys *system) stop(kind error, what string) {
 	if !sys.machine.unjudged.Load() {
 		sys.machine.scheduler.fail(kind, what, string(debug.Stack()))
 	}
 	runtime.Goexit()
-}
-
-// freeYields is how many calls of runtime.Gosched in a row take no time.
-const freeYields = 1000
-
-// Gosched lets others run. A goroutine that goes on spinning may be waiting for a timer or a reply, so
-// its nth call takes n ns: a spin of one second needs 45,000 calls, and one of a minute 350,000.
-func (sys *system) Gosched(inARow int) {
-	if inARow <= freeYields {
-		sys.machine.scheduler.kernel.Yield()
-		return
-	}
-	time.Sleep(time.Duration(inARow))
 }

@@ -2,10 +2,12 @@ package scheduler
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"strings"
 	"testing"
 	"time"
+	_ "unsafe" // for linkname
 )
 
 func TestReadings(t *testing.T) {
@@ -59,4 +61,38 @@ func TestWithMonotonic(t *testing.T) {
 		equal(t, "without the reading", WithMonotonic(plain, 0).Round(0), plain)
 		equal(t, "time until then", time.Until(WithMonotonic(plain, 0)), 5*time.Second+7)
 	})
+}
+
+//go:linkname linkedNow time.now
+func linkedNow() (sec int64, nsec int32, mono int64)
+
+//go:linkname linkedNanotime runtime.nanotime
+func linkedNanotime() int64
+
+func TestLinknamedClocks(t *testing.T) {
+	simulate(t, 1, func() {
+		before := linkedNanotime()
+		time.Sleep(time.Minute)
+		sec, _, _ := linkedNow()
+		equal(t, "time.now", sec, time.Now().Unix())
+		equal(t, "runtime.nanotime", time.Duration(linkedNanotime()-before), time.Minute)
+	})
+}
+
+func TestLongTimers(t *testing.T) {
+	c := &computer{percent: 100}
+	var pending []bool
+	if err := c.run(t, func() {
+		time.NewTimer(time.Minute)
+		time.NewTimer(2 * time.Hour).Stop()
+		time.AfterFunc(2*time.Hour, func() {})
+		defer time.NewTimer(4 * time.Hour).Stop()
+		time.Sleep(3 * time.Hour)
+		for _, isPending := range c.timers {
+			pending = append(pending, isPending())
+		}
+	}); err != nil {
+		t.Fatal(err)
+	}
+	equal(t, "pending", fmt.Sprint(pending), "[false false true false]")
 }

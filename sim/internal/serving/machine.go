@@ -53,6 +53,28 @@ func (m *Machine) Split(b []byte) (whole endpoint.Message) {
 	return whole
 }
 
+// SpeaksRedis reports whether the protocol is that of package simredis.
+func (m *Machine) SpeaksRedis() bool {
+	_, is := m.protocol.(endpoint.Parser)
+	return is
+}
+
+// AcceptDirect serves a client without the network: see [Peer.Execute]. Hear gets what the server pushes.
+func (m *Machine) AcceptDirect(p *world.Process, hear func(data []byte)) *Peer {
+	return &Peer{machine: m, p: p, stream: direct(hear)}
+}
+
+// A stream leads from a server to a client.
+type stream interface {
+	Push(data []byte, done []history.Event, text string)
+	Hangup()
+}
+
+type direct func(data []byte)
+
+func (hear direct) Push(data []byte, _ []history.Event, _ string) { hear(data) }
+func (direct) Hangup()                                            {}
+
 // Accept serves a stream that a process has opened.
 func (m *Machine) Accept(p *world.Process, stream *cluster.Stream) *Peer {
 	c := &Peer{machine: m, p: p, stream: stream}
@@ -105,10 +127,12 @@ func (m *Machine) crash() int64 { return m.server.Crashes(m.started, scenario.Ne
 type Peer struct {
 	machine     *Machine
 	p           *world.Process // that has dialled
-	stream      *cluster.Stream
+	stream      stream
 	nth         uint32          // of the latest message
 	done        []history.Event // what has happened to locks since the latest answer
 	unanswered  []int           // the numbers in the history of the calls that were sent; -1: it is not there
+	unread      []int           // those of the last message, of which the client may yet read the replies
+	timedOut    bool            // the client has stopped waiting for those
 	onClose     func()
 	open        bool
 	expectsPush bool
@@ -130,6 +154,28 @@ func (c *Peer) serve(_ int, nth uint32, data []byte) (answer []byte, done []hist
 	return answer, done
 }
 
+// Execute makes the server execute whole requests now, and returns the replies that are ready.
+func (c *Peer) Execute(data []byte) []byte {
+	answer, _ := c.serve(c.machine.at, 0, data)
+	return answer
+}
+
+// tooLate follows a reply in the trace.
+const tooLate = " (never read: the client timed out)"
+
+// TimedOut notes that the client has given up waiting. The replies to its last message may still be on their way.
+func (c *Peer) TimedOut() {
+	if c.timedOut || c.expectsPush {
+		return
+	}
+	c.timedOut = true
+	for _, n := range c.unread {
+		if call := &c.machine.w.History.Calls[n]; call.Reply != "" {
+			call.Reply += tooLate
+		}
+	}
+}
+
 // Sent records the calls of a message that the client has just sent, unless they only prepare the connection.
 func (c *Peer) Sent(m endpoint.Message) {
 	w := c.machine.w
@@ -137,8 +183,10 @@ func (c *Peer) Sent(m endpoint.Message) {
 	if !m.Setup {
 		w.Called(c.p, m.Calls...)
 	}
+	c.unread, c.timedOut = c.unread[:0], false
 	for i := range m.Calls {
 		if first+i < len(w.History.Calls) {
+			c.unread = append(c.unread, first+i)
 			c.unanswered = append(c.unanswered, first+i)
 		} else {
 			c.unanswered = append(c.unanswered, -1)
@@ -152,7 +200,9 @@ func (c *Peer) Replied(result history.Result, text string) {
 	}
 	if n := c.unanswered[0]; n >= 0 {
 		call := &c.machine.w.History.Calls[n]
-		call.Result, call.Reply = result, text
+		if call.Result, call.Reply = result, text; c.timedOut {
+			call.Reply += tooLate
+		}
 	}
 	c.unanswered = c.unanswered[1:]
 }
@@ -193,6 +243,12 @@ func (c *Peer) hangupAt(at int64) {
 			c.stream.Hangup()
 		}
 	})
+}
+
+func (c *Peer) Renewed(key string, ttl time.Duration) {
+	w := c.machine.w
+	client, _ := w.Of(c.p)
+	w.Rules().Notes.AddRenewal(rules.Renewal{Client: client.ID, At: w.Now, Key: key, TTL: ttl})
 }
 
 func (c *Peer) Mine(key string) bool {

@@ -41,3 +41,9 @@ type Request[P any] struct {
 
 	For *Request[P] // that its sender was serving, as a proxy does; nil: none
 }
+
+// Checks is a driver with connections to Redis.
+type Checks[P any] interface {
+	// BeginsCheck is told that the calling goroutine runs a check of Process.Eventually or Process.Cleanup from now on.
+	BeginsCheck(p P)
+}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"syscall"
 
+	"driftlock/internal/model/event"
 	"driftlock/sim/cluster"
 	"driftlock/sim/scenario"
 )
@@ -82,7 +83,7 @@ func (s *Socket) Write(b []byte) {
 // Disturb applies an aimed fault to the next data, or to the reply. Since TCP sends again, they are lost for good only
 // with their connection.
 func (s *Socket) Disturb(fault scenario.Aimed) {
-	if fault.Kind == scenario.LostReply && s.peer != nil {
+	if event.StrikesReply(fault.Kind) && s.peer != nil {
 		s = s.peer
 	}
 	s.fault = fault

@@ -97,6 +97,16 @@ func (w *Writer) Expire(key Key, when int64) {
 	w.put(key, e)
 }
 
+// put is that of the Keyspace, and notes if it renews the key.
+func (w *Writer) put(key Key, e Entry) {
+	if e.Exists() && e.Expires != Never {
+		if old := w.Get(key); old.Exists() && old.Expires != Never && old.Expires < e.Expires {
+			w.Conn.Renewed(w.storedName(key), w.ttl(e.Expires))
+		}
+	}
+	w.Keyspace.put(key, e)
+}
+
 // request executes one of two operations if the key is a lock: the first if the client acts as its owner.
 func (w *Writer) request(key Key, asOwner, asOther redlock.Op, ttl time.Duration) {
 	req := redlock.Request{Op: asOther, Key: w.storedName(key), TTL: ttl}

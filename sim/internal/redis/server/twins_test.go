@@ -257,3 +257,5 @@ func (tw *twins) same(command string, got, want resp.Value) bool {
 	}
 	return false
 }
+
+func (*stillConn) Renewed(string, time.Duration) {}

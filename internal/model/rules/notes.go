@@ -1,0 +1,89 @@
+package rules
+
+import (
+	"slices"
+	"time"
+
+	"driftlock/internal/model/callsite"
+)
+
+// Notes are what a run tells its judge besides the history. No hash covers them, and no verdict rests on them. Who
+// writes them must have exclusive access to the world. The methods do nothing on nil, which is a run without a judge.
+type Notes struct {
+	Renewals []Renewal
+	Timers   []Timer
+
+	// Unreached has, by name or address, why the code could not exchange anything with it.
+	Unreached map[string]string
+
+	// Checks has whether each check of Process.Eventually has returned on some client. Unjudged are those that have not
+	// on one.
+	Checks   map[string]bool
+	Unjudged []string
+}
+
+// A Renewal gives a key that has a TTL a later time of expiry.
+type Renewal struct {
+	Client int
+	At     int64 // true time
+	Key    string
+	TTL    time.Duration
+}
+
+// A Timer is one that was set for more than half of the run.
+type Timer struct {
+	Stack     callsite.Stack
+	Wait      time.Duration
+	Due       int64       // true time
+	IsPending func() bool // nil once the run has asked
+	Unfired   bool        // it was pending at the end of the run
+}
+
+// maxNotes bounds each list, because a long run may renew a key millions of times.
+const maxNotes = 10_000
+
+func (n *Notes) AddRenewal(r Renewal) {
+	if n != nil && len(n.Renewals) < maxNotes {
+		n.Renewals = append(n.Renewals, r)
+	}
+}
+
+func (n *Notes) AddTimer(t Timer) {
+	if n != nil && len(n.Timers) < maxNotes {
+		n.Timers = append(n.Timers, t)
+	}
+}
+
+// EndTimers notes which timers are pending, at the end of the run.
+func (n *Notes) EndTimers() {
+	for i := 0; n != nil && i < len(n.Timers); i++ {
+		t := &n.Timers[i]
+		t.Unfired, t.IsPending = t.IsPending(), nil
+	}
+}
+
+func (n *Notes) AddUnreached(name, why string) {
+	if n == nil {
+		return
+	}
+	if n.Unreached == nil {
+		n.Unreached = map[string]string{}
+	}
+	n.Unreached[name] = why
+}
+
+// BeginCheck notes a check as unjudged, until the result is called.
+func (n *Notes) BeginCheck(what string) (judged func()) {
+	if n == nil {
+		return func() {}
+	}
+	if n.Checks == nil {
+		n.Checks = map[string]bool{}
+	}
+	n.Checks[what], n.Unjudged = false, append(n.Unjudged, what)
+	return func() {
+		n.Checks[what] = true
+		i := slices.Index(n.Unjudged, what)
+		n.Unjudged = slices.Delete(n.Unjudged, i, i+1)
+	}
+}

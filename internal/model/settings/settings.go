@@ -1,0 +1,35 @@
+// Package settings lets the judge ask what a space.Space allows, and what its user has set. That package is public, so
+// a method would have to stay for good.
+package settings
+
+import (
+	"driftlock/clock"
+	"driftlock/sim/scenario"
+)
+
+// Of returns the settings of a space.Space. Package space sets it.
+var Of func(sp interface{ Fewest() (nodes, clients int) }) Space
+
+// A Space has the settings of one.
+type Space struct {
+	HasTTL, HasRecovery, HasOffsets bool
+	Skew                            *clock.Duration // nil: not set
+
+	// Allows reports whether a class of faults can happen.
+	Allows func(class string) bool
+
+	// Missing returns the classes that With has asked for, and that a scenario lacks.
+	Missing func(sc *scenario.Scenario) []string
+
+	// Lengthen returns a scenario whose faults may go on until some time, unless a setter or an edit fixes its length.
+	Lengthen func(sc scenario.Scenario, faultsEnd clock.Duration) scenario.Scenario
+}
+
+// A ClockDrawer is a space.Drawer that wants the clocks at the limits of the space.
+type ClockDrawer interface{ Clocks() Clocks }
+
+// Clocks name the machine at one limit. All others are at the opposite one. "" leaves the rates, or the offsets, alone.
+type Clocks struct {
+	Slow          string
+	Behind, Ahead string // only if the space has a Skew or Offsets
+}

@@ -1,0 +1,78 @@
+package scheduler
+
+import (
+	"fmt"
+	"runtime"
+	"time"
+
+	"driftlock/internal/model/callsite"
+)
+
+// This file deals with goroutines that wait for something without blocking.
+
+// maxPolls is how often a goroutine may use a channel, a mutex, a context or the clock without blocking, before time
+// has to pass.
+const maxPolls = 5_000_000
+
+// maxSpin is for how long a goroutine may poll the clock.
+const maxSpin = 5 * time.Second
+
+// Polls is called now and then while a goroutine polls. It stands in for preemption.
+//
+// Code takes no time, so a loop that waits for the clock would never end. After maxPolls it is known to be one, and
+// time passes. Further loops of that run need not count that far again.
+func (sys *system) Polls(inARow int, holdsMutex, readsClock bool) {
+	m, s := sys.machine, sys.machine.scheduler
+	if s.visiting.Load() {
+		return
+	}
+	s.Acquire()
+	isEndless := inARow >= maxPolls
+	switch {
+	case m.unjudged.Load() && !holdsMutex:
+		runtime.Goexit()
+	case readsClock && (isEndless || s.spins != nil) && (!holdsMutex || !callsite.CalledByDriftlock()):
+		sys.spin(inARow)
+	case isEndless:
+		sys.stop(ErrStandstill, fmt.Sprintf("%s polled %d times without blocking; let the loop sleep", m.Name, maxPolls))
+	case !holdsMutex: // the goroutine that drives the scheduler may need it
+		s.kernel.Yield()
+	}
+}
+
+// A spin is a loop that polls the clock.
+type spin struct {
+	polls  int
+	lasted time.Duration
+}
+
+// spin lets some time pass, so little that the loop ends at most an eighth too late.
+func (sys *system) spin(polls int) {
+	s, id := sys.machine.scheduler, callsite.Goroutine()
+	if s.spins == nil {
+		s.spins = map[string]spin{}
+	}
+	loop := s.spins[id]
+	if polls <= loop.polls { // it has blocked since, so this is another one
+		loop.lasted = 0
+	}
+	if loop.lasted > maxSpin {
+		sys.stop(ErrSpin, fmt.Sprintf("%s polled its clock for %v without blocking", sys.machine.Name, maxSpin))
+	}
+	step := max(100*time.Microsecond, loop.lasted/8)
+	s.spins[id] = spin{polls, loop.lasted + step}
+	time.Sleep(step)
+}
+
+// freeYields is how many calls of runtime.Gosched in a row take no time.
+const freeYields = 1000
+
+// Gosched lets others run. A goroutine that goes on spinning may be waiting for a timer or a reply, so
+// its nth call takes n ns: a spin of one second needs 45,000 calls, and one of a minute 350,000.
+func (sys *system) Gosched(inARow int) {
+	if inARow <= freeYields {
+		sys.machine.scheduler.kernel.Yield()
+		return
+	}
+	time.Sleep(time.Duration(inARow))
+}

@@ -1,0 +1,48 @@
+package simtest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/internal/harness/judge"
+	"driftlock/sim"
+)
+
+// progressEvery is how long a search stays silent.
+const progressEvery = 10 * time.Second
+
+// A progress prints how far a long search has got.
+type progress struct {
+	print       func(line string)
+	covered     *judge.Coverage
+	began, next time.Time
+	failure     string // that is being shrunk
+}
+
+func newProgress(t *testing.T, covered *judge.Coverage) *progress {
+	now := time.Now()
+	return &progress{func(line string) { announce(t, line) }, covered, now, now.Add(progressEvery), ""}
+}
+
+func (p *progress) beforeRun(sim.Scenario) {
+	now := time.Now()
+	if now.Before(p.next) {
+		return
+	}
+	p.next = now.Add(progressEvery)
+	doing := fmt.Sprintf("%d aimed runs and %d random scenarios have passed", p.covered.AimedRuns(), p.covered.Runs)
+	if p.failure != "" {
+		doing = "shrinking and explaining: " + p.failure
+	}
+	p.print(fmt.Sprintf("still searching after %v: %s", now.Sub(p.began).Round(time.Second), doing))
+}
+
+// found notes a failure. After a long search it says so at once, because shrinking may take as long again.
+func (p *progress) found(headline string) {
+	p.failure, _, _ = strings.Cut(headline, "\n")
+	if time.Since(p.began) > progressEvery {
+		p.next = time.Time{}
+	}
+}

@@ -1,0 +1,53 @@
+package space
+
+import (
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/settings"
+	"driftlock/sim/scenario"
+)
+
+func init() {
+	settings.Of = func(sp interface{ Fewest() (int, int) }) settings.Space { return new(sp.(Space)).settings() }
+}
+
+func (sp *Space) settings() settings.Space {
+	return settings.Space{
+		HasTTL: sp.ttl != 0, HasRecovery: sp.recovery != nil, HasOffsets: sp.offset != nil, Skew: sp.skew,
+		Allows: sp.allows, Missing: sp.missing, Lengthen: sp.lengthen,
+	}
+}
+
+// lengthen lets the faults of a scenario go on until some time, unless a setter or an edit fixes its length.
+func (sp *Space) lengthen(sc scenario.Scenario, faultsEnd clock.Duration) scenario.Scenario {
+	longer := sc
+	longer.Until += max(0, faultsEnd-faultsEndOf(&sc))
+	if sp.length != nil || !sp.keepsEdits(longer, sc) {
+		return sc
+	}
+	return longer
+}
+
+func faultsEndOf(sc *scenario.Scenario) clock.Duration {
+	return clock.Duration(min(sc.CalmFrom(), int64(sc.Until)))
+}
+
+// missing returns the classes that With has asked for, and that a scenario for a workload lacks.
+func (sp *Space) missing(sc *scenario.Scenario) []string {
+	return slices.DeleteFunc(slices.Clone(sp.always), func(name string) bool {
+		switch {
+		case !sp.allows(name): // a later call of Without has taken it back
+			return true
+		case name == "fence", name == "exit": // they are about steps
+			return false
+		case name == "alias":
+			return slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Alias != "" })
+		}
+		isFault := fault.Of(name).Traits != 0
+		return !isFault || slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool {
+			return f.Kind == name && (name != fault.Crash || isServer(sc, f.On))
+		})
+	})
+}

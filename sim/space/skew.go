@@ -1,0 +1,102 @@
+package space
+
+import (
+	"cmp"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/fault"
+	"driftlock/sim/scenario"
+)
+
+// Skew says how far the wall clocks of any two machines may be apart, at any time of a run:
+//
+//	sim.Service().Skew(500 * time.Millisecond)
+//
+// The search uses all of it. Clocks start that far apart, and those of clients and hosts step by that much, forward and
+// back. A clock drifts or stops only until it is at the limit. The clock of a Redis server steps no further than it
+// does without the setter, because each TTL counts on it.
+//
+// Without it, the clocks of [Service] start up to a TTL off, and step by up to three. Of this and [Space.Offsets], the
+// last counts.
+func (sp Space) Skew(most time.Duration) Space {
+	sp.skew, sp.offset = new(clock.Duration(most)), nil
+	return sp
+}
+
+// skewedOffset draws where a clock starts in the band that the skew allows.
+func (d *draft) skewedOffset(name string) clock.Duration {
+	half := *d.sp.skew / 2
+	offsets := [...]clock.Duration{0, -half, half, d.span(name+".offset.any", -half, half)}
+	return offsets[d.Int(name+".offset", 0, int64(len(offsets)-1))]
+}
+
+// skewedStep draws a step of a client. BoundSkew cuts it to what is left of the band.
+func (d *draft) skewedStep(label string, usual clock.Duration) clock.Duration {
+	most := max(*d.sp.skew, 1)
+	steps := [...]clock.Duration{usual, -most, most, -d.span(label+".back", 1, most), d.span(label+".ahead", 1, most)}
+	return steps[d.Int(label+".skewed", 0, int64(len(steps)-1))]
+}
+
+// boundSkew keeps each wall clock within half of the skew of true time.
+func (d *draft) boundSkew() {
+	for i := range d.sc.Clients {
+		d.boundClock(d.sc.Clients[i].Name, &d.sc.Clients[i].Clock)
+	}
+	for i := range d.sc.Nodes {
+		d.boundClock(d.sc.Nodes[i].Name, &d.sc.Nodes[i].Clock)
+	}
+}
+
+// boundClock lets the faults of a clock share the room that it has above and below, in whatever order they come. Its
+// drift becomes a fault too, which ends when the rest is used up. So the bound also holds if the run is made longer.
+func (d *draft) boundClock(name string, c *scenario.Clock) {
+	drift := scenario.Fault{Kind: fault.Rate, On: name, Rate: c.Rate, For: cmp.Or(d.faultsEnd, d.sc.Until)}
+	c.Rate = clock.Rate{}
+	r := room{above: *d.sp.skew/2 - c.Offset, below: *d.sp.skew/2 + c.Offset}
+	var kept []scenario.Fault
+	for _, f := range d.sc.Faults {
+		if f.On == name && !r.fit(&f) {
+			continue
+		}
+		if f.On == name && f.Kind == fault.Rate {
+			drift.For = min(drift.For, f.At) // two rates must not overlap
+		}
+		kept = append(kept, f)
+	}
+	if r.fit(&drift) {
+		kept = append(kept, drift)
+	}
+	d.sc.Faults = kept
+}
+
+// A room is how much further ahead and behind a wall clock may get.
+type room struct{ above, below clock.Duration }
+
+// fit makes a fault small enough for the room, and takes its share. It reports whether anything is left of it.
+func (r *room) fit(f *scenario.Fault) bool {
+	take := func(by clock.Duration) clock.Duration {
+		by = min(max(by, -r.below), r.above)
+		r.above, r.below = r.above-max(by, 0), r.below+min(by, 0)
+		return by
+	}
+	switch f.Kind {
+	case fault.Step:
+		f.By = take(f.By)
+		return f.By != 0
+	case fault.Freeze:
+		f.For = -take(-f.For)
+	case fault.Rate:
+		const billion = 1_000_000_000
+		gain, left := f.Rate.Elapsed(billion)-billion, r.above // in parts per billion, rounded down
+		if f.Rate.Cmp(clock.Rate{}) < 0 {
+			left = r.below
+		}
+		f.For = min(f.For, clock.Duration(clock.Ratio(billion, max(gain+1, -gain)).Elapsed(int64(min(left, f.For)))))
+		take(clock.Duration(f.Rate.Elapsed(int64(f.For))) - f.For)
+		return f.For > 0 && !f.Rate.IsZero()
+	default:
+		return true
+	}
+	return f.For > 0
+}
