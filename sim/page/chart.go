@@ -46,6 +46,7 @@ type violation struct {
 	Key       string             `json:"key"`
 	Lane      int                `json:"lane"`
 	Text      string             `json:"text"`
+	Late      *span              `json:"late,omitempty"` // of a write: from when a rival began its work until the write
 }
 
 // A line is a line of the trace, with its place in the chart.
@@ -90,7 +91,8 @@ func (b *builder) laneOf(name string) int { return slices.Index(b.names, name) }
 // within returns a span that ends with the chart at the latest.
 func (b *builder) within(from, to int64) span { return span{min(from, b.End), min(to, b.End)} }
 
-// frame decides where the chart ends, and what it shows first: the subject's leases, but few TTLs of them.
+// frame decides where the chart ends, and what it shows first: the subject's leases, but few TTLs of them, and the
+// faults that have led to a failure.
 func (b *builder) frame() {
 	b.At, b.Key = b.subject.at, clip(b.subject.key)
 	ttl := time.Duration(b.h.Scenario.Lock.TTL)
@@ -108,10 +110,34 @@ func (b *builder) frame() {
 	if b.v.OK() || to > b.At+reach {
 		to = min(max(to, b.h.End), b.At+reach)
 	}
-	from = max(from, b.At-reach)
+	from = min(max(from, b.At-reach), b.firstCause())
 	padding := max((to-from)/40, 1000)
 	b.Home = span{from - padding, to + padding}
 	b.End = max(b.h.End, b.Home.To)
+}
+
+// firstCause returns when the first fault began, if the scenario has so few that it has probably been shrunk to its
+// causes. Otherwise it returns the time of the subject.
+func (b *builder) firstCause() int64 {
+	const few = 4
+	sc, times := &b.h.Scenario, []int64{b.At}
+	for _, f := range sc.Faults {
+		times = append(times, int64(f.At))
+	}
+	for _, c := range sc.Network.Cuts {
+		times = append(times, int64(c.At))
+	}
+	for _, s := range b.h.Strikes {
+		times = append(times, int64(s.From))
+	}
+	times = slices.Compact(slices.Sorted(slices.Values(times)))
+	if times[0] == 0 && b.At > 0 { // what is so from the start is in sight at any time
+		times = times[1:]
+	}
+	if len(times) > few+1 || sc.Service == nil {
+		return b.At
+	}
+	return times[0]
 }
 
 // addLines adds every event around the subject, and the main steps of a longer stretch.
@@ -215,7 +241,7 @@ func (b *builder) addViolations() {
 		return span{x.At, x.At}.distance(b.At)
 	})
 	for _, x := range kept {
-		shown := violation{span{x.At, x.At}, x.Invariant, clip(x.Key), noLane, clip(x.Text)}
+		shown := violation{span{x.At, x.At}, x.Invariant, clip(x.Key), noLane, clip(x.Text), lateness(b.h, &x)}
 		if x.Invariant == scenario.TwoHolders || x.Invariant == scenario.TrustedTooLong {
 			shown.To = x.End()
 		}

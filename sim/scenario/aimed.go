@@ -2,11 +2,13 @@ package scenario
 
 import (
 	"cmp"
-	"driftlock/clock"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"driftlock/clock"
+	"driftlock/internal/model/arith"
 )
 
 // An Aimed fault waits for a call of a client's code, and strikes it once. Code takes no simulated time, so no fault
@@ -104,22 +106,23 @@ func (a *Aimed) Says() string {
 	case a.Key != "":
 		call += fmt.Sprintf(" of %.60q", a.Key)
 	}
+	lasts := Span(clock.Duration(arith.RoundNearest(int64(a.For), 5))) // a bisection leaves more digits
 	switch a.Kind {
 	case PauseBefore:
-		return fmt.Sprintf("%s was paused for %s before its %s", a.On, Span(a.For), call)
+		return fmt.Sprintf("%s was paused for %s before its %s", a.On, lasts, call)
 	case PauseBeforeReply:
 		if a.Call == CallSection {
-			return fmt.Sprintf("%s was paused for %s in its %s", a.On, Span(a.For), call)
+			return fmt.Sprintf("%s was paused for %s in its %s", a.On, lasts, call)
 		}
-		return fmt.Sprintf("%s was paused for %s before the reply to its %s", a.On, Span(a.For), call)
+		return fmt.Sprintf("%s was paused for %s before the reply to its %s", a.On, lasts, call)
 	case CrashAfter:
 		return fmt.Sprintf("%s crashed after its %s%s", a.On, call, restart(a.For))
 	case LateRequest:
-		return fmt.Sprintf("%s's %s arrived %s late", a.On, call, Span(a.For))
+		return fmt.Sprintf("%s's %s arrived %s late", a.On, call, lasts)
 	case LateReply:
-		return fmt.Sprintf("the reply to %s's %s arrived %s late", a.On, call, Span(a.For))
+		return fmt.Sprintf("the reply to %s's %s arrived %s late", a.On, call, lasts)
 	case ErrorReply:
-		return fmt.Sprintf("%s's %s got an error, because Redis was loading for %s", a.On, call, Span(a.For))
+		return fmt.Sprintf("%s's %s got an error, because Redis was loading for %s", a.On, call, lasts)
 	case LostRequest:
 		return fmt.Sprintf("%s's %s got lost", a.On, call)
 	}

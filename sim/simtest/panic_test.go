@@ -15,7 +15,8 @@ func TestOwnFrames(t *testing.T) {
 	t.Parallel()
 	x := newJudge(t, func(p *sim.Process) { index(nil) })
 	f := x.Try(sim.Generate(sim.Drift(0), 1))
-	lines := strings.Split(strings.TrimSpace(f.Report("", nil)), "\n")[1:]
+	_, stack, _ := strings.Cut(f.Report("", nil), "Stack:")
+	lines := strings.Split(strings.TrimSpace(stack), "\n")
 	if len(lines) != 4 || !strings.HasSuffix(lines[0], ".index") || !strings.HasSuffix(lines[2], ".TestOwnFrames.func1") {
 		t.Errorf("%q of\n%s", lines, f.Panic.Stack)
 	}

@@ -156,7 +156,7 @@ func queue(leases bool) sim.Workload {
 func TestEventually(t *testing.T) {
 	s, o := searchedIn(t, sim.Service(), queue(false), 0)
 	d, report := reportOf(t, s, o)
-	mustMatch(t, report, `^no-recovery .* "the job is done" did not hold after 1m\S* without faults: it is not\. `+
+	mustMatch(t, report, `^no-recovery .* "the job is done" did not hold after 55m without faults: it is not\. `+
 		`Line: recovery_test.go:\d+ Cause: c\d crashed after its SET at recovery_test.go:\d+ Redis: A: "job" .* Waits:`)
 	if sc := d.Scenario; len(sc.Clients) < 2 || sc.Service.Recovery < seconds(60) {
 		t.Errorf("shrinking left the space: %s", sc.GoString())
@@ -185,6 +185,10 @@ func TestShrinkingStaysInside(t *testing.T) {
 		j := newJudge(t, fails)
 		o := j.Try(space.Generate(sp, seed))
 		j.BeforeRun = func(sc scenario.Scenario) {
+			if sc.Service.Recovery > seconds(7) { // shrinking is over, and these look for a setter that prevents the failure
+				j.BeforeRun = nil
+				return
+			}
 			forgets := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Persistence != o.Scenario.Nodes[0].Persistence })
 			late := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return int64(f.At+f.For) > sc.CalmFrom() })
 			if len(sc.Clients) < 3 || len(sc.Nodes) < 2 || forgets || late || sc.Service.Recovery != seconds(7) ||

@@ -92,7 +92,8 @@ func (r *room) fit(f *scenario.Fault) bool {
 		if f.Rate.Cmp(clock.Rate{}) < 0 {
 			left = r.below
 		}
-		f.For = min(f.For, clock.Duration(clock.Ratio(billion, max(gain+1, -gain)).Elapsed(int64(min(left, f.For)))))
+		left = max(0, min(left-1, f.For)) // a clock may round by a nanosecond
+		f.For = min(f.For, clock.Duration(clock.Ratio(billion, max(gain+1, -gain)).Elapsed(int64(left))))
 		take(clock.Duration(f.Rate.Elapsed(int64(f.For))) - f.For)
 		return f.For > 0 && !f.Rate.IsZero()
 	default:

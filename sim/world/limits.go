@@ -12,12 +12,16 @@ import (
 
 // The limits of a run are counts, so a run reaches them at the same step on every computer, also under a debugger.
 
-// ErrTooLong means that a run has reached the event limit, or that its code loops while time stands still.
+// ErrTooLong means that a run has reached a limit on its size, or that its code loops while time stands still.
 var ErrTooLong = errors.New("sim: the run is too long")
 
 const (
 	// maxEvents is how many events a run may have. They take 560 MB.
 	maxEvents = 10_000_000
+
+	// maxCalls is how many calls the code may make. With their texts and events, and with the copy for a report, they
+	// take up to 1.5 GB.
+	maxCalls = 1_000_000
 
 	// maxAtOneInstant is how many events a workload may cause while no time passes. That is tens of thousands
 	// of round trips on a network without latency.
@@ -48,7 +52,7 @@ func (w *World) standsStill() bool {
 // overLimit reports whether the run has reached a limit. The first call that finds so closes the history, and
 // keeps the error.
 func (w *World) overLimit() bool {
-	if !w.History.Full && !w.standsStill() {
+	if !w.History.Full && len(w.History.Calls) < maxCalls && !w.standsStill() {
 		return false
 	}
 	if w.aborted.Load() == nil {
@@ -69,9 +73,13 @@ func (w *World) limitError() error {
 			"let the loop sleep before it tries again, or give the network a latency",
 			ErrTooLong, simerr.ErrStandstill, now, w.limits.atOneInstant, w.describeLoop())
 	}
-	return fmt.Errorf("%w: it reached the simulator's limit of %d events at %v of %v. "+
-		`Shorten it ("until" in the scenario), or use fewer clients or longer waits`,
-		ErrTooLong, w.History.Most, now, w.Scenario.Until)
+	limit := fmt.Sprint(w.History.Most, " events")
+	if !w.History.Full {
+		limit = fmt.Sprint(maxCalls, " calls")
+	}
+	return fmt.Errorf("%w: it reached the simulator's limit of %s at %v of %v, and more would exhaust the memory. "+
+		`Shorten it (Length on the space, or "until" in the scenario), or use fewer clients or longer waits`,
+		ErrTooLong, limit, now, w.Scenario.Until)
 }
 
 // describeLoop names the last events of the current instant, which show who loops and over what.

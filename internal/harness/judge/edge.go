@@ -299,13 +299,15 @@ func (e *edge) collide(rival clock.Duration, place placement) noMargin {
 		return nothingExcludes
 	}
 	latest, why := e.latest()
-	if why != "" {
-		return why
-	}
+	crosses := false
 	for _, d := range latest {
-		if sc, ok := place(d.sc); ok && d.last > rival { // or they can't collide
+		if sc, ok := place(d.sc); ok && d.last > rival {
+			crosses = true
 			e.runAsEdge(sc)
 		}
+	}
+	if why != "" && !crosses {
+		return why
 	}
 	worst := slices.MaxFunc(latest, func(a, b delayed) int { return cmp.Compare(a.last, b.last) })
 	e.noteMargin(margin{is: rival - worst.last, lease: lease, in: e.in, countsFromReply: worst.countsFromReply})

@@ -19,7 +19,8 @@ type delayed struct {
 // A delay returns a scenario in which the holder is held up by some time.
 type delay func(by clock.Duration) (_ scenario.Scenario, ok bool)
 
-// latest returns how late the holder works: as it is, after a pause, and after a late reply.
+// latest returns how late the holder works: as it is, after a pause, and after a late reply. With a reason, it may work
+// later still.
 func (e *edge) latest() (found []delayed, why noMargin) {
 	if e.plain.last() > e.done+2*e.scale {
 		return nil, neverStops
@@ -27,11 +28,8 @@ func (e *edge) latest() (found []delayed, why noMargin) {
 	found = []delayed{{sc: e.cut, last: e.plain.last()}}
 	writes := e.plain.wrote > 0
 	if writes || !e.renews { // after a pause inside a section, the holder leaves it late whatever its lease
-		paused, why := e.push(e.paused, writes)
-		if why != "" {
-			return nil, why
-		}
-		if paused.last > 0 {
+		var paused delayed
+		if paused, why = e.push(e.paused, writes); paused.last > 0 {
 			found = append(found, paused)
 		}
 	}
@@ -41,7 +39,7 @@ func (e *edge) latest() (found []delayed, why noMargin) {
 			found = append(found, late)
 		}
 	}
-	return found, ""
+	return found, why
 }
 
 // push returns the scenario in which a delay makes the holder work the latest, unless it makes no difference. If the

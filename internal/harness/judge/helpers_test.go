@@ -1,12 +1,15 @@
 package judge_test
 
 import (
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
 	"driftlock/sim"
+	"driftlock/sim/explain"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 )
@@ -50,4 +53,52 @@ func stays(d time.Duration) sim.Workload {
 // violates reports whether a run has failed by an invariant.
 func violates(o *judge.Outcome, inv scenario.Invariant) bool {
 	return o.Violation != nil && o.Violation.Invariant == inv
+}
+
+// A result is what Check would make of a workload: the report of its shrunk failure, or the summary of its pass.
+type result struct {
+	failed bool
+	text   string
+	small  sim.Scenario
+}
+
+// check makes the aimed search, and tries some random scenarios: at least one.
+func check(t *testing.T, sp sim.Space, random uint64, w sim.Workload, options ...sim.Option) result {
+	t.Helper()
+	s := judge.NewSearch(newJudge(t, w, options...), sp)
+	o := s.Aim(func() bool { return true })
+	for seed := uint64(0); o == nil && seed <= random; seed++ {
+		o = s.Seed(seed)
+	}
+	if o == nil {
+		if err := s.Coverage.Err("test"); err != nil && random >= judge.EnoughRuns {
+			return result{failed: true, text: err.Error()}
+		}
+		return result{text: s.Coverage.Summary("test")}
+	}
+	d := s.Diagnose(o, func(o *judge.Outcome) (sim.Scenario, *explain.Explanation) { return s.Shrink(t.Context(), o) })
+	return result{true, d.Report("here", d.Why) + d.Unrepeatable, d.Scenario}
+}
+
+// passes and fails check the verdict, and that the text matches each pattern, or none that begins with "!".
+func (r result) passes(t *testing.T, patterns ...string) { t.Helper(); r.is(t, false, patterns) }
+func (r result) fails(t *testing.T, patterns ...string)  { t.Helper(); r.is(t, true, patterns) }
+
+func (r result) is(t *testing.T, failed bool, patterns []string) {
+	t.Helper()
+	if r.failed != failed {
+		t.Fatalf("failed is %v:\n%s", r.failed, r.text)
+	}
+	text := strings.Join(strings.Fields(r.text), " ")
+	for _, pattern := range patterns {
+		if pattern, absent := strings.CutPrefix(pattern, "!"); regexp.MustCompile(pattern).MatchString(text) == absent {
+			t.Errorf("is it there: %v, of %q in\n%s", absent, pattern, r.text)
+		}
+	}
+}
+
+func onMachines(t *testing.T) {
+	if !simtest.OnMachines() {
+		t.Skip(`needs "replay test"`)
+	}
 }

@@ -99,7 +99,7 @@ func largestSkew(o *Outcome, vanishes func(scenario.Scenario) bool) string {
 	if round := roundDown(high); round > low && vanishes(scaled(round)) {
 		low = round
 	}
-	return fmt.Sprintf("Skew(%s) on the space, or less, if your clocks stay that close", literal(roundDown(low)))
+	return fmt.Sprintf("Skew(%s) on the space, if your clocks stay that close; other scenarios may fail with less", literal(roundDown(low)))
 }
 
 // withoutDrift returns a scenario whose clocks run at the right rate.

@@ -66,6 +66,22 @@ var effects = map[rules.Rule]func(t *testing.T) bool{
 		sc.Clients[1].Start = 30 * second
 		return violates(newJudge(t, stays(40*time.Second)).Try(sc), scenario.TwoHolders)
 	},
+	rules.LeaseEdge: func(t *testing.T) bool { return check(t, sim.Service(), 0, lease{writes: true}.work).failed },
+	rules.RenewedKeys: func(t *testing.T) bool {
+		return aimsWith(t, sim.Service(), func(p *sim.Process) {
+			for rdb := simredis.Client(p, "A"); p.Sleep(5*time.Second) == nil; {
+				rdb.Set(p.Context(), "alive:"+p.Client(), 1, 5*time.Minute)
+			}
+		}, func(sc scenario.Scenario) bool { return len(sc.Network.Cuts) > 0 && sc.Network.Cuts[0].For > 5*minute })
+	},
+	rules.AimedClocks: func(t *testing.T) bool {
+		return aims(t, sim.Service().Skew(time.Hour), func(sc scenario.Scenario) bool {
+			return len(sc.Aimed) > 0 && sc.Clients[0].Clock.Offset-sc.Clients[1].Clock.Offset == 60*minute
+		})
+	},
+	rules.SlowRecovery: func(t *testing.T) bool {
+		return judge.NewSearch(newJudge(t, readyAfter(20*time.Minute)), sim.Service()).Seed(1) == nil
+	},
 	rules.NegativeControl: func(t *testing.T) bool { return newJudge(t, count).Controls(new(service())) },
 	rules.MustWork: func(t *testing.T) bool {
 		j := newJudge(t, func(p *sim.Process) { simredis.Client(p, "A").Eval(p.Context(), "return redis.cal()", nil) })
@@ -134,10 +150,9 @@ func TestEachRule(t *testing.T) {
 	for r, row := range rules.Table {
 		t.Run(row.Name, func(t *testing.T) {
 			effect := effects[rules.Rule(r)]
-			if onMachines := effectsOnMachines[rules.Rule(r)]; onMachines != nil {
-				if effect = onMachines; !simtest.OnMachines() {
-					t.Skip(`needs "replay test"`)
-				}
+			if e := effectsOnMachines[rules.Rule(r)]; e != nil {
+				onMachines(t)
+				effect = e
 			}
 			if effect == nil {
 				t.Fatal("the row has no test")
@@ -157,8 +172,12 @@ func TestEachRule(t *testing.T) {
 func count(p *sim.Process) { simredis.Client(p, "A").Incr(p.Context(), "k") }
 
 // aims reports whether the aimed search of a workload with one command tries such a scenario.
-func aims(t *testing.T, sp sim.Space, is func(scenario.Scenario) bool) (tried bool) {
-	j := newJudge(t, count)
+func aims(t *testing.T, sp sim.Space, is func(scenario.Scenario) bool) bool {
+	return aimsWith(t, sp, count, is)
+}
+
+func aimsWith(t *testing.T, sp sim.Space, w sim.Workload, is func(scenario.Scenario) bool) (tried bool) {
+	j := newJudge(t, w)
 	j.BeforeRun = func(sc scenario.Scenario) { tried = tried || is(sc) }
 	judge.NewSearch(j, sp).Aim(func() bool { return !tried })
 	return tried

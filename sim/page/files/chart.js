@@ -38,12 +38,13 @@ function drawChart() {
 /** Magnifies the violation that the page is about, if it is too short to see in the first view. */
 function drawCloseUp() {
   const { violations, at, key, home, end } = view.run;
-  const x = violations.find((x) => x.from === at && x.key === key && x.to > x.from);
+  const subject = violations.find((x) => x.from === at && (x.key === key || !x.key) && (x.late || x.to > x.from));
+  const x = subject?.late ?? subject;
   const size = x ? Math.min(x.to, end) - x.from : 0;
   const needed = size > 0 && size / (home.to - home.from) * (drawing.right - drawing.left) < 24;
   byId('close-up-frame').hidden = !needed;
-  if (!needed) return;
-  lookingAt({ from: at - 2 * size, to: at + 3 * size, key }, () => {
+  if (!x || !needed) return;
+  lookingAt({ from: x.from - 2 * size, to: x.from + 3 * size, key }, () => {
     const canvas = new Canvas(closeUp);
     canvas.y = 18;
     drawLeases(canvas, 'Close-up');

@@ -16,7 +16,8 @@ export function drawLeases(canvas, title = 'Leases') {
   const holders = new Set(ofKey.map((l) => l.lane));
   const lanes = holders.size <= 6 ? holders : new Set(leases.map((l) => l.lane));
   const violations = violationsInSight().sort((a, b) => Math.abs(a.from - run.at) - Math.abs(b.from - run.at));
-  canvas.heading(title, ofKey.length ? `on "${view.key}"` : 'none is known');
+  if (!ofKey.length && !run.violations.length) return;
+  canvas.heading(ofKey.length || title !== 'Leases' ? title : 'Violation', ofKey.length ? `on "${view.key}"` : '');
 
   for (const lane of [...lanes].sort((a, b) => a - b)) {
     const y = canvas.y + 4;
@@ -42,13 +43,18 @@ export function drawLeases(canvas, title = 'Leases') {
  * @param {number} y
  */
 function drawViolation(canvas, violation, y) {
-  const { from, to, invariant } = violation;
+  const { from, to, invariant, late } = violation;
   const line = view.run.lines.findIndex((l) => l.broken && l.at === from && l.text.includes(invariant));
   const bar = { class: 'violation', y, height: 18, fill: canvas.violated, 'data-line': line };
   canvas.bar(violation, bar, violation.text);
-  const endless = to > Number.MAX_SAFE_INTEGER;
-  const text = invariant.replaceAll('-', ' ') + (to > from && !endless ? `: ${duration(to - from)}` : '');
-  const before = canvas.x(from) - textWidth(text) - 9;
+  let text = invariant.replaceAll('-', ' ');
+  if (late) {
+    canvas.bar(late, bar, violation.text);
+    text += `: ${duration(late.to - late.from)} too late`;
+  } else if (to > from && to <= Number.MAX_SAFE_INTEGER) {
+    text += `: ${duration(to - from)}`;
+  }
+  const before = canvas.x(late?.from ?? from) - textWidth(text) - 9;
   const after = canvas.x(to) + 9;
   const trails = to === from && after + textWidth(text) <= canvas.width; // and leaves the end of the lease in sight
   const places = (trails ? [after, before] : [before, after]).filter((x) => x > canvas.left);

@@ -11,7 +11,7 @@ import { clamp } from '../../../internal/web/files/plot.js';
  *   terms?: Term[]}} Lease
  * @typedef {Span & {lane: number, key: string, holder: number, ends: string}} StoredKey
  * @typedef {Span & {lane: number, text: string}} Fault
- * @typedef {Span & {lane: number, key: string, invariant: string, text: string}} Violation
+ * @typedef {Span & {lane: number, key: string, invariant: string, text: string, late?: Span}} Violation
  * @typedef {{to: number, arrives: number}} Message
  * @typedef {{step: number, at: number, text: string, detail?: boolean, broken?: boolean,
  *   kind?: string, lane: number, message?: Message}} Line

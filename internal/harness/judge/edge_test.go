@@ -1,0 +1,140 @@
+package judge_test
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"driftlock/sim"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+)
+
+// A lease is a lock of 10 s that is written by hand. The clocks of sim.Service take about 100 ms of it, and Redis adds up to
+// one by its rounding.
+type lease struct {
+	allowance time.Duration // for drift
+	renewals  int
+	writes    bool // the work is a read and a write, and no section
+
+	// These are mistakes.
+	fromReply, renewalFromReply, onWallClock bool
+}
+
+const leaseTTL = 10 * time.Second
+
+func (l lease) work(p *sim.Process) {
+	const renew = `if redis.call("GET", KEYS[1]) ~= ARGV[1] then return 0 end return redis.call("PEXPIRE", KEYS[1], 10000)`
+	ctx, rdb := p.Context(), simredis.Client(p, "A")
+	var deadline time.Time
+	ask := func(fromReply bool, granted func() bool) bool {
+		began := p.Clock().Now()
+		if !granted() {
+			return false
+		}
+		if fromReply {
+			began = p.Clock().Now()
+		}
+		if deadline = began.Add(leaseTTL - l.allowance); l.onWallClock {
+			deadline = deadline.Round(0)
+		}
+		return true
+	}
+	left := func() time.Duration { return deadline.Sub(p.Clock().Now()) }
+	if !ask(l.fromReply, func() bool { return rdb.SetNX(ctx, "lock", p.Name(), leaseTTL).Val() }) || left() <= 0 {
+		return
+	}
+	if l.writes {
+		if p.Resource("data").Read(ctx); p.Sleep(time.Second) == nil && left() > 0 {
+			p.Resource("data").Write(ctx)
+		}
+		return
+	}
+	leave := sync.OnceFunc(p.Critical("work"))
+	defer leave()
+	for range l.renewals {
+		alarm := p.Clock().AfterFunc(left(), leave) // a request may hang
+		p.Sleep(3 * time.Second)
+		renewed := ask(l.renewalFromReply, func() bool { return rdb.Eval(ctx, renew, []string{"lock"}, p.Name()).Val() == int64(1) })
+		if left() > 0 && !renewed {
+			p.Sleep(left())
+		}
+		if !alarm.Stop() || !renewed {
+			return
+		}
+	}
+	for left() > 0 && p.Sleep(min(left(), time.Second)) == nil {
+	}
+}
+
+func TestMarginIsTheArithmetic(t *testing.T) {
+	t.Parallel()
+	const clocks = ` if the holder's clock runs 0.513 % slow and the others 0.513 % fast`
+	for name, l := range map[string]lease{
+		"section":  {allowance: 300 * time.Millisecond},
+		"write":    {allowance: 300 * time.Millisecond, writes: true},
+		"renewals": {allowance: 300 * time.Millisecond, renewals: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			check(t, sim.Service(), 0, l.work).passes(t, `Margin: (199|20[0-3])ms`+clocks, "!Warning")
+		})
+	}
+}
+
+func TestMissingMarginIsACollision(t *testing.T) {
+	t.Parallel()
+	const advice = `stop the work at least (79|8[01])ms earlier`
+	for invariant, l := range map[string]lease{
+		"two-holders": {allowance: 20 * time.Millisecond},
+		"lost-update": {allowance: 20 * time.Millisecond, writes: true},
+	} {
+		t.Run(invariant, func(t *testing.T) {
+			r := check(t, sim.Service(), 0, l.work)
+			r.fails(t, "^"+invariant, advice, "Cause: .*the clock of .* runs")
+			if o := newJudge(t, l.work).Try(r.small); !o.Failed() {
+				t.Error("the scenario does not fail by itself")
+			}
+		})
+	}
+}
+
+func TestLeaseCountedFromTheReply(t *testing.T) {
+	t.Parallel()
+	const advice = "count the lease from before the request"
+	check(t, sim.Service(), 0, lease{allowance: time.Second, fromReply: true}.work).fails(t, advice, "reply to c1's SET")
+	check(t, sim.Service(), 0, lease{allowance: time.Second, renewals: 2, renewalFromReply: true}.work).fails(t, "reply to c1's EVAL")
+}
+
+func TestDeadlineOnTheWallClock(t *testing.T) {
+	onMachines(t)
+	work := lease{allowance: time.Second, onWallClock: true, writes: true}.work
+	check(t, sim.Service(), 0, work).fails(t, "Cause: .*c1's clock .* back", `Prevent: Skew\(`)
+	check(t, sim.Service().Skew(200*time.Millisecond), 0, work).passes(t, "wall clocks up to 200ms apart")
+}
+
+func TestMinMargin(t *testing.T) {
+	t.Parallel()
+	work := lease{allowance: 300 * time.Millisecond, writes: true}.work
+	check(t, sim.Service(), 20, work, simtest.MinMargin(150*time.Millisecond)).passes(t)
+	check(t, sim.Service(), 20, work, simtest.MinMargin(time.Second)).fails(t, `asks for 1s: stop the work (79\d|80\d)ms earlier`)
+	check(t, sim.Service(), 20, count, simtest.MinMargin(0)).fails(t, "none was measured: the code marks no work")
+}
+
+// A section that is short overlaps only after a pause, which excuses that.
+func TestExcusedMarginIsAWarning(t *testing.T) {
+	t.Parallel()
+	check(t, sim.Service(), 0, func(p *sim.Process) {
+		began := p.Clock().Now()
+		if simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), leaseTTL).Val() && p.Clock().Since(began) < leaseTTL {
+			defer p.Critical("work")()
+			p.Sleep(time.Millisecond)
+		}
+	}).passes(t, `Warning: The drift margin is -(9\d|10\d)ms`)
+}
+
+func TestWhyThereIsNoMargin(t *testing.T) {
+	t.Parallel()
+	work := lease{allowance: time.Second}.work
+	check(t, sim.Service().Clients(1, 1), 0, work).passes(t, "none was measured: the space has only one client")
+	check(t, sim.Service().Without("partition"), 0, work).passes(t, "none was measured: the space rules out a partition")
+}
