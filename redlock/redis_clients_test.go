@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"reflect"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -18,6 +19,15 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
 )
+
+// setIfSupported sets an option that the oldest supported go-redis lacks, and reports whether this version has it.
+func setIfSupported[Options, Value any](options *Options, name string, value Value) bool {
+	field := reflect.ValueOf(options).Elem().FieldByName(name)
+	if field.IsValid() {
+		field.Set(reflect.ValueOf(value))
+	}
+	return field.IsValid()
+}
 
 // A firewall drops what is written to the connections that it has forgotten.
 type firewall struct{ era atomic.Int32 }
@@ -58,6 +68,9 @@ func TestUnusablePool(t *testing.T) {
 			f.era.Add(1)
 		},
 		"busy": func(t *testing.T, c *redis.Client, _ *firewall) {
+			if !setIfSupported(new(redis.Options), "PipelinePoolSize", 0) {
+				t.Skipf("go-redis %s has no pool for pipelines", redis.Version())
+			}
 			for range poolSize {
 				conn := c.Conn()
 				t.Cleanup(func() { conn.Close() })
@@ -175,18 +188,21 @@ func TestNoPasswordInErrors(t *testing.T) {
 		"redis://:hunter2@" + addr, "u:hunter2@" + addr, `rediss://u:a@"hunter2@` + addr, "u:hunter2?@" + addr,
 		"redis://" + addr + "?password=hunter2", "redis://" + addr + "?password=a@hunter2",
 	} {
-		off := &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
-		cluster := redis.NewClusterClient(&redis.ClusterOptions{
-			Addrs: []string{url}, DialerRetries: 1, MaintNotificationsConfig: off,
-		})
-		defer cluster.Close()
-		plain := newClient(t, url, func(o *redis.Options) { o.MaintNotificationsConfig = off })
-		for _, c := range []redis.UniversalClient{plain, cluster} {
-			_, err := redlock.NewLock(c, patient).TryAcquire(t.Context(), "k", longTTL)
-			if text := err.Error(); strings.Contains(text, "hunter2") || !strings.Contains(text, "redis.ParseURL") {
-				t.Errorf("%T: %v", c, err)
+		t.Run(url, func(t *testing.T) {
+			t.Parallel() // go-redis backs off between dials
+			off := &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
+			options := &redis.ClusterOptions{Addrs: []string{url}, MaintNotificationsConfig: off}
+			setIfSupported(options, "DialerRetries", 1)
+			cluster := redis.NewClusterClient(options)
+			defer cluster.Close()
+			plain := newClient(t, url, func(o *redis.Options) { o.MaintNotificationsConfig = off })
+			for _, c := range []redis.UniversalClient{plain, cluster} {
+				_, err := redlock.NewLock(c, patient).TryAcquire(t.Context(), "k", longTTL)
+				if text := err.Error(); strings.Contains(text, "hunter2") || !strings.Contains(text, "redis.ParseURL") {
+					t.Errorf("%T: %v", c, err)
+				}
 			}
-		}
+		})
 	}
 }
 
@@ -206,14 +222,7 @@ func TestRefusedDialIsNamed(t *testing.T) {
 	t.Parallel()
 	s := startServers(t, 1)[0]
 	s.Kill()
-	dialling := make(chan struct{})
-	defer close(dialling)
-	l := redlock.NewLock(newClient(t, s.Addr, func(o *redis.Options) {
-		o.DialerRetryBackoff = func(int) time.Duration {
-			<-dialling
-			return 0
-		}
-	}))
+	l := redlock.NewLock(newClient(t, s.Addr, func(o *redis.Options) { o.DialerRetryTimeout = time.Hour }))
 	eventually(t, "the error names the refusal", func() bool {
 		_, err := l.Acquire(t.Context(), "k", time.Second)
 		return errors.Is(err, syscall.ECONNREFUSED)

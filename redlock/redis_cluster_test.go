@@ -55,10 +55,11 @@ func TestClusterShardFails(t *testing.T) {
 			ctx := t.Context()
 			all, admins := startCluster(t)
 			newLock := func() *redlock.Lock {
-				c := redis.NewClusterClient(&redis.ClusterOptions{
-					Addrs: addresses(all[:3]), Username: "app", Password: "secret",
-					ReadTimeout: time.Hour, ClusterStateReloadInterval: time.Hour,
-				})
+				options := &redis.ClusterOptions{
+					Addrs: addresses(all[:3]), Username: "app", Password: "secret", ReadTimeout: time.Hour,
+				}
+				setIfSupported(options, "ClusterStateReloadInterval", time.Hour)
+				c := redis.NewClusterClient(options)
 				l := redlock.NewLock(c, redlock.WithFencing())
 				t.Cleanup(func() {
 					c.Close()

@@ -11,6 +11,8 @@ import (
 	"errors"
 	"io"
 	"net"
+	"reflect"
+	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -28,37 +30,53 @@ func (n *redisNode) probe(key string, timeout time.Duration) (alive bool, dialEr
 			client = primary
 		}
 	}
+	hasty := client
 	if c, ok := client.(*redis.Client); ok {
-		c = c.WithTimeout(timeout) // the pool then discards a silent connection soon
 		if err := dial(c, timeout); err != nil {
 			return false, redact(err)
 		}
-		client = c
+		// The pool then discards a silent connection soon. Use this copy only for commands: in go-redis 9.17,
+		// its Subscribe and PoolStats panic.
+		hasty = c.WithTimeout(timeout)
 	}
 	// The first round takes all idle connections at once, so that the second gets a new one.
-	alive = anyAnswers(client, key, idleConnections(client), timeout) || anyAnswers(client, key, 1, timeout)
+	alive = anyAnswers(hasty, key, idleConnections(client), timeout) || anyAnswers(hasty, key, 1, timeout)
 	if alive {
 		n.pipelineOnly.Store(true)
 	}
 	return alive, nil
 }
 
+// A pendingDial is a dial of a probe, with its handshake.
+type pendingDial struct {
+	done chan struct{}
+	err  error // set before done is closed
+}
+
+// pendingDials maps a *redis.Client to its *pendingDial. A handshake with a frozen server lasts for the client's own
+// read timeout, which may be endless. So probes share one, and don't pile up connections.
+var pendingDials sync.Map
+
 // dial returns the error of a dial that fails before the timeout. It opens a connection for subscriptions,
 // because only that is dialled just once and through the client's hooks. It sends no command of its own.
 func dial(c *redis.Client, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	result := make(chan error, 1)
-	go func() { // a dialer may ignore ctx, as that of go-redis does with TLS
-		conn := c.Subscribe(ctx)
-		defer conn.Close()
-		_, err := conn.ReceiveTimeout(ctx, time.Nanosecond)
-		result <- err
-	}()
+	entry, joined := pendingDials.LoadOrStore(c, &pendingDial{done: make(chan struct{})})
+	pending := entry.(*pendingDial)
+	if !joined {
+		go func() { // a dialer may ignore ctx, as that of go-redis does with TLS
+			conn := c.Subscribe(ctx)
+			defer conn.Close()
+			_, pending.err = conn.ReceiveTimeout(ctx, time.Nanosecond)
+			pendingDials.Delete(c)
+			close(pending.done)
+		}()
+	}
 	select {
-	case err := <-result:
-		if failedToDial(err) {
-			return err
+	case <-pending.done:
+		if failedToDial(pending.err) {
+			return pending.err
 		}
 	case <-ctx.Done():
 	}
@@ -76,12 +94,12 @@ func failedToDial(err error) bool {
 
 // idleConnections returns how many connections wait in the pool that pipelines use.
 func idleConnections(client redis.UniversalClient) int {
-	stats := client.PoolStats()
-	idle := stats.IdleConns
-	if stats.PipelineStats != nil {
-		idle = stats.PipelineStats.IdleConns
+	stats := reflect.ValueOf(client.PoolStats()).Elem()
+	// By name, because the older versions of go-redis have one pool, and lack the field.
+	if pipelines := stats.FieldByName("PipelineStats"); pipelines.IsValid() && !pipelines.IsNil() {
+		stats = pipelines.Elem()
 	}
-	return min(int(idle), maxProbes)
+	return min(int(stats.FieldByName("IdleConns").Uint()), maxProbes)
 }
 
 // anyAnswers sends n requests at once, and reports whether one is answered in time. Each is an extend

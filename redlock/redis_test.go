@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"net"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -83,7 +84,13 @@ func ask(n redlock.Node, op redlock.Op, fence uint64) redlock.Reply {
 // TestClientCache: a lost lock is noticed if the client caches answers.
 func TestClientCache(t *testing.T) {
 	t.Parallel()
-	c := newClient(t, startServers(t, 1)[0].Addr, func(o *redis.Options) { o.ClientSideCacheConfig = &redis.ClientSideCacheConfig{} })
+	c := newClient(t, startServers(t, 1)[0].Addr, func(o *redis.Options) {
+		cache := reflect.ValueOf(o).Elem().FieldByName("ClientSideCacheConfig")
+		if !cache.IsValid() {
+			t.Skipf("go-redis %s has no client-side cache", redis.Version())
+		}
+		cache.Set(reflect.New(cache.Type().Elem()))
+	})
 	wantError(t, redlock.Do(t.Context(), redlock.NewLock(c), "k", longTTL, func(ctx context.Context, _ redlock.Token) error {
 		return c.Del(ctx, "k").Err()
 	}), redlock.ErrLockNotHeld)
@@ -168,7 +175,10 @@ func TestOutages(t *testing.T) {
 			return c
 		}, "client is closed", redlock.ErrUnsent},
 		"no free connection": {func(t *testing.T) *redis.Client {
-			c := server(nil, none, func(o *redis.Options) { o.PoolSize, o.PipelinePoolSize, o.PoolTimeout = 1, -1, 50*ms })(t)
+			c := server(nil, none, func(o *redis.Options) {
+				o.PoolSize, o.PoolTimeout = 1, 50*ms
+				setIfSupported(o, "PipelinePoolSize", -1)
+			})(t)
 			conn := c.Conn()
 			t.Cleanup(func() { conn.Close() })
 			if err := conn.Ping(t.Context()).Err(); err != nil {

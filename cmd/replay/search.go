@@ -72,7 +72,7 @@ A space is a family of scenarios, of which a seed picks one:
 
 	var names []string
 	for _, sp := range lookup.Spaces() {
-		names = append(names, cobra.CompletionWithDesc(sp.Name, sp.About))
+		names = append(names, sp.Name+"\t"+sp.About) // cobra shows what follows the tab
 	}
 	s.cmd.RegisterFlagCompletionFunc("space", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 	return s.cmd

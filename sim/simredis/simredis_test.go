@@ -185,6 +185,7 @@ func TestConnections(t *testing.T) {
 	run(t, sc, func(p *world.Process) {
 		once := simredis.Options(p, "A")
 		once.MaxRetries, once.ReadTimeout = -1, 300*time.Millisecond
+		once.DialerRetries, once.DialerRetryTimeout = 1, 1 // versions of go-redis differ in how they back off
 		c := redis.NewClient(once)
 		defer c.Close()
 		begin := time.Now()
@@ -199,7 +200,7 @@ func TestConnections(t *testing.T) {
 		time.Sleep(time.Until(begin.Add(2100 * time.Millisecond)))
 		record(p, begin, "up again", again.Get(p.Context(), "k").Err())
 	})
-	want := []string{"set after 8ms: <nil>", "lost reply after 308ms: ", "down after 1.51s: dial tcp", "up again after 2.108s: redis: nil"}
+	want := []string{"set after 8ms: <nil>", "lost reply after 308ms: ", "down after 1.102", "up again after 2.108s: redis: nil"}
 	for i, w := range want {
 		if i >= len(log) || !strings.HasPrefix(log[i], w) {
 			t.Errorf("line %d:\n%s\nwant %q", i, strings.Join(log, "\n"), w)

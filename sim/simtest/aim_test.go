@@ -81,7 +81,7 @@ var textbookBugs = []struct {
 	}}, `no-recovery .* stays taken for good.* Line: aim_test.go:\d+ .* Redis: A: "lock:order" = "c\d+", no TTL`},
 	{"SET, then EXPIRE", textbook{acquire: func(ctx context.Context, c *redis.Client, owner string) bool {
 		return c.SetNX(ctx, bookKey, owner, 0).Val() && c.Expire(ctx, bookKey, bookTTL).Val()
-	}}, `no-recovery .* Cause: c\d crashed after its SET at aim_test.go:\d+ Try: set the key and its TTL in one`},
+	}}, `no-recovery .* Cause: c\d crashed after its SET(NX)? at aim_test.go:\d+ Try: set the key and its TTL in one`},
 	{"a constant owner", textbook{owner: func(*sim.Process) string { return "1" }},
 		`wrong-owner .* Try: store a new random value`},
 	{"a bare DEL", textbook{release: func(ctx context.Context, c *redis.Client, _ string) { c.Del(ctx, bookKey) }},

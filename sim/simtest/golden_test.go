@@ -80,10 +80,11 @@ func unmodified(p *sim.Process) {
 // testdata/hashes. A change that only moves code must not change them. If the simulator is meant to behave
 // differently, run this test with -update, in both ways.
 func TestRecordedHashes(t *testing.T) {
-	file := "testdata/hashes/bubble.txt"
+	dir := "testdata/hashes/go-redis-" + redis.Version() // its timeouts and retries are a part of a run
+	file := dir + "/bubble.txt"
 	if simtest.OnMachines() { // these repeat within one version of Go and one architecture
 		version := regexp.MustCompile(`go\d+\.\d+`).FindString(runtime.Version())
-		file = fmt.Sprintf("testdata/hashes/machines-%s-%s.txt", version, runtime.GOARCH)
+		file = fmt.Sprintf("%s/machines-%s-%s.txt", dir, version, runtime.GOARCH)
 	}
 	want, err := os.ReadFile(file)
 	if err != nil && simtest.OnMachines() && !*update {

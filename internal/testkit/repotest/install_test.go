@@ -1,6 +1,7 @@
 package repotest
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -76,6 +77,64 @@ func TestInstall(t *testing.T) {
 	ci := here.in(top+"/ci", "GOPRIVATE=", "GOPROXY=file://"+top+"/proxy,"+proxies)
 	ci.run("git clone -q ../author .", 0)
 	followRecipe(ci, readText(t, "docs/ci/test.yml"))
+}
+
+// TestInstallInApplication follows the README in a module with dependencies of its own. It must build afterwards,
+// and keep each version that is not below what we need.
+func TestInstallInApplication(t *testing.T) {
+	if os.Getenv("DRIFTLOCK_LONG") == "" {
+		t.Skip("downloads other versions of modules: set DRIFTLOCK_LONG=1")
+	}
+	t.Parallel()
+	root, err := filepath.Abs(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	app := machine{t, t.TempDir(), []string{"GOWORK=off", "DRIFTLOCK=" + root}}
+	dependencies := []struct{ module, pkg, before, after string }{
+		{"github.com/redis/go-redis/v9", "", "v9.17.2", "v9.17.2"},
+		{"golang.org/x/sys", "/cpu", "v0.20.0", "v0.20.0"},
+		{"go.yaml.in/yaml/v3", "", "v3.0.3", "v3.0.3"},
+		{"go.opentelemetry.io/otel", "/attribute", "v1.11.1", "v1.24.0"},
+		// We import nothing of this one, so "go get" alone raises it and leaves go.sum incomplete.
+		{"github.com/cpuguy83/go-md2man/v2", "/md2man", "v2.0.0", "v2.0.2"},
+	}
+	app.run("go mod init yours && go mod edit -go=1.24 && echo 'package yours' > app.go", 0)
+	for _, d := range dependencies {
+		app.run(fmt.Sprintf(`go mod edit -require=%s@%s && echo 'import _ "%s"' >> app.go`, d.module, d.before, d.module+d.pkg), 0)
+	}
+	app.run("go mod tidy", 0)
+
+	for i, command := range installCommands(t) {
+		app.run(strings.ReplaceAll(command, "@$COMMIT", ""), 0)
+		if i > 0 { // the first only says where Driftlock is
+			app.run("go build ./...", 0)
+		}
+	}
+	for _, d := range dependencies {
+		if got := app.run("go list -m -f {{.Version}} "+d.module, 0); got != d.after {
+			t.Errorf("the install changes %s from %s to %s, want %s", d.module, d.before, got, d.after)
+		}
+	}
+	writeExamples(t, app.dir)
+	app.run("go test . -rapid.seed=1", 1, "lost-update")
+}
+
+// The manual lists the versions that go.mod asks for.
+func TestInstallIsDescribed(t *testing.T) {
+	required := regexp.MustCompile(`(?m)^\t(\S+) (v\S+)$`).FindAllStringSubmatch(readText(t, "go.mod"), -1)
+	if len(required) == 0 {
+		t.Fatal("go.mod requires nothing")
+	}
+	for _, r := range required {
+		module, version := r[1], r[2]
+		if row := fmt.Sprintf("| `%s` | %s |", module, version); !strings.Contains(readText(t, "docs/upgrading.md"), row) {
+			t.Errorf("docs/upgrading.md lacks the row %s", row)
+		}
+		if module == "github.com/redis/go-redis/v9" && !strings.Contains(readText(t, "README.md"), "go-redis to "+version[1:]) {
+			t.Errorf("README.md does not say that go-redis is raised to %s", version)
+		}
+	}
 }
 
 // publish commits this tree to a new repository at the address, and prints the commit.
