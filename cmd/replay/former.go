@@ -44,7 +44,7 @@ func spellings() map[string]cli.Spellings {
 		}},
 		"scenarios": {Removed: map[string]string{"compare": useSet, "perfetto": usePage, "with": useSet}},
 		"shrink":    {Removed: map[string]string{"perfetto": usePage, "with": useSet}},
-		"tune": {Aliases: tuneAliases, Removed: map[string]string{
+		"tune": {Aliases: tuneAliases, Hints: sweep.Hints, Removed: map[string]string{
 			"client-drift": useDrift,
 			"node-drift":   useDrift,
 			"law":          useDrift,

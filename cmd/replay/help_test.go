@@ -48,5 +48,5 @@ func TestSweepEndsWithItsAnswer(t *testing.T) {
 		}
 	}
 	expect(t, "tune --clock chrony-limited --clock-error 1h --factor 0.01 --runs 1", 0,
-		"0.01 is enough for chrony-limited clocks that are at most 1h0m0s off")
+		"0.01 for chrony-limited clocks that are at most 1h0m0s off")
 }

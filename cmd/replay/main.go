@@ -9,7 +9,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"regexp"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -29,7 +29,7 @@ func (s exitStatus) Error() string { return fmt.Sprint("exit status ", int(s)) }
 func (s exitStatus) ExitCode() int { return int(s) }
 
 const (
-	errBroke      exitStatus = 1
+	errViolation  exitStatus = 1
 	errIncomplete exitStatus = 4
 )
 
@@ -45,17 +45,14 @@ func init() {
 	cobra.AddTemplateFunc("flagHelp", cli.FlagHelp)
 }
 
-// exampleCall matches the name of this program where it begins a command.
-var exampleCall = regexp.MustCompile(`(?m)(^  |&& |\$\(|=\w+ )replay `)
-
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "replay",
 		Short: "Find out when and why a distributed lock fails",
-		Example: `  replay search                      find a violation, and see its cause
-  replay run FILE                    replay that scenario, step by step
-  replay tune                        find the drift factor that your clocks need
-  replay tune --sweep factor,drift   measure safety and cost over a grid of settings`,
+		Example: `  {replay} search                      find a violation, and see its cause
+  {replay} run FILE                    replay that scenario, step by step
+  {replay} tune                        find the drift factor that your clocks need
+  {replay} tune --sweep factor,drift   measure safety and cost over a grid of settings`,
 		Long: `replay runs a real Redlock client in a deterministic simulation of Redis servers, in
 which clocks drift, messages get lost and machines crash.
 
@@ -68,7 +65,7 @@ Exit status: 0 success; 1 a violation, or a problem that "measure" found; 2 an e
 	root.AddCommand(searchCommand(), runCommand(), shrinkCommand(), scenariosCommand(), tuneCommand(), mergeCommand())
 	root.AddCommand(measureCommand(), playCommand(), testCommand())
 	for _, cmd := range append(root.Commands(), root) {
-		cmd.Example = exampleCall.ReplaceAllString(cmd.Example, "${1}"+cmdline.Replay()+" ")
+		cmd.Example = strings.ReplaceAll(cmd.Example, "{replay}", cmdline.Replay())
 	}
 	addFormerNames(root)
 	root.SetVersionTemplate("replay {{build}}\n")
@@ -119,6 +116,15 @@ func unlessClosed(err error) error {
 		return nil
 	}
 	return err
+}
+
+// folderNote returns a line if --out names a folder as one names a file. That is no error, because scripts may do it.
+func folderNote(dir string) string {
+	extension := filepath.Ext(dir)
+	if !slices.Contains([]string{".csv", ".json", ".jsonl", ".html", ".htm", ".svg", ".png", ".txt"}, strings.ToLower(extension)) {
+		return ""
+	}
+	return fmt.Sprintf("Note: --out names a folder, so %s is not a %s file: the files are in it.\n", dir, extension)
 }
 
 // prose returns where text for people goes: out of the way of JSON, if that was asked for.

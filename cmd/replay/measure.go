@@ -14,17 +14,19 @@ import (
 	"driftlock/clock"
 	"driftlock/cmd/replay/internal/cli"
 	"driftlock/cmd/replay/internal/measurement"
+	"driftlock/internal/harness/advice"
+	"driftlock/internal/harness/sweep"
 	"driftlock/internal/input"
 	"driftlock/redlock"
 	"driftlock/sim/scenario"
-	"driftlock/sim/tune"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/spf13/cobra"
 )
 
 type measureFlags struct {
-	question      tune.Question
+	clocks        clockFlags
+	ttl           time.Duration
 	length, every time.Duration
 	factor, out   string
 	json          bool
@@ -47,13 +49,14 @@ measurement early.
 
 Exit status: 1 if two addresses are one server, or --factor does not cover the measured
 rates; 2 if a server could not be measured, or no factor helps.`,
-		Example: `  replay measure 10.0.0.1:6379 10.0.0.2:6379 10.0.0.3:6379
-  ` + passwordFrom + `=secret replay measure --for 10m rediss://lock@a.example:6380
-  replay measure 10.0.0.1:6379 --out clocks.json && replay tune --measured clocks.json`,
+		Example: `  {replay} measure 10.0.0.1:6379 10.0.0.2:6379 10.0.0.3:6379
+  ` + passwordFrom + `=secret {replay} measure --for 10m rediss://lock@a.example:6380
+  {replay} measure 10.0.0.1:6379 --out clocks.json && {replay} tune --measured clocks.json`,
 		RunE: f.run,
 	}
 	fl := cmd.Flags()
-	questionFlags(fl, &f.question)
+	f.clocks.add(fl)
+	cli.Duration(fl, &f.ttl, "ttl", sweep.DefaultTTL, "the TTL of your locks, the shortest if there are several")
 	cli.Duration(fl, &f.length, "for", 10*time.Second, "how long to measure")
 	cli.Duration(fl, &f.every, "every", 50*time.Millisecond, "the time between two requests to a server")
 	fl.StringVar(&f.factor, "factor", "", "check that this drift `factor` covers the measured rates")
@@ -65,7 +68,8 @@ rates; 2 if a server could not be measured, or no factor helps.`,
 }
 
 func (f *measureFlags) run(cmd *cobra.Command, args []string) error {
-	if err := f.check(); err != nil {
+	question := f.clocks.question(cmd.Flags(), f.ttl)
+	if err := f.check(question); err != nil {
 		return err
 	}
 	factor, err := f.factorToJudge()
@@ -85,7 +89,7 @@ func (f *measureFlags) run(cmd *cobra.Command, args []string) error {
 	}
 
 	fmt.Fprintf(cmd.ErrOrStderr(), "Measuring for %v …\n", f.length)
-	report := newMeasureReport(f.measure(cmd.Context(), servers), f.question, factor)
+	report := newMeasureReport(f.measure(cmd.Context(), servers), question, factor)
 	report.judged = f.factor != "" || f.nodes != nil
 	text := report.String()
 	var saveErr error
@@ -101,18 +105,18 @@ func (f *measureFlags) run(cmd *cobra.Command, args []string) error {
 	return cmp.Or(saveErr, err, report.outcome())
 }
 
-func (f *measureFlags) check() error {
+func (f *measureFlags) check(question advice.Question) error {
 	switch {
 	case f.length < time.Second:
 		return fmt.Errorf("--for %v: must be at least 1s", f.length)
 	case f.every < time.Millisecond || f.every > f.length/4:
 		return fmt.Errorf("--every %v: must be from 1ms to a quarter of --for, %v", f.every, f.length/4)
 	}
-	_, err := f.question.Answer()
+	_, err := question.Answer()
 	return err
 }
 
-func (f *measureFlags) factorToJudge() (tune.Factor, error) {
+func (f *measureFlags) factorToJudge() (advice.Factor, error) {
 	if f.factor == "" {
 		return redlock.DefaultDriftPPB, nil
 	}
@@ -121,7 +125,7 @@ func (f *measureFlags) factorToJudge() (tune.Factor, error) {
 		return 0, err
 	}
 	ppb, err := scenario.FactorPPB(decimal)
-	return tune.Factor(ppb), err
+	return advice.Factor(ppb), err
 }
 
 func (f *measureFlags) servers(args []string) (list []*server, err error) {

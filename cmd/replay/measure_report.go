@@ -9,8 +9,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/cmd/replay/internal/measurement"
+	"driftlock/internal/harness/advice"
 	"driftlock/redlock"
-	"driftlock/sim/tune"
 )
 
 // A measureReport is a measurement, and what it means for a lock.
@@ -26,11 +26,11 @@ type measureReport struct {
 
 	judged   bool // the user asked whether Factor is enough
 	notes    []string
-	answer   tune.Answer
+	answer   advice.Answer
 	noAnswer error
 }
 
-func newMeasureReport(result *measurement.Result, q tune.Question, factor tune.Factor) *measureReport {
+func newMeasureReport(result *measurement.Result, q advice.Question, factor advice.Factor) *measureReport {
 	r := &measureReport{
 		Result:   result,
 		Factor:   float64(factor) / 1e9,
@@ -99,7 +99,7 @@ func (r *measureReport) outcome() error {
 	case r.noAnswer != nil:
 		return r.noAnswer
 	case r.Distinct < measured, r.judged && !r.Enough:
-		return errBroke
+		return errViolation
 	case measured < all:
 		return fmt.Errorf("%d of %d servers could not be measured, so the factor may not cover them", all-measured, all)
 	}

@@ -23,8 +23,8 @@ func mergeCommand() *cobra.Command {
 		Long: `merge joins the records that "search --shard" or "tune --shard" wrote. The result is the
 same as without shards. If a shard is missing or did not finish, merge prints what there
 is, names the shard, and exits with status 4.`,
-		Example: `  replay merge shard-*.jsonl --out all.jsonl    # of a search
-  replay merge shard-*.jsonl --out report       # of a sweep`,
+		Example: `  {replay} merge shard-*.jsonl --out all.jsonl    # of a search
+  {replay} merge shard-*.jsonl --out report       # of a sweep`,
 		RunE: func(cmd *cobra.Command, files []string) error {
 			if len(files) == 0 {
 				return errors.New("merge needs the records of the shards, as in: replay merge shard-*.jsonl")
@@ -84,7 +84,7 @@ func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
 	case gaps != "":
 		return incomplete(cmd, gaps)
 	case result.Violated > 0:
-		return errBroke
+		return errViolation
 	case result.ShowsNothing():
 		return searchjob.ErrShowsNothing
 	}

@@ -44,8 +44,8 @@ func mergeFormer(cmd *cobra.Command, files []string, f resultFlags) error {
 	if missing := all.Missing(); len(missing) > 0 {
 		return incomplete(cmd, strings.Join(missing, "; "))
 	}
-	if len(all.Breaks) > 0 {
-		return errBroke
+	if len(all.Violations) > 0 {
+		return errViolation
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func saveFormer(out string, all *legacy.Findings, files []string, parts []*legac
 		return err
 	}
 	for i, part := range parts {
-		for _, b := range part.Breaks {
+		for _, b := range part.Violations {
 			if err := copyScenario(filepath.Base(b.File), filepath.Dir(files[i]), filepath.Dir(out)); err != nil {
 				return err
 			}

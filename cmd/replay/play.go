@@ -31,6 +31,7 @@ module that requires Driftlock.`,
 				return err
 			}
 			if dir != "" {
+				fmt.Fprint(cmd.OutOrStdout(), folderNote(dir))
 				return writeSite(dir, first)
 			}
 			l, err := net.Listen("tcp", address)

@@ -41,10 +41,10 @@ func runCommand() *cobra.Command {
 held the lock when, and the trace. The output is the same on every computer.
 
 ` + aboutScenario,
-		Example: `  replay run chrony-slew --set lock.factor=0.1
-  replay run drift-wide:7 --html run.html
-  replay run chrony-slew --all --from 9s --until 10s
-  replay run chrony-slew --print > mine.json`,
+		Example: `  {replay} run chrony-slew --set lock.factor=0.1
+  {replay} run drift-wide:7 --html run.html
+  {replay} run chrony-slew --all --from 9s --until 10s
+  {replay} run chrony-slew --print > mine.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := v.narrow(level, from, until); err != nil {
 				return err
@@ -58,7 +58,7 @@ held the lock when, and the trace. The output is the same on every computer.
 			}
 			r, err := v.show(cmd, s)
 			if err == nil && !r.Verdict.OK() {
-				return errBroke
+				return errViolation
 			}
 			return err
 		},

@@ -30,7 +30,7 @@ func scenariosCommand() *cobra.Command {
 		Short: "List known failures of locks",
 		Long: `scenarios lists failures that locks have had, each with a name and what happens.
 "replay run NAME" runs one. --json also has the scenarios that pass, and their sources.`,
-		Example: `  replay scenarios --find restart`,
+		Example: `  {replay} scenarios --find restart`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE:    f.run,
 	}
@@ -75,7 +75,7 @@ func (f *scenariosFlags) run(cmd *cobra.Command, args []string) error {
 			return err
 		}
 		if r != nil && r.Unexpected() != nil {
-			status = errBroke
+			status = errViolation
 		}
 	}
 	return status

@@ -42,10 +42,10 @@ runs all its seeds, and prints one line for each violation.
 A space is a family of scenarios, of which a seed picks one:
 
 ` + spaces(),
-		Example: `  replay search
-  replay search --set lock.factor=0.02
-  replay search --space faulty --bugs --for 10m
-  replay search --space faulty --bugs --seeds 1M --shard 2/4 --records shard-2.jsonl`,
+		Example: `  {replay} search
+  {replay} search --set lock.factor=0.02
+  {replay} search --space faulty --bugs --for 10m
+  {replay} search --space faulty --bugs --seeds 1M --shard 2/4 --records shard-2.jsonl`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return fmt.Errorf("what is %q? A space is given as in: replay search --space crash", args[0])
@@ -152,7 +152,7 @@ func (s *searcher) run() error {
 	}
 	switch {
 	case result.Violated > 0:
-		return errBroke
+		return errViolation
 	case stopped:
 		return errIncomplete
 	case result.ShowsNothing() && s.shard == job.Whole: // merge judges shards

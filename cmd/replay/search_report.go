@@ -63,8 +63,8 @@ func printFinding(w io.Writer, f searchjob.Finding, args []string) error {
 func (s *searcher) printLine(w io.Writer, seed uint64, r *playback.Run) error {
 	worst := r.Verdict.Worst()
 	return job.WriteJSON(w, struct {
-		Promise sim.Invariant `json:"promise"`
-		Text    string        `json:"text"`
+		Invariant sim.Invariant `json:"promise"`
+		Text      string        `json:"text"`
 		*explain.Explanation
 		Scenario sim.Scenario `json:"scenario"`
 		Space    string       `json:"space"`

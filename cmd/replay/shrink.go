@@ -30,8 +30,8 @@ the numbers. It explains what is left, and saves it in the current folder. Ctrl-
 with the smallest scenario so far.
 
 ` + aboutScenario,
-		Example: `  replay shrink chrony-slew --nodes 3
-  replay shrink chrony-slew --keep trusted-too-long --print > small.json`,
+		Example: `  {replay} shrink chrony-slew --nodes 3
+  {replay} shrink chrony-slew --keep trusted-too-long --print > small.json`,
 		RunE: f.run,
 	}
 	f.source.add(cmd)
@@ -73,29 +73,29 @@ func (f *shrinkFlags) run(cmd *cobra.Command, args []string) error {
 
 	ctx, stop := untilInterrupted(cmd.Context())
 	defer stop()
-	small, err := search.Shrink(ctx, least, s.Scenario, cmp.Or(keep, first.Verdict.Worst().Invariant))
+	shrunk, err := search.Shrink(ctx, least, s.Scenario, cmp.Or(keep, first.Verdict.Worst().Invariant))
 	if err != nil {
 		return err
 	}
 	if ctx.Err() != nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), "Interrupted: this is the smallest scenario so far.")
 	}
-	if err := f.report(cmd, s.Scenario, small); err != nil {
+	if err := f.report(cmd, s.Scenario, shrunk); err != nil {
 		return err
 	}
-	return errBroke
+	return errViolation
 }
 
-func (f *shrinkFlags) report(cmd *cobra.Command, first, small sim.Scenario) error {
+func (f *shrinkFlags) report(cmd *cobra.Command, first, shrunk sim.Scenario) error {
 	if f.print {
-		return printScenario(cmd, small)
+		return printScenario(cmd, shrunk)
 	}
-	saved, err := playback.Keep(cmp.Or(small.Name, "shrunk"), small)
+	saved, err := playback.Keep(cmp.Or(shrunk.Name, "shrunk"), shrunk)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(prose(cmd), "Shrunk from %s to %s.\nReplay:  %s\n\n",
-		first.Size(), small.Size(), commandLine(saved.RunArgs()...))
+		first.Size(), shrunk.Size(), commandLine(saved.RunArgs()...))
 	_, err = f.view.show(cmd, saved)
 	return err
 }

@@ -30,9 +30,9 @@ The Go installation is not changed. The first run compiles the standard library 
 dependencies again. The overlay is kept in the user's cache folder, or in DRIFTLOCK_CACHE.
 
 The exit status is that of "go test".`,
-		Example: `  replay test ./...
-  replay test -race -run TestWorker ./worker -rapid.checks=10000
-  (eval "$(replay test --env)"; dlv test ./worker)`,
+		Example: `  {replay} test ./...
+  {replay} test -race -run TestWorker ./worker -rapid.checks=10000
+  (eval "$({replay} test --env)"; dlv test ./worker)`,
 		DisableFlagParsing:    true,
 		DisableFlagsInUseLine: true,
 		RunE:                  runGoTest,

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,10 +9,9 @@ import (
 	"driftlock/clock"
 	"driftlock/cmd/replay/internal/cli"
 	"driftlock/cmd/replay/internal/measurement"
+	"driftlock/internal/harness/advice"
 	"driftlock/internal/harness/sweep"
-	"driftlock/redlock"
 	"driftlock/sim/story"
-	"driftlock/sim/tune"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -24,7 +22,7 @@ type tuner struct {
 	longFlags
 	resultFlags
 	plan     sweep.Plan
-	question tune.Question
+	clocks   clockFlags
 	swept    []string
 	measured string
 	list     bool
@@ -34,8 +32,9 @@ type tuner struct {
 
 // parameterUsage has the help of the flags that set a parameter of a sweep.
 var parameterUsage = map[string]string{
-	sweep.Factor:  "the drift `factor` to test (default 0.01)",
-	sweep.Drift:   "a `bound` on clock drift, such as 200ppm or 1%, instead of --clock-error; a list is an axis",
+	sweep.Factor: "the drift `factor` to test (default: the one that the clocks need)",
+	sweep.Drift: "a `bound` on clock drift, such as 200ppm or 1%. Alone it must include any " +
+		"correction; with --clock or --clock-error, corrections add to it. A list is an axis",
 	sweep.TTL:     "the shortest `time` to live of your locks (default 30s)",
 	sweep.Delay:   "the mean one-way `latency` (default 500us)",
 	sweep.Loss:    "the `share` of messages that are lost, such as 1%",
@@ -53,27 +52,28 @@ func tuneCommand() *cobra.Command {
 		Use:   "tune",
 		Short: "Find the drift factor that your clocks need, or sweep a grid of settings",
 		Long: `tune says which drift factor to use, why, and what it costs. The largest clock
-error and the TTL decide. It then runs the lock with that factor and with
-smaller ones.
+error and the TTL decide. If it has to assume one of them, it says so first.
+It then runs the lock with that factor and with smaller ones.
 
 A sweep measures safety and cost for every combination of some settings, and
-ends with the factor to use. Its axes are factor, drift, ttl, delay, loss,
+gives the same factor to use. Its axes are factor, drift, ttl, delay, loss,
 pause, nodes, down, clients, buffer and timeout. In --sweep, each is written
 NAME, NAME=A,B,C or NAME=LOW..HIGH:COUNT.
 
 A sweep exits with 0 although cells have violations. A single --factor that is
 violated exits with 1.`,
-		Example: `  replay tune --clock-error 1s --ttl 60s
-  replay tune --clock chrony --clock-error 1h    # nothing bounds the error
-  replay tune --sweep factor,drift --out report
-  replay tune --drift 1% --factor 0.01,0.02 --ttl 1s,30s --delay 1ms,50ms
-  replay tune --sweep loss=0..0.3:4,nodes=3,5,7 --show failed,lost`,
+		Example: `  {replay} tune --clock-error 1s --ttl 60s
+  {replay} tune --clock chrony --clock-error 1h    # nothing bounds the error
+  {replay} tune --clock chrony --drift 200ppm --ttl 8s
+  {replay} tune --sweep factor,drift --out report
+  {replay} tune --drift 1% --factor 0.01,0.02 --ttl 1s,30s --delay 1ms,50ms
+  {replay} tune --sweep loss=0..0.3:4,nodes=3,5,7 --show failed,lost`,
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return t.run() },
 	}
 	t.addFlags(t.cmd.Flags())
 	t.cmd.MarkFlagsMutuallyExclusive("list", "sweep")
-	clocks := cobra.FixedCompletions(tune.ClockNames(), cobra.ShellCompDirectiveNoFileComp)
+	clocks := cobra.FixedCompletions(advice.Names(advice.Clocks), cobra.ShellCompDirectiveNoFileComp)
 	t.cmd.RegisterFlagCompletionFunc("clock", clocks)
 	return t.cmd
 }
@@ -87,8 +87,8 @@ func (t *tuner) addFlags(fl *pflag.FlagSet) {
 		}
 	}
 	cli.Group(fl, "Your clocks", func() {
-		clockFlags(fl, &t.question)
-		fl.Var((*clockKind)(&t.question.Clock), "clocks", "--clock, without a bound on the error")
+		t.clocks.add(fl)
+		fl.Var(&t.clocks.kind, "clocks", "--clock, without a bound on the error")
 		cli.Hide(fl, "clocks")
 		fl.BoolVar(&t.list, "list", false, "list the kinds of clock")
 		fl.StringVar(&t.measured, "measured", "", "cover the clocks in this `file` of \"replay measure\"")
@@ -111,20 +111,9 @@ func (t *tuner) addFlags(fl *pflag.FlagSet) {
 	cli.Group(fl, "Output", func() { t.resultFlags.add(t.cmd, "write CSV, JSON and a page with plots to this `folder`") })
 }
 
-// questionFlags adds the flags that describe the clocks and the TTL.
-func questionFlags(fl *pflag.FlagSet, q *tune.Question) {
-	clockFlags(fl, q)
-	cli.Duration(fl, &q.TTL, "ttl", sweep.DefaultTTL, "the TTL of your locks, the shortest if there are several")
-}
-
-func clockFlags(fl *pflag.FlagSet, q *tune.Question) {
-	cli.Duration(fl, &q.Error, "clock-error", sweep.DefaultClockError, "the largest error that any clock ever has")
-	fl.Var((*clockKind)(&q.Clock), "clock",
-		"what corrects the clocks, if you know: "+strings.Join(tune.ClockNames(), ", "))
-}
-
 func (t *tuner) run() error {
-	if err := t.readAxes(); err != nil {
+	defaulted, err := t.readAxes()
+	if err != nil {
 		return err
 	}
 	if err := t.readClocks(); err != nil {
@@ -133,33 +122,26 @@ func (t *tuner) run() error {
 	if t.list {
 		return t.listClocks()
 	}
-	if len(t.swept) > 0 || t.plan.Cells() > 1 || t.plan.Axis(sweep.Factor).Values != nil {
-		return t.sweep()
-	}
-	answer, err := t.question.Answer()
-	if err != nil {
-		return err
-	}
-	answer = t.withBuffer(answer)
-	if answer.Usable <= 0 {
-		return fmt.Errorf("the drift buffer leaves nothing of a TTL of %v", answer.TTL)
-	}
-	t.printAnswer(answer)
-	t.answer = newAnswerJSON(answer)
-	t.plan.Axes = slices.Insert(t.plan.Axes, 0, sweep.Around(int64(answer.Needed), int64(answer.Factor)))
-	onlyAsked := cli.Given(t.cmd.Flags(), "clock", "clocks", "clock-error", "drift", "ttl", "measured", "json") == nil
-	if onlyAsked {
-		return t.try()
+	factors := slices.IndexFunc(t.plan.Axes, func(a sweep.Axis) bool { return a.Name == sweep.Factor })
+	switch {
+	case slices.Contains(defaulted, sweep.Factor):
+		t.plan.Axes[factors] = t.plan.Axes[factors].With(t.plan.Advised()...)
+	case factors >= 0: // the user's own
+	case len(t.swept) > 0 || t.plan.Cells() > 1:
+		t.plan.Axes = append(t.plan.Axes, sweep.NewAxis(sweep.Factor, t.plan.DefaultFactor()))
+	default:
+		return t.answerAndTry()
 	}
 	return t.sweep()
 }
 
-// readAxes makes the axes of the plan from --sweep and from the flags of the parameters.
-func (t *tuner) readAxes() (err error) {
+// readAxes makes the axes of the plan from --sweep and from the flags of the parameters. It returns the names of
+// those that have their default values.
+func (t *tuner) readAxes() (defaulted []string, err error) {
 	var swept, flags []sweep.Axis
 	if t.cmd.Flags().Changed("sweep") {
 		if swept, err = sweep.ParseAxes(strings.Join(t.swept, ",")); err != nil {
-			return fmt.Errorf("--sweep: %w", err)
+			return nil, fmt.Errorf("--sweep: %w", err)
 		}
 	}
 	for _, p := range sweep.Parameters {
@@ -169,48 +151,54 @@ func (t *tuner) readAxes() (err error) {
 		values, _ := t.cmd.Flags().GetString(p.Flag)
 		axis, err := p.Parse(values)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		flags = append(flags, axis)
 	}
-	t.plan.Axes = sweep.Combine(swept, flags)
+	t.plan.Axes, defaulted = sweep.Combine(swept, flags)
 	t.plan.Hold = cli.Keyword(t.plan.Hold)
+	return defaulted, t.plan.Check()
+}
+
+// readClocks puts the description of the clocks into the plan.
+func (t *tuner) readClocks() error {
+	given := t.cmd.Flags().Changed
+	longestTTL := time.Duration(t.plan.Setting(t.plan.Cells() - 1)[sweep.TTL]) // in which a measured drift adds up most
+	q := t.clocks.question(t.cmd.Flags(), longestTTL)
+	q.Assumed.TTL = t.plan.Axis(sweep.TTL).Values == nil
+	switch {
+	case given("clock-error"):
+	case given("clocks"): // the former flag stands for no bound on the error
+		q.Error, q.Assumed.Error = largestSlewed(q.Clock), false
+	case t.plan.Axis(sweep.Drift).Values != nil && !given("clock") && !given("measured"): // it is the only bound
+		q.Error, q.Assumed.Error = 0, false
+	}
+	if given("measured") {
+		var err error
+		if q, err = t.coverMeasured(q); err != nil {
+			return err
+		}
+	}
+	t.plan.ClockError, t.plan.Assumed = clock.Duration(q.Error), q.Assumed
+	t.plan.Clock, t.plan.Slew = q.Clock.Name, q.Clock.SlewFor(q.Error)
 	return t.plan.Check()
 }
 
-// readClocks lets the question and the plan describe the same clocks.
-func (t *tuner) readClocks() error {
-	q, given := &t.question, t.cmd.Flags().Changed
-	q.TTL = time.Duration(t.plan.Setting(t.plan.Cells() - 1)[sweep.TTL]) // in the longest, drift adds up most
-	if given("clocks") && !given("clock-error") {
-		q.Error = largestSlewed(q.Clock) // the former flag assumed no bound on the error
+// coverMeasured returns q so that it covers the clocks of --measured, and gives the plan their number of servers.
+func (t *tuner) coverMeasured(q advice.Question) (advice.Question, error) {
+	measured, err := measurement.Load(t.measured)
+	if err != nil {
+		return q, err
 	}
-	if drifts := t.plan.Axis(sweep.Drift).Values; drifts != nil {
-		if slices.ContainsFunc([]string{"clock", "clocks", "clock-error", "measured"}, given) {
-			return errors.New("describe the clocks either by their drift, or by --clock, --clock-error and --measured")
-		}
-		q.Error = max(redlock.DriftAllowance(q.TTL, drifts[0]), 1)
-		return nil
+	q, notes := measured.Cover(q)
+	if len(notes) == 0 {
+		notes = []string{fmt.Sprintf("The clocks in %s stayed within a clock error of %v, so that decides.", t.measured, q.Error)}
 	}
-	if given("measured") {
-		measured, err := measurement.Load(t.measured)
-		if err != nil {
-			return err
-		}
-		var notes []string
-		*q, notes = measured.Cover(*q)
-		if len(notes) == 0 {
-			notes = []string{fmt.Sprintf("The clocks in %s stayed within the assumed error of %v, so that decides.",
-				t.measured, q.Error)}
-		}
-		for _, note := range append(notes, measured.Warnings()...) {
-			story.Para(prose(t.cmd), "Note: ", note)
-		}
-		if servers := len(measured.Distinct()); t.plan.Axis(sweep.Nodes).Values == nil {
-			t.plan.Axes = append(t.plan.Axes, sweep.NewAxis(sweep.Nodes, int64(servers)))
-		}
+	for _, note := range append(notes, measured.Warnings()...) {
+		story.Para(prose(t.cmd), "Note: ", note)
 	}
-	t.plan.ClockError = clock.Duration(q.Error)
-	t.plan.Clock, t.plan.Slew = q.Clock, clockNamed(q.Clock).SlewFor(q.Error)
-	return t.plan.Check()
+	if servers := len(measured.Distinct()); t.plan.Axis(sweep.Nodes).Values == nil {
+		t.plan.Axes = append(t.plan.Axes, sweep.NewAxis(sweep.Nodes, int64(servers)))
+	}
+	return q, nil
 }

@@ -2,43 +2,30 @@ package main
 
 import (
 	"fmt"
-	"time"
+	"slices"
 
 	"driftlock/clock"
+	"driftlock/cmd/replay/internal/cli"
+	"driftlock/internal/harness/advice"
 	"driftlock/internal/harness/sweep"
 	"driftlock/internal/job"
-	"driftlock/internal/model/arith"
-	"driftlock/redlock"
 	"driftlock/sim/tune"
 )
 
-// withBuffer corrects an answer, which is for the default drift buffer, for that of --buffer.
-func (t *tuner) withBuffer(a tune.Answer) tune.Answer {
-	setting := t.plan.Setting(0)
-	buffer := time.Duration(setting[sweep.Buffer])
-	if needed := tune.Factor(setting.Needed()); buffer < time.Millisecond && needed > a.Factor {
-		a.Factor = tune.Factor(arith.RoundUp(int64(needed), 2))
-		fmt.Fprintf(prose(t.cmd), "Note: With a buffer of %v, the factor must also cover Redis' rounding.\n", buffer)
+// answerAndTry prints the factor for the plan's one cell, and runs the lock with it and with smaller ones.
+func (t *tuner) answerAndTry() error {
+	answer, err := t.plan.Question(0).Answer()
+	if err != nil {
+		return err
 	}
-	a.Usable = redlock.Trust(a.TTL, int64(a.Factor), buffer)
-	return a
-}
-
-// printAnswer prints the factor to use. If the clocks were given by their drift, so is the reason.
-func (t *tuner) printAnswer(a tune.Answer) {
-	if t.plan.Axis(sweep.Drift).Values == nil {
-		fmt.Fprintln(prose(t.cmd), a)
-		return
+	fmt.Fprintln(prose(t.cmd), answer)
+	t.answer = newAnswerJSON(answer)
+	t.plan.Axes = slices.Insert(t.plan.Axes, 0, sweep.Around(int64(answer.Needed), int64(answer.Factor)))
+	onlyAsked := cli.Given(t.cmd.Flags(), "clock", "clocks", "clock-error", "drift", "ttl", "measured", "json") == nil
+	if onlyAsked {
+		return t.try()
 	}
-	drift, _ := t.cmd.Flags().GetString("drift")
-	fmt.Fprintf(prose(t.cmd), `  redlock.WithClockDriftFactor(%v)
-
-Why:  In the worst case the server's clock runs %s fast and the holder's as slow.
-      Together that takes %v of any TTL. tune never advises less than the default.
-Cost: Of a %v lock you may use %v.
-If:   No clock jumps, or is corrected at a higher rate.
-
-`, a.Factor, drift, a.Needed, a.TTL, a.Usable)
+	return t.sweep()
 }
 
 // answerJSON is what --json prints about an answer. Factors are decimals, as in scenarios.
@@ -57,7 +44,7 @@ type trialJSON struct {
 	Violations int    `json:"violations"`
 }
 
-func newAnswerJSON(a tune.Answer) *answerJSON {
+func newAnswerJSON(a advice.Answer) *answerJSON {
 	return &answerJSON{
 		Factor: a.Factor.String(),
 		Needed: a.Needed.String(),
@@ -84,7 +71,10 @@ func (t *tuner) try() error {
 		for _, trial := range trials {
 			t.answer.Trials = append(t.answer.Trials, trialJSON{trial.Factor.String(), trial.Runs, trial.Broken})
 		}
-		err = job.WriteJSON(t.cmd.OutOrStdout(), t.answer)
+		err = job.WriteJSON(t.cmd.OutOrStdout(), struct {
+			*answerJSON
+			Assumed []string `json:"assumed,omitempty"` // as in the JSON of a sweep
+		}{t.answer, t.plan.Question(0).Assumptions()})
 	} else {
 		_, err = fmt.Fprintf(prose(t.cmd), "Tried in %d adversarial runs each; the rates are not "+
 			"probabilities in production:\n\n%s", runs, tune.Curve(trials))

@@ -8,16 +8,38 @@ import (
 	"time"
 
 	"driftlock/cmd/replay/internal/cli"
+	"driftlock/internal/harness/advice"
+	"driftlock/internal/harness/sweep"
 	"driftlock/internal/job"
-	"driftlock/sim/spell"
-	"driftlock/sim/tune"
+	"driftlock/redlock"
+
+	"github.com/spf13/pflag"
 )
 
-// A clockKind is the value of --clock: one of tune.ClockNames, or "".
-type clockKind string
+// clockFlags are the flags with which tune and measure describe the clocks.
+type clockFlags struct {
+	clockError time.Duration
+	kind       clockKind
+}
+
+func (f *clockFlags) add(fl *pflag.FlagSet) {
+	cli.Duration(fl, &f.clockError, "clock-error", sweep.DefaultClockError, "the largest error that any clock ever has")
+	fl.Var(&f.kind, "clock", "what corrects the clocks, if you know: "+strings.Join(advice.Names(advice.Clocks), ", "))
+}
+
+// question returns the question about these clocks, for a lock with the default buffer.
+func (f *clockFlags) question(fl *pflag.FlagSet, ttl time.Duration) advice.Question {
+	return advice.Question{
+		Error: f.clockError, Clock: advice.Clock(f.kind), TTL: ttl, Buffer: redlock.DefaultDriftBuffer,
+		Assumed: advice.Assumed{Error: !fl.Changed("clock-error"), TTL: !fl.Changed("ttl")},
+	}
+}
+
+// A clockKind is the value of --clock.
+type clockKind advice.Clock
 
 func (k *clockKind) Type() string   { return "kind" }
-func (k *clockKind) String() string { return string(*k) }
+func (k *clockKind) String() string { return k.Name }
 
 func (k *clockKind) Set(name string) error {
 	switch name = cli.Keyword(name); name {
@@ -30,35 +52,22 @@ func (k *clockKind) Set(name string) error {
 	case "cloud-ptp":
 		return cli.Removed(name, "use --clock-error 100us")
 	}
-	if names := tune.ClockNames(); clockNamed(name).Name != name {
-		return fmt.Errorf("no clock is called %q%s; choose one of %s",
-			name, spell.Hint(name, names), strings.Join(names, ", "))
-	}
-	*k = clockKind(name)
-	return nil
+	kind, err := advice.FindClock(name, advice.Clocks)
+	*k = clockKind(kind)
+	return err
 }
 
-// clockNamed returns a kind of clock, or the zero Clock, which has no limits.
-func clockNamed(name string) tune.Clock {
-	for _, c := range tune.Clocks {
-		if c.Name == name {
-			return c
-		}
-	}
-	return tune.Clock{}
-}
+// largestSlewed returns the largest error that a kind of clock corrects without a step.
+func largestSlewed(kind advice.Clock) time.Duration { return cmp.Or(kind.Jump, advice.Unbounded) }
 
-// largestSlewed returns the largest error that a kind of clock corrects without a jump. No TTL is
-// longer than an hour, so that stands for any error.
-func largestSlewed(kind string) time.Duration { return cmp.Or(clockNamed(kind).Jump, time.Hour) }
-
-// listClocks prints the kinds of clock, and the factor that each needs as long as it does not jump.
+// listClocks prints the kinds of clock, and the factor that each needs as long as it does not step.
 func (t *tuner) listClocks() error {
+	q := t.plan.Question(t.plan.Cells() - 1)
 	table := tabwriter.NewWriter(prose(t.cmd), 0, 0, 3, ' ', 0)
-	fmt.Fprintf(table, "clock\twhat corrects it\tfactor for any error that it slews (TTL %v)\n", t.question.TTL)
-	for _, c := range tune.Clocks {
+	fmt.Fprintf(table, "clock\twhat corrects it\tfactor for any error that it slews (TTL %v)\n", q.TTL)
+	for _, c := range advice.Clocks {
 		factor := "none"
-		q := tune.Question{Clock: c.Name, Error: largestSlewed(c.Name), TTL: t.question.TTL}
+		q.Clock, q.Error = c, largestSlewed(c)
 		if answer, err := q.Answer(); err == nil {
 			factor = answer.Factor.String()
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"driftlock/cmd/replay/internal/cli"
+	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/sweep"
 	"driftlock/internal/job"
 	"driftlock/sim/tune/grid"
@@ -58,7 +59,7 @@ func (t *tuner) sweep() error {
 		return nil
 	}
 	if advised := g.Cells[len(g.Cells)-1]; t.answer != nil && advised.Status == grid.Violated {
-		return errBroke
+		return errViolation
 	}
 	return statusOf(g.Cells)
 }
@@ -74,6 +75,9 @@ func unusedRecord(name string) string {
 
 // prepareSweep finds mistakes before any time is spent, and opens the record.
 func (t *tuner) prepareSweep() (*sweep.Record, error) {
+	if err := t.plan.Check(); err != nil {
+		return nil, err
+	}
 	given := t.cmd.Flags().Changed
 	if t.budget > 0 && !given("runs") {
 		t.plan.Runs = 0
@@ -111,7 +115,7 @@ func statusOf(cells []grid.Cell) error {
 		return errors.New("the runs show nothing about safety, because " + cells[0].Reason)
 	}
 	if len(cells) == 1 && cells[0].Status == grid.Violated {
-		return errBroke
+		return errViolation
 	}
 	return nil
 }
@@ -141,12 +145,25 @@ func (f *resultFlags) table(g *grid.Grid) (string, error) {
 		}
 		names = append(names, name)
 	}
-	text, err := g.Table(names...)
-	return strings.Replace(text, "\nReplay: replay ", "\nReplay: "+self()+" ", 1), err
+	return forTerminal(g).Table(names...)
+}
+
+// forTerminal returns a copy of a grid whose commands call this program as the user did. Files get no such path.
+func forTerminal(g *grid.Grid) *grid.Grid {
+	local := *g
+	local.Cells = slices.Clone(g.Cells)
+	for i, cell := range local.Cells {
+		if cell.Violation != nil {
+			violation := *cell.Violation
+			violation.Command = cmdline.RespellAs(self(), violation.Command)
+			local.Cells[i].Violation = &violation
+		}
+	}
+	return &local
 }
 
 // printGrid saves and prints a grid. If one of the two fails, the other still has the result.
-// Saved has lines about other files, which go before the answer.
+// Saved has lines about other files, which come first, so that the answer is last.
 func (f *resultFlags) printGrid(cmd *cobra.Command, g *grid.Grid, saved string) error {
 	text, err := f.table(g)
 	if err != nil {
@@ -156,11 +173,10 @@ func (f *resultFlags) printGrid(cmd *cobra.Command, g *grid.Grid, saved string) 
 	if f.out != "" {
 		if unsaved = sweep.Save(f.out, g); unsaved == nil {
 			saved += fmt.Sprintf("Report: %s, beside sweep.csv and sweep.json\n", filepath.Join(f.out, sweep.PageName))
+			saved += folderNote(f.out)
 		}
 	}
-	answer := strings.LastIndex(text, "\nAnswer: ")
-	text = text[:answer] + saved + text[answer:]
-	_, err = fmt.Fprint(prose(cmd), text)
+	_, err = fmt.Fprint(prose(cmd), saved+text)
 	if f.json {
 		err = job.WriteJSON(cmd.OutOrStdout(), struct {
 			*answerJSON

@@ -76,7 +76,17 @@ func TestSweepFlags(t *testing.T) {
 		{"--nodes 0", 2, "must be from 1 to 64"},
 		{"--sweep factor,drift,ttl,delay,loss", 2, "more than 10000 cells"},
 		{"--sweep factor --show speed", 2, "no figure is called"},
-		{"--drift 1% --clock chrony", 2, "either by their drift"},
+		{"--factor 0,01", 2, "did you mean 0.01?"},
+		{"--ttl 1,000ms,2s", 2, "did you mean 1000ms,2s?"},
+		{"--delay 2-30ms", 2, "LOW..HIGH; did you mean 2ms..30ms?"},
+		{"--sweep loss=1%-5%:3", 2, "did you mean 1%..5%:3?"},
+		{"--rtt 30ms", 2, "use --delay"},
+		{"--sweep rtt", 2, "use --delay"},
+		{"--factor 0.01 --out result.csv", 0, "--out names a folder"},
+		{"--ttl 100ms", 2, "the assumed clock error of 50ms"},
+		{"--drift 10% --clock-error 1s --ttl 5s", 2, "a TTL of at least 6.667s"},
+		{"--drift 1% --factor 0.01,0.03", 0, "0.03 is enough"},
+		{"--drift 1% --factor 0.01,0.03", 0, "is 0.02, which this sweep did not run"},
 	} {
 		expect(t, "tune --runs 2 "+c.flags, c.status, c.want)
 	}

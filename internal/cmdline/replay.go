@@ -22,9 +22,12 @@ func Replay() string {
 }
 
 // Respell returns a command line with Replay for its first word, if that is "replay".
-func Respell(command string) string {
+func Respell(command string) string { return RespellAs(Replay(), command) }
+
+// RespellAs is Respell with another call of replay.
+func RespellAs(call, command string) string {
 	if args, ok := strings.CutPrefix(command, "replay "); ok {
-		return Replay() + " " + args
+		return call + " " + args
 	}
 	return command
 }

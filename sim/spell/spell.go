@@ -12,7 +12,7 @@ import (
 // Hint returns a text such as ` (did you mean "quorum"?)`, with the known word that is most
 // similar to word or the only one that begins with it. It returns "" if there is none.
 func Hint(word string, known []string) string {
-	best, near := "", min(len(word)/3+2, len(word))
+	best, near := "", min(len(word)/3+2, len(word)/2+1) // at most half of the letters differ
 	for _, k := range known {
 		if d := distance(strings.ToLower(word), strings.ToLower(k)); d < near {
 			best, near = k, d

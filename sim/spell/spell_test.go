@@ -4,7 +4,7 @@ import "testing"
 
 func TestHint(t *testing.T) {
 	t.Parallel()
-	known := []string{"drift", "drift-wide", "canary", "b", "exit-status", "exact-one", "exact-two"}
+	known := []string{"drift", "drift-wide", "canary", "b", "exit-status", "exact-one", "exact-two", "ttl"}
 	for word, want := range map[string]string{
 		"drfit":      ` (did you mean "drift"?)`,
 		"Drift-wid":  ` (did you mean "drift-wide"?)`,
@@ -12,6 +12,7 @@ func TestHint(t *testing.T) {
 		"exact":      "", // two words begin with it
 		"canaries":   ` (did you mean "canary"?)`,
 		"zookeeper":  "",
+		"rtt":        "", // two of three letters differ
 		"x":          "",
 		"":           "",
 		"a":          "", // one letter is too little

@@ -91,12 +91,14 @@ func (e Experiment) sweep() (*sweep.Sweep, error) {
 	s := &sweep.Sweep{Jobs: e.Jobs, Options: e.Options, Scale: e.turn}
 	s.Runs = uint64(cmp.Or(e.Runs, sweep.DefaultRuns))
 	s.Seed = cmp.Or(e.Seed, 1)
-	s.ClockError = clock.Duration(sweep.DefaultClockError)
 	for _, d := range e.Axes {
 		if d == nil {
 			return nil, errors.New("an axis is nil")
 		}
 		s.Axes = append(s.Axes, d.axis())
+	}
+	if s.Axis(sweep.Drift).Values == nil {
+		s.ClockError = clock.Duration(sweep.DefaultClockError)
 	}
 	if err := judge.CheckOptions(e.Workload != nil, e.Options); err != nil {
 		return nil, err

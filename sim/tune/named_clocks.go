@@ -1,15 +1,13 @@
 package tune
 
 import (
-	"fmt"
-	"strings"
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/spell"
+	"driftlock/internal/harness/advice"
 )
 
-// A Clock is a kind of clock, and how it is put right when it is wrong.
+// A Clock is a kind of clock, and how it is corrected when it is wrong.
 type Clock struct {
 	Name  string
 	About string
@@ -17,50 +15,22 @@ type Clock struct {
 	Jump  time.Duration // a larger error is corrected at once; 0: none is
 }
 
-// Clocks are the clocks that have a name. The limits are those of docs/tuning.md.
-var Clocks = []Clock{
-	{Name: "quartz", About: "nothing corrects it", Slew: 100 * clock.PPM},
-	{Name: "chrony", About: "chrony without makestep", Slew: 83_333_334 * clock.PPB},
-	{Name: "chrony-limited", About: "chrony with maxslewrate 500, without makestep", Slew: 500 * clock.PPM},
-	{Name: "ntpd", About: "ntpd, which steps beyond 128ms", Slew: 500 * clock.PPM, Jump: 128 * time.Millisecond},
-	{Name: "timesyncd", About: "systemd-timesyncd, which steps beyond 400ms", Jump: 400 * time.Millisecond},
-}
-
-// slewConditions says what must hold for a kind of clock to keep to its Slew.
-var slewConditions = map[string]string{
-	"quartz":         "No time daemon or hypervisor sets the clocks.",
-	"chrony":         noMakestep,
-	"chrony-limited": noMakestep,
-	"ntpd": "No clock is more than 128ms off, and ntp.conf has \"disable kernel\":\n" +
-		"the PLL of Linux can correct faster than 500ppm.",
-}
-
-const noMakestep = "chrony.conf has no \"makestep\" line. Debian's has one, so that the clock\n" +
-	"may jump after each start of chrony."
+// Clocks are the clocks that have a name: quartz, chrony, chrony-limited, ntpd and timesyncd. The limits are those
+// of docs/tuning.md.
+var Clocks = convertClocks[Clock](advice.Clocks)
 
 // SlewFor returns the fastest rate at which the clock corrects an error of that size. It is 0 if
 // there is no limit, because the clock may jump.
 func (c Clock) SlewFor(clockError time.Duration) clock.Drift {
-	if c.Jump > 0 && clockError > c.Jump {
-		return 0
-	}
-	return c.Slew
+	return advice.Clock(c).SlewFor(clockError)
 }
 
 // ClockNames are the names of Clocks.
-func ClockNames() (names []string) {
-	for _, c := range Clocks {
-		names = append(names, c.Name)
-	}
-	return names
-}
+func ClockNames() (names []string) { return advice.Names(convertClocks[advice.Clock](Clocks)) }
 
-func findClock(name string) (Clock, error) {
-	for _, c := range Clocks {
-		if c.Name == name {
-			return c, nil
-		}
+func convertClocks[To, From Clock | advice.Clock](clocks []From) (converted []To) {
+	for _, c := range clocks {
+		converted = append(converted, To(c))
 	}
-	names := ClockNames()
-	return Clock{}, fmt.Errorf("no clock is called %q%s; choose one of %s", name, spell.Hint(name, names), strings.Join(names, ", "))
+	return converted
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A Trial is how often something broke with one drift factor.
+// A Trial is how many runs had a violation with one drift factor.
 type Trial struct {
 	Factor Factor
 	Runs   int
@@ -44,7 +44,7 @@ func (a Answer) Try(runs int) ([]Trial, error) {
 	return trials, nil
 }
 
-// Curve draws how often something broke with each factor.
+// Curve draws the share of runs with a violation for each factor.
 func Curve(trials []Trial) string {
 	var b strings.Builder
 	b.WriteString("  factor      runs with a violation\n")

@@ -48,7 +48,7 @@ func TestAnswer(t *testing.T) {
 	}
 }
 
-// The lock holds with the recommended factor, and breaks with half of the needed one.
+// The lock holds with the recommended factor, and is violated with half of the needed one.
 func TestTry(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
@@ -70,9 +70,9 @@ func TestTry(t *testing.T) {
 		for _, trial := range trials {
 			switch {
 			case trial.Factor >= a.Needed && trial.Broken > 0:
-				t.Errorf("%+v: %d runs broke with %v, and %v should be enough", ask, trial.Broken, trial.Factor, a.Needed)
+				t.Errorf("%+v: %d runs had a violation with %v, and %v should be enough", ask, trial.Broken, trial.Factor, a.Needed)
 			case trial.Factor <= a.Needed/2 && trial.Broken < trial.Runs/10:
-				t.Errorf("%+v: only %d runs broke with %v, and %v should be needed", ask, trial.Broken, trial.Factor, a.Needed)
+				t.Errorf("%+v: only %d runs had a violation with %v, and %v should be needed", ask, trial.Broken, trial.Factor, a.Needed)
 			}
 		}
 	}

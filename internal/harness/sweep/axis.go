@@ -3,7 +3,6 @@ package sweep
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,6 +23,9 @@ type Axis struct {
 func NewAxis(name string, values ...int64) Axis {
 	return Axis{Name: name, Values: slices.Compact(slices.Sorted(slices.Values(values)))}
 }
+
+// With returns an axis of a parameter with more values.
+func (a Axis) With(values ...int64) Axis { return NewAxis(a.Name, slices.Concat(a.Values, values)...) }
 
 // value returns one of the axis's values as results show it.
 func (a Axis) value(n int64) grid.Value {
@@ -113,11 +115,10 @@ func ParseAxes(text string) ([]Axis, error) {
 }
 
 // Combine returns the axes of --sweep, followed by those of other flags. An axis that --sweep only
-// names takes its values from its flag, or else has the usual ones. A single value of that flag is
-// added to the usual ones.
-func Combine(swept, flags []Axis) []Axis {
+// names takes its values from its flag, or else has the default ones. A single value of that flag is
+// added to the default ones. Defaulted names the axes that have those.
+func Combine(swept, flags []Axis) (axes []Axis, defaulted []string) {
 	flags = slices.Clone(flags)
-	var axes []Axis
 	for _, axis := range swept {
 		if axis.Values == nil {
 			if i := slices.IndexFunc(flags, func(a Axis) bool { return a.Name == axis.Name }); i >= 0 {
@@ -126,21 +127,19 @@ func Combine(swept, flags []Axis) []Axis {
 			}
 			if len(axis.Values) < 2 {
 				p, _ := Find(axis.Name)
-				usual, _ := p.Parse(p.usual)
-				axis = NewAxis(axis.Name, append(usual.Values, axis.Values...)...)
+				defaults, _ := p.Parse(p.defaults)
+				axis, defaulted = defaults.With(axis.Values...), append(defaulted, axis.Name)
 			}
 		}
 		axes = append(axes, axis)
 	}
-	return append(axes, flags...)
+	return append(axes, flags...), defaulted
 }
-
-var commaInNumber = regexp.MustCompile(`\d,0\d`)
 
 // Parse reads values and ranges with commas between them, such as "0,1ms..1s:4".
 func (p Parameter) Parse(list string) (Axis, error) {
-	if commaInNumber.MatchString(list) {
-		return Axis{}, fmt.Errorf("%s %s: a comma separates values; write 0.01 or 1000", p.Name, list)
+	if meant := p.withoutCommaInNumber(list); meant != list {
+		return Axis{}, fmt.Errorf("%s %s: a comma separates values; did you mean %s?", p.Name, list, meant)
 	}
 	var values []int64
 	for item := range strings.SplitSeq(list, ",") {
@@ -159,6 +158,9 @@ const maxSteps = 100
 func (p Parameter) parseRange(text string) ([]int64, error) {
 	from, rest, isRange := strings.Cut(text, "..")
 	low, err := p.parse(from)
+	if meant := asRange(text); err != nil && meant != "" {
+		return nil, fmt.Errorf("%s %s: a range is written LOW..HIGH; did you mean %s?", p.Name, text, meant)
+	}
 	if err != nil || !isRange {
 		return []int64{low}, err
 	}

@@ -1,19 +1,64 @@
 package sweep
 
+// What the formula says about the cells of a plan.
+
 import (
-	"driftlock/internal/model/arith"
 	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/harness/advice"
+	"driftlock/redlock"
 )
 
-// neededFactor returns the smallest safe drift factor in parts per billion, for clocks within drift of true time.
-func neededFactor(drift int64, ttl, buffer time.Duration) int64 {
-	ttl = max(ttl.Truncate(time.Millisecond), time.Millisecond)
-	return arith.Clocks{Drift: drift, Shift: arith.ExpiryRounding}.Factor(ttl, buffer)
+// Question returns the clocks and the lock of a cell.
+func (p Plan) Question(cell int) advice.Question {
+	setting := p.Setting(cell)
+	kind, _ := advice.FindClock(p.Clock, advice.Clocks) // one of another version counts as any clock
+	return advice.Question{
+		Drift:   clock.Drift(p.axisValues(cell)[Drift]),
+		Error:   time.Duration(p.ClockError),
+		Clock:   kind,
+		TTL:     time.Duration(setting[TTL]),
+		Buffer:  time.Duration(setting[Buffer]),
+		Assumed: p.Assumed,
+	}
 }
 
-// Needed returns the smallest safe drift factor of a setting, in parts per billion.
-func (s Setting) Needed() int64 {
-	return neededFactor(s[Drift], time.Duration(s[TTL]), time.Duration(s[Buffer]))
+// Advised returns the factors that the cells need, in ascending order. A cell that no factor covers adds none.
+func (p Plan) Advised() []int64 {
+	var factors []int64
+	for cell := range p.Cells() {
+		if factor := p.Question(cell).Factor(); factor != 0 {
+			factors = append(factors, int64(factor))
+		}
+	}
+	return NewAxis(Factor, factors...).Values
+}
+
+// DefaultFactor returns the factor to run with if the user gives none: the one that the mildest clocks of the plan
+// need. So the cells with worse clocks show where it ends.
+func (p Plan) DefaultFactor() int64 {
+	if factors := p.Advised(); len(factors) > 0 {
+		return factors[0]
+	}
+	return redlock.DefaultDriftPPB
+}
+
+// assumptions returns the defaults on which the answers rest. Of the cells that rest on the most, it describes the one
+// that needs the largest factor.
+func (p Plan) assumptions() (paragraphs []string) {
+	var largest advice.Factor
+	seen := make(map[advice.Question]bool)
+	for cell := range p.Cells() {
+		if q := p.Question(cell); !seen[q] {
+			seen[q] = true
+			its, factor := q.Assumptions(), q.Factor()
+			if len(its) > len(paragraphs) || (len(its) == len(paragraphs) && factor > largest) {
+				paragraphs, largest = its, factor
+			}
+		}
+	}
+	return paragraphs
 }
 
 // Around returns the factors with which an answer is tried: 0, parts of the one that is needed, that one, and the

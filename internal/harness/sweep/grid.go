@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"driftlock/internal/harness/advice"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/model/arith"
 	"driftlock/sim/tune/grid"
@@ -13,7 +14,7 @@ import (
 
 // Grid returns a result as users see it.
 func (s *Sweep) Grid(result *Result, complete bool) *grid.Grid {
-	g := &grid.Grid{Command: s.Program, Seed: s.Seed, Complete: complete, Fixed: s.fixed()}
+	g := &grid.Grid{Command: s.Program, Seed: s.Seed, Complete: complete, Fixed: s.fixed(), Assumed: s.assumptions()}
 	if s.Program == "" {
 		made := s.Plan // a time budget does not repeat, but its number of runs does
 		made.Runs = cmp.Or(s.Runs, result.Done/uint64(s.Cells()), 1)
@@ -28,10 +29,9 @@ func (s *Sweep) Grid(result *Result, complete bool) *grid.Grid {
 		g.Axes = append(g.Axes, shown)
 	}
 	for i := range s.Cells() {
-		setting := s.Setting(i)
-		cell := result.cell(i).cell(setting)
+		cell, values := result.cell(i).cell(s.Setting(i), s.Question(i)), s.axisValues(i)
 		for _, axis := range varied {
-			cell.At[axis.Name] = axis.value(setting[axis.Name])
+			cell.At[axis.Name] = axis.value(values[axis.Name])
 		}
 		g.Cells = append(g.Cells, cell)
 	}
@@ -45,11 +45,14 @@ func (s *Sweep) Grid(result *Result, complete bool) *grid.Grid {
 // fixed lists the settings that no axis varies.
 func (s *Sweep) fixed() (list []grid.Fixed) {
 	first, last := s.Setting(0), s.Setting(s.Cells()-1)
-	if s.Axis(Drift).Values == nil { // a quotient, of which people need few digits
+	if s.hasClockError() { // the drift is then a quotient, of which people need few digits
 		first[Drift], last[Drift] = arith.RoundNearest(first[Drift], 3), arith.RoundNearest(last[Drift], 3)
 		list = append(list, grid.Fixed{Name: "clock-error", Text: s.ClockError.String()})
 		if s.Clock != "" {
 			list = append(list, grid.Fixed{Name: "clock", Text: s.Clock})
+		}
+		if given := s.Axis(Drift); len(given.Values) == 1 {
+			list = append(list, grid.Fixed{Name: "uncorrected-drift", Text: given.list()})
 		}
 	}
 	for _, p := range Parameters {
@@ -78,6 +81,9 @@ func (s *Sweep) notes(g *grid.Grid) []string {
 		"direction. So a rate of violations is not a probability in production."}
 	if s.Axis(Drift).Values == nil {
 		notes = append(notes, fmt.Sprintf("No drift was given, so it is that of clocks that correct "+
+			"an error of up to %v within one TTL.", s.ClockError))
+	} else if s.hasClockError() {
+		notes = append(notes, fmt.Sprintf("On top of their drift, the clocks correct "+
 			"an error of up to %v within one TTL.", s.ClockError))
 	}
 	if s.Program == "" {
@@ -122,7 +128,7 @@ func workloadNotes(result *Result) (notes []string) {
 }
 
 // cell returns the figures of a tally.
-func (t *Tally) cell(setting Setting) grid.Cell {
+func (t *Tally) cell(setting Setting, clocks advice.Question) grid.Cell {
 	c := grid.Cell{
 		At:             make(map[string]grid.Value),
 		Runs:           t.Runs,
@@ -146,6 +152,10 @@ func (t *Tally) cell(setting Setting) grid.Cell {
 			Factor: float64(setting[Factor]) / billion,
 			Needed: float64(*t.Needed) / billion,
 			Safe:   setting[Factor] >= *t.Needed,
+		}
+		// A workload may have asked for other TTLs than the cell's, or changed its clocks.
+		if advised := int64(clocks.Factor()); !t.OwnTTL && advised >= *t.Needed {
+			c.Formula.Advised = float64(advised) / billion
 		}
 	}
 	return c

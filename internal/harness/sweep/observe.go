@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/advice"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
@@ -57,7 +58,7 @@ func observe(evidence judge.Evidence, h *history.History, v *verdict.Verdict, dr
 		}
 	}
 	for _, ttl := range v.TTLs {
-		o.addNeeded(neededFactor(drift, ttl, time.Duration(h.Scenario.Lock.Buffer)))
+		o.addNeeded(advice.Boundary(drift, ttl, time.Duration(h.Scenario.Lock.Buffer)))
 	}
 	ttl := time.Duration(h.Scenario.Lock.TTL).Truncate(time.Millisecond)
 	o.OwnTTL = len(v.TTLs) > 0 && !slices.Contains(v.TTLs, ttl)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"driftlock/internal/harness/advice"
 	"driftlock/internal/input"
 	"driftlock/sim/scenario"
 	"driftlock/sim/spell"
@@ -53,7 +54,7 @@ type Parameter struct {
 
 	unit      unit
 	low, high int64  // what is allowed
-	usual     string // its values if a sweep only names it
+	defaults  string // its values if a sweep only names it
 	steps     int    // how many values a range has by default
 }
 
@@ -86,6 +87,9 @@ func Find(name string) (Parameter, error) {
 			return p, nil
 		}
 		names = append(names, p.Name)
+	}
+	if hint, ok := Hints[name]; ok {
+		return Parameter{}, fmt.Errorf("no axis is called %q: %s", name, hint)
 	}
 	if name == "renew" {
 		return Parameter{}, errors.New("the axis renew was removed: use tune.Vary in Go, " +
@@ -131,18 +135,15 @@ func (p Parameter) check(n int64) error {
 
 // text writes a value exactly, so that parse reads the same.
 func (p Parameter) text(n int64) string {
-	in := func(unit float64) string { return strconv.FormatFloat(float64(n)/unit, 'f', -1, 64) }
 	switch {
 	case p.unit == duration:
 		return strings.Replace(time.Duration(n).String(), "µ", "u", 1) // easier to type
 	case p.unit == count, n == 0:
 		return strconv.FormatInt(n, 10)
 	case p.unit == decimal:
-		return in(billion)
-	case n < billion/1000:
-		return in(billion/1e6) + "ppm"
+		return advice.Factor(n).String()
 	}
-	return in(billion/100) + "%"
+	return advice.Share(n).String()
 }
 
 // value returns a value as results show it.

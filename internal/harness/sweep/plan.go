@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/advice"
 	"driftlock/internal/job"
 	"driftlock/internal/lock/defaults"
 	"driftlock/redlock"
@@ -35,11 +37,13 @@ type Plan struct {
 	Runs uint64 `json:"runs"`          // of each cell; 0: until the sweep is stopped
 	Hold string `json:"hold,omitzero"` // see holdSteps
 
-	// Unless an axis sets the drift, clocks gain or lose ClockError in one TTL. Those of the kind
+	// On top of the drift that an axis sets, clocks gain or lose ClockError in one TTL. Those of the kind
 	// Clock do that no faster than Slew, if it is not 0.
 	ClockError clock.Duration `json:"clock_error"`
 	Clock      string         `json:"clock,omitzero"`
 	Slew       clock.Drift    `json:"slew_ppb,omitzero"`
+
+	Assumed advice.Assumed `json:"assumed,omitzero"`
 }
 
 // Kind implements job.Plan.
@@ -102,10 +106,11 @@ func (p Plan) Command() string {
 	}
 	if swept != nil {
 		flags = append([]string{"--sweep", strings.Join(swept, ",")}, flags...)
-	} else if p.Axis(Factor).Values == nil { // or tune would choose factors
+	}
+	if p.Axis(Factor).Values == nil { // or tune would choose factors
 		flags = append(flags, "--factor", p.Setting(0).text(Factor))
 	}
-	if p.Axis(Drift).Values == nil {
+	if p.hasClockError() && !p.Assumed.Error {
 		flags = append(flags, "--clock-error", p.ClockError.String())
 	}
 	if p.Clock != "" {
@@ -117,10 +122,23 @@ func (p Plan) Command() string {
 	return fmt.Sprintf("replay tune %s --runs %d --seed %d", cmdline.Join(flags...), p.Runs, p.Seed)
 }
 
+// hasClockError reports whether ClockError is a part of the description of the clocks.
+func (p Plan) hasClockError() bool { return p.ClockError > 0 || p.Axis(Drift).Values == nil }
+
 // A Setting has the value of every parameter and custom axis in one cell.
 type Setting map[string]int64
 
-// Setting returns the values of a cell. The first axis varies fastest.
+// axisValues returns the value of each axis in a cell. The first axis varies fastest.
+func (p Plan) axisValues(cell int) Setting {
+	s := make(Setting)
+	for _, axis := range p.Axes {
+		s[axis.Name] = axis.Values[cell%len(axis.Values)]
+		cell /= len(axis.Values)
+	}
+	return s
+}
+
+// Setting returns what the runs of a cell use. Its drift includes the correction of ClockError.
 func (p Plan) Setting(cell int) Setting {
 	s := Setting{
 		Factor:  redlock.DefaultDriftPPB,
@@ -130,17 +148,13 @@ func (p Plan) Setting(cell int) Setting {
 		Nodes:   5,
 		Clients: 1,
 	}
-	for _, axis := range p.Axes {
-		s[axis.Name] = axis.Values[cell%len(axis.Values)]
-		cell /= len(axis.Values)
-	}
+	maps.Copy(s, p.axisValues(cell))
 	ttl := time.Duration(s[TTL])
 	if _, set := s[Timeout]; !set {
 		s[Timeout] = int64(defaults.NodeTimeout(ttl))
 	}
-	if _, set := s[Drift]; !set {
-		s[Drift] = min(redlock.DriftFactor(ttl, time.Duration(p.ClockError)), cmp.Or(int64(p.Slew), maxDrift))
-	}
+	correction := min(redlock.DriftFactor(ttl, time.Duration(p.ClockError)), cmp.Or(int64(p.Slew), maxDrift))
+	s[Drift] = min(s[Drift]+correction, maxDrift)
 	return s
 }
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// A scope is the cells that one advice must cover.
+// A scope is the cells that one recommendation must cover.
 type scope struct {
 	name string // such as "clocks that drift by up to 1%"
 	has  func(*Cell) bool
@@ -20,7 +20,7 @@ type scope struct {
 func (g *Grid) scopes() (list []scope) {
 	ttls := g.values(ttlAxis)
 	for _, v := range g.values(driftAxis) {
-		name := driftingBy(v.Text) + withTTLs(ttls)
+		name := g.clocksWithDrift(v.Text) + withTTLs(ttls)
 		list = append(list, scope{name, func(c *Cell) bool { return c.At[driftAxis].Number <= v.Number }})
 	}
 	if list != nil {
@@ -37,7 +37,7 @@ func (g *Grid) scopes() (list []scope) {
 }
 
 // withTTLs names both ends of a range of TTLs. At a given drift a longer lock needs a larger factor, because
-// the drift buffer covers less of it, so no advice holds beyond the longest.
+// the drift buffer covers less of it, so no recommendation holds beyond the longest.
 func withTTLs(ttls []Value) string {
 	switch len(ttls) {
 	case 0:
@@ -48,18 +48,19 @@ func withTTLs(ttls []Value) string {
 	return fmt.Sprintf(", with a TTL from %s to %s", ttls[0].Text, ttls[len(ttls)-1].Text)
 }
 
-// An advice is the factor for a scope.
-type advice struct {
+// A recommendation is the factor for a scope.
+type recommendation struct {
 	clocks   string // the name of the scope
 	covered  cells  // with any factor
 	factor   Value  // to use; its text is "" if none is safe
 	smallest Value  // that is safe
+	notRun   string // the factor that is advised for these clocks, if the sweep lacks it
 }
 
 // answerWithFactor has a paragraph for each factor with the widest scope for which it is the one to use, and
 // one for the narrowest scope that no factor covers.
 func (g *Grid) answerWithFactor(shown cells) (answer []Conclusion) {
-	var list []advice
+	var list []recommendation
 	covered := 0
 	for _, s := range g.scopes() {
 		within := shown.where(s.has)
@@ -78,9 +79,9 @@ func (g *Grid) answerWithFactor(shown cells) (answer []Conclusion) {
 	}
 	for _, a := range list {
 		if a.factor.Text == "" {
-			answer = append(answer, Conclusion{Text: g.whyNone(a) + shown.needBeyond(a.covered), Scope: a.clocks})
+			answer = append(answer, Conclusion{Text: g.whyNone(a) + a.aboutNotRun() + shown.needBeyond(a.covered), Scope: a.clocks})
 		} else {
-			answer = append(answer, Conclusion{Text: g.recommend(a), Scope: a.clocks, Factor: a.factor.Text})
+			answer = append(answer, Conclusion{Text: g.recommend(a) + a.aboutNotRun(), Scope: a.clocks, Factor: a.factor.Text})
 		}
 	}
 	if shown.neediest() == nil && list[0].factor.Text != "" {
@@ -89,10 +90,10 @@ func (g *Grid) answerWithFactor(shown cells) (answer []Conclusion) {
 	return answer
 }
 
-// advise chooses among the factors that are safe in all of some cells. Like "replay tune", it goes below
-// the lock's default only if it must.
-func (g *Grid) advise(covered cells) advice {
-	a := advice{covered: covered}
+// advise chooses among the factors that are safe in all of some cells: the one that is advised for their clocks, or
+// else the smallest. It goes below the lock's default only if it must.
+func (g *Grid) advise(covered cells) recommendation {
+	a := recommendation{covered: covered}
 	byFactor := make(map[float64]cells)
 	for _, c := range covered {
 		byFactor[c.At[factorAxis].Number] = append(byFactor[c.At[factorAxis].Number], c)
@@ -106,19 +107,41 @@ func (g *Grid) advise(covered cells) advice {
 			safe = append(safe, factor)
 		}
 	}
+	advised := covered.advised()
+	isAdvised := func(v Value) bool { return advised > 0 && v.Text == number(advised) }
+	if advised > 0 && !slices.ContainsFunc(g.factors(), isAdvised) {
+		a.notRun = number(advised)
+	}
 	if safe == nil {
 		return a
 	}
 	a.smallest = safe[0]
-	for len(safe) > 1 && (safe[0].Number < defaultFactor || roundsUpTo(safe[0], safe[1])) {
+	safe = safe[max(slices.IndexFunc(safe, isAdvised), 0):]
+	for len(safe) > 1 && safe[0].Number < defaultFactor {
 		safe = safe[1:]
 	}
 	a.factor = safe[0]
 	return a
 }
 
-// roundsUpTo reports whether b is a rounder spelling of about the same factor, as 0.02 is of 0.019801981.
-func roundsUpTo(a, b Value) bool { return len(a.Text) > len(b.Text)+2 && b.Number-a.Number < 0.001 }
+// advised returns the factor that is advised for the worst clocks of some cells, or 0 if none covers them all.
+func (cs cells) advised() (factor float64) {
+	for _, c := range cs.where(func(c *Cell) bool { return c.Formula != nil }) {
+		if c.Formula.Advised == 0 {
+			return 0
+		}
+		factor = max(factor, c.Formula.Advised)
+	}
+	return factor
+}
+
+// aboutNotRun returns a sentence, after a space, if the sweep lacks the advised factor.
+func (a recommendation) aboutNotRun() string {
+	if a.notRun == "" {
+		return ""
+	}
+	return fmt.Sprintf(" The factor to use for these clocks is %s, which this sweep did not run.", a.notRun)
+}
 
 // factors returns the factors of the grid. The number of a fixed one is 0, as in Cell.At.
 func (g *Grid) factors() []Value {
@@ -132,9 +155,9 @@ func (cs cells) withFactor(factor Value) cells {
 	return cs.where(func(c *Cell) bool { return c.At[factorAxis].Number == factor.Number })
 }
 
-func (g *Grid) recommend(a advice) string {
+func (g *Grid) recommend(a recommendation) string {
 	text := fmt.Sprintf("Use a drift factor of %s for %s.", a.factor.Text, a.clocks)
-	if g.values(factorAxis) == nil {
+	if a.notRun != "" || (g.values(factorAxis) == nil && a.covered.advised() == 0) {
 		text = fmt.Sprintf("A drift factor of %s is enough for %s.", a.factor.Text, a.clocks)
 	}
 	with := a.covered.withFactor(a.factor)
@@ -177,8 +200,11 @@ func (cs cells) needBeyond(some cells) string {
 func (g *Grid) cost(with cells) (text string) {
 	if measured := with.where(func(c *Cell) bool { return c.Usable > 0 }); len(measured) > 0 {
 		worst := slices.MinFunc(measured, func(a, b *Cell) int { return cmp.Compare(a.Usable, b.Usable) })
-		ttl := cmp.Or(worst.At[ttlAxis].Text, g.fixed(ttlAxis))
-		text = fmt.Sprintf(" A holder may use %s of %s.", worst.usable(), strings.TrimSuffix("the TTL of "+ttl, " of "))
+		text = fmt.Sprintf(" A holder may use %s of the TTL", worst.usable())
+		if ttl := cmp.Or(worst.At[ttlAxis].Text, g.fixed(ttlAxis)); ttl != "" {
+			text += " of " + ttl
+		}
+		text += "."
 	}
 	var failed, lost float64
 	for _, c := range with {
@@ -199,7 +225,7 @@ func (g *Grid) cost(with cells) (text string) {
 }
 
 // whyNone explains why no factor is safe, by the cells with the largest one.
-func (g *Grid) whyNone(a advice) string {
+func (g *Grid) whyNone(a recommendation) string {
 	factors := g.factors()
 	largest := factors[len(factors)-1]
 	text := fmt.Sprintf("No factor of this sweep is safe for %s", a.clocks)

@@ -157,15 +157,26 @@ func (g *Grid) answerWithoutFactor(shown cells) []Conclusion {
 
 // clocks describes the worst clocks of the sweep.
 func (g *Grid) clocks() string {
-	switch drifts, offset := g.values(driftAxis), g.fixed("clock-error"); {
+	switch drifts := g.values(driftAxis); {
 	case drifts != nil:
-		return driftingBy(drifts[len(drifts)-1].Text)
-	case offset != "":
-		return strings.TrimSpace(g.fixed("clock") + " clocks that are at most " + offset + " off")
-	case g.fixed(driftAxis) != "":
-		return driftingBy(g.fixed(driftAxis))
+		return g.clocksWithDrift(drifts[len(drifts)-1].Text)
+	case g.fixed("clock-error") != "": // the fixed drift then includes the corrections
+		return g.clocksWithDrift(g.fixed("uncorrected-drift"))
 	}
-	return "the clocks of this sweep"
+	return g.clocksWithDrift(g.fixed(driftAxis))
 }
 
-func driftingBy(bound string) string { return "clocks that drift by up to " + bound }
+// clocksWithDrift describes the clocks of the sweep that have that drift beside their error. It may be "".
+func (g *Grid) clocksWithDrift(drift string) string {
+	var bounds []string
+	if drift != "" {
+		bounds = append(bounds, "drift by up to "+drift)
+	}
+	if offset := g.fixed("clock-error"); offset != "" {
+		bounds = append(bounds, "are at most "+offset+" off")
+	}
+	if bounds == nil {
+		return "the clocks of this sweep"
+	}
+	return strings.TrimSpace(g.fixed("clock") + " clocks that " + strings.Join(bounds, " and "))
+}

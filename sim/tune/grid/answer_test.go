@@ -16,7 +16,10 @@ func axis(name string, numbers ...float64) Axis {
 
 // example returns a grid whose cells hold if the factor is at least twice the drift, or a tenth of 1/TTL.
 func example(x, y Axis, edit func(c *Cell, x, y float64)) *Grid {
-	g := &Grid{Axes: []Axis{x, y}, Complete: true, Fixed: []Fixed{{"factor", "0.01"}, {"clock-error", "50ms"}}}
+	g := &Grid{Axes: []Axis{x, y}, Complete: true, Fixed: []Fixed{{"factor", "0.01"}}}
+	if g.values("drift") == nil {
+		g.Fixed = append(g.Fixed, Fixed{"clock-error", "50ms"})
+	}
 	for _, b := range y.Values {
 		for _, a := range x.Values {
 			c := Cell{At: map[string]Value{x.Name: a, y.Name: b}, Status: Held, Runs: 10, Grants: 10}

@@ -16,6 +16,9 @@ type Grid struct {
 	Complete bool     `json:"complete"` // false if runs are missing, because the sweep was stopped
 	Notes    []string `json:"notes"`    // what the result does not show, in sentences
 	Cells    []Cell   `json:"cells"`    // every combination; the first axis varies fastest
+
+	// Assumed has a paragraph for each default of "replay tune" on which the answer rests.
+	Assumed []string `json:"assumed,omitempty"`
 }
 
 // An Axis is a setting and the values that it takes, in ascending order of their numbers.
@@ -75,6 +78,9 @@ type Formula struct {
 	Factor float64 `json:"factor"` // the drift factor of the cell
 	Needed float64 `json:"needed"` // the smallest safe factor; 0 if the drift buffer is enough
 	Safe   bool    `json:"safe"`   // Factor is at least Needed
+
+	// Advised is the factor to use for these clocks, as "replay tune" gives it without a sweep; 0 if there is none.
+	Advised float64 `json:"advised,omitzero"`
 }
 
 // A Violation is a run that violated an invariant.

@@ -11,6 +11,7 @@ import (
 	"text/tabwriter"
 
 	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/advice"
 	"driftlock/internal/model/arith"
 	"driftlock/sim/story"
 	"driftlock/sim/verdict"
@@ -182,6 +183,7 @@ func (g *Grid) writeFoot(w io.Writer) {
 func (g *Grid) writeAnswer(w io.Writer) {
 	head := "Answer: "
 	fmt.Fprintln(w)
+	advice.WriteAssumptions(w, g.Assumed)
 	for _, paragraph := range g.Answer() {
 		story.Para(w, head, paragraph.Text)
 		head = strings.Repeat(" ", len(head))

@@ -13,10 +13,11 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// Spellings says what became of a command's former flags. Neither kind shows in its help.
+// Spellings says what became of a command's former flags, and of those that users may expect. None shows in its help.
 type Spellings struct {
 	Aliases map[string]string // today's name of a flag
 	Removed map[string]string // what to do instead
+	Hints   map[string]string // the same for a flag that never existed
 }
 
 // Apply lets a command accept aliases and any letter case, and explain the flags that it lacks.
@@ -40,6 +41,9 @@ func (s Spellings) Apply(cmd *cobra.Command) {
 		name := Keyword(unknown.GetSpecifiedName())
 		if instead, ok := s.Removed[name]; ok {
 			return Removed("--"+name, instead)
+		}
+		if hint, ok := s.Hints[name]; ok {
+			return fmt.Errorf("%w: %s", err, hint)
 		}
 		var known []string
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {

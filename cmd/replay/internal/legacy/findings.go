@@ -19,8 +19,8 @@ import (
 // Findings are what "search --records" wrote. Their seeds give other scenarios today, so a
 // violation is rerun from its file.
 type Findings struct {
-	Breaks []Break
-	Sums   []Sum
+	Violations []Violation
+	Sums       []Sum
 }
 
 // A Search identifies a search. All its shards have the same.
@@ -35,8 +35,8 @@ type Search struct {
 	Seeds    uint64 `json:"seeds"` // 0: until stopped
 }
 
-// A Break is a seed that violated an invariant.
-type Break struct {
+// A Violation is a seed that violated an invariant.
+type Violation struct {
 	Search
 	Seed      uint64   `json:"seed"`
 	Invariant string   `json:"invariant"` // "I1" to "I7"
@@ -49,13 +49,13 @@ type Break struct {
 // A Sum has the totals of a search or of one shard.
 type Sum struct {
 	Search
-	Shard   string         `json:"shard,omitzero"`   // such as "2/4"
-	Stopped bool           `json:"stopped,omitzero"` // before its last seed
-	Held    uint64         `json:"held"`
-	Broke   uint64         `json:"broke"`
-	Leases  uint64         `json:"leases"`
-	Closest *Closest       `json:"closest"`
-	Probes  map[string]int `json:"probes"` // how often each dangerous state was reached
+	Shard    string         `json:"shard,omitzero"`   // such as "2/4"
+	Stopped  bool           `json:"stopped,omitzero"` // before its last seed
+	Held     uint64         `json:"held"`
+	Violated uint64         `json:"broke"`
+	Leases   uint64         `json:"leases"`
+	Closest  *Closest       `json:"closest"`
+	Probes   map[string]int `json:"probes"` // how often each dangerous state was reached
 }
 
 // Closest is the passing run with the least slack.
@@ -65,8 +65,8 @@ type Closest struct {
 }
 
 type findingsLine struct {
-	Break *Break `json:"break,omitzero"`
-	Sum   *Sum   `json:"sum,omitzero"`
+	Violation *Violation `json:"break,omitzero"`
+	Sum       *Sum       `json:"sum,omitzero"`
 }
 
 // IsFindings reports whether a file that begins with head has search records.
@@ -93,7 +93,7 @@ func ReadFindings(name string, r io.Reader) (*Findings, error) {
 		}
 		return f.add(line)
 	})
-	if err == nil && len(f.Breaks)+len(f.Sums) == 0 {
+	if err == nil && len(f.Violations)+len(f.Sums) == 0 {
 		err = errors.New("there is no complete search record")
 	}
 	if err != nil {
@@ -103,7 +103,7 @@ func ReadFindings(name string, r io.Reader) (*Findings, error) {
 }
 
 func (f *Findings) add(line findingsLine) error {
-	b, s := line.Break, line.Sum
+	b, s := line.Violation, line.Sum
 	switch {
 	case (b == nil) == (s == nil):
 		return errors.New(`a search record has either "break" or "sum"`)
@@ -116,13 +116,13 @@ func (f *Findings) add(line findingsLine) error {
 	case b.invariant() == 0:
 		return fmt.Errorf("break.invariant %.40q: must be from I1 to I7", b.Invariant)
 	default:
-		f.Breaks = append(f.Breaks, *b)
+		f.Violations = append(f.Violations, *b)
 	}
 	return nil
 }
 
 // invariant returns the violated invariant, or 0 if it is unknown.
-func (b *Break) invariant() (i scenario.Invariant) {
+func (b *Violation) invariant() (i scenario.Invariant) {
 	_ = i.UnmarshalText([]byte(b.Invariant))
 	return i
 }
@@ -133,8 +133,8 @@ func (f *Findings) Text() (text []byte) {
 		b, _ := json.Marshal(line, json.Deterministic(true)) // it was read from JSON
 		text = append(append(text, b...), '\n')
 	}
-	for _, b := range f.Breaks {
-		add(findingsLine{Break: &b})
+	for _, b := range f.Violations {
+		add(findingsLine{Violation: &b})
 	}
 	for _, s := range f.Sums {
 		add(findingsLine{Sum: &s})
@@ -147,9 +147,9 @@ func (f *Findings) Text() (text []byte) {
 func (f *Findings) Summary(dir string) string {
 	var text strings.Builder
 	for _, s := range f.Sums {
-		fmt.Fprintf(&text, "%s: %d passed, %d failed, %d grants.\n", s.name(), s.Held, s.Broke, s.Leases)
+		fmt.Fprintf(&text, "%s: %d passed, %d failed, %d grants.\n", s.name(), s.Held, s.Violated, s.Leases)
 	}
-	for _, b := range f.Breaks {
+	for _, b := range f.Violations {
 		fmt.Fprintf(&text, "%s, seed %d: %v", b.Space, b.Seed, b.invariant())
 		if b.Margin != nil {
 			fmt.Fprintf(&text, " by %v", time.Duration(*b.Margin).Abs())

@@ -118,7 +118,7 @@ func TestShardsMergeToTheWholeSearch(t *testing.T) {
 
 func TestDamagedFindings(t *testing.T) {
 	lines := slices.Collect(strings.Lines(read(t, "search/shard-1.jsonl")))
-	if f := findings(t, lines[0]+lines[1][:40]); len(f.Breaks) != 1 || len(f.Missing()) != 1 {
+	if f := findings(t, lines[0]+lines[1][:40]); len(f.Violations) != 1 || len(f.Missing()) != 1 {
 		t.Errorf("a search that was killed: %+v, missing %q", f, f.Missing())
 	}
 	for want, text := range map[string]string{

@@ -13,11 +13,11 @@ func MergeFindings(all ...*Findings) *Findings {
 	merged := new(Findings)
 	searches := map[Search]shardSet{}
 	for _, f := range all {
-		merged.Breaks = append(merged.Breaks, f.Breaks...)
+		merged.Violations = append(merged.Violations, f.Violations...)
 		addSums(searches, f.Sums)
 	}
-	slices.SortStableFunc(merged.Breaks, compareBreaks)
-	merged.Breaks = slices.CompactFunc(merged.Breaks, func(a, b Break) bool { return compareBreaks(a, b) == 0 })
+	slices.SortStableFunc(merged.Violations, compareViolations)
+	merged.Violations = slices.CompactFunc(merged.Violations, func(a, b Violation) bool { return compareViolations(a, b) == 0 })
 	for _, search := range slices.SortedFunc(maps.Keys(searches), compareSearches) {
 		merged.Sums = append(merged.Sums, searches[search].joined()...)
 	}
@@ -40,7 +40,7 @@ func (f *Findings) Missing() (missing []string) {
 			}
 		}
 	}
-	for _, b := range f.Breaks {
+	for _, b := range f.Violations {
 		if searches[b.Search] == nil {
 			searches[b.Search] = shardSet{}
 			missing = append(missing, "the totals of "+(&Sum{Search: b.Search}).name())
@@ -89,7 +89,7 @@ func (set shardSet) total(search Search, n int) (whole Sum, complete bool) {
 			return Sum{}, false
 		}
 		whole.Held += s.Held
-		whole.Broke += s.Broke
+		whole.Violated += s.Violated
 		whole.Leases += s.Leases
 		whole.Closest = closer(whole.Closest, s.Closest)
 		for state, times := range s.Probes {
@@ -106,7 +106,7 @@ func closer(a, b *Closest) *Closest {
 	return cmp.Or(a, b)
 }
 
-func (s *Sum) runs() uint64 { return s.Held + s.Broke }
+func (s *Sum) runs() uint64 { return s.Held + s.Violated }
 
 func shardName(index, n int) string { return fmt.Sprintf("%d/%d", index+1, n) }
 
@@ -121,7 +121,7 @@ func (s *Sum) shards() int {
 	return n
 }
 
-func compareBreaks(a, b Break) int {
+func compareViolations(a, b Violation) int {
 	return cmp.Or(compareRuns(a.Search, b.Search), cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Invariant, b.Invariant))
 }
 

@@ -40,7 +40,7 @@ func Spaces() []Space {
 }
 
 // handover has the lock's default settings, and clocks that may be beyond them. A rival keeps asking
-// while the first lease ends, so that a lease which is trusted for too long shows as two holders.
+// while the first lease ends, so that a lease whose validity is too long shows as two holders.
 func handover() Space {
 	const ttl = 10 * time.Second
 	acquire, release := scenario.Step{Do: "acquire", Key: "k"}, scenario.Step{Do: "release", Key: "k"}

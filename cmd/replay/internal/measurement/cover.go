@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/tune"
+	"driftlock/internal/harness/advice"
 )
 
 // Drift returns a bound on how fast or slow the measured clocks ran, steps aside.
@@ -20,7 +20,7 @@ func (r *Result) Drift() clock.Drift {
 
 // Cover returns q, changed so that its answer covers the measured clocks, and a sentence about each
 // change. A clock is taken to keep its rate for a whole TTL, however short the measurement was.
-func (r *Result) Cover(q tune.Question) (_ tune.Question, notes []string) {
+func (r *Result) Cover(q advice.Question) (_ advice.Question, notes []string) {
 	var why string
 	for _, s := range r.Measured() {
 		if offset := max(abs(s.FirstOffset), abs(s.Offset)); offset > q.Error {
@@ -33,13 +33,14 @@ func (r *Result) Cover(q tune.Question) (_ tune.Question, notes []string) {
 		}
 	}
 	if why != "" {
+		q.Assumed.Error = false
 		notes = append(notes, why+" That replaces --clock-error.")
 	}
 	for _, s := range r.Measured() {
-		if q.Clock != "" && s.contradicts(q) {
+		if q.Clock.Name != "" && s.contradicts(q) {
 			const note = "The clock of %s was not seen to keep the limits of --clock %s, which is ignored."
-			notes = append(notes, fmt.Sprintf(note, s.Name, q.Clock))
-			q.Clock = ""
+			notes = append(notes, fmt.Sprintf(note, s.Name, q.Clock.Name))
+			q.Clock = advice.Clock{}
 		}
 	}
 	return q, notes
@@ -82,7 +83,7 @@ func (s Server) steppedWithin(window time.Duration) (most time.Duration) {
 }
 
 // contradicts reports whether the measurement speaks against relying on q.Clock.
-func (s Server) contradicts(q tune.Question) bool {
+func (s Server) contradicts(q advice.Question) bool {
 	answer, err := q.Answer()
 	if err != nil {
 		return false // the caller gets this error when it asks

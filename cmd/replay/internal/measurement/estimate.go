@@ -53,8 +53,8 @@ func ends(readings []Reading, parts int) (first, last Reading) {
 // rateBetween returns the mean rate between two readings, in ppm.
 func rateBetween(a, b Reading) Interval {
 	ppm := func(d time.Duration) float64 { return 1e6 * float64(d) / float64(max(b.At-a.At, 1)) }
-	gain, doubt := b.Offset-a.Offset, a.uncertainty()+b.uncertainty()
-	return Interval{Value: ppm(gain), Low: ppm(gain - doubt), High: ppm(gain + doubt)}
+	gain, uncertainty := b.Offset-a.Offset, a.uncertainty()+b.uncertainty()
+	return Interval{Value: ppm(gain), Low: ppm(gain - uncertainty), High: ppm(gain + uncertainty)}
 }
 
 // splitAtSteps returns the steps of a clock, and the stretches of quick readings between them.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/tune"
+	"driftlock/internal/harness/advice"
 )
 
 const ms, second = time.Millisecond, time.Second
@@ -37,9 +37,13 @@ func measure(random *rand.Rand, latency time.Duration, ahead course) *Result {
 	return &Result{For: clock.Duration(10 * second), Servers: []Server{s}}
 }
 
-func advise(t *testing.T, r *Result, kind string, ttl time.Duration) tune.Answer {
+func advise(t *testing.T, r *Result, kind string, ttl time.Duration) advice.Answer {
 	t.Helper()
-	q, _ := r.Cover(tune.Question{Error: 50 * ms, Clock: kind, TTL: ttl})
+	named, err := advice.FindClock(kind, advice.Clocks)
+	if err != nil {
+		t.Fatal(err)
+	}
+	q, _ := r.Cover(advice.Question{Error: 50 * ms, Clock: named, TTL: ttl, Buffer: 2 * ms})
 	answer, err := q.Answer()
 	if err != nil {
 		t.Fatal(err)
@@ -50,7 +54,7 @@ func advise(t *testing.T, r *Result, kind string, ttl time.Duration) tune.Answer
 // Whatever the latency, the TTL and the claimed kind of clock, validity ends before the key expires.
 func TestAdviceCoversTheRate(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	kinds := append(tune.ClockNames(), "")
+	kinds := append(advice.Names(advice.Clocks), "")
 	for range 500 {
 		drift := clock.Drift(random.IntN(90_000)>>random.IntN(6)) * clock.PPM
 		latency, ttl := 100*time.Microsecond<<random.IntN(11), 8*second<<random.IntN(7)
@@ -94,7 +98,7 @@ func TestAdviceForOtherCourses(t *testing.T) {
 func TestKindOfClockStaysUnlessContradicted(t *testing.T) {
 	r := measure(rand.New(rand.NewPCG(1, 2)), ms/10, func(at time.Duration) time.Duration { return at / 2000 })
 	for kind, want := range map[string]string{"chrony-limited": "chrony-limited", "quartz": ""} {
-		if got := advise(t, r, kind, 30*second).Clock; got != want {
+		if got := advise(t, r, kind, 30*second).Clock.Name; got != want {
 			t.Errorf("500 ppm with %s: the answer relies on %q", kind, got)
 		}
 	}

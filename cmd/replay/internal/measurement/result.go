@@ -1,5 +1,5 @@
 // Package measurement estimates how the clocks of servers run against the local one, stores the
-// result, and turns it into a question for package tune.
+// result, and turns it into a question for package advice.
 package measurement
 
 import (

@@ -29,7 +29,7 @@ type body struct {
 	*grid.Grid
 	Violated, Held, Nothing int    // cells
 	Predicted, Unpredicted  int    // violated cells whose factor is below the formula's, and the others
-	Doubtful                int    // cells that held, with a caveat
+	WithCaveat              int    // cells that held, with a caveat
 	Repeat                  string // the command of the sweep
 	HasFormula              bool
 	Columns                 []string
@@ -95,7 +95,7 @@ func (b *body) add(c grid.Cell) {
 	r := row{Cell: c, Figures: figures(c), Caveat: caveat(c)}
 	r.KnowsFailed, r.KnowsLost = c.Measured()
 	if r.Caveat != "" {
-		b.Doubtful++
+		b.WithCaveat++
 	}
 	b.HasFormula = b.HasFormula || c.Formula != nil
 	if x := c.Violation; x != nil {

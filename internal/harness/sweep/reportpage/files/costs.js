@@ -91,7 +91,7 @@ export function drawCost(plot, slice, metric, rowName) {
     const value = metric.of(cell);
     if (!Number.isFinite(value)) return;
     const box = { x: x(i) - 4.5, y: y(value) - 4.5, width: 9, height: 9, rx: cell.status === 'violated' ? 0 : 5 };
-    const point = svg(plot, 'rect', { class: `point ${cell.caveat ? 'doubtful' : cell.status}`, ...box });
+    const point = svg(plot, 'rect', { class: `point ${cell.caveat ? 'with-caveat' : cell.status}`, ...box });
     svg(point, 'title', {}, `${metric.format(value)}, ${cell.status}`);
     point.onclick = () => slice.choose(cell);
     if (cell !== slice.chosen) return;

@@ -6,10 +6,10 @@ import { labelColumns, position } from './slice.js';
 /** @import { Cell, Slice } from './slice.js' */
 /** @typedef {{x: (column: number) => number, y: (row: number) => number}} Centres of the cells, in pixels */
 
-const doubtful = 'held, but below the formula or most acquires failed';
+const withCaveat = 'held, but below the formula or most acquires failed';
 
 /** @param {Cell} cell */
-const kindOf = (cell) => (cell.caveat ? doubtful : cell.status);
+const kindOf = (cell) => (cell.caveat ? withCaveat : cell.status);
 
 /**
  * @param {SVGSVGElement} plot which has an id
@@ -42,7 +42,7 @@ export function drawSafety(plot, slice) {
   const fills = {
     violated: 'var(--violated)',
     held: 'var(--held-area)',
-    [doubtful]: 'var(--fault-area)',
+    [withCaveat]: 'var(--fault-area)',
     'shows-nothing': stripes(plot, plot.id + '-stripes', 'var(--line)'),
   };
   drawCells(plot, slice, at, fills);

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"driftlock/sim/tune/grid"
+)
+
+// tuneJSON is the output of tune --json, with or without a sweep.
+type tuneJSON struct {
+	grid.Grid
+	Factor string
+	Answer []grid.Conclusion
+}
+
+func tuneAsJSON(t *testing.T, flags string) (report tuneJSON) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(expect(t, "tune --json --runs 1 --nodes 1 "+flags, 0)), &report); err != nil {
+		t.Fatal(err)
+	}
+	return report
+}
+
+func TestSameClocksSameFactor(t *testing.T) {
+	for clocks, want := range map[string]string{
+		"--drift 200ppm --ttl 8s":                    "0.01",
+		"--clock chrony --ttl 8s":                    "0.013",
+		"--clock chrony --drift 0.1% --ttl 8s":       "0.015",
+		"--clock chrony --clock-error 1h --ttl 8s":   "0.17",  // beyond the default factors
+		"--clock-error 85ms --ttl 8s":                "0.022", // the default factors have 0.0215, which is safe too
+		"--drift 1% --buffer 0 --ttl 20ms --delay 0": "0.069",
+	} {
+		if got := tuneAsJSON(t, clocks).Factor; got != want {
+			t.Errorf("%s: the factor is %s, want %s", clocks, got, want)
+		}
+		for _, sweep := range []string{"", "--sweep factor", "--sweep factor --factor 0.3", "--loss 0,1ppm"} {
+			if got := tuneAsJSON(t, clocks+" "+sweep).Answer; len(got) != 1 || got[0].Factor != want {
+				t.Errorf("%s %s: the answer is %q, want a factor of %s", clocks, sweep, got, want)
+			}
+		}
+	}
+}
+
+func TestListedFactorsStay(t *testing.T) {
+	want := []grid.Value{{Text: "0.01", Number: 0.01}, {Text: "0.1", Number: 0.1}}
+	for _, listed := range []string{"--factor 0.01,0.1", "--sweep factor=0.01..0.1:2", "--sweep factor --factor 0.01,0.1"} {
+		if got := tuneAsJSON(t, "--clock chrony --ttl 8s "+listed).Axes[0].Values; !slices.Equal(got, want) {
+			t.Errorf("%s: the factors are %v", listed, got)
+		}
+	}
+}
+
+// The runs have drift and corrections together, and the grid is labelled with the drifts that were given.
+func TestDriftAndCorrectionsAddUp(t *testing.T) {
+	report := tuneAsJSON(t, "--clock chrony --ttl 10s --drift 0,0.1% --factor 0.011")
+	last := report.Cell(1)
+	if report.Cell(0).Status != grid.Held || last.Status != grid.Violated || last.At["drift"].Text != "0.1%" {
+		t.Fatalf("the cells are %+v", report.Cells)
+	}
+	expect(t, strings.TrimPrefix(last.Violation.Command, "replay "), 1, last.Violation.Text)
+	again := tuneAsJSON(t, strings.TrimPrefix(report.Command, "replay tune "))
+	if !slices.Equal(again.Fixed, report.Fixed) || !slices.Equal(again.Assumed, report.Assumed) {
+		t.Errorf("%s gives %v and %q", report.Command, again.Fixed, again.Assumed)
+	}
+}
+
+func TestAssumptionsComeFirst(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const unbounded = "Without that bound, chrony needs a factor of 0.17."
+	for flags, want := range map[string]string{ // "": the answer rests on no default
+		"--clock chrony --ttl 8s":                    unbounded,
+		"--clock chrony --ttl 100ms,8s":              unbounded, // only the longer TTL rests on it
+		"--clock ntpd --ttl 8s --sweep factor":       "no factor is enough: ntpd steps an error above 128ms.",
+		"--ttl 8s":                                   "0.17 for chrony, 0.01 for chrony-limited",
+		"--clock-error 1s":                           "0.067 covers a TTL of 29.9s or more, and none covers every TTL.",
+		"--clock chrony --clock-error 50ms":          "0.01 covers a TTL of 10s or more, and 0.17 covers any.",
+		"--clock chrony --clock-error 50ms --ttl 8s": "",
+		"--clock chrony-limited":                     "",
+		"--drift 200ppm":                             "",
+	} {
+		out := strings.Join(strings.Fields(expect(t, "tune --runs 1 --nodes 1 --out report "+flags, 0)), " ")
+		before, _, _ := strings.Cut(out, "redlock.WithClockDriftFactor")
+		before, _, _ = strings.Cut(before, "Answer:")
+		_, assumed, _ := strings.Cut(before, "Assumed:")
+		if (assumed == "") != (want == "") || !strings.Contains(assumed, want) {
+			t.Errorf("%s: the answer follows the assumption %q, want %q", flags, assumed, want)
+		}
+		for _, file := range []string{"report/index.html", "report/sweep.json"} {
+			if !strings.Contains(contentOf(t, file), want) {
+				t.Errorf("%s: %s lacks %q", flags, file, want)
+			}
+		}
+	}
+}
