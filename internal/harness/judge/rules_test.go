@@ -55,11 +55,17 @@ var effects = map[rules.Rule]func(t *testing.T) bool{
 		j.Judge(service(scenario.Fault{Kind: fault.Pause, On: "c1", At: 9 * second, For: second}), judge.OwnFaults)
 		return moved
 	},
-	rules.PauseAfterArrival: func(t *testing.T) bool {
+	rules.PauseAfterArrival: func(t *testing.T) (answered bool) {
 		sc := service()
 		sc.Aimed = []scenario.Aimed{{Kind: scenario.PauseBeforeReply, On: "c1", Call: "INCR", For: 30 * second}}
-		retried := len(newJudge(t, first(count)).Try(sc).History.Calls) > 1
-		return !retried
+		newJudge(t, first(func(p *sim.Process) {
+			once := simredis.Options(p, "A")
+			once.MaxRetries = -1 // versions of go-redis differ in how they retry
+			rdb := redis.NewClient(once)
+			defer rdb.Close()
+			answered = rdb.Incr(p.Context(), "k").Err() == nil
+		})).Try(sc)
+		return answered
 	},
 	rules.BoundedPause: func(t *testing.T) bool {
 		sc := service(scenario.Fault{Kind: fault.Pause, On: "c1", At: second, For: second})
