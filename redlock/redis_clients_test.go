@@ -3,6 +3,7 @@ package redlock_test
 import (
 	"context"
 	"errors"
+	"math"
 	"net"
 	"reflect"
 	"strings"
@@ -222,7 +223,16 @@ func TestRefusedDialIsNamed(t *testing.T) {
 	t.Parallel()
 	s := startServers(t, 1)[0]
 	s.Kill()
-	l := redlock.NewLock(newClient(t, s.Addr, func(o *redis.Options) { o.DialerRetryTimeout = time.Hour }))
+	l := redlock.NewLock(newClient(t, s.Addr, func(o *redis.Options) {
+		o.DialerRetries, o.DialerRetryTimeout, o.DialTimeout = math.MaxInt, 10*ms, time.Hour
+		o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			if t.Context().Err() == nil {
+				return new(net.Dialer).DialContext(ctx, network, addr)
+			}
+			conn, peer := net.Pipe() // only a success ends the retries
+			return conn, peer.Close()
+		}
+	}))
 	eventually(t, "the error names the refusal", func() bool {
 		_, err := l.Acquire(t.Context(), "k", time.Second)
 		return errors.Is(err, syscall.ECONNREFUSED)
