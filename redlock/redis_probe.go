@@ -32,12 +32,11 @@ func (n *redisNode) probe(key string, timeout time.Duration) (alive bool, dialEr
 	}
 	hasty := client
 	if c, ok := client.(*redis.Client); ok {
-		if err := dial(c, timeout); err != nil {
+		copied := c.WithTimeout(timeout) // the pool then discards a silent connection soon
+		if err := dial(c, copied, timeout); err != nil {
 			return false, redact(err)
 		}
-		// The pool then discards a silent connection soon. Use this copy only for commands: in go-redis 9.17,
-		// its Subscribe and PoolStats panic.
-		hasty = c.WithTimeout(timeout)
+		hasty = copied
 	}
 	// The first round takes all idle connections at once, so that the second gets a new one.
 	alive = anyAnswers(hasty, key, idleConnections(client), timeout) || anyAnswers(hasty, key, 1, timeout)
@@ -47,40 +46,47 @@ func (n *redisNode) probe(key string, timeout time.Duration) (alive bool, dialEr
 	return alive, nil
 }
 
-// A pendingDial is a dial of a probe, with its handshake.
-type pendingDial struct {
-	done chan struct{}
-	err  error // set before done is closed
-}
-
-// pendingDials maps a *redis.Client to its *pendingDial. A handshake with a frozen server lasts for the client's own
-// read timeout, which may be endless. So probes share one, and don't pile up connections.
-var pendingDials sync.Map
+// slowDials has each *redis.Client on which a probe's dial is in flight with the client's own timeouts.
+var slowDials sync.Map
 
 // dial returns the error of a dial that fails before the timeout. It opens a connection for subscriptions,
 // because only that is dialled just once and through the client's hooks. It sends no command of its own.
-func dial(c *redis.Client, timeout time.Duration) error {
+// Hasty is c with that timeout.
+func dial(c, hasty *redis.Client, timeout time.Duration) error {
+	subscriber, done := hasty, func() {}
+	if !canSubscribe(hasty) {
+		// A handshake with a frozen server then lasts for c's read timeout, which may be endless. So that
+		// connections don't pile up, there is one at a time.
+		if _, inFlight := slowDials.LoadOrStore(c, true); inFlight {
+			return nil
+		}
+		subscriber, done = c, func() { slowDials.Delete(c) }
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	entry, joined := pendingDials.LoadOrStore(c, &pendingDial{done: make(chan struct{})})
-	pending := entry.(*pendingDial)
-	if !joined {
-		go func() { // a dialer may ignore ctx, as that of go-redis does with TLS
-			conn := c.Subscribe(ctx)
-			defer conn.Close()
-			_, pending.err = conn.ReceiveTimeout(ctx, time.Nanosecond)
-			pendingDials.Delete(c)
-			close(pending.done)
-		}()
-	}
+	result := make(chan error, 1)
+	go func() { // a dialer may ignore ctx, as that of go-redis does with TLS
+		defer done()
+		conn := subscriber.Subscribe(ctx)
+		defer conn.Close()
+		_, err := conn.ReceiveTimeout(ctx, time.Nanosecond)
+		result <- err
+	}()
 	select {
-	case <-pending.done:
-		if failedToDial(pending.err) {
-			return pending.err
+	case err := <-result:
+		if failedToDial(err) {
+			return err
 		}
 	case <-ctx.Done():
 	}
 	return nil
+}
+
+// canSubscribe is false for what WithTimeout returns in go-redis 9.17. That lacks the pool for subscriptions, so its
+// Subscribe and PoolStats panic.
+func canSubscribe(c *redis.Client) bool {
+	pool := reflect.ValueOf(c).Elem().FieldByName("pubSubPool")
+	return !pool.IsValid() || !pool.IsZero()
 }
 
 // failedToDial reports whether err is neither a timeout nor from a connection that was established.
