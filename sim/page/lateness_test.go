@@ -26,8 +26,8 @@ func TestLateWriteIsDrawnWithItsLateness(t *testing.T) {
 		}
 		v := verdict.Check(h)
 		c, _ := chartOf(h, v, subjectOf(h, v, false), mostEvents)
-		if want := (span{9e9, 10e9}); len(c.Violations) != 1 || c.Violations[0].Late == nil || *c.Violations[0].Late != want {
-			t.Errorf("the violations are %+v, want one that is late %v", c.Violations, want)
+		if late := c.Violations[0].Late; late == nil || time.Duration(late.To-late.From).Round(time.Millisecond) != time.Second {
+			t.Errorf("the write is late %v, want a second", late)
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"driftlock/internal/job"
 	"driftlock/sim"
 	"driftlock/sim/tune/grid"
+	"driftlock/sim/world"
 )
 
 // An Experiment is a sweep: it runs the same seeds with every combination of the values of its axes.
@@ -102,6 +103,10 @@ func (e Experiment) sweep() (*sweep.Sweep, error) {
 	}
 	if err := judge.CheckOptions(e.Workload != nil, e.Options); err != nil {
 		return nil, err
+	}
+	if r := world.RulesOf(e.Options...); r.MinMargin != nil || len(r.Accepted) > 0 {
+		return nil, errors.New("a sweep counts every violation and has margins of its own: " +
+			"leave out simtest.MinMargin and simtest.Accept")
 	}
 	if e.Workload != nil {
 		s.Workload = func(p *sim.Process, values sweep.Setting) { e.Workload(p, Setting{values}) }

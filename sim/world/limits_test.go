@@ -24,7 +24,7 @@ func TestStuck(t *testing.T) {
 		do   Workload
 	}{
 		{"channel", "chan receive", func(p *Process) { <-make(chan int) }},
-		{"mutex", "sync.(*Mutex).Lock", func(p *Process) { mu.Lock() }},
+		{"mutex", "Mutex", func(p *Process) { mu.Lock() }},
 		{"real time", "time.Sleep", func(p *Process) { time.Sleep(time.Hour) }},
 		{"channel in a timer", "TestStuck.func4.1", func(p *Process) {
 			p.Clock().AfterFunc(time.Second, func() { <-make(chan int) })

@@ -310,7 +310,9 @@ func (e *edge) collide(rival clock.Duration, place placement) noMargin {
 		return why
 	}
 	worst := slices.MaxFunc(latest, func(a, b delayed) int { return cmp.Compare(a.last, b.last) })
-	e.noteMargin(margin{is: rival - worst.last, lease: lease, in: e.in, countsFromReply: worst.countsFromReply})
+	e.noteMargin(margin{
+		is: rival - worst.last, lease: lease, in: e.in, countsFromReply: worst.countsFromReply, fenced: !e.mark.unfenced,
+	})
 	if e.failed == nil {
 		e.stepBack(rival, place)
 	}

@@ -18,6 +18,7 @@ type margin struct {
 	lease           clock.Duration
 	in              scenario.Scenario // which has the clocks and the latency
 	countsFromReply bool
+	fenced          bool // the work does not rest on the lease
 }
 
 // A noMargin says why none could be measured.

@@ -15,8 +15,11 @@ import (
 
 const never = clock.Duration(scenario.Never)
 
-// A mark names the work that a lease protects. One of the two may be "".
-type mark struct{ section, resource string }
+// A mark names the work that a lease protects. One of the two names may be "".
+type mark struct {
+	section, resource string
+	unfenced          bool // some of it has no fencing token
+}
 
 // A start is the beginning of a client's work: of a section, or else of the read on which a write rests.
 type start struct {
@@ -30,9 +33,10 @@ func markOf(h *history.History, client int) (m mark) {
 		switch e := &h.All[i]; {
 		case int(e.Client) != client:
 		case e.Kind == history.Entered:
-			m.section = cmp.Or(m.section, h.Text(e.Key))
+			m.section, m.unfenced = cmp.Or(m.section, h.Text(e.Key)), true
 		case event.IsWrite(e):
 			m.resource = cmp.Or(m.resource, h.Text(event.Resource(e)))
+			m.unfenced = m.unfenced || event.IsUnfencedWrite(e)
 		}
 	}
 	return m

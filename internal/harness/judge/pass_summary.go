@@ -76,6 +76,8 @@ func (c *Coverage) isIdle() bool { return !c.mayLock() && c.commands+c.requests+
 
 func (c *Coverage) driftMargin() (r remarks) {
 	switch m := c.aimed.margin; {
+	case m != nil && m.fenced:
+		r.addIf(true, "%v. The work has fencing tokens, so it needs none", m)
 	case m != nil && !hooks.Enabled() && !c.usesLock:
 		r.addIf(true, "%v. Package time did not drift, so a deadline that is kept with it has less", m)
 	case m != nil:
@@ -94,9 +96,9 @@ func (c *Coverage) acceptedFailures() (r remarks) {
 }
 
 func (c *Coverage) warnings() (r remarks) {
-	if m := c.aimed.margin; m != nil && m.rounded() < 0 {
-		r.addIf(true, "The drift margin is %v. No run has failed by it, because a pause excuses sections that overlap, "+
-			"and fencing refuses a late write. To make it fail the test, pass the option simtest.MinMargin(0).", m)
+	if m := c.aimed.margin; m != nil && m.rounded() < 0 && !m.fenced {
+		r.addIf(true, "The drift margin is %v. No run has failed by it, because a pause excuses sections that overlap. "+
+			"To make it fail the test, pass the option simtest.MinMargin(0).", m)
 	}
 	r.addIf(c.slowRuns > 0, "Recovery is slow in %d runs: %q did not hold after %s without faults, but it did after %s. "+
 		"Recovery(d) on the space sets a limit.",

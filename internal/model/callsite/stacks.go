@@ -5,6 +5,7 @@ package callsite
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -12,20 +13,30 @@ import (
 // A StackError is an error with the goroutines that it is about.
 type StackError struct {
 	Err        error
-	Goroutines [][]Frame // those with the user's code first, and each stack once
+	goroutines []goroutine // those with the user's code first, and each stack once
 }
+
+type goroutine struct {
+	waitsFor string // such as "chan receive"; "": it runs
+	frames   []Frame
+}
+
+var waitReason = regexp.MustCompile(`^goroutine \d+[^\[]*\[([^\],]+?)( \(durable\))?[\],]`)
 
 // WithStacks adds stack traces to an error. A blank line parts them.
 func WithStacks(err error, traces string) *StackError {
 	e := &StackError{Err: err}
 	for trace := range strings.SplitSeq(traces, "\n\n") {
-		frames := Workload(Parse(trace))
-		if known := func(other []Frame) bool { return slices.Equal(other, frames) }; len(frames) > 0 &&
-			!slices.ContainsFunc(e.Goroutines, known) {
-			e.Goroutines = append(e.Goroutines, frames)
+		g := goroutine{frames: Workload(Parse(trace))}
+		if m := waitReason.FindStringSubmatch(trace); m != nil && !strings.HasPrefix(m[1], "runn") {
+			g.waitsFor = m[1]
+		}
+		known := func(other goroutine) bool { return slices.Equal(other.frames, g.frames) }
+		if len(g.frames) > 0 && !slices.ContainsFunc(e.goroutines, known) {
+			e.goroutines = append(e.goroutines, g)
 		}
 	}
-	slices.SortStableFunc(e.Goroutines, func(a, b []Frame) int { return distanceToUser(a) - distanceToUser(b) })
+	slices.SortStableFunc(e.goroutines, func(a, b goroutine) int { return distanceToUser(a.frames) - distanceToUser(b.frames) })
 	return e
 }
 
@@ -43,27 +54,30 @@ func (e *StackError) Error() string { return e.Err.Error() + ":\n" + e.Stacks() 
 
 // Line returns the line that a reader would look at, or "".
 func (e *StackError) Line() string {
-	if len(e.Goroutines) == 0 {
+	if len(e.goroutines) == 0 {
 		return ""
 	}
-	return Lines(e.Goroutines[0])
+	return Lines(e.goroutines[0].frames)
 }
 
 // Stacks returns the first few goroutines. Of the calls inside libraries, it keeps the one that the user's code has made.
 func (e *StackError) Stacks() string {
-	const shown = 5
+	const shown = 10
 	var texts []string
-	for _, frames := range e.Goroutines[:min(len(e.Goroutines), shown)] {
+	for _, g := range e.goroutines[:min(len(e.goroutines), shown)] {
 		var lines []string
+		frames := g.frames
 		if i := slices.IndexFunc(frames, Frame.isUsers); i > 0 {
 			lines, frames = []string{"in " + frames[i-1].Function + ", called by"}, frames[i:]
+		} else if g.waitsFor != "" {
+			lines = []string{"[" + g.waitsFor + "]"}
 		}
 		for _, f := range frames {
 			lines = append(lines, f.String())
 		}
 		texts = append(texts, strings.Join(lines, "\n"))
 	}
-	if more := len(e.Goroutines) - shown; more > 0 {
+	if more := len(e.goroutines) - shown; more > 0 {
 		texts = append(texts, fmt.Sprintf("and %d more goroutines", more))
 	}
 	return strings.Join(texts, "\n\n")
