@@ -128,7 +128,7 @@ func (t *tuner) run() error {
 		t.plan.Axes[factors] = t.plan.Axes[factors].With(t.plan.Advised()...)
 	case factors >= 0: // the user's own
 	case len(t.swept) > 0 || t.plan.Cells() > 1:
-		t.plan.Axes = append(t.plan.Axes, sweep.NewAxis(sweep.Factor, t.plan.DefaultFactor()))
+		t.plan.Axes = append(t.plan.Axes, sweep.NewAxis(sweep.Factor, t.plan.DefaultFactors()...))
 	default:
 		return t.answerAndTry()
 	}

@@ -12,6 +12,7 @@ require (
 	github.com/gocraft/work v0.5.0
 	github.com/gomodule/redigo v1.9.3
 	github.com/hibiken/asynq v0.26.0
+	github.com/patrickmn/go-cache v2.1.0+incompatible
 )
 
 require (

@@ -36,6 +36,7 @@ var table = []struct {
 	{"TestWorkStops", true, ""},
 	{"TestWorkDoesEachJob", true, `no-recovery .* Cause: the reply to c\d's EVAL\w* at work/worker.go:\d+ got lost Redis:`},
 	{"TestAsynqDoesEachTask", true, ""},
+	{"TestCacheEntriesExpire", false, `served at the age of .* Cause: the clock of c\d went back.* Prevent: Skew`},
 }
 
 // TestTable searches with the default budget. Each bug must be found with five seeds.

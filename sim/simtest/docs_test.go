@@ -16,6 +16,9 @@ var update = flag.Bool("update", false, "rewrite the recorded hashes, and the ou
 // the counts of a summary.
 var varies = regexp.MustCompile(`\(\d+\.\d+s\)|\t\d+\.\d+s|in (scenario|aimed run) \d+|(?s:Covered:.*?Control:)`)
 
+// progressLine appears on a slow computer.
+var progressLine = regexp.MustCompile(`(?m)^.*still searching after.*\n`)
+
 // TestDocs follows docs/tutorial.md. It writes the files that the page shows, applies its diffs, and compares what the
 // commands print with the page.
 func TestDocs(t *testing.T) {
@@ -39,6 +42,7 @@ func TestDocs(t *testing.T) {
 			m.patch(body)
 		case isCommand:
 			out, _ := m.command("sh", "-c", command).CombinedOutput()
+			out = progressLine.ReplaceAll(out, nil)
 			blocks[i] = "\n" + first + "\n" + string(out)
 			if !*update && varies.ReplaceAllString(string(out), "…") != varies.ReplaceAllString(rest, "…") {
 				t.Errorf("%s shows another output of %q. To rewrite it, run go test ./sim/simtest -run TestDocs -update\n"+

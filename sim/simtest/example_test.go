@@ -34,6 +34,8 @@ func TestExamples(t *testing.T) {
 		{"Check_ownLocker", ExampleCheck_ownLocker},
 		{"ForCorrectness", ExampleForCorrectness},
 		{"LockKeys", ExampleLockKeys},
+		{"MinMargin", ExampleMinMargin},
+		{"Accept", ExampleAccept},
 		{"Run", ExampleRun},
 		{"Replay", ExampleReplay},
 		{"Draw", ExampleDraw},
@@ -104,6 +106,34 @@ func ExampleForCorrectness() {
 				return balance.WriteFenced(ctx, fence)
 			})
 		}, simtest.ForCorrectness())
+	})
+}
+
+func ExampleMinMargin() {
+	inTest(func(t *testing.T) {
+		simtest.Check(t, sim.Service(), func(p *sim.Process) {
+			const ttl, allowance = 10 * time.Second, 300 * time.Millisecond
+			deadline := p.Clock().Now().Add(ttl - allowance) // before the request
+			if !simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), ttl).Val() {
+				return
+			}
+			if left := p.Clock().Until(deadline); left > 0 {
+				defer p.Critical("export")()
+				p.Sleep(left)
+			}
+		}, simtest.MinMargin(100*time.Millisecond))
+	})
+}
+
+// A server that restarts without its keys loses the order. The test goes on to look for other ways to lose it.
+func ExampleAccept() {
+	inTest(func(t *testing.T) {
+		simtest.Check(t, sim.Service().Recovery(time.Minute), func(p *sim.Process) {
+			rdb, order := simredis.Client(p, "A"), "order:"+p.Name()
+			if rdb.Set(p.Context(), order, "paid", 0).Err() == nil {
+				p.Eventually("the order is stored", func() error { return rdb.Get(context.Background(), order).Err() })
+			}
+		}, simtest.Accept("the order is stored", "A crashed"))
 	})
 }
 

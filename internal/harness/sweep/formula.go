@@ -35,13 +35,11 @@ func (p Plan) Advised() []int64 {
 	return NewAxis(Factor, factors...).Values
 }
 
-// DefaultFactor returns the factor to run with if the user gives none: the one that the mildest clocks of the plan
-// need. So the cells with worse clocks show where it ends.
-func (p Plan) DefaultFactor() int64 {
-	if factors := p.Advised(); len(factors) > 0 {
-		return factors[0]
-	}
-	return redlock.DefaultDriftPPB
+// DefaultFactors returns the factors to run with if the user gives none: the lock's default, and the one that the mildest
+// clocks of the plan need. So the cells with worse clocks show where each ends.
+func (p Plan) DefaultFactors() []int64 {
+	advised := p.Advised()
+	return append([]int64{redlock.DefaultDriftPPB}, advised[:min(1, len(advised))]...)
 }
 
 // assumptions returns the defaults on which the answers rest. Of the cells that rest on the most, it describes the one
