@@ -17,18 +17,11 @@ func TestWorkDoesEachJob(t *testing.T) {
 	simtest.Check(t, sim.Service().Durable().Recovery(12*time.Minute), enqueueAndWork)
 }
 
-// The lost fetch ends the search above. This one goes on past it, and shows whether the reaper is fixed.
+// The lost fetch ends the search above. Without faults of the network, it shows whether the reaper is fixed.
 func TestWorkSurvivesCrashes(t *testing.T) {
 	onRequest(t)
 	needsJobs(t)
-	simtest.Check(t, sim.Service().Durable().Recovery(12*time.Minute), enqueueAndWork, lostFetch...)
-}
-
-// lostFetch has the ways in which a worker that stays alive can miss the reply to its fetch.
-var lostFetch = []sim.Option{
-	simtest.Accept("each accepted job is done", "lost"),
-	simtest.Accept("each accepted job is done", "could not reach"),
-	simtest.Accept("each accepted job is done", "reset"),
+	simtest.Check(t, sim.Service().Calm().With("death").With("restart").Recovery(12*time.Minute), enqueueAndWork)
 }
 
 func enqueueAndWork(p *sim.Process) {

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"driftlock/clock"
-	"driftlock/internal/model/arith"
 )
 
 // An Aimed fault waits for a call of a client's code, and strikes it once. Code takes no simulated time, so no fault
@@ -106,7 +105,7 @@ func (a *Aimed) Says() string {
 	case a.Key != "":
 		call += fmt.Sprintf(" of %.60q", a.Key)
 	}
-	lasts := Span(clock.Duration(arith.RoundNearest(int64(a.For), 5))) // a bisection leaves more digits
+	lasts := about(a.For)
 	switch a.Kind {
 	case PauseBefore:
 		return fmt.Sprintf("%s was paused for %s before its %s", a.On, lasts, call)

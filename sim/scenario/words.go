@@ -1,9 +1,11 @@
 package scenario
 
 import (
-	"driftlock/clock"
 	"fmt"
 	"strings"
+
+	"driftlock/clock"
+	"driftlock/internal/model/arith"
 )
 
 // This file writes times, speeds and machines for people.
@@ -19,15 +21,18 @@ func Names(list []string) string {
 // During returns when something happened: " from 1s to 3s", or " from 1s on".
 func (s *Scenario) During(at, lasts clock.Duration) string {
 	if lasts <= 0 || at+lasts >= s.Until+s.Grace {
-		return fmt.Sprintf(" from %s on", Span(at))
+		return fmt.Sprintf(" from %s on", about(at))
 	}
-	return fmt.Sprintf(" from %s to %s", Span(at), Span(at+lasts))
+	return fmt.Sprintf(" from %s to %s", about(at), about(at+lasts))
 }
 
 // Span writes a duration without its zeros: "1m" instead of "1m0s".
 func Span(d clock.Duration) string {
 	return strings.Replace(strings.Replace(d.String(), "m0s", "m", 1), "h0m", "h", 1)
 }
+
+// about is Span with at most six digits. A bisection leaves more than a reader needs.
+func about(d clock.Duration) string { return Span(clock.Duration(arith.RoundNearest(int64(d), 6))) }
 
 // Speed returns how fast a clock runs, such as "0.5 % slow", or "" if it is right.
 //

@@ -62,7 +62,8 @@ func Control(on bool) sim.Option {
 // MinMargin makes the drift margin a part of the test. [Check] then fails if it is less than d, or can't be measured.
 //
 // The margin is the time from the last moment at which a holder still works to the first at which a rival can, under the
-// worst clocks that the space allows. It needs [sim.Service], and work that is marked with p.Critical or p.Resource.
+// worst clocks that the space allows. It needs [sim.Service], and work that is marked with p.Critical or p.Resource. Of
+// several sections or resources, the first three are measured, and the least margin counts.
 func MinMargin(d time.Duration) sim.Option {
 	return world.WithRules(func(r *rules.Rules) { r.MinMargin = &d })
 }
@@ -73,7 +74,8 @@ func MinMargin(d time.Duration) sim.Option {
 //
 // The name is that of an invariant, such as "stale-write", or of a check of p.Eventually, or it is a part of a message of
 // p.Fatalf. With parts of a cause, it accepts only the failures whose Cause has them all. Leave out numbers, which
-// differ from one scenario to the next. For another cause, pass the option again.
+// differ from one scenario to the next. The names of machines, commands and files stay in later versions, and so do the
+// words "crashed", "paused", "lost", "late" and "clock". For another cause, pass the option again.
 //
 // A pass says how often each accepted failure has occurred, and warns of one that has not.
 func Accept(name string, cause ...string) sim.Option {

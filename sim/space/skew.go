@@ -14,7 +14,7 @@ import (
 //	sim.Service().Skew(500 * time.Millisecond)
 //
 // The search uses all of it. Clocks start that far apart, and those of clients and hosts step by that much, forward and
-// back. A clock drifts or stops only until it is at the limit. The clock of a Redis server steps no further than it
+// back. A clock drifts or stops only until it is at the limit, so a small skew also limits drift. The clock of a Redis server steps no further than it
 // does without the setter, because each TTL counts on it.
 //
 // Without it, the clocks of [Service] start up to a TTL off, and step by up to three. Of this and [Space.Offsets], the

@@ -23,14 +23,24 @@ var _ settings.ClockDrawer = extreme{}
 
 func (x extreme) Clocks() settings.Clocks { return x.clocks }
 
-// calmWith returns a calm scenario with few clients, and with such clocks. A drift that is fair to the code's TTLs may be
-// too much for a longer lease, so it takes one into account.
+// calmWith returns a calm scenario with few clients and with such clocks, which is long enough for a lease.
 func (a *aimer) calmWith(clocks settings.Clocks, lease clock.Duration) scenario.Scenario {
-	sc := a.draw(extreme{calmest{2}, clocks})
-	if sc.Seed = 1; lease > sc.Lock.TTL {
-		fair := space.Draw(a.space.Fit(time.Duration(sc.Lock.TTL), time.Duration(lease)), extreme{calmest{2}, clocks})
-		fair.Seed, fair.Service, fair.Until = sc.Seed, sc.Service, faultsEnd(&fair)+sc.Service.Recovery
-		return fair
+	by := extreme{calmest{2}, clocks}
+	sc := a.draw(by)
+	sc.Seed = 1
+	fitted := func(ttl clock.Duration) scenario.Scenario {
+		return space.Draw(a.space.Fit(time.Duration(sc.Lock.TTL), time.Duration(ttl)), by)
+	}
+	if lease > sc.Lock.TTL {
+		sc.Until = faultsEnd(new(fitted(lease))) + sc.Service.Recovery
+	}
+	longest := a.longestTTL
+	if isUnknown := !a.settings.HasTTL && len(a.ttls) == 0; isUnknown || lease > sc.Lock.TTL {
+		longest = max(longest, 2*lease, clock.Duration(time.Hour))
+	}
+	if lease > 0 && longest > sc.Lock.TTL { // a drift that is fair to a short TTL is too much for a long one
+		fair := fitted(longest)
+		sc.Nodes, sc.Clients, sc.Faults = fair.Nodes, fair.Clients, fair.Faults
 	}
 	return sc
 }
@@ -62,18 +72,30 @@ func (a *aimer) withStep(sc scenario.Scenario, client int, at, by clock.Duration
 	return sc, ok && a.settings.Allows(fault.Step)
 }
 
-// stepBySkew steps the first client's clock by all of a set Skew, in both directions: early, and in the middle of the
+// stepBySkew steps the clocks of the first client and of each host by all of a set Skew, in both directions: early, and in the middle of the
 // faults. Code that only reads its clock makes no call to aim at.
 func (a *aimer) stepBySkew() {
 	sc := a.together()
 	if a.settings.Skew == nil || !rules.AimedClocks.In(&sc) {
 		return
 	}
-	for _, at := range []clock.Duration{sc.Lock.TTL / 10, faultsEnd(&sc) / 10, faultsEnd(&sc) / 2} {
-		for _, direction := range []clock.Duration{-1, 1} {
-			if a.failed == nil {
-				a.run(a.withStep(sc, 0, at, direction))
+	for _, client := range append([]int{0}, hostsOf(&sc)...) {
+		for _, at := range []clock.Duration{sc.Lock.TTL / 10, faultsEnd(&sc) / 10, faultsEnd(&sc) / 2} {
+			for _, direction := range []clock.Duration{-1, 1} {
+				if a.failed == nil {
+					a.run(a.withStep(sc, client, at, direction))
+				}
 			}
 		}
 	}
+}
+
+// hostsOf returns the numbers of the clients that are hosts.
+func hostsOf(sc *scenario.Scenario) (hosts []int) {
+	for i := range sc.Clients {
+		if sc.Clients[i].Host {
+			hosts = append(hosts, i)
+		}
+	}
+	return hosts
 }

@@ -42,8 +42,9 @@ type aimCoverage struct {
 	leftOut             []string // calls that met none
 	outOfTime           bool
 
-	margin   *margin // the least
-	noMargin noMargin
+	margin     *margin // the least
+	noMargin   noMargin
+	unmeasured []string // other work than the first, and renewals, each with the reason
 }
 
 // An aimer is one aimed search.
@@ -59,10 +60,11 @@ type aimer struct {
 	lastRun *Outcome // valid until the next
 
 	// The calm runs show these.
-	seesMarks bool
-	seesPeers bool            // clients send requests to each other
-	isBusy    bool            // the code sends so many requests that it seems to retry at once
-	renewed   []rules.Renewal // one of each sort of key that is renewed again and again
+	seesMarks  bool
+	seesPeers  bool            // clients send requests to each other
+	isBusy     bool            // the code sends so many requests that it seems to retry at once
+	longestTTL clock.Duration  // of the keys that are set as locks are
+	renewed    []rules.Renewal // one of each sort of key that is renewed again and again
 }
 
 type queued struct {
@@ -70,13 +72,19 @@ type queued struct {
 	depth int // aimed faults so far
 }
 
+func (s *Search) newAimer(goOn func() bool) *aimer {
+	return &aimer{
+		Search: s, goOn: goOn,
+		seen: map[callID][]history.Result{}, met: map[callID]bool{}, allowed: map[scenario.AimedKind]bool{},
+	}
+}
+
 // Aim makes the aimed search, for as long as goOn says. It returns the first failure, or nil.
 func (s *Search) Aim(goOn func() bool) *Outcome {
 	if !s.code {
 		return nil
 	}
-	a := aimer{Search: s, goOn: goOn}
-	a.seen, a.met, a.allowed = map[callID][]history.Result{}, map[callID]bool{}, map[scenario.AimedKind]bool{}
+	a := s.newAimer(goOn)
 	for _, phase := range []struct {
 		wanted bool
 		run    func()
@@ -130,6 +138,9 @@ func (a *aimer) observe(o *Outcome) {
 		if to := int(h.Event(c.Step).Node) - h.Scenario.PlaceOf(0); c.ToPeer && to != c.Client {
 			a.seesPeers = a.seesPeers || !h.Scenario.Clients[to].Host && !h.Scenario.Clients[c.Client].Host
 		}
+	}
+	for _, ttl := range o.Verdict.TTLs {
+		a.longestTTL = max(a.longestTTL, min(clock.Duration(ttl), scenario.MaxSpan/100))
 	}
 	a.noteRenewals(o)
 }

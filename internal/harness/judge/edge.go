@@ -2,13 +2,12 @@ package judge
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/event"
 	"driftlock/internal/model/settings"
-	"driftlock/sim/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -33,13 +32,6 @@ const (
 	maxRenewals = 2 // distinct requests that are taken for renewals
 )
 
-// An anchor is a request that may give or renew a lease.
-type anchor struct {
-	target
-	done   clock.Duration // by then the holder has the reply
-	renews bool           // it was made during the work
-}
-
 // An edge is the search at one anchor.
 type edge struct {
 	*aimer
@@ -61,7 +53,7 @@ func (a *aimer) aimAtEdges() {
 		a.noMargin(noRivals)
 	default:
 		for _, clocks := range a.worstClocks() {
-			if a.amongPeers() {
+			if a.seesPeers {
 				a.aimAmongPeers(clocks)
 			} else {
 				a.aimAtFirstLease(clocks)
@@ -101,10 +93,20 @@ func (a *aimer) aimAtFirstLease(clocks settings.Clocks) {
 		if o == nil {
 			return
 		}
-		if why := a.aimAtAnchors(o, scale); why != noRivalGetsIn {
-			return
+		marks := marksOf(o.Keep().History, holder)
+		why := a.aimAtAnchors(o, marks[0], scale)
+		if why == noRivalGetsIn {
+			continue
 		}
+		for _, m := range marks[1:] {
+			if why := a.aimAtAnchors(o, m, scale); why != "" {
+				a.noteUnmeasured(fmt.Sprintf("%q", m), why)
+			}
+		}
+		a.noMargin(why)
+		return
 	}
+	a.noMargin(noRivalGetsIn)
 }
 
 // scales returns the lengths of a lease to try. It need not be a key whose TTL the search knows.
@@ -121,8 +123,7 @@ func (a *aimer) scales() []clock.Duration {
 }
 
 // aimAtAnchors aims at the grant and the renewals in a run of the holder alone. It returns why the grant has no margin.
-func (a *aimer) aimAtAnchors(o *Outcome, scale clock.Duration) (why noMargin) {
-	m := markOf(o.History, holder)
+func (a *aimer) aimAtAnchors(o *Outcome, m mark, scale clock.Duration) (why noMargin) {
 	var anchors []anchor
 	for begun := range m.starts(o.History) {
 		if begun.client == holder {
@@ -131,60 +132,30 @@ func (a *aimer) aimAtAnchors(o *Outcome, scale clock.Duration) (why noMargin) {
 		}
 	}
 	if len(anchors) == 0 {
-		return a.noMargin(noRequestBeforeWork)
+		return noRequestBeforeWork
 	}
 	spared := workplaces(o.History, holder)
 	lease := clock.Duration(0) // as a guess for the next anchor
 	for i, an := range anchors {
-		e, why := a.newEdge(an, m, scale, spared)
-		if why == "" {
-			why = e.aim(&lease)
+		e, whyNot := a.newEdge(an, m, scale, spared)
+		if whyNot == "" {
+			whyNot = e.aim(&lease)
 		}
-		if why == leavesNoTrace && len(anchors) > 1 { // a later anchor may let the work end
-			a.noMargin(why)
-		} else if why != "" && i == 0 {
-			return a.noMargin(why)
-		}
-		if why == "" && i == 0 {
+		switch {
+		case i == 0 && whyNot == "":
+			e.stepHostsAhead()
 			e.afterLoss(spared)
+		case i == 0 && whyNot == leavesNoTrace: // a later anchor may let the work end
+			why = whyNot
+		case i == 0:
+			return whyNot
+		case whyNot == "":
+			why = ""
+		case whyNot == neverStops:
+			a.noteUnmeasured("the renewal by "+idOf(&an.call).String(), whyNot)
 		}
 	}
-	return ""
-}
-
-// anchorsOf returns the holder's last request before it begins to work, and some that succeed during that work: the
-// first of each sort and, if the work ends with a write, the last.
-func anchorsOf(o *Outcome, m mark, begun start) (anchors []anchor) {
-	h := o.History
-	ends, spared := min(m.end(h, begun), faultsEnd(&o.Scenario)), workplaces(h, holder)
-	settled := o.Scenario.Lock.TTL/1000 + 20*max(o.Scenario.Network.Reply.Delay.Min, o.Scenario.Network.Reply.Delay.Max)
-	grant, last := -1, -1
-	var renewals []int
-	for i := range h.Calls {
-		c := &h.Calls[i]
-		isWork := c.ToPeer && slices.Contains(spared, h.Scenario.Place(int(h.Event(c.Step).Node)))
-		known := func(n int) bool { return idOf(&h.Calls[n]) == idOf(c) }
-		switch at := clock.Duration(c.At); {
-		case c.Client != holder || !isStrikable(h, c) || !event.IsRequest(c) || isWork || at+settled >= ends && at >= begun.at:
-		case at < begun.at:
-			grant = i
-		case c.Result == history.Succeeded:
-			if last = i; len(renewals) < maxRenewals && !slices.ContainsFunc(renewals, known) {
-				renewals = append(renewals, i)
-			}
-		}
-	}
-	if grant < 0 {
-		return nil
-	}
-	if last >= 0 && m.resource != "" && !slices.Contains(renewals, last) {
-		renewals = append(renewals, last)
-	}
-	anchors = []anchor{{newTarget(o, grant), begun.at, false}}
-	for _, n := range renewals {
-		anchors = append(anchors, anchor{newTarget(o, n), clock.Duration(h.Calls[n].At) + settled, true})
-	}
-	return anchors
+	return why
 }
 
 // newEdge cuts the holder off after an anchor, from all but the hosts that it needs for its work.
@@ -194,7 +165,7 @@ func (a *aimer) newEdge(an anchor, m mark, scale clock.Duration, spared []string
 	if e.cut, ok = a.outage(an.in, holder, an.done, e.healed(), spared); !ok {
 		return nil, noOutage
 	}
-	if !a.amongPeers() {
+	if !a.seesPeers {
 		startRivals(&e.cut, e.healed(), e.healed())
 	}
 	e.plain = e.try(e.cut, true)
@@ -311,7 +282,7 @@ func (e *edge) collide(rival clock.Duration, place placement) noMargin {
 	}
 	worst := slices.MaxFunc(latest, func(a, b delayed) int { return cmp.Compare(a.last, b.last) })
 	e.noteMargin(margin{
-		is: rival - worst.last, lease: lease, in: e.in, countsFromReply: worst.countsFromReply, fenced: !e.mark.unfenced,
+		is: rival - worst.last, lease: lease, in: e.in, countsFromReply: worst.countsFromReply, of: e.mark,
 	})
 	if e.failed == nil {
 		e.stepBack(rival, place)
@@ -323,7 +294,7 @@ func (e *edge) collide(rival clock.Duration, place placement) noMargin {
 // way to it, and shrinking keeps them crossed by as much. So the report shows how much margin is missing.
 func (e *edge) runAsEdge(sc scenario.Scenario) {
 	o := e.run(sc, true)
-	if o == nil || o.Violation == nil {
+	if o == nil || o.Violation == nil || e.failed == nil {
 		return
 	}
 	crossing := func(o *Outcome) clock.Duration {
@@ -333,36 +304,5 @@ func (e *edge) runAsEdge(sc scenario.Scenario) {
 	if by := crossing(o); e.failed.crossedBy < by {
 		e.failed, o.crossedBy = o, by
 		o.keeps = func(smaller *Outcome) bool { return crossing(smaller) >= by-min(by/50, 4*e.precision()) }
-	}
-}
-
-// stepBack sets the holder's wall clock back at the anchor. A holder that keeps its deadline on that clock then works on.
-func (e *edge) stepBack(rival clock.Duration, place placement) {
-	sc, ok := e.withStep(e.cut, holder, e.done, -pauseTTLs*e.scale)
-	if ok && e.plain.last() < rival-e.scale/4 { // the work is short, so let it come just after the rival's
-		sc, ok = e.pause(sc, rival+4*e.precision())
-	}
-	if ok {
-		e.run(place(sc))
-	}
-}
-
-// afterLoss makes the first request late with which a holder reacts to the loss of its lease. That is mostly a release.
-// It arrives when the holder has got the lease again, and a rival is there.
-func (e *edge) afterLoss(spared []string) {
-	lost := e.plain.left
-	if e.plain.wrote > 0 || lost < e.done+e.scale/2 || e.failed != nil {
-		return
-	}
-	sc, ok := e.outage(e.settings.Lengthen(e.in, lost+(pauseTTLs+1)*e.scale), holder, e.done, lost-1, spared)
-	startRivals(&sc, min(lost+2*e.scale, faultsEnd(&sc)), faultsEnd(&sc))
-	o := e.run(sc, ok)
-	for i := 0; o != nil && i < len(o.History.Calls); i++ {
-		c := &o.History.Calls[i]
-		if c.Client == holder && clock.Duration(c.At) >= lost && isStrikable(o.History, c) && event.IsRequest(c) {
-			t := newTarget(o, i)
-			e.run(space.Admit(*e.space, sc, t.aim(scenario.LateRequest, pauseTTLs*e.scale), clock.Duration(c.At)))
-			return
-		}
 	}
 }

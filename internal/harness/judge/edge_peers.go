@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/model/fault"
 	"driftlock/internal/model/settings"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -11,7 +12,7 @@ import (
 )
 
 // Where clients grant leases to each other, all of them have to run, and a later start would change who wins. A pause of
-// the rival would excuse the collision. So the rival is moved by making one of its requests late. That must stay within
+// the rival would excuse the collision. So, if possible, the rival is moved by making one of its requests late. That must stay within
 // its timeout, so it takes a lease shortly before whose end a rival happens to ask.
 
 const (
@@ -20,20 +21,17 @@ const (
 	peerCalls  = 3  // that are tried for each
 )
 
-// amongPeers reports whether the clients send requests to each other.
-func (a *aimer) amongPeers() bool { return a.seesPeers }
-
 // aimAmongPeers aims at the edge of the first lease of the holder at which that is possible.
 func (a *aimer) aimAmongPeers(clocks settings.Clocks) {
 	tried := 0
 	for seed := range uint64(peerSeeds) {
-		sc := a.withoutLatency(a.calmWith(clocks, 0))
+		sc := a.withoutLatency(a.calmWith(clocks, a.together().Lock.TTL))
 		sc.Seed = seed + 1
 		o := a.run(sc, true)
 		if o == nil {
 			return
 		}
-		m, spared := markOf(o.Keep().History, holder), workplaces(o.History, holder)
+		m, spared := marksOf(o.Keep().History, holder)[0], workplaces(o.History, holder)
 		for begun := range m.starts(o.History) {
 			if begun.client != holder || begun.at >= faultsEnd(&sc)/2 {
 				continue
@@ -53,7 +51,14 @@ func (a *aimer) aimAtPeers(anchors []anchor, m mark, spared []string) (over bool
 	for _, an := range anchors {
 		e, why := a.newEdge(an, m, an.in.Lock.TTL, spared)
 		if why == "" {
-			if rival, place := e.earliestRequest(); place != nil {
+			rival, place := e.earliestRequest()
+			if fillsLease := e.plain.left-e.done > e.scale/2; place == nil && len(anchors) == 1 && fillsLease {
+				// A rival may wait for all its peers, also for a holder that is cut off. One that never renews need not be.
+				e.cut, e.mark.once = e.settings.Lengthen(e.in, e.healed()), true
+				e.plain = e.try(e.cut, true)
+				rival, place = e.earliestRequest()
+			}
+			if place != nil {
 				why = e.collide(rival, place)
 			} else {
 				why = noRivalAsks
@@ -77,28 +82,45 @@ func (e *edge) earliestRequest() (works clock.Duration, _ placement) {
 	var early []target
 	for i, c := range slices.Backward(o.History.Calls) {
 		at := clock.Duration(c.At)
-		answered := c.Client != holder && c.ToPeer && c.Result == history.Succeeded && isStrikable(o.History, &c)
+		answered := c.Client != holder && c.ToPeer && c.Result != history.Unanswered && isStrikable(o.History, &c)
 		if answered && last-longest < at && at < min(e.plain.rival-e.scale/100, last+2*longest) && len(early) < peerCalls {
 			early = append(early, newTarget(o, i))
 		}
 	}
-	for _, t := range early {
-		late := func(sc scenario.Scenario, by clock.Duration) (scenario.Scenario, bool) {
-			return space.Admit(*e.space, sc, t.aim(scenario.LateRequest, by), clock.Duration(t.call.At))
-		}
-		works = e.plain.rival
-		wins := func(by clock.Duration) bool {
-			at := e.try(late(e.cut, by)).rival
-			won := at < e.plain.rival && at < clock.Duration(t.call.At)+by+e.scale/100
-			if won {
-				works = min(works, at)
+	for _, move := range []mover{e.requestLate, e.pausedBefore} {
+		for _, t := range early {
+			works = e.plain.rival
+			wins := func(by clock.Duration) bool {
+				at := e.try(move(e.cut, t, by)).rival
+				won := at < e.plain.rival && at < clock.Duration(t.call.At)+by+e.scale/100
+				if won {
+					works = min(works, at)
+				}
+				return won
 			}
-			return won
-		}
-		if wins(longest) {
-			by := e.bisect(0, longest, wins)
-			return works, func(sc scenario.Scenario) (scenario.Scenario, bool) { return late(sc, by) }
+			if wins(longest) {
+				by := e.bisect(0, longest, wins)
+				return works, func(sc scenario.Scenario) (scenario.Scenario, bool) { return move(sc, t, by) }
+			}
 		}
 	}
 	return never, nil
 }
+
+// A mover makes a rival ask later.
+type mover func(sc scenario.Scenario, request target, by clock.Duration) (_ scenario.Scenario, ok bool)
+
+func (e *edge) requestLate(sc scenario.Scenario, t target, by clock.Duration) (scenario.Scenario, bool) {
+	return space.Admit(*e.space, sc, t.aim(scenario.LateRequest, by), clock.Duration(t.call.At))
+}
+
+// pausedBefore is for a rival that asks several peers at once, so that one late request does not help it. The pause excuses
+// sections that overlap, but it still measures the margin.
+func (e *edge) pausedBefore(sc scenario.Scenario, t target, by clock.Duration) (scenario.Scenario, bool) {
+	pause := scenario.Fault{Kind: fault.Pause, On: sc.Clients[t.call.Client].Name, At: clock.Duration(t.call.At) - settling, For: by}
+	sc, ok := e.admit(sc, func(sc *scenario.Scenario) { sc.Faults = append(sc.Faults, pause) })
+	return sc, ok && e.settings.Allows(fault.Pause)
+}
+
+// settling is longer than it takes to open a connection without latency.
+const settling = 10 * edgeLatency

@@ -8,6 +8,8 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
+
+	"github.com/redis/go-redis/v9"
 )
 
 // A lease is a lock of 10 s that is written by hand. The clocks of sim.Service take about 100 ms of it, and Redis adds up to
@@ -15,34 +17,40 @@ import (
 type lease struct {
 	allowance time.Duration // for drift
 	renewals  int
-	writes    bool // the work is a read and a write, and no section
+	writes    bool   // the work is a read and a write, and no section
+	name      string // of the key and the section
 
 	// These are mistakes.
-	fromReply, renewalFromReply, onWallClock bool
+	fromReply, renewalFromReply, onWallClock, releasesByName bool
 }
 
 const leaseTTL = 10 * time.Second
 
 func (l lease) work(p *sim.Process) {
 	const renew = `if redis.call("GET", KEYS[1]) ~= ARGV[1] then return 0 end return redis.call("PEXPIRE", KEYS[1], 10000)`
-	ctx, rdb := p.Context(), simredis.Client(p, "A")
+	ctx, rdb, key := p.Context(), simredis.Client(p, "A"), "lock"+l.name
 	var deadline time.Time
+	now := p.Clock().Now
+	if l.onWallClock {
+		now = func() time.Time { return time.Now().Round(0) }
+	}
 	ask := func(fromReply bool, granted func() bool) bool {
-		began := p.Clock().Now()
+		began := now()
 		if !granted() {
 			return false
 		}
 		if fromReply {
-			began = p.Clock().Now()
+			began = now()
 		}
-		if deadline = began.Add(leaseTTL - l.allowance); l.onWallClock {
-			deadline = deadline.Round(0)
-		}
+		deadline = began.Add(leaseTTL - l.allowance)
 		return true
 	}
-	left := func() time.Duration { return deadline.Sub(p.Clock().Now()) }
-	if !ask(l.fromReply, func() bool { return rdb.SetNX(ctx, "lock", p.Name(), leaseTTL).Val() }) || left() <= 0 {
+	left := func() time.Duration { return deadline.Sub(now()) }
+	if !ask(l.fromReply, func() bool { return rdb.SetNX(ctx, key, p.Name(), leaseTTL).Val() }) || left() <= 0 {
 		return
+	}
+	if l.releasesByName { // so a late release may hit the next lease of the same client
+		defer rdb.Eval(ctx, `if redis.call("GET", KEYS[1]) == ARGV[1] then redis.call("DEL", KEYS[1]) end`, []string{key}, p.Name())
 	}
 	if l.writes {
 		if p.Resource("data").Read(ctx); p.Sleep(time.Second) == nil && left() > 0 {
@@ -50,12 +58,12 @@ func (l lease) work(p *sim.Process) {
 		}
 		return
 	}
-	leave := sync.OnceFunc(p.Critical("work"))
+	leave := sync.OnceFunc(p.Critical("work" + l.name))
 	defer leave()
 	for range l.renewals {
 		alarm := p.Clock().AfterFunc(left(), leave) // a request may hang
 		p.Sleep(3 * time.Second)
-		renewed := ask(l.renewalFromReply, func() bool { return rdb.Eval(ctx, renew, []string{"lock"}, p.Name()).Val() == int64(1) })
+		renewed := ask(l.renewalFromReply, func() bool { return rdb.Eval(ctx, renew, []string{key}, p.Name()).Val() == int64(1) })
 		if left() > 0 && !renewed {
 			p.Sleep(left())
 		}
@@ -90,7 +98,7 @@ func TestMissingMarginIsACollision(t *testing.T) {
 	} {
 		t.Run(invariant, func(t *testing.T) {
 			r := check(t, sim.Service(), 0, l.work)
-			r.fails(t, "^"+invariant, advice, "Cause: .*the clock of .* runs")
+			r.fails(t, "^"+invariant, advice, "Cause: .*the clock of .* runs", `Prevent: Drift\((9\d0|1[01]00)\*clock.PPM\)`)
 			if o := newJudge(t, l.work).Try(r.small); !o.Failed() {
 				t.Error("the scenario does not fail by itself")
 			}
@@ -108,7 +116,7 @@ func TestLeaseCountedFromTheReply(t *testing.T) {
 func TestDeadlineOnTheWallClock(t *testing.T) {
 	onMachines(t)
 	work := lease{allowance: time.Second, onWallClock: true, writes: true}.work
-	check(t, sim.Service(), 0, work).fails(t, "Cause: .*c1's clock .* back", `Prevent: Skew\(`)
+	check(t, sim.Service(), 0, work).fails(t, "Cause: the clock of c1 went back", `Prevent: Skew\(`)
 	check(t, sim.Service().Skew(200*time.Millisecond), 0, work).passes(t, "wall clocks up to 200ms apart")
 }
 
@@ -137,4 +145,40 @@ func TestWhyThereIsNoMargin(t *testing.T) {
 	work := lease{allowance: time.Second}.work
 	check(t, sim.Service().Clients(1, 1), 0, work).passes(t, "none was measured: the space has only one client")
 	check(t, sim.Service().Without("partition"), 0, work).passes(t, "none was measured: the space rules out a partition")
+}
+
+func TestEachLeaseIsMeasured(t *testing.T) {
+	t.Parallel()
+	check(t, sim.Service(), 0, func(p *sim.Process) {
+		p.Go(lease{name: "-a", allowance: time.Second}.work)
+		lease{name: "-b", allowance: 300 * time.Millisecond}.work(p)
+	}).passes(t, `Margin: (199|20[0-3])ms for "work-b"`)
+}
+
+// The clocks must be fair to the other key too, or they would excuse the collision.
+func TestUnrelatedKeyExcusesNothing(t *testing.T) {
+	t.Parallel()
+	check(t, sim.Service(), 0, func(p *sim.Process) {
+		p.Go(func(p *sim.Process) { simredis.Client(p, "A").SetNX(p.Context(), "seen:"+p.Name(), 1, time.Hour) })
+		lease{}.work(p)
+	}).fails(t, "^two-holders", "stop the work at least")
+}
+
+func TestLateRequestAfterALostLease(t *testing.T) {
+	t.Parallel()
+	r := check(t, sim.Service(), 0, func(p *sim.Process) {
+		for p.Sleep(time.Second) == nil {
+			lease{allowance: time.Second, renewals: 1000, releasesByName: true}.work(p)
+		}
+	})
+	r.fails(t, "^two-holders", "c1's EVAL at .* arrived .* late", "c1 could not reach A")
+}
+
+func TestErrorReplyOutlastsRetries(t *testing.T) {
+	t.Parallel()
+	check(t, sim.Service(), 0, func(p *sim.Process) {
+		if redis.HasErrorPrefix(simredis.Client(p, "A").Get(p.Context(), "k").Err(), "LOADING") {
+			p.Fatalf("taken for a missing key")
+		}
+	}).fails(t, "Cause: c\\d's GET at .* got an error")
 }

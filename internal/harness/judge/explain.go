@@ -31,13 +31,21 @@ func (j *Judge) explain(o *Outcome, sp space.Space) *explain.Explanation {
 
 // marginAdvice is for a collision that the search has aimed at the edge of a lease, or that drift has caused.
 func (j *Judge) marginAdvice(o *Outcome) string {
-	if j.margin == nil || j.margin() == nil || j.margin().rounded() >= 0 || o.Violation == nil {
+	if j.negativeMargin() == nil || o.Violation == nil {
 		return ""
 	}
-	if o.crossedBy == 0 && (!o.drifts() || o.Like(j.Try(withoutDrift(o.Scenario)))) {
+	if o.crossedBy == 0 && (!o.drifts() || o.Like(j.Try(withinDrift(o.Scenario, 0)))) {
 		return ""
 	}
 	return j.margin().advice()
+}
+
+// negativeMargin returns the margin that a search has measured, if that is negative.
+func (j *Judge) negativeMargin() *margin {
+	if j.margin == nil || j.margin() == nil || j.margin().rounded() >= 0 {
+		return nil
+	}
+	return j.margin()
 }
 
 // causes finds what a failure needs. For one of a lock, it also finds the settings of the lock that prevent it.

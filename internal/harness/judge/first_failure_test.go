@@ -58,8 +58,8 @@ func TestPreventNamesDurable(t *testing.T) {
 func TestPreventNamesTheLargestSkew(t *testing.T) {
 	onMachines(t)
 	tolerates := func(p *sim.Process) {
-		first := p.Shared("first", func() any { return p.Clock().Now().Round(0).Add(-p.TrueTime()) }).(time.Time)
-		if apart := p.Clock().Now().Round(0).Add(-p.TrueTime()).Sub(first); apart.Abs() > 5*time.Minute {
+		first := p.Shared("first", func() any { return time.Now().Round(0).Add(-p.TrueTime()) }).(time.Time)
+		if apart := time.Now().Round(0).Add(-p.TrueTime()).Sub(first); apart.Abs() > 5*time.Minute {
 			p.Fatalf("the token is not valid yet")
 		}
 	}
@@ -143,5 +143,20 @@ func TestOneReportForEveryFailure(t *testing.T) {
 		t.Run(headline, func(t *testing.T) {
 			check(t, sim.Service(), 0, afterError(w)).fails(t, headline, "With: ", `Line: first_failure_test.go:\d+`, "Cause: .*INCR")
 		})
+	}
+}
+
+func TestSavedFailureRecursInANewProcess(t *testing.T) {
+	t.Parallel()
+	isSetUp := false
+	j := newJudge(t, first(func(p *sim.Process) {
+		if isSetUp {
+			p.Fatalf("as in the search")
+		}
+		isSetUp = true
+	}))
+	sc := service()
+	if sc.SavedBy = 1; !j.Judge(sc, judge.AsItIs).Final.Failed() {
+		t.Error("the failure does not recur")
 	}
 }

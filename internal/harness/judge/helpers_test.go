@@ -12,6 +12,7 @@ import (
 	"driftlock/sim/explain"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
+	"driftlock/sim/world"
 )
 
 const (
@@ -65,7 +66,7 @@ type result struct {
 // check makes the aimed search, and tries some random scenarios: at least one.
 func check(t *testing.T, sp sim.Space, random uint64, w sim.Workload, options ...sim.Option) result {
 	t.Helper()
-	s := judge.NewSearch(newJudge(t, w, options...), sp)
+	s := judge.NewSearch(newJudge(t, w, options...), sp.Hosts(world.RulesOf(options...).Hosts...))
 	o := s.Aim(func() bool { return true })
 	for seed := uint64(0); o == nil && seed <= random; seed++ {
 		o = s.Seed(seed)

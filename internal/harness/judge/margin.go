@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,7 +19,7 @@ type margin struct {
 	lease           clock.Duration
 	in              scenario.Scenario // which has the clocks and the latency
 	countsFromReply bool
-	fenced          bool // the work does not rest on the lease
+	of              mark
 }
 
 // A noMargin says why none could be measured.
@@ -31,16 +32,20 @@ const (
 	noPause             noMargin = "the space rules out the pause that would push the work to the end of the lease"
 	noRequestBeforeWork noMargin = "the first client does not work when it is alone, or asks no other machine before"
 	leavesNoTrace       noMargin = "a holder that is cut off never writes, and no p.Critical shows when it stops"
-	noRivalGetsIn       noMargin = "no rival got in while the holder was cut off"
+	noRivalGetsIn       noMargin = "no rival got in while the holder was cut off. If the lease is long, set the space's TTL"
 	noRivalAsks         noMargin = "no rival asked the other clients shortly before a lease ended"
-	nothingExcludes     noMargin = "a rival gets in at once, so no lease keeps it out"
+	nothingExcludes     noMargin = "a rival gets in at once. If a very short lease keeps it out, set the space's TTL"
 	neverStops          noMargin = "the holder still works after the longest pause or outage, so it has no deadline"
 )
 
-// noMargin notes why a margin could not be measured, and returns that.
-func (a *aimer) noMargin(why noMargin) noMargin {
-	a.Coverage.aimed.noMargin = why
-	return why
+// noMargin notes why the margin of the first work could not be measured.
+func (a *aimer) noMargin(why noMargin) { a.Coverage.aimed.noMargin = why }
+
+func (a *aimer) noteUnmeasured(what string, why noMargin) {
+	list := &a.Coverage.aimed.unmeasured
+	if text := fmt.Sprintf("the drift margin of %s: %s", what, why); !slices.Contains(*list, text) {
+		*list = append(*list, text)
+	}
 }
 
 func (a *aimer) noteMargin(m margin) {
@@ -56,7 +61,9 @@ func (m *margin) rounded() time.Duration {
 }
 
 // String returns the margin with the clocks that it holds for.
-func (m *margin) String() string { return fmt.Sprintf("%v %s", m.rounded(), m.conditions()) }
+func (m *margin) String() string {
+	return fmt.Sprintf("%v%s %s", m.rounded(), clauseIf(m.of.oneOfSeveral, fmt.Sprintf(" for %q", m.of)), m.conditions())
+}
 
 func (m *margin) conditions() string {
 	sc := &m.in
@@ -64,6 +71,9 @@ func (m *margin) conditions() string {
 	var clocks []string
 	if slow, fast := rateOf(sc, sc.Clients[holder]), rateOf(sc, other); slow != fast {
 		clocks = append(clocks, fmt.Sprintf("runs %s and the others %s", speed(slow), speed(fast)))
+		if slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind == fault.Rate }) {
+			clocks[0] += ", until they are as far apart as Skew allows"
+		}
 	}
 	if behind := other.Clock.Offset - sc.Clients[holder].Clock.Offset; behind > 0 {
 		clocks = append(clocks, "is "+scenario.Span(behind)+" behind")

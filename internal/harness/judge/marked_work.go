@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"iter"
+	"slices"
 	"time"
 
 	"driftlock/clock"
@@ -19,6 +20,8 @@ const never = clock.Duration(scenario.Never)
 type mark struct {
 	section, resource string
 	unfenced          bool // some of it has no fencing token
+	once              bool // only the holder's next section counts, because it may get the lease again
+	oneOfSeveral      bool
 }
 
 // A start is the beginning of a client's work: of a section, or else of the read on which a write rests.
@@ -27,19 +30,40 @@ type start struct {
 	at     clock.Duration
 }
 
-// markOf returns the first section that a client enters, and the first resource that it writes to.
-func markOf(h *history.History, client int) (m mark) {
+func (m mark) String() string { return cmp.Or(m.section, m.resource) }
+
+// marksOf returns at least one mark, and at most three. The first has the first section that a client enters, and the
+// first resource that it writes to. The others are its further sections or, if it has none, its further resources.
+func marksOf(h *history.History, client int) []mark {
+	const most = 3
+	var sections, resources []mark
+	add := func(list *[]mark, m mark) {
+		if !slices.ContainsFunc(*list, func(known mark) bool { return keyFamily(known.String()) == keyFamily(m.String()) }) {
+			*list = append(*list, m)
+		}
+	}
 	for i := range h.All {
 		switch e := &h.All[i]; {
 		case int(e.Client) != client:
-		case e.Kind == history.Entered:
-			m.section, m.unfenced = cmp.Or(m.section, h.Text(e.Key)), true
-		case event.IsWrite(e):
-			m.resource = cmp.Or(m.resource, h.Text(event.Resource(e)))
-			m.unfenced = m.unfenced || event.IsUnfencedWrite(e)
+		case e.Kind == history.Entered && len(sections) < most:
+			add(&sections, mark{section: h.Text(e.Key), unfenced: true})
+		case event.IsWrite(e) && len(resources) < most:
+			add(&resources, mark{resource: h.Text(event.Resource(e)), unfenced: event.IsUnfencedWrite(e)})
 		}
 	}
-	return m
+	marks := sections
+	switch {
+	case len(sections) == 0 && len(resources) == 0:
+		return []mark{{}}
+	case len(sections) == 0:
+		marks = resources
+	case len(resources) > 0:
+		marks[0].resource = resources[0].resource
+	}
+	for i := range marks {
+		marks[i].oneOfSeveral = len(marks) > 1
+	}
+	return marks
 }
 
 // starts yields each time that a client which is no host begins the work, in the order of the events that show it.
@@ -94,14 +118,15 @@ func (m mark) handover(h *history.History, holder int, from, until clock.Duratio
 		case int(e.Client) != holder || at >= until:
 		case m.isEntry(h, e):
 			entered[event.SectionOf(e)] = e.At
-		case at < from:
-		case m.isWrite(h, e):
+		case m.isWrite(h, e) && at >= from:
 			s.wrote = at
 		case e.Kind == history.Left:
-			if since, ours := entered[event.SectionOf(e)]; ours && e.At-since > int64(instant) {
+			if since, ours := entered[event.SectionOf(e)]; ours && at >= from && e.At-since > int64(instant) {
 				s.left = at
 			}
-			delete(entered, event.SectionOf(e))
+			if delete(entered, event.SectionOf(e)); m.once && s.left > 0 {
+				return s
+			}
 		}
 	}
 	if len(entered) > 0 { // it is still inside

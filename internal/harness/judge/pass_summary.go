@@ -76,7 +76,7 @@ func (c *Coverage) isIdle() bool { return !c.mayLock() && c.commands+c.requests+
 
 func (c *Coverage) driftMargin() (r remarks) {
 	switch m := c.aimed.margin; {
-	case m != nil && m.fenced:
+	case m != nil && !m.of.unfenced:
 		r.addIf(true, "%v. The work has fencing tokens, so it needs none", m)
 	case m != nil && !hooks.Enabled() && !c.usesLock:
 		r.addIf(true, "%v. Package time did not drift, so a deadline that is kept with it has less", m)
@@ -96,7 +96,7 @@ func (c *Coverage) acceptedFailures() (r remarks) {
 }
 
 func (c *Coverage) warnings() (r remarks) {
-	if m := c.aimed.margin; m != nil && m.rounded() < 0 && !m.fenced {
+	if m := c.aimed.margin; m != nil && m.rounded() < 0 && m.of.unfenced && len(c.accepted) == 0 {
 		r.addIf(true, "The drift margin is %v. No run has failed by it, because a pause excuses sections that overlap. "+
 			"To make it fail the test, pass the option simtest.MinMargin(0).", m)
 	}
@@ -169,6 +169,7 @@ func (c *Coverage) notTried() (r remarks) {
 		func(class string) bool { return c.struck[class] > 0 || c.service && class == "suspend" })
 	r.addIf(c.Grants > 0 && len(missed) > 0, "these faults on a holder: %s",
 		strings.NewReplacer("server-", "a server's ", "client-", "a client's ").Replace(strings.Join(missed, ", ")))
+	r = append(r, c.aimed.unmeasured...)
 	r = append(r, c.timers.unfired(c.isIdle())...)
 	r.addIf(c.settings != nil && c.service && !c.settings.Allows(fault.Suspend),
 		`suspends, during which the monotonic clock stops (With("suspend"))`)
@@ -184,8 +185,10 @@ func (c *Coverage) notTried() (r remarks) {
 func (c *Coverage) notes() (r remarks) {
 	locks := c.Grants > 0
 	r.addIf(c.unreachable() != "", "%s", c.unreachable())
-	r.addIf(!locks && c.mayLock() && c.commands > 0, "No lock is known, so only the test's own checks were made. "+
+	r.addIf(!locks && c.mayLock() && c.commands > 0 && !c.marks(), "No lock is known, so only the test's own checks were made. "+
 		"See simtest.LockKeys and p.Critical.")
+	r.addIf(!locks && c.commands > 0 && c.marks(), "No lock is known, so only the marked work was checked, and not who "+
+		"owns a key. See simtest.LockKeys.")
 	r.addIf(c.Mismatched > 0, "%d more scenarios were not judged, because they were drawn for other TTLs than the code's: "+
 		"set the space's TTL.", c.Mismatched)
 	r.addIf(c.Undecided(), "%d scenarios are too few to tell whether the test shows anything: run at least %d.",

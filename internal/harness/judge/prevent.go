@@ -3,12 +3,8 @@ package judge
 import (
 	"fmt"
 	"slices"
-	"time"
 
-	"driftlock/clock"
-	"driftlock/internal/model/arith"
 	"driftlock/internal/model/fault"
-	"driftlock/internal/model/skew"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
@@ -16,15 +12,13 @@ import (
 // This file finds the assumption that a failure rests on: a setter of the space under which it vanishes. It tries only
 // what may be true in production. A test without pauses or crashes would pass too, and show nothing.
 
-// assumptions each return a setter with what it states, or "". Vanishes runs a changed scenario.
-var assumptions = []func(o *Outcome, vanishes func(scenario.Scenario) bool) string{
-	durable, largestSkew, awake, longerGrace, longerRecovery,
-}
+// An assumption returns a setter with what it states, or "". Vanishes runs a changed scenario.
+type assumption func(o *Outcome, vanishes func(scenario.Scenario) bool) string
 
 // setters returns those under which a failure vanishes, each with the assumption that it states.
 func (j *Judge) setters(o *Outcome) (found []string) {
 	vanishes := func(sc scenario.Scenario) bool { return sc.Check() == nil && !j.Try(sc).Failed() }
-	for _, try := range assumptions {
+	for _, try := range []assumption{durable, j.largestDrift, j.largestSkew, awake, longerGrace, longerRecovery} {
 		if setter := try(o, vanishes); setter != "" {
 			found = append(found, setter)
 		}
@@ -54,69 +48,6 @@ func durable(o *Outcome, vanishes func(scenario.Scenario) bool) string {
 	forgets = forgets || len(sc.Aimed) < len(o.Scenario.Aimed)
 	return clauseIf(forgets && vanishes(sc), "Durable() on the space, if your servers never lose data")
 }
-
-// largestSkew scales all offsets, steps and stops of wall clocks, and bisects for the largest with which the run passes.
-func largestSkew(o *Outcome, vanishes func(scenario.Scenario) bool) string {
-	whole := skew.Of(new(withoutDrift(o.Scenario)))
-	scaled := func(to clock.Duration) scenario.Scenario {
-		scale := func(d *clock.Duration) {
-			if to == 0 {
-				*d = 0
-				return
-			}
-			*d = clock.Duration(clock.Ratio(int64(to), int64(whole)).Elapsed(int64(*d)))
-		}
-		sc := o.Scenario.Clone()
-		for i := range sc.Clients {
-			scale(&sc.Clients[i].Clock.Offset)
-		}
-		for i := range sc.Nodes {
-			scale(&sc.Nodes[i].Clock.Offset)
-		}
-		for i := range sc.Faults {
-			if f := &sc.Faults[i]; f.Kind == fault.Step {
-				scale(&f.By)
-			} else if f.Kind == fault.Freeze {
-				scale(&f.For)
-			}
-		}
-		sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool {
-			return f.Kind == fault.Step && f.By == 0 || f.Kind == fault.Freeze && f.For == 0
-		})
-		return sc
-	}
-	if whole == 0 || !vanishes(scaled(0)) {
-		return ""
-	}
-	low, high := clock.Duration(0), whole
-	for high-low > max(low/50, clock.Duration(time.Millisecond)) {
-		if middle := (low + high) / 2; vanishes(scaled(middle)) {
-			low = middle
-		} else {
-			high = middle
-		}
-	}
-	if round := roundDown(high); round > low && vanishes(scaled(round)) {
-		low = round
-	}
-	return fmt.Sprintf("Skew(%s) on the space, if your clocks stay that close; other scenarios may fail with less", literal(roundDown(low)))
-}
-
-// withoutDrift returns a scenario whose clocks run at the right rate.
-func withoutDrift(sc scenario.Scenario) scenario.Scenario {
-	sc = sc.Clone()
-	sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind == fault.Rate })
-	for i := range sc.Clients {
-		sc.Clients[i].Clock.Rate = clock.Rate{}
-	}
-	for i := range sc.Nodes {
-		sc.Nodes[i].Clock.Rate = clock.Rate{}
-	}
-	return sc
-}
-
-// drifts reports whether a clock runs fast or slow in the run.
-func (o *Outcome) drifts() bool { return scenario.ClockBound{}.Including(&o.Scenario).DriftPPM > 0 }
 
 func awake(o *Outcome, vanishes func(scenario.Scenario) bool) string {
 	sc, suspends := o.Scenario.Clone(), false
@@ -152,40 +83,4 @@ func longerRecovery(o *Outcome, vanishes func(scenario.Scenario) bool) string {
 		}
 	}
 	return ""
-}
-
-// unitOf returns the unit in which a person would write a duration.
-func unitOf(d clock.Duration) (unit clock.Duration, name string) {
-	for _, u := range []struct {
-		time.Duration
-		name string
-	}{{time.Hour, "Hour"}, {time.Minute, "Minute"}, {time.Second, "Second"}} {
-		if size := clock.Duration(u.Duration); d >= size && (d%size == 0 || d >= 10*size) {
-			return size, u.name
-		}
-	}
-	return clock.Duration(time.Millisecond), "Millisecond"
-}
-
-// roundDown rounds to two digits of that unit, and roundUp likewise.
-func roundDown(d clock.Duration) clock.Duration {
-	unit, _ := unitOf(d)
-	return clock.Duration(arith.Truncate(int64(d/unit), 2)) * unit
-}
-
-func roundUp(d clock.Duration) clock.Duration {
-	unit, _ := unitOf(d)
-	return clock.Duration(arith.RoundUp(int64((d+unit-1)/unit), 2)) * unit
-}
-
-// literal returns a duration as Go code.
-func literal(d clock.Duration) string {
-	switch unit, name := unitOf(d); {
-	case d < unit:
-		return "0"
-	case d == unit:
-		return "time." + name
-	default:
-		return fmt.Sprintf("%d*time.%s", d/unit, name)
-	}
 }

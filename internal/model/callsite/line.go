@@ -131,7 +131,7 @@ var borrowedFolders = sync.OnceValue(func() []string {
 
 func (f Frame) isStandard() bool {
 	host, _, hasPath := strings.Cut(f.Function, "/")
-	return !f.within(module) && (!hasPath || !strings.Contains(host, "."))
+	return !f.within(module) && (!hasPath || !strings.Contains(host, ".")) && !f.isUsers() // a module's path may lack a dot
 }
 
 // repository returns the first elements of the frame's import path, such as "github.com/redis/go-redis" or

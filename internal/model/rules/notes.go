@@ -25,7 +25,6 @@ type Notes struct {
 // A Renewal gives a key that has a TTL a later time of expiry.
 type Renewal struct {
 	Client int
-	At     int64 // true time
 	Key    string
 	TTL    time.Duration
 }

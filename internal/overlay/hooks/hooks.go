@@ -97,7 +97,8 @@ type System interface {
 
 	Panicked(value any)
 	Unsupported(what string)
-	Polls(inARow int, holdsMutex, readsClock bool)
+	// While it answers that the goroutine spins, it is called far more often.
+	Polls(inARow int, holdsMutex, readsClock bool) (spins bool)
 	Gosched(inARow int)
 	UsesLeftover(message string) // in place of a fatal error about another bubble; it must not return
 

@@ -136,7 +136,7 @@ func TestSpinOnTheClockEnds(t *testing.T) {
 			start := time.Now()
 			for time.Since(start) < d {
 			}
-			equal(t, "it has ended in time", time.Since(start) <= d+d/8, true)
+			equal(t, "it has ended in time", time.Since(start) <= d+min(d/8, time.Millisecond), true)
 			time.Sleep(time.Second)
 		}
 	})

@@ -21,10 +21,10 @@ const maxSpin = 5 * time.Second
 //
 // Code takes no time, so a loop that waits for the clock would never end. After maxPolls it is known to be one, and
 // time passes. Further loops of that run need not count that far again.
-func (sys *system) Polls(inARow int, holdsMutex, readsClock bool) {
+func (sys *system) Polls(inARow int, holdsMutex, readsClock bool) (spins bool) {
 	m, s := sys.machine, sys.machine.scheduler
 	if s.visiting.Load() {
-		return
+		return false
 	}
 	s.Acquire()
 	isEndless := inARow >= maxPolls
@@ -33,11 +33,13 @@ func (sys *system) Polls(inARow int, holdsMutex, readsClock bool) {
 		runtime.Goexit()
 	case readsClock && (isEndless || s.spins != nil) && (!holdsMutex || !callsite.CalledByDriftlock()):
 		sys.spin(inARow)
+		return true
 	case isEndless:
 		sys.stop(ErrStandstill, fmt.Sprintf("%s polled %d times without blocking; let the loop sleep", m.Name, maxPolls))
 	case !holdsMutex: // the goroutine that drives the scheduler may need it
 		s.kernel.Yield()
 	}
+	return false
 }
 
 // A spin is a loop that polls the clock.
@@ -46,7 +48,7 @@ type spin struct {
 	lasted time.Duration
 }
 
-// spin lets some time pass, so little that the loop ends at most an eighth too late.
+// spin lets some time pass, so little that the loop ends at most an eighth or a millisecond too late.
 func (sys *system) spin(polls int) {
 	s, id := sys.machine.scheduler, callsite.Goroutine()
 	if s.spins == nil {
@@ -59,7 +61,7 @@ func (sys *system) spin(polls int) {
 	if loop.lasted > maxSpin {
 		sys.stop(ErrSpin, fmt.Sprintf("%s polled its clock for %v without blocking", sys.machine.Name, maxSpin))
 	}
-	step := max(100*time.Microsecond, loop.lasted/8)
+	step := min(max(10*time.Microsecond, loop.lasted/8), time.Millisecond)
 	s.spins[id] = spin{polls, loop.lasted + step}
 	time.Sleep(step)
 }

@@ -248,7 +248,7 @@ func (c *Peer) hangupAt(at int64) {
 func (c *Peer) Renewed(key string, ttl time.Duration) {
 	w := c.machine.w
 	client, _ := w.Of(c.p)
-	w.Rules().Notes.AddRenewal(rules.Renewal{Client: client.ID, At: w.Now, Key: key, TTL: ttl})
+	w.Rules().Notes.AddRenewal(rules.Renewal{Client: client.ID, Key: key, TTL: ttl})
 }
 
 func (c *Peer) Mine(key string) bool {

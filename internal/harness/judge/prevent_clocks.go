@@ -1,0 +1,121 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/arith"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
+	"driftlock/internal/model/skew"
+	"driftlock/sim/scenario"
+)
+
+// This file finds how good clocks must be so that a failure vanishes.
+
+// largestSkew scales all offsets, steps and stops of wall clocks, and bisects for the largest with which the run passes.
+func (j *Judge) largestSkew(o *Outcome, vanishes func(scenario.Scenario) bool) string {
+	whole := skew.Of(new(withinDrift(o.Scenario, 0)))
+	scaled := func(to clock.Duration) scenario.Scenario {
+		scale := func(d *clock.Duration) {
+			if to == 0 {
+				*d = 0
+				return
+			}
+			*d = clock.Duration(clock.Ratio(int64(to), int64(whole)).Elapsed(int64(*d)))
+		}
+		sc := o.Scenario.Clone()
+		for i := range sc.Clients {
+			scale(&sc.Clients[i].Clock.Offset)
+		}
+		for i := range sc.Nodes {
+			scale(&sc.Nodes[i].Clock.Offset)
+		}
+		for i := range sc.Faults {
+			if f := &sc.Faults[i]; f.Kind == fault.Step {
+				scale(&f.By)
+			} else if f.Kind == fault.Freeze {
+				scale(&f.For)
+			}
+		}
+		sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool {
+			return f.Kind == fault.Step && f.By == 0 || f.Kind == fault.Freeze && f.For == 0
+		})
+		return sc
+	}
+	if whole == 0 || !vanishes(scaled(0)) {
+		return ""
+	}
+	low, high := clock.Duration(0), whole
+	for high-low > max(low/50, clock.Duration(time.Millisecond)) {
+		if middle := (low + high) / 2; vanishes(scaled(middle)) {
+			low = middle
+		} else {
+			high = middle
+		}
+	}
+	if round := roundDown(high); round > low && vanishes(scaled(round)) {
+		low = round
+	}
+	return fmt.Sprintf("Skew(%s) on the space, if your clocks stay that close; other scenarios may fail with less", literal(roundDown(j.withinMargin(low))))
+}
+
+// withinMargin lowers a skew that saves one scenario to what the edge of the code's lease tolerates.
+func (j *Judge) withinMargin(most clock.Duration) clock.Duration {
+	if j.space == nil {
+		return most
+	}
+	sp, settings, margin := j.space, j.settings, j.margin
+	defer func() { j.space, j.settings, j.margin = sp, settings, margin }()
+	a := NewSearch(j, sp.Skew(time.Duration(most))).newAimer(func() bool { return true })
+	if a.Has(rules.LeaseEdge) {
+		a.runCalmly()
+		a.aimAtEdges()
+	}
+	if m := j.margin(); m != nil {
+		return max(0, most+min(0, m.is))
+	}
+	return most
+}
+
+// largestDrift returns the drift at which a negative margin becomes 0. A bisection would mislead, because the rival of a
+// collision comes just in time for these very clocks.
+func (j *Judge) largestDrift(o *Outcome, vanishes func(scenario.Scenario) bool) string {
+	m := j.negativeMargin()
+	if m == nil {
+		return ""
+	}
+	lacking := clock.Ratio(int64(-m.is), int64(2*m.lease)).Elapsed(1_000_000) + 1 // the holder's clock has half of it
+	ppm := arith.Truncate(scenario.ClockBound{}.Including(&m.in).DriftPPM-lacking, 2)
+	return clauseIf(ppm > 0 && vanishes(withinDrift(o.Scenario, clock.Drift(ppm)*clock.PPM)),
+		fmt.Sprintf("Drift(%d*clock.PPM) on the space, if your clocks are that good", ppm))
+}
+
+// withinDrift returns a scenario whose clocks run at most so much fast or slow.
+func withinDrift(sc scenario.Scenario, bound clock.Drift) scenario.Scenario {
+	slow, fast := (-bound).Rate(), bound.Rate()
+	limit := func(r *clock.Rate) {
+		if r.Cmp(slow) < 0 {
+			*r = slow
+		} else if r.Cmp(fast) > 0 {
+			*r = fast
+		}
+	}
+	sc = sc.Clone()
+	sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind == fault.Rate && bound == 0 })
+	for i := range sc.Faults {
+		limit(&sc.Faults[i].Rate)
+	}
+	for i := range sc.Clients {
+		limit(&sc.Clients[i].Clock.Rate)
+	}
+	for i := range sc.Nodes {
+		limit(&sc.Nodes[i].Clock.Rate)
+	}
+	return sc
+}
+
+// drifts reports whether a clock runs fast or slow in the run.
+func (o *Outcome) drifts() bool { return scenario.ClockBound{}.Including(&o.Scenario).DriftPPM > 0 }
