@@ -1,7 +1,7 @@
 package redlock
 
-// How a lock is acquired: ask all nodes at once. The lock is ours if a quorum says yes while we
-// may still trust it for long enough. Otherwise delete what the nodes may have stored, and try
+// How a lock is acquired: ask all nodes at once. The lock is ours if a quorum says yes while
+// enough validity is left. Otherwise delete what the nodes may have stored, and try
 // again.
 
 import (
@@ -10,9 +10,10 @@ import (
 	"time"
 
 	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/lease"
 )
 
-// Acquire implements Locker. It waits while somebody else holds the lock.
+// Acquire implements Locker. It waits while another client holds the lock.
 func (l *core) Acquire(ctx context.Context, key string, ttl time.Duration) (Token, error) {
 	return l.acquire(ctx, key, ttl, patience{policy: l.retry, inLine: true})
 }
@@ -44,7 +45,7 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 		return Token{}, err
 	}
 	p.outage = t.outage
-	t.maxWait = queueLimit(OpAcquire, t.ttl, t.timeout)
+	t.maxWait = queueLimit(OpAcquire, t.TTL, t.timeout)
 	if p.inLine && !l.ownRetry { // the default policy never gives up, so the call keeps its place
 		t.maxWait = maxTTL
 	}
@@ -62,8 +63,8 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 		// If only the fencing token was too low, it asks again at once with a higher one, up to three
 		// times in all. For the retry policy and the observers, that is one attempt.
 		for range 3 {
-			token.l, start, f = l.gatedAttempt(ctx, key, t)
-			if f == nil || f.class != ErrLockAlreadyHeld || !f.tally.refusedByNumber() || broadcast.Ended(ctx) {
+			token.state, start, f = l.gatedAttempt(ctx, key, t)
+			if f == nil || f.class != ErrLockAlreadyHeld || !f.tally.FencingTokenTooLow() || broadcast.Ended(ctx) {
 				break
 			}
 		}
@@ -79,13 +80,13 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 		l.report(ctx, called, Event{Kind: Refused, Key: key, Attempt: n, Err: f})
 		return Token{}, f
 	}
-	l.reportHeld(ctx, called, Granted, key, n, token.l)
+	l.reportHeld(ctx, called, Granted, key, n, token.state)
 	return token, nil
 }
 
 // attempt asks all nodes once. If it fails, it sends a release to every node, and waits for the
-// nodes that work. (Rules 1 to 5 of docs/design.md)
-func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *lease, start time.Time, _ *failure) {
+// nodes that work.
+func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *tokenState, start time.Time, _ *failure) {
 	l.attempts.Add(1)
 	defer l.endAttempt()
 	defer slot.leave(nil) // an observer may panic
@@ -93,27 +94,29 @@ func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *
 	if l.closed.Load() { // Close may not have seen this attempt
 		return nil, start, &failure{op: OpAcquire.String(), key: key, class: ErrClosed}
 	}
-	req := Request{Op: OpAcquire, Key: key, Owner: l.owner(), TTL: t.ttl}
+	req := Request{Op: OpAcquire, Key: key, Owner: l.newOwner(), TTL: t.TTL}
 	if l.fencing {
 		highest := l.fence.Load()
 		req.Fence = max(highest+1, highest) // highest+1 may overflow
 	}
-	start = l.clock.Now() // before anything is sent, so no node's key is older
-	until := start.Add(t.trust)
-	s := &lease{owner: req.Owner, fence: req.Fence, lock: l, key: key, since: start, until: until, longest: t.ttl}
-	s.servers.Store(int32(l.n))
-	if l.own != nil && l.q < l.n {
-		s.coverage = new(broadcast.Coverage)
+	s := &tokenState{owner: req.Owner, fence: req.Fence, lock: l, key: key}
+	if l.own != nil && lease.Quorum(l.n) < l.n {
+		s.backfiller = l
 	}
+	start = l.clock.Now() // before anything is queued
+	s.lease = lease.Attempt(l.n, t.Terms, start)
 	v := l.ask(ctx, s, &req, t.timeout, nil)
-	left, needed := until.Sub(l.clock.Now()), max(l.minValidity, 1)
+	s.mu.Lock()
+	now := s.now()
+	outcome := s.lease.Grant(&v.Tally, t.Terms, l.minValidity, now)
+	s.mu.Unlock()
 	if l.fencing {
-		// l.fence is the highest number that this lock has seen for any key. Gaps between numbers do
-		// no harm. (Rule 12) If two attempts end at the same time, l.fence may keep the lower of their
-		// numbers. Then the nodes may refuse the next attempt, and acquire asks again with a higher one.
+		// l.fence is the highest fencing token that this lock has seen for any key. Gaps between tokens do no
+		// harm. If two attempts end at the same time, it may keep the lower of theirs. Then the nodes may
+		// refuse the next attempt, and acquire asks again with a higher one.
 		l.fence.Store(max(l.fence.Load(), req.Fence, v.fence))
 	}
-	if v.won() && left >= needed && !l.closed.Load() {
+	if outcome == lease.OK && !l.closed.Load() {
 		slot.leave(s)
 		return s, start, nil
 	}
@@ -121,18 +124,18 @@ func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *
 		slot.gate.shareOutage(l, v, start, t.timeout)
 	}
 	slot.leave(nil) // the release also waits for a slow minority
-	released := l.giveBack(ctx, s, Request{Op: OpRelease, Key: key, Owner: req.Owner, TTL: t.ttl})
+	released := l.deleteKeys(ctx, s, Request{Op: OpRelease, Key: key, Owner: req.Owner, TTL: t.TTL})
 	f := &failure{op: OpAcquire.String(), key: key, tally: *v}
 	switch {
 	case l.closed.Load():
 		f.class = ErrClosed
-	case released.notALock(): // to a SET NX, any key is just taken
+	case released.RulesOut(released.Said(lease.WrongType)): // to a SET NX, any key is just taken
 		f = wrongType(key)
-	case v.won():
+	case outcome == lease.TooLate:
 		f.class = ErrValidityExpired
 		f.note = fmt.Sprintf("it took %v. A ttl of %v may be trusted for %v, and at least %v must be left",
-			t.trust-left, t.ttl, t.trust, needed)
-	case v.answered():
+			now.Sub(start), t.TTL, t.Validity, max(l.minValidity, 1))
+	case outcome == lease.Refused:
 		f.class = ErrLockAlreadyHeld
 	default:
 		f.class = v.whyNoQuorum()

@@ -2,14 +2,10 @@ package redlock
 
 // A contended lock is often granted by a bare quorum, because a competitor had the other nodes for a
 // moment. One failure would then cost the lock. So its watch takes those nodes afterwards.
-// docs/design.md has the argument for these rules:
+// internal/lease/probation.go says which nodes, and when they count. Two more rules are kept here:
 //
-//  1. A backfill never moves the deadline.
-//  2. It goes only to nodes that have refused the key, and were never seen with it.
-//  3. Such a node is on probation: its yes counts as a no, until an extend that began after the node
-//     had the key has been won without it.
-//  4. It carries no fencing token, and the holder keeps its own.
-//  5. It is never sent after the release, and the release goes wherever it went.
+//   - A backfill carries no fencing token, and the holder keeps its own.
+//   - It is never sent after the release, and the release goes wherever it went.
 
 import (
 	"context"
@@ -30,8 +26,7 @@ const maxBackfills = 256
 
 // planBackfill sets the timer for a backfill, unless every node has had the key. The caller holds mu.
 func (w *watch) planBackfill(after time.Duration) {
-	coverage := w.token.l.coverage
-	if coverage == nil || w.over || coverage.Had.Load() == 1<<w.lock.n-1 {
+	if s := w.token.state; s.backfiller == nil || w.over || s.covered() {
 		return
 	}
 	w.backfillTimer = w.lock.clock.AfterFunc(after, func() {
@@ -44,19 +39,22 @@ func (w *watch) planBackfill(after time.Duration) {
 	})
 }
 
-// missing returns the nodes that have refused the key, and were never seen with it.
-func (w *watch) missing() uint64 {
-	if c := w.token.l.coverage; c != nil {
-		return c.Refused.Load() &^ c.Had.Load()
-	}
-	return 0
+func (s *tokenState) covered() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.lease.Covered()
+}
+
+func (s *tokenState) lacksNodes() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.lease.Missing() != 0
 }
 
 // backfill sets the key on the nodes that the grant missed, and ends their probation with an extend.
 func (w *watch) backfill() {
-	l, s := w.lock, w.token.l
-	missing := w.missing()
-	if missing == 0 || w.ctx.Err() != nil || !w.token.Valid() {
+	l, s := w.lock, w.token.state
+	if !s.lacksNodes() || w.ctx.Err() != nil {
 		return
 	}
 	defer l.backfills.Add(-1)
@@ -65,15 +63,17 @@ func (w *watch) backfill() {
 	}
 	req := Request{Op: OpAcquire, Key: w.key, Owner: s.owner, TTL: w.ttl.Truncate(time.Millisecond)}
 	s.mu.Lock()
-	s.longest = max(s.longest, req.TTL)
+	missing := s.lease.BeginBackfill(req.TTL, s.now())
 	s.mu.Unlock()
-	s.probation.Or(missing)
+	if missing == 0 {
+		return
+	}
 
 	ctx, timeout := context.WithoutCancel(w.ctx), l.nodeTimeout(w.ttl)
 	options := broadcast.Options{
 		QueueLimit: queueLimit(req.Op, req.TTL, timeout),
-		Coverage:   s.coverage,
-		Backfill:   &broadcast.Backfill{Nodes: missing, Held: w.ctx},
+		Coverage:   s,
+		Backfill:   &broadcast.Backfill{Nodes: uint64(missing), Held: w.ctx},
 	}
 	taken := false
 	for r := range l.own.BroadcastWith(ctx, req, timeout, options) {

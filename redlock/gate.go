@@ -20,6 +20,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/lease"
 )
 
 // The slots of a gate, in batches.
@@ -78,7 +79,7 @@ func (g *gate) ofQuorum(value func(*worker) int64) int64 {
 		values = append(values, value(w))
 	}
 	slices.Sort(values)
-	return values[len(values)-quorum(len(values))]
+	return values[len(values)-lease.Quorum(len(values))]
 }
 
 func (g *gate) attemptSlots() int { return attemptBatches * g.batch() }
@@ -118,7 +119,7 @@ func (g *gate) isFull() bool {
 }
 
 // gatedAttempt makes an attempt when it has a slot, for which it waits up to t.maxWait.
-func (l *core) gatedAttempt(ctx context.Context, key string, t terms) (*lease, time.Time, *failure) {
+func (l *core) gatedAttempt(ctx context.Context, key string, t terms) (*tokenState, time.Time, *failure) {
 	g := l.gateOf(key)
 	switch k := g.enter(ctx, l, key, t); {
 	case k.admitted:
@@ -213,7 +214,7 @@ type slot struct {
 }
 
 // leave frees the slot. Granted is the lease that the attempt got, if any. Only the first call counts.
-func (s *slot) leave(granted *lease) {
+func (s *slot) leave(granted *tokenState) {
 	g := s.gate
 	if g == nil {
 		return
@@ -248,12 +249,6 @@ func (g *gate) admit() {
 		k.admitted = true
 		g.tickets.call(k)
 	}
-}
-
-// unreachable reports whether a request has failed because too many nodes gave no answer.
-func (v *tally) unreachable() bool {
-	silent := func(e *NodeError) bool { return isUnanswered(e.Err) && blamesNode(e.Err) }
-	return !v.answered() && slices.ContainsFunc(v.failures, silent) && v.whyNoQuorum() == ErrNoQuorum
 }
 
 // shareOutage fails the attempts that wait, up to one that has more patience than the request that failed.

@@ -405,12 +405,8 @@ func mayArriveLate(err error) bool { return errors.Is(err, ErrNoAnswer) && !erro
 
 // cover records whether the node has the key of an acquire or extend.
 func (l *Lane) cover(it item, answer Status) {
-	switch {
-	case it.options == nil || it.options.Coverage == nil:
-	case answer == Done || answer == Ours:
-		it.options.Coverage.Had.Or(1 << l.Node)
-	default:
-		it.options.Coverage.Refused.Or(1 << l.Node)
+	if it.options != nil && it.options.Coverage != nil {
+		it.options.Coverage.Record(l.Node, answer == Done || answer == Ours)
 	}
 }
 

@@ -1,18 +1,16 @@
 package redlock
 
-// The methods of a lock, and how it asks its nodes.
+// The types of a lock, and the contract of their methods.
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"iter"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/lease"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -101,7 +99,7 @@ func Over(t Transport, opts ...Option) (*DistributedLock, error) {
 type core struct {
 	config
 	transport  Transport
-	n, q       int   // how many nodes there are, and how many make a quorum
+	n          int   // how many nodes there are
 	bad        error // what every call returns
 	closed     atomic.Bool
 	fence      atomic.Uint64 // the highest fencing token that it has seen of any key
@@ -124,17 +122,17 @@ func (l *core) use(t Transport) {
 	if real, ok := t.(*transport); ok {
 		l.gate.workers = real.mainWorkers()
 		t = real.reporting(func(ctx context.Context, r *Request, failed Reply) {
-			l.nodeFailed(ctx, r.Key, l.nodeError(r.Op, &failed))
+			l.reportNodeFailure(ctx, r.Key, l.nodeError(r.Op, &failed))
 		})
 	}
-	l.transport, l.n, l.q = t, t.Len(), quorum(t.Len())
+	l.transport, l.n = t, t.Len()
 	l.own, _ = t.(ownTransport)
 	l.queue.clock, l.queue.transport, l.queue.maxListening = l.clock, t, l.maxSubscriptions
 }
 
 func checkLen(n int) error {
-	if n < 1 || n > maxNodes {
-		return badArgument("%d nodes: a lock has 1 to %d", n, maxNodes)
+	if n < 1 || n > lease.MaxNodes {
+		return badArgument("%d nodes: a lock has 1 to %d", n, lease.MaxNodes)
 	}
 	return nil
 }
@@ -161,69 +159,4 @@ func (l *core) check(ctx context.Context, key string) error {
 		return badArgument("the key is empty")
 	}
 	return nil
-}
-
-// An inquiry is a request about a lease, and the count of its replies.
-type inquiry struct {
-	tally
-	ctx   context.Context
-	key   string
-	lease *lease
-}
-
-// ask sends a request about s to all nodes, and counts their replies until they decide it.
-func (l *core) ask(ctx context.Context, s *lease, req *Request, timeout time.Duration, r *broadcast.Renewal) *tally {
-	options := broadcast.Options{QueueLimit: queueLimit(req.Op, req.TTL, timeout), Coverage: l.coverageOf(s), Renewal: r}
-	if req.Op == OpRelease { // the process may exit next, and could not send it any more
-		options.Caller, ctx = ctx, context.WithoutCancel(ctx)
-		options.Probation = l.probationOf(s)
-	}
-	q := &inquiry{tally{op: req.Op, lock: l, quorum: l.q, spare: l.n - l.q}, ctx, req.Key, s}
-	l.broadcast(ctx, req, timeout, &options)(q.hear) // a range loop would move each of its variables to the heap
-	return &q.tally
-}
-
-// hear counts a reply, and reports whether more are needed.
-func (q *inquiry) hear(r Reply) (more bool) {
-	l := q.lock
-	q.quorum, q.spare = l.quorumFor(q.op, q.lease) // a backfill may have changed it
-	if r.Status == Done && l.probationOf(q.lease)>>uint(r.Node)&1 == 1 {
-		r.Status = Gone
-	}
-	if e := q.count(&r); e != nil && blamesNode(r.Err) {
-		if cancelled := broadcast.Ended(q.ctx) && errors.Is(r.Err, context.Cause(q.ctx)); !cancelled {
-			l.nodeFailed(q.ctx, q.key, e)
-		}
-	}
-	return !q.decided()
-}
-
-func (l *core) broadcast(
-	ctx context.Context, req *Request, timeout time.Duration, o *broadcast.Options,
-) iter.Seq[Reply] {
-	if l.own != nil {
-		return l.own.BroadcastWith(ctx, *req, timeout, *o)
-	}
-	return l.transport.Broadcast(ctx, *req, timeout)
-}
-
-// queueLimit returns how long a request may wait in a lane. That time counts against the validity, and a
-// new lock must have enough of it left to be renewed under the same load.
-func queueLimit(op Op, ttl, timeout time.Duration) time.Duration {
-	if op == OpAcquire {
-		return max(timeout, ttl/4)
-	}
-	return max(timeout, ttl)
-}
-
-func (l *core) nodeFailed(ctx context.Context, key string, e *NodeError) {
-	l.observe(ctx, Event{Kind: NodeFailed, Key: key, Node: e.Node, Err: e})
-}
-
-func (l *core) nodeError(op Op, r *Reply) *NodeError {
-	name := fmt.Sprint("node ", r.Node)
-	if t, ok := l.transport.(broadcast.Namer); ok {
-		name = t.NodeName(r.Node)
-	}
-	return &NodeError{Node: r.Node, Name: name, Op: op, Err: cmp.Or(r.Err, ErrNoAnswer)}
 }

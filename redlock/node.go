@@ -9,6 +9,8 @@ import (
 	"iter"
 	"strconv"
 	"time"
+
+	"driftlock/redlock/internal/lease"
 )
 
 // Op is what a request asks a node to do.
@@ -133,5 +135,5 @@ func Silence(n int, heard uint64, why error, yield func(Reply) bool) {
 // leaves no key behind. It waits for a stuck node only if the others are no quorum.
 func Enough(n, answered int, heard, stuck uint64) bool {
 	all := uint64(1)<<n - 1
-	return heard == all || answered >= quorum(n) && heard|stuck == all
+	return heard == all || answered >= lease.Quorum(n) && heard|stuck == all
 }

@@ -54,7 +54,7 @@ func (c *config) report(ctx context.Context, began time.Time, e Event) {
 }
 
 // reportHeld reports that the n-th attempt has granted or renewed s.
-func (c *config) reportHeld(ctx context.Context, began time.Time, kind Kind, key string, n int, s *lease) {
+func (c *config) reportHeld(ctx context.Context, began time.Time, kind Kind, key string, n int, s *tokenState) {
 	c.report(ctx, began, Event{Kind: kind, Key: key, Attempt: n, Remaining: s.remaining()})
 }
 

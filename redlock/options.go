@@ -213,9 +213,9 @@ func cryptoRand() uint64 {
 	return binary.LittleEndian.Uint64(b[:])
 }
 
-// owner returns a new owner value. Each attempt needs its own: if two had the same, a late
+// newOwner returns a new owner value. Each attempt needs its own: if two had the same, a late
 // release of the first would free the second.
-func (c *config) owner() string {
+func (c *config) newOwner() string {
 	value := binary.BigEndian.AppendUint64(make([]byte, 0, 16), c.rand())
 	return hex.EncodeToString(binary.BigEndian.AppendUint64(value, c.rand()))
 }

@@ -17,10 +17,10 @@ type reserve struct {
 type claim struct {
 	renewals perHour
 	settled  bool
-	granted  *lease
+	granted  *tokenState
 }
 
-func (c *claim) settle(granted *lease) {
+func (c *claim) settle(granted *tokenState) {
 	if c != nil {
 		c.settled, c.granted = true, granted
 	}
@@ -41,7 +41,7 @@ func (rs reserves) admit(q *tickets, batch int, booked perHour) *ticket {
 		r := rs[depth]
 		r.tidy()
 		if len(r.claims) < max(batch>>(depth-1), 1) || r.renewals < booked/reserveShare>>(depth-1) {
-			k.claim = &claim{renewals: max(booking(k.terms.ttl), 1)}
+			k.claim = &claim{renewals: max(booking(k.terms.TTL), 1)}
 			r.claims, r.renewals = append(r.claims, k.claim), r.renewals+k.claim.renewals
 			return k
 		}

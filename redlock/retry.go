@@ -72,7 +72,7 @@ func (c *config) pause(p RetryPolicy, n int, err error) (wait time.Duration, aga
 type patience struct {
 	policy RetryPolicy
 	outage time.Duration // how long to go on while no quorum answers in time
-	lease  *lease        // the call ends with this lease instead; nil: there is none
+	held   *tokenState   // the call ends with this lease instead; nil: there is none
 	inLine bool          // wait behind other calls of this lock for the same key
 
 	extension *extension // its late answers end a backoff; nil: the call is no extend
@@ -99,9 +99,9 @@ func (o *outage) count(f *failure, start time.Time) {
 func (p *patience) wait(l *core, n int, f *failure, o outage) (pause time.Duration, again bool) {
 	switch pause, again = l.pause(p.policy, n, f); {
 	case !again:
-	case p.lease != nil:
-		if left := p.lease.remaining(); left > 0 {
-			pause = renewalPause(pause, left)
+	case p.held != nil:
+		if left := p.held.remaining(); left > 0 {
+			pause = renewalBackoff(pause, left)
 		}
 	case o.failed > 0:
 		// One failed attempt does not prove an outage: this process may have been paused.
@@ -152,7 +152,7 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 		last = f
 		o.count(f, start)
 		pause, again := p.wait(l, n, f, o)
-		if !again || f.tally.outOfReach() {
+		if !again || f.tally.OutOfReach() {
 			return n, f
 		}
 		if p.inLine && o.failed == 0 {

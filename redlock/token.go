@@ -3,11 +3,17 @@ package redlock
 import (
 	"strings"
 	"time"
+
+	"driftlock/redlock/internal/lease"
 )
 
 // A Token stands for a lock that was acquired. Its copies share one deadline, which Extend and
 // Watch move. It is safe for concurrent use. The zero Token stands for no lock.
-type Token struct{ l *lease }
+type Token struct{ state *tokenState }
+
+// unknownTTL is the assumed TTL of a parsed token's key, if it is not extended for longer. A node
+// that does not answer gets the release again and again until this time has passed.
+const unknownTTL = 10 * time.Minute
 
 // ParseToken takes over a token from another process; s is the token's String. Extend it
 // before you rely on it: it has no deadline until then, because the other machine's clock
@@ -19,16 +25,16 @@ func ParseToken(s string) (Token, error) {
 	if len(s) != 32 || strings.Trim(s, "0123456789abcdef") != "" {
 		return Token{}, badArgument("token %.64q: must be 32 hexadecimal digits", s)
 	}
-	return Token{&lease{owner: strings.Clone(s), longest: unknownTTL}}, nil
+	return Token{&tokenState{owner: strings.Clone(s), lease: lease.Adopt(unknownTTL)}}, nil
 }
 
 // String returns the owner value in the store: 32 hexadecimal digits, or "" for the zero
 // Token.
 func (t Token) String() string {
-	if t.l == nil {
+	if t.state == nil {
 		return ""
 	}
-	return t.l.owner
+	return t.state.owner
 }
 
 // Valid reports whether the lock is held now.
@@ -36,29 +42,29 @@ func (t Token) Valid() bool { return t.Remaining() > 0 }
 
 // Remaining returns how long the lock is still held; 0 if it is not.
 func (t Token) Remaining() time.Duration {
-	if t.l == nil {
+	if t.state == nil {
 		return 0
 	}
-	return t.l.remaining()
+	return t.state.remaining()
 }
 
 // ValidUntil returns the deadline on the lock's clock, which may differ from time.Now. It is
 // the zero Time if there is none, or if the lock was released or lost.
 func (t Token) ValidUntil() time.Time {
-	if t.l == nil {
+	if t.state == nil {
 		return time.Time{}
 	}
-	t.l.mu.Lock()
-	defer t.l.mu.Unlock()
-	return t.l.until
+	t.state.mu.Lock()
+	defer t.state.mu.Unlock()
+	return t.state.lease.Deadline()
 }
 
 // Fence returns the fencing token, which is higher than that of every earlier holder of the key.
 // Present it to the resource before you read, and with each write: see package fence. It is false
 // without WithFencing and for a token from ParseToken.
 func (t Token) Fence() (uint64, bool) {
-	if t.l == nil {
+	if t.state == nil {
 		return 0, false
 	}
-	return t.l.fence, t.l.fence > 0
+	return t.state.fence, t.state.fence > 0
 }

@@ -84,10 +84,10 @@ func newWatch(ctx context.Context, l Locker, key string, token Token, ttl time.D
 
 // start starts the timer, or returns why there is nothing to watch.
 func (w *watch) start(ctx context.Context) error {
-	if ctx == nil || w.locker == nil || w.token.l == nil {
+	if ctx == nil || w.locker == nil || w.token.state == nil {
 		return badArgument("the context or locker is nil, or the token is the zero Token")
 	}
-	s := w.token.l
+	s := w.token.state
 	s.mu.Lock()
 	w.lock = s.lock
 	for w.before = s.watch; w.before != nil && w.before.left(); { // forget those that are over
@@ -98,7 +98,7 @@ func (w *watch) start(ctx context.Context) error {
 	if w.lock == nil {
 		return errParsed
 	}
-	if _, err := w.lock.of(w.ctx, w.key, w.token); err != nil {
+	if _, err := w.lock.bind(w.ctx, w.key, w.token); err != nil {
 		return err
 	}
 	if _, err := w.lock.terms(w.ttl); err != nil {
@@ -145,23 +145,22 @@ func (w *watch) interval(now, until time.Time) time.Duration {
 // trust returns the deadline of the token, and the end of its watch, which WithMaxHold may
 // have set earlier. If that has passed, it returns the reason.
 func (w *watch) trust(now time.Time) (until, end time.Time, why error) {
-	s := w.token.l
+	s := w.token.state
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if f := s.ended(now); f != nil {
 		return until, end, w.explain(f, now)
 	}
-	if s.until.IsZero() {
+	if end = s.lease.Deadline(); end.IsZero() {
 		return until, end, errParsed
 	}
-	end = s.until
-	if most := s.since.Add(w.lock.maxHold); w.lock.maxHold > 0 && most.Before(end) {
+	if most := s.lease.Since().Add(w.lock.maxHold); w.lock.maxHold > 0 && most.Before(end) {
 		end = most
 	}
 	if !now.Before(end) {
 		why = &failure{op: "watch", key: w.key, class: ErrMaxHold, note: w.lock.maxHold.String()}
 	}
-	return s.until, end, why
+	return s.lease.Deadline(), end, why
 }
 
 // explain adds to f what kept the lock from being renewed in time.
@@ -224,7 +223,7 @@ func (w *watch) hurry(e *extension) {
 func (w *watch) renew() error {
 	w.mu.Lock()
 	if w.extension == nil || w.extension.outdated() {
-		w.extension = &extension{lease: w.token.l}
+		w.extension = &extension{state: w.token.state}
 	}
 	over, e := w.over, w.extension
 	w.mu.Unlock()
@@ -238,7 +237,7 @@ func (w *watch) renew() error {
 		w.giveUp(why)
 	case err != nil:
 		e.onWon(func() { w.lock.clock.AfterFunc(0, func() { w.hurry(e) }) })
-	case w.missing() != 0:
+	case w.token.state.lacksNodes():
 		w.lock.clock.AfterFunc(0, w.backfill) // it may wait for a node that hangs, so not in a renewal's slot
 	}
 	return err
@@ -254,7 +253,7 @@ func (w *watch) giveUp(why error) {
 		w.lock.report(w.ctx, w.lock.began(), Event{Kind: Lost, Key: w.key, Err: why})
 		return
 	}
-	w.lock.lose(w.ctx, w.key, w.token.l, why)
+	w.lock.lose(w.ctx, w.key, w.token.state, why)
 }
 
 // plan sets the timer for what comes next. It reports whether a renewal must start now, or
@@ -288,7 +287,7 @@ func (w *watch) plan(renewed *error) (renew bool, why error) {
 		w.failed++
 		w.last = *renewed
 		backoff, _ := w.lock.pause(defaultRetry, w.failed, w.last) // the user's policy is for waiters
-		w.due = now.Add(renewalPause(backoff, until.Sub(now)))
+		w.due = now.Add(renewalBackoff(backoff, until.Sub(now)))
 	}
 	w.timer.Reset(w.next(end).Sub(now))
 	return renew, nil
@@ -341,3 +340,16 @@ func (w *watch) retire() {
 }
 
 func (w *watch) stop() { w.end(nil) }
+
+// dueAt returns when a lock with that deadline needs a renewal: after a third of its validity.
+func dueAt(deadline time.Time, validity time.Duration) time.Time {
+	return deadline.Add(validity/3 - validity)
+}
+
+// shortestRenewalBackoff keeps the attempts just before a deadline from spinning.
+const shortestRenewalBackoff = 5 * time.Millisecond
+
+// renewalBackoff shortens the backoff of an extend, so that it leaves time for the next attempt.
+func renewalBackoff(backoff, left time.Duration) time.Duration {
+	return min(backoff, max(left/2, shortestRenewalBackoff), left)
+}

@@ -4,7 +4,6 @@ package broadcast
 
 import (
 	"context"
-	"sync/atomic"
 	"time"
 )
 
@@ -19,7 +18,7 @@ type Options struct {
 	Caller context.Context
 
 	// Coverage, unless nil, records each node's answer, also after the caller has left.
-	Coverage *Coverage
+	Coverage Coverage
 
 	// Probation has a bit for each node whose yes to a release counts as a no. The lane replies Gone for it, so
 	// that the transport does not take the result for Decided.
@@ -48,11 +47,9 @@ type Backfill struct {
 	Held  context.Context // ends before the lock's release is queued; after that nothing is sent
 }
 
-// Coverage is what the nodes have ever answered about one owner's key. Each has one bit.
-type Coverage struct {
-	Had     atomic.Uint64 // it set or extended the key
-	Refused atomic.Uint64 // it did not
-}
+// A Coverage learns whether a node had the key after an acquire or extend. Record must neither block nor call
+// the transport.
+type Coverage interface{ Record(node int, hasKey bool) }
 
 // A Wait is the state of a broadcast whose timer has fired.
 type Wait struct {

@@ -1,0 +1,61 @@
+package redlock
+
+// Which TTLs a call may have, and the timeouts that follow from one.
+
+import (
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/lock/defaults"
+	"driftlock/redlock/internal/lease"
+)
+
+// terms are the durations for one call. They follow from its TTL and the options of the lock.
+type terms struct {
+	lease.Terms
+	timeout time.Duration // how long to wait for a node
+	outage  time.Duration // how long to try while no quorum answers in time
+	maxWait time.Duration // how long an attempt waits at the gate
+}
+
+// maxTTL is far more than makes sense, and far less than makes times overflow.
+const maxTTL = 365 * 24 * time.Hour
+
+// terms returns the durations for a call with this TTL, or an error if it is too short or too long.
+func (c *config) terms(ttl time.Duration) (terms, error) {
+	t := terms{Terms: lease.TermsFor(ttl, c.factor, c.buffer), timeout: c.nodeTimeout(ttl), outage: c.outage}
+	if t.outage < 0 {
+		t.outage = 2 * t.timeout
+	}
+	if ttl > maxTTL {
+		return t, badArgument("TTL %v is too long; use at most %v", ttl, maxTTL)
+	}
+	if needed := max(c.minValidity, 1); t.Validity < needed {
+		return t, badArgument("TTL %v is too short; use at least %v", ttl, c.leastTTL(needed))
+	}
+	return t, nil
+}
+
+// leastTTL returns the shortest TTL, in whole milliseconds, that gives this validity.
+func (c *config) leastTTL(validity time.Duration) time.Duration {
+	// T − T·f − b ≥ validity means T ≥ (validity + b) / (1 − f). Reached divides and rounds up.
+	share := clock.Ratio(max(1, billion-c.factor), billion) // 1 − f
+	return (time.Duration(share.Reached(int64(validity+c.buffer))) + time.Millisecond - 1).Truncate(time.Millisecond)
+}
+
+// nodeTimeout returns how long a call waits for a node, see WithNodeTimeout.
+func (c *config) nodeTimeout(ttl time.Duration) time.Duration {
+	if c.timeout > 0 {
+		return c.timeout
+	}
+	return defaults.NodeTimeout(ttl)
+}
+
+// queueLimit returns how long a request may wait in a lane. That time counts against the validity, and a
+// new lock must have enough of it left to be renewed under the same load.
+func queueLimit(op Op, ttl, timeout time.Duration) time.Duration {
+	if op == OpAcquire {
+		return max(timeout, ttl/4)
+	}
+	return max(timeout, ttl)
+}
