@@ -10,6 +10,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/batchsize"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -114,7 +115,7 @@ func (c *call) wait() error {
 		c.overdue = true
 		c.transport.overdue.Add(1)
 	}
-	if crowd := c.transport.overdue.Load(); crowd > defaultBatch {
+	if crowd := c.transport.overdue.Load(); crowd > batchsize.Default {
 		more = max(more, time.Duration(crowd)*overtimeSpacing)
 		if c.options.Caller != nil {
 			c.callerDone = c.options.Caller.Done()

@@ -20,6 +20,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/batchsize"
 	"driftlock/redlock/internal/lease"
 )
 
@@ -33,12 +34,12 @@ const (
 type gate struct {
 	workers []*worker // one for each node; nil unless the transport is the production one
 
-	mu                 sync.Mutex // guards the rest, and the tickets
-	attempts, renewals int        // in flight
-	renewalsByTTL      [64]int32  // in flight, by ttlClass
-	dueExtends         int        // extends in flight whose lock is due, also those of the user
-	booked             perHour    // to renew each watched lock after 2/5 of its TTL
-	tickets            tickets    // the attempts that wait
+	mu                 sync.Mutex        // guards the rest, and the tickets
+	attempts, renewals int               // in flight
+	renewalsByTTL      [64]int32         // in flight, by ttlClass
+	dueExtends         int               // extends in flight whose lock is due, also those of the user
+	booked             batchsize.PerHour // to renew each watched lock after 2/5 of its TTL
+	tickets            tickets           // the attempts that wait
 	due                renewalHeap
 	reserves           reserves
 	failing            bool      // the last renewal found an outage
@@ -63,7 +64,7 @@ func (l *core) gateOf(key string) *gate {
 // batch returns how many requests a quorum of the nodes takes at once.
 func (g *gate) batch() int {
 	if len(g.workers) == 0 {
-		return defaultBatch
+		return batchsize.Default
 	}
 	limit := g.ofQuorum(func(w *worker) int64 { return w.limit.Load() })
 	return max(int(limit), leastGateBatch)
@@ -92,20 +93,20 @@ func (g *gate) full() bool {
 	return !g.failing && (behind || g.overbooked())
 }
 
-// overbooked reports whether the nodes, at their best, could not renew every watched lock in 2/5 of its
+// overbooked reports whether the nodes could not renew every watched lock in 2/5 of its
 // TTL. That happens without a renewal being late, if short TTLs are granted before long ones are first due.
 func (g *gate) overbooked() bool {
 	if g.booked == 0 || len(g.workers) == 0 {
 		return false
 	}
-	return g.booked > perHour(g.ofQuorum(func(w *worker) int64 { return w.peak.Load() }))
+	return g.booked > batchsize.PerHour(g.ofQuorum(func(w *worker) int64 { return w.rate.Load() }))
 }
 
 // booking returns the renewals that a watch books.
-func booking(ttl time.Duration) perHour { return rate(5, 2*ttl) }
+func booking(ttl time.Duration) batchsize.PerHour { return batchsize.Rate(5, 2*ttl) }
 
 // book adds to the rate of renewals that the watches need, or takes from it.
-func (g *gate) book(renewals perHour) {
+func (g *gate) book(renewals batchsize.PerHour) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.booked += renewals

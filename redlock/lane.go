@@ -11,6 +11,7 @@ package redlock
 import (
 	"cmp"
 	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/batchsize"
 	"errors"
 	"fmt"
 	"maps"
@@ -69,7 +70,7 @@ const forever = time.Duration(math.MaxInt64)
 type Lane struct {
 	Node int // set in every reply
 
-	limit       int           // of a batch; 0: defaultBatch
+	limit       int           // of a batch; 0: batchsize.Default
 	waiting     []item        // requests in order, at most one batch; empty while there is a backlog
 	backlog     backlog       // the requests, if more have come
 	strays      strays        // acquires that may arrive after their release
@@ -140,7 +141,7 @@ func (l *Lane) Push(now time.Duration, req *Request, wait time.Duration, to Rece
 	return stuck || l.unanswered && req.Op == OpAcquire
 }
 
-func (l *Lane) batchLimit() int { return cmp.Or(l.limit, defaultBatch) }
+func (l *Lane) batchLimit() int { return cmp.Or(l.limit, batchsize.Default) }
 
 // spill moves the requests that wait to the backlog, unless they all leave together.
 //

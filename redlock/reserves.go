@@ -1,5 +1,7 @@
 package redlock
 
+import "driftlock/redlock/internal/batchsize"
+
 // reserveShare is the part of the booked renewals that the locks of the first depth may add.
 const reserveShare = 16
 
@@ -10,12 +12,12 @@ type reserves map[int]*reserve
 
 type reserve struct {
 	claims   []*claim
-	renewals perHour // of them all
+	renewals batchsize.PerHour // of them all
 }
 
 // A claim is one place in a reserve. It lasts for the attempt, and then as long as the lock is held.
 type claim struct {
-	renewals perHour
+	renewals batchsize.PerHour
 	settled  bool
 	granted  *tokenState
 }
@@ -29,7 +31,7 @@ func (c *claim) settle(granted *tokenState) {
 func (c *claim) over() bool { return c.settled && (c.granted == nil || c.granted.remaining() == 0) }
 
 // admit returns the deepest ticket that gets a claim, or nil.
-func (rs reserves) admit(q *tickets, batch int, booked perHour) *ticket {
+func (rs reserves) admit(q *tickets, batch int, booked batchsize.PerHour) *ticket {
 	for depth := len(q.byDepth) - 1; depth > 0; depth-- {
 		k := q.first(depth)
 		if k == nil {

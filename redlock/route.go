@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"driftlock/redlock/internal/batchsize"
 )
 
 // A route leads to one node. It has one worker, and for a Redis Cluster one more for each shard, so
@@ -57,20 +59,21 @@ func newRoute(t *transport, index int, node Node) *route {
 }
 
 func (r *route) newWorker() *worker {
-	w := &worker{route: r, lane: Lane{Node: r.index}, size: r.firstBatchSize()}
+	w := &worker{route: r, lane: Lane{Node: r.index}, size: r.newWindow()}
 	w.applySize()
+	w.rate.Store(int64(batchsize.Unknown))
 	r.all = append(r.all, w)
 	return w
 }
 
-func (r *route) firstBatchSize() batchSize {
+func (r *route) newWindow() batchsize.Window {
 	switch {
 	case r.transport.simulated(): // as the simulator's other driver, which has zero Lanes
-		return batchSize{least: defaultBatch, limit: defaultBatch, most: defaultBatch}
+		return batchsize.New(batchsize.Default, batchsize.Default)
 	case r.redis != nil:
-		return batchSize{least: defaultBatch, limit: defaultBatch, most: largestBatch}
+		return batchsize.New(batchsize.Default, batchsize.Largest)
 	}
-	return batchSize{least: 1, limit: 1, most: defaultBatch} // a Node may rely on the limit that Lane states
+	return batchsize.New(1, batchsize.Default)
 }
 
 func (r *route) workers() []*worker {

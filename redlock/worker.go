@@ -6,13 +6,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"driftlock/clock"
+	"driftlock/redlock/internal/batchsize"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -32,19 +32,20 @@ type worker struct {
 	// planned is that of size, for the batch in flight.
 	planned atomic.Int64
 
-	// limit and peak are those of size, for the gate.
-	limit, peak atomic.Int64
+	// limit and rate are those of size and throughput, for the gate.
+	limit, rate atomic.Int64
 
-	mu      sync.Mutex // guards the rest; not held while the node works
-	lane    Lane
-	size    batchSize
-	sender  *sender
-	busy    bool            // the sender runs
-	batches uint64          // how many have ended
-	probing bool            // a probe is in flight
-	dialErr error           // why the last probe could not connect; nil once the node has answered
-	idle    chan struct{}   // made by drain, and closed when nothing is in flight any more
-	retry   clockwork.Timer // starts the worker again for the releases that the lane owes
+	mu         sync.Mutex // guards the rest; not held while the node works
+	lane       Lane
+	size       batchsize.Window
+	throughput batchsize.Throughput
+	sender     *sender
+	busy       bool            // the sender runs
+	batches    uint64          // how many have ended
+	probing    bool            // a probe is in flight
+	dialErr    error           // why the last probe could not connect; nil once the node has answered
+	idle       chan struct{}   // made by drain, and closed when nothing is in flight any more
+	retry      clockwork.Timer // starts the worker again for the releases that the lane owes
 }
 
 // A sender is the state of the goroutine that calls the node. A worker replaces one that is stuck on a
@@ -63,9 +64,8 @@ func (w *worker) push(c *call, now, timeout time.Duration) (stuck bool) {
 		c.Receive(Reply{Node: w.lane.Node, Err: ErrClosed})
 		return false
 	}
-	if w.size.expect(now, timeout, c.req.TTL) {
-		w.applySize()
-	}
+	w.size.FitTimeout(now, timeout, c.req.TTL)
+	w.applySize()
 	stuck = w.lane.Push(now, &c.req, timeout, c)
 	w.start(now)
 	if stuck {
@@ -125,10 +125,11 @@ func (w *worker) next(s *sender) []*Request {
 		w.progress.Store(int64(now))
 		w.batches++
 		w.lane.Settle(now, s.replies)
-		if !w.lane.unanswered {
+		if w.lane.unanswered {
+			w.size.Restart()
+		} else {
 			w.dialErr = nil
-			w.size.observe(len(s.replies), now-w.lane.since)
-			w.applySize()
+			w.measure(now, s.replies)
 		}
 		s.replies = s.replies[:0]
 	}
@@ -137,18 +138,35 @@ func (w *worker) next(s *sender) []*Request {
 		gather()
 		w.mu.Lock()
 	}
-	reqs := w.lane.Take(t.now())
-	w.planned.Store(int64(w.size.planned(len(reqs))))
+	now := t.now()
+	w.size.Decay(now)
+	w.applySize()
+	reqs := w.lane.Take(now)
+	w.planned.Store(int64(w.size.Planned(len(reqs))))
 	if reqs == nil {
 		w.rest()
 	}
 	return reqs
 }
 
+// measure learns from a batch that the node has answered.
+func (w *worker) measure(now time.Duration, replies []Reply) {
+	b := batchsize.Batch{Took: now - w.lane.since, Requests: len(replies)}
+	for _, r := range replies {
+		// A database commits only what it writes, so a refusal may be many times cheaper. In Redis it is not.
+		if r.Status == Done || r.Status != Failed && w.route.redis != nil {
+			b.Costly++
+		}
+	}
+	w.throughput.Observe(b, w.size.Observe(now, b))
+	w.rate.Store(int64(w.throughput.Rate()))
+}
+
 func (w *worker) applySize() {
-	w.lane.limit = w.size.limit
-	w.limit.Store(int64(w.size.limit))
-	w.peak.Store(cmp.Or(int64(w.size.peak()), math.MaxInt64))
+	if limit := w.size.Limit(); limit != w.lane.limit {
+		w.lane.limit = limit
+		w.limit.Store(int64(limit))
+	}
 }
 
 // gather lets the callers who are about to ask join the batch. Without that, many goroutines get a tenth
@@ -184,7 +202,7 @@ func (w *worker) rest() {
 // silence returns how long the node has not answered, for a caller whose timer has fired. If the batch
 // in flight was sized for a longer timeout than the caller's, its extra time is not the node's fault.
 func (w *worker) silence(now, timeout time.Duration) time.Duration {
-	now -= max(0, time.Duration(w.planned.Load())-budgetOf(timeout))
+	now -= max(0, time.Duration(w.planned.Load())-batchsize.Budget(timeout))
 	if w.silentFor(now) >= timeout {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -242,6 +260,7 @@ func (w *worker) probe(batch uint64, key string, timeout time.Duration) {
 		w.sender = nil
 		w.batches++
 		w.lane.abandon(now)
+		w.size.Restart()
 		w.startSender(now)
 	}
 }

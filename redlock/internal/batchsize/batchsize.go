@@ -1,0 +1,105 @@
+// Package batchsize finds out how many requests a node can take at once, and how many it answers in a second. A
+// distant Redis answers a thousand in one round trip. A database needs a round trip for each, and a batch that
+// outlasts the node timeout looks like an outage.
+//
+// The limit works like TCP's congestion window. Each batch shows how many requests fit into the time budget:
+//
+//   - Grow: after a batch within the budget, the limit rises to what fits, but to at most twice that batch.
+//   - Shrink: after a slow batch it falls to half or less, and after one without an answer to the least size.
+//   - Forget: it halves for each node timeout in which no batch has confirmed it.
+package batchsize
+
+import (
+	"cmp"
+	"time"
+)
+
+// The limits of a batch, in requests.
+const (
+	Default = 128  // of the zero Lane. A Node may rely on it, and Redis never gets less
+	Largest = 1024 // for Redis
+)
+
+// requestCost is about the processor time of one request. More of them than the process can make in a round trip
+// gain nothing, and the gate would let in so many goroutines that they delay the renewals.
+const requestCost = 25 * time.Microsecond
+
+// Budget returns how long a batch may take, so that a node that works through it does not look silent.
+func Budget(timeout time.Duration) time.Duration { return min(timeout/5*2, time.Hour) }
+
+// A Window is the limit for one node. Times count from any fixed instant.
+type Window struct {
+	least, most int
+	limit       int
+	confirmed   time.Duration // when a batch last showed that the limit fits
+	roundTrip   time.Duration // of the last batch at a limit of one, or a faster one since
+	distance    time.Duration // the fastest recent batch: it rises by 1/16 with each slower one
+	timeout     time.Duration // the shortest node timeout in use
+	inUseUntil  time.Duration // when the last lock with that timeout has expired
+}
+
+// New returns a window that starts at its least size.
+func New(least, most int) Window { return Window{least: least, most: most, limit: least} }
+
+// Limit returns how many requests the next batch may have.
+func (w *Window) Limit() int { return w.limit }
+
+// A Batch is what became of one that was sent.
+type Batch struct {
+	Took     time.Duration
+	Requests int
+	Costly   int // those that cost the node as much as any request can. An error or a refusal may cost far less
+}
+
+// Observe adjusts the limit after a batch, and reports whether that was as large as the node can take.
+func (w *Window) Observe(now time.Duration, b Batch) (full bool) {
+	took, before := max(b.Took, 1), w.limit
+	if before == 1 || took < w.roundTrip {
+		w.roundTrip = took
+	}
+	if b.Costly > 0 {
+		w.distance = min(took, cmp.Or(w.distance+w.distance/16, took))
+	}
+	// Only costly requests show what fits into the budget. But any batch may take two round trips, or a node that
+	// pipelines would get one request at a time while it refuses them, or if it is distant for its timeout.
+	budget, twoTrips := Budget(w.timeout), 2*min(w.roundTrip, time.Hour)
+	fits := max(time.Duration(b.Costly)*budget, time.Duration(b.Requests)*twoTrips) / took
+	next := max(w.least, int(min(fits, time.Duration(min(2*b.Requests, w.most)))))
+	if slow := took > max(budget, twoTrips); slow {
+		w.limit, w.confirmed = min(next, max(w.least, before/2)), now
+	} else if next >= before {
+		w.limit, w.confirmed = next, now
+	}
+	w.limit = min(w.limit, max(Default, int(min(w.distance/requestCost, Largest))))
+	return b.Requests >= before && w.limit <= before
+}
+
+// Restart follows a batch that got no answer, or was abandoned.
+func (w *Window) Restart() { w.limit = w.least }
+
+// Decay lowers a limit that no batch has confirmed lately.
+func (w *Window) Decay(now time.Duration) {
+	if unused := (now - w.confirmed) / max(w.timeout, 1); unused > 0 {
+		w.limit, w.confirmed = max(w.least, w.limit>>unused), now
+	}
+}
+
+// FitTimeout keeps batches short enough for the node timeout of a request, as long as its lock may live.
+func (w *Window) FitTimeout(now, timeout, ttl time.Duration) {
+	if timeout < w.timeout {
+		w.limit = max(w.least, int(time.Duration(w.limit)*Budget(timeout)/max(Budget(w.timeout), 1)))
+	}
+	if timeout == w.timeout {
+		w.inUseUntil = max(w.inUseUntil, now+ttl)
+	} else if timeout < w.timeout || now >= w.inUseUntil {
+		w.timeout, w.inUseUntil = timeout, now+ttl
+	}
+}
+
+// Planned returns the budget that a batch of n requests may use up; 0 if it could not have been smaller.
+func (w *Window) Planned(n int) time.Duration {
+	if n <= w.least {
+		return 0
+	}
+	return Budget(w.timeout)
+}
