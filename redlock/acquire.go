@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/gate"
 	"driftlock/redlock/internal/lease"
 )
 
@@ -86,10 +87,10 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 
 // attempt asks all nodes once. If it fails, it sends a release to every node, and waits for the
 // nodes that work.
-func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *tokenState, start time.Time, _ *failure) {
+func (l *core) attempt(ctx context.Context, key string, t terms, slot gate.Slot) (_ *tokenState, start time.Time, _ *failure) {
 	l.attempts.Add(1)
 	defer l.endAttempt()
-	defer slot.leave(nil) // an observer may panic
+	defer slot.Leave(nil) // an observer may panic
 
 	if l.closed.Load() { // Close may not have seen this attempt
 		return nil, start, &failure{op: OpAcquire.String(), key: key, class: ErrClosed}
@@ -117,13 +118,13 @@ func (l *core) attempt(ctx context.Context, key string, t terms, slot slot) (_ *
 		l.fence.Store(max(l.fence.Load(), req.Fence, v.fence))
 	}
 	if outcome == lease.OK && !l.closed.Load() {
-		slot.leave(s)
+		slot.Leave(Token{s})
 		return s, start, nil
 	}
 	if v.unreachable() && !broadcast.Ended(ctx) {
-		slot.gate.shareOutage(l, v, start, t.timeout)
+		slot.ShareOutage(l.clock, &failure{op: OpAcquire.String(), class: ErrNoQuorum, tally: *v}, start, t.timeout)
 	}
-	slot.leave(nil) // the release also waits for a slow minority
+	slot.Leave(nil) // the release also waits for a slow minority
 	released := l.deleteKeys(ctx, s, Request{Op: OpRelease, Key: key, Owner: req.Owner, TTL: t.TTL})
 	f := &failure{op: OpAcquire.String(), key: key, tally: *v}
 	switch {

@@ -18,7 +18,7 @@ func (l *core) Close() error {
 		return nil
 	}
 	l.dependents.close()
-	l.queue.close()
+	l.waitlist.Close()
 	if t, ok := l.transport.(*transport); ok {
 		t.interrupt()
 		l.awaitAttempts()

@@ -9,6 +9,7 @@ import (
 
 	"driftlock/internal/lock/broadcast"
 	"driftlock/internal/lock/simhook"
+	"driftlock/redlock/internal/gate"
 	"driftlock/redlock/internal/lease"
 )
 
@@ -126,7 +127,7 @@ type extendAttempt struct {
 	renewal   *broadcast.Renewal
 	ctx       context.Context
 	stop      context.CancelFunc // nil: the first attempt, which needs no wake-up
-	gate      *gate              // counts it; nil: the lock is not due
+	gate      *gate.Gate         // counts it; nil: the lock is not due
 	needless  bool               // earlier attempts have a quorum by now
 }
 
@@ -154,7 +155,7 @@ func (a *extendAttempt) begin(key string) *failure {
 		a.renewal.Early = due.Sub(now)
 	} else {
 		a.gate = e.lock.gateOf(key)
-		a.gate.beginDueExtend()
+		a.gate.BeginDueExtend()
 	}
 	return nil
 }
@@ -162,7 +163,7 @@ func (a *extendAttempt) begin(key string) *failure {
 // leave gives back what begin has taken. Only the first call counts.
 func (a *extendAttempt) leave(outage bool) {
 	if a.gate != nil {
-		a.gate.endDueExtend(outage)
+		a.gate.EndDueExtend(outage)
 		a.gate = nil
 	}
 	if a.stop != nil {

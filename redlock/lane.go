@@ -10,24 +10,27 @@ package redlock
 
 import (
 	"cmp"
-	"driftlock/internal/lock/broadcast"
-	"driftlock/redlock/internal/batchsize"
 	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
 	"time"
+
+	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/batchsize"
 )
 
-// firstPause is how long a lane waits before it sends an unconfirmed release again.
-const firstPause = 10 * time.Millisecond
+// firstBackoff is how long a lane waits before it sends an unconfirmed release again.
+const firstBackoff = 10 * time.Millisecond
 
 // LongestPause is the longest time before a release that a server did not confirm is sent
 // again.
 const LongestPause = 10 * time.Second
 
-func longerPause(pause time.Duration) time.Duration { return min(2*pause+firstPause, LongestPause) }
+func longerBackoff(backoff time.Duration) time.Duration {
+	return min(2*backoff+firstBackoff, LongestPause)
+}
 
 // few is how many things a lane may keep before it looks for some that it can forget.
 const few = 16
@@ -58,7 +61,7 @@ const forever = time.Duration(math.MaxInt64)
 //     has executed it, or until its key must have expired. If the node keeps refusing it, it is
 //     sent with backoff, and not in every batch.
 //   - Every receiver gets exactly one reply. For a release that fails, that is the first
-//     failure. Nobody is told the result when it is sent again.
+//     failure. No caller is told the result when it is sent again.
 //   - Memory is limited by the requests that wait, and by the locks of the last TTL, even if
 //     the node is down for days. A request takes amortized logarithmic time in their number.
 //
@@ -73,14 +76,14 @@ type Lane struct {
 	limit       int           // of a batch; 0: batchsize.Default
 	waiting     []item        // requests in order, at most one batch; empty while there is a backlog
 	backlog     backlog       // the requests, if more have come
-	strays      strays        // acquires that may arrive after their release
+	lateSets    lateSets      // acquires that may arrive after their release
 	refusals    refusals      // releases that the node has answered with an error
 	batch       []item        // requests that are in flight
 	since       time.Duration // when they were sent
 	unanswered  bool          // the node answered no request of the last batch
 	unconfirmed []item        // releases to send again in the next batch
 	retry       time.Duration // when to send them again, unless an earlier batch takes them along
-	pause       time.Duration // the current pause between retries
+	backoff     time.Duration // between retries
 	sweepAt     int           // when the lane keeps a few things more than this, it looks for some to forget
 
 	// Acquires that were never executed and whose release has not come yet. The time is when
@@ -219,7 +222,7 @@ func (l *Lane) Ready(now time.Duration) bool {
 
 // nextRetry returns when a release must be sent again, or forever.
 func (l *Lane) nextRetry() time.Duration {
-	next := min(l.strays.next(), l.refusals.next())
+	next := min(l.lateSets.next(), l.refusals.next())
 	if len(l.unconfirmed) > 0 {
 		return min(l.retry, next)
 	}
@@ -242,7 +245,7 @@ func (l *Lane) Take(now time.Duration) (reqs []*Request) {
 		return nil
 	}
 	l.since = now
-	l.unconfirmed = append(l.unconfirmed, l.strays.takeDue(now)...)
+	l.unconfirmed = append(l.unconfirmed, l.lateSets.takeDue(now)...)
 	l.unconfirmed = append(l.unconfirmed, l.refusals.takeDue(now)...)
 	l.spill(now) // the limit may have fallen
 	limit := l.batchLimit()
@@ -323,11 +326,11 @@ func (l *Lane) Settle(now time.Duration, replies []Reply) {
 	if l.unanswered {
 		l.failWaiting(now, last)
 	}
-	l.pause = longerPause(l.pause)
+	l.backoff = longerBackoff(l.backoff)
 	if len(l.unconfirmed) == before { // no release has failed
-		l.pause = 0
+		l.backoff = 0
 	}
-	l.retry = now + l.pause
+	l.retry = now + l.backoff
 	if executed {
 		l.unconfirmed = append(l.unconfirmed, l.refusals.takeRecent()...)
 	}
@@ -369,17 +372,17 @@ func (l *Lane) failWaiting(now time.Duration, why error) {
 func (l *Lane) answer(now time.Duration, it item, r Reply) {
 	switch {
 	case r.Err == nil && it.req.Op == OpRelease:
-		l.strays.released(now, it.req, r.Status)
+		l.lateSets.noteRelease(now, it.req, r.Status)
 		if r.Status == Done && it.options != nil && it.options.Probation>>l.Node&1 == 1 {
 			r.Status = Gone
 		}
 	case r.Err == nil:
-		l.cover(it, r.Status)
+		l.recordCoverage(it, r.Status)
 		l.confirm(it, r.Status)
 	case it.isAttempt() && errors.Is(r.Err, ErrUnsent):
 		put(&l.unsent, it.req.holding(), it.until+it.req.TTL)
 	case it.req.Op == OpAcquire && it.options != nil && mayArriveLate(r.Err):
-		l.strays.suspect(now, it.req)
+		l.lateSets.noteUnanswered(now, it.req)
 	case it.req.Op == OpRelease:
 		l.sendAgain(now, it, r.Err)
 	}
@@ -404,8 +407,8 @@ func (l *Lane) sendAgain(now time.Duration, release item, why error) {
 
 func mayArriveLate(err error) bool { return errors.Is(err, ErrNoAnswer) && !errors.Is(err, ErrUnsent) }
 
-// cover records whether the node has the key of an acquire or extend.
-func (l *Lane) cover(it item, answer Status) {
+// recordCoverage records whether the node has the key of an acquire or extend.
+func (l *Lane) recordCoverage(it item, answer Status) {
 	if it.options != nil && it.options.Coverage != nil {
 		it.options.Coverage.Record(l.Node, answer == Done || answer == Ours)
 	}
@@ -416,7 +419,7 @@ func (l *Lane) confirm(it item, answer Status) {
 	switch {
 	case answer != Done || it.options == nil:
 	case it.options.Backfill != nil:
-		l.strays.backfilled(it.req)
+		l.lateSets.noteBackfill(it.req)
 	case it.options.Renewal != nil && it.options.Renewal.Votes != nil:
 		it.options.Renewal.Votes.Confirm(l.Node)
 	}
@@ -433,13 +436,13 @@ func (l *Lane) refuseIfLate(now time.Duration, it item, why error) bool {
 
 // kept returns how many things the lane remembers besides the batch that is in flight.
 func (l *Lane) kept() int {
-	return l.queued() + len(l.unconfirmed) + l.refusals.len() + len(l.unsent) + len(l.strays.suspects)
+	return l.queued() + len(l.unconfirmed) + l.refusals.len() + len(l.unsent) + len(l.lateSets.suspects)
 }
 
 // sweep forgets everything that is too late to send.
 func (l *Lane) sweep(now time.Duration, stuck bool) {
 	maps.DeleteFunc(l.unsent, func(_ holding, until time.Duration) bool { return until <= now })
-	maps.DeleteFunc(l.strays.suspects, func(_ holding, s suspect) bool { return s.until <= now })
+	maps.DeleteFunc(l.lateSets.suspects, func(_ holding, s suspect) bool { return s.until <= now })
 	why := ErrUnsent
 	if l.backlog.len > 0 && !stuck {
 		why = errBacklog

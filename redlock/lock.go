@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/gate"
 	"driftlock/redlock/internal/lease"
+	"driftlock/redlock/internal/waitlist"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -103,12 +105,12 @@ type core struct {
 	bad        error // what every call returns
 	closed     atomic.Bool
 	fence      atomic.Uint64 // the highest fencing token that it has seen of any key
-	queue      queue
+	waitlist   waitlist.List
 	own        ownTransport // transport, if it is one
 	waiters    atomic.Int64 // calls that are acquiring
 	backfills  atomic.Int64 // in flight
-	gate       gate
-	shardGates sync.Map // a *gate for each result of shardsOf
+	gate       gate.Gate
+	shardGates sync.Map // a *gate.Gate for each result of shardsOf
 
 	// For Close.
 	dependents dependents
@@ -120,14 +122,15 @@ type ownTransport = broadcast.Transport[Request, Reply]
 
 func (l *core) use(t Transport) {
 	if real, ok := t.(*transport); ok {
-		l.gate.workers = real.mainWorkers()
+		l.gate.Lanes = real.mainLanes()
 		t = real.reporting(func(ctx context.Context, r *Request, failed Reply) {
 			l.reportNodeFailure(ctx, r.Key, l.nodeError(r.Op, &failed))
 		})
 	}
 	l.transport, l.n = t, t.Len()
 	l.own, _ = t.(ownTransport)
-	l.queue.clock, l.queue.transport, l.queue.maxListening = l.clock, t, l.maxSubscriptions
+	l.waitlist.Clock, l.waitlist.MaxListening = l.clock, l.maxSubscriptions
+	l.waitlist.Listener, _ = t.(Listener)
 }
 
 func checkLen(n int) error {

@@ -31,18 +31,18 @@ type Request struct {
 	Key   string
 	Owner string        // the random value of one attempt, the same on all nodes
 	TTL   time.Duration // whole milliseconds; for a release: how long its key can live
-	Fence uint64        // the number that an acquire proposes; 0: without fencing
+	Fence uint64        // the fencing token that an acquire proposes; 0: without fencing
 	Wake  bool          // release: the lock was held, so wake those who listen
 }
 
 // Status is a node's answer. Yes and no are not enough, because it matters whether a key is
-// gone, somebody else's, or our own.
+// gone, another client's, or our own.
 type Status uint8
 
 const (
 	Failed Status = iota // Err says why
 	Done                 // set, extended, deleted
-	Gone                 // no such key; of an acquire: it is free, but Fence is not above the node's own number
+	Gone                 // no such key; of an acquire: it is free, but Fence is not above the node's highest token
 	Others               // the key has another owner
 	Ours                 // acquire: the key had our owner already (a resent SET)
 
@@ -68,7 +68,7 @@ func word(n int, words ...string) string {
 type Reply struct {
 	Node   int // index of the node in its lock
 	Status Status
-	Fence  uint64 // the node's own number; only with fencing
+	Fence  uint64 // the node's highest token; only with fencing
 	Err    error  // only with Failed
 }
 
@@ -86,7 +86,7 @@ type Node interface {
 }
 
 // A Listener is a Node that reports releases, so that waiters need not wait for the end of
-// their pause. It may miss some, or report them late or wrongly.
+// their backoff. It may miss some, or report them late or wrongly.
 type Listener interface {
 	// Listen calls released after each release of key, until stop is called. It does not block.
 	Listen(key string, released func()) (stop func())

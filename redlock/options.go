@@ -20,28 +20,31 @@ import (
 type Option func(*config)
 
 type config struct {
-	factor      int64 // the drift factor, in parts per billion
-	buffer      time.Duration
-	timeout     time.Duration // 0: it depends on the TTL
-	minValidity time.Duration
-	retry       RetryPolicy
-	outage      time.Duration // negative: two node timeouts
-	maxHold     time.Duration // 0: no limit
-	renew       time.Duration // 0: a third of the TTL
-	maxWaiters  int
-	ownRetry    bool // retry is the user's
-	runIDs      bool
-	fencing     bool
-	observers   []Observer
-	clock       clockwork.Clock
-	next        func() uint64
-	drawing     sync.Mutex // held while next runs
-	bad         []error
+	factor        int64 // the drift factor, in parts per billion
+	buffer        time.Duration
+	timeout       time.Duration // 0: it depends on the TTL
+	minValidity   time.Duration
+	retry         RetryPolicy
+	outage        time.Duration // negative: two node timeouts
+	maxHold       time.Duration // 0: no limit
+	renewInterval time.Duration // 0: a third of the TTL
+	maxWaiters    int
+	ownRetry      bool // retry is the user's
+	runIDs        bool
+	fencing       bool
+	observers     []Observer
+	clock         clockwork.Clock
+	next          func() uint64
+	drawing       sync.Mutex // held while next runs
+	bad           []error
 
 	maxSubscriptions int
 }
 
-const defaultMaxWaiters = 100_000
+const (
+	defaultMaxWaiters       = 100_000
+	defaultMaxSubscriptions = 16
+)
 
 const billion = 1_000_000_000
 
@@ -150,7 +153,7 @@ func WithMaxHold(d time.Duration) Option {
 // renewals in the first third.
 func WithRenewInterval(d time.Duration) Option {
 	return func(c *config) {
-		c.renew = d
+		c.renewInterval = d
 		c.require(d > 0, "renew interval %v: must be more than 0", d)
 	}
 }
@@ -164,11 +167,22 @@ func WithMaxWaiters(n int) Option {
 	}
 }
 
-// WithFencing gives every grant of a key a higher number than all before it: Token.Fence.
+// WithMaxSubscriptions sets for how many keys at a time the lock listens for releases while calls wait
+// for them. The default is 16. Each subscription has its own connection to each Redis server, which
+// go-redis does not count against PoolSize or MaxActiveConns. Waiters for further keys, and all with 0,
+// notice another process's release after their backoff.
+func WithMaxSubscriptions(n int) Option {
+	return func(c *config) {
+		c.maxSubscriptions = n
+		c.require(n >= 0, "maximum of %d subscriptions: must not be negative", n)
+	}
+}
+
+// WithFencing gives every grant of a key a higher fencing token than all before it: Token.Fence.
 // A holder that was paused for too long can then do no harm, if the protected resource
-// refuses numbers that are lower than the highest it has seen. All clients of a key must
-// use it. Each node keeps the highest number of each key for ever. If it loses one, by a
-// restart without persistence or an eviction, a number may come again.
+// refuses tokens that are lower than the highest it has seen. All clients of a key must
+// use it. Each node keeps the highest token of each key for ever. If it loses one, by a
+// restart without persistence or an eviction, a token may come again.
 func WithFencing() Option { return func(c *config) { c.fencing = true } }
 
 // WithObserver adds an observer, which gets every event of the lock.
@@ -188,7 +202,7 @@ func WithClock(k clockwork.Clock) Option {
 	}
 }
 
-// WithRand sets the source of random numbers for owner values and pauses. The default is
+// WithRand sets the source of random numbers for owner values and backoffs. The default is
 // crypto/rand. Calls of next do not overlap. Two locks that draw the same numbers take each
 // other's keys for their own.
 func WithRand(next func() uint64) Option {

@@ -15,6 +15,8 @@ import (
 	"syscall"
 
 	"github.com/redis/go-redis/v9"
+
+	"driftlock/redlock/internal/slotmap"
 )
 
 // RedisNode returns a node over any go-redis client: a *redis.Client (also one for Sentinel), a
@@ -42,19 +44,27 @@ import (
 // ErrNoAnswer.
 func RedisNode(client redis.UniversalClient) Node {
 	n := &redisNode{client: client}
-	if c, ok := client.(clusterClient); ok {
-		n.cluster = &topology{client: c}
+	if c, ok := client.(slotmap.Client); ok {
+		n.cluster = slotmap.New(c)
 	}
 	return n
 }
 
 type redisNode struct {
 	client  redis.UniversalClient
-	cluster *topology // nil: one server
+	cluster *slotmap.Map // nil: one server
 
 	// pipelineOnly is set once a probe was needed. Pipelines have a small pool of their own, which the
 	// probe has cleaned, and which the application's blocking commands don't use.
 	pipelineOnly atomic.Bool
+}
+
+// shards returns nil unless the node is a cluster.
+func (n *redisNode) shards() shardMap {
+	if n.cluster == nil {
+		return nil
+	}
+	return n.cluster
 }
 
 // A command is the Redis command for a request.
@@ -80,15 +90,6 @@ func newCommand(r *Request, byHash bool) *command {
 		return releaseScript.command(byHash, 1, r.Key, r.Owner, "wake")
 	}
 	return releaseScript.command(byHash, 1, r.Key, r.Owner)
-}
-
-// command returns a call of the script. Args are the number of keys, the keys and the arguments.
-func (s script) command(byHash bool, args ...any) *command {
-	begin := s.byText
-	if byHash {
-		begin = s.byHash
-	}
-	return &command{Cmder: redis.NewCmd(context.Background(), slices.Concat(begin, args)...), byHash: byHash}
 }
 
 // Do implements Node.
@@ -119,7 +120,7 @@ func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 			replies[i].Err = fmt.Errorf("%w (the request uses %s)", replies[i].Err, keysOf(reqs[i]))
 		}
 		if c.Err() != nil && n.cluster != nil {
-			n.cluster.reload() // a replica may have taken over
+			n.cluster.Reload() // a replica may have taken over
 		}
 	}
 }
@@ -207,68 +208,4 @@ func failedReply(err error) Reply {
 		err = fmt.Errorf("%w: %w", ErrNoAnswer, err)
 	}
 	return Reply{Err: err}
-}
-
-// A script does what no command of Redis does. Each returns a Status.
-type script struct{ byText, byHash []any } // how a command that calls it begins
-
-func newScript(text string) script {
-	return script{[]any{"eval", text}, []any{"evalsha", redis.NewScript(text).Hash()}}
-}
-
-const ifHeld = `
-local holder = redis.call('get', KEYS[1])
-if holder ~= ARGV[1] then
-	return holder and 3 or 2 -- Others or Gone
-end`
-
-var (
-	releaseScript = newScript(ifHeld + `
-redis.call('del', KEYS[1])
-if ARGV[2] == 'wake' then
-	redis.pcall('spublish', KEYS[1], '') -- a user without the right to do so still releases
-end
-return 1`)
-
-	extendScript = newScript(ifHeld + `
-local reply = redis.pcall('pexpire', KEYS[1], ARGV[2], 'gt') -- never shorten a key
-if type(reply) == 'number' then
-	return 1
-end
-if type(reply) == 'table' and not string.find(reply.err, 'number of arg') then
-	return reply
-end
-local left = redis.call('pttl', KEYS[1]) -- Redis 6 has no GT
-if left >= 0 and left < tonumber(ARGV[2]) then
-	redis.call('pexpire', KEYS[1], ARGV[2])
-end
-return 1`)
-
-	// fencedScript acquires with a fencing token. It also returns the highest number that was
-	// accepted. Numbers are decimal strings and are compared as such, because Lua's own are
-	// exact only up to 2⁵³.
-	fencedScript = newScript(`
-local owner, ttl, fence = ARGV[1], ARGV[2], ARGV[3]
-local holder = redis.call('get', KEYS[1])
-local highest = redis.call('get', KEYS[2]) or '0'
-if holder then
-	return {holder == owner and 4 or 3, highest} -- Ours or Others
-end
-if #fence < #highest or #fence == #highest and fence <= highest then
-	return {2, highest}
-end
-redis.call('set', KEYS[1], owner, 'px', ttl)
-redis.call('set', KEYS[2], fence)
-return {1, fence}`)
-)
-
-// FenceKey returns the key in which a Redis node keeps the highest fencing token that it has
-// accepted for the lock key. It never expires. Delete it only when no resource remembers a
-// number of the lock any more. In a cluster it is in the same slot as key, unless key
-// contains a } but no hash tag. Don't lock a key that is the FenceKey of another: it is held for ever.
-func FenceKey(key string) string {
-	if _, tag, ok := strings.Cut(key, "{"); ok && strings.IndexByte(tag, '}') > 0 { // it has a hash tag
-		return key + ":fence"
-	}
-	return "{" + key + "}:fence"
 }

@@ -5,6 +5,8 @@ package redlock
 import (
 	"context"
 	"time"
+
+	"driftlock/redlock/internal/slotmap"
 )
 
 // Listen implements Listener. A release publishes a message on the channel that has the name of
@@ -26,7 +28,7 @@ func (n *redisNode) subscribe(ctx context.Context, key string, released func()) 
 	var shard string
 	var look <-chan time.Time
 	if n.cluster != nil {
-		shard, look = n.cluster.shardOf(key), time.Tick(reloadEvery)
+		shard, look = n.cluster.ShardOf(key), time.Tick(slotmap.ReloadEvery)
 	}
 	channel := n.client.SSubscribe(ctx, key)
 	defer channel.Close()
@@ -38,7 +40,7 @@ func (n *redisNode) subscribe(ctx context.Context, key string, released func()) 
 			}
 			released()
 		case <-look:
-			if n.cluster.shardOf(key) != shard {
+			if n.cluster.ShardOf(key) != shard {
 				return true
 			}
 		case <-ctx.Done():

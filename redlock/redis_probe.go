@@ -26,7 +26,7 @@ const maxProbes = 64
 func (n *redisNode) probe(key string, timeout time.Duration) (alive bool, dialErr error) {
 	client := n.client
 	if n.cluster != nil {
-		if primary := n.cluster.primary(key); primary != nil {
+		if primary := n.cluster.Primary(key); primary != nil {
 			client = primary
 		}
 	}

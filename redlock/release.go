@@ -47,7 +47,7 @@ func (l *core) release(ctx context.Context, key string, s *tokenState) *failure 
 		urgency = &broadcast.Renewal{Validity: a.Deadline.Sub(now), Early: max(0, dueAt(a.Deadline, req.TTL).Sub(now))}
 	}
 	v := l.ask(ctx, s, &req, l.nodeTimeout(req.TTL), urgency)
-	l.queue.released(key)
+	l.waitlist.NoteRelease(key)
 	if after := s.endRelease(a, v); f == nil {
 		f = after
 	}

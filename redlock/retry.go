@@ -10,6 +10,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/gate"
+	"driftlock/redlock/internal/waitlist"
 )
 
 // A RetryPolicy decides what happens after the n-th attempt (counted from 1) has failed
@@ -20,7 +22,7 @@ import (
 // the end of the context or Close.
 type RetryPolicy func(n int, err error) (least, most time.Duration, again bool)
 
-// defaultRetry is how long a lock pauses between two attempts.
+// defaultRetry is the backoff between two attempts.
 var defaultRetry = Backoff(10*time.Millisecond, 250*time.Millisecond)
 
 // NoRetry makes one attempt.
@@ -58,8 +60,8 @@ func (p RetryPolicy) Times(n int) RetryPolicy {
 	}
 }
 
-// pause asks policy p what to do after the n-th attempt has failed with err.
-func (c *config) pause(p RetryPolicy, n int, err error) (wait time.Duration, again bool) {
+// drawBackoff asks policy p what to do after the n-th attempt has failed with err.
+func (c *config) drawBackoff(p RetryPolicy, n int, err error) (wait time.Duration, again bool) {
 	least, most, again := p(n, err)
 	least = max(least, 0)
 	if most > least {
@@ -94,20 +96,20 @@ func (o *outage) count(f *failure, start time.Time) {
 	}
 }
 
-// wait returns how long to pause after the n-th attempt has failed with f, or false if the
+// backoff returns how long to wait after the n-th attempt has failed with f, or false if the
 // call must end.
-func (p *patience) wait(l *core, n int, f *failure, o outage) (pause time.Duration, again bool) {
-	switch pause, again = l.pause(p.policy, n, f); {
+func (p *patience) backoff(l *core, n int, f *failure, o outage) (wait time.Duration, again bool) {
+	switch wait, again = l.drawBackoff(p.policy, n, f); {
 	case !again:
 	case p.held != nil:
 		if left := p.held.remaining(); left > 0 {
-			pause = renewalBackoff(pause, left)
+			wait = renewalBackoff(wait, left)
 		}
 	case o.failed > 0:
 		// One failed attempt does not prove an outage: this process may have been paused.
-		again = p.outage > 0 && (o.failed == 1 || l.clock.Now().Add(pause).Sub(o.since) < p.outage)
+		again = p.outage > 0 && (o.failed == 1 || l.clock.Now().Add(wait).Sub(o.since) < p.outage)
 	}
-	return pause, again
+	return wait, again
 }
 
 // try calls attempt until it succeeds, the lock is lost, ctx ends or patience does. It
@@ -115,20 +117,20 @@ func (p *patience) wait(l *core, n int, f *failure, o outage) (pause time.Durati
 func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt func(n int) (time.Time, *failure)) (n int, failed *failure) {
 	var last *failure // of the last attempt that ctx did not cut short
 	var o outage
-	var w *waiter
+	var w *waitlist.Waiter
 	if p.inLine {
-		w = l.queue.join(key, false)
+		w = l.waitlist.Join(key, false)
 	}
-	defer func() { w.leave(failed == nil) }()
+	defer func() { w.Leave(failed == nil) }()
 	for {
 		if f := l.ended(ctx, op, key, last); f != nil {
 			return n, f
 		}
 		n++
-		start, f := time.Time{}, l.checkTurn(ctx, key, w)
+		start, f := time.Time{}, l.takeTurn(ctx, key, w)
 		if f == nil {
 			start, f = attempt(n)
-			w.noteOutage(f != nil && f.outage() && !broadcast.Ended(ctx))
+			w.NoteOutage(f != nil && f.outage() && !broadcast.Ended(ctx))
 		}
 		if f == nil {
 			return n, nil
@@ -151,54 +153,53 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 		}
 		last = f
 		o.count(f, start)
-		pause, again := p.wait(l, n, f, o)
+		wait, again := p.backoff(l, n, f, o)
 		if !again || f.tally.OutOfReach() {
 			return n, f
 		}
 		if p.inLine && o.failed == 0 {
 			if w == nil {
-				w = l.queue.join(key, true)
+				w = l.waitlist.Join(key, true)
 			}
 			if !l.ownRetry { // a user's policy may give up, so it is asked after each backoff
 				l.awaitTurn(ctx, w, n)
 			}
-			w.pause(ctx, pause)
+			w.BackOff(ctx, wait)
 			continue
 		}
-		w.leave(false) // an outage is no reason to stand in line
+		w.Leave(false) // an outage is no reason to stand in line
 		w = nil
-		p.sleep(ctx, l, pause)
+		p.sleep(ctx, l, wait)
 	}
 }
 
-func (p *patience) sleep(ctx context.Context, l *core, pause time.Duration) {
+func (p *patience) sleep(ctx context.Context, l *core, wait time.Duration) {
 	if p.extension != nil {
 		var stop context.CancelFunc
 		ctx, stop = p.extension.untilWon(ctx)
 		defer stop()
 	}
-	l.sleep(ctx, pause)
+	l.sleep(ctx, wait)
 }
 
-// checkTurn returns an error unless the call may ask the nodes. While the gate is full, a nested call need
+// takeTurn returns an error unless the call may ask the nodes. While the gate is full, a nested call need
 // not be the first in line: that one may be waiting for the capacity that the nested call's job holds.
-func (l *core) checkTurn(ctx context.Context, key string, w *waiter) *failure {
-	f := w.checkTurn()
-	if f != nil && depthOf(ctx) > 0 && l.gateOf(key).isFull() {
+func (l *core) takeTurn(ctx context.Context, key string, w *waitlist.Waiter) *failure {
+	if w.TakeTurn() || gate.Depth(ctx) > 0 && l.gateOf(key).Full() {
 		return nil
 	}
-	return f
+	return &failure{op: OpAcquire.String(), key: key, class: ErrLockAlreadyHeld, note: "other calls of this lock wait for it too"}
 }
 
 // awaitTurn waits for the turn of a call after its n-th attempt. A nested call looks again with backoff,
 // because the gate may have become full.
-func (l *core) awaitTurn(ctx context.Context, w *waiter, n int) {
-	if depthOf(ctx) > 0 {
+func (l *core) awaitTurn(ctx context.Context, w *waitlist.Waiter, n int) {
+	if gate.Depth(ctx) > 0 {
 		var stop context.CancelFunc
 		ctx, stop = clock.WithTimeout(ctx, l.clock, time.Second<<min(n-1, 6))
 		defer stop()
 	}
-	w.awaitTurn(ctx)
+	w.AwaitTurn(ctx)
 }
 
 // ended returns the error of a call whose context has ended or whose lock was closed; nil if

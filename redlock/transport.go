@@ -18,6 +18,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/lock/broadcast"
 	"driftlock/internal/lock/simhook"
+	"driftlock/redlock/internal/gate"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -60,8 +61,7 @@ func newTransport(nodes []Node, c clockwork.Clock) *transport {
 }
 
 // reporting returns the same transport for one lock, which gets the failures that come after a caller
-// has left. A node that is always slower than the quorum could otherwise fail for weeks, and nobody
-// would know.
+// has left. A node that is always slower than the quorum could otherwise fail for weeks unnoticed.
 func (t *transport) reporting(missed func(context.Context, *Request, Reply)) Transport {
 	own := *t
 	own.missed = missed
@@ -81,7 +81,7 @@ func (t *transport) NodeName(i int) string {
 	return name
 }
 
-// Listen implements Listener. In a simulation nobody listens, because that takes goroutines.
+// Listen implements Listener. In a simulation it does not listen, because that takes goroutines.
 func (t *transport) Listen(key string, released func()) (stop func()) {
 	var stops []func()
 	if t.simulated() {
@@ -130,22 +130,22 @@ func (t *transport) BroadcastWith(
 func (t *transport) shardsOf(key string) (shards string) {
 	for _, r := range t.routes {
 		if r.cluster != nil {
-			shards += r.cluster.shardOf(key)
+			shards += r.cluster.ShardOf(key)
 		}
 	}
 	return shards
 }
 
-// mainWorkers returns the worker of each node for keys without a shard.
-func (t *transport) mainWorkers() (all []*worker) {
+// mainLanes returns the worker of each node for keys without a shard.
+func (t *transport) mainLanes() (all []gate.Lane) {
 	for _, r := range t.routes {
 		all = append(all, r.main)
 	}
 	return all
 }
 
-// workersOf returns the worker of each node for key.
-func (t *transport) workersOf(key string) (all []*worker) {
+// lanesOf returns the worker of each node for key.
+func (t *transport) lanesOf(key string) (all []gate.Lane) {
 	for _, r := range t.routes {
 		all = append(all, r.workerOf(key))
 	}

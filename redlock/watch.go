@@ -4,7 +4,6 @@ package redlock
 // lost.
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +11,8 @@ import (
 	"time"
 
 	"github.com/jonboulle/clockwork"
+
+	"driftlock/redlock/internal/gate"
 )
 
 // Watch keeps the lock of token alive. Every third of ttl it extends the lock, which then
@@ -35,7 +36,7 @@ func Watch(ctx context.Context, l Locker, key string, token Token, ttl time.Dura
 }
 
 // A watch renews a token. It is one timer, which fires when the next renewal is due, and
-// when the lock must not be trusted any more. So the holder's context ends in time even
+// at the deadline. So the holder's context ends in time even
 // if a renewal hangs.
 type watch struct {
 	locker Locker
@@ -63,7 +64,7 @@ type watch struct {
 	backfillTimer clockwork.Timer
 	closer        *dependents // has the watch under closerID while it runs
 	closerID      uint64
-	booked        *gate // has its renewals on the books while it runs
+	booked        *gate.Gate // has its renewals on the books while it runs
 }
 
 func newWatch(ctx context.Context, l Locker, key string, token Token, ttl time.Duration, toTheEnd bool) *watch {
@@ -72,7 +73,7 @@ func newWatch(ctx context.Context, l Locker, key string, token Token, ttl time.D
 		parent = context.Background()
 	}
 	w := &watch{locker: l, key: key, token: token, ttl: ttl, toTheEnd: toTheEnd}
-	w.ctx, w.cancel = context.WithCancelCause(deeper(parent))
+	w.ctx, w.cancel = context.WithCancelCause(gate.Deeper(parent))
 	w.mu.Lock() // the timer may fire at once
 	defer w.mu.Unlock()
 	if w.why = w.start(ctx); w.why != nil {
@@ -90,7 +91,7 @@ func (w *watch) start(ctx context.Context) error {
 	s := w.token.state
 	s.mu.Lock()
 	w.lock = s.lock
-	for w.before = s.watch; w.before != nil && w.before.left(); { // forget those that are over
+	for w.before = s.watch; w.before != nil && w.before.unneeded(); { // forget those that are over
 		w.before = w.before.before
 	}
 	s.watch = w
@@ -105,17 +106,17 @@ func (w *watch) start(ctx context.Context) error {
 		return err
 	}
 	now := w.lock.clock.Now()
-	until, end, why := w.trust(now)
-	if why != nil || w.left() {
+	until, end, why := w.deadlines(now)
+	if why != nil || w.unneeded() {
 		return why
 	}
 	if !w.endOnClose() {
 		return w.errClosed()
 	}
 	w.booked = w.lock.gateOf(w.key)
-	w.booked.book(booking(w.ttl))
-	w.due = now.Add(w.interval(now, until))
-	w.timer = w.lock.clock.AfterFunc(w.next(end).Sub(now), w.tick)
+	w.booked.Book(w.ttl)
+	w.due = now.Add(w.renewalInterval(now, until))
+	w.timer = w.lock.clock.AfterFunc(w.nextTick(end).Sub(now), w.tick)
 	w.planBackfill(w.lock.nodeTimeout(w.ttl) / firstBackfillDivisor)
 	return nil
 }
@@ -134,17 +135,12 @@ func (w *watch) errClosed() error { return &failure{op: "watch", key: w.key, cla
 
 var errParsed = badArgument("extend a token from ParseToken once before you watch it")
 
-// left reports whether nobody needs the lock any more, because the holder's context has ended.
-func (w *watch) left() bool { return !w.toTheEnd && w.ctx.Err() != nil }
+// unneeded reports whether the holder needs the lock no more, because its context has ended.
+func (w *watch) unneeded() bool { return !w.toTheEnd && w.ctx.Err() != nil }
 
-// interval returns the time until the next renewal of a token with that deadline.
-func (w *watch) interval(now, until time.Time) time.Duration {
-	return min(cmp.Or(w.lock.renew, w.ttl/3), until.Sub(now)/2)
-}
-
-// trust returns the deadline of the token, and the end of its watch, which WithMaxHold may
+// deadlines returns the deadline of the token, and the end of its watch, which WithMaxHold may
 // have set earlier. If that has passed, it returns the reason.
-func (w *watch) trust(now time.Time) (until, end time.Time, why error) {
+func (w *watch) deadlines(now time.Time) (until, end time.Time, why error) {
 	s := w.token.state
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -183,70 +179,10 @@ func (w *watch) explain(f *failure, now time.Time) error {
 	return f
 }
 
-// tick is called by the timer.
-func (w *watch) tick() {
-	renew, why := w.plan(nil)
-	if why != nil {
-		w.giveUp(why)
-	} else if renew {
-		w.requestRenewal()
-	}
-}
-
-// requestRenewal takes a renewal to the gate. If that has no room for an early one, it asks again after about
-// an interval. The jitter spreads the watches that were refused together.
-func (w *watch) requestRenewal() {
-	l := w.lock
-	due := dueAt(w.token.ValidUntil(), Trust(w.ttl, l.factor, l.buffer))
-	if l.gateOf(w.key).renew(w, l.renew > 0 && l.clock.Now().Before(due)) {
-		return
-	}
-	now := l.clock.Now()
-	again, _ := l.pause(Between(l.renew/2+1, l.renew+l.renew/2), 1, nil)
-	w.mu.Lock()
-	w.busy, w.due = false, now.Add(min(again, due.Sub(now)))
-	w.mu.Unlock()
-	w.tick()
-}
-
-// hurry starts the next renewal now, because late answers have made a quorum for e.
-func (w *watch) hurry(e *extension) {
-	w.mu.Lock()
-	if w.extension == e && !w.busy && !e.hurried { // only once: a wrapper of the lock may fail every call
-		w.due, e.hurried = w.lock.clock.Now(), true
-	}
-	w.mu.Unlock()
-	w.tick()
-}
-
-// renew extends the lock once, and returns the result.
-func (w *watch) renew() error {
-	w.mu.Lock()
-	if w.extension == nil || w.extension.outdated() {
-		w.extension = &extension{state: w.token.state}
-	}
-	over, e := w.over, w.extension
-	w.mu.Unlock()
-	if over { // it has ended at the gate
-		return nil
-	}
-	ctx := context.WithValue(context.WithoutCancel(w.ctx), extensionKey{}, e)
-	err := w.locker.TryExtend(ctx, w.key, w.token, w.ttl)
-	switch _, why := w.plan(&err); {
-	case why != nil:
-		w.giveUp(why)
-	case err != nil:
-		e.onWon(func() { w.lock.clock.AfterFunc(0, func() { w.hurry(e) }) })
-	case w.token.state.lacksNodes():
-		w.lock.clock.AfterFunc(0, w.backfill) // it may wait for a node that hangs, so not in a renewal's slot
-	}
-	return err
-}
-
 // giveUp ends the watch while the holder still needs the lock.
 func (w *watch) giveUp(why error) {
-	left := w.left()
-	if !w.end(why) || left {
+	unneeded := w.unneeded()
+	if !w.end(why) || unneeded {
 		return
 	}
 	if errors.Is(why, ErrMaxHold) || errors.Is(why, ErrClosed) { // the lock is still held, so its keys stay
@@ -254,51 +190,6 @@ func (w *watch) giveUp(why error) {
 		return
 	}
 	w.lock.lose(w.ctx, w.key, w.token.state, why)
-}
-
-// plan sets the timer for what comes next. It reports whether a renewal must start now, or
-// returns why the watch must end. Renewed is the result of a renewal that has just ended; nil
-// if the timer fired.
-func (w *watch) plan(renewed *error) (renew bool, why error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if renewed != nil {
-		w.busy = false
-	}
-	if w.over = w.over || w.left(); w.over {
-		w.retire()
-		return false, nil
-	}
-	now := w.lock.clock.Now()
-	until, end, why := w.trust(now)
-	switch {
-	case renewed != nil && !errors.Is(*renewed, ErrNoQuorum) &&
-		(isLoss(*renewed) || errors.Is(*renewed, ErrBadArgument) || errors.Is(*renewed, ErrClosed)):
-		return false, *renewed // no later renewal can succeed
-	case why != nil:
-		return false, why
-	case renewed == nil:
-		renew = !w.busy && !now.Before(w.due)
-		w.busy = w.busy || renew
-	case *renewed == nil:
-		w.failed, w.last, w.extension = 0, nil, nil
-		w.due = now.Add(w.interval(now, until))
-	default:
-		w.failed++
-		w.last = *renewed
-		backoff, _ := w.lock.pause(defaultRetry, w.failed, w.last) // the user's policy is for waiters
-		w.due = now.Add(renewalBackoff(backoff, until.Sub(now)))
-	}
-	w.timer.Reset(w.next(end).Sub(now))
-	return renew, nil
-}
-
-// next returns when the timer must fire if trust ends at end.
-func (w *watch) next(end time.Time) time.Time {
-	if !w.busy && w.due.Before(end) {
-		return w.due
-	}
-	return end
 }
 
 // end ends the watch and the holder's context because of why, and reports whether it was
@@ -334,22 +225,9 @@ func (w *watch) endByRelease() {
 func (w *watch) retire() {
 	if w.booked != nil {
 		w.closer.remove(w.closerID)
-		w.booked.book(-booking(w.ttl))
+		w.booked.Unbook(w.ttl)
 		w.booked = nil
 	}
 }
 
 func (w *watch) stop() { w.end(nil) }
-
-// dueAt returns when a lock with that deadline needs a renewal: after a third of its validity.
-func dueAt(deadline time.Time, validity time.Duration) time.Time {
-	return deadline.Add(validity/3 - validity)
-}
-
-// shortestRenewalBackoff keeps the attempts just before a deadline from spinning.
-const shortestRenewalBackoff = 5 * time.Millisecond
-
-// renewalBackoff shortens the backoff of an extend, so that it leaves time for the next attempt.
-func renewalBackoff(backoff, left time.Duration) time.Duration {
-	return min(backoff, max(left/2, shortestRenewalBackoff), left)
-}

@@ -1,4 +1,4 @@
-package redlock
+package gate
 
 import "driftlock/redlock/internal/batchsize"
 
@@ -19,19 +19,19 @@ type reserve struct {
 type claim struct {
 	renewals batchsize.PerHour
 	settled  bool
-	granted  *tokenState
+	granted  Grant
 }
 
-func (c *claim) settle(granted *tokenState) {
+func (c *claim) settle(granted Grant) {
 	if c != nil {
 		c.settled, c.granted = true, granted
 	}
 }
 
-func (c *claim) over() bool { return c.settled && (c.granted == nil || c.granted.remaining() == 0) }
+func (c *claim) over() bool { return c.settled && (c.granted == nil || !c.granted.Valid()) }
 
 // admit returns the deepest ticket that gets a claim, or nil.
-func (rs reserves) admit(q *tickets, batch int, booked batchsize.PerHour) *ticket {
+func (rs reserves) admit(q *tickets, batch int, booked batchsize.PerHour) *Ticket {
 	for depth := len(q.byDepth) - 1; depth > 0; depth-- {
 		k := q.first(depth)
 		if k == nil {
@@ -43,8 +43,9 @@ func (rs reserves) admit(q *tickets, batch int, booked batchsize.PerHour) *ticke
 		r := rs[depth]
 		r.tidy()
 		if len(r.claims) < max(batch>>(depth-1), 1) || r.renewals < booked/reserveShare>>(depth-1) {
-			k.claim = &claim{renewals: max(booking(k.terms.TTL), 1)}
-			r.claims, r.renewals = append(r.claims, k.claim), r.renewals+k.claim.renewals
+			c := &claim{renewals: max(booking(k.TTL), 1)}
+			k.verdict.Slot.claim = c
+			r.claims, r.renewals = append(r.claims, c), r.renewals+c.renewals
 			return k
 		}
 	}

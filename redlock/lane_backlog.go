@@ -8,7 +8,7 @@ import (
 
 // A backlog orders the requests of a lane when more wait than fit into one batch.
 //
-// Any single priority starves somebody, so three orders take turns. It ranks owners, not requests, so the
+// Any single priority starves some caller, so three orders take turns. It ranks owners, not requests, so the
 // requests of one owner are never reordered.
 type backlog struct {
 	rankings [orders]ranking

@@ -9,7 +9,7 @@ type refusals struct {
 	recent  []item // the node has executed nothing since it refused them
 	lasting []item // it has refused them again after that
 	retry   time.Duration
-	pause   time.Duration
+	backoff time.Duration
 }
 
 func (r *refusals) len() int { return len(r.recent) + len(r.lasting) }
@@ -18,10 +18,10 @@ func (r *refusals) len() int { return len(r.recent) + len(r.lasting) }
 func (r *refusals) add(now time.Duration, release item) {
 	if r.len() == 0 {
 		if !release.refused {
-			r.pause = 0
+			r.backoff = 0
 		}
-		r.pause = longerPause(r.pause)
-		r.retry = now + r.pause
+		r.backoff = longerBackoff(r.backoff)
+		r.retry = now + r.backoff
 	}
 	release.refused = true
 	if release.lasting {

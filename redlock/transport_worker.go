@@ -90,7 +90,7 @@ func (w *worker) startSender(now time.Duration) {
 	w.busy = true
 	w.progress.Store(int64(now))
 	clock.Go(w.route.transport.clock, func() {
-		for reqs := w.next(s); reqs != nil; reqs = w.next(s) {
+		for reqs := w.settleAndTake(s); reqs != nil; reqs = w.settleAndTake(s) {
 			w.send(s, reqs)
 		}
 	})
@@ -111,9 +111,9 @@ func (w *worker) send(s *sender, reqs []*Request) {
 	}
 }
 
-// next settles the last batch and returns the next one. If there is none, it returns nil, and the
+// settleAndTake settles the last batch and returns the next one. If there is none, it returns nil, and the
 // goroutine must end.
-func (w *worker) next(s *sender) []*Request {
+func (w *worker) settleAndTake(s *sender) []*Request {
 	t := w.route.transport
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -169,6 +169,12 @@ func (w *worker) applySize() {
 	}
 }
 
+// BatchLimit implements gate.Lane.
+func (w *worker) BatchLimit() int { return int(w.limit.Load()) }
+
+// Throughput implements gate.Lane.
+func (w *worker) Throughput() batchsize.PerHour { return batchsize.PerHour(w.rate.Load()) }
+
 // gather lets the callers who are about to ask join the batch. Without that, many goroutines get a tenth
 // fewer locks. In a process that is short of processor time, each yield delays the renewals.
 func gather() {
@@ -199,9 +205,9 @@ func (w *worker) rest() {
 	}
 }
 
-// silence returns how long the node has not answered, for a caller whose timer has fired. If the batch
-// in flight was sized for a longer timeout than the caller's, its extra time is not the node's fault.
-func (w *worker) silence(now, timeout time.Duration) time.Duration {
+// checkSilence returns how long the node has not answered, for a caller whose timer has fired, and may start a probe.
+// If the batch in flight was sized for a longer timeout than the caller's, its extra time is not the node's fault.
+func (w *worker) checkSilence(now, timeout time.Duration) time.Duration {
 	now -= max(0, time.Duration(w.planned.Load())-batchsize.Budget(timeout))
 	if w.silentFor(now) >= timeout {
 		w.mu.Lock()
@@ -229,7 +235,7 @@ func (w *worker) noAnswer() error {
 func (w *worker) probeIfSilent(now, timeout time.Duration) {
 	silent := len(w.lane.batch) > 0 && w.silentFor(now) >= timeout
 	if silent && w.route.cluster != nil {
-		w.route.cluster.reload() // a replica may have taken over
+		w.route.cluster.Reload() // a replica may have taken over
 	}
 	if silent && w.route.redis != nil && !w.probing {
 		w.probing = true

@@ -10,6 +10,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/alarm"
 	"driftlock/redlock/internal/batchsize"
 
 	"github.com/jonboulle/clockwork"
@@ -21,7 +22,7 @@ type call struct {
 	transport  *transport
 	ctx        context.Context
 	req        Request
-	alarm      *alarm
+	alarm      *alarm.Alarm
 	timeout    time.Duration
 	options    broadcast.Options
 	began      time.Duration
@@ -33,7 +34,7 @@ type call struct {
 	replies  []Reply    // in the order of arrival
 	answered uint8      // how many of them did not fail
 	done     uint8      // how many of them said Done
-	left     bool       // nobody reads replies any more
+	left     bool       // the caller reads no replies any more
 	heard    uint64     // the nodes that replied: one bit each
 	stuck    uint64     // the nodes that are stuck
 	silent   uint64     // the nodes of which the caller knows that they did not answer in time
@@ -61,22 +62,22 @@ func (c *call) run(yield func(Reply) bool) {
 	defer func() { c.leave(read) }()
 	for _, r := range t.routes {
 		if r.cluster != nil {
-			r.cluster.awaitFirstLoad(c.ctx, c.timeout)
+			r.cluster.AwaitFirstLoad(c.ctx, c.timeout)
 		}
 	}
 	now := t.clock.Now()
-	c.began, c.alarm = now.Sub(t.origin), newAlarm(t.clock, now)
+	c.began, c.alarm = now.Sub(t.origin), alarm.New(t.clock, now)
 	var stuck uint64
 	for i, r := range t.routes {
 		if r.assign(&c.req).push(c, c.began, c.timeout) {
 			stuck |= 1 << i
 		}
 	}
-	c.alarm.set(t.clock, c.timeout)
-	defer c.alarm.free()
+	c.alarm.Set(t.clock, c.timeout)
+	defer c.alarm.Free()
 	var over error // why the wait is over
 	for {
-		replies, heard, enough := c.next(read, stuck)
+		replies, heard, enough := c.collect(read, stuck)
 		for _, r := range replies {
 			read++
 			if !yield(r) {
@@ -100,14 +101,14 @@ func (c *call) run(yield func(Reply) bool) {
 // wait waits until there may be news. It returns an error if the caller must give up.
 func (c *call) wait() error {
 	select {
-	case <-c.alarm.news:
+	case <-c.alarm.News:
 		return nil
 	case <-c.ctx.Done():
 		return context.Cause(c.ctx)
 	case <-c.callerDone:
-	case <-c.alarm.timer.Chan():
+	case <-c.alarm.Timer.Chan():
 	}
-	more, err := c.overtime()
+	more, err := c.grantOvertime()
 	if err != nil {
 		return err
 	}
@@ -121,12 +122,12 @@ func (c *call) wait() error {
 			c.callerDone = c.options.Caller.Done()
 		}
 	}
-	c.alarm.set(c.transport.clock, more)
+	c.alarm.Set(c.transport.clock, more)
 	return nil
 }
 
-// overtime returns how much longer to wait after the timer has fired, or else why not.
-func (c *call) overtime() (time.Duration, error) {
+// grantOvertime returns how much longer to wait after the timer has fired, or else why not.
+func (c *call) grantOvertime() (time.Duration, error) {
 	t := c.transport
 	now := t.now()
 	wait := broadcast.Wait{Timeout: c.timeout, Waited: now - c.began, Silence: forever}
@@ -136,7 +137,7 @@ func (c *call) overtime() (time.Duration, error) {
 	c.mu.Unlock()
 	for i, r := range t.routes {
 		if heard>>i&1 == 0 {
-			wait.Silence = min(wait.Silence, r.assigned(&c.req).silence(now, c.timeout))
+			wait.Silence = min(wait.Silence, r.assigned(&c.req).checkSilence(now, c.timeout))
 		}
 	}
 	_, fake := t.clock.(*clockwork.FakeClock)
@@ -176,14 +177,14 @@ func (c *call) giveUp(heard uint64, why error, yield func(Reply) bool) {
 
 func (c *call) wake() {
 	select {
-	case c.alarm.news <- struct{}{}:
+	case c.alarm.News <- struct{}{}:
 	default: // the caller is about to look
 	}
 }
 
-// next returns the replies after the first ones, which the caller has read, and which nodes have
+// collect returns the replies after the first ones, which the caller has read, and which nodes have
 // replied. Enough means that the caller has heard enough, if these nodes are stuck.
-func (c *call) next(read int, stuck uint64) (replies []Reply, heard uint64, enough bool) {
+func (c *call) collect(read int, stuck uint64) (replies []Reply, heard uint64, enough bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.stuck = stuck

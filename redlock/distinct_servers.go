@@ -2,14 +2,86 @@
 
 package redlock
 
+// Each server must count once. A lock compares clients and addresses when it is made, and on request the servers' IDs.
+
 import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"github.com/redis/go-redis/v9"
 )
+
+// checkNodes refuses a server that is there twice: its answer would count twice, and a quorum
+// of answers could come from less than half of the servers.
+func checkNodes(nodes []Node) error {
+	err := checkLen(len(nodes))
+	for i, n := range nodes {
+		if isNil(n) {
+			err = errors.Join(err, badArgument("node %d is nil", i))
+			continue
+		}
+		if r, ok := n.(*redisNode); ok {
+			if _, ring := r.client.(*redis.Ring); ring {
+				err = errors.Join(err, badArgument("node %d is a redis.Ring, which moves keys to another server when it can't reach the first", i))
+			}
+		}
+		for j, m := range nodes[:i] {
+			if !isNil(m) && same(n, m) {
+				err = errors.Join(err, badArgument("nodes %d and %d are the same server: %s", j, i, n.Name()))
+			}
+		}
+	}
+	return err
+}
+
+// same reports whether two nodes are known to be one server.
+func same(n, m Node) bool {
+	if a := addressOf(n); a != "" && a == addressOf(m) {
+		return true
+	}
+	a, b := identity(n), identity(m)
+	return reflect.ValueOf(a).Comparable() && reflect.ValueOf(b).Comparable() && a == b
+}
+
+// addressOf returns the address of the server, or "" if the client may connect to another one. A
+// client of Sentinel does, and one with a dialer of its own: several of them have the same
+// address and different servers.
+func addressOf(n Node) string {
+	if r, ok := n.(*redisNode); ok {
+		switch c := r.client.(type) {
+		case *redis.Client:
+			dialer := runtime.FuncForPC(reflect.ValueOf(c.Options().Dialer).Pointer()).Name()
+			if !strings.Contains(dialer, ".NewDialer.") { // the one of go-redis
+				return ""
+			}
+		case *redis.ClusterClient:
+			if len(c.Options().Addrs) == 0 { // it asks Sentinel
+				return ""
+			}
+		default: // a wrapper of a client
+			return ""
+		}
+	}
+	return n.Name()
+}
+
+// identity returns what two nodes over one store have in common: the Redis client, or the
+// result of the method Store if the node has one.
+func identity(n Node) any {
+	switch n := n.(type) {
+	case *redisNode:
+		return n.client
+	case interface{ Store() any }:
+		return n.Store()
+	}
+	return n
+}
 
 // WithRunIDCheck detects one server under two names. The lock asks each node on first contact which
 // server it is: Redis for the run_id of INFO, any other node by its method
@@ -35,8 +107,8 @@ type runIDCheck struct {
 	result atomic.Pointer[error] // nil until the node has told its ID
 }
 
-// checkRunIDs turns the check on. The transport must not have been used yet.
-func (t *transport) checkRunIDs() {
+// enableRunIDChecks turns the check on. The transport must not have been used yet.
+func (t *transport) enableRunIDChecks() {
 	first := new(sync.Map)
 	for i, r := range t.routes {
 		if node, ok := r.node.(identifier); ok {

@@ -1,22 +1,30 @@
-package redlock
+package gate
 
 // The side of the gate that renewals pass.
 
 import (
 	"container/heap"
-	"errors"
 	"math/bits"
 	"slices"
 	"time"
 
 	"driftlock/clock"
+
+	"github.com/jonboulle/clockwork"
 )
 
-// renew runs the renewal of w, and then those that wait. If no slot is free, it leaves w to the goroutines
+// A Watch renews one lock.
+type Watch interface {
+	TTL() time.Duration
+	Clock() clockwork.Clock
+	Renew() (outage bool)
+}
+
+// Renew runs the renewal of w, and then those that wait. If no slot is free, it leaves w to the goroutines
 // that have one. A renewal that is early, by WithRenewInterval, runs only if slots are to spare: otherwise
-// renew returns false.
-func (g *gate) renew(w *watch, early bool) (accepted bool) {
-	r := renewal{w, w.token.ValidUntil()}
+// Renew returns false.
+func (g *Gate) Renew(w Watch, deadline time.Time, early bool) (accepted bool) {
+	r := renewal{w, deadline}
 	g.mu.Lock()
 	switch slots := g.renewalSlots(); {
 	case early && (2*g.renewals >= slots || len(g.due) > 0):
@@ -35,55 +43,56 @@ func (g *gate) renew(w *watch, early bool) (accepted bool) {
 
 // hasSlotFor does not count the renewals of longer TTLs. They may wait in a lane for longer than the lock of w
 // lasts. The caller holds mu.
-func (g *gate) hasSlotFor(w *watch, slots int) bool {
-	for _, n := range g.renewalsByTTL[:ttlClass(w.ttl)+1] {
+func (g *Gate) hasSlotFor(w Watch, slots int) bool {
+	for _, n := range g.renewalsByTTL[:ttlClass(w.TTL())+1] {
 		slots -= int(n)
 	}
 	return slots > 0
 }
 
-func (g *gate) countRenewal(w *watch, n int32) {
+func (g *Gate) countRenewal(w Watch, n int32) {
 	g.renewals += int(n)
-	g.renewalsByTTL[ttlClass(w.ttl)] += n
+	g.renewalsByTTL[ttlClass(w.TTL())] += n
 }
 
 // ttlClass grows by one when the TTL doubles.
 func ttlClass(ttl time.Duration) int { return bits.Len64(uint64(ttl)) }
 
-func (g *gate) runRenewals(w *watch) {
+func (g *Gate) runRenewals(w Watch) {
 	for w != nil {
-		w = g.nextRenewal(w, w.renew())
+		w = g.passSlotOn(w, w.Renew())
 	}
 }
 
-// nextRenewal takes the result of a renewal, and returns the watch that gets its slot, if any. The number
+// passSlotOn takes the result of a renewal, and returns the watch that gets its slot, if any. The number
 // of slots may have changed meanwhile.
-func (g *gate) nextRenewal(done *watch, err error) (next *watch) {
+func (g *Gate) passSlotOn(done Watch, outage bool) (next Watch) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.failing = errors.Is(err, ErrNoQuorum)
+	g.failing = outage
 	g.countRenewal(done, -1)
 	for len(g.due) > 0 && g.hasSlotFor(g.due[0].watch, g.renewalSlots()) {
 		w := heap.Pop(&g.due).(renewal).watch
 		if g.countRenewal(w, 1); next == nil {
 			next = w
 		} else {
-			clock.Go(w.lock.clock, func() { g.runRenewals(w) })
+			clock.Go(w.Clock(), func() { g.runRenewals(w) })
 		}
 	}
 	g.admit()
 	return next
 }
 
-// beginDueExtend counts an extend that its lock needs now. The user's extends take no slot, but they too
+// BeginDueExtend counts an extend that its lock needs now. The user's extends take no slot, but they too
 // can fill the gate.
-func (g *gate) beginDueExtend() {
+func (g *Gate) BeginDueExtend() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.dueExtends++
 }
 
-func (g *gate) endDueExtend(outage bool) {
+// EndDueExtend undoes BeginDueExtend.
+func (g *Gate) EndDueExtend(outage bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.dueExtends--
@@ -92,7 +101,7 @@ func (g *gate) endDueExtend(outage bool) {
 }
 
 type renewal struct {
-	watch    *watch
+	watch    Watch
 	deadline time.Time
 }
 

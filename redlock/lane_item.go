@@ -11,7 +11,7 @@ type item struct {
 	req     *Request
 	since   time.Duration      // when it was queued
 	until   time.Duration      // then it is too late to send it
-	to      Receiver           // nil: nobody waits
+	to      Receiver           // nil: no caller waits
 	options *broadcast.Options // nil: a plain broadcast
 
 	refused, lasting bool // of a release that is sent again: see refusals

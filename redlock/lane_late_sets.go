@@ -3,15 +3,15 @@ package redlock
 import "time"
 
 const (
-	strayWindow       = 2 * time.Minute // TCP's maximum segment lifetime
-	firstStrayCheck   = 250 * time.Millisecond
-	longestStrayCheck = 4 * time.Second
+	lateSetWindow       = 2 * time.Minute // TCP's maximum segment lifetime
+	firstLateSetCheck   = 250 * time.Millisecond
+	longestLateSetCheck = 4 * time.Second
 )
 
-// strays tracks the acquires of a lane that got no answer. Such a SET may still be in the network, and
+// lateSets tracks the acquires of a lane that got no answer. Such a SET may still be in the network, and
 // arrive after its release. So a release that finds no key is repeated with backoff, until it has deleted
 // one for each SET, or the window is over. A release compares the owner, so it can't harm another holder.
-type strays struct {
+type lateSets struct {
 	suspects map[holding]suspect
 	releases []item        // those that wait for the next check
 	check    time.Duration // when that is
@@ -24,24 +24,24 @@ type suspect struct {
 	sets  int           // how many of its SETs, backfills included, may make a key that no release has deleted
 }
 
-// suspect notes an acquire that got no answer.
-func (s *strays) suspect(now time.Duration, acquire *Request) {
+// noteUnanswered notes an acquire that got no answer.
+func (s *lateSets) noteUnanswered(now time.Duration, acquire *Request) {
 	h := acquire.holding()
-	put(&s.suspects, h, suspect{until: now + min(acquire.TTL, strayWindow), sets: s.suspects[h].sets + 1})
-	s.backoff = firstStrayCheck
+	put(&s.suspects, h, suspect{until: now + min(acquire.TTL, lateSetWindow), sets: s.suspects[h].sets + 1})
+	s.backoff = firstLateSetCheck
 	s.check = min(s.check, now+s.backoff)
 }
 
-// backfilled notes that a backfill has set the key. To delete that key says nothing about an earlier SET.
-func (s *strays) backfilled(backfill *Request) {
+// noteBackfill notes that a backfill has set the key. To delete that key says nothing about an earlier SET.
+func (s *lateSets) noteBackfill(backfill *Request) {
 	if owner, suspected := s.suspects[backfill.holding()]; suspected {
 		owner.sets++
 		s.suspects[backfill.holding()] = owner
 	}
 }
 
-// released notes a node's answer to a release.
-func (s *strays) released(now time.Duration, release *Request, answer Status) {
+// noteRelease notes a node's answer to a release.
+func (s *lateSets) noteRelease(now time.Duration, release *Request, answer Status) {
 	owner, suspected := s.suspects[release.holding()]
 	if !suspected {
 		return
@@ -58,12 +58,12 @@ func (s *strays) released(now time.Duration, release *Request, answer Status) {
 	}
 	s.suspects[release.holding()] = owner
 	again := *release // the caller has its reply, and may reuse the request
-	again.Wake = true // others may be waiting for the stray key
+	again.Wake = true // others may be waiting for the key of the late SET
 	s.releases = append(s.releases, item{req: &again, until: owner.until})
 }
 
 // next returns the time of the next check, or forever.
-func (s *strays) next() time.Duration {
+func (s *lateSets) next() time.Duration {
 	if len(s.releases) == 0 {
 		return forever
 	}
@@ -71,10 +71,10 @@ func (s *strays) next() time.Duration {
 }
 
 // takeDue returns the releases that must be repeated now.
-func (s *strays) takeDue(now time.Duration) (due []item) {
+func (s *lateSets) takeDue(now time.Duration) (due []item) {
 	if s.next() <= now {
 		due, s.releases = s.releases, nil
-		s.backoff = min(2*s.backoff, longestStrayCheck)
+		s.backoff = min(2*s.backoff, longestLateSetCheck)
 	}
 	return due
 }

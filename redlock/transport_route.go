@@ -28,7 +28,7 @@ type route struct {
 	pins   map[holding]pin
 }
 
-// redisServer is a *redisNode, and shardMap its *topology. If the transport named those types, every
+// redisServer is a *redisNode, and shardMap its *slotmap.Map. If the transport named those types, every
 // program with a lock would link all of go-redis, also the simulator in the browser.
 type redisServer interface {
 	do(ctx context.Context, reqs []*Request, replies []Reply)
@@ -37,9 +37,9 @@ type redisServer interface {
 }
 
 type shardMap interface {
-	shardOf(key string) (addr string)
-	awaitFirstLoad(ctx context.Context, timeout time.Duration)
-	reload()
+	ShardOf(key string) (addr string)
+	AwaitFirstLoad(ctx context.Context, timeout time.Duration)
+	Reload()
 }
 
 // A pin keeps an owner with one worker while it has requests there. Otherwise a release could overtake
@@ -54,11 +54,11 @@ func newRoute(t *transport, index int, node Node) *route {
 	if n, ok := node.(redisServer); ok && !t.simulated() { // probes and reloads take goroutines and real time
 		r.redis, r.cluster = n, n.shards()
 	}
-	r.main = r.newWorker()
+	r.main = r.addWorker()
 	return r
 }
 
-func (r *route) newWorker() *worker {
+func (r *route) addWorker() *worker {
 	w := &worker{route: r, lane: Lane{Node: r.index}, size: r.newWindow()}
 	w.applySize()
 	w.rate.Store(int64(batchsize.Unknown))
@@ -87,7 +87,7 @@ func (r *route) assign(req *Request) *worker {
 	if r.cluster == nil {
 		return r.main
 	}
-	addr := r.cluster.shardOf(req.Key)
+	addr := r.cluster.ShardOf(req.Key)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := r.pins[req.holding()]
@@ -105,7 +105,7 @@ func (r *route) shardWorker(addr string) *worker {
 	case addr == "": // the shard is not known
 		return r.main
 	case r.shards[addr] == nil:
-		put(&r.shards, addr, r.newWorker())
+		put(&r.shards, addr, r.addWorker())
 	}
 	return r.shards[addr]
 }
@@ -115,7 +115,7 @@ func (r *route) workerOf(key string) *worker {
 	if r.cluster == nil {
 		return r.main
 	}
-	addr := r.cluster.shardOf(key)
+	addr := r.cluster.ShardOf(key)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.shardWorker(addr)

@@ -1,0 +1,93 @@
+package redlock
+
+// How an attempt to acquire waits for capacity. Package gate decides when it may start.
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/gate"
+)
+
+// gateOf returns the gate for a key. Each shard of a cluster has its own, or one that hangs would take
+// all slots.
+func (l *core) gateOf(key string) *gate.Gate {
+	if t, ok := l.transport.(*transport); ok {
+		if shards := t.shardsOf(key); shards != "" {
+			g, ok := l.shardGates.Load(shards)
+			if !ok {
+				g, _ = l.shardGates.LoadOrStore(shards, &gate.Gate{Lanes: t.lanesOf(key)})
+			}
+			return g.(*gate.Gate)
+		}
+	}
+	return &l.gate
+}
+
+// gatedAttempt makes an attempt when it has a slot, for which it waits up to t.maxWait.
+func (l *core) gatedAttempt(ctx context.Context, key string, t terms) (*tokenState, time.Time, *failure) {
+	v := l.awaitSlot(ctx, key, t)
+	if v.Admitted() {
+		return l.attempt(ctx, key, t, v.Slot)
+	}
+	if other, ok := errors.AsType[*failure](v.Outage); ok {
+		f := *other
+		f.key, f.note = key, "not sent, because an attempt before it failed"
+		return nil, v.Since, &f
+	}
+	if l.closed.Load() {
+		return nil, l.began(), &failure{op: OpAcquire.String(), key: key, class: ErrClosed}
+	}
+	return nil, l.began(), errAtGate(key)
+}
+
+func errAtGate(key string) *failure {
+	f := &failure{op: OpAcquire.String(), key: key, class: ErrOverloaded}
+	f.note = "it waited behind renewals and other attempts"
+	return f
+}
+
+// awaitSlot sleeps without a helper. Any number of goroutines may wait here, and a few more frames would double
+// their stacks.
+func (l *core) awaitSlot(ctx context.Context, key string, t terms) gate.Verdict {
+	g := l.gateOf(key)
+	if v := g.TryEnter(); v.Admitted() {
+		return v
+	}
+	waiting, wake := context.WithCancel(ctx)
+	defer wake()
+	id, open := l.dependents.add(wake)
+	if !open {
+		return gate.Verdict{}
+	}
+	defer l.dependents.remove(id)
+
+	k := &gate.Ticket{Depth: gate.Depth(ctx), TTL: t.TTL, Timeout: t.timeout, Wake: wake}
+	g.Join(k)
+	if len(l.observers) > 0 && t.timeout < t.maxWait {
+		began := l.began()
+		if clock.Sleep(waiting, l.clock, t.timeout); broadcast.Ended(waiting) {
+			return g.Withdraw(k)
+		}
+		l.reportDelay(ctx, key, g, k, began)
+		t.maxWait -= t.timeout
+	}
+	clock.Sleep(waiting, l.clock, t.maxWait)
+	return g.Withdraw(k)
+}
+
+// reportDelay tells the observers that k waits. If one panics, no attempt will use the slot of k.
+func (l *core) reportDelay(ctx context.Context, key string, g *gate.Gate, k *gate.Ticket, began time.Time) {
+	panicked := true
+	defer func() {
+		if panicked {
+			v := g.Withdraw(k)
+			v.Slot.Leave(nil)
+		}
+	}()
+	l.report(ctx, began, Event{Kind: Delayed, Key: key, Err: errAtGate(key)})
+	panicked = false
+}

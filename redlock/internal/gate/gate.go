@@ -1,0 +1,115 @@
+// Package gate limits the attempts and renewals that a lock has in flight.
+//
+// A lane orders requests, but Go's scheduler knows no priorities: with 100,000 goroutines at work, a
+// renewal waits for a processor behind all of them. So a gate limits the work in flight to what keeps the
+// lanes full. What waits at the gate costs no processor time.
+//
+//   - Renewals and attempts have separate slots, so an attempt never holds up a renewal.
+//   - Renewals pass earliest deadline first. Attempts pass in the order of attempt_order.go.
+//   - The gate is full while more renewals are due than it has slots. Then no attempt passes. So a lock
+//     stops granting when it can just renew what it holds in a third of the TTL, and has the other two
+//     thirds in reserve. It is also full while it is overbooked.
+//   - A few nested attempts pass even then, because their callers hold the capacity that they wait for.
+//   - An attempt that finds the servers silent tells those that wait, so an outage is reported in time.
+package gate
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"driftlock/redlock/internal/batchsize"
+	"driftlock/redlock/internal/lease"
+)
+
+// The slots of a gate, in batches.
+const (
+	attemptBatches = 2
+	renewalBatches = 4
+	leastBatch     = 4 // in requests: a node that has not answered yet takes only one
+)
+
+// A Lane says what one node can take. Its methods do not block.
+type Lane interface {
+	BatchLimit() int
+	Throughput() batchsize.PerHour
+}
+
+// A Gate is that of one lock, or of one shard of a cluster. The zero Gate is ready for use.
+type Gate struct {
+	Lanes []Lane // one for each node; nil unless the transport is the production one
+
+	mu                 sync.Mutex        // guards the rest, and the tickets
+	attempts, renewals int               // in flight
+	renewalsByTTL      [64]int32         // in flight, by ttlClass
+	dueExtends         int               // extends in flight whose lock is due, also those of the user
+	booked             batchsize.PerHour // to renew each watched lock after 2/5 of its TTL
+	tickets            tickets           // the attempts that wait
+	due                renewalHeap
+	reserves           reserves
+	failing            bool      // the last renewal found an outage
+	lastOutage         time.Time // when the tickets were last told of one
+}
+
+// batch returns how many requests a quorum of the nodes takes at once.
+func (g *Gate) batch() int {
+	if len(g.Lanes) == 0 {
+		return batchsize.Default
+	}
+	return max(ofQuorum(g.Lanes, Lane.BatchLimit), leastBatch)
+}
+
+// ofQuorum returns the highest value that a quorum of the lanes reaches.
+func ofQuorum[T ~int | ~int64](lanes []Lane, value func(Lane) T) T {
+	if len(lanes) == 1 {
+		return value(lanes[0])
+	}
+	values := make([]T, 0, 8)
+	for _, l := range lanes {
+		values = append(values, value(l))
+	}
+	slices.Sort(values)
+	return values[len(values)-lease.Quorum(len(values))]
+}
+
+func (g *Gate) attemptSlots() int { return attemptBatches * g.batch() }
+func (g *Gate) renewalSlots() int { return renewalBatches * g.batch() }
+
+// full reports whether the lock holds as much as it can renew. Renewals also pile up in an outage, which
+// attempts must find. The caller holds mu.
+func (g *Gate) full() bool {
+	behind := len(g.due) > 0 || g.dueExtends > 0 && g.dueExtends > g.renewalSlots()
+	return !g.failing && (behind || g.overbooked())
+}
+
+// overbooked reports whether the nodes could not renew every watched lock in 2/5 of its
+// TTL. That happens without a renewal being late, if short TTLs are granted before long ones are first due.
+func (g *Gate) overbooked() bool {
+	if g.booked == 0 || len(g.Lanes) == 0 {
+		return false
+	}
+	return g.booked > ofQuorum(g.Lanes, Lane.Throughput)
+}
+
+// booking returns the renewals that a watch books.
+func booking(ttl time.Duration) batchsize.PerHour { return batchsize.Rate(5, 2*ttl) }
+
+// Book adds a watch with that TTL to the renewals that the nodes must carry.
+func (g *Gate) Book(ttl time.Duration) { g.book(booking(ttl)) }
+
+// Unbook undoes Book.
+func (g *Gate) Unbook(ttl time.Duration) { g.book(-booking(ttl)) }
+
+func (g *Gate) book(renewals batchsize.PerHour) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.booked += renewals
+	g.admit()
+}
+
+// Full reports whether only nested attempts pass.
+func (g *Gate) Full() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.full()
+}

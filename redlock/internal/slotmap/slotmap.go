@@ -1,0 +1,108 @@
+// Not simulated: the lock in production.
+
+// Package slotmap knows which shard of a Redis Cluster has a key.
+package slotmap
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// ReloadEvery is the least time between two reloads.
+const ReloadEvery = 200 * time.Millisecond
+
+const (
+	reloadHedge  = 25 * time.Millisecond // after this long, a reload asks another server too
+	reloadHedges = 12
+)
+
+// A Client is a *redis.ClusterClient, or a wrapper that embeds one.
+type Client interface {
+	MasterForKey(ctx context.Context, key string) (*redis.Client, error)
+	ForEachMaster(ctx context.Context, fn func(context.Context, *redis.Client) error) error
+}
+
+// A Map keeps a cluster client's map of slots fresh. By itself, go-redis goes on sending to a dead
+// primary for a minute.
+type Map struct {
+	client Client
+	loaded atomic.Bool // the client has a map, so MasterForKey does not block
+
+	mu    sync.Mutex      // guards the rest
+	first context.Context // ends with the first reload
+	next  time.Time       // no reload starts earlier
+}
+
+// New returns the map of a client. It loads nothing yet.
+func New(c Client) *Map { return &Map{client: c} }
+
+// ShardOf returns the address of the primary for key, or "" if that is not known.
+func (m *Map) ShardOf(key string) (addr string) {
+	if primary := m.Primary(key); primary != nil {
+		return primary.Options().Addr
+	}
+	return ""
+}
+
+// Primary returns the client for the shard of key, or nil if that is not known. It does not block.
+func (m *Map) Primary(key string) *redis.Client {
+	if !m.loaded.Load() {
+		return nil
+	}
+	primary, _ := m.client.MasterForKey(context.Background(), key) // the request itself will report an error
+	return primary
+}
+
+// AwaitFirstLoad lets the first calls wait for the map, so that they don't share a batch across shards.
+func (m *Map) AwaitFirstLoad(ctx context.Context, timeout time.Duration) {
+	if m.loaded.Load() {
+		return
+	}
+	m.Reload()
+	select {
+	case <-m.first.Done():
+	case <-ctx.Done():
+	case <-time.After(timeout):
+	}
+}
+
+// Reload loads the map in the background, unless it has just done so.
+//
+// The client asks a random server, which may be the one that hangs, and ReloadState would wait for that.
+// ForEachMaster loads the map as well, and several calls of it may run at once.
+func (m *Map) Reload() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if time.Now().Before(m.next) {
+		return
+	}
+	m.next = time.Now().Add(ReloadEvery)
+	running, finish := context.WithCancel(context.Background())
+	if m.first == nil {
+		m.first = running
+	}
+	go func() {
+		defer finish()
+		for range reloadHedges {
+			go m.load(finish)
+			select {
+			case <-running.Done():
+				return
+			case <-time.After(reloadHedge):
+			}
+		}
+	}()
+}
+
+func (m *Map) load(done func()) {
+	defer done()
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	defer cancel()
+	if m.client.ForEachMaster(ctx, func(context.Context, *redis.Client) error { return nil }) == nil {
+		m.loaded.Store(true)
+	}
+}
