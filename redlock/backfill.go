@@ -26,7 +26,7 @@ const maxBackfills = 256
 
 // planBackfill sets the timer for a backfill, unless every node has had the key. The caller holds mu.
 func (w *watch) planBackfill(after time.Duration) {
-	if s := w.token.state; s.backfiller == nil || w.over || s.covered() {
+	if !w.mayBackfill() || w.over || w.token.state.covered() {
 		return
 	}
 	w.backfillTimer = w.lock.clock.AfterFunc(after, func() {
@@ -45,16 +45,21 @@ func (s *tokenState) covered() bool {
 	return s.lease.Covered()
 }
 
-func (s *tokenState) lacksNodes() bool {
+// mayBackfill is false for a lock over only some of the servers. It could not outvote a node on probation.
+func (w *watch) mayBackfill() bool { return w.token.state.backfiller != nil && w.renewer.n >= w.lock.n }
+
+// wantsBackfill reports whether nodes have refused the key, and were never seen with it.
+func (w *watch) wantsBackfill() bool {
+	s := w.token.state
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.lease.Missing() != 0
+	return w.mayBackfill() && s.lease.Missing() != 0
 }
 
 // backfill sets the key on the nodes that the grant missed, and ends their probation with an extend.
 func (w *watch) backfill() {
 	l, s := w.lock, w.token.state
-	if !s.lacksNodes() || w.ctx.Err() != nil {
+	if !w.wantsBackfill() || w.ctx.Err() != nil {
 		return
 	}
 	defer l.backfills.Add(-1)

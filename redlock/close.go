@@ -92,11 +92,3 @@ func (d *dependents) close() {
 		ends[id]()
 	}
 }
-
-// closer returns what Close ends. A Locker that embeds a lock has this method too.
-func (l *core) closer() *dependents { return &l.dependents }
-
-// A closable is a Locker whose Close ends its watches.
-type closable interface{ closer() *dependents }
-
-var _, _ closable = (*Lock)(nil), (*DistributedLock)(nil)

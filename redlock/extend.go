@@ -128,7 +128,8 @@ type extendAttempt struct {
 	ctx       context.Context
 	stop      context.CancelFunc // nil: the first attempt, which needs no wake-up
 	gate      *gate.Gate         // counts it; nil: the lock is not due
-	needless  bool               // earlier attempts have a quorum by now
+	urgency   gate.Urgency
+	needless  bool // earlier attempts have a quorum by now
 }
 
 // begin starts the attempt, or returns why the lease is over.
@@ -153,17 +154,20 @@ func (a *extendAttempt) begin(key string) *failure {
 	}
 	if due := dueAt(deadline, e.terms.Validity); now.Before(due) {
 		a.renewal.Early = due.Sub(now)
-	} else {
-		a.gate = e.lock.gateOf(key)
-		a.gate.BeginDueExtend()
+		return nil
 	}
+	a.gate, a.urgency = e.lock.gateOf(key), gate.Due
+	if !deadline.IsZero() && now.After(lateAt(deadline, e.terms.Validity)) {
+		a.urgency = gate.Late
+	}
+	a.gate.BeginExtend(a.urgency)
 	return nil
 }
 
 // leave gives back what begin has taken. Only the first call counts.
 func (a *extendAttempt) leave(outage bool) {
 	if a.gate != nil {
-		a.gate.EndDueExtend(outage)
+		a.gate.EndExtend(a.urgency, outage)
 		a.gate = nil
 	}
 	if a.stop != nil {

@@ -80,6 +80,7 @@ type Lane struct {
 	refusals    refusals      // releases that the node has answered with an error
 	batch       []item        // requests that are in flight
 	since       time.Duration // when they were sent
+	took        time.Duration // the last batch that was settled
 	unanswered  bool          // the node answered no request of the last batch
 	unconfirmed []item        // releases to send again in the next batch
 	retry       time.Duration // when to send them again, unless an earlier batch takes them along
@@ -257,7 +258,11 @@ func (l *Lane) Take(now time.Duration) (reqs []*Request) {
 	l.waiting = slices.Delete(l.waiting, 0, n)
 	l.backlog.promote(now)
 	for l.backlog.len > 0 && len(l.batch) < limit {
-		l.admit(now, l.backlog.pop(), errBacklog)
+		if it := l.backlog.pop(now); l.backlog.extends >= limit && it.hopeless(now, l.took) {
+			l.answer(now, it, Reply{Err: errBacklog})
+		} else {
+			l.admit(now, it, errBacklog)
+		}
 	}
 	reqs = slices.Grow(reqs, len(l.batch))
 	for _, it := range l.batch {
@@ -308,7 +313,7 @@ func (l *Lane) Settle(now time.Duration, replies []Reply) {
 	before := len(l.unconfirmed)
 	var last error
 	executed := false
-	l.unanswered = true
+	l.unanswered, l.took = true, now-l.since
 	for i, it := range l.batch {
 		var r Reply
 		if i < len(replies) {
@@ -359,7 +364,7 @@ func (l *Lane) failWaiting(now time.Duration, why error) {
 		l.answer(now, it, r)
 	}
 	for l.backlog.len > 0 {
-		fail(l.backlog.pop())
+		fail(l.backlog.pop(now))
 	}
 	for _, it := range l.waiting {
 		fail(it)

@@ -14,6 +14,7 @@ type backlog struct {
 	rankings [orders]ranking
 	owners   map[holding]*ownerQueue
 	len      int    // requests
+	extends  int    // of them
 	arrived  uint64 // owners so far
 	turn     int    // index in turns
 }
@@ -64,6 +65,9 @@ type ownerQueue struct {
 
 func (b *backlog) push(it *item) {
 	b.len++
+	if it.req.Op == OpExtend {
+		b.extends++
+	}
 	if q := b.owners[it.req.holding()]; q != nil {
 		q.items = append(q.items, *it)
 		for o, rank := range it.ranks() {
@@ -103,7 +107,13 @@ func (b *backlog) fix(q *ownerQueue) {
 }
 
 // pop removes the request whose turn it is. The backlog must not be empty.
-func (b *backlog) pop() item {
+//
+// A lock in the last tenth of its TTL need not wait for its turn. Otherwise the releases of lost locks would take
+// a third of each batch, and so cost further locks.
+func (b *backlog) pop(now time.Duration) item {
+	if q := b.rankings[byDeadline].owners[0]; q.items[0].options != nil && q.ranks[byDeadline]-now < q.items[0].req.TTL/10 {
+		return b.remove(q, 0)
+	}
 	first := b.rankings[turns[b.turn]].owners[0]
 	b.turn = (b.turn + 1) % len(turns)
 	return b.remove(first, 0)
@@ -117,6 +127,9 @@ func (b *backlog) remove(q *ownerQueue, i int) item {
 			heap.Remove(&b.rankings[o], q.index[o])
 		}
 		delete(b.owners, it.req.holding())
+	}
+	if it.req.Op == OpExtend {
+		b.extends--
 	}
 	b.len--
 	if b.len == 0 {

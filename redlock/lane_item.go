@@ -25,6 +25,14 @@ func (it *item) deadline() time.Duration {
 	return it.since + it.req.TTL/2 // a guess: a renewal starts with about two thirds left
 }
 
+// hopeless reports whether it is an extend whose answer would probably come after the deadline, if batches take that
+// long. By earliest deadline first, a backlog that is too long would send only those, and every lock would be lost.
+// If the caller has left, the other nodes have decided, and this one still needs the extend.
+func (it *item) hopeless(now, batch time.Duration) bool {
+	c, own := it.to.(leaver)
+	return own && it.req.Op == OpExtend && it.deadline()-now < min(batch+batch/8, it.req.TTL/20) && !c.callerLeft()
+}
+
 // isAttempt reports whether it is the first acquire of its owner.
 func (it *item) isAttempt() bool { return it.req.Op == OpAcquire && it.backfill() == nil }
 

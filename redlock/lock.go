@@ -148,6 +148,13 @@ func (l *core) Err() error {
 	return l.bad
 }
 
+// A coreLocker is a lock of this package, or a Locker that embeds one.
+type coreLocker interface{ self() *core }
+
+var _, _ coreLocker = (*Lock)(nil), (*DistributedLock)(nil)
+
+func (l *core) self() *core { return l }
+
 // Clock returns the clock of the lock: that of WithClock or the default.
 func (l *core) Clock() clockwork.Clock { return l.clock }
 

@@ -4,47 +4,70 @@ package redlock
 
 import (
 	"context"
+	"errors"
+	"net"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/redlock/internal/slotmap"
+
+	"github.com/jonboulle/clockwork"
+	"github.com/redis/go-redis/v9"
 )
 
-// Listen implements Listener. A release publishes a message on the channel that has the name of
-// the key.
+const (
+	firstResubscribe, longestResubscribe = 100 * time.Millisecond, 10 * time.Second
+
+	pingEvery = 3 * time.Second // keeps an idle subscription alive
+)
+
+// Listen implements Listener. A release publishes a message on the channel that has the name of the key.
+//
+// A subscription that ends is renewed with backoff. The channels of go-redis would dial ten times a second if a proxy
+// closes every connection that subscribes.
 func (n *redisNode) Listen(key string, released func()) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
-		for n.subscribe(ctx, key, released) {
-			released() // one may have been missed
+		for backoff := firstResubscribe; ; backoff = min(2*backoff, longestResubscribe) {
+			began := time.Now()
+			if err := n.subscribe(ctx, key, released); errors.Is(err, redis.ErrClosed) {
+				return
+			}
+			if time.Since(began) > backoff+time.Second { // it has worked
+				backoff = firstResubscribe
+			}
+			if clock.Sleep(ctx, clockwork.NewRealClock(), backoff) != nil {
+				return
+			}
 		}
 	}()
 	return cancel
 }
 
-// subscribe calls released for each message until ctx ends or the client is closed. It returns true if
-// the key has moved to another shard before that. Redis then drops the subscription, and go-redis
-// does not renew it. The waiter's own attempts keep the map of slots fresh.
-func (n *redisNode) subscribe(ctx context.Context, key string, released func()) (moved bool) {
-	var shard string
-	var look <-chan time.Time
+// subscribe calls released for each message until ctx ends or the connection fails. It returns nil if the key has
+// moved to another shard, where Redis drops the subscription. The waiter's own attempts keep the map of slots fresh.
+func (n *redisNode) subscribe(ctx context.Context, key string, released func()) error {
+	shard, patience := "", pingEvery
 	if n.cluster != nil {
-		shard, look = n.cluster.ShardOf(key), time.Tick(slotmap.ReloadEvery)
+		shard, patience = n.cluster.ShardOf(key), slotmap.ReloadEvery
 	}
-	channel := n.client.SSubscribe(ctx, key)
-	defer channel.Close()
-	for messages := channel.Channel(); ; {
-		select {
-		case _, open := <-messages:
-			if !open {
-				return false
+	sub := n.client.SSubscribe(ctx, key)
+	defer sub.Close()
+	defer context.AfterFunc(ctx, func() { sub.Close() })() // a read ignores its context
+	for pinged := time.Now(); n.cluster == nil || n.cluster.ShardOf(key) == shard; {
+		reply, err := sub.ReceiveTimeout(ctx, patience)
+		if network, ok := errors.AsType[net.Error](err); ok && network.Timeout() {
+			if err = nil; time.Since(pinged) >= pingEvery {
+				pinged, err = time.Now(), sub.Ping(ctx)
 			}
+		}
+		if err != nil {
+			return err
+		}
+		if _, ok := reply.(*redis.Message); ok {
 			released()
-		case <-look:
-			if n.cluster.ShardOf(key) != shard {
-				return true
-			}
-		case <-ctx.Done():
-			return false
 		}
 	}
+	released() // one may have been missed
+	return nil
 }

@@ -95,7 +95,8 @@ func failedToDial(err error) bool {
 		return op.Op != "read" && op.Op != "write" && !op.Timeout()
 	}
 	_, fromServer := errors.AsType[redis.Error](err)
-	return err != nil && !fromServer && !errors.Is(err, io.EOF) && !errors.Is(err, context.DeadlineExceeded)
+	network, _ := errors.AsType[net.Error](err)
+	return err != nil && !fromServer && !errors.Is(err, io.EOF) && (network == nil || !network.Timeout())
 }
 
 // idleConnections returns how many connections wait in the pool that pipelines use.

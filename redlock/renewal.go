@@ -21,6 +21,9 @@ func dueAt(deadline time.Time, validity time.Duration) time.Time {
 	return deadline.Add(validity/3 - validity)
 }
 
+// lateAt returns when such a lock has only the last third left.
+func lateAt(deadline time.Time, validity time.Duration) time.Time { return deadline.Add(-validity / 3) }
+
 // shortestRenewalBackoff keeps the attempts just before a deadline from spinning.
 const shortestRenewalBackoff = 5 * time.Millisecond
 
@@ -88,8 +91,9 @@ func (w *watch) tick() {
 // an interval. The jitter spreads the watches that were refused together.
 func (w *watch) requestRenewal() {
 	l := w.lock
-	due := dueAt(w.token.ValidUntil(), Trust(w.ttl, l.factor, l.buffer))
-	if l.gateOf(w.key).Renew(w, w.token.ValidUntil(), l.renewInterval > 0 && l.clock.Now().Before(due)) {
+	deadline := w.token.ValidUntil()
+	due := dueAt(deadline, Trust(w.ttl, l.factor, l.buffer))
+	if l.gateOf(w.key).Renew(w, deadline, l.renewInterval > 0 && l.clock.Now().Before(due)) {
 		return
 	}
 	now := l.clock.Now()
@@ -134,7 +138,7 @@ func (w *watch) Renew() (outage bool) {
 		w.giveUp(why)
 	case err != nil:
 		e.onWon(func() { w.lock.clock.AfterFunc(0, func() { w.hurry(e) }) })
-	case w.token.state.lacksNodes():
+	case w.wantsBackfill():
 		w.lock.clock.AfterFunc(0, w.backfill) // it may wait for a node that hangs, so not in a renewal's slot
 	}
 	return errors.Is(err, ErrNoQuorum)

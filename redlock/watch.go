@@ -29,7 +29,8 @@ import (
 // release the lock.
 //
 // If token is not valid or an argument is not allowed, the context has ended already, with
-// the reason. Extend a token from ParseToken once before you watch it.
+// the reason, and the lock is left as it is. That includes a lock over too few of the token's servers. If a
+// wrapper hides that lock, the context ends at the first renewal. Extend a token from ParseToken once before you watch it.
 func Watch(ctx context.Context, l Locker, key string, token Token, ttl time.Duration) (held context.Context, stop context.CancelFunc) {
 	w := newWatch(ctx, l, key, token, ttl, false)
 	return w.ctx, w.stop
@@ -39,14 +40,15 @@ func Watch(ctx context.Context, l Locker, key string, token Token, ttl time.Dura
 // at the deadline. So the holder's context ends in time even
 // if a renewal hangs.
 type watch struct {
-	locker Locker
-	lock   *core // whose clock and options the token uses
-	key    string
-	token  Token
-	ttl    time.Duration
-	ctx    context.Context // the holder's
-	cancel context.CancelCauseFunc
-	before *watch // of the same token
+	locker  Locker
+	lock    *core // whose clock and options the token uses
+	renewer *core // the lock behind locker; lock, if a wrapper hides it
+	key     string
+	token   Token
+	ttl     time.Duration
+	ctx     context.Context // the holder's
+	cancel  context.CancelCauseFunc
+	before  *watch // of the same token
 
 	toTheEnd bool // renew until stop, even if the holder's context has ended
 
@@ -62,8 +64,7 @@ type watch struct {
 	extension *extension // of the renewals since the last that succeeded; nil: there was none
 
 	backfillTimer clockwork.Timer
-	closer        *dependents // has the watch under closerID while it runs
-	closerID      uint64
+	closerID      uint64     // its place among the dependents of renewer
 	booked        *gate.Gate // has its renewals on the books while it runs
 }
 
@@ -99,10 +100,11 @@ func (w *watch) start(ctx context.Context) error {
 	if w.lock == nil {
 		return errParsed
 	}
-	if _, err := w.lock.bind(w.ctx, w.key, w.token); err != nil {
-		return err
+	w.renewer = w.lock
+	if l, ok := w.locker.(coreLocker); ok {
+		w.renewer = l.self()
 	}
-	if _, err := w.lock.terms(w.ttl); err != nil {
+	if _, _, err := w.renewer.prepareExtend(w.ctx, w.key, w.token, w.ttl); err != nil {
 		return err
 	}
 	now := w.lock.clock.Now()
@@ -110,7 +112,8 @@ func (w *watch) start(ctx context.Context) error {
 	if why != nil || w.unneeded() {
 		return why
 	}
-	if !w.endOnClose() {
+	var open bool
+	if w.closerID, open = w.renewer.dependents.add(func() { w.giveUp(w.errClosed()) }); !open {
 		return w.errClosed()
 	}
 	w.booked = w.lock.gateOf(w.key)
@@ -119,16 +122,6 @@ func (w *watch) start(ctx context.Context) error {
 	w.timer = w.lock.clock.AfterFunc(w.nextTick(end).Sub(now), w.tick)
 	w.planBackfill(w.lock.nodeTimeout(w.ttl) / firstBackfillDivisor)
 	return nil
-}
-
-// endOnClose has Close end the watch. It returns false if the lock that renews is closed already.
-func (w *watch) endOnClose() (open bool) {
-	w.closer = w.lock.closer()
-	if l, ok := w.locker.(closable); ok {
-		w.closer = l.closer()
-	}
-	w.closerID, open = w.closer.add(func() { w.giveUp(w.errClosed()) })
-	return open
 }
 
 func (w *watch) errClosed() error { return &failure{op: "watch", key: w.key, class: ErrClosed} }
@@ -185,7 +178,7 @@ func (w *watch) giveUp(why error) {
 	if !w.end(why) || unneeded {
 		return
 	}
-	if errors.Is(why, ErrMaxHold) || errors.Is(why, ErrClosed) { // the lock is still held, so its keys stay
+	if !errors.Is(why, ErrLockExpired) && !errors.Is(why, ErrLockNotHeld) { // it is valid until its deadline, so its keys stay
 		w.lock.report(w.ctx, w.lock.began(), Event{Kind: Lost, Key: w.key, Err: why})
 		return
 	}
@@ -224,7 +217,7 @@ func (w *watch) endByRelease() {
 // retire takes back what start has registered. The caller holds mu.
 func (w *watch) retire() {
 	if w.booked != nil {
-		w.closer.remove(w.closerID)
+		w.renewer.dependents.remove(w.closerID)
 		w.booked.Unbook(w.ttl)
 		w.booked = nil
 	}

@@ -42,7 +42,7 @@ type Gate struct {
 	mu                 sync.Mutex        // guards the rest, and the tickets
 	attempts, renewals int               // in flight
 	renewalsByTTL      [64]int32         // in flight, by ttlClass
-	dueExtends         int               // extends in flight whose lock is due, also those of the user
+	extends            Urgency           // of those in flight whose lock is due, also those of the user
 	booked             batchsize.PerHour // to renew each watched lock after 2/5 of its TTL
 	tickets            tickets           // the attempts that wait
 	due                renewalHeap
@@ -78,7 +78,7 @@ func (g *Gate) renewalSlots() int { return renewalBatches * g.batch() }
 // full reports whether the lock holds as much as it can renew. Renewals also pile up in an outage, which
 // attempts must find. The caller holds mu.
 func (g *Gate) full() bool {
-	behind := len(g.due) > 0 || g.dueExtends > 0 && g.dueExtends > g.renewalSlots()
+	behind := len(g.due) > 0 || g.extends > 0 && int(g.extends) > g.renewalSlots()
 	return !g.failing && (behind || g.overbooked())
 }
 

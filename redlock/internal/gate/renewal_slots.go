@@ -83,19 +83,27 @@ func (g *Gate) passSlotOn(done Watch, outage bool) (next Watch) {
 	return next
 }
 
-// BeginDueExtend counts an extend that its lock needs now. The user's extends take no slot, but they too
+// An Urgency is how many slots an extend in flight counts for.
+type Urgency int
+
+const (
+	Due  Urgency = 1              // its lock has used a third of its validity
+	Late Urgency = renewalBatches // two thirds. It can't wait behind others, so one batch of them fills the gate
+)
+
+// BeginExtend counts an extend that its lock needs now. The user's extends take no slot, but they too
 // can fill the gate.
-func (g *Gate) BeginDueExtend() {
+func (g *Gate) BeginExtend(u Urgency) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.dueExtends++
+	g.extends += u
 }
 
-// EndDueExtend undoes BeginDueExtend.
-func (g *Gate) EndDueExtend(outage bool) {
+// EndExtend undoes BeginExtend.
+func (g *Gate) EndExtend(u Urgency, outage bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.dueExtends--
+	g.extends -= u
 	g.failing = outage
 	g.admit()
 }

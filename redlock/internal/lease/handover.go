@@ -27,5 +27,5 @@ func (l *Lease) thresholds(op Op, via Via) (needed, spare int) {
 	if !via.Granted {
 		needed += (l.probation & l.had).Len()
 	}
-	return max(own, min(via.Nodes, needed)), max(0, max(via.Nodes, l.granting)-needed)
+	return max(own, needed), max(0, max(via.Nodes, l.granting)-needed)
 }
