@@ -3,9 +3,11 @@ package driftlock_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"driftlock/clock"
@@ -233,6 +235,204 @@ func TestWaitersTakeTurns(t *testing.T) {
 				all.Go(func() { take(i + 1) })
 			}
 			all.Wait()
+		})
+	})
+}
+
+// The next two tests use one token through several locks, which the simulator's clients can't. Their servers hold one key,
+// have exact clocks, and run in a synctest bubble.
+
+type server struct {
+	sync.Mutex
+	name        string
+	owner       string
+	expires     time.Time
+	there, back time.Duration // how long a request and its answer take
+	down        bool
+}
+
+func (s *server) Name() string { return s.name }
+func (s *server) set(f func()) { s.Lock(); defer s.Unlock(); f() }
+
+func (s *server) Do(reqs []*redlock.Request, replies []redlock.Reply) {
+	var there, back time.Duration
+	s.set(func() { there, back = s.there, s.back })
+	time.Sleep(there)
+	defer time.Sleep(back)
+	s.Lock()
+	defer s.Unlock()
+	for i, r := range reqs {
+		held, expires := time.Now().Before(s.expires), time.Now().Add(r.TTL)
+		switch replies[i].Status = redlock.Done; {
+		case s.down:
+			replies[i] = redlock.Reply{Err: redlock.ErrUnsent}
+		case held && s.owner != r.Owner:
+			replies[i].Status = redlock.Others
+		case !held && r.Op != redlock.OpAcquire:
+			replies[i].Status = redlock.Gone
+		case r.Op == redlock.OpRelease:
+			s.expires = time.Time{}
+		case expires.After(s.expires):
+			s.owner, s.expires = r.Owner, expires
+		}
+	}
+}
+
+// keeping counts the servers that keep the key of token until that time.
+func keeping(servers []*server, token redlock.Token, until time.Time) (n int) {
+	for _, s := range servers {
+		s.set(func() {
+			if s.owner == token.String() && !s.expires.Before(until) {
+				n++
+			}
+		})
+	}
+	return n
+}
+
+func lockOver(t *rapid.T, servers []*server) *redlock.DistributedLock {
+	var nodes []redlock.Node
+	for _, s := range servers {
+		nodes = append(nodes, s)
+	}
+	lock, err := redlock.New(nodes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { lock.Close(); time.Sleep(time.Minute) }) // requests may be in flight
+	return lock
+}
+
+func rotated(t *rapid.T, servers []*server) []*server {
+	first := rapid.IntRange(0, len(servers)-1).Draw(t, "first server")
+	return slices.Concat(servers[first:], servers[:first])
+}
+
+// grant draws servers, and acquires the lock. A rival has the last servers, up to a minority, for a moment.
+func grant(t *rapid.T, rivals func(minority int) int) (servers []*server, _ redlock.Locker, _ redlock.Token) {
+	for i := range rapid.SampledFrom([]int{3, 5}).Draw(t, "servers") {
+		servers = append(servers, &server{name: fmt.Sprint(i)})
+	}
+	for _, s := range servers[len(servers)-rivals(len(servers)/2):] {
+		s.owner, s.expires = "a rival", time.Now().Add(ms)
+	}
+	lock := lockOver(t, servers)
+	token, err := lock.TryAcquire(t.Context(), "k", ttl)
+	if err != nil {
+		t.Fatal(err)
+	}
+	synctest.Wait()
+	return servers, lock, token
+}
+
+// TestRenewalAndHandOverAreSafe: a token is extended and watched through any lock over any of its servers, while those
+// are slow, fail or forget the key. Then
+//
+//   - a quorum keeps the key until the deadline, and the lock is not given up before that, unless a server has forgotten it,
+//   - if so many have that a rival could have had the lock, no renewal that begins later succeeds,
+//   - no context of a watch outlives the lock.
+func TestRenewalAndHandOverAreSafe(t *testing.T) {
+	property := func(t *rapid.T) {
+		servers, granting, token := grant(t, func(most int) int { return rapid.IntRange(0, most).Draw(t, "rivals") })
+		quorum := len(servers)/2 + 1
+		locks := []redlock.Locker{granting, lockOver(t, rotated(t, servers)[rapid.IntRange(0, quorum).Draw(t, "left out"):])}
+		anyTTL, anyDelay := rapid.SampledFrom([]time.Duration{ttl, ttl / 4, 2 * ttl}), rapid.SampledFrom([]time.Duration{0, ttl / 8, ttl / 3})
+		forgets, deadline := rapid.Bool().Draw(t, "servers forget"), token.ValidUntil()
+		var watches []context.Context
+		var exposed time.Time // when a rival could first have had the lock
+		var longest time.Duration
+		for range 12 {
+			lock, length := locks[rapid.IntRange(0, 1).Draw(t, "lock")], anyTTL.Draw(t, "TTL")
+			some := servers[:rapid.IntRange(1, len(servers)).Draw(t, "servers up to")]
+			s := some[len(some)-1]
+			switch step := rapid.SampledFrom([]string{"watch", "extend", "slow", "down", "forget"}).Draw(t, "step"); step {
+			case "watch":
+				held, _ := redlock.Watch(t.Context(), lock, "k", token, length)
+				watches, longest = append(watches, held), max(longest, length)
+			case "extend":
+				go lock.Extend(t.Context(), "k", token, length)
+				longest = max(longest, length)
+			case "slow":
+				there, back := anyDelay.Draw(t, "there"), anyDelay.Draw(t, "back")
+				for _, s := range some {
+					s.set(func() { s.there, s.back = there, back })
+				}
+			default:
+				s.set(func() {
+					if step == "down" {
+						s.down = !s.down
+					} else if forgets {
+						s.expires = time.Time{}
+					}
+				})
+			}
+			for range rapid.SampledFrom([]int{1, 2, 8}).Draw(t, "ticks") {
+				synctest.Wait()
+				if !token.Valid() {
+					if slices.ContainsFunc(watches, func(held context.Context) bool { return held.Err() == nil }) {
+						t.Fatalf("a context has outlived the lock")
+					}
+					if !forgets && time.Now().Before(deadline) {
+						t.Fatalf("the lock was given up %v early", time.Until(deadline))
+					}
+					return
+				}
+				deadline = token.ValidUntil()
+				if n := keeping(servers, token, deadline); !forgets && n < quorum {
+					t.Fatalf("only %d servers keep the key until the deadline", n)
+				}
+				if exposed.IsZero() && keeping(servers, token, time.Now()) < quorum {
+					exposed = time.Now()
+				}
+				if !exposed.IsZero() && deadline.After(exposed.Add(max(longest, ttl))) {
+					t.Fatalf("a renewal hides that a rival could have had the lock")
+				}
+				time.Sleep(ttl / 16)
+			}
+		}
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		for range 5 { // a run is cheap, and most bugs need several steps in the right order
+			rapid.SyncTest(t, property)
+		}
+	})
+}
+
+// TestRenewalAndHandOverKeepTheLock: a lock that a quorum has granted is kept by Watch or Extend, also through another
+// lock or as a parsed token. That holds if all answers come after the node timeout, and through an outage that ends just
+// before the deadline. After an outage, Extend returns with a whole TTL.
+func TestRenewalAndHandOverKeepTheLock(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		rapid.SyncTest(t, func(t *rapid.T) {
+			servers, lock, token := grant(t, func(int) int { return 0 })
+			switch rapid.SampledFrom([]string{"same lock", "bare quorum", "parsed"}).Draw(t, "hand-over") {
+			case "bare quorum":
+				lock = lockOver(t, servers[len(servers)/2:])
+			case "parsed":
+				lock = lockOver(t, rotated(t, servers))
+				token, _ = redlock.ParseToken(token.String())
+				if token.Valid() || lock.TryExtend(t.Context(), "k", token, ttl) != nil || !token.Valid() {
+					t.Fatalf("a parsed token must be valid from its first extend on")
+				}
+			}
+			delay := rapid.SampledFrom([]time.Duration{0, ttl / 10, ttl / 8}).Draw(t, "delay")
+			for i, s := range servers[1:] { // without a delay, they are down until just before the deadline
+				s.set(func() { s.back, s.down = delay, delay == 0 })
+				time.AfterFunc(token.Remaining()-time.Duration(20+i)*ms, func() { s.set(func() { s.down = false }) })
+			}
+			watched := rapid.Bool().Draw(t, "watched")
+			if watched {
+				redlock.Watch(t.Context(), lock, "k", token, ttl)
+			}
+			for range 6 {
+				var err error
+				if time.Sleep(ttl / 3); !watched {
+					err = lock.Extend(t.Context(), "k", token, ttl)
+				}
+				if left := token.Remaining(); err != nil || left == 0 || !watched && delay == 0 && left < ttl*9/10 {
+					t.Fatalf("the lock has %v left; error: %v", left, err)
+				}
+			}
 		})
 	})
 }

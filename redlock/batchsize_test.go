@@ -10,11 +10,12 @@ import (
 
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
+	"driftlock/redlock/internal/batchsize"
 )
 
 // A measuredNode notes the size of its batches, and can become more distant.
 type measuredNode struct {
-	pacedNode
+	*pacedNode
 	further atomic.Int64
 	sizes   []int // guarded by mu
 }
@@ -54,7 +55,7 @@ func TestBatchesFitNode(t *testing.T) {
 		further       time.Duration // after 200 ms
 		callers, want int
 	}{
-		"pipelined":           {server{Latency: 50 * ms}, 0, 2 * redlock.LargestBatch, redlock.LargestBatch},
+		"pipelined":           {server{Latency: 50 * ms}, 0, 2 * batchsize.ForRedis.Most, batchsize.ForRedis.Most},
 		"not Redis":           {server{Latency: 50 * ms}, 0, 300, 128},
 		"near":                {server{Latency: 3 * ms}, 0, 300, 128},
 		"one after the other": {server{Each: 5 * ms}, 0, 200, 40},
@@ -63,11 +64,12 @@ func TestBatchesFitNode(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
-				n := &measuredNode{pacedNode: pacedNode{newFakeNodes(1)[0], c.server}}
-				l := lockOver(t, []redlock.Node{n})
+				n := &measuredNode{pacedNode: newPacedNode(newFakeNodes(1)[0], c.server)}
+				var node redlock.Node = n
 				if name == "pipelined" || name == "near" {
-					l.LimitBatches(128, redlock.LargestBatch) // as for Redis
+					node = redlock.AsRedis(n, c.Latency)
 				}
+				l := lockOver(t, []redlock.Node{node})
 				end := time.Now().Add(500*ms + 10*c.Latency + 30*c.further)
 				time.AfterFunc(200*ms, func() { n.further.Store(int64(c.further)) })
 				crowd(c.callers, func(key string) {
@@ -112,7 +114,7 @@ func TestJitterCostsNoLock(t *testing.T) {
 func TestSlowFirstBatch(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
-		n := &measuredNode{pacedNode: pacedNode{newFakeNodes(1)[0], server{Each: 5 * ms}}}
+		n := &measuredNode{pacedNode: newPacedNode(newFakeNodes(1)[0], server{Each: 5 * ms})}
 		l := lockOver(t, []redlock.Node{n}, redlock.WithNodeTimeout(50*ms))
 		n.further.Store(int64(20 * ms))
 		time.AfterFunc(ms, func() { n.further.Store(0) })
@@ -128,7 +130,7 @@ func TestSlowFirstBatch(t *testing.T) {
 func TestBatchesFollowTimeouts(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
-		n := &measuredNode{pacedNode: pacedNode{newFakeNodes(1)[0], server{Each: 5 * ms}}}
+		n := &measuredNode{pacedNode: newPacedNode(newFakeNodes(1)[0], server{Each: 5 * ms})}
 		l := lockOver(t, []redlock.Node{n})
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
@@ -182,9 +184,8 @@ func TestQuietTimeLimitsNothingLater(t *testing.T) {
 func TestSlowConnectIsNoDistance(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
-		n := &measuredNode{pacedNode: pacedNode{newFakeNodes(1)[0], server{Latency: ms}}}
-		l := lockOver(t, []redlock.Node{n})
-		l.LimitBatches(128, redlock.LargestBatch)
+		n := &measuredNode{pacedNode: newPacedNode(newFakeNodes(1)[0], server{Latency: ms})}
+		l := lockOver(t, []redlock.Node{redlock.AsRedis(n, ms)})
 		n.further.Store(int64(10 * ms))
 		time.AfterFunc(15*ms, func() { n.further.Store(0) })
 		work := func(key string) { wantError(t, redlock.Do(t.Context(), l, key, 10*time.Second, noWork)) }

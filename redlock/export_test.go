@@ -1,18 +1,40 @@
 package redlock
 
-import "driftlock/redlock/internal/batchsize"
+import (
+	"context"
+	"time"
+
+	"driftlock/redlock/internal/batchsize"
+)
 
 // Kept returns how many things the lane remembers, for the test that this is limited.
 func (l *Lane) Kept() int { return l.kept() }
-
-// LargestBatch is the limit for Redis.
-const LargestBatch = batchsize.Largest
 
 // LimitBatches sets the least and the largest batch of a lock that has not been used. Everything else
 // follows from the size of a batch, so a small one lets few calls overload the lock.
 func (l *DistributedLock) LimitBatches(least, most int) {
 	for _, w := range l.transport.(*transport).workers() {
-		w.size = batchsize.New(least, most)
+		limits := batchsize.Limits{Least: least, Near: most, Most: most}
+		if w.route.redis != nil {
+			limits.Near = least
+		}
+		w.size = batchsize.New(limits)
 		w.applySize()
 	}
+}
+
+// AsRedis returns a node that the transport takes for Redis. It answers each probe after a round trip.
+func AsRedis(n Node, roundTrip time.Duration) Node { return likeRedis{n, roundTrip} }
+
+type likeRedis struct {
+	Node
+	roundTrip time.Duration
+}
+
+func (n likeRedis) do(_ context.Context, reqs []*Request, replies []Reply) { n.Do(reqs, replies) }
+func (n likeRedis) shards() shardMap                                       { return nil }
+
+func (n likeRedis) probe(string, time.Duration) (alive bool, dialErr error) {
+	time.Sleep(n.roundTrip)
+	return true, nil
 }

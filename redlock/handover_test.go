@@ -136,3 +136,39 @@ func TestLossThroughAnotherLock(t *testing.T) {
 		})
 	}
 }
+
+// TestWatchThroughTooFewServers: the watch ends, at once unless a wrapper hides the lock, and the keys stay.
+func TestWatchThroughTooFewServers(t *testing.T) {
+	t.Parallel()
+	for _, wrapped := range []bool{false, true} {
+		inBubble(t, func(t *testing.T) {
+			l, nodes := newLock(t, 3)
+			token, one := acquire(t, l, 10*time.Second), redlock.Locker(nodes[:1].lock(t))
+			if wrapped {
+				one = struct{ redlock.Locker }{one}
+			}
+			held, stop := redlock.Watch(t.Context(), one, "k", token, 10*time.Second)
+			defer stop()
+			atOnce := held.Err() != nil
+			time.Sleep(9 * time.Second)
+			wantError(t, context.Cause(held), redlock.ErrBadArgument)
+			if atOnce == wrapped || !token.Valid() || nodes.holding() != 3 {
+				t.Errorf("wrapped %v: ended at once %v, valid %v, %d keys", wrapped, atOnce, token.Valid(), nodes.holding())
+			}
+		})
+	}
+}
+
+// TestWatchThroughBareQuorum: that lock could not outvote a server on probation, so there is no backfill.
+func TestWatchThroughBareQuorum(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes := newLock(t, 3)
+		nodes.set(taken, 2)
+		held, stop := redlock.Watch(t.Context(), nodes[:2].lock(t), "k", acquire(t, l, 10*time.Second), 10*time.Second)
+		defer stop()
+		nodes.set(flushed, 2)
+		time.Sleep(time.Minute)
+		wantError(t, context.Cause(held))
+	})
+}

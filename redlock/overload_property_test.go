@@ -3,6 +3,7 @@ package redlock_test
 import (
 	"errors"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -12,7 +13,7 @@ import (
 	"driftlock/redlock"
 )
 
-// TestOverloadProperty runs workloads over healthy servers, and checks what docs/lock.md says about load:
+// TestOverloadProperty runs workloads over servers that change, and checks what docs/lock.md says about load:
 // see workload.run. Workloads are drawn in shares of the capacity, so they follow the limits of the lock.
 // With DRIFTLOCK_LONG=1 rapid searches for -rapid.checks of them, and shrinks a failure.
 func TestOverloadProperty(t *testing.T) {
@@ -34,31 +35,61 @@ func TestOverloadProperty(t *testing.T) {
 	}
 }
 
-// workloads draws batches up to that size, and TTLs up to that multiple of the shortest.
+// workloads draws batches up to that size, and TTLs up to that multiple of the shortest. Redis and databases get
+// larger batches, so that one can outlast the node timeout.
 func workloads(batch, ttl int) *rapid.Generator[workload] {
-	servers := rapid.Custom(func(t *rapid.T) server {
-		took := time.Duration(rapid.SampledFrom([]int{50, 20, 5, 2}).Draw(t, "ms")) * ms
-		each := took * time.Duration(rapid.SampledFrom([]int{0, 10, 100}).Draw(t, "percent for each request")) / 100
-		jitter := rapid.SampledFrom([]int{0, 50, 99}).Draw(t, "jitter")
-		return server{Latency: took - each, Each: each, JitterPercent: jitter}
-	})
 	groups := rapid.Custom(func(t *rapid.T) group {
 		return group{
-			Percent:     rapid.SampledFrom([]int{1, 20, 60, 95, 150}).Draw(t, "percent"),
+			Percent:     rapid.SampledFrom([]int{60, 1, 20, 95, 150}).Draw(t, "percent"),
 			TTLs:        rapid.SliceOfN(rapid.IntRange(1, ttl), 1, 3).Draw(t, "TTLs"),
 			Style:       rapid.SampledFrom([]style{holds, works, extends, hammers}).Draw(t, "style"),
 			Start:       rapid.IntRange(0, 40*ttl).Draw(t, "start"),
+			Refused:     rapid.Bool().Draw(t, "refused first"),
 			UnderLeader: rapid.Bool().Draw(t, "under a leader"),
 		}
 	})
 	return rapid.Custom(func(t *rapid.T) workload {
-		n := rapid.SampledFrom([]int{1, 3}).Draw(t, "n")
-		return workload{
-			Servers:      rapid.SliceOfN(servers, n, n).Draw(t, "servers"),
-			Batch:        rapid.IntRange(4, batch).Draw(t, "batch"),
+		w := workload{
 			RenewPercent: rapid.SampledFrom([]int{0, 3, 25, 50}).Draw(t, "renew interval"),
 			Retry:        rapid.SampledFrom([]policy{byDefault, once, standby}).Draw(t, "retry"),
 			Groups:       rapid.SliceOfN(groups, 1, 4).Draw(t, "groups"),
+		}
+		var shares []int // of a round trip, in percent, that each request takes
+		switch rapid.SampledFrom([]string{"narrow Redis", "databases", "distant Redis", "any nodes"}).Draw(t, "kind") {
+		case "narrow Redis":
+			w.Redis, w.Batch, shares = true, 32, []int{50, 90}
+		case "databases":
+			w.Batch, shares = 32, []int{100}
+		case "distant Redis":
+			w.Redis, w.Batch, shares = true, max(8, batch), []int{0, 2}
+		default:
+			w.Batch, shares = rapid.IntRange(4, batch).Draw(t, "batch"), []int{0, 10, 100}
+		}
+		n := rapid.SampledFrom([]int{1, 3}).Draw(t, "n")
+		w.Servers = rapid.SliceOfN(servers(shares, !w.Redis), n, n).Draw(t, "servers")
+		return w
+	})
+}
+
+// servers draws servers whose latency and bandwidth rise and fall, and that fail now and then.
+func servers(shares []int, cheapRefusals bool) *rapid.Generator[server] {
+	phases := rapid.Custom(func(t *rapid.T) phase {
+		if rapid.IntRange(0, 2).Draw(t, "fails") == 1 {
+			return phase{Batches: rapid.IntRange(1, 3).Draw(t, "batches"), Fails: true}
+		}
+		percents := rapid.SampledFrom([]int{100, 2, 30})
+		return phase{
+			Batches:        rapid.SampledFrom([]int{3, 5, 1, 8, 30, 200}).Draw(t, "batches"),
+			LatencyPercent: percents.Draw(t, "latency"), EachPercent: percents.Draw(t, "each"),
+		}
+	})
+	return rapid.Custom(func(t *rapid.T) server {
+		took := time.Duration(rapid.SampledFrom([]int{50, 20, 5, 2}).Draw(t, "ms")) * ms
+		each := took * time.Duration(rapid.SampledFrom(shares).Draw(t, "percent for each request")) / 100
+		return server{
+			Latency: took - each, Each: each, CheapRefusals: cheapRefusals,
+			JitterPercent: rapid.SampledFrom([]int{0, 50, 99}).Draw(t, "jitter"),
+			Phases:        rapid.SliceOfN(phases, 0, 4).Draw(t, "phases"),
 		}
 	})
 }
@@ -66,15 +97,15 @@ func workloads(batch, ttl int) *rapid.Generator[workload] {
 // runWithinLimits is run, but it excuses a lost lock where the manual does.
 func (w workload) runWithinLimits(t *testing.T) error {
 	err := w.run(t)
-	if errors.Is(err, redlock.ErrLockLost) && w.overbooksByHand() {
+	if errors.Is(err, redlock.ErrLockLost) && w.mayExceedCapacity() {
 		return nil
 	}
 	return err
 }
 
-// overbooksByHand reports whether w may run into a limit that docs/lock.md states: locks that are renewed with
-// Extend count only while they are due, so many of them beside locks with other TTLs can exceed the capacity.
-func (w workload) overbooksByHand() bool {
+// mayExceedCapacity reports whether w may run into a limit that docs/lock.md states: more locks are granted than can
+// be renewed, because the servers were faster then, or because locks that are extended by hand were not due yet.
+func (w workload) mayExceedCapacity() bool {
 	percent, byHand, ttls := 0, 0, map[int]bool{}
 	for _, g := range w.Groups {
 		if percent += g.Percent; g.Style == extends || g.Style == hammers {
@@ -84,7 +115,20 @@ func (w workload) overbooksByHand() bool {
 			ttls[ttl] = true
 		}
 	}
-	return byHand > 20 && len(ttls) > 1 && percent > 150
+	if percent > 150 && byHand > 20 && len(ttls) > 1 {
+		return true
+	}
+	unit, needed := w.unitAndSpeed()
+	changes, overtaxed := false, false
+	for _, s := range w.Servers { // after an error of another server, a lock may need even the slowest
+		changes = changes || slices.ContainsFunc(s.Phases, func(p phase) bool { return !p.Fails || len(w.Servers) > 1 })
+		batch := w.Batch
+		if w.Redis && 200*s.roundTrip() > unit { // it is too far away for that TTL
+			batch = w.leastBatch()
+		}
+		overtaxed = overtaxed || time.Duration(percent)*s.perRequest(batch, unit) > 150*needed
+	}
+	return changes && overtaxed
 }
 
 // TestOverloadCases are workloads that each need one rule of the gate or the backlog.

@@ -59,6 +59,68 @@ func TestOverloadCostsNoLock(t *testing.T) {
 	})
 }
 
+// TestLossIsNearTheExcess: a database renews 100 locks a second, and more than that come too late to close the gate in time.
+func TestLossIsNearTheExcess(t *testing.T) {
+	t.Parallel()
+	const ttl = 5 * time.Second
+	for name, c := range map[string]struct {
+		phases            []phase
+		extendAfter       time.Duration // 0: it is watched
+		mostLost, keeping int32
+	}{
+		"extended after 80 % of the TTL": {nil, ttl * 8 / 10, 20, 350},
+		"extended after 90 % of the TTL": {nil, ttl * 9 / 10, 100, 350},
+		"granted by a faster server":     {[]phase{{Batches: 20, EachPercent: 1}}, 0, 420, 280},
+	} {
+		inBubble(t, func(t *testing.T) {
+			l, _ := pacedLock(t, []server{{Each: 10 * ms, Phases: c.phases}})
+			l.LimitBatches(1, 64)
+			ctx, cancel := context.WithTimeout(t.Context(), 4*ttl)
+			defer cancel()
+			var granted, lost atomic.Int32
+			crowd(700, func(key string) {
+				token, err := l.Acquire(ctx, key, ttl)
+				if err != nil {
+					return
+				}
+				if granted.Add(1); c.extendAfter == 0 {
+					held, _ := redlock.Watch(ctx, l, key, token, ttl)
+					<-held.Done()
+					err = context.Cause(held)
+				}
+				for err == nil {
+					time.Sleep(c.extendAfter)
+					err = l.Extend(ctx, key, token, ttl)
+				}
+				if errors.Is(err, redlock.ErrLockLost) {
+					lost.Add(1)
+				}
+			})
+			if lost.Load() > c.mostLost || granted.Load()-lost.Load() < c.keeping {
+				t.Errorf("%s: %d of %d locks were lost", name, lost.Load(), granted.Load())
+			}
+		})
+	}
+}
+
+// TestLateExtendsAtLowLoad: some are always in flight, and new locks are granted all the same.
+func TestLateExtendsAtLowLoad(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, _ := pacedLock(t, []server{{Latency: 50 * ms}})
+		var all sync.WaitGroup
+		for i := range 300 { // after 8 s the first are extended
+			all.Go(func() {
+				token, err := l.TryAcquire(t.Context(), fmt.Sprint(i), 10*time.Second)
+				time.Sleep(8 * time.Second)
+				wantError(t, errors.Join(err, l.Extend(t.Context(), fmt.Sprint(i), token, 10*time.Second)))
+			})
+			time.Sleep(40 * ms)
+		}
+		all.Wait()
+	})
+}
+
 // TestWorkInFlightIsLimited: renewals that are due together don't get a goroutine each, and no attempt
 // starts while they wait, even though the lane is empty.
 func TestWorkInFlightIsLimited(t *testing.T) {

@@ -10,38 +10,19 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/lock/defaults"
 	"driftlock/redlock"
 )
 
-// A workload is what one process asks of healthy servers. Its times are multiples of the shortest TTL that
-// the manual allows for them.
+// A workload is what one process asks of its servers. Its times are multiples of the shortest TTL that
+// the manual allows for them at their slowest.
 type workload struct {
 	Servers      []server
-	Batch        int // the largest
-	RenewPercent int // WithRenewInterval, of the shortest TTL; 0: the default
+	Batch        int  // the largest
+	Redis        bool // the lock probes the servers, and sends them a quarter of Batch at least
+	RenewPercent int  // WithRenewInterval, of the shortest TTL; 0: the default
 	Retry        policy
 	Groups       []group
-}
-
-// A server needs Latency for a batch, and Each for every request in it. A batch is faster by a random part
-// of JitterPercent of Latency.
-type server struct {
-	Latency, Each time.Duration
-	JitterPercent int
-}
-
-func (s server) roundTrip() time.Duration { return s.Latency + s.Each }
-
-// batchTime returns how long a batch may take if the shortest TTL is ttl.
-func (s server) batchTime(ttl time.Duration) time.Duration { return max(ttl/20*2/5, 2*s.roundTrip()) }
-
-// perRequest returns the time for one request in a full batch.
-func (s server) perRequest(batch int, ttl time.Duration) time.Duration {
-	n := time.Duration(batch)
-	if s.Each > 0 {
-		n = min(n, (s.batchTime(ttl)-s.Latency)/s.Each)
-	}
-	return s.Latency/n + s.Each
 }
 
 // A group is callers that start together, each with keys of its own.
@@ -50,6 +31,7 @@ type group struct {
 	TTLs        []int // of each caller's locks, from the outermost in
 	Style       style
 	Start       int  // in percent of the shortest TTL
+	Refused     bool // first they ask for keys that another client holds
 	UnderLeader bool // the callers have the context of one further lock
 }
 
@@ -70,38 +52,6 @@ const (
 	standby          // polls rarely
 )
 
-// A pacedNode is a fakeNode with the speed of a server.
-type pacedNode struct {
-	*fakeNode
-	server
-}
-
-func (n pacedNode) Do(reqs []*redlock.Request, replies []redlock.Reply) {
-	n.mu.Lock()
-	saved := n.Latency / 100 * time.Duration(n.jitter.Uint64()%uint64(n.JitterPercent+1))
-	n.mu.Unlock()
-	took := n.Latency - saved + time.Duration(len(reqs))*n.Each
-	time.Sleep(took / 2)
-	n.mu.Lock()
-	for i, r := range reqs {
-		if replies[i] = (redlock.Reply{Err: n.err}); n.err == nil {
-			replies[i] = n.execute(r)
-		}
-	}
-	n.mu.Unlock()
-	time.Sleep(took - took/2)
-}
-
-// pacedLock returns a lock over such servers. It must be called in a bubble.
-func pacedLock(t testing.TB, servers []server, opts ...redlock.Option) (*redlock.DistributedLock, fakeNodes) {
-	fakes := newFakeNodes(len(servers))
-	var nodes []redlock.Node
-	for i, s := range servers {
-		nodes = append(nodes, pacedNode{fakes[i], s})
-	}
-	return lockOver(t, nodes, opts...), fakes
-}
-
 // A trial is one run of a workload.
 type trial struct {
 	workload
@@ -114,13 +64,17 @@ type trial struct {
 	callers    sync.WaitGroup
 	pending    atomic.Int64 // callers that have not got all their locks
 	releasing  atomic.Int64
+	nodes      fakeNodes
+	troubled   atomic.Pointer[time.Time] // until then calls may fail; nil: no server has given a reason
 }
 
 var errTrialOver = errors.New("the trial is over")
 
 // run returns the first violation of these invariants:
 //
-//   - No lock is lost, and no call reports an outage.
+//   - No lock is lost.
+//   - No batch outlasts the node timeout, except one after each time that its server has become slower.
+//   - No call reports an outage, except soon after such a batch or an error reply.
 //   - A release takes a few batches, besides its share of the time for the releases before it.
 //   - If the locks that are held to the end need at most 80 % of the capacity, every caller gets its locks.
 func (w workload) run(t *testing.T) (violation error) {
@@ -148,7 +102,8 @@ func (w workload) run(t *testing.T) (violation error) {
 	return violation
 }
 
-func (w workload) newTrial(t *testing.T) *trial {
+// unitAndSpeed returns the shortest TTL, and the time for a request on the slowest server that a quorum needs.
+func (w workload) unitAndSpeed() (unit, perRequest time.Duration) {
 	ofQuorum := func(measure func(server) time.Duration) time.Duration {
 		var all []time.Duration
 		for _, s := range w.Servers {
@@ -156,21 +111,72 @@ func (w workload) newTrial(t *testing.T) *trial {
 		}
 		return slices.Sorted(slices.Values(all))[len(all)/2]
 	}
-	r := &trial{workload: w, unit: 200 * ofQuorum(server.roundTrip)}
+	unit = 200 * ofQuorum(server.roundTrip)
+	return unit, ofQuorum(func(s server) time.Duration { return s.perRequest(w.Batch, unit) })
+}
+
+func (w workload) newTrial(t *testing.T) *trial {
+	r := &trial{workload: w}
+	r.unit, r.perRequest = w.unitAndSpeed()
 	for _, g := range w.Groups {
 		r.longest = max(r.longest, r.unit*time.Duration(slices.Max(g.TTLs)))
 	}
-	r.perRequest = ofQuorum(func(s server) time.Duration { return s.perRequest(w.Batch, r.unit) })
 	options := []redlock.Option{map[policy]redlock.Option{
 		once: redlock.WithRetry(redlock.NoRetry()), standby: redlock.WithRetry(redlock.Between(r.unit*7/10, r.unit)),
 	}[w.Retry]}
 	if w.RenewPercent > 0 {
 		options = append(options, redlock.WithRenewInterval(r.unit*time.Duration(w.RenewPercent)/100))
 	}
-	r.DistributedLock, _ = pacedLock(t, w.Servers, options...)
-	r.LimitBatches(1, w.Batch)
 	r.ctx, r.fail = context.WithCancelCause(t.Context())
+	var nodes []redlock.Node
+	r.nodes = newFakeNodes(len(w.Servers))
+	for i, s := range w.Servers {
+		n := newPacedNode(r.nodes[i], s)
+		n.sent = r.batchChecker(s)
+		if w.Redis {
+			nodes = append(nodes, redlock.AsRedis(n, s.roundTrip()))
+		} else {
+			nodes = append(nodes, n)
+		}
+	}
+	r.DistributedLock = lockOver(t, nodes, options...)
+	r.LimitBatches(w.leastBatch(), w.Batch)
 	return r
+}
+
+func (w workload) leastBatch() int {
+	if w.Redis {
+		return w.Batch / 4
+	}
+	return 1
+}
+
+// batchChecker returns the check for the batches of one server.
+func (r *trial) batchChecker(s server) func(pacedBatch) {
+	shortest, longest := defaults.NodeTimeout(r.unit), defaults.NodeTimeout(max(r.longest, 3*r.unit))
+	surprised := false // the server has become slower, and no batch has shown that yet
+	return func(b pacedBatch) {
+		surprised = surprised || b.slower
+		if b.failed || surprised && b.took > shortest {
+			r.troubled.Store(new(time.Now().Add(b.took + 2*longest)))
+		}
+		if b.took <= longest || s.roundTrip() > shortest/10 { // a minority may be slower than the manual allows
+			return
+		}
+		if !surprised {
+			r.fail(fmt.Errorf("a batch of %d took %v, and its server has not become slower", b.size, b.took))
+		}
+		surprised = false
+	}
+}
+
+// excuses reports whether a server has given a call that began then a reason for that error.
+func (r *trial) excuses(err error, began time.Time) bool {
+	until := r.troubled.Load()
+	if until == nil || err == nil || errors.Is(err, redlock.ErrLockLost) {
+		return false
+	}
+	return began.Before(*until) || errors.Is(err, redlock.ErrLockAlreadyHeld) // by the late SET of an abandoned batch
 }
 
 func (r *trial) awaitCallers(patience time.Duration) {
@@ -203,6 +209,9 @@ func (r *trial) start(name string, g group) {
 	n := max(1, int(float64(g.Percent)/100/share))
 	r.pending.Add(int64(n))
 	all := func(ctx context.Context) {
+		if g.Refused {
+			r.askInVain(ctx, name, n)
+		}
 		crowd(n, func(key string) { r.call(ctx, name+"/"+key, g.Style, g.TTLs) })
 	}
 	r.callers.Go(func() {
@@ -211,6 +220,19 @@ func (r *trial) start(name string, g group) {
 			r.do(r.ctx, "leader of "+name, 3*r.unit, all)
 		} else {
 			all(r.ctx)
+		}
+	})
+}
+
+// askInVain has n callers ask for keys that another client holds.
+func (r *trial) askInVain(ctx context.Context, name string, n int) {
+	crowd(n, func(key string) {
+		key = name + "/taken/" + key
+		r.nodes.set(func(n *fakeNode) { n.keys[key] = fakeKey{"somebody else", time.Now().Add(24 * time.Hour)} })
+		began := time.Now()
+		_, err := r.TryAcquire(ctx, key, r.unit)
+		if !errors.Is(err, redlock.ErrLockAlreadyHeld) && !errors.Is(err, redlock.ErrOverloaded) && !r.excuses(err, began) {
+			r.fail(fmt.Errorf("a call for a key that is taken: %w", err))
 		}
 	})
 }
@@ -250,9 +272,20 @@ func (r *trial) extendByHand(ctx context.Context, key string, ttl, interval time
 	}
 	r.pending.Add(-1)
 	for r.sleep(ctx, interval) && ctx.Err() == nil {
-		r.check(r.Extend(ctx, key, token, ttl))
+		r.check(r.extend(ctx, key, token, ttl))
 	}
 	r.check(r.Release(ctx, key, token))
+}
+
+// extend tries again after an error that is excused, and until the deadline after ErrOverloaded.
+func (r *trial) extend(ctx context.Context, key string, token redlock.Token, ttl time.Duration) error {
+	for {
+		began := time.Now()
+		err := r.Extend(ctx, key, token, ttl)
+		if again := errors.Is(err, redlock.ErrOverloaded) || r.excuses(err, began); !again || !r.sleep(ctx, r.unit/200) {
+			return err
+		}
+	}
 }
 
 // check ends the run if a call has failed. After the end of the run, errors have no effect.
@@ -262,11 +295,13 @@ func (r *trial) check(err error) {
 	}
 }
 
-// Acquire tries again after ErrOverloaded, if the retry policy gives up.
+// Acquire tries again after an error that is excused, and after ErrOverloaded if the retry policy gives up.
 func (r *trial) Acquire(ctx context.Context, key string, ttl time.Duration) (redlock.Token, error) {
 	for {
+		began := time.Now()
 		token, err := r.DistributedLock.Acquire(ctx, key, ttl)
-		if r.Retry != once || !errors.Is(err, redlock.ErrOverloaded) || ctx.Err() != nil {
+		again := r.Retry == once && errors.Is(err, redlock.ErrOverloaded) || r.excuses(err, began) && r.sleep(ctx, r.unit/200)
+		if !again || ctx.Err() != nil {
 			return token, err
 		}
 	}
@@ -277,12 +312,16 @@ func (r *trial) Release(ctx context.Context, key string, token redlock.Token) er
 	began, ahead := time.Now(), r.releasing.Add(1)
 	defer r.releasing.Add(-1)
 	err := r.DistributedLock.Release(ctx, key, token)
+	// One of several servers may have missed the key by an error. Then the release needs even the slowest.
+	if until := r.troubled.Load(); until != nil && (began.Before(*until) || len(r.Servers) > 1) && !errors.Is(err, redlock.ErrLockLost) {
+		return err
+	}
 	twoBatches := min(2*time.Duration(r.Batch)*r.perRequest, r.longest/10) // they are sized for the TTLs in use
-	prompt := 6*time.Duration(ahead)*r.perRequest + max(r.unit/10, twoBatches)
+	prompt := 6*time.Duration(ahead)*r.perRequest + max(r.unit/10, twoBatches, 3*time.Duration(r.leastBatch())*r.perRequest)
 	if len(r.Servers) > 1 {
 		prompt += 500 * ms
 	}
-	silent := func(s server) bool { return s.batchTime(r.unit) >= r.unit/20 } // for a node timeout
+	silent := func(s server) bool { return max(s.batchTime(r.unit), s.timeFor(r.leastBatch())) >= r.unit/20 } // for a node timeout
 	if !errors.Is(err, redlock.ErrReleaseUnknown) || !slices.ContainsFunc(r.Servers, silent) {
 		r.check(err)
 	}

@@ -59,21 +59,21 @@ func newRoute(t *transport, index int, node Node) *route {
 }
 
 func (r *route) addWorker() *worker {
-	w := &worker{route: r, lane: Lane{Node: r.index}, size: r.newWindow()}
+	w := &worker{route: r, lane: Lane{Node: r.index}, size: batchsize.New(r.batchLimits())}
 	w.applySize()
 	w.rate.Store(int64(batchsize.Unknown))
 	r.all = append(r.all, w)
 	return w
 }
 
-func (r *route) newWindow() batchsize.Window {
+func (r *route) batchLimits() batchsize.Limits {
 	switch {
 	case r.transport.simulated(): // as the simulator's other driver, which has zero Lanes
-		return batchsize.New(batchsize.Default, batchsize.Default)
+		return batchsize.Fixed
 	case r.redis != nil:
-		return batchsize.New(batchsize.Default, batchsize.Largest)
+		return batchsize.ForRedis
 	}
-	return batchsize.New(1, batchsize.Default)
+	return batchsize.ForNode
 }
 
 func (r *route) workers() []*worker {

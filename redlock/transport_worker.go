@@ -151,8 +151,9 @@ func (w *worker) settleAndTake(s *sender) []*Request {
 
 // measure learns from a batch that the node has answered.
 func (w *worker) measure(now time.Duration, replies []Reply) {
-	b := batchsize.Batch{Took: now - w.lane.since, Requests: len(replies)}
+	b := batchsize.Batch{Took: now - w.lane.since, Requests: len(replies), Failed: true}
 	for _, r := range replies {
+		b.Failed = b.Failed && r.Status == Failed
 		// A database commits only what it writes, so a refusal may be many times cheaper. In Redis it is not.
 		if r.Status == Done || r.Status != Failed && w.route.redis != nil {
 			b.Costly++

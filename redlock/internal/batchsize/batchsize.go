@@ -14,10 +14,17 @@ import (
 	"time"
 )
 
-// The limits of a batch, in requests.
-const (
-	Default = 128  // of the zero Lane. A Node may rely on it, and Redis never gets less
-	Largest = 1024 // for Redis
+// Default is the size of a zero Lane's batches. A Node may rely on getting no more.
+const Default = 128
+
+// Limits are the range of a window. It exceeds Near only if the node is far away.
+type Limits struct{ Least, Near, Most int }
+
+// The limits for each kind of node.
+var (
+	ForRedis = Limits{Default, Default, 1024} // it pipelines, so a slow batch may be this process's fault
+	ForNode  = Limits{1, Default, Default}
+	Fixed    = Limits{Default, Default, Default}
 )
 
 // requestCost is about the processor time of one request. More of them than the process can make in a round trip
@@ -29,17 +36,17 @@ func Budget(timeout time.Duration) time.Duration { return min(timeout/5*2, time.
 
 // A Window is the limit for one node. Times count from any fixed instant.
 type Window struct {
-	least, most int
-	limit       int
-	confirmed   time.Duration // when a batch last showed that the limit fits
-	roundTrip   time.Duration // of the last batch at a limit of one, or a faster one since
-	distance    time.Duration // the fastest recent batch: it rises by 1/16 with each slower one
-	timeout     time.Duration // the shortest node timeout in use
-	inUseUntil  time.Duration // when the last lock with that timeout has expired
+	Limits
+	limit      int
+	confirmed  time.Duration // when a batch last showed that the limit fits
+	roundTrip  time.Duration // of the last batch at a limit of one, or a faster one since
+	distance   time.Duration // the fastest recent batch: it rises by 1/16 with each slower one
+	timeout    time.Duration // the shortest node timeout in use
+	inUseUntil time.Duration // when the last lock with that timeout has expired
 }
 
 // New returns a window that starts at its least size.
-func New(least, most int) Window { return Window{least: least, most: most, limit: least} }
+func New(l Limits) Window { return Window{Limits: l, limit: l.Least} }
 
 // Limit returns how many requests the next batch may have.
 func (w *Window) Limit() int { return w.limit }
@@ -48,12 +55,16 @@ func (w *Window) Limit() int { return w.limit }
 type Batch struct {
 	Took     time.Duration
 	Requests int
-	Costly   int // those that cost the node as much as any request can. An error or a refusal may cost far less
+	Costly   int  // those that cost the node as much as any request can. An error or a refusal may cost far less
+	Failed   bool // every reply was an error
 }
 
 // Observe adjusts the limit after a batch, and reports whether that was as large as the node can take.
 func (w *Window) Observe(now time.Duration, b Batch) (full bool) {
 	took, before := max(b.Took, 1), w.limit
+	if b.Failed && took < w.roundTrip { // it has not reached the store
+		return false
+	}
 	if before == 1 || took < w.roundTrip {
 		w.roundTrip = took
 	}
@@ -64,30 +75,31 @@ func (w *Window) Observe(now time.Duration, b Batch) (full bool) {
 	// pipelines would get one request at a time while it refuses them, or if it is distant for its timeout.
 	budget, twoTrips := Budget(w.timeout), 2*min(w.roundTrip, time.Hour)
 	fits := max(time.Duration(b.Costly)*budget, time.Duration(b.Requests)*twoTrips) / took
-	next := max(w.least, int(min(fits, time.Duration(min(2*b.Requests, w.most)))))
+	most := max(w.Near, int(min(w.distance/requestCost, time.Duration(w.Most))))
+	next := max(w.Least, int(min(fits, time.Duration(min(2*b.Requests, most)))))
 	if slow := took > max(budget, twoTrips); slow {
-		w.limit, w.confirmed = min(next, max(w.least, before/2)), now
+		w.limit, w.confirmed = min(next, max(w.Least, before/2)), now
 	} else if next >= before {
 		w.limit, w.confirmed = next, now
 	}
-	w.limit = min(w.limit, max(Default, int(min(w.distance/requestCost, Largest))))
+	w.limit = min(w.limit, most)
 	return b.Requests >= before && w.limit <= before
 }
 
 // Restart follows a batch that got no answer, or was abandoned.
-func (w *Window) Restart() { w.limit = w.least }
+func (w *Window) Restart() { w.limit = w.Least }
 
 // Decay lowers a limit that no batch has confirmed lately.
 func (w *Window) Decay(now time.Duration) {
 	if unused := (now - w.confirmed) / max(w.timeout, 1); unused > 0 {
-		w.limit, w.confirmed = max(w.least, w.limit>>unused), now
+		w.limit, w.confirmed = max(w.Least, w.limit>>unused), now
 	}
 }
 
 // FitTimeout keeps batches short enough for the node timeout of a request, as long as its lock may live.
 func (w *Window) FitTimeout(now, timeout, ttl time.Duration) {
 	if timeout < w.timeout {
-		w.limit = max(w.least, int(time.Duration(w.limit)*Budget(timeout)/max(Budget(w.timeout), 1)))
+		w.limit = max(w.Least, int(time.Duration(w.limit)*Budget(timeout)/max(Budget(w.timeout), 1)))
 	}
 	if timeout == w.timeout {
 		w.inUseUntil = max(w.inUseUntil, now+ttl)
@@ -98,7 +110,7 @@ func (w *Window) FitTimeout(now, timeout, ttl time.Duration) {
 
 // Planned returns the budget that a batch of n requests may use up; 0 if it could not have been smaller.
 func (w *Window) Planned(n int) time.Duration {
-	if n <= w.least {
+	if n <= w.Least {
 		return 0
 	}
 	return Budget(w.timeout)

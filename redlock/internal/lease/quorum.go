@@ -65,7 +65,8 @@ func (l *Lease) Count(v *Tally, node int, a Answer) (counted bool) {
 	if a == Yes && l.Probation(v.via).Has(node) {
 		a = Gone
 	}
-	v.needed, v.spare = l.thresholds(v.op, v.via) // a backfill may have changed them
+	// A backfill may have raised it. But that node may have refused before it got the key, which proves no loss.
+	v.needed, _ = l.thresholds(v.op, v.via)
 	v.heard |= 1 << node
 	v.answers[a]++
 	return true
