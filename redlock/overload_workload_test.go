@@ -18,9 +18,9 @@ import (
 // the manual allows for them at their slowest.
 type workload struct {
 	Servers      []server
-	Batch        int  // the largest
-	Redis        bool // the lock probes the servers, and sends them a quarter of Batch at least
-	RenewPercent int  // WithRenewInterval, of the shortest TTL; 0: the default
+	Batch        int // the largest
+	RedisBatch   int // unless 0, the servers are Redis: the lock probes them, and this is their least batch
+	RenewPercent int // WithRenewInterval, of the shortest TTL; 0: the default
 	Retry        policy
 	Groups       []group
 }
@@ -68,7 +68,10 @@ type trial struct {
 	troubled   atomic.Pointer[time.Time] // until then calls may fail; nil: no server has given a reason
 }
 
-var errTrialOver = errors.New("the trial is over")
+var (
+	errTrialOver   = errors.New("the trial is over")
+	errSlowRelease = errors.New("a slow release")
+)
 
 // run returns the first violation of these invariants:
 //
@@ -133,7 +136,7 @@ func (w workload) newTrial(t *testing.T) *trial {
 	for i, s := range w.Servers {
 		n := newPacedNode(r.nodes[i], s)
 		n.sent = r.batchChecker(s)
-		if w.Redis {
+		if w.RedisBatch > 0 {
 			nodes = append(nodes, redlock.AsRedis(n, s.roundTrip()))
 		} else {
 			nodes = append(nodes, n)
@@ -144,12 +147,7 @@ func (w workload) newTrial(t *testing.T) *trial {
 	return r
 }
 
-func (w workload) leastBatch() int {
-	if w.Redis {
-		return w.Batch / 4
-	}
-	return 1
-}
+func (w workload) leastBatch() int { return max(1, w.RedisBatch) }
 
 // batchChecker returns the check for the batches of one server.
 func (r *trial) batchChecker(s server) func(pacedBatch) {
@@ -326,7 +324,7 @@ func (r *trial) Release(ctx context.Context, key string, token redlock.Token) er
 		r.check(err)
 	}
 	if took := time.Since(began); took > prompt {
-		r.fail(fmt.Errorf("a release behind %d others took %v, more than %v", ahead-1, took, prompt))
+		r.fail(fmt.Errorf("%w: behind %d others it took %v, more than %v", errSlowRelease, ahead-1, took, prompt))
 	}
 	return err
 }

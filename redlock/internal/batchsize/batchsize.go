@@ -31,9 +31,6 @@ var (
 // gain nothing, and the gate would let in so many goroutines that they delay the renewals.
 const requestCost = 25 * time.Microsecond
 
-// Budget returns how long a batch may take, so that a node that works through it does not look silent.
-func Budget(timeout time.Duration) time.Duration { return min(timeout/5*2, time.Hour) }
-
 // A Window is the limit for one node. Times count from any fixed instant.
 type Window struct {
 	Limits
@@ -94,24 +91,4 @@ func (w *Window) Decay(now time.Duration) {
 	if unused := (now - w.confirmed) / max(w.timeout, 1); unused > 0 {
 		w.limit, w.confirmed = max(w.Least, w.limit>>unused), now
 	}
-}
-
-// FitTimeout keeps batches short enough for the node timeout of a request, as long as its lock may live.
-func (w *Window) FitTimeout(now, timeout, ttl time.Duration) {
-	if timeout < w.timeout {
-		w.limit = max(w.Least, int(time.Duration(w.limit)*Budget(timeout)/max(Budget(w.timeout), 1)))
-	}
-	if timeout == w.timeout {
-		w.inUseUntil = max(w.inUseUntil, now+ttl)
-	} else if timeout < w.timeout || now >= w.inUseUntil {
-		w.timeout, w.inUseUntil = timeout, now+ttl
-	}
-}
-
-// Planned returns the budget that a batch of n requests may use up; 0 if it could not have been smaller.
-func (w *Window) Planned(n int) time.Duration {
-	if n <= w.Least {
-		return 0
-	}
-	return Budget(w.timeout)
 }
