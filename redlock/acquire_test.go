@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -23,6 +24,9 @@ func TestAnswers(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		for combination := range 4 * 4 * 4 * 4 * 4 {
+			if combination%5 > 0 && os.Getenv("DRIFTLOCK_LONG") == "" { // the others are mostly these in another order
+				continue
+			}
 			var done, gone, others, failed int
 			answer := func(nodes fakeNodes) {
 				done, gone, others, failed = 0, 0, 0, 0

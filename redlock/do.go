@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Do runs fn while it holds the lock on key. It acquires the lock, waiting while somebody
-// else has it, keeps it alive, and releases it when fn returns or panics. The context of fn
+// Do runs fn while it holds the lock on key. It acquires the lock, waiting while another
+// client has it, keeps it alive, and releases it when fn returns or panics. The context of fn
 // ends with ctx and when the lock is lost; context.Cause says why. If ctx ends, Do still keeps
 // the lock until fn has returned.
 //

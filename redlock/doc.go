@@ -34,7 +34,7 @@
 //
 // # What it guarantees
 //
-// While a token is valid, nobody else acquires the same key, provided that
+// While a token is valid, no other client acquires the same key, provided that
 //
 //   - clocks run as exactly as the drift factor and buffer demand, and the wall clock of a
 //     server does not jump by more than that,
@@ -51,13 +51,13 @@
 // A lock with the TTL T is valid for T - elapsed - T·f - b. Elapsed counts from before the
 // first request, f is the drift factor (0.01 by default) and b the drift buffer (2 ms). The
 // defaults are enough for a TTL of 10 s or more if no clock is ever more than 50 ms off.
-// File trust.go explains the formula.
+// File internal/lease/validity.go explains the formula.
 //
 // # Errors
 //
 // Every error matches one of these with errors.Is, or the cause of the caller's context:
 //
-//	ErrLockAlreadyHeld  somebody else has the lock
+//	ErrLockAlreadyHeld  another client has the lock
 //	ErrNoQuorum         an outage: too few servers answered
 //	ErrOverloaded       too many calls or requests wait in this process
 //	ErrValidityExpired  the servers answered too late
@@ -70,8 +70,8 @@
 //
 // # Reading the code
 //
-// Begin with trust.go, acquire.go, quorum.go and lane.go: how long to trust a lock, how to
-// get it, what the answers mean, and in which order a server gets the requests. Then gate.go,
-// backlog.go and batchsize.go for overload, extension.go, and backfill.go.
+// Package internal/lease decides who holds a lock, and until when. acquire.go, extend.go, release.go and
+// renewal.go ask the servers for it, and lane.go decides in which order a server gets the requests.
+// Packages internal/gate and internal/batchsize deal with overload.
 // docs/design.md has the arguments.
 package redlock

@@ -11,7 +11,7 @@ import (
 // Every error of a lock matches one of these with errors.Is, or the cause of the caller's
 // context, or both.
 var (
-	// ErrLockAlreadyHeld: somebody else has the lock, or wants it at the same moment. This is
+	// ErrLockAlreadyHeld: another client has the lock, or wants it at the same moment. This is
 	// never an outage.
 	ErrLockAlreadyHeld = errors.New("lock held by another")
 
@@ -74,7 +74,7 @@ func blamesNode(err error) bool {
 	return err != errRecalled && !errors.Is(err, ErrClosed) && !errors.Is(err, ErrOverloaded)
 }
 
-// A failure is the error of one call. Its text is put together only when somebody reads
+// A failure is the error of one call. Its text is put together only when a caller reads
 // it, because a waiter gets one each time that it finds the lock held.
 type failure struct {
 	op    string // "acquire"

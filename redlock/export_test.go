@@ -23,6 +23,9 @@ func (l *DistributedLock) LimitBatches(least, most int) {
 	}
 }
 
+// GateIsFull reports whether new calls wait for capacity.
+func (l *DistributedLock) GateIsFull() bool { return l.gate.Full() }
+
 // AsRedis returns a node that the transport takes for Redis. It answers each probe after a round trip.
 func AsRedis(n Node, roundTrip time.Duration) Node { return likeRedis{n, roundTrip} }
 

@@ -111,6 +111,27 @@ func TestNestedCallPassesLine(t *testing.T) {
 	})
 }
 
+// TestExtendsFillGate: it takes four batches of those that are due, or one batch of late ones.
+func TestExtendsFillGate(t *testing.T) {
+	t.Parallel()
+	for after, room := range map[time.Duration]int{30 * time.Second: 16, 45 * time.Second: 4} {
+		for _, n := range []int{room, room + 1} {
+			inBubble(t, func(t *testing.T) {
+				l, _ := smallLock(t)
+				start := time.Now().Add(after)
+				go crowd(n, func(key string) {
+					token, _ := l.Acquire(t.Context(), key, time.Minute)
+					time.Sleep(time.Until(start))
+					l.Extend(t.Context(), key, token, time.Minute)
+				})
+				if time.Sleep(after + ms); l.GateIsFull() != (n > room) {
+					t.Errorf("%d extends after %v: full %v", n, after, l.GateIsFull())
+				}
+			})
+		}
+	}
+}
+
 // TestEarlyExtendsYield: with a longer TTL, a renewal that is due goes before them all the same.
 func TestEarlyExtendsYield(t *testing.T) {
 	t.Parallel()

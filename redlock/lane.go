@@ -2,7 +2,7 @@ package redlock
 
 // In which order does a client talk to a node? A lock asks all nodes and goes on when a
 // quorum has answered. So its release could overtake its own acquire on the way to a slow
-// node, which would then store a key that nobody deletes. Here a release waits behind its
+// node, which would then store a key that is never deleted. Here a release waits behind its
 // acquire, and is sent again until the node confirms it or the key has expired.
 //
 // A Lane only decides. Its driver keeps the time, sends and waits, so production and the
@@ -69,7 +69,7 @@ const forever = time.Duration(math.MaxInt64)
 //
 // The production transport fits the size of a batch to the node, and only Redis gets more than 128. And since
 // it knows the deadlines of its locks, it orders a backlog by them, and keeps a share of each batch for
-// releases and acquires.
+// releases and acquires, unless locks are about to expire.
 type Lane struct {
 	Node int // set in every reply
 

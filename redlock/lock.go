@@ -25,7 +25,7 @@ import (
 // buffer leave nothing of it. After Close every method returns ErrClosed.
 type Locker interface {
 	// Acquire tries until it holds the lock on key, ctx ends or the retry policy
-	// gives up. By default it waits for as long as somebody else holds the lock,
+	// gives up. By default it waits for as long as another client holds the lock,
 	// but gives up soon in an outage (WithOutageBudget).
 	//
 	// If it gave up, the error is ErrLockAlreadyHeld, ErrNoQuorum, ErrOverloaded or
@@ -44,7 +44,7 @@ type Locker interface {
 	//
 	// The lock is lost if the error is ErrLockExpired (the deadline has passed) or
 	// ErrLockNotHeld (the token was released, or so many nodes lost the key that
-	// somebody else could have it). After any other error the old deadline stands.
+	// another client could have it). After any other error the old deadline stands.
 	//
 	// The token may be from another lock over the same servers, in any order. Then the
 	// larger of the two quorums must agree. A lock with fewer servers than that, such as
@@ -55,7 +55,7 @@ type Locker interface {
 	TryExtend(ctx context.Context, key string, token Token, ttl time.Duration) error
 
 	// AcquireOrExtend extends token. If the lock is lost, or token is the zero
-	// Token, it acquires the lock again, and returns true for again: somebody else
+	// Token, it acquires the lock again, and returns true for again: another client
 	// may have held the lock in between. After an error t is token, which may still be valid.
 	AcquireOrExtend(ctx context.Context, key string, token Token, ttl time.Duration) (t Token, again bool, err error)
 

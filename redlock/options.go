@@ -68,7 +68,7 @@ func (c *config) require(ok bool, format string, args ...any) {
 	}
 }
 
-// WithClockDriftFactor sets f, the part of a TTL that is not trusted because clocks
+// WithClockDriftFactor sets f, the part of a TTL that is taken off the validity because clocks
 // may be wrong: at least 0 and less than 1. The default is 0.01.
 //
 // The default is enough for a TTL of 10 s or more if no clock is ever more than 50 ms
@@ -89,8 +89,8 @@ func WithClockDriftFactor(f float64) Option {
 // Deterministic: the conversion keeps a processor from joining the two operations.
 func perBillion(f float64) int64 { return int64(math.Ceil(float64(f*billion) - 1e-6)) }
 
-// WithClockDriftBuffer sets b, the time that is not trusted whatever the TTL. The default
-// is 2 ms. Redis counts whole milliseconds, so with less than 1 ms a holder may trust the
+// WithClockDriftBuffer sets b, the time that is taken off the validity whatever the TTL. The default
+// is 2 ms. Redis counts whole milliseconds, so with less than 1 ms a holder may use the
 // lock for a little longer than its keys live.
 func WithClockDriftBuffer(d time.Duration) Option {
 	return func(c *config) {

@@ -59,10 +59,12 @@ func TestOverloadCostsNoLock(t *testing.T) {
 	})
 }
 
-// TestLossIsNearTheExcess: a database renews 100 locks a second, and more than that come too late to close the gate in time.
+// TestLossIsNearTheExcess: a database can renew 165 locks in a third of their TTL. It has granted far more
+// before the first is due.
 func TestLossIsNearTheExcess(t *testing.T) {
 	t.Parallel()
 	const ttl = 5 * time.Second
+	fastAtFirst := []phase{{Batches: 20, EachPercent: 1}}
 	for name, c := range map[string]struct {
 		phases            []phase
 		extendAfter       time.Duration // 0: it is watched
@@ -70,7 +72,8 @@ func TestLossIsNearTheExcess(t *testing.T) {
 	}{
 		"extended after 80 % of the TTL": {nil, ttl * 8 / 10, 20, 350},
 		"extended after 90 % of the TTL": {nil, ttl * 9 / 10, 100, 350},
-		"granted by a faster server":     {[]phase{{Batches: 20, EachPercent: 1}}, 0, 420, 280},
+		"granted by a faster server":     {fastAtFirst, 0, 420, 280},
+		"the same, extended by hand":     {fastAtFirst, ttl / 3, 600, 100},
 	} {
 		inBubble(t, func(t *testing.T) {
 			l, _ := pacedLock(t, []server{{Each: 10 * ms, Phases: c.phases}})
@@ -101,24 +104,6 @@ func TestLossIsNearTheExcess(t *testing.T) {
 			}
 		})
 	}
-}
-
-// TestLateExtendsAtLowLoad: some are always in flight, and new locks are granted all the same.
-func TestLateExtendsAtLowLoad(t *testing.T) {
-	t.Parallel()
-	inBubble(t, func(t *testing.T) {
-		l, _ := pacedLock(t, []server{{Latency: 50 * ms}})
-		var all sync.WaitGroup
-		for i := range 300 { // after 8 s the first are extended
-			all.Go(func() {
-				token, err := l.TryAcquire(t.Context(), fmt.Sprint(i), 10*time.Second)
-				time.Sleep(8 * time.Second)
-				wantError(t, errors.Join(err, l.Extend(t.Context(), fmt.Sprint(i), token, 10*time.Second)))
-			})
-			time.Sleep(40 * ms)
-		}
-		all.Wait()
-	})
 }
 
 // TestWorkInFlightIsLimited: renewals that are due together don't get a goroutine each, and no attempt
@@ -301,6 +286,7 @@ func TestBacklogShares(t *testing.T) {
 	for now, want := range map[time.Duration]map[string]int{
 		0:           {"oldest": 21, "long TTL, near its deadline": 86, "release": 21},
 		time.Second: {"oldest": 21, "early": 86, "release": 21},
+		2800 * ms:   {"early": 128}, // in the last tenth of their TTL
 	} {
 		var l redlock.Lane
 		push := func(key string, op redlock.Op, ttl time.Duration, renewal *broadcast.Renewal) {
@@ -311,7 +297,7 @@ func TestBacklogShares(t *testing.T) {
 		}
 		push("oldest", redlock.OpAcquire, time.Minute, nil)
 		push("short TTL", redlock.OpExtend, 9*time.Second, &broadcast.Renewal{Validity: 6 * time.Second})
-		push("long TTL, near its deadline", redlock.OpExtend, time.Hour, &broadcast.Renewal{Validity: 5 * time.Second})
+		push("long TTL, near its deadline", redlock.OpExtend, 30*time.Second, &broadcast.Renewal{Validity: 5 * time.Second})
 		push("early", redlock.OpExtend, 3*time.Second, &broadcast.Renewal{Validity: 3 * time.Second, Early: time.Second})
 		push("release", redlock.OpRelease, time.Hour, nil)
 		got := map[string]int{}

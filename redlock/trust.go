@@ -15,7 +15,7 @@ const (
 	DefaultDriftBuffer = 2 * time.Millisecond
 )
 
-// Trust returns how long a holder trusts a lock of that TTL, with a drift factor
+// Trust returns the validity of a lock with that TTL, with a drift factor
 // in parts per billion and a drift buffer. Nodes get the TTL in whole
 // milliseconds, so the rest of it does not count.
 func Trust(ttl time.Duration, factor int64, buffer time.Duration) time.Duration {

@@ -23,7 +23,7 @@ type DB interface {
 
 // A Column is a column of a table in which each row keeps the highest fencing token that has claimed
 // or written it. Its type is BIGINT NOT NULL DEFAULT 0. One statement compares the token and writes the
-// row, so a writer that is paused blocks nobody.
+// row, so a writer that is paused blocks no other.
 type Column struct {
 	Dialect dialect.Dialect
 	Table   string // with or without its schema, such as "shop.account"

@@ -9,7 +9,7 @@
 //	}
 //
 // Keys expire in real time, so this takes a few seconds. Afterwards the stores have no keys, but
-// still have fence numbers.
+// still have fencing tokens.
 package locktest
 
 import (

@@ -39,7 +39,7 @@ type step struct {
 	request string // see function request
 	fence   uint64
 	want    redlock.Status
-	highest uint64 // the fence number in the reply; it does not matter if the request has none
+	highest uint64 // the fencing token in the reply; it does not matter if the request has none
 }
 
 // run sends the request of s about key.
@@ -47,7 +47,7 @@ func (s step) run(t *testing.T, i int, n redlock.Node, key string) {
 	t.Helper()
 	r := do(n, request(key, s.request, long, s.fence))[0]
 	wrongFence := s.fence > 0 && r.Fence != s.highest
-	// Without a fence number a node may answer Others for Ours. Redis would need a second command.
+	// Without a fencing token a node may answer Others for Ours. Redis would need a second command.
 	mayDiffer := s.fence == 0 && s.want == redlock.Ours && r.Status == redlock.Others
 	if r.Err != nil || r.Status != s.want && !mayDiffer || wrongFence {
 		t.Errorf("step %d, %s with number %d: %s, number %d; want %s, number %d", i, s.request, s.fence, status(r), r.Fence, s.want, s.highest)

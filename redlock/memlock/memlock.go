@@ -30,7 +30,7 @@ type Lock struct {
 	changed *sync.Cond                 // granted has changed
 }
 
-// New returns a lock that nobody holds. It takes the options of any other lock.
+// New returns a lock that no client holds. It takes the options of any other lock.
 // With redlock.WithClock(fake), where fake is clockwork's fake clock, keys expire
 // when the test says so; in a testing/synctest bubble they expire in its time.
 // New panics if an option has a value that is not allowed.
@@ -47,22 +47,22 @@ func New(options ...redlock.Option) *Lock {
 	return l
 }
 
-// Occupy makes somebody else the holder of key, until free is called. Whoever held
+// Occupy makes another client the holder of key, until free is called. Whoever held
 // the lock before loses it, as by Lose.
 func (l *Lock) Occupy(key string) (free func()) {
-	somebody := l.server.occupy(key)
+	occupant := l.server.occupy(key)
 	l.mu.Lock()
 	holders := slices.Clone(l.granted[key])
 	l.mu.Unlock()
 	for _, token := range holders {
 		l.notify(key, token)
 	}
-	return func() { l.server.release(key, somebody) }
+	return func() { l.server.release(key, occupant) }
 }
 
 // Lose makes every holder of key lose the lock now. A holder's context, from
 // redlock.Do or redlock.Watch, has ended when Lose returns, and before anybody else
-// can have the lock. If nobody holds key, Lose waits until somebody does.
+// can have the lock. If no client holds key, Lose waits until one does.
 func (l *Lock) Lose(key string) {
 	l.mu.Lock()
 	for !anyValid(l.granted[key]) {

@@ -73,7 +73,7 @@ func (s *server) acquire(r *redlock.Request, now time.Time) redlock.Reply {
 	return redlock.Reply{Status: redlock.Done, Fence: s.fences[r.Key]}
 }
 
-// holds reports who has key: Done is owner, Others somebody else, Gone nobody.
+// holds reports who has key: Done is owner, Others another client, Gone no client.
 func (s *server) holds(key, owner string, now time.Time) redlock.Status {
 	k, ok := s.keys[key]
 	switch {

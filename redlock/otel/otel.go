@@ -16,12 +16,12 @@
 //	redlock.losses            counter    outcome       locks that were lost before their release
 //	redlock.node.failures     counter    redlock.node  failures of a node, by its index
 //
-// Histograms are in seconds. An outcome is granted, released, held (by somebody else), no_quorum,
+// Histograms are in seconds. An outcome is granted, released, held (by another client), no_quorum,
 // overloaded, too_late, expired, lost, unknown, max_hold, closed, cancelled or error. No metric has
 // the key of a lock, because there may be too many keys.
 //
 // The spans redlock.acquire, redlock.extend and redlock.release are children of the caller's span.
-// They have the key and the number of attempts. If somebody else holds the lock, that is no error
+// They have the key and the number of attempts. If another client holds the lock, that is no error
 // of the span. A delay, a lost lock and a failed node are events of the caller's span. A key or an
 // error that is not UTF-8 is recorded as a quoted Go string.
 package otel

@@ -141,7 +141,7 @@ func (w *world) move(m *message) {
 			m.answer = Yes
 			w.expires[m.server] = slices.MaxFunc([]time.Time{expires, w.expires[m.server]}, time.Time.Compare)
 		}
-		if x != nil { // a backfill's answer comes at once: see the limits of a hand-over in docs/design.md
+		if x != nil { // a backfill's answer comes at once: see the limits of "Another lock" in docs/design.md
 			return
 		}
 	}
@@ -212,11 +212,13 @@ func (w *world) check(t *rapid.T) {
 //   - the deadline never moves back, and a lease that has ended stays so.
 func TestInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := newWorld(t)
-		t.Repeat(map[string]func(*rapid.T){
-			"": w.check, "wait": w.wait, "move": w.moveAny, "backfill": w.backfill, "disturb": w.disturb,
-			"begin extend": w.beginExtend, "end extend": w.endExtend,
-			"extend": func(t *rapid.T) { w.beginExtend(t); w.endExtend(t) },
-		})
+		for range 10 { // a run is cheap, and a lease soon ends
+			w := newWorld(t)
+			t.Repeat(map[string]func(*rapid.T){
+				"": w.check, "wait": w.wait, "move": w.moveAny, "backfill": w.backfill, "disturb": w.disturb,
+				"begin extend": w.beginExtend, "end extend": w.endExtend,
+				"extend": func(t *rapid.T) { w.beginExtend(t); w.endExtend(t) },
+			})
+		}
 	})
 }
