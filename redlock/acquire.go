@@ -104,13 +104,9 @@ func (l *core) attempt(ctx context.Context, key string, t terms, slot gate.Slot)
 	if l.own != nil && lease.Quorum(l.n) < l.n {
 		s.backfiller = l
 	}
-	start = l.clock.Now() // before anything is queued
-	s.lease = lease.Attempt(l.n, t.Terms, start)
+	start = s.beginAttempt(t.Terms)
 	v := l.ask(ctx, s, &req, t.timeout, nil)
-	s.mu.Lock()
-	now := s.now()
-	outcome := s.lease.Grant(&v.Tally, t.Terms, l.minValidity, now)
-	s.mu.Unlock()
+	outcome, took := s.endAttempt(v, t.Terms)
 	if l.fencing {
 		// l.fence is the highest fencing token that this lock has seen for any key. Gaps between tokens do no
 		// harm. If two attempts end at the same time, it may keep the lower of theirs. Then the nodes may
@@ -126,6 +122,27 @@ func (l *core) attempt(ctx context.Context, key string, t terms, slot gate.Slot)
 	}
 	slot.Leave(nil) // the release also waits for a slow minority
 	released := l.deleteKeys(ctx, s, Request{Op: OpRelease, Key: key, Owner: req.Owner, TTL: t.TTL})
+	return nil, start, l.whyRefused(key, &t, outcome, took, v, released)
+}
+
+// beginAttempt starts the validity, before any request is queued.
+func (s *tokenState) beginAttempt(t lease.Terms) (start time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.lease = lease.Attempt(s.lock.n, t, s.now())
+	return s.lease.Since()
+}
+
+// endAttempt passes the answers to the lease.
+func (s *tokenState) endAttempt(v *tally, t lease.Terms) (_ lease.Outcome, took time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.now()
+	return s.lease.Grant(&v.Tally, t, s.lock.minValidity, now), now.Sub(s.lease.Since())
+}
+
+// whyRefused returns the failure of an attempt. V and released have the answers to its acquire and its release.
+func (l *core) whyRefused(key string, t *terms, outcome lease.Outcome, took time.Duration, v, released *tally) *failure {
 	f := &failure{op: OpAcquire.String(), key: key, tally: *v}
 	switch {
 	case l.closed.Load():
@@ -135,11 +152,11 @@ func (l *core) attempt(ctx context.Context, key string, t terms, slot gate.Slot)
 	case outcome == lease.TooLate:
 		f.class = ErrValidityExpired
 		f.note = fmt.Sprintf("it took %v. A ttl of %v may be trusted for %v, and at least %v must be left",
-			now.Sub(start), t.TTL, t.Validity, max(l.minValidity, 1))
+			took, t.TTL, t.Validity, max(l.minValidity, 1))
 	case outcome == lease.Refused:
 		f.class = ErrLockAlreadyHeld
 	default:
 		f.class = v.whyNoQuorum()
 	}
-	return nil, start, f
+	return f
 }

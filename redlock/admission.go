@@ -29,7 +29,11 @@ func (l *core) gateOf(key string) *gate.Gate {
 
 // gatedAttempt makes an attempt when it has a slot, for which it waits up to t.maxWait.
 func (l *core) gatedAttempt(ctx context.Context, key string, t terms) (*tokenState, time.Time, *failure) {
-	v := l.awaitSlot(ctx, key, t)
+	g := l.gateOf(key)
+	if slot, ok := g.TryEnter(); ok {
+		return l.attempt(ctx, key, t, slot)
+	}
+	v := l.awaitSlot(ctx, g, key, &t)
 	if v.Admitted() {
 		return l.attempt(ctx, key, t, v.Slot)
 	}
@@ -52,30 +56,27 @@ func errAtGate(key string) *failure {
 
 // awaitSlot sleeps without a helper. Any number of goroutines may wait here, and a few more frames would double
 // their stacks.
-func (l *core) awaitSlot(ctx context.Context, key string, t terms) gate.Verdict {
-	g := l.gateOf(key)
-	if v := g.TryEnter(); v.Admitted() {
-		return v
-	}
+func (l *core) awaitSlot(ctx context.Context, g *gate.Gate, key string, t *terms) *gate.Verdict {
 	waiting, wake := context.WithCancel(ctx)
 	defer wake()
 	id, open := l.dependents.add(wake)
 	if !open {
-		return gate.Verdict{}
+		return new(gate.Verdict)
 	}
 	defer l.dependents.remove(id)
 
 	k := &gate.Ticket{Depth: gate.Depth(ctx), TTL: t.TTL, Timeout: t.timeout, Wake: wake}
 	g.Join(k)
-	if len(l.observers) > 0 && t.timeout < t.maxWait {
+	left := t.maxWait
+	if len(l.observers) > 0 && t.timeout < left {
 		began := l.began()
 		if clock.Sleep(waiting, l.clock, t.timeout); broadcast.Ended(waiting) {
 			return g.Withdraw(k)
 		}
 		l.reportDelay(ctx, key, g, k, began)
-		t.maxWait -= t.timeout
+		left -= t.timeout
 	}
-	clock.Sleep(waiting, l.clock, t.maxWait)
+	clock.Sleep(waiting, l.clock, left)
 	return g.Withdraw(k)
 }
 
@@ -84,8 +85,7 @@ func (l *core) reportDelay(ctx context.Context, key string, g *gate.Gate, k *gat
 	panicked := true
 	defer func() {
 		if panicked {
-			v := g.Withdraw(k)
-			v.Slot.Leave(nil)
+			g.Withdraw(k).Slot.Leave(nil)
 		}
 	}()
 	l.report(ctx, began, Event{Kind: Delayed, Key: key, Err: errAtGate(key)})

@@ -25,14 +25,14 @@ type Verdict struct {
 func (v *Verdict) Admitted() bool { return v.Slot.gate != nil }
 
 // TryEnter takes a slot if one is free and no attempt waits.
-func (g *Gate) TryEnter() (v Verdict) {
+func (g *Gate) TryEnter() (_ Slot, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.tickets.len == 0 && g.attempts < g.attemptSlots() && !g.full() {
 		g.attempts++
-		v.Slot.gate = g
+		return Slot{gate: g}, true
 	}
-	return v
+	return Slot{}, false
 }
 
 // Join queues a ticket. Its caller then waits for Wake, and calls Withdraw.
@@ -44,11 +44,11 @@ func (g *Gate) Join(k *Ticket) {
 }
 
 // Withdraw ends the wait of a ticket, if nothing else has.
-func (g *Gate) Withdraw(k *Ticket) Verdict {
+func (g *Gate) Withdraw(k *Ticket) *Verdict {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.tickets.remove(k)
-	return k.verdict
+	return &k.verdict
 }
 
 // A Grant is a lock that an attempt got.
