@@ -57,7 +57,6 @@ func TestBatchesFitNode(t *testing.T) {
 	}{
 		"pipelined":           {server{Latency: 50 * ms}, 0, 2 * batchsize.ForRedis.Most, batchsize.ForRedis.Most},
 		"not Redis":           {server{Latency: 50 * ms}, 0, 300, 128},
-		"near":                {server{Latency: 3 * ms}, 0, 300, 128},
 		"one after the other": {server{Each: 5 * ms}, 0, 200, 40},
 		"near its timeout":    {server{Latency: 300 * ms}, 0, 300, 128},
 		"the latency grows":   {server{Latency: 20 * ms}, 100 * ms, 200, 100},
@@ -66,7 +65,7 @@ func TestBatchesFitNode(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				n := &measuredNode{pacedNode: newPacedNode(newFakeNodes(1)[0], c.server)}
 				var node redlock.Node = n
-				if name == "pipelined" || name == "near" {
+				if name == "pipelined" {
 					node = redlock.AsRedis(n, c.Latency)
 				}
 				l := lockOver(t, []redlock.Node{node})

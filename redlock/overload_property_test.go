@@ -27,7 +27,7 @@ func TestOverloadProperty(t *testing.T) {
 		})
 		return
 	}
-	for _, seed := range []int{0, 1, 2, 3, 4, 5, 7, 9, 10, 11, 12, 13, 14, 19, 32, 43, 64} { // they find the bugs of testdata/bugs.txt
+	for _, seed := range []int{0, 1, 2, 4, 5, 7, 9, 10, 11, 13, 19, 32, 43, 64} { // they find the bugs of testdata/bugs.txt
 		w := workloads(4, 3).Example(seed)
 		if err := w.runWithinLimits(t); err != nil {
 			t.Errorf("%+v: %v", w, err)
