@@ -310,7 +310,7 @@ func rotated(t *rapid.T, servers []*server) []*server {
 
 // grant draws servers, and acquires the lock. A rival has the last servers, up to a minority, for a moment.
 func grant(t *rapid.T, rivals func(minority int) int) (servers []*server, _ redlock.Locker, _ redlock.Token) {
-	for i := range rapid.SampledFrom([]int{3, 5}).Draw(t, "servers") {
+	for i := range rapid.SampledFrom([]int{3, 3, 5}).Draw(t, "servers") {
 		servers = append(servers, &server{name: fmt.Sprint(i)})
 	}
 	for _, s := range servers[len(servers)-rivals(len(servers)/2):] {
@@ -330,10 +330,14 @@ func grant(t *rapid.T, rivals func(minority int) int) (servers []*server, _ redl
 //
 //   - a quorum keeps the key until the deadline, and the lock is not given up before that, unless a server has forgotten it,
 //   - if so many have that a rival could have had the lock, no renewal that begins later succeeds,
-//   - no context of a watch outlives the lock.
+//   - a lock that has ended stays so, and no context of a watch outlives it.
 func TestRenewalAndHandOverAreSafe(t *testing.T) {
 	property := func(t *rapid.T) {
-		servers, granting, token := grant(t, func(most int) int { return rapid.IntRange(0, most).Draw(t, "rivals") })
+		servers, granting, token := grant(t, func(most int) int { return most - rapid.IntRange(0, 3).Draw(t, "no rival")/3 })
+		if rapid.IntRange(0, 6).Draw(t, "parsed") == 5 {
+			token, _ = redlock.ParseToken(token.String())
+			granting.TryExtend(t.Context(), "k", token, ttl)
+		}
 		quorum := len(servers)/2 + 1
 		locks := []redlock.Locker{granting, lockOver(t, rotated(t, servers)[rapid.IntRange(0, quorum).Draw(t, "left out"):])}
 		anyTTL, anyDelay := rapid.SampledFrom([]time.Duration{ttl, ttl / 4, 2 * ttl}), rapid.SampledFrom([]time.Duration{0, ttl / 8, ttl / 3})
@@ -341,6 +345,7 @@ func TestRenewalAndHandOverAreSafe(t *testing.T) {
 		var watches []context.Context
 		var exposed time.Time // when a rival could first have had the lock
 		var longest time.Duration
+		var lapsed bool // the key has expired on a server. Another lock may take that for a loss, if it was on probation
 		for range 12 {
 			lock, length := locks[rapid.IntRange(0, 1).Draw(t, "lock")], anyTTL.Draw(t, "TTL")
 			some := servers[:rapid.IntRange(1, len(servers)).Draw(t, "servers up to")]
@@ -372,8 +377,11 @@ func TestRenewalAndHandOverAreSafe(t *testing.T) {
 					if slices.ContainsFunc(watches, func(held context.Context) bool { return held.Err() == nil }) {
 						t.Fatalf("a context has outlived the lock")
 					}
-					if !forgets && time.Now().Before(deadline) {
+					if !forgets && !lapsed && time.Now().Before(deadline) {
 						t.Fatalf("the lock was given up %v early", time.Until(deadline))
+					}
+					if time.Sleep(ttl / 3); token.Valid() {
+						t.Fatalf("a late answer has revived the lock")
 					}
 					return
 				}
@@ -387,6 +395,7 @@ func TestRenewalAndHandOverAreSafe(t *testing.T) {
 				if !exposed.IsZero() && deadline.After(exposed.Add(max(longest, ttl))) {
 					t.Fatalf("a renewal hides that a rival could have had the lock")
 				}
+				lapsed = lapsed || keeping(servers, token, time.Now().Add(ttl/15)) < keeping(servers, token, time.Time{})
 				time.Sleep(ttl / 16)
 			}
 		}

@@ -219,6 +219,16 @@ func TestProbation(t *testing.T) {
 	}
 }
 
+func TestProbationOutlastsEarlierExtend(t *testing.T) {
+	l := granted(t, "yyo")
+	l.BeginBackfill(ten.TTL, at(0))
+	extend(l, true, "yyf", ten, second, second)
+	l.Record(2, true) // node 1 may have lost the key meanwhile
+	if o := extend(l, true, "yfy", ten, second, second); o != NoQuorum {
+		t.Errorf("outcome %d", o)
+	}
+}
+
 func TestRelease(t *testing.T) {
 	for _, c := range []struct {
 		before     func(*Lease)

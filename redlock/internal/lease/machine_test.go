@@ -105,7 +105,11 @@ func (w *world) beginExtend(t *rapid.T) {
 	}
 }
 
+// backfill sends none while another is in flight. A lane keeps their order, and a late SET is a stated limit.
 func (w *world) backfill(t *rapid.T) {
+	if slices.ContainsFunc(w.messages, func(m *message) bool { return m.extend == nil }) {
+		return
+	}
 	ttl := drawTerms(t).TTL
 	nodes := w.lease.BeginBackfill(ttl, w.now)
 	for server := range w.expires {
