@@ -6,7 +6,9 @@ import { inSight, seconds, view } from './view.js';
 /** @import { Canvas } from './canvas.js' */
 /** @import { Violation } from './view.js' */
 
-export const violationsInSight = () => view.run.violations.filter((x) => inSight(x) && (x.key === view.key || !x.key));
+export const violationsInSight = () => view.run.violations.filter((x) => {
+  return inSight({ from: x.late?.from ?? x.from, to: x.to }) && (x.key === view.key || !x.key);
+});
 
 /** @param {Canvas} canvas */
 export function drawLeases(canvas, title = 'Leases') {
@@ -46,7 +48,7 @@ function drawViolation(canvas, violation, y) {
   const { from, to, invariant, late } = violation;
   const line = view.run.lines.findIndex((l) => l.broken && l.at === from && l.text.includes(invariant));
   const bar = { class: 'violation', y, height: 18, fill: canvas.violated, 'data-line': line };
-  canvas.bar(violation, bar, violation.text);
+  if (inSight(violation)) canvas.bar(violation, bar, violation.text);
   let text = invariant.replaceAll('-', ' ');
   if (late) {
     canvas.bar(late, bar, violation.text);
@@ -55,7 +57,7 @@ function drawViolation(canvas, violation, y) {
     text += `: ${duration(to - from)}`;
   }
   const before = canvas.x(late?.from ?? from) - textWidth(text) - 9;
-  const after = canvas.x(to) + 9;
+  const after = canvas.x(inSight(violation) || !late ? to : late.to) + 9;
   const trails = to === from && after + textWidth(text) <= canvas.width; // and leaves the end of the lease in sight
   const places = (trails ? [after, before] : [before, after]).filter((x) => x > canvas.left);
   canvas.plate(text, 'alarm strong', places.map((x) => [x, y + 13]));
