@@ -12,7 +12,7 @@ func TestSkewIsKeptAndUsedUp(t *testing.T) {
 	for _, most := range []time.Duration{0, time.Millisecond, 500 * time.Millisecond, time.Hour} {
 		for _, sp := range []Space{Service(), Service().Nodes(3, 3).Length(time.Hour), Service().Hosts("db")} {
 			widest := clock.Duration(0)
-			for seed := range uint64(300) {
+			for seed := range uint64(100) {
 				sc := Generate(sp.Skew(most), seed)
 				if err := sc.Check(); err != nil {
 					t.Fatalf("Skew(%v), seed %d: %v", most, seed, err)

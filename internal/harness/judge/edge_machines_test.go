@@ -133,7 +133,7 @@ func TestLongSpinHasACause(t *testing.T) {
 	}
 	o := stepBack(20 * second)
 	result{failed: o.Failure == judge.Spins, text: o.Report("", j.Explain(o))}.fails(t,
-		`Line: edge_machines_test.go:\d+`, "Cause: the clock of c1 went back")
+		`Line: edge_machines_test.go:\d+`, "Cause: the clock of c1 went back", "!set a latency")
 }
 
 func TestCodeThatReachedNothing(t *testing.T) {

@@ -90,7 +90,7 @@ func TestMarginIsTheArithmetic(t *testing.T) {
 }
 
 func TestMissingMarginIsACollision(t *testing.T) {
-	t.Parallel()
+	thorough(t)
 	const advice = `stop the work at least (79|8[01])ms earlier`
 	for invariant, l := range map[string]lease{
 		"two-holders": {allowance: 20 * time.Millisecond},
@@ -107,7 +107,7 @@ func TestMissingMarginIsACollision(t *testing.T) {
 }
 
 func TestLeaseCountedFromTheReply(t *testing.T) {
-	t.Parallel()
+	thorough(t)
 	const advice = "count the lease from before the request"
 	check(t, sim.Service(), 0, lease{allowance: time.Second, fromReply: true}.work).fails(t, advice, "reply to c1's SET")
 	check(t, sim.Service(), 0, lease{allowance: time.Second, renewals: 2, renewalFromReply: true}.work).fails(t, "reply to c1's EVAL")
@@ -121,7 +121,7 @@ func TestDeadlineOnTheWallClock(t *testing.T) {
 }
 
 func TestMinMargin(t *testing.T) {
-	t.Parallel()
+	thorough(t)
 	work := lease{allowance: 300 * time.Millisecond, writes: true}.work
 	check(t, sim.Service(), 20, work, simtest.MinMargin(150*time.Millisecond)).passes(t)
 	check(t, sim.Service(), 20, work, simtest.MinMargin(time.Second)).fails(t, `asks for 1s: stop the work (79\d|80\d)ms earlier`)
@@ -148,7 +148,7 @@ func TestWhyThereIsNoMargin(t *testing.T) {
 }
 
 func TestEachLeaseIsMeasured(t *testing.T) {
-	t.Parallel()
+	thorough(t)
 	check(t, sim.Service(), 0, func(p *sim.Process) {
 		p.Go(lease{name: "-a", allowance: time.Second}.work)
 		lease{name: "-b", allowance: 300 * time.Millisecond}.work(p)
@@ -157,7 +157,7 @@ func TestEachLeaseIsMeasured(t *testing.T) {
 
 // The clocks must be fair to the other key too, or they would excuse the collision.
 func TestUnrelatedKeyExcusesNothing(t *testing.T) {
-	t.Parallel()
+	thorough(t)
 	check(t, sim.Service(), 0, func(p *sim.Process) {
 		p.Go(func(p *sim.Process) { simredis.Client(p, "A").SetNX(p.Context(), "seen:"+p.Name(), 1, time.Hour) })
 		lease{}.work(p)
@@ -165,7 +165,7 @@ func TestUnrelatedKeyExcusesNothing(t *testing.T) {
 }
 
 func TestLateRequestAfterALostLease(t *testing.T) {
-	t.Parallel()
+	thorough(t)
 	r := check(t, sim.Service(), 0, func(p *sim.Process) {
 		for p.Sleep(time.Second) == nil {
 			lease{allowance: time.Second, renewals: 1000, releasesByName: true}.work(p)

@@ -11,6 +11,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/simerr"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
@@ -68,7 +69,8 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 	case Misused:
 		return b.String() + "\n"
 	case Spins, TooLong:
-		if o.History != nil && o.History.Scenario.Network.Request.Delay == (network.Delay{}) {
+		waitsForClock := o.Failure == Spins && !errors.Is(o.Err, simerr.ErrStandstill)
+		if !waitsForClock && o.History != nil && o.History.Scenario.Network.Request.Delay == (network.Delay{}) {
 			b.WriteString("\n\nRequests take no time in this scenario. If the code retries at once, set a latency.")
 		}
 	}

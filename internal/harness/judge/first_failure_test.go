@@ -69,7 +69,7 @@ func TestPreventNamesTheLargestSkew(t *testing.T) {
 }
 
 func TestAccept(t *testing.T) {
-	t.Parallel()
+	thorough(t)
 	known := simtest.Accept("kept", "without keys")
 	check(t, brief, 60, keeps, known).passes(t, `Accepted: Accept\("kept", "without keys"\) occurred in \d+ runs`)
 	check(t, brief, 200, keeps, simtest.Accept("kept", "was paused")).fails(t, "^no-recovery")
@@ -127,7 +127,7 @@ func TestDroppedClassIsNamed(t *testing.T) {
 }
 
 func TestOneReportForEveryFailure(t *testing.T) {
-	t.Parallel()
+	thorough(t)
 	afterError := func(then sim.Workload) sim.Workload {
 		return func(p *sim.Process) {
 			if simredis.Client(p, "A").Incr(p.Context(), "k").Err() != nil {

@@ -1,6 +1,7 @@
 package judge_test
 
 import (
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -102,4 +103,12 @@ func onMachines(t *testing.T) {
 	if !simtest.OnMachines() {
 		t.Skip(`needs "replay test"`)
 	}
+}
+
+// thorough is for a test that takes a second or more. CI runs this package under "replay test" too, so once is enough.
+func thorough(t *testing.T) {
+	if !simtest.OnMachines() && os.Getenv("DRIFTLOCK_LONG") == "" {
+		t.Skip(`slow: it runs under "replay test", or with DRIFTLOCK_LONG=1`)
+	}
+	t.Parallel()
 }
