@@ -13,6 +13,7 @@ import (
 const (
 	repository = "../.."
 	baseline   = "c20d61c"
+	goRedis    = "github.com/redis/go-redis/v9@v9.23.0" // for both, because its retries decide how long a run is
 	services   = repository + "/internal/testkit/release/testdata/programs/" + baseline + "/tests"
 )
 
@@ -68,7 +69,12 @@ func buildServices(commit, dir string) (string, error) {
 	if err := os.CopyFS(filepath.Join(dir, "services"), os.DirFS(services)); err != nil {
 		return "", err
 	}
-	build := exec.Command("go", "run", "./cmd/replay", "test", "-vet=off", "-c", "-o", "services.test", "./services")
-	build.Dir, build.Stderr = dir, os.Stderr
-	return filepath.Join(dir, "services.test"), build.Run()
+	for _, args := range []string{"get " + goRedis, "run ./cmd/replay test -vet=off -c -o services.test ./services"} {
+		cmd := exec.Command("go", strings.Fields(args)...)
+		cmd.Dir, cmd.Stderr = dir, os.Stderr
+		if err := cmd.Run(); err != nil {
+			return "", err
+		}
+	}
+	return filepath.Join(dir, "services.test"), nil
 }

@@ -1,6 +1,7 @@
 package judge_test
 
 import (
+	"flag"
 	"os"
 	"regexp"
 	"strings"
@@ -107,8 +108,8 @@ func onMachines(t *testing.T) {
 
 // thorough is for a test that takes a second or more. CI runs this package under "replay test" too, so once is enough.
 func thorough(t *testing.T) {
-	if !simtest.OnMachines() && os.Getenv("DRIFTLOCK_LONG") == "" {
-		t.Skip(`slow: it runs under "replay test", or with DRIFTLOCK_LONG=1`)
+	if !simtest.OnMachines() && os.Getenv("DRIFTLOCK_LONG") == "" && flag.Lookup("test.run").Value.String() == "" {
+		t.Skip(`slow: it runs under "replay test", with -run, or with DRIFTLOCK_LONG=1`)
 	}
 	t.Parallel()
 }
