@@ -151,6 +151,7 @@ func TestEachLeaseIsMeasured(t *testing.T) {
 	thorough(t)
 	check(t, sim.Service(), 0, func(p *sim.Process) {
 		p.Go(lease{name: "-a", allowance: time.Second}.work)
+		p.Sleep(time.Second)
 		lease{name: "-b", allowance: 300 * time.Millisecond}.work(p)
 	}).passes(t, `Margin: (199|20[0-3])ms for "work-b"`)
 }
