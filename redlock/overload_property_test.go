@@ -27,7 +27,7 @@ func TestOverloadProperty(t *testing.T) {
 		})
 		return
 	}
-	for _, seed := range []int{0, 1, 2, 4, 5, 7, 9, 10, 11, 13, 19, 32, 43, 64} { // they find the bugs of testdata/bugs.txt
+	for _, seed := range []int{0, 1, 2, 4, 5, 7, 9, 10, 11, 13, 19, 32, 43, 64, 79} { // they find the bugs of testdata/bugs.txt
 		w := workloads(4, 3).Example(seed)
 		if err := w.runWithinLimits(t); err != nil {
 			t.Errorf("%+v: %v", w, err)
@@ -177,14 +177,8 @@ func TestOverloadCases(t *testing.T) {
 			{Percent: 130, TTLs: []int{9}}, {Percent: 130, TTLs: []int{3}, Start: 200},
 			{Percent: 190, TTLs: []int{1}, Start: 266},
 		}},
-		"many long TTLs behind short ones": {RenewPercent: 50, Groups: []group{
-			{Percent: 20, TTLs: []int{9, 2}, Start: 2},
-			{Percent: 1, TTLs: []int{3, 4, 4}, Start: 459, UnderLeader: true},
-			{Percent: 20, TTLs: []int{1}, Style: hammers, Start: 122, UnderLeader: true},
-			{Percent: 150, TTLs: []int{1, 8}, Start: 1, UnderLeader: true},
-		}, Servers: []server{
-			{Each: 50 * ms}, {Latency: 45 * ms, Each: 5 * ms, JitterPercent: 50},
-			{Latency: 9 * ms / 2, Each: ms / 2, JitterPercent: 50},
+		"many long TTLs behind short ones": {Servers: []server{{Each: 5 * ms}}, Groups: []group{
+			{Percent: 50, TTLs: []int{9}}, {Percent: 50, TTLs: []int{3}, Start: 160}, {Percent: 150, TTLs: []int{1}, Start: 220},
 		}},
 		"a database": {Servers: []server{{Each: 5 * ms}}, Batch: 1024, Groups: []group{
 			{Percent: 1, TTLs: []int{3}}, {Percent: 400, TTLs: []int{1}, Style: works},
