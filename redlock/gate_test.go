@@ -76,7 +76,7 @@ func TestNestedCallsGoFirst(t *testing.T) {
 			l, _ := smallLock(t)
 			held, stop := redlock.Watch(t.Context(), l, "k", acquire(t, l, time.Hour), time.Hour)
 			defer stop()
-			many, one, patience := t.Context(), held, 200*ms
+			many, one, patience := t.Context(), held, 500*ms // behind the crowd it would take 2.5 s
 			if crowdIsNested {
 				many, one, patience = one, many, 5*time.Second
 			}
