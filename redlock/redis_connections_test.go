@@ -13,24 +13,44 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// TestListenBacksOff: a proxy closes every connection that subscribes.
 func TestListenBacksOff(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		var dials atomic.Int32
-		client := redis.NewClient(&redis.Options{Addr: "127.0.0.1:1", Dialer: func(context.Context, string, string) (net.Conn, error) {
-			dials.Add(1)
+	for name, dial := range map[string]func() (net.Conn, error){
+		"a proxy closes every connection": func() (net.Conn, error) {
 			ours, theirs := net.Pipe()
 			return ours, theirs.Close()
-		}})
-		defer client.Close()
-		stop := RedisNode(client).(Listener).Listen("k", func() {})
-		time.Sleep(time.Minute)
-		stop()
-		if n := dials.Load(); n < 10 || n > 40 {
-			t.Errorf("%d connections in a minute", n)
-		}
-	})
+		},
+		"every dial times out": func() (net.Conn, error) {
+			time.Sleep(20 * time.Millisecond)
+			return nil, os.ErrDeadlineExceeded
+		},
+		"the server is frozen": func() (net.Conn, error) {
+			ours, _ := net.Pipe()
+			return ours, nil
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var dials atomic.Int32
+			end := time.Now().Add(time.Minute)
+			client := redis.NewClient(&redis.Options{
+				Addr: "127.0.0.1:1", ReadTimeout: 50 * time.Millisecond, MaxRetries: -1,
+				Dialer: func(context.Context, string, string) (net.Conn, error) {
+					if time.Now().After(end) { // go-redis dials under a mutex, and a bubble's time stands still while stop waits for it
+						return nil, net.ErrClosed
+					}
+					dials.Add(1)
+					return dial()
+				},
+			})
+			defer client.Close()
+			stop := RedisNode(client).(Listener).Listen("k", func() {})
+			time.Sleep(time.Until(end) + time.Second)
+			stop()
+			if n := dials.Load(); n < 10 || n > 40 {
+				t.Errorf("%s: %d connections in a minute", name, n)
+			}
+		})
+	}
 }
 
 // TestTimeoutIsNoFailedDial: the connections of a user's Dialer need not wrap their errors as TCP does.

@@ -55,8 +55,10 @@ func (n *redisNode) subscribe(ctx context.Context, key string, released func()) 
 	defer sub.Close()
 	defer context.AfterFunc(ctx, func() { sub.Close() })() // a read ignores its context
 	for pinged := time.Now(); n.cluster == nil || n.cluster.ShardOf(key) == shard; {
+		asked := time.Now()
 		reply, err := sub.ReceiveTimeout(ctx, patience)
-		if network, ok := errors.AsType[net.Error](err); ok && network.Timeout() {
+		// An early timeout is that of a dial or a handshake, and not of an idle subscription.
+		if network, ok := errors.AsType[net.Error](err); ok && network.Timeout() && time.Since(asked) > patience/2 {
 			if err = nil; time.Since(pinged) >= pingEvery {
 				pinged, err = time.Now(), sub.Ping(ctx)
 			}
