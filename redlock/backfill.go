@@ -9,6 +9,7 @@ package redlock
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"driftlock/internal/lock/broadcast"
@@ -54,6 +55,15 @@ func (w *watch) wantsBackfill() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return w.mayBackfill() && s.lease.Missing() != 0
+}
+
+// renewThroughGranter follows a renewal that has failed with err, and reports whether the granting lock has made up
+// for it. That is needed if the renewal's lock has too few nodes to outvote those on probation, and so could never end
+// it: a wrapper may hide such a lock from mayBackfill, or the backfill was that of an earlier watch.
+func (w *watch) renewThroughGranter(ctx context.Context, err error) bool {
+	f, ok := errors.AsType[*failure](err)
+	granter := w.token.state.backfiller
+	return ok && f.tally.RulesOut(0) && granter != nil && granter.TryExtend(ctx, w.key, w.token, w.ttl) == nil
 }
 
 // backfill sets the key on the nodes that the grant missed, and ends their probation with an extend.

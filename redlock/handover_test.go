@@ -159,16 +159,36 @@ func TestWatchThroughTooFewServers(t *testing.T) {
 	}
 }
 
-// TestWatchThroughBareQuorum: that lock could not outvote a server on probation, so there is no backfill.
+// TestWatchThroughBareQuorum: that lock could not outvote a server on probation, so there is no backfill. If a wrapper
+// hides it, there is one, and the granting lock ends the probation.
 func TestWatchThroughBareQuorum(t *testing.T) {
 	t.Parallel()
-	inBubble(t, func(t *testing.T) {
-		l, nodes := newLock(t, 3)
-		nodes.set(taken, 2)
-		held, stop := redlock.Watch(t.Context(), nodes[:2].lock(t), "k", acquire(t, l, 10*time.Second), 10*time.Second)
-		defer stop()
-		nodes.set(flushed, 2)
-		time.Sleep(time.Minute)
-		wantError(t, context.Cause(held))
-	})
+	for name, c := range map[string]struct {
+		wrapped, closed bool // closed: the granting lock, after the backfill
+		flushed         []int
+		want            []error
+	}{
+		"the granting lock is closed": {false, true, []int{2}, nil},
+		"wrapped":                     {true, false, []int{2}, nil},
+		"a loss before the backfill":  {true, false, []int{0, 2}, []error{redlock.ErrLockNotHeld}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T) {
+				l, nodes := newLock(t, 3)
+				nodes.set(taken, 2)
+				two := redlock.Locker(nodes[:2].lock(t))
+				if c.wrapped {
+					two = struct{ redlock.Locker }{two}
+				}
+				held, stop := redlock.Watch(t.Context(), two, "k", acquire(t, l, 10*time.Second), 10*time.Second)
+				defer stop()
+				nodes.set(flushed, c.flushed...)
+				if time.Sleep(time.Second); c.closed {
+					l.Close()
+				}
+				time.Sleep(time.Minute)
+				wantError(t, context.Cause(held), c.want...)
+			})
+		})
+	}
 }

@@ -133,6 +133,9 @@ func (w *watch) Renew() (outage bool) {
 	}
 	ctx := context.WithValue(context.WithoutCancel(w.ctx), extensionKey{}, e)
 	err := w.locker.TryExtend(ctx, w.key, w.token, w.ttl)
+	if err != nil && w.renewThroughGranter(ctx, err) {
+		err = nil
+	}
 	switch _, why := w.plan(&err); {
 	case why != nil:
 		w.giveUp(why)
