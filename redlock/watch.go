@@ -29,8 +29,9 @@ import (
 // release the lock.
 //
 // If token is not valid or an argument is not allowed, the context has ended already, with
-// the reason, and the lock is left as it is. That includes a lock over too few of the token's servers. If a
-// wrapper hides that lock, the context ends at the first renewal. Extend a token from ParseToken once before you watch it.
+// the reason, and the lock is left as it is. That includes a lock over too few of the token's
+// servers; if a wrapper hides that lock, the context ends at the first renewal. Extend a token
+// from ParseToken once before you watch it.
 func Watch(ctx context.Context, l Locker, key string, token Token, ttl time.Duration) (held context.Context, stop context.CancelFunc) {
 	w := newWatch(ctx, l, key, token, ttl, false)
 	return w.ctx, w.stop
@@ -138,7 +139,7 @@ func (w *watch) deadlines(now time.Time) (until, end time.Time, why error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if f := s.ended(now); f != nil {
-		return until, end, w.explain(f, now)
+		return until, end, w.explain(f, s.lease.Deadline(), now)
 	}
 	if end = s.lease.Deadline(); end.IsZero() {
 		return until, end, errParsed
@@ -153,14 +154,14 @@ func (w *watch) deadlines(now time.Time) (until, end time.Time, why error) {
 }
 
 // explain adds to f what kept the lock from being renewed in time.
-func (w *watch) explain(f *failure, now time.Time) error {
+func (w *watch) explain(f *failure, deadline, now time.Time) error {
 	f.op, f.key = "watch", w.key
 	if f.class != ErrLockExpired || w.timer == nil {
 		return f
 	}
 	if late := now.Sub(w.due); w.busy {
 		f.note += fmt.Sprintf(", a renewal that began %v ago has not ended", late)
-	} else if late > 0 {
+	} else if late > 0 && w.due.Before(deadline) { // the last backoff of an outage ends at the deadline
 		f.note += fmt.Sprintf(", a renewal due %v ago did not run: the process was paused or suspended", late)
 	}
 	var last *failure

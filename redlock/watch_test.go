@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"driftlock/redlock"
@@ -48,6 +49,26 @@ func TestWatchRenews(t *testing.T) {
 		time.Sleep(15 * time.Second)
 		if !token.Valid() || nodes.count("extend k") > n || nodes.count("release k") > 0 {
 			t.Error("stop must end the renewals and leave the lock alone")
+		}
+	})
+}
+
+// TestOutageIsNoPause: the last backoff lasts until the deadline, and a real timer is always a little late.
+func TestOutageIsNoPause(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		c := &shiftedClock{Clock: clockwork.NewRealClock()}
+		l, nodes := newLock(t, 1, redlock.WithClock(c))
+		token := acquire(t, l, 10*time.Second)
+		held, stop := redlock.Watch(t.Context(), l, "k", token, 10*time.Second)
+		defer stop()
+		nodes.set(down)
+		time.Sleep(token.Remaining() - 1)
+		synctest.Wait()
+		c.ahead.Store(int64(ms))
+		<-held.Done()
+		if text := context.Cause(held).Error(); strings.Contains(text, "paused") || !strings.Contains(text, "refused") {
+			t.Error(text)
 		}
 	})
 }
