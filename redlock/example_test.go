@@ -39,6 +39,7 @@ func startMiniRedis(n int) (clients []redis.UniversalClient, stop func()) {
 			log.Fatal(err)
 		}
 		c := redis.NewClient(&redis.Options{Addr: s.Addr()})
+		c.Ping(context.Background()) // in go-redis 9.17, the first handshake races with a probe
 		clients = append(clients, c)
 		stops = append(stops, func() { c.Close(); s.Close() })
 	}
