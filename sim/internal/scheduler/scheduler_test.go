@@ -111,7 +111,7 @@ func TestEndlessLoops(t *testing.T) {
 		}
 	})
 	wantError(t, ErrStandstill, "TestEndlessLoops", func() {
-		for time.Now(); ; {
+		for _ = time.Now(); ; {
 			time.Sleep(0)
 		}
 	})
