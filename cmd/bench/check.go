@@ -36,7 +36,8 @@ func measureChecks() error {
 	for _, name := range strings.Fields("Renew Leader Queue Counter Redlock") {
 		figures, err := medians(len(binaries), *rounds, func(i int) ([]float64, error) {
 			// With a count, both make the same number of random runs however fast they are.
-			test := exec.Command(binaries[i], "-test.run=^TestCorrect"+name+"OnMachines$", "-rapid.seed=1", "-rapid.checks=100")
+			only := "-test.run=^TestCorrect" + name + "OnMachines$"
+			test := exec.Command(binaries[i], only, "-rapid.seed=1", "-rapid.checks=100")
 			test.Dir = dir
 			if out, err := test.CombinedOutput(); err != nil {
 				return nil, fmt.Errorf("%v: %w\n%s", test, err, out)

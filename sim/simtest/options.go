@@ -63,7 +63,7 @@ func Control(on bool) sim.Option {
 //
 // The margin is the time from the last moment at which a holder still works to the first at which a rival can, under the
 // worst clocks that the space allows. It needs [sim.Service], and work that is marked with p.Critical or p.Resource. Of
-// several sections or resources, the first three are measured, and the least margin counts.
+// several sections or resources, the first three are measured, and each must have that margin.
 func MinMargin(d time.Duration) sim.Option {
 	return world.WithRules(func(r *rules.Rules) { r.MinMargin = &d })
 }

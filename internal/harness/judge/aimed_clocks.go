@@ -65,7 +65,8 @@ func (a *aimer) withStep(sc scenario.Scenario, client int, at, by clock.Duration
 			if a.settings.Allows("offset") {
 				c.Clock.Offset, by = -by, 2*by
 			}
-			sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == c.Name && f.Kind == fault.Rate })
+			isDrift := func(f scenario.Fault) bool { return f.On == c.Name && f.Kind == fault.Rate }
+			sc.Faults = slices.DeleteFunc(sc.Faults, isDrift) // the step uses up all of the skew
 		}
 		sc.Faults = append(sc.Faults, scenario.Fault{Kind: fault.Step, On: c.Name, At: at, By: by})
 	})

@@ -98,6 +98,9 @@ func (a *aimer) aimAtFirstLease(clocks settings.Clocks) {
 		if why == noRivalGetsIn {
 			continue
 		}
+		if why != "" && len(marks) > 1 { // the margin of the others must not hide that
+			a.noteUnmeasured(fmt.Sprintf("%q", marks[0]), why)
+		}
 		for _, m := range marks[1:] {
 			if why := a.aimAtAnchors(o, m, scale); why != "" {
 				a.noteUnmeasured(fmt.Sprintf("%q", m), why)

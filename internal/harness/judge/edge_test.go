@@ -126,6 +126,13 @@ func TestMinMargin(t *testing.T) {
 	check(t, sim.Service(), 20, work, simtest.MinMargin(150*time.Millisecond)).passes(t)
 	check(t, sim.Service(), 20, work, simtest.MinMargin(time.Second)).fails(t, `asks for 1s: stop the work (79\d|80\d)ms earlier`)
 	check(t, sim.Service(), 20, count, simtest.MinMargin(0)).fails(t, "none was measured: the code marks no work")
+
+	twoLeases := func(p *sim.Process) {
+		p.Go(lease{allowance: time.Second}.work)
+		p.Sleep(time.Second)
+		lease{name: "-" + p.Client(), allowance: time.Second}.work(p) // no rival wants this one
+	}
+	check(t, sim.Service(), 20, twoLeases, simtest.MinMargin(0)).fails(t, `could not measure the drift margin of "work-c1"`)
 }
 
 // A section that is short overlaps only after a pause, which excuses that.

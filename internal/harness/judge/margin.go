@@ -110,6 +110,11 @@ func (c *Coverage) marginError() error {
 	case m.rounded() < *least:
 		return fmt.Errorf("the drift margin is %v. simtest.MinMargin asks for %v: stop the work %v earlier",
 			m, *least, *least-m.rounded())
+	case len(c.aimed.unmeasured) > 0:
+		return fmt.Errorf("simtest.MinMargin(%v) asks for the margin of all marked work, but the search could not measure %s",
+			*least, c.aimed.unmeasured[0])
+	case c.aimed.outOfTime:
+		return fmt.Errorf("simtest.MinMargin(%v) needs all aimed runs, but the search ran out of time", *least)
 	}
 	return nil
 }
