@@ -16,7 +16,7 @@ import (
 // A Build says how to run the go command so that it builds with machines.
 type Build struct {
 	Go      string   // the go command
-	Flag    string   // -overlay=FILE
+	Flags   []string // -overlay, and -toolexec unless GOFLAGS has the user's own
 	Env     []string // more variables; a downloaded toolchain needs some
 	goflags string   // the user's
 }
@@ -39,27 +39,52 @@ func Prepare(dir string) (*Build, error) {
 		return nil, fmt.Errorf("the source of %s in %s is not as expected; update Driftlock, or choose another Go: %w",
 			tools.GOVERSION, tools.GOROOT, err)
 	}
-	return tools.build(files)
+	build, err := tools.build(files)
+	if err != nil {
+		return nil, err
+	}
+	return build, build.addWrapper(tools)
+}
+
+// addWrapper lets the build prepare packages for simtest.OwnVariables. A wrapper of the user's takes its place, on the
+// command line by coming later.
+func (b *Build) addWrapper(tools toolchain) error {
+	cache, err := cacheDir()
+	if err != nil {
+		return err
+	}
+	if strings.Contains(b.goflags, "-toolexec=") && !strings.Contains(b.goflags, filepath.Join(cache, "prepare-")) {
+		return nil
+	}
+	wrapper, err := tools.wrapper(cache)
+	b.Flags = append(b.Flags, "-toolexec="+quoted(wrapper, "'"))
+	return err
 }
 
 // Command returns a go command, such as "test", that builds with machines.
 func (b *Build) Command(verb string, args ...string) *exec.Cmd {
-	cmd := exec.Command(b.Go, append([]string{verb, b.Flag}, args...)...)
+	cmd := exec.Command(b.Go, slices.Concat([]string{verb}, b.Flags, args)...)
 	cmd.Env = append(os.Environ(), b.Env...)
 	return cmd
 }
 
 // Environment returns the variables with which every go command builds with machines.
 func (b *Build) Environment() []string {
-	flag := b.Flag
-	if strings.ContainsAny(flag, " \t") {
-		flag = `"` + flag + `"`
-	}
 	flags := b.goflags
-	if !strings.Contains(flags, flag) {
-		flags = strings.TrimSpace(flags + " " + flag)
+	for _, flag := range b.Flags {
+		if flag = quoted(flag, `"`); !strings.Contains(flags, flag) {
+			flags = strings.TrimSpace(flags + " " + flag)
+		}
 	}
 	return append([]string{"GOFLAGS=" + flags}, b.Env...)
+}
+
+// quoted returns a word as the go command expects it in a list.
+func quoted(word, quote string) string {
+	if strings.ContainsAny(word, " \t") {
+		return quote + word + quote
+	}
+	return word
 }
 
 func findToolchain(dir string) (tools toolchain, err error) {
@@ -111,7 +136,7 @@ func (t toolchain) build(files sources) (*Build, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: set DRIFTLOCK_CACHE to a folder that you may write to", err)
 	}
-	b.Flag = "-overlay=" + file
+	b.Flags = []string{"-overlay=" + file}
 	return b, nil
 }
 

@@ -64,7 +64,7 @@ func realNow(platform string) edit {
 // purposes returns all edits for a release of Go.
 func purposes(version string) []purpose {
 	return slices.Concat(scheduling(), clocks(), synchronization(), randomness(version), isolation(), leftovers(),
-		logging(), programs(), sockets(), web())
+		logging(), programs(), processes(), sockets(), web())
 }
 
 func scheduling() []purpose {
@@ -254,6 +254,19 @@ func isolation() []purpose {
 		"TestSignals", []edit{
 			entry("os/signal/signal.go", "Notify", "machineSystem().(machineSignals).Notify(c, sig); return"),
 			entry("os/signal/signal.go", "Stop", "machineSystem().(machineSignals).StopNotify(c); return"),
+			entry("os/signal/signal.go", "Reset", "machineSystem().(machineSignals).ResetSignals(sig); return"),
+			entry("os/signal/signal.go", "Ignore", "ignoreOnMachine(sig); return"),
+		},
+	}, {
+		"A signal that code sends to its own process goes to its program.",
+		"TestSignalToItself", []edit{
+			entry("os/exec.go", "(p *Process) Signal", "if p.signalOnMachine(sig) { return nil }"),
+			after("syscall/syscall_linux.go", "\nfunc RawSyscall(...{", "trap == SYS_KILL && onMachine()",
+				"if signalOnMachine(int(a1), Signal(a2)) { return }"),
+			after("syscall/syscall_linux.go", "\nfunc RawSyscall(...{", "trap == SYS_TGKILL && onMachine()",
+				"if signalOnMachine(int(a1), Signal(a3)) { return }"),
+			// Only Linux can switch edits off.
+			{"syscall/syscall_darwin.go", "func Kill(...{", "@ if onMachine() && signalOnMachine(pid, signum) { return nil };"},
 		},
 	}, {
 		"Finalizers and cleanups run outside the bubble, and would crash the test binary on its channels.",
@@ -293,9 +306,9 @@ func logging() []purpose {
 				"logOnMachine(*buf, now, prefix, flag, file, line); return nil"),
 		},
 	}, {
-		"After SIGTERM, os.Exit ends only its program. Otherwise there will be no trace, so the last lines are printed.",
+		"os.Exit may end only its program. Otherwise there will be no trace, so the last lines are printed.",
 		"TestExit", []edit{
-			entry("os/proc.go", "Exit", "machineSystem().(interface{ ExitIfAsked() }).ExitIfAsked(); machineExits()"),
+			entry("os/proc.go", "Exit", "machineSystem().(interface{ Exit(int) }).Exit(code); machineExits()"),
 		},
 	}}
 }

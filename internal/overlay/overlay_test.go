@@ -95,7 +95,7 @@ func TestGOFLAGS(t *testing.T) {
 		build, err := tools.build(nil)
 		must(t, err)
 		tools.GOFLAGS = strings.TrimPrefix(build.Environment()[0], "GOFLAGS=")
-		if want := `-tags=mine "` + build.Flag + `"`; tools.GOFLAGS != want {
+		if want := `-tags=mine "` + build.Flags[0] + `"`; tools.GOFLAGS != want {
 			t.Errorf("GOFLAGS is %s, want %s", tools.GOFLAGS, want)
 		}
 	}

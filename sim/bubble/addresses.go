@@ -54,13 +54,21 @@ func (p process) unknown() string {
 	for i, name := range p.p.Nodes() {
 		list = append(list, fmt.Sprintf("%s:%d (%v)", name, endpoint.Port, endpoint.Address(i)))
 	}
+	for _, a := range p.d.w.Rules().Aliases {
+		list = append(list, string(a.Address))
+	}
 	clients, _ := p.d.w.Scenario.Machines()
-	return unknownAddress + strings.Join(list, ", ") + ", and the ports of " + strings.Join(clients, ", ")
+	ports := "the ports of " + strings.Join(clients, ", ") + "; simtest.Addresses adds others"
+	if len(list) == 0 {
+		return "the simulated network has only " + ports
+	}
+	return unknownAddress + strings.Join(list, ", ") + ", and " + ports
 }
 
 // Dial implements scheduler.Process.
 func (p process) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	host, askedPort, _ := net.SplitHostPort(address)
+	host, askedPort = p.followAlias(host, askedPort)
 	n := p.server(host)
 	if isTCP := network == "tcp" || network == "tcp4"; isTCP && n >= 0 && askedPort == strconv.Itoa(endpoint.Port) {
 		return Dialer(p.p, p.p.Nodes()[n])(ctx, network, address)
@@ -92,6 +100,9 @@ func (p process) Lookup(host string) (net.IP, error) {
 		return ip.AsSlice(), nil
 	}
 	if to, ip := p.peer(host); to >= 0 && host != "" {
+		return ip, nil
+	}
+	if ip := p.lookUpAlias(host); ip != nil {
 		return ip, nil
 	}
 	p.d.atRest(func() {

@@ -2,7 +2,7 @@
 // package time, and clients of Redis that connect by themselves. Package simtest has it
 // ready for use.
 //
-// Each run happens in a bubble of package testing/synctest, from the year 2000 on. Process.Clock is the
+// Each run happens in a bubble of package testing/synctest, from the year 2000 on or the Date of its scenario. Process.Clock is the
 // clock of the machine, which may be wrong.
 //
 // Under "go test", package time shows the true time, and goroutines run in parallel. Nothing in a run

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"driftlock/internal/model/date"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/internal/supervision"
@@ -79,8 +80,16 @@ func (d *core) inBubble(run func(t *testing.T)) (left bool, err error) {
 			d.w.Scenario.Name, scenario.KindFlawed)
 	}
 	defer func() { left = recover() != nil }()
-	synctest.Test(d.t, run)
+	synctest.Test(d.t, func(t *testing.T) {
+		time.Sleep(date.Shift(d.w.Scenario.Date))
+		run(t)
+	})
 	return false, nil
+}
+
+// reading returns the time that a client's clock shows when it has counted ns nanoseconds.
+func (d *core) reading(ns int64) time.Time {
+	return world.Reading(ns).Add(date.Shift(d.w.Scenario.Date))
 }
 
 // begin prepares a run, in its bubble.

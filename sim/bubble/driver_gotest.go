@@ -92,5 +92,5 @@ func (d *bubbleDriver) nextRun(c *cluster.Client, now int64) int64 {
 }
 
 func (d *bubbleDriver) timeOf(_ *cluster.Client, reading int64) time.Time {
-	return world.Reading(reading)
+	return d.reading(reading)
 }

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"driftlock/internal/model/rules"
+	"driftlock/internal/overlay/variables"
 	"driftlock/sim/cluster"
 	"driftlock/sim/draw"
 	"driftlock/sim/history"
@@ -28,6 +28,8 @@ type machineDriver struct {
 	fleet  *fleet
 	peers  *peers // nil until code listens, or dials a machine
 	onStep func()
+
+	variables *variables.Set // that each program has for itself, or nil
 }
 
 var (
@@ -40,6 +42,9 @@ func (d *machineDriver) Run(loop, cleanUp func()) error {
 	var failure error
 	_, err := d.inBubble(func(*testing.T) {
 		d.fleet = &fleet{Scheduler: scheduler.New(d.w.Scenario.Seed)}
+		if own := d.variables; own != nil {
+			d.fleet.SetVariables(own.Variables, own.Copied)
+		}
 		d.addMachines()
 		d.begin()
 		d.peers = nil
@@ -76,11 +81,11 @@ func (d *machineDriver) Start(p *world.Process, run func()) {
 // Fail implements world.Driver.
 func (d *machineDriver) Fail(p *world.Process, why string) {
 	c, _ := d.w.Of(p)
-	process{d: d, client: c, p: p}.Panicked(why)
+	d.process(c, p).Panicked(why)
 }
 
 func (d *machineDriver) spawn(c *cluster.Client, p *world.Process, f func()) {
-	d.fleet.clients[c.Slot].Go(process{d: d, client: c, p: p}, f)
+	d.fleet.clients[c.Slot].Go(d.process(c, p), f)
 }
 
 func (d *machineDriver) awaitRest() {
@@ -102,13 +107,13 @@ func (d *machineDriver) nextRun(c *cluster.Client, now int64) int64 {
 // context.WithDeadline. Then the error of the wall clock does not count.
 func (d *machineDriver) timeOf(c *cluster.Client, reading int64) time.Time {
 	if d.w.Scenario.ClockOf(c.ID) == scenario.Wall {
-		return world.Reading(reading)
+		return d.reading(reading)
 	}
-	return scheduler.WithMonotonic(world.Reading(reading), d.program(c))
+	return scheduler.WithMonotonic(d.reading(reading), d.programNumber(c))
 }
 
-// program returns the scheduler.Config.Program of a client.
-func (d *machineDriver) program(c *cluster.Client) int {
+// programNumber returns the scheduler.Config.Program of a client.
+func (d *machineDriver) programNumber(c *cluster.Client) int {
 	if !rules.SeparatePrograms.In(&d.w.Scenario) {
 		return 0
 	}
@@ -119,13 +124,13 @@ func (d *machineDriver) program(c *cluster.Client) int {
 type fleet struct {
 	*scheduler.Scheduler
 	clients  []*scheduler.Machine
+	programs []*program           // of each client
 	cleaners []*scheduler.Machine // run the functions given to Cleanup, also for a client that has crashed
 	checking []*scheduler.Machine // those on which a check has begun
 	unwinds  bool                 // the run is over, and even crashed machines run, so that their goroutines end
 	working  []*atomic.Int64      // processes of each client that have not returned
 	cleaning atomic.Bool          // the functions given to Cleanup have not returned
 	logged   lastLines
-	notified map[chan<- os.Signal]func() bool // each channel of signal.Notify, and how to stop that
 }
 
 // addMachines gives each client that has none yet a machine. A program that starts again gets a new one with the
@@ -133,7 +138,7 @@ type fleet struct {
 func (d *machineDriver) addMachines() {
 	f := d.fleet
 	for _, c := range d.w.Clients[len(f.clients):] {
-		f.working = append(f.working, new(atomic.Int64))
+		f.working, f.programs = append(f.working, new(atomic.Int64)), append(f.programs, d.newProgram())
 		f.clients = append(f.clients, f.Add(scheduler.Config{
 			Name:      c.Conf.Name,
 			Seed:      draw.Key(d.w.Scenario.Seed, draw.ProcessRand, uint64(c.Slot), 0, 1),
@@ -141,7 +146,7 @@ func (d *machineDriver) addMachines() {
 			Mono:      c.Clock(scenario.Monotonic),
 			Boot:      &c.Boot,
 			NextRun:   func(now int64) int64 { return d.nextRun(c, now) },
-			Program:   d.program(c),
+			Program:   d.programNumber(c),
 			LongTimer: d.longTimer(),
 		}))
 	}
@@ -224,7 +229,7 @@ func (d *machineDriver) OnStep(f func()) { d.onStep = f }
 // Visit is called by the world to end the context of a process.
 func (d *machineDriver) Visit(p *world.Process, f func()) {
 	c, _ := d.w.Of(p)
-	d.fleet.clients[c.Slot].Visit(process{d: d, client: c, p: p}, f)
+	d.fleet.clients[c.Slot].Visit(d.process(c, p), f)
 }
 
 // Stacks is called for a report.
@@ -272,10 +277,11 @@ func (d *machineDriver) fleetError() error {
 
 // A process implements scheduler.Process.
 type process struct {
-	d      *machineDriver
-	client *cluster.Client
-	p      *world.Process // nil: the client's transport, which does not dial
-	serves *socket        // from which the goroutine, or the one that started it, has last read a request
+	d       *machineDriver
+	client  *cluster.Client
+	p       *world.Process // nil: the client's transport, which does not dial
+	program *program       // the client's; in a check, that which has registered it
+	serves  *socket        // from which the goroutine, or the one that started it, has last read a request
 }
 
 // Panicked implements scheduler.Process.

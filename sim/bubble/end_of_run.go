@@ -36,7 +36,7 @@ func (d *machineDriver) cleanUp(cleanUp func()) {
 	}
 	if len(f.cleaners) > 0 {
 		f.cleaning.Store(true)
-		f.cleaners[0].Go(process{d: d, client: d.w.Clients[0]}, func() {
+		f.cleaners[0].Go(d.process(d.w.Clients[0], nil), func() {
 			defer f.cleaning.Store(false)
 			f.Acquire()
 			cleanUp()
@@ -71,7 +71,7 @@ func (d *machineDriver) returned() bool {
 // to client.
 func (d *machineDriver) Begins(c *cluster.Client, p *world.Process) {
 	if m := scheduler.Current(); m != nil && m != d.fleet.clients[c.Slot] {
-		d.fleet.cleaners[c.Slot].Join(process{d: d, client: c, p: p})
+		d.fleet.cleaners[c.Slot].Join(d.process(c, p))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"driftlock/internal/model/callsite"
 	"driftlock/sim/cluster"
 	"driftlock/sim/world"
 )
@@ -31,10 +32,22 @@ func (p process) Logged(text string) {
 	p.d.log(p.client, text)
 }
 
+// Prints implements scheduler.Process. With -v, t.Log writes to standard output too, and that stays real.
+func (p process) Prints(text string) (taken bool) {
+	if !p.OwnsVariables() || callsite.Here().Within("testing.(*chattyPrinter)") {
+		return false
+	}
+	if strings.TrimSpace(text) != "" {
+		p.Logged(text)
+	}
+	return true
+}
+
 // Exits implements scheduler.Process. There will be no trace, and the reason is probably what was logged last, as by
 // log.Fatal.
 func (p process) Exits() {
-	fmt.Fprintf(os.Stderr, "%ssim: %s calls os.Exit, which ends the test binary\n", &p.d.fleet.logged, p.client.Conf.Name)
+	fmt.Fprintf(os.Stderr, "%ssim: %s calls os.Exit, which ends the test binary. "+
+		"With the option simtest.OwnVariables(), it would end only that program\n", &p.d.fleet.logged, p.client.Conf.Name)
 }
 
 // lastLines keeps the end of what the machines of a run have logged.

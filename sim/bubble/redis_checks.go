@@ -16,7 +16,7 @@ import (
 // connection does not cross the network: the server executes it at once, in a session of its own.
 
 // BeginsCheck implements supervision.Checks.
-func (d *bubbleDriver) BeginsCheck(p *world.Process) {
+func (d *bubbleDriver) BeginsCheck(p, _ *world.Process) {
 	id := callsite.Goroutine()
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -41,9 +41,14 @@ func (d *bubbleDriver) enterCheck() bool {
 	return p != nil
 }
 
-// BeginsCheck implements supervision.Checks. A check has a machine of its own.
-func (d *machineDriver) BeginsCheck(*world.Process) {
+// BeginsCheck implements supervision.Checks. A check has a machine of its own, and the variables of its author.
+func (d *machineDriver) BeginsCheck(p, author *world.Process) {
 	d.fleet.Acquire()
+	if self := scheduler.CurrentProcess().(process); self.OwnsVariables() && p != author {
+		c, _ := d.w.Of(author)
+		self.program = d.fleet.programs[c.Slot]
+		scheduler.Current().Join(self)
+	}
 	d.fleet.checking = append(d.fleet.checking, scheduler.Current())
 }
 

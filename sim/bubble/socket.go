@@ -133,6 +133,7 @@ func (s *socket) Write(b []byte) (int, error) {
 	if err := s.unusable(&s.writeDeadline); err != nil {
 		return 0, err
 	}
+	s.d.noteUse(s.p, func() string { return s.kernel.Address })
 	if k := s.kernel; k.Dialled && k.Writable() && !s.carriesHTTP && len(b) > 0 {
 		s.sends++
 		call := history.Call{Name: scenario.CallSend, Key: k.Address, Text: tcp.Describe(b), Nth: s.sends}

@@ -75,7 +75,8 @@ type builder struct {
 
 // chartOf returns the chart of a run, and for each list that it has shortened, what is left of it.
 func chartOf(h *history.History, v verdict.Verdict, s subject, events int) (c chart, omitted []string) {
-	b := builder{h: h, v: v, subject: s, events: events, names: slices.Concat(h.Scenario.Machines())}
+	shown := event.Participants(h)
+	b := builder{h: h, v: v, subject: s, events: events, names: slices.Concat(shown.Machines())}
 	b.frame()
 	b.addLines()
 	b.addLanes()

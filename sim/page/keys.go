@@ -38,7 +38,7 @@ func (b *builder) addKeys() {
 		}
 		b.Keys = append(b.Keys, storedKey{
 			span:   b.within(k.From, k.To),
-			Lane:   len(b.h.Scenario.Clients) + k.Node,
+			Lane:   b.laneOf(b.h.Scenario.Place(k.Node)),
 			Key:    clip(k.Key),
 			Holder: holder,
 			Ends:   ends,

@@ -38,6 +38,9 @@ func (b *builder) addLanes() {
 		b.Lanes = append(b.Lanes, lane{c.Name, role, scenario.Speed(c.Clock.Rate), gains})
 	}
 	for i, address := range sc.Nodes {
+		if b.laneOf(address.Name) == noLane {
+			continue
+		}
 		n := sc.Nodes[sc.Server(i)]
 		gains := b.gains(n.Name, n.Clock, scenario.Wall)
 		b.Lanes = append(b.Lanes, lane{address.Name, "server", scenario.Speed(n.Clock.Rate), gains})
@@ -73,7 +76,7 @@ func (b *builder) addFaults() {
 	sc := &b.h.Scenario
 	var all []fault
 	add := func(machine string, from, to int64, text string) {
-		if from <= b.End {
+		if from <= b.End && b.laneOf(machine) != noLane {
 			all = append(all, fault{b.within(from, to), b.laneOf(machine), clip(text)})
 		}
 	}

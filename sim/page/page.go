@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"driftlock/internal/model/event"
 	"driftlock/internal/web"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
@@ -92,7 +93,7 @@ func bodyOf(h *history.History, v verdict.Verdict, o Options) body {
 		Headline: clip(story.Headline(v)),
 		Command:  o.Command,
 		About:    clip(h.Scenario.About),
-		Setup:    clip(story.Setup(h.Scenario, v)),
+		Setup:    clip(story.Setup(event.Participants(h), v)),
 		Hash:     v.Hash,
 	}
 	reasons := story.Reasons(v, o.Why)

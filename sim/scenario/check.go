@@ -1,10 +1,6 @@
 package scenario
 
 import (
-	"driftlock/clock"
-	"driftlock/sim/flawed"
-	"driftlock/sim/network"
-	"driftlock/sim/spell"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,6 +8,12 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"driftlock/clock"
+	"driftlock/internal/model/date"
+	"driftlock/sim/flawed"
+	"driftlock/sim/network"
+	"driftlock/sim/spell"
 )
 
 // Check refuses everything that could not happen or would have no effect, so that no user draws
@@ -54,7 +56,11 @@ func (s *Scenario) Check() error {
 	}
 	clients, places := s.Machines()
 	c := checker{Scenario: s, names: slices.Concat(clients, places)}
-	within(&c, "nodes", len(s.Nodes), 1, MaxMachines)
+	fewestNodes := 1
+	if s.Service != nil {
+		fewestNodes = 0
+	}
+	within(&c, "nodes", len(s.Nodes), fewestNodes, MaxMachines)
 	within(&c, "clients", len(s.Clients), 1, MaxMachines)
 	within(&c, "resources", len(s.Resources), 0, MaxMachines)
 	within(&c, "faults", len(s.Faults), 0, maxList)
@@ -118,6 +124,9 @@ func (c *checker) head() {
 	c.word("claim", c.Claim)
 	within(c, "until", c.Until, 1, MaxSpan)
 	within(c, "grace", c.Grace, 0, MaxSpan)
+	if d := c.Date; !d.IsZero() && (d.Before(date.Usual) || d.After(date.Latest) || d.Nanosecond() != 0) {
+		c.problem("date", "%v: must be a whole second from %d to %d", d, date.Usual.Year(), date.Latest.Year())
+	}
 	within(c, "clock_bound.drift_ppm", c.ClockBound.DriftPPM, 0, maxSpeed*1e6)
 	within(c, "clock_bound.jump", c.ClockBound.Jump, 0, maxOffset)
 	if l := c.Live; l != nil {

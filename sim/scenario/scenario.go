@@ -36,6 +36,7 @@ type Scenario struct {
 	Seed       uint64           `json:"seed"`            // decides everything random
 	Until      clock.Duration   `json:"until"`           // when the contexts of all processes end
 	Grace      clock.Duration   `json:"grace,omitzero"`  // how long the run goes on after that; 0: 1 s
+	Date       time.Time        `json:"date,omitzero"`   // what a correct clock shows at the start; zero: 2000-01-01
 	Lock       Lock             `json:"lock"`
 	Nodes      []Node           `json:"nodes"`
 	Clients    []Client         `json:"clients"`

@@ -154,7 +154,9 @@ func (c *check) searchAll() {
 	c.judge.BeforeRun = progress.beforeRun
 	fail := func(o *judge.Outcome, where string, n int) {
 		c.t.Helper()
-		progress.found(o.Headline(where))
+		if !o.SharesMemory() {
+			progress.found(o.Headline(where))
+		}
 		again := cmdline.TestNamed(c.t.Name()).Command(fmt.Sprint("-rapid.seed=", seed), fmt.Sprint("-rapid.checks=", n))
 		c.t.Fatal(c.diagnose(o, where, again, c.shrink))
 	}

@@ -136,6 +136,9 @@ func drawFault(t *rapid.T, sc *sim.Scenario, class string) scenario.Fault {
 	case fault.Pause, fault.Step, fault.Rate, fault.Freeze:
 		machines = slices.Concat(clients, machines)
 	}
+	if len(machines) == 0 {
+		t.Skip("the scenario has no server")
+	}
 	f := scenario.Fault{Kind: class, On: rapid.SampledFrom(machines).Draw(t, "machine")}
 	ttl := sc.Lock.TTL
 	f.At = part(t, "start", min(sc.Until, rapid.SampledFrom([]clock.Duration{ttl, sc.Until}).Draw(t, "latest start")))

@@ -49,8 +49,9 @@ func AllowErrors(names ...string) sim.Option {
 //
 // After a pass, the code runs a few more times with its lock taken away: each client gets servers of its own. The
 // test should notice: sections overlap, an update is lost, two holders of one key write to one resource, or a check of
-// its own fails. A test with a resource or a section fails if nothing notices. Turn the control off for a lock that
-// is not in Redis.
+// its own fails. A test with a resource or a section fails if nothing notices. If the clients dial only hosts or each
+// other, there is no lock to take away, and the test passes with a warning. Turn the control off if they use Redis for
+// something else than their lock.
 func Control(on bool) sim.Option {
 	return world.WithRules(func(r *rules.Rules) {
 		if r.Control = rules.Off; on {

@@ -26,6 +26,9 @@ func newReporter(t *testing.T, w sim.Workload, opts []sim.Option) reporter {
 	if err := judge.CheckOptions(w != nil, opts); err != nil {
 		t.Fatal(err)
 	}
+	if world.RulesOf(opts...).Variables != nil {
+		refuseParallel(t)
+	}
 	if w != nil || len(opts) > 0 { // code that doesn't know the simulator
 		t.Context().Done() // or the first bubble would make the channel, and the next could not use it
 		opts = append([]sim.Option{InBubble(t)}, opts...)
@@ -46,8 +49,11 @@ func refuseControl(t *testing.T, entry string, opts []sim.Option) {
 
 // diagnose shrinks a failure, saves it, and returns the report. Again says how to repeat it without the file.
 func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.Shrinker) string {
+	if o.SharesMemory() {
+		return o.Report(where, nil)
+	}
 	d := r.judge.Diagnose(o, shrink)
-	if d.Failure == judge.Unsimulated || d.Failure == judge.Misused || d.Unrepeatable != "" {
+	if d.Failure == judge.Unsimulated || d.Failure == judge.Misused || d.SharesMemory() || d.Unrepeatable != "" {
 		return d.Report(where, nil) + d.Unrepeatable
 	}
 	return d.Report(where, d.Why) + r.save(d.Outcome, d.Why, again)

@@ -87,7 +87,7 @@ func (sp *Space) editsSpare(sc scenario.Scenario, a scenario.Aimed, at clock.Dur
 	if a.Kind == scenario.CrashAfter {
 		f.Kind = fault.Crash
 	} else if a.Kind == scenario.ErrorReply {
-		f.Kind, f.On = fault.Loading, sc.Nodes[0].Name
+		f.Kind, f.On = fault.Loading, sc.Place(0)
 	}
 	sc.Faults = append(sc.Faults, f)
 	edited, _ := sp.edited(sc)
@@ -95,7 +95,7 @@ func (sp *Space) editsSpare(sc scenario.Scenario, a scenario.Aimed, at clock.Dur
 }
 
 func (sp *Space) editsSpareMessage(sc scenario.Scenario, a scenario.Aimed) bool {
-	rule := network.Rule{From: a.On, To: sc.Nodes[0].Name, Nth: 1, Late: a.For, Drop: a.For == 0}
+	rule := network.Rule{From: a.On, To: sc.Place(0), Nth: 1, Late: a.For, Drop: a.For == 0}
 	path := &sc.Network.Request
 	if event.StrikesReply(a.Kind) {
 		rule.From, rule.To, path = rule.To, rule.From, &sc.Network.Reply

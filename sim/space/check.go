@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/model/date"
 	"driftlock/sim/scenario"
 )
 
@@ -21,8 +22,9 @@ func (sp Space) Check() error {
 		}
 	}
 	err := cmp.Or(
-		checkCount("nodes", sp.nodes),
-		checkCount("clients", sp.clients),
+		sp.checkNodes(),
+		checkCount("clients", sp.clients, 1),
+		sp.checkDate(),
 		sp.checkFaults(),
 		sp.checkValidity(),
 		sp.checkWaiting(),
@@ -89,9 +91,28 @@ func (sp *Space) checkWaiting() (err error) {
 	return (&interval{r.Min, r.Max}).check("a backoff")
 }
 
-func checkCount(what string, count [2]int) error {
-	if low, high := count[0], count[1]; low < 1 || low > high || high > scenario.MaxMachines {
-		return fmt.Errorf("%d to %d %s: must be within 1 to %d", low, high, what, scenario.MaxMachines)
+// checkNodes lets only a service do without servers. The other spaces are about a lock on them.
+func (sp *Space) checkNodes() error {
+	if sp.service {
+		return checkCount("nodes", sp.nodes, 0)
+	}
+	err := checkCount("nodes", sp.nodes, 1)
+	if err != nil && sp.nodes[0] == 0 {
+		return fmt.Errorf("%w; only sim.Service() can do without", err)
+	}
+	return err
+}
+
+func (sp *Space) checkDate() error {
+	if d := sp.date; !d.IsZero() && (d.Before(date.Usual) || d.After(date.Latest)) {
+		return fmt.Errorf("the date %v: must be from %d to %d", d, date.Usual.Year(), date.Latest.Year())
+	}
+	return nil
+}
+
+func checkCount(what string, count [2]int, least int) error {
+	if low, high := count[0], count[1]; low < least || low > high || high > scenario.MaxMachines {
+		return fmt.Errorf("%d to %d %s: must be within %d to %d", low, high, what, least, scenario.MaxMachines)
 	}
 	return nil
 }

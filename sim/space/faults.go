@@ -94,6 +94,9 @@ func (d *draft) faults() {
 // strike draws faults of a class on some machines, all at once or each at its own time.
 func (d *draft) strike(class string, machines []*scenario.Node) {
 	n := int64(len(machines))
+	if n == 0 {
+		return
+	}
 	first, count := d.Int(class+".machine", 0, n-1), min(n, pick(d, class+".count", 1, 2, 3, n))
 	at, together := d.instant(class), d.happens(class+".together", 4)
 	for i := range count {

@@ -25,7 +25,7 @@ func (sp *Space) checkHosts() error {
 	if len(sp.hosts) == 0 {
 		return nil
 	}
-	sc := scenario.Plain(sp.clients[1], min(sp.nodes[1], 26))
+	sc := scenario.Plain(sp.clients[1], min(max(sp.nodes[1], 1), 26))
 	for _, name := range sp.hosts {
 		if sc.Clients = append(sc.Clients, scenario.Client{Name: name, Host: true}); sc.Check() != nil {
 			return fmt.Errorf("the host %.40q: %w", name, sc.Check())

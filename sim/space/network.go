@@ -40,7 +40,9 @@ func (d *draft) network() {
 	}
 	if d.has("partition", 4) {
 		for i := range d.Int("partitions", 1, 3) {
-			n.Cuts = append(n.Cuts, d.partition(fmt.Sprint("partition.", i)))
+			if cut := d.partition(fmt.Sprint("partition.", i)); len(cut.From) > 0 && len(cut.To) > 0 {
+				n.Cuts = append(n.Cuts, cut)
+			}
 		}
 	}
 	if d.has("message", 2) {
@@ -95,6 +97,10 @@ func (d *draft) cut(label, client string, nodes int64) network.Cut {
 
 // partition parts a client from some nodes for a while, and perhaps from the other clients and the hosts.
 func (d *draft) partition(label string) network.Cut {
+	if len(d.sc.Nodes) == 0 {
+		client := d.client(label)
+		return d.forAWhile(label, network.Cut{From: []string{client}, To: d.peersOf(client)})
+	}
 	cut := d.cut(label, d.client(label), d.Int(label+".nodes", 1, int64(len(d.sc.Nodes))))
 	if peers := d.peersOf(cut.From[0]); len(peers) > 0 && d.happens(label+".peers", 4) {
 		cut.To = append(cut.To, peers...)

@@ -10,7 +10,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// Nodes sets the fewest and the most servers, instead of 3 and 5.
+// Nodes sets the fewest and the most servers, instead of 3 and 5. [Service] may have none, for code that does not use Redis.
 func (sp Space) Nodes(low, high int) Space {
 	sp.nodes = [2]int{low, high}
 	return sp
@@ -148,6 +148,13 @@ func (sp Space) DefaultRetry() Space {
 // A shutdown after which the client starts again needs a length above the grace period.
 func (sp Space) Length(d time.Duration) Space {
 	sp.length = new(clock.Duration(d))
+	return sp
+}
+
+// Date sets what a correct clock shows when a run starts, to the second. Otherwise that is midnight UTC on 1 January 2000.
+// It is for code with dates in its data, such as the end of a sale, or with a schedule.
+func (sp Space) Date(t time.Time) Space {
+	sp.date = t.UTC().Truncate(time.Second)
 	return sp
 }
 

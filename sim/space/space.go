@@ -42,6 +42,8 @@ type Space struct {
 	service   bool     // see Service
 	durable   bool     // servers keep their data
 
+	date time.Time // zero: the usual one
+
 	// What is nil is drawn.
 	latency, pauses *interval
 	loss            *int // of a million messages

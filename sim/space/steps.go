@@ -102,7 +102,7 @@ func (d *draft) extras() {
 			c := &d.sc.Clients[i]
 			c.Steps = append(c.Steps, scenario.Step{Do: "exit"})
 		}
-	case !d.withstood && d.has("alias", 1):
+	case !d.withstood && len(d.sc.Nodes) > 0 && d.has("alias", 1):
 		of := d.node("alias")
 		d.sc.Nodes = append(d.sc.Nodes, scenario.Node{Name: of + "-again", Alias: of})
 		d.sc.Lock.Fencing = true // without it, a server that is asked twice does not grant twice

@@ -53,9 +53,12 @@ func Setup(sc scenario.Scenario, v verdict.Verdict) string {
 	clients, places := sc.Machines()
 	hosts := sc.Hosts()
 	clients = slices.DeleteFunc(clients, func(name string) bool { return slices.Contains(hosts, name) })
-	parts := []string{several("client", clients), several("Redis server", places[:len(sc.Nodes)])}
+	parts := []string{several("client", clients)}
 	if len(hosts) > 0 {
-		parts = slices.Insert(parts, 1, several("host", hosts))
+		parts = append(parts, several("host", hosts))
+	}
+	if len(sc.Nodes) > 0 {
+		parts = append(parts, several("Redis server", places[:len(sc.Nodes)]))
 	}
 	var ttls []string
 	for _, ttl := range v.TTLs {

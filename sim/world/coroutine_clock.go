@@ -2,23 +2,24 @@ package world
 
 import (
 	"context"
+	"time"
+
+	"driftlock/internal/model/date"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
-	"time"
 
 	"github.com/jonboulle/clockwork"
 )
-
-// epoch is what a correct clock shows at the start of a run: 2000-01-01, like package time in a
-// synctest bubble.
-const epoch = 946684800_000_000_000
 
 // ofClients is the location of times that were read from clients' clocks. Other times come from
 // package time, and are true.
 var ofClients = time.FixedZone("UTC", 0)
 
-// Reading returns the time that a client's clock shows when it has counted ns nanoseconds.
-func Reading(ns int64) time.Time { return time.Unix(0, epoch+ns).In(ofClients) }
+// Reading returns the time that a client's clock shows when it has counted ns nanoseconds, in a scenario without a Date.
+func Reading(ns int64) time.Time { return date.Usual.Add(time.Duration(ns)).In(ofClients) }
+
+// timeAt is Reading for the scenario of the run.
+func (w *World) timeAt(ns int64) time.Time { return Reading(ns).Add(date.Shift(w.Scenario.Date)) }
 
 // A coroutineClock is the clock of a client's code. Code can't wait for it on a channel.
 type coroutineClock struct{ c *coroutineClient }
@@ -34,7 +35,7 @@ func (k coroutineClock) Now() time.Time {
 	}
 	c.d.Enter(nil, history.Read, "")
 	c.d.w.Note(&history.Event{Kind: history.Read, Client: int16(c.ID), Node: -1, Proc: proc})
-	return Reading(c.Local())
+	return c.d.w.timeAt(c.Local())
 }
 
 func (k coroutineClock) Since(t time.Time) time.Duration { return k.Now().Sub(t) }

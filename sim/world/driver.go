@@ -2,6 +2,7 @@ package world
 
 import (
 	"context"
+	"driftlock/internal/model/date"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
@@ -73,7 +74,7 @@ func (w *World) supervise(p *Process) {
 
 // readingAt returns what the client's clock shows when package time shows t.
 func (p *Process) readingAt(t time.Time) int64 {
-	at := max(0, t.UnixNano()-epoch)
+	at := max(0, t.UnixNano()-date.Epoch(p.w.Scenario.Date))
 	if driver, ok := p.w.driver.(supervisor); ok {
 		if onMachine, ok := driver.TrueTime(t); ok {
 			at = onMachine

@@ -44,11 +44,9 @@ func (p *Process) Eventually(what string, check func() error) {
 
 // misused fails the run, without blaming the code under test.
 func (p *Process) misused(message string) {
-	if tell := p.w.rules.OnMisuse; tell != nil {
-		tell(message)
-		return
+	if !p.w.rules.Misused(message) {
+		p.Fatalf("%s", message)
 	}
-	p.Fatalf("%s", message)
 }
 
 // planRecovery makes a run with a calm time last until its end, and judges the expectations then.
@@ -72,7 +70,7 @@ func (w *World) planRecovery() {
 }
 
 func (w *World) check(observer *Process, x expectation, judged func()) {
-	w.beginCheck(observer)
+	w.beginCheck(observer, x.by)
 	began := w.driver.Now()
 	err := x.check()
 	if w.driver.Enter(observer, history.Unmet, x.what); w.History.Closed {
@@ -89,8 +87,8 @@ func (w *World) check(observer *Process, x expectation, judged func()) {
 }
 
 // beginCheck tells the driver that the calling goroutine runs a check of the test.
-func (w *World) beginCheck(p *Process) {
+func (w *World) beginCheck(p, author *Process) {
 	if driver, ok := w.driver.(supervision.Checks[*Process]); ok {
-		driver.BeginsCheck(p)
+		driver.BeginsCheck(p, author)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"driftlock/internal/model/date"
 	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
@@ -55,7 +56,7 @@ func (p *Process) Holds(key string, until time.Time) {
 	owner, value := p.lastSet(key), int64(scenario.Never)
 	if !until.IsZero() {
 		value = p.reading(until)
-		until = Reading(value)
+		until = p.w.timeAt(value)
 	}
 	e := history.Event{Kind: history.Extended, Value: value, Nth: milliseconds(time.Duration(p.ttl.Load()))}
 	if b := p.claimOn(key); b != nil && (owner == "" || b.owner == owner) {
@@ -123,7 +124,7 @@ func (p *Process) latest(is func(e *history.Event) bool) (e history.Event) {
 // reading returns t in nanoseconds of the client's clock since the start. In a bubble, t may
 // come from package time.
 func (p *Process) reading(t time.Time) int64 {
-	ns := t.UnixNano() - epoch
+	ns := t.UnixNano() - date.Epoch(p.w.Scenario.Date)
 	if t.Location() != ofClients {
 		return p.readingAt(t)
 	}

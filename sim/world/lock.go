@@ -33,6 +33,11 @@ func (p *Process) Witness(l redlock.Locker) redlock.Locker {
 // locker returns the lock that the scenario describes.
 func (p *Process) locker(opts []redlock.Option) redlock.Locker {
 	s := &p.w.Scenario.Lock
+	if len(p.w.Scenario.Nodes) == 0 {
+		const why = "p.Lock() needs a server, and the scenario has none"
+		p.w.rules.Misused(why)
+		panic("sim: " + why)
+	}
 	if s.Kind == scenario.KindFlawed {
 		return p.flawed()
 	}

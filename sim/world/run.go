@@ -152,6 +152,10 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 	if w.failure == nil {
 		runtime.Goexit()
 	}
+	if w.rules.Variables.Adopt(w.failure.Value, w.failure.Stack) {
+		w.rules.Notes.Reset()
+		return r.Run(sc)
+	}
 	for _, tell := range r.opts.panics {
 		tell(*w.failure)
 	}
@@ -176,6 +180,9 @@ func (r *Runner) newWorld() *World {
 // drive runs the world on another goroutine, and watches it. Of several errors it returns the first, because
 // code that is ended halfway may well panic, hang or be left over.
 func (r *Runner) drive(w *World) error {
+	if driver, ok := w.driver.(supervisor); ok {
+		defer driver.Reserve()()
+	}
 	var err error
 	done := make(chan struct{})
 	go func() {

@@ -20,6 +20,7 @@ type program struct {
 	running  int  // processes that have not returned
 	stopping bool // it is being shut down
 	restart  clock.Duration
+	began    int64
 }
 
 // errShutdown is the cause of the contexts of a client that is shut down.
@@ -51,7 +52,24 @@ func (w *World) planPrograms(workload func(*scenario.Client) Workload) {
 
 func (w *World) start(c *cluster.Client) {
 	if !c.Dead {
-		w.begin(c, c.Conf.Name, w.workload(c.Conf))
+		w.begin(c, c.Conf.Name, w.booted(w.workload(c.Conf)))
+		w.programs[c.Slot].began = w.Now
+	}
+}
+
+// booted returns a workload that first initializes the variables of its program, if that has its own.
+func (w *World) booted(work Workload) Workload {
+	if w.rules.Variables == nil {
+		return work
+	}
+	return func(p *Process) {
+		driver, onMachines := w.driver.(supervisor)
+		if !onMachines {
+			p.misused(`simtest.OwnVariables needs simulated machines: use package simtest, and "go tool replay test"`)
+			return
+		}
+		driver.Boot(p)
+		work(p)
 	}
 }
 
@@ -109,15 +127,6 @@ func (w *World) exitIfDone(c *cluster.Client) {
 	if program := w.programs[c.Slot]; program.stopping && program.running == 0 && !c.Dead && !w.History.Closed {
 		w.exit(c, history.Event{Kind: history.Ended, Value: 1, Note: w.History.Number("its program has ended")})
 	}
-}
-
-// Exited ends a program that has called os.Exit. It is for a Driver.
-func (w *World) Exited(c *cluster.Client) {
-	if c.Dead || w.History.Closed {
-		c.Stop()
-		return
-	}
-	w.exit(c, history.Event{Kind: history.Ended, Value: 1, Note: w.History.Number("it has called os.Exit")})
 }
 
 func (w *World) exit(c *cluster.Client, e history.Event) {

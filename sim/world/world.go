@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"driftlock/clock"
 	"driftlock/internal/model/rules"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
@@ -19,17 +20,19 @@ import (
 // A World is a cluster and the processes that run on its clients.
 type World struct {
 	*cluster.Cluster
-	driver    Driver
-	workload  func(*scenario.Client) Workload
-	processes [][]*Process // of each client
-	programs  []program    // by the Slot of their client
-	downs     []int        // how often the program of each client was ended
-	over      atomic.Bool  // the contexts have ended
-	cleaning  atomic.Bool  // the functions given to Cleanup run
-	failure   *Panic
-	stopped   bool                            // the run ends early: a process has failed, say
-	locker    func(p *Process) redlock.Locker // the user's own lock, if any
-	rules     rules.Rules                     // what the test has said about its code
+	driver     Driver
+	workload   func(*scenario.Client) Workload
+	processes  [][]*Process     // of each client
+	programs   []program        // by the Slot of their client
+	downs      []int            // how often the program of each client was ended
+	backoffs   []clock.Duration // the last of each client
+	supervised int              // how often the supervisor has started a program again
+	over       atomic.Bool      // the contexts have ended
+	cleaning   atomic.Bool      // the functions given to Cleanup run
+	failure    *Panic
+	stopped    bool                            // the run ends early: a process has failed, say
+	locker     func(p *Process) redlock.Locker // the user's own lock, if any
+	rules      rules.Rules                     // what the test has said about its code
 
 	calls    callLog
 	expected []expectation // see Process.Eventually
@@ -56,6 +59,7 @@ func (w *World) reset(most int) {
 	w.stopped, w.failure, w.shared, w.expected, w.reads = false, nil, nil, nil, nil
 	w.processes = make([][]*Process, len(w.Scenario.Clients))
 	w.programs, w.downs = make([]program, len(w.Clients)), make([]int, len(w.Clients))
+	w.backoffs, w.supervised = append(w.backoffs[:0], make([]clock.Duration, len(w.Clients))...), 0
 	w.lockers = lockers{}
 	clear(w.tokens)
 	clear(w.databases)
@@ -163,7 +167,7 @@ func (w *World) cleanUp() {
 	for _, p := range slices.Concat(w.processes...) {
 		for _, f := range slices.Backward(p.cleanups) {
 			check := func() {
-				w.beginCheck(p)
+				w.beginCheck(p, p)
 				f()
 			}
 			w.Do(p.client, p, check, func(end func()) { end() }) // no other code runs now

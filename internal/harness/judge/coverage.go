@@ -22,13 +22,14 @@ type Coverage struct {
 	Evidence
 	Mismatched int // scenarios that were not judged, because they were drawn for other TTLs
 
-	rules     rules.Rules
-	code      bool            // the clients ran code, not steps
-	service   bool            // the scenarios were of sim.Service
-	settings  *settings.Space // nil without a Search
-	aimed     aimCoverage
-	usesLock  bool // the code has called p.Lock
-	withstood bool // faults that are too much for a lock were left out
+	rules        rules.Rules
+	code         bool            // the clients ran code, not steps
+	service      bool            // the scenarios were of sim.Service
+	settings     *settings.Space // nil without a Search
+	aimed        aimCoverage
+	usesLock     bool // the code has called p.Lock
+	lacksControl bool // the test should have had one, but its lock is not in Redis
+	withstood    bool // faults that are too much for a lock were left out
 
 	// These count scenarios.
 	excused int // a stale write was excused, because servers lost fencing tokens
@@ -152,6 +153,7 @@ func refusedWrites(h *history.History) (n int) {
 func struckHolders(h *history.History, leases []verdict.Lease) map[string]bool {
 	sc, struck := &h.Scenario, map[string]bool{}
 	clients, _ := sc.Machines()
+	unused := event.UnusedServers(h)
 	strikes := func(class, client string, from, to int64) { // without a client, it strikes them all
 		hit := func(l verdict.Lease) bool {
 			return (client == "" || client == l.Client) && from <= min(l.TrustEnds, h.End) && l.Granted < to
@@ -167,11 +169,15 @@ func struckHolders(h *history.History, leases []verdict.Lease) map[string]bool {
 			strikes("client-crash", f.On, from, to)
 		case onClient:
 			strikes(f.Kind, f.On, from, to)
-		default:
+		case !slices.Contains(unused, f.On):
 			strikes("server-"+f.Kind, "", from, to)
 		}
 	}
 	for _, cut := range sc.Network.Cuts {
+		isUsed := func(name string) bool { return !slices.Contains(unused, name) }
+		if !slices.ContainsFunc(cut.From, isUsed) || !slices.ContainsFunc(cut.To, isUsed) {
+			continue
+		}
 		class, to := "partition", int64(cut.At+cut.For)
 		if cut.For == 0 {
 			class, to = "cut", scenario.Never

@@ -27,6 +27,7 @@ type Evidence struct {
 	// These count runs.
 	several   int // with more than one client
 	contended int // two clients wanted the same lock
+	usedRedis int // the code has sent something to a server
 	cutOff    int // ended before the code's first write or critical section, and it tried to write afterwards
 
 	reads, writes    int // of a resource
@@ -63,6 +64,7 @@ func (j *Judge) Evidence(o *Outcome) Evidence {
 	h, v := o.History, &o.Verdict
 	e := Evidence{Runs: 1, Grants: len(v.Leases), several: oneIf(hasRivals(&h.Scenario))}
 	e.correctness, e.contended = j.rules.Correctness, oneIf(contended(h, v))
+	e.usedRedis = oneIf(len(event.UnusedServers(h)) < len(h.Scenario.Nodes))
 	e.addEvents(h, v)
 	e.cutOff = oneIf(o.lateWrite && !e.marks())
 	j.addWhatWorked(&e, o)
@@ -108,6 +110,9 @@ func (e *Evidence) addEvents(h *history.History, v *verdict.Verdict) {
 // marks reports whether the code has a resource or a section.
 func (e *Evidence) marks() bool { return e.writes+e.sections > 0 }
 
+// locksElsewhere reports whether the clients dial only hosts or each other, so that the control cannot part them.
+func (e *Evidence) locksElsewhere() bool { return e.usedRedis == 0 && e.requests > 0 }
+
 // Merge adds the evidence of other runs.
 func (e *Evidence) Merge(other *Evidence) {
 	e.Runs += other.Runs
@@ -117,6 +122,7 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.CutShort += other.CutShort
 	e.several += other.several
 	e.contended += other.contended
+	e.usedRedis += other.usedRedis
 	e.cutOff += other.cutOff
 	e.reads += other.reads
 	e.writes += other.writes

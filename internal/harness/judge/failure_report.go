@@ -11,6 +11,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/simerr"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/explain"
@@ -38,6 +39,9 @@ func (o *Outcome) Headline(where string) string {
 		}
 		return fmt.Sprintf("%s %s %s, at step %d, true time %v: %v",
 			p.Process, how, where, p.Step, clock.Duration(p.At), p.Value)
+	case Quit:
+		return fmt.Sprintf("%s %v %s, at true time %v, although that run has no faults",
+			o.Panic.Process, o.Panic.Value, where, clock.Duration(o.Panic.At))
 	case Exited:
 		return fmt.Sprintf("the code ended the test %s, at step %d, true time %v (t.FailNow, t.Fatal or runtime.Goexit)",
 			where, o.History.Len(), clock.Duration(o.History.End))
@@ -59,6 +63,9 @@ func (o *Outcome) title(where string) string {
 
 // Report returns how a run failed, and why if that is known.
 func (o *Outcome) Report(where string, why *explain.Explanation) string {
+	if o.SharesMemory() {
+		return o.sharingReport(where)
+	}
 	var b strings.Builder
 	b.WriteString(o.Headline(where))
 	switch o.Failure {
@@ -76,16 +83,17 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 	}
 	b.WriteString("\n\n")
 	if !o.Blamed.OK() {
-		story.Summary(&b, o.History.Scenario, o.Blamed, why) // a Builder takes everything
+		story.Summary(&b, event.Participants(o.History), o.Blamed, why) // a Builder takes everything
 	} else if o.History != nil {
-		story.Para(&b, "With:    ", story.Setup(o.History.Scenario, o.Verdict))
+		story.Para(&b, "With:    ", story.Setup(event.Participants(o.History), o.Verdict))
 		if line := o.line(); line != "" {
 			story.Para(&b, "Line:    ", line)
 		}
 		story.Explanation(&b, why)
 	}
 	o.writeFinalState(&b)
-	if stacks := o.stacks(); stacks != nil && o.Failure != Fatal && (o.Panic != nil || o.isOfTheCode()) {
+	o.writeLastLines(&b)
+	if stacks := o.stacks(); stacks != nil && o.Failure != Fatal && o.Failure != Quit && (o.Panic != nil || o.isOfTheCode()) {
 		fmt.Fprintf(&b, "Stack:   %s\n", strings.NewReplacer("\n\n", "\n\n         ", "\n", "\n         ", "\t", "    ").Replace(stacks.Stacks()))
 	}
 	return b.String()
@@ -128,6 +136,25 @@ func (o *Outcome) writeFinalState(w io.Writer) {
 	if i := slices.IndexFunc(o.History.Remains, func(r history.Remains) bool { return r.At == o.at() }); i >= 0 {
 		list("Redis:", o.History.Remains[i].Keys)
 		list("Waits:", o.History.Remains[i].Waits)
+	}
+}
+
+// writeLastLines says what a program has printed before it exited.
+func (o *Outcome) writeLastLines(w io.Writer) {
+	const shown = 10
+	if o.Failure != Quit {
+		return
+	}
+	var lines []string
+	for _, log := range o.History.Logs {
+		if o.History.Scenario.Clients[log.Client].Name == o.Panic.Process {
+			lines = append(lines, strings.Split(log.Text, "\n")...)
+		}
+	}
+	head := "Output:"
+	for _, line := range lines[max(0, len(lines)-shown):] {
+		story.Para(w, fmt.Sprintf("%-9s", head), line)
+		head = ""
 	}
 }
 
@@ -194,7 +221,8 @@ func notRepeatable(step int) string {
 	text += ", so the failure can't be shrunk or repeated. "
 	if hooks.Enabled() {
 		return text + "The code depends on something else than the run: on what an earlier run has left in a package " +
-			"variable, a map with pointer keys, a file, or a goroutine outside the run. Keep state in p.Shared."
+			"variable, a map with pointer keys, a file, or a goroutine outside the run. " +
+			"Pass the option simtest.OwnVariables(), and keep the test's own state in p.Shared."
 	}
 	return text +
 		"The code depends on something else than the run: on math/rand, the order of a map, " +

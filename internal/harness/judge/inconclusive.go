@@ -195,7 +195,9 @@ func instantSections(e *Evidence, _ Claim) *Inconclusive {
 }
 
 // missedControl reports whether the code marks its work, and the test has not noticed that its lock was taken away.
-func (e *Evidence) missedControl() bool { return e.controls > 0 && e.marks() && e.noticed == "" }
+func (e *Evidence) missedControl() bool {
+	return e.controls > 0 && e.marks() && e.noticed == "" && !e.locksElsewhere()
+}
 
 func controlFailed(e *Evidence, _ Claim) *Inconclusive {
 	return because(e.missedControl() && e.controlError != "", "the negative control could not be judged",
@@ -229,7 +231,8 @@ func farFromDeadline(e *Evidence, _ Claim) *Inconclusive {
 func (e *Evidence) likelyReasons() string {
 	general := `The likely reasons:
   - What keeps the clients apart is not in Redis, such as a sync.Mutex or a
-    package variable. Simulated machines share those, and real ones do not.
+    package variable. Simulated machines share those, and real ones do not:
+    see simtest.OwnVariables.
   - Each client has a key, a section or a resource of its own.
   - Only one client ever works.
   - The work takes no simulated time.

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"driftlock/internal/model/rules"
 	"driftlock/internal/model/settings"
 	"driftlock/internal/model/simerr"
+	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
@@ -75,7 +77,26 @@ func CheckOptions(hasWorkload bool, options []world.Option) error {
 		return errors.New("the clients have a workload, and another in the option sim.Do: " +
 			"leave one out, or give single clients theirs with sim.DoAs")
 	}
-	return nil
+	return checkProgramOptions(new(world.RulesOf(options...)))
+}
+
+// checkProgramOptions checks those that make a client like a process in production.
+func checkProgramOptions(r *rules.Rules) error {
+	const needsMachines = `simtest.%s needs simulated machines, which "go test" does not provide: run "go tool replay test"`
+	malformed := slices.IndexFunc(r.Env, func(setting string) bool { return strings.Index(setting, "=") < 1 })
+	switch {
+	case r.Variables != nil && !hooks.Enabled():
+		return fmt.Errorf(needsMachines, "OwnVariables")
+	case len(r.Aliases) > 0 && !hooks.Enabled():
+		return fmt.Errorf(needsMachines, "Addresses")
+	case malformed >= 0:
+		return fmt.Errorf(`simtest.Env: %q must have the form "KEY=value"`, r.Env[malformed])
+	case r.Variables != nil:
+		return errors.Join(r.Variables.Check(), r.CheckAliases())
+	case len(r.Env) > 0:
+		return errors.New("simtest.Env needs the option simtest.OwnVariables(), without which programs share the test's environment")
+	}
+	return r.CheckAliases()
 }
 
 // New returns a Judge whose clients run w or, if that is nil, the steps of their scenario. Test may be nil.
@@ -123,7 +144,7 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 	if j.panicked == nil && crash != nil { // of the simulator, or of a function in an option
 		o.Err = crash
 	}
-	o.notes = j.notes
+	o.notes, o.ownVariables = j.notes, j.rules.Variables != nil
 	o.lateFailure, o.lateWrite = j.lateFailure.Load(), j.lateWrite.Load()
 	if o.History = j.runner.History(); o.History != nil {
 		o.Verdict = *j.runner.Check()
@@ -139,6 +160,8 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 		o.Failure, o.Panic = Panicked, j.panicked
 		if message := j.fatal.Load(); message != nil && o.Panic.Value == *message {
 			o.Failure = Fatal
+		} else if _, ok := o.Panic.Value.(simerr.Exit); ok {
+			o.Failure = Quit
 		}
 	case o.Err != nil:
 		o.Failure = failureOf(o.Err)

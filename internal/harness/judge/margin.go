@@ -67,7 +67,10 @@ func (m *margin) String() string {
 
 func (m *margin) conditions() string {
 	sc := &m.in
-	other := scenario.Client{Name: sc.Nodes[0].Name, Clock: sc.Nodes[0].Clock}
+	other := sc.Clients[len(sc.Clients)-1]
+	if len(sc.Nodes) > 0 {
+		other = scenario.Client{Name: sc.Nodes[0].Name, Clock: sc.Nodes[0].Clock}
+	}
 	var clocks []string
 	if slow, fast := rateOf(sc, sc.Clients[holder]), rateOf(sc, other); slow != fast {
 		clocks = append(clocks, fmt.Sprintf("runs %s and the others %s", speed(slow), speed(fast)))

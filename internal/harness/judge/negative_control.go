@@ -13,7 +13,8 @@ import (
 )
 
 // The negative control runs the code with its lock taken away: each client gets servers of its own. A test that
-// notices nothing then could not have seen a broken lock either.
+// notices nothing then could not have seen a broken lock either. Hosts and peers stay in reach, because the clients
+// need them for more than a lock.
 
 // The control ends at the first run in which the test notices. Half of its runs are calm.
 const (
@@ -32,6 +33,9 @@ func (s *Search) Control() error {
 		return nil
 	}
 	e := &s.Coverage.Evidence
+	if s.Coverage.lacksControl = e.locksElsewhere(); s.Coverage.lacksControl {
+		return nil
+	}
 	for n := uint64(0); e.noticed == "" && n < controlRuns && (e.marks() || n < unmarkedRuns); n++ {
 		sc := s.calm(n, int64(2+n%4))
 		if n%2 == 1 {
@@ -56,7 +60,7 @@ func (j *Judge) ControlRun(sc scenario.Scenario, e *Evidence) error {
 	}
 	e.controls++
 	e.noticed = max(e.noticed, notices(o, e.marks()))
-	if o.Err != nil && o.Failure != Misused || o.Failure == Unsimulated || o.Failure == Panicked {
+	if o.Err != nil && o.Failure != Misused || o.Failure == Unsimulated || o.Failure == Panicked || o.Failure == Quit {
 		e.controlError = max(e.controlError, o.title("in the control"))
 	}
 	return nil

@@ -21,6 +21,7 @@ const (
 	Violated            // an invariant: see Outcome.Violation
 	Fatal               // the code called p.Fatalf: see Outcome.Panic
 	Panicked            // see Outcome.Panic
+	Quit                // a program exited with an error in a run without faults: see Outcome.Panic
 	Exited              // the code called t.FailNow, or runtime.Goexit
 	Marked              // the code called t.Errorf, or t.Fail
 	NeverEnds           // the code does not return when its context ends: see Outcome.Err, as for the next three
@@ -44,14 +45,15 @@ type Outcome struct {
 	Err       error
 	Lacking   []string
 
-	lateFailure int64 // see Judge
-	lateWrite   bool
-	refused     int // writes that a resource refused, in this run and its reruns
-	kept        bool
-	notes       rules.Notes
-	accepted    []int         // the known failures that it has had, by their number
-	slow        *slowRecovery // nil, unless it has passed only with its longer calm time
-	short       *Outcome      // of a run that has not recovered in the longest calm time: the same with the usual one
+	lateFailure  int64 // see Judge
+	lateWrite    bool
+	refused      int // writes that a resource refused, in this run and its reruns
+	kept         bool
+	notes        rules.Notes
+	ownVariables bool          // its programs had them
+	accepted     []int         // the known failures that it has had, by their number
+	slow         *slowRecovery // nil, unless it has passed only with its longer calm time
+	short        *Outcome      // of a run that has not recovered in the longest calm time: the same with the usual one
 
 	// These are for a run in which a holder and a rival cross at the edge of a lease.
 	crossedBy clock.Duration

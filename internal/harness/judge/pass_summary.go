@@ -100,6 +100,8 @@ func (c *Coverage) warnings() (r remarks) {
 		r.addIf(true, "The drift margin is %v. No run has failed by it, because a pause excuses sections that overlap. "+
 			"To make it fail the test, pass the option simtest.MinMargin(0).", m)
 	}
+	r.addIf(c.lacksControl && c.mayLock(), "The negative control could not take the lock away, because the clients dial no Redis server. "+
+		"To see that the test can fail, break the lock once. The option simtest.Control(false) silences this.")
 	r.addIf(c.slowRuns > 0, "Recovery is slow in %d runs: %q did not hold after %s without faults, but it did after %s. "+
 		"Recovery(d) on the space sets a limit.",
 		c.slowRuns, c.slow.check, scenario.Span(c.slow.failed), scenario.Span(c.slow.enough))
@@ -110,6 +112,8 @@ func (c *Coverage) warnings() (r remarks) {
 	for n, known := range c.rules.Accepted {
 		r.addIf(c.accepted[n] == 0, "The failure of %s did not occur. If it is fixed, remove the option.", describe(known))
 	}
+	unprepared := c.rules.Variables.Unprepared()
+	r.addIf(len(unprepared) > 0, "Programs still share the variables of %s.", some(unprepared))
 	for _, class := range c.missing {
 		r.addIf(true, "With(%q) has had no effect. Check leaves out faults that no lock withstands, and those that are "+
 			"about steps. To have them anyway, add them with Edit.", class)
@@ -166,7 +170,9 @@ func (c *Coverage) notTried() (r remarks) {
 	r.addIf(c.code && !c.service, "restarts, shutdowns and recovery after faults (sim.Service)")
 	missed := slices.DeleteFunc(
 		[]string{"pause", "suspend", "client-crash", "step", "loss", "partition", "server-crash", "server-step"},
-		func(class string) bool { return c.struck[class] > 0 || c.service && class == "suspend" })
+		func(class string) bool {
+			return c.struck[class] > 0 || c.service && class == "suspend" || c.usedRedis == 0 && strings.HasPrefix(class, "server-")
+		})
 	r.addIf(c.Grants > 0 && len(missed) > 0, "these faults on a holder: %s",
 		strings.NewReplacer("server-", "a server's ", "client-", "a client's ").Replace(strings.Join(missed, ", ")))
 	r = append(r, c.aimed.unmeasured...)
@@ -176,7 +182,7 @@ func (c *Coverage) notTried() (r remarks) {
 	r.addIf(c.code && c.service && hooks.Enabled(), "switches between goroutines at a mutex inside a dependency")
 	r.addIf(c.code && c.mayLock() && !c.rules.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
 	r.addIf(c.code && !hooks.Enabled(), `package time did not drift (it does under "go tool replay test")`)
-	r.addIf(c.withstood && c.mayLock(), "faults that no lock withstands, such as a server that loses live keys")
+	r.addIf(c.withstood && c.mayLock() && c.usedRedis > 0, "faults that no lock withstands, such as a server that loses live keys")
 	r.addIf(c.withstood && !c.mayLock() && c.commands > 0, "a server that loses keys and is back at once")
 	r.addIf(len(c.rules.Allowed) > 0, "commands that are not simulated: %s", strings.Join(c.rules.Allowed, ", "))
 	return r
@@ -189,6 +195,8 @@ func (c *Coverage) notes() (r remarks) {
 		"See simtest.LockKeys and p.Critical.")
 	r.addIf(!locks && c.commands > 0 && c.marks(), "No lock is known, so only the marked work was checked, and not who "+
 		"owns a key. See simtest.LockKeys.")
+	registries := c.rules.Variables.Registries()
+	r.addIf(len(registries) > 0, "Programs register with %s, so each has had its own variables of that too.", some(registries))
 	r.addIf(c.Mismatched > 0, "%d more scenarios were not judged, because they were drawn for other TTLs than the code's: "+
 		"set the space's TTL.", c.Mismatched)
 	r.addIf(c.Undecided(), "%d scenarios are too few to tell whether the test shows anything: run at least %d.",

@@ -5,6 +5,7 @@
 package callsite
 
 import (
+	"path"
 	"reflect"
 	"runtime"
 	"slices"
@@ -89,4 +90,12 @@ func CreatorOf(stack string) string {
 	creator, _, _ = strings.Cut(creator, "\n")
 	_, id, _ := strings.Cut(creator, " in goroutine ")
 	return id
+}
+
+// pkg returns the import path of the frame's package.
+func (f Frame) pkg() string {
+	function, _, _ := strings.Cut(f.Function, "[") // type arguments may have slashes
+	folder, last := path.Split(function)
+	name, _, _ := strings.Cut(last, ".")
+	return folder + strings.ReplaceAll(name, "%2e", ".")
 }

@@ -96,8 +96,8 @@ func OfRequest(stacks []string) []Frame {
 	return append(frames, starter...)
 }
 
-// mainModule returns the path of the module whose test or program runs.
-var mainModule = sync.OnceValue(func() string {
+// MainModule returns the path of the module whose test or program runs.
+var MainModule = sync.OnceValue(func() string {
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Path != "" {
 		return info.Main.Path
 	}
@@ -109,7 +109,7 @@ func (f Frame) inTest() bool { return strings.HasSuffix(f.File, "_test.go") }
 func (f Frame) isOurs() bool { return f.isSimulator() || f.within(module+"/redlock", module+"/clock") }
 
 func (f Frame) isUsers() bool {
-	return f.inTest() || !f.isOurs() && f.within(mainModule(), "main", "command-line-arguments") && !f.isBorrowed()
+	return f.inTest() || !f.isOurs() && f.within(MainModule(), "main", "command-line-arguments") && !f.isBorrowed()
 }
 
 // isBorrowed reports whether the frame's file belongs to a dependency. A closure has the name of the function into which
@@ -146,4 +146,34 @@ func (f Frame) repository() string {
 		elements[last], _, _ = strings.Cut(elements[last], ".")
 	}
 	return strings.Join(elements[:min(n, len(elements))], "/")
+}
+
+// Panicker returns the package that has called panic, itself or through the standard library, or "". A server may have
+// recovered from the panic, and repeated it.
+func Panicker(frames []Frame) string {
+	for i, f := range slices.Backward(frames) {
+		if f.Function != "panic" {
+			continue
+		}
+		if at := slices.IndexFunc(frames[i+1:], func(f Frame) bool { return !f.isStandard() }); at >= 0 && !frames[i+1+at].isHarness() {
+			return frames[i+1+at].pkg()
+		}
+		break
+	}
+	return ""
+}
+
+// Dependencies returns the packages of libraries in a stack, the outermost first.
+func Dependencies(frames []Frame) (paths []string) {
+	for _, f := range slices.Backward(libraries(frames)) {
+		if !f.isUsers() && !f.isOurs() && !slices.Contains(paths, f.pkg()) {
+			paths = append(paths, f.pkg())
+		}
+	}
+	return paths
+}
+
+// Within reports whether the stack has a method of a type, such as "testing.(*common)".
+func (s Stack) Within(receiver string) bool {
+	return slices.ContainsFunc(s.Frames(), func(f Frame) bool { return f.within(receiver) })
 }

@@ -1,6 +1,11 @@
 package event
 
-import "driftlock/sim/history"
+import (
+	"slices"
+
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+)
 
 // A Message names a request from a client to a server or a resource, and its reply.
 type Message struct {
@@ -40,3 +45,20 @@ func NeverArrives(e *history.Event) bool { return departures.has(e) && e.Value <
 
 // IsCommand reports whether a server executes a command of the code's own Redis client, and not a request of p.Lock.
 func IsCommand(e *history.Event) bool { return e.Kind == history.Executed && e.Proc >= 0 }
+
+// UnusedServers returns the names of the servers to which the code of a service has sent nothing, not even to connect.
+func UnusedServers(h *history.History) (names []string) {
+	for node := 0; h.Scenario.Service != nil && node < len(h.Scenario.Nodes); node++ {
+		if !slices.ContainsFunc(h.All, func(e history.Event) bool { return e.Kind == history.Sent && int(e.Node) == node }) {
+			names = append(names, h.Scenario.Nodes[node].Name)
+		}
+	}
+	return names
+}
+
+// Participants returns the scenario of a run without its UnusedServers, for a list of its machines.
+func Participants(h *history.History) scenario.Scenario {
+	sc, unused := h.Scenario, UnusedServers(h)
+	sc.Nodes = slices.DeleteFunc(slices.Clone(sc.Nodes), func(n scenario.Node) bool { return slices.Contains(unused, n.Name) })
+	return sc
+}

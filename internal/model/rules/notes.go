@@ -20,6 +20,16 @@ type Notes struct {
 	// on one.
 	Checks   map[string]bool
 	Unjudged []string
+
+	// Sharing is the first of the run, or nil.
+	Sharing *Sharing
+}
+
+// A Sharing is the use of a connection by another program than has opened it.
+type Sharing struct {
+	User, Owner string // clients
+	Address     string
+	Stack       callsite.Stack
 }
 
 // A Renewal gives a key that has a TTL a later time of expiry.
@@ -69,6 +79,19 @@ func (n *Notes) AddUnreached(name, why string) {
 		n.Unreached = map[string]string{}
 	}
 	n.Unreached[name] = why
+}
+
+func (n *Notes) AddSharing(s Sharing) {
+	if n != nil && n.Sharing == nil {
+		n.Sharing = &s
+	}
+}
+
+// Reset forgets a run that is made again.
+func (n *Notes) Reset() {
+	if n != nil {
+		*n = Notes{}
+	}
 }
 
 // BeginCheck notes a check as unjudged, until the result is called.

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"driftlock/internal/overlay/variables"
 )
 
 // Rules are what the options of package simtest say about a run. So those can be ordinary options of package world,
@@ -16,6 +18,13 @@ type Rules struct {
 	Control     Choice   // whether a pass is followed by the negative control
 	Hosts       []string // the machines to which options have given a program of their own
 	HasWorkload bool     // an option has given all clients their code
+
+	// Variables are those that each program has for itself, or nil. Env is added to the environment of such a program.
+	Variables *variables.Choice
+	Env       []string
+
+	// Aliases are further addresses of servers and hosts.
+	Aliases []Alias
 
 	// Notes gets what the run tells besides its history. It may be nil.
 	Notes *Notes
@@ -63,6 +72,14 @@ type Mode struct {
 	Apart   bool // each client has servers of its own: the negative control
 	Inspect bool // the history gets its Remains, which takes a dump of all goroutines
 	NoLines bool // calls get no line, because a stack costs as much as a request
+}
+
+// Misused tells of a call that the scenario cannot honour, and reports whether there is a judge to tell.
+func (r *Rules) Misused(message string) bool {
+	if r.OnMisuse != nil {
+		r.OnMisuse(message)
+	}
+	return r.OnMisuse != nil
 }
 
 // IsLockKey reports whether the test has named a key as a lock.

@@ -9,3 +9,7 @@ var ErrLeft = errors.New("sim: some code never ends: let it return when p.Contex
 
 // ErrStandstill is part of the error of a run in which too much happens at one instant.
 var ErrStandstill = errors.New("time stands still")
+
+// An Exit is the value of the failure of a program that has exited with an error in a run without faults. It says how,
+// as in "exited with status 1".
+type Exit string

@@ -12,13 +12,18 @@ import (
 
 // protocol is the version of the interfaces in this file. The replay command may be of another version of
 // Driftlock than the test. Raise it, here and in the overlay, whenever they change.
-const protocol = 4
+const protocol = 5
 
 // Runtime is nil in an ordinary build. The overlay adds these methods to a type of package runtime.
 var Runtime, _ = any(new(runtime.Frames)).(interface {
 	MachineProtocol() int
 	MachineSystem() any // what was given to Join, or nil
 	NewSimulation() any // the Kernel of the caller's bubble
+
+	// MachinePackages visits the packages that the wrapper of the compiler has seen, in the order of their
+	// initialization. The lists have pointers to variables. Initialize expects the first to be zero, and leaves the
+	// others alone. With a problem, the package could not be prepared.
+	MachinePackages(visit func(path string, standard bool, problem string, zeroed, copied []any, initialize func()))
 })
 
 // Enabled reports whether this binary was built with the overlay, as "replay test" does.
@@ -31,8 +36,14 @@ func Compatible() bool { return Runtime.MachineProtocol() == protocol }
 type Kernel interface {
 	// NewMachine returns a Machine.
 	NewMachine(number int, seed uint64) any
-	// Join moves the caller to a machine, or to none. The runtime calls the methods of system, a System.
-	Join(machine, system any)
+	// Join moves the caller to a machine, or to none. The runtime calls the methods of system, a System. The caller
+	// sees the values of variables, a result of NewVariables, or those of the test if that is nil.
+	Join(machine, system, variables any)
+	// SetVariables gives the variables of the last call the values of the test again. Then it takes pointers to those
+	// that programs may have for themselves from now on.
+	SetVariables(variables []any, copied int)
+	// NewVariables returns those of a new program. So many of them as are copied have the test's values, and the others are zero.
+	NewVariables() any
 	// TakeWoken returns a goroutine that has become runnable, or the handle 0.
 	TakeWoken() (handle uintptr, machine int, rank, id uint64)
 	// Resume runs such a goroutine, and returns when all goroutines of the bubble are blocked.
@@ -85,7 +96,14 @@ type System interface {
 	Getpid() int
 	Notify(c chan<- os.Signal, signals []os.Signal)
 	StopNotify(c chan<- os.Signal)
-	ExitIfAsked() // os.Exit was called; it returns unless the program was told to end
+	ResetSignals(signals []os.Signal)
+	Signal(pid int, signal Signal) (taken bool) // 0 stands for the real process; if it is not taken, it is really sent
+	Exit(code int)                              // if it returns, the test binary exits
+
+	// These are for a program with variables of its own. Any other answers nil and false.
+	OwnsVariables() bool
+	Environment() Environment
+	Prints(text string) (taken bool) // to standard output or standard error
 
 	// Local returns the machine's own instance of a global value, which create makes when it first asks.
 	Local(global any, create func() any) any
@@ -107,6 +125,21 @@ type System interface {
 	Logged(text string)                                            // in place of a write of the default logger
 	Exits()                                                        // os.Exit was called
 	SetsLongTimer(wait int64, timer interface{ IsPending() bool }) // see Machine.WatchTimers
+}
+
+// A Signal is an os.Signal, which package syscall cannot name.
+type Signal = interface {
+	String() string
+	Signal()
+}
+
+// An Environment has the environment variables of a program.
+type Environment = interface {
+	Lookup(key string) (string, bool)
+	Set(key, value string)
+	Unset(key string)
+	Clear()
+	List() []string // as os.Environ
 }
 
 // A Socket is a simulated TCP socket, which listens or is connected. Package net makes a TCPListener or a TCPConn of

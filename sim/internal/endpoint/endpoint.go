@@ -29,6 +29,7 @@ type Parser interface {
 type Machine interface {
 	Now() int64    // true time
 	Wall() int64   // what the machine's wall clock shows
+	Epoch() int64  // the Unix time from which that counts
 	Booted() int64 // the true time at which the server came up last
 	Seed() uint64  // for the server's random choices
 

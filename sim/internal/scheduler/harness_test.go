@@ -35,6 +35,8 @@ type computer struct {
 	panics  []any
 	logged  []string
 
+	variables Variables
+
 	discards bool // the goroutines that are left at the end
 
 	dial   func() net.Conn // nil: dials hang
@@ -88,20 +90,24 @@ func (c *computer) run(t *testing.T, code func()) (err error) {
 		s.Add(Config{
 			Name: "c1", Seed: c.seed, Wall: wall, Mono: mono, Boot: mono, NextRun: always, Program: c.program, LongTimer: time.Hour,
 		}).Go(c, code)
-		for {
-			for s.Step() || s.FireTimers() {
-			}
-			if s.Next() == Never {
-				break
-			}
-			s.Advance(s.Next())
-		}
+		runToEnd(s)
 		err = s.Err()
 		if c.discards {
 			s.Discard()
 		}
 	})
 	return err
+}
+
+func runToEnd(s *Scheduler) {
+	for {
+		for s.Step() || s.FireTimers() {
+		}
+		if s.Next() == Never {
+			return
+		}
+		s.Advance(s.Next())
+	}
 }
 
 // simulate runs code on a machine whose clocks are at half speed.

@@ -107,10 +107,12 @@ func TestRealSockets(t *testing.T) {
 }
 
 func TestSignals(t *testing.T) {
-	wantCalls(t, &computer{}, "notify [terminated], stop", func() {
+	wantCalls(t, &computer{}, "notify [terminated], stop, reset [terminated], reset [hangup], notify [hangup]", func() {
 		c := make(chan os.Signal, 1)
 		signal.Notify(c, syscall.SIGTERM)
 		signal.Stop(c)
+		signal.Reset(syscall.SIGTERM)
+		signal.Ignore(syscall.SIGHUP)
 	})
 }
 

@@ -51,7 +51,9 @@ func (c *computer) Request(_ context.Context, _ net.Addr, method, host, path str
 
 func (c *computer) Notify(_ chan<- os.Signal, signals []os.Signal) { c.note("notify %v", signals) }
 func (c *computer) StopNotify(chan<- os.Signal)                    { c.note("stop") }
-func (*computer) ExitIfAsked()                                     {}
+func (c *computer) ResetSignals(signals []os.Signal)               { c.note("reset %v", signals) }
+func (c *computer) Raise(signal os.Signal)                         { c.note("raise %v", signal) }
+func (*computer) Exit(int)                                         {}
 
 func (c *computer) Handle(ctx context.Context) (context.Context, func(any)) {
 	return ctx, func(panicked any) {

@@ -47,6 +47,15 @@ func (s *Scheduler) Add(c Config) *Machine {
 	return m
 }
 
+// Variables are the values of package variables that one program sees. Nil stands for those of the test.
+type Variables any
+
+// SetVariables and NewVariables are as in hooks.Kernel.
+func (s *Scheduler) SetVariables(variables []any, copied int) {
+	s.kernel.SetVariables(variables, copied)
+}
+func (s *Scheduler) NewVariables() Variables { return s.kernel.NewVariables() }
+
 // Now returns the true time.
 func (s *Scheduler) Now() int64 { return s.now.Load() }
 
@@ -176,7 +185,7 @@ func (s *Scheduler) contended(waiter, holder int, id uint64) {
 	waits, holds := s.machines[waiter], s.machines[holder]
 	if now := s.Now(); waits.runs(now) && !holds.runs(now) {
 		s.fail(ErrLimit, fmt.Sprintf("%s waits for a mutex that %s holds while it is paused or has crashed. "+
-			"Simulated machines share global variables: give each its own instance, or leave out these faults",
+			"Simulated machines share package variables: give each its own with the option simtest.OwnVariables()",
 			waits.Name, holds.Name), stacks(id))
 	}
 }

@@ -22,9 +22,19 @@ type Process interface {
 	RawRead(b []byte, peek bool) (int, error)
 	Notify(c chan<- os.Signal, signals []os.Signal)
 	StopNotify(c chan<- os.Signal)
-	ExitIfAsked()
+	ResetSignals(signals []os.Signal)
+	Exit(code int)
+	OwnsVariables() bool
+	Environment() hooks.Environment
+	Prints(text string) (taken bool)
 	Request(ctx context.Context, from net.Addr, method, host, path string) (answered func(status int))
 	Handle(ctx context.Context) (_ context.Context, finished func(panicked any))
+
+	// Variables returns those that its goroutines see.
+	Variables() Variables
+
+	// Raise is called for a signal that the code sends to its own process.
+	Raise(signal os.Signal)
 
 	// Panicked is called after a panic that nothing has recovered. Then the goroutine ends.
 	Panicked(value any)
@@ -46,12 +56,12 @@ func (m *Machine) Visit(p Process, f func()) {
 	s.visiting.Store(true)
 	m.Join(p)
 	f()
-	s.kernel.Join(nil, nil)
+	s.kernel.Join(nil, nil, nil)
 	s.visiting.Store(false)
 }
 
 // Join moves the caller to the machine, along with the goroutines and timers that it starts from now on.
-func (m *Machine) Join(p Process) { m.scheduler.kernel.Join(m.kernel, &system{p, m}) }
+func (m *Machine) Join(p Process) { m.scheduler.kernel.Join(m.kernel, &system{p, m}, p.Variables()) }
 
 // A system has the methods that the edited standard library calls.
 type system struct {
@@ -66,6 +76,15 @@ func (sys *system) Hostname() string { return sys.machine.Name }
 
 // Getpid stands in for os.Getpid. The number is above those of real processes, so a signal reaches none.
 func (sys *system) Getpid() int { return 1_000_000_001 + sys.machine.number }
+
+// Signal implements hooks.System. A child process is real, and gets its signals.
+func (sys *system) Signal(pid int, signal hooks.Signal) (taken bool) {
+	if pid != 0 && pid != sys.Getpid() && pid != -sys.Getpid() {
+		return false
+	}
+	sys.Raise(signal)
+	return true
+}
 
 // Local implements hooks.System.
 func (sys *system) Local(global any, create func() any) any {
@@ -91,8 +110,8 @@ func (sys *system) Unsupported(what string) {
 // UsesLeftover ends the calling goroutine where the runtime would end the test binary.
 func (sys *system) UsesLeftover(message string) {
 	sys.stop(ErrLimit, fmt.Sprintf("%s uses a channel, timer or WaitGroup that was made in another run (%s). A package "+
-		"variable has kept it, such as a library's cache of clients: all machines and runs share those. Make the "+
-		"client in the workload with a constructor that caches nothing, or empty the cache in p.Cleanup",
+		"variable has kept it, such as a library's cache of clients: all machines and runs share those. Pass the "+
+		"option simtest.OwnVariables(), and name that library in it if it is a dependency",
 		sys.machine.Name, message))
 }
 

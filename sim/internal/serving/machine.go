@@ -4,6 +4,7 @@ package serving
 import (
 	"time"
 
+	"driftlock/internal/model/date"
 	"driftlock/internal/model/rules"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
@@ -103,6 +104,9 @@ func NoteGap(h *history.History, kind history.GapKind, name string) {
 		h.Gaps = append(h.Gaps, history.Gap{Step: h.Len(), Kind: kind, Name: name})
 	}
 }
+
+// Epoch implements endpoint.Machine.
+func (m *Machine) Epoch() int64 { return date.Epoch(m.w.Scenario.Date) }
 
 func (m *Machine) Booted() (at int64) {
 	for _, down := range m.server.Down {

@@ -11,6 +11,13 @@ import (
 
 // A Supervisor is such a driver. P is *world.Process, whose package imports this one.
 type Supervisor[P any] interface {
+	// Reserve waits until the run can have the package variables that it needs. Release gives them back to the test, also
+	// if the run is stuck.
+	Reserve() (release func())
+
+	// Boot is called by the first process of a program, before its workload.
+	Boot(p P)
+
 	// Begins is told that the calling goroutine is about to run code of a process.
 	Begins(c *cluster.Client, p P)
 
@@ -45,5 +52,21 @@ type Request[P any] struct {
 // Checks is a driver with connections to Redis.
 type Checks[P any] interface {
 	// BeginsCheck is told that the calling goroutine runs a check of Process.Eventually or Process.Cleanup from now on.
-	BeginsCheck(p P)
+	// It belongs to p, and was registered by author.
+	BeginsCheck(p, author P)
+}
+
+// A Program is what a goroutine on a machine belongs to.
+type Program interface {
+	OwnsVariables() bool
+
+	// RunMain runs the rest of the program, and does not return.
+	RunMain(main func())
+}
+
+// An Exit says how a program has ended by itself.
+type Exit struct {
+	How    string // such as "exited with status 1"
+	Failed bool
+	Stack  []byte // if it has failed
 }

@@ -40,9 +40,6 @@ const (
 // Never is the expiry of a key without a TTL. All other times here are Unix milliseconds of the server's clock.
 const Never = math.MaxInt64
 
-// epoch is what a correct clock shows at the start of a run: 2000-01-01. The store counts from there.
-const epoch = 946684800_000
-
 // An Entry is what the store has for a key.
 type Entry struct {
 	Type    Type
@@ -131,13 +128,16 @@ func (ks *Keyspace) keyOf(name string) Key {
 	return Key{Name: name}
 }
 
+// epoch returns what a correct clock shows at the start of the run. The store counts from there.
+func (ks *Keyspace) epoch() int64 { return ks.machine.Epoch() / 1e6 }
+
 // Now returns what the server's clock shows.
-func (ks *Keyspace) Now() int64 { return node.Milliseconds(ks.machine.Wall()) + epoch }
+func (ks *Keyspace) Now() int64 { return node.Milliseconds(ks.machine.Wall()) + ks.epoch() }
 
 // At calls f when the server's clock shows a time.
 func (ks *Keyspace) At(when int64, f func()) {
-	if when-epoch < node.Forever {
-		ks.machine.At((when-epoch)*1e6, f)
+	if when-ks.epoch() < node.Forever {
+		ks.machine.At((when-ks.epoch())*1e6, f)
 	}
 }
 
@@ -155,7 +155,7 @@ func (ks *Keyspace) peek(key Key) Entry {
 	if !ok {
 		return Entry{Expires: Never}
 	}
-	e := Entry{Type: String, Value: value, Expires: expires + epoch}
+	e := Entry{Type: String, Value: value, Expires: expires + ks.epoch()}
 	if expires == node.Forever {
 		e.Expires = Never
 	}
@@ -172,7 +172,7 @@ func (ks *Keyspace) put(key Key, e Entry) {
 		ks.store.Evict(ks.machine.Now(), name)
 		return
 	}
-	expires := e.Expires - epoch
+	expires := e.Expires - ks.epoch()
 	switch {
 	case e.Expires == Never:
 		expires = node.Forever

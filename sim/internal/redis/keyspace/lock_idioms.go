@@ -121,6 +121,6 @@ func (w *Writer) request(key Key, asOwner, asOther redlock.Op, ttl time.Duration
 
 // ttl returns the nearest TTL that a request can have. The put after the request sets the exact time.
 func (w *Writer) ttl(expires int64) time.Duration {
-	left := min(expires, epoch+node.Forever) - w.Now()
+	left := min(expires, w.epoch()+node.Forever) - w.Now()
 	return time.Duration(max(1, left)) * time.Millisecond
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/model/date"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 	"driftlock/sim/history"
@@ -41,6 +42,7 @@ func newStillMachine() *stillMachine {
 }
 
 func (h *stillMachine) Now() int64              { return 0 }
+func (h *stillMachine) Epoch() int64            { return date.Usual.UnixNano() }
 func (h *stillMachine) Booted() int64           { return 0 }
 func (h *stillMachine) Wall() int64             { return h.wall }
 func (h *stillMachine) Seed() uint64            { return 1 }

@@ -1,0 +1,31 @@
+package main
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"driftlock/sim"
+	"driftlock/sim/simtest"
+)
+
+func TestFixed(t *testing.T) { oneReportADay(t, "-fixed") }
+
+func oneReportADay(t *testing.T, args ...string) {
+	mailServer := func(p *sim.Process) http.Handler {
+		sent := map[string]bool{}
+		return http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			day := r.FormValue("day")
+			if sent[day] {
+				p.Fatalf("the report of %s was sent twice", day)
+			}
+			sent[day] = true
+		})
+	}
+	beforeMidnight := time.Date(2026, time.March, 31, 23, 59, 30, 0, time.UTC)
+	simtest.Check(t, sim.Service().Durable().Date(beforeMidnight),
+		func(p *sim.Process) { simtest.Main(p, main, args...) },
+		simtest.OwnVariables(),
+		simtest.Addresses("A", "localhost:6379"),
+		simtest.HTTPHost("mail.internal:8025", mailServer))
+}

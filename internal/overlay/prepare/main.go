@@ -1,0 +1,87 @@
+// Command prepare is the -toolexec wrapper of "replay test". It gives the compiler more files for each package, with
+// which a simulated program can have package variables of its own: see additions. It changes no source file.
+//
+// Package overlay builds it with the toolchain whose tools it wraps, so it imports only the standard library.
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+func main() {
+	if len(os.Args) < 2 {
+		fmt.Fprintln(os.Stderr, "prepare is for the flag -toolexec of the go command")
+		os.Exit(2)
+	}
+	err := wrap(os.Args[1], os.Args[2:])
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		os.Exit(max(exit.ExitCode(), 1))
+	} else if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+func wrap(tool string, args []string) error {
+	switch {
+	case strings.TrimSuffix(filepath.Base(tool), ".exe") != "compile":
+		return run(tool, args)
+	case slices.Equal(args, []string{"-V=full"}):
+		return printVersion(tool)
+	}
+	p, wanted := readPackage(args)
+	if !wanted {
+		return run(tool, args)
+	}
+	files, problem := p.additions()
+	if problem == nil {
+		if problem = compileWith(tool, args, p, files); problem == nil {
+			return nil
+		}
+	}
+	if compileWith(tool, args, p, []string{p.refusal(problem)}) == nil {
+		return nil
+	}
+	return run(tool, args) // it prints what is wrong with the package itself
+}
+
+func run(tool string, args []string) error {
+	cmd := exec.Command(tool, args...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	return cmd.Run()
+}
+
+// printVersion makes this program a part of the key of the build cache, so that no ordinary build gets a prepared
+// package. Its folder is named after its source.
+func printVersion(tool string) error {
+	version, err := exec.Command(tool, "-V=full").Output()
+	if err == nil {
+		_, err = fmt.Printf("%s %s\n", bytes.TrimSpace(version), filepath.Base(filepath.Dir(os.Args[0])))
+	}
+	return err
+}
+
+// compileWith compiles a package with more files. It prints nothing if that fails.
+func compileWith(tool string, args []string, p *pkg, texts []string) error {
+	for i, text := range texts {
+		file := filepath.Join(p.workDir, fmt.Sprintf("_driftlock_%d.go", i))
+		if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
+			return err
+		}
+		args = append(slices.Clip(args), file)
+	}
+	out, err := exec.Command(tool, args...).CombinedOutput()
+	if err != nil {
+		first, _, _ := strings.Cut(string(out), "\n")
+		return fmt.Errorf("its initializers do not compile a second time: %s", first)
+	}
+	_, err = os.Stdout.Write(out)
+	return err
+}

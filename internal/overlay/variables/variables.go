@@ -1,0 +1,156 @@
+// Package variables chooses the packages whose variables each simulated program has for itself.
+//
+// The wrapper in overlay/prepare has listed the variables of every package, and the runtime exchanges those that are
+// chosen here.
+package variables
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"driftlock/internal/model/callsite"
+	"driftlock/internal/overlay/hooks"
+)
+
+// A pkg is a package of the test binary. See hooks.Runtime.
+type pkg struct {
+	path, problem  string
+	standard       bool
+	zeroed, copied []any
+	initialize     func()
+}
+
+// packages returns them in the order of their initialization.
+var packages = sync.OnceValue(func() (all []pkg) {
+	hooks.Runtime.MachinePackages(func(path string, standard bool, problem string, zeroed, copied []any, initialize func()) {
+		all = append(all, pkg{path, problem, standard, zeroed, copied, initialize})
+	})
+	return all
+})
+
+// A Choice is the main module, the state of a process in the standard library, and some dependencies. Any goroutine may
+// use it. Nil is a test without simtest.OwnVariables.
+type Choice struct {
+	patterns []string
+
+	mu         sync.Mutex
+	registries []string // see Adopt
+}
+
+// With returns a choice that also has the dependencies that match some patterns.
+func (c *Choice) With(patterns ...string) *Choice {
+	if c != nil {
+		patterns = slices.Concat(c.patterns, patterns)
+	}
+	return &Choice{patterns: patterns}
+}
+
+// matches reports whether an import path is that of a pattern, or below it if that ends in "/...".
+func matches(pattern, path string) bool {
+	root, isTree := strings.CutSuffix(pattern, "/...")
+	return path == root || isTree && strings.HasPrefix(path, root+"/")
+}
+
+func (c *Choice) has(p pkg) bool {
+	named := slices.ContainsFunc(c.patterns, func(pattern string) bool { return matches(pattern, p.path) })
+	return named || p.standard || matches(callsite.MainModule()+"/...", p.path) || slices.Contains(c.Registries(), p.path)
+}
+
+// Check returns why the test binary cannot honour the choice. The hooks must be enabled.
+func (c *Choice) Check() error {
+	if len(packages()) == 0 {
+		return errors.New(`simtest.OwnVariables needs the flag -toolexec of "replay test", and the go command takes only one: leave yours out`)
+	}
+	for _, pattern := range c.patterns {
+		if !slices.ContainsFunc(packages(), func(p pkg) bool { return matches(pattern, p.path) }) {
+			return fmt.Errorf(`simtest.OwnVariables: %q matches no dependency of this test that has non-test files. `+
+				`Give an import path, with "/..." for the packages below it too. `+
+				`Packages of Driftlock and of the standard library cannot be named`, pattern)
+		}
+	}
+	for _, p := range packages() {
+		if p.problem != "" && slices.Contains(c.patterns, p.path) {
+			return fmt.Errorf("simtest.OwnVariables: programs cannot have their own variables of %s: %s", p.path, p.problem)
+		}
+	}
+	return nil
+}
+
+// Unprepared returns the chosen packages that stay shared, each with the reason.
+func (c *Choice) Unprepared() (list []string) {
+	if c == nil {
+		return nil
+	}
+	for _, p := range packages() {
+		if p.problem != "" && c.has(p) {
+			list = append(list, fmt.Sprintf("%s (%s)", p.path, p.problem))
+		}
+	}
+	return list
+}
+
+// Registries returns the packages that Adopt has added.
+func (c *Choice) Registries() []string {
+	if c == nil {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clip(c.registries)
+}
+
+// Adopt adds a shared package that has called panic, and reports whether there was one. That is how registries refuse a
+// name that another program, or the test binary's own start, has taken. If the panic had another reason, it recurs.
+func (c *Choice) Adopt(value any, stack string) bool {
+	if _, isFault := value.(runtime.Error); c == nil || isFault {
+		return false
+	}
+	path := callsite.Panicker(callsite.Parse(stack))
+	i := slices.IndexFunc(packages(), func(p pkg) bool { return p.path == path })
+	if i < 0 || packages()[i].problem != "" || c.has(packages()[i]) {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.registries = append(c.registries, path)
+	return true
+}
+
+// A Set is what is chosen for one run.
+type Set struct {
+	Variables []any // pointers to them
+	Copied    int   // how many, at the beginning, start with the test's values
+
+	initializers []func()
+}
+
+// Set returns what is chosen now.
+func (c *Choice) Set() *Set {
+	// A program may assign these, but their packages cannot be initialized again.
+	s := &Set{Variables: []any{&os.Args, &time.Local, &http.DefaultClient, &http.DefaultTransport, &http.DefaultServeMux}}
+	var zeroed []any
+	for _, p := range packages() {
+		if c.has(p) {
+			s.Variables, zeroed = append(s.Variables, p.copied...), append(zeroed, p.zeroed...)
+			s.initializers = append(s.initializers, p.initialize)
+		}
+	}
+	s.Copied, s.Variables = len(s.Variables), append(s.Variables, zeroed...)
+	return s
+}
+
+// Initialize does what precedes main. The caller must have new variables of the set.
+func (s *Set) Initialize(program string) {
+	os.Args, http.DefaultServeMux = []string{program}, http.NewServeMux()
+	http.DefaultClient = new(*http.DefaultClient) // programs set its Timeout
+	for _, initialize := range s.initializers {
+		initialize()
+	}
+}

@@ -1,0 +1,1 @@
+// This file is enough to make the go command call the assembler.

@@ -1,0 +1,89 @@
+package simtest
+
+import (
+	"os"
+	"testing"
+
+	"driftlock/internal/model/rules"
+	"driftlock/internal/overlay/variables"
+	"driftlock/sim"
+	"driftlock/sim/internal/scheduler"
+	"driftlock/sim/internal/supervision"
+	"driftlock/sim/world"
+)
+
+// OwnVariables gives each client and host its own package variables, as each replica has in production:
+//
+//	simtest.Check(t, sim.Service(), work, simtest.OwnVariables())
+//
+// At each start and restart, the initializers and init functions of the main module run on the simulated machine. The
+// arguments name dependencies that are treated alike, by an import path or a pattern such as "example.com/cache/...".
+// Variables of test files stay shared. What the test has assigned to any other is undone, so assign it in the workload.
+//
+// A program then also has its own flags, arguments, environment and default loggers, and what it prints goes into the
+// trace. os.Exit and log.Fatal end only that program, and it starts again after a backoff. An exit with an error fails
+// the test if the run has no fault.
+//
+// It needs "replay test", and the test must not call t.Parallel. See docs/existing-application.md.
+func OwnVariables(dependencies ...string) sim.Option {
+	first := new(variables.Choice).With(dependencies...) // it learns of registries, so it outlasts the runs
+	return world.WithRules(func(r *rules.Rules) {
+		if r.Variables == nil {
+			r.Variables = first
+		} else {
+			r.Variables = r.Variables.With(dependencies...)
+		}
+	})
+}
+
+// Main runs the function main of a command as the rest of p's program, with some arguments after its name in os.Args:
+//
+//	work := func(p *sim.Process) { simtest.Main(p, main, "-id", p.Name()) }
+//
+// As in production, the program ends when main returns, and at a SIGTERM that it does not handle. So Main never
+// returns. It needs the option [OwnVariables].
+func Main(p *sim.Process, main func(), args ...string) {
+	program, ok := scheduler.CurrentProcess().(supervision.Program)
+	if !ok || !program.OwnsVariables() {
+		p.Fatalf("simtest.Main needs the option simtest.OwnVariables()")
+		return
+	}
+	os.Args = append(os.Args, args...)
+	program.RunMain(main)
+}
+
+// Env adds variables to the environment with which each program starts, which is otherwise that of the test. In a value,
+// $HOSTNAME stands for the name of the machine:
+//
+//	simtest.Env("REDIS_ADDR=A:6379", "POD_NAME=$HOSTNAME")
+//
+// It needs the option [OwnVariables].
+func Env(settings ...string) sim.Option {
+	return world.WithRules(func(r *rules.Rules) { r.Env = append(r.Env, settings...) })
+}
+
+// Addresses gives a server or a host further addresses, so that the code's configuration can stay as it is:
+//
+//	simtest.Addresses("A", "localhost:6379", "cache.internal:6380")
+//	simtest.Addresses("api:8080", "api.example.com:80")
+//
+// If the machine is given without a port, an address leads to the port of Redis on a server, and to its own port on a
+// host. An address without a port is another name of the machine. It needs "replay test".
+func Addresses(machine string, addresses ...string) sim.Option {
+	return world.WithRules(func(r *rules.Rules) {
+		for _, address := range addresses {
+			r.Aliases = append(r.Aliases, rules.Alias{Address: rules.Endpoint(address), Target: rules.Endpoint(machine)})
+		}
+	})
+}
+
+// refuseParallel fails a parallel test. Others would see the variables of its programs.
+func refuseParallel(t *testing.T) {
+	t.Helper()
+	defer func() {
+		if t.Helper(); recover() != nil {
+			t.Fatal("simtest.OwnVariables exchanges the package variables of the whole test binary, so remove t.Parallel from this test")
+		}
+	}()
+	t.Setenv("DRIFTLOCK_OWN_VARIABLES", "1") // it panics in a parallel test, and lets a later t.Parallel do so
+}
