@@ -24,7 +24,8 @@ func testCommand() *cobra.Command {
 package simtest, all code then runs on its simulated machine, dependencies included:
 package time shows that machine's clocks, a pause or crash stops its goroutines, net.Dial
 reaches the simulated servers, the default logger writes into the trace, and the seed
-decides goroutine order and randomness.
+decides goroutine order and randomness. With simtest.OwnVariables, each program has its
+own package variables.
 
 The Go installation is not changed. The first run compiles the standard library and your
 dependencies again. The overlay is kept in the user's cache folder, or in DRIFTLOCK_CACHE.

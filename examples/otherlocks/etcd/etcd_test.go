@@ -1,0 +1,65 @@
+// Package etcd runs an unmodified etcd server as a host, and tests the mutex of its client. There is no Redis.
+package etcd
+
+import (
+	"net/url"
+	"testing"
+	"time"
+
+	"driftlock/examples/otherlocks/expect"
+	"driftlock/sim"
+	"driftlock/sim/simtest"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+	"go.etcd.io/etcd/server/v3/embed"
+	"go.uber.org/zap"
+)
+
+func server(t *testing.T) sim.Option {
+	return simtest.Host("etcd", func(p *sim.Process) {
+		config := embed.NewConfig()
+		config.Dir = p.Shared("disk", func() any { return t.TempDir() }).(string)
+		config.UnsafeNoFsync, config.ZapLoggerBuilder = true, embed.NewZapLoggerBuilder(zap.NewNop())
+		config.ListenClientUrls = []url.URL{{Scheme: "http", Host: "0.0.0.0:2379"}}
+		config.AdvertiseClientUrls = []url.URL{{Scheme: "http", Host: "etcd:2379"}}
+		etcd, err := embed.StartEtcd(config)
+		if err != nil {
+			p.Fatalf("etcd did not start: %v", err)
+			return
+		}
+		defer etcd.Close()
+		<-p.Context().Done()
+	})
+}
+
+// worksAlone works for some time under a mutex whose lease has a TTL in seconds.
+func worksAlone(t *testing.T, ttl int, work time.Duration) {
+	simtest.RequireMachines(t)
+	simtest.Check(t, sim.Service().Nodes(0, 0).Durable(), func(p *sim.Process) {
+		client, err := clientv3.New(clientv3.Config{Endpoints: []string{"etcd:2379"}, Context: p.Context(), Logger: zap.NewNop()})
+		if err != nil {
+			return
+		}
+		defer client.Close()
+		session, err := concurrency.NewSession(client, concurrency.WithTTL(ttl))
+		if err != nil {
+			return
+		}
+		defer session.Close()
+		mutex := concurrency.NewMutex(session, "/lock")
+		if mutex.Lock(p.Context()) != nil {
+			return
+		}
+		defer mutex.Unlock(p.Context())
+		defer p.Critical("work")()
+		p.Sleep(work)
+	}, server(t))
+}
+
+// A holder that is cut off from etcd works on after its lease has ended.
+func TestWorkOutlastsLease(t *testing.T) {
+	expect.Failure(t, `(?s)two-holders in .*With: +clients c1, c2; host etcd\n`, func() { worksAlone(t, 10, 20*time.Second) })
+}
+
+func TestLeaseOutlastsRun(t *testing.T) { worksAlone(t, 3600, 2*time.Second) }

@@ -1,0 +1,51 @@
+// Package gozero tests the RedisLock of go-zero, which keeps a client for each address in a package variable.
+package gozero
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"driftlock/examples/otherlocks/expect"
+	"driftlock/sim"
+	"driftlock/sim/simtest"
+
+	"github.com/zeromicro/go-zero/core/stores/redis"
+)
+
+// ownClients names the package that caches them.
+var ownClients = simtest.OwnVariables("github.com/zeromicro/go-zero/core/stores/redis")
+
+// update changes a row under a lock of five seconds, and gives up after some time.
+func update(limit time.Duration) sim.Workload {
+	return func(p *sim.Process) {
+		lock := redis.NewRedisLock(redis.New("A:6379"), "lock")
+		lock.SetExpire(5)
+		for p.Sleep(time.Second) == nil {
+			ctx, cancel := context.WithTimeout(p.Context(), limit)
+			if held, _ := lock.AcquireCtx(ctx); held {
+				if row := p.Resource("row"); row.Read(ctx) == nil && p.Sleep(time.Second) == nil {
+					row.Write(ctx)
+				}
+				lock.Release()
+			}
+			cancel()
+		}
+	}
+}
+
+func TestWithinTheTTL(t *testing.T) {
+	simtest.Check(t, sim.Service(), update(4*time.Second), ownClients, simtest.LockKeys("lock"))
+}
+
+func TestBeyondTheTTL(t *testing.T) {
+	expect.Failure(t, `(?s)(lost-update|stale-write) in aimed run .*Cause: +c\d was paused`, func() {
+		simtest.Check(t, sim.Service(), update(time.Minute), ownClients, simtest.LockKeys("lock"))
+	})
+}
+
+func TestSharedClients(t *testing.T) {
+	expect.Failure(t, `simtest.OwnVariables\("github.com/zeromicro/go-zero/core/stores/redis"\)`, func() {
+		simtest.Check(t, sim.Service(), update(4*time.Second), simtest.LockKeys("lock"))
+	})
+}
