@@ -37,12 +37,8 @@ func measureChecks() error {
 		figures, err := medians(len(binaries), *rounds, func(i int) ([]float64, error) {
 			// With a count, both make the same number of random runs however fast they are.
 			only := "-test.run=^TestCorrect" + name + "OnMachines$"
-			test := exec.Command(binaries[i], only, "-rapid.seed=1", "-rapid.checks=100")
-			test.Dir = dir
-			if out, err := test.CombinedOutput(); err != nil {
-				return nil, fmt.Errorf("%v: %w\n%s", test, err, out)
-			}
-			return []float64{(test.ProcessState.UserTime() + test.ProcessState.SystemTime()).Seconds()}, nil
+			seconds, err := processorTime(dir, binaries[i], only, "-rapid.seed=1", "-rapid.checks=100")
+			return []float64{seconds}, err
 		})
 		if err != nil {
 			return err

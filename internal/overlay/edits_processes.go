@@ -6,6 +6,19 @@ func processes() []purpose {
 	const env, sql, group, owned = "os/env.go", "database/sql/sql.go", "sync/waitgroup.go", "ownEnvironment() != nil"
 	environment := func(function, code string) edit { return after(env, "\nfunc "+function+"(...{", owned, code) }
 	return []purpose{{
+		// Only a build with the wrapper has packages, so these have no switch. internal/testkit/application tests them.
+		"A goroutine of a real init function must not run while its variables are a program's.",
+		"TestOwnVariables", []edit{
+			{"runtime/proc.go", "\tnewg.parentGoid = callergp.goid", "@; newg.sim.origin = machineOrigin(callergp)"},
+			{"runtime/proc.go", "\n\tif sched.disable.user && !schedEnabled(gp) {", "if machineHolds(gp) { goto top };@"},
+		},
+	}, {
+		"The test's flags are parsed, although those of a program may not be.",
+		"TestOwnFlags", []edit{
+			before("testing/testing.go", `panic("testing: Short called before Parse")`, "onMachine()", "return *short"),
+			before("testing/testing.go", `panic("testing: Verbose called before Parse")`, "onMachine()", "return chatty.on"),
+		},
+	}, {
 		"A WaitGroup in a package variable has one address in all programs.",
 		"TestOwnWaitGroup", []edit{
 			{group, "runtime_Semrelease(&wg.sema", "runtime_Semrelease(wg.semaphore($on)"},

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/model/alias"
 	"driftlock/sim/internal/endpoint"
 )
 
@@ -36,7 +36,7 @@ func (p process) canonical(host string) string {
 
 // lookUpAlias returns the IP address of a name that only an alias has, or nil.
 func (p process) lookUpAlias(host string) net.IP {
-	n := slices.IndexFunc(p.d.w.Rules().Aliases, func(a rules.Alias) bool {
+	n := slices.IndexFunc(p.d.w.Rules().Aliases, func(a alias.Alias) bool {
 		name, _ := a.Address.Split()
 		return strings.EqualFold(strings.TrimSuffix(host, "."), strings.TrimSuffix(name, "."))
 	})
@@ -63,4 +63,17 @@ func (p process) followAlias(host, port string) (_, _ string) {
 		return machine, cmp.Or(target, port)
 	}
 	return host, port
+}
+
+// ownAddress returns where the caller listens if it asks for an address, which may be an alias of its machine.
+func (p process) ownAddress(at net.TCPAddr) net.TCPAddr {
+	if at.IP == nil || at.IP.IsUnspecified() || at.IP.IsLoopback() {
+		return at
+	}
+	machine, port := p.followAlias(at.IP.String(), strconv.Itoa(at.Port))
+	if to, ip := p.peer(machine); to == p.client.ID {
+		at.IP = ip
+		at.Port, _ = strconv.Atoi(port) // alias.Check has seen it
+	}
+	return at
 }

@@ -87,11 +87,6 @@ func (d *core) inBubble(run func(t *testing.T)) (left bool, err error) {
 	return false, nil
 }
 
-// reading returns the time that a client's clock shows when it has counted ns nanoseconds.
-func (d *core) reading(ns int64) time.Time {
-	return world.Reading(ns).Add(date.Shift(d.w.Scenario.Date))
-}
-
 // begin prepares a run, in its bubble.
 func (d *core) begin() {
 	d.ended, d.wakeup = make(chan struct{}), make(chan struct{}, 1)

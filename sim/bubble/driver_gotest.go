@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"driftlock/internal/model/date"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/queue"
@@ -92,5 +93,5 @@ func (d *bubbleDriver) nextRun(c *cluster.Client, now int64) int64 {
 }
 
 func (d *bubbleDriver) timeOf(_ *cluster.Client, reading int64) time.Time {
-	return d.reading(reading)
+	return date.Shifted(world.Reading(reading), d.w.Scenario.Date)
 }

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"driftlock/internal/model/date"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/overlay/variables"
 	"driftlock/sim/cluster"
@@ -106,10 +107,11 @@ func (d *machineDriver) nextRun(c *cluster.Client, now int64) int64 {
 // timeOf gives the time a monotonic reading, as in production, because code may pass it to package time, as in
 // context.WithDeadline. Then the error of the wall clock does not count.
 func (d *machineDriver) timeOf(c *cluster.Client, reading int64) time.Time {
+	t := date.Shifted(world.Reading(reading), d.w.Scenario.Date)
 	if d.w.Scenario.ClockOf(c.ID) == scenario.Wall {
-		return d.reading(reading)
+		return t
 	}
-	return scheduler.WithMonotonic(d.reading(reading), d.programNumber(c))
+	return scheduler.WithMonotonic(t, d.programNumber(c))
 }
 
 // programNumber returns the scheduler.Config.Program of a client.

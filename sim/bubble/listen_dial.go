@@ -65,7 +65,7 @@ func (n *peers) endListeners() {
 // Listen implements scheduler.Process.
 func (p process) Listen(at *net.TCPAddr) (net.Conn, error) {
 	n := p.acquirePeers()
-	kernel, err := n.Listen(p.client, *at)
+	kernel, err := n.Listen(p.client, p.ownAddress(*at))
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func (p process) dialPeer(ctx context.Context, to int, remote net.TCPAddr, addre
 	s.kernel.Close()
 	if err == syscall.ECONNREFUSED {
 		if err = os.NewSyscallError("connect", err); remote.IP.IsLoopback() { // as in localhost:6379
-			err = fmt.Errorf("%w (%s)", err, p.unknown())
+			err = fmt.Errorf("%w (nothing listens on that port of %s; %s)", err, p.client.Conf.Name, p.unknown())
 		}
 		p.noteGap(history.ClosedPort, address, fmt.Sprintf("dial tcp %s: %v", address, err))
 	}

@@ -37,10 +37,21 @@ func (p process) Prints(text string) (taken bool) {
 	if !p.OwnsVariables() || callsite.Here().Within("testing.(*chattyPrinter)") {
 		return false
 	}
-	if strings.TrimSpace(text) != "" {
-		p.Logged(text)
+	const longest = 1000
+	p.d.fleet.Acquire()
+	if p.program.unfinished += text; strings.HasSuffix(text, "\n") || len(p.program.unfinished) > longest {
+		p.finishLine()
 	}
 	return true
+}
+
+// finishLine logs what the program has printed since the end of its last line.
+func (p process) finishLine() {
+	p.d.fleet.Acquire()
+	text := p.program.unfinished
+	if p.program.unfinished = ""; strings.TrimSpace(text) != "" {
+		p.Logged(text)
+	}
 }
 
 // Exits implements scheduler.Process. There will be no trace, and the reason is probably what was logged last, as by

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/overlay/variables"
 	"driftlock/sim/cluster"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/internal/supervision"
@@ -22,6 +23,7 @@ type program struct {
 	variables   scheduler.Variables // nil: it shares those of the test, and its environment and output too
 	environment *environment        // nil until it boots
 	signals     signals
+	unfinished  string // the line that it is printing
 }
 
 // variablesInUse is held during a run in which programs have their own variables, because there is one place for each.
@@ -29,14 +31,16 @@ var variablesInUse sync.Mutex
 
 // Reserve is called by the world before a run.
 func (d *machineDriver) Reserve() (release func()) {
-	choice := d.w.Rules().Variables
-	if choice == nil {
+	choice, ok := d.w.Rules().Variables.(*variables.Choice)
+	if !ok {
 		return func() {}
 	}
 	variablesInUse.Lock()
 	d.variables = choice.Set()
+	hooks.Runtime.HoldGoroutines(d.variables.Packages)
 	return func() {
 		defer variablesInUse.Unlock()
+		defer hooks.Runtime.HoldGoroutines(nil)
 		if d.fleet != nil {
 			d.fleet.SetVariables(nil, 0)
 		}
@@ -90,8 +94,7 @@ func (p process) endOnSIGTERM() (stop func() bool) {
 
 // Exit implements scheduler.Process.
 func (p process) Exit(code int) {
-	isCheck := scheduler.Current() != p.d.fleet.clients[p.client.Slot] || p.d.enterCheck()
-	switch {
+	switch isCheck := p.isCheck(); {
 	case isCheck && p.OwnsVariables():
 		panic(fmt.Sprintf("os.Exit(%d) in a check of the test", code))
 	case isCheck:
@@ -100,11 +103,17 @@ func (p process) Exit(code int) {
 	}
 }
 
+// isCheck reports whether the caller runs a check of the test, which has no program to end.
+func (p process) isCheck() bool {
+	return scheduler.Current() != p.d.fleet.clients[p.client.Slot] || p.d.enterCheck()
+}
+
 // quit ends the caller's program. The goroutine ends when its machine unwinds, as after a crash.
 func (p process) quit(exit supervision.Exit) {
-	if exit.Failed {
+	if exit.Failed = exit.Failed && !p.program.signals.raisedSIGTERM; exit.Failed {
 		exit.Stack = debug.Stack()
 	}
+	p.finishLine()
 	p.d.atRest(func() { p.d.w.Quit(p.client, exit) })
 	p.d.fleet.Yield()
 	runtime.Goexit()

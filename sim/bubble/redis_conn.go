@@ -150,8 +150,6 @@ func (c *conn) Write(b []byte) (int, error) {
 	var onReply func()
 	if n > 0 {
 		c.d.driver.Enter(c.p, history.Sent, c.name+string(data))
-	}
-	if n > 0 {
 		c.d.noteUse(c.p, func() string { return fmt.Sprintf("%s:%d", c.name, endpoint.Port) })
 	}
 	if n > 0 && m.Setup {

@@ -15,6 +15,7 @@ import (
 type signals struct {
 	subscriptions []*subscription
 	shutdownSent  bool // a channel has been sent the SIGTERM of a shutdown
+	raisedSIGTERM bool // the program has sent itself one
 }
 
 // A subscription is a call of signal.Notify.
@@ -108,7 +109,10 @@ var fatalSignals = []os.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, 
 
 // Raise implements scheduler.Process.
 func (p process) Raise(signal os.Signal) {
-	if p.d.fleet.Acquire(); !p.program.signals.send(signal) && slices.Contains(fatalSignals, signal) {
+	p.d.fleet.Acquire()
+	all := &p.program.signals
+	all.raisedSIGTERM = all.raisedSIGTERM || signal == syscall.SIGTERM
+	if !all.send(signal) && slices.Contains(fatalSignals, signal) && !p.isCheck() {
 		p.quit(supervision.Exit{How: fmt.Sprintf("ended itself with a signal (%v)", signal), Failed: true})
 	}
 }

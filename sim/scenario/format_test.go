@@ -1,9 +1,6 @@
 package scenario
 
 import (
-	"driftlock/clock"
-	"driftlock/internal/model/fault"
-	"driftlock/sim/flawed"
 	"maps"
 	"os"
 	"reflect"
@@ -11,6 +8,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/fault"
+	"driftlock/sim/flawed"
 )
 
 // TestFormatIsDocumented: docs/scenario-format.md has a row for each field and contains each
@@ -49,6 +51,9 @@ func TestFormatIsDocumented(t *testing.T) {
 
 // collect adds the paths of all fields of a type, such as "clients[].steps[].do".
 func collect(t reflect.Type, path string, fields map[string]bool) {
+	if t == reflect.TypeFor[time.Time]() { // it is one text
+		return
+	}
 	switch {
 	case t.Kind() == reflect.Pointer, t.Kind() == reflect.Map:
 		collect(t.Elem(), path, fields)

@@ -4,6 +4,7 @@ import (
 	"os"
 	"testing"
 
+	"driftlock/internal/model/alias"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/overlay/variables"
 	"driftlock/sim"
@@ -26,13 +27,9 @@ import (
 //
 // It needs "replay test", and the test must not call t.Parallel. See docs/existing-application.md.
 func OwnVariables(dependencies ...string) sim.Option {
-	first := new(variables.Choice).With(dependencies...) // it learns of registries, so it outlasts the runs
 	return world.WithRules(func(r *rules.Rules) {
-		if r.Variables == nil {
-			r.Variables = first
-		} else {
-			r.Variables = r.Variables.With(dependencies...)
-		}
+		earlier, _ := r.Variables.(*variables.Choice)
+		r.Variables = earlier.With(dependencies...)
 	})
 }
 
@@ -40,8 +37,10 @@ func OwnVariables(dependencies ...string) sim.Option {
 //
 //	work := func(p *sim.Process) { simtest.Main(p, main, "-id", p.Name()) }
 //
-// As in production, the program ends when main returns, and at a SIGTERM that it does not handle. So Main never
-// returns. It needs the option [OwnVariables].
+// As in production, the program ends when main returns, and at a SIGTERM that it does not handle. Main never
+// returns: a supervisor starts a new program. For a job that should run once, set os.Args and call main directly.
+//
+// It needs the option [OwnVariables].
 func Main(p *sim.Process, main func(), args ...string) {
 	program, ok := scheduler.CurrentProcess().(supervision.Program)
 	if !ok || !program.OwnsVariables() {
@@ -72,7 +71,7 @@ func Env(settings ...string) sim.Option {
 func Addresses(machine string, addresses ...string) sim.Option {
 	return world.WithRules(func(r *rules.Rules) {
 		for _, address := range addresses {
-			r.Aliases = append(r.Aliases, rules.Alias{Address: rules.Endpoint(address), Target: rules.Endpoint(machine)})
+			r.Aliases = append(r.Aliases, alias.Alias{Address: alias.Endpoint(address), Target: alias.Endpoint(machine)})
 		}
 	})
 }

@@ -18,9 +18,6 @@ var ofClients = time.FixedZone("UTC", 0)
 // Reading returns the time that a client's clock shows when it has counted ns nanoseconds, in a scenario without a Date.
 func Reading(ns int64) time.Time { return date.Usual.Add(time.Duration(ns)).In(ofClients) }
 
-// timeAt is Reading for the scenario of the run.
-func (w *World) timeAt(ns int64) time.Time { return Reading(ns).Add(date.Shift(w.Scenario.Date)) }
-
 // A coroutineClock is the clock of a client's code. Code can't wait for it on a channel.
 type coroutineClock struct{ c *coroutineClient }
 
@@ -35,7 +32,7 @@ func (k coroutineClock) Now() time.Time {
 	}
 	c.d.Enter(nil, history.Read, "")
 	c.d.w.Note(&history.Event{Kind: history.Read, Client: int16(c.ID), Node: -1, Proc: proc})
-	return c.d.w.timeAt(c.Local())
+	return date.Shifted(Reading(c.Local()), c.d.w.Scenario.Date)
 }
 
 func (k coroutineClock) Since(t time.Time) time.Duration { return k.Now().Sub(t) }

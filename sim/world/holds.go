@@ -56,7 +56,7 @@ func (p *Process) Holds(key string, until time.Time) {
 	owner, value := p.lastSet(key), int64(scenario.Never)
 	if !until.IsZero() {
 		value = p.reading(until)
-		until = p.w.timeAt(value)
+		until = date.Shifted(Reading(value), p.w.Scenario.Date)
 	}
 	e := history.Event{Kind: history.Extended, Value: value, Nth: milliseconds(time.Duration(p.ttl.Load()))}
 	if b := p.claimOn(key); b != nil && (owner == "" || b.owner == owner) {

@@ -3,12 +3,14 @@
 package world
 
 import (
+	"errors"
 	"runtime"
 	"slices"
 	"time"
 
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
+	"driftlock/internal/model/simerr"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
@@ -140,7 +142,11 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 		return nil, err
 	}
 	w.reset(r.opts.most)
-	if err := r.drive(w); err != nil {
+	if err := r.drive(w); w.adoptsRegistry(err) {
+		w.driver.Close()
+		w.rules.Notes.Reset()
+		return r.Run(sc)
+	} else if err != nil {
 		return nil, err
 	}
 	r.last = &w.History
@@ -152,14 +158,21 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 	if w.failure == nil {
 		runtime.Goexit()
 	}
-	if w.rules.Variables.Adopt(w.failure.Value, w.failure.Stack) {
-		w.rules.Notes.Reset()
-		return r.Run(sc)
-	}
 	for _, tell := range r.opts.panics {
 		tell(*w.failure)
 	}
 	panic(w.failure.Value)
+}
+
+// adoptsRegistry reports whether a run has failed in a shared package, of which programs now have their own variables.
+func (w *World) adoptsRegistry(err error) bool {
+	if w.rules.Variables == nil {
+		return false
+	}
+	if limit, ok := errors.AsType[*callsite.StackError](err); ok && errors.Is(err, simerr.ErrLimit) {
+		return w.rules.Variables.Adopt(limit, limit.Traces)
+	}
+	return err == nil && w.failure != nil && w.rules.Variables.Adopt(w.failure.Value, w.failure.Stack)
 }
 
 func (r *Runner) newWorld() *World {

@@ -41,13 +41,17 @@ func (w *World) Quit(c *cluster.Client, exit supervision.Exit) {
 			ErrTooLong, w.supervised))
 		return
 	default:
-		w.supervised++
+		if w.supervised++; exit.Failed {
+			w.rules.Notes.AddExit(c.ID, exit.How)
+		}
 		program.restart = w.backoff(c.ID, program.began)
 	}
 	w.exit(c, history.Event{Kind: history.Ended, Value: 1, Note: w.History.Number("its program " + exit.How)})
 }
 
-// Exited ends a program that has called os.Exit. It is for a Driver.
+// Exited ends a program that has called os.Exit.
+//
+// Deprecated: It is a part of the simulator, which no longer calls it.
 func (w *World) Exited(c *cluster.Client) { w.Quit(c, supervision.Exit{How: "has called os.Exit"}) }
 
 // plannedPrograms returns how many the scenario itself may start.

@@ -45,7 +45,7 @@ func TestBeyondTheTTL(t *testing.T) {
 }
 
 func TestSharedClients(t *testing.T) {
-	expect.Failure(t, `simtest.OwnVariables\("github.com/zeromicro/go-zero/core/stores/redis"\)`, func() {
+	expect.Failure(t, `(?s)simtest.OwnVariables.*go-zero/core/stores/redis`, func() {
 		simtest.Check(t, sim.Service(), update(4*time.Second), simtest.LockKeys("lock"))
 	})
 }

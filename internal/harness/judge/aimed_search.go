@@ -119,7 +119,9 @@ func (a *aimer) runCalmly() {
 				clear(a.seen) // with rivals that come later, the same fault has other effects
 			}
 			a.queueCalls(o, 0)
-			a.observe(o)
+			if a.observe(o); i == 0 {
+				a.Coverage.noteCalmExit(o)
+			}
 		}
 	}
 }

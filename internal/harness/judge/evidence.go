@@ -51,6 +51,8 @@ type Evidence struct {
 	attempts   int               // runs in which the code tried to reach another machine
 	exchanges  int               // and in which one has answered it in its protocol
 
+	calmExit *Inconclusive // see noteCalmExit
+
 	controls     int    // runs of the negative control
 	noticed      string // how the test noticed in one of them
 	controlError string // how one of them has failed for another reason

@@ -119,41 +119,41 @@ func (o *Outcome) line() string {
 // writeFinalState says what was left in Redis and where the code waited, if it did not recover or return, or
 // called p.Fatalf.
 func (o *Outcome) writeFinalState(w io.Writer) {
-	const shown = 20
 	v := o.Violation
 	if o.Failure != Fatal && (v == nil || v.Invariant != scenario.NoRecovery && v.Invariant != scenario.StuckShutdown) {
 		return
 	}
-	list := func(head string, texts []string) {
-		if len(texts) > shown {
-			texts = append(texts[:shown:shown], fmt.Sprintf("and %d more", len(texts)-shown))
-		}
-		for _, text := range texts {
-			story.Para(w, fmt.Sprintf("%-9s", head), text)
-			head = ""
-		}
-	}
 	if i := slices.IndexFunc(o.History.Remains, func(r history.Remains) bool { return r.At == o.at() }); i >= 0 {
-		list("Redis:", o.History.Remains[i].Keys)
-		list("Waits:", o.History.Remains[i].Waits)
+		writeList(w, "Redis:", o.History.Remains[i].Keys)
+		writeList(w, "Waits:", o.History.Remains[i].Waits)
 	}
 }
 
 // writeLastLines says what a program has printed before it exited.
 func (o *Outcome) writeLastLines(w io.Writer) {
-	const shown = 10
-	if o.Failure != Quit {
-		return
+	if o.Failure == Quit {
+		writeList(w, "Output:", o.lastLines(o.Panic.Process))
 	}
-	var lines []string
+}
+
+func (o *Outcome) lastLines(client string) (lines []string) {
+	const shown = 10
 	for _, log := range o.History.Logs {
-		if o.History.Scenario.Clients[log.Client].Name == o.Panic.Process {
+		if o.History.Scenario.Clients[log.Client].Name == client {
 			lines = append(lines, strings.Split(log.Text, "\n")...)
 		}
 	}
-	head := "Output:"
-	for _, line := range lines[max(0, len(lines)-shown):] {
-		story.Para(w, fmt.Sprintf("%-9s", head), line)
+	return lines[max(0, len(lines)-shown):]
+}
+
+// writeList writes a paragraph for each of the first texts.
+func writeList(w io.Writer, head string, texts []string) {
+	const shown = 20
+	if len(texts) > shown {
+		texts = append(texts[:shown:shown], fmt.Sprintf("and %d more", len(texts)-shown))
+	}
+	for _, text := range texts {
+		story.Para(w, fmt.Sprintf("%-9s", head), text)
 		head = ""
 	}
 }

@@ -52,6 +52,7 @@ const (
 
 // reasons are in the order in which they are reported: a reason comes before those that may follow from it.
 var reasons = slices.Concat([]reason{
+	{"calm-exit", always, func(e *Evidence, _ Claim) *Inconclusive { return e.calmExit }},
 	{"idle-host", always, idleHost},
 	{"never-worked", always, neverWorked},
 	{"only-refusals", always, onlyRefusals},

@@ -19,6 +19,7 @@ func conclusive() Evidence {
 func TestEachReasonToShowNothing(t *testing.T) {
 	never := func(name string) map[string]bool { return map[string]bool{name: false} }
 	changes := map[string]func(e *Evidence){
+		"calm-exit":     func(e *Evidence) { e.calmExit = &Inconclusive{"c1 exited", "Its last lines"} },
 		"idle-host":     func(e *Evidence) { e.hosts = never("storage") },
 		"never-worked":  func(e *Evidence) { e.worked = never("script 1a2b") },
 		"only-refusals": func(e *Evidence) { e.Grants, e.refusal = 0, "no quorum" },

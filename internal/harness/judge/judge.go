@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/model/alias"
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/model/settings"
@@ -92,11 +93,11 @@ func checkProgramOptions(r *rules.Rules) error {
 	case malformed >= 0:
 		return fmt.Errorf(`simtest.Env: %q must have the form "KEY=value"`, r.Env[malformed])
 	case r.Variables != nil:
-		return errors.Join(r.Variables.Check(), r.CheckAliases())
+		return errors.Join(r.Variables.Check(), alias.Check(r.Aliases))
 	case len(r.Env) > 0:
 		return errors.New("simtest.Env needs the option simtest.OwnVariables(), without which programs share the test's environment")
 	}
-	return r.CheckAliases()
+	return alias.Check(r.Aliases)
 }
 
 // New returns a Judge whose clients run w or, if that is nil, the steps of their scenario. Test may be nil.
@@ -107,7 +108,7 @@ func New(test Test, w world.Workload, options ...world.Option) *Judge {
 	}
 	onPanic := world.OnPanic(func(p world.Panic) { j.panicked = &p })
 	reports := world.WithRules(func(r *rules.Rules) {
-		r.Mode, r.Notes = &j.mode, &j.notes
+		r.Mode, r.Notes, r.Variables = &j.mode, &j.notes, j.rules.Variables
 		r.OnFatalf = func(message string) { j.fatal.CompareAndSwap(nil, &message) }
 		r.OnMisuse = func(message string) { j.misuse.CompareAndSwap(nil, &message) }
 		r.OnLateFailure = func(at time.Duration) { j.lateFailure.CompareAndSwap(0, int64(at)) }

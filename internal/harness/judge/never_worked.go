@@ -2,9 +2,11 @@ package judge
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -119,4 +121,20 @@ func (e *Evidence) unreachable() string {
 		return e.errors[address]
 	}
 	return ""
+}
+
+// noteCalmExit is for the calmest run of a space. With a Skew or a Latency, that is not faultless, so an exit with an error
+// has not failed it.
+func (e *Evidence) noteCalmExit(o *Outcome) {
+	if x := o.notes.Exit; x != nil && !o.Failed() && o.onlyDrifts() {
+		name := o.Scenario.Clients[x.Client].Name
+		e.calmExit = &Inconclusive{name + " " + x.How + " even without faults", "Its last lines:\n" + strings.Join(o.lastLines(name), "\n")}
+	}
+}
+
+// onlyDrifts reports whether nothing else happens to the machines or their messages.
+func (o *Outcome) onlyDrifts() bool {
+	sc := &o.Scenario
+	return len(sc.Aimed)+len(sc.Network.Cuts)+sc.Network.Request.LossPPM+sc.Network.Request.SlowPPM == 0 &&
+		!slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind != fault.Rate })
 }

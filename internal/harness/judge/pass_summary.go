@@ -112,8 +112,9 @@ func (c *Coverage) warnings() (r remarks) {
 	for n, known := range c.rules.Accepted {
 		r.addIf(c.accepted[n] == 0, "The failure of %s did not occur. If it is fixed, remove the option.", describe(known))
 	}
-	unprepared := c.rules.Variables.Unprepared()
-	r.addIf(len(unprepared) > 0, "Programs still share the variables of %s.", some(unprepared))
+	if own := c.rules.Variables; own != nil {
+		r.addIf(len(own.Unprepared()) > 0, "Programs still share the variables of %s.", some(own.Unprepared()))
+	}
 	for _, class := range c.missing {
 		r.addIf(true, "With(%q) has had no effect. Check leaves out faults that no lock withstands, and those that are "+
 			"about steps. To have them anyway, add them with Edit.", class)
@@ -195,8 +196,10 @@ func (c *Coverage) notes() (r remarks) {
 		"See simtest.LockKeys and p.Critical.")
 	r.addIf(!locks && c.commands > 0 && c.marks(), "No lock is known, so only the marked work was checked, and not who "+
 		"owns a key. See simtest.LockKeys.")
-	registries := c.rules.Variables.Registries()
-	r.addIf(len(registries) > 0, "Programs register with %s, so each has had its own variables of that too.", some(registries))
+	if own := c.rules.Variables; own != nil {
+		r.addIf(len(own.Registries()) > 0, "Programs register with %s, so each has had its own variables of that too.",
+			some(own.Registries()))
+	}
 	r.addIf(c.Mismatched > 0, "%d more scenarios were not judged, because they were drawn for other TTLs than the code's: "+
 		"set the space's TTL.", c.Mismatched)
 	r.addIf(c.Undecided(), "%d scenarios are too few to tell whether the test shows anything: run at least %d.",

@@ -2,7 +2,6 @@ package judge
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"driftlock/internal/model/callsite"
@@ -28,14 +27,18 @@ func (o *Outcome) sharingReport(where string) string {
 	if line := callsite.Line(frames); line != "" {
 		story.Para(b, "Line:    ", line)
 	}
-	advice := "Pass the option simtest.OwnVariables(), which gives each program its own. If a dependency keeps the client, name it too"
-	if o.ownVariables {
-		advice = "The client is in a variable of a test file, in p.Shared, or in a dependency that the option does not name"
-	}
-	example := `"example.com/cache"`
-	if callers := callsite.Dependencies(frames); len(callers) > 0 {
-		example = strconv.Quote(callers[0])
-	}
-	story.Para(b, "Try:     ", fmt.Sprintf("%s, as in simtest.OwnVariables(%s).", advice, example))
+	story.Para(b, "Try:     ", o.sharingAdvice(callsite.Dependencies(frames)))
 	return b.String()
+}
+
+// sharingAdvice takes the libraries through which the connection was used, the outermost first.
+func (o *Outcome) sharingAdvice(libraries []string) string {
+	advice := "Pass the option simtest.OwnVariables(), which gives each program its own, except those of test files."
+	if o.ownVariables {
+		advice = "The client is in a variable of a test file, in p.Shared, or in a dependency that the option does not name."
+	}
+	if len(libraries) == 0 || !o.ownVariables && strings.HasPrefix(libraries[len(libraries)-1], libraries[0]) {
+		return advice // the only library is the client itself
+	}
+	return fmt.Sprintf("%s If a dependency keeps the client, name it, as in simtest.OwnVariables(%q).", advice, libraries[0])
 }

@@ -148,17 +148,16 @@ func (f Frame) repository() string {
 	return strings.Join(elements[:min(n, len(elements))], "/")
 }
 
-// Panicker returns the package that has called panic, itself or through the standard library, or "". A server may have
-// recovered from the panic, and repeated it.
-func Panicker(frames []Frame) string {
+// Culprit returns the package that has caused a panic or a fatal error, itself or through the standard library, or "". A
+// server may have recovered from a panic, and repeated it.
+func Culprit(frames []Frame) string {
 	for i, f := range slices.Backward(frames) {
-		if f.Function != "panic" {
-			continue
+		if f.Function == "panic" || f.Function == "runtime.fatal" || f.Function == "sync.fatal" {
+			if at := slices.IndexFunc(frames[i:], func(f Frame) bool { return !f.isStandard() }); at >= 0 && !frames[i+at].isHarness() {
+				return frames[i+at].pkg()
+			}
+			break
 		}
-		if at := slices.IndexFunc(frames[i+1:], func(f Frame) bool { return !f.isStandard() }); at >= 0 && !frames[i+1+at].isHarness() {
-			return frames[i+1+at].pkg()
-		}
-		break
 	}
 	return ""
 }

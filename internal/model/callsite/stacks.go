@@ -13,6 +13,7 @@ import (
 // A StackError is an error with the goroutines that it is about.
 type StackError struct {
 	Err        error
+	Traces     string      // as Go has printed them
 	goroutines []goroutine // those with the user's code first, and each stack once
 }
 
@@ -25,7 +26,7 @@ var waitReason = regexp.MustCompile(`^goroutine \d+[^\[]*\[([^\],]+?)( \(durable
 
 // WithStacks adds stack traces to an error. A blank line parts them.
 func WithStacks(err error, traces string) *StackError {
-	e := &StackError{Err: err}
+	e := &StackError{Err: err, Traces: traces}
 	for trace := range strings.SplitSeq(traces, "\n\n") {
 		g := goroutine{frames: Workload(Parse(trace))}
 		if m := waitReason.FindStringSubmatch(trace); m != nil && !strings.HasPrefix(m[1], "runn") {

@@ -19,3 +19,6 @@ func Shift(d time.Time) time.Duration {
 
 // Epoch returns the Unix time of the start, in nanoseconds. Readings of clocks count from there.
 func Epoch(d time.Time) int64 { return Usual.UnixNano() + int64(Shift(d)) }
+
+// Shifted returns what a clock shows in a scenario with a Date, if it shows t in one without.
+func Shifted(t, d time.Time) time.Time { return t.Add(Shift(d)) }

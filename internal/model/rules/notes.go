@@ -21,8 +21,17 @@ type Notes struct {
 	Checks   map[string]bool
 	Unjudged []string
 
+	// Exit is the first exit with an error that has not failed the run, or nil.
+	Exit *Exit
+
 	// Sharing is the first of the run, or nil.
 	Sharing *Sharing
+}
+
+// An Exit is the end of a client's program.
+type Exit struct {
+	Client int
+	How    string // such as "exited with status 1"
 }
 
 // A Sharing is the use of a connection by another program than has opened it.
@@ -79,6 +88,12 @@ func (n *Notes) AddUnreached(name, why string) {
 		n.Unreached = map[string]string{}
 	}
 	n.Unreached[name] = why
+}
+
+func (n *Notes) AddExit(client int, how string) {
+	if n != nil && n.Exit == nil {
+		n.Exit = &Exit{client, how}
+	}
 }
 
 func (n *Notes) AddSharing(s Sharing) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/overlay/variables"
+	"driftlock/internal/model/alias"
 )
 
 // Rules are what the options of package simtest say about a run. So those can be ordinary options of package world,
@@ -20,11 +20,11 @@ type Rules struct {
 	HasWorkload bool     // an option has given all clients their code
 
 	// Variables are those that each program has for itself, or nil. Env is added to the environment of such a program.
-	Variables *variables.Choice
+	Variables Variables
 	Env       []string
 
 	// Aliases are further addresses of servers and hosts.
-	Aliases []Alias
+	Aliases []alias.Alias
 
 	// Notes gets what the run tells besides its history. It may be nil.
 	Notes *Notes
@@ -50,6 +50,14 @@ type Rules struct {
 
 	// OnLateWrite is called for each write to a Resource after it.
 	OnLateWrite func()
+}
+
+// Variables is a *variables.Choice, whose package needs more of the standard library than the simulator may import.
+type Variables interface {
+	Check() error
+	Adopt(failure any, stack string) bool
+	Registries() []string
+	Unprepared() []string
 }
 
 // An Accepted is a known failure. See simtest.Accept.

@@ -13,3 +13,6 @@ var ErrStandstill = errors.New("time stands still")
 // An Exit is the value of the failure of a program that has exited with an error in a run without faults. It says how,
 // as in "exited with status 1".
 type Exit string
+
+// ErrLimit means that code did something that cannot be simulated.
+var ErrLimit = errors.New("sim: a limit of the simulator, not a bug in the code")

@@ -24,6 +24,9 @@ var Runtime, _ = any(new(runtime.Frames)).(interface {
 	// initialization. The lists have pointers to variables. Initialize expects the first to be zero, and leaves the
 	// others alone. With a problem, the package could not be prepared.
 	MachinePackages(visit func(path string, standard bool, problem string, zeroed, copied []any, initialize func()))
+
+	// HoldGoroutines stops those that descend from the real initialization of some of these packages, until the next call.
+	HoldGoroutines(packages []bool)
 })
 
 // Enabled reports whether this binary was built with the overlay, as "replay test" does.

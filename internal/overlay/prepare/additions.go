@@ -32,12 +32,16 @@ func (p *pkg) refusal(problem error) string {
 // additions returns the files that prepare a package. One lists its variables. The others have copies of its
 // initializers and init functions, with the lines of the originals, and are called in Go's order.
 func (p *pkg) additions() ([]string, error) {
+	v := p.variables()
+	inits := p.inits()
+	if len(v.zeroed)+len(v.copied)+len(inits) == 0 && !v.initialized {
+		return nil, nil // with an init function, the linker might move it in the order of initialization
+	}
 	if p.assembly {
 		return nil, errors.New("it has assembly, which may define its variables")
 	}
-	v := p.variables()
 	var texts, calls []string
-	if inits := p.inits(); v.initialized || len(inits) > 0 {
+	if v.initialized || len(inits) > 0 {
 		checked, info, err := p.check()
 		if err != nil {
 			return nil, err

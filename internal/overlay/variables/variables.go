@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -36,7 +37,7 @@ var packages = sync.OnceValue(func() (all []pkg) {
 })
 
 // A Choice is the main module, the state of a process in the standard library, and some dependencies. Any goroutine may
-// use it. Nil is a test without simtest.OwnVariables.
+// use it.
 type Choice struct {
 	patterns []string
 
@@ -44,7 +45,7 @@ type Choice struct {
 	registries []string // see Adopt
 }
 
-// With returns a choice that also has the dependencies that match some patterns.
+// With returns a choice that also has the dependencies that match some patterns. The receiver may be nil.
 func (c *Choice) With(patterns ...string) *Choice {
 	if c != nil {
 		patterns = slices.Concat(c.patterns, patterns)
@@ -70,7 +71,7 @@ func (c *Choice) Check() error {
 	}
 	for _, pattern := range c.patterns {
 		if !slices.ContainsFunc(packages(), func(p pkg) bool { return matches(pattern, p.path) }) {
-			return fmt.Errorf(`simtest.OwnVariables: %q matches no dependency of this test that has non-test files. `+
+			return fmt.Errorf(`simtest.OwnVariables: %q matches no dependency of this test that has package variables. `+
 				`Give an import path, with "/..." for the packages below it too. `+
 				`Packages of Driftlock and of the standard library cannot be named`, pattern)
 		}
@@ -85,9 +86,6 @@ func (c *Choice) Check() error {
 
 // Unprepared returns the chosen packages that stay shared, each with the reason.
 func (c *Choice) Unprepared() (list []string) {
-	if c == nil {
-		return nil
-	}
 	for _, p := range packages() {
 		if p.problem != "" && c.has(p) {
 			list = append(list, fmt.Sprintf("%s (%s)", p.path, p.problem))
@@ -98,21 +96,29 @@ func (c *Choice) Unprepared() (list []string) {
 
 // Registries returns the packages that Adopt has added.
 func (c *Choice) Registries() []string {
-	if c == nil {
-		return nil
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clip(c.registries)
 }
 
-// Adopt adds a shared package that has called panic, and reports whether there was one. That is how registries refuse a
-// name that another program, or the test binary's own start, has taken. If the panic had another reason, it recurs.
-func (c *Choice) Adopt(value any, stack string) bool {
-	if _, isFault := value.(runtime.Error); c == nil || isFault {
+// duplicate matches what registries say if a name is taken.
+var duplicate = regexp.MustCompile(`(?i)already|duplicate|twice|redefined|reuse|conflict`)
+
+// Adopt adds a shared package that has refused a registration, and reports whether there was one. It takes the value of
+// a panic or an error of the simulator, with its stack.
+//
+// All initializers have worked when the test binary started. So if one fails now in a shared package, then because of what
+// that has kept. Later in a run, only the text tells a refusal from a bug, which another run might miss.
+func (c *Choice) Adopt(failure any, stack string) bool {
+	if _, isFault := failure.(runtime.Error); isFault {
 		return false
 	}
-	path := callsite.Panicker(callsite.Parse(stack))
+	frames := callsite.Parse(stack)
+	initializes := slices.ContainsFunc(frames, func(f callsite.Frame) bool { return strings.Contains(f.Function, "._driftlockInit") })
+	if _, isLimit := failure.(*callsite.StackError); !initializes && (isLimit || !duplicate.MatchString(fmt.Sprint(failure))) {
+		return false
+	}
+	path := callsite.Culprit(frames)
 	i := slices.IndexFunc(packages(), func(p pkg) bool { return p.path == path })
 	if i < 0 || packages()[i].problem != "" || c.has(packages()[i]) {
 		return false
@@ -128,6 +134,8 @@ type Set struct {
 	Variables []any // pointers to them
 	Copied    int   // how many, at the beginning, start with the test's values
 
+	Packages []bool // whether each of the test binary is chosen
+
 	initializers []func()
 }
 
@@ -137,7 +145,7 @@ func (c *Choice) Set() *Set {
 	s := &Set{Variables: []any{&os.Args, &time.Local, &http.DefaultClient, &http.DefaultTransport, &http.DefaultServeMux}}
 	var zeroed []any
 	for _, p := range packages() {
-		if c.has(p) {
+		if s.Packages = append(s.Packages, c.has(p) && p.problem == ""); c.has(p) {
 			s.Variables, zeroed = append(s.Variables, p.copied...), append(zeroed, p.zeroed...)
 			s.initializers = append(s.initializers, p.initialize)
 		}
@@ -149,7 +157,10 @@ func (c *Choice) Set() *Set {
 // Initialize does what precedes main. The caller must have new variables of the set.
 func (s *Set) Initialize(program string) {
 	os.Args, http.DefaultServeMux = []string{program}, http.NewServeMux()
-	http.DefaultClient = new(*http.DefaultClient) // programs set its Timeout
+	http.DefaultClient = new(*http.DefaultClient) // programs change these two in place
+	if transport, ok := http.DefaultTransport.(*http.Transport); ok {
+		http.DefaultTransport = transport.Clone()
+	}
 	for _, initialize := range s.initializers {
 		initialize()
 	}

@@ -47,6 +47,14 @@ func TestAddresses(t *testing.T) {
 	j.want(t, "c1 PONG PONG PONG PONG PONG PONG PONG PONG", "c1 hello hello hello hello", "c1 error error true")
 }
 
+func TestListenOnAlias(t *testing.T) {
+	var j journal
+	run(t, calm(), func(p *sim.Process) { j.add(p, get("http://api.internal:8080")) },
+		simtest.Host("api", func(p *sim.Process) { http.ListenAndServe("api.internal:8080", hello(p)) }),
+		simtest.Addresses("api", "api.internal"))
+	j.want(t, "c1 hello", "c2 hello")
+}
+
 func TestWrongAddresses(t *testing.T) {
 	for name, c := range map[string]struct {
 		opts []sim.Option

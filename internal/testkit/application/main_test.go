@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
+	"net/http"
 	"os"
 	"os/signal"
 	"sync/atomic"
@@ -33,12 +34,14 @@ func TestArgumentsAndEnvironment(t *testing.T) {
 			flag.Parse()
 			os.Setenv("MINE", *id)
 			time.Local = time.FixedZone(*id, 0)
+			transport := http.DefaultTransport.(*http.Transport)
+			transport.MaxConnsPerHost++
 			time.Sleep(time.Second)
-			j.add(p, os.Args, os.Getenv("MINE"), os.Getenv("HOSTNAME"), os.Getenv("OF_TEST"), time.Local)
+			j.add(p, os.Args, os.Getenv("MINE"), os.Getenv("HOSTNAME"), os.Getenv("OF_TEST"), time.Local, transport.MaxConnsPerHost)
 			forever()
 		}, "-id", "of-"+p.Name())
 	})
-	j.want(t, "c1 [c1 -id of-c1] of-c1 c1 1 of-c1", "c2 [c2 -id of-c2] of-c2 c2 1 of-c2")
+	j.want(t, "c1 [c1 -id of-c1] of-c1 c1 1 of-c1 1", "c2 [c2 -id of-c2] of-c2 c2 1 of-c2 1")
 	if os.Getenv("MINE") != "" || os.Args[0] == "c1" || os.Args[0] == "c2" || time.Local.String()[:2] == "of" {
 		t.Error("a program has changed the state of the test")
 	}
@@ -47,7 +50,8 @@ func TestArgumentsAndEnvironment(t *testing.T) {
 func TestOutputGoesIntoTheTrace(t *testing.T) {
 	prints(t, func() {
 		run(t, calm(), func(p *sim.Process) {
-			fmt.Println("printed")
+			fmt.Print("prin")
+			fmt.Println("ted")
 			slog.SetDefault(slog.New(slog.NewTextHandler(os.Stderr, nil)).With("on", p.Name()))
 			p.Sleep(time.Second)
 			log.Print("logged")
@@ -100,11 +104,35 @@ func TestExitWithoutFaultsFails(t *testing.T) {
 	prints(t, func() {
 		simtest.Check(t, sim.Service(), func(p *sim.Process) {
 			simtest.Main(p, func() {
-				fmt.Println("starting")
-				log.Fatal("no configuration")
+				log.Print("starting")
+				fmt.Print("no configuration")
+				os.Exit(1)
 			})
 		}, simtest.OwnVariables())
 	}, "FAIL", `c\d exited with status 1 in aimed run 1 .* no faults`, `Line: main_test.go:\d+`, "Output: starting no configuration")
+}
+
+func TestExitInCalmestRunFails(t *testing.T) {
+	for name, sp := range map[string]sim.Space{
+		"skew": sim.Service().Skew(time.Second), "latency": sim.Service().Latency(60*time.Millisecond, 80*time.Millisecond),
+	} {
+		t.Run(name, func(t *testing.T) {
+			prints(t, func() {
+				simtest.Check(t, sp, func(*sim.Process) { log.Fatal("no configuration") }, simtest.OwnVariables())
+			}, "FAIL", "exited with status 1 even without faults", "no configuration")
+		})
+	}
+}
+
+func TestSignalInCheckEndsNothing(t *testing.T) {
+	var j journal
+	run(t, calm(), func(p *sim.Process) {
+		p.Cleanup(func() {
+			syscall.Kill(os.Getpid(), syscall.SIGTERM)
+			j.add(p, "checked")
+		})
+	})
+	j.want(t, "c1 checked", "c2 checked")
 }
 
 func TestExitsInOutagesPass(t *testing.T) {

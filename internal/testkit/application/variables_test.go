@@ -115,9 +115,19 @@ func TestPassNamesWhatIsOwnAndShared(t *testing.T) {
 		`Programs still share the variables of example.com/application/assembly \(it has assembly`)
 }
 
-func TestOtherPanicsRecur(t *testing.T) {
+func TestRegistrationInMain(t *testing.T) {
 	prints(t, func() {
-		simtest.Check(t, sim.Service(), func(*sim.Process) { library.Check() }, simtest.OwnVariables())
+		simtest.Check(t, sim.Service(), func(*sim.Process) { library.Register("name") }, simtest.OwnVariables(), simtest.OwnVariables())
+	}, "PASS", "Programs register with .*example.com/library")
+}
+
+func TestOtherPanicsFail(t *testing.T) {
+	prints(t, func() {
+		simtest.Check(t, sim.Service(), func(*sim.Process) {
+			if library.Calls++; library.Calls == 2 { // never, if it were adopted
+				library.Check()
+			}
+		}, simtest.OwnVariables())
 	}, "FAIL", "panicked in aimed run 1 .*library: misused")
 }
 

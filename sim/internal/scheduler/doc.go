@@ -14,7 +14,7 @@ import (
 )
 
 // ErrLimit means that code did something that cannot be simulated.
-var ErrLimit = errors.New("sim: a limit of the simulator, not a bug in the code")
+var ErrLimit = simerr.ErrLimit
 
 // ErrStandstill means that code runs on and on at one instant.
 var ErrStandstill = simerr.ErrStandstill

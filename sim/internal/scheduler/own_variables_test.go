@@ -3,6 +3,7 @@ package scheduler
 import (
 	"database/sql"
 	"database/sql/driver"
+	"flag"
 	"fmt"
 	"os"
 	"slices"
@@ -54,7 +55,7 @@ func runPrograms(t *testing.T, code func(n int)) (programs [2]*computer) {
 	needMachines(t)
 	synctest.Test(t, func(t *testing.T) {
 		s, exact := New(1), linear{0, 100}
-		s.SetVariables([]any{&ownGreeting, &ownCount, &ownMutex, &ownGroup}, 1)
+		s.SetVariables([]any{&ownGreeting, &flag.CommandLine, &ownCount, &ownMutex, &ownGroup}, 2)
 		defer s.SetVariables(nil, 0)
 		for n := range programs {
 			programs[n] = &computer{variables: s.NewVariables()}
@@ -106,6 +107,14 @@ func TestOwnEnvironment(t *testing.T) {
 		os.Clearenv()
 	})
 	equal(t, "the changes", strings.Join(programs[0].calls, ", "), "set C=1, unset D, clear")
+}
+
+func TestOwnFlags(t *testing.T) {
+	short, verbose := testing.Short(), testing.Verbose()
+	runPrograms(t, func(int) {
+		flag.CommandLine = flag.NewFlagSet("", flag.PanicOnError)
+		equal(t, "the test's flags", [2]bool{testing.Short(), testing.Verbose()}, [2]bool{short, verbose})
+	})
 }
 
 func TestOwnOutput(t *testing.T) {

@@ -41,3 +41,16 @@ func Ping(address string) (reply string, err error) {
 
 // Check panics whenever it is called.
 func Check() { panic("library: misused") }
+
+// Calls is for any use.
+var Calls int
+
+var names = map[string]bool{}
+
+// Register takes each name once.
+func Register(name string) {
+	if names[name] {
+		panic("library: " + name + " is already registered")
+	}
+	names[name] = true
+}

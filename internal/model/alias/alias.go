@@ -1,4 +1,7 @@
-package rules
+// Not simulated: package net only parses text here.
+
+// Package alias has the further addresses that simtest.Addresses gives to servers and hosts.
+package alias
 
 import (
 	"fmt"
@@ -7,7 +10,7 @@ import (
 	"strings"
 )
 
-// An Alias is a further address of a server or a host. See simtest.Addresses.
+// An Alias is one of them.
 type Alias struct{ Address, Target Endpoint }
 
 // An Endpoint is a name or an IP address, and perhaps a port.
@@ -28,10 +31,10 @@ func (e Endpoint) valid() bool {
 	return (isName || net.ParseIP(host) != nil) && (port == "" && host == string(e) || err == nil)
 }
 
-// CheckAliases returns what is wrong with the arguments of simtest.Addresses.
-func (r *Rules) CheckAliases() error {
+// Check returns what is wrong with the aliases of a test.
+func Check(aliases []Alias) error {
 	targets := map[Endpoint]Endpoint{}
-	for _, a := range r.Aliases {
+	for _, a := range aliases {
 		for _, e := range []Endpoint{a.Target, a.Address} {
 			if !e.valid() {
 				return fmt.Errorf(`simtest.Addresses: %q must be a name, or a name and a port as in "cache.internal:6379"`, e)

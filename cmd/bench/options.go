@@ -1,0 +1,75 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+)
+
+// This file measures what options of a test cost.
+
+// measureVariables compares a test with and without simtest.OwnVariables, and a first build with and without the wrapper
+// of the compiler that it needs.
+func measureVariables() error {
+	const module = repository + "/internal/testkit/application"
+	if err := compareTests(module, "./cost", "TestShared", "TestOwn", "-rapid.checks=1000"); err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "bench")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	replay := filepath.Join(dir, "replay")
+	if _, err := processorTime(repository, "go", "build", "-o", replay, "./cmd/replay"); err != nil {
+		return err
+	}
+	var seconds []float64
+	for i, flag := range []string{"-toolexec=", "-vet=off"} { // the second changes nothing
+		cache := "GOCACHE=" + filepath.Join(dir, fmt.Sprint("cache", i))
+		s, err := processorTime(module, "env", cache, replay, "test", "-vet=off", flag, "-c", "-o", os.DevNull, "./cost")
+		if err != nil {
+			return err
+		}
+		seconds = append(seconds, s)
+	}
+	printRatio("first build, without the wrapper", "with it", seconds[0], seconds[1])
+	return nil
+}
+
+// compareTests prints the processor time of two passing tests of a package, their child processes included.
+func compareTests(module, pkg, base, other string, flags ...string) error {
+	dir, err := os.MkdirTemp("", "bench")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	binary := filepath.Join(dir, "x.test")
+	if _, err := processorTime(module, "go", "tool", "replay", "test", "-vet=off", "-c", "-o", binary, pkg); err != nil {
+		return err
+	}
+	figures, err := medians(2, *rounds, func(i int) ([]float64, error) {
+		only := "-test.run=^" + []string{base, other}[i] + "$"
+		s, err := processorTime(dir, binary, append([]string{only, "-rapid.seed=1"}, flags...)...)
+		return []float64{s}, err
+	})
+	if err == nil {
+		printRatio(base, other, figures[0][0], figures[1][0])
+	}
+	return err
+}
+
+func printRatio(base, other string, a, b float64) {
+	printTable([][]string{{"processor s, " + base, other, "ratio"}, cells([]float64{a, b, b / a})})
+}
+
+// processorTime runs a command, and returns the seconds that it and its children have used.
+func processorTime(dir, command string, args ...string) (float64, error) {
+	cmd := exec.Command(command, args...)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return 0, fmt.Errorf("%v: %w\n%s", cmd, err, out)
+	}
+	return (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds(), nil
+}

@@ -1,0 +1,29 @@
+// Package janitor has a goroutine from its init function on, which uses its variables all the time.
+package janitor
+
+import (
+	"sync"
+	"time"
+)
+
+var (
+	mu     sync.Mutex
+	sweeps = map[string]int{}
+)
+
+func init() {
+	go func() {
+		for range time.Tick(time.Millisecond) {
+			mu.Lock()
+			sweeps["all"]++
+			mu.Unlock()
+		}
+	}()
+}
+
+// Sweeps returns how many the goroutine has made.
+func Sweeps() int {
+	mu.Lock()
+	defer mu.Unlock()
+	return sweeps["all"]
+}
