@@ -2,6 +2,7 @@
 package janitor
 
 import (
+	"runtime"
 	"sync"
 	"time"
 )
@@ -12,6 +13,7 @@ var (
 )
 
 func init() {
+	runtime.GC() // this starts its workers, which must not be held
 	go func() {
 		for range time.Tick(time.Millisecond) {
 			mu.Lock()
