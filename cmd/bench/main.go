@@ -9,6 +9,7 @@
 //	go run . find         how soon aimed and random faults find well-known bugs
 //	go run . check        what a passing test of a service costs, next to an earlier release
 //	go run . variables    what simtest.OwnVariables costs, in a test and in the first build
+//	go run . postgres     what a real PostgreSQL costs a test, next to a fake
 //	go run . ticks        looks for a scheduled job that runs twice
 //
 // It needs redis-server. Compare only figures of the same run with each other.
@@ -38,11 +39,11 @@ func main() {
 	commands := map[string]func() error{
 		"lock": measureLocks, "distant": measureDistance, "contended": measureContention, "load": measureLoad,
 		"sim": measureSimulator, "find": measureFinding, "check": measureChecks, "ticks": watchTicks,
-		"variables": measureVariables,
-		"worker":    work, "replica": replicate, "loader": runLoad, // started by contended, ticks and load
+		"variables": measureVariables, "postgres": measurePostgres,
+		"worker": work, "replica": replicate, "loader": runLoad, // started by contended, ticks and load
 	}
 	flag.Usage = func() {
-		fmt.Fprintln(os.Stderr, "usage: bench lock|distant|contended|load|sim|find|check|variables|ticks [flags]")
+		fmt.Fprintln(os.Stderr, "usage: bench lock|distant|contended|load|sim|find|check|variables|postgres|ticks [flags]")
 		flag.PrintDefaults()
 	}
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {

@@ -38,6 +38,11 @@ func measureVariables() error {
 	return nil
 }
 
+// measurePostgres compares a passing test with a real server to the same test with a fake.
+func measurePostgres() error {
+	return compareTests(repository+"/examples/postgres", ".", "TestVersionWithFake", "TestVersion", "-rapid.checks=100")
+}
+
 // compareTests prints the processor time of two passing tests of a package, their child processes included.
 func compareTests(module, pkg, base, other string, flags ...string) error {
 	dir, err := os.MkdirTemp("", "bench")

@@ -140,7 +140,7 @@ type fleet struct {
 func (d *machineDriver) addMachines() {
 	f := d.fleet
 	for _, c := range d.w.Clients[len(f.clients):] {
-		f.working, f.programs = append(f.working, new(atomic.Int64)), append(f.programs, d.newProgram())
+		f.working, f.programs = append(f.working, new(atomic.Int64)), append(f.programs, d.newProgram(c))
 		f.clients = append(f.clients, f.Add(scheduler.Config{
 			Name:      c.Conf.Name,
 			Seed:      draw.Key(d.w.Scenario.Seed, draw.ProcessRand, uint64(c.Slot), 0, 1),

@@ -89,7 +89,7 @@ func (p process) dialPeer(ctx context.Context, to int, remote net.TCPAddr, addre
 	s := p.newSocket(n.Dial(p.client, to, remote, address))
 	err := s.awaitConnection(ctx)
 	if err == nil {
-		n.dialled[s.kernel.Local] = s
+		n.dialled[s.kernel.Local], s.calls = s, p.d.callsTo(to, remote.Port)
 		return s, nil
 	}
 	s.kernel.Close()

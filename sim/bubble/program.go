@@ -47,8 +47,9 @@ func (d *machineDriver) Reserve() (release func()) {
 	}
 }
 
-func (d *machineDriver) newProgram() *program {
-	if d.variables == nil {
+// newProgram gives a store no variables, because it runs none of the test's code.
+func (d *machineDriver) newProgram(c *cluster.Client) *program {
+	if d.variables == nil || c.Conf.Store != "" {
 		return &program{}
 	}
 	return &program{variables: d.fleet.NewVariables()}

@@ -28,6 +28,7 @@ type socket struct {
 	changed                     chan struct{} // closed to wake those who wait; nil if none does
 	readDeadline, writeDeadline time.Time
 
+	calls       *storeCalls        // if it was dialled to a store
 	carriesHTTP bool               // its requests are announced, so its writes are no calls
 	sends       int                // writes that were calls
 	answered    func(reply string) // of the last of them, until data is read
@@ -121,6 +122,9 @@ func (s *socket) read(b []byte, peek bool) (int, error) {
 		p.serves = s
 		scheduler.Current().Join(p)
 	}
+	if s.calls != nil {
+		s.calls.read()
+	}
 	if answered := s.answered; answered != nil {
 		s.answered = nil
 		answered(tcp.Describe(b[:n]))
@@ -134,7 +138,13 @@ func (s *socket) Write(b []byte) (int, error) {
 		return 0, err
 	}
 	s.d.noteUse(s.p, func() string { return s.kernel.Address })
-	if k := s.kernel; k.Dialled && k.Writable() && !s.carriesHTTP && len(b) > 0 {
+	switch k, caller := s.kernel, s.peers.dialled[s.kernel.Remote]; {
+	case caller != nil && caller.calls != nil:
+		caller.answerCalls(b, s)
+	case !k.Dialled || !k.Writable() || s.carriesHTTP || len(b) == 0:
+	case s.calls != nil:
+		s.callStore(b)
+	default:
 		s.sends++
 		call := history.Call{Name: scenario.CallSend, Key: k.Address, Text: tcp.Describe(b), Nth: s.sends}
 		s.answered = s.request(context.Background(), call, "")

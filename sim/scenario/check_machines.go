@@ -18,6 +18,9 @@ func (c *checker) machines() {
 		c.clock(cl.Clock)
 		c.word("lives", string(cl.ProgramClock))
 		within(c, "start", cl.Start, 0, c.Until)
+		if cl.Store != "" && (!cl.Host || len(cl.Store) > maxName) {
+			c.problem("store", "%.40q: only a host has one, with a name of at most %d bytes", cl.Store, maxName)
+		}
 		if cl.Host && len(cl.Steps) > 0 {
 			c.problem("steps", "a host has none: the test gives it a program")
 		}

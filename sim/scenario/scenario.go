@@ -100,7 +100,8 @@ type Node struct {
 // A Client is a machine that wants the lock, or a host: one that runs a program of its own, which the others dial.
 type Client struct {
 	Name         string         `json:"name"`
-	Host         bool           `json:"host,omitzero"` // see simtest.Host
+	Host         bool           `json:"host,omitzero"`  // see simtest.Host
+	Store        string         `json:"store,omitzero"` // the database that a host runs, such as "PostgreSQL 15"
 	Clock        Clock          `json:"clock,omitzero"`
 	ProgramClock ClockKind      `json:"lives,omitzero"`  // the clock that its program uses; "lives" in files
 	Start        clock.Duration `json:"start,omitzero"`  // when its program starts

@@ -19,7 +19,7 @@ var (
 		"nodes.name", "nodes.alias", "clients.name", "resources.name", "clients.steps.do", "clients.steps.key", "clients.steps.to",
 		"faults.kind", "faults.on", "faults.key", "network.cuts.from", "network.cuts.to",
 		"network.rules.from", "network.rules.to", "network.rules.nth", "network.quiet_from", "clock_bound",
-		"aimed.kind", "aimed.on", "aimed.call", "aimed.key", "service", "sweep", "saved_by", "date",
+		"aimed.kind", "aimed.on", "aimed.call", "aimed.key", "service", "sweep", "saved_by", "date", "clients.store",
 	}
 	// Here, 0 means that there is no limit.
 	notZero = []string{"lock.retry.tries", "network.cuts.for", "faults.for", "aimed.for", "clients.steps.for"}

@@ -131,6 +131,7 @@ func (c *check) trySaved(file string) {
 		c.t.Log(err)
 		return
 	}
+	c.noteVersions(file, sc)
 	switch o := c.judge.Judge(sc, judge.AsItIs).Final; {
 	case !o.Failed():
 		c.t.Log(c.passesNow(o, file+", in which an earlier run failed,"))

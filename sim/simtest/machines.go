@@ -33,6 +33,16 @@ func stamped(sc sim.Scenario) sim.Scenario {
 	return sc
 }
 
+// noteVersions logs if a saved scenario was found with another version of a database.
+func (r reporter) noteVersions(file string, sc sim.Scenario) {
+	r.t.Helper()
+	for _, c := range sc.Clients {
+		if now := r.judge.Product(c.Name); c.Store != "" && now != "" && now != c.Store {
+			r.t.Logf("%s was found with %s, and this is %s. The run may differ, so a pass shows no fix.", file, c.Store, now)
+		}
+	}
+}
+
 // checkMachines returns an error if a saved scenario needs machines and there are none. It logs if the
 // scenario was found with another Go.
 func checkMachines(t testing.TB, file string, sc sim.Scenario) error {

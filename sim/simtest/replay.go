@@ -28,6 +28,7 @@ func Replay(t *testing.T, file string, w sim.Workload, opts ...sim.Option) sim.V
 	r := newReporter(t, w, opts)
 	defer r.judge.Close()
 	refuseControl(t, "Replay", opts)
+	r.noteVersions(file, sc)
 	o := r.judge.Judge(sc, judge.AsItIs).Final
 	if o.Failed() && o.Failure != judge.Violated {
 		t.Fatal(o.Report("in "+file, nil) + o.Trace())
@@ -60,6 +61,7 @@ func (r reporter) runChosen(file string) {
 	if !r.owns(sc) {
 		return
 	}
+	r.noteVersions(file, sc)
 	o := r.judge.Judge(sc, judge.AsItIs).Final
 	if o.Failed() {
 		r.t.Fatal(r.failedText(o, file))

@@ -139,7 +139,7 @@ func (d *draft) fault(label, class string, m *scenario.Node, at clock.Duration) 
 		}
 	case fault.Step: // as far as the lock allows if no clock drifts, or anything
 		f.By = pick(d, label+".by", max(d.ttl-d.trust, 1), lasts, -lasts)
-		if d.sp.skew != nil && !isServer(&d.sc, m.Name) {
+		if d.sp.skew != nil && !isServer(&d.sc, m.Name) && d.sp.stores[m.Name] == "" {
 			f.By = d.skewedStep(label, f.By)
 		}
 	case fault.Rate: // as much as chrony corrects a clock

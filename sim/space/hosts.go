@@ -40,7 +40,7 @@ func (sp *Space) hostsEnd() bool { return sp.service && sp.allows(restartClass) 
 // hosts draws the hosts and what happens to them. It comes after all else, so that they change nothing for the others.
 func (d *draft) hosts() {
 	for _, name := range d.sp.hosts {
-		c := scenario.Client{Name: name, Host: true, Clock: d.startClock(name)}
+		c := scenario.Client{Name: name, Host: true, Store: d.sp.stores[name], Clock: d.startClock(name)}
 		c.Clock.Rate = d.clientRate(name)
 		for _, class := range []string{fault.Pause, "death", fault.Shutdown, fault.Reset, fault.Step} {
 			d.strikeHost(class, &c)

@@ -10,7 +10,12 @@ import (
 )
 
 func init() {
-	settings.Of = func(sp interface{ Fewest() (int, int) }) settings.Space { return new(sp.(Space)).settings() }
+	settings.Of = func(sp settings.Whole) settings.Space { return new(sp.(Space)).settings() }
+	settings.WithStores = func(of settings.Whole, products map[string]string) settings.Whole {
+		sp := of.(Space)
+		sp.stores = products
+		return sp
+	}
 }
 
 func (sp *Space) settings() settings.Space {

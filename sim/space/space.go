@@ -24,11 +24,12 @@ import (
 type Space struct {
 	name, about string
 
-	nodes, clients [2]int          // fewest, most
-	hosts          []string        // their names
-	ttl            clock.Duration  // 0: drawn
-	asked          []time.Duration // TTLs that the code under test asks for
-	factor         string          // empty: drawn
+	nodes, clients [2]int            // fewest, most
+	hosts          []string          // their names
+	stores         map[string]string // the products of those that are stores
+	ttl            clock.Duration    // 0: drawn
+	asked          []time.Duration   // TTLs that the code under test asks for
+	factor         string            // empty: drawn
 
 	bound  clock.Drift // how fast or slow a clock may be, unless beyond is set
 	beyond []int64     // one is drawn: with 2, clocks drift by 2/10 more than the lock allows for

@@ -54,6 +54,11 @@ func Setup(sc scenario.Scenario, v verdict.Verdict) string {
 	hosts := sc.Hosts()
 	clients = slices.DeleteFunc(clients, func(name string) bool { return slices.Contains(hosts, name) })
 	parts := []string{several("client", clients)}
+	for i, name := range hosts {
+		if c := sc.Clients[slices.IndexFunc(sc.Clients, func(c scenario.Client) bool { return c.Name == name })]; c.Store != "" {
+			hosts[i] += " (" + c.Store + ")"
+		}
+	}
 	if len(hosts) > 0 {
 		parts = append(parts, several("host", hosts))
 	}

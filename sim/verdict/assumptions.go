@@ -40,7 +40,14 @@ func (a Assumption) String() string {
 func Assumptions(sc *scenario.Scenario, asked ...time.Duration) (unmet []Assumption) {
 	a := assumptionChecker{Scenario: sc, ttls: sc.TTLs(asked)}
 	for i := range sc.Clients {
-		a.client(i)
+		if sc.Clients[i].Store == "" {
+			a.client(i)
+		}
+	}
+	for _, c := range sc.Clients {
+		if c.Store != "" && len(a.rates) > 0 { // leases may expire on its clock
+			a.node(&scenario.Node{Name: c.Name, Clock: c.Clock, Config: node.Config{Persistence: node.Always}})
+		}
 	}
 	for i := range sc.Nodes {
 		a.node(&sc.Nodes[i])

@@ -64,7 +64,8 @@ func (w *World) Request(p *Process, to int, c history.Call, disturb func(scenari
 	w.Called(p, c)
 	return func(reply string) {
 		if n < len(w.History.Calls) && !w.History.Closed {
-			w.History.Calls[n].Reply, w.History.Calls[n].Result = reply, history.Succeeded
+			c := &w.History.Calls[n]
+			c.Reply, c.Result = reply, cmp.Or(c.Result, history.Succeeded) // a store has said more
 		}
 		if returned != nil {
 			returned()

@@ -136,7 +136,7 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 	if w == nil {
 		w = r.newWorld()
 	}
-	w.Scenario = sc.WithHosts(r.opts.rules.Hosts...)
+	w.Scenario = r.opts.rules.WithHosts(sc)
 	if err := w.Scenario.Check(); err != nil {
 		r.w = w
 		return nil, err
@@ -192,7 +192,18 @@ func (r *Runner) newWorld() *World {
 
 // drive runs the world on another goroutine, and watches it. Of several errors it returns the first, because
 // code that is ended halfway may well panic, hang or be left over.
-func (r *Runner) drive(w *World) error {
+func (r *Runner) drive(w *World) (failure error) {
+	for _, name := range w.rules.StoreNames() {
+		release, err := w.rules.Stores[name].Reserve()
+		if err != nil {
+			return err
+		}
+		defer func() {
+			if err := release(); err != nil { // the code's own failure may follow from it
+				failure, r.last = err, nil
+			}
+		}()
+	}
 	if driver, ok := w.driver.(supervisor); ok {
 		defer driver.Reserve()()
 	}

@@ -91,10 +91,10 @@ func (a *aimer) stepBySkew() {
 	}
 }
 
-// hostsOf returns the numbers of the clients that are hosts.
+// hostsOf returns the numbers of the clients that are hosts. It leaves out stores, on whose clocks each lease counts.
 func hostsOf(sc *scenario.Scenario) (hosts []int) {
 	for i := range sc.Clients {
-		if sc.Clients[i].Host {
+		if sc.Clients[i].Host && sc.Clients[i].Store == "" {
 			hosts = append(hosts, i)
 		}
 	}

@@ -56,9 +56,9 @@ func faultsEnd(sc *scenario.Scenario) clock.Duration {
 }
 
 // isStrikable reports whether a fault may be aimed at a call. One that only tells the client to send a script in full
-// belongs to a handshake.
+// belongs to a handshake, and one that a store can never execute may have failed in one.
 func isStrikable(h *history.History, c *history.Call) bool {
-	known := event.IsRequest(c) || event.IsLocal(c.Name)
+	known := (event.IsRequest(c) || event.IsLocal(c.Name)) && !(event.IsToStore(h, c) && c.Result == history.Errored)
 	return known && c.At < int64(h.Scenario.Until) && c.Result != history.Postponed && !event.StaysOnMachine(h, c)
 }
 

@@ -51,7 +51,8 @@ type Evidence struct {
 	attempts   int               // runs in which the code tried to reach another machine
 	exchanges  int               // and in which one has answered it in its protocol
 
-	calmExit *Inconclusive // see noteCalmExit
+	usedStore string        // one that has answered a call
+	calmExit  *Inconclusive // see noteCalmExit
 
 	controls     int    // runs of the negative control
 	noticed      string // how the test noticed in one of them
@@ -125,6 +126,7 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.several += other.several
 	e.contended += other.contended
 	e.usedRedis += other.usedRedis
+	e.usedStore = max(e.usedStore, other.usedStore)
 	e.cutOff += other.cutOff
 	e.reads += other.reads
 	e.writes += other.writes

@@ -92,6 +92,7 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 		story.Explanation(&b, why)
 	}
 	o.writeFinalState(&b)
+	o.writeStoreCalls(&b)
 	o.writeLastLines(&b)
 	if stacks := o.stacks(); stacks != nil && o.Failure != Fatal && o.Failure != Quit && (o.Panic != nil || o.isOfTheCode()) {
 		fmt.Fprintf(&b, "Stack:   %s\n", strings.NewReplacer("\n\n", "\n\n         ", "\n", "\n         ", "\t", "    ").Replace(stacks.Stacks()))
@@ -153,7 +154,7 @@ func writeList(w io.Writer, head string, texts []string) {
 		texts = append(texts[:shown:shown], fmt.Sprintf("and %d more", len(texts)-shown))
 	}
 	for _, text := range texts {
-		story.Para(w, fmt.Sprintf("%-9s", head), text)
+		story.Para(w, fmt.Sprintf("%-8s ", head), text)
 		head = ""
 	}
 }

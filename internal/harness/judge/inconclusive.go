@@ -118,6 +118,9 @@ func because(holds bool, what, cure string) *Inconclusive {
 func idleHost(e *Evidence, _ Claim) *Inconclusive {
 	host, idle := firstFalse(e.hosts)
 	name, otherFailure := firstFalse(e.worked) // which may be why the clients never get to the host
+	if hint := e.errors[host]; idle && hint != "" {
+		return &Inconclusive{fmt.Sprintf("the host %q accepted connections, but executed nothing", host), hint}
+	}
 	return because(idle && (!otherFailure || strings.HasPrefix(name, host+":")),
 		fmt.Sprintf("the host %q accepted no connection", host), strings.TrimSpace("Do the clients get as far as "+
 			"calling it? Does it listen on their port, and not only on localhost? "+e.unreachable()))
@@ -196,8 +199,9 @@ func instantSections(e *Evidence, _ Claim) *Inconclusive {
 }
 
 // missedControl reports whether the code marks its work, and the test has not noticed that its lock was taken away.
+// With a store, that may be what keeps the clients apart.
 func (e *Evidence) missedControl() bool {
-	return e.controls > 0 && e.marks() && e.noticed == "" && !e.locksElsewhere()
+	return e.controls > 0 && e.marks() && e.noticed == "" && !e.locksElsewhere() && e.usedStore == ""
 }
 
 func controlFailed(e *Evidence, _ Claim) *Inconclusive {

@@ -130,7 +130,7 @@ func (j *Judge) Inspect(sc scenario.Scenario) *Outcome {
 
 // Try runs a scenario once. If it passes, the outcome is valid until the next run: see [Outcome.Keep].
 func (j *Judge) Try(sc scenario.Scenario) *Outcome {
-	sc = sc.WithHosts(j.rules.Hosts...)
+	sc = j.rules.WithHosts(sc)
 	if j.BeforeRun != nil {
 		j.BeforeRun(sc)
 	}
@@ -225,3 +225,6 @@ func onGoroutine(f func()) (returned bool, crash error) {
 	<-done
 	return returned, crash
 }
+
+// Product returns that of the store on a host, or "".
+func (j *Judge) Product(host string) string { return j.rules.Product(host) }

@@ -34,8 +34,11 @@ func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
 	}
 	for i := range h.All {
 		if x := &h.All[i]; x.Kind == history.Accepted {
-			if fromItself := int(x.Node) == h.Scenario.PlaceOf(int(x.Client)); !fromItself {
-				note(&e.hosts, h.Scenario.Clients[x.Client].Name, true)
+			host := &h.Scenario.Clients[x.Client]
+			if host.Store != "" {
+				e.noteError(host.Name, j.rules.Stores[host.Name].Hint())
+			} else if fromItself := int(x.Node) == h.Scenario.PlaceOf(int(x.Client)); !fromItself {
+				note(&e.hosts, host.Name, true)
 			}
 			note(&e.addresses, h.Text(x.Key), true)
 			add(h.Text(x.Key), true, "")
@@ -47,9 +50,13 @@ func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
 			add(gap.Name, false, h.Text(h.Event(gap.Step).Note))
 		}
 	}
-	for i := 0; rules.MustWork.In(&h.Scenario) && i < len(h.Calls); i++ {
+	for i := range h.Calls {
 		switch c := &h.Calls[i]; {
-		case event.StaysOnMachine(h, c):
+		case event.IsToStore(h, c) && c.Result != history.Unanswered:
+			e.usedStore = event.Callee(h, c).Name
+			note(&e.hosts, e.usedStore, true)
+			add(c.Key, c.Result != history.Errored, replyAt(c))
+		case !rules.MustWork.In(&h.Scenario), event.StaysOnMachine(h, c):
 		case c.ToPeer && c.Name != scenario.CallSend && c.Result != history.Unanswered:
 			address, _, _ := strings.Cut(c.Key, "/")
 			add("HTTP to "+address, !isBroken(c.Reply), c.Text+": "+c.Reply)
@@ -78,6 +85,8 @@ func (j *Judge) addExchanges(e *Evidence, o *Outcome) {
 	for i := range h.Calls {
 		switch c := &h.Calls[i]; {
 		case !event.IsRequest(c) || event.StaysOnMachine(h, c):
+		case event.IsToStore(h, c) && c.Result == history.Unanswered:
+			tried = true
 		case c.Name == scenario.CallSend && strings.HasPrefix(c.Reply, `"HTTP/1.`) && !strings.Contains(c.Text, "HTTP/1."):
 			fail(c.Key, c.Key+" speaks plain HTTP, and the code speaks TLS or another protocol to it.")
 		case c.ToPeer && c.Name != scenario.CallSend && c.Result == history.Unanswered:

@@ -102,6 +102,8 @@ func (c *Coverage) warnings() (r remarks) {
 	}
 	r.addIf(c.lacksControl && c.mayLock(), "The negative control could not take the lock away, because the clients dial no Redis server. "+
 		"To see that the test can fail, break the lock once. The option simtest.Control(false) silences this.")
+	r.addIf(c.controls > 0 && c.marks() && c.noticed == "" && c.usedStore != "", "The negative control could not take the lock "+
+		"away, if that is in %s. To see that the test can fail, break the lock once. The option simtest.Control(false) silences this.", c.usedStore)
 	r.addIf(c.slowRuns > 0, "Recovery is slow in %d runs: %q did not hold after %s without faults, but it did after %s. "+
 		"Recovery(d) on the space sets a limit.",
 		c.slowRuns, c.slow.check, scenario.Span(c.slow.failed), scenario.Span(c.slow.enough))
@@ -151,7 +153,10 @@ func (c *Coverage) control() (r remarks) {
 		return nil
 	}
 	r.addIf(c.noticed != "", "without its lock the test would fail: %s", c.noticed)
-	r.addIf(c.noticed == "" && c.controls > 0, "without a lock the test passes too, so it shows nothing about one")
+	passed := c.noticed == "" && c.controls > 0
+	r.addIf(passed && c.usedStore == "", "without a lock the test passes too, so it shows nothing about one")
+	r.addIf(passed && c.usedStore != "", "with a Redis server for each client the test passes too, so it shows nothing about "+
+		"a lock there. What %s does to keep them apart was not taken away", c.usedStore)
 	return r
 }
 

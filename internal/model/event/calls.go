@@ -31,3 +31,11 @@ func StrikesReply(kind scenario.AimedKind) bool {
 func StaysOnMachine(h *history.History, c *history.Call) bool {
 	return c.ToPeer && int(h.Event(c.Step).Node) == h.Scenario.PlaceOf(c.Client)
 }
+
+// Callee returns the client or host that a call with ToPeer goes to.
+func Callee(h *history.History, c *history.Call) *scenario.Client {
+	return &h.Scenario.Clients[int(h.Event(c.Step).Node)-h.Scenario.PlaceOf(0)]
+}
+
+// IsToStore reports whether a call goes to a database.
+func IsToStore(h *history.History, c *history.Call) bool { return c.ToPeer && Callee(h, c).Store != "" }

@@ -7,8 +7,14 @@ import (
 	"driftlock/sim/scenario"
 )
 
+// Whole is a space.Space, whose package imports this one.
+type Whole interface{ Fewest() (nodes, clients int) }
+
 // Of returns the settings of a space.Space. Package space sets it.
-var Of func(sp interface{ Fewest() (nodes, clients int) }) Space
+var Of func(sp Whole) Space
+
+// WithStores returns a space.Space in which some hosts are stores, each with its product. Package space sets it.
+var WithStores func(sp Whole, products map[string]string) Whole
 
 // A Space has the settings of one.
 type Space struct {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"time"
 
+	"driftlock/internal/model/rules"
 	"driftlock/sim/cluster"
 )
 
@@ -62,6 +63,12 @@ type Program interface {
 
 	// RunMain runs the rest of the program, and does not return.
 	RunMain(main func())
+
+	// Store returns that of a host, or nil, and what the host's wall clock shows.
+	Store(host string) (_ rules.Store, now time.Time)
+
+	// Misused fails the run, without blaming the code under test.
+	Misused(message string)
 }
 
 // An Exit says how a program has ended by itself.

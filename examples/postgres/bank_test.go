@@ -1,0 +1,62 @@
+package bank
+
+import (
+	"context"
+	"database/sql"
+	"testing"
+	"time"
+
+	"driftlock/examples/postgres/pgtest"
+	"driftlock/redlock"
+	"driftlock/sim"
+	"driftlock/sim/simpg"
+	"driftlock/sim/simtest"
+
+	_ "github.com/jackc/pgx/v5/stdlib"
+	"github.com/redis/go-redis/v9"
+)
+
+const dsn = "postgres://bank:secret@db:5432/bank"
+
+// replica makes a deposit.
+func replica(p *sim.Process, db *sql.DB, deposit Deposit) {
+	client := redis.NewClient(&redis.Options{Addr: "A:6379"})
+	lock := redlock.NewDistributedLock([]*redlock.Lock{redlock.NewLock(client)}, redlock.WithFencing())
+	defer lock.Close()
+	redlock.Do(p.Context(), lock, "account:1", 10*time.Second, func(ctx context.Context, token redlock.Token) error {
+		return deposit(ctx, db, token)
+	})
+}
+
+func checkDeposits(t *testing.T, deposit Deposit) {
+	pgtest.Need(t)
+	simtest.Check(t, sim.Service().Durable(), func(p *sim.Process) {
+		p.Cleanup(func() {
+			const differ = "SELECT balance, sum(amount) FROM account, ledger GROUP BY 1 HAVING balance <> sum(amount)"
+			if rows := simpg.Query(p, "db", differ); len(rows) > 0 {
+				p.Fatalf("the balance and the ledger differ: %v", rows[0])
+			}
+		})
+		db, _ := sql.Open("pgx", dsn)
+		defer db.Close()
+		replica(p, db, deposit)
+	}, simpg.Host(t, "db", simpg.SQL(Schema)))
+}
+
+// To see a report: FAIL=1 go tool replay test -run TestLostUpdate -rapid.nofailfile
+func TestLostUpdate(t *testing.T) {
+	pgtest.Fails(t, func() { checkDeposits(t, Plain) }, "the balance and the ledger differ", `Cause: c\d's UPDATE at bank.go:\d+ arrived`,
+		`UPDATE account SET balance = \$1 WHERE id = 1 with \(10\) → UPDATE 1`, `SELECT 1 \(0\) \(bank.go:\d+\)`)
+}
+
+func TestVersion(t *testing.T) { checkDeposits(t, Versioned(1)) }
+
+func TestVersionNeverChanges(t *testing.T) {
+	pgtest.Fails(t, func() { checkDeposits(t, Versioned(0)) }, "the balance and the ledger differ")
+}
+
+func TestFenced(t *testing.T) { checkDeposits(t, Fenced(true)) }
+
+func TestFencedWithoutClaim(t *testing.T) {
+	pgtest.Fails(t, func() { checkDeposits(t, Fenced(false)) }, "the balance and the ledger differ")
+}

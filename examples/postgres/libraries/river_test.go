@@ -1,0 +1,95 @@
+package libraries
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/examples/postgres/pgtest"
+	"driftlock/sim"
+	"driftlock/sim/simpg"
+	"driftlock/sim/simtest"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/riverdriver/riverpgxv5"
+	"github.com/riverqueue/river/rivermigrate"
+)
+
+type mail struct{}
+
+func (mail) Kind() string { return "mail" }
+
+func migrateRiver(dsn string) error {
+	pool, err := pgxpool.New(context.Background(), dsn)
+	if err != nil {
+		return err
+	}
+	defer pool.Close()
+	migrator, err := rivermigrate.New(riverpgxv5.New(pool), &rivermigrate.Config{Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		return err
+	}
+	_, err = migrator.Migrate(context.Background(), rivermigrate.DirectionUp, nil)
+	return err
+}
+
+// worker inserts a job, and works on those of all replicas.
+func worker(p *sim.Process) {
+	p.Eventually("each job is done", func() error {
+		if rows := simpg.Query(p, "db", "SELECT id, state FROM river_job WHERE state <> 'completed'"); len(rows) > 0 {
+			return fmt.Errorf("left: %v", rows)
+		}
+		return nil
+	})
+	ctx := p.Context()
+	pool, _ := pgxpool.New(ctx, dsn)
+	defer pool.Close()
+	workers := river.NewWorkers()
+	river.AddWorker(workers, river.WorkFunc(func(ctx context.Context, _ *river.Job[mail]) error {
+		return clock.Sleep(ctx, p.Clock(), 5*time.Second)
+	}))
+	client, err := river.NewClient(riverpgxv5.New(pool), &river.Config{
+		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 2}}, Workers: workers, FetchPollInterval: 10 * time.Second,
+		JobTimeout: 10 * time.Second, RescueStuckJobsAfter: 20 * time.Second, Logger: slog.New(simtest.LogHandler(p, nil)),
+	})
+	if err != nil {
+		p.Fatalf("%v", err)
+		return
+	}
+	for client.Start(ctx) != nil {
+		if p.Sleep(time.Second) != nil {
+			return
+		}
+	}
+	client.Insert(ctx, mail{}, nil)
+	<-client.Stopped()
+}
+
+// Each run has thousands of statements. So this runs some scenarios, each twice.
+func TestRiver(t *testing.T) {
+	if pgtest.Need(t); os.Getenv("DRIFTLOCK_LONG") == "" {
+		t.Skip("it is slow: set DRIFTLOCK_LONG=1")
+	}
+	r := sim.NewRunner(simtest.InBubble(t), sim.Do(worker), simpg.Host(t, "db", migrateRiver))
+	defer r.Close()
+	space := sim.Service().Nodes(0, 0).With("restart").Skew(time.Second).Recovery(3*time.Minute).
+		Latency(time.Millisecond, 5*time.Millisecond).Hosts("db")
+	for seed := range uint64(20) {
+		var hashes [2]string
+		for i := range hashes {
+			h, err := r.Run(sim.Generate(space, seed))
+			if err != nil || len(h.Calls) == 0 || !r.Check().OK() {
+				t.Fatalf("seed %d: %v; %v", seed, err, r.Check().Err())
+			}
+			hashes[i] = h.Hash().String()
+		}
+		if hashes[0] != hashes[1] {
+			t.Errorf("seed %d does not repeat", seed)
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package server
+
+import (
+	"regexp"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+)
+
+type steps = []string
+
+const (
+	holdRow  = "BEGIN; UPDATE t SET n = 1 WHERE id = 1"
+	holdLock = "SELECT FROM pg_advisory_lock(1)"
+	getLock  = "SELECT 1 FROM pg_advisory_lock(1)"
+)
+
+// fault strikes at 2 s, and lasts for 20 s.
+func fault(kind, on string) []scenario.Fault {
+	return []scenario.Fault{{Kind: kind, On: on, At: clock.Duration(2 * time.Second), For: clock.Duration(20 * time.Second)}}
+}
+
+// The clock of db is an hour ahead, and runs 1 % fast. Each case runs twice on one server, so it also shows that nothing is
+// left of an earlier run.
+func TestBehavesAsInProduction(t *testing.T) {
+	db := host(t)
+	for _, c := range []struct {
+		name, want string // a pattern
+		clients    []steps
+		faults     []scenario.Fault
+	}{
+		{"clocks", `c1 10s \[\[(01:00:10.1 ?){7}\]\]`, []steps{{"10s", "INSERT INTO t VALUES (9) RETURNING now()::time, localtime, " +
+			"clock_timestamp()::time, statement_timestamp()::time, at::time, stamp()::time, 'now'::time"}}, nil},
+		{"time of a transaction", "01:00:00 01:00:10.1", []steps{{"BEGIN", "10s", "SELECT now()::time, clock_timestamp()::time"}}, nil},
+		{"time of the migration", "2000-01-01 00:00:00", []steps{{"SELECT at FROM t WHERE id = 1"}}, nil},
+		{"pg_sleep", "c1 9.901s", []steps{{"SELECT 1 FROM pg_sleep(10)"}}, nil},
+		{"statement_timeout", "c2 2.98s 57014", []steps{{holdRow, "9s"}, {"1s", "SET statement_timeout = '2s'", holdRow}}, nil},
+		{"lock_timeout", "c2 2.98s 55P03", []steps{{holdRow, "9s"}, {"1s", "SET lock_timeout = '2s'", holdRow}}, nil},
+		{"idle in a transaction", `c2 2.97s \[\[0\]\]`, []steps{
+			{"SET idle_in_transaction_session_timeout = '3s'", holdRow, "9s"}, {"1s", "SELECT n FROM t WHERE id = 1 FOR UPDATE"},
+		}, nil},
+		{"deadlock", "c2 3.99s 40P01", []steps{
+			{holdRow, "1s", "UPDATE t SET n = 1 WHERE id = 2"}, {"BEGIN; UPDATE t SET n = 2 WHERE id = 2", "3s", "UPDATE t SET n = 2 WHERE id = 1"},
+		}, nil},
+		{"serializable", "c2 2s 40001", []steps{
+			{"BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT FROM t", "1s", "UPDATE t SET n = 1 WHERE id = 1; COMMIT"},
+			{"BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT FROM t", "2s", "UPDATE t SET n = 1 WHERE id = 2; COMMIT"},
+		}, nil},
+		{"notify", "c1 3s {5000003 news hello}", []steps{{"LISTEN news", "hear"}, {"1s", "BEGIN; NOTIFY news, 'hello'", "2s", "COMMIT"}}, nil},
+		{"advisory lock", `c2 5s \[\[1`, []steps{{holdLock, "5s"}, {"1s", getLock}}, nil},
+		{"client crashes", `c2 22s \[\[1`, []steps{{holdLock, "5s"}, {"1s", getLock}}, fault("crash", "c1")},
+		{"server crashes", `c2 30s \[\[1 0\] \[2 5\]\]`, []steps{
+			{"UPDATE t SET n = 5 WHERE id = 2", holdRow, "40s"}, {"30s", "dial", "SELECT id, n FROM t WHERE id < 3 ORDER BY id FOR UPDATE"},
+		}, fault("crash", "db")},
+		{"waiter does not commit in a crash", `c1 30s \[\[0\]\]`, []steps{
+			{holdRow, "30s", "check SELECT n FROM t WHERE id = 1"}, {"1s", "UPDATE t SET n = 2 WHERE id = 1"},
+		}, fault("crash", "db")},
+		{"server pauses", `c1 22s \[\[1`, []steps{{"3s", "SELECT 1"}}, fault("pause", "db")},
+		{"cancel", "c2 3s 57014", []steps{{holdRow, "9s"}, {"1s", "cancel in 2s", holdRow}}, nil},
+		{"terminate", `c1 1s 57P01.*c2 1s \[\[4`, []steps{{"SELECT FROM pg_sleep(9)"}, {
+			"1s", "check SELECT", "SELECT FROM pg_stat_activity WHERE pid > 4999999 AND pid <> pg_backend_pid() AND pg_terminate_backend(pid)",
+			"1ns", "check SELECT count(*) FROM t",
+		}}, nil},
+		{"much data", "50000 <nil>.*50001 rows", []steps{{"copy", "TABLE log"}}, nil},
+		{"check", `c1 1s \[\[0 01:00:01.01 NULL\]\]`, []steps{{holdRow, "1s", "check SELECT n, localtime, null FROM t WHERE id = 1"}}, nil},
+		{"check while down", `c1 3s \[\[4`, []steps{{"3s", "check SELECT count(*) FROM t"}}, fault("crash", "db")},
+		{"randomness", "5000002", []steps{{"SELECT random(), gen_random_uuid(), gen_random_bytes(4), pg_backend_pid()"}}, nil},
+		{"sequence", `\[\[2\]\]`, []steps{{"INSERT INTO log DEFAULT VALUES RETURNING id"}}, nil},
+		{"custom setting", `\[\[t\]\]`, []steps{{"SELECT current_setting('my.tenant', true) IS NULL", "SET my.tenant = 1"}}, nil},
+		{"schema", `^c1 0s \[\[0\]\]$`, []steps{{"CREATE TABLE new (); DROP TABLE log", "SELECT count(*) FROM new"}}, nil},
+		{"statistics", `\[\[-1\]\]`, []steps{{"SELECT reltuples FROM pg_class WHERE relname = 't'", "ANALYZE t"}}, nil},
+		{"setting of the database", "5MB", []steps{{"SHOW work_mem"}}, nil},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			sc := plain(len(c.clients))
+			sc.Clients[len(c.clients)].Clock = scenario.Clock{Rate: clock.Ratio(101, 100), Offset: clock.Duration(time.Hour)}
+			sc.Faults = c.faults
+			own := func(p *sim.Process) steps { return c.clients[p.Client()[1]-'1'] }
+			seen, first := run(t, db, sc, own)
+			if !regexp.MustCompile(c.want).MatchString(seen) {
+				t.Errorf("got %s, want %s", seen, c.want)
+			}
+			if again, second := run(t, db, sc, own); first != second {
+				t.Errorf("first %s, and then %s", seen, again)
+			}
+		})
+	}
+}
+
+func TestShutdown(t *testing.T) {
+	sc := sim.Generate(sim.Service().Calm().Clients(1, 1).Date(time.Date(2030, time.May, 6, 0, 0, 0, 0, time.UTC)).Hosts("db"), 1)
+	sc.Clients[0].Start, sc.Faults = 0, fault("shutdown", "db")
+	seen, _ := run(t, host(t), sc, func(*sim.Process) steps {
+		return steps{holdRow, "SELECT pg_sleep(9)", "21s", "dial", "SELECT n, current_date FROM t WHERE id = 1"}
+	})
+	if want := regexp.MustCompile(`c1 2.001s 57P01 .* \[\[0 2030-05-06\]\]`); !want.MatchString(seen) {
+		t.Errorf("got %s, want %s", seen, want)
+	}
+}

@@ -1,0 +1,2 @@
+// Package server tests package simpg itself, whose own module has no driver.
+package server

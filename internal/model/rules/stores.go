@@ -1,0 +1,72 @@
+package rules
+
+import (
+	"maps"
+	"slices"
+
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+)
+
+// A Store is the server of a host that keeps the clients' data, and may keep their leases. Its own package knows its
+// protocol. The simulator treats its clock like that of a Redis server.
+type Store interface {
+	Product() string // with its major version, as in "PostgreSQL 15"
+	Port() int
+	Hint() string // why clients may connect and send no request
+
+	// Reserve prepares the store for a run, which has it to itself until release. An error of either fails the run.
+	Reserve() (release func() error, err error)
+
+	// Converse is called for each connection to the port.
+	Converse() Conversation
+}
+
+// A Conversation tells calls and their replies from the bytes of a connection.
+type Conversation interface {
+	// Sent gets each write of the client. It returns the Name, Key and Text of the call that this makes, if any.
+	Sent(b []byte) (_ history.Call, isCall bool)
+
+	// Answered gets each write of the store, and returns the answers that it completes, in the order of their calls.
+	Answered(b []byte) []Answer
+}
+
+// An Answer is that to a call. The Result Errored is for a call that can never work.
+type Answer struct {
+	Reply  string
+	Result history.Result
+
+	// Unannounced is a call that has failed while it was prepared, so that Sent has not returned it. It is mostly nil.
+	Unannounced *history.Call
+}
+
+// AddStore makes a host a store.
+func (r *Rules) AddStore(host string, s Store) {
+	if r.Stores == nil {
+		r.Stores = map[string]Store{}
+	}
+	r.Stores[host] = s
+}
+
+// StoreNames returns those of their hosts, in order.
+func (r *Rules) StoreNames() []string { return slices.Sorted(maps.Keys(r.Stores)) }
+
+// Product returns that of a host, or "" if it is no store.
+func (r *Rules) Product(host string) string {
+	if s := r.Stores[host]; s != nil {
+		return s.Product()
+	}
+	return ""
+}
+
+// WithHosts returns a scenario that has the hosts of the test, and says which of them are stores.
+func (r *Rules) WithHosts(sc scenario.Scenario) scenario.Scenario {
+	sc = sc.WithHosts(r.Hosts...)
+	for i, c := range sc.Clients {
+		if product := r.Product(c.Name); c.Host && c.Store != product {
+			sc.Clients = slices.Clone(sc.Clients)
+			sc.Clients[i].Store = product
+		}
+	}
+	return sc
+}

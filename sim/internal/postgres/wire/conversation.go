@@ -1,0 +1,219 @@
+package wire
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+	"strings"
+
+	"driftlock/internal/model/rules"
+	"driftlock/sim/history"
+)
+
+// A Conversation follows both directions of one connection. Its calls are the statements that the client executes. A
+// handshake, a ping and a preparation that succeeds are none.
+type Conversation struct {
+	startup        []byte // that is not whole yet
+	started        bool
+	toServer, back Stream
+
+	statements map[string]*statement
+	portals    map[string]*portal
+	exchanges  []*exchange // the oldest first; the client is still writing the last
+}
+
+var _ rules.Conversation = (*Conversation)(nil)
+
+// NewConversation returns that of a new connection.
+func NewConversation() *Conversation {
+	return &Conversation{statements: map[string]*statement{}, portals: map[string]*portal{}}
+}
+
+type statement struct {
+	sql                 string // on one line
+	parameters, columns []int  // their types, if the client has asked for them
+}
+
+// A portal is a statement with its parameters.
+type portal struct {
+	*statement
+	arguments string
+	formats   []int // of its columns
+}
+
+// An exchange is what lies between two Ready messages.
+type exchange struct {
+	isCall    bool
+	parsed    *statement   // the last
+	described []*statement // whose types are still to come
+	executed  []*portal    // whose results are
+
+	rows, replies []string
+	result        history.Result
+}
+
+// Sent implements rules.Conversation. Of several statements in one write, the first names the call.
+func (c *Conversation) Sent(b []byte) (call history.Call, isCall bool) {
+	var texts []string
+	var announced *exchange
+	for _, m := range c.toServer.Add(c.skipStartup(b)) {
+		x := c.exchanges[len(c.exchanges)-1]
+		if p := c.follow(m, x); p != nil && verb(p.sql) != "" && (announced == x || announced == nil && !x.isCall) {
+			if announced == nil {
+				announced, x.isCall, call = x, true, newCall(p.sql)
+			}
+			texts = append(texts, clip(p.sql, longestSQL)+p.arguments)
+		}
+		if m.AsksForReady() {
+			c.exchanges = append(c.exchanges, new(exchange))
+		}
+	}
+	call.Text = some(texts)
+	return call, announced != nil
+}
+
+const longestSQL = 300
+
+func newCall(sql string) history.Call {
+	return history.Call{Name: verb(sql), Key: shape(sql), Text: clip(sql, longestSQL)}
+}
+
+// some joins the first few texts of a batch.
+func some(texts []string) string {
+	const shown = 4
+	if len(texts) > shown {
+		texts = append(texts[:shown:shown], "…")
+	}
+	return strings.Join(texts, "; ")
+}
+
+// skipStartup returns what comes after the packets with which a connection begins.
+func (c *Conversation) skipStartup(b []byte) []byte {
+	if c.started {
+		return b
+	}
+	for c.startup = append(c.startup, b...); ; {
+		r := bytes.NewReader(c.startup)
+		packet, err := ReadStartup(r)
+		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+			return nil
+		}
+		if c.startup = c.startup[len(c.startup)-r.Len():]; !packet.WantsEncryption() {
+			c.started, c.exchanges = true, []*exchange{{}, {}} // the first is the login
+			return c.startup
+		}
+	}
+}
+
+// follow notes a message of the client, and returns what it executes, or nil.
+func (c *Conversation) follow(m Message, x *exchange) (executed *portal) {
+	switch r := m.body(); m.Kind() {
+	case Query:
+		executed = &portal{statement: &statement{sql: oneLine(m.SQL())}}
+	case Parse:
+		name := r.text()
+		x.parsed = &statement{sql: oneLine(r.text()), parameters: r.numbers(4)}
+		c.statements[name] = x.parsed
+	case Bind:
+		name, p := r.text(), &portal{statement: cmp.Or(c.statements[r.text()], new(statement))}
+		if formats, values := r.numbers(2), r.values(); len(values) > 0 {
+			p.arguments = " with " + list(values, formats, p.parameters)
+		}
+		p.formats, c.portals[name] = r.numbers(2), p
+	case Describe:
+		what, name := string(r.take(1)), r.text()
+		described := c.statements[name]
+		if p := c.portals[name]; what == "P" && p != nil {
+			described = p.statement
+		}
+		x.described = append(x.described, cmp.Or(described, new(statement)))
+	case Execute:
+		executed = c.portals[r.text()]
+	}
+	if executed != nil {
+		x.executed = append(x.executed, executed)
+	}
+	return executed
+}
+
+// Answered implements rules.Conversation.
+func (c *Conversation) Answered(b []byte) (answers []rules.Answer) {
+	if !c.started { // it refuses encryption
+		return nil
+	}
+	for _, m := range c.back.Add(b) {
+		x := c.exchanges[0]
+		x.hear(m)
+		isFatal := m.Kind() == Error && m.Err().Severity == "FATAL"
+		if m.Kind() != Ready && !isFatal {
+			continue
+		}
+		answer := rules.Answer{Reply: cmp.Or(some(x.replies), "done"), Result: cmp.Or(x.result, history.Succeeded)}
+		if x.isCall {
+			answers = append(answers, answer)
+		} else if x.parsed != nil && x.result == history.Errored {
+			answer.Unannounced = new(newCall(x.parsed.sql))
+			answers = append(answers, answer)
+		}
+		if c.exchanges = c.exchanges[1:]; len(c.exchanges) == 0 {
+			c.exchanges = []*exchange{{}}
+		}
+	}
+	return answers
+}
+
+// hear notes a message of the server.
+func (x *exchange) hear(m Message) {
+	const shownRows = 3
+	switch r := m.body(); m.Kind() {
+	case ParameterTypes:
+		if len(x.described) > 0 {
+			x.described[0].parameters = r.numbers(4)
+		}
+	case ColumnTypes, NoColumns:
+		if len(x.described) > 0 {
+			x.described[0].columns, x.described = columnTypes(r), x.described[1:]
+		}
+	case Row:
+		p := &portal{statement: new(statement)} // as that of a simple query
+		if len(x.executed) > 0 {
+			p = x.executed[0]
+		}
+		if len(x.rows) < shownRows {
+			x.rows = append(x.rows, list(r.values(), p.formats, p.columns))
+		} else if len(x.rows) == shownRows {
+			x.rows = append(x.rows, "…")
+		}
+	case Complete, Suspended, EmptyQuery:
+		tag := r.text()
+		if x.result = history.Succeeded; strings.HasSuffix(tag, " 0") {
+			x.result = history.Nothing
+		}
+		x.replies, x.rows = append(x.replies, strings.Join(append([]string{tag}, x.rows...), " ")), nil
+		x.executed = x.executed[min(1, len(x.executed)):]
+	case Error:
+		x.replies, x.result = append(x.replies, clip(m.Err().Error(), longestSQL)), resultOf(m.Err())
+	}
+}
+
+func columnTypes(r *reader) (oids []int) {
+	for range r.number(2) {
+		r.text()
+		r.take(6) // its table and its number there
+		oids = append(oids, r.number(4))
+		r.take(8) // size, modifier and format
+	}
+	return oids
+}
+
+// resultOf tells a statement that cannot work, as on a table that is missing, from one that the data has refused.
+func resultOf(e *ServerError) history.Result {
+	const exists = "42P07 42710 42701 42P06 42723" // code may create what it needs at each start
+	switch class := e.Code[:min(2, len(e.Code))]; {
+	case strings.Contains(exists, e.Code):
+	case class == "42", class == "0A", class == "3F":
+		return history.Errored
+	}
+	return history.Nothing
+}

@@ -1,0 +1,89 @@
+// Package simpg makes a real PostgreSQL server a machine of the simulation:
+//
+//	simtest.Check(t, sim.Service(), work, simpg.Host(t, "db", simpg.SQL(schema)))
+//
+// The code dials db:5432 with any driver. The server runs on its machine's clock, and is paused, cut off and restarted like
+// other hosts. Faults are aimed at each statement, and a check reads the tables with [Query].
+//
+// It needs "replay test", Linux, a C compiler, and PostgreSQL 15 or later: see [Available], and docs/postgres.md.
+package simpg
+
+import (
+	"fmt"
+	"testing"
+
+	"driftlock/internal/model/rules"
+	"driftlock/sim"
+	"driftlock/sim/internal/postgres"
+	"driftlock/sim/internal/scheduler"
+	"driftlock/sim/internal/supervision"
+	"driftlock/sim/simtest"
+	"driftlock/sim/world"
+)
+
+// Host starts a server that lasts until t ends, and returns the option that adds it as a host with that name. It listens
+// on port 5432, and accepts any user, password and database name.
+//
+// Migrate is called once, outside the simulation, with a URL that pgx and lib/pq accept. Each run starts from its result.
+// It may be nil.
+func Host(t *testing.T, name string, migrate func(dsn string) error) sim.Option {
+	t.Helper()
+	simtest.RequireMachines(t)
+	if migrate == nil {
+		migrate = SQL()
+	}
+	server, err := postgres.Start(migrate)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(server.Stop)
+	return both(simtest.Host(name, server.Serve), world.WithRules(func(r *rules.Rules) { r.AddStore(name, server) }))
+}
+
+func both[Option ~func(T), T any](first, second Option) Option {
+	return func(options T) {
+		first(options)
+		second(options)
+	}
+}
+
+// SQL returns a migration for [Host] that executes some scripts, each in one transaction.
+func SQL(scripts ...string) func(dsn string) error {
+	return func(dsn string) error { return postgres.Exec(dsn, scripts...) }
+}
+
+// Query returns the rows of a query to the host with that name, each value as text and a null as "NULL". It is for checks:
+//
+//	p.Cleanup(func() {
+//		if rows := simpg.Query(p, "db", "SELECT id FROM account WHERE balance < 0"); len(rows) > 0 {
+//			p.Fatalf("overdrawn accounts: %v", rows)
+//		}
+//	})
+//
+// It sees what is committed, takes no simulated time, meets no fault, and works while the host is down. A query that
+// writes, waits or has an error fails the test.
+func Query(p *sim.Process, host, sql string) [][]string {
+	program, ok := scheduler.CurrentProcess().(supervision.Program)
+	if !ok {
+		p.Fatalf(`simpg.Query needs simulated machines: use package simtest, and "go tool replay test"`)
+		return nil
+	}
+	store, now := program.Store(host)
+	server, ok := store.(*postgres.Server)
+	if !ok {
+		program.Misused(fmt.Sprintf("simpg.Query: the test has no simpg.Host named %q", host))
+		return nil
+	}
+	rows, err := server.Query(now, sql)
+	if err != nil {
+		program.Misused(fmt.Sprintf("simpg.Query(%.200q): %v", sql, err))
+	}
+	return rows
+}
+
+// Available returns nil if this computer has what [Host] needs, and otherwise says what to install. Host fails the test
+// with that error, so ask first to skip it instead.
+//
+// The server's programs are taken from the folder DRIFTLOCK_POSTGRES, or else from that of initdb on the PATH, or else
+// from the newest /usr/lib/postgresql/*/bin.
+func Available() error { return postgres.Available() }
