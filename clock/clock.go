@@ -1,9 +1,12 @@
-// Package clock has clocks for code that gets its time from outside: one that counts while the
-// machine sleeps, one that runs fast or slow, and the ways to wait on any clockwork.Clock.
+// Package clock is for code that takes its clock as an argument. Let it take a clockwork.Clock, and wait with [Sleep]
+// and [WithTimeout]. In production pass it [Boottime], which also counts while the machine sleeps. In a simulation pass
+// it the clock of the process:
 //
-// Let your code take a clockwork.Clock, and wait with [Sleep] and [WithTimeout]. In production pass it
-// [Boottime], in a simulation the clock of the process, and in a unit test a fake clock, which [Drifting]
-// can make wrong:
+//	simtest.Check(t, sim.Service().Drift(200*clock.PPM), func(p *sim.Process) {
+//		clock.Sleep(p.Context(), p.Clock(), time.Minute) // no real time passes
+//	})
+//
+// In a unit test pass it a fake clock, which [Drifting] can make wrong:
 //
 //	fake := clockwork.NewFakeClock()
 //	slow := clock.Drifting(fake, clock.Ratio(99, 100))
@@ -27,12 +30,16 @@ type Sleeper interface {
 }
 
 // Sleep waits until d has passed on c, or until ctx ends, and then returns the cause of ctx.
-//
-// Not simulated: a simulated clock is a Sleeper.
+// With the clock of a simulated process, no real time passes.
 func Sleep(ctx context.Context, c clockwork.Clock, d time.Duration) error {
 	if s, ok := c.(Sleeper); ok {
 		return s.SleepContext(ctx, d)
 	}
+	return sleepOnTimer(ctx, c, d)
+}
+
+// Not simulated: a simulated clock is a Sleeper.
+func sleepOnTimer(ctx context.Context, c clockwork.Clock, d time.Duration) error {
 	if d > 0 && cause(ctx) == nil {
 		t := c.NewTimer(d)
 		defer t.Stop()
@@ -72,12 +79,10 @@ func WithTimeout(parent context.Context, c clockwork.Clock, d time.Duration) (co
 type Starter interface{ Go(f func()) }
 
 // Go runs f in a goroutine, unless c is a Starter.
-//
-// Not simulated: a simulated clock is a Starter.
 func Go(c clockwork.Clock, f func()) {
 	if s, ok := c.(Starter); ok {
 		s.Go(f)
 		return
 	}
-	go f()
+	go f() // Not simulated: a simulated clock is a Starter.
 }

@@ -20,11 +20,11 @@ type Scenario = scenario.Scenario
 // [scenario.TrustedTooLong], [scenario.StaleWrite] and others. See [scenario.Invariant].
 type Invariant = scenario.Invariant
 
-// A Space is a family of scenarios, of which a seed picks one. Begin with [Service], [Faulty], [Tame],
-// [DriftCovered], [DriftWide] or [Drift]. Each method returns a copy in which something is set instead of drawn:
+// A Space is a family of scenarios, of which a seed picks one. Begin with [Service]; [Faulty], [Tame],
+// [DriftCovered], [DriftWide] and [Drift] are for testing a lock itself. Each method returns a copy in which something is set instead of drawn:
 //
 //	machines  Nodes(3, 5), Clients(2, 3), Hosts(names...)
-//	clocks    Skew(500*time.Millisecond), Drift(200*clock.PPM), Offsets(most)
+//	clocks    Skew(500*time.Millisecond), Drift(200*clock.PPM), Offsets(most), Date(t)
 //	network   Latency(low, high), Loss(0.01)
 //	faults    Pauses(low, high), With("crash"), Without("loss"), Calm()
 //	lock      TTL(d), Factor("0.01"), Buffer(d), Timeouts(node, giveUp), Retry(tries, low, high), DefaultRetry()

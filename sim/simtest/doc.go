@@ -1,11 +1,31 @@
-// Package simtest runs property tests of your code in the simulator, with go test. The code runs on several
-// simulated machines whose clocks drift, whose messages get lost, and which pause and crash. No real time passes.
-// The machines share package variables, unless you pass [OwnVariables].
+// Package simtest runs property tests of your code in the simulator. Call [Check] with the space [sim.Service]:
 //
-// Begin with [Check] and the space [sim.Service]; docs/tutorial.md walks through such a test. [Run] runs one scenario
-// inside a rapid.Check of your own, and [Scenarios], [Rates], [Networks] and [Faults] are generators for it. [Replay]
-// runs a scenario file.
+//	func TestExport(t *testing.T) {
+//		simtest.Check(t, sim.Service(), func(p *sim.Process) {
+//			if simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), 10*time.Second).Val() {
+//				defer p.Critical("export")() // the test fails if two clients are in here at once
+//				p.Sleep(12 * time.Second)
+//			}
+//		})
+//	}
 //
-// [sim.Process] lists the calls that say what must hold. The options are [LockKeys], [ForCorrectness], [Control],
-// [MinMargin], [Accept], [AllowCommands] and [AllowErrors]. [Host] and [HTTPHost] add machines that the clients dial.
+// The function runs on several simulated machines whose clocks drift, whose messages get lost, and which pause and
+// crash. No real time passes. docs/tutorial.md walks through such a test.
+//
+// [sim.Process] lists the calls that say what must hold, and [sim.Space] the setters that say what can go wrong. They
+// are aliases, so their methods are documented in the packages driftlock/sim/world and driftlock/sim/space.
+//
+// # Options
+//
+//   - To demand more: [MinMargin], [ForCorrectness], [LockKeys].
+//   - To accept something: [Accept], [AllowErrors], [AllowCommands], [Control].
+//   - To add machines: [Host], [HTTPHost], and [driftlock/sim/simpg.Host] for PostgreSQL.
+//   - To run an application as it is: [OwnVariables], [Env] and [Addresses], with [Main] as the workload.
+//
+// The last two groups need "go tool replay test". Without OwnVariables, the machines share package variables.
+//
+// # With rapid
+//
+// [Run] runs one scenario inside a rapid.Check of your own, and [Scenarios], [Rates], [Networks] and [Faults] are
+// generators for it. [Replay] runs a scenario file.
 package simtest

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/otherlocks/expect"
+	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 
@@ -59,7 +59,7 @@ func worksAlone(t *testing.T, ttl int, work time.Duration) {
 
 // A holder that is cut off from etcd works on after its lease has ended.
 func TestWorkOutlastsLease(t *testing.T) {
-	expect.Failure(t, `(?s)two-holders in .*With: +clients c1, c2; host etcd\n`, func() { worksAlone(t, 10, 20*time.Second) })
+	child.Fails(t, func() { worksAlone(t, 10, 20*time.Second) }, `two-holders in .*With: +clients c1, c2; host etcd Broken`)
 }
 
 func TestLeaseOutlastsRun(t *testing.T) { worksAlone(t, 3600, 2*time.Second) }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/otherlocks/expect"
+	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 
@@ -39,13 +39,13 @@ func TestWithinTheTTL(t *testing.T) {
 }
 
 func TestBeyondTheTTL(t *testing.T) {
-	expect.Failure(t, `(?s)(lost-update|stale-write) in aimed run .*Cause: +c\d was paused`, func() {
+	child.Fails(t, func() {
 		simtest.Check(t, sim.Service(), update(time.Minute), ownClients, simtest.LockKeys("lock"))
-	})
+	}, `(lost-update|stale-write) in aimed run .*Cause: +c\d was paused`)
 }
 
 func TestSharedClients(t *testing.T) {
-	expect.Failure(t, `(?s)simtest.OwnVariables.*go-zero/core/stores/redis`, func() {
+	child.Fails(t, func() {
 		simtest.Check(t, sim.Service(), update(4*time.Second), simtest.LockKeys("lock"))
-	})
+	}, `simtest.OwnVariables.*go-zero/core/stores/redis`)
 }

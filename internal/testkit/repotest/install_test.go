@@ -67,7 +67,7 @@ func TestInstall(t *testing.T) {
 
 	teammate := here.in(top + "/teammate")
 	teammate.run("git clone -q ../author . && go build ./... && go tool replay --version", 0, commit[:12])
-	teammate.run("go test . -rapid.seed=1", 1, "lost-update")
+	teammate.run("go test . -rapid.seed=1", 1, "two-holders")
 	teammate.run("go tool replay search", 1, "go tool replay run driftlock-")
 	teammate.run("go tool replay run driftlock-*.json --html run.html || cat run.html", 0, "<code>go tool replay run ")
 	teammate.run(`GOBIN="$TOP/bin" go install driftlock/cmd/replay`, 0)
@@ -117,7 +117,7 @@ func TestInstallInApplication(t *testing.T) {
 		}
 	}
 	writeExamples(t, app.dir)
-	app.run("go test . -rapid.seed=1", 1, "lost-update")
+	app.run("go test . -rapid.seed=1", 1, "two-holders")
 }
 
 // The manual lists the versions that go.mod asks for.
@@ -153,15 +153,15 @@ git rev-parse HEAD`
 // be enough to rerun the failure in a clean checkout.
 func followRecipe(ci machine, recipe string) {
 	step := regexp.MustCompile(`(?m)^ +run: (.*)$`).FindStringSubmatch(recipe)[1]
-	log := ci.run(step, 1, "lost-update")
+	log := ci.run(step, 1, "two-holders")
 	_, uploaded, _ := strings.Cut(recipe[strings.Index(recipe, "upload-artifact"):], "path: |")
 	ci.run("shopt -s globstar nullglob; tar -cf ../failures.tar "+strings.Join(strings.Fields(uploaded), " "), 0)
-	ci.run("git clean -qfd && tar -xf ../failures.tar && cat test.log", 0, "lost-update")
+	ci.run("git clean -qfd && tar -xf ../failures.tar && cat test.log", 0, "two-holders")
 	rerun := regexp.MustCompile(`Rerun: +(.*go tool replay test .*)`).FindStringSubmatch(log)
 	if rerun == nil {
 		ci.t.Fatalf("the log has no command Rerun with go tool replay:\n%s", log)
 	}
-	ci.run(rerun[1], 1, "lost-update")
+	ci.run(rerun[1], 1, "two-holders")
 }
 
 // installCommands returns the lines of each code block in the README that installs something.
@@ -190,9 +190,9 @@ func writeExamples(t *testing.T, dir string) {
 import ("context"; "time"; "driftlock/redlock"; _ "driftlock/redlock/otel"; "github.com/redis/go-redis/v9")
 func run(ctx context.Context, shipped func(context.Context, string) bool, ship func(context.Context, string) error) error {
 ` + examples[1][1] + "return err\n}\n",
-		"stock_test.go": `package yours
+		"lease_test.go": `package yours
 import ("testing"; "time"; "driftlock/sim"; "driftlock/sim/simredis"; "driftlock/sim/simtest")
-//line stock_test.go:1
+//line lease_test.go:1
 ` + examples[0][1],
 	} {
 		if err := os.WriteFile(filepath.Join(dir, file), []byte(code), 0o644); err != nil {

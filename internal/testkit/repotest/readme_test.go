@@ -25,7 +25,7 @@ func TestReadme(t *testing.T) {
 	yours.run("go mod init yours", 0)
 	yours.run(strings.ReplaceAll(strings.Join(installCommands(t), "\n"), "@$COMMIT", ""), 0)
 	writeExamples(t, yours.dir)
-	got := yours.run("go test . -rapid.seed=1", 1, "lost-update")
+	got := yours.run("go test . -rapid.seed=1", 1, "two-holders")
 	shown := shownReport.FindStringSubmatch(readText(t, "README.md"))
 	if shown == nil || !strings.Contains(squeeze(got), squeeze(shown[1])) {
 		t.Errorf("README.md does not show the report of its test:\n%s", got)

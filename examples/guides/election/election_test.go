@@ -1,0 +1,30 @@
+package election
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"driftlock/internal/testkit/child"
+	"driftlock/sim"
+	"driftlock/sim/simtest"
+)
+
+func oneLeader(t *testing.T, margin time.Duration) {
+	simtest.RequireMachines(t)
+	space := sim.Service().Nodes(0, 0).Clients(3, 3).TTL(Term)
+	simtest.Check(t, space, func(p *sim.Process) {
+		peer := &Peer{Peers: []string{"c1", "c2", "c3"}, Margin: margin}
+		peer.Run(p.Context(), func(term context.Context) {
+			defer p.Critical("leader")()
+			<-term.Done()
+		})
+	})
+}
+
+// To see the report: FAIL=1 go tool replay test -run TestNoMargin -rapid.nofailfile
+func TestNoMargin(t *testing.T) {
+	child.Fails(t, func() { oneLeader(t, 0) }, "two-holders", child.ReportIn(t, "../../../docs/peers.md"))
+}
+
+func TestMargin(t *testing.T) { oneLeader(t, 100*time.Millisecond) }

@@ -1,0 +1,31 @@
+// Package schedule is the example of docs/without-a-lock.md: a scheduler with a bug, and its fix.
+package schedule
+
+import (
+	"context"
+	"time"
+)
+
+// Every calls job at each multiple of period, until ctx ends. It may do so twice.
+func Every(ctx context.Context, period time.Duration, job func(tick time.Time)) {
+	for {
+		tick := time.Now().Truncate(period).Add(period)
+		select {
+		case <-time.After(time.Until(tick)):
+			job(tick)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// EveryOnce is Every without its bug.
+func EveryOnce(ctx context.Context, period time.Duration, job func(tick time.Time)) {
+	var last time.Time
+	Every(ctx, period, func(tick time.Time) {
+		if tick.After(last) {
+			last = tick
+			job(tick)
+		}
+	})
+}
