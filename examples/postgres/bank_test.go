@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit/child"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
@@ -45,8 +46,7 @@ func checkDeposits(t *testing.T, deposit Deposit) {
 
 // To see a report: FAIL=1 go tool replay test -run TestLostUpdate -rapid.nofailfile
 func TestLostUpdate(t *testing.T) {
-	pgtest.Fails(t, func() { checkDeposits(t, Plain) }, "the balance and the ledger differ", `Cause: c\d's UPDATE at bank.go:\d+ arrived`,
-		`UPDATE account SET balance = \$1 WHERE id = 1 with \(10\) → UPDATE 1`, `SELECT 1 \(0\) \(bank.go:\d+\)`)
+	pgtest.Fails(t, func() { checkDeposits(t, Plain) }, "the balance and the ledger differ", child.ReportIn(t, "../../docs/postgres.md"))
 }
 
 func TestVersion(t *testing.T) { checkDeposits(t, Versioned(1)) }

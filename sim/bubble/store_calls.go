@@ -8,6 +8,7 @@ import (
 	"driftlock/internal/model/date"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/supervision"
 )
 
 // This file records the calls on a connection to a store. A reply is recorded when the store sends it, because a statement
@@ -16,13 +17,13 @@ import (
 // storeCalls are those of the end that has dialled.
 type storeCalls struct {
 	rules.Conversation
-	open   []storeCall // that the store has not answered
-	unread []func()    // what is left to do for the others when the client reads
+	open   []*storeCall // that the store has not answered
+	unread []func()     // what is left to do for the others when the client reads
 }
 
 type storeCall struct {
-	n        int // in the history
-	answered func(reply string)
+	n        int                // in the history
+	answered func(reply string) // nil while a pause holds up the call, which the store may end meanwhile
 }
 
 // slowAnswer is the time after which an answer gets a line of its own, because the line of its call is far away.
@@ -39,13 +40,15 @@ func (d *machineDriver) callsTo(client, port int) *storeCalls {
 // callStore is for a write of the client.
 func (s *socket) callStore(b []byte) {
 	if call, ok := s.calls.Sent(b); ok {
-		s.calls.open = append(s.calls.open, s.announce(call))
+		c := new(storeCall)
+		s.calls.open = append(s.calls.open, c)
+		*c = *s.announce(call)
 	}
 }
 
-func (s *socket) announce(call history.Call) storeCall {
+func (s *socket) announce(call history.Call) *storeCall {
 	answered := s.request(context.Background(), call, "")
-	return storeCall{len(s.d.w.History.Calls) - 1, answered}
+	return &storeCall{len(s.d.w.History.Calls) - 1, answered}
 }
 
 // answerCalls is for a write of the store to this socket.
@@ -57,7 +60,7 @@ func (s *socket) answerCalls(b []byte, store *socket) {
 			continue
 		}
 		c := calls.open[0]
-		if !w.History.Closed {
+		if !w.History.Closed && c.answered != nil {
 			call := &w.History.Calls[c.n]
 			if took := time.Duration(s.d.Now() - call.At); took > slowAnswer {
 				text := fmt.Sprintf("answers the %s that %s has sent at %v: %s", call.Name, s.kernel.Client.Conf.Name,
@@ -71,7 +74,10 @@ func (s *socket) answerCalls(b []byte, store *socket) {
 	}
 }
 
-func (s *socket) finish(c storeCall, answer rules.Answer) {
+func (s *socket) finish(c *storeCall, answer rules.Answer) {
+	if c.answered == nil {
+		return
+	}
 	if h := &s.d.w.History; !h.Closed {
 		h.Calls[c.n].Result = answer.Result
 	}
@@ -88,15 +94,17 @@ func (calls *storeCalls) read() {
 }
 
 // Store implements supervision.Program.
-func (p process) Store(host string) (_ rules.Store, now time.Time) {
+func (p process) Store(host string) (state supervision.StoreState) {
 	p.d.fleet.Acquire()
 	w := p.d.w
+	w.Rules().Notes.ReadStore()
 	for id, c := range w.Scenario.Clients {
 		if c.Name == host {
-			now = time.Unix(0, date.Epoch(w.Scenario.Date)+w.Current(id).Wall.At(p.d.Now()))
+			state.Now = time.Unix(0, date.Epoch(w.Scenario.Date)+w.Current(id).Wall.At(p.d.Now()))
+			state.Store, state.Down = w.Rules().Stores[host], w.Current(id).Dead
 		}
 	}
-	return w.Rules().Stores[host], now
+	return state
 }
 
 // Misused implements supervision.Program.

@@ -102,7 +102,7 @@ func (a *Aimed) Says() string {
 		call += " at " + a.Site
 	case a.Call == CallSend && a.Key != "":
 		call += " to " + a.Key
-	case a.Key != "":
+	case a.Key != "" && !strings.EqualFold(a.Key, a.Call):
 		call += fmt.Sprintf(" of %.60q", a.Key)
 	}
 	lasts := about(a.For)

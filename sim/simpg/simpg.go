@@ -40,6 +40,7 @@ func Host(t *testing.T, name string, migrate func(dsn string) error) sim.Option 
 	return both(simtest.Host(name, server.Serve), world.WithRules(func(r *rules.Rules) { r.AddStore(name, server) }))
 }
 
+// both is generic because the argument of an option has an unexported type.
 func both[Option ~func(T), T any](first, second Option) Option {
 	return func(options T) {
 		first(options)
@@ -68,13 +69,13 @@ func Query(p *sim.Process, host, sql string) [][]string {
 		p.Fatalf(`simpg.Query needs simulated machines: use package simtest, and "go tool replay test"`)
 		return nil
 	}
-	store, now := program.Store(host)
-	server, ok := store.(*postgres.Server)
+	state := program.Store(host)
+	server, ok := state.Store.(*postgres.Server)
 	if !ok {
 		program.Misused(fmt.Sprintf("simpg.Query: the test has no simpg.Host named %q", host))
 		return nil
 	}
-	rows, err := server.Query(now, sql)
+	rows, err := server.Query(state, sql)
 	if err != nil {
 		program.Misused(fmt.Sprintf("simpg.Query(%.200q): %v", sql, err))
 	}

@@ -38,8 +38,9 @@ func (t *formatter) commands(e history.Event) string {
 // A folder hides commands that only repeat earlier ones, as those of a client that polls do.
 type folder struct {
 	seen   map[repeat]bool
-	hidden int   // since the last line that was shown
-	last   int64 // when the last of them was sent
+	news   map[int]bool // by client: its last call was one to a store, and no repeat
+	hidden int          // since the last line that was shown
+	last   int64        // when the last of them was sent
 }
 
 // A repeat is what two commands have in common if one says nothing new.
@@ -50,13 +51,13 @@ type repeat struct {
 }
 
 // hides reports whether the calls of an event are repeats. IsLock knows the keys of locks that report to the simulator.
-func (f *folder) hides(calls []history.Call, at int64, isLock func(key string) bool) bool {
+func (f *folder) hides(h *history.History, calls []history.Call, at int64, isLock func(key string) bool) bool {
 	if len(calls) == 0 || !event.IsMessage(&calls[0]) {
 		clear(f.seen) // something else has happened, so the same command may matter again
 		return false
 	}
 	if f.seen == nil {
-		f.seen = map[repeat]bool{}
+		f.seen, f.news = map[repeat]bool{}, map[int]bool{}
 	}
 	known := true
 	for _, c := range calls {
@@ -67,7 +68,9 @@ func (f *folder) hides(calls []history.Call, at int64, isLock func(key string) b
 		}
 		known, f.seen[r] = known && f.seen[r], true
 	}
-	if known {
+	followsNews := f.news[calls[0].Client] // as the COMMIT of a new write does
+	f.news[calls[0].Client] = !known && event.IsToStore(h, &calls[0])
+	if known = known && !followsNews; known {
 		f.hidden, f.last = f.hidden+1, at
 	}
 	return known

@@ -3,12 +3,11 @@ package pgtest
 
 import (
 	"os"
-	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"driftlock/internal/testkit/child"
 	"driftlock/sim/simpg"
 )
 
@@ -20,36 +19,16 @@ func Need(t *testing.T) {
 	}
 }
 
-// Fails is Prints for a test that must fail.
+// Fails is child.Fails for a test that needs it.
 func Fails(t *testing.T, body func(), patterns ...string) {
 	t.Helper()
-	Prints(t, body, append(patterns, "--- FAIL")...)
+	Need(t)
+	child.Fails(t, body, patterns...)
 }
 
-// Prints runs the body of a test in a new process, and returns its output, which must match some patterns. Any white space
-// is one space. A pattern that begins with ! must not match. With FAIL=1, it runs the body itself.
+// Prints is child.Prints for a test that needs it.
 func Prints(t *testing.T, body func(), patterns ...string) string {
 	t.Helper()
-	if Need(t); IsChild() {
-		body()
-		return ""
-	}
-	out, _ := Child(t).CombinedOutput() // the patterns say whether it fails
-	text := strings.Join(strings.Fields(string(out)), " ")
-	for _, pattern := range patterns {
-		if positive, negated := strings.CutPrefix(pattern, "!"); regexp.MustCompile(positive).MatchString(text) == negated {
-			t.Errorf("want output that matches %q, got:\n%s", pattern, out)
-		}
-	}
-	return text
+	Need(t)
+	return child.Prints(t, body, patterns...)
 }
-
-// Child returns the command that runs a test again, as the child.
-func Child(t *testing.T) *exec.Cmd {
-	cmd := exec.Command(os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$", "-rapid.seed=1", "-rapid.nofailfile")
-	cmd.Env = append(os.Environ(), "FAIL=1")
-	return cmd
-}
-
-// IsChild reports whether this is such a process.
-func IsChild() bool { return os.Getenv("FAIL") != "" }

@@ -2,12 +2,15 @@ package server
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
 	"driftlock/clock"
+	"driftlock/examples/postgres/pgtest"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
+	"driftlock/sim/simpg"
 )
 
 type steps = []string
@@ -67,6 +70,9 @@ func TestBehavesAsInProduction(t *testing.T) {
 		{"much data", "50000 <nil>.*50001 rows", []steps{{"copy", "TABLE log"}}, nil},
 		{"check", `c1 1s \[\[0 01:00:01.01 NULL\]\]`, []steps{{holdRow, "1s", "check SELECT n, localtime, null FROM t WHERE id = 1"}}, nil},
 		{"check while down", `c1 3s \[\[4`, []steps{{"3s", "check SELECT count(*) FROM t"}}, fault("crash", "db")},
+		{"check after a crash", `c1 3s \[\[4`, []steps{{"BEGIN; LOCK TABLE t", "3s", "check SELECT count(*) FROM t"}}, fault("crash", "db")},
+		{"check leaves nothing", `c1 0s \[\[t\]\]`, []steps{{"check SELECT pg_try_advisory_lock(7), random()", "SELECT pg_try_advisory_lock(7)"}}, nil},
+		{"schema of a replica", "^$", []steps{{"SET session_replication_role = replica; CREATE TABLE new ()"}}, nil},
 		{"randomness", "5000002", []steps{{"SELECT random(), gen_random_uuid(), gen_random_bytes(4), pg_backend_pid()"}}, nil},
 		{"sequence", `\[\[2\]\]`, []steps{{"INSERT INTO log DEFAULT VALUES RETURNING id"}}, nil},
 		{"custom setting", `\[\[t\]\]`, []steps{{"SELECT current_setting('my.tenant', true) IS NULL", "SET my.tenant = 1"}}, nil},
@@ -85,6 +91,31 @@ func TestBehavesAsInProduction(t *testing.T) {
 			}
 			if again, second := run(t, db, sc, own); first != second {
 				t.Errorf("first %s, and then %s", seen, again)
+			}
+		})
+	}
+}
+
+// Each case runs twice.
+func TestUnusualMigrations(t *testing.T) {
+	pgtest.Need(t)
+	for name, c := range map[string]struct {
+		migration, want string
+		steps           steps
+	}{
+		"idle sessions": {"ALTER DATABASE app SET idle_session_timeout = '10s'", "c1 13s [[1]] | c1 13s [[2]]",
+			steps{"check SELECT", "hang up", "13s", "dial", "SELECT 1", "check SELECT 2"}},
+		"invalid rows": {"INSERT INTO u VALUES (0); ALTER TABLE u ADD CHECK (n > 0) NOT VALID", "c1 0s [[2]]",
+			steps{"INSERT INTO u VALUES (1)", "SELECT count(*) FROM u"}},
+		"statistics": {"INSERT INTO u VALUES (1); CREATE FUNCTION f() RETURNS void LANGUAGE sql AS 'ANALYZE u'", "c1 0s [[0]]",
+			steps{"SELECT count(*) FROM pg_stats WHERE tablename = 'u'", "SELECT FROM f()"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			db := simpg.Host(t, "db", simpg.SQL("CREATE TABLE u (n int)", c.migration))
+			for range 2 {
+				if seen, _ := run(t, db, plain(1), func(*sim.Process) steps { return c.steps }); !strings.HasSuffix(seen, c.want) {
+					t.Errorf("got %s, want %s", seen, c.want)
+				}
 			}
 		})
 	}

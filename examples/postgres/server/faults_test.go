@@ -12,6 +12,7 @@ import (
 	"driftlock/redlock/dialect"
 	"driftlock/redlock/sqlnode"
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -51,6 +52,18 @@ func book(ctx context.Context, db *sql.DB, who string) error {
 	}
 	tx.ExecContext(ctx, "INSERT INTO log (who) VALUES ($1)", who)
 	return tx.Commit()
+}
+
+// The server ends the session while an aimed pause holds up a statement.
+func TestSessionEndsInPause(t *testing.T) {
+	sc := plain(1)
+	sc.Aimed = []scenario.Aimed{{Kind: scenario.PauseBefore, On: "c1", Call: "COMMIT", For: clock.Duration(9 * time.Second)}}
+	seen, _ := run(t, host(t), sc, func(*sim.Process) steps {
+		return steps{"SET idle_in_transaction_session_timeout = '5s'", "BEGIN", "COMMIT"}
+	})
+	if seen != "c1 9s 25P03" {
+		t.Error(seen)
+	}
 }
 
 func lockHost(t *testing.T) sim.Option {
@@ -99,6 +112,19 @@ func TestControlClaimsOnlyRedis(t *testing.T) {
 			}
 		}, host(t))
 	}, "--- PASS", "What db does to keep them apart was not taken away", "could not take the lock away, if that is in db")
+}
+
+// A database is no excuse for a test that could not see its lock in Redis fail.
+func TestControlFailsBlindTest(t *testing.T) {
+	pgtest.Fails(t, func() {
+		simtest.Check(t, sim.Service().Calm(), func(p *sim.Process) {
+			execute("pgx", dsn, "SELECT 1")(p)
+			if simredis.Client(p, "A").SetNX(p.Context(), "lock", 1, 10*time.Second).Val() {
+				defer p.Critical(p.Name())()
+				p.Sleep(time.Second)
+			}
+		}, host(t))
+	}, "nothing could have noticed a broken lock")
 }
 
 func TestClockIsFastAsOftenAsSlow(t *testing.T) {

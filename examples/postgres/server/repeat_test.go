@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 )
 
@@ -60,7 +61,7 @@ func fingerprints(t *testing.T, backwards bool) (all []string) {
 func TestRunsRepeat(t *testing.T) {
 	var mine [2][]string
 	other := pgtest.Prints(t, func() { fmt.Println(fingerprints(t, false)) }, "PASS")
-	if pgtest.IsChild() {
+	if child.Is() {
 		return
 	}
 	t.Run("parallel", func(t *testing.T) {

@@ -80,6 +80,8 @@ func (n *notes) follow(p *sim.Process, steps []string) {
 		switch d, notTime := time.ParseDuration(steps[i]); {
 		case notTime == nil:
 			p.Sleep(d)
+		case steps[i] == "hang up":
+			conn.Close(ctx)
 		case steps[i] == "dial":
 			conn.Close(ctx)
 			conn, err = pgx.Connect(ctx, dsn)

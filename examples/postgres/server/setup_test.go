@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
@@ -72,24 +73,24 @@ func TestNothingIsLeft(t *testing.T) {
 }
 
 func TestNothingIsLeftAfterKill(t *testing.T) {
-	if pgtest.Need(t); pgtest.IsChild() {
+	if pgtest.Need(t); child.Is() {
 		db, folder := start(t)
 		run(t, db, plain(1), func(*sim.Process) steps { return steps{"SELECT 1"} })
 		fmt.Println("folder", folder)
 		time.Sleep(time.Minute)
 		return
 	}
-	child := pgtest.Child(t)
-	out, _ := child.StdoutPipe()
-	if err := child.Start(); err != nil {
+	process := child.Command(t)
+	out, _ := process.StdoutPipe()
+	if err := process.Start(); err != nil {
 		t.Fatal(err)
 	}
 	var folder string
 	for lines := bufio.NewScanner(out); folder == "" && lines.Scan(); {
 		fmt.Sscanf(lines.Text(), "folder %s", &folder)
 	}
-	child.Process.Kill()
-	child.Wait()
+	process.Process.Kill()
+	process.Wait()
 	for tries := 0; !isGone(folder); tries++ {
 		if time.Sleep(20 * time.Millisecond); tries == 1000 || folder == "" {
 			t.Fatalf("%q or its processes %v are left", folder, processesIn(folder))
@@ -150,10 +151,11 @@ func TestClearErrors(t *testing.T) {
 		"tls": {check(execute("postgres", dsn+"?sslmode=require", "SELECT 1")), "executed nothing .* sslmode=disable"},
 		"missing_table": {check(execute("pgx", dsn, "DELETE FROM u WHERE id = $1", 1)),
 			`DELETE FROM u WHERE id = \? never worked .* relation "u" does not exist \(setup_test.go:\d+\)`},
-		"query_error":  {query("db", "TABLE u"), `simpg.Query\("TABLE u"\): ERROR 42P01`},
-		"query_writes": {query("db", "DELETE FROM t"), "read-only transaction"},
-		"query_waits":  {query("db", "SELECT pg_sleep(1)"), "it waits for a lock, or for time to pass"},
-		"query_host":   {query("database", "TABLE t"), `no simpg.Host named "database"`},
+		"always_refused": {check(execute("pgx", dsn, "INSERT INTO t (n) VALUES (1)")), "never worked .* 23502"},
+		"query_error":    {query("db", "TABLE u"), `simpg.Query\("TABLE u"\): ERROR 42P01`},
+		"query_writes":   {query("db", "DELETE FROM t"), "read-only transaction"},
+		"query_waits":    {query("db", "SELECT pg_sleep(1)"), "it waits for a lock, or for time to pass"},
+		"query_host":     {query("database", "TABLE t"), `no simpg.Host named "database"`},
 	} {
 		t.Run(name, func(t *testing.T) { pgtest.Fails(t, func() { c.test(t) }, c.want, "!panic") })
 	}

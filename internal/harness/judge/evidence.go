@@ -51,8 +51,9 @@ type Evidence struct {
 	attempts   int               // runs in which the code tried to reach another machine
 	exchanges  int               // and in which one has answered it in its protocol
 
-	usedStore string        // one that has answered a call
-	calmExit  *Inconclusive // see noteCalmExit
+	readsStore bool          // the test has a check of its own of one
+	usedStore  string        // one that has answered a call
+	calmExit   *Inconclusive // see noteCalmExit
 
 	controls     int    // runs of the negative control
 	noticed      string // how the test noticed in one of them
@@ -68,6 +69,7 @@ func (j *Judge) Evidence(o *Outcome) Evidence {
 	e := Evidence{Runs: 1, Grants: len(v.Leases), several: oneIf(hasRivals(&h.Scenario))}
 	e.correctness, e.contended = j.rules.Correctness, oneIf(contended(h, v))
 	e.usedRedis = oneIf(len(event.UnusedServers(h)) < len(h.Scenario.Nodes))
+	e.readsStore = o.notes.ReadsStore
 	e.addEvents(h, v)
 	e.cutOff = oneIf(o.lateWrite && !e.marks())
 	j.addWhatWorked(&e, o)
@@ -116,6 +118,11 @@ func (e *Evidence) marks() bool { return e.writes+e.sections > 0 }
 // locksElsewhere reports whether the clients dial only hosts or each other, so that the control cannot part them.
 func (e *Evidence) locksElsewhere() bool { return e.usedRedis == 0 && e.requests > 0 }
 
+// mayRestOnStore reports whether a store may be what keeps the clients apart: the test checks it, or Redis has had no lock.
+func (e *Evidence) mayRestOnStore() bool {
+	return e.usedStore != "" && (e.readsStore || len(e.candidates) == 0)
+}
+
 // Merge adds the evidence of other runs.
 func (e *Evidence) Merge(other *Evidence) {
 	e.Runs += other.Runs
@@ -126,7 +133,7 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.several += other.several
 	e.contended += other.contended
 	e.usedRedis += other.usedRedis
-	e.usedStore = max(e.usedStore, other.usedStore)
+	e.usedStore, e.readsStore = max(e.usedStore, other.usedStore), e.readsStore || other.readsStore
 	e.cutOff += other.cutOff
 	e.reads += other.reads
 	e.writes += other.writes

@@ -199,9 +199,8 @@ func instantSections(e *Evidence, _ Claim) *Inconclusive {
 }
 
 // missedControl reports whether the code marks its work, and the test has not noticed that its lock was taken away.
-// With a store, that may be what keeps the clients apart.
 func (e *Evidence) missedControl() bool {
-	return e.controls > 0 && e.marks() && e.noticed == "" && !e.locksElsewhere() && e.usedStore == ""
+	return e.controls > 0 && e.marks() && e.noticed == "" && !e.locksElsewhere() && !e.mayRestOnStore()
 }
 
 func controlFailed(e *Evidence, _ Claim) *Inconclusive {

@@ -226,5 +226,5 @@ func onGoroutine(f func()) (returned bool, crash error) {
 	return returned, crash
 }
 
-// Product returns that of the store on a host, or "".
-func (j *Judge) Product(host string) string { return j.rules.Product(host) }
+// Products returns that of each store, by its host.
+func (j *Judge) Products() map[string]string { return j.rules.Products() }

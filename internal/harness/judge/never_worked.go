@@ -55,7 +55,9 @@ func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
 		case event.IsToStore(h, c) && c.Result != history.Unanswered:
 			e.usedStore = event.Callee(h, c).Name
 			note(&e.hosts, e.usedStore, true)
-			add(c.Key, c.Result != history.Errored, replyAt(c))
+			if c.Result != history.Postponed {
+				add(c.Key, c.Result != history.Errored, replyAt(c))
+			}
 		case !rules.MustWork.In(&h.Scenario), event.StaysOnMachine(h, c):
 		case c.ToPeer && c.Name != scenario.CallSend && c.Result != history.Unanswered:
 			address, _, _ := strings.Cut(c.Key, "/")

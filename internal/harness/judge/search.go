@@ -27,11 +27,7 @@ const (
 // NewSearch returns a search in a space. Code gets no faults that a lock need not withstand.
 func NewSearch(j *Judge, sp space.Space) *Search {
 	s := &Search{Judge: j}
-	products := map[string]string{}
-	for _, name := range j.rules.StoreNames() {
-		products[name] = j.rules.Product(name)
-	}
-	sp = settings.WithStores(sp, products).(space.Space)
+	sp = settings.WithStores(sp, j.rules.Products()).(space.Space)
 	j.space = &sp
 	if j.code {
 		sp = sp.Withstood().ForWorkload()

@@ -21,6 +21,9 @@ type Notes struct {
 	Checks   map[string]bool
 	Unjudged []string
 
+	// ReadsStore says that the test has a check of its own of a store.
+	ReadsStore bool
+
 	// Exit is the first exit with an error that has not failed the run, or nil.
 	Exit *Exit
 
@@ -88,6 +91,12 @@ func (n *Notes) AddUnreached(name, why string) {
 		n.Unreached = map[string]string{}
 	}
 	n.Unreached[name] = why
+}
+
+func (n *Notes) ReadStore() {
+	if n != nil {
+		n.ReadsStore = true
+	}
 }
 
 func (n *Notes) AddExit(client int, how string) {

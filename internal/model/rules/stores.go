@@ -51,21 +51,22 @@ func (r *Rules) AddStore(host string, s Store) {
 // StoreNames returns those of their hosts, in order.
 func (r *Rules) StoreNames() []string { return slices.Sorted(maps.Keys(r.Stores)) }
 
-// Product returns that of a host, or "" if it is no store.
-func (r *Rules) Product(host string) string {
-	if s := r.Stores[host]; s != nil {
-		return s.Product()
+// Products returns that of each store, by its host.
+func (r *Rules) Products() map[string]string {
+	products := map[string]string{}
+	for _, host := range r.StoreNames() {
+		products[host] = r.Stores[host].Product()
 	}
-	return ""
+	return products
 }
 
 // WithHosts returns a scenario that has the hosts of the test, and says which of them are stores.
 func (r *Rules) WithHosts(sc scenario.Scenario) scenario.Scenario {
 	sc = sc.WithHosts(r.Hosts...)
 	for i, c := range sc.Clients {
-		if product := r.Product(c.Name); c.Host && c.Store != product {
+		if c.Host && c.Store != r.Products()[c.Name] {
 			sc.Clients = slices.Clone(sc.Clients)
-			sc.Clients[i].Store = product
+			sc.Clients[i].Store = r.Products()[c.Name]
 		}
 	}
 	return sc

@@ -163,6 +163,26 @@ func (b *backend) query(sql string) ([][]string, error) {
 	return wire.Rows(said)
 }
 
+// discard makes an idle backend forget its session, and reports whether that has worked.
+func (b *backend) discard() bool {
+	if b.isIdle() && b.inTransaction {
+		b.query("ROLLBACK") // the next one fails if this does
+	}
+	if !b.isIdle() {
+		return false
+	}
+	_, err := b.query("DISCARD ALL")
+	return err == nil && b.isIdle()
+}
+
+// renew makes a backend forget the time and the random numbers of its last session. It exits if it has been idle for too long.
+func (b *backend) renew(seed uint64) {
+	if b.random = seed; !b.exited {
+		b.signals.Store(1 << unix.SIGALRM)                         // PostgreSQL sets no alarm while it expects an earlier one
+		b.query(fmt.Sprintf("SELECT setseed(0.%d)", uint32(seed))) // it fails only with an exit
+	}
+}
+
 // closeInput shows the backend that its client is gone.
 func (b *backend) closeInput() {
 	b.dismissed = true

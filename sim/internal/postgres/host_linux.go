@@ -122,19 +122,30 @@ func (h *host) open(conn net.Conn, settings wire.Settings) *session {
 		return nil
 	}
 	settings["user"], settings["database"] = role, database
-	if b := h.backends[n]; b == nil || b.startup != string(settings.Packet()) {
-		b.end()
-		var err error
-		if h.backends[n], err = h.connect(n, settings); err != nil {
-			h.fail(err)
-			return nil
-		}
+	if err := h.provide(n, settings); err != nil {
+		h.fail(err)
+		return nil
 	}
 	h.secrets++
 	c := &session{backend: h.backends[n], host: h, n: n, conn: conn, secret: h.secrets}
 	h.sessions[n] = c
-	c.begin()
+	c.greet()
 	return c
+}
+
+// provide gives a slot a backend that is as good as new.
+func (h *host) provide(n int, settings wire.Settings) (err error) {
+	b, seed := h.backends[n], h.random.Uint64()
+	if b != nil && b.startup == string(settings.Packet()) {
+		if b.renew(seed); !b.exited {
+			return nil
+		}
+	}
+	b.end()
+	if h.backends[n], err = h.connect(n, settings); err == nil {
+		h.backends[n].renew(seed)
+	}
+	return err
 }
 
 // runWoken runs the backends that have a signal, one at a time, until none is left.

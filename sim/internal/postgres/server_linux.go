@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"driftlock/internal/model/rules"
 	"driftlock/sim/internal/postgres/wire"
+	"driftlock/sim/internal/supervision"
 )
 
 // The first slots are the simulator's own.
@@ -22,16 +24,19 @@ type Server struct {
 	cluster
 	version int
 
-	inUse sync.Mutex // is held for the length of a run
+	inUse   sync.Mutex // is held for the length of a run
+	stuck   bool       // in a statement of a run that was given up; inUse guards it
+	lastSQL atomic.Pointer[string]
 
-	mu         sync.Mutex // guards the rest; it is never held while a goroutine waits for the simulator
-	backends   [slots]*backend
-	sessions   [slots]*session // of those that have a client; the others wait for one, because a new one costs as much as a run
-	neverPools bool
-	changed    bool               // the run has done what only a new copy of the template takes back
-	effects    map[string]effects // of statements
-	runs       int
-	failure    error // after which nothing works
+	mu           sync.Mutex // guards the rest; it is never held while a goroutine waits for the simulator
+	backends     [slots]*backend
+	sessions     [slots]*session // of those that have a client; the others wait for one, because a new one costs as much as a run
+	neverPools   bool
+	alwaysCopies bool               // the template, before each run
+	changed      bool               // the run has done what only a new copy of the template takes back
+	effects      map[string]effects // of statements
+	runs         int
+	failure      error // after which nothing works
 }
 
 var _ rules.Store = (*Server)(nil)
@@ -89,7 +94,10 @@ func (*Server) Converse() rules.Conversation { return wire.NewConversation() }
 
 // Reserve implements rules.Store.
 func (s *Server) Reserve() (release func() error, err error) {
-	s.inUse.Lock()
+	if s.inUse.Lock(); s.stuck {
+		s.inUse.Unlock()
+		return nil, errStuck
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.failure == nil {
@@ -102,11 +110,13 @@ func (s *Server) Reserve() (release func() error, err error) {
 	return s.release, nil
 }
 
+var errStuck = errors.New("simpg: a statement computes for too long, and no simulated timeout can end it")
+
 func (s *Server) release() error {
-	if !s.mu.TryLock() { // it stays in use, so that no other run waits for this one
-		return errors.New("simpg: a statement takes too much real time")
-	}
 	defer s.inUse.Unlock()
+	if s.stuck = !s.mu.TryLock(); s.stuck {
+		return fmt.Errorf("%w: %.200s", errStuck, *s.lastSQL.Load())
+	}
 	defer s.mu.Unlock()
 	s.endSessions()
 	return s.failure
@@ -123,16 +133,20 @@ func (s *Server) fail(err error) {
 	s.failure = s.withLog(fmt.Errorf("simpg: %w", err))
 }
 
-// Query returns the rows that are committed, when the server's clock shows some time.
-func (s *Server) Query(now time.Time, sql string) ([][]string, error) {
+// Query returns the rows that are committed. It leaves nothing behind in its session, such as an advisory lock.
+func (s *Server) Query(host supervision.StoreState, sql string) (rows [][]string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.failure != nil {
 		return nil, nil // the run fails by that
 	}
-	s.memory.wall = now.UnixNano()
-	rows, err := s.own(checkSlot, sql)
-	if b := s.backends[checkSlot]; b != nil && b.inTransaction {
+	if s.memory.wall = host.Now.UnixNano(); host.Down { // its program could not tell of a crash
+		s.endSessions()
+	}
+	if _, err = s.own(checkSlot, "SELECT setseed(0)"); err == nil {
+		rows, err = s.own(checkSlot, sql)
+	}
+	if b := s.backends[checkSlot]; b != nil && (lastingState.MatchString(sql) || !b.discard()) {
 		b.end()
 		s.backends[checkSlot] = nil
 	}

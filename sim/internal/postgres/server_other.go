@@ -3,9 +3,8 @@
 package postgres
 
 import (
-	"time"
-
 	"driftlock/internal/model/rules"
+	"driftlock/sim/internal/supervision"
 	"driftlock/sim/world"
 )
 
@@ -15,6 +14,6 @@ type Server struct{ rules.Store }
 // Start says that it needs Linux.
 func Start(func(dsn string) error) (*Server, error) { return nil, Available() }
 
-func (*Server) Stop()                                       {}
-func (*Server) Serve(*world.Process)                        {}
-func (*Server) Query(time.Time, string) ([][]string, error) { return nil, Available() }
+func (*Server) Stop()                                                    {}
+func (*Server) Serve(*world.Process)                                     {}
+func (*Server) Query(supervision.StoreState, string) ([][]string, error) { return nil, Available() }

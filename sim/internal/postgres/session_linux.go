@@ -1,15 +1,12 @@
 package postgres
 
 import (
-	"fmt"
 	"net"
 	"regexp"
 	"slices"
 	"time"
 
 	"driftlock/sim/internal/postgres/wire"
-
-	"golang.org/x/sys/unix"
 )
 
 // A session is a simulated connection with its backend. Its methods are called within host.do.
@@ -34,14 +31,8 @@ var (
 // isOpen reports whether the session still has its backend.
 func (c *session) isOpen() bool { return c.host.sessions[c.n] == c }
 
-// begin makes the backend forget the time and the random numbers of its last session, and greets the client.
-func (c *session) begin() {
-	c.random = c.host.random.Uint64()
-	seed := c.host.random.Uint32()
-	if !c.exited {
-		c.signals.Store(1 << unix.SIGALRM)                 // PostgreSQL sets no alarm while it expects an earlier one
-		c.query(fmt.Sprintf("SELECT setseed(0.%d)", seed)) // pass sees if that has ended it
-	}
+// greet sends the client what the backend has said when it started.
+func (c *session) greet() {
 	greeting := make([]wire.Message, len(c.greeting))
 	for i, m := range c.greeting {
 		if greeting[i] = m; m.Kind() == wire.BackendKey {
@@ -58,6 +49,7 @@ func (c *session) receive(messages []wire.Message, hungUp bool) (open bool) {
 			break
 		}
 		if sql := m.SQL(); sql != "" {
+			c.host.lastSQL.Store(&sql)
 			effects := c.host.effectsOf(sql)
 			c.used, c.host.changed = c.used || effects.onBackend, c.host.changed || effects.onDatabase
 		}
@@ -136,15 +128,7 @@ func (c *session) hangUp() {
 func (c *session) release() {
 	s := c.host.Server
 	s.sessions[c.n] = nil
-	keeps := c.isIdle() && !c.used && !c.dismissed && !s.neverPools && s.failure == nil
-	if keeps && c.inTransaction {
-		_, err := c.query("ROLLBACK")
-		keeps = err == nil
-	}
-	if keeps {
-		_, err := c.query("DISCARD ALL")
-		keeps = err == nil && c.isIdle()
-	}
+	keeps := !c.used && !c.dismissed && !s.neverPools && s.failure == nil && c.discard()
 	if c.hasCrashed() {
 		s.fail(errDied)
 	}

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"errors"
 	"fmt"
 
 	"driftlock/internal/model/date"
@@ -51,15 +52,17 @@ CREATE FUNCTION driftlock.note_change() RETURNS event_trigger LANGUAGE plpgsql S
 	END IF;
 END $$;
 CREATE EVENT TRIGGER driftlock_dropped ON sql_drop EXECUTE FUNCTION driftlock.note_change();
-CREATE EVENT TRIGGER driftlock_changed ON ddl_command_end EXECUTE FUNCTION driftlock.note_change()`
+CREATE EVENT TRIGGER driftlock_changed ON ddl_command_end EXECUTE FUNCTION driftlock.note_change();
+ALTER EVENT TRIGGER driftlock_dropped ENABLE ALWAYS;
+ALTER EVENT TRIGGER driftlock_changed ENABLE ALWAYS`
 
 // definitions returns the code that the server may run without a client having sent its text.
 const definitions = `SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef UNION ALL
 	SELECT prosrc FROM pg_proc WHERE pronamespace::regnamespace::text !~ '^(pg_|information_schema$|driftlock$)'`
 
 const (
-	// endSessions leaves the database to the simulator, whatever the migration has left open.
-	endSessions = `DO $$ BEGIN
+	// terminateAll leaves the database to the simulator, whatever the migration has left open.
+	terminateAll = `DO $$ BEGIN
 		WHILE EXISTS (SELECT FROM pg_stat_activity WHERE datname = 'app') LOOP
 			PERFORM pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'app';
 			PERFORM pg_sleep(0.002), pg_stat_clear_snapshot();
@@ -93,7 +96,7 @@ func (s *Server) migrate(migrate func(dsn string) error) error {
 		return err
 	}
 	s.memory.next = realBackend
-	if err := s.administer(endSessions); err != nil {
+	if err := s.administer(terminateAll); err != nil {
 		return err
 	}
 	if err := execAt(s.socket, database, "SET session_replication_role = replica", bookkeeping, "VACUUM FREEZE"); err != nil {
@@ -108,6 +111,7 @@ func (s *Server) migrate(migrate func(dsn string) error) error {
 	rows, err := s.own(resetSlot, definitions)
 	for _, row := range rows {
 		s.neverPools = s.neverPools || lastingState.MatchString(row[0])
+		s.alwaysCopies = s.alwaysCopies || maintenance.MatchString(row[0])
 	}
 	return err
 }
@@ -118,7 +122,11 @@ func (s *Server) copyTemplate() error {
 	if err := s.administer("DROP DATABASE IF EXISTS app", "CREATE DATABASE app TEMPLATE migrated STRATEGY file_copy", copySettings); err != nil {
 		return err
 	}
-	_, err := s.own(resetSlot, "SELECT driftlock.reset(true)") // the planner tells a truncated table from an empty one
+	_, err := s.own(resetSlot, "SELECT driftlock.reset(true)")        // the planner tells a truncated table from an empty one
+	if _, refused := errors.AsType[*wire.ServerError](err); refused { // as rows are by a constraint that is NOT VALID
+		s.alwaysCopies = true
+		return nil
+	}
 	return err
 }
 
@@ -134,7 +142,7 @@ func (s *Server) reset() error {
 			return err
 		}
 	}
-	if !s.changed {
+	if !s.changed && !s.alwaysCopies {
 		if rows, err := s.own(resetSlot, "SELECT driftlock.reset(false)"); err == nil && rows[0][0] == "t" {
 			return nil
 		}
@@ -142,21 +150,30 @@ func (s *Server) reset() error {
 	return s.copyTemplate()
 }
 
-// ownSettings are those of the simulator's backends. The first fires no triggers.
-var ownSettings = [firstSession]wire.Settings{
-	resetSlot: {"user": role, "database": database, "session_replication_role": "replica"},
-	checkSlot: {"user": role, "database": database, "default_transaction_read_only": "on"},
+// ownSettings returns those of one of the simulator's backends. The first fires no triggers, and the second only reads.
+func ownSettings(n int) wire.Settings {
+	settings := wire.Settings{"user": role, "database": database}
+	for _, timeout := range []string{"statement", "lock", "idle_session", "idle_in_transaction_session"} {
+		settings[timeout+"_timeout"] = "0" // whatever the migration has set
+	}
+	if n == resetSlot {
+		settings["session_replication_role"] = "replica"
+	} else {
+		settings["default_transaction_read_only"] = "on"
+	}
+	return settings
 }
 
 // own executes a query in one of the simulator's backends.
 func (s *Server) own(n int, sql string) (rows [][]string, err error) {
 	if b := s.backends[n]; b == nil || !b.isIdle() {
 		b.end()
-		if s.backends[n], err = s.connect(n, ownSettings[n]); err != nil {
+		if s.backends[n], err = s.connect(n, ownSettings(n)); err != nil {
 			return nil, err
 		}
 	}
 	s.backends[n].signals.Store(0) // a client may have terminated all other sessions
 	s.backends[n].random = 0
+	s.lastSQL.Store(&sql)
 	return s.backends[n].query(sql)
 }

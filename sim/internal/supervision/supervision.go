@@ -64,11 +64,18 @@ type Program interface {
 	// RunMain runs the rest of the program, and does not return.
 	RunMain(main func())
 
-	// Store returns that of a host, or nil, and what the host's wall clock shows.
-	Store(host string) (_ rules.Store, now time.Time)
+	// Store is for a check that reads the store of a host.
+	Store(host string) StoreState
 
 	// Misused fails the run, without blaming the code under test.
 	Misused(message string)
+}
+
+// A StoreState is that of a host now.
+type StoreState struct {
+	Store rules.Store // nil: it has none
+	Now   time.Time   // by its wall clock
+	Down  bool
 }
 
 // An Exit says how a program has ended by itself.

@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-// These are as in memory.go. The process IDs are above all real ones.
+// These are as in memory_linux.go. The process IDs are above all real ones.
 enum { SLOTS = 102, FIRST_PID = 5000000, REAL_BACKEND = -1, MIGRATION = -2 };
 static const int64_t NEVER = INT64_MAX, MILLISECOND = 1000000, SECOND = 1000000000;
 

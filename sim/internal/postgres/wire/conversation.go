@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 
 	"driftlock/internal/model/rules"
@@ -63,7 +64,7 @@ func (c *Conversation) Sent(b []byte) (call history.Call, isCall bool) {
 			if announced == nil {
 				announced, x.isCall, call = x, true, newCall(p.sql)
 			}
-			texts = append(texts, clip(p.sql, longestSQL)+p.arguments)
+			texts = append(texts, abridge(p.sql)+p.arguments)
 		}
 		if m.AsksForReady() {
 			c.exchanges = append(c.exchanges, new(exchange))
@@ -73,10 +74,8 @@ func (c *Conversation) Sent(b []byte) (call history.Call, isCall bool) {
 	return call, announced != nil
 }
 
-const longestSQL = 300
-
 func newCall(sql string) history.Call {
-	return history.Call{Name: verb(sql), Key: shape(sql), Text: clip(sql, longestSQL)}
+	return history.Call{Name: verb(sql), Key: shape(sql), Text: abridge(sql)}
 }
 
 // some joins the first few texts of a batch.
@@ -190,10 +189,15 @@ func (x *exchange) hear(m Message) {
 		if x.result = history.Succeeded; strings.HasSuffix(tag, " 0") {
 			x.result = history.Nothing
 		}
+		if rows, selected := strings.CutPrefix(tag, "SELECT "); selected && rows == "1" {
+			tag = "1 row"
+		} else if selected {
+			tag = rows + " rows"
+		}
 		x.replies, x.rows = append(x.replies, strings.Join(append([]string{tag}, x.rows...), " ")), nil
 		x.executed = x.executed[min(1, len(x.executed)):]
 	case Error:
-		x.replies, x.result = append(x.replies, clip(m.Err().Error(), longestSQL)), resultOf(m.Err())
+		x.replies, x.result = append(x.replies, abridge(m.Err().Error())), resultOf(m.Err())
 	}
 }
 
@@ -207,12 +211,20 @@ func columnTypes(r *reader) (oids []int) {
 	return oids
 }
 
-// resultOf tells a statement that cannot work, as on a table that is missing, from one that the data has refused.
+// resultOf tells a statement that is wrong, as on a table that is missing, from one that other rows or sessions have refused.
 func resultOf(e *ServerError) history.Result {
-	const exists = "42P07 42710 42701 42P06 42723" // code may create what it needs at each start
-	switch class := e.Code[:min(2, len(e.Code))]; {
-	case strings.Contains(exists, e.Code):
-	case class == "42", class == "0A", class == "3F":
+	const (
+		exists      = "42P07 42710 42701 42P06 42723" // code may create what it needs at each start
+		wrong       = "42 0A 3F 22 08P01 23502"
+		interrupted = "57 25P" // it has not had its chance
+	)
+	isOf := func(prefixes string) bool {
+		return slices.ContainsFunc(strings.Fields(prefixes), func(prefix string) bool { return strings.HasPrefix(e.Code, prefix) })
+	}
+	switch {
+	case isOf(interrupted):
+		return history.Postponed
+	case isOf(wrong) && !isOf(exists):
 		return history.Errored
 	}
 	return history.Nothing

@@ -41,3 +41,12 @@ func verb(line string) string {
 	}
 	return ""
 }
+
+// abridge leaves out the middle of a long text, because the conditions of a statement come after its columns.
+func abridge(text string) string {
+	const head, tail = 100, 200
+	if len(text) > head+tail {
+		text = text[:head] + " … " + text[len(text)-tail:]
+	}
+	return strings.ToValidUTF8(text, "")
+}

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -24,6 +25,7 @@ const (
 	typeFloat8      = 701
 	typeTimestamp   = 1114
 	typeTimestampTZ = 1184
+	typeUUID        = 2950
 )
 
 // decode returns a value as text.
@@ -46,6 +48,8 @@ func decode(value []byte, format, oid int) string {
 	case (oid == typeTimestamp || oid == typeTimestampTZ) && size == 8:
 		epoch := time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC).UnixMicro()
 		return time.UnixMicro(epoch + int64(binary.BigEndian.Uint64(value))).UTC().Format("2006-01-02 15:04:05.999999")
+	case oid == typeUUID && size == 16:
+		return fmt.Sprintf("%x-%x-%x-%x-%x", value[:4], value[4:6], value[6:8], value[8:10], value[10:])
 	case utf8.Valid(value) && !strings.ContainsFunc(string(value), unicode.IsControl):
 		return string(value)
 	}
@@ -64,7 +68,7 @@ func list(values [][]byte, formats, oids []int) string {
 		if i < len(oids) {
 			oid = oids[i]
 		}
-		texts = append(texts, clip(decode(value, format, oid), longest))
+		texts = append(texts, cmp.Or(clip(decode(value, format, oid), longest), "''"))
 	}
 	if len(values) > shown {
 		texts = append(texts, "…")
