@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -111,34 +112,40 @@ func (b *builder) frame() {
 	if b.v.OK() || to > b.At+reach {
 		to = min(max(to, b.h.End), b.At+reach)
 	}
-	from = min(max(from, b.At-reach), b.firstCause())
+	from = b.firstCause(max(from, b.At-reach))
 	padding := max((to-from)/40, 1000)
 	b.Home = span{from - padding, to + padding}
 	b.End = max(b.h.End, b.Home.To)
 }
 
-// firstCause returns when the first fault began, if the scenario has so few that it has probably been shrunk to its
-// causes. Otherwise it returns the time of the subject.
-func (b *builder) firstCause() int64 {
+// firstCause returns where a view that would begin at from must begin to show the faults before the subject. That
+// is done only if they are so few that the scenario has probably been shrunk to its causes.
+func (b *builder) firstCause(from int64) int64 {
 	const few = 4
-	sc, times := &b.h.Scenario, []int64{b.At}
+	sc := &b.h.Scenario
+	if sc.Service == nil && b.v.OK() {
+		return from
+	}
+	var onsets []int64
+	add := func(at, end int64) {
+		if at < b.At && (at > 0 || end < from) { // what is so from the start is in sight for as long as it lasts
+			onsets = append(onsets, at)
+		}
+	}
 	for _, f := range sc.Faults {
-		times = append(times, int64(f.At))
+		add(int64(f.At), drawnEnd(f))
 	}
 	for _, c := range sc.Network.Cuts {
-		times = append(times, int64(c.At))
+		add(int64(c.At), int64(c.At)+cmp.Or(int64(c.For), b.At))
 	}
 	for _, s := range b.h.Strikes {
-		times = append(times, int64(s.From))
+		add(int64(s.From), int64(s.From))
 	}
-	times = slices.Compact(slices.Sorted(slices.Values(times)))
-	if times[0] == 0 && b.At > 0 { // what is so from the start is in sight at any time
-		times = times[1:]
+	onsets = slices.Compact(slices.Sorted(slices.Values(onsets)))
+	if len(onsets) == 0 || len(onsets) > few {
+		return from
 	}
-	if len(times) > few+1 || sc.Service == nil {
-		return b.At
-	}
-	return times[0]
+	return min(from, onsets[0])
 }
 
 // addLines adds every event around the subject, and the main steps of a longer stretch.

@@ -72,6 +72,14 @@ func (b *builder) gains(name string, c scenario.Clock, kind scenario.ClockKind) 
 	return points
 }
 
+// drawnEnd returns where the bar of a fault ends.
+func drawnEnd(f scenario.Fault) int64 {
+	if f.Kind == kinds.Crash {
+		return f.End() // it may be for good
+	}
+	return int64(f.At + f.For)
+}
+
 func (b *builder) addFaults() {
 	sc := &b.h.Scenario
 	var all []fault
@@ -81,11 +89,7 @@ func (b *builder) addFaults() {
 		}
 	}
 	for _, f := range sc.Faults {
-		end := int64(f.At + f.For)
-		if f.Kind == kinds.Crash {
-			end = f.End() // it may be for good
-		}
-		add(f.On, int64(f.At), end, f.Says(sc, []string{f.On}))
+		add(f.On, int64(f.At), drawnEnd(f), f.Says(sc, []string{f.On}))
 	}
 	for _, c := range sc.Network.Cuts {
 		end := int64(c.At) + cmp.Or(int64(c.For), b.End)
