@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit/webtest"
+	"driftlock/sim/scenario"
+	"driftlock/sim/verdict"
+	"driftlock/sim/world"
 )
 
 func TestInBrowser(t *testing.T) {
@@ -18,6 +21,7 @@ func TestInBrowser(t *testing.T) {
 		}
 		pages := webtest.Pages{"/others": "/long"}
 		pages["/long"], _ = longPage(t)
+		pages["/lost-update"] = lostUpdatePage(t)
 		for i, file := range files {
 			name := strings.TrimSuffix(filepath.Base(file), ".json")
 			var b strings.Builder
@@ -31,4 +35,24 @@ func TestInBrowser(t *testing.T) {
 		}
 		return pages
 	}, "testdata/run.test.js")
+}
+
+// lostUpdatePage returns a page with one key, and a violation that belongs to no key.
+func lostUpdatePage(t *testing.T) string {
+	t.Helper()
+	sc, err := scenario.Load("../../internal/catalog/doc-pause-30s.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, err := world.Run(sc)
+	if err != nil {
+		t.Fatal(err)
+	}
+	v := verdict.Check(h)
+	v.Violations = []verdict.Violation{{Invariant: scenario.LostUpdate, At: v.Worst().At, Key: "balance"}}
+	var b strings.Builder
+	if err := HTML(&b, h, v, Options{}); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
 }

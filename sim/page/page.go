@@ -33,7 +33,7 @@ type Options struct {
 var files embed.FS
 
 var (
-	runLayout  = layoutWith("run.html", "run.js")
+	runLayout  = layoutWith("run.html", "run.css", "run.js")
 	playLayout = layoutWith("play.html", "play.css", "controls.js", "play.js")
 )
 

@@ -187,7 +187,8 @@ keyMenu.onchange = () => {
 
 changes.addEventListener('load', () => {
   const { leases, keys, violations, at } = view.run;
-  const names = new Set([...leases, ...keys, ...violations].map((item) => item.key));
+  const ofOneKey = violations.filter((x) => x.key); // the others are drawn with every key
+  const names = new Set([...leases, ...keys, ...ofOneKey].map((item) => item.key));
   keyMenu.replaceChildren();
   for (const name of names) html(keyMenu, 'option', { value: name }, name.slice(0, 40));
   keyMenu.hidden = names.size < 2;

@@ -1,5 +1,5 @@
 // The section of the chart with the leases of one key, and their violations.
-import { duration, textWidth } from '../../../internal/web/files/plot.js';
+import { clamp, duration, textWidth } from '../../../internal/web/files/plot.js';
 import { colourOf } from './canvas.js';
 import { inSight, seconds, view } from './view.js';
 
@@ -31,15 +31,43 @@ export function drawLeases(canvas, title = 'Leases') {
       canvas.bar({ from: l.from, to: l.exclusive }, { class: 'exclusive', y: y + 20, height: 4 },
         `The servers keep rivals out until ${seconds(l.exclusive)} s`);
     }
-    for (const x of violations.filter((x) => x.lane === lane)) drawViolation(canvas, x, y);
-    canvas.y += 31;
+    canvas.y += 31 + drawViolations(canvas, violations.filter((x) => x.lane === lane));
   }
   const others = violations.filter((x) => !lanes.has(x.lane));
-  for (const x of others) drawViolation(canvas, x, canvas.y + 4);
-  canvas.y += others.length ? 30 : 4;
+  canvas.y += others.length ? 30 + drawViolations(canvas, others) : 4;
 }
 
 /**
+ * Draws the violations of the row that begins at canvas.y. A label stands beside its violation, and covers none.
+ * If there is no such place for the first label, it gets a line below the row.
+ * @param {Canvas} canvas
+ * @param {Violation[]} violations the most important first
+ * @returns {number} the height that this adds to the row
+ */
+function drawViolations(canvas, violations) {
+  const y = canvas.y + 4;
+  const bars = violations.map((x) => drawViolation(canvas, x, y));
+  let added = 0;
+  violations.forEach((violation, i) => {
+    const text = violationLabel(violation);
+    const width = textWidth(text);
+    const [before, after] = [bars[i].left - width - 9, bars[i].right + 9];
+    const sides = violation.to === violation.from ? [after, before] : [before, after]; // the lease's end stays in sight
+    const free = sides.filter((x) => {
+      return x >= canvas.left + 3 && x + width <= canvas.width && !bars.some((b) => b.left < x + width && x < b.right);
+    });
+    if (free.length > 0 || i > 0) {
+      canvas.plate(text, 'alarm strong', free.map((x) => [x, y + 13]));
+      return;
+    }
+    canvas.plate(text, 'alarm strong', [[(bars[i].left + bars[i].right - width) / 2, y + 37]]);
+    added = 15;
+  });
+  return added;
+}
+
+/**
+ * Draws the bar of a violation, and returns where that begins and ends.
  * @param {Canvas} canvas
  * @param {Violation} violation
  * @param {number} y
@@ -49,16 +77,15 @@ function drawViolation(canvas, violation, y) {
   const line = view.run.lines.findIndex((l) => l.broken && l.at === from && l.text.includes(invariant));
   const bar = { class: 'violation', y, height: 18, fill: canvas.violated, 'data-line': line };
   if (inSight(violation)) canvas.bar(violation, bar, violation.text);
-  let text = invariant.replaceAll('-', ' ');
-  if (late) {
-    canvas.bar(late, bar, violation.text);
-    text += `: ${duration(late.to - late.from)} too late`;
-  } else if (to > from && to <= Number.MAX_SAFE_INTEGER) {
-    text += `: ${duration(to - from)}`;
-  }
-  const before = canvas.x(late?.from ?? from) - textWidth(text) - 9;
-  const after = canvas.x(inSight(violation) || !late ? to : late.to) + 9;
-  const trails = to === from && after + textWidth(text) <= canvas.width; // and leaves the end of the lease in sight
-  const places = (trails ? [after, before] : [before, after]).filter((x) => x > canvas.left);
-  canvas.plate(text, 'alarm strong', places.map((x) => [x, y + 13]));
+  if (late) canvas.bar(late, bar, violation.text);
+  const end = inSight(violation) || !late ? to : late.to;
+  const [left, right] = [late?.from ?? from, end].map((at) => clamp(canvas.x(at), canvas.left, canvas.right));
+  return { left, right };
+}
+
+/** @param {Violation} violation */
+function violationLabel({ from, to, invariant, late }) {
+  const name = invariant.replaceAll('-', ' ');
+  if (late) return `${name}: ${duration(late.to - late.from)} too late`;
+  return to > from && to <= Number.MAX_SAFE_INTEGER ? `${name}: ${duration(to - from)}` : name;
 }

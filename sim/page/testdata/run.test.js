@@ -5,11 +5,19 @@ export default async function (open) {
   for (const width of [1280, 360]) {
     const page = await open('/chrony-slew', width);
     checkChart(page);
+    checkLabels(page);
     checkLinks(page);
     page.check((page.box('#trace').left > page.box('#chart').right) === (width > 900), 'the trace is beside the chart');
     const light = getComputedStyle(page.one('body')).backgroundColor;
     page.click('#theme');
     page.check(getComputedStyle(page.one('body')).backgroundColor !== light, 'the theme changes');
+  }
+
+  for (const width of [1280, 400]) {
+    const page = await open('/lost-update', width);
+    page.check(page.box('#key').width === 0, 'one key gets no menu');
+    page.check(page.box('#close-up').height === 0, 'an instant gets no close-up');
+    checkTraceHeight(page);
   }
 
   const tie = await open('/g3-tie');
@@ -21,17 +29,19 @@ export default async function (open) {
   checkCloseUp(await open('/g3-plus-1ppm'));
   const exact = await open('/doc-pause-30s');
   exact.check(!exact.text('#chart').includes('Clock error'), 'clocks without an error get no panel');
-  exact.check(exact.box('#close-up').height === 0, 'an instant gets no close-up');
+  exact.check(exact.text('#close-up').includes('1 s too late'), 'the close-up of a write shows how late it is');
   const slow = await open('/slow-clock');
   slow.check(slow.text('#chart').includes('databaseresource'), 'a role that does not fit beside its name is not cut');
   const lowest = Math.max(...slow.all('#chart tspan').map((name) => name.getBoundingClientRect().bottom));
   slow.check(lowest <= slow.box('#chart').bottom, 'nor does it leave the chart');
 
   for (const path of (await (await fetch('/others')).text()).split(' ')) {
-    const page = await open(path);
+    const page = await open(path, 400);
+    checkLabels(page);
     for (const key of 'v0') {
       page.press('#chart', key);
       page.checkDrawing();
+      checkLabels(page);
     }
   }
 }
@@ -48,6 +58,27 @@ function checkChart({ all, box, check, text }) {
   const [lease, point] = [box('#chart .valid'), box('#runs-out')];
   const at = (point.x + point.width / 2 - lease.x) / lease.width * 9.898;
   check(Math.abs(at - 12 * 0.102) < 0.02, `a clock that is 1/12 fast gains 102 ms in ${at} s`);
+}
+
+/** @param {Page} page */
+function checkLabels({ all, check }) {
+  const bars = all('rect.violation').map((bar) => bar.getBoundingClientRect());
+  for (const label of all('text.alarm:not(.halo)')) {
+    const { left, right, top, bottom } = label.getBoundingClientRect();
+    const covers = bars.some((b) => b.left < right && left < b.right && b.top < bottom && top < b.bottom);
+    check(!covers, `"${label.textContent}" covers no violation`);
+  }
+}
+
+/** @param {Page} page */
+function checkTraceHeight(page) {
+  const { box, check } = page;
+  /** @type {HTMLElement} */ (page.one('#details')).click();
+  const list = page.one('#trace');
+  check(list.scrollHeight > list.clientHeight, 'a long trace scrolls');
+  check(box('.trace').bottom > page.window.innerHeight - 20, 'but only at the end of the window');
+  page.fill('#search', 'violation');
+  check(box('#trace').bottom - box('#trace li:last-child').bottom < 2, 'a short trace has no empty space');
 }
 
 /** @param {Page} page */
