@@ -119,7 +119,7 @@ func (c *Coverage) warnings() (r remarks) {
 	}
 	for _, class := range c.missing {
 		r.addIf(true, "With(%q) has had no effect. Check leaves out faults that no lock withstands, and those that are "+
-			"about steps. To have them anyway, add them with Edit.", class)
+			"about a client's scripted steps. To have them anyway, add them with Edit.", class)
 	}
 	return r
 }
@@ -141,9 +141,10 @@ func (c *Coverage) covered() (r remarks) {
 	r.addIf(c.service && c.skew > 0, "wall clocks up to %s apart (Skew on the space sets that)",
 		scenario.Span(clock.Duration(arith.RoundNearest(int64(c.skew), 3))))
 	var struck []string
-	for _, class := range slices.Sorted(maps.Keys(c.struck)) {
-		struck = append(struck, fmt.Sprintf("%s=%d", class, c.struck[class]))
+	for class, n := range c.struck {
+		struck = append(struck, fmt.Sprintf("%s=%d", strings.Replace(class, fault.Step, "clock-step", 1), n))
 	}
+	slices.Sort(struck)
 	r.addIf(len(struck) > 0, "scenarios in which a fault struck a holder: %s", strings.Join(struck, ", "))
 	return r
 }
@@ -169,6 +170,14 @@ func some(names []string) string {
 	return strings.Join(names, ", ")
 }
 
+// faultPhrases puts the classes of faults on a holder into words. A bare "step" could be one of a run or of a client.
+var faultPhrases = strings.NewReplacer(
+	"server-step", "a step of a server's clock",
+	"step", "a step of its clock",
+	"server-", "a server's ",
+	"client-", "a client's ",
+)
+
 func (c *Coverage) notTried() (r remarks) {
 	r.addIf(len(c.aimed.leftOut) > 0, "aimed faults at these calls, by the bound or the space: %s", some(c.aimed.leftOut))
 	r.addIf(c.aimed.outOfTime, "some aimed faults, for lack of time (with -rapid.checks, all are tried)")
@@ -179,8 +188,7 @@ func (c *Coverage) notTried() (r remarks) {
 		func(class string) bool {
 			return c.struck[class] > 0 || c.service && class == "suspend" || c.usedRedis == 0 && strings.HasPrefix(class, "server-")
 		})
-	r.addIf(c.Grants > 0 && len(missed) > 0, "these faults on a holder: %s",
-		strings.NewReplacer("server-", "a server's ", "client-", "a client's ").Replace(strings.Join(missed, ", ")))
+	r.addIf(c.Grants > 0 && len(missed) > 0, "these faults on a holder: %s", faultPhrases.Replace(strings.Join(missed, ", ")))
 	r = append(r, c.aimed.unmeasured...)
 	r = append(r, c.timers.unfired(c.isIdle())...)
 	r.addIf(c.settings != nil && c.service && !c.settings.Allows(fault.Suspend),
