@@ -80,7 +80,7 @@ func (r *measureReport) String() string {
 		if r.Enough {
 			verb = "covers"
 		}
-		fmt.Fprintf(&text, "\nA factor of %v %s the measured rates, which need up to %.6f (offsets and steps aside).\n",
+		fmt.Fprintf(&text, "\nA factor of %v %s the measured rates, which need up to %.6f (offsets and clock steps aside).\n",
 			r.Factor, verb, r.Needed)
 	}
 	if r.notes != nil {

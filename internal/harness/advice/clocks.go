@@ -22,8 +22,8 @@ var Clocks = []Clock{
 	{Name: "quartz", About: "nothing corrects it", Slew: 100 * clock.PPM},
 	{Name: "chrony", About: "chrony without makestep", Slew: 83_333_334 * clock.PPB},
 	{Name: "chrony-limited", About: "chrony with maxslewrate 500, without makestep", Slew: 500 * clock.PPM},
-	{Name: "ntpd", About: "ntpd, which steps beyond 128ms", Slew: 500 * clock.PPM, Jump: 128 * time.Millisecond},
-	{Name: "timesyncd", About: "systemd-timesyncd, which steps beyond 400ms", Jump: 400 * time.Millisecond},
+	{Name: "ntpd", About: "ntpd, which steps the clock beyond 128ms", Slew: 500 * clock.PPM, Jump: 128 * time.Millisecond},
+	{Name: "timesyncd", About: "systemd-timesyncd, which steps the clock beyond 400ms", Jump: 400 * time.Millisecond},
 }
 
 // slewConditions says what must hold for a kind of clock to keep to its Slew.

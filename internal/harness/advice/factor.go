@@ -110,6 +110,6 @@ func (a Answer) tooMuch() error {
 	if enough > float64(longestTTL) {
 		return fmt.Errorf("%s is too much for a lock: keep the clocks closer", what)
 	}
-	return fmt.Errorf("%s takes more than half of a %v lock: use a TTL of at least %v, or keep the clocks closer",
+	return fmt.Errorf("%s takes more than half of a TTL of %v: use a TTL of at least %v, or keep the clocks closer",
 		what, a.TTL, (time.Duration(enough) + time.Millisecond - 1).Truncate(time.Millisecond))
 }

@@ -37,7 +37,7 @@ func (a Answer) String() string {
 		fmt.Fprintln(&b, head+strings.ReplaceAll(strings.Join(lines, "\n"), "\n", "\n      "))
 	}
 	section("Why:  ", a.reasons()...)
-	section("Cost: ", fmt.Sprintf("Of a %v lock you may use %v.", short(a.TTL), short(a.Usable)))
+	section("Cost: ", fmt.Sprintf("Of a TTL of %v you may use %v.", short(a.TTL), short(a.Usable)))
 	section("If:   ", a.conditions()...)
 	return b.String()
 }
@@ -61,7 +61,7 @@ func (a Answer) reasons() (lines []string) {
 	if a.Needed > defaultFactor {
 		covered = "only " + short(redlock.DriftAllowance(a.TTL, int64(defaultFactor)))
 	}
-	add("Together that is %v, or %v of a %v lock. The default of %v covers %s.",
+	add("Together that is %v, or %v of a TTL of %v. The default of %v covers %s.",
 		short(2*a.Shift), a.Needed, short(a.TTL), defaultFactor, covered)
 	if a.Factor > max(a.Needed, defaultFactor) {
 		add("With a buffer of %v, the factor must also cover Redis' rounding.", a.Buffer)
@@ -72,7 +72,7 @@ func (a Answer) reasons() (lines []string) {
 // conditions returns what must be true of the clocks, line by line.
 func (a Answer) conditions() []string {
 	if a.Error == 0 {
-		return []string{"No clock steps, or is corrected at a higher rate. If a time daemon runs, add --clock."}
+		return []string{"No clock jumps, or is corrected at a higher rate. If a time daemon runs, add --clock."}
 	}
 	if condition := slewConditions[a.Clock.Name]; a.corrected() < a.Error && condition != "" {
 		return []string{condition}
