@@ -59,9 +59,9 @@ func TestPageHasTheWholeCommand(t *testing.T) {
 
 func TestShrink(t *testing.T) {
 	t.Chdir(t.TempDir())
-	out := expect(t, "shrink chrony-slew --nodes 3", 1, "to 3 nodes, 2 clients")
+	out := expect(t, "shrink chrony-slew --nodes 3", 1, "to 3 servers, 2 clients")
 	expect(t, printed(t, out, "Replay:"), 1, "both held the lock")
-	expect(t, "shrink chrony-slew --keep I2", 1, "to 1 node, 1 client")
+	expect(t, "shrink chrony-slew --keep I2", 1, "to 1 server, 1 client")
 	expect(t, "shrink chrony-slew --keep starvation", 2, "starvation")
 	expect(t, "shrink g1-baseline", 0, "nothing to shrink")
 }

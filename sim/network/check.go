@@ -73,7 +73,7 @@ func (c Cut) check(field string, m machines) error {
 	case err != nil:
 		return err
 	case !slices.ContainsFunc(both, m.isClient):
-		return fmt.Errorf("%s: must have a client on one side, because nodes send each other nothing", field)
+		return fmt.Errorf("%s: must have a client on one side, because servers send each other nothing", field)
 	}
 	for i, name := range c.To {
 		if slices.Contains(c.From, name) {
@@ -111,11 +111,11 @@ func (m machines) checkPath(field, key string) error {
 	from, to, ok := strings.Cut(key, ">")
 	switch {
 	case !ok:
-		return fmt.Errorf(`%s: a path is written "client>node" or "node>client"`, field)
+		return fmt.Errorf(`%s: a path is written "client>server" or "server>client"`, field)
 	case !slices.Contains(m.all, from):
 		return unknown(field, "machine", from, m.all)
 	case m.isClient(from) && (from == to || !slices.Contains(m.all, to)):
-		return unknown(field, "node", to, m.nodes)
+		return unknown(field, "server", to, m.nodes)
 	case m.isNode(from) && !m.isClient(to):
 		return unknown(field, "client", to, m.clients)
 	}

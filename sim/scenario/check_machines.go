@@ -41,7 +41,7 @@ func (c *checker) machines() {
 		c.word("quarantine_on", n.QuarantineOn)
 		within(c, "quarantine", n.Quarantine, 0, MaxSpan)
 		if n.Alias != "" && (*n != Node{Name: n.Name, Alias: n.Alias} || !slices.ContainsFunc(c.Nodes, func(of Node) bool { return of.Name == n.Alias && of.Alias == "" })) {
-			c.problem("alias", "%.40q: an alias has the name of another node, its own, and nothing else", n.Alias)
+			c.problem("alias", "%.40q: an alias has the name of another server, its own, and nothing else", n.Alias)
 		}
 	}
 	for i := range c.Resources {

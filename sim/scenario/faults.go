@@ -54,7 +54,7 @@ func (c *checker) faults() {
 		case server >= 0:
 			c.fault(f, fault.OnServers, c.Nodes[server].Clock, c.Nodes[server].Persistence)
 		default:
-			c.problem("on", "%.40q: must be a client, or a node that is no alias%s", f.On, spell.Hint(f.On, c.names))
+			c.problem("on", "%.40q: must be a client, or a server that is no alias%s", f.On, spell.Hint(f.On, c.names))
 		}
 		c.overlaps(f, c.Faults[:i])
 	}
@@ -87,7 +87,7 @@ func (c *checker) fault(f *Fault, machine fault.Trait, on Clock, saves node.Pers
 	case f.Kind == fault.Crash && saves == node.EverySecond:
 		within(c, "by", f.By, 0, EverySecondLoss)
 	case f.Kind == fault.Crash && saves != node.Snapshot && f.By != 0:
-		c.problem("by", "only a node with persistence everysec or snapshot loses just its last writes")
+		c.problem("by", "only a server with persistence everysec or snapshot loses just its last writes")
 	default:
 		within(c, "by", f.By, 0, MaxSpan)
 	}

@@ -274,14 +274,14 @@ func (s *Scenario) Server(i int) int {
 	return i
 }
 
-// Size returns a summary such as "3 nodes, 2 clients, 1 fault".
+// Size returns a summary such as "3 servers, 2 clients, 1 fault".
 func (s *Scenario) Size() (text string) {
 	hosts := len(s.Hosts())
 	for _, part := range []struct {
 		n    int
 		what string
 	}{
-		{len(s.Nodes), "node"}, {len(s.Clients) - hosts, "client"}, {hosts, "host"},
+		{len(s.Nodes), "server"}, {len(s.Clients) - hosts, "client"}, {hosts, "host"},
 		{len(s.Faults) + len(s.Aimed), "fault"}, {len(s.Network.Cuts), "cut"}, {len(s.Network.Rules), "rule"},
 	} {
 		if part.n > 0 {

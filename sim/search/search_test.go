@@ -136,7 +136,7 @@ func TestSearchEnds(t *testing.T) {
 	t.Run("before it begins, if the space is wrong", func(t *testing.T) {
 		t.Parallel()
 		defer func() {
-			if got := recover(); !strings.Contains(fmt.Sprint(got), "0 to 3 nodes") {
+			if got := recover(); !strings.Contains(fmt.Sprint(got), "0 to 3 servers") {
 				t.Errorf("%v", got)
 			}
 		}()

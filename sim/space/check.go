@@ -77,7 +77,7 @@ func (sp *Space) checkValidity() error {
 // checkWaiting checks timeouts and retries.
 func (sp *Space) checkWaiting() (err error) {
 	if t := sp.timeouts; t != nil {
-		err = cmp.Or(checkSpan("a node timeout", &t.node, 1), checkSpan("a connection timeout", &t.giveUp, 1))
+		err = cmp.Or(checkSpan("a timeout for a server", &t.node, 1), checkSpan("a connection timeout", &t.giveUp, 1))
 	}
 	r := sp.retry
 	switch {
@@ -94,9 +94,9 @@ func (sp *Space) checkWaiting() (err error) {
 // checkNodes lets only a service do without servers. The other spaces are about a lock on them.
 func (sp *Space) checkNodes() error {
 	if sp.service {
-		return checkCount("nodes", sp.nodes, 0)
+		return checkCount("servers", sp.nodes, 0)
 	}
-	err := checkCount("nodes", sp.nodes, 1)
+	err := checkCount("servers", sp.nodes, 1)
 	if err != nil && sp.nodes[0] == 0 {
 		return fmt.Errorf("%w; only sim.Service() can do without", err)
 	}

@@ -181,8 +181,8 @@ func TestSpaceArguments(t *testing.T) {
 	}{
 		{DriftWide().Nodes(3, 3).Clients(1, 64).TTL(time.Second).Factor("0").Without("loss"), ""},
 		{Space{}, "made by Drift"},
-		{DriftWide().Nodes(0, 3), "0 to 3 nodes: must be within 1 to 64"},
-		{DriftWide().Nodes(4, 3), "4 to 3 nodes"},
+		{DriftWide().Nodes(0, 3), "0 to 3 servers: must be within 1 to 64"},
+		{DriftWide().Nodes(4, 3), "4 to 3 servers"},
 		{DriftWide().Clients(1, 65), "1 to 65 clients"},
 		{DriftWide().TTL(999 * time.Microsecond), "999µs: must be from 1ms"},
 		{DriftWide().TTL(1 << 62), "must be from 1ms"},

@@ -457,10 +457,10 @@ func TestLiveBound(t *testing.T) {
 		"one node down for good": {func(sc *scenario.Scenario) { sc.Faults = []scenario.Fault{{Kind: "crash", On: "A", At: sec}} }, keys + rounds, ""},
 		"two down for good": {func(sc *scenario.Scenario) {
 			sc.Faults = []scenario.Fault{{Kind: "crash", On: "A", At: sec}, {Kind: "crash", On: "B", At: sec}}
-		}, 0, "1 of 3 nodes work after the faults, but a quorum is 2"},
+		}, 0, "1 of 3 servers work after the faults, but a quorum is 2"},
 		"one paused from then on": {func(sc *scenario.Scenario) {
 			sc.Faults = []scenario.Fault{{Kind: "pause", On: "A", At: 20 * sec, For: sec}, {Kind: "crash", On: "B", At: sec}}
-		}, 0, "1 of 3 nodes"},
+		}, 0, "1 of 3 servers"},
 		"one paused until then": {func(sc *scenario.Scenario) {
 			sc.Faults = []scenario.Fault{{Kind: "pause", On: "A", At: 4 * sec, For: sec}, {Kind: "crash", On: "B", At: sec}}
 		}, keys + rounds, ""},
@@ -472,7 +472,7 @@ func TestLiveBound(t *testing.T) {
 		}, 3600*sec - 4*sec + keys + rounds, ""},
 		"a client that is cut off from two nodes": {func(sc *scenario.Scenario) {
 			sc.Network.Cuts = []network.Cut{{From: []string{"c1"}, To: []string{"A", "B"}}}
-		}, 0, "1 of 3 nodes"},
+		}, 0, "1 of 3 servers"},
 		"a dead client that is cut off": {func(sc *scenario.Scenario) {
 			sc.Network.Cuts = []network.Cut{{From: []string{"c1"}, To: []string{"A", "B"}}}
 			sc.Faults = []scenario.Fault{{Kind: "crash", On: "c1", At: sec}}
@@ -482,8 +482,8 @@ func TestLiveBound(t *testing.T) {
 		}, keys + rounds, ""},
 		"two nodes too far away": {func(sc *scenario.Scenario) {
 			sc.Network.Paths = map[string]network.Path{"c1>A": {Delay: network.Delay{Min: 51 * ms}}, "B>c2": {Delay: network.Delay{Min: 60 * ms}}}
-		}, 0, "1 of 3 nodes"},
-		"too far away for min_validity": {func(sc *scenario.Scenario) { sc.Lock.MinValidity = 9898*ms - ms/5 }, 0, "0 of 3 nodes"},
+		}, 0, "1 of 3 servers"},
+		"too far away for min_validity": {func(sc *scenario.Scenario) { sc.Lock.MinValidity = 9898*ms - ms/5 }, 0, "0 of 3 servers"},
 		"no jitter":                     {func(sc *scenario.Scenario) { sc.Lock.Retry.Min = 50 * ms }, 0, "2 clients pause for 50ms each time"},
 		"pauses below a millisecond":    {func(sc *scenario.Scenario) { sc.Lock.Retry.Min, sc.Lock.Retry.Max = ms/10, ms/2 }, 0, "2 clients pause for 1ms each time"},
 		"no jitter, one client": {func(sc *scenario.Scenario) {

@@ -58,7 +58,7 @@ func LiveBound(sc *scenario.Scenario, asked []time.Duration) (bound int64, why s
 	slices.Sort(free)
 	switch quorum := m.quorum(); {
 	case len(free) < quorum:
-		return 0, fmt.Sprintf("%d of %d nodes work after the faults, but a quorum is %d", len(free), len(sc.Nodes), quorum)
+		return 0, fmt.Sprintf("%d of %d servers work after the faults, but a quorum is %d", len(free), len(sc.Nodes), quorum)
 	case waiting > 1 && least == most:
 		return 0, fmt.Sprintf("%d clients pause for %v each time: a split vote may recur for ever", waiting, most)
 	case rounds == scenario.Never:

@@ -188,7 +188,7 @@ func (t *Tally) whyNoGrant(setting Setting) string {
 	case 2*setting[Down] >= setting[Nodes]:
 		return "the servers that are up are no quorum"
 	case t.Failed > 0 && 2*setting[Delay] >= setting[Timeout]:
-		return "a round trip exceeds the node timeout"
+		return "a round trip exceeds the timeout for a server"
 	case t.Failed > 0:
 		return "every acquire failed"
 	}
