@@ -8,6 +8,10 @@
 //		return work(ctx) // ctx ends, with the cause, if the lock is lost
 //	})
 //
+// Most programs need only these three functions, and perhaps [Watch], [OncePerTick] and the options whose names begin
+// with With. [DistributedLock] has the methods to acquire and release by hand. [Node], [Transport], [Lane], [Enough] and
+// [Silence] are for those who add a store or a transport.
+//
 // # Testing code that locks
 //
 // Let your code take a [Locker]. Package memlock has the real lock over a server in memory, and can take
@@ -22,7 +26,11 @@
 //	errors.Is(err, redlock.ErrLockLost) // true
 //
 // The example of [WithClock] uses miniredis and clockwork's fake clock. Package sim/simtest runs the same
-// code under clock drift, pauses and network faults.
+// code on several machines, under clock drift, pauses and network faults:
+//
+//	simtest.Check(t, sim.Service(), func(p *sim.Process) {
+//		redlock.Do(p.Context(), p.Lock(), "orders", 10*time.Second, work)
+//	})
 //
 // # Whether to use a lock at all
 //
