@@ -46,7 +46,9 @@ type Space = space.Space
 //	p.Rand(label, n)             a number below n that repeats with the scenario
 //	p.Shared(name, make)         a value that all machines of one run share
 //	p.Cleanup(f)                 runs at the end, to close things or for a last check
-//	p.Name(), p.Nodes()          "c1", "c2", …; the servers "A", "B", …
+//	p.TrueTime()                 how long the run has really lasted, for checks
+//	p.Client(), p.Nodes()        "c1", "c2", …; the servers "A", "B", …
+//	p.Name()                     p.Client(), with a number in a process of p.Go
 //
 // [world.Process] describes them all.
 type Process = world.Process

@@ -38,7 +38,7 @@ func measureCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "measure HOST:PORT…",
 		Short: "Measure the clocks of your Redis servers",
-		Long: `measure polls each server's clock, and reports its offset, rate and jumps relative to
+		Long: `measure polls each server's clock, and reports its offset, rate and clock steps relative to
 this machine's. It recommends a drift factor that covers both --clock-error and the
 measured rate over a whole TTL, and warns of settings that lose locks. It writes nothing
 to any server. A measurement shows what the clocks did, not the worst that they can do.

@@ -19,7 +19,7 @@ func (t *tuner) answerAndTry() error {
 		return err
 	}
 	fmt.Fprintln(prose(t.cmd), answer)
-	t.answer = newAnswerJSON(answer)
+	t.answer, t.saidAssumed = newAnswerJSON(answer), true
 	t.plan.Axes = slices.Insert(t.plan.Axes, 0, sweep.Around(int64(answer.Needed), int64(answer.Factor)))
 	onlyAsked := cli.Given(t.cmd.Flags(), "clock", "clocks", "clock-error", "drift", "ttl", "measured", "json") == nil
 	if onlyAsked {

@@ -78,6 +78,8 @@ func TestAssumptionsComeFirst(t *testing.T) {
 		"--clock-error 1s":                           "0.067 covers a TTL of 29.9s or more, and none covers every TTL.",
 		"--clock chrony --clock-error 50ms":          "0.01 covers a TTL of 10s or more, and 0.17 covers any.",
 		"--clock chrony --clock-error 50ms --ttl 8s": "",
+		"--clock chrony --ttl 8s --sweep drift":      "with a drift of 10%, chrony needs a factor of 0.37.",
+		"--clock chrony --ttl 8s --drift 20%":        "no factor is enough for chrony.",
 		"--clock chrony-limited":                     "",
 		"--drift 200ppm":                             "",
 	} {
@@ -88,10 +90,20 @@ func TestAssumptionsComeFirst(t *testing.T) {
 		if (assumed == "") != (want == "") || !strings.Contains(assumed, want) {
 			t.Errorf("%s: the answer follows the assumption %q, want %q", flags, assumed, want)
 		}
+		if want != "" && (!strings.HasPrefix(out, "Assumed:") || strings.Count(out, want) != 1) {
+			t.Errorf("%s: want %q once, and at the beginning of: %s", flags, want, out)
+		}
 		for _, file := range []string{"report/index.html", "report/sweep.json"} {
 			if !strings.Contains(contentOf(t, file), want) {
 				t.Errorf("%s: %s lacks %q", flags, file, want)
 			}
 		}
+	}
+}
+
+func TestSweepSaysWhyItAdvisesNoFactor(t *testing.T) {
+	out := strings.Join(strings.Fields(expect(t, "tune --runs 1 --nodes 1 --ttl 100ms --sweep factor", 0)), " ")
+	if !strings.Contains(out, "use a TTL of at least 200ms") {
+		t.Error(out)
 	}
 }

@@ -126,6 +126,8 @@ type resultFlags struct {
 	show   []string
 	json   bool
 	answer *answerJSON // nil unless tune chose the factors
+
+	saidAssumed bool // the answer has been printed before the table, with what it assumes
 }
 
 func (f *resultFlags) add(cmd *cobra.Command, outUsage string) {
@@ -145,7 +147,10 @@ func (f *resultFlags) table(g *grid.Grid) (string, error) {
 		}
 		names = append(names, name)
 	}
-	return forTerminal(g).Table(names...)
+	if g = forTerminal(g); f.saidAssumed {
+		g.Assumed = nil
+	}
+	return g.Table(names...)
 }
 
 // forTerminal returns a copy of a grid whose commands call this program as the user did. Files get no such path.

@@ -67,7 +67,7 @@ func TestSweepFlags(t *testing.T) {
 		{"--sweep loss=0..0.2:3,nodes --nodes 1,3 --show lost", 0, `nodes \ loss 0 10% 20% 1`},
 		{"--drift 1% --buffer 0 --ttl 20ms --delay 0", 0, "WithClockDriftFactor(0.069)"},
 		{"--drift 1% --buffer 5s", 0, "you may use 24.4s"},
-		{"--ttl 1s --delay 1s", 2, "exceeds the timeout for a server"},
+		{"--ttl 1s --delay 1s", 2, "exceeds the node timeout"},
 		{"--clock chrony", 0, "Without that bound, chrony needs a factor of 0.17"},
 		{"--sweep factr", 2, `did you mean "factor"`},
 		{"--sweep factor,factor", 2, "given twice"},

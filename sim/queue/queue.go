@@ -9,7 +9,7 @@ package queue
 // So it makes no difference which of two goroutines is faster.
 //
 // An Event has only four fields, because Go keeps no larger struct in registers. With more, the simulator
-// was 5 % slower. It must be 80 times as fast as the usual way to simulate a lock (see cmd/bench).
+// was 5 % slower.
 type Event struct {
 	At    int64  // true time in nanoseconds
 	order uint64 // 8 bits for the kind, 8 for the client, 8 for the node, 40 for the number of the Push

@@ -77,7 +77,7 @@ func (sp *Space) checkValidity() error {
 // checkWaiting checks timeouts and retries.
 func (sp *Space) checkWaiting() (err error) {
 	if t := sp.timeouts; t != nil {
-		err = cmp.Or(checkSpan("a timeout for a server", &t.node, 1), checkSpan("a connection timeout", &t.giveUp, 1))
+		err = cmp.Or(checkSpan("a node timeout", &t.node, 1), checkSpan("a connection timeout", &t.giveUp, 1))
 	}
 	r := sp.retry
 	switch {

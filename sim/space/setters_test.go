@@ -52,18 +52,18 @@ func TestSetters(t *testing.T) {
 
 func TestSettersRefuseBadValues(t *testing.T) {
 	for want, sp := range map[string]Space{
-		"a drift of":             Tame().Drift(-1),
-		"an offset of":           Tame().Offsets(-1),
-		"the shorter first":      Tame().Latency(2, 1),
-		"a share from":           Tame().Loss(5),
-		"the loss":               Tame().Loss(math.NaN()),
-		"pauses of":              Tame().Pauses(-1, 1),
-		"no validity":            Tame().TTL(time.Second).Buffer(time.Second),
-		"a timeout for a server": Tame().Timeouts(0, 1),
-		"need a backoff":         Tame().Retry(0, 0, 0),
-		"a length of":            Tame().Length(0),
-		"class of faults":        Tame().With("paws"),
-		"Edit is nil":            Tame().Edit(nil),
+		"a drift of":        Tame().Drift(-1),
+		"an offset of":      Tame().Offsets(-1),
+		"the shorter first": Tame().Latency(2, 1),
+		"a share from":      Tame().Loss(5),
+		"the loss":          Tame().Loss(math.NaN()),
+		"pauses of":         Tame().Pauses(-1, 1),
+		"no validity":       Tame().TTL(time.Second).Buffer(time.Second),
+		"a node timeout":    Tame().Timeouts(0, 1),
+		"need a backoff":    Tame().Retry(0, 0, 0),
+		"a length of":       Tame().Length(0),
+		"class of faults":   Tame().With("paws"),
+		"Edit is nil":       Tame().Edit(nil),
 	} {
 		if err := sp.Check(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -14,8 +14,8 @@ const Term = 3 * time.Second
 
 // A Peer votes, and stands for election.
 type Peer struct {
-	Peers  []string      // all of them, itself included
-	Margin time.Duration // by which it stops leading before the end of its term
+	Peers     []string      // all of them, itself included
+	Allowance time.Duration // by which it stops leading before the end of its term
 
 	mu       sync.Mutex
 	promised time.Time // until when it votes for no other
@@ -44,7 +44,7 @@ func (p *Peer) Run(ctx context.Context, lead func(context.Context)) {
 		case <-ctx.Done():
 			return
 		}
-		term, end := context.WithTimeout(ctx, Term-p.Margin) // from before the first request
+		term, end := context.WithTimeout(ctx, Term-p.Allowance) // from before the first request
 		if p.votes() > len(p.Peers)/2 && term.Err() == nil {
 			lead(term)
 		}

@@ -10,11 +10,11 @@ import (
 	"driftlock/sim/simtest"
 )
 
-func oneLeader(t *testing.T, margin time.Duration) {
+func oneLeader(t *testing.T, allowance time.Duration) {
 	simtest.RequireMachines(t)
 	space := sim.Service().Nodes(0, 0).Clients(3, 3).TTL(Term)
 	simtest.Check(t, space, func(p *sim.Process) {
-		peer := &Peer{Peers: []string{"c1", "c2", "c3"}, Margin: margin}
+		peer := &Peer{Peers: []string{"c1", "c2", "c3"}, Allowance: allowance}
 		peer.Run(p.Context(), func(term context.Context) {
 			defer p.Critical("leader")()
 			<-term.Done()

@@ -40,13 +40,19 @@ func (q Question) withTTL(ttl time.Duration) Question {
 
 // withoutBound says which factor the clocks need if nothing bounds their error.
 func (q Question) withoutBound() string {
-	const lead = "Without that bound, "
+	lead := "Without that bound, "
+	if q.Drift > 0 { // in a sweep, that is the drift of one cell
+		lead = fmt.Sprintf("Without that bound, and with a drift of %v, ", Share(q.Drift))
+	}
 	q = q.unbounded()
 	if factor := q.Factor(); factor != 0 {
-		return fmt.Sprintf(lead+"%s needs a factor of %v.", q.Clock.Name, factor)
+		return lead + fmt.Sprintf("%s needs a factor of %v.", q.Clock.Name, factor)
 	}
 	if q.Clock.Jump > 0 {
-		return fmt.Sprintf(lead+"no factor is enough: %s steps an error above %v.", q.Clock.Name, q.Clock.Jump)
+		return lead + fmt.Sprintf("no factor is enough: %s steps an error above %v.", q.Clock.Name, q.Clock.Jump)
+	}
+	if q.Clock.Slew > 0 {
+		return lead + "no factor is enough for " + q.Clock.Name + "."
 	}
 	var needs []string
 	for _, q.Clock = range Clocks {

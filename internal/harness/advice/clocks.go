@@ -36,7 +36,7 @@ var slewConditions = map[string]string{
 }
 
 const noMakestep = "chrony.conf has no \"makestep\" line. Debian's has one, so that the clock\n" +
-	"may jump after each start of chrony."
+	"may step after each start of chrony."
 
 // SlewFor returns the fastest rate at which the clock corrects an error of that size. It is 0 if
 // there is no limit, because the clock may jump.

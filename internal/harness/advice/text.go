@@ -72,7 +72,7 @@ func (a Answer) reasons() (lines []string) {
 // conditions returns what must be true of the clocks, line by line.
 func (a Answer) conditions() []string {
 	if a.Error == 0 {
-		return []string{"No clock jumps, or is corrected at a higher rate. If a time daemon runs, add --clock."}
+		return []string{"No clock is stepped, or corrected at a higher rate. If a time daemon runs, add --clock."}
 	}
 	if condition := slewConditions[a.Clock.Name]; a.corrected() < a.Error && condition != "" {
 		return []string{condition}

@@ -59,6 +59,17 @@ func (p Plan) assumptions() (paragraphs []string) {
 	return paragraphs
 }
 
+// refusal returns why no factor is advised for the first cell of which that is so, or "".
+func (p Plan) refusal() string {
+	for cell := range p.Cells() {
+		q := p.Question(cell)
+		if _, err := q.Answer(); err != nil && q.Error > 0 {
+			return "For some cells no factor is advised, because " + err.Error() + "."
+		}
+	}
+	return ""
+}
+
 // Around returns the factors with which an answer is tried: 0, parts of the one that is needed, that one, and the
 // one that is advised.
 func Around(needed, advised int64) Axis {

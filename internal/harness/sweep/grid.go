@@ -86,8 +86,11 @@ func (s *Sweep) notes(g *grid.Grid) []string {
 		notes = append(notes, fmt.Sprintf("On top of their drift, the clocks correct "+
 			"an error of up to %v within one TTL.", s.ClockError))
 	}
+	if refusal := s.refusal(); refusal != "" {
+		notes = append(notes, refusal)
+	}
 	if s.Program == "" {
-		notes = append(notes, "Not tried: servers that lose keys, clocks that jump, and writes after a pause, "+
+		notes = append(notes, "Not tried: servers that lose keys, clock steps, and writes after a pause, "+
 			"which only a fencing token stops.")
 	}
 	against := func(status grid.Status, safe bool) bool {
@@ -188,7 +191,7 @@ func (t *Tally) whyNoGrant(setting Setting) string {
 	case 2*setting[Down] >= setting[Nodes]:
 		return "the servers that are up are no quorum"
 	case t.Failed > 0 && 2*setting[Delay] >= setting[Timeout]:
-		return "a round trip exceeds the timeout for a server"
+		return "a round trip exceeds the node timeout"
 	case t.Failed > 0:
 		return "every acquire failed"
 	}

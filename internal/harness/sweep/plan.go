@@ -110,7 +110,8 @@ func (p Plan) Command() string {
 	if p.Axis(Factor).Values == nil { // or tune would choose factors
 		flags = append(flags, "--factor", p.Setting(0).text(Factor))
 	}
-	if p.hasClockError() && !p.Assumed.Error {
+	driftAlone := p.Clock == "" && p.Axis(Drift).Values != nil // that would stand for the corrections too
+	if p.hasClockError() && (!p.Assumed.Error || driftAlone) {
 		flags = append(flags, "--clock-error", p.ClockError.String())
 	}
 	if p.Clock != "" {

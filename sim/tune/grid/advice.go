@@ -70,7 +70,7 @@ func (g *Grid) answerWithFactor(shown cells) (answer []Conclusion) {
 		covered = len(within)
 		a := g.advise(within)
 		a.clocks = s.name
-		if last := len(list) - 1; last >= 0 && list[last].factor == a.factor {
+		if last := len(list) - 1; last >= 0 && list[last].factor == a.factor && (a.notRun == "" || list[last].notRun != "") {
 			list = list[:last]
 		}
 		if list = append(list, a); a.factor.Text == "" {

@@ -62,6 +62,7 @@ func (g *Grid) Table(show ...string) (string, error) {
 		}
 	}
 	var b strings.Builder
+	advice.WriteAssumptions(&b, g.Assumed)
 	g.writeHead(&b)
 	if len(mapped) == 0 || len(g.Axes) < 2 || slices.Contains(show, "all") {
 		g.writeRows(&b)
@@ -183,7 +184,6 @@ func (g *Grid) writeFoot(w io.Writer) {
 func (g *Grid) writeAnswer(w io.Writer) {
 	head := "Answer: "
 	fmt.Fprintln(w)
-	advice.WriteAssumptions(w, g.Assumed)
 	for _, paragraph := range g.Answer() {
 		story.Para(w, head, paragraph.Text)
 		head = strings.Repeat(" ", len(head))
