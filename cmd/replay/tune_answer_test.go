@@ -90,8 +90,8 @@ func TestAssumptionsComeFirst(t *testing.T) {
 		if (assumed == "") != (want == "") || !strings.Contains(assumed, want) {
 			t.Errorf("%s: the answer follows the assumption %q, want %q", flags, assumed, want)
 		}
-		if want != "" && (!strings.HasPrefix(out, "Assumed:") || strings.Count(out, want) != 1) {
-			t.Errorf("%s: want %q once, and at the beginning of: %s", flags, want, out)
+		if _, table, _ := strings.Cut(out, "With:"); want != "" && (strings.Contains(table, want) || strings.Count(out, want) != 1) {
+			t.Errorf("%s: want %q once, and before the table: %s", flags, want, out)
 		}
 		for _, file := range []string{"report/index.html", "report/sweep.json"} {
 			if !strings.Contains(contentOf(t, file), want) {

@@ -37,7 +37,8 @@ func server(t *testing.T) sim.Option {
 func worksAlone(t *testing.T, ttl int, work time.Duration) {
 	simtest.RequireMachines(t)
 	simtest.Check(t, sim.Service().Nodes(0, 0).Durable(), func(p *sim.Process) {
-		client, err := clientv3.New(clientv3.Config{Endpoints: []string{"etcd:2379"}, Context: p.Context(), Logger: zap.NewNop()})
+		config := clientv3.Config{Endpoints: []string{"etcd:2379"}, Context: p.Context(), Logger: zap.NewNop()}
+		client, err := clientv3.New(config)
 		if err != nil {
 			return
 		}
