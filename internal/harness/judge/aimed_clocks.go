@@ -55,18 +55,25 @@ func (a *aimer) offsets() []settings.Clocks {
 	return []settings.Clocks{{Ahead: sc.Clients[0].Name}, {Behind: sc.Clients[0].Name}}
 }
 
-// withStep returns a scenario in which a client's wall clock steps. With a Skew, it steps by all of that instead, from
-// one end of the band to the other.
+// withStep returns a scenario in which a client's wall clock steps. With a Skew, it steps by all of that instead.
 func (a *aimer) withStep(sc scenario.Scenario, client int, at, by clock.Duration) (_ scenario.Scenario, ok bool) {
+	if most := a.settings.Skew; most != nil {
+		by = *most * clock.Duration(cmp.Compare(by, 0))
+	}
+	return a.withStepBy(sc, client, at, by)
+}
+
+// withStepBy returns a scenario with such a step. With a Skew, the step goes from one side of true time to the other,
+// or is half as large if the space has no offsets.
+func (a *aimer) withStepBy(sc scenario.Scenario, client int, at, by clock.Duration) (_ scenario.Scenario, ok bool) {
 	sc, ok = a.admit(sc, func(sc *scenario.Scenario) {
 		c := &sc.Clients[client]
-		if most := a.settings.Skew; most != nil {
-			by = *most / 2 * clock.Duration(cmp.Compare(by, 0))
-			if a.settings.Allows("offset") {
+		if a.settings.Skew != nil {
+			if by /= 2; a.settings.Allows("offset") {
 				c.Clock.Offset, by = -by, 2*by
 			}
 			isDrift := func(f scenario.Fault) bool { return f.On == c.Name && f.Kind == fault.Rate }
-			sc.Faults = slices.DeleteFunc(sc.Faults, isDrift) // the step uses up all of the skew
+			sc.Faults = slices.DeleteFunc(sc.Faults, isDrift) // the step may use up all of the skew
 		}
 		sc.Faults = append(sc.Faults, scenario.Fault{Kind: fault.Step, On: c.Name, At: at, By: by})
 	})
@@ -87,6 +94,10 @@ func (a *aimer) stepBySkew() {
 					a.run(a.withStep(sc, client, at, direction))
 				}
 			}
+		}
+		// A step back can delay a timer by as much, and code may notice only when that fires.
+		if outlasted := faultsEnd(&sc) / 2; outlasted < *a.settings.Skew && a.failed == nil {
+			a.run(a.withStepBy(sc, client, sc.Lock.TTL/10, -outlasted))
 		}
 	}
 }

@@ -190,3 +190,25 @@ func TestErrorReplyOutlastsRetries(t *testing.T) {
 		}
 	}).fails(t, "Cause: c\\d's GET at .* got an error")
 }
+
+// A scheduler that follows the wall clock stalls after a step back. Its check notices when the next job starts, which a
+// step of an hour puts beyond the end of the run.
+func TestLargeSkewFindsAStall(t *testing.T) {
+	onMachines(t)
+	const period = 10 * time.Second
+	check(t, sim.Service().Skew(time.Hour).Without("pause"), 0, func(p *sim.Process) {
+		next := time.Now().Round(0)
+		for last := p.TrueTime(); ; last = p.TrueTime() {
+			for next = next.Add(period); time.Now().Before(next); {
+				select {
+				case <-time.After(time.Until(next)):
+				case <-p.Context().Done():
+					return
+				}
+			}
+			if gap := p.TrueTime() - last; gap > 2*period {
+				p.Fatalf("no job for %v", gap)
+			}
+		}
+	}).fails(t, "no job for", "went back by 1m at")
+}

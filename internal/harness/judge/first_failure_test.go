@@ -160,3 +160,18 @@ func TestSavedFailureRecursInANewProcess(t *testing.T) {
 		t.Error("the failure does not recur")
 	}
 }
+
+func TestPreventDoesNotAdviseClocksThatNobodyHas(t *testing.T) {
+	onMachines(t)
+	check(t, sim.Service().Skew(time.Second), 0, func(p *sim.Process) {
+		before := time.Now().UnixNano()
+		for p.Context().Err() == nil {
+			p.Sleep(time.Second)
+			if now := time.Now().UnixNano(); now-before < int64(time.Second) {
+				p.Fatalf("the clock went back")
+			} else {
+				before = now
+			}
+		}
+	}).fails(t, "Prevent: only Skew.0., which no real clocks keep")
+}

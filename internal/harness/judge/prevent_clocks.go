@@ -59,7 +59,10 @@ func (j *Judge) largestSkew(o *Outcome, vanishes func(scenario.Scenario) bool) s
 	if round := roundDown(high); round > low && vanishes(scaled(round)) {
 		low = round
 	}
-	return fmt.Sprintf("Skew(%s) on the space, if your clocks stay that close; other scenarios may fail with less", literal(roundDown(j.withinMargin(low))))
+	if low = roundDown(j.withinMargin(low)); low == 0 {
+		return "only Skew(0), which no real clocks keep. Make the code tolerate wall clocks that differ and step"
+	}
+	return fmt.Sprintf("Skew(%s) on the space, if your clocks stay that close; other scenarios may fail with less", literal(low))
 }
 
 // withinMargin lowers a skew that saves one scenario to what the edge of the code's lease tolerates.
