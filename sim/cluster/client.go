@@ -51,8 +51,7 @@ func (c *Client) reset(conf *scenario.Client, faults []scenario.Fault) {
 func (c *Client) Reading(at int64) int64 { return c.clock.At(at) }
 
 // Local returns what the client's clock shows now. It remembers that, because most readings are
-// needed several times. Without this, the simulator would not be 80 times as fast as the usual
-// way to simulate a lock (see cmd/bench).
+// needed several times, which shows in "bench sim".
 func (c *Client) Local() int64 {
 	if c.readAt != c.cluster.Now {
 		c.readAt = c.cluster.Now
