@@ -6,8 +6,7 @@ import (
 )
 
 // Logarithms and powers of 2 are integers with a fixed number of bits after the point. They come from
-// tables, with straight lines between the entries: without those, the simulator would not be 80 times as
-// fast as the usual way (see cmd/bench).
+// tables, with straight lines between the entries, because computing them shows in "bench sim".
 
 const (
 	logBits   = 40 // after the point of a logarithm

@@ -92,8 +92,7 @@ type Delivery struct {
 func (n *Network) Send(now int64, m Message) Delivery {
 	l, quiet := n.link(m), now >= n.quietFrom
 	d := Delivery{At: add(now, l.delay(n.random(m, draw.RequestDelay), quiet))}
-	// Most links are undisturbed. Without this condition, a run takes 2 % longer, and the simulator
-	// has a budget: 80 times as fast as the usual way to simulate a lock (see cmd/bench).
+	// Most links are undisturbed. Without this condition, a run takes 2 % longer in "bench sim".
 	if l.LossPPM+l.SlowPPM+len(l.cuts)+len(l.rules) > 0 {
 		return n.disturb(d, now, m, l, quiet)
 	}

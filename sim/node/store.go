@@ -21,8 +21,8 @@ var (
 // never goes back; wall is what the server's wall clock shows, which may jump. A Store is not safe for
 // concurrent use.
 //
-// The keys are a list, because most runs have one or two. With a map the simulator was 2 % slower, and it
-// must be 80 times as fast as the usual way to simulate a lock (see cmd/bench). Only the keys after the
+// The keys are a list, because most runs have one or two. With a map the simulator was 2 % slower in
+// "bench sim". Only the keys after the
 // first few are in a map too.
 type Store struct {
 	Observer Observer // may be nil

@@ -66,8 +66,7 @@ func (l *lane) pump() {
 }
 
 // A call is one broadcast: the request, and the replies so far. It is reused when no caller or lane needs
-// its request any more. Without this, the simulator would not be 80 times as fast as the usual
-// way to simulate a lock (see cmd/bench).
+// its request any more. Allocating one each time shows in "bench sim".
 type call struct {
 	c          *coroutineClient
 	r          *coroutine
