@@ -2,6 +2,7 @@
 package serving
 
 import (
+	"sync/atomic"
 	"time"
 
 	"driftlock/internal/model/date"
@@ -23,10 +24,10 @@ type Machine struct {
 	server      *cluster.Server
 	store       *node.Store
 	newProtocol func() Protocol
-	protocol    Protocol
-	started     int64           // when protocol was made, in true time
-	locks       map[string]bool // the keys that are locks
-	setBy       map[string]int  // the client that has set each key
+	protocol    atomic.Pointer[Protocol] // clients read it outside their turns, and a crash replaces it
+	started     int64                    // when protocol was made, in true time
+	locks       map[string]bool          // the keys that are locks
+	setBy       map[string]int           // the client that has set each key
 	used        map[ownValue]bool
 }
 
@@ -38,25 +39,28 @@ type ownValue struct {
 
 // NewMachine starts a protocol on the store of a server, and a new one after each crash.
 func NewMachine(w *world.World, at int, store *node.Store, newProtocol func() Protocol) *Machine {
-	return &Machine{
-		w: w, at: at, server: w.Servers[at], store: store, newProtocol: newProtocol, protocol: newProtocol(),
+	m := &Machine{
+		w: w, at: at, server: w.Servers[at], store: store, newProtocol: newProtocol,
 		locks: map[string]bool{}, setBy: map[string]int{}, used: map[ownValue]bool{},
 	}
+	m.protocol.Store(new(newProtocol()))
+	return m
 }
 
 // Split returns the whole requests at the beginning of b. Unlike the other methods, it is for the goroutines of
 // clients.
 func (m *Machine) Split(b []byte) (whole endpoint.Message) {
-	if parser, ok := m.protocol.(endpoint.Parser); ok {
+	protocol := *m.protocol.Load()
+	if parser, ok := protocol.(endpoint.Parser); ok {
 		return parser.Parse(b)
 	}
-	whole.Length, whole.Setup, whole.Text = m.protocol.Split(b)
+	whole.Length, whole.Setup, whole.Text = protocol.Split(b)
 	return whole
 }
 
 // SpeaksRedis reports whether the protocol is that of package simredis.
 func (m *Machine) SpeaksRedis() bool {
-	_, is := m.protocol.(endpoint.Parser)
+	_, is := (*m.protocol.Load()).(endpoint.Parser)
 	return is
 }
 
@@ -146,14 +150,15 @@ type Peer struct {
 func (c *Peer) serve(_ int, nth uint32, data []byte) (answer []byte, done []history.Event) {
 	m := c.machine
 	if m.crash() < m.Now() {
-		m.protocol, m.started = m.newProtocol(), m.Now() // it has forgotten everything
+		m.protocol.Store(new(m.newProtocol())) // it has forgotten everything
+		m.started = m.Now()
 	}
 	if data == nil {
 		c.open = true
 		return nil, nil
 	}
 	c.nth = nth
-	answer = m.protocol.Serve(&Keys{peer: c}, data)
+	answer = (*m.protocol.Load()).Serve(&Keys{peer: c}, data)
 	done, c.done = c.done, nil
 	return answer, done
 }
