@@ -14,16 +14,16 @@ func TestMain(m *testing.M) {
 	flag.Set("test.parallel", "8") // most tests wait for other programs
 	logging.Disable()              // go-redis writes a line for each connection that fails
 	before := goleak.IgnoreCurrent()
-	goleak.VerifyTestMain(patient{m, before}, before)
+	goleak.VerifyTestMain(awaitsProbes{m, before}, before)
 }
 
-// patient lets the probes of the last test end. Each lasts up to a request's timeout, which is longer than goleak waits.
-type patient struct {
+// awaitsProbes lets the probes of the last test end. Each lasts up to a request's timeout, which is longer than goleak waits.
+type awaitsProbes struct {
 	*testing.M
 	before goleak.Option
 }
 
-func (p patient) Run() int {
+func (p awaitsProbes) Run() int {
 	code := p.M.Run()
 	for range 10 {
 		if goleak.Find(p.before) == nil {
