@@ -93,6 +93,28 @@ func TestNestedCallsGoFirst(t *testing.T) {
 	}
 }
 
+// TestNestedCallsAreLimited: a full gate lets some of them pass, but no more than the lock can renew.
+func TestNestedCallsAreLimited(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, _ := smallLock(t)
+		held, stop := redlock.Watch(t.Context(), l, "k", acquire(t, l, time.Hour), time.Hour)
+		defer stop()
+		var granted atomic.Int32
+		go crowd(2000, func(key string) {
+			redlock.Do(held, l, key, 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
+				granted.Add(1)
+				<-ctx.Done()
+				return nil
+			})
+		})
+		time.Sleep(time.Minute)
+		if n := granted.Load(); n < 200 || n > 330 {
+			t.Errorf("%d nested calls got a lock, want about the 267 that can be renewed", n)
+		}
+	})
+}
+
 // TestNestedCallPassesLine: the first in line for a key waits at a full gate, and a nested call behind it.
 func TestNestedCallPassesLine(t *testing.T) {
 	t.Parallel()
