@@ -73,3 +73,5 @@ func send(day string) {
 	response.Body.Close()
 	log.Printf("sent the report of %s", day)
 }
+
+//lint:file-ignore SA1019 The application uses GETSET, as older ones do.
