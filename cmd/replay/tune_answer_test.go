@@ -90,7 +90,8 @@ func TestAssumptionsComeFirst(t *testing.T) {
 		if (assumed == "") != (want == "") || !strings.Contains(assumed, want) {
 			t.Errorf("%s: the answer follows the assumption %q, want %q", flags, assumed, want)
 		}
-		if _, table, _ := strings.Cut(out, "With:"); want != "" && (strings.Contains(table, want) || strings.Count(out, want) != 1) {
+		_, table, _ := strings.Cut(out, "With:")
+		if want != "" && (strings.Contains(table, want) || strings.Count(out, want) != 1) {
 			t.Errorf("%s: want %q once, and before the table: %s", flags, want, out)
 		}
 		for _, file := range []string{"report/index.html", "report/sweep.json"} {

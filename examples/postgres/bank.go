@@ -37,11 +37,13 @@ func Plain(ctx context.Context, db *sql.DB, _ redlock.Token) error {
 	return err
 }
 
-// Versioned writes only if the row is as it has read it. With a step of 0 the version never changes, which is the broken form.
+// Versioned writes only if the row still has the version that it has read. The broken form has a step of 0, so that
+// the version never changes.
 func Versioned(step int) Deposit {
 	return func(ctx context.Context, db *sql.DB, _ redlock.Token) error {
 		var balance, version int
-		if err := db.QueryRowContext(ctx, "SELECT balance, version FROM account WHERE id = 1").Scan(&balance, &version); err != nil {
+		row := db.QueryRowContext(ctx, "SELECT balance, version FROM account WHERE id = 1")
+		if err := row.Scan(&balance, &version); err != nil {
 			return err
 		}
 		checkLimits()

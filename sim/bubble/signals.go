@@ -109,6 +109,9 @@ var fatalSignals = []os.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, 
 
 // Raise implements scheduler.Process.
 func (p process) Raise(signal os.Signal) {
+	if signal == syscall.Signal(0) { // it only asks whether the process exists
+		return
+	}
 	p.d.fleet.Acquire()
 	all := &p.program.signals
 	all.raisedSIGTERM = all.raisedSIGTERM || signal == syscall.SIGTERM

@@ -21,9 +21,8 @@ var (
 // never goes back; wall is what the server's wall clock shows, which may jump. A Store is not safe for
 // concurrent use.
 //
-// The keys are a list, because most runs have one or two. With a map the simulator was 2 % slower in
-// "bench sim". Only the keys after the
-// first few are in a map too.
+// The keys are a list, because most runs have one or two. A map makes "bench sim" 2 % slower. Only the keys after
+// the first few are in a map too.
 type Store struct {
 	Observer Observer // may be nil
 

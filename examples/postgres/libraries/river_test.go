@@ -38,8 +38,11 @@ func migrateRiver(dsn string) error {
 	return err
 }
 
-// worker inserts a job, and works on those of all replicas.
-func worker(p *sim.Process) {
+// worker inserts a job, and works on those of all replicas. It sets worked if any job was completed in its run.
+func worker(p *sim.Process, worked *bool) {
+	p.Cleanup(func() {
+		*worked = len(simpg.Query(p, "db", "SELECT FROM river_job WHERE state = 'completed'")) > 0
+	})
 	p.Eventually("each job is done", func() error {
 		if rows := simpg.Query(p, "db", "SELECT id, state FROM river_job WHERE state <> 'completed'"); len(rows) > 0 {
 			return fmt.Errorf("left: %v", rows)
@@ -75,7 +78,9 @@ func TestRiver(t *testing.T) {
 	if pgtest.Need(t); os.Getenv("DRIFTLOCK_LONG") == "" {
 		t.Skip("it is slow: set DRIFTLOCK_LONG=1")
 	}
-	r := sim.NewRunner(simtest.InBubble(t), sim.Do(worker), simpg.Host(t, "db", migrateRiver))
+	worked, runsWithWork := false, 0
+	work := sim.Do(func(p *sim.Process) { worker(p, &worked) })
+	r := sim.NewRunner(simtest.InBubble(t), work, simpg.Host(t, "db", migrateRiver))
 	defer r.Close()
 	space := sim.Service().Nodes(0, 0).With("restart").Skew(time.Second).Recovery(3*time.Minute).
 		Latency(time.Millisecond, 5*time.Millisecond).Hosts("db")
@@ -91,5 +96,11 @@ func TestRiver(t *testing.T) {
 		if hashes[0] != hashes[1] {
 			t.Errorf("seed %d does not repeat", seed)
 		}
+		if worked {
+			runsWithWork++
+		}
+	}
+	if runsWithWork < 10 { // without a job, "each job is done" holds too
+		t.Errorf("a job was completed in only %d of 20 scenarios", runsWithWork)
 	}
 }

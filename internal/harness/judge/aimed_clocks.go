@@ -102,7 +102,8 @@ func (a *aimer) stepBySkew() {
 	}
 }
 
-// hostsOf returns the numbers of the clients that are hosts. It leaves out stores, on whose clocks each lease counts.
+// hostsOf returns the numbers of the clients that are hosts. It leaves out stores: leases expire on their clocks, so no
+// code withstands a large step there.
 func hostsOf(sc *scenario.Scenario) (hosts []int) {
 	for i := range sc.Clients {
 		if sc.Clients[i].Host && sc.Clients[i].Store == "" {

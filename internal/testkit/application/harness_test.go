@@ -18,7 +18,7 @@ import (
 )
 
 // prints runs the body of a test in a new process, and wants its output to match patterns. One that begins with ! must
-// not match.
+// not match. It repeats child.Prints, which a module outside Driftlock's path cannot import.
 func prints(t *testing.T, body func(), patterns ...string) {
 	t.Helper()
 	if os.Getenv("CHILD") != "" {

@@ -196,3 +196,13 @@ func TestSignalToItself(t *testing.T) {
 	})
 	j.want(t, "c1 1 hangup", "c2 1 hangup")
 }
+
+func TestSignalZeroIsNotDelivered(t *testing.T) {
+	var j journal
+	run(t, calm(), func(p *sim.Process) {
+		signals := make(chan os.Signal, 1)
+		signal.Notify(signals)
+		j.add(p, syscall.Kill(os.Getpid(), 0), len(signals))
+	})
+	j.want(t, "c1 <nil> 0", "c2 <nil> 0")
+}
