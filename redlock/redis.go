@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -72,9 +71,6 @@ type command struct {
 	redis.Cmder
 	byHash bool // a script that the server may not know
 }
-
-// NoRetry keeps go-redis from sending the command again.
-func (*command) NoRetry() bool { return true }
 
 func newCommand(r *Request, byHash bool) *command {
 	ttl := r.TTL.Milliseconds()
@@ -146,28 +142,6 @@ func keysOf(r *Request) string {
 		return fmt.Sprintf("the keys %.200q and %.200q", r.Key, FenceKey(r.Key))
 	}
 	return fmt.Sprintf("the key %.200q", r.Key)
-}
-
-// send has the server execute commands in order.
-func (n *redisNode) send(ctx context.Context, cmds []*command) {
-	var err error
-	switch {
-	case len(cmds) == 0:
-	case len(cmds) == 1 && !n.pipelineOnly.Load(): // a pipeline costs a lone request twice the allocations
-		err = n.client.Process(ctx, cmds[0])
-	default:
-		pipe := n.client.Pipeline()
-		for _, c := range cmds {
-			pipe.Process(ctx, c)
-		}
-		_, err = pipe.Exec(ctx)
-	}
-	// An error of the handshake, such as a wrong password, or of a wrapper is not set on the commands.
-	if err != nil && !slices.ContainsFunc(cmds, func(c *command) bool { return c.Err() != nil }) {
-		for _, c := range cmds {
-			c.SetErr(err)
-		}
-	}
 }
 
 // reply translates the answer to c.

@@ -210,6 +210,12 @@ func TestNoPasswordInErrors(t *testing.T) {
 type openBreaker struct{ redis.UniversalClient }
 
 func (openBreaker) Process(context.Context, redis.Cmder) error { return errDown }
+func (openBreaker) Pipeline() redis.Pipeliner                  { return brokenPipeline{} }
+
+type brokenPipeline struct{ redis.Pipeliner }
+
+func (brokenPipeline) Process(context.Context, redis.Cmder) error  { return nil }
+func (brokenPipeline) Exec(context.Context) ([]redis.Cmder, error) { return nil, errDown }
 
 func TestWrapperThatOnlyReturnsItsError(t *testing.T) {
 	t.Parallel()

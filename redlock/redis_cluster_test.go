@@ -3,6 +3,7 @@
 package redlock_test
 
 import (
+	"context"
 	"net"
 	"os"
 	"strings"
@@ -129,4 +130,41 @@ func TestWaiterFollowsSlot(t *testing.T) {
 	eventually(t, "the waiter listens at the new shard", listensAt(to))
 	wantError(t, to.Del(ctx, key).Err())
 	wantError(t, <-result)
+}
+
+// TestRedirectionsAreFollowed: a shard that answers ASK or MOVED has executed nothing, so the request goes on to the
+// other. An unknown script in the same batch does not keep it from that.
+func TestRedirectionsAreFollowed(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	const key = "{c}k"
+	ctx := t.Context()
+	all, admins := startCluster(t)
+	from, to := admins[1], admins[2]
+	c := redis.NewClusterClient(&redis.ClusterOptions{ClusterSlots: func(context.Context) ([]redis.ClusterSlot, error) {
+		return []redis.ClusterSlot{{End: 16383, Nodes: []redis.ClusterNode{{Addr: all[1].Addr}}}}, nil // it never learns
+	}})
+	defer c.Close()
+	acquire := func(key string, before ...*redlock.Request) {
+		t.Helper()
+		wantError(t, from.ScriptFlush(ctx).Err())
+		reqs := append(before, &redlock.Request{Op: redlock.OpAcquire, Key: key, Owner: "me", TTL: longTTL})
+		replies := make([]redlock.Reply, len(reqs))
+		redlock.RedisNode(c).Do(reqs, replies)
+		if r := replies[len(before)]; r.Status != redlock.Done {
+			t.Errorf("%s: %+v", key, r)
+		}
+	}
+
+	slot, toID := from.ClusterKeySlot(ctx, key).Val(), to.ClusterMyID(ctx).Val()
+	stays := &redlock.Request{Op: redlock.OpRelease, Key: "{g}k", Owner: "me"}
+	if _, err := from.Exists(ctx, stays.Key).Result(); err != nil {
+		t.Fatal(err)
+	}
+	wantError(t, to.Do(ctx, "cluster", "setslot", slot, "importing", from.ClusterMyID(ctx).Val()).Err())
+	wantError(t, from.Do(ctx, "cluster", "setslot", slot, "migrating", toID).Err())
+	acquire(key + "-ask")
+	acquire(key+"-ask-in-batch", stays)
+	acquire("{a}moved")
+	acquire("{a}moved-in-batch", stays)
 }

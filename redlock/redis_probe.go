@@ -117,10 +117,7 @@ func anyAnswers(client redis.UniversalClient, key string, n int, timeout time.Du
 	answered := make(chan bool, n)
 	for range n {
 		go func() {
-			pipe := client.Pipeline()
-			pipe.Process(ctx, newCommand(&Request{Op: OpExtend, Key: key, Owner: "driftlock probe"}, false))
-			_, err := pipe.Exec(ctx)
-			answered <- err == nil
+			answered <- sendPipeline(ctx, client, newCommand(&Request{Op: OpExtend, Key: key, Owner: "driftlock probe"}, false)) == nil
 		}()
 	}
 	for range n {
