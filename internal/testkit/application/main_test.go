@@ -197,6 +197,18 @@ func TestSignalToItself(t *testing.T) {
 	j.want(t, "c1 1 hangup", "c2 1 hangup")
 }
 
+// Nobody has asked it to end, and the run has no faults.
+func TestOwnSIGTERMIsNoFailure(t *testing.T) {
+	var j journal
+	run(t, calm(), func(p *sim.Process) {
+		if j.add(p, seconds(p)); seconds(p) == 0 {
+			syscall.Kill(os.Getpid(), syscall.SIGTERM)
+			j.add(p, "still runs")
+		}
+	})
+	j.want(t, "c1 0s", "c1 1s", "c2 0s", "c2 1s")
+}
+
 func TestSignalZeroIsNotDelivered(t *testing.T) {
 	var j journal
 	run(t, calm(), func(p *sim.Process) {
