@@ -53,8 +53,8 @@ type redisNode struct {
 	client  redis.UniversalClient
 	cluster *slotmap.Map // nil: one server
 
-	// pipelineOnly is set once a probe was needed. Pipelines have a small pool of their own, which the
-	// probe has cleaned, and which the application's blocking commands don't use.
+	// pipelineOnly is set once a probe was needed. In newer versions of go-redis, pipelines have a small pool
+	// of their own, which the probe has cleaned, and which the application's blocking commands don't use.
 	pipelineOnly atomic.Bool
 }
 
@@ -100,7 +100,7 @@ func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 	n.send(ctx, cmds)
 	var texts []*command
 	for i, c := range cmds {
-		if c.needsText() {
+		if c.needsText() || c.wasStopped() {
 			cmds[i] = newCommand(reqs[i], false)
 			texts = append(texts, cmds[i])
 		}
@@ -118,6 +118,9 @@ func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 		if c.Err() != nil && n.cluster != nil {
 			n.cluster.Reload() // a replica may have taken over
 		}
+	}
+	if n.cluster != nil {
+		doubtEarlierErrors(cmds, replies)
 	}
 }
 

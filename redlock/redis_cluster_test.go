@@ -3,7 +3,6 @@
 package redlock_test
 
 import (
-	"context"
 	"net"
 	"os"
 	"strings"
@@ -141,9 +140,7 @@ func TestRedirectionsAreFollowed(t *testing.T) {
 	ctx := t.Context()
 	all, admins := startCluster(t)
 	from, to := admins[1], admins[2]
-	c := redis.NewClusterClient(&redis.ClusterOptions{ClusterSlots: func(context.Context) ([]redis.ClusterSlot, error) {
-		return []redis.ClusterSlot{{End: 16383, Nodes: []redis.ClusterNode{{Addr: all[1].Addr}}}}, nil // it never learns
-	}})
+	c := redis.NewClusterClient(&redis.ClusterOptions{ClusterSlots: allSlotsAt(all[1].Addr)})
 	defer c.Close()
 	acquire := func(key string, before ...*redlock.Request) {
 		t.Helper()
@@ -158,9 +155,7 @@ func TestRedirectionsAreFollowed(t *testing.T) {
 
 	slot, toID := from.ClusterKeySlot(ctx, key).Val(), to.ClusterMyID(ctx).Val()
 	stays := &redlock.Request{Op: redlock.OpRelease, Key: "{g}k", Owner: "me"}
-	if _, err := from.Exists(ctx, stays.Key).Result(); err != nil {
-		t.Fatal(err)
-	}
+	wantError(t, from.Exists(ctx, stays.Key).Err()) // it is of that shard
 	wantError(t, to.Do(ctx, "cluster", "setslot", slot, "importing", from.ClusterMyID(ctx).Val()).Err())
 	wantError(t, from.Do(ctx, "cluster", "setslot", slot, "migrating", toID).Err())
 	acquire(key + "-ask")

@@ -3,7 +3,7 @@
 package redlock
 
 // Is the server silent, or only the connection? A firewall may have dropped every connection of the pool,
-// or the application may occupy them all. Waiting for the client's timeouts, 5 s each by default, would
+// or the application may occupy them all. Waiting for the client's timeouts, 3 to 5 s each by default, would
 // use up the time for renewal.
 
 import (
@@ -22,7 +22,7 @@ import (
 const maxProbes = 64
 
 // probe reports whether the server of key answers on another connection. If it can't even be dialled,
-// probe returns why: go-redis tells that only after five dials.
+// probe returns why: go-redis tells that only after five dials or more.
 func (n *redisNode) probe(key string, timeout time.Duration) (alive bool, dialErr error) {
 	client := n.client
 	if n.cluster != nil {

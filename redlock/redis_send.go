@@ -8,6 +8,7 @@ package redlock
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/redis/go-redis/v9"
@@ -56,7 +57,7 @@ func sendPipeline(ctx context.Context, client redis.UniversalClient, cmds ...*co
 }
 
 // A stoppingCommand ends the context of its pipeline when it fails. go-redis looks at that context before each retry.
-// Only a pipeline tells a command the result of each attempt.
+// Only a pipeline tells a command the result of each attempt that has sent it.
 type stoppingCommand struct {
 	*command
 	stop    context.CancelFunc
@@ -70,8 +71,31 @@ func (c *stoppingCommand) SetErr(err error) {
 	}
 	c.settled = true
 	c.command.SetErr(err)
-	// A redirection must be followed, also if another command of the pipeline names an unknown script.
-	if err != nil && !c.failedWith("MOVED ") && !c.failedWith("ASK ") && !c.needsText() {
+	if c.Err() != nil {
 		c.stop()
+	}
+}
+
+// Err hides a redirection. That must be followed, and go-redis tells a command with an error of no further failure.
+func (c *stoppingCommand) Err() error {
+	if c.isRedirected() {
+		return nil
+	}
+	return c.command.Err()
+}
+
+func (c *command) isRedirected() bool { return c.failedWith("MOVED ") || c.failedWith("ASK ") }
+
+// wasStopped reports whether the failure of another command has kept c from following its redirection.
+func (c *command) wasStopped() bool { return !knowsNoRetry && c.isRedirected() }
+
+// doubtEarlierErrors corrects the replies of a cluster. Its pipelines make a further attempt after a redirection or a
+// failed dial. If that is cut off, the commands behind the cut keep their earlier error, but may have been executed.
+func doubtEarlierErrors(cmds []*command, replies []Reply) {
+	wasCut := slices.ContainsFunc(replies[:len(cmds)], func(r Reply) bool { return mayArriveLate(r.Err) })
+	for i, c := range cmds {
+		if c.isRedirected() || wasCut && errors.Is(replies[i].Err, ErrUnsent) {
+			replies[i].Err = fmt.Errorf("%w after %v", ErrNoAnswer, redact(c.Err()))
+		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 
+	mock "github.com/alicebob/miniredis/v2/server"
 	"github.com/redis/go-redis/v9"
 )
 
@@ -59,9 +60,7 @@ func TestSentOnce(t *testing.T) {
 			return redis.NewClient(&redis.Options{Addr: addr, Dialer: d, MaxRetries: 20, MinRetryBackoff: -1, MaxRetryBackoff: -1})
 		},
 		"cluster": func(d dialer) redis.UniversalClient {
-			return redis.NewClusterClient(&redis.ClusterOptions{Dialer: d, ClusterSlots: func(context.Context) ([]redis.ClusterSlot, error) {
-				return []redis.ClusterSlot{{End: 16383, Nodes: []redis.ClusterNode{{Addr: addr}}}}, nil
-			}})
+			return redis.NewClusterClient(&redis.ClusterOptions{Dialer: d, ClusterSlots: allSlotsAt(addr)})
 		},
 	}
 	for kind, open := range clients {
@@ -101,5 +100,93 @@ func TestSentOnce(t *testing.T) {
 				})
 			}
 		}
+	}
+}
+
+// allSlotsAt returns the map of a cluster client that never learns of other shards.
+func allSlotsAt(addr string) func(context.Context) ([]redis.ClusterSlot, error) {
+	return func(context.Context) ([]redis.ClusterSlot, error) {
+		return []redis.ClusterSlot{{End: 16383, Nodes: []redis.ClusterNode{{Addr: addr}}}}, nil
+	}
+}
+
+// scriptedShard starts a server that answers each script by its key, and returns its address.
+func scriptedShard(t *testing.T, answer func(c *mock.Peer, key string)) string {
+	s, err := mock.NewServer("127.0.0.1:0")
+	wantError(t, err)
+	t.Cleanup(s.Close)
+	for _, name := range []string{"EVAL", "EVALSHA"} {
+		wantError(t, s.Register(name, func(c *mock.Peer, _ string, args []string) { answer(c, args[2]) }))
+	}
+	wantError(t, s.Register("ASKING", func(c *mock.Peer, _ string, _ []string) { c.WriteOK() }))
+	return s.Addr().String()
+}
+
+// TestFurtherAttemptsOfCluster: a cluster's pipeline goes on after a redirection or a failed dial. What it then sends is
+// sent once, and its reply is that of the last attempt.
+func TestFurtherAttemptsOfCluster(t *testing.T) {
+	t.Parallel()
+	to := scriptedShard(t, func(c *mock.Peer, _ string) { c.WriteInt(1) })
+	from := scriptedShard(t, func(c *mock.Peer, key string) { c.WriteError(key + " 1 " + to) })
+	release := func(options *redis.ClusterOptions, keys ...string) []redlock.Reply {
+		client := redis.NewClusterClient(options)
+		defer client.Close()
+		reqs, replies := make([]*redlock.Request, len(keys)), make([]redlock.Reply, len(keys))
+		for i, key := range keys {
+			reqs[i] = &redlock.Request{Op: redlock.OpRelease, Key: key, Owner: spoiledOwner}
+		}
+		redlock.RedisNode(client).Do(reqs, replies)
+		return replies
+	}
+
+	for _, keys := range [][]string{{"TRYAGAIN", "ASK"}, {"OOM", "MOVED"}} {
+		if r := release(&redis.ClusterOptions{ClusterSlots: allSlotsAt(from)}, keys...)[1]; r.Status != redlock.Done {
+			t.Errorf("%v: the redirection was not followed: %+v", keys, r)
+		}
+	}
+
+	for _, first := range []string{"ASK", "MOVED", "a failed dial"} {
+		var sent atomic.Int32
+		var down atomic.Bool
+		options := &redis.ClusterOptions{ClusterSlots: allSlotsAt(from)}
+		options.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			if down.Load() {
+				return nil, &net.OpError{Op: "dial", Err: errDown}
+			}
+			conn, err := new(net.Dialer).DialContext(ctx, network, addr)
+			if err != nil || addr == from {
+				return conn, err
+			}
+			return &spoiledConn{Conn: conn, sent: &sent, err: io.EOF}, nil
+		}
+		if first == "a failed dial" {
+			down.Store(true)
+			options.ClusterSlots = allSlotsAt(to)
+			options.NewClient = func(o *redis.Options) *redis.Client {
+				o.DialerRetries, o.DialerRetryTimeout = 1, ms
+				c := redis.NewClient(o)
+				c.AddHook(afterPipeline(func() { down.Store(false) }))
+				return c
+			}
+		}
+		replies := release(options, first, first)
+		want := map[int32]error{0: redlock.ErrUnsent, 2: redlock.ErrNoAnswer}[sent.Load()] // an old go-redis is stopped after the dial
+		for i, r := range replies {
+			if want == nil || !errors.Is(r.Err, want) || errors.Is(r.Err, redlock.ErrUnsent) != (want == redlock.ErrUnsent) {
+				t.Errorf("after %s, 2 requests were sent %d times in all, and request %d got %v", first, sent.Load(), i, r.Err)
+			}
+		}
+	}
+}
+
+// afterPipeline is a hook that is called after each attempt of a cluster's pipeline.
+type afterPipeline func()
+
+func (afterPipeline) DialHook(next redis.DialHook) redis.DialHook          { return next }
+func (afterPipeline) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return next }
+func (f afterPipeline) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(ctx context.Context, cmds []redis.Cmder) error {
+		defer f()
+		return next(ctx, cmds)
 	}
 }
