@@ -9,8 +9,11 @@ func processes() []purpose {
 		// Only a build with the wrapper has packages, so these have no switch. internal/testkit/application tests them.
 		"A goroutine of a real init function must not run while its variables are a program's.",
 		"TestOwnVariables", []edit{
-			{"runtime/proc.go", "\tnewg.parentGoid = callergp.goid", "@; newg.sim.origin = machineOrigin(callergp)"},
+			{"runtime/proc.go", "\tnewg.parentGoid = callergp.goid", "@; newg.sim.descent = machineDescent(callergp)"},
 			{"runtime/proc.go", "\n\tif sched.disable.user && !schedEnabled(gp) {", "if machineHolds(gp) { goto top };@"},
+			// These two send it there after a system call.
+			{"runtime/proc.go", "\n\t\tif sched.disable.user && !schedEnabled(gp) {", "@ Gosched() } else if gp.mayBeHeld() {"},
+			{"runtime/proc.go", "\n\tif schedEnabled(gp) {", "\n\tif schedEnabled(gp) && !gp.mayBeHeld() {"},
 		},
 	}, {
 		"The test's flags are parsed, although those of a program may not be.",

@@ -1,10 +1,14 @@
-// Package janitor has a goroutine from its init function on, which uses its variables all the time.
+// Package janitor has goroutines from its init function on, which use its variables all the time.
 package janitor
 
 import (
+	"os"
 	"runtime"
 	"sync"
+	"syscall"
 	"time"
+
+	"example.com/library"
 )
 
 var (
@@ -16,16 +20,37 @@ func init() {
 	runtime.GC() // this starts its workers, which must not be held
 	go func() {
 		for range time.Tick(time.Millisecond) {
-			mu.Lock()
-			sweeps["all"]++
-			mu.Unlock()
+			sweep("tick")
+		}
+	}()
+	if _, onMachine := os.LookupEnv("ON_MACHINE"); onMachine {
+		return
+	}
+	go func() { // it never blocks, except in a system call
+		for {
+			nap()
+			sweep("call")
+		}
+	}()
+	go func() { // it often owns a mutex that the programs share
+		for {
+			library.Locked(nap)
+			time.Sleep(time.Millisecond)
 		}
 	}()
 }
 
-// Sweeps returns how many the goroutine has made.
-func Sweeps() int {
+func nap() { syscall.Select(0, nil, nil, nil, &syscall.Timeval{Usec: 300}) }
+
+func sweep(kind string) {
 	mu.Lock()
 	defer mu.Unlock()
-	return sweeps["all"]
+	sweeps[kind]++
+}
+
+// Sweeps returns how many of a kind the goroutines have made.
+func Sweeps(kind string) int {
+	mu.Lock()
+	defer mu.Unlock()
+	return sweeps[kind]
 }

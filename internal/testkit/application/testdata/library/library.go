@@ -4,6 +4,7 @@ package library
 import (
 	"bufio"
 	"net"
+	"sync"
 	"time"
 )
 
@@ -53,4 +54,13 @@ func Register(name string) {
 		panic("library: " + name + " is already registered")
 	}
 	names[name] = true
+}
+
+var mu sync.Mutex
+
+// Locked calls f under the mutex of the package.
+func Locked(f func()) {
+	mu.Lock()
+	defer mu.Unlock()
+	f()
 }
