@@ -12,6 +12,8 @@ import (
 	"slices"
 
 	"github.com/redis/go-redis/v9"
+
+	"driftlock/redlock/internal/slotmap"
 )
 
 // NoRetry keeps go-redis from sending the command again.
@@ -48,8 +50,9 @@ func sendPipeline(ctx context.Context, client redis.UniversalClient, cmds ...*co
 		var stop context.CancelFunc
 		ctx, stop = context.WithCancel(ctx)
 		defer stop()
+		_, inCluster := client.(slotmap.Client)
 		for _, c := range cmds {
-			pipe.Process(ctx, &stoppingCommand{command: c, stop: stop})
+			pipe.Process(ctx, &stoppingCommand{command: c, stop: stop, inCluster: inCluster})
 		}
 	}
 	_, err := pipe.Exec(ctx)
@@ -60,8 +63,9 @@ func sendPipeline(ctx context.Context, client redis.UniversalClient, cmds ...*co
 // Only a pipeline tells a command the result of each attempt that has sent it.
 type stoppingCommand struct {
 	*command
-	stop    context.CancelFunc
-	settled bool
+	stop      context.CancelFunc
+	inCluster bool
+	settled   bool
 }
 
 // SetErr implements redis.Cmder.
@@ -71,14 +75,15 @@ func (c *stoppingCommand) SetErr(err error) {
 	}
 	c.settled = true
 	c.command.SetErr(err)
-	if c.Err() != nil {
+	if err != nil && !c.isRedirected() {
 		c.stop()
 	}
 }
 
-// Err hides a redirection. That must be followed, and go-redis tells a command with an error of no further failure.
+// Err hides a redirection from a client that follows it, because go-redis tells a command with an error of no further
+// failure. Another client would erase it.
 func (c *stoppingCommand) Err() error {
-	if c.isRedirected() {
+	if c.inCluster && c.isRedirected() {
 		return nil
 	}
 	return c.command.Err()
@@ -92,7 +97,8 @@ func (c *command) wasStopped() bool { return !knowsNoRetry && c.isRedirected() }
 // doubtEarlierErrors corrects the replies of a cluster. Its pipelines make a further attempt after a redirection or a
 // failed dial. If that is cut off, the commands behind the cut keep their earlier error, but may have been executed.
 func doubtEarlierErrors(cmds []*command, replies []Reply) {
-	wasCut := slices.ContainsFunc(replies[:len(cmds)], func(r Reply) bool { return mayArriveLate(r.Err) })
+	wasCut := slices.ContainsFunc(replies[:len(cmds)], func(r Reply) bool { return mayArriveLate(r.Err) }) ||
+		slices.ContainsFunc(cmds, (*command).isRedirected)
 	for i, c := range cmds {
 		if c.isRedirected() || wasCut && errors.Is(replies[i].Err, ErrUnsent) {
 			replies[i].Err = fmt.Errorf("%w after %v", ErrNoAnswer, redact(c.Err()))

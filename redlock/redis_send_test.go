@@ -179,6 +179,15 @@ func TestFurtherAttemptsOfCluster(t *testing.T) {
 	}
 }
 
+// TestRedirectionOfPlainClient: a client for one server that was given a node of a cluster says so.
+func TestRedirectionOfPlainClient(t *testing.T) {
+	t.Parallel()
+	client := newClient(t, scriptedShard(t, func(c *mock.Peer, _ string) { c.WriteError("MOVED 1 elsewhere:6379") }))
+	if r := ask(redlock.RedisNode(client), redlock.OpExtend, 0); r.Err == nil || !strings.HasPrefix(r.Err.Error(), "MOVED") {
+		t.Errorf("reply %+v", r)
+	}
+}
+
 // afterPipeline is a hook that is called after each attempt of a cluster's pipeline.
 type afterPipeline func()
 

@@ -13,7 +13,7 @@ func processes() []purpose {
 			{"runtime/proc.go", "\n\tif sched.disable.user && !schedEnabled(gp) {", "if machineHolds(gp) { goto top };@"},
 			// These two send it there after a system call.
 			{"runtime/proc.go", "\n\t\tif sched.disable.user && !schedEnabled(gp) {", "@ Gosched() } else if gp.mayBeHeld() {"},
-			{"runtime/proc.go", "\n\tif schedEnabled(gp) {", "\n\tif schedEnabled(gp) && !gp.mayBeHeld() {"},
+			{"runtime/proc.go", "\n\tif schedEnabled(gp) {", "\n\tif schedEnabled(gp) && !(gp.mayBeHeld() && gp.mustBeHeld()) {"},
 		},
 	}, {
 		"The test's flags are parsed, although those of a program may not be.",

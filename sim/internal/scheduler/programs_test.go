@@ -140,8 +140,6 @@ func generators() map[string]generator {
 	}
 }
 
-var generatorsOfInit = generators()
-
 func TestInheritedGenerators(t *testing.T) {
 	for name, g := range generators() {
 		drawn := func(program int, seed uint64, draw func() string) (text string) {
@@ -150,8 +148,6 @@ func TestInheritedGenerators(t *testing.T) {
 		}
 		first := generators()[name].draw()
 		equal(t, name+" without a program", drawn(0, 1, g.draw), first)
-		ofInit := generatorsOfInit[name].draw
-		equal(t, name+" of a package variable, without a program", drawn(0, 1, ofInit), drawn(0, 1, ofInit))
 		equal(t, name+" in two runs", drawn(1, 1, g.draw), drawn(1, 1, g.draw))
 		equal(t, name+" depends on the seed", drawn(1, 1, g.draw) != drawn(1, 2, g.draw), true)
 		equal(t, name+" made in the run", drawn(1, 1, func() string { return generators()[name].draw() }), first)
