@@ -154,7 +154,7 @@ func TestFurtherAttemptsOfCluster(t *testing.T) {
 				return nil, &net.OpError{Op: "dial", Err: errDown}
 			}
 			conn, err := new(net.Dialer).DialContext(ctx, network, addr)
-			if err != nil || addr == from {
+			if err != nil || conn.RemoteAddr().String() == from { // go-redis may dial it as localhost
 				return conn, err
 			}
 			return &spoiledConn{Conn: conn, sent: &sent, err: io.EOF}, nil
