@@ -117,7 +117,9 @@ func anyAnswers(client redis.UniversalClient, key string, n int, timeout time.Du
 	answered := make(chan bool, n)
 	for range n {
 		go func() {
-			answered <- sendPipeline(ctx, client, newCommand(&Request{Op: OpExtend, Key: key, Owner: "driftlock probe"}, false)) == nil
+			extend := newCommand(&Request{Op: OpExtend, Key: key, Owner: "driftlock probe"}, false)
+			err := sendPipeline(ctx, client, extend)
+			answered <- err == nil
 		}()
 	}
 	for range n {
