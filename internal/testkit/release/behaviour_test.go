@@ -49,7 +49,6 @@ func TestCorrectTestsPass(t *testing.T) {
 	})
 }
 
-// TestSavedFailuresFail runs each buggy test with its saved scenario: as the first of a search, and by itself.
 func TestSavedFailuresFail(t *testing.T) {
 	eachSuite(t, func(t *testing.T, s suite) {
 		for _, path := range glob(t, s.dir+"/testdata/driftlock/*.json") {
@@ -58,45 +57,20 @@ func TestSavedFailuresFail(t *testing.T) {
 			if sc.ReplayTest != "" && !s.onMachines {
 				continue
 			}
-			file := "testdata/driftlock/" + filepath.Base(path)
-			failure, _, _ := strings.Cut(sc.About, " in this scenario") // such as "stale-write" or "c1 failed"
-			for _, flag := range []string{"-rapid.checks=1", "-rapid.failfile=" + file} {
-				got := run(t, s.dir, s.binary, "-test.run=^"+sc.Name+"$", "-rapid.nofailfile", flag)
-				if want := failure + " in " + file; got.status == 0 || !strings.Contains(got.stdout, want) {
-					t.Errorf("%s %s: want the failure %q, got %+v", sc.Name, flag, want, got)
-				}
-			}
+			s.mustFail(t, sc, filepath.Base(path))
 		}
 	})
 }
 
-// TestExamples runs the correct tests among the examples of a release, on today's simulator.
-func TestExamples(t *testing.T) {
-	const correctUses = "/^(correct|passes)$"
-	today, err := filepath.Abs(string(current))
-	check(t, err)
-	for _, c := range []struct {
-		release, module, tests string
-		large                  bool
-	}{
-		{"e6fc82c", "examples/libraries", correctUses, true},
-		{"e6fc82c", "examples/redislibs", correctUses, true},
-		{"c20d61c", "examples", ".", true},
-		{"c20d61c", "examples/deposits", "^TestDeposits$", false},
-		{"c20d61c", "examples/libraries", correctUses, true},
-		{"c20d61c", "examples/redislibs", correctUses, true},
-	} {
-		t.Run(c.release+"/"+c.module, func(t *testing.T) {
-			if c.large && !long() {
-				t.Skip("compiles large libraries: set DRIFTLOCK_LONG=1")
-			}
-			dir := filepath.Join(string(checkOut(t, c.release)), c.module)
-			succeed(t, dir, "go", "mod", "edit", "-replace=driftlock="+today)
-			out := succeed(t, dir, current.replay(t), "test", "-v", "-mod=mod", "-vet=off", "-run="+c.tests,
-				"-skip=TestOtherProcessesRepeat", "./...")
-			if !strings.Contains(out, "--- PASS") {
-				t.Errorf("no test ran:\n%s", out)
-			}
-		})
+// mustFail runs a buggy test with its saved scenario: as the first of a search, and by itself.
+func (s suite) mustFail(t *testing.T, sc scenario.Scenario, name string) {
+	t.Helper()
+	file := "testdata/driftlock/" + name
+	failure, _, _ := strings.Cut(sc.About, " in this scenario") // such as "stale-write" or "c1 failed"
+	for _, flag := range []string{"-rapid.checks=1", "-rapid.failfile=" + file} {
+		got := run(t, s.dir, s.binary, "-test.run=^"+sc.Name+"$", "-rapid.nofailfile", flag)
+		if want := failure + " in " + file; got.status == 0 || !strings.Contains(got.stdout, want) {
+			t.Errorf("%s %s: want the failure %q, got %+v", sc.Name, flag, want, got)
+		}
 	}
 }

@@ -3,6 +3,7 @@
 // fail. It has only tests.
 //
 // A release is a commit, whose source the tests take from git. To add one, append it to releases, and keep
-// programs and files of it in testdata/programs/COMMIT and testdata/files/COMMIT. Never edit what is kept there.
-// Then empty testdata/exports.txt.
+// programs and files of it in testdata/programs/COMMIT and testdata/files/COMMIT. Add the correct tests of its
+// examples to examples_test.go, and keep the failures that the others save in testdata/failures/COMMIT. Never edit
+// what is kept. Then empty testdata/exports.txt.
 package release

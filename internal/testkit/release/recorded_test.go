@@ -82,6 +82,14 @@ func TestRecordsAndReports(t *testing.T) {
 	}
 }
 
+// TestScenarioOfASweepFails replays the scenario of a violation that a sweep of 3d8ad19f found.
+func TestScenarioOfASweepFails(t *testing.T) {
+	got := run(t, "testdata/files/3d8ad19f", current.replay(t), "run", "scenario-sweep.json", "--json")
+	if got.status != 1 || !strings.Contains(got.stdout, "trusted-too-long") {
+		t.Errorf("want status 1 and trusted-too-long, got %+v", got)
+	}
+}
+
 func read(t *testing.T, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)

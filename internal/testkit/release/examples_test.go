@@ -1,0 +1,138 @@
+package release
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"driftlock/internal/testkit/testservers"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simpg"
+)
+
+const correctUses = "/^(correct|passes)$"
+
+// correctExamples are the tests among the examples of each release that must pass. The others expect a report, whose
+// wording may change. An example that a later release has left unchanged is listed once.
+var correctExamples = []struct {
+	release, module, packages, tests string
+	slow                             bool
+}{
+	{"e6fc82c", "examples/libraries", "./...", correctUses, true},
+	{"e6fc82c", "examples/redislibs", "./...", correctUses, true},
+	{"c20d61c", "examples", "./...", ".", true},
+	{"c20d61c", "examples/deposits", ".", "^TestDeposits$", false},
+	{"c20d61c", "examples/libraries", "./...", correctUses, true},
+	{"c20d61c", "examples/redislibs", "./...", correctUses, true},
+	{"3d8ad19f", "examples/guides", "./schedule ./token", "^Test(EveryOnce|WithLeeway)$", false},
+	{"3d8ad19f", "examples/guides", "./election", "^TestMargin$", true},
+	{"3d8ad19f", "examples/reporter", ".", "^TestFixed$", false},
+	{"3d8ad19f", "examples/postgres", ".", "^TestVersion$", false},
+	{"3d8ad19f", "examples/postgres", ".", "^Test(Fenced|UniqueKey|SkipLocked|VersionWithFake)$", true},
+	{"3d8ad19f", "examples/postgres", "./libraries", "^Test(GORM|River)$", true},
+	{"3d8ad19f", "examples/otherlocks", "./...", "^Test(WithinTheTTL|LeaseOutlastsRun)$", true},
+}
+
+// TestExamples runs the correct tests among the examples of a release, on today's simulator.
+func TestExamples(t *testing.T) {
+	for _, c := range correctExamples {
+		t.Run(c.release+"/"+c.module, func(t *testing.T) {
+			if c.slow && !long() {
+				t.Skip("it is slow, or compiles large libraries: set DRIFTLOCK_LONG=1")
+			}
+			args := []string{"test", "-v", "-mod=mod", "-vet=off", "-timeout=1h", "-run=" + c.tests}
+			args = append(args, "-skip=TestOtherProcessesRepeat")
+			args = append(args, strings.Fields(c.packages)...)
+			if !long() {
+				args = append(args, "-rapid.checks=40")
+			}
+			out := succeed(t, exampleModule(t, c.release, c.module), current.replay(t), args...)
+			if !strings.Contains(out, "--- PASS") {
+				t.Errorf("no test ran:\n%s", out)
+			}
+		})
+	}
+}
+
+// TestSavedFailuresOfExamples runs the buggy tests among the examples of a release, with the scenarios that they saved
+// there.
+func TestSavedFailuresOfExamples(t *testing.T) {
+	t.Setenv("FAIL", "1") // the test itself fails, and not a child of it
+	for _, c := range []struct{ release, module, folder string }{
+		{"3d8ad19f", "examples/deposits", "."},
+		{"3d8ad19f", "examples/guides", "election"},
+		{"3d8ad19f", "examples/guides", "schedule"},
+		{"3d8ad19f", "examples/guides", "token"},
+		{"3d8ad19f", "examples/reporter", "."},
+		{"3d8ad19f", "examples/postgres", "."},
+	} {
+		name := filepath.Join(c.release, c.module, c.folder)
+		t.Run(name, func(t *testing.T) {
+			dir := filepath.Join(exampleModule(t, c.release, c.module), c.folder)
+			s := suite{dir, filepath.Join(t.TempDir(), "example.test"), true}
+			succeed(t, dir, current.replay(t), "test", "-mod=mod", "-vet=off", "-c", "-o", s.binary)
+
+			kept, saved := filepath.Join("testdata/failures", name), filepath.Join(dir, "testdata/driftlock")
+			check(t, os.CopyFS(saved, os.DirFS(kept)))
+			defer os.RemoveAll(saved)
+			for _, path := range glob(t, kept+"/*.json") {
+				sc, err := scenario.Load(path)
+				check(t, err)
+				s.mustFail(t, sc, filepath.Base(path))
+			}
+		})
+	}
+}
+
+// exampleModule returns the folder of a module of a release, which now imports today's Driftlock.
+func exampleModule(t *testing.T, release, module string) (dir string) {
+	t.Helper()
+	if module == "examples/postgres" {
+		needPostgres(t)
+	}
+	today, err := filepath.Abs(string(current))
+	check(t, err)
+	released := checkOut(t, release)
+	dir = filepath.Join(string(released), module)
+	succeed(t, dir, "go", "mod", "edit", "-replace=driftlock="+today)
+	released.keepHelper(t, module)
+	return dir
+}
+
+func needPostgres(t *testing.T) {
+	t.Helper()
+	if err := simpg.Available(); err != nil {
+		testservers.Need(t, "postgres", errors.Join(testservers.ErrMissing, err))
+	}
+}
+
+// keepHelper gives a module its own copy of the one internal package that examples import. So today's is free to change.
+func (tr tree) keepHelper(t *testing.T, module string) {
+	t.Helper()
+	const helper = "internal/testkit/child"
+	source, err := os.ReadFile(filepath.Join(string(tr), helper, "child.go"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return // of a release before 3d8ad19f
+	}
+	check(t, err)
+	dir := filepath.Join(string(tr), module)
+	check(t, os.MkdirAll(filepath.Join(dir, helper), 0o755))
+	check(t, os.WriteFile(filepath.Join(dir, helper, "child.go"), source, 0o644))
+
+	imports := strings.NewReplacer(`"driftlock/`+helper+`"`, `"driftlock/`+module+"/"+helper+`"`)
+	check(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || path == dir {
+			return err
+		}
+		if _, err := os.Stat(filepath.Join(path, "go.mod")); err == nil {
+			return fs.SkipDir // another module
+		}
+		if !strings.HasSuffix(path, ".go") {
+			return nil
+		}
+		return os.WriteFile(path, []byte(imports.Replace(read(t, path))), 0o644)
+	}))
+}
