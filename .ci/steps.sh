@@ -67,3 +67,12 @@ test_module() {
   if grep -q '^tool driftlock/cmd/replay' "$folder/go.mod"; then command=(go tool replay test); fi
   (cd "$folder" && "${command[@]}" -vet=off -count=1 "$@" ./...)
 }
+
+# on_machines [FLAG...]: runs each package that has a test which needs machines under "replay test".
+on_machines() {
+  local gate=driftlock/internal/testkit/machines packages
+  packages=$(go list -test -f "{{range .Deps}}{{if eq . \"$gate\"}}{{$.ImportPath}}{{end}}{{end}}" ./... | sed -n 's/\.test$//p')
+  [ -n "$packages" ] || { echo "no test imports $gate" >&2; return 1; }
+  # shellcheck disable=SC2086 # one word for each package
+  DRIFTLOCK_THOROUGH=1 go run ./cmd/replay test -vet=off "$@" $packages
+}

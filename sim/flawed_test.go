@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"testing"
 
+	"driftlock/internal/testkit"
 	"driftlock/sim/flawed"
 	"driftlock/sim/space"
 )
@@ -12,9 +13,7 @@ import (
 // but not the same lock without the flaw, although every assumption holds. It runs with
 // DRIFTLOCK_LONG=1.
 func TestSearchFindsFlaws(t *testing.T) {
-	if !long() {
-		t.Skip("takes minutes: set DRIFTLOCK_LONG=1")
-	}
+	testkit.Long(t)
 	const most = 20_000
 	r := NewRunner()
 	defer r.Close()

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"driftlock/cmd/replay/internal/cli"
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 )
 
@@ -129,9 +130,7 @@ func TestRecipes(t *testing.T) {
 // installReplay puts the program on the PATH, beside GNU parallel.
 func installReplay(t *testing.T) {
 	t.Helper()
-	if os.Getenv("DRIFTLOCK_LONG") != "1" {
-		t.Skip("builds the program: set DRIFTLOCK_LONG=1")
-	}
+	testkit.Long(t)
 	if version, _ := exec.Command("parallel", "--version").Output(); !strings.HasPrefix(string(version), "GNU") {
 		testservers.Need(t, "parallel", fmt.Errorf("GNU parallel: %w", testservers.ErrMissing))
 	}

@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"driftlock/internal/testkit"
 )
 
 func TestTestArguments(t *testing.T) {
@@ -30,9 +32,7 @@ func TestTestArguments(t *testing.T) {
 
 // TestTestFindsSavesAndReruns follows a user from "go test" to the Rerun line.
 func TestTestFindsSavesAndReruns(t *testing.T) {
-	if os.Getenv("DRIFTLOCK_LONG") != "1" {
-		t.Skip("compiles the standard library; set DRIFTLOCK_LONG=1")
-	}
+	testkit.Long(t)
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

@@ -3,7 +3,6 @@ package overlay
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
@@ -11,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"driftlock/internal/testkit"
 )
 
 // switches reads the number of the edit to leave out from the first variable of the environment, such as
@@ -29,9 +30,9 @@ func editIsOn(n int) bool {
 
 const declareSwitch = "\n//go:linkname editIsOn runtime.editIsOn\nfunc editIsOn(n int) bool\n"
 
-// TestEachEditIsNeeded builds the tests of package machines once, with a switch on every edit.
+// TestEachEditIsNeeded builds the tests of package scheduler once, with a switch on every edit.
 func TestEachEditIsNeeded(t *testing.T) {
-	long(t)
+	testkit.Long(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("the switches need Linux")
 	}
@@ -77,21 +78,6 @@ func TestEachEditIsNeeded(t *testing.T) {
 		}
 	}
 	t.Logf("%d edits", n+1)
-}
-
-// TestOnMachines runs the tests that plain "go test" skips.
-func TestOnMachines(t *testing.T) {
-	long(t)
-	installed(t)
-	build, err := Prepare("")
-	must(t, err)
-	succeed(t, build.Command("test", "-vet=off", "driftlock/sim/internal/scheduler", "driftlock/sim/bubble"))
-}
-
-func long(t *testing.T) {
-	if os.Getenv("DRIFTLOCK_LONG") != "1" {
-		t.Skip("compiles the standard library; set DRIFTLOCK_LONG=1")
-	}
 }
 
 func succeed(t *testing.T, cmd *exec.Cmd) string {

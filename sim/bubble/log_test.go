@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 	"driftlock/sim/story"
@@ -68,7 +69,7 @@ func TestLongLog(t *testing.T) {
 }
 
 func TestDefaultLoggerChangesNoRun(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	racing := func(logs bool) sim.Workload {
 		return func(p *sim.Process) {
 			var all sync.WaitGroup
@@ -98,7 +99,7 @@ func TestDefaultLoggerChangesNoRun(t *testing.T) {
 }
 
 func TestExitPrintsTheLastLines(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	if os.Getenv("EXIT") != "" {
 		on(t, "c2", func(*sim.Process) {
 			slog.Error("no config")

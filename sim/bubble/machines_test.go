@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/scenario"
@@ -25,16 +26,10 @@ import (
 
 const second = clock.Duration(time.Second)
 
-func needMachines(t *testing.T) {
-	if !simtest.OnMachines() {
-		t.Skip(`needs "replay test"; with DRIFTLOCK_LONG=1, package internal/overlay runs it`)
-	}
-}
-
 // on runs code on one of the clients of run.
 func on(t *testing.T, client string, code sim.Workload, faults ...scenario.Fault) *sim.History {
 	t.Helper()
-	needMachines(t)
+	machines.Need(t)
 	h, err := run(t, func(p *sim.Process) {
 		if p.Client() == client {
 			code(p)
@@ -143,7 +138,7 @@ func TestHoldsTakesTheMachinesTime(t *testing.T) {
 }
 
 func TestDialByAddress(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	real, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -182,7 +177,7 @@ func TestDialByAddress(t *testing.T) {
 }
 
 func TestLimitsAreNotBugs(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	var global sync.Mutex
 	holdsGlobal := func(p *sim.Process) {
 		if p.Client() == "c1" {
@@ -215,7 +210,7 @@ func TestLimitsAreNotBugs(t *testing.T) {
 }
 
 func TestLoopWithoutEvents(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	_, err := run(t, func(p *sim.Process) {
 		for p.Context().Err() == nil {
 			time.Sleep(0)
@@ -227,7 +222,7 @@ func TestLoopWithoutEvents(t *testing.T) {
 }
 
 func TestPanicInAnyGoroutine(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	defer func() {
 		if v := recover(); v != "in a goroutine" {
 			t.Errorf("recovered %v", v)
@@ -240,7 +235,7 @@ func TestPanicInAnyGoroutine(t *testing.T) {
 }
 
 func TestParallelRunsRepeat(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	var global sync.Mutex
 	racy := func(p *sim.Process) {
 		var wg sync.WaitGroup

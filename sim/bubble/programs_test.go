@@ -13,6 +13,7 @@ import (
 	"weak"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/bubble"
 	"driftlock/sim/scenario"
@@ -39,7 +40,7 @@ func mustRun(t *testing.T, sc sim.Scenario, code sim.Workload) *sim.History {
 }
 
 func TestCheckThenActUnderAMutex(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	found := map[bool]int{}
 	for seed := range uint64(80) {
 		service, twice := seed%2 == 0, false
@@ -69,7 +70,7 @@ func TestCheckThenActUnderAMutex(t *testing.T) {
 
 // Only the first run initializes something, and each advances the generator.
 func TestFirstRunRepeats(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	for seed := range uint64(20) {
 		var mu sync.Mutex
 		jitter, initialize := rand.New(rand.NewSource(1)), sync.OnceFunc(func() { mu.Lock(); defer mu.Unlock() })
@@ -109,7 +110,7 @@ func (r *row) age(now time.Time) time.Duration {
 }
 
 func TestTimeInAFakeDatabase(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	for service, want := range map[bool]time.Duration{false: time.Second, true: time.Hour + time.Second} {
 		sc := plain(service, 1)
 		sc.Clients[1].Clock.Offset = clock.Duration(time.Hour)
@@ -132,7 +133,7 @@ func TestTimeInAFakeDatabase(t *testing.T) {
 }
 
 func TestTimeFromBeforeARestart(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	sc := plain(true, 1)
 	sc.Faults = []scenario.Fault{
 		{Kind: "step", On: "c1", At: second, By: 100 * second},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -28,7 +29,7 @@ func withStore(faults ...scenario.Fault) sim.Scenario {
 
 func runWith(t *testing.T, sc sim.Scenario, code sim.Workload, opts ...sim.Option) *sim.History {
 	t.Helper()
-	needMachines(t)
+	machines.Need(t)
 	h, err := sim.Run(sc, append(opts, simtest.InBubble(t), sim.Do(code))...)
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
 )
 
 var update = flag.Bool("update", false, "rewrite the recorded hashes, and the outputs in docs/tutorial.md")
@@ -22,6 +23,7 @@ var progressLine = regexp.MustCompile(`(?m)^.*still searching after.*\n`)
 // TestDocs follows docs/tutorial.md. It writes the files that the page shows, applies its diffs, and compares what the
 // commands print with the page.
 func TestDocs(t *testing.T) {
+	machines.Exclude(t)
 	testkit.Slow(t)
 	t.Parallel()
 	const page = "../../docs/tutorial.md"

@@ -15,6 +15,8 @@ import (
 	"sort"
 	"strings"
 	"testing"
+
+	"driftlock/internal/testkit/machines"
 )
 
 // The two engines check each other: coroutines with the simulator's own transport, and
@@ -58,6 +60,7 @@ func eventsOf(h *sim.History, v *sim.Verdict) []string {
 
 // TestEnginesAgree runs scenarios of every space on both engines: 10,000 with DRIFTLOCK_LONG=1.
 func TestEnginesAgree(t *testing.T) {
+	machines.Exclude(t)
 	testkit.Slow(t)
 	each := uint64(20)
 	if raced() {

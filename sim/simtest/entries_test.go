@@ -17,6 +17,7 @@ import (
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -254,6 +255,7 @@ func childOutput(t *testing.T, dir, test, variable string, fails bool) string {
 }
 
 func TestEachCheckKeepsItsFailures(t *testing.T) {
+	machines.Exclude(t)
 	t.Parallel()
 	dir := t.TempDir()
 	for _, step := range []struct{ failing, want string }{

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/redlock/fence"
 	"driftlock/sim"
@@ -64,7 +65,7 @@ func searchWith(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) 
 }
 
 func TestLateRequestOnMachines(t *testing.T) {
-	skipUnlessOnMachines(t)
+	machines.Need(t)
 	s := searchWith(t, sim.Service(), asksUnderLock("GET", "PUT"), HTTPHost("store", ledger))
 	d, report := reportOf(t, s, s.Aim(always))
 	mustMatch(t, report, `With: clients c1, c2; host store; .* Cause: c\d's PUT at host_test.go:\d+ arrived \S+ late .* Try: a request can`)
@@ -125,7 +126,7 @@ func queuedProxy(p *sim.Process) http.Handler {
 }
 
 func TestWritesCountForTheSenderOnMachines(t *testing.T) {
-	skipUnlessOnMachines(t)
+	machines.Need(t)
 	s := searchWith(t, sim.Service(), asksUnderLock("PUT", "PUT"), queuedLedger(true))
 	_, report := reportOf(t, s, s.Aim(always))
 	mustMatch(t, report, `^stale-write .* had got the lock and written to it`)
@@ -142,7 +143,7 @@ func TestWritesCountForTheSenderOnMachines(t *testing.T) {
 }
 
 func TestFencedHostPassesOnMachines(t *testing.T) {
-	skipUnlessOnMachines(t)
+	machines.Need(t)
 	for _, opts := range [][]sim.Option{nil, {ForCorrectness()}} {
 		opts = append(opts, HTTPHost("store", fencedLedger))
 		s, o := searchedIn(t, sim.Service().Durable().Hosts("store"), asksUnderLock("GET", "PUT"), 100, opts...)
@@ -157,7 +158,7 @@ func TestFencedHostPassesOnMachines(t *testing.T) {
 
 // The holder is paused before its PUT. The next holder writes, and then the host starts again without its tokens.
 func TestForgetfulHostOnMachines(t *testing.T) {
-	skipUnlessOnMachines(t)
+	machines.Need(t)
 	sc := serviceWith().WithHosts("store")
 	sc.Clients[1].Start = seconds(1)
 	sc.Aimed = []scenario.Aimed{{Kind: scenario.PauseBeforeReply, On: "c1", Call: "GET", For: seconds(20)}}
@@ -178,7 +179,7 @@ func TestForgetfulHostOnMachines(t *testing.T) {
 }
 
 func TestReadsOfRequestsOnMachines(t *testing.T) {
-	skipUnlessOnMachines(t)
+	machines.Need(t)
 	inTurn := func(methods ...string) func(*sim.Process) {
 		return func(p *sim.Process) {
 			for _, method := range methods {
@@ -214,7 +215,7 @@ func TestReadsOfRequestsOnMachines(t *testing.T) {
 }
 
 func TestLateRequestRestsOnAnEarlierReadOnMachines(t *testing.T) {
-	skipUnlessOnMachines(t)
+	machines.Need(t)
 	sc := scenario.Plain(1, 1)
 	sc.Aimed = []scenario.Aimed{{Kind: scenario.LateRequest, On: "c1", Call: "PUT", For: seconds(5)}}
 	o := newJudge(t, func(p *sim.Process) {
@@ -228,7 +229,7 @@ func TestLateRequestRestsOnAnEarlierReadOnMachines(t *testing.T) {
 }
 
 func TestBrokenHostsFailByNameOnMachines(t *testing.T) {
-	skipUnlessOnMachines(t)
+	machines.Need(t)
 	panics := func(value error) sim.Option {
 		return HTTPHost("store", func(*sim.Process) http.Handler {
 			return http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(value) })
@@ -262,9 +263,7 @@ func TestBrokenHostsFailByNameOnMachines(t *testing.T) {
 }
 
 func TestHostNeedsMachines(t *testing.T) {
-	if OnMachines() {
-		t.Skip(`it is about "go test"`)
-	}
+	machines.Exclude(t)
 	o := newJudge(t, func(*sim.Process) {}, HTTPHost("store", ledger)).Try(scenario.Plain(1, 1))
 	mustMatch(t, o.Report("", nil), `the host "store" needs simulated machines`)
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
 )
 
 // yours builds the module in testdata/yours in a temporary folder, like the module of somebody
@@ -119,6 +120,7 @@ var (
 
 // TestModuleOfYourOwn does what somebody does who tests a lock or a service of their own.
 func TestModuleOfYourOwn(t *testing.T) {
+	machines.Exclude(t)
 	testkit.Slow(t)
 	t.Parallel()
 	m := yours(t)

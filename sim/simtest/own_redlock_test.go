@@ -9,6 +9,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -41,14 +42,8 @@ func shipsUnder(p *sim.Process) func(redlock.Locker) {
 	}
 }
 
-func skipUnlessOnMachines(t *testing.T) {
-	if !OnMachines() {
-		t.Skip(`needs "replay test"`)
-	}
-}
-
 func TestOwnRedlockOnMachines(t *testing.T) {
-	skipUnlessOnMachines(t)
+	machines.Need(t)
 	correct := func(p *sim.Process) { ownRedlock(p, shipsUnder(p)) }
 	s, o := searchedIn(t, sim.Service().Nodes(1, 3), correct, scenarioCount(30, 2000))
 	if o != nil {
@@ -86,7 +81,7 @@ func TestOwnRedlockOnMachines(t *testing.T) {
 }
 
 func TestSweepOfOwnRedlockOnMachines(t *testing.T) {
-	skipUnlessOnMachines(t)
+	machines.Need(t)
 	g, err := tune.Experiment{
 		Axes: []tune.Dimension{
 			tune.Factors(0.001, 0.01), tune.Drifts(2000 * clock.PPM), tune.TTLs(5 * time.Second), tune.Servers(1),
@@ -109,7 +104,7 @@ func TestSweepOfOwnRedlockOnMachines(t *testing.T) {
 
 // go-redis makes its deadlines from Unix times.
 func TestDeadlineComesDuringAFreezeOnMachines(t *testing.T) {
-	skipUnlessOnMachines(t)
+	machines.Need(t)
 	sc := scenario.Plain(1, 1)
 	sc.Faults = []scenario.Fault{{Kind: fault.Freeze, On: "c1", For: seconds(30)}}
 	mustPass(t, sc, func(p *sim.Process) {
@@ -126,7 +121,7 @@ func TestDeadlineComesDuringAFreezeOnMachines(t *testing.T) {
 }
 
 func TestOneKeyInTwoDatabasesOnMachines(t *testing.T) {
-	skipUnlessOnMachines(t)
+	machines.Need(t)
 	mustPass(t, serviceWith(), func(p *sim.Process) {
 		for db := range 2 {
 			client := redis.NewClient(&redis.Options{Addr: "A:6379", DB: db})

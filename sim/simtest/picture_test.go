@@ -8,6 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/cmdline"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/page"
 )
@@ -32,6 +33,7 @@ func TestPictureFiles(t *testing.T) {
 
 // The picture of a failure says what failed: a broken promise or a panic.
 func TestFailuresAreDrawn(t *testing.T) {
+	machines.Exclude(t)
 	t.Parallel()
 	for name, w := range map[string]sim.Workload{
 		"trusted-too-long: c1 got the lock": func(p *sim.Process) {

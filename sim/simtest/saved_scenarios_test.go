@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"driftlock/internal/cmdline"
+	"driftlock/internal/testkit/machines"
 
 	"pgregory.net/rapid"
 )
@@ -13,6 +14,7 @@ import (
 // TestFilesAndCommands: the name of a test decides which file keeps its scenario, and which
 // command runs it again.
 func TestFilesAndCommands(t *testing.T) {
+	machines.Exclude(t)
 	t.Parallel()
 	for _, c := range []struct{ test, file, command string }{
 		{"TestX", "testdata/driftlock/TestX.json", `DRIFTLOCK_SCENARIO=testdata/driftlock/TestX.json go test -run '^TestX$' driftlock/sim/simtest`},

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
@@ -181,9 +182,7 @@ func TestOwnLockInBubble(t *testing.T) {
 
 // With "replay test", a lease that is timed by package time drifts too.
 func TestPackageTimeDriftsOnMachines(t *testing.T) {
-	if !simtest.OnMachines() {
-		t.Skip(`needs "replay test"`)
-	}
+	machines.Need(t)
 	e := tune.Experiment{Runs: 4, Options: []sim.Option{simtest.InBubble(t)}}
 	e.Workload = func(p *sim.Process, s tune.Setting) {
 		deadline := time.Now().Add(s.TTL() * 985 / 1000) // covers the server's drift, but not the client's too

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -56,7 +57,7 @@ func TestPreventNamesDurable(t *testing.T) {
 }
 
 func TestPreventNamesTheLargestSkew(t *testing.T) {
-	onMachines(t)
+	machines.Need(t)
 	tolerates := func(p *sim.Process) {
 		first := p.Shared("first", func() any { return time.Now().Round(0).Add(-p.TrueTime()) }).(time.Time)
 		if apart := time.Now().Round(0).Add(-p.TrueTime()).Sub(first); apart.Abs() > 5*time.Minute {
@@ -162,7 +163,7 @@ func TestSavedFailureRecursInANewProcess(t *testing.T) {
 }
 
 func TestPreventDoesNotAdviseClocksThatNobodyHas(t *testing.T) {
-	onMachines(t)
+	machines.Need(t)
 	check(t, sim.Service().Skew(time.Second), 0, func(p *sim.Process) {
 		before := time.Now().UnixNano()
 		for p.Context().Err() == nil {

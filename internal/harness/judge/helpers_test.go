@@ -1,8 +1,6 @@
 package judge_test
 
 import (
-	"flag"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -10,6 +8,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/scenario"
@@ -101,15 +101,13 @@ func (r result) is(t *testing.T, failed bool, patterns []string) {
 }
 
 func onMachines(t *testing.T) {
-	if !simtest.OnMachines() {
-		t.Skip(`needs "replay test"`)
-	}
+	t.Helper()
+	machines.Need(t)
 }
 
-// thorough is for a test that takes a second or more. CI runs this package under "replay test" too, so once is enough.
+// thorough is for a test that takes a second or more.
 func thorough(t *testing.T) {
-	if !simtest.OnMachines() && os.Getenv("DRIFTLOCK_LONG") == "" && flag.Lookup("test.run").Value.String() == "" {
-		t.Skip(`slow: it runs under "replay test", with -run, or with DRIFTLOCK_LONG=1`)
-	}
+	t.Helper()
+	testkit.Thorough(t)
 	t.Parallel()
 }

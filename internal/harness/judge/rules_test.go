@@ -14,6 +14,7 @@ import (
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -157,7 +158,7 @@ func TestEachRule(t *testing.T) {
 		t.Run(row.Name, func(t *testing.T) {
 			effect := effects[rules.Rule(r)]
 			if e := effectsOnMachines[rules.Rule(r)]; e != nil {
-				onMachines(t)
+				machines.Need(t)
 				effect = e
 			}
 			if effect == nil {

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"driftlock/internal/testkit"
 )
 
 // A bug is a change to the code that some test must notice. testdata/bugs.txt lists them.
@@ -36,7 +38,7 @@ func TestBugs(t *testing.T) {
 			if file == "" {
 				t.Fatalf("testdata/bugs.txt: this text is not in the code any more, so update it\n%s", b.old)
 			}
-			if os.Getenv("DRIFTLOCK_LONG") == "" {
+			if !testkit.IsLong() {
 				return
 			}
 			if !sound[b.where] { // otherwise they would fail with any bug
@@ -74,7 +76,7 @@ var failedTest = regexp.MustCompile(`(?m)^--- FAIL: \S+|^(panic|fatal error): .*
 // runTests runs go test. It returns the output and the tests that failed.
 func runTests(t *testing.T, args ...string) (out []byte, failed [][]byte) {
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-count=1", "-failfast", "-vet=off", "-timeout=2m"}, args...)...)
-	cmd.Env = append(os.Environ(), "DRIFTLOCK_LONG=")
+	cmd.Env = append(os.Environ(), "DRIFTLOCK_LONG=", "DRIFTLOCK_THOROUGH=1")
 	out, err := cmd.CombinedOutput()
 	failed = failedTest.FindAll(out, -1)
 	if bytes.Contains(out, []byte(" failed]")) || err != nil && len(failed) == 0 {

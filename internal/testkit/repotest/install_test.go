@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"driftlock/internal/testkit"
 )
 
 // address is where the test's repository seems to be. Git is told to look for it on disk.
@@ -46,9 +48,7 @@ func (m machine) run(script string, status int, texts ...string) string {
 // TestInstall follows the README against a git repository with the files of this tree. Then a teammate
 // builds a clone of that module from git, and CI from a module proxy's zip, each with an empty module cache.
 func TestInstall(t *testing.T) {
-	if os.Getenv("DRIFTLOCK_LONG") == "" {
-		t.Skip("compiles the module again: set DRIFTLOCK_LONG=1")
-	}
+	testkit.Long(t)
 	t.Parallel()
 	top := t.TempDir()
 	here := machine{t, ".", nil}
@@ -82,9 +82,7 @@ func TestInstall(t *testing.T) {
 // TestInstallInApplication follows the README in a module with dependencies of its own. It must build afterwards,
 // and keep each version that is not below what we need.
 func TestInstallInApplication(t *testing.T) {
-	if os.Getenv("DRIFTLOCK_LONG") == "" {
-		t.Skip("downloads other versions of modules: set DRIFTLOCK_LONG=1")
-	}
+	testkit.Long(t)
 	t.Parallel()
 	root, err := filepath.Abs(".")
 	if err != nil {

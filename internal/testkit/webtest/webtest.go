@@ -28,9 +28,7 @@ func (p Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) { io.WriteStrin
 // test fails with each check that does. A browser takes seconds, so it runs only with DRIFTLOCK_LONG=1.
 func Run(t *testing.T, site func() http.Handler, script string) {
 	t.Helper()
-	if os.Getenv("DRIFTLOCK_LONG") != "1" {
-		t.Skip("set DRIFTLOCK_LONG=1 to test in a browser")
-	}
+	testkit.Long(t)
 	chromium, err := exec.LookPath("chromium")
 	if err != nil {
 		testservers.Need(t, "chromium", fmt.Errorf("chromium is %w", testservers.ErrMissing))

@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"context"
-	"driftlock/internal/overlay/hooks"
 	"errors"
 	"fmt"
 	"net"
@@ -10,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"driftlock/internal/testkit/machines"
 )
 
 // These tests import little, because package overlay builds them with a runtime in which each edit can
@@ -69,15 +70,9 @@ func (c *computer) Logged(text string) { c.logged = append(c.logged, text) }
 
 func (c *computer) Exits() { fmt.Printf("exits after %q", c.logged) }
 
-func needMachines(t *testing.T) {
-	if !hooks.Enabled() {
-		t.Skip(`needs "replay test"; with DRIFTLOCK_LONG=1, package overlay runs it`)
-	}
-}
-
 // run runs code until nothing is left to do.
 func (c *computer) run(t *testing.T, code func()) (err error) {
-	needMachines(t)
+	machines.Need(t)
 	defer func() {
 		if v := recover(); v != nil && err == nil {
 			err = fmt.Errorf("%v", v)

@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"driftlock/internal/testkit/machines"
 )
 
 // Whichever edit is switched off, these tests reach only their own listeners and their own resolver.
@@ -39,7 +41,7 @@ func TestDial(t *testing.T) {
 }
 
 func TestRealOutside(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	address := listen(t, "tcp", "127.0.0.1:0").Addr().String()
 	during := make(chan int)
 	go func() {

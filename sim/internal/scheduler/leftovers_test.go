@@ -6,10 +6,12 @@ import (
 	"testing"
 	"time"
 	"weak"
+
+	"driftlock/internal/testkit/machines"
 )
 
 func TestDiscard(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	var (
 		signal  = make(chan struct{})
 		cond    = sync.NewCond(new(sync.Mutex))

@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"driftlock/internal/testkit/machines"
 )
 
 func TestDefaultLogger(t *testing.T) {
@@ -26,7 +28,7 @@ func TestDefaultLogger(t *testing.T) {
 }
 
 func TestExit(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	if os.Getenv("EXIT") != "" {
 		simulate(t, 1, func() { log.Fatal("the reason") })
 	}

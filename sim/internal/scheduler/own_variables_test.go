@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/testkit/machines"
 )
 
 func (c *computer) Variables() Variables { return c.variables }
@@ -52,7 +53,7 @@ var (
 
 // runPrograms runs code as two programs, and returns them.
 func runPrograms(t *testing.T, code func(n int)) (programs [2]*computer) {
-	needMachines(t)
+	machines.Need(t)
 	synctest.Test(t, func(t *testing.T) {
 		s, exact := New(1), linear{0, 100}
 		s.SetVariables([]any{&ownGreeting, &flag.CommandLine, &ownCount, &ownMutex, &ownGroup}, 2)

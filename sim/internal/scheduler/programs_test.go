@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"driftlock/internal/testkit/machines"
 )
 
 // inProgram runs code on a machine that has a program with that number, or none.
@@ -69,7 +71,7 @@ func TestManySwitchesAreNoStandstill(t *testing.T) {
 }
 
 func TestTimesOfTwoPrograms(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	defer func(local *time.Location) { time.Local = local }(time.Local)
 	time.Local = time.FixedZone("mine", 3600)
 	inProgram(t, 1, 1, func() {

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 	_ "unsafe" // for linkname
+
+	"driftlock/internal/testkit/machines"
 )
 
 //go:linkname fastrand runtime.fastrand
@@ -122,7 +124,7 @@ func inChild(t *testing.T, env ...string) string {
 }
 
 func TestSameInAnotherProcess(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	if os.Getenv("MACHINES_CHILD") == "" {
 		for _, hash := range []string{"GODEBUG=", "GODEBUG=cpu.aes=off"} {
 			equal(t, hash, inChild(t, hash, "GOMAXPROCS=8", "GOGC=1"), inChild(t, hash, "GOMAXPROCS=1"))

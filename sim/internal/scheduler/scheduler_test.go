@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"driftlock/internal/testkit/machines"
 )
 
 func TestOneGoroutineAtATime(t *testing.T) {
@@ -163,7 +165,7 @@ func TestGlobalSignals(t *testing.T) {
 }
 
 func TestWokenFromOutside(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	signal, worker := make(chan struct{}), make(chan int)
 	go func() {
 		<-worker

@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"driftlock/internal/testkit/machines"
 )
 
 // A SIGTERM that got through would end the test binary.
@@ -31,7 +33,7 @@ func TestSignalToGroup(t *testing.T) {
 }
 
 func TestSignalToChild(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	child := exec.Command("sleep", "30")
 	equal(t, "Start", child.Start(), nil)
 	simulate(t, 1, func() { equal(t, "Kill", child.Process.Kill(), nil) })

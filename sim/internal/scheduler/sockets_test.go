@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"driftlock/internal/testkit/machines"
 )
 
 func third[T any](_ T, _ syscall.Sockaddr, err error) error { return err }
@@ -85,7 +87,7 @@ func TestPortNames(t *testing.T) {
 }
 
 func needCgo(t *testing.T) {
-	needMachines(t)
+	machines.Need(t)
 	before := runtime.NumCgoCall()
 	user.LookupGroupId("0")
 	if runtime.NumCgoCall() == before {

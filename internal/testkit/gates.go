@@ -1,0 +1,66 @@
+// Package testkit has what Driftlock's own tests share. The folders below it have servers and a browser for them, and
+// the tests of the repository as a whole.
+//
+// A test says what it costs or needs by calling a gate first: Slow, Thorough, Long, or machines.Need. No script selects
+// tests by their names.
+package testkit
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// Slow skips a test that takes about a second or more, if only the quick ones are wanted.
+func Slow(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("slow: run it without -short")
+	}
+}
+
+// Thorough skips a test that is too slow for each "go test ./...". Both .ci/run and .ci/long run it.
+func Thorough(t testing.TB) {
+	t.Helper()
+	if os.Getenv("DRIFTLOCK_THOROUGH") == "" && !IsLong() {
+		Skip(t, "thorough tests: set DRIFTLOCK_THOROUGH=1")
+	}
+}
+
+// Long skips a test that only .ci/long runs, because it takes minutes or compiles much.
+func Long(t testing.TB) {
+	t.Helper()
+	if !IsLong() {
+		Skip(t, "long tests: set DRIFTLOCK_LONG=1")
+	}
+}
+
+// IsLong reports whether tests are wanted in their long form.
+func IsLong() bool { return os.Getenv("DRIFTLOCK_LONG") != "" }
+
+// Skip skips a test, and says so even without -v. What names the kind of test, and how to run it.
+func Skip(t testing.TB, what string) {
+	t.Helper()
+	_, told := announced.LoadOrStore(what, true)
+	if !told && !testing.Verbose() {
+		announce(what)
+	}
+	t.Skip("skipped " + what)
+}
+
+// announced has what this process has said that it skips.
+var announced sync.Map
+
+// announce writes to the terminal, if there is one, because "go test ./..." drops the output of a package that passes.
+func announce(what string) {
+	terminal, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0)
+	if err != nil {
+		return
+	}
+	defer terminal.Close()
+	pkg := strings.TrimSuffix(filepath.Base(os.Args[0]), ".test")
+	fmt.Fprintf(terminal, "skip\t%s: %s\n", pkg, what)
+}
