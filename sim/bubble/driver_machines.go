@@ -150,6 +150,7 @@ func (d *machineDriver) addMachines() {
 			NextRun:   func(now int64) int64 { return d.nextRun(c, now) },
 			Program:   d.programNumber(c),
 			LongTimer: d.longTimer(),
+			OnWakeup:  func(now int64) { d.w.Rules().Notes.AddWakeup(c.ID, now) },
 		}))
 	}
 }

@@ -125,6 +125,7 @@ func (s *socket) request(ctx context.Context, call history.Call, goroutine strin
 		from = caller.p
 	}
 	answered = s.d.w.Request(from, k.Other, call, k.Disturb)
+	s.calledAs = len(s.d.w.History.Calls)
 	k.Tag = &request{From: from, Goroutine: goroutine, Step: s.d.w.History.Len() + 1, For: s.d.Serving(ctx)}
 	return answered
 }

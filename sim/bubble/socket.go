@@ -32,6 +32,7 @@ type socket struct {
 	carriesHTTP bool               // its requests are announced, so its writes are no calls
 	sends       int                // writes that were calls
 	answered    func(reply string) // of the last of them, until data is read
+	calledAs    int                // how many calls the history had with its last one; 0: it has made none
 	handled     *request           // the last one whose handler has returned
 }
 
@@ -78,6 +79,7 @@ func (s *socket) Accept() (net.Conn, error) {
 func (s *socket) Read(b []byte) (int, error) {
 	for ; ; s.await(nil) {
 		if err := s.unusable(&s.readDeadline); err != nil {
+			s.giveUp()
 			return 0, err
 		}
 		switch n, err := s.read(b, false); err {
@@ -87,6 +89,13 @@ func (s *socket) Read(b []byte) (int, error) {
 		default:
 			return 0, os.NewSyscallError("read", err)
 		}
+	}
+}
+
+// giveUp notes that the code no longer waits for the reply to its last call.
+func (s *socket) giveUp() {
+	if w := s.d.w; s.calledAs > 0 && !w.History.Closed {
+		w.Rules().Notes.GiveUp(s.calledAs-1, s.d.Now())
 	}
 }
 

@@ -4,14 +4,13 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
 
 // Admit returns one of the space's scenarios with an aimed fault more. It fits the length of a pause to
-// [Space.Pauses], lets a client that crashes stay down if another goes on, and lengthens the run for the fault unless
+// [Space.Pauses], lets a client that crashes stay down if the space allows that, and lengthens the run for the fault unless
 // its length is set. Ok is false if the space has no such faults, or if an edit would change the fault.
 func Admit(sp Space, sc scenario.Scenario, a scenario.Aimed, at clock.Duration) (_ scenario.Scenario, ok bool) {
 	if !sp.allowsAimed(a.Kind) {
@@ -23,54 +22,49 @@ func Admit(sp Space, sc scenario.Scenario, a scenario.Aimed, at clock.Duration) 
 	with := sc.Clone()
 	with.Aimed = append(with.Aimed, a)
 	added := &with.Aimed[len(with.Aimed)-1]
-	if a.Kind == scenario.CrashAfter && isHost(&sc, a.On) {
-		if added.For = sc.Lock.TTL; !sp.hostsEnd() {
-			return sc, false
-		}
+	onHost := isHost(&sc, a.On)
+	if a.Kind == scenario.CrashAfter && onHost && !sp.hostsEnd() {
+		return sc, false
 	}
-	if sp.service && !hasSurvivor(&with) {
-		if added.For = sc.Lock.TTL; !sp.allows(restartClass) {
+	if a.Kind == scenario.CrashAfter && a.For == 0 && (onHost || sp.mustRestart(&with)) {
+		if !sp.allows(restartClass) {
 			return sc, false
 		}
+		added.For = sc.Lock.TTL
 	}
 	with = sp.lengthen(with, at+added.For+sc.Lock.TTL)
 	faultsEnd := faultsEndOf(&with)
-	if sp.service && added.For > 0 {
+	lasts := added.For > 0
+	if sp.service && lasts {
 		added.For = min(added.For, faultsEnd-at-1)
 	}
-	return with, at < faultsEnd && with.Check() == nil && sp.editsSpare(sc, *added, at)
+	fits := !lasts || added.For > 0 && !(isPause(a.Kind) && sp.pauses != nil && added.For < sp.pauses.low)
+	return with, at < faultsEnd && fits && with.Check() == nil && sp.editsSpare(sc, *added, at)
 }
 
-func isPause(k scenario.AimedKind) bool {
-	return k == scenario.PauseBefore || k == scenario.PauseBeforeReply
+// mustRestart reports whether a client that a scenario leaves down has to start again.
+func (sp *Space) mustRestart(sc *scenario.Scenario) bool {
+	isPromised := sp.allows(restartClass) && slices.Contains(sp.always, restartClass)
+	return sp.service && (isPromised || !hasSurvivor(sc))
 }
+
+func isPause(k scenario.AimedKind) bool { return fault.Aimed(k).Like == fault.Pause }
 
 // allows reports whether a class of faults can happen.
 func (sp *Space) allows(class string) bool {
 	return slices.Contains(sp.classes, class) && !slices.Contains(sp.without, class)
 }
 
-// allowsEither reports whether one of two classes with the same effect can happen, and the user has ruled out neither.
-func (sp *Space) allowsEither(a, b string) bool {
-	return (sp.allows(a) || sp.allows(b)) && !slices.Contains(sp.without, a) && !slices.Contains(sp.without, b)
-}
-
-func (sp *Space) allowsAimed(kind scenario.AimedKind) bool {
+func (sp *Space) allowsAimed(name scenario.AimedKind) bool {
+	kind := fault.Aimed(name)
+	isRuledOut := func(class string) bool { return slices.Contains(sp.without, class) }
 	switch {
-	case kind == scenario.CrashAfter:
-		return sp.allows("death")
-	case kind == scenario.ErrorReply:
-		return sp.allows(fault.Loading)
-	case kind == scenario.LateRequest, kind == scenario.LateReply:
-		return sp.allowsEither("message", "slow")
-	case kind.StrikesMessage() && sp.loss != nil:
+	case kind.Drops() && sp.loss != nil:
 		return *sp.loss > 0
-	case kind.StrikesMessage():
-		return sp.allowsEither("message", "loss")
-	case sp.pauses != nil:
+	case kind.Like == fault.Pause && sp.pauses != nil:
 		return sp.pauses.high > 0
 	}
-	return sp.allows(fault.Pause)
+	return slices.ContainsFunc(kind.Classes, sp.allows) && !slices.ContainsFunc(kind.Classes, isRuledOut)
 }
 
 // editsSpare reports whether the edits would leave the ordinary faults alone that an aimed one is like. An edit that
@@ -80,14 +74,13 @@ func (sp *Space) editsSpare(sc scenario.Scenario, a scenario.Aimed, at clock.Dur
 		return true
 	}
 	sc = sc.Clone()
-	if a.Kind.StrikesMessage() {
+	kind := fault.Aimed(a.Kind)
+	if kind.OnMessage() {
 		return sp.editsSpareMessage(sc, a)
 	}
-	f := scenario.Fault{Kind: fault.Pause, On: a.On, At: at, For: a.For}
-	if a.Kind == scenario.CrashAfter {
-		f.Kind = fault.Crash
-	} else if a.Kind == scenario.ErrorReply {
-		f.Kind, f.On = fault.Loading, sc.Place(0)
+	f := scenario.Fault{Kind: kind.Like, On: a.On, At: at, For: a.For}
+	if kind.Victim == fault.Server {
+		f.On = sc.Place(0)
 	}
 	sc.Faults = append(sc.Faults, f)
 	edited, _ := sp.edited(sc)
@@ -96,8 +89,8 @@ func (sp *Space) editsSpare(sc scenario.Scenario, a scenario.Aimed, at clock.Dur
 
 func (sp *Space) editsSpareMessage(sc scenario.Scenario, a scenario.Aimed) bool {
 	rule := network.Rule{From: a.On, To: sc.Place(0), Nth: 1, Late: a.For, Drop: a.For == 0}
-	path := &sc.Network.Request
-	if event.StrikesReply(a.Kind) {
+	path, onReply := &sc.Network.Request, fault.Aimed(a.Kind).Victim == fault.Reply
+	if onReply {
 		rule.From, rule.To, path = rule.To, rule.From, &sc.Network.Reply
 	}
 	if rule.Drop {
@@ -108,7 +101,7 @@ func (sp *Space) editsSpareMessage(sc scenario.Scenario, a scenario.Aimed) bool 
 	sc.Network.Rules, sc.Aimed = append(sc.Network.Rules, rule), append(sc.Aimed, a)
 	edited, _ := sp.edited(sc)
 	after := edited.Network.Request
-	if event.StrikesReply(a.Kind) {
+	if onReply {
 		after = edited.Network.Reply
 	}
 	sameOdds := after.LossPPM >= path.LossPPM && after.SlowPPM >= path.SlowPPM && after.SlowBy >= path.SlowBy

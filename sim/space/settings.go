@@ -1,6 +1,7 @@
 package space
 
 import (
+	"cmp"
 	"slices"
 
 	"driftlock/clock"
@@ -19,9 +20,14 @@ func init() {
 }
 
 func (sp *Space) settings() settings.Space {
+	pauses := interval{}
+	if sp.allowsAimed(scenario.PauseBefore) {
+		pauses = *cmp.Or(sp.pauses, &interval{high: scenario.MaxSpan})
+	}
 	return settings.Space{
+		HasBuffer: sp.buffer != nil, HostsEnd: sp.hostsEnd(), ShortestPause: pauses.low, LongestPause: pauses.high,
 		HasTTL: sp.ttl != 0, HasRecovery: sp.recovery != nil, HasOffsets: sp.offset != nil, Skew: sp.skew,
-		Allows: sp.allows, Missing: sp.missing, Lengthen: sp.lengthen,
+		Allows: sp.allows, AllowsAimed: sp.allowsAimed, Missing: sp.missing, Lengthen: sp.lengthen,
 	}
 }
 

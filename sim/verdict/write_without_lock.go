@@ -29,6 +29,9 @@ func writeWithoutLock(c *Checker) {
 		w := &writes[i]
 		w.key = protects(c, w, contended)
 		w.lease = latest(c, w, w.key)
+		if followsSection(c, w) {
+			w.key, w.lease = 0, nil
+		}
 	}
 	for i := range writes {
 		if w := &writes[i]; c.leaseDuring(w.Event, w.key) == nil {
@@ -36,6 +39,12 @@ func writeWithoutLock(c *Checker) {
 		}
 	}
 	noteUnjudged(c, writes)
+}
+
+// followsSection reports whether a write belongs to later work than the section of its lease: its read also came after that.
+func followsSection(c *Checker, w *write) bool {
+	l, read := w.lease, event.ReadStep(w.Event)
+	return l != nil && l.grant.Kind == history.Entered && l.Released && read != 0 && c.h.Event(read).At >= l.TrustEnds
 }
 
 // fenced reports whether a write to a resource that the scenario does not declare has a fencing token.

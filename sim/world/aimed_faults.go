@@ -21,6 +21,7 @@ import (
 // An aim is the state of an aimed fault.
 type aim struct {
 	scenario.Aimed
+	kind     fault.AimedKind
 	struckAt int64 // -1: not yet
 	awaited  int   // how many of the calls that it has struck have not returned
 }
@@ -36,13 +37,14 @@ func (w *World) Aim(p *Process, server int, calls ...history.Call) (returned fun
 		return nil
 	}
 	return w.aim(p, server, calls, func(a scenario.Aimed) {
+		kind := fault.Aimed(a.Kind)
 		for i, n := range w.Scenario.Nodes {
 			switch {
 			case i != server && server != allServers:
-			case a.Kind == scenario.ErrorReply:
-				w.Inject(scenario.Fault{Kind: fault.Loading, On: cmp.Or(n.Alias, n.Name), At: clock.Duration(w.Now), For: a.For})
+			case kind.Victim == fault.Server:
+				w.Inject(scenario.Fault{Kind: kind.Like, On: cmp.Or(n.Alias, n.Name), At: clock.Duration(w.Now), For: a.For})
 			default:
-				p.client.Disturb(i, event.StrikesReply(a.Kind), network.Rule{Late: a.For, Drop: a.For == 0})
+				p.client.Disturb(i, kind.Victim == fault.Reply, network.Rule{Late: a.For, Drop: kind.Drops()})
 			}
 		}
 	})
@@ -66,6 +68,7 @@ func (w *World) Request(p *Process, to int, c history.Call, disturb func(scenari
 		if n < len(w.History.Calls) && !w.History.Closed {
 			c := &w.History.Calls[n]
 			c.Reply, c.Result = reply, cmp.Or(c.Result, history.Succeeded) // a store has said more
+			w.rules.Notes.Answer(n, w.Now)
 		}
 		if returned != nil {
 			returned()
@@ -82,10 +85,10 @@ func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(s
 		}
 		if a.struckAt < 0 {
 			w.noteStrike(i, &calls[n])
-		} else if server == allServers || a.awaited == 0 && strikesClient(a.Kind) {
+		} else if server == allServers || a.awaited == 0 && a.kind.Victim == fault.Caller {
 			continue // it is not the same call to another server
 		}
-		if !strikesClient(a.Kind) {
+		if a.kind.Victim != fault.Caller {
 			disturb(a.Aimed)
 		} else if after := w.strike(a, p, &calls[n]); after != nil && returned == nil {
 			returned = after
@@ -94,12 +97,9 @@ func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(s
 	return returned
 }
 
-// strikesClient reports whether a kind of fault happens to the caller's machine, and not to a message or a server.
-func strikesClient(k scenario.AimedKind) bool { return !k.StrikesMessage() && k != scenario.ErrorReply }
-
 func (w *World) waitsFor(a *aim, p *Process, c *history.Call) bool {
 	matches := a.Call == c.Name || a.Call == "" && !event.IsLocal(c.Name)
-	if a.Kind == scenario.ErrorReply && c.ToPeer || !matches || a.On != p.Client() || a.Key != "" && a.Key != c.Key || w.over.Load() {
+	if a.kind.Victim == fault.Server && c.ToPeer || !matches || a.On != p.Client() || a.Key != "" && a.Key != c.Key || w.over.Load() {
 		return false
 	}
 	inTime := int64(a.From) <= w.Now && w.Now+int64(a.For) < w.Scenario.CalmFrom()
@@ -123,10 +123,10 @@ func (w *World) strike(a *aim, p *Process, c *history.Call) (after func()) {
 	afterArrival := c.IsCommand() && rules.PauseAfterArrival.In(&w.Scenario)
 	inFlight := !event.IsLocal(c.Name) && !afterArrival
 	switch {
-	case a.Kind == scenario.PauseBefore:
-		w.stop(p, fault.Pause, a.For)
-	case a.Kind == scenario.PauseBeforeReply && inFlight:
-		w.Inject(scenario.Fault{Kind: fault.Pause, On: a.On, At: clock.Duration(w.Now) + moment, For: a.For})
+	case a.kind.Moment == fault.BeforeCall:
+		w.stop(p, a.kind.Like, a.For)
+	case a.kind.Moment == fault.InFlight && inFlight:
+		w.Inject(scenario.Fault{Kind: a.kind.Like, On: a.On, At: clock.Duration(w.Now) + moment, For: a.For})
 	default:
 		a.awaited++
 		return func() { w.strikeAfter(a, p) }
@@ -136,14 +136,14 @@ func (w *World) strike(a *aim, p *Process, c *history.Call) (after func()) {
 
 func (w *World) strikeAfter(a *aim, p *Process) {
 	w.driver.Enter(p, history.Faulted, "")
-	switch a.awaited--; {
-	case a.awaited > 0 || w.over.Load():
-	case a.Kind == scenario.CrashAfter:
-		w.noteEnd(p.client.ID, a.For)
-		w.stop(p, fault.Crash, a.For)
-	default:
-		w.stop(p, fault.Pause, a.For)
+	a.awaited--
+	if a.awaited > 0 || w.over.Load() {
+		return
 	}
+	if a.kind.Like == fault.Crash {
+		w.noteEnd(p.client.ID, a.For)
+	}
+	w.stop(p, a.kind.Like, a.For)
 }
 
 // moment is longer than a write takes, and shorter than a round trip.

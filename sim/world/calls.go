@@ -2,6 +2,8 @@ package world
 
 import (
 	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -18,6 +20,7 @@ type callLog struct {
 	numbers            map[callsite.Stack]int
 	stacks             []callsite.Stack
 	lines              []string
+	callers            []callsite.Caller
 
 	goroutines [][]string // in a run for a report: the stack traces at each strike
 }
@@ -25,7 +28,7 @@ type callLog struct {
 func (l *callLog) reset(sc *scenario.Scenario) {
 	l.aims, l.ofCalls, l.ofStrikes, l.goroutines = nil, l.ofCalls[:0], nil, nil
 	for _, a := range sc.Aimed {
-		l.aims = append(l.aims, aim{Aimed: a, struckAt: -1})
+		l.aims = append(l.aims, aim{Aimed: a, kind: fault.Aimed(a.Kind), struckAt: -1})
 	}
 }
 
@@ -43,13 +46,16 @@ func (l *callLog) noteStack() int {
 }
 
 // locate gives the calls and strikes of a run their lines of code.
-func (l *callLog) locate(h *history.History) {
+func (l *callLog) locate(h *history.History, notes *rules.Notes) {
 	for _, stack := range l.stacks[len(l.lines):] {
-		l.lines = append(l.lines, callsite.Line(stack.Frames()))
+		frames := stack.Frames()
+		l.lines = append(l.lines, callsite.Line(frames))
+		l.callers = append(l.callers, callsite.CallerOf(frames))
 	}
 	for i, n := range l.ofCalls {
 		if n != noStack {
 			h.Calls[i].Site = l.lines[n]
+			notes.SetCaller(i, l.callers[n])
 		}
 	}
 	for i, n := range l.ofStrikes {

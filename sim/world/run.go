@@ -217,7 +217,7 @@ func (r *Runner) drive(w *World) (failure error) {
 		w.abort(stuck)
 		return *w.aborted.Load()
 	}
-	w.calls.locate(&w.History)
+	w.calls.locate(&w.History, w.rules.Notes)
 	if aborted := w.aborted.Load(); aborted != nil {
 		w.driver.Close()
 		r.last = &w.History

@@ -22,11 +22,6 @@ func IsMessage(c *history.Call) bool { return c.IsCommand() || c.ToPeer }
 // IsRequest reports whether a call goes to other machines.
 func IsRequest(c *history.Call) bool { return IsOfLock(c.Name) || IsMessage(c) }
 
-// StrikesReply reports whether a kind of aimed fault happens to the reply to a call, and not to its request.
-func StrikesReply(kind scenario.AimedKind) bool {
-	return kind == scenario.LostReply || kind == scenario.LateReply
-}
-
 // StaysOnMachine reports whether a call is a request to a port of the caller's own machine. No fault strikes it.
 func StaysOnMachine(h *history.History, c *history.Call) bool {
 	return c.ToPeer && int(h.Event(c.Step).Node) == h.Scenario.PlaceOf(c.Client)

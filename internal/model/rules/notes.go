@@ -13,6 +13,12 @@ type Notes struct {
 	Renewals []Renewal
 	Timers   []Timer
 
+	// Calls says more about those of the history, by their number. It may be shorter than that list: see Call.
+	Calls []Call
+
+	// Wakeups has, for each client on a machine, the first instants at which its code has run.
+	Wakeups map[int][]int64
+
 	// Unreached has, by name or address, why the code could not exchange anything with it.
 	Unreached map[string]string
 
@@ -29,6 +35,52 @@ type Notes struct {
 
 	// Sharing is the first of the run, or nil.
 	Sharing *Sharing
+}
+
+// A Call says more about a history.Call. Its times are true time, or 0.
+type Call struct {
+	Caller   callsite.Caller
+	Answered int64 // when the client read the reply of another machine
+	GaveUp   int64 // when it stopped waiting for a reply
+}
+
+// Call returns what is known about the nth call.
+func (n *Notes) Call(nth int) Call {
+	if nth < len(n.Calls) {
+		return n.Calls[nth]
+	}
+	return Call{}
+}
+
+func (n *Notes) call(nth int) *Call {
+	if n == nil {
+		return new(Call)
+	}
+	for len(n.Calls) <= nth {
+		n.Calls = append(n.Calls, Call{})
+	}
+	return &n.Calls[nth]
+}
+
+func (n *Notes) SetCaller(nth int, c callsite.Caller) { n.call(nth).Caller = c }
+func (n *Notes) Answer(nth int, at int64)             { n.call(nth).Answered = at }
+
+// GiveUp notes that a client no longer waits for a reply, unless it has got that or has given up before.
+func (n *Notes) GiveUp(nth int, at int64) {
+	if c := n.call(nth); c.Answered == 0 && c.GaveUp == 0 {
+		c.GaveUp = at
+	}
+}
+
+// AddWakeup notes that a client's code runs at an instant.
+func (n *Notes) AddWakeup(client int, at int64) {
+	if n == nil || len(n.Wakeups[client]) >= maxNotes {
+		return
+	}
+	if n.Wakeups == nil {
+		n.Wakeups = map[int][]int64{}
+	}
+	n.Wakeups[client] = append(n.Wakeups[client], at)
 }
 
 // An Exit is the end of a client's program.

@@ -18,11 +18,20 @@ var WithStores func(sp Whole, products map[string]string) Whole
 
 // A Space has the settings of one.
 type Space struct {
-	HasTTL, HasRecovery, HasOffsets bool
-	Skew                            *clock.Duration // nil: not set
+	HasTTL, HasRecovery, HasOffsets, HasBuffer bool
+	Skew                                       *clock.Duration // nil: not set
 
 	// Allows reports whether a class of faults can happen.
 	Allows func(class string) bool
+
+	// AllowsAimed reports whether a kind of aimed fault can happen.
+	AllowsAimed func(scenario.AimedKind) bool
+
+	// HostsEnd says that hosts may crash and start again.
+	HostsEnd bool
+
+	// ShortestPause and LongestPause bound the pause of a client. Without pauses, both are 0.
+	ShortestPause, LongestPause clock.Duration
 
 	// Missing returns the classes that With has asked for, and that a scenario lacks.
 	Missing func(sc *scenario.Scenario) []string

@@ -33,6 +33,9 @@ type Config struct {
 
 	// LongTimer is the wait above which the Process is told of a timer, or 0.
 	LongTimer time.Duration
+
+	// OnWakeup, unless nil, is told of each instant at which the machine runs code.
+	OnWakeup func(now int64)
 }
 
 // A Machine is a simulated computer.
@@ -44,6 +47,7 @@ type Machine struct {
 	random    *rand.PCG   // its own, so that a change to one machine leaves the order on the others
 	runnable  []goroutine // by rank, so that the order in which they woke does not matter
 	clocksAt  int64       // when the kernel's clocks were set
+	ranAt     int64       // when a goroutine last ran
 
 	unjudged atomic.Bool
 	locals   map[any]any // its own instances of global values
@@ -78,6 +82,13 @@ func choose(random *rand.PCG, n int) int {
 		return 0
 	}
 	return int(random.Uint64() % uint64(n))
+}
+
+func (m *Machine) noteWakeup(now int64) {
+	if m.ranAt != now && m.OnWakeup != nil {
+		m.OnWakeup(now)
+	}
+	m.ranAt = now
 }
 
 func (m *Machine) runs(now int64) bool { return m.NextRun(now) == now }

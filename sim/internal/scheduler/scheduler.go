@@ -39,7 +39,7 @@ func New(seed uint64) *Scheduler {
 
 // Add adds a machine.
 func (s *Scheduler) Add(c Config) *Machine {
-	m := &Machine{Config: c, number: len(s.machines), scheduler: s, random: rand.NewPCG(c.Seed, 2), clocksAt: -1}
+	m := &Machine{Config: c, number: len(s.machines), scheduler: s, random: rand.NewPCG(c.Seed, 2), clocksAt: -1, ranAt: -1}
 	m.kernel = s.kernel.NewMachine(m.number, c.Seed).(hooks.Machine)
 	m.kernel.SetProgram(c.Program)
 	m.kernel.WatchTimers(int64(c.LongTimer))
@@ -127,6 +127,7 @@ func (s *Scheduler) Step() bool {
 		}
 		return true
 	}
+	m.noteWakeup(now)
 	s.setClocks(now)
 	s.kernel.Resume(g.handle)
 	return true

@@ -179,6 +179,7 @@ func (c *Peer) TimedOut() {
 	}
 	c.timedOut = true
 	for _, n := range c.unread {
+		c.machine.w.Rules().Notes.GiveUp(n, c.machine.Now())
 		if call := &c.machine.w.History.Calls[n]; call.Reply != "" {
 			call.Reply += tooLate
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -81,7 +82,7 @@ func (g *segment) transmit() {
 		return
 	}
 	switch delivery := g.drawDelivery(); {
-	case g.fault.Kind == scenario.LostRequest, g.fault.Kind == scenario.LostReply:
+	case g.fault.Kind != "" && fault.Aimed(g.fault.Kind).Drops():
 		g.note(history.LostOnWay)
 		s.abort()
 	case delivery.Refused:

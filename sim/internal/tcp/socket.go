@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"io"
 	"net"
+	"slices"
 	"syscall"
 
-	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/cluster"
+	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
 
@@ -82,11 +84,11 @@ func (s *Socket) Write(b []byte) {
 
 // Disturb applies an aimed fault to the next data, or to the reply. Since TCP sends again, they are lost for good only
 // with their connection.
-func (s *Socket) Disturb(fault scenario.Aimed) {
-	if event.StrikesReply(fault.Kind) && s.peer != nil {
+func (s *Socket) Disturb(a scenario.Aimed) {
+	if fault.Aimed(a.Kind).Victim == fault.Reply && s.peer != nil {
 		s = s.peer
 	}
-	s.fault = fault
+	s.fault = a
 }
 
 // Shutdown ends one direction.
@@ -138,7 +140,8 @@ func (s *Socket) fail(err error) {
 	}
 }
 
-// abort ends a connection at this end at once, and at the other after what is on its way there.
+// abort ends a connection at this end at once, and at the other after what is on its way there. The news crosses no
+// partition, so it waits for the end of one, as if TCP's keepalive came then.
 func (s *Socket) abort() {
 	if s.err != nil && s.peer.err != nil {
 		return
@@ -149,5 +152,26 @@ func (s *Socket) abort() {
 	if s.last != nil {
 		at += max(0, s.last.arrives-s.last.sent)
 	}
-	c.Schedule(at, s.peer.reset)
+	c.Schedule(max(at, s.reachesOtherEnd()), s.peer.reset)
+}
+
+// reachesOtherEnd returns the first time, from now on, at which no partition stops what the socket sends.
+func (s *Socket) reachesOtherEnd() int64 {
+	c := s.network.cluster
+	from, to, at := s.Client.Conf.Name, c.Scenario.Clients[s.Other].Name, c.Now
+	stops := func(cut network.Cut) bool {
+		parts := slices.Contains(cut.From, from) && slices.Contains(cut.To, to) ||
+			!cut.OneWay && slices.Contains(cut.From, to) && slices.Contains(cut.To, from)
+		return parts && from != to && int64(cut.At) <= at && (cut.For == 0 || at < int64(cut.At+cut.For))
+	}
+	for cuts := c.Scenario.Network.Cuts; ; {
+		i := slices.IndexFunc(cuts, stops)
+		switch {
+		case i < 0:
+			return at
+		case cuts[i].For == 0:
+			return scenario.Never
+		}
+		at = int64(cuts[i].At + cuts[i].For)
+	}
 }

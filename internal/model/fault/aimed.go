@@ -1,0 +1,142 @@
+package fault
+
+import "slices"
+
+// This file has the table of the faults that wait for a call. A new kind needs a row. What it does belongs in
+// sim/world/aimed_faults.go, unless its traits already say that.
+
+// The kinds of scenario.Aimed, as scenario files spell them.
+const (
+	PauseBefore      = "pause-before"
+	PauseBeforeReply = "pause-before-reply"
+	PauseAfterReply  = "pause-after-reply"
+	CrashAfter       = "crash-after"
+	LateRequest      = "late-request"
+	LostRequest      = "lost-request"
+	LostReply        = "lost-reply"
+	LateReply        = "late-reply"
+	ErrorReply       = "error-reply"
+)
+
+// A Victim is what an aimed fault happens to.
+type Victim uint8
+
+const (
+	Caller  Victim = iota + 1 // the machine that makes the call
+	Request                   // its message
+	Reply                     // the message that answers it
+	Server                    // the Redis server that it goes to
+)
+
+// A Moment is when a fault strikes the Caller.
+type Moment uint8
+
+const (
+	BeforeCall Moment = iota + 1
+	InFlight          // while the request is on its way, if the call has one
+	AfterReply        // when the reply has been read, and before the code sees it
+)
+
+// A Length is a way in which the search chooses how long a fault lasts.
+type Length uint8
+
+const (
+	Outlasting Length = 1 << iota // longer than any lease
+	Brief                         // so short that it trips no timeout, and the code goes on with less time than it thinks
+	Half                          // half of a TTL
+	UntilRival                    // until a rival has got the lock, and until each of its next steps
+	UntilRetry                    // until the code has given up the call, and makes another
+	Tolerated                     // as long as the code waits for the reply
+)
+
+// An AimedKind is a row of the table.
+type AimedKind struct {
+	Name   string
+	Victim Victim
+	Moment Moment
+	Like   string // the kind of ordinary fault that it becomes; "" for a message
+
+	// Fields is as for a Kind. A fault of a message that has no duration drops it.
+	Fields string
+
+	// Classes are those of a space that have such faults. It needs one of them, and none may be ruled out.
+	Classes []string
+
+	// Says is what the fault did, with {client}, {call}, {for} and {restart}. InSection takes its place for a section.
+	Says, InSection string
+
+	// Rank orders the search, with the likeliest cause first. PeerRank does for requests between machines. With 0, the
+	// search does not try the kind at each call.
+	Rank, PeerRank int
+	Lengths        Length
+}
+
+var (
+	pauses = []string{Pause}
+	delays = []string{"message", "slow"}
+	losses = []string{"message", "loss"}
+)
+
+// AimedKinds is the table.
+var AimedKinds = []AimedKind{
+	{
+		Name: CrashAfter, Victim: Caller, Moment: AfterReply, Like: Crash, Fields: "/ for", Classes: []string{"death"},
+		Says: "{client} crashed after its {call}{restart}",
+		Rank: 1, PeerRank: 3,
+	},
+	{
+		Name: PauseBefore, Victim: Caller, Moment: BeforeCall, Like: Pause, Fields: "for", Classes: pauses,
+		Says: "{client} was paused for {for} before its {call}",
+		Rank: 2, PeerRank: 6, Lengths: Outlasting | UntilRival,
+	},
+	{
+		Name: PauseBeforeReply, Victim: Caller, Moment: InFlight, Like: Pause, Fields: "for", Classes: pauses,
+		Says:      "{client} was paused for {for} before the reply to its {call}",
+		InSection: "{client} was paused for {for} in its {call}",
+		Rank:      3, PeerRank: 5, Lengths: Outlasting | Brief | UntilRival,
+	},
+	{
+		Name: PauseAfterReply, Victim: Caller, Moment: AfterReply, Like: Pause, Fields: "for", Classes: pauses,
+		Says:      "{client} was paused for {for} as it read the reply to its {call}",
+		InSection: "{client} was paused for {for} in its {call}",
+	},
+	{
+		Name: LostReply, Victim: Reply, Classes: losses,
+		Says: "the reply to {client}'s {call} got lost",
+		Rank: 4, PeerRank: 2,
+	},
+	{
+		Name: LostRequest, Victim: Request, Classes: losses,
+		Says: "{client}'s {call} got lost",
+		Rank: 5, PeerRank: 4,
+	},
+	{
+		Name: LateRequest, Victim: Request, Fields: "for", Classes: delays,
+		Says: "{client}'s {call} arrived {for} late",
+		Rank: 6, PeerRank: 1, Lengths: Outlasting | Tolerated | UntilRival,
+	},
+	{
+		Name: ErrorReply, Victim: Server, Like: Loading, Fields: "for", Classes: []string{Loading},
+		Says: "{client}'s {call} got an error, because Redis was loading for {for}",
+		Rank: 7, Lengths: Half | UntilRetry,
+	},
+	{
+		Name: LateReply, Victim: Reply, Fields: "for", Classes: delays,
+		Says: "the reply to {client}'s {call} arrived {for} late",
+		Rank: 8, PeerRank: 7, Lengths: Tolerated,
+	},
+}
+
+// Aimed returns the row of a kind. That of an unknown kind has no victim.
+func Aimed[Name ~string](name Name) AimedKind {
+	if i := slices.IndexFunc(AimedKinds, func(k AimedKind) bool { return k.Name == string(name) }); i >= 0 {
+		return AimedKinds[i]
+	}
+	return AimedKind{Name: string(name)}
+}
+
+// OnMessage reports whether the fault happens to the request or the reply.
+func (k AimedKind) OnMessage() bool { return k.Victim == Request || k.Victim == Reply }
+
+// Drops reports whether it loses that message.
+func (k AimedKind) Drops() bool { return k.OnMessage() && k.Fields == "" }
