@@ -15,7 +15,7 @@ func (s *Server) preparePostgres() error {
 		return err
 	}
 	cmd := exec.Command(path, "-D", s.data(), "-U", "driftlock", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync", "--no-instructions")
-	if err := s.unprivileged(cmd, "postgres"); err != nil {
+	if err := s.unprivileged(cmd); err != nil {
 		return err
 	}
 	return do(cmd)
@@ -29,7 +29,7 @@ func (s *Server) postgres(port string) (*exec.Cmd, string, error) {
 		return nil, "", err
 	}
 	cmd := exec.Command(path, "-D", s.data(), "-p", port, "-h", "127.0.0.1", "-k", "", "-c", "fsync=off", "-c", "max_connections=200")
-	return cmd, "ready to accept connections", s.unprivileged(cmd, "postgres")
+	return cmd, "ready to accept connections", s.unprivileged(cmd)
 }
 
 // prepareMariaDB creates the data folder.
@@ -42,7 +42,7 @@ func (s *Server) prepareMariaDB() error {
 		return err
 	}
 	cmd := exec.Command(path, append(s.quick(), "--skip-test-db", "--auth-root-authentication-method=normal")...)
-	if err := s.unprivileged(cmd, "mysql"); err != nil {
+	if err := s.unprivileged(cmd); err != nil {
 		return err
 	}
 	return do(cmd)
@@ -57,7 +57,7 @@ func (s *Server) mariadb(port string) (*exec.Cmd, string, error) {
 	}
 	cmd := exec.Command(path, append(s.quick(), "--skip-grant-tables", "--skip-name-resolve", "--port="+port, "--bind-address=127.0.0.1",
 		"--socket="+filepath.Join(s.dir, "s"), "--pid-file="+filepath.Join(s.dir, "pid"), "--innodb-flush-log-at-trx-commit=2", "--max-connections=200")...)
-	return cmd, "ready for connections", s.unprivileged(cmd, "mysql")
+	return cmd, "ready for connections", s.unprivileged(cmd)
 }
 
 // quick returns the options that all of MariaDB's programs get. Temporary tables are in the

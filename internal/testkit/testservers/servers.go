@@ -123,7 +123,7 @@ func Start(k Kind, args ...string) (*Server, error) {
 		err = s.Run()
 	}
 	if err != nil {
-		os.RemoveAll(dir)
+		s.Stop()
 		return nil, fmt.Errorf("%s: %w", k, err)
 	}
 	return s, nil
@@ -223,6 +223,7 @@ func (s *Server) Kill() { s.end(killSignal(s.Kind)) }
 // Stop ends the server and deletes its data.
 func (s *Server) Stop() {
 	s.Kill()
+	s.emptyAsOwner()
 	os.RemoveAll(s.dir)
 }
 

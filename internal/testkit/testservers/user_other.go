@@ -7,9 +7,11 @@ import (
 	"os/exec"
 )
 
-func (s *Server) unprivileged(cmd *exec.Cmd, _ string) error {
+func (s *Server) unprivileged(cmd *exec.Cmd) error {
 	cmd.Dir = s.dir
 	return nil
 }
+
+func (*Server) emptyAsOwner() {}
 
 func killSignal(Kind) os.Signal { return os.Kill }

@@ -11,15 +11,15 @@ import (
 	"syscall"
 )
 
-// unprivileged makes cmd run in the server's folder. If this process is root, cmd runs as the
-// given user and the folder belongs to that user, because database servers refuse to run as
-// root.
-func (s *Server) unprivileged(cmd *exec.Cmd, name string) error {
+// unprivileged makes cmd run in the server's folder. If this process is root, cmd runs as nobody
+// and the folder belongs to that user. Database servers refuse to run as root, and their own
+// accounts own the machine's real data.
+func (s *Server) unprivileged(cmd *exec.Cmd) error {
 	cmd.Dir = s.dir
 	if os.Getuid() != 0 {
 		return nil
 	}
-	u, err := user.Lookup(name)
+	u, err := user.Lookup("nobody")
 	if err != nil {
 		return fmt.Errorf("%w: it cannot run as root, and %w", ErrMissing, err)
 	}
@@ -27,6 +27,19 @@ func (s *Server) unprivileged(cmd *exec.Cmd, name string) error {
 	gid, _ := strconv.Atoi(u.Gid)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 	return os.Chown(s.dir, uid, gid)
+}
+
+// emptyAsOwner lets the user to whom unprivileged has given the server's folder empty it.
+func (s *Server) emptyAsOwner() {
+	info, err := os.Lstat(s.dir)
+	if err != nil {
+		return
+	}
+	if owner := info.Sys().(*syscall.Stat_t); int(owner.Uid) != os.Getuid() {
+		cmd := exec.Command("rm", "-rf", s.dir)
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: owner.Uid, Gid: owner.Gid}}
+		cmd.Run() // the caller removes what is left
+	}
 }
 
 // killSignal returns the signal that ends a server at once. After a SIGKILL, PostgreSQL's child

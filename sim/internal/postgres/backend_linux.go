@@ -45,7 +45,7 @@ func (c *cluster) connect(n int, settings wire.Settings) (*backend, error) {
 	if b.data, err = unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0); err != nil {
 		return nil, err
 	}
-	if err = unix.Connect(b.data, &unix.SockaddrUnix{Name: c.socket}); err == nil {
+	if err = unix.Connect(b.data, &unix.SockaddrUnix{Name: c.socket()}); err == nil {
 		err = b.acceptGate()
 	}
 	if err != nil {

@@ -19,8 +19,8 @@ const (
 	role, database = "app", "app"
 )
 
-// publicSocket is where drivers look for the server in a folder.
-var publicSocket = fmt.Sprint(".s.PGSQL.", port)
+// socketName is where drivers look for the server in a folder.
+var socketName = fmt.Sprint(".s.PGSQL.", port)
 
 func dsnOf(folder string) string {
 	return fmt.Sprintf("postgres://%s@/%s?host=%s&port=%d&sslmode=disable", role, database, url.QueryEscape(folder), port)
@@ -32,7 +32,7 @@ func Exec(dsn string, statements ...string) error {
 	if err != nil {
 		return err
 	}
-	return execAt(filepath.Join(u.Query().Get("host"), publicSocket), database, statements...)
+	return execAt(filepath.Join(u.Query().Get("host"), socketName), database, statements...)
 }
 
 func execAt(socket, database string, statements ...string) error {

@@ -1,18 +1,14 @@
 package postgres
 
 import (
-	"bufio"
 	_ "embed"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
-	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -27,12 +23,11 @@ var (
 
 // A cluster is the processes of a server, and its folder.
 type cluster struct {
-	folder string
-	keeper *exec.Cmd
-	leash  io.WriteCloser // the keeper's standard input
-	memory *memory
-	gate   int    // listens for new backends
-	socket string // of the server
+	folder
+	leash      io.WriteCloser // the keeper's standard input
+	keeperGone chan struct{}
+	memory     *memory
+	gate       int // listens for new backends
 }
 
 // settings are the server's. It does nothing by itself, because that would not repeat.
@@ -56,124 +51,121 @@ func settings(version int) (arguments []string) {
 }
 
 // start starts a server. After an error too, the cluster must be stopped.
-func (c *cluster) start(in installation) error {
+func (c *cluster) start(in installation) (err error) {
 	c.gate = -1
-	if err := c.startKeeper(in); err != nil {
+	if err := c.create(); err != nil {
 		return err
 	}
-	compile := exec.Command(in.compiler, "-O1", "-shared", "-fPIC", "-x", "c", "-o", c.path("hooks.so"), "-", "-ldl")
-	compile.Stdin, compile.Env = strings.NewReader(hooksSource), append(os.Environ(), "TMPDIR="+c.folder)
-	if out, err := compile.CombinedOutput(); err != nil {
-		return fmt.Errorf("the C compiler has failed (%w); it needs the headers of the C library, as in Debian's libc6-dev:\n%s", err, out)
+	if err := c.compile(in, hooksSource, "hooks.so"); err != nil {
+		return err
 	}
-	var err error
 	if c.memory, err = mapMemory(c.path("memory")); err != nil {
 		return err
 	}
 	if c.gate, err = unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0); err != nil {
 		return err
 	}
-	err = errors.Join(unix.Bind(c.gate, &unix.SockaddrUnix{Name: c.path("gate")}), unix.Listen(c.gate, 1))
-	for _, name := range []string{"hooks.so", "memory", "gate"} {
-		err = errors.Join(err, os.Chmod(c.path(name), 0o777)) // the folder is private, and may belong to another user
-	}
-	if err != nil {
+	if err := errors.Join(unix.Bind(c.gate, &unix.SockaddrUnix{Name: c.path("gate")}), unix.Listen(c.gate, 1)); err != nil {
 		return err
 	}
-	if _, err := io.WriteString(c.leash, "start\n"); err != nil {
+	if err := errors.Join(c.share("memory", 0o660), c.share("gate", 0o660)); err != nil {
+		return err
+	}
+	if err := c.startKeeper(in); err != nil {
 		return err
 	}
 	return c.awaitServer()
 }
 
-func (c *cluster) startKeeper(in installation) (err error) {
-	const longestTemp = 70 // the path of a socket has at most 107 bytes
-	temp := os.TempDir()
-	if len(temp) > longestTemp || !filepath.IsAbs(temp) || strings.ContainsAny(temp, " :,") { // as LD_PRELOAD and -k split
-		temp = "/tmp"
+// compile makes a library for the server.
+func (c *cluster) compile(in installation, source, name string) error {
+	cmd := exec.Command(in.compiler, "-O1", "-shared", "-fPIC", "-x", "c", "-o", c.path(name), "-", "-ldl")
+	cmd.Stdin, cmd.Env = strings.NewReader(source), append(os.Environ(), "TMPDIR="+c.root)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("the C compiler has failed (%w); it needs the headers of the C library, as in Debian's libc6-dev:\n%s", err, out)
 	}
-	keeper := exec.Command("/bin/sh", append([]string{"-c", keeperScript, "simpg", in.bin, temp}, settings(in.version)...)...)
-	keeper.Dir, keeper.Env = "/", []string{"PATH=/usr/bin:/bin:" + os.Getenv("PATH"), "LD_LIBRARY_PATH=" + os.Getenv("LD_LIBRARY_PATH")}
-	keeper.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: unprivileged()} // it outlives a kill of our group
-	var problem strings.Builder
-	keeper.Stderr = &problem
-	out, err := keeper.StdoutPipe()
+	return c.share(name, 0o750)
+}
+
+func (c *cluster) startKeeper(in installation) error {
+	log, err := os.OpenFile(c.path("log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
 	}
+	defer log.Close()
+	keeper := shell(c.account, keeperScript, append([]string{in.bin, c.path(serverHome)}, settings(in.version)...)...)
+	keeper.Stdout, keeper.Stderr, keeper.ExtraFiles = log, log, []*os.File{c.inUse}
 	if c.leash, err = keeper.StdinPipe(); err != nil {
 		return err
 	}
 	if err := keeper.Start(); err != nil {
-		return err
+		return fmt.Errorf("the server cannot be started%s: %w", c.asWhom(), err)
 	}
-	line, err := bufio.NewReader(out).ReadString('\n')
-	if err != nil {
-		return fmt.Errorf("there is no folder for the server (%w): %s", keeper.Wait(), &problem)
-	}
-	c.keeper, c.folder = keeper, strings.TrimSuffix(line, "\n")
-	c.socket = c.path(publicSocket)
+	c.keeperGone = make(chan struct{})
+	go func() {
+		keeper.Wait() // its status is that of any command
+		close(c.keeperGone)
+	}()
 	return nil
 }
 
-// unprivileged returns the user as whom the server runs if this process is root, which PostgreSQL refuses to be.
-func unprivileged() *syscall.Credential {
-	if os.Geteuid() != 0 {
-		return nil
+func (c *cluster) asWhom() string {
+	if c.account == nil {
+		return ""
 	}
-	const nobody = 65534
-	uid, gid := nobody, nobody
-	if u, err := user.Lookup("postgres"); err == nil {
-		uid, _ = strconv.Atoi(u.Uid) // they are numbers on Linux
-		gid, _ = strconv.Atoi(u.Gid)
-	}
-	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
+	return fmt.Sprintf(" (for root it runs with the user ID %d, which must be able to read its programs)", c.account.Uid)
 }
 
 func (c *cluster) awaitServer() error {
-	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline) && !c.hasEnded(); time.Sleep(5 * time.Millisecond) {
-		if state, _ := os.ReadFile(c.path("data/postmaster.pid")); !strings.Contains(string(state), "\nready") {
-			continue
-		}
-		if c.memory.loaded == 0 {
-			return c.withLog(fmt.Errorf("the server has not loaded %s: it must be linked dynamically, "+
-				"and TMPDIR must allow programs", c.path("hooks.so")))
-		}
-		return nil
+	isReady := func() bool {
+		state, _ := os.ReadFile(c.path(serverHome, "data/postmaster.pid")) // then it is not
+		return strings.Contains(string(state), "\nready")
 	}
-	if os.Geteuid() == 0 {
-		return c.withLog(errors.New("the server did not start; for root it runs as the user postgres or nobody, who must be able to read its programs"))
+	for deadline := time.Now().Add(2 * time.Minute); !isReady() && !c.hasEnded() && time.Now().Before(deadline); {
+		select {
+		case <-c.keeperGone:
+			deadline = time.Time{}
+		case <-time.After(5 * time.Millisecond):
+		}
 	}
-	return c.withLog(errors.New("the server did not start"))
+	switch {
+	case c.memory.loaded == 0:
+		return c.withLog(fmt.Errorf("the server has not loaded %s: it must be linked dynamically, "+
+			"and TMPDIR must allow programs%s", c.path("hooks.so"), c.asWhom()))
+	case !isReady():
+		return c.withLog(errors.New("the server did not start"))
+	}
+	return nil
 }
 
 func (c *cluster) hasEnded() bool {
-	_, err := os.Stat(c.path("ended"))
+	_, err := os.Lstat(c.path(serverHome, "ended"))
 	return err == nil
 }
 
-// hide keeps out the connections that a migration's pool may still make.
-func (c *cluster) hide() error {
-	c.socket = c.path("socket")
-	return os.Rename(c.path(publicSocket), c.socket)
-}
+// socket returns the path of the server's.
+func (c *cluster) socket() string { return c.path(serverHome, socketName) }
 
-// withLog adds the end of the server's log to an error.
+// withLog adds the end of the server's log to an error, and says if the disk is nearly full.
 func (c *cluster) withLog(err error) error {
-	const shown = 12
+	const shown, megabyte, needed = 12, 1 << 20, 100
+	var disk unix.Statfs_t
+	if unix.Statfs(c.root, &disk) == nil && disk.Blocks > 0 && disk.Bavail*uint64(disk.Bsize) < needed*megabyte {
+		err = fmt.Errorf("%w\nThe disk of %s has %d MB free, and a server needs about %d: make room, or set TMPDIR",
+			err, filepath.Dir(c.root), disk.Bavail*uint64(disk.Bsize)/megabyte, needed)
+	}
 	log, _ := os.ReadFile(c.path("log")) // then there is none to show
 	lines := strings.Split(strings.TrimSpace(string(log)), "\n")
 	return fmt.Errorf("%w\nThe end of its log:\n\t%s", err, strings.Join(lines[max(0, len(lines)-shown):], "\n\t"))
 }
 
-func (c *cluster) path(name string) string { return filepath.Join(c.folder, name) }
-
 // stop returns when the server and its folder are gone.
 func (c *cluster) stop() {
-	if c.keeper != nil {
+	if c.keeperGone != nil {
 		c.leash.Close()
-		c.keeper.Wait() // its status is that of any command
+		<-c.keeperGone
 	}
+	c.remove()
 }
 
 // free is for a cluster that has stopped, and that no run uses.

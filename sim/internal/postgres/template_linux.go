@@ -3,6 +3,7 @@ package postgres
 import (
 	"errors"
 	"fmt"
+	"os"
 
 	"driftlock/internal/model/date"
 	"driftlock/sim/internal/postgres/wire"
@@ -78,7 +79,7 @@ const (
 
 // administer executes statements in another database, in real time.
 func (s *Server) administer(statements ...string) error {
-	return execAt(s.socket, "postgres", statements...)
+	return execAt(s.socket(), "postgres", statements...)
 }
 
 // migrate makes the template. The migration has a clock that stands still and seeded randomness, so the rows that it
@@ -89,17 +90,20 @@ func (s *Server) migrate(migrate func(dsn string) error) error {
 	}
 	s.memory.setClocks(date.Usual, 0)
 	s.memory.next = migration
-	if err := migrate(dsnOf(s.folder)); err != nil {
+	if err := os.Symlink(s.socket(), s.path(socketName)); err != nil {
+		return err
+	}
+	if err := migrate(dsnOf(s.root)); err != nil {
 		return fmt.Errorf("the migration has failed: %w", err)
 	}
-	if err := s.hide(); err != nil {
+	if err := os.Remove(s.path(socketName)); err != nil { // its pool may still try to connect
 		return err
 	}
 	s.memory.next = realBackend
 	if err := s.administer(terminateAll); err != nil {
 		return err
 	}
-	if err := execAt(s.socket, database, "SET session_replication_role = replica", bookkeeping, "VACUUM FREEZE"); err != nil {
+	if err := execAt(s.socket(), database, "SET session_replication_role = replica", bookkeeping, "VACUUM FREEZE"); err != nil {
 		return fmt.Errorf("the result of the migration cannot be saved: %w", err)
 	}
 	if err := s.administer("ALTER DATABASE app RENAME TO migrated"); err != nil {

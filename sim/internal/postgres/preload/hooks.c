@@ -5,11 +5,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <pwd.h>
 #include <signal.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/shm.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/un.h>
@@ -46,12 +49,13 @@ static void (*flush_statistics)(void);
 static void after_fork_in_parent(void) { accepted = REAL_BACKEND; }
 
 static void after_fork_in_child(void) {
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	int64_t role = accepted;
 	accepted = REAL_BACKEND;
 	if (role == MIGRATION) {
 		random_state = &memory->migration_random;
 	} else if (role != REAL_BACKEND) {
-		struct sockaddr_un address = {AF_UNIX, "../gate"};
+		struct sockaddr_un address = {AF_UNIX, "../../gate"};
 		gate = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 		if (connect(gate, (struct sockaddr *)&address, sizeof address) != 0) _exit(1);
 		slot = &memory->slots[role];
@@ -67,7 +71,25 @@ __attribute__((constructor)) static void load(void) {
 	if (memory == MAP_FAILED) abort();
 	close(file);
 	memory->loaded = 1;
+	prctl(PR_SET_PDEATHSIG, SIGKILL); // whichever process is killed, none below it is left
 	pthread_atfork(0, after_fork_in_parent, after_fork_in_child);
+}
+
+// A segment that is marked for removal goes with its last process, however that ends.
+void *shmat(int id, const void *address, int flags) {
+	struct shmid_ds segment;
+	void *attached = REAL(shmat)(id, address, flags);
+	if (attached != (void *)-1 && !REAL(shmctl)(id, IPC_STAT, &segment) && segment.shm_cpid == getpid()) REAL(shmctl)(id, IPC_RMID, 0);
+	return attached;
+}
+
+int shmctl(int id, int command, struct shmid_ds *state) { return command == IPC_RMID ? 0 : REAL(shmctl)(id, command, state); }
+
+// initdb wants a name for its user ID, which may have none.
+struct passwd *getpwuid(uid_t id) {
+	static struct passwd nameless = {.pw_name = "simpg", .pw_dir = "/nonexistent"};
+	struct passwd *account = REAL(getpwuid)(id);
+	return account ? account : &nameless;
 }
 
 int accept(int listener, __SOCKADDR_ARG from, socklen_t *length) {
