@@ -9,7 +9,7 @@
 //	go run . find         how soon aimed and random faults find well-known bugs
 //	go run . check        what a passing test of a service costs, next to an earlier release
 //	go run . variables    what simtest.OwnVariables costs, in a test and in the first build
-//	go run . postgres     what a real PostgreSQL costs a test, next to a fake
+//	go run . postgres     what a real PostgreSQL costs a test, next to a fake, and what untouched tables add
 //	go run . ticks        looks for a scheduled job that runs twice
 //
 // It needs redis-server. Compare only figures of the same run with each other.

@@ -38,13 +38,25 @@ func measureVariables() error {
 	return nil
 }
 
-// measurePostgres compares a passing test with a real server to the same test with a fake.
-func measurePostgres() error {
-	return compareTests(repository+"/examples/postgres", ".", "TestVersionWithFake", "TestVersion", "-rapid.checks=100")
-}
-
 // compareTests prints the processor time of two passing tests of a package, their child processes included.
 func compareTests(module, pkg, base, other string, flags ...string) error {
+	return withTests(module, pkg, func(run runTest) error {
+		figures, err := medians(2, *rounds, func(i int) ([]float64, error) {
+			s, err := run([]string{base, other}[i], flags...)
+			return []float64{s}, err
+		})
+		if err == nil {
+			printRatio(base, other, figures[0][0], figures[1][0])
+		}
+		return err
+	})
+}
+
+// A runTest returns the processor seconds of a test that passes.
+type runTest func(name string, flags ...string) (float64, error)
+
+// withTests compiles the tests of a package for measure.
+func withTests(module, pkg string, measure func(runTest) error) error {
 	dir, err := os.MkdirTemp("", "bench")
 	if err != nil {
 		return err
@@ -54,15 +66,9 @@ func compareTests(module, pkg, base, other string, flags ...string) error {
 	if _, err := processorTime(module, "go", "tool", "replay", "test", "-vet=off", "-c", "-o", binary, pkg); err != nil {
 		return err
 	}
-	figures, err := medians(2, *rounds, func(i int) ([]float64, error) {
-		only := "-test.run=^" + []string{base, other}[i] + "$"
-		s, err := processorTime(dir, binary, append([]string{only, "-rapid.seed=1"}, flags...)...)
-		return []float64{s}, err
+	return measure(func(name string, flags ...string) (float64, error) {
+		return processorTime(dir, binary, append([]string{"-test.run=^" + name + "$", "-rapid.seed=1"}, flags...)...)
 	})
-	if err == nil {
-		printRatio(base, other, figures[0][0], figures[1][0])
-	}
-	return err
 }
 
 func printRatio(base, other string, a, b float64) {

@@ -78,7 +78,31 @@ func TestBehavesAsInProduction(t *testing.T) {
 		{"custom setting", `\[\[t\]\]`, []steps{{"SELECT current_setting('my.tenant', true) IS NULL", "SET my.tenant = 1"}}, nil},
 		{"schema", `^c1 0s \[\[0\]\]$`, []steps{{"CREATE TABLE new (); DROP TABLE log", "SELECT count(*) FROM new"}}, nil},
 		{"statistics", `\[\[-1\]\]`, []steps{{"SELECT reltuples FROM pg_class WHERE relname = 't'", "ANALYZE t"}}, nil},
-		{"setting of the database", "5MB", []steps{{"SHOW work_mem"}}, nil},
+		{"setting of the database", "5MB.*6MB", []steps{{"SHOW work_mem", "ALTER DATABASE app SET work_mem = '6MB'", "dial", "SHOW work_mem"}}, nil},
+		{"quoted setting", `^c1 0s \[\[t\]\]$`, []steps{{`SET "my"."tenant" = 1`, "dial", "SELECT current_setting('my.tenant', true) IS NULL"}}, nil},
+		{"setting of a check", `\[\[t\]\]`, []steps{{`check SET "my"."tenant" = 1`, "check SELECT current_setting('my.tenant', true) IS NULL"}}, nil},
+		{"role", "^$", []steps{{"CREATE ROLE reader; GRANT SELECT ON t TO reader"}}, nil},
+		{"database", "^$", []steps{{"CREATE DATABASE other"}}, nil},
+		{"rewritten catalogs", `\[\[4\]\]$`, []steps{{"VACUUM FULL pg_class, pg_authid, t", "dial", "SELECT count(*) FROM t"}}, nil},
+		{"interrupted index", `^c2 1s \[\[0\]\] . c2 1.99s 55P03$`, []steps{{holdRow, "9s"}, {
+			"1s", "SELECT count(*) FROM pg_class WHERE relname = 'i'", "SET lock_timeout = '1s'", "CREATE INDEX CONCURRENTLY i ON t (n)",
+		}}, nil},
+		{"sample", `\[\[`, []steps{{"INSERT INTO t SELECT generate_series(5, 999)", "SELECT sum(id) FROM t TABLESAMPLE BERNOULLI (10)"}}, nil},
+		{"activity", `^c1 1s \[\[1\]\] . c1 1s \[\[t\]\]$`, []steps{{
+			"hang up", "1s", "dial", "check SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'",
+			"SELECT pid <> 5000002 FROM pg_stat_activity WHERE backend_type = 'client backend'",
+		}}, nil},
+		{"terminate and wait", `c2 1.099s \[\[t f\]\]`, []steps{{"9s"}, {"1s", "SELECT pg_terminate_backend(5000002, 2000), pg_terminate_backend(5000002)"}}, nil},
+		{"cancel from before a crash", `c2 32.98s \[\[1`, []steps{{"30s", "cancel in 2s", "9s"}, {"31s", "dial", "SELECT 1 FROM pg_sleep(2)"}}, fault("crash", "db")},
+		{"start of the server", `01:00:22.22\]`, []steps{{"30s", "dial", "SELECT pg_postmaster_start_time()::time"}}, fault("crash", "db")},
+		{"clock moves", `00:00\] \[01:00:00.000001\]\].*00:00.000002\]\].*00:00.000003\]\].*01:00:01.01\]\]`, []steps{{
+			"SELECT clock_timestamp()::time FROM generate_series(1, 2)", "check SELECT FROM t WHERE clock_timestamp() IS NULL",
+			"SELECT localtime", "SELECT localtime", "1s", "SELECT localtime",
+		}}, nil},
+		{"UUIDs with a time", `\[\[20 .*-11d3-`, []steps{{"SELECT count(DISTINCT uuid_generate_v1mc()), uuid_generate_v1() FROM generate_series(1, 20)"}}, nil},
+		{"cases and order", `é t {B,a,z,É}`, []steps{{"SELECT lower('É'), 'Ü' ILIKE 'ü', array_agg(s ORDER BY s) FROM unnest('{z,É,a,B}'::text[]) s"}}, nil},
+		{"explain analyze", "^$", []steps{{"DO 'BEGIN EXECUTE ''EXPLAIN ANALYZE SELECT 1''; END'"}}, nil},
+		{"imitated full disk", "53100", []steps{{"DO 'BEGIN RAISE disk_full; END'"}}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			sc := plain(len(c.clients))
@@ -105,6 +129,15 @@ func TestUnusualMigrations(t *testing.T) {
 	}{
 		"idle sessions": {"ALTER DATABASE app SET idle_session_timeout = '10s'", "c1 13s [[1]] | c1 13s [[2]]",
 			steps{"check SELECT", "hang up", "13s", "dial", "SELECT 1", "check SELECT 2"}},
+		"unlogged rows": {"ALTER TABLE u SET UNLOGGED; INSERT INTO u VALUES (7)", "c1 0s [[7]]", steps{"DELETE FROM u RETURNING n"}},
+		"large object":  {"SELECT lo_from_bytea(4711, 'old')", "c1 0s [[1]]", steps{"SELECT lo_unlink(4711)"}},
+		"trigger that always fires": {`CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.n = NEW.n + 1; RETURN NEW; END';
+			CREATE TRIGGER f BEFORE INSERT ON u FOR EACH ROW EXECUTE FUNCTION f(); ALTER TABLE u ENABLE ALWAYS TRIGGER f;
+			INSERT INTO u VALUES (0)`, "c1 0s [[1]]", steps{"TABLE u"}},
+		"UUIDs with a time": {`CREATE EXTENSION "uuid-ossp"; INSERT INTO u SELECT count(DISTINCT uuid_generate_v1()) FROM generate_series(1, 20)`,
+			"c1 0s [[20]]", steps{"TABLE u"}},
+		"serializable checks": {"ALTER DATABASE app SET default_transaction_isolation = serializable", "c1 0s [[read committed]]",
+			steps{"check SHOW transaction_isolation"}},
 		"invalid rows": {"INSERT INTO u VALUES (0); ALTER TABLE u ADD CHECK (n > 0) NOT VALID", "c1 0s [[2]]",
 			steps{"INSERT INTO u VALUES (1)", "SELECT count(*) FROM u"}},
 		"statistics": {"INSERT INTO u VALUES (1); CREATE FUNCTION f() RETURNS void LANGUAGE sql AS 'ANALYZE u'", "c1 0s [[0]]",

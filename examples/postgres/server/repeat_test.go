@@ -22,6 +22,7 @@ var hard = steps{
 	"INSERT INTO t VALUES (5, 0) ON CONFLICT (id) DO UPDATE SET n = t.n + 1 RETURNING n",
 	"SET lock_timeout = '1500ms'", "SET statement_timeout = '4s'", "SET idle_in_transaction_session_timeout = '1900ms'",
 	"SELECT pg_advisory_xact_lock(1), pg_sleep(random())", "LISTEN news", "SELECT pg_notify('news', now()::text)",
+	"CREATE INDEX CONCURRENTLY ON log (who)", "TRUNCATE log", "SELECT sum(id), uuid_generate_v1() FROM log TABLESAMPLE BERNOULLI (50)",
 	"SELECT pg_backend_pid(), count(*) FROM log", "check TABLE t",
 	"UPDATE t SET n = 0 WHERE id = 3; SELECT pg_sleep(0.5); UPDATE t SET n = 0 WHERE id = 4",
 	"UPDATE t SET n = 0 WHERE id = 4; SELECT pg_sleep(0.5); UPDATE t SET n = 0 WHERE id = 3",

@@ -24,6 +24,7 @@ const (
 	dsn    = "postgres://anyone:anything@db/any"
 	schema = `
 CREATE EXTENSION pgcrypto;
+CREATE EXTENSION "uuid-ossp";
 CREATE TABLE t (id int PRIMARY KEY, n int, at timestamptz DEFAULT CURRENT_TIMESTAMP, tag uuid DEFAULT gen_random_uuid());
 INSERT INTO t VALUES (1, 0), (2, 0), (3, 0), (4, 0);
 CREATE TABLE log (id serial, who text);

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -121,6 +122,33 @@ func TestServerDies(t *testing.T) {
 			execute("pgx", dsn, "SELECT 1")(p)
 		}, db)
 	}, "simpg: the server has died", "The end of its log:.*immediate shutdown", "!Cause:")
+}
+
+// A full disk is no fault of the scenario, so the code must not get to handle it.
+func TestFullDisk(t *testing.T) {
+	pgtest.Need(t)
+	if !child.Is() {
+		temp, _ := os.MkdirTemp("/tmp", "pg")
+		defer os.Remove(temp)
+		process := child.Command(t)
+		script := []string{"--mount", "sh", "-c", `mount -t tmpfs -o size=150m,mode=755 none "$TMPDIR" && echo mounted && exec "$@"`, "sh"}
+		mounted := exec.Command("unshare", append(script, process.Args...)...)
+		mounted.Env = append(process.Env, "TMPDIR="+temp)
+		out, err := mounted.CombinedOutput()
+		if !strings.HasPrefix(string(out), "mounted") {
+			t.Skipf("this user cannot make a small file system: %v: %s", err, out)
+		}
+		if want := regexp.MustCompile(`(?s)no fault of the scenario: ERROR 53100.*has 0 MB free.*--- FAIL`); !want.Match(out) {
+			t.Errorf("want %s, got:\n%s", want, out)
+		}
+		return
+	}
+	simtest.Check(t, sim.Service(), func(p *sim.Process) {
+		execute("pgx", dsn, "COPY (SELECT repeat('x', 1000000) FROM generate_series(1, 150)) TO '"+os.Getenv("TMPDIR")+"/open/filler'")(p)
+	}, simpg.Host(t, "db", func(string) error {
+		open := os.Getenv("TMPDIR") + "/open"
+		return errors.Join(os.Mkdir(open, 0o777), os.Chmod(open, 0o777))
+	}))
 }
 
 func TestClearErrors(t *testing.T) {

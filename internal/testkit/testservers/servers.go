@@ -156,7 +156,7 @@ func (s *Server) command(port string) (cmd *exec.Cmd, ready string, err error) {
 	return exec.Command(path, "--port", port, "--bind", "127.0.0.1", "--dir", s.dir, "--save", "", "--appendonly", "no"), "Ready to accept connections", nil
 }
 
-// Run starts the server again after Kill, on the same port. The first time, it picks a free
+// Run starts the server again after Kill or ShutDown, on the same port. The first time, it picks a free
 // port. It tries again if another program takes that port first.
 func (s *Server) Run() error {
 	var err error
@@ -219,6 +219,9 @@ func (s *Server) Signal(sig os.Signal) error { return s.cmd.Process.Signal(sig) 
 
 // Kill ends the server as a crash would. Run can start it again with the same data.
 func (s *Server) Kill() { s.end(killSignal(s.Kind)) }
+
+// ShutDown ends PostgreSQL or Redis in good order. Run can start it again with the same data.
+func (s *Server) ShutDown() { s.end(os.Interrupt) }
 
 // Stop ends the server and deletes its data.
 func (s *Server) Stop() {

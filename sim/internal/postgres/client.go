@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
 	"path/filepath"
@@ -10,7 +11,7 @@ import (
 	"driftlock/sim/internal/postgres/wire"
 )
 
-// This file is a client for use outside of runs, so that the module needs no driver.
+// This file is a client for backends that run in real time, so that the module needs no driver.
 
 const (
 	port = 5432
@@ -32,36 +33,51 @@ func Exec(dsn string, statements ...string) error {
 	if err != nil {
 		return err
 	}
-	return execAt(filepath.Join(u.Query().Get("host"), socketName), database, statements...)
+	return execAt(filepath.Join(u.Query().Get("host"), socketName), statements...)
 }
 
-func execAt(socket, database string, statements ...string) error {
-	c, err := net.Dial("unix", socket)
+func execAt(socket string, statements ...string) error {
+	conn, err := net.Dial("unix", socket)
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	var in wire.Stream
-	exchange := func(request []byte) error {
-		_, err := c.Write(request)
-		var failure error
-		for buffer := make([]byte, 4096); err == nil; {
-			var n int
-			n, err = c.Read(buffer)
-			for _, m := range in.Add(buffer[:n]) {
-				switch m.Kind() {
-				case wire.Error:
-					failure = m.Err()
-				case wire.Ready:
-					return failure
-				}
+	defer conn.Close()
+	c := client{conn: conn}
+	if err := c.exchange(wire.Settings{"user": role, "database": database}.Packet()); err != nil {
+		return err
+	}
+	return c.exec(statements...)
+}
+
+type client struct {
+	conn io.ReadWriteCloser
+	in   wire.Stream
+}
+
+func (c *client) exec(statements ...string) error {
+	for _, sql := range statements {
+		if err := c.exchange(wire.NewQuery(sql)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// exchange sends a request, and waits until the server is ready for the next.
+func (c *client) exchange(request []byte) error {
+	_, err := c.conn.Write(request)
+	var failure error
+	for buffer := make([]byte, 4096); err == nil; {
+		var n int
+		n, err = c.conn.Read(buffer)
+		for _, m := range c.in.Add(buffer[:n]) {
+			switch m.Kind() {
+			case wire.Error:
+				failure = m.Err()
+			case wire.Ready:
+				return failure
 			}
 		}
-		return cmp.Or(failure, err)
 	}
-	err = exchange(wire.Settings{"user": role, "database": database}.Packet())
-	for i := 0; i < len(statements) && err == nil; i++ {
-		err = exchange(wire.NewQuery(statements[i]))
-	}
-	return err
+	return cmp.Or(failure, err)
 }

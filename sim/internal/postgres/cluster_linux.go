@@ -17,6 +17,8 @@ import (
 var (
 	//go:embed preload/hooks.c
 	hooksSource string
+	//go:embed preload/reset.c
+	resetSource string
 	//go:embed preload/keeper.sh
 	keeperScript string
 )
@@ -39,7 +41,7 @@ func settings(version int) (arguments []string) {
 		"timezone=UTC", "log_checkpoints=off", "max_prepared_transactions=0",
 		"autovacuum=off", "checkpoint_timeout=1d", "bgwriter_lru_maxpages=0", "synchronize_seqscans=off",
 		"max_parallel_workers=0", "max_parallel_workers_per_gather=0", "max_parallel_maintenance_workers=0",
-		"max_logical_replication_workers=0",
+		"max_logical_replication_workers=0", "log_startup_progress_interval=0",
 	}
 	if version >= 18 {
 		all = append(all, "io_method=sync")
@@ -72,6 +74,9 @@ func (c *cluster) start(in installation) (err error) {
 		return err
 	}
 	if err := c.startKeeper(in); err != nil {
+		return err
+	}
+	if err := c.compile(in, resetSource, "reset.so"); err != nil {
 		return err
 	}
 	return c.awaitServer()

@@ -231,10 +231,13 @@ func TestOnlyOwnFoldersAreRemoved(t *testing.T) {
 		kept = append(kept, withFile(folderPrefix+"4"))
 		must(t, os.Chown(kept[3], 65521, 0))
 	}
-	var f folder
-	must(t, f.create())
-	f.remove()
-	for _, dir := range kept {
+	var running, next folder
+	must(t, running.create())
+	defer running.remove()
+	must(t, os.WriteFile(running.path("file"), nil, 0o600))
+	must(t, next.create())
+	next.remove()
+	for _, dir := range append(kept, running.root) {
 		if _, err := os.Stat(dir + "/file"); err != nil {
 			t.Error(err)
 		}

@@ -23,7 +23,6 @@ type host struct {
 	seed    uint64
 	started time.Time
 	random  *rand.Rand
-	secrets uint32 // how many sessions it has opened
 	down    bool
 }
 
@@ -35,7 +34,7 @@ func (s *Server) Serve(p *world.Process) {
 		return
 	}
 	h := &host{Server: s, seed: p.Scenario().Seed, started: time.Now(), random: rand.New(rand.NewPCG(rand.Uint64(), 0))}
-	h.do(s.endSessions) // those from before a crash
+	h.do(h.startUp)
 	context.AfterFunc(p.Context(), func() {
 		if !errors.Is(context.Cause(p.Context()), world.ErrEnded) { // at the end, clients need it for their own shutdown
 			h.do(h.shutDown)
@@ -56,14 +55,20 @@ func (h *host) do(f func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.failure == nil {
-		h.memory.setClocks(time.Now(), time.Since(h.started))
+		h.memory.setWall(time.Now())
+		h.memory.mono = int64(time.Since(h.started))
 		f()
 	}
 }
 
+func (h *host) startUp() {
+	h.recoverFromCrash()
+	h.isDirty, h.memory.started = true, h.started.UnixNano()
+}
+
 // shutDown is PostgreSQL's fast shutdown.
 func (h *host) shutDown() {
-	h.down = true
+	h.down, h.isDirty = true, false
 	for _, c := range h.sessions {
 		if c != nil {
 			c.conn.Write(wire.NewFatal("57P01", "terminating connection due to administrator command"))
@@ -103,14 +108,14 @@ func (h *host) greet(conn net.Conn) (c *session) {
 
 func (h *host) cancel(secret uint32) {
 	for _, c := range h.sessions {
-		if c != nil && c.host == h && c.secret == secret {
+		if c != nil && c.secret() == secret {
 			c.signal(unix.SIGINT)
 		}
 	}
 	h.runWoken()
 }
 
-// open gives a connection the lowest free slot, so that its process ID does not depend on earlier runs.
+// open gives a connection a new backend. Its process ID follows from the lowest free slot, and is used once in a run.
 func (h *host) open(conn net.Conn, settings wire.Settings) *session {
 	n := firstSession + slices.Index(h.sessions[firstSession:], nil)
 	switch {
@@ -122,36 +127,28 @@ func (h *host) open(conn net.Conn, settings wire.Settings) *session {
 		return nil
 	}
 	settings["user"], settings["database"] = role, database
-	if err := h.provide(n, settings); err != nil {
+	seed := h.random.Uint64()
+	b, greeting, err := h.connect(n, int64(firstPID+n+slots*h.opened[n]), seed, settings)
+	if err != nil {
 		h.fail(err)
 		return nil
 	}
-	h.secrets++
-	c := &session{backend: h.backends[n], host: h, n: n, conn: conn, secret: h.secrets}
+	if b.isIdle() {
+		b.seed(seed) // it fails only with an exit, which pass sees
+	}
+	c := &session{backend: b, host: h, n: n, conn: conn}
 	h.sessions[n] = c
-	c.greet()
+	h.opened[n]++
+	c.pass(greeting)
 	return c
-}
-
-// provide gives a slot a backend that is as good as new.
-func (h *host) provide(n int, settings wire.Settings) (err error) {
-	b, seed := h.backends[n], h.random.Uint64()
-	if b != nil && b.startup == string(settings.Packet()) {
-		if b.renew(seed); !b.exited {
-			return nil
-		}
-	}
-	b.end()
-	if h.backends[n], err = h.connect(n, settings); err == nil {
-		h.backends[n].renew(seed)
-	}
-	return err
 }
 
 // runWoken runs the backends that have a signal, one at a time, until none is left.
 func (h *host) runWoken() {
 	// The order is no draw, because the number of signals depends on earlier runs: backends tell each other to empty caches.
-	rank := func(c *session) uint64 { return draw.Key(h.seed, draw.Choice, uint64(h.memory.mono), uint64(c.n), 0) }
+	rank := func(c *session) uint64 {
+		return draw.Key(h.seed, draw.Choice, uint64(h.memory.mono), uint64(c.n+1), 0) // saved scenarios count sessions from 2
+	}
 	for h.failure == nil {
 		var woken []*session
 		for _, c := range h.sessions {
@@ -163,17 +160,5 @@ func (h *host) runWoken() {
 			return
 		}
 		slices.MinFunc(woken, func(a, b *session) int { return cmp.Compare(rank(a), rank(b)) }).run()
-	}
-}
-
-// endSessions rolls back what is in progress. It begins with the sessions that wait, which would otherwise get their
-// locks and commit.
-func (s *Server) endSessions() {
-	for _, idle := range []bool{false, true} {
-		for _, c := range s.sessions {
-			if c != nil && c.isIdle() == idle {
-				c.release()
-			}
-		}
 	}
 }

@@ -9,14 +9,6 @@ import (
 
 	"driftlock/internal/model/rules"
 	"driftlock/sim/internal/postgres/wire"
-	"driftlock/sim/internal/supervision"
-)
-
-// The first slots are the simulator's own.
-const (
-	resetSlot = iota
-	checkSlot
-	firstSession
 )
 
 // A Server is a private cluster. It serves one run at a time.
@@ -28,15 +20,13 @@ type Server struct {
 	stuck   bool       // in a statement of a run that was given up; inUse guards it
 	lastSQL atomic.Pointer[string]
 
-	mu           sync.Mutex // guards the rest; it is never held while a goroutine waits for the simulator
-	backends     [slots]*backend
-	sessions     [slots]*session // of those that have a client; the others wait for one, because a new one costs as much as a run
-	neverPools   bool
-	alwaysCopies bool               // the template, before each run
-	changed      bool               // the run has done what only a new copy of the template takes back
-	effects      map[string]effects // of statements
-	runs         int
-	failure      error // after which nothing works
+	mu       sync.Mutex // guards the rest; it is never held while a goroutine waits for the simulator
+	admin    *client
+	checker  *backend // or nil
+	sessions [slots]*session
+	opened   [slots]int // how many sessions each slot has had in this run
+	isDirty  bool       // the host's program has started, and has not been shut down
+	failure  error      // after which nothing works
 }
 
 var _ rules.Store = (*Server)(nil)
@@ -47,7 +37,7 @@ func Start(migrate func(dsn string) error) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, started := &Server{version: in.version, effects: map[string]effects{}}, false
+	s, started := &Server{version: in.version}, false
 	defer func() {
 		if !started { // the migration may have ended its goroutine
 			s.Stop()
@@ -55,6 +45,9 @@ func Start(migrate func(dsn string) error) (*Server, error) {
 	}()
 	if err := s.start(in); err != nil {
 		return nil, fmt.Errorf("simpg: %w", err)
+	}
+	if err := s.openAdmin(); err != nil {
+		return nil, s.withLog(fmt.Errorf("simpg: %w", err))
 	}
 	if err := s.migrate(migrate); err != nil {
 		return nil, s.withLog(fmt.Errorf("simpg: %w", err))
@@ -69,10 +62,12 @@ func (s *Server) Stop() {
 	if isFree {
 		defer s.mu.Unlock()
 		s.failure = errors.New("simpg: the test that has started this server is over")
-		for n, b := range s.backends {
-			if s.backends[n], s.sessions[n] = nil, nil; b != nil {
-				b.close()
-			}
+		for _, b := range s.takeBackends() {
+			b.close()
+		}
+		if s.admin != nil {
+			s.admin.conn.Close()
+			s.admin = nil
 		}
 	}
 	if s.stop(); isFree {
@@ -133,34 +128,19 @@ func (s *Server) fail(err error) {
 	s.failure = s.withLog(fmt.Errorf("simpg: %w", err))
 }
 
-// Query returns the rows that are committed. It leaves nothing behind in its session, such as an advisory lock.
-func (s *Server) Query(host supervision.StoreState, sql string) (rows [][]string, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.failure != nil {
-		return nil, nil // the run fails by that
+// takeBackends returns all that take turns, and forgets them.
+func (s *Server) takeBackends() (all []*backend) {
+	if s.checker != nil {
+		all = append(all, s.checker)
 	}
-	if s.memory.wall = host.Now.UnixNano(); host.Down { // its program could not tell of a crash
-		s.endSessions()
+	for _, c := range s.sessions {
+		if c != nil {
+			all = append(all, c.backend)
+		}
 	}
-	if _, err = s.own(checkSlot, "SELECT setseed(0)"); err == nil {
-		rows, err = s.own(checkSlot, sql)
-	}
-	if b := s.backends[checkSlot]; b != nil && (lastingState.MatchString(sql) || !b.discard()) {
-		b.end()
-		s.backends[checkSlot] = nil
-	}
-	if errors.Is(err, errDied) {
-		s.fail(err)
-		return nil, nil
-	}
-	return rows, err
+	s.checker, s.sessions = nil, [slots]*session{}
+	return all
 }
 
-// endBackends is for a time without sessions.
-func (s *Server) endBackends() {
-	for n, b := range s.backends {
-		b.end()
-		s.backends[n] = nil
-	}
-}
+// endSessions rolls back what is in progress.
+func (s *Server) endSessions() { end(s.takeBackends()...) }

@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <pwd.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
@@ -19,19 +20,21 @@
 #include <time.h>
 #include <unistd.h>
 
-// These are as in memory_linux.go. The process IDs are above all real ones.
-enum { SLOTS = 102, FIRST_PID = 5000000, REAL_BACKEND = -1, MIGRATION = -2 };
-static const int64_t NEVER = INT64_MAX, MILLISECOND = 1000000, SECOND = 1000000000;
+// These are as in memory_linux.go.
+enum { SLOTS = 101, CHECK_SLOT = 0, FIRST_PID = 5000001, REAL_BACKEND = -1, MIGRATION = -2, ADMIN_BACKEND = -3 };
+static const int64_t NEVER = INT64_MAX, MICROSECOND = 1000, MILLISECOND = 1000000, SECOND = 1000000000;
 
 struct slot {
 	uint64_t signals; // that wait for the backend's turn
 	uint64_t random;
 	int64_t wake; // when it needs its next turn, on the monotonic clock
+	int64_t pid;
 };
 
 static struct memory {
-	int64_t loaded, wall, mono;
-	int64_t next; // what the next connection gets: the number of a slot, REAL_BACKEND or MIGRATION
+	int64_t loaded;
+	int64_t wall, mono, shown, host_wall, started;
+	int64_t next; // what the next connection gets: the number of a slot, REAL_BACKEND, MIGRATION or ADMIN_BACKEND
 	uint64_t migration_random;
 	struct slot slots[SLOTS];
 } *memory;
@@ -41,7 +44,17 @@ static struct slot *slot;               // of a backend that takes turns
 static uint64_t *random_state;          // of such a backend, or of a migration's, which has only the clocks and this
 static int gate;                        // its connection to the simulator
 static int64_t alarm_at = INT64_MAX;
-static void (*flush_statistics)(void);
+static bool is_hidden; // it is one of the simulator's own
+
+// These are the server's. They are null in other programs, which get this library too.
+typedef uintptr_t sql_function(void *call);
+extern struct builtin { unsigned oid; short arguments; bool strict, returns_set; const char *name; sql_function *run; }
+	fmgr_builtins[] __attribute__((weak));
+extern const int fmgr_nbuiltins __attribute__((weak));
+extern struct { int changes, pid; } *MyBEEntry __attribute__((weak)); // the start of a row of pg_stat_activity
+extern int64_t PgStartTime __attribute__((weak));
+extern sql_function clock_timestamp __attribute__((weak)), timeofday __attribute__((weak));
+void pgstat_force_next_flush(void) __attribute__((weak));
 
 // REAL is the function that one of these hides.
 #define REAL(f) ({ static __typeof__(f) *found; found ? found : (found = dlsym(RTLD_NEXT, #f)); })
@@ -52,15 +65,38 @@ static void after_fork_in_child(void) {
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	int64_t role = accepted;
 	accepted = REAL_BACKEND;
+	is_hidden = role == ADMIN_BACKEND || role == CHECK_SLOT;
 	if (role == MIGRATION) {
 		random_state = &memory->migration_random;
-	} else if (role != REAL_BACKEND) {
+	} else if (role >= 0) {
 		struct sockaddr_un address = {AF_UNIX, "../../gate"};
 		gate = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 		if (connect(gate, (struct sockaddr *)&address, sizeof address) != 0) _exit(1);
 		slot = &memory->slots[role];
 		random_state = &slot->random;
-		flush_statistics = dlsym(RTLD_DEFAULT, "pgstat_force_next_flush");
+	}
+	const int64_t year_2000 = 946684800 * SECOND;
+	if (random_state) PgStartTime = (memory->started - year_2000) / MICROSECOND;
+}
+
+// tick moves the wall clock past the last reading that SQL has taken with it. The server's own readings must not move it,
+// because their number depends on earlier runs.
+static void tick(void) {
+	if (!random_state) return;
+	if (memory->shown) memory->wall += MICROSECOND;
+	memory->shown = 1;
+}
+
+static uintptr_t ticking_clock_timestamp(void *call) { return tick(), clock_timestamp(call); }
+static uintptr_t ticking_timeofday(void *call) { return tick(), timeofday(call); }
+
+// replace_builtin changes a function of SQL.
+static void replace_builtin(sql_function *old, sql_function *new) {
+	uintptr_t page = sysconf(_SC_PAGESIZE);
+	for (struct builtin *f = fmgr_builtins; f < fmgr_builtins + fmgr_nbuiltins; f++) {
+		if (f->run != old) continue;
+		if (mprotect((void *)((uintptr_t)&f->run / page * page), page, PROT_READ | PROT_WRITE) != 0) abort();
+		f->run = new;
 	}
 }
 
@@ -73,6 +109,10 @@ __attribute__((constructor)) static void load(void) {
 	memory->loaded = 1;
 	prctl(PR_SET_PDEATHSIG, SIGKILL); // whichever process is killed, none below it is left
 	pthread_atfork(0, after_fork_in_parent, after_fork_in_child);
+	if (fmgr_builtins) {
+		replace_builtin(clock_timestamp, ticking_clock_timestamp);
+		replace_builtin(timeofday, ticking_timeofday);
+	}
 }
 
 // A segment that is marked for removal goes with its last process, however that ends.
@@ -119,6 +159,7 @@ static void await_turn(int timeout_ms) {
 
 // Each wait of a backend comes here: for its client, a lock, a notification or pg_sleep.
 int epoll_wait(int epoll, struct epoll_event *events, int most, int timeout_ms) {
+	if (is_hidden && MyBEEntry && MyBEEntry->pid == getpid()) MyBEEntry->pid = 0;
 	int ready = REAL(epoll_wait)(epoll, events, most, slot ? 0 : timeout_ms);
 	if (ready != 0 || timeout_ms == 0 || !random_state) return ready;
 	if (!slot) { // the clocks of a migration stand still, except while it sleeps
@@ -132,15 +173,26 @@ int epoll_wait(int epoll, struct epoll_event *events, int most, int timeout_ms) 
 
 // A signal to another backend waits for that one's turn.
 int kill(pid_t pid, int number) {
-	int n = abs(pid) - FIRST_PID;
-	if (n < 0 || n >= SLOTS) return REAL(kill)(pid, number);
+	if (abs(pid) < FIRST_PID) return REAL(kill)(pid, number);
+	struct slot *other = &memory->slots[(abs(pid) - FIRST_PID) % SLOTS];
+	if (other->pid != abs(pid)) return errno = ESRCH, -1;
 	if (number == 0) return 0;
-	if (&memory->slots[n] == slot) return raise(number);
-	__atomic_or_fetch(&memory->slots[n].signals, 1ULL << number, __ATOMIC_SEQ_CST);
+	if (other == slot) return raise(number);
+	__atomic_or_fetch(&other->signals, 1ULL << number, __ATOMIC_SEQ_CST);
 	return 0;
 }
 
-pid_t getpid(void) { return slot ? FIRST_PID + (slot - memory->slots) : REAL(getpid)(); }
+// A backend has cleaned up when it gets here. The simulator need not wait for its libraries' destructors, or for the kernel.
+void exit(int status) {
+	if (slot) {
+		close(gate);
+		_exit(status);
+	}
+	REAL(exit)(status);
+	__builtin_unreachable();
+}
+
+pid_t getpid(void) { return slot ? slot->pid : REAL(getpid)(); }
 
 int setitimer(__itimer_which_t which, const struct itimerval *value, struct itimerval *old) {
 	if (!slot) return REAL(setitimer)(which, value, old);
@@ -151,14 +203,14 @@ int setitimer(__itimer_which_t which, const struct itimerval *value, struct itim
 
 int gettimeofday(struct timeval *now, void *zone) {
 	if (!random_state) return REAL(gettimeofday)(now, zone);
-	if (flush_statistics) flush_statistics(); // or it sets an alarm for that, at a time that depends on earlier runs
+	if (slot) pgstat_force_next_flush(); // or it sets an alarm for that
 	*now = (struct timeval){memory->wall / SECOND, memory->wall % SECOND / 1000};
 	return 0;
 }
 
 int clock_gettime(clockid_t id, struct timespec *now) {
 	if (!random_state) return REAL(clock_gettime)(id, now);
-	int64_t reading = id == CLOCK_REALTIME ? memory->wall : memory->mono;
+	int64_t reading = id == CLOCK_REALTIME ? memory->wall : memory->mono + SECOND; // 0 means "not started"
 	*now = (struct timespec){reading / SECOND, reading % SECOND};
 	return 0;
 }
@@ -173,8 +225,24 @@ int RAND_bytes(unsigned char *bytes, int length) {
 	return 1;
 }
 
-// The extension uuid-ossp uses this function of libuuid.
+// OpenSSL's own generator is not used, so it need not be started in each backend.
+int RAND_status(void) { return random_state ? 1 : REAL(RAND_status)(); }
+int RAND_poll(void) { return random_state ? 1 : REAL(RAND_poll)(); }
+
+// The extension uuid-ossp uses these functions of libuuid.
 void uuid_generate_random(unsigned char *bytes) {
 	RAND_bytes(bytes, 16);
 	bytes[6] = (bytes[6] & 0x0f) | 0x40, bytes[8] = (bytes[8] & 0x3f) | 0x80;
+}
+
+void uuid_generate_time(unsigned char *bytes) {
+	const uint64_t since_1582 = 122192928000000000;
+	struct timeval now;
+	tick();
+	gettimeofday(&now, 0);
+	uint64_t time = since_1582 + (now.tv_sec * SECOND + now.tv_usec * MICROSECOND) / 100;
+	const int shifts[] = {24, 16, 8, 0, 40, 32, 56, 48};
+	uuid_generate_random(bytes); // for the clock sequence and the node
+	for (int i = 0; i < 8; i++) bytes[i] = time >> shifts[i];
+	bytes[6] |= 0x10, bytes[10] |= 0x01;
 }

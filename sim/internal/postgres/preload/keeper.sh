@@ -14,8 +14,11 @@ exec 4<&0 </dev/null
 # hooked runs a program in place of its subshell.
 hooked() { LD_PRELOAD=${home%/*}/hooks.so DRIFTLOCK_MEMORY=${home%/*}/memory exec "$@" 3>&- 4<&-; }
 
+# Text sorts by its bytes on every computer, and all letters have cases.
+ctype=$({ locale -a 2>/dev/null || echo C.UTF-8; } | grep -iE '^(C|en_US)\.utf-?8$' | head -n 1)
+
 # Transaction IDs and OIDs grow from run to run, and appear in the text of a deadlock. Their length at least stays the same.
-if (hooked "$bin/initdb" -D data -U app -A trust -E UTF8 --locale=C --no-sync --no-instructions >/dev/null) &&
+if (hooked "$bin/initdb" -D data -U app -A trust -E UTF8 --locale=C --lc-ctype="${ctype:-C}" --no-sync --no-instructions >/dev/null) &&
   "$bin/pg_resetwal" -D data -x 100663296 -o 100000000 >/dev/null; then
   hooked "$bin/postgres" -D data -k "$home" "$@" &
   server=$!

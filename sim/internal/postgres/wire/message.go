@@ -96,7 +96,22 @@ func (m Message) WithKey(secret uint32) Message {
 }
 
 // A ServerError is the content of an Error.
-type ServerError struct{ Severity, Code, Text string }
+type ServerError struct {
+	Severity, Code, Text string
+	routine              string // of the server, that has raised it
+}
+
+// IsOfComputer reports whether the server lacks disk space, memory or file descriptors, or has had an I/O error.
+func (e *ServerError) IsOfComputer() bool {
+	const diskFull, resources, memory, io = "53100", "53000", "53200", "58030"
+	switch {
+	case e.routine == "exec_stmt_raise": // the test's own PL/pgSQL imitates one
+		return false
+	case e.Code == memory:
+		return e.Text == "out of memory" // and not of shared memory, whose size is a setting
+	}
+	return e.Code == diskFull || e.Code == resources || e.Code == io
+}
 
 func (e *ServerError) Error() string { return fmt.Sprintf("%s %s: %s", e.Severity, e.Code, e.Text) }
 
@@ -114,6 +129,8 @@ func (m Message) Err() *ServerError {
 			e.Code = value
 		case 'M':
 			e.Text = value
+		case 'R':
+			e.routine = value
 		}
 	}
 	return e

@@ -1,0 +1,90 @@
+package postgres
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"driftlock/internal/model/date"
+	"driftlock/sim/internal/postgres/wire"
+)
+
+// This file runs the migration, and brings the database back to its result before each run. See preload/reset.c.
+
+// ownSettings returns those of one of the simulator's sessions. They override what a migration may have set.
+func ownSettings(database string) wire.Settings {
+	settings := wire.Settings{"user": role, "database": database, "default_transaction_isolation": "read committed"}
+	for _, timeout := range []string{"statement", "lock", "idle_session", "idle_in_transaction_session"} {
+		settings[timeout+"_timeout"] = "0"
+	}
+	return settings
+}
+
+// openAdmin opens the session that saves and restores the database. It runs in real time, and clients don't see it.
+func (s *Server) openAdmin() error {
+	s.memory.next = adminBackend
+	defer func() { s.memory.next = realBackend }()
+	conn, err := dial(s.socket())
+	if err != nil {
+		return err
+	}
+	s.admin = &client{conn: conn}
+	if err := s.admin.exchange(ownSettings("postgres").Packet()); err != nil {
+		return err
+	}
+	statements := []string{"CREATE DATABASE " + database}
+	for _, name := range []string{"save", "restore", "recover"} {
+		statements = append(statements, fmt.Sprintf("CREATE FUNCTION driftlock_%s() RETURNS void LANGUAGE c AS '%s'", name, s.path("reset.so")))
+	}
+	return s.admin.exec(statements...)
+}
+
+// administer calls a function of preload/reset.c.
+func (s *Server) administer(function string) error {
+	err := s.admin.exec("SELECT public.driftlock_" + function + "()")
+	if refusal, ok := errors.AsType[*wire.ServerError](err); err != nil && (!ok || refusal.Severity != "ERROR") {
+		return fmt.Errorf("%w: %w", errDied, err)
+	}
+	return err
+}
+
+// migrate runs the migration, and saves its result. It has a clock that stands still and seeded randomness, so the rows
+// that it inserts are the same in each process.
+func (s *Server) migrate(migrate func(dsn string) error) error {
+	if err := os.Symlink(s.socket(), s.path(socketName)); err != nil {
+		return err
+	}
+	s.memory.clocks = startedAt(date.Usual)
+	s.memory.next = migration
+	if err := migrate(dsnOf(s.root)); err != nil {
+		return fmt.Errorf("the migration has failed: %w", err)
+	}
+	if err := os.Remove(s.path(socketName)); err != nil { // its pool may still try to connect
+		return err
+	}
+	// The first session after a change of the catalogs writes a cache, which each run would otherwise have to.
+	if err := execAt(s.socket()); err != nil {
+		return fmt.Errorf("the migration has left no database that clients can use: %w", err)
+	}
+	s.memory.next = realBackend
+	if err := s.administer("save"); err != nil {
+		return fmt.Errorf("the result of the migration cannot be saved: %w", err)
+	}
+	return nil
+}
+
+// reset is called before each run.
+func (s *Server) reset() error {
+	s.memory.clocks = startedAt(date.Usual)
+	s.opened, s.isDirty = [slots]int{}, false
+	return s.administer("restore")
+}
+
+// recoverFromCrash does what a crash and the next start do, if the host's program has ended without a shutdown.
+func (s *Server) recoverFromCrash() {
+	if s.isDirty {
+		s.isDirty = false
+		s.endSessions()
+		s.fail(s.administer("recover"))
+	}
+}
