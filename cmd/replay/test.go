@@ -30,6 +30,9 @@ own package variables.
 The Go installation is not changed. The first run compiles the standard library and your
 dependencies again. The overlay is kept in the user's cache folder, or in DRIFTLOCK_CACHE.
 
+A version of Go with which Driftlock is not tested is refused. DRIFTLOCK_UNTESTED_GO=1
+tries it, after a self-test of the scheduler and of repetition.
+
 The exit status is that of "go test".`,
 		Example: `  {replay} test ./...
   {replay} test -race -run TestWorker ./worker -rapid.checks=10000
@@ -53,6 +56,13 @@ func runGoTest(cmd *cobra.Command, args []string) error {
 	build, err := overlay.Prepare(dir)
 	if err != nil {
 		return err
+	}
+	if build.Untested != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Driftlock is not tested with %s. Running the self-test of machines.\n", build.Untested)
+		if err := build.SelfTest(dir); err != nil {
+			return err
+		}
+		fmt.Fprintln(cmd.ErrOrStderr(), "The self-test passed.")
 	}
 	build.Env = append(build.Env, cmdline.ReplayVariable+"="+self())
 	if len(args) > 0 && hasGoFlag(args[:1], "env") {

@@ -19,6 +19,10 @@ type Build struct {
 	Flags   []string // -overlay, and -toolexec unless GOFLAGS has the user's own
 	Env     []string // more variables; a downloaded toolchain needs some
 	goflags string   // the user's
+	release string   // such as "go1.26"
+
+	// Untested is the version of Go, if the edits are not tested with it. Then call SelfTest before any other test.
+	Untested string
 }
 
 // A toolchain is what "go env" says.
@@ -36,12 +40,16 @@ func Prepare(dir string) (*Build, error) {
 	}
 	files, err := generate(tools.GOROOT, version, func(int) string { return "true" })
 	if err != nil {
-		return nil, fmt.Errorf("the source of %s in %s is not as expected; update Driftlock, or choose another Go: %w",
+		return nil, fmt.Errorf("the source of %s in %s is not as expected; update Driftlock, or choose another Go:\n%w",
 			tools.GOVERSION, tools.GOROOT, err)
 	}
 	build, err := tools.build(files)
 	if err != nil {
 		return nil, err
+	}
+	build.release = version
+	if !slices.Contains(versions, version) {
+		build.Untested = tools.GOVERSION
 	}
 	return build, build.addWrapper(tools)
 }
@@ -99,13 +107,17 @@ func findToolchain(dir string) (tools toolchain, err error) {
 	return tools, err
 }
 
-// release returns "go1.26" for go1.26.8, or an error if the edits are not tested with that release.
+// untestedVariable is the setting with which a user tries a release that is not among the versions.
+const untestedVariable = "DRIFTLOCK_UNTESTED_GO"
+
+// release returns "go1.26" for go1.26.8. It refuses a release with which the edits are not tested, unless the user
+// wants to try it.
 func (t toolchain) release() (string, error) {
 	version := regexp.MustCompile(`^go\d+\.\d+`).FindString(t.GOVERSION)
-	if !slices.Contains(versions, version) {
-		return "", fmt.Errorf("machines work with %s, and this is %s: update Driftlock, "+
-			`choose one of those with GOTOOLCHAIN, or use "go test", in which package time does not drift`,
-			strings.Join(versions, " and "), t.GOVERSION)
+	if !slices.Contains(versions, version) && os.Getenv(untestedVariable) != "1" {
+		return "", fmt.Errorf("machines are tested with %s, and this is %s. Set %s=1 to try it after a self-test, "+
+			"or update Driftlock. If your go.mod allows a tested version, GOTOOLCHAIN can choose it",
+			strings.Join(versions, " and "), t.GOVERSION, untestedVariable)
 	}
 	return version, nil
 }

@@ -48,7 +48,7 @@ func TestEachEditIsNeeded(t *testing.T) {
 	build, err := tools.build(files)
 	must(t, err)
 	binary := filepath.Join(t.TempDir(), "machines.test")
-	succeed(t, build.Command("test", "-vet=off", "-c", "-o", binary, "driftlock/sim/internal/scheduler"))
+	succeed(t, build.Command("test", "-vet=off", "-c", "-o", binary, schedulerPackage))
 	without := func(ctx context.Context, n int, test string) *exec.Cmd {
 		cmd := exec.CommandContext(ctx, binary, "-test.v", "-test.run=^"+test+"$")
 		cmd.Env = []string{fmt.Sprintf("E=%03d", n), "TMPDIR=" + filepath.Dir(binary)}

@@ -34,15 +34,19 @@ type sources map[string]string
 // generate returns the edited and added files. Condition returns what $on stands for in the nth edit.
 func generate(goroot, version string, condition func(n int) string) (sources, error) {
 	files := sources{}
+	var misfits []error
 	n := 0
 	for _, p := range purposes(version) {
 		for _, e := range p.edits {
 			e.with = strings.ReplaceAll(e.with, "$on", condition(n))
 			if err := files.apply(goroot, e); err != nil {
-				return nil, fmt.Errorf("%w\nThe edit is needed for this: %s", err, p.reason)
+				misfits = append(misfits, fmt.Errorf("%w\n\tThe edit is needed for this: %s", err, p.reason))
 			}
 			n++
 		}
+	}
+	if len(misfits) > 0 {
+		return nil, errors.Join(misfits...)
 	}
 	entries, err := added.ReadDir("added")
 	if err != nil {

@@ -42,18 +42,28 @@ func TestEditsKeepLineNumbers(t *testing.T) {
 }
 
 func TestUnknownGoIsRefused(t *testing.T) {
+	t.Setenv(untestedVariable, "0")
 	for version, known := range map[string]bool{
 		"go1.26.0": true, "go1.27rc1": true, "go1.26.8 X:nodwarf5": true,
 		"go1.25.3": false, "go1.99.0": false, "go1.260": false, "devel +abc": false,
 	} {
 		_, err := toolchain{GOVERSION: version}.release()
-		if (err == nil) != known || err != nil && !strings.Contains(err.Error(), version) {
+		if (err == nil) != known || err != nil && !strings.Contains(err.Error(), version+". Set DRIFTLOCK_UNTESTED_GO=1") {
 			t.Errorf("%s: %v", version, err)
 		}
 	}
 	for _, text := range []string{"", "anchor anchor"} {
 		if err := (sources{"a/b.go": text}).apply("", edit{"a/b.go", "anchor", "@"}); err == nil {
 			t.Errorf("%q was edited", text)
+		}
+	}
+}
+
+func TestEachEditThatDoesNotFitIsNamed(t *testing.T) {
+	_, err := generate(t.TempDir(), "go1.99", func(int) string { return "true" })
+	for _, p := range purposes("go1.99") {
+		if err == nil || !strings.Contains(err.Error(), p.reason) {
+			t.Errorf("the error does not say %q", p.reason)
 		}
 	}
 }

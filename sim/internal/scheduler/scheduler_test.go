@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 )
 
@@ -108,6 +109,7 @@ func TestPolling(t *testing.T) {
 }
 
 func TestEndlessLoops(t *testing.T) {
+	testkit.Slow(t)
 	wantError(t, ErrSpin, "TestEndlessLoops", func() {
 		for end := time.Now().Add(time.Minute); time.Now().Before(end); {
 		}
