@@ -28,9 +28,6 @@ func MessageOf(e *history.Event) Message {
 	return m
 }
 
-// IsDeparture reports whether a request, a reply or a TCP segment leaves its machine with the event.
-func IsDeparture(e *history.Event) bool { return departures.has(e) }
-
 // Arrival returns the true time at which what departs arrives, or history.LostOnWay or history.RefusedByHost.
 func Arrival(e *history.Event) int64 { return departures.must(e).Value }
 

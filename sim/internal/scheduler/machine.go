@@ -147,13 +147,13 @@ func TrueTime(t time.Time) (at int64, ok bool) {
 	return clock.Reach(now, clock.At(now)+left), true
 }
 
-// Suspended implements suspend.Machine.
+// Suspended implements simhook.Machine.
 func (m *Machine) Suspended() time.Duration {
 	now := m.scheduler.Now()
 	return time.Duration(m.Boot.At(now) - m.Mono.At(now))
 }
 
-// Awake implements suspend.Machine.
+// Awake implements simhook.Machine.
 func (m *Machine) Awake(d time.Duration) time.Duration {
 	now := m.scheduler.Now()
 	end := m.Boot.Reach(now, m.Boot.At(now)+min(int64(d), Never/2))

@@ -5,8 +5,8 @@ import (
 	"driftlock/sim/internal/endpoint"
 )
 
-// A Protocol executes the requests of one server's connections. Package simredis has the
-// protocol of Redis.
+// A Protocol executes the requests of one server's connections. That of Redis is in package
+// redis/server, and simredis.New returns it.
 type Protocol interface {
 	// Split returns how many bytes at the beginning of b are whole requests, whether these only
 	// prepare the connection, and a text about them for the history.
