@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
@@ -27,4 +28,7 @@ func TestNoMargin(t *testing.T) {
 	child.Fails(t, func() { oneLeader(t, 0) }, "two-holders", child.ReportIn(t, "../../../docs/peers.md"))
 }
 
-func TestMargin(t *testing.T) { oneLeader(t, 100*time.Millisecond) }
+func TestMargin(t *testing.T) {
+	testkit.Long(t)
+	oneLeader(t, 100*time.Millisecond)
+}

@@ -24,7 +24,7 @@ func pages(t *testing.T) []string {
 	if len(files) == 0 {
 		t.Fatalf("no pages: %v", err)
 	}
-	return append(files, "README.md", "CONTRIBUTING.md", "cmd/rivals/README.md")
+	return append(files, "README.md", "CONTRIBUTING.md", "cmd/bench/rivals/README.md")
 }
 
 func readText(t *testing.T, file string) string {

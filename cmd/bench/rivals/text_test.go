@@ -1,13 +1,13 @@
 package rivals
 
 const head = "# Other lock clients in the simulator\n" + `
-This report compares driftlock with redsync v4.18 (with its defaults, and with ` + "`" + `WithFailFast` + "`" + `) and redislock v0.9. All of them run in the simulator. redsync and redislock use real go-redis v9.23 clients, which talk to simulated Redis servers. ` + "`" + `go test . -update` + "`" + ` in ` + "`" + `cmd/rivals` + "`" + ` writes the report, and ` + "`" + `go test .` + "`" + ` checks it.
+This report compares driftlock with redsync v4.18 (with its defaults, and with ` + "`" + `WithFailFast` + "`" + `) and redislock v0.9. All of them run in the simulator. redsync and redislock use real go-redis v9.23 clients, which talk to simulated Redis servers. ` + "`" + `go test . -update` + "`" + ` in ` + "`" + `cmd/bench/rivals` + "`" + ` writes the report, and ` + "`" + `go test .` + "`" + ` checks it.
 
 **Settings.** We follow the documentation of each library: the defaults of redsync (32 tries, 50–250 ms apart, a drift factor of 1 %, a timeout of 5 % of the TTL), the default timeouts and retries of go-redis, and one server for redislock. Three things differ, so that each run gives the same result again. The values of the keys and the retry delays are random numbers from the simulator, with the same distributions. go-redis does not pause between retries. Its connection pools are larger. We did not test for starvation, because that depends on the retry settings.
 
 **How long a lock is trusted.** For redsync we trust the lock until ` + "`" + `Until()` + "`" + `. redislock gives no deadline, so we count the TTL from before the call.
 
-**What counts as a failure.** [This table](../../docs/replay.md#invariants) explains names such as ` + "`" + `two-holders` + "`" + `. Two cases are less obvious:
+**What counts as a failure.** [This table](../../../docs/replay.md#invariants) explains names such as ` + "`" + `two-holders` + "`" + `. Two cases are less obvious:
 
 - redsync extends a lock even after ` + "`" + `Until()` + "`" + `, if the servers still have the keys. We count that as ` + "`" + `wrong-result` + "`" + `, because the lock had ended in between.
 - redislock can return a lock whose TTL ran out during the call. That is ` + "`" + `wrong-result` + "`" + ` too.
@@ -29,7 +29,7 @@ We saw each of these on real servers first. The file repeats it in the simulator
 This command runs a file with the lock that fails in it, and prints each step:
 
 ` + "```" + `
-cd cmd/rivals
+cd cmd/bench/rivals
 DRIFTLOCK_SCENARIO=testdata/own-set-resent.json go test -v -run TestScenario .
 ` + "```" + `
 
@@ -37,7 +37,7 @@ DRIFTLOCK_SCENARIO=testdata/own-set-resent.json go test -v -run TestScenario .
 
 ## Known failures of locks
 
-The scenarios are in [internal/catalog](../../internal/catalog). Each file says what happens in it. Some files are about a lock with a bug; here, driftlock, redsync and redislock take its place. The table leaves out scenarios in which every lock held, but its last two rows count them.
+The scenarios are in [internal/catalog](../../../internal/catalog). Each file says what happens in it. Some files are about a lock with a bug; here, driftlock, redsync and redislock take its place. The table leaves out scenarios in which every lock held, but its last two rows count them.
 
 - **Brackets:** the scenario breaks an assumption that the lock relies on, so this is not the lock's fault. Whether clocks drift too much is judged by each lock's own allowance: 1 % of the TTL for redsync, nothing for redislock.
 - **†:** this row is easier for redsync and redislock, so the last two rows don't count it. Both use package ` + "`" + `time` + "`" + `, which is always right here, so they are spared faults of the client's clock. They also have no fencing tokens and no automatic renewal, and run without them.

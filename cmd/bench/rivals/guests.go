@@ -1,6 +1,6 @@
 // Package rivals runs other lock clients for Go in the simulator, set up as their users would
-// do it, and reports which promises they break. The report is README.md. The package is a
-// separate module, so that driftlock doesn't depend on these clients.
+// do it, and reports which promises they break. The report is README.md. The package is in the
+// module of bench, so that driftlock doesn't depend on these clients.
 //
 //	go test .                      checks that the report is still true
 //	DRIFTLOCK_LONG=1 go test .     also repeats its searches
