@@ -6,6 +6,7 @@ exec </dev/null
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 export RAPID_SEED=${RAPID_SEED:-1} # property tests draw the same cases in each run
+export DRIFTLOCK_THOROUGH=1
 
 say() { printf '\n== %s\n' "$*"; }
 
@@ -16,6 +17,46 @@ step() {
   say "$name"
   "$@"
   echo "   $((SECONDS - begin)) s"
+}
+
+results=() # the rows of the table
+failures=0
+readonly skipped=77
+
+# attempt NAME COMMAND...: a step after whose failure the script goes on. It runs in a subshell, and sets result.
+attempt() {
+  local name=$1 begin=$SECONDS status
+  shift
+  say "$name"
+  # Within "if" or "||", bash would ignore a failure of any command of the step but its last.
+  set +e
+  (set -e; "$@")
+  status=$?
+  set -e
+  case $status in
+    0) result=passed ;;
+    "$skipped") result=skipped ;;
+    *) result=FAILED failures=$((failures + 1)) ;;
+  esac
+  results+=("$(printf '%-32s %-8s %6d s' "$name" "$result" $((SECONDS - begin)))")
+}
+
+# skip REASON: ends an attempt that cannot be made here.
+skip() {
+  echo "skipped: $1"
+  exit $skipped
+}
+
+# table: prints how each attempt has ended, and fails if one has failed.
+table() {
+  say "$failures of ${#results[@]} steps failed, in $SECONDS s"
+  printf '%s\n' "${results[@]}"
+  [ $failures = 0 ]
+}
+
+# not_empty COMMAND...: runs tests that -run picks for a special treatment, and fails if a new name has left none.
+not_empty() {
+  "$@" | awk '{ print } /no tests to run/ { empty = 1 } END { exit empty }'
 }
 
 # missing COMMAND...: those that are not on the PATH.
@@ -58,7 +99,7 @@ tools() {
 }
 
 # modules: the folders of the nested modules.
-modules() { find . -mindepth 2 -name go.mod -not -path '*/testdata/*' -exec dirname {} \; | sort; }
+modules() { find . -mindepth 2 -name go.mod -not -path '*/testdata/*' -exec dirname {} \; | cut -c3- | sort; }
 
 # test_module FOLDER [FLAG...]: runs the tests of a nested module, on machines if it has replay as a tool.
 test_module() {
@@ -74,5 +115,5 @@ on_machines() {
   packages=$(go list -test -f "{{range .Deps}}{{if eq . \"$gate\"}}{{$.ImportPath}}{{end}}{{end}}" ./... | sed -n 's/\.test$//p')
   [ -n "$packages" ] || { echo "no test imports $gate" >&2; return 1; }
   # shellcheck disable=SC2086 # one word for each package
-  DRIFTLOCK_THOROUGH=1 go run ./cmd/replay test -vet=off "$@" $packages
+  go run ./cmd/replay test -vet=off "$@" $packages
 }

@@ -15,7 +15,7 @@ jobs:
   check:
     runs-on: ubuntu-latest
     container: golang:1.26-bookworm # the scripts install Debian's packages
-    timeout-minutes: 300
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
         with:
@@ -31,5 +31,44 @@ jobs:
           key: go-${{ hashFiles('**/go.sum') }}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: bash .ci/run
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: bash .ci/long
+
+  long-steps:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    outputs:
+      steps: ${{ steps.list.outputs.steps }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        shell: bash
+        run: |
+          steps=$(bash .ci/long --list | jq -Rcn '[inputs]')
+          echo "steps=$steps" >>"$GITHUB_OUTPUT"
+
+  # Each week. The step untested_go tries the release candidate of the next Go.
+  long:
+    needs: long-steps
+    strategy:
+      fail-fast: false
+      matrix:
+        step: ${{ fromJSON(needs.long-steps.outputs.steps) }}
+    runs-on: ubuntu-latest
+    container: golang:1.26-bookworm
+    timeout-minutes: 200
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - uses: actions/cache/restore@v4
+        with:
+          path: |
+            /go/pkg/mod
+            ~/.cache/go-build
+          key: go-${{ hashFiles('**/go.sum') }}
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: bash .ci/long "$STEP"
+        env:
+          STEP: ${{ matrix.step }}

@@ -1,0 +1,48 @@
+package repotest
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestLongGoesOnAndEndsWithATable(t *testing.T) {
+	const script = `. .ci/steps.sh
+		broken() { false; echo "this line must not run"; }
+		attempt first broken
+		attempt second skip "not here"
+		attempt third not_empty echo "ok  x  0.1s [no tests to run]"
+		attempt fourth not_empty echo fine
+		table`
+	const want = `== first
+
+== second
+skipped: not here
+
+== third
+ok  x  0.1s [no tests to run]
+
+== fourth
+fine
+
+== 2 of 4 steps failed, in N s
+first FAILED N s
+second skipped N s
+third FAILED N s
+fourth passed N s`
+	out := machine{t: t, dir: "."}.run(script, 1)
+	if got := regexp.MustCompile(`\d+ s\b`).ReplaceAllString(out, "N s"); squeeze(got) != squeeze(want) {
+		t.Errorf("got\n%s\nwant\n%s", out, want)
+	}
+}
+
+func TestLongKnowsItsSteps(t *testing.T) {
+	repository := machine{t: t, dir: "."}
+	repository.run("bash .ci/long systems nonsense", 2, `there is no step "nonsense"`)
+	script := readText(t, ".ci/long")
+	for _, step := range strings.Fields(repository.run("bash .ci/long --list", 0, "untested_go", "examples/postgres")) {
+		if !strings.Contains(script, "\n"+step+"() ") {
+			repository.run("test -e "+step+"/go.mod", 0)
+		}
+	}
+}
