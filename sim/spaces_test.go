@@ -15,7 +15,7 @@ import (
 // TestNothingBreaksInTame: with every class of faults, but none beyond the assumptions, no
 // promise breaks, except for stale-write if fencing tokens got lost.
 func TestNothingBreaksInTame(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	seeds := runs(t, 3000)
 	r := NewRunner()

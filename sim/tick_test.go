@@ -14,7 +14,7 @@ import (
 // for each tick, whatever else happens within the limits of the lock. If the clocks are further
 // apart, two of them may run it.
 func TestOncePerTickInAnyScenario(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	twice := 0
 	for seed := range uint64(500) {

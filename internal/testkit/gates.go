@@ -25,10 +25,13 @@ func Slow(t testing.TB) {
 // Thorough skips a test that is too slow for each "go test ./...". Both .ci/run and .ci/long run it.
 func Thorough(t testing.TB) {
 	t.Helper()
-	if os.Getenv("DRIFTLOCK_THOROUGH") == "" && !IsLong() {
+	if !IsThorough() {
 		Skip(t, "thorough tests: set DRIFTLOCK_THOROUGH=1")
 	}
 }
+
+// IsThorough reports whether such tests are wanted.
+func IsThorough() bool { return os.Getenv("DRIFTLOCK_THOROUGH") != "" || IsLong() }
 
 // Long skips a test that only .ci/long runs, because it takes minutes or compiles much.
 func Long(t testing.TB) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -92,6 +93,7 @@ func TestThousandsOfFaultsTakeFewExperiments(t *testing.T) {
 }
 
 func TestThousandsOfCausesStopAtTheBound(t *testing.T) {
+	testkit.Thorough(t)
 	sc := scenario.Plain(1, 1)
 	for i := range 2000 {
 		at := clock.Duration(i+1) * 1e6

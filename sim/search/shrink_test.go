@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"driftlock/internal/testkit"
 )
 
 const (
@@ -72,6 +74,7 @@ func inTime(t *testing.T, sc scenario.Scenario, keep scenario.Invariant) bool {
 
 // TestShrinkCatalogue shrinks every scenario of the catalogue, for each promise that it breaks.
 func TestShrinkCatalogue(t *testing.T) {
+	testkit.Thorough(t)
 	t.Parallel()
 	files, err := filepath.Glob("../../internal/catalog/*.json")
 	if err != nil || len(files) == 0 {

@@ -122,7 +122,7 @@ func compare(t *testing.T, got []string) {
 
 // TestLockOverGoRedis runs the lock with its real transport and go-redis, on simulated servers.
 func TestLockOverGoRedis(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	work := func(p *world.Process) {
 		var nodes []redlock.Node
 		for _, c := range simredis.Clients(p) {

@@ -24,7 +24,9 @@ var progressLine = regexp.MustCompile(`(?m)^.*still searching after.*\n`)
 // commands print with the page.
 func TestDocs(t *testing.T) {
 	machines.Exclude(t)
-	testkit.Slow(t)
+	if !*update {
+		testkit.Thorough(t)
+	}
 	t.Parallel()
 	const page = "../../docs/tutorial.md"
 	m := &module{t, t.TempDir()}

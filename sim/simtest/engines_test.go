@@ -61,7 +61,7 @@ func eventsOf(h *sim.History, v *sim.Verdict) []string {
 // TestEnginesAgree runs scenarios of every space on both engines: 10,000 with DRIFTLOCK_LONG=1.
 func TestEnginesAgree(t *testing.T) {
 	machines.Exclude(t)
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	each := uint64(20)
 	if raced() {
 		each = 1

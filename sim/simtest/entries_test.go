@@ -136,7 +136,7 @@ func TestEntryChild(t *testing.T) {
 }
 
 func TestEntryPointsAgree(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	for _, c := range entryCases {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

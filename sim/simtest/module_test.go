@@ -121,7 +121,7 @@ var (
 // TestModuleOfYourOwn does what somebody does who tests a lock or a service of their own.
 func TestModuleOfYourOwn(t *testing.T) {
 	machines.Exclude(t)
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	m := yours(t)
 	t.Run("lock", func(t *testing.T) { t.Parallel(); m.in(t).ownLock() })

@@ -156,7 +156,7 @@ func onMajority(work time.Duration) sim.Workload {
 
 // TestBugsFoundWithOneLine: each bug is found within 100 scenarios, and gets the advice that fits it.
 func TestBugsFoundWithOneLine(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	const ttl = 5 * time.Second
 	deletesBlindly := func(l *setNX) {
 		time.Sleep(2 * ttl)

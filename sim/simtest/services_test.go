@@ -204,7 +204,7 @@ func scenarioCount(short, long int) int {
 
 // TestCorrectServices: correct services pass, and their tests show something.
 func TestCorrectServices(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	passes := func(name string, w sim.Workload, long int, opts ...sim.Option) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -75,7 +75,7 @@ func another(p *sim.Process) {
 // TestCorrectCodeHolds: if scenarios contain only what the lock must withstand, correct code
 // fails with no seed, whatever TTL it uses.
 func TestCorrectCodeHolds(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	for _, c := range []struct {
 		name  string
 		sp    sim.Space

@@ -53,7 +53,7 @@ func TestDrawnScenarios(t *testing.T) {
 // TestGeneratedScenarios: every seed gives a valid scenario, which depends only on the seed and
 // the space.
 func TestGeneratedScenarios(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	for _, sp := range append(Spaces(), Drift(200*clock.PPM)) {
 		texts := map[string]bool{}

@@ -20,15 +20,20 @@ var update = flag.Bool("update", false, "rewrite testdata/hashes.txt")
 
 // TestHashes compares what the simulator does now with testdata/hashes.txt. That file has a
 // hash of the history of each scenario in the catalogue, and of 1,000 seeds of each space, 100
-// in a line. A change that only moves or deletes code must not change it. If the simulator is
-// meant to behave differently, run
+// in a line, of which only a thorough run compares more than the first. A change that only moves
+// or deletes code must not change it. If the simulator is meant to behave differently, run
 //
 //	go test ./internal/testkit/repotest -run TestHashes -update
 func TestHashes(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	const file = "testdata/hashes.txt"
-	got := hashes(t)
+	whole := testkit.IsThorough() || *update
+	seeds := uint64(100)
+	if whole {
+		seeds = 1000
+	}
+	got := hashes(t, seeds)
 	if *update {
 		if err := os.WriteFile(file, []byte(strings.Join(got, "")), 0o644); err != nil {
 			t.Fatal(err)
@@ -44,13 +49,13 @@ func TestHashes(t *testing.T) {
 			t.Errorf("not in %s: %s", file, line)
 		}
 	}
-	if len(got) != len(want)-1 {
+	if whole && len(got) != len(want)-1 {
 		t.Errorf("%s has %d lines, want %d", file, len(want)-1, len(got))
 	}
 }
 
-// hashes returns the lines of testdata/hashes.txt.
-func hashes(t *testing.T) (lines []string) {
+// hashes returns the lines of testdata/hashes.txt, for so many seeds of each space.
+func hashes(t *testing.T, seeds uint64) (lines []string) {
 	r := sim.NewRunner()
 	defer r.Close()
 	run := func(sc sim.Scenario) history.Hash {
@@ -72,7 +77,7 @@ func hashes(t *testing.T) (lines []string) {
 		lines = append(lines, fmt.Sprintf("%s %v\n", strings.TrimSuffix(filepath.Base(file), ".json"), run(sc)))
 	}
 	for _, space := range space.Spaces() {
-		for first := uint64(1); first <= 1000; first += 100 {
+		for first := uint64(1); first <= seeds; first += 100 {
 			sum := fnv.New64a()
 			for seed := first; seed < first+100; seed++ {
 				binary.Write(sum, binary.BigEndian, uint64(run(sim.Generate(space, seed))))

@@ -15,7 +15,7 @@ var shownReport = regexp.MustCompile("(?s)```\n(With: .*?)```")
 // property test, which must print the report shown. To use the build cache, it takes this folder for the repository;
 // TestInstall takes a commit. The tests of cmd/replay check what README.md shows of replay.
 func TestReadme(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	root, err := filepath.Abs(".")
 	if err != nil {

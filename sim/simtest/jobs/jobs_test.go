@@ -89,7 +89,7 @@ func TestPlanted(t *testing.T) {
 // TestFindsIt: Check finds a job that runs twice, makes the scenario small, and repeats the
 // failure from its file.
 func TestFindsIt(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	binary, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
