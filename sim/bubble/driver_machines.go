@@ -30,6 +30,8 @@ type machineDriver struct {
 	peers  *peers // nil until code listens, or dials a machine
 	onStep func()
 
+	commitDelay func(caller *world.Process, call int) time.Duration
+
 	variables *variables.Set // that each program has for itself, or nil
 }
 

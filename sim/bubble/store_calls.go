@@ -3,12 +3,14 @@ package bubble
 import (
 	"context"
 	"fmt"
+	"net"
 	"time"
 
 	"driftlock/internal/model/date"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/supervision"
+	"driftlock/sim/world"
 )
 
 // This file records the calls on a connection to a store. A reply is recorded when the store sends it, because a statement
@@ -91,6 +93,30 @@ func (calls *storeCalls) read() {
 	for _, finish := range unread {
 		finish()
 	}
+}
+
+// OnCommit implements supervision.Supervisor.
+func (d *machineDriver) OnCommit(delay func(*world.Process, int) time.Duration) {
+	d.commitDelay = delay
+}
+
+// Commits implements supervision.Program. The store works on the oldest call that it has not answered.
+func (p process) Commits(client net.Addr) <-chan struct{} {
+	address, _ := client.(*net.TCPAddr)
+	w, s := p.d.w, p.acquirePeers().dialled[address]
+	if w.History.Closed || s == nil || s.calls == nil || len(s.calls.open) == 0 || s.calls.open[0].answered == nil {
+		return nil
+	}
+	n := s.calls.open[0].n
+	delay := p.d.commitDelay(s.p, n)
+	if delay == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("has executed the %s of %s, and commits it %v later", w.History.Calls[n].Name, s.kernel.Client.Conf.Name, delay)
+	w.Record(p.p, history.Event{Kind: history.Noted}, "", "", text)
+	due := make(chan struct{})
+	w.Schedule(p.d.Now()+int64(delay), func() { close(due) })
+	return due
 }
 
 // Store implements supervision.Program.

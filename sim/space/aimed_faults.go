@@ -75,7 +75,7 @@ func (sp *Space) editsSpare(sc scenario.Scenario, a scenario.Aimed, at clock.Dur
 	}
 	sc = sc.Clone()
 	kind := fault.Aimed(a.Kind)
-	if kind.OnMessage() {
+	if kind.Like == "" { // a late commit is like a late request
 		return sp.editsSpareMessage(sc, a)
 	}
 	f := scenario.Fault{Kind: kind.Like, On: a.On, At: at, For: a.For}

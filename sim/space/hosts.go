@@ -49,7 +49,19 @@ func (d *draft) hosts() {
 			cut := network.Cut{From: []string{d.client(label)}, To: []string{name}}
 			d.sc.Network.Cuts = append(d.sc.Network.Cuts, d.forAWhile(label, cut))
 		}
+		if c.Store != "" && d.sp.allowsAimed(fault.LateCommit) && d.has(fault.LateCommit, 3) {
+			d.lateCommits(name + "." + fault.LateCommit)
+		}
 		d.sc.Clients = append(d.sc.Clients, c)
+	}
+}
+
+// lateCommits draws a few. Many are a client's first, because its code may be done long before any other instant.
+func (d *draft) lateCommits(label string) {
+	for i := range d.Int(label+".count", 1, 3) {
+		label := fmt.Sprint(label, ".", i)
+		from := pick(d, label+".from", d.instant(label), 0)
+		d.sc.Aimed = append(d.sc.Aimed, scenario.Aimed{Kind: fault.LateCommit, On: d.client(label), From: from, For: d.length(label)})
 	}
 }
 

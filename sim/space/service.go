@@ -59,6 +59,7 @@ var serviceClasses = []class{
 	{fault.Loading, "servers load their data", "nodes"},
 	{fault.ReadOnly, "servers take themselves for replicas", "nodes"},
 	{fault.OOM, "servers have no memory left", "nodes"},
+	{fault.LateCommit, "a database commits late", ""},
 }
 
 var (

@@ -49,12 +49,37 @@ func TestServiceEndsItsFaults(t *testing.T) {
 		}
 	}
 	for _, kind := range append([]string{"start", fault.Crash, fault.Pause}, serviceNames...) {
-		if !seen[kind] {
+		if !seen[kind] && kind != fault.LateCommit { // that needs a store
 			t.Errorf("no scenario has %s", kind)
 		}
 	}
 	if seen[fault.Suspend] {
 		t.Error("a suspend was not asked for")
+	}
+}
+
+func TestLateCommits(t *testing.T) {
+	isLateCommit := func(a scenario.Aimed) bool { return a.Kind == fault.LateCommit }
+	for name, c := range map[string]struct {
+		sp    Space
+		store string
+		want  bool
+	}{
+		"service":   {Service(), "PostgreSQL 15", true},
+		"alone":     {Service().Calm().With(fault.LateCommit), "PostgreSQL 15", true},
+		"no store":  {Service(), "", false},
+		"calm":      {Service().Calm(), "PostgreSQL 15", false},
+		"by name":   {Service().Without(fault.LateCommit), "PostgreSQL 15", false},
+		"no delays": {Service().Without("slow"), "PostgreSQL 15", false},
+	} {
+		sp, drawn := c.sp.Hosts("db"), false
+		sp.stores = map[string]string{"db": c.store}
+		for seed := range uint64(100) {
+			drawn = drawn || slices.ContainsFunc(Generate(sp, seed).Aimed, isLateCommit)
+		}
+		if admitted := sp.allowsAimed(fault.LateCommit); drawn != c.want || c.store != "" && admitted != c.want {
+			t.Errorf("%s: drawn: %t, may be aimed: %t, want %t", name, drawn, admitted, c.want)
+		}
 	}
 }
 

@@ -53,6 +53,8 @@ func (sp *Space) missing(sc *scenario.Scenario) []string {
 			return true
 		case name == "fence", name == "exit": // they are about steps
 			return false
+		case name == fault.LateCommit:
+			return slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Kind == fault.LateCommit })
 		case name == "alias":
 			return slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Alias != "" })
 		}

@@ -80,11 +80,11 @@ func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(s
 	for i := range w.calls.aims {
 		a := &w.calls.aims[i]
 		n := slices.IndexFunc(calls, func(c history.Call) bool { return w.waitsFor(a, p, &c) })
-		if n < 0 {
+		if n < 0 || a.kind.Victim == fault.Commit { // see delayCommit
 			continue
 		}
 		if a.struckAt < 0 {
-			w.noteStrike(i, &calls[n])
+			w.noteStrike(i, &calls[n], w.calls.noteStack())
 		} else if server == allServers || a.awaited == 0 && a.kind.Victim == fault.Caller {
 			continue // it is not the same call to another server
 		}
@@ -97,6 +97,20 @@ func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(s
 	return returned
 }
 
+// delayCommit is told that a store is about to commit writes for the nth call of the history, which p has made. It
+// returns how much later that is to happen.
+func (w *World) delayCommit(p *Process, n int) time.Duration {
+	w.rules.Notes.Commit(n)
+	for i := range w.calls.aims {
+		a, c := &w.calls.aims[i], &w.History.Calls[n]
+		if a.kind.Victim == fault.Commit && a.struckAt < 0 && w.waitsFor(a, p, c) {
+			w.noteStrike(i, c, w.calls.ofCalls[n])
+			return time.Duration(a.For)
+		}
+	}
+	return 0
+}
+
 func (w *World) waitsFor(a *aim, p *Process, c *history.Call) bool {
 	matches := a.Call == c.Name || a.Call == "" && !event.IsLocal(c.Name)
 	if a.kind.Victim == fault.Server && c.ToPeer || !matches || a.On != p.Client() || a.Key != "" && a.Key != c.Key || w.over.Load() {
@@ -106,12 +120,12 @@ func (w *World) waitsFor(a *aim, p *Process, c *history.Call) bool {
 	return inTime && (a.struckAt < 0 || a.struckAt == w.Now)
 }
 
-func (w *World) noteStrike(i int, c *history.Call) {
+func (w *World) noteStrike(i int, c *history.Call, stack int) {
 	a := &w.calls.aims[i]
 	a.struckAt = w.Now
 	s := history.Strike{Aimed: a.Aimed, Index: i, Step: w.History.Len()}
 	s.Call, s.Key, s.From = c.Name, c.Key, clock.Duration(w.Now)
-	w.History.Strikes, w.calls.ofStrikes = append(w.History.Strikes, s), append(w.calls.ofStrikes, w.calls.noteStack())
+	w.History.Strikes, w.calls.ofStrikes = append(w.History.Strikes, s), append(w.calls.ofStrikes, stack)
 	if w.mode().Inspect {
 		w.calls.goroutines = append(w.calls.goroutines, Stacks(func(_, _ string) bool { return true }))
 	}

@@ -59,10 +59,14 @@ func (l *callLog) locate(h *history.History, notes *rules.Notes) {
 		}
 	}
 	for i, n := range l.ofStrikes {
-		h.Strikes[i].Site = l.lines[n]
+		if n != noStack {
+			h.Strikes[i].Site = l.lines[n]
+		}
 	}
 	for i, stacks := range l.goroutines {
-		h.Strikes[i].Site = callsite.Line(callsite.OfRequest(stacks))
+		if s := &h.Strikes[i]; fault.Aimed(s.Kind).Victim != fault.Commit { // that strikes in the store's goroutine
+			s.Site = callsite.Line(callsite.OfRequest(stacks))
+		}
 	}
 }
 

@@ -68,6 +68,7 @@ func (w *World) supervise(p *Process) {
 		return
 	}
 	driver.OnStep(func() { w.watchdog.pulse.Add(1) })
+	driver.OnCommit(w.delayCommit)
 	cancel := p.end // it starts the functions given to context.AfterFunc
 	p.end = func(cause error) { driver.Visit(p, func() { cancel(cause) }) }
 }

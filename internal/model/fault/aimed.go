@@ -16,6 +16,7 @@ const (
 	LostReply        = "lost-reply"
 	LateReply        = "late-reply"
 	ErrorReply       = "error-reply"
+	LateCommit       = "late-commit" // also the class of a space
 )
 
 // A Victim is what an aimed fault happens to.
@@ -26,6 +27,7 @@ const (
 	Request                   // its message
 	Reply                     // the message that answers it
 	Server                    // the Redis server that it goes to
+	Commit                    // the commit that a store makes for it
 )
 
 // A Moment is when a fault strikes the Caller.
@@ -54,7 +56,7 @@ type AimedKind struct {
 	Name   string
 	Victim Victim
 	Moment Moment
-	Like   string // the kind of ordinary fault that it becomes; "" for a message
+	Like   string // the kind of ordinary fault that it becomes; "" for a message or a commit
 
 	// Fields is as for a Kind. A fault of a message that has no duration drops it.
 	Fields string
@@ -124,6 +126,10 @@ var AimedKinds = []AimedKind{
 		Name: LateReply, Victim: Reply, Fields: "for", Classes: delays,
 		Says: "the reply to {client}'s {call} arrived {for} late",
 		Rank: 8, PeerRank: 7, Lengths: Tolerated,
+	},
+	{
+		Name: LateCommit, Victim: Commit, Fields: "for", Classes: append([]string{LateCommit}, delays...),
+		Says: "{client}'s {call} committed {for} late",
 	},
 }
 

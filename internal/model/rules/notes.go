@@ -42,6 +42,7 @@ type Call struct {
 	Caller   callsite.Caller
 	Answered int64 // when the client read the reply of another machine
 	GaveUp   int64 // when it stopped waiting for a reply
+	Commits  bool  // a store has committed writes for it
 }
 
 // Call returns what is known about the nth call.
@@ -64,6 +65,7 @@ func (n *Notes) call(nth int) *Call {
 
 func (n *Notes) SetCaller(nth int, c callsite.Caller) { n.call(nth).Caller = c }
 func (n *Notes) Answer(nth int, at int64)             { n.call(nth).Answered = at }
+func (n *Notes) Commit(nth int)                       { n.call(nth).Commits = true }
 
 // GiveUp notes that a client no longer waits for a reply, unless it has got that or has given up before.
 func (n *Notes) GiveUp(nth int, at int64) {

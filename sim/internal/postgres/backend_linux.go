@@ -36,7 +36,7 @@ var (
 func (c *cluster) connect(n int, pid int64, seed uint64, settings wire.Settings) (_ *backend, greeting []wire.Message, err error) {
 	b := &backend{slot: &c.memory.slots[n], gate: -1, owed: 1}
 	b.signals.Store(0)
-	b.pid, b.random, c.memory.next = pid, ^seed, int64(n)
+	b.pid, b.random, b.commits, c.memory.next = pid, ^seed, 0, int64(n)
 	defer func() { c.memory.next = realBackend }()
 	if b.data, err = dial(c.socket()); err == nil {
 		err = b.acceptGate(c.gate)

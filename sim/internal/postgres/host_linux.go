@@ -12,6 +12,8 @@ import (
 
 	"driftlock/sim/draw"
 	"driftlock/sim/internal/postgres/wire"
+	"driftlock/sim/internal/scheduler"
+	"driftlock/sim/internal/supervision"
 	"driftlock/sim/world"
 
 	"golang.org/x/sys/unix"
@@ -20,6 +22,8 @@ import (
 // A host is the server's program on its simulated machine, from its start until it crashes or is shut down.
 type host struct {
 	*Server
+	program supervision.Program
+	ended   <-chan struct{}
 	seed    uint64
 	started time.Time
 	random  *rand.Rand
@@ -34,6 +38,7 @@ func (s *Server) Serve(p *world.Process) {
 		return
 	}
 	h := &host{Server: s, seed: p.Scenario().Seed, started: time.Now(), random: rand.New(rand.NewPCG(rand.Uint64(), 0))}
+	h.program, h.ended = scheduler.CurrentProcess().(supervision.Program), p.Context().Done()
 	h.do(h.startUp)
 	context.AfterFunc(p.Context(), func() {
 		if !errors.Is(context.Cause(p.Context()), world.ErrEnded) { // at the end, clients need it for their own shutdown
@@ -139,7 +144,7 @@ func (h *host) open(conn net.Conn, settings wire.Settings) *session {
 	c := &session{backend: b, host: h, n: n, conn: conn}
 	h.sessions[n] = c
 	h.opened[n]++
-	c.pass(greeting)
+	c.pass(c.commit(greeting)) // a trigger on login may write
 	return c
 }
 

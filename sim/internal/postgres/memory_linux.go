@@ -52,6 +52,7 @@ type slot struct {
 	random  uint64
 	wake    int64
 	pid     int64 // or 0
+	commits int64 // the backend sets it before it commits writes, and waits until it is 0
 }
 
 const memorySize = int(unsafe.Sizeof(memory{}))

@@ -12,11 +12,12 @@ import (
 // A session is a simulated connection with its backend. Its methods are called within host.do.
 type session struct {
 	*backend
-	host  *host
-	n     int // its slot
-	conn  net.Conn
-	began int64 // the wall clock at its last request
-	alarm *time.Timer
+	host   *host
+	n      int // its slot
+	conn   net.Conn
+	began  int64 // the wall clock at its last request
+	isLate bool  // its commit waits for a fault to end
+	alarm  *time.Timer
 }
 
 // isOpen reports whether the session still has its backend.
@@ -53,7 +54,40 @@ func (c *session) receive(messages []wire.Message, hungUp bool) (open bool) {
 }
 
 // run gives the backend a turn.
-func (c *session) run() { c.pass(c.resume()) }
+func (c *session) run() { c.pass(c.commit(c.resume())) }
+
+// wakeUp is for a goroutine that has waited. Unless the session has ended meanwhile, it calls before and gives the backend a turn.
+func (c *session) wakeUp(before func()) {
+	c.host.do(func() {
+		if c.isOpen() {
+			before()
+			c.run()
+			c.host.runWoken()
+		}
+	})
+}
+
+// commit lets a backend go on that has stopped before a commit, now or when the scenario says. It adds to what that has said.
+func (c *session) commit(said []wire.Message) []wire.Message {
+	for c.commits != 0 && !c.isLate && !c.exited {
+		if due := c.host.program.Commits(c.conn.RemoteAddr()); due != nil {
+			c.isLate = true
+			go c.commitAt(due)
+			break
+		}
+		c.commits = 0
+		said = append(said, c.resume()...)
+	}
+	return said
+}
+
+func (c *session) commitAt(due <-chan struct{}) {
+	select {
+	case <-due:
+	case <-c.host.ended:
+	}
+	c.wakeUp(func() { c.commits, c.isLate = 0, false })
+}
 
 // pass sends the client what the backend has said, in one write, and sets the backend's next alarm.
 func (c *session) pass(said []wire.Message) {
@@ -81,13 +115,6 @@ func (c *session) pass(said []wire.Message) {
 		c.close()
 		h.sessions[c.n] = nil
 	case c.wake != never:
-		c.alarm = time.AfterFunc(time.Duration(c.wake-h.memory.mono), func() {
-			h.do(func() {
-				if c.isOpen() {
-					c.run()
-					h.runWoken()
-				}
-			})
-		})
+		c.alarm = time.AfterFunc(time.Duration(c.wake-h.memory.mono), func() { c.wakeUp(func() {}) })
 	}
 }

@@ -4,6 +4,7 @@ package supervision
 
 import (
 	"context"
+	"net"
 	"time"
 
 	"driftlock/internal/model/rules"
@@ -30,6 +31,9 @@ type Supervisor[P any] interface {
 
 	// OnStep registers a function that the driver calls whenever code has made progress.
 	OnStep(f func())
+
+	// OnCommit registers a function that says how late a store commits the writes of a call, by its number in the history.
+	OnCommit(delay func(caller P, call int) time.Duration)
 
 	// Stacks returns the stack traces of the goroutines of a client.
 	Stacks(c *cluster.Client) string
@@ -66,6 +70,10 @@ type Program interface {
 
 	// Store is for a check that reads the store of a host.
 	Store(host string) StoreState
+
+	// Commits is for a store that is about to commit writes of the client at an address. If that is to come late, it returns
+	// a channel that is closed when the time has come, and otherwise nil.
+	Commits(client net.Addr) <-chan struct{}
 
 	// Misused fails the run, without blaming the code under test.
 	Misused(message string)

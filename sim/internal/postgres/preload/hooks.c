@@ -29,6 +29,7 @@ struct slot {
 	uint64_t random;
 	int64_t wake; // when it needs its next turn, on the monotonic clock
 	int64_t pid;
+	int64_t commits; // it is about to, and waits until the simulator has cleared this
 };
 
 static struct memory {
@@ -54,10 +55,16 @@ extern const int fmgr_nbuiltins __attribute__((weak));
 extern struct { int changes, pid; } *MyBEEntry __attribute__((weak)); // the start of a row of pg_stat_activity
 extern int64_t PgStartTime __attribute__((weak));
 extern sql_function clock_timestamp __attribute__((weak)), timeofday __attribute__((weak));
-void pgstat_force_next_flush(void) __attribute__((weak));
+extern volatile sig_atomic_t ProcDiePending __attribute__((weak));
+extern bool proc_exit_inprogress __attribute__((weak));
+void pgstat_force_next_flush(void) __attribute__((weak)), ProcessInterrupts(void) __attribute__((weak));
+void RegisterXactCallback(void (*)(int, void *), void *) __attribute__((weak));
+unsigned GetTopTransactionIdIfAny(void) __attribute__((weak));
 
 // REAL is the function that one of these hides.
 #define REAL(f) ({ static __typeof__(f) *found; found ? found : (found = dlsym(RTLD_NEXT, #f)); })
+
+static void before_commit(int event, void *unused);
 
 static void after_fork_in_parent(void) { accepted = REAL_BACKEND; }
 
@@ -74,6 +81,7 @@ static void after_fork_in_child(void) {
 		if (connect(gate, (struct sockaddr *)&address, sizeof address) != 0) _exit(1);
 		slot = &memory->slots[role];
 		random_state = &slot->random;
+		if (role != CHECK_SLOT) RegisterXactCallback(before_commit, 0);
 	}
 	const int64_t year_2000 = 946684800 * SECOND;
 	if (random_state) PgStartTime = (memory->started - year_2000) / MICROSECOND;
@@ -155,6 +163,15 @@ static void await_turn(int timeout_ms) {
 	if (signals >> SIGALRM & 1) alarm_at = NEVER;
 	for (int number = 1; number < 32; number++)
 		if (signals >> number & 1 && number != SIGURG) raise(number); // that one only wakes a latch
+}
+
+// A transaction that has written waits here, with all its locks. As in a commit that waits for its disk, it is too late for a
+// timeout or a request to cancel.
+static void before_commit(int event, void *unused __attribute__((unused))) {
+	enum { PRE_COMMIT = 5 };
+	if (event != PRE_COMMIT || !slot || proc_exit_inprogress || !GetTopTransactionIdIfAny()) return;
+	for (slot->commits = 1; slot && slot->commits; await_turn(-1))
+		if (ProcDiePending) ProcessInterrupts();
 }
 
 // Each wait of a backend comes here: for its client, a lock, a notification or pg_sleep.
