@@ -110,7 +110,7 @@ func mergeSweep(cmd *cobra.Command, files []string, f resultFlags) error {
 	if gaps != "" {
 		return incomplete(cmd, gaps)
 	}
-	return statusOf(g.Cells)
+	return statusOf(record.Plan.AskedFor(g.Cells))
 }
 
 // incomplete names the shards that a merge lacks.

@@ -60,8 +60,8 @@ gives the same factor to use. Its axes are factor, drift, ttl, delay, loss,
 pause, nodes, down, clients, buffer and timeout. In --sweep, each is written
 NAME, NAME=A,B,C or NAME=LOW..HIGH:COUNT.
 
-A sweep exits with 0 although cells have violations. A single --factor that is
-violated exits with 1.`,
+A sweep exits with 0 although cells have violations. If you ask for a single
+cell and it is violated, tune exits with 1, whatever factor it adds by itself.`,
 		Example: `  {replay} tune --clock-error 1s --ttl 60s
   {replay} tune --clock chrony --clock-error 1h    # nothing bounds the error
   {replay} tune --clock chrony --drift 200ppm --ttl 8s
@@ -128,7 +128,7 @@ func (t *tuner) run() error {
 		t.plan.Axes[factors] = t.plan.Axes[factors].With(t.plan.Advised()...)
 	case factors >= 0: // the user's own
 	case len(t.swept) > 0 || t.plan.Cells() > 1:
-		t.plan.Axes = append(t.plan.Axes, sweep.NewAxis(sweep.Factor, t.plan.DefaultFactors()...))
+		t.plan.AddDefaultFactors()
 	default:
 		return t.answerAndTry()
 	}

@@ -61,7 +61,7 @@ func (t *tuner) sweep() error {
 	if advised := g.Cells[len(g.Cells)-1]; t.answer != nil && advised.Status == grid.Violated {
 		return errViolation
 	}
-	return statusOf(g.Cells)
+	return statusOf(t.plan.AskedFor(g.Cells))
 }
 
 // unusedRecord returns name, with a number if an earlier attempt has left its record there.

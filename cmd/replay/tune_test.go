@@ -92,6 +92,24 @@ func TestSweepFlags(t *testing.T) {
 	}
 }
 
+// One cell is a test of the default factor, also beside the factor that the sweep adds.
+func TestAddedFactorDoesNotCountForStatus(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const line = "tune --runs 4 --sweep drift=2%"
+	var g grid.Grid
+	err := json.Unmarshal([]byte(expect(t, line+" --json", 1)), &g)
+	if err != nil || len(g.Cells) != 2 || g.Cells[1].Status != grid.Held {
+		t.Errorf("the added factor has not run: %v, %+v", err, g.Cells)
+	}
+	expect(t, line+" --shard 1/2 --records a.jsonl", 0)
+	expect(t, line+" --shard 2/2 --records b.jsonl", 0)
+	expect(t, "merge a.jsonl b.jsonl", 1)
+
+	expect(t, line+" --hold 50%", 2, "no lease came near its deadline")
+	expect(t, line+",3%", 0)
+	expect(t, line+" --factor 0.01,0.04", 0)
+}
+
 func TestStoppedSweepResumes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const line = "tune --nodes 1,3 --runs 3"

@@ -8,6 +8,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/advice"
 	"driftlock/redlock"
+	"driftlock/sim/tune/grid"
 )
 
 // Question returns the clocks and the lock of a cell.
@@ -35,11 +36,25 @@ func (p Plan) Advised() []int64 {
 	return NewAxis(Factor, factors...).Values
 }
 
-// DefaultFactors returns the factors to run with if the user gives none: the lock's default, and the one that the mildest
+// AddDefaultFactors adds the factors to run with if the user gives none: the lock's default, and the one that the mildest
 // clocks of the plan need. So the cells with worse clocks show where each ends.
-func (p Plan) DefaultFactors() []int64 {
-	advised := p.Advised()
-	return append([]int64{redlock.DefaultDriftPPB}, advised[:min(1, len(advised))]...)
+func (p *Plan) AddDefaultFactors() {
+	factors := NewAxis(Factor, redlock.DefaultDriftPPB)
+	if advised := p.Advised(); len(advised) > 0 && advised[0] != redlock.DefaultDriftPPB {
+		p.AddedFactor = advised[0]
+		factors = factors.With(p.AddedFactor)
+	}
+	p.Axes = append(p.Axes, factors)
+}
+
+// AskedFor returns the cells of the plan's grid without those of AddedFactor.
+func (p Plan) AskedFor(all []grid.Cell) (asked []grid.Cell) {
+	for i, cell := range all {
+		if p.AddedFactor == 0 || p.Setting(i)[Factor] != p.AddedFactor {
+			asked = append(asked, cell)
+		}
+	}
+	return asked
 }
 
 // assumptions returns the defaults on which the answers rest. Of the cells that rest on the most, it describes the one

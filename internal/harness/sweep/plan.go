@@ -44,6 +44,9 @@ type Plan struct {
 	Slew       clock.Drift    `json:"slew_ppb,omitzero"`
 
 	Assumed advice.Assumed `json:"assumed,omitzero"`
+
+	// AddedFactor, unless 0, is a factor that the user did not ask for. Its cells do not count for the exit status.
+	AddedFactor int64 `json:"added_factor_ppb,omitzero"`
 }
 
 // Kind implements job.Plan.
@@ -63,7 +66,9 @@ func (p Plan) Check() error {
 			return fmt.Errorf("the grid has more than %d cells: use fewer axes or values", maxCells)
 		}
 	}
-	switch {
+	switch factors := p.Axis(Factor).Values; {
+	case p.AddedFactor != 0 && !slices.ContainsFunc(factors, func(f int64) bool { return f != p.AddedFactor }):
+		return errors.New("the plan has an added factor, and no other")
 	case p.Runs > maxRuns:
 		return fmt.Errorf("%d runs for each cell: at most %d are possible", p.Runs, maxRuns)
 	case p.Seed > math.MaxUint64-maxRuns:

@@ -46,12 +46,17 @@ func (tr tree) flags(t *testing.T, command string) map[string]bool {
 	return flags
 }
 
+// wrongStatus has the one exception: a line, and the release whose exit status for it was wrong. The other releases
+// that run the line guard the right one.
+var wrongStatus = map[string]string{"tune --sweep drift=2% --runs 5 --json": "3d8ad19f"}
+
 // TestCommandLines runs each line of testdata/commands/COMMIT.txt with that release, each later one, and today's
 // replay. The exit status must be the same, and JSON must keep its keys and their types.
 func TestCommandLines(t *testing.T) {
 	var lines []byte
 	eachRelease(t, func(t *testing.T, released tree) {
-		added, err := os.ReadFile("testdata/commands/" + filepath.Base(string(released)) + ".txt")
+		commit := filepath.Base(string(released))
+		added, err := os.ReadFile("testdata/commands/" + commit + ".txt")
 		check(t, err)
 		lines = append(lines, added...)
 		for line := range strings.Lines(string(lines)) {
@@ -59,7 +64,7 @@ func TestCommandLines(t *testing.T) {
 			t.Run(strings.TrimSpace(line), func(t *testing.T) {
 				want := run(t, t.TempDir(), released.replay(t), args...)
 				got := run(t, t.TempDir(), current.replay(t), args...)
-				if got.status != want.status {
+				if got.status != want.status && wrongStatus[strings.TrimSpace(line)] != commit {
 					t.Fatalf("exit status %d, was %d\n%s", got.status, want.status, got.stderr)
 				}
 				if strings.Contains(line, "--json") {
