@@ -27,9 +27,7 @@ func checkNodes(nodes []Node) error {
 			continue
 		}
 		if r, ok := n.(*redisNode); ok {
-			if _, ring := r.client.(*redis.Ring); ring {
-				err = errors.Join(err, badArgument("node %d is a redis.Ring, which moves keys to another server when it can't reach the first", i))
-			}
+			err = errors.Join(err, checkClient(i, r.client))
 		}
 		for j, m := range nodes[:i] {
 			if !isNil(m) && same(n, m) {
@@ -38,6 +36,34 @@ func checkNodes(nodes []Node) error {
 		}
 	}
 	return err
+}
+
+// checkClient refuses a client that turns to another server by itself. Each process decides that alone, so two of
+// them could each get the lock from a different server.
+func checkClient(node int, client any) error {
+	const text = "node %d is a redis.%s, which moves keys to another server when it can't reach the first: " +
+		"give the lock a client for each server"
+	switch t := clientType(client); {
+	case t == reflect.TypeFor[*redis.Ring]():
+		return badArgument(text, node, "Ring")
+	case t != nil && t.Implements(reflect.TypeFor[multiDBClient]()):
+		return badArgument(text, node, "MultiDBClient")
+	}
+	return nil
+}
+
+// A multiDBClient is a *redis.MultiDBClient, which go-redis has from 9.24 on, or a wrapper that embeds one.
+type multiDBClient interface{ ActiveDatabaseID() int }
+
+// clientType returns the type of client, or of the client behind it if it is a *redis.AutoPipeliner.
+func clientType(client any) reflect.Type {
+	if !isNil(client) && reflect.TypeOf(client).String() == "*redis.AutoPipeliner" {
+		behind := reflect.ValueOf(client).Elem().FieldByName("pipeliner")
+		if behind.Kind() == reflect.Interface && !behind.IsNil() {
+			return behind.Elem().Type()
+		}
+	}
+	return reflect.TypeOf(client)
 }
 
 // same reports whether two nodes are known to be one server.

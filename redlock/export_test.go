@@ -37,7 +37,7 @@ type likeRedis struct {
 func (n likeRedis) do(_ context.Context, reqs []*Request, replies []Reply) { n.Do(reqs, replies) }
 func (n likeRedis) shards() shardMap                                       { return nil }
 
-func (n likeRedis) probe(string, time.Duration) (alive bool, dialErr error) {
+func (n likeRedis) probe(context.Context, string, time.Duration) (alive bool, dialErr error) {
 	time.Sleep(n.roundTrip)
 	return true, nil
 }

@@ -19,9 +19,9 @@ import (
 )
 
 // RedisNode returns a node over any go-redis client: a *redis.Client (also one for Sentinel), a
-// *redis.ClusterClient, or a wrapper of one. A *redis.Ring is refused, because it moves keys to another
-// server when it can't reach the first. The node needs Redis 6.2 or Valkey 7.2, or later, and does not
-// close the client.
+// *redis.ClusterClient, or a wrapper of one. A *redis.Ring and a *redis.MultiDBClient are refused, because
+// they turn to another server when they can't reach the first. The node needs Redis 6.2 or Valkey 7.2, or
+// later, and does not close the client.
 //
 // Any failover, even a planned one of Sentinel, can lose keys and so give two holders: replication is
 // asynchronous. A whole cluster is one node.
@@ -119,7 +119,7 @@ func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 			n.cluster.Reload() // a replica may have taken over
 		}
 	}
-	if n.cluster != nil {
+	if _, oneServer := n.client.(interface{ Options() *redis.Options }); !oneServer { // a wrapper may hide a cluster
 		doubtEarlierErrors(cmds, replies)
 	}
 }

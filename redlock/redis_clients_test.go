@@ -3,10 +3,14 @@ package redlock_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"net"
 	"reflect"
+	"regexp"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -54,18 +58,27 @@ func (c *firewalledConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// TestUnusablePool: a lock is renewed although the client's own timeouts are longer than its TTL.
+// TestUnusablePool: a lock is renewed long before the client's own timeouts.
 func TestUnusablePool(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	const poolSize = 10
+	const poolSize = 640 // the default on 64 processors
 	for name, spoil := range map[string]func(*testing.T, *redis.Client, *firewall){
 		"silent": func(t *testing.T, c *redis.Client, f *firewall) {
-			crowd(2*poolSize, func(string) { // fills the pool for pipelines, and spills into the other
-				pipe := c.Pipeline()
-				pipe.Do(t.Context(), "blpop", "nothing", 0.2)
-				pipe.Exec(t.Context())
+			var busy sync.WaitGroup
+			for range poolSize { // fills the pool for pipelines, and spills into the other
+				busy.Go(func() {
+					pipe := c.Pipeline()
+					pipe.Do(t.Context(), "blpop", "work", 0)
+					pipe.Exec(t.Context())
+				})
+			}
+			admin := newClient(t, c.Options().Addr)
+			eventually(t, "all connections are open", func() bool {
+				return strings.Contains(admin.Info(t.Context(), "clients").Val(), fmt.Sprint("blocked_clients:", poolSize))
 			})
+			wantError(t, admin.RPush(t.Context(), "work", slices.Repeat([]any{"item"}, poolSize)...).Err())
+			busy.Wait()
 			f.era.Add(1)
 		},
 		"busy": func(t *testing.T, c *redis.Client, _ *firewall) {
@@ -87,10 +100,12 @@ func TestUnusablePool(t *testing.T) {
 			})
 			l := redlock.NewLock(c, redlock.WithOutageBudget(time.Minute))
 			defer l.Close()
-			token, err := l.Acquire(t.Context(), "k", 20*time.Second)
+			token, err := l.Acquire(t.Context(), "k", time.Hour)
 			wantError(t, err)
 			spoil(t, c, f)
-			wantError(t, l.Extend(t.Context(), "k", token, 20*time.Second))
+			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+			defer cancel()
+			wantError(t, l.Extend(ctx, "k", token, time.Hour))
 		})
 	}
 }
@@ -135,6 +150,7 @@ const (
 	baseACL    = "on >secret ~app:* +set +get +del +pexpire +eval"
 	fencingACL = " ~{app:*"
 	clusterACL = " +cluster|slots +command +asking"
+	wakingACL  = " +spublish +ssubscribe &app:*"
 )
 
 func addUser(t *testing.T, s *testservers.Server, rules string) {
@@ -173,6 +189,25 @@ func TestACL(t *testing.T) {
 			addUser(t, s, fencingACL+" +select")
 			wantError(t, lock(1, redlock.WithFencing()))
 		})
+	}
+}
+
+// TestACLKeepsSubscription: what keeps an idle subscription alive needs no further permission.
+func TestACLKeepsSubscription(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	s := startServers(t, 1)[0]
+	addUser(t, s, baseACL+wakingACL)
+	admin := newClient(t, s.Addr)
+	c := newClient(t, s.Addr, func(o *redis.Options) { o.Username, o.Password = "app", "secret" })
+	stop := redlock.RedisNode(c).(redlock.Listener).Listen("app:k", func() {})
+	defer stop()
+	eventually(t, "a second command was sent", func() bool {
+		stats := admin.Info(t.Context(), "commandstats").Val()
+		return regexp.MustCompile(`cmdstat_ssubscribe:calls=([2-9]|\d\d)`).MatchString(stats)
+	})
+	if n := c.PoolStats().PubSubStats.Created; n != 1 {
+		t.Errorf("the subscription has opened %d connections", n)
 	}
 }
 

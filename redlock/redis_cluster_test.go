@@ -45,7 +45,8 @@ func startCluster(t *testing.T) (all []*testservers.Server, admins []*redis.Clie
 }
 
 // TestClusterShardFails: its failure affects only its own keys, and those only until its replica takes over.
-// The client's timeouts and reloads are so slow that only the lock itself can achieve that.
+// The client's reloads are so slow that only the lock itself can achieve that, and so are its timeouts, unless the
+// manual asks for short ones.
 func TestClusterShardFails(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
@@ -57,6 +58,9 @@ func TestClusterShardFails(t *testing.T) {
 			newLock := func() *redlock.Lock {
 				options := &redis.ClusterOptions{
 					Addrs: addresses(all[:3]), Username: "app", Password: "secret", ReadTimeout: time.Hour,
+				}
+				if sharesReloads() {
+					options.ReadTimeout = advisedReadTimeout
 				}
 				setIfSupported(options, "ClusterStateReloadInterval", time.Hour)
 				c := redis.NewClusterClient(options)

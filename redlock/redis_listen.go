@@ -18,7 +18,8 @@ import (
 const (
 	firstResubscribe, longestResubscribe = 100 * time.Millisecond, 10 * time.Second
 
-	pingEvery = 3 * time.Second // keeps an idle subscription alive
+	// An idle subscription is kept alive by subscribing again, which unlike PING needs no further permission.
+	keepAliveEvery = 3 * time.Second
 )
 
 // Listen implements Listener. A release publishes a message on the channel that has the name of the key.
@@ -47,20 +48,21 @@ func (n *redisNode) Listen(key string, released func()) (stop func()) {
 // subscribe calls released for each message until ctx ends or the connection fails. It returns nil if the key has
 // moved to another shard, where Redis drops the subscription. The waiter's own attempts keep the map of slots fresh.
 func (n *redisNode) subscribe(ctx context.Context, key string, released func()) error {
-	shard, patience := "", pingEvery
+	shard, patience := "", keepAliveEvery
 	if n.cluster != nil {
 		shard, patience = n.cluster.ShardOf(key), slotmap.ReloadEvery
 	}
 	sub := n.client.SSubscribe(ctx, key)
 	defer sub.Close()
 	defer context.AfterFunc(ctx, func() { sub.Close() })() // a read ignores its context
-	for pinged := time.Now(); n.cluster == nil || n.cluster.ShardOf(key) == shard; {
+	for sent := time.Now(); n.cluster == nil || n.cluster.ShardOf(key) == shard; {
 		asked := time.Now()
 		reply, err := sub.ReceiveTimeout(ctx, patience)
 		// An early timeout is that of a dial or a handshake, and not of an idle subscription.
 		if network, ok := errors.AsType[net.Error](err); ok && network.Timeout() && time.Since(asked) > patience/2 {
-			if err = nil; time.Since(pinged) >= pingEvery {
-				pinged, err = time.Now(), sub.Ping(ctx)
+			err = nil
+			if time.Since(sent) >= keepAliveEvery {
+				sent, err = time.Now(), sub.SSubscribe(ctx, key)
 			}
 		}
 		if err != nil {

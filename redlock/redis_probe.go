@@ -12,18 +12,15 @@ import (
 	"io"
 	"net"
 	"reflect"
-	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 )
 
-// maxProbes limits how many idle connections one probe tries.
-const maxProbes = 64
-
 // probe reports whether the server of key answers on another connection. If it can't even be dialled,
-// probe returns why: go-redis tells that only after five dials or more.
-func (n *redisNode) probe(key string, timeout time.Duration) (alive bool, dialErr error) {
+// probe returns why: go-redis tells that only after five dials or more. Once ctx has ended, it takes no further
+// connection.
+func (n *redisNode) probe(ctx context.Context, key string, timeout time.Duration) (alive bool, dialErr error) {
 	client := n.client
 	if n.cluster != nil {
 		if primary := n.cluster.Primary(key); primary != nil {
@@ -32,42 +29,47 @@ func (n *redisNode) probe(key string, timeout time.Duration) (alive bool, dialEr
 	}
 	hasty := client
 	if c, ok := client.(*redis.Client); ok {
-		copied := c.WithTimeout(timeout) // the pool then discards a silent connection soon
-		if err := dial(c, copied, timeout); err != nil {
+		copied := withTimeout(c, timeout) // the pool then discards a silent connection soon
+		if err := dial(ctx, copied, timeout); err != nil {
 			return false, redact(err)
 		}
 		hasty = copied
 	}
 	// The first round takes all idle connections at once, so that the second gets a new one.
-	alive = anyAnswers(hasty, key, idleConnections(client), timeout) || anyAnswers(hasty, key, 1, timeout)
+	alive = anyAnswers(ctx, hasty, key, idleConnections(client), timeout) || anyAnswers(ctx, hasty, key, 1, timeout)
 	if alive {
 		n.pipelineOnly.Store(true)
 	}
 	return alive, nil
 }
 
-// slowDials has each *redis.Client on which a probe's dial is in flight with the client's own timeouts.
-var slowDials sync.Map
+// withTimeout returns a copy of c with other timeouts, which shares its pools and hooks. The copy that go-redis 9.17
+// makes lacks the pool for subscriptions, so that its Subscribe panics.
+func withTimeout(c *redis.Client, timeout time.Duration) *redis.Client {
+	copied := c.WithTimeout(timeout)
+	if pool := subscriptionPool(copied); pool.IsValid() && pool.IsZero() {
+		pool.Set(subscriptionPool(c))
+	}
+	return copied
+}
+
+// subscriptionPool returns that private field in a form that can be set, or the zero Value.
+func subscriptionPool(c *redis.Client) reflect.Value {
+	field := reflect.ValueOf(c).Elem().FieldByName("pubSubPool")
+	if !field.IsValid() {
+		return field
+	}
+	return reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem()
+}
 
 // dial returns the error of a dial that fails before the timeout. It opens a connection for subscriptions,
 // because only that is dialled just once and through the client's hooks. It sends no command of its own.
-// Hasty is c with that timeout.
-func dial(c, hasty *redis.Client, timeout time.Duration) error {
-	subscriber, done := hasty, func() {}
-	if !canSubscribe(hasty) {
-		// A handshake with a frozen server then lasts for c's read timeout, which may be endless. So that
-		// connections don't pile up, there is one at a time.
-		if _, inFlight := slowDials.LoadOrStore(c, true); inFlight {
-			return nil
-		}
-		subscriber, done = c, func() { slowDials.Delete(c) }
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+func dial(ctx context.Context, c *redis.Client, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	result := make(chan error, 1)
 	go func() { // a dialer may ignore ctx, as that of go-redis does with TLS
-		defer done()
-		conn := subscriber.Subscribe(ctx)
+		conn := c.Subscribe(ctx)
 		defer conn.Close()
 		_, err := conn.ReceiveTimeout(ctx, time.Nanosecond)
 		result <- err
@@ -80,13 +82,6 @@ func dial(c, hasty *redis.Client, timeout time.Duration) error {
 	case <-ctx.Done():
 	}
 	return nil
-}
-
-// canSubscribe is false for what WithTimeout returns in go-redis 9.17. That lacks the pool for subscriptions, so its
-// Subscribe and PoolStats panic.
-func canSubscribe(c *redis.Client) bool {
-	pool := reflect.ValueOf(c).Elem().FieldByName("pubSubPool")
-	return !pool.IsValid() || !pool.IsZero()
 }
 
 // failedToDial reports whether err is neither a timeout nor from a connection that was established.
@@ -106,13 +101,13 @@ func idleConnections(client redis.UniversalClient) int {
 	if pipelines := stats.FieldByName("PipelineStats"); pipelines.IsValid() && !pipelines.IsNil() {
 		stats = pipelines.Elem()
 	}
-	return min(int(stats.FieldByName("IdleConns").Uint()), maxProbes)
+	return int(stats.FieldByName("IdleConns").Uint())
 }
 
 // anyAnswers sends n requests at once, and reports whether one is answered in time. Each is an extend
 // by an owner that does not exist: it changes nothing, and needs no further permission.
-func anyAnswers(client redis.UniversalClient, key string, n int, timeout time.Duration) bool {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*timeout) // a new connection has a handshake
+func anyAnswers(ctx context.Context, client redis.UniversalClient, key string, n int, timeout time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, 2*timeout) // a new connection has a handshake
 	defer cancel()
 	answered := make(chan bool, n)
 	for range n {

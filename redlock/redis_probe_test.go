@@ -12,42 +12,55 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// A frozen server leaves the handshake of each probe unanswered, and the client has no timeouts.
-func TestProbesDoNotPileUpConnections(t *testing.T) {
+// A frozenServer accepts connections and answers nothing.
+type frozenServer struct{ open, dials atomic.Int32 }
+
+// client returns one without timeouts.
+func (s *frozenServer) client() *redis.Client {
+	return redis.NewClient(&redis.Options{
+		Addr: "127.0.0.1:1", ReadTimeout: -1, WriteTimeout: -1,
+		Dialer: func(context.Context, string, string) (net.Conn, error) {
+			s.dials.Add(1)
+			s.open.Add(1)
+			conn, server := net.Pipe()
+			go func() {
+				io.Copy(io.Discard, server)
+				s.open.Add(-1)
+			}()
+			return conn, nil
+		},
+	})
+}
+
+func TestProbesLeaveNoConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var open, dials atomic.Int32
-		frozen, kill := context.WithCancel(t.Context())
-		defer kill()
-		c := redis.NewClient(&redis.Options{
-			Addr: "127.0.0.1:1", ReadTimeout: -1, WriteTimeout: -1,
-			Dialer: func(context.Context, string, string) (net.Conn, error) {
-				dials.Add(1)
-				open.Add(1)
-				conn, server := net.Pipe()
-				context.AfterFunc(frozen, func() { server.Close() })
-				go func() {
-					io.Copy(io.Discard, server)
-					open.Add(-1)
-				}()
-				return conn, nil
-			},
-		})
+		var s frozenServer
+		c := s.client()
 		defer c.Close()
-		probe := func() {
-			dial(c, c.WithTimeout(time.Second), time.Second)
+		for range 3 {
+			RedisNode(c).(*redisNode).probe(t.Context(), "k", time.Second)
 			time.Sleep(time.Minute)
 		}
-		for range 3 {
-			probe()
+		if s.open.Load() > 0 || s.dials.Load() < 3 {
+			t.Errorf("three probes have opened %d connections, and left %d open", s.dials.Load(), s.open.Load())
 		}
-		if n := open.Load(); n > 1 {
-			t.Errorf("three probes have left %d connections open, want at most 1", n)
-		}
-		kill()
-		synctest.Wait()
-		dials.Store(0)
-		if probe(); dials.Load() == 0 {
-			t.Error("no probe dials after the handshake has ended")
+	})
+}
+
+// TestProbeEndsWithClose: the bubble also fails if a goroutine outlives the lock and its client.
+func TestProbeEndsWithClose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s frozenServer
+		c := s.client()
+		defer c.Close()
+		l := NewLock(c, WithNodeTimeout(5*time.Second))
+		go l.TryAcquire(t.Context(), "k", time.Minute)
+		time.Sleep(6 * time.Second)
+		l.Close()
+		before := s.dials.Load()
+		time.Sleep(time.Minute)
+		if after := s.dials.Load() - before; before < 2 || after > 0 {
+			t.Errorf("%d dials before Close, want the request's and the probe's; %d after it", before, after)
 		}
 	})
 }

@@ -12,8 +12,6 @@ import (
 	"slices"
 
 	"github.com/redis/go-redis/v9"
-
-	"driftlock/redlock/internal/slotmap"
 )
 
 // NoRetry keeps go-redis from sending the command again.
@@ -50,9 +48,8 @@ func sendPipeline(ctx context.Context, client redis.UniversalClient, cmds ...*co
 		var stop context.CancelFunc
 		ctx, stop = context.WithCancel(ctx)
 		defer stop()
-		_, inCluster := client.(slotmap.Client)
 		for _, c := range cmds {
-			pipe.Process(ctx, &stoppingCommand{command: c, stop: stop, inCluster: inCluster})
+			pipe.Process(ctx, &stoppingCommand{command: c, stop: stop})
 		}
 	}
 	_, err := pipe.Exec(ctx)
@@ -63,9 +60,15 @@ func sendPipeline(ctx context.Context, client redis.UniversalClient, cmds ...*co
 // Only a pipeline tells a command the result of each attempt that has sent it.
 type stoppingCommand struct {
 	*command
-	stop      context.CancelFunc
-	inCluster bool
-	settled   bool
+	stop    context.CancelFunc
+	settled bool
+	written bool // since the last result
+}
+
+// Args implements redis.Cmder. go-redis calls it each time that it writes the command.
+func (c *stoppingCommand) Args() []any {
+	c.written = true
+	return c.command.Args()
 }
 
 // SetErr implements redis.Cmder.
@@ -73,17 +76,20 @@ func (c *stoppingCommand) SetErr(err error) {
 	if c.settled && errors.Is(err, context.Canceled) { // the retry that was stopped must not undo an answer
 		return
 	}
-	c.settled = true
+	if err == nil && !c.written { // a client that follows no redirection would erase it
+		return
+	}
+	c.settled, c.written = true, false
 	c.command.SetErr(err)
 	if err != nil && !c.isRedirected() {
 		c.stop()
 	}
 }
 
-// Err hides a redirection from a client that follows it, because go-redis tells a command with an error of no further
-// failure. Another client would erase it.
+// Err hides a redirection, because go-redis tells a command with an error of no further failure. Any client may be a
+// wrapper of one that follows it.
 func (c *stoppingCommand) Err() error {
-	if c.inCluster && c.isRedirected() {
+	if c.isRedirected() {
 		return nil
 	}
 	return c.command.Err()

@@ -126,6 +126,15 @@ func scriptedShard(t *testing.T, answer func(c *mock.Peer, key string)) string {
 // sent once, and its reply is that of the last attempt.
 func TestFurtherAttemptsOfCluster(t *testing.T) {
 	t.Parallel()
+	t.Run("client", func(t *testing.T) {
+		testFurtherAttempts(t, func(c *redis.ClusterClient) redis.UniversalClient { return c })
+	})
+	t.Run("wrapper", func(t *testing.T) {
+		testFurtherAttempts(t, func(c *redis.ClusterClient) redis.UniversalClient { return struct{ redis.UniversalClient }{c} })
+	})
+}
+
+func testFurtherAttempts(t *testing.T, wrap func(*redis.ClusterClient) redis.UniversalClient) {
 	to := scriptedShard(t, func(c *mock.Peer, _ string) { c.WriteInt(1) })
 	from := scriptedShard(t, func(c *mock.Peer, key string) { c.WriteError(key + " 1 " + to) })
 	release := func(options *redis.ClusterOptions, keys ...string) []redlock.Reply {
@@ -135,7 +144,7 @@ func TestFurtherAttemptsOfCluster(t *testing.T) {
 		for i, key := range keys {
 			reqs[i] = &redlock.Request{Op: redlock.OpRelease, Key: key, Owner: spoiledOwner}
 		}
-		redlock.RedisNode(client).Do(reqs, replies)
+		redlock.RedisNode(wrap(client)).Do(reqs, replies)
 		return replies
 	}
 

@@ -39,6 +39,9 @@ type transport struct {
 type transportState struct {
 	interrupted, closed atomic.Bool
 	overdue             atomic.Int64 // calls in overtime
+
+	open      context.Context // of the probes; ends when Close returns, since they may help it until then
+	endProbes context.CancelFunc
 }
 
 // NewTransport returns the production transport over at most 64 nodes. It sends all
@@ -54,6 +57,7 @@ func NewTransport(nodes []Node, c clockwork.Clock) Transport {
 
 func newTransport(nodes []Node, c clockwork.Clock) *transport {
 	t := &transport{clock: c, origin: c.Now(), transportState: new(transportState)}
+	t.open, t.endProbes = context.WithCancel(context.Background())
 	for i, n := range nodes {
 		t.routes = append(t.routes, newRoute(t, i, n))
 	}
@@ -171,6 +175,7 @@ func (t *transport) workers() (all []*worker) {
 func (t *transport) Close() error {
 	ctx, cancel := clock.WithTimeout(context.Background(), t.clock, closePatience)
 	defer cancel()
+	defer t.endProbes()
 	t.closed.Store(true)
 	var errs []error
 	for _, w := range t.workers() {

@@ -234,7 +234,7 @@ func (w *worker) noAnswer() error {
 
 // probeIfSilent starts a probe if Redis has not answered for timeout. The caller holds mu.
 func (w *worker) probeIfSilent(now, timeout time.Duration) {
-	silent := len(w.lane.batch) > 0 && w.silentFor(now) >= timeout
+	silent := len(w.lane.batch) > 0 && w.silentFor(now) >= timeout && w.route.transport.open.Err() == nil
 	if silent && w.route.cluster != nil {
 		w.route.cluster.Reload() // a replica may have taken over
 	}
@@ -248,15 +248,16 @@ func (w *worker) probeIfSilent(now, timeout time.Duration) {
 // timeout would do later. The batch of a frozen server stays in flight, so that it is executed before
 // the next one when the server thaws.
 func (w *worker) probe(batch uint64, key string, timeout time.Duration) {
-	alive, dialErr := w.route.redis.probe(key, timeout)
+	ctx := w.route.transport.open
+	alive, dialErr := w.route.redis.probe(ctx, key, timeout)
 	w.mu.Lock()
 	if w.batches == batch {
 		w.dialErr = dialErr
 	}
 	w.mu.Unlock()
 
-	time.Sleep(shortestProbe) // a server that has just thawed answers the batch too
-	alive = alive && !starved(timeout)
+	clock.Sleep(ctx, clockwork.NewRealClock(), shortestProbe) // a server that has just thawed answers the batch too
+	alive = alive && ctx.Err() == nil && !starved(timeout)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -18,6 +18,10 @@ const ReloadEvery = 200 * time.Millisecond
 const (
 	reloadHedge  = 25 * time.Millisecond // after this long, a reload asks another server too
 	reloadHedges = 12
+
+	// loadTimeout outlasts go-redis's default read timeout. A load that has asked a frozen server then goes on to the
+	// next. A new one might draw the same server again.
+	loadTimeout = 10 * time.Second
 )
 
 // A Client is a *redis.ClusterClient, or a wrapper that embeds one.
@@ -73,7 +77,7 @@ func (m *Map) AwaitFirstLoad(ctx context.Context, timeout time.Duration) {
 // Reload loads the map in the background, unless it has just done so.
 //
 // The client asks a random server, which may be the one that hangs, and ReloadState would wait for that.
-// ForEachMaster loads the map as well, and several calls of it may run at once.
+// ForEachMaster loads the map as well, and before go-redis 9.24 several calls of it may run at once.
 func (m *Map) Reload() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -100,7 +104,7 @@ func (m *Map) Reload() {
 
 func (m *Map) load(done func()) {
 	defer done()
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), loadTimeout)
 	defer cancel()
 	if m.client.ForEachMaster(ctx, func(context.Context, *redis.Client) error { return nil }) == nil {
 		m.loaded.Store(true)
