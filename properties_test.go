@@ -239,7 +239,7 @@ func TestWaitersTakeTurns(t *testing.T) {
 	})
 }
 
-// The next two tests use one token through several locks, which the simulator's clients can't. Their servers hold one key,
+// The next tests use one token through several locks or goroutines, which the simulator's clients can't. Their servers hold one key,
 // have exact clocks, and run in a synctest bubble.
 
 type server struct {
@@ -441,6 +441,126 @@ func TestRenewalAndHandOverKeepTheLock(t *testing.T) {
 				if left := token.Remaining(); err != nil || left == 0 || !watched && delay == 0 && left < ttl*9/10 {
 					t.Fatalf("the lock has %v left; error: %v", left, err)
 				}
+			}
+		})
+	})
+}
+
+// nearDeadline draws a time shortly before or after the deadline of token, or long before it.
+func nearDeadline(t *rapid.T, token redlock.Token) time.Duration {
+	early := rapid.OneOf(rapid.IntRange(-30, 120), rapid.Just(1000)).Draw(t, "ms before the deadline")
+	return token.Remaining() - time.Duration(early)*ms
+}
+
+// slowDown draws how long the servers take, below the node timeout.
+func slowDown(t *rapid.T, servers []*server) (there, back time.Duration) {
+	there = time.Duration(rapid.IntRange(1, 90).Draw(t, "ms there")) * ms
+	back = time.Duration(rapid.IntRange(0, 9).Draw(t, "ms back")) * ms
+	for _, s := range servers {
+		s.set(func() { s.there, s.back, s.down = there, back, false })
+	}
+	return there, back
+}
+
+// TestReleaseReportsOnlyEarlierLoss: ErrLockLost means that the lock was lost before the call, however late the
+// release arrives. And a loss that is certain is reported.
+func TestReleaseReportsOnlyEarlierLoss(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		rapid.SyncTest(t, func(t *rapid.T) {
+			servers, lock, token := grant(t, func(most int) int { return rapid.IntRange(0, most).Draw(t, "rivals") })
+			quorum := len(servers)/2 + 1
+			time.Sleep(nearDeadline(t, token))
+			for _, s := range servers[:rapid.SampledFrom([]int{0, 0, 1, quorum}).Draw(t, "servers that forget")] {
+				s.set(func() { s.expires = time.Time{} })
+			}
+			there, back := slowDown(t, servers)
+
+			var want error
+			switch left := token.Remaining(); {
+			case left == 0:
+				want = redlock.ErrLockExpired
+			case keeping(servers, token, time.Now().Add(there+1)) >= quorum:
+			case there+back < left:
+				want = redlock.ErrLockNotHeld
+			default:
+				want = redlock.ErrReleaseUnknown
+			}
+			err := lock.Release(t.Context(), "k", token)
+			if !errors.Is(err, want) || errors.Is(err, redlock.ErrLockLost) != errors.Is(want, redlock.ErrLockLost) {
+				t.Fatalf("Release returned %v, want %v", err, want)
+			}
+		})
+	})
+}
+
+// TestDoReturnsResultOfFinishedJob: a job that ends while its lock is valid gets its own result, even if no renewal has
+// succeeded, and the keys expire before the release arrives.
+func TestDoReturnsResultOfFinishedJob(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		rapid.SyncTest(t, func(t *rapid.T) {
+			servers := []*server{{name: "A"}, {name: "B"}, {name: "C"}}
+			result, held := rapid.SampledFrom([]error{nil, errors.New("out of stock")}).Draw(t, "result"), false
+			err := redlock.Do(t.Context(), lockOver(t, servers), "k", ttl, func(_ context.Context, token redlock.Token) error {
+				synctest.Wait()
+				for _, s := range servers {
+					s.set(func() { s.down = true })
+				}
+				time.Sleep(nearDeadline(t, token))
+				slowDown(t, servers)
+				held = token.Valid()
+				return result
+			})
+			if held && err != result || !held && !errors.Is(err, redlock.ErrLockExpired) {
+				t.Fatalf("held to the end: %v; Do returned %v", held, err)
+			}
+		})
+	})
+}
+
+// TestTokenWhileReleaseIsInFlight: from the call on, and so before any key is deleted, other goroutines see a lock that
+// is over. Nothing that they do revives it, or makes a release report a loss.
+func TestTokenWhileReleaseIsInFlight(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		rapid.SyncTest(t, func(t *rapid.T) {
+			servers, granting, token := grant(t, func(int) int { return 0 })
+			ctx, owner := t.Context(), token.String()
+			locks := rapid.SampledFrom([]redlock.Locker{granting, lockOver(t, rotated(t, servers))})
+			held, _ := redlock.Watch(ctx, granting, "k", token, ttl)
+			there, back := slowDown(t, servers)
+			if rapid.Bool().Draw(t, "an extend is in flight") {
+				go granting.Extend(ctx, "k", token, 2*ttl)
+				time.Sleep(there / 2)
+			}
+			results, releases := make(chan error, 5), 1
+			go func() { results <- granting.Release(ctx, "k", token) }()
+			for range 4 {
+				synctest.Wait()
+				if token.Valid() || token.Remaining() > 0 || !token.ValidUntil().IsZero() || token.String() != owner {
+					t.Fatalf("token %q is valid until %v", token, token.ValidUntil())
+				}
+				err := context.Cause(held)
+				switch lock := locks.Draw(t, "lock"); rapid.SampledFrom([]string{"look", "extend", "watch", "release"}).Draw(t, "step") {
+				case "extend":
+					err = lock.Extend(ctx, "k", token, ttl)
+				case "watch":
+					again, _ := redlock.Watch(ctx, lock, "k", token, ttl)
+					err = context.Cause(again)
+				case "release":
+					releases++
+					go func() { results <- lock.Release(ctx, "k", token) }()
+				}
+				if !errors.Is(err, redlock.ErrLockNotHeld) {
+					t.Fatalf("another goroutine got %v, want ErrLockNotHeld", err)
+				}
+				time.Sleep((there + back) / 2)
+			}
+			for range releases {
+				if err := <-results; err != nil && (releases == 1 || !errors.Is(err, redlock.ErrReleaseUnknown)) {
+					t.Fatalf("one of %d releases returned %v", releases, err)
+				}
+			}
+			if n := keeping(servers, token, time.Now()); n > 0 || token.Valid() {
+				t.Fatalf("%d servers still have the key", n)
 			}
 		})
 	})

@@ -18,8 +18,8 @@ import (
 // The lock is not reentrant. A Do inside fn on the same key waits like any other caller, and when it
 // gives up, its error names the nesting.
 //
-// A release that too few nodes confirm is no error: the work is done, and a caller that tries
-// again on any error would do it twice. Observers see it (Released).
+// A release that too few nodes confirm, or that waits until the keys have expired, is no error: the
+// work is done, and a caller that tries again on any error would do it twice. Observers see it (Released).
 func Do(
 	ctx context.Context, l Locker, key string, ttl time.Duration, fn func(ctx context.Context, token Token) error,
 ) error {

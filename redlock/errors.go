@@ -35,9 +35,9 @@ var (
 	// ErrLockNotHeld: too many nodes do not have the key any more, or the token was released.
 	ErrLockNotHeld error = loss("lock not held")
 
-	// ErrReleaseUnknown: too few nodes confirmed a release, or the token was released before.
-	// The lock is not held any more. Keys on nodes that did not answer are deleted when they
-	// answer again, or expire.
+	// ErrReleaseUnknown: too few nodes confirmed a release, the keys expired while it waited, or
+	// the token was released before. The lock is not held any more, but no loss before the call is
+	// known. Keys on nodes that did not answer are deleted when they answer again, or expire.
 	ErrReleaseUnknown = errors.New("release not confirmed")
 
 	// ErrMaxHold: a watched context ended because of WithMaxHold.
@@ -105,6 +105,9 @@ func (e *failure) Error() string {
 	}
 	return b.String()
 }
+
+// Is spares the slice of Unwrap when many locks are lost at once.
+func (e *failure) Is(target error) bool { return e.lost() && e.class == target }
 
 func (e *failure) Unwrap() []error {
 	all := append([]error{e.class}, e.also...)

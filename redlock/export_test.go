@@ -23,6 +23,9 @@ func (l *DistributedLock) LimitBatches(least, most int) {
 	}
 }
 
+// ShareTimers lets the watches of a lock in a bubble share their timers, as they do in real time.
+func (l *DistributedLock) ShareTimers() { l.inAnyTime = true }
+
 // GateIsFull reports whether new calls wait for capacity.
 func (l *DistributedLock) GateIsFull() bool { return l.gate.Full() }
 

@@ -131,6 +131,7 @@ func lockOver(t testing.TB, nodes []redlock.Node, opts ...redlock.Option) *redlo
 	if err != nil {
 		t.Fatal(err)
 	}
+	l.ShareTimers()
 	t.Cleanup(func() {
 		l.Close()
 		time.Sleep(time.Hour) // a node may still be working

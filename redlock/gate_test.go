@@ -21,15 +21,18 @@ func smallLock(t *testing.T, opts ...redlock.Option) (*redlock.DistributedLock, 
 // holdMany starts n calls that keep their locks until the test ends, and counts those that hold one.
 func holdMany(t *testing.T, l redlock.Locker, n int) (holding *atomic.Int32) {
 	holding = new(atomic.Int32)
-	go crowd(n, func(key string) {
-		redlock.Do(t.Context(), l, key, 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
-			holding.Add(1)
-			<-ctx.Done()
-			holding.Add(-1)
-			return nil
-		})
-	})
+	go crowd(n, func(key string) { hold(t, l, key, holding) })
 	return holding
+}
+
+// hold is one such call.
+func hold(t *testing.T, l redlock.Locker, key string, holding *atomic.Int32) {
+	redlock.Do(t.Context(), l, key, 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
+		holding.Add(1)
+		<-ctx.Done()
+		holding.Add(-1)
+		return nil
+	})
 }
 
 func TestGateIsObserved(t *testing.T) {

@@ -69,7 +69,7 @@ const forever = time.Duration(math.MaxInt64)
 //
 // The production transport fits the size of a batch to the node, and only Redis gets more than 128. And since
 // it knows the deadlines of its locks, it orders a backlog by them, and keeps a share of each batch for
-// releases and acquires, unless locks are about to expire.
+// releases and acquires, unless renewals are falling behind.
 type Lane struct {
 	Node int // set in every reply
 
@@ -250,13 +250,16 @@ func (l *Lane) Take(now time.Duration) (reqs []*Request) {
 	l.unconfirmed = append(l.unconfirmed, l.refusals.takeDue(now)...)
 	l.spill(now) // the limit may have fallen
 	limit := l.batchLimit()
+	l.backlog.promote(now)
 	reserved := min(l.queued(), (limit+1)/2) // room for new requests
+	if l.backlog.pressed(now) {
+		reserved = max(reserved, min(l.backlog.extends, limit))
+	}
 	n := l.load(l.unconfirmed, now, limit-reserved)
 	clear(l.unconfirmed[:n])
 	l.unconfirmed = l.unconfirmed[n:] // there may be too many to move
 	n = l.load(l.waiting, now, limit)
 	l.waiting = slices.Delete(l.waiting, 0, n)
-	l.backlog.promote(now)
 	for l.backlog.len > 0 && len(l.batch) < limit {
 		if it := l.backlog.pop(now); l.backlog.extends >= limit && it.hopeless(now, l.took) {
 			l.answer(now, it, Reply{Err: errBacklog})

@@ -23,10 +23,10 @@ type backlog struct {
 type order int
 
 const (
-	byDeadline order = iota // requests of locks that are due, by their deadline; then other releases; then the rest
+	byDeadline order = iota // extends of locks that are due, by their deadline; then releases; then the rest
 	byChange                // releases, then acquires, then extends
 	byArrival
-	byDue  // gets no turn: it finds the requests whose locks have become due
+	byDue  // gets no turn: it finds the extends whose locks have become due
 	orders // how many there are
 )
 
@@ -42,8 +42,6 @@ func (it *item) ranks() ranks {
 		return ranks{forever, forever, forever, forever}
 	case !own:
 		return ranks{it.deadline(), it.deadline(), it.deadline(), forever}
-	case it.req.Op == OpRelease && it.options.Renewal != nil: // it is due in place of the renewal
-		return ranks{byDeadline: forever - 1, byChange: 0, byDue: it.since + it.options.Renewal.Early}
 	case it.req.Op == OpRelease:
 		return ranks{byDeadline: forever - 1, byChange: 0, byDue: forever}
 	case it.req.Op == OpAcquire:
@@ -86,12 +84,12 @@ func (b *backlog) push(it *item) {
 	}
 }
 
-// promote ranks the early extends and the releases that are due by now by their deadlines.
+// promote ranks the early extends that are due by now by their deadlines.
 func (b *backlog) promote(now time.Duration) {
 	for b.len > 0 && b.rankings[byDue].owners[0].ranks[byDue] <= now {
 		q := b.rankings[byDue].owners[0]
 		for _, it := range q.items {
-			if it.req.Op == OpExtend || it.options != nil && it.options.Renewal != nil {
+			if it.req.Op == OpExtend {
 				q.ranks[byDeadline] = min(q.ranks[byDeadline], it.deadline())
 			}
 		}
@@ -106,13 +104,20 @@ func (b *backlog) fix(q *ownerQueue) {
 	}
 }
 
+// pressed reports whether the first extend is of a lock that has only a third of its TTL left. Such extends don't take turns,
+// so the shares of releases and acquires cost no lock that the node could have renewed.
+func (b *backlog) pressed(now time.Duration) bool {
+	if b.len == 0 {
+		return false
+	}
+	q := b.rankings[byDeadline].owners[0]
+	return q.items[0].options != nil && q.ranks[byDeadline]-now < q.items[0].req.TTL/3
+}
+
 // pop removes the request whose turn it is. The backlog must not be empty.
-//
-// A lock in the last tenth of its TTL need not wait for its turn. Otherwise the releases of lost locks would take
-// a third of each batch, and so cost further locks.
 func (b *backlog) pop(now time.Duration) item {
-	if q := b.rankings[byDeadline].owners[0]; q.items[0].options != nil && q.ranks[byDeadline]-now < q.items[0].req.TTL/10 {
-		return b.remove(q, 0)
+	if b.pressed(now) {
+		return b.remove(b.rankings[byDeadline].owners[0], 0)
 	}
 	first := b.rankings[turns[b.turn]].owners[0]
 	b.turn = (b.turn + 1) % len(turns)

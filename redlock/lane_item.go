@@ -17,7 +17,7 @@ type item struct {
 	refused, lasting bool // of a release that is sent again: see refusals
 }
 
-// deadline returns that of the lock that an extend or release is about.
+// deadline returns that of the lock that an extend is about. A plain broadcast ranks its releases by it too.
 func (it *item) deadline() time.Duration {
 	if it.options != nil && it.options.Renewal != nil && it.options.Renewal.Validity > 0 {
 		return it.since + it.options.Renewal.Validity

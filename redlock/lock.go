@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/alarm"
 	"driftlock/redlock/internal/gate"
 	"driftlock/redlock/internal/lease"
 	"driftlock/redlock/internal/waitlist"
@@ -63,9 +64,10 @@ type Locker interface {
 	// It returns
 	//
 	//	nil                if the lock was held until now
-	//	ErrLockExpired     if the deadline had passed before
-	//	ErrLockNotHeld     if too many nodes did not have the key any more
-	//	ErrReleaseUnknown  if too few nodes answered, or the token was released before
+	//	ErrLockExpired     if the deadline had passed before the call
+	//	ErrLockNotHeld     if too many nodes had lost the key before the deadline
+	//	ErrReleaseUnknown  if too few nodes answered, the keys expired while the release
+	//	                   waited, or the token was released before
 	//
 	// It waits for the nodes even if ctx has ended, but then for at most one more node
 	// timeout. Nodes that have not answered are asked again later.
@@ -109,6 +111,8 @@ type core struct {
 	own        ownTransport // transport, if it is one
 	waiters    atomic.Int64 // calls that are acquiring
 	backfills  atomic.Int64 // in flight
+	timers     *alarm.Queue // of its watches, in real time
+	inAnyTime  bool         // they use timers in a bubble too; only our tests set it
 	gate       gate.Gate
 	shardGates sync.Map // a *gate.Gate for each result of shardsOf
 
@@ -128,6 +132,7 @@ func (l *core) use(t Transport) {
 		})
 	}
 	l.transport, l.n = t, t.Len()
+	l.timers = alarm.NewQueue(l.clock)
 	l.own, _ = t.(ownTransport)
 	l.waitlist.Clock, l.waitlist.MaxListening = l.clock, l.maxSubscriptions
 	l.waitlist.Listener, _ = t.(Listener)

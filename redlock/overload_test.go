@@ -284,9 +284,9 @@ func (*ownCall) Receive(redlock.Reply)         {}
 func TestBacklogShares(t *testing.T) {
 	t.Parallel()
 	for now, want := range map[time.Duration]map[string]int{
-		0:           {"oldest": 21, "long TTL, near its deadline": 86, "release": 21},
+		0:           {"oldest": 21, "long TTL, nearer its deadline": 86, "release": 21},
 		time.Second: {"oldest": 21, "early": 86, "release": 21},
-		2800 * ms:   {"early": 128}, // in the last tenth of their TTL
+		2100 * ms:   {"early": 128}, // in the last third of their TTL
 	} {
 		var l redlock.Lane
 		push := func(key string, op redlock.Op, ttl time.Duration, renewal *broadcast.Renewal) {
@@ -297,7 +297,7 @@ func TestBacklogShares(t *testing.T) {
 		}
 		push("oldest", redlock.OpAcquire, time.Minute, nil)
 		push("short TTL", redlock.OpExtend, 9*time.Second, &broadcast.Renewal{Validity: 6 * time.Second})
-		push("long TTL, near its deadline", redlock.OpExtend, 30*time.Second, &broadcast.Renewal{Validity: 5 * time.Second})
+		push("long TTL, nearer its deadline", redlock.OpExtend, 14*time.Second, &broadcast.Renewal{Validity: 5 * time.Second})
 		push("early", redlock.OpExtend, 3*time.Second, &broadcast.Renewal{Validity: 3 * time.Second, Early: time.Second})
 		push("release", redlock.OpRelease, time.Hour, nil)
 		got := map[string]int{}

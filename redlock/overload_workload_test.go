@@ -307,7 +307,7 @@ func (r *trial) Acquire(ctx context.Context, key string, ttl time.Duration) (red
 
 // Release checks that it is prompt. It also waits a node timeout for a slow minority.
 func (r *trial) Release(ctx context.Context, key string, token redlock.Token) error {
-	began, ahead := time.Now(), r.releasing.Add(1)
+	began, deadline, ahead := time.Now(), token.ValidUntil(), r.releasing.Add(1)
 	defer r.releasing.Add(-1)
 	err := r.DistributedLock.Release(ctx, key, token)
 	// One of several servers may have missed the key by an error. Then the release needs even the slowest.
@@ -320,7 +320,8 @@ func (r *trial) Release(ctx context.Context, key string, token redlock.Token) er
 		prompt += 500 * ms
 	}
 	silent := func(s server) bool { return max(s.batchTime(r.unit), s.timeFor(r.leastBatch())) >= r.unit/20 } // for a node timeout
-	if !errors.Is(err, redlock.ErrReleaseUnknown) || !slices.ContainsFunc(r.Servers, silent) {
+	expired := !time.Now().Before(deadline)                                                                   // its keys may have, while it waited
+	if !errors.Is(err, redlock.ErrReleaseUnknown) || !expired && !slices.ContainsFunc(r.Servers, silent) {
 		r.check(err)
 	}
 	if took := time.Since(began); took > prompt {

@@ -4,10 +4,10 @@ package redlock
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
-	"driftlock/internal/lock/broadcast"
 	"driftlock/redlock/internal/lease"
 )
 
@@ -41,12 +41,10 @@ func (l *core) release(ctx context.Context, key string, s *tokenState) *failure 
 	if f == nil && l.closed.Load() {
 		return &failure{class: ErrClosed, note: "its keys expire"}
 	}
-	req := s.releaseRequest(key)
-	var urgency *broadcast.Renewal
-	if a.Deadline.After(now) { // after the deadline, it would report a loss
-		urgency = &broadcast.Renewal{Validity: a.Deadline.Sub(now), Early: max(0, dueAt(a.Deadline, req.TTL).Sub(now))}
+	if f != nil && l.leavesKeys(key, f) {
+		return f
 	}
-	v := l.ask(ctx, s, &req, l.nodeTimeout(req.TTL), urgency)
+	v := l.deleteKeys(ctx, s, s.releaseRequest(key))
 	l.waitlist.NoteRelease(key)
 	if after := s.endRelease(a, v); f == nil {
 		f = after
@@ -68,6 +66,8 @@ func (s *tokenState) endRelease(a lease.ReleaseAttempt, v *tally) *failure {
 	switch o := s.lease.EndRelease(a, &v.Tally, now); o {
 	case lease.ReleasedTwice:
 		return &failure{class: ErrReleaseUnknown, note: "it was released before"}
+	case lease.ReleasedLate:
+		return &failure{class: ErrReleaseUnknown, note: "the lock was valid at the call, and expired while its release waited"}
 	case lease.NoQuorum:
 		const note = "servers that did not answer delete the key when they answer again, or it expires within %v"
 		return &failure{class: ErrReleaseUnknown, note: fmt.Sprintf(note, s.lease.LongestTTL())}
@@ -78,7 +78,7 @@ func (s *tokenState) endRelease(a lease.ReleaseAttempt, v *tally) *failure {
 
 // lose ends the lease because of why. When it returns, the watches have ended. The first call
 // then deletes the key everywhere, because an extend may have reached some of the nodes.
-func (l *core) lose(ctx context.Context, key string, s *tokenState, why error) {
+func (l *core) lose(ctx context.Context, key string, s *tokenState, why error, run runner) {
 	s.mu.Lock()
 	first := s.lease.Lose()
 	if first {
@@ -92,8 +92,22 @@ func (l *core) lose(ctx context.Context, key string, s *tokenState, why error) {
 	if !first {
 		return
 	}
-	l.report(ctx, l.began(), Event{Kind: Lost, Key: key, Err: why})
-	l.deleteKeys(ctx, s, s.releaseRequest(key))
+	deletes := !l.leavesKeys(key, why)
+	if !deletes && len(l.observers) == 0 {
+		return
+	}
+	run(func() {
+		l.report(ctx, l.began(), Event{Kind: Lost, Key: key, Err: why})
+		if deletes {
+			l.deleteKeys(ctx, s, s.releaseRequest(key))
+		}
+	})
+}
+
+// leavesKeys reports whether a lock that has ended because of why gets no release. The keys of an expired lock go by
+// themselves, and under overload their releases would cost the locks that are left.
+func (l *core) leavesKeys(key string, why error) bool {
+	return errors.Is(why, ErrLockExpired) && l.gateOf(key).Full()
 }
 
 // releaseRequest returns the request that deletes the key of a lock that was held.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/jonboulle/clockwork"
+
+	"driftlock/redlock/internal/gate"
 )
 
 // renewalInterval returns the time until the next renewal of a token with that deadline.
@@ -81,7 +83,7 @@ func (w *watch) nextTick(end time.Time) time.Time {
 func (w *watch) tick() {
 	renew, why := w.plan(nil)
 	if why != nil {
-		w.giveUp(why)
+		w.giveUp(why, w.run)
 	} else if renew {
 		w.requestRenewal()
 	}
@@ -120,8 +122,11 @@ func (w *watch) TTL() time.Duration { return w.ttl }
 // Clock implements gate.Watch.
 func (w *watch) Clock() clockwork.Clock { return w.lock.clock }
 
+// Run implements gate.Watch.
+func (w *watch) Run(renewals func()) { w.run(renewals) }
+
 // Renew extends the lock once, when the gate has a slot for that.
-func (w *watch) Renew() (outage bool) {
+func (w *watch) Renew() gate.Result {
 	w.mu.Lock()
 	if w.extension == nil || w.extension.outdated() {
 		w.extension = &extension{state: w.token.state}
@@ -129,7 +134,7 @@ func (w *watch) Renew() (outage bool) {
 	over, e := w.over, w.extension
 	w.mu.Unlock()
 	if over { // it has ended at the gate
-		return false
+		return gate.InTime
 	}
 	ctx := context.WithValue(context.WithoutCancel(w.ctx), extensionKey{}, e)
 	err := w.locker.TryExtend(ctx, w.key, w.token, w.ttl)
@@ -138,11 +143,21 @@ func (w *watch) Renew() (outage bool) {
 	}
 	switch _, why := w.plan(&err); {
 	case why != nil:
-		w.giveUp(why)
+		w.giveUp(why, atOnce)
 	case err != nil:
 		e.onWon(func() { w.lock.clock.AfterFunc(0, func() { w.hurry(e) }) })
 	case w.wantsBackfill():
 		w.lock.clock.AfterFunc(0, w.backfill) // it may wait for a node that hangs, so not in a renewal's slot
 	}
-	return errors.Is(err, ErrNoQuorum)
+	return resultOf(err)
+}
+
+func resultOf(renewal error) gate.Result {
+	switch {
+	case errors.Is(renewal, ErrNoQuorum):
+		return gate.Outage
+	case errors.Is(renewal, ErrLockExpired), errors.Is(renewal, ErrOverloaded):
+		return gate.TooLate
+	}
+	return gate.InTime
 }

@@ -6,7 +6,6 @@ package redlock
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -94,7 +93,7 @@ func (s *tokenState) failureFor(o lease.Outcome, deadline, now time.Time) *failu
 	case lease.Expired:
 		f := &failure{class: ErrLockExpired, note: "the deadline passed just now"}
 		if ago := now.Sub(deadline); ago > 0 {
-			f.note = fmt.Sprintf("the deadline passed %v ago", ago)
+			f.note = "the deadline passed " + ago.String() + " ago" // fmt would triple the cost of a loss
 		}
 		return f
 	}

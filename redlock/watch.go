@@ -6,12 +6,12 @@ package redlock
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
 	"github.com/jonboulle/clockwork"
 
+	"driftlock/redlock/internal/alarm"
 	"driftlock/redlock/internal/gate"
 )
 
@@ -55,6 +55,7 @@ type watch struct {
 
 	mu     sync.Mutex // guards the rest; not held during a call that blocks
 	timer  clockwork.Timer
+	run    runner    // for the function of timer, which must not block if watches share it
 	due    time.Time // when the next renewal is to start, or the present one was
 	busy   bool      // a renewal is in flight
 	over   bool
@@ -114,16 +115,33 @@ func (w *watch) start(ctx context.Context) error {
 		return why
 	}
 	var open bool
-	if w.closerID, open = w.renewer.dependents.add(func() { w.giveUp(w.errClosed()) }); !open {
+	if w.closerID, open = w.renewer.dependents.add(func() { w.giveUp(w.errClosed(), atOnce) }); !open {
 		return w.errClosed()
 	}
 	w.booked = w.lock.gateOf(w.key)
 	w.booked.Book(w.ttl)
 	w.due = now.Add(w.renewalInterval(now, until))
-	w.timer = w.lock.clock.AfterFunc(w.nextTick(end).Sub(now), w.tick)
+	w.startTimer(now, w.nextTick(end))
 	w.planBackfill(w.lock.nodeTimeout(w.ttl) / firstBackfillDivisor)
 	return nil
 }
+
+func (w *watch) startTimer(now, at time.Time) {
+	l := w.lock
+	if l.inAnyTime || alarm.InRealTime(l.clock, now) {
+		w.run, w.timer = inBackground, l.timers.AfterFunc(at.Sub(now), w.tick)
+	} else {
+		w.run, w.timer = atOnce, l.clock.AfterFunc(at.Sub(now), w.tick)
+	}
+}
+
+// A runner runs work that may block.
+type runner func(work func())
+
+func atOnce(work func()) { work() }
+
+// Not simulated: only a watch in real time uses it.
+func inBackground(work func()) { go work() }
 
 func (w *watch) errClosed() error { return &failure{op: "watch", key: w.key, class: ErrClosed} }
 
@@ -160,9 +178,9 @@ func (w *watch) explain(f *failure, deadline, now time.Time) error {
 		return f
 	}
 	if late := now.Sub(w.due); w.busy {
-		f.note += fmt.Sprintf(", a renewal that began %v ago has not ended", late)
+		f.note += ", a renewal that began " + late.String() + " ago has not ended"
 	} else if late > 0 && w.due.Before(deadline) { // the last backoff of an outage ends at the deadline
-		f.note += fmt.Sprintf(", a renewal due %v ago did not run: the process was paused or suspended", late)
+		f.note += ", a renewal due " + late.String() + " ago did not run: the process was paused or suspended"
 	}
 	var last *failure
 	if errors.As(w.last, &last) {
@@ -174,16 +192,16 @@ func (w *watch) explain(f *failure, deadline, now time.Time) error {
 }
 
 // giveUp ends the watch while the holder still needs the lock.
-func (w *watch) giveUp(why error) {
+func (w *watch) giveUp(why error, run runner) {
 	unneeded := w.unneeded()
 	if !w.end(why) || unneeded {
 		return
 	}
 	if !errors.Is(why, ErrLockExpired) && !errors.Is(why, ErrLockNotHeld) { // it is valid until its deadline, so its keys stay
-		w.lock.report(w.ctx, w.lock.began(), Event{Kind: Lost, Key: w.key, Err: why})
+		run(func() { w.lock.report(w.ctx, w.lock.began(), Event{Kind: Lost, Key: w.key, Err: why}) })
 		return
 	}
-	w.lock.lose(w.ctx, w.key, w.token.state, why)
+	w.lock.lose(w.ctx, w.key, w.token.state, why, run)
 }
 
 // end ends the watch and the holder's context because of why, and reports whether it was

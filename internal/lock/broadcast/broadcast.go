@@ -24,14 +24,14 @@ type Options struct {
 	// that the transport does not take the result for Decided.
 	Probation uint64
 
-	// Renewal is nil unless the request is an extend, or the release of a lock that is still valid.
+	// Renewal is nil unless the request is an extend.
 	Renewal *Renewal
 
 	// Backfill, unless nil, makes the request a second acquire of a lock that is held.
 	Backfill *Backfill
 }
 
-// A Renewal says how urgent a request is, and who counts its answers.
+// A Renewal says how urgent an extend is, and who counts its answers.
 type Renewal struct {
 	Validity time.Duration // how much its lock has left; 0: not known
 	Early    time.Duration // how long that lock could have done without it. Until then it has no priority

@@ -1,6 +1,6 @@
 // Not simulated: the lock in production.
 
-// Package alarm has what the caller of a broadcast waits on.
+// Package alarm has what the caller of a broadcast waits on, and the timers of watches.
 package alarm
 
 import (
@@ -23,12 +23,16 @@ type Alarm struct {
 
 var spare sync.Pool // of *Alarm
 
+// InRealTime reports whether c, of which now is a reading, is the default clock outside of a test's time. Only then are
+// timers shared: those of a synctest bubble work only inside it, and a test may count or order those of its clock.
+// A bubble shows in a time without a monotonic reading, or in a simulated machine.
+func InRealTime(c clockwork.Clock, now time.Time) bool {
+	return c == clock.Boottime() && now != now.Round(0) && simhook.CurrentMachine() == nil
+}
+
 // New returns an alarm whose timer is not set. Now is a reading of c.
-//
-// Only alarms in real time are shared, because the channels of a synctest bubble work only inside it. A bubble
-// shows in a time without a monotonic reading, or in a simulated machine.
 func New(c clockwork.Clock, now time.Time) *Alarm {
-	reusable := c == clock.Boottime() && now != now.Round(0) && simhook.CurrentMachine() == nil
+	reusable := InRealTime(c, now)
 	if reusable {
 		if a, ok := spare.Get().(*Alarm); ok {
 			return a

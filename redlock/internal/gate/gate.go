@@ -5,7 +5,7 @@
 // lanes full. What waits at the gate costs no processor time.
 //
 //   - Renewals and attempts have separate slots, so an attempt never holds up a renewal.
-//   - Renewals pass earliest deadline first. Attempts pass in the order of attempt_order.go.
+//   - Renewals pass in the order of renewal_order.go, and attempts in that of attempt_order.go.
 //   - The gate is full while more renewals are due than it has slots. Then no attempt passes. So a lock
 //     stops granting when it can just renew what it holds in a third of the TTL, and has the other two
 //     thirds in reserve. It is also full while it is overbooked.
@@ -45,7 +45,7 @@ type Gate struct {
 	extends            Urgency           // of those in flight whose lock is due, also those of the user
 	booked             batchsize.PerHour // to renew each watched lock after 2/5 of its TTL
 	tickets            tickets           // the attempts that wait
-	due                renewalHeap
+	due                renewals
 	reserves           reserves
 	failing            bool      // the last renewal found an outage
 	lastOutage         time.Time // when the tickets were last told of one
@@ -78,7 +78,7 @@ func (g *Gate) renewalSlots() int { return renewalBatches * g.batch() }
 // full reports whether the lock holds as much as it can renew. Renewals also pile up in an outage, which
 // attempts must find. The caller holds mu.
 func (g *Gate) full() bool {
-	behind := len(g.due) > 0 || g.extends > 0 && int(g.extends) > g.renewalSlots()
+	behind := g.due.len() > 0 || g.extends > 0 && int(g.extends) > g.renewalSlots()
 	return !g.failing && (behind || g.overbooked())
 }
 

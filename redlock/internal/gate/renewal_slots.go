@@ -3,9 +3,7 @@ package gate
 // The side of the gate that renewals pass.
 
 import (
-	"container/heap"
 	"math/bits"
-	"slices"
 	"time"
 
 	"driftlock/clock"
@@ -17,8 +15,18 @@ import (
 type Watch interface {
 	TTL() time.Duration
 	Clock() clockwork.Clock
-	Renew() (outage bool)
+	Run(renewals func()) // on the goroutine of its timer, or on another if that must not block
+	Renew() Result
 }
+
+// A Result is what a renewal shows about the load.
+type Result uint8
+
+const (
+	InTime  Result = iota // also a refusal, or a watch that has ended
+	Outage                // too few nodes answered
+	TooLate               // the lock has expired meanwhile, or would have before the answer
+)
 
 // Renew runs the renewal of w, and then those that wait. If no slot is free, it leaves w to the goroutines
 // that have one. A renewal that is early, by WithRenewInterval, runs only if slots are to spare: otherwise
@@ -27,17 +35,17 @@ func (g *Gate) Renew(w Watch, deadline time.Time, early bool) (accepted bool) {
 	r := renewal{w, deadline}
 	g.mu.Lock()
 	switch slots := g.renewalSlots(); {
-	case early && (2*g.renewals >= slots || len(g.due) > 0):
+	case early && (2*g.renewals >= slots || g.due.len() > 0):
 		g.mu.Unlock()
 		return false
-	case !g.hasSlotFor(w, slots) || len(g.due) > 0 && g.due[0].deadline.Before(r.deadline):
-		heap.Push(&g.due, r)
+	case !g.hasSlotFor(w, slots) || g.due.hasBefore(deadline):
+		g.due.add(r)
 		g.mu.Unlock()
 		return true
 	}
 	g.countRenewal(w, 1)
 	g.mu.Unlock()
-	g.runRenewals(w)
+	w.Run(func() { g.runRenewals(turn{renewal: r}) })
 	return true
 }
 
@@ -58,29 +66,49 @@ func (g *Gate) countRenewal(w Watch, n int32) {
 // ttlClass grows by one when the TTL doubles.
 func ttlClass(ttl time.Duration) int { return bits.Len64(uint64(ttl)) }
 
-func (g *Gate) runRenewals(w Watch) {
-	for w != nil {
-		w = g.passSlotOn(w, w.Renew())
+// A turn is a renewal that has a slot.
+type turn struct {
+	renewal
+	began time.Time // zero if it did not wait
+}
+
+func (g *Gate) runRenewals(t turn) {
+	for t.watch != nil {
+		t = g.passSlotOn(t, t.watch.Renew())
 	}
 }
 
-// passSlotOn takes the result of a renewal, and returns the watch that gets its slot, if any. The number
-// of slots may have changed meanwhile.
-func (g *Gate) passSlotOn(done Watch, outage bool) (next Watch) {
+// passSlotOn takes the result of a renewal, and returns the one that gets its slot, if any.
+func (g *Gate) passSlotOn(done turn, result Result) (next turn) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.failing = outage
-	g.countRenewal(done, -1)
-	for len(g.due) > 0 && g.hasSlotFor(g.due[0].watch, g.renewalSlots()) {
-		w := heap.Pop(&g.due).(renewal).watch
-		if g.countRenewal(w, 1); next == nil {
-			next = w
-		} else {
-			clock.Go(w.Clock(), func() { g.runRenewals(w) })
-		}
+	g.failing = result == Outage
+	g.countRenewal(done.watch, -1)
+	if g.due.len() == 0 {
+		g.due.lead = 0
+	} else {
+		next = g.fillSlots(done, result)
 	}
 	g.admit()
 	return next
+}
+
+// fillSlots starts the renewals that get a slot, except for the first, which it returns. The number of slots may
+// have changed. The caller holds mu.
+func (g *Gate) fillSlots(done turn, result Result) (first turn) {
+	c, slots := done.watch.Clock(), g.renewalSlots()
+	now := c.Now()
+	g.due.learn(done, result, now, slots)
+	for g.due.arrange(now) && g.hasSlotFor(g.due.first().watch, slots) {
+		t := turn{g.due.take(), now}
+		g.countRenewal(t.watch, 1)
+		if first.watch == nil {
+			first = t
+		} else {
+			clock.Go(c, func() { g.runRenewals(t) })
+		}
+	}
+	return first
 }
 
 // An Urgency is how many slots an extend in flight counts for.
@@ -106,24 +134,4 @@ func (g *Gate) EndExtend(u Urgency, outage bool) {
 	g.extends -= u
 	g.failing = outage
 	g.admit()
-}
-
-type renewal struct {
-	watch    Watch
-	deadline time.Time
-}
-
-// A renewalHeap has the earliest deadline on top.
-type renewalHeap []renewal
-
-func (h renewalHeap) Len() int           { return len(h) }
-func (h renewalHeap) Less(i, j int) bool { return h[i].deadline.Before(h[j].deadline) }
-func (h renewalHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *renewalHeap) Push(x any)        { *h = append(*h, x.(renewal)) }
-
-func (h *renewalHeap) Pop() any {
-	last := len(*h) - 1
-	r := (*h)[last]
-	*h = slices.Delete(*h, last, last+1)
-	return r
 }

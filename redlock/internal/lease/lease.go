@@ -29,6 +29,7 @@ const (
 	NoQuorum              // too few nodes answered to tell
 	TooLate               // a quorum said yes, but too little validity is left
 	ReleasedTwice         // the keys are gone, but the other release may have deleted them
+	ReleasedLate          // the keys are gone, but they may have expired while the release waited
 )
 
 // Attempt returns the lease that an acquire asks a lock's nodes for. It has no deadline before Grant.
@@ -115,7 +116,8 @@ func (l *Lease) BeginRelease(now time.Time) ReleaseAttempt {
 	return a
 }
 
-// EndRelease returns what the nodes' answers mean. It is OK if a quorum still had the key.
+// EndRelease returns what the nodes' answers mean. It is OK if a quorum still had the key. Refusals that come after
+// the deadline prove no loss, because the keys may have lasted until then.
 func (l *Lease) EndRelease(a ReleaseAttempt, v *Tally, now time.Time) Outcome {
 	switch {
 	case v.Won():
@@ -125,7 +127,7 @@ func (l *Lease) EndRelease(a ReleaseAttempt, v *Tally, now time.Time) Outcome {
 	case !v.Lost():
 		return NoQuorum
 	case passed(a.Deadline, now):
-		return Expired
+		return ReleasedLate
 	}
 	return Refused
 }

@@ -240,7 +240,7 @@ func TestRelease(t *testing.T) {
 		{nil, "yyy", 9 * second, 9 * second, Expired, OK},
 		{nil, "ygf", second, second, OK, NoQuorum},
 		{nil, "ygo", second, second, OK, Refused},
-		{nil, "ygo", second, 9 * second, OK, Expired},
+		{nil, "ygo", second, 9 * second, OK, ReleasedLate},
 		{func(l *Lease) { l.Lose() }, "yyy", second, second, WasLost, OK},
 		{func(l *Lease) { l.BeginRelease(at(0)) }, "ggg", second, second, OK, ReleasedTwice},
 	} {
