@@ -49,6 +49,50 @@ func Example_lostLock() {
 	// Output: true
 }
 
+func isLocked(ctx context.Context, clients []redis.UniversalClient, key string) (locked bool, failed error) {
+	servers := map[string]int{} // by owner
+	for _, client := range clients {
+		owner, err := client.Get(ctx, key).Result()
+		if err == nil {
+			servers[owner]++
+			locked = locked || servers[owner] > len(clients)/2
+		} else if !errors.Is(err, redis.Nil) {
+			failed = err
+		}
+	}
+	if locked {
+		return true, nil
+	}
+	return false, failed
+}
+
+func Example_isLocked() {
+	clients, stop := startMiniRedis(3)
+	defer stop()
+	ctx := context.Background()
+	lock := redlock.NewDistributedLock([]*redlock.Lock{redlock.NewLock(clients[0]), redlock.NewLock(clients[1])})
+	defer lock.Close()
+	look := func(when string) {
+		locked, err := isLocked(ctx, clients, "order-7")
+		fmt.Println(when, locked, err)
+	}
+
+	token, _ := lock.Acquire(ctx, "order-7", time.Minute)
+	look("held:")
+	lock.Release(ctx, "order-7", token)
+	look("released:")
+	clients[0].Set(ctx, "order-7", "one attempt", time.Minute)
+	clients[1].Set(ctx, "order-7", "another", time.Minute)
+	look("contended:")
+	clients[2].Close()
+	look("a server fails:")
+	// Output:
+	// held: true <nil>
+	// released: false <nil>
+	// contended: false <nil>
+	// a server fails: false redis: client is closed
+}
+
 // The client and the server each have a clock that the test moves.
 func ExampleWithClock() {
 	ctx := context.Background()
