@@ -22,7 +22,7 @@ var inTest func(test func(t *testing.T))
 
 // TestExamples runs the examples, which go test would only compile.
 func TestExamples(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	setFlag(t, "rapid.checks", "30")
 	setFlag(t, "rapid.seed", "1")
 	for _, example := range []struct {

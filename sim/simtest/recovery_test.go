@@ -205,7 +205,7 @@ func TestShrinkingStaysInside(t *testing.T) {
 
 // TestCorrectServicesRecover: a false alarm is as bad as a false pass.
 func TestCorrectServicesRecover(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	passes := func(name string, w sim.Workload, opts ...sim.Option) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -111,7 +111,7 @@ func newJudge(t *testing.T, w sim.Workload, opts ...sim.Option) *judge.Judge {
 // TestPlantedBugs: Check finds each bug and names the right cause and advice. Without the bug,
 // the service passes.
 func TestPlantedBugs(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	const do = "in redlock.Do"
 	for _, bug := range []struct {
 		name          string
