@@ -16,8 +16,6 @@ import (
 // A holder whose Extend has succeeded still has the lock.
 func TestRedsyncExtends(t *testing.T) {
 	onRequest(t)
-	// Redsync allows 1 % for drift, and the space's clocks may take 2 ms more.
-	lacksAMillisecond := simtest.Accept("stale-write", "clock", "run")
 	simtest.Check(t, sim.Service().Nodes(3, 3), func(p *sim.Process) {
 		var all []pools.Pool
 		for _, node := range p.Nodes() {
@@ -37,5 +35,5 @@ func TestRedsyncExtends(t *testing.T) {
 				return
 			}
 		}
-	}, simtest.LockKeys("lock"), lacksAMillisecond)
+	}, simtest.LockKeys("lock"))
 }

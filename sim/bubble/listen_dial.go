@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/scheduler"
@@ -111,7 +110,7 @@ func (p process) Request(ctx context.Context, from net.Addr, method, host, path 
 	}
 	s.carriesHTTP = true
 	call := history.Call{Name: strings.ToUpper(method), Key: host + path, Text: strings.TrimSpace(method + " " + path)}
-	returned := s.request(ctx, call, callsite.Goroutine())
+	returned := s.request(ctx, call, p.d.fleet.Goroutine())
 	return func(status int) {
 		p.d.fleet.Acquire()
 		returned(strings.TrimSpace(strconv.Itoa(status) + " " + http.StatusText(status)))

@@ -21,6 +21,9 @@ type Aimed struct {
 	From clock.Duration `json:"from,omitzero"` // it strikes the first such call from then on
 	For  clock.Duration `json:"for,omitzero"`  // how long the pause or delay is; when a crashed client starts again
 
+	// Nth tells apart the calls of one instant: it strikes only the nth to each machine. With 0, it strikes them all.
+	Nth int `json:"nth,omitzero"`
+
 	// Site is the line of code that made the call, if a run has shown it. No file has it, because lines move.
 	Site string `json:"-"`
 }
@@ -51,6 +54,8 @@ const (
 	CallSend    = "send" // to another machine, of what is no HTTP/1 request
 )
 
+const maxNth = 1_000_000
+
 var (
 	requests   = []string{CallAcquire, CallExtend, CallRelease, CallSend}
 	localCalls = []string{CallRead, CallWrite, CallSection}
@@ -73,6 +78,7 @@ func (c *checker) aimed() {
 		c.oneOf("on", a.On, c.names[:len(c.Clients)])
 		within(c, "from", a.From, 0, clock.Duration(c.Last()))
 		within(c, "for", a.For, 0, MaxSpan)
+		within(c, "nth", a.Nth, 0, maxNth)
 		within(c, "key", len(a.Key), 0, maxKey)
 		if isCommand := a.Call == strings.ToUpper(a.Call); !isCommand && !slices.Contains(requests, a.Call) {
 			c.oneOf("call", a.Call, slices.Concat(requests, localCalls))

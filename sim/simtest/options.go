@@ -63,8 +63,8 @@ func Control(on bool) sim.Option {
 // MinMargin makes the drift margin a part of the test. [Check] then fails if it is less than d, or can't be measured.
 //
 // The margin is the time from the last moment at which a holder still works to the first at which a rival can, under the
-// worst clocks that the space allows. It needs [sim.Service], and work that is marked with p.Critical or p.Resource. Of
-// several sections or resources, the first three are measured, and each must have that margin.
+// worst clocks that the space allows. It needs [sim.Service], and work that is marked with p.Critical or p.Resource. Each
+// section and resource must have that margin, after its grant and after each renewal.
 func MinMargin(d time.Duration) sim.Option {
 	return world.WithRules(func(r *rules.Rules) { r.MinMargin = &d })
 }

@@ -33,6 +33,9 @@ func (p *progress) beforeRun(sim.Scenario) {
 	}
 	p.next = now.Add(progressEvery)
 	doing := fmt.Sprintf("%d aimed runs and %d random scenarios have passed", p.covered.AimedRuns(), p.covered.Runs)
+	if done, all := p.covered.Ledger.Progress(); done < all {
+		doing = fmt.Sprintf("%d of %d aimed faults and margins are done, in %d runs", done, all, p.covered.AimedRuns())
+	}
 	if p.failure != "" {
 		doing = "shrinking and explaining: " + p.failure
 	}

@@ -25,7 +25,7 @@ func (sp *Space) settings() settings.Space {
 		pauses = *cmp.Or(sp.pauses, &interval{high: scenario.MaxSpan})
 	}
 	return settings.Space{
-		HasBuffer: sp.buffer != nil, HostsEnd: sp.hostsEnd(), ShortestPause: pauses.low, LongestPause: pauses.high,
+		IsService: sp.service, HasBuffer: sp.buffer != nil, HostsEnd: sp.hostsEnd(), ShortestPause: pauses.low, LongestPause: pauses.high,
 		HasTTL: sp.ttl != 0, HasRecovery: sp.recovery != nil, HasOffsets: sp.offset != nil, Skew: sp.skew,
 		Allows: sp.allows, AllowsAimed: sp.allowsAimed, Missing: sp.missing, Lengthen: sp.lengthen,
 	}

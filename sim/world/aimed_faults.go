@@ -22,8 +22,9 @@ import (
 type aim struct {
 	scenario.Aimed
 	kind     fault.AimedKind
-	struckAt int64 // -1: not yet
-	awaited  int   // how many of the calls that it has struck have not returned
+	struckAt int64       // -1: not yet
+	passed   map[int]int // by server: how many such calls there have been
+	awaited  int         // how many of the calls that it has struck have not returned
 }
 
 // allServers stands for the server of a call that goes to each, or to none.
@@ -80,7 +81,7 @@ func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(s
 	for i := range w.calls.aims {
 		a := &w.calls.aims[i]
 		n := slices.IndexFunc(calls, func(c history.Call) bool { return w.waitsFor(a, p, &c) })
-		if n < 0 || a.kind.Victim == fault.Commit { // see delayCommit
+		if n < 0 || a.kind.Victim == fault.Commit || a.skips(server) { // see delayCommit
 			continue
 		}
 		if a.struckAt < 0 {
@@ -103,7 +104,7 @@ func (w *World) delayCommit(p *Process, n int) time.Duration {
 	w.rules.Notes.Commit(n)
 	for i := range w.calls.aims {
 		a, c := &w.calls.aims[i], &w.History.Calls[n]
-		if a.kind.Victim == fault.Commit && a.struckAt < 0 && w.waitsFor(a, p, c) {
+		if a.kind.Victim == fault.Commit && a.struckAt < 0 && w.waitsFor(a, p, c) && !a.skips(allServers) {
 			w.noteStrike(i, c, w.calls.ofCalls[n])
 			return time.Duration(a.For)
 		}
@@ -111,8 +112,20 @@ func (w *World) delayCommit(p *Process, n int) time.Duration {
 	return 0
 }
 
+// skips counts a call that the fault waits for, and reports whether that is not the one to strike.
+func (a *aim) skips(server int) bool {
+	if a.Nth == 0 {
+		return false
+	}
+	if a.passed == nil {
+		a.passed = map[int]int{}
+	}
+	a.passed[server]++
+	return a.passed[server] != a.Nth
+}
+
 func (w *World) waitsFor(a *aim, p *Process, c *history.Call) bool {
-	matches := a.Call == c.Name || a.Call == "" && !event.IsLocal(c.Name)
+	matches := a.Call == c.Name || a.Call == "" && !event.IsLocal(c.Name) && !event.IsPing(c)
 	if a.kind.Victim == fault.Server && c.ToPeer || !matches || a.On != p.Client() || a.Key != "" && a.Key != c.Key || w.over.Load() {
 		return false
 	}

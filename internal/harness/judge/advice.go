@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
@@ -75,7 +76,7 @@ func lateGrant(o *Outcome) bool {
 	s := &h.Strikes[0]
 	return slices.ContainsFunc(h.Calls, func(c history.Call) bool {
 		struck := c.At == int64(s.From) && c.Name == s.Call && o.Scenario.Clients[c.Client].Name == s.On
-		return struck && c.IsCommand() && takesLock(o, &c)
+		return struck && c.IsCommand() && aim.TakesLock(h, &c)
 	})
 }
 

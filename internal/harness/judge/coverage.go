@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
@@ -20,13 +21,14 @@ import (
 // Coverage is what has happened in the scenarios of a test that passed.
 type Coverage struct {
 	Evidence
-	Mismatched int // scenarios that were not judged, because they were drawn for other TTLs
+	Mismatched int         // scenarios that were not judged, because they were drawn for other TTLs
+	Ledger     *aim.Ledger // nil without an aimed search
 
 	rules        rules.Rules
 	code         bool            // the clients ran code, not steps
 	service      bool            // the scenarios were of sim.Service
 	settings     *settings.Space // nil without a Search
-	aimed        aimCoverage
+	aimedRuns    int
 	usesLock     bool // the code has called p.Lock
 	lacksControl bool // the test should have had one, but its lock is not in Redis
 	withstood    bool // faults that are too much for a lock were left out
@@ -79,15 +81,14 @@ func (c *Coverage) Add(j *Judge, o *Outcome) {
 }
 
 // AimedRuns returns how many runs the aimed search has made.
-func (c *Coverage) AimedRuns() int { return c.aimed.runs }
+func (c *Coverage) AimedRuns() int { return c.aimedRuns }
 
 // addAimed adds a run of the aimed search.
 func (c *Coverage) addAimed(j *Judge, o *Outcome) {
 	if o.History != nil {
 		j.addWhatWorked(&c.Evidence, o)
 	}
-	c.aimed.runs++
-	c.aimed.faults += oneIf(o.lastAimedStruck())
+	c.aimedRuns++
 	c.addAny(o)
 }
 

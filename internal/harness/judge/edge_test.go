@@ -77,7 +77,7 @@ func (l lease) work(p *sim.Process) {
 
 func TestMarginIsTheArithmetic(t *testing.T) {
 	t.Parallel()
-	const clocks = ` if the holder's clock runs 0.513 % slow and the others 0.513 % fast`
+	const clocks = ` if the holder's clock runs 0.502 % slow and the others 0.502 % fast`
 	for name, l := range map[string]lease{
 		"section":  {allowance: 300 * time.Millisecond},
 		"write":    {allowance: 300 * time.Millisecond, writes: true},
@@ -116,7 +116,7 @@ func TestLeaseCountedFromTheReply(t *testing.T) {
 func TestDeadlineOnTheWallClock(t *testing.T) {
 	onMachines(t)
 	work := lease{allowance: time.Second, onWallClock: true, writes: true}.work
-	check(t, sim.Service(), 0, work).fails(t, "Cause: the clock of c1 went back", `Prevent: Skew\(`)
+	check(t, sim.Service(), 0, work).fails(t, "the clock of c1 went back", `Prevent: Skew\(`)
 	check(t, sim.Service().Skew(200*time.Millisecond), 0, work).passes(t, "wall clocks up to 200ms apart")
 }
 
@@ -125,14 +125,14 @@ func TestMinMargin(t *testing.T) {
 	work := lease{allowance: 300 * time.Millisecond, writes: true}.work
 	check(t, sim.Service(), 20, work, simtest.MinMargin(150*time.Millisecond)).passes(t)
 	check(t, sim.Service(), 20, work, simtest.MinMargin(time.Second)).fails(t, `asks for 1s: stop the work (79\d|80\d)ms earlier`)
-	check(t, sim.Service(), 20, count, simtest.MinMargin(0)).fails(t, "none was measured: the code marks no work")
+	check(t, sim.Service(), 20, count, simtest.MinMargin(0)).fails(t, "not measured: the code marks no work")
 
 	twoLeases := func(p *sim.Process) {
 		p.Go(lease{allowance: time.Second}.work)
 		p.Sleep(time.Second)
 		lease{name: "-" + p.Client(), allowance: time.Second}.work(p) // no rival wants this one
 	}
-	check(t, sim.Service(), 20, twoLeases, simtest.MinMargin(0)).fails(t, `could not measure the drift margin of "work-c1"`)
+	check(t, sim.Service(), 20, twoLeases, simtest.MinMargin(0)).fails(t, `not measured for "work-c1"`)
 }
 
 // A section that is short overlaps only after a pause, which excuses that.
@@ -147,11 +147,20 @@ func TestExcusedMarginIsAWarning(t *testing.T) {
 	}).passes(t, `Warning: The drift margin is -(9\d|10\d)ms`)
 }
 
-func TestWhyThereIsNoMargin(t *testing.T) {
-	t.Parallel()
-	work := lease{allowance: time.Second}.work
-	check(t, sim.Service().Clients(1, 1), 0, work).passes(t, "none was measured: the space has only one client")
-	check(t, sim.Service().Without("partition"), 0, work).passes(t, "none was measured: the space rules out a partition")
+// The holder keeps its deadline, although its renewal has shortened the key.
+func TestRenewalThatShortensTheLease(t *testing.T) {
+	thorough(t)
+	check(t, sim.Service(), 0, func(p *sim.Process) {
+		rdb, deadline := simredis.Client(p, "A"), p.Clock().Now().Add(8*time.Second)
+		if rdb.SetNX(p.Context(), "lock", p.Name(), leaseTTL).Val() && p.Clock().Until(deadline) > 0 {
+			p.Go(func(p *sim.Process) {
+				p.Sleep(time.Second)
+				rdb.ExpireLT(p.Context(), "lock", 8*time.Second)
+			})
+			defer p.Critical("work")()
+			p.Sleep(p.Clock().Until(deadline))
+		}
+	}).passes(t, `not measured for "work" after the EXPIRE|Margin: 9[12]\dms`)
 }
 
 func TestEachLeaseIsMeasured(t *testing.T) {

@@ -4,11 +4,11 @@ import (
 	"maps"
 	"slices"
 
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
-	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
 )
 
@@ -66,7 +66,7 @@ const maxCandidates = 100
 // Evidence returns that of one run.
 func (j *Judge) Evidence(o *Outcome) Evidence {
 	h, v := o.History, &o.Verdict
-	e := Evidence{Runs: 1, Grants: len(v.Leases), several: oneIf(hasRivals(&h.Scenario))}
+	e := Evidence{Runs: 1, Grants: len(v.Leases), several: oneIf(aim.HasRivals(&h.Scenario))}
 	e.correctness, e.contended = j.rules.Correctness, oneIf(contended(h, v))
 	e.usedRedis = oneIf(len(event.UnusedServers(h)) < len(h.Scenario.Nodes))
 	e.readsStore = o.notes.ReadsStore
@@ -188,8 +188,6 @@ func firstFalse(set map[string]bool) (name string, found bool) {
 	}
 	return "", false
 }
-
-func hasRivals(sc *scenario.Scenario) bool { return len(sc.Clients)-len(sc.Hosts()) > 1 }
 
 func oneIf(b bool) int {
 	if b {

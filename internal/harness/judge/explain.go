@@ -34,18 +34,10 @@ func (j *Judge) marginAdvice(o *Outcome) string {
 	if j.negativeMargin() == nil || o.Violation == nil {
 		return ""
 	}
-	if o.crossedBy == 0 && (!o.drifts() || o.Like(j.Try(withinDrift(o.Scenario, 0)))) {
+	if o.keeps == nil && (!o.drifts() || o.Like(j.Try(withinDrift(o.Scenario, 0)))) {
 		return ""
 	}
-	return j.margin().advice()
-}
-
-// negativeMargin returns the margin that a search has measured, if that is negative.
-func (j *Judge) negativeMargin() *margin {
-	if j.margin == nil || j.margin() == nil || j.margin().rounded() >= 0 {
-		return nil
-	}
-	return j.margin()
+	return marginCure(&j.aimed.Ledger, j.negativeMargin())
 }
 
 // causes finds what a failure needs. For one of a lock, it also finds the settings of the lock that prevent it.

@@ -2,8 +2,8 @@
 // every sweep go through it, so they cannot disagree.
 //
 // [Judge.Try] makes one run. [Judge.Judge] adds the reruns that it calls for, from the list in reruns.go.
-// [Evidence.Inconclusive] decides whether runs that passed have shown anything. A [Search] aims faults at the calls of the
-// code, draws scenarios that fit it, and runs the negative control. [Judge.Diagnose]
+// [Evidence.Inconclusive] decides whether runs that passed have shown anything. A [Search] judges the runs of package
+// aim, draws scenarios that fit it, and runs the negative control. [Judge.Diagnose]
 // shrinks and explains a failure.
 package judge
 
@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/alias"
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
@@ -52,7 +53,7 @@ type Judge struct {
 
 	explaining     bool           // the runs are experiments for a cause
 	enoughRecovery clock.Duration // the calm time after which the last slow recovery was over
-	margin         func() *margin // that the Search has measured; nil: there is no Search
+	aimed          *aim.Search    // of the Search, once it has begun
 
 	// The code reports these during a run.
 	notes       rules.Notes

@@ -2,93 +2,122 @@ package judge
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/arith"
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/scenario"
 )
 
-// A margin is the time from the last moment at which a holder works to the first at which a rival can.
-type margin struct {
-	is              clock.Duration
-	lease           clock.Duration
-	in              scenario.Scenario // which has the clocks and the latency
-	countsFromReply bool
-	of              mark
+// This file says what the ledger has about drift margins.
+
+const unmarked = "the code marks no work with p.Critical or p.Resource"
+
+// whyNoMargin has each reason why work is not measured.
+var whyNoMargin = map[aim.Reason]string{
+	aim.OutOfTime:       "the search ran out of time",
+	aim.Capped:          fmt.Sprintf("the search measures %d kinds of work, each with %d distinct renewals", aim.MaxPieces, aim.MaxRenewals),
+	aim.NoRivals:        "the space has only one client",
+	aim.NoOutage:        "the space rules out a partition that outlasts the lease",
+	aim.NoPause:         "the space rules out the pause that would push the work to the end of the lease",
+	aim.NoCalmWork:      "no client does it early in a run without faults",
+	aim.NoRequest:       "the client asks no other machine before it works",
+	aim.NoTrace:         "a holder that is cut off never writes, and no p.Critical shows when it stops",
+	aim.NoRivalGetsIn:   "no rival got in while the holder was cut off. If the lease is long, set the space's TTL",
+	aim.NothingExcludes: "a rival gets in at once. If a very short lease keeps it out, set the space's TTL",
+	aim.RivalVaries:     "how early a rival gets in differs from run to run",
+	aim.NoDeadline:      "the holder was not seen to stop at a deadline, however long it was held up",
+	aim.EndsEarly:       "the work ends before the deadline that this renewal gives. Let it take longer",
 }
 
-// A noMargin says why none could be measured.
-type noMargin string
+// margin returns the least of the work that is measured after its grant and all its renewals, or nil.
+func (c *Coverage) margin() *aim.Margin {
+	unmeasured := c.Ledger.Unmeasured()
+	whole := aim.Ledger{Entries: c.Ledger.Where(func(e *aim.Entry) bool {
+		return !slices.ContainsFunc(unmeasured, func(other *aim.Entry) bool { return other.Name == e.Name })
+	})}
+	return whole.Least(aim.Measured)
+}
 
-const (
-	unmarked            noMargin = "the code marks no work with p.Critical or p.Resource"
-	noRivals            noMargin = "the space has only one client"
-	noOutage            noMargin = "the space rules out a partition that outlasts the lease"
-	noPause             noMargin = "the space rules out the pause that would push the work to the end of the lease"
-	noRequestBeforeWork noMargin = "the first client does not work when it is alone, or asks no other machine before"
-	leavesNoTrace       noMargin = "a holder that is cut off never writes, and no p.Critical shows when it stops"
-	noRivalGetsIn       noMargin = "no rival got in while the holder was cut off. If the lease is long, set the space's TTL"
-	noRivalAsks         noMargin = "no rival asked the other clients shortly before a lease ended"
-	nothingExcludes     noMargin = "a rival gets in at once. If a very short lease keeps it out, set the space's TTL"
-	neverStops          noMargin = "the holder still works after the longest pause or outage, so it has no deadline"
-)
-
-// noMargin notes why the margin of the first work could not be measured.
-func (a *aimer) noMargin(why noMargin) { a.Coverage.aimed.noMargin = why }
-
-func (a *aimer) noteUnmeasured(what string, why noMargin) {
-	list := &a.Coverage.aimed.unmeasured
-	if text := fmt.Sprintf("the drift margin of %s: %s", what, why); !slices.Contains(*list, text) {
-		*list = append(*list, text)
+// unmeasured returns a sentence about each piece of work that has no margin.
+func (c *Coverage) unmeasured() (texts []string) {
+	for _, e := range c.Ledger.Unmeasured() {
+		renewal := clauseIf(e.Renewal != "", " after the "+e.Renewal)
+		if text := fmt.Sprintf("for %q%s: %s", e.Name, renewal, whyNoMargin[e.Reason]); !slices.Contains(texts, text) {
+			texts = append(texts, text)
+		}
 	}
+	return texts
 }
 
-func (a *aimer) noteMargin(m margin) {
-	if least := &a.Coverage.aimed.margin; a.mayGoOn() && (*least == nil || m.is < (*least).is) {
-		*least = &m
+// hasWork reports whether the ledger has marked work.
+func (c *Coverage) hasWork() bool {
+	return len(c.Ledger.Where(func(e *aim.Entry) bool { return e.Subject == aim.Work })) > 0
+}
+
+// driftMargin is that part of a summary.
+func (c *Coverage) driftMargin() (r remarks) {
+	if m := c.margin(); m != nil {
+		text := marginText(c.Ledger, m)
+		if !m.Unfenced {
+			text += ". The work has fencing tokens, so it needs none"
+		} else if !hooks.Enabled() && !c.usesLock {
+			text += ". Package time did not drift, so a deadline that is kept with it has less"
+		}
+		r = append(r, text)
 	}
-}
-
-// rounded returns the margin to about the precision with which it was measured.
-func (m *margin) rounded() time.Duration {
-	unit := min(time.Millisecond, time.Duration(arith.LastDigit(int64(m.lease), 3)))
-	return time.Duration(m.is).Round(unit)
-}
-
-// String returns the margin with the clocks that it holds for.
-func (m *margin) String() string {
-	return fmt.Sprintf("%v%s %s", m.rounded(), clauseIf(m.of.oneOfSeveral, fmt.Sprintf(" for %q", m.of)), m.conditions())
-}
-
-func (m *margin) conditions() string {
-	sc := &m.in
-	other := sc.Clients[len(sc.Clients)-1]
-	if len(sc.Nodes) > 0 {
-		other = scenario.Client{Name: sc.Nodes[0].Name, Clock: sc.Nodes[0].Clock}
+	for _, text := range c.unmeasured() {
+		r = append(r, "not measured "+text)
 	}
+	r.addIf(c.service && c.Ledger != nil && c.mayLock() && !c.hasWork() && !c.marks(), "not measured: %s", unmarked)
+	return r
+}
+
+// marginText returns a margin with the work and the clocks that it holds for.
+func marginText(l *aim.Ledger, m *aim.Margin) string {
+	others := l.Where(func(e *aim.Entry) bool { return e.Subject == aim.Work && aim.Family(e.Name) != aim.Family(m.Work) })
+	return fmt.Sprintf("%v%s %s", m.Rounded(), clauseIf(len(others) > 0, fmt.Sprintf(" for %q", m.Work)), conditions(m))
+}
+
+func conditions(m *aim.Margin) string {
+	sc, holder := &m.In, m.In.Clients[m.Holder]
+	other := sc.Clients[(m.Holder+1)%len(sc.Clients)]
 	var clocks []string
-	if slow, fast := rateOf(sc, sc.Clients[holder]), rateOf(sc, other); slow != fast {
+	if slow, fast := rateOf(sc, holder), rateOf(sc, other); slow != fast {
 		clocks = append(clocks, fmt.Sprintf("runs %s and the others %s", speed(slow), speed(fast)))
 		if slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind == fault.Rate }) {
 			clocks[0] += ", until they are as far apart as Skew allows"
 		}
 	}
-	if behind := other.Clock.Offset - sc.Clients[holder].Clock.Offset; behind > 0 {
+	if behind := other.Clock.Offset - holder.Clock.Offset; behind > 0 {
 		clocks = append(clocks, "is "+scenario.Span(behind)+" behind")
 	}
 	text := "with exact clocks"
 	if len(clocks) > 0 {
 		text = "if the holder's clock " + strings.Join(clocks, ", and ")
 	}
-	if latency := max(sc.Network.Reply.Delay.Min, sc.Network.Reply.Delay.Max); latency > edgeLatency {
+	if m.Ending.Kind != "" {
+		text += ". The lease then ends because " + ending(m.Ending)
+	}
+	if m.FromReply {
+		text += ". The holder counts from a reply, so a pause after that takes from the margin"
+	}
+	if latency, has := m.HasLatency(); has {
 		text += fmt.Sprintf(". That includes what a latency of %s adds", scenario.Span(latency))
 	}
 	return text
+}
+
+func ending(f scenario.Fault) string {
+	if f.Kind == fault.Reset {
+		return "the connections of " + f.On + " are reset"
+	}
+	return f.On + " restarts"
 }
 
 // rateOf returns the rate of a machine's clock at the start of a run.
@@ -103,29 +132,43 @@ func rateOf(sc *scenario.Scenario, m scenario.Client) clock.Rate {
 
 func speed(r clock.Rate) string { return cmp.Or(scenario.Speed(r), "right") }
 
-// marginError returns an error if the test demands a margin that was not measured.
+// marginError returns an error if the test demands a margin that was not shown.
 func (c *Coverage) marginError() error {
-	switch least, m := c.rules.MinMargin, c.aimed.margin; {
-	case least == nil:
+	if c.rules.MinMargin == nil {
+		return nil
+	}
+	demand := fmt.Sprintf("simtest.MinMargin(%v)", *c.rules.MinMargin)
+	switch m, unmeasured := c.Ledger.Least(aim.Measured), c.unmeasured(); {
+	case m != nil && m.Rounded() < *c.rules.MinMargin:
+		return fmt.Errorf("the drift margin is %s. simtest.MinMargin asks for %v: stop the work %v earlier",
+			marginText(c.Ledger, m), *c.rules.MinMargin, *c.rules.MinMargin-m.Rounded())
+	case len(unmeasured) > 0:
+		return fmt.Errorf("%s asks for the drift margin of all marked work, but it was not measured %s", demand, unmeasured[0])
 	case m == nil:
-		return fmt.Errorf("simtest.MinMargin(%v) asks for a drift margin, but none was measured: %s", *least,
-			cmp.Or(c.aimed.noMargin, "the search ran out of time"))
-	case m.rounded() < *least:
-		return fmt.Errorf("the drift margin is %v. simtest.MinMargin asks for %v: stop the work %v earlier",
-			m, *least, *least-m.rounded())
-	case len(c.aimed.unmeasured) > 0:
-		return fmt.Errorf("simtest.MinMargin(%v) asks for the margin of all marked work, but the search could not measure %s",
-			*least, c.aimed.unmeasured[0])
-	case c.aimed.outOfTime:
-		return fmt.Errorf("simtest.MinMargin(%v) needs all aimed runs, but the search ran out of time", *least)
+		return errors.New(demand + " asks for a drift margin, but it was not measured: " + unmarked)
 	}
 	return nil
 }
 
-// advice returns what to do about a failure that comes from a negative margin.
-func (m *margin) advice() string {
-	if m.countsFromReply {
-		return "count the lease from before the request that takes or renews it, and not from its reply, which may be late"
+// negativeMargin returns the least that a search has seen, if that is negative. The true one may be lower still.
+func (j *Judge) negativeMargin() *aim.Margin {
+	if j.aimed == nil {
+		return nil
 	}
-	return fmt.Sprintf("stop the work at least %v earlier in each lease: the drift margin is %v", -m.rounded(), m)
+	if m := j.aimed.Least(aim.Measured, aim.Skipped); m != nil && m.Rounded() < 0 {
+		return m
+	}
+	return nil
+}
+
+// marginCure returns what to do about a failure that comes from a negative margin.
+func marginCure(l *aim.Ledger, m *aim.Margin) string {
+	switch {
+	case m.FromReply:
+		return "count the lease from before the request that takes or renews it, and not from its reply, which may be late"
+	case m.Ending.Kind != "":
+		return fmt.Sprintf("let the next holder wait at least %v longer when %s, because the last one need not learn that",
+			-m.Rounded(), ending(m.Ending))
+	}
+	return fmt.Sprintf("stop the work at least %v earlier in each lease: the drift margin is %s", -m.Rounded(), marginText(l, m))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
@@ -52,6 +53,7 @@ func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
 	}
 	for i := range h.Calls {
 		switch c := &h.Calls[i]; {
+		case event.IsPing(c):
 		case event.IsToStore(h, c) && c.Result != history.Unanswered:
 			e.usedStore = event.Callee(h, c).Name
 			note(&e.hosts, e.usedStore, true)
@@ -66,7 +68,7 @@ func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
 		case c.Script != "":
 			add("script "+c.Script[:min(len(c.Script), 8)], c.Result != history.Errored, replyAt(c))
 		case c.Name == "SET" || c.Name == "SETNX" || j.rules.IsLockKey(c.Key):
-			add(c.Name+" "+keyFamily(c.Key), c.Result != history.Errored, replyAt(c))
+			add(c.Name+" "+aim.Family(c.Key), c.Result != history.Errored, replyAt(c))
 		}
 	}
 }
@@ -86,7 +88,7 @@ func (j *Judge) addExchanges(e *Evidence, o *Outcome) {
 	}
 	for i := range h.Calls {
 		switch c := &h.Calls[i]; {
-		case !event.IsRequest(c) || event.StaysOnMachine(h, c):
+		case !event.IsRequest(c) || event.StaysOnMachine(h, c) || event.IsPing(c):
 		case event.IsToStore(h, c) && c.Result == history.Unanswered:
 			tried = true
 		case c.Name == scenario.CallSend && strings.HasPrefix(c.Reply, `"HTTP/1.`) && !strings.Contains(c.Text, "HTTP/1."):

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"driftlock/clock"
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
@@ -55,9 +54,9 @@ type Outcome struct {
 	slow         *slowRecovery // nil, unless it has passed only with its longer calm time
 	short        *Outcome      // of a run that has not recovered in the longest calm time: the same with the usual one
 
-	// These are for a run in which a holder and a rival cross at the edge of a lease.
-	crossedBy clock.Duration
-	keeps     func(smaller *Outcome) bool // what shrinking must keep, besides the failure
+	// keeps is what shrinking must keep besides the failure, in a run in which a holder and a rival cross at the edge of a
+	// lease. Otherwise it is nil.
+	keeps func(*history.History) bool
 }
 
 // Failed reports whether the run has failed.
@@ -140,12 +139,6 @@ func (o *Outcome) Like(other *Outcome) bool {
 // isOfTheCode reports whether the code has ended the run, or has kept it from ending.
 func (o *Outcome) isOfTheCode() bool {
 	return o.Failure == Exited || o.Failure == NeverEnds || o.Failure == Spins
-}
-
-// lastAimedStruck reports whether the last aimed fault of the scenario has struck.
-func (o *Outcome) lastAimedStruck() bool {
-	isLast := func(s history.Strike) bool { return s.Index == len(o.Scenario.Aimed)-1 }
-	return o.History != nil && slices.ContainsFunc(o.History.Strikes, isLast)
 }
 
 // has reports whether the run has an event of a kind.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/arith"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/overlay/hooks"
@@ -74,20 +75,6 @@ func (c *Coverage) mayLock() bool {
 // isIdle reports whether the code has done nothing that the simulator sees.
 func (c *Coverage) isIdle() bool { return !c.mayLock() && c.commands+c.requests+c.reads == 0 }
 
-func (c *Coverage) driftMargin() (r remarks) {
-	switch m := c.aimed.margin; {
-	case m != nil && !m.of.unfenced:
-		r.addIf(true, "%v. The work has fencing tokens, so it needs none", m)
-	case m != nil && !hooks.Enabled() && !c.usesLock:
-		r.addIf(true, "%v. Package time did not drift, so a deadline that is kept with it has less", m)
-	case m != nil:
-		r.addIf(true, "%v", m)
-	default:
-		r.addIf(c.aimed.noMargin != "" && c.mayLock(), "none was measured: %s", c.aimed.noMargin)
-	}
-	return r
-}
-
 func (c *Coverage) acceptedFailures() (r remarks) {
 	for n, known := range c.rules.Accepted {
 		r.addIf(c.accepted[n] > 0, "%s occurred in %d runs", describe(known), c.accepted[n])
@@ -96,9 +83,9 @@ func (c *Coverage) acceptedFailures() (r remarks) {
 }
 
 func (c *Coverage) warnings() (r remarks) {
-	if m := c.aimed.margin; m != nil && m.rounded() < 0 && m.of.unfenced && len(c.accepted) == 0 {
+	if m := c.Ledger.Least(aim.Measured); m != nil && m.Rounded() < 0 && m.Unfenced && len(c.accepted) == 0 {
 		r.addIf(true, "The drift margin is %v. No run has failed by it, because a pause excuses sections that overlap. "+
-			"To make it fail the test, pass the option simtest.MinMargin(0).", m)
+			"To make it fail the test, pass the option simtest.MinMargin(0).", marginText(c.Ledger, m))
 	}
 	r.addIf(c.lacksControl && c.mayLock(), "The negative control could not take the lock away, because the clients dial no Redis server. "+
 		"To see that the test can fail, break the lock once. The option simtest.Control(false) silences this.")
@@ -131,7 +118,7 @@ func (c *Coverage) onlySections() bool {
 
 func (c *Coverage) covered() (r remarks) {
 	r.addIf(c.Grants > 0 && !c.onlySections(), "%d grants, of which %d reached their deadline", c.Grants, c.expired)
-	r.addIf(c.aimed.faults > 0, "%d distinct calls met %d aimed faults", c.aimed.calls, c.aimed.faults)
+	r = append(r, c.aimedCoverage()...)
 	r.addIf(c.sections > 0, "%d critical sections", c.sections)
 	r.addIf(c.Grants > 0, "contention in %d scenarios; clock drift in %d", c.contended, c.drifted)
 	r.addIf(c.writes > 0 && c.refused == 0, "%d writes to a resource", c.writes)
@@ -179,9 +166,7 @@ var faultPhrases = strings.NewReplacer(
 )
 
 func (c *Coverage) notTried() (r remarks) {
-	r.addIf(len(c.aimed.leftOut) > 0, "aimed faults at these calls, by the bound or the space: %s", some(c.aimed.leftOut))
-	r.addIf(c.aimed.outOfTime, "some aimed faults, for lack of time (with -rapid.checks, all are tried)")
-	r.addIf(len(c.aimed.ruledOut) > 0, "aimed faults that the space rules out: %s", some(c.aimed.ruledOut))
+	r = c.skippedFaults()
 	r.addIf(c.code && !c.service, "restarts, shutdowns and recovery after faults (sim.Service)")
 	missed := slices.DeleteFunc(
 		[]string{"pause", "suspend", "client-crash", "step", "loss", "partition", "server-crash", "server-step"},
@@ -189,7 +174,6 @@ func (c *Coverage) notTried() (r remarks) {
 			return c.struck[class] > 0 || c.service && class == "suspend" || c.usedRedis == 0 && strings.HasPrefix(class, "server-")
 		})
 	r.addIf(c.Grants > 0 && len(missed) > 0, "these faults on a holder: %s", faultPhrases.Replace(strings.Join(missed, ", ")))
-	r = append(r, c.aimed.unmeasured...)
 	r = append(r, c.timers.unfired(c.isIdle())...)
 	r.addIf(c.settings != nil && c.service && !c.settings.Allows(fault.Suspend),
 		`suspends, during which the monotonic clock stops (With("suspend"))`)
@@ -224,7 +208,7 @@ func (c *Coverage) notes() (r remarks) {
 	r.addIf(15*c.waited > c.Runs, "In %d scenarios a client still waited for a lock at the end: is there a deadlock?",
 		c.waited)
 	r.addIf(locks && c.contended == 0, "No two clients wanted the same lock.")
-	r.addIf(locks && c.expired == 0 && !c.onlySections() && c.aimed.margin == nil,
+	r.addIf(locks && c.expired == 0 && !c.onlySections() && c.margin() == nil,
 		"No lock was lost: let the work take longer.")
 	r.addIf(locks && c.code && !c.marks(), "The code wrote to no p.Resource and entered no p.Critical, "+
 		"so only the test's own checks can notice two clients that work at the same time.")

@@ -70,15 +70,13 @@ func (j *Judge) withinMargin(most clock.Duration) clock.Duration {
 	if j.space == nil {
 		return most
 	}
-	sp, settings, margin := j.space, j.settings, j.margin
-	defer func() { j.space, j.settings, j.margin = sp, settings, margin }()
-	a := NewSearch(j, sp.Skew(time.Duration(most))).newAimer(func() bool { return true })
-	if a.Has(rules.LeaseEdge) {
-		a.runCalmly()
-		a.aimAtEdges()
+	sp, settings, aimed := j.space, j.settings, j.aimed
+	defer func() { j.space, j.settings, j.aimed = sp, settings, aimed }()
+	if s := NewSearch(j, sp.Skew(time.Duration(most))); s.Has(rules.LeaseEdge) {
+		s.Measure(func() bool { return true })
 	}
-	if m := j.margin(); m != nil {
-		return max(0, most+min(0, m.is))
+	if m := j.negativeMargin(); m != nil {
+		return max(0, most+m.Is)
 	}
 	return most
 }
@@ -87,11 +85,11 @@ func (j *Judge) withinMargin(most clock.Duration) clock.Duration {
 // collision comes just in time for these very clocks.
 func (j *Judge) largestDrift(o *Outcome, vanishes func(scenario.Scenario) bool) string {
 	m := j.negativeMargin()
-	if m == nil {
+	if m == nil || m.Lease == 0 {
 		return ""
 	}
-	lacking := clock.Ratio(int64(-m.is), int64(2*m.lease)).Elapsed(1_000_000) + 1 // the holder's clock has half of it
-	ppm := arith.Truncate(scenario.ClockBound{}.Including(&m.in).DriftPPM-lacking, 2)
+	lacking := clock.Ratio(int64(-m.Is), int64(2*m.Lease)).Elapsed(1_000_000) + 1 // the holder's clock has half of it
+	ppm := arith.Truncate(scenario.ClockBound{}.Including(&m.In).DriftPPM-lacking, 2)
 	return clauseIf(ppm > 0 && vanishes(withinDrift(o.Scenario, clock.Drift(ppm)*clock.PPM)),
 		fmt.Sprintf("Drift(%d*clock.PPM) on the space, if your clocks are that good", ppm))
 }

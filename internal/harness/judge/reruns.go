@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
@@ -118,7 +119,7 @@ func (j *Judge) untilWarm(r Ruling) Ruling {
 
 // pausedAfterCheck is the fault of ForCorrectness, at one of the run's writes or sections.
 func (j *Judge) pausedAfterCheck(o *Outcome) (_ scenario.Scenario, ok bool) {
-	if !j.rules.Correctness || !hasRivals(&o.Scenario) {
+	if !j.rules.Correctness || !aim.HasRivals(&o.Scenario) {
 		return o.Scenario, false
 	}
 	t, ok := pickTarget(o, func(c *history.Call) bool { return event.IsWork(c.Name) })
@@ -129,7 +130,7 @@ func (j *Judge) pausedAfterCheck(o *Outcome) (_ scenario.Scenario, ok bool) {
 	if used := o.Verdict.TTLs; len(used) > 0 && !slices.Contains(used, time.Duration(ttl)) { // not drawn for the code
 		ttl = min(clock.Duration(slices.Min(used)), scenario.MaxSpan)
 	}
-	return t.afterCheck(ttl*clock.Duration(space.Seeded(o.Scenario.Seed).Int("paused for", 2, 5)), ttl)
+	return t.AfterCheck(ttl*clock.Duration(space.Seeded(o.Scenario.Seed).Int("paused for", 2, 5)), ttl)
 }
 
 // pauseReaimed moves a client's pause to the reply of one of its calls. That finds code which counts its validity from
@@ -148,14 +149,14 @@ func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
 	if !ok {
 		return sc, false
 	}
-	i := pauseOf(&t.call)
-	pause := t.aim(scenario.PauseBeforeReply, sc.Faults[i].For)
-	if int64(sc.Faults[i].At) < t.call.At { // without the pause, the call may come earlier
+	i := pauseOf(&t.Call)
+	pause := t.Aim(scenario.PauseBeforeReply, sc.Faults[i].For)
+	if int64(sc.Faults[i].At) < t.At { // without the pause, the call may come earlier
 		pause.From = min(pause.From, sc.Faults[i].At)
 	}
 	sc.Faults = slices.Delete(slices.Clone(sc.Faults), i, i+1)
 	if j.space != nil { // an edit may say when pauses are
-		if _, ok := space.Admit(*j.space, sc, pause, clock.Duration(t.call.At)); !ok {
+		if _, ok := space.Admit(*j.space, sc, pause, clock.Duration(t.At)); !ok {
 			return sc, false
 		}
 	}
@@ -165,7 +166,7 @@ func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
 
 // pickTarget returns one of a run's calls of some sort, by its seed. It prefers early ones, after which more rivals
 // are still to come.
-func pickTarget(o *Outcome, is func(*history.Call) bool) (_ target, ok bool) {
+func pickTarget(o *Outcome, is func(*history.Call) bool) (_ aim.Target, ok bool) {
 	var numbers []int
 	for i := range o.History.Calls {
 		if c := &o.History.Calls[i]; c.At < int64(o.Scenario.Until) && is(c) {
@@ -173,9 +174,9 @@ func pickTarget(o *Outcome, is func(*history.Call) bool) (_ target, ok bool) {
 		}
 	}
 	if len(numbers) == 0 {
-		return target{}, false
+		return aim.Target{}, false
 	}
 	choice := space.Seeded(o.Scenario.Seed)
 	latest := choice.Int("latest call", 0, int64(len(numbers)-1))
-	return newTarget(o, numbers[choice.Int("struck call", 0, latest)]), true
+	return aim.NewTarget(o.Scenario, o.History, numbers[choice.Int("struck call", 0, latest)]), true
 }

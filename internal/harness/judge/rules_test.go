@@ -73,7 +73,8 @@ var effects = map[rules.Rule]func(t *testing.T) bool{
 		sc.Clients[1].Start = 30 * second
 		return violates(newJudge(t, stays(40*time.Second)).Try(sc), scenario.TwoHolders)
 	},
-	rules.LeaseEdge: func(t *testing.T) bool { return check(t, sim.Service(), 0, lease{writes: true}.work).failed },
+	rules.ToleratedDelays: func(t *testing.T) bool { return aimedOnly(t, sim.Service().Without("pause"), slowButAnswered).failed },
+	rules.LeaseEdge:       func(t *testing.T) bool { return check(t, sim.Service(), 0, lease{writes: true}.work).failed },
 	rules.RenewedKeys: func(t *testing.T) bool {
 		return aimsWith(t, sim.Service(), func(p *sim.Process) {
 			for rdb := simredis.Client(p, "A"); p.Sleep(5*time.Second) == nil; {

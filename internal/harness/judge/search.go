@@ -3,6 +3,7 @@ package judge
 import (
 	"time"
 
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/model/settings"
 	"driftlock/sim/scenario"
@@ -19,10 +20,7 @@ type Search struct {
 	usesLock bool            // the code has used p.Lock so far
 }
 
-const (
-	maxTTLs      = 8                // how many are taken into account
-	longestGuess = 10 * time.Minute // a key that lives longer is more likely a cache entry than a lock
-)
+const maxTTLs = 8 // how many are taken into account
 
 // NewSearch returns a search in a space. Code gets no faults that a lock need not withstand.
 func NewSearch(j *Judge, sp space.Space) *Search {
@@ -33,7 +31,7 @@ func NewSearch(j *Judge, sp space.Space) *Search {
 		sp = sp.Withstood().ForWorkload()
 		s.Coverage.withstood = true
 	}
-	j.settings, j.margin = settings.Of(sp), func() *margin { return s.Coverage.aimed.margin }
+	j.settings, j.aimed = settings.Of(sp), nil
 	s.Coverage.settings = &j.settings
 	return s
 }
@@ -51,6 +49,9 @@ func (s *Search) Seed(seed uint64) *Outcome {
 	switch o := s.judgeFitted(func() scenario.Scenario { return s.draw(space.Seeded(seed)) }, Drawn); {
 	case !o.Failed():
 		s.Coverage.Add(s.Judge, o)
+		if s.aimed != nil {
+			s.aimed.See(o.run())
+		}
 	case o.HasMismatchedTTL():
 		s.Coverage.Mismatched++
 	default:
@@ -72,18 +73,10 @@ func (s *Search) judgeFitted(draw func() scenario.Scenario, scope Scope) *Outcom
 
 // calm returns a scenario with only what the space demands, and with as near to so many clients and servers as it allows.
 func (s *Search) calm(seed uint64, machines int64) scenario.Scenario {
-	sc := s.draw(calmest{machines})
+	sc := s.draw(aim.Calmest{Machines: machines})
 	sc.Seed = seed
 	return sc
 }
-
-// calmest is a Drawer that leaves out all it can.
-type calmest struct{ machines int64 }
-
-func (calmest) Int(_ string, low, _ int64) int64 { return low }
-func (calmest) Keep(string) int64                { return 0 }
-
-func (c calmest) Count(_ string, low, high int64) int64 { return min(max(c.machines, low), high) }
 
 // draw returns a scenario that fits the code.
 func (s *Search) draw(by space.Drawer) scenario.Scenario {

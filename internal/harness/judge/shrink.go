@@ -140,7 +140,7 @@ func stepsForFreezes(sc scenario.Scenario) (variants []scenario.Scenario) {
 
 // inPlaceOf gives a run what the search knows about another with the same failure, and returns it.
 func (o *Outcome) inPlaceOf(other *Outcome) *Outcome {
-	o.short, o.crossedBy, o.keeps = other.short, other.crossedBy, other.keeps
+	o.short, o.keeps = other.short, other.keeps
 	return o
 }
 
@@ -157,7 +157,7 @@ func (j *Judge) smaller(ctx context.Context, sp space.Space, o *Outcome) (small 
 		if slices.ContainsFunc(verdict.Assumptions(&c), isNew) {
 			return 0, false
 		}
-		if again := j.Try(c); o.Like(again) && (o.keeps == nil || o.keeps(again)) {
+		if again := j.Try(c); o.Like(again) && (o.keeps == nil || o.keeps(again.History)) {
 			return again.History.Len(), true
 		}
 		return 0, false

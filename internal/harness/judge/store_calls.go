@@ -20,7 +20,9 @@ func (o *Outcome) writeStoreCalls(w io.Writer) {
 		return
 	}
 	h := o.History
-	calls := slices.DeleteFunc(slices.Clone(h.Calls), func(c history.Call) bool { return !event.IsToStore(h, &c) || c.At > o.at() })
+	calls := slices.DeleteFunc(slices.Clone(h.Calls), func(c history.Call) bool {
+		return !event.IsToStore(h, &c) || c.At > o.at() || event.IsPing(&c) && c.Result == history.Succeeded
+	})
 	if len(calls) == 0 {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 	"driftlock/sim/space"
@@ -13,8 +14,9 @@ import (
 
 // This file fits the length of runs and faults to the TTLs that the code uses.
 
-// Learn notes what a run has shown about the code, and reports whether it had new TTLs.
+// Learn notes what a run has shown about the code, and reports whether scenarios must be drawn anew for that.
 func (s *Search) Learn(o *Outcome) bool {
+	hadBuffer := s.hasBuffer()
 	s.usesLock = s.usesLock || o.has(history.Wanted)
 	ttls := lockTTLs(o.History, &o.Verdict)
 	if len(ttls) == 0 && !s.usesLock && len(s.rules.LockKeys) == 0 {
@@ -27,7 +29,7 @@ func (s *Search) Learn(o *Outcome) bool {
 			s.ttls = append(s.ttls, ttl)
 		}
 	}
-	return len(s.ttls) > known
+	return len(s.ttls) > known || s.hasBuffer() != hadBuffer
 }
 
 // lockTTLs returns the TTLs of the locks that were held in a run.
@@ -51,19 +53,29 @@ func lockTTLs(h *history.History, v *verdict.Verdict) []time.Duration {
 // likelyTTLs returns the TTLs of keys that were set as locks are, for code that has not named its lock. The guess
 // decides only the time scale of the scenarios, never a verdict.
 func likelyTTLs(v *verdict.Verdict) []time.Duration {
-	short := slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return ttl > longestGuess })
+	short := slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return ttl > aim.LongestGuess })
 	if marksWork := len(v.Leases) > 0; marksWork && len(short) == 0 {
 		return v.TTLs
 	}
 	return short
 }
 
-// fitted returns the space for the TTLs that the code has used so far.
+// hasBuffer reports whether clocks use up a drift buffer besides the factor. In a service they do only if the code takes our
+// lock or the space sets one, because other leases allow for a share of their TTL and no more.
+func (s *Search) hasBuffer() bool {
+	return s.usesLock || !s.code || s.settings.HasBuffer || !s.settings.IsService
+}
+
+// fitted returns the space for the lock and the TTLs that the code has used so far.
 func (s *Search) fitted() space.Space {
-	if len(s.ttls) == 0 {
-		return *s.space
+	sp := *s.space
+	if !s.hasBuffer() {
+		sp = sp.Buffer(0)
 	}
-	return s.space.Fit(s.ttls...)
+	if len(s.ttls) > 0 {
+		sp = sp.Fit(s.ttls...)
+	}
+	return sp
 }
 
 // stretch returns how many times as long as drawn a run is. Work may take many TTLs, so the runs grow for as long

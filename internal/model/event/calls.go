@@ -34,3 +34,9 @@ func Callee(h *history.History, c *history.Call) *scenario.Client {
 
 // IsToStore reports whether a call goes to a database.
 func IsToStore(h *history.History, c *history.Call) bool { return c.ToPeer && Callee(h, c).Store != "" }
+
+// Ping is the name of a call that only checks its connection to a store.
+const Ping = "PING"
+
+// IsPing reports whether a call is one.
+func IsPing(c *history.Call) bool { return c.ToPeer && c.Name == Ping }

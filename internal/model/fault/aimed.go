@@ -129,7 +129,8 @@ var AimedKinds = []AimedKind{
 	},
 	{
 		Name: LateCommit, Victim: Commit, Fields: "for", Classes: append([]string{LateCommit}, delays...),
-		Says: "{client}'s {call} committed {for} late",
+		Says:     "{client}'s {call} committed {for} late",
+		PeerRank: 1, Lengths: Outlasting | Brief | Tolerated,
 	},
 }
 

@@ -17,6 +17,7 @@ const (
 	PauseBeforeAnyCommand
 	PauseAtAnyReply
 	PauseAfterArrival
+	ToleratedDelays
 	LeaseEdge
 	RenewedKeys
 	AimedClocks
@@ -58,19 +59,22 @@ var Table = [ruleCount]RuleRow{
 	FullSearch: {"full-search", Service,
 		"`Check` makes all aimed runs and tries at least 100 random scenarios, unless `-short` or `-rapid.checks` asks for fewer."},
 	LateRivals: {"late-rivals", Service,
-		"Each aimed fault is tried again with clients that start one after another."},
+		"Aimed faults are planned again for clients that start one after another."},
 	PauseBeforeAnyCommand: {"pause-before-any-command", Service,
 		"A pause is aimed before every Redis command, also in a space that delivers no message late."},
 	PauseAtAnyReply: {"pause-at-any-reply", Service,
 		"The pause of a random scenario is also moved to the reply of any request, and not only to one about a lock key."},
 	PauseAfterArrival: {"pause-after-arrival", Service,
 		"A pause before the reply to a Redis command begins when the reply has arrived, so it trips no read timeout."},
+	ToleratedDelays: {"tolerated-delays", Service,
+		"A request and its reply are also delayed for as long as the code waits for them."},
 	LeaseEdge: {"lease-edge", Service,
 		"The search aims at the edge of a lease, and measures its drift margin."},
 	RenewedKeys: {"renewed-keys", Service,
 		"Unless the space has a `TTL`, a client that keeps renewing a key is cut off for twice the TTL of that key."},
 	AimedClocks: {"aimed-clocks", Service,
-		"Aimed faults meet clocks that are as far apart as a set `Skew` or `Offsets` allows."},
+		"Each clock is set back to a time that the code has read. Aimed faults meet clocks that are as far apart as a set " +
+			"`Skew` or `Offsets` allows."},
 	SlowRecovery: {"slow-recovery", Service,
 		"Unless the space has a `Recovery`, the calm time grows to up to 55 minutes while a check of `p.Eventually` fails."},
 	BoundedPause: {"bounded-pause", Service,

@@ -18,6 +18,7 @@ var WithStores func(sp Whole, products map[string]string) Whole
 
 // A Space has the settings of one.
 type Space struct {
+	IsService                                  bool
 	HasTTL, HasRecovery, HasOffsets, HasBuffer bool
 	Skew                                       *clock.Duration // nil: not set
 

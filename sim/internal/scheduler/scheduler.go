@@ -3,6 +3,7 @@ package scheduler
 import (
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +23,7 @@ type Scheduler struct {
 	random   *rand.PCG
 	ready    []*Machine // scratch space of Step
 	steps    int        // at this instant
+	running  uint64     // the ID of the goroutine that was resumed last
 	now      atomic.Int64
 	visiting atomic.Bool     // the goroutine that drives it is on a machine for a moment
 	spins    map[string]spin // by the ID of their goroutine
@@ -58,6 +60,10 @@ func (s *Scheduler) NewVariables() Variables { return s.kernel.NewVariables() }
 
 // Now returns the true time.
 func (s *Scheduler) Now() int64 { return s.now.Load() }
+
+// Goroutine returns the ID of the caller, which must be on a machine and have called Acquire. A stack trace would cost as much as
+// a request.
+func (s *Scheduler) Goroutine() string { return strconv.FormatUint(s.running, 10) }
 
 // Err returns the first reason why the run cannot be judged: an ErrLimit, an ErrStandstill, an ErrSpin, or nil.
 func (s *Scheduler) Err() error {
@@ -129,6 +135,7 @@ func (s *Scheduler) Step() bool {
 	}
 	m.noteWakeup(now)
 	s.setClocks(now)
+	s.running = g.id
 	s.kernel.Resume(g.handle)
 	return true
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 )
@@ -60,11 +61,11 @@ func (c *Conversation) Sent(b []byte) (call history.Call, isCall bool) {
 	var announced *exchange
 	for _, m := range c.toServer.Add(c.skipStartup(b)) {
 		x := c.exchanges[len(c.exchanges)-1]
-		if p := c.follow(m, x); p != nil && verb(p.sql) != "" && (announced == x || announced == nil && !x.isCall) {
+		if p := c.follow(m, x); p != nil && (verb(p.sql) != "" || m.Kind() == Query) && (announced == x || announced == nil && !x.isCall) {
 			if announced == nil {
 				announced, x.isCall, call = x, true, newCall(p.sql)
 			}
-			texts = append(texts, abridge(p.sql)+p.arguments)
+			texts = append(texts, newCall(p.sql).Text+p.arguments)
 		}
 		if m.AsksForReady() {
 			c.exchanges = append(c.exchanges, new(exchange))
@@ -74,7 +75,11 @@ func (c *Conversation) Sent(b []byte) (call history.Call, isCall bool) {
 	return call, announced != nil
 }
 
+// newCall returns that of a statement. Drivers ping with an empty one.
 func newCall(sql string) history.Call {
+	if verb(sql) == "" {
+		return history.Call{Name: event.Ping, Text: "ping"}
+	}
 	return history.Call{Name: verb(sql), Key: shape(sql), Text: abridge(sql)}
 }
 

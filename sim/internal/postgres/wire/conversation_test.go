@@ -53,7 +53,7 @@ func TestCallsAndReplies(t *testing.T) {
 		request, answer []Message
 		want            string
 	}{
-		{[]Message{NewQuery("-- ping")}, []Message{New(EmptyQuery, "")}, "||"},
+		{[]Message{NewQuery("-- ping")}, []Message{New(EmptyQuery, "")}, fmt.Sprintf("PING||ping → done [%d]", history.Succeeded)},
 		{
 			[]Message{New(Parse, "s\x00select n\n from t /* c */ where id = $1\x00\x00\x00"), New(Describe, "Ss\x00"), sync},
 			[]Message{New(ParameterTypes, "\x00\x01"+int4), New(ColumnTypes, column)}, "||",

@@ -1,0 +1,211 @@
+// Package aim is the aimed search. It runs code calmly, and derives from that the runs in which a fault meets the code
+// at its weakest: at each distinct call, and at the edge of each lease.
+//
+// It only chooses scenarios. A [Lab] runs and judges them. All that the search has done or left out is in its [Ledger],
+// which has no prose.
+package aim
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/event"
+	"driftlock/internal/model/rules"
+	"driftlock/internal/model/settings"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+	"driftlock/sim/space"
+)
+
+// A Lab runs the code. A Run is valid until the next, and is nil if it has no history.
+type Lab interface {
+	// Draw returns a scenario of the space that fits what is known about the code.
+	Draw(space.Drawer) scenario.Scenario
+
+	// Calm is Try for a scenario that is drawn again whenever its run shows more about the code.
+	Calm(draw func() scenario.Scenario) *Run
+
+	// Try runs a scenario. The Lab keeps the first failure.
+	Try(scenario.Scenario) *Run
+
+	// Probe runs a scenario that correct code need not withstand. Its failure does not count.
+	Probe(scenario.Scenario) *Run
+
+	// Prefer lets the violation of the last Try take the place of an earlier one. Shrinking must keep what it shows.
+	Prefer(shows func(*history.History) bool)
+
+	Status() Status
+}
+
+// A Status says whether the search may go on.
+type Status uint8
+
+const (
+	Searching Status = iota
+	Violated         // an invariant is violated. A measurement goes on, because the report needs it
+	Failed           // in another way
+	Late             // the time is up
+)
+
+// A Run is what a search reads of one.
+type Run struct {
+	Scenario scenario.Scenario
+	History  *history.History
+	Notes    *rules.Notes
+	TTLs     []time.Duration // of the keys that were set as locks are
+	Failed   bool
+	Accepted bool // it has had a failure that the test knows
+
+	left map[event.Section]int // see leaves
+}
+
+// A Config says what to search.
+type Config struct {
+	Space      space.Space
+	Rules      *rules.Rules
+	OnlyMargin bool // measure the drift margin, and aim no other fault
+}
+
+// A Search is one aimed search.
+type Search struct {
+	Config
+	Ledger
+
+	lab      Lab
+	settings settings.Space
+	pending  []job // the most promising first
+	accepted int   // entries about calls that the cap has let in
+
+	calls callIndex
+	work  workIndex
+
+	measures  bool // the space has a drift margin
+	isOver    bool
+	crossedBy clock.Duration // holder and rival, in the failure that the Lab has
+
+	// The calm runs show these.
+	isBusy     bool            // the code sends so many requests that it seems to retry at once
+	knowsTTL   bool            // the space has one, or the code has shown one
+	longestTTL clock.Duration  // of the keys that are set as locks are
+	renewed    []rules.Renewal // one of each sort of key that is renewed again and again
+}
+
+// A job is what is left to do for a pending entry.
+type job struct {
+	*Entry
+	promise
+	run func() Reason // Done, unless it has skipped the entry
+}
+
+// A promise orders jobs, by its fields. The lower is the more promising.
+type promise struct {
+	tier tier
+	rank int
+}
+
+// A tier is a group of jobs, in the order in which they run.
+type tier uint8
+
+const (
+	callsTogether   tier = iota // the calls of clients that start together
+	callsInTurns                // the same with rivals that come later
+	callersTogether             // calls that differ from those only in their callers
+	clockSteps
+	callsAfterFaults // calls that only a fault brings to light
+	otherCallers     // all else that differs only in its callers
+	margins
+	edges // other faults at the edge of a lease
+	outages
+)
+
+func (p promise) compare(other promise) int {
+	return cmp.Or(cmp.Compare(p.tier, other.tier), cmp.Compare(p.rank, other.rank))
+}
+
+// New returns a search that has not begun.
+func New(lab Lab, c Config) *Search {
+	return &Search{Config: c, lab: lab, settings: settings.Of(c.Space)}
+}
+
+// Run makes the search, until its first failure.
+func (s *Search) Run() {
+	s.measures = s.has(rules.LeaseEdge)
+	s.runCalmly()
+	if !s.OnlyMargin {
+		s.planOutages()
+	}
+	for len(s.pending) > 0 && s.lab.Status() == Searching {
+		next := s.pending[0]
+		s.pending = s.pending[1:]
+		next.end(next.run())
+	}
+	for _, left := range s.pending {
+		left.end(OutOfTime)
+	}
+	s.pending, s.isOver = nil, true
+}
+
+// plan adds an entry to the ledger, with the job that will end it.
+func (s *Search) plan(e *Entry, p promise, run func() Reason) {
+	s.add(e)
+	at, _ := slices.BinarySearchFunc(s.pending, p, func(j job, p promise) int { return cmp.Or(j.compare(p), -1) })
+	s.pending = slices.Insert(s.pending, at, job{e, p, run})
+}
+
+// has reports whether a rule holds in the space.
+func (s *Search) has(r rules.Rule) bool { return r.In(new(s.together())) }
+
+// mayRun reports whether another run is of use.
+func (s *Search) mayRun() bool {
+	status := s.lab.Status()
+	return status == Searching || status == Violated
+}
+
+// try runs a scenario, if there is one.
+func (s *Search) try(sc scenario.Scenario, ok bool) *Run {
+	if !ok || !s.mayRun() {
+		return nil
+	}
+	r := s.lab.Try(sc)
+	s.See(r)
+	return r
+}
+
+// once is a job that makes one run.
+func (s *Search) once(sc scenario.Scenario, ok bool) Reason {
+	if !ok {
+		return RuledOut
+	}
+	if !s.mayRun() {
+		return OutOfTime
+	}
+	s.try(sc, true)
+	return Done
+}
+
+// admit returns a changed copy of a scenario, and whether that is still of the space.
+func (s *Search) admit(sc scenario.Scenario, change func(*scenario.Scenario)) (_ scenario.Scenario, ok bool) {
+	changed := sc.Clone()
+	change(&changed)
+	return changed, changed.Check() == nil && space.Contains(s.Space, changed, sc)
+}
+
+// withFaults is admit for further faults.
+func (s *Search) withFaults(sc scenario.Scenario, faults ...scenario.Fault) (_ scenario.Scenario, ok bool) {
+	return s.admit(sc, func(sc *scenario.Scenario) { sc.Faults = append(sc.Faults, faults...) })
+}
+
+// FaultsEnd returns the time by which a fault should be over.
+func FaultsEnd(sc *scenario.Scenario) clock.Duration {
+	return clock.Duration(min(sc.CalmFrom(), int64(sc.Until)))
+}
+
+// HasRivals reports whether a scenario has several clients that are no hosts.
+func HasRivals(sc *scenario.Scenario) bool { return len(sc.Clients)-len(sc.Hosts()) > 1 }
+
+// latency returns the longest time that a reply takes without a fault.
+func latency(sc *scenario.Scenario) clock.Duration {
+	return max(sc.Network.Reply.Delay.Min, sc.Network.Reply.Delay.Max)
+}

@@ -1,0 +1,193 @@
+package aim
+
+import (
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+	"driftlock/sim/space"
+)
+
+// This file strikes each distinct call of a calm run with each fault, in a run of its own. Calls that show up only after
+// a fault, such as a retry, are struck in turn.
+
+const (
+	// MaxEntries is how many entries about calls are tried.
+	MaxEntries = 480
+
+	// MaxDepth is how many aimed faults a run may have.
+	MaxDepth = 2
+
+	outlastingTTLs = 3 // how long a fault is that outlasts any lease
+)
+
+// A callIndex has the distinct calls.
+type callIndex struct {
+	results map[callID][]history.Result // since beginRun, by site and by stack
+	numbers map[callID]int
+	first   []*strike // those of the calm runs in which the clients start together
+}
+
+// beginRun makes all calls new again.
+func (x *callIndex) beginRun() { x.results = map[callID][]history.Result{} }
+
+// isNew notes a call. With byResult, one with another kind of reply is new too.
+func (x *callIndex) isNew(id callID, result history.Result, byResult bool) bool {
+	results, known := x.results[id]
+	if known && (!byResult || slices.Contains(results, result)) {
+		return false
+	}
+	x.results[id] = append(results, result)
+	return true
+}
+
+func (x *callIndex) number(id callID) int {
+	if x.numbers == nil {
+		x.numbers = map[callID]int{}
+	}
+	if x.numbers[id] == 0 {
+		x.numbers[id] = len(x.numbers) + 1
+	}
+	return x.numbers[id]
+}
+
+// A strike is a target in the search.
+type strike struct {
+	Target
+	about    Entry           // what its entries have in common
+	commits  bool            // a store has committed writes for it
+	depth    int             // aimed faults so far
+	patience *clock.Duration // how long the code waits for its reply; nil: not known yet; 0: longer than any delay
+}
+
+// planCalls plans the faults at the new calls of a run, which has so many aimed faults.
+func (s *Search) planCalls(r *Run, t tier, depth int) {
+	for n := range r.History.Calls {
+		c := &r.History.Calls[n]
+		if !isStrikable(r.History, c) {
+			continue
+		}
+		id := r.idOf(n)
+		if event.IsPing(c) { // a pool makes one before any statement, and hides its failure
+			id = callID{name: c.Name, site: event.Callee(r.History, c).Name}
+		}
+		newSite := s.calls.isNew(id.bySite(), c.Result, depth == 0)
+		newStack := s.calls.isNew(id.byStack(), c.Result, false)
+		if !newSite && !newStack {
+			continue
+		}
+		about := Entry{Subject: Call, Name: id.String(), Call: s.calls.number(id)}
+		target := &strike{Target: r.target(n), about: about, commits: r.Notes.Call(n).Commits, depth: depth}
+		if newSite && t == callsTogether {
+			s.calls.first = append(s.calls.first, target)
+		}
+		switch {
+		case depth == MaxDepth:
+			s.add(&about).end(TooDeep)
+		case newSite:
+			s.planFaults(target, t)
+		case t == callsTogether:
+			s.planFaults(target, callersTogether)
+		default:
+			s.planFaults(target, otherCallers)
+		}
+	}
+}
+
+// planFaults plans each kind of fault that fits a call.
+func (s *Search) planFaults(target *strike, t tier) {
+	for _, kind := range fault.AimedKinds {
+		rank, afterCheck := kind.Rank, s.isAfterCheck(kind, target)
+		if target.ToPeer {
+			rank = kind.PeerRank
+		}
+		if rank == 0 || !afterCheck && !s.fits(kind, target) {
+			continue
+		}
+		e := target.about
+		e.Fault = kind.Name
+		if !afterCheck && !s.settings.AllowsAimed(scenario.AimedKind(kind.Name)) {
+			s.add(&e).end(RuledOut)
+			continue
+		}
+		s.plan(&e, promise{t, rank}, func() Reason { return s.strike(&e, target, kind) })
+		s.accepted++
+		s.applyCap()
+	}
+}
+
+// applyCap drops the least promising entry about a call, if there is one too many.
+func (s *Search) applyCap() {
+	for i := len(s.pending) - 1; i >= 0 && s.accepted > MaxEntries; i-- {
+		if j := s.pending[i]; j.Subject == Call && j.tier != outages {
+			j.end(Capped)
+			s.pending = slices.Delete(s.pending, i, i+1)
+			s.accepted--
+		}
+	}
+}
+
+// isAfterCheck reports whether a fault is the pause of ForCorrectness.
+func (s *Search) isAfterCheck(kind fault.AimedKind, t *strike) bool {
+	return s.Rules.Correctness && kind.Moment == fault.BeforeCall && event.IsWork(t.Name)
+}
+
+// fits reports whether a kind of fault may be aimed at a call. A pause just before work comes after the code's last
+// check, which only ForCorrectness blames. Any Redis command may be such work. So tests of older spaces get a pause
+// before one only if it is about a lock, or if their space could as well deliver it late. A request to
+// another client is work.
+func (s *Search) fits(kind fault.AimedKind, t *strike) bool {
+	switch {
+	case !event.IsRequest(&t.Call):
+		return kind.Like == fault.Crash
+	case kind.Victim == fault.Commit:
+		return t.commits && rules.Recovery.In(&t.in)
+	case kind.Lengths == fault.Tolerated:
+		return rules.ToleratedDelays.In(&t.in)
+	case kind.Victim == fault.Server:
+		return rules.Recovery.In(&t.in) // no other space has such errors
+	case kind.Moment != fault.BeforeCall:
+		return true
+	case t.ToPeer:
+		return s.Rules.Correctness
+	case rules.PauseBeforeAnyCommand.In(&t.in), !t.IsCommand(), s.Rules.IsLockKey(t.Key):
+		return true
+	}
+	_, mayBeLate := s.aimed(t.in, &t.Target, fault.LateRequest, t.in.Lock.TTL)
+	return mayBeLate
+}
+
+// aimed returns a scenario with a further fault at a target, if the space has that.
+func (s *Search) aimed(sc scenario.Scenario, t *Target, kind string, lasts clock.Duration) (_ scenario.Scenario, ok bool) {
+	return space.Admit(s.Space, sc, t.Aim(scenario.AimedKind(kind), lasts), t.at())
+}
+
+// strike strikes a call with a kind of fault.
+func (s *Search) strike(e *Entry, t *strike, kind fault.AimedKind) Reason {
+	alone := func(lasts clock.Duration) (scenario.Scenario, bool) {
+		return s.aimed(t.in, &t.Target, kind.Name, lasts)
+	}
+	if s.isAfterCheck(kind, t) {
+		alone = func(lasts clock.Duration) (scenario.Scenario, bool) { return t.AfterCheck(lasts, t.in.Lock.TTL) }
+	}
+	why := s.tryLengths(e, t, kind.Lengths, alone)
+	if kind.Victim != fault.Request || kind.Drops() || !t.ToPeer || why != Done {
+		return why
+	}
+	// The sender of a late request is paused too. Otherwise it may well wait, and renew its lock meanwhile.
+	why = s.tryLengths(e, t, fault.Outlasting|fault.UntilRival, func(lasts clock.Duration) (scenario.Scenario, bool) {
+		sc, ok := alone(lasts)
+		if !ok {
+			return sc, false
+		}
+		return s.aimed(sc, &t.Target, fault.PauseBeforeReply, lasts)
+	})
+	if why == OutOfTime {
+		return why
+	}
+	return Done
+}

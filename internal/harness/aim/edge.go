@@ -1,0 +1,203 @@
+package aim
+
+import (
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+)
+
+// This file measures the margin after one anchor, and runs holder and rival together.
+
+// A measured is an anchor with what it has shown.
+type measured struct {
+	*edge
+	first  arrival // the earliest rival, with a holder that nothing holds up
+	latest departure
+}
+
+// scales returns the lengths of a lease to try. It need not be a key whose TTL the search knows.
+func (m *measurement) scales(ttl clock.Duration) []clock.Duration {
+	scales := []clock.Duration{ttl, 4 * ttl, 16 * ttl}
+	if renewed := m.longestRenewed(); renewed > 16*ttl && !m.settings.HasTTL {
+		scales = append(scales, renewed)
+	}
+	return slices.DeleteFunc(scales, func(scale clock.Duration) bool { return scale < m.scale })
+}
+
+// measureAnchor returns what an anchor shows, and its result if that has a margin. Last is an earlier one, or nil.
+// Known are the findings of other seeds.
+func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known []finding) (f finding, _ *measured) {
+	f = finding{seed: m.cast.seed, alone: st.alone, bare: len(st.outsiders) > 0}
+	if last != nil && m.changesNothing(last, a) {
+		f.idle = true
+		return f, nil
+	}
+	r := &measured{}
+	for _, scale := range m.scales(st.sc.Lock.TTL) {
+		r.edge = &edge{Search: m.Search, stage: st, anchor: a, scale: scale, deadline: m.deadline}
+		f.why = r.findRival(m.lease)
+		outlasts := f.why == Done && (r.first.begins > r.beyond() || r.first.last() > r.beyond() && !r.first.inside)
+		if f.why != NoRivalGetsIn && !outlasts || !m.mayRun() {
+			break
+		}
+	}
+	if f.why != Done {
+		return f, nil
+	}
+	if r.first.inside || r.first.last() > r.beyond() {
+		f.why = NoDeadline
+		return f, nil
+	}
+	lease := r.first.begins - r.cut()
+	f.works, f.proven = r.first.last()-r.cut(), st.alone && r.first.prompt
+	if i := slices.IndexFunc(known, func(other finding) bool { return other.isLike(f) }); i >= 0 {
+		margin := *known[i].margin
+		margin.Is, margin.Lease, margin.Ending = margin.Is+lease-margin.Lease, lease, r.first.ending
+		if margin.Is >= 0 { // or the holder must be held up again, for a collision
+			f.margin, f.why = &margin, known[i].why
+			return f, r
+		}
+	}
+	r.latest = r.edge.latest(r.first.sighting)
+	m.scale, m.lease, m.deadline = r.scale, lease, r.deadline
+	f.margin = &Margin{
+		Is: r.first.begins - r.latest.last(), Lease: lease, In: st.sc, Holder: st.holder, Ending: r.first.ending,
+		Work: st.mark.name, Unfenced: st.mark.unfenced, FromReply: r.latest.tolerated > 0,
+	}
+	f.why = r.doubt(f.margin)
+	if f.isNegative() && f.mayDoWithoutEnding(known) {
+		f.excused = true
+	} else if f.isNegative() && !r.collide() {
+		f.excused = !m.OnlyMargin && st.mark.unfenced && r.first.rival.pause.For > 0 && r.latest.pause() == nil
+	}
+	if !m.OnlyMargin && m.cast.seed <= m.firstSeed() {
+		r.strikeEdge()
+	}
+	return f, r
+}
+
+// firstSeed returns that of the first stage.
+func (m *measurement) firstSeed() uint64 {
+	if findings := m.tallies[0].findings; len(findings) > 0 {
+		return findings[0].seed
+	}
+	return m.cast.seed
+}
+
+// findRival cuts the holder off, and finds the earliest rival. Lease is a guess, or 0.
+func (r *measured) findRival(lease clock.Duration) Reason {
+	plain := r.sight(trial{rival: absent})
+	switch {
+	case !plain.made:
+		return NoOutage
+	case plain.last() == 0:
+		return NoTrace
+	}
+	r.noteEntry()
+	guesses := []clock.Duration{lease}
+	if fast := r.sc.Clients[rivals(&r.sc, r.holder)[0]].Clock.Rate; lease == 0 {
+		guesses[0] = clock.Duration(fast.Reached(int64(r.scale)))
+	}
+	r.first = r.earliest(plain, guesses)
+	switch lease := r.first.begins - r.cut(); {
+	case r.first.begins == never:
+		return NoRivalGetsIn
+	case lease < r.scale/100 && r.first.ending.Kind == "" && r.lab.Status() == Searching:
+		return NothingExcludes
+	}
+	return Done
+}
+
+// doubt returns why a margin may be too large, or Done.
+//
+// A holder that counts from a reply and sleeps for the rest of its lease shows no deadline to any pause. It can't be told
+// from one that does some work without a look at the clock, so it counts only if its work fills most of the lease.
+func (r *measured) doubt(m *Margin) Reason {
+	best := &r.latest
+	fillsLease := best.tolerated > 0 && 2*(r.first.last()-r.cut()) > m.Lease-best.tolerated
+	switch {
+	case best.endless:
+		return NoDeadline
+	case best.stops || fillsLease:
+		return Done
+	case r.settings.LongestPause < r.beyond()-r.cut():
+		return NoPause
+	case r.renewal != callID{}:
+		return EndsEarly
+	}
+	return NoDeadline
+}
+
+// changesNothing reports whether holder and rival behave as before if the cut comes after a later anchor.
+func (m *measurement) changesNothing(last *measured, a anchor) bool {
+	e := *last.edge
+	e.anchor = a
+	s := e.sight(last.first.trial)
+	moved := s.last() - last.first.last()
+	if !s.made || !e.getsIn(s, last.first.sighting) || max(moved, -moved) >= e.nudge()/2 || last.first.knob == nil {
+		return false
+	}
+	earlier := e.sight(last.first.knob(last.first.at - e.nudge())) // the request may have shortened the lease
+	return earlier.begins > last.first.begins-e.nudge()/2
+}
+
+// isLike reports whether a later anchor gives the holder no more time than one that was measured, and the rival no less.
+func (m *measurement) isLike(first *measured, a anchor) bool {
+	e := *first.edge
+	e.anchor = a
+	if !e.alone || first.first.knob == nil {
+		return false
+	}
+	by := a.at - first.at
+	t := first.first.knob(first.first.at - e.nudge())
+	for i := range t.rival.starts {
+		t.rival.starts[i] = min(t.rival.starts[i], never-by) + by
+	}
+	t.rival.pause.At += by
+	s := e.sight(t)
+	sameWork := s.last() <= first.first.last()+by+e.nudge()/2 && (s.wrote > 0) == (first.first.wrote > 0)
+	return s.made && sameWork && s.begins > first.first.begins+by-e.nudge()/2
+}
+
+// collide runs a rival that begins at its earliest together with a holder that works until its latest. A pause excuses
+// sections that overlap, so it tries without first. It reports whether a run has failed.
+func (r *measured) collide() (failed bool) {
+	both := r.latest.trial
+	natural := both.unpaused()
+	natural.rival = r.first.unpaused.rival
+	trials := []trial{natural}
+	if both.rival.pause.For > 0 {
+		trials = append(trials, r.lateRivals(natural, r.first.begins+r.precision())...)
+	}
+	if both.pause() != nil || both.rival.pause.For > 0 {
+		trials = append(trials, both)
+	}
+	for _, t := range trials {
+		run := r.try(r.scenario(t))
+		failed = failed || run != nil && (run.Failed || run.Accepted)
+		if run == nil || !run.Failed {
+			continue
+		}
+		_, until := r.outage(t)
+		crossing := func(h *history.History) clock.Duration {
+			o := r.mark.handover(h, r.holder, r.begin, until)
+			return o.last() - o.begins
+		}
+		// Shrinking keeps them crossed by as much, so the report shows how much margin is missing.
+		if by := crossing(run.History); by > r.crossedBy {
+			r.crossedBy = by
+			r.lab.Prefer(func(h *history.History) bool { return crossing(h) >= by-min(by/50, 4*r.precision()) })
+		}
+	}
+	return failed
+}
+
+// noteEntry remembers the first call of the last run with which the holder enters its section after the anchor.
+func (e *edge) noteEntry() {
+	entry := Target{Call: history.Call{Client: e.holder, Name: scenario.CallSection, Key: e.mark.name, At: int64(e.at)}}
+	if n := e.run.find(&entry); n >= 0 {
+		e.entered = new(e.run.target(n))
+	}
+}

@@ -1,0 +1,269 @@
+package aim
+
+import (
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/internal/model/event"
+)
+
+// This file finds the last moment at which a holder that is cut off still works, in a run in which the rival gets in
+// no later for that.
+
+// A departure is the latest work so far.
+type departure struct {
+	sighting
+	stops     bool           // a pause has shown that the holder stops at a deadline
+	tolerated clock.Duration // by how much late replies have moved that, and not the end of the lease
+	endless   bool           // they may move it further still
+}
+
+// latest holds up the holder of a trial with the earliest rival: by a pause, until its work meets its deadline, and then by
+// all that moves the deadline.
+func (e *edge) latest(first sighting) departure {
+	best := departure{sighting: first}
+	for i, h := range e.pauses(first) {
+		// Once a deadline is seen, only the place right before the work may still lead to later work.
+		if !best.stops || i < 2 && !h.moves {
+			e.push(&best, first, h)
+		}
+	}
+	e.delayReplies(&best)
+	if e.alone && !best.endless { // a lease may end at a full second, or at the next round of a reaper
+		e.delay(&best, hold{kind: lateStart, at: -1, moves: true}, e.nudge())
+	}
+	return best
+}
+
+// pauses returns the places at which a pause may come before a check of the deadline, the latest first.
+func (e *edge) pauses(plain sighting) (list []hold) {
+	if e.settings.LongestPause == 0 {
+		return nil
+	}
+	entry := e.entry(plain)
+	if entry != nil && plain.wrote == 0 {
+		list = append(list, hold{kind: pauseAfterReply, calls: []Target{*entry}, at: entry.at()})
+	}
+	if entry == nil || plain.wrote > 0 || entry.at() > e.cut()+instant {
+		list = append(list, hold{kind: pauseAtCut, at: e.cut()})
+	}
+	if e.renewal != (callID{}) && entry == nil && plain.wrote == 0 {
+		return list // a section that is open goes on whatever the reply
+	}
+	for _, group := range e.groups() {
+		for _, q := range slices.Backward(group) {
+			if q.answered < e.began {
+				return list
+			}
+			h := hold{kind: pauseAfterReply, calls: []Target{q.Target}, at: q.answered, moves: q.answered < e.at}
+			list = append(list, h)
+			if event.IsOfLock(q.Name) { // a lock checks its deadline before it returns
+				h.kind, h.at = pauseInFlight, q.at()
+				list = append(list, h)
+			}
+		}
+	}
+	return list
+}
+
+// entry returns the first call with which the holder enters its section after the anchor, or nil.
+func (e *edge) entry(plain sighting) *Target {
+	if !e.mark.isSection || plain.since < e.at {
+		return nil
+	}
+	return e.entered
+}
+
+// groups returns the requests until the anchor, the latest first. Those that go to several machines at once are one.
+func (e *edge) groups() (groups [][]request) {
+	for _, q := range e.before(e.at) {
+		i := slices.IndexFunc(groups, func(g []request) bool {
+			return g[0].id.stack == q.id.stack && g[0].Name == q.Name && q.at() < g[len(g)-1].answered
+		})
+		if i < 0 {
+			groups = slices.Insert(groups, 0, []request{q})
+		} else {
+			groups[i] = append(groups[i], q)
+		}
+	}
+	return groups
+}
+
+// push bisects for the longest pause at some place after which the holder still works. If it works after any, the place
+// comes after its last check, and shows nothing.
+func (e *edge) push(best *departure, plain sighting, h hold) {
+	base := plain.trial
+	if !h.moves { // the rival has no part in this
+		base.rival = absent
+	}
+	longest := min(e.beyond()-h.at, e.settings.LongestPause)
+	outlasted := e.sight(base.with(h, longest))
+	h.windDown = max(0, outlasted.left-outlasted.resumed)
+	hasChoice := plain.left-h.at > h.windDown+instant && !outlasted.inside
+	if plain.wrote > 0 { // a section around them may end at any time, which a pause excuses
+		h.windDown, hasChoice = 2*e.scale, outlasted.wrote < outlasted.resumed
+	}
+	isAfterEntry := len(h.calls) > 0 && event.IsRequest(&h.calls[0].Call) && 0 < outlasted.since && outlasted.since < outlasted.resumed
+	if !outlasted.made || outlasted.resumed == 0 || !hasChoice || isAfterEntry && plain.wrote == 0 {
+		return
+	}
+	guesses := []clock.Duration{plain.last() - min(h.windDown, plain.left-plain.wrote) - h.at}
+	if e.deadline > 0 {
+		guesses = slices.Insert(guesses, 0, e.cut()+e.deadline-h.at)
+	}
+	var threshold clock.Duration
+	e.narrow(e.settings.ShortestPause, longest, guesses, func(by clock.Duration) (bool, clock.Duration) {
+		s := e.sight(base.with(h, by))
+		works := s.last() >= s.resumed && s.last() > 0 && (!h.moves || e.getsIn(s, plain))
+		if works {
+			threshold = max(threshold, s.resumed)
+		}
+		if works && s.last() > best.last()+e.precision() {
+			s.rival, s.begins = plain.rival, plain.begins
+			best.sighting = s
+		}
+		return !works, never
+	})
+	switch isOpen := h.kind == pauseAtCut && plain.wrote == 0 && plain.since < e.at; {
+	case threshold == 0, isOpen && !e.endsByDeadline(plain):
+	case h.moves && 2*(threshold-e.cut()) < plain.begins-e.cut(): // that may be the timeout of a later request
+	default:
+		best.stops, e.deadline = true, threshold-e.cut()
+	}
+}
+
+// endsByDeadline tells whether a section that is open at the cut ends because of the lease, which a pause in the middle
+// can't show. It does if it would have gone on without the cut, or if its end follows the renewal.
+func (e *edge) endsByDeadline(plain sighting) bool {
+	if plain.left < e.nextEnd(e.cut())-e.nudge() {
+		return true
+	}
+	by := max(e.nudge()+e.settling(), e.settings.ShortestPause)
+	before := hold{kind: pauseAtCut, at: e.began - e.settling(), moves: true}
+	plain.rival = absent
+	return e.sight(plain.with(before, by)).left > plain.left+e.nudge()/2
+}
+
+// getsIn reports whether the rival of one trial is no later than that of another.
+func (e *edge) getsIn(s, than sighting) bool { return s.begins <= than.begins+e.nudge()/2 }
+
+// delayReplies goes back through the requests on which the work rests. A late reply to one that comes after the start
+// of the lease takes from the margin, if the holder counts from a later moment.
+func (e *edge) delayReplies(best *departure) {
+	const most = 8 // replies whose delays add up
+	harmless, moved := map[callID]bool{}, 0
+	for _, group := range e.groups() {
+		last := group[len(group)-1]
+		if harmless[last.id] || best.endless {
+			continue
+		}
+		h := hold{kind: lateReply, at: last.answered, moves: last.answered < e.at}
+		for _, q := range group {
+			isSame := func(t Target) bool { return t.Aim("", 0) == q.Aim("", 0) }
+			if !slices.ContainsFunc(h.calls, isSame) {
+				h.calls = append(h.calls, q.Target)
+			}
+		}
+		was := best.last()
+		effect := e.delay(best, h, e.nudge())
+		if effect == movesLease && h.moves { // or it is the cut that has moved, and the anchor is of another goroutine
+			h.moves = false
+			if e.delay(best, h, e.nudge()) != takesMargin {
+				return
+			}
+		} else if effect == movesLease {
+			return
+		} else if overtaken := e.nextLike(last); effect == noEffect && !h.moves && overtaken != never {
+			e.delay(best, h, overtaken-last.answered+e.settling()) // it may count for the next request
+		}
+		harmless[last.id] = best.last() == was
+		if best.last() > was {
+			moved++
+			best.tolerated += best.last() - was
+			best.endless = best.endless || moved > most || e.isRetried(*best, last)
+		}
+	}
+}
+
+// nextLike returns when the holder makes a request again, or never.
+func (e *edge) nextLike(q request) clock.Duration {
+	for _, next := range e.requests {
+		if next.id == q.id && next.at() > q.answered {
+			return next.at()
+		}
+	}
+	return never
+}
+
+// An effect is that of a hold.
+type effect uint8
+
+const (
+	noEffect    effect = iota
+	movesLease         // the holder works later, and so does the rival
+	takesMargin        // only the holder does
+)
+
+// delay tries a short hold, and if that takes from the margin, bisects for the longest that does.
+func (e *edge) delay(best *departure, h hold, short clock.Duration) effect {
+	base := best.sighting
+	try := func(by clock.Duration) (sighting, effect) {
+		s := e.sight(base.with(h, by))
+		switch {
+		case s.last() < base.last()+e.nudge()/2:
+			return s, noEffect
+		case h.moves && (s.last()-base.last()-by > e.nudge()/2 || by+base.last()-s.last() > e.nudge()/2):
+			return s, noEffect // it was in reach for longer, and may have got a new lease
+		case !e.getsIn(s, base):
+			return s, movesLease
+		case s.last() > best.last():
+			s.begins = base.begins
+			best.sighting = s
+		}
+		return s, takesMargin
+	}
+	if _, first := try(short); first != takesMargin {
+		return first
+	}
+	longest := e.beyond() - h.at
+	s, outlasted := try(longest)
+	if outlasted == takesMargin && s.last() >= e.beyond() {
+		best.endless = true
+		return takesMargin
+	}
+	var guesses []clock.Duration
+	for i := 0; e.run != nil && i < len(h.calls); i++ {
+		if n := e.run.find(&h.calls[i]); n >= 0 {
+			guesses = append(guesses, clock.Duration(e.run.Notes.Call(n).GaveUp-e.run.History.Calls[n].At))
+		}
+	}
+	e.narrow(short, longest, guesses, func(by clock.Duration) (bool, clock.Duration) {
+		s, is := try(by)
+		followsInFull := outlasted != takesMargin || s.last() >= base.last()+by-e.nudge() // or it has gone on without the reply
+		return is != takesMargin || !followsInFull, never
+	})
+	return takesMargin
+}
+
+// isRetried reports whether the holder sends a request again when it gives up on the reply, and the lease ends no later
+// for that. Each retry could be late too.
+func (e *edge) isRetried(best departure, q request) bool {
+	t := best.trial
+	t.holds = slices.Clone(t.holds)
+	late := &t.holds[len(t.holds)-1]
+	late.by += e.nudge()
+	open := t.unpaused()
+	open.later, open.rival = e.scale, absent
+	if !e.sight(open).made {
+		return false
+	}
+	from, _ := e.outage(t)
+	for _, again := range e.run.requests(e.holder, e.spared, from+e.scale) {
+		if again.id.bySite() == q.id.bySite() && again.at() >= q.at()+late.by-2*e.nudge() {
+			t.later = max(0, again.answered+1-from)
+			s := e.sight(t)
+			return s.last() > best.last() && e.getsIn(s, best.sighting)
+		}
+	}
+	return false
+}

@@ -1,0 +1,129 @@
+package aim
+
+import "slices"
+
+// A Ledger lists all that a search has set out to do. What a pass says about the aimed search follows from it alone.
+// A nil Ledger is empty.
+type Ledger struct {
+	Entries []*Entry
+}
+
+// An Entry is one target of a search.
+type Entry struct {
+	Subject Subject
+	Name    string // of the call with its line, of the machine, or of the work
+	Fault   string // a kind of aimed fault, or a Fault constant; "" for Work, and for a call that gets none
+
+	Call    int    // of a Call: which distinct one it is, from 1
+	Renewal string // of Work: the request that renews its lease; "" for the grant
+
+	State  State
+	Reason Reason // why it was skipped
+	Struck int    // of a Call: the runs in which the fault has struck it
+
+	// Margin is that of measured Work. If it was skipped, there may be one that is known to be too large.
+	Margin *Margin
+}
+
+// A Subject is what an entry is about.
+type Subject uint8
+
+const (
+	Call    Subject = iota + 1 // one fault at one call of one run
+	Machine                    // one fault of a machine
+	Work                       // the drift margin of marked work, after its grant or a renewal
+)
+
+// These are the faults of a Machine.
+const (
+	StepBack    = "step-back"
+	StepAhead   = "step-ahead"
+	Outage      = "outage"
+	LateRelease = "late-release"
+)
+
+// A State is how an entry has ended.
+type State uint8
+
+const (
+	Pending State = iota
+	Tried
+	Measured
+	Skipped
+)
+
+// A Reason says why an entry was skipped.
+type Reason uint8
+
+const (
+	Done Reason = iota // it was not
+
+	OutOfTime
+	Capped   // there are too many entries, and the others promise more
+	RuledOut // the space has no such fault
+	NoRoom   // it has, but its length or an edit keeps the fault from this call
+	Missed   // the call did not come again
+	TooDeep  // the call shows up only after as many aimed faults as a run may have
+
+	// These are about Work.
+
+	NoRivals        // the space has one client
+	NoOutage        // it rules out the partition
+	NoPause         // it rules out the pause that would push the work to its deadline
+	NoCalmWork      // no client does it in the fault phase of a calm run
+	NoRequest       // no request to another machine comes before it
+	NoTrace         // a holder that is cut off shows no work
+	NoRivalGetsIn   // not even after the longest outage
+	NothingExcludes // a rival gets in at once
+	RivalVaries     // how early a rival gets in differs from run to run
+	NoDeadline      // the holder works after any delay
+	EndsEarly       // the work ends before the deadline that the renewal gives
+
+	ReasonCount
+)
+
+func (l *Ledger) add(e *Entry) *Entry {
+	l.Entries = append(l.Entries, e)
+	return e
+}
+
+// end ends an entry, unless its job has done so.
+func (e *Entry) end(why Reason) {
+	switch {
+	case e.State != Pending:
+	case why == Done:
+		e.State = Tried
+	default:
+		e.State, e.Reason = Skipped, why
+	}
+}
+
+// Where returns the entries for which something holds.
+func (l *Ledger) Where(holds func(*Entry) bool) []*Entry {
+	if l == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(l.Entries), func(e *Entry) bool { return !holds(e) })
+}
+
+// Progress returns how many entries have been tried or measured, and how many will have been as far as is known.
+func (l *Ledger) Progress() (done, all int) {
+	pending := l.Where(func(e *Entry) bool { return e.State == Pending })
+	all = len(l.Where(func(e *Entry) bool { return e.State != Skipped }))
+	return all - len(pending), all
+}
+
+// Least returns the least margin of the entries in some states, or nil.
+func (l *Ledger) Least(states ...State) (least *Margin) {
+	for _, e := range l.Where(func(e *Entry) bool { return e.Margin != nil && slices.Contains(states, e.State) }) {
+		if least == nil || e.Margin.Is < least.Is {
+			least = e.Margin
+		}
+	}
+	return least
+}
+
+// Unmeasured returns the entries about work that have no margin.
+func (l *Ledger) Unmeasured() []*Entry {
+	return l.Where(func(e *Entry) bool { return e.Subject == Work && e.State != Measured })
+}

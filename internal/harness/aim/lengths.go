@@ -1,0 +1,203 @@
+package aim
+
+import (
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/arith"
+	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
+	"driftlock/redlock"
+	"driftlock/sim/history"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
+)
+
+// This file decides how long an aimed fault lasts.
+
+// A variant returns a scenario with a fault of some length, if there is one.
+type variant func(lasts clock.Duration) (_ scenario.Scenario, ok bool)
+
+// tryLengths tries a fault with its longest length, and then with those that this run suggests. A long one alone finds
+// little: the code gives up safely, and the rivals are done when it ends.
+func (s *Search) tryLengths(e *Entry, t *strike, ways fault.Length, variant variant) Reason {
+	longest, ok := fit(variant, t.longest(ways))
+	if !ok {
+		return NoRoom
+	}
+	lengths := []clock.Duration{longest}
+	for i := 0; i < len(lengths); i++ {
+		if s.lab.Status() == Late {
+			return OutOfTime
+		}
+		r := s.try(variant(lengths[i]))
+		if s.lab.Status() == Violated || s.lab.Status() == Failed {
+			return Done
+		}
+		if r == nil {
+			continue
+		}
+		if r.lastAimedStruck() {
+			e.Struck++
+		}
+		if i == 0 {
+			lengths = append(lengths, t.shorter(r, ways, longest)...)
+		}
+		if !r.Failed {
+			s.planCalls(r, callsAfterFaults, t.depth+1)
+		}
+	}
+	if e.Struck == 0 {
+		return Missed
+	}
+	return Done
+}
+
+// fit returns a length that the space allows: all of one, or a part if an edit caps it.
+func fit(variant variant, whole clock.Duration) (_ clock.Duration, ok bool) {
+	for thirds := clock.Duration(3); thirds > 0; thirds-- {
+		if _, ok := variant(whole * thirds / 3); ok {
+			return whole * thirds / 3, true
+		}
+	}
+	return 0, false
+}
+
+// longest returns the first length to try.
+func (t *strike) longest(ways fault.Length) clock.Duration {
+	switch {
+	case ways == 0:
+		return 0
+	case ways&fault.Half != 0:
+		return t.in.Lock.TTL / 2
+	case ways == fault.Tolerated && t.patience != nil && *t.patience > 0:
+		return *t.patience
+	}
+	return outlastingTTLs * t.in.Lock.TTL
+}
+
+// shorter returns the other lengths, from the run with the longest.
+func (t *strike) shorter(r *Run, ways fault.Length, longest clock.Duration) (lengths []clock.Duration) {
+	if ways&fault.Brief != 0 {
+		lengths = append(lengths, t.in.Lock.TTL/4)
+	}
+	if ways&fault.Tolerated != 0 && t.patience == nil && rules.ToleratedDelays.In(&t.in) {
+		t.patience = new(r.patience(&t.Target, longest))
+		if *t.patience > 0 {
+			lengths = append(lengths, *t.patience)
+		}
+	}
+	if ways&fault.UntilRetry != 0 {
+		lengths = append(lengths, r.endOfRetries(&t.Target, longest)...)
+	}
+	if ways&fault.UntilRival != 0 {
+		lengths = append(lengths, r.rivalMoments(&t.Target, longest)...)
+	}
+	return lengths
+}
+
+// lastAimedStruck reports whether the last aimed fault of the scenario has struck.
+func (r *Run) lastAimedStruck() bool {
+	return slices.ContainsFunc(r.History.Strikes, func(s history.Strike) bool { return s.Index == len(r.Scenario.Aimed)-1 })
+}
+
+// find returns the number of a target's call in a run that is the same until then, or -1.
+func (r *Run) find(t *Target) int {
+	seen := 0
+	return slices.IndexFunc(r.History.Calls, func(c history.Call) bool {
+		if c.At >= t.At && c.Client == t.Client && c.Name == t.Name && c.Key == t.Key {
+			seen++
+		}
+		return seen > t.skip
+	})
+}
+
+// patience returns the longest delay after which the code still takes the reply to a call, from a run with a longer
+// one; 0: it has waited for all of that. Code that keeps its connection shows by its next message that it has gone on.
+func (r *Run) patience(t *Target, delayed clock.Duration) clock.Duration {
+	n := r.find(t)
+	if n < 0 {
+		return 0
+	}
+	call, slack := &r.History.Calls[n], 4*latency(&t.in)+clock.Duration(time.Millisecond)
+	gaveUp := r.Notes.Call(n).GaveUp
+	for _, next := range r.History.Calls[n+1:] {
+		goesOn := call.Nth > 0 && next.Client == call.Client && next.Key == call.Key && next.Nth > call.Nth
+		if gaveUp == 0 && goesOn && next.At > call.At+int64(slack) {
+			gaveUp = next.At
+		}
+	}
+	if waited := clock.Duration(gaveUp - call.At); slack < waited && waited < delayed {
+		return clock.Duration(arith.Truncate(int64(waited-slack), 3))
+	}
+	return 0
+}
+
+// endOfRetries returns after how long errors would end just when the code has given up a call, and makes another. Client
+// libraries retry by themselves, so a shorter fault never reaches the code, and a longer one also hits its reaction.
+func (r *Run) endOfRetries(t *Target, longest clock.Duration) []clock.Duration {
+	struck := r.find(t)
+	if struck < 0 {
+		return nil
+	}
+	id, soon, retried := r.idOf(struck).bySite(), int64(4*latency(&t.in)+precision), t.At
+	for n := range r.History.Calls {
+		switch c := &r.History.Calls[n]; {
+		case c.Client != t.Client || c.At <= t.At || !event.IsRequest(c):
+		case c.At >= t.At+int64(longest):
+			return nil
+		case r.idOf(n).bySite() == id:
+			retried = c.At
+		case c.At <= retried+soon:
+			return []clock.Duration{clock.Duration(c.At - t.At)}
+		}
+	}
+	return nil
+}
+
+// rivalMoments returns after how long a fault on a call would end just after a rival has got the lock, and just after
+// that rival's next two steps of work.
+func (r *Run) rivalMoments(t *Target, longest clock.Duration) (lengths []clock.Duration) {
+	const most = 3
+	calls, rival := r.History.Calls, -1
+	roundTrip := r.Scenario.Network.Request.Delay.Min + r.Scenario.Network.Reply.Delay.Min
+	for i := 0; i < len(calls) && len(lengths) < most; i++ {
+		c := &calls[i]
+		done := r.History.Event(c.Step).At
+		if c.Client == t.Client || done <= t.At || c.Result != history.Succeeded {
+			continue
+		}
+		if rival < 0 && TakesLock(r.History, c) {
+			rival = c.Client
+		} else if c.Client != rival || event.IsRequest(c) && !c.ToPeer {
+			continue
+		}
+		lasts := clock.Duration(arith.RoundUp(done-t.At+int64(2*roundTrip)+int64(time.Millisecond), 4))
+		if lasts < longest && !slices.Contains(lengths, lasts) {
+			lengths = append(lengths, lasts)
+		}
+	}
+	return lengths
+}
+
+// TakesLock reports whether a call that has succeeded gave its client a lock, as far as the history shows.
+func TakesLock(h *history.History, c *history.Call) bool {
+	if !c.IsCommand() {
+		return !c.ToPeer && c.Name != scenario.CallExtend && c.Name != scenario.CallRelease
+	}
+	sent := event.MessageOf(&h.All[c.Step-1])
+	for _, e := range h.All[c.Step:] {
+		if m := event.MessageOf(&e); m.Client != sent.Client || m.Number != sent.Number {
+			continue
+		}
+		if e.Kind == history.Executed && e.Status == redlock.Done && node.Acquires(e.Op) {
+			return true
+		}
+		if e.Kind == history.Answered {
+			break
+		}
+	}
+	return false
+}

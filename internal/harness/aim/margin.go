@@ -1,0 +1,196 @@
+package aim
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/arith"
+	"driftlock/sim/scenario"
+)
+
+// This file measures the drift margin of a piece of work. It sees the lease from outside, by that work alone.
+//
+// The holder is cut off right after an anchor. One search finds the first moment at which a rival can begin (rival.go).
+// Another holds up the holder, and finds the last moment at which it still works (holder.go). Every run shows a margin that
+// is at least the true one. The least is printed only if the holder was seen to stop at a deadline, and the rival to be as
+// early as it can. If the two moments cross, a last run has both, and an ordinary invariant is violated.
+
+const (
+	// MaxPieces is how many pieces of work are measured, and MaxRenewals how many distinct renewals of each.
+	MaxPieces, MaxRenewals = 12, 12
+
+	opinions   = 8  // seeds in which a margin must be seen twice, unless one run proves it
+	collisions = 24 // seeds in which a negative margin may find a rival that needs no pause
+)
+
+// A Margin is the time from the last moment at which a holder works to the first at which a rival can.
+type Margin struct {
+	Is    clock.Duration
+	Lease clock.Duration // from the anchor until the rival begins
+
+	In     scenario.Scenario // which has the clocks and the latency
+	Holder int
+	Ending scenario.Fault // of a machine that has made a promise, if the lease ends by that
+
+	Work      string
+	Unfenced  bool // some of the work has no fencing token
+	FromReply bool // the lease ends later for the holder if a reply is late
+}
+
+// Rounded returns the margin to about the precision with which it was measured.
+func (m *Margin) Rounded() time.Duration {
+	unit := min(time.Millisecond, time.Duration(arith.LastDigit(int64(m.Lease), 3)))
+	return time.Duration(m.Is).Round(unit)
+}
+
+// HasLatency reports whether messages took more than next to no time.
+func (m *Margin) HasLatency() (_ clock.Duration, has bool) {
+	return latency(&m.In), latency(&m.In) > edgeLatency
+}
+
+// planMargin plans the measurement of a piece of work with each of the worst clocks.
+func (s *Search) planMargin(p piece) {
+	e := Entry{Subject: Work, Name: p.name}
+	switch {
+	case s.isOver:
+		s.add(&e).end(NoCalmWork)
+	case !HasRivals(new(s.together())):
+		s.add(&e).end(NoRivals)
+	case len(s.work.families) > MaxPieces:
+		s.add(&e).end(Capped)
+	default:
+		for _, clocks := range s.worstClocks() {
+			m := &measurement{Search: s, piece: p, cast: cast{clocks: clocks, seed: 1, machines: 2}}
+			m.tallies = []*tally{{Entry: new(e)}}
+			s.plan(m.tallies[0].Entry, promise{tier: margins}, m.run)
+		}
+	}
+}
+
+// A measurement is that of one piece of work with some clocks.
+type measurement struct {
+	*Search
+	piece   piece
+	cast    cast
+	tallies []*tally // the grant's, and those of the renewals
+
+	// These are guesses for the next anchor.
+	scale           clock.Duration
+	lease, deadline clock.Duration
+}
+
+// isOpen reports whether another seed may show more.
+func (m *measurement) isOpen(t *tally) bool {
+	if len(t.findings) == 0 {
+		return m.cast.seed <= opinions
+	}
+	seeksCollision := t.seeksCollision() && m.lab.Status() == Searching
+	return !t.isConfirmed() && m.cast.seed <= opinions || seeksCollision && m.cast.seed <= collisions
+}
+
+// run measures with one seed after another, for as long as an entry is open. A violation ends that after its seed.
+func (m *measurement) run() Reason {
+	for ; slices.ContainsFunc(m.tallies, m.isOpen) && m.lab.Status() == Searching; m.cast.seed++ {
+		st := m.findStage(m.piece, m.cast)
+		m.cast.together = st == nil || !st.alone
+		if !m.cast.together {
+			m.cast.machines = 3 // a second rival may be earlier than one that is not prompt
+		}
+		if st != nil {
+			m.measureSeed(st)
+		}
+	}
+	conclude(m.tallies, m.lab.Status() == Late)
+	return Done
+}
+
+// measureSeed measures a stage, and the same with a bare majority. A second opinion needs only the one that has had the
+// least margin.
+func (m *measurement) measureSeed(st *stage) {
+	open := slices.DeleteFunc(slices.Clone(m.tallies), func(t *tally) bool { return !m.isOpen(t) })
+	wanted := func(bare bool) func(*tally) bool {
+		return func(t *tally) bool {
+			if len(t.findings) == 0 || t.findings[0].seed == m.cast.seed {
+				return true
+			}
+			least := t.least()
+			return slices.Contains(open, t) && (least.bare == bare || least.excused || least.margin == nil)
+		}
+	}
+	m.measureStage(st, wanted(false))
+	if !slices.ContainsFunc(m.tallies, wanted(true)) || m.isExplained() {
+		return
+	}
+	if bare := m.withBareMajority(st); bare != nil {
+		m.measureStage(bare, wanted(true))
+	}
+}
+
+// isExplained reports whether the search has failed, and has a negative margin for its report.
+func (m *measurement) isExplained() bool {
+	return m.lab.Status() != Searching && slices.ContainsFunc(m.tallies, func(t *tally) bool {
+		return slices.ContainsFunc(t.findings, finding.isNegative)
+	})
+}
+
+// measureStage measures the grant, and the first of each distinct renewal. Later ones are measured if they differ.
+func (m *measurement) measureStage(st *stage, wanted func(*tally) bool) {
+	grant, ok := st.grant()
+	if !ok {
+		m.tallies[0].findings = append(m.tallies[0].findings, finding{why: NoRequest, seed: m.cast.seed, alone: st.alone})
+		return
+	}
+	var last *measured // the latest anchor that has a margin
+	note := func(t *tally, a anchor) *measured {
+		f, result := m.measureAnchor(st, a, last, t.findings)
+		if !m.mayRun() { // a bisection that was cut short has shown nothing
+			return nil
+		}
+		t.findings = append(t.findings, f)
+		last = cmp.Or(result, last)
+		return result
+	}
+	if wanted(m.tallies[0]) {
+		note(m.tallies[0], grant)
+	}
+	renewals := st.renewals()
+	for i, a := range renewals {
+		isSame := func(other anchor) bool { return other.renewal == a.renewal }
+		if slices.IndexFunc(renewals, isSame) < i || m.isExplained() {
+			continue
+		}
+		t := m.tallyOf(a.renewal)
+		if t == nil || !wanted(t) {
+			continue
+		}
+		first := note(t, a)
+		for _, later := range st.samples(renewals[i+1:], isSame) {
+			if len(t.findings) > 0 && !t.findings[len(t.findings)-1].idle && (first == nil || !m.isLike(first, later)) {
+				first = cmp.Or(note(t, later), first)
+			}
+		}
+	}
+}
+
+// samples returns some of the later anchors of one sort: the next and the last. Among peers other seeds take their place.
+func (st *stage) samples(anchors []anchor, isSame func(anchor) bool) []anchor {
+	same := slices.DeleteFunc(slices.Clone(anchors), func(a anchor) bool { return !isSame(a) || !st.alone })
+	return slices.Delete(same, min(1, len(same)), max(min(1, len(same)), len(same)-1))
+}
+
+// tallyOf returns that of a renewal, or nil if there are too many.
+func (m *measurement) tallyOf(id callID) *tally {
+	i := slices.IndexFunc(m.tallies, func(t *tally) bool { return t.renewal == id })
+	if i < 0 {
+		i = len(m.tallies)
+		e := m.add(&Entry{Subject: Work, Name: m.piece.name, Renewal: id.String()})
+		m.tallies = append(m.tallies, &tally{Entry: e, renewal: id})
+	}
+	if i > MaxRenewals {
+		m.tallies[i].findings = []finding{{why: Capped, alone: true}}
+		return nil
+	}
+	return m.tallies[i]
+}

@@ -1,0 +1,92 @@
+package aim
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/event"
+	"driftlock/internal/model/rules"
+	"driftlock/sim/history"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+)
+
+// This file cuts a client off.
+
+// LongestGuess is the longest TTL that is taken for that of a lease. A key that lives longer is more likely a cache entry.
+const LongestGuess = 10 * time.Minute
+
+// withCuts returns a scenario with further partitions, if the space allows them.
+func (s *Search) withCuts(sc scenario.Scenario, cuts ...network.Cut) (_ scenario.Scenario, ok bool) {
+	for _, cut := range cuts {
+		sc = s.settings.Lengthen(sc, cut.At+cut.For+sc.Lock.TTL)
+	}
+	sc, ok = s.admit(sc, func(sc *scenario.Scenario) { sc.Network.Cuts = append(sc.Network.Cuts, cuts...) })
+	return sc, ok && s.settings.Allows("partition")
+}
+
+// isolation returns the partition in which a client can reach no machine for a while, except some.
+func isolation(sc *scenario.Scenario, client int, from, until clock.Duration, spared []string) network.Cut {
+	clients, places := sc.Machines()
+	others := slices.DeleteFunc(slices.Concat(places[:len(sc.Nodes)], clients), func(name string) bool {
+		return name == clients[client] || slices.Contains(spared, name)
+	})
+	return network.Cut{From: []string{clients[client]}, To: others, At: from, For: until - from}
+}
+
+// leastRenewals is how often a client must renew a key so that it counts as a lease. The TTL of any other key says how
+// long data is kept, and a longer outage would blame correct code.
+const leastRenewals = 3
+
+// noteRenewals remembers the keys that a client keeps renewing in a calm run, each with its first renewal.
+func (s *Search) noteRenewals(run *Run) {
+	type lease struct {
+		client int
+		key    string
+	}
+	counts, first := map[lease]int{}, map[lease]rules.Renewal{}
+	for _, r := range run.Notes.Renewals {
+		l := lease{r.Client, r.Key}
+		counts[l]++
+		if counts[l] == 1 {
+			first[l] = r
+		}
+		known := func(other rules.Renewal) bool { return Family(other.Key) == Family(r.Key) }
+		if counts[l] == leastRenewals && r.TTL <= LongestGuess && !slices.ContainsFunc(s.renewed, known) {
+			s.renewed = append(s.renewed, first[l])
+		}
+	}
+}
+
+// longestRenewed returns the longest TTL of those keys, or 0.
+func (s *Search) longestRenewed() clock.Duration {
+	if len(s.renewed) == 0 {
+		return 0
+	}
+	return clock.Duration(slices.MaxFunc(s.renewed, func(a, b rules.Renewal) int { return cmp.Compare(a.TTL, b.TTL) }).TTL)
+}
+
+// planOutages cuts a client off for twice the longest TTL of a key that it keeps renewing: after each of its
+// distinct requests, because it matters what it is in the middle of.
+func (s *Search) planOutages() {
+	const most = 12
+	lasts, planned := 2*s.longestRenewed(), 0
+	for _, t := range s.calls.first {
+		isLonger := !s.settings.HasTTL && rules.RenewedKeys.In(&t.in) && lasts > outlastingTTLs*t.in.Lock.TTL
+		if !isLonger || !event.IsRequest(&t.Call) || t.Result != history.Succeeded {
+			continue
+		}
+		e := &Entry{Subject: Call, Name: t.about.Name, Call: t.about.Call, Fault: Outage}
+		planned++
+		if planned > most {
+			s.add(e).end(Capped)
+			continue
+		}
+		from := t.at() + 4*latency(&t.in) + 1
+		s.plan(e, promise{tier: outages}, func() Reason {
+			return s.once(s.withCuts(t.in, isolation(&t.in, t.Client, from, from+lasts, nil)))
+		})
+	}
+}

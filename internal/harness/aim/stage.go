@@ -1,0 +1,317 @@
+package aim
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/event"
+	"driftlock/internal/model/settings"
+	"driftlock/sim/history"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+	"driftlock/sim/space"
+)
+
+// This file finds a run in which a holder does a piece of work, and the requests after which it can be cut off.
+
+// edgeLatency hides less than the precision, although a first connection takes some twenty messages.
+const edgeLatency = clock.Duration(10 * time.Microsecond)
+
+// A stage is a run without faults in which the holder's clock is as slow as the space allows, and all others are as fast.
+type stage struct {
+	sc     scenario.Scenario
+	mark   mark
+	holder int
+
+	// alone says that the holder works without the other clients, so a rival can be moved by when it starts. Otherwise
+	// they all run from the beginning.
+	alone bool
+
+	begin     clock.Duration   // of the holder's first work
+	ends      []clock.Duration // when it writes, or leaves a section
+	sections  []span           // in which it is
+	requests  []request        // those of the holder, in the order of their replies
+	spared    []string         // the hosts that it needs for its work
+	outsiders []string         // the machines that it does without, to have a bare majority
+}
+
+type span struct{ from, until clock.Duration }
+
+// A request is one that was answered.
+type request struct {
+	Target
+	id        callID
+	goroutine uint64
+	answered  clock.Duration
+	callee    int // the client or host; -1: a server
+}
+
+// A cast says what a stage is like.
+type cast struct {
+	clocks   func(holder string) settings.Clocks
+	seed     uint64
+	machines int64
+	together bool // it is known that a client does not work alone
+}
+
+// worstClocks returns the clocks under which a lease may be the shortest. With a Skew, a clock can't both start at the
+// limit and drift on.
+func (s *Search) worstClocks() []func(holder string) settings.Clocks {
+	if s.settings.Skew != nil {
+		return []func(string) settings.Clocks{
+			func(holder string) settings.Clocks { return settings.Clocks{Slow: holder, Ahead: holder} },
+			func(holder string) settings.Clocks { return settings.Clocks{Behind: holder} },
+		}
+	}
+	return []func(string) settings.Clocks{
+		func(holder string) settings.Clocks { return settings.Clocks{Slow: holder, Behind: holder} },
+	}
+}
+
+// anyone is no client.
+const anyone = -1
+
+// findStage returns nil if no client does the work.
+func (s *Search) findStage(p piece, c cast) *stage {
+	draw := func(holder int) scenario.Scenario {
+		name := s.lab.Draw(Calmest{c.machines}).Clients[holder].Name
+		sc := s.withoutLatency(s.withWorstClocks(c.clocks(name), c.machines))
+		sc.Seed = c.seed
+		return sc
+	}
+	if !c.together {
+		r := s.try(s.admit(draw(0), func(sc *scenario.Scenario) { startRivals(sc, 0, FaultsEnd(sc)) }))
+		if st := r.stage(p, 0); st != nil {
+			st.alone = true
+			return st
+		}
+	}
+	r := s.try(draw(0), true)
+	if r == nil {
+		return nil
+	}
+	_, holder, _ := r.markOf(p, anyone)
+	if holder != 0 {
+		r = s.try(draw(holder), true)
+	}
+	return r.stage(p, holder)
+}
+
+// withoutLatency returns a scenario in which messages take next to no time, unless the space fixes their latency, or the
+// code would then retry so often that a run takes long.
+func (s *Search) withoutLatency(sc scenario.Scenario) scenario.Scenario {
+	quick := sc
+	for _, path := range []*network.Path{&quick.Network.Request, &quick.Network.Reply} {
+		path.Delay = network.Delay{Min: min(path.Delay.Min, edgeLatency)}
+	}
+	if s.isBusy || !space.Contains(s.Space, quick, sc) {
+		return sc
+	}
+	return quick
+}
+
+// rivals returns the numbers of the clients that may compete with a holder.
+func rivals(sc *scenario.Scenario, holder int) (numbers []int) {
+	for i, c := range sc.Clients {
+		if i != holder && !c.Host {
+			numbers = append(numbers, i)
+		}
+	}
+	return numbers
+}
+
+// startRivals lets the first rivals start at the first times, and all others at the last.
+func startRivals(sc *scenario.Scenario, holder int, times ...clock.Duration) {
+	for n, i := range rivals(sc, holder) {
+		sc.Clients[i].Start = times[min(n, len(times)-1)]
+	}
+}
+
+// stage returns nil unless a client does the work in the run, which may be nil.
+func (r *Run) stage(p piece, holder int) *stage {
+	if r == nil {
+		return nil
+	}
+	m, client, ok := r.markOf(p, holder)
+	if !ok || client != holder {
+		return nil
+	}
+	h := r.History
+	st := &stage{sc: r.Scenario, mark: m, holder: holder, begin: never, spared: workplaces(h, holder)}
+	for i := range h.All {
+		e := &h.All[i]
+		if int(e.Client) != holder {
+			continue
+		}
+		if at, ok := m.begins(h, e); ok {
+			st.begin = min(st.begin, at)
+		}
+		if m.isEntry(h, e) {
+			left := clock.Duration(h.End)
+			if step := r.leaves(e); step <= h.Len() {
+				left = clock.Duration(h.Event(step).At)
+			}
+			st.sections = append(st.sections, span{clock.Duration(e.At), left})
+		}
+		if m.isWrite(h, e) || m.isSection && e.Kind == history.Left && h.Text(e.Key) == m.name {
+			st.ends = append(st.ends, clock.Duration(e.At))
+		}
+	}
+	horizon := FaultsEnd(&st.sc)
+	if o := m.handover(h, holder, 0, horizon); !o.inside && st.begin < horizon {
+		horizon = max(o.last(), st.begin)
+	}
+	st.requests = r.requests(holder, st.spared, horizon)
+	return st
+}
+
+// requests returns those of a client that are answered by some time, except the ones that go to some machines.
+func (r *Run) requests(client int, except []string, by clock.Duration) (list []request) {
+	h, heard := r.History, map[event.Message]int64{}
+	for i := range h.All {
+		if e := &h.All[i]; e.Kind == history.Heard && int(e.Client) == client && heard[event.MessageOf(e)] == 0 {
+			heard[event.MessageOf(e)] = e.At
+		}
+	}
+	for n := range h.Calls {
+		c := &h.Calls[n]
+		if c.Client != client || !event.IsRequest(c) || !isStrikable(h, c) || clock.Duration(c.At) > by {
+			continue
+		}
+		e, note := &h.All[c.Step-1], r.Notes.Call(n)
+		q := request{id: r.idOf(n), goroutine: note.Caller.Goroutine, answered: clock.Duration(e.At), callee: -1}
+		if c.IsCommand() {
+			q.answered = clock.Duration(heard[event.MessageOf(e)])
+		} else if c.ToPeer {
+			q.answered, q.callee = clock.Duration(note.Answered), int(e.Node)-h.Scenario.PlaceOf(0)
+		}
+		isWork := c.ToPeer && slices.Contains(except, h.Scenario.Clients[q.callee].Name)
+		if 0 < q.answered && q.answered <= by && !isWork {
+			q.Target = r.target(n)
+			list = append(list, q)
+		}
+	}
+	slices.SortStableFunc(list, func(a, b request) int { return cmp.Compare(a.answered, b.answered) })
+	return list
+}
+
+// settling returns a time that is longer than it takes to open a connection.
+func (st *stage) settling() clock.Duration { return instant + 30*latency(&st.sc) }
+
+// before returns the requests that are answered by some time.
+func (st *stage) before(by clock.Duration) []request {
+	n, _ := slices.BinarySearchFunc(st.requests, by+1, func(q request, at clock.Duration) int { return cmp.Compare(q.answered, at) })
+	return st.requests[:n]
+}
+
+// An anchor is a moment after which the holder is cut off: the end of the requests that may give or renew its lease.
+type anchor struct {
+	renewal callID         // of the first of them, or zero for the grant
+	began   clock.Duration // when that was sent
+	at      clock.Duration // when the last is answered
+}
+
+// grant returns the anchor before the first work. Any request until then may be the one that starts the lease.
+func (st *stage) grant() (_ anchor, ok bool) {
+	before := st.before(st.begin)
+	if len(before) == 0 {
+		return anchor{}, false
+	}
+	a := anchor{began: never, at: before[len(before)-1].answered}
+	for _, q := range slices.Backward(before) {
+		if a.began == never || q.answered+st.settling() >= a.began {
+			a.began = min(a.began, q.at())
+		}
+	}
+	return a, true
+}
+
+// renewals returns an anchor for each burst of requests after that. A burst is what a goroutine sends without a break,
+// such as a transaction. It ends where the holder does some of its work.
+func (st *stage) renewals() (anchors []anchor) {
+	const longest = 32
+	type burst struct{ anchor, size int }
+	latest := map[uint64]burst{} // by goroutine
+	for _, q := range st.requests[len(st.before(st.begin)):] {
+		b, known := latest[q.goroutine]
+		if known && b.size < longest && q.at() <= anchors[b.anchor].at+st.settling() && st.nextEnd(anchors[b.anchor].at) > q.answered {
+			anchors[b.anchor].at = q.answered
+		} else {
+			b = burst{anchor: len(anchors)}
+			anchors = append(anchors, anchor{q.id, q.at(), q.answered})
+		}
+		latest[q.goroutine] = burst{b.anchor, b.size + 1}
+	}
+	return st.withWork(anchors)
+}
+
+// withWork returns the anchors on which work may rest in a way of its own. Outside of a section, that is not so if another
+// of its sort comes before the next work, or if it is like a request of the grant.
+func (st *stage) withWork(anchors []anchor) (kept []anchor) {
+	ofGrant, next := map[callID]bool{}, map[callID]clock.Duration{}
+	for _, q := range st.before(st.begin) {
+		ofGrant[q.id] = true
+	}
+	for _, a := range slices.Backward(anchors) {
+		isInside := slices.ContainsFunc(st.sections, func(s span) bool { return s.from < a.at && a.at < s.until })
+		isNext := slices.ContainsFunc(st.sections, func(s span) bool { return a.at <= s.from && s.from < cmp.Or(next[a.renewal], never) })
+		if isInside || (isNext || st.nextEnd(a.at) < cmp.Or(next[a.renewal], never)) && (!ofGrant[a.renewal] || st.alone) {
+			kept = append(kept, a)
+		}
+		next[a.renewal] = a.at
+	}
+	slices.Reverse(kept)
+	return kept
+}
+
+// nextEnd returns when the holder next writes or leaves a section, or never.
+func (st *stage) nextEnd(from clock.Duration) clock.Duration {
+	if i, _ := slices.BinarySearch(st.ends, from); i < len(st.ends) {
+		return st.ends[i]
+	}
+	return never
+}
+
+// voters returns the machines to which the holder sends one request before it works, if there are several.
+func (st *stage) voters() (most []int) {
+	byStack := map[uint64][]int{}
+	for _, q := range st.before(st.begin + st.settling()) {
+		if q.callee >= 0 && !slices.Contains(byStack[q.id.stack], q.callee) {
+			byStack[q.id.stack] = append(byStack[q.id.stack], q.callee)
+		}
+		if len(byStack[q.id.stack]) > max(len(most), 1) {
+			most = byStack[q.id.stack]
+		}
+	}
+	return slices.Sorted(slices.Values(most))
+}
+
+// withBareMajority returns the stage in which the holder reaches just enough voters, from its grant on. Then each reply
+// counts, and so does each promise. It returns nil if there are none to spare, or if the holder does not work then.
+func (s *Search) withBareMajority(st *stage) *stage {
+	voters := st.voters()
+	grant, ok := st.grant()
+	if !ok || len(voters) == 0 {
+		return nil
+	}
+	needed := len(voters)/2 + 1
+	if isPeer := !st.sc.Clients[voters[0]].Host; isPeer { // the holder votes too
+		needed = (len(voters) + 1) / 2
+	}
+	cut := network.Cut{From: []string{st.sc.Clients[st.holder].Name}, At: grant.began, Refuse: true}
+	cut.For = FaultsEnd(&st.sc) - cut.At
+	for _, voter := range voters[needed:] {
+		cut.To = append(cut.To, st.sc.Clients[voter].Name)
+	}
+	if len(cut.To) == 0 || !s.settings.Allows("partition") {
+		return nil
+	}
+	r := s.try(s.admit(st.sc, func(sc *scenario.Scenario) { sc.Network.Cuts = append(sc.Network.Cuts, cut) }))
+	bare := r.stage(st.mark.piece, st.holder)
+	if bare != nil {
+		bare.alone, bare.outsiders = st.alone, cut.To
+	}
+	return bare
+}

@@ -1,0 +1,144 @@
+package aim
+
+import (
+	"slices"
+
+	"driftlock/clock"
+)
+
+// This file decides what the findings of a measurement have shown.
+
+// A tally has those about one entry.
+type tally struct {
+	*Entry
+	renewal  callID
+	findings []finding
+}
+
+// A finding is what one anchor has shown.
+type finding struct {
+	margin *Margin // with a reason, it is too large or nil
+	why    Reason
+	works  clock.Duration // for how long after the cut a holder works that nothing holds up
+
+	seed        uint64
+	alone, bare bool // as its stage was
+
+	proven  bool // it needs no second opinion
+	excused bool // it is negative, and a pause of the rival has excused that
+	idle    bool // the anchor makes no difference to the work or its lease
+}
+
+// near reports whether two times are the same, but for the precision and a server's rounding.
+func near(a, b clock.Duration) bool { return max(a-b, b-a) <= 6*precision }
+
+func (f finding) isNegative() bool { return f.margin != nil && f.margin.Is < 0 }
+
+// isLike reports whether a finding with a margin is about a holder that behaves as that of another seed does.
+func (f finding) isLike(other finding) bool {
+	sameWork := max(f.works-other.works, other.works-f.works) <= precision
+	return f.margin != nil && f.seed != other.seed && f.bare == other.bare && sameWork
+}
+
+func (f finding) hasEnding() bool { return f.margin != nil && f.margin.Ending.Kind != "" }
+
+// mayDoWithoutEnding reports whether another seed may show the same margin without the fault that has ended the lease. The
+// restart of a peer also clears what its failed attempts have left, and a report should not blame it for that.
+func (f finding) mayDoWithoutEnding(known []finding) bool {
+	const tries = 3
+	isSame := func(other finding) bool { return other.margin != nil && !other.hasEnding() && near(other.margin.Is, f.margin.Is) }
+	return f.hasEnding() && !f.alone && (f.seed < tries || slices.ContainsFunc(known, isSame))
+}
+
+// least returns the finding with the least margin, or else the first. Of two that are the same, it prefers one without an ending.
+func (t *tally) least() finding {
+	least := t.findings[0]
+	for _, f := range t.findings {
+		switch {
+		case f.margin == nil:
+		case least.margin == nil:
+			least = f
+		case f.hasEnding() != least.hasEnding() && near(f.margin.Is, least.margin.Is):
+			if least.hasEnding() {
+				least = f
+			}
+		case f.margin.Is < least.margin.Is:
+			least = f
+		}
+	}
+	return least
+}
+
+// isConfirmed reports whether the least margin is proven, or was seen with two seeds. So must it be that no peer gets in.
+func (t *tally) isConfirmed() bool {
+	least := t.least()
+	return slices.ContainsFunc(t.findings, func(f finding) bool {
+		if least.margin == nil {
+			return least.why != NoRivalGetsIn || least.alone || f.seed != least.seed
+		}
+		return f.margin != nil && near(f.margin.Is, least.margin.Is) && (f.proven || f.seed != least.seed)
+	})
+}
+
+// seeksCollision reports whether the margin is negative, and a pause of the rival has excused that each time.
+func (t *tally) seeksCollision() bool {
+	return t.least().excused && !slices.ContainsFunc(t.findings, func(f finding) bool { return f.isNegative() && !f.excused })
+}
+
+// shown returns the margin, if it was shown.
+func (t *tally) shown() *Margin {
+	if len(t.findings) == 0 || t.least().why != Done || !t.isConfirmed() {
+		return nil
+	}
+	return t.least().margin
+}
+
+// isHarmless reports whether a finding leaves no doubt about the margins that were shown. No work rests on an anchor
+// without a trace. A renewal whose deadline the work does not reach counts if it gives the same lease or margin as another.
+func (f finding) isHarmless(shown []*Margin) bool {
+	isLike := func(other *Margin) bool {
+		return near(f.margin.Lease, other.Lease) && f.margin.Is >= other.Is || near(f.margin.Is, other.Is)
+	}
+	return f.why == Done || f.why == NoTrace && len(shown) > 0 || f.why == EndsEarly && slices.ContainsFunc(shown, isLike)
+}
+
+// doubt returns why the entry is not measured, or Done. Among peers, a seed may show nothing by chance.
+func (t *tally) doubt(shown []*Margin) Reason {
+	if len(t.findings) == 0 {
+		return NoCalmWork
+	}
+	least := t.least()
+	for _, f := range slices.Concat([]finding{least}, t.findings) {
+		if (f.alone && !f.bare || f == least) && !f.isHarmless(shown) {
+			return f.why
+		}
+	}
+	if least.why == Done && !t.isConfirmed() {
+		return RivalVaries
+	}
+	return Done
+}
+
+// conclude ends the entries of a measurement.
+func conclude(tallies []*tally, isLate bool) {
+	var shown []*Margin
+	for _, t := range tallies {
+		if m := t.shown(); m != nil {
+			shown = append(shown, m)
+		}
+	}
+	for _, t := range tallies {
+		why := t.doubt(shown)
+		if isLate {
+			why = OutOfTime
+		}
+		if why == Done {
+			t.State, t.Margin = Measured, t.shown()
+			continue
+		}
+		t.end(why)
+		if len(t.findings) > 0 {
+			t.Margin = t.least().margin
+		}
+	}
+}

@@ -1,0 +1,108 @@
+package aim
+
+import (
+	"fmt"
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/internal/model/event"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+)
+
+// A Target is a call of a run, at which faults are aimed. With such a fault the run is the same until the call, so the
+// fault cannot miss.
+type Target struct {
+	history.Call
+	in   scenario.Scenario
+	from clock.Duration // from then on, it is the first call of its client with that name and key
+	skip int            // but for so many of the same instant
+}
+
+// NewTarget returns the nth call of the run of a scenario.
+func NewTarget(sc scenario.Scenario, h *history.History, n int) Target {
+	t := Target{in: sc, Call: h.Calls[n]}
+	for _, c := range h.Calls[:n] {
+		switch {
+		case c.Client != t.Client || c.Name != t.Name || c.Key != t.Key:
+		case c.At < t.At:
+			t.from = max(t.from, clock.Duration(c.At+t.At+1)/2) // halfway, so that shrinking may shift both
+		case c.Step != t.Step && h.Event(c.Step).Node == h.Event(t.Step).Node && event.IsMessage(&c):
+			t.skip++
+		}
+	}
+	return t
+}
+
+func (r *Run) target(n int) Target { return NewTarget(r.Scenario, r.History, n) }
+
+func (t *Target) at() clock.Duration { return clock.Duration(t.At) }
+
+// Aim returns a fault that strikes the target.
+func (t *Target) Aim(kind scenario.AimedKind, lasts clock.Duration) scenario.Aimed {
+	a := scenario.Aimed{Kind: kind, On: t.in.Clients[t.Client].Name, Call: t.Name, Key: t.Key, From: t.from, For: lasts}
+	if t.skip > 0 {
+		a.Nth = t.skip + 1
+	}
+	return a
+}
+
+// AfterCheck adds the pause of ForCorrectness, which comes between the code's last check and its work. It does so
+// whatever faults the space has, and leaves time to do the work afterwards.
+func (t *Target) AfterCheck(lasts, ttl clock.Duration) (_ scenario.Scenario, ok bool) {
+	pause := t.Aim(scenario.PauseBefore, lasts)
+	if t.Name == scenario.CallSection {
+		pause.Kind = scenario.PauseBeforeReply
+	}
+	sc := t.in
+	sc.Aimed = append(slices.Clip(sc.Aimed), pause)
+	sc.Until += max(0, t.at()+lasts+ttl-FaultsEnd(&sc))
+	return sc, sc.Check() == nil
+}
+
+// isStrikable reports whether a fault may be aimed at a call. One that only tells the client to send a script in full
+// belongs to a handshake, and one that a store can never execute may have failed in one.
+func isStrikable(h *history.History, c *history.Call) bool {
+	known := (event.IsRequest(c) || event.IsLocal(c.Name)) && !(event.IsToStore(h, c) && c.Result == history.Errored)
+	return known && c.At < int64(h.Scenario.Until) && c.Result != history.Postponed && !event.StaysOnMachine(h, c)
+}
+
+// A callID is what calls have in common that need to be struck only once.
+type callID struct {
+	name, script, site string
+	key                string // its Family
+	nth                int    // of the first messages on a connection, whose meaning is not known
+	stack              uint64
+}
+
+// maxSends is how many messages of a connection count as distinct, if they come from the same lines.
+const maxSends = 8
+
+// idOf returns that of the nth call.
+func (r *Run) idOf(n int) callID {
+	c := &r.History.Calls[n]
+	name := c.Name
+	if c.Script != "" { // the first run of a script sends its text, and the others its hash
+		name = "EVAL"
+	}
+	return callID{name, c.Script, c.Site, Family(c.Key), min(c.Nth, maxSends), r.Notes.Call(n).Caller.Stack}
+}
+
+// bySite returns the ID without its callers.
+func (id callID) bySite() callID {
+	id.stack = 0
+	return id
+}
+
+// byStack returns the ID without its place on the connection.
+func (id callID) byStack() callID {
+	id.nth = 0
+	return id
+}
+
+func (id callID) String() string {
+	if id.site == "" {
+		return fmt.Sprintf("%s of %.40q", id.name, id.key)
+	}
+	return id.name + " at " + id.site
+}

@@ -1,0 +1,278 @@
+package aim
+
+import (
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+	"driftlock/sim/space"
+)
+
+// This file makes the runs at the edge of a lease.
+
+// precision is that of each bisection, for a lease of a quarter of a second or more.
+const precision = clock.Duration(250 * time.Microsecond)
+
+// An edge is the search at one anchor.
+type edge struct {
+	*Search
+	*stage
+	anchor
+	scale clock.Duration // the lease lasts for less than twice as long
+	run   *Run           // the last one, valid until the next
+
+	entered  *Target        // the first entry of the holder into its section after the anchor, or nil
+	deadline clock.Duration // a guess: how long after the cut a pause may end so that the holder still works; 0: none
+}
+
+// cut returns when the holder is cut off, if nothing holds it up.
+func (e *edge) cut() clock.Duration { return e.at + 1 }
+
+// beyond returns a time at which the lease is over.
+func (e *edge) beyond() clock.Duration { return e.cut() + 2*e.scale }
+
+func (e *edge) precision() clock.Duration { return max(1, min(precision, e.scale/1000)) }
+
+// nudge returns a time that trips no timeout, and that neither the precision nor a server's rounding hides.
+func (e *edge) nudge() clock.Duration { return 8 * e.precision() }
+
+// A trial is a run of the stage in which the holder is cut off after the anchor.
+type trial struct {
+	ending scenario.Fault // of a machine that has made a promise, as the cut begins; zero: none
+	holds  []hold
+	rival  placement
+	later  clock.Duration // the cut begins so much later
+}
+
+// A hold holds up the holder.
+type hold struct {
+	kind   holdKind
+	calls  []Target       // that it strikes
+	at, by clock.Duration // when it begins in the stage, and how long it lasts
+	moves  bool           // the anchor comes later by as much
+
+	// windDown is how long a holder stays in its section after a pause that has outlasted its lease. Only what it does
+	// after that is work by its own choice.
+	windDown clock.Duration
+}
+
+type holdKind uint8
+
+const (
+	lateStart holdKind = iota
+	lateReply
+	pauseAtCut
+	pauseInFlight
+	pauseAfterReply // of a section: just inside it
+)
+
+func (h hold) isPause() bool { return h.kind >= pauseAtCut }
+
+// with returns the trial with a further hold of some length.
+func (t trial) with(h hold, by clock.Duration) trial {
+	h.by = by
+	t.holds = append(slices.Clip(t.holds), h)
+	return t
+}
+
+// pause returns the hold that pauses the holder, or nil.
+func (t trial) pause() *hold {
+	if i := slices.IndexFunc(t.holds, hold.isPause); i >= 0 {
+		return &t.holds[i]
+	}
+	return nil
+}
+
+// unpaused returns the trial without that.
+func (t trial) unpaused() trial {
+	t.holds = slices.DeleteFunc(slices.Clone(t.holds), hold.isPause)
+	return t
+}
+
+// heldUp adds up the holds of some sort.
+func (t trial) heldUp(counts func(hold) bool) (sum clock.Duration) {
+	for _, h := range t.holds {
+		if counts(h) {
+			sum += h.by
+		}
+	}
+	return sum
+}
+
+// A placement says when the rivals ask.
+type placement struct {
+	starts [2]clock.Duration // of the first two, if the holder works alone; never: after the outage
+	pause  scenario.Fault    // of one of them; zero: none
+	late   *Target           // a request of one, which arrives so much later
+	lateBy clock.Duration
+}
+
+// absent are rivals that nothing moves.
+var absent = placement{starts: [2]clock.Duration{never, never}}
+
+// outage returns when the holder is cut off in a trial.
+func (e *edge) outage(t trial) (from, until clock.Duration) {
+	from = e.cut() + t.later + t.heldUp(func(h hold) bool { return h.moves })
+	return from, from + outlastingTTLs*e.scale
+}
+
+// scenario returns that of a trial, if the space has it.
+func (e *edge) scenario(t trial) (_ scenario.Scenario, ok bool) {
+	from, until := e.outage(t)
+	sc, ok := e.withCuts(e.sc, e.partition(from, until)...)
+	if !ok {
+		return sc, false
+	}
+	sc, ok = e.admit(sc, func(sc *scenario.Scenario) {
+		for i := range sc.Network.Cuts { // the bare majority lasts until the holder is cut off from all
+			if c := &sc.Network.Cuts[i]; len(e.outsiders) > 0 && slices.Equal(c.To, e.outsiders) && c.Refuse && !c.OneWay {
+				c.For = max(c.For, from-c.At)
+			}
+		}
+		if e.alone {
+			startRivals(sc, e.holder, min(t.rival.starts[0], until), min(t.rival.starts[1], until), until)
+		}
+		if t.ending.Kind != "" {
+			t.ending.At = from
+			sc.Faults = append(sc.Faults, t.ending)
+		}
+		if t.rival.pause.For > 0 {
+			sc.Faults = append(sc.Faults, t.rival.pause)
+		}
+		sc.Network.Cuts = append(sc.Network.Cuts, e.shelter(t.rival.pause)...)
+	})
+	if ok && t.rival.late != nil {
+		sc, ok = e.aimed(sc, t.rival.late, fault.LateRequest, t.rival.lateBy)
+	}
+	for i := 0; ok && i < len(t.holds); i++ {
+		sc, ok = e.withHold(sc, t, t.holds[i])
+	}
+	return sc, ok
+}
+
+// partition returns the cuts that isolate the holder. It hears nothing. A peer that asks it is refused at once, because
+// it would begin later if it had to wait for that reply.
+func (e *edge) partition(from, until clock.Duration) []network.Cut {
+	out := isolation(&e.sc, e.holder, from, until, e.spared)
+	if e.alone {
+		return []network.Cut{out}
+	}
+	out.OneWay = true
+	in := out
+	in.From, in.To, in.Refuse = out.To, out.From, true
+	return []network.Cut{out, in}
+}
+
+// shelter returns the cuts that keep its peers from a rival while it is paused. Their requests would wait for it, and take
+// its vote as it wakes.
+func (e *edge) shelter(pause scenario.Fault) (cuts []network.Cut) {
+	for _, i := range rivals(&e.sc, e.holder) {
+		if peer := e.sc.Clients[i].Name; !e.alone && pause.For > 0 && peer != pause.On {
+			cut := network.Cut{From: []string{peer}, To: []string{pause.On}, At: pause.At, For: pause.For}
+			cut.OneWay, cut.Refuse = true, true
+			cuts = append(cuts, cut)
+		}
+	}
+	return cuts
+}
+
+// withHold adds one hold of a trial. Those before it have moved the calls that it strikes.
+func (e *edge) withHold(sc scenario.Scenario, t trial, h hold) (_ scenario.Scenario, ok bool) {
+	kinds := map[holdKind]scenario.AimedKind{
+		lateReply: scenario.LateReply, pauseInFlight: scenario.PauseBeforeReply, pauseAfterReply: fault.PauseAfterReply,
+	}
+	switch h.kind {
+	case lateStart:
+		return e.admit(sc, func(sc *scenario.Scenario) { sc.Clients[e.holder].Start += h.by })
+	case pauseAtCut:
+		at := h.at + t.heldUp(func(other hold) bool { return !other.isPause() })
+		return e.withFaults(sc, scenario.Fault{Kind: fault.Pause, On: sc.Clients[e.holder].Name, At: at, For: h.by})
+	}
+	for _, call := range h.calls {
+		a := call.Aim(kinds[h.kind], h.by)
+		if event.IsMessage(&call.Call) { // another goroutine may make the same call at that instant
+			a.Nth = call.skip + 1
+		}
+		a.From += t.heldUp(func(other hold) bool { return other.moves && other.at < call.from && call.from > 0 })
+		at := call.at() + t.heldUp(func(other hold) bool { return other.at < h.at })
+		sc, ok = space.Admit(e.Space, sc, a, at)
+		if !ok {
+			break
+		}
+	}
+	return sc, ok
+}
+
+// A sighting is what a trial has shown.
+type sighting struct {
+	trial
+	handover
+	made    bool           // the space has it, and it has run
+	resumed clock.Duration // when the holder's pause ended
+}
+
+// sight makes a trial. A pause of the holder may come after its last check, and an outage may be longer than a set TTL
+// allows for. Correct code need withstand neither, so those runs only show something.
+func (e *edge) sight(t trial) sighting {
+	sc, ok := e.scenario(t)
+	e.run = nil
+	if isUnfair := t.pause() != nil || e.settings.HasTTL && e.scale > e.sc.Lock.TTL; !isUnfair {
+		e.run = e.try(sc, ok)
+	} else if ok && e.mayRun() {
+		e.run = e.lab.Probe(sc)
+	}
+	if e.run == nil {
+		return sighting{trial: t, handover: handover{begins: never}}
+	}
+	from, until := e.outage(t)
+	s := sighting{trial: t, handover: e.mark.handover(e.run.History, e.holder, e.cut(), until), made: true}
+	for _, f := range e.run.History.Scenario.Faults {
+		if f.Kind == fault.Pause && f.On == e.sc.Clients[e.holder].Name {
+			s.resumed = f.At + f.For
+		}
+	}
+	if p := t.pause(); p != nil && s.left <= s.resumed+p.windDown+instant {
+		s.left = 0
+	}
+	if s.last() < from { // it may have released its lease
+		s.wrote, s.left = 0, 0
+	}
+	return s
+}
+
+// narrow bisects for the time at which something turns from false, which it is at low, to true, which it is at high. It
+// tries the neighbourhood of each guess first. Holds may return a time from which on it is known to be true, or never.
+func (e *edge) narrow(low, high clock.Duration, guesses []clock.Duration, holds func(clock.Duration) (bool, clock.Duration)) {
+	isAgain := false // two tries have named the same time, so that may well be the one
+	probe := func(at clock.Duration) {
+		if at <= low || at >= high || !e.mayRun() {
+			return
+		}
+		is, from := holds(at)
+		if is {
+			high = at
+			return
+		}
+		isAgain = from == high
+		low, high = at, max(at, min(high, from))
+	}
+	for _, guess := range guesses {
+		for _, near := range []clock.Duration{4 * e.precision(), e.precision() / 2} {
+			if high-low > e.precision() && low < guess+near && guess-near < high {
+				probe(guess + near)
+				probe(guess - near)
+			}
+		}
+	}
+	for high-low > e.precision() && e.mayRun() {
+		next := (low + high) / 2
+		if isAgain {
+			next, isAgain = high-e.precision(), false
+		}
+		probe(next)
+	}
+}

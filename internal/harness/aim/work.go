@@ -1,0 +1,214 @@
+package aim
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/event"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+)
+
+// This file reads from a history when clients work. Work is what the test has marked with p.Critical or p.Resource.
+
+const never = clock.Duration(scenario.Never)
+
+// instant is longer than code takes to enter a section, see that it is too late, and leave.
+const instant = clock.Duration(10 * time.Microsecond)
+
+// A piece is work that one lease protects: a section with the resources that are written in it, or a resource that is
+// written outside of any. It stands for all whose names are of its Family.
+type piece struct {
+	name      string
+	isSection bool
+}
+
+func (p piece) family() piece { return piece{Family(p.name), p.isSection} }
+
+// A workIndex has the pieces that runs have shown.
+type workIndex struct {
+	seen     map[piece]bool
+	families map[piece]bool
+}
+
+// See adds an entry for each new piece of work in a run. So work that only a fault or a random scenario brings to light
+// is not left out in silence.
+func (s *Search) See(r *Run) {
+	if r == nil || !s.measures {
+		return
+	}
+	if s.work.seen == nil {
+		s.work = workIndex{map[piece]bool{}, map[piece]bool{}}
+	}
+	for _, w := range r.marked() {
+		if s.work.seen[w.piece] {
+			continue
+		}
+		s.work.seen[w.piece] = true
+		if family := w.family(); !s.work.families[family] {
+			s.work.families[family] = true
+			s.planMargin(w.piece)
+		}
+	}
+}
+
+// A marking is the entry into a section, or a write.
+type marking struct {
+	piece
+	*history.Event
+	resource string // of a write
+}
+
+// marked returns the markings of a run. A write belongs to a section that its own goroutine is in.
+func (r *Run) marked() (list []marking) {
+	type section struct {
+		*history.Event
+		goroutine uint64
+	}
+	h := r.History
+	var open []section
+	for n := range h.Calls {
+		c := &h.Calls[n]
+		if !event.IsWork(c.Name) {
+			continue
+		}
+		e, goroutine := &h.All[c.Step-1], r.Notes.Call(n).Caller.Goroutine
+		open = slices.DeleteFunc(open, func(in section) bool { return r.leaves(in.Event) < c.Step })
+		switch e.Kind {
+		case history.Entered:
+			open = append(open, section{e, goroutine})
+			list = append(list, marking{piece: piece{c.Key, true}, Event: e})
+		case history.Used:
+			m := marking{piece{c.Key, false}, e, c.Key}
+			for _, in := range slices.Backward(open) {
+				isOwn := event.ProcessOf(in.Event) == event.ProcessOf(e) && (in.goroutine == goroutine || event.ByHandler(e))
+				if isOwn {
+					m.piece = piece{h.Text(in.Key), true}
+					break
+				}
+			}
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// leaves returns the step at which a section ends, or one after the last.
+func (r *Run) leaves(entered *history.Event) int {
+	if r.left == nil {
+		r.left = map[event.Section]int{}
+		for i := range r.History.All {
+			if e := &r.History.All[i]; e.Kind == history.Left {
+				r.left[event.SectionOf(e)] = i + 1
+			}
+		}
+	}
+	return cmp.Or(r.left[event.SectionOf(entered)], r.History.Len()+1)
+}
+
+// A mark names the events of one piece of work exactly, because a rival for job-7 is none for job-8.
+type mark struct {
+	piece
+	resources []string
+	unfenced  bool // some of it has no fencing token
+}
+
+// markOf returns the first of a family that a client does in the fault phase, and who that is. It prefers one client.
+func (r *Run) markOf(p piece, preferred int) (m mark, client int, ok bool) {
+	list := slices.DeleteFunc(r.marked(), func(w marking) bool {
+		isLate := clock.Duration(w.At) >= FaultsEnd(&r.Scenario)
+		return isLate || r.Scenario.Clients[w.Client].Host || w.family() != p.family()
+	})
+	if len(list) == 0 {
+		return mark{}, 0, false
+	}
+	first := list[max(0, slices.IndexFunc(list, func(w marking) bool { return int(w.Client) == preferred }))]
+	m.piece = first.piece
+	for _, w := range list {
+		if w.piece != m.piece {
+			continue
+		}
+		m.unfenced = m.unfenced || w.Kind == history.Entered || event.IsUnfencedWrite(w.Event)
+		if w.resource != "" && !slices.Contains(m.resources, w.resource) {
+			m.resources = append(m.resources, w.resource)
+		}
+	}
+	return m, int(first.Client), true
+}
+
+func (m *mark) isEntry(h *history.History, e *history.Event) bool {
+	return m.isSection && e.Kind == history.Entered && h.Text(e.Key) == m.name
+}
+
+// isWrite also counts one that the resource refuses: the client has worked all the same.
+func (m *mark) isWrite(h *history.History, e *history.Event) bool {
+	return e.Kind == history.Used && slices.Contains(m.resources, h.Text(event.Resource(e)))
+}
+
+// begins returns when the work began, if an event shows that: the entry into a section, or else the read on which a
+// write rests.
+func (m *mark) begins(h *history.History, e *history.Event) (at clock.Duration, ok bool) {
+	switch {
+	case m.isEntry(h, e):
+	case m.isSection || !m.isWrite(h, e):
+		return 0, false
+	case event.ReadStep(e) > 0:
+		return clock.Duration(h.Event(event.ReadStep(e)).At), true
+	}
+	return clock.Duration(e.At), true
+}
+
+// A handover is what a run shows of a holder and its rivals, between two instants.
+type handover struct {
+	wrote, left clock.Duration // the holder's last write, and the end of its last section; 0: none
+	inside      bool           // it is still in a section at the end
+	since       clock.Duration // when it entered that last section
+	begins      clock.Duration // when the first rival begins; never: none does
+}
+
+// last returns when the holder last works.
+func (o handover) last() clock.Duration { return max(o.wrote, o.left) }
+
+func (m *mark) handover(h *history.History, holder int, from, until clock.Duration) handover {
+	o := handover{begins: never}
+	entered := map[event.Section]clock.Duration{}
+	for i := range h.All {
+		e := &h.All[i]
+		at := clock.Duration(e.At)
+		if int(e.Client) != holder {
+			if began, ok := m.begins(h, e); ok && from <= began && began < until && !h.Scenario.Clients[e.Client].Host {
+				o.begins = min(o.begins, began)
+			}
+			continue
+		}
+		switch {
+		case at >= until:
+		case m.isEntry(h, e):
+			entered[event.SectionOf(e)] = at
+		case m.isWrite(h, e) && at >= from:
+			o.wrote = at
+		case e.Kind == history.Left:
+			if since, ours := entered[event.SectionOf(e)]; ours && at >= from && at-since > instant {
+				o.left, o.since = at, since
+			}
+			delete(entered, event.SectionOf(e))
+		}
+	}
+	if len(entered) > 0 {
+		o.left, o.inside = until, true
+	}
+	return o
+}
+
+// workplaces returns the hosts that read or write a resource for a client.
+func workplaces(h *history.History, client int) (hosts []string) {
+	for i := range h.All {
+		if e := &h.All[i]; event.ByHandler(e) && int(e.Client) == client {
+			hosts = append(hosts, h.Scenario.Place(int(e.Node)))
+		}
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts)
+}

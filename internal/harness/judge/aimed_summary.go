@@ -1,0 +1,63 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+
+	"driftlock/internal/harness/aim"
+)
+
+// This file says what the ledger has about aimed faults.
+
+// aimedCoverage is what a summary says about those that were tried.
+func (c *Coverage) aimedCoverage() (r remarks) {
+	calls, faults := map[int]bool{}, 0
+	for _, e := range c.Ledger.Where(func(e *aim.Entry) bool { return e.Struck > 0 }) {
+		calls[e.Call] = true
+		faults += e.Struck
+	}
+	r.addIf(faults > 0, "%d distinct calls met %d aimed faults", len(calls), faults)
+	return r
+}
+
+// whyNotAimed has each reason why a fault is not tried, as the end of a sentence about some of them.
+var whyNotAimed = []struct {
+	aim.Reason
+	text string
+}{
+	{aim.OutOfTime, "for lack of time (with -rapid.checks, all are tried)"},
+	{aim.Capped, fmt.Sprintf("the least promising beyond the first %d", aim.MaxEntries)},
+	{aim.NoRoom, "for which the space's length or edits leave no room"},
+	{aim.Missed, "because the call did not come again"},
+}
+
+// skippedFaults is what a summary says about the others.
+func (c *Coverage) skippedFaults() (r remarks) {
+	faults := c.Ledger.Where(func(e *aim.Entry) bool { return e.Subject != aim.Work && e.Fault != "" })
+	skipped := func(why aim.Reason) []*aim.Entry {
+		return c.Ledger.Where(func(e *aim.Entry) bool { return e.Subject != aim.Work && e.Reason == why })
+	}
+	name := func(e *aim.Entry) string { return e.Name }
+	for _, why := range whyNotAimed {
+		left := skipped(why.Reason)
+		if len(left) > 0 && left[0].Fault == "" {
+			r.addIf(true, "aimed faults %s", why.text)
+		} else {
+			r.addIf(len(left) > 0, "%d of %d aimed faults, %s: at %s", len(left), len(faults), why.text, some(distinct(left, name)))
+		}
+	}
+	deep, ruledOut := distinct(skipped(aim.TooDeep), name), distinct(skipped(aim.RuledOut), func(e *aim.Entry) string { return e.Fault })
+	r.addIf(len(deep) > 0, "aimed faults at calls that only %d others bring to light: %s", aim.MaxDepth, some(deep))
+	r.addIf(len(ruledOut) > 0, "aimed faults that the space rules out: %s", some(ruledOut))
+	return r
+}
+
+// distinct returns something of each entry, once.
+func distinct(entries []*aim.Entry, of func(*aim.Entry) string) (texts []string) {
+	for _, e := range entries {
+		if text := of(e); !slices.Contains(texts, text) {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}

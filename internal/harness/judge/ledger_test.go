@@ -1,0 +1,217 @@
+package judge_test
+
+import (
+	"flag"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+	"time"
+
+	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/judge"
+	"driftlock/sim"
+	"driftlock/sim/simtest"
+)
+
+var update = flag.Bool("update", false, "rewrite the summaries in testdata")
+
+// leaseHost grants one lease for each path, for as long as the query says. A holder may renew it.
+var leaseHost = simtest.HTTPHost("leases", func(p *sim.Process) http.Handler {
+	type grant struct {
+		owner string
+		until time.Time
+	}
+	disk := p.Shared("disk", func() any { return map[string]grant{} }).(map[string]grant)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		lasts, _ := time.ParseDuration(r.FormValue("for"))
+		if last := disk[r.URL.Path]; last.owner != r.FormValue("owner") && time.Now().Before(last.until) {
+			w.WriteHeader(http.StatusConflict)
+			return
+		}
+		disk[r.URL.Path] = grant{r.FormValue("owner"), time.Now().Add(lasts)}
+	})
+})
+
+// asks reports whether the host grants a lease within a second.
+func asks(p *sim.Process, name string, lasts time.Duration) bool {
+	client := http.Client{Timeout: time.Second}
+	reply, err := client.Post(fmt.Sprintf("http://leases/%s?owner=%s&for=%v", name, p.Client(), lasts), "", nil)
+	return err == nil && reply.Body.Close() == nil && reply.StatusCode == http.StatusOK
+}
+
+// under gets a lease, and works if time is left of 9 s.
+func under(name string, lasts time.Duration, work func(p *sim.Process, deadline time.Time)) sim.Workload {
+	return func(p *sim.Process) {
+		deadline := time.Now().Add(9 * time.Second)
+		if asks(p, name, lasts) && time.Now().Before(deadline) {
+			work(p, deadline)
+		}
+	}
+}
+
+func exports(p *sim.Process, deadline time.Time) {
+	defer p.Critical("export")()
+	p.Sleep(time.Until(deadline))
+}
+
+var exporter = under("export", leaseTTL, exports)
+
+// letters spells a number without digits.
+func letters(n int) string { return string([]rune{'a' + rune(n/26), 'a' + rune(n%26)}) }
+
+// summaries has a test for each way in which an entry of the ledger ends.
+var summaries = []struct {
+	name   string
+	reason aim.Reason
+	space  func(sim.Space) sim.Space
+	runs   int // after which the time is up; 0: never
+	work   func() sim.Workload
+}{
+	{name: "measured", reason: aim.Done},
+	{name: "numbered-work", reason: aim.Done, work: func() sim.Workload {
+		return func(p *sim.Process) {
+			for n := range aim.MaxPieces + 1 {
+				name := fmt.Sprint("job-", n)
+				p.Go(under(name, leaseTTL, func(p *sim.Process, deadline time.Time) {
+					defer p.Critical(name)()
+					p.Sleep(time.Until(deadline))
+				}))
+			}
+		}
+	}},
+	{name: "out-of-time", reason: aim.OutOfTime, runs: 9},
+	{name: "many-calls", reason: aim.Capped, work: func() sim.Workload {
+		return func(p *sim.Process) {
+			for n := range aim.MaxEntries/2 + 2 {
+				_ = p.Resource(letters(n)).Read(p.Context()) // the run may be over
+			}
+		}
+	}},
+	{name: "much-work", reason: aim.Capped, work: func() sim.Workload {
+		return func(p *sim.Process) {
+			for n := range aim.MaxPieces + 1 {
+				p.Critical(letters(n))()
+			}
+		}
+	}},
+	{name: "ruled-out", reason: aim.RuledOut, space: func(sp sim.Space) sim.Space { return sp.Without("death").Without("step") }},
+	{
+		name: "no-room", reason: aim.NoRoom, space: func(sp sim.Space) sim.Space { return sp.Length(time.Second) },
+		work: func() sim.Workload {
+			return func(p *sim.Process) {
+				p.Sleep(20 * time.Second)
+				asks(p, "late", 0)
+			}
+		},
+	},
+	{name: "missed", reason: aim.Missed, work: func() sim.Workload {
+		calls := 0
+		return func(p *sim.Process) {
+			calls++
+			asks(p, fmt.Sprint("call-", calls), 0)
+		}
+	}},
+	{name: "too-deep", reason: aim.TooDeep, work: func() sim.Workload {
+		return func(p *sim.Process) {
+			for n := 0; n <= aim.MaxDepth && !asks(p, letters(n), 0); n++ {
+			}
+		}
+	}},
+	{name: "no-rivals", reason: aim.NoRivals, space: func(sp sim.Space) sim.Space { return sp.Clients(1, 1) }},
+	{name: "no-outage", reason: aim.NoOutage, space: func(sp sim.Space) sim.Space { return sp.Without("partition") }},
+	{name: "no-pause", reason: aim.NoPause, space: func(sp sim.Space) sim.Space { return sp.Without("pause") }, work: func() sim.Workload {
+		return under("export", leaseTTL, func(p *sim.Process, deadline time.Time) { exports(p, time.Now().Add(time.Second)) })
+	}},
+	{name: "no-calm-work", reason: aim.NoCalmWork, work: func() sim.Workload {
+		return func(p *sim.Process) {
+			if !asks(p, "healthy", 0) {
+				p.Critical("repair")()
+			}
+		}
+	}},
+	{name: "no-request", reason: aim.NoRequest, work: func() sim.Workload { return first(stays(time.Second)) }},
+	{name: "no-trace", reason: aim.NoTrace, work: func() sim.Workload {
+		return under("export", leaseTTL, func(p *sim.Process, _ time.Time) { p.Critical("export")() })
+	}},
+	{name: "no-rival-gets-in", reason: aim.NoRivalGetsIn, work: func() sim.Workload { return under("export", 24*time.Hour, exports) }},
+	{name: "nothing-excludes", reason: aim.NothingExcludes, work: func() sim.Workload {
+		return under("log", 0, func(p *sim.Process, _ time.Time) { _ = p.Resource("log").Write(p.Context()) })
+	}},
+	{name: "rival-varies", reason: aim.RivalVaries, work: func() sim.Workload {
+		return under("export", leaseTTL, func(p *sim.Process, deadline time.Time) {
+			if p.Sleep(time.Duration(p.Rand("jitter", int64(3*time.Second)))) == nil && time.Now().Before(deadline) {
+				exports(p, deadline)
+			}
+		})
+	}},
+	{name: "no-deadline", reason: aim.NoDeadline, work: func() sim.Workload {
+		return func(p *sim.Process) {
+			if asks(p, "export", leaseTTL) {
+				stays(time.Second)(p)
+			}
+		}
+	}},
+	{name: "ends-early", reason: aim.EndsEarly, work: func() sim.Workload {
+		return under("export", leaseTTL, func(p *sim.Process, deadline time.Time) {
+			p.Go(func(p *sim.Process) {
+				p.Sleep(time.Second)
+				asks(p, "export", 2*leaseTTL)
+			})
+			exports(p, deadline.Add(-3*time.Second))
+		})
+	}},
+}
+
+var lineNumbers = regexp.MustCompile(`\.go:\d+`)
+
+// Whole summaries are compared, because a fragment can't show that a line is missing.
+func TestSummaryOfEachReason(t *testing.T) {
+	onMachines(t)
+	tested := map[aim.Reason]bool{}
+	for _, c := range summaries {
+		tested[c.reason] = true
+		t.Run(c.name, func(t *testing.T) {
+			sp, work := sim.Service().Nodes(0, 0).Hosts("leases"), exporter
+			if c.space != nil {
+				sp = c.space(sp)
+			}
+			if c.work != nil {
+				work = c.work()
+			}
+			s := judge.NewSearch(newJudge(t, work, leaseHost, simtest.MinMargin(0)), sp)
+			o := s.Aim(func() bool { return c.runs == 0 || s.Coverage.AimedRuns() < c.runs })
+			if o == nil {
+				o = s.Seed(1)
+			}
+			if o != nil {
+				t.Fatal(o.Report("here", nil))
+			}
+			ledger := s.Coverage.Ledger
+			if done, all := ledger.Progress(); done != all || len(ledger.Where(func(e *aim.Entry) bool { return e.Reason == c.reason })) == 0 {
+				t.Errorf("%d of %d entries are done, or none has the reason", done, all)
+			}
+			text := fmt.Sprintf("%s\n\nMinMargin: %v\n", s.Coverage.Summary("test"), judge.MarginError(&s.Coverage))
+			golden(t, filepath.Join("testdata", "summaries", c.name+".txt"), lineNumbers.ReplaceAllString(text, ".go"))
+		})
+	}
+	for reason := range aim.ReasonCount {
+		if !tested[reason] {
+			t.Errorf("reason %d has no test", reason)
+		}
+	}
+}
+
+func golden(t *testing.T, file, got string) {
+	t.Helper()
+	if *update {
+		if err := os.WriteFile(file, []byte(got), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want, err := os.ReadFile(file); err != nil || got != string(want) {
+		t.Errorf("got\n%s\nwant\n%s\n(%v; -update rewrites it)", got, want, err)
+	}
+}

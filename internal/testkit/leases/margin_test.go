@@ -1,0 +1,204 @@
+package leases
+
+import (
+	"flag"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
+	"driftlock/internal/testkit/testservers"
+	"driftlock/sim"
+	"driftlock/sim/simpg"
+	"driftlock/sim/simtest"
+	"driftlock/sim/world"
+
+	"pgregory.net/rapid"
+)
+
+var perPlace = flag.Int("programs", defaultPrograms(), "how many programs to draw for each place of keeping")
+
+func defaultPrograms() int {
+	if testkit.IsLong() {
+		return 500 / len(places)
+	}
+	return 2
+}
+
+// tolerance is how far a margin may be off.
+const tolerance = 3 * time.Millisecond
+
+// A program holds one lease or two.
+type program struct {
+	Leases    []lease
+	Traffic   time.Duration // how often another goroutine sends; 0: never
+	Transacts bool          // in a table
+	Drift     clock.Drift
+	SetsTTL   bool
+}
+
+// A place is where leases are kept.
+type place struct {
+	name    string
+	space   sim.Space
+	dial    func(*sim.Process, program) keeper
+	options func(*testing.T) []sim.Option
+	waits   time.Duration // how long a grant blocks although the lease is free
+}
+
+var places = []place{
+	{
+		name: "key", space: sim.Service(), waits: blockingRead,
+		dial: func(p *sim.Process, _ program) keeper { return dialRedis(p, false) },
+	},
+	{
+		name: "sorted set", space: sim.Service(), waits: blockingRead,
+		dial: func(p *sim.Process, _ program) keeper { return dialRedis(p, true) },
+	},
+	{
+		name: "host", space: sim.Service().Nodes(0, 0),
+		dial:    func(*sim.Process, program) keeper { return overHTTP{"leases"} },
+		options: func(*testing.T) []sim.Option { return []sim.Option{simtest.HTTPHost("leases", newGrantor)} },
+	},
+	{
+		name: "peers", space: sim.Service().Nodes(0, 0).Clients(3, 3),
+		dial: func(p *sim.Process, _ program) keeper { return amongPeers(p) },
+	},
+	{
+		name: "table", space: sim.Service().Nodes(0, 0),
+		dial: func(p *sim.Process, pr program) keeper { return dialTable(p, pr.Transacts) },
+		options: func(t *testing.T) []sim.Option {
+			if err := simpg.Available(); err != nil {
+				testservers.Need(t, testservers.Postgres, fmt.Errorf("%w: %w", testservers.ErrMissing, err))
+			}
+			return []sim.Option{simpg.Host(t, "db", simpg.SQL(schema))}
+		},
+	},
+}
+
+func milliseconds(t *rapid.T, label string, low, high int) time.Duration {
+	return time.Duration(rapid.IntRange(low, high).Draw(t, label)) * time.Millisecond
+}
+
+// drawLease draws one that is safe by arithmetic, or lacks up to a tenth of a second.
+func drawLease(t *rapid.T, name string, drift clock.Drift) lease {
+	allowance := func(ttl time.Duration, label string) time.Duration {
+		return 2*ttl/1e6*time.Duration(drift/clock.PPM) + milliseconds(t, label, -100, 600)
+	}
+	l := lease{
+		Name:   name,
+		TTL:    rapid.SampledFrom([]time.Duration{10, 5, 8, 15, 30}).Draw(t, "ttl") * time.Second,
+		Work:   rapid.SampledFrom([]style{untilDeadline, sleepsItOut, polls, shortBounded, shortChecked, writes}).Draw(t, "work"),
+		Before: rapid.Bool().Draw(t, "before"), After: rapid.Bool().Draw(t, "after"), Waits: rapid.Bool().Draw(t, "waits"),
+	}
+	l.Allowance = allowance(l.TTL, "allowance")
+	if rapid.Bool().Draw(t, "has timeout") {
+		l.Timeout = milliseconds(t, "timeout", 1200, 2000)
+		l.FromReply = rapid.Bool().Draw(t, "from reply")
+		l.After = l.After || l.FromReply && l.Work == shortChecked // or no time can pass before its check
+	}
+	if isLong := l.Work == untilDeadline || l.Work == polls; isLong && rapid.Bool().Draw(t, "renews") {
+		l.RenewTo = l.TTL * rapid.SampledFrom([]time.Duration{4, 3, 8, 24}).Draw(t, "quarters of the ttl") / 4
+		l.RenewAllowance = allowance(l.RenewTo, "allowance of a renewal")
+	}
+	return l
+}
+
+var programs = rapid.Custom(func(t *rapid.T) program {
+	pr := program{
+		Transacts: rapid.Bool().Draw(t, "transacts"), SetsTTL: rapid.Bool().Draw(t, "sets ttl"),
+		Drift: rapid.SampledFrom([]clock.Drift{5000, 200, 1000, 10_000}).Draw(t, "drift") * clock.PPM,
+	}
+	for _, name := range []string{"export", "import"}[:rapid.IntRange(1, 2).Draw(t, "leases")] {
+		pr.Leases = append(pr.Leases, drawLease(t, name, pr.Drift))
+	}
+	if rapid.Bool().Draw(t, "has traffic") {
+		pr.Traffic = milliseconds(t, "traffic", 700, 4000)
+	}
+	return pr
+})
+
+func (pr program) workload(at place) sim.Workload {
+	return func(p *sim.Process) {
+		k := at.dial(p, pr)
+		var all sync.WaitGroup
+		for _, l := range pr.Leases {
+			all.Go(func() { l.run(p, k) })
+		}
+		for n := 0; pr.Traffic > 0 && n < 6 && p.Context().Err() == nil; n++ {
+			k.chat(p.Context(), "traffic")
+			sleep(p.Context(), pr.Traffic)
+		}
+		all.Wait()
+		<-p.Context().Done() // a peer goes on granting
+	}
+}
+
+// measure returns the ledger of the margin's search, and its failure, if any.
+func measure(t *testing.T, pr program, at place, options []sim.Option) (*aim.Ledger, *judge.Outcome) {
+	j := judge.New(t, pr.workload(at), append(options, simtest.InBubble(t), simtest.Accept("two-holders"),
+		simtest.Accept("lost-update"))...)
+	defer j.Close()
+	sp := at.space.Drift(pr.Drift).Hosts(world.RulesOf(options...).Hosts...)
+	if pr.SetsTTL {
+		sp = sp.TTL(pr.Leases[0].TTL)
+	}
+	s := judge.NewSearch(j, sp)
+	failure := s.Measure(func() bool { return true })
+	return s.Coverage.Ledger, failure
+}
+
+// The programs are examples of a rapid generator, so each has a seed with which it can be run alone.
+func TestMarginIsTheArithmetic(t *testing.T) {
+	machines.Need(t)
+	for i, at := range places {
+		t.Run(at.name, func(t *testing.T) {
+			var options []sim.Option
+			if at.options != nil {
+				options = at.options(t)
+			}
+			drawn, measured := 0, 0
+			for n := range *perPlace {
+				seed := n*len(places) + i
+				t.Run(fmt.Sprint(seed), func(t *testing.T) {
+					pr := programs.Example(seed)
+					ledger, failure := measure(t, pr, at, options)
+					if failure != nil {
+						t.Fatalf("%+v\n%s", pr, failure.Report("in the margin's search", nil))
+					}
+					drawn += len(pr.Leases)
+					measured += compare(t, pr, at, ledger)
+				})
+			}
+			t.Logf("%d of %d leases were measured", measured, drawn)
+			if 10*measured < 9*drawn {
+				t.Error("that is less than nine of ten")
+			}
+		})
+	}
+}
+
+// compare holds each margin that would be printed against the arithmetic, and returns how many there are.
+func compare(t *testing.T, pr program, at place, ledger *aim.Ledger) (measured int) {
+	drift := float64(pr.Drift/clock.PPM) / 1e6
+	for _, l := range pr.Leases {
+		own := aim.Ledger{Entries: ledger.Where(func(e *aim.Entry) bool { return e.Name == l.Name })}
+		got, want := own.Least(aim.Measured), l.margin(1-drift, 1+drift, at.waits)
+		switch unmeasured := own.Unmeasured(); {
+		case len(unmeasured) > 0:
+			t.Logf("not measured: %+v\nof %+v", *unmeasured[0], pr)
+		case got == nil:
+			t.Errorf("%s is not in the ledger\nof %+v", l.Name, pr)
+		case (got.Rounded() - want).Abs() > tolerance:
+			t.Errorf("the margin of %s is %v, and not %v\nof %+v", l.Name, want, got.Rounded(), pr)
+		default:
+			measured++
+		}
+	}
+	return measured
+}
