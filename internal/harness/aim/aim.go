@@ -56,7 +56,8 @@ type Run struct {
 	Notes    *rules.Notes
 	TTLs     []time.Duration // of the keys that were set as locks are
 	Failed   bool
-	Accepted bool // it has had a failure that the test knows
+	FailedAt clock.Duration // of a violation
+	Accepted bool           // it has had a failure that the test knows
 
 	left map[event.Section]int // see leaves
 }

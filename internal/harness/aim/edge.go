@@ -78,6 +78,15 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 	return f, r
 }
 
+// seekCollision is measureAnchor for a margin that is known, and negative without any delay. It needs no bisection.
+func (m *measurement) seekCollision(st *stage, a anchor, known finding) finding {
+	r := &measured{edge: &edge{Search: m.Search, stage: st, anchor: a, scale: max(m.scale, st.sc.Lock.TTL)}}
+	natural := trial{rival: absent}
+	trials := r.lateRivals(natural, r.cut()+known.margin.Lease+r.precision())
+	known.excused = !r.runTogether(append([]trial{natural}, trials...))
+	return known
+}
+
 // firstSeed returns that of the first stage.
 func (m *measurement) firstSeed() uint64 {
 	if findings := m.tallies[0].findings; len(findings) > 0 {
@@ -163,7 +172,7 @@ func (m *measurement) isLike(first *measured, a anchor) bool {
 
 // collide runs a rival that begins at its earliest together with a holder that works until its latest. A pause excuses
 // sections that overlap, so it tries without first. It reports whether a run has failed.
-func (r *measured) collide() (failed bool) {
+func (r *measured) collide() bool {
 	both := r.latest.trial
 	natural := both.unpaused()
 	natural.rival = r.first.unpaused.rival
@@ -174,13 +183,18 @@ func (r *measured) collide() (failed bool) {
 	if both.pause() != nil || both.rival.pause.For > 0 {
 		trials = append(trials, both)
 	}
+	return r.runTogether(trials)
+}
+
+func (r *measured) runTogether(trials []trial) (failed bool) {
 	for _, t := range trials {
 		run := r.try(r.scenario(t))
-		failed = failed || run != nil && (run.Failed || run.Accepted)
-		if run == nil || !run.Failed {
+		_, until := r.outage(t)
+		isAtEdge := run != nil && run.Failed && run.FailedAt < until // and not at that of a later lease, by chance
+		failed = failed || isAtEdge || run != nil && run.Accepted
+		if !isAtEdge {
 			continue
 		}
-		_, until := r.outage(t)
 		crossing := func(h *history.History) clock.Duration {
 			o := r.mark.handover(h, r.holder, r.begin, until)
 			return o.last() - o.begins

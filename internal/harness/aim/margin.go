@@ -81,18 +81,19 @@ type measurement struct {
 	lease, deadline clock.Duration
 }
 
-// isOpen reports whether another seed may show more.
+// isOpen reports whether another seed may show more. After a violation, only a better report is of use.
 func (m *measurement) isOpen(t *tally) bool {
-	if len(t.findings) == 0 {
-		return m.cast.seed <= opinions
+	seeksCollision := len(t.findings) > 0 && t.seeksCollision()
+	if m.lab.Status() != Searching {
+		return seeksCollision && m.cast.seed <= collisions && m.mayRun() && !m.isExplained()
 	}
-	seeksCollision := t.seeksCollision() && m.lab.Status() == Searching
-	return !t.isConfirmed() && m.cast.seed <= opinions || seeksCollision && m.cast.seed <= collisions
+	isUnknown := len(t.findings) == 0 || !t.isConfirmed()
+	return isUnknown && m.cast.seed <= opinions || seeksCollision && m.cast.seed <= collisions
 }
 
-// run measures with one seed after another, for as long as an entry is open. A violation ends that after its seed.
+// run measures with one seed after another, for as long as an entry is open.
 func (m *measurement) run() Reason {
-	for ; slices.ContainsFunc(m.tallies, m.isOpen) && m.lab.Status() == Searching; m.cast.seed++ {
+	for ; slices.ContainsFunc(m.tallies, m.isOpen); m.cast.seed++ {
 		st := m.findStage(m.piece, m.cast)
 		m.cast.together = st == nil || !st.alone
 		if !m.cast.together {
@@ -128,12 +129,8 @@ func (m *measurement) measureSeed(st *stage) {
 	}
 }
 
-// isExplained reports whether the search has failed, and has a negative margin for its report.
-func (m *measurement) isExplained() bool {
-	return m.lab.Status() != Searching && slices.ContainsFunc(m.tallies, func(t *tally) bool {
-		return slices.ContainsFunc(t.findings, finding.isNegative)
-	})
-}
+// isExplained reports whether the search has failed in a run in which holder and rival cross.
+func (m *measurement) isExplained() bool { return m.crossedBy > 0 }
 
 // measureStage measures the grant, and the first of each distinct renewal. Later ones are measured if they differ.
 func (m *measurement) measureStage(st *stage, wanted func(*tally) bool) {
@@ -144,6 +141,10 @@ func (m *measurement) measureStage(st *stage, wanted func(*tally) bool) {
 	}
 	var last *measured // the latest anchor that has a margin
 	note := func(t *tally, a anchor) *measured {
+		if known, ok := t.lacksOnlyCollision(m.lab.Status() == Violated); ok {
+			t.findings = append(t.findings, m.seekCollision(st, a, known))
+			return nil
+		}
 		f, result := m.measureAnchor(st, a, last, t.findings)
 		if !m.mayRun() { // a bisection that was cut short has shown nothing
 			return nil

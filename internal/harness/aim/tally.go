@@ -46,7 +46,9 @@ func (f finding) hasEnding() bool { return f.margin != nil && f.margin.Ending.Ki
 // restart of a peer also clears what its failed attempts have left, and a report should not blame it for that.
 func (f finding) mayDoWithoutEnding(known []finding) bool {
 	const tries = 3
-	isSame := func(other finding) bool { return other.margin != nil && !other.hasEnding() && near(other.margin.Is, f.margin.Is) }
+	isSame := func(other finding) bool {
+		return other.margin != nil && !other.hasEnding() && near(other.margin.Is, f.margin.Is)
+	}
 	return f.hasEnding() && !f.alone && (f.seed < tries || slices.ContainsFunc(known, isSame))
 }
 
@@ -83,6 +85,17 @@ func (t *tally) isConfirmed() bool {
 // seeksCollision reports whether the margin is negative, and a pause of the rival has excused that each time.
 func (t *tally) seeksCollision() bool {
 	return t.least().excused && !slices.ContainsFunc(t.findings, func(f finding) bool { return f.isNegative() && !f.excused })
+}
+
+// lacksOnlyCollision returns the least finding if further seeds are only for a collision, and the holder needs no delay for
+// that. After a violation, the margin need not be confirmed.
+func (t *tally) lacksOnlyCollision(hasFailed bool) (_ finding, ok bool) {
+	if len(t.findings) == 0 || !t.seeksCollision() {
+		return finding{}, false
+	}
+	least := t.least()
+	isPlain := !least.alone && !least.hasEnding() && !least.margin.FromReply
+	return least, isPlain && (hasFailed || t.isConfirmed())
 }
 
 // shown returns the margin, if it was shown.

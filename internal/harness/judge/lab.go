@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"driftlock/clock"
 	"driftlock/internal/harness/aim"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -91,8 +92,12 @@ func (o *Outcome) run() *aim.Run {
 	if o.History == nil {
 		return nil
 	}
-	return &aim.Run{
+	r := &aim.Run{
 		Scenario: o.Scenario, History: o.History, Notes: &o.notes, TTLs: o.Verdict.TTLs,
 		Failed: o.Failed(), Accepted: len(o.accepted) > 0,
 	}
+	if o.Violation != nil {
+		r.FailedAt = clock.Duration(o.Violation.At)
+	}
+	return r
 }
