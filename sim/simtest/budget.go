@@ -17,6 +17,7 @@ const (
 
 // A budget says how many scenarios Check tries.
 type budget struct {
+	began    time.Time
 	count    int
 	least    int       // how many it tries, however long that takes
 	half     time.Time // when the aimed search has had its share of the time; zero: it has no limit
@@ -36,7 +37,7 @@ const (
 )
 
 func newBudget(t *testing.T, full bool) budget {
-	b, allowed := budget{count: defaultCount, least: judge.EnoughRuns}, defaultTime
+	b, allowed := budget{began: time.Now(), count: defaultCount, least: judge.EnoughRuns}, defaultTime
 	if testing.Short() { // as rapid does
 		b.count, allowed = defaultCount/5, defaultTime/5
 	}
@@ -53,10 +54,16 @@ func newBudget(t *testing.T, full bool) budget {
 	return b
 }
 
-// mayAim reports whether there is time for another run of the aimed search.
-func (b budget) mayAim() bool {
-	passed := func(t time.Time) bool { return !t.IsZero() && time.Now().After(t) }
-	return !passed(b.half) && !passed(b.deadline)
+// mayAim reports whether there is time for another run of the aimed search, which has made so many. It leaves time for the
+// random scenarios without which the test would fail.
+func (b budget) mayAim(runs int) bool {
+	const runsPerScenario = 2 // with its reruns, and its share of the control
+	now := time.Now()
+	needed := now.Sub(b.began) / time.Duration(max(runs, 1)) * runsPerScenario * time.Duration(min(b.count, fewest))
+	if runs < judge.EnoughRuns { // the first are slow, and so few cost little
+		needed = 0
+	}
+	return (b.half.IsZero() || !now.After(b.half)) && (b.deadline.IsZero() || !now.Add(needed).After(b.deadline))
 }
 
 // stop says whether a search ends after n scenarios. Undecided means that they are too few to tell whether the test

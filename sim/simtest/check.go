@@ -161,7 +161,7 @@ func (c *check) searchAll() {
 		again := cmdline.TestNamed(c.t.Name()).Command(fmt.Sprint("-rapid.seed=", seed), fmt.Sprint("-rapid.checks=", n))
 		c.t.Fatal(c.diagnose(o, where, again, c.shrink))
 	}
-	if o := c.search.Aim(budget.mayAim); o != nil {
+	if o := c.search.Aim(func() bool { return budget.mayAim(c.search.Coverage.AimedRuns()) }); o != nil {
 		fail(o, fmt.Sprintf("in aimed run %d (%s)", c.search.Coverage.AimedRuns(), source), 1)
 	}
 	n, reason := 0, budget.stop(0, false)

@@ -2,10 +2,12 @@ package simtest
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/judge"
 	"driftlock/sim"
 )
@@ -29,4 +31,27 @@ func TestLongSearchShowsItsProgress(t *testing.T) {
 			t.Errorf("it prints %q, want %q", lines, want)
 		}
 	})
+}
+
+func TestAimingLeavesTimeForScenarios(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := budget{began: time.Now(), count: defaultCount, deadline: time.Now().Add(500 * time.Second)}
+		runs := 0
+		for ; b.mayAim(runs); runs++ {
+			time.Sleep(time.Second)
+		}
+		if left := time.Until(b.deadline); left < 199*time.Second || left > 201*time.Second {
+			t.Errorf("after %d runs of a second, %v are left for %d scenarios", runs, left, fewest)
+		}
+	})
+}
+
+func TestProgressCountsTheLedger(t *testing.T) {
+	var line string
+	ledger := &aim.Ledger{Entries: []*aim.Entry{{State: aim.Tried}, {State: aim.Measured}, {State: aim.Skipped}, {}}}
+	p := &progress{print: func(text string) { line = text }, covered: &judge.Coverage{Ledger: ledger}, began: time.Now()}
+	p.beforeRun(sim.Scenario{})
+	if want := "2 of 3 aimed faults and margins are done"; !strings.Contains(line, want) {
+		t.Errorf("it prints %q, want %q", line, want)
+	}
 }

@@ -64,9 +64,16 @@ func (s *Search) planMargin(p piece) {
 		for _, clocks := range s.worstClocks() {
 			m := &measurement{Search: s, piece: p, cast: cast{clocks: clocks, seed: 1, machines: 2}}
 			m.tallies = []*tally{{Entry: new(e)}}
-			s.plan(m.tallies[0].Entry, promise{tier: margins}, m.run)
+			s.plan(m.tallies[0].Entry, promise{tier: s.marginTier()}, m.run)
 		}
 	}
+}
+
+func (s *Search) marginTier() tier {
+	if s.Rules.MinMargin != nil {
+		return demandedMargins
+	}
+	return margins
 }
 
 // A measurement is that of one piece of work with some clocks.

@@ -25,7 +25,7 @@ var whyNotAimed = []struct {
 	aim.Reason
 	text string
 }{
-	{aim.OutOfTime, "for lack of time (with -rapid.checks, all are tried)"},
+	{aim.OutOfTime, "for lack of time (raise -timeout, or set -rapid.checks)"},
 	{aim.Capped, fmt.Sprintf("the least promising beyond the first %d", aim.MaxEntries)},
 	{aim.NoRoom, "for which the space's length or edits leave no room"},
 	{aim.Missed, "because the call did not come again"},
