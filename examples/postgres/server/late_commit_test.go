@@ -62,13 +62,13 @@ func claims(driver, statement string, arguments ...any) sim.Workload {
 		})
 		db, _ := sql.Open(driver, dsn+"?sslmode=disable")
 		defer db.Close()
-		ctx, cancel := context.WithTimeout(p.Context(), 20*time.Second)
+		ctx, cancel := context.WithTimeout(p.Context(), time.Second)
 		defer cancel()
 		db.ExecContext(ctx, statement, arguments...)
 	}
 }
 
-// Without arguments, both drivers use the simple protocol.
+// The commit must come within the timeout of the rival. Without arguments, both drivers use the simple protocol.
 func TestDoubleClaimIsFound(t *testing.T) {
 	for name, work := range map[string]sim.Workload{
 		"pgx_simple": claims("pgx", brokenClaim), "pgx_extended": claims("pgx", brokenClaim+" AND $1", true),
@@ -76,7 +76,7 @@ func TestDoubleClaimIsFound(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			pgtest.Fails(t, func() { simtest.Check(t, sim.Service().Nodes(0, 0), work, host(t)) },
-				"claimed twice", `Cause: c\d's UPDATE at late_commit_test.go:\d+ committed \S+ late db:`)
+				`in aimed run \d+ .* claimed twice`, `Cause: c\d's UPDATE at late_commit_test.go:\d+ committed \S+ late db:`)
 		})
 	}
 }

@@ -110,7 +110,8 @@ type promise struct {
 type tier uint8
 
 const (
-	callsTogether   tier = iota // the calls of clients that start together
+	demandedMargins tier = iota // the test fails without them
+	callsTogether               // the calls of clients that start together
 	callsInTurns                // the same with rivals that come later
 	callersTogether             // calls that differ from those only in their callers
 	clockSteps

@@ -80,6 +80,9 @@ func (t *strike) longest(ways fault.Length) clock.Duration {
 
 // shorter returns the other lengths, from the run with the longest.
 func (t *strike) shorter(r *Run, ways fault.Length, longest clock.Duration) (lengths []clock.Duration) {
+	if ways&fault.Fleeting != 0 {
+		lengths = append(lengths, 8*latency(&t.in)+clock.Duration(time.Millisecond))
+	}
 	if ways&fault.Brief != 0 {
 		lengths = append(lengths, t.in.Lock.TTL/4)
 	}

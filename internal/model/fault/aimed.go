@@ -49,6 +49,7 @@ const (
 	UntilRival                    // until a rival has got the lock, and until each of its next steps
 	UntilRetry                    // until the code has given up the call, and makes another
 	Tolerated                     // as long as the code waits for the reply
+	Fleeting                      // a few round trips: a rival that has started together with it comes meanwhile, and no timeout ends its wait
 )
 
 // An AimedKind is a row of the table.
@@ -130,7 +131,7 @@ var AimedKinds = []AimedKind{
 	{
 		Name: LateCommit, Victim: Commit, Fields: "for", Classes: append([]string{LateCommit}, delays...),
 		Says:     "{client}'s {call} committed {for} late",
-		PeerRank: 1, Lengths: Outlasting | Brief | Tolerated,
+		PeerRank: 1, Lengths: Outlasting | Brief | Fleeting,
 	},
 }
 
