@@ -27,6 +27,9 @@ const (
 // A subscription that ends is renewed with backoff. The channels of go-redis would dial ten times a second if a proxy
 // closes every connection that subscribes.
 func (n *redisNode) Listen(key string, released func()) (stop func()) {
+	if lacksSubscriptionPool(n.client) {
+		return func() {}
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
 		for backoff := firstResubscribe; ; backoff = min(2*backoff, longestResubscribe) {

@@ -47,10 +47,20 @@ func (n *redisNode) probe(ctx context.Context, key string, timeout time.Duration
 // makes lacks the pool for subscriptions, so that its Subscribe panics.
 func withTimeout(c *redis.Client, timeout time.Duration) *redis.Client {
 	copied := c.WithTimeout(timeout)
-	if pool := subscriptionPool(copied); pool.IsValid() && pool.IsZero() {
-		pool.Set(subscriptionPool(c))
+	if lacksSubscriptionPool(copied) {
+		subscriptionPool(copied).Set(subscriptionPool(c))
 	}
 	return copied
+}
+
+// lacksSubscriptionPool reports whether client is such a copy, which the application has made. Its PoolStats panics too.
+func lacksSubscriptionPool(client redis.UniversalClient) bool {
+	c, ok := client.(*redis.Client)
+	if !ok {
+		return false
+	}
+	pool := subscriptionPool(c)
+	return pool.IsValid() && pool.IsZero()
 }
 
 // subscriptionPool returns that private field in a form that can be set, or the zero Value.
@@ -65,6 +75,9 @@ func subscriptionPool(c *redis.Client) reflect.Value {
 // dial returns the error of a dial that fails before the timeout. It opens a connection for subscriptions,
 // because only that is dialled just once and through the client's hooks. It sends no command of its own.
 func dial(ctx context.Context, c *redis.Client, timeout time.Duration) error {
+	if lacksSubscriptionPool(c) {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	result := make(chan error, 1)
@@ -94,8 +107,11 @@ func failedToDial(err error) bool {
 	return err != nil && !fromServer && !errors.Is(err, io.EOF) && (network == nil || !network.Timeout())
 }
 
-// idleConnections returns how many connections wait in the pool that pipelines use.
+// idleConnections returns how many connections wait in the pool that pipelines use; 0 if it can't tell.
 func idleConnections(client redis.UniversalClient) int {
+	if lacksSubscriptionPool(client) {
+		return 0
+	}
 	stats := reflect.ValueOf(client.PoolStats()).Elem()
 	// By name, because the older versions of go-redis have one pool, and lack the field.
 	if pipelines := stats.FieldByName("PipelineStats"); pipelines.IsValid() && !pipelines.IsNil() {

@@ -47,6 +47,23 @@ func TestProbesLeaveNoConnection(t *testing.T) {
 	})
 }
 
+// TestClientFromWithTimeout: in go-redis 9.17, the Subscribe and PoolStats of such a client panic.
+func TestClientFromWithTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s frozenServer
+		c := s.client()
+		defer c.Close()
+		n := RedisNode(c.WithTimeout(time.Second)).(*redisNode)
+		stop := n.Listen("k", func() {})
+		alive, err := n.probe(t.Context(), "k", time.Second)
+		stop()
+		time.Sleep(time.Minute)
+		if alive || err != nil || s.dials.Load() == 0 {
+			t.Errorf("the probe returns %v and %v after %d dials, want silence", alive, err, s.dials.Load())
+		}
+	})
+}
+
 // TestProbeEndsWithClose: the bubble also fails if a goroutine outlives the lock and its client.
 func TestProbeEndsWithClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
