@@ -6,6 +6,7 @@ package gate
 import (
 	"container/heap"
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -55,13 +56,19 @@ func (q *renewals) learn(done turn, result Result, now time.Time, slots int) {
 func (q *renewals) arrange(now time.Time) bool {
 	horizon := now.Add(q.lead)
 	for len(q.hopeful) > 0 && q.first().deadline.Before(horizon) {
-		q.hopeless = append(q.hopeless, q.take())
+		q.setAside(q.take())
 	}
 	for n := len(q.hopeless); n > 0 && (len(q.hopeful) == 0 || !q.hopeless[n-1].deadline.Before(horizon)); n-- {
 		q.add(q.hopeless[n-1])
 		q.hopeless = slices.Delete(q.hopeless, n-1, n)
 	}
 	return len(q.hopeful) > 0
+}
+
+// setAside adds r to the hopeless. Most come in order, but a retry or a short TTL may have an earlier deadline.
+func (q *renewals) setAside(r renewal) {
+	i := sort.Search(len(q.hopeless), func(i int) bool { return q.hopeless[i].deadline.After(r.deadline) })
+	q.hopeless = slices.Insert(q.hopeless, i, r)
 }
 
 // A renewalHeap has the earliest deadline on top.
