@@ -70,7 +70,8 @@ type Locker interface {
 	//	                   waited, or the token was released before
 	//
 	// It waits for the nodes even if ctx has ended, but then for at most one more node
-	// timeout. Nodes that have not answered are asked again later.
+	// timeout. Nodes that have not answered are asked again later. Under overload, it leaves
+	// the keys of an expired token to expire too.
 	Release(ctx context.Context, key string, token Token) error
 }
 
