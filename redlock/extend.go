@@ -46,7 +46,7 @@ func (l *core) extend(ctx context.Context, key string, token Token, ttl time.Dur
 		return nil
 	}
 	if f.lost() {
-		l.lose(ctx, key, s, f, atOnce)
+		l.lose(ctx, key, s, f, p.extension.run)
 	}
 	return f
 }

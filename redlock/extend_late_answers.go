@@ -12,7 +12,8 @@ import (
 // An extension is the attempts of one Extend, or those of a watch until one succeeds.
 type extension struct {
 	state   *tokenState
-	hurried bool // its watch has skipped a backoff for it; guarded by the mutex of that watch
+	run     runner // for what follows a loss: the release may wait behind a flood, and must not keep a renewal's slot
+	hurried bool   // its watch has skipped a backoff for it; guarded by the mutex of that watch
 
 	// The first call that joins sets these. They don't change afterwards.
 	lock  *core
@@ -27,7 +28,7 @@ type extension struct {
 type extensionKey struct{}
 
 func (l *core) newExtension(s *tokenState, t terms) *extension {
-	return &extension{state: s, lock: l, terms: t, pool: lease.NewExtension(l.via(s), t.Terms)}
+	return &extension{state: s, run: atOnce, lock: l, terms: t, pool: lease.NewExtension(l.via(s), t.Terms)}
 }
 
 // joinExtension returns the extension for a call that starts now. That is the one of its watch, unless a wrapper

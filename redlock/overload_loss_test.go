@@ -24,10 +24,12 @@ func TestFloodOfReleases(t *testing.T) {
 	const ttl = 10 * time.Second
 	for name, c := range map[string]struct {
 		staying int
+		evicted int           // of those, when the jobs end: the releases of lost locks join the flood
 		outage  time.Duration // when the jobs end, so that their releases are sent again
 	}{
 		"within the capacity":       {staying: 100},
 		"nearly all that can stay":  {staying: 230},
+		"keys are evicted too":      {staying: 100, evicted: 40},
 		"releases are sent again":   {staying: 100, outage: 4 * time.Second},
 		"sent again, and many stay": {staying: 200, outage: 500 * ms},
 	} {
@@ -46,6 +48,9 @@ func TestFloodOfReleases(t *testing.T) {
 			end := make(chan struct{})
 			time.AfterFunc(ttl, func() {
 				nodes.set(func(n *fakeNode) { n.delay, n.mute = 250*ms, c.outage > 0 })
+				for i := range c.evicted {
+					nodes.set(func(n *fakeNode) { delete(n.keys, fmt.Sprint(i)) })
+				}
 				close(end)
 				time.Sleep(c.outage)
 				nodes.set(func(n *fakeNode) { n.mute = false })
@@ -58,9 +63,9 @@ func TestFloodOfReleases(t *testing.T) {
 				}
 			})
 			time.Sleep(3 * ttl)
-			if kept := int(holding.Load()); kept != c.staying || failed.Load() > 0 || unknown.Load() == 0 {
+			if kept := int(holding.Load()); kept != c.staying-c.evicted || failed.Load() > 0 || unknown.Load() == 0 {
 				t.Errorf("%s: %d of %d locks were kept, %d jobs failed, and %d releases were not confirmed",
-					name, kept, c.staying, failed.Load(), unknown.Load())
+					name, kept, c.staying-c.evicted, failed.Load(), unknown.Load())
 			}
 		})
 	}

@@ -129,7 +129,7 @@ func (w *watch) Run(renewals func()) { w.run(renewals) }
 func (w *watch) Renew() gate.Result {
 	w.mu.Lock()
 	if w.extension == nil || w.extension.outdated() {
-		w.extension = &extension{state: w.token.state}
+		w.extension = &extension{state: w.token.state, run: w.run}
 	}
 	over, e := w.over, w.extension
 	w.mu.Unlock()
@@ -143,7 +143,7 @@ func (w *watch) Renew() gate.Result {
 	}
 	switch _, why := w.plan(&err); {
 	case why != nil:
-		w.giveUp(why, atOnce)
+		w.giveUp(why, w.run)
 	case err != nil:
 		e.onWon(func() { w.lock.clock.AfterFunc(0, func() { w.hurry(e) }) })
 	case w.wantsBackfill():
