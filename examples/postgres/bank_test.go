@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/redlock"
 	"driftlock/sim"
@@ -49,14 +50,20 @@ func TestLostUpdate(t *testing.T) {
 	pgtest.Fails(t, func() { checkDeposits(t, Plain) }, "the balance and the ledger differ", child.ReportIn(t, "../../docs/postgres.md"))
 }
 
+// "bench postgres" times this test, so it must not be skipped.
 func TestVersion(t *testing.T) { checkDeposits(t, Versioned(1)) }
 
 func TestVersionNeverChanges(t *testing.T) {
+	testkit.Long(t)
 	pgtest.Fails(t, func() { checkDeposits(t, Versioned(0)) }, "the balance and the ledger differ")
 }
 
-func TestFenced(t *testing.T) { checkDeposits(t, Fenced(true)) }
+func TestFenced(t *testing.T) {
+	testkit.Long(t)
+	checkDeposits(t, Fenced(true))
+}
 
 func TestFencedWithoutClaim(t *testing.T) {
+	testkit.Long(t)
 	pgtest.Fails(t, func() { checkDeposits(t, Fenced(false)) }, "the balance and the ledger differ")
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
@@ -46,9 +47,15 @@ func checkCharges(t *testing.T, key string) {
 		func(ctx context.Context, db *sql.DB) bool { return Charge(ctx, db, 7) == nil })
 }
 
-func TestUniqueKey(t *testing.T) { checkCharges(t, "UNIQUE") }
+func TestUniqueKey(t *testing.T) {
+	testkit.Long(t)
+	checkCharges(t, "UNIQUE")
+}
 
-func TestNoUniqueKey(t *testing.T) { pgtest.Fails(t, func() { checkCharges(t, "") }, "done twice") }
+func TestNoUniqueKey(t *testing.T) {
+	testkit.Long(t)
+	pgtest.Fails(t, func() { checkCharges(t, "") }, "done twice")
+}
 
 func checkPayments(t *testing.T, locking string) {
 	const schema = `CREATE TABLE invoice (id int PRIMARY KEY, paid bool NOT NULL DEFAULT false);
@@ -62,6 +69,12 @@ func checkPayments(t *testing.T, locking string) {
 		})
 }
 
-func TestSkipLocked(t *testing.T) { checkPayments(t, "FOR UPDATE SKIP LOCKED") }
+func TestSkipLocked(t *testing.T) {
+	testkit.Long(t)
+	checkPayments(t, "FOR UPDATE SKIP LOCKED")
+}
 
-func TestNoLocking(t *testing.T) { pgtest.Fails(t, func() { checkPayments(t, "") }, "done twice") }
+func TestNoLocking(t *testing.T) {
+	testkit.Long(t)
+	pgtest.Fails(t, func() { checkPayments(t, "") }, "done twice")
+}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
@@ -67,8 +68,12 @@ func sellsOne(t *testing.T, locking ...clause.Expression) {
 	}, simpg.Host(t, "db", migrateShop))
 }
 
-func TestGORM(t *testing.T) { sellsOne(t, clause.Locking{Strength: "UPDATE"}) }
+func TestGORM(t *testing.T) {
+	testkit.Long(t)
+	sellsOne(t, clause.Locking{Strength: "UPDATE"})
+}
 
 func TestGORMWithoutLocking(t *testing.T) {
+	testkit.Long(t)
 	pgtest.Fails(t, func() { sellsOne(t) }, "2 orders for one product", `UPDATE "products" SET .* \(gorm_test.go:\d+\)`)
 }

@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"os"
 	"testing"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
@@ -75,9 +75,8 @@ func worker(p *sim.Process, worked *bool) {
 
 // Each run has thousands of statements. So this runs some scenarios, each twice.
 func TestRiver(t *testing.T) {
-	if pgtest.Need(t); os.Getenv("DRIFTLOCK_LONG") == "" {
-		t.Skip("it is slow: set DRIFTLOCK_LONG=1")
-	}
+	testkit.Long(t)
+	pgtest.Need(t)
 	worked, runsWithWork := false, 0
 	work := sim.Do(func(p *sim.Process) { worker(p, &worked) })
 	r := sim.NewRunner(simtest.InBubble(t), work, simpg.Host(t, "db", migrateRiver))

@@ -8,6 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/redlock/dialect"
 	"driftlock/redlock/sqlnode"
@@ -21,6 +22,7 @@ import (
 // A retry books twice if the reply to COMMIT is lost. The statements before it outnumber the writes that count on
 // other connections.
 func TestFaultAtCommit(t *testing.T) {
+	testkit.Long(t)
 	for _, driver := range []string{"pgx", "postgres"} {
 		t.Run(driver, func(t *testing.T) {
 			pgtest.Fails(t, func() {
@@ -90,17 +92,20 @@ func holdToTheEnd(p *sim.Process) {
 }
 
 func TestSQLNodeWithinItsFactor(t *testing.T) {
+	testkit.Long(t)
 	pgtest.Prints(t, func() { simtest.Check(t, sim.Service(), holdToTheEnd, lockHost(t)) },
 		"--- PASS", `Margin: \d`, "could not take the lock away", "!without its lock")
 }
 
 func TestSQLNodeBeyondItsFactor(t *testing.T) {
+	testkit.Long(t)
 	pgtest.Fails(t, func() { simtest.Check(t, sim.Service().Drift(20_000*clock.PPM), holdToTheEnd, lockHost(t)) },
 		"two-holders", `Cause: the clock of (db runs \S+ % fast|c1 runs \S+ % slow)`, "!the lock has a bug")
 }
 
 // The clients use Redis, but what keeps them apart is in the database.
 func TestControlClaimsOnlyRedis(t *testing.T) {
+	testkit.Long(t)
 	pgtest.Prints(t, func() {
 		simtest.Check(t, sim.Service().Durable(), func(p *sim.Process) {
 			simredis.Client(p, "A").Incr(p.Context(), "starts")
@@ -116,6 +121,7 @@ func TestControlClaimsOnlyRedis(t *testing.T) {
 
 // A database is no excuse for a test that could not see its lock in Redis fail.
 func TestControlFailsBlindTest(t *testing.T) {
+	testkit.Long(t)
 	pgtest.Fails(t, func() {
 		simtest.Check(t, sim.Service().Calm(), func(p *sim.Process) {
 			execute("pgx", dsn, "SELECT 1")(p)
@@ -128,6 +134,7 @@ func TestControlFailsBlindTest(t *testing.T) {
 }
 
 func TestClockIsFastAsOftenAsSlow(t *testing.T) {
+	testkit.Long(t)
 	sides := map[int]int{}
 	db := host(t)
 	simtest.Check(t, sim.Service(), func(p *sim.Process) {

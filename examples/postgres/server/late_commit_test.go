@@ -9,6 +9,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simpg"
@@ -75,6 +76,9 @@ func TestDoubleClaimIsFound(t *testing.T) {
 		"pq_simple": claims("postgres", brokenClaim), "pq_extended": claims("postgres", brokenClaim+" AND $1", true),
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "pq_simple" { // TestClaimWithoutLocking, among the examples, has pgx and the extended protocol
+				testkit.Long(t)
+			}
 			pgtest.Fails(t, func() { simtest.Check(t, sim.Service().Nodes(0, 0), work, host(t)) },
 				`in aimed run \d+ .* claimed twice`, `Cause: c\d's UPDATE at late_commit_test.go:\d+ committed \S+ late db:`)
 		})
@@ -82,6 +86,7 @@ func TestDoubleClaimIsFound(t *testing.T) {
 }
 
 func TestCorrectClaimsPass(t *testing.T) {
+	testkit.Long(t)
 	db := host(t)
 	for name, statement := range map[string]string{
 		"for update":    "UPDATE t SET n = n + 1 WHERE id = (" + freeRow + " FOR UPDATE)",
@@ -95,5 +100,6 @@ func TestCorrectClaimsPass(t *testing.T) {
 }
 
 func TestCalmHasNoLateCommit(t *testing.T) {
+	testkit.Long(t)
 	simtest.Check(t, sim.Service().Calm().Nodes(0, 0), claims("pgx", brokenClaim), host(t))
 }

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"testing"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -219,7 +219,7 @@ func TestSameAsPlainServer(t *testing.T) {
 	pgtest.Need(t)
 	server := testservers.New(t, testservers.Postgres, "-c", "autovacuum=off")
 	db := simpg.Host(t, "db", simpg.SQL(comparedSchema))
-	if checks := flag.Lookup("rapid.checks"); os.Getenv("DRIFTLOCK_LONG") == "" && checks.Value.String() == checks.DefValue {
+	if checks := flag.Lookup("rapid.checks"); !testkit.IsLong() && checks.Value.String() == checks.DefValue {
 		checks.Value.Set("15")
 		defer checks.Value.Set(checks.DefValue)
 	}

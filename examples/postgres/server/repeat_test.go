@@ -2,12 +2,12 @@ package server
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 )
@@ -38,7 +38,7 @@ func drawHard(p *sim.Process) (list steps) {
 // fingerprints runs scenarios with faults on a new server, the last one first if backwards.
 func fingerprints(t *testing.T, backwards bool) (all []string) {
 	db, scenarios, seen := host(t), 30, ""
-	if os.Getenv("DRIFTLOCK_LONG") != "" {
+	if testkit.IsLong() {
 		scenarios = 300
 	}
 	all = make([]string, scenarios)
