@@ -25,12 +25,14 @@ type Lab interface {
 	Draw(space.Drawer) scenario.Scenario
 
 	// Calm is Try for a scenario that is drawn again whenever its run shows more about the code.
-	Calm(draw func() scenario.Scenario) *Run
+	// Together says that its clients all start at once.
+	Calm(draw func() scenario.Scenario, together bool) *Run
 
 	// Try runs a scenario. The Lab keeps the first failure.
 	Try(scenario.Scenario) *Run
 
-	// Probe runs a scenario that correct code need not withstand. Its failure does not count.
+	// Probe runs a scenario that correct code need not withstand. Its failure counts only if that can't be taken back, as
+	// after t.Errorf.
 	Probe(scenario.Scenario) *Run
 
 	// Prefer lets the violation of the last Try take the place of an earlier one. Shrinking must keep what it shows.
@@ -96,12 +98,12 @@ type Search struct {
 // A job is what is left to do for a pending entry.
 type job struct {
 	*Entry
-	promise
+	priority
 	run func() Reason // Done, unless it has skipped the entry
 }
 
-// A promise orders jobs, by its fields. The lower is the more promising.
-type promise struct {
+// A priority orders jobs, by its fields. The lower is the more promising.
+type priority struct {
 	tier tier
 	rank int
 }
@@ -122,7 +124,7 @@ const (
 	outages
 )
 
-func (p promise) compare(other promise) int {
+func (p priority) compare(other priority) int {
 	return cmp.Or(cmp.Compare(p.tier, other.tier), cmp.Compare(p.rank, other.rank))
 }
 
@@ -150,9 +152,9 @@ func (s *Search) Run() {
 }
 
 // plan adds an entry to the ledger, with the job that will end it.
-func (s *Search) plan(e *Entry, p promise, run func() Reason) {
+func (s *Search) plan(e *Entry, p priority, run func() Reason) {
 	s.add(e)
-	at, _ := slices.BinarySearchFunc(s.pending, p, func(j job, p promise) int { return cmp.Or(j.compare(p), -1) })
+	at, _ := slices.BinarySearchFunc(s.pending, p, func(j job, p priority) int { return cmp.Or(j.compare(p), -1) })
 	s.pending = slices.Insert(s.pending, at, job{e, p, run})
 }
 

@@ -114,7 +114,7 @@ func (s *Search) planFaults(target *strike, t tier) {
 			s.add(&e).end(RuledOut)
 			continue
 		}
-		s.plan(&e, promise{t, rank}, func() Reason { return s.strike(&e, target, kind) })
+		s.plan(&e, priority{t, rank}, func() Reason { return s.strike(&e, target, kind) })
 		s.accepted++
 		s.applyCap()
 	}

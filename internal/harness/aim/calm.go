@@ -70,15 +70,15 @@ func (s *Search) offsets() []settings.Clocks {
 // runCalmly makes the calm runs, and plans what follows from them.
 func (s *Search) runCalmly() {
 	for i, clocks := range s.offsets() {
-		r := s.calmRun(func() scenario.Scenario { return s.togetherWith(clocks) })
+		r := s.calmRun(func() scenario.Scenario { return s.togetherWith(clocks) }, true)
+		s.calls.beginRun()
 		if r != nil && !s.OnlyMargin {
-			s.calls.beginRun()
 			s.planCalls(r, callsTogether, 0)
 		}
 		if r != nil && !s.OnlyMargin && i == 0 {
 			s.planSteps(r)
 		}
-		r = s.calmRun(func() scenario.Scenario { return s.inTurns(clocks) })
+		r = s.calmRun(func() scenario.Scenario { return s.inTurns(clocks) }, false)
 		if r != nil && rules.LateRivals.In(&r.Scenario) {
 			s.calls.beginRun() // with rivals that come later, the same fault has other effects
 		}
@@ -89,7 +89,7 @@ func (s *Search) runCalmly() {
 }
 
 // calmRun makes one, and notes what it shows about the code. It returns nil unless the run has passed.
-func (s *Search) calmRun(draw func() scenario.Scenario) *Run {
+func (s *Search) calmRun(draw func() scenario.Scenario, together bool) *Run {
 	const manyCalls = 5000
 	if s.lab.Status() == Late {
 		s.add(&Entry{Subject: Call, Name: "the calls of a calm run"}).end(OutOfTime)
@@ -97,11 +97,11 @@ func (s *Search) calmRun(draw func() scenario.Scenario) *Run {
 	if s.lab.Status() != Searching {
 		return nil
 	}
-	r := s.lab.Calm(draw)
+	r := s.lab.Calm(draw, together)
 	if r == nil || r.Failed {
 		return nil
 	}
-	s.See(r)
+	s.see(r, true)
 	s.isBusy = s.isBusy || len(r.History.Calls) > manyCalls
 	s.knowsTTL = s.knowsTTL || s.settings.HasTTL || len(r.TTLs) > 0
 	for _, ttl := range r.TTLs {

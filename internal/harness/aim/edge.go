@@ -15,6 +15,7 @@ type measured struct {
 	*edge
 	first  arrival // the earliest rival, with a holder that nothing holds up
 	latest departure
+	stop   clock.Duration // when the holder last works, however it is held up
 }
 
 // scales returns the lengths of a lease to try. It need not be a key whose TTL the search knows.
@@ -51,16 +52,18 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 		return f, nil
 	}
 	lease := r.first.begins - r.cut()
-	f.works, f.proven = r.first.last()-r.cut(), st.alone && r.first.prompt
-	if i := slices.IndexFunc(known, func(other finding) bool { return other.isLike(f) }); i >= 0 {
+	f.works, f.prompt, r.stop = r.first.last()-r.cut(), r.first.prompt, r.first.last()
+	if i := slices.IndexFunc(known, func(other finding) bool { return other.hasHolderOf(f) }); i >= 0 {
 		margin := *known[i].margin
 		margin.Is, margin.Lease, margin.Ending = margin.Is+lease-margin.Lease, lease, r.first.ending
 		if margin.Is >= 0 { // or the holder must be held up again, for a collision
-			f.margin, f.why = &margin, known[i].why
+			f.margin, f.why, f.unmoved = &margin, known[i].why, true
 			return f, r
 		}
 	}
 	r.latest = r.edge.latest(r.first.sighting)
+	r.stop = r.latest.last()
+	f.unmoved = r.stop == r.first.last()
 	m.scale, m.lease, m.deadline = r.scale, lease, r.deadline
 	f.margin = &Margin{
 		Is: r.first.begins - r.latest.last(), Lease: lease, In: st.sc, Holder: st.holder, Ending: r.first.ending,
@@ -72,7 +75,7 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 	} else if f.isNegative() && !r.collide() {
 		f.excused = !m.OnlyMargin && st.mark.unfenced && r.first.rival.pause.For > 0 && r.latest.pause() == nil
 	}
-	if !m.OnlyMargin && m.cast.seed <= m.firstSeed() {
+	if !m.OnlyMargin && m.cast.seed == m.firstSeed() {
 		r.strikeEdge()
 	}
 	return f, r
@@ -149,7 +152,18 @@ func (m *measurement) changesNothing(last *measured, a anchor) bool {
 		return false
 	}
 	earlier := e.sight(last.first.knob(last.first.at - e.nudge())) // the request may have shortened the lease
-	return earlier.begins > last.first.begins-e.nudge()/2
+	return earlier.begins > last.first.begins-e.nudge()/2 && !last.outlasts(&e, 0)
+}
+
+// outlasts reports whether a holder that is cut off at another edge can work beyond the stop of this one, if that is some
+// time later. Short work does not reach its deadline without a pause.
+func (r *measured) outlasts(e *edge, later clock.Duration) bool {
+	by := r.stop + later + e.nudge() - e.cut()
+	if r.stop == r.first.last() || by < max(1, e.settings.ShortestPause) || by > e.settings.LongestPause {
+		return false
+	}
+	s := e.sight(trial{rival: absent}.with(hold{kind: pauseAtCut, at: e.cut()}, by))
+	return s.wrote >= s.resumed || s.since >= s.resumed
 }
 
 // isLike reports whether a later anchor gives the holder no more time than one that was measured, and the rival no less.
@@ -167,7 +181,7 @@ func (m *measurement) isLike(first *measured, a anchor) bool {
 	t.rival.pause.At += by
 	s := e.sight(t)
 	sameWork := s.last() <= first.first.last()+by+e.nudge()/2 && (s.wrote > 0) == (first.first.wrote > 0)
-	return s.made && sameWork && s.begins > first.first.begins+by-e.nudge()/2
+	return s.made && sameWork && s.begins > first.first.begins+by-e.nudge()/2 && !first.outlasts(&e, by)
 }
 
 // collide runs a rival that begins at its earliest together with a holder that works until its latest. A pause excuses

@@ -14,7 +14,12 @@ import (
 // strikeEdge plans the other faults that matter at the edge of a lease.
 func (r *measured) strikeEdge() {
 	plan := func(client int, kind string, run func() Reason) {
-		r.plan(&Entry{Subject: Machine, Name: r.sc.Clients[client].Name, Fault: kind}, promise{tier: edges}, run)
+		e := &Entry{Subject: Machine, Name: r.sc.Clients[client].Name, Fault: kind}
+		if r.fitsTTL() {
+			r.plan(e, priority{tier: edges}, run)
+		} else {
+			r.add(e).end(RuledOut)
+		}
 	}
 	plan(r.holder, StepBack, r.stepBack)
 	for _, client := range r.promisers() {
@@ -79,7 +84,7 @@ func (r *measured) shutDown() Reason {
 }
 
 // releaseLate makes the first request late with which a holder reacts to the loss of its lease. That is mostly a release.
-// It arrives when the holder has got the lease again, and a rival is there.
+// It arrives when the holder has got the lease again, and a rival is there. A holder that makes none has passed.
 func (r *measured) releaseLate() Reason {
 	lost := r.first.left
 	long := r.settings.Lengthen(r.sc, lost+(outlastingTTLs+1)*r.scale)

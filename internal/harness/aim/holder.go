@@ -103,8 +103,10 @@ func (e *edge) push(best *departure, plain sighting, h hold) {
 	if plain.wrote > 0 { // a section around them may end at any time, which a pause excuses
 		h.windDown, hasChoice = 2*e.scale, outlasted.wrote < outlasted.resumed
 	}
-	isAfterEntry := len(h.calls) > 0 && event.IsRequest(&h.calls[0].Call) && 0 < outlasted.since && outlasted.since < outlasted.resumed
-	if !outlasted.made || outlasted.resumed == 0 || !hasChoice || isAfterEntry && plain.wrote == 0 {
+	atRequest := len(h.calls) > 0 && event.IsRequest(&h.calls[0].Call)
+	hadEntered := plain.wrote == 0 && 0 < outlasted.since && outlasted.since < outlasted.resumed
+	isOthers := atRequest && hadEntered // the work has not waited for that request
+	if outlasted.resumed == 0 || !hasChoice || isOthers {
 		return
 	}
 	guesses := []clock.Duration{plain.last() - min(h.windDown, plain.left-plain.wrote) - h.at}

@@ -75,7 +75,7 @@ const (
 	NoTrace         // a holder that is cut off shows no work
 	NoRivalGetsIn   // not even after the longest outage
 	NothingExcludes // a rival gets in at once
-	RivalVaries     // how early a rival gets in differs from run to run
+	Varies          // the least margin was seen with only one seed
 	NoDeadline      // the holder works after any delay
 	EndsEarly       // the work ends before the deadline that the renewal gives
 

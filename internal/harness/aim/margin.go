@@ -21,8 +21,9 @@ const (
 	// MaxPieces is how many pieces of work are measured, and MaxRenewals how many distinct renewals of each.
 	MaxPieces, MaxRenewals = 12, 12
 
-	opinions   = 8  // seeds in which a margin must be seen twice, unless one run proves it
-	collisions = 24 // seeds in which a negative margin may find a rival that needs no pause
+	maxRequests = 200 // distinct ones during the work, most of which renew nothing
+	opinions    = 8   // seeds in which a margin must be seen twice
+	collisions  = 24  // seeds in which a negative margin may find a rival that needs no pause
 )
 
 // A Margin is the time from the last moment at which a holder works to the first at which a rival can.
@@ -54,6 +55,8 @@ func (m *Margin) HasLatency() (_ clock.Duration, has bool) {
 func (s *Search) planMargin(p piece) {
 	e := Entry{Subject: Work, Name: p.name}
 	switch {
+	case s.isOver && s.lab.Status() == Late:
+		s.add(&e).end(OutOfTime)
 	case s.isOver:
 		s.add(&e).end(NoCalmWork)
 	case !HasRivals(new(s.together())):
@@ -64,7 +67,7 @@ func (s *Search) planMargin(p piece) {
 		for _, clocks := range s.worstClocks() {
 			m := &measurement{Search: s, piece: p, cast: cast{clocks: clocks, seed: 1, machines: 2}}
 			m.tallies = []*tally{{Entry: new(e)}}
-			s.plan(m.tallies[0].Entry, promise{tier: s.marginTier()}, m.run)
+			s.plan(m.tallies[0].Entry, priority{tier: s.marginTier()}, m.run)
 		}
 	}
 }
@@ -102,12 +105,15 @@ func (m *measurement) isOpen(t *tally) bool {
 func (m *measurement) run() Reason {
 	for ; slices.ContainsFunc(m.tallies, m.isOpen); m.cast.seed++ {
 		st := m.findStage(m.piece, m.cast)
-		m.cast.together = st == nil || !st.alone
-		if !m.cast.together {
-			m.cast.machines = 3 // a second rival may be earlier than one that is not prompt
+		if !m.cast.alone {
+			m.cast.alone, m.cast.together = st != nil && st.alone, st == nil || !st.alone
 		}
-		if st != nil {
-			m.measureSeed(st)
+		if st == nil {
+			continue
+		}
+		m.measureSeed(st)
+		if grant := m.tallies[0].findings; st.alone && len(grant) > 0 && !grant[0].prompt {
+			m.cast.machines = 3 // a second rival may be earlier
 		}
 	}
 	conclude(m.tallies, m.lab.Status() == Late)
@@ -196,7 +202,8 @@ func (m *measurement) tallyOf(id callID) *tally {
 		e := m.add(&Entry{Subject: Work, Name: m.piece.name, Renewal: id.String()})
 		m.tallies = append(m.tallies, &tally{Entry: e, renewal: id})
 	}
-	if i > MaxRenewals {
+	busy := slices.DeleteFunc(slices.Clone(m.tallies[:i]), (*tally).isIdle)
+	if len(busy) > MaxRenewals || i > maxRequests {
 		m.tallies[i].findings = []finding{{why: Capped, alone: true}}
 		return nil
 	}

@@ -85,7 +85,7 @@ func (s *Search) planOutages() {
 			continue
 		}
 		from := t.at() + 4*latency(&t.in) + 1
-		s.plan(e, promise{tier: outages}, func() Reason {
+		s.plan(e, priority{tier: outages}, func() Reason {
 			return s.once(s.withCuts(t.in, isolation(&t.in, t.Client, from, from+lasts, nil)))
 		})
 	}

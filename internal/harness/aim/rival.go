@@ -28,7 +28,7 @@ type arrival struct {
 }
 
 // earliest returns the earliest rival in each way in which the lease can end: it runs out, or a machine that has made a
-// promise forgets that. Work is when the holder last works, and guesses are lengths of the lease.
+// promise forgets that. Guesses are lengths of the lease.
 func (e *edge) earliest(plain sighting, guesses []clock.Duration) arrival {
 	best := e.earliestAfter(plain, guesses)
 	for _, ending := range e.endings() {

@@ -53,7 +53,9 @@ type cast struct {
 	clocks   func(holder string) settings.Clocks
 	seed     uint64
 	machines int64
-	together bool // it is known that a client does not work alone
+
+	// What the stages so far have shown: a client does the work alone, or does not.
+	alone, together bool
 }
 
 // worstClocks returns the clocks under which a lease may be the shortest. With a Skew, a clock can't both start at the
@@ -82,9 +84,13 @@ func (s *Search) findStage(p piece, c cast) *stage {
 		return sc
 	}
 	if !c.together {
-		r := s.try(s.admit(draw(0), func(sc *scenario.Scenario) { startRivals(sc, 0, FaultsEnd(sc)) }))
-		if st := r.stage(p, 0); st != nil {
+		holder := int(c.seed-1) % (len(rivals(new(draw(0)), 0)) + 1) // they may differ, so each seed takes the next
+		r := s.try(s.admit(draw(holder), func(sc *scenario.Scenario) { startRivals(sc, holder, FaultsEnd(sc)) }))
+		st := r.stage(p, holder)
+		if st != nil {
 			st.alone = true
+		}
+		if st != nil || c.alone {
 			return st
 		}
 	}
@@ -236,7 +242,8 @@ func (st *stage) renewals() (anchors []anchor) {
 	latest := map[uint64]burst{} // by goroutine
 	for _, q := range st.requests[len(st.before(st.begin)):] {
 		b, known := latest[q.goroutine]
-		if known && b.size < longest && q.at() <= anchors[b.anchor].at+st.settling() && st.nextEnd(anchors[b.anchor].at) > q.answered {
+		goesOn := known && b.size < longest && q.at() <= anchors[b.anchor].at+st.settling()
+		if goesOn && st.nextEnd(anchors[b.anchor].at) > q.answered {
 			anchors[b.anchor].at = q.answered
 		} else {
 			b = burst{anchor: len(anchors)}
@@ -248,7 +255,7 @@ func (st *stage) renewals() (anchors []anchor) {
 }
 
 // withWork returns the anchors on which work may rest in a way of its own. Outside of a section, that is not so if another
-// of its sort comes before the next work, or if it is like a request of the grant.
+// of its sort comes before the next work, or if a peer asks for its next lease.
 func (st *stage) withWork(anchors []anchor) (kept []anchor) {
 	ofGrant, next := map[callID]bool{}, map[callID]clock.Duration{}
 	for _, q := range st.before(st.begin) {
@@ -256,8 +263,10 @@ func (st *stage) withWork(anchors []anchor) (kept []anchor) {
 	}
 	for _, a := range slices.Backward(anchors) {
 		isInside := slices.ContainsFunc(st.sections, func(s span) bool { return s.from < a.at && a.at < s.until })
-		isNext := slices.ContainsFunc(st.sections, func(s span) bool { return a.at <= s.from && s.from < cmp.Or(next[a.renewal], never) })
-		if isInside || (isNext || st.nextEnd(a.at) < cmp.Or(next[a.renewal], never)) && (!ofGrant[a.renewal] || st.alone) {
+		again := cmp.Or(next[a.renewal], never)
+		enters := slices.ContainsFunc(st.sections, func(s span) bool { return a.at <= s.from && s.from < again })
+		precedesWork, isGrant := enters || st.nextEnd(a.at) < again, ofGrant[a.renewal] && !st.alone
+		if isInside || precedesWork && !isGrant {
 			kept = append(kept, a)
 		}
 		next[a.renewal] = a.at

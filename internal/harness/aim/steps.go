@@ -36,7 +36,7 @@ func (s *Search) planStep(client string, by clock.Duration, variant func() (scen
 	if by < 0 {
 		e.Fault = StepBack
 	}
-	s.plan(e, promise{tier: clockSteps}, func() Reason { return s.once(variant()) })
+	s.plan(e, priority{tier: clockSteps}, func() Reason { return s.once(variant()) })
 }
 
 // planSkewedSteps steps a clock by all of a set Skew, in both directions: early, and in the middle of the faults.

@@ -24,7 +24,8 @@ type finding struct {
 	seed        uint64
 	alone, bare bool // as its stage was
 
-	proven  bool // it needs no second opinion
+	prompt  bool // its rival was
+	unmoved bool // nothing could make the holder work later
 	excused bool // it is negative, and a pause of the rival has excused that
 	idle    bool // the anchor makes no difference to the work or its lease
 }
@@ -34,10 +35,10 @@ func near(a, b clock.Duration) bool { return max(a-b, b-a) <= 6*precision }
 
 func (f finding) isNegative() bool { return f.margin != nil && f.margin.Is < 0 }
 
-// isLike reports whether a finding with a margin is about a holder that behaves as that of another seed does.
-func (f finding) isLike(other finding) bool {
+// hasHolderOf reports whether a finding with a margin says all about the holder of another seed.
+func (f finding) hasHolderOf(other finding) bool {
 	sameWork := max(f.works-other.works, other.works-f.works) <= precision
-	return f.margin != nil && f.seed != other.seed && f.bare == other.bare && sameWork
+	return f.unmoved && f.seed != other.seed && f.bare == other.bare && sameWork
 }
 
 func (f finding) hasEnding() bool { return f.margin != nil && f.margin.Ending.Kind != "" }
@@ -71,14 +72,15 @@ func (t *tally) least() finding {
 	return least
 }
 
-// isConfirmed reports whether the least margin is proven, or was seen with two seeds. So must it be that no peer gets in.
+// isConfirmed reports whether the least margin was seen with two seeds, because code may draw its waits and its TTL at
+// random. So must it be that no peer gets in.
 func (t *tally) isConfirmed() bool {
 	least := t.least()
 	return slices.ContainsFunc(t.findings, func(f finding) bool {
 		if least.margin == nil {
 			return least.why != NoRivalGetsIn || least.alone || f.seed != least.seed
 		}
-		return f.margin != nil && near(f.margin.Is, least.margin.Is) && (f.proven || f.seed != least.seed)
+		return f.margin != nil && near(f.margin.Is, least.margin.Is) && f.seed != least.seed
 	})
 }
 
@@ -96,6 +98,11 @@ func (t *tally) lacksOnlyCollision(hasFailed bool) (_ finding, ok bool) {
 	least := t.least()
 	isPlain := !least.alone && !least.hasEnding() && !least.margin.FromReply
 	return least, isPlain && (hasFailed || t.isConfirmed())
+}
+
+// isIdle reports whether its anchors have made no difference.
+func (t *tally) isIdle() bool {
+	return len(t.findings) > 0 && !slices.ContainsFunc(t.findings, func(f finding) bool { return !f.idle })
 }
 
 // shown returns the margin, if it was shown.
@@ -122,12 +129,13 @@ func (t *tally) doubt(shown []*Margin) Reason {
 	}
 	least := t.least()
 	for _, f := range slices.Concat([]finding{least}, t.findings) {
-		if (f.alone && !f.bare || f == least) && !f.isHarmless(shown) {
+		counts := f.alone && !f.bare || f == least || f.why == NoDeadline
+		if counts && !f.isHarmless(shown) {
 			return f.why
 		}
 	}
 	if least.why == Done && !t.isConfirmed() {
-		return RivalVaries
+		return Varies
 	}
 	return Done
 }

@@ -207,6 +207,9 @@ func (e *edge) withHold(sc scenario.Scenario, t trial, h hold) (_ scenario.Scena
 	return sc, ok
 }
 
+// fitsTTL reports whether faults of the edge's scale are as long as those that the space draws, or it has no TTL.
+func (e *edge) fitsTTL() bool { return !e.settings.HasTTL || e.scale <= e.sc.Lock.TTL }
+
 // A sighting is what a trial has shown.
 type sighting struct {
 	trial
@@ -220,7 +223,7 @@ type sighting struct {
 func (e *edge) sight(t trial) sighting {
 	sc, ok := e.scenario(t)
 	e.run = nil
-	if isUnfair := t.pause() != nil || e.settings.HasTTL && e.scale > e.sc.Lock.TTL; !isUnfair {
+	if t.pause() == nil && e.fitsTTL() {
 		e.run = e.try(sc, ok)
 	} else if ok && e.mayRun() {
 		e.run = e.lab.Probe(sc)

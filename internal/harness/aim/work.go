@@ -31,19 +31,25 @@ func (p piece) family() piece { return piece{Family(p.name), p.isSection} }
 type workIndex struct {
 	seen     map[piece]bool
 	families map[piece]bool
+	inside   map[string]bool // the families of the resources that calm runs write in a section
 }
 
 // See adds an entry for each new piece of work in a run. So work that only a fault or a random scenario brings to light
 // is not left out in silence.
-func (s *Search) See(r *Run) {
+func (s *Search) See(r *Run) { s.see(r, false) }
+
+func (s *Search) see(r *Run, isCalm bool) {
 	if r == nil || !s.measures {
 		return
 	}
 	if s.work.seen == nil {
-		s.work = workIndex{map[piece]bool{}, map[piece]bool{}}
+		s.work = workIndex{map[piece]bool{}, map[piece]bool{}, map[string]bool{}}
 	}
 	for _, w := range r.marked() {
-		if s.work.seen[w.piece] {
+		if isCalm && w.isSection && w.resource != "" {
+			s.work.inside[Family(w.resource)] = true
+		}
+		if s.work.seen[w.piece] || !isCalm && !w.isSection && s.work.inside[Family(w.name)] { // a fault has made the write late
 			continue
 		}
 		s.work.seen[w.piece] = true

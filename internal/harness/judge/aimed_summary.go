@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"fmt"
 	"slices"
 
 	"driftlock/internal/harness/aim"
@@ -26,7 +25,7 @@ var whyNotAimed = []struct {
 	text string
 }{
 	{aim.OutOfTime, "for lack of time (raise -timeout, or set -rapid.checks)"},
-	{aim.Capped, fmt.Sprintf("the least promising beyond the first %d", aim.MaxEntries)},
+	{aim.Capped, "the least promising, which are beyond the search's limit"},
 	{aim.NoRoom, "for which the space's length or edits leave no room"},
 	{aim.Missed, "because the call did not come again"},
 }

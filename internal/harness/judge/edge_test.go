@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/judge"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -220,4 +222,85 @@ func TestLargeSkewFindsAStall(t *testing.T) {
 			}
 		}
 	}).fails(t, "no job for", "went back by 1m at")
+}
+
+// takes gets a lock of some length, and returns the time until which it trusts that, or the zero time.
+func takes(p *sim.Process, rdb *redis.Client, ttl, trusts time.Duration) time.Time {
+	deadline := p.Clock().Now().Add(trusts)
+	if !rdb.SetNX(p.Context(), "lock", p.Name(), ttl).Val() {
+		return time.Time{}
+	}
+	return deadline
+}
+
+// briefly works for a millisecond, if time is left.
+func briefly(p *sim.Process, deadline time.Time) {
+	if p.Clock().Until(deadline) > time.Millisecond {
+		defer p.Critical("work")()
+		p.Sleep(time.Millisecond)
+	}
+}
+
+// In each, the first holder that the search tries seems to stop in time.
+func TestMarginIsNotTooLarge(t *testing.T) {
+	thorough(t)
+	const trusts = 9700 * time.Millisecond
+	for name, work := range map[string]sim.Workload{
+		"a heartbeat that renews nothing": func(p *sim.Process) {
+			rdb := simredis.Client(p, "A")
+			deadline := takes(p, rdb, leaseTTL, trusts)
+			briefly(p, deadline)
+			p.Sleep(time.Second)
+			if began := p.Clock().Now(); began.Before(deadline) && rdb.Exists(p.Context(), "lock").Val() == 1 {
+				deadline = began.Add(trusts)
+			}
+			p.Sleep(time.Second)
+			briefly(p, deadline)
+		},
+		"a TTL that is drawn": func(p *sim.Process) {
+			ttl := 9*time.Second + time.Duration(p.Rand("jitter", int64(3*time.Second)))
+			briefly(p, takes(p, simredis.Client(p, "A"), ttl, trusts))
+		},
+		"a second client that trusts for longer": func(p *sim.Process) {
+			longer := map[string]time.Duration{"c2": time.Second}[p.Client()]
+			briefly(p, takes(p, simredis.Client(p, "A"), leaseTTL, trusts+longer))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			check(t, sim.Service(), 20, work, simtest.MinMargin(0)).fails(t, "margin")
+		})
+	}
+}
+
+func TestManyRequestsDuringTheWork(t *testing.T) {
+	thorough(t)
+	s := judge.NewSearch(newJudge(t, func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		if deadline := takes(p, rdb, leaseTTL, 9*time.Second); p.Clock().Until(deadline) > 0 {
+			p.Go(func(p *sim.Process) {
+				for n := 0; n <= aim.MaxRenewals && p.Sleep(100*time.Millisecond) == nil; n++ {
+					rdb.Get(p.Context(), letters(n))
+				}
+			})
+			defer p.Critical("work")()
+			p.Sleep(p.Clock().Until(deadline))
+		}
+	}), sim.Service())
+	if o := s.Measure(func() bool { return true }); o != nil || len(s.Coverage.Ledger.Unmeasured()) > 0 {
+		t.Errorf("the failure %v, and unmeasured %v", o, s.Coverage.Ledger.Unmeasured())
+	}
+}
+
+// Only ForCorrectness blames a pause that comes after the last check.
+func TestPauseInASectionOnlyMeasures(t *testing.T) {
+	t.Parallel()
+	aimedOnly(t, sim.Service(), func(p *sim.Process) {
+		if deadline := takes(p, simredis.Client(p, "A"), leaseTTL, 9*time.Second); p.Clock().Until(deadline) > 0 {
+			defer p.Critical("work")()
+			if p.Clock().Until(deadline) < 0 {
+				panic("too late")
+			}
+			p.Sleep(p.Clock().Until(deadline))
+		}
+	}).passes(t)
 }

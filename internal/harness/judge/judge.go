@@ -3,7 +3,7 @@
 //
 // [Judge.Try] makes one run. [Judge.Judge] adds the reruns that it calls for, from the list in reruns.go.
 // [Evidence.Inconclusive] decides whether runs that passed have shown anything. A [Search] judges the runs of package
-// aim, draws scenarios that fit it, and runs the negative control. [Judge.Diagnose]
+// aim, draws scenarios that fit the code, and runs the negative control. [Judge.Diagnose]
 // shrinks and explains a failure.
 package judge
 

@@ -1,6 +1,8 @@
 package judge
 
 import (
+	"slices"
+
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
 	"driftlock/sim/history"
@@ -13,7 +15,6 @@ type lab struct {
 	*Search
 	goOn   func() bool
 	isLate bool
-	calms  int
 	last   *Outcome
 	failed *Outcome // the first failure
 }
@@ -39,12 +40,11 @@ func (s *Search) aim(goOn func() bool, onlyMargin bool) *Outcome {
 
 func (l *lab) Draw(by space.Drawer) scenario.Scenario { return l.draw(by) }
 
-func (l *lab) Calm(draw func() scenario.Scenario) *aim.Run {
+func (l *lab) Calm(draw func() scenario.Scenario, together bool) *aim.Run {
 	o := l.judgeFitted(draw, Aimed)
-	if l.calms%2 == 0 && !o.Failed() { // the clients start together
+	if together && !o.Failed() {
 		l.Coverage.noteCalmExit(o)
 	}
-	l.calms++
 	return l.note(o, true)
 }
 
@@ -52,7 +52,7 @@ func (l *lab) Try(sc scenario.Scenario) *aim.Run { return l.note(l.Judge.Judge(s
 
 func (l *lab) Probe(sc scenario.Scenario) *aim.Run {
 	o := l.Judge.Try(sc)
-	return l.note(o, o.Failure != Violated && o.Failure != Fatal)
+	return l.note(o, slices.Contains([]Failure{Marked, Exited, Misused, Unsimulated}, o.Failure))
 }
 
 // note counts a run, and keeps the first failure that counts.

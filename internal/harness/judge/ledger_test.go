@@ -140,7 +140,7 @@ var summaries = []struct {
 	{name: "nothing-excludes", reason: aim.NothingExcludes, work: func() sim.Workload {
 		return under("log", 0, func(p *sim.Process, _ time.Time) { _ = p.Resource("log").Write(p.Context()) })
 	}},
-	{name: "rival-varies", reason: aim.RivalVaries, work: func() sim.Workload {
+	{name: "varies", reason: aim.Varies, work: func() sim.Workload {
 		return under("export", leaseTTL, func(p *sim.Process, deadline time.Time) {
 			if p.Sleep(time.Duration(p.Rand("jitter", int64(3*time.Second)))) == nil && time.Now().Before(deadline) {
 				exports(p, deadline)

@@ -30,7 +30,7 @@ var whyNoMargin = map[aim.Reason]string{
 	aim.NoTrace:         "a holder that is cut off never writes, and no p.Critical shows when it stops",
 	aim.NoRivalGetsIn:   "no rival got in while the holder was cut off. If the lease is long, set the space's TTL",
 	aim.NothingExcludes: "a rival gets in at once. If a very short lease keeps it out, set the space's TTL",
-	aim.RivalVaries:     "how early a rival gets in differs from run to run",
+	aim.Varies:          "it differs from seed to seed, as if the code drew a wait or a TTL at random",
 	aim.NoDeadline:      "the holder was not seen to stop at a deadline, however long it was held up",
 	aim.EndsEarly:       "the work ends before the deadline that this renewal gives. Let it take longer",
 }
@@ -42,6 +42,12 @@ func (c *Coverage) margin() *aim.Margin {
 		return !slices.ContainsFunc(unmeasured, func(other *aim.Entry) bool { return other.Name == e.Name })
 	})}
 	return whole.Least(aim.Measured)
+}
+
+// leastUnfenced returns the least that was seen of work that needs one, or nil. The true one may be lower still.
+func (c *Coverage) leastUnfenced() *aim.Margin {
+	unfenced := aim.Ledger{Entries: c.Ledger.Where(func(e *aim.Entry) bool { return e.Margin != nil && e.Margin.Unfenced })}
+	return unfenced.Least(aim.Measured, aim.Skipped)
 }
 
 // unmeasured returns a sentence about each piece of work that has no margin.

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/arith"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/overlay/hooks"
@@ -83,7 +82,7 @@ func (c *Coverage) acceptedFailures() (r remarks) {
 }
 
 func (c *Coverage) warnings() (r remarks) {
-	if m := c.Ledger.Least(aim.Measured); m != nil && m.Rounded() < 0 && m.Unfenced && len(c.accepted) == 0 {
+	if m := c.leastUnfenced(); m != nil && m.Rounded() < 0 && len(c.accepted) == 0 {
 		r.addIf(true, "The drift margin is %v. No run has failed by it, because a pause excuses sections that overlap. "+
 			"To make it fail the test, pass the option simtest.MinMargin(0).", marginText(c.Ledger, m))
 	}

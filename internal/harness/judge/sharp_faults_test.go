@@ -231,3 +231,22 @@ func TestOnePercentIsEnough(t *testing.T) {
 	check(t, sim.Service(), 30, work).passes(t, "Margin: [01]m?s")
 	check(t, sim.Service().Buffer(5*time.Millisecond), 0, work).fails(t, "stop the work at least [45]ms earlier")
 }
+
+func TestLateWriteBelongsToItsSection(t *testing.T) {
+	onMachines(t)
+	ledger := simtest.HTTPHost("ledger", func(p *sim.Process) http.Handler {
+		return http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			_ = p.Resource("ledger").WriteFenced(context.WithoutCancel(r.Context()), uint64(1+p.TrueTime())) // it may be refused
+		})
+	})
+	check(t, sim.Service().Nodes(0, 0), 0, under("export", leaseTTL, func(p *sim.Process, deadline time.Time) {
+		defer p.Critical("export")()
+		ctx, cancel := context.WithDeadline(p.Context(), deadline)
+		defer cancel()
+		request, _ := http.NewRequestWithContext(ctx, "POST", "http://ledger", nil)
+		if reply, err := http.DefaultClient.Do(request); err == nil {
+			reply.Body.Close()
+		}
+		<-ctx.Done()
+	}), leaseHost, ledger).passes(t, `Margin: 90\dms`, "!not measured")
+}
