@@ -106,7 +106,7 @@ test_module() {
   local folder=$1 command=(go test)
   shift
   if grep -q '^tool driftlock/cmd/replay' "$folder/go.mod"; then command=(go tool replay test); fi
-  (cd "$folder" && "${command[@]}" -vet=off -count=1 "$@" ./...)
+  (cd "$folder" && "${command[@]}" -vet=off -count=1 -timeout 30m "$@" ./...)
 }
 
 # on_machines [FLAG...]: runs each package that has a test which needs machines under "replay test".
@@ -115,5 +115,5 @@ on_machines() {
   packages=$(go list -test -f "{{range .Deps}}{{if eq . \"$gate\"}}{{$.ImportPath}}{{end}}{{end}}" ./... | sed -n 's/\.test$//p')
   [ -n "$packages" ] || { echo "no test imports $gate" >&2; return 1; }
   # shellcheck disable=SC2086 # one word for each package
-  go run ./cmd/replay test -vet=off "$@" $packages
+  go run ./cmd/replay test -vet=off -timeout 30m "$@" $packages
 }

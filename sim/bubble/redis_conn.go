@@ -207,7 +207,8 @@ func (c *conn) Read(b []byte) (int, error) {
 	c.mu.Lock()
 	n, err := c.read(b)
 	if errors.Is(err, os.ErrDeadlineExceeded) && c.peer != nil {
-		c.d.atRest(c.peer.TimedOut)
+		at := c.d.driver.Now()
+		c.d.atRest(func() { c.peer.TimedOut(at) })
 	}
 	if n > 0 {
 		onReply, c.onReply = c.onReply, nil

@@ -152,7 +152,11 @@ func (m *measurement) changesNothing(last *measured, a anchor) bool {
 		return false
 	}
 	earlier := e.sight(last.first.knob(last.first.at - e.nudge())) // the request may have shortened the lease
-	return earlier.begins > last.first.begins-e.nudge()/2 && !last.outlasts(&e, 0)
+	if earlier.begins <= last.first.begins-e.nudge()/2 || last.outlasts(&e, 0) {
+		return false
+	}
+	late := e.sight(trial{rival: absent}.with(e.lateReply(e.groups()[0]), e.sc.Lock.TTL/20))
+	return late.last() < s.last()+e.nudge()/2
 }
 
 // outlasts reports whether a holder that is cut off at another edge can work beyond the stop of this one, if that is some
@@ -180,7 +184,7 @@ func (m *measurement) isLike(first *measured, a anchor) bool {
 	}
 	t.rival.pause.At += by
 	s := e.sight(t)
-	sameWork := s.last() <= first.first.last()+by+e.nudge()/2 && (s.wrote > 0) == (first.first.wrote > 0)
+	sameWork := s.last() <= first.stop-first.latest.tolerated+by+e.nudge()/2 && (s.wrote > 0) == (first.first.wrote > 0)
 	return s.made && sameWork && s.begins > first.first.begins+by-e.nudge()/2 && !first.outlasts(&e, by)
 }
 

@@ -159,13 +159,7 @@ func (e *edge) delayReplies(best *departure) {
 		if harmless[last.id] || best.endless {
 			continue
 		}
-		h := hold{kind: lateReply, at: last.answered, moves: last.answered < e.at}
-		for _, q := range group {
-			isSame := func(t Target) bool { return t.Aim("", 0) == q.Aim("", 0) }
-			if !slices.ContainsFunc(h.calls, isSame) {
-				h.calls = append(h.calls, q.Target)
-			}
-		}
+		h := e.lateReply(group)
 		was := best.last()
 		effect := e.delay(best, h, e.nudge())
 		if effect == movesLease && h.moves { // or it is the cut that has moved, and the anchor is of another goroutine
@@ -185,6 +179,19 @@ func (e *edge) delayReplies(best *departure) {
 			best.endless = best.endless || moved > most || e.isRetried(*best, last)
 		}
 	}
+}
+
+// lateReply returns the hold that delays the replies to a group of requests.
+func (e *edge) lateReply(group []request) hold {
+	answered := group[len(group)-1].answered
+	h := hold{kind: lateReply, at: answered, moves: answered < e.at}
+	for _, q := range group {
+		isSame := func(t Target) bool { return t.Aim("", 0) == q.Aim("", 0) }
+		if !slices.ContainsFunc(h.calls, isSame) {
+			h.calls = append(h.calls, q.Target)
+		}
+	}
+	return h
 }
 
 // nextLike returns when the holder makes a request again, or never.
@@ -228,8 +235,11 @@ func (e *edge) delay(best *departure, h hold, short clock.Duration) effect {
 		return first
 	}
 	longest := e.beyond() - h.at
+	if from, _ := e.outage(base.trial); h.moves { // a holder that is in reach after the rival may get the next lease
+		longest = base.begins - from - e.nudge()
+	}
 	s, outlasted := try(longest)
-	if outlasted == takesMargin && s.last() >= e.beyond() {
+	if outlasted == takesMargin && (h.moves || s.last() >= e.beyond()) {
 		best.endless = true
 		return takesMargin
 	}

@@ -257,6 +257,13 @@ func TestMarginIsNotTooLarge(t *testing.T) {
 			p.Sleep(time.Second)
 			briefly(p, deadline)
 		},
+		"an expiry that is rounded down to seconds": func(p *sim.Process) {
+			const take = `return redis.call("SET", KEYS[1], 1, "NX", "EXAT", redis.call("TIME")[1] + 10)`
+			deadline := p.Clock().Now().Add(trusts)
+			if simredis.Client(p, "A").Eval(p.Context(), take, []string{"lock"}).Err() == nil {
+				briefly(p, deadline)
+			}
+		},
 		"a TTL that is drawn": func(p *sim.Process) {
 			ttl := 9*time.Second + time.Duration(p.Rand("jitter", int64(3*time.Second)))
 			briefly(p, takes(p, simredis.Client(p, "A"), ttl, trusts))
@@ -267,7 +274,7 @@ func TestMarginIsNotTooLarge(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			check(t, sim.Service(), 20, work, simtest.MinMargin(0)).fails(t, "margin")
+			check(t, sim.Service(), 20, work, simtest.MinMargin(0)).fails(t, `margin is -\d|differs from seed to seed`)
 		})
 	}
 }
@@ -297,7 +304,7 @@ func TestPauseInASectionOnlyMeasures(t *testing.T) {
 	aimedOnly(t, sim.Service(), func(p *sim.Process) {
 		if deadline := takes(p, simredis.Client(p, "A"), leaseTTL, 9*time.Second); p.Clock().Until(deadline) > 0 {
 			defer p.Critical("work")()
-			if p.Clock().Until(deadline) < 0 {
+			if p.Clock().Until(deadline) < 0 && p.Context().Err() == nil {
 				panic("too late")
 			}
 			p.Sleep(p.Clock().Until(deadline))

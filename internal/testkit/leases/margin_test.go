@@ -103,6 +103,9 @@ func drawLease(t *rapid.T, name string, drift clock.Drift) lease {
 		l.After = l.After || l.FromReply && l.Work == shortChecked // or no time can pass before its check
 	}
 	if isLong := l.Work == untilDeadline || l.Work == polls; isLong && rapid.Bool().Draw(t, "renews") {
+		if l.FromReply { // or the last deadline would end the wait for a reply before its timeout does
+			l.TTL = max(l.TTL, 8*time.Second)
+		}
 		l.RenewTo = l.TTL * rapid.SampledFrom([]time.Duration{4, 3, 8, 24}).Draw(t, "quarters of the ttl") / 4
 		l.RenewAllowance = allowance(l.RenewTo, "allowance of a renewal")
 	}
@@ -141,8 +144,9 @@ func (pr program) workload(at place) sim.Workload {
 
 // measure returns the ledger of the margin's search, and its failure, if any.
 func measure(t *testing.T, pr program, at place, options []sim.Option) (*aim.Ledger, *judge.Outcome) {
-	j := judge.New(t, pr.workload(at), append(options, simtest.InBubble(t), simtest.Accept("two-holders"),
-		simtest.Accept("lost-update"))...)
+	// Some leases lack a margin. And a write is blamed on any section that its client is in, also one of another lease.
+	options = append(options, simtest.Accept("two-holders"), simtest.Accept("lost-update"), simtest.Accept("stale-write"))
+	j := judge.New(t, pr.workload(at), append(options, simtest.InBubble(t))...)
 	defer j.Close()
 	sp := at.space.Drift(pr.Drift).Hosts(world.RulesOf(options...).Hosts...)
 	if pr.SetsTTL {

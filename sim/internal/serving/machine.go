@@ -172,14 +172,14 @@ func (c *Peer) Execute(data []byte) []byte {
 // tooLate follows a reply in the trace.
 const tooLate = " (never read: the client timed out)"
 
-// TimedOut notes that the client has given up waiting. The replies to its last message may still be on their way.
-func (c *Peer) TimedOut() {
+// TimedOut notes that the client has given up waiting at a true time. The replies to its last message may still be on their way.
+func (c *Peer) TimedOut(at int64) {
 	if c.timedOut || c.expectsPush {
 		return
 	}
 	c.timedOut = true
 	for _, n := range c.unread {
-		c.machine.w.Rules().Notes.GiveUp(n, c.machine.Now())
+		c.machine.w.Rules().Notes.GiveUp(n, at)
 		if call := &c.machine.w.History.Calls[n]; call.Reply != "" {
 			call.Reply += tooLate
 		}
