@@ -33,7 +33,7 @@ const (
 	serverHome   = "db"
 
 	// janitorScript removes its working folder when its standard input ends, unless the server has left files in its home.
-	janitorScript = `trap '' HUP INT PIPE TERM; read -r _; rmdir ` + serverHome + `; rm -f ./* && rmdir "$PWD"`
+	janitorScript = `trap '' HUP INT PIPE TERM; read -r _; rmdir ` + serverHome + `; rm -f ./* ./.[!.]* && rmdir "$PWD"`
 )
 
 var folderName = regexp.MustCompile(`^` + folderPrefix + `\d+$`)

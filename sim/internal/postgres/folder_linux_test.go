@@ -246,3 +246,18 @@ func TestOnlyOwnFoldersAreRemoved(t *testing.T) {
 		t.Errorf("%s is left", abandoned)
 	}
 }
+
+// During the migration the folder has a link to the server's socket, whose name begins with a dot.
+func TestFailedMigrationLeavesNothing(t *testing.T) {
+	need(t)
+	temp := ownTemp(t)
+	_, err := Start(func(dsn string) error { return Exec(dsn, "CREATE TABEL t ()") })
+	if err == nil || !strings.Contains(err.Error(), "the migration has failed") {
+		t.Fatalf("got the error %v", err)
+	}
+	left, err := os.ReadDir(temp)
+	must(t, err)
+	if len(left) > 0 {
+		t.Errorf("%v is left", left)
+	}
+}
