@@ -101,7 +101,7 @@ func (d *machineDriver) OnCommit(delay func(*world.Process, int) time.Duration) 
 }
 
 // Commits implements supervision.Program. The store works on the oldest call that it has not answered.
-func (p process) Commits(client net.Addr) <-chan struct{} {
+func (p process) Commits(client fmt.Stringer) <-chan struct{} {
 	address, _ := client.(*net.TCPAddr)
 	w, s := p.d.w, p.acquirePeers().dialled[address]
 	if w.History.Closed || s == nil || s.calls == nil || len(s.calls.open) == 0 || s.calls.open[0].answered == nil {

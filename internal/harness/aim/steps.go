@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/scenario"
@@ -85,7 +86,7 @@ func (r *Run) wakeups(client int) (instants []clock.Duration) {
 	}
 	if len(instants) == 0 { // without machines, only events show them
 		for _, e := range r.History.All {
-			if int(e.Client) == client && e.Proc >= 0 {
+			if int(e.Client) == client && event.ProcessOf(&e).Number >= 0 {
 				instants = append(instants, clock.Duration(e.At))
 			}
 		}

@@ -4,7 +4,7 @@ package supervision
 
 import (
 	"context"
-	"net"
+	"fmt"
 	"time"
 
 	"driftlock/internal/model/rules"
@@ -71,9 +71,9 @@ type Program interface {
 	// Store is for a check that reads the store of a host.
 	Store(host string) StoreState
 
-	// Commits is for a store that is about to commit writes of the client at an address. If that is to come late, it returns
+	// Commits is for a store that is about to commit writes of the client at a net.Addr. If that is to come late, it returns
 	// a channel that is closed when the time has come, and otherwise nil.
-	Commits(client net.Addr) <-chan struct{}
+	Commits(client fmt.Stringer) <-chan struct{}
 
 	// Misused fails the run, without blaming the code under test.
 	Misused(message string)
