@@ -2,6 +2,7 @@ package world
 
 import (
 	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
@@ -113,7 +114,12 @@ func (c ownCall) end(succeeded bool) {
 	if c.Result = history.Nothing; succeeded {
 		c.Result = history.Succeeded
 	}
-	c.p.w.Called(c.p, c.Call)
+	w := c.p.w
+	nth := len(w.History.Calls)
+	w.Called(c.p, c.Call)
+	if event.IsWork(c.Name) && w.rules.Notes != nil && !w.mode().NoLines && nth < len(w.History.Calls) {
+		w.rules.Notes.SetGoroutine(nth, callsite.Goroutine())
+	}
 	if c.returned != nil {
 		c.returned()
 	}

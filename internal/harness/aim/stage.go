@@ -43,7 +43,7 @@ type span struct{ from, until clock.Duration }
 type request struct {
 	Target
 	id        callID
-	goroutine uint64
+	goroutine uint64 // by the function at its root
 	answered  clock.Duration
 	callee    int // the client or host; -1: a server
 }
@@ -187,7 +187,7 @@ func (r *Run) requests(client int, except []string, by clock.Duration) (list []r
 			continue
 		}
 		e, note := &h.All[c.Step-1], r.Notes.Call(n)
-		q := request{id: r.idOf(n), goroutine: note.Caller.Goroutine, answered: clock.Duration(e.At), callee: -1}
+		q := request{id: r.idOf(n), goroutine: note.Caller.Root, answered: clock.Duration(e.At), callee: -1}
 		if c.IsCommand() {
 			q.answered = clock.Duration(heard[event.MessageOf(e)])
 		} else if c.ToPeer {

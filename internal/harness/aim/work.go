@@ -71,7 +71,7 @@ type marking struct {
 func (r *Run) marked() (list []marking) {
 	type section struct {
 		*history.Event
-		goroutine uint64
+		goroutine string
 	}
 	h := r.History
 	var open []section
@@ -80,7 +80,7 @@ func (r *Run) marked() (list []marking) {
 		if !event.IsWork(c.Name) {
 			continue
 		}
-		e, goroutine := &h.All[c.Step-1], r.Notes.Call(n).Caller.Goroutine
+		e, goroutine := &h.All[c.Step-1], r.Notes.Call(n).Goroutine
 		open = slices.DeleteFunc(open, func(in section) bool { return r.leaves(in.Event) < c.Step })
 		switch e.Kind {
 		case history.Entered:

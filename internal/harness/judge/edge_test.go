@@ -311,3 +311,21 @@ func TestPauseInASectionOnlyMeasures(t *testing.T) {
 		}
 	}).passes(t)
 }
+
+// Two goroutines run the same code. The write of one does not belong to the section of the other.
+func TestWriteBesideASection(t *testing.T) {
+	thorough(t)
+	s := judge.NewSearch(newJudge(t, func(p *sim.Process) {
+		var both sync.WaitGroup
+		for _, l := range []lease{{name: "-a", allowance: time.Second}, {name: "-b", allowance: time.Second / 2, writes: true}} {
+			both.Go(func() { l.work(p) })
+		}
+		both.Wait()
+	}, simtest.Accept("stale-write")), sim.Service())
+	if o := s.Measure(func() bool { return true }); o != nil {
+		t.Fatal(o.Report("here", nil))
+	}
+	if m := s.Coverage.Ledger.Least(aim.Measured); m == nil || m.Work != "data" || m.Rounded()/(10*time.Millisecond) != 40 {
+		t.Errorf("the least margin is %+v, and that of the write is 402ms", m)
+	}
+}

@@ -9,8 +9,8 @@ import (
 
 // A Caller tells apart the ways on which code gets to a call. The zero Caller is unknown.
 type Caller struct {
-	Stack     uint64 // a hash of the lines that lead to the call
-	Goroutine uint64 // a hash of the function at the root of its goroutine
+	Stack uint64 // a hash of the lines that lead to the call
+	Root  uint64 // a hash of the function at the root of its goroutine
 }
 
 // CallerOf returns the Caller of a stack. The library that speaks to the server does not count if other code has called it,

@@ -39,10 +39,11 @@ type Notes struct {
 
 // A Call says more about a history.Call. Its times are true time, or 0.
 type Call struct {
-	Caller   callsite.Caller
-	Answered int64 // when the client read the reply of another machine
-	GaveUp   int64 // when it stopped waiting for a reply
-	Commits  bool  // a store has committed writes for it
+	Caller    callsite.Caller
+	Goroutine string // the ID of that which has entered a section, or has written
+	Answered  int64  // when the client read the reply of another machine
+	GaveUp    int64  // when it stopped waiting for a reply
+	Commits   bool   // a store has committed writes for it
 }
 
 // Call returns what is known about the nth call.
@@ -64,6 +65,7 @@ func (n *Notes) call(nth int) *Call {
 }
 
 func (n *Notes) SetCaller(nth int, c callsite.Caller) { n.call(nth).Caller = c }
+func (n *Notes) SetGoroutine(nth int, id string)      { n.call(nth).Goroutine = id }
 func (n *Notes) Answer(nth int, at int64)             { n.call(nth).Answered = at }
 func (n *Notes) Commit(nth int)                       { n.call(nth).Commits = true }
 
