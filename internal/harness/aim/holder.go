@@ -45,7 +45,8 @@ func (e *edge) pauses(plain sighting) (list []hold) {
 		list = append(list, hold{kind: pauseAfterReply, calls: []Target{*entry}, at: entry.at()})
 	}
 	if entry == nil || plain.wrote > 0 || entry.at() > e.cut()+instant {
-		list = append(list, hold{kind: pauseAtCut, at: e.cut()})
+		// By then the holder has done what follows the reply at once, also if a delay of that is a latency off.
+		list = append(list, hold{kind: pauseAtCut, at: e.cut() + e.settling()})
 	}
 	if e.renewal != (callID{}) && entry == nil && plain.wrote == 0 {
 		return list // a section that is open goes on whatever the reply
@@ -101,7 +102,7 @@ func (e *edge) push(best *departure, plain sighting, h hold) {
 	h.windDown = max(0, outlasted.left-outlasted.resumed)
 	hasChoice := plain.left-h.at > h.windDown+instant && !outlasted.inside
 	if plain.wrote > 0 { // a section around them may end at any time, which a pause excuses
-		h.windDown, hasChoice = 2*e.scale, outlasted.wrote < outlasted.resumed
+		h.windDown, hasChoice = 2*e.scale, plain.wrote > h.at && outlasted.wrote < outlasted.resumed
 	}
 	atRequest := len(h.calls) > 0 && event.IsRequest(&h.calls[0].Call)
 	hadEntered := plain.wrote == 0 && 0 < outlasted.since && outlasted.since < outlasted.resumed
@@ -216,8 +217,10 @@ const (
 // delay tries a short hold, and if that takes from the margin, bisects for the longest that does.
 func (e *edge) delay(best *departure, h hold, short clock.Duration) effect {
 	base := best.sighting
+	// A delay takes the place of a segment's latency, so it moves the deadline by a little less than it moves the pause.
+	eased := base.eased(min(2*latency(&e.sc), e.precision()), e.settings.ShortestPause)
 	try := func(by clock.Duration) (sighting, effect) {
-		s := e.sight(base.with(h, by))
+		s := e.sight(eased.with(h, by))
 		switch {
 		case s.last() < base.last()+e.nudge()/2:
 			return s, noEffect

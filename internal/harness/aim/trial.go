@@ -93,6 +93,15 @@ func (t trial) unpaused() trial {
 	return t
 }
 
+// eased returns the trial with a pause that is shorter by some time, if it has one that can be.
+func (t trial) eased(by, shortest clock.Duration) trial {
+	t.holds = slices.Clone(t.holds)
+	if p := t.pause(); p != nil && p.by-by > shortest {
+		p.by -= by
+	}
+	return t
+}
+
 // heldUp adds up the holds of some sort.
 func (t trial) heldUp(counts func(hold) bool) (sum clock.Duration) {
 	for _, h := range t.holds {
@@ -198,6 +207,9 @@ func (e *edge) withHold(sc scenario.Scenario, t trial, h hold) (_ scenario.Scena
 			a.Nth = call.skip + 1
 		}
 		a.From += t.heldUp(func(other hold) bool { return other.moves && other.at < call.from && call.from > 0 })
+		if moved := t.heldUp(func(other hold) bool { return other.moves && other.at <= call.at() }); moved > 0 {
+			a.From = max(a.From, call.at()+moved-e.settling()) // other goroutines may make the same call meanwhile
+		}
 		at := call.at() + t.heldUp(func(other hold) bool { return other.at < h.at })
 		sc, ok = space.Admit(e.Space, sc, a, at)
 		if !ok {
