@@ -26,7 +26,9 @@ func measureReset(run runTest) error {
 	})
 	if err == nil {
 		alone, among := figures[0][0], figures[1][0]
-		printTable([][]string{{"processor ms for a run, 1 table", "100 tables", "ratio"}, cells([]float64{alone, among, among / alone})})
+		header := []string{"processor ms for a run, 1 table", "100 tables", "ratio"}
+		row := cells([]float64{alone, among, among / alone})
+		printTable([][]string{header, row})
 	}
 	return err
 }
