@@ -7,6 +7,7 @@ import (
 	"driftlock/internal/lock/simhook"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/world"
 
 	"github.com/jonboulle/clockwork"
@@ -36,8 +37,8 @@ func (d *core) Clock(p *world.Process) clockwork.Clock { return d.clock(p) }
 // Now reads the clock. It adds no event to the history, because the caller may hold a mutex and
 // must not wait for its turn.
 func (k clock) Now() time.Time {
-	_ = time.Now() // on a machine that counts as a poll, so time passes in a loop that waits for this clock
-	return k.timeOf(k.client.Reading(k.d.driver.Now()))
+	ticked := scheduler.Ticked(time.Now()) // on a machine that counts as a poll, so time passes in a loop that waits for this clock
+	return k.timeOf(k.client.Reading(k.d.driver.Now()) + ticked)
 }
 
 func (k clock) timeOf(reading int64) time.Time { return k.d.driver.timeOf(k.client, reading) }

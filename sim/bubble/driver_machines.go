@@ -32,6 +32,8 @@ type machineDriver struct {
 
 	commitDelay func(caller *world.Process, call int) time.Duration
 
+	watch func(*cluster.Client) supervision.Watcher
+
 	variables *variables.Set // that each program has for itself, or nil
 }
 
@@ -153,6 +155,7 @@ func (d *machineDriver) addMachines() {
 			Program:   d.programNumber(c),
 			LongTimer: d.longTimer(),
 			OnWakeup:  func(now int64) { d.w.Rules().Notes.AddWakeup(c.ID, now) },
+			Watcher:   d.watch(c),
 		}))
 	}
 }
@@ -187,19 +190,30 @@ func (d *machineDriver) runCode(now int64, next queue.Event) (ran bool) {
 }
 
 // step does the first that is possible of: a turn of the stages beforeGoroutines, a runnable
-// goroutine, another turn, and the timers of package time.
+// goroutine, another turn, the timers of package time, and a goroutine that is preempted.
 func (d *machineDriver) step(now int64, next queue.Event) bool {
 	d.abortOnError()
 	if d.runTurn(now, next, beforeGoroutines) {
 		return true
 	}
 	if d.fleet.Step() {
-		d.onStep()
-		d.settle()
-		d.abortOnError()
+		d.afterStep()
 		return true
 	}
-	return d.runTurn(now, next, anyStage) || precedes(sleeperWakes, now, next) && d.fleet.FireTimers()
+	if d.runTurn(now, next, anyStage) || precedes(sleeperWakes, now, next) && d.fleet.FireTimers() {
+		return true
+	}
+	if endsInstant := next.At > now || d.w.History.Closed; endsInstant && d.fleet.EndPreemption() {
+		d.afterStep()
+		return true
+	}
+	return false
+}
+
+func (d *machineDriver) afterStep() {
+	d.onStep()
+	d.settle()
+	d.abortOnError()
 }
 
 // beforeGoroutines lets what a goroutine has left to Later precede its next step, and all processes
@@ -230,6 +244,9 @@ func (d *machineDriver) IgnoresFailure() bool {
 
 // OnStep lets the watchdog see progress within a turn of the world's loop, and after its end.
 func (d *machineDriver) OnStep(f func()) { d.onStep = f }
+
+// Watch implements supervision.Supervisor.
+func (d *machineDriver) Watch(watch func(*cluster.Client) supervision.Watcher) { d.watch = watch }
 
 // Visit is called by the world to end the context of a process.
 func (d *machineDriver) Visit(p *world.Process, f func()) {

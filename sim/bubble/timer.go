@@ -4,6 +4,7 @@ import (
 	"container/heap"
 	"time"
 
+	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/machine"
 )
 
@@ -46,10 +47,14 @@ func (t *timer) Reset(d time.Duration) bool { return t.reset(d, 0) }
 
 func (t *timer) reset(d, period time.Duration) (pending bool) {
 	now := t.d.driver.Now()
+	from := t.client.Reading(now)
+	if d > 0 && t.p != nil {
+		from += scheduler.Ticks()
+	}
 	t.d.mu.Lock()
 	pending = t.stop()
 	t.period = period
-	t.set(now, machine.Later(t.client.Reading(now), d))
+	t.set(now, machine.Later(from, d))
 	nth := t.nth
 	t.d.mu.Unlock()
 	t.noteIfLong(d, nth)

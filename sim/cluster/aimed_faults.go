@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 
+	"driftlock/internal/model/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
@@ -35,9 +36,10 @@ func (c *Cluster) Inject(f scenario.Fault) {
 type messageRule struct {
 	network.Message
 	network.Rule
+	silences bool // its connection, for good
 }
 
-// Disturb delays or drops the client's next request to a server, or the reply to it.
+// Disturb delays or drops the client's next request to a server, or the reply to it, for the aimed fault that has struck last.
 func (c *Client) Disturb(server int, reply bool, rule network.Rule) {
 	m := network.Message{Client: c.ID, Node: server, Nth: c.sent[server] + 1, Reply: reply}
 	h := &c.cluster.History
@@ -46,7 +48,13 @@ func (c *Client) Disturb(server int, reply bool, rule network.Rule) {
 		rule.From, rule.To = rule.To, rule.From
 	}
 	h.Scenario.Network.Rules = append(slices.Clip(h.Scenario.Network.Rules), rule)
-	c.cluster.aimed = append(c.cluster.aimed, messageRule{m, rule})
+	silences := len(h.Strikes) > 0 && h.Strikes[len(h.Strikes)-1].Kind == fault.Silence
+	c.cluster.aimed = append(c.cluster.aimed, messageRule{m, rule, silences})
+}
+
+// silences reports whether a message is the one with which its connection goes silent for good.
+func (c *Cluster) silences(m network.Message) bool {
+	return slices.ContainsFunc(c.aimed, func(r messageRule) bool { return r.silences && r.Message == m })
 }
 
 // transmit returns what happens to a message that is sent now.

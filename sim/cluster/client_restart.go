@@ -86,14 +86,14 @@ func (c *Client) resetConnections() {
 }
 
 // heal ends the connections that a fault has silenced, as TCP's keepalive would in time. Otherwise code that waits
-// for a push could never recover.
+// for a push could never recover. Only a test that asks for it gets one that stays silent.
 func (c *Cluster) heal() {
 	for _, client := range c.Clients {
 		if client.Dead {
 			client.forgetConnections()
 		}
 		for _, s := range client.streams {
-			if s.cut {
+			if s.cut && !s.silent {
 				s.reset()
 			}
 		}

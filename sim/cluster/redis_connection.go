@@ -37,6 +37,7 @@ type Stream struct {
 	sent, heard int64  // when the last message arrives, in each direction
 	unanswered  uint32 // the number of the message that Serve has not answered, or 0
 	cut         bool
+	silent      bool // it is cut, and does not heal
 	wasReset    bool
 }
 
@@ -59,7 +60,9 @@ func (s *Stream) Send(data []byte, setup bool, text string) {
 		s.client.sent[s.server]++
 		m.nth = s.client.sent[s.server]
 	}
-	delivery := c.transmit(network.Message{Client: m.client, Node: m.server, Nth: m.nth})
+	sent := network.Message{Client: m.client, Node: m.server, Nth: m.nth}
+	delivery := c.transmit(sent)
+	s.silent = s.silent || c.silences(sent)
 	delivery.Lost = delivery.Lost || s.cut
 	s.cut = delivery.Lost || delivery.Refused
 	if !delivery.Refused {
@@ -92,6 +95,9 @@ func (s *Stream) Hangup() {
 // calls closed there.
 func (s *Stream) Close(closed func()) {
 	c := s.client.cluster
+	if s.silent { // no code could get rid of what the server keeps for it
+		s.cut, s.silent = false, false
+	}
 	if !s.cut { // otherwise the server is still to learn of it
 		s.client.streams = slices.DeleteFunc(s.client.streams, func(open *Stream) bool { return open == s })
 	}

@@ -13,6 +13,8 @@ import (
 // An Aimed fault waits for a call of a client's code, and strikes it once. Code takes no simulated time, so no fault
 // with a time alone could come between a reply and the next request. In a scenario with a calm time, it does not
 // strike unless it is over before that.
+//
+// The kinds "preempt" and "tick" wait for a place in the code: their Call is "clock" or "mutex", and their Key a function.
 type Aimed struct {
 	Kind AimedKind      `json:"kind"`
 	On   string         `json:"on"`            // a client's name
@@ -80,12 +82,29 @@ func (c *checker) aimed() {
 		within(c, "for", a.For, 0, MaxSpan)
 		within(c, "nth", a.Nth, 0, maxNth)
 		within(c, "key", len(a.Key), 0, maxKey)
-		if isCommand := a.Call == strings.ToUpper(a.Call); !isCommand && !slices.Contains(requests, a.Call) {
+		if c.Service == nil && (kind.InCode() || kind.Lasting != "") {
+			c.problem("kind", `%s needs "service"`, kind.Name)
+		}
+		if kind.InCode() {
+			c.point(&a, kind)
+		} else if isCommand := a.Call == strings.ToUpper(a.Call); !isCommand && !slices.Contains(requests, a.Call) {
 			c.oneOf("call", a.Call, slices.Concat(requests, localCalls))
 			if kind.Victim != fault.Caller {
 				c.problem("call", "%.40q: must be a Redis command or an HTTP method in upper case, or a call of a lock", a.Call)
 			}
 		}
+	}
+}
+
+// point checks a fault that waits for a place in the code.
+func (c *checker) point(a *Aimed, kind fault.AimedKind) {
+	calls := []string{fault.AtClock, fault.AtMutex}
+	if kind.Victim == fault.Readings {
+		calls = calls[:1]
+		c.fields(kind.Name, "", setField{"nth", a.Nth != 0})
+	}
+	if a.Call != "" {
+		c.oneOf("call", a.Call, calls)
 	}
 }
 
@@ -116,6 +135,21 @@ func (a *Aimed) Says() string {
 	if a.Call == CallSection {
 		sentence = cmp.Or(kind.InSection, sentence)
 	}
-	blanks := strings.NewReplacer("{client}", a.On, "{call}", call, "{for}", about(a.For), "{restart}", restart(a.For))
+	blanks := strings.NewReplacer(
+		"{client}", a.On, "{call}", call, "{place}", a.place(), "{for}", about(a.For), "{restart}", restart(a.For))
 	return blanks.Replace(sentence)
+}
+
+// place returns the end of a sentence about a fault in the code.
+func (a *Aimed) place() (text string) {
+	if a.Kind == fault.Preempt {
+		text = map[string]string{fault.AtClock: " after it read the clock", fault.AtMutex: " before it locked a mutex"}[a.Call]
+	}
+	switch {
+	case a.Site != "":
+		return text + " at " + a.Site
+	case a.Key != "":
+		return text + " in " + a.Key[strings.LastIndex(a.Key, "/")+1:]
+	}
+	return text
 }

@@ -190,6 +190,7 @@ func (c *check) conclude(source string) {
 	if err := c.search.Control(); err != nil {
 		c.t.Fatal(err)
 	}
+	c.search.Repeat()
 	if err := c.search.Coverage.Err(source); err != nil {
 		c.t.Fatal(err)
 	}

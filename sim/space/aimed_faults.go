@@ -13,7 +13,7 @@ import (
 // [Space.Pauses], lets a client that crashes stay down if the space allows that, and lengthens the run for the fault unless
 // its length is set. Ok is false if the space has no such faults, or if an edit would change the fault.
 func Admit(sp Space, sc scenario.Scenario, a scenario.Aimed, at clock.Duration) (_ scenario.Scenario, ok bool) {
-	if !sp.allowsAimed(a.Kind) {
+	if !sp.allowsAimed(a.Kind) || a.Kind == fault.Tick && !sp.mayTick(sc) {
 		return sc, false
 	}
 	if isPause(a.Kind) && sp.pauses != nil {
@@ -32,6 +32,9 @@ func Admit(sp Space, sc scenario.Scenario, a scenario.Aimed, at clock.Duration) 
 		}
 		added.For = sc.Lock.TTL
 	}
+	if a.Kind == fault.CrashReceiver && (onHost || sp.lacking(&with) > 0) {
+		return sc, false
+	}
 	with = sp.lengthen(with, at+added.For+sc.Lock.TTL)
 	faultsEnd := faultsEndOf(&with)
 	lasts := added.For > 0
@@ -44,8 +47,7 @@ func Admit(sp Space, sc scenario.Scenario, a scenario.Aimed, at clock.Duration) 
 
 // mustRestart reports whether a client that a scenario leaves down has to start again.
 func (sp *Space) mustRestart(sc *scenario.Scenario) bool {
-	isPromised := sp.allows(restartClass) && slices.Contains(sp.always, restartClass)
-	return sp.service && (isPromised || !hasSurvivor(sc))
+	return sp.service && (sp.allRestart() || sp.lacking(sc) > 0)
 }
 
 func isPause(k scenario.AimedKind) bool { return fault.Aimed(k).Like == fault.Pause }
@@ -59,6 +61,8 @@ func (sp *Space) allowsAimed(name scenario.AimedKind) bool {
 	kind := fault.Aimed(name)
 	isRuledOut := func(class string) bool { return slices.Contains(sp.without, class) }
 	switch {
+	case kind.Victim == fault.Receiver && sp.survivors == nil:
+		return false
 	case kind.Drops() && sp.loss != nil:
 		return *sp.loss > 0
 	case kind.Like == fault.Pause && sp.pauses != nil:
@@ -75,6 +79,11 @@ func (sp *Space) editsSpare(sc scenario.Scenario, a scenario.Aimed, at clock.Dur
 	}
 	sc = sc.Clone()
 	kind := fault.Aimed(a.Kind)
+	if kind.InCode() || kind.Victim == fault.Connection { // no ordinary fault is like it
+		sc.Aimed = append(sc.Aimed, a)
+		edited, _ := sp.edited(sc)
+		return slices.Contains(edited.Aimed, a)
+	}
 	if kind.Like == "" { // a late commit is like a late request
 		return sp.editsSpareMessage(sc, a)
 	}

@@ -17,7 +17,7 @@ import (
 func Contains(sp Space, sc, original scenario.Scenario) bool {
 	enough := len(sc.Nodes) >= sp.nodes[0] && len(sc.Clients)-len(sc.Hosts()) >= sp.clients[0]
 	return enough && sp.keepsLock(&sc.Lock, &original.Lock) && sp.keepsFaults(&sc, &original) &&
-		keepsCalmTime(&sc, &original) && sp.keepsEdits(sc, original)
+		sp.keepsCalmTime(&sc, &original) && sp.keepsEdits(sc, original)
 }
 
 // keeps reports whether a value is as it was, or is not set.
@@ -57,22 +57,22 @@ func noMore[T any](now, was []T, is func(T) bool) bool {
 	return len(now)-others(now) <= len(was)-others(was)
 }
 
-func keepsCalmTime(sc, original *scenario.Scenario) bool {
+func (sp *Space) keepsCalmTime(sc, original *scenario.Scenario) bool {
 	if sc.Service == nil || original.Service == nil {
 		return sc.Service == original.Service
 	}
 	// In a shorter run, correct code may not get its work done.
-	return *sc.Service == *original.Service && sc.Until == original.Until && disturbances(sc) <= disturbances(original)
+	return *sc.Service == *original.Service && sc.Until == original.Until && sp.disturbances(sc) <= sp.disturbances(original)
 }
 
 // disturbances counts what disturbs the calm time of a scenario. Only an edit can have drawn any.
-func disturbances(sc *scenario.Scenario) (n int) {
-	disturbs := []bool{!hasSurvivor(sc)}
+func (sp *Space) disturbances(sc *scenario.Scenario) (n int) {
+	var disturbs []bool
 	for i := range sc.Faults {
 		disturbs = append(disturbs, outlastsFaultPhase(sc, &sc.Faults[i]))
 	}
 	for _, a := range sc.Aimed {
-		disturbs = append(disturbs, a.Kind == scenario.CrashAfter && a.For == 0 && isHost(sc, a.On))
+		disturbs = append(disturbs, leavesDown(a) && isHost(sc, a.On))
 	}
 	for _, c := range sc.Network.Cuts {
 		disturbs = append(disturbs, c.For == 0 || int64(c.At+c.For) > sc.CalmFrom())
@@ -80,7 +80,7 @@ func disturbances(sc *scenario.Scenario) (n int) {
 	for _, c := range sc.Clients {
 		disturbs = append(disturbs, int64(c.Start) > sc.CalmFrom())
 	}
-	return len(slices.DeleteFunc(disturbs, func(b bool) bool { return !b }))
+	return sp.lacking(sc) + len(slices.DeleteFunc(disturbs, func(b bool) bool { return !b }))
 }
 
 // keepsEdits reports whether each field of a scenario is either as the edits would leave it, or as it was. The second

@@ -74,6 +74,9 @@ func Draw(sp Space, by Drawer) scenario.Scenario {
 	for i := len(d.sc.Clients) - len(sp.hosts); i < len(d.sc.Clients); i++ {
 		d.sc.Clients[i].Steps, d.sc.Clients[i].Repeat = nil, 0
 	}
+	if sp.service {
+		d.codeFaults()
+	}
 	for _, edit := range sp.edits {
 		edit(&d.sc)
 	}

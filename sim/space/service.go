@@ -18,11 +18,12 @@ import (
 //   - Clients start at drawn times. One that crashes may start again, or stay down while another goes on.
 //   - A client is shut down, and must return within a grace period: see [Space.ShutdownGrace].
 //   - Connections are reset, and servers answer LOADING, READONLY or OOM for a while.
+//   - Under "replay test", a goroutine is preempted, and the readings of a clock differ within one instant.
 //
 // All faults end, and a calm time follows: see [Space.Recovery]. After that, what the test has said with
 // p.Eventually must hold. It has one server and two or three clients, unless you set others.
 func Service() Space {
-	sp := Tame().ForWorkload().Nodes(1, 1).Clients(2, 3).Without(fault.Suspend)
+	sp := Tame().ForWorkload().Nodes(1, 1).Clients(2, 3).Without(fault.Suspend).Without(fault.Silence)
 	sp.name, sp.about = "service", "faults that end, and then a calm time in which a service must recover"
 	sp.service, sp.classes = true, slices.Concat(classNames, serviceNames)
 	return sp
@@ -60,6 +61,9 @@ var serviceClasses = []class{
 	{fault.ReadOnly, "servers take themselves for replicas", "nodes"},
 	{fault.OOM, "servers have no memory left", "nodes"},
 	{fault.LateCommit, "a database commits late", ""},
+	{fault.Preempt, "a goroutine is preempted", ""},
+	{fault.Tick, "readings of a clock differ within one instant", ""},
+	{fault.Silence, "one connection stays silent for good", ""},
 }
 
 var (
@@ -82,7 +86,9 @@ func (sp *Space) checkService() error {
 	own := slices.IndexFunc(sp.always, func(class string) bool { return slices.Contains(serviceNames, class) })
 	switch {
 	case sp.service:
-		return cmp.Or(checkSpan("a recovery", sp.recovery, 1), checkSpan("a grace period", sp.grace, 1))
+		return cmp.Or(checkSpan("a recovery", sp.recovery, 1), checkSpan("a grace period", sp.grace, 1), sp.checkSurvivors())
+	case sp.survivors != nil:
+		return errors.New("only sim.Service() has Survivors")
 	case own >= 0:
 		return fmt.Errorf("only sim.Service() has the class %q", sp.always[own])
 	case sp.recovery != nil || sp.grace != nil:
@@ -129,7 +135,7 @@ func (d *draft) restart(label string, after clock.Duration) clock.Duration {
 	if !d.sp.service || !d.sp.allows(restartClass) {
 		return 0
 	}
-	if slices.Contains(d.sp.always, restartClass) || d.happens(label+".restart", 5) {
+	if d.sp.allRestart() || d.happens(label+".restart", 5) {
 		return after
 	}
 	return 0
@@ -157,7 +163,7 @@ func (d *draft) keepData() {
 	}
 }
 
-// endFaults makes all faults end before the calm time, and spares a client if none would be left.
+// endFaults makes all faults end before the calm time, and spares clients if too few would be left.
 func (d *draft) endFaults() {
 	sc := &d.sc
 	for i := range sc.Faults {
@@ -173,10 +179,7 @@ func (d *draft) endFaults() {
 		}
 	}
 	sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return outlastsFaultPhase(sc, &f) })
-	if !hasSurvivor(sc) {
-		spared := d.client("survivor")
-		sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == spared && staysDown(&f) })
-	}
+	d.spareSurvivors()
 }
 
 // lingers returns how much longer than For a fault may keep its machine away.
@@ -195,16 +198,4 @@ func lingers(sc *scenario.Scenario, f *scenario.Fault) clock.Duration {
 // outlastsFaultPhase reports whether a fault reaches into the calm time, other than by a client that stays down.
 func outlastsFaultPhase(sc *scenario.Scenario, f *scenario.Fault) bool {
 	return int64(f.At+f.For+lingers(sc, f)) > sc.CalmFrom() || staysDown(f) && (isServer(sc, f.On) || isHost(sc, f.On))
-}
-
-func staysDown(f *scenario.Fault) bool { return fault.Of(f.Kind).Has(fault.EndsProgram) && f.For == 0 }
-
-// hasSurvivor reports whether some client runs for all of the calm time.
-func hasSurvivor(sc *scenario.Scenario) bool {
-	return slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool {
-		ended := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == c.Name && staysDown(&f) })
-		return !c.Host && !ended && !slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool {
-			return a.On == c.Name && a.Kind == scenario.CrashAfter && a.For == 0
-		})
-	})
 }

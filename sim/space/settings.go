@@ -27,7 +27,7 @@ func (sp *Space) settings() settings.Space {
 	return settings.Space{
 		IsService: sp.service, HasBuffer: sp.buffer != nil, HostsEnd: sp.hostsEnd(), ShortestPause: pauses.low, LongestPause: pauses.high,
 		HasTTL: sp.ttl != 0, HasRecovery: sp.recovery != nil, HasOffsets: sp.offset != nil, Skew: sp.skew,
-		Allows: sp.allows, AllowsAimed: sp.allowsAimed, Missing: sp.missing, Lengthen: sp.lengthen,
+		Survivors: *cmp.Or(sp.survivors, new(0)), Allows: sp.allows, AllowsAimed: sp.allowsAimed, Missing: sp.missing, Lengthen: sp.lengthen,
 	}
 }
 
@@ -53,8 +53,8 @@ func (sp *Space) missing(sc *scenario.Scenario) []string {
 			return true
 		case name == "fence", name == "exit": // they are about steps
 			return false
-		case name == fault.LateCommit:
-			return slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Kind == fault.LateCommit })
+		case fault.Aimed(name).Victim != 0:
+			return slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool { return string(a.Kind) == name })
 		case name == "alias":
 			return slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Alias != "" })
 		}

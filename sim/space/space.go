@@ -43,6 +43,8 @@ type Space struct {
 	service   bool     // see Service
 	durable   bool     // servers keep their data
 
+	survivors *int // how many clients must be up in the end; nil: not set
+
 	date time.Time // zero: the usual one
 
 	// What is nil is drawn.

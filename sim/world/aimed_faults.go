@@ -45,7 +45,7 @@ func (w *World) Aim(p *Process, server int, calls ...history.Call) (returned fun
 			case kind.Victim == fault.Server:
 				w.Inject(scenario.Fault{Kind: kind.Like, On: cmp.Or(n.Alias, n.Name), At: clock.Duration(w.Now), For: a.For})
 			default:
-				p.client.Disturb(i, kind.Victim == fault.Reply, network.Rule{Late: a.For, Drop: kind.Drops()})
+				p.client.Disturb(i, kind.Victim == fault.Reply, network.Rule{Late: a.For, Drop: a.For == 0})
 			}
 		}
 	})
@@ -57,6 +57,7 @@ func (w *World) Request(p *Process, to int, c history.Call, disturb func(scenari
 	c.At, c.ToPeer = w.Now, true
 	var returned func()
 	if to != p.client.ID {
+		w.crashReceiver(to, &c)
 		returned = w.aim(p, allServers, []history.Call{c}, disturb)
 	}
 	w.Note(&history.Event{
@@ -81,13 +82,15 @@ func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(s
 	for i := range w.calls.aims {
 		a := &w.calls.aims[i]
 		n := slices.IndexFunc(calls, func(c history.Call) bool { return w.waitsFor(a, p, &c) })
-		if n < 0 || a.kind.Victim == fault.Commit || a.skips(server) { // see delayCommit
+		if n < 0 || !a.kind.StrikesAsSent() || a.skips(server) {
 			continue
 		}
 		if a.struckAt < 0 {
 			w.noteStrike(i, &calls[n], w.calls.noteStack())
 		} else if server == allServers || a.awaited == 0 && a.kind.Victim == fault.Caller {
 			continue // it is not the same call to another server
+		} else if a.kind.Victim == fault.Connection {
+			continue // only one stays silent
 		}
 		if a.kind.Victim != fault.Caller {
 			disturb(a.Aimed)
@@ -96,6 +99,19 @@ func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(s
 		}
 	}
 	return returned
+}
+
+// crashReceiver crashes the client to which a request is about to go, if a fault waits for that.
+func (w *World) crashReceiver(to int, c *history.Call) {
+	for i := range w.calls.aims {
+		a, receiver := &w.calls.aims[i], w.Current(to)
+		waits := a.kind.Victim == fault.Receiver && a.struckAt < 0 && a.On == receiver.Conf.Name && w.isAwaited(a, c)
+		if waits && !a.skips(allServers) && !receiver.Dead {
+			w.noteStrike(i, c, w.calls.noteStack())
+			w.noteEnd(to, 0)
+			w.Inject(scenario.Fault{Kind: a.kind.Like, On: a.On, At: clock.Duration(w.Now)})
+		}
+	}
 }
 
 // delayCommit is told that a store is about to commit writes for the nth call of the history, which p has made. It
@@ -125,8 +141,14 @@ func (a *aim) skips(server int) bool {
 }
 
 func (w *World) waitsFor(a *aim, p *Process, c *history.Call) bool {
+	lacksVictim := a.kind.Victim == fault.Server && c.ToPeer || a.kind.Victim == fault.Connection && !event.IsMessage(c)
+	return a.On == p.Client() && !lacksVictim && w.isAwaited(a, c)
+}
+
+// isAwaited is waitsFor, whoever makes the call.
+func (w *World) isAwaited(a *aim, c *history.Call) bool {
 	matches := a.Call == c.Name || a.Call == "" && !event.IsLocal(c.Name) && !event.IsPing(c)
-	if a.kind.Victim == fault.Server && c.ToPeer || !matches || a.On != p.Client() || a.Key != "" && a.Key != c.Key || w.over.Load() {
+	if !matches || a.Key != "" && a.Key != c.Key || w.over.Load() {
 		return false
 	}
 	inTime := int64(a.From) <= w.Now && w.Now+int64(a.For) < w.Scenario.CalmFrom()
@@ -137,11 +159,15 @@ func (w *World) noteStrike(i int, c *history.Call, stack int) {
 	a := &w.calls.aims[i]
 	a.struckAt = w.Now
 	s := history.Strike{Aimed: a.Aimed, Index: i, Step: w.History.Len()}
-	s.Call, s.Key, s.From = c.Name, c.Key, clock.Duration(w.Now)
+	s.Call, s.Key, s.Site, s.From = c.Name, c.Key, c.Site, clock.Duration(w.Now)
 	w.History.Strikes, w.calls.ofStrikes = append(w.History.Strikes, s), append(w.calls.ofStrikes, stack)
-	if w.mode().Inspect {
-		w.calls.goroutines = append(w.calls.goroutines, Stacks(func(_, _ string) bool { return true }))
+	if !w.mode().Inspect || a.kind.InCode() || a.kind.Victim == fault.Commit { // that strikes in the store's goroutine
+		return
 	}
+	if w.calls.goroutines == nil {
+		w.calls.goroutines = map[int][]string{}
+	}
+	w.calls.goroutines[len(w.History.Strikes)-1] = Stacks(func(_, _ string) bool { return true })
 }
 
 // strike does what happens to the machine before a call, and returns what comes after it, or nil.
@@ -184,7 +210,7 @@ func (w *World) isWriting(c *cluster.Client) bool {
 // stop pauses or crashes the machine of the calling process, and returns when it runs again.
 func (w *World) stop(p *Process, kind string, lasts clock.Duration) {
 	f := scenario.Fault{Kind: kind, On: p.Client(), At: clock.Duration(w.Now), For: lasts}
-	if kind == fault.Pause && w.isWriting(p.client) { // another goroutine is, so the pause lets that write go first
+	if kind == fault.Pause && (w.isWriting(p.client) || w.isPreempted(p.client)) { // the pause lets that other goroutine go first
 		f.At += moment
 	}
 	w.Inject(f)

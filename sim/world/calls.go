@@ -23,7 +23,7 @@ type callLog struct {
 	lines              []string
 	callers            []callsite.Caller
 
-	goroutines [][]string // in a run for a report: the stack traces at each strike
+	goroutines map[int][]string // in a run for a report: the stack traces at a strike, by its number
 }
 
 func (l *callLog) reset(sc *scenario.Scenario) {
@@ -64,9 +64,9 @@ func (l *callLog) locate(h *history.History, notes *rules.Notes) {
 			h.Strikes[i].Site = l.lines[n]
 		}
 	}
-	for i, stacks := range l.goroutines {
-		if s := &h.Strikes[i]; fault.Aimed(s.Kind).Victim != fault.Commit { // that strikes in the store's goroutine
-			s.Site = callsite.Line(callsite.OfRequest(stacks))
+	for i := range h.Strikes {
+		if stacks := l.goroutines[i]; stacks != nil {
+			h.Strikes[i].Site = callsite.Line(callsite.OfRequest(stacks))
 		}
 	}
 }

@@ -49,6 +49,13 @@ func (w *World) inspect(clients ...*cluster.Client) {
 	}
 }
 
+// noteKilled tells the judge where a program waits that is about to be killed, so that a test can accept that hang.
+func (w *World) noteKilled(c *cluster.Client) {
+	if driver, onMachines := w.driver.(supervisor); onMachines && w.rules.Notes != nil && !c.Conf.Host {
+		w.rules.Notes.AddKilled(w.Now, driver.Stacks(c))
+	}
+}
+
 // life says when a key expires.
 func life(expires, wall int64) string {
 	if expires >= node.Forever {

@@ -180,6 +180,9 @@ func (r *Runner) newWorld() *World {
 	w.tokens, w.databases = map[string]uint64{}, map[string]int{}
 	w.driver = r.opts.driver(w)
 	w.calls = callLog{recorded: !r.Steps(), numbers: map[callsite.Stack]int{}}
+	if driver, ok := w.driver.(supervisor); ok {
+		driver.Watch(w.watch)
+	}
 	_, onCoroutines := w.driver.(*coroutines)
 	w.watchdog.patience = r.opts.patience
 	w.watchdog.sleepIsReal = onCoroutines && !r.Steps()

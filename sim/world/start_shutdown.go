@@ -117,6 +117,7 @@ func (w *World) shutDown(c *cluster.Client, restart clock.Duration) {
 	w.Schedule(w.Now+int64(w.Scenario.Service.Shutdown), func() {
 		if !c.Dead && !w.over.Load() {
 			w.inspect(c)
+			w.noteKilled(c)
 			w.exit(c, history.Event{Kind: history.Killed})
 		}
 	})

@@ -31,6 +31,9 @@ type Lab interface {
 	// Try runs a scenario. The Lab keeps the first failure.
 	Try(scenario.Scenario) *Run
 
+	// Survey is Try, with the visits of the code in its notes.
+	Survey(scenario.Scenario) *Run
+
 	// Probe runs a scenario that correct code need not withstand. Its failure counts only if that can't be taken back, as
 	// after t.Errorf.
 	Probe(scenario.Scenario) *Run
@@ -68,6 +71,7 @@ type Run struct {
 type Config struct {
 	Space      space.Space
 	Rules      *rules.Rules
+	OnMachines bool // goroutines can be preempted, and clocks tick
 	OnlyMargin bool // measure the drift margin, and aim no other fault
 }
 
@@ -116,8 +120,10 @@ const (
 	callsTogether               // the calls of clients that start together
 	callsInTurns                // the same with rivals that come later
 	callersTogether             // calls that differ from those only in their callers
+	ownPlaces                   // preemptions in the user's code
 	clockSteps
 	callsAfterFaults // calls that only a fault brings to light
+	otherPlaces      // preemptions in dependencies
 	otherCallers     // all else that differs only in its callers
 	margins
 	edges // other faults at the edge of a lease

@@ -1,6 +1,7 @@
 package aim
 
 import (
+	"cmp"
 	"slices"
 
 	"driftlock/clock"
@@ -111,12 +112,21 @@ func (s *Search) planFaults(target *strike, t tier) {
 		e := target.about
 		e.Fault = kind.Name
 		if !afterCheck && !s.settings.AllowsAimed(scenario.AimedKind(kind.Name)) {
-			s.add(&e).end(RuledOut)
+			s.ruleOut(&e, kind)
 			continue
 		}
 		s.plan(&e, priority{t, rank}, func() Reason { return s.strike(&e, target, kind) })
 		s.accepted++
 		s.applyCap()
+	}
+}
+
+// ruleOut ends an entry whose fault the space lacks.
+func (s *Search) ruleOut(e *Entry, kind fault.AimedKind) {
+	if isAsked := kind.Victim == fault.Receiver && s.settings.Survivors > 0; kind.Lasting == "" || isAsked {
+		s.add(e).end(RuledOut)
+	} else {
+		s.add(e).end(NotAsked)
 	}
 }
 
@@ -144,6 +154,13 @@ func (s *Search) fits(kind fault.AimedKind, t *strike) bool {
 	switch {
 	case !event.IsRequest(&t.Call):
 		return kind.Like == fault.Crash
+	case kind.Victim == fault.Connection:
+		isSilent := func(a scenario.Aimed) bool { return a.Kind == fault.Silence }
+		return s.settings.IsService && event.IsMessage(&t.Call) && !slices.ContainsFunc(t.in.Aimed, isSilent)
+	case kind.Victim == fault.Receiver:
+		const smallestQuorum = 2
+		clients := len(t.in.Clients) - len(t.in.Hosts())
+		return s.settings.IsService && t.receiver != nil && clients > cmp.Or(s.settings.Survivors, smallestQuorum)
 	case kind.Victim == fault.Commit:
 		return t.commits && rules.Recovery.In(&t.in)
 	case kind.Lengths == fault.Tolerated:

@@ -77,6 +77,7 @@ func (s *Search) runCalmly() {
 		}
 		if r != nil && !s.OnlyMargin && i == 0 {
 			s.planSteps(r)
+			s.planPlaces(r.Scenario)
 		}
 		r = s.calmRun(func() scenario.Scenario { return s.inTurns(clocks) }, false)
 		if r != nil && rules.LateRivals.In(&r.Scenario) {

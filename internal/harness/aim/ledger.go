@@ -19,7 +19,7 @@ type Entry struct {
 
 	State  State
 	Reason Reason // why it was skipped
-	Struck int    // of a Call: the runs in which the fault has struck it
+	Struck int    // of a Call or a Place: the runs in which the fault has struck it
 
 	// Margin is that of measured Work. If it was skipped, there may be one that is known to be too large.
 	Margin *Margin
@@ -31,6 +31,7 @@ type Subject uint8
 const (
 	Call    Subject = iota + 1 // one fault at one call of one run
 	Machine                    // one fault of a machine
+	Place                      // one fault at a place in the code
 	Work                       // the drift margin of marked work, after its grant or a renewal
 )
 
@@ -61,6 +62,7 @@ const (
 	OutOfTime
 	Capped   // there are too many entries, and the others promise more
 	RuledOut // the space has no such fault
+	NotAsked // it lasts into the calm time, and the test has not asked for that
 	NoRoom   // it has, but its length or an edit keeps the fault from this call
 	Missed   // the call did not come again
 	TooDeep  // the call shows up only after as many aimed faults as a run may have

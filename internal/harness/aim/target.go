@@ -6,6 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -17,14 +18,30 @@ type Target struct {
 	in   scenario.Scenario
 	from clock.Duration // from then on, it is the first call of its client with that name and key
 	skip int            // but for so many of the same instant
+
+	receiver *Target // the same call among those of all clients to one other; nil: it goes to a server or a host
 }
 
 // NewTarget returns the nth call of the run of a scenario.
 func NewTarget(sc scenario.Scenario, h *history.History, n int) Target {
+	call := &h.Calls[n]
+	t := targetAmong(sc, h, n, func(c *history.Call) bool { return c.Client == call.Client })
+	if call.ToPeer && !event.Callee(h, call).Host {
+		receiver := event.Callee(h, call)
+		t.receiver = new(targetAmong(sc, h, n, func(c *history.Call) bool {
+			return c.ToPeer && event.Callee(h, c) == receiver && !event.StaysOnMachine(h, c)
+		}))
+		t.receiver.Client = slices.IndexFunc(sc.Clients, func(c scenario.Client) bool { return c.Name == receiver.Name })
+	}
+	return t
+}
+
+// targetAmong returns the nth call for a fault that waits for some of the calls.
+func targetAmong(sc scenario.Scenario, h *history.History, n int, counts func(*history.Call) bool) Target {
 	t := Target{in: sc, Call: h.Calls[n]}
 	for _, c := range h.Calls[:n] {
 		switch {
-		case c.Client != t.Client || c.Name != t.Name || c.Key != t.Key:
+		case !counts(&c) || c.Name != t.Name || c.Key != t.Key:
 		case c.At < t.At:
 			t.from = max(t.from, clock.Duration(c.At+t.At+1)/2) // halfway, so that shrinking may shift both
 		case c.Step != t.Step && h.Event(c.Step).Node == h.Event(t.Step).Node && event.IsMessage(&c):
@@ -40,6 +57,9 @@ func (t *Target) at() clock.Duration { return clock.Duration(t.At) }
 
 // Aim returns a fault that strikes the target.
 func (t *Target) Aim(kind scenario.AimedKind, lasts clock.Duration) scenario.Aimed {
+	if fault.Aimed(kind).Victim == fault.Receiver && t.receiver != nil {
+		t = t.receiver
+	}
 	a := scenario.Aimed{Kind: kind, On: t.in.Clients[t.Client].Name, Call: t.Name, Key: t.Key, From: t.from, For: lasts}
 	if t.skip > 0 {
 		a.Nth = t.skip + 1

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
+	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -16,6 +16,7 @@ import (
 
 // dropAccepted takes the failures out of a run that the test has accepted, and notes which those were.
 func (j *Judge) dropAccepted(o *Outcome) {
+	j.dropHangs(o)
 	for o.Failure == Violated || o.Failure == Fatal {
 		n := j.acceptedAs(o)
 		if n < 0 {
@@ -27,25 +28,73 @@ func (j *Judge) dropAccepted(o *Outcome) {
 				return other.Invariant == v.Invariant && other.Key == v.Key
 			})
 		}
-		if o.Failure, o.Violation, o.Panic = None, nil, nil; !o.Blamed.OK() {
-			o.Failure, o.Violation = Violated, new(o.Blamed.Worst())
-		}
+		o.judgeTheRest()
 	}
 }
 
-// acceptedAs returns the number of the first known failure that a run's is, or -1. The experiments for a cause accept no
-// failure by its cause.
-func (j *Judge) acceptedAs(o *Outcome) int {
-	cause := sync.OnceValue(func() string {
-		sp := cmp.Or(j.space, new(space.Space))
-		return j.causes(o, *sp).Cause()
-	})
-	return slices.IndexFunc(j.rules.Accepted, func(known rules.Accepted) bool {
-		if !o.isNamed(known.Name) || len(known.Cause) > 0 && j.explaining {
-			return false
+// judgeTheRest forgets how a run has failed, and lets it fail by the violations that are left.
+func (o *Outcome) judgeTheRest() {
+	o.Failure, o.Violation, o.Panic, o.Err = None, nil, nil, nil
+	if !o.Blamed.OK() {
+		o.Failure, o.Violation = Violated, new(o.Blamed.Worst())
+	}
+}
+
+// dropHangs is for a run whose processes all hang in accepted functions. The checks that fail in it go with them.
+func (j *Judge) dropHangs(o *Outcome) {
+	var numbers []int
+	for _, hang := range o.hangs() {
+		n := slices.IndexFunc(j.rules.Accepted, func(known rules.Accepted) bool { return hang.WaitsIn(known.Name) && j.hasCause(o, known) })
+		if n < 0 {
+			return
 		}
-		return !slices.ContainsFunc(known.Cause, func(part string) bool { return !strings.Contains(cause(), part) })
-	})
+		numbers = append(numbers, n)
+	}
+	if len(numbers) == 0 {
+		return
+	}
+	o.accepted = append(o.accepted, numbers...)
+	o.Blamed.Violations = slices.DeleteFunc(slices.Clone(o.Blamed.Violations), followsFromHang)
+	o.notes.Killed = nil
+	o.judgeTheRest()
+}
+
+func followsFromHang(v verdict.Violation) bool {
+	return v.Invariant == scenario.NoRecovery || v.Invariant == scenario.StuckShutdown
+}
+
+// hangs returns the processes that a run has failed by, because they did not return at its end or at a shutdown.
+func (o *Outcome) hangs() (hangs []callsite.Hang) {
+	if o.Failure == NeverEnds {
+		hangs = callsite.Hangs(o.stacks().Traces)
+	}
+	if o.Failure != NeverEnds && (o.Violation == nil || !followsFromHang(*o.Violation)) {
+		return nil
+	}
+	for _, v := range o.Blamed.Violations {
+		if v.Invariant == scenario.StuckShutdown {
+			hangs = append(hangs, callsite.Hangs(o.notes.Killed[v.At])...)
+		}
+	}
+	return hangs
+}
+
+// acceptedAs returns the number of the first known failure that a run's is, or -1.
+func (j *Judge) acceptedAs(o *Outcome) int {
+	o.cause = "" // it was that of another failure
+	return slices.IndexFunc(j.rules.Accepted, func(known rules.Accepted) bool { return o.isNamed(known.Name) && j.hasCause(o, known) })
+}
+
+// hasCause reports whether the failure of a run has the cause of a known one. The experiments for a cause accept no
+// failure by its cause.
+func (j *Judge) hasCause(o *Outcome, known rules.Accepted) bool {
+	if len(known.Cause) == 0 || j.explaining {
+		return len(known.Cause) == 0
+	}
+	if o.cause == "" {
+		o.cause = j.causes(o, *cmp.Or(j.space, new(space.Space))).Cause()
+	}
+	return !slices.ContainsFunc(known.Cause, func(part string) bool { return !strings.Contains(o.cause, part) })
 }
 
 // isNamed reports whether a name is that of a failure's invariant or check, or a part of its message of p.Fatalf.

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"driftlock/clock"
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
@@ -46,6 +48,24 @@ func advice(o *Outcome, needsFault bool) string {
 			"the key may have expired before the reply is read"
 	case v.Invariant == scenario.StaleWrite && !event.ByHandler(e):
 		return leaseAdvice(o, v, e.Client)
+	}
+	return ""
+}
+
+// deadlineAdvice names the call that was still waiting on a silent connection when the run failed.
+func deadlineAdvice(o *Outcome) string {
+	h := o.History
+	for _, s := range h.Strikes {
+		n := slices.IndexFunc(h.Calls, func(c history.Call) bool {
+			return c.Step > s.Step && c.Name == s.Call && c.Key == s.Key && h.Scenario.Clients[c.Client].Name == s.On
+		})
+		if s.Kind != fault.Silence || n < 0 {
+			continue
+		}
+		if gaveUp := o.notes.Call(n).GaveUp; gaveUp == 0 || gaveUp >= min(o.at(), int64(o.Scenario.Until)) {
+			return fmt.Sprintf("give the call %.60q%s a deadline: it has none, and was still waiting for its reply after %s",
+				h.Calls[n].Text, clauseIf(s.Site != "", " at "+s.Site), scenario.Span(roundDown(min(clock.Duration(o.at()), o.Scenario.Until)-s.From)))
+		}
 	}
 	return ""
 }

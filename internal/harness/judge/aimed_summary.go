@@ -4,18 +4,24 @@ import (
 	"slices"
 
 	"driftlock/internal/harness/aim"
+	"driftlock/internal/model/fault"
 )
 
 // This file says what the ledger has about aimed faults.
 
 // aimedCoverage is what a summary says about those that were tried.
 func (c *Coverage) aimedCoverage() (r remarks) {
-	calls, faults := map[int]bool{}, 0
+	calls, faults, places := map[int]bool{}, 0, 0
 	for _, e := range c.Ledger.Where(func(e *aim.Entry) bool { return e.Struck > 0 }) {
+		if e.Subject == aim.Place {
+			places++
+			continue
+		}
 		calls[e.Call] = true
 		faults += e.Struck
 	}
 	r.addIf(faults > 0, "%d distinct calls met %d aimed faults", len(calls), faults)
+	r.addIf(places > 0, "a goroutine was preempted at %d places", places)
 	return r
 }
 
@@ -27,19 +33,19 @@ var whyNotAimed = []struct {
 	{aim.OutOfTime, "for lack of time (raise -timeout, or set -rapid.checks)"},
 	{aim.Capped, "the least promising, which are beyond the search's limit"},
 	{aim.NoRoom, "for which the space's length or edits leave no room"},
-	{aim.Missed, "because the call did not come again"},
+	{aim.Missed, "because the code did not get there again"},
 }
 
 // skippedFaults is what a summary says about the others.
 func (c *Coverage) skippedFaults() (r remarks) {
-	faults := c.Ledger.Where(func(e *aim.Entry) bool { return e.Subject != aim.Work && e.Fault != "" })
+	faults := c.Ledger.Where(func(e *aim.Entry) bool { return e.Subject != aim.Work && e.Fault != "" && e.Reason != aim.NotAsked })
 	skipped := func(why aim.Reason) []*aim.Entry {
 		return c.Ledger.Where(func(e *aim.Entry) bool { return e.Subject != aim.Work && e.Reason == why })
 	}
 	name := func(e *aim.Entry) string { return e.Name }
 	for _, why := range whyNotAimed {
 		left := skipped(why.Reason)
-		if len(left) > 0 && left[0].Fault == "" {
+		if len(left) > 0 && left[0].Fault == "" && left[0].Subject == aim.Call {
 			r.addIf(true, "aimed faults %s", why.text)
 		} else {
 			r.addIf(len(left) > 0, "%d of %d aimed faults, %s: at %s", len(left), len(faults), why.text, some(distinct(left, name)))
@@ -48,7 +54,7 @@ func (c *Coverage) skippedFaults() (r remarks) {
 	deep, ruledOut := distinct(skipped(aim.TooDeep), name), distinct(skipped(aim.RuledOut), func(e *aim.Entry) string { return e.Fault })
 	r.addIf(len(deep) > 0, "aimed faults at calls that only %d others bring to light: %s", aim.MaxDepth, some(deep))
 	r.addIf(len(ruledOut) > 0, "aimed faults that the space rules out: %s", some(ruledOut))
-	return r
+	return append(r, distinct(skipped(aim.NotAsked), func(e *aim.Entry) string { return fault.Aimed(e.Fault).Lasting })...)
 }
 
 // distinct returns something of each entry, once.

@@ -30,6 +30,7 @@ type Coverage struct {
 	settings     *settings.Space // nil without a Search
 	aimedRuns    int
 	usesLock     bool // the code has called p.Lock
+	differsAt    int  // the step at which two runs of one scenario did; 0: none
 	lacksControl bool // the test should have had one, but its lock is not in Redis
 	withstood    bool // faults that are too much for a lock were left out
 

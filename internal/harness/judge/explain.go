@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 
+	"driftlock/internal/model/fault"
 	"driftlock/sim/explain"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -23,7 +24,7 @@ func (j *Judge) explain(o *Outcome, sp space.Space) *explain.Explanation {
 	if o.Failure != Exited {
 		why.Prevention = j.setters(o)
 	}
-	if text := cmp.Or(j.marginAdvice(o), advice(o, len(why.Causes) > 0)); text != "" {
+	if text := cmp.Or(j.marginAdvice(o), deadlineAdvice(o), advice(o, len(why.Causes) > 0)); text != "" {
 		why.Advice = []string{text}
 	}
 	return why
@@ -71,7 +72,7 @@ func (o *Outcome) located() scenario.Scenario {
 	sc := o.Scenario.Clone()
 	for _, s := range o.History.Strikes {
 		sc.Aimed[s.Index].Site = s.Site
-		if sc.Aimed[s.Index].Call == "" {
+		if sc.Aimed[s.Index].Call == "" && !fault.Aimed(s.Kind).InCode() {
 			sc.Aimed[s.Index].Call, sc.Aimed[s.Index].Key = s.Call, s.Key
 		}
 	}

@@ -91,6 +91,9 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 		}
 		story.Explanation(&b, why)
 	}
+	if hangs := o.hangs(); len(hangs) > 0 {
+		story.Para(&b, "Known:   ", fmt.Sprintf("to search on past this hang, pass the option simtest.Accept(%q)", hangs[0].Function()))
+	}
 	o.writeFinalState(&b)
 	o.writeStoreCalls(&b)
 	o.writeLastLines(&b)
@@ -219,14 +222,16 @@ func notRepeatable(step int) string {
 	if step > 0 {
 		text += fmt.Sprintf(" from step %d on", step)
 	}
-	text += ", so the failure can't be shrunk or repeated. "
+	return text + ", so the failure can't be shrunk or repeated. " + whyRunsDiffer()
+}
+
+func whyRunsDiffer() string {
 	if hooks.Enabled() {
-		return text + "The code depends on something else than the run: on what an earlier run has left in a package " +
+		return "The code depends on something else than the run: on what an earlier run has left in a package " +
 			"variable, a map with pointer keys, a file, or a goroutine outside the run. " +
 			"Pass the option simtest.OwnVariables(), and keep the test's own state in p.Shared."
 	}
-	return text +
-		"The code depends on something else than the run: on math/rand, the order of a map, " +
+	return "The code depends on something else than the run: on math/rand, the order of a map, " +
 		"a select with several cases that are ready, or on what an earlier run has left in a variable outside it. " +
 		"In a test that calls t.Parallel, crypto/rand differs too. " +
 		`Run the test with "go tool replay test", or use p.Rand; and keep state in p.Shared.`

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -51,8 +52,12 @@ func (j *Judge) WhyNoFix(o *Outcome) (why string, err error) {
 
 func missedCall(o *Outcome) string {
 	for i, a := range o.Scenario.Aimed {
-		if !slices.ContainsFunc(o.History.Strikes, func(s history.Strike) bool { return s.Index == i }) {
+		switch {
+		case slices.ContainsFunc(o.History.Strikes, func(s history.Strike) bool { return s.Index == i }):
+		case !fault.Aimed(a.Kind).InCode():
 			return a.On + " no longer makes the call that its fault waits for"
+		case a.Key != "":
+			return a.On + " no longer gets to the place in " + a.Key + " that its fault waits for"
 		}
 	}
 	return ""

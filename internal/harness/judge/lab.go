@@ -5,6 +5,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
+	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -32,7 +33,7 @@ func (s *Search) aim(goOn func() bool, onlyMargin bool) *Outcome {
 		return nil
 	}
 	l := &lab{Search: s, goOn: goOn}
-	s.aimed = aim.New(l, aim.Config{Space: *s.space, Rules: &s.rules, OnlyMargin: onlyMargin})
+	s.aimed = aim.New(l, aim.Config{Space: *s.space, Rules: &s.rules, OnMachines: hooks.Enabled(), OnlyMargin: onlyMargin})
 	s.Coverage.Ledger = &s.aimed.Ledger
 	s.aimed.Run()
 	return l.failed
@@ -49,6 +50,12 @@ func (l *lab) Calm(draw func() scenario.Scenario, together bool) *aim.Run {
 }
 
 func (l *lab) Try(sc scenario.Scenario) *aim.Run { return l.note(l.Judge.Judge(sc, Aimed).Final, true) }
+
+func (l *lab) Survey(sc scenario.Scenario) *aim.Run {
+	l.mode.Survey = true
+	defer func() { l.mode.Survey = false }()
+	return l.Try(sc)
+}
 
 func (l *lab) Probe(sc scenario.Scenario) *aim.Run {
 	o := l.Judge.Try(sc)

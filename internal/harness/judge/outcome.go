@@ -51,6 +51,7 @@ type Outcome struct {
 	notes        rules.Notes
 	ownVariables bool          // its programs had them
 	accepted     []int         // the known failures that it has had, by their number
+	cause        string        // of its failure, once that was needed to accept it
 	slow         *slowRecovery // nil, unless it has passed only with its longer calm time
 	short        *Outcome      // of a run that has not recovered in the longest calm time: the same with the usual one
 

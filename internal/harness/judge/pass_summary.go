@@ -97,6 +97,8 @@ func (c *Coverage) warnings() (r remarks) {
 		r.addIf(true, "The check %q was not judged in %d runs, because it had not returned when they ended.",
 			check, c.unjudged[check])
 	}
+	r.addIf(c.differsAt > 0, "Two runs of one scenario differed from step %d on, so a failure might not be repeatable. %s",
+		c.differsAt, whyRunsDiffer())
 	for n, known := range c.rules.Accepted {
 		r.addIf(c.accepted[n] == 0, "The failure of %s did not occur. If it is fixed, remove the option.", describe(known))
 	}
@@ -176,9 +178,9 @@ func (c *Coverage) notTried() (r remarks) {
 	r = append(r, c.timers.unfired(c.isIdle())...)
 	r.addIf(c.settings != nil && c.service && !c.settings.Allows(fault.Suspend),
 		`suspends, during which the monotonic clock stops (With("suspend"))`)
-	r.addIf(c.code && c.service && hooks.Enabled(), "switches between goroutines at a mutex inside a dependency")
 	r.addIf(c.code && c.mayLock() && !c.rules.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
 	r.addIf(c.code && !hooks.Enabled(), `package time did not drift (it does under "go tool replay test")`)
+	r.addIf(c.code && c.service && !hooks.Enabled(), `preemptions, and readings that differ within one instant (they too need "replay test")`)
 	r.addIf(c.withstood && c.mayLock() && c.usedRedis > 0, "faults that no lock withstands, such as a server that loses live keys")
 	r.addIf(c.withstood && !c.mayLock() && c.commands > 0, "a server that loses keys and is back at once")
 	r.addIf(len(c.rules.Allowed) > 0, "commands that are not simulated: %s", strings.Join(c.rules.Allowed, ", "))

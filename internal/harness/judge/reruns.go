@@ -78,6 +78,9 @@ func (j *Judge) tryPatiently(sc scenario.Scenario, scope Scope) Ruling {
 	if scope == AsItIs {
 		return j.untilWarm(r)
 	}
+	if placed, ok := withPlacedPreemptions(r.Final); ok {
+		r.Final = j.tryFairly(placed, scope).Final
+	}
 	r.Final = j.awaitRecovery(r.Final, func(sc scenario.Scenario) *Outcome { return j.tryFairly(sc, scope).Final })
 	return r
 }

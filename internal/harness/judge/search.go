@@ -16,8 +16,9 @@ type Search struct {
 	*Judge
 	Coverage Coverage // of the scenarios that have passed
 
-	ttls     []time.Duration // that the code has used so far
-	usesLock bool            // the code has used p.Lock so far
+	ttls     []time.Duration    // that the code has used so far
+	usesLock bool               // the code has used p.Lock so far
+	passed   *scenario.Scenario // the last random one
 }
 
 const maxTTLs = 8 // how many are taken into account
@@ -49,6 +50,7 @@ func (s *Search) Seed(seed uint64) *Outcome {
 	switch o := s.judgeFitted(func() scenario.Scenario { return s.draw(space.Seeded(seed)) }, Drawn); {
 	case !o.Failed():
 		s.Coverage.Add(s.Judge, o)
+		s.passed = new(o.Scenario)
 		if s.aimed != nil {
 			s.aimed.See(o.run())
 		}

@@ -113,6 +113,7 @@ func (j *Judge) shrunk(ctx context.Context, sp space.Space, o *Outcome) *Outcome
 			o = again.inPlaceOf(o)
 		}
 	}
+	o = j.withPlacedTicks(ctx, o)
 	for _, sc := range stepsForFreezes(o.Scenario) {
 		if j.code && sc.Check() == nil && space.Contains(sp, sc, o.Scenario) && settings.Of(sp).Allows(fault.Step) {
 			if stepped := j.Inspect(sc); o.Like(stepped) && !stepped.HasMismatchedTTL() {

@@ -3,7 +3,7 @@ package fault
 import "slices"
 
 // This file has the table of the faults that wait for a call. A new kind needs a row. What it does belongs in
-// sim/world/aimed_faults.go, unless its traits already say that.
+// sim/world/aimed_faults.go or points.go, unless its traits already say that.
 
 // The kinds of scenario.Aimed, as scenario files spell them.
 const (
@@ -16,18 +16,32 @@ const (
 	LostReply        = "lost-reply"
 	LateReply        = "late-reply"
 	ErrorReply       = "error-reply"
-	LateCommit       = "late-commit" // also the class of a space
+	LateCommit       = "late-commit" // also the class of a space, as are the next three
+	Preempt          = "preempt"
+	Tick             = "tick"
+	Silence          = "silence"
+	CrashReceiver    = "crash-receiver"
+)
+
+// These are the calls for which a fault in the code waits.
+const (
+	AtClock = "clock"
+	AtMutex = "mutex"
 )
 
 // A Victim is what an aimed fault happens to.
 type Victim uint8
 
 const (
-	Caller  Victim = iota + 1 // the machine that makes the call
-	Request                   // its message
-	Reply                     // the message that answers it
-	Server                    // the Redis server that it goes to
-	Commit                    // the commit that a store makes for it
+	Caller     Victim = iota + 1 // the machine that makes the call
+	Request                      // its message
+	Reply                        // the message that answers it
+	Server                       // the Redis server that it goes to
+	Commit                       // the commit that a store makes for it
+	Connection                   // that carries it
+	Receiver                     // the client that it goes to. The fault is on that one, and waits for a call of any other
+	Goroutine                    // that reads the clock or locks a mutex
+	Readings                     // of the clock
 )
 
 // A Moment is when a fault strikes the Caller.
@@ -65,13 +79,16 @@ type AimedKind struct {
 	// Classes are those of a space that have such faults. It needs one of them, and none may be ruled out.
 	Classes []string
 
-	// Says is what the fault did, with {client}, {call}, {for} and {restart}. InSection takes its place for a section.
+	// Says is what the fault did, with {client}, {call}, {place}, {for} and {restart}. InSection takes its place for a section.
 	Says, InSection string
 
 	// Rank orders the search, with the likeliest cause first. PeerRank does for requests between machines. With 0, the
 	// search does not try the kind at each call.
 	Rank, PeerRank int
 	Lengths        Length
+
+	// Lasting is set for a fault that lasts into the calm time, which a test must ask for. It says how.
+	Lasting string
 }
 
 var (
@@ -133,6 +150,24 @@ var AimedKinds = []AimedKind{
 		Says:     "{client}'s {call} committed {for} late",
 		PeerRank: 1, Lengths: Outlasting | Brief | Fleeting,
 	},
+	{
+		Name: Silence, Victim: Connection, Classes: []string{Silence},
+		Says: "the connection of {client}'s {call} went silent for good",
+		Rank: 1, PeerRank: 1, Lasting: `a connection that stays silent for good (With("silence"))`,
+	},
+	{
+		Name: CrashReceiver, Victim: Receiver, Like: Crash, Classes: []string{"death"},
+		Says:     "{client} crashed for good as a {call} was sent to it",
+		PeerRank: 1, Lasting: "a lasting crash of the receiver of each call, which a quorum must survive (Survivors)",
+	},
+	{
+		Name: Preempt, Victim: Goroutine, Classes: []string{Preempt},
+		Says: "a goroutine of {client} was preempted{place}",
+	},
+	{
+		Name: Tick, Victim: Readings, Classes: []string{Tick},
+		Says: "the clock of {client} ticked between two readings{place}",
+	},
 }
 
 // Aimed returns the row of a kind. That of an unknown kind has no victim.
@@ -145,6 +180,14 @@ func Aimed[Name ~string](name Name) AimedKind {
 
 // OnMessage reports whether the fault happens to the request or the reply.
 func (k AimedKind) OnMessage() bool { return k.Victim == Request || k.Victim == Reply }
+
+// InCode reports whether it waits for a place in the code, and not for a call to the world.
+func (k AimedKind) InCode() bool { return k.Victim == Goroutine || k.Victim == Readings }
+
+// StrikesAsSent reports whether it strikes when its own client makes the call.
+func (k AimedKind) StrikesAsSent() bool {
+	return !k.InCode() && k.Victim != Commit && k.Victim != Receiver
+}
 
 // Drops reports whether it loses that message.
 func (k AimedKind) Drops() bool { return k.OnMessage() && k.Fields == "" }

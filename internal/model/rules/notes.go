@@ -19,6 +19,16 @@ type Notes struct {
 	// Wakeups has, for each client on a machine, the first instants at which its code has run.
 	Wakeups map[int][]int64
 
+	// Contended has the first visits of each point at which another goroutine could overtake. See Mode.Survey.
+	Contended []Visit
+	visits    map[Point]int
+
+	// Struck has, by the number of an aimed fault, where in the code it has struck.
+	Struck map[int][]Visit
+
+	// Killed has, by true time, the stack traces of the programs that did not return from a shutdown.
+	Killed map[int64]string
+
 	// Unreached has, by name or address, why the code could not exchange anything with it.
 	Unreached map[string]string
 
@@ -147,6 +157,13 @@ func (n *Notes) AddUnreached(name, why string) {
 		n.Unreached = map[string]string{}
 	}
 	n.Unreached[name] = why
+}
+
+func (n *Notes) AddKilled(at int64, stacks string) {
+	if n.Killed == nil {
+		n.Killed = map[int64]string{}
+	}
+	n.Killed[at] += stacks + "\n\n"
 }
 
 func (n *Notes) ReadStore() {

@@ -80,6 +80,7 @@ const (
 type Mode struct {
 	Apart   bool // each client has servers of its own: the negative control
 	Inspect bool // the history gets its Remains, which takes a dump of all goroutines
+	Survey  bool // the notes get the visits at which a goroutine can be overtaken
 	NoLines bool // calls get no line, because a stack costs as much as a request
 }
 

@@ -28,6 +28,9 @@ type Space struct {
 	// AllowsAimed reports whether a kind of aimed fault can happen.
 	AllowsAimed func(scenario.AimedKind) bool
 
+	// Survivors is how many clients must be up in the end; 0: not set.
+	Survivors int
+
 	// HostsEnd says that hosts may crash and start again.
 	HostsEnd bool
 

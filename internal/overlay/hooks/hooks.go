@@ -12,7 +12,7 @@ import (
 
 // protocol is the version of the interfaces in this file. The replay command may be of another version of
 // Driftlock than the test. Raise it, here and in the overlay, whenever they change.
-const protocol = 5
+const protocol = 6
 
 // Runtime is nil in an ordinary build. The overlay adds these methods to a type of package runtime.
 var Runtime, _ = any(new(runtime.Frames)).(interface {
@@ -78,6 +78,11 @@ type Machine interface {
 	// WatchTimers makes the machine tell its System of each timer that is set for longer than that.
 	WatchTimers(longerThan int64)
 
+	// WatchCode makes it call System.ReadsClock and System.PreemptsAtMutex. DelayTimers adds to the wait of each timer that is
+	// set from now on.
+	WatchCode()
+	DelayTimers(by int64)
+
 	// SetProgram says which program runs on the machine, from 1. Only then is System.SwitchesAt called, are generators
 	// from before the run replaced, and do the times that it reads have a Zone.
 	SetProgram(program int)
@@ -125,6 +130,8 @@ type System interface {
 
 	// While these run, the goroutine is on no machine. They must not wait for another goroutine of the run.
 	SwitchesAt(pc uintptr) bool                                    // may others run before the call that returns to pc locks a mutex?
+	PreemptsAtMutex() bool                                         // must they? The caller holds none
+	ReadsClock(holdsMutex bool) (ahead int64, preempts bool)       // ahead is added to the reading
 	Logged(text string)                                            // in place of a write of the default logger
 	Exits()                                                        // os.Exit was called
 	SetsLongTimer(wait int64, timer interface{ IsPending() bool }) // see Machine.WatchTimers

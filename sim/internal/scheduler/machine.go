@@ -2,12 +2,14 @@ package scheduler
 
 import (
 	"cmp"
-	"driftlock/internal/overlay/hooks"
 	"math"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"driftlock/internal/overlay/hooks"
+	"driftlock/sim/internal/supervision"
 )
 
 // Never is the time of something that does not happen.
@@ -36,6 +38,9 @@ type Config struct {
 
 	// OnWakeup, unless nil, is told of each instant at which the machine runs code.
 	OnWakeup func(now int64)
+
+	// Watcher, unless nil, may preempt goroutines and let the clocks tick.
+	Watcher supervision.Watcher
 }
 
 // A Machine is a simulated computer.
@@ -49,6 +54,7 @@ type Machine struct {
 	clocksAt  int64       // when the kernel's clocks were set
 	ranAt     int64       // when a goroutine last ran
 
+	ticks    ticks
 	unjudged atomic.Bool
 	locals   map[any]any // its own instances of global values
 
@@ -94,9 +100,14 @@ func (m *Machine) noteWakeup(now int64) {
 func (m *Machine) runs(now int64) bool { return m.NextRun(now) == now }
 
 func (m *Machine) setClocks(now int64) {
-	if m.clocksAt != now {
-		m.clocksAt = now
-		m.kernel.SetClocks(m.scheduler.epoch+m.Wall.At(now), m.scheduler.epoch+m.Mono.At(now))
+	if m.clocksAt == now {
+		return
+	}
+	mono := m.Mono.At(now)
+	m.clocksAt = now
+	m.kernel.SetClocks(m.scheduler.epoch+m.Wall.At(now), m.scheduler.epoch+mono)
+	if m.Watcher != nil {
+		m.resetTicks(mono)
 	}
 }
 

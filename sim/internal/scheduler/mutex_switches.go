@@ -12,7 +12,7 @@ const switchingSteps = maxSteps / 100
 
 // SwitchesAt reports whether other goroutines may run before the code at pc locks a mutex. That must be the user's
 // code. Libraries and sync.Once also lock to fill caches, which only the first run of a process does, so no later one
-// would repeat it.
+// would repeat it. There a scenario may preempt one goroutine.
 //
 // It is hidden from the race detector, for which an atomic counter would order all goroutines, and so hide their races.
 //

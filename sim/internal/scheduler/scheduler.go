@@ -29,6 +29,9 @@ type Scheduler struct {
 	spins    map[string]spin // by the ID of their goroutine
 	err      atomic.Pointer[error]
 
+	watched   bool        // some machine has a Watcher
+	preempted *preemption // nil: no goroutine is
+
 	checkMutex func(waiter, holder int, id uint64) // s.contended, allocated once
 }
 
@@ -45,6 +48,10 @@ func (s *Scheduler) Add(c Config) *Machine {
 	m.kernel = s.kernel.NewMachine(m.number, c.Seed).(hooks.Machine)
 	m.kernel.SetProgram(c.Program)
 	m.kernel.WatchTimers(int64(c.LongTimer))
+	if c.Watcher != nil {
+		s.watched = true
+		m.kernel.WatchCode()
+	}
 	s.machines = append(s.machines, m)
 	return m
 }
@@ -89,13 +96,28 @@ func (s *Scheduler) Yield() {
 func (s *Scheduler) Acquire() { s.kernel.Acquire() }
 
 // collect hands the goroutines that have become runnable to their machines.
-func (s *Scheduler) collect() {
+func (s *Scheduler) collect() { s.collectFor(func(*Machine) {}) }
+
+// collectFor also calls woken with the machine of each.
+func (s *Scheduler) collectFor(woken func(*Machine)) {
 	for {
 		handle, machine, rank, id := s.kernel.TakeWoken()
 		if handle == 0 {
 			return
 		}
-		s.machines[machine].add(goroutine{handle, rank, id})
+		m, g := s.machines[machine], goroutine{handle, rank, id}
+		if p := s.preempted; p != nil && p.id == id {
+			p.goroutine = g
+			continue
+		}
+		m.add(g)
+		woken(m)
+	}
+}
+
+func tellWatcher(m *Machine) {
+	if m.Watcher != nil {
+		m.Watcher.Wakes()
 	}
 }
 
@@ -108,7 +130,10 @@ func (s *Scheduler) setClocks(now int64) {
 
 // Step runs one goroutine until it blocks. It returns false if none may run now.
 func (s *Scheduler) Step() bool {
-	s.collect()
+	s.collectFor(tellWatcher)
+	if s.preempted != nil {
+		return s.overtake()
+	}
 	now := s.Now()
 	s.ready = s.ready[:0]
 	for _, m := range s.machines {
@@ -120,7 +145,13 @@ func (s *Scheduler) Step() bool {
 		return false
 	}
 	m := s.ready[choose(s.random, len(s.ready))]
-	g := m.take()
+	s.run(m, m.take())
+	return true
+}
+
+// run runs a goroutine until it blocks.
+func (s *Scheduler) run(m *Machine, g goroutine) {
+	now := s.Now()
 	if id := s.kernel.Disturbed(); id != 0 && s.Err() == nil {
 		s.fail(ErrLimit, "a goroutine outside the run woke one inside; start both in the workload", stacks(id))
 	}
@@ -131,13 +162,15 @@ func (s *Scheduler) Step() bool {
 			what := fmt.Sprintf("goroutines woke each other %d times; let the loop on %s sleep", maxSteps, m.Name)
 			s.fail(ErrStandstill, what, stacks(g.id))
 		}
-		return true
+		return
 	}
 	m.noteWakeup(now)
 	s.setClocks(now)
 	s.running = g.id
 	s.kernel.Resume(g.handle)
-	return true
+	if s.watched { // no timer or message has woken these
+		s.collect()
+	}
 }
 
 // FireTimers fires the timers that are due on running machines, and reports whether there were any.

@@ -37,7 +37,7 @@ func (sys *system) Polls(inARow int, holdsMutex, readsClock bool) (spins bool) {
 	case isEndless:
 		sys.stop(ErrStandstill, fmt.Sprintf("%s polled %d times without blocking; let the loop sleep", m.Name, maxPolls))
 	case !holdsMutex: // the goroutine that drives the scheduler may need it
-		s.kernel.Yield()
+		s.yieldInLoop()
 	}
 	return false
 }
@@ -73,7 +73,7 @@ const freeYields = 1000
 // its nth call takes n ns: a spin of one second needs 45,000 calls, and one of a minute 350,000.
 func (sys *system) Gosched(inARow int) {
 	if inARow <= freeYields {
-		sys.machine.scheduler.kernel.Yield()
+		sys.machine.scheduler.yieldInLoop()
 		return
 	}
 	time.Sleep(time.Duration(inARow))

@@ -81,7 +81,14 @@ func (g *segment) transmit() {
 	if s.network.over {
 		return
 	}
+	if g.fault.Kind == fault.Silence {
+		s.silent, s.peer.silent = true, true
+	}
 	switch delivery := g.drawDelivery(); {
+	case s.silent && g.kind == finish && s.Dialled: // no code could get rid of what the server keeps for it
+		s.abort()
+	case s.silent:
+		g.note(history.LostOnWay)
 	case g.fault.Kind != "" && fault.Aimed(g.fault.Kind).Drops():
 		g.note(history.LostOnWay)
 		s.abort()

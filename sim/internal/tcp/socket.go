@@ -31,6 +31,7 @@ type Socket struct {
 	backlog []*Socket
 
 	established, eof, shut, closed bool
+	silent                         bool // nothing crosses the connection, and the end that has dialled never learns that
 	err                            error
 
 	nextOut, nextIn int
@@ -147,6 +148,9 @@ func (s *Socket) abort() {
 		return
 	}
 	s.reset()
+	if s.silent && !s.Dialled {
+		return
+	}
 	c := s.network.cluster
 	at := c.Now + loopbackDelay
 	if s.last != nil {

@@ -1,0 +1,157 @@
+package world
+
+import (
+	"slices"
+
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
+	"driftlock/sim/cluster"
+	"driftlock/sim/history"
+	"driftlock/sim/internal/supervision"
+)
+
+// This file strikes the places where code reads the clock or locks a mutex with the scenario's aimed faults.
+
+// A watcher does so for one program.
+type watcher struct {
+	w      *World
+	client *cluster.Client
+	aims   []int // the numbers of its faults
+
+	counts map[visitKey]visitCount
+
+	// uncontended are the visits of one instant, which a survey notes if another goroutine wakes at that instant.
+	uncontended []rules.Visit
+}
+
+type visitKey struct{ call, function string }
+
+// A visitCount is that of the last instant with a visit.
+type visitCount struct {
+	at, from int64
+	n        int
+}
+
+// maxUncontended bounds the visits that a watcher remembers of one instant.
+const maxUncontended = 1000
+
+// watch returns the watcher of a program, or nil if it needs none.
+func (w *World) watch(c *cluster.Client) supervision.Watcher {
+	x := &watcher{w: w, client: c, counts: map[visitKey]visitCount{}}
+	for i, a := range w.calls.aims {
+		if a.kind.InCode() && a.On == c.Conf.Name {
+			x.aims = append(x.aims, i)
+		}
+	}
+	if len(x.aims) == 0 && !w.mode().Survey {
+		return nil
+	}
+	return x
+}
+
+// IsActive implements supervision.Watcher.
+func (x *watcher) IsActive() bool {
+	w := x.w
+	if w.over.Load() || w.Now >= w.Scenario.CalmFrom() {
+		return false
+	}
+	return w.mode().Survey || slices.ContainsFunc(x.aims, x.isDue)
+}
+
+// isDue reports whether a fault waits for a place. A preemption strikes once, and a clock goes on ticking.
+func (x *watcher) isDue(i int) bool {
+	a := &x.w.calls.aims[i]
+	return int64(a.From) <= x.w.Now && (a.struckAt < 0 || a.kind.Victim == fault.Readings)
+}
+
+func (x *watcher) waitsFor(i int, victim fault.Victim, at rules.Point) bool {
+	a := &x.w.calls.aims[i]
+	return a.kind.Victim == victim && x.isDue(i) && (a.Call == "" || a.Call == at.Call) && (a.Key == "" || a.Key == at.Function)
+}
+
+// Preempts implements supervision.Watcher.
+func (x *watcher) Preempts(at rules.Point, contended bool) (preempts bool) {
+	v := x.count(at)
+	if x.w.mode().Survey {
+		x.survey(v, contended)
+	}
+	for _, i := range x.aims {
+		if x.waitsFor(i, fault.Goroutine, at) && !x.w.calls.aims[i].skips(allServers) {
+			x.strike(i, v)
+			preempts = true
+		}
+	}
+	return preempts
+}
+
+// Ticks implements supervision.Watcher.
+func (x *watcher) Ticks(at rules.Point) (ticks bool) {
+	for _, i := range x.aims {
+		if x.waitsFor(i, fault.Readings, at) {
+			x.strike(i, rules.Visit{Point: at, Client: x.client.ID, At: x.w.Now})
+			ticks = true
+		}
+	}
+	return ticks
+}
+
+func (x *watcher) strike(i int, v rules.Visit) {
+	w, a := x.w, &x.w.calls.aims[i]
+	w.rules.Notes.AddStruck(i, v)
+	if a.struckAt >= 0 {
+		return
+	}
+	if a.kind.Victim == fault.Readings && a.Key == "" { // it is not about this place
+		v.Point = rules.Point{}
+	}
+	w.noteStrike(i, &history.Call{Name: v.Call, Key: v.Function, Site: v.Line}, noStack)
+}
+
+// count returns a visit with what tells it from all others.
+func (x *watcher) count(at rules.Point) rules.Visit {
+	now, key := x.w.Now, visitKey{at.Call, at.Function}
+	c, known := x.counts[key]
+	switch {
+	case known && c.at == now:
+	case !x.w.mode().Survey || x.client.Slot != x.client.ID: // it has not seen all earlier visits
+		c = visitCount{at: now, from: now}
+	case known:
+		c = visitCount{at: now, from: (c.at + now + 1) / 2} // halfway, so that shrinking may shift both
+	default:
+		c = visitCount{at: now}
+	}
+	c.n++
+	x.counts[key] = c
+	return rules.Visit{Point: at, Client: x.client.ID, At: now, From: c.from, Nth: c.n}
+}
+
+func (x *watcher) survey(v rules.Visit, contended bool) {
+	x.forgetEarlierInstant()
+	if contended {
+		x.w.rules.Notes.AddContended(v)
+	} else if len(x.uncontended) < maxUncontended {
+		x.uncontended = append(x.uncontended, v)
+	}
+}
+
+// Wakes implements supervision.Watcher.
+func (x *watcher) Wakes() {
+	x.forgetEarlierInstant()
+	for _, v := range x.uncontended {
+		x.w.rules.Notes.AddContended(v)
+	}
+	x.uncontended = x.uncontended[:0]
+}
+
+func (x *watcher) forgetEarlierInstant() {
+	if len(x.uncontended) > 0 && x.uncontended[0].At != x.w.Now {
+		x.uncontended = x.uncontended[:0]
+	}
+}
+
+// isPreempted reports whether a goroutine of a client may be preempted now.
+func (w *World) isPreempted(c *cluster.Client) bool {
+	return slices.ContainsFunc(w.calls.aims, func(a aim) bool {
+		return a.kind.Victim == fault.Goroutine && a.struckAt == w.Now && a.On == c.Conf.Name
+	})
+}
