@@ -120,6 +120,7 @@ var summaries = []struct {
 			}
 		}
 	}},
+	{name: "not-asked", reason: aim.NotAsked},
 	{name: "no-rivals", reason: aim.NoRivals, space: func(sp sim.Space) sim.Space { return sp.Clients(1, 1) }},
 	{name: "no-outage", reason: aim.NoOutage, space: func(sp sim.Space) sim.Space { return sp.Without("partition") }},
 	{name: "no-pause", reason: aim.NoPause, space: func(sp sim.Space) sim.Space { return sp.Without("pause") }, work: func() sim.Workload {
