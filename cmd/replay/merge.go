@@ -19,12 +19,15 @@ func mergeCommand() *cobra.Command {
 	var f resultFlags
 	cmd := &cobra.Command{
 		Use:   "merge RECORD...",
-		Short: "Join the shards of a search or a sweep",
+		Short: "Join the shards of a search, a sweep or your tests",
 		Long: `merge joins the records that "search --shard" or "tune --shard" wrote. The result is the
 same as without shards. If a shard is missing or did not finish, merge prints what there
-is, names the shard, and exits with status 4.`,
+is, names the shard, and exits with status 4.
+
+It also joins the records of tests that ran with DRIFTLOCK_SHARD, and judges each test.`,
 		Example: `  {replay} merge shard-*.jsonl --out all.jsonl    # of a search
-  {replay} merge shard-*.jsonl --out report       # of a sweep`,
+  {replay} merge shard-*.jsonl --out report       # of a sweep
+  {replay} merge records/*.jsonl --out failures   # of tests`,
 		RunE: func(cmd *cobra.Command, files []string) error {
 			if len(files) == 0 {
 				return errors.New("merge needs the records of the shards, as in: replay merge shard-*.jsonl")
@@ -40,13 +43,15 @@ is, names the shard, and exits with status 4.`,
 				return mergeSearch(cmd, files, f)
 			case kind == job.Sweep:
 				return mergeSweep(cmd, files, f)
+			case kind == job.Check:
+				return mergeChecks(cmd, files, f)
 			case former == 0:
 				return mergeFormer(cmd, files, f)
 			}
 			return fmt.Errorf("%s is no record: search and tune write one with --shard or --records", files[0])
 		},
 	}
-	f.add(cmd, "write the result to this `path`: a record for a search, a folder with the report for a sweep")
+	f.add(cmd, "write the result to this `path`: a record for a search, a folder for a sweep's report or the failures of tests")
 	return cmd
 }
 

@@ -24,6 +24,7 @@ type Kind string
 const (
 	Search Kind = "search"
 	Sweep  Kind = "sweep"
+	Check  Kind = "check" // of a user's test
 )
 
 const (
@@ -52,11 +53,16 @@ type Record[P Plan, R any] struct {
 	Result   R      `json:"result"`
 }
 
+// NewRecord returns that of a shard which has not begun.
+func NewRecord[P Plan, R any](plan P, shard Shard) *Record[P, R] {
+	return &Record[P, R]{Kind: plan.Kind(), Version: recordVersion, Build: Build(), Shard: shard, Plan: plan}
+}
+
 // Open returns the record from which a shard resumes, or a new one if file is "" or does not exist.
 func Open[P Plan, R any](file string, plan P, shard Shard) (*Record[P, R], error) {
 	info, err := os.Stat(file)
 	if errors.Is(err, fs.ErrNotExist) || (err == nil && info.Size() == 0) {
-		return &Record[P, R]{Kind: plan.Kind(), Version: recordVersion, Build: Build(), Shard: shard, Plan: plan}, nil
+		return NewRecord[P, R](plan, shard), nil
 	}
 	r, err := Load[P, R](file)
 	switch {
@@ -73,7 +79,7 @@ func Open[P Plan, R any](file string, plan P, shard Shard) (*Record[P, R], error
 	return nil, fmt.Errorf("%w; choose another file with --records", err)
 }
 
-var kindField = regexp.MustCompile(`^\W*\{\s*"record":\s*"(search|sweep)"`)
+var kindField = regexp.MustCompile(`^\W*\{\s*"record":\s*"(search|sweep|check)"`)
 
 // KindOf returns the kind of the record in a regular file, or "" if there is none.
 func KindOf(file string) Kind {

@@ -31,6 +31,14 @@ func (s Shard) Share(seeds uint64) uint64 {
 	return seeds / s.Of
 }
 
+// Split returns the parts of the shard. Those of all shards are the shards of a finer split.
+func (s Shard) Split(parts uint64) (shards []Shard) {
+	for n := range parts {
+		shards = append(shards, Shard{Index: s.Index + n*s.Of, Of: s.Of * parts})
+	}
+	return shards
+}
+
 func (s Shard) valid() bool { return 1 <= s.Index && s.Index <= s.Of && s.Of <= maxShards }
 
 // String returns the shard as "2/4".

@@ -84,7 +84,7 @@ func (t *timer) stop() (pending bool) {
 func (t *timer) set(now, reading int64) {
 	wait := time.Duration(reading - t.client.Reading(now))
 	if wait == 0 && t.f == nil { // as in package time, even a select with a default sees it
-		t.send(reading)
+		t.send(reading + scheduler.Ticks())
 		return
 	}
 	if t.keepsRunAlive() {

@@ -36,6 +36,7 @@ func (c *Cluster) Inject(f scenario.Fault) {
 type messageRule struct {
 	network.Message
 	network.Rule
+	strike   int  // the last one, from 1
 	silences bool // its connection, for good
 }
 
@@ -48,8 +49,16 @@ func (c *Client) Disturb(server int, reply bool, rule network.Rule) {
 		rule.From, rule.To = rule.To, rule.From
 	}
 	h.Scenario.Network.Rules = append(slices.Clip(h.Scenario.Network.Rules), rule)
-	silences := len(h.Strikes) > 0 && h.Strikes[len(h.Strikes)-1].Kind == fault.Silence
-	c.cluster.aimed = append(c.cluster.aimed, messageRule{m, rule, silences})
+	c.cluster.aimed = append(c.cluster.aimed, messageRule{m, rule, len(h.Strikes), c.cluster.awaitsSilence()})
+}
+
+// awaitsSilence reports whether a silence has struck that has no rule yet.
+func (c *Cluster) awaitsSilence() bool {
+	strikes, waiting := c.History.Strikes, false
+	if len(strikes) > 0 && strikes[len(strikes)-1].Kind == fault.Silence {
+		waiting = !slices.ContainsFunc(c.aimed, func(r messageRule) bool { return r.strike == len(strikes) })
+	}
+	return waiting
 }
 
 // silences reports whether a message is the one with which its connection goes silent for good.

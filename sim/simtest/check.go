@@ -4,12 +4,15 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
-	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/job"
 	"driftlock/internal/model/rules"
 	"driftlock/sim"
 	"driftlock/sim/explain"
@@ -41,6 +44,12 @@ import (
 // It honours rapid's flags and their environment variables: -rapid.checks (so many random scenarios, or the test fails;
 // up to 20 if fewer leave open whether it shows anything), -rapid.seed, -rapid.shrinktime, -rapid.nofailfile, -rapid.v,
 // -rapid.log, and -rapid.failfile with a scenario file.
+//
+// These flags make a search longer or faster. Each has an environment variable, such as DRIFTLOCK_TIME:
+//
+//	-driftlock.time=10m     search for so long, and report each distinct failure
+//	-driftlock.workers=all  use a process for each core; the test's own counters then miss their runs
+//	-driftlock.shard=2/4    search a share, and leave a record in the folder -driftlock.records for "replay merge"
 func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 	t.Helper()
 	c := newCheck(t, sp, w, opts)
@@ -59,10 +68,15 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 		c.runChosen(file)
 		return
 	}
-	for _, file := range savedFiles(t.Name()) {
-		c.trySaved(file)
+	how, err := readSearchFlags()
+	if err != nil {
+		t.Fatal(err)
 	}
-	c.searchAll()
+	if call := os.Getenv(workerVariable); call != "" {
+		c.workForParent(call, how)
+		return
+	}
+	c.searchAll(how)
 }
 
 // A check is one call of Check.
@@ -115,21 +129,21 @@ func reportOrphans(t *testing.T, calls int) {
 // owns reports whether a scenario is for this call of Check. One that does not say is for each.
 func (r reporter) owns(sc sim.Scenario) bool { return sc.SavedBy == 0 || sc.SavedBy == r.check }
 
-// trySaved tries a scenario that an earlier run of this test has saved.
-func (c *check) trySaved(file string) {
+// trySaved tries a scenario that an earlier run of this test has saved. It returns the run if that fails again.
+func (c *check) trySaved(file string) *judge.Outcome {
 	c.t.Helper()
 	sc, err := load(file)
 	if err != nil {
 		c.t.Logf("%s was saved by an earlier run and does not fit this version of the code. It was not used:\n%v",
 			file, err)
-		return
+		return nil
 	}
 	if !c.owns(sc) {
-		return
+		return nil
 	}
 	if err := checkMachines(c.t, file, sc); err != nil {
 		c.t.Log(err)
-		return
+		return nil
 	}
 	c.noteVersions(file, sc)
 	switch o := c.judge.Judge(sc, judge.AsItIs).Final; {
@@ -138,68 +152,54 @@ func (c *check) trySaved(file string) {
 	case o.HasMismatchedTTL():
 		c.t.Logf("%s was saved when the code asked for another TTL: delete it.", file)
 	default:
-		why := c.judge.Explain(o)
-		c.t.Fatal(o.Report("in "+file+", which an earlier run has saved", why) + c.footer(o, file, why))
+		return o
 	}
+	return nil
 }
 
-func (c *check) budget() budget { return newBudget(c.t, c.search.Has(rules.FullSearch)) }
+func (c *check) budget() budget {
+	return newBudget(c.t, c.search.Has(rules.FullSearch), len(c.judge.Products()) > 0)
+}
 
-// searchAll aims faults, and then draws scenarios, until one fails or the budget is used up.
-func (c *check) searchAll() {
+// searchAll searches in this process or on workers, and reports what that has shown.
+func (c *check) searchAll(how searchFlags) {
 	c.t.Helper()
-	seed, budget := searchSeed(), c.budget()
-	source := fmt.Sprintf("%s, -rapid.seed=%d", c.space.Name(), seed)
-	announce(c.t, "searching ("+source+")")
-	progress := newProgress(c.t, &c.search.Coverage)
-	c.judge.BeforeRun = progress.beforeRun
-	fail := func(o *judge.Outcome, where string, n int) {
-		c.t.Helper()
-		if !o.SharesMemory() {
-			progress.found(o.Headline(where))
-		}
-		again := cmdline.TestNamed(c.t.Name()).Command(fmt.Sprint("-rapid.seed=", seed), fmt.Sprint("-rapid.checks=", n))
-		c.t.Fatal(c.diagnose(o, where, again, c.shrink))
+	began := time.Now()
+	s := c.newSearcher(how, searchSeed())
+	s.record()
+	if s.trySavedFiles() {
+		announce(c.t, "searching ("+s.Result.Source()+")")
+		s.searchOn(how.workers)
 	}
-	if o := c.search.Aim(func() bool { return budget.mayAim(c.search.Coverage.AimedRuns()) }); o != nil {
-		fail(o, fmt.Sprintf("in aimed run %d (%s)", c.search.Coverage.AimedRuns(), source), 1)
+	s.Finished = true
+	s.record()
+	c.conclude(s.Record)
+	if took := time.Since(began); took > longPass && how.isPlain() && runtime.GOMAXPROCS(0) > 1 {
+		announce(c.t, fmt.Sprintf("that took %v on one core: DRIFTLOCK_WORKERS=all uses all %d", took.Round(time.Second), runtime.GOMAXPROCS(0)))
 	}
-	n, reason := 0, budget.stop(0, false)
-	for ; reason == goOn; reason = budget.stop(n, c.search.Coverage.Undecided()) {
-		n++
-		where := fmt.Sprintf("in scenario %d (%s)", n, source)
-		if flagOf[bool]("v") || flagOf[bool]("log") {
-			announce(c.t, where)
-		}
-		if o := c.search.Seed(seed<<32 ^ seed>>32 ^ uint64(n)); o != nil { // so that small seeds share no scenario
-			fail(o, where, n)
-		}
-	}
-	if reason == deadlineNear {
-		if budget.explicit || n < fewest {
-			c.t.Fatal(cutShort(n, budget.count))
-		}
-		c.t.Log(cutShort(n, budget.count))
-	}
-	c.conclude(source)
 }
 
-// conclude makes the control, and says what the search has shown.
-func (c *check) conclude(source string) {
+// longPass is the time after which a pass suggests workers.
+const longPass = 10 * time.Second
+
+// conclude fails the test, or logs what it has covered. A shard by itself can only fail by its own runs.
+func (c *check) conclude(r *checkjob.Record) {
 	c.t.Helper()
-	if err := c.search.Control(); err != nil {
-		c.t.Fatal(err)
+	reports := r.Result.Reports()
+	if r.Shard == job.Whole {
+		reports = r.Result.Verdict()
 	}
-	c.search.Repeat()
-	if err := c.search.Coverage.Err(source); err != nil {
-		c.t.Fatal(err)
+	for _, report := range reports {
+		c.t.Error(report)
 	}
-	logCoverage(c.t, &c.search.Coverage, source)
-}
-
-func cutShort(ran, wanted int) string {
-	return fmt.Sprintf("only %d of %d scenarios ran before the deadline of go test: "+
-		"raise -timeout, or ask for fewer with -rapid.checks", ran, wanted)
+	switch {
+	case len(reports) > 0:
+		c.t.FailNow()
+	case r.Shard == job.Whole:
+		logCoverage(c.t, r.Result.Coverage, r.Result.Source())
+	default:
+		announce(c.t, fmt.Sprintf(`shard %v has found no failure. "replay merge" judges the test, from the records of all shards`, r.Shard))
+	}
 }
 
 // shrink is the shrinker of Check.

@@ -42,10 +42,10 @@ func (p *progress) beforeRun(sim.Scenario) {
 	p.print(fmt.Sprintf("still searching after %v: %s", now.Sub(p.began).Round(time.Second), doing))
 }
 
-// found notes a failure. After a long search it says so at once, because shrinking may take as long again.
+// found notes a failure, or with "" that it is dealt with. After a long search it says so at once, because shrinking may take as long again.
 func (p *progress) found(headline string) {
 	p.failure, _, _ = strings.Cut(headline, "\n")
-	if time.Since(p.began) > progressEvery {
+	if headline != "" && time.Since(p.began) > progressEvery {
 		p.next = time.Time{}
 	}
 }

@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/model/rules"
 	"driftlock/sim"
@@ -47,32 +48,65 @@ func refuseControl(t *testing.T, entry string, opts []sim.Option) {
 	}
 }
 
-// diagnose shrinks a failure, saves it, and returns the report. Again says how to repeat it without the file.
-func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.Shrinker) string {
+// diagnose saves a failure as soon as it has recurred, and tells found, which may be nil. Then it shrinks and explains it. Again
+// says how to repeat it without the file.
+func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.Shrinker, found func(checkjob.Failure)) checkjob.Failure {
+	r.t.Helper()
+	failure := checkjob.Failure{Signature: o.Signature(), Report: o.Report(where, nil)}
 	if o.SharesMemory() {
-		return o.Report(where, nil)
+		return failure
 	}
-	d := r.judge.Diagnose(o, shrink)
+	var file savedFile
+	d := r.judge.Diagnose(o, func(o *judge.Outcome) (sim.Scenario, *explain.Explanation) {
+		r.t.Helper()
+		failure.Scenario = new(r.labelled(o.ForFile()))
+		file = r.saveAtOnce(where, *failure.Scenario)
+		failure.File = file.name
+		if found != nil {
+			found(failure)
+		}
+		return shrink(o)
+	})
 	if d.Failure == judge.Unsimulated || d.Failure == judge.Misused || d.SharesMemory() || d.Unrepeatable != "" {
-		return d.Report(where, nil) + d.Unrepeatable
+		failure.Report = d.Report(where, nil) + d.Unrepeatable
+		return failure
 	}
-	return d.Report(where, d.Why) + r.save(d.Outcome, d.Why, again)
+	file, footer := r.save(file, d.Outcome, d.Why, again)
+	failure.Report, failure.File, failure.Scenario = d.Report(where, d.Why)+footer, file.name, new(r.labelled(d.Scenario))
+	return failure
 }
 
-// save saves a scenario unless rapid's flags forbid it, and returns the last lines of its report.
-func (r reporter) save(o *judge.Outcome, why *explain.Explanation, again string) string {
-	sc := stamped(o.Scenario)
+// labelled returns a scenario that says which test has saved it.
+func (r reporter) labelled(sc sim.Scenario) sim.Scenario {
+	sc = stamped(sc)
 	sc.SavedBy = r.check
 	sc.Name = strings.ToValidUTF8(r.t.Name(), "?")
+	return sc
+}
+
+// saveAtOnce saves and names a failure that is still to be shrunk, because the test binary may not live to report it.
+func (r reporter) saveAtOnce(where string, sc sim.Scenario) (file savedFile) {
+	r.t.Helper()
 	if flagOf[bool]("nofailfile") {
-		return "Rerun:   " + again + "\n" + r.picture(o, again, why)
+		return file
 	}
-	file, err := keepNew(r.t.Name(), sc)
+	if file, _ = keepNew(r.t.Name(), sc); file.name != "" { // save reports an error
+		announce(r.t, fmt.Sprintf("a failure %s is saved in %s, and is being shrunk", where, file.name))
+	}
+	return file
+}
+
+// save saves a scenario in place of an earlier one, unless rapid's flags forbid it. It returns the last lines of its report.
+func (r reporter) save(earlier savedFile, o *judge.Outcome, why *explain.Explanation, again string) (_ savedFile, footer string) {
+	if flagOf[bool]("nofailfile") {
+		return earlier, "Rerun:   " + again + "\n" + r.picture(o, again, why)
+	}
+	sc := r.labelled(o.Scenario)
+	file, err := earlier.replace(r.t.Name(), sc)
 	if err != nil {
-		return fmt.Sprintf("Rerun:   %s\nThe scenario could not be saved: %v. This is it:\n%s",
-			again, err, sc.AppendJSON(nil))
+		return earlier, fmt.Sprintf("Rerun:   %s\nThe scenario could not be saved: %v. This is it:\n%s", again, err, sc.AppendJSON(nil))
 	}
-	return r.footer(o, file, why)
+	return file, r.footer(o, file.name, why)
 }
 
 // footer returns the commands to run a failure again, and the file of its picture.

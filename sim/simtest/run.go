@@ -82,7 +82,8 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 	case f.Failure == judge.Unsimulated, f.Failure == judge.Misused:
 		t.Fatal(f.Report("in a case of rapid", nil))
 	case f.Failure == judge.Exited, f.Failure == judge.Marked: // t has failed, so rapid could not go on
-		t.Fatal(f.Report("in a case of rapid", nil) + r.save(f, nil, byRapid) +
+		_, footer := r.save(savedFile{}, f, nil, byRapid)
+		t.Fatal(f.Report("in a case of rapid", nil) + footer +
 			"Call p.Fatalf instead, so that rapid can shrink the case and save its inputs.")
 	case final:
 		p.reported = true
@@ -170,7 +171,7 @@ func (p *property) report(r reporter, f *judge.Outcome, file string) string {
 		nodes, clients := len(f.Scenario.Nodes), len(f.Scenario.Clients)-len(f.Scenario.Hosts())
 		return r.judge.ShrinkWithin(ctx, sim.Space{}.Nodes(nodes, nodes).Clients(clients, clients), f)
 	}
-	return r.diagnose(f, "in the shrunk case", byRapid, shrink)
+	return r.diagnose(f, "in the shrunk case", byRapid, shrink, nil).Report
 }
 
 // saveIfUnreported saves and draws a run that has passed, if the property fails by a check of its own.
@@ -186,7 +187,7 @@ func (p *property) saveIfUnreported(rt *rapid.T, r reporter, o *judge.Outcome) {
 			rt.Log(o.Trace() + r.footer(o, file, nil))
 			return
 		}
-		rt.Log("the property failed by a check of its own, which would be explained if it called p.Fatalf\n\n" +
-			r.save(o, nil, byRapid))
+		_, footer := r.save(savedFile{}, o, nil, byRapid)
+		rt.Log("the property failed by a check of its own, which would be explained if it called p.Fatalf\n\n" + footer)
 	})
 }

@@ -1,6 +1,6 @@
 package simtest
 
-// Each test keeps the scenarios in which it has failed in files with its name. None is ever replaced, because the
+// Each test keeps the scenarios in which it has failed in files with its name. No later run replaces one, because the
 // user may have committed it. So a command from an old log still works.
 
 import (
@@ -16,6 +16,7 @@ import (
 	"unicode"
 
 	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/checkjob"
 	"driftlock/sim"
 )
 
@@ -59,14 +60,6 @@ func fileOf(test string) string {
 	return "testdata/driftlock/" + strings.Join(parts, "/") + ".json"
 }
 
-// nthFileOf returns a test's file for its nth failure. No test has a plus sign in the name of its file.
-func nthFileOf(test string, n int) string {
-	if n == 1 {
-		return fileOf(test)
-	}
-	return fmt.Sprintf("%s+%d.json", strings.TrimSuffix(fileOf(test), ".json"), n)
-}
-
 // savedFiles returns the files that a test has saved.
 func savedFiles(test string) (files []string) {
 	folder, first := filepath.Split(fileOf(test))
@@ -81,17 +74,40 @@ func savedFiles(test string) (files []string) {
 	return files
 }
 
-// keepNew writes a scenario to the first free file of a test, unless one has it already, and returns that file.
-func keepNew(test string, sc sim.Scenario) (string, error) {
-	for n := 1; ; n++ {
-		file := nthFileOf(test, n)
-		switch old, err := os.ReadFile(path(file)); {
-		case errors.Is(err, os.ErrNotExist):
-			return file, keep(file, sc)
-		case err != nil || bytes.Equal(old, sc.AppendJSON(nil)):
-			return file, err
+// A savedFile is where a failure is kept.
+type savedFile struct {
+	name  string // "": nowhere
+	isNew bool   // this run has made it
+}
+
+// keepNew writes a scenario to the first free file of a test, unless one has it already. No test has a plus sign in the name
+// of its file.
+func keepNew(test string, sc sim.Scenario) (savedFile, error) {
+	first := fileOf(test)
+	file, isNew, err := checkjob.SaveNew(path(first), sc.AppendJSON(nil))
+	if err != nil {
+		return savedFile{}, err
+	}
+	folder, _ := filepath.Split(first)
+	return savedFile{folder + filepath.Base(file), isNew}, nil
+}
+
+// replace puts a shrunk scenario in place of the one that this run has saved.
+func (f savedFile) replace(test string, sc sim.Scenario) (savedFile, error) {
+	if !f.isNew {
+		return keepNew(test, sc)
+	}
+	text := sc.AppendJSON(nil)
+	for _, other := range savedFiles(test) {
+		if old, _ := os.ReadFile(path(other)); other != f.name && bytes.Equal(old, text) {
+			return savedFile{name: other}, os.Remove(path(f.name))
 		}
 	}
+	draft := path(f.name) + ".new" // so that a kill leaves one or the other
+	if err := os.WriteFile(draft, text, 0o666); err != nil {
+		return f, err
+	}
+	return f, os.Rename(draft, path(f.name))
 }
 
 // plain makes a file name of a part of a test's name. Characters that some systems don't allow are

@@ -3,14 +3,10 @@ package simtest
 import (
 	"encoding/json"
 	"errors"
-	"flag"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"time"
 
-	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/judge"
 	"driftlock/sim"
 	"driftlock/sim/explain"
@@ -34,26 +30,16 @@ func (c *check) shrinkInSubprocess(sc sim.Scenario) (sim.Scenario, *explain.Expl
 
 func (c *check) askSubprocess(sc sim.Scenario) (small sim.Scenario, why *explain.Explanation, err error) {
 	file := filepath.Join(c.t.TempDir(), "scenario.json")
-	binary, err := os.Executable()
-	if err = errors.Join(err, keep(file, sc)); err != nil {
+	if err := keep(file, sc); err != nil {
 		return sc, nil, err
 	}
 	limit := shrinkTime(c.t)
-	timeout := 2*limit + time.Minute // to start, and to explain
+	timeout := limit + time.Minute // to start
 	if deadline, ok := c.t.Deadline(); ok {
 		timeout = min(timeout, time.Until(deadline)*3/4)
 	}
-	// The test may have flags of its own. Those of go test would make the child overwrite logs and profiles.
-	var args []string
-	flag.Visit(func(f *flag.Flag) {
-		if !strings.HasPrefix(f.Name, "test.") || f.Name == "test.short" {
-			args = append(args, "-"+f.Name+"="+f.Value.String())
-		}
-	})
-	args = append(args,
-		"-test.run="+cmdline.RunPattern(c.t.Name()), "-test.timeout="+timeout.String(), "-rapid.shrinktime="+limit.String())
-	cmd := exec.Command(binary, args...)
-	cmd.Env, cmd.Dir = append(os.Environ(), shrinkVariable+"="+file), home
+	cmd := testAgain(c.t, timeout, "-rapid.shrinktime="+limit.String())
+	cmd.Env = append(cmd.Env, shrinkVariable+"="+file)
 	ended := cmd.Run() // always an error, because the test fails there too
 	text, err := os.ReadFile(file + ".why")
 	if err != nil {

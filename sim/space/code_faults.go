@@ -49,8 +49,10 @@ func (d *draft) preemptions(programs []scenario.Client) {
 	}
 }
 
-// mayTick reports whether the clocks of a scenario may tick. A test without pauses may compare durations exactly.
+// mayTick reports whether the clocks of a scenario may tick. A test without pauses may compare durations exactly, and one
+// with exact clocks may compare those of two machines.
 func (sp *Space) mayTick(sc scenario.Scenario) bool {
 	pause := scenario.Aimed{Kind: fault.PauseBefore, On: sc.Clients[0].Name, For: sc.Lock.TTL / 10}
-	return slices.Contains(sp.always, fault.Tick) || sp.allowsAimed(pause.Kind) && sp.editsSpare(sc, pause, 0)
+	areExact := sp.bound == 0 && len(sp.beyond) == 0 || sp.skew != nil && *sp.skew == 0
+	return slices.Contains(sp.always, fault.Tick) || !areExact && sp.allowsAimed(pause.Kind) && sp.editsSpare(sc, pause, 0)
 }

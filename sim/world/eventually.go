@@ -83,6 +83,7 @@ func (w *World) check(observer *Process, x expectation, judged func()) {
 		err = fmt.Errorf("%w (the check has waited for %v, and the run has ended meanwhile: a check cannot call a client or a host, "+
 			"so call it in the workload and keep the result in p.Shared)", err, time.Duration(w.Now-began))
 	}
+	w.noteWaiting()
 	w.Record(x.by, history.Event{Kind: history.Unmet}, x.what, "", err.Error())
 	w.record(x.by, x.stack, history.Call{Name: history.Unmet.String(), Key: x.what, At: w.Now})
 }

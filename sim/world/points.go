@@ -43,7 +43,7 @@ func (w *World) watch(c *cluster.Client) supervision.Watcher {
 			x.aims = append(x.aims, i)
 		}
 	}
-	if len(x.aims) == 0 && !w.mode().Survey {
+	if len(x.aims) == 0 && !w.mode().Survey || c.Conf.Store != "" {
 		return nil
 	}
 	return x

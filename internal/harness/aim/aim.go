@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	shards "driftlock/internal/job"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/model/settings"
@@ -42,6 +43,9 @@ type Lab interface {
 	Prefer(shows func(*history.History) bool)
 
 	Status() Status
+
+	// GoesOn is called between entries, after a failure. If the Lab has dealt with that, its Status is no longer about it.
+	GoesOn()
 }
 
 // A Status says whether the search may go on.
@@ -71,8 +75,9 @@ type Run struct {
 type Config struct {
 	Space      space.Space
 	Rules      *rules.Rules
-	OnMachines bool // goroutines can be preempted, and clocks tick
-	OnlyMargin bool // measure the drift margin, and aim no other fault
+	Shard      shards.Shard // the zero value is the whole
+	OnMachines bool         // goroutines can be preempted, and clocks tick
+	OnlyMargin bool         // measure the drift margin, and aim no other fault
 }
 
 // A Search is one aimed search.
@@ -83,7 +88,9 @@ type Search struct {
 	lab      Lab
 	settings settings.Space
 	pending  []job // the most promising first
-	accepted int   // entries about calls that the cap has let in
+	later    []postponed
+	dealer   dealer
+	accepted int // entries about calls that the cap has let in
 
 	calls callIndex
 	work  workIndex
@@ -103,7 +110,8 @@ type Search struct {
 type job struct {
 	*Entry
 	priority
-	run func() Reason // Done, unless it has skipped the entry
+	run      func() Reason // Done, unless it has skipped the entry
+	isOthers bool          // another shard has it. It still counts for the cap
 }
 
 // A priority orders jobs, by its fields. The lower is the more promising.
@@ -139,29 +147,105 @@ func New(lab Lab, c Config) *Search {
 	return &Search{Config: c, lab: lab, settings: settings.Of(c.Space)}
 }
 
-// Run makes the search, until its first failure.
+// Run makes the search, until the Lab ends it.
 func (s *Search) Run() {
 	s.measures = s.has(rules.LeaseEdge)
-	s.runCalmly()
-	if !s.OnlyMargin {
-		s.planOutages()
+	s.inEachShard(func() {
+		s.runCalmly()
+		if !s.OnlyMargin {
+			s.planOutages()
+		}
+	})
+	if s.lab.Status() == Searching {
+		s.Calm = s.dealer.hash
 	}
+	s.runJobs()
+}
+
+// Deepen goes on with what Run has left for lack of time or by a cap, and with one more fault in a run.
+func (s *Search) Deepen() {
+	later := s.later
+	s.later, s.Lifted, s.isOver = nil, true, false
+	replaced := map[*Entry]bool{}
+	for _, p := range later {
+		replaced[p.entry] = true
+	}
+	s.Entries = slices.DeleteFunc(s.Entries, func(e *Entry) bool { return replaced[e] })
+	for _, p := range later {
+		p.plan()
+	}
+	s.runJobs()
+}
+
+func (s *Search) runJobs() {
 	for len(s.pending) > 0 && s.lab.Status() == Searching {
 		next := s.pending[0]
 		s.pending = s.pending[1:]
-		next.end(next.run())
+		if !next.isOthers {
+			next.end(next.run())
+			s.getOverFailure()
+		}
 	}
 	for _, left := range s.pending {
-		left.end(OutOfTime)
+		s.drop(left, OutOfTime)
 	}
 	s.pending, s.isOver = nil, true
 }
 
+func (s *Search) getOverFailure() {
+	s.lab.GoesOn()
+	if s.lab.Status() == Searching {
+		s.crossedBy = 0
+	}
+}
+
 // plan adds an entry to the ledger, with the job that will end it.
 func (s *Search) plan(e *Entry, p priority, run func() Reason) {
-	s.add(e)
-	at, _ := slices.BinarySearchFunc(s.pending, p, func(j job, p priority) int { return cmp.Or(j.compare(p), -1) })
-	s.pending = slices.Insert(s.pending, at, job{e, p, run})
+	isOurs := s.deal(e, p)
+	if isOurs {
+		s.Ledger.add(e)
+	}
+	s.queue(job{e, p, run, !isOurs})
+}
+
+// planWithin is plan for an entry that may be beyond a cap.
+func (s *Search) planWithin(isWithin bool, e *Entry, p priority, run func() Reason) {
+	if isWithin || s.Lifted {
+		s.plan(e, p, run)
+		return
+	}
+	s.postpone(new(*e), Capped, func() { s.plan(e, p, run) })
+}
+
+func (s *Search) queue(j job) {
+	at, _ := slices.BinarySearchFunc(s.pending, j.priority, func(j job, p priority) int { return cmp.Or(j.compare(p), -1) })
+	s.pending = slices.Insert(s.pending, at, j)
+}
+
+// A postponed is something that Deepen plans, in place of an entry that was skipped.
+type postponed struct {
+	entry *Entry // may be nil
+	plan  func()
+}
+
+// postpone adds an entry that is skipped, unless there is time for Deepen.
+func (s *Search) postpone(e *Entry, why Reason, plan func()) {
+	if s.deal(e, priority{}) {
+		s.Ledger.add(e).end(why)
+		s.later = append(s.later, postponed{e, plan})
+	}
+}
+
+// drop is postpone for a job that was planned.
+func (s *Search) drop(j job, why Reason) {
+	if j.isOthers {
+		return
+	}
+	j.end(why)
+	s.later = append(s.later, postponed{j.Entry, func() {
+		j.State, j.Reason = Pending, Done
+		s.plan(j.Entry, j.priority, j.run)
+	}})
 }
 
 // has reports whether a rule holds in the space.

@@ -20,7 +20,7 @@ const (
 	// MaxEntries is how many entries about calls are tried.
 	MaxEntries = 480
 
-	// MaxDepth is how many aimed faults a run may have.
+	// MaxDepth is how many aimed faults a run may have. Deepen adds one, and lifts each cap.
 	MaxDepth = 2
 
 	outlastingTTLs = 3 // how long a fault is that outlasts any lease
@@ -29,8 +29,7 @@ const (
 // A callIndex has the distinct calls.
 type callIndex struct {
 	results map[callID][]history.Result // since beginRun, by site and by stack
-	numbers map[callID]int
-	first   []*strike // those of the calm runs in which the clients start together
+	first   []*strike                   // those of the calm runs in which the clients start together
 }
 
 // beginRun makes all calls new again.
@@ -44,16 +43,6 @@ func (x *callIndex) isNew(id callID, result history.Result, byResult bool) bool 
 	}
 	x.results[id] = append(results, result)
 	return true
-}
-
-func (x *callIndex) number(id callID) int {
-	if x.numbers == nil {
-		x.numbers = map[callID]int{}
-	}
-	if x.numbers[id] == 0 {
-		x.numbers[id] = len(x.numbers) + 1
-	}
-	return x.numbers[id]
 }
 
 // A strike is a target in the search.
@@ -81,14 +70,14 @@ func (s *Search) planCalls(r *Run, t tier, depth int) {
 		if !newSite && !newStack {
 			continue
 		}
-		about := Entry{Subject: Call, Name: id.String(), Call: s.calls.number(id)}
+		about := Entry{Subject: Call, Name: id.String(), Call: id.hash()}
 		target := &strike{Target: r.target(n), about: about, commits: r.Notes.Call(n).Commits, depth: depth}
 		if newSite && t == callsTogether {
 			s.calls.first = append(s.calls.first, target)
 		}
 		switch {
-		case depth == MaxDepth:
-			s.add(&about).end(TooDeep)
+		case depth >= s.Depth():
+			s.postpone(&about, TooDeep, func() { s.planFaults(target, callsAfterFaults) })
 		case newSite:
 			s.planFaults(target, t)
 		case t == callsTogether:
@@ -132,9 +121,9 @@ func (s *Search) ruleOut(e *Entry, kind fault.AimedKind) {
 
 // applyCap drops the least promising entry about a call, if there is one too many.
 func (s *Search) applyCap() {
-	for i := len(s.pending) - 1; i >= 0 && s.accepted > MaxEntries; i-- {
+	for i := len(s.pending) - 1; i >= 0 && s.accepted > MaxEntries && !s.Lifted; i-- {
 		if j := s.pending[i]; j.Subject == Call && j.tier != outages {
-			j.end(Capped)
+			s.drop(j, Capped)
 			s.pending = slices.Delete(s.pending, i, i+1)
 			s.accepted--
 		}

@@ -93,13 +93,14 @@ func (s *Search) runCalmly() {
 func (s *Search) calmRun(draw func() scenario.Scenario, together bool) *Run {
 	const manyCalls = 5000
 	if s.lab.Status() == Late {
-		s.add(&Entry{Subject: Call, Name: "the calls of a calm run"}).end(OutOfTime)
+		s.Ledger.add(&Entry{Subject: Call, Name: "the calls of a calm run"}).end(OutOfTime)
 	}
 	if s.lab.Status() != Searching {
 		return nil
 	}
 	r := s.lab.Calm(draw, together)
 	if r == nil || r.Failed {
+		s.getOverFailure()
 		return nil
 	}
 	s.see(r, true)

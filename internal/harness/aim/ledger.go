@@ -1,28 +1,38 @@
 package aim
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // A Ledger lists all that a search has set out to do. What a pass says about the aimed search follows from it alone.
 // A nil Ledger is empty.
 type Ledger struct {
-	Entries []*Entry
+	Entries []*Entry `json:"entries,omitzero"`
+
+	// Calm is a hash of what the calm runs have planned, or 0. The shards of one search must agree on it.
+	Calm uint64 `json:"calm,omitzero"`
+
+	Lifted bool `json:"lifted,omitzero"` // the search has gone beyond its caps
 }
 
 // An Entry is one target of a search.
 type Entry struct {
-	Subject Subject
-	Name    string // of the call with its line, of the machine, or of the work
-	Fault   string // a kind of aimed fault, or a Fault constant; "" for Work, and for a call that gets none
+	Subject Subject `json:"subject,omitzero"`
+	Name    string  `json:"name,omitzero"`  // of the call with its line, of the machine, or of the work
+	Fault   string  `json:"fault,omitzero"` // a kind of aimed fault, or a Fault constant; "" for Work, and for a call that gets none
 
-	Call    int    // of a Call: which distinct one it is, from 1
-	Renewal string // of Work: the request that renews its lease; "" for the grant
+	Call    uint64 `json:"call,omitzero"`    // of a Call: tells it from all others
+	Renewal string `json:"renewal,omitzero"` // of Work: the request that renews its lease; "" for the grant
 
-	State  State
-	Reason Reason // why it was skipped
-	Struck int    // of a Call or a Place: the runs in which the fault has struck it
+	CameLate bool `json:"came_late,omitzero"` // of Work: only a random scenario has shown it
+
+	State  State  `json:"state,omitzero"`
+	Reason Reason `json:"reason,omitzero"` // why it was skipped
+	Struck int    `json:"struck,omitzero"` // of a Call or a Place: the runs in which the fault has struck it
 
 	// Margin is that of measured Work. If it was skipped, there may be one that is known to be too large.
-	Margin *Margin
+	Margin *Margin `json:"margin,omitzero"`
 }
 
 // A Subject is what an entry is about.
@@ -98,6 +108,25 @@ func (e *Entry) end(why Reason) {
 	default:
 		e.State, e.Reason = Skipped, why
 	}
+}
+
+// Depth returns how many aimed faults a run may have had.
+func (l *Ledger) Depth() int {
+	if l != nil && l.Lifted {
+		return MaxDepth + 1
+	}
+	return MaxDepth
+}
+
+// Join adds the entries of another shard. Work that one has seen too late may have been measured in another.
+func (l *Ledger) Join(other *Ledger) {
+	l.Calm, l.Lifted = cmp.Or(l.Calm, other.Calm), l.Lifted || other.Lifted
+	all := slices.Concat(l.Entries, other.Entries)
+	l.Entries = slices.DeleteFunc(slices.Clone(all), func(e *Entry) bool {
+		return e.CameLate && slices.ContainsFunc(all, func(planned *Entry) bool {
+			return planned.Subject == Work && !planned.CameLate && Family(planned.Name) == Family(e.Name)
+		})
+	})
 }
 
 // Where returns the entries for which something holds.

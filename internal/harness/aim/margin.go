@@ -28,16 +28,16 @@ const (
 
 // A Margin is the time from the last moment at which a holder works to the first at which a rival can.
 type Margin struct {
-	Is    clock.Duration
-	Lease clock.Duration // from the anchor until the rival begins
+	Is    clock.Duration `json:"is,omitzero"`
+	Lease clock.Duration `json:"lease,omitzero"` // from the anchor until the rival begins
 
-	In     scenario.Scenario // which has the clocks and the latency
-	Holder int
-	Ending scenario.Fault // of a machine that has made a promise, if the lease ends by that
+	In     scenario.Scenario `json:"in,omitzero"` // which has the clocks and the latency
+	Holder int               `json:"holder,omitzero"`
+	Ending scenario.Fault    `json:"ending,omitzero"` // of a machine that has made a promise, if the lease ends by that
 
-	Work      string
-	Unfenced  bool // some of the work has no fencing token
-	FromReply bool // the lease ends later for the holder if a reply is late
+	Work      string `json:"work,omitzero"`
+	Unfenced  bool   `json:"unfenced,omitzero"`   // some of the work has no fencing token
+	FromReply bool   `json:"from_reply,omitzero"` // the lease ends later for the holder if a reply is late
 }
 
 // Rounded returns the margin to about the precision with which it was measured.
@@ -53,7 +53,7 @@ func (m *Margin) HasLatency() (_ clock.Duration, has bool) {
 
 // planMargin plans the measurement of a piece of work with each of the worst clocks.
 func (s *Search) planMargin(p piece) {
-	e := Entry{Subject: Work, Name: p.name}
+	e := Entry{Subject: Work, Name: p.name, CameLate: s.isOver}
 	switch {
 	case s.isOver && s.lab.Status() == Late:
 		s.add(&e).end(OutOfTime)
@@ -61,8 +61,8 @@ func (s *Search) planMargin(p piece) {
 		s.add(&e).end(NoCalmWork)
 	case !HasRivals(new(s.together())):
 		s.add(&e).end(NoRivals)
-	case len(s.work.families) > MaxPieces:
-		s.add(&e).end(Capped)
+	case len(s.work.families) > MaxPieces && !s.Lifted:
+		s.postpone(&e, Capped, func() { s.planMargin(p) })
 	default:
 		for _, clocks := range s.worstClocks() {
 			m := &measurement{Search: s, piece: p, cast: cast{clocks: clocks, seed: 1, machines: 2}}

@@ -79,13 +79,9 @@ func (s *Search) planOutages() {
 			continue
 		}
 		e := &Entry{Subject: Call, Name: t.about.Name, Call: t.about.Call, Fault: Outage}
-		planned++
-		if planned > most {
-			s.add(e).end(Capped)
-			continue
-		}
 		from := t.at() + 4*latency(&t.in) + 1
-		s.plan(e, priority{tier: outages}, func() Reason {
+		planned++
+		s.planWithin(planned <= most, e, priority{tier: outages}, func() Reason {
 			return s.once(s.withCuts(t.in, isolation(&t.in, t.Client, from, from+lasts, nil)))
 		})
 	}

@@ -29,7 +29,7 @@ func (s *Search) planPlaces(sc scenario.Scenario) {
 		s.add(survey).end(RuledOut)
 		return
 	}
-	s.plan(survey, priority{tier: ownPlaces}, func() Reason { return s.survey(sc) })
+	s.queue(job{Entry: s.add(survey), priority: priority{tier: ownPlaces}, run: func() Reason { return s.survey(sc) }})
 }
 
 func (s *Search) planTicks(sc scenario.Scenario) {
@@ -51,31 +51,32 @@ func (s *Search) survey(sc scenario.Scenario) Reason {
 	if r == nil || r.Failed {
 		return Done
 	}
-	visits := slices.Clone(r.Notes.Contended)
-	slices.SortStableFunc(visits, func(a, b rules.Visit) int { return int(a.Owner) - int(b.Owner) })
-	seen, planned := map[rules.Point]bool{}, map[tier]int{}
-	for _, v := range visits {
-		if seen[v.Point] {
-			continue
-		}
-		seen[v.Point] = true
-		p := priority{tier: otherPlaces}
-		if v.Owner == callsite.User {
-			p = priority{tier: ownPlaces}
-		}
-		planned[p.tier]++
-		s.planPreemption(sc, v, p, planned[p.tier] > maxPlaces[p.tier])
-	}
+	s.inEachShard(func() { s.planPreemptions(sc, slices.Clone(r.Notes.Contended)) })
 	return Done
 }
 
-func (s *Search) planPreemption(sc scenario.Scenario, v rules.Visit, p priority, isCapped bool) {
-	e := &Entry{Subject: Place, Name: v.Line, Fault: fault.Preempt}
-	if isCapped {
-		s.add(e).end(Capped)
-		return
+// planPreemptions plans one at the first visit of each place. Deepen adds the later visits.
+func (s *Search) planPreemptions(sc scenario.Scenario, visits []rules.Visit) {
+	slices.SortStableFunc(visits, func(a, b rules.Visit) int { return int(a.Owner) - int(b.Owner) })
+	seen, planned := map[rules.Point]bool{}, map[tier]int{}
+	for _, v := range visits {
+		e, p := &Entry{Subject: Place, Name: v.Line, Fault: fault.Preempt}, priority{tier: otherPlaces}
+		if v.Owner == callsite.User {
+			p = priority{tier: ownPlaces}
+		}
+		switch run := s.preemption(e, sc, v); {
+		case !seen[v.Point]:
+			seen[v.Point] = true
+			planned[p.tier]++
+			s.planWithin(planned[p.tier] <= maxPlaces[p.tier], e, p, run)
+		case s.deal(e, priority{}):
+			s.later = append(s.later, postponed{plan: func() { s.plan(e, p, run) }})
+		}
 	}
-	s.plan(e, p, func() Reason {
+}
+
+func (s *Search) preemption(e *Entry, sc scenario.Scenario, v rules.Visit) (run func() Reason) {
+	return func() Reason {
 		preempted, ok := space.Admit(s.Space, sc, Preemption(&sc, v), clock.Duration(v.At))
 		if !ok {
 			return NoRoom
@@ -88,7 +89,7 @@ func (s *Search) planPreemption(sc scenario.Scenario, v rules.Visit, p priority,
 		}
 		e.Struck++
 		return Done
-	})
+	}
 }
 
 // Preemption returns the fault that strikes a visit of a scenario's run.

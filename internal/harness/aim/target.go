@@ -120,6 +120,10 @@ func (id callID) byStack() callID {
 	return id
 }
 
+func (id callID) hash() uint64 {
+	return hashOf(fmt.Sprint(id.name, id.script, id.site, id.key, id.nth, id.stack))
+}
+
 func (id callID) String() string {
 	if id.site == "" {
 		return fmt.Sprintf("%s of %.40q", id.name, id.key)

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -40,15 +41,24 @@ func (o *Outcome) judgeTheRest() {
 	}
 }
 
-// dropHangs is for a run whose processes all hang in accepted functions. The checks that fail in it go with them.
+// dropHangs is for a run whose processes all hang in accepted functions, or in which one waits there while a check fails: it
+// may return only because the run ends. The checks that fail go with them.
 func (j *Judge) dropHangs(o *Outcome) {
 	var numbers []int
 	for _, hang := range o.hangs() {
-		n := slices.IndexFunc(j.rules.Accepted, func(known rules.Accepted) bool { return hang.WaitsIn(known.Name) && j.hasCause(o, known) })
+		n := j.acceptedHang(o, hang)
 		if n < 0 {
 			return
 		}
 		numbers = append(numbers, n)
+		o.knownHangs++
+	}
+	if len(numbers) == 0 && o.failsCheck() {
+		for _, waiting := range callsite.Hangs(o.notes.Waiting) {
+			if n := j.acceptedHang(o, waiting); n >= 0 {
+				numbers = append(numbers, n)
+			}
+		}
 	}
 	if len(numbers) == 0 {
 		return
@@ -59,8 +69,24 @@ func (j *Judge) dropHangs(o *Outcome) {
 	o.judgeTheRest()
 }
 
+// acceptedHang returns the number of the known failure that names a function of a hang, or -1.
+func (j *Judge) acceptedHang(o *Outcome, hang callsite.Hang) int {
+	return slices.IndexFunc(j.rules.Accepted, func(known rules.Accepted) bool {
+		_, isCheck := o.notes.Checks[known.Name]
+		return !isCheck && hang.WaitsIn(known.Name) && j.hasCause(o, known)
+	})
+}
+
 func followsFromHang(v verdict.Violation) bool {
 	return v.Invariant == scenario.NoRecovery || v.Invariant == scenario.StuckShutdown
+}
+
+// unknownHang returns the first that the test has not accepted, or nil.
+func (o *Outcome) unknownHang() callsite.Hang {
+	if hangs := o.hangs(); o.knownHangs < len(hangs) {
+		return hangs[o.knownHangs]
+	}
+	return nil
 }
 
 // hangs returns the processes that a run has failed by, because they did not return at its end or at a shutdown.
@@ -92,7 +118,7 @@ func (j *Judge) hasCause(o *Outcome, known rules.Accepted) bool {
 		return len(known.Cause) == 0
 	}
 	if o.cause == "" {
-		o.cause = j.causes(o, *cmp.Or(j.space, new(space.Space))).Cause()
+		o.cause = j.causes(&patience{Context: context.Background()}, o, *cmp.Or(j.space, new(space.Space))).Cause()
 	}
 	return !slices.ContainsFunc(known.Cause, func(part string) bool { return !strings.Contains(o.cause, part) })
 }

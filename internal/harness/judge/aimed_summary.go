@@ -11,17 +11,17 @@ import (
 
 // aimedCoverage is what a summary says about those that were tried.
 func (c *Coverage) aimedCoverage() (r remarks) {
-	calls, faults, places := map[int]bool{}, 0, 0
+	calls, places, faults := map[uint64]bool{}, map[string]bool{}, 0
 	for _, e := range c.Ledger.Where(func(e *aim.Entry) bool { return e.Struck > 0 }) {
 		if e.Subject == aim.Place {
-			places++
+			places[e.Name] = true
 			continue
 		}
 		calls[e.Call] = true
 		faults += e.Struck
 	}
 	r.addIf(faults > 0, "%d distinct calls met %d aimed faults", len(calls), faults)
-	r.addIf(places > 0, "a goroutine was preempted at %d places", places)
+	r.addIf(len(places) > 0, "places at which a goroutine was preempted: %d", len(places))
 	return r
 }
 
@@ -30,8 +30,8 @@ var whyNotAimed = []struct {
 	aim.Reason
 	text string
 }{
-	{aim.OutOfTime, "for lack of time (raise -timeout, or set -rapid.checks)"},
-	{aim.Capped, "the least promising, which are beyond the search's limit"},
+	{aim.OutOfTime, "for lack of time (raise -timeout, or give -driftlock.time more)"},
+	{aim.Capped, "the least promising, which are beyond the search's limit (-driftlock.time lifts it)"},
 	{aim.NoRoom, "for which the space's length or edits leave no room"},
 	{aim.Missed, "because the code did not get there again"},
 }
@@ -52,7 +52,7 @@ func (c *Coverage) skippedFaults() (r remarks) {
 		}
 	}
 	deep, ruledOut := distinct(skipped(aim.TooDeep), name), distinct(skipped(aim.RuledOut), func(e *aim.Entry) string { return e.Fault })
-	r.addIf(len(deep) > 0, "aimed faults at calls that only %d others bring to light: %s", aim.MaxDepth, some(deep))
+	r.addIf(len(deep) > 0, "aimed faults at calls that only %d others bring to light: %s", c.Ledger.Depth(), some(deep))
 	r.addIf(len(ruledOut) > 0, "aimed faults that the space rules out: %s", some(ruledOut))
 	return append(r, distinct(skipped(aim.NotAsked), func(e *aim.Entry) string { return fault.Aimed(e.Fault).Lasting })...)
 }

@@ -93,7 +93,7 @@ func TestOnlyItsOwnMachineOvertakes(t *testing.T) {
 		if quota.Take(racy.ReadClock) && taken.Add(1) > 1 || p.TrueTime() != began {
 			p.Fatalf("another machine has come between, or time has passed")
 		}
-	}).passes(t, "preempted at 1 places")
+	}).passes(t, "was preempted: 1 ")
 }
 
 func TestRequestOfTheSameInstantOvertakes(t *testing.T) {
@@ -145,6 +145,7 @@ func TestTicks(t *testing.T) {
 	noPauses := func(sc *sim.Scenario) { sc.Faults = nil }
 	for _, sp := range []sim.Space{
 		inMemory().Without("tick"), inMemory().Calm(), inMemory().Without("pause"), inMemory().Pauses(0, 0), inMemory().Edit(noPauses),
+		inMemory().Drift(0), inMemory().Skew(0),
 	} {
 		check(t, sp, 20, expectsInstant).passes(t)
 	}
@@ -169,6 +170,9 @@ func TestTickingClockIsOneThatGoAllows(t *testing.T) {
 				}
 				if ahead := last.Sub(start) - p.TrueTime(); ahead <= 0 || ahead >= time.Microsecond {
 					p.Fatalf("the readings are %v ahead", ahead)
+				}
+				if at := <-c.After(0); at.Before(last) {
+					p.Fatalf("a timer shows %v less than the last reading", last.Sub(at))
 				}
 				c.Sleep(sleep)
 				now := c.Now()

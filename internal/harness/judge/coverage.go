@@ -11,6 +11,7 @@ import (
 	"driftlock/internal/model/rules"
 	"driftlock/internal/model/settings"
 	"driftlock/internal/model/skew"
+	"driftlock/internal/overlay/hooks"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
@@ -21,109 +22,133 @@ import (
 // Coverage is what has happened in the scenarios of a test that passed.
 type Coverage struct {
 	Evidence
-	Mismatched int         // scenarios that were not judged, because they were drawn for other TTLs
-	Ledger     *aim.Ledger // nil without an aimed search
+	Mismatched int         `json:"mismatched,omitzero"` // scenarios that were not judged, because they were drawn for other TTLs
+	Ledger     *aim.Ledger `json:"ledger,omitzero"`     // nil without an aimed search
 
-	rules        rules.Rules
-	code         bool            // the clients ran code, not steps
-	service      bool            // the scenarios were of sim.Service
-	settings     *settings.Space // nil without a Search
-	aimedRuns    int
-	usesLock     bool // the code has called p.Lock
-	differsAt    int  // the step at which two runs of one scenario did; 0: none
-	lacksControl bool // the test should have had one, but its lock is not in Redis
-	withstood    bool // faults that are too much for a lock were left out
+	Setup    `json:"setup"`
+	settings *settings.Space // nil without a Search
+
+	Aimed        int  `json:"aimed,omitzero"`         // runs
+	Undrawn      int  `json:"undrawn,omitzero"`       // scenarios for which there was no time
+	DiffersAt    int  `json:"differs_at,omitzero"`    // the step at which two runs of one scenario did; 0: none
+	UsesLock     bool `json:"uses_lock,omitzero"`     // the code has called p.Lock
+	LacksControl bool `json:"lacks_control,omitzero"` // the test should have had one, but its lock is not in Redis
+	Withstood    bool `json:"withstood,omitzero"`     // faults that are too much for a lock were left out
 
 	// These count scenarios.
-	excused int // a stale write was excused, because servers lost fencing tokens
-	waited  int // a client still waited for a lock at the end
-	short   int // shorter than a TTL of the code
-	drifted int // a clock ran fast or slow
+	Excused int `json:"excused,omitzero"` // a stale write was excused, because servers lost fencing tokens
+	Waited  int `json:"waited,omitzero"`  // a client still waited for a lock at the end
+	Short   int `json:"short,omitzero"`   // shorter than a TTL of the code
+	Drifted int `json:"drifted,omitzero"` // a clock ran fast or slow
 
-	skew     clock.Duration // the largest
-	timers   timers
-	missing  []string     // classes that With asks for, and that no scenario has had
-	accepted map[int]int  // runs with each known failure
-	slow     slowRecovery // the slowest
-	slowRuns int
-	unjudged map[string]int // by check: runs in which it has not returned
+	Skew     clock.Duration `json:"skew,omitzero"` // the largest
+	Timers   timers         `json:"timers,omitzero"`
+	Missing  []string       `json:"missing,omitzero"`  // classes that With asks for, and that no scenario has had
+	Accepted map[int]int    `json:"accepted,omitzero"` // runs with each known failure
+	Slow     slowRecovery   `json:"slow,omitzero"`     // the slowest
+	SlowRuns int            `json:"slow_runs,omitzero"`
+	Unjudged map[string]int `json:"unjudged,omitzero"` // by check: runs in which it has not returned
 
-	expired int            // leases that reached their deadline
-	refused int            // writes that a resource refused
-	struck  map[string]int // by class of faults: scenarios in which it struck a holder
+	Expired int            `json:"expired,omitzero"` // leases that reached their deadline
+	Refused int            `json:"refused,omitzero"` // writes that a resource refused
+	Struck  map[string]int `json:"struck,omitzero"`  // by class of faults: scenarios in which it struck a holder
+}
+
+// A Setup is what a summary must know about the test.
+type Setup struct {
+	Code          bool             `json:"code,omitzero"`    // the clients ran code, not steps
+	Service       bool             `json:"service,omitzero"` // the scenarios were of sim.Service
+	OnMachines    bool             `json:"on_machines,omitzero"`
+	LacksSuspends bool             `json:"lacks_suspends,omitzero"`
+	Known         []rules.Accepted `json:"known,omitzero"`
+	MinMargin     *clock.Duration  `json:"min_margin,omitzero"`
+	Allowed       []string         `json:"allowed,omitzero"`    // commands that are not simulated
+	Unprepared    []string         `json:"unprepared,omitzero"` // packages whose variables programs still share
+	Registries    []string         `json:"registries,omitzero"` // packages whose variables they have had for themselves, unasked
+}
+
+func (j *Judge) setup(sc *scenario.Scenario, sp *settings.Space) Setup {
+	r := &j.rules
+	s := Setup{Code: j.code, Service: rules.Recovery.In(sc), OnMachines: hooks.Enabled(), Known: r.Accepted, Allowed: r.Allowed}
+	s.LacksSuspends = sp != nil && s.Service && !sp.Allows(fault.Suspend)
+	s.MinMargin = (*clock.Duration)(r.MinMargin)
+	if own := r.Variables; own != nil {
+		s.Unprepared, s.Registries = own.Unprepared(), own.Registries()
+	}
+	return s
 }
 
 // Add adds a run that has passed.
 func (c *Coverage) Add(j *Judge, o *Outcome) {
-	if c.struck == nil {
-		c.struck = map[string]int{}
+	if c.Struck == nil {
+		c.Struck = map[string]int{}
 	}
-	c.rules, c.code, c.service = j.rules, j.code, rules.Recovery.In(&o.Scenario)
+	c.Setup = j.setup(&o.Scenario, c.settings)
 	h, v := o.History, &o.Verdict
 	evidence := j.Evidence(o)
 	if c.marks() { // runs grow only until the first of them has got that far
-		evidence.cutOff = 0
+		evidence.CutOff = 0
 	}
 	c.Merge(&evidence)
-	c.excused += oneIf(!v.OK())
-	c.drifted += oneIf(o.drifts())
-	c.usesLock = c.usesLock || o.has(history.Wanted)
+	c.Excused += oneIf(!v.OK() && len(o.accepted) == 0)
+	c.Drifted += oneIf(o.drifts())
+	c.UsesLock = c.UsesLock || o.has(history.Wanted)
 	c.addMissing(&o.Scenario)
 	outlastsRun := func(ttl time.Duration) bool { return ttl > time.Duration(h.Scenario.Until) }
-	c.short += oneIf(slices.ContainsFunc(v.TTLs, outlastsRun))
+	c.Short += oneIf(slices.ContainsFunc(v.TTLs, outlastsRun))
 	c.addEvents(h)
 	c.addAny(o)
 	for _, l := range v.Leases {
-		c.expired += oneIf(l.RanOut() && l.Deadline <= h.End)
+		c.Expired += oneIf(l.RanOut() && l.Deadline <= h.End)
 	}
 	for class := range struckHolders(h, v.Leases) {
-		c.struck[class]++
+		c.Struck[class]++
 	}
 }
 
 // AimedRuns returns how many runs the aimed search has made.
-func (c *Coverage) AimedRuns() int { return c.aimedRuns }
+func (c *Coverage) AimedRuns() int { return c.Aimed }
 
 // addAimed adds a run of the aimed search.
 func (c *Coverage) addAimed(j *Judge, o *Outcome) {
 	if o.History != nil {
 		j.addWhatWorked(&c.Evidence, o)
 	}
-	c.aimedRuns++
+	c.Aimed++
 	c.addAny(o)
 }
 
 // addAny adds what counts in random and in aimed runs.
 func (c *Coverage) addAny(o *Outcome) {
-	if c.accepted == nil {
-		c.accepted, c.unjudged = map[int]int{}, map[string]int{}
+	if c.Accepted == nil {
+		c.Accepted, c.Unjudged = map[int]int{}, map[string]int{}
 	}
-	c.refused += o.refused
-	c.skew = max(c.skew, skew.Of(&o.Scenario))
-	c.timers.add(o)
+	c.Refused += o.refused
+	c.Skew = max(c.Skew, skew.Of(&o.Scenario))
+	c.Timers.add(o)
 	for _, n := range slices.Compact(slices.Sorted(slices.Values(o.accepted))) {
-		c.accepted[n]++
+		c.Accepted[n]++
 	}
 	for _, check := range slices.Compact(slices.Sorted(slices.Values(o.notes.Unjudged))) {
-		c.unjudged[check]++
+		c.Unjudged[check]++
 	}
 	if o.slow != nil {
-		if c.slowRuns++; o.slow.enough > c.slow.enough {
-			c.slow = *o.slow
+		if c.SlowRuns++; o.slow.Enough > c.Slow.Enough {
+			c.Slow = *o.slow
 		}
 	}
 }
 
 // addMissing notes which of the classes that With asks for a random scenario has.
 func (c *Coverage) addMissing(sc *scenario.Scenario) {
-	if c.settings == nil || !c.code {
+	if c.settings == nil || !c.Code {
 		return
 	}
 	lacks := c.settings.Missing(sc)
 	if c.Runs == 1 {
-		c.missing = lacks
+		c.Missing = lacks
 	}
-	c.missing = slices.DeleteFunc(c.missing, func(class string) bool { return !slices.Contains(lacks, class) })
+	c.Missing = slices.DeleteFunc(c.Missing, func(class string) bool { return !slices.Contains(lacks, class) })
 }
 
 func (c *Coverage) addEvents(h *history.History) {
@@ -139,7 +164,7 @@ func (c *Coverage) addEvents(h *history.History) {
 			waiting += over
 		}
 	}
-	c.waited += oneIf(waiting > 0)
+	c.Waited += oneIf(waiting > 0)
 }
 
 func refusedWrites(h *history.History) (n int) {

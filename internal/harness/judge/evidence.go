@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -13,8 +14,7 @@ import (
 )
 
 // Evidence is what decides whether runs have shown anything. It has only sums, sets and extremes, so it can be merged
-// in any order. The record of a sweep's shard stores the fields with a JSON name; the others need a workload, which
-// the command line has not.
+// in any order. The record of a sweep's shard lacks what is Observed, because the command line has no workload.
 type Evidence struct {
 	Runs   int `json:"runs"`
 	Grants int `json:"grants"` // leases
@@ -24,40 +24,47 @@ type Evidence struct {
 	Timed    int `json:"timed"`              // grants with a known TTL and deadline
 	CutShort int `json:"cut_short,omitzero"` // runs that ended before their first holder was done
 
+	Observed `json:"-"`
+}
+
+// Observed is the evidence that only a workload has.
+type Observed struct {
 	// These count runs.
-	several   int // with more than one client
-	contended int // two clients wanted the same lock
-	usedRedis int // the code has sent something to a server
-	cutOff    int // ended before the code's first write or critical section, and it tried to write afterwards
+	Several   int `json:"several,omitzero"`    // with more than one client
+	Contended int `json:"contended,omitzero"`  // two clients wanted the same lock
+	UsedRedis int `json:"used_redis,omitzero"` // the code has sent something to a server
+	CutOff    int `json:"cut_off,omitzero"`    // ended before the code's first write or critical section, and it tried to write afterwards
 
-	reads, writes    int // of a resource
-	sections, lasted int // critical sections, and those that took time
-	commands         int // messages that the code has sent to Redis by itself
-	requests         int // to other clients and hosts
+	Reads    int `json:"reads,omitzero"` // of a resource
+	Writes   int `json:"writes,omitzero"`
+	Sections int `json:"sections,omitzero"` // critical ones
+	Lasted   int `json:"lasted,omitzero"`   // those that took time
+	Commands int `json:"commands,omitzero"` // messages that the code has sent to Redis by itself
+	Requests int `json:"requests,omitzero"` // to other clients and hosts
 
-	refusal     string          // an error of Acquire
-	resources   map[string]bool // whether some run could judge the writes to each
-	patterns    map[string]bool // of LockKeys: whether each matched a lease
-	candidates  map[string]bool // some keys that were set as locks are
-	correctness bool
+	Refusal     string          `json:"refusal,omitzero"`    // an error of Acquire
+	Resources   map[string]bool `json:"resources,omitzero"`  // whether some run could judge the writes to each
+	Patterns    map[string]bool `json:"patterns,omitzero"`   // of LockKeys: whether each matched a lease
+	Candidates  map[string]bool `json:"candidates,omitzero"` // some keys that were set as locks are
+	Correctness bool            `json:"correctness,omitzero"`
 
 	// Whether each of these ever worked. All runs count, also the aimed ones.
-	hosts      map[string]bool
-	addresses  map[string]bool
-	worked     map[string]bool   // only in sim.Service: scripts, lock commands and addresses
-	errors     map[string]string // one of each
-	checks     map[string]bool   // of p.Eventually: whether each has ever returned
-	unanswered string            // an address to which the code has sent an HTTP request in vain
-	attempts   int               // runs in which the code tried to reach another machine
-	exchanges  int               // and in which one has answered it in its protocol
+	Hosts      map[string]bool   `json:"hosts,omitzero"`
+	Addresses  map[string]bool   `json:"addresses,omitzero"`
+	Worked     map[string]bool   `json:"worked,omitzero"`     // only in sim.Service: scripts, lock commands and addresses
+	Errors     map[string]string `json:"errors,omitzero"`     // one of each
+	Checks     map[string]bool   `json:"checks,omitzero"`     // of p.Eventually: whether each has ever returned
+	Unanswered string            `json:"unanswered,omitzero"` // an address to which the code has sent an HTTP request in vain
+	Attempts   int               `json:"attempts,omitzero"`   // runs in which the code tried to reach another machine
+	Exchanges  int               `json:"exchanges,omitzero"`  // and in which one has answered it in its protocol
 
-	readsStore bool          // the test has a check of its own of one
-	usedStore  string        // one that has answered a call
-	calmExit   *Inconclusive // see noteCalmExit
+	ReadsStore bool          `json:"reads_store,omitzero"` // the test has a check of its own of one
+	UsedStore  string        `json:"used_store,omitzero"`  // one that has answered a call
+	CalmExit   *Inconclusive `json:"calm_exit,omitzero"`   // see noteCalmExit
 
-	controls     int    // runs of the negative control
-	noticed      string // how the test noticed in one of them
-	controlError string // how one of them has failed for another reason
+	Controls     int    `json:"controls,omitzero"`      // runs of the negative control
+	Noticed      string `json:"noticed,omitzero"`       // how the test noticed in one of them
+	ControlError string `json:"control_error,omitzero"` // how one of them has failed for another reason
 }
 
 // maxCandidates is how many keys are remembered in order to suggest LockKeys.
@@ -66,19 +73,20 @@ const maxCandidates = 100
 // Evidence returns that of one run.
 func (j *Judge) Evidence(o *Outcome) Evidence {
 	h, v := o.History, &o.Verdict
-	e := Evidence{Runs: 1, Grants: len(v.Leases), several: oneIf(aim.HasRivals(&h.Scenario))}
-	e.correctness, e.contended = j.rules.Correctness, oneIf(contended(h, v))
-	e.usedRedis = oneIf(len(event.UnusedServers(h)) < len(h.Scenario.Nodes))
-	e.readsStore = o.notes.ReadsStore
+	e := Evidence{Runs: 1, Grants: len(v.Leases)}
+	e.Several = oneIf(aim.HasRivals(&h.Scenario))
+	e.Correctness, e.Contended = j.rules.Correctness, oneIf(contended(h, v))
+	e.UsedRedis = oneIf(len(event.UnusedServers(h)) < len(h.Scenario.Nodes))
+	e.ReadsStore = o.notes.ReadsStore
 	e.addEvents(h, v)
-	e.cutOff = oneIf(o.lateWrite && !e.marks())
+	e.CutOff = oneIf(o.lateWrite && !e.marks())
 	j.addWhatWorked(&e, o)
 	for _, pattern := range j.rules.LockKeys {
 		matches := func(l verdict.Lease) bool { return rules.Match(pattern, l.Key) }
-		note(&e.patterns, pattern, slices.ContainsFunc(v.Leases, matches))
+		note(&e.Patterns, pattern, slices.ContainsFunc(v.Leases, matches))
 	}
 	for i := 0; j.code && i < len(v.Blocks); i++ {
-		note(&e.candidates, v.Blocks[i].Key, true)
+		note(&e.Candidates, v.Blocks[i].Key, true)
 	}
 	return e
 }
@@ -88,39 +96,39 @@ func (e *Evidence) addEvents(h *history.History, v *verdict.Verdict) {
 	for i := range h.All {
 		switch x := &h.All[i]; x.Kind {
 		case history.Refused:
-			e.refusal = h.Text(x.Note)
+			e.Refusal = h.Text(x.Note)
 		case history.Sent:
-			e.commands += oneIf(x.Op == node.OpCommand)
+			e.Commands += oneIf(x.Op == node.OpCommand)
 		case history.Requested:
-			e.requests += oneIf(int(x.Node) != h.Scenario.PlaceOf(int(x.Client)))
+			e.Requests += oneIf(int(x.Node) != h.Scenario.PlaceOf(int(x.Client)))
 		case history.Entered:
-			e.sections++
+			e.Sections++
 			entered[event.SectionOf(x)] = x.At
 		case history.Left:
-			e.lasted += oneIf(x.At > entered[event.SectionOf(x)])
+			e.Lasted += oneIf(x.At > entered[event.SectionOf(x)])
 			delete(entered, event.SectionOf(x))
 		case history.Looked:
-			e.reads++
+			e.Reads++
 		case history.Stored:
-			e.writes++
+			e.Writes++
 		case history.Used:
-			e.writes++
+			e.Writes++
 			name := h.Text(event.Resource(x))
-			note(&e.resources, name, !slices.Contains(v.Unjudged, name))
+			note(&e.Resources, name, !slices.Contains(v.Unjudged, name))
 		}
 	}
-	e.lasted += len(entered) // until the end
+	e.Lasted += len(entered) // until the end
 }
 
 // marks reports whether the code has a resource or a section.
-func (e *Evidence) marks() bool { return e.writes+e.sections > 0 }
+func (e *Evidence) marks() bool { return e.Writes+e.Sections > 0 }
 
 // locksElsewhere reports whether the clients dial only hosts or each other, so that the control cannot part them.
-func (e *Evidence) locksElsewhere() bool { return e.usedRedis == 0 && e.requests > 0 }
+func (e *Evidence) locksElsewhere() bool { return e.UsedRedis == 0 && e.Requests > 0 }
 
 // mayRestOnStore reports whether a store may be what keeps the clients apart: the test checks it, or Redis has had no lock.
 func (e *Evidence) mayRestOnStore() bool {
-	return e.usedStore != "" && (e.readsStore || len(e.candidates) == 0)
+	return e.UsedStore != "" && (e.ReadsStore || len(e.Candidates) == 0)
 }
 
 // Merge adds the evidence of other runs.
@@ -130,37 +138,38 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.Near += other.Near
 	e.Timed += other.Timed
 	e.CutShort += other.CutShort
-	e.several += other.several
-	e.contended += other.contended
-	e.usedRedis += other.usedRedis
-	e.usedStore, e.readsStore = max(e.usedStore, other.usedStore), e.readsStore || other.readsStore
-	e.cutOff += other.cutOff
-	e.reads += other.reads
-	e.writes += other.writes
-	e.sections += other.sections
-	e.lasted += other.lasted
-	e.commands += other.commands
-	e.refusal = max(e.refusal, other.refusal)
-	e.requests += other.requests
-	e.correctness = e.correctness || other.correctness
-	e.controls += other.controls
-	e.noticed, e.controlError = max(e.noticed, other.noticed), max(e.controlError, other.controlError)
-	for name, text := range other.errors {
+	e.Several += other.Several
+	e.Contended += other.Contended
+	e.UsedRedis += other.UsedRedis
+	e.UsedStore, e.ReadsStore = max(e.UsedStore, other.UsedStore), e.ReadsStore || other.ReadsStore
+	e.CutOff += other.CutOff
+	e.Reads += other.Reads
+	e.Writes += other.Writes
+	e.Sections += other.Sections
+	e.Lasted += other.Lasted
+	e.Commands += other.Commands
+	e.Refusal = max(e.Refusal, other.Refusal)
+	e.Requests += other.Requests
+	e.Correctness = e.Correctness || other.Correctness
+	e.Controls += other.Controls
+	e.CalmExit = cmp.Or(e.CalmExit, other.CalmExit)
+	e.Noticed, e.ControlError = max(e.Noticed, other.Noticed), max(e.ControlError, other.ControlError)
+	for name, text := range other.Errors {
 		e.noteError(name, text)
 	}
-	e.unanswered = max(e.unanswered, other.unanswered)
-	e.attempts += other.attempts
-	e.exchanges += other.exchanges
-	merge(&e.checks, other.checks)
-	merge(&e.hosts, other.hosts)
-	merge(&e.addresses, other.addresses)
-	merge(&e.worked, other.worked)
-	merge(&e.resources, other.resources)
-	merge(&e.patterns, other.patterns)
-	merge(&e.candidates, other.candidates)
-	if len(e.candidates) > maxCandidates {
-		for _, key := range slices.Sorted(maps.Keys(e.candidates))[maxCandidates:] {
-			delete(e.candidates, key)
+	e.Unanswered = max(e.Unanswered, other.Unanswered)
+	e.Attempts += other.Attempts
+	e.Exchanges += other.Exchanges
+	merge(&e.Checks, other.Checks)
+	merge(&e.Hosts, other.Hosts)
+	merge(&e.Addresses, other.Addresses)
+	merge(&e.Worked, other.Worked)
+	merge(&e.Resources, other.Resources)
+	merge(&e.Patterns, other.Patterns)
+	merge(&e.Candidates, other.Candidates)
+	if len(e.Candidates) > maxCandidates {
+		for _, key := range slices.Sorted(maps.Keys(e.Candidates))[maxCandidates:] {
+			delete(e.Candidates, key)
 		}
 	}
 }

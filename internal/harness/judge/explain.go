@@ -2,6 +2,7 @@ package judge
 
 import (
 	"cmp"
+	"context"
 
 	"driftlock/internal/model/fault"
 	"driftlock/sim/explain"
@@ -10,23 +11,30 @@ import (
 )
 
 // Explain finds out by experiment why a scenario fails; nil: the failure allows no experiments.
-func (j *Judge) Explain(o *Outcome) *explain.Explanation { return j.explain(o, space.Space{}) }
+func (j *Judge) Explain(o *Outcome) *explain.Explanation {
+	return j.ExplainWithin(context.Background(), o)
+}
+
+// ExplainWithin is Explain until ctx ends.
+func (j *Judge) ExplainWithin(ctx context.Context, o *Outcome) *explain.Explanation {
+	return j.explain(&patience{Context: ctx}, o, space.Space{})
+}
 
 // explain is Explain with experiments that stay inside a space.
-func (j *Judge) explain(o *Outcome, sp space.Space) *explain.Explanation {
+func (j *Judge) explain(p *patience, o *Outcome, sp space.Space) *explain.Explanation {
 	if !o.Shrinkable() {
 		return nil
 	}
-	why := j.causes(o, sp)
-	if o.Violation != nil && (!j.code || o.ofTheLock()) {
-		return why
+	why := j.causes(p, o, sp)
+	if o.Violation == nil || j.code && !o.ofTheLock() {
+		if o.Failure != Exited {
+			why.Prevention = j.setters(p, o)
+		}
+		if text := cmp.Or(j.marginAdvice(o), deadlineAdvice(o), advice(o, len(why.Causes) > 0)); text != "" {
+			why.Advice = []string{text}
+		}
 	}
-	if o.Failure != Exited {
-		why.Prevention = j.setters(o)
-	}
-	if text := cmp.Or(j.marginAdvice(o), deadlineAdvice(o), advice(o, len(why.Causes) > 0)); text != "" {
-		why.Advice = []string{text}
-	}
+	p.confess(why)
 	return why
 }
 
@@ -42,11 +50,14 @@ func (j *Judge) marginAdvice(o *Outcome) string {
 }
 
 // causes finds what a failure needs. For one of a lock, it also finds the settings of the lock that prevent it.
-func (j *Judge) causes(o *Outcome, sp space.Space) *explain.Explanation {
+func (j *Judge) causes(p *patience, o *Outcome, sp space.Space) *explain.Explanation {
 	defer func(was bool) { j.explaining = was }(j.explaining)
 	j.explaining = true
 	sc := o.located()
 	experiment := explain.Failure{At: o.at(), Verdict: o.Blamed, Rerun: func(sc scenario.Scenario) (int64, bool) {
+		if !p.allows(rulingOut) { // so it stays among the causes
+			return 0, false
+		}
 		switch again := j.Try(sc); {
 		case !o.Like(again):
 			return 0, false
@@ -58,10 +69,17 @@ func (j *Judge) causes(o *Outcome, sp space.Space) *explain.Explanation {
 	}}
 	if o.Violation != nil && (!j.code || o.ofTheLock()) {
 		holds := func(sc scenario.Scenario) bool {
+			if !p.allows(preventing) {
+				return false
+			}
 			other := j.Try(sc)
 			return !other.Failed() && len(other.Verdict.Leases) > 0
 		}
-		return experiment.Explain(sc, explain.IsBug(sc, o.Blamed, *o.Violation), holds)
+		why := experiment.Explain(sc, explain.IsBug(sc, o.Blamed, *o.Violation), holds)
+		if p.lacked[preventing] {
+			why.Prevention = nil
+		}
+		return why
 	}
 	experiment.Inside = func(changed scenario.Scenario) bool { return space.Contains(sp, changed, sc) }
 	return experiment.Work(sc, false)

@@ -12,6 +12,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
 	"driftlock/internal/model/simerr"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/explain"
@@ -20,6 +21,7 @@ import (
 	"driftlock/sim/page"
 	"driftlock/sim/scenario"
 	"driftlock/sim/story"
+	"driftlock/sim/world"
 )
 
 // Headline says in one sentence how a run failed. Where is a phrase such as "in scenario 7".
@@ -75,6 +77,12 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 			"If the code works without it, pass the option simtest.AllowCommands(%q).\n", o.Lacking[0])
 	case Misused:
 		return b.String() + "\n"
+	case Unfinished:
+		isPreemption := func(a scenario.Aimed) bool { return a.Kind == fault.Preempt }
+		if errors.Is(o.Err, world.ErrStuck) && slices.ContainsFunc(o.Scenario.Aimed, isPreemption) {
+			b.WriteString("\n\nA goroutine is preempted in this scenario. If another spins on an atomic meanwhile, let that loop call " +
+				`runtime.Gosched, or give the space Without("preempt").`)
+		}
 	case Spins, TooLong:
 		waitsForClock := o.Failure == Spins && !errors.Is(o.Err, simerr.ErrStandstill)
 		if !waitsForClock && o.History != nil && o.History.Scenario.Network.Request.Delay == (network.Delay{}) {
@@ -91,8 +99,8 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 		}
 		story.Explanation(&b, why)
 	}
-	if hangs := o.hangs(); len(hangs) > 0 {
-		story.Para(&b, "Known:   ", fmt.Sprintf("to search on past this hang, pass the option simtest.Accept(%q)", hangs[0].Function()))
+	if hang := o.unknownHang(); hang != nil {
+		story.Para(&b, "Known:   ", fmt.Sprintf("to search on past this hang, pass the option simtest.Accept(%q)", hang.Function()))
 	}
 	o.writeFinalState(&b)
 	o.writeStoreCalls(&b)
@@ -178,6 +186,16 @@ func (o *Outcome) About(why *explain.Explanation) string {
 	return what + " Cause: " + saved.Cause()
 }
 
+// ForFile returns the scenario of a failure that has not been shrunk, with what it expects.
+func (o *Outcome) ForFile() scenario.Scenario {
+	sc := o.Scenario
+	sc.About = o.About(nil)
+	if o.Violation != nil {
+		sc.Expect = &scenario.Expect{Breaks: o.Verdict.Broken()}
+	}
+	return sc
+}
+
 // Trace returns what happened in the run, step by step. Of what came after a violation, it has only a few lines.
 func (o *Outcome) Trace() string {
 	const afterwards = 8
@@ -222,11 +240,11 @@ func notRepeatable(step int) string {
 	if step > 0 {
 		text += fmt.Sprintf(" from step %d on", step)
 	}
-	return text + ", so the failure can't be shrunk or repeated. " + whyRunsDiffer()
+	return text + ", so the failure can't be shrunk or repeated. " + whyRunsDiffer(hooks.Enabled())
 }
 
-func whyRunsDiffer() string {
-	if hooks.Enabled() {
+func whyRunsDiffer(onMachines bool) string {
+	if onMachines {
 		return "The code depends on something else than the run: on what an earlier run has left in a package " +
 			"variable, a map with pointer keys, a file, or a goroutine outside the run. " +
 			"Pass the option simtest.OwnVariables(), and keep the test's own state in p.Shared."

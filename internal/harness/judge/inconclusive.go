@@ -12,8 +12,8 @@ import (
 
 // An Inconclusive says why they do.
 type Inconclusive struct {
-	What string // a clause, such as "no lock was granted"
-	Cure string // sentences
+	What string `json:"what,omitzero"` // a clause, such as "no lock was granted"
+	Cure string `json:"cure,omitzero"` // sentences
 }
 
 // A Claim is what runs are meant to show.
@@ -52,7 +52,7 @@ const (
 
 // reasons are in the order in which they are reported: a reason comes before those that may follow from it.
 var reasons = slices.Concat([]reason{
-	{"calm-exit", always, func(e *Evidence, _ Claim) *Inconclusive { return e.calmExit }},
+	{"calm-exit", always, func(e *Evidence, _ Claim) *Inconclusive { return e.CalmExit }},
 	{"idle-host", always, idleHost},
 	{"never-worked", always, neverWorked},
 	{"only-refusals", always, onlyRefusals},
@@ -82,7 +82,7 @@ var guesses = []reason{
 
 // Inconclusive returns why the runs do not support a claim, or nil if they do. There must be a run.
 func (e *Evidence) Inconclusive(claim Claim) *Inconclusive {
-	return e.firstOf(reasons, claim, e.controls > 0)
+	return e.firstOf(reasons, claim, e.Controls > 0)
 }
 
 func (e *Evidence) firstOf(list []reason, claim Claim, controlled bool) *Inconclusive {
@@ -116,9 +116,9 @@ func because(holds bool, what, cure string) *Inconclusive {
 }
 
 func idleHost(e *Evidence, _ Claim) *Inconclusive {
-	host, idle := firstFalse(e.hosts)
-	name, otherFailure := firstFalse(e.worked) // which may be why the clients never get to the host
-	if hint := e.errors[host]; idle && hint != "" {
+	host, idle := firstFalse(e.Hosts)
+	name, otherFailure := firstFalse(e.Worked) // which may be why the clients never get to the host
+	if hint := e.Errors[host]; idle && hint != "" {
 		return &Inconclusive{fmt.Sprintf("the host %q accepted connections, but executed nothing", host), hint}
 	}
 	return because(idle && (!otherFailure || strings.HasPrefix(name, host+":")),
@@ -127,91 +127,91 @@ func idleHost(e *Evidence, _ Claim) *Inconclusive {
 }
 
 func neverWorked(e *Evidence, _ Claim) *Inconclusive {
-	name, found := firstFalse(e.worked)
+	name, found := firstFalse(e.Worked)
 	return because(found, name+" never worked", fmt.Sprintf(
-		"The error: %s\nIf the code works without it, pass the option simtest.AllowErrors(%q).", e.errors[name], name))
+		"The error: %s\nIf the code works without it, pass the option simtest.AllowErrors(%q).", e.Errors[name], name))
 }
 
 func onlyRefusals(e *Evidence, _ Claim) *Inconclusive {
-	return because(e.Grants == 0 && e.refusal != "", "no lock was granted", "One of the errors: "+e.refusal)
+	return because(e.Grants == 0 && e.Refusal != "", "no lock was granted", "One of the errors: "+e.Refusal)
 }
 
 func noRequest(e *Evidence, _ Claim) *Inconclusive {
-	return because(e.unreachable() != "" && e.commands+e.requests+e.Grants == 0,
+	return because(e.unreachable() != "" && e.Commands+e.Requests+e.Grants == 0,
 		"no request reached a server", "The error: "+e.unreachable())
 }
 
 func noExchange(e *Evidence, _ Claim) *Inconclusive {
 	why := "No request was ever answered."
-	if e.unanswered != "" {
-		why = e.unanswered + " never answered an HTTP request. Does it speak another protocol?"
+	if e.Unanswered != "" {
+		why = e.Unanswered + " never answered an HTTP request. Does it speak another protocol?"
 	}
-	return because(e.attempts > 0 && e.exchanges == 0, "the code exchanged nothing with any machine", cmp.Or(e.unreachable(), why))
+	return because(e.Attempts > 0 && e.Exchanges == 0, "the code exchanged nothing with any machine", cmp.Or(e.unreachable(), why))
 }
 
 func checkNeverReturned(e *Evidence, _ Claim) *Inconclusive {
-	check, found := firstFalse(e.checks)
+	check, found := firstFalse(e.Checks)
 	return because(found, fmt.Sprintf("the check %q never returned", check),
 		"The run ends soon after p.Eventually calls it, so it may read Redis and the test's own state, but not wait.")
 }
 
 func unmatchedLockKeys(e *Evidence, claim Claim) *Inconclusive {
-	pattern, unmatched := firstFalse(e.patterns)
+	pattern, unmatched := firstFalse(e.Patterns)
 	return because(unmatched && (claim == CodeIsCorrect || e.Grants == 0), // the other cells of a sweep may use it
 		fmt.Sprintf("no client held a key that matches LockKeys(%q)", pattern), e.suggestion())
 }
 
 func endedBeforeWrite(e *Evidence, claim Claim) *Inconclusive {
-	return because(e.cutOff > 0 && !e.marks(), "the run ended before the code wrote to its p.Resource", longerRuns[claim])
+	return because(e.CutOff > 0 && !e.marks(), "the run ended before the code wrote to its p.Resource", longerRuns[claim])
 }
 
 func nothingToPause(e *Evidence, _ Claim) *Inconclusive {
-	return because(e.correctness && !e.marks(),
+	return because(e.Correctness && !e.marks(),
 		"ForCorrectness found no write to pause", "Call p.Resource(name).Write where the code writes.")
 }
 
 func onlyReads(e *Evidence, _ Claim) *Inconclusive {
-	restsOnOwnChecks := e.sections == 0 && e.noticed != ""
-	return because(e.reads > 0 && e.writes == 0 && !restsOnOwnChecks,
+	restsOnOwnChecks := e.Sections == 0 && e.Noticed != ""
+	return because(e.Reads > 0 && e.Writes == 0 && !restsOnOwnChecks,
 		"the code read a p.Resource, but never wrote to one", "Is every write refused, or does it fail?")
 }
 
 func unjudgedWrites(e *Evidence, _ Claim) *Inconclusive {
-	resource, found := firstFalse(e.resources)
+	resource, found := firstFalse(e.Resources)
 	return because(found, fmt.Sprintf("no write to p.Resource(%q) could be judged", resource),
 		"Its writers had no lock that the simulator knows, and did not Read it first. "+e.suggestion())
 }
 
 func noRival(e *Evidence, claim Claim) *Inconclusive {
 	needsRival := claim == CodeIsCorrect || e.Timed == 0 // a deadline that is known can be judged without one
-	return because(len(e.resources) > 0 && e.several == 0 && needsRival,
+	return because(len(e.Resources) > 0 && e.Several == 0 && needsRival,
 		"the writer of a p.Resource had no rival", "Run more clients, as with Clients(2, 3).")
 }
 
 func noCommonKey(e *Evidence, _ Claim) *Inconclusive {
-	return because(len(e.resources) > 0 && e.several > 0 && len(e.patterns) > 0 && e.contended == 0,
+	return because(len(e.Resources) > 0 && e.Several > 0 && len(e.Patterns) > 0 && e.Contended == 0,
 		"no two clients competed for one lock key", "The writers of a resource must lock the same key.")
 }
 
 func instantSections(e *Evidence, _ Claim) *Inconclusive {
-	return because(e.sections > 0 && e.lasted == 0 && e.writes == 0,
+	return because(e.Sections > 0 && e.Lasted == 0 && e.Writes == 0,
 		"no critical section took any time", "Let the work in it sleep for as long as it really takes.")
 }
 
 // missedControl reports whether the code marks its work, and the test has not noticed that its lock was taken away.
 func (e *Evidence) missedControl() bool {
-	return e.controls > 0 && e.marks() && e.noticed == "" && !e.locksElsewhere() && !e.mayRestOnStore()
+	return e.Controls > 0 && e.marks() && e.Noticed == "" && !e.locksElsewhere() && !e.mayRestOnStore()
 }
 
 func controlFailed(e *Evidence, _ Claim) *Inconclusive {
-	return because(e.missedControl() && e.controlError != "", "the negative control could not be judged",
-		"Each client had servers of its own in it, and "+e.controlError+
+	return because(e.missedControl() && e.ControlError != "", "the negative control could not be judged",
+		"Each client had servers of its own in it, and "+e.ControlError+
 			"\nIf the code cannot run like that, pass the option simtest.Control(false).")
 }
 
 func controlPassed(e *Evidence, _ Claim) *Inconclusive {
 	return because(e.missedControl(), "nothing could have noticed a broken lock", fmt.Sprintf("It also passed %d runs "+
-		"of a negative control, in which each client had servers of its own.\n%s", e.controls, e.likelyReasons()))
+		"of a negative control, in which each client had servers of its own.\n%s", e.Controls, e.likelyReasons()))
 }
 
 func noGrant(e *Evidence, _ Claim) *Inconclusive {
@@ -242,11 +242,11 @@ func (e *Evidence) likelyReasons() string {
   - The work takes no simulated time.
   - The resource protects itself, as by compare-and-set.
 `
-	if e.requests > 0 {
+	if e.Requests > 0 {
 		general += "  - A handler uses p.Resource on another goroutine, without the request's context.\n"
 	}
 	general += "If the code is meant to be safe without a lock in Redis, pass the option simtest.Control(false)."
-	if s := e.firstOf(guesses, CodeIsCorrect, false); s != nil && e.commands+len(e.candidates) > 0 {
+	if s := e.firstOf(guesses, CodeIsCorrect, false); s != nil && e.Commands+len(e.Candidates) > 0 {
 		return "Besides, " + s.What + ". " + s.Cure + "\n" + general
 	}
 	return general
@@ -255,13 +255,13 @@ func (e *Evidence) likelyReasons() string {
 // suggestion returns the line that would tell the simulator about the code's lock.
 func (e *Evidence) suggestion() string {
 	const critical = "mark the work that the lock protects:\n\n\tdefer p.Critical(\"work\")()\n"
-	if len(e.candidates) == 0 {
+	if len(e.Candidates) == 0 {
 		return "The code set no key with SET NX and a TTL. " +
 			"Take p.Lock(), name the lock with the option simtest.LockKeys, or " + critical
 	}
 	var patterns []string
-	for key := range e.candidates {
-		if i := strings.LastIndexAny(key, ":/-_"); i > 0 && len(e.candidates) > 3 {
+	for key := range e.Candidates {
+		if i := strings.LastIndexAny(key, ":/-_"); i > 0 && len(e.Candidates) > 3 {
 			key = key[:i+1] + "*"
 		}
 		patterns = append(patterns, strconv.Quote(key))

@@ -38,7 +38,7 @@ var savedReasons = []struct {
 // at all, that is an error.
 func (j *Judge) WhyNoFix(o *Outcome) (why string, err error) {
 	if o.expects(scenario.WrongOwner, scenario.StaleWrite) && len(o.Verdict.Leases) == 0 {
-		if e := j.Evidence(o); len(e.candidates) > 0 && len(j.rules.LockKeys) == 0 {
+		if e := j.Evidence(o); len(e.Candidates) > 0 && len(j.rules.LockKeys) == 0 {
 			return "", errors.New("it can no longer be judged, because no lock is known. " + e.suggestion())
 		}
 	}

@@ -11,33 +11,36 @@ import (
 // conclusive returns the evidence of a test or a sweep that has shown something.
 func conclusive() Evidence {
 	return Evidence{
-		Runs: EnoughRuns, Grants: 40, Near: 5, Timed: 40, several: 20, contended: 20, reads: 40, writes: 40, commands: 80,
-		resources: map[string]bool{"stock": true}, patterns: map[string]bool{"lock:*": true},
+		Runs: EnoughRuns, Grants: 40, Near: 5, Timed: 40,
+		Observed: Observed{
+			Several: 20, Contended: 20, Reads: 40, Writes: 40, Commands: 80,
+			Resources: map[string]bool{"stock": true}, Patterns: map[string]bool{"lock:*": true},
+		},
 	}
 }
 
 func TestEachReasonToShowNothing(t *testing.T) {
 	never := func(name string) map[string]bool { return map[string]bool{name: false} }
 	changes := map[string]func(e *Evidence){
-		"calm-exit":     func(e *Evidence) { e.calmExit = &Inconclusive{"c1 exited", "Its last lines"} },
-		"idle-host":     func(e *Evidence) { e.hosts = never("storage") },
-		"never-worked":  func(e *Evidence) { e.worked = never("script 1a2b") },
-		"only-refusals": func(e *Evidence) { e.Grants, e.refusal = 0, "no quorum" },
+		"calm-exit":     func(e *Evidence) { e.CalmExit = &Inconclusive{"c1 exited", "Its last lines"} },
+		"idle-host":     func(e *Evidence) { e.Hosts = never("storage") },
+		"never-worked":  func(e *Evidence) { e.Worked = never("script 1a2b") },
+		"only-refusals": func(e *Evidence) { e.Grants, e.Refusal = 0, "no quorum" },
 		"no-request": func(e *Evidence) {
-			e.Grants, e.commands, e.addresses, e.errors = 0, 0, never("db:5432"), map[string]string{"db:5432": "unknown"}
+			e.Grants, e.Commands, e.Addresses, e.Errors = 0, 0, never("db:5432"), map[string]string{"db:5432": "unknown"}
 		},
-		"no-exchange":          func(e *Evidence) { e.attempts = 1 },
-		"check-never-returned": func(e *Evidence) { e.checks = never("done") },
-		"unmatched-lock-keys":  func(e *Evidence) { e.Grants, e.patterns = 0, never("lock:*") },
-		"ended-before-write":   func(e *Evidence) { e.writes, e.cutOff = 0, 1 },
-		"nothing-to-pause":     func(e *Evidence) { e.writes, e.correctness = 0, true },
-		"only-reads":           func(e *Evidence) { e.writes = 0 },
-		"unjudged-writes":      func(e *Evidence) { e.resources = never("stock") },
-		"no-rival":             func(e *Evidence) { e.several, e.Timed = 0, 0 },
-		"no-common-key":        func(e *Evidence) { e.contended = 0 },
-		"instant-sections":     func(e *Evidence) { e.reads, e.writes, e.sections = 0, 0, 3 },
-		"control-failed":       func(e *Evidence) { e.controls, e.controlError = 20, "c1 panicked" },
-		"control-passed":       func(e *Evidence) { e.controls = 20 },
+		"no-exchange":          func(e *Evidence) { e.Attempts = 1 },
+		"check-never-returned": func(e *Evidence) { e.Checks = never("done") },
+		"unmatched-lock-keys":  func(e *Evidence) { e.Grants, e.Patterns = 0, never("lock:*") },
+		"ended-before-write":   func(e *Evidence) { e.Writes, e.CutOff = 0, 1 },
+		"nothing-to-pause":     func(e *Evidence) { e.Writes, e.Correctness = 0, true },
+		"only-reads":           func(e *Evidence) { e.Writes = 0 },
+		"unjudged-writes":      func(e *Evidence) { e.Resources = never("stock") },
+		"no-rival":             func(e *Evidence) { e.Several, e.Timed = 0, 0 },
+		"no-common-key":        func(e *Evidence) { e.Contended = 0 },
+		"instant-sections":     func(e *Evidence) { e.Reads, e.Writes, e.Sections = 0, 0, 3 },
+		"control-failed":       func(e *Evidence) { e.Controls, e.ControlError = 20, "c1 panicked" },
+		"control-passed":       func(e *Evidence) { e.Controls = 20 },
 		"no-grant":             func(e *Evidence) { e.Grants = 0 },
 		"runs-too-short":       func(e *Evidence) { e.CutShort = 11 },
 		"unknown-deadline":     func(e *Evidence) { e.Near, e.Timed = 0, 0 },
@@ -68,7 +71,7 @@ func TestEachReasonToShowNothing(t *testing.T) {
 			if want := r.when&afterEnoughRuns != 0; few.Undecided() != want || counts(few, DeadlinesHold) == want {
 				t.Errorf("with one run less, undecided is %v, and the reason %+v", !want, few.Inconclusive(DeadlinesHold))
 			}
-			if e.controls, e.noticed = 1, "an update was lost"; r.when&withoutControl != 0 && counts(e, DeadlinesHold) {
+			if e.Controls, e.Noticed = 1, "an update was lost"; r.when&withoutControl != 0 && counts(e, DeadlinesHold) {
 				t.Error("the guess overrules the control")
 			}
 		})

@@ -22,7 +22,7 @@ type lab struct {
 
 var _ aim.Lab = (*lab)(nil)
 
-// Aim makes the aimed search, for as long as goOn says. It returns the first failure, or nil.
+// Aim makes the aimed search, for as long as goOn says. It returns the failure that has ended it, or nil.
 func (s *Search) Aim(goOn func() bool) *Outcome { return s.aim(goOn, false) }
 
 // Measure is Aim for the drift margin alone.
@@ -33,10 +33,27 @@ func (s *Search) aim(goOn func() bool, onlyMargin bool) *Outcome {
 		return nil
 	}
 	l := &lab{Search: s, goOn: goOn}
-	s.aimed = aim.New(l, aim.Config{Space: *s.space, Rules: &s.rules, OnMachines: hooks.Enabled(), OnlyMargin: onlyMargin})
+	config := aim.Config{Space: *s.space, Rules: &s.rules, Shard: s.Shard, OnMachines: hooks.Enabled(), OnlyMargin: onlyMargin}
+	s.lab, s.aimed = l, aim.New(l, config)
 	s.Coverage.Ledger = &s.aimed.Ledger
 	s.aimed.Run()
 	return l.failed
+}
+
+// Deepen goes on with the aimed search beyond its caps, after Aim.
+func (s *Search) Deepen(goOn func() bool) *Outcome {
+	if s.lab == nil {
+		return nil
+	}
+	s.lab.goOn, s.lab.isLate = goOn, false
+	s.aimed.Deepen()
+	return s.lab.failed
+}
+
+func (l *lab) GoesOn() {
+	if l.failed != nil && l.OnFailure != nil && l.OnFailure(l.failed) {
+		l.failed = nil
+	}
 }
 
 func (l *lab) Draw(by space.Drawer) scenario.Scenario { return l.draw(by) }
@@ -68,14 +85,14 @@ func (l *lab) note(o *Outcome, counts bool) *aim.Run {
 	if l.failed == nil {
 		l.Coverage.addAimed(l.Judge, o)
 	}
-	if l.failed == nil && counts && o.Failed() && !o.HasMismatchedTTL() {
+	if l.failed == nil && counts && o.Failed() && !o.HasMismatchedTTL() && !l.Reported[o.Signature()] {
 		l.failed = o
 	}
 	return o.run()
 }
 
 func (l *lab) Prefer(shows func(*history.History) bool) {
-	if l.last.Violation != nil && !l.last.HasMismatchedTTL() && l.failed.Failure == Violated {
+	if l.last.Violation != nil && !l.last.HasMismatchedTTL() && l.failed != nil && l.failed.Failure == Violated {
 		l.failed, l.last.keeps = l.last, shows
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -66,6 +67,7 @@ func TestSilence(t *testing.T) {
 	check(t, one.With("silence").Without("silence"), 0, redisWith(-1)).passes(t)
 	check(t, one, 0, httpWith(0), leaseHost).passes(t, notTried)
 	check(t, one.With("silence"), 0, httpWith(0), leaseHost).fails(t, `Try: give the call "GET.* a deadline`)
+	check(t, one.With("silence"), 0, httpWith(0), leaseHost, simtest.Accept("get")).passes(t, `Accept\("get"\) occurred`)
 	check(t, one.With("silence"), 20, httpWith(time.Second), leaseHost).passes(t)
 }
 
@@ -137,7 +139,17 @@ func TestAcceptHang(t *testing.T) {
 	check(t, sp, 20, hangsAfterAnError(knownHang), leaseHost, known).passes(t, `Accept\("knownHang"\) occurred in \d+ runs`)
 	check(t, sp, 0, hangsAfterAnError(otherHang), leaseHost, known).fails(t, "otherHang")
 	check(t, sp, 0, hangsAfterAnError(knownHang), leaseHost, simtest.Accept("Hang")).fails(t)
-	check(t, inMemory().With("shutdown").With("restart"), 20, func(*sim.Process) { knownHang() }, known).passes(t)
+	check(t, inMemory().With("shutdown").With("restart"), 20, func(*sim.Process) { knownHang() }, known).passes(t, "in every run")
+	check(t, sp, 0, func(*sim.Process) {
+		var both sync.WaitGroup
+		both.Go(knownHang)
+		both.Go(otherHang)
+		both.Wait()
+	}, known).fails(t, `simtest.Accept\("judge_test.otherHang"\)`)
+	check(t, sp, 0, func(p *sim.Process) {
+		p.Eventually("knownHang", func() error { return nil }) // the option is about this check
+		knownHang()
+	}, known).fails(t)
 }
 
 func TestPassRepeatsAScenario(t *testing.T) {

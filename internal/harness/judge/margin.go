@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/fault"
-	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/scenario"
 )
 
@@ -72,7 +72,7 @@ func (c *Coverage) driftMargin() (r remarks) {
 		text := marginText(c.Ledger, m)
 		if !m.Unfenced {
 			text += ". The work has fencing tokens, so it needs none"
-		} else if !hooks.Enabled() && !c.usesLock {
+		} else if !c.OnMachines && !c.UsesLock {
 			text += ". Package time did not drift, so a deadline that is kept with it has less"
 		}
 		r = append(r, text)
@@ -80,7 +80,7 @@ func (c *Coverage) driftMargin() (r remarks) {
 	for _, text := range c.unmeasured() {
 		r = append(r, "not measured "+text)
 	}
-	r.addIf(c.service && c.Ledger != nil && c.mayLock() && !c.hasWork() && !c.marks(), "not measured: %s", unmarked)
+	r.addIf(c.Service && c.Ledger != nil && c.mayLock() && !c.hasWork() && !c.marks(), "not measured: %s", unmarked)
 	return r
 }
 
@@ -140,14 +140,14 @@ func speed(r clock.Rate) string { return cmp.Or(scenario.Speed(r), "right") }
 
 // marginError returns an error if the test demands a margin that was not shown.
 func (c *Coverage) marginError() error {
-	if c.rules.MinMargin == nil {
+	if c.MinMargin == nil {
 		return nil
 	}
-	demand := fmt.Sprintf("simtest.MinMargin(%v)", *c.rules.MinMargin)
+	demand := fmt.Sprintf("simtest.MinMargin(%v)", time.Duration(*c.MinMargin))
 	switch m, unmeasured := c.Ledger.Least(aim.Measured), c.unmeasured(); {
-	case m != nil && m.Rounded() < *c.rules.MinMargin:
+	case m != nil && m.Rounded() < time.Duration(*c.MinMargin):
 		return fmt.Errorf("the drift margin is %s. simtest.MinMargin asks for %v: stop the work %v earlier",
-			marginText(c.Ledger, m), *c.rules.MinMargin, *c.rules.MinMargin-m.Rounded())
+			marginText(c.Ledger, m), time.Duration(*c.MinMargin), time.Duration(*c.MinMargin)-m.Rounded())
 	case len(unmeasured) > 0:
 		return fmt.Errorf("%s asks for the drift margin of all marked work, but it was not measured %s", demand, unmeasured[0])
 	case m == nil:

@@ -33,10 +33,10 @@ func (s *Search) Control() error {
 		return nil
 	}
 	e := &s.Coverage.Evidence
-	if s.Coverage.lacksControl = e.locksElsewhere(); s.Coverage.lacksControl {
+	if s.Coverage.LacksControl = e.locksElsewhere(); s.Coverage.LacksControl {
 		return nil
 	}
-	for n := uint64(0); e.noticed == "" && n < controlRuns && (e.marks() || n < unmarkedRuns); n++ {
+	for n := uint64(0); e.Noticed == "" && n < controlRuns && (e.marks() || n < unmarkedRuns); n++ {
 		sc := s.calm(n, int64(2+n%4))
 		if n%2 == 1 {
 			sc = s.draw(space.Seeded(n))
@@ -58,10 +58,10 @@ func (j *Judge) ControlRun(sc scenario.Scenario, e *Evidence) error {
 			"servers of its own so that the test should notice. It did, but that has failed t. " +
 			"Call p.Fatalf instead, or pass the option simtest.Control(false)")
 	}
-	e.controls++
-	e.noticed = max(e.noticed, notices(o, e.marks()))
+	e.Controls++
+	e.Noticed = max(e.Noticed, notices(o, e.marks()))
 	if o.Err != nil && o.Failure != Misused || o.Failure == Unsimulated || o.Failure == Panicked || o.Failure == Quit {
-		e.controlError = max(e.controlError, o.title("in the control"))
+		e.ControlError = max(e.ControlError, o.title("in the control"))
 	}
 	return nil
 }

@@ -20,18 +20,18 @@ func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
 	h := o.History
 	j.addExchanges(e, o)
 	for check, returned := range o.notes.Checks {
-		note(&e.checks, check, returned)
+		note(&e.Checks, check, returned)
 	}
 	add := func(name string, worked bool, reply string) {
 		if !worked {
 			e.noteError(name, reply)
 		}
 		if rules.MustWork.In(&h.Scenario) && !j.rules.MayFail(name) {
-			note(&e.worked, name, worked)
+			note(&e.Worked, name, worked)
 		}
 	}
 	for _, name := range h.Scenario.Hosts() {
-		note(&e.hosts, name, j.rules.MayFail(name))
+		note(&e.Hosts, name, j.rules.MayFail(name))
 	}
 	for i := range h.All {
 		if x := &h.All[i]; x.Kind == history.Accepted {
@@ -39,15 +39,15 @@ func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
 			if host.Store != "" {
 				e.noteError(host.Name, j.rules.Stores[host.Name].Hint())
 			} else if fromItself := int(x.Node) == h.Scenario.PlaceOf(int(x.Client)); !fromItself {
-				note(&e.hosts, host.Name, true)
+				note(&e.Hosts, host.Name, true)
 			}
-			note(&e.addresses, h.Text(x.Key), true)
+			note(&e.Addresses, h.Text(x.Key), true)
 			add(h.Text(x.Key), true, "")
 		}
 	}
 	for _, gap := range h.Gaps {
 		if gap.Kind == history.UnknownAddress || gap.Kind == history.ClosedPort {
-			note(&e.addresses, gap.Name, false)
+			note(&e.Addresses, gap.Name, false)
 			add(gap.Name, false, h.Text(h.Event(gap.Step).Note))
 		}
 	}
@@ -55,8 +55,8 @@ func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
 		switch c := &h.Calls[i]; {
 		case event.IsPing(c):
 		case event.IsToStore(h, c) && c.Result != history.Unanswered:
-			e.usedStore = event.Callee(h, c).Name
-			note(&e.hosts, e.usedStore, true)
+			e.UsedStore = event.Callee(h, c).Name
+			note(&e.Hosts, e.UsedStore, true)
 			if c.Result != history.Postponed {
 				add(c.Key, c.Result != history.Errored, replyAt(c))
 			}
@@ -79,7 +79,7 @@ func (j *Judge) addExchanges(e *Evidence, o *Outcome) {
 	fail := func(name, why string) {
 		if !j.rules.MayFail(name) {
 			tried = true
-			note(&e.addresses, name, false)
+			note(&e.Addresses, name, false)
 			e.noteError(name, why)
 		}
 	}
@@ -96,7 +96,7 @@ func (j *Judge) addExchanges(e *Evidence, o *Outcome) {
 		case c.ToPeer && c.Name != scenario.CallSend && c.Result == history.Unanswered:
 			address, _, _ := strings.Cut(c.Key, "/")
 			if tried = tried || !j.rules.MayFail(address); !reached {
-				e.unanswered = max(e.unanswered, address)
+				e.Unanswered = max(e.Unanswered, address)
 			}
 		case c.IsCommand() && c.Result == history.Unanswered:
 			tried = true
@@ -104,8 +104,8 @@ func (j *Judge) addExchanges(e *Evidence, o *Outcome) {
 			reached = true
 		}
 	}
-	e.attempts += oneIf(tried)
-	e.exchanges += oneIf(reached)
+	e.Attempts += oneIf(tried)
+	e.Exchanges += oneIf(reached)
 }
 
 // isBroken reports whether an HTTP status says that there is no such handler, or that it has failed.
@@ -122,16 +122,16 @@ func replyAt(c *history.Call) string {
 }
 
 func (e *Evidence) noteError(name, text string) {
-	if e.errors == nil {
-		e.errors = map[string]string{}
+	if e.Errors == nil {
+		e.Errors = map[string]string{}
 	}
-	e.errors[name] = max(e.errors[name], text)
+	e.Errors[name] = max(e.Errors[name], text)
 }
 
 // unreachable returns the error of an address that was dialled and never reached, or "".
 func (e *Evidence) unreachable() string {
-	if address, found := firstFalse(e.addresses); found {
-		return e.errors[address]
+	if address, found := firstFalse(e.Addresses); found {
+		return e.Errors[address]
 	}
 	return ""
 }
@@ -141,7 +141,7 @@ func (e *Evidence) unreachable() string {
 func (e *Evidence) noteCalmExit(o *Outcome) {
 	if x := o.notes.Exit; x != nil && !o.Failed() && o.onlyDrifts() {
 		name := o.Scenario.Clients[x.Client].Name
-		e.calmExit = &Inconclusive{name + " " + x.How + " even without faults", "Its last lines:\n" + strings.Join(o.lastLines(name), "\n")}
+		e.CalmExit = &Inconclusive{name + " " + x.How + " even without faults", "Its last lines:\n" + strings.Join(o.lastLines(name), "\n")}
 	}
 }
 

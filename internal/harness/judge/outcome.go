@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
@@ -51,6 +52,7 @@ type Outcome struct {
 	notes        rules.Notes
 	ownVariables bool          // its programs had them
 	accepted     []int         // the known failures that it has had, by their number
+	knownHangs   int           // how many of its first hangs the test has accepted
 	cause        string        // of its failure, once that was needed to accept it
 	slow         *slowRecovery // nil, unless it has passed only with its longer calm time
 	short        *Outcome      // of a run that has not recovered in the longest calm time: the same with the usual one
@@ -101,6 +103,24 @@ func (o *Outcome) Kind() string {
 		return "the code failed at " + place(o.Panic)
 	}
 	return "the run did not reach its end"
+}
+
+// Signature returns what the failures have in common that are reported as one. A hang stands for the checks that fail with it.
+func (o *Outcome) Signature() string {
+	switch hang := o.unknownHang(); {
+	case hang != nil:
+		return "a hang in " + hang.Function()
+	case o.Violation != nil:
+		return fmt.Sprintf("%v of %q", o.Violation.Invariant, aim.Family(o.Violation.Key))
+	case o.Panic != nil:
+		return origin(o.Panic)
+	}
+	return fmt.Sprint("failure ", o.Failure, " ", o.line())
+}
+
+// LetsSearchGoOn reports whether other runs can still be judged after this failure.
+func (o *Outcome) LetsSearchGoOn() bool {
+	return slices.Contains([]Failure{Violated, Fatal, Panicked, NeverEnds}, o.Failure) && !o.SharesMemory()
 }
 
 // ofTheWork are the invariants that only the code under a lock can violate.

@@ -10,7 +10,6 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/model/arith"
 	"driftlock/internal/model/fault"
-	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/scenario"
 	"driftlock/sim/story"
 )
@@ -27,7 +26,7 @@ func (c *Coverage) Err(source string) error {
 }
 
 // Weak reports whether the pass rests on the test's own checks alone.
-func (c *Coverage) Weak() bool { return c.contended == 0 }
+func (c *Coverage) Weak() bool { return c.Contended == 0 }
 
 // Summary returns what the scenarios covered, and what they did not.
 func (c *Coverage) Summary(source string) string {
@@ -68,44 +67,44 @@ func (r remarks) write(b *strings.Builder, head string) {
 
 // mayLock reports whether the code has a lock, marks work that needs one, or sets a key as a lock does.
 func (c *Coverage) mayLock() bool {
-	return c.Grants > 0 || c.marks() || len(c.candidates) > 0 || !c.code
+	return c.Grants > 0 || c.marks() || len(c.Candidates) > 0 || !c.Code
 }
 
 // isIdle reports whether the code has done nothing that the simulator sees.
-func (c *Coverage) isIdle() bool { return !c.mayLock() && c.commands+c.requests+c.reads == 0 }
+func (c *Coverage) isIdle() bool { return !c.mayLock() && c.Commands+c.Requests+c.Reads == 0 }
 
 func (c *Coverage) acceptedFailures() (r remarks) {
-	for n, known := range c.rules.Accepted {
-		r.addIf(c.accepted[n] > 0, "%s occurred in %d runs", describe(known), c.accepted[n])
+	for n, known := range c.Known {
+		r.addIf(c.Accepted[n] > 0, "%s occurred in %d runs", describe(known), c.Accepted[n])
 	}
 	return r
 }
 
 func (c *Coverage) warnings() (r remarks) {
-	if m := c.leastUnfenced(); m != nil && m.Rounded() < 0 && len(c.accepted) == 0 {
+	if m := c.leastUnfenced(); m != nil && m.Rounded() < 0 && len(c.Accepted) == 0 {
 		r.addIf(true, "The drift margin is %v. No run has failed by it, because a pause excuses sections that overlap. "+
 			"To make it fail the test, pass the option simtest.MinMargin(0).", marginText(c.Ledger, m))
 	}
-	r.addIf(c.lacksControl && c.mayLock(), "The negative control could not take the lock away, because the clients dial no Redis server. "+
+	r.addIf(c.LacksControl && c.mayLock(), "The negative control could not take the lock away, because the clients dial no Redis server. "+
 		"To see that the test can fail, break the lock once. The option simtest.Control(false) silences this.")
-	r.addIf(c.controls > 0 && c.marks() && c.noticed == "" && c.usedStore != "", "The negative control could not take the lock "+
-		"away, if that is in %s. To see that the test can fail, break the lock once. The option simtest.Control(false) silences this.", c.usedStore)
-	r.addIf(c.slowRuns > 0, "Recovery is slow in %d runs: %q did not hold after %s without faults, but it did after %s. "+
+	r.addIf(c.Controls > 0 && c.marks() && c.Noticed == "" && c.UsedStore != "", "The negative control could not take the lock "+
+		"away, if that is in %s. To see that the test can fail, break the lock once. The option simtest.Control(false) silences this.", c.UsedStore)
+	r.addIf(c.SlowRuns > 0, "Recovery is slow in %d runs: %q did not hold after %s without faults, but it did after %s. "+
 		"Recovery(d) on the space sets a limit.",
-		c.slowRuns, c.slow.check, scenario.Span(c.slow.failed), scenario.Span(c.slow.enough))
-	for _, check := range slices.Sorted(maps.Keys(c.unjudged)) {
+		c.SlowRuns, c.Slow.Check, scenario.Span(c.Slow.Failed), scenario.Span(c.Slow.Enough))
+	for _, check := range slices.Sorted(maps.Keys(c.Unjudged)) {
 		r.addIf(true, "The check %q was not judged in %d runs, because it had not returned when they ended.",
-			check, c.unjudged[check])
+			check, c.Unjudged[check])
 	}
-	r.addIf(c.differsAt > 0, "Two runs of one scenario differed from step %d on, so a failure might not be repeatable. %s",
-		c.differsAt, whyRunsDiffer())
-	for n, known := range c.rules.Accepted {
-		r.addIf(c.accepted[n] == 0, "The failure of %s did not occur. If it is fixed, remove the option.", describe(known))
+	r.addIf(c.DiffersAt > 0, "Two runs of one scenario differed from step %d on, so a failure might not be repeatable. %s",
+		c.DiffersAt, whyRunsDiffer(c.OnMachines))
+	for n, known := range c.Known {
+		r.addIf(c.Accepted[n] == 0, "The failure of %s did not occur. If it is fixed, remove the option.", describe(known))
+		r.addIf(c.Runs >= EnoughRuns && c.Accepted[n] >= c.Runs+c.Aimed,
+			"The failure of %s occurred in every run, so it may hide all others.", describe(known))
 	}
-	if own := c.rules.Variables; own != nil {
-		r.addIf(len(own.Unprepared()) > 0, "Programs still share the variables of %s.", some(own.Unprepared()))
-	}
-	for _, class := range c.missing {
+	r.addIf(len(c.Unprepared) > 0, "Programs still share the variables of %s.", some(c.Unprepared))
+	for _, class := range c.Missing {
 		r.addIf(true, "With(%q) has had no effect. Check leaves out faults that no lock withstands, and those that are "+
 			"about a client's scripted steps. To have them anyway, add them with Edit.", class)
 	}
@@ -114,22 +113,22 @@ func (c *Coverage) warnings() (r remarks) {
 
 // onlySections reports whether all leases were critical sections, whose deadlines are not known.
 func (c *Coverage) onlySections() bool {
-	return c.sections > 0 && c.Grants == c.sections && c.expired == 0
+	return c.Sections > 0 && c.Grants == c.Sections && c.Expired == 0
 }
 
 func (c *Coverage) covered() (r remarks) {
-	r.addIf(c.Grants > 0 && !c.onlySections(), "%d grants, of which %d reached their deadline", c.Grants, c.expired)
+	r.addIf(c.Grants > 0 && !c.onlySections(), "%d grants, of which %d reached their deadline", c.Grants, c.Expired)
 	r = append(r, c.aimedCoverage()...)
-	r.addIf(c.sections > 0, "%d critical sections", c.sections)
-	r.addIf(c.Grants > 0, "contention in %d scenarios; clock drift in %d", c.contended, c.drifted)
-	r.addIf(c.writes > 0 && c.refused == 0, "%d writes to a resource", c.writes)
-	r.addIf(c.writes > 0 && c.refused > 0, "%d writes to a resource; %d refused for an old fencing token", c.writes, c.refused)
-	r.addIf(c.commands > 0, "%d requests of the code's own Redis clients", c.commands)
-	r.addIf(c.requests > 0, "%d requests between machines", c.requests)
-	r.addIf(c.service && c.skew > 0, "wall clocks up to %s apart (Skew on the space sets that)",
-		scenario.Span(clock.Duration(arith.RoundNearest(int64(c.skew), 3))))
+	r.addIf(c.Sections > 0, "%d critical sections", c.Sections)
+	r.addIf(c.Grants > 0, "contention in %d scenarios; clock drift in %d", c.Contended, c.Drifted)
+	r.addIf(c.Writes > 0 && c.Refused == 0, "%d writes to a resource", c.Writes)
+	r.addIf(c.Writes > 0 && c.Refused > 0, "%d writes to a resource; %d refused for an old fencing token", c.Writes, c.Refused)
+	r.addIf(c.Commands > 0, "%d requests of the code's own Redis clients", c.Commands)
+	r.addIf(c.Requests > 0, "%d requests between machines", c.Requests)
+	r.addIf(c.Service && c.Skew > 0, "wall clocks up to %s apart (Skew on the space sets that)",
+		scenario.Span(clock.Duration(arith.RoundNearest(int64(c.Skew), 3))))
 	var struck []string
-	for class, n := range c.struck {
+	for class, n := range c.Struck {
 		struck = append(struck, fmt.Sprintf("%s=%d", strings.Replace(class, fault.Step, "clock-step", 1), n))
 	}
 	slices.Sort(struck)
@@ -141,11 +140,11 @@ func (c *Coverage) control() (r remarks) {
 	if !c.mayLock() {
 		return nil
 	}
-	r.addIf(c.noticed != "", "without its lock the test would fail: %s", c.noticed)
-	passed := c.noticed == "" && c.controls > 0
-	r.addIf(passed && c.usedStore == "", "without a lock the test passes too, so it shows nothing about one")
-	r.addIf(passed && c.usedStore != "", "with a Redis server for each client the test passes too, so it shows nothing about "+
-		"a lock there. What %s does to keep them apart was not taken away", c.usedStore)
+	r.addIf(c.Noticed != "", "without its lock the test would fail: %s", c.Noticed)
+	passed := c.Noticed == "" && c.Controls > 0
+	r.addIf(passed && c.UsedStore == "", "without a lock the test passes too, so it shows nothing about one")
+	r.addIf(passed && c.UsedStore != "", "with a Redis server for each client the test passes too, so it shows nothing about "+
+		"a lock there. What %s does to keep them apart was not taken away", c.UsedStore)
 	return r
 }
 
@@ -168,50 +167,47 @@ var faultPhrases = strings.NewReplacer(
 
 func (c *Coverage) notTried() (r remarks) {
 	r = c.skippedFaults()
-	r.addIf(c.code && !c.service, "restarts, shutdowns and recovery after faults (sim.Service)")
+	r.addIf(c.Undrawn > 0, "%d of %d random scenarios, for lack of time", c.Undrawn, c.Undrawn+c.Runs+c.Mismatched)
+	r.addIf(c.Code && !c.Service, "restarts, shutdowns and recovery after faults (sim.Service)")
 	missed := slices.DeleteFunc(
 		[]string{"pause", "suspend", "client-crash", "step", "loss", "partition", "server-crash", "server-step"},
 		func(class string) bool {
-			return c.struck[class] > 0 || c.service && class == "suspend" || c.usedRedis == 0 && strings.HasPrefix(class, "server-")
+			return c.Struck[class] > 0 || c.Service && class == "suspend" || c.UsedRedis == 0 && strings.HasPrefix(class, "server-")
 		})
 	r.addIf(c.Grants > 0 && len(missed) > 0, "these faults on a holder: %s", faultPhrases.Replace(strings.Join(missed, ", ")))
-	r = append(r, c.timers.unfired(c.isIdle())...)
-	r.addIf(c.settings != nil && c.service && !c.settings.Allows(fault.Suspend),
-		`suspends, during which the monotonic clock stops (With("suspend"))`)
-	r.addIf(c.code && c.mayLock() && !c.rules.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
-	r.addIf(c.code && !hooks.Enabled(), `package time did not drift (it does under "go tool replay test")`)
-	r.addIf(c.code && c.service && !hooks.Enabled(), `preemptions, and readings that differ within one instant (they too need "replay test")`)
-	r.addIf(c.withstood && c.mayLock() && c.usedRedis > 0, "faults that no lock withstands, such as a server that loses live keys")
-	r.addIf(c.withstood && !c.mayLock() && c.commands > 0, "a server that loses keys and is back at once")
-	r.addIf(len(c.rules.Allowed) > 0, "commands that are not simulated: %s", strings.Join(c.rules.Allowed, ", "))
+	r = append(r, c.Timers.unfired(c.isIdle())...)
+	r.addIf(c.LacksSuspends, `suspends, during which the monotonic clock stops (With("suspend"))`)
+	r.addIf(c.Code && c.mayLock() && !c.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
+	r.addIf(c.Code && !c.OnMachines, `package time did not drift (it does under "go tool replay test")`)
+	r.addIf(c.Code && c.Service && !c.OnMachines, `preemptions, and readings that differ within one instant (they too need "replay test")`)
+	r.addIf(c.Withstood && c.mayLock() && c.UsedRedis > 0, "faults that no lock withstands, such as a server that loses live keys")
+	r.addIf(c.Withstood && !c.mayLock() && c.Commands > 0, "a server that loses keys and is back at once")
+	r.addIf(len(c.Allowed) > 0, "commands that are not simulated: %s", strings.Join(c.Allowed, ", "))
 	return r
 }
 
 func (c *Coverage) notes() (r remarks) {
 	locks := c.Grants > 0
 	r.addIf(c.unreachable() != "", "%s", c.unreachable())
-	r.addIf(!locks && c.mayLock() && c.commands > 0 && !c.marks(), "No lock is known, so only the test's own checks were made. "+
+	r.addIf(!locks && c.mayLock() && c.Commands > 0 && !c.marks(), "No lock is known, so only the test's own checks were made. "+
 		"See simtest.LockKeys and p.Critical.")
-	r.addIf(!locks && c.commands > 0 && c.marks(), "No lock is known, so only the marked work was checked, and not who "+
+	r.addIf(!locks && c.Commands > 0 && c.marks(), "No lock is known, so only the marked work was checked, and not who "+
 		"owns a key. See simtest.LockKeys.")
-	if own := c.rules.Variables; own != nil {
-		r.addIf(len(own.Registries()) > 0, "Programs register with %s, so each has had its own variables of that too.",
-			some(own.Registries()))
-	}
+	r.addIf(len(c.Registries) > 0, "Programs register with %s, so each has had its own variables of that too.", some(c.Registries))
 	r.addIf(c.Mismatched > 0, "%d more scenarios were not judged, because they were drawn for other TTLs than the code's: "+
 		"set the space's TTL.", c.Mismatched)
 	r.addIf(c.Undecided(), "%d scenarios are too few to tell whether the test shows anything: run at least %d.",
 		c.Runs, EnoughRuns)
-	r.addIf(c.excused > 0, "In %d scenarios, servers lost their fencing tokens, and stale writes were excused.",
-		c.excused)
-	r.addIf(c.short > 0 && c.mayLock(), "%d scenarios were shorter than the TTL of a key. If that is a lock, set the space's TTL.",
-		c.short)
-	r.addIf(15*c.waited > c.Runs, "In %d scenarios a client still waited for a lock at the end: is there a deadlock?",
-		c.waited)
-	r.addIf(locks && c.contended == 0, "No two clients wanted the same lock.")
-	r.addIf(locks && c.expired == 0 && !c.onlySections() && c.margin() == nil,
+	r.addIf(c.Excused > 0, "In %d scenarios, servers lost their fencing tokens, and stale writes were excused.",
+		c.Excused)
+	r.addIf(c.Short > 0 && c.mayLock(), "%d scenarios were shorter than the TTL of a key. If that is a lock, set the space's TTL.",
+		c.Short)
+	r.addIf(15*c.Waited > c.Runs, "In %d scenarios a client still waited for a lock at the end: is there a deadlock?",
+		c.Waited)
+	r.addIf(locks && c.Contended == 0, "No two clients wanted the same lock.")
+	r.addIf(locks && c.Expired == 0 && !c.onlySections() && c.margin() == nil,
 		"No lock was lost: let the work take longer.")
-	r.addIf(locks && c.code && !c.marks(), "The code wrote to no p.Resource and entered no p.Critical, "+
+	r.addIf(locks && c.Code && !c.marks(), "The code wrote to no p.Resource and entered no p.Critical, "+
 		"so only the test's own checks can notice two clients that work at the same time.")
 	return r
 }

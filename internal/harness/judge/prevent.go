@@ -16,10 +16,13 @@ import (
 type assumption func(o *Outcome, vanishes func(scenario.Scenario) bool) string
 
 // setters returns those under which a failure vanishes, each with the assumption that it states.
-func (j *Judge) setters(o *Outcome) (found []string) {
-	vanishes := func(sc scenario.Scenario) bool { return sc.Check() == nil && !j.Try(sc).Failed() }
-	for _, try := range []assumption{durable, j.largestDrift, j.largestSkew, awake, longerGrace, longerRecovery} {
-		if setter := try(o, vanishes); setter != "" {
+func (j *Judge) setters(p *patience, o *Outcome) (found []string) {
+	vanishes := func(sc scenario.Scenario) bool {
+		return sc.Check() == nil && p.allows(preventing) && !j.Try(sc).Failed()
+	}
+	largestSkew := func(o *Outcome, vanishes func(scenario.Scenario) bool) string { return j.largestSkew(p, o, vanishes) }
+	for _, try := range []assumption{durable, j.largestDrift, largestSkew, awake, longerGrace, longerRecovery} {
+		if setter := try(o, vanishes); setter != "" && !p.lacked[preventing] { // a bisection that was cut short shows nothing
 			found = append(found, setter)
 		}
 	}

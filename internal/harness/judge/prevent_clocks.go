@@ -16,7 +16,7 @@ import (
 // This file finds how good clocks must be so that a failure vanishes.
 
 // largestSkew scales all offsets, steps and stops of wall clocks, and bisects for the largest with which the run passes.
-func (j *Judge) largestSkew(o *Outcome, vanishes func(scenario.Scenario) bool) string {
+func (j *Judge) largestSkew(p *patience, o *Outcome, vanishes func(scenario.Scenario) bool) string {
 	whole := skew.Of(new(withinDrift(o.Scenario, 0)))
 	scaled := func(to clock.Duration) scenario.Scenario {
 		scale := func(d *clock.Duration) {
@@ -59,21 +59,21 @@ func (j *Judge) largestSkew(o *Outcome, vanishes func(scenario.Scenario) bool) s
 	if round := roundDown(high); round > low && vanishes(scaled(round)) {
 		low = round
 	}
-	if low = roundDown(j.withinMargin(low)); low == 0 {
+	if low = roundDown(j.withinMargin(p, low)); low == 0 {
 		return "only Skew(0), which no real clocks keep. Make the code tolerate wall clocks that differ and step"
 	}
 	return fmt.Sprintf("Skew(%s) on the space, if your clocks stay that close; other scenarios may fail with less", literal(low))
 }
 
 // withinMargin lowers a skew that saves one scenario to what the edge of the code's lease tolerates.
-func (j *Judge) withinMargin(most clock.Duration) clock.Duration {
+func (j *Judge) withinMargin(p *patience, most clock.Duration) clock.Duration {
 	if j.space == nil {
 		return most
 	}
 	sp, settings, aimed := j.space, j.settings, j.aimed
 	defer func() { j.space, j.settings, j.aimed = sp, settings, aimed }()
 	if s := NewSearch(j, sp.Skew(time.Duration(most))); s.Has(rules.LeaseEdge) {
-		s.Measure(func() bool { return true })
+		s.Measure(func() bool { return p.allows(preventing) })
 	}
 	if m := j.negativeMargin(); m != nil {
 		return max(0, most+m.Is)

@@ -13,6 +13,6 @@ func (s *Search) Repeat() {
 	first := s.Try(*s.passed).Keep()
 	second := s.Try(*s.passed)
 	if first.History != nil && second.History != nil {
-		s.Coverage.differsAt = history.FirstDifference(first.History, second.History)
+		s.Coverage.DiffersAt = history.FirstDifference(first.History, second.History)
 	}
 }

@@ -79,7 +79,11 @@ func (j *Judge) tryPatiently(sc scenario.Scenario, scope Scope) Ruling {
 		return j.untilWarm(r)
 	}
 	if placed, ok := withPlacedPreemptions(r.Final); ok {
+		unplaced := r.Final.Scenario
 		r.Final = j.tryFairly(placed, scope).Final
+		if !r.Final.Failed() {
+			r.Final = j.tryFairly(unplaced, scope).Final
+		}
 	}
 	r.Final = j.awaitRecovery(r.Final, func(sc scenario.Scenario) *Outcome { return j.tryFairly(sc, scope).Final })
 	return r

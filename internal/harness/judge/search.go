@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/aim"
+	"driftlock/internal/job"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/model/settings"
 	"driftlock/sim/scenario"
@@ -16,6 +17,16 @@ type Search struct {
 	*Judge
 	Coverage Coverage // of the scenarios that have passed
 
+	// Shard is the part of the aimed search to make. The zero value is the whole.
+	Shard job.Shard
+
+	// OnFailure, unless nil, is told of each failure of the aimed search, and reports whether that goes on. Reported has the
+	// Signature of those that count no more.
+	OnFailure func(*Outcome) (goesOn bool)
+	Reported  map[string]bool
+
+	lab *lab
+
 	ttls     []time.Duration    // that the code has used so far
 	usesLock bool               // the code has used p.Lock so far
 	passed   *scenario.Scenario // the last random one
@@ -25,12 +36,12 @@ const maxTTLs = 8 // how many are taken into account
 
 // NewSearch returns a search in a space. Code gets no faults that a lock need not withstand.
 func NewSearch(j *Judge, sp space.Space) *Search {
-	s := &Search{Judge: j}
+	s := &Search{Judge: j, Reported: map[string]bool{}}
 	sp = settings.WithStores(sp, j.rules.Products()).(space.Space)
 	j.space = &sp
 	if j.code {
 		sp = sp.Withstood().ForWorkload()
-		s.Coverage.withstood = true
+		s.Coverage.Withstood = true
 	}
 	j.settings, j.aimed = settings.Of(sp), nil
 	s.Coverage.settings = &j.settings
@@ -56,7 +67,7 @@ func (s *Search) Seed(seed uint64) *Outcome {
 		}
 	case o.HasMismatchedTTL():
 		s.Coverage.Mismatched++
-	default:
+	case !s.Reported[o.Signature()]:
 		return o
 	}
 	return nil

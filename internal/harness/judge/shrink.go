@@ -3,6 +3,7 @@ package judge
 import (
 	"context"
 	"slices"
+	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/model/fault"
@@ -71,14 +72,30 @@ func difference(a, b *Outcome) (step int) {
 // Shrink shrinks and explains a failure of the search until ctx ends. It prefers a calm scenario of the space, if one
 // fails in the same way.
 func (s *Search) Shrink(ctx context.Context, o *Outcome) (scenario.Scenario, *explain.Explanation) {
-	if s.code {
-		o = s.calmer(ctx, o)
+	return s.shrinkAndExplain(ctx, *s.space, func(ctx context.Context) *Outcome {
+		if s.code {
+			o = s.calmer(ctx, o)
+		}
+		if o.short != nil {
+			return s.shrinkNeverRecovers(ctx, o)
+		}
+		return s.shrunk(ctx, *s.space, o)
+	})
+}
+
+// shrinkAndExplain shares the time that ctx has. A third of it is kept for the causes.
+func (j *Judge) shrinkAndExplain(
+	ctx context.Context, sp space.Space, shrink func(context.Context) *Outcome,
+) (scenario.Scenario, *explain.Explanation) {
+	share, p := ctx, &patience{Context: ctx}
+	if end, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		share, cancel = context.WithTimeout(ctx, time.Until(end)*2/3)
+		defer cancel()
 	}
-	if o.short != nil {
-		o = s.shrinkNeverRecovers(ctx, o)
-		return o.Scenario, s.explain(o, *s.space)
-	}
-	return s.ShrinkWithin(ctx, *s.space, o)
+	o := shrink(share)
+	p.lacked[shrinking] = share.Err() != nil
+	return o.Scenario, j.explain(p, o, sp)
 }
 
 // calmer looks for a scenario without faults in which the code fails in the same way, so that the
@@ -101,8 +118,7 @@ func (s *Search) calmer(ctx context.Context, o *Outcome) *Outcome {
 
 // ShrinkWithin shrinks and explains a failure until ctx ends, and stays inside the space.
 func (j *Judge) ShrinkWithin(ctx context.Context, sp space.Space, o *Outcome) (scenario.Scenario, *explain.Explanation) {
-	o = j.shrunk(ctx, sp, o)
-	return o.Scenario, j.explain(o, sp)
+	return j.shrinkAndExplain(ctx, sp, func(ctx context.Context) *Outcome { return j.shrunk(ctx, sp, o) })
 }
 
 // shrunk returns the run of the smallest scenario that it can find. If a stopped clock and a step both give the failure,
@@ -115,7 +131,7 @@ func (j *Judge) shrunk(ctx context.Context, sp space.Space, o *Outcome) *Outcome
 	}
 	o = j.withPlacedTicks(ctx, o)
 	for _, sc := range stepsForFreezes(o.Scenario) {
-		if j.code && sc.Check() == nil && space.Contains(sp, sc, o.Scenario) && settings.Of(sp).Allows(fault.Step) {
+		if j.code && ctx.Err() == nil && sc.Check() == nil && space.Contains(sp, sc, o.Scenario) && settings.Of(sp).Allows(fault.Step) {
 			if stepped := j.Inspect(sc); o.Like(stepped) && !stepped.HasMismatchedTTL() {
 				return j.shrunk(ctx, sp, stepped.inPlaceOf(o))
 			}

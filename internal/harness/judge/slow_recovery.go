@@ -19,8 +19,9 @@ const longestRecovery = clock.Duration(55 * time.Minute)
 
 // A slowRecovery is a check that failed after one calm time, and held after a longer one.
 type slowRecovery struct {
-	check          string
-	failed, enough clock.Duration
+	Check  string         `json:"check,omitzero"`
+	Failed clock.Duration `json:"failed,omitzero"`
+	Enough clock.Duration `json:"enough,omitzero"`
 }
 
 // failsCheck reports whether a run fails by a check of p.Eventually.
@@ -47,14 +48,14 @@ func (j *Judge) awaitRecovery(o *Outcome, try func(scenario.Scenario) *Outcome) 
 	}
 	first := o
 	for o.failsCheck() && o.Scenario.Service.Recovery < longestRecovery {
-		slow := slowRecovery{check: o.Violation.Key, failed: o.Scenario.Service.Recovery}
-		slow.enough = min(max(2*slow.failed, j.enoughRecovery), longestRecovery) // most such runs need the same
-		longer := try(withRecovery(o.Scenario, slow.enough))
+		slow := slowRecovery{Check: o.Violation.Key, Failed: o.Scenario.Service.Recovery}
+		slow.Enough = min(max(2*slow.Failed, j.enoughRecovery), longestRecovery) // most such runs need the same
+		longer := try(withRecovery(o.Scenario, slow.Enough))
 		if longer.Failure == TooLong {
 			break
 		}
 		if o = longer; !o.Failed() {
-			o.slow, j.enoughRecovery = &slow, slow.enough
+			o.slow, j.enoughRecovery = &slow, slow.Enough
 		}
 	}
 	if o != first && o.failsCheck() {

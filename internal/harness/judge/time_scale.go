@@ -82,5 +82,5 @@ func (s *Search) fitted() space.Space {
 // as all of them end before its write.
 func (s *Search) stretch() clock.Duration {
 	const byChance, maxDoublings = 3, 6
-	return 1 << min(max(s.Coverage.cutOff-byChance, 0), maxDoublings)
+	return 1 << min(max(s.Coverage.CutOff-byChance, 0), maxDoublings)
 }

@@ -8,17 +8,35 @@ import (
 	"strings"
 )
 
-// A Hang is the stack of a process that does not return.
+// A Hang is the stack of a process that does not return, without the simulator and the standard library.
 type Hang []Frame
 
-// Hangs returns the stacks of the processes among some stack traces. Goroutines that those have started don't count: most
-// wait for good in a program that is well, too.
+// Hangs returns the stacks of the processes among some stack traces. Goroutines that those have started count only in place
+// of one that waits for them in a WaitGroup: most wait for good in a program that is well, too.
 func Hangs(traces string) (hangs []Hang) {
-	for trace := range strings.SplitSeq(traces, "\n\n") {
-		frames := Parse(trace)
-		if slices.ContainsFunc(frames, Frame.beginsProcess) && len(libraries(frames)) > 0 {
-			hangs = append(hangs, Workload(frames))
+	all := strings.Split(traces, "\n\n")
+	for _, trace := range all {
+		if slices.ContainsFunc(Parse(trace), Frame.beginsProcess) {
+			hangs = append(hangs, hangsOf(trace, all)...)
 		}
+	}
+	return hangs
+}
+
+func hangsOf(trace string, all []string) (hangs []Hang) {
+	code := libraries(Parse(trace))
+	if len(code) == 0 {
+		return nil
+	}
+	if waitsForOwn := code[0].isUsers() && strings.Contains(trace, "\nsync.(*WaitGroup).Wait("); waitsForOwn {
+		for _, other := range all {
+			if CreatorOf(other) == GoroutineOf(trace) {
+				hangs = append(hangs, hangsOf(other, all)...)
+			}
+		}
+	}
+	if len(hangs) == 0 {
+		return []Hang{code}
 	}
 	return hangs
 }
@@ -33,7 +51,7 @@ func plainName(function string) string { return decoration.ReplaceAllString(func
 // WaitsIn reports whether the stack has a function whose name ends so, such as "Start" or "river.Client.Start".
 func (h Hang) WaitsIn(name string) bool {
 	name = plainName(name)
-	return slices.ContainsFunc(libraries(h), func(f Frame) bool {
+	return slices.ContainsFunc(h, func(f Frame) bool {
 		whole := "/" + plainName(f.Function)
 		return strings.HasSuffix(whole, "."+name) || strings.HasSuffix(whole, "/"+name)
 	})
@@ -42,7 +60,6 @@ func (h Hang) WaitsIn(name string) bool {
 // Function returns the name by which a user would know the hang: the library's function that the user's code has called, or
 // else the user's own.
 func (h Hang) Function() string {
-	code := libraries(h)
-	name := plainName(code[max(0, slices.IndexFunc(code, Frame.isUsers)-1)].Function)
+	name := plainName(h[max(0, slices.IndexFunc(h, Frame.isUsers)-1)].Function)
 	return name[strings.LastIndex(name, "/")+1:]
 }

@@ -29,6 +29,9 @@ type Notes struct {
 	// Killed has, by true time, the stack traces of the programs that did not return from a shutdown.
 	Killed map[int64]string
 
+	// Waiting has those of all programs when a check has failed, if the test accepts some failure.
+	Waiting string
+
 	// Unreached has, by name or address, why the code could not exchange anything with it.
 	Unreached map[string]string
 

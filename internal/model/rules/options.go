@@ -63,8 +63,8 @@ type Variables interface {
 
 // An Accepted is a known failure. See simtest.Accept.
 type Accepted struct {
-	Name  string
-	Cause []string // parts of it
+	Name  string   `json:"name,omitzero"`
+	Cause []string `json:"cause,omitzero"` // parts of it
 }
 
 // A Choice is an option that can be turned on or off.

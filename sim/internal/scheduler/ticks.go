@@ -28,8 +28,8 @@ func (m *Machine) resetTicks(mono int64) {
 	m.kernel.DelayTimers(m.ticks.ahead)
 }
 
-// ReadsClock implements hooks.System. The simulator and the lock get exact readings, because they are judged to the
-// nanosecond.
+// ReadsClock implements hooks.System. The simulator and the lock get exact readings, so that no deadline of the lock
+// moves. Their timers may fire late by the ticks, as all may.
 func (sys *system) ReadsClock(holdsMutex bool) (ahead int64, preempts bool) {
 	m := sys.machine
 	watches := m.watches()

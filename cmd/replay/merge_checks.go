@@ -1,0 +1,102 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/job"
+
+	"github.com/spf13/cobra"
+)
+
+// mergeChecks joins the shards of each call of simtest.Check, and judges it as one process would have.
+func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
+	byCheck, err := groupByCheck(files)
+	if err != nil {
+		return err
+	}
+	var allGaps []string
+	failed := false
+	for _, name := range slices.Sorted(maps.Keys(byCheck)) {
+		record, gaps, err := job.Merge[checkjob.Plan](byCheck[name], (*checkjob.Result).Add)
+		if err != nil {
+			return err
+		}
+		if gaps != "" {
+			allGaps = append(allGaps, name+": "+gaps)
+		}
+		failed = printCheck(prose(cmd), record) || failed
+		if err := saveFailures(prose(cmd), f.out, record); err != nil {
+			return err
+		}
+		if f.json {
+			if err := unlessClosed(job.WriteJSON(cmd.OutOrStdout(), record)); err != nil {
+				return err
+			}
+		}
+	}
+	switch {
+	case len(allGaps) > 0:
+		return incomplete(cmd, strings.Join(allGaps, "; "))
+	case failed:
+		return errViolation
+	}
+	return nil
+}
+
+func groupByCheck(files []string) (map[string][]string, error) {
+	byCheck := map[string][]string{}
+	for _, file := range files {
+		record, err := job.Load[checkjob.Plan, checkjob.Result](file)
+		if err != nil {
+			return nil, err
+		}
+		name := record.Plan.Command()
+		byCheck[name] = append(byCheck[name], file)
+	}
+	return byCheck, nil
+}
+
+// printCheck prints the verdict of a test. One that lacks a shard can fail, but not pass.
+func printCheck(w io.Writer, record *checkjob.Record) (failed bool) {
+	result, word := &record.Result, "INCOMPLETE"
+	texts := result.Reports()
+	if record.Finished {
+		word, texts = "PASS", result.Verdict()
+	}
+	failed = len(texts) > 0
+	if failed {
+		word = "FAIL"
+	} else if record.Finished {
+		texts = []string{result.Coverage.Summary(result.Source())}
+	}
+	fmt.Fprintf(w, "--- %s: %s\n", word, record.Plan.Command())
+	for _, text := range texts {
+		fmt.Fprintf(w, "%s\n\n", strings.TrimSpace(text))
+	}
+	return failed
+}
+
+// saveFailures writes the scenarios of a test's failures below a folder, unless that is "". It replaces no file.
+func saveFailures(w io.Writer, folder string, record *checkjob.Record) error {
+	for _, f := range record.Result.Failures {
+		if folder == "" || f.Scenario == nil || f.File == "" {
+			continue
+		}
+		name := filepath.Join(record.Plan.Package, f.File)
+		if !filepath.IsLocal(name) {
+			return fmt.Errorf("the record of %s names the file %q, which is outside its package", record.Plan.Command(), name)
+		}
+		file, _, err := checkjob.SaveNew(filepath.Join(folder, name), f.Scenario.AppendJSON(nil))
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(w, "Saved: %s\n", file)
+	}
+	return nil
+}

@@ -1,0 +1,52 @@
+package aim
+
+import (
+	"fmt"
+	"hash/fnv"
+)
+
+// This file splits a search. Each shard makes the calm runs, and plans the same entries from them. It keeps its share of
+// those, and all that follows from its own.
+
+// A dealer hands the entries out in turn, like cards.
+type dealer struct {
+	isDealing bool
+	dealt     map[priority]uint64
+	hash      uint64
+}
+
+// inEachShard calls a function that plans the same entries in all shards.
+func (s *Search) inEachShard(plan func()) {
+	s.dealer.isDealing = true
+	plan()
+	s.dealer.isDealing = false
+}
+
+// deal reports whether an entry belongs to this shard. Those of one priority cost about the same, so each is dealt apart.
+func (s *Search) deal(e *Entry, p priority) bool {
+	d := &s.dealer
+	if !d.isDealing {
+		return true
+	}
+	if d.dealt == nil {
+		d.dealt = map[priority]uint64{}
+	}
+	turn := d.dealt[p] + uint64(p.tier) + uint64(p.rank)
+	d.dealt[p]++
+	d.hash = hashOf(fmt.Sprint(d.hash, e.Subject, e.Fault, p))
+	return s.Shard.Of == 0 || turn%s.Shard.Of == s.Shard.Index-1
+}
+
+// add adds an entry that needs no job. If all shards plan it, only the first keeps it.
+func (s *Search) add(e *Entry) *Entry {
+	if s.dealer.isDealing && s.Shard.Index > 1 {
+		return e
+	}
+	return s.Ledger.add(e)
+}
+
+func hashOf(text string) uint64 {
+	h := fnv.New64a()
+	h.Write([]byte(text))
+	return h.Sum64()
+}

@@ -1,0 +1,131 @@
+// Package checkjob is the search of one call of simtest.Check, as a job that can be split into shards. It has the record of
+// a shard, and decides what the joined result shows.
+package checkjob
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/job"
+	"driftlock/sim/scenario"
+)
+
+// A Record is the state of one shard.
+type Record = job.Record[Plan, Result]
+
+// A Plan names a call of Check.
+type Plan struct {
+	Package string `json:"package"`
+	Test    string `json:"test"`
+	Call    int    `json:"call"` // which of its test, from 1
+}
+
+// Kind implements job.Plan.
+func (Plan) Kind() job.Kind { return job.Check }
+
+// Check implements job.Plan.
+func (p Plan) Check() error {
+	if p.Test == "" || p.Call < 1 {
+		return errors.New("it names no test")
+	}
+	return nil
+}
+
+// Command implements job.Plan.
+func (p Plan) Command() string {
+	if p.Call > 1 {
+		return fmt.Sprintf("%s %s, call %d of Check", p.Package, p.Test, p.Call)
+	}
+	return p.Package + " " + p.Test
+}
+
+// A Result is what some shards have shown.
+type Result struct {
+	Space    string          `json:"space"`
+	Seeds    []uint64        `json:"seeds"` // each shard may have drawn its own
+	Coverage *judge.Coverage `json:"coverage"`
+	Failures []Failure       `json:"failures,omitempty"`
+
+	// Problem is why the search shows nothing although no run has failed, or "".
+	Problem string `json:"problem,omitzero"`
+}
+
+// A Failure is one of the distinct failures of a search.
+type Failure struct {
+	Signature string             `json:"signature"`
+	Report    string             `json:"report"`
+	File      string             `json:"file,omitzero"` // that has the scenario, from the package's folder
+	Scenario  *scenario.Scenario `json:"scenario,omitzero"`
+}
+
+// ErrOtherEntries is the problem of shards that have not split the same search.
+var ErrOtherEntries = errors.New("the calm runs of the shards differ, so they have not split the same aimed faults among them. " +
+	"Does the test draw something at random before Check, or depend on its machine?")
+
+// Fits reports whether another shard has split the same search.
+func (r *Result) Fits(other *Result) bool {
+	return r.calm() == other.calm() || r.calm() == 0 || other.calm() == 0
+}
+
+func (r *Result) calm() uint64 {
+	if r.Coverage == nil || r.Coverage.Ledger == nil {
+		return 0
+	}
+	return r.Coverage.Ledger.Calm
+}
+
+// Add adds the result of another shard.
+func (r *Result) Add(other *Result) {
+	if !r.Fits(other) {
+		r.Problem = ErrOtherEntries.Error()
+	}
+	r.Problem = max(r.Problem, other.Problem)
+	r.Seeds = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Seeds, other.Seeds))))
+	if r.Coverage == nil {
+		r.Coverage = other.Coverage
+	} else if other.Coverage != nil {
+		r.Coverage.Join(other.Coverage)
+	}
+	for _, f := range other.Failures {
+		if !slices.ContainsFunc(r.Failures, func(known Failure) bool { return known.Signature == f.Signature }) {
+			r.Failures = append(r.Failures, f)
+		}
+	}
+}
+
+// Source says where the scenarios came from.
+func (r *Result) Source() string {
+	var seeds []string
+	for _, seed := range r.Seeds {
+		seeds = append(seeds, fmt.Sprint(seed))
+	}
+	return r.Space + ", -rapid.seed=" + strings.Join(seeds, " or ")
+}
+
+// Reports returns why a shard fails by itself.
+func (r *Result) Reports() (texts []string) {
+	for _, f := range r.Failures {
+		texts = append(texts, f.Report)
+	}
+	if len(texts) == 0 && r.Problem != "" {
+		return []string{r.Problem}
+	}
+	return texts
+}
+
+// Verdict returns why the test fails, if the result is that of all shards. Nothing means that it passes.
+func (r *Result) Verdict() (texts []string) {
+	if texts = r.Reports(); len(texts) > 0 {
+		return texts
+	}
+	if r.Coverage == nil {
+		r.Coverage = new(judge.Coverage)
+	}
+	if err := r.Coverage.Err(r.Source()); err != nil {
+		return []string{err.Error()}
+	}
+	return nil
+}

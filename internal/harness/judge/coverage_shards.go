@@ -1,0 +1,77 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+
+	"driftlock/internal/harness/aim"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// This file stores the coverage of a shard, and joins it with that of others.
+
+type coverageFields Coverage
+
+type storedCoverage struct {
+	*coverageFields
+	Observed *Observed `json:"observed"`
+}
+
+// MarshalJSONTo writes all that a summary needs.
+func (c *Coverage) MarshalJSONTo(to *jsontext.Encoder) error {
+	return json.MarshalEncode(to, storedCoverage{(*coverageFields)(c), &c.Observed})
+}
+
+// UnmarshalJSONFrom reads that.
+func (c *Coverage) UnmarshalJSONFrom(from *jsontext.Decoder) error {
+	return json.UnmarshalDecode(from, &storedCoverage{(*coverageFields)(c), &c.Observed})
+}
+
+// Join adds the coverage of another shard.
+func (c *Coverage) Join(other *Coverage) {
+	switch {
+	case c.Runs == 0:
+		c.Setup, c.Missing = other.Setup, other.Missing
+	case other.Runs > 0:
+		c.Missing = slices.DeleteFunc(c.Missing, func(class string) bool { return !slices.Contains(other.Missing, class) })
+		c.Registries = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Registries, other.Registries))))
+	}
+	c.Merge(&other.Evidence)
+	if other.Ledger != nil {
+		c.Ledger = cmp.Or(c.Ledger, new(aim.Ledger))
+		c.Ledger.Join(other.Ledger)
+	}
+	c.Mismatched += other.Mismatched
+	c.Aimed += other.Aimed
+	c.Undrawn += other.Undrawn
+	c.Excused += other.Excused
+	c.Waited += other.Waited
+	c.Short += other.Short
+	c.Drifted += other.Drifted
+	c.SlowRuns += other.SlowRuns
+	c.Expired += other.Expired
+	c.Refused += other.Refused
+	c.DiffersAt = cmp.Or(c.DiffersAt, other.DiffersAt)
+	c.UsesLock = c.UsesLock || other.UsesLock
+	c.Withstood = c.Withstood || other.Withstood
+	c.LacksControl = (c.LacksControl || other.LacksControl) && c.locksElsewhere()
+	c.Skew = max(c.Skew, other.Skew)
+	if other.Slow.Enough > c.Slow.Enough {
+		c.Slow = other.Slow
+	}
+	c.Timers.join(&other.Timers)
+	addCounts(&c.Accepted, other.Accepted)
+	addCounts(&c.Unjudged, other.Unjudged)
+	addCounts(&c.Struck, other.Struck)
+}
+
+func addCounts[K comparable](sum *map[K]int, other map[K]int) {
+	for key, n := range other {
+		if *sum == nil {
+			*sum = map[K]int{}
+		}
+		(*sum)[key] += n
+	}
+}

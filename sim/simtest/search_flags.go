@@ -1,0 +1,95 @@
+package simtest
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"runtime"
+	"strconv"
+	"strings"
+	"time"
+
+	"driftlock/internal/job"
+)
+
+// A setting is a flag with an environment variable. "go test ./..." refuses a flag that some package lacks.
+type setting struct {
+	name  string
+	value *string
+}
+
+func newSetting(name, usage string) setting {
+	s := setting{name: "driftlock." + name}
+	s.value = flag.String(s.name, "", usage+" (or "+s.variable()+")")
+	return s
+}
+
+func (s setting) variable() string { return strings.ToUpper(strings.ReplaceAll(s.name, ".", "_")) }
+
+// read calls parse with the value, if there is one.
+func (s setting) read(parse func(string) error) error {
+	source, value := "-"+s.name, *s.value
+	if value == "" {
+		source, value = s.variable(), os.Getenv(s.variable())
+	}
+	if value == "" {
+		return nil
+	}
+	if err := parse(value); err != nil {
+		return fmt.Errorf("%s=%s: %w", source, value, err)
+	}
+	return nil
+}
+
+var (
+	timeSetting    = newSetting("time", "let each search take this `duration`, and go on after a failure")
+	workersSetting = newSetting("workers", "search with this `number` of processes, or \"all\" for one on each core")
+	shardSetting   = newSetting("shard", "search only this `share`, such as 2/4")
+	recordsSetting = newSetting("records", "write the record of each search to this `folder`, for \"replay merge\"")
+)
+
+// searchFlags say how long a search is, and how it is split.
+type searchFlags struct {
+	time    time.Duration // 0: the usual search
+	workers uint64        // 0: not set
+	shard   job.Shard
+	records string
+}
+
+func (f searchFlags) isPlain() bool { return f == searchFlags{shard: job.Whole} }
+
+const maxWorkers = 1024
+
+func readSearchFlags() (f searchFlags, _ error) {
+	f.shard = job.Whole
+	err := errors.Join(timeSetting.read(f.setTime), workersSetting.read(f.setWorkers), shardSetting.read(f.shard.Set), recordsSetting.read(f.setRecords))
+	if err == nil && f.shard != job.Whole && f.records == "" {
+		err = errors.New(`a shard is judged by "replay merge", so it needs a folder for its record: set DRIFTLOCK_RECORDS`)
+	}
+	return f, err
+}
+
+func (f *searchFlags) setTime(text string) error {
+	f.time, _ = time.ParseDuration(text)
+	if f.time <= 0 {
+		return errors.New("write a duration above 0, such as 10m")
+	}
+	return nil
+}
+
+func (f *searchFlags) setWorkers(text string) error {
+	f.workers, _ = strconv.ParseUint(text, 10, 64)
+	if text == "all" {
+		f.workers = uint64(runtime.GOMAXPROCS(0))
+	}
+	if f.workers < 1 || f.workers > maxWorkers {
+		return fmt.Errorf(`write "all", or a number from 1 to %d`, maxWorkers)
+	}
+	return nil
+}
+
+func (f *searchFlags) setRecords(folder string) error {
+	f.records = path(folder)
+	return nil
+}
