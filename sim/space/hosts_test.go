@@ -22,7 +22,7 @@ func TestHostsComeBack(t *testing.T) {
 		var seen []string
 		for seed := range uint64(300) {
 			sc := Generate(c.space.Hosts("store"), seed)
-			if err := sc.Check(); err != nil || sc.Service != nil && disturbances(&sc) > 0 {
+			if err := sc.Check(); err != nil || sc.Service != nil && new(Service()).disturbances(&sc) > 0 {
 				t.Fatalf("%v\n%s", err, sc.AppendJSON(nil))
 			}
 			seen = append(seen, troublesOf(&sc, "store")...)
@@ -38,7 +38,7 @@ func TestHostThatStaysDownIsOutside(t *testing.T) {
 	sc := Generate(sp, 1)
 	for down, want := range map[clock.Duration]int{0: 1, 1: 0} {
 		sc.Faults = []scenario.Fault{{Kind: fault.Crash, On: "store", For: down}}
-		if got := disturbances(&sc); got != want {
+		if got := new(Service()).disturbances(&sc); got != want {
 			t.Errorf("with a crash for %v, %d faults reach into the calm time, want %d", down, got, want)
 		}
 	}

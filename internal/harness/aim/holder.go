@@ -78,9 +78,7 @@ func (e *edge) entry(plain sighting) *Target {
 // groups returns the requests until the anchor, the latest first. Those that go to several machines at once are one.
 func (e *edge) groups() (groups [][]request) {
 	for _, q := range e.before(e.at) {
-		i := slices.IndexFunc(groups, func(g []request) bool {
-			return g[0].id.stack == q.id.stack && g[0].Name == q.Name && q.at() < g[len(g)-1].answered
-		})
+		i := slices.IndexFunc(groups, q.joins)
 		if i < 0 {
 			groups = slices.Insert(groups, 0, []request{q})
 		} else {
@@ -88,6 +86,11 @@ func (e *edge) groups() (groups [][]request) {
 		}
 	}
 	return groups
+}
+
+// joins reports whether a request has gone out together with a group.
+func (q request) joins(group []request) bool {
+	return group[0].id.stack == q.id.stack && group[0].Name == q.Name && q.at() < group[len(group)-1].answered
 }
 
 // push bisects for the longest pause at some place after which the holder still works. If it works after any, the place
@@ -182,11 +185,13 @@ func (e *edge) delayReplies(best *departure) {
 	}
 }
 
-// lateReply returns the hold that delays the replies to a group of requests.
+// lateReply returns the hold that delays the replies to a group of requests. That includes those which come after the anchor,
+// because one of them could complete a quorum in place of a late one.
 func (e *edge) lateReply(group []request) hold {
 	answered := group[len(group)-1].answered
 	h := hold{kind: lateReply, at: answered, moves: answered < e.at}
-	for _, q := range group {
+	stragglers := slices.DeleteFunc(slices.Clone(e.requests[len(e.before(e.at)):]), func(q request) bool { return !q.joins(group) })
+	for _, q := range slices.Concat(group, stragglers) {
 		isSame := func(t Target) bool { return t.Aim("", 0) == q.Aim("", 0) }
 		if !slices.ContainsFunc(h.calls, isSame) {
 			h.calls = append(h.calls, q.Target)

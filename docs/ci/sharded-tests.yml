@@ -1,0 +1,54 @@
+# Your service's tests on four machines of GitHub Actions, and a job that judges them
+# from the records of all. Copy it to .github/workflows/sharded-tests.yml.
+#
+# A job fails if one of its own runs does. The merge fails too, and also if a margin is
+# too small, if a test shows nothing, or if a shard is missing.
+#
+# On Kubernetes, take kubernetes.yaml with these two commands, an image with your
+# module, and $((JOB_COMPLETION_INDEX + 1)) for the shard.
+name: sharded-tests
+on:
+  schedule:
+    - cron: "0 3 * * *"
+  workflow_dispatch:
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: |
+          DRIFTLOCK_SHARD=${{ matrix.shard }}/4 DRIFTLOCK_RECORDS="$PWD/records" \
+            go tool replay test -count=1 -timeout 1h ./...
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: records-${{ matrix.shard }}
+          path: records
+  merge:
+    needs: test
+    if: always()
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: records-*
+          path: records
+          merge-multiple: true
+      - run: |
+          go tool replay merge records/*.jsonl --out failures
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: failures
+          path: failures
