@@ -48,7 +48,7 @@ It also joins the records of tests that ran with DRIFTLOCK_SHARD, and judges eac
 			case former == 0:
 				return mergeFormer(cmd, files, f)
 			}
-			return fmt.Errorf("%s is no record: search and tune write one with --shard or --records", files[0])
+			return fmt.Errorf("%s is no record: search and tune write one with --shard or --records, and tests with DRIFTLOCK_RECORDS", files[0])
 		},
 	}
 	f.add(cmd, "write the result to this `path`: a record for a search, a folder for a sweep's report or the failures of tests")

@@ -20,7 +20,7 @@ const (
 	// MaxEntries is how many entries about calls are tried.
 	MaxEntries = 480
 
-	// MaxDepth is how many aimed faults a run may have. Deepen adds one, and lifts each cap.
+	// MaxDepth is how many aimed faults a run may have. Deepen adds one, and lifts each cap but MaxRenewals.
 	MaxDepth = 2
 
 	outlastingTTLs = 3 // how long a fault is that outlasts any lease

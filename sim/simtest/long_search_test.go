@@ -1,0 +1,297 @@
+package simtest_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/job"
+	"driftlock/internal/testkit"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// incr reports whether a command has worked. It is not retried.
+func incr(p *sim.Process, key string) bool {
+	options := simredis.Options(p, "A")
+	options.MaxRetries = -1
+	rdb := redis.NewClient(options)
+	defer rdb.Close()
+	return rdb.Incr(p.Context(), key).Err() == nil
+}
+
+func counts(p *sim.Process) { _ = incr(p, "a") && incr(p, "b") || incr(p, "c") }
+
+func small() sim.Space { return sim.Service().Clients(2, 2) }
+
+// subjects are what the tests of this file search, in another process.
+var subjects = map[string]func(t *testing.T){
+	"passes": func(t *testing.T) { simtest.Check(t, small(), counts) },
+	"two calls": func(t *testing.T) {
+		simtest.Check(t, small(), counts)
+		simtest.Check(t, small(), func(p *sim.Process) { incr(p, "a") })
+	},
+	"lacks a margin": func(t *testing.T) { simtest.Check(t, small(), counts, simtest.MinMargin(0)) },
+	"two bugs": func(t *testing.T) {
+		simtest.Check(t, small(), func(p *sim.Process) {
+			if !incr(p, "a") && p.Context().Err() == nil {
+				p.Fatalf("first bug")
+			} else if !incr(p, "b") && p.Context().Err() == nil {
+				p.Fatalf("second bug")
+			}
+		})
+	},
+	"three faults": func(t *testing.T) {
+		onlyAimed := func(sc *sim.Scenario) { sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Call == "" }) }
+		simtest.Check(t, small().Calm().With("message").Clients(1, 1).Edit(onlyAimed), func(p *sim.Process) {
+			if !incr(p, "a") && !incr(p, "b") && !incr(p, "c") {
+				p.Fatalf("all three failed")
+			}
+		})
+	},
+	"dies while shrinking": func(t *testing.T) {
+		simtest.Check(t, small(), func(p *sim.Process) {
+			if files, _ := filepath.Glob("testdata/driftlock/*"); len(files) > 0 && os.Getenv("SURVIVE") == "" {
+				die()
+			}
+			p.Fatalf("wrong")
+		})
+	},
+	"worker dies": func(t *testing.T) {
+		if os.Getenv("DRIFTLOCK_WORKER") != "" {
+			die()
+		}
+		simtest.Check(t, small(), counts)
+	},
+	"worker differs": func(t *testing.T) {
+		simtest.Check(t, small(), func(p *sim.Process) {
+			if os.Getenv("DRIFTLOCK_WORKER") != "" {
+				incr(p, "more")
+			}
+			counts(p)
+		})
+	},
+	"fails in a worker": func(t *testing.T) {
+		simtest.Check(t, small(), func(p *sim.Process) {
+			if !incr(p, "a") && os.Getenv("DRIFTLOCK_WORKER") != "" {
+				p.Fatalf("only here")
+			}
+		})
+	},
+	"parent dies": func(t *testing.T) {
+		var runs atomic.Int32
+		if os.Getenv("DRIFTLOCK_WORKER") != "" {
+			defer os.WriteFile("worker has ended", nil, 0o666)
+		}
+		simtest.Check(t, small(), func(p *sim.Process) {
+			if os.Getenv("DRIFTLOCK_WORKER") == "" && runs.Add(1) > 10 {
+				die()
+			}
+			counts(p)
+		})
+	},
+}
+
+func die() {
+	self, _ := os.FindProcess(os.Getpid())
+	self.Kill()
+	for {
+		os.Getpid() // until the signal arrives
+	}
+}
+
+func TestSubject(t *testing.T) {
+	subject := subjects[os.Getenv("SUBJECT")]
+	if subject == nil {
+		t.Skip("other tests run this one")
+	}
+	subject(t)
+}
+
+// A desk is a folder in which a subject is searched.
+type desk struct {
+	*testing.T
+	dir, subject string
+}
+
+func newDesk(t *testing.T, subject string) desk {
+	testkit.Thorough(t)
+	t.Parallel()
+	return desk{t, t.TempDir(), subject}
+}
+
+// shell runs a command, in which $TEST runs the subject. Any white space in its output is one space.
+func (d desk) shell(command string, patterns ...string) string {
+	d.Helper()
+	binary, err := os.Executable()
+	if err != nil {
+		d.Fatal(err)
+	}
+	cmd := exec.Command("sh", "-c", command+"; echo status $?")
+	cmd.Dir = d.dir
+	cmd.Env = append(os.Environ(), "SUBJECT="+d.subject, "TEST="+binary+" -test.v -test.run=^TestSubject$ -rapid.seed=1")
+	out, _ := cmd.CombinedOutput()
+	text := strings.Join(strings.Fields(string(out)), " ")
+	for _, pattern := range patterns {
+		if positive, negated := strings.CutPrefix(pattern, "!"); regexp.MustCompile(positive).MatchString(text) == negated {
+			d.Errorf("%s: want output that matches %q, got:\n%s", command, pattern, out)
+		}
+	}
+	return text
+}
+
+func (d desk) hasSaved(want int) {
+	d.Helper()
+	if files, _ := filepath.Glob(filepath.Join(d.dir, "testdata/driftlock/*")); len(files) != want {
+		d.Errorf("want %d files, got %q", want, files)
+	}
+}
+
+func TestFailureIsSavedBeforeItIsShrunk(t *testing.T) {
+	d := newDesk(t, "dies while shrinking")
+	d.shell("$TEST", "is saved in testdata/driftlock/TestSubject.json", "!Cause", "!status 0")
+	d.shell("SURVIVE=1 $TEST", "failed in testdata/driftlock/TestSubject.json, which an earlier run has saved", "Cause")
+	d.hasSaved(1)
+}
+
+func TestReportSaysWhatItHadNoTimeFor(t *testing.T) {
+	d := newDesk(t, "two bugs")
+	d.shell("$TEST -rapid.nofailfile -rapid.shrinktime=10m", "Cause: ", "!no time")
+	d.shell("$TEST -rapid.shrinktime=0s", "may not need all of this", "no time to finish shrinking, or to rule out causes")
+	d.hasSaved(1)
+}
+
+func TestTimeBudgetGoesOnAfterAFailure(t *testing.T) {
+	for _, flags := range []string{"", "-driftlock.workers=2"} {
+		t.Run(flags, func(t *testing.T) {
+			d := newDesk(t, "two bugs")
+			for range 2 { // the second begins with the files
+				text := d.shell("$TEST -driftlock.time=10m -rapid.checks=20 "+flags, "status 1")
+				if strings.Count(text, "Rerun:") != 2 || !strings.Contains(text, "first bug") || !strings.Contains(text, "second bug") {
+					t.Errorf("want each bug once, got %s", text)
+				}
+				d.hasSaved(2)
+			}
+		})
+	}
+}
+
+func TestTimeBudgetAimsAThirdFault(t *testing.T) {
+	d := newDesk(t, "three faults")
+	d.shell("$TEST -rapid.checks=20", "only 2 others bring to light", "status 0")
+	d.shell("DRIFTLOCK_TIME=10m $TEST -rapid.checks=20", "failed in aimed run .* all three failed", "status 1")
+}
+
+func TestShortBudgetSaysWhatIsLeft(t *testing.T) {
+	d := newDesk(t, "passes")
+	d.shell("$TEST -driftlock.time=1ns", "aimed faults for lack of time", "99 of 100 random scenarios, for lack of time", "status 0")
+}
+
+func TestSearchFlagsAreChecked(t *testing.T) {
+	d := newDesk(t, "passes")
+	d.shell("DRIFTLOCK_TIME=10 $TEST -driftlock.workers=0 -driftlock.shard=3/2",
+		"DRIFTLOCK_TIME=10: write a duration", `workers=0: write "all"`, "shard=3/2: write I/N", "status 1")
+	d.shell("$TEST -driftlock.shard=1/2", "set DRIFTLOCK_RECORDS", "status 1")
+}
+
+// joined returns the result of the records in a folder.
+func (d desk) joined(folder string) *checkjob.Result {
+	d.Helper()
+	files, _ := filepath.Glob(filepath.Join(d.dir, folder, "*"))
+	record, gaps, err := job.Merge[checkjob.Plan](files, (*checkjob.Result).Add)
+	if err != nil || gaps != "" {
+		d.Fatal(err, gaps)
+	}
+	return &record.Result
+}
+
+func TestShardsTryWhatOneProcessTries(t *testing.T) {
+	d := newDesk(t, "passes")
+	d.shell("export RAPID_CHECKS=100; $TEST -driftlock.records=whole && $TEST -driftlock.records=workers -driftlock.workers=3 && "+
+		"for i in 1 2; do $TEST -driftlock.records=both -driftlock.shard=$i/2 -driftlock.workers=$i; done", "status 0", "!FAIL", "!searches shard")
+	tried := func(r *checkjob.Result) map[string]int {
+		counts := map[string]int{}
+		for _, e := range r.Coverage.Ledger.Where(func(e *aim.Entry) bool { return e.State == aim.Tried }) {
+			counts[fmt.Sprint(e.Name, e.Call, e.Fault)]++
+		}
+		return counts
+	}
+	whole := d.joined("whole")
+	for _, folder := range []string{"workers", "both"} {
+		split := d.joined(folder)
+		for entry, n := range tried(whole) {
+			if tried(split)[entry] < n {
+				t.Errorf("%s: %s was tried %d times, and not %d", folder, entry, tried(split)[entry], n)
+			}
+		}
+		if a, b := split.Coverage, whole.Coverage; a.Runs != 100 || a.Commands != b.Commands || a.Aimed >= 2*b.Aimed {
+			t.Errorf("%s: %s\nwithout shards: %s", folder, a.Summary(""), b.Summary(""))
+		}
+	}
+}
+
+func TestWorkers(t *testing.T) {
+	for subject, patterns := range map[string][]string{
+		"two calls":         {"20 scenarios passed .* 20 scenarios passed", "!searches shard", "status 0"},
+		"lacks a margin":    {"MinMargin.* was not measured", "status 1"},
+		"worker dies":       {"searches shard 2/2 too, because its worker has died", "20 scenarios passed", "status 0"},
+		"worker differs":    {"searches shard 2/2 too, .* calm runs of the shards differ", "20 scenarios passed", "status 0"},
+		"fails in a worker": {"only here .* Rerun: DRIFTLOCK_SCENARIO", "status 1"},
+		"two bugs":          {"Rerun: ", "!Rerun: .* Rerun: ", "status 1"},
+	} {
+		t.Run(subject, func(t *testing.T) { newDesk(t, subject).shell("DRIFTLOCK_WORKERS=2 $TEST -rapid.checks=20", patterns...) })
+	}
+}
+
+func TestWorkerEndsWithItsParent(t *testing.T) {
+	d := newDesk(t, "parent dies")
+	d.shell("TMPDIR=$PWD GOTMPDIR=$PWD $TEST -driftlock.workers=2 -driftlock.time=1h", "!status 0")
+	for range 600 {
+		if _, err := os.Stat(filepath.Join(d.dir, "worker has ended")); !errors.Is(err, os.ErrNotExist) {
+			return
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+	t.Error("the worker goes on")
+}
+
+// The commands of the recipe, with the subject in place of a module's tests.
+func TestRecipeForShards(t *testing.T) {
+	d := newDesk(t, "passes")
+	text, err := os.ReadFile("../../docs/ci/sharded-tests.yml")
+	replay := filepath.Join(t.TempDir(), "replay")
+	if out, built := exec.Command("go", "build", "-o", replay, "../../cmd/replay").CombinedOutput(); err != nil || built != nil {
+		t.Fatalf("%v %v %s", err, built, out)
+	}
+	recipe := strings.ReplaceAll(string(text), "\\\n", "")
+	shard := regexp.MustCompile(`(DRIFTLOCK_SHARD=.*)go tool replay test`).FindStringSubmatch(recipe)[1] + "$TEST -rapid.checks=20"
+	merge := replay + regexp.MustCompile(`replay( merge .*)`).FindStringSubmatch(recipe)[1]
+	for subject, want := range map[string][]string{
+		"passes":         {"--- PASS: driftlock/sim/simtest TestSubject 20 scenarios passed", "status 0"},
+		"lacks a margin": {"--- FAIL: .*MinMargin", "status 1"},
+		"two bugs":       {"--- FAIL: .* first bug .* Saved: failures/driftlock/sim/simtest/testdata/driftlock/TestSubject.json", "status 1"},
+	} {
+		d.subject, d.dir = subject, t.TempDir()
+		for _, index := range "1234" {
+			if index == '4' {
+				d.shell(merge, "shard 4/4 is missing", "!PASS", "status 4")
+			}
+			d.shell("rm -rf testdata; " + strings.ReplaceAll(shard, "${{ matrix.shard }}", string(index)))
+		}
+		d.shell(merge, want...)
+	}
+}
