@@ -72,8 +72,8 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if call := os.Getenv(workerVariable); call != "" {
-		c.workForParent(call, how)
+	if ownOrder != nil {
+		c.workForParent(how)
 		return
 	}
 	c.searchAll(how)

@@ -36,6 +36,8 @@ func incr(p *sim.Process, key string) bool {
 
 func counts(p *sim.Process) { _ = incr(p, "a") && incr(p, "b") || incr(p, "c") }
 
+var isWorker = slices.Contains(os.Args, "-driftlock.shard=2/2")
+
 func small() sim.Space { return sim.Service().Clients(2, 2) }
 
 // subjects are what the tests of this file search, in another process.
@@ -44,6 +46,24 @@ var subjects = map[string]func(t *testing.T){
 	"two calls": func(t *testing.T) {
 		simtest.Check(t, small(), counts)
 		simtest.Check(t, small(), func(p *sim.Process) { incr(p, "a") })
+	},
+	"nested": func(t *testing.T) {
+		finished := false
+		t.Cleanup(func() {
+			if !finished {
+				t.Error("it has not finished")
+			}
+		})
+		simtest.Check(t, small(), counts)
+		t.Run("inner", func(t *testing.T) { simtest.Check(t, small(), counts) })
+		finished = true
+	},
+	"two checks": func(t *testing.T) {
+		simtest.Check(t, small().Recovery(time.Minute), func(p *sim.Process) {
+			works := incr(p, "a")
+			p.Eventually("bravo", func() error { return errorIf(!works) })
+			p.Eventually("alpha", func() error { return errorIf(len(p.Scenario().Network.Rules)+len(p.Scenario().Aimed) == 0) })
+		})
 	},
 	"lacks a margin": func(t *testing.T) { simtest.Check(t, small(), counts, simtest.MinMargin(0)) },
 	"two bugs": func(t *testing.T) {
@@ -56,7 +76,9 @@ var subjects = map[string]func(t *testing.T){
 		})
 	},
 	"three faults": func(t *testing.T) {
-		onlyAimed := func(sc *sim.Scenario) { sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Call == "" }) }
+		onlyAimed := func(sc *sim.Scenario) {
+			sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Call == "" })
+		}
 		simtest.Check(t, small().Calm().With("message").Clients(1, 1).Edit(onlyAimed), func(p *sim.Process) {
 			if !incr(p, "a") && !incr(p, "b") && !incr(p, "c") {
 				p.Fatalf("all three failed")
@@ -72,14 +94,14 @@ var subjects = map[string]func(t *testing.T){
 		})
 	},
 	"worker dies": func(t *testing.T) {
-		if os.Getenv("DRIFTLOCK_WORKER") != "" {
+		if isWorker {
 			die()
 		}
 		simtest.Check(t, small(), counts)
 	},
 	"worker differs": func(t *testing.T) {
 		simtest.Check(t, small(), func(p *sim.Process) {
-			if os.Getenv("DRIFTLOCK_WORKER") != "" {
+			if isWorker {
 				incr(p, "more")
 			}
 			counts(p)
@@ -87,23 +109,30 @@ var subjects = map[string]func(t *testing.T){
 	},
 	"fails in a worker": func(t *testing.T) {
 		simtest.Check(t, small(), func(p *sim.Process) {
-			if !incr(p, "a") && os.Getenv("DRIFTLOCK_WORKER") != "" {
+			if !incr(p, "a") && isWorker {
 				p.Fatalf("only here")
 			}
 		})
 	},
 	"parent dies": func(t *testing.T) {
 		var runs atomic.Int32
-		if os.Getenv("DRIFTLOCK_WORKER") != "" {
+		if isWorker {
 			defer os.WriteFile("worker has ended", nil, 0o666)
 		}
 		simtest.Check(t, small(), func(p *sim.Process) {
-			if os.Getenv("DRIFTLOCK_WORKER") == "" && runs.Add(1) > 10 {
+			if !isWorker && runs.Add(1) > 10 {
 				die()
 			}
 			counts(p)
 		})
 	},
+}
+
+func errorIf(fails bool) error {
+	if fails {
+		return errors.New("no")
+	}
+	return nil
 }
 
 func die() {
@@ -190,6 +219,12 @@ func TestTimeBudgetGoesOnAfterAFailure(t *testing.T) {
 	}
 }
 
+func TestShrinkingKeepsFailuresApart(t *testing.T) {
+	d := newDesk(t, "two checks")
+	d.shell("$TEST -driftlock.time=10m -rapid.checks=20", `Broken: "alpha"`, `Broken: "bravo"`)
+	d.hasSaved(2)
+}
+
 func TestTimeBudgetAimsAThirdFault(t *testing.T) {
 	d := newDesk(t, "three faults")
 	d.shell("$TEST -rapid.checks=20", "only 2 others bring to light", "status 0")
@@ -248,12 +283,15 @@ func TestWorkers(t *testing.T) {
 	for subject, patterns := range map[string][]string{
 		"two calls":         {"20 scenarios passed .* 20 scenarios passed", "!searches shard", "status 0"},
 		"lacks a margin":    {"MinMargin.* was not measured", "status 1"},
+		"nested":            {"!searches shard", "status 0"},
 		"worker dies":       {"searches shard 2/2 too, because its worker has died", "20 scenarios passed", "status 0"},
 		"worker differs":    {"searches shard 2/2 too, .* calm runs of the shards differ", "20 scenarios passed", "status 0"},
 		"fails in a worker": {"only here .* Rerun: DRIFTLOCK_SCENARIO", "status 1"},
 		"two bugs":          {"Rerun: ", "!Rerun: .* Rerun: ", "status 1"},
 	} {
-		t.Run(subject, func(t *testing.T) { newDesk(t, subject).shell("DRIFTLOCK_WORKERS=2 $TEST -rapid.checks=20", patterns...) })
+		t.Run(subject, func(t *testing.T) {
+			newDesk(t, subject).shell("DRIFTLOCK_WORKERS=2 $TEST -rapid.checks=20", patterns...)
+		})
 	}
 }
 

@@ -75,7 +75,7 @@ func MinMargin(d time.Duration) sim.Option {
 //
 // The name is that of an invariant, such as "stale-write", or of a check of p.Eventually, or it is a part of a message of
 // p.Fatalf. For code that never ends, it is a function in which that waits, such as "river.Client.Start"; the checks of
-// p.Eventually that fail while the code waits there are accepted with it.
+// p.Eventually that fail while the code waits there are accepted with it, unless it waits there without faults too.
 //
 // With parts of a cause, it accepts only the failures whose Cause has them all. Leave out numbers, which
 // differ from one scenario to the next. The names of machines, commands and files stay in later versions, and so do the

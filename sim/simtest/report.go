@@ -69,6 +69,9 @@ func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.S
 	})
 	if d.Failure == judge.Unsimulated || d.Failure == judge.Misused || d.SharesMemory() || d.Unrepeatable != "" {
 		failure.Report = d.Report(where, nil) + d.Unrepeatable
+		if file.name != "" {
+			failure.Report += "\nIt did recur once, and is saved in " + file.name + "."
+		}
 		return failure
 	}
 	file, footer := r.save(file, d.Outcome, d.Why, again)

@@ -86,7 +86,7 @@ func (s *searcher) searchShare(shard job.Shard) {
 	s.t.Helper()
 	covered, b := &s.search.Coverage, s.budget.shareOf(shard)
 	s.progress = newProgress(s.t, covered)
-	s.judge.BeforeRun = s.progress.beforeRun
+	s.judge.BeforeRun, s.judge.Distinguishes = s.progress.beforeRun, s.how.time > 0
 	s.search.Shard, s.search.OnFailure = shard, s.foundByAiming
 	s.search.Aim(func() bool { return !s.stops() && b.mayAim(covered.AimedRuns()) })
 	s.noteShortfall(b, s.draw(shard, b))
@@ -143,7 +143,7 @@ func (s *searcher) conclude(shard job.Shard, b budget) {
 	if shard.Index == 1 && s.Result.Problem == "" && (b.deadline.IsZero() || time.Now().Before(b.deadline)) {
 		s.search.Repeat()
 	}
-	if allowed := b.end.Sub(b.began); s.how.time > 0 && allowed < s.how.time {
+	if allowed := b.end.Sub(b.began); s.how.time > 0 && allowed < s.how.time && ownOrder == nil && shard.Index == 1 {
 		announce(s.t, fmt.Sprintf("the search had %v of its %v, because of -timeout", allowed.Round(time.Second), s.how.time))
 	}
 }
@@ -156,7 +156,15 @@ func (s *searcher) foundByAiming(o *judge.Outcome) (goesOn bool) {
 // found deals with a failure, after which so many scenarios would repeat it.
 func (s *searcher) found(o *judge.Outcome, where string, scenarios uint64) (goesOn bool) {
 	s.t.Helper()
+	nth := len(s.Result.Failures)
+	note := func(f checkjob.Failure) {
+		s.Result.Failures = append(s.Result.Failures[:nth], f)
+		s.record()
+	}
+	note(checkjob.Failure{Signature: o.Signature(), Report: o.Report(where, nil)}) // before the claim ends the others' search
 	if !s.crew.claims(o.Signature()) {
+		s.Result.Failures = s.Result.Failures[:nth]
+		s.record()
 		return s.goesOnAfter(o)
 	}
 	if !o.SharesMemory() {
@@ -165,11 +173,6 @@ func (s *searcher) found(o *judge.Outcome, where string, scenarios uint64) (goes
 	flags := []string{fmt.Sprint("-rapid.seed=", s.seed), fmt.Sprint("-rapid.checks=", scenarios)}
 	if s.how.time > 0 {
 		flags = append(flags, fmt.Sprintf("-%s=%v", timeSetting.name, s.how.time))
-	}
-	nth := len(s.Result.Failures)
-	note := func(f checkjob.Failure) {
-		s.Result.Failures = append(s.Result.Failures[:nth], f)
-		s.record()
 	}
 	note(s.diagnose(o, where, cmdline.TestNamed(s.t.Name()).Command(flags...), s.shrink, note))
 	s.progress.found("")

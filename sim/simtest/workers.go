@@ -2,15 +2,17 @@ package simtest
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -24,8 +26,37 @@ import (
 
 // This file runs the shards of a search as processes of the test binary. The test's own process takes the first.
 
-// workerVariable tells a worker which call of Check in its test is meant.
+// workerVariable has the order of a worker.
 const workerVariable = "DRIFTLOCK_WORKER"
+
+// An order says which call of Check a worker is for, and when its parent must have the result.
+type order struct {
+	Test          string
+	Call          int
+	End, Deadline time.Time // as in a budget
+}
+
+// ownOrder is nil unless this process is a worker. Its own children are none.
+var ownOrder *order
+
+// isDismissed says that the parent of this worker no longer waits for it.
+var isDismissed atomic.Bool
+
+func init() {
+	text := os.Getenv(workerVariable)
+	if text == "" || json.Unmarshal([]byte(text), &ownOrder) != nil {
+		return
+	}
+	os.Unsetenv(workerVariable)
+	go func() {
+		io.Copy(io.Discard, os.Stdin) // until the parent closes it, or dies
+		isDismissed.Store(true)
+		time.Sleep(workerGrace)
+		if self, err := os.FindProcess(os.Getpid()); err == nil { // os.Exit might end only a simulated program
+			self.Kill()
+		}
+	}()
+}
 
 // workerGrace is how long a worker has to end by itself when its parent no longer waits for it.
 const workerGrace = 10 * time.Second
@@ -33,9 +64,8 @@ const workerGrace = 10 * time.Second
 // A crew is what the processes of one search share: a folder with their records, and with a claim for each failure, so that
 // only one of them shrinks it. The methods do for nil what a search does alone.
 type crew struct {
-	folder    string
-	goesOn    bool // after a failure
-	dismissed atomic.Bool
+	folder string
+	goesOn bool // after a failure
 }
 
 func (c *crew) claimOf(signature string) string {
@@ -56,7 +86,7 @@ func (c *crew) stops() bool {
 		return false
 	}
 	_, err := os.Stat(c.claimOf(""))
-	return err == nil || c.dismissed.Load()
+	return err == nil || isDismissed.Load()
 }
 
 // testAgain returns a command that runs a test in another process, with the same flags and some more. Those of go test
@@ -104,13 +134,14 @@ func (s *searcher) searchOn(processes uint64) {
 		workers = append(workers, w)
 	}
 	s.searchShare(shards[0])
-	for _, w := range workers {
-		if s.isDone && len(s.Result.Failures) > 0 {
-			w.dismiss()
-		}
+	if s.isDone && len(s.Result.Failures) > 0 && s.how.time == 0 { // their results are of no use
+		return
 	}
 	for _, w := range workers {
 		s.join(w)
+	}
+	if s.crew.stops() && len(s.Result.Failures) == 0 {
+		s.Result.Problem = "a worker has ended the search for a failure, and its record is lost: search without workers"
 	}
 }
 
@@ -122,7 +153,8 @@ func (s *searcher) startWorker(shard job.Shard) *worker {
 	w := &worker{shard: shard}
 	w.cmd = testAgain(s.t, timeout, fmt.Sprint("-rapid.seed=", s.seed),
 		fmt.Sprintf("-%s=%v", shardSetting.name, shard), fmt.Sprintf("-%s=%s", recordsSetting.name, s.crew.folder))
-	w.cmd.Env = append(w.cmd.Env, workerVariable+"="+strconv.Itoa(s.reporter.check))
+	text, _ := json.Marshal(order{s.t.Name(), s.reporter.check, s.budget.end, s.budget.deadline}) // its types can't fail
+	w.cmd.Env = append(w.cmd.Env, workerVariable+"="+string(text))
 	w.cmd.Stdout, w.cmd.Stderr, w.cmd.WaitDelay = &w.output, &w.output, time.Second
 	w.leash, w.err = w.cmd.StdinPipe()
 	if w.err == nil {
@@ -133,10 +165,16 @@ func (s *searcher) startWorker(shard job.Shard) *worker {
 
 func (w *worker) isRunning() bool { return w.err == nil && w.cmd.ProcessState == nil }
 
-func (w *worker) wait() {
-	if w.isRunning() {
-		w.err = w.cmd.Wait()
+// wait kills the worker if it still runs at some time, unless that is zero.
+func (w *worker) wait(until time.Time) {
+	if !w.isRunning() {
+		return
 	}
+	if !until.IsZero() {
+		killer := time.AfterFunc(time.Until(until), func() { w.cmd.Process.Kill() })
+		defer killer.Stop()
+	}
+	w.err = w.cmd.Wait()
 }
 
 // dismiss tells a worker to stop, and waits until it has.
@@ -145,63 +183,73 @@ func (w *worker) dismiss() {
 		return
 	}
 	w.leash.Close()
-	killer := time.AfterFunc(workerGrace, func() { w.cmd.Process.Kill() })
-	defer killer.Stop()
-	w.wait()
+	w.wait(time.Now().Add(workerGrace))
 }
 
 // join adds the result of a worker. If that is of no use, this process searches its shard too.
 func (s *searcher) join(w *worker) {
 	s.t.Helper()
-	w.wait()
+	w.wait(s.lastMoment())
 	record, err := job.Load[checkjob.Plan, checkjob.Result](recordOf(s.crew.folder, s.Plan, w.shard))
+	hasFailed := err == nil && len(record.Result.Reports()) > 0
 	trouble := ""
 	switch output := strings.TrimSpace(w.output.String()); {
-	case err == nil && len(record.Result.Failures) > 0:
-		if w.err != nil { // it has died meanwhile, or the code has written to its log
-			s.t.Logf("worker %v: %v\n%s", w.shard, w.err, output)
-		}
 	case err != nil || !record.Finished:
-		trouble = fmt.Sprintf("has died: %v\n%s", errors.Join(w.err, err), output)
+		trouble = fmt.Sprintf("has died: %v\n%s", cmp.Or(w.err, err), output)
 	case !s.Result.Fits(&record.Result):
 		trouble = "is of no use: " + checkjob.ErrOtherEntries.Error()
-	case w.err != nil:
-		s.t.Errorf("worker %v has failed beside its search: %v\n%s", w.shard, w.err, output)
+	case hasFailed && w.err != nil: // the code has written to its log
+		s.t.Logf("worker %v:\n%s", w.shard, output)
+	}
+	if trouble == "" || hasFailed {
+		s.Result.Add(&record.Result)
 	}
 	switch {
 	case trouble == "":
-		s.Result.Add(&record.Result)
-	case len(s.Result.Failures) == 0:
+	case s.isDone || s.how.time == 0 && len(s.Result.Failures) > 0:
+		announce(s.t, fmt.Sprintf("worker %v %s", w.shard, trouble))
+	default:
 		announce(s.t, fmt.Sprintf("this process searches shard %v too, because its worker %s", w.shard, trouble))
 		s.Result.Add(s.standIn(w.shard))
 	}
 }
 
-// standIn searches the shard of a worker.
+// lastMoment returns until when a worker may run, or zero. That is between the deadline of the search and that of go test.
+func (s *searcher) lastMoment() time.Time {
+	timeout, ok := s.t.Deadline()
+	if !ok {
+		return time.Time{}
+	}
+	return s.budget.deadline.Add(timeout.Sub(s.budget.deadline) / 2)
+}
+
+// standIn searches the shard of a worker, in the time that is left.
 func (s *searcher) standIn(shard job.Shard) *checkjob.Result {
 	s.t.Helper()
 	c := &check{s.reporter, judge.NewSearch(s.judge, s.space), s.space}
+	maps.Copy(c.search.Reported, s.search.Reported)
 	other := c.newSearcher(searchFlags{time: s.how.time, shard: shard}, s.seed)
+	other.budget.end, other.budget.deadline = s.budget.end, s.budget.deadline
 	other.searchShare(shard)
 	return &other.Result
 }
 
-// workForParent is Check in a worker. It ends the test if this is the call that is meant.
-func (c *check) workForParent(call string, how searchFlags) {
-	if call != strconv.Itoa(c.check) {
+// workForParent is Check in a worker. It ends the test if this is the call that is meant. Only the record counts, because
+// what the test does besides may well fail without the other calls.
+func (c *check) workForParent(how searchFlags) {
+	if ownOrder.Test != c.t.Name() || ownOrder.Call != c.check {
 		return
 	}
 	s := c.newSearcher(how, searchSeed())
 	s.crew = &crew{folder: how.records, goesOn: how.time > 0}
-	go func() {
-		io.Copy(io.Discard, os.Stdin) // until the parent closes it, or dies
-		s.crew.dismissed.Store(true)
-		time.Sleep(workerGrace)
-		if self, err := os.FindProcess(os.Getpid()); err == nil { // os.Exit might end only a simulated program
-			self.Kill()
-		}
-	}()
+	s.budget.end, s.budget.deadline = ownOrder.End, ownOrder.Deadline
+	if c.t.Failed() { // then it would not notice that the code fails it
+		c.t.FailNow()
+	}
 	s.searchShare(how.shard)
+	if c.t.Failed() && len(s.Result.Reports()) == 0 { // as by the race detector
+		s.Result.Problem = fmt.Sprintf("the test has failed in worker %v", how.shard)
+	}
 	s.Finished = true
 	s.record()
 	c.t.SkipNow()

@@ -56,6 +56,9 @@ func (w *World) planRecovery() {
 	}
 	w.Await(int64(w.Scenario.Until), func() {
 		w.inspect(w.Clients...)
+		if w.mode().Inspect {
+			w.noteWaiting()
+		}
 		w.rules.Notes.EndTimers()
 		if len(w.expected) == 0 {
 			return

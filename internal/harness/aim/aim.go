@@ -156,9 +156,6 @@ func (s *Search) Run() {
 			s.planOutages()
 		}
 	})
-	if s.lab.Status() == Searching {
-		s.Calm = s.dealer.hash
-	}
 	s.runJobs()
 }
 
@@ -240,6 +237,9 @@ func (s *Search) postpone(e *Entry, why Reason, plan func()) {
 func (s *Search) drop(j job, why Reason) {
 	if j.isOthers {
 		return
+	}
+	if j.Subject == Place && !slices.Contains(s.Entries, j.Entry) { // the survey, which each shard needs
+		s.Ledger.add(j.Entry)
 	}
 	j.end(why)
 	s.later = append(s.later, postponed{j.Entry, func() {

@@ -185,16 +185,19 @@ func (e *edge) delayReplies(best *departure) {
 	}
 }
 
-// lateReply returns the hold that delays the replies to a group of requests. That includes those which come after the anchor,
+// lateReply returns the hold that delays the replies to a group of requests. That includes those which come after the anchor or
+// are never read,
 // because one of them could complete a quorum in place of a late one.
 func (e *edge) lateReply(group []request) hold {
 	answered := group[len(group)-1].answered
 	h := hold{kind: lateReply, at: answered, moves: answered < e.at}
 	stragglers := slices.DeleteFunc(slices.Clone(e.requests[len(e.before(e.at)):]), func(q request) bool { return !q.joins(group) })
 	for _, q := range slices.Concat(group, stragglers) {
-		isSame := func(t Target) bool { return t.Aim("", 0) == q.Aim("", 0) }
-		if !slices.ContainsFunc(h.calls, isSame) {
-			h.calls = append(h.calls, q.Target)
+		for _, call := range slices.Concat([]Target{q.Target}, q.abandoned) {
+			isSame := func(t Target) bool { return t.Aim("", 0) == call.Aim("", 0) }
+			if !slices.ContainsFunc(h.calls, isSame) {
+				h.calls = append(h.calls, call)
+			}
 		}
 	}
 	return h

@@ -1,17 +1,14 @@
 package aim
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // A Ledger lists all that a search has set out to do. What a pass says about the aimed search follows from it alone.
 // A nil Ledger is empty.
 type Ledger struct {
 	Entries []*Entry `json:"entries,omitzero"`
 
-	// Calm is a hash of what the calm runs have planned, or 0. The shards of one search must agree on it.
-	Calm uint64 `json:"calm,omitzero"`
+	// Plans has a hash of what each stage has planned for all shards. Those of one search must agree, as far as they have got.
+	Plans []uint64 `json:"plans,omitzero"`
 
 	Lifted bool `json:"lifted,omitzero"` // the search has gone beyond its caps
 }
@@ -120,7 +117,10 @@ func (l *Ledger) Depth() int {
 
 // Join adds the entries of another shard. Work that one has seen too late may have been measured in another.
 func (l *Ledger) Join(other *Ledger) {
-	l.Calm, l.Lifted = cmp.Or(l.Calm, other.Calm), l.Lifted || other.Lifted
+	l.Lifted = l.Lifted || other.Lifted
+	if len(other.Plans) > len(l.Plans) {
+		l.Plans = other.Plans
+	}
 	all := slices.Concat(l.Entries, other.Entries)
 	l.Entries = slices.DeleteFunc(slices.Clone(all), func(e *Entry) bool {
 		return e.CameLate && slices.ContainsFunc(all, func(planned *Entry) bool {

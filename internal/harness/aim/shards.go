@@ -20,6 +20,9 @@ func (s *Search) inEachShard(plan func()) {
 	s.dealer.isDealing = true
 	plan()
 	s.dealer.isDealing = false
+	if s.lab.Status() == Searching {
+		s.Plans = append(s.Plans, s.dealer.hash)
+	}
 }
 
 // deal reports whether an entry belongs to this shard. Those of one priority cost about the same, so each is dealt apart.
@@ -33,7 +36,7 @@ func (s *Search) deal(e *Entry, p priority) bool {
 	}
 	turn := d.dealt[p] + uint64(p.tier) + uint64(p.rank)
 	d.dealt[p]++
-	d.hash = hashOf(fmt.Sprint(d.hash, e.Subject, e.Fault, p))
+	d.hash = hashOf(fmt.Sprint(d.hash, e.Subject, e.Name, e.Fault, p))
 	return s.Shard.Of == 0 || turn%s.Shard.Of == s.Shard.Index-1
 }
 

@@ -67,14 +67,16 @@ var ErrOtherEntries = errors.New("the calm runs of the shards differ, so they ha
 
 // Fits reports whether another shard has split the same search.
 func (r *Result) Fits(other *Result) bool {
-	return r.calm() == other.calm() || r.calm() == 0 || other.calm() == 0
+	ours, theirs := r.plans(), other.plans()
+	both := min(len(ours), len(theirs))
+	return slices.Equal(ours[:both], theirs[:both])
 }
 
-func (r *Result) calm() uint64 {
+func (r *Result) plans() []uint64 {
 	if r.Coverage == nil || r.Coverage.Ledger == nil {
-		return 0
+		return nil
 	}
-	return r.Coverage.Ledger.Calm
+	return r.Coverage.Ledger.Plans
 }
 
 // Add adds the result of another shard.

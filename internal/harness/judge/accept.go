@@ -10,6 +10,7 @@ import (
 
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
+	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 	"driftlock/sim/verdict"
@@ -55,7 +56,7 @@ func (j *Judge) dropHangs(o *Outcome) {
 	}
 	if len(numbers) == 0 && o.failsCheck() {
 		for _, waiting := range callsite.Hangs(o.notes.Waiting) {
-			if n := j.acceptedHang(o, waiting); n >= 0 {
+			if n := j.acceptedHang(o, waiting); n >= 0 && !j.isUsualWait(j.rules.Accepted[n].Name, o.Scenario) {
 				numbers = append(numbers, n)
 			}
 		}
@@ -67,6 +68,20 @@ func (j *Judge) dropHangs(o *Outcome) {
 	o.Blamed.Violations = slices.DeleteFunc(slices.Clone(o.Blamed.Violations), followsFromHang)
 	o.notes.Killed = nil
 	o.judgeTheRest()
+}
+
+// isUsualWait reports whether the code waits in a function at the end of a run without faults too, as in a server's loop.
+func (j *Judge) isUsualWait(function string, sc scenario.Scenario) bool {
+	if is, known := j.waitsCalmly[function]; known {
+		return is
+	}
+	note(&j.waitsCalmly, function, false) // the run may ask again
+	sc = sc.Clone()
+	sc.Faults, sc.Aimed = nil, nil
+	sc.Network = network.Config{Request: network.Path{Delay: sc.Network.Request.Delay}, Reply: network.Path{Delay: sc.Network.Reply.Delay}}
+	waiting := callsite.Hangs(j.Inspect(sc).notes.Waiting)
+	note(&j.waitsCalmly, function, slices.ContainsFunc(waiting, func(h callsite.Hang) bool { return h.WaitsIn(function) }))
+	return j.waitsCalmly[function]
 }
 
 // acceptedHang returns the number of the known failure that names a function of a hang, or -1.

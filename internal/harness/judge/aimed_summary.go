@@ -38,7 +38,9 @@ var whyNotAimed = []struct {
 
 // skippedFaults is what a summary says about the others.
 func (c *Coverage) skippedFaults() (r remarks) {
-	faults := c.Ledger.Where(func(e *aim.Entry) bool { return e.Subject != aim.Work && (e.Fault != "" || e.Subject == aim.Place) && e.Reason != aim.NotAsked })
+	faults := c.Ledger.Where(func(e *aim.Entry) bool {
+		return e.Subject != aim.Work && (e.Fault != "" || e.Subject == aim.Place) && e.Reason != aim.NotAsked
+	})
 	skipped := func(why aim.Reason) []*aim.Entry {
 		return c.Ledger.Where(func(e *aim.Entry) bool { return e.Subject != aim.Work && e.Reason == why })
 	}

@@ -42,6 +42,9 @@ type Test interface {
 type Judge struct {
 	BeforeRun func(scenario.Scenario) // may be nil
 
+	// Distinguishes says that other failures are reported too, so shrinking must not turn one into another.
+	Distinguishes bool
+
 	test     Test // nil in a sweep
 	options  []world.Option
 	rules    rules.Rules
@@ -51,9 +54,10 @@ type Judge struct {
 	settings settings.Space // of that space
 	mode     rules.Mode     // of the next run
 
-	explaining     bool           // the runs are experiments for a cause
-	enoughRecovery clock.Duration // the calm time after which the last slow recovery was over
-	aimed          *aim.Search    // of the Search, once it has begun
+	waitsCalmly    map[string]bool // by the name of an accepted function: whether code waits in it without any fault
+	explaining     bool            // the runs are experiments for a cause
+	enoughRecovery clock.Duration  // the calm time after which the last slow recovery was over
+	aimed          *aim.Search     // of the Search, once it has begun
 
 	// The code reports these during a run.
 	notes       rules.Notes

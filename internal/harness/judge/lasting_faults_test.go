@@ -152,6 +152,22 @@ func TestAcceptHang(t *testing.T) {
 	}, known).fails(t)
 }
 
+func serve(p *sim.Process) { <-p.Context().Done() }
+
+func TestAcceptHidesNoCheckBehindAUsualWait(t *testing.T) {
+	onMachines(t)
+	check(t, inMemory().Recovery(time.Minute), 0, func(p *sim.Process) {
+		lost := !asks(p, p.Client(), 0)
+		p.Eventually("nothing is lost", func() error {
+			if lost {
+				return errors.New("it is")
+			}
+			return nil
+		})
+		serve(p)
+	}, leaseHost, simtest.Accept("serve")).fails(t, "nothing is lost")
+}
+
 func TestPassRepeatsAScenario(t *testing.T) {
 	var runs atomic.Int64
 	for differs, sleep := range map[bool]func() time.Duration{

@@ -52,6 +52,7 @@ type Outcome struct {
 	notes        rules.Notes
 	ownVariables bool          // its programs had them
 	accepted     []int         // the known failures that it has had, by their number
+	isDistinct   bool          // only a failure with its Signature is like it
 	knownHangs   int           // how many of its first hangs the test has accepted
 	cause        string        // of its failure, once that was needed to accept it
 	slow         *slowRecovery // nil, unless it has passed only with its longer calm time
@@ -147,7 +148,7 @@ func (o *Outcome) ofTheLock() bool {
 // Like reports whether another run failed in the same way.
 func (o *Outcome) Like(other *Outcome) bool {
 	switch {
-	case !other.Failed():
+	case !other.Failed(), o.isDistinct && other.Signature() != o.Signature():
 		return false
 	case o.Violation != nil:
 		return slices.Contains(other.Blamed.Broken(), o.Violation.Invariant)

@@ -33,6 +33,10 @@ func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
 	if !o.Shrinkable() {
 		return Diagnosis{Outcome: o}
 	}
+	o.isDistinct = j.Distinguishes
+	if o.short != nil {
+		o.short.isDistinct = j.Distinguishes
+	}
 	again := j.Try(o.Scenario)
 	step := difference(o, again)
 	if o.Like(again) {
@@ -106,6 +110,7 @@ func (s *Search) calmer(ctx context.Context, o *Outcome) *Outcome {
 		calm := s.Judge.Judge(s.calm(seed, int64(2+seed%2)), Aimed).Final
 		if o.Like(calm) && !calm.HasMismatchedTTL() {
 			calm.Scenario.ClockBound = o.Scenario.ClockBound.Including(&o.Scenario)
+			calm.isDistinct = o.isDistinct
 			return calm
 		}
 		if calm.History == nil { // the run did not end
@@ -157,13 +162,13 @@ func stepsForFreezes(sc scenario.Scenario) (variants []scenario.Scenario) {
 
 // inPlaceOf gives a run what the search knows about another with the same failure, and returns it.
 func (o *Outcome) inPlaceOf(other *Outcome) *Outcome {
-	o.short, o.keeps = other.short, other.keeps
+	o.short, o.keeps, o.isDistinct = other.short, other.keeps, other.isDistinct
 	return o
 }
 
 // smaller returns a smaller scenario that fails in the same way, and is no harder on a lock.
 func (j *Judge) smaller(ctx context.Context, sp space.Space, o *Outcome) (small scenario.Scenario, err error) {
-	if o.Violation != nil && o.keeps == nil && len(j.rules.Accepted) == 0 {
+	if o.Violation != nil && o.keeps == nil && !o.isDistinct && len(j.rules.Accepted) == 0 {
 		small = o.Scenario
 		_, _ = onGoroutine(func() { small, err = search.Shrink(ctx, sp, o.Scenario, o.Violation.Invariant, j.options...) })
 		return small, err
