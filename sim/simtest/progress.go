@@ -23,7 +23,7 @@ type progress struct {
 
 func newProgress(t *testing.T, covered *judge.Coverage) *progress {
 	now := time.Now()
-	return &progress{func(line string) { announce(t, line) }, covered, now, now.Add(progressEvery), ""}
+	return &progress{print: func(line string) { announce(t, line) }, covered: covered, began: now, next: now.Add(progressEvery)}
 }
 
 func (p *progress) beforeRun(sim.Scenario) {

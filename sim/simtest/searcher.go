@@ -11,6 +11,7 @@ import (
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/job"
+	"driftlock/sim"
 )
 
 // A searcher makes the search of one shard, and keeps its record.
@@ -23,7 +24,8 @@ type searcher struct {
 	progress *progress
 	crew     *crew // nil: no other process searches beside it
 	drawn    int   // scenarios
-	isDone   bool  // a failure has ended the search
+	ballast  []byte
+	isDone   bool // a failure has ended the search
 }
 
 func (c *check) newSearcher(how searchFlags, seed uint64) *searcher {
@@ -86,7 +88,7 @@ func (s *searcher) searchShare(shard job.Shard) {
 	s.t.Helper()
 	covered, b := &s.search.Coverage, s.budget.shareOf(shard)
 	s.progress = newProgress(s.t, covered)
-	s.judge.BeforeRun, s.judge.Distinguishes = s.progress.beforeRun, s.how.time > 0
+	s.judge.BeforeRun, s.judge.Distinguishes = s.beforeRun, s.how.time > 0
 	s.search.Shard, s.search.OnFailure = shard, s.foundByAiming
 	s.search.Aim(func() bool { return !s.stops() && b.mayAim(covered.AimedRuns()) })
 	s.noteShortfall(b, s.draw(shard, b))
@@ -97,6 +99,16 @@ func (s *searcher) searchShare(shard job.Shard) {
 	if !s.stops() && len(s.Result.Failures) == 0 && s.Result.Problem == "" {
 		s.conclude(shard, b)
 	}
+}
+
+// beforeRun also gives a search that is not over at once some ballast. Runs make much garbage and keep little, so the collector
+// would run all the time. Memory that is never touched makes it wait, without a change to its settings.
+func (s *searcher) beforeRun(sc sim.Scenario) {
+	const after, size = 100 * time.Millisecond, 32 << 20
+	if s.ballast == nil && time.Since(s.budget.began) > after {
+		s.ballast = make([]byte, size)
+	}
+	s.progress.beforeRun(sc)
 }
 
 func (s *searcher) draw(shard job.Shard, b budget) stopReason {

@@ -19,6 +19,9 @@ type callLog struct {
 	// Each call and each strike has the number of a stack. Lines are looked up after the run, which takes locks.
 	ofCalls, ofStrikes []int
 	numbers            map[callsite.Stack]int
+	path               callsite.Path // scratch space
+	byPath             map[callsite.Path]int
+	places             callsite.Places
 	stacks             []callsite.Stack
 	lines              []string
 	callers            []callsite.Caller
@@ -37,11 +40,18 @@ const noStack = -1
 
 // noteStack remembers the caller's stack, and returns its number.
 func (l *callLog) noteStack() int {
+	hasPath := l.path.Find()
+	if n, known := l.byPath[l.path]; known {
+		return n
+	}
 	stack := callsite.Here()
 	n, known := l.numbers[stack]
 	if !known {
 		n = len(l.stacks)
 		l.numbers[stack], l.stacks = n, append(l.stacks, stack)
+	}
+	if hasPath {
+		l.byPath[l.path] = n
 	}
 	return n
 }

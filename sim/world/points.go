@@ -3,6 +3,7 @@ package world
 import (
 	"slices"
 
+	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/cluster"
@@ -50,13 +51,18 @@ func (w *World) watch(c *cluster.Client) supervision.Watcher {
 }
 
 // IsActive implements supervision.Watcher.
-func (x *watcher) IsActive() bool {
+func (x *watcher) IsActive(call string) bool {
 	w := x.w
 	if w.over.Load() || w.Now >= w.Scenario.CalmFrom() {
 		return false
 	}
-	return w.mode().Survey || slices.ContainsFunc(x.aims, x.isDue)
+	return w.mode().Survey || slices.ContainsFunc(x.aims, func(i int) bool {
+		return x.isDue(i) && (call == fault.AtClock || w.calls.aims[i].kind.Victim == fault.Goroutine)
+	})
 }
+
+// Place implements supervision.Watcher.
+func (x *watcher) Place() callsite.Place { return x.w.calls.places.OfHook() }
 
 // isDue reports whether a fault waits for a place. A preemption strikes once, and a clock goes on ticking.
 func (x *watcher) isDue(i int) bool {

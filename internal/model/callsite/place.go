@@ -4,10 +4,8 @@ package callsite
 
 import (
 	"path"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
 )
 
 // A Place is where code reads the clock or locks a mutex. If the standard library does that, it is the call into that
@@ -33,23 +31,27 @@ const (
 // IsCode reports whether the place is in the code under test.
 func (p Place) IsCode() bool { return p.Owner < Standard }
 
-// places has the Place of each shortStack.
-var places sync.Map
+// Places finds the places of one run after another. Only one goroutine may use it at a time.
+type Places struct {
+	path   Path
+	byPath map[Path]Place
+}
 
-type shortStack [20]uintptr
-
-// PlaceOfHook returns the place that has called the runtime's hook, which has called the caller.
-func PlaceOfHook() Place {
-	var pcs shortStack
-	runtime.Callers(3, pcs[:])
-	if known, ok := places.Load(pcs); ok {
-		return known.(Place)
+// OfHook returns the place that has called the runtime's hook, which has called the caller.
+func (ps *Places) OfHook() Place {
+	if !ps.path.Find() {
+		ps.path = Path(Here())
 	}
-	var s Stack
-	copy(s[:], pcs[:])
-	frames := s.Frames()
-	place := placeOf(frames[max(0, slices.IndexFunc(frames, Frame.isStandard)):])
-	places.Store(pcs, place)
+	place, known := ps.byPath[ps.path]
+	if known {
+		return place
+	}
+	frames := Here().Frames()
+	place = placeOf(frames[max(0, slices.IndexFunc(frames, Frame.isStandard)):])
+	if ps.byPath == nil {
+		ps.byPath = map[Path]Place{}
+	}
+	ps.byPath[ps.path] = place
 	return place
 }
 

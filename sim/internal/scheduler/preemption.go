@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
 )
@@ -19,15 +18,15 @@ type preemption struct {
 }
 
 // watches reports whether the caller, which is on the machine, is the code's and the Watcher wants to know where it is.
-func (m *Machine) watches() bool {
+func (m *Machine) watches(call string) bool {
 	m.scheduler.Acquire()
-	return !m.scheduler.visiting.Load() && !m.unjudged.Load() && m.Watcher.IsActive()
+	return !m.scheduler.visiting.Load() && !m.unjudged.Load() && m.Watcher.IsActive(call)
 }
 
 // PreemptsAtMutex implements hooks.System.
 func (sys *system) PreemptsAtMutex() bool {
 	m := sys.machine
-	return m.watches() && m.preempts(rules.Point{Call: fault.AtMutex, Place: callsite.PlaceOfHook()})
+	return m.watches(fault.AtMutex) && m.preempts(rules.Point{Call: fault.AtMutex, Place: m.Watcher.Place()})
 }
 
 // preempts reports whether the caller is to park.

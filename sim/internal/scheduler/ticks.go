@@ -32,11 +32,11 @@ func (m *Machine) resetTicks(mono int64) {
 // moves. Their timers may fire late by the ticks, as all may.
 func (sys *system) ReadsClock(holdsMutex bool) (ahead int64, preempts bool) {
 	m := sys.machine
-	watches := m.watches()
+	watches := m.watches(fault.AtClock)
 	if !watches && m.ticks.ahead == 0 {
 		return 0, false
 	}
-	at := rules.Point{Call: fault.AtClock, Place: callsite.PlaceOfHook()}
+	at := rules.Point{Call: fault.AtClock, Place: m.Watcher.Place()}
 	switch {
 	case at.Owner == callsite.Driftlock:
 		return 0, false

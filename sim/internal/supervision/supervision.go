@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/cluster"
 )
@@ -50,8 +51,11 @@ type Supervisor[P any] interface {
 
 // A Watcher decides what happens where the code of a machine reads the clock or locks a mutex.
 type Watcher interface {
-	// IsActive reports whether it wants to be told of those places now. Finding one costs as much as a request.
-	IsActive() bool
+	// IsActive reports whether it wants to be told of the places with a call now.
+	IsActive(call string) bool
+
+	// Place returns that of the caller, which a hook of the runtime has called.
+	Place() callsite.Place
 
 	// Preempts is told of a place at which the caller can be preempted. Contended means that others can run already.
 	Preempts(at rules.Point, contended bool) bool

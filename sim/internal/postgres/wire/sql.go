@@ -15,7 +15,9 @@ var (
 )
 
 // oneLine returns a statement without comments and line breaks.
-func oneLine(sql string) string {
+var oneLine = remembering(findOneLine)
+
+func findOneLine(sql string) string {
 	if strings.Contains(sql, "--") || strings.Contains(sql, "/*") {
 		sql = quotedOrComment.ReplaceAllStringFunc(sql, func(match string) string {
 			if match[0] == '\'' || match[0] == '"' {
@@ -28,7 +30,9 @@ func oneLine(sql string) string {
 }
 
 // shape returns what a statement has in common with the same one with other values.
-func shape(line string) string {
+var shape = remembering(findShape)
+
+func findShape(line string) string {
 	const longest = 200
 	return clip(literal.ReplaceAllLiteralString(clip(line, 2*longest), "?"), longest)
 }

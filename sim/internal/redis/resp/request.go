@@ -2,6 +2,7 @@ package resp
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 )
 
@@ -25,6 +26,8 @@ func Request(b []byte) (args []string, n int, bad Error) {
 	if err != nil || count > 1<<20 {
 		return nil, len(b), "ERR Protocol error: invalid multibulk length"
 	}
+	const usual = 16
+	args = slices.Grow(args, min(max(0, count), usual))
 	for range max(0, count) {
 		line, k := header(b[n:])
 		if k == 0 {
