@@ -8,6 +8,7 @@
 //	go run . sim          how many runs the simulator makes in a second
 //	go run . find         how soon aimed and random faults find well-known bugs
 //	go run . check        what a passing test of a service costs, next to an earlier release
+//	go run . workers      how much faster a pass is on all cores
 //	go run . variables    what simtest.OwnVariables costs, in a test and in the first build
 //	go run . postgres     what a real PostgreSQL costs a test, next to a fake, and what untouched tables add
 //	go run . ticks        looks for a scheduled job that runs twice
@@ -39,11 +40,11 @@ func main() {
 	commands := map[string]func() error{
 		"lock": measureLocks, "distant": measureDistance, "contended": measureContention, "load": measureLoad,
 		"sim": measureSimulator, "find": measureFinding, "check": measureChecks, "ticks": watchTicks,
-		"variables": measureVariables, "postgres": measurePostgres,
+		"variables": measureVariables, "postgres": measurePostgres, "workers": measureWorkers,
 		"worker": work, "replica": replicate, "loader": runLoad, // started by contended, ticks and load
 	}
 	flag.Usage = func() {
-		fmt.Fprintln(os.Stderr, "usage: bench lock|distant|contended|load|sim|find|check|variables|postgres|ticks [flags]")
+		fmt.Fprintln(os.Stderr, "usage: bench lock|distant|contended|load|sim|find|check|workers|variables|postgres|ticks [flags]")
 		flag.PrintDefaults()
 	}
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
