@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/date"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/overlay/variables"
@@ -32,7 +33,7 @@ type machineDriver struct {
 
 	commitDelay func(caller *world.Process, call int) time.Duration
 
-	watch func(*cluster.Client) supervision.Watcher
+	watch func(*cluster.Client) callsite.Watcher
 
 	variables *variables.Set // that each program has for itself, or nil
 }
@@ -246,7 +247,7 @@ func (d *machineDriver) IgnoresFailure() bool {
 func (d *machineDriver) OnStep(f func()) { d.onStep = f }
 
 // Watch implements supervision.Supervisor.
-func (d *machineDriver) Watch(watch func(*cluster.Client) supervision.Watcher) { d.watch = watch }
+func (d *machineDriver) Watch(watch func(*cluster.Client) callsite.Watcher) { d.watch = watch }
 
 // Visit is called by the world to end the context of a process.
 func (d *machineDriver) Visit(p *world.Process, f func()) {

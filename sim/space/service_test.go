@@ -19,6 +19,9 @@ func TestServiceEndsItsFaults(t *testing.T) {
 			if err := sc.Check(); err != nil {
 				t.Fatalf("seed %d: %v", seed, err)
 			}
+			for _, a := range sc.Aimed {
+				seen[string(a.Kind)] = true
+			}
 			down := map[string]bool{}
 			for _, f := range sc.Faults {
 				seen[f.Kind] = true
@@ -49,12 +52,28 @@ func TestServiceEndsItsFaults(t *testing.T) {
 		}
 	}
 	for _, kind := range append([]string{"start", fault.Crash, fault.Pause}, serviceNames...) {
-		if !seen[kind] && kind != fault.LateCommit { // that needs a store
+		if !seen[kind] && kind != fault.LateCommit && kind != fault.Silence { // that needs a store
 			t.Errorf("no scenario has %s", kind)
 		}
 	}
-	if seen[fault.Suspend] {
-		t.Error("a suspend was not asked for")
+	if seen[fault.Suspend] || seen[fault.Silence] {
+		t.Error("a suspend or a silence was not asked for")
+	}
+}
+
+func TestSurvivorsAreUp(t *testing.T) {
+	sp, most := Service().Clients(5, 5).With("restart").With("death").Survivors(3), 0
+	for seed := range uint64(500) {
+		down := map[string]bool{}
+		for _, f := range Generate(sp, seed).Faults {
+			if staysDown(&f) {
+				down[f.On] = true
+			}
+		}
+		most = max(most, len(down))
+	}
+	if most != 2 {
+		t.Errorf("up to %d of 5 clients stay down, with 3 survivors", most)
 	}
 }
 

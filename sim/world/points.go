@@ -8,7 +8,6 @@ import (
 	"driftlock/internal/model/rules"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
-	"driftlock/sim/internal/supervision"
 )
 
 // This file strikes the places where code reads the clock or locks a mutex with the scenario's aimed faults.
@@ -37,7 +36,7 @@ type visitCount struct {
 const maxUncontended = 1000
 
 // watch returns the watcher of a program, or nil if it needs none.
-func (w *World) watch(c *cluster.Client) supervision.Watcher {
+func (w *World) watch(c *cluster.Client) callsite.Watcher {
 	x := &watcher{w: w, client: c, counts: map[visitKey]visitCount{}}
 	for i, a := range w.calls.aims {
 		if a.kind.InCode() && a.On == c.Conf.Name {
@@ -50,7 +49,7 @@ func (w *World) watch(c *cluster.Client) supervision.Watcher {
 	return x
 }
 
-// IsActive implements supervision.Watcher.
+// IsActive implements callsite.Watcher.
 func (x *watcher) IsActive(call string) bool {
 	w := x.w
 	if w.over.Load() || w.Now >= w.Scenario.CalmFrom() {
@@ -61,7 +60,7 @@ func (x *watcher) IsActive(call string) bool {
 	})
 }
 
-// Place implements supervision.Watcher.
+// Place implements callsite.Watcher.
 func (x *watcher) Place() callsite.Place { return x.w.calls.places.OfHook() }
 
 // isDue reports whether a fault waits for a place. A preemption strikes once, and a clock goes on ticking.
@@ -70,13 +69,13 @@ func (x *watcher) isDue(i int) bool {
 	return int64(a.From) <= x.w.Now && (a.struckAt < 0 || a.kind.Victim == fault.Readings)
 }
 
-func (x *watcher) waitsFor(i int, victim fault.Victim, at rules.Point) bool {
+func (x *watcher) waitsFor(i int, victim fault.Victim, at callsite.Point) bool {
 	a := &x.w.calls.aims[i]
 	return a.kind.Victim == victim && x.isDue(i) && (a.Call == "" || a.Call == at.Call) && (a.Key == "" || a.Key == at.Function)
 }
 
-// Preempts implements supervision.Watcher.
-func (x *watcher) Preempts(at rules.Point, contended bool) (preempts bool) {
+// Preempts implements callsite.Watcher.
+func (x *watcher) Preempts(at callsite.Point, contended bool) (preempts bool) {
 	v := x.count(at)
 	if x.w.mode().Survey {
 		x.survey(v, contended)
@@ -90,8 +89,8 @@ func (x *watcher) Preempts(at rules.Point, contended bool) (preempts bool) {
 	return preempts
 }
 
-// Ticks implements supervision.Watcher.
-func (x *watcher) Ticks(at rules.Point) (ticks bool) {
+// Ticks implements callsite.Watcher.
+func (x *watcher) Ticks(at callsite.Point) (ticks bool) {
 	for _, i := range x.aims {
 		if x.waitsFor(i, fault.Readings, at) {
 			x.strike(i, rules.Visit{Point: at, Client: x.client.ID, At: x.w.Now})
@@ -108,13 +107,13 @@ func (x *watcher) strike(i int, v rules.Visit) {
 		return
 	}
 	if a.kind.Victim == fault.Readings && a.Key == "" { // it is not about this place
-		v.Point = rules.Point{}
+		v.Point = callsite.Point{}
 	}
 	w.noteStrike(i, &history.Call{Name: v.Call, Key: v.Function, Site: v.Line}, noStack)
 }
 
 // count returns a visit with what tells it from all others.
-func (x *watcher) count(at rules.Point) rules.Visit {
+func (x *watcher) count(at callsite.Point) rules.Visit {
 	now, key := x.w.Now, visitKey{at.Call, at.Function}
 	c, known := x.counts[key]
 	switch {
@@ -140,7 +139,7 @@ func (x *watcher) survey(v rules.Visit, contended bool) {
 	}
 }
 
-// Wakes implements supervision.Watcher.
+// Wakes implements callsite.Watcher.
 func (x *watcher) Wakes() {
 	x.forgetEarlierInstant()
 	for _, v := range x.uncontended {

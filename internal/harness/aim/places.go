@@ -58,7 +58,7 @@ func (s *Search) survey(sc scenario.Scenario) Reason {
 // planPreemptions plans one at the first visit of each place. Deepen adds the later visits.
 func (s *Search) planPreemptions(sc scenario.Scenario, visits []rules.Visit) {
 	slices.SortStableFunc(visits, func(a, b rules.Visit) int { return int(a.Owner) - int(b.Owner) })
-	seen, planned := map[rules.Point]bool{}, map[tier]int{}
+	seen, planned := map[callsite.Point]bool{}, map[tier]int{}
 	for _, v := range visits {
 		e, p := &Entry{Subject: Place, Name: v.Line, Fault: fault.Preempt}, priority{tier: otherPlaces}
 		if v.Owner == callsite.User {

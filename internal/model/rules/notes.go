@@ -21,7 +21,7 @@ type Notes struct {
 
 	// Contended has the first visits of each point at which another goroutine could overtake. See Mode.Survey.
 	Contended []Visit
-	visits    map[Point]int
+	visits    map[callsite.Point]int
 
 	// Struck has, by the number of an aimed fault, where in the code it has struck.
 	Struck map[int][]Visit

@@ -6,15 +6,9 @@ import (
 	"driftlock/internal/model/callsite"
 )
 
-// A Point is a place in the code, and what the code does there.
-type Point struct {
-	Call string // fault.AtClock or fault.AtMutex
-	callsite.Place
-}
-
 // A Visit is one arrival of a client's code at a Point. Its times are true time.
 type Visit struct {
-	Point
+	callsite.Point
 	Client int
 	At     int64
 
@@ -29,7 +23,7 @@ const MaxVisits = 8
 // AddContended notes a visit at which another goroutine of the machine could have overtaken the visitor.
 func (n *Notes) AddContended(v Visit) {
 	if n.visits == nil {
-		n.visits = map[Point]int{}
+		n.visits = map[callsite.Point]int{}
 	}
 	n.visits[v.Point]++
 	if n.visits[v.Point] <= MaxVisits {

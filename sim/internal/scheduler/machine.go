@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"driftlock/internal/model/callsite"
 	"driftlock/internal/overlay/hooks"
-	"driftlock/sim/internal/supervision"
 )
 
 // Never is the time of something that does not happen.
@@ -40,7 +40,7 @@ type Config struct {
 	OnWakeup func(now int64)
 
 	// Watcher, unless nil, may preempt goroutines and let the clocks tick.
-	Watcher supervision.Watcher
+	Watcher callsite.Watcher
 }
 
 // A Machine is a simulated computer.

@@ -1,8 +1,8 @@
 package scheduler
 
 import (
+	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
 )
 
 // This file preempts one goroutine. It then waits until the other goroutines of its machine have done all that they can at
@@ -26,11 +26,11 @@ func (m *Machine) watches(call string) bool {
 // PreemptsAtMutex implements hooks.System.
 func (sys *system) PreemptsAtMutex() bool {
 	m := sys.machine
-	return m.watches(fault.AtMutex) && m.preempts(rules.Point{Call: fault.AtMutex, Place: m.Watcher.Place()})
+	return m.watches(fault.AtMutex) && m.preempts(callsite.Point{Call: fault.AtMutex, Place: m.Watcher.Place()})
 }
 
 // preempts reports whether the caller is to park.
-func (m *Machine) preempts(at rules.Point) bool {
+func (m *Machine) preempts(at callsite.Point) bool {
 	s := m.scheduler
 	if !at.IsCode() || s.preempted != nil {
 		return false

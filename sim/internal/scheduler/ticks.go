@@ -5,7 +5,6 @@ import (
 
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
 )
 
 // This file lets the readings of one instant differ, by a nanosecond each.
@@ -36,7 +35,7 @@ func (sys *system) ReadsClock(holdsMutex bool) (ahead int64, preempts bool) {
 	if !watches && m.ticks.ahead == 0 {
 		return 0, false
 	}
-	at := rules.Point{Call: fault.AtClock, Place: m.Watcher.Place()}
+	at := callsite.Point{Call: fault.AtClock, Place: m.Watcher.Place()}
 	switch {
 	case at.Owner == callsite.Driftlock:
 		return 0, false

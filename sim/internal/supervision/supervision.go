@@ -37,7 +37,7 @@ type Supervisor[P any] interface {
 	OnCommit(delay func(caller P, call int) time.Duration)
 
 	// Watch registers a function that returns the Watcher of a program, or nil.
-	Watch(watch func(*cluster.Client) Watcher)
+	Watch(watch func(*cluster.Client) callsite.Watcher)
 
 	// Stacks returns the stack traces of the goroutines of a client.
 	Stacks(c *cluster.Client) string
@@ -47,24 +47,6 @@ type Supervisor[P any] interface {
 
 	// TrueTime returns when package time will show t to the caller, or false if it shows the true time.
 	TrueTime(t time.Time) (at int64, ok bool)
-}
-
-// A Watcher decides what happens where the code of a machine reads the clock or locks a mutex.
-type Watcher interface {
-	// IsActive reports whether it wants to be told of the places with a call now.
-	IsActive(call string) bool
-
-	// Place returns that of the caller, which a hook of the runtime has called.
-	Place() callsite.Place
-
-	// Preempts is told of a place at which the caller can be preempted. Contended means that others can run already.
-	Preempts(at rules.Point, contended bool) bool
-
-	// Ticks is told of a reading that is not the first of its instant.
-	Ticks(at rules.Point) bool
-
-	// Wakes is told that a timer or a message has woken a goroutine.
-	Wakes()
 }
 
 // A Request is what one machine has sent to another that listens.
