@@ -156,11 +156,12 @@ func (e *edge) getsIn(s, than sighting) bool { return s.begins <= than.begins+e.
 // delayReplies goes back through the requests on which the work rests. A late reply to one that comes after the start
 // of the lease takes from the margin, if the holder counts from a later moment.
 func (e *edge) delayReplies(best *departure) {
-	const most = 8 // replies whose delays add up
-	harmless, moved := map[callID]bool{}, 0
+	const most = 8  // replies whose delays add up
+	const alike = 3 // harmless ones from the same lines, which several goroutines may run, each for a lease of its own
+	harmless, moved := map[callID]int{}, 0
 	for _, group := range e.groups() {
 		last := group[len(group)-1]
-		if harmless[last.id] || best.endless {
+		if harmless[last.id] == alike || best.endless {
 			continue
 		}
 		h := e.lateReply(group)
@@ -176,8 +177,9 @@ func (e *edge) delayReplies(best *departure) {
 		} else if overtaken := e.nextLike(last); effect == noEffect && !h.moves && overtaken != never {
 			e.delay(best, h, overtaken-last.answered+e.settling()) // it may count for the next request
 		}
-		harmless[last.id] = best.last() == was
-		if best.last() > was {
+		if best.last() == was {
+			harmless[last.id]++
+		} else {
 			moved++
 			best.tolerated += best.last() - was
 			best.endless = best.endless || moved > most || e.isRetried(*best, last)
