@@ -17,6 +17,7 @@ import (
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/job"
 	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -158,6 +159,7 @@ type desk struct {
 }
 
 func newDesk(t *testing.T, subject string) desk {
+	machines.Exclude(t) // a subject could not end its real process
 	testkit.Thorough(t)
 	t.Parallel()
 	return desk{t, t.TempDir(), subject}

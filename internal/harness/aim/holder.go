@@ -167,6 +167,11 @@ func (e *edge) delayReplies(best *departure) {
 		h := e.lateReply(group)
 		was := best.last()
 		effect := e.delay(best, h, e.nudge())
+		if others := e.standIns(group); (effect == noEffect || effect == unknown) && len(others) > 0 {
+			h.calls = append(h.calls, others...)
+			effect = e.delay(best, h, e.nudge())
+		}
+		best.endless = best.endless || effect == unknown
 		if effect == movesLease && h.moves { // or it is the cut that has moved, and the anchor is of another goroutine
 			h.moves = false
 			if e.delay(best, h, e.nudge()) != takesMargin {
@@ -187,22 +192,37 @@ func (e *edge) delayReplies(best *departure) {
 	}
 }
 
-// lateReply returns the hold that delays the replies to a group of requests. That includes those which come after the anchor or
-// are never read,
-// because one of them could complete a quorum in place of a late one.
+// lateReply returns the hold that delays the replies to a group of requests.
 func (e *edge) lateReply(group []request) hold {
 	answered := group[len(group)-1].answered
 	h := hold{kind: lateReply, at: answered, moves: answered < e.at}
-	stragglers := slices.DeleteFunc(slices.Clone(e.requests[len(e.before(e.at)):]), func(q request) bool { return !q.joins(group) })
-	for _, q := range slices.Concat(group, stragglers) {
-		for _, call := range slices.Concat([]Target{q.Target}, q.abandoned) {
-			isSame := func(t Target) bool { return t.Aim("", 0) == call.Aim("", 0) }
-			if !slices.ContainsFunc(h.calls, isSame) {
-				h.calls = append(h.calls, call)
-			}
+	for _, q := range group {
+		isSame := func(t Target) bool { return t.Aim("", 0) == q.Aim("", 0) }
+		if !slices.ContainsFunc(h.calls, isSame) {
+			h.calls = append(h.calls, q.Target)
 		}
 	}
 	return h
+}
+
+// standIns returns the same request to each other machine, from the last run, in which the replies to a group were late. Those
+// may have completed a quorum instead. The stage need not show them, because the holder has not waited for them there.
+func (e *edge) standIns(group []request) (calls []Target) {
+	first, asked := group[0], map[int]bool{}
+	if e.run == nil || !first.ToPeer {
+		return nil
+	}
+	for _, q := range group {
+		asked[q.callee] = true
+	}
+	for _, q := range e.run.requests(e.holder, e.spared, group[len(group)-1].answered+e.settling()) {
+		if q.id.stack == first.id.stack && q.Name == first.Name && q.At >= first.At && !asked[q.callee] {
+			asked[q.callee] = true
+			q.At = first.At // so that its own hold does not move it
+			calls = append(calls, q.Target)
+		}
+	}
+	return calls
 }
 
 // nextLike returns when the holder makes a request again, or never.
@@ -222,6 +242,7 @@ const (
 	noEffect    effect = iota
 	movesLease         // the holder works later, and so does the rival
 	takesMargin        // only the holder does
+	unknown            // other peers have answered, so the pause has missed its call
 )
 
 // delay tries a short hold, and if that takes from the margin, bisects for the longest that does.
@@ -231,7 +252,9 @@ func (e *edge) delay(best *departure, h hold, short clock.Duration) effect {
 	eased := base.eased(min(2*latency(&e.sc), e.precision()), e.settings.ShortestPause)
 	try := func(by clock.Duration) (sighting, effect) {
 		s := e.sight(eased.with(h, by))
-		switch {
+		switch missed := base.resumed > 0 && s.resumed == 0; {
+		case missed && !e.alone && s.last() > 0 && e.getsIn(s, base):
+			return s, unknown
 		case s.last() < base.last()+e.nudge()/2:
 			return s, noEffect
 		case h.moves && (s.last()-base.last()-by > e.nudge()/2 || by+base.last()-s.last() > e.nudge()/2):

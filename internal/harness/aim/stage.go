@@ -46,8 +46,6 @@ type request struct {
 	goroutine uint64 // by the function at its root
 	answered  clock.Duration
 	callee    int // the client or host; -1: a server
-
-	abandoned []Target // went out with it, and the client did not wait for their replies
 }
 
 // A cast says what a stage is like.
@@ -183,11 +181,6 @@ func (r *Run) requests(client int, except []string, by clock.Duration) (list []r
 			heard[event.MessageOf(e)] = e.At
 		}
 	}
-	type burst struct {
-		at    int64
-		stack uint64
-	}
-	abandoned := map[burst][]Target{}
 	for n := range h.Calls {
 		c := &h.Calls[n]
 		if c.Client != client || !event.IsRequest(c) || !isStrikable(h, c) || clock.Duration(c.At) > by {
@@ -204,12 +197,7 @@ func (r *Run) requests(client int, except []string, by clock.Duration) (list []r
 		if 0 < q.answered && q.answered <= by && !isWork {
 			q.Target = r.target(n)
 			list = append(list, q)
-		} else if q.answered == 0 && c.ToPeer && !isWork {
-			abandoned[burst{c.At, q.id.stack}] = append(abandoned[burst{c.At, q.id.stack}], r.target(n))
 		}
-	}
-	for i, q := range list {
-		list[i].abandoned = abandoned[burst{q.At, q.id.stack}]
 	}
 	slices.SortStableFunc(list, func(a, b request) int { return cmp.Compare(a.answered, b.answered) })
 	return list
