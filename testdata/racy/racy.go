@@ -21,7 +21,7 @@ func (q *Quota) Take(between func()) bool {
 }
 
 // ReadClock reads the clock.
-func ReadClock() { time.Now() }
+func ReadClock() { _ = time.Now() }
 
 // IsInstant reports whether two readings are the same.
 func IsInstant() bool {

@@ -54,7 +54,7 @@ func TestPreemption(t *testing.T) {
 		check(t, inMemory(), 0, takeTogether(func() { fake.Now() })).fails(t, `before it locked a mutex at clockwork/clockwork.go:\d+`)
 	})
 	t.Run("not at a reading in a test file", func(t *testing.T) {
-		check(t, inMemory(), 20, takeTogether(func() { time.Now() })).passes(t)
+		check(t, inMemory(), 20, takeTogether(func() { _ = time.Now() })).passes(t)
 	})
 	t.Run("not with a mutex", func(t *testing.T) {
 		check(t, inMemory(), 20, takeTogether(func() {
