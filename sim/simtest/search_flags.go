@@ -63,7 +63,9 @@ const maxWorkers = 1024
 
 func readSearchFlags() (f searchFlags, _ error) {
 	f.shard = job.Whole
-	err := errors.Join(timeSetting.read(f.setTime), workersSetting.read(f.setWorkers), shardSetting.read(f.shard.Set), recordsSetting.read(f.setRecords))
+	err := errors.Join(
+		timeSetting.read(f.setTime), workersSetting.read(f.setWorkers),
+		shardSetting.read(f.shard.Set), recordsSetting.read(f.setRecords))
 	if err == nil && f.shard != job.Whole && f.records == "" {
 		err = errors.New(`a shard is judged by "replay merge", so it needs a folder for its record: set DRIFTLOCK_RECORDS`)
 	}

@@ -62,12 +62,13 @@ func deadlineAdvice(o *Outcome) string {
 		if s.Kind != fault.Silence || n < 0 {
 			continue
 		}
-		if gaveUp := o.notes.Call(n).GaveUp; gaveUp == 0 || gaveUp >= min(o.at(), int64(o.Scenario.Until)) {
-			return fmt.Sprintf("give the call %.60q%s a deadline: it has none that ends a wait on its connection, which was still open "+
-				"after %s%s",
-				h.Calls[n].Text, clauseIf(s.Site != "", " at "+s.Site), scenario.Span(roundDown(min(clock.Duration(o.at()), o.Scenario.Until)-s.From)),
-				clauseIf(h.Calls[n].IsCommand(), ". go-redis needs a ReadTimeout or ContextTimeoutEnabled, and a subscription ReceiveTimeout"))
+		end := min(clock.Duration(o.at()), o.Scenario.Until)
+		if gaveUp := o.notes.Call(n).GaveUp; gaveUp != 0 && gaveUp < int64(end) {
+			continue
 		}
+		how := clauseIf(h.Calls[n].IsCommand(), ". go-redis needs a ReadTimeout or ContextTimeoutEnabled, and a subscription ReceiveTimeout")
+		return fmt.Sprintf("give the call %.60q%s a deadline: it has none that ends a wait on its connection, which was still open after %s%s",
+			h.Calls[n].Text, clauseIf(s.Site != "", " at "+s.Site), scenario.Span(roundDown(end-s.From)), how)
 	}
 	return ""
 }

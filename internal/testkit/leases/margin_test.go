@@ -180,7 +180,7 @@ func TestMarginIsTheArithmetic(t *testing.T) {
 				})
 			}
 			t.Logf("%d of %d leases were measured", measured, drawn)
-			if 10*measured < 9*drawn {
+			if drawn-measured > max(1, drawn/10) { // a quick run has fewer than ten
 				t.Error("that is less than nine of ten")
 			}
 		})
