@@ -87,6 +87,11 @@ func scheduling() []purpose {
 			entry(proc, "Gosched", "if !isRuntimeCode(sys.GetCallerPC()) { machineGosched(); return }"),
 		},
 	}, {
+		"A goroutine that spins on memory is parked, if it may be waiting for one that is preempted.",
+		"TestSpinOnMemory", []edit{
+			after(proc, "\nfunc gopreempt_m(...{", "gp.bubble != nil && gp.sim.process != nil", "machineOverruns(gp)"),
+		},
+	}, {
 		"A goroutine that polls lets others run, and is reported if it never blocks.",
 		"TestPolling", []edit{
 			entry("runtime/select.go", "selectgo", "machinePoll()"),

@@ -80,6 +80,9 @@ func (x *watcher) Preempts(at callsite.Point, contended bool) (preempts bool) {
 	if x.w.mode().Survey {
 		x.survey(v, contended)
 	}
+	if slices.Contains(x.w.mode().Spared, at.Function) {
+		return false
+	}
 	for _, i := range x.aims {
 		if x.waitsFor(i, fault.Goroutine, at) && !x.w.calls.aims[i].skips(allServers) {
 			x.strike(i, v)

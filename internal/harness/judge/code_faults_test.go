@@ -70,6 +70,16 @@ func TestPreemption(t *testing.T) {
 	})
 }
 
+// The fault is spelled as in a file, so nothing of the process that found it helps.
+func TestSavedPreemptionRecurs(t *testing.T) {
+	onMachines(t)
+	sc := service()
+	sc.Aimed = []scenario.Aimed{{Kind: fault.Preempt, On: "c1", Call: "clock", Key: "driftlock/testdata/racy.ReadClock"}}
+	if o := newJudge(t, takeTogether(racy.ReadClock)).Try(sc); o.Failure != judge.Fatal {
+		t.Errorf("the failure is %v:\n%s", o.Failure, o.Trace())
+	}
+}
+
 func TestRandomPreemptionGetsItsPlace(t *testing.T) {
 	onMachines(t)
 	s := judge.NewSearch(newJudge(t, takeTogether(racy.ReadClock)), inMemory())
@@ -130,6 +140,23 @@ func TestSpinWaitsForNoPreemptedGoroutine(t *testing.T) {
 			p.Fatalf("time has passed")
 		}
 	}).passes(t)
+}
+
+func TestSpinLockIsNoFailure(t *testing.T) {
+	onMachines(t)
+	var locked int32 // it outlives a run, so each must release it
+	check(t, inMemory(), 20, func(*sim.Process) {
+		var both sync.WaitGroup
+		for range 2 {
+			both.Go(func() {
+				for !atomic.CompareAndSwapInt32(&locked, 0, 1) {
+				}
+				racy.ReadClock()
+				atomic.StoreInt32(&locked, 0)
+			})
+		}
+		both.Wait()
+	}).passes(t, "No goroutine was preempted in .*racy.ReadClock, because")
 }
 
 func expectsInstant(p *sim.Process) {

@@ -65,12 +65,14 @@ type Setup struct {
 	Allowed       []string         `json:"allowed,omitzero"`    // commands that are not simulated
 	Unprepared    []string         `json:"unprepared,omitzero"` // packages whose variables programs still share
 	Registries    []string         `json:"registries,omitzero"` // packages whose variables they have had for themselves, unasked
+	Spared        []string         `json:"spared,omitzero"`     // functions in which no goroutine could be preempted
 }
 
 func (j *Judge) setup(sc *scenario.Scenario, sp *settings.Space) Setup {
 	r := &j.rules
 	s := Setup{Code: j.code, Service: rules.Recovery.In(sc), OnMachines: hooks.Enabled(), Known: r.Accepted, Allowed: r.Allowed}
 	s.LacksSuspends = sp != nil && s.Service && !sp.Allows(fault.Suspend)
+	s.Spared = j.mode.Spared
 	s.MinMargin = (*clock.Duration)(r.MinMargin)
 	if own := r.Variables; own != nil {
 		s.Unprepared, s.Registries = own.Unprepared(), own.Registries()
@@ -115,6 +117,7 @@ func (c *Coverage) addAimed(j *Judge, o *Outcome) {
 		j.addWhatWorked(&c.Evidence, o)
 	}
 	c.Aimed++
+	c.Spared = j.mode.Spared
 	c.addAny(o)
 }
 

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -42,4 +43,21 @@ func (j *Judge) withPlacedTicks(ctx context.Context, o *Outcome) *Outcome {
 		}
 	}
 	return o
+}
+
+// spareLastPreempted ends all preemption in the function that the last run has preempted last, and reports whether there is one.
+// It may run under a spin lock, which the simulator does not see.
+func (j *Judge) spareLastPreempted(sc *scenario.Scenario) bool {
+	var struck []rules.Visit
+	for i, a := range sc.Aimed {
+		if a.Kind == fault.Preempt {
+			struck = append(struck, j.notes.Struck[i]...)
+		}
+	}
+	if len(struck) == 0 {
+		return false
+	}
+	last := slices.MaxFunc(struck, func(a, b rules.Visit) int { return cmp.Compare(a.At, b.At) })
+	j.mode.Spared = append(j.mode.Spared, last.Function)
+	return true
 }

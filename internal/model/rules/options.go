@@ -82,6 +82,8 @@ type Mode struct {
 	Inspect bool // the history gets its Remains, which takes a dump of all goroutines
 	Survey  bool // the notes get the visits at which a goroutine can be overtaken
 	NoLines bool // calls get no line, because a stack costs as much as a request
+
+	Spared []string // functions in which no goroutine is preempted
 }
 
 // Misused tells of a call that the scenario cannot honour, and reports whether there is a judge to tell.

@@ -12,7 +12,7 @@ import (
 
 // protocol is the version of the interfaces in this file. The replay command may be of another version of
 // Driftlock than the test. Raise it, here and in the overlay, whenever they change.
-const protocol = 6
+const protocol = 7
 
 // Runtime is nil in an ordinary build. The overlay adds these methods to a type of package runtime.
 var Runtime, _ = any(new(runtime.Frames)).(interface {
@@ -53,6 +53,10 @@ type Kernel interface {
 	Resume(handle uintptr)
 	// Yield parks the caller as runnable.
 	Yield()
+	// LimitSteps parks each goroutine as runnable that runs for so long in real time; 0 is no limit. Overran reports whether
+	// that has happened since.
+	LimitSteps(nanoseconds int64)
+	Overran() bool
 	// Busy reports whether another goroutine of the bubble may be running.
 	Busy() bool
 	// Acquire tells the race detector that the caller comes after all goroutines that are blocked.

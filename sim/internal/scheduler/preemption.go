@@ -1,8 +1,11 @@
 package scheduler
 
 import (
+	"time"
+
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/model/simerr"
 )
 
 // This file preempts one goroutine. It then waits until the other goroutines of its machine have done all that they can at
@@ -10,6 +13,10 @@ import (
 
 // overtakingSteps is for how many steps a goroutine stays preempted, if the others keep waking each other.
 const overtakingSteps = 10_000
+
+// longestOvertaking is for how long, in real time, one step may then take. A longer one is taken for a loop that waits for
+// the preempted goroutine. That decides nothing: the run ends with an error.
+const longestOvertaking = 3 * time.Second
 
 type preemption struct {
 	goroutine // it has no handle until it has parked
@@ -32,7 +39,7 @@ func (sys *system) PreemptsAtMutex() bool {
 // preempts reports whether the caller is to park.
 func (m *Machine) preempts(at callsite.Point) bool {
 	s := m.scheduler
-	if !at.IsCode() || s.preempted != nil {
+	if !at.IsCode() || s.preempted != nil || s.Err() != nil {
 		return false
 	}
 	s.collect()
@@ -53,7 +60,14 @@ func (s *Scheduler) overtake() bool {
 		return false
 	}
 	p.stepsLeft--
-	s.run(p.machine, p.machine.take())
+	g := p.machine.take()
+	s.kernel.LimitSteps(int64(longestOvertaking))
+	s.run(p.machine, g)
+	if s.kernel.Overran() {
+		s.fail(simerr.ErrSpinsOnMemory, p.machine.Name+" waited for a goroutine that was preempted", stacks(g.id))
+		p.stepsLeft = 0
+	}
+	s.kernel.LimitSteps(0)
 	return true
 }
 

@@ -72,7 +72,8 @@ func (s *Scheduler) Now() int64 { return s.now.Load() }
 // a request.
 func (s *Scheduler) Goroutine() string { return strconv.FormatUint(s.running, 10) }
 
-// Err returns the first reason why the run cannot be judged: an ErrLimit, an ErrStandstill, an ErrSpin, or nil.
+// Err returns the first reason why the run cannot be judged: an ErrLimit, an ErrStandstill, an ErrSpin, a
+// simerr.ErrSpinsOnMemory, or nil.
 func (s *Scheduler) Err() error {
 	if err := s.err.Load(); err != nil {
 		return *err

@@ -65,6 +65,21 @@ func TestGosched(t *testing.T) {
 	})
 }
 
+func TestSpinOnMemory(t *testing.T) {
+	simulate(t, 1, func() {
+		s := Current().scheduler
+		s.Acquire()
+		s.kernel.LimitSteps(1)
+		var ran atomic.Bool
+		go ran.Store(true)
+		for i := uint64(0); i < 1<<33 && !ran.Load(); i++ {
+		}
+		equal(t, "the other goroutine ran", ran.Load(), true)
+		equal(t, "a step has overrun", s.kernel.Overran(), true)
+		s.kernel.LimitSteps(0)
+	})
+}
+
 func TestPolling(t *testing.T) {
 	var never, other chan int
 	var mu sync.RWMutex
