@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
 	"driftlock/internal/model/simerr"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
@@ -81,9 +80,7 @@ func isFaultless(sc *scenario.Scenario) bool {
 		isBounded := p.Delay.Max > 0 || p.Delay.Law == "" || p.Delay.Law == network.Constant
 		return p.LossPPM+p.SlowPPM == 0 && isBounded && max(p.Delay.Min, p.Delay.Max) <= fast
 	}
-	isExcuse := func(a scenario.Aimed) bool { return !fault.Aimed(a.Kind).InCode() } // every process is preempted
-	return len(sc.Faults)+len(n.Cuts)+len(n.Rules)+len(n.Paths) == 0 && !slices.ContainsFunc(sc.Aimed, isExcuse) &&
-		isPerfect(n.Request) && isPerfect(n.Reply) &&
+	return len(sc.Faults)+len(sc.Aimed)+len(n.Cuts)+len(n.Rules)+len(n.Paths) == 0 && isPerfect(n.Request) && isPerfect(n.Reply) &&
 		!slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return c.Start > 0 || c.Clock.Offset != 0 }) &&
 		!slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Clock.Offset != 0 })
 }

@@ -70,8 +70,8 @@ func TestPreemption(t *testing.T) {
 	})
 }
 
-// The fault is spelled as in a file, so nothing of the process that found it helps.
-func TestSavedPreemptionRecurs(t *testing.T) {
+// A scenario file names the place so.
+func TestPreemptionNeedsOnlyAFunctionName(t *testing.T) {
 	onMachines(t)
 	sc := service()
 	sc.Aimed = []scenario.Aimed{{Kind: fault.Preempt, On: "c1", Call: "clock", Key: "driftlock/testdata/racy.ReadClock"}}
@@ -156,7 +156,7 @@ func TestSpinLockIsNoFailure(t *testing.T) {
 			})
 		}
 		both.Wait()
-	}).passes(t, "No goroutine was preempted in .*racy.ReadClock, because")
+	}).passes(t, "stopped preempting in .*racy.ReadClock: another")
 }
 
 func expectsInstant(p *sim.Process) {

@@ -49,6 +49,8 @@ type Coverage struct {
 	SlowRuns int            `json:"slow_runs,omitzero"`
 	Unjudged map[string]int `json:"unjudged,omitzero"` // by check: runs in which it has not returned
 
+	Spared []string `json:"spared,omitzero"` // functions in which the search has stopped preempting
+
 	Expired int            `json:"expired,omitzero"` // leases that reached their deadline
 	Refused int            `json:"refused,omitzero"` // writes that a resource refused
 	Struck  map[string]int `json:"struck,omitzero"`  // by class of faults: scenarios in which it struck a holder
@@ -65,14 +67,12 @@ type Setup struct {
 	Allowed       []string         `json:"allowed,omitzero"`    // commands that are not simulated
 	Unprepared    []string         `json:"unprepared,omitzero"` // packages whose variables programs still share
 	Registries    []string         `json:"registries,omitzero"` // packages whose variables they have had for themselves, unasked
-	Spared        []string         `json:"spared,omitzero"`     // functions in which no goroutine could be preempted
 }
 
 func (j *Judge) setup(sc *scenario.Scenario, sp *settings.Space) Setup {
 	r := &j.rules
 	s := Setup{Code: j.code, Service: rules.Recovery.In(sc), OnMachines: hooks.Enabled(), Known: r.Accepted, Allowed: r.Allowed}
 	s.LacksSuspends = sp != nil && s.Service && !sp.Allows(fault.Suspend)
-	s.Spared = j.mode.Spared
 	s.MinMargin = (*clock.Duration)(r.MinMargin)
 	if own := r.Variables; own != nil {
 		s.Unprepared, s.Registries = own.Unprepared(), own.Registries()
@@ -99,7 +99,7 @@ func (c *Coverage) Add(j *Judge, o *Outcome) {
 	outlastsRun := func(ttl time.Duration) bool { return ttl > time.Duration(h.Scenario.Until) }
 	c.Short += oneIf(slices.ContainsFunc(v.TTLs, outlastsRun))
 	c.addEvents(h)
-	c.addAny(o)
+	c.addAny(j, o)
 	for _, l := range v.Leases {
 		c.Expired += oneIf(l.RanOut() && l.Deadline <= h.End)
 	}
@@ -117,15 +117,15 @@ func (c *Coverage) addAimed(j *Judge, o *Outcome) {
 		j.addWhatWorked(&c.Evidence, o)
 	}
 	c.Aimed++
-	c.Spared = j.mode.Spared
-	c.addAny(o)
+	c.addAny(j, o)
 }
 
 // addAny adds what counts in random and in aimed runs.
-func (c *Coverage) addAny(o *Outcome) {
+func (c *Coverage) addAny(j *Judge, o *Outcome) {
 	if c.Accepted == nil {
 		c.Accepted, c.Unjudged = map[int]int{}, map[string]int{}
 	}
+	c.Spared = j.mode.Spared
 	c.Refused += o.refused
 	c.Skew = max(c.Skew, skew.Of(&o.Scenario))
 	c.Timers.add(o)

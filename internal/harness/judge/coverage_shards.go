@@ -31,7 +31,6 @@ func (c *Coverage) UnmarshalJSONFrom(from *jsontext.Decoder) error {
 
 // Join adds the coverage of another shard.
 func (c *Coverage) Join(other *Coverage) {
-	spared := slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Spared, other.Spared))))
 	switch {
 	case c.Runs == 0:
 		c.Setup, c.Missing = other.Setup, other.Missing
@@ -39,7 +38,6 @@ func (c *Coverage) Join(other *Coverage) {
 		c.Missing = slices.DeleteFunc(c.Missing, func(class string) bool { return !slices.Contains(other.Missing, class) })
 		c.Registries = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Registries, other.Registries))))
 	}
-	c.Spared = spared
 	c.Merge(&other.Evidence)
 	if other.Ledger != nil {
 		c.Ledger = cmp.Or(c.Ledger, new(aim.Ledger))
@@ -59,6 +57,7 @@ func (c *Coverage) Join(other *Coverage) {
 	c.UsesLock = c.UsesLock || other.UsesLock
 	c.Withstood = c.Withstood || other.Withstood
 	c.LacksControl = (c.LacksControl || other.LacksControl) && c.locksElsewhere()
+	c.Spared = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Spared, other.Spared))))
 	c.Skew = max(c.Skew, other.Skew)
 	if other.Slow.Enough > c.Slow.Enough {
 		c.Slow = other.Slow

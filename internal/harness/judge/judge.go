@@ -147,7 +147,9 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 	failedBefore := j.testFailed()
 	o := &Outcome{Scenario: sc}
 	returned, crash := onGoroutine(func() { _, o.Err = j.runner.Run(sc) })
-	if errors.Is(o.Err, simerr.ErrSpinsOnMemory) && j.spareLastPreempted(&sc) {
+	isVoid := errors.Is(o.Err, simerr.ErrSpinsOnMemory) && j.testFailed() == failedBefore
+	if isVoid {
+		j.mode.Spared = append(j.mode.Spared, lastPreempted(&sc, &j.notes))
 		return j.Try(sc)
 	}
 	if j.panicked == nil && crash != nil { // of the simulator, or of a function in an option

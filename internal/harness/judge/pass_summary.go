@@ -96,8 +96,8 @@ func (c *Coverage) warnings() (r remarks) {
 		r.addIf(true, "The check %q was not judged in %d runs, because it had not returned when they ended.",
 			check, c.Unjudged[check])
 	}
-	r.addIf(len(c.Spared) > 0, "No goroutine was preempted in %s, because another then spins for it without runtime.Gosched.",
-		some(c.Spared))
+	r.addIf(len(c.Spared) > 0, "The search stopped preempting in %s: another goroutine then ran for seconds without "+
+		"blocking. If that one spins on an atomic, call runtime.Gosched in its loop.", some(c.Spared))
 	r.addIf(c.DiffersAt > 0, "Two runs of one scenario differed from step %d on, so a failure might not be repeatable. %s",
 		c.DiffersAt, whyRunsDiffer(c.OnMachines))
 	for n, known := range c.Known {

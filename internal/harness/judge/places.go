@@ -45,19 +45,13 @@ func (j *Judge) withPlacedTicks(ctx context.Context, o *Outcome) *Outcome {
 	return o
 }
 
-// spareLastPreempted ends all preemption in the function that the last run has preempted last, and reports whether there is one.
-// It may run under a spin lock, which the simulator does not see.
-func (j *Judge) spareLastPreempted(sc *scenario.Scenario) bool {
+// lastPreempted returns the function of a run's last preemption. The run must have had one.
+func lastPreempted(sc *scenario.Scenario, notes *rules.Notes) string {
 	var struck []rules.Visit
 	for i, a := range sc.Aimed {
 		if a.Kind == fault.Preempt {
-			struck = append(struck, j.notes.Struck[i]...)
+			struck = append(struck, notes.Struck[i]...)
 		}
 	}
-	if len(struck) == 0 {
-		return false
-	}
-	last := slices.MaxFunc(struck, func(a, b rules.Visit) int { return cmp.Compare(a.At, b.At) })
-	j.mode.Spared = append(j.mode.Spared, last.Function)
-	return true
+	return slices.MaxFunc(struck, func(a, b rules.Visit) int { return cmp.Compare(a.At, b.At) }).Function
 }

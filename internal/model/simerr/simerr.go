@@ -17,6 +17,6 @@ type Exit string
 // ErrLimit means that code did something that cannot be simulated.
 var ErrLimit = errors.New("sim: a limit of the simulator, not a bug in the code")
 
-// ErrSpinsOnMemory is part of the error of a run in which a loop that never yields waits for a goroutine that is preempted. A
-// real machine would have let that one go on, so the run shows nothing.
+// ErrSpinsOnMemory means that a goroutine ran for seconds while another was preempted, as if it were spinning for
+// that one. A real machine would have run both, so the run shows nothing.
 var ErrSpinsOnMemory = errors.New("a loop spins on memory")

@@ -53,9 +53,9 @@ type Kernel interface {
 	Resume(handle uintptr)
 	// Yield parks the caller as runnable.
 	Yield()
-	// LimitSteps parks each goroutine as runnable that runs for so long in real time; 0 is no limit. Overran reports whether
-	// that has happened since.
+	// LimitSteps makes a goroutine yield when it has run for so long in real time. 0 is no limit.
 	LimitSteps(nanoseconds int64)
+	// Overran reports whether one has had to, since the last call of LimitSteps.
 	Overran() bool
 	// Busy reports whether another goroutine of the bubble may be running.
 	Busy() bool

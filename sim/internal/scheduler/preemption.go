@@ -14,8 +14,8 @@ import (
 // overtakingSteps is for how many steps a goroutine stays preempted, if the others keep waking each other.
 const overtakingSteps = 10_000
 
-// longestOvertaking is for how long, in real time, one step may then take. A longer one is taken for a loop that waits for
-// the preempted goroutine. That decides nothing: the run ends with an error.
+// longestOvertaking is for how long, in real time, one of those steps may take. A longer one may be a loop that waits
+// for the preempted goroutine, and ends the run with an error.
 const longestOvertaking = 3 * time.Second
 
 type preemption struct {
