@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-//go:embed prepare/main.go prepare/package.go prepare/additions.go
+//go:embed prepare/main.go prepare/package.go prepare/additions.go prepare/sentinels.go
 var wrapperSource embed.FS
 
 // wrapper returns the program for the flag -toolexec, and builds it if the cache lacks it. The toolchain itself does

@@ -29,53 +29,64 @@ func (p *pkg) refusal(problem error) string {
 	return fmt.Sprintf(registration, p.files[0].Name, p.path, p.standard, problem, "", "", "")
 }
 
-// additions returns the files that prepare a package. One lists its variables. The others have copies of its
-// initializers and init functions, with the lines of the originals, and are called in Go's order.
+// additions returns the files that prepare a package. One lists its variables. Others have copies of its
+// initializers and init functions, with the lines of the originals, and are called in Go's order. The last one tells its
+// importers of its sentinels.
 func (p *pkg) additions() ([]string, error) {
-	v := p.variables()
-	inits := p.inits()
-	if len(v.zeroed)+len(v.copied)+len(inits) == 0 && !v.initialized {
-		return nil, nil // with an init function, the linker might move it in the order of initialization
-	}
-	if p.assembly {
+	specs, inits := p.variableSpecs(), p.inits()
+	hasState := len(inits) > 0 || p.hasVariables(specs)
+	if p.assembly && hasState {
 		return nil, errors.New("it has assembly, which may define its variables")
 	}
-	var texts, calls []string
-	if v.initialized || len(inits) > 0 {
-		checked, info, err := p.check()
-		if err != nil {
-			return nil, err
+	if err := p.check(); err != nil {
+		if !hasState {
+			return nil, nil
 		}
-		copies := map[*file]*repetition{}
-		repeat := func(before string, code ast.Node) {
-			f, name := p.fileAt(code.Pos()), fmt.Sprint("_driftlockInit", len(calls))
-			if copies[f] == nil {
-				copies[f] = &repetition{pkg: p, of: f, checked: checked, info: info, imports: map[string]bool{}}
-			}
-			copies[f].add(name, before, code)
-			calls = append(calls, name+"()")
+		return nil, err
+	}
+	sentinels := p.findSentinels(specs)
+	zeroed, copied := p.variables(specs, sentinels)
+	texts, calls := p.repetitions(zeroed, inits)
+	if hasState { // with an init function, the linker might move it in the order of initialization
+		texts = append(texts, fmt.Sprintf(registration, p.files[0].Name, p.path, p.standard, "",
+			addresses(zeroed), addresses(copied), strings.Join(calls, "; ")))
+	}
+	if !p.standard {
+		texts = append(texts, sentinels.export())
+	}
+	return texts, nil
+}
+
+// repetitions returns the files with the copies, and the calls of their functions.
+func (p *pkg) repetitions(zeroed []string, inits []*ast.FuncDecl) (texts, calls []string) {
+	copies := map[*file]*repetition{}
+	repeat := func(directives []string, before string, code ast.Node) {
+		f, name := p.fileAt(code.Pos()), fmt.Sprint("_driftlockInit", len(calls))
+		if copies[f] == nil {
+			copies[f] = &repetition{pkg: p, of: f, imports: map[string]bool{}}
 		}
-		for _, initializer := range info.InitOrder {
-			var names []string
-			for _, variable := range initializer.Lhs {
-				names = append(names, variable.Name())
-			}
-			assigns := slices.ContainsFunc(names, func(name string) bool { return slices.Contains(v.zeroed, name) })
-			if assigns || !p.fileAt(initializer.Rhs.Pos()).shared && onlyEffects(names, initializer.Rhs) {
-				repeat(strings.Join(names, ", ")+" = ", initializer.Rhs)
-			}
+		copies[f].add(directives, name, before, code)
+		calls = append(calls, name+"()")
+	}
+	for _, initializer := range p.info.InitOrder {
+		var names []string
+		for _, variable := range initializer.Lhs {
+			names = append(names, variable.Name())
 		}
-		for _, body := range inits {
-			repeat("", body)
-		}
-		for _, f := range p.files {
-			if copies[f] != nil {
-				texts = append(texts, copies[f].String())
-			}
+		assigns := slices.ContainsFunc(names, func(name string) bool { return slices.Contains(zeroed, name) })
+		if assigns || !p.fileAt(initializer.Rhs.Pos()).shared && onlyEffects(names, initializer.Rhs) {
+			repeat(nil, strings.Join(names, ", ")+" = ", initializer.Rhs)
 		}
 	}
-	return append(texts, fmt.Sprintf(registration, p.files[0].Name, p.path, p.standard, "",
-		addresses(v.zeroed), addresses(v.copied), strings.Join(calls, "; "))), nil
+	for _, fn := range inits {
+		repeat(p.directives(fn, "//go:norace", "//go:nocheckptr"), "", fn.Body)
+	}
+	for _, f := range p.files {
+		if copies[f] != nil {
+			texts = append(texts, copies[f].String())
+		}
+	}
+	return texts, calls
 }
 
 func addresses(names []string) (list string) {
@@ -95,27 +106,20 @@ func onlyEffects(names []string, value ast.Expr) bool {
 	return calls && !slices.ContainsFunc(names, func(name string) bool { return name != "_" })
 }
 
-// inits returns the bodies of the init functions that are repeated.
-func (p *pkg) inits() (bodies []*ast.BlockStmt) {
+// inits returns the init functions that are repeated.
+func (p *pkg) inits() (inits []*ast.FuncDecl) {
 	for _, f := range p.files {
 		for _, decl := range f.Decls {
 			if fn, ok := decl.(*ast.FuncDecl); ok && !f.shared && fn.Recv == nil && fn.Name.Name == "init" && fn.Body != nil {
-				bodies = append(bodies, fn.Body)
+				inits = append(inits, fn)
 			}
 		}
 	}
-	return bodies
+	return inits
 }
 
-// variables has the names of those that a program can have for itself.
-type variables struct {
-	zeroed      []string // a program begins with zero, and runs their initializers
-	copied      []string // it begins with the values that they have in the test
-	initialized bool     // some initializer is to be repeated
-}
-
-func (p *pkg) variables() (v variables) {
-	linked := p.linknames()
+// variableSpecs returns the declarations of the variables in the files that are not shared.
+func (p *pkg) variableSpecs() (specs []*ast.ValueSpec) {
 	for _, f := range p.files {
 		for _, decl := range f.Decls {
 			d, ok := decl.(*ast.GenDecl)
@@ -123,22 +127,39 @@ func (p *pkg) variables() (v variables) {
 				continue
 			}
 			for _, spec := range d.Specs {
-				s := spec.(*ast.ValueSpec)
-				copied := isSentinel(s) || embeds(s.Doc) || embeds(d.Doc)
-				v.initialized = v.initialized || len(s.Values) > 0 && !copied
-				for _, name := range s.Names {
-					switch {
-					case name.Name == "_", linked[name.Name]:
-					case copied:
-						v.copied = append(v.copied, name.Name)
-					default:
-						v.zeroed = append(v.zeroed, name.Name)
-					}
-				}
+				specs = append(specs, spec.(*ast.ValueSpec))
 			}
 		}
 	}
-	return v
+	return specs
+}
+
+// hasVariables reports whether there is an initializer, or a variable that a program can have for itself.
+func (p *pkg) hasVariables(specs []*ast.ValueSpec) bool {
+	linked := p.linknames()
+	isOwn := func(name *ast.Ident) bool { return name.Name != "_" && !linked[name.Name] }
+	return slices.ContainsFunc(specs, func(s *ast.ValueSpec) bool {
+		return len(s.Values) > 0 || slices.ContainsFunc(s.Names, isOwn)
+	})
+}
+
+// variables returns the names of those that a program can have for itself. It begins with zero in the first, and runs their
+// initializers. In the others it begins with the values that they have in the test.
+func (p *pkg) variables(specs []*ast.ValueSpec, sentinels *sentinels) (zeroed, copied []string) {
+	linked := p.linknames()
+	for _, s := range specs {
+		embeds := len(s.Values) == 0 && len(p.directives(s, "//go:embed")) > 0
+		for _, name := range s.Names {
+			switch {
+			case name.Name == "_", linked[name.Name]:
+			case embeds, sentinels.isFixed(p.info.Defs[name]):
+				copied = append(copied, name.Name)
+			default:
+				zeroed = append(zeroed, name.Name)
+			}
+		}
+	}
+	return zeroed, copied
 }
 
 // linknames returns the names that may stand for variables of other packages.
@@ -156,37 +177,50 @@ func (p *pkg) linknames() map[string]bool {
 	return names
 }
 
-func embeds(doc *ast.CommentGroup) bool {
-	return doc != nil && slices.ContainsFunc(doc.List, func(c *ast.Comment) bool { return strings.HasPrefix(c.Text, "//go:embed") })
-}
-
-// isSentinel reports whether a variable is an error with a constant text. That must be the same error in all programs,
-// because tests and shared packages compare with the one that they have kept.
-func isSentinel(s *ast.ValueSpec) bool {
-	if len(s.Values) != 1 {
-		return false
+// directives returns those of some directives that apply to a function or a variable. For the compiler, that is any
+// since the declaration before it, whatever blank lines and comments lie between.
+func (p *pkg) directives(of ast.Node, names ...string) (found []string) {
+	f := p.fileAt(of.Pos())
+	from := f.Name.End()
+	passes := func(node ast.Node) {
+		if node.End() <= of.Pos() {
+			from = max(from, node.End())
+		}
 	}
-	call, ok := s.Values[0].(*ast.CallExpr)
-	if !ok || len(call.Args) != 1 {
-		return false
+	for _, decl := range f.Decls {
+		passes(decl)
+		if d, ok := decl.(*ast.GenDecl); ok {
+			for _, spec := range d.Specs {
+				passes(spec)
+			}
+		}
 	}
-	_, isLiteral := call.Args[0].(*ast.BasicLit)
-	function := types.ExprString(call.Fun)
-	return isLiteral && (function == "errors.New" || function == "fmt.Errorf")
+	for _, group := range f.Comments {
+		if group.End() < from || of.Pos() < group.Pos() {
+			continue
+		}
+		for _, c := range group.List {
+			if name := strings.Fields(c.Text)[0]; slices.Contains(names, name) {
+				found = append(found, name)
+			}
+		}
+	}
+	return found
 }
 
 // A repetition is a file with copies of the initializers of another.
 type repetition struct {
 	*pkg
 	of      *file
-	checked *types.Package
-	info    *types.Info
 	imports map[string]bool // those that the copies use, as they are written in an import declaration
 	code    strings.Builder
 }
 
 // add adds a function that has a copy of some code.
-func (r *repetition) add(name, before string, code ast.Node) {
+func (r *repetition) add(directives []string, name, before string, code ast.Node) {
+	for _, directive := range directives {
+		r.code.WriteString("\n" + directive)
+	}
 	at, source := r.fset.Position(code.Pos()), r.fset.File(code.Pos())
 	fmt.Fprintf(&r.code, "\n//line %s:%d:1\nfunc %s() { %s%s }\n", at.Filename, at.Line, name, before,
 		r.of.text[source.Offset(code.Pos()):source.Offset(code.End())])

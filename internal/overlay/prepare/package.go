@@ -23,12 +23,17 @@ type pkg struct {
 	language  string // such as go1.22
 	fset      *token.FileSet
 	files     []*file
+
+	// The method check sets these.
+	checked *types.Package
+	info    *types.Info
 }
 
 type file struct {
 	*ast.File
 	text   []byte
 	shared bool // its variables are no program's own
+	counts bool // they are the counters of -cover
 }
 
 // processState are the packages of the standard library whose variables a program sets up for itself.
@@ -85,8 +90,9 @@ func (p *pkg) parse(name string) (*file, error) {
 		return nil, err
 	}
 	base := filepath.Base(name)
-	ofTools := strings.HasPrefix(base, "_cgo_") || base == "covervars.go"
-	return &file{tree, text, ofTools || isTest(p.fset, tree) || isProtobuf(tree)}, nil
+	counts := base == "covervars.go"
+	ofTools := counts || strings.HasPrefix(base, "_cgo_")
+	return &file{tree, text, ofTools || isTest(p.fset, tree) || isProtobuf(tree), counts}, nil
 }
 
 // isTest also sees through the line directive of a file that a tool has rewritten.
@@ -108,10 +114,10 @@ func (p *pkg) fileAt(pos token.Pos) *file {
 }
 
 // check finds the order of the initializers, and what their names refer to.
-func (p *pkg) check() (*types.Package, *types.Info, error) {
+func (p *pkg) check() error {
 	cfg, err := os.ReadFile(p.importCfg)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	settings := map[string]string{} // such as "packagefile fmt"
 	for line := range strings.Lines(string(cfg)) {
@@ -132,7 +138,7 @@ func (p *pkg) check() (*types.Package, *types.Info, error) {
 	for _, f := range p.files {
 		trees = append(trees, f.File)
 	}
-	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
-	checked, err := config.Check(p.path, p.fset, trees, info)
-	return checked, info, err
+	p.info = &types.Info{Uses: map[*ast.Ident]types.Object{}, Defs: map[*ast.Ident]types.Object{}}
+	p.checked, err = config.Check(p.path, p.fset, trees, p.info)
+	return err
 }

@@ -21,7 +21,7 @@ import (
 )
 
 var (
-	errSoldOut = shop.ErrSoldOut
+	errLastOne = shop.ErrLastOne
 	starts     int // as a variable of a test file, it is shared
 )
 
@@ -31,7 +31,7 @@ func TestInitializers(t *testing.T) {
 	run(t, withFault("crash", time.Second, time.Second), func(p *sim.Process) {
 		shop.Sold++
 		shop.Table[0]++
-		j.add(p, shop.Host, shop.Pod, shop.Sold, shop.Table, shop.Greeting, shop.Line, shop.ErrSoldOut == errSoldOut, library.Loop,
+		j.add(p, shop.Host, shop.Pod, shop.Sold, shop.Table, shop.Greeting, shop.Line, shop.ErrLastOne == errLastOne, library.Loop,
 			fmt.Sprintf("%q", shop.Order))
 		j.mu.Lock()
 		starts++

@@ -3,6 +3,7 @@ package shop
 import (
 	_ "embed"
 	"errors"
+	"fmt"
 	"os"
 	"runtime"
 	text "strings"
@@ -30,10 +31,14 @@ var (
 	_, _, Line, _ = runtime.Caller(0)
 	Table         = [...]int{1, 2, 3}
 	ErrSoldOut    = errors.New("sold out")
+	ErrLastOne    = fmt.Errorf("the last one: %w", ErrSoldOut)
 	Sold          int
+	Journal       *os.File
 )
 
 //go:embed greeting.txt
+
+// Greeting has a blank line after its directive.
 var Greeting string
 
 func init() {

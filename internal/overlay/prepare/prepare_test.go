@@ -1,0 +1,93 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"go/build"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+var update = flag.Bool("update", false, "rewrite the golden files")
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestGolden runs the real compiler through the wrapper. A file testdata/NAME.txt has packages, each of which may import
+// those before it, and NAME.golden has the source that the wrapper adds to them.
+func TestGolden(t *testing.T) {
+	standard, err := exec.Command("go", "list", "-export", "-f", "packagefile {{.ImportPath}}={{.Export}}",
+		"embed", "errors", "fmt", "io", "os", "runtime", "strings", "sync/atomic", "unicode/utf8").Output()
+	must(t, err)
+	sources, _ := filepath.Glob("testdata/*.txt") // the pattern is valid
+	if len(sources) == 0 {
+		t.Fatal("no sources")
+	}
+	for _, source := range sources {
+		t.Run(filepath.Base(source), func(t *testing.T) {
+			got, golden := compileAll(t, source, string(standard)), strings.TrimSuffix(source, "txt")+"golden"
+			if *update {
+				must(t, os.WriteFile(golden, []byte(got), 0o666))
+			}
+			want, err := os.ReadFile(golden)
+			must(t, err)
+			if got != string(want) {
+				t.Errorf("%s differs; -update rewrites it. Got:\n%s", golden, got)
+			}
+		})
+	}
+}
+
+// compileAll returns what is added to the packages of a source, in which a line "-- PACKAGE/FILE --" begins a file.
+func compileAll(t *testing.T, source, importCfg string) string {
+	text, err := os.ReadFile(source)
+	must(t, err)
+	root := t.TempDir()
+	var packages []string
+	for _, part := range strings.Split("\n"+string(text), "\n-- ")[1:] {
+		name, content, _ := strings.Cut(part, " --\n")
+		dir := filepath.Join(root, filepath.Dir(name))
+		if os.Mkdir(dir, 0o777) == nil {
+			packages = append(packages, dir)
+		}
+		must(t, os.WriteFile(filepath.Join(root, name), []byte(content), 0o666))
+	}
+	var added strings.Builder
+	for _, dir := range packages {
+		path, archive := "example.com/"+filepath.Base(dir), filepath.Join(dir, "out.a")
+		compile(t, dir, path, archive, importCfg)
+		importCfg += fmt.Sprintf("packagefile %s=%s\n", path, archive)
+		files, _ := filepath.Glob(filepath.Join(dir, "_driftlock_*.go"))
+		for _, file := range files {
+			content, err := os.ReadFile(file)
+			must(t, err)
+			fmt.Fprintf(&added, "-- %s --\n%s", file, content)
+		}
+	}
+	return strings.ReplaceAll(filepath.ToSlash(added.String()), filepath.ToSlash(root)+"/", "")
+}
+
+// compile calls the wrapper as the go command does. Any package can embed a file "data".
+func compile(t *testing.T, dir, path, archive, importCfg string) {
+	write := func(name, text string) string {
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666))
+		return filepath.Join(dir, name)
+	}
+	embedCfg := fmt.Sprintf(`{"Patterns": {"data": ["data"]}, "Files": {"data": %q}}`, write("data", "embedded"))
+	args := []string{
+		"-o", archive, "-p", path, "-lang=go1.26", "-pack",
+		"-importcfg", write("importcfg", importCfg), "-embedcfg", write("embedcfg", embedCfg),
+	}
+	if assembly, _ := filepath.Glob(filepath.Join(dir, "*.s")); len(assembly) > 0 {
+		args = append(args, "-symabis", write("symabis", ""))
+	}
+	files, _ := filepath.Glob(filepath.Join(dir, "*.go"))
+	must(t, wrap(filepath.Join(build.ToolDir, "compile"), append(args, files...)))
+}
