@@ -64,7 +64,7 @@ func realNow(platform string) edit {
 // purposes returns all edits for a release of Go.
 func purposes(version string) []purpose {
 	return slices.Concat(scheduling(), clocks(), synchronization(), randomness(version), isolation(), leftovers(),
-		logging(), programs(), processes(), sockets(), web())
+		logging(), files(), realInits(), programs(), processes(), sockets(), web())
 }
 
 func scheduling() []purpose {
@@ -299,6 +299,36 @@ func leftovers() []purpose {
 		"A channel that an earlier run has left in a package variable fails the run, not the test binary.",
 		"TestLeftoverChannel", []edit{
 			after("runtime/panic.go", "\nfunc fatal(...{", "onMachine() && mayPark(getg())", "machineFatal(s)"),
+		},
+	}}
+}
+
+func files() []purpose {
+	const linux, failed = "syscall/syscall_linux.go", "err != 0 && onMachine()"
+	return []purpose{{
+		// This comes after the other edit of the function, so its code comes first.
+		"A file that nothing can reach after a run is closed.",
+		"TestFilesAreClosed", []edit{entry("runtime/mfinal.go", "SetFinalizer", "machineNoteFile(obj, finalizer)")},
+	}, {
+		"Code takes a lack of real descriptors or disk space for an outage, does nothing, and would pass.",
+		"TestRealLimits", []edit{
+			after(linux, "r1, r2, err = RawSyscall6(trap, a1, a2, a3, 0, 0, 0)\n\truntime_exitsyscall()", failed,
+				"failsOnMachine(err, a1)"),
+			after(linux, "r1, r2, err = RawSyscall6(trap, a1, a2, a3, a4, a5, a6)\n\truntime_exitsyscall()", failed,
+				"failsOnMachine(err, a1)"),
+			// On Linux, this adds only the calls that don't block, such as that of os.Pipe. Elsewhere it sees all.
+			entry("syscall/syscall_unix.go", "errnoErr",
+				`if runtime.GOOS != "linux" || e == EMFILE || e == ENFILE { failsOnMachine(e, ^uintptr(0)) }`),
+		},
+	}}
+}
+
+func realInits() []purpose {
+	return []purpose{{
+		"Users expect an init function to run only in the simulation, so they are told if it ends the test binary.",
+		"TestRealInit", []edit{
+			after("runtime/proc.go", "\nfunc os_beforeExit(...{", "true", `machineExplainInit("exits")`),
+			before("runtime/panic.go", "preprintpanics(&p)", "true", `machineExplainInit("panics")`),
 		},
 	}}
 }

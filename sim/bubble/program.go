@@ -20,7 +20,7 @@ import (
 // A program is what a client has from its start until it crashes or exits. With simtest.OwnVariables, that is all that a
 // process has in production.
 type program struct {
-	variables   scheduler.Variables // nil: it shares those of the test, and its environment and output too
+	variables   scheduler.Variables // nil: it shares those of the test, and its environment too
 	environment *environment        // nil until it boots
 	signals     signals
 	unfinished  string // the line that it is printing
@@ -29,17 +29,19 @@ type program struct {
 // variablesInUse is held during a run in which programs have their own variables, because there is one place for each.
 var variablesInUse sync.Mutex
 
-// Reserve is called by the world before a run.
+// Reserve is called by the world before a run. The driver can reach a run until the next one, so release closes the files
+// of those before it.
 func (d *machineDriver) Reserve() (release func()) {
 	choice, ok := d.w.Rules().Variables.(*variables.Choice)
 	if !ok {
-		return func() {}
+		return hooks.CloseFiles
 	}
 	variablesInUse.Lock()
 	d.variables = choice.Set()
 	hooks.Runtime.HoldGoroutines(d.variables.Packages)
 	return func() {
 		defer variablesInUse.Unlock()
+		defer hooks.CloseFiles()
 		defer hooks.Runtime.HoldGoroutines(nil)
 		if d.fleet != nil {
 			d.fleet.SetVariables(nil, 0)

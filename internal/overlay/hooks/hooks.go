@@ -12,9 +12,10 @@ import (
 
 // protocol is the version of the interfaces in this file. The replay command may be of another version of
 // Driftlock than the test. Raise it, here and in the overlay, whenever they change.
-const protocol = 7
+const protocol = 8
 
-// Runtime is nil in an ordinary build. The overlay adds these methods to a type of package runtime.
+// Runtime is nil in an ordinary build. The overlay adds these methods to a type of package runtime. Add none to
+// the list: an older overlay would then be taken for none at all, and not be refused.
 var Runtime, _ = any(new(runtime.Frames)).(interface {
 	MachineProtocol() int
 	MachineSystem() any // what was given to Join, or nil
@@ -34,6 +35,10 @@ func Enabled() bool { return Runtime != nil }
 
 // Compatible reports whether the overlay is of this version of the contract. It must be Enabled.
 func Compatible() bool { return Runtime.MachineProtocol() == protocol }
+
+// CloseFiles closes the files that earlier simulations have left open, if nothing can reach them. The overlay must be
+// Compatible, the caller outside a bubble, and no goroutines held.
+func CloseFiles() { Runtime.(interface{ CloseFiles() }).CloseFiles() }
 
 // A Kernel is the runtime's side of a scheduler. An id is the number of a goroutine in stack traces.
 type Kernel interface {
@@ -112,9 +117,13 @@ type System interface {
 	Signal(pid int, signal Signal) (taken bool) // 0 stands for the real process; if it is not taken, it is really sent
 	Exit(code int)                              // if it returns, the test binary exits
 
+	// CallFails is told of the error of a real system call, with its first argument if that is known.
+	CallFails(err error, fd uintptr)
+
 	// These are for a program with variables of its own. Any other answers nil and false.
 	OwnsVariables() bool
 	Environment() Environment
+
 	Prints(text string) (taken bool) // to standard output or standard error
 
 	// Local returns the machine's own instance of a global value, which create makes when it first asks.
