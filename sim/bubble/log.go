@@ -32,9 +32,10 @@ func (p process) Logged(text string) {
 	p.d.log(p.client, text)
 }
 
-// Prints implements scheduler.Process. With -v, t.Log writes to standard output too, and that stays real.
+// Prints implements scheduler.Process. With -v, t.Log writes to standard output too, and that stays real. So does what a
+// test file prints, unless it is part of a program with its own variables.
 func (p process) Prints(text string) (taken bool) {
-	if !p.OwnsVariables() || callsite.Here().Within("testing.(*chattyPrinter)") {
+	if callsite.Here().Within("testing.(*chattyPrinter)") || !p.OwnsVariables() && callsite.CalledByTest() {
 		return false
 	}
 	const longest = 1000
@@ -57,6 +58,10 @@ func (p process) finishLine() {
 // Exits implements scheduler.Process. There will be no trace, and the reason is probably what was logged last, as by
 // log.Fatal.
 func (p process) Exits() {
+	p.d.fleet.Acquire()
+	if rest := p.program.unfinished; rest != "" {
+		p.d.fleet.logged.add(p.client.Conf.Name + ": " + rest + "\n")
+	}
 	fmt.Fprintf(os.Stderr, "%ssim: %s calls os.Exit, which ends the test binary. "+
 		"With the option simtest.OwnVariables(), it would end only that program\n", &p.d.fleet.logged, p.client.Conf.Name)
 }

@@ -46,11 +46,18 @@ func IsUsers(pc uintptr) bool { return Stack{pc}.Frames()[0].isUsers() }
 
 // CalledByDriftlock reports whether the simulator or the lock has made the call of the standard library whose hook is
 // running.
-func CalledByDriftlock() bool {
-	frames := Here().Frames()
+func CalledByDriftlock() bool { return callerOfHook(Here().Frames()).isOurs() }
+
+// CalledByTest is CalledByDriftlock for a test file.
+func CalledByTest() bool { return callerOfHook(Here().Frames()).inTest() }
+
+// callerOfHook returns the zero Frame if the standard library is alone.
+func callerOfHook(frames []Frame) Frame {
 	for len(frames) > 0 && frames[0].isSimulator() {
 		frames = frames[1:]
 	}
-	i := slices.IndexFunc(frames, func(f Frame) bool { return !f.isStandard() })
-	return i >= 0 && frames[i].isOurs()
+	if i := slices.IndexFunc(frames, func(f Frame) bool { return !f.isStandard() }); i >= 0 {
+		return frames[i]
+	}
+	return Frame{}
 }

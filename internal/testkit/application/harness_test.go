@@ -53,11 +53,17 @@ func withFault(kind string, at, lasts time.Duration) sim.Scenario {
 // run runs one scenario in which programs have their own variables.
 func run(t *testing.T, sc sim.Scenario, work sim.Workload, opts ...sim.Option) {
 	t.Helper()
+	simtest.Replay(t, saved(t, sc), work, append(opts, simtest.OwnVariables())...)
+}
+
+// saved returns the name of a file with a scenario.
+func saved(t *testing.T, sc sim.Scenario) string {
+	t.Helper()
 	file := t.TempDir() + "/scenario.json"
 	if err := os.WriteFile(file, sc.AppendJSON(nil), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	simtest.Replay(t, file, work, append(opts, simtest.OwnVariables())...)
+	return file
 }
 
 // A journal collects what programs have seen. It is in no package variable, so they share it.

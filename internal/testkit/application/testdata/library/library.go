@@ -3,6 +3,7 @@ package library
 
 import (
 	"bufio"
+	"fmt"
 	"net"
 	"sync"
 	"time"
@@ -64,3 +65,6 @@ func Locked(f func()) {
 	defer mu.Unlock()
 	f()
 }
+
+// Log is how a library logs that knows of no logger.
+func Log(text string) { fmt.Print(text) }
