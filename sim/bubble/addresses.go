@@ -87,8 +87,21 @@ func (p process) Dial(ctx context.Context, network, address string) (net.Conn, e
 func (p process) noteGap(kind history.GapKind, address, text string) {
 	p.d.Later(p.p, func() {
 		p.d.w.Record(p.p, history.Event{Kind: history.Noted}, "", "", text)
-		serving.NoteGap(&p.d.w.History, kind, address)
+		serving.NoteGap(&p.d.w.History, kind, p.asAllowed(address))
 	})
+}
+
+// asAllowed returns an address as simtest.AllowErrors has it, if it does. The code may have looked up the name, and
+// dialled the IP address.
+func (p process) asAllowed(address string) string {
+	host, port, _ := net.SplitHostPort(address)
+	for _, allowed := range p.d.w.Rules().Erring {
+		name, only, err := net.SplitHostPort(allowed)
+		if err == nil && only == port && p.canonical(name) == p.canonical(host) {
+			return allowed
+		}
+	}
+	return address
 }
 
 // Lookup implements scheduler.Process.
