@@ -8,6 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/model/date"
+	"driftlock/internal/model/fault"
 	"driftlock/sim/scenario"
 )
 
@@ -17,9 +18,13 @@ func (sp Space) Check() error {
 		return errors.New("a space is made by Drift, DriftWide and the like: this one is empty")
 	}
 	for _, class := range slices.Concat(sp.without, sp.always) {
-		if !slices.Contains(classNames, class) && !slices.Contains(serviceNames, class) {
-			return unknown("class of faults", class, namesOf(allClasses))
+		if slices.Contains(classNames, class) || slices.Contains(serviceNames, class) {
+			continue
 		}
+		if classes := fault.Aimed(class).Classes; len(classes) > 0 { // a class has more than this one kind
+			return fmt.Errorf("%q is a kind of aimed fault: With and Without take its class, %q", class, classes[0])
+		}
+		return unknown("class of faults", class, namesOf(allClasses))
 	}
 	err := cmp.Or(
 		sp.checkNodes(),

@@ -3,6 +3,7 @@ package space
 import (
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"driftlock/clock"
@@ -37,6 +38,7 @@ func (sp Space) Factor(f string) Space {
 // Without leaves out a class of faults, such as "loss", "delay" or "crash", also if an earlier call has
 // set it. docs/spaces.md lists the classes.
 func (sp Space) Without(class string) Space {
+	class = classCalled(class)
 	sp.without = append(slices.Clip(sp.without), class)
 	switch class {
 	case "delay":
@@ -49,6 +51,20 @@ func (sp Space) Without(class string) Space {
 		sp.offset = nil
 	}
 	return sp
+}
+
+// classCalled returns the class for a name that the summary of a pass prints, and any other name as it is.
+func classCalled(name string) string {
+	kind, onServer := strings.CutPrefix(name, "server-")
+	switch {
+	case name == "client-crash":
+		return "death"
+	case kind == "clock-step":
+		return fault.Step
+	case onServer && fault.Of(kind).Has(fault.OnServers):
+		return kind
+	}
+	return name
 }
 
 // Calm leaves out everything that can go wrong: clocks are right, and messages take no time.
@@ -161,6 +177,7 @@ func (sp Space) Date(t time.Time) Space {
 // With draws a class of faults in every scenario. [Space.Withstood] still removes single faults that are too
 // much for the lock.
 func (sp Space) With(class string) Space {
+	class = classCalled(class)
 	if !slices.Contains(sp.classes, class) {
 		sp.classes = append(slices.Clip(sp.classes), class)
 	}

@@ -2,6 +2,7 @@ package space
 
 import (
 	"math"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -67,6 +68,29 @@ func TestSettersRefuseBadValues(t *testing.T) {
 	} {
 		if err := sp.Check(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestClassesByTheNamesOfASummary(t *testing.T) {
+	for name, class := range map[string]string{
+		"client-crash": "death", "server-crash": "crash", "clock-step": "step", "server-clock-step": "step",
+		"server-step": "step", "server-pause": "pause", "server-oom": "oom",
+	} {
+		got, want := Service().With(name), Service().With(class)
+		if err := got.Check(); err != nil {
+			t.Error(err)
+		}
+		if !reflect.DeepEqual(got, want) || !reflect.DeepEqual(got.Without(name), want.Without(class)) {
+			t.Errorf("%q is not %q", name, class)
+		}
+	}
+	for name, want := range map[string]string{
+		"server-death": `no class of faults is called "server-death"`,
+		"crash-after":  `take its class, "death"`,
+	} {
+		if err := Service().Without(name).Check(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("without %q: %v", name, err)
 		}
 	}
 }
