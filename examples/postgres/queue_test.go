@@ -29,5 +29,5 @@ func checkClaims(t *testing.T, locking string) {
 func TestClaim(t *testing.T) { checkClaims(t, "FOR UPDATE SKIP LOCKED") }
 
 func TestClaimWithoutLocking(t *testing.T) {
-	pgtest.Fails(t, func() { checkClaims(t, "") }, "claimed twice", `Cause: c\d's UPDATE at queue.go:\d+ committed \S+ late`)
+	pgtest.Fails(t, func() { checkClaims(t, "") }, "claimed twice", `Cause: c\d's UPDATE at queue.go:\d+( from \S+)* committed \S+ late`)
 }

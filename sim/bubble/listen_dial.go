@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"driftlock/internal/model/rules"
+	"driftlock/internal/model/trip"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/internal/supervision"
@@ -125,8 +126,19 @@ func (s *socket) request(ctx context.Context, call history.Call, goroutine strin
 	}
 	answered = s.d.w.Request(from, k.Other, call, k.Disturb)
 	s.calledAs = len(s.d.w.History.Calls)
-	k.Tag = &request{From: from, Goroutine: goroutine, Step: s.d.w.History.Len() + 1, For: s.d.Serving(ctx)}
+	r := &request{From: from, Goroutine: goroutine, Step: s.d.w.History.Len() + 1, Call: s.calledAs - 1, For: s.d.Serving(ctx)}
+	if s.calls != nil {
+		r.Call = -1
+	}
+	k.Tag = r
 	return answered
+}
+
+// noteServed notes that the nth call of the history takes effect now, unless it has done so before.
+func (d *machineDriver) noteServed(n int) {
+	if h := &d.w.History; !h.Closed && !h.Calls[n].Trip.Served.Happened() {
+		h.Calls[n].Trip.Served = trip.Instant{Step: h.Len(), At: d.Now()}
+	}
 }
 
 // requestKey is that of the request in a handler's context.

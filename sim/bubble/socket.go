@@ -131,6 +131,9 @@ func (s *socket) read(b []byte, peek bool) (int, error) {
 		p.serves = s
 		scheduler.Current().Join(p)
 	}
+	if r, ok := s.kernel.Received.(*request); ok && r.Call >= 0 {
+		s.d.noteServed(r.Call)
+	}
 	if s.calls != nil {
 		s.calls.read()
 	}
@@ -149,7 +152,7 @@ func (s *socket) Write(b []byte) (int, error) {
 	s.d.noteUse(s.p, func() string { return s.kernel.Address })
 	switch k, caller := s.kernel, s.peers.dialled[s.kernel.Remote]; {
 	case caller != nil && caller.calls != nil:
-		caller.answerCalls(b, s)
+		caller.answerCalls(b)
 	case !k.Dialled || !k.Writable() || s.carriesHTTP || len(b) == 0:
 	case s.calls != nil:
 		s.callStore(b)

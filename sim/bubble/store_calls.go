@@ -28,7 +28,7 @@ type storeCall struct {
 	answered func(reply string) // nil while a pause holds up the call, which the store may end meanwhile
 }
 
-// slowAnswer is the time after which an answer gets a line of its own, because the line of its call is far away.
+// slowAnswer is the time after which an answer says how long it has taken.
 const slowAnswer = 250 * time.Millisecond
 
 // callsTo returns nil unless a port of a client is that of a store.
@@ -54,7 +54,7 @@ func (s *socket) announce(call history.Call) *storeCall {
 }
 
 // answerCalls is for a write of the store to this socket.
-func (s *socket) answerCalls(b []byte, store *socket) {
+func (s *socket) answerCalls(b []byte) {
 	w, calls := s.d.w, s.calls
 	for _, answer := range calls.Answered(b) {
 		if answer.Unannounced != nil {
@@ -65,12 +65,11 @@ func (s *socket) answerCalls(b []byte, store *socket) {
 		if !w.History.Closed && c.answered != nil {
 			call := &w.History.Calls[c.n]
 			if took := time.Duration(s.d.Now() - call.At); took > slowAnswer {
-				text := fmt.Sprintf("answers the %s that %s has sent at %v: %s", call.Name, s.kernel.Client.Conf.Name,
-					time.Duration(call.At), answer.Reply)
-				w.Record(store.p, history.Event{Kind: history.Noted}, "", "", text)
 				answer.Reply += fmt.Sprint(" after ", took.Round(time.Millisecond))
 			}
 			call.Reply, call.Result = answer.Reply+" (not received)", answer.Result
+			call.Trip.Wrote = call.Trip.Wrote || answer.Wrote
+			s.d.noteServed(c.n)
 		}
 		calls.open, calls.unread = calls.open[1:], append(calls.unread, func() { s.finish(c, answer) })
 	}
@@ -82,6 +81,9 @@ func (s *socket) finish(c *storeCall, answer rules.Answer) {
 	}
 	if h := &s.d.w.History; !h.Closed {
 		h.Calls[c.n].Result = answer.Result
+	}
+	if answer.Unannounced != nil {
+		s.d.noteServed(c.n)
 	}
 	c.answered(answer.Reply)
 }

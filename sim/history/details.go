@@ -1,6 +1,9 @@
 package history
 
-import "driftlock/sim/scenario"
+import (
+	"driftlock/internal/model/trip"
+	"driftlock/sim/scenario"
+)
 
 // Details say more about some events, as data. The hash does not cover them, because it covers those events.
 
@@ -21,6 +24,8 @@ type Call struct {
 
 	ToPeer bool // it goes to another client or a host
 	Nth    int  // of a scenario.CallSend: its number on its connection
+
+	Trip trip.Trip `json:"-"` // for reports
 }
 
 // IsCommand reports whether the call is a Redis command.

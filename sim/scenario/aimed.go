@@ -26,7 +26,7 @@ type Aimed struct {
 	// Nth tells apart the calls of one instant: it strikes only the nth to each machine. With 0, it strikes them all.
 	Nth int `json:"nth,omitzero"`
 
-	// Site is the line of code that made the call, if a run has shown it. No file has it, because lines move.
+	// Site is the line of code that made the call, with its callers, if a run has shown it. No file has it, because lines move.
 	Site string `json:"-"`
 }
 

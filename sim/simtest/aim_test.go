@@ -81,12 +81,12 @@ var textbookBugs = []struct {
 	}}, `no-recovery .* stays taken for good.* Line: aim_test.go:\d+ .* Redis: A: "lock:order" = "c\d+", no TTL`},
 	{"SET, then EXPIRE", textbook{acquire: func(ctx context.Context, c *redis.Client, owner string) bool {
 		return c.SetNX(ctx, bookKey, owner, 0).Val() && c.Expire(ctx, bookKey, bookTTL).Val()
-	}}, `no-recovery .* Cause: c\d crashed after its SET(NX)? at aim_test.go:\d+ Try: set the key and its TTL in one`},
+	}}, `no-recovery .* Cause: c\d crashed after its SET(NX)? at aim_test.go:\d+( from \S+)* Try: set the key and its TTL in one`},
 	{"a constant owner", textbook{owner: func(*sim.Process) string { return "1" }},
 		`wrong-owner .* Try: store a new random value`},
 	{"a bare DEL", textbook{release: func(ctx context.Context, c *redis.Client, _ string) { c.Del(ctx, bookKey) }},
 		`wrong-owner .* Line: aim_test.go:\d+ .* Try: compare`},
-	{"GET, then DEL", getThenDelete, `wrong-owner .* Cause: c\d was paused for \S+ before its DEL at aim_test.go:\d+ Try:`},
+	{"GET, then DEL", getThenDelete, `wrong-owner .* Cause: c\d was paused for \S+ before its DEL at aim_test.go:\d+( from \S+)* Try:`},
 	{"EXISTS, then SET", textbook{acquire: func(ctx context.Context, c *redis.Client, owner string) bool {
 		n, err := c.Exists(ctx, bookKey).Result()
 		return err == nil && n == 0 && c.Set(ctx, bookKey, owner, bookTTL).Err() == nil

@@ -157,7 +157,7 @@ func TestEventually(t *testing.T) {
 	s, o := searchedIn(t, sim.Service(), queue(false), 0)
 	d, report := reportOf(t, s, o)
 	mustMatch(t, report, `^no-recovery .* "the job is done" did not hold after 55m without faults: it is not\. `+
-		`Line: recovery_test.go:\d+ Cause: c\d crashed after its SET(NX)? at recovery_test.go:\d+ Redis: A: "job" .* Waits:`)
+		`Line: recovery_test.go:\d+ Cause: c\d crashed after its SET(NX)? at recovery_test.go:\d+( from \S+)* Redis: A: "job" .* Waits:`)
 	if sc := d.Scenario; len(sc.Clients) < 2 || sc.Service.Recovery < seconds(60) {
 		t.Errorf("shrinking left the space: %s", sc.GoString())
 	}

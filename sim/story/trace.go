@@ -64,16 +64,17 @@ func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
 		pending := unnoticed(h, v, f)
 		granted := slices.ContainsFunc(h.All, func(e history.Event) bool { return e.Kind == history.Granted })
 		t := formatter{h: h, v: v, ownLocks: !granted, attempts: map[event.Process]int{}, first: map[int16]int16{}}
-		var repeats folder
+		repeats := newFolder(h, v)
 		logged := logs{h: h, f: f, last: map[int]string{}}
 		for step := 1; step <= h.Len(); step++ {
 			e := h.Event(step)
 			pending = logged.add(pending, step)
+			pending = repeats.landings(pending, step, f)
 			t.take(step, &e)
 			if !f.includes(e.At) || !f.includesStep(step) {
 				continue
 			}
-			detail := t.isDetail(&e) || repeats.hides(h, t.calls, e.At, t.isLock)
+			detail := t.isDetail(&e) || repeats.hides(t.calls, e.At, t.isLock)
 			if detail && !f.All {
 				continue
 			}
@@ -90,6 +91,7 @@ func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
 			}
 		}
 		pending = logged.add(pending, h.Len()+1)
+		pending = repeats.landings(pending, h.Len()+1, f)
 		slices.Values(repeats.end(pending))(yield)
 	}
 }

@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"driftlock/internal/model/course"
 	"driftlock/internal/model/event"
 	"driftlock/sim/history"
+	"driftlock/sim/verdict"
 )
 
 // siteOf returns the line of a call, which may be nil, for the end of a sentence.
@@ -35,12 +38,50 @@ func (t *formatter) commands(e history.Event) string {
 	return text
 }
 
-// A folder hides commands that only repeat earlier ones, as those of a client that polls do.
+// A folder hides commands that only repeat earlier ones, as those of a client that polls do, unless they have decided the run.
 type folder struct {
+	h        *history.History
+	course   *course.Course
+	decisive []*course.Request
+	late     []*course.Request // that have not landed yet, in that order
+
 	seen   map[repeat]bool
 	news   map[int]bool // by client: its last call was one to a store, and no repeat
 	hidden int          // since the last line that was shown
 	last   int64        // when the last of them was sent
+}
+
+func newFolder(h *history.History, v verdict.Verdict) *folder {
+	const mostDecisive = 20
+	var blamed *history.Call
+	if !v.OK() {
+		blamed = v.Worst().Call
+	}
+	f := &folder{h: h, course: course.Of(h, blamed), seen: map[repeat]bool{}, news: map[int]bool{}}
+	if len(f.course.Requests) == 0 {
+		return f
+	}
+	hasLock := course.HasLock(h) // then other lines tell of its writes
+	f.decisive = f.course.Decisive(mostDecisive, func(r *course.Request) bool { return !hasLock || r.Struck })
+	f.late = slices.DeleteFunc(slices.Clone(f.course.Requests), func(r *course.Request) bool {
+		return !r.Late || r.Rank == 0 && !r.Writes
+	})
+	return f
+}
+
+// landings adds a line for each late request that has taken effect before a step, since the line of its call is far away.
+func (f *folder) landings(pending []Line, step int, filter Filter) []Line {
+	for ; len(f.late) > 0 && f.late[0].Served.Step < step; f.late = f.late[1:] {
+		r, sc := f.late[0], &f.h.Scenario
+		if !filter.includes(r.Served.At) || !filter.includesStep(r.Served.Step) {
+			continue
+		}
+		text := fmt.Sprintf("only now %s serves what %s has sent at %v: %s → %s", sc.Place(r.To), sc.Clients[r.Client].Name,
+			time.Duration(r.At).Round(time.Millisecond), r.Text, cmp.Or(r.Reply, "no reply"))
+		pending = insert(f.end(pending), Line{At: r.Served.At, Text: clean(text + siteOf(r.Call))})
+		clear(f.seen)
+	}
+	return pending
 }
 
 // A repeat is what two commands have in common if one says nothing new.
@@ -51,16 +92,20 @@ type repeat struct {
 }
 
 // hides reports whether the calls of an event are repeats. IsLock knows the keys of locks that report to the simulator.
-func (f *folder) hides(h *history.History, calls []history.Call, at int64, isLock func(key string) bool) bool {
+func (f *folder) hides(calls []history.Call, at int64, isLock func(key string) bool) bool {
 	if len(calls) == 0 || !event.IsMessage(&calls[0]) {
 		clear(f.seen) // something else has happened, so the same command may matter again
 		return false
 	}
-	if f.seen == nil {
-		f.seen, f.news = map[repeat]bool{}, map[int]bool{}
-	}
 	known := true
-	for _, c := range calls {
+	for i, c := range calls {
+		request := f.course.Request(&calls[i])
+		if request != nil && request.Last || slices.Contains(f.decisive, request) {
+			known = false
+			if request.Writes { // a reply that stays the same after that is news
+				clear(f.seen)
+			}
+		}
 		r := repeat{c.Client, c.Name, c.Key, c.Script, c.Site, c.Reply, ""}
 		// An attempt that fails is the same with any random value, and a known lock has lines for its results.
 		if c.Result == history.Succeeded && !isLock(c.Key) {
@@ -69,7 +114,7 @@ func (f *folder) hides(h *history.History, calls []history.Call, at int64, isLoc
 		known, f.seen[r] = known && f.seen[r], true
 	}
 	followsNews := f.news[calls[0].Client] // as the COMMIT of a new write does
-	f.news[calls[0].Client] = !known && event.IsToStore(h, &calls[0])
+	f.news[calls[0].Client] = !known && event.IsToStore(f.h, &calls[0])
 	if known = known && !followsNews; known {
 		f.hidden, f.last = f.hidden+1, at
 	}

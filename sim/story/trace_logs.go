@@ -16,13 +16,18 @@ type logs struct {
 	last map[int]string // of each client
 }
 
-// add adds the lines that precede a step to those that are to come. A violation stays the last of its instant.
+// add adds the lines that precede a step to those that are to come.
 func (l *logs) add(pending []Line, step int) []Line {
 	for _, line := range l.before(step) {
-		i := sort.Search(len(pending), func(i int) bool { return !pending[i].precedes(line.At) })
-		pending = slices.Insert(pending, i, line)
+		pending = insert(pending, line)
 	}
 	return pending
+}
+
+// insert adds a line to those that are to come, after the others of its instant. A violation stays the last.
+func insert(pending []Line, line Line) []Line {
+	i := sort.Search(len(pending), func(i int) bool { return !pending[i].precedes(line.At) })
+	return slices.Insert(pending, i, line)
 }
 
 // before returns the lines that precede a step and that the filter selects. One that only repeats its client's last

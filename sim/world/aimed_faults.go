@@ -10,6 +10,7 @@ import (
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
+	"driftlock/internal/model/trip"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
@@ -70,6 +71,7 @@ func (w *World) Request(p *Process, to int, c history.Call, disturb func(scenari
 		if n < len(w.History.Calls) && !w.History.Closed {
 			c := &w.History.Calls[n]
 			c.Reply, c.Result = reply, cmp.Or(c.Result, history.Succeeded) // a store has said more
+			c.Trip.Returned = trip.Instant{Step: w.History.Len(), At: w.Now}
 			w.rules.Notes.Answer(n, w.Now)
 		}
 		if returned != nil {
@@ -118,6 +120,7 @@ func (w *World) crashReceiver(to int, c *history.Call) {
 // returns how much later that is to happen.
 func (w *World) delayCommit(p *Process, n int) time.Duration {
 	w.rules.Notes.Commit(n)
+	w.History.Calls[n].Trip.Wrote = true
 	for i := range w.calls.aims {
 		a, c := &w.calls.aims[i], &w.History.Calls[n]
 		if a.kind.Victim == fault.Commit && a.struckAt < 0 && w.waitsFor(a, p, c) && !a.skips(allServers) {

@@ -23,7 +23,7 @@ type callLog struct {
 	byPath             map[callsite.Path]int
 	places             callsite.Places
 	stacks             []callsite.Stack
-	lines              []string
+	lines, ledBy       []string // see callsite.Line and callsite.Callers
 	callers            []callsite.Caller
 
 	goroutines map[int][]string // in a run for a report: the stack traces at a strike, by its number
@@ -61,22 +61,24 @@ func (l *callLog) locate(h *history.History, notes *rules.Notes) {
 	for _, stack := range l.stacks[len(l.lines):] {
 		frames := stack.Frames()
 		l.lines = append(l.lines, callsite.Line(frames))
+		l.ledBy = append(l.ledBy, callsite.Callers(frames))
 		l.callers = append(l.callers, callsite.CallerOf(frames))
 	}
 	for i, n := range l.ofCalls {
 		if n != noStack {
-			h.Calls[i].Site = l.lines[n]
+			h.Calls[i].Site, h.Calls[i].Trip.Callers = l.lines[n], l.ledBy[n]
 			notes.SetCaller(i, l.callers[n])
 		}
 	}
 	for i, n := range l.ofStrikes {
 		if n != noStack {
-			h.Strikes[i].Site = l.lines[n]
+			h.Strikes[i].Site = l.lines[n] + l.ledBy[n]
 		}
 	}
 	for i := range h.Strikes {
 		if stacks := l.goroutines[i]; stacks != nil {
-			h.Strikes[i].Site = callsite.Line(callsite.OfRequest(stacks))
+			frames := callsite.OfRequest(stacks)
+			h.Strikes[i].Site = callsite.Line(frames) + callsite.Callers(frames)
 		}
 	}
 }

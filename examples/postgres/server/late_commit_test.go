@@ -80,7 +80,7 @@ func TestDoubleClaimIsFound(t *testing.T) {
 				testkit.Long(t)
 			}
 			pgtest.Fails(t, func() { simtest.Check(t, sim.Service().Nodes(0, 0), work, host(t)) },
-				`in aimed run \d+ .* claimed twice`, `Cause: c\d's UPDATE at late_commit_test.go:\d+ committed \S+ late db:`)
+				`in aimed run \d+ .* claimed twice`, `Cause: c\d's UPDATE at late_commit_test.go:\d+( from \S+)* committed \S+ late db:`)
 		})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -135,8 +136,14 @@ func (j *Judge) hasCause(o *Outcome, known rules.Accepted) bool {
 	if o.cause == "" {
 		o.cause = j.causes(&patience{Context: context.Background()}, o, *cmp.Or(j.space, new(space.Space))).Cause()
 	}
-	return !slices.ContainsFunc(known.Cause, func(part string) bool { return !strings.Contains(o.cause, part) })
+	short := callers.ReplaceAllString(o.cause, "")
+	return !slices.ContainsFunc(known.Cause, func(part string) bool {
+		return !strings.Contains(o.cause, part) && !strings.Contains(short, part)
+	})
 }
+
+// callers matches those of a line. A test may quote a cause without them.
+var callers = regexp.MustCompile(` from \S+\.go:\d+`)
 
 // isNamed reports whether a name is that of a failure's invariant or check, or a part of its message of p.Fatalf.
 func (o *Outcome) isNamed(name string) bool {

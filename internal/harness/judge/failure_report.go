@@ -103,7 +103,7 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 		story.Para(&b, "Known:   ", fmt.Sprintf("to search on past this hang, pass the option simtest.Accept(%q)", hang.Function()))
 	}
 	o.writeFinalState(&b)
-	o.writeStoreCalls(&b)
+	o.writeRequests(&b)
 	o.writeLastLines(&b)
 	if stacks := o.stacks(); stacks != nil && o.Failure != Fatal && o.Failure != Quit && (o.Panic != nil || o.isOfTheCode()) {
 		fmt.Fprintf(&b, "Stack:   %s\n", strings.NewReplacer("\n\n", "\n\n         ", "\n", "\n         ", "\t", "    ").Replace(stacks.Stacks()))
@@ -164,6 +164,10 @@ func writeList(w io.Writer, head string, texts []string) {
 	if len(texts) > shown {
 		texts = append(texts[:shown:shown], fmt.Sprintf("and %d more", len(texts)-shown))
 	}
+	writeAll(w, head, texts)
+}
+
+func writeAll(w io.Writer, head string, texts []string) {
 	for _, text := range texts {
 		story.Para(w, fmt.Sprintf("%-8s ", head), text)
 		head = ""

@@ -62,7 +62,7 @@ func TestSilence(t *testing.T) {
 	one := sim.Service().Clients(1, 1).With("restart").Without("shutdown").Recovery(time.Minute)
 	const notTried = `a connection that stays silent for good \(With\("silence"\)\)`
 	check(t, one, 0, redisWith(-1)).passes(t, notTried)
-	check(t, one.With("silence"), 0, redisWith(-1)).fails(t, `INCR at \S+ went silent for good`, `Try: give the call "INCR.* a deadline: it has none`)
+	check(t, one.With("silence"), 0, redisWith(-1)).fails(t, `INCR at \S+ from \S+ went silent for good`, `Try: give the call "INCR.* a deadline: it has none`)
 	check(t, one.With("silence"), 20, redisWith(time.Second)).passes(t, "!"+notTried)
 	check(t, one.With("silence").Without("silence"), 0, redisWith(-1)).passes(t)
 	check(t, one, 0, httpWith(0), leaseHost).passes(t, notTried)
@@ -101,7 +101,7 @@ func TestSurvivors(t *testing.T) {
 	three := inMemory().Clients(3, 3).With("restart").Recovery(time.Minute)
 	const notTried = `a lasting crash of the receiver .*\(Survivors\)`
 	check(t, three, 0, needsVotes(3)).passes(t, notTried)
-	aimedOnly(t, three.Survivors(2), needsVotes(3)).fails(t, `c\d crashed for good as a GET at \S+ was sent to it`)
+	aimedOnly(t, three.Survivors(2), needsVotes(3)).fails(t, `c\d crashed for good as a GET at \S+ from \S+ was sent to it`)
 	check(t, three.Survivors(2), 30, needsVotes(2)).passes(t, "!"+notTried)
 	check(t, three.Survivors(2).Without("death").Without("shutdown"), 10, needsVotes(3)).passes(t)
 	for _, sp := range []sim.Space{three.Survivors(0), three.Survivors(4), sim.Tame().Survivors(1)} {

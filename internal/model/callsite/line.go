@@ -63,6 +63,25 @@ func Lines(frames []Frame) string {
 	return line
 }
 
+// Callers returns the user's lines that have led to Line, such as " from query.go:80 from entries.go:41", or "". A request
+// is often made by a helper, so they are its caller and, if that is in the same file, the first in another one. A test
+// that calls the code does not count.
+func Callers(frames []Frame) (text string) {
+	own := slices.DeleteFunc(slices.Clone(frames), func(f Frame) bool { return !f.isUsers() })
+	if code := slices.DeleteFunc(slices.Clone(own), Frame.inTest); len(code) > 0 {
+		own = code
+	}
+	own = slices.CompactFunc(own, func(a, b Frame) bool { return a.place() == b.place() })
+	if len(own) < 2 {
+		return ""
+	}
+	text = " from " + own[1].place()
+	if i := slices.IndexFunc(own, func(f Frame) bool { return f.File != own[0].File }); i > 1 {
+		text += " from " + own[i].place()
+	}
+	return text
+}
+
 // Origin is Line for a call that the standard library or the simulator has passed on, such as one that sets a timer.
 // Own says that the user's code has made it, and no library.
 func Origin(frames []Frame) (line string, own bool) {

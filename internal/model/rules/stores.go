@@ -35,6 +35,7 @@ type Conversation interface {
 type Answer struct {
 	Reply  string
 	Result history.Result
+	Wrote  bool // it has changed rows, or has rolled back such changes
 
 	// Unannounced is a call that has failed while it was prepared, so that Sent has not returned it. It is mostly nil.
 	Unannounced *history.Call

@@ -64,6 +64,9 @@ type Conn interface {
 	// Renewed records that the client has given a key that had a TTL a later time of expiry.
 	Renewed(key string, ttl time.Duration)
 
+	// Wrote records that the oldest request without a reply has changed a key.
+	Wrote()
+
 	// Replied records the reply to the oldest request that has none.
 	Replied(result history.Result, text string)
 

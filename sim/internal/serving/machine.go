@@ -204,6 +204,12 @@ func (c *Peer) Sent(m endpoint.Message) {
 	}
 }
 
+func (c *Peer) Wrote() {
+	if len(c.unanswered) > 0 && c.unanswered[0] >= 0 {
+		c.machine.w.History.Calls[c.unanswered[0]].Trip.Wrote = true
+	}
+}
+
 func (c *Peer) Replied(result history.Result, text string) {
 	if len(c.unanswered) == 0 {
 		return

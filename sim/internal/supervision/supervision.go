@@ -54,6 +54,7 @@ type Request[P any] struct {
 	From      P
 	Goroutine string // that made it, if that is known
 	Step      int    // of its event
+	Call      int    // its number in the history, if it takes effect when it is read; otherwise -1
 
 	For *Request[P] // that its sender was serving, as a proxy does; nil: none
 }

@@ -23,6 +23,7 @@ type Conversation struct {
 	statements map[string]*statement
 	portals    map[string]*portal
 	exchanges  []*exchange // the oldest first; the client is still writing the last
+	hasWritten bool        // in the transaction that is open
 }
 
 var _ rules.Conversation = (*Conversation)(nil)
@@ -53,6 +54,8 @@ type exchange struct {
 
 	rows, replies []string
 	result        history.Result
+
+	wrote, rolledBack bool
 }
 
 // Sent implements rules.Conversation. Of several statements in one write, the first names the call.
@@ -154,6 +157,8 @@ func (c *Conversation) Answered(b []byte) (answers []rules.Answer) {
 			continue
 		}
 		answer := rules.Answer{Reply: cmp.Or(some(x.replies), "done"), Result: cmp.Or(x.result, history.Succeeded)}
+		answer.Wrote = x.wrote || x.rolledBack && c.hasWritten
+		c.hasWritten = (c.hasWritten || x.wrote) && !isFatal && string(m.body().take(1)) != "I" // which means idle
 		if x.isCall {
 			answers = append(answers, answer)
 		} else if x.parsed != nil && x.result == history.Errored {
@@ -194,6 +199,9 @@ func (x *exchange) hear(m Message) {
 		if x.result = history.Succeeded; strings.HasSuffix(tag, " 0") {
 			x.result = history.Nothing
 		}
+		changesRows := slices.Contains([]string{"INSERT", "UPDATE", "DELETE", "MERGE"}, verb(tag))
+		x.wrote = x.wrote || changesRows && x.result == history.Succeeded
+		x.rolledBack = x.rolledBack || tag == "ROLLBACK"
 		if rows, selected := strings.CutPrefix(tag, "SELECT "); selected && rows == "1" {
 			tag = "1 row"
 		} else if selected {

@@ -106,3 +106,21 @@ func TestAnyMessages(t *testing.T) {
 		}
 	})
 }
+
+func TestAnswersSayWhatHasWritten(t *testing.T) {
+	c := loggedIn(t)
+	for i, step := range []struct {
+		tag, status string
+		wrote       bool
+	}{
+		{"SELECT 1", "I", false}, {"UPDATE 0", "I", false}, {"INSERT 0 1", "I", true},
+		{"BEGIN", "T", false}, {"ROLLBACK", "I", false},
+		{"BEGIN", "T", false}, {"DELETE 10", "T", true}, {"ROLLBACK", "I", true},
+	} {
+		c.Sent(NewQuery(step.tag))
+		answers := c.Answered(slices.Concat(New(Complete, step.tag+"\x00"), New(Ready, step.status)))
+		if len(answers) != 1 || answers[0].Wrote != step.wrote {
+			t.Errorf("%d, %s: %+v", i, step.tag, answers)
+		}
+	}
+}

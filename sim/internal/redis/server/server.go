@@ -104,6 +104,9 @@ func (srv *Server) session(conn endpoint.Conn) *session {
 
 // changed tells the sessions that care about a key. The cause may be a command, an expiry or a fault.
 func (srv *Server) changed(key keyspace.Key) {
+	if s := srv.current; s != nil && !s.reading { // a read may find that a key has expired
+		s.conn.Wrote()
+	}
 	for _, s := range srv.listeners {
 		s.tx.dirty = s.tx.dirty || slices.Contains(s.tx.watched, key)
 		s.invalidate(key)

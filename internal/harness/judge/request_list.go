@@ -1,0 +1,63 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/course"
+	"driftlock/internal/model/event"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+)
+
+// writeRequests lists the requests that have decided a failure, in the order in which they took effect. In a run with a
+// lock, which the rest of the report is about, they are only those to stores.
+func (o *Outcome) writeRequests(w io.Writer) {
+	const most = 12
+	if o.History == nil || o.Failure != Fatal && o.Failure != Violated {
+		return
+	}
+	h := o.History
+	var blamed *history.Call
+	if o.Violation != nil {
+		blamed = o.Violation.Call
+	}
+	hasLock := course.HasLock(h)
+	isToStore := func(r *course.Request) bool { return event.IsToStore(h, r.Call) }
+	isListed := func(r *course.Request) bool { return r.At <= o.at() && (!hasLock || isToStore(r)) }
+	all := course.Of(h, blamed)
+	shown := all.Decisive(most, isListed)
+	head := "Calls"
+	goesElsewhere := func(r *course.Request) bool { return r.To != shown[0].To }
+	if len(shown) > 0 && isToStore(shown[0]) && !slices.ContainsFunc(shown, goesElsewhere) {
+		head = h.Scenario.Place(shown[0].To)
+	}
+	var lines []string
+	skipped := false
+	for _, r := range all.Requests {
+		if len(shown) == 0 || r != shown[0] {
+			skipped = skipped || isListed(r) && !event.IsPing(r.Call)
+			continue
+		}
+		if skipped && len(lines) > 0 {
+			lines = append(lines, "…")
+		}
+		lines, shown, skipped = append(lines, requestLine(h, r, head)), shown[1:], false
+	}
+	writeAll(w, head+":", lines)
+}
+
+// requestLine names the receiver unless it is the usual one.
+func requestLine(h *history.History, r *course.Request, usual string) string {
+	rounded := func(at int64) string { return scenario.Span(clock.Duration(time.Duration(at).Round(time.Millisecond))) }
+	to, when := h.Scenario.Place(r.To), rounded(r.At)
+	if r.Late {
+		when = fmt.Sprintf("%s, sent at %s", rounded(r.Served.At), when)
+	}
+	return fmt.Sprintf("%s%s at %s: %s → %s%s%s", h.Scenario.Clients[r.Client].Name, clauseIf(to != usual, " to "+to), when,
+		r.Text, cmp.Or(r.Reply, "no reply"), clauseIf(r.Site != "", " ("+r.Where()+")"), clauseIf(r.Checked, " ← then the check failed"))
+}

@@ -1,0 +1,105 @@
+package judge_test
+
+import (
+	"io"
+	"net/http"
+	"testing"
+	"time"
+
+	"driftlock/internal/harness/judge"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+)
+
+// reportOf returns the report and the trace of one run.
+func reportOf(t *testing.T, sc sim.Scenario, w sim.Workload, options ...sim.Option) (report, trace result) {
+	t.Helper()
+	o := newJudge(t, w, options...).Judge(sc, judge.AsItIs).Final
+	return result{failed: o.Failed(), text: o.Report("here", nil)}, result{failed: o.Failed(), text: o.Trace()}
+}
+
+func TestLateWriteIsShownWhereItLands(t *testing.T) {
+	t.Parallel()
+	sc := service()
+	sc.Aimed = []scenario.Aimed{{Kind: scenario.LateRequest, On: "c1", Call: "SET", For: 2 * second}}
+	report, trace := reportOf(t, sc, func(p *sim.Process) {
+		rdb, ctx := simredis.Client(p, "A"), p.Context()
+		if p.Client() == "c1" {
+			rdb.Set(ctx, "title", "old", 0)
+			return
+		}
+		p.Sleep(time.Second)
+		rdb.Del(ctx, "nothing")
+		rdb.Set(ctx, "title", "new", 0)
+		for range 50 {
+			p.Sleep(100 * time.Millisecond)
+			rdb.Get(ctx, "idle")
+		}
+		if rdb.Get(ctx, "title").Val() != "new" {
+			p.Fatalf("undone")
+		}
+	})
+	report.fails(t, `Calls: c2 to A at 1\S*s: SET title new .* c1 to A at 2\S*s, sent at \S+: SET title old .*`+
+		` c2 to A at 6\S*s: GET title → "?old"? \S+ ← then the check failed`, "!idle", "!DEL")
+	trace.fails(t, `SET title new .* only now A serves what c1 has sent at \S+: SET title old .* GET title`)
+}
+
+func TestTraceKeepsTheRequestThatFailedTheCheck(t *testing.T) {
+	onMachines(t)
+	server := simtest.HTTPHost("api", func(*sim.Process) http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "welcome") })
+	})
+	get := func(path string) {
+		if res, err := http.Get("http://api" + path); err == nil {
+			res.Body.Close()
+		}
+	}
+	report, trace := reportOf(t, service(), first(func(p *sim.Process) {
+		for range 10 {
+			p.Sleep(time.Second)
+			get("/me")
+		}
+		p.Fatalf("the session has outlived its TTL")
+	}), server)
+	report.fails(t, `c1 to api at 10\S*s: GET /me → 200 OK \(request_list_test.go:\d+ from .*\) ← then the check`)
+	trace.fails(t, `\(8 more of these requests, with the same replies\) 10\.\d+ c1 to api: GET /me → 200 OK \S+ 10\.\d+ c1 FAILS`)
+}
+
+func TestTraceKeepsTheLastRequestBeforeALaterCheck(t *testing.T) {
+	t.Parallel()
+	_, trace := reportOf(t, service(), first(func(p *sim.Process) {
+		rdb, ctx := simredis.Client(p, "A"), p.Context()
+		rdb.SetNX(ctx, "k0", p.Name(), time.Minute) // in a run with a lock, few requests are kept for their rank
+		for range 10 {
+			rdb.Get(ctx, "k0")
+			p.Sleep(time.Second)
+		}
+		p.Fatalf("it is still there")
+	}))
+	trace.fails(t, `\(8 more of these requests, with the same replies\) 9\.\d+ c1 to A: GET k0 .* c1 FAILS`)
+}
+
+func TestCauseNamesTheCallerOfAHelper(t *testing.T) {
+	t.Parallel()
+	w := func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		incr := func() error { return rdb.Incr(p.Context(), "k").Err() }
+		if incr() != nil {
+			p.Fatalf("no")
+		}
+	}
+	sc := service()
+	sc.Aimed = []scenario.Aimed{{Kind: scenario.ErrorReply, On: "c1", Call: "INCR", For: 30 * second}}
+	j := newJudge(t, first(w))
+	o := j.Inspect(sc)
+	result{failed: o.Failed(), text: o.Report("here", j.Explain(o))}.
+		fails(t, `Cause: c1's INCR at request_list_test.go:\d+ from request_list_test.go:\d+ from helpers_test.go:\d+ got an error`)
+	call := o.History.Calls[0]
+	for _, line := range []string{call.Site, call.Site + call.Trip.Callers} {
+		if newJudge(t, first(w), simtest.Accept("no", line+" got an error")).Try(sc).Failed() {
+			t.Errorf("the cause is not accepted as %q", line)
+		}
+	}
+}

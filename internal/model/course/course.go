@@ -1,0 +1,194 @@
+// Package course tells the requests of a run in the order in which they took effect, and decides which of them matter:
+// those that a fault has touched, the writes, the reads on which those rest, and the one that has failed a check. The
+// report, the trace and the page all ask it.
+package course
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/trip"
+	"driftlock/sim/history"
+)
+
+// A Request is a Redis command, or a request to another client or a host.
+type Request struct {
+	*history.Call
+	To int // see scenario.Scenario.Place
+
+	Served, Returned trip.Instant // when it took effect, and when its reply reached the sender
+
+	Writes  bool
+	Struck  bool // by an aimed fault
+	Late    bool // it took effect long after it was sent, and was struck or overtaken
+	Last    bool // it is the last that the failing machine has seen
+	Checked bool // and the failure came at once
+
+	// Rank is 1 for what matters most, and 0 for a request that tells nothing. Requests that explain each other, such as a
+	// write and its COMMIT, have the same.
+	Rank int
+}
+
+// Sent returns when the request left.
+func (r *Request) Sent() trip.Instant { return trip.Instant{Step: r.Step, At: r.At} }
+
+// Effect returns when the request took effect or, if it never did, when it left.
+func (r *Request) Effect() trip.Instant { return cmp.Or(r.Served, r.Sent()) }
+
+// RepliesLate reports whether the reply has reached the sender long after the effect.
+func (r *Request) RepliesLate() bool { return time.Duration(r.Returned.At-r.Effect().At) > slow }
+
+// Where returns the line that has made the request, with its callers.
+func (r *Request) Where() string { return r.Site + r.Trip.Callers }
+
+// A Course is the requests of a run, in the order of their effects.
+type Course struct {
+	Requests []*Request
+
+	h       *history.History
+	byCall  map[*history.Call]*Request
+	failure failure
+}
+
+// A failure is where a run has failed. One that has not ends after its last event, on no machine.
+type failure struct {
+	trip.Instant
+	client int
+}
+
+// Of returns the course of a run. Blamed is the call that has violated an invariant, or nil.
+func Of(h *history.History, blamed *history.Call) *Course {
+	c := &Course{h: h, byCall: map[*history.Call]*Request{}}
+	for i := range h.Calls {
+		if call := &h.Calls[i]; event.IsMessage(call) {
+			r := &Request{Call: call, To: int(h.Event(call.Step).Node), Served: call.Trip.Served, Returned: call.Trip.Returned}
+			r.Writes = writes(h, r)
+			c.Requests, c.byCall[call] = append(c.Requests, r), r
+		}
+	}
+	if len(c.Requests) == 0 {
+		return c
+	}
+	c.failure = failureOf(h, blamed)
+	c.followCommands()
+	c.markStruck()
+	// Of two that end in one step, the one that has waited longer was waiting for the other.
+	slices.SortStableFunc(c.Requests, func(a, b *Request) int {
+		return cmp.Or(cmp.Compare(a.Effect().Step, b.Effect().Step), cmp.Compare(a.Effect().At, b.Effect().At), b.Step-a.Step)
+	})
+	c.markLate()
+	c.rank(blamed)
+	return c
+}
+
+// Request returns that of a call of the history, or nil.
+func (c *Course) Request(call *history.Call) *Request { return c.byCall[call] }
+
+// HasLock reports whether a run has asked for a lock, or has entered a critical section. So has any whose clients run
+// the steps of their scenario.
+func HasLock(h *history.History) bool {
+	isOfLock := func(e history.Event) bool {
+		return e.Kind == history.Wanted || e.Kind == history.Granted || e.Kind == history.Executed || e.Kind == history.Entered
+	}
+	return h.Scenario.Service == nil && len(h.Calls) == 0 || slices.ContainsFunc(h.All, isOfLock)
+}
+
+// writes takes the word of Redis or a store. Of an HTTP request it knows only the method, and whether it was refused.
+func writes(h *history.History, r *Request) bool {
+	if !r.ToPeer || event.IsToStore(h, r.Call) {
+		return r.Trip.Wrote
+	}
+	refused := len(r.Reply) > 0 && r.Reply[0] == '4'
+	return slices.Contains([]string{"POST", "PUT", "PATCH", "DELETE"}, r.Name) && r.Served.Happened() && !refused
+}
+
+func failureOf(h *history.History, blamed *history.Call) failure {
+	if blamed != nil {
+		return failure{trip.Instant{Step: blamed.Step, At: h.Event(blamed.Step).At}, blamed.Client}
+	}
+	if i := slices.IndexFunc(h.All, func(e history.Event) bool { return e.Kind == history.Failed }); i >= 0 {
+		return failure{trip.Instant{Step: i + 1, At: h.All[i].At}, int(h.All[i].Client)}
+	}
+	return failure{trip.Instant{Step: math.MaxInt, At: h.End}, -1}
+}
+
+// followCommands finds when Redis has answered each command, and when the answer has arrived. The requests must still be
+// in the order of their calls.
+func (c *Course) followCommands() {
+	open, rest := map[event.Message][]*Request{}, c.Requests
+	for i := range c.h.All {
+		e := &c.h.All[i]
+		message, now := event.MessageOf(e), trip.Instant{Step: i + 1, At: e.At}
+		sent := 0
+		for sent < len(rest) && rest[sent].Step == now.Step {
+			sent++
+		}
+		switch e.Kind {
+		case history.Sent:
+			open[message] = rest[:sent]
+		case history.Answered:
+			for _, r := range open[message] {
+				r.Served = cmp.Or(r.Served, now)
+			}
+		case history.Heard:
+			for _, r := range open[message] {
+				if r.Served.Happened() { // or else the connection was refused
+					r.Returned = now
+				}
+			}
+			delete(open, message)
+		}
+		rest = rest[sent:]
+	}
+}
+
+// markStruck needs the requests in the order of their calls.
+func (c *Course) markStruck() {
+	for _, s := range c.h.Strikes {
+		victim := fault.Aimed(s.Kind).Victim
+		isStruck := func(r *Request) bool {
+			machine := c.h.Scenario.Clients[r.Client].Name
+			if victim == fault.Receiver {
+				machine = c.h.Scenario.Place(r.To)
+			}
+			return machine == s.On && r.Name == s.Call && r.Key == s.Key
+		}
+		first, _ := slices.BinarySearchFunc(c.Requests, s.Step+1, func(r *Request, step int) int { return r.Step - step })
+		var struck *Request
+		if victim == fault.Commit { // the only fault that strikes after its call
+			struck = last(c.Requests[:first], isStruck)
+		} else if i := slices.IndexFunc(c.Requests[first:], isStruck); i >= 0 {
+			struck = c.Requests[first+i]
+		}
+		if struck != nil {
+			struck.Struck = true
+		}
+	}
+}
+
+// slow is more than ordinary latency makes a request wait.
+const slow = 250 * time.Millisecond
+
+func (c *Course) markLate() {
+	latestSent := 0 // of those that have taken effect
+	for _, r := range c.Requests {
+		if r.Served.Happened() {
+			r.Late = time.Duration(r.Served.At-r.At) > slow && (r.Struck || latestSent > r.Step)
+			latestSent = max(latestSent, r.Step)
+		}
+	}
+}
+
+// last returns the last request of some sort, or nil.
+func last(requests []*Request, is func(*Request) bool) *Request {
+	for _, r := range slices.Backward(requests) {
+		if is(r) {
+			return r
+		}
+	}
+	return nil
+}
