@@ -27,16 +27,16 @@ var table = []struct {
 	report string
 }{
 	{"TestRedsyncExtends", false,
-		`stale-write .* Cause: c\d was paused for \S+ before the reply to its EVAL\w* at \S+ (Try|Rerun):`},
+		`stale-write .* Cause: c\d was paused for \S+ before the reply to its EVAL\w* at \S+( from \S+)* (Try|Rerun):`},
 	{"TestRedsyncExtends", true, ""},
-	{"TestWorkDoesEachJob", false, `no-recovery .* Cause: c\d crashed after its \w+ at \S+ Redis: .*inprogress`},
+	{"TestWorkDoesEachJob", false, `no-recovery .* Cause: c\d crashed after its \w+ at \S+( from \S+)* Redis: .*inprogress`},
 	{"TestWorkSurvivesCrashes", false, `no-recovery .* Cause: c\d crashed .* Redis: .*inprogress`},
 	{"TestWorkSurvivesCrashes", true, ""},
 	{"TestWorkStops", false, `stuck-shutdown .* Cause: c\d was shut down at \S+( and started again \S+ later)? Redis:`},
 	{"TestWorkStops", true, ""},
-	{"TestWorkDoesEachJob", true, `no-recovery .* Cause: the reply to c\d's EVAL\w* at work/worker.go:\d+ got lost Redis:`},
+	{"TestWorkDoesEachJob", true, `no-recovery .* Cause: the reply to c\d's EVAL\w* at work/worker.go:\d+( from \S+)* got lost Redis:`},
 	{"TestAsynqDoesEachTask", true, ""},
-	{"TestCacheEntriesExpire", false, `served at the age of .* Cause: the clock of c\d went back.* Prevent: Skew`},
+	{"TestCacheEntriesExpire", false, `served at the age of .* Cause: the clock of c\d went back.* Try: make the code tolerate wall clocks`},
 }
 
 // TestTable searches with the default budget. Each bug must be found with five seeds.

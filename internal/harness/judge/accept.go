@@ -134,7 +134,8 @@ func (j *Judge) hasCause(o *Outcome, known rules.Accepted) bool {
 		return len(known.Cause) == 0
 	}
 	if o.cause == "" {
-		o.cause = j.causes(&patience{Context: context.Background()}, o, *cmp.Or(j.space, new(space.Space))).Cause()
+		why, _ := j.causes(&patience{Context: context.Background()}, o, *cmp.Or(j.space, new(space.Space)))
+		o.cause = why.Cause()
 	}
 	short := callers.ReplaceAllString(o.cause, "")
 	return !slices.ContainsFunc(known.Cause, func(part string) bool {

@@ -25,13 +25,17 @@ func (j *Judge) explain(p *patience, o *Outcome, sp space.Space) *explain.Explan
 	if !o.Shrinkable() {
 		return nil
 	}
-	why := j.causes(p, o, sp)
+	why, failing := j.causes(p, o, sp)
 	if o.Violation == nil || j.code && !o.ofTheLock() {
+		aboutSkew := ""
 		if o.Failure != Exited {
-			why.Prevention = j.setters(p, o)
+			why.Prevention = j.setters(p, o, failing)
+			aboutSkew = j.skewAdvice(p, o, failing)
 		}
-		if text := cmp.Or(j.marginAdvice(o), deadlineAdvice(o), advice(o, len(why.Causes) > 0)); text != "" {
-			why.Advice = []string{text}
+		for _, text := range []string{cmp.Or(j.marginAdvice(o), deadlineAdvice(o), advice(o, len(why.Causes) > 0)), aboutSkew} {
+			if text != "" {
+				why.Advice = append(why.Advice, text)
+			}
 		}
 	}
 	p.confess(why)
@@ -50,7 +54,8 @@ func (j *Judge) marginAdvice(o *Outcome) string {
 }
 
 // causes finds what a failure needs. For one of a lock, it also finds the settings of the lock that prevent it.
-func (j *Judge) causes(p *patience, o *Outcome, sp space.Space) *explain.Explanation {
+// Failing are the experiments that have failed in the same way.
+func (j *Judge) causes(p *patience, o *Outcome, sp space.Space) (why *explain.Explanation, failing []scenario.Scenario) {
 	defer func(was bool) { j.explaining = was }(j.explaining)
 	j.explaining = true
 	sc := o.located()
@@ -58,14 +63,15 @@ func (j *Judge) causes(p *patience, o *Outcome, sp space.Space) *explain.Explana
 		if !p.allows(rulingOut) { // so it stays among the causes
 			return 0, false
 		}
-		switch again := j.Try(sc); {
-		case !o.Like(again):
+		again := j.Try(sc)
+		if !o.Like(again) {
 			return 0, false
-		case o.Violation != nil:
-			return explain.Recurrence(*o.Violation, again.Blamed)
-		default:
-			return again.at(), true
 		}
+		failing = append(failing, sc)
+		if o.Violation != nil {
+			return explain.Recurrence(*o.Violation, again.Blamed)
+		}
+		return again.at(), true
 	}}
 	if o.Violation != nil && (!j.code || o.ofTheLock()) {
 		holds := func(sc scenario.Scenario) bool {
@@ -75,14 +81,18 @@ func (j *Judge) causes(p *patience, o *Outcome, sp space.Space) *explain.Explana
 			other := j.Try(sc)
 			return !other.Failed() && len(other.Verdict.Leases) > 0
 		}
-		why := experiment.Explain(sc, explain.IsBug(sc, o.Blamed, *o.Violation), holds)
+		why = experiment.Explain(sc, explain.IsBug(sc, o.Blamed, *o.Violation), holds)
 		if p.lacked[preventing] {
 			why.Prevention = nil
 		}
-		return why
+		return why, failing
 	}
 	experiment.Inside = func(changed scenario.Scenario) bool { return space.Contains(sp, changed, sc) }
-	return experiment.Work(sc, false)
+	why = experiment.Work(sc, false)
+	if o.Failure != Exited {
+		j.blameWallClocks(p, o, why)
+	}
+	return why, failing
 }
 
 // located returns the scenario of a run, in which each aimed fault names the call and the line that it has struck.

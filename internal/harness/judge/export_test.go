@@ -1,3 +1,6 @@
 package judge
 
-var MarginError = (*Coverage).marginError
+var (
+	MarginError = (*Coverage).marginError
+	Forgets     = forgets
+)

@@ -56,7 +56,7 @@ func TestPreventNamesDurable(t *testing.T) {
 	check(t, sim.Service().Durable(), 30, keeps).passes(t)
 }
 
-func TestPreventNamesTheLargestSkew(t *testing.T) {
+func TestSmallerSkewIsNoPrevention(t *testing.T) {
 	machines.Need(t)
 	tolerates := func(p *sim.Process) {
 		first := p.Shared("first", func() any { return time.Now().Round(0).Add(-p.TrueTime()) }).(time.Time)
@@ -65,7 +65,7 @@ func TestPreventNamesTheLargestSkew(t *testing.T) {
 		}
 	}
 	check(t, sim.Service().Skew(time.Hour), 0, tolerates).fails(t, "With:", `Line: first_failure_test.go:\d+`,
-		`Prevent: Skew\((5\*time.Minute|29\d\*time.Second)\)`)
+		`Try: make the code tolerate wall clocks .* Skew\((5\*time.Minute|29\d\*time.Second)\), but that only hides`, "!Prevent")
 	check(t, sim.Service().Skew(5*time.Minute), 50, tolerates, simtest.Control(false)).passes(t, "wall clocks up to 5m apart")
 }
 
@@ -174,5 +174,5 @@ func TestPreventDoesNotAdviseClocksThatNobodyHas(t *testing.T) {
 				before = now
 			}
 		}
-	}).fails(t, "Prevent: only Skew.0., which no real clocks keep")
+	}).fails(t, "Try: .* only with Skew.0., which no real clocks keep", "!Prevent")
 }

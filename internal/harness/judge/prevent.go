@@ -15,23 +15,51 @@ import (
 // An assumption returns a setter with what it states, or "". Vanishes runs a changed scenario.
 type assumption func(o *Outcome, vanishes func(scenario.Scenario) bool) string
 
-// setters returns those under which a failure vanishes, each with the assumption that it states.
-func (j *Judge) setters(p *patience, o *Outcome) (found []string) {
-	vanishes := func(sc scenario.Scenario) bool {
-		return sc.Check() == nil && p.allows(preventing) && !j.Try(sc).Failed()
-	}
-	largestSkew := func(o *Outcome, vanishes func(scenario.Scenario) bool) string { return j.largestSkew(p, o, vanishes) }
-	for _, try := range []assumption{durable, j.largestDrift, largestSkew, awake, longerGrace, longerRecovery} {
-		if setter := try(o, vanishes); setter != "" && !p.lacked[preventing] { // a bisection that was cut short shows nothing
+// setters returns those under which a failure vanishes, each with the assumption that it states. Failing are other
+// scenarios with that failure. If one of them meets an assumption already, its setter only helps by a shift in timing.
+func (j *Judge) setters(p *patience, o *Outcome, failing []scenario.Scenario) (found []string) {
+	for _, a := range []struct {
+		try      assumption
+		violates func(scenario.Scenario) bool // nil: any scenario may
+	}{{durable, forgets}, {j.largestDrift, drifts}, {awake, suspends}, {longerGrace, nil}, {longerRecovery, nil}} {
+		if a.violates != nil && !allHave(failing, a.violates) {
+			continue
+		}
+		setter := a.try(o, func(sc scenario.Scenario) bool { return j.vanishes(p, sc) })
+		if setter != "" && !p.lacked[preventing] { // a bisection that was cut short shows nothing
 			found = append(found, setter)
 		}
 	}
 	return found
 }
 
+// vanishes reports whether a changed scenario is legal and passes.
+func (j *Judge) vanishes(p *patience, sc scenario.Scenario) bool {
+	return sc.Check() == nil && p.allows(preventing) && !j.Try(sc).Failed()
+}
+
+func allHave(scenarios []scenario.Scenario, has func(scenario.Scenario) bool) bool {
+	return !slices.ContainsFunc(scenarios, func(sc scenario.Scenario) bool { return !has(sc) })
+}
+
 func durable(o *Outcome, vanishes func(scenario.Scenario) bool) string {
-	sc, forgets := o.Scenario.Clone(), false
-	isHost := func(name string) bool { return slices.Contains(sc.Hosts(), name) }
+	sc, changed := withDurableServers(o.Scenario)
+	return clauseIf(changed && vanishes(sc), "Durable() on the space, if your servers never lose data")
+}
+
+// forgets reports whether a server loses data in a scenario.
+func forgets(sc scenario.Scenario) bool {
+	_, changed := withDurableServers(sc)
+	return changed
+}
+
+// withDurableServers returns a scenario without its losses of data, and whether it had any. A store has none: it keeps
+// what it has committed, also when it crashes.
+func withDurableServers(original scenario.Scenario) (sc scenario.Scenario, forgets bool) {
+	sc = original.Clone()
+	isHost := func(name string) bool {
+		return slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return c.Name == name && c.Host && c.Store == "" })
+	}
 	var kept []scenario.Fault
 	for _, f := range sc.Faults {
 		n := slices.IndexFunc(sc.Nodes, func(n scenario.Node) bool { return n.Name == f.On })
@@ -48,18 +76,21 @@ func durable(o *Outcome, vanishes func(scenario.Scenario) bool) string {
 	}
 	sc.Faults = kept
 	sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Kind == scenario.CrashAfter && isHost(a.On) })
-	forgets = forgets || len(sc.Aimed) < len(o.Scenario.Aimed)
-	return clauseIf(forgets && vanishes(sc), "Durable() on the space, if your servers never lose data")
+	return sc, forgets || len(sc.Aimed) < len(original.Aimed)
+}
+
+func suspends(sc scenario.Scenario) bool {
+	return slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind == fault.Suspend })
 }
 
 func awake(o *Outcome, vanishes func(scenario.Scenario) bool) string {
-	sc, suspends := o.Scenario.Clone(), false
+	sc := o.Scenario.Clone()
 	for i := range sc.Faults {
 		if f := &sc.Faults[i]; f.Kind == fault.Suspend {
-			f.Kind, suspends = fault.Pause, true // which is the same, but for the monotonic clock
+			f.Kind = fault.Pause // which is the same, but for the monotonic clock
 		}
 	}
-	return clauseIf(suspends && vanishes(sc), `Without("suspend") on the space, if your machines never sleep`)
+	return clauseIf(suspends(o.Scenario) && vanishes(sc), `Without("suspend") on the space, if your machines never sleep`)
 }
 
 func longerGrace(o *Outcome, vanishes func(scenario.Scenario) bool) string {

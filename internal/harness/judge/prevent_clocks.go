@@ -15,8 +15,27 @@ import (
 
 // This file finds how good clocks must be so that a failure vanishes.
 
+// skewAdvice is for a failure that needs wrong wall clocks, and otherwise "". A smaller Skew is no prevention, because
+// code may pass with it just because its events lie that far apart in this test. Failing is as for setters.
+func (j *Judge) skewAdvice(p *patience, o *Outcome, failing []scenario.Scenario) string {
+	const cure = "make the code tolerate wall clocks that differ and step. "
+	if !allHave(failing, isSkewed) {
+		return ""
+	}
+	most, found := j.largestSkew(p, o)
+	switch {
+	case !found || p.lacked[preventing]: // a bisection that was cut short shows nothing
+		return ""
+	case most == 0:
+		return cure + "This scenario passes only with Skew(0), which no real clocks keep"
+	}
+	return cure + fmt.Sprintf("This scenario passes with Skew(%s), but that only hides the failure unless your clocks "+
+		"stay that close", literal(most))
+}
+
 // largestSkew scales all offsets, steps and stops of wall clocks, and bisects for the largest with which the run passes.
-func (j *Judge) largestSkew(p *patience, o *Outcome, vanishes func(scenario.Scenario) bool) string {
+func (j *Judge) largestSkew(p *patience, o *Outcome) (most clock.Duration, found bool) {
+	vanishes := func(sc scenario.Scenario) bool { return j.vanishes(p, sc) }
 	whole := skew.Of(new(withinDrift(o.Scenario, 0)))
 	scaled := func(to clock.Duration) scenario.Scenario {
 		scale := func(d *clock.Duration) {
@@ -46,7 +65,7 @@ func (j *Judge) largestSkew(p *patience, o *Outcome, vanishes func(scenario.Scen
 		return sc
 	}
 	if whole == 0 || !vanishes(scaled(0)) {
-		return ""
+		return 0, false
 	}
 	low, high := clock.Duration(0), whole
 	for high-low > max(low/50, clock.Duration(time.Millisecond)) {
@@ -59,11 +78,11 @@ func (j *Judge) largestSkew(p *patience, o *Outcome, vanishes func(scenario.Scen
 	if round := roundDown(high); round > low && vanishes(scaled(round)) {
 		low = round
 	}
-	if low = roundDown(j.withinMargin(p, low)); low == 0 {
-		return "only Skew(0), which no real clocks keep. Make the code tolerate wall clocks that differ and step"
-	}
-	return fmt.Sprintf("Skew(%s) on the space, if your clocks stay that close; other scenarios may fail with less", literal(low))
+	return roundDown(j.withinMargin(p, low)), true
 }
+
+// isSkewed reports whether a wall clock is off, steps or stops in a scenario.
+func isSkewed(sc scenario.Scenario) bool { return skew.Of(new(withinDrift(sc, 0))) > 0 }
 
 // withinMargin lowers a skew that saves one scenario to what the edge of the code's lease tolerates.
 func (j *Judge) withinMargin(p *patience, most clock.Duration) clock.Duration {
@@ -119,4 +138,6 @@ func withinDrift(sc scenario.Scenario, bound clock.Drift) scenario.Scenario {
 }
 
 // drifts reports whether a clock runs fast or slow in the run.
-func (o *Outcome) drifts() bool { return scenario.ClockBound{}.Including(&o.Scenario).DriftPPM > 0 }
+func (o *Outcome) drifts() bool { return drifts(o.Scenario) }
+
+func drifts(sc scenario.Scenario) bool { return scenario.ClockBound{}.Including(&sc).DriftPPM > 0 }
