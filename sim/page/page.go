@@ -1,5 +1,6 @@
 // Package page writes a run as one page for the browser. The page loads nothing and works from disk. It has
-// the verdict, a chart of leases, clocks, keys and messages, and the trace.
+// the verdict, a chart of leases, clocks, keys and messages, and the trace. A run without a lock has a sequence diagram
+// instead.
 //
 // It is a part of the simulator, which tests don't need to import.
 package page
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"sync"
 
+	"driftlock/internal/model/course"
 	"driftlock/internal/model/event"
 	"driftlock/internal/web"
 	"driftlock/sim/explain"
@@ -35,6 +37,10 @@ var files embed.FS
 var (
 	runLayout  = layoutWith("run.html", "run.css", "run.js")
 	playLayout = layoutWith("play.html", "play.css", "controls.js", "play.js")
+
+	sequenceLayout = sync.OnceValue(func() *web.Layout {
+		return web.NewLayout(files, "parts.html", "sequence.html", "sequence.css", "sequence.js")
+	})
 )
 
 func layoutWith(names ...string) func() *web.Layout {
@@ -63,6 +69,7 @@ type body struct {
 	Omitted           []string
 	Scenario          string
 	Hash              history.Hash
+	Diagram           diagram // of a run without a lock
 }
 
 // HTML writes the page of a run. It stays under 5 MB: of a long run it has what is nearest to the violation,
@@ -75,8 +82,13 @@ func HTML(w io.Writer, h *history.History, v verdict.Verdict, o Options) error {
 		page.Title, page.Served = "Break Redlock", true
 	}
 	subject := subjectOf(h, v, o.Failure != "")
+	draw := func() { page.Data, page.Body.Omitted = chartOf(h, v, subject, events) }
+	if !o.Play && !course.HasLock(h) {
+		layout = sequenceLayout
+		draw = func() { page.Body.Diagram, page.Body.Omitted = sequenceOf(h, v, o.Failure, events/4) }
+	}
 	for ; ; events /= 2 {
-		page.Data, page.Body.Omitted = chartOf(h, v, subject, events)
+		draw()
 		var text bytes.Buffer
 		if err := page.Write(&text, layout()); err != nil {
 			return err
@@ -107,6 +119,8 @@ func bodyOf(h *history.History, v verdict.Verdict, o Options) body {
 		b.Badge, b.Status, b.Headline = "failed", "violated", clip(o.Failure)
 	case !v.OK():
 		b.Badge, b.Status = v.Worst().Invariant.String(), "violated"
+	case !course.HasLock(h):
+		b.Badge, b.Status, b.Headline = "passed", "held", "No check has failed in this run."
 	case len(v.Leases) == 0:
 		b.Badge = "shows nothing"
 	default:

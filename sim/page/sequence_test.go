@@ -1,0 +1,115 @@
+package page_test
+
+import (
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/testkit/webtest"
+	"driftlock/sim"
+	"driftlock/sim/page"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+)
+
+const hostile = "<img/src=x/onerror=alert(1)>"
+
+// renamePage returns the page of a run in which c2 polls so often after its write. A write of c1 may land after that one.
+func renamePage(t *testing.T, polls int, late time.Duration) string {
+	t.Helper()
+	sc := scenario.Plain(2, 1)
+	sc.Until, sc.Service = clock.Duration(time.Hour), &scenario.Service{Recovery: clock.Duration(time.Minute), Shutdown: 1e9}
+	if late > 0 {
+		sc.Aimed = []scenario.Aimed{{Kind: scenario.LateRequest, On: "c1", Call: "SET", For: clock.Duration(late)}}
+	}
+	j := judge.New(t, func(p *sim.Process) {
+		rdb, ctx := simredis.Client(p, "A"), p.Context()
+		if p.Client() == "c1" {
+			rdb.Set(ctx, "title", hostile, 0)
+			return
+		}
+		p.Sleep(time.Second)
+		rdb.Set(ctx, "title", "new", 0)
+		for range polls {
+			p.Sleep(100 * time.Millisecond)
+			rdb.Get(ctx, "idle")
+		}
+		if title := rdb.Get(ctx, "title").Val(); title != "new" {
+			p.Fatalf("the title is %s", title)
+		}
+	}, simtest.InBubble(t))
+	defer j.Close()
+	o := j.Inspect(sc)
+	var b strings.Builder
+	if err := page.HTML(&b, o.History, o.Blamed, o.Page("rename", "", nil)); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+var (
+	folded  = regexp.MustCompile(`(?s)<details><summary>(.*?) ·.*?</details>`)
+	part    = regexp.MustCompile(`(?s)\[.*?\]|<div class="row ([^"]*)">.*?<span class="text">(\S+ \S+)`)
+	symbols = regexp.MustCompile(`<span><i class="(\w+)">`)
+)
+
+// outline returns the folds of a page, the classes and first words of the other rows, and the legend.
+func outline(text string) (rows, legend string) {
+	_, diagram, _ := strings.Cut(text, `class="row heads"`)
+	diagram, _, _ = strings.Cut(diagram, "</section>")
+	for _, m := range part.FindAllStringSubmatch(folded.ReplaceAllString(diagram, "[$1]"), -1) {
+		if m[1] != "" {
+			words, _, _ := strings.Cut(m[2], "<")
+			m[0] = strings.Join(strings.Fields(m[1]), " ") + ": " + words
+		}
+		rows += m[0] + "\n"
+	}
+	for _, m := range symbols.FindAllStringSubmatch(text, -1) {
+		legend += " " + m[1]
+	}
+	return rows, legend
+}
+
+func TestRunWithoutLockIsASequenceDiagram(t *testing.T) {
+	t.Parallel()
+	text := renamePage(t, 50, 2*time.Second)
+	rows, legend := outline(text)
+	const want = `note fault: c1&#39;s SET
+departure fault: SET title
+round-trip write: SET title
+[9 requests, no write]
+round-trip fault write: SET title
+[41 requests, no write]
+round-trip failure: GET title
+note failure: c2 FAILS:
+`
+	if rows != want || legend != " request reply write departure fault failure" {
+		t.Errorf("the legend is%s, and the rows are\n%s", legend, rows)
+	}
+	if strings.Contains(text, "<img") || !strings.Contains(text, "&lt;img/src") || strings.Contains(text, "servers keep rivals out") {
+		t.Error("the page has a request as markup or not at all, or has the legend of a lock")
+	}
+	text = renamePage(t, 5, 0)
+	if _, legend := outline(text); legend != " request reply write" || !strings.Contains(text, ">passed<") {
+		t.Errorf("a run without faults has the legend%s, or has not passed", legend)
+	}
+}
+
+func TestLongSequenceKeepsWhatMatters(t *testing.T) {
+	t.Parallel()
+	text := renamePage(t, 10_000, 2*time.Second)
+	rows, _ := outline(text)
+	if len(text) > 2_500_000 || !strings.Contains(text, "rows are left out") || !strings.Contains(rows, "fault write: SET title\n[9991 requests") {
+		t.Errorf("the page has %d bytes, and the rows\n%s", len(text), rows)
+	}
+}
+
+func TestSequenceInBrowser(t *testing.T) {
+	t.Parallel()
+	webtest.Run(t, func() http.Handler { return webtest.Pages{"/": renamePage(t, 50, 2*time.Second)} }, "testdata/sequence.test.js")
+}

@@ -1,0 +1,23 @@
+/** @import { Open } from '../../../internal/testkit/webtest/harness.js' */
+
+/** @param {Open} open */
+export default async function (open) {
+  for (const width of [1280, 400]) {
+    const page = await open('/', width);
+    const middles = page.all('.heads .lanes div').map((head) => {
+      const { left, right } = head.getBoundingClientRect();
+      return (left + right) / 2;
+    });
+    const arrow = page.box('.round-trip.failure .arrow');
+    page.check(Math.abs(arrow.left - middles[1]) < 2 && Math.abs(arrow.right - middles[2]) < 2, 'c2 points at A');
+    page.check((page.box('.failure p').left >= arrow.right) === (width > 700), 'the text is beside its arrow');
+    page.check(page.all('img').length === 0, 'no request is markup');
+
+    page.click('#unfold');
+    page.check(page.all('#sequence details[open]').length === 2, 'both folds open');
+    page.checkDrawing();
+    for (let i = 0; i < 5; i++) page.press('body', 'n');
+    const [chosen, frame] = [page.box('.chosen.failure'), page.box('#sequence')];
+    page.check(frame.top < chosen.top && chosen.bottom <= frame.bottom, 'the fifth mark is the failure, and in sight');
+  }
+}
