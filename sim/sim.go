@@ -42,6 +42,7 @@ type Space = space.Space
 //	p.Resource(name).Write(ctx)  a write that the lock must protect; Read before it finds lost updates
 //	p.Eventually(what, check)    what must hold in the end, after the faults
 //	defer p.Critical(name)()     work that must not overlap, under any lock
+//	p.Reached(what)              it has happened, as it must in some run: see simtest.Sometimes
 //	p.Fatalf(…), p.Logf(…)       fail the run; add a line to its trace
 //	p.Rand(label, n)             a number below n that repeats with the scenario
 //	p.Shared(name, make)         a value that all machines of one run share

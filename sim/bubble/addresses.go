@@ -2,6 +2,7 @@ package bubble
 
 import (
 	"context"
+	"driftlock/internal/model/alias"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/serving"
@@ -69,6 +70,9 @@ func (p process) unknown() string {
 func (p process) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	host, askedPort, _ := net.SplitHostPort(address)
 	host, askedPort = p.followAlias(host, askedPort)
+	if host == string(alias.AnyClient) {
+		host = p.balance(askedPort)
+	}
 	n := p.server(host)
 	if isTCP := network == "tcp" || network == "tcp4"; isTCP && n >= 0 && askedPort == strconv.Itoa(endpoint.Port) {
 		return Dialer(p.p, p.p.Nodes()[n])(ctx, network, address)

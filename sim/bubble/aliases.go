@@ -57,12 +57,18 @@ func (p process) followAlias(host, port string) (_, _ string) {
 		if p.server(machine) >= 0 && only != "" {
 			target = cmp.Or(target, strconv.Itoa(endpoint.Port))
 		}
-		if to, _ := p.peer(machine); to < 0 && p.server(machine) < 0 {
+		if to, _ := p.peer(machine); to < 0 && p.server(machine) < 0 && a.Target != alias.AnyClient {
 			p.d.w.Rules().Misused(fmt.Sprintf("simtest.Addresses: there is no machine %q; %s", machine, p.unknown()))
 		}
 		return machine, cmp.Or(target, port)
 	}
 	return host, port
+}
+
+// balance returns the client that gets the caller's next connection to a load balancer.
+func (p process) balance(port string) (client string) {
+	number, _ := net.LookupPort("tcp", port) // Dial refuses a wrong one
+	return p.d.w.Scenario.Clients[p.acquirePeers().Balance(p.client, number)].Name
 }
 
 // ownAddress returns where the caller listens if it asks for an address, which may be an alias of its machine.

@@ -16,8 +16,18 @@ import (
 // awaitProcesses gives the processes a minute to shut down, before Cleanup closes what they use.
 func (d *machineDriver) awaitProcesses() {
 	end := queue.Event{At: d.Now() + int64(time.Minute)}
-	for !d.returned() && !d.Until(end) {
+	for (!d.returned() || d.hasBusyUser()) && !d.Until(end) {
 	}
+}
+
+// hasBusyUser reports whether a user may still get a response, which a function given to Cleanup should know of.
+func (d *machineDriver) hasBusyUser() bool {
+	for i, working := range d.fleet.working {
+		if d.w.Clients[i].Conf.User && working.Load() > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // cleanUp starts cleanUp, and lets crashed machines run only when it has ended or waits. So a

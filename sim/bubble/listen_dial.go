@@ -69,6 +69,7 @@ func (p process) Listen(at *net.TCPAddr) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.d.w.Rules().Notes.AddListener(p.client.ID)
 	l := p.newSocket(kernel)
 	n.listeners = append(n.listeners, l)
 	return l, nil

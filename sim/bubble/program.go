@@ -49,9 +49,9 @@ func (d *machineDriver) Reserve() (release func()) {
 	}
 }
 
-// newProgram gives a store no variables, because it runs none of the test's code.
+// newProgram gives a store and a user no variables, because they are not the application, and must not run its init.
 func (d *machineDriver) newProgram(c *cluster.Client) *program {
-	if d.variables == nil || c.Conf.Store != "" {
+	if d.variables == nil || c.Conf.Store != "" || c.Conf.User {
 		return &program{}
 	}
 	return &program{variables: d.fleet.NewVariables()}

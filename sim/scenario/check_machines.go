@@ -21,6 +21,9 @@ func (c *checker) machines() {
 		if cl.Store != "" && (!cl.Host || len(cl.Store) > maxName) {
 			c.problem("store", "%.40q: only a host has one, with a name of at most %d bytes", cl.Store, maxName)
 		}
+		if cl.User && (!cl.Host || cl.Store != "") {
+			c.problem("user", `only a host without a store can be one: set "host" too`)
+		}
 		if cl.Host && len(cl.Steps) > 0 {
 			c.problem("steps", "a host has none: the test gives it a program")
 		}

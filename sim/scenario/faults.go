@@ -49,6 +49,8 @@ func (c *checker) faults() {
 		client := slices.IndexFunc(c.Clients, func(cl Client) bool { return cl.Name == f.On })
 		server := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.Name == f.On && n.Alias == "" })
 		switch {
+		case client >= 0 && c.Clients[client].User && f.Kind != fault.Reset:
+			c.problem("kind", "%.40q: %s is a user, whose only fault is a reset of its connections", f.Kind, f.On)
 		case client >= 0:
 			c.fault(f, fault.OnClients, c.Clients[client].Clock, "")
 		case server >= 0:

@@ -114,7 +114,7 @@ func TestParseBad(t *testing.T) {
 		{`"seed": 7`, `"seed": 7, "seed": 8`, `seed: line 4: duplicate object member name`},
 		{`"version": 1,`, ``, `version: missing`},
 		{`"version": 1,`, `"version": 2, "new": {},`, `version: 2: this program reads version 1`},
-		{`"clock": {"rate": "-200ppm"}`, `"clcok": {"rate": "-200ppm"}`, `clients[0].clcok: no such field (did you mean "clock"?); allowed are name, host, store, clock, lives, start, repeat, steps`},
+		{`"clock": {"rate": "-200ppm"}`, `"clcok": {"rate": "-200ppm"}`, `clients[0].clcok: no such field (did you mean "clock"?); allowed are name, host, store, user, clock, lives, start, repeat, steps`},
 		{`"expiry"`, `"expires"`, `nodes[0].expires: no such field (did you mean "expiry"?); allowed are name, alias, clock, expiry, persistence, quarantine, quarantine_on`},
 		{`"until": "30s"`, `"until": "30"`, `until: missing unit in duration "30"`},
 		{`"until": "30s"`, `"until": 30`, `until: missing unit in duration "30"`},

@@ -102,6 +102,7 @@ type Client struct {
 	Name         string         `json:"name"`
 	Host         bool           `json:"host,omitzero"`  // see simtest.Host
 	Store        string         `json:"store,omitzero"` // the database that a host runs, such as "PostgreSQL 15"
+	User         bool           `json:"user,omitzero"`  // a host that only makes requests: see simtest.Users
 	Clock        Clock          `json:"clock,omitzero"`
 	ProgramClock ClockKind      `json:"lives,omitzero"`  // the clock that its program uses; "lives" in files
 	Start        clock.Duration `json:"start,omitzero"`  // when its program starts
@@ -276,12 +277,17 @@ func (s *Scenario) Server(i int) int {
 
 // Size returns a summary such as "3 servers, 2 clients, 1 fault".
 func (s *Scenario) Size() (text string) {
-	hosts := len(s.Hosts())
+	hosts, users := len(s.Hosts()), 0
+	for _, c := range s.Clients {
+		if c.User {
+			users++
+		}
+	}
 	for _, part := range []struct {
 		n    int
 		what string
 	}{
-		{len(s.Nodes), "server"}, {len(s.Clients) - hosts, "client"}, {hosts, "host"},
+		{len(s.Nodes), "server"}, {len(s.Clients) - hosts, "client"}, {hosts - users, "host"}, {users, "user"},
 		{len(s.Faults) + len(s.Aimed), "fault"}, {len(s.Network.Cuts), "cut"}, {len(s.Network.Rules), "rule"},
 	} {
 		if part.n > 0 {

@@ -50,3 +50,7 @@ func (c *checker) service() {
 func (s *Scenario) isClient(name string) bool {
 	return slices.ContainsFunc(s.Clients, func(c Client) bool { return c.Name == name })
 }
+
+func (s *Scenario) isUser(name string) bool {
+	return slices.ContainsFunc(s.Clients, func(c Client) bool { return c.Name == name && c.User })
+}

@@ -37,15 +37,7 @@ func Host(t *testing.T, name string, migrate func(dsn string) error) sim.Option 
 		t.Fatal(err)
 	}
 	t.Cleanup(server.Stop)
-	return both(simtest.Host(name, server.Serve), world.WithRules(func(r *rules.Rules) { r.AddStore(name, server) }))
-}
-
-// both is generic because the argument of an option has an unexported type.
-func both[Option ~func(T), T any](first, second Option) Option {
-	return func(options T) {
-		first(options)
-		second(options)
-	}
+	return rules.All(simtest.Host(name, server.Serve), world.WithRules(func(r *rules.Rules) { r.AddStore(name, server) }))
 }
 
 // SQL returns a migration for [Host] that executes some scripts, each in one transaction.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/job"
@@ -37,7 +38,8 @@ import (
 //
 //	DRIFTLOCK_SCENARIO=testdata/driftlock/TestMyWorker.json go test -run '^TestMyWorker$' example.com/worker
 //
-// With the flag -driftlock.html=FILE it also draws the run, as a page for the browser.
+// With the flag -driftlock.html=FILE it also draws the run, as a page for the browser. With -driftlock.calm it makes no
+// search, and shows the run without faults in the same way.
 //
 // Check tries 1,000 random scenarios, or as many as it can in three seconds, but at least 20. In sim.Service it makes all
 // aimed runs and tries at least 100, except with -short. It logs what they covered, and fails if they showed nothing.
@@ -71,6 +73,10 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 	how, err := readSearchFlags()
 	if err != nil {
 		t.Fatal(err)
+	}
+	if how.calm {
+		c.showCalm()
+		return
 	}
 	if ownOrder != nil {
 		c.workForParent(how)
@@ -155,6 +161,17 @@ func (c *check) trySaved(file string) *judge.Outcome {
 		return o
 	}
 	return nil
+}
+
+// showCalm prints the trace of the run without faults, and draws it.
+func (c *check) showCalm() {
+	c.t.Helper()
+	o := c.search.Calm()
+	shown := o.Trace() + "\n" + c.picture(o, cmdline.TestNamed(c.t.Name()).Command("-"+calmSetting.name), nil)
+	if o.Failed() {
+		c.t.Fatal(o.Report("in the run without faults", nil) + "\n" + shown)
+	}
+	announce(c.t, "no search was made, because of -"+calmSetting.name+". This is the run without faults:\n\n"+shown)
 }
 
 func (c *check) budget() budget {

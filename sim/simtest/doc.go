@@ -17,9 +17,9 @@
 //
 // # Options
 //
-//   - To demand more: [MinMargin], [ForCorrectness], [LockKeys].
+//   - To demand more: [MinMargin], [ForCorrectness], [LockKeys], [Sometimes].
 //   - To accept something: [Accept], [AllowErrors], [AllowCommands], [Control].
-//   - To add machines: [Host], [HTTPHost], and [driftlock/sim/simpg.Host] for PostgreSQL.
+//   - To add machines: [Users], [LoadBalancer], [Host], [HTTPHost], and [driftlock/sim/simpg.Host] for PostgreSQL.
 //   - To run an application as it is: [OwnVariables], [Env] and [Addresses], with [Main] as the workload.
 //
 // The last two groups need "go tool replay test". Without OwnVariables, the machines share package variables.

@@ -1,6 +1,8 @@
 package simtest
 
 import (
+	"errors"
+	"slices"
 	"time"
 
 	"driftlock/internal/model/rules"
@@ -69,6 +71,23 @@ func MinMargin(d time.Duration) sim.Option {
 	return world.WithRules(func(r *rules.Rules) { r.MinMargin = &d })
 }
 
+// Sometimes names what must happen in some run, so that the test cannot pass without getting to its checks:
+//
+//	simtest.Check(t, sim.Service(), func(p *sim.Process) {
+//		if sell(p) == nil {
+//			p.Reached("a seat is sold")
+//		}
+//	}, simtest.Sometimes("a seat is sold"))
+//
+// [Check] and [Run] fail if no run has called p.Reached with one of the names. A pass says in how many runs each has
+// happened. A replay of one scenario ignores the option, and so does a sweep.
+func Sometimes(names ...string) sim.Option {
+	if len(names) == 0 || slices.Contains(names, "") {
+		return invalid(errors.New("simtest.Sometimes needs the names that the test gives to p.Reached, and none may be empty"))
+	}
+	return world.WithRules(func(r *rules.Rules) { r.Sometimes = append(r.Sometimes, names...) })
+}
+
 // Accept lets a known failure pass, so that the search goes on past it:
 //
 //	simtest.Accept("each job is done", "crashed")
@@ -85,4 +104,9 @@ func MinMargin(d time.Duration) sim.Option {
 func Accept(name string, cause ...string) sim.Option {
 	known := rules.Accepted{Name: name, Cause: cause}
 	return world.WithRules(func(r *rules.Rules) { r.Accepted = append(r.Accepted, known) })
+}
+
+// invalid returns an option that fails the test.
+func invalid(err error) sim.Option {
+	return world.WithRules(func(r *rules.Rules) { r.Invalid = err })
 }

@@ -25,6 +25,24 @@ func newSetting(name, usage string) setting {
 	return s
 }
 
+// newSwitch returns a setting whose flag needs no value.
+func newSwitch(name, usage string) setting {
+	s := setting{name: "driftlock." + name, value: new(string)}
+	flag.Var((*switchValue)(s.value), s.name, usage+" (or "+s.variable()+"=1)")
+	return s
+}
+
+// A switchValue can be printed, which a worker needs to get the flags of its parent.
+type switchValue string
+
+func (*switchValue) IsBoolFlag() bool { return true }
+func (v *switchValue) String() string { return string(*v) }
+
+func (v *switchValue) Set(text string) error {
+	*v = switchValue(text)
+	return nil
+}
+
 func (s setting) variable() string { return strings.ToUpper(strings.ReplaceAll(s.name, ".", "_")) }
 
 // read calls parse with the value, if there is one.
@@ -47,6 +65,7 @@ var (
 	workersSetting = newSetting("workers", "search with this `number` of processes, or \"all\" for one on each core")
 	shardSetting   = newSetting("shard", "search only this `share`, such as 2/4")
 	recordsSetting = newSetting("records", "write the record of each search to this `folder`, for \"replay merge\"")
+	calmSetting    = newSwitch("calm", "print the trace of the run without faults, and make no search")
 )
 
 // searchFlags say how long a search is, and how it is split.
@@ -55,6 +74,7 @@ type searchFlags struct {
 	workers uint64        // 0: not set
 	shard   job.Shard
 	records string
+	calm    bool // show the run without faults instead
 }
 
 func (f searchFlags) isPlain() bool { return f == searchFlags{shard: job.Whole} }
@@ -65,7 +85,7 @@ func readSearchFlags() (f searchFlags, _ error) {
 	f.shard = job.Whole
 	err := errors.Join(
 		timeSetting.read(f.setTime), workersSetting.read(f.setWorkers),
-		shardSetting.read(f.shard.Set), recordsSetting.read(f.setRecords))
+		shardSetting.read(f.shard.Set), recordsSetting.read(f.setRecords), calmSetting.read(f.setCalm))
 	if err == nil && f.shard != job.Whole && f.records == "" {
 		err = errors.New(`a shard is judged by "replay merge", so it needs a folder for its record: set DRIFTLOCK_RECORDS`)
 	}
@@ -93,5 +113,13 @@ func (f *searchFlags) setWorkers(text string) error {
 
 func (f *searchFlags) setRecords(folder string) error {
 	f.records = path(folder)
+	return nil
+}
+
+func (f *searchFlags) setCalm(text string) (err error) {
+	f.calm, err = strconv.ParseBool(text)
+	if err != nil {
+		return errors.New("write 1 or 0")
+	}
 	return nil
 }

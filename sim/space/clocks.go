@@ -120,7 +120,9 @@ func (d *draft) extremeClocks(want settings.Clocks) {
 		}
 	}
 	for i := range d.sc.Clients {
-		set(d.sc.Clients[i].Name, &d.sc.Clients[i].Clock)
+		if c := &d.sc.Clients[i]; !c.User {
+			set(c.Name, &c.Clock)
+		}
 	}
 	for i := range d.sc.Nodes {
 		set(d.sc.Nodes[i].Name, &d.sc.Nodes[i].Clock)

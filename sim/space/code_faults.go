@@ -11,7 +11,8 @@ import (
 // This file draws the faults that strike the code of a service without knowing it: preemptions, ticks, and a silence.
 
 func (d *draft) codeFaults() {
-	programs := slices.DeleteFunc(slices.Clone(d.sc.Clients), func(c scenario.Client) bool { return c.Store != "" })
+	isSpared := func(c scenario.Client) bool { return c.Store != "" || c.User }
+	programs := slices.DeleteFunc(slices.Clone(d.sc.Clients), isSpared)
 	if d.hasCodeFault(fault.Preempt, 3) {
 		d.preemptions(programs)
 	}

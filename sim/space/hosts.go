@@ -40,19 +40,41 @@ func (sp *Space) hostsEnd() bool { return sp.service && sp.allows(restartClass) 
 // hosts draws the hosts and what happens to them. It comes after all else, so that they change nothing for the others.
 func (d *draft) hosts() {
 	for _, name := range d.sp.hosts {
+		if slices.Contains(d.sp.users, name) {
+			d.user(name)
+			continue
+		}
 		c := scenario.Client{Name: name, Host: true, Store: d.sp.stores[name], Clock: d.startClock(name)}
 		c.Clock.Rate = d.clientRate(name)
 		for _, class := range []string{fault.Pause, "death", fault.Shutdown, fault.Reset, fault.Step} {
 			d.strikeHost(class, &c)
 		}
-		if label := name + ".partition"; d.has("partition", 4) && d.happens(label, 4) {
-			cut := network.Cut{From: []string{d.client(label)}, To: []string{name}}
-			d.sc.Network.Cuts = append(d.sc.Network.Cuts, d.forAWhile(label, cut))
-		}
+		d.cutOffHost(name)
 		if c.Store != "" && d.sp.allowsAimed(fault.LateCommit) && d.has(fault.LateCommit, 3) {
 			d.lateCommits(name + "." + fault.LateCommit)
 		}
 		d.sc.Clients = append(d.sc.Clients, c)
+	}
+}
+
+// user draws a user, which has an exact clock, and what happens to its requests.
+func (d *draft) user(name string) {
+	c := scenario.Client{Name: name, Host: true, User: true}
+	d.strikeHost(fault.Reset, &c)
+	d.cutOffHost(name)
+	if label := name + ".message"; d.sp.service && d.has("message", 2) && d.happens(label, 4) {
+		a := d.anyMessage(label)
+		a.On, a.From = name, pick(d, label+".from", a.From, 0) // it may be done long before any other instant
+		d.sc.Aimed = append(d.sc.Aimed, a)
+	}
+	d.sc.Clients = append(d.sc.Clients, c)
+}
+
+// cutOffHost may part a host from one client for a while.
+func (d *draft) cutOffHost(name string) {
+	if label := name + ".partition"; d.has("partition", 4) && d.happens(label, 4) {
+		cut := network.Cut{From: []string{d.client(label)}, To: []string{name}}
+		d.sc.Network.Cuts = append(d.sc.Network.Cuts, d.forAWhile(label, cut))
 	}
 }
 

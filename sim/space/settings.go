@@ -12,9 +12,9 @@ import (
 
 func init() {
 	settings.Of = func(sp settings.Whole) settings.Space { return new(sp.(Space)).settings() }
-	settings.WithStores = func(of settings.Whole, products map[string]string) settings.Whole {
+	settings.WithRoles = func(of settings.Whole, products map[string]string, users []string) settings.Whole {
 		sp := of.(Space)
-		sp.stores = products
+		sp.stores, sp.users = products, users
 		return sp
 	}
 }

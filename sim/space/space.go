@@ -27,6 +27,7 @@ type Space struct {
 	nodes, clients [2]int            // fewest, most
 	hosts          []string          // their names
 	stores         map[string]string // the products of those that are stores
+	users          []string          // those of the hosts that only make requests
 	ttl            clock.Duration    // 0: drawn
 	asked          []time.Duration   // TTLs that the code under test asks for
 	factor         string            // empty: drawn

@@ -54,10 +54,20 @@ func Setup(sc scenario.Scenario, v verdict.Verdict) string {
 	hosts := sc.Hosts()
 	clients = slices.DeleteFunc(clients, func(name string) bool { return slices.Contains(hosts, name) })
 	parts := []string{several("client", clients)}
-	for i, name := range hosts {
-		if c := sc.Clients[slices.IndexFunc(sc.Clients, func(c scenario.Client) bool { return c.Name == name })]; c.Store != "" {
-			hosts[i] += " (" + c.Store + ")"
+	var users []string
+	hosts = nil
+	for _, c := range sc.Clients {
+		switch {
+		case c.User:
+			users = append(users, c.Name)
+		case c.Store != "":
+			hosts = append(hosts, c.Name+" ("+c.Store+")")
+		case c.Host:
+			hosts = append(hosts, c.Name)
 		}
+	}
+	if len(users) > 0 {
+		parts = append(parts, several("user", users))
 	}
 	if len(hosts) > 0 {
 		parts = append(parts, several("host", hosts))

@@ -43,7 +43,7 @@ func (w *World) watch(c *cluster.Client) callsite.Watcher {
 			x.aims = append(x.aims, i)
 		}
 	}
-	if len(x.aims) == 0 && !w.mode().Survey || c.Conf.Store != "" {
+	if len(x.aims) == 0 && !w.mode().Survey || c.Conf.Store != "" || c.Conf.User {
 		return nil
 	}
 	return x

@@ -143,6 +143,17 @@ func (p *Process) Fatalf(format string, args ...any) {
 	p.w.driver.Fail(p, message)
 }
 
+// Reached notes that something has happened which must happen in some run: see simtest.Sometimes. Any goroutine may
+// call it, and it changes nothing in the run. As with Fatalf, a call after the end counts only in a function given to Cleanup.
+func (p *Process) Reached(what string) {
+	if p.w.over.Load() && !p.w.cleaning.Load() {
+		return
+	}
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	p.w.rules.Notes.Reach(what)
+}
+
 // Shared returns a value that all processes of the run share. Make makes it for the first one that
 // asks for that name. If goroutines change it, it needs a mutex.
 func (p *Process) Shared(name string, make func() any) any {

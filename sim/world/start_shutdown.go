@@ -79,6 +79,8 @@ func hosted(program Workload) Workload {
 		switch _, onMachines := p.w.driver.(supervisor); {
 		case !p.client.Conf.Host:
 			p.misused(fmt.Sprintf("the host %q has the name of a client", p.Client()))
+		case program == nil && p.client.Conf.User:
+			p.misused(fmt.Sprintf("the scenario has the user %q, and the test has not: add it with simtest.Users", p.Client()))
 		case program == nil:
 			p.misused(fmt.Sprintf("the host %q has no program: give it one with simtest.Host", p.Client()))
 		case !onMachines:

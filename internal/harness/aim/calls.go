@@ -95,7 +95,7 @@ func (s *Search) planFaults(target *strike, t tier) {
 		if target.ToPeer {
 			rank = kind.PeerRank
 		}
-		if rank == 0 || !afterCheck && !s.fits(kind, target) {
+		if rank == 0 || target.isSpared(kind) || !afterCheck && !s.fits(kind, target) {
 			continue
 		}
 		e := target.about
@@ -181,7 +181,7 @@ func (s *Search) strike(e *Entry, t *strike, kind fault.AimedKind) Reason {
 		alone = func(lasts clock.Duration) (scenario.Scenario, bool) { return t.AfterCheck(lasts, t.in.Lock.TTL) }
 	}
 	why := s.tryLengths(e, t, kind.Lengths, alone)
-	if kind.Victim != fault.Request || kind.Drops() || !t.ToPeer || why != Done {
+	if kind.Victim != fault.Request || kind.Drops() || !t.ToPeer || t.isOfUser() || why != Done {
 		return why
 	}
 	// The sender of a late request is paused too. Otherwise it may well wait, and renew its lock meanwhile.

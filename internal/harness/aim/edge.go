@@ -44,6 +44,9 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 			break
 		}
 	}
+	if f.why == NoRivalGetsIn && st.followsUser {
+		f.why = WaitsForUser
+	}
 	if f.why != Done {
 		return f, nil
 	}
@@ -132,6 +135,8 @@ func (r *measured) doubt(m *Margin) Reason {
 	switch {
 	case best.endless:
 		return NoDeadline
+	case r.followsUser:
+		return WaitsForUser
 	case best.stops || fillsLease:
 		return Done
 	case r.settings.LongestPause < r.beyond()-r.cut():

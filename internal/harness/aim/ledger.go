@@ -87,6 +87,7 @@ const (
 	Varies          // the least margin was seen with only one seed
 	NoDeadline      // the holder works after any delay
 	EndsEarly       // the work ends before the deadline that the renewal gives
+	WaitsForUser    // a request of a user comes before it, and the search cannot make that come earlier
 
 	ReasonCount
 )

@@ -36,7 +36,7 @@ func (s *Search) planTicks(sc scenario.Scenario) {
 	s.plan(&Entry{Subject: Machine, Name: "each clock", Fault: fault.Tick}, priority{tier: clockSteps, rank: 1}, func() Reason {
 		ticking, ok := sc, true
 		for _, c := range sc.Clients {
-			if ok && c.Store == "" {
+			if ok && c.Store == "" && !c.User {
 				ticking, ok = space.Admit(s.Space, ticking, scenario.Aimed{Kind: fault.Tick, On: c.Name}, 0)
 			}
 		}

@@ -35,6 +35,8 @@ type stage struct {
 	requests  []request        // those of the holder, in the order of their replies
 	spared    []string         // the hosts that it needs for its work
 	outsiders []string         // the machines that it does without, to have a bare majority
+
+	followsUser bool // a user has sent the holder a request before its work
 }
 
 type span struct{ from, until clock.Duration }
@@ -165,6 +167,7 @@ func (r *Run) stage(p piece, holder int) *stage {
 			st.ends = append(st.ends, clock.Duration(e.At))
 		}
 	}
+	st.followsUser = r.isAskedByUser(holder, st.begin)
 	horizon := FaultsEnd(&st.sc)
 	if o := m.handover(h, holder, 0, horizon); !o.inside && st.begin < horizon {
 		horizon = max(o.last(), st.begin)

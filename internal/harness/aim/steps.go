@@ -21,7 +21,7 @@ func (s *Search) planSteps(r *Run) {
 		return
 	}
 	for client, c := range sc.Clients {
-		if c.Store != "" {
+		if c.Store != "" || c.User {
 			continue
 		}
 		s.planRevisit(sc, client, r.wakeups(client))

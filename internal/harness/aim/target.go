@@ -55,6 +55,22 @@ func (r *Run) target(n int) Target { return NewTarget(r.Scenario, r.History, n) 
 
 func (t *Target) at() clock.Duration { return clock.Duration(t.At) }
 
+func (t *Target) isOfUser() bool { return t.in.Clients[t.Client].User }
+
+// isAskedByUser reports whether a user has sent a request to a client before some time.
+func (r *Run) isAskedByUser(client int, before clock.Duration) bool {
+	h := r.History
+	return slices.ContainsFunc(h.Calls, func(c history.Call) bool {
+		isOfUser := c.ToPeer && h.Scenario.Clients[c.Client].User
+		return isOfUser && clock.Duration(c.At) < before && event.Callee(h, &c) == &h.Scenario.Clients[client]
+	})
+}
+
+// isSpared reports whether a kind of fault would pause or crash a user.
+func (t *Target) isSpared(kind fault.AimedKind) bool {
+	return kind.Victim == fault.Caller && t.isOfUser()
+}
+
 // Aim returns a fault that strikes the target.
 func (t *Target) Aim(kind scenario.AimedKind, lasts clock.Duration) scenario.Aimed {
 	if fault.Aimed(kind).Victim == fault.Receiver && t.receiver != nil {

@@ -51,6 +51,9 @@ type Coverage struct {
 
 	Spared []string `json:"spared,omitzero"` // functions in which the search has stopped preempting
 
+	Reached    map[string]int `json:"reached,omitzero"`    // by each name of simtest.Sometimes: runs in which it has happened
+	Undeclared string         `json:"undeclared,omitzero"` // a name that only p.Reached has
+
 	Expired int            `json:"expired,omitzero"` // leases that reached their deadline
 	Refused int            `json:"refused,omitzero"` // writes that a resource refused
 	Struck  map[string]int `json:"struck,omitzero"`  // by class of faults: scenarios in which it struck a holder
@@ -122,6 +125,7 @@ func (c *Coverage) addAimed(j *Judge, o *Outcome) {
 
 // addAny adds what counts in random and in aimed runs.
 func (c *Coverage) addAny(j *Judge, o *Outcome) {
+	c.addReached(j.rules.Sometimes, o.notes.Reached)
 	if c.Accepted == nil {
 		c.Accepted, c.Unjudged = map[int]int{}, map[string]int{}
 	}

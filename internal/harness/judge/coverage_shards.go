@@ -65,6 +65,8 @@ func (c *Coverage) Join(other *Coverage) {
 	c.Timers.join(&other.Timers)
 	addCounts(&c.Accepted, other.Accepted)
 	addCounts(&c.Unjudged, other.Unjudged)
+	c.Undeclared = max(c.Undeclared, other.Undeclared)
+	addCounts(&c.Reached, other.Reached)
 	addCounts(&c.Struck, other.Struck)
 }
 

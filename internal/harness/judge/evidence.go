@@ -58,6 +58,12 @@ type Observed struct {
 	Attempts   int               `json:"attempts,omitzero"`   // runs in which the code tried to reach another machine
 	Exchanges  int               `json:"exchanges,omitzero"`  // and in which one has answered it in its protocol
 
+	Dialers   map[string]bool `json:"dialers,omitzero"`   // hosts that have sent a request to another machine
+	Listeners map[string]bool `json:"listeners,omitzero"` // hosts that have listened on a port
+	HasUsers  bool            `json:"has_users,omitzero"`
+	Served    bool            `json:"served,omitzero"`   // a user has had an answer
+	Admitted  map[string]bool `json:"admitted,omitzero"` // by HTTP server: whether it ever answered other than with 401 or 403
+
 	ReadsStore bool          `json:"reads_store,omitzero"` // the test has a check of its own of one
 	UsedStore  string        `json:"used_store,omitzero"`  // one that has answered a call
 	CalmExit   *Inconclusive `json:"calm_exit,omitzero"`   // see noteCalmExit
@@ -162,6 +168,10 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.Exchanges += other.Exchanges
 	merge(&e.Checks, other.Checks)
 	merge(&e.Hosts, other.Hosts)
+	merge(&e.Dialers, other.Dialers)
+	merge(&e.Listeners, other.Listeners)
+	e.HasUsers, e.Served = e.HasUsers || other.HasUsers, e.Served || other.Served
+	merge(&e.Admitted, other.Admitted)
 	merge(&e.Addresses, other.Addresses)
 	merge(&e.Worked, other.Worked)
 	merge(&e.Resources, other.Resources)

@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -58,6 +59,7 @@ var reasons = slices.Concat([]reason{
 	{"only-refusals", always, onlyRefusals},
 	{"no-request", always, noRequest},
 	{"no-exchange", always, noExchange},
+	{"unserved-users", always, unservedUsers},
 	{"check-never-returned", always, checkNeverReturned},
 	{"unmatched-lock-keys", always, unmatchedLockKeys},
 	{"ended-before-write", afterEnoughRuns, endedBeforeWrite},
@@ -116,7 +118,9 @@ func because(holds bool, what, cure string) *Inconclusive {
 }
 
 func idleHost(e *Evidence, _ Claim) *Inconclusive {
-	host, idle := firstFalse(e.Hosts)
+	worked := maps.Clone(e.Hosts)
+	maps.DeleteFunc(worked, func(host string, _ bool) bool { return e.onlyDials(host) })
+	host, idle := firstFalse(worked)
 	name, otherFailure := firstFalse(e.Worked) // which may be why the clients never get to the host
 	if hint := e.Errors[host]; idle && hint != "" {
 		return &Inconclusive{fmt.Sprintf("the host %q accepted connections, but executed nothing", host), hint}
@@ -147,6 +151,11 @@ func noExchange(e *Evidence, _ Claim) *Inconclusive {
 		why = e.Unanswered + " never answered an HTTP request. Does it speak another protocol?"
 	}
 	return because(e.Attempts > 0 && e.Exchanges == 0, "the code exchanged nothing with any machine", cmp.Or(e.unreachable(), why))
+}
+
+func unservedUsers(e *Evidence, _ Claim) *Inconclusive {
+	return because(e.HasUsers && !e.Served, "no user got an answer", cmp.Or(e.unreachable(),
+		"Do the users send a request, to a server that speaks their protocol?"))
 }
 
 func checkNeverReturned(e *Evidence, _ Claim) *Inconclusive {

@@ -30,6 +30,7 @@ func TestEachReasonToShowNothing(t *testing.T) {
 			e.Grants, e.Commands, e.Addresses, e.Errors = 0, 0, never("db:5432"), map[string]string{"db:5432": "unknown"}
 		},
 		"no-exchange":          func(e *Evidence) { e.Attempts = 1 },
+		"unserved-users":       func(e *Evidence) { e.HasUsers = true },
 		"check-never-returned": func(e *Evidence) { e.Checks = never("done") },
 		"unmatched-lock-keys":  func(e *Evidence) { e.Grants, e.Patterns = 0, never("lock:*") },
 		"ended-before-write":   func(e *Evidence) { e.Writes, e.CutOff = 0, 1 },

@@ -73,6 +73,8 @@ func CheckOptions(hasWorkload bool, options []world.Option) error {
 	switch {
 	case slices.ContainsFunc(options, func(o world.Option) bool { return o == nil }):
 		return errors.New("an option is nil")
+	case world.RulesOf(options...).Invalid != nil:
+		return world.RulesOf(options...).Invalid
 	case !hasWorkload && len(world.RulesOf(options...).Hosts) > 0:
 		return errors.New("a host needs clients with a workload, which dial it")
 	case !hasWorkload && world.RulesOf(options...).Control == rules.On:
@@ -94,7 +96,12 @@ func checkProgramOptions(r *rules.Rules) error {
 	case r.Variables != nil && !hooks.Enabled():
 		return fmt.Errorf(needsMachines, "OwnVariables")
 	case len(r.Aliases) > 0 && !hooks.Enabled():
-		return fmt.Errorf(needsMachines, "Addresses")
+		return fmt.Errorf(needsMachines, r.Aliases[0].Option())
+	case len(r.Users) > 0 && !hooks.Enabled():
+		return fmt.Errorf(needsMachines, "Users")
+	case namesUserTwice(r):
+		return errors.New("simtest.Users names its machines u1, u2 and so on, and another option has taken such a name. " +
+			"Pass it once, and tell the users apart by p.Name()")
 	case malformed >= 0:
 		return fmt.Errorf(`simtest.Env: %q must have the form "KEY=value"`, r.Env[malformed])
 	case r.Variables != nil:
@@ -103,6 +110,12 @@ func checkProgramOptions(r *rules.Rules) error {
 		return errors.New("simtest.Env needs the option simtest.OwnVariables(), without which programs share the test's environment")
 	}
 	return alias.Check(r.Aliases)
+}
+
+func namesUserTwice(r *rules.Rules) bool {
+	return slices.ContainsFunc(r.Users, func(user string) bool {
+		return slices.Contains(r.Hosts[slices.Index(r.Hosts, user)+1:], user)
+	})
 }
 
 // New returns a Judge whose clients run w or, if that is nil, the steps of their scenario. Test may be nil.

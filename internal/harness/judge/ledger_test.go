@@ -69,6 +69,7 @@ var summaries = []struct {
 	space  func(sim.Space) sim.Space
 	runs   int // after which the time is up; 0: never
 	work   func() sim.Workload
+	users  []sim.Option
 }{
 	{name: "measured", reason: aim.Done},
 	{name: "numbered-work", reason: aim.Done, work: func() sim.Workload {
@@ -164,6 +165,20 @@ var summaries = []struct {
 			exports(p, deadline.Add(-3*time.Second))
 		})
 	}},
+	{
+		name: "waits-for-user", reason: aim.WaitsForUser, space: func(sp sim.Space) sim.Space { return sp.Hosts("u1").Clients(2, 2) },
+		work: func() sim.Workload {
+			return func(p *sim.Process) {
+				go http.ListenAndServe(":80", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { exporter(p) }))
+			}
+		},
+		users: []sim.Option{simtest.Users(1, func(p *sim.Process) {
+			for _, replica := range []string{"c1", "c2"} {
+				p.Sleep(5 * time.Second)
+				_, _ = (&http.Client{Timeout: 15 * time.Second}).Head("http://" + replica) // it may fail
+			}
+		})},
+	},
 }
 
 var lineNumbers = regexp.MustCompile(`\.go:\d+`)
@@ -182,7 +197,7 @@ func TestSummaryOfEachReason(t *testing.T) {
 			if c.work != nil {
 				work = c.work()
 			}
-			s := judge.NewSearch(newJudge(t, work, leaseHost, simtest.MinMargin(0)), sp)
+			s := judge.NewSearch(newJudge(t, work, append(c.users, leaseHost, simtest.MinMargin(0))...), sp)
 			o := s.Aim(func() bool { return c.runs == 0 || s.Coverage.AimedRuns() < c.runs })
 			if o == nil {
 				o = s.Seed(1)

@@ -33,6 +33,7 @@ var whyNoMargin = map[aim.Reason]string{
 	aim.Varies:          "it differs from seed to seed, as if the code drew a wait or a TTL at random",
 	aim.NoDeadline:      "the holder was not seen to stop at a deadline, however long it was held up",
 	aim.EndsEarly:       "the work ends before the deadline that this renewal gives. Let it take longer",
+	aim.WaitsForUser:    "it may wait for a user's request, which the search does not move. Let the clients call that code",
 }
 
 // margin returns the least of the work that is measured after its grant and all its renewals, or nil.

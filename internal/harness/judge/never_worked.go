@@ -30,9 +30,8 @@ func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
 			note(&e.Worked, name, worked)
 		}
 	}
-	for _, name := range h.Scenario.Hosts() {
-		note(&e.Hosts, name, j.rules.MayFail(name))
-	}
+	j.addHosts(e, o)
+	j.addAdmissions(e, h)
 	for i := range h.All {
 		if x := &h.All[i]; x.Kind == history.Accepted {
 			host := &h.Scenario.Clients[x.Client]
@@ -73,12 +72,62 @@ func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
 	}
 }
 
+// addHosts notes the hosts of a run, and which of them listen and dial.
+func (j *Judge) addHosts(e *Evidence, o *Outcome) {
+	h := o.History
+	for id, c := range h.Scenario.Clients {
+		e.HasUsers = e.HasUsers || c.User
+		if !c.Host || c.User {
+			continue
+		}
+		note(&e.Hosts, c.Name, j.rules.MayFail(c.Name))
+		if o.notes.Listeners>>id&1 == 1 {
+			note(&e.Listeners, c.Name, true)
+		}
+		dials := func(call history.Call) bool {
+			return call.Client == id && event.IsRequest(&call) && !event.StaysOnMachine(h, &call)
+		}
+		if !e.Listeners[c.Name] && slices.ContainsFunc(h.Calls, dials) {
+			note(&e.Dialers, c.Name, true)
+		}
+	}
+}
+
+// onlyDials reports whether a host is not meant to serve. One that is dialled is, even if it never gets to listen.
+func (e *Evidence) onlyDials(host string) bool {
+	for address := range e.Addresses {
+		if strings.HasPrefix(address, host+":") {
+			return false
+		}
+	}
+	return e.Dialers[host] && !e.Listeners[host]
+}
+
+// addAdmissions notes which HTTP servers have let a request in. A server error does not say, and faults cause those.
+func (j *Judge) addAdmissions(e *Evidence, h *history.History) {
+	for i := range h.Calls {
+		c := &h.Calls[i]
+		isAnswered := c.ToPeer && c.Name != scenario.CallSend && !event.IsToStore(h, c) && c.Result != history.Unanswered
+		if !isAnswered || strings.HasPrefix(c.Reply, "5") {
+			continue
+		}
+		address, _, _ := strings.Cut(c.Key, "/")
+		isRefused := strings.HasPrefix(c.Reply, "401") || strings.HasPrefix(c.Reply, "403")
+		if !e.Admitted[address] {
+			note(&e.Admitted, address, !isRefused || j.rules.MayFail("HTTP to "+address))
+		}
+	}
+}
+
 // addExchanges notes whether the code has tried to reach another machine, and whether it has exchanged anything with one.
+// Users count apart, because the answers that they get do not show that the code reaches its own servers.
 func (j *Judge) addExchanges(e *Evidence, o *Outcome) {
-	h, tried, reached := o.History, false, false
+	type exchanges struct{ tried, reached bool }
+	var code, users exchanges
+	h, side := o.History, &code
 	fail := func(name, why string) {
 		if !j.rules.MayFail(name) {
-			tried = true
+			side.tried = true
 			note(&e.Addresses, name, false)
 			e.noteError(name, why)
 		}
@@ -87,25 +136,32 @@ func (j *Judge) addExchanges(e *Evidence, o *Outcome) {
 		fail(name, fmt.Sprintf("%s was never reached: %s.", name, why))
 	}
 	for i := range h.Calls {
-		switch c := &h.Calls[i]; {
+		c := &h.Calls[i]
+		side = &code
+		if h.Scenario.Clients[c.Client].User {
+			side = &users
+		}
+		switch {
 		case !event.IsRequest(c) || event.StaysOnMachine(h, c) || event.IsPing(c):
 		case event.IsToStore(h, c) && c.Result == history.Unanswered:
-			tried = true
+			side.tried = true
 		case c.Name == scenario.CallSend && strings.HasPrefix(c.Reply, `"HTTP/1.`) && !strings.Contains(c.Text, "HTTP/1."):
 			fail(c.Key, c.Key+" speaks plain HTTP, and the code speaks TLS or another protocol to it.")
 		case c.ToPeer && c.Name != scenario.CallSend && c.Result == history.Unanswered:
 			address, _, _ := strings.Cut(c.Key, "/")
-			if tried = tried || !j.rules.MayFail(address); !reached {
+			side.tried = side.tried || !j.rules.MayFail(address)
+			if !side.reached {
 				e.Unanswered = max(e.Unanswered, address)
 			}
 		case c.IsCommand() && c.Result == history.Unanswered:
-			tried = true
+			side.tried = true
 		default:
-			reached = true
+			side.reached = true
 		}
 	}
-	e.Attempts += oneIf(tried)
-	e.Exchanges += oneIf(reached)
+	e.Attempts += oneIf(code.tried)
+	e.Exchanges += oneIf(code.reached)
+	e.Served = e.Served || users.reached
 }
 
 // isBroken reports whether an HTTP status says that there is no such handler, or that it has failed.

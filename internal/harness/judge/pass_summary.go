@@ -22,6 +22,9 @@ func (c *Coverage) Err(source string) error {
 	if s := c.Inconclusive(CodeIsCorrect); s != nil {
 		return fmt.Errorf("%s in %d scenarios (%s), so the test shows nothing. %s", s.What, c.Runs, source, s.Cure)
 	}
+	if err := c.unreachedError(source); err != nil {
+		return err
+	}
 	return c.marginError()
 }
 
@@ -33,6 +36,7 @@ func (c *Coverage) Summary(source string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d scenarios passed (%s)\n", c.Runs, source)
 	c.covered().write(&b, "Covered:")
+	c.sometimes().write(&b, "Sometimes:")
 	c.driftMargin().write(&b, "Margin:")
 	c.control().write(&b, "Control:")
 	c.acceptedFailures().write(&b, "Accepted:")
@@ -80,7 +84,17 @@ func (c *Coverage) acceptedFailures() (r remarks) {
 	return r
 }
 
+// refusals names the HTTP servers that have let no request in.
+func (c *Coverage) refusals() (r remarks) {
+	for _, address := range slices.Sorted(maps.Keys(c.Admitted)) {
+		r.addIf(!c.Admitted[address], "Every request to %s got 401 or 403, unless it failed, so the code behind that check was "+
+			"not tested. If that is the purpose, pass the option simtest.AllowErrors(%q).", address, "HTTP to "+address)
+	}
+	return r
+}
+
 func (c *Coverage) warnings() (r remarks) {
+	r = slices.Concat(c.refusals(), c.undeclared())
 	if m := c.leastUnfenced(); m != nil && m.Rounded() < 0 && len(c.Accepted) == 0 {
 		r.addIf(true, "The drift margin is %v. No run has failed by it, because a pause excuses sections that overlap. "+
 			"To make it fail the test, pass the option simtest.MinMargin(0).", marginText(c.Ledger, m))

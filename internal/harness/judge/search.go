@@ -37,7 +37,7 @@ const maxTTLs = 8 // how many are taken into account
 // NewSearch returns a search in a space. Code gets no faults that a lock need not withstand.
 func NewSearch(j *Judge, sp space.Space) *Search {
 	s := &Search{Judge: j, Reported: map[string]bool{}}
-	sp = settings.WithStores(sp, j.rules.Products()).(space.Space)
+	sp = settings.WithRoles(sp, j.rules.Products(), j.rules.Users).(space.Space)
 	j.space = &sp
 	if j.code {
 		sp = sp.Withstood().ForWorkload()
@@ -71,6 +71,11 @@ func (s *Search) Seed(seed uint64) *Outcome {
 		return o
 	}
 	return nil
+}
+
+// Calm returns the run without faults from which the aimed search begins, ready for a report.
+func (s *Search) Calm() *Outcome {
+	return s.judgeFitted(func() scenario.Scenario { return s.calm(1, 2) }, AsItIs)
 }
 
 // judgeFitted draws a scenario and judges it. If the code uses a new TTL, it does so again.

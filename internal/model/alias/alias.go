@@ -1,6 +1,7 @@
 // Not simulated: package net only parses text here.
 
-// Package alias has the further addresses that simtest.Addresses gives to servers and hosts.
+// Package alias has the further addresses that simtest.Addresses gives to servers and hosts, and those of
+// simtest.LoadBalancer.
 package alias
 
 import (
@@ -13,8 +14,19 @@ import (
 // An Alias is one of them.
 type Alias struct{ Address, Target Endpoint }
 
+// Option returns the name of the option that has made it.
+func (a Alias) Option() string {
+	if a.Target == AnyClient {
+		return "LoadBalancer"
+	}
+	return "Addresses"
+}
+
 // An Endpoint is a name or an IP address, and perhaps a port.
 type Endpoint string
+
+// AnyClient is the Target of a load balancer. No machine can have that name.
+const AnyClient Endpoint = "the clients"
 
 // Split returns the port "" if there is none.
 func (e Endpoint) Split() (host, port string) {
@@ -35,13 +47,17 @@ func (e Endpoint) valid() bool {
 func Check(aliases []Alias) error {
 	targets := map[Endpoint]Endpoint{}
 	for _, a := range aliases {
-		for _, e := range []Endpoint{a.Target, a.Address} {
+		option, written := a.Option(), []Endpoint{a.Target, a.Address}
+		if a.Target == AnyClient {
+			written = written[1:]
+		}
+		for _, e := range written {
 			if !e.valid() {
-				return fmt.Errorf(`simtest.Addresses: %q must be a name, or a name and a port as in "cache.internal:6379"`, e)
+				return fmt.Errorf(`simtest.%s: %q must be a name, or a name and a port as in "cache.internal:6379"`, option, e)
 			}
 		}
 		if other, taken := targets[a.Address]; taken && other != a.Target {
-			return fmt.Errorf("simtest.Addresses: %q cannot be an address of both %s and %s", a.Address, other, a.Target)
+			return fmt.Errorf("simtest.%s: %q cannot be an address of both %s and %s", option, a.Address, other, a.Target)
 		}
 		targets[a.Address] = a.Target
 	}

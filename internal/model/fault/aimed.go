@@ -178,6 +178,11 @@ func Aimed[Name ~string](name Name) AimedKind {
 	return AimedKind{Name: string(name)}
 }
 
+// StrikesProgram reports whether the fault happens to the machine that it is on, and not to a request of that machine.
+func (k AimedKind) StrikesProgram() bool {
+	return k.Victim == Caller || k.Victim == Receiver || k.InCode()
+}
+
 // OnMessage reports whether the fault happens to the request or the reply.
 func (k AimedKind) OnMessage() bool { return k.Victim == Request || k.Victim == Reply }
 

@@ -40,6 +40,12 @@ type Notes struct {
 	Checks   map[string]bool
 	Unjudged []string
 
+	// Reached has the names that the code has given to Process.Reached.
+	Reached map[string]bool
+
+	// Listeners has a bit for each client that has listened on a port.
+	Listeners uint64
+
 	// ReadsStore says that the test has a check of its own of a store.
 	ReadsStore bool
 
@@ -167,6 +173,22 @@ func (n *Notes) AddKilled(at int64, stacks string) {
 		n.Killed = map[int64]string{}
 	}
 	n.Killed[at] += stacks + "\n\n"
+}
+
+func (n *Notes) Reach(what string) {
+	if n == nil {
+		return
+	}
+	if n.Reached == nil {
+		n.Reached = map[string]bool{}
+	}
+	n.Reached[what] = true
+}
+
+func (n *Notes) AddListener(client int) {
+	if n != nil {
+		n.Listeners |= 1 << client
+	}
 }
 
 func (n *Notes) ReadStore() {

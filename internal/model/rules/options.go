@@ -18,13 +18,20 @@ type Rules struct {
 	Control     Choice           // whether a pass is followed by the negative control
 	Hosts       []string         // the machines to which options have given a program of their own
 	Stores      map[string]Store // of some of the hosts
+	Users       []string         // the hosts that only make requests
 	HasWorkload bool             // an option has given all clients their code
+
+	// Invalid says what is wrong with the arguments of an option. It is mostly nil.
+	Invalid error
+
+	// Sometimes names what must happen in some run.
+	Sometimes []string
 
 	// Variables are those that each program has for itself, or nil. Env is added to the environment of such a program.
 	Variables Variables
 	Env       []string
 
-	// Aliases are further addresses of servers and hosts.
+	// Aliases are further addresses of servers and hosts, and those of load balancers.
 	Aliases []alias.Alias
 
 	// Notes gets what the run tells besides its history. It may be nil.
@@ -130,4 +137,13 @@ func Match(pattern, key string) bool {
 		_, rest, ok = strings.Cut(rest, parts[i])
 	}
 	return ok && strings.HasSuffix(rest, parts[len(parts)-1])
+}
+
+// All makes one option of several. It is generic because the argument of an option has an unexported type.
+func All[Option ~func(T), T any](options ...Option) Option {
+	return func(to T) {
+		for _, apply := range options {
+			apply(to)
+		}
+	}
 }

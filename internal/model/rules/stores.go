@@ -61,13 +61,17 @@ func (r *Rules) Products() map[string]string {
 	return products
 }
 
-// WithHosts returns a scenario that has the hosts of the test, and says which of them are stores.
+// WithHosts returns a scenario that has the hosts of the test, and says which of them are stores and users.
 func (r *Rules) WithHosts(sc scenario.Scenario) scenario.Scenario {
 	sc = sc.WithHosts(r.Hosts...)
 	for i, c := range sc.Clients {
 		if c.Host && c.Store != r.Products()[c.Name] {
 			sc.Clients = slices.Clone(sc.Clients)
 			sc.Clients[i].Store = r.Products()[c.Name]
+		}
+		if isUser := slices.Contains(r.Users, c.Name); c.Host && c.User != isUser && slices.Contains(r.Hosts, c.Name) {
+			sc.Clients = slices.Clone(sc.Clients)
+			sc.Clients[i].User = isUser
 		}
 	}
 	return sc

@@ -13,8 +13,9 @@ type Whole interface{ Fewest() (nodes, clients int) }
 // Of returns the settings of a space.Space. Package space sets it.
 var Of func(sp Whole) Space
 
-// WithStores returns a space.Space in which some hosts are stores, each with its product. Package space sets it.
-var WithStores func(sp Whole, products map[string]string) Whole
+// WithRoles returns a space.Space in which some hosts are stores, each with its product, and some are users. Package
+// space sets it.
+var WithRoles func(sp Whole, products map[string]string, users []string) Whole
 
 // A Space has the settings of one.
 type Space struct {

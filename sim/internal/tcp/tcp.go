@@ -23,6 +23,7 @@ type Network struct {
 	listeners map[binding]*Socket
 	ports     map[int]int      // how many each machine has chosen
 	sent      map[route]uint32 // segments
+	balanced  map[int]uint64   // how many connections each machine has made through a load balancer
 	outgoing  []*segment       // of the current step
 	over      bool
 }
@@ -42,7 +43,7 @@ func New(c *cluster.Cluster, atRest func(func())) *Network {
 	n := &Network{
 		cluster: c, atRest: atRest,
 		links:     network.New(c.Scenario.Network, ^c.Scenario.Seed, clients, clients), // it draws apart from the servers'
-		listeners: map[binding]*Socket{}, ports: map[int]int{}, sent: map[route]uint32{},
+		listeners: map[binding]*Socket{}, ports: map[int]int{}, sent: map[route]uint32{}, balanced: map[int]uint64{},
 	}
 	c.Peers = n
 	return n

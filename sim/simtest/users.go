@@ -1,0 +1,46 @@
+package simtest
+
+import (
+	"fmt"
+
+	"driftlock/internal/model/alias"
+	"driftlock/internal/model/rules"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/world"
+)
+
+// Users adds n machines, u1, u2 and so on, that use the service from outside. Each runs w once, from the start of the run:
+//
+//	simtest.Users(2, func(p *sim.Process) {
+//		for p.Sleep(time.Second) == nil {
+//			placeOrder(p, "http://shop:8080")
+//		}
+//	})
+//
+// A user never crashes or pauses, and its clock is exact. Its requests are lost, late and cut off as any others. It
+// goes on in the calm time, so it can see a recovery. When p.Context has ended, it has a minute to return before the
+// functions given to p.Cleanup run. With [OwnVariables], it sees the package variables of the test, and runs no init.
+//
+// It needs "replay test". The test fails if no user gets an answer in any run.
+func Users(n int, w sim.Workload) sim.Option {
+	if n < 1 || n >= scenario.MaxMachines || w == nil {
+		return invalid(fmt.Errorf("simtest.Users needs from 1 to %d users, and a function for them", scenario.MaxMachines-1))
+	}
+	var options []sim.Option
+	for i := range n {
+		name := fmt.Sprint("u", i+1)
+		asUser := world.WithRules(func(r *rules.Rules) { r.Users = append(r.Users, name) })
+		options = append(options, Host(name, w), asUser)
+	}
+	return rules.All(options...)
+}
+
+// LoadBalancer gives the clients a common address, such as "shop:8080". For each connection to it, the seed picks one of
+// those that listen on that port. An address without a port does so for all ports.
+//
+// A client that is paused or cut off still gets connections, as it does until a health check notices. An HTTP client
+// keeps its connection, and so its replica, unless the request has Close set. It needs "replay test".
+func LoadBalancer(address string) sim.Option {
+	return Addresses(string(alias.AnyClient), address)
+}
