@@ -4,6 +4,7 @@ go 1.26.0
 
 require (
 	driftlock v0.0.0
+	github.com/anishathalye/porcupine v1.3.1
 	github.com/go-co-op/gocron/v2 v2.23.2
 )
 
