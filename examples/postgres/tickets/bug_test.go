@@ -1,0 +1,21 @@
+package main
+
+import (
+	"testing"
+
+	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/child"
+)
+
+// To see the report: FAIL=1 go tool replay test -run TestBug -rapid.nofailfile
+func TestBug(t *testing.T) {
+	pgtest.Fails(t, func() { sellsEachSeatOnce(t) }, `/seats/\d was sold to u\d and to u\d`,
+		child.ReportIn(t, "../../../docs/existing-application.md"))
+}
+
+func TestFixed(t *testing.T) {
+	testkit.Long(t)
+	pgtest.Need(t)
+	sellsEachSeatOnce(t, "-fixed")
+}
