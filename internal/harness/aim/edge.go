@@ -31,6 +31,7 @@ func (m *measurement) scales(ttl clock.Duration) []clock.Duration {
 // Known are the findings of other seeds.
 func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known []finding) (f finding, _ *measured) {
 	f = finding{seed: m.cast.seed, alone: st.alone, bare: len(st.outsiders) > 0}
+	f.spare = !f.alone && !f.bare && len(st.voters()) > 0
 	if last != nil && m.changesNothing(last, a) {
 		f.idle = true
 		return f, nil

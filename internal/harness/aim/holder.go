@@ -167,11 +167,6 @@ func (e *edge) delayReplies(best *departure) {
 		h := e.lateReply(group)
 		was := best.last()
 		effect := e.delay(best, h, e.nudge())
-		if others := e.standIns(group); (effect == noEffect || effect == unknown) && len(others) > 0 {
-			h.calls = append(h.calls, others...)
-			effect = e.delay(best, h, e.nudge())
-		}
-		best.endless = best.endless || effect == unknown
 		if effect == movesLease && h.moves { // or it is the cut that has moved, and the anchor is of another goroutine
 			h.moves = false
 			if e.delay(best, h, e.nudge()) != takesMargin {
@@ -205,26 +200,6 @@ func (e *edge) lateReply(group []request) hold {
 	return h
 }
 
-// standIns returns the same request to each other machine, from the last run, in which the replies to a group were late. Those
-// may have completed a quorum instead. The stage need not show them, because the holder has not waited for them there.
-func (e *edge) standIns(group []request) (calls []Target) {
-	first, asked := group[0], map[int]bool{}
-	if e.run == nil || !first.ToPeer {
-		return nil
-	}
-	for _, q := range group {
-		asked[q.callee] = true
-	}
-	for _, q := range e.run.requests(e.holder, e.spared, group[len(group)-1].answered+e.settling()) {
-		if q.id.stack == first.id.stack && q.Name == first.Name && q.At >= first.At && !asked[q.callee] {
-			asked[q.callee] = true
-			q.At = first.At // so that its own hold does not move it
-			calls = append(calls, q.Target)
-		}
-	}
-	return calls
-}
-
 // nextLike returns when the holder makes a request again, or never.
 func (e *edge) nextLike(q request) clock.Duration {
 	for _, next := range e.requests {
@@ -242,7 +217,6 @@ const (
 	noEffect    effect = iota
 	movesLease         // the holder works later, and so does the rival
 	takesMargin        // only the holder does
-	unknown            // other peers have answered, so the pause has missed its call
 )
 
 // delay tries a short hold, and if that takes from the margin, bisects for the longest that does.
@@ -252,9 +226,7 @@ func (e *edge) delay(best *departure, h hold, short clock.Duration) effect {
 	eased := base.eased(min(2*latency(&e.sc), e.precision()), e.settings.ShortestPause)
 	try := func(by clock.Duration) (sighting, effect) {
 		s := e.sight(eased.with(h, by))
-		switch missed := base.resumed > 0 && s.resumed == 0; {
-		case missed && !e.alone && s.last() > 0 && e.getsIn(s, base):
-			return s, unknown
+		switch {
 		case s.last() < base.last()+e.nudge()/2:
 			return s, noEffect
 		case h.moves && (s.last()-base.last()-by > e.nudge()/2 || by+base.last()-s.last() > e.nudge()/2):

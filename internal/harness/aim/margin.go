@@ -97,7 +97,7 @@ func (m *measurement) isOpen(t *tally) bool {
 	if m.lab.Status() != Searching {
 		return seeksCollision && m.cast.seed <= collisions && m.mayRun() && !m.isExplained()
 	}
-	isUnknown := len(t.findings) == 0 || !t.isConfirmed()
+	isUnknown := len(t.findings) == 0 || !t.isConfirmed() || t.lacksBare()
 	return isUnknown && m.cast.seed <= opinions || seeksCollision && m.cast.seed <= collisions
 }
 
@@ -121,7 +121,7 @@ func (m *measurement) run() Reason {
 }
 
 // measureSeed measures a stage, and the same with a bare majority. A second opinion needs only the one that has had the
-// least margin.
+// least margin, once a bare majority has shown one.
 func (m *measurement) measureSeed(st *stage) {
 	open := slices.DeleteFunc(slices.Clone(m.tallies), func(t *tally) bool { return !m.isOpen(t) })
 	wanted := func(bare bool) func(*tally) bool {
@@ -129,8 +129,7 @@ func (m *measurement) measureSeed(st *stage) {
 			if len(t.findings) == 0 || t.findings[0].seed == m.cast.seed {
 				return true
 			}
-			least := t.least()
-			return slices.Contains(open, t) && (least.bare == bare || least.excused || least.margin == nil)
+			return slices.Contains(open, t) && t.wants(bare)
 		}
 	}
 	m.measureStage(st, wanted(false))

@@ -23,6 +23,7 @@ type finding struct {
 
 	seed        uint64
 	alone, bare bool // as its stage was
+	spare       bool // its holder had peers, and could reach all
 
 	prompt  bool // its rival was
 	unmoved bool // nothing could make the holder work later
@@ -53,7 +54,8 @@ func (f finding) mayDoWithoutEnding(known []finding) bool {
 	return f.hasEnding() && !f.alone && (f.seed < tries || slices.ContainsFunc(known, isSame))
 }
 
-// least returns the finding with the least margin, or else the first. Of two that are the same, it prefers one without an ending.
+// least returns the finding with the least margin, or else the first. Of two that are the same, it prefers one without an
+// ending, and then one with a bare majority.
 func (t *tally) least() finding {
 	least := t.findings[0]
 	for _, f := range t.findings {
@@ -65,11 +67,37 @@ func (t *tally) least() finding {
 			if least.hasEnding() {
 				least = f
 			}
+		case f.bare != least.bare && near(f.margin.Is, least.margin.Is):
+			if f.bare {
+				least = f
+			}
 		case f.margin.Is < least.margin.Is:
 			least = f
 		}
 	}
 	return least
+}
+
+// hasBare reports whether a holder with a bare majority has shown a margin. Then it counts for nothing that one with voters to
+// spare has shown no deadline.
+func (t *tally) hasBare() bool {
+	return slices.ContainsFunc(t.findings, func(f finding) bool { return f.bare && f.margin != nil && f.why == Done })
+}
+
+// lacksBare reports whether a margin is known only from a holder that may have had peers to spare. In any one seed, chance
+// may keep it from working with fewer.
+func (t *tally) lacksBare() bool { return t.shown() != nil && t.least().spare && !t.hasBare() }
+
+// wants reports whether a further seed should be measured with a bare majority, or without.
+func (t *tally) wants(bare bool) bool {
+	least := t.least()
+	switch {
+	case least.excused, least.margin == nil, bare && !t.hasBare():
+		return true
+	case t.lacksBare():
+		return false
+	}
+	return least.bare == bare
 }
 
 // isConfirmed reports whether the least margin was seen with two seeds, because code may draw its waits and its TTL at
@@ -127,10 +155,13 @@ func (t *tally) doubt(shown []*Margin) Reason {
 	if len(t.findings) == 0 {
 		return NoCalmWork
 	}
-	least := t.least()
+	least, hasBare := t.least(), t.hasBare()
 	for _, f := range slices.Concat([]finding{least}, t.findings) {
-		counts := f.alone && !f.bare || f == least || f.why == NoDeadline
-		if counts && !f.isHarmless(shown) {
+		counts := f.alone || f.bare || f.why == NoDeadline
+		if hasBare {
+			counts = f.bare && (f.alone || f.why == NoDeadline)
+		}
+		if (f == least || counts) && !f.isHarmless(shown) {
 			return f.why
 		}
 	}

@@ -180,7 +180,7 @@ func TestMarginIsTheArithmetic(t *testing.T) {
 				})
 			}
 			t.Logf("%d of %d leases were measured", measured, drawn)
-			if drawn-measured > max(1, drawn/10) { // a quick run has fewer than ten
+			if 10*measured < 9*drawn {
 				t.Error("that is less than nine of ten")
 			}
 		})

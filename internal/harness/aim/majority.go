@@ -1,0 +1,60 @@
+package aim
+
+import (
+	"slices"
+
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+)
+
+// This file leaves a holder just enough voters. With one to spare, a late reply shows nothing, because another takes its place.
+
+// voters returns the machines whose votes the holder may ask for, if there are several. First come those that have answered
+// one request before it works.
+func (st *stage) voters() (most []int) {
+	byStack := map[uint64][]int{}
+	for _, q := range st.before(st.begin + st.settling()) {
+		if q.callee >= 0 && !slices.Contains(byStack[q.id.stack], q.callee) {
+			byStack[q.id.stack] = append(byStack[q.id.stack], q.callee)
+		}
+		if len(byStack[q.id.stack]) > len(most) {
+			most = byStack[q.id.stack]
+		}
+	}
+	slices.Sort(most)
+	if len(most) > 0 && !st.sc.Clients[most[0]].Host { // it may have given up on a slower peer
+		hasAnswered := func(peer int) bool { return slices.Contains(most, peer) }
+		most = append(most, slices.DeleteFunc(rivals(&st.sc, st.holder), hasAnswered)...)
+	}
+	if len(most) < 2 {
+		return nil
+	}
+	return most
+}
+
+// withBareMajority returns the stage in which the holder reaches just enough voters, from its grant on. Then each reply
+// counts, and so does each promise. It returns nil if the holder works only with all of them.
+func (s *Search) withBareMajority(st *stage) *stage {
+	voters := st.voters()
+	grant, ok := st.grant()
+	if !ok || len(voters) == 0 || !s.settings.Allows("partition") {
+		return nil
+	}
+	majority := len(voters)/2 + 1
+	if isPeer := !st.sc.Clients[voters[0]].Host; isPeer { // the holder votes too
+		majority = (len(voters) + 1) / 2
+	}
+	for needed := majority; needed < len(voters); needed++ {
+		cut := network.Cut{From: []string{st.sc.Clients[st.holder].Name}, At: grant.began, Refuse: true}
+		cut.For = FaultsEnd(&st.sc) - cut.At
+		for _, voter := range voters[needed:] {
+			cut.To = append(cut.To, st.sc.Clients[voter].Name)
+		}
+		r := s.try(s.admit(st.sc, func(sc *scenario.Scenario) { sc.Network.Cuts = append(sc.Network.Cuts, cut) }))
+		if bare := r.stage(st.mark.piece, st.holder); bare != nil {
+			bare.alone, bare.outsiders = st.alone, cut.To
+			return bare
+		}
+	}
+	return nil
+}
