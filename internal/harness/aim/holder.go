@@ -167,6 +167,7 @@ func (e *edge) delayReplies(best *departure) {
 		h := e.lateReply(group)
 		was := best.last()
 		effect := e.delay(best, h, e.nudge())
+		best.endless = best.endless || effect == unknown
 		if effect == movesLease && h.moves { // or it is the cut that has moved, and the anchor is of another goroutine
 			h.moves = false
 			if e.delay(best, h, e.nudge()) != takesMargin {
@@ -217,6 +218,7 @@ const (
 	noEffect    effect = iota
 	movesLease         // the holder works later, and so does the rival
 	takesMargin        // only the holder does
+	unknown            // among peers, the run has taken another course, in which the holder's pause has missed its place
 )
 
 // delay tries a short hold, and if that takes from the margin, bisects for the longest that does.
@@ -226,7 +228,10 @@ func (e *edge) delay(best *departure, h hold, short clock.Duration) effect {
 	eased := base.eased(min(2*latency(&e.sc), e.precision()), e.settings.ShortestPause)
 	try := func(by clock.Duration) (sighting, effect) {
 		s := e.sight(eased.with(h, by))
+		isMissed := s.resumed == 0 || s.resumed > base.resumed+by+e.nudge()
 		switch {
+		case !e.alone && base.resumed > 0 && isMissed:
+			return s, unknown
 		case s.last() < base.last()+e.nudge()/2:
 			return s, noEffect
 		case h.moves && (s.last()-base.last()-by > e.nudge()/2 || by+base.last()-s.last() > e.nudge()/2):

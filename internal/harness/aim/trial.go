@@ -149,10 +149,11 @@ func (e *edge) scenario(t trial) (_ scenario.Scenario, ok bool) {
 			t.ending.At = from
 			sc.Faults = append(sc.Faults, t.ending)
 		}
-		if t.rival.pause.For > 0 {
-			sc.Faults = append(sc.Faults, t.rival.pause)
+		pause := e.rivalsPause(t)
+		if pause.For > 0 {
+			sc.Faults = append(sc.Faults, pause)
 		}
-		sc.Network.Cuts = append(sc.Network.Cuts, e.shelter(t.rival.pause)...)
+		sc.Network.Cuts = append(sc.Network.Cuts, e.shelter(pause)...)
 	})
 	if ok && t.rival.late != nil {
 		sc, ok = e.aimed(sc, t.rival.late, fault.LateRequest, t.rival.lateBy)
@@ -161,6 +162,22 @@ func (e *edge) scenario(t trial) (_ scenario.Scenario, ok bool) {
 		sc, ok = e.withHold(sc, t, t.holds[i])
 	}
 	return sc, ok
+}
+
+// rivalsPause returns that of a trial. It waits for the cut if the holder still needs that peer after it was held up.
+func (e *edge) rivalsPause(t trial) scenario.Fault {
+	pause := t.rival.pause
+	isNeeded := slices.ContainsFunc(e.before(e.at), func(q request) bool {
+		isMoved := t.heldUp(func(h hold) bool { return h.moves && h.at <= q.at() }) > 0
+		return isMoved && q.callee >= 0 && e.sc.Clients[q.callee].Name == pause.On
+	})
+	if isNeeded {
+		from, _ := e.outage(t)
+		end := pause.At + pause.For
+		pause.At = max(pause.At, from+e.settling())
+		pause.For = max(0, end-pause.At)
+	}
+	return pause
 }
 
 // partition returns the cuts that isolate the holder. It hears nothing. A peer that asks it is refused at once, because

@@ -3,6 +3,7 @@ package leases
 import (
 	"flag"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -157,6 +158,19 @@ func measure(t *testing.T, pr program, at place, options []sim.Option) (*aim.Led
 	return s.Coverage.Ledger, failure
 }
 
+// rare are programs that a quick run has too. In 83, the holder asks its rival again after the reply that it counts from.
+var rare = []int{83}
+
+// seedsOf returns those of the programs for the place with some number.
+func seedsOf(place int) (seeds []int) {
+	for seed := place; seed < max(*perPlace*len(places), slices.Max(rare)+1); seed += len(places) {
+		if seed < *perPlace*len(places) || slices.Contains(rare, seed) {
+			seeds = append(seeds, seed)
+		}
+	}
+	return seeds
+}
+
 // The programs are examples of a rapid generator, so each has a seed with which it can be run alone.
 func TestMarginIsTheArithmetic(t *testing.T) {
 	machines.Need(t)
@@ -167,8 +181,7 @@ func TestMarginIsTheArithmetic(t *testing.T) {
 				options = at.options(t)
 			}
 			drawn, measured := 0, 0
-			for n := range *perPlace {
-				seed := n*len(places) + i
+			for _, seed := range seedsOf(i) {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					pr := programs.Example(seed)
 					ledger, failure := measure(t, pr, at, options)
