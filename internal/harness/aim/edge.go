@@ -31,7 +31,9 @@ func (m *measurement) scales(ttl clock.Duration) []clock.Duration {
 // Known are the findings of other seeds.
 func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known []finding) (f finding, _ *measured) {
 	f = finding{seed: m.cast.seed, alone: st.alone, bare: len(st.outsiders) > 0}
-	f.spare = !f.alone && !f.bare && len(st.voters()) > 0
+	if answered, all := st.voters(); !f.alone && !f.bare {
+		f.spare, f.hasStandIn = len(all) > 0, answered < len(all)
+	}
 	if last != nil && m.changesNothing(last, a) {
 		f.idle = true
 		return f, nil
@@ -134,8 +136,8 @@ func (r *measured) doubt(m *Margin) Reason {
 	best := &r.latest
 	fillsLease := best.tolerated > 0 && 2*(r.first.last()-r.cut()) > m.Lease-best.tolerated
 	switch {
-	case best.endless:
-		return NoDeadline
+	case best.doubt != Done:
+		return best.doubt
 	case r.followsUser:
 		return WaitsForUser
 	case best.stops || fillsLease:

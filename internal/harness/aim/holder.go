@@ -15,7 +15,7 @@ type departure struct {
 	sighting
 	stops     bool           // a pause has shown that the holder stops at a deadline
 	tolerated clock.Duration // by how much late replies have moved that, and not the end of the lease
-	endless   bool           // they may move it further still
+	doubt     Reason         // why they may move it further still, or Done
 }
 
 // latest holds up the holder of a trial with the earliest rival: by a pause, until its work meets its deadline, and then by
@@ -28,8 +28,8 @@ func (e *edge) latest(first sighting) departure {
 			e.push(&best, first, h)
 		}
 	}
-	e.delayReplies(&best)
-	if e.alone && !best.endless { // a lease may end at a full second, or at the next round of a reaper
+	e.delayReplies(&best, first)
+	if e.alone && best.doubt == Done { // a lease may end at a full second, or at the next round of a reaper
 		e.delay(&best, hold{kind: lateStart, at: -1, moves: true}, e.nudge())
 	}
 	return best
@@ -155,19 +155,35 @@ func (e *edge) getsIn(s, than sighting) bool { return s.begins <= than.begins+e.
 
 // delayReplies goes back through the requests on which the work rests. A late reply to one that comes after the start
 // of the lease takes from the margin, if the holder counts from a later moment.
-func (e *edge) delayReplies(best *departure) {
-	const most = 8  // replies whose delays add up
-	const alike = 3 // harmless ones from the same lines, which several goroutines may run, each for a lease of its own
-	harmless, moved := map[callID]int{}, 0
+func (e *edge) delayReplies(best *departure, plain sighting) {
+	const (
+		most    = 8  // replies whose delays add up
+		alike   = 3  // harmless ones from the same lines, before which a loop's earlier rounds may be left out
+		further = 48 // such rounds that are tried, because they may be for other leases
+	)
+	harmless, moved, rounds, isRenewed := map[callID]int{}, 0, 0, false
 	for _, group := range e.groups() {
 		last := group[len(group)-1]
-		if harmless[last.id] == alike || best.endless {
-			continue
+		if best.doubt != Done || last.answered < best.last()-best.tolerated-2*e.scale {
+			return
+		}
+		if harmless[last.id] >= alike {
+			isRenewed = isRenewed || e.isRenewedAfter(last, plain)
+			if isRenewed {
+				continue
+			}
+			rounds++
+		}
+		if rounds > further {
+			best.doubt = Capped
+			return
 		}
 		h := e.lateReply(group)
 		was := best.last()
 		effect := e.delay(best, h, e.nudge())
-		best.endless = best.endless || effect == unknown
+		if effect == unknown {
+			best.doubt = Missed
+		}
 		if effect == movesLease && h.moves { // or it is the cut that has moved, and the anchor is of another goroutine
 			h.moves = false
 			if e.delay(best, h, e.nudge()) != takesMargin {
@@ -180,12 +196,23 @@ func (e *edge) delayReplies(best *departure) {
 		}
 		if best.last() == was {
 			harmless[last.id]++
-		} else {
-			moved++
-			best.tolerated += best.last() - was
-			best.endless = best.endless || moved > most || e.isRetried(*best, last)
+			continue
+		}
+		moved++
+		best.tolerated += best.last() - was
+		if best.doubt == Done && (moved > most || e.isRetried(*best, last)) {
+			best.doubt = NoDeadline
 		}
 	}
+}
+
+// isRenewedAfter reports whether the holder's deadline comes from a later request. Then it still works if it is cut off
+// after this one, but stops sooner.
+func (e *edge) isRenewedAfter(q request, plain sighting) bool {
+	earlier := *e
+	earlier.at = q.answered
+	s := earlier.sight(trial{rival: absent})
+	return s.last() > 0 && s.last() < plain.last()-e.nudge()
 }
 
 // lateReply returns the hold that delays the replies to a group of requests.
@@ -253,7 +280,7 @@ func (e *edge) delay(best *departure, h hold, short clock.Duration) effect {
 	}
 	s, outlasted := try(longest)
 	if outlasted == takesMargin && (h.moves || s.last() >= e.beyond()) {
-		best.endless = true
+		best.doubt = NoDeadline
 		return takesMargin
 	}
 	var guesses []clock.Duration

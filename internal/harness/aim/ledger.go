@@ -71,7 +71,7 @@ const (
 	RuledOut // the space has no such fault
 	NotAsked // it lasts into the calm time, and the test has not asked for that
 	NoRoom   // it has, but its length or an edit keeps the fault from this call
-	Missed   // the call did not come again
+	Missed   // the call did not come again; of Work: a peer's late reply was not seen to hold up the holder
 	TooDeep  // the call shows up only after as many aimed faults as a run may have
 
 	// These are about Work.

@@ -9,9 +9,9 @@ import (
 
 // This file leaves a holder just enough voters. With one to spare, a late reply shows nothing, because another takes its place.
 
-// voters returns the machines whose votes the holder may ask for, if there are several. First come those that have answered
-// one request before it works.
-func (st *stage) voters() (most []int) {
+// voters returns the machines whose votes the holder may ask for, if there are several. So many at the front have answered
+// one request as it begins to work.
+func (st *stage) voters() (answered int, most []int) {
 	byStack := map[uint64][]int{}
 	for _, q := range st.before(st.begin + st.settling()) {
 		if q.callee >= 0 && !slices.Contains(byStack[q.id.stack], q.callee) {
@@ -22,20 +22,21 @@ func (st *stage) voters() (most []int) {
 		}
 	}
 	slices.Sort(most)
+	answered = len(most)
 	if len(most) > 0 && !st.sc.Clients[most[0]].Host { // it may have given up on a slower peer
 		hasAnswered := func(peer int) bool { return slices.Contains(most, peer) }
 		most = append(most, slices.DeleteFunc(rivals(&st.sc, st.holder), hasAnswered)...)
 	}
 	if len(most) < 2 {
-		return nil
+		return 0, nil
 	}
-	return most
+	return answered, most
 }
 
 // withBareMajority returns the stage in which the holder reaches just enough voters, from its grant on. Then each reply
 // counts, and so does each promise. It returns nil if the holder works only with all of them.
 func (s *Search) withBareMajority(st *stage) *stage {
-	voters := st.voters()
+	_, voters := st.voters()
 	grant, ok := st.grant()
 	if !ok || len(voters) == 0 || !s.settings.Allows("partition") {
 		return nil

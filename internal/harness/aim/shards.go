@@ -31,6 +31,9 @@ func (s *Search) deal(e *Entry, p priority) bool {
 	if !d.isDealing {
 		return true
 	}
+	if e.Subject == Place { // each shard has surveyed them after other runs, so a cache of the code may have hidden some
+		return s.Shard.Of == 0 || hashOf(e.Name)%s.Shard.Of == s.Shard.Index-1
+	}
 	if d.dealt == nil {
 		d.dealt = map[priority]uint64{}
 	}

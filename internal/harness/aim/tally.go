@@ -24,6 +24,7 @@ type finding struct {
 	seed        uint64
 	alone, bare bool // as its stage was
 	spare       bool // its holder had peers, and could reach all
+	hasStandIn  bool // one of those had not answered, and might have in place of a late one
 
 	prompt  bool // its rival was
 	unmoved bool // nothing could make the holder work later
@@ -78,15 +79,18 @@ func (t *tally) least() finding {
 	return least
 }
 
-// hasBare reports whether a holder with a bare majority has shown a margin. Then it counts for nothing that one with voters to
-// spare has shown no deadline.
+// hasBare reports whether a holder with a bare majority has shown a margin. Then it counts for nothing that another
+// reply has stood in for a late one elsewhere.
 func (t *tally) hasBare() bool {
 	return slices.ContainsFunc(t.findings, func(f finding) bool { return f.bare && f.margin != nil && f.why == Done })
 }
 
 // lacksBare reports whether a margin is known only from a holder that may have had peers to spare. In any one seed, chance
 // may keep it from working with fewer.
-func (t *tally) lacksBare() bool { return t.shown() != nil && t.least().spare && !t.hasBare() }
+func (t *tally) lacksBare() bool {
+	least := t.least()
+	return least.margin != nil && least.spare && !t.hasBare()
+}
 
 // wants reports whether a further seed should be measured with a bare majority, or without.
 func (t *tally) wants(bare bool) bool {
@@ -94,7 +98,7 @@ func (t *tally) wants(bare bool) bool {
 	switch {
 	case least.excused, least.margin == nil, bare && !t.hasBare():
 		return true
-	case t.lacksBare():
+	case t.lacksBare() && t.isConfirmed():
 		return false
 	}
 	return least.bare == bare
@@ -159,14 +163,17 @@ func (t *tally) doubt(shown []*Margin) Reason {
 	for _, f := range slices.Concat([]finding{least}, t.findings) {
 		counts := f.alone || f.bare || f.why == NoDeadline
 		if hasBare {
-			counts = f.bare && (f.alone || f.why == NoDeadline)
+			counts = f.bare && f.alone || f.why == NoDeadline && (f.bare || f.margin == nil)
 		}
 		if (f == least || counts) && !f.isHarmless(shown) {
 			return f.why
 		}
 	}
-	if least.why == Done && !t.isConfirmed() {
+	switch {
+	case least.why == Done && !t.isConfirmed():
 		return Varies
+	case least.margin != nil && least.hasStandIn && !hasBare:
+		return Missed
 	}
 	return Done
 }

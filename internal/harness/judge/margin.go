@@ -18,10 +18,14 @@ import (
 
 const unmarked = "the code marks no work with p.Critical or p.Resource"
 
+var beyondCaps = fmt.Sprintf("the search measures %d kinds of work, each with %d distinct renewals, and delays some dozens "+
+	"of the replies before each", aim.MaxPieces, aim.MaxRenewals)
+
 // whyNoMargin has each reason why work is not measured.
 var whyNoMargin = map[aim.Reason]string{
 	aim.OutOfTime:       "the search ran out of time",
-	aim.Capped:          fmt.Sprintf("the search measures %d kinds of work, each with %d distinct renewals", aim.MaxPieces, aim.MaxRenewals),
+	aim.Capped:          beyondCaps,
+	aim.Missed:          "among its peers, the search could not show what a late reply does to the holder",
 	aim.NoRivals:        "the space has only one client",
 	aim.NoOutage:        "the space rules out a partition that outlasts the lease",
 	aim.NoPause:         "the space rules out the pause that would push the work to the end of the lease",

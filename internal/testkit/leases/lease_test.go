@@ -50,6 +50,8 @@ type lease struct {
 	FromReply      bool          // the holder counts from the reply, and allows for Timeout
 	RenewTo        time.Duration // 0: it is not renewed
 	RenewAllowance time.Duration
+
+	Begins, Prepares time.Duration // sleeps before its first request, and between the grant and the work
 }
 
 // validity returns for how long the holder trusts a lease.
@@ -74,6 +76,7 @@ func (l lease) margin(slow, fast float64, waited time.Duration) time.Duration {
 	if l.Waits {
 		granted += time.Duration(float64(waited) / fast)
 	}
+	granted += time.Duration(float64(l.Prepares) / fast) // the rival does so too
 	if l.RenewTo == 0 {
 		return granted
 	}
@@ -103,6 +106,9 @@ func (l lease) ask(ctx context.Context, validity time.Duration, request func(con
 // run gets the lease once, and works.
 func (l lease) run(p *sim.Process, k keeper) {
 	ctx, owner := p.Context(), p.Name()
+	if l.Begins > 0 {
+		sleep(ctx, l.Begins)
+	}
 	for ; ctx.Err() == nil; sleep(ctx, retryIn) {
 		if l.Before && !l.within(ctx, func(ctx context.Context) bool { return k.chat(ctx, "before") }) {
 			continue
@@ -111,6 +117,9 @@ func (l lease) run(p *sim.Process, k keeper) {
 		deadline, ok := l.ask(ctx, l.validity(l.TTL, l.Allowance), take)
 		if !ok || l.After && !l.within(ctx, func(ctx context.Context) bool { return k.chat(ctx, "after") }) {
 			continue
+		}
+		if l.Prepares > 0 {
+			sleep(ctx, l.Prepares)
 		}
 		if time.Now().Before(deadline) {
 			l.hold(p, k, deadline)

@@ -52,6 +52,13 @@ type place struct {
 	waits   time.Duration // how long a grant blocks although the lease is free
 }
 
+func (at place) optionsFor(t *testing.T) []sim.Option {
+	if at.options == nil {
+		return nil
+	}
+	return at.options(t)
+}
+
 var places = []place{
 	{
 		name: "key", space: sim.Service(), waits: blockingRead,
@@ -176,10 +183,7 @@ func TestMarginIsTheArithmetic(t *testing.T) {
 	machines.Need(t)
 	for i, at := range places {
 		t.Run(at.name, func(t *testing.T) {
-			var options []sim.Option
-			if at.options != nil {
-				options = at.options(t)
-			}
+			options := at.optionsFor(t)
 			drawn, measured := 0, 0
 			for _, seed := range seedsOf(i) {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -197,6 +201,24 @@ func TestMarginIsTheArithmetic(t *testing.T) {
 				t.Error("that is less than nine of ten")
 			}
 		})
+	}
+}
+
+// Four other leases are taken by the same lines, between the reply that the first counts from and its work.
+func TestLeaseAmongOthers(t *testing.T) {
+	machines.Need(t)
+	pr := program{Drift: 1000 * clock.PPM, SetsTTL: true}
+	for i, name := range []string{"export", "import", "mail", "purge", "sync"} {
+		pr.Leases = append(pr.Leases, lease{
+			Name: name, TTL: 10 * time.Second, Allowance: 100 * time.Millisecond, Work: untilDeadline,
+			Timeout: 1500 * time.Millisecond, FromReply: true, Begins: time.Duration(i) * 20 * time.Millisecond,
+		})
+	}
+	pr.Leases[0].Prepares = 200 * time.Millisecond
+	at := places[slices.IndexFunc(places, func(at place) bool { return at.name == "host" })]
+	ledger, _ := measure(t, pr, at, at.optionsFor(t))
+	if measured := compare(t, pr, at, ledger); measured < len(pr.Leases) {
+		t.Errorf("only %d leases were measured", measured)
 	}
 }
 
