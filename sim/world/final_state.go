@@ -59,9 +59,10 @@ func (w *World) noteKilled(c *cluster.Client) {
 // noteWaiting tells the judge where the programs wait while a check fails, if the test may have accepted that.
 func (w *World) noteWaiting() {
 	driver, onMachines := w.driver.(supervisor)
-	if !onMachines || w.rules.Notes == nil || len(w.rules.Accepted) == 0 || w.rules.Notes.Waiting != "" {
+	if !onMachines || w.rules.Notes == nil || len(w.rules.Accepted) == 0 {
 		return
 	}
+	w.rules.Notes.Waiting = ""
 	for id := range w.Scenario.Clients {
 		if c := w.Current(id); !c.Dead {
 			w.rules.Notes.Waiting += driver.Stacks(c) + "\n\n"

@@ -73,16 +73,16 @@ func (j *Judge) dropHangs(o *Outcome) {
 
 // isUsualWait reports whether the code waits in a function at the end of a run without faults too, as in a server's loop.
 func (j *Judge) isUsualWait(function string, sc scenario.Scenario) bool {
-	if is, known := j.waitsCalmly[function]; known {
-		return is
+	if j.isWithoutFaults {
+		return false
 	}
-	note(&j.waitsCalmly, function, false) // the run may ask again
+	j.isWithoutFaults = true
+	defer func() { j.isWithoutFaults = false }()
 	sc = sc.Clone()
 	sc.Faults, sc.Aimed = nil, nil
 	sc.Network = network.Config{Request: network.Path{Delay: sc.Network.Request.Delay}, Reply: network.Path{Delay: sc.Network.Reply.Delay}}
 	waiting := callsite.Hangs(j.Inspect(sc).notes.Waiting)
-	note(&j.waitsCalmly, function, slices.ContainsFunc(waiting, func(h callsite.Hang) bool { return h.WaitsIn(function) }))
-	return j.waitsCalmly[function]
+	return slices.ContainsFunc(waiting, func(h callsite.Hang) bool { return h.WaitsIn(function) })
 }
 
 // acceptedHang returns the number of the known failure that names a function of a hang, or -1.

@@ -142,10 +142,9 @@ func TestSpinWaitsForNoPreemptedGoroutine(t *testing.T) {
 	}).passes(t)
 }
 
-func TestSpinLockIsNoFailure(t *testing.T) {
-	onMachines(t)
+func takesSpinLock() sim.Workload {
 	var locked int32 // it outlives a run, so each must release it
-	check(t, inMemory(), 20, func(*sim.Process) {
+	return func(*sim.Process) {
 		var both sync.WaitGroup
 		for range 2 {
 			both.Go(func() {
@@ -156,7 +155,23 @@ func TestSpinLockIsNoFailure(t *testing.T) {
 			})
 		}
 		both.Wait()
-	}).passes(t, "stopped preempting in .*racy.ReadClock: another")
+	}
+}
+
+func TestSpinLockIsNoFailure(t *testing.T) {
+	onMachines(t)
+	check(t, inMemory(), 20, takesSpinLock()).passes(t, "stopped preempting in .*racy.ReadClock: another")
+}
+
+// A spin can't be told from a real machine that has stalled.
+func TestSavedFailureIsNeverVoid(t *testing.T) {
+	onMachines(t)
+	sc := service()
+	sc.Aimed = []scenario.Aimed{{Kind: fault.Preempt, On: "c1", Call: "clock", Key: "driftlock/testdata/racy.ReadClock"}}
+	o := newJudge(t, takesSpinLock()).Judge(sc, judge.AsItIs).Final
+	if !o.Failed() || !strings.Contains(o.Report("", nil), "spins on memory") {
+		t.Errorf("the failure is %v: %v", o.Failure, o.Err)
+	}
 }
 
 func expectsInstant(p *sim.Process) {

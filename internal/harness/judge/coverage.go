@@ -123,13 +123,17 @@ func (c *Coverage) addAimed(j *Judge, o *Outcome) {
 	c.addAny(j, o)
 }
 
+func (c *Coverage) addSpared(functions []string) {
+	c.Spared = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Spared, functions))))
+}
+
 // addAny adds what counts in random and in aimed runs.
 func (c *Coverage) addAny(j *Judge, o *Outcome) {
 	c.addReached(j.rules.Sometimes, o.notes.Reached)
 	if c.Accepted == nil {
 		c.Accepted, c.Unjudged = map[int]int{}, map[string]int{}
 	}
-	c.Spared = j.mode.Spared
+	c.addSpared(j.mode.Spared)
 	c.Refused += o.refused
 	c.Skew = max(c.Skew, skew.Of(&o.Scenario))
 	c.Timers.add(o)

@@ -57,7 +57,7 @@ func (c *Coverage) Join(other *Coverage) {
 	c.UsesLock = c.UsesLock || other.UsesLock
 	c.Withstood = c.Withstood || other.Withstood
 	c.LacksControl = (c.LacksControl || other.LacksControl) && c.locksElsewhere()
-	c.Spared = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Spared, other.Spared))))
+	c.addSpared(other.Spared)
 	c.Skew = max(c.Skew, other.Skew)
 	if other.Slow.Enough > c.Slow.Enough {
 		c.Slow = other.Slow

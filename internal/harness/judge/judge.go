@@ -54,10 +54,11 @@ type Judge struct {
 	settings settings.Space // of that space
 	mode     rules.Mode     // of the next run
 
-	waitsCalmly    map[string]bool // by the name of an accepted function: whether code waits in it without any fault
-	explaining     bool            // the runs are experiments for a cause
-	enoughRecovery clock.Duration  // the calm time after which the last slow recovery was over
-	aimed          *aim.Search     // of the Search, once it has begun
+	isWithoutFaults bool           // the run shows where the code waits anyway
+	insists         bool           // the runs are about a failure that is known, so none is void
+	explaining      bool           // the runs are experiments for a cause
+	enoughRecovery  clock.Duration // the calm time after which the last slow recovery was over
+	aimed           *aim.Search    // of the Search, once it has begun
 
 	// The code reports these during a run.
 	notes       rules.Notes
@@ -160,8 +161,8 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 	failedBefore := j.testFailed()
 	o := &Outcome{Scenario: sc}
 	returned, crash := onGoroutine(func() { _, o.Err = j.runner.Run(sc) })
-	isVoid := errors.Is(o.Err, simerr.ErrSpinsOnMemory) && j.testFailed() == failedBefore
-	if isVoid {
+	hasFailed := j.insists || j.panicked != nil || j.testFailed() != failedBefore
+	if errors.Is(o.Err, simerr.ErrSpinsOnMemory) && !hasFailed { // the run is void
 		j.mode.Spared = append(j.mode.Spared, lastPreempted(&sc, &j.notes))
 		return j.Try(sc)
 	}
@@ -204,6 +205,13 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 		j.dropAccepted(o)
 	}
 	return o
+}
+
+// insist keeps runs from being void until the result is called. Otherwise a machine that stalls could make a failure pass.
+func (j *Judge) insist() (end func()) {
+	before := j.insists
+	j.insists = true
+	return func() { j.insists = before }
 }
 
 // failureOf returns the kind of failure of a run that has ended with an error.

@@ -74,19 +74,26 @@ func (j *Judge) Judge(sc scenario.Scenario, scope Scope) Ruling {
 
 // tryPatiently is tryFairly, with the further runs that it takes to believe a failure, or the pass of a saved one.
 func (j *Judge) tryPatiently(sc scenario.Scenario, scope Scope) Ruling {
-	r := j.tryFairly(sc, scope)
 	if scope == AsItIs {
-		return j.untilWarm(r)
+		defer j.insist()()
+		return j.untilWarm(j.tryFairly(sc, scope))
 	}
+	r := j.tryFairly(sc, scope)
 	if placed, ok := withPlacedPreemptions(r.Final); ok {
-		unplaced := r.Final.Scenario
-		r.Final = j.tryFairly(placed, scope).Final
-		if !r.Final.Failed() {
-			r.Final = j.tryFairly(unplaced, scope).Final
-		}
+		r.Final = j.placedOrNot(placed, r.Final.Scenario, scope)
 	}
 	r.Final = j.awaitRecovery(r.Final, func(sc scenario.Scenario) *Outcome { return j.tryFairly(sc, scope).Final })
 	return r
+}
+
+// placedOrNot returns the run of a failure whose random preemptions have got their places, unless it then passes.
+func (j *Judge) placedOrNot(placed, unplaced scenario.Scenario, scope Scope) *Outcome {
+	defer j.insist()()
+	o := j.tryFairly(placed, scope).Final
+	if o.Failed() {
+		return o
+	}
+	return j.tryFairly(unplaced, scope).Final
 }
 
 // tryFairly runs a scenario, and replaces the run if it may have an excuse.

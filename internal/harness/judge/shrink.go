@@ -33,6 +33,7 @@ func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
 	if !o.Shrinkable() {
 		return Diagnosis{Outcome: o}
 	}
+	defer j.insist()()
 	o.isDistinct = j.Distinguishes
 	if o.short != nil {
 		o.short.isDistinct = j.Distinguishes

@@ -10,8 +10,9 @@ type Path [len(Stack{})]uintptr
 // unwinder is nil in an ordinary build. Package overlay adds its method to the runtime.
 var unwinder, _ = any(new(runtime.Frames)).(interface{ ReturnAddresses(pcs []uintptr) bool })
 
-// Find sets the path to that of the caller, and reports whether it could.
+// Find sets the path to that of the caller, and reports whether it could. One that fills the array may be that of
+// several stacks.
 func (p *Path) Find() bool {
 	*p = Path{}
-	return unwinder != nil && unwinder.ReturnAddresses(p[:])
+	return unwinder != nil && unwinder.ReturnAddresses(p[:]) && p[len(p)-1] == 0
 }

@@ -64,7 +64,9 @@ func (s *Scheduler) overtake() bool {
 	s.kernel.LimitSteps(int64(longestOvertaking))
 	s.run(p.machine, g)
 	if s.kernel.Overran() {
-		s.fail(simerr.ErrSpinsOnMemory, p.machine.Name+" waited for a goroutine that was preempted", stacks(g.id))
+		s.fail(simerr.ErrSpinsOnMemory, p.machine.Name+" ran for seconds while a goroutine was preempted. If the real "+
+			"machine was busy or at a breakpoint, run it again; if the loop waits for that goroutine, call runtime.Gosched in it",
+			stacks(g.id))
 		p.stepsLeft = 0
 	}
 	s.kernel.LimitSteps(0)
