@@ -38,12 +38,13 @@ func (c *check) askSubprocess(sc sim.Scenario) (small sim.Scenario, why *explain
 	if deadline, ok := c.t.Deadline(); ok {
 		timeout = min(timeout, time.Until(deadline)*3/4)
 	}
-	cmd := testAgain(c.t, timeout, "-rapid.shrinktime="+limit.String())
-	cmd.Env = append(cmd.Env, shrinkVariable+"="+file)
-	ended := cmd.Run() // always an error, because the test fails there too
+	p := testAgain(c.t, timeout, "-rapid.shrinktime="+limit.String())
+	p.cmd.Env = append(p.cmd.Env, shrinkVariable+"="+file)
+	p.start()
+	p.wait(time.Time{})
 	text, err := os.ReadFile(file + ".why")
 	if err != nil {
-		return sc, nil, errors.Join(ended, err)
+		return sc, nil, errors.Join(p.err, err) // the first is never nil, because the test fails there too
 	}
 	if err := json.Unmarshal(text, &why); err != nil {
 		return sc, nil, err

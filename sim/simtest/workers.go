@@ -6,19 +6,13 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
-	"io"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
-	"testing"
 	"time"
 
-	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/job"
@@ -39,27 +33,13 @@ type order struct {
 // ownOrder is nil unless this process is a worker. Its own children are none.
 var ownOrder *order
 
-// isDismissed says that the parent of this worker no longer waits for it.
-var isDismissed atomic.Bool
-
 func init() {
 	text := os.Getenv(workerVariable)
 	if text == "" || json.Unmarshal([]byte(text), &ownOrder) != nil {
 		return
 	}
 	os.Unsetenv(workerVariable)
-	go func() {
-		io.Copy(io.Discard, os.Stdin) // until the parent closes it, or dies
-		isDismissed.Store(true)
-		time.Sleep(workerGrace)
-		if self, err := os.FindProcess(os.Getpid()); err == nil { // os.Exit might end only a simulated program
-			self.Kill()
-		}
-	}()
 }
-
-// workerGrace is how long a worker has to end by itself when its parent no longer waits for it.
-const workerGrace = 10 * time.Second
 
 // A crew is what the processes of one search share: a folder with their records, and with a claim for each failure, so that
 // only one of them shrinks it. The methods do for nil what a search does alone.
@@ -89,30 +69,11 @@ func (c *crew) stops() bool {
 	return err == nil || isDismissed.Load()
 }
 
-// testAgain returns a command that runs a test in another process, with the same flags and some more. Those of go test
-// would make it overwrite logs and profiles.
-func testAgain(t *testing.T, timeout time.Duration, flags ...string) *exec.Cmd {
-	var args []string
-	flag.Visit(func(f *flag.Flag) {
-		if !strings.HasPrefix(f.Name, "test.") || f.Name == "test.short" {
-			args = append(args, "-"+f.Name+"="+f.Value.String())
-		}
-	})
-	args = append(args, "-test.run="+cmdline.RunPattern(t.Name()), "-test.timeout="+timeout.String())
-	binary, err := os.Executable()
-	cmd := exec.Command(binary, append(args, flags...)...)
-	cmd.Err = errors.Join(err, cmd.Err)
-	cmd.Env, cmd.Dir = os.Environ(), home
-	return cmd
-}
-
 // A worker is another process with a shard.
 type worker struct {
+	*subprocess
 	shard  job.Shard
-	cmd    *exec.Cmd
-	leash  io.Closer // its standard input, whose end tells it to stop
 	output bytes.Buffer
-	err    error // of its start, or its end
 }
 
 // searchOn searches with so many processes.
@@ -129,10 +90,9 @@ func (s *searcher) searchOn(processes uint64) {
 	shards := s.Shard.Split(processes)
 	var workers []*worker
 	for _, shard := range shards[1:] {
-		w := s.startWorker(shard)
-		defer w.dismiss()
-		workers = append(workers, w)
+		workers = append(workers, s.startWorker(shard))
 	}
+	defer s.dismiss(workers)
 	s.searchShare(shards[0])
 	if s.isDone && len(s.Result.Failures) > 0 && s.how.time == 0 { // their results are of no use
 		return
@@ -151,39 +111,27 @@ func (s *searcher) startWorker(shard job.Shard) *worker {
 		timeout = max(time.Until(deadline)-time.Second, time.Second)
 	}
 	w := &worker{shard: shard}
-	w.cmd = testAgain(s.t, timeout, fmt.Sprint("-rapid.seed=", s.seed),
+	w.subprocess = testAgain(s.t, timeout, fmt.Sprint("-rapid.seed=", s.seed),
 		fmt.Sprintf("-%s=%v", shardSetting.name, shard), fmt.Sprintf("-%s=%s", recordsSetting.name, s.crew.folder))
 	text, _ := json.Marshal(order{s.t.Name(), s.reporter.check, s.budget.end, s.budget.deadline}) // its types can't fail
 	w.cmd.Env = append(w.cmd.Env, workerVariable+"="+string(text))
 	w.cmd.Stdout, w.cmd.Stderr, w.cmd.WaitDelay = &w.output, &w.output, time.Second
-	w.leash, w.err = w.cmd.StdinPipe()
-	if w.err == nil {
-		w.err = w.cmd.Start()
-	}
+	w.start()
 	return w
 }
 
-func (w *worker) isRunning() bool { return w.err == nil && w.cmd.ProcessState == nil }
-
-// wait kills the worker if it still runs at some time, unless that is zero.
-func (w *worker) wait(until time.Time) {
-	if !w.isRunning() {
-		return
+// dismiss tells the workers to stop, and waits until they have.
+func (s *searcher) dismiss(workers []*worker) {
+	until := time.Now().Add(grace)
+	if last := s.lastMoment(); !last.IsZero() && last.Before(until) {
+		until = last
 	}
-	if !until.IsZero() {
-		killer := time.AfterFunc(time.Until(until), func() { w.cmd.Process.Kill() })
-		defer killer.Stop()
+	for _, w := range workers {
+		w.dismiss()
 	}
-	w.err = w.cmd.Wait()
-}
-
-// dismiss tells a worker to stop, and waits until it has.
-func (w *worker) dismiss() {
-	if !w.isRunning() {
-		return
+	for _, w := range workers {
+		w.wait(until)
 	}
-	w.leash.Close()
-	w.wait(time.Now().Add(workerGrace))
 }
 
 // join adds the result of a worker. If that is of no use, this process searches its shard too.
@@ -201,16 +149,18 @@ func (s *searcher) join(w *worker) {
 	case hasFailed && w.err != nil: // the code has written to its log
 		s.t.Logf("worker %v:\n%s", w.shard, output)
 	}
-	if trouble == "" || hasFailed {
-		s.Result.Add(&record.Result)
-	}
 	switch {
 	case trouble == "":
-	case s.isDone || s.how.time == 0 && len(s.Result.Failures) > 0:
+		s.Result.Add(&record.Result)
+		return
+	case s.isDone || s.how.time == 0 && (hasFailed || len(s.Result.Failures) > 0):
 		announce(s.t, fmt.Sprintf("worker %v %s", w.shard, trouble))
 	default:
 		announce(s.t, fmt.Sprintf("this process searches shard %v too, because its worker %s", w.shard, trouble))
 		s.Result.Add(s.standIn(w.shard))
+	}
+	if hasFailed {
+		s.Result.Add(&checkjob.Result{Failures: record.Result.Failures, Problem: record.Result.Problem})
 	}
 }
 
@@ -250,7 +200,7 @@ func (c *check) workForParent(how searchFlags) {
 	if c.t.Failed() && len(s.Result.Reports()) == 0 { // as by the race detector
 		s.Result.Problem = fmt.Sprintf("the test has failed in worker %v", how.shard)
 	}
-	s.Finished = true
+	s.Finished = !isDismissed.Load()
 	s.record()
 	c.t.SkipNow()
 }
