@@ -3,9 +3,6 @@
 #
 # A job fails if one of its own runs does. The merge fails too, and also if a margin is
 # too small, if a test shows nothing, or if a shard is missing.
-#
-# On Kubernetes, take kubernetes.yaml with these two commands, an image with your
-# module, and $((JOB_COMPLETION_INDEX + 1)) for the shard.
 name: sharded-tests
 on:
   schedule:

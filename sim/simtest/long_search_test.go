@@ -309,28 +309,37 @@ func TestWorkerEndsWithItsParent(t *testing.T) {
 	t.Error("the worker goes on")
 }
 
-// The commands of the recipe, with the subject in place of a module's tests.
-func TestRecipeForShards(t *testing.T) {
+func TestRecipesForShards(t *testing.T) {
+	for _, file := range []string{"sharded-tests.yml", "sharded-tests-kubernetes.yaml"} {
+		t.Run(file, func(t *testing.T) { followRecipe(t, "../../docs/ci/"+file) })
+	}
+}
+
+// followRecipe runs its commands, with the subject in place of a module's tests.
+func followRecipe(t *testing.T, file string) {
 	d := newDesk(t, "passes")
-	text, err := os.ReadFile("../../docs/ci/sharded-tests.yml")
+	text, err := os.ReadFile(file)
 	replay := filepath.Join(t.TempDir(), "replay")
 	if out, built := exec.Command("go", "build", "-o", replay, "../../cmd/replay").CombinedOutput(); err != nil || built != nil {
 		t.Fatalf("%v %v %s", err, built, out)
 	}
 	recipe := strings.ReplaceAll(string(text), "\\\n", "")
 	shard := regexp.MustCompile(`(DRIFTLOCK_SHARD=.*)go tool replay test`).FindStringSubmatch(recipe)[1] + "$TEST -rapid.checks=20"
-	merge := replay + regexp.MustCompile(`replay( merge .*)`).FindStringSubmatch(recipe)[1]
+	merge := "RECORDS=$PWD; " + replay + regexp.MustCompile(`replay( merge .*)`).FindStringSubmatch(recipe)[1]
 	for subject, want := range map[string][]string{
 		"passes":         {"--- PASS: driftlock/sim/simtest TestSubject 20 scenarios passed", "status 0"},
 		"lacks a margin": {"--- FAIL: .*MinMargin", "status 1"},
-		"two bugs":       {"--- FAIL: .* first bug .* Saved: failures/driftlock/sim/simtest/testdata/driftlock/TestSubject.json", "status 1"},
+		"two bugs": {
+			`--- FAIL: .* first bug .* Saved: \S*failures/driftlock/sim/simtest/testdata/driftlock/TestSubject.json`, "status 1",
+		},
 	} {
 		d.subject, d.dir = subject, t.TempDir()
-		for _, index := range "1234" {
-			if index == '4' {
+		for index := range 4 {
+			if index == 3 {
 				d.shell(merge, "shard 4/4 is missing", "!PASS", "status 4")
 			}
-			d.shell("rm -rf testdata; " + strings.ReplaceAll(shard, "${{ matrix.shard }}", string(index)))
+			command := strings.ReplaceAll(shard, "${{ matrix.shard }}", fmt.Sprint(index+1))
+			d.shell(fmt.Sprintf("rm -rf testdata; RECORDS=$PWD JOB_COMPLETION_INDEX=%d; %s", index, command))
 		}
 		d.shell(merge, want...)
 	}
