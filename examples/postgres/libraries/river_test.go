@@ -73,16 +73,26 @@ func worker(p *sim.Process, worked *bool) {
 	<-client.Stopped()
 }
 
+func riverSpace() sim.Space {
+	return sim.Service().Nodes(0, 0).With("restart").Skew(time.Second).Recovery(3*time.Minute).
+		Latency(time.Millisecond, 5*time.Millisecond)
+}
+
+func TestRiverDoesEachJob(t *testing.T) {
+	testkit.Long(t)
+	pgtest.Need(t)
+	simtest.Check(t, riverSpace(), func(p *sim.Process) { worker(p, new(bool)) }, simpg.Host(t, "db", migrateRiver))
+}
+
 // Each run has thousands of statements. So this runs some scenarios, each twice.
-func TestRiver(t *testing.T) {
+func TestRiverRepeats(t *testing.T) {
 	testkit.Long(t)
 	pgtest.Need(t)
 	worked, runsWithWork := false, 0
 	work := sim.Do(func(p *sim.Process) { worker(p, &worked) })
 	r := sim.NewRunner(simtest.InBubble(t), work, simpg.Host(t, "db", migrateRiver))
 	defer r.Close()
-	space := sim.Service().Nodes(0, 0).With("restart").Skew(time.Second).Recovery(3*time.Minute).
-		Latency(time.Millisecond, 5*time.Millisecond).Hosts("db")
+	space := riverSpace().Hosts("db")
 	for seed := range uint64(20) {
 		var hashes [2]string
 		for i := range hashes {
