@@ -7,7 +7,7 @@
 //	go run . load         up to 100,000 locks or waiters in one process (takes 15 minutes and 4 GB)
 //	go run . sim          how many runs the simulator makes in a second
 //	go run . find         how soon aimed and random faults find well-known bugs
-//	go run . check        what a passing test of a service costs, next to an earlier release
+//	go run . check        what a passing test of a service costs
 //	go run . workers      how much faster a pass is on all cores
 //	go run . variables    what simtest.OwnVariables costs, in a test and in the first build
 //	go run . postgres     what a real PostgreSQL costs a test, next to a fake, and what untouched tables add
@@ -44,7 +44,8 @@ func main() {
 		"worker": work, "replica": replicate, "loader": runLoad, // started by contended, ticks and load
 	}
 	flag.Usage = func() {
-		fmt.Fprintln(os.Stderr, "usage: bench lock|distant|contended|load|sim|find|check|workers|variables|postgres|ticks [flags]")
+		const names = "lock|distant|contended|load|sim|find|check|workers|variables|postgres|ticks"
+		fmt.Fprintln(os.Stderr, "usage: bench", names, "[flags]")
 		flag.PrintDefaults()
 	}
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
