@@ -30,15 +30,16 @@ func TestTestArguments(t *testing.T) {
 	}
 }
 
-// TestTestFindsSavesAndReruns follows a user from "go test" to the Rerun line.
-func TestTestFindsSavesAndReruns(t *testing.T) {
+// newService copies testdata/machines into a module of its own, and returns a shell there. A command must end with a status,
+// and print some texts.
+func newService(t *testing.T) (sh func(command string, status int, wants ...string) string) {
 	testkit.Long(t)
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	sh := func(command string, status int, wants ...string) string {
+	sh = func(command string, status int, wants ...string) string {
 		t.Helper()
 		cmd := exec.Command("sh", "-c", command)
 		cmd.Dir, cmd.Env = dir, append(os.Environ(), "ROOT="+root, "GOFLAGS=-vet=off -buildvcs=false")
@@ -55,7 +56,21 @@ func TestTestFindsSavesAndReruns(t *testing.T) {
 	}
 	sh(`cp "$ROOT/go.mod" "$ROOT/go.sum" "$ROOT"/cmd/replay/testdata/machines/*.go . && go mod edit -module service `+
 		`-require driftlock@v0.0.0 -replace "driftlock=$ROOT" -tool driftlock/cmd/replay`, 0)
+	return sh
+}
 
+func TestSavedPreemptionRecursAfterLinesHaveMoved(t *testing.T) {
+	sh := newService(t)
+	sh("go tool replay test -run TestQuota -rapid.seed=1", 1, "taken twice", "quota.go:18")
+	const rerun = "DRIFTLOCK_SCENARIO=testdata/driftlock/TestQuota.json go tool replay test -run TestQuota"
+	sh(rerun, 1, "taken twice", "quota.go:18")
+	sh("{ echo; echo; cat quota.go; } >moved && mv moved quota.go", 0)
+	sh(rerun, 1, "taken twice", "quota.go:20")
+}
+
+// TestTestFindsSavesAndReruns follows a user from "go test" to the Rerun line.
+func TestTestFindsSavesAndReruns(t *testing.T) {
+	sh := newService(t)
 	const search, saved = " -v -run TestClock -rapid.seed=1 -rapid.checks=100", "testdata/driftlock/TestClock.json"
 	report := sh("go tool replay test"+search, 1, "panicked", "the clock is wrong", "Cause:   the clock of c")
 	sh("cat "+saved, 0, `"replay_test": "`+runtime.Version())
