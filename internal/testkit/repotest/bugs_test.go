@@ -2,7 +2,6 @@ package repotest
 
 import (
 	"bytes"
-	"encoding/json"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -23,7 +22,10 @@ type bug struct{ what, where, old, new string }
 //
 //	DRIFTLOCK_LONG=1 go test ./internal/testkit/repotest -run TestBugs/watchdog -v
 func TestBugs(t *testing.T) {
-	code, sound := readCode(t), map[string]bool{}
+	code, sound, dir := readCode(t), map[string]bool{}, ""
+	if testkit.IsLong() {
+		dir = copyRepository(t)
+	}
 	for _, b := range readBugs(t) {
 		t.Run(b.what, func(t *testing.T) {
 			file := ""
@@ -42,29 +44,52 @@ func TestBugs(t *testing.T) {
 				return
 			}
 			if !sound[b.where] { // otherwise they would fail with any bug
-				if out, failed := runTests(t, strings.Fields(b.where)...); len(failed) > 0 {
+				out, failed := b.runTests(t, dir)
+				if len(failed) > 0 {
 					t.Fatalf("the tests fail without a bug:\n%s", out)
 				}
 				sound[b.where] = true
 			}
-			b.plant(t, file, strings.Replace(code[file], b.old, b.new, 1))
+			b.plant(t, dir, file, code[file])
 		})
 	}
 }
 
-// plant runs the tests of the bug's package, with text as the content of file.
-func (b *bug) plant(t *testing.T, file, text string) {
-	planted, overlay := filepath.Join(t.TempDir(), filepath.Base(file)), filepath.Join(t.TempDir(), "overlay.json")
-	replace, err := json.Marshal(map[string]map[string]string{"Replace": {file: planted}})
+// copyRepository returns a folder in which bugs can be planted. An overlay would not do, because machines need their own.
+func copyRepository(t *testing.T) string {
+	dir := t.TempDir()
+	err := filepath.WalkDir(".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && (entry.Name() == ".git" || entry.Name() == "node_modules"):
+			return fs.SkipDir
+		case entry.IsDir():
+			return os.MkdirAll(filepath.Join(dir, name), 0o755)
+		}
+		data, err := os.ReadFile(name)
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(filepath.Join(dir, name), data, 0o644)
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, data := range map[string][]byte{planted: []byte(text), overlay: replace} {
-		if err := os.WriteFile(name, data, 0o644); err != nil {
+	return dir
+}
+
+// plant runs the tests of the bug's package in a copy of the repository, with the bug in the text of one file.
+func (b *bug) plant(t *testing.T, dir, file, text string) {
+	write := func(text string) {
+		err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o644)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	out, failed := runTests(t, append([]string{"-overlay", overlay}, strings.Fields(b.where)...)...)
+	write(strings.Replace(text, b.old, b.new, 1))
+	defer write(text)
+	out, failed := b.runTests(t, dir)
 	if len(failed) == 0 {
 		t.Fatalf("no test of %s notices the bug:\n%s", b.where, out)
 	}
@@ -73,9 +98,15 @@ func (b *bug) plant(t *testing.T, file, text string) {
 
 var failedTest = regexp.MustCompile(`(?m)^--- FAIL: \S+|^(panic|fatal error): .*`)
 
-// runTests runs go test. It returns the output and the tests that failed.
-func runTests(t *testing.T, args ...string) (out []byte, failed [][]byte) {
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-count=1", "-failfast", "-vet=off", "-timeout=2m"}, args...)...)
+// runTests returns the output of the tests that must notice the bug, and those that have failed.
+func (b *bug) runTests(t *testing.T, dir string) (out []byte, failed [][]byte) {
+	command := "test -count=1 -failfast -vet=off -timeout=2m "
+	where, onMachines := strings.CutPrefix(b.where, "machines ")
+	if onMachines {
+		command = "tool replay " + command
+	}
+	cmd := exec.CommandContext(t.Context(), "go", strings.Fields(command+where)...)
+	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "DRIFTLOCK_LONG=", "DRIFTLOCK_THOROUGH=1")
 	out, err := cmd.CombinedOutput()
 	failed = failedTest.FindAll(out, -1)
@@ -109,14 +140,10 @@ func readBugs(t *testing.T) (bugs []bug) {
 	return bugs
 }
 
-// readCode returns the text of each Go file except tests, by its absolute name.
+// readCode returns the text of each Go file except tests, by its name.
 func readCode(t *testing.T) map[string]string {
 	code := make(map[string]string)
-	root, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = filepath.WalkDir(root, func(name string, _ fs.DirEntry, err error) error {
+	err := filepath.WalkDir(".", func(name string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
 			return err
 		}
