@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,7 +18,8 @@ import (
 // eachDocument runs a test for the README and each page, in an empty folder, with its code blocks.
 func eachDocument(t *testing.T, test func(t *testing.T, blocks []string)) {
 	files, _ := filepath.Glob("../../docs/*.md")
-	for _, file := range append(files, "../../README.md") {
+	reference, _ := filepath.Glob("../../docs/reference/*.md")
+	for _, file := range slices.Concat(files, reference, []string{"../../README.md"}) {
 		var blocks []string
 		for i, part := range strings.Split(contentOf(t, file), "\n```") {
 			if _, code, _ := strings.Cut(part, "\n"); i%2 == 1 {

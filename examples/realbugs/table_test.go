@@ -20,7 +20,7 @@ func onRequest(t *testing.T) {
 	simtest.RequireMachines(t)
 }
 
-// table is that of docs/real-bugs.md. A report is a regular expression, or "" for a pass.
+// table is that of docs/reference/real-bugs.md. A report is a regular expression, or "" for a pass.
 var table = []struct {
 	test   string
 	fixed  bool

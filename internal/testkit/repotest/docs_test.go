@@ -20,9 +20,13 @@ var (
 // pages returns the files of the manual.
 func pages(t *testing.T) []string {
 	t.Helper()
-	files, err := filepath.Glob("docs/*.md")
-	if len(files) == 0 {
-		t.Fatalf("no pages: %v", err)
+	var files []string
+	for _, pattern := range []string{"docs/*.md", "docs/reference/*.md"} {
+		found, err := filepath.Glob(pattern)
+		if len(found) == 0 {
+			t.Fatalf("no pages %s: %v", pattern, err)
+		}
+		files = append(files, found...)
 	}
 	return append(files, "README.md", "CONTRIBUTING.md", "cmd/bench/rivals/README.md")
 }
