@@ -14,7 +14,7 @@ import (
 // A lane is a machine. Clients come first, then servers, then resources.
 type lane struct {
 	Name  string `json:"name"`
-	Role  string `json:"role"`            // "client", "host", "server" or "resource"
+	Role  string `json:"role"`            // "client", "user", "host", "server" or "resource"
 	Speed string `json:"speed,omitempty"` // of its clock, unless that is right
 	// Clock has pairs of a true time and what the clock has gained by then. In between it gains evenly. It is
 	// the clock that a client's program uses, or by which a server's keys expire.
@@ -27,15 +27,21 @@ type fault struct {
 	Text string `json:"text"`
 }
 
+func roleOf(c scenario.Client) string {
+	switch {
+	case c.User:
+		return "user"
+	case c.Host:
+		return "host"
+	}
+	return "client"
+}
+
 func (b *builder) addLanes() {
 	sc := &b.h.Scenario
 	for i, c := range sc.Clients {
 		gains := b.gains(c.Name, c.Clock, sc.ClockOf(i))
-		role := "client"
-		if c.Host {
-			role = "host"
-		}
-		b.Lanes = append(b.Lanes, lane{c.Name, role, scenario.Speed(c.Clock.Rate), gains})
+		b.Lanes = append(b.Lanes, lane{c.Name, roleOf(c), scenario.Speed(c.Clock.Rate), gains})
 	}
 	for i, address := range sc.Nodes {
 		if b.laneOf(address.Name) == noLane {

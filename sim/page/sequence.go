@@ -83,12 +83,15 @@ func (s *sequencer) actors() (all []actor) {
 	}
 	side := map[string]int{}
 	for _, c := range sc.Clients {
-		role := "client"
-		side[c.Name] = 1
-		if c.Host {
-			role, side[c.Name] = cmp.Or(c.Store, "host"), 2*answers[c.Name]+1-asks[c.Name]
+		switch {
+		case c.User:
+			side[c.Name] = 0
+		case c.Host:
+			side[c.Name] = 2*answers[c.Name] + 1 - asks[c.Name]
+		default:
+			side[c.Name] = 1
 		}
-		all = append(all, actor{c.Name, role, clockError(c.Clock)})
+		all = append(all, actor{c.Name, cmp.Or(c.Store, roleOf(c)), clockError(c.Clock)})
 	}
 	slices.SortStableFunc(all, func(a, b actor) int { return side[a.Name] - side[b.Name] })
 	for _, n := range sc.Nodes {

@@ -11,6 +11,7 @@ import (
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/testkit/webtest"
 	"driftlock/sim"
+	"driftlock/sim/history"
 	"driftlock/sim/page"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -106,6 +107,20 @@ func TestLongSequenceKeepsWhatMatters(t *testing.T) {
 	rows, _ := outline(text)
 	if len(text) > 2_500_000 || !strings.Contains(text, "rows are left out") || !strings.Contains(rows, "fault write: SET title\n[9991 requests") {
 		t.Errorf("the page has %d bytes, and the rows\n%s", len(text), rows)
+	}
+}
+
+func TestUserHasTheFirstLane(t *testing.T) {
+	t.Parallel()
+	sc := scenario.Plain(1, 1)
+	sc.Service = new(scenario.Service)
+	sc.Clients = append(sc.Clients, scenario.Client{Name: "u1", Host: true, User: true})
+	var b strings.Builder
+	if err := page.HTML(&b, &history.History{Scenario: sc}, sim.Verdict{}, page.Options{}); err != nil {
+		t.Fatal(err)
+	}
+	if !regexp.MustCompile(`(?s)title="u1: user".*title="c1: client"`).MatchString(b.String()) {
+		t.Error("the lanes are not those of a user and a client")
 	}
 }
 

@@ -5,7 +5,8 @@ import { clamp } from '../../../internal/web/files/plot.js';
 /**
  * The Go types of the same names explain the fields.
  * @typedef {{from: number, to: number}} Span
- * @typedef {{name: string, role: 'client' | 'host' | 'server' | 'resource', speed?: string, clock?: number[][]}} Lane
+ * @typedef {{name: string, role: 'client' | 'user' | 'host' | 'server' | 'resource', speed?: string,
+ *   clock?: number[][]}} Lane
  * @typedef {{from: number, allowance?: number}} Term
  * @typedef {Span & {lane: number, key: string, exclusive: number, subject?: boolean, inferred?: boolean,
  *   terms?: Term[]}} Lease
