@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 )
@@ -189,7 +191,40 @@ func TestHandlerWorksUnderItsOwnLock(t *testing.T) {
 		})
 	}
 	child.Prints(t, func() { simtest.Check(t, replicas().Nodes(1, 1), replica, shop, simtest.Users(2, visitsShop)) },
-		"--- PASS", "without its lock the test would fail", "Margin: not measured .* request of a user")
+		"--- PASS", "without its lock the test would fail", "Margin: not measured .* a user's request")
+}
+
+// The replicas share a mutex, as real ones could not. The requests of users do not mean that the lock is on another machine.
+func TestUsersDoNotSwitchOffTheControl(t *testing.T) {
+	machines.Need(t)
+	replica := func(p *sim.Process) {
+		mu := p.Shared("mutex", func() any { return new(sync.Mutex) }).(*sync.Mutex)
+		serve(p, ":8080", func(r *http.Request) int {
+			mu.Lock()
+			defer mu.Unlock()
+			p.Resource("stock").Read(r.Context())
+			p.Resource("stock").Write(r.Context())
+			return http.StatusOK
+		})
+	}
+	child.Fails(t, func() { simtest.Check(t, replicas().Calm(), replica, shop, simtest.Users(2, visitsShop)) },
+		"nothing could have noticed a broken lock")
+}
+
+func TestCutBetweenHolderAndUserStrikesNoHolder(t *testing.T) {
+	machines.Need(t)
+	replica := func(p *sim.Process) {
+		if p.Name() == "c1" {
+			defer p.Critical("work")()
+		}
+		answers(http.StatusOK)(p)
+	}
+	partsUser := func(sc *sim.Scenario) {
+		sc.Network.Cuts = []network.Cut{{From: []string{"c1"}, To: []string{"u1"}, For: clock.Duration(30 * time.Second)}}
+	}
+	child.Prints(t, func() {
+		simtest.Check(t, replicas().Calm().Edit(partsUser), replica, shop, simtest.Users(1, visitsShop), simtest.Control(false))
+	}, "--- PASS", "!partition=")
 }
 
 func TestCleanupWaitsForUsersButNotForEver(t *testing.T) {

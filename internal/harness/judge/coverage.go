@@ -191,7 +191,12 @@ func refusedWrites(h *history.History) (n int) {
 func struckHolders(h *history.History, leases []verdict.Lease) map[string]bool {
 	sc, struck := &h.Scenario, map[string]bool{}
 	clients, _ := sc.Machines()
-	unused := event.UnusedServers(h)
+	unused := event.UnusedServers(h) // by a holder, which needs no user either
+	for _, c := range sc.Clients {
+		if c.User {
+			unused = append(unused, c.Name)
+		}
+	}
 	strikes := func(class, client string, from, to int64) { // without a client, it strikes them all
 		hit := func(l verdict.Lease) bool {
 			return (client == "" || client == l.Client) && from <= min(l.TrustEnds, h.End) && l.Granted < to

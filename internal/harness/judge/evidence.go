@@ -41,6 +41,7 @@ type Observed struct {
 	Lasted   int `json:"lasted,omitzero"`   // those that took time
 	Commands int `json:"commands,omitzero"` // messages that the code has sent to Redis by itself
 	Requests int `json:"requests,omitzero"` // to other clients and hosts
+	OfUsers  int `json:"of_users,omitzero"` // those that users have sent
 
 	Refusal     string          `json:"refusal,omitzero"`    // an error of Acquire
 	Resources   map[string]bool `json:"resources,omitzero"`  // whether some run could judge the writes to each
@@ -106,7 +107,9 @@ func (e *Evidence) addEvents(h *history.History, v *verdict.Verdict) {
 		case history.Sent:
 			e.Commands += oneIf(x.Op == node.OpCommand)
 		case history.Requested:
-			e.Requests += oneIf(int(x.Node) != h.Scenario.PlaceOf(int(x.Client)))
+			leaves := int(x.Node) != h.Scenario.PlaceOf(int(x.Client))
+			e.Requests += oneIf(leaves)
+			e.OfUsers += oneIf(leaves && h.Scenario.Clients[x.Client].User)
 		case history.Entered:
 			e.Sections++
 			entered[event.SectionOf(x)] = x.At
@@ -129,8 +132,11 @@ func (e *Evidence) addEvents(h *history.History, v *verdict.Verdict) {
 // marks reports whether the code has a resource or a section.
 func (e *Evidence) marks() bool { return e.Writes+e.Sections > 0 }
 
+// ownRequests leaves out those of users, which do not show that the code reaches any machine.
+func (e *Evidence) ownRequests() int { return e.Requests - e.OfUsers }
+
 // locksElsewhere reports whether the clients dial only hosts or each other, so that the control cannot part them.
-func (e *Evidence) locksElsewhere() bool { return e.UsedRedis == 0 && e.Requests > 0 }
+func (e *Evidence) locksElsewhere() bool { return e.UsedRedis == 0 && e.ownRequests() > 0 }
 
 // mayRestOnStore reports whether a store may be what keeps the clients apart: the test checks it, or Redis has had no lock.
 func (e *Evidence) mayRestOnStore() bool {
@@ -156,6 +162,7 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.Commands += other.Commands
 	e.Refusal = max(e.Refusal, other.Refusal)
 	e.Requests += other.Requests
+	e.OfUsers += other.OfUsers
 	e.Correctness = e.Correctness || other.Correctness
 	e.Controls += other.Controls
 	e.CalmExit = cmp.Or(e.CalmExit, other.CalmExit)

@@ -141,7 +141,7 @@ func onlyRefusals(e *Evidence, _ Claim) *Inconclusive {
 }
 
 func noRequest(e *Evidence, _ Claim) *Inconclusive {
-	return because(e.unreachable() != "" && e.Commands+e.Requests+e.Grants == 0,
+	return because(e.unreachable() != "" && e.Commands+e.ownRequests()+e.Grants == 0,
 		"no request reached a server", "The error: "+e.unreachable())
 }
 
