@@ -104,7 +104,12 @@ func (sys *system) Local(global any, create func() any) any {
 
 // Unsupported ends the calling goroutine before it does something that is not simulated.
 func (sys *system) Unsupported(what string) {
-	sys.stop(ErrLimit, fmt.Sprintf("%s uses %s, which is not simulated; replace that part in the test", sys.machine.Name, what))
+	cure := "open TCP connections in the workload, with net.Dial or a net.Dialer"
+	if what == "cgo" {
+		cure = "set CGO_ENABLED=0"
+	}
+	sys.stop(ErrLimit, fmt.Sprintf("%s uses %s, which is not simulated; replace that part in the test, or %s",
+		sys.machine.Name, what, cure))
 }
 
 // UsesLeftover ends the calling goroutine where the runtime would end the test binary.
