@@ -74,7 +74,7 @@ func TestMoreDriftBreaksIt(t *testing.T) {
 }
 
 // The next tests take the rest of the lock in turn: extend, watch, fencing, backfill and waiting. Clocks drift as far
-// as the default factor covers. Each run is also judged by the invariants of docs/replay.md.
+// as the default factor covers. Each run is also judged by the invariants of docs/reference/rules.md.
 
 const (
 	ttl = 2 * time.Second

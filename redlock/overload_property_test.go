@@ -13,7 +13,7 @@ import (
 	"driftlock/redlock"
 )
 
-// TestOverloadProperty runs workloads over servers that change, and checks what docs/lock.md says about load:
+// TestOverloadProperty runs workloads over servers that change, and checks what docs/reference/operations.md says about load:
 // see workload.run. Workloads are drawn in shares of the capacity, so they follow the limits of the lock.
 // With DRIFTLOCK_LONG=1 rapid searches for -rapid.checks of them, and shrinks a failure.
 func TestOverloadProperty(t *testing.T) {
@@ -110,7 +110,7 @@ func (w workload) runWithinLimits(t *testing.T) error {
 	return err
 }
 
-// mayExceedCapacity reports whether w may run into a limit that docs/lock.md states: more locks are granted than can
+// mayExceedCapacity reports whether w may run into a limit that docs/reference/operations.md states: more locks are granted than can
 // be renewed, because the servers were faster then, or because locks that are extended by hand were not due yet.
 func (w workload) mayExceedCapacity() bool {
 	percent, byHand, ttls := 0, 0, map[int]bool{}

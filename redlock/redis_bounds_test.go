@@ -1,6 +1,6 @@
 package redlock_test
 
-// The bounds that docs/lock.md states for faults of go-redis, on servers in a bubble.
+// The bounds that docs/reference/operations.md states for faults of go-redis, on servers in a bubble.
 
 import (
 	"bufio"

@@ -145,7 +145,7 @@ func TestProbeDialsAsTheClientDoes(t *testing.T) {
 	wantError(t, l.Extend(t.Context(), "k", token, 20*time.Second))
 }
 
-// The rules of docs/lock.md.
+// The rules of docs/reference/operations.md.
 const (
 	baseACL    = "on >secret ~app:* +set +get +del +pexpire +eval"
 	fencingACL = " ~{app:*"

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// TestAssumptions takes each budget in docs/drift-math.md exactly to its limit, and one step
+// TestAssumptions takes each budget in docs/reference/drift-math.md exactly to its limit, and one step
 // beyond.
 func TestAssumptions(t *testing.T) {
 	t.Parallel()

@@ -85,7 +85,7 @@ func TestFlaws(t *testing.T) {
 	}
 }
 
-// TestDriftMath compares the examples of docs/drift-math.md with exact arithmetic.
+// TestDriftMath compares the examples of docs/reference/drift-math.md with exact arithmetic.
 func TestDriftMath(t *testing.T) {
 	t.Parallel()
 	all := scenarioFiles(t, "internal/catalog/*.json")

@@ -63,14 +63,14 @@ func spellings() map[string]cli.Spellings {
 var removedCommands = map[string]string{
 	"diff":        "use diff <(replay run A --all) <(replay run B --all)",
 	"flaws":       useFlawed,
-	"debugging":   "use docs/replay.md",
+	"debugging":   "use docs/failures-and-ci.md",
 	"exit-status": "use replay --help",
-	"files":       "use docs/command-line.md",
-	"invariants":  "use docs/replay.md",
-	"json":        "use docs/command-line.md",
-	"scenario":    "use docs/scenario-format.md, or replay scenarios for the catalogue",
+	"files":       "use docs/reference/command-line.md",
+	"invariants":  "use docs/reference/rules.md",
+	"json":        "use docs/reference/command-line.md",
+	"scenario":    "use docs/reference/scenario-format.md, or replay scenarios for the catalogue",
 	"spaces":      "use replay search --help",
-	"story":       "use docs/replay.md",
+	"story":       "use docs/failures-and-ci.md",
 }
 
 func addFormerNames(root *cobra.Command) {

@@ -12,7 +12,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// A drift factor is calculated from a bound on the clocks (docs/drift-math.md), and not searched for:
+// A drift factor is calculated from a bound on the clocks (docs/reference/drift-math.md), and not searched for:
 // the smallest one that saves a run depends on its timing, and on which of its clocks survived shrinking.
 
 const (

@@ -15,11 +15,11 @@ import (
 	"driftlock/sim/flawed"
 )
 
-// TestFormatIsDocumented: docs/scenario-format.md has a row for each field and contains each
+// TestFormatIsDocumented: docs/reference/scenario-format.md has a row for each field and contains each
 // word that a field may have.
 func TestFormatIsDocumented(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/scenario-format.md")
+	text, err := os.ReadFile("../../docs/reference/scenario-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}

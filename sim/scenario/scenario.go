@@ -26,7 +26,7 @@ const Version = 1
 // A Scenario has everything that decides a run, except the code that a test may run instead of the
 // steps. So the same scenario and code give the same history on every computer. Times are true time,
 // except in Lock and Step: a clock of the client measures those. How long a key lives is measured by
-// the wall clock of its node. docs/scenario-format.md explains all fields.
+// the wall clock of its node. docs/reference/scenario-format.md explains all fields.
 type Scenario struct {
 	Version    int              `json:"version"`
 	Name       string           `json:"name,omitzero"`

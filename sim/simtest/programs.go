@@ -25,7 +25,7 @@ import (
 // trace. os.Exit and log.Fatal end only that program, and it starts again after a backoff. An exit with an error fails
 // the test if the run has no fault.
 //
-// It needs "replay test", and the test must not call t.Parallel. See docs/existing-application.md.
+// It needs "replay test", and the test must not call t.Parallel. See docs/unmodified-code.md.
 func OwnVariables(dependencies ...string) sim.Option {
 	return world.WithRules(func(r *rules.Rules) {
 		earlier, _ := r.Variables.(*variables.Choice)

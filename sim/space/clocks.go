@@ -13,7 +13,7 @@ import (
 // time on its own clock. The lock breaks if the first time ends after the second: if the
 // client's clock is slower than the server's by more than the ratio of the two times. The
 // rates here are fractions, so that they can be exactly at that limit. See
-// docs/drift-math.md.
+// docs/reference/drift-math.md.
 
 // clocks draws the rates of all clocks.
 func (d *draft) clocks() {

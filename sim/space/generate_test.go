@@ -78,7 +78,7 @@ func TestGeneratedScenarios(t *testing.T) {
 }
 
 // drift returns by which part a client's clock runs slower than a node's, and by which part it
-// may. That is the condition in docs/drift-math.md, f ≥ 1 − (rc/rn)(1 − g/T) − b/T, with the
+// may. That is the condition in docs/reference/drift-math.md, f ≥ 1 − (rc/rn)(1 − g/T) − b/T, with the
 // trust that the lock computes in nanoseconds.
 func drift(sc *scenario.Scenario, c *scenario.Client, n *scenario.Node) (drift, budget *big.Rat) {
 	ppb, err := scenario.FactorPPB(sc.Lock.Factor)

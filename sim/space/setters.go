@@ -36,7 +36,7 @@ func (sp Space) Factor(f string) Space {
 }
 
 // Without leaves out a class of faults, such as "loss", "delay" or "crash", also if an earlier call has
-// set it. docs/spaces.md lists the classes.
+// set it. docs/reference/spaces.md lists the classes.
 func (sp Space) Without(class string) Space {
 	class = classCalled(class)
 	sp.without = append(slices.Clip(sp.without), class)

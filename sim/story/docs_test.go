@@ -10,7 +10,7 @@ import (
 
 func TestManualHasTheRealReport(t *testing.T) {
 	t.Parallel()
-	manual, err := os.ReadFile("../../docs/replay.md")
+	manual, err := os.ReadFile("../../docs/failures-and-ci.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -19,6 +19,6 @@ func TestManualHasTheRealReport(t *testing.T) {
 	Summary(&report, h.Scenario, v, nil)
 	Explanation(&report, explain.Why(h.Scenario, v))
 	if !strings.Contains(string(manual), report.String()+"```") {
-		t.Errorf("docs/replay.md lacks this report:\n%s", &report)
+		t.Errorf("docs/failures-and-ci.md lacks this report:\n%s", &report)
 	}
 }

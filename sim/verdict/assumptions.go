@@ -13,7 +13,7 @@ import (
 )
 
 // Assumption is a condition of the lock's invariants, named after what is wrong when
-// a scenario does not meet it (docs/rules.md). While all but LostFence
+// a scenario does not meet it (docs/reference/rules.md). While all but LostFence
 // are met, nothing may be violated but StaleWrite, Starvation and RanTwice.
 type Assumption uint8
 
@@ -122,7 +122,7 @@ func (a *assumptionChecker) node(n *scenario.Node) {
 		}
 	}
 	slowest, fastest := slices.MinFunc(a.rates, clock.Rate.Cmp), slices.MaxFunc(rates, clock.Rate.Cmp)
-	for _, ttl := range a.ttls { // see docs/drift-math.md
+	for _, ttl := range a.ttls { // see docs/reference/drift-math.md
 		life, trust := int64(ttl), int64(a.Lock.Trust(clock.Duration(ttl)))
 		if n.Expiry == node.NonStrict {
 			life -= 1e6

@@ -7,7 +7,7 @@ This report compares driftlock with redsync v4.18 (with its defaults, and with `
 
 **How long a lock is trusted.** For redsync we trust the lock until ` + "`" + `Until()` + "`" + `. redislock gives no deadline, so we count the TTL from before the call.
 
-**What counts as a failure.** [This table](../../../docs/replay.md#invariants) explains names such as ` + "`" + `two-holders` + "`" + `. Two cases are less obvious:
+**What counts as a failure.** [This table](../../../docs/reference/rules.md#invariants) explains names such as ` + "`" + `two-holders` + "`" + `. Two cases are less obvious:
 
 - redsync extends a lock even after ` + "`" + `Until()` + "`" + `, if the servers still have the keys. We count that as ` + "`" + `wrong-result` + "`" + `, because the lock had ended in between.
 - redislock can return a lock whose TTL ran out during the call. That is ` + "`" + `wrong-result` + "`" + ` too.

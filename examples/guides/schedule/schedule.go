@@ -1,4 +1,4 @@
-// Package schedule is the example of docs/without-a-lock.md: a scheduler with a bug, and its fix.
+// Package schedule is the example of docs/testing.md: a scheduler with a bug, and its fix.
 package schedule
 
 import (

@@ -25,7 +25,8 @@ func runsEachTickOnce(t *testing.T, every func(context.Context, time.Duration, f
 
 // To see the report: FAIL=1 go tool replay test -run TestEvery$ -rapid.nofailfile
 func TestEvery(t *testing.T) {
-	child.Fails(t, func() { runsEachTickOnce(t, Every) }, "ran twice", child.ReportIn(t, "../../../docs/without-a-lock.md"))
+	child.Fails(t, func() { runsEachTickOnce(t, Every) }, "ran twice",
+		child.ReportIn(t, "../../../docs/testing.md", "Schedulers, caches and tokens"))
 }
 
 func TestEveryOnce(t *testing.T) { runsEachTickOnce(t, EveryOnce) }

@@ -1,4 +1,4 @@
-// Package token is an example of docs/without-a-lock.md: a token that one machine issues and another checks.
+// Package token is an example of docs/testing.md: a token that one machine issues and another checks.
 package token
 
 import "time"

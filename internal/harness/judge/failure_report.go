@@ -73,7 +73,7 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 	switch o.Failure {
 	case Unsimulated:
 		return b.String() + fmt.Sprintf(". It got an error instead, so the test shows nothing. "+
-			"docs/simulated-redis.md lists what is simulated. "+
+			"docs/reference/simulated-redis.md lists what is simulated. "+
 			"If the code works without it, pass the option simtest.AllowCommands(%q).\n", o.Lacking[0])
 	case Misused:
 		return b.String() + "\n"

@@ -1,5 +1,5 @@
-// Package arith has the exact arithmetic that verdicts, reports and sweeps share: the formula of docs/drift-math.md, and
-// rounding to significant digits.
+// Package arith has the exact arithmetic that verdicts, reports and sweeps share: the formula of
+// docs/reference/drift-math.md, and rounding to significant digits.
 package arith
 
 import (

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestManualHasTheTables holds docs/rules.md against the rules and the excuses. It prints the tables that it wants.
+// TestManualHasTheTables holds docs/reference/rules.md against the rules and the excuses. It prints the tables that it wants.
 func TestManualHasTheTables(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/rules.md")
+	page, err := os.ReadFile("../../../docs/reference/rules.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +25,7 @@ func TestManualHasTheTables(t *testing.T) {
 	}
 	for _, rows := range []string{ruleRows.String(), excuseRows.String()} {
 		if !strings.Contains(string(page), "---|\n"+rows+"\n") {
-			t.Errorf("docs/rules.md has no table with just these rows:\n%s", rows)
+			t.Errorf("docs/reference/rules.md has no table with just these rows:\n%s", rows)
 		}
 	}
 }

@@ -49,14 +49,15 @@ var (
 	version = regexp.MustCompile(`PostgreSQL \d+`)
 )
 
-// ReportIn returns a pattern for the first report in a page of the manual. Elsewhere than on the platform of the
-// manual, goroutines run in another order, so any report will do.
-func ReportIn(t *testing.T, page string) string {
+// ReportIn returns a pattern for the first report after a heading in a page of the manual. Elsewhere than on the
+// platform of the manual, goroutines run in another order, so any report will do.
+func ReportIn(t *testing.T, page, heading string) string {
 	t.Helper()
 	text, err := os.ReadFile(page)
-	shown := strings.TrimSuffix(string(report.Find(text)), "```")
+	_, section, _ := strings.Cut(string(text), "# "+heading+"\n")
+	shown := strings.TrimSuffix(report.FindString(section), "```")
 	if shown == "" {
-		t.Fatalf("%s shows no report: %v", page, err)
+		t.Fatalf("%s shows no report after the heading %q: %v", page, heading, err)
 	}
 	if runtime.GOARCH != "amd64" || !strings.HasPrefix(runtime.Version(), "go1.26") {
 		return "With: "

@@ -82,11 +82,18 @@ func anchors(page string) (list []string) {
 	return list
 }
 
-func TestReadmeListsEveryPage(t *testing.T) {
-	readme := readText(t, "README.md")
+// TestEveryPageIsListed: the README links to each page of the manual, and the index of the reference to the others.
+func TestEveryPageIsListed(t *testing.T) {
+	const reference = "docs/reference/README.md"
+	listed := map[string]bool{"README.md": true}
+	for _, index := range []string{"README.md", reference} {
+		for _, match := range link.FindAllStringSubmatch(readText(t, index), -1) {
+			listed[filepath.Join(filepath.Dir(index), match[1])] = true
+		}
+	}
 	for _, page := range pages(t) {
-		if page != "README.md" && !strings.Contains(readme, "("+filepath.ToSlash(page)+")") {
-			t.Errorf("README.md has no link to %s", page)
+		if !listed[filepath.FromSlash(page)] {
+			t.Errorf("neither README.md nor %s has a link to %s", reference, page)
 		}
 	}
 }

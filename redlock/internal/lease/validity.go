@@ -15,7 +15,7 @@ package lease
 // lock is held. In the worst case the server's clock gains E, so that the key ends
 // E early, and the holder's clock loses E, so that it stops E late. The holder must
 // give up both: T·f ≥ 2·E, so f = 2·E/T. The proof, and what no factor covers, is
-// in docs/drift-math.md.
+// in docs/reference/drift-math.md.
 //
 // Factors are parts per billion, and everything is rounded to the safe side in
 // whole numbers: a float may differ between machines.

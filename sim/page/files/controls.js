@@ -2,7 +2,7 @@
 import { parseDuration, threeDigits } from '../../../internal/web/files/plot.js';
 
 /**
- * The fields of docs/scenario-format.md that the controls use.
+ * The fields of docs/reference/scenario-format.md that the controls use.
  * @typedef {{name: string, clock?: {rate?: string}, steps?: {do: string, for?: string}[]}} Machine
  * @typedef {{delay?: {min?: string}}} Path
  * @typedef {{about?: string, expect?: object, lock: {ttl: string, factor: string, fencing?: boolean},

@@ -73,7 +73,7 @@ type Cell struct {
 	Violation *Violation `json:"violation,omitzero"` // the one with the lowest seed
 }
 
-// Formula is what docs/drift-math.md predicts for the worst clocks of a cell.
+// Formula is what docs/reference/drift-math.md predicts for the worst clocks of a cell.
 type Formula struct {
 	Factor float64 `json:"factor"` // the drift factor of the cell
 	Needed float64 `json:"needed"` // the smallest safe factor; 0 if the drift buffer is enough

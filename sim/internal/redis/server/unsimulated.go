@@ -17,7 +17,7 @@ const (
 	manyPicks        = "OVER A MILLION RANDOM MEMBERS"
 )
 
-// lacking lists what Redis or Valkey has and this server lacks. docs/simulated-redis.md has the same names.
+// lacking lists what Redis or Valkey has and this server lacks. docs/reference/simulated-redis.md has the same names.
 var lacking = slices.Concat(
 	strings.Fields(`
 		ACL BGREWRITEAOF BGSAVE COMMANDLOG CONFIG DEBUG FAILOVER HOTKEYS LASTSAVE LATENCY LOLWUT MEMORY MODULE MONITOR
@@ -75,7 +75,7 @@ func lacksCommand(name string) bool {
 // unsimulated records that the client needs something that the server lacks, and returns the reply.
 func (s *session) unsimulated(name string) resp.Error {
 	s.srv.machine.Unsimulated(name)
-	return resp.Errorf("%s is not simulated: see docs/simulated-redis.md", name)
+	return resp.Errorf("%s is not simulated: see docs/reference/simulated-redis.md", name)
 }
 
 // refuse returns an error for a command, unless one of these words is an option that only this server lacks.

@@ -93,7 +93,7 @@ func TestEachRealCommandIsSimulatedOrListed(t *testing.T) {
 }
 
 func TestDocsListTheGaps(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/simulated-redis.md")
+	page, err := os.ReadFile("../../../../docs/reference/simulated-redis.md")
 	if err != nil {
 		t.Fatal(err)
 	}
