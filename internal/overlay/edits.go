@@ -310,6 +310,10 @@ func files() []purpose {
 		"A file that nothing can reach after a run is closed.",
 		"TestFilesAreClosed", []edit{entry("runtime/mfinal.go", "SetFinalizer", "machineNoteFile(obj, finalizer)")},
 	}, {
+		"A descriptor that code only wraps may be the test's, as standard error is, so it stays open.",
+		"TestWrappedDescriptorStaysOpen", []edit{entry("os/file.go", "NewFile",
+			"f := newFileFromNewFile(fd, name); if f != nil { runtime.SetFinalizer(f.file, nil) }; return f")},
+	}, {
 		"Code takes a lack of real descriptors or disk space for an outage, does nothing, and would pass.",
 		"TestRealLimits", []edit{
 			after(linux, "r1, r2, err = RawSyscall6(trap, a1, a2, a3, 0, 0, 0)\n\truntime_exitsyscall()", failed,

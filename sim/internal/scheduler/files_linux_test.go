@@ -51,6 +51,17 @@ func TestFilesAreClosed(t *testing.T) {
 	equal(t, "closing the shared file", shared.Close(), nil)
 }
 
+// A logger may wrap descriptor 2 in a variable of its program. That must not close the test's standard error.
+func TestWrappedDescriptorStaysOpen(t *testing.T) {
+	dir := must(filepath.EvalSymlinks(t.TempDir()))
+	inherited := must(os.Open(dir))
+	defer inherited.Close()
+	c := computer{percent: 100, discards: true}
+	c.run(t, func() { os.NewFile(inherited.Fd(), "inherited") })
+	hooks.CloseFiles()
+	equal(t, "open after the run", timesOpen(dir), 1)
+}
+
 // withLimit lowers a limit of the process while f runs.
 func withLimit(resource int, f func()) {
 	var old syscall.Rlimit
