@@ -118,6 +118,22 @@ func TestScenarioSparesItsUsers(t *testing.T) {
 	}
 }
 
+// Whoever draws scenarios for simtest.Run can name a user only as a host.
+func TestUserThatWasDrawnAsAHost(t *testing.T) {
+	machines.Need(t)
+	user := func(p *sim.Process) {
+		if sc := p.Scenario(); sc.Clients[2].Clock != (scenario.Clock{}) {
+			p.Fatalf("its clock is %+v", sc.Clients[2].Clock)
+		}
+	}
+	for seed := range uint64(40) {
+		sc := sim.Generate(replicas().Hosts("u1"), seed)
+		if _, err := sim.Run(sc, simtest.InBubble(t), sim.Do(func(*sim.Process) {}), simtest.Users(1, user)); err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+	}
+}
+
 func TestLoadBalancerPicksAmongThoseThatListen(t *testing.T) {
 	machines.Need(t)
 	picks := func(seed uint64) (before, after string) {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -72,7 +73,21 @@ func (r *Rules) WithHosts(sc scenario.Scenario) scenario.Scenario {
 		if isUser := slices.Contains(r.Users, c.Name); c.Host && c.User != isUser && slices.Contains(r.Hosts, c.Name) {
 			sc.Clients = slices.Clone(sc.Clients)
 			sc.Clients[i].User = isUser
+			if isUser {
+				spare(&sc, &sc.Clients[i])
+			}
 		}
 	}
 	return sc
+}
+
+// spare takes from a user what it has got as a host, as from Space.Hosts, and no user has.
+func spare(sc *scenario.Scenario, user *scenario.Client) {
+	user.Clock = scenario.Clock{}
+	sc.Faults = slices.DeleteFunc(slices.Clone(sc.Faults), func(f scenario.Fault) bool {
+		return f.On == user.Name && f.Kind != fault.Reset
+	})
+	sc.Aimed = slices.DeleteFunc(slices.Clone(sc.Aimed), func(a scenario.Aimed) bool {
+		return a.On == user.Name && fault.Aimed(a.Kind).StrikesProgram()
+	})
 }
