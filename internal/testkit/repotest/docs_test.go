@@ -31,9 +31,15 @@ func pages(t *testing.T) []string {
 	return append(files, "README.md", "CONTRIBUTING.md", "cmd/bench/rivals/README.md")
 }
 
+// readText opens the file by its absolute path. The go command does not know that TestMain has left the package's folder,
+// so with a relative path it would keep a cached pass after the file has changed.
 func readText(t *testing.T, file string) string {
 	t.Helper()
-	text, err := os.ReadFile(file)
+	path, err := filepath.Abs(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
