@@ -36,7 +36,7 @@ type stage struct {
 	spared    []string         // the hosts that it needs for its work
 	outsiders []string         // the machines that it does without, to have a bare majority
 
-	followsUser bool // a user has sent the holder a request before its work
+	followsUser bool // a user has sent the holder a request by the time of its work
 }
 
 type span struct{ from, until clock.Duration }

@@ -57,13 +57,16 @@ func (t *Target) at() clock.Duration { return clock.Duration(t.At) }
 
 func (t *Target) isOfUser() bool { return t.in.Clients[t.Client].User }
 
-// isAskedByUser reports whether a user has sent a request to a client before some time.
-func (r *Run) isAskedByUser(client int, before clock.Duration) bool {
-	h := r.History
-	return slices.ContainsFunc(h.Calls, func(c history.Call) bool {
-		isOfUser := c.ToPeer && h.Scenario.Clients[c.Client].User
-		return isOfUser && clock.Duration(c.At) < before && event.Callee(h, &c) == &h.Scenario.Clients[client]
-	})
+// isAskedByUser reports whether a user has sent a request to a client by some time, also through hosts such as a gateway.
+func (r *Run) isAskedByUser(client int, by clock.Duration) bool {
+	h, asked := r.History, map[*scenario.Client]bool{}
+	for _, c := range h.Calls {
+		caller := &h.Scenario.Clients[c.Client]
+		if c.ToPeer && clock.Duration(c.At) <= by && (caller.User || caller.Host && asked[caller]) {
+			asked[event.Callee(h, &c)] = true
+		}
+	}
+	return asked[&h.Scenario.Clients[client]]
 }
 
 // isSpared reports whether a kind of fault would pause or crash a user.

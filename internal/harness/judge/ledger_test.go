@@ -167,19 +167,35 @@ var summaries = []struct {
 	}},
 	{
 		name: "waits-for-user", reason: aim.WaitsForUser, space: func(sp sim.Space) sim.Space { return sp.Hosts("u1").Clients(2, 2) },
-		work: func() sim.Workload {
-			return func(p *sim.Process) {
-				go http.ListenAndServe(":80", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { exporter(p) }))
-			}
-		},
-		users: []sim.Option{simtest.Users(1, func(p *sim.Process) {
-			for _, replica := range []string{"c1", "c2"} {
-				p.Sleep(5 * time.Second)
-				_, _ = (&http.Client{Timeout: 15 * time.Second}).Head("http://" + replica) // it may fail
-			}
-		})},
+		work: exportsOnRequest, users: []sim.Option{asksEachAt("http://")},
+	},
+	{
+		name: "behind-a-gateway", reason: aim.WaitsForUser,
+		space: func(sp sim.Space) sim.Space { return sp.Hosts("gateway", "u1").Clients(2, 2) },
+		work:  exportsOnRequest, users: []sim.Option{gateway, asksEachAt("http://gateway/")},
 	},
 }
+
+func exportsOnRequest() sim.Workload {
+	return func(p *sim.Process) {
+		go http.ListenAndServe(":80", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { exporter(p) }))
+	}
+}
+
+func head(url string) { _, _ = (&http.Client{Timeout: 15 * time.Second}).Head(url) } // it may fail
+
+func asksEachAt(prefix string) sim.Option {
+	return simtest.Users(1, func(p *sim.Process) {
+		for _, replica := range []string{"c1", "c2"} {
+			p.Sleep(5 * time.Second)
+			head(prefix + replica)
+		}
+	})
+}
+
+var gateway = simtest.HTTPHost("gateway", func(*sim.Process) http.Handler {
+	return http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { head("http:/" + r.URL.Path) })
+})
 
 var lineNumbers = regexp.MustCompile(`\.go:\d+`)
 
