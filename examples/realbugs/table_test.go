@@ -37,6 +37,8 @@ var table = []struct {
 	{"TestWorkDoesEachJob", true, `no-recovery .* Cause: the reply to c\d's EVAL\w* at work/worker.go:\d+( from \S+)* got lost Redis:`},
 	{"TestAsynqDoesEachTask", true, ""},
 	{"TestCacheEntriesExpire", false, `served at the age of .* Cause: the clock of c\d went back.* Try: make the code tolerate wall clocks`},
+	{"TestRaftShutsDown", false, `never ends.* Stack: in \S+shutdownFuture\)\.Error.*netPipeline\)\.AppendEntries`},
+	{"TestNeoqStarts", false, `never ends.* Cause: the reply to c\d's .* got lost .* Stack: in \S+PgBackend\)\.Start`},
 }
 
 // TestTable searches with the default budget. Each bug must be found with five seeds.
