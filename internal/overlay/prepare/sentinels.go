@@ -50,7 +50,8 @@ func (p *pkg) findSentinels(specs []*ast.ValueSpec) *sentinels {
 		}
 		for i, name := range spec.Names {
 			v, value := p.info.Defs[name], spec.Values[i]
-			if !types.Implements(v.Type(), errorType) || changed[v] || linked[name.Name] {
+			isState := changed[v] && !isPlainText(value)
+			if !types.Implements(v.Type(), errorType) || isState || linked[name.Name] {
 				continue
 			}
 			if types.IsInterface(v.Type()) || p.hasOperand(value) {
@@ -59,6 +60,18 @@ func (p *pkg) findSentinels(specs []*ast.ValueSpec) *sentinels {
 		}
 	}
 	return s
+}
+
+// isPlainText reports whether a value is like errors.New("gone"). That is a sentinel even if its package has a setter for
+// it, with which a test may choose the error of all programs.
+func isPlainText(value ast.Expr) bool {
+	call, ok := value.(*ast.CallExpr)
+	if !ok || len(call.Args) != 1 {
+		return false
+	}
+	_, isLiteral := call.Args[0].(*ast.BasicLit)
+	function := types.ExprString(call.Fun)
+	return isLiteral && (function == "errors.New" || function == "fmt.Errorf")
 }
 
 // hasOperand is false for a value such as "&MultiError{}", which other packages may fill if they see its type.
