@@ -3,6 +3,7 @@ package page
 import (
 	"slices"
 
+	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
@@ -29,6 +30,10 @@ func (b *builder) addKeys() {
 	})
 	for _, k := range kept {
 		ends := k.Ends.String()
+		_, overwritten := event.Removal(b.h, event.Value{Node: k.Node, Key: k.Key, Owner: k.Owner, From: k.From, To: k.To})
+		if overwritten && k.Ends == verdict.Deleted {
+			ends = "overwritten"
+		}
 		if k.To > b.End {
 			ends = "still there"
 		}

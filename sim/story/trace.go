@@ -11,7 +11,6 @@ import (
 	"driftlock/internal/model/event"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
-	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
 )
@@ -150,18 +149,24 @@ func ends(h *history.History, v verdict.Verdict, f Filter) (lines []Line) {
 	type end struct {
 		at         int64
 		owner, key string
-		how        verdict.BlockEnd
+		how        string
 	}
-	servers := map[end][]string{}
+	servers, removed := map[end][]string{}, map[end]int{}
 	var order []end
 	for _, b := range v.Blocks {
-		e := end{b.To, b.Owner, b.Key, b.Ends}
 		neverGranted := holder[b.Owner] == "" && len(v.Leases) > 0
 		if b.Ends == verdict.Freed || neverGranted || b.To == scenario.Never || !f.includes(b.To) {
 			continue
 		}
+		e := end{b.To, b.Owner, b.Key, b.Ends.String()}
+		step, overwritten := event.Removal(h, event.Value{Node: b.Node, Key: b.Key, Owner: b.Owner, From: b.From, To: b.To})
+		if overwritten && b.Ends == verdict.Deleted {
+			e.how = "overwritten"
+		} else if overwritten { // the key had expired or was lost, and is set anew in the same instant
+			step = 0
+		}
 		if servers[e] == nil {
-			order = append(order, e)
+			order, removed[e] = append(order, e), step
 		}
 		servers[e] = append(servers[e], h.Scenario.Place(b.Node))
 	}
@@ -170,21 +175,13 @@ func ends(h *history.History, v verdict.Verdict, f Filter) (lines []Line) {
 		if client := holder[e.owner]; client != "" {
 			what = fmt.Sprintf("%s's lock on %q", client, e.key)
 		}
-		text := fmt.Sprintf("%s is gone from %s: %v", what, scenario.Names(servers[e]), e.how)
-		lines = append(lines, Line{At: e.at, Text: clean(text), after: deletion(h, e.at, e.key)})
+		text := fmt.Sprintf("%s is gone from %s: %s", what, scenario.Names(servers[e]), e.how)
+		if e.how == "overwritten" {
+			text = fmt.Sprintf("%s is overwritten on %s", what, scenario.Names(servers[e]))
+		}
+		lines = append(lines, Line{At: e.at, Text: clean(text), after: removed[e]})
 	}
 	return lines
-}
-
-// deletion returns the step at which a command has deleted a key at an instant, or 0.
-func deletion(h *history.History, at int64, key string) (step int) {
-	i, _ := slices.BinarySearchFunc(h.All, at, func(e history.Event, at int64) int { return cmp.Compare(e.At, at) })
-	for ; i < len(h.All) && h.All[i].At == at; i++ {
-		if e := &h.All[i]; e.Kind == history.Executed && h.Text(e.Key) == key && node.EffectOf(e.Op, true) == node.Deletes {
-			return i + 1
-		}
-	}
-	return 0
 }
 
 // Story writes what happened, with a sentence for each step that matters. If all is true, it

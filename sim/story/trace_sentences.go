@@ -22,7 +22,8 @@ type formatter struct {
 	attempts map[event.Process]int // since the process called Acquire
 	first    map[int16]int16       // the first process of each client's latest program
 	locks    []string              // the keys for which a process has called Acquire
-	calls    []history.Call        // of the event that take got last
+	step     int                   // of the event that take got last
+	calls    []history.Call        // of that event
 	taken    int                   // how many of the history's calls belong to events up to that one
 }
 
@@ -32,7 +33,7 @@ func (t *formatter) take(step int, e *history.Event) {
 	for t.taken < len(t.h.Calls) && t.h.Calls[t.taken].Step <= step {
 		t.taken++
 	}
-	t.calls = t.h.Calls[from:t.taken]
+	t.step, t.calls = step, t.h.Calls[from:t.taken]
 	who := event.ProcessOf(e)
 	switch {
 	case event.IsRestart(e):
@@ -165,6 +166,8 @@ func (t *formatter) message(e history.Event) string {
 	client, server, op := t.client(e), t.h.Scenario.Place(int(e.Node)), node.OpName(e.Op)
 	if e.Op == node.OpCommand {
 		op = t.h.Text(e.Note)
+	} else if event.BeginsOverwrite(t.h, t.step) {
+		op = "overwrite"
 	}
 	way := ""
 	switch {
@@ -213,6 +216,9 @@ func (t *formatter) message(e history.Event) string {
 // command returns what a client's command did to a key.
 func (t *formatter) command(e history.Event) string {
 	did := map[node.Effect]string{node.Sets: "sets", node.ChangesTTL: "changes the TTL of", node.Deletes: "deletes"}[node.EffectOf(e.Op, true)]
+	if event.BeginsOverwrite(t.h, t.step) {
+		did = "overwrites"
+	}
 	text := fmt.Sprintf("%s %s %q on %s", t.client(e), did, t.h.Text(e.Key), t.h.Scenario.Place(int(e.Node)))
 	if e.Status != redlock.Done {
 		text += ", but " + outcome(e.Status)
