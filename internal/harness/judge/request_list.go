@@ -14,8 +14,9 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// writeRequests lists the requests that have decided a failure, in the order in which they took effect. In a run with a
-// lock, which the rest of the report is about, they are only those to stores.
+// writeRequests lists the requests that have decided a failure, in the order in which they took effect. For a violation in
+// a run with a lock, which the rest of the report is about, they are only those to stores. A check of the test's own may be
+// about anything.
 func (o *Outcome) writeRequests(w io.Writer) {
 	const most = 12
 	if o.History == nil || o.Failure != Fatal && o.Failure != Violated {
@@ -26,9 +27,9 @@ func (o *Outcome) writeRequests(w io.Writer) {
 	if o.Violation != nil {
 		blamed = o.Violation.Call
 	}
-	hasLock := course.HasLock(h)
+	isOfLock := o.Failure == Violated && course.HasLock(h)
 	isToStore := func(r *course.Request) bool { return event.IsToStore(h, r.Call) }
-	isListed := func(r *course.Request) bool { return r.At <= o.at() && (!hasLock || isToStore(r)) }
+	isListed := func(r *course.Request) bool { return r.At <= o.at() && (!isOfLock || isToStore(r)) }
 	all := course.Of(h, blamed)
 	shown := all.Decisive(most, isListed)
 	head := "Calls"

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/model/course"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -71,7 +72,7 @@ func TestTraceKeepsTheLastRequestBeforeALaterCheck(t *testing.T) {
 	t.Parallel()
 	_, trace := reportOf(t, service(), first(func(p *sim.Process) {
 		rdb, ctx := simredis.Client(p, "A"), p.Context()
-		rdb.SetNX(ctx, "k0", p.Name(), time.Minute) // in a run with a lock, few requests are kept for their rank
+		defer p.Critical("work")() // in a run with a lock, few requests are kept for their rank
 		for range 10 {
 			rdb.Get(ctx, "k0")
 			p.Sleep(time.Second)
@@ -100,6 +101,23 @@ func TestCauseNamesTheCallerOfAHelper(t *testing.T) {
 	for _, line := range []string{call.Site, call.Site + call.Trip.Callers} {
 		if newJudge(t, first(w), simtest.Accept("no", line+" got an error")).Try(sc).Failed() {
 			t.Errorf("the cause is not accepted as %q", line)
+		}
+	}
+}
+
+func TestFailedCheckHasItsCallsWhateverTheKeys(t *testing.T) {
+	t.Parallel()
+	w := first(func(p *sim.Process) {
+		rdb, ctx := simredis.Client(p, "A"), p.Context()
+		rdb.SetNX(ctx, "record", "1", time.Minute)
+		rdb.Get(ctx, "record")
+		p.Fatalf("it is there")
+	})
+	for isNamed, options := range map[bool][]sim.Option{false: nil, true: {simtest.LockKeys("record")}} {
+		o := newJudge(t, w, options...).Inspect(service())
+		result{failed: o.Failed(), text: o.Report("here", nil)}.fails(t, `Calls: c1 to A at \S+ SET record .* GET record`)
+		if course.HasLock(o.History) != isNamed {
+			t.Errorf("the key is named: %v, but the run has a lock: %v", isNamed, !isNamed)
 		}
 	}
 }

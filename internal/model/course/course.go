@@ -89,12 +89,21 @@ func Of(h *history.History, blamed *history.Call) *Course {
 func (c *Course) Request(call *history.Call) *Request { return c.byCall[call] }
 
 // HasLock reports whether a run has asked for a lock, or has entered a critical section. So has any whose clients run
-// the steps of their scenario.
+// the steps of their scenario. SET NX alone does not show that, since records and caches use it too: it counts only if
+// the test has named the keys of locks, or has marked a resource that one may guard.
 func HasLock(h *history.History) bool {
-	isOfLock := func(e history.Event) bool {
-		return e.Kind == history.Wanted || e.Kind == history.Granted || e.Kind == history.Executed || e.Kind == history.Entered
+	setsKey, isDeclared := false, false
+	for i := range h.All {
+		switch e := &h.All[i]; e.Kind {
+		case history.Wanted, history.Granted, history.Entered:
+			return true
+		case history.Executed:
+			setsKey, isDeclared = true, isDeclared || !event.IsCommand(e)
+		case history.Named, history.Looked, history.Used, history.Stored:
+			isDeclared = true
+		}
 	}
-	return h.Scenario.Service == nil && len(h.Calls) == 0 || slices.ContainsFunc(h.All, isOfLock)
+	return setsKey && isDeclared || h.Scenario.Service == nil && len(h.Calls) == 0
 }
 
 // writes takes the word of Redis or a store. Of an HTTP request it knows only the method, and whether it was refused.
