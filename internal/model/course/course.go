@@ -1,6 +1,6 @@
 // Package course tells the requests of a run in the order in which they took effect, and decides which of them matter:
-// those that a fault has touched, the writes, the reads on which those rest, and the one that has failed a check. The
-// report, the trace and the page all ask it.
+// those that a fault has touched, what their senders served meanwhile, the writes, the reads on which those rest, and the
+// one that has failed a check. The report, the trace and the page all ask it.
 package course
 
 import (

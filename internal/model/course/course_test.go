@@ -51,6 +51,15 @@ func (s *script) do(client int, statements ...string) {
 	}
 }
 
+// serve makes a client read a request of the other one. It returns a function that makes it answer.
+func (s *script) serve(client int, path string) (answer func()) {
+	sent, n := s.event(history.Requested, 1-client), len(s.Calls)
+	s.All[sent.Step-1].Node = int16(s.Scenario.PlaceOf(client))
+	s.Calls = append(s.Calls, history.Call{Step: sent.Step, At: sent.At, Client: 1 - client, Name: "GET", Text: "GET " + path, ToPeer: true})
+	s.Calls[n].Trip.Served = s.event(history.Carried, client)
+	return func() { s.Calls[n].Trip.Returned = s.event(history.Carried, client) }
+}
+
 func (s *script) strike(kind, sql string) {
 	verb, _, _ := strings.Cut(sql, " ")
 	aimed := scenario.Aimed{Kind: scenario.AimedKind(kind), On: "c1", Call: verb, Key: sql}
@@ -119,5 +128,27 @@ func TestLateCommitStrikesTheCallBeforeIt(t *testing.T) {
 		if r.Struck != (i == 1) {
 			t.Errorf("request %d is struck: %v", i, r.Struck)
 		}
+	}
+}
+
+func TestWhatAMachineServesWhileItsRequestIsHeldUpMatters(t *testing.T) {
+	s := newScript()
+	s.serve(0, "/before")()
+	answer := s.serve(0, "/link")
+	s.strike(fault.LateRequest, "SELECT url")
+	land := s.send(0, "SELECT url")
+	s.serve(0, "/link")()
+	for i := range 10 {
+		s.serve(0, fmt.Sprint("/other/", i))()
+		s.serve(1, "/link")()
+	}
+	s.now += time.Minute
+	land()
+	answer()
+	s.serve(0, "/after")()
+	s.do(1, "UPDATE clicks SET n = 1")
+	want := []string{"c2 GET /link", "c2 GET /link", "c2 GET /other/7", "c2 GET /other/8", "c2 GET /other/9", "c1 SELECT url, late"}
+	if got := s.decisive(len(want)); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -51,6 +51,11 @@ func (c *Course) rank(blamed *history.Call) {
 			k.add(append(k.around(r), k.retry(r))...)
 		}
 	}
+	for _, r := range c.Requests {
+		if r.Struck && r.Step <= end && k.ranks < mostRanks {
+			k.add(k.meanwhile(r)...)
+		}
+	}
 	disturbed := k.disturbed()
 	const few = 3 // a partition disturbs hundreds
 	k.addEach(disturbed[:min(few, len(disturbed))])
@@ -135,6 +140,31 @@ func (k *ranking) isDuring(inner, outer *Request) bool {
 	return inner.Step <= outer.Returned.Step || !outer.Returned.Happened() && inner.At-outer.Served.At < int64(slow)
 }
 
+// outer returns the request that a machine was serving when it sent one, or nil.
+func (k *ranking) outer(inner *Request) *Request {
+	return last(k.before, func(r *Request) bool { return k.isDuring(inner, r) })
+}
+
+// meanwhile returns a few requests that a machine has served while a fault held up one of its own. They share its memory
+// with the code that waits, so they matter even if they send nothing. Those for the same path as the request that waits
+// come first, and then the latest.
+func (k *ranking) meanwhile(held *Request) (served []*Request) {
+	const most = 4
+	resumed, path := cmp.Or(held.Returned, held.Served), ""
+	if outer := k.outer(held); outer != nil {
+		resumed, path = cmp.Or(held.Returned, outer.Returned, held.Served), k.subject(outer)
+	}
+	machine := k.h.Scenario.PlaceOf(held.Client)
+	for _, r := range slices.Backward(k.before) {
+		isInside := held.Step < r.Served.Step && r.Served.Step < resumed.Step
+		if r.To == machine && isInside && r != held && !event.IsPing(r.Call) {
+			served = append(served, r)
+		}
+	}
+	slices.SortStableFunc(served, func(a, b *Request) int { return before(k.isAbout(a, path), k.isAbout(b, path)) })
+	return served[:min(most, len(served))]
+}
+
 // servedBy returns the last requests that a machine has sent while it served one.
 func (k *ranking) servedBy(outer *Request) (inner []*Request) {
 	const most = 3
@@ -149,7 +179,7 @@ func (k *ranking) servedBy(outer *Request) (inner []*Request) {
 // around returns a request with those that explain it: the one that its sender was serving and, for a write, the read on
 // which it rests and the end of its transaction. Some may be nil.
 func (k *ranking) around(r *Request) []*Request {
-	all := []*Request{r, last(k.before, func(outer *Request) bool { return k.isDuring(r, outer) })}
+	all := []*Request{r, k.outer(r)}
 	i := slices.Index(k.before, r)
 	if i < 0 || !r.Writes {
 		return all
