@@ -155,8 +155,7 @@ func (s *sequencer) addNotes(v verdict.Verdict) {
 			continue
 		}
 		e := s.h.Event(line.Step)
-		afterTheRun := e.Kind == history.Carried && e.At >= int64(s.h.Scenario.Until)
-		if e.Kind == history.Sent || e.Kind == history.Requested || afterTheRun {
+		if e.Kind == history.Sent || e.Kind == history.Requested {
 			continue
 		}
 		r := row{at: trip.Instant{Step: line.Step, At: e.At}, Shape: note, Writes: event.IsWrite(&e), From: noLane, Text: line.Text}

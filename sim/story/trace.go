@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/internal/model/course"
 	"driftlock/internal/model/event"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
@@ -153,9 +154,11 @@ func ends(h *history.History, v verdict.Verdict, f Filter) (lines []Line) {
 	}
 	servers, removed := map[end][]string{}, map[end]int{}
 	var order []end
+	hasLock := course.HasLock(h)
 	for _, b := range v.Blocks {
 		neverGranted := holder[b.Owner] == "" && len(v.Leases) > 0
-		if b.Ends == verdict.Freed || neverGranted || b.To == scenario.Never || !f.includes(b.To) {
+		outlivesRun := !hasLock && b.To > h.End
+		if b.Ends == verdict.Freed || neverGranted || outlivesRun || b.To == scenario.Never || !f.includes(b.To) {
 			continue
 		}
 		e := end{b.To, b.Owner, b.Key, b.Ends.String()}

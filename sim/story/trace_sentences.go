@@ -63,7 +63,8 @@ func (t *formatter) isDetail(e *history.Event) bool {
 		history.Accepted:
 		return true
 	case history.Carried:
-		return !event.NeverArrives(e)
+		until := int64(t.h.Scenario.Until) // then programs exit, and their connections are torn down
+		return !event.NeverArrives(e) || 0 < until && until <= e.At
 	case history.Executed:
 		return !t.ownLocks || event.IsCommand(e) && len(t.h.Calls) > 0 // its command has a line
 	case history.Ended, history.Released:

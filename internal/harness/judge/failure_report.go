@@ -128,8 +128,8 @@ func (o *Outcome) line() string {
 	return ""
 }
 
-// writeFinalState says what was left in Redis and where the code waited, if it did not recover or return, or
-// called p.Fatalf.
+// writeFinalState says what was left in Redis and where the code waited, if it did not recover or return. After
+// p.Fatalf it says only the first.
 func (o *Outcome) writeFinalState(w io.Writer) {
 	v := o.Violation
 	if o.Failure != Fatal && (v == nil || v.Invariant != scenario.NoRecovery && v.Invariant != scenario.StuckShutdown) {
@@ -137,7 +137,9 @@ func (o *Outcome) writeFinalState(w io.Writer) {
 	}
 	if i := slices.IndexFunc(o.History.Remains, func(r history.Remains) bool { return r.At == o.at() }); i >= 0 {
 		writeList(w, "Redis:", o.History.Remains[i].Keys)
-		writeList(w, "Waits:", o.History.Remains[i].Waits)
+		if o.Failure != Fatal {
+			writeList(w, "Waits:", o.History.Remains[i].Waits)
+		}
 	}
 }
 
@@ -221,6 +223,9 @@ func (o *Outcome) Trace() string {
 	var b strings.Builder
 	if later <= 2*afterwards {
 		story.Story(&b, o.History, o.Blamed, false)
+		if o.Panic != nil && (o.Failure == Fatal || o.Failure == Panicked) && !o.has(history.Failed) {
+			story.Para(&b, fmt.Sprintf("%10s  ", "afterwards"), fmt.Sprintf("%s FAILS: %v", o.Panic.Process, o.Panic.Value))
+		}
 		return b.String()
 	}
 	story.Trace(&b, o.History, o.Blamed, filter)

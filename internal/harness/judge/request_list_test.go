@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/harness/judge"
 	"driftlock/internal/model/course"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -17,7 +16,7 @@ import (
 // reportOf returns the report and the trace of one run.
 func reportOf(t *testing.T, sc sim.Scenario, w sim.Workload, options ...sim.Option) (report, trace result) {
 	t.Helper()
-	o := newJudge(t, w, options...).Judge(sc, judge.AsItIs).Final
+	o := newJudge(t, w, options...).Inspect(sc)
 	return result{failed: o.Failed(), text: o.Report("here", nil)}, result{failed: o.Failed(), text: o.Trace()}
 }
 
