@@ -29,7 +29,7 @@ func (w *World) inspect(clients ...*cluster.Client) {
 		now := s.Wall.At(w.Now)
 		for _, name := range slices.Sorted(slices.Values(s.Names())) {
 			if value, expires, ok := s.Holder(now, name); ok {
-				key := fmt.Sprintf("%s: %.100q %s, %s", conf.Name, name, endpoint.Content(value), life(expires, now))
+				key := fmt.Sprintf("%s: %s %s, %s", conf.Name, endpoint.Quote(name, 100), endpoint.Content(value), life(expires, now))
 				remains.Keys = append(remains.Keys, key)
 			}
 		}

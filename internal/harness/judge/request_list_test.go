@@ -3,6 +3,7 @@ package judge_test
 import (
 	"io"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -119,4 +120,15 @@ func TestFailedCheckHasItsCallsWhateverTheKeys(t *testing.T) {
 			t.Errorf("the key is named: %v, but the run has a lock: %v", isNamed, !isNamed)
 		}
 	}
+}
+
+func TestValueThatIsCutOffIsMarked(t *testing.T) {
+	t.Parallel()
+	report, _ := reportOf(t, service(), first(func(p *sim.Process) {
+		rdb, ctx := simredis.Client(p, "A"), p.Context()
+		rdb.MSet(ctx, "long", strings.Repeat("x", 41), "whole", strings.Repeat("é", 40))
+		rdb.Get(ctx, "long")
+		p.Fatalf("no")
+	}))
+	report.fails(t, `"long" = "x{40}"…, no TTL`, `"whole" = "é{40}", no TTL`, `GET long → "x{40}"… `)
 }

@@ -1,6 +1,9 @@
 package endpoint
 
-import "fmt"
+import (
+	"fmt"
+	"unicode/utf8"
+)
 
 // A node stores only strings. For a key of another type, the protocol stores a placeholder there.
 
@@ -15,5 +18,17 @@ func Content(value string) string {
 	if _, err := fmt.Sscanf(value, "‹simulated %s", &keyType); err == nil {
 		return "is a " + keyType
 	}
-	return fmt.Sprintf("= %.40q", value)
+	return "= " + Quote(value, LongestValue)
+}
+
+// LongestValue is how many characters of a value a report shows.
+const LongestValue = 40
+
+// Quote quotes at most so many characters of a text, and marks it if there are more.
+func Quote(text string, most int) string {
+	quoted := fmt.Sprintf("%.*q", most, text)
+	if len(text) > most*utf8.UTFMax || utf8.RuneCountInString(text) > most {
+		quoted += "…"
+	}
+	return quoted
 }

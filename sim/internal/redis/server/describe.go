@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/redis/resp"
 	"driftlock/sim/internal/redis/script"
 	"fmt"
@@ -71,7 +72,7 @@ func resultOf(reply resp.Value) (history.Result, string) {
 	case resp.Status:
 		return history.Succeeded, string(v)
 	case resp.Bulk:
-		return history.Succeeded, fmt.Sprintf("%.40q", string(v))
+		return history.Succeeded, endpoint.Quote(string(v), endpoint.LongestValue)
 	case resp.Double:
 		return history.Succeeded, string(v)
 	case resp.Array:
