@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"driftlock/clock"
@@ -29,7 +30,7 @@ func (o *Outcome) writeRequests(w io.Writer) {
 	}
 	isOfLock := o.Failure == Violated && course.HasLock(h)
 	isToStore := func(r *course.Request) bool { return event.IsToStore(h, r.Call) }
-	isListed := func(r *course.Request) bool { return r.At <= o.at() && (!isOfLock || isToStore(r)) }
+	isListed := func(r *course.Request) bool { return r.At <= o.at() && !r.IsQueued() && (!isOfLock || isToStore(r)) }
 	all := course.Of(h, blamed)
 	shown := all.Decisive(most, isListed)
 	head := "Calls"
@@ -59,6 +60,24 @@ func requestLine(h *history.History, r *course.Request, usual string) string {
 	if r.Late {
 		when = fmt.Sprintf("%s, sent at %s", rounded(r.Served.At), when)
 	}
+	text, checked := r.Text, r.Checked
+	if r.Transaction != nil {
+		text = transactionText(r.Transaction)
+		checked = slices.ContainsFunc(r.Transaction, func(command *course.Request) bool { return command.Checked })
+	}
 	return fmt.Sprintf("%s%s at %s: %s → %s%s%s", h.Scenario.Clients[r.Client].Name, clauseIf(to != usual, " to "+to), when,
-		r.Text, cmp.Or(r.Reply, "no reply"), clauseIf(r.Site != "", " ("+r.Where()+")"), clauseIf(r.Checked, " ← then the check failed"))
+		text, cmp.Or(r.Reply, "no reply"), clauseIf(r.Site != "", " ("+r.Where()+")"), clauseIf(checked, " ← then the check failed"))
+}
+
+// transactionText returns the commands of a transaction that matter.
+func transactionText(commands []*course.Request) string {
+	var texts []string
+	for _, r := range commands {
+		if r.Rank > 0 {
+			texts = append(texts, r.Text)
+		} else if len(texts) == 0 || texts[len(texts)-1] != "…" {
+			texts = append(texts, "…")
+		}
+	}
+	return strings.Join(texts, "; ")
 }

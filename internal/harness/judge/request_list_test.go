@@ -132,3 +132,22 @@ func TestValueThatIsCutOffIsMarked(t *testing.T) {
 	}))
 	report.fails(t, `"long" = "x{40}"…, no TTL`, `"whole" = "é{40}", no TTL`, `GET long → "x{40}"… `)
 }
+
+func TestTransactionIsOneCall(t *testing.T) {
+	t.Parallel()
+	report, _ := reportOf(t, service(), first(func(p *sim.Process) {
+		rdb, ctx := simredis.Client(p, "A"), p.Context()
+		rdb.Get(ctx, "hits")
+		for _, commands := range []int{2, 2, 20} {
+			p.Sleep(time.Second)
+			tx := rdb.TxPipeline()
+			for range commands {
+				tx.Incr(ctx, "hits")
+			}
+			tx.Exec(ctx)
+		}
+		p.Fatalf("too many")
+	}))
+	report.fails(t, `GET hits .* MULTI; INCR hits; INCR hits; EXEC → \[1 2\] .* MULTI; INCR hits; INCR hits; EXEC → \[3 4\]`+
+		` .* MULTI; (INCR hits; ){8}…; EXEC → .* ← then the check failed`, "!QUEUED")
+}

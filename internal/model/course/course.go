@@ -22,6 +22,9 @@ type Request struct {
 
 	Served, Returned trip.Instant // when it took effect, and when its reply reached the sender
 
+	// Transaction has the commands from MULTI to EXEC, if the request is one of them and they were sent together.
+	Transaction []*Request
+
 	Writes  bool
 	Struck  bool // by an aimed fault
 	Late    bool // it took effect long after it was sent, and was struck or overtaken
@@ -44,6 +47,9 @@ func (r *Request) RepliesLate() bool { return time.Duration(r.Returned.At-r.Effe
 
 // Where returns the line that has made the request, with its callers.
 func (r *Request) Where() string { return r.Site + r.Trip.Callers }
+
+// IsQueued reports whether the request is a part of a transaction, for which the EXEC stands.
+func (r *Request) IsQueued() bool { return r.Transaction != nil && r.Name != "EXEC" }
 
 // A Course is the requests of a run, in the order of their effects.
 type Course struct {
@@ -75,6 +81,7 @@ func Of(h *history.History, blamed *history.Call) *Course {
 	}
 	c.failure = failureOf(h, blamed)
 	c.followCommands()
+	c.findTransactions()
 	c.markStruck()
 	// Of two that end in one step, the one that has waited longer was waiting for the other.
 	slices.SortStableFunc(c.Requests, func(a, b *Request) int {
@@ -152,6 +159,24 @@ func (c *Course) followCommands() {
 			delete(open, message)
 		}
 		rest = rest[sent:]
+	}
+}
+
+// findTransactions needs the requests in the order of their calls.
+func (c *Course) findTransactions() {
+	multi := -1
+	for i, r := range c.Requests {
+		switch {
+		case r.ToPeer:
+		case r.Name == "MULTI":
+			multi = i
+		case r.Name == "EXEC" && multi >= 0 && c.Requests[multi].Step == r.Step:
+			commands := slices.Clone(c.Requests[multi : i+1])
+			for _, command := range commands {
+				command.Transaction = commands
+			}
+			multi = -1
+		}
 	}
 }
 

@@ -15,13 +15,15 @@ import (
 // mostRanks bounds the work for a long run. No reader gets that far.
 const mostRanks = 40
 
-// Decisive returns the requests of some sort that matter most, in the order of their effects. They are about n.
+// Decisive returns the requests of some sort that matter most, in the order of their effects. They are about n,
+// where a transaction counts as one.
 func (c *Course) Decisive(n int, is func(*Request) bool) []*Request {
 	ranked := slices.DeleteFunc(slices.Clone(c.Requests), func(r *Request) bool { return r.Rank == 0 || !is(r) })
-	if len(ranked) <= n {
+	byRank := slices.DeleteFunc(slices.Clone(ranked), (*Request).IsQueued)
+	if len(byRank) <= n {
 		return ranked
 	}
-	byRank := slices.SortedFunc(slices.Values(ranked), func(a, b *Request) int { return a.Rank - b.Rank })
+	slices.SortFunc(byRank, func(a, b *Request) int { return a.Rank - b.Rank })
 	return slices.DeleteFunc(ranked, func(r *Request) bool { return r.Rank > byRank[n-1].Rank })
 }
 
@@ -83,12 +85,20 @@ func (k *ranking) addLast(ranks int) {
 	}
 }
 
-// add gives the next rank to those requests that have none. It skips nil.
+// add gives the next rank to those requests that have none, and to the first commands and the end of their transactions.
+// It skips nil.
 func (k *ranking) add(requests ...*Request) {
+	const mostQueued = 8
 	rank := k.ranks + 1
 	for _, r := range requests {
-		if r != nil && r.Rank == 0 {
-			r.Rank, k.ranks = rank, rank
+		if r == nil || r.Rank > 0 {
+			continue
+		}
+		r.Rank, k.ranks = rank, rank
+		for i, command := range r.Transaction {
+			if command.Rank == 0 && (i <= mostQueued || !command.IsQueued()) {
+				command.Rank = rank
+			}
 		}
 	}
 }
@@ -169,7 +179,7 @@ func (k *ranking) meanwhile(held *Request) (served []*Request) {
 func (k *ranking) servedBy(outer *Request) (inner []*Request) {
 	const most = 3
 	for _, r := range slices.Backward(k.before) {
-		if len(inner) < most && k.isDuring(r, outer) && !event.IsPing(r.Call) {
+		if len(inner) < most && k.isDuring(r, outer) && !r.IsQueued() && !event.IsPing(r.Call) {
 			inner = append(inner, r)
 		}
 	}
@@ -187,7 +197,7 @@ func (k *ranking) around(r *Request) []*Request {
 	isOwn := func(other *Request) bool { return other.Client == r.Client && other.To == r.To }
 	what := k.subject(r)
 	all = append(all, last(k.before[:i], func(read *Request) bool {
-		return isOwn(read) && !read.Writes && read.Step < r.Step && k.isAbout(read, what)
+		return isOwn(read) && !read.Writes && !read.IsQueued() && read.Step < r.Step && k.isAbout(read, what)
 	}))
 	isBoundary := func(other *Request) bool { return isOwn(other) && (begins(other) || ends(other)) }
 	if opening := last(k.before[:i], isBoundary); opening != nil && begins(opening) {
@@ -301,9 +311,12 @@ func (k *ranking) writesByWeight() (first, again []*Request) {
 
 var table = regexp.MustCompile(`(?i)\b(?:UPDATE|INTO|DELETE FROM|TRUNCATE(?: TABLE)?) (?:ONLY )?(?:"?\w+"?\.)?"?(\w+)`)
 
-// subject returns what a write changes: a table, a key, or a path on any replica. It is "" if that is not known.
+// subject returns what a write changes: a table, a key, the first key of a transaction, or a path on any replica. It is
+// "" if that is not known.
 func (k *ranking) subject(write *Request) string {
 	switch {
+	case write.Transaction != nil && !write.IsQueued():
+		return write.Transaction[1].Key
 	case !write.ToPeer:
 		return write.Key
 	case !event.IsToStore(k.h, write.Call):
