@@ -32,6 +32,7 @@ type Observed struct {
 	// These count runs.
 	Several   int `json:"several,omitzero"`    // with more than one client
 	Contended int `json:"contended,omitzero"`  // two clients wanted the same lock
+	Retaken   int `json:"retaken,omitzero"`    // a key was asked for again, as that of a lock is
 	UsedRedis int `json:"used_redis,omitzero"` // the code has sent something to a server
 	CutOff    int `json:"cut_off,omitzero"`    // ended before the code's first write or critical section, and it tried to write afterwards
 
@@ -84,6 +85,7 @@ func (j *Judge) Evidence(o *Outcome) Evidence {
 	e.Several = oneIf(aim.HasRivals(&h.Scenario))
 	e.Correctness, e.Contended = j.rules.Correctness, oneIf(contended(h, v))
 	e.UsedRedis = oneIf(len(event.UnusedServers(h)) < len(h.Scenario.Nodes))
+	e.Retaken = oneIf(j.code && asksAgain(h))
 	e.ReadsStore = o.notes.ReadsStore
 	e.addEvents(h, v)
 	e.CutOff = oneIf(o.lateWrite && !e.marks())
@@ -160,6 +162,7 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.Sections += other.Sections
 	e.Lasted += other.Lasted
 	e.Commands += other.Commands
+	e.Retaken += other.Retaken
 	e.Refusal = max(e.Refusal, other.Refusal)
 	e.Requests += other.Requests
 	e.OfUsers += other.OfUsers
@@ -238,4 +241,22 @@ func contended(h *history.History, v *verdict.Verdict) bool {
 		other, held := holder[h.Text(e.Key)]
 		return held && other != h.Scenario.Clients[e.Client].Name
 	})
+}
+
+// asksAgain reports whether a key that is set only if it is free was asked for by two clients, or with two values. That of a
+// lock is, and that of a record with a new ID is not.
+func asksAgain(h *history.History) bool {
+	first := map[history.Text]*history.Event{}
+	for i := range h.All {
+		e := &h.All[i]
+		if e.Kind != history.Executed || !node.Acquires(e.Op) || e.Op == node.OpChange || event.BeginsOverwrite(h, i) {
+			continue
+		}
+		if other := first[e.Key]; other == nil {
+			first[e.Key] = e
+		} else if other.Client != e.Client || other.Owner != e.Owner {
+			return true
+		}
+	}
+	return false
 }

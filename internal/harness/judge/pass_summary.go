@@ -69,9 +69,9 @@ func (r remarks) write(b *strings.Builder, head string) {
 	}
 }
 
-// mayLock reports whether the code has a lock, marks work that needs one, or sets a key as a lock does.
+// mayLock reports whether the code has a lock, marks work that needs one, or uses a key as a lock does.
 func (c *Coverage) mayLock() bool {
-	return c.Grants > 0 || c.marks() || len(c.Candidates) > 0 || !c.Code
+	return c.Grants > 0 || c.marks() || c.Retaken > 0 || c.Noticed != "" && len(c.Candidates) > 0 || !c.Code
 }
 
 // isIdle reports whether the code has done nothing that the simulator sees.
@@ -139,8 +139,8 @@ func (c *Coverage) covered() (r remarks) {
 	r.addIf(c.Grants > 0, "contention in %d scenarios; clock drift in %d", c.Contended, c.Drifted)
 	r.addIf(c.Writes > 0 && c.Refused == 0, "%d writes to a resource", c.Writes)
 	r.addIf(c.Writes > 0 && c.Refused > 0, "%d writes to a resource; %d refused for an old fencing token", c.Writes, c.Refused)
-	r.addIf(c.Commands > 0, "%d requests of the code's own Redis clients", c.Commands)
-	r.addIf(c.Requests > 0, "%d requests between machines", c.Requests)
+	r.addIf(c.Commands > 0, "%d requests of the code's own Redis clients in the random scenarios", c.Commands)
+	r.addIf(c.Requests > 0, "%d requests between machines in the random scenarios", c.Requests)
 	r.addIf(c.Service && c.Skew > 0, "wall clocks up to %s apart (Skew on the space sets that)",
 		scenario.Span(clock.Duration(arith.RoundNearest(int64(c.Skew), 3))))
 	var struck []string
