@@ -1,8 +1,8 @@
 // Package testkit has what Driftlock's own tests share. The folders below it have servers and a browser for them, and
 // the tests of the repository as a whole.
 //
-// A test says what it costs or needs by calling a gate first: Slow, Thorough, Long, or machines.Need. No script selects
-// tests by their names.
+// A test says what it costs or needs by calling a gate first: Slow, Thorough, Long, or machines.Need. A script names
+// tests only to run them again in a special way.
 package testkit
 
 import (

@@ -67,7 +67,7 @@ func classCalled(name string) string {
 	return name
 }
 
-// Calm leaves out everything that can go wrong: clocks are right, and messages take no time.
+// Calm leaves out everything that can go wrong: clocks are right, and messages take next to no time.
 func (sp Space) Calm() Space {
 	sp.bound, sp.beyond, sp.classes, sp.always = 0, nil, nil, nil
 	sp.latency, sp.loss, sp.pauses, sp.offset, sp.skew = nil, nil, nil, nil, nil
