@@ -9,7 +9,9 @@ import (
 )
 
 // plainData are the packages with the types that internal/model is about.
-var plainData = []string{"driftlock/redlock", "driftlock/sim/history", "driftlock/sim/machine", "driftlock/sim/scenario"}
+var plainData = []string{
+	"driftlock/redlock", "driftlock/sim/history", "driftlock/sim/machine", "driftlock/sim/node", "driftlock/sim/scenario",
+}
 
 func within(pkg string, folders ...string) bool {
 	return slices.ContainsFunc(folders, func(folder string) bool {
