@@ -13,12 +13,11 @@ import (
 	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
-	"driftlock/sim/verdict"
 )
 
 // writeRequests lists the requests that have decided a failure, in the order in which they took effect. For a violation in
 // a run with a lock, which the rest of the report is about, they are only those to stores. A check of the test's own may be
-// about anything but the lock's own commands.
+// about anything but the commands of our lock.
 func (o *Outcome) writeRequests(w io.Writer) {
 	const most = 12
 	if o.History == nil || o.Failure != Fatal && o.Failure != Violated {
@@ -32,7 +31,8 @@ func (o *Outcome) writeRequests(w io.Writer) {
 	isOfLock := o.Failure == Violated && course.HasLock(h)
 	isToStore := func(r *course.Request) bool { return event.IsToStore(h, r.Call) }
 	isListed := func(r *course.Request) bool {
-		return r.At <= o.at() && !r.IsQueued() && (isToStore(r) || !isOfLock && !o.isLockKey(r.Key))
+		isOurs := strings.HasPrefix(r.Site, "redlock/")
+		return r.At <= o.at() && !r.IsQueued() && (isToStore(r) || !isOfLock && !isOurs)
 	}
 	all := course.Of(h, blamed)
 	shown := all.Decisive(most, isListed)
@@ -70,11 +70,6 @@ func requestLine(h *history.History, r *course.Request, usual string) string {
 	}
 	return fmt.Sprintf("%s%s at %s: %s → %s%s%s", h.Scenario.Clients[r.Client].Name, clauseIf(to != usual, " to "+to), when,
 		text, cmp.Or(r.Reply, "no reply"), clauseIf(r.Site != "", " ("+r.Where()+")"), clauseIf(checked, " ← then the check failed"))
-}
-
-// isLockKey reports whether the run has a lease on a key.
-func (o *Outcome) isLockKey(key string) bool {
-	return slices.ContainsFunc(o.Verdict.Leases, func(l verdict.Lease) bool { return l.Key == key })
 }
 
 // transactionText returns the commands of a transaction that matter.
