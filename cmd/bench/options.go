@@ -63,7 +63,12 @@ func withTests(module, pkg string, measure func(runTest) error) error {
 	}
 	defer os.RemoveAll(dir)
 	binary := filepath.Join(dir, "x.test")
-	if _, err := processorTime(module, "go", "tool", "replay", "test", "-vet=off", "-c", "-o", binary, pkg); err != nil {
+	module, err = filepath.Abs(module)
+	if err != nil {
+		return err
+	}
+	_, err = processorTime(repository, "go", "tool", "replay", "test", "-C", module, "-vet=off", "-c", "-o", binary, pkg)
+	if err != nil {
 		return err
 	}
 	return measure(func(name string, flags ...string) (float64, error) {
