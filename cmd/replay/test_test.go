@@ -30,8 +30,8 @@ func TestTestArguments(t *testing.T) {
 	}
 }
 
-// newService copies testdata/machines into a module of its own, and returns a shell there. A command must end with a status,
-// and print some texts.
+// newService copies testdata/machines into a module of its own, and returns a shell there. The shell fails the
+// test unless a command ends with the given status and prints the given texts.
 func newService(t *testing.T) (sh func(command string, status int, wants ...string) string) {
 	testkit.Long(t)
 	root, err := filepath.Abs("../..")

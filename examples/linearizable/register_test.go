@@ -67,7 +67,8 @@ func (h *history) record(p *sim.Process, r request) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.operations = append(h.operations, porcupine.Operation{Input: r, Call: int64(began), Output: body, Return: int64(returned)})
+	operation := porcupine.Operation{Input: r, Call: int64(began), Output: body, Return: int64(returned)}
+	h.operations = append(h.operations, operation)
 	h.lines = append(h.lines, fmt.Sprintf("%s at %v: %s /register/%s → %s", p.Name(), began, r.method, r.value, result))
 }
 

@@ -47,7 +47,8 @@ func checkDeposits(t *testing.T, deposit Deposit) {
 
 // To see a report: FAIL=1 go tool replay test -run TestLostUpdate -rapid.nofailfile
 func TestLostUpdate(t *testing.T) {
-	pgtest.Fails(t, func() { checkDeposits(t, Plain) }, "the balance and the ledger differ", child.ReportIn(t, "../../docs/postgres.md", "PostgreSQL"))
+	pgtest.Fails(t, func() { checkDeposits(t, Plain) }, "the balance and the ledger differ",
+		child.ReportIn(t, "../../docs/postgres.md", "PostgreSQL"))
 }
 
 // "bench postgres" times this test, so it must not be skipped.

@@ -68,7 +68,8 @@ func TestLateRequestOnMachines(t *testing.T) {
 	machines.Need(t)
 	s := searchWith(t, sim.Service(), asksUnderLock("GET", "PUT"), HTTPHost("store", ledger))
 	d, report := reportOf(t, s, s.Aim(always))
-	mustMatch(t, report, `With: clients c1, c2; host store; .* Cause: c\d's PUT at host_test.go:\d+( from \S+)* arrived \S+ late .* Try: a request can`)
+	mustMatch(t, report, `With: clients c1, c2; host store; .* `+
+		`Cause: c\d's PUT at host_test.go:\d+( from \S+)* arrived \S+ late .* Try: a request can`)
 	mustMatch(t, oneLine(d.Trace()), `c\d to store: GET /ledger → 200 OK \(host_test.go:\d+\).* store writes to ledger, for c\d`)
 	file := filepath.Join(t.TempDir(), "run.html")
 	if err := page.Write(file, d.History, d.Blamed, d.Page("", "", d.Why)); err != nil {

@@ -75,5 +75,6 @@ func TestGORM(t *testing.T) {
 
 func TestGORMWithoutLocking(t *testing.T) {
 	testkit.Long(t)
-	pgtest.Fails(t, func() { sellsOne(t) }, "2 orders for one product", `UPDATE "products" SET .* \(gorm_test.go:\d+ from gorm_test.go:\d+\)`)
+	pgtest.Fails(t, func() { sellsOne(t) }, "2 orders for one product",
+		`UPDATE "products" SET .* \(gorm_test.go:\d+ from gorm_test.go:\d+\)`)
 }

@@ -31,7 +31,8 @@ func (m *measurement) scales(ttl clock.Duration) []clock.Duration {
 // Known are the findings of other seeds.
 func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known []finding) (f finding, _ *measured) {
 	f = finding{seed: m.cast.seed, alone: st.alone, bare: len(st.outsiders) > 0}
-	if answered, all := st.voters(); !f.alone && !f.bare {
+	if !f.alone && !f.bare {
+		answered, all := st.voters()
 		f.spare, f.hasStandIn = len(all) > 0, answered < len(all)
 	}
 	if last != nil && m.changesNothing(last, a) {

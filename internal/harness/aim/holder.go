@@ -158,13 +158,13 @@ func (e *edge) getsIn(s, than sighting) bool { return s.begins <= than.begins+e.
 func (e *edge) delayReplies(best *departure, plain sighting) {
 	const (
 		most    = 8  // replies whose delays add up
-		alike   = 3  // harmless ones from the same lines, before which a loop's earlier rounds may be left out
-		further = 48 // such rounds that are tried, because they may be for other leases
+		alike   = 3  // after so many harmless replies from the same lines, earlier ones are skipped if the lease was renewed since
+		further = 48 // otherwise they may be for other leases, and at most so many are tried
 	)
 	harmless, moved, rounds, isRenewed := map[callID]int{}, 0, 0, false
 	for _, group := range e.groups() {
 		last := group[len(group)-1]
-		if best.doubt != Done || last.answered < best.last()-best.tolerated-2*e.scale {
+		if best.doubt != Done {
 			return
 		}
 		if harmless[last.id] >= alike {

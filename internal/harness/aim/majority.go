@@ -9,8 +9,8 @@ import (
 
 // This file leaves a holder just enough voters. With one to spare, a late reply shows nothing, because another takes its place.
 
-// voters returns the machines whose votes the holder may ask for, if there are several. So many at the front have answered
-// one request as it begins to work.
+// voters returns the machines whose votes the holder may ask for, if there are several, and how many of them have
+// answered by the time it works. Those come first.
 func (st *stage) voters() (answered int, most []int) {
 	byStack := map[uint64][]int{}
 	for _, q := range st.before(st.begin + st.settling()) {

@@ -79,8 +79,8 @@ func (t *tally) least() finding {
 	return least
 }
 
-// hasBare reports whether a holder with a bare majority has shown a margin. Then it counts for nothing that another
-// reply has stood in for a late one elsewhere.
+// hasBare reports whether a holder with a bare majority has shown a margin. That settles the doubts of runs in which
+// it had voters to spare.
 func (t *tally) hasBare() bool {
 	return slices.ContainsFunc(t.findings, func(f finding) bool { return f.bare && f.margin != nil && f.why == Done })
 }

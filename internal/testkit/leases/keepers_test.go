@@ -168,7 +168,7 @@ func amongPeers(p *sim.Process) keeper {
 
 const schema = `
 CREATE TABLE lease (name text PRIMARY KEY, owner text NOT NULL DEFAULT '', until timestamptz NOT NULL DEFAULT '-infinity');
-INSERT INTO lease VALUES ('export'), ('import'), ('mail'), ('purge'), ('sync');`
+INSERT INTO lease VALUES ('export'), ('import');`
 
 // inTable keeps a lease in a row. In a transaction, it counts from BEGIN.
 type inTable struct {
