@@ -32,7 +32,7 @@ var table = []struct {
 	{"TestWorkDoesEachJob", false, `no-recovery .* Cause: c\d crashed after its \w+ at \S+( from \S+)* Redis: .*inprogress`},
 	{"TestWorkSurvivesCrashes", false, `no-recovery .* Cause: c\d crashed .* Redis: .*inprogress`},
 	{"TestWorkSurvivesCrashes", true, ""},
-	{"TestWorkStops", false, `stuck-shutdown .* Cause: c\d was shut down at \S+( and started again \S+ later)? Redis:`},
+	{"TestWorkStops", false, `stuck-shutdown .* Cause: c\d was shut down at \S+( and started again \S+ later)? Known: .*Pool.Stop`},
 	{"TestWorkStops", true, ""},
 	{"TestWorkDoesEachJob", true, `no-recovery .* Cause: the reply to c\d's EVAL\w* at work/worker.go:\d+( from \S+)* got lost Redis:`},
 	{"TestAsynqDoesEachTask", true, ""},
