@@ -19,8 +19,8 @@ step() {
   echo "   $((SECONDS - begin)) s"
 }
 
-results=() # the rows of the table
-failures=0
+scratch=$(mktemp -d) # "rows" has the table
+trap 'rm -rf "$scratch"' EXIT
 readonly skipped=77
 
 # attempt NAME COMMAND...: a step after whose failure the script goes on. It runs in a subshell, and sets result.
@@ -36,9 +36,23 @@ attempt() {
   case $status in
     0) result=passed ;;
     "$skipped") result=skipped ;;
-    *) result=FAILED failures=$((failures + 1)) ;;
+    *) result=FAILED ;;
   esac
-  results+=("$(printf '%-32s %-8s %6d s' "$name" "$result" $((SECONDS - begin)))")
+  printf '%-32s %-8s %6d s\n' "$name" "$result" $((SECONDS - begin)) >>"$scratch/rows"
+}
+
+# attempt_beside LIMIT NAME COMMAND...: an attempt in the background, as soon as fewer than LIMIT run there. Its output
+# comes when it ends.
+attempt_beside() {
+  local limit=$1 output
+  shift
+  while [ "$(jobs -rp | wc -l)" -ge "$limit" ]; do wait -n || true; done
+  output=$(mktemp "$scratch/XXXXXX")
+  (
+    trap - INT QUIT # bash would have the step ignore them
+    attempt "$@" >"$output" 2>&1
+    cat "$output"
+  ) &
 }
 
 # skip REASON: ends an attempt that cannot be made here.
@@ -49,9 +63,12 @@ skip() {
 
 # table: prints how each attempt has ended, and fails if one has failed.
 table() {
-  say "$failures of ${#results[@]} steps failed, in $SECONDS s"
-  printf '%s\n' "${results[@]}"
-  [ $failures = 0 ]
+  local failures
+  wait
+  failures=$(grep -c ' FAILED ' "$scratch/rows" || true)
+  say "$failures of $(grep -c . "$scratch/rows") steps failed, in $SECONDS s"
+  cat "$scratch/rows"
+  [ "$failures" = 0 ]
 }
 
 # not_empty COMMAND...: runs tests that -run picks for a special treatment, and fails if a new name has left none.

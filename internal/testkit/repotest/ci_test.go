@@ -36,9 +36,28 @@ fourth passed N s`
 	}
 }
 
+// The first two steps end only if they run at once, and the third fails unless one of them has ended.
+func TestLongRunsStepsSideBySide(t *testing.T) {
+	const script = `. .ci/steps.sh
+		mkfifo "$scratch/pipe"
+		send() { echo "sent"; timeout 60 cp /dev/null "$scratch/pipe"; }
+		receive() { timeout 60 cat "$scratch/pipe"; false; }
+		attempt_beside 2 first send
+		attempt_beside 2 second receive
+		attempt_beside 2 third test -s "$scratch/rows"
+		table`
+	out := machine{t: t, dir: "."}.run(script, 1, "== first\nsent\n", "1 of 3 steps failed")
+	for _, row := range []string{"first passed", "second FAILED", "third passed"} {
+		if !strings.Contains(squeeze(out), row) {
+			t.Errorf("the table lacks %q:\n%s", row, out)
+		}
+	}
+}
+
 func TestLongKnowsItsSteps(t *testing.T) {
 	repository := machine{t: t, dir: "."}
 	repository.run("bash .ci/long systems nonsense", 2, `there is no step "nonsense"`)
+	repository.run("bash .ci/long -j systems", 2, "-j needs the number")
 	script := readText(t, ".ci/long")
 	for _, step := range strings.Fields(repository.run("bash .ci/long --list", 0, "untested_go", "examples/postgres")) {
 		if !strings.Contains(script, "\n"+step+"() ") {
