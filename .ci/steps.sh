@@ -7,6 +7,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 export RAPID_SEED=${RAPID_SEED:-1} # property tests draw the same cases in each run
 export DRIFTLOCK_THOROUGH=1
+export GOFLAGS="${GOFLAGS:+$GOFLAGS }-count=1" # the cache of results does not see what a test's own go commands read
 
 say() { printf '\n== %s\n' "$*"; }
 
@@ -21,12 +22,14 @@ step() {
 
 scratch=$(mktemp -d) # "rows" has the table
 trap 'rm -rf "$scratch"' EXIT
+attempts=0
 readonly skipped=77
 
 # attempt NAME COMMAND...: a step after whose failure the script goes on. It runs in a subshell, and sets result.
 attempt() {
   local name=$1 begin=$SECONDS status
   shift
+  attempts=$((attempts + 1))
   say "$name"
   # Within "if" or "||", bash would ignore a failure of any command of the step but its last.
   set +e
@@ -47,7 +50,8 @@ attempt_beside() {
   local limit=$1 output
   shift
   while [ "$(jobs -rp | wc -l)" -ge "$limit" ]; do wait -n || true; done
-  output=$(mktemp "$scratch/XXXXXX")
+  attempts=$((attempts + 1))
+  output=$scratch/$attempts
   (
     trap - INT QUIT # bash would have the step ignore them
     attempt "$@" >"$output" 2>&1
@@ -57,16 +61,16 @@ attempt_beside() {
 
 # skip REASON: ends an attempt that cannot be made here.
 skip() {
-  echo "skipped: $1"
+  echo "${GITHUB_ACTIONS:+::warning::}skipped: $1"
   exit $skipped
 }
 
-# table: prints how each attempt has ended, and fails if one has failed.
+# table: prints how each attempt has ended, and fails if one has failed or has left no row.
 table() {
   local failures
   wait
-  failures=$(grep -c ' FAILED ' "$scratch/rows" || true)
-  say "$failures of $(grep -c . "$scratch/rows") steps failed, in $SECONDS s"
+  failures=$((attempts - $(grep -cE ' (passed|skipped) +[0-9]+ s$' "$scratch/rows" || true)))
+  say "$failures of $attempts steps failed, in $SECONDS s"
   cat "$scratch/rows"
   [ "$failures" = 0 ]
 }
@@ -122,8 +126,8 @@ modules() { find . -mindepth 2 -name go.mod -not -path '*/testdata/*' -exec dirn
 test_module() {
   local folder=$1 command=(go test)
   shift
-  if grep -q '^tool driftlock/cmd/replay' "$folder/go.mod"; then command=(go tool replay test); fi
-  (cd "$folder" && "${command[@]}" -vet=off -count=1 -timeout 30m "$@" ./...)
+  if grep -qE '^(tool)?\s+driftlock/cmd/replay$' "$folder/go.mod"; then command=(go tool replay test); fi
+  (cd "$folder" && "${command[@]}" -vet=off -timeout 30m "$@" ./...)
 }
 
 # on_machines [FLAG...]: runs each package that has a test which needs machines under "replay test".

@@ -95,11 +95,11 @@ func TestHashesAnywhere(t *testing.T) {
 
 // TestHashesElsewhere: the same seeds have the same hashes with the race detector, and on other
 // architectures: with 64 and 32 bits, weaker memory, and another byte order. It needs qemu, and
-// builds a binary for each, so it runs only with DRIFTLOCK_ELSEWHERE=1 (.ci/long sets it). It
+// builds a binary for each, so it runs only with DRIFTLOCK_ELSEWHERE=1 or DRIFTLOCK_LONG=1. It
 // skips what the machine can't run.
 func TestHashesElsewhere(t *testing.T) {
-	if os.Getenv("DRIFTLOCK_ELSEWHERE") != "1" && !long() {
-		t.Skip("takes long: set DRIFTLOCK_ELSEWHERE=1")
+	if os.Getenv("DRIFTLOCK_ELSEWHERE") != "1" {
+		testkit.Long(t)
 	}
 	want := hashOfSeeds(t, hashSeeds)
 	for _, e := range []struct {

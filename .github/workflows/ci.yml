@@ -15,7 +15,7 @@ jobs:
   check:
     runs-on: ubuntu-latest
     container: golang:1.26-bookworm # the scripts install Debian's packages
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
         with:

@@ -38,7 +38,7 @@ func measureSimulator() error {
 }
 
 func compareSimulators(t *testing.T) error {
-	build, err := overlay.Prepare("")
+	build, err := overlay.Prepare("", os.Stderr)
 	if err != nil {
 		return err
 	}

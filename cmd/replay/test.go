@@ -53,16 +53,9 @@ func runGoTest(cmd *cobra.Command, args []string) error {
 	case hasGoFlag(args, "overlay"):
 		return overlay.ErrOtherOverlay
 	}
-	build, err := overlay.Prepare(dir)
+	build, err := overlay.Prepare(dir, cmd.ErrOrStderr())
 	if err != nil {
 		return err
-	}
-	if build.Untested != "" {
-		fmt.Fprintf(cmd.ErrOrStderr(), "Driftlock is not tested with %s. Running the self-test of machines.\n", build.Untested)
-		if err := build.SelfTest(dir); err != nil {
-			return err
-		}
-		fmt.Fprintln(cmd.ErrOrStderr(), "The self-test passed.")
 	}
 	build.Env = append(build.Env, cmdline.ReplayVariable+"="+self())
 	if len(args) > 0 && hasGoFlag(args[:1], "env") {

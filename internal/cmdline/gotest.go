@@ -19,6 +19,9 @@ const (
 	// ScenarioVariable is the environment variable with the scenario file that a test runs instead of a search.
 	ScenarioVariable = "DRIFTLOCK_SCENARIO"
 
+	// UntestedVariable is the environment variable with which a user tries a Go that machines are not tested with.
+	UntestedVariable = "DRIFTLOCK_UNTESTED_GO"
+
 	// PictureFlag is the flag of a test binary that asks for the page of a failing run.
 	PictureFlag = "driftlock.html"
 )
@@ -39,11 +42,13 @@ type Test struct {
 	Tags     string // its build tags, with commas between them
 	Platform string // see Platform; "": it needs no machines
 	Replay   string // how the user calls replay; "": by that name
+	Untested bool   // the user has set UntestedVariable
 }
 
 // TestNamed returns a test of this binary.
 func TestNamed(name string) Test {
 	t := Test{Name: name, Package: ".", Platform: Platform(), Replay: os.Getenv(ReplayVariable)}
+	t.Untested = os.Getenv(UntestedVariable) == "1"
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return t
@@ -106,6 +111,9 @@ func (t Test) tool() string {
 		return "go test"
 	}
 	tool := cmp.Or(t.Replay, "replay") + " test"
+	if t.Untested {
+		tool = UntestedVariable + "=1 " + tool
+	}
 	if version := goVersion.FindString(t.Platform); version != "" {
 		return "GOTOOLCHAIN=" + version + " " + tool
 	}

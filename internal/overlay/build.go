@@ -5,12 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"driftlock/internal/cmdline"
 )
 
 // A Build says how to run the go command so that it builds with machines.
@@ -19,17 +22,14 @@ type Build struct {
 	Flags   []string // -overlay, and -toolexec unless GOFLAGS has the user's own
 	Env     []string // more variables; a downloaded toolchain needs some
 	goflags string   // the user's
-	release string   // such as "go1.26"
-
-	// Untested is the version of Go, if the edits are not tested with it. Then call SelfTest before any other test.
-	Untested string
 }
 
 // A toolchain is what "go env" says.
 type toolchain struct{ GOROOT, GOVERSION, GOMODCACHE, GOFLAGS string }
 
-// Prepare writes the overlay for the toolchain that the go command chooses in dir.
-func Prepare(dir string) (*Build, error) {
+// Prepare writes the overlay for the toolchain that the go command chooses in dir. If the edits are not tested with
+// that, it runs the self-test, and says so on progress.
+func Prepare(dir string, progress io.Writer) (*Build, error) {
 	tools, err := findToolchain(dir)
 	if err != nil {
 		return nil, err
@@ -47,11 +47,17 @@ func Prepare(dir string) (*Build, error) {
 	if err != nil {
 		return nil, err
 	}
-	build.release = version
-	if !slices.Contains(versions, version) {
-		build.Untested = tools.GOVERSION
+	err = build.addWrapper(tools)
+	if err != nil || slices.Contains(versions, version) {
+		return build, err
 	}
-	return build, build.addWrapper(tools)
+	fmt.Fprintf(progress, "Driftlock is not tested with %s. Running the self-test of machines.\n", tools.GOVERSION)
+	err = build.selfTest(dir, version)
+	if err != nil {
+		return nil, err
+	}
+	fmt.Fprintln(progress, "The self-test passed.")
+	return build, nil
 }
 
 // addWrapper lets the build prepare packages for simtest.OwnVariables. A wrapper of the user's takes its place, on the
@@ -107,17 +113,14 @@ func findToolchain(dir string) (tools toolchain, err error) {
 	return tools, err
 }
 
-// untestedVariable is the setting with which a user tries a release that is not among the versions.
-const untestedVariable = "DRIFTLOCK_UNTESTED_GO"
-
 // release returns "go1.26" for go1.26.8. It refuses a release with which the edits are not tested, unless the user
 // wants to try it.
 func (t toolchain) release() (string, error) {
 	version := regexp.MustCompile(`^go\d+\.\d+`).FindString(t.GOVERSION)
-	if !slices.Contains(versions, version) && os.Getenv(untestedVariable) != "1" {
+	if !slices.Contains(versions, version) && os.Getenv(cmdline.UntestedVariable) != "1" {
 		return "", fmt.Errorf("machines are tested with %s, and this is %s. Set %s=1 to try it after a self-test, "+
 			"or update Driftlock. If your go.mod allows a tested version, GOTOOLCHAIN can choose it",
-			strings.Join(versions, " and "), t.GOVERSION, untestedVariable)
+			strings.Join(versions, " and "), t.GOVERSION, cmdline.UntestedVariable)
 	}
 	return version, nil
 }

@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"driftlock/internal/cmdline"
+	"driftlock/internal/testkit"
 )
 
 func must(t *testing.T, err error) {
@@ -20,7 +23,7 @@ func installed(t *testing.T) (toolchain, string) {
 	must(t, err)
 	version, err := tools.release()
 	if err != nil {
-		t.Skip(err)
+		testkit.Skip(t, "tests of the overlay: "+err.Error())
 	}
 	return tools, version
 }
@@ -42,7 +45,7 @@ func TestEditsKeepLineNumbers(t *testing.T) {
 }
 
 func TestUnknownGoIsRefused(t *testing.T) {
-	t.Setenv(untestedVariable, "0")
+	t.Setenv(cmdline.UntestedVariable, "0")
 	for version, known := range map[string]bool{
 		"go1.26.0": true, "go1.27rc1": true, "go1.26.8 X:nodwarf5": true,
 		"go1.25.3": false, "go1.99.0": false, "go1.260": false, "devel +abc": false,

@@ -13,8 +13,8 @@ import (
 // other modules, so they build in any module that requires Driftlock.
 const schedulerPackage = "driftlock/sim/internal/scheduler"
 
-// SelfTest checks, from the module in dir, that machines work with the build's toolchain. The go command caches a pass.
-func (b *Build) SelfTest(dir string) error {
+// selfTest checks, from the module in dir, that machines work with the build's release. The go command caches a pass.
+func (b *Build) selfTest(dir, release string) error {
 	// A vendor folder has no tests, and GOFLAGS may select others.
 	test := b.Command("test", "-json", "-short", "-vet=off", "-mod=readonly", "-run=.", "-skip=", "-timeout=2m", schedulerPackage)
 	var stderr bytes.Buffer
@@ -25,7 +25,7 @@ func (b *Build) SelfTest(dir string) error {
 		return nil
 	}
 	return fmt.Errorf("the self-test of machines failed with %s, so no test of yours was run. Update Driftlock, or choose "+
-		"another Go.\n\n%s", b.Untested, strings.TrimSpace(result.report(b.release)+stderr.String()))
+		"another Go.\n\n%s", release, strings.TrimSpace(result.report(release)+stderr.String()))
 }
 
 // A selfTest is what the tests of the scheduler printed.

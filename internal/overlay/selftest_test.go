@@ -1,11 +1,13 @@
 package overlay
 
 import (
+	"io"
 	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 
+	"driftlock/internal/cmdline"
 	"driftlock/internal/testkit"
 )
 
@@ -14,19 +16,30 @@ func untested(t *testing.T) {
 	tested := versions
 	versions = []string{"go1.0"}
 	t.Cleanup(func() { versions = tested })
-	t.Setenv(untestedVariable, "1")
+	t.Setenv(cmdline.UntestedVariable, "1")
 }
 
 func TestUntestedGoPassesItsSelfTest(t *testing.T) {
 	testkit.Thorough(t)
 	installed(t)
 	untested(t)
-	build, err := Prepare("")
+	var progress strings.Builder
+	_, err := Prepare("", &progress)
 	must(t, err)
-	if build.Untested == "" {
-		t.Error("the build does not say that its Go is untested")
+	if !strings.Contains(progress.String(), "The self-test passed") {
+		t.Errorf("it says %q", &progress)
 	}
-	must(t, build.SelfTest(""))
+}
+
+// Outside any module, the tests of the scheduler are not found.
+func TestUntestedGoIsRefusedWithoutItsSelfTest(t *testing.T) {
+	testkit.Slow(t)
+	installed(t)
+	untested(t)
+	_, err := Prepare(t.TempDir(), io.Discard)
+	if err == nil || !strings.Contains(err.Error(), "the self-test of machines failed") {
+		t.Errorf("got %v", err)
+	}
 }
 
 // This Go takes all edits, but one has no effect.
@@ -47,7 +60,7 @@ func TestSelfTestNamesWhatIsBroken(t *testing.T) {
 	build, err := tools.build(files)
 	must(t, err)
 	const want = "TestContextOrder failed.\nIt checks this: A context keeps its children"
-	if err := build.SelfTest(""); err == nil || !strings.Contains(err.Error(), want) {
+	if err := build.selfTest("", version); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("want %q, got %v", want, err)
 	}
 }

@@ -52,6 +52,7 @@ type lease struct {
 	RenewAllowance time.Duration
 
 	Begins, Prepares time.Duration // sleeps before its first request, and between the grant and the work
+	FirstPrepares    time.Duration // the latter, for the first holder of a run alone
 }
 
 // validity returns for how long the holder trusts a lease.
@@ -121,11 +122,19 @@ func (l lease) run(p *sim.Process, k keeper) {
 		if l.Prepares > 0 {
 			sleep(ctx, l.Prepares)
 		}
+		if l.FirstPrepares > 0 && isFirst(p) {
+			sleep(ctx, l.FirstPrepares)
+		}
 		if time.Now().Before(deadline) {
 			l.hold(p, k, deadline)
 			return
 		}
 	}
+}
+
+// isFirst reports whether this is its first call in a run.
+func isFirst(p *sim.Process) bool {
+	return p.Shared("first", func() any { return p.Name() }) == p.Name()
 }
 
 // A term is a deadline that a renewal moves.

@@ -222,6 +222,19 @@ func TestLeaseAmongOthers(t *testing.T) {
 	}
 }
 
+// The holder counts from a reply that is much older than what is left of the lease when its work begins.
+func TestLeaseThatIsNearlyOver(t *testing.T) {
+	machines.Need(t)
+	pr := program{Drift: 1000 * clock.PPM, Leases: []lease{{
+		Name: "export", TTL: 30 * time.Second, Allowance: 100 * time.Millisecond, Work: untilDeadline,
+		Timeout: 1500 * time.Millisecond, FromReply: true, FirstPrepares: 25 * time.Second,
+	}}}
+	ledger, _ := measure(t, pr, places[0], nil)
+	if compare(t, pr, places[0], ledger) == 0 {
+		t.Error("it was not measured")
+	}
+}
+
 // compare holds each margin that would be printed against the arithmetic, and returns how many there are.
 func compare(t *testing.T, pr program, at place, ledger *aim.Ledger) (measured int) {
 	drift := float64(pr.Drift/clock.PPM) / 1e6

@@ -8,6 +8,7 @@ import (
 
 func TestLongGoesOnAndEndsWithATable(t *testing.T) {
 	const script = `. .ci/steps.sh
+		unset GITHUB_ACTIONS
 		broken() { false; echo "this line must not run"; }
 		attempt first broken
 		attempt second skip "not here"
@@ -52,6 +53,15 @@ func TestLongRunsStepsSideBySide(t *testing.T) {
 			t.Errorf("the table lacks %q:\n%s", row, out)
 		}
 	}
+}
+
+func TestLongMissesNoStepThatWasKilled(t *testing.T) {
+	const script = `. .ci/steps.sh
+		attempt first true
+		attempt() { kill -KILL $BASHPID; }
+		attempt_beside 2 second true
+		table`
+	machine{t: t, dir: "."}.run(script, 1, "1 of 2 steps failed")
 }
 
 func TestLongKnowsItsSteps(t *testing.T) {

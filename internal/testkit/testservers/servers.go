@@ -104,7 +104,8 @@ func Need(t testing.TB, k Kind, err error) {
 	t.Helper()
 	switch {
 	case errors.Is(err, ErrMissing) && !slices.Contains(strings.Split(os.Getenv("DRIFTLOCK_REQUIRE"), ","), string(k)):
-		t.Skip(err)
+		t.Log(err)
+		testkit.Skip(t, "tests that need "+string(k))
 	case err != nil:
 		t.Fatal(err)
 	}
