@@ -52,7 +52,7 @@ type lease struct {
 	RenewAllowance time.Duration
 
 	Begins, Prepares time.Duration // sleeps before its first request, and between the grant and the work
-	FirstPrepares    time.Duration // the latter, for the first holder of a run alone
+	FirstPrepares    time.Duration // the first holder of a run sleeps right after its grant
 }
 
 // validity returns for how long the holder trusts a lease.
@@ -116,14 +116,14 @@ func (l lease) run(p *sim.Process, k keeper) {
 		}
 		take := func(ctx context.Context) bool { return k.take(ctx, l.Name, owner, l.TTL, l.Waits) }
 		deadline, ok := l.ask(ctx, l.validity(l.TTL, l.Allowance), take)
+		if ok && l.FirstPrepares > 0 && isFirst(p) {
+			sleep(ctx, l.FirstPrepares)
+		}
 		if !ok || l.After && !l.within(ctx, func(ctx context.Context) bool { return k.chat(ctx, "after") }) {
 			continue
 		}
 		if l.Prepares > 0 {
 			sleep(ctx, l.Prepares)
-		}
-		if l.FirstPrepares > 0 && isFirst(p) {
-			sleep(ctx, l.FirstPrepares)
 		}
 		if time.Now().Before(deadline) {
 			l.hold(p, k, deadline)

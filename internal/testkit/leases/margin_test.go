@@ -89,6 +89,10 @@ var places = []place{
 	},
 }
 
+func placeNamed(name string) place {
+	return places[slices.IndexFunc(places, func(at place) bool { return at.name == name })]
+}
+
 func milliseconds(t *rapid.T, label string, low, high int) time.Duration {
 	return time.Duration(rapid.IntRange(low, high).Draw(t, label)) * time.Millisecond
 }
@@ -215,7 +219,7 @@ func TestLeaseAmongOthers(t *testing.T) {
 		})
 	}
 	pr.Leases[0].Prepares = 200 * time.Millisecond
-	at := places[slices.IndexFunc(places, func(at place) bool { return at.name == "host" })]
+	at := placeNamed("host")
 	ledger, _ := measure(t, pr, at, at.optionsFor(t))
 	if measured := compare(t, pr, at, ledger); measured < len(pr.Leases) {
 		t.Errorf("only %d leases were measured", measured)
@@ -227,10 +231,11 @@ func TestLeaseThatIsNearlyOver(t *testing.T) {
 	machines.Need(t)
 	pr := program{Drift: 1000 * clock.PPM, Leases: []lease{{
 		Name: "export", TTL: 30 * time.Second, Allowance: 100 * time.Millisecond, Work: untilDeadline,
-		Timeout: 1500 * time.Millisecond, FromReply: true, FirstPrepares: 25 * time.Second,
+		Timeout: 1500 * time.Millisecond, FromReply: true, After: true, FirstPrepares: 25 * time.Second,
 	}}}
-	ledger, _ := measure(t, pr, places[0], nil)
-	if compare(t, pr, places[0], ledger) == 0 {
+	at := placeNamed("host") // of a key, the search would know the TTL
+	ledger, _ := measure(t, pr, at, at.optionsFor(t))
+	if compare(t, pr, at, ledger) == 0 {
 		t.Error("it was not measured")
 	}
 }
