@@ -98,6 +98,14 @@ func (b budget) needed() int { return min(b.count, (fewest-1)/max(b.parts, 1)+1)
 // isOver reports whether the time that the user has given is.
 func (b budget) isOver() bool { return !b.end.IsZero() && time.Now().After(b.end) }
 
+// cutFrom returns how much -timeout has taken from the time that the user has given, if that has ended the search.
+func (b budget) cutFrom(given time.Duration) time.Duration {
+	if !b.isOver() {
+		return 0
+	}
+	return (given - b.end.Sub(b.began)).Round(time.Second)
+}
+
 // mayAim reports whether there is time for another run of the aimed search, which has made so many. It leaves time for the
 // random scenarios without which the test would fail.
 func (b budget) mayAim(runs int) bool {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
@@ -43,9 +44,9 @@ import (
 //
 // Check tries 1,000 random scenarios, or as many as it can in three seconds, but at least 20. In sim.Service it makes all
 // aimed runs and tries at least 100, except with -short. It logs what they covered, and fails if they showed nothing.
-// It honours rapid's flags and their environment variables: -rapid.checks (so many random scenarios, or the test fails;
-// up to 20 if fewer leave open whether it shows anything), -rapid.seed, -rapid.shrinktime, -rapid.nofailfile, -rapid.v,
-// -rapid.log, and -rapid.failfile with a scenario file.
+// It honours rapid's flags and their environment variables: -rapid.checks (so many random scenarios, or the test fails
+// unless a time budget has ended them; up to 20 if fewer leave open whether it shows anything), -rapid.seed,
+// -rapid.shrinktime, -rapid.nofailfile, -rapid.v, -rapid.log, and -rapid.failfile with a scenario file.
 //
 // These flags make a search longer or faster. Each has an environment variable, such as DRIFTLOCK_TIME:
 //
@@ -188,9 +189,10 @@ func (c *check) searchAll(how searchFlags) {
 		announce(c.t, "searching ("+s.Result.Source()+")")
 		s.searchOn(how.workers)
 	}
+	s.Result.Coverage.TimeCut = clock.Duration(s.budget.cutFrom(how.time))
 	s.Finished = true
 	s.record()
-	c.conclude(s.Record)
+	c.conclude(s.Record, how)
 	if took := time.Since(began); took > longPass && how.isPlain() && runtime.GOMAXPROCS(0) > 1 {
 		announce(c.t, fmt.Sprintf("that took %v on one core: DRIFTLOCK_WORKERS=all uses all %d", took.Round(time.Second), runtime.GOMAXPROCS(0)))
 	}
@@ -200,7 +202,7 @@ func (c *check) searchAll(how searchFlags) {
 const longPass = 10 * time.Second
 
 // conclude fails the test, or logs what it has covered. A shard by itself can only fail by its own runs.
-func (c *check) conclude(r *checkjob.Record) {
+func (c *check) conclude(r *checkjob.Record, how searchFlags) {
 	c.t.Helper()
 	reports := r.Result.Reports()
 	if r.Shard == job.Whole {
@@ -210,6 +212,8 @@ func (c *check) conclude(r *checkjob.Record) {
 		c.t.Error(report)
 	}
 	switch {
+	case len(r.Result.Failures) > 0 && how.time > 0 && r.Shard == job.Whole:
+		c.t.Fatal(r.Result.Coverage.Extent(r.Result.Source()))
 	case len(reports) > 0:
 		c.t.FailNow()
 	case r.Shard == job.Whole:

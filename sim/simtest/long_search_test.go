@@ -212,12 +212,35 @@ func TestTimeBudgetGoesOnAfterAFailure(t *testing.T) {
 			d := newDesk(t, "two bugs")
 			for range 2 { // the second begins with the files
 				text := d.shell("$TEST -driftlock.time=10m -rapid.checks=20 "+flags, "status 1")
+				d.mustAddUp(text, 20)
 				if strings.Count(text, "Rerun:") != 2 || !strings.Contains(text, "first bug") || !strings.Contains(text, "second bug") {
 					t.Errorf("want each bug once, got %s", text)
 				}
 				d.hasSaved(2)
 			}
 		})
+	}
+}
+
+// mustAddUp checks that a search with failures accounts for its scenarios, none of which was the first with its failure.
+func (d desk) mustAddUp(output string, scenarios int) {
+	d.Helper()
+	var passed, repeated int
+	_, extent, _ := strings.Cut(output, "besides, ")
+	fmt.Sscanf(extent, "%d scenarios passed, and %d repeated", &passed, &repeated)
+	if passed+repeated != scenarios || repeated == 0 || !strings.Contains(extent, "aimed faults") {
+		d.Errorf("want the extent of %d scenarios, got %s", scenarios, output)
+	}
+}
+
+func TestTimeoutThatCutsTheBudgetIsInTheRecord(t *testing.T) {
+	d := newDesk(t, "passes")
+	const shard = "$TEST -driftlock.records=r -driftlock.time=1h -driftlock.shard="
+	d.shell(shard+"1/2 -rapid.checks=2", "status 0")
+	d.shell(shard + "2/2 -test.timeout=12s")
+	const want = "before its time budget did, because of -timeout"
+	if got := strings.Join(strings.Fields(d.joined("r").Coverage.Summary("")), " "); !strings.Contains(got, want) {
+		t.Errorf("want %q, got %s", want, got)
 	}
 }
 

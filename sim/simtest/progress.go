@@ -19,11 +19,13 @@ type progress struct {
 	covered     *judge.Coverage
 	began, next time.Time
 	failure     string // that is being shrunk
+	hasWorkers  bool   // whose runs it does not count
 }
 
-func newProgress(t *testing.T, covered *judge.Coverage) *progress {
+func newProgress(t *testing.T, covered *judge.Coverage, hasWorkers bool) *progress {
 	now := time.Now()
-	return &progress{print: func(line string) { announce(t, line) }, covered: covered, began: now, next: now.Add(progressEvery)}
+	print := func(line string) { announce(t, line) }
+	return &progress{print: print, covered: covered, began: now, next: now.Add(progressEvery), hasWorkers: hasWorkers}
 }
 
 func (p *progress) beforeRun(sim.Scenario) {
@@ -35,6 +37,9 @@ func (p *progress) beforeRun(sim.Scenario) {
 	doing := fmt.Sprintf("%d aimed runs and %d random scenarios have passed", p.covered.AimedRuns(), p.covered.Runs)
 	if done, all := p.covered.Ledger.Progress(); done < all {
 		doing = fmt.Sprintf("%d of %d aimed faults and margins are done, in %d runs", done, all, p.covered.AimedRuns())
+	}
+	if p.hasWorkers {
+		doing = "in the first worker alone, " + doing
 	}
 	if p.failure != "" {
 		doing = "shrinking and explaining: " + p.failure

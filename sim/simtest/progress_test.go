@@ -15,7 +15,7 @@ import (
 func TestLongSearchShowsItsProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lines []string
-		p := newProgress(t, &judge.Coverage{})
+		p := newProgress(t, &judge.Coverage{}, false)
 		p.print = func(line string) { lines = append(lines, line) }
 		for range 15 {
 			time.Sleep(time.Second)
@@ -50,8 +50,9 @@ func TestProgressCountsTheLedger(t *testing.T) {
 	var line string
 	ledger := &aim.Ledger{Entries: []*aim.Entry{{State: aim.Tried}, {State: aim.Measured}, {State: aim.Skipped}, {}}}
 	p := &progress{print: func(text string) { line = text }, covered: &judge.Coverage{Ledger: ledger}, began: time.Now()}
+	p.hasWorkers = true
 	p.beforeRun(sim.Scenario{})
-	if want := "2 of 3 aimed faults and margins are done"; !strings.Contains(line, want) {
+	if want := "in the first worker alone, 2 of 3 aimed faults and margins are done"; !strings.Contains(line, want) {
 		t.Errorf("it prints %q, want %q", line, want)
 	}
 }

@@ -87,7 +87,7 @@ func (s *searcher) stops() bool { return s.isDone || s.crew.stops() }
 func (s *searcher) searchShare(shard job.Shard) {
 	s.t.Helper()
 	covered, b := &s.search.Coverage, s.budget.shareOf(shard)
-	s.progress = newProgress(s.t, covered)
+	s.progress = newProgress(s.t, covered, s.crew != nil)
 	s.judge.BeforeRun, s.judge.Distinguishes = s.beforeRun, s.how.time > 0
 	s.search.Shard, s.search.OnFailure = shard, s.foundByAiming
 	s.search.Aim(func() bool { return !s.stops() && b.mayAim(covered.AimedRuns()) })
@@ -154,9 +154,6 @@ func (s *searcher) conclude(shard job.Shard, b budget) {
 	}
 	if shard.Index == 1 && s.Result.Problem == "" && (b.deadline.IsZero() || time.Now().Before(b.deadline)) {
 		s.search.Repeat()
-	}
-	if allowed := b.end.Sub(b.began); s.how.time > 0 && allowed < s.how.time && ownOrder == nil && shard.Index == 1 {
-		announce(s.t, fmt.Sprintf("the search had %v of its %v, because of -timeout", allowed.Round(time.Second), s.how.time))
 	}
 }
 

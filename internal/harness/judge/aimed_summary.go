@@ -18,7 +18,7 @@ func (c *Coverage) aimedCoverage() (r remarks) {
 			continue
 		}
 		calls[e.Call] = true
-		faults += e.Struck
+		faults++
 	}
 	r.addIf(faults > 0, "%d distinct calls met %d aimed faults", len(calls), faults)
 	r.addIf(len(places) > 0, "places at which a goroutine was preempted: %d", len(places))

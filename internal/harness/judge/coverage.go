@@ -35,7 +35,10 @@ type Coverage struct {
 	LacksControl bool `json:"lacks_control,omitzero"` // the test should have had one, but its lock is not in Redis
 	Withstood    bool `json:"withstood,omitzero"`     // faults that are too much for a lock were left out
 
+	TimeCut clock.Duration `json:"time_cut,omitzero"` // the most that -timeout has taken from a shard's time budget
+
 	// These count scenarios.
+	Repeats int `json:"repeats,omitzero"` // a failure that was reported has come again
 	Excused int `json:"excused,omitzero"` // a stale write was excused, because servers lost fencing tokens
 	Waited  int `json:"waited,omitzero"`  // a client still waited for a lock at the end
 	Short   int `json:"short,omitzero"`   // shorter than a TTL of the code

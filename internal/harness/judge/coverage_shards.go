@@ -46,6 +46,8 @@ func (c *Coverage) Join(other *Coverage) {
 	c.Mismatched += other.Mismatched
 	c.Aimed += other.Aimed
 	c.Undrawn += other.Undrawn
+	c.TimeCut = max(c.TimeCut, other.TimeCut)
+	c.Repeats += other.Repeats
 	c.Excused += other.Excused
 	c.Waited += other.Waited
 	c.Short += other.Short

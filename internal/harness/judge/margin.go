@@ -116,7 +116,7 @@ func conditions(m *aim.Margin) string {
 		text += ". The lease then ends because " + ending(m.Ending)
 	}
 	if m.FromReply {
-		text += ". The holder counts from a reply, so a pause after that takes from the margin"
+		text += ". The holder counts from a reply, so a pause or another slow request can take from the margin"
 	}
 	if latency, has := m.HasLatency(); has {
 		text += fmt.Sprintf(". That includes what a latency of %s adds", scenario.Span(latency))

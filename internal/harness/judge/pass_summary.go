@@ -46,6 +46,19 @@ func (c *Coverage) Summary(source string) string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
+// Extent returns how far a search has got that has found failures.
+func (c *Coverage) Extent(source string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "besides, %d scenarios passed, and %d repeated a failure (%s)\n", c.Runs, c.Repeats, source)
+	c.aimedCoverage().write(&b, "Covered:")
+	left := c.skipped()
+	done, all := c.Ledger.Progress()
+	left.addIf(done < all, "%d aimed faults and margins, because a failure has ended the search", all-done)
+	left.write(&b, "Not tried:")
+	c.timeCut().write(&b, "Warning:")
+	return strings.TrimSuffix(b.String(), "\n")
+}
+
 // Warnings returns the part of the summary that the user should see in any case, or "".
 func (c *Coverage) Warnings() string {
 	var b strings.Builder
@@ -93,8 +106,13 @@ func (c *Coverage) refusals() (r remarks) {
 	return r
 }
 
+func (c *Coverage) timeCut() (r remarks) {
+	r.addIf(c.TimeCut > 0, "The search ended %v before its time budget did, because of -timeout.", c.TimeCut)
+	return r
+}
+
 func (c *Coverage) warnings() (r remarks) {
-	r = slices.Concat(c.refusals(), c.undeclared())
+	r = slices.Concat(c.timeCut(), c.refusals(), c.undeclared())
 	if m := c.leastUnfenced(); m != nil && m.Rounded() < 0 && len(c.Accepted) == 0 {
 		r.addIf(true, "The drift margin is %v. No run has failed by it, because a pause excuses sections that overlap. "+
 			"To make it fail the test, pass the option simtest.MinMargin(0).", marginText(c.Ledger, m))
@@ -181,9 +199,15 @@ var faultPhrases = strings.NewReplacer(
 	"client-", "a client's ",
 )
 
-func (c *Coverage) notTried() (r remarks) {
+// skipped is what the search has left out of its own plan.
+func (c *Coverage) skipped() (r remarks) {
 	r = c.skippedFaults()
-	r.addIf(c.Undrawn > 0, "%d of %d random scenarios, for lack of time", c.Undrawn, c.Undrawn+c.Runs+c.Mismatched)
+	r.addIf(c.Undrawn > 0, "%d of %d random scenarios, for lack of time", c.Undrawn, c.Undrawn+c.Runs+c.Mismatched+c.Repeats)
+	return r
+}
+
+func (c *Coverage) notTried() (r remarks) {
+	r = c.skipped()
 	r.addIf(c.Code && !c.Service, "restarts, shutdowns and recovery after faults (sim.Service)")
 	missed := slices.DeleteFunc(
 		[]string{"pause", "suspend", "client-crash", "step", "loss", "partition", "server-crash", "server-step"},

@@ -69,6 +69,8 @@ func (s *Search) Seed(seed uint64) *Outcome {
 		s.Coverage.Mismatched++
 	case !s.Reported[o.Signature()]:
 		return o
+	default:
+		s.Coverage.Repeats++
 	}
 	return nil
 }

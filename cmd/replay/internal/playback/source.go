@@ -141,6 +141,7 @@ func (s Source) Runnable() error {
 		file = path
 	}
 	test := cmdline.Test{Name: s.Scenario.Name, Platform: s.Scenario.ReplayTest}
+	test.Replay = cmdline.Join(cmdline.ReplayWords()...)
 	return fmt.Errorf("%s: no client has steps, so what they do is in the code of a test. "+
 		"Run it in the folder of that test: %s", s.Name, test.WithScenario(file))
 }
