@@ -50,6 +50,10 @@ func (q *Queue) wakeBy(at, now time.Duration) {
 	if q.wakeAt != 0 && q.wakeAt <= at {
 		return
 	}
+	if q.wakeAt != 0 { // after a Reset of an active timer, the runtime goes through all others. Each call that waits has one
+		q.wake.Stop()
+		q.wake = nil
+	}
 	q.wakeAt = at
 	if q.wake == nil {
 		q.wake = q.clock.AfterFunc(at-now, q.callDue)

@@ -71,3 +71,39 @@ func TestStalledFunctionDelaysLittle(t *testing.T) {
 		calls.Wait()
 	})
 }
+
+// A strictClock fails a test that resets one of its timers while that is active.
+type strictClock struct {
+	clockwork.Clock
+	t *testing.T
+}
+
+type strictTimer struct {
+	clockwork.Timer
+	t *testing.T
+}
+
+func (c strictClock) AfterFunc(d time.Duration, f func()) clockwork.Timer {
+	return strictTimer{c.Clock.AfterFunc(d, f), c.t}
+}
+
+func (s strictTimer) Reset(d time.Duration) bool {
+	active := s.Timer.Reset(d)
+	if active {
+		s.t.Error("an active timer was reset")
+	}
+	return active
+}
+
+// That would cost time in proportion to all timers of the process, for each of the queue's.
+func TestDenseTimersResetNoActiveOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := NewQueue(strictClock{clockwork.NewRealClock(), t})
+		var calls sync.WaitGroup
+		for i := range 3 {
+			calls.Add(1)
+			q.AfterFunc(time.Second+time.Duration(i)*patience/10, calls.Done)
+		}
+		calls.Wait()
+	})
+}
