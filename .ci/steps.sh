@@ -7,7 +7,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 export RAPID_SEED=${RAPID_SEED:-1} # property tests draw the same cases in each run
 export DRIFTLOCK_THOROUGH=1
-export GOFLAGS="${GOFLAGS:+$GOFLAGS }-count=1" # the cache of results does not see what a test's own go commands read
 
 say() { printf '\n== %s\n' "$*"; }
 
@@ -22,6 +21,7 @@ step() {
 
 scratch=$(mktemp -d) # "rows" has the table
 trap 'rm -rf "$scratch"' EXIT
+: >"$scratch/rows"
 attempts=0
 readonly skipped=77
 
@@ -106,6 +106,7 @@ install() {
 }
 
 # tools COMMAND:PACKAGE...: installs the packages whose command is missing, and those that both scripts need.
+# It sets the environment of the tests.
 tools() {
   local tool wanted=()
   for tool in redis-server:redis-server mariadbd:mariadb-server chromium:chromium git:git "$@"; do
@@ -115,6 +116,8 @@ tools() {
   [ -z "$(missing initdb)" ] || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || wanted+=(postgresql)
   [ ${#wanted[@]} = 0 ] || install "${wanted[@]}"
   export DRIFTLOCK_REQUIRE=redis,postgres,mariadb,chromium,git # a test that finds no such program fails here
+  GOFLAGS="$(go env GOFLAGS) -count=1" # the cache of results does not see what a test's own go commands read
+  export GOFLAGS
   go version
   redis-server --version
 }

@@ -75,9 +75,6 @@ func printCheck(w io.Writer, record *checkjob.Record) (failed bool) {
 	} else if record.Finished {
 		texts = []string{result.Coverage.Summary(result.Source())}
 	}
-	if record.Finished && len(result.Failures) > 0 && result.Coverage != nil {
-		texts = append(texts, result.Coverage.Extent(result.Source()))
-	}
 	fmt.Fprintf(w, "--- %s: %s\n", word, record.Plan.Command())
 	for _, text := range texts {
 		fmt.Fprintf(w, "%s\n\n", strings.TrimSpace(text))

@@ -24,8 +24,8 @@ func (b *Build) selfTest(dir, release string) error {
 	if err == nil && result.passed > 0 {
 		return nil
 	}
-	return fmt.Errorf("the self-test of machines failed with %s, so no test of yours was run. Update Driftlock, or choose "+
-		"another Go.\n\n%s", release, strings.TrimSpace(result.report(release)+stderr.String()))
+	return fmt.Errorf("the self-test of machines failed, so no test of yours was run. Update Driftlock, or choose "+
+		"another Go.\n\n%s", strings.TrimSpace(result.report(release)+stderr.String()))
 }
 
 // A selfTest is what the tests of the scheduler printed.

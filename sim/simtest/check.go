@@ -192,7 +192,7 @@ func (c *check) searchAll(how searchFlags) {
 	s.Result.Coverage.TimeCut = clock.Duration(s.budget.cutFrom(how.time))
 	s.Finished = true
 	s.record()
-	c.conclude(s.Record, how)
+	c.conclude(s.Record)
 	if took := time.Since(began); took > longPass && how.isPlain() && runtime.GOMAXPROCS(0) > 1 {
 		announce(c.t, fmt.Sprintf("that took %v on one core: DRIFTLOCK_WORKERS=all uses all %d", took.Round(time.Second), runtime.GOMAXPROCS(0)))
 	}
@@ -202,7 +202,7 @@ func (c *check) searchAll(how searchFlags) {
 const longPass = 10 * time.Second
 
 // conclude fails the test, or logs what it has covered. A shard by itself can only fail by its own runs.
-func (c *check) conclude(r *checkjob.Record, how searchFlags) {
+func (c *check) conclude(r *checkjob.Record) {
 	c.t.Helper()
 	reports := r.Result.Reports()
 	if r.Shard == job.Whole {
@@ -212,8 +212,6 @@ func (c *check) conclude(r *checkjob.Record, how searchFlags) {
 		c.t.Error(report)
 	}
 	switch {
-	case len(r.Result.Failures) > 0 && how.time > 0 && r.Shard == job.Whole:
-		c.t.Fatal(r.Result.Coverage.Extent(r.Result.Source()))
 	case len(reports) > 0:
 		c.t.FailNow()
 	case r.Shard == job.Whole:

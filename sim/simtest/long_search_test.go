@@ -76,6 +76,13 @@ var subjects = map[string]func(t *testing.T){
 			}
 		})
 	},
+	"fails the test": func(t *testing.T) {
+		simtest.Check(t, small(), func(p *sim.Process) {
+			if !incr(p, "a") {
+				t.Error("wrong")
+			}
+		})
+	},
 	"three faults": func(t *testing.T) {
 		onlyAimed := func(sc *sim.Scenario) {
 			sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Call == "" })
@@ -222,15 +229,19 @@ func TestTimeBudgetGoesOnAfterAFailure(t *testing.T) {
 	}
 }
 
-// mustAddUp checks that a search with failures accounts for its scenarios, none of which was the first with its failure.
+// mustAddUp checks that a search with failures accounts for its scenarios.
 func (d desk) mustAddUp(output string, scenarios int) {
 	d.Helper()
-	var passed, repeated int
-	_, extent, _ := strings.Cut(output, "besides, ")
-	fmt.Sscanf(extent, "%d scenarios passed, and %d repeated", &passed, &repeated)
-	if passed+repeated != scenarios || repeated == 0 || !strings.Contains(extent, "aimed faults") {
+	var passed, failed int
+	_, extent, _ := strings.Cut(output, "in all, ")
+	fmt.Sscanf(extent, "%d scenarios passed and %d failed", &passed, &failed)
+	if passed+failed != scenarios || failed == 0 || !strings.Contains(extent, "aimed faults") {
 		d.Errorf("want the extent of %d scenarios, got %s", scenarios, output)
 	}
+}
+
+func TestTimeBudgetSaysThatAFailureHasEndedIt(t *testing.T) {
+	newDesk(t, "fails the test").shell("$TEST -driftlock.time=1h", "Not tried: the rest of the search", "!lack of time", "status 1")
 }
 
 func TestTimeoutThatCutsTheBudgetIsInTheRecord(t *testing.T) {
@@ -238,7 +249,7 @@ func TestTimeoutThatCutsTheBudgetIsInTheRecord(t *testing.T) {
 	const shard = "$TEST -driftlock.records=r -driftlock.time=1h -driftlock.shard="
 	d.shell(shard+"1/2 -rapid.checks=2", "status 0")
 	d.shell(shard + "2/2 -test.timeout=12s")
-	const want = "before its time budget did, because of -timeout"
+	const want = "-timeout has taken up to 59m"
 	if got := strings.Join(strings.Fields(d.joined("r").Coverage.Summary("")), " "); !strings.Contains(got, want) {
 		t.Errorf("want %q, got %s", want, got)
 	}

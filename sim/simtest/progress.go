@@ -39,7 +39,7 @@ func (p *progress) beforeRun(sim.Scenario) {
 		doing = fmt.Sprintf("%d of %d aimed faults and margins are done, in %d runs", done, all, p.covered.AimedRuns())
 	}
 	if p.hasWorkers {
-		doing = "in the first worker alone, " + doing
+		doing = "in this process alone, " + doing
 	}
 	if p.failure != "" {
 		doing = "shrinking and explaining: " + p.failure

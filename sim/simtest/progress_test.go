@@ -52,7 +52,7 @@ func TestProgressCountsTheLedger(t *testing.T) {
 	p := &progress{print: func(text string) { line = text }, covered: &judge.Coverage{Ledger: ledger}, began: time.Now()}
 	p.hasWorkers = true
 	p.beforeRun(sim.Scenario{})
-	if want := "in the first worker alone, 2 of 3 aimed faults and margins are done"; !strings.Contains(line, want) {
+	if want := "in this process alone, 2 of 3 aimed faults and margins are done"; !strings.Contains(line, want) {
 		t.Errorf("it prints %q, want %q", line, want)
 	}
 }

@@ -35,6 +35,7 @@ func (c *check) newSearcher(how searchFlags, seed uint64) *searcher {
 		record = job.NewRecord[checkjob.Plan, checkjob.Result](plan, how.shard)
 	}
 	record.Result = checkjob.Result{Space: c.space.Name(), Seeds: []uint64{seed}, Coverage: &c.search.Coverage}
+	record.Result.HasBudget = how.time > 0
 	return &searcher{check: c, Record: record, how: how, seed: seed, budget: c.budget().within(how.time)}
 }
 
@@ -78,6 +79,7 @@ func (s *searcher) failsAgain(o *judge.Outcome, file string) (goesOn bool) {
 func (s *searcher) goesOnAfter(o *judge.Outcome) bool {
 	s.search.Reported[o.Signature()] = true
 	s.isDone = s.isDone || s.how.time == 0 || !o.LetsSearchGoOn()
+	s.search.Coverage.Stopped = s.isDone
 	return !s.isDone
 }
 

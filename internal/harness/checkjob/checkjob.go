@@ -44,10 +44,11 @@ func (p Plan) Command() string {
 
 // A Result is what some shards have shown.
 type Result struct {
-	Space    string          `json:"space"`
-	Seeds    []uint64        `json:"seeds"` // each shard may have drawn its own
-	Coverage *judge.Coverage `json:"coverage"`
-	Failures []Failure       `json:"failures,omitempty"`
+	Space     string          `json:"space"`
+	Seeds     []uint64        `json:"seeds"` // each shard may have drawn its own
+	Coverage  *judge.Coverage `json:"coverage"`
+	Failures  []Failure       `json:"failures,omitempty"`
+	HasBudget bool            `json:"has_budget,omitzero"` // of time, so the search goes on after a failure
 
 	// Problem is why the search shows nothing although no run has failed, or "".
 	Problem string `json:"problem,omitzero"`
@@ -84,6 +85,7 @@ func (r *Result) Add(other *Result) {
 	if !r.Fits(other) {
 		r.Problem = ErrOtherEntries.Error()
 	}
+	r.HasBudget = r.HasBudget || other.HasBudget
 	r.Problem = max(r.Problem, other.Problem)
 	r.Seeds = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Seeds, other.Seeds))))
 	if r.Coverage == nil {
@@ -120,11 +122,15 @@ func (r *Result) Reports() (texts []string) {
 
 // Verdict returns why the test fails, if the result is that of all shards. Nothing means that it passes.
 func (r *Result) Verdict() (texts []string) {
-	if texts = r.Reports(); len(texts) > 0 {
-		return texts
-	}
 	if r.Coverage == nil {
 		r.Coverage = new(judge.Coverage)
+	}
+	texts = r.Reports()
+	if len(r.Failures) > 0 && r.HasBudget {
+		texts = append(texts, r.Coverage.Extent(r.Source()))
+	}
+	if len(texts) > 0 {
+		return texts
 	}
 	if err := r.Coverage.Err(r.Source()); err != nil {
 		return []string{err.Error()}

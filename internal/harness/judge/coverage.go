@@ -36,9 +36,10 @@ type Coverage struct {
 	Withstood    bool `json:"withstood,omitzero"`     // faults that are too much for a lock were left out
 
 	TimeCut clock.Duration `json:"time_cut,omitzero"` // the most that -timeout has taken from a shard's time budget
+	Stopped bool           `json:"stopped,omitzero"`  // a failure has ended the search of a shard
 
 	// These count scenarios.
-	Repeats int `json:"repeats,omitzero"` // a failure that was reported has come again
+	Failed  int `json:"failed,omitzero"`
 	Excused int `json:"excused,omitzero"` // a stale write was excused, because servers lost fencing tokens
 	Waited  int `json:"waited,omitzero"`  // a client still waited for a lock at the end
 	Short   int `json:"short,omitzero"`   // shorter than a TTL of the code

@@ -47,7 +47,8 @@ func (c *Coverage) Join(other *Coverage) {
 	c.Aimed += other.Aimed
 	c.Undrawn += other.Undrawn
 	c.TimeCut = max(c.TimeCut, other.TimeCut)
-	c.Repeats += other.Repeats
+	c.Stopped = c.Stopped || other.Stopped
+	c.Failed += other.Failed
 	c.Excused += other.Excused
 	c.Waited += other.Waited
 	c.Short += other.Short

@@ -16,6 +16,14 @@ import (
 
 // Err returns why the scenarios are no evidence, or nil. Source says where they came from.
 func (c *Coverage) Err(source string) error {
+	err := c.lackOfEvidence(source)
+	if err != nil && c.TimeCut > 0 {
+		return fmt.Errorf("%w\n%s", err, c.timeCut()[0])
+	}
+	return err
+}
+
+func (c *Coverage) lackOfEvidence(source string) error {
 	if c.Runs == 0 {
 		return errors.New("no scenario ran and was judged, so the test shows nothing: ask for more with -rapid.checks")
 	}
@@ -49,11 +57,12 @@ func (c *Coverage) Summary(source string) string {
 // Extent returns how far a search has got that has found failures.
 func (c *Coverage) Extent(source string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "besides, %d scenarios passed, and %d repeated a failure (%s)\n", c.Runs, c.Repeats, source)
+	fmt.Fprintf(&b, "in all, %d scenarios passed and %d failed (%s)\n", c.Runs, c.Failed, source)
 	c.aimedCoverage().write(&b, "Covered:")
 	left := c.skipped()
-	done, all := c.Ledger.Progress()
-	left.addIf(done < all, "%d aimed faults and margins, because a failure has ended the search", all-done)
+	if c.Stopped {
+		left = remarks{"the rest of the search, which can't go on after such a failure"}
+	}
 	left.write(&b, "Not tried:")
 	c.timeCut().write(&b, "Warning:")
 	return strings.TrimSuffix(b.String(), "\n")
@@ -107,7 +116,7 @@ func (c *Coverage) refusals() (r remarks) {
 }
 
 func (c *Coverage) timeCut() (r remarks) {
-	r.addIf(c.TimeCut > 0, "The search ended %v before its time budget did, because of -timeout.", c.TimeCut)
+	r.addIf(c.TimeCut > 0, "-timeout has taken up to %v from the time budget.", c.TimeCut)
 	return r
 }
 
@@ -202,7 +211,7 @@ var faultPhrases = strings.NewReplacer(
 // skipped is what the search has left out of its own plan.
 func (c *Coverage) skipped() (r remarks) {
 	r = c.skippedFaults()
-	r.addIf(c.Undrawn > 0, "%d of %d random scenarios, for lack of time", c.Undrawn, c.Undrawn+c.Runs+c.Mismatched+c.Repeats)
+	r.addIf(c.Undrawn > 0, "%d of %d random scenarios, for lack of time", c.Undrawn, c.Undrawn+c.Runs+c.Mismatched+c.Failed)
 	return r
 }
 

@@ -67,10 +67,11 @@ func (s *Search) Seed(seed uint64) *Outcome {
 		}
 	case o.HasMismatchedTTL():
 		s.Coverage.Mismatched++
-	case !s.Reported[o.Signature()]:
-		return o
 	default:
-		s.Coverage.Repeats++
+		s.Coverage.Failed++
+		if !s.Reported[o.Signature()] {
+			return o
+		}
 	}
 	return nil
 }

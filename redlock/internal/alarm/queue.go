@@ -50,7 +50,8 @@ func (q *Queue) wakeBy(at, now time.Duration) {
 	if q.wakeAt != 0 && q.wakeAt <= at {
 		return
 	}
-	if q.wakeAt != 0 { // after a Reset of an active timer, the runtime goes through all others. Each call that waits has one
+	// After a Reset of an active timer, the runtime goes through all others, and each call that waits has one.
+	if q.wakeAt != 0 {
 		q.wake.Stop()
 		q.wake = nil
 	}
