@@ -98,6 +98,8 @@ func (c *session) pass(said []wire.Message) {
 			said[i] = m.WithKey(c.secret())
 		case m.Kind() == wire.Error && m.Err().IsOfComputer():
 			h.fail(fmt.Errorf("%w: %w", errComputer, m.Err()))
+		case m.Kind() == wire.Error:
+			said[i] = m.WithoutTransactionIDs()
 		}
 	}
 	if c.hasCrashed() {

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"regexp"
 )
 
 // A Message has its kind, its length and its body.
@@ -93,6 +94,17 @@ func (m Message) InTransaction() bool { return string(m.body().take(1)) != "I" }
 // WithKey returns a BackendKey with another secret.
 func (m Message) WithKey(secret uint32) Message {
 	return New(BackendKey, string(binary.BigEndian.AppendUint32(bytes.Clone(m.body().take(4)), secret)))
+}
+
+var transactionID = regexp.MustCompile(`( on | of )(virtual )?transaction [0-9/]+`)
+
+// WithoutTransactionIDs is for an Error. That of a deadlock names transactions, whose IDs depend on earlier runs.
+func (m Message) WithoutTransactionIDs() Message {
+	const deadlock = "40P01"
+	if m.Err().Code != deadlock {
+		return m
+	}
+	return New(Error, transactionID.ReplaceAllString(string(m[headerLength:]), "${1}${2}transaction 0"))
 }
 
 // A ServerError is the content of an Error.

@@ -1,0 +1,18 @@
+package wire
+
+import "testing"
+
+func TestDeadlockNamesNoTransactionID(t *testing.T) {
+	failure := func(code, id, virtual string) Message {
+		return New(Error, "SERROR\x00C"+code+"\x00DProcess 7 waits for ShareLock on transaction "+id+"; blocked by process 8.\n"+
+			"Process 8 waits for ShareLock on virtual transaction "+virtual+"; blocked by process 7.\x00\x00")
+	}
+	got, want := failure("40P01", "1002", "3/45").WithoutTransactionIDs(), failure("40P01", "0", "0")
+	if string(got) != string(want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	own := failure("P0001", "1002", "3/45")
+	if got := own.WithoutTransactionIDs(); string(got) != string(own) {
+		t.Errorf("another error has become %q", got)
+	}
+}
