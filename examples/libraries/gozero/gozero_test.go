@@ -19,9 +19,11 @@ var ownClients = simtest.OwnVariables("github.com/zeromicro/go-zero/core/stores/
 // update changes a row under a lock of five seconds, and gives up after some time.
 func update(limit time.Duration) sim.Workload {
 	return func(p *sim.Process) {
-		lock := redis.NewRedisLock(redis.New("A:6379"), "lock")
-		lock.SetExpire(5)
+		store := redis.New("A:6379")
 		for p.Sleep(time.Second) == nil {
+			// A RedisLock keeps its owner value, so a late release would delete its next lock.
+			lock := redis.NewRedisLock(store, "lock")
+			lock.SetExpire(5)
 			ctx, cancel := context.WithTimeout(p.Context(), limit)
 			if held, _ := lock.AcquireCtx(ctx); held {
 				if row := p.Resource("row"); row.Read(ctx) == nil && p.Sleep(time.Second) == nil {

@@ -33,7 +33,8 @@ var correctExamples = []struct {
 	{"3d8ad19f", "examples/postgres", ".", "^TestVersion$", false},
 	{"3d8ad19f", "examples/postgres", ".", "^Test(Fenced|UniqueKey|SkipLocked|VersionWithFake)$", true},
 	{"3d8ad19f", "examples/postgres", "./libraries", "^Test(GORM|River)$", true},
-	{"3d8ad19f", "examples/otherlocks", "./...", "^Test(WithinTheTTL|LeaseOutlastsRun)$", true},
+	// Its test of go-zero is not correct: it uses one owner value again, so a late release can delete the next lock.
+	{"3d8ad19f", "examples/otherlocks", "./etcd", "^TestLeaseOutlastsRun$", true},
 }
 
 // TestExamples runs the correct tests among the examples of a release, on today's simulator.
