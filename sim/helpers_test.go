@@ -34,9 +34,6 @@ func raced() bool {
 	return slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
 
-// long reports whether tests may take minutes.
-func long() bool { return os.Getenv("DRIFTLOCK_LONG") == "1" }
-
 // runs returns how many scenarios a test runs: few by default, a part of that under the race
 // detector, or the number in DRIFTLOCK_RUNS.
 func runs(t *testing.T, few uint64) uint64 {
