@@ -241,18 +241,8 @@ func (d desk) mustAddUp(output string, scenarios int) {
 }
 
 func TestTimeBudgetSaysThatAFailureHasEndedIt(t *testing.T) {
-	newDesk(t, "fails the test").shell("$TEST -driftlock.time=1h", "Not tried: the rest of the search", "!lack of time", "status 1")
-}
-
-func TestTimeoutThatCutsTheBudgetIsInTheRecord(t *testing.T) {
-	d := newDesk(t, "passes")
-	const shard = "$TEST -driftlock.records=r -driftlock.time=1h -driftlock.shard="
-	d.shell(shard+"1/2 -rapid.checks=2", "status 0")
-	d.shell(shard + "2/2 -test.timeout=12s")
-	const want = "-timeout has taken up to 59m"
-	if got := strings.Join(strings.Fields(d.joined("r").Coverage.Summary("")), " "); !strings.Contains(got, want) {
-		t.Errorf("want %q, got %s", want, got)
-	}
+	d := newDesk(t, "fails the test")
+	d.shell("$TEST -driftlock.time=1h", "Not tried: the rest of the search", "!lack of time", "status 1")
 }
 
 func TestShrinkingKeepsFailuresApart(t *testing.T) {

@@ -24,8 +24,8 @@ type progress struct {
 
 func newProgress(t *testing.T, covered *judge.Coverage, hasWorkers bool) *progress {
 	now := time.Now()
-	print := func(line string) { announce(t, line) }
-	return &progress{print: print, covered: covered, began: now, next: now.Add(progressEvery), hasWorkers: hasWorkers}
+	say := func(line string) { announce(t, line) }
+	return &progress{print: say, covered: covered, began: now, next: now.Add(progressEvery), hasWorkers: hasWorkers}
 }
 
 func (p *progress) beforeRun(sim.Scenario) {

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/judge"
 	"driftlock/sim"
@@ -42,6 +43,24 @@ func TestAimingLeavesTimeForScenarios(t *testing.T) {
 		}
 		if left := time.Until(b.deadline); left < 199*time.Second || left > 201*time.Second {
 			t.Errorf("after %d runs of a second, %v are left for %d scenarios", runs, left, fewest)
+		}
+	})
+}
+
+func TestTimeoutThatCutsTheBudgetIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := budget{began: time.Now(), deadline: time.Now().Add(20 * time.Minute)}.within(time.Hour)
+		if cut := b.cutFrom(time.Hour); cut != 0 {
+			t.Errorf("a search that ended before its time has lost %v", cut)
+		}
+		time.Sleep(20 * time.Minute)
+		var merged judge.Coverage
+		merged.Join(&judge.Coverage{TimeCut: clock.Duration(b.cutFrom(time.Hour))})
+		const want = "-timeout has taken up to 41m0s"
+		for _, got := range []string{merged.Warnings(), merged.Extent(""), merged.Err("").Error()} {
+			if !strings.Contains(got, want) {
+				t.Errorf("want %q, got %s", want, got)
+			}
 		}
 	})
 }

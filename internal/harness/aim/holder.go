@@ -157,9 +157,13 @@ func (e *edge) getsIn(s, than sighting) bool { return s.begins <= than.begins+e.
 // of the lease takes from the margin, if the holder counts from a later moment.
 func (e *edge) delayReplies(best *departure, plain sighting) {
 	const (
-		most    = 8  // replies whose delays add up
-		alike   = 3  // after so many harmless replies from the same lines, earlier ones are skipped if the lease was renewed since
-		further = 48 // otherwise they may be for other leases, and at most so many are tried
+		most = 8 // replies whose delays add up
+
+		// After so many harmless replies from the same lines, earlier ones are skipped if the lease was renewed since.
+		alike = 3
+
+		// Otherwise they may be for other leases, and at most so many are tried.
+		further = 48
 	)
 	harmless, moved, rounds, isRenewed := map[callID]int{}, 0, 0, false
 	for _, group := range e.groups() {

@@ -164,8 +164,8 @@ func (e *edge) scenario(t trial) (_ scenario.Scenario, ok bool) {
 	return sc, ok
 }
 
-// rivalsPause returns the pause of a trial's rival. If the holder still has to ask that peer after it was held up, the pause
-// begins only after the cut.
+// rivalsPause returns the pause of a trial's rival. If the holder still has to ask that peer after it was held up,
+// the pause begins only after the cut.
 func (e *edge) rivalsPause(t trial) scenario.Fault {
 	pause := t.rival.pause
 	isNeeded := slices.ContainsFunc(e.before(e.at), func(q request) bool {

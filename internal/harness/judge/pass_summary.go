@@ -54,7 +54,7 @@ func (c *Coverage) Summary(source string) string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// Extent returns how far a search has got that has found failures.
+// Extent returns what a search with failures has tried, and what it has not.
 func (c *Coverage) Extent(source string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "in all, %d scenarios passed and %d failed (%s)\n", c.Runs, c.Failed, source)

@@ -132,7 +132,7 @@ func (l lease) run(p *sim.Process, k keeper) {
 	}
 }
 
-// isFirst reports whether this is its first call in a run.
+// isFirst reports whether p is the first process of its run to ask.
 func isFirst(p *sim.Process) bool {
 	return p.Shared("first", func() any { return p.Name() }) == p.Name()
 }

@@ -50,7 +50,7 @@ func (q *Queue) wakeBy(at, now time.Duration) {
 	if q.wakeAt != 0 && q.wakeAt <= at {
 		return
 	}
-	// After a Reset of an active timer, the runtime goes through all others, and each call that waits has one.
+	// Replace an active timer: a Reset would make the runtime scan all timers, and each waiting Acquire has one.
 	if q.wakeAt != 0 {
 		q.wake.Stop()
 		q.wake = nil

@@ -95,7 +95,7 @@ func (s strictTimer) Reset(d time.Duration) bool {
 	return active
 }
 
-// That would cost time in proportion to all timers of the process, for each of the queue's.
+// Each such Reset would make the runtime scan all timers of the process.
 func TestDenseTimersResetNoActiveOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := NewQueue(strictClock{clockwork.NewRealClock(), t})

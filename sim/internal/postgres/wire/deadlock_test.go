@@ -4,8 +4,9 @@ import "testing"
 
 func TestDeadlockNamesNoTransactionID(t *testing.T) {
 	failure := func(code, id, virtual string) Message {
-		return New(Error, "SERROR\x00C"+code+"\x00DProcess 7 waits for ShareLock on transaction "+id+"; blocked by process 8.\n"+
-			"Process 8 waits for ShareLock on virtual transaction "+virtual+"; blocked by process 7.\x00\x00")
+		detail := "Process 7 waits for ShareLock on transaction " + id + "; blocked by process 8.\n" +
+			"Process 8 waits for ShareLock on virtual transaction " + virtual + "; blocked by process 7."
+		return New(Error, "SERROR\x00C"+code+"\x00D"+detail+"\x00\x00")
 	}
 	got, want := failure("40P01", "1002", "3/45").WithoutTransactionIDs(), failure("40P01", "0", "0")
 	if string(got) != string(want) {

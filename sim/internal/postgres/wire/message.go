@@ -98,7 +98,8 @@ func (m Message) WithKey(secret uint32) Message {
 
 var transactionID = regexp.MustCompile(`( on | of )(virtual )?transaction [0-9/]+`)
 
-// WithoutTransactionIDs is for an Error. That of a deadlock names transactions, whose IDs depend on earlier runs.
+// WithoutTransactionIDs returns an Error with 0 for each transaction ID, if it reports a deadlock. The IDs depend on
+// earlier runs.
 func (m Message) WithoutTransactionIDs() Message {
 	const deadlock = "40P01"
 	if m.Err().Code != deadlock {
