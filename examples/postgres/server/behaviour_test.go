@@ -45,7 +45,7 @@ func TestBehavesAsInProduction(t *testing.T) {
 		{"idle in a transaction", `c2 2.97s \[\[0\]\]`, []steps{
 			{"SET idle_in_transaction_session_timeout = '3s'", holdRow, "9s"}, {"1s", "SELECT n FROM t WHERE id = 1 FOR UPDATE"},
 		}, nil},
-		{"deadlock", "c2 3.99s 40P01", []steps{
+		{"deadlock", "c2 3.99s 40P01 .* on transaction 0;", []steps{
 			{holdRow, "1s", "UPDATE t SET n = 1 WHERE id = 2"}, {"BEGIN; UPDATE t SET n = 2 WHERE id = 2", "3s", "UPDATE t SET n = 2 WHERE id = 1"},
 		}, nil},
 		{"serializable", "c2 2s 40001", []steps{

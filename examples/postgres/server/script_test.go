@@ -110,7 +110,9 @@ func (n *notes) follow(p *sim.Process, steps []string) {
 
 func (n *notes) execute(p *sim.Process, conn *pgx.Conn, sql string) {
 	results, err := conn.PgConn().Exec(p.Context(), sql).ReadAll()
-	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok {
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && refusal.Code == "40P01" {
+		n.add(p, refusal.Code+" "+refusal.Detail)
+	} else if ok {
 		n.add(p, refusal.Code)
 	} else if err != nil {
 		n.add(p, "failed")

@@ -17,7 +17,8 @@ hooked() { LD_PRELOAD=${home%/*}/hooks.so DRIFTLOCK_MEMORY=${home%/*}/memory exe
 # Text sorts by its bytes on every computer, and all letters have cases.
 ctype=$({ locale -a 2>/dev/null || echo C.UTF-8; } | grep -iE '^(C|en_US)\.utf-?8$' | head -n 1)
 
-# Transaction IDs and OIDs grow from run to run, and appear in the text of a deadlock. Their length at least stays the same.
+# Transaction IDs and OIDs grow from run to run, and appear in the details of errors. Only their length reaches the hash,
+# so they start at nine digits.
 if (hooked "$bin/initdb" -D data -U app -A trust -E UTF8 --locale=C --lc-ctype="${ctype:-C}" --no-sync --no-instructions >/dev/null) &&
   "$bin/pg_resetwal" -D data -x 100663296 -o 100000000 >/dev/null; then
   hooked "$bin/postgres" -D data -k "$home" "$@" &

@@ -12,8 +12,9 @@ func TestDeadlockNamesNoTransactionID(t *testing.T) {
 	if string(got) != string(want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	own := failure("P0001", "1002", "3/45")
-	if got := own.WithoutTransactionIDs(); string(got) != string(own) {
-		t.Errorf("another error has become %q", got)
+	for _, other := range []Message{failure("P0001", "1002", "3/45"), failure("40P01\x00Rexec_stmt_raise", "1002", "3/45")} {
+		if got := other.WithoutTransactionIDs(); string(got) != string(other) {
+			t.Errorf("%q has become %q", other, got)
+		}
 	}
 }

@@ -99,10 +99,10 @@ func (m Message) WithKey(secret uint32) Message {
 var transactionID = regexp.MustCompile(`( on | of )(virtual )?transaction [0-9/]+`)
 
 // WithoutTransactionIDs returns an Error with 0 for each transaction ID, if it reports a deadlock. The IDs depend on
-// earlier runs.
+// earlier runs, and so does the length of a virtual one.
 func (m Message) WithoutTransactionIDs() Message {
 	const deadlock = "40P01"
-	if m.Err().Code != deadlock {
+	if e := m.Err(); e.Code != deadlock || e.isImitated() {
 		return m
 	}
 	return New(Error, transactionID.ReplaceAllString(string(m[headerLength:]), "${1}${2}transaction 0"))
@@ -114,11 +114,14 @@ type ServerError struct {
 	routine              string // of the server, that has raised it
 }
 
+// isImitated reports whether the test's own PL/pgSQL has raised the error.
+func (e *ServerError) isImitated() bool { return e.routine == "exec_stmt_raise" }
+
 // IsOfComputer reports whether the server lacks disk space, memory or file descriptors, or has had an I/O error.
 func (e *ServerError) IsOfComputer() bool {
 	const diskFull, resources, memory, io = "53100", "53000", "53200", "58030"
 	switch {
-	case e.routine == "exec_stmt_raise": // the test's own PL/pgSQL imitates one
+	case e.isImitated():
 		return false
 	case e.Code == memory:
 		return e.Text == "out of memory" // and not of shared memory, whose size is a setting
