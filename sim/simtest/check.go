@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/clock"
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
@@ -184,14 +183,7 @@ func (c *check) searchAll(how searchFlags) {
 	c.t.Helper()
 	began := time.Now()
 	s := c.newSearcher(how, searchSeed())
-	s.record()
-	if s.trySavedFiles() {
-		announce(c.t, "searching ("+s.Result.Source()+")")
-		s.searchOn(how.workers)
-	}
-	s.Result.Coverage.TimeCut = clock.Duration(s.budget.cutFrom(how.time))
-	s.Finished = true
-	s.record()
+	s.run()
 	c.conclude(s.Record)
 	if took := time.Since(began); took > longPass && how.isPlain() && runtime.GOMAXPROCS(0) > 1 {
 		announce(c.t, fmt.Sprintf("that took %v on one core: DRIFTLOCK_WORKERS=all uses all %d", took.Round(time.Second), runtime.GOMAXPROCS(0)))

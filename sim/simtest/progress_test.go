@@ -7,9 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"driftlock/clock"
 	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/job"
 	"driftlock/sim"
 )
 
@@ -47,22 +48,30 @@ func TestAimingLeavesTimeForScenarios(t *testing.T) {
 	})
 }
 
+// The search began 20 minutes ago, and -timeout has left it 19 of its hour.
 func TestTimeoutThatCutsTheBudgetIsReported(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := budget{began: time.Now(), deadline: time.Now().Add(20 * time.Minute)}.within(time.Hour)
-		if cut := b.cutFrom(time.Hour); cut != 0 {
-			t.Errorf("a search that ended before its time has lost %v", cut)
+	c := newCheck(t, sim.Service().Clients(2, 2), func(p *sim.Process) { p.Sleep(time.Second) }, nil)
+	defer c.judge.Close()
+	how := searchFlags{time: time.Hour, shard: job.Shard{Index: 1, Of: 2}, records: t.TempDir()}
+	s := c.newSearcher(how, 1)
+	if cut := s.budget.cutFrom(2 * time.Hour); cut != 0 {
+		t.Errorf("a search that ends before its time has lost %v", cut)
+	}
+	began := time.Now().Add(-20 * time.Minute)
+	s.budget = budget{began: began, deadline: began.Add(20 * time.Minute)}.within(how.time)
+	s.run()
+	record, err := job.Load[checkjob.Plan, checkjob.Result](recordOf(how.records, s.Plan, how.shard))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var merged judge.Coverage
+	merged.Join(record.Result.Coverage)
+	const want = "-timeout has taken up to 41m0s"
+	for _, got := range []string{merged.Warnings(), merged.Extent(""), merged.Err("").Error()} {
+		if !strings.Contains(got, want) {
+			t.Errorf("want %q, got %s", want, got)
 		}
-		time.Sleep(20 * time.Minute)
-		var merged judge.Coverage
-		merged.Join(&judge.Coverage{TimeCut: clock.Duration(b.cutFrom(time.Hour))})
-		const want = "-timeout has taken up to 41m0s"
-		for _, got := range []string{merged.Warnings(), merged.Extent(""), merged.Err("").Error()} {
-			if !strings.Contains(got, want) {
-				t.Errorf("want %q, got %s", want, got)
-			}
-		}
-	})
+	}
 }
 
 func TestProgressCountsTheLedger(t *testing.T) {

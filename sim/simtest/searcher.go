@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
@@ -54,6 +55,19 @@ func (s *searcher) record() {
 	if err := s.Save(recordOf(s.how.records, s.Plan, s.Shard)); err != nil {
 		s.t.Errorf("the record of the search could not be written: %v", err)
 	}
+}
+
+// run tries the saved files, and then searches. The record is written before and after.
+func (s *searcher) run() {
+	s.t.Helper()
+	s.record()
+	if s.trySavedFiles() {
+		announce(s.t, "searching ("+s.Result.Source()+")")
+		s.searchOn(s.how.workers)
+	}
+	s.Result.Coverage.TimeCut = clock.Duration(s.budget.cutFrom(s.how.time))
+	s.Finished = true
+	s.record()
 }
 
 // trySavedFiles reports whether the search goes on after the scenarios that earlier runs have saved.

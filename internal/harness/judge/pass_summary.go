@@ -57,11 +57,11 @@ func (c *Coverage) Summary(source string) string {
 // Extent returns what a search with failures has tried, and what it has not.
 func (c *Coverage) Extent(source string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "in all, %d scenarios passed and %d failed (%s)\n", c.Runs, c.Failed, source)
+	fmt.Fprintf(&b, "in all, %d random scenarios passed and %d failed (%s)\n", c.Runs, c.Failed, source)
 	c.aimedCoverage().write(&b, "Covered:")
 	left := c.skipped()
 	if c.Stopped {
-		left = remarks{"the rest of the search, which can't go on after such a failure"}
+		left = remarks{"the rest of the search, in each process that had a failure after which it can't go on"}
 	}
 	left.write(&b, "Not tried:")
 	c.timeCut().write(&b, "Warning:")
