@@ -105,8 +105,12 @@ func TestBubbleHashes(t *testing.T) {
 	if !long {
 		return
 	}
+	test := []string{"test"}
+	if simtest.OnMachines() { // their scheduler gives other hashes
+		test = []string{"tool", "replay", "test"}
+	}
 	for _, flag := range []string{"-race=true", "-race=false"} {
-		cmd := exec.Command("go", "test", flag, "-v", "-count=1", "-run", "^TestBubbleHashes$", ".")
+		cmd := exec.Command("go", append(test, flag, "-v", "-count=1", "-timeout=1h", "-run", "^TestBubbleHashes$", ".")...)
 		cmd.Env = append(os.Environ(), hashesVariable+"=1")
 		out, err := cmd.CombinedOutput()
 		if err != nil {
@@ -130,7 +134,7 @@ func same(t *testing.T, how string, want, got []string) {
 	}
 	for i := range want {
 		if got[i] != want[i] {
-			t.Errorf("%s: %s, want %s", how, got[i], want[i])
+			t.Fatalf("%s: %s, want %s", how, got[i], want[i])
 		}
 	}
 }
