@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"runtime"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -45,6 +46,25 @@ func TestArgumentsAndEnvironment(t *testing.T) {
 	if os.Getenv("MINE") != "" || os.Args[0] == "c1" || os.Args[0] == "c2" || time.Local.String()[:2] == "of" {
 		t.Error("a program has changed the state of the test")
 	}
+}
+
+// Goroutines outside of the run, such as its watchdog, read the time. With -race, that must not count against a program.
+func TestProgramSetsItsTimeZone(t *testing.T) {
+	go func() {
+		for t.Context().Err() == nil {
+			time.Now()
+			runtime.Gosched()
+		}
+	}()
+	var j journal
+	run(t, calm(), func(p *sim.Process) {
+		simtest.Main(p, func() {
+			time.Local = time.FixedZone(p.Name(), 0)
+			j.add(p, time.Now().Location())
+			forever()
+		})
+	})
+	j.want(t, "c1 c1", "c2 c2")
 }
 
 func TestOutputGoesIntoTheTrace(t *testing.T) {
