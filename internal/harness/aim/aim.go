@@ -257,6 +257,8 @@ func (s *Search) mayRun() bool {
 	return status == Searching || status == Violated
 }
 
+func (s *Search) hasFailed() bool { return s.lab.Status() == Violated || s.lab.Status() == Failed }
+
 // try runs a scenario, if there is one.
 func (s *Search) try(sc scenario.Scenario, ok bool) *Run {
 	if !ok || !s.mayRun() {

@@ -1,6 +1,7 @@
 package aim
 
 import (
+	"cmp"
 	"slices"
 
 	"driftlock/clock"
@@ -83,9 +84,11 @@ func (r *measured) shutDown() Reason {
 	return Done
 }
 
-// releaseLate makes the first request late with which a holder reacts to the loss of its lease. That is mostly a release.
-// It arrives when the holder has got the lease again, and a rival is there. A holder that makes none has passed.
+// releaseLate makes each of the first distinct requests late that a holder sends after the loss of its lease. A release may
+// follow the retries of a renewal. It arrives when the holder has got the lease again, and a rival is there. A holder that
+// sends none has passed.
 func (r *measured) releaseLate() Reason {
+	const most = 3
 	lost := r.first.left
 	long := r.settings.Lengthen(r.sc, lost+(outlastingTTLs+1)*r.scale)
 	sc, ok := r.withCuts(long, isolation(&r.sc, r.holder, r.cut(), lost-1, r.spared))
@@ -94,11 +97,29 @@ func (r *measured) releaseLate() Reason {
 	if run == nil {
 		return r.once(sc, ok)
 	}
-	for n := range run.History.Calls {
-		c := &run.History.Calls[n]
-		if c.Client == r.holder && clock.Duration(c.At) >= lost && isStrikable(run.History, c) && event.IsRequest(c) {
-			return r.once(r.aimed(sc, new(run.target(n)), fault.LateRequest, outlastingTTLs*r.scale))
+	targets := run.distinctRequests(r.holder, lost)
+	why := Done
+	for _, t := range targets[:min(len(targets), most)] {
+		why = cmp.Or(why, r.once(r.aimed(sc, &t, fault.LateRequest, outlastingTTLs*r.scale)))
+		if r.hasFailed() {
+			return Done
 		}
 	}
-	return Done
+	return why
+}
+
+// distinctRequests returns the first request of a client from each line, from some time on.
+func (r *Run) distinctRequests(client int, from clock.Duration) (targets []Target) {
+	seen := map[callID]bool{}
+	for n := range r.History.Calls {
+		c := &r.History.Calls[n]
+		if c.Client != client || clock.Duration(c.At) < from || !event.IsRequest(c) || !isStrikable(r.History, c) {
+			continue
+		}
+		if id := r.idOf(n).bySite(); !seen[id] {
+			seen[id] = true
+			targets = append(targets, r.target(n))
+		}
+	}
+	return targets
 }

@@ -33,7 +33,7 @@ func (s *Search) tryLengths(e *Entry, t *strike, ways fault.Length, variant vari
 			return OutOfTime
 		}
 		r := s.try(variant(lengths[i]))
-		if s.lab.Status() == Violated || s.lab.Status() == Failed {
+		if s.hasFailed() {
 			return Done
 		}
 		if r == nil {

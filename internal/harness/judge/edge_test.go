@@ -19,8 +19,9 @@ import (
 type lease struct {
 	allowance time.Duration // for drift
 	renewals  int
-	writes    bool   // the work is a read and a write, and no section
-	name      string // of the key and the section
+	writes    bool          // the work is a read and a write, and no section
+	name      string        // of the key and the section
+	timeout   time.Duration // of a read; 0: the default of go-redis, which is 3 s or 5 s
 
 	// These are mistakes.
 	fromReply, renewalFromReply, onWallClock, releasesByName bool
@@ -30,7 +31,10 @@ const leaseTTL = 10 * time.Second
 
 func (l lease) work(p *sim.Process) {
 	const renew = `if redis.call("GET", KEYS[1]) ~= ARGV[1] then return 0 end return redis.call("PEXPIRE", KEYS[1], 10000)`
-	ctx, rdb, key := p.Context(), simredis.Client(p, "A"), "lock"+l.name
+	options := simredis.Options(p, "A")
+	options.ReadTimeout = l.timeout
+	ctx, rdb, key := p.Context(), redis.NewClient(options), "lock"+l.name
+	p.Cleanup(func() { rdb.Close() })
 	var deadline time.Time
 	now := p.Clock().Now
 	if l.onWallClock {
@@ -111,7 +115,9 @@ func TestMissingMarginIsACollision(t *testing.T) {
 func TestLeaseCountedFromTheReply(t *testing.T) {
 	thorough(t)
 	const advice = "count the lease from before the request"
-	check(t, sim.Service(), 0, lease{allowance: time.Second, fromReply: true}.work).fails(t, advice, "reply to c1's SET")
+	// With a longer timeout, a late reply to the call alone makes two holders, before any margin is measured.
+	work := lease{allowance: time.Second, timeout: 3 * time.Second, fromReply: true}.work
+	check(t, sim.Service(), 0, work).fails(t, advice, "reply to c1's SET")
 	check(t, sim.Service(), 0, lease{allowance: time.Second, renewals: 2, renewalFromReply: true}.work).fails(t, "reply to c1's EVAL")
 }
 
@@ -183,11 +189,12 @@ func TestUnrelatedKeyExcusesNothing(t *testing.T) {
 	}).fails(t, "^two-holders", "stop the work at least")
 }
 
+// With this timeout, a retry of the renewal comes between the loss and the release.
 func TestLateRequestAfterALostLease(t *testing.T) {
 	thorough(t)
 	r := check(t, sim.Service(), 0, func(p *sim.Process) {
 		for p.Sleep(time.Second) == nil {
-			lease{allowance: time.Second, renewals: 1000, releasesByName: true}.work(p)
+			lease{allowance: time.Second, renewals: 1000, timeout: 5 * time.Second, releasesByName: true}.work(p)
 		}
 	})
 	r.fails(t, "^two-holders", "c1's EVAL at .* arrived .* late", "c1 could not reach A")
