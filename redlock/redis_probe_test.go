@@ -52,11 +52,11 @@ func TestClientFromWithTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s frozenServer
 		c := s.client()
-		defer c.Close()
 		n := RedisNode(c.WithTimeout(time.Second)).(*redisNode)
 		stop := n.Listen("k", func() {})
+		defer stop() // during a handshake it waits for a mutex of go-redis, and the bubble's time would stand still
 		alive, err := n.probe(t.Context(), "k", time.Second)
-		stop()
+		c.Close()
 		time.Sleep(time.Minute)
 		if alive || err != nil || s.dials.Load() == 0 {
 			t.Errorf("the probe returns %v and %v after %d dials, want silence", alive, err, s.dials.Load())
