@@ -13,10 +13,12 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.uber.org/zap"
 )
 
 func server(t *testing.T) sim.Option {
+	wal.SegmentSizeBytes = 1 << 20 // each run leaves a segment on the real disk until the test ends, by default 64 MB
 	return simtest.Host("etcd", func(p *sim.Process) {
 		config := embed.NewConfig()
 		config.Dir = p.Shared("disk", func() any { return t.TempDir() }).(string)

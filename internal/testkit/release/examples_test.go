@@ -34,7 +34,8 @@ var correctExamples = []struct {
 	{"3d8ad19f", "examples/postgres", ".", "^Test(Fenced|UniqueKey|SkipLocked|VersionWithFake)$", true},
 	{"3d8ad19f", "examples/postgres", "./libraries", "^Test(GORM|River)$", true},
 	// Its test of go-zero is not correct: it uses one owner value again, so a late release can delete the next lock.
-	{"3d8ad19f", "examples/otherlocks", "./etcd", "^TestLeaseOutlastsRun$", true},
+	// Each run of etcd leaves 64 MB on the disk, and -short makes few.
+	{"3d8ad19f", "examples/otherlocks", "./etcd -short", "^TestLeaseOutlastsRun$", true},
 }
 
 // TestExamples runs the correct tests among the examples of a release, on today's simulator.
