@@ -52,7 +52,7 @@ func TestArgumentsAndEnvironment(t *testing.T) {
 func TestProgramSetsItsTimeZone(t *testing.T) {
 	go func() {
 		for t.Context().Err() == nil {
-			time.Now()
+			_ = time.Now()
 			runtime.Gosched()
 		}
 	}()
