@@ -92,6 +92,9 @@ func TestBehavesAsInProduction(t *testing.T) {
 			"hang up", "1s", "dial", "check SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'",
 			"SELECT pid <> 5000002 FROM pg_stat_activity WHERE backend_type = 'client backend'",
 		}}, nil},
+		{"order of sessions", `\{5000002,5000003,5000004\}`, []steps{{"BEGIN", "2s"}, {"BEGIN", "3s"}, {
+			"1s", "SELECT array_agg(pid) FROM pg_locks WHERE locktype = 'virtualxid' AND pid > 4999999",
+		}}, nil},
 		{"terminate and wait", `c2 1.099s \[\[t f\]\]`, []steps{{"9s"}, {"1s", "SELECT pg_terminate_backend(5000002, 2000), pg_terminate_backend(5000002)"}}, nil},
 		{"cancel from before a crash", `c2 32.98s \[\[1`, []steps{{"30s", "cancel in 2s", "9s"}, {"31s", "dial", "SELECT 1 FROM pg_sleep(2)"}}, fault("crash", "db")},
 		{"start of the server", `01:00:22.22\]`, []steps{{"30s", "dial", "SELECT pg_postmaster_start_time()::time"}}, fault("crash", "db")},

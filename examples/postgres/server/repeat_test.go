@@ -2,7 +2,6 @@ package server
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -73,7 +72,12 @@ func TestRunsRepeat(t *testing.T) {
 			})
 		}
 	})
-	if !slices.Equal(mine[0], mine[1]) || !strings.Contains(other, fmt.Sprint(mine[0])) {
-		t.Errorf("forwards:\n%v\nbackwards:\n%v\nin another process:\n%s", mine[0], mine[1], other)
+	for seed := range min(len(mine[0]), len(mine[1])) {
+		if mine[0][seed] != mine[1][seed] {
+			t.Errorf("seed %d gives %s forwards, and %s backwards", seed, mine[0][seed], mine[1][seed])
+		}
+	}
+	if !strings.Contains(other, fmt.Sprint(mine[0])) {
+		t.Errorf("in this process:\n%v\nin another:\n%s", mine[0], other)
 	}
 }

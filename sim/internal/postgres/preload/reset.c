@@ -20,13 +20,16 @@ typedef uintptr_t Datum;
 enum { SHARED_CATALOGS = 0, CHECKPOINT_NOW_AND_WAIT = 0x04 | 0x08 | 0x20, UNLOGGED_CLEANUP = 1, UNLOGGED_INIT = 2 };
 DIR *AllocateDir(const char *);
 struct dirent *ReadDir(DIR *, const char *);
-int FreeDir(DIR *), CountDBBackends(Oid);
+int FreeDir(DIR *);
 void DropDatabaseBuffers(Oid), FlushDatabaseBuffers(Oid), TerminateOtherDBBackends(Oid);
 void RequestCheckpoint(int), ResetUnloggedRelations(int), InvalidateSystemCaches(void);
 void copy_file(const char *, const char *), *load_external_function(const char *, const char *, bool, void **);
 bool rmtree(const char *, bool);
 char *psprintf(const char *, ...);
 Oid get_database_oid(const char *, bool);
+bool HaveNFreeProcs(int, int *);
+extern int MaxConnections;
+extern struct place { struct place *previous, *next, *free_list; } *MyProc; // the start of a PGPROC, up to version 18
 
 // The server wants a library to name the version for which it was built. This one says what the server's own say.
 const void *Pg_magic_func(void) {
@@ -82,12 +85,42 @@ static void mirror(const char *from, const char *to) {
 
 static char *copy_of(size_t folder) { return psprintf("../saved%zu", folder); }
 
-// vacate ends the sessions that the simulator does not know, as those of a migration's pool or of dblink.
+static Oid database_in(const char *folder) { return strtoul(folder + strlen("base/"), 0, 10); }
+
+// vacate ends the sessions that the simulator does not know, as those of a migration's pool or of dblink. It returns when they
+// have given back their places in the process table.
 static void vacate(void) {
-	while (CountDBBackends(database) > 0) {
-		TerminateOtherDBBackends(database);
+	int vacant;
+	while (!HaveNFreeProcs(MaxConnections - 1, &vacant)) {
+		glob_t now;
+		glob("base/[0-9]*", 0, 0, &now);
+		for (size_t i = 0; i < now.gl_pathc; i++) TerminateOtherDBBackends(database_in(now.gl_pathv[i]));
+		globfree(&now);
 		usleep(1000);
 	}
+}
+
+static int by_address(const void *a, const void *b) {
+	const struct place *x = *(struct place *const *)a, *y = *(struct place *const *)b;
+	return (x > y) - (x < y);
+}
+
+// sort_places forgets in which order the sessions of earlier runs have ended. That would decide the places of new sessions,
+// and so for which of them CREATE INDEX CONCURRENTLY waits first. The list needs no lock, since this backend is the only one.
+static void sort_places(void) {
+	int version = ((const int *)Pg_magic_func())[1] / 100, count = MaxConnections - 1;
+	if (version > 18) return;
+	bool is_ring = version > 15; // or else its head is one pointer
+	struct place *list = MyProc->free_list, **link = is_ring ? &list->next : &list->previous, *places[count];
+	for (int i = 0; i < count; i++) places[i] = i == 0 ? *link : places[i - 1]->next;
+	qsort(places, count, sizeof *places, by_address);
+	for (int i = 0; i < count; i++) {
+		*link = places[i];
+		link = &places[i]->next;
+		places[i]->previous = i == 0 ? list : places[i - 1];
+	}
+	*link = is_ring ? list : 0;
+	if (is_ring) list->previous = places[count - 1];
 }
 
 static void remove_new_databases(void) {
@@ -97,7 +130,7 @@ static void remove_new_databases(void) {
 		bool is_new = true;
 		for (size_t j = 0; j < databases.gl_pathc; j++) is_new &= strcmp(now.gl_pathv[i], databases.gl_pathv[j]) != 0;
 		if (!is_new) continue;
-		DropDatabaseBuffers(strtoul(now.gl_pathv[i] + strlen("base/"), 0, 10));
+		DropDatabaseBuffers(database_in(now.gl_pathv[i]));
 		rmtree(now.gl_pathv[i], true);
 	}
 	globfree(&now);
@@ -121,6 +154,7 @@ SQL_FUNCTION(driftlock_save) {
 
 SQL_FUNCTION(driftlock_restore) {
 	vacate();
+	sort_places();
 	DropDatabaseBuffers(database);
 	DropDatabaseBuffers(SHARED_CATALOGS);
 	RequestCheckpoint(CHECKPOINT_NOW_AND_WAIT); // a later one would delete the files of tables that the run has dropped
