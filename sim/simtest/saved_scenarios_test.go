@@ -27,7 +27,9 @@ func TestFilesAndCommands(t *testing.T) {
 		if got := fileOf(c.test); got != c.file {
 			t.Errorf("%s is kept in %s, want %s", c.test, got, c.file)
 		}
-		if got := cmdline.TestNamed(c.test).WithScenario(fileOf(c.test)); got != c.command {
+		test := cmdline.TestNamed(c.test)
+		test.Tags = "" // this binary may have some
+		if got := test.WithScenario(fileOf(c.test)); got != c.command {
 			t.Errorf("%s is run by\n%s, want\n%s", c.test, got, c.command)
 		}
 	}
