@@ -27,7 +27,8 @@ func TestOverloadProperty(t *testing.T) {
 		})
 		return
 	}
-	for _, seed := range []int{0, 1, 2, 4, 5, 7, 9, 10, 11, 13, 19, 32, 43, 64, 79} { // they find the bugs of testdata/bugs.txt
+	// They find the bugs of testdata/bugs.txt, though not each time: the order of goroutines is the runtime's.
+	for _, seed := range []int{0, 1, 2, 4, 5, 7, 9, 10, 11, 13, 18, 19, 32, 43, 64, 79} {
 		w := workloads(4, 3).Example(seed)
 		if err := w.runWithinLimits(t); err != nil {
 			t.Errorf("%+v: %v", w, err)

@@ -20,6 +20,7 @@ type lease struct {
 	allowance time.Duration // for drift
 	renewals  int
 	writes    bool          // the work is a read and a write, and no section
+	counts    bool          // it sends a metric when its work has ended
 	name      string        // of the key and the section
 	timeout   time.Duration // of a read; 0: the default of go-redis, which is 3 s or 5 s
 
@@ -57,6 +58,9 @@ func (l lease) work(p *sim.Process) {
 	}
 	if l.releasesByName { // so a late release may hit the next lease of the same client
 		defer rdb.Eval(ctx, `if redis.call("GET", KEYS[1]) == ARGV[1] then redis.call("DEL", KEYS[1]) end`, []string{key}, p.Name())
+	}
+	if l.counts {
+		defer rdb.Incr(ctx, "terms")
 	}
 	if l.writes {
 		if p.Resource("data").Read(ctx); p.Sleep(time.Second) == nil && left() > 0 {
@@ -105,6 +109,9 @@ func TestMissingMarginIsACollision(t *testing.T) {
 		t.Run(invariant, func(t *testing.T) {
 			r := check(t, sim.Service(), 0, l.work)
 			r.fails(t, "^"+invariant, advice, "Cause: .*the clock of .* runs", `Prevent: Drift\((9\d0|1[01]00)\*clock.PPM\)`)
+			if !l.writes { // the overlap is all of the margin that is missing
+				r.fails(t, `entered the critical section "work" at 9.95[01]s`)
+			}
 			if o := newJudge(t, l.work).Try(r.small); !o.Failed() {
 				t.Error("the scenario does not fail by itself")
 			}
@@ -180,21 +187,21 @@ func TestEachLeaseIsMeasured(t *testing.T) {
 	}).passes(t, `Margin: (199|20[0-3])ms for "work-b"`)
 }
 
-// The clocks must be fair to the other key too, or they would excuse the collision.
+// Clocks that use up the buffer of the lease would be unfair to the other key, and so excuse the collision.
 func TestUnrelatedKeyExcusesNothing(t *testing.T) {
 	thorough(t)
-	check(t, sim.Service(), 0, func(p *sim.Process) {
+	check(t, sim.Service().Buffer(100*time.Millisecond), 0, func(p *sim.Process) {
 		p.Go(func(p *sim.Process) { simredis.Client(p, "A").SetNX(p.Context(), "seen:"+p.Name(), 1, time.Hour) })
 		lease{}.work(p)
 	}).fails(t, "^two-holders", "stop the work at least")
 }
 
-// With this timeout, a retry of the renewal comes between the loss and the release.
+// Another request may come between the loss and the release.
 func TestLateRequestAfterALostLease(t *testing.T) {
 	thorough(t)
 	r := check(t, sim.Service(), 0, func(p *sim.Process) {
 		for p.Sleep(time.Second) == nil {
-			lease{allowance: time.Second, renewals: 1000, timeout: 5 * time.Second, releasesByName: true}.work(p)
+			lease{allowance: time.Second, renewals: 1000, timeout: 5 * time.Second, counts: true, releasesByName: true}.work(p)
 		}
 	})
 	r.fails(t, "^two-holders", "c1's EVAL at .* arrived .* late", "c1 could not reach A")
