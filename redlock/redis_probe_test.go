@@ -54,7 +54,7 @@ func TestClientFromWithTimeout(t *testing.T) {
 		c := s.client()
 		n := RedisNode(c.WithTimeout(time.Second)).(*redisNode)
 		stop := n.Listen("k", func() {})
-		defer stop() // during a handshake it waits for a mutex of go-redis, and the bubble's time would stand still
+		defer stop() // in a handshake the listener would wait for a mutex of go-redis, and time would stand still
 		alive, err := n.probe(t.Context(), "k", time.Second)
 		c.Close()
 		time.Sleep(time.Minute)

@@ -51,8 +51,9 @@ func TestArgumentsAndEnvironment(t *testing.T) {
 // Goroutines outside of the run, such as its watchdog, read the time. With -race, that must not count against a program.
 func TestProgramSetsItsTimeZone(t *testing.T) {
 	go func() {
-		for t.Context().Err() == nil {
-			_ = time.Now()
+		for began := time.Now(); t.Context().Err() == nil; {
+			now := time.Now()
+			_ = now.Sub(began)
 			runtime.Gosched()
 		}
 	}()
