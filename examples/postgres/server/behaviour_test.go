@@ -11,6 +11,8 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simpg"
+
+	"github.com/jackc/pgx/v5"
 )
 
 type steps = []string
@@ -154,6 +156,24 @@ func TestUnusualMigrations(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestMigrationLeavesASessionInATablespace(t *testing.T) {
+	pgtest.Need(t)
+	db := simpg.Host(t, "db", func(dsn string) error {
+		err := simpg.SQL("SET allow_in_place_tablespaces = on", "CREATE TABLESPACE s LOCATION ''", "CREATE DATABASE other TABLESPACE s")(dsn)
+		if err != nil {
+			return err
+		}
+		conn, err := pgx.Connect(t.Context(), dsn+"&dbname=other")
+		if err == nil {
+			t.Cleanup(func() { conn.Close(t.Context()) })
+		}
+		return err
+	})
+	if seen, _ := run(t, db, plain(1), func(*sim.Process) steps { return steps{"SELECT 1"} }); seen != "c1 0s [[1]]" {
+		t.Errorf("got %s", seen)
 	}
 }
 

@@ -85,7 +85,7 @@ static void mirror(const char *from, const char *to) {
 
 static char *copy_of(size_t folder) { return psprintf("../saved%zu", folder); }
 
-static Oid database_in(const char *folder) { return strtoul(folder + strlen("base/"), 0, 10); }
+static Oid database_in(const char *folder) { return strtoul(strrchr(folder, '/') + 1, 0, 10); }
 
 // vacate ends the sessions that the simulator does not know, as those of a migration's pool or of dblink. It returns when they
 // have given back their places in the process table.
@@ -94,6 +94,7 @@ static void vacate(void) {
 	while (!HaveNFreeProcs(MaxConnections - 1, &vacant)) {
 		glob_t now;
 		glob("base/[0-9]*", 0, 0, &now);
+		glob("pg_tblspc/*/PG_*/[0-9]*", GLOB_APPEND, 0, &now);
 		for (size_t i = 0; i < now.gl_pathc; i++) TerminateOtherDBBackends(database_in(now.gl_pathv[i]));
 		globfree(&now);
 		usleep(1000);
