@@ -1,7 +1,6 @@
 package aim
 
 import (
-	"cmp"
 	"slices"
 
 	"driftlock/clock"
@@ -88,7 +87,7 @@ func (r *measured) shutDown() Reason {
 // follow the retries of a renewal. It arrives when the holder has got the lease again, and a rival is there. A holder that
 // sends none has passed.
 func (r *measured) releaseLate() Reason {
-	const most = 3
+	const most = 8
 	lost := r.first.left
 	long := r.settings.Lengthen(r.sc, lost+(outlastingTTLs+1)*r.scale)
 	sc, ok := r.withCuts(long, isolation(&r.sc, r.holder, r.cut(), lost-1, r.spared))
@@ -98,17 +97,18 @@ func (r *measured) releaseLate() Reason {
 		return r.once(sc, ok)
 	}
 	targets := run.distinctRequests(r.holder, lost)
-	why := Done
-	for _, t := range targets[:min(len(targets), most)] {
-		why = cmp.Or(why, r.once(r.aimed(sc, &t, fault.LateRequest, outlastingTTLs*r.scale)))
-		if r.hasFailed() {
-			return Done
-		}
+	if len(targets) == 0 {
+		return Done
 	}
-	return why
+	strike := func(t Target) Reason { return r.once(r.aimed(sc, &t, fault.LateRequest, outlastingTTLs*r.scale)) }
+	for i, t := range targets[1:] {
+		e := &Entry{Subject: Machine, Name: r.sc.Clients[r.holder].Name, Fault: LateRelease}
+		r.planWithin(i+1 < most, e, priority{tier: edges}, func() Reason { return strike(t) })
+	}
+	return strike(targets[0])
 }
 
-// distinctRequests returns the first request of a client from each line, from some time on.
+// distinctRequests returns the first request of a client from each call stack, from some time on.
 func (r *Run) distinctRequests(client int, from clock.Duration) (targets []Target) {
 	seen := map[callID]bool{}
 	for n := range r.History.Calls {
@@ -116,7 +116,7 @@ func (r *Run) distinctRequests(client int, from clock.Duration) (targets []Targe
 		if c.Client != client || clock.Duration(c.At) < from || !event.IsRequest(c) || !isStrikable(r.History, c) {
 			continue
 		}
-		if id := r.idOf(n).bySite(); !seen[id] {
+		if id := r.idOf(n).byStack(); !seen[id] {
 			seen[id] = true
 			targets = append(targets, r.target(n))
 		}

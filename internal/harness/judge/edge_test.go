@@ -207,6 +207,17 @@ func TestLateRequestAfterALostLease(t *testing.T) {
 	r.fails(t, "^two-holders", "c1's EVAL at .* arrived .* late", "c1 could not reach A")
 }
 
+func TestTooManyRequestsAfterALostLease(t *testing.T) {
+	thorough(t)
+	check(t, sim.Service(), 0, func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		lease{allowance: time.Second}.work(p)
+		for _, command := range []string{"get", "ttl", "pttl", "type", "exists", "strlen", "llen", "scard", "hlen"} {
+			rdb.Do(p.Context(), command, "k")
+		}
+	}).passes(t, `1 of \d+ aimed faults, the least promising, .* at c1`)
+}
+
 func TestErrorReplyOutlastsRetries(t *testing.T) {
 	t.Parallel()
 	check(t, sim.Service(), 0, func(p *sim.Process) {
