@@ -104,11 +104,8 @@ func (g group) read(consumer, count string, noAck bool) resp.Array {
 	if noAck {
 		args = append(args, "noack")
 	}
-	streams := resp.Items(g.s.delegate(append(args, "streams", g.key, ">"), g.key))
-	if len(streams) == 0 {
-		return nil
-	}
-	return resp.Items(*mapField(streams[0], g.key))
+	streams := g.s.delegate(append(args, "streams", g.key, ">"), g.key)
+	return resp.Items(*mapField(streams, g.key))
 }
 
 // reread delivers a consumer's pending entries again.

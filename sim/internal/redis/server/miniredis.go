@@ -48,7 +48,7 @@ func (s *session) delegate(args []string, keys ...string) resp.Value {
 	if c.is(random) {
 		job.Seed = 1 + int(s.srv.random.Next()>>34)
 	}
-	reply := s.keys.Execute(job)
+	reply := normalized(args, s.keys.Execute(job))
 	switch {
 	case reply == nil:
 		return s.unsimulated(strings.ToUpper(args[0]) + " with these arguments")

@@ -20,7 +20,7 @@ func init() {
 		{"xread STREAMS source id ...", reads, (*session).xread},
 		{"xadd key id field value ...", writes, (*session).xadd},
 		{"xdel key id...", writes | counts, (*session).xdel},
-		{"xtrim key strategy threshold ...", writes | counts, mini},
+		{"xtrim key strategy threshold ...", writes | counts, (*session).xtrim},
 	})
 }
 
@@ -94,6 +94,18 @@ func (s *session) xdel(args []string) resp.Value {
 	return n
 }
 
+// xtrim refuses a negative length, at which miniredis 2.40 panics.
+func (s *session) xtrim(args []string) resp.Value {
+	threshold := args[3]
+	if len(args) > 4 && (threshold == "~" || threshold == "=") {
+		threshold = args[4]
+	}
+	if strings.EqualFold(args[2], "maxlen") && integer(threshold) < 0 {
+		return resp.Errorf("The MAXLEN argument must be >= 0.")
+	}
+	return mini(s, args)
+}
+
 // xadd leaves trimming to XTRIM, which has more of its options.
 func (s *session) xadd(args []string) resp.Value {
 	key := args[1]
@@ -108,7 +120,7 @@ func (s *session) xadd(args []string) resp.Value {
 		id.seq = math.MaxUint64
 	}
 	if len(trim) > 0 { // to check them, on a key that no client uses
-		if reply := s.mini(append([]string{"xtrim", "\x00"}, trim...)...); resp.IsError(reply) {
+		if reply := s.xtrim(append([]string{"xtrim", "\x00"}, trim...)); resp.IsError(reply) {
 			return reply
 		}
 	}
