@@ -314,6 +314,16 @@ func files() []purpose {
 		"TestWrappedDescriptorStaysOpen", []edit{entry("os/file.go", "NewFile",
 			"f := newFileFromNewFile(fd, name); if f != nil { runtime.SetFinalizer(f.file, nil) }; return f")},
 	}, {
+		"Machines share the real disk, so the judge is told which paths each uses.",
+		"TestPathsAreNoted", []edit{
+			entry("os/file.go", "OpenFile", "usesPathOnMachine(name, flag&O_CREATE != 0)"),
+			entry("os/file.go", "openDir", "usesPathOnMachine(name, false)"),
+			entry("os/file.go", "Mkdir", "usesPathOnMachine(name, true)"),
+			entry("os/file.go", "Rename", "usesPathOnMachine(newpath, true)"),
+			entry("os/stat.go", "Stat", "usesPathOnMachine(name, false)"),
+			entry("os/stat.go", "Lstat", "usesPathOnMachine(name, false)"),
+		},
+	}, {
 		"Code takes a lack of real descriptors or disk space for an outage, does nothing, and would pass.",
 		"TestRealLimits", []edit{
 			after(linux, "r1, r2, err = RawSyscall6(trap, a1, a2, a3, 0, 0, 0)\n\truntime_exitsyscall()", failed,

@@ -55,6 +55,7 @@ func (d *machineDriver) Run(loop, cleanUp func()) error {
 		d.begin()
 		d.peers = nil
 		untilAborted(loop)
+		d.w.Rules().Notes.SetLoop(d.fleet.Loop()) // a loop that begins later may be due to the end of the run
 		d.peers.end()
 		d.end()
 		d.cleanUp(cleanUp)

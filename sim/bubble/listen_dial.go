@@ -165,6 +165,7 @@ func (d *machineDriver) Serving(ctx context.Context) *request {
 // Handle implements scheduler.Process.
 func (p process) Handle(ctx context.Context) (_ context.Context, finished func(panicked any)) {
 	p.d.fleet.Acquire()
+	p.d.w.Rules().Notes.AddHandler(p.client.ID)
 	r := p.d.Serving(context.Background())
 	if r != nil {
 		ctx = context.WithValue(ctx, requestKey{}, r)

@@ -302,7 +302,10 @@ func (c *conn) Close() error {
 	tellServer := false
 	err := c.update("close", func() { c.closed, tellServer = true, !c.hungUp })
 	if tellServer {
-		c.d.Later(c.p, func() { c.stream.Close(c.peer.Closed) })
+		c.d.Later(c.p, func() {
+			c.peer.Abandoned()
+			c.stream.Close(c.peer.Closed)
+		})
 	}
 	return err
 }

@@ -1,6 +1,8 @@
 package bubble
 
 import (
+	"path/filepath"
+
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/internal/scheduler"
@@ -18,4 +20,12 @@ func (d *core) noteUse(opener *world.Process, address func() string) {
 	d.w.Rules().Notes.AddSharing(rules.Sharing{
 		User: user.client.Conf.Name, Owner: owner.Conf.Name, Address: address(), Stack: callsite.Here(),
 	})
+}
+
+// UsesPath implements scheduler.Process. The test's own checks may read the files of any machine.
+func (p process) UsesPath(name string, creates bool) {
+	if p.d.enterCheck() || p.d.w.History.Closed {
+		return
+	}
+	p.d.w.Rules().Notes.AddPath(filepath.Clean(name), p.client.Conf.Name, creates)
 }

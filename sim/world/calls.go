@@ -38,6 +38,10 @@ func (l *callLog) reset(sc *scenario.Scenario) {
 
 const noStack = -1
 
+// sampleEvery is how often a call gets its line in a run without lines, so that a busy loop can be named. It is a prime, so
+// it meets each call of a loop in turn.
+const sampleEvery = 257
+
 // noteStack remembers the caller's stack, and returns its number.
 func (l *callLog) noteStack() int {
 	hasPath := l.path.Find()
@@ -87,7 +91,7 @@ func (l *callLog) locate(h *history.History, notes *rules.Notes) {
 func (w *World) Called(p *Process, calls ...history.Call) {
 	switch {
 	case !w.calls.recorded:
-	case w.mode().NoLines:
+	case w.mode().NoLines && (len(w.History.Calls)+1)%sampleEvery != 0:
 		w.record(p, noStack, calls...)
 	default:
 		w.record(p, w.calls.noteStack(), calls...)

@@ -184,7 +184,7 @@ func (r *Runner) newWorld() *World {
 		driver.Watch(w.watch)
 	}
 	_, onCoroutines := w.driver.(*coroutines)
-	w.watchdog.patience = r.opts.patience
+	w.watchdog.patience, w.watchdog.interrupt = r.opts.patience, w.interruptIfAsked
 	w.watchdog.sleepIsReal = onCoroutines && !r.Steps()
 	w.limits.atOneInstant = maxAtOneInstant
 	if r.Steps() { // they end by themselves, however many share an instant
@@ -218,7 +218,10 @@ func (r *Runner) drive(w *World) (failure error) {
 	}()
 	if stuck := w.watchdog.watch(done); stuck != nil {
 		w.abort(stuck)
-		return *w.aborted.Load()
+		if first := *w.aborted.Load(); !errors.Is(stuck, first) {
+			return first
+		}
+		return stuck // it has the stacks
 	}
 	w.calls.locate(&w.History, w.rules.Notes)
 	if aborted := w.aborted.Load(); aborted != nil {

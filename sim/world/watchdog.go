@@ -3,7 +3,6 @@
 package world
 
 import (
-	"driftlock/internal/model/callsite"
 	"errors"
 	"fmt"
 	"os"
@@ -12,6 +11,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/simerr"
 )
 
 // ErrStuck means that a process waits for something that is not part of the simulation, such as real time.
@@ -31,6 +33,9 @@ const (
 	// The watchdog wakes at one of these intervals; at the second if code might call time.Sleep.
 	slowTick, fastTick = 100 * time.Millisecond, 500 * time.Microsecond
 
+	// interruptedTicks is for how many slow ticks a run that is interrupted may go on, to end in order.
+	interruptedTicks = 4
+
 	// stoppedAfter is the gap between two ticks from which on the program counts as having been stopped.
 	stoppedAfter = time.Second
 )
@@ -39,6 +44,9 @@ const (
 type watchdog struct {
 	patience time.Duration
 	pulse    atomic.Uint64 // counts the turns of the world's loop
+
+	// interrupt, unless nil, aborts the run if the test asks for that, and reports whether it does.
+	interrupt func() bool
 
 	// sleepIsReal means that a user's code runs outside of a bubble.
 	sleepIsReal bool
@@ -64,6 +72,7 @@ func (d *watchdog) watch(done <-chan struct{}) error {
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	s := stall{lastTick: time.Now()}
+	var interruptedFor time.Duration
 	for {
 		select {
 		case <-done:
@@ -71,6 +80,12 @@ func (d *watchdog) watch(done <-chan struct{}) error {
 		case <-ticker.C:
 		}
 		s.tick(time.Now(), d.pulse.Load())
+		if d.interrupt != nil && d.interrupt() {
+			interruptedFor += interval
+		}
+		if interruptedFor > interruptedTicks*slowTick {
+			return callsite.WithStacks(simerr.ErrInterrupted, strings.Join(Stacks(inBubble), "\n\n"))
+		}
 		if d.sleepIsReal {
 			if stacks := sampler.sample(&s, d.asleep); len(stacks) > 0 {
 				return fmt.Errorf("%w: %s:\n%s", ErrStuck, cureForSleep, stacks[0])
@@ -94,8 +109,21 @@ func stuck(head, stack string) bool {
 	if calls(stack, (*coroutine).work) {
 		return !strings.Contains(head, "[coroutine")
 	}
-	isLoop := calls(stack, (*World).loop)
-	return strings.Contains(head, "synctest bubble") && !strings.Contains(head, "durable") && !isLoop
+	return inBubble(head, stack) && !strings.Contains(head, "durable")
+}
+
+// inBubble reports whether a goroutine runs the code of a simulation.
+func inBubble(head, stack string) bool {
+	return strings.Contains(head, "synctest bubble") && !calls(stack, (*World).loop)
+}
+
+// interruptIfAsked is the interrupt of a world's watchdog.
+func (w *World) interruptIfAsked() bool {
+	isAsked := w.rules.IsInterrupted != nil && w.rules.IsInterrupted()
+	if isAsked {
+		w.abort(simerr.ErrInterrupted)
+	}
+	return isAsked
 }
 
 // A stall is a time in which the program ran, and the simulation made no progress.

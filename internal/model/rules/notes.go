@@ -52,6 +52,15 @@ type Notes struct {
 	// Exit is the first exit with an error that has not failed the run, or nil.
 	Exit *Exit
 
+	// Paths has the real files and folders that machines have used.
+	Paths map[string]PathUse
+
+	// Handlers has a bit for each client on which an HTTP handler has run.
+	Handlers uint64
+
+	// Loop is the first busy loop that the scheduler has seen, or nil.
+	Loop *callsite.Loop
+
 	// Sharing is the first of the run, or nil.
 	Sharing *Sharing
 }
@@ -62,6 +71,7 @@ type Call struct {
 	Goroutine string // the ID of that which has entered a section, or has written
 	Answered  int64  // when the client read the reply of another machine
 	GaveUp    int64  // when it stopped waiting for a reply
+	Abandoned int64  // when it closed its connection to Redis, which had not answered
 	Commits   bool   // a store has committed writes for it
 }
 
@@ -86,6 +96,7 @@ func (n *Notes) call(nth int) *Call {
 func (n *Notes) SetCaller(nth int, c callsite.Caller) { n.call(nth).Caller = c }
 func (n *Notes) SetGoroutine(nth int, id string)      { n.call(nth).Goroutine = id }
 func (n *Notes) Answer(nth int, at int64)             { n.call(nth).Answered = at }
+func (n *Notes) Abandon(nth int, at int64)            { n.call(nth).Abandoned = at }
 func (n *Notes) Commit(nth int)                       { n.call(nth).Commits = true }
 
 // GiveUp notes that a client no longer waits for a reply, unless it has got that or has given up before.
@@ -188,6 +199,18 @@ func (n *Notes) Reach(what string) {
 func (n *Notes) AddListener(client int) {
 	if n != nil {
 		n.Listeners |= 1 << client
+	}
+}
+
+func (n *Notes) AddHandler(client int) {
+	if n != nil {
+		n.Handlers |= 1 << client
+	}
+}
+
+func (n *Notes) SetLoop(loop *callsite.Loop) {
+	if n != nil {
+		n.Loop = loop
 	}
 }
 

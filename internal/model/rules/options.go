@@ -46,6 +46,9 @@ type Rules struct {
 	// Mode says how the next run is made. It may be nil.
 	Mode *Mode
 
+	// IsInterrupted, unless nil, is asked now and then from outside the run. True ends the run with simerr.ErrInterrupted.
+	IsInterrupted func() bool
+
 	// OnLateFailure is told the true time of each Process.Fatalf after the end of the run. It may be nil,
 	// and any goroutine may call it.
 	OnLateFailure func(at time.Duration)

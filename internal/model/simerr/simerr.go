@@ -20,3 +20,6 @@ var ErrLimit = errors.New("sim: a limit of the simulator, not a bug in the code"
 // ErrSpinsOnMemory means that a goroutine ran for seconds while another was preempted, as if it were spinning for
 // that one. A real machine would have run both, so the run shows nothing.
 var ErrSpinsOnMemory = errors.New("a loop spins on memory")
+
+// ErrInterrupted means that a run was ended from outside, by the deadline of the test or by a signal.
+var ErrInterrupted = errors.New("sim: the run was interrupted")

@@ -12,7 +12,7 @@ import (
 
 // protocol is the version of the interfaces in this file. The replay command may be of another version of
 // Driftlock than the test. Raise it, here and in the overlay, whenever they change.
-const protocol = 8
+const protocol = 9
 
 // Runtime is nil in an ordinary build. The overlay adds these methods to a type of package runtime. Add none to
 // the list: an older overlay would then be taken for none at all, and not be refused.
@@ -119,6 +119,9 @@ type System interface {
 
 	// CallFails is told of the error of a real system call, with its first argument if that is known.
 	CallFails(err error, fd uintptr)
+
+	// UsesPath is told of each path that package os opens, looks up or creates.
+	UsesPath(name string, creates bool)
 
 	// These are for a program with variables of its own. Any other answers nil and false.
 	OwnsVariables() bool

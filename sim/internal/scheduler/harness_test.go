@@ -35,6 +35,7 @@ type computer struct {
 	program int
 	panics  []any
 	logged  []string
+	paths   []string
 
 	variables Variables
 

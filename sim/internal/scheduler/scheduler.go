@@ -29,6 +29,9 @@ type Scheduler struct {
 	spins    map[string]spin // by the ID of their goroutine
 	err      atomic.Pointer[error]
 
+	meter stepMeter
+	loop  atomic.Pointer[callsite.Loop]
+
 	watched   bool        // some machine has a Watcher
 	preempted *preemption // nil: no goroutine is
 
@@ -165,6 +168,7 @@ func (s *Scheduler) run(m *Machine, g goroutine) {
 		}
 		return
 	}
+	s.countStep(m, g)
 	m.noteWakeup(now)
 	s.setClocks(now)
 	s.running = g.id

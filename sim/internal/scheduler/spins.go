@@ -32,6 +32,7 @@ func (sys *system) Polls(inARow int, holdsMutex, readsClock bool) (spins bool) {
 	case m.unjudged.Load() && !holdsMutex:
 		runtime.Goexit()
 	case readsClock && (isEndless || s.spins != nil) && (!holdsMutex || !callsite.CalledByDriftlock()):
+		s.noteSpin(m, inARow)
 		sys.spin(inARow)
 		return true
 	case isEndless:

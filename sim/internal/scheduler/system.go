@@ -24,6 +24,7 @@ type Process interface {
 	StopNotify(c chan<- os.Signal)
 	ResetSignals(signals []os.Signal)
 	Exit(code int)
+	UsesPath(name string, creates bool)
 	OwnsVariables() bool
 	Environment() hooks.Environment
 	Prints(text string) (taken bool)

@@ -186,6 +186,15 @@ func (c *Peer) TimedOut(at int64) {
 	}
 }
 
+// Abandoned notes that the client has closed the connection, and so waits for no reply that the server still owes.
+func (c *Peer) Abandoned() {
+	for _, n := range c.unanswered {
+		if n >= 0 {
+			c.machine.w.Rules().Notes.Abandon(n, c.machine.Now())
+		}
+	}
+}
+
 // Sent records the calls of a message that the client has just sent, unless they only prepare the connection.
 func (c *Peer) Sent(m endpoint.Message) {
 	w := c.machine.w
