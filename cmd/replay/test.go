@@ -64,10 +64,18 @@ func runGoTest(cmd *cobra.Command, args []string) error {
 		}
 		return printExports(cmd.OutOrStdout(), build.Environment())
 	}
+	if !mayBeDebugged(args) {
+		build.OmitDebugInfo()
+	}
 	test := build.Command("test", args...)
 	test.Dir = dir
 	test.Stdin, test.Stdout, test.Stderr = os.Stdin, cmd.OutOrStdout(), cmd.ErrOrStderr()
 	return runWithSignals(test)
+}
+
+// mayBeDebugged reports whether the arguments of "go test" keep the test binary or hand it to another program.
+func mayBeDebugged(args []string) bool {
+	return hasGoFlag(args, "c") || hasGoFlag(args, "o") || hasGoFlag(args, "exec")
 }
 
 // cutDirectory takes off the flag -C, which the go command allows only in first place.

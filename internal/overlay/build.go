@@ -75,6 +75,14 @@ func (b *Build) addWrapper(tools toolchain) error {
 	return err
 }
 
+// OmitDebugInfo spares the compiler the work on DWARF, which "go test" strips from a binary that it does not keep.
+// The user's -gcflags take precedence, on the command line by coming later.
+func (b *Build) OmitDebugInfo() {
+	if !strings.Contains(b.goflags, "-gcflags=") {
+		b.Flags = append(b.Flags, "-gcflags=all=-dwarf=false")
+	}
+}
+
 // Command returns a go command, such as "test", that builds with machines.
 func (b *Build) Command(verb string, args ...string) *exec.Cmd {
 	cmd := exec.Command(b.Go, slices.Concat([]string{verb}, b.Flags, args)...)

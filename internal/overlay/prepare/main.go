@@ -11,7 +11,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -20,6 +22,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "prepare is for the flag -toolexec of the go command")
 		os.Exit(2)
 	}
+	collectLessOften()
 	err := wrap(os.Args[1], os.Args[2:])
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		os.Exit(max(exit.ExitCode(), 1))
@@ -27,6 +30,19 @@ func main() {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+}
+
+// collectLessOften trades memory for processor time, in this program and in the tool that it starts, unless the user
+// has tuned the garbage collector. The soft limit keeps the heap of a huge package from growing fivefold.
+func collectLessOften() {
+	if os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
+		return
+	}
+	const percent, limit = 400, 2 << 30
+	debug.SetGCPercent(percent)
+	debug.SetMemoryLimit(limit)
+	os.Setenv("GOGC", strconv.Itoa(percent))
+	os.Setenv("GOMEMLIMIT", strconv.FormatInt(limit, 10))
 }
 
 func wrap(tool string, args []string) error {
