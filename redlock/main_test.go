@@ -4,7 +4,8 @@ import (
 	"flag"
 	"testing"
 
-	"github.com/redis/go-redis/v9/logging"
+	"driftlock/internal/goredis"
+
 	"go.uber.org/goleak"
 )
 
@@ -12,7 +13,7 @@ import (
 func TestMain(m *testing.M) {
 	flag.Parse()
 	flag.Set("test.parallel", "8") // most tests wait for other programs
-	logging.Disable()              // go-redis writes a line for each connection that fails
+	goredis.DiscardLog()
 	before := goleak.IgnoreCurrent()
 	goleak.VerifyTestMain(awaitsProbes{m, before}, before)
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -176,8 +177,7 @@ func failedReply(err error) Reply {
 	var server redis.Error
 	switch {
 	case errors.As(err, &server):
-	case errors.As(err, &op) && op.Op == "dial" ||
-		errors.Is(err, redis.ErrPoolTimeout) || errors.Is(err, redis.ErrPoolExhausted) || errors.Is(err, redis.ErrClosed):
+	case errors.As(err, &op) && op.Op == "dial", isPoolFull(err), errors.Is(err, redis.ErrClosed):
 		err = fmt.Errorf("%w: %w", ErrUnsent, err)
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.EPIPE), errors.Is(err, syscall.ECONNRESET):
 		err = fmt.Errorf("%w: the server closed the connection (does it have too many clients?): %w", ErrNoAnswer, err)
@@ -185,4 +185,18 @@ func failedReply(err error) Reply {
 		err = fmt.Errorf("%w: %w", ErrNoAnswer, err)
 	}
 	return Reply{Err: err}
+}
+
+// isPoolFull reports whether err is redis.ErrPoolTimeout or redis.ErrPoolExhausted, or wraps one. It compares texts,
+// because the oldest supported go-redis does not export them.
+func isPoolFull(err error) bool {
+	switch wrapper := err.(type) {
+	case nil:
+		return false
+	case interface{ Unwrap() error }:
+		return isPoolFull(wrapper.Unwrap())
+	case interface{ Unwrap() []error }:
+		return slices.ContainsFunc(wrapper.Unwrap(), isPoolFull)
+	}
+	return err.Error() == "redis: connection pool timeout" || err.Error() == "redis: connection pool exhausted"
 }

@@ -13,12 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/goredis"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 
 	"github.com/alicebob/miniredis/v2/proto"
 	"github.com/redis/go-redis/v9"
-	"github.com/redis/go-redis/v9/maintnotifications"
 )
 
 const advisedReadTimeout = 500 * ms
@@ -76,7 +76,7 @@ func (c *failingCluster) client(readTimeout time.Duration) *redis.ClusterClient 
 	options := &redis.ClusterOptions{
 		Addrs: []string{firstPrimary + ":6379"}, Dialer: c.dial, ReadTimeout: readTimeout, PoolSize: 1000,
 	}
-	setIfSupported(options, "PipelinePoolSize", 1000)
+	goredis.SetIfSupported(options, "PipelinePoolSize", 1000)
 	return redis.NewClusterClient(options)
 }
 
@@ -135,6 +135,9 @@ func TestFailoverOfFrozenShard(t *testing.T) {
 // does not. So no server starts the handoff in which go-redis before 9.24 can mix up replies.
 func TestMaintenanceNotificationsCanBeDisabled(t *testing.T) {
 	t.Parallel()
+	if !goredis.DisableMaintenanceNotifications(new(redis.Options)) {
+		t.Skip("this version of go-redis has no maintenance notifications")
+	}
 	for _, disabled := range []bool{false, true} {
 		inBubble(t, func(t *testing.T) {
 			var asked atomic.Bool
@@ -150,7 +153,7 @@ func TestMaintenanceNotificationsCanBeDisabled(t *testing.T) {
 				Dialer: func(context.Context, string, string) (net.Conn, error) { return pipeTo(answer), nil },
 			}
 			if disabled {
-				options.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
+				goredis.DisableMaintenanceNotifications(options)
 			}
 			c := redis.NewClient(options)
 			defer c.Close()

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"net"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,23 +15,14 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/goredis"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 	"driftlock/redlock/locktest"
 
 	"github.com/redis/go-redis/v9"
-	"github.com/redis/go-redis/v9/maintnotifications"
 )
-
-// setIfSupported sets an option that the oldest supported go-redis lacks, and reports whether this version has it.
-func setIfSupported[Options, Value any](options *Options, name string, value Value) bool {
-	field := reflect.ValueOf(options).Elem().FieldByName(name)
-	if field.IsValid() {
-		field.Set(reflect.ValueOf(value))
-	}
-	return field.IsValid()
-}
 
 // A firewall drops what is written to the connections that it has forgotten.
 type firewall struct{ era atomic.Int32 }
@@ -82,7 +72,7 @@ func TestUnusablePool(t *testing.T) {
 			f.era.Add(1)
 		},
 		"busy": func(t *testing.T, c *redis.Client, _ *firewall) {
-			if !setIfSupported(new(redis.Options), "PipelinePoolSize", 0) {
+			if !goredis.SetIfSupported(new(redis.Options), "PipelinePoolSize", 0) {
 				t.Skipf("go-redis %s has no pool for pipelines", redis.Version())
 			}
 			for range poolSize {
@@ -140,7 +130,7 @@ func TestProbeDialsAsTheClientDoes(t *testing.T) {
 	defer l.Close()
 	token, err := l.Acquire(t.Context(), "k", 20*time.Second)
 	wantError(t, err)
-	hangs.Store(true)
+	hangs.Store(!goredis.DialsUnderMutex())
 	f.era.Add(1)
 	wantError(t, l.Extend(t.Context(), "k", token, 20*time.Second))
 }
@@ -155,7 +145,11 @@ const (
 
 func addUser(t *testing.T, s *testservers.Server, rules string) {
 	t.Helper()
-	wantError(t, newClient(t, s.Addr).ACLSetUser(t.Context(), "app", strings.Fields(rules)...).Err())
+	command := []any{"acl", "setuser", "app"}
+	for rule := range strings.FieldsSeq(rules) {
+		command = append(command, rule)
+	}
+	wantError(t, newClient(t, s.Addr).Do(t.Context(), command...).Err())
 }
 
 // lockOnce acquires, extends and releases.
@@ -200,13 +194,18 @@ func TestACLKeepsSubscription(t *testing.T) {
 	addUser(t, s, baseACL+wakingACL)
 	admin := newClient(t, s.Addr)
 	c := newClient(t, s.Addr, func(o *redis.Options) { o.Username, o.Password = "app", "secret" })
+	var dials atomic.Int32
+	c.AddHook(dialHook(func(ctx context.Context, network, addr string) (net.Conn, error) {
+		dials.Add(1)
+		return new(net.Dialer).DialContext(ctx, network, addr)
+	}))
 	stop := redlock.RedisNode(c).(redlock.Listener).Listen("app:k", func() {})
 	defer stop()
 	eventually(t, "a second command was sent", func() bool {
 		stats := admin.Info(t.Context(), "commandstats").Val()
 		return regexp.MustCompile(`cmdstat_ssubscribe:calls=([2-9]|\d\d)`).MatchString(stats)
 	})
-	if n := c.PoolStats().PubSubStats.Created; n != 1 {
+	if n := dials.Load(); n != 1 {
 		t.Errorf("the subscription has opened %d connections", n)
 	}
 }
@@ -226,12 +225,12 @@ func TestNoPasswordInErrors(t *testing.T) {
 	} {
 		t.Run(url, func(t *testing.T) {
 			t.Parallel() // go-redis backs off between dials
-			off := &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
-			options := &redis.ClusterOptions{Addrs: []string{url}, MaintNotificationsConfig: off}
-			setIfSupported(options, "DialerRetries", 1)
+			options := &redis.ClusterOptions{Addrs: []string{url}}
+			goredis.DisableMaintenanceNotifications(options)
+			goredis.SetIfSupported(options, "DialerRetries", 1)
 			cluster := redis.NewClusterClient(options)
 			defer cluster.Close()
-			plain := newClient(t, url, func(o *redis.Options) { o.MaintNotificationsConfig = off })
+			plain := newClient(t, url, func(o *redis.Options) { goredis.DisableMaintenanceNotifications(o) })
 			for _, c := range []redis.UniversalClient{plain, cluster} {
 				_, err := redlock.NewLock(c, patient).TryAcquire(t.Context(), "k", longTTL)
 				if text := err.Error(); strings.Contains(text, "hunter2") || !strings.Contains(text, "redis.ParseURL") {
@@ -265,7 +264,9 @@ func TestRefusedDialIsNamed(t *testing.T) {
 	s := startServers(t, 1)[0]
 	s.Kill()
 	l := redlock.NewLock(newClient(t, s.Addr, func(o *redis.Options) {
-		o.DialerRetries, o.DialerRetryTimeout, o.DialTimeout = math.MaxInt, 10*ms, time.Hour
+		goredis.SetIfSupported(o, "DialerRetries", math.MaxInt)
+		goredis.SetIfSupported(o, "DialerRetryTimeout", 10*ms)
+		o.DialTimeout = time.Hour
 		o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
 			if t.Context().Err() == nil {
 				return new(net.Dialer).DialContext(ctx, network, addr)

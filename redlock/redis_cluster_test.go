@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/goredis"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
@@ -40,7 +41,7 @@ func startCluster(t *testing.T) (all []*testservers.Server, admins []*redis.Clie
 			return strings.Contains(info, "cluster_state:ok") && strings.Contains(info, "slots_ok:16384")
 		})
 	}
-	wantError(t, admins[3].ClusterReplicate(ctx, admins[0].ClusterMyID(ctx).Val()).Err())
+	wantError(t, admins[3].ClusterReplicate(ctx, clusterID(t, admins[0])).Err())
 	return all, admins
 }
 
@@ -62,7 +63,7 @@ func TestClusterShardFails(t *testing.T) {
 				if sharesReloads() {
 					options.ReadTimeout = advisedReadTimeout
 				}
-				setIfSupported(options, "ClusterStateReloadInterval", time.Hour)
+				goredis.SetIfSupported(options, "ClusterStateReloadInterval", time.Hour)
 				c := redis.NewClusterClient(options)
 				l := redlock.NewLock(c, redlock.WithFencing())
 				t.Cleanup(func() {
@@ -122,9 +123,9 @@ func TestWaiterFollowsSlot(t *testing.T) {
 	}
 	eventually(t, "the waiter listens", listensAt(from))
 
-	slot, toID := from.ClusterKeySlot(ctx, key).Val(), to.ClusterMyID(ctx).Val()
+	slot, toID := from.ClusterKeySlot(ctx, key).Val(), clusterID(t, to)
 	host, port, _ := net.SplitHostPort(all[2].Addr)
-	wantError(t, to.Do(ctx, "cluster", "setslot", slot, "importing", from.ClusterMyID(ctx).Val()).Err())
+	wantError(t, to.Do(ctx, "cluster", "setslot", slot, "importing", clusterID(t, from)).Err())
 	wantError(t, from.Do(ctx, "cluster", "setslot", slot, "migrating", toID).Err())
 	wantError(t, from.Migrate(ctx, host, port, key, 0, longTTL).Err())
 	for _, admin := range []*redis.Client{to, from, admins[0]} {
@@ -157,13 +158,20 @@ func TestRedirectionsAreFollowed(t *testing.T) {
 		}
 	}
 
-	slot, toID := from.ClusterKeySlot(ctx, key).Val(), to.ClusterMyID(ctx).Val()
+	slot, toID := from.ClusterKeySlot(ctx, key).Val(), clusterID(t, to)
 	stays := &redlock.Request{Op: redlock.OpRelease, Key: "{g}k", Owner: "me"}
 	wantError(t, from.Exists(ctx, stays.Key).Err()) // it is of that shard
-	wantError(t, to.Do(ctx, "cluster", "setslot", slot, "importing", from.ClusterMyID(ctx).Val()).Err())
+	wantError(t, to.Do(ctx, "cluster", "setslot", slot, "importing", clusterID(t, from)).Err())
 	wantError(t, from.Do(ctx, "cluster", "setslot", slot, "migrating", toID).Err())
 	acquire(key + "-ask")
 	acquire(key+"-ask-in-batch", stays)
 	acquire("{a}moved")
 	acquire("{a}moved-in-batch", stays)
+}
+
+func clusterID(t *testing.T, c *redis.Client) string {
+	t.Helper()
+	id, err := c.Do(t.Context(), "cluster", "myid").Text()
+	wantError(t, err)
+	return id
 }

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"driftlock/internal/goredis"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 
@@ -172,7 +173,8 @@ func testFurtherAttempts(t *testing.T, wrap func(*redis.ClusterClient) redis.Uni
 			down.Store(true)
 			options.ClusterSlots = allSlotsAt(to)
 			options.NewClient = func(o *redis.Options) *redis.Client {
-				o.DialerRetries, o.DialerRetryTimeout = 1, ms
+				goredis.SetIfSupported(o, "DialerRetries", 1)
+				goredis.SetIfSupported(o, "DialerRetryTimeout", ms)
 				c := redis.NewClient(o)
 				c.AddHook(afterPipeline(func() { down.Store(false) }))
 				return c

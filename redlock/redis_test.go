@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/goredis"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
@@ -177,7 +178,7 @@ func TestOutages(t *testing.T) {
 		"no free connection": {func(t *testing.T) *redis.Client {
 			c := server(nil, none, func(o *redis.Options) {
 				o.PoolSize, o.PoolTimeout = 1, 50*ms
-				setIfSupported(o, "PipelinePoolSize", -1)
+				goredis.SetIfSupported(o, "PipelinePoolSize", -1)
 			})(t)
 			conn := c.Conn()
 			t.Cleanup(func() { conn.Close() })

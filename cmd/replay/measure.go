@@ -14,13 +14,13 @@ import (
 	"driftlock/clock"
 	"driftlock/cmd/replay/internal/cli"
 	"driftlock/cmd/replay/internal/measurement"
+	"driftlock/internal/goredis"
 	"driftlock/internal/harness/advice"
 	"driftlock/internal/harness/sweep"
 	"driftlock/internal/input"
 	"driftlock/redlock"
 	"driftlock/sim/scenario"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/spf13/cobra"
 )
 
@@ -146,7 +146,7 @@ func (f *measureFlags) servers(args []string) (list []*server, err error) {
 
 // measure polls all servers concurrently.
 func (f *measureFlags) measure(ctx context.Context, servers []*server) *measurement.Result {
-	silenceRedis()
+	goredis.DiscardLog()
 	ctx, stop := untilInterrupted(ctx)
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, f.length)
@@ -171,10 +171,3 @@ func (f *measureFlags) measure(ctx context.Context, servers []*server) *measurem
 	}
 	return result
 }
-
-// silenceRedis drops the log of go-redis, which only repeats its errors.
-var silenceRedis = sync.OnceFunc(func() { redis.SetLogger(silence{}) })
-
-type silence struct{}
-
-func (silence) Printf(context.Context, string, ...any) {}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"driftlock/cmd/replay/internal/measurement"
+	"driftlock/internal/goredis"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -52,7 +53,8 @@ func newServer(address string) (*server, error) {
 	if o.Password == "" {
 		o.Password = os.Getenv(passwordFrom)
 	}
-	o.PoolSize, o.MaxRetries, o.DialerRetries, o.DisableIdentity = 1, -1, 1, true
+	o.PoolSize, o.MaxRetries, o.DisableIdentity = 1, -1, true
+	goredis.SetIfSupported(o, "DialerRetries", 1)
 	o.DialTimeout, o.ReadTimeout, o.WriteTimeout = answerTimeout, answerTimeout, answerTimeout
 	return &server{Server: measurement.Server{Name: o.Addr}, options: o}, nil
 }

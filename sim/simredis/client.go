@@ -1,36 +1,40 @@
 package simredis
 
 import (
-	"context"
+	"driftlock/internal/goredis"
 	"driftlock/sim/bubble"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/world"
 	"slices"
-	"sync"
 
 	"github.com/redis/go-redis/v9"
-	"github.com/redis/go-redis/v9/maintnotifications"
 )
 
 // Options returns the options of a go-redis client that runs on p's machine and connects to a
 // node of the scenario over the simulated network. You may change them, except for these:
 //
-//   - Dialer connects to the node. Addr is a number, so that it is not looked up.
+//   - Dialer connects to the node. Addr is a number, so that it is not looked up. Before
+//     go-redis 9.7.1, the connection is made at its first use, which also reports a failed dial.
 //   - MinRetryBackoff is -1. Otherwise go-redis would wait between retries for a time from the
 //     global random source, and the run could not be repeated. It still retries.
 //   - PoolSize would depend on the number of processors. Never let a pool run out of
 //     connections: go-redis would then reuse a timer from an earlier bubble, which is fatal.
-//   - MaintNotificationsConfig must stay disabled. Otherwise go-redis holds a mutex while it
-//     waits for an answer, and the bubble hangs.
+//   - MaintNotificationsConfig, from go-redis 9.16 on, must stay disabled. Otherwise go-redis
+//     holds a mutex while it waits for an answer, and the bubble hangs.
 //
 // Timeouts are those of go-redis, in true time. Close your client, at the latest in p.Cleanup,
 // because a client that can't connect goes on trying in the background.
 func Options(p *world.Process, node string) *redis.Options {
-	return &redis.Options{
-		Addr:   endpoint.Address(slices.Index(p.Nodes(), node)).String(),
+	server := endpoint.Address(slices.Index(p.Nodes(), node))
+	options := &redis.Options{
+		Addr:   server.String(),
 		Dialer: bubble.Dialer(p, node), MinRetryBackoff: -1, PoolSize: 256,
-		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
 	}
+	goredis.DisableMaintenanceNotifications(options)
+	if goredis.DialsUnderMutex() {
+		dialLazily(options, server)
+	}
+	return options
 }
 
 // Client returns a go-redis client with Options. It is closed at the end of the run.
@@ -48,11 +52,3 @@ func Clients(p *world.Process) []*redis.Client {
 	}
 	return list
 }
-
-// silence drops the log of go-redis, which reports every node that a scenario takes down.
-// Callers still get the errors.
-var silence = sync.OnceFunc(func() { redis.SetLogger(silent{}) })
-
-type silent struct{}
-
-func (silent) Printf(context.Context, string, ...any) {}

@@ -7,6 +7,7 @@
 package simredis
 
 import (
+	"driftlock/internal/goredis"
 	"driftlock/sim/bubble"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/redis/server"
@@ -14,7 +15,7 @@ import (
 
 // New returns the protocol of one node, for bubble.In. It also silences the log of go-redis.
 func New() bubble.Protocol {
-	silence()
+	goredis.DiscardLog()
 	return &protocol{}
 }
 

@@ -3,6 +3,7 @@ package simredis_test
 import (
 	"context"
 	"driftlock/clock"
+	"driftlock/internal/goredis"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
@@ -185,7 +186,9 @@ func TestConnections(t *testing.T) {
 	run(t, sc, func(p *world.Process) {
 		once := simredis.Options(p, "A")
 		once.MaxRetries, once.ReadTimeout = -1, 300*time.Millisecond
-		once.DialerRetries, once.DialerRetryTimeout = 1, 1 // versions of go-redis differ in how they back off
+		// Versions of go-redis differ in how they back off.
+		goredis.SetIfSupported(once, "DialerRetries", 1)
+		goredis.SetIfSupported(once, "DialerRetryTimeout", time.Nanosecond)
 		c := redis.NewClient(once)
 		defer c.Close()
 		begin := time.Now()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/goredis"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/history"
@@ -63,7 +64,9 @@ func locksByItself(p *sim.Process) {
 func unmodified(p *sim.Process) {
 	client := redis.NewClient(&redis.Options{Addr: p.Nodes()[0] + ":6379", PoolSize: 4})
 	defer client.Close()
-	elsewhere := redis.NewClient(&redis.Options{Addr: p.Nodes()[0] + ":9091", MaxRetries: -1, DialerRetries: 1})
+	once := &redis.Options{Addr: p.Nodes()[0] + ":9091", MaxRetries: -1}
+	goredis.SetIfSupported(once, "DialerRetries", 1)
+	elsewhere := redis.NewClient(once)
 	defer elsewhere.Close()
 	elsewhere.Ping(p.Context())
 	lock := redlock.NewLock(client)

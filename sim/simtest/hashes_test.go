@@ -6,10 +6,10 @@ import (
 	"context"
 	"driftlock/clock"
 	"driftlock/sim"
+	"driftlock/sim/bubble"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
-	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 	"fmt"
 	"os"
@@ -165,7 +165,7 @@ func TestBytesUnderWay(t *testing.T) {
 			go func() {
 				ctx, cancel := context.WithCancel(p.Context())
 				defer cancel()
-				if c, err := simredis.Options(p, name).Dialer(ctx, "tcp", name); err == nil {
+				if c, err := bubble.Dialer(p, name)(ctx, "tcp", name); err == nil {
 					c.Close()
 				}
 			}()

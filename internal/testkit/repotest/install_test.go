@@ -90,7 +90,7 @@ func TestInstallInApplication(t *testing.T) {
 	}
 	app := machine{t, t.TempDir(), []string{"GOWORK=off", "DRIFTLOCK=" + root}}
 	dependencies := []struct{ module, pkg, before, after string }{
-		{"github.com/redis/go-redis/v9", "", "v9.17.2", "v9.17.2"},
+		{"github.com/redis/go-redis/v9", "", "v9.6.3", "v9.6.3"},
 		{"golang.org/x/sys", "/cpu", "v0.20.0", "v0.20.0"},
 		{"go.yaml.in/yaml/v3", "", "v3.0.3", "v3.0.3"},
 		{"go.opentelemetry.io/otel", "/attribute", "v1.11.1", "v1.24.0"},
