@@ -15,15 +15,26 @@ type suite struct {
 	onMachines  bool // only then can it run the tests with OnMachines in their name
 }
 
+// build writes the suite's binary. Without DWARF it shares its compiled packages with each other "replay test".
+func (s suite) build(t *testing.T, flags ...string) {
+	t.Helper()
+	args := append([]string{"test", "-vet=off", "-ldflags=-w", "-c", "-o", s.binary}, flags...)
+	if s.onMachines {
+		succeed(t, s.dir, current.replay(t), append(args, "-gcflags=all=-dwarf=false")...)
+	} else {
+		succeed(t, s.dir, "go", args...)
+	}
+}
+
 // eachSuite runs a subtest with each build of each package in testdata/programs/COMMIT/tests.
 func eachSuite(t *testing.T, test func(t *testing.T, s suite)) {
 	for _, dir := range glob(t, "testdata/programs/*/tests") {
-		for _, builder := range []string{"go", current.replay(t)} {
-			name := filepath.Base(filepath.Dir(dir)) + "-" + filepath.Base(builder)
+		for _, builder := range []string{"go", "replay"} {
+			name := filepath.Base(filepath.Dir(dir)) + "-" + builder
 			t.Run(name, func(t *testing.T) {
 				s := suite{dir, filepath.Join(scratch, name+".test"), builder != "go"}
 				if _, err := os.Stat(s.binary); err != nil {
-					succeed(t, dir, builder, "test", "-vet=off", "-c", "-o", s.binary)
+					s.build(t)
 				}
 				test(t, s)
 			})

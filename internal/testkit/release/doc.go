@@ -5,5 +5,8 @@
 // A release is a commit, whose source the tests take from git. To add one, append it to releases, and keep
 // programs and files of it in testdata/programs/COMMIT and testdata/files/COMMIT. Add the correct tests of its
 // examples to examples_test.go, and keep the failures that the others save in testdata/failures/COMMIT. Never edit
-// what is kept. Then empty testdata/exports.txt.
+// what is kept, except for a go.mod. Then empty testdata/exports.txt.
+//
+// Give new programs a module of their own: the simulator takes code below driftlock/internal for its own, and does not
+// preempt it.
 package release

@@ -30,12 +30,14 @@ var correctExamples = []struct {
 	{"3d8ad19f", "examples/guides", "./schedule ./token", "^Test(EveryOnce|WithLeeway)$", false},
 	{"3d8ad19f", "examples/guides", "./election", "^TestMargin$", true},
 	{"3d8ad19f", "examples/reporter", ".", "^TestFixed$", false},
-	{"3d8ad19f", "examples/postgres", ".", "^TestVersion$", false},
+	{"3d8ad19f", "examples/postgres", ".", "^TestVersion$", true},
 	{"3d8ad19f", "examples/postgres", ".", "^Test(Fenced|UniqueKey|SkipLocked|VersionWithFake)$", true},
 	{"3d8ad19f", "examples/postgres", "./libraries", "^Test(GORM|River)$", true},
 	// Its test of go-zero is not correct: it uses one owner value again, so a late release can delete the next lock.
 	// Each run of etcd leaves 64 MB on the disk, and -short makes few.
 	{"3d8ad19f", "examples/otherlocks", "./etcd -short", "^TestLeaseOutlastsRun$", true},
+	{"295bd392", "examples", "./linearizable", "^TestWithoutCache$", false},
+	{"295bd392", "examples/postgres", ". ./tickets", "^Test(Claim|Fixed)$", true},
 }
 
 // TestExamples runs the correct tests among the examples of a release, on today's simulator.
@@ -70,12 +72,15 @@ func TestSavedFailuresOfExamples(t *testing.T) {
 		{"3d8ad19f", "examples/guides", "token"},
 		{"3d8ad19f", "examples/reporter", "."},
 		{"3d8ad19f", "examples/postgres", "."},
+		{"295bd392", "examples", "linearizable"},
+		{"295bd392", "examples/postgres", "."},
+		{"295bd392", "examples/postgres", "tickets"},
 	} {
 		name := filepath.Join(c.release, c.module, c.folder)
 		t.Run(name, func(t *testing.T) {
 			dir := filepath.Join(exampleModule(t, c.release, c.module), c.folder)
 			s := suite{dir, filepath.Join(t.TempDir(), "example.test"), true}
-			succeed(t, dir, current.replay(t), "test", "-mod=mod", "-vet=off", "-c", "-o", s.binary)
+			s.build(t, "-mod=mod")
 
 			kept, saved := filepath.Join("testdata/failures", name), filepath.Join(dir, "testdata/driftlock")
 			check(t, os.CopyFS(saved, os.DirFS(kept)))
@@ -97,11 +102,19 @@ func exampleModule(t *testing.T, release, module string) (dir string) {
 	}
 	today, err := filepath.Abs(string(current))
 	check(t, err)
-	released := checkOut(t, release)
+	released := unpack(t, release, scratch)
 	dir = filepath.Join(string(released), module)
 	succeed(t, dir, "go", "mod", "edit", "-replace=driftlock="+today)
+	succeed(t, dir, "go", "mod", "edit", "-require="+ownVersion(t, "golang.org/x/sys"))
 	released.keepHelper(t, module)
 	return dir
+}
+
+// ownVersion returns MODULE@VERSION as this module requires it. With another version, each package that imports the
+// module would be compiled once more.
+func ownVersion(t *testing.T, module string) string {
+	t.Helper()
+	return strings.TrimSpace(succeed(t, ".", "go", "list", "-m", "-f={{.Path}}@{{.Version}}", module))
 }
 
 func needPostgres(t *testing.T) {

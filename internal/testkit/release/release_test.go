@@ -22,7 +22,7 @@ type tree string
 
 const current tree = "../../.."
 
-// scratch holds the trees of releases and their binaries. The tests don't run in parallel.
+// scratch holds binaries, and the trees that tests change. The tests don't run in parallel.
 var scratch string
 
 func TestMain(m *testing.M) {
@@ -41,9 +41,19 @@ func eachRelease(t *testing.T, test func(t *testing.T, released tree)) {
 	}
 }
 
+// checkOut returns the tree of a release, which tests must not change. It stays in the user's cache folder, because
+// Go's build cache has the folder of a package in its key.
 func checkOut(t *testing.T, commit string) tree {
 	t.Helper()
-	dir := filepath.Join(scratch, commit)
+	cache, err := os.UserCacheDir()
+	check(t, err)
+	return unpack(t, commit, filepath.Join(cache, "driftlock", "releases"))
+}
+
+// unpack puts the tree of a commit below a folder, unless it is there. Another process never sees a part of it.
+func unpack(t *testing.T, commit, parent string) tree {
+	t.Helper()
+	dir := filepath.Join(parent, commit)
 	if _, err := os.Stat(dir); err == nil {
 		return tree(dir)
 	}
@@ -53,7 +63,14 @@ func checkOut(t *testing.T, commit string) tree {
 	}
 	files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
 	check(t, err)
-	check(t, os.CopyFS(dir, files))
+	check(t, os.MkdirAll(parent, 0o755))
+	partial, err := os.MkdirTemp(parent, "new-")
+	check(t, err)
+	defer os.RemoveAll(partial)
+	check(t, os.CopyFS(partial, files))
+	if err := os.Rename(partial, dir); !os.IsExist(err) {
+		check(t, err)
+	}
 	return tree(dir)
 }
 
@@ -64,7 +81,7 @@ func (tr tree) replay(t *testing.T) string {
 	t.Helper()
 	if replayBinaries[tr] == "" {
 		binary := filepath.Join(scratch, fmt.Sprint("bin", len(replayBinaries)), "replay")
-		succeed(t, string(tr), "go", "build", "-o", binary, "./cmd/replay")
+		succeed(t, string(tr), "go", "build", "-ldflags=-w", "-o", binary, "./cmd/replay")
 		replayBinaries[tr] = binary
 	}
 	return replayBinaries[tr]
