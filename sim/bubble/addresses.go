@@ -74,7 +74,8 @@ func (p process) Dial(ctx context.Context, network, address string) (net.Conn, e
 		host = p.balance(askedPort)
 	}
 	n := p.server(host)
-	if isTCP := network == "tcp" || network == "tcp4"; isTCP && n >= 0 && askedPort == strconv.Itoa(endpoint.Port) {
+	isRedisPort := askedPort == strconv.Itoa(endpoint.Port) || askedPort == strconv.Itoa(endpoint.SentinelPort)
+	if isTCP := network == "tcp" || network == "tcp4"; isTCP && n >= 0 && isRedisPort {
 		return Dialer(p.p, p.p.Nodes()[n])(ctx, network, address)
 	}
 	if to, ip := p.peer(host); to >= 0 && strings.HasPrefix(network, "tcp") {

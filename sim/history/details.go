@@ -67,7 +67,7 @@ type GapKind uint8
 
 const (
 	// Unsimulated is a command, option or Lua function. Commands are in upper case, with their subcommand or option
-	// after a space ("CLIENT PAUSE"). Lua's names are as a script has them ("struct.pack").
+	// after a space ("CLIENT PAUSE"). Lua's names are as a script has them ("cmsgpack.pack").
 	Unsimulated GapKind = iota + 1
 
 	// UnknownAddress is an address that the code has dialled, such as "db:5432".

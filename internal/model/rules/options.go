@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/internal/model/alias"
+	"driftlock/internal/model/topology"
 )
 
 // Rules are what the options of package simtest say about a run. So those can be ordinary options of package world,
@@ -33,6 +34,9 @@ type Rules struct {
 
 	// Aliases are further addresses of servers and hosts, and those of load balancers.
 	Aliases []alias.Alias
+
+	// Clusters are the groups of servers that form a Redis Cluster.
+	Clusters []topology.Cluster
 
 	// Notes gets what the run tells besides its history. It may be nil.
 	Notes *Notes
@@ -115,7 +119,7 @@ func (r *Rules) IsLockKey(key string) bool {
 }
 
 // Allows reports whether the code may use a command that is not simulated. Case does not matter. "CLIENT" covers
-// "CLIENT PAUSE", and "struct" covers "struct.pack".
+// "CLIENT PAUSE", and "cmsgpack" covers "cmsgpack.pack".
 func (r *Rules) Allows(name string) bool { return covers(r.Allowed, name) }
 
 // MayFail reports whether a command, a script or an address may always fail. "SET" covers "SET lock:order".

@@ -33,6 +33,9 @@ const (
 	MariaDB     Kind = "mariadb"
 )
 
+// AsSentinel is the argument with which Redis or Valkey starts as a sentinel.
+const AsSentinel = "--sentinel"
+
 // A Server is a server that Start has started. Only one goroutine may use it at a time.
 type Server struct {
 	Kind   Kind
@@ -153,6 +156,11 @@ func (s *Server) command(port string) (cmd *exec.Cmd, ready string, err error) {
 	path, err := s.Kind.redis()
 	if err != nil {
 		return nil, "", err
+	}
+	if slices.Contains(s.args, AsSentinel) {
+		config := filepath.Join(s.dir, "sentinel.conf") // a sentinel keeps its state there
+		cmd = exec.Command(path, config, "--port", port, "--bind", "127.0.0.1", "--dir", s.dir)
+		return cmd, "Sentinel ID is", os.WriteFile(config, nil, 0o600)
 	}
 	return exec.Command(path, "--port", port, "--bind", "127.0.0.1", "--dir", s.dir, "--save", "", "--appendonly", "no"), "Ready to accept connections", nil
 }

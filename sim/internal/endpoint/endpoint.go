@@ -33,6 +33,12 @@ type Machine interface {
 	Booted() int64 // the true time at which the server came up last
 	Seed() uint64  // for the server's random choices
 
+	// Number returns the server's index in the scenario, which gives its Address.
+	Number() int
+
+	// Cluster returns the numbers of the servers in its Redis Cluster, or nil if it is standalone. The first has all slots.
+	Cluster() []int
+
 	// Store returns the server's keys, on which the scenario's faults act.
 	Store() *node.Store
 

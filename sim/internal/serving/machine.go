@@ -7,6 +7,7 @@ import (
 
 	"driftlock/internal/model/date"
 	"driftlock/internal/model/rules"
+	"driftlock/internal/model/topology"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
@@ -93,6 +94,19 @@ func (m *Machine) Seed() uint64           { return m.w.Scenario.Seed<<8 ^ uint64
 func (m *Machine) Store() *node.Store     { return m.store }
 func (m *Machine) Refusal() string        { return m.server.Refusal(m.w.Now) }
 func (m *Machine) IsLock(key string) bool { return m.locks[key] || m.w.Rules().IsLockKey(key) }
+
+// Number implements endpoint.Machine.
+func (m *Machine) Number() int { return m.at }
+
+// Cluster implements endpoint.Machine.
+func (m *Machine) Cluster() []int {
+	_, servers := m.w.Scenario.Machines()
+	members, err := topology.Members(m.w.Rules().Clusters, servers, m.at)
+	if err != nil {
+		m.w.Rules().Misused("simtest.RedisCluster: " + err.Error())
+	}
+	return members
+}
 
 func (m *Machine) Unsimulated(name string) {
 	m.w.Note(&history.Event{

@@ -16,10 +16,12 @@ import (
 
 // A Script is compiled Lua.
 type Script struct {
-	Hash     string
-	Flagged  bool // it begins with "#!lua"
-	ReadOnly bool // it has the flag no-writes
-	proto    *lua.FunctionProto
+	Hash      string
+	Flagged   bool // it begins with "#!lua"
+	ReadOnly  bool // it has the flag no-writes
+	NoCluster bool // it has the flag no-cluster
+	CrossSlot bool // it has the flag allow-cross-slot-keys
+	proto     *lua.FunctionProto
 }
 
 // Hash returns the name under which Redis knows a script.
@@ -84,7 +86,11 @@ func (s *Script) readShebang(words []string) resp.Error {
 			switch flag {
 			case "no-writes":
 				s.ReadOnly = true
-			case "", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys":
+			case "no-cluster":
+				s.NoCluster = true
+			case "allow-cross-slot-keys":
+				s.CrossSlot = true
+			case "", "allow-oom", "allow-stale":
 			default:
 				return resp.Errorf("Unexpected flag in script shebang: %s", flag)
 			}

@@ -25,7 +25,7 @@ type Server interface {
 
 // Unsimulated lists what scripts can use in Redis and not here. A library stands for all its functions.
 var Unsimulated = []string{
-	"cmsgpack", "struct", "coroutine", "os", "load", "loadstring", "collectgarbage", "gcinfo", "string.dump",
+	"cmsgpack", "coroutine", "os", "load", "loadstring", "collectgarbage", "gcinfo", "string.dump",
 	"redis.set_repl", "cjson.new", "cjson.decode_array_with_array_mt", "cjson.decode_invalid_numbers",
 	"cjson.decode_max_depth", "cjson.encode_invalid_numbers", "cjson.encode_keep_buffer", "cjson.encode_max_depth",
 	"cjson.encode_number_precision", "cjson.encode_sparse_array", busyScript, frontier,
@@ -127,7 +127,9 @@ func (in *Interpreter) global(l *lua.LState) int {
 		library = in.openJSON()
 	case "bit":
 		library = numeric(in.openBit())
-	case "cmsgpack", "struct", "coroutine", "os":
+	case "struct":
+		library = in.openStruct()
+	case "cmsgpack", "coroutine", "os":
 		library = l.NewTable()
 	default:
 		in.refuseIfUnsimulated(name)

@@ -45,7 +45,7 @@ func (s *session) hello(args []string) resp.Value {
 		resp.Bulk("version"), resp.Bulk(script.RedisVersion),
 		resp.Bulk("proto"), resp.Int(s.version),
 		resp.Bulk("id"), resp.Int(s.id),
-		resp.Bulk("mode"), resp.Bulk("standalone"),
+		resp.Bulk("mode"), resp.Bulk(s.srv.mode()),
 		resp.Bulk("role"), resp.Bulk("master"),
 		resp.Bulk("modules"), resp.Array{},
 	}
@@ -92,6 +92,9 @@ func parseDB(text string) (db int, bad resp.Value) {
 }
 
 func (s *session) selectDB(args []string) resp.Value {
+	if s.srv.inCluster() && args[1] != "0" {
+		return resp.Errorf("SELECT is not allowed in cluster mode")
+	}
 	db, bad := parseDB(args[1])
 	if bad != nil {
 		return bad

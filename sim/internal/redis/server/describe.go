@@ -61,6 +61,9 @@ func resultOf(reply resp.Value) (history.Result, string) {
 	case resp.Null, resp.NullArray:
 		return history.Nothing, "nil"
 	case resp.Error:
+		if v == errNoCluster {
+			v += clusterHint
+		}
 		return history.Errored, string(v)
 	case resp.Int:
 		if v == 0 {

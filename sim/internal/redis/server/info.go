@@ -12,8 +12,6 @@ import (
 	"driftlock/sim/node"
 )
 
-const errNoCluster resp.Error = "ERR This instance has cluster support disabled"
-
 func init() {
 	define(keyspace.None, []row{
 		{"time", 0, (*session).time},
@@ -21,8 +19,6 @@ func init() {
 		{"command ...", 0, (*session).command},
 		{"role", notInScripts, always(resp.Array{resp.Bulk("master"), resp.Int(0), resp.Array{}})},
 		{"wait int int", 0, (*session).waitForReplicas},
-		{"cluster subcommand ...", 0, always(errNoCluster)},
-		{"asking", 0, always(errNoCluster)},
 	})
 }
 
@@ -32,12 +28,13 @@ func (s *session) time([]string) resp.Value {
 	return resp.Bulks(fmt.Sprint(micros/1e6), fmt.Sprint(micros%1e6))
 }
 
-// info has the fields by which clients tell what they are connected to.
+// info has the fields by which clients tell what they are connected to. Those on memory and persistence are constants: a
+// program that insists on safe settings must start in every scenario, whatever the faults will do to its keys.
 func (s *session) info(args []string) resp.Value {
 	machine := s.srv.machine
 	sections := [][]string{
 		{
-			"Server", "redis_version:" + script.RedisVersion, "redis_mode:standalone",
+			"Server", "redis_version:" + script.RedisVersion, "redis_mode:" + s.srv.mode(),
 			fmt.Sprintf("run_id:%020x%020x", machine.Seed(), machine.Booted()),
 			fmt.Sprint("uptime_in_seconds:", (machine.Now()-machine.Booted())/1e9),
 		},
@@ -45,9 +42,17 @@ func (s *session) info(args []string) resp.Value {
 			"Clients", fmt.Sprint("connected_clients:", len(s.srv.sessions)),
 			fmt.Sprint("blocked_clients:", len(s.srv.blocked)),
 		},
-		{"Persistence", "loading:0"},
+		{
+			"Memory", "used_memory:1048576", "used_memory_human:1.00M", "used_memory_rss:1048576",
+			"used_memory_peak:1048576", "used_memory_peak_human:1.00M",
+			"maxmemory:0", "maxmemory_human:0B", "maxmemory_policy:noeviction",
+		},
+		{
+			"Persistence", "loading:0", "async_loading:0", "rdb_bgsave_in_progress:0", "rdb_last_bgsave_status:ok",
+			"aof_enabled:1", "aof_rewrite_in_progress:0", "aof_last_bgrewrite_status:ok", "aof_last_write_status:ok",
+		},
 		{"Replication", "role:master", "connected_slaves:0"},
-		{"Cluster", "cluster_enabled:0"},
+		{"Cluster", fmt.Sprint("cluster_enabled:", resp.Flag(s.srv.inCluster()))},
 	}
 	all := len(args) == 1 || has(args, "all") || has(args, "default") || has(args, "everything")
 	var texts []string

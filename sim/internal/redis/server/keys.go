@@ -98,6 +98,8 @@ func (s *session) copy(args []string) resp.Value {
 		return bad
 	case len(rest) > 0:
 		return errSyntax
+	case s.srv.inCluster() && db != 0:
+		return resp.Errorf("Copying to another database is not allowed in cluster mode")
 	case from == to:
 		return errSameKey
 	case !s.keys.Get(from).Exists(), s.keys.Get(to).Exists() && !o.has("replace"):
@@ -113,6 +115,8 @@ func (s *session) move(args []string) resp.Value {
 	db, bad := parseDB(args[2])
 	from, to := s.key(args[1]), keyspace.Key{DB: db, Name: args[1]}
 	switch {
+	case s.srv.inCluster():
+		return resp.Errorf("MOVE is not allowed in cluster mode")
 	case bad != nil:
 		return bad
 	case from == to:

@@ -106,6 +106,26 @@ return {string.gsub('abc', '%w', '%0%0', '2'), string.gsub('abc', '', '-'), stri
 return {(string.gsub('ab', '%w', {a = 1})), (string.gsub('ab', '%w', function(c) if c == 'a' then return 'x' end end))}
 local t = {}; for k, v in string.gmatch('a=1,b=2', '(%w)=(%w)') do t[#t + 1] = k .. v end; return t
 return {string.match('abc', '()b()'), string.match('  a ', '^%s*(.-)%s*$'), string.match('ab', 'b', -1)}
+return {struct.pack('HHc0', 3, '2', 'ab'), struct.pack('>bBhHiIlLT', -1, 255, -2, 2, -3, 3, -4, 2^63, 5.9), struct.pack('s c2x', 12, 'abc')}
+return {struct.pack('<i3>I3 i16', -2, 70000, -1), struct.pack('fd>fd', 1.5, 0.1, -2, 1e300), struct.pack('!bdb!2ib!4i3', 1, 2, 3, 4, 5, 6)}
+return {struct.unpack('>bBhHi3I3l', struct.pack('>bBhHi3I3l', -1, -1, -2, -2, -3, -3, -4))}
+return {struct.unpack('Hc0Hc0H', struct.pack('Hc0Hc0H', 2, 'ab', 0, '', 7))}
+return {struct.unpack('!bd>fsxc2', struct.pack('!bd>fsxc2', 1, 2^40, 3, 'a', 'bc'))}
+return {struct.unpack('c', 'abcd', ARGV[1])}
+return {struct.size('bhil'), struct.size('!bhbl'), struct.size('c10x'), struct.size('')}
+return struct.size('s')
+return struct.size('i33')
+return struct.size('!3')
+return struct.size('h?')
+return struct.pack('c3', 'ab')
+return struct.pack('i')
+return struct.pack('i', 'x')
+return struct.unpack('i', 'abc')
+return struct.unpack('s', 'abc')
+return struct.unpack('c0', '1', 1)
+return struct.unpack('bc0', '\255a')
+return struct.unpack('b', 'a', 0)
+return struct.unpack('s', 'a', 9)
 function type() end
 redis.call = 1
 string.len = nil

@@ -133,6 +133,8 @@ func (tw *twins) undefined(args []string) bool {
 		return len(args) == 2
 	case has(args, "createconsumer"): // in 7.0, a read or a claim that gets nothing creates none
 		args[len(args)-1] = "new"
+	case command == "copy" && tw.machine.members != nil: // 7 and 8 refuse another database with different errors
+		return has(args, "db")
 	case command == "sscan":
 		return has(args, "count")
 	case command == "bitcount", command == "bitpos": // 7.0 does not look at the range if the key is missing

@@ -18,7 +18,7 @@ const (
 var (
 	// whileLoading are the commands that need no data.
 	whileLoading = strings.Fields(`auth hello select client command info time role echo quit reset readonly readwrite
-		multi exec discard watch unwatch publish spublish pubsub
+		multi exec discard watch unwatch publish spublish pubsub sentinel
 		subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe`)
 
 	// withoutMemory are the writes that need no more of it.

@@ -79,12 +79,18 @@ func (s *session) eval(args []string) resp.Value {
 		return bad
 	case readOnly && compiled.Flagged && !compiled.ReadOnly:
 		return resp.Errorf("Can not execute a script with write flag using *_ro command.")
+	case compiled.NoCluster && s.srv.inCluster():
+		return resp.Errorf("Can not run script on cluster, 'no-cluster' flag is set.")
 	case s.srv.lua == nil:
 		s.srv.lua = script.New(s.srv.random.Next())
 	}
 	db, atomic := s.db, s.atomic
 	s.atomic, s.wrote, s.keys.Known = true, false, rest[numKeys:]
-	reply := s.srv.lua.Run(compiled, scriptSession{s, readOnly || compiled.ReadOnly}, rest[:numKeys], rest[numKeys:])
+	caller := &scriptSession{
+		session: s, readOnly: readOnly || compiled.ReadOnly,
+		oneSlot: compiled.Flagged && !compiled.CrossSlot, usedKeys: rest[:numKeys],
+	}
+	reply := s.srv.lua.Run(compiled, caller, rest[:numKeys], rest[numKeys:])
 	s.db, s.atomic, s.wrote, s.keys.Known = db, atomic, false, nil
 	return reply
 }
@@ -93,11 +99,13 @@ func (s *session) eval(args []string) resp.Value {
 type scriptSession struct {
 	*session
 	readOnly bool
+	oneSlot  bool     // in a cluster, all keys of the script must have one slot
+	usedKeys []string // some keys that the script has declared or used, which give that slot
 }
 
-func (s scriptSession) Unsimulated(name string) resp.Error { return s.unsimulated(name) }
+func (s *scriptSession) Unsimulated(name string) resp.Error { return s.unsimulated(name) }
 
-func (s scriptSession) Call(args []string) resp.Value {
+func (s *scriptSession) Call(args []string) resp.Value {
 	c, refusal := s.lookUp(args)
 	switch {
 	case c == nil && refusal == errUnknown(args):
@@ -110,6 +118,9 @@ func (s scriptSession) Call(args []string) resp.Value {
 		return resp.Errorf("This Redis command is not allowed from script")
 	case c.is(writes) && s.readOnly:
 		return resp.Errorf("Write commands are not allowed from read-only scripts.")
+	}
+	if refusal := s.route(args); refusal != "" {
+		return refusal
 	}
 	if refusal := s.refusal(c); refusal != "" {
 		return refusal

@@ -25,6 +25,8 @@ type Server struct {
 	scripts map[string]*script.Script
 	cursors []string // of SCAN: the key at which each continues
 
+	members []int // see endpoint.Machine.Cluster
+
 	sessions map[endpoint.Conn]*session
 	lastID   int64
 
@@ -81,6 +83,7 @@ func (srv *Server) Serve(conn endpoint.Conn, b []byte) []byte {
 
 func (srv *Server) start(machine endpoint.Machine) {
 	srv.machine, srv.keys = machine, keyspace.Of(machine)
+	srv.members = machine.Cluster()
 	srv.keys.OnChange = srv.changed
 	srv.random = draw.NewStream(machine.Seed() + uint64(machine.Now()))
 	srv.scripts = map[string]*script.Script{}

@@ -72,6 +72,9 @@ func (s *session) execute(args []string) {
 func (s *session) dispatch(args []string) resp.Value {
 	c, refusal := s.lookUp(args)
 	if c != nil {
+		refusal = s.srv.route(args)
+	}
+	if refusal == "" {
 		refusal = s.refusal(c)
 	}
 	switch {

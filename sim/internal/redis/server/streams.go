@@ -156,9 +156,11 @@ func trimLength(args []string) int {
 	return len(args) - len(rest)
 }
 
+var xreadGrammar = grammar{"group": 2, "count": 1, "block": 1, "noack": 0}
+
 // xread is XREAD and XREADGROUP.
 func (s *session) xread(args []string) resp.Value {
-	o, rest := grammar{"group": 2, "count": 1, "block": 1, "noack": 0}.parse(args[1:])
+	o, rest := xreadGrammar.parse(args[1:])
 	timeout := o.value("block", "0")
 	switch {
 	case indexOf(rest, "streams") != 0, len(rest) < 3, len(rest)%2 == 0, o.has("group") != (args[0] == "xreadgroup"):

@@ -40,7 +40,9 @@ func (s *session) exec([]string) resp.Value {
 	}
 	tx := s.tx
 	s.tx = transaction{}
-	switch {
+	switch misrouted := s.srv.route(tx.queue...); {
+	case misrouted != "":
+		return misrouted
 	case tx.refused:
 		return resp.Error("EXECABORT Transaction discarded because of previous errors.")
 	case tx.dirty:

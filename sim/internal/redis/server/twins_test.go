@@ -31,10 +31,11 @@ func TestMain(m *testing.M) {
 
 // A stillMachine has no network, and its clock stands still. Package simredis has the tests with both.
 type stillMachine struct {
-	server Server
-	store  *node.Store
-	wall   int64
-	lacked []string
+	server  Server
+	store   *node.Store
+	wall    int64
+	lacked  []string
+	members []int
 }
 
 func newStillMachine() *stillMachine {
@@ -43,6 +44,8 @@ func newStillMachine() *stillMachine {
 
 func (h *stillMachine) Now() int64              { return 0 }
 func (h *stillMachine) Epoch() int64            { return date.Usual.UnixNano() }
+func (h *stillMachine) Number() int             { return 0 }
+func (h *stillMachine) Cluster() []int          { return h.members }
 func (h *stillMachine) Booted() int64           { return 0 }
 func (h *stillMachine) Wall() int64             { return h.wall }
 func (h *stillMachine) Seed() uint64            { return 1 }
@@ -146,6 +149,9 @@ func newTwins(t failer, addr string, versions ...string) *twins {
 	tw.admin = dialReal(tw, addr)
 	tw.admin.do("client", "kill", "skipme", "yes")
 	tw.admin.do("flushall")
+	if docOf(tw.admin.do("hello")).text("mode") == "cluster" {
+		tw.machine.members = []int{0}
+	}
 	for _, version := range versions {
 		ours, real := &stillConn{machine: tw.machine}, dialReal(tw, addr)
 		ours.send("hello", version)

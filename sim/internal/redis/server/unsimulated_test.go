@@ -37,6 +37,9 @@ var attempts = map[string]string{
 // lackedBy sends commands to a new server, and returns what it has recorded, and its last reply.
 func lackedBy(commands string) ([]string, resp.Value) {
 	c := stillConn{machine: newStillMachine()}
+	if strings.HasPrefix(commands, "CLUSTER ") { // the name of a gap that only a cluster has
+		c.machine.members = []int{0}
+	}
 	for line := range strings.SplitSeq(commands, ";") {
 		c.send(strings.Split(line, " ")...)
 	}
@@ -56,7 +59,7 @@ func TestEachGapIsRecorded(t *testing.T) {
 			attempt = attempts[name]
 		case attempts[command] != "":
 			attempt = strings.Replace(attempts[command], "_", option, 1)
-		case isOneOf(name, "cmsgpack struct coroutine os"):
+		case isOneOf(name, "cmsgpack coroutine os"):
 			name += ".f"
 			fallthrough
 		case name == strings.ToLower(name):

@@ -1,0 +1,36 @@
+// Package topology says which simulated Redis servers form a Redis Cluster.
+package topology
+
+import (
+	"fmt"
+	"slices"
+)
+
+// A Cluster has the names of its servers. The first has all slots. Without names, it has all servers of a scenario.
+type Cluster []string
+
+// Members returns the indexes in servers of the cluster that has one of them, or nil if that server is standalone.
+func Members(clusters []Cluster, servers []string, server int) (members []int, err error) {
+	taken := map[string]bool{}
+	for _, names := range clusters {
+		if len(names) == 0 {
+			names = servers
+		}
+		var indexes []int
+		for _, name := range names {
+			i := slices.Index(servers, name)
+			if i < 0 {
+				return nil, fmt.Errorf("the scenario has no server %q, only %q; Space.Nodes sets their number", name, servers)
+			}
+			if taken[name] {
+				return nil, fmt.Errorf("server %s is named twice, but can be in only one cluster", name)
+			}
+			taken[name] = true
+			indexes = append(indexes, i)
+		}
+		if slices.Contains(indexes, server) {
+			members = indexes
+		}
+	}
+	return members, nil
+}
