@@ -250,7 +250,7 @@ func isolation() []purpose {
 			entry("net/net.go", "(c *conn) ok", "if c == nil || !c.fd.simulated() { "+uses+" }"),
 			entry("net/tcpsock_posix.go", "(ln *TCPListener) ok", "if ln == nil || !ln.fd.simulated() { "+uses+" }"),
 			entry("net/unixsock.go", "(ln *UnixListener) ok", uses),
-			// Other domains stay open: net.Interfaces needs one.
+			// Other domains, such as netlink, stay open.
 			entry("syscall/syscall_unix.go", "Socket",
 				`if domain == AF_INET || domain == AF_INET6 || domain == AF_UNIX { machineUnsupported("syscall.Socket") }`),
 		},

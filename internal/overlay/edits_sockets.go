@@ -9,6 +9,7 @@ func onSocket(file, function, fd, code string) edit {
 func sockets() []purpose {
 	const (
 		fd, tcp, options = "fd_posix.go", "tcpsock_posix.go", "internal/poll/sockopt.go"
+		interfaces       = "net/interface.go"
 		isSimulated      = "int(fd.Sysfd) == -2"
 		rawRead          = "machineSystem().(interface{ RawRead([]byte, bool) (int, error) }).RawRead"
 	)
@@ -43,6 +44,25 @@ func sockets() []purpose {
 			onSocket("rawconn.go", "(c *rawConn) Read", "c.fd", "return c.fd.sim.RawRead(f)"),
 			entry("syscall/syscall_unix.go", "Read", "if fd == -2 { return "+rawRead+"(p, false) }"),
 			entry("syscall/syscall_unix.go", "Recvfrom", "if fd == -2 { n, err = "+rawRead+"(p, flags&MSG_PEEK != 0); return }"),
+		},
+	}, {
+		"A socket has no descriptor to duplicate, and a report must not blame the code for that error.",
+		"TestSocketFile", []edit{
+			entry("net/fd_unix.go", "(fd *netFD) dup", "machineSystem().(interface{ WantsDescriptor() }).WantsDescriptor()"),
+		},
+	}, {
+		"Replicas take their IDs from their IP or hardware addresses, and advertise them to their peers.",
+		"TestInterfaces", []edit{
+			entry(interfaces, "Interfaces", "return interfacesOfMachine(), nil"),
+			entry(interfaces, "InterfaceByIndex", `return interfaceOfMachine(index, "")`),
+			entry(interfaces, "InterfaceByName", "return interfaceOfMachine(0, name)"),
+			entry(interfaces, "InterfaceAddrs", "return addrsOfMachine(machineLoopback, machineEthernet), nil"),
+			entry(interfaces, "(ifi *Interface) Addrs", "if ifi != nil { return addrsOfMachine(ifi.Index), nil }"),
+		},
+	}, {
+		"Programs have https:// addresses built in, so machines trust the certificates of simulated hosts.",
+		"TestTrust", []edit{
+			entry("crypto/x509/verify.go", "(c *Certificate) Verify", "opts.Roots = c.rootsOnMachine(opts.Roots)"),
 		},
 	}, {
 		`A port with a name, as in ":http", would be looked up through cgo.`,

@@ -42,12 +42,15 @@ func (p process) peer(host string) (int, net.IP) {
 		return p.client.ID, ip
 	}
 	for i, c := range p.d.w.Scenario.Clients {
-		if strings.EqualFold(strings.TrimSuffix(host, "."), c.Name) || ip.Equal(tcp.IP(i)) {
+		if strings.EqualFold(strings.TrimSuffix(host, "."), c.Name) || ip.Equal(tcp.IP(i)) || ip.Equal(tcp.PrivateIP(i)) {
 			return i, tcp.IP(i)
 		}
 	}
 	return -1, nil
 }
+
+// IPs implements scheduler.Process.
+func (p process) IPs() []net.IP { return []net.IP{tcp.IP(p.client.ID), tcp.PrivateIP(p.client.ID)} }
 
 // unknown returns the text of the error for any other address.
 func (p process) unknown() string {
@@ -76,11 +79,15 @@ func (p process) Dial(ctx context.Context, network, address string) (net.Conn, e
 	n := p.server(host)
 	isRedisPort := askedPort == strconv.Itoa(endpoint.Port) || askedPort == strconv.Itoa(endpoint.SentinelPort)
 	if isTCP := network == "tcp" || network == "tcp4"; isTCP && n >= 0 && isRedisPort {
-		return Dialer(p.p, p.p.Nodes()[n])(ctx, network, address)
+		c, err := Dialer(p.p, p.p.Nodes()[n])(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return redisSocket{c.(*conn)}, nil
 	}
 	if to, ip := p.peer(host); to >= 0 && strings.HasPrefix(network, "tcp") {
 		if port, err := net.LookupPort(network, askedPort); err == nil && askedPort != "" {
-			return p.dialPeer(ctx, to, net.TCPAddr{IP: ip, Port: port}, address)
+			return p.dialPeer(ctx, to, net.TCPAddr{IP: ip, Port: p.d.servingPort(to, port)}, address)
 		}
 	}
 	err := &net.OpError{Op: "dial", Net: network, Err: &net.AddrError{Err: p.unknown(), Addr: address}}

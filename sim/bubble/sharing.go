@@ -23,9 +23,9 @@ func (d *core) noteUse(opener *world.Process, address func() string) {
 }
 
 // UsesPath implements scheduler.Process. The test's own checks may read the files of any machine.
-func (p process) UsesPath(name string, creates bool) {
+func (p process) UsesPath(name string, creates, writes bool) {
 	if p.d.enterCheck() || p.d.w.History.Closed {
 		return
 	}
-	p.d.w.Rules().Notes.AddPath(filepath.Clean(name), p.client.Conf.Name, creates)
+	p.d.w.Rules().Notes.AddPath(filepath.Clean(name), p.client.Conf.Name, creates, writes)
 }

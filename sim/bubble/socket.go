@@ -70,7 +70,11 @@ func (s *socket) Accept() (net.Conn, error) {
 				Kind: history.Accepted, Client: int16(c.Client.ID), Node: int16(w.Scenario.PlaceOf(c.Other)), Proc: -1,
 				Key: w.History.Number(c.Address),
 			})
-			return process{d: s.d, p: s.p}.newSocket(c), nil
+			accepted := process{d: s.d, p: s.p}.newSocket(c)
+			if s.d.isHTTPHost(c.Client.ID, s.kernel.Local.Port) {
+				return &httpSocket{socket: accepted}, nil
+			}
+			return accepted, nil
 		}
 	}
 }
@@ -108,6 +112,14 @@ func (s *socket) RawRead(try func(fd uintptr) bool) error {
 		if s.peers.raw = s; try(hooks.RawFD) {
 			return nil
 		}
+	}
+}
+
+// WantsDescriptor implements scheduler.Process. The run goes on, because code may do without the descriptor.
+func (p process) WantsDescriptor() {
+	p.d.fleet.Acquire()
+	if notes := p.d.w.Rules().Notes; notes != nil {
+		notes.WantedDescriptor = p.client.Conf.Name
 	}
 }
 
@@ -154,6 +166,7 @@ func (s *socket) Write(b []byte) (int, error) {
 	case caller != nil && caller.calls != nil:
 		caller.answerCalls(b)
 	case !k.Dialled || !k.Writable() || s.carriesHTTP || len(b) == 0:
+	case s.endsHandshake(b):
 	case s.calls != nil:
 		s.callStore(b)
 	default:

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 
+	"driftlock/internal/model/rules"
 	"driftlock/sim"
 	"driftlock/sim/world"
 )
@@ -27,6 +28,9 @@ func Host(name string, program sim.Workload) sim.Option {
 // HTTPHost is [Host] for a handler. The address is a name, or has a port other than 80, as in "store:8080".
 // NewHandler is called whenever the host starts, so each run has a state of its own.
 //
+// The host answers both http:// and https:// on its port, and port 443 leads to port 80. Simulated machines trust its
+// certificate. TLS ends before the handler, as at a load balancer, so Request.TLS is nil.
+//
 // What the handler does with a p.Resource counts for the client whose request it serves. So a read in one request and
 // a write in the next can lose an update.
 func HTTPHost(address string, newHandler func(p *sim.Process) http.Handler) sim.Option {
@@ -34,8 +38,15 @@ func HTTPHost(address string, newHandler func(p *sim.Process) http.Handler) sim.
 	if newHandler == nil {
 		return Host(name, nil)
 	}
-	return Host(name, func(p *sim.Process) {
-		server := &http.Server{Addr: ":" + cmp.Or(port, "80"), Handler: newHandler(p)}
+	port = cmp.Or(port, "80")
+	servesHTTP := world.WithRules(func(r *rules.Rules) {
+		if r.HTTPPorts == nil {
+			r.HTTPPorts = map[string]string{}
+		}
+		r.HTTPPorts[name] = port
+	})
+	host := Host(name, func(p *sim.Process) {
+		server := &http.Server{Addr: ":" + port, Handler: newHandler(p)}
 		stopped := make(chan struct{})
 		context.AfterFunc(p.Context(), func() {
 			defer close(stopped)
@@ -47,4 +58,5 @@ func HTTPHost(address string, newHandler func(p *sim.Process) http.Handler) sim.
 		}
 		<-stopped
 	})
+	return rules.All(host, servesHTTP)
 }

@@ -38,6 +38,9 @@ func (j *Judge) explain(p *patience, o *Outcome, sp space.Space) *explain.Explan
 			}
 		}
 	}
+	if len(why.Causes) == 0 {
+		why.Causes = o.limitsMet()
+	}
 	p.confess(why)
 	return why
 }

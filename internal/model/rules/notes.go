@@ -46,6 +46,9 @@ type Notes struct {
 	// Listeners has a bit for each client that has listened on a port.
 	Listeners uint64
 
+	// WantedDescriptor names a client that has asked for the File of a socket, which fails, or is "".
+	WantedDescriptor string
+
 	// ReadsStore says that the test has a check of its own of a store.
 	ReadsStore bool
 

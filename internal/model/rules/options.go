@@ -35,6 +35,9 @@ type Rules struct {
 	// Aliases are further addresses of servers and hosts, and those of load balancers.
 	Aliases []alias.Alias
 
+	// HTTPPorts has the port of each simtest.HTTPHost, by the name of its machine.
+	HTTPPorts map[string]string
+
 	// Clusters are the groups of servers that form a Redis Cluster.
 	Clusters []topology.Cluster
 

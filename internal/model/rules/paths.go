@@ -6,10 +6,11 @@ import "slices"
 type PathUse struct {
 	Machines  []string // in the order of their first use
 	IsCreated bool     // by one of those machines, in this run
+	IsWritten bool     // likewise, but an earlier run may have created it
 }
 
 // AddPath notes that a machine uses a path.
-func (n *Notes) AddPath(path, machine string, creates bool) {
+func (n *Notes) AddPath(path, machine string, creates, writes bool) {
 	if n == nil || len(n.Paths) >= maxNotes {
 		return
 	}
@@ -18,6 +19,7 @@ func (n *Notes) AddPath(path, machine string, creates bool) {
 	}
 	use := n.Paths[path]
 	use.IsCreated = use.IsCreated || creates
+	use.IsWritten = use.IsWritten || writes
 	if !slices.Contains(use.Machines, machine) {
 		use.Machines = append(use.Machines, machine)
 	}

@@ -6,6 +6,10 @@ import (
 	"slices"
 )
 
+// Hint follows a standalone server's refusal of CLUSTER in the history, and so in traces and reports. The client does
+// not get it, because code compares the text of that error to tell what it is connected to.
+const Hint = " (a Cluster client needs the option simtest.RedisCluster())"
+
 // A Cluster has the names of its servers. The first has all slots. Without names, it has all servers of a scenario.
 type Cluster []string
 

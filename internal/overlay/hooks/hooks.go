@@ -109,6 +109,8 @@ type System interface {
 	Lookup(host string) (net.IP, error)
 	Listen(at *net.TCPAddr) (net.Conn, error) // a Socket
 	RawRead(b []byte, peek bool) (int, error) // in place of a system call on RawFD
+	IPs() []net.IP                            // of the machine's network interface
+	Trusts(publicKey any) bool                // is a certificate with this key valid without a root?
 	Hostname() string
 	Getpid() int
 	Notify(c chan<- os.Signal, signals []os.Signal)
@@ -117,11 +119,15 @@ type System interface {
 	Signal(pid int, signal Signal) (taken bool) // 0 stands for the real process; if it is not taken, it is really sent
 	Exit(code int)                              // if it returns, the test binary exits
 
+	// WantsDescriptor is called before the method File of a Socket fails.
+	WantsDescriptor()
+
 	// CallFails is told of the error of a real system call, with its first argument if that is known.
 	CallFails(err error, fd uintptr)
 
-	// UsesPath is told of each path that package os opens, looks up or creates.
-	UsesPath(name string, creates bool)
+	// UsesPath is told of each path that package os opens, looks up or creates. Writes is true for a call that
+	// would create the path if it were missing.
+	UsesPath(name string, creates, writes bool)
 
 	// These are for a program with variables of its own. Any other answers nil and false.
 	OwnsVariables() bool

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"crypto/ed25519"
 	"fmt"
 	"net"
 	"os"
@@ -62,6 +63,12 @@ func (c *computer) Handle(ctx context.Context) (context.Context, func(any)) {
 		}
 	}
 }
+
+var trustedKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+
+func (*computer) Trusts(key any) bool { return trustedKey.Public().(ed25519.PublicKey).Equal(key) }
+func (*computer) IPs() []net.IP       { return []net.IP{net.IPv4(10, 1, 2, 3)} }
+func (c *computer) WantsDescriptor()  { c.note("descriptor") }
 
 // A mockSocket notes its calls.
 type mockSocket struct{ c *computer }

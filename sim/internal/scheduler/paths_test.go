@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func (c *computer) UsesPath(name string, creates bool) {
+func (c *computer) UsesPath(name string, creates, _ bool) {
 	c.paths = append(c.paths, fmt.Sprint(filepath.Base(name), " ", creates))
 }
 

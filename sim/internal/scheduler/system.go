@@ -20,11 +20,14 @@ type Process interface {
 	// These are as in hooks.System.
 	Listen(at *net.TCPAddr) (net.Conn, error)
 	RawRead(b []byte, peek bool) (int, error)
+	IPs() []net.IP
+	Trusts(publicKey any) bool
+	WantsDescriptor()
 	Notify(c chan<- os.Signal, signals []os.Signal)
 	StopNotify(c chan<- os.Signal)
 	ResetSignals(signals []os.Signal)
 	Exit(code int)
-	UsesPath(name string, creates bool)
+	UsesPath(name string, creates, writes bool)
 	OwnsVariables() bool
 	Environment() hooks.Environment
 	Prints(text string) (taken bool)

@@ -1,6 +1,10 @@
 package serving
 
-import "bytes"
+import (
+	"bytes"
+
+	"driftlock/sim/internal/tcp"
+)
 
 // Foreign names the protocol of the first bytes that a client sends to a Redis server, or returns "" if it may be that of
 // Redis. Besides its own, Redis takes commands that are a line of text.
@@ -8,7 +12,7 @@ func Foreign(first []byte) string {
 	line, _, _ := bytes.Cut(first, []byte("\r\n"))
 	line, _, _ = bytes.Cut(line, []byte("\n"))
 	switch {
-	case bytes.HasPrefix(first, []byte{0x16, 0x03}):
+	case tcp.BeginsTLS(first):
 		return "TLS"
 	case bytes.Contains(line, []byte(" HTTP/")):
 		return "HTTP"

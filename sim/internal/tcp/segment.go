@@ -210,6 +210,9 @@ func (g *segment) note(arrives int64) {
 // Describe returns the first line of some data if that is text, and otherwise its length.
 func Describe(b []byte) string {
 	const shortest, longest = 3, 72
+	if BeginsTLS(b) {
+		return "a TLS handshake"
+	}
 	line, _, _ := bytes.Cut(b[:min(len(b), longest)], []byte("\n"))
 	line = bytes.TrimSuffix(line, []byte("\r"))
 	if len(line) < shortest || bytes.ContainsFunc(line, func(r rune) bool { return r < ' ' || r > '~' }) {
@@ -217,3 +220,6 @@ func Describe(b []byte) string {
 	}
 	return fmt.Sprintf("%q", line)
 }
+
+// BeginsTLS reports whether data begins with a handshake record of TLS.
+func BeginsTLS(b []byte) bool { return bytes.HasPrefix(b, []byte{0x16, 0x03}) }

@@ -52,6 +52,9 @@ func New(c *cluster.Cluster, atRest func(func())) *Network {
 // IP returns the address of a client. It is reserved for documentation.
 func IP(client int) net.IP { return net.IPv4(198, 51, 100, byte(client+1)) }
 
+// PrivateIP returns a second address of a client, for code that insists on a private one, as generators of IDs do.
+func PrivateIP(client int) net.IP { return net.IPv4(10, 51, 100, byte(client+1)) }
+
 // Listen returns a socket that listens at an address of a client. Port 0 stands for a free one.
 func (n *Network) Listen(c *cluster.Client, at net.TCPAddr) (*Socket, error) {
 	if at.IP == nil {

@@ -12,13 +12,7 @@ import (
 // This file has the commands with which clients discover a Redis Cluster. Its first server has all slots, and any
 // others are masters without slots.
 
-const (
-	errNoCluster resp.Error = "ERR This instance has cluster support disabled"
-
-	// clusterHint goes with errNoCluster into traces and reports. The client does not get it, because code compares
-	// the text of that error to tell what it is connected to.
-	clusterHint = " (a Cluster client needs the option simtest.RedisCluster())"
-)
+const errNoCluster resp.Error = "ERR This instance has cluster support disabled"
 
 func init() {
 	define(keyspace.None, []row{

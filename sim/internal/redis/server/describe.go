@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"driftlock/internal/model/topology"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/redis/resp"
@@ -62,7 +63,7 @@ func resultOf(reply resp.Value) (history.Result, string) {
 		return history.Nothing, "nil"
 	case resp.Error:
 		if v == errNoCluster {
-			v += clusterHint
+			v += topology.Hint
 		}
 		return history.Errored, string(v)
 	case resp.Int:
