@@ -14,10 +14,7 @@ import (
 
 // Inject adds a pause or a crash of a client, or errors of a server, which begins now or later.
 func (c *Cluster) Inject(f scenario.Fault) {
-	sc, i := &c.Scenario, len(c.Scenario.Faults)
-	sc.Faults = append(slices.Clip(sc.Faults), f)
-	c.History.Scenario.Faults = sc.Faults
-	c.History.Injected++
+	sc, i := &c.Scenario, c.addFault(f)
 	if m, client, server := c.machineOf(f.On); client >= 0 { // what it has shown so far stays
 		m.Set(sc.Clients[client].Clock, sc.Faults, f.On, nil)
 	} else {
@@ -32,6 +29,15 @@ func (c *Cluster) Inject(f scenario.Fault) {
 	c.planEnd(i, &f)
 }
 
+// addFault adds a fault to the scenario of the run, and returns its index.
+func (c *Cluster) addFault(f scenario.Fault) int {
+	sc := &c.Scenario
+	sc.Faults = append(slices.Clip(sc.Faults), f)
+	c.History.Scenario.Faults = sc.Faults
+	c.History.Injected++
+	return len(sc.Faults) - 1
+}
+
 // A messageRule is a rule about one message.
 type messageRule struct {
 	network.Message
@@ -41,8 +47,13 @@ type messageRule struct {
 }
 
 // Disturb delays or drops the client's next request to a server, or the reply to it, for the aimed fault that has struck last.
+// A rule that does neither marks the reply after which an aimed failover comes.
 func (c *Client) Disturb(server int, reply bool, rule network.Rule) {
 	m := network.Message{Client: c.ID, Node: server, Nth: c.sent[server] + 1, Reply: reply}
+	if rule == (network.Rule{}) {
+		c.awaitFailover(m)
+		return
+	}
 	h := &c.cluster.History
 	rule.From, rule.To, rule.Nth = c.Conf.Name, h.Scenario.Place(server), int(m.Nth)
 	if reply {
@@ -68,6 +79,7 @@ func (c *Cluster) silences(m network.Message) bool {
 
 // transmit returns what happens to a message that is sent now.
 func (c *Cluster) transmit(m network.Message) network.Delivery {
+	c.failOverAfter(m)
 	d := c.net.Send(c.Now, m)
 	for i := range c.aimed {
 		switch r := &c.aimed[i]; {

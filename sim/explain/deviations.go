@@ -56,7 +56,7 @@ func faults(sc scenario.Scenario) (list []change) {
 func aimed(sc scenario.Scenario) (list []change) {
 	for i, a := range sc.Aimed {
 		list = append(list, change{
-			text: a.Says(), at: a.From, still: fault.Aimed(a.Kind).Like == fault.Pause,
+			text: a.Says(), at: a.From, still: fault.Aimed(a.Kind).Like == fault.Pause, loses: a.Kind == fault.FailoverAfter,
 			make: func(sc *scenario.Scenario) { sc.Aimed = slices.Delete(sc.Aimed, i, i+1) },
 		})
 	}

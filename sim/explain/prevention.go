@@ -118,6 +118,7 @@ func clockChanges(sc scenario.Scenario, causes []change) (list []change) {
 func noFault(kind string) func(*scenario.Scenario) {
 	return func(sc *scenario.Scenario) {
 		sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind == kind })
+		sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool { return fault.Aimed(a.Kind).Like == kind })
 	}
 }
 

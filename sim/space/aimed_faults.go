@@ -63,6 +63,8 @@ func (sp *Space) allowsAimed(name scenario.AimedKind) bool {
 	switch {
 	case kind.Victim == fault.Receiver && sp.survivors == nil:
 		return false
+	case kind.Victim == fault.Write:
+		return sp.asksToLose(kind.Like)
 	case kind.Drops() && sp.loss != nil:
 		return *sp.loss > 0
 	case kind.Like == fault.Pause && sp.pauses != nil:
@@ -88,8 +90,11 @@ func (sp *Space) editsSpare(sc scenario.Scenario, a scenario.Aimed, at clock.Dur
 		return sp.editsSpareMessage(sc, a)
 	}
 	f := scenario.Fault{Kind: kind.Like, On: a.On, At: at, For: a.For}
-	if kind.Victim == fault.Server {
+	switch kind.Victim {
+	case fault.Server:
 		f.On = sc.Place(0)
+	case fault.Write:
+		f = scenario.Fault{Kind: kind.Like, On: sc.Place(0), At: at + a.For, By: a.For + 1}
 	}
 	sc.Faults = append(sc.Faults, f)
 	edited, _ := sp.edited(sc)

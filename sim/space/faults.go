@@ -165,20 +165,24 @@ func (d *draft) lost(label string, n *scenario.Node) clock.Duration {
 	return 0
 }
 
-// withstand takes out the faults that are more than the lock has to withstand.
+// withstand takes out the faults that are more than the lock has to withstand, unless the test has asked for them.
 func (d *draft) withstand() {
 	drawn := d.sc.Faults
 	d.sc.Faults = nil
 	anyway := verdict.Assumptions(&d.sc, d.sp.asked...) // the space may ask for more drift than the lock covers
-	var kept []scenario.Fault
+	var kept, asked []scenario.Fault
 	for _, f := range drawn {
+		if d.sp.asksToLose(f.Kind) && f.At > 0 { // the calmest scenario has it at 0, when there is nothing to lose
+			asked = append(asked, f)
+			continue
+		}
 		d.sc.Faults = append(kept, f)
 		addsDrift := len(anyway) > 0 && (f.Kind == fault.Rate || f.Kind == fault.Step)
 		if !addsDrift && slices.Equal(verdict.Assumptions(&d.sc, d.sp.asked...), anyway) {
 			kept = d.sc.Faults
 		}
 	}
-	d.sc.Faults = kept
+	d.sc.Faults = append(kept, asked...)
 }
 
 // instant draws when something happens: mostly while the first lock is held, and often right

@@ -49,6 +49,12 @@ func (sp Space) Durable() Space {
 	return sp.Without(fault.Failover).Without(fault.Evict).Without(fault.Flush)
 }
 
+// asksToLose reports whether a class makes a running server lose data, and With has added it to a service.
+func (sp *Space) asksToLose(class string) bool {
+	losesData := class == fault.Failover || class == fault.Evict || class == fault.Flush
+	return losesData && sp.service && sp.allows(class) && slices.Contains(sp.always, class)
+}
+
 // restartClass lets clients start again after a crash or a shutdown.
 const restartClass = "restart"
 

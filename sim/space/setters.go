@@ -175,7 +175,7 @@ func (sp Space) Date(t time.Time) Space {
 }
 
 // With draws a class of faults in every scenario. [Space.Withstood] still removes single faults that are too
-// much for the lock.
+// much for the lock, except for "failover", "evict" and "flush" in [Service].
 func (sp Space) With(class string) Space {
 	class = classCalled(class)
 	if !slices.Contains(sp.classes, class) {

@@ -52,6 +52,9 @@ func Assumptions(sc *scenario.Scenario, asked ...time.Duration) (unmet []Assumpt
 	for i := range sc.Nodes {
 		a.node(&sc.Nodes[i])
 	}
+	failsOver := slices.ContainsFunc(sc.Aimed, func(x scenario.Aimed) bool { return x.Kind == fault.FailoverAfter })
+	a.unmetIf(LostKeys, failsOver)
+	a.unmetIf(LostFence, failsOver && sc.Lock.Fencing)
 	for _, r := range sc.Resources {
 		a.unmetIf(LostFence, !r.Fenced)
 	}

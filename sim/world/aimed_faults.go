@@ -45,6 +45,8 @@ func (w *World) Aim(p *Process, server int, calls ...history.Call) (returned fun
 			case i != server && server != allServers:
 			case kind.Victim == fault.Server:
 				w.Inject(scenario.Fault{Kind: kind.Like, On: cmp.Or(n.Alias, n.Name), At: clock.Duration(w.Now), For: a.For})
+			case kind.Victim == fault.Write:
+				p.client.Disturb(i, true, network.Rule{})
 			default:
 				p.client.Disturb(i, kind.Victim == fault.Reply, network.Rule{Late: a.For, Drop: a.For == 0})
 			}
@@ -144,7 +146,8 @@ func (a *aim) skips(server int) bool {
 }
 
 func (w *World) waitsFor(a *aim, p *Process, c *history.Call) bool {
-	lacksVictim := a.kind.Victim == fault.Server && c.ToPeer || a.kind.Victim == fault.Connection && !event.IsMessage(c)
+	needsRedis := a.kind.Victim == fault.Server || a.kind.Victim == fault.Write
+	lacksVictim := needsRedis && c.ToPeer || a.kind.Victim == fault.Connection && !event.IsMessage(c)
 	return a.On == p.Client() && !lacksVictim && w.isAwaited(a, c)
 }
 

@@ -124,7 +124,7 @@ func TestTimersThatNeverFired(t *testing.T) {
 
 func TestDroppedClassIsNamed(t *testing.T) {
 	t.Parallel()
-	check(t, sim.Service().With("evict"), 20, count, simtest.Control(false)).passes(t, `With\("evict"\) has had no effect`)
+	check(t, sim.Service().With("alias"), 20, count, simtest.Control(false)).passes(t, `With\("alias"\) has had no effect`)
 }
 
 func TestOneReportForEveryFailure(t *testing.T) {

@@ -21,6 +21,7 @@ const (
 	Tick             = "tick"
 	Silence          = "silence"
 	CrashReceiver    = "crash-receiver"
+	FailoverAfter    = "failover-after"
 )
 
 // These are the calls for which a fault in the code waits.
@@ -42,6 +43,7 @@ const (
 	Receiver                     // the client that it goes to. The fault is on that one, and waits for a call of any other
 	Goroutine                    // that reads the clock or locks a mutex
 	Readings                     // of the clock
+	Write                        // what the Redis server has changed for the call
 )
 
 // A Moment is when a fault strikes the Caller.
@@ -159,6 +161,10 @@ var AimedKinds = []AimedKind{
 		Name: CrashReceiver, Victim: Receiver, Like: Crash, Classes: []string{"death"},
 		Says:     "{client} crashed for good as a {call} was sent to it",
 		PeerRank: 1, Lasting: "a lasting crash of the receiver of each call, which a quorum must survive (Survivors)",
+	},
+	{
+		Name: FailoverAfter, Victim: Write, Like: Failover, Fields: "/ for", Classes: []string{Failover},
+		Says: "Redis failed over, and lost {client}'s {call}",
 	},
 	{
 		Name: Preempt, Victim: Goroutine, Classes: []string{Preempt},

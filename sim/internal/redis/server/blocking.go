@@ -11,9 +11,10 @@ import (
 
 // A wait is a command that is blocked.
 type wait struct {
-	keys  []string
-	try   func() resp.Value // returns null to go on waiting
-	ready bool              // one of the keys has changed since the latest try
+	keys   []string
+	try    func() resp.Value // returns null to go on waiting
+	writes bool              // a reply means that it has taken something
+	ready  bool              // one of the keys has changed since the latest try
 }
 
 // block returns the reply of try. If that is null, it blocks the session until there is another, or until the
@@ -23,7 +24,7 @@ func (s *session) block(keys []string, timeout int64, try func() resp.Value) res
 	if !resp.IsNull(reply) || s.atomic {
 		return reply
 	}
-	w := &wait{keys: keys, try: try}
+	w := &wait{keys: keys, try: try, writes: !s.reading}
 	s.wait = w
 	s.srv.blocked = append(s.srv.blocked, s)
 	s.conn.ExpectPush()
@@ -54,6 +55,9 @@ func (srv *Server) serveBlocked() {
 		s := srv.blocked[i]
 		reply := s.wait.try()
 		s.wait.ready = false
+		if s.wait.writes {
+			s.noteWrite(reply)
+		}
 		if !resp.IsNull(reply) {
 			s.unblock(reply)
 		}

@@ -93,9 +93,22 @@ func (s *session) dispatch(args []string) resp.Value {
 
 // run executes a command that lookUp has accepted.
 func (s *session) run(args []string) resp.Value {
-	s.reading = commands[args[0]].is(reads)
+	c := commands[args[0]]
+	s.reading = c.is(reads)
 	defer func() { s.reading = false }()
-	return s.call(args...)
+	reply := s.call(args...)
+	if c.is(groupsOnly) {
+		s.noteWrite(reply)
+	}
+	return reply
+}
+
+// noteWrite goes by the reply for the writes that Server.changed cannot attribute: those to consumer groups, and those of
+// a command that has waited.
+func (s *session) noteWrite(reply resp.Value) {
+	if result, _ := resultOf(reply); result == history.Succeeded {
+		s.conn.Wrote()
+	}
 }
 
 // call executes a command as a part of another.
