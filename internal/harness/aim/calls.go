@@ -62,6 +62,7 @@ func (s *Search) planCalls(r *Run, t tier, depth int) {
 			continue
 		}
 		id := r.idOf(n)
+		id.mayBeLost = s.mayLose(c)
 		if event.IsPing(c) { // a pool makes one before any statement, and hides its failure
 			id = callID{name: c.Name, site: event.Callee(r.History, c).Name}
 		}
@@ -150,6 +151,8 @@ func (s *Search) fits(kind fault.AimedKind, t *strike) bool {
 		const smallestQuorum = 2
 		clients := len(t.in.Clients) - len(t.in.Hosts())
 		return s.settings.IsService && t.receiver != nil && clients > cmp.Or(s.settings.Survivors, smallestQuorum)
+	case kind.Victim == fault.Write:
+		return s.mayLose(&t.Call)
 	case kind.Victim == fault.Commit:
 		return t.commits && rules.Recovery.In(&t.in)
 	case kind.Lengths == fault.Tolerated:
@@ -174,6 +177,9 @@ func (s *Search) aimed(sc scenario.Scenario, t *Target, kind string, lasts clock
 
 // strike strikes a call with a kind of fault.
 func (s *Search) strike(e *Entry, t *strike, kind fault.AimedKind) Reason {
+	if kind.Victim == fault.Write {
+		return s.failOver(e, t)
+	}
 	alone := func(lasts clock.Duration) (scenario.Scenario, bool) {
 		return s.aimed(t.in, &t.Target, kind.Name, lasts)
 	}

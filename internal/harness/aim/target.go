@@ -112,6 +112,7 @@ type callID struct {
 	key                string // its Family
 	nth                int    // of the first messages on a connection, whose meaning is not known
 	stack              uint64
+	mayBeLost          bool // in a failover; a script may write in only some of its calls
 }
 
 // maxSends is how many messages of a connection count as distinct, if they come from the same lines.
@@ -124,7 +125,7 @@ func (r *Run) idOf(n int) callID {
 	if c.Script != "" { // the first run of a script sends its text, and the others its hash
 		name = "EVAL"
 	}
-	return callID{name, c.Script, c.Site, Family(c.Key), min(c.Nth, maxSends), r.Notes.Call(n).Caller.Stack}
+	return callID{name, c.Script, c.Site, Family(c.Key), min(c.Nth, maxSends), r.Notes.Call(n).Caller.Stack, false}
 }
 
 // bySite returns the ID without its callers.

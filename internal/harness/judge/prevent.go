@@ -75,7 +75,9 @@ func withDurableServers(original scenario.Scenario) (sc scenario.Scenario, forge
 		sc.Nodes[i].Persistence = node.Always
 	}
 	sc.Faults = kept
-	sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Kind == scenario.CrashAfter && isHost(a.On) })
+	sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool {
+		return a.Kind == fault.FailoverAfter || a.Kind == scenario.CrashAfter && isHost(a.On)
+	})
 	return sc, forgets || len(sc.Aimed) < len(original.Aimed)
 }
 

@@ -41,7 +41,7 @@ func NewSearch(j *Judge, sp space.Space) *Search {
 	j.space = &sp
 	if j.code {
 		sp = sp.Withstood().ForWorkload()
-		s.Coverage.Withstood = true
+		s.Coverage.Withstood = !settings.Of(sp).LosesData
 	}
 	j.settings, j.aimed = settings.Of(sp), nil
 	s.Coverage.settings = &j.settings

@@ -165,6 +165,7 @@ var AimedKinds = []AimedKind{
 	{
 		Name: FailoverAfter, Victim: Write, Like: Failover, Fields: "/ for", Classes: []string{Failover},
 		Says: "Redis failed over, and lost {client}'s {call}",
+		Rank: 1,
 	},
 	{
 		Name: Preempt, Victim: Goroutine, Classes: []string{Preempt},

@@ -32,6 +32,9 @@ type Space struct {
 	// Survivors is how many clients must be up in the end; 0: not set.
 	Survivors int
 
+	// LosesData says that the test has asked for failovers, evictions or flushes.
+	LosesData bool
+
 	// HostsEnd says that hosts may crash and start again.
 	HostsEnd bool
 

@@ -1,0 +1,61 @@
+package bank
+
+import (
+	"context"
+	"database/sql"
+	"testing"
+	"time"
+
+	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit/child"
+	"driftlock/redlock"
+	"driftlock/sim"
+	"driftlock/sim/simpg"
+	"driftlock/sim/simtest"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// locked does some work under a key in a Redis with Sentinel. The work's context ends long before the key does.
+func locked(p *sim.Process, work func(context.Context)) {
+	client := redis.NewFailoverClient(&redis.FailoverOptions{MasterName: "main", SentinelAddrs: []string{"A:26379"}})
+	defer client.Close()
+	deadline := time.Now().Add(5 * time.Second)
+	ctx, cancel := context.WithDeadline(p.Context(), deadline)
+	defer cancel()
+	if client.SetNX(ctx, "account:1", p.Name(), 10*time.Second).Val() && time.Now().Before(deadline) {
+		work(ctx)
+	}
+}
+
+func TestFailoverGivesTwoHolders(t *testing.T) {
+	pgtest.Fails(t, func() {
+		simtest.Check(t, sim.Service().With("failover"), func(p *sim.Process) {
+			locked(p, func(ctx context.Context) {
+				defer p.Critical("deposit")()
+				<-ctx.Done()
+			})
+		})
+	}, "two-holders", child.ReportIn(t, "../../docs/postgres.md", "When Redis fails over"))
+}
+
+func checkUnderFailover(t *testing.T, deposit Deposit) {
+	pgtest.Need(t)
+	simtest.Check(t, sim.Service().With("failover"), func(p *sim.Process) {
+		p.Cleanup(func() {
+			const differ = "SELECT balance, sum(amount) FROM account, ledger GROUP BY 1 HAVING balance <> sum(amount)"
+			if rows := simpg.Query(p, "db", differ); len(rows) > 0 {
+				p.Fatalf("the balance and the ledger differ: %v", rows[0])
+			}
+		})
+		db, _ := sql.Open("pgx", dsn)
+		defer db.Close()
+		locked(p, func(ctx context.Context) { deposit(ctx, db, redlock.Token{}) })
+	}, simpg.Host(t, "db", simpg.SQL(Schema)))
+}
+
+func TestFailoverLosesUpdate(t *testing.T) {
+	pgtest.Fails(t, func() { checkUnderFailover(t, Plain) }, "the balance and the ledger differ", "Redis failed over")
+}
+
+func TestVersionWithstandsFailover(t *testing.T) { checkUnderFailover(t, Versioned(1)) }
