@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/redlock"
 	"driftlock/sim"
@@ -55,7 +56,11 @@ func checkUnderFailover(t *testing.T, deposit Deposit) {
 }
 
 func TestFailoverLosesUpdate(t *testing.T) {
+	testkit.Long(t)
 	pgtest.Fails(t, func() { checkUnderFailover(t, Plain) }, "the balance and the ledger differ", "Redis failed over")
 }
 
-func TestVersionWithstandsFailover(t *testing.T) { checkUnderFailover(t, Versioned(1)) }
+func TestVersionWithstandsFailover(t *testing.T) {
+	testkit.Long(t)
+	checkUnderFailover(t, Versioned(1))
+}

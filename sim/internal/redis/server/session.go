@@ -106,9 +106,10 @@ func (s *session) run(args []string) resp.Value {
 // noteWrite goes by the reply for the writes that Server.changed cannot attribute: those to consumer groups, and those of
 // a command that has waited.
 func (s *session) noteWrite(reply resp.Value) {
-	if result, _ := resultOf(reply); result == history.Succeeded {
-		s.conn.Wrote()
+	if result, _ := resultOf(reply); result != history.Succeeded {
+		return
 	}
+	s.conn.Wrote()
 }
 
 // call executes a command as a part of another.
