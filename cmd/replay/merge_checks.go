@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"driftlock/internal/harness/checkjob"
@@ -29,6 +31,9 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 		}
 		if gaps != "" {
 			allGaps = append(allGaps, name+": "+gaps)
+		}
+		if isStrict, _ := strconv.ParseBool(os.Getenv("DRIFTLOCK_STRICT")); isStrict {
+			record.Result.IsStrict = true
 		}
 		failed = printCheck(prose(cmd), record) || failed
 		if err := saveFailures(prose(cmd), f.out, record); err != nil {
@@ -62,24 +67,18 @@ func groupByCheck(files []string) (map[string][]string, error) {
 	return byCheck, nil
 }
 
-// printCheck prints the verdict of a test. One that lacks a shard can fail, but not pass.
+// printCheck prints the verdict of a test.
 func printCheck(w io.Writer, record *checkjob.Record) (failed bool) {
-	result, word := &record.Result, "INCOMPLETE"
-	texts := result.Reports()
-	if record.Finished {
-		word, texts = "PASS", result.Verdict()
+	v := checkjob.Decide(record)
+	fmt.Fprintf(w, "--- %s: %s\n", v.Status, record.Plan.Command())
+	texts := v.Reports
+	if v.Status == checkjob.Passed {
+		texts = []string{v.Summary + "\n" + v.Warnings.String()}
 	}
-	failed = len(texts) > 0
-	if failed {
-		word = "FAIL"
-	} else if record.Finished {
-		texts = []string{result.Coverage.Summary(result.Source())}
-	}
-	fmt.Fprintf(w, "--- %s: %s\n", word, record.Plan.Command())
 	for _, text := range texts {
 		fmt.Fprintf(w, "%s\n\n", strings.TrimSpace(text))
 	}
-	return failed
+	return v.Status == checkjob.Failed
 }
 
 // saveFailures writes the scenarios of a test's failures below a folder, unless that is "". It replaces no file.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"driftlock/cmd/replay/internal/gotest"
 	"driftlock/internal/cmdline"
 	"driftlock/internal/overlay"
 
@@ -32,6 +33,8 @@ dependencies again. The overlay is kept in the user's cache folder, or in DRIFTL
 
 A version of Go with which Driftlock is not tested is refused. DRIFTLOCK_UNTESTED_GO=1
 tries it, after a self-test of the scheduler and of repetition.
+
+The warnings of tests that pass are printed, also without -v and for a cached result.
 
 The exit status is that of "go test".`,
 		Example: `  {replay} test ./...
@@ -67,10 +70,16 @@ func runGoTest(cmd *cobra.Command, args []string) error {
 	if !mayBeDebugged(args) {
 		build.OmitDebugInfo()
 	}
+	line, out := gotest.Parse(build.UserFlags(), args), cmd.OutOrStdout()
+	if line.HidesPasses() {
+		filter := gotest.NewFilter(out)
+		defer filter.Flush()
+		args, out = gotest.ShowingPasses(args), filter
+	}
 	test := build.Command("test", args...)
 	test.Dir = dir
-	test.Stdin, test.Stdout, test.Stderr = os.Stdin, cmd.OutOrStdout(), cmd.ErrOrStderr()
-	return runWithSignals(test)
+	test.Stdin, test.Stdout, test.Stderr = os.Stdin, out, cmd.ErrOrStderr()
+	return line.RecordExit(dir, func() error { return runWithSignals(test) })
 }
 
 // mayBeDebugged reports whether the arguments of "go test" keep the test binary or hand it to another program.

@@ -5,16 +5,18 @@ package scenario
 import (
 	"bytes"
 	"cmp"
-	"driftlock/clock"
-	"driftlock/redlock"
-	"driftlock/sim/flawed"
-	"driftlock/sim/network"
-	"driftlock/sim/node"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/input/bytetext"
+	"driftlock/redlock"
+	"driftlock/sim/flawed"
+	"driftlock/sim/network"
+	"driftlock/sim/node"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -329,7 +331,7 @@ const printWidth = 110
 // except that in a list of several objects each object begins a line.
 func (s Scenario) AppendJSON(b []byte) []byte {
 	text, err := json.Marshal(s, json.Deterministic(true), jsontext.AllowInvalidUTF8(true),
-		jsontext.SpaceAfterColon(true), jsontext.SpaceAfterComma(true))
+		json.WithMarshalers(bytetext.Marshalers), jsontext.SpaceAfterColon(true), jsontext.SpaceAfterComma(true))
 	if err != nil {
 		panic(fmt.Sprintf("sim: a scenario that cannot be printed: %v", err)) // the types of the fields can't fail
 	}

@@ -10,70 +10,75 @@ import (
 	"driftlock/internal/job"
 )
 
+// This file says how long a search is. The usual search is counted in runs and events, so it is the same on each computer.
+// Time may add an extra search. If time takes from the usual one, that is a warning or a failure.
+
 const (
 	defaultCount = 1000
-	defaultTime  = 3 * time.Second
+	defaultWork  = 400_000          // see judge.Judge.Work; it takes about three seconds
 	fewest       = 100              // scenarios of a service, and of a search that the deadline has ended
 	reserve      = 3 * time.Second  // before the deadline of the test binary, to report and to clean up
 	storeReserve = 15 * time.Second // the same if a database has to be stopped
 )
 
-// A budget says how many scenarios Check tries.
+// A budget says how much Check tries.
 type budget struct {
-	began    time.Time
-	count    int
-	least    int       // how many it tries, however long that takes
-	half     time.Time // when the aimed search has had its share of the time; zero: it has no limit
-	explicit bool      // the user has asked for count
-	spent    time.Time // when a search of the default size has taken long enough
-	deadline time.Time // when any search must end; zero: never
-	end      time.Time // of the time that the user has given; zero: none
-	parts    int       // how many shards share the scenarios; 0: one
+	timeLimits
+	began time.Time
+
+	count    int  // of random scenarios
+	explicit bool // the user has asked for count
+	least    int  // how many it tries, whatever they cost
+	work     int  // after which it tries no more than that
+	aimWork  int  // after which the aimed search ends
+	parts    int  // how many shards share the scenarios; 0: one
 }
 
-// A stopReason is why a search ends.
-type stopReason int
+// timeLimits are the instants at which the parts of a search end. The zero Time never comes.
+type timeLimits struct {
+	Budget    time.Time // the usual search, but for a demanded margin and a few scenarios
+	Extra     time.Time // all that a pass does not need
+	Deadline  time.Time // any search, between two runs
+	Interrupt time.Time // the run in flight
+}
 
-const (
-	goOn stopReason = iota
-	countReached
-	timeSpent
-	budgetOver
-	deadlineNear
-)
+func isPast(limit time.Time) bool { return !limit.IsZero() && time.Now().After(limit) }
 
-func newBudget(t *testing.T, full, hasStore bool) budget {
-	b, allowed := budget{began: time.Now(), count: defaultCount, least: judge.EnoughRuns}, defaultTime
-	if testing.Short() { // as rapid does
-		b.count, allowed = defaultCount/5, defaultTime/5
+// newLimits returns those of a search that begins now. Timeout is the deadline of go test or zero, and given the user's time
+// budget or 0. A budget that does not fit gets half of the time that is left, so that later tests can make their usual search.
+func newLimits(now, timeout time.Time, given, toCleanUp time.Duration) (l timeLimits) {
+	if !timeout.IsZero() {
+		toCleanUp = min(toCleanUp, timeout.Sub(now)/4)
+		l.Deadline, l.Interrupt = timeout.Add(-toCleanUp), timeout.Add(-toCleanUp*2/3)
+		l.Extra = now.Add(l.Deadline.Sub(now) / 2)
 	}
-	b.spent, b.half = time.Now().Add(allowed), time.Now().Add(allowed/2)
-	if full && !testing.Short() {
-		b.least, b.half = fewest, time.Time{}
+	const spareShare = 20 // for the runs that conclude the search
+	fits := timeout.IsZero() || now.Add(given+given/spareShare).Before(l.Deadline)
+	if given > 0 && fits {
+		l.Budget, l.Extra = now.Add(given), now.Add(given)
+	}
+	return l
+}
+
+// newBudget returns that of a whole search. Full is true if rules.FullSearch holds.
+func newBudget(t *testing.T, given time.Duration, full, hasStore bool) budget {
+	b := budget{began: time.Now(), count: defaultCount, least: judge.EnoughRuns, work: defaultWork}
+	if testing.Short() { // as rapid does
+		b.count, b.work = defaultCount/5, defaultWork/5
+	}
+	b.aimWork = b.work / 2
+	if full && !testing.Short() || given > 0 {
+		b.least, b.aimWork = fewest, math.MaxInt
 	}
 	if count, ok := explicitCount(); ok {
-		b.count, b.explicit, b.half = count, true, time.Time{}
+		b.count, b.explicit, b.least, b.aimWork = count, true, count, math.MaxInt
 	}
-	if deadline, ok := t.Deadline(); ok {
-		needed := reserve
-		if hasStore {
-			needed = storeReserve
-		}
-		b.deadline = deadline.Add(-min(needed, time.Until(deadline)/4))
+	toCleanUp := reserve
+	if hasStore {
+		toCleanUp = storeReserve
 	}
-	return b
-}
-
-// within returns the budget of a search that may take some time, unless that is 0. It ends early enough for the runs that
-// conclude it.
-func (b budget) within(d time.Duration) budget {
-	if d == 0 {
-		return b
-	}
-	b.end, b.half, b.spent, b.least = b.began.Add(d), time.Time{}, b.began, max(b.least, fewest)
-	if latest := b.deadline.Add(-b.deadline.Sub(b.began) / 20); !b.deadline.IsZero() && latest.Before(b.end) {
-		b.end = latest
-	}
+	timeout, _ := t.Deadline()
+	b.timeLimits = newLimits(b.began, timeout, given, toCleanUp)
 	return b
 }
 
@@ -84,54 +89,58 @@ func (b budget) shareOf(shard job.Shard) budget {
 	return b
 }
 
-// withoutLimit returns a budget that only the time ends, unless the user has asked for a number of scenarios.
-func (b budget) withoutLimit() budget {
-	if !b.explicit {
-		b.count, b.least = math.MaxInt, math.MaxInt
-	}
-	return b
-}
-
-// needed returns how many scenarios a search must try before the deadline.
-func (b budget) needed() int { return min(b.count, (fewest-1)/max(b.parts, 1)+1) }
-
-// isOver reports whether the time that the user has given is.
-func (b budget) isOver() bool { return !b.end.IsZero() && time.Now().After(b.end) }
+// atLeast returns a shard's part of some scenarios, rounded up.
+func (b budget) atLeast(scenarios int) int { return min(b.count, (scenarios-1)/max(b.parts, 1)+1) }
 
 // cutFrom returns how much -timeout has taken from the time that the user has given, if that has ended the search.
 func (b budget) cutFrom(given time.Duration) time.Duration {
-	if !b.isOver() {
+	if given == 0 || !b.Budget.IsZero() || !isPast(b.Extra) {
 		return 0
 	}
-	return (given - b.end.Sub(b.began)).Round(time.Second)
+	return max(time.Second, (given - b.Extra.Sub(b.began)).Round(time.Second))
 }
 
-// mayAim reports whether there is time for another run of the aimed search, which has made so many. It leaves time for the
+// A stopReason is why a part of the usual search ends.
+type stopReason int
+
+const (
+	goOn stopReason = iota
+	sizeReached
+	budgetOver
+	deadlineNear
+)
+
+// stopAiming says whether the aimed search ends after some runs and their work. Before the deadline it leaves time for the
 // random scenarios without which the test would fail.
-func (b budget) mayAim(runs int) bool {
+func (b budget) stopAiming(runs, work int, owesMargin bool) stopReason {
 	const runsPerScenario = 2 // with its reruns, and its share of the control
-	now := time.Now()
-	needed := now.Sub(b.began) / time.Duration(max(runs, 1)) * runsPerScenario * time.Duration(b.needed())
-	if runs < judge.EnoughRuns { // the first are slow, and so few cost little
-		needed = 0
+	var needed time.Duration
+	if runs >= judge.EnoughRuns && !owesMargin && b.Budget.IsZero() { // the first runs are slow, and so few cost little
+		needed = time.Since(b.began) / time.Duration(runs) * runsPerScenario * time.Duration(b.atLeast(fewest))
 	}
-	if !b.end.IsZero() { // aiming gets at least half of it
-		return now.Add(min(needed, b.end.Sub(b.began)/2)).Before(b.end)
+	switch {
+	case !b.Deadline.IsZero() && time.Until(b.Deadline) < needed:
+		return deadlineNear
+	case owesMargin:
+		return goOn
+	case work > b.aimWork:
+		return sizeReached
+	case isPast(b.Budget):
+		return budgetOver
 	}
-	return (b.half.IsZero() || !now.After(b.half)) && (b.deadline.IsZero() || !now.Add(needed).After(b.deadline))
+	return goOn
 }
 
-// stop says whether a search ends after n scenarios. Undecided means that they are too few to tell whether the test
-// shows anything.
-func (b budget) stop(n int, undecided bool) stopReason {
-	switch now := time.Now(); {
-	case n >= b.count && (!undecided || n >= defaultCount):
-		return countReached
-	case !b.explicit && n >= b.least && !undecided && now.After(b.spent):
-		return timeSpent
-	case n > 0 && b.isOver():
+// stopDrawing says whether the usual search ends after n random scenarios. Undecided means that they are too few to tell
+// whether the test shows anything.
+func (b budget) stopDrawing(n, work int, undecided bool) stopReason {
+	hasEnough := n >= b.least && !undecided
+	switch {
+	case n >= b.count && (!undecided || n >= defaultCount), hasEnough && work > b.work:
+		return sizeReached
+	case isPast(b.Budget) && n > 0 && (n >= b.atLeast(judge.EnoughRuns) || isPast(b.Deadline)):
 		return budgetOver
-	case !b.deadline.IsZero() && now.After(b.deadline):
+	case isPast(b.Deadline), hasEnough && isPast(b.Extra):
 		return deadlineNear
 	}
 	return goOn

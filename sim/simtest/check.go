@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -13,7 +14,6 @@ import (
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/job"
 	"driftlock/internal/model/rules"
 	"driftlock/sim"
 	"driftlock/sim/explain"
@@ -41,8 +41,9 @@ import (
 // With the flag -driftlock.html=FILE it also draws the run, as a page for the browser. With -driftlock.calm it makes no
 // search, and shows the run without faults in the same way.
 //
-// Check tries 1,000 random scenarios, or as many as it can in three seconds, but at least 20. In sim.Service it makes all
+// Check tries 1,000 random scenarios, or fewer if they have many events, but at least 20. In sim.Service it makes all
 // aimed runs and tries at least 100, except with -short. It logs what they covered, and fails if they showed nothing.
+// With -driftlock.strict, a warning fails the test too: see [AllowWarnings].
 // It honours rapid's flags and their environment variables: -rapid.checks (so many random scenarios, or the test fails
 // unless a time budget has ended them; up to 20 if fewer leave open whether it shows anything), -rapid.seed,
 // -rapid.shrinktime, -rapid.nofailfile, -rapid.v, -rapid.log, and -rapid.failfile with a scenario file.
@@ -78,6 +79,7 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 		c.showCalm()
 		return
 	}
+	defer c.catchInterrupt()()
 	if ownOrder != nil {
 		c.workForParent(how)
 		return
@@ -90,6 +92,7 @@ type check struct {
 	reporter
 	search *judge.Search
 	space  sim.Space
+	ctx    context.Context // Ctrl-C ends it
 }
 
 func newCheck(t *testing.T, sp sim.Space, w sim.Workload, opts []sim.Option) *check {
@@ -100,7 +103,7 @@ func newCheck(t *testing.T, sp sim.Space, w sim.Workload, opts []sim.Option) *ch
 		t.Fatal(err)
 	}
 	r.check = countCheck(t)
-	return &check{r, judge.NewSearch(r.judge, sp), sp}
+	return &check{r, judge.NewSearch(r.judge, sp), sp, context.Background()}
 }
 
 // checks has the number of calls of Check for each *testing.T that is running.
@@ -174,43 +177,41 @@ func (c *check) showCalm() {
 	announce(c.t, "no search was made, because of -"+calmSetting.name+". This is the run without faults:\n\n"+shown)
 }
 
-func (c *check) budget() budget {
-	return newBudget(c.t, c.search.Has(rules.FullSearch), len(c.judge.Products()) > 0)
-}
-
 // searchAll searches in this process or on workers, and reports what that has shown.
 func (c *check) searchAll(how searchFlags) {
 	c.t.Helper()
 	began := time.Now()
 	s := c.newSearcher(how, searchSeed())
 	s.run()
-	c.conclude(s.Record)
-	if took := time.Since(began); took > longPass && how.isPlain() && runtime.GOMAXPROCS(0) > 1 {
-		announce(c.t, fmt.Sprintf("that took %v on one core: DRIFTLOCK_WORKERS=all uses all %d", took.Round(time.Second), runtime.GOMAXPROCS(0)))
+	if how.records != "" {
+		c.t.Cleanup(s.recordTest)
+	}
+	verdict := checkjob.Decide(s.Record)
+	if c.isCancelled() {
+		c.showInterrupted(verdict)
+	}
+	if report(c.t, verdict) {
+		c.t.FailNow()
+	}
+	if took := time.Since(began); took > longPass && how.isPlain() {
+		announce(c.t, slowPassAdvice(took, runtime.GOMAXPROCS(0), c.search.Has(rules.Recovery)))
 	}
 }
 
-// longPass is the time after which a pass suggests workers.
+// longPass is the time after which a pass says how to make it faster.
 const longPass = 10 * time.Second
 
-// conclude fails the test, or logs what it has covered. A shard by itself can only fail by its own runs.
-func (c *check) conclude(r *checkjob.Record) {
-	c.t.Helper()
-	reports := r.Result.Reports()
-	if r.Shard == job.Whole {
-		reports = r.Result.Verdict()
+// slowPassAdvice says what makes a search faster, and at what price.
+func slowPassAdvice(took time.Duration, cores int, isService bool) string {
+	lines := []string{fmt.Sprintf("that took %v on one core.", took.Round(time.Second))}
+	if cores > 1 {
+		lines = append(lines, fmt.Sprintf("DRIFTLOCK_WORKERS=all uses all %d.", cores))
 	}
-	for _, report := range reports {
-		c.t.Error(report)
+	lines = append(lines, "-cpuprofile=cpu.out shows what in the code is slow, such as the hashing of passwords.")
+	if isService {
+		lines = append(lines, "A shorter Length and Recovery on the space can halve the time, but miss the bugs that show late.")
 	}
-	switch {
-	case len(reports) > 0:
-		c.t.FailNow()
-	case r.Shard == job.Whole:
-		logCoverage(c.t, r.Result.Coverage, r.Result.Source())
-	default:
-		announce(c.t, fmt.Sprintf(`shard %v has found no failure. "replay merge" judges the test, from the records of all shards`, r.Shard))
-	}
+	return strings.Join(lines, "\n  ")
 }
 
 // shrink is the shrinker of Check.
@@ -222,7 +223,7 @@ func (c *check) shrink(o *judge.Outcome) (sim.Scenario, *explain.Explanation) {
 }
 
 func (c *check) shrinkHere(o *judge.Outcome) (sim.Scenario, *explain.Explanation) {
-	ctx, cancel := context.WithTimeout(context.Background(), shrinkTime(c.t))
+	ctx, cancel := context.WithTimeout(c.ctx, shrinkTime(c.t))
 	defer cancel()
 	return c.search.Shrink(ctx, o)
 }

@@ -18,7 +18,7 @@
 // # Options
 //
 //   - To demand more: [MinMargin], [ForCorrectness], [LockKeys], [Sometimes].
-//   - To accept something: [Accept], [AllowErrors], [AllowCommands], [Control].
+//   - To accept something: [Accept], [AllowErrors], [AllowCommands], [AllowWarnings], [Control].
 //   - To add machines: [Users], [LoadBalancer], [Host], [HTTPHost], and [driftlock/sim/simpg.Host] for PostgreSQL.
 //   - To run an application as it is: [OwnVariables], [Env] and [Addresses], with [Main] as the workload.
 //

@@ -259,7 +259,8 @@ func TestTimeBudgetAimsAThirdFault(t *testing.T) {
 
 func TestShortBudgetSaysWhatIsLeft(t *testing.T) {
 	d := newDesk(t, "passes")
-	d.shell("$TEST -driftlock.time=1ns", "aimed faults for lack of time", "99 of 100 random scenarios, for lack of time", "status 0")
+	d.shell("$TEST -driftlock.time=1ns", "aimed faults for lack of time", "80 of 100 random scenarios, for lack of time",
+		"The time budget has cut the usual search", "status 0")
 }
 
 func TestSearchFlagsAreChecked(t *testing.T) {
@@ -269,15 +270,15 @@ func TestSearchFlagsAreChecked(t *testing.T) {
 	d.shell("$TEST -driftlock.shard=1/2", "set DRIFTLOCK_RECORDS", "status 1")
 }
 
-// joined returns the result of the records in a folder.
-func (d desk) joined(folder string) *checkjob.Result {
+// joined merges the records in a folder.
+func (d desk) joined(folder string) *checkjob.Record {
 	d.Helper()
 	files, _ := filepath.Glob(filepath.Join(d.dir, folder, "*"))
 	record, gaps, err := job.Merge[checkjob.Plan](files, (*checkjob.Result).Add)
 	if err != nil || gaps != "" {
 		d.Fatal(err, gaps)
 	}
-	return &record.Result
+	return record
 }
 
 func TestShardsTryWhatOneProcessTries(t *testing.T) {
@@ -291,9 +292,9 @@ func TestShardsTryWhatOneProcessTries(t *testing.T) {
 		}
 		return counts
 	}
-	whole := d.joined("whole")
+	whole := &d.joined("whole").Result
 	for _, folder := range []string{"workers", "both"} {
-		split := d.joined(folder)
+		split := &d.joined(folder).Result
 		for entry, n := range tried(whole) {
 			if tried(split)[entry] < n {
 				t.Errorf("%s: %s was tried %d times, and not %d", folder, entry, tried(split)[entry], n)

@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -104,6 +105,23 @@ func Sometimes(names ...string) sim.Option {
 func Accept(name string, cause ...string) sim.Option {
 	known := rules.Accepted{Name: name, Cause: cause}
 	return world.WithRules(func(r *rules.Rules) { r.Accepted = append(r.Accepted, known) })
+}
+
+// AllowWarnings accepts warnings, by the names that a pass prints in brackets:
+//
+//	simtest.AllowWarnings("busy-loop")
+//
+// With the flag -driftlock.strict or DRIFTLOCK_STRICT=1, any other fails the test, unless a correct test may get it by
+// chance. docs/reference/rules.md lists them.
+func AllowWarnings(names ...string) sim.Option {
+	var allowed []rules.Warning
+	for _, name := range names {
+		if rules.Warning(name).Row() < 0 {
+			return invalid(fmt.Errorf("simtest.AllowWarnings: no warning is called %q: see docs/reference/rules.md", name))
+		}
+		allowed = append(allowed, rules.Warning(name))
+	}
+	return world.WithRules(func(r *rules.Rules) { r.AllowedWarnings = append(r.AllowedWarnings, allowed...) })
 }
 
 // invalid returns an option that fails the test.

@@ -67,7 +67,8 @@ func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.S
 		}
 		return shrink(o)
 	})
-	if d.Failure == judge.Unsimulated || d.Failure == judge.Misused || d.SharesMemory() || d.Unrepeatable != "" {
+	if d.Failure == judge.Unsimulated || d.Failure == judge.Misused || d.Failure == judge.Interrupted ||
+		d.SharesMemory() || d.Unrepeatable != "" {
 		failure.Report = d.Report(where, nil) + d.Unrepeatable
 		if file.name != "" {
 			failure.Report += "\nIt did recur once, and is saved in " + file.name + "."
@@ -75,6 +76,9 @@ func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.S
 		return failure
 	}
 	file, footer := r.save(file, d.Outcome, d.Why, again)
+	if d.IsCut {
+		footer = "A rerun was interrupted, so the failure is neither confirmed nor shrunk.\n" + footer
+	}
 	failure.Report, failure.File, failure.Scenario = d.Report(where, d.Why)+footer, file.name, new(r.labelled(d.Scenario))
 	return failure
 }
@@ -127,17 +131,30 @@ func (r reporter) picture(o *judge.Outcome, command string, why *explain.Explana
 	return draw(r.t.Name(), o.History, o.Blamed, o.Page(r.t.Name(), command, why))
 }
 
-// logCoverage logs the summary of a pass. That of a weak pass is printed without -v too, and so are warnings.
-func logCoverage(t *testing.T, c *judge.Coverage, source string) {
+// report tells a test its verdict, and reports whether it has failed. Warnings are printed without -v too, and so is the
+// summary of a pass that rests on the test's own checks.
+func report(t *testing.T, v checkjob.Verdict) (hasFailed bool) {
 	t.Helper()
-	if c.Weak() {
-		announce(t, c.Summary(source))
-	} else {
-		t.Log(c.Summary(source))
+	switch {
+	case v.Status == checkjob.Failed:
+		for _, text := range v.Reports {
+			t.Error(text)
+		}
+		return true
+	case v.Status == checkjob.Incomplete:
+		announce(t, `this shard has found no failure. "replay merge" judges the test, from the records of all shards`)
+	case testing.Verbose():
+		t.Log(strings.TrimSpace(v.Summary + "\n" + v.Warnings.String()))
+		return false
+	case v.IsWeak:
+		announce(t, v.Summary)
+	default:
+		t.Log(v.Summary)
 	}
-	if warnings := c.Warnings(); warnings != "" && !c.Weak() && !testing.Verbose() {
-		announce(t, "passed, but\n"+warnings)
+	if len(v.Warnings) > 0 {
+		announce(t, cmdline.NoticeHead+"\n"+v.Warnings.String())
 	}
+	return false
 }
 
 // announce writes a line that stays in the log if the test binary crashes. Without -v, that of t.Log would be lost.

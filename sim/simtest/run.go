@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/job"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/scenario"
@@ -144,17 +146,17 @@ func (p *property) conclude(t *testing.T) {
 	if t.Failed() || t.Skipped() || chosenFile() != "" {
 		return
 	}
-	const source = "drawn by rapid"
+	result := checkjob.Result{Space: "drawn by rapid", Coverage: &p.coverage}
+	if err := strictSetting.read(setSwitch(&result.IsStrict)); err != nil {
+		t.Error(err)
+	}
 	count, explicit := explicitCount()
 	deadline, limited := t.Deadline()
 	outOfTime := limited && time.Until(deadline) < reserve // rapid then stops early, and passes
 	if explicit && outOfTime && p.coverage.Runs < count {
-		t.Error(cutShort(p.coverage.Runs, count))
-	} else if err := p.coverage.Err(source); err != nil {
-		t.Error(err)
-	} else {
-		logCoverage(t, &p.coverage, source)
+		result.Problem = cutShort(p.coverage.Runs, count)
 	}
+	report(t, checkjob.Decide(&checkjob.Record{Shard: job.Whole, Finished: true, Result: result}))
 }
 
 // report returns the report of the case that rapid has shrunk. File is the scenario file that the user chose, if any.

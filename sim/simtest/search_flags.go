@@ -65,6 +65,7 @@ var (
 	workersSetting = newSetting("workers", "search with this `number` of processes, or \"all\" for one on each core")
 	shardSetting   = newSetting("shard", "search only this `share`, such as 2/4")
 	recordsSetting = newSetting("records", "write the record of each search to this `folder`, for \"replay merge\"")
+	strictSetting  = newSwitch("strict", "let a warning fail the test, unless simtest.AllowWarnings names it")
 	calmSetting    = newSwitch("calm", "print the trace of the run without faults, and make no search")
 )
 
@@ -74,10 +75,11 @@ type searchFlags struct {
 	workers uint64        // 0: not set
 	shard   job.Shard
 	records string
+	strict  bool
 	calm    bool // show the run without faults instead
 }
 
-func (f searchFlags) isPlain() bool { return f == searchFlags{shard: job.Whole} }
+func (f searchFlags) isPlain() bool { return f == searchFlags{shard: job.Whole, strict: f.strict} }
 
 const maxWorkers = 1024
 
@@ -85,7 +87,8 @@ func readSearchFlags() (f searchFlags, _ error) {
 	f.shard = job.Whole
 	err := errors.Join(
 		timeSetting.read(f.setTime), workersSetting.read(f.setWorkers),
-		shardSetting.read(f.shard.Set), recordsSetting.read(f.setRecords), calmSetting.read(f.setCalm))
+		shardSetting.read(f.shard.Set), recordsSetting.read(f.setRecords),
+		calmSetting.read(setSwitch(&f.calm)), strictSetting.read(setSwitch(&f.strict)))
 	if err == nil && f.shard != job.Whole && f.records == "" {
 		err = errors.New(`a shard is judged by "replay merge", so it needs a folder for its record: set DRIFTLOCK_RECORDS`)
 	}
@@ -116,10 +119,13 @@ func (f *searchFlags) setRecords(folder string) error {
 	return nil
 }
 
-func (f *searchFlags) setCalm(text string) (err error) {
-	f.calm, err = strconv.ParseBool(text)
-	if err != nil {
-		return errors.New("write 1 or 0")
+// setSwitch returns the function that parses the value of a switch.
+func setSwitch(isOn *bool) func(string) error {
+	return func(text string) (err error) {
+		*isOn, err = strconv.ParseBool(text)
+		if err != nil {
+			return errors.New("write 1 or 0")
+		}
+		return nil
 	}
-	return nil
 }

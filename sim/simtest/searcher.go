@@ -12,6 +12,8 @@ import (
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/job"
+	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/rules"
 	"driftlock/sim"
 )
 
@@ -19,14 +21,15 @@ import (
 type searcher struct {
 	*check
 	*checkjob.Record
-	how      searchFlags
-	seed     uint64
-	budget   budget
-	progress *progress
-	crew     *crew // nil: no other process searches beside it
-	drawn    int   // scenarios
-	ballast  []byte
-	isDone   bool // a failure has ended the search
+	how        searchFlags
+	seed       uint64
+	budget     budget
+	progress   *progress
+	crew       *crew // nil: no other process searches beside it
+	drawn      int   // scenarios
+	ballast    []byte
+	workBefore int  // that the judge had done when this search began
+	isDone     bool // a failure has ended the search
 }
 
 func (c *check) newSearcher(how searchFlags, seed uint64) *searcher {
@@ -36,8 +39,12 @@ func (c *check) newSearcher(how searchFlags, seed uint64) *searcher {
 		record = job.NewRecord[checkjob.Plan, checkjob.Result](plan, how.shard)
 	}
 	record.Result = checkjob.Result{Space: c.space.Name(), Seeds: []uint64{seed}, Coverage: &c.search.Coverage}
-	record.Result.HasBudget = how.time > 0
-	return &searcher{check: c, Record: record, how: how, seed: seed, budget: c.budget().within(how.time)}
+	record.Result.HasBudget, record.Result.IsStrict = how.time > 0, how.strict
+	b := newBudget(c.t, how.time, c.search.Has(rules.FullSearch), len(c.judge.Products()) > 0)
+	s := &searcher{check: c, Record: record, how: how, seed: seed, budget: b}
+	c.judge.IsInterrupted = func() bool { return c.isCancelled() || isPast(s.budget.Interrupt) }
+	c.judge.OnBusyLoop = func(text string) { announce(c.t, text) }
+	return s
 }
 
 // recordOf returns the file of a shard's record. The hash tells apart tests whose names are alike.
@@ -66,8 +73,18 @@ func (s *searcher) run() {
 		s.searchOn(s.how.workers)
 	}
 	s.Result.Coverage.TimeCut = clock.Duration(s.budget.cutFrom(s.how.time))
-	s.Finished = true
+	s.Finished = !s.isCancelled()
 	s.record()
+}
+
+// recordTest adds to the record if the test has failed by something else than this search. It is for the end of the test,
+// at which a panic has not marked t as failed yet.
+func (s *searcher) recordTest() {
+	hasFailed := s.t.Failed() || callsite.Here().Within("runtime.gopanic")
+	if hasFailed && checkjob.Decide(s.Record).Status != checkjob.Failed {
+		s.Result.Problem = fmt.Sprintf("the test has failed outside of this call of Check: see the log of shard %v", s.Shard)
+		s.record()
+	}
 }
 
 // trySavedFiles reports whether the search goes on after the scenarios that earlier runs have saved.
@@ -82,7 +99,10 @@ func (s *searcher) trySavedFiles() bool {
 }
 
 func (s *searcher) failsAgain(o *judge.Outcome, file string) (goesOn bool) {
-	ctx, cancel := context.WithTimeout(context.Background(), shrinkTime(s.t))
+	if o.Failure == judge.Interrupted && s.isCancelled() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(s.ctx, shrinkTime(s.t))
 	defer cancel()
 	why := s.judge.ExplainWithin(ctx, o)
 	report := o.Report("in "+file+", which an earlier run has saved", why) + s.footer(o, file, why)
@@ -97,23 +117,53 @@ func (s *searcher) goesOnAfter(o *judge.Outcome) bool {
 	return !s.isDone
 }
 
-func (s *searcher) stops() bool { return s.isDone || s.crew.stops() }
+func (s *searcher) stops() bool { return s.isDone || s.isCancelled() || s.crew.stops() }
 
-// searchShare aims faults, and then draws scenarios. With time to spare it aims deeper, and then draws more.
+// searchShare makes the usual search of a share, and with a time budget the extra one.
 func (s *searcher) searchShare(shard job.Shard) {
 	s.t.Helper()
-	covered, b := &s.search.Coverage, s.budget.shareOf(shard)
-	s.progress = newProgress(s.t, covered, s.crew != nil)
+	b := s.budget.shareOf(shard)
+	s.progress, s.workBefore = newProgress(s.t, &s.search.Coverage, s.crew != nil), s.judge.Work
 	s.judge.BeforeRun, s.judge.Distinguishes = s.beforeRun, s.how.time > 0
 	s.search.Shard, s.search.OnFailure = shard, s.foundByAiming
-	s.search.Aim(func() bool { return !s.stops() && b.mayAim(covered.AimedRuns()) })
-	s.noteShortfall(b, s.draw(shard, b))
-	if s.how.time > 0 && !s.stops() && !b.isOver() {
-		s.search.Deepen(func() bool { return !s.stops() && !b.isOver() })
-		s.draw(shard, b.withoutLimit())
+	s.aim(b)
+	s.drawUsual(shard, b)
+	hasTime := func() bool { return s.how.time > 0 && !s.stops() && !isPast(b.Extra) }
+	if hasTime() {
+		s.search.Deepen(hasTime)
+	}
+	for !b.explicit && hasTime() {
+		s.drawNext(shard)
 	}
 	if !s.stops() && len(s.Result.Failures) == 0 && s.Result.Problem == "" {
 		s.conclude(shard, b)
+	}
+	if !s.stops() {
+		s.Result.Searched++
+	}
+}
+
+func (s *searcher) work() int { return s.judge.Work - s.workBefore }
+
+// aim makes the usual aimed search.
+func (s *searcher) aim(b budget) {
+	s.t.Helper()
+	covered, reason := &s.search.Coverage, goOn
+	s.search.Aim(func() bool {
+		reason = b.stopAiming(covered.AimedRuns(), s.work(), s.search.OwesMargin())
+		return !s.stops() && reason == goOn
+	})
+	if reason == sizeReached {
+		covered.Ledger.EndedBySize()
+	}
+	s.warnOfCut(reason, "the aimed faults")
+}
+
+// warnOfCut adds a warning if time has ended a part of the usual search.
+func (s *searcher) warnOfCut(reason stopReason, part string) {
+	const text = "%s has cut the usual search, during %s: raise it."
+	if limit := map[stopReason]string{budgetOver: "The time budget", deadlineNear: "-timeout"}[reason]; limit != "" {
+		s.search.Coverage.Warn(judge.Warning{Name: rules.TimeCut, Text: fmt.Sprintf(text, limit, part)})
 	}
 }
 
@@ -125,51 +175,51 @@ func (s *searcher) beforeRun(sc sim.Scenario) {
 		s.ballast = make([]byte, size)
 	}
 	s.progress.beforeRun(sc)
+	s.showNews()
 }
 
-func (s *searcher) draw(shard job.Shard, b budget) stopReason {
+// drawUsual tries the random scenarios of the usual search. Only -timeout can make a lack of them a failure.
+func (s *searcher) drawUsual(shard job.Shard, b budget) {
 	s.t.Helper()
-	for !s.stops() {
-		if reason := b.stop(s.drawn, s.search.Coverage.Undecided()); reason != goOn {
-			return reason
+	for ; !s.stops(); s.drawNext(shard) {
+		reason := b.stopDrawing(s.drawn, s.work(), s.search.Coverage.Undecided())
+		if reason == goOn {
+			continue
 		}
-		n := shard.Offset(uint64(s.drawn)) + 1
-		s.drawn++
-		where := fmt.Sprintf("in scenario %d (%s)", n, s.Result.Source())
-		if flagOf[bool]("v") || flagOf[bool]("log") {
-			announce(s.t, where)
-		}
-		if o := s.search.Seed(s.seed<<32 ^ s.seed>>32 ^ n); o != nil { // so that small seeds share no scenario
-			s.found(o, where, n)
-		}
-	}
-	return goOn
-}
-
-// noteShortfall says so if the time has ended the scenarios. Only -timeout can make that a failure.
-func (s *searcher) noteShortfall(b budget, reason stopReason) {
-	s.t.Helper()
-	switch {
-	case reason == budgetOver && b.explicit:
-		s.search.Coverage.Undrawn = max(0, b.count-s.drawn)
-	case reason == budgetOver:
+		s.warnOfCut(reason, "the random scenarios")
 		s.search.Coverage.Undrawn = max(0, b.least-s.drawn)
-	case reason != deadlineNear:
-	case b.explicit || s.drawn < b.needed():
-		s.Result.Problem = cutShort(s.drawn, b.count)
-	default:
-		s.t.Log(cutShort(s.drawn, b.count))
+		if reason == deadlineNear && s.drawn < b.least {
+			s.Result.Problem = cutShort(s.drawn, b.least)
+		}
+		return
+	}
+}
+
+// drawNext tries the next random scenario of a shard.
+func (s *searcher) drawNext(shard job.Shard) {
+	s.t.Helper()
+	n := shard.Offset(uint64(s.drawn)) + 1
+	s.drawn++
+	where := fmt.Sprintf("in scenario %d (%s)", n, s.Result.Source())
+	if flagOf[bool]("v") || flagOf[bool]("log") {
+		announce(s.t, where)
+	}
+	if o := s.search.Seed(s.seed<<32 ^ s.seed>>32 ^ n); o != nil { // so that small seeds share no scenario
+		s.found(o, where, n)
 	}
 }
 
 // conclude makes the control, and repeats a scenario.
 func (s *searcher) conclude(shard job.Shard, b budget) {
 	s.t.Helper()
-	if err := s.search.Control(); err != nil {
+	if err := s.search.Control(); err != nil && !s.isCancelled() {
 		s.Result.Problem = err.Error()
 	}
-	if shard.Index == 1 && s.Result.Problem == "" && (b.deadline.IsZero() || time.Now().Before(b.deadline)) {
-		s.search.Repeat()
+	if shard.Index > 1 || s.Result.Problem != "" || isPast(b.Deadline) {
+		return
+	}
+	if o := s.search.Repeat(); o != nil {
+		s.found(o, fmt.Sprintf("in the repetition of a scenario that had passed (%s)", s.Result.Source()), uint64(s.drawn))
 	}
 }
 
@@ -182,6 +232,9 @@ func (s *searcher) foundByAiming(o *judge.Outcome) (goesOn bool) {
 func (s *searcher) found(o *judge.Outcome, where string, scenarios uint64) (goesOn bool) {
 	s.t.Helper()
 	nth := len(s.Result.Failures)
+	if o.Failure == judge.Interrupted && (nth > 0 || s.isCancelled()) {
+		return s.goesOnAfter(o)
+	}
 	note := func(f checkjob.Failure) {
 		s.Result.Failures = append(s.Result.Failures[:nth], f)
 		s.record()
@@ -194,6 +247,7 @@ func (s *searcher) found(o *judge.Outcome, where string, scenarios uint64) (goes
 	}
 	if !o.SharesMemory() {
 		s.progress.found(o.Headline(where))
+		s.tell(o.Headline(where))
 	}
 	flags := []string{fmt.Sprint("-rapid.seed=", s.seed), fmt.Sprint("-rapid.checks=", scenarios)}
 	if s.how.time > 0 {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"driftlock/internal/harness/checkjob"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 )
@@ -61,7 +62,7 @@ func TestSometimesIsJudgedOnAllShards(t *testing.T) {
 	for demand, want := range map[string]string{"rare": "[]", "typo": `["typo" must happen`} {
 		shards := "for i in 1 2; do $TEST -driftlock.records=" + demand + " -driftlock.shard=$i/2; done"
 		d.shell(fmt.Sprintf(test, demand)+shards, "!FAIL", "status 0")
-		if got := fmt.Sprint(d.joined(demand).Verdict()); !strings.HasPrefix(got, want) {
+		if got := fmt.Sprint(checkjob.Decide(d.joined(demand)).Reports); !strings.HasPrefix(got, want) {
 			t.Errorf("want %s, got %s", want, got)
 		}
 	}

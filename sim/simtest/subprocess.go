@@ -73,7 +73,7 @@ func (p *subprocess) isRunning() bool { return p.err == nil && p.cmd.ProcessStat
 
 // dismiss tells it to stop.
 func (p *subprocess) dismiss() {
-	if p.isRunning() {
+	if p.leash != nil {
 		p.leash.Close()
 	}
 }

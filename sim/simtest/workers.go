@@ -25,12 +25,12 @@ const workerVariable = "DRIFTLOCK_WORKER"
 
 // An order says which call of Check a worker is for, and when its parent must have the result.
 type order struct {
-	Test          string
-	Call          int
-	End, Deadline time.Time // as in a budget
+	Test   string
+	Call   int
+	Limits timeLimits
 }
 
-// ownOrder is nil unless this process is a worker. Its own children are none.
+// ownOrder is nil unless this process is a worker. The variable is unset, so that a process which a worker starts is no worker.
 var ownOrder *order
 
 func init() {
@@ -46,6 +46,8 @@ func init() {
 type crew struct {
 	folder string
 	goesOn bool // after a failure
+
+	lastRead time.Time // when the parent last looked for news of its workers
 }
 
 func (c *crew) claimOf(signature string) string {
@@ -66,7 +68,7 @@ func (c *crew) stops() bool {
 		return false
 	}
 	_, err := os.Stat(c.claimOf(""))
-	return err == nil || isDismissed.Load()
+	return err == nil
 }
 
 // A worker is another process with a shard.
@@ -79,6 +81,7 @@ type worker struct {
 // searchOn searches with so many processes.
 func (s *searcher) searchOn(processes uint64) {
 	s.t.Helper()
+	s.Result.Shares = int(max(processes, 1))
 	if processes <= 1 {
 		s.searchShare(s.Shard)
 		return
@@ -98,22 +101,20 @@ func (s *searcher) searchOn(processes uint64) {
 		return
 	}
 	for _, w := range workers {
+		s.await(w)
 		s.join(w)
-	}
-	if s.crew.stops() && len(s.Result.Failures) == 0 {
-		s.Result.Problem = "a worker has ended the search for a failure, and its record is lost: search without workers"
 	}
 }
 
 func (s *searcher) startWorker(shard job.Shard) *worker {
 	var timeout time.Duration
 	if deadline, ok := s.t.Deadline(); ok {
-		timeout = max(time.Until(deadline)-time.Second, time.Second)
+		timeout = max(time.Until(deadline), time.Second)
 	}
 	w := &worker{shard: shard}
 	w.subprocess = testAgain(s.t, timeout, fmt.Sprint("-rapid.seed=", s.seed),
 		fmt.Sprintf("-%s=%v", shardSetting.name, shard), fmt.Sprintf("-%s=%s", recordsSetting.name, s.crew.folder))
-	text, _ := json.Marshal(order{s.t.Name(), s.reporter.check, s.budget.end, s.budget.deadline}) // its types can't fail
+	text, _ := json.Marshal(order{s.t.Name(), s.reporter.check, s.budget.timeLimits}) // its types can't fail
 	w.cmd.Env = append(w.cmd.Env, workerVariable+"="+string(text))
 	w.cmd.Stdout, w.cmd.Stderr, w.cmd.WaitDelay = &w.output, &w.output, time.Second
 	w.start()
@@ -134,14 +135,73 @@ func (s *searcher) dismiss(workers []*worker) {
 	}
 }
 
+// newsEvery is how often the parent looks for what its workers have found.
+const newsEvery = 200 * time.Millisecond
+
+// tell shows a failure at once, if its report must wait for the end of the search. A worker leaves that to its parent.
+func (s *searcher) tell(headline string) {
+	s.t.Helper()
+	headline, _, _ = strings.Cut(headline, "\n")
+	if ownOrder != nil {
+		file := filepath.Join(s.crew.folder, fmt.Sprintf("%d-%d.news", s.Shard.Index, len(s.Result.Failures)))
+		_ = os.WriteFile(file, fmt.Appendf(nil, "worker %v has found: %s", s.Shard, headline), 0o666) // the record has it too
+	} else if s.how.time > 0 {
+		announce(s.t, "found: "+headline)
+	}
+}
+
+// showNews prints what workers have told since the last call.
+func (s *searcher) showNews() {
+	if s.crew == nil || ownOrder != nil || time.Since(s.crew.lastRead) < newsEvery {
+		return
+	}
+	s.crew.lastRead = time.Now()
+	entries, _ := os.ReadDir(s.crew.folder) // the records have the failures too
+	for _, entry := range entries {
+		file := filepath.Join(s.crew.folder, entry.Name())
+		if filepath.Ext(file) != ".news" {
+			continue
+		}
+		if text, _ := os.ReadFile(file); len(text) > 0 && os.Remove(file) == nil {
+			announce(s.t, string(text))
+		}
+	}
+}
+
+// await waits until a worker has ended, and shows the news of all meanwhile.
+func (s *searcher) await(w *worker) {
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		w.wait(s.lastMoment())
+	}()
+	for {
+		if s.isCancelled() {
+			w.dismiss()
+		}
+		select {
+		case <-ended:
+			return
+		case <-time.After(newsEvery):
+			s.showNews()
+		}
+	}
+}
+
 // join adds the result of a worker. If that is of no use, this process searches its shard too.
 func (s *searcher) join(w *worker) {
 	s.t.Helper()
-	w.wait(s.lastMoment())
 	record, err := job.Load[checkjob.Plan, checkjob.Result](recordOf(s.crew.folder, s.Plan, w.shard))
-	hasFailed := err == nil && len(record.Result.Reports()) > 0
+	hasFailed := err == nil && checkjob.Decide(record).Status == checkjob.Failed
 	trouble := ""
 	switch output := strings.TrimSpace(w.output.String()); {
+	case s.isCancelled():
+		trouble = "was interrupted"
+	case err == nil && !record.Finished && w.cmd.ProcessState.Exited(): // and was not killed, as for lack of memory
+		report := fmt.Sprintf("the test binary has crashed in worker %v (%s): %v\n%s", w.shard, s.Result.Source(), w.err, output)
+		crash := checkjob.Failure{Signature: "a crash", Report: report}
+		s.Result.Add(&checkjob.Result{Failures: append(record.Result.Failures, crash)})
+		return
 	case err != nil || !record.Finished:
 		trouble = fmt.Sprintf("has died: %v\n%s", cmp.Or(w.err, err), output)
 	case !s.Result.Fits(&record.Result):
@@ -153,7 +213,7 @@ func (s *searcher) join(w *worker) {
 	case trouble == "":
 		s.Result.Add(&record.Result)
 		return
-	case s.isDone || s.how.time == 0 && (hasFailed || len(s.Result.Failures) > 0):
+	case s.isDone || s.isCancelled() || s.how.time == 0 && (hasFailed || len(s.Result.Failures) > 0):
 		announce(s.t, fmt.Sprintf("worker %v %s", w.shard, trouble))
 	default:
 		announce(s.t, fmt.Sprintf("this process searches shard %v too, because its worker %s", w.shard, trouble))
@@ -164,22 +224,23 @@ func (s *searcher) join(w *worker) {
 	}
 }
 
-// lastMoment returns until when a worker may run, or zero. That is between the deadline of the search and that of go test.
+// lastMoment returns until when a worker may run, or zero. That is between the interruption of its run and that of go test.
 func (s *searcher) lastMoment() time.Time {
 	timeout, ok := s.t.Deadline()
 	if !ok {
 		return time.Time{}
 	}
-	return s.budget.deadline.Add(timeout.Sub(s.budget.deadline) / 2)
+	return s.budget.Interrupt.Add(timeout.Sub(s.budget.Interrupt) * 2 / 3)
 }
 
-// standIn searches the shard of a worker, in the time that is left.
+// standIn searches the shard of a worker. It makes the whole usual search, also if the time budget is spent.
 func (s *searcher) standIn(shard job.Shard) *checkjob.Result {
 	s.t.Helper()
-	c := &check{s.reporter, judge.NewSearch(s.judge, s.space), s.space}
+	c := &check{s.reporter, judge.NewSearch(s.judge, s.space), s.space, s.ctx}
 	maps.Copy(c.search.Reported, s.search.Reported)
 	other := c.newSearcher(searchFlags{time: s.how.time, shard: shard}, s.seed)
-	other.budget.end, other.budget.deadline = s.budget.end, s.budget.deadline
+	other.budget.timeLimits = s.budget.timeLimits
+	other.budget.Budget, other.budget.work = time.Time{}, 0
 	other.searchShare(shard)
 	return &other.Result
 }
@@ -192,15 +253,16 @@ func (c *check) workForParent(how searchFlags) {
 	}
 	s := c.newSearcher(how, searchSeed())
 	s.crew = &crew{folder: how.records, goesOn: how.time > 0}
-	s.budget.end, s.budget.deadline = ownOrder.End, ownOrder.Deadline
+	s.budget.timeLimits = ownOrder.Limits
 	if c.t.Failed() { // then it would not notice that the code fails it
 		c.t.FailNow()
 	}
+	s.record() // tells the parent that a crash is one of the search
 	s.searchShare(how.shard)
-	if c.t.Failed() && len(s.Result.Reports()) == 0 { // as by the race detector
+	if c.t.Failed() && checkjob.Decide(s.Record).Status != checkjob.Failed { // as by the race detector
 		s.Result.Problem = fmt.Sprintf("the test has failed in worker %v", how.shard)
 	}
-	s.Finished = !isDismissed.Load()
+	s.Finished = !s.isCancelled()
 	s.record()
 	c.t.SkipNow()
 }

@@ -162,7 +162,7 @@ func (d *draft) lock() {
 		l.Factor = pick(d, "factor", defaults.Factor, defaults.Factor, "0.001", largestFactor)
 	}
 	if l.TTL = d.sp.ttl; l.TTL == 0 && len(d.sp.asked) > 0 {
-		one := d.sp.asked[d.Int("ttl.asked", 0, int64(len(d.sp.asked)-1))]
+		one := d.sp.asked[d.Int(settings.AskedTTL, 0, int64(len(d.sp.asked)-1))]
 		l.TTL = clock.Duration(min(max(one, time.Millisecond), maxTTL))
 	} else if l.TTL == 0 && d.sp.service {
 		l.TTL = serviceTTL

@@ -25,21 +25,24 @@ type Lab interface {
 	// Draw returns a scenario of the space that fits what is known about the code.
 	Draw(space.Drawer) scenario.Scenario
 
+	// TTLs returns those that scenarios are drawn for, unless the space has one. Draw numbers them in this order.
+	TTLs() []time.Duration
+
 	// Calm is Try for a scenario that is drawn again whenever its run shows more about the code.
 	// Together says that its clients all start at once.
 	Calm(draw func() scenario.Scenario, together bool) *Run
 
-	// Try runs a scenario. The Lab keeps the first failure.
+	// Try runs a scenario. The Lab keeps each distinct failure.
 	Try(scenario.Scenario) *Run
 
 	// Survey is Try, with the visits of the code in its notes.
 	Survey(scenario.Scenario) *Run
 
-	// Probe runs a scenario that correct code need not withstand. Its failure counts only if that can't be taken back, as
-	// after t.Errorf.
-	Probe(scenario.Scenario) *Run
+	// Probe runs a scenario that correct code need not withstand. A rule excuses its failure, unless that can't be taken
+	// back, as after t.Errorf.
+	Probe(scenario.Scenario, rules.Excuse) *Run
 
-	// Prefer lets the violation of the last Try take the place of an earlier one. Shrinking must keep what it shows.
+	// Prefer lets the violation of the last Try come first, and replace one that is like it. Shrinking keeps what it shows.
 	Prefer(shows func(*history.History) bool)
 
 	Status() Status
@@ -60,13 +63,14 @@ const (
 
 // A Run is what a search reads of one.
 type Run struct {
-	Scenario scenario.Scenario
-	History  *history.History
-	Notes    *rules.Notes
-	TTLs     []time.Duration // of the keys that were set as locks are
-	Failed   bool
-	FailedAt clock.Duration // of a violation
-	Accepted bool           // it has had a failure that the test knows
+	Scenario   scenario.Scenario
+	History    *history.History
+	Notes      *rules.Notes
+	TTLs       []time.Duration // of the keys that were set as locks are
+	Failed     bool
+	FailedAt   clock.Duration // of a violation
+	PanickedAt clock.Duration // of a panic or a call of p.Fatalf
+	Accepted   bool           // it has had a failure that the test knows
 
 	left map[event.Section]int // see leaves
 }
@@ -90,12 +94,13 @@ type Search struct {
 	pending  []job // the most promising first
 	later    []postponed
 	dealer   dealer
-	accepted int // entries about calls that the cap has let in
+	running  *job // nil between jobs
 
-	calls callIndex
-	work  workIndex
+	scales []*timeScale // the first is that of the first TTL which the code has used
+	work   workIndex
 
 	measures  bool // the space has a drift margin
+	isPlanned bool // the calm runs are over
 	isOver    bool
 	crossedBy clock.Duration // holder and rival, in the failure that the Lab has
 
@@ -103,7 +108,7 @@ type Search struct {
 	isBusy     bool            // the code sends so many requests that it seems to retry at once
 	knowsTTL   bool            // the space has one, or the code has shown one
 	longestTTL clock.Duration  // of the keys that are set as locks are
-	renewed    []rules.Renewal // one of each sort of key that is renewed again and again
+	renewed    []rules.Renewal // one for each TTL with which a key is renewed again and again
 }
 
 // A job is what is left to do for a pending entry.
@@ -116,8 +121,9 @@ type job struct {
 
 // A priority orders jobs, by its fields. The lower is the more promising.
 type priority struct {
-	tier tier
-	rank int
+	round int // the number of its time scale
+	tier  tier
+	rank  int
 }
 
 // A tier is a group of jobs, in the order in which they run.
@@ -139,7 +145,7 @@ const (
 )
 
 func (p priority) compare(other priority) int {
-	return cmp.Or(cmp.Compare(p.tier, other.tier), cmp.Compare(p.rank, other.rank))
+	return cmp.Or(cmp.Compare(p.round, other.round), cmp.Compare(p.tier, other.tier), cmp.Compare(p.rank, other.rank))
 }
 
 // New returns a search that has not begun.
@@ -151,11 +157,12 @@ func New(lab Lab, c Config) *Search {
 func (s *Search) Run() {
 	s.measures = s.has(rules.LeaseEdge)
 	s.inEachShard(func() {
-		s.runCalmly()
+		s.runCalmly(s.addScale(0))
 		if !s.OnlyMargin {
-			s.planOutages()
+			s.planOtherScales()
 		}
 	})
+	s.isPlanned = true
 	s.runJobs()
 }
 
@@ -179,7 +186,9 @@ func (s *Search) runJobs() {
 		next := s.pending[0]
 		s.pending = s.pending[1:]
 		if !next.isOthers {
+			s.running = &next
 			next.end(next.run())
+			s.running = nil
 			s.getOverFailure()
 		}
 	}
@@ -187,6 +196,13 @@ func (s *Search) runJobs() {
 		s.drop(left, OutOfTime)
 	}
 	s.pending, s.isOver = nil, true
+}
+
+// OwesMargin reports whether the next run is for a margin that the test demands.
+func (s *Search) OwesMargin() bool {
+	isNext := len(s.pending) > 0 && s.pending[0].tier == demandedMargins
+	isRunning := s.running != nil && s.running.tier == demandedMargins
+	return s.Rules.MinMargin != nil && (!s.isPlanned || isNext || isRunning)
 }
 
 func (s *Search) getOverFailure() {
@@ -219,7 +235,7 @@ func (s *Search) queue(j job) {
 	s.pending = slices.Insert(s.pending, at, j)
 }
 
-// A postponed is something that Deepen plans, in place of an entry that was skipped.
+// A postponed job is one that the usual search has skipped. Deepen removes its entry from the ledger, and plans it again.
 type postponed struct {
 	entry *Entry // may be nil
 	plan  func()

@@ -17,7 +17,7 @@ import (
 // a fault, such as a retry, are struck in turn.
 
 const (
-	// MaxEntries is how many entries about calls are tried.
+	// MaxEntries is how many entries about calls are tried for each TTL.
 	MaxEntries = 480
 
 	// MaxDepth is how many aimed faults a run may have. Deepen adds one, and lifts each cap but MaxRenewals.
@@ -48,6 +48,8 @@ func (x *callIndex) isNew(id callID, result history.Result, byResult bool) bool 
 // A strike is a target in the search.
 type strike struct {
 	Target
+	scale    *timeScale
+	isLast   bool            // the calls that a fault at it brings to light get no faults
 	about    Entry           // what its entries have in common
 	commits  bool            // a store has committed writes for it
 	depth    int             // aimed faults so far
@@ -55,7 +57,7 @@ type strike struct {
 }
 
 // planCalls plans the faults at the new calls of a run, which has so many aimed faults.
-func (s *Search) planCalls(r *Run, t tier, depth int) {
+func (s *Search) planCalls(r *Run, scale *timeScale, t tier, depth int) {
 	for n := range r.History.Calls {
 		c := &r.History.Calls[n]
 		if !isStrikable(r.History, c) {
@@ -66,37 +68,40 @@ func (s *Search) planCalls(r *Run, t tier, depth int) {
 		if event.IsPing(c) { // a pool makes one before any statement, and hides its failure
 			id = callID{name: c.Name, site: event.Callee(r.History, c).Name}
 		}
-		newSite := s.calls.isNew(id.bySite(), c.Result, depth == 0)
-		newStack := s.calls.isNew(id.byStack(), c.Result, false)
+		newSite := scale.calls.isNew(id.bySite(), c.Result, depth == 0)
+		newStack := scale.calls.isNew(id.byStack(), c.Result, false)
 		if !newSite && !newStack {
 			continue
 		}
 		about := Entry{Subject: Call, Name: id.String(), Call: id.hash()}
-		target := &strike{Target: r.target(n), about: about, commits: r.Notes.Call(n).Commits, depth: depth}
-		if newSite && t == callsTogether {
-			s.calls.first = append(s.calls.first, target)
+		target := &strike{Target: r.target(n), scale: scale, about: about, commits: r.Notes.Call(n).Commits, depth: depth}
+		if t == callsTogether {
+			scale.calls.first = append(scale.calls.first, target)
+			s.planOutages(target)
 		}
 		switch {
 		case depth >= s.Depth():
-			s.postpone(&about, TooDeep, func() { s.planFaults(target, callsAfterFaults) })
+			s.postpone(&about, TooDeep, func() { s.planFaults(target, callsAfterFaults, anyKind) })
 		case newSite:
-			s.planFaults(target, t)
+			s.planFaults(target, t, anyKind)
 		case t == callsTogether:
-			s.planFaults(target, callersTogether)
+			s.planFaults(target, callersTogether, anyKind)
 		default:
-			s.planFaults(target, otherCallers)
+			s.planFaults(target, otherCallers, anyKind)
 		}
 	}
 }
 
-// planFaults plans each kind of fault that fits a call.
-func (s *Search) planFaults(target *strike, t tier) {
+func anyKind(fault.AimedKind) bool { return true }
+
+// planFaults plans each wanted kind of fault that fits a call.
+func (s *Search) planFaults(target *strike, t tier, isWanted func(fault.AimedKind) bool) {
 	for _, kind := range fault.AimedKinds {
 		rank, afterCheck := kind.Rank, s.isAfterCheck(kind, target)
 		if target.ToPeer {
 			rank = kind.PeerRank
 		}
-		if rank == 0 || target.isSpared(kind) || !afterCheck && !s.fits(kind, target) {
+		if rank == 0 || !isWanted(kind) || target.isSpared(kind) || !afterCheck && !s.fits(kind, target) {
 			continue
 		}
 		e := target.about
@@ -105,9 +110,9 @@ func (s *Search) planFaults(target *strike, t tier) {
 			s.ruleOut(&e, kind)
 			continue
 		}
-		s.plan(&e, priority{t, rank}, func() Reason { return s.strike(&e, target, kind) })
-		s.accepted++
-		s.applyCap()
+		s.plan(&e, priority{target.scale.round, t, rank}, func() Reason { return s.strike(&e, target, kind) })
+		target.scale.entries++
+		s.applyCap(target.scale)
 	}
 }
 
@@ -121,12 +126,12 @@ func (s *Search) ruleOut(e *Entry, kind fault.AimedKind) {
 }
 
 // applyCap drops the least promising entry about a call, if there is one too many.
-func (s *Search) applyCap() {
-	for i := len(s.pending) - 1; i >= 0 && s.accepted > MaxEntries && !s.Lifted; i-- {
-		if j := s.pending[i]; j.Subject == Call && j.tier != outages {
+func (s *Search) applyCap(scale *timeScale) {
+	for i := len(s.pending) - 1; i >= 0 && scale.entries > MaxEntries && !s.Lifted; i-- {
+		if j := s.pending[i]; j.Subject == Call && j.round == scale.round && j.tier != outages {
 			s.drop(j, Capped)
 			s.pending = slices.Delete(s.pending, i, i+1)
-			s.accepted--
+			scale.entries--
 		}
 	}
 }

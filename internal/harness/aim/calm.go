@@ -24,6 +24,14 @@ func (c Calmest) Count(_ string, low, high int64) int64 { return min(max(c.Machi
 type extreme struct {
 	Calmest
 	clocks settings.Clocks
+	nthTTL int // among those of the Lab
+}
+
+func (x extreme) Int(label string, low, high int64) int64 {
+	if label == settings.AskedTTL {
+		return min(int64(x.nthTTL), high)
+	}
+	return low
 }
 
 var _ settings.ClockDrawer = extreme{}
@@ -31,18 +39,18 @@ var _ settings.ClockDrawer = extreme{}
 func (x extreme) Clocks() settings.Clocks { return x.clocks }
 
 // together is a calm scenario in which few clients compete from the start.
-func (s *Search) together() scenario.Scenario { return s.togetherWith(settings.Clocks{}) }
+func (s *Search) together() scenario.Scenario { return s.togetherWith(settings.Clocks{}, 0) }
 
-func (s *Search) togetherWith(clocks settings.Clocks) scenario.Scenario {
-	sc := s.lab.Draw(extreme{Calmest{2}, clocks})
+func (s *Search) togetherWith(clocks settings.Clocks, nthTTL int) scenario.Scenario {
+	sc := s.lab.Draw(extreme{Calmest{2}, clocks, nthTTL})
 	sc.Seed = 1
 	return sc
 }
 
 // inTurns is a calm scenario with as many clients as there may be. Where they can start late, each does so after the
 // lock of the one before has expired, so that even a rival that asks only once can get it.
-func (s *Search) inTurns(clocks settings.Clocks) scenario.Scenario {
-	sc := s.lab.Draw(extreme{Calmest{scenario.MaxMachines}, clocks})
+func (s *Search) inTurns(clocks settings.Clocks, nthTTL int) scenario.Scenario {
+	sc := s.lab.Draw(extreme{Calmest{scenario.MaxMachines}, clocks, nthTTL})
 	sc.Seed = 2
 	late, ok := s.admit(sc, func(late *scenario.Scenario) {
 		for i := range late.Clients {
@@ -67,24 +75,28 @@ func (s *Search) offsets() []settings.Clocks {
 	return []settings.Clocks{{Ahead: sc.Clients[0].Name}, {Behind: sc.Clients[0].Name}}
 }
 
-// runCalmly makes the calm runs, and plans what follows from them.
-func (s *Search) runCalmly() {
+// runCalmly makes the calm runs of a time scale, and plans what follows from them.
+func (s *Search) runCalmly(scale *timeScale) {
 	for i, clocks := range s.offsets() {
-		r := s.calmRun(func() scenario.Scenario { return s.togetherWith(clocks) }, true)
-		s.calls.beginRun()
+		together := func() scenario.Scenario { return s.togetherWith(clocks, scale.nth) }
+		r := s.calmRun(together, true)
+		scale.ttl = together().Lock.TTL
+		scale.calls.beginRun()
 		if r != nil && !s.OnlyMargin {
-			s.planCalls(r, callsTogether, 0)
+			s.planCalls(r, scale, callsTogether, 0)
 		}
 		if r != nil && !s.OnlyMargin && i == 0 {
-			s.planSteps(r)
+			s.planSteps(r, scale)
+		}
+		if r != nil && !s.OnlyMargin && i == 0 && scale.round == 0 {
 			s.planPlaces(r.Scenario)
 		}
-		r = s.calmRun(func() scenario.Scenario { return s.inTurns(clocks) }, false)
+		r = s.calmRun(func() scenario.Scenario { return s.inTurns(clocks, scale.nth) }, false)
 		if r != nil && rules.LateRivals.In(&r.Scenario) {
-			s.calls.beginRun() // with rivals that come later, the same fault has other effects
+			scale.calls.beginRun() // with rivals that come later, the same fault has other effects
 		}
 		if r != nil && !s.OnlyMargin {
-			s.planCalls(r, callsInTurns, 0)
+			s.planCalls(r, scale, callsInTurns, 0)
 		}
 	}
 }
@@ -116,7 +128,7 @@ func (s *Search) calmRun(draw func() scenario.Scenario, together bool) *Run {
 // withWorstClocks returns a calm scenario whose clocks drift as far as is fair to every lease of the code. A drift that
 // uses up the buffer of a short TTL is too much for a long one.
 func (s *Search) withWorstClocks(clocks settings.Clocks, machines int64) scenario.Scenario {
-	by := extreme{Calmest{machines}, clocks}
+	by := extreme{Calmest: Calmest{machines}, clocks: clocks}
 	sc := s.lab.Draw(by)
 	longest := s.longestTTL
 	if !s.knowsTTL || sc.Lock.Buffer == 0 {

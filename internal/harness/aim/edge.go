@@ -1,6 +1,7 @@
 package aim
 
 import (
+	"cmp"
 	"slices"
 
 	"driftlock/clock"
@@ -18,15 +19,6 @@ type measured struct {
 	stop   clock.Duration // when the holder last works, however it is held up
 }
 
-// scales returns the lengths of a lease to try. It need not be a key whose TTL the search knows.
-func (m *measurement) scales(ttl clock.Duration) []clock.Duration {
-	scales := []clock.Duration{ttl, 4 * ttl, 16 * ttl}
-	if renewed := m.longestRenewed(); renewed > 16*ttl && !m.settings.HasTTL {
-		scales = append(scales, renewed)
-	}
-	return slices.DeleteFunc(scales, func(scale clock.Duration) bool { return scale < m.scale })
-}
-
 // measureAnchor returns what an anchor shows, and its result if that has a margin. Last is an earlier one, or nil.
 // Known are the findings of other seeds.
 func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known []finding) (f finding, _ *measured) {
@@ -40,11 +32,15 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 		return f, nil
 	}
 	r := &measured{}
-	for _, scale := range m.scales(st.sc.Lock.TTL) {
+	for _, scale := range m.scalesToMeasure(st.sc.Lock.TTL) {
+		if scale < m.scale {
+			continue
+		}
 		r.edge = &edge{Search: m.Search, stage: st, anchor: a, scale: scale, deadline: m.deadline}
 		f.why = r.findRival(m.lease)
 		outlasts := f.why == Done && (r.first.begins > r.beyond() || r.first.last() > r.beyond() && !r.first.inside)
-		if f.why != NoRivalGetsIn && !outlasts || !m.mayRun() {
+		mayWorkLater := f.why == NoTrace && scale < max(slices.Max(m.knownTTLs(st.sc.Lock.TTL)), usualLease) && !m.settings.HasTTL
+		if f.why != NoRivalGetsIn && !outlasts && !mayWorkLater || !m.mayRun() {
 			break
 		}
 	}
@@ -54,6 +50,7 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 	if f.why != Done {
 		return f, nil
 	}
+	m.planIfLonger(r)
 	if r.first.inside || r.first.last() > r.beyond() {
 		f.why = NoDeadline
 		return f, nil
@@ -88,9 +85,18 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 	return f, r
 }
 
+// planIfLonger plans the faults for a lease that no fault of the search has outlasted so far.
+func (m *measurement) planIfLonger(r *measured) {
+	lease := r.first.begins - r.cut()
+	outlasts := func(scale *timeScale) bool { return 2*scale.ttl > lease }
+	if r.first.prompt && len(m.Rules.LockKeys) == 0 && !slices.ContainsFunc(m.scales, outlasts) {
+		m.planLease(lease)
+	}
+}
+
 // seekCollision is measureAnchor for a margin that is known, and negative without any delay. It needs no bisection.
 func (m *measurement) seekCollision(st *stage, a anchor, known finding) finding {
-	r := &measured{edge: &edge{Search: m.Search, stage: st, anchor: a, scale: max(m.scale, st.sc.Lock.TTL)}}
+	r := &measured{edge: &edge{Search: m.Search, stage: st, anchor: a, scale: cmp.Or(m.scale, st.sc.Lock.TTL)}}
 	natural := trial{rival: absent}
 	trials := r.lateRivals(natural, r.cut()+known.margin.Lease+r.precision())
 	known.excused = !r.runTogether(append([]trial{natural}, trials...))
@@ -164,7 +170,7 @@ func (m *measurement) changesNothing(last *measured, a anchor) bool {
 	if earlier.begins <= last.first.begins-e.nudge()/2 || last.outlasts(&e, 0) {
 		return false
 	}
-	late := e.sight(trial{rival: absent}.with(e.lateReply(e.groups()[0]), e.sc.Lock.TTL/20))
+	late := e.sight(trial{rival: absent}.with(e.lateReply(e.groups()[0]), min(e.sc.Lock.TTL, e.scale)/20))
 	return late.last() < s.last()+e.nudge()/2
 }
 

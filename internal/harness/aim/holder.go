@@ -102,6 +102,7 @@ func (e *edge) push(best *departure, plain sighting, h hold) {
 	}
 	longest := min(e.beyond()-h.at, e.settings.LongestPause)
 	outlasted := e.sight(base.with(h, longest))
+	h.precedesCheck = outlasted.made && e.run.PanickedAt == 0
 	h.windDown = max(0, outlasted.left-outlasted.resumed)
 	hasChoice := plain.left-h.at > h.windDown+instant && !outlasted.inside
 	if plain.wrote > 0 { // a section around them may end at any time, which a pause excuses

@@ -1,6 +1,9 @@
 package aim
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // A Ledger lists all that a search has set out to do. What a pass says about the aimed search follows from it alone.
 // A nil Ledger is empty.
@@ -23,6 +26,9 @@ type Entry struct {
 	Renewal string `json:"renewal,omitzero"` // of Work: the request that renews its lease; "" for the grant
 
 	CameLate bool `json:"came_late,omitzero"` // of Work: only a random scenario has shown it
+
+	// IsNamesake is true for Work whose name has the Family of earlier work, and that other lines of code have marked.
+	IsNamesake bool `json:"namesake,omitzero"`
 
 	State  State  `json:"state,omitzero"`
 	Reason Reason `json:"reason,omitzero"` // why it was skipped
@@ -89,6 +95,8 @@ const (
 	EndsEarly       // the work ends before the deadline that the renewal gives
 	WaitsForUser    // a request of a user comes before it, and the search cannot make that come earlier
 
+	BeyondSize // a short search has made as many runs as it may
+
 	ReasonCount
 )
 
@@ -106,6 +114,26 @@ func (e *Entry) end(why Reason) {
 	default:
 		e.State, e.Reason = Skipped, why
 	}
+}
+
+// EndedBySize says that it was the size of the search that has ended it, and not time.
+func (l *Ledger) EndedBySize() {
+	for _, e := range l.Where(func(e *Entry) bool { return e.Reason == OutOfTime }) {
+		e.Reason = BeyondSize
+	}
+}
+
+// Check returns an error if a ledger from a file is damaged.
+func (l *Ledger) Check() error {
+	for i, e := range l.Where(func(*Entry) bool { return true }) {
+		if e == nil {
+			return fmt.Errorf("entry %d of the ledger is null", i+1)
+		}
+		if m := e.Margin; m != nil && (m.Holder < 0 || m.Holder >= len(m.In.Clients)) {
+			return fmt.Errorf("the margin in entry %d of the ledger lacks its scenario or its holder", i+1)
+		}
+	}
+	return nil
 }
 
 // Depth returns how many aimed faults a run may have had.

@@ -45,8 +45,8 @@ func (s *Search) tryLengths(e *Entry, t *strike, ways fault.Length, variant vari
 		if i == 0 {
 			lengths = append(lengths, t.shorter(r, ways, longest)...)
 		}
-		if !r.Failed {
-			s.planCalls(r, callsAfterFaults, t.depth+1)
+		if !r.Failed && !t.isLast {
+			s.planCalls(r, t.scale, callsAfterFaults, t.depth+1)
 		}
 	}
 	if e.Struck == 0 {
@@ -71,11 +71,11 @@ func (t *strike) longest(ways fault.Length) clock.Duration {
 	case ways == 0:
 		return 0
 	case ways&fault.Half != 0:
-		return t.in.Lock.TTL / 2
+		return t.scale.ttl / 2
 	case ways == fault.Tolerated && t.patience != nil && *t.patience > 0:
 		return *t.patience
 	}
-	return outlastingTTLs * t.in.Lock.TTL
+	return outlastingTTLs * t.scale.ttl
 }
 
 // shorter returns the other lengths, from the run with the longest.
@@ -84,7 +84,7 @@ func (t *strike) shorter(r *Run, ways fault.Length, longest clock.Duration) (len
 		lengths = append(lengths, 8*latency(&t.in)+clock.Duration(time.Millisecond))
 	}
 	if ways&fault.Brief != 0 {
-		lengths = append(lengths, t.in.Lock.TTL/4)
+		lengths = append(lengths, t.scale.ttl/4)
 	}
 	if ways&fault.Tolerated != 0 && t.patience == nil && rules.ToleratedDelays.In(&t.in) {
 		t.patience = new(r.patience(&t.Target, longest))

@@ -52,7 +52,7 @@ func (s *Search) withBareMajority(st *stage) *stage {
 			cut.To = append(cut.To, st.sc.Clients[voter].Name)
 		}
 		r := s.try(s.admit(st.sc, func(sc *scenario.Scenario) { sc.Network.Cuts = append(sc.Network.Cuts, cut) }))
-		if bare := r.stage(st.mark.piece, st.holder); bare != nil {
+		if bare := r.stage(st.mark.workKind, st.holder); bare != nil {
 			bare.alone, bare.outsiders = st.alone, cut.To
 			return bare
 		}

@@ -52,8 +52,8 @@ func (m *Margin) HasLatency() (_ clock.Duration, has bool) {
 }
 
 // planMargin plans the measurement of a piece of work with each of the worst clocks.
-func (s *Search) planMargin(p piece) {
-	e := Entry{Subject: Work, Name: p.name, CameLate: s.isOver}
+func (s *Search) planMargin(p workKind, isNamesake bool) {
+	e := Entry{Subject: Work, Name: p.name, CameLate: s.isOver, IsNamesake: isNamesake}
 	switch {
 	case s.isOver && s.lab.Status() == Late:
 		s.add(&e).end(OutOfTime)
@@ -61,8 +61,8 @@ func (s *Search) planMargin(p piece) {
 		s.add(&e).end(NoCalmWork)
 	case !HasRivals(new(s.together())):
 		s.add(&e).end(NoRivals)
-	case len(s.work.families) > MaxPieces && !s.Lifted:
-		s.postpone(&e, Capped, func() { s.planMargin(p) })
+	case (len(s.work.families) > MaxPieces || isNamesake && len(s.work.kinds) > MaxPieces) && !s.Lifted:
+		s.postpone(&e, Capped, func() { s.planMargin(p, isNamesake) })
 	default:
 		for _, clocks := range s.worstClocks() {
 			m := &measurement{Search: s, piece: p, cast: cast{clocks: clocks, seed: 1, machines: 2}}
@@ -82,7 +82,7 @@ func (s *Search) marginTier() tier {
 // A measurement is that of one piece of work with some clocks.
 type measurement struct {
 	*Search
-	piece   piece
+	piece   workKind
 	cast    cast
 	tallies []*tally // the grant's, and those of the renewals
 
@@ -198,7 +198,7 @@ func (m *measurement) tallyOf(id callID) *tally {
 	i := slices.IndexFunc(m.tallies, func(t *tally) bool { return t.renewal == id })
 	if i < 0 {
 		i = len(m.tallies)
-		e := m.add(&Entry{Subject: Work, Name: m.piece.name, Renewal: id.String()})
+		e := m.add(&Entry{Subject: Work, Name: m.piece.name, Renewal: id.String(), IsNamesake: m.tallies[0].IsNamesake})
 		m.tallies = append(m.tallies, &tally{Entry: e, renewal: id})
 	}
 	busy := slices.DeleteFunc(slices.Clone(m.tallies[:i]), (*tally).isIdle)

@@ -8,7 +8,6 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/rules"
-	"driftlock/sim/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -53,7 +52,7 @@ func (s *Search) noteRenewals(run *Run) {
 		if counts[l] == 1 {
 			first[l] = r
 		}
-		known := func(other rules.Renewal) bool { return Family(other.Key) == Family(r.Key) }
+		known := func(other rules.Renewal) bool { return isSimilar(clock.Duration(other.TTL), clock.Duration(r.TTL)) }
 		if counts[l] == leastRenewals && r.TTL <= LongestGuess && !slices.ContainsFunc(s.renewed, known) {
 			s.renewed = append(s.renewed, first[l])
 		}
@@ -68,21 +67,23 @@ func (s *Search) longestRenewed() clock.Duration {
 	return clock.Duration(slices.MaxFunc(s.renewed, func(a, b rules.Renewal) int { return cmp.Compare(a.TTL, b.TTL) }).TTL)
 }
 
-// planOutages cuts a client off for twice the longest TTL of a key that it keeps renewing: after each of its
-// distinct requests, because it matters what it is in the middle of.
-func (s *Search) planOutages() {
-	const most = 12
-	lasts, planned := 2*s.longestRenewed(), 0
-	for _, t := range s.calls.first {
-		isLonger := !s.settings.HasTTL && rules.RenewedKeys.In(&t.in) && lasts > outlastingTTLs*t.in.Lock.TTL
-		if !isLonger || !event.IsRequest(&t.Call) || t.Result != history.Succeeded {
-			continue
-		}
-		e := &Entry{Subject: Call, Name: t.about.Name, Call: t.about.Call, Fault: Outage}
-		from := t.at() + 4*latency(&t.in) + 1
-		planned++
-		s.planWithin(planned <= most, e, priority{tier: outages}, func() Reason {
-			return s.once(s.withCuts(t.in, isolation(&t.in, t.Client, from, from+lasts, nil)))
-		})
+// planOutages cuts a client off for twice the TTL of a scale: as it sends a request, and when it has read the reply. It matters
+// what the client is in the middle of.
+func (s *Search) planOutages(t *strike) {
+	const most = 60 // for each scale
+	if !rules.RenewedKeys.In(&t.in) || !event.IsRequest(&t.Call) {
+		return
 	}
+	e := &Entry{Subject: Call, Name: t.about.Name, Call: t.about.Call, Fault: Outage}
+	cutFrom := func(from clock.Duration) Reason {
+		return s.once(s.withCuts(t.in, isolation(&t.in, t.Client, from, from+2*t.scale.ttl, nil)))
+	}
+	t.scale.outages++
+	s.planWithin(t.scale.outages <= most, e, priority{round: t.scale.round, tier: outages}, func() Reason {
+		why := cutFrom(t.at() + 4*latency(&t.in) + 1)
+		if why != Done || s.hasFailed() {
+			return why
+		}
+		return cutFrom(t.at())
+	})
 }

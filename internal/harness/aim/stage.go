@@ -78,7 +78,7 @@ func (s *Search) worstClocks() []func(holder string) settings.Clocks {
 const anyone = -1
 
 // findStage returns nil if no client does the work.
-func (s *Search) findStage(p piece, c cast) *stage {
+func (s *Search) findStage(p workKind, c cast) *stage {
 	draw := func(holder int) scenario.Scenario {
 		name := s.lab.Draw(Calmest{c.machines}).Clients[holder].Name
 		sc := s.withoutLatency(s.withWorstClocks(c.clocks(name), c.machines))
@@ -138,7 +138,7 @@ func startRivals(sc *scenario.Scenario, holder int, times ...clock.Duration) {
 }
 
 // stage returns nil unless a client does the work in the run, which may be nil.
-func (r *Run) stage(p piece, holder int) *stage {
+func (r *Run) stage(p workKind, holder int) *stage {
 	if r == nil {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
+	"driftlock/internal/model/settings"
 	"driftlock/sim/scenario"
 )
 
@@ -15,7 +16,7 @@ import (
 
 // planSteps plans the steps of each client and host of a calm run. It leaves out stores: leases expire on their
 // clocks, so no code withstands a large step there.
-func (s *Search) planSteps(r *Run) {
+func (s *Search) planSteps(r *Run, scale *timeScale) {
 	sc := r.Scenario
 	if !rules.AimedClocks.In(&sc) {
 		return
@@ -26,7 +27,7 @@ func (s *Search) planSteps(r *Run) {
 		}
 		s.planRevisit(sc, client, r.wakeups(client))
 		if s.settings.Skew != nil && (client == 0 || c.Host) {
-			s.planSkewedSteps(client)
+			s.planSkewedSteps(s.togetherWith(settings.Clocks{}, scale.nth), client)
 		}
 	}
 }
@@ -41,8 +42,7 @@ func (s *Search) planStep(client string, by clock.Duration, variant func() (scen
 }
 
 // planSkewedSteps steps a clock by all of a set Skew, in both directions: early, and in the middle of the faults.
-func (s *Search) planSkewedSteps(client int) {
-	sc := s.together()
+func (s *Search) planSkewedSteps(sc scenario.Scenario, client int) {
 	plan := func(at, by clock.Duration) {
 		s.planStep(sc.Clients[client].Name, by, func() (scenario.Scenario, bool) { return s.withStepBy(sc, client, at, by) })
 	}

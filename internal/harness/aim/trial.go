@@ -1,12 +1,14 @@
 package aim
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -58,6 +60,9 @@ type hold struct {
 	// windDown is how long a holder stays in its section after a pause that has outlasted its lease. Only what it does
 	// after that is work by its own choice.
 	windDown clock.Duration
+
+	// precedesCheck is true for a pause at a place where the holder has withstood a pause that outlasts its lease.
+	precedesCheck bool
 }
 
 type holdKind uint8
@@ -253,10 +258,15 @@ type sighting struct {
 func (e *edge) sight(t trial) sighting {
 	sc, ok := e.scenario(t)
 	e.run = nil
-	if t.pause() == nil && e.fitsTTL() {
-		e.run = e.try(sc, ok)
-	} else if ok && e.mayRun() {
-		e.run = e.lab.Probe(sc)
+	isOfSpace := e.scale <= e.longestScale(e.sc.Lock.TTL)
+	switch {
+	case !ok || !e.mayRun():
+	case !isOfSpace:
+		e.run = e.lab.Probe(sc, rules.MeasuringOutage)
+	case t.pause() != nil:
+		e.run = e.lab.Probe(sc, rules.MeasuringPause)
+	default:
+		e.run = e.try(sc, true)
 	}
 	if e.run == nil {
 		return sighting{trial: t, handover: handover{begins: never}}
@@ -268,6 +278,9 @@ func (e *edge) sight(t trial) sighting {
 			s.resumed = f.At + f.For
 		}
 	}
+	if isOfSpace && s.blamesCodeFor(e.run.PanickedAt) {
+		e.run = cmp.Or(e.try(sc, true), e.run)
+	}
 	if p := t.pause(); p != nil && s.left <= s.resumed+p.windDown+instant {
 		s.left = 0
 	}
@@ -275,6 +288,13 @@ func (e *edge) sight(t trial) sighting {
 		s.wrote, s.left = 0, 0
 	}
 	return s
+}
+
+// blamesCodeFor reports whether a panic at some time, or 0, counts although the holder was paused. It does if the holder woke
+// before any rival began, and still had a check of its deadline to come.
+func (s sighting) blamesCodeFor(panicAt clock.Duration) bool {
+	pause := s.pause()
+	return pause != nil && pause.precedesCheck && panicAt > 0 && s.resumed <= panicAt && s.resumed < s.begins
 }
 
 // narrow bisects for the time at which something turns from false, which it is at low, to true, which it is at high. It

@@ -19,7 +19,7 @@ const never = clock.Duration(scenario.Never)
 const instant = clock.Duration(10 * time.Microsecond)
 
 // A piece is work that one lease protects: a section with the resources that are written in it, or a resource that is
-// written outside of any. It stands for all whose names are of its Family.
+// written outside of any.
 type piece struct {
 	name      string
 	isSection bool
@@ -27,9 +27,22 @@ type piece struct {
 
 func (p piece) family() piece { return piece{Family(p.name), p.isSection} }
 
+// A workKind is a piece, with all that need no measurement of their own. Those have its name, or are marked by the same
+// lines of code with a name of the same Family, as "job-7" and "job-8" are.
+type workKind struct {
+	piece
+	stack uint64 // see callsite.Caller; 0: not known
+}
+
+func (k workKind) has(w marking) bool {
+	isSameCode := w.stack == k.stack || w.stack == 0 || k.stack == 0
+	return w.piece == k.piece || isSameCode && w.family() == k.family()
+}
+
 // A workIndex has the pieces that runs have shown.
 type workIndex struct {
 	seen     map[piece]bool
+	kinds    []workKind
 	families map[piece]bool
 	inside   map[string]bool // the families of the resources that calm runs write in a section
 }
@@ -43,7 +56,7 @@ func (s *Search) see(r *Run, isCalm bool) {
 		return
 	}
 	if s.work.seen == nil {
-		s.work = workIndex{map[piece]bool{}, map[piece]bool{}, map[string]bool{}}
+		s.work = workIndex{seen: map[piece]bool{}, families: map[piece]bool{}, inside: map[string]bool{}}
 	}
 	for _, w := range r.marked() {
 		if isCalm && w.isSection && w.resource != "" {
@@ -53,9 +66,10 @@ func (s *Search) see(r *Run, isCalm bool) {
 			continue
 		}
 		s.work.seen[w.piece] = true
-		if family := w.family(); !s.work.families[family] {
-			s.work.families[family] = true
-			s.planMargin(w.piece)
+		if !slices.ContainsFunc(s.work.kinds, func(k workKind) bool { return k.has(w) }) {
+			kind, isNamesake := workKind{w.piece, w.stack}, s.work.families[w.family()]
+			s.work.kinds, s.work.families[w.family()] = append(s.work.kinds, kind), true
+			s.planMargin(kind, isNamesake)
 		}
 	}
 }
@@ -65,6 +79,7 @@ type marking struct {
 	piece
 	*history.Event
 	resource string // of a write
+	stack    uint64 // of the call that has marked the piece
 }
 
 // marked returns the markings of a run. A write belongs to a section that its own goroutine is in.
@@ -72,6 +87,7 @@ func (r *Run) marked() (list []marking) {
 	type section struct {
 		*history.Event
 		goroutine string
+		stack     uint64
 	}
 	h := r.History
 	var open []section
@@ -80,18 +96,21 @@ func (r *Run) marked() (list []marking) {
 		if !event.IsWork(c.Name) {
 			continue
 		}
-		e, goroutine := &h.All[c.Step-1], r.Notes.Call(n).Goroutine
+		e, goroutine, stack := &h.All[c.Step-1], r.Notes.Call(n).Goroutine, r.Notes.Call(n).Caller.Stack
+		if goroutine == "" { // the run has the lines of only a few calls, which would tell work apart by chance
+			stack = 0
+		}
 		open = slices.DeleteFunc(open, func(in section) bool { return r.leaves(in.Event) < c.Step })
 		switch e.Kind {
 		case history.Entered:
-			open = append(open, section{e, goroutine})
-			list = append(list, marking{piece: piece{c.Key, true}, Event: e})
+			open = append(open, section{e, goroutine, stack})
+			list = append(list, marking{piece: piece{c.Key, true}, Event: e, stack: stack})
 		case history.Used:
-			m := marking{piece{c.Key, false}, e, c.Key}
+			m := marking{piece{c.Key, false}, e, c.Key, stack}
 			for _, in := range slices.Backward(open) {
 				isOwn := event.ProcessOf(in.Event) == event.ProcessOf(e) && (in.goroutine == goroutine || event.ByHandler(e))
 				if isOwn {
-					m.piece = piece{h.Text(in.Key), true}
+					m.piece, m.stack = piece{h.Text(in.Key), true}, in.stack
 					break
 				}
 			}
@@ -116,22 +135,22 @@ func (r *Run) leaves(entered *history.Event) int {
 
 // A mark names the events of one piece of work exactly, because a rival for job-7 is none for job-8.
 type mark struct {
-	piece
+	workKind
 	resources []string
 	unfenced  bool // some of it has no fencing token
 }
 
-// markOf returns the first of a family that a client does in the fault phase, and who that is. It prefers one client.
-func (r *Run) markOf(p piece, preferred int) (m mark, client int, ok bool) {
+// markOf returns the first piece of a kind that a client does in the fault phase, and who that is. It prefers one client.
+func (r *Run) markOf(kind workKind, preferred int) (m mark, client int, ok bool) {
 	list := slices.DeleteFunc(r.marked(), func(w marking) bool {
 		isLate := clock.Duration(w.At) >= FaultsEnd(&r.Scenario)
-		return isLate || r.Scenario.Clients[w.Client].Host || w.family() != p.family()
+		return isLate || r.Scenario.Clients[w.Client].Host || !kind.has(w)
 	})
 	if len(list) == 0 {
 		return mark{}, 0, false
 	}
 	first := list[max(0, slices.IndexFunc(list, func(w marking) bool { return int(w.Client) == preferred }))]
-	m.piece = first.piece
+	m.workKind = workKind{first.piece, first.stack}
 	for _, w := range list {
 		if w.piece != m.piece {
 			continue

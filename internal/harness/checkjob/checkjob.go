@@ -9,8 +9,12 @@ import (
 	"strings"
 
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/input/bytetext"
 	"driftlock/internal/job"
 	"driftlock/sim/scenario"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 )
 
 // A Record is the state of one shard.
@@ -49,9 +53,27 @@ type Result struct {
 	Coverage  *judge.Coverage `json:"coverage"`
 	Failures  []Failure       `json:"failures,omitempty"`
 	HasBudget bool            `json:"has_budget,omitzero"` // of time, so the search goes on after a failure
+	IsStrict  bool            `json:"strict,omitzero"`     // a warning fails the test
 
-	// Problem is why the search shows nothing although no run has failed, or "".
+	// Shares is among how many processes the search was split, and Searched how many of those shares were searched to their
+	// end. Records of release 295bd392 have neither.
+	Shares   int `json:"shares,omitzero"`
+	Searched int `json:"searched,omitzero"`
+
+	// Problem is why the test fails although no run has failed, or "".
 	Problem string `json:"problem,omitzero"`
+}
+
+type resultFields Result
+
+// MarshalJSONTo keeps the keys that are not UTF-8.
+func (r *Result) MarshalJSONTo(to *jsontext.Encoder) error {
+	return json.MarshalEncode(to, (*resultFields)(r), json.WithMarshalers(bytetext.Marshalers))
+}
+
+// UnmarshalJSONFrom restores those keys.
+func (r *Result) UnmarshalJSONFrom(from *jsontext.Decoder) error {
+	return json.UnmarshalDecode(from, (*resultFields)(r), json.WithUnmarshalers(bytetext.Unmarshalers))
 }
 
 // A Failure is one of the distinct failures of a search.
@@ -86,6 +108,9 @@ func (r *Result) Add(other *Result) {
 		r.Problem = ErrOtherEntries.Error()
 	}
 	r.HasBudget = r.HasBudget || other.HasBudget
+	r.IsStrict = r.IsStrict || other.IsStrict
+	r.Shares += other.Shares
+	r.Searched += other.Searched
 	r.Problem = max(r.Problem, other.Problem)
 	r.Seeds = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Seeds, other.Seeds))))
 	if r.Coverage == nil {
@@ -102,38 +127,12 @@ func (r *Result) Add(other *Result) {
 
 // Source says where the scenarios came from.
 func (r *Result) Source() string {
+	if len(r.Seeds) == 0 {
+		return r.Space
+	}
 	var seeds []string
 	for _, seed := range r.Seeds {
 		seeds = append(seeds, fmt.Sprint(seed))
 	}
 	return r.Space + ", -rapid.seed=" + strings.Join(seeds, " or ")
-}
-
-// Reports returns why a shard fails by itself.
-func (r *Result) Reports() (texts []string) {
-	for _, f := range r.Failures {
-		texts = append(texts, f.Report)
-	}
-	if len(texts) == 0 && r.Problem != "" {
-		return []string{r.Problem}
-	}
-	return texts
-}
-
-// Verdict returns why the test fails, if the result is that of all shards. Nothing means that it passes.
-func (r *Result) Verdict() (texts []string) {
-	if r.Coverage == nil {
-		r.Coverage = new(judge.Coverage)
-	}
-	texts = r.Reports()
-	if len(r.Failures) > 0 && r.HasBudget {
-		texts = append(texts, r.Coverage.Extent(r.Source()))
-	}
-	if len(texts) > 0 {
-		return texts
-	}
-	if err := r.Coverage.Err(r.Source()); err != nil {
-		return []string{err.Error()}
-	}
-	return nil
 }

@@ -76,6 +76,7 @@ func (j *Judge) isUsualWait(function string, sc scenario.Scenario) bool {
 	if j.isWithoutFaults {
 		return false
 	}
+	defer j.experiment()()
 	j.isWithoutFaults = true
 	defer func() { j.isWithoutFaults = false }()
 	sc = sc.Clone()

@@ -63,7 +63,8 @@ func deadlineAdvice(o *Outcome) string {
 			continue
 		}
 		end := min(clock.Duration(o.at()), o.Scenario.Until)
-		if gaveUp := o.notes.Call(n).GaveUp; gaveUp != 0 && gaveUp < int64(end) {
+		note := o.notes.Call(n)
+		if gaveUp := cmp.Or(note.GaveUp, note.Abandoned); gaveUp != 0 && gaveUp < int64(end) {
 			continue
 		}
 		how := clauseIf(h.Calls[n].IsCommand(), ". go-redis needs a ReadTimeout or ContextTimeoutEnabled, and a subscription ReceiveTimeout")
@@ -71,6 +72,21 @@ func deadlineAdvice(o *Outcome) string {
 			h.Calls[n].Text, clauseIf(s.Site != "", " at "+s.Site), scenario.Span(roundDown(end-s.From)), how)
 	}
 	return ""
+}
+
+// silentWait is deadlineAdvice for a run that has passed, and has lasted to its end. Another fault may have ended the wait.
+// And of a protocol that the simulator does not know, it can't tell whether a message awaits a reply.
+func silentWait(o *Outcome) string {
+	h := o.History
+	isOnlySilence := len(h.Strikes) == 1 && h.Strikes[0].Call != scenario.CallSend && o.hasOnlyAimedFaults()
+	if !isOnlySilence || h.End < int64(o.Scenario.Until) {
+		return ""
+	}
+	hasExited := slices.ContainsFunc(h.All[h.Strikes[0].Step:], func(e history.Event) bool {
+		return event.IsExit(&e) && e.At < int64(o.Scenario.Until) && h.Scenario.Clients[e.Client].Name == h.Strikes[0].On
+	})
+	advice := deadlineAdvice(o)
+	return clauseIf(advice != "" && !hasExited, "A request waits for good, so "+advice+".")
 }
 
 // readWithoutToken reports whether the read on which a write rests has presented no fencing token.

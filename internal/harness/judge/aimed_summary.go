@@ -32,6 +32,7 @@ var whyNotAimed = []struct {
 }{
 	{aim.OutOfTime, "for lack of time (raise -timeout, or give -driftlock.time more)"},
 	{aim.Capped, "the least promising, which are beyond the search's limit (-driftlock.time lifts it)"},
+	{aim.BeyondSize, "beyond the size of a short search (-rapid.checks lifts that)"},
 	{aim.NoRoom, "for which the space's length or edits leave no room"},
 	{aim.Missed, "because the code did not get there again"},
 }

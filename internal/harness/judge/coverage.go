@@ -38,6 +38,9 @@ type Coverage struct {
 	TimeCut clock.Duration `json:"time_cut,omitzero"` // the most that -timeout has taken from a shard's time budget
 	Stopped bool           `json:"stopped,omitzero"`  // a failure has ended the search of a shard
 
+	FailedRuns FailedRuns `json:"failed_runs,omitzero"`
+	Seen       Warnings   `json:"warnings,omitzero"` // see Warn
+
 	// These count scenarios.
 	Failed  int `json:"failed,omitzero"`
 	Excused int `json:"excused,omitzero"` // a stale write was excused, because servers lost fencing tokens
@@ -74,12 +77,15 @@ type Setup struct {
 	Allowed       []string         `json:"allowed,omitzero"`    // commands that are not simulated
 	Unprepared    []string         `json:"unprepared,omitzero"` // packages whose variables programs still share
 	Registries    []string         `json:"registries,omitzero"` // packages whose variables they have had for themselves, unasked
+
+	AllowedWarnings []rules.Warning `json:"allowed_warnings,omitzero"`
 }
 
 func (j *Judge) setup(sc *scenario.Scenario, sp *settings.Space) Setup {
 	r := &j.rules
 	s := Setup{Code: j.code, Service: rules.Recovery.In(sc), OnMachines: hooks.Enabled(), Known: r.Accepted, Allowed: r.Allowed}
 	s.LacksSuspends = sp != nil && s.Service && !sp.Allows(fault.Suspend)
+	s.AllowedWarnings = r.AllowedWarnings
 	s.MinMargin = (*clock.Duration)(r.MinMargin)
 	if own := r.Variables; own != nil {
 		s.Unprepared, s.Registries = own.Unprepared(), own.Registries()
@@ -106,6 +112,7 @@ func (c *Coverage) Add(j *Judge, o *Outcome) {
 	outlastsRun := func(ttl time.Duration) bool { return ttl > time.Duration(h.Scenario.Until) }
 	c.Short += oneIf(slices.ContainsFunc(v.TTLs, outlastsRun))
 	c.addEvents(h)
+	c.warnOfRun(j, o, true)
 	c.addAny(j, o)
 	for _, l := range v.Leases {
 		c.Expired += oneIf(l.RanOut() && l.Deadline <= h.End)
@@ -124,6 +131,7 @@ func (c *Coverage) addAimed(j *Judge, o *Outcome) {
 		j.addWhatWorked(&c.Evidence, o)
 	}
 	c.Aimed++
+	c.warnOfRun(j, o, false)
 	c.addAny(j, o)
 }
 

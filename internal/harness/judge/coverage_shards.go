@@ -26,7 +26,11 @@ func (c *Coverage) MarshalJSONTo(to *jsontext.Encoder) error {
 
 // UnmarshalJSONFrom reads that.
 func (c *Coverage) UnmarshalJSONFrom(from *jsontext.Decoder) error {
-	return json.UnmarshalDecode(from, &storedCoverage{(*coverageFields)(c), &c.Observed})
+	stored := &storedCoverage{(*coverageFields)(c), &c.Observed}
+	if err := json.UnmarshalDecode(from, stored); err != nil {
+		return err
+	}
+	return c.Ledger.Check()
 }
 
 // Join adds the coverage of another shard.
@@ -42,6 +46,10 @@ func (c *Coverage) Join(other *Coverage) {
 	if other.Ledger != nil {
 		c.Ledger = cmp.Or(c.Ledger, new(aim.Ledger))
 		c.Ledger.Join(other.Ledger)
+	}
+	c.FailedRuns.join(&other.FailedRuns)
+	for _, w := range other.Seen {
+		c.Warn(w)
 	}
 	c.Mismatched += other.Mismatched
 	c.Aimed += other.Aimed

@@ -60,6 +60,9 @@ type Observed struct {
 	Attempts   int               `json:"attempts,omitzero"`   // runs in which the code tried to reach another machine
 	Exchanges  int               `json:"exchanges,omitzero"`  // and in which one has answered it in its protocol
 
+	Destinations destinations `json:"destinations,omitzero"`
+	CalmRuns     int          `json:"calm_runs,omitzero"` // without any fault
+
 	Dialers   map[string]bool `json:"dialers,omitzero"`   // hosts that have sent a request to another machine
 	Listeners map[string]bool `json:"listeners,omitzero"` // hosts that have listened on a port
 	HasUsers  bool            `json:"has_users,omitzero"`
@@ -174,6 +177,10 @@ func (e *Evidence) Merge(other *Evidence) {
 		e.noteError(name, text)
 	}
 	e.Unanswered = max(e.Unanswered, other.Unanswered)
+	for name, d := range other.Destinations {
+		e.Destinations.add(name, d)
+	}
+	e.CalmRuns += other.CalmRuns
 	e.Attempts += other.Attempts
 	e.Exchanges += other.Exchanges
 	merge(&e.Checks, other.Checks)

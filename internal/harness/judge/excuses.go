@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -21,6 +22,11 @@ func (j *Judge) blamed(o *Outcome) verdict.Verdict {
 			return rules.LostTokens.Covers(v.Invariant)
 		})
 	}
+	if o.isCutByRealTime() { // what is judged at the end of a run may be due to the cut
+		v.Violations = slices.DeleteFunc(slices.Clone(v.Violations), func(v verdict.Violation) bool {
+			return v.Invariant == scenario.LeftoverKey || v.Invariant == scenario.NoRecovery
+		})
+	}
 	return v
 }
 
@@ -31,6 +37,23 @@ func (o *Outcome) HasMismatchedTTL() bool {
 	}
 	excused := verdict.Explained(o.Violation.Invariant, o.Verdict.Unmet)
 	return excused && !verdict.Explained(o.Violation.Invariant, verdict.Assumptions(&o.Scenario))
+}
+
+// mayFailByScale reports whether rules.NewTTL may excuse the failure of a run. The length of a run, its grace period and
+// the faults that a lock must withstand all follow from the TTLs. Any other failure would count with any TTL.
+func (o *Outcome) mayFailByScale() bool {
+	isAtEnd := o.at() >= min(o.Scenario.CalmFrom(), int64(o.Scenario.Until))
+	return isAtEnd || len(o.Verdict.Unmet) > 0 || o.Panic == nil && (o.Violation == nil || !isSafety(o))
+}
+
+// isSafety reports whether a violation is about what has happened, and not about how long something has taken. For how
+// long a pause excuses a section depends on the TTL.
+func isSafety(o *Outcome) bool {
+	isPause := func(f scenario.Fault) bool { return f.Kind == fault.Pause }
+	if o.Violation.Invariant == scenario.TwoHolders && slices.ContainsFunc(o.History.Scenario.Faults, isPause) {
+		return false
+	}
+	return rules.MismatchedTTL.Covers(o.Violation.Invariant) && o.Violation.Invariant != scenario.LeftoverKey
 }
 
 // replacements are the excuses that only another run can decide. That run then stands for the first.

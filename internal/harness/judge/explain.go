@@ -60,6 +60,7 @@ func (j *Judge) marginAdvice(o *Outcome) string {
 // Failing are the experiments that have failed in the same way.
 func (j *Judge) causes(p *patience, o *Outcome, sp space.Space) (why *explain.Explanation, failing []scenario.Scenario) {
 	defer func(was bool) { j.explaining = was }(j.explaining)
+	defer j.experiment()()
 	j.explaining = true
 	sc := o.located()
 	experiment := explain.Failure{At: o.at(), Verdict: o.Blamed, Rerun: func(sc scenario.Scenario) (int64, bool) {

@@ -47,6 +47,8 @@ func (o *Outcome) Headline(where string) string {
 	case Exited:
 		return fmt.Sprintf("the code ended the test %s, at step %d, true time %v (t.FailNow, t.Fatal or runtime.Goexit)",
 			where, o.History.Len(), clock.Duration(o.History.End))
+	case Interrupted:
+		return "the deadline of go test has interrupted the run " + where + ": raise -timeout"
 	case Marked:
 		return fmt.Sprintf("the code failed the test %s (t.Errorf, t.Error or t.Fail)", where)
 	}
@@ -99,13 +101,16 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 		}
 		story.Explanation(&b, why)
 	}
+	if o.loop != "" {
+		story.Para(&b, "Loop:    ", o.loop)
+	}
 	if hang := o.unknownHang(); hang != nil {
 		story.Para(&b, "Known:   ", fmt.Sprintf("to search on past this hang, pass the option simtest.Accept(%q)", hang.Function()))
 	}
 	o.writeFinalState(&b)
 	o.writeRequests(&b)
 	o.writeLastLines(&b)
-	if stacks := o.stacks(); stacks != nil && o.Failure != Fatal && o.Failure != Quit && (o.Panic != nil || o.isOfTheCode()) {
+	if stacks := o.stacks(); stacks != nil && (o.Failure == Panicked || o.Failure == Interrupted || o.isOfTheCode()) {
 		fmt.Fprintf(&b, "Stack:   %s\n", strings.NewReplacer("\n\n", "\n\n         ", "\n", "\n         ", "\t", "    ").Replace(stacks.Stacks()))
 	}
 	return b.String()

@@ -59,6 +59,7 @@ var reasons = slices.Concat([]reason{
 	{"only-refusals", always, onlyRefusals},
 	{"no-request", always, noRequest},
 	{"no-exchange", always, noExchange},
+	{"unworked-destination", always, unworkedDestination},
 	{"unserved-users", always, unservedUsers},
 	{"check-never-returned", always, checkNeverReturned},
 	{"unmatched-lock-keys", always, unmatchedLockKeys},

@@ -29,6 +29,9 @@ func TestEachReasonToShowNothing(t *testing.T) {
 		"no-request": func(e *Evidence) {
 			e.Grants, e.Commands, e.Addresses, e.Errors = 0, 0, never("db:5432"), map[string]string{"db:5432": "unknown"}
 		},
+		"unworked-destination": func(e *Evidence) {
+			e.Destinations.add("A", Destination{Kind: redisServer, MustWork: true, IsCalledCalm: true})
+		},
 		"no-exchange":          func(e *Evidence) { e.Attempts = 1 },
 		"unserved-users":       func(e *Evidence) { e.HasUsers = true },
 		"check-never-returned": func(e *Evidence) { e.Checks = never("done") },

@@ -12,18 +12,15 @@ import (
 	"fmt"
 	"runtime/debug"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
-	"driftlock/internal/model/alias"
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/model/settings"
 	"driftlock/internal/model/simerr"
-	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
@@ -42,6 +39,15 @@ type Test interface {
 type Judge struct {
 	BeforeRun func(scenario.Scenario) // may be nil
 
+	// IsInterrupted, unless nil, is asked before each run, and now and then during it. True fails the run as Interrupted.
+	IsInterrupted func() bool
+
+	// OnBusyLoop, unless nil, is told of the first run that has one.
+	OnBusyLoop func(text string)
+
+	// Work is what the runs so far have cost, in events. Unlike time, it is the same on each computer.
+	Work int
+
 	// Distinguishes says that other failures are reported too, so shrinking must not turn one into another.
 	Distinguishes bool
 
@@ -53,6 +59,9 @@ type Judge struct {
 	space    *space.Space   // of the Search, if there is one
 	settings settings.Space // of that space
 	mode     rules.Mode     // of the next run
+
+	failedRuns   *FailedRuns     // in which the next run is counted
+	createdPaths map[string]bool // the real paths that runs have created; false for a folder with another such path in it
 
 	isWithoutFaults bool           // the run shows where the code waits anyway
 	insists         bool           // the runs are about a failure that is known, so none is void
@@ -69,59 +78,11 @@ type Judge struct {
 	lateWrite   atomic.Bool            // the code tried to write after the end
 }
 
-// CheckOptions returns an error if an option could not be honoured.
-func CheckOptions(hasWorkload bool, options []world.Option) error {
-	switch {
-	case slices.ContainsFunc(options, func(o world.Option) bool { return o == nil }):
-		return errors.New("an option is nil")
-	case world.RulesOf(options...).Invalid != nil:
-		return world.RulesOf(options...).Invalid
-	case !hasWorkload && len(world.RulesOf(options...).Hosts) > 0:
-		return errors.New("a host needs clients with a workload, which dial it")
-	case !hasWorkload && world.RulesOf(options...).Control == rules.On:
-		return errors.New("simtest.Control needs a workload")
-	case slices.ContainsFunc(world.RulesOf(options...).Accepted, func(a rules.Accepted) bool { return a.Name == "" }):
-		return errors.New("simtest.Accept needs the name of an invariant or a check, or a part of a message of p.Fatalf")
-	case hasWorkload && world.RulesOf(options...).HasWorkload:
-		return errors.New("the clients have a workload, and another in the option sim.Do: " +
-			"leave one out, or give single clients theirs with sim.DoAs")
-	}
-	return checkProgramOptions(new(world.RulesOf(options...)))
-}
-
-// checkProgramOptions checks those that make a client like a process in production.
-func checkProgramOptions(r *rules.Rules) error {
-	const needsMachines = `simtest.%s needs simulated machines, which "go test" does not provide: run "go tool replay test"`
-	malformed := slices.IndexFunc(r.Env, func(setting string) bool { return strings.Index(setting, "=") < 1 })
-	switch {
-	case r.Variables != nil && !hooks.Enabled():
-		return fmt.Errorf(needsMachines, "OwnVariables")
-	case len(r.Aliases) > 0 && !hooks.Enabled():
-		return fmt.Errorf(needsMachines, r.Aliases[0].Option())
-	case len(r.Users) > 0 && !hooks.Enabled():
-		return fmt.Errorf(needsMachines, "Users")
-	case namesUserTwice(r):
-		return errors.New("simtest.Users names its machines u1, u2 and so on, and another option has taken such a name. " +
-			"Pass it once, and tell the users apart by p.Name()")
-	case malformed >= 0:
-		return fmt.Errorf(`simtest.Env: %q must have the form "KEY=value"`, r.Env[malformed])
-	case r.Variables != nil:
-		return errors.Join(r.Variables.Check(), alias.Check(r.Aliases))
-	case len(r.Env) > 0:
-		return errors.New("simtest.Env needs the option simtest.OwnVariables(), without which programs share the test's environment")
-	}
-	return alias.Check(r.Aliases)
-}
-
-func namesUserTwice(r *rules.Rules) bool {
-	return slices.ContainsFunc(r.Users, func(user string) bool {
-		return slices.Contains(r.Hosts[slices.Index(r.Hosts, user)+1:], user)
-	})
-}
-
 // New returns a Judge whose clients run w or, if that is nil, the steps of their scenario. Test may be nil.
 func New(test Test, w world.Workload, options ...world.Option) *Judge {
 	j := &Judge{test: test, code: w != nil, rules: world.RulesOf(options...), options: slices.Clone(options)}
+	j.failedRuns, j.createdPaths = new(FailedRuns), map[string]bool{}
+	j.options = append(j.options, world.WithRules(func(r *rules.Rules) { r.IsInterrupted = j.isInterrupted }))
 	if w != nil {
 		j.options = append(j.options, world.Do(w))
 	}
@@ -148,8 +109,73 @@ func (j *Judge) Inspect(sc scenario.Scenario) *Outcome {
 }
 
 // Try runs a scenario once. If it passes, the outcome is valid until the next run: see [Outcome.Keep].
+//
+// A run that real time has voided is made again, because the computer may have stalled. If that run is void too, a goroutine
+// spins, and the function of the last preemption is spared from then on.
 func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 	sc = j.rules.WithHosts(sc)
+	o := j.tryOnce(sc)
+	for voids := 0; o.isVoid && !j.insists; voids++ {
+		j.excuse(o, rules.RealTime)
+		if voids > 0 {
+			j.mode.Spared = append(j.mode.Spared, lastPreempted(&sc, &o.notes))
+		}
+		o = j.tryOnce(sc)
+	}
+	return o
+}
+
+// tryOnce makes a run, and counts it.
+func (j *Judge) tryOnce(sc scenario.Scenario) *Outcome {
+	o := j.run(sc)
+	j.Work += j.workOf(o)
+	j.notePaths(o)
+	o.loop = busyLoop(o)
+	if o.loop != "" && j.OnBusyLoop != nil {
+		j.OnBusyLoop(o.loop)
+		j.OnBusyLoop = nil
+	}
+	if !o.Failed() {
+		return o
+	}
+	o.Keep()
+	o.unsettled = 1
+	j.failedRuns.All++
+	if !j.mode.Apart { // in the control, an accepted failure still shows that the test notices
+		j.dropAccepted(o)
+	}
+	if !o.Failed() {
+		j.failedRuns.Accepted += o.settle()
+	}
+	return o
+}
+
+// workOf returns the cost of a run. To begin and end a run counts as some events, and to start an application or reset a
+// database as many.
+func (j *Judge) workOf(o *Outcome) int {
+	const ofRun, ofApplication, stepsPerEvent = 300, 3000, 20
+	switch {
+	case o.History == nil:
+		return ofRun
+	case j.runner.Steps():
+		return o.History.Len() / stepsPerEvent
+	case j.rules.Variables != nil || len(j.rules.Stores) > 0 || o.notes.Loop != nil:
+		return ofApplication + o.History.Len()
+	}
+	wakeups := 0 // code that only sleeps and computes has no events
+	for _, instants := range o.notes.Wakeups {
+		wakeups += len(instants)
+	}
+	return ofRun + o.History.Len() + wakeups
+}
+
+// run makes a run, and says how it has failed.
+func (j *Judge) run(sc scenario.Scenario) *Outcome {
+	o := &Outcome{Scenario: sc}
+	if j.isInterrupted() {
+		o.Failure, o.Err = Interrupted, simerr.ErrInterrupted
+		return o
+	}
 	if j.BeforeRun != nil {
 		j.BeforeRun(sc)
 	}
@@ -159,23 +185,18 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 	j.lateFailure.Store(0)
 	j.lateWrite.Store(false)
 	failedBefore := j.testFailed()
-	o := &Outcome{Scenario: sc}
 	returned, crash := onGoroutine(func() { _, o.Err = j.runner.Run(sc) })
-	hasFailed := j.insists || j.panicked != nil || j.testFailed() != failedBefore
-	if errors.Is(o.Err, simerr.ErrSpinsOnMemory) && !hasFailed { // the run is void
-		j.mode.Spared = append(j.mode.Spared, lastPreempted(&sc, &j.notes))
-		return j.Try(sc)
-	}
 	if j.panicked == nil && crash != nil { // of the simulator, or of a function in an option
 		o.Err = crash
 	}
-	o.notes, o.ownVariables = j.notes, j.rules.Variables != nil
+	o.ownVariables = j.rules.Variables != nil
 	o.lateFailure, o.lateWrite = j.lateFailure.Load(), j.lateWrite.Load()
-	if o.History = j.runner.History(); o.History != nil {
-		o.Verdict = *j.runner.Check()
+	if o.History = j.runner.History(); o.History != nil { // a run that was given up may still write to its notes
+		o.notes, o.Verdict = j.notes, *j.runner.Check()
 		o.Blamed = j.blamed(o)
 		o.Lacking, o.refused = j.lacking(o.History), refusedWrites(o.History)
 	}
+	isMarked := !failedBefore && j.testFailed()
 	switch {
 	case j.misuse.Load() != nil:
 		o.Failure, o.Err = Misused, errors.New(*j.misuse.Load())
@@ -188,23 +209,26 @@ func (j *Judge) Try(sc scenario.Scenario) *Outcome {
 		} else if _, ok := o.Panic.Value.(simerr.Exit); ok {
 			o.Failure = Quit
 		}
+	case o.isCutByRealTime() && !o.Blamed.OK():
+		o.judgeTheRest()
 	case o.Err != nil:
 		o.Failure = failureOf(o.Err)
+		o.isVoid = errors.Is(o.Err, simerr.ErrSpinsOnMemory) && !isMarked
 	case !returned && j.test != nil && j.test.Skipped():
 		j.test.SkipNow()
 	case !returned:
 		o.Failure = Exited
-	case !failedBefore && j.testFailed():
+	case isMarked:
 		o.Failure = Marked
-	case !o.Blamed.OK():
-		o.Failure, o.Violation = Violated, new(o.Blamed.Worst())
 	default:
-		return o
-	}
-	if o.Keep(); !j.mode.Apart { // in the control, an accepted failure still shows that the test notices
-		j.dropAccepted(o)
+		o.judgeTheRest()
 	}
 	return o
+}
+
+// isCutByRealTime reports whether a run has ended early for a reason that its scenario does not decide.
+func (o *Outcome) isCutByRealTime() bool {
+	return errors.Is(o.Err, simerr.ErrSpinsOnMemory) || errors.Is(o.Err, simerr.ErrInterrupted)
 }
 
 // insist keeps runs from being void until the result is called. Otherwise a machine that stalls could make a failure pass.
@@ -218,6 +242,8 @@ func (j *Judge) insist() (end func()) {
 func failureOf(err error) Failure {
 	_, hasStacks := errors.AsType[*callsite.StackError](err)
 	switch {
+	case errors.Is(err, simerr.ErrInterrupted):
+		return Interrupted
 	case errors.Is(err, simerr.ErrLeft):
 		return NeverEnds
 	case errors.Is(err, world.ErrTooLong) && (hasStacks || errors.Is(err, simerr.ErrStandstill)):
@@ -227,6 +253,8 @@ func failureOf(err error) Failure {
 	}
 	return Unfinished
 }
+
+func (j *Judge) isInterrupted() bool { return j.IsInterrupted != nil && j.IsInterrupted() }
 
 func (j *Judge) testFailed() bool { return j.test != nil && j.test.Failed() }
 

@@ -2,9 +2,11 @@ package judge
 
 import (
 	"slices"
+	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
+	"driftlock/internal/model/rules"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -14,10 +16,10 @@ import (
 // A lab judges the runs of an aimed search, and adds them to the coverage.
 type lab struct {
 	*Search
-	goOn   func() bool
-	isLate bool
-	last   *Outcome
-	failed *Outcome // the first failure
+	goOn     func() bool
+	isLate   bool
+	last     *Outcome
+	failures []*Outcome // the distinct ones that OnFailure has not dealt with yet
 }
 
 var _ aim.Lab = (*lab)(nil)
@@ -36,8 +38,9 @@ func (s *Search) aim(goOn func() bool, onlyMargin bool) *Outcome {
 	config := aim.Config{Space: *s.space, Rules: &s.rules, Shard: s.Shard, OnMachines: hooks.Enabled(), OnlyMargin: onlyMargin}
 	s.lab, s.aimed = l, aim.New(l, config)
 	s.Coverage.Ledger = &s.aimed.Ledger
+	defer s.countIn(&s.Coverage.FailedRuns)()
 	s.aimed.Run()
-	return l.failed
+	return l.failure()
 }
 
 // Deepen goes on with the aimed search beyond its caps, after Aim.
@@ -46,13 +49,27 @@ func (s *Search) Deepen(goOn func() bool) *Outcome {
 		return nil
 	}
 	s.lab.goOn, s.lab.isLate = goOn, false
+	defer s.countIn(&s.Coverage.FailedRuns)()
 	s.aimed.Deepen()
-	return s.lab.failed
+	return s.lab.failure()
 }
 
+// OwesMargin reports whether the next run of the aimed search is for a margin that the test demands.
+func (s *Search) OwesMargin() bool { return s.aimed != nil && s.aimed.OwesMargin() }
+
+// failure returns the first, or nil.
+func (l *lab) failure() *Outcome {
+	if len(l.failures) == 0 {
+		return nil
+	}
+	return l.failures[0]
+}
+
+func (l *lab) TTLs() []time.Duration { return l.ttls }
+
 func (l *lab) GoesOn() {
-	if l.failed != nil && l.OnFailure != nil && l.OnFailure(l.failed) {
-		l.failed = nil
+	for len(l.failures) > 0 && l.OnFailure != nil && l.OnFailure(l.failures[0]) {
+		l.failures = l.failures[1:]
 	}
 }
 
@@ -63,10 +80,10 @@ func (l *lab) Calm(draw func() scenario.Scenario, together bool) *aim.Run {
 	if together && !o.Failed() {
 		l.Coverage.noteCalmExit(o)
 	}
-	return l.note(o, true)
+	return l.note(o)
 }
 
-func (l *lab) Try(sc scenario.Scenario) *aim.Run { return l.note(l.Judge.Judge(sc, Aimed).Final, true) }
+func (l *lab) Try(sc scenario.Scenario) *aim.Run { return l.note(l.Judge.Judge(sc, Aimed).Final) }
 
 func (l *lab) Survey(sc scenario.Scenario) *aim.Run {
 	l.mode.Survey = true
@@ -74,38 +91,56 @@ func (l *lab) Survey(sc scenario.Scenario) *aim.Run {
 	return l.Try(sc)
 }
 
-func (l *lab) Probe(sc scenario.Scenario) *aim.Run {
+func (l *lab) Probe(sc scenario.Scenario, excuse rules.Excuse) *aim.Run {
 	o := l.Judge.Try(sc)
-	return l.note(o, slices.Contains([]Failure{Marked, Exited, Misused, Unsimulated}, o.Failure))
+	if slices.Contains([]Failure{Marked, Exited, Misused, Unsimulated, Interrupted}, o.Failure) {
+		return l.note(o)
+	}
+	l.excuse(o, excuse)
+	l.count(o)
+	return o.run()
 }
 
-// note counts a run, and keeps the first failure that counts.
-func (l *lab) note(o *Outcome, counts bool) *aim.Run {
+func (l *lab) count(o *Outcome) {
 	l.last = o
-	if l.failed == nil {
+	if len(l.failures) == 0 { // a report names the run by this count
 		l.Coverage.addAimed(l.Judge, o)
 	}
-	if l.failed == nil && counts && o.Failed() && !o.HasMismatchedTTL() && !l.Reported[o.Signature()] {
-		l.failed = o
+}
+
+// note counts a run, and keeps its failure if that is a new one.
+func (l *lab) note(o *Outcome) *aim.Run {
+	l.count(o)
+	if l.isNewFailure(o) && l.indexOf(o) < 0 {
+		l.failures = append(l.failures, o)
 	}
 	return o.run()
 }
 
+// indexOf returns the number of the failure with the same signature, or -1.
+func (l *lab) indexOf(o *Outcome) int {
+	return slices.IndexFunc(l.failures, func(known *Outcome) bool { return known.Signature() == o.Signature() })
+}
+
 func (l *lab) Prefer(shows func(*history.History) bool) {
-	if l.last.Violation != nil && !l.last.HasMismatchedTTL() && l.failed != nil && l.failed.Failure == Violated {
-		l.failed, l.last.keeps = l.last, shows
+	i := l.indexOf(l.last)
+	if i < 0 || l.last.Violation == nil || l.last.HasMismatchedTTL() {
+		return
 	}
+	l.last.keeps = shows
+	others := slices.Delete(l.failures, i, i+1)
+	l.failures = slices.Insert(others, 0, l.last)
 }
 
 func (l *lab) Status() aim.Status {
-	if l.failed != nil && l.failed.Failure != Violated {
+	if len(l.failures) > 0 && l.failures[0].Failure != Violated {
 		return aim.Failed
 	}
 	l.isLate = l.isLate || !l.goOn()
 	switch {
 	case l.isLate:
 		return aim.Late
-	case l.failed != nil:
+	case len(l.failures) > 0:
 		return aim.Violated
 	}
 	return aim.Searching
@@ -122,6 +157,9 @@ func (o *Outcome) run() *aim.Run {
 	}
 	if o.Violation != nil {
 		r.FailedAt = clock.Duration(o.Violation.At)
+	}
+	if o.Panic != nil {
+		r.PanickedAt = clock.Duration(o.Panic.At)
 	}
 	return r
 }

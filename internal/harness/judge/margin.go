@@ -24,6 +24,7 @@ var beyondCaps = fmt.Sprintf("the search measures %d kinds of work, each with %d
 // whyNoMargin has each reason why work is not measured.
 var whyNoMargin = map[aim.Reason]string{
 	aim.OutOfTime:       "the search ran out of time",
+	aim.BeyondSize:      "it is beyond the size of a short search (-rapid.checks lifts that)",
 	aim.Capped:          beyondCaps,
 	aim.Missed:          "among its peers, the search could not show what a late reply does to the holder",
 	aim.NoRivals:        "the space has only one client",
@@ -55,16 +56,19 @@ func (c *Coverage) leastUnfenced() *aim.Margin {
 	return unfenced.Least(aim.Measured, aim.Skipped)
 }
 
-// unmeasured returns a sentence about each piece of work that has no margin.
-func (c *Coverage) unmeasured() (texts []string) {
+// unmeasured returns a sentence about each piece of work of some sort that has no margin.
+func (c *Coverage) unmeasured(is func(*aim.Entry) bool) (texts []string) {
 	for _, e := range c.Ledger.Unmeasured() {
 		renewal := clauseIf(e.Renewal != "", " after the "+e.Renewal)
-		if text := fmt.Sprintf("for %q%s: %s", e.Name, renewal, whyNoMargin[e.Reason]); !slices.Contains(texts, text) {
+		text := fmt.Sprintf("for %q%s: %s", e.Name, renewal, whyNoMargin[e.Reason])
+		if is(e) && !slices.Contains(texts, text) {
 			texts = append(texts, text)
 		}
 	}
 	return texts
 }
+
+func isNamesake(e *aim.Entry) bool { return e.IsNamesake }
 
 // hasWork reports whether the ledger has marked work.
 func (c *Coverage) hasWork() bool {
@@ -82,7 +86,7 @@ func (c *Coverage) driftMargin() (r remarks) {
 		}
 		r = append(r, text)
 	}
-	for _, text := range c.unmeasured() {
+	for _, text := range c.unmeasured(func(*aim.Entry) bool { return true }) {
 		r = append(r, "not measured "+text)
 	}
 	r.addIf(c.Service && c.Ledger != nil && c.mayLock() && !c.hasWork() && !c.marks(), "not measured: %s", unmarked)
@@ -91,7 +95,9 @@ func (c *Coverage) driftMargin() (r remarks) {
 
 // marginText returns a margin with the work and the clocks that it holds for.
 func marginText(l *aim.Ledger, m *aim.Margin) string {
-	others := l.Where(func(e *aim.Entry) bool { return e.Subject == aim.Work && aim.Family(e.Name) != aim.Family(m.Work) })
+	others := l.Where(func(e *aim.Entry) bool {
+		return e.Subject == aim.Work && (e.IsNamesake || aim.Family(e.Name) != aim.Family(m.Work))
+	})
 	return fmt.Sprintf("%v%s %s", m.Rounded(), clauseIf(len(others) > 0, fmt.Sprintf(" for %q", m.Work)), conditions(m))
 }
 
@@ -149,7 +155,8 @@ func (c *Coverage) marginError() error {
 		return nil
 	}
 	demand := fmt.Sprintf("simtest.MinMargin(%v)", time.Duration(*c.MinMargin))
-	switch m, unmeasured := c.Ledger.Least(aim.Measured), c.unmeasured(); {
+	unmeasured := c.unmeasured(func(e *aim.Entry) bool { return !isNamesake(e) })
+	switch m := c.Ledger.Least(aim.Measured); {
 	case m != nil && m.Rounded() < time.Duration(*c.MinMargin):
 		return fmt.Errorf("the drift margin is %s. simtest.MinMargin asks for %v: stop the work %v earlier",
 			marginText(c.Ledger, m), time.Duration(*c.MinMargin), time.Duration(*c.MinMargin)-m.Rounded())

@@ -32,6 +32,7 @@ func (s *Search) Control() error {
 	if sc := s.calm(0, 2); !s.Controls(&sc) {
 		return nil
 	}
+	defer s.countIn(&s.Coverage.FailedRuns)()
 	e := &s.Coverage.Evidence
 	if s.Coverage.LacksControl = e.locksElsewhere(); s.Coverage.LacksControl {
 		return nil
@@ -58,6 +59,10 @@ func (j *Judge) ControlRun(sc scenario.Scenario, e *Evidence) error {
 			"servers of its own so that the test should notice. It did, but that has failed t. " +
 			"Call p.Fatalf instead, or pass the option simtest.Control(false)")
 	}
+	if o.Failure == Interrupted {
+		return errors.New(o.Report("in the negative control", nil))
+	}
+	j.excuse(o, rules.InControl)
 	e.Controls++
 	e.Noticed = max(e.Noticed, notices(o, e.marks()))
 	if o.Err != nil && o.Failure != Misused || o.Failure == Unsimulated || o.Failure == Panicked || o.Failure == Quit {

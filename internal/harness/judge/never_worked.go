@@ -19,6 +19,7 @@ import (
 func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
 	h := o.History
 	j.addExchanges(e, o)
+	j.addDestinations(e, o)
 	for check, returned := range o.notes.Checks {
 		note(&e.Checks, check, returned)
 	}
@@ -64,12 +65,18 @@ func (j *Judge) addWhatWorked(e *Evidence, o *Outcome) {
 			address, _, _ := strings.Cut(c.Key, "/")
 			add("HTTP to "+address, !isBroken(c.Reply), c.Text+": "+c.Reply)
 		case !c.IsCommand() || c.Result == history.Unanswered || c.Result == history.Postponed:
-		case c.Script != "":
-			add("script "+c.Script[:min(len(c.Script), 8)], c.Result != history.Errored, replyAt(c))
-		case c.Name == "SET" || c.Name == "SETNX" || j.rules.IsLockKey(c.Key):
-			add(c.Name+" "+aim.Family(c.Key), c.Result != history.Errored, replyAt(c))
+		case c.Script != "" || c.Name == "SET" || c.Name == "SETNX" || j.rules.IsLockKey(c.Key):
+			add(commandName(c), c.Result != history.Errored, replyAt(c))
 		}
 	}
+}
+
+// commandName returns the name by which simtest.AllowErrors knows a Redis command.
+func commandName(c *history.Call) string {
+	if c.Script != "" {
+		return "script " + c.Script[:min(len(c.Script), 8)]
+	}
+	return c.Name + " " + aim.Family(c.Key)
 }
 
 // addHosts notes the hosts of a run, and which of them listen and dial.

@@ -30,6 +30,7 @@ const (
 	Unfinished          // the scenario could not be run to its end for another reason
 	Unsimulated         // the code needs what the servers lack: see Outcome.Lacking
 	Misused             // the test has made a call that the scenario cannot honour: see Outcome.Err
+	Interrupted         // the deadline of the test, or a signal, has ended the run
 )
 
 // An Outcome is what came of one run.
@@ -45,7 +46,10 @@ type Outcome struct {
 	Err       error
 	Lacking   []string
 
-	lateFailure  int64 // see Judge
+	unsettled    int    // the failed runs that it stands for, and that FailedRuns has no fate for yet
+	isVoid       bool   // real time has ended it before anything failed
+	lateFailure  int64  // see Judge
+	loop         string // describes its busy loop, if it has one
 	lateWrite    bool
 	refused      int // writes that a resource refused, in this run and its reruns
 	kept         bool

@@ -10,6 +10,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/model/arith"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/scenario"
 	"driftlock/sim/story"
 )
@@ -17,10 +18,15 @@ import (
 // Err returns why the scenarios are no evidence, or nil. Source says where they came from.
 func (c *Coverage) Err(source string) error {
 	err := c.lackOfEvidence(source)
-	if err != nil && c.TimeCut > 0 {
-		return fmt.Errorf("%w\n%s", err, c.timeCut()[0])
+	if cuts := c.Cuts(); err != nil && len(cuts) > 0 {
+		return fmt.Errorf("%w\n%v", err, cuts)
 	}
 	return err
+}
+
+// Cuts returns the warnings that say that time has cut the search, and why it was slow. They also belong to a failure.
+func (c *Coverage) Cuts() Warnings {
+	return c.warningsNamed(rules.TimeCut, rules.BudgetCut, rules.BusyLoop)
 }
 
 func (c *Coverage) lackOfEvidence(source string) error {
@@ -41,6 +47,11 @@ func (c *Coverage) Weak() bool { return c.Contended == 0 }
 
 // Summary returns what the scenarios covered, and what they did not.
 func (c *Coverage) Summary(source string) string {
+	return strings.TrimSpace(c.SummaryWithoutWarnings(source) + "\n" + c.Warnings().String())
+}
+
+// SummaryWithoutWarnings is for a caller that prints those apart.
+func (c *Coverage) SummaryWithoutWarnings(source string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d scenarios passed (%s)\n", c.Runs, source)
 	c.covered().write(&b, "Covered:")
@@ -48,9 +59,9 @@ func (c *Coverage) Summary(source string) string {
 	c.driftMargin().write(&b, "Margin:")
 	c.control().write(&b, "Control:")
 	c.acceptedFailures().write(&b, "Accepted:")
+	c.excusedRuns().write(&b, "Excused:")
 	c.notTried().write(&b, "Not tried:")
 	c.notes().write(&b, "Note:")
-	c.warnings().write(&b, "Warning:")
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
@@ -64,14 +75,7 @@ func (c *Coverage) Extent(source string) string {
 		left = remarks{"the rest of the search, in each process that had a failure after which it can't go on"}
 	}
 	left.write(&b, "Not tried:")
-	c.timeCut().write(&b, "Warning:")
-	return strings.TrimSuffix(b.String(), "\n")
-}
-
-// Warnings returns the part of the summary that the user should see in any case, or "".
-func (c *Coverage) Warnings() string {
-	var b strings.Builder
-	c.warnings().write(&b, "Warning:")
+	b.WriteString(c.Cuts().String())
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
@@ -103,53 +107,16 @@ func (c *Coverage) acceptedFailures() (r remarks) {
 	for n, known := range c.Known {
 		r.addIf(c.Accepted[n] > 0, "%s occurred in %d runs", describe(known), c.Accepted[n])
 	}
-	return r
-}
-
-// refusals names the HTTP servers that have let no request in.
-func (c *Coverage) refusals() (r remarks) {
-	for _, address := range slices.Sorted(maps.Keys(c.Admitted)) {
-		r.addIf(!c.Admitted[address], "Every request to %s got 401 or 403, unless it failed, so the code behind that check was "+
-			"not tested. If that is the purpose, pass the option simtest.AllowErrors(%q).", address, "HTTP to "+address)
+	for _, w := range c.warningsNamed(c.AllowedWarnings...) {
+		r.addIf(true, "%s [%s]", w.Text, w.Name)
 	}
 	return r
 }
 
-func (c *Coverage) timeCut() (r remarks) {
-	r.addIf(c.TimeCut > 0, "-timeout has taken up to %v from the time budget.", c.TimeCut)
-	return r
-}
-
-func (c *Coverage) warnings() (r remarks) {
-	r = slices.Concat(c.timeCut(), c.refusals(), c.undeclared())
-	if m := c.leastUnfenced(); m != nil && m.Rounded() < 0 && len(c.Accepted) == 0 {
-		r.addIf(true, "The drift margin is %v. No run has failed by it, because a pause excuses sections that overlap. "+
-			"To make it fail the test, pass the option simtest.MinMargin(0).", marginText(c.Ledger, m))
-	}
-	r.addIf(c.LacksControl && c.mayLock(), "The negative control could not take the lock away, because the clients dial no Redis server. "+
-		"To see that the test can fail, break the lock once. The option simtest.Control(false) silences this.")
-	r.addIf(c.Controls > 0 && c.marks() && c.Noticed == "" && c.UsedStore != "", "The negative control could not take the lock "+
-		"away, if that is in %s. To see that the test can fail, break the lock once. The option simtest.Control(false) silences this.", c.UsedStore)
-	r.addIf(c.SlowRuns > 0, "Recovery is slow in %d runs: %q did not hold after %s without faults, but it did after %s. "+
-		"Recovery(d) on the space sets a limit.",
-		c.SlowRuns, c.Slow.Check, scenario.Span(c.Slow.Failed), scenario.Span(c.Slow.Enough))
-	for _, check := range slices.Sorted(maps.Keys(c.Unjudged)) {
-		r.addIf(true, "The check %q was not judged in %d runs, because it had not returned when they ended.",
-			check, c.Unjudged[check])
-	}
-	r.addIf(len(c.Spared) > 0, "The search stopped preempting in %s: another goroutine then ran for seconds without "+
-		"blocking. If that one spins on an atomic, call runtime.Gosched in its loop.", some(c.Spared))
-	r.addIf(c.DiffersAt > 0, "Two runs of one scenario differed from step %d on, so a failure might not be repeatable. %s",
-		c.DiffersAt, whyRunsDiffer(c.OnMachines))
-	for n, known := range c.Known {
-		r.addIf(c.Accepted[n] == 0, "The failure of %s did not occur. If it is fixed, remove the option.", describe(known))
-		r.addIf(c.Runs >= EnoughRuns && c.Accepted[n] >= c.Runs+c.Aimed,
-			"The failure of %s occurred in every run, so it may hide all others.", describe(known))
-	}
-	r.addIf(len(c.Unprepared) > 0, "Programs still share the variables of %s.", some(c.Unprepared))
-	for _, class := range c.Missing {
-		r.addIf(true, "With(%q) has had no effect. Check leaves out faults that no lock withstands, and those that are "+
-			"about a client's scripted steps. To have them anyway, add them with Edit.", class)
+// excusedRuns counts the failed runs that each rule has excused. The control has a line of its own.
+func (c *Coverage) excusedRuns() (r remarks) {
+	for _, rule := range slices.Sorted(maps.Keys(c.FailedRuns.Excused)) {
+		r.addIf(rule != rules.Excuses[rules.InControl].Name, "failed runs by the rule %s: %d", rule, c.FailedRuns.Excused[rule])
 	}
 	return r
 }
@@ -228,7 +195,9 @@ func (c *Coverage) notTried() (r remarks) {
 	r.addIf(c.LacksSuspends, `suspends, during which the monotonic clock stops (With("suspend"))`)
 	r.addIf(c.Code && c.mayLock() && !c.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
 	r.addIf(c.Code && !c.OnMachines, `package time did not drift (it does under "go tool replay test")`)
-	r.addIf(c.Code && c.Service && !c.OnMachines, `preemptions, and readings that differ within one instant (they too need "replay test")`)
+	r.addIf(c.Code && c.Service && !c.OnMachines,
+		`preemptions, and readings that differ within one instant ("replay test" has them, except at atomics)`)
+	r.addIf(c.Code && c.Service && c.OnMachines, "preemptions at atomics (package sync/atomic)")
 	r.addIf(c.Withstood && c.mayLock() && c.UsedRedis > 0, "faults that no lock withstands, such as a server that loses live keys")
 	r.addIf(c.Withstood && !c.mayLock() && c.Commands > 0, "a server that loses keys and is back at once")
 	r.addIf(len(c.Allowed) > 0, "commands that are not simulated: %s", strings.Join(c.Allowed, ", "))

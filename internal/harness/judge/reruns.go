@@ -80,7 +80,7 @@ func (j *Judge) tryPatiently(sc scenario.Scenario, scope Scope) Ruling {
 	}
 	r := j.tryFairly(sc, scope)
 	if placed, ok := withPlacedPreemptions(r.Final); ok {
-		r.Final = j.placedOrNot(placed, r.Final.Scenario, scope)
+		r.Final = j.supersede(r.Final, j.placedOrNot(placed, r.Final.Scenario, scope), rules.FirstUse)
 	}
 	r.Final = j.awaitRecovery(r.Final, func(sc scenario.Scenario) *Outcome { return j.tryFairly(sc, scope).Final })
 	return r
@@ -110,7 +110,7 @@ func (j *Judge) tryFairly(sc scenario.Scenario, scope Scope) Ruling {
 		}
 		if variant, ok := r.variant(j, final); ok {
 			original.Keep()
-			final = try(variant)
+			final = j.supersede(final, try(variant), r.Excuse)
 		}
 	}
 	return Ruling{original, final}

@@ -58,7 +58,9 @@ func (s *Search) Has(r rules.Rule) bool {
 func (s *Search) Seed(seed uint64) *Outcome {
 	s.mode.NoLines = s.Coverage.Runs > 0 // the first run names the lines of errors, and a failure is run again
 	defer func() { s.mode.NoLines = false }()
-	switch o := s.judgeFitted(func() scenario.Scenario { return s.draw(space.Seeded(seed)) }, Drawn); {
+	defer s.countIn(&s.Coverage.FailedRuns)()
+	o := s.judgeFitted(func() scenario.Scenario { return s.draw(space.Seeded(seed)) }, Drawn)
+	switch {
 	case !o.Failed():
 		s.Coverage.Add(s.Judge, o)
 		s.passed = new(o.Scenario)
@@ -69,9 +71,9 @@ func (s *Search) Seed(seed uint64) *Outcome {
 		s.Coverage.Mismatched++
 	default:
 		s.Coverage.Failed++
-		if !s.Reported[o.Signature()] {
-			return o
-		}
+	}
+	if s.isNewFailure(o) {
+		return o
 	}
 	return nil
 }
@@ -81,15 +83,20 @@ func (s *Search) Calm() *Outcome {
 	return s.judgeFitted(func() scenario.Scenario { return s.calm(1, 2) }, AsItIs)
 }
 
-// judgeFitted draws a scenario and judges it. If the code uses a new TTL, it does so again.
+// judgeFitted draws a scenario and judges it. If the code uses a new TTL, it does so again. A failure of the first run stays
+// unless the second fails too, or the TTL may be its cause.
 func (s *Search) judgeFitted(draw func() scenario.Scenario, scope Scope) *Outcome {
-	for {
-		o := s.Judge.Judge(draw(), scope).Final
-		final := o.Failed() && (!o.Shrinkable() || o.Failure == Exited)
-		if final || !s.code || !s.Learn(o) {
-			return o
-		}
+	o := s.Judge.Judge(draw(), scope).Final
+	isFinal := o.Failed() && (!o.Shrinkable() || o.Failure == Exited)
+	if isFinal || !s.code || !s.Learn(o) {
+		return o
 	}
+	fitted := s.judgeFitted(draw, scope)
+	if o.Failed() && !o.mayFailByScale() && (!fitted.Failed() || fitted.HasMismatchedTTL()) {
+		s.excuse(fitted, rules.MismatchedTTL)
+		return o
+	}
+	return s.supersede(o, fitted, rules.NewTTL)
 }
 
 // calm returns a scenario with only what the space demands, and with as near to so many clients and servers as it allows.

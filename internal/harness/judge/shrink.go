@@ -23,6 +23,9 @@ type Diagnosis struct {
 
 	// Unrepeatable says why the failure could not be shrunk, and would be of no use in a file. It is "" if it recurs.
 	Unrepeatable string
+
+	// IsCut is true if a rerun was interrupted. The failure is then as it was found.
+	IsCut bool
 }
 
 // A Shrinker returns a smaller scenario that fails in the same way, and why it does if that is known.
@@ -34,6 +37,7 @@ func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
 		return Diagnosis{Outcome: o}
 	}
 	defer j.insist()()
+	defer j.experiment()()
 	o.isDistinct = j.Distinguishes
 	if o.short != nil {
 		o.short.isDistinct = j.Distinguishes
@@ -44,15 +48,24 @@ func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
 		o = again.inPlaceOf(o) // it has the lines of all calls
 	}
 	if step > 0 && !j.recurs(o) {
-		return Diagnosis{Outcome: o, Unrepeatable: notRepeatable(step)}
+		return j.unshrunk(o, step)
 	}
 	small, why := shrink(o)
 	shrunk := j.Inspect(small)
 	if !o.Like(shrunk) {
-		return Diagnosis{Outcome: o, Unrepeatable: notRepeatable(step)}
+		return j.unshrunk(o, step)
 	}
 	shrunk.Scenario.About = shrunk.About(why)
 	return Diagnosis{Outcome: shrunk, Why: why}
+}
+
+// unshrunk is the diagnosis of a failure that a rerun has not shown. Step is the first at which the runs differ, or 0.
+func (j *Judge) unshrunk(o *Outcome, step int) Diagnosis {
+	if j.isInterrupted() {
+		o.Scenario = o.ForFile()
+		return Diagnosis{Outcome: o, IsCut: true}
+	}
+	return Diagnosis{Outcome: o, Unrepeatable: notRepeatable(step)}
 }
 
 // recurs reports whether a failure comes at the same instant in several more runs. Then they differ only in what does

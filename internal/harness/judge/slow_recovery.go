@@ -51,10 +51,12 @@ func (j *Judge) awaitRecovery(o *Outcome, try func(scenario.Scenario) *Outcome) 
 		slow := slowRecovery{Check: o.Violation.Key, Failed: o.Scenario.Service.Recovery}
 		slow.Enough = min(max(2*slow.Failed, j.enoughRecovery), longestRecovery) // most such runs need the same
 		longer := try(withRecovery(o.Scenario, slow.Enough))
-		if longer.Failure == TooLong {
+		if longer.Failure == TooLong || longer.Failure == Interrupted {
+			o.unsettled += longer.settle()
 			break
 		}
-		if o = longer; !o.Failed() {
+		o = j.supersede(o, longer, rules.LateRecovery)
+		if !o.Failed() {
 			o.slow, j.enoughRecovery = &slow, slow.Enough
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"driftlock/internal/model/rules"
 )
 
 // This file counts what must happen in some run. Any shard may be the only one to see that, so only Err judges it.
@@ -40,17 +42,15 @@ func (c *Coverage) unreachedError(source string) error {
 		"with that in %d runs (%s).", strings.Join(never, " and "), c.Runs+c.Aimed, source)}
 	hint := remarks{"If it is rare, ask for more scenarios with -rapid.checks."}
 	hint.addIf(c.Aimed > 0, "To see what the code does without faults, add -v -driftlock.calm.") // Run lacks that flag
-	return errors.New(strings.Join(slices.Concat(lines, c.undeclared(), c.refusals(), hint), "\n"))
+	for _, w := range c.warningsNamed(rules.UndeclaredName, rules.RefusedRequests, rules.FailingCommand) {
+		lines = append(lines, w.Text)
+	}
+	return errors.New(strings.Join(slices.Concat(lines, hint), "\n"))
 }
 
 func (c *Coverage) sometimes() (r remarks) {
 	for _, what := range slices.Sorted(maps.Keys(c.Reached)) {
 		r.addIf(true, "%q in %d of %d runs", what, c.Reached[what], c.Runs+c.Aimed)
 	}
-	return r
-}
-
-func (c *Coverage) undeclared() (r remarks) {
-	r.addIf(c.Undeclared != "", "Nothing demands p.Reached(%q): pass that name to the option simtest.Sometimes.", c.Undeclared)
 	return r
 }

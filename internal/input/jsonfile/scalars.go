@@ -10,6 +10,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/input"
+	"driftlock/internal/input/bytetext"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -24,6 +25,7 @@ var scalars = json.JoinUnmarshalers(
 	scalar(readFloat),
 	scalar(readBool),
 	scalar(readTime),
+	bytetext.Unmarshalers,
 )
 
 // ScalarText reads the next string or number. It leaves other values to the default decoder.

@@ -33,13 +33,21 @@ const (
 	MismatchedTTL
 	WallClockLock
 	FatalAfterEnd
+
+	NewTTL
+	LateRecovery
+	FirstUse
+	MeasuringPause
+	MeasuringOutage
+	InControl
+	RealTime
 	excuseCount
 )
 
 // An ExcuseRow describes an excuse.
 type ExcuseRow struct {
 	Name       string
-	Invariants []scenario.Invariant // that it excuses; none: a call of p.Fatalf
+	Invariants []scenario.Invariant // that it excuses; none: the sentence says which failures
 	Sentence   string
 }
 
@@ -112,6 +120,22 @@ var Excuses = [excuseCount]ExcuseRow{
 		"The scenario has given `p.Lock()` a wall clock, and with the lock's real clock nothing fails."},
 	FatalAfterEnd: {"fatal-after-end", nil,
 		"The code calls `p.Fatalf` after the end of the run, and does not before the end of a longer one."},
+
+	NewTTL: {"new-ttl", nil,
+		"The run has shown a new TTL, for which it was too short or its faults too much. Drawn again for that TTL, it passes."},
+	LateRecovery: {"late-recovery", nil,
+		"A check of `p.Eventually` fails, and holds after a longer calm time."},
+	FirstUse: {"first-use", nil,
+		"A random preemption has struck code that runs once in a process, and two reruns pass."},
+	MeasuringPause: {"measuring-pause", nil,
+		"The measurement of a margin has paused the holder. A panic or `p.Fatalf` still counts if the pause " +
+			"came before the holder's last check."},
+	MeasuringOutage: {"measuring-outage", nil,
+		"The measurement of a margin has cut the holder off for longer than any scenario of the space does."},
+	InControl: {"in-control", nil,
+		"The run is one of the negative control, which should fail."},
+	RealTime: {"real-time", nil,
+		"A goroutine ran for seconds of real time while another was preempted, and nothing had failed by then."},
 }
 
 // Covers reports whether the excuse counts for an invariant.

@@ -9,21 +9,24 @@ import (
 	"testing"
 )
 
-// TestManualHasTheTables holds docs/reference/rules.md against the rules and the excuses. It prints the tables that it wants.
+// TestManualHasTheTables holds docs/reference/rules.md against the tables, and prints the rows that it wants.
 func TestManualHasTheTables(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/rules.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	scopes := map[Scope]string{Service: "`Service`", Sweep: "sweeps", Service | Sweep: "both"}
-	var ruleRows, excuseRows strings.Builder
+	var ruleRows, excuseRows, warningRows strings.Builder
 	for _, r := range Table {
 		fmt.Fprintf(&ruleRows, "| `%s` | %s | %s |\n", r.Name, scopes[r.Scope], r.Sentence)
 	}
 	for _, x := range Excuses {
 		fmt.Fprintf(&excuseRows, "| `%s` | %s | %s |\n", x.Name, covered(x), x.Sentence)
 	}
-	for _, rows := range []string{ruleRows.String(), excuseRows.String()} {
+	for _, w := range Warnings {
+		fmt.Fprintf(&warningRows, "| `%s` | %s | %s |\n", w.Name, map[bool]string{true: "yes", false: "no"}[w.Gates], w.Sentence)
+	}
+	for _, rows := range []string{ruleRows.String(), excuseRows.String(), warningRows.String()} {
 		if !strings.Contains(string(page), "---|\n"+rows+"\n") {
 			t.Errorf("docs/reference/rules.md has no table with just these rows:\n%s", rows)
 		}
@@ -41,5 +44,5 @@ func covered(x ExcuseRow) string {
 	for _, i := range x.Invariants {
 		names = append(names, "`"+i.String()+"`")
 	}
-	return cmp.Or(strings.Join(names, ", "), "`p.Fatalf`")
+	return cmp.Or(strings.Join(names, ", "), "as it says")
 }

@@ -22,6 +22,12 @@ type Rules struct {
 	Users       []string         // the hosts that only make requests
 	HasWorkload bool             // an option has given all clients their code
 
+	// HTTPHosts are the hosts of simtest.HTTPHost.
+	HTTPHosts []string
+
+	// AllowedWarnings are not printed as warnings, and fail no strict test.
+	AllowedWarnings []Warning
+
 	// Invalid says what is wrong with the arguments of an option. It is mostly nil.
 	Invalid error
 

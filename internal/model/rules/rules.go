@@ -71,7 +71,7 @@ var Table = [ruleCount]RuleRow{
 	LeaseEdge: {"lease-edge", Service,
 		"The search aims at the edge of a lease, and measures its drift margin."},
 	RenewedKeys: {"renewed-keys", Service,
-		"Unless the space has a `TTL`, a client that keeps renewing a key is cut off for twice the TTL of that key."},
+		"Faults and outages are aimed at each TTL of the code, among them that of a key which a client keeps renewing."},
 	AimedClocks: {"aimed-clocks", Service,
 		"Each clock is set back to a time that the code has read. Aimed faults meet clocks that are as far apart as a set " +
 			"`Skew` or `Offsets` allows."},
@@ -82,7 +82,8 @@ var Table = [ruleCount]RuleRow{
 	NegativeControl: {"negative-control", Service,
 		"A pass is followed by the negative control."},
 	MustWork: {"must-work", Service,
-		"A script, a lock command, an address or an HTTP server that gives only errors fails the test."},
+		"A script, a lock command, an address or an HTTP server that gives only errors fails the test. So does " +
+			"a Redis server on which no data command succeeds, and an `HTTPHost` whose handler never runs."},
 	OwnRedlock: {"own-redlock", Service | Sweep,
 		"A `redlock` that the code builds over all servers is judged as `p.Lock()` is."},
 	UniqueValues: {"unique-values", Service,

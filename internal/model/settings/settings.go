@@ -56,3 +56,6 @@ type Clocks struct {
 	Slow          string
 	Behind, Ahead string // only if the space has a Skew or Offsets
 }
+
+// AskedTTL is the label with which a space draws the number of one of the TTLs that were given to Fit.
+const AskedTTL = "ttl.asked"

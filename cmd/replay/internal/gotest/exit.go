@@ -1,0 +1,57 @@
+package gotest
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/job"
+)
+
+// setting returns the value of a flag of package simtest, or else of its variable.
+func (l Line) setting(name string) string {
+	return cmp.Or(l.flags["driftlock."+name], os.Getenv("DRIFTLOCK_"+strings.ToUpper(name)))
+}
+
+// RecordExit runs go test in a folder. If the tests leave records, it adds one that fails "replay merge" unless go test
+// succeeds. A test that fails before its call of Check, or does not compile, leaves no record of its own.
+func (l Line) RecordExit(dir string, run func() error) error {
+	folder := l.setting("records")
+	if folder == "" {
+		return run()
+	}
+	if !filepath.IsAbs(folder) {
+		folder = filepath.Join(dir, folder)
+	}
+	plan := l.plan(dir)
+	file := filepath.Join(folder, fmt.Sprintf("go-test-%.4x.jsonl", sha256.Sum256([]byte(plan.Command()))))
+	record := job.NewRecord[checkjob.Plan, checkjob.Result](plan, job.Whole)
+	if err := record.Save(file); err != nil { // a kill leaves it unfinished
+		return err
+	}
+	failure := run()
+	if failure == nil {
+		return os.Remove(file)
+	}
+	record.Finished = true
+	record.Result.Problem = fmt.Sprintf("go test has failed (%v). If no other record says why, the log of that shard does.", failure)
+	if err := record.Save(file); err != nil {
+		return err
+	}
+	return failure
+}
+
+// plan names the tests and the shard, so that the same shard replaces the record when it runs again.
+func (l Line) plan(dir string) checkjob.Plan {
+	words := append([]string{"go test"}, l.packages...)
+	if pattern := l.flags["run"]; pattern != "" {
+		words = append(words, "-run", pattern)
+	}
+	absolute, _ := filepath.Abs(dir) // without a working folder, go test fails too
+	where := fmt.Sprintf("in %s, shard %s", filepath.Base(absolute), cmp.Or(l.setting("shard"), "1/1"))
+	return checkjob.Plan{Package: strings.Join(words, " "), Test: where, Call: 1}
+}

@@ -1,0 +1,88 @@
+package checkjob
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/job"
+)
+
+// A Status is the result of a test.
+type Status string
+
+const (
+	Passed     Status = "PASS"
+	Failed     Status = "FAIL"
+	Incomplete Status = "INCOMPLETE" // nothing has failed in a part of the search
+)
+
+// A Verdict is a Status with what the user is told.
+type Verdict struct {
+	Status  Status
+	Reports []string // why the test fails
+
+	// A pass has these.
+	Summary  string
+	Warnings judge.Warnings
+	IsWeak   bool // it rests on the test's own checks alone
+}
+
+// Decide gives the verdict of a record: that of one process, of its workers, of a shard, or of merged shards. Nothing else
+// passes a test. It reads only the record, and changes nothing.
+//
+// Any part of a search can fail a test. A pass needs the whole search, with each share searched, each failed run accepted or
+// excused, evidence that the code worked, and in a strict test no warning.
+func Decide(record *Record) Verdict {
+	r := &record.Result
+	covered := cmp.Or(r.Coverage, new(judge.Coverage))
+	isWhole := record.Finished && record.Shard == job.Whole
+	switch unexcused := covered.FailedRuns.Unexcused(); {
+	case len(r.Failures) > 0 && isWhole && r.HasBudget:
+		return failed(append(r.reports(), covered.Extent(r.Source()))...)
+	case len(r.Failures) > 0:
+		return failed(r.reports()...)
+	case r.Problem != "":
+		return failed(strings.TrimSpace(r.Problem + "\n" + covered.Cuts().String()))
+	case !isWhole:
+		return Verdict{Status: Incomplete}
+	case r.Searched < r.Shares:
+		return failed(fmt.Sprintf("no process has searched %d of the %d shares to their end (%s), so the test shows nothing: "+
+			"search without workers", r.Shares-r.Searched, r.Shares, r.Source()))
+	case unexcused > 0:
+		return failed(fmt.Sprintf("%d runs have failed (%s), and no rule excuses them, but their reports are lost. "+
+			"Search without workers; if that says the same, Driftlock has a bug", unexcused, r.Source()))
+	}
+	if err := covered.Err(r.Source()); err != nil {
+		return failed(err.Error())
+	}
+	warnings := covered.Warnings()
+	if r.IsStrict && slices.ContainsFunc(warnings, judge.Warning.Gates) {
+		return failed(gateReport(warnings, r.Source()))
+	}
+	return Verdict{Status: Passed, Summary: covered.SummaryWithoutWarnings(r.Source()), Warnings: warnings, IsWeak: covered.Weak()}
+}
+
+func failed(reports ...string) Verdict { return Verdict{Status: Failed, Reports: reports} }
+
+func (r *Result) reports() (texts []string) {
+	for _, f := range r.Failures {
+		texts = append(texts, f.Report)
+	}
+	return texts
+}
+
+// gateReport is the report of a strict test with warnings.
+func gateReport(warnings judge.Warnings, source string) string {
+	var names []string
+	for _, w := range warnings {
+		if w.Gates() {
+			names = append(names, strconv.Quote(string(w.Name)))
+		}
+	}
+	return fmt.Sprintf("no run has failed (%s), but with DRIFTLOCK_STRICT a warning fails the test\n%v\n"+
+		"If that is intended, pass the option simtest.AllowWarnings(%s).", source, warnings, strings.Join(slices.Compact(names), ", "))
+}

@@ -1,0 +1,152 @@
+package judge
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"driftlock/internal/model/rules"
+	"driftlock/sim/scenario"
+)
+
+// This file says when a pass gets each warning of the table in package rules.
+
+// A Warning is one that a search has got.
+type Warning struct {
+	Name rules.Warning `json:"name"`
+	Text string        `json:"text"`
+
+	// ByChance is true if only a random scenario has shown it, so that another seed may not.
+	ByChance bool `json:"by_chance,omitzero"`
+}
+
+// Gates reports whether the warning fails a strict test.
+func (w Warning) Gates() bool {
+	row := w.Name.Row()
+	return row >= 0 && rules.Warnings[row].Gates && !w.ByChance
+}
+
+// Warnings are those of one search.
+type Warnings []Warning
+
+// String returns a paragraph for each.
+func (list Warnings) String() string {
+	var b strings.Builder
+	for _, w := range list {
+		remarks{fmt.Sprintf("%s [%s]", w.Text, w.Name)}.write(&b, "Warning:")
+	}
+	return strings.TrimSuffix(b.String(), "\n")
+}
+
+func (list *Warnings) addIf(applies bool, name rules.Warning, format string, args ...any) {
+	if applies {
+		*list = append(*list, Warning{Name: name, Text: fmt.Sprintf(format, args...)})
+	}
+}
+
+// Warn adds a warning that does not follow from the counts, unless its text is "". The coverage keeps one of each name, and
+// one for each stale file.
+func (c *Coverage) Warn(w Warning) {
+	i := slices.IndexFunc(c.Seen, func(other Warning) bool {
+		return other.Name == w.Name && (w.Name != rules.StaleFile || other.Text == w.Text)
+	})
+	switch {
+	case w.Text == "":
+	case i < 0:
+		c.Seen = append(c.Seen, w)
+	case c.Seen[i].ByChance && !w.ByChance:
+		c.Seen[i] = w
+	}
+}
+
+// warnOfRun adds the warnings that a single run can show.
+func (c *Coverage) warnOfRun(j *Judge, o *Outcome, isRandom bool) {
+	if o.Failed() {
+		return
+	}
+	c.Warn(Warning{rules.BusyLoop, o.loop, isRandom})
+	c.Warn(Warning{rules.SharedPath, j.sharedPath(o), isRandom})
+	c.Warn(Warning{rules.SilentWait, silentWait(o), isRandom})
+}
+
+// Warnings returns those that the test has not allowed, in the order of the table.
+func (c *Coverage) Warnings() Warnings {
+	return slices.DeleteFunc(c.allWarnings(), func(w Warning) bool { return slices.Contains(c.AllowedWarnings, w.Name) })
+}
+
+// warningsNamed returns some of them.
+func (c *Coverage) warningsNamed(names ...rules.Warning) Warnings {
+	return slices.DeleteFunc(c.allWarnings(), func(w Warning) bool { return !slices.Contains(names, w.Name) })
+}
+
+func (c *Coverage) allWarnings() Warnings {
+	all := slices.Concat(c.Seen, c.evidenceWarnings(), c.marginWarnings(), c.optionWarnings(), c.runWarnings())
+	slices.SortStableFunc(all, func(a, b Warning) int { return a.Name.Row() - b.Name.Row() })
+	return all
+}
+
+// evidenceWarnings are about what the search has not seen to work.
+func (c *Coverage) evidenceWarnings() (w Warnings) {
+	w = c.destinationWarnings()
+	w.addIf(c.Service && c.isIdle() && len(c.Reached)+len(c.Checks) == 0, rules.NoEvidence,
+		"The code sent no request and marked no work. Say what it must get to, with simtest.Sometimes and p.Reached.")
+	for _, address := range slices.Sorted(maps.Keys(c.Admitted)) {
+		w.addIf(!c.Admitted[address], rules.RefusedRequests, "Every request to %s got 401 or 403, unless it failed, so the code "+
+			"behind that check was not tested. If that is the purpose, pass the option simtest.AllowErrors(%q).",
+			address, "HTTP to "+address)
+	}
+	const noControl = "The negative control could not take the lock away, %s. To see that the test can fail, break the lock " +
+		"once. The option simtest.Control(false) silences this."
+	w.addIf(c.LacksControl && c.mayLock(), rules.NoControl, noControl, "because the clients dial no Redis server")
+	w.addIf(c.Controls > 0 && c.marks() && c.Noticed == "" && c.UsedStore != "", rules.NoControl,
+		noControl, "if that is in "+c.UsedStore)
+	return w
+}
+
+func (c *Coverage) marginWarnings() (w Warnings) {
+	if m := c.leastUnfenced(); m != nil && m.Rounded() < 0 && len(c.Accepted) == 0 {
+		w.addIf(true, rules.NegativeMargin, "The drift margin is %v. No run has failed by it, because a pause excuses sections "+
+			"that overlap. To make it fail the test, pass the option simtest.MinMargin(0).", marginText(c.Ledger, m))
+	}
+	for _, text := range c.unmeasured(isNamesake) {
+		w.addIf(c.MinMargin != nil, rules.UnmeasuredWork, "simtest.MinMargin was not checked %s.", text)
+	}
+	return w
+}
+
+// optionWarnings are about settings that have not had their effect.
+func (c *Coverage) optionWarnings() (w Warnings) {
+	w.addIf(c.TimeCut > 0, rules.BudgetCut, "-timeout has taken up to %v from the time budget. A budget that does not fit gets "+
+		"half of the time that is left.", c.TimeCut)
+	w.addIf(c.Undeclared != "", rules.UndeclaredName,
+		"Nothing demands p.Reached(%q): pass that name to the option simtest.Sometimes.", c.Undeclared)
+	for n, known := range c.Known {
+		w.addIf(c.Accepted[n] == 0, rules.NeverAccepted,
+			"The failure of %s did not occur. If it is fixed, remove the option.", describe(known))
+		w.addIf(c.Runs >= EnoughRuns && c.Accepted[n] >= c.Runs+c.Aimed, rules.AlwaysAccepted,
+			"The failure of %s occurred in every run, so it may hide all others.", describe(known))
+	}
+	w.addIf(len(c.Unprepared) > 0, rules.SharedVariables, "Programs still share the variables of %s.", some(c.Unprepared))
+	for _, class := range c.Missing {
+		w.addIf(true, rules.UnusedClass, "With(%q) has had no effect. Check leaves out faults that no lock withstands, and "+
+			"those that are about a client's scripted steps. To have them anyway, add them with Edit.", class)
+	}
+	return w
+}
+
+// runWarnings are about some of the runs.
+func (c *Coverage) runWarnings() (w Warnings) {
+	w.addIf(c.SlowRuns > 0, rules.RecoversSlowly, "Recovery is slow in %d runs: %q did not hold after %s without faults, but it "+
+		"did after %s. Recovery(d) on the space sets a limit.",
+		c.SlowRuns, c.Slow.Check, scenario.Span(c.Slow.Failed), scenario.Span(c.Slow.Enough))
+	for _, check := range slices.Sorted(maps.Keys(c.Unjudged)) {
+		w.addIf(true, rules.UnjudgedCheck, "The check %q was not judged in %d runs, because it had not returned when they ended.",
+			check, c.Unjudged[check])
+	}
+	w.addIf(len(c.Spared) > 0, rules.SparedPreemption, "The search stopped preempting in %s: another goroutine then ran for "+
+		"seconds without blocking. If that one spins on an atomic, call runtime.Gosched in its loop.", some(c.Spared))
+	w.addIf(c.DiffersAt > 0, rules.RunsDiffer, "Two runs of one scenario differed from step %d on, so a failure might not be "+
+		"repeatable. %s", c.DiffersAt, whyRunsDiffer(c.OnMachines))
+	return w
+}
