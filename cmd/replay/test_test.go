@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -66,6 +67,23 @@ func TestSavedPreemptionRecursAfterLinesHaveMoved(t *testing.T) {
 	sh(rerun, 1, "taken twice", "quota.go:18")
 	sh("{ echo; echo; cat quota.go; } >moved && mv moved quota.go", 0)
 	sh(rerun, 1, "taken twice", "quota.go:20")
+}
+
+func TestWarningsAreShownAndGate(t *testing.T) {
+	sh := newService(t)
+	const test = "go tool replay test -run TestIdle ./..."
+	if out := sh(test, 0, "TestIdle: passed, but", "[no-evidence]"); strings.Contains(out, "searching") {
+		t.Errorf("more than the warning is shown:\n%s", out)
+	}
+	sh(test, 0, "[no-evidence]", "(cached)")
+	for line := range strings.Lines(sh(test+" -json", 0, "[no-evidence]")) {
+		if !json.Valid([]byte(line)) {
+			t.Errorf("this is no JSON: %s", line)
+		}
+	}
+	sh("DRIFTLOCK_STRICT=1 "+test, 1, `simtest.AllowWarnings("no-evidence")`)
+	sh("DRIFTLOCK_RECORDS=$PWD/records BEFORE=fail "+test, 1, "before Check")
+	sh("go tool replay merge records/*.jsonl", 1, "go test has failed")
 }
 
 // TestTestFindsSavesAndReruns follows a user from "go test" to the Rerun line.

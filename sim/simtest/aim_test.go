@@ -99,7 +99,7 @@ func reportOf(t *testing.T, s *judge.Search, o *judge.Outcome) (judge.Diagnosis,
 	if o == nil {
 		t.Fatal("nothing was found")
 	}
-	c := check{reporter{t: t, judge: s.Judge}, s, sim.Space{}}
+	c := check{reporter{t: t, judge: s.Judge}, s, sim.Space{}, t.Context()}
 	d := s.Diagnose(o, c.shrinkHere)
 	if d.Unrepeatable != "" {
 		t.Fatal(d.Unrepeatable)

@@ -86,13 +86,15 @@ func TestSearchGoesOnWhileUndecided(t *testing.T) {
 	c := newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, []sim.Option{LockKeys("lock:*")})
 	defer c.judge.Close()
 	covered := &c.search.Coverage
-	for n, b := 0, (budget{count: 5, explicit: true}); b.stop(n, covered.Undecided()) == goOn; n++ {
+	for n, b := 0, (budget{count: 5, explicit: true}); b.stopDrawing(n, 0, covered.Undecided()) == goOn; n++ {
 		c.search.Seed(uint64(n))
 	}
 	if err := covered.Err("test"); err == nil || !strings.Contains(err.Error(), "no two clients competed") {
 		t.Errorf("after %d scenarios: %v", covered.Runs, err)
 	}
-	if few, full := c.budget(), newCheck(t, sim.Service(), ownKey, nil).budget(); few.least != judge.EnoughRuns || !testing.Short() && full.least != fewest {
+	few := c.newSearcher(searchFlags{}, 1).budget
+	full := newCheck(t, sim.Service(), ownKey, nil).newSearcher(searchFlags{}, 1).budget
+	if few.least != judge.EnoughRuns || !testing.Short() && full.least != fewest {
 		t.Errorf("a slow computer runs %d scenarios, and %d of a service", few.least, full.least)
 	}
 }

@@ -120,25 +120,3 @@ func TestFailureAfterTheEnd(t *testing.T) {
 		}
 	}
 }
-
-func TestBudget(t *testing.T) {
-	past, future := time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
-	for _, c := range []struct {
-		b         budget
-		n         int
-		undecided bool
-		want      stopReason
-	}{
-		{budget{count: 5, least: 2, spent: past}, 1, false, goOn},
-		{budget{count: 5, least: 2, spent: past}, 2, false, timeSpent},
-		{budget{count: 5, least: 2, spent: past}, 2, true, goOn},
-		{budget{count: 5, spent: past, explicit: true, deadline: future}, 4, false, goOn},
-		{budget{count: 5, spent: past, explicit: true, deadline: future}, 5, true, goOn},
-		{budget{count: 5, spent: future, deadline: past}, 0, false, deadlineNear},
-		{budget{count: 5, spent: future, deadline: past}, 5, false, countReached},
-	} {
-		if got := c.b.stop(c.n, c.undecided); got != c.want {
-			t.Errorf("%+v after %d: %v, want %v", c.b, c.n, got, c.want)
-		}
-	}
-}

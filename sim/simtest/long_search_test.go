@@ -166,7 +166,9 @@ type desk struct {
 }
 
 func newDesk(t *testing.T, subject string) desk {
-	machines.Exclude(t) // a subject could not end its real process
+	if strings.Contains(subject, "dies") {
+		machines.Exclude(t) // a subject could not end its real process
+	}
 	testkit.Thorough(t)
 	t.Parallel()
 	return desk{t, t.TempDir(), subject}

@@ -218,10 +218,7 @@ func (r *Runner) drive(w *World) (failure error) {
 	}()
 	if stuck := w.watchdog.watch(done); stuck != nil {
 		w.abort(stuck)
-		if first := *w.aborted.Load(); !errors.Is(stuck, first) {
-			return first
-		}
-		return stuck // it has the stacks
+		return *w.aborted.Load()
 	}
 	w.calls.locate(&w.History, w.rules.Notes)
 	if aborted := w.aborted.Load(); aborted != nil {

@@ -84,7 +84,7 @@ func (d *watchdog) watch(done <-chan struct{}) error {
 			interruptedFor += interval
 		}
 		if interruptedFor > interruptedTicks*slowTick {
-			return callsite.WithStacks(simerr.ErrInterrupted, strings.Join(Stacks(inBubble), "\n\n"))
+			return simerr.ErrInterrupted
 		}
 		if d.sleepIsReal {
 			if stacks := sampler.sample(&s, d.asleep); len(stacks) > 0 {
@@ -120,8 +120,8 @@ func inBubble(head, stack string) bool {
 // interruptIfAsked is the interrupt of a world's watchdog.
 func (w *World) interruptIfAsked() bool {
 	isAsked := w.rules.IsInterrupted != nil && w.rules.IsInterrupted()
-	if isAsked {
-		w.abort(simerr.ErrInterrupted)
+	if isAsked && w.aborted.Load() == nil {
+		w.abort(callsite.WithStacks(simerr.ErrInterrupted, strings.Join(Stacks(inBubble), "\n\n")))
 	}
 	return isAsked
 }

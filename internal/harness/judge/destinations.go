@@ -148,7 +148,7 @@ func (j *Judge) addRequest(called *destinations, o *Outcome, c *history.Call) {
 	h := o.History
 	host := event.Callee(h, c).Name
 	d := Destination{Kind: otherHost, HasWorked: c.Result != history.Unanswered}
-	if slices.Contains(j.rules.HTTPHosts, host) {
+	if j.rules.HTTPPorts[host] != "" {
 		id := int(h.Event(c.Step).Node) - h.Scenario.PlaceOf(0)
 		d = Destination{Kind: httpHost, HasWorked: o.notes.Handlers>>id&1 == 1}
 	}

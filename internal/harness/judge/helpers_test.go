@@ -74,6 +74,9 @@ func check(t *testing.T, sp sim.Space, random uint64, w sim.Workload, options ..
 		o = s.Seed(seed)
 	}
 	if o == nil {
+		if failed := s.Coverage.FailedRuns; failed.Unexcused() != 0 {
+			t.Errorf("a pass has lost a failed run: %+v", failed)
+		}
 		if err := s.Coverage.Err("test"); err != nil && random >= judge.EnoughRuns {
 			return result{failed: true, text: err.Error()}
 		}

@@ -84,6 +84,7 @@ var summaries = []struct {
 		}
 	}},
 	{name: "out-of-time", reason: aim.OutOfTime, runs: 9},
+	{name: "beyond-size", reason: aim.BeyondSize, runs: 9},
 	{name: "many-calls", reason: aim.Capped, work: func() sim.Workload {
 		return func(p *sim.Process) {
 			for n := range aim.MaxEntries/2 + 2 {
@@ -222,6 +223,9 @@ func TestSummaryOfEachReason(t *testing.T) {
 				t.Fatal(o.Report("here", nil))
 			}
 			ledger := s.Coverage.Ledger
+			if c.reason == aim.BeyondSize {
+				ledger.EndedBySize()
+			}
 			if done, all := ledger.Progress(); done != all || len(ledger.Where(func(e *aim.Entry) bool { return e.Reason == c.reason })) == 0 {
 				t.Errorf("%d of %d entries are done, or none has the reason", done, all)
 			}

@@ -22,9 +22,6 @@ type Rules struct {
 	Users       []string         // the hosts that only make requests
 	HasWorkload bool             // an option has given all clients their code
 
-	// HTTPHosts are the hosts of simtest.HTTPHost.
-	HTTPHosts []string
-
 	// AllowedWarnings are not printed as warnings, and fail no strict test.
 	AllowedWarnings []Warning
 

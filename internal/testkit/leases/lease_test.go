@@ -30,6 +30,7 @@ const (
 	polls         style = "looks at the clock between steps"
 	shortBounded  style = "short, with the context of the lease"
 	shortChecked  style = "short, if enough time is left"
+	inSlots       style = "divides its rows among the slots that are left"
 	writes        style = "reads, and writes if time is left"
 )
 
@@ -50,6 +51,7 @@ type lease struct {
 	FromReply      bool          // the holder counts from the reply, and allows for Timeout
 	RenewTo        time.Duration // 0: it is not renewed
 	RenewAllowance time.Duration
+	IgnoresFailure bool // a renewal that fails moves the deadline too
 
 	Begins, Prepares time.Duration // sleeps before its first request, and between the grant and the work
 	FirstPrepares    time.Duration // the first holder of a run sleeps right after its grant
@@ -157,7 +159,8 @@ func (l lease) hold(p *sim.Process, k keeper, deadline time.Time) {
 	renewing.Go(func() {
 		renew := func(ctx context.Context) bool { return k.renew(ctx, l.Name, p.Name(), l.RenewTo) }
 		for n := 0; l.RenewTo > 0 && n < 3 && sleep(held, l.TTL/4); n++ {
-			if deadline, ok := l.ask(held, l.validity(l.RenewTo, l.RenewAllowance), renew); ok && watchdog.Stop() {
+			deadline, ok := l.ask(held, l.validity(l.RenewTo, l.RenewAllowance), renew)
+			if (ok || l.IgnoresFailure) && watchdog.Stop() {
 				t.Lock()
 				t.deadline = deadline
 				t.Unlock()
@@ -194,6 +197,10 @@ func (l lease) work(p *sim.Process, held context.Context, t *term) {
 			defer p.Critical(l.Name)()
 			sleep(p.Context(), shortWork)
 		}
+	case inSlots:
+		p.Logf("%d rows in each slot", 5000/(left/(10*time.Millisecond)))
+		defer p.Critical(l.Name)()
+		sleep(held, shortWork)
 	case writes:
 		data := p.Resource(l.Name)
 		if data.Read(p.Context()) == nil && sleep(p.Context(), shortWork) && t.left() > 0 {

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"os"
 	"testing"
 	"time"
 
@@ -22,3 +23,10 @@ func TestClock(t *testing.T) {
 }
 
 func TestDemands(t *testing.T) { simtest.RequireMachines(t) }
+
+func TestIdle(t *testing.T) {
+	if os.Getenv("BEFORE") != "" {
+		t.Fatal("before Check")
+	}
+	simtest.Check(t, sim.Service(), func(*sim.Process) {})
+}
