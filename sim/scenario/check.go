@@ -74,6 +74,9 @@ func (s *Scenario) Check() error {
 		c.faults()
 		c.aimed()
 		c.service()
+		if err := s.Inputs.Check(); err != nil {
+			c.problems = append(c.problems, err)
+		}
 	}
 	return errors.Join(c.problems[:min(len(c.problems), maxProblems)]...)
 }

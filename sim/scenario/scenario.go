@@ -5,6 +5,7 @@ package scenario
 import (
 	"bytes"
 	"cmp"
+	"driftlock/internal/model/drawn"
 	"fmt"
 	"math"
 	"slices"
@@ -46,6 +47,7 @@ type Scenario struct {
 	Network    network.Config   `json:"network"`
 	Faults     []Fault          `json:"faults,omitempty"`
 	Aimed      []Aimed          `json:"aimed,omitempty"` // faults that wait for a call
+	Inputs     drawn.Inputs     `json:"inputs,omitzero"` // of simtest.Input and simtest.Repeat; zero: the seed decides them
 	Service    *Service         `json:"service,omitzero"`
 	Sweep      bool             `json:"sweep,omitzero"` // it is judged as the runs of a sweep are
 	Live       *Live            `json:"live,omitzero"`

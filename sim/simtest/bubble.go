@@ -1,15 +1,18 @@
 package simtest
 
 import (
+	"testing"
+
+	"driftlock/internal/model/rules"
 	"driftlock/sim"
 	"driftlock/sim/bubble"
 	"driftlock/sim/simredis"
-	"testing"
+	"driftlock/sim/world"
 )
 
 // InBubble is an option for Replay, sim.Run and sim.Runner, which then use bubbles. Unless t runs in
 // parallel with other tests, crypto/rand gives the same numbers in each run. math/rand never does, so
 // code that uses it can't be repeated.
 func InBubble(t *testing.T) sim.Option {
-	return bubble.In(t, simredis.New)
+	return rules.All(bubble.In(t, simredis.New), world.WithRules(func(r *rules.Rules) { r.Test = t }))
 }

@@ -26,6 +26,8 @@
 //
 // # With rapid
 //
+// Inside Check, [Input] and [SharedInput] draw from rapid's generators, and [Repeat] runs a drawn sequence of actions.
+//
 // [Run] runs one scenario inside a rapid.Check of your own, and [Scenarios], [Rates], [Networks] and [Faults] are
 // generators for it. [Replay] runs a scenario file.
 package simtest

@@ -1,11 +1,14 @@
 package simtest
 
 import (
+	"encoding/binary"
 	"flag"
 	"fmt"
 	"io"
 	"os"
 	"testing"
+
+	"driftlock/internal/model/tape"
 
 	"pgregory.net/rapid"
 )
@@ -32,4 +35,45 @@ func flagOf[T any](name string) (value T) {
 		value, _ = f.Value.(flag.Getter).Get().(T)
 	}
 	return value
+}
+
+// decoderOf feeds a generator with words. MakeFuzz is rapid's only way to do so: it reads eight bytes for each word.
+func decoderOf[V any](t *testing.T, g *rapid.Generator[V]) tape.Decoder {
+	return func(words tape.Tape) (value any, read int, err error) {
+		// Inside Custom, rapid logs no draw. The panic leaves it before its own value is logged.
+		quiet := rapid.Custom(func(rt *rapid.T) struct{} {
+			failure := recovered(func() { value = g.Draw(rt, "") })
+			read = len(words) - wordsLeft(rt)
+			switch {
+			case failure == nil:
+			case !isSkip(failure):
+				err = fmt.Errorf("the generator has failed: %v", failure)
+			case read == len(words):
+				err = tape.ErrShort
+			default:
+				err = tape.ErrRejected
+			}
+			panic(struct{}{})
+		})
+		input, _ := binary.Append(nil, binary.LittleEndian, []uint64(words)) // their size is fixed
+		rapid.MakeFuzz(func(rt *rapid.T) { recovered(func() { quiet.Draw(rt, "") }) })(t, input)
+		return value, read, err
+	}
+}
+
+// wordsLeft uses up the words of a decoder, and counts them. A Bool takes one.
+func wordsLeft(rt *rapid.T) (n int) {
+	recovered(func() {
+		for word := rapid.Bool(); ; n++ {
+			word.Draw(rt, "")
+		}
+	})
+	return n
+}
+
+// recovered returns the value with which f panics, or nil.
+func recovered(f func()) (value any) {
+	defer func() { value = recover() }()
+	f()
+	return nil
 }

@@ -125,7 +125,7 @@ func (s *searcher) searchShare(shard job.Shard) {
 	b := s.budget.shareOf(shard)
 	s.progress, s.workBefore = newProgress(s.t, &s.search.Coverage, s.crew != nil), s.judge.Work
 	s.judge.BeforeRun, s.judge.Distinguishes = s.beforeRun, s.how.time > 0
-	s.search.Shard, s.search.OnFailure = shard, s.foundByAiming
+	s.search.Shard, s.search.InputSeed, s.search.OnFailure = shard, s.seed, s.foundByAiming
 	s.aim(b)
 	s.drawUsual(shard, b)
 	hasTime := func() bool { return s.how.time > 0 && !s.stops() && !isPast(b.Extra) }

@@ -36,7 +36,7 @@ type Process struct {
 	ctx        context.Context
 	end        context.CancelCauseFunc // ends ctx
 	stream     draw.Stream
-	drawn      map[string]uint64
+	drawn      map[string]randCount
 	claims     []claim
 	held       int          // how often it has called Holds
 	sections   uint32       // how often it has called Critical
@@ -176,20 +176,6 @@ func (p *Process) Cleanup(f func()) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
 	p.cleanups = append(p.cleanups, f)
-}
-
-// Rand returns a random number from 0 to below-1. The nth number for a label depends only on the seed,
-// the process, the label and n, so other draws don't change it.
-func (p *Process) Rand(label string, below int64) int64 {
-	p.w.mu.Lock()
-	if p.drawn == nil {
-		p.drawn = make(map[string]uint64)
-	}
-	p.drawn[label]++
-	n := p.drawn[label]
-	p.w.mu.Unlock()
-	hash := uint64(history.Hash(0).Text(label))
-	return draw.Below(draw.Key(p.w.Scenario.Seed, draw.ProcessRand, uint64(p.client.ID)<<16|uint64(p.n), hash, n), below)
 }
 
 // rand returns random numbers for the process's locks.

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"driftlock/clock"
+	"driftlock/internal/model/inputs"
 	"driftlock/internal/model/rules"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
@@ -46,6 +47,7 @@ type World struct {
 
 	mu        sync.Mutex // guards the rest, and what goroutines of one process share
 	shared    map[string]func() any
+	inputs    *inputs.Source // nil until the code draws one
 	databases map[string]int // see Recognise
 }
 
@@ -61,6 +63,7 @@ func (w *World) reset(most int) {
 	w.programs, w.downs = make([]program, len(w.Clients)), make([]int, len(w.Clients))
 	w.backoffs, w.supervised = append(w.backoffs[:0], make([]clock.Duration, len(w.Clients))...), 0
 	w.lockers = lockers{}
+	w.inputs = nil
 	clear(w.tokens)
 	clear(w.databases)
 	w.calls.reset(&w.Scenario)

@@ -35,8 +35,8 @@ type Lab interface {
 	// Try runs a scenario. The Lab keeps each distinct failure.
 	Try(scenario.Scenario) *Run
 
-	// Survey is Try, with the visits of the code in its notes.
-	Survey(scenario.Scenario) *Run
+	// Survey is Calm, with the visits of the code in its notes.
+	Survey(draw func() scenario.Scenario) *Run
 
 	// Probe runs a scenario that correct code need not withstand. A rule excuses its failure, unless that can't be taken
 	// back, as after t.Errorf.
@@ -80,6 +80,7 @@ type Config struct {
 	Space      space.Space
 	Rules      *rules.Rules
 	Shard      shards.Shard // the zero value is the whole
+	InputSeed  uint64       // decides which inputs are explored
 	OnMachines bool         // goroutines can be preempted, and clocks tick
 	OnlyMargin bool         // measure the drift margin, and aim no other fault
 }
@@ -93,6 +94,8 @@ type Search struct {
 	settings settings.Space
 	pending  []job // the most promising first
 	later    []postponed
+	places   placeIndex
+	explorer explorer
 	dealer   dealer
 	running  *job // nil between jobs
 
@@ -142,6 +145,9 @@ const (
 	margins
 	edges // other faults at the edge of a lease
 	outages
+	exploration      // calm runs with other inputs
+	afterOtherWrites // known calls after other writes to their key
+	afterOtherCalls  // known calls after other calls of their goroutine
 )
 
 func (p priority) compare(other priority) int {
@@ -162,6 +168,7 @@ func (s *Search) Run() {
 			s.planOtherScales()
 		}
 	})
+	s.planExploration()
 	s.isPlanned = true
 	s.runJobs()
 }

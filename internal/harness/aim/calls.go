@@ -56,6 +56,12 @@ type strike struct {
 	patience *clock.Duration // how long the code waits for its reply; nil: not known yet; 0: longer than any delay
 }
 
+// strikeAt returns the nth call of a run as a target.
+func (r *Run) strikeAt(n int, id callID, scale *timeScale) *strike {
+	about := Entry{Subject: Call, Name: id.String(), Call: id.hash()}
+	return &strike{Target: r.target(n), scale: scale, about: about, commits: r.Notes.Call(n).Commits}
+}
+
 // planCalls plans the faults at the new calls of a run, which has so many aimed faults.
 func (s *Search) planCalls(r *Run, scale *timeScale, t tier, depth int) {
 	for n := range r.History.Calls {
@@ -63,7 +69,7 @@ func (s *Search) planCalls(r *Run, scale *timeScale, t tier, depth int) {
 		if !isStrikable(r.History, c) {
 			continue
 		}
-		id := r.idOf(n)
+		id := s.explorer.withKnownKey(r, r.idOf(n))
 		id.mayBeLost = s.mayLose(c)
 		if event.IsPing(c) { // a pool makes one before any statement, and hides its failure
 			id = callID{name: c.Name, site: event.Callee(r.History, c).Name}
@@ -73,15 +79,15 @@ func (s *Search) planCalls(r *Run, scale *timeScale, t tier, depth int) {
 		if !newSite && !newStack {
 			continue
 		}
-		about := Entry{Subject: Call, Name: id.String(), Call: id.hash()}
-		target := &strike{Target: r.target(n), scale: scale, about: about, commits: r.Notes.Call(n).Commits, depth: depth}
+		target := r.strikeAt(n, id, scale)
+		target.depth = depth
 		if t == callsTogether {
 			scale.calls.first = append(scale.calls.first, target)
 			s.planOutages(target)
 		}
 		switch {
 		case depth >= s.Depth():
-			s.postpone(&about, TooDeep, func() { s.planFaults(target, callsAfterFaults, anyKind) })
+			s.postpone(new(target.about), TooDeep, func() { s.planFaults(target, callsAfterFaults, anyKind) })
 		case newSite:
 			s.planFaults(target, t, anyKind)
 		case t == callsTogether:

@@ -78,7 +78,7 @@ func (s *Search) offsets() []settings.Clocks {
 // runCalmly makes the calm runs of a time scale, and plans what follows from them.
 func (s *Search) runCalmly(scale *timeScale) {
 	for i, clocks := range s.offsets() {
-		together := func() scenario.Scenario { return s.togetherWith(clocks, scale.nth) }
+		together := func() scenario.Scenario { return scale.withInputs(s.togetherWith(clocks, scale.nth)) }
 		r := s.calmRun(together, true)
 		scale.ttl = together().Lock.TTL
 		scale.calls.beginRun()
@@ -91,7 +91,7 @@ func (s *Search) runCalmly(scale *timeScale) {
 		if r != nil && !s.OnlyMargin && i == 0 && scale.round == 0 {
 			s.planPlaces(r.Scenario)
 		}
-		r = s.calmRun(func() scenario.Scenario { return s.inTurns(clocks, scale.nth) }, false)
+		r = s.calmRun(func() scenario.Scenario { return scale.withInputs(s.inTurns(clocks, scale.nth)) }, false)
 		if r != nil && rules.LateRivals.In(&r.Scenario) {
 			scale.calls.beginRun() // with rivals that come later, the same fault has other effects
 		}
@@ -101,16 +101,20 @@ func (s *Search) runCalmly(scale *timeScale) {
 	}
 }
 
-// calmRun makes one, and notes what it shows about the code. It returns nil unless the run has passed.
+// calmRun makes one if there is time, and returns it if it has passed.
 func (s *Search) calmRun(draw func() scenario.Scenario, together bool) *Run {
-	const manyCalls = 5000
 	if s.lab.Status() == Late {
 		s.Ledger.add(&Entry{Subject: Call, Name: "the calls of a calm run"}).end(OutOfTime)
 	}
 	if s.lab.Status() != Searching {
 		return nil
 	}
-	r := s.lab.Calm(draw, together)
+	return s.learnFrom(s.lab.Calm(draw, together))
+}
+
+// learnFrom notes what a calm run shows about the code. It returns nil unless the run has passed.
+func (s *Search) learnFrom(r *Run) *Run {
+	const manyCalls = 5000
 	if r == nil || r.Failed {
 		s.getOverFailure()
 		return nil
@@ -122,6 +126,7 @@ func (s *Search) calmRun(draw func() scenario.Scenario, together bool) *Run {
 		s.longestTTL = max(s.longestTTL, min(clock.Duration(ttl), scenario.MaxSpan/100))
 	}
 	s.noteRenewals(r)
+	s.explorer.noteDraws(r)
 	return r
 }
 

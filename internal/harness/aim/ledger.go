@@ -13,6 +13,8 @@ type Ledger struct {
 	// Plans has a hash of what each stage has planned for all shards. Those of one search must agree, as far as they have got.
 	Plans []uint64 `json:"plans,omitzero"`
 
+	Explored int `json:"explored,omitzero"` // calm runs with other inputs
+
 	Lifted bool `json:"lifted,omitzero"` // the search has gone beyond its caps
 }
 
@@ -55,6 +57,9 @@ const (
 	Outage      = "outage"
 	LateRelease = "late-release"
 )
+
+// OtherInputs stands for the faults at the calls that the exploration of inputs is to find.
+const OtherInputs = "other-inputs"
 
 // A State is how an entry has ended.
 type State uint8
@@ -146,6 +151,7 @@ func (l *Ledger) Depth() int {
 
 // Join adds the entries of another shard. Work that one has seen too late may have been measured in another.
 func (l *Ledger) Join(other *Ledger) {
+	l.Explored += other.Explored
 	l.Lifted = l.Lifted || other.Lifted
 	if len(other.Plans) > len(l.Plans) {
 		l.Plans = other.Plans

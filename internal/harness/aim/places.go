@@ -17,6 +17,21 @@ import (
 // maxPlaces is how many places are tried: the user's own, and those in dependencies.
 var maxPlaces = map[tier]int{ownPlaces: 120, otherPlaces: 24}
 
+// A placeIndex has the places at which a preemption is planned.
+type placeIndex struct {
+	seen    map[callsite.Point]bool
+	planned map[tier]int
+}
+
+// planNewPlaces plans the faults at the places that only the inputs of a surveyed run lead to.
+func (s *Search) planNewPlaces(r *Run) {
+	if !s.OnMachines || !s.settings.IsService || !s.settings.AllowsAimed(fault.Preempt) {
+		return
+	}
+	isKnown := func(v rules.Visit) bool { return s.places.seen[v.Point] }
+	s.planPreemptions(r.Scenario, slices.DeleteFunc(slices.Clone(r.Notes.Contended), isKnown))
+}
+
 // planPlaces plans the faults in the code of a calm scenario.
 func (s *Search) planPlaces(sc scenario.Scenario) {
 	if !s.OnMachines || !s.settings.IsService {
@@ -47,7 +62,7 @@ func (s *Search) planTicks(sc scenario.Scenario) {
 // survey runs a calm scenario again, and plans a preemption at each place where another goroutine could overtake. The run
 // before it has filled the libraries' caches, so it sees no place that only the first run of a process reaches.
 func (s *Search) survey(sc scenario.Scenario) Reason {
-	r := s.lab.Survey(sc)
+	r := s.lab.Survey(func() scenario.Scenario { return sc })
 	if r == nil || r.Failed {
 		return Done
 	}
@@ -58,7 +73,10 @@ func (s *Search) survey(sc scenario.Scenario) Reason {
 // planPreemptions plans one at the first visit of each place. Deepen adds the later visits.
 func (s *Search) planPreemptions(sc scenario.Scenario, visits []rules.Visit) {
 	slices.SortStableFunc(visits, func(a, b rules.Visit) int { return int(a.Owner) - int(b.Owner) })
-	seen, planned := map[callsite.Point]bool{}, map[tier]int{}
+	if s.places.seen == nil {
+		s.places = placeIndex{map[callsite.Point]bool{}, map[tier]int{}}
+	}
+	seen, planned := s.places.seen, s.places.planned
 	for _, v := range visits {
 		e, p := &Entry{Subject: Place, Name: v.Line, Fault: fault.Preempt}, priority{tier: otherPlaces}
 		if v.Owner == callsite.User {

@@ -82,7 +82,7 @@ func (s *Search) findStage(p workKind, c cast) *stage {
 	draw := func(holder int) scenario.Scenario {
 		name := s.lab.Draw(Calmest{c.machines}).Clients[holder].Name
 		sc := s.withoutLatency(s.withWorstClocks(c.clocks(name), c.machines))
-		sc.Seed = c.seed
+		sc.Seed, sc.Inputs = c.seed, s.inputsOf(p)
 		return sc
 	}
 	if !c.together {

@@ -1,6 +1,7 @@
 package aim
 
 import (
+	"driftlock/internal/model/drawn"
 	"slices"
 	"time"
 
@@ -18,6 +19,7 @@ type timeScale struct {
 	round   int            // its number among the scales
 	nth     int            // the number of its TTL among those of the Lab
 	ttl     clock.Duration // to which the lengths of its faults are in proportion
+	inputs  drawn.Inputs   // of its calm runs
 	calls   callIndex
 	entries int // about calls, which the cap has let in
 	outages int // that are planned

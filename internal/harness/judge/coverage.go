@@ -61,6 +61,8 @@ type Coverage struct {
 	Reached    map[string]int `json:"reached,omitzero"`    // by each name of simtest.Sometimes: runs in which it has happened
 	Undeclared string         `json:"undeclared,omitzero"` // a name that only p.Reached has
 
+	Actions map[string]int `json:"actions,omitzero"` // by each name of simtest.Repeat: how often it has run
+
 	Expired int            `json:"expired,omitzero"` // leases that reached their deadline
 	Refused int            `json:"refused,omitzero"` // writes that a resource refused
 	Struck  map[string]int `json:"struck,omitzero"`  // by class of faults: scenarios in which it struck a holder
@@ -145,6 +147,7 @@ func (c *Coverage) addAny(j *Judge, o *Outcome) {
 	if c.Accepted == nil {
 		c.Accepted, c.Unjudged = map[int]int{}, map[string]int{}
 	}
+	addCounts(&c.Actions, o.notes.Inputs.Actions())
 	c.addSpared(j.mode.Spared)
 	c.Refused += o.refused
 	c.Skew = max(c.Skew, skew.Of(&o.Scenario))

@@ -78,6 +78,7 @@ func (c *Coverage) Join(other *Coverage) {
 	addCounts(&c.Unjudged, other.Unjudged)
 	c.Undeclared = max(c.Undeclared, other.Undeclared)
 	addCounts(&c.Reached, other.Reached)
+	addCounts(&c.Actions, other.Actions)
 	addCounts(&c.Struck, other.Struck)
 }
 

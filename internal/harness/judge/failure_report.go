@@ -101,6 +101,7 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 		}
 		story.Explanation(&b, why)
 	}
+	writeList(&b, "Inputs:", new(o.pinnedInputs()).Lines())
 	if o.loop != "" {
 		story.Para(&b, "Loop:    ", o.loop)
 	}
@@ -200,7 +201,7 @@ func (o *Outcome) About(why *explain.Explanation) string {
 // ForFile returns the scenario of a failure that has not been shrunk, with what it expects.
 func (o *Outcome) ForFile() scenario.Scenario {
 	sc := o.Scenario
-	sc.About = o.About(nil)
+	sc.About, sc.Inputs = o.About(nil), o.pinnedInputs()
 	if o.Violation != nil {
 		sc.Expect = &scenario.Expect{Breaks: o.Verdict.Broken()}
 	}

@@ -16,6 +16,7 @@ var savedReasons = []struct {
 	name  string
 	check func(*Outcome) string
 }{
+	{"changed-input", (*Outcome).StaleInputs},
 	{"no-read", func(o *Outcome) string {
 		return clauseIf(o.expects(scenario.LostUpdate) && !o.has(history.Looked), "the code reads no p.Resource in it")
 	}},

@@ -36,6 +36,7 @@ func (s *Search) aim(goOn func() bool, onlyMargin bool) *Outcome {
 	}
 	l := &lab{Search: s, goOn: goOn}
 	config := aim.Config{Space: *s.space, Rules: &s.rules, Shard: s.Shard, OnMachines: hooks.Enabled(), OnlyMargin: onlyMargin}
+	config.InputSeed = s.InputSeed
 	s.lab, s.aimed = l, aim.New(l, config)
 	s.Coverage.Ledger = &s.aimed.Ledger
 	defer s.countIn(&s.Coverage.FailedRuns)()
@@ -85,10 +86,10 @@ func (l *lab) Calm(draw func() scenario.Scenario, together bool) *aim.Run {
 
 func (l *lab) Try(sc scenario.Scenario) *aim.Run { return l.note(l.Judge.Judge(sc, Aimed).Final) }
 
-func (l *lab) Survey(sc scenario.Scenario) *aim.Run {
+func (l *lab) Survey(draw func() scenario.Scenario) *aim.Run {
 	l.mode.Survey = true
 	defer func() { l.mode.Survey = false }()
-	return l.Try(sc)
+	return l.Calm(draw, false)
 }
 
 func (l *lab) Probe(sc scenario.Scenario, excuse rules.Excuse) *aim.Run {

@@ -42,6 +42,9 @@ func (s *Search) Control() error {
 		if n%2 == 1 {
 			sc = s.draw(space.Seeded(n))
 		}
+		if n%4 == 0 && s.aimed != nil { // the inputs of these seeds may lead to no work
+			sc.Inputs = s.aimed.InputsOfWork(int(n / 4))
+		}
 		if err := s.ControlRun(sc, e); err != nil {
 			return err
 		}

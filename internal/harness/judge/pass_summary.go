@@ -55,6 +55,7 @@ func (c *Coverage) SummaryWithoutWarnings(source string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d scenarios passed (%s)\n", c.Runs, source)
 	c.covered().write(&b, "Covered:")
+	c.inputCoverage().write(&b, "Inputs:")
 	c.sometimes().write(&b, "Sometimes:")
 	c.driftMargin().write(&b, "Margin:")
 	c.control().write(&b, "Control:")

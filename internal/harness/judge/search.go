@@ -20,6 +20,9 @@ type Search struct {
 	// Shard is the part of the aimed search to make. The zero value is the whole.
 	Shard job.Shard
 
+	// InputSeed decides which inputs the aimed search explores.
+	InputSeed uint64
+
 	// OnFailure, unless nil, is told of each failure of the aimed search, and reports whether that goes on. Reported has the
 	// Signature of those that count no more.
 	OnFailure func(*Outcome) (goesOn bool)

@@ -33,6 +33,9 @@ type Shrinker func(*Outcome) (scenario.Scenario, *explain.Explanation)
 
 // Diagnose checks that a failure recurs, and shrinks it.
 func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
+	if o.History != nil {
+		o.pinInputs()
+	}
 	if !o.Shrinkable() {
 		return Diagnosis{Outcome: o}
 	}
@@ -54,6 +57,10 @@ func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
 	shrunk := j.Inspect(small)
 	if !o.Like(shrunk) {
 		return j.unshrunk(o, step)
+	}
+	shrunk.pinInputs()
+	if shrunk.notes.Inputs != nil && shrunk.Violation != nil { // the last edit may have been one of the inputs
+		shrunk.Scenario.Expect = shrunk.ForFile().Expect
 	}
 	shrunk.Scenario.About = shrunk.About(why)
 	return Diagnosis{Outcome: shrunk, Why: why}
@@ -143,9 +150,14 @@ func (j *Judge) ShrinkWithin(ctx context.Context, sp space.Space, o *Outcome) (s
 // shrunk returns the run of the smallest scenario that it can find. If a stopped clock and a step both give the failure,
 // it takes the step, which is what happens in production.
 func (j *Judge) shrunk(ctx context.Context, sp space.Space, o *Outcome) *Outcome {
-	if small, err := j.smaller(ctx, sp, o); err == nil {
-		if again := j.Inspect(small); o.Like(again) {
-			o = again.inPlaceOf(o)
+	const rounds = 4 // simpler inputs may need fewer faults, and the other way round
+	o = j.withSimplerInputs(ctx, o)
+	for range rounds {
+		o = j.withFewerFaults(ctx, sp, o)
+		before := new(o.pinnedInputs()).Lines()
+		o = j.withSimplerInputs(ctx, o)
+		if slices.Equal(before, o.Scenario.Inputs.Lines()) {
+			break
 		}
 	}
 	o = j.withPlacedTicks(ctx, o)
@@ -154,6 +166,16 @@ func (j *Judge) shrunk(ctx context.Context, sp space.Space, o *Outcome) *Outcome
 			if stepped := j.Inspect(sc); o.Like(stepped) && !stepped.HasMismatchedTTL() {
 				return j.shrunk(ctx, sp, stepped.inPlaceOf(o))
 			}
+		}
+	}
+	return o
+}
+
+// withFewerFaults returns the run of a smaller scenario with the same inputs.
+func (j *Judge) withFewerFaults(ctx context.Context, sp space.Space, o *Outcome) *Outcome {
+	if small, err := j.smaller(ctx, sp, o); err == nil {
+		if again := j.Inspect(small); o.Like(again) {
+			return again.inPlaceOf(o)
 		}
 	}
 	return o

@@ -89,12 +89,16 @@ func (c *Coverage) allWarnings() Warnings {
 // evidenceWarnings are about what the search has not seen to work.
 func (c *Coverage) evidenceWarnings() (w Warnings) {
 	w = c.destinationWarnings()
-	w.addIf(c.Service && c.isIdle() && len(c.Reached)+len(c.Checks) == 0, rules.NoEvidence,
+	w.addIf(c.Service && c.isIdle() && len(c.Reached)+len(c.Checks)+len(c.Actions) == 0, rules.NoEvidence,
 		"The code sent no request and marked no work. Say what it must get to, with simtest.Sometimes and p.Reached.")
 	for _, address := range slices.Sorted(maps.Keys(c.Admitted)) {
 		w.addIf(!c.Admitted[address], rules.RefusedRequests, "Every request to %s got 401 or 403, unless it failed, so the code "+
 			"behind that check was not tested. If that is the purpose, pass the option simtest.AllowErrors(%q).",
 			address, "HTTP to "+address)
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Actions)) {
+		w.addIf(c.Actions[name] == 0, rules.NoEvidence, "The action %q never ran. Does the code get to simtest.Repeat only "+
+			"in the calm time?", name)
 	}
 	const noControl = "The negative control could not take the lock away, %s. To see that the test can fail, break the lock " +
 		"once. The option simtest.Control(false) silences this."

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/inputs"
 )
 
 // Notes are what a run tells its judge besides the history. No hash covers them, and no verdict rests on them. Who
@@ -54,6 +55,12 @@ type Notes struct {
 
 	// Exit is the first exit with an error that has not failed the run, or nil.
 	Exit *Exit
+
+	// Inputs has what the code has drawn with simtest.Input and simtest.Repeat. It is nil if that is nothing.
+	Inputs *inputs.Source
+
+	// FewestChoices is the least bound above 1 that the code has given to Process.Rand, or 0.
+	FewestChoices int64
 
 	// Paths has the real files and folders that machines have used.
 	Paths map[string]PathUse

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/internal/model/alias"
+	"driftlock/internal/model/inputs"
 	"driftlock/internal/model/topology"
 )
 
@@ -43,6 +44,9 @@ type Rules struct {
 
 	// Clusters are the groups of servers that form a Redis Cluster.
 	Clusters []topology.Cluster
+
+	// Test is the one in whose bubbles the runs happen, or nil.
+	Test inputs.Test
 
 	// Notes gets what the run tells besides its history. It may be nil.
 	Notes *Notes

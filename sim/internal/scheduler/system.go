@@ -130,3 +130,13 @@ func (sys *system) stop(kind error, what string) {
 	}
 	runtime.Goexit()
 }
+
+// Aside calls f, which must not block, while the caller is on no machine. So the mutexes, pools and random numbers that f
+// uses have no effect on the run.
+func Aside(f func()) {
+	if m := Current(); m != nil {
+		defer m.Join(CurrentProcess())
+		m.scheduler.kernel.Join(nil, nil, nil)
+	}
+	f()
+}

@@ -1,0 +1,250 @@
+package aim
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/drawn"
+	"driftlock/internal/model/settings"
+	"driftlock/sim/draw"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+)
+
+// This file explores the inputs of code that draws. It makes calm runs with other seeds, and aims at what they bring to
+// light: new calls, new places, new work, and known calls after new predecessors. Each shard explores its own seeds, and
+// keeps all that follows from them.
+
+const (
+	// exploredRuns is how many such runs all shards make together.
+	exploredRuns = 100
+
+	// Code that gives p.Rand only bounds above tokenBound probably draws tokens and jitter. It gets fruitlessRuns in a row that
+	// show nothing new, and no faults after new predecessors.
+	tokenBound, fruitlessRuns = 1000, 10
+
+	// The key of a call or the name of some work may be drawn, and then there is no end of them. One stack gets so many.
+	keysPerStack, namesPerStack = 6, 3
+
+	// rivalries is how many kinds of work get a search of their own, in which all clients draw what leads there.
+	rivalries = 3
+)
+
+// An explorer has what the search knows about inputs.
+type explorer struct {
+	hasInputs, hasChoices, hasTokens bool // what calm runs have drawn
+	isExploring                      bool
+
+	scales    []*timeScale // their own, so that inputs take nothing from the cap of the first runs
+	keys      map[callID][]string
+	sequences map[sequence]bool
+	work      []workInputs
+}
+
+// workInputs are inputs with which each client gets to a kind of work.
+type workInputs struct {
+	kind   workKind
+	inputs drawn.Inputs
+	ttls   []time.Duration // that the run has used
+}
+
+func (x *explorer) noteDraws(r *Run) {
+	bound := r.Notes.FewestChoices
+	x.hasInputs = x.hasInputs || r.Notes.Inputs != nil
+	x.hasChoices = x.hasChoices || x.hasInputs || 0 < bound && bound <= tokenBound
+	x.hasTokens = x.hasTokens || bound > 0
+}
+
+// planExploration plans the further calm runs, unless the code draws nothing.
+func (s *Search) planExploration() {
+	x, p := &s.explorer, priority{tier: exploration}
+	switch {
+	case !x.hasChoices && (!x.hasTokens || s.OnlyMargin):
+		return
+	case x.hasChoices && s.Rules.MinMargin != nil: // there may be work that no run has shown yet
+		p.tier = demandedMargins
+	case x.hasInputs:
+		p.tier = callsAfterFaults
+	}
+	s.plan(&Entry{Subject: Call, Name: "the calls of other inputs", Fault: OtherInputs}, p, s.explore)
+}
+
+func (s *Search) explore() Reason {
+	x, shard := &s.explorer, cmp.Or(s.Shard, shards.Whole)
+	x.isExploring = true
+	defer func() { x.isExploring = false }()
+	fruitless := 0
+	for n := uint64(0); s.Explored < int(shard.Share(exploredRuns)) && (x.hasChoices || fruitless < fruitlessRuns); n++ {
+		if s.lab.Status() != Searching {
+			return OutOfTime
+		}
+		fruitless++
+		if s.exploreSeed(draw.Key(s.InputSeed, draw.Choice, shard.Offset(n), 0, 0) >> 32) {
+			fruitless = 0
+		}
+	}
+	if !s.OnlyMargin {
+		s.planRivalries()
+	}
+	return Done
+}
+
+// exploreSeed makes the calm run of a seed, and reports whether it has new calls. If so, it is made for each TTL that it uses.
+func (s *Search) exploreSeed(seed uint64) (hasNewCalls bool) {
+	run := func(nthTTL int) *Run {
+		s.Explored++
+		return s.learnFrom(s.lab.Survey(func() scenario.Scenario {
+			sc := s.togetherWith(settings.Clocks{}, nthTTL)
+			sc.Seed = seed
+			return sc
+		}))
+	}
+	r := run(0)
+	if r == nil || s.OnlyMargin {
+		return false
+	}
+	s.planNewPlaces(r)
+	scale := s.exploredScale(r)
+	known := len(scale.calls.first)
+	s.planCalls(r, scale, callsTogether, 0)
+	if s.explorer.hasChoices {
+		s.planSequences(r, scale)
+	}
+	if len(scale.calls.first) == known {
+		return false
+	}
+	if s.OnMachines && s.settings.IsService {
+		s.planTicks(r.Scenario)
+	}
+	used := slices.Clone(r.TTLs)
+	for nth, ttl := range s.lab.TTLs() {
+		isOther := slices.Contains(used, ttl) && !isSimilar(clock.Duration(ttl), scale.ttl) && !s.settings.HasTTL
+		if !isOther || s.lab.Status() != Searching || s.Explored >= exploredRuns {
+			continue
+		}
+		if r := run(nth); r != nil {
+			s.planCalls(r, s.exploredScale(r), callsTogether, 0)
+		}
+	}
+	return true
+}
+
+// exploredScale returns the explorer's scale for the TTL of a run. It knows the calls that the first calm runs have shown.
+func (s *Search) exploredScale(r *Run) *timeScale {
+	x, ttl := &s.explorer, r.Scenario.Lock.TTL
+	fits := func(scale *timeScale) bool { return isSimilar(scale.ttl, ttl) }
+	if i := slices.IndexFunc(x.scales, fits); i >= 0 {
+		return x.scales[i]
+	}
+	usual := slices.IndexFunc(s.scales, fits)
+	scale := s.addScale(0)
+	scale.ttl = ttl
+	scale.calls.beginRun()
+	if usual >= 0 {
+		for id, results := range s.scales[usual].calls.results {
+			scale.calls.results[id] = slices.Clone(results)
+		}
+	}
+	x.scales = append(x.scales, scale)
+	return scale
+}
+
+// withKnownKey returns the ID of a call without its key, if that may be drawn and its stack has had enough others.
+func (x *explorer) withKnownKey(r *Run, id callID) callID {
+	if r.Notes.Inputs == nil && !x.isExploring {
+		return id
+	}
+	anyKey := id
+	anyKey.key = "*"
+	if x.keys == nil {
+		x.keys = map[callID][]string{}
+	}
+	switch known := x.keys[anyKey]; {
+	case slices.Contains(known, id.key):
+	case len(known) >= keysPerStack:
+		return anyKey
+	default:
+		x.keys[anyKey] = append(known, id.key)
+	}
+	return id
+}
+
+// hasDrawnName reports whether new work is marked by lines that have had enough other names, in a run with inputs.
+func (s *Search) hasDrawnName(r *Run, w marking) bool {
+	isOther := func(k workKind) bool { return w.stack != 0 && k.stack != w.stack }
+	return r.Notes.Inputs != nil && len(slices.DeleteFunc(slices.Clone(s.work.kinds), isOther)) >= namesPerStack
+}
+
+// noteInputsOf remembers the inputs that have led to new work, because those of another seed may lead to none.
+func (s *Search) noteInputsOf(kind workKind, r *Run, w marking) {
+	if r.Notes.Inputs == nil && !s.explorer.isExploring {
+		return
+	}
+	in := r.Scenario.Inputs
+	if in.Seed == 0 {
+		in.Seed = r.Scenario.Seed
+	}
+	if worker := r.Scenario.Clients[w.Client]; in.Like == "" && !worker.Host {
+		in.Like = worker.Name
+	}
+	s.explorer.work = append(s.explorer.work, workInputs{kind, in, slices.Clone(r.TTLs)})
+}
+
+func (s *Search) inputsOf(kind workKind) drawn.Inputs {
+	if i := slices.IndexFunc(s.explorer.work, func(w workInputs) bool { return w.kind == kind }); i >= 0 {
+		return s.explorer.work[i].inputs
+	}
+	return drawn.Inputs{}
+}
+
+// InputsOfWork returns inputs with which all clients get to the nth kind of work, or the zero Inputs.
+func (s *Search) InputsOfWork(nth int) drawn.Inputs {
+	if nth < len(s.explorer.work) {
+		return s.explorer.work[nth].inputs
+	}
+	return drawn.Inputs{}
+}
+
+// planRivalries repeats the search with the inputs of the first kinds of work. A fault at a lock shows nothing unless a
+// rival wants the same lock.
+func (s *Search) planRivalries() {
+	work := slices.CompactFunc(slices.Clone(s.explorer.work), func(a, b workInputs) bool {
+		return a.inputs.Seed == b.inputs.Seed && a.inputs.Like == b.inputs.Like
+	})
+	for _, w := range work[:min(len(work), rivalries)] {
+		nth, longest := 0, time.Duration(0)
+		for i, ttl := range s.lab.TTLs() {
+			if ttl > longest && slices.Contains(w.ttls, ttl) {
+				nth, longest = i, ttl
+			}
+		}
+		scale := s.addScale(nth)
+		scale.inputs = w.inputs
+		s.runCalmly(scale)
+	}
+}
+
+func (scale *timeScale) withInputs(sc scenario.Scenario) scenario.Scenario {
+	sc.Inputs = scale.inputs
+	return sc
+}
+
+// Reaimed returns variants of a scenario, of which h is the history. In each, one of the faults that struck in an earlier run
+// is aimed at another call from the same lines. Later calls come first.
+func Reaimed(sc scenario.Scenario, h *history.History, earlier []history.Strike) (variants []scenario.Scenario) {
+	for n, c := range slices.Backward(h.Calls) {
+		for _, was := range earlier {
+			isStruck := func(s history.Strike) bool { return s.Index == was.Index && int64(s.From) == c.At }
+			isAlike := c.Name == was.Call && c.Site+c.Trip.Callers == was.Site && sc.Clients[c.Client].Name == was.On
+			if !isAlike || slices.ContainsFunc(h.Strikes, isStruck) || c.At+int64(was.For) >= int64(FaultsEnd(&sc)) {
+				continue
+			}
+			variant := sc.Clone()
+			variant.Aimed[was.Index] = new(NewTarget(sc, h, n)).Aim(was.Kind, sc.Aimed[was.Index].For)
+			variants = append(variants, variant)
+		}
+	}
+	return variants
+}

@@ -1,0 +1,85 @@
+package judge
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"driftlock/internal/harness/aim"
+	"driftlock/internal/model/drawn"
+	"driftlock/internal/model/inputs"
+	"driftlock/sim/scenario"
+)
+
+// This file pins and shrinks what the code has drawn with simtest.Input and simtest.Repeat.
+
+// pinnedInputs returns the inputs of a run, in the form that does not depend on its seed.
+func (o *Outcome) pinnedInputs() drawn.Inputs {
+	if o.notes.Inputs == nil {
+		was := o.Scenario.Inputs
+		was.Drawn = nil
+		return was
+	}
+	return o.notes.Inputs.Pinned(o.Scenario.Inputs)
+}
+
+// pinInputs writes those into the run's scenario.
+func (o *Outcome) pinInputs() { o.Scenario.Inputs = o.pinnedInputs() }
+
+// StaleInputs returns why the run has not had the inputs that its scenario pins, or "".
+func (o *Outcome) StaleInputs() string { return o.notes.Inputs.Stale(o.Scenario.Inputs) }
+
+// withSimplerInputs returns a run with the same failure, whose inputs are pinned.
+func (j *Judge) withSimplerInputs(ctx context.Context, o *Outcome) *Outcome {
+	if o.notes.Inputs == nil {
+		return o
+	}
+	s := inputs.Shrinker{Context: ctx, Best: o.pinnedInputs()}
+	s.Fails = func(simpler drawn.Inputs) bool {
+		sc := o.Scenario
+		sc.Inputs = simpler
+		again := j.failsReaimed(ctx, o, sc)
+		o = cmp.Or(again, o)
+		return again != nil
+	}
+	s.Shorten()
+	if o.notes.Inputs != nil {
+		s.Best = o.pinnedInputs()
+		s.Simplify(o.notes.Inputs)
+	}
+	o.pinInputs()
+	return o
+}
+
+// failsReaimed returns a run of a scenario that fails like o, or nil. Other inputs move a call and change its key, so an aimed
+// fault is also tried at other calls from its line.
+func (j *Judge) failsReaimed(ctx context.Context, o *Outcome, sc scenario.Scenario) *Outcome {
+	const most = 5
+	tries := []scenario.Scenario{sc}
+	for i := 0; i < min(len(tries), most) && ctx.Err() == nil; i++ {
+		again := j.Try(tries[i])
+		if o.Like(again) && !again.HasMismatchedTTL() && (o.keeps == nil || o.keeps(again.History)) {
+			return again.inPlaceOf(o)
+		}
+		if i == 0 && again.History != nil {
+			tries = append(tries, aim.Reaimed(sc, again.History, o.History.Strikes)...)
+		}
+	}
+	return nil
+}
+
+// inputCoverage is what a summary says about inputs.
+func (c *Coverage) inputCoverage() (r remarks) {
+	if c.Ledger != nil {
+		r.addIf(c.Ledger.Explored > 0, "explored in %d runs without faults", c.Ledger.Explored)
+	}
+	var counts []string
+	for _, name := range slices.Sorted(maps.Keys(c.Actions)) {
+		counts = append(counts, fmt.Sprintf("%s=%d", name, c.Actions[name]))
+	}
+	r.addIf(len(counts) > 0, "actions: %s", strings.Join(counts, ", "))
+	return r
+}
