@@ -126,6 +126,9 @@ func bodyOf(h *history.History, v verdict.Verdict, o Options) body {
 	default:
 		b.Badge, b.Status = "held", "held"
 	}
+	for _, line := range h.Scenario.Inputs.Lines() {
+		reasons = append(reasons, explain.Paragraph{Head: "Inputs:", Text: line})
+	}
 	if len(reasons) > maxReasons {
 		reasons = append(reasons[:maxReasons], explain.Paragraph{Text: "Replay the run for the rest of this list."})
 	}

@@ -143,27 +143,36 @@ func (c *check) trySaved(file string) *judge.Outcome {
 	c.t.Helper()
 	sc, err := load(file)
 	if err != nil {
-		c.t.Logf("%s was saved by an earlier run and does not fit this version of the code. It was not used:\n%v",
-			file, err)
+		c.warnOfFile("%s was saved by an earlier run and does not fit this version of the code. It was not used: %v", file, err)
 		return nil
 	}
 	if !c.owns(sc) {
 		return nil
 	}
 	if err := checkMachines(c.t, file, sc); err != nil {
-		c.t.Log(err)
+		c.warnOfFile("%v", err)
 		return nil
 	}
 	c.noteVersions(file, sc)
 	switch o := c.judge.Judge(sc, judge.AsItIs).Final; {
 	case !o.Failed():
-		c.t.Log(c.passesNow(o, file+", in which an earlier run failed,"))
+		text, isStale := c.passesNow(o, file+", in which an earlier run failed,")
+		if isStale {
+			c.warnOfFile("%s", text)
+		} else {
+			c.t.Log(text)
+		}
 	case o.HasMismatchedTTL():
-		c.t.Logf("%s was saved when the code asked for another TTL: delete it.", file)
+		c.warnOfFile("%s was saved when the code asked for another TTL: delete it.", file)
 	default:
 		return o
 	}
 	return nil
+}
+
+// warnOfFile adds the warning that a saved failure shows nothing.
+func (c *check) warnOfFile(format string, args ...any) {
+	c.search.Coverage.Warn(judge.Warning{Name: rules.StaleFile, Text: fmt.Sprintf(format, args...)})
 }
 
 // showCalm prints the trace of the run without faults, and draws it.

@@ -7,7 +7,9 @@ import (
 	"testing"
 
 	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/model/rules"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/page"
@@ -32,6 +34,9 @@ func Replay(t *testing.T, file string, w sim.Workload, opts ...sim.Option) sim.V
 	o := r.judge.Judge(sc, judge.AsItIs).Final
 	if o.Failed() && o.Failure != judge.Violated {
 		t.Fatal(o.Report("in "+file, nil) + o.Trace())
+	}
+	if why := o.StaleInputs(); why != "" {
+		r.warnOfReplay(file + " shows nothing now: " + why + ".")
 	}
 	if how := o.Verdict.Mismatch(sc.Expect); len(how) > 0 {
 		o.Blamed = o.Verdict // a file says by itself what it expects
@@ -85,25 +90,41 @@ func (r reporter) passedText(o *judge.Outcome, file string) string {
 	r.t.Helper()
 	text := file + " holds: no invariant was violated, and the code did not fail"
 	if expect := o.Scenario.Expect; expect != nil && !expect.OK || o.Scenario.SavedBy > 0 {
-		text = r.passesNow(o, file)
+		var isStale bool
+		text, isStale = r.passesNow(o, file)
+		if isStale {
+			r.warnOfReplay(text)
+		}
 	}
 	o.History.Scenario.About = "" // how an earlier version of the code failed
 	return text + "\n\n" + o.Trace() + "\n" + r.picture(o, cmdline.TestNamed(r.t.Name()).WithScenario(file), nil)
 }
 
 // passesNow says what it means that a saved failure has not recurred. It fails the test if it could not have.
-func (r reporter) passesNow(o *judge.Outcome, file string) string {
+func (r reporter) passesNow(o *judge.Outcome, file string) (text string, isStale bool) {
 	r.t.Helper()
 	why, err := r.judge.WhyNoFix(o)
 	switch {
 	case err != nil:
 		r.t.Fatalf("%s did not fail, but %v\nOr delete the file.", file, err)
 	case why != "":
-		return file + " shows nothing now: " + why + ". Delete it."
+		return file + " shows nothing now: " + why + ". Delete it.", true
 	}
 	return file + " passes now, with this version of the code. If you have fixed nothing, the failure may depend " +
 		"on a random value that the code draws outside the run, in an init function or a sync.Once: " +
-		"draw it in the workload."
+		"draw it in the workload.", false
+}
+
+// warnOfReplay gives the warning of a stale file to a test that runs only that file.
+func (r reporter) warnOfReplay(text string) {
+	r.t.Helper()
+	var isStrict bool
+	if err := strictSetting.read(setSwitch(&isStrict)); err != nil {
+		r.t.Fatal(err)
+	}
+	if !r.judge.Allows(rules.StaleFile) {
+		report(r.t, checkjob.Gate(judge.Warnings{{Name: rules.StaleFile, Text: text}}, isStrict, "in a replay"))
+	}
 }
 
 // unusable explains what to do about a scenario file that cannot be used.

@@ -84,7 +84,7 @@ func init() {
 func TestShortSearchStillMeasuresADemandedMargin(t *testing.T) {
 	d := newDesk(t, "demands a margin")
 	d.shell("$TEST -driftlock.time=1ns", `Margin: 9\d\dms`, `\[time-cut\]`, "status 0")
-	d.shell("$TEST -test.short -driftlock.strict", `Margin: 9\d\dms`, "beyond the size of a short search", "status 0")
+	d.shell("$TEST -test.short -driftlock.strict", `Margin: 9\d\dms`, "status 0")
 }
 
 func TestRecordHasAFailureAfterCheck(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	shards "driftlock/internal/job"
 	"driftlock/internal/model/drawn"
 	"driftlock/internal/model/settings"
 	"driftlock/sim/draw"

@@ -59,11 +59,19 @@ func Decide(record *Record) Verdict {
 	if err := covered.Err(r.Source()); err != nil {
 		return failed(err.Error())
 	}
-	warnings := covered.Warnings()
-	if r.IsStrict && slices.ContainsFunc(warnings, judge.Warning.Gates) {
-		return failed(gateReport(warnings, r.Source()))
+	v := Gate(covered.Warnings(), r.IsStrict, r.Source())
+	if v.Status == Passed {
+		v.Summary, v.IsWeak = covered.SummaryWithoutWarnings(r.Source()), covered.Weak()
 	}
-	return Verdict{Status: Passed, Summary: covered.SummaryWithoutWarnings(r.Source()), Warnings: warnings, IsWeak: covered.Weak()}
+	return v
+}
+
+// Gate is the last step of Decide. It is all that the replay of one file needs, once that has passed.
+func Gate(warnings judge.Warnings, isStrict bool, source string) Verdict {
+	if isStrict && slices.ContainsFunc(warnings, judge.Warning.Gates) {
+		return failed(gateReport(warnings, source))
+	}
+	return Verdict{Status: Passed, Warnings: warnings}
 }
 
 func failed(reports ...string) Verdict { return Verdict{Status: Failed, Reports: reports} }

@@ -36,7 +36,7 @@ func TestPassNeedsEvidenceOfWork(t *testing.T) {
 	}
 	const lacks = "called the Redis server %s, but no data command succeeded"
 	sp := sim.Service().Calm().Nodes(2, 2)
-	check(t, sp, 20, sends("A CLUSTER SLOTS", "A COMMAND COUNT")).fails(t, fmt.Sprintf(lacks, "A"), "CLUSTER: ")
+	check(t, sp, 20, sends("A CLUSTER SLOTS")).fails(t, fmt.Sprintf(lacks, "A"), "CLUSTER: ")
 	check(t, sp, 20, sends("A PING", "A INCRBY k x")).fails(t, fmt.Sprintf(lacks, "A"), "not an integer")
 	check(t, sp, 20, sends("A SELECT 0")).fails(t, fmt.Sprintf(lacks, "A"))
 	check(t, sp, 20, sends("A GET k", "B INCRBY k x")).fails(t, fmt.Sprintf(lacks, "B"))

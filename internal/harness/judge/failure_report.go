@@ -241,6 +241,7 @@ func (o *Outcome) Trace() string {
 
 // Page returns what the page of the run says. Command repeats the run, and why may be nil.
 func (o *Outcome) Page(title, command string, why *explain.Explanation) page.Options {
+	o.History.Scenario.Inputs = o.pinnedInputs() // the page shows those of its history
 	options := page.Options{Title: title, Command: command, Why: why}
 	if o.Failed() && o.Failure != Violated {
 		options.Failure = o.title("in this run")

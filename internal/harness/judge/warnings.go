@@ -154,3 +154,6 @@ func (c *Coverage) runWarnings() (w Warnings) {
 		"repeatable. %s", c.DiffersAt, whyRunsDiffer(c.OnMachines))
 	return w
 }
+
+// Allows reports whether the test has accepted a warning.
+func (j *Judge) Allows(w rules.Warning) bool { return slices.Contains(j.rules.AllowedWarnings, w) }
