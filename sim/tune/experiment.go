@@ -55,6 +55,12 @@ func (e Experiment) Run(ctx context.Context) (*grid.Grid, error) {
 	if err != nil {
 		return nil, fmt.Errorf("tune: %w", err)
 	}
+	if s.Axis(sweep.Drift).Values == nil {
+		s.ClockError = clock.Duration(sweep.DefaultClockError)
+	}
+	if e.Workload != nil && s.Axis(sweep.Clients).Values == nil {
+		s.Axes = append(s.Axes, Clients(2).axis())
+	}
 	var result sweep.Result
 	if address := os.Getenv(sweep.ReplayVariable); address != "" {
 		cell, seed, err := s.Locate(address)
@@ -80,6 +86,28 @@ func (e Experiment) Run(ctx context.Context) (*grid.Grid, error) {
 	return s.Grid(&result, err == nil), err
 }
 
+// Margins measures the drift margin of the workload in each cell, as simtest.Margins does for one space. It is the experiment for
+// a lease of your own, wherever that is kept. The space is sim.Service() with your setters, and Options needs simtest.InBubble(t).
+//
+// The axes change the space. They may be your own, Drifts, TTLs, Factors, Buffers, Latencies, Servers and Clients. Yours come
+// first in the grid, and its answer names the safe values of the first. Runs and Jobs have no effect.
+//
+// A negative margin is no error. If ctx ends or the workload panics, Margins returns the grid so far, with the error.
+func (e Experiment) Margins(ctx context.Context, space sim.Space) (*grid.Grid, error) {
+	s, err := e.sweep()
+	if err != nil {
+		return nil, fmt.Errorf("tune: %w", err)
+	}
+	if e.Workload == nil || world.RulesOf(e.Options...).Test == nil {
+		return nil, errors.New("tune: Margins needs a Workload, and simtest.InBubble(t) among the Options")
+	}
+	g, err := s.Margins(ctx, space)
+	if err != nil {
+		err = fmt.Errorf("tune: %w", err)
+	}
+	return g, err
+}
+
 // Save writes a report to a folder: sweep.csv, sweep.json, and index.html, a self-contained page with
 // plots. It replaces an earlier report, and no other file.
 func Save(dir string, g *grid.Grid) error { return sweep.Save(dir, g) }
@@ -98,9 +126,6 @@ func (e Experiment) sweep() (*sweep.Sweep, error) {
 		}
 		s.Axes = append(s.Axes, d.axis())
 	}
-	if s.Axis(sweep.Drift).Values == nil {
-		s.ClockError = clock.Duration(sweep.DefaultClockError)
-	}
 	if err := judge.CheckOptions(e.Workload != nil, e.Options); err != nil {
 		return nil, err
 	}
@@ -110,9 +135,6 @@ func (e Experiment) sweep() (*sweep.Sweep, error) {
 	}
 	if e.Workload != nil {
 		s.Workload = func(p *sim.Process, values sweep.Setting) { e.Workload(p, Setting{values}) }
-		if s.Axis(sweep.Clients).Values == nil {
-			s.Axes = append(s.Axes, Clients(2).axis())
-		}
 	}
 	if e.Edit != nil {
 		s.Edit = func(sc *sim.Scenario, values sweep.Setting) { e.Edit(sc, Setting{values}) }

@@ -55,7 +55,7 @@ func DoAsHost(name string, w Workload) Option {
 
 // LockedBy lets Process.Lock return a lock of your own.
 func LockedBy(f func(p *Process) redlock.Locker) Option {
-	return func(o *options) { o.locker = f }
+	return func(o *options) { o.locker, o.rules.HasOwnLocker = f, f != nil }
 }
 
 // OnPanic calls f when a process panics, before Run passes the panic on. A search may call it from

@@ -1,8 +1,3 @@
-// Package aim is the aimed search. It runs code calmly, and derives from that the runs in which a fault meets the code
-// at its weakest: at each distinct call, and at the edge of each lease.
-//
-// It only chooses scenarios. A [Lab] runs and judges them. All that the search has done or left out is in its [Ledger],
-// which has no prose.
 package aim
 
 import (

@@ -115,7 +115,7 @@ func (s *Search) calmRun(draw func() scenario.Scenario, together bool) *Run {
 // learnFrom notes what a calm run shows about the code. It returns nil unless the run has passed.
 func (s *Search) learnFrom(r *Run) *Run {
 	const manyCalls = 5000
-	if r == nil || r.Failed {
+	if r == nil || r.Failed && (!s.OnlyMargin || s.hasFailed()) {
 		s.getOverFailure()
 		return nil
 	}

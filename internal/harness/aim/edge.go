@@ -22,7 +22,7 @@ type measured struct {
 // measureAnchor returns what an anchor shows, and its result if that has a margin. Last is an earlier one, or nil.
 // Known are the findings of other seeds.
 func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known []finding) (f finding, _ *measured) {
-	f = finding{seed: m.cast.seed, alone: st.alone, bare: len(st.outsiders) > 0}
+	f = finding{seed: m.staging.seed, alone: st.alone, bare: len(st.outsiders) > 0}
 	if !f.alone && !f.bare {
 		answered, all := st.voters()
 		f.spare, f.hasStandIn = len(all) > 0, answered < len(all)
@@ -36,8 +36,7 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 		if scale < m.scale {
 			continue
 		}
-		r.edge = &edge{Search: m.Search, stage: st, anchor: a, scale: scale, deadline: m.deadline}
-		f.why = r.findRival(m.lease)
+		r, f.why = m.findEarliestRival(&edge{Search: m.Search, stage: st, anchor: a, scale: scale, deadline: m.deadline})
 		outlasts := f.why == Done && (r.first.begins > r.beyond() || r.first.last() > r.beyond() && !r.first.inside)
 		mayWorkLater := f.why == NoTrace && scale < max(slices.Max(m.knownTTLs(st.sc.Lock.TTL)), usualLease) && !m.settings.HasTTL
 		if f.why != NoRivalGetsIn && !outlasts && !mayWorkLater || !m.mayRun() {
@@ -60,6 +59,7 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 	if i := slices.IndexFunc(known, func(other finding) bool { return other.hasHolderOf(f) }); i >= 0 {
 		margin := *known[i].margin
 		margin.Is, margin.Lease, margin.Ending = margin.Is+lease-margin.Lease, lease, r.first.ending
+		margin.In, margin.Holder = r.scenarioOf(r.first.trial), st.holder
 		if margin.Is >= 0 { // or the holder must be held up again, for a collision
 			f.margin, f.why, f.unmoved = &margin, known[i].why, true
 			return f, r
@@ -70,16 +70,18 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 	f.unmoved = r.stop == r.first.last()
 	m.scale, m.lease, m.deadline = r.scale, lease, r.deadline
 	f.margin = &Margin{
-		Is: r.first.begins - r.latest.last(), Lease: lease, In: st.sc, Holder: st.holder, Ending: r.first.ending,
-		Work: st.mark.name, Unfenced: st.mark.unfenced, FromReply: r.latest.tolerated > 0,
+		Is: r.first.begins - r.latest.last(), Lease: lease, In: r.scenarioOf(r.latest.trial), Holder: st.holder, Ending: r.first.ending,
+		Work: st.mark.name, Unfenced: st.mark.unfenced, FromReply: r.latest.tolerated > 0, ByReplies: r.latest.tolerated,
+		OwnTTL: st.ownTTL, OwnFactor: st.ownFactor,
 	}
 	f.why = r.doubt(f.margin)
 	if f.isNegative() && f.mayDoWithoutEnding(known) {
 		f.excused = true
-	} else if f.isNegative() && !r.collide() {
-		f.excused = !m.OnlyMargin && st.mark.unfenced && r.first.rival.pause.For > 0 && r.latest.pause() == nil
+	} else if f.isNegative() && !m.OnlyMargin && !r.collide() {
+		f.excused = st.mark.unfenced && r.first.rival.pause.For > 0 && r.latest.pause() == nil
 	}
-	if !m.OnlyMargin && m.cast.seed == m.firstSeed() {
+	m.noteOrigin(r)
+	if !m.OnlyMargin && m.staging.seed == m.firstSeed() {
 		r.strikeEdge()
 	}
 	return f, r
@@ -108,7 +110,25 @@ func (m *measurement) firstSeed() uint64 {
 	if findings := m.tallies[0].findings; len(findings) > 0 {
 		return findings[0].seed
 	}
-	return m.cast.seed
+	return m.staging.seed
+}
+
+// findEarliestRival is findRival, with each client as the first rival if they have different roles or the first does not get in.
+func (m *measurement) findEarliestRival(e *edge) (*measured, Reason) {
+	best := &measured{edge: e}
+	why := best.findRival(m.lease)
+	for n := 1; n < len(e.latecomers) && !e.isOnRequest() && (why == NoRivalGetsIn || m.hasRoles(m.piece)); n++ {
+		e = new(*e)
+		e.stage = e.withNextRival()
+		other := &measured{edge: e}
+		if other.findRival(m.lease) == Done && (why != Done || other.first.begins < best.first.begins-e.nudge()) {
+			best, why = other, Done
+		}
+	}
+	if why == Done && delaysRivals(m.staging.seed) {
+		best.delayRival(&best.first)
+	}
+	return best, why
 }
 
 // findRival cuts the holder off, and finds the earliest rival. Lease is a guess, or 0.
@@ -122,7 +142,7 @@ func (r *measured) findRival(lease clock.Duration) Reason {
 	}
 	r.noteEntry()
 	guesses := []clock.Duration{lease}
-	if fast := r.sc.Clients[rivals(&r.sc, r.holder)[0]].Clock.Rate; lease == 0 {
+	if fast := r.sc.Clients[r.rivals[0]].Clock.Rate; lease == 0 {
 		guesses[0] = clock.Duration(fast.Reached(int64(r.scale)))
 	}
 	r.first = r.earliest(plain, guesses)
@@ -143,9 +163,11 @@ func (r *measured) doubt(m *Margin) Reason {
 	best := &r.latest
 	fillsLease := best.tolerated > 0 && 2*(r.first.last()-r.cut()) > m.Lease-best.tolerated
 	switch {
+	case best.last() >= r.beyond(): // the figure would be that of the search's horizon
+		return NoDeadline
 	case best.doubt != Done:
 		return best.doubt
-	case r.followsUser:
+	case r.followsUser && !r.first.isAtEdge:
 		return WaitsForUser
 	case best.stops || fillsLease:
 		return Done
@@ -198,6 +220,7 @@ func (m *measurement) isLike(first *measured, a anchor) bool {
 		t.rival.starts[i] = min(t.rival.starts[i], never-by) + by
 	}
 	t.rival.pause.At += by
+	t.rival.late.From += by
 	s := e.sight(t)
 	sameWork := s.last() <= first.stop-first.latest.tolerated+by+e.nudge()/2 && (s.wrote > 0) == (first.first.wrote > 0)
 	return s.made && sameWork && s.begins > first.first.begins+by-e.nudge()/2 && !first.outlasts(&e, by)
@@ -212,6 +235,10 @@ func (r *measured) collide() bool {
 	trials := []trial{natural}
 	if both.rival.pause.For > 0 {
 		trials = append(trials, r.lateRivals(natural, r.first.begins+r.precision())...)
+	}
+	if delayed, ok := both.delayedInstead(); ok {
+		delayed.rival = natural.rival
+		trials = append(trials, delayed)
 	}
 	if both.pause() != nil || both.rival.pause.For > 0 {
 		trials = append(trials, both)
@@ -239,6 +266,14 @@ func (r *measured) runTogether(trials []trial) (failed bool) {
 		}
 	}
 	return failed
+}
+
+// scenarioOf returns that of a trial which was made.
+func (e *edge) scenarioOf(t trial) scenario.Scenario {
+	if sc, ok := e.scenario(t); ok {
+		return sc
+	}
+	return e.sc
 }
 
 // noteEntry remembers the first call of the last run with which the holder enters its section after the anchor.

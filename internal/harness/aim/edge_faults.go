@@ -77,7 +77,7 @@ func (r *measured) shutDown() Reason {
 	for _, q := range reactions[:min(len(reactions), most)] {
 		lag := r.first.unpaused.begins - r.first.unpaused.rival.starts[0]
 		r.try(r.admit(sc, func(sc *scenario.Scenario) {
-			startRivals(sc, r.holder, max(0, q.answered+r.settling()-max(lag, 0)), FaultsEnd(sc))
+			start(sc, r.latecomers, max(0, q.answered+r.settling()-max(lag, 0)), FaultsEnd(sc))
 		}))
 	}
 	return Done
@@ -91,7 +91,7 @@ func (r *measured) releaseLate() Reason {
 	lost := r.first.left
 	long := r.settings.Lengthen(r.sc, lost+(outlastingTTLs+1)*r.scale)
 	sc, ok := r.withCuts(long, isolation(&r.sc, r.holder, r.cut(), lost-1, r.spared))
-	startRivals(&sc, r.holder, min(lost+2*r.scale, FaultsEnd(&sc)), FaultsEnd(&sc))
+	start(&sc, r.latecomers, min(lost+2*r.scale, FaultsEnd(&sc)), FaultsEnd(&sc))
 	run := r.try(sc, ok)
 	if run == nil {
 		return r.once(sc, ok)

@@ -32,7 +32,15 @@ func (e *edge) latest(first sighting) departure {
 	if e.alone && best.doubt == Done { // a lease may end at a full second, or at the next round of a reaper
 		e.delay(&best, hold{kind: lateStart, at: -1, moves: true}, e.nudge())
 	}
+	if e.alone && best.doubt == Done && e.hasWaited() { // a holder that asks later gets the same lease, and counts from later
+		e.delay(&best, hold{kind: lateStart, at: -1}, e.nudge())
+	}
 	return best
+}
+
+// hasWaited reports whether a request of the anchor has blocked, as a read from an empty queue does.
+func (e *edge) hasWaited() bool {
+	return slices.ContainsFunc(e.before(e.at), func(q request) bool { return q.at() >= e.began && q.answered-q.at() > 2*e.nudge() })
 }
 
 // pauses returns the places at which a pause may come before a check of the deadline, the latest first.
@@ -114,16 +122,37 @@ func (e *edge) push(best *departure, plain sighting, h hold) {
 	if outlasted.resumed == 0 || !hasChoice || isOthers {
 		return
 	}
+	found, threshold, step := e.longestPause(*best, plain, base, h, longest)
+	if isInside := h.kind == pauseAtCut && hadEntered; isInside && step > h.windDown+e.nudge() {
+		// Work that polls its context may take one more step after any pause, if it wakes before the timer of that context.
+		h.windDown = step
+		if polled, itsThreshold, _ := e.longestPause(*best, plain, base, h, longest); itsThreshold > 0 {
+			found, threshold = polled, itsThreshold
+		}
+	}
+	*best = found
+	switch isOpen := h.kind == pauseAtCut && plain.wrote == 0 && plain.since < e.at; {
+	case threshold == 0, isOpen && !e.endsByDeadline(plain):
+	case h.moves && 2*(threshold-e.cut()) < plain.begins-e.cut(): // that may be the timeout of a later request
+	default:
+		best.stops, e.deadline = true, threshold-e.cut()
+	}
+}
+
+// longestPause is the bisection of push. Threshold is when the longest pause ends after which the holder works, or 0, and step
+// for how long it then stays in its section.
+func (e *edge) longestPause(best departure, plain sighting, base trial, h hold, longest clock.Duration) (
+	_ departure, threshold, step clock.Duration,
+) {
 	guesses := []clock.Duration{plain.last() - min(h.windDown, plain.left-plain.wrote) - h.at}
 	if e.deadline > 0 {
 		guesses = slices.Insert(guesses, 0, e.cut()+e.deadline-h.at)
 	}
-	var threshold clock.Duration
 	e.narrow(e.settings.ShortestPause, longest, guesses, func(by clock.Duration) (bool, clock.Duration) {
 		s := e.sight(base.with(h, by))
 		works := s.last() >= s.resumed && s.last() > 0 && (!h.moves || e.getsIn(s, plain))
-		if works {
-			threshold = max(threshold, s.resumed)
+		if works && s.resumed > threshold {
+			threshold, step = s.resumed, s.lingered
 		}
 		if works && s.last() > best.last()+e.precision() {
 			s.rival, s.begins = plain.rival, plain.begins
@@ -131,12 +160,7 @@ func (e *edge) push(best *departure, plain sighting, h hold) {
 		}
 		return !works, never
 	})
-	switch isOpen := h.kind == pauseAtCut && plain.wrote == 0 && plain.since < e.at; {
-	case threshold == 0, isOpen && !e.endsByDeadline(plain):
-	case h.moves && 2*(threshold-e.cut()) < plain.begins-e.cut(): // that may be the timeout of a later request
-	default:
-		best.stops, e.deadline = true, threshold-e.cut()
-	}
+	return best, threshold, step
 }
 
 // endsByDeadline tells whether a section that is open at the cut ends because of the lease, which a pause in the middle
@@ -276,7 +300,17 @@ func (e *edge) delay(best *departure, h hold, short clock.Duration) effect {
 		}
 		return s, takesMargin
 	}
-	if _, first := try(short); first != takesMargin {
+	_, first := try(short)
+	if first == noEffect && h.kind == lateReply && h.at >= e.began && !h.moves {
+		// A short delay may be harmless only because a later request corrects the deadline in time.
+		for lease, part := base.begins-e.cut(), clock.Duration(8); part > 1 && first != takesMargin; part /= 2 {
+			short = lease / part
+			if _, is := try(short); is == takesMargin {
+				first = is
+			}
+		}
+	}
+	if first != takesMargin {
 		return first
 	}
 	longest := e.beyond() - h.at

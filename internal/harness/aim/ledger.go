@@ -29,7 +29,7 @@ type Entry struct {
 
 	CameLate bool `json:"came_late,omitzero"` // of Work: only a random scenario has shown it
 
-	// IsNamesake is true for Work whose name has the Family of earlier work, and that other lines of code have marked.
+	// IsNamesake is true for Work whose name is that of earlier work or of its Family, and that other lines of code have marked.
 	IsNamesake bool `json:"namesake,omitzero"`
 
 	State  State  `json:"state,omitzero"`
@@ -55,6 +55,7 @@ const (
 	StepBack    = "step-back"
 	StepAhead   = "step-ahead"
 	Outage      = "outage"
+	Refutation  = "refutation" // of the margin of some work
 	LateRelease = "late-release"
 )
 

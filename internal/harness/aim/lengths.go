@@ -117,9 +117,14 @@ func (r *Run) find(t *Target) int {
 	})
 }
 
-// patience returns the longest delay after which the code still takes the reply to a call, from a run with a longer
-// one; 0: it has waited for all of that. Code that keeps its connection shows by its next message that it has gone on.
+// patience is waitFor with a round figure, which reads better in a report.
 func (r *Run) patience(t *Target, delayed clock.Duration) clock.Duration {
+	return clock.Duration(arith.Truncate(int64(max(0, r.waitFor(t, delayed)-clock.Duration(time.Millisecond))), 3))
+}
+
+// waitFor returns the longest delay after which the code still takes the reply to a call, from a run with a longer
+// one; 0: it has waited for all of that. Code that keeps its connection shows by its next message that it has gone on.
+func (r *Run) waitFor(t *Target, delayed clock.Duration) clock.Duration {
 	n := r.find(t)
 	if n < 0 {
 		return 0
@@ -133,7 +138,7 @@ func (r *Run) patience(t *Target, delayed clock.Duration) clock.Duration {
 		}
 	}
 	if waited := clock.Duration(gaveUp - call.At); slack < waited && waited < delayed {
-		return clock.Duration(arith.Truncate(int64(waited-slack), 3))
+		return waited - 4*latency(&t.in)
 	}
 	return 0
 }

@@ -53,7 +53,7 @@ func (s *Search) withBareMajority(st *stage) *stage {
 		}
 		r := s.try(s.admit(st.sc, func(sc *scenario.Scenario) { sc.Network.Cuts = append(sc.Network.Cuts, cut) }))
 		if bare := r.stage(st.mark.workKind, st.holder); bare != nil {
-			bare.alone, bare.outsiders = st.alone, cut.To
+			bare.alone, bare.latecomers, bare.outsiders = st.alone, st.latecomers, cut.To
 			return bare
 		}
 	}

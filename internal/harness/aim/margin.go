@@ -10,12 +10,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file measures the drift margin of a piece of work. It sees the lease from outside, by that work alone.
-//
-// The holder is cut off right after an anchor. One search finds the first moment at which a rival can begin (rival.go).
-// Another holds up the holder, and finds the last moment at which it still works (holder.go). Every run shows a margin that
-// is at least the true one. The least is printed only if the holder was seen to stop at a deadline, and the rival to be as
-// early as it can. If the two moments cross, a last run has both, and an ordinary invariant is violated.
+// This file measures the drift margin of a piece of work, with one seed after another. The package comment has the method.
 
 const (
 	// MaxPieces is how many pieces of work are measured, and MaxRenewals how many distinct renewals of each.
@@ -31,13 +26,20 @@ type Margin struct {
 	Is    clock.Duration `json:"is,omitzero"`
 	Lease clock.Duration `json:"lease,omitzero"` // from the anchor until the rival begins
 
-	In     scenario.Scenario `json:"in,omitzero"` // which has the clocks and the latency
+	In     scenario.Scenario `json:"in,omitzero"` // in which the holder works until its latest, and the rival begins at its earliest
 	Holder int               `json:"holder,omitzero"`
 	Ending scenario.Fault    `json:"ending,omitzero"` // of a machine that has made a promise, if the lease ends by that
 
 	Work      string `json:"work,omitzero"`
 	Unfenced  bool   `json:"unfenced,omitzero"`   // some of the work has no fencing token
 	FromReply bool   `json:"from_reply,omitzero"` // the lease ends later for the holder if a reply is late
+
+	ByReplies clock.Duration `json:"by_replies,omitzero"` // how much late replies have taken from the margin
+	IsRefuted bool           `json:"refuted,omitzero"`    // the refuter has lowered the figure, so the true one may be lower still
+
+	// If the lock is of package redlock, these are its TTL, and its drift factor in parts per billion.
+	OwnTTL    clock.Duration `json:"own_ttl,omitzero"`
+	OwnFactor int64          `json:"own_factor_ppb,omitzero"`
 }
 
 // Rounded returns the margin to about the precision with which it was measured.
@@ -52,7 +54,7 @@ func (m *Margin) HasLatency() (_ clock.Duration, has bool) {
 }
 
 // planMargin plans the measurement of a piece of work with each of the worst clocks.
-func (s *Search) planMargin(p workKind, isNamesake bool) {
+func (s *Search) planMargin(p workKind, holder int, isNamesake bool) {
 	e := Entry{Subject: Work, Name: p.name, CameLate: s.isOver, IsNamesake: isNamesake}
 	switch {
 	case s.isOver && s.lab.Status() == Late:
@@ -62,10 +64,10 @@ func (s *Search) planMargin(p workKind, isNamesake bool) {
 	case !HasRivals(new(s.together())):
 		s.add(&e).end(NoRivals)
 	case (len(s.work.families) > MaxPieces || isNamesake && len(s.work.kinds) > MaxPieces) && !s.Lifted:
-		s.postpone(&e, Capped, func() { s.planMargin(p, isNamesake) })
+		s.postpone(&e, Capped, func() { s.planMargin(p, holder, isNamesake) })
 	default:
 		for _, clocks := range s.worstClocks() {
-			m := &measurement{Search: s, piece: p, cast: cast{clocks: clocks, seed: 1, machines: 2}}
+			m := &measurement{Search: s, piece: p, staging: staging{clocks: clocks, seed: 1, holder: holder}}
 			m.tallies = []*tally{{Entry: new(e)}}
 			s.plan(m.tallies[0].Entry, priority{tier: s.marginTier()}, m.run)
 		}
@@ -83,7 +85,8 @@ func (s *Search) marginTier() tier {
 type measurement struct {
 	*Search
 	piece   workKind
-	cast    cast
+	staging staging
+	origins []point  // for the refuter
 	tallies []*tally // the grant's, and those of the renewals
 
 	// These are guesses for the next anchor.
@@ -95,28 +98,35 @@ type measurement struct {
 func (m *measurement) isOpen(t *tally) bool {
 	seeksCollision := len(t.findings) > 0 && t.seeksCollision()
 	if m.lab.Status() != Searching {
-		return seeksCollision && m.cast.seed <= collisions && m.mayRun() && !m.isExplained()
+		return seeksCollision && m.staging.seed <= collisions && m.mayRun() && !m.isExplained()
 	}
 	isUnknown := len(t.findings) == 0 || !t.isConfirmed() || t.lacksBare()
-	return isUnknown && m.cast.seed <= opinions || seeksCollision && m.cast.seed <= collisions
+	return isUnknown && m.staging.seed <= opinions || seeksCollision && m.staging.seed <= collisions
 }
 
 // run measures with one seed after another, for as long as an entry is open.
 func (m *measurement) run() Reason {
-	for ; slices.ContainsFunc(m.tallies, m.isOpen); m.cast.seed++ {
-		st := m.findStage(m.piece, m.cast)
-		if !m.cast.alone {
-			m.cast.alone, m.cast.together = st != nil && st.alone, st == nil || !st.alone
-		}
+	m.staging.machines = m.clientsFor(m.piece)
+	for ; slices.ContainsFunc(m.tallies, m.isOpen); m.staging.seed++ {
+		st := m.findStage(m.piece, &m.staging)
 		if st == nil {
 			continue
 		}
 		m.measureSeed(st)
-		if grant := m.tallies[0].findings; st.alone && len(grant) > 0 && !grant[0].prompt {
-			m.cast.machines = 3 // a second rival may be earlier
+		grant := m.tallies[0].findings
+		switch {
+		case len(grant) == 0:
+		case st.hasServices && grant[0].margin == nil: // one of those may renew the lease after all
+			m.staging.cutsOffServices = true
+			for _, t := range m.tallies {
+				t.findings = nil
+			}
+		case st.alone && !grant[0].prompt:
+			m.staging.machines = max(m.staging.machines, 3) // a second rival may be earlier
 		}
 	}
 	conclude(m.tallies, m.lab.Status() == Late)
+	m.planRefutation()
 	return Done
 }
 
@@ -126,7 +136,7 @@ func (m *measurement) measureSeed(st *stage) {
 	open := slices.DeleteFunc(slices.Clone(m.tallies), func(t *tally) bool { return !m.isOpen(t) })
 	wanted := func(bare bool) func(*tally) bool {
 		return func(t *tally) bool {
-			if len(t.findings) == 0 || t.findings[0].seed == m.cast.seed {
+			if len(t.findings) == 0 || t.findings[0].seed == m.staging.seed {
 				return true
 			}
 			return slices.Contains(open, t) && t.wants(bare)
@@ -148,7 +158,7 @@ func (m *measurement) isExplained() bool { return m.crossedBy > 0 }
 func (m *measurement) measureStage(st *stage, wanted func(*tally) bool) {
 	grant, ok := st.grant()
 	if !ok {
-		m.tallies[0].findings = append(m.tallies[0].findings, finding{why: NoRequest, seed: m.cast.seed, alone: st.alone})
+		m.tallies[0].findings = append(m.tallies[0].findings, finding{why: NoRequest, seed: m.staging.seed, alone: st.alone})
 		return
 	}
 	var last *measured // the latest anchor that has a margin

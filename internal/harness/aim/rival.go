@@ -23,6 +23,9 @@ type arrival struct {
 	// may have waited for a timer of its own.
 	prompt bool
 
+	// isAtEdge says that the rival was refused when it asked a little earlier, however long it needs to get to its request.
+	isAtEdge bool
+
 	knob knob // nil: nothing has moved it
 	at   clock.Duration
 }
@@ -97,7 +100,7 @@ func (e *edge) promisers() (clients []int) {
 func (e *edge) earliestAfter(natural sighting, guesses []clock.Duration) arrival {
 	best := arrival{sighting: natural, unpaused: natural}
 	awake := e.cut()
-	if e.alone {
+	if len(e.latecomers) > 0 {
 		first := starting(best.trial, 0)
 		e.turn(&best, first, 0, e.beyond(), e.lag(first, e.beyond()), guesses)
 		awake = max(awake, best.at)
@@ -105,8 +108,8 @@ func (e *edge) earliestAfter(natural sighting, guesses []clock.Duration) arrival
 	if best.begins == never && e.alone {
 		return best
 	}
-	others := rivals(&e.sc, e.holder)
-	if e.alone && len(others) > 1 && !best.prompt { // the first may only prepare the way, as a reaper does
+	others := e.rivals
+	if len(e.latecomers) > 1 && !best.prompt { // the first may only prepare the way, as a reaper does
 		e.turn(&best, starting(best.trial, 1), e.cut(), best.begins, 0, guesses)
 	}
 	if e.alone {
@@ -215,7 +218,9 @@ func (e *edge) turn(best *arrival, k knob, low, late, lag clock.Duration, guesse
 		return inTime, works - lag
 	})
 	hasNoTimer := own.rival.pause.For == 0 && own.begins < best.begins-e.precision() // its program has just started
-	e.adopt(best, own, k, lag <= soon && own.begins-own.at <= soon && (hasNoTimer || refused >= own.at-soon))
+	wasRefused := refused >= 0 && refused >= own.at-soon
+	e.adopt(best, own, k, lag <= soon && own.begins-own.at <= soon && (hasNoTimer || wasRefused))
+	best.isAtEdge = best.isAtEdge || best.prompt || wasRefused && own.begins <= best.begins+e.nudge()
 }
 
 // adopt takes what a knob has found, if that is earlier. If it is as early, it may still have shown that it is prompt.
@@ -242,7 +247,7 @@ func (e *edge) lateRivals(natural trial, at clock.Duration) (trials []trial) {
 		asks := c.Client != e.holder && !h.Scenario.Clients[c.Client].Host && event.IsRequest(c) && isStrikable(h, c)
 		toHolder := c.ToPeer && event.Callee(h, c).Name == h.Scenario.Clients[e.holder].Name
 		if sent := clock.Duration(c.At); asks && !toHolder && e.cut() < sent && sent < at && len(trials) < most {
-			natural.rival.late, natural.rival.lateBy = new(e.run.target(n)), at-sent
+			natural.rival.late = new(e.run.target(n)).Aim(fault.LateRequest, at-sent)
 			trials = append(trials, natural)
 		}
 	}

@@ -25,16 +25,26 @@ type stage struct {
 	mark   mark
 	holder int
 
-	// alone says that the holder works without the other clients, so a rival can be moved by when it starts. Otherwise
-	// they all run from the beginning.
+	// alone says that the holder works without the other clients, which then have latecomers. Otherwise they all
+	// run from the beginning.
 	alone bool
 
-	begin     clock.Duration   // of the holder's first work
-	ends      []clock.Duration // when it writes, or leaves a section
-	sections  []span           // in which it is
-	requests  []request        // those of the holder, in the order of their replies
-	spared    []string         // the hosts that it needs for its work
-	outsiders []string         // the machines that it does without, to have a bare majority
+	begin       clock.Duration   // of the holder's first work
+	ends        []clock.Duration // when it writes, or leaves a section
+	sections    []span           // in which it is
+	requests    []request        // those of the holder, in the order of their replies
+	spared      []string         // the hosts that it needs for its work
+	hasServices bool             // see spareServices
+	outsiders   []string         // the machines that it does without, to have a bare majority
+
+	rivals []int // the clients that may compete with the holder, the likeliest first
+
+	// latecomers start only after the stage's work, in a stage that is alone. A trial moves a rival by the start of the first.
+	// They are the rivals or, if the work is done for a user's request, the other users.
+	latecomers []int
+
+	ownTTL    clock.Duration // see Margin
+	ownFactor int64
 
 	followsUser bool // a user has sent the holder a request by the time of its work
 }
@@ -48,16 +58,6 @@ type request struct {
 	goroutine uint64 // by the function at its root
 	answered  clock.Duration
 	callee    int // the client or host; -1: a server
-}
-
-// A cast says what a stage is like.
-type cast struct {
-	clocks   func(holder string) settings.Clocks
-	seed     uint64
-	machines int64
-
-	// What the stages so far have shown: a client does the work alone, or does not.
-	alone, together bool
 }
 
 // worstClocks returns the clocks under which a lease may be the shortest. With a Skew, a clock can't both start at the
@@ -76,36 +76,6 @@ func (s *Search) worstClocks() []func(holder string) settings.Clocks {
 
 // anyone is no client.
 const anyone = -1
-
-// findStage returns nil if no client does the work.
-func (s *Search) findStage(p workKind, c cast) *stage {
-	draw := func(holder int) scenario.Scenario {
-		name := s.lab.Draw(Calmest{c.machines}).Clients[holder].Name
-		sc := s.withoutLatency(s.withWorstClocks(c.clocks(name), c.machines))
-		sc.Seed, sc.Inputs = c.seed, s.inputsOf(p)
-		return sc
-	}
-	if !c.together {
-		holder := int(c.seed-1) % (len(rivals(new(draw(0)), 0)) + 1) // they may differ, so each seed takes the next
-		r := s.try(s.admit(draw(holder), func(sc *scenario.Scenario) { startRivals(sc, holder, FaultsEnd(sc)) }))
-		st := r.stage(p, holder)
-		if st != nil {
-			st.alone = true
-		}
-		if st != nil || c.alone {
-			return st
-		}
-	}
-	r := s.try(draw(0), true)
-	if r == nil {
-		return nil
-	}
-	_, holder, _ := r.markOf(p, anyone)
-	if holder != 0 {
-		r = s.try(draw(holder), true)
-	}
-	return r.stage(p, holder)
-}
 
 // withoutLatency returns a scenario in which messages take next to no time, unless the space fixes their latency, or the
 // code would then retry so often that a run takes long.
@@ -130,13 +100,6 @@ func rivals(sc *scenario.Scenario, holder int) (numbers []int) {
 	return numbers
 }
 
-// startRivals lets the first rivals start at the first times, and all others at the last.
-func startRivals(sc *scenario.Scenario, holder int, times ...clock.Duration) {
-	for n, i := range rivals(sc, holder) {
-		sc.Clients[i].Start = times[min(n, len(times)-1)]
-	}
-}
-
 // stage returns nil unless a client does the work in the run, which may be nil.
 func (r *Run) stage(p workKind, holder int) *stage {
 	if r == nil {
@@ -147,7 +110,7 @@ func (r *Run) stage(p workKind, holder int) *stage {
 		return nil
 	}
 	h := r.History
-	st := &stage{sc: r.Scenario, mark: m, holder: holder, begin: never, spared: workplaces(h, holder)}
+	st := &stage{sc: r.Scenario, mark: m, holder: holder, begin: never, spared: workplaces(h, holder), rivals: rivals(&r.Scenario, holder)}
 	for i := range h.All {
 		e := &h.All[i]
 		if int(e.Client) != holder {
@@ -166,6 +129,9 @@ func (r *Run) stage(p workKind, holder int) *stage {
 		if m.isWrite(h, e) || m.isSection && e.Kind == history.Left && h.Text(e.Key) == m.name {
 			st.ends = append(st.ends, clock.Duration(e.At))
 		}
+	}
+	if grant := event.LastGrant(h, holder, int64(st.begin)); grant != nil {
+		st.ownTTL, st.ownFactor = clock.Duration(event.TTL(grant)), event.GrantedFactor(h, grant)
 	}
 	st.followsUser = r.isAskedByUser(holder, st.begin)
 	horizon := FaultsEnd(&st.sc)

@@ -8,7 +8,7 @@ import (
 
 // This file decides what the findings of a measurement have shown.
 
-// A tally has those about one entry.
+// A tally has the findings about one entry of the ledger: a grant, or one distinct renewal.
 type tally struct {
 	*Entry
 	renewal  callID
@@ -22,13 +22,13 @@ type finding struct {
 	works  clock.Duration // for how long after the cut a holder works that nothing holds up
 
 	seed        uint64
-	alone, bare bool // as its stage was
-	spare       bool // its holder had peers, and could reach all
+	alone, bare bool // see stage.alone and stage.outsiders
+	spare       bool // the holder had peers, and could reach all of them
 	hasStandIn  bool // one of those had not answered, and might have in place of a late one
 
-	prompt  bool // its rival was
+	prompt  bool // the rival began as soon as it asked: see arrival.prompt
 	unmoved bool // nothing could make the holder work later
-	excused bool // it is negative, and a pause of the rival has excused that
+	excused bool // the margin is negative, and a pause of the rival has excused the overlap
 	idle    bool // the anchor makes no difference to the work or its lease
 }
 

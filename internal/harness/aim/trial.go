@@ -98,6 +98,17 @@ func (t trial) unpaused() trial {
 	return t
 }
 
+// delayedInstead returns the trial with a late reply in place of a pause at that reply. Ok is false if it has no such pause.
+func (t trial) delayedInstead() (_ trial, ok bool) {
+	t.holds = slices.Clone(t.holds)
+	p := t.pause()
+	if p == nil || len(p.calls) == 0 || !event.IsRequest(&p.calls[0].Call) {
+		return t, false
+	}
+	p.kind = lateReply
+	return t, true
+}
+
 // eased returns the trial with a pause that is shorter by some time, if it has one that can be.
 func (t trial) eased(by, shortest clock.Duration) trial {
 	t.holds = slices.Clone(t.holds)
@@ -121,8 +132,7 @@ func (t trial) heldUp(counts func(hold) bool) (sum clock.Duration) {
 type placement struct {
 	starts [2]clock.Duration // of the first two, if the holder works alone; never: after the outage
 	pause  scenario.Fault    // of one of them; zero: none
-	late   *Target           // a request of one, which arrives so much later
-	lateBy clock.Duration
+	late   scenario.Aimed    // delays a request of one, or its reply; zero: none
 }
 
 // absent are rivals that nothing moves.
@@ -148,7 +158,10 @@ func (e *edge) scenario(t trial) (_ scenario.Scenario, ok bool) {
 			}
 		}
 		if e.alone {
-			startRivals(sc, e.holder, min(t.rival.starts[0], until), min(t.rival.starts[1], until), until)
+			start(sc, e.latecomers, min(t.rival.starts[0], until), min(t.rival.starts[1], until), until)
+		}
+		if e.isOnRequest() && len(e.latecomers) == 0 && e.settings.Allows(fault.Reset) { // or the only user waits for the holder
+			sc.Faults = append(sc.Faults, scenario.Fault{Kind: fault.Reset, On: sc.Clients[users(sc)[0]].Name, At: from + e.settling()})
 		}
 		if t.ending.Kind != "" {
 			t.ending.At = from
@@ -160,8 +173,8 @@ func (e *edge) scenario(t trial) (_ scenario.Scenario, ok bool) {
 		}
 		sc.Network.Cuts = append(sc.Network.Cuts, e.shelter(pause)...)
 	})
-	if ok && t.rival.late != nil {
-		sc, ok = e.aimed(sc, t.rival.late, fault.LateRequest, t.rival.lateBy)
+	if late := t.rival.late; ok && late.For > 0 {
+		sc, ok = space.Admit(e.Space, sc, late, late.From)
 	}
 	for i := 0; ok && i < len(t.holds); i++ {
 		sc, ok = e.withHold(sc, t, t.holds[i])
@@ -188,9 +201,12 @@ func (e *edge) rivalsPause(t trial) scenario.Fault {
 
 // partition returns the cuts that isolate the holder. It hears nothing. A peer that asks it is refused at once, because
 // it would begin later if it had to wait for that reply.
-func (e *edge) partition(from, until clock.Duration) []network.Cut {
-	out := isolation(&e.sc, e.holder, from, until, e.spared)
-	if e.alone {
+func (st *stage) partition(from, until clock.Duration) []network.Cut {
+	out := isolation(&st.sc, st.holder, from, until, st.spared)
+	if st.isOnRequest() && len(st.latecomers) > 0 { // the holder's user must not turn to the rival when it gives up
+		return []network.Cut{out, isolation(&st.sc, users(&st.sc)[0], from, until, nil)}
+	}
+	if st.alone {
 		return []network.Cut{out}
 	}
 	out.OneWay = true
@@ -249,8 +265,9 @@ func (e *edge) fitsTTL() bool { return !e.settings.HasTTL || e.scale <= e.sc.Loc
 type sighting struct {
 	trial
 	handover
-	made    bool           // the space has it, and it has run
-	resumed clock.Duration // when the holder's pause ended
+	made     bool           // the space has it, and it has run
+	resumed  clock.Duration // when the holder's pause ended
+	lingered clock.Duration // for how long it stayed in its section after that
 }
 
 // sight makes a trial. A pause of the holder may come after its last check, and an outage may be longer than a set TTL
@@ -281,6 +298,7 @@ func (e *edge) sight(t trial) sighting {
 	if isOfSpace && s.blamesCodeFor(e.run.PanickedAt) {
 		e.run = cmp.Or(e.try(sc, true), e.run)
 	}
+	s.lingered = max(0, s.left-s.resumed)
 	if p := t.pause(); p != nil && s.left <= s.resumed+p.windDown+instant {
 		s.left = 0
 	}

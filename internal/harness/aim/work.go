@@ -43,6 +43,7 @@ func (k workKind) has(w marking) bool {
 type workIndex struct {
 	seen     map[piece]bool
 	kinds    []workKind
+	roles    map[workKind][]role
 	families map[piece]bool
 	inside   map[string]bool // the families of the resources that calm runs write in a section
 }
@@ -57,6 +58,7 @@ func (s *Search) see(r *Run, isCalm bool) {
 	}
 	if s.work.seen == nil {
 		s.work = workIndex{seen: map[piece]bool{}, families: map[piece]bool{}, inside: map[string]bool{}}
+		s.work.roles = map[workKind][]role{}
 	}
 	for _, w := range r.marked() {
 		if isCalm && w.isSection && w.resource != "" {
@@ -70,8 +72,11 @@ func (s *Search) see(r *Run, isCalm bool) {
 			kind, isNamesake := workKind{w.piece, w.stack}, s.work.families[w.family()]
 			s.work.kinds, s.work.families[w.family()] = append(s.work.kinds, kind), true
 			s.noteInputsOf(kind, r, w)
-			s.planMargin(kind, isNamesake)
+			s.planMargin(kind, anyone, isNamesake)
 		}
+	}
+	if isCalm {
+		s.noteRoles(r)
 	}
 }
 

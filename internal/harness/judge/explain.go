@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"driftlock/internal/model/fault"
 	"driftlock/sim/explain"
@@ -26,17 +27,15 @@ func (j *Judge) explain(p *patience, o *Outcome, sp space.Space) *explain.Explan
 		return nil
 	}
 	why, failing := j.causes(p, o, sp)
-	if o.Violation == nil || j.code && !o.ofTheLock() {
+	if !j.blamesLock(o) {
+		j.measureForAdvice(p, o)
 		aboutSkew := ""
 		if o.Failure != Exited {
 			why.Prevention = j.setters(p, o, failing)
 			aboutSkew = j.skewAdvice(p, o, failing)
 		}
-		for _, text := range []string{cmp.Or(j.marginAdvice(o), deadlineAdvice(o), advice(o, len(why.Causes) > 0)), aboutSkew} {
-			if text != "" {
-				why.Advice = append(why.Advice, text)
-			}
-		}
+		texts := append(j.adviceFor(o, len(why.Causes) > 0), aboutSkew)
+		why.Advice = append(why.Advice, slices.DeleteFunc(texts, func(text string) bool { return text == "" })...)
 	}
 	if len(why.Causes) == 0 {
 		why.Causes = o.limitsMet()
@@ -45,15 +44,19 @@ func (j *Judge) explain(p *patience, o *Outcome, sp space.Space) *explain.Explan
 	return why
 }
 
-// marginAdvice is for a collision that the search has aimed at the edge of a lease, or that drift has caused.
-func (j *Judge) marginAdvice(o *Outcome) string {
-	if j.negativeMargin() == nil || o.Violation == nil {
-		return ""
+// adviceFor returns what to change in the code. Some texts may be "".
+func (j *Judge) adviceFor(o *Outcome, needsFault bool) []string {
+	texts := j.marginAdvice(o)
+	if needed := j.neededFactor(o); len(texts) == 0 && needed > 0 {
+		return []string{factorAdvice(needed)}
 	}
-	if o.keeps == nil && (!o.drifts() || o.Like(j.Try(withinDrift(o.Scenario, 0)))) {
-		return ""
+	if isAtEdge := o.keeps != nil || o.drifts(); isAtEdge && len(texts) > 0 {
+		return texts
 	}
-	return marginCure(&j.aimed.Ledger, j.negativeMargin())
+	if other := cmp.Or(deadlineAdvice(o), advice(o, needsFault)); other != "" {
+		return []string{other}
+	}
+	return texts
 }
 
 // causes finds what a failure needs. For one of a lock, it also finds the settings of the lock that prevent it.
@@ -77,7 +80,7 @@ func (j *Judge) causes(p *patience, o *Outcome, sp space.Space) (why *explain.Ex
 		}
 		return again.at(), true
 	}}
-	if o.Violation != nil && (!j.code || o.ofTheLock()) {
+	if j.blamesLock(o) {
 		holds := func(sc scenario.Scenario) bool {
 			if !p.allows(preventing) {
 				return false

@@ -11,7 +11,6 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/simerr"
 	"driftlock/internal/overlay/hooks"
@@ -93,9 +92,9 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 	}
 	b.WriteString("\n\n")
 	if !o.Blamed.OK() {
-		story.Summary(&b, event.Participants(o.History), o.Blamed, why) // a Builder takes everything
+		story.Summary(&b, o.participants(), o.Blamed, why) // a Builder takes everything
 	} else if o.History != nil {
-		story.Para(&b, "With:    ", story.Setup(event.Participants(o.History), o.Verdict))
+		story.Para(&b, "With:    ", story.Setup(o.participants(), o.Verdict))
 		if line := o.line(); line != "" {
 			story.Para(&b, "Line:    ", line)
 		}

@@ -234,8 +234,8 @@ func runsTooShort(e *Evidence, claim Claim) *Inconclusive {
 }
 
 func unknownDeadline(e *Evidence, _ Claim) *Inconclusive {
-	return because(e.Near == 0 && e.Timed == 0, "no lease was seen in use near its deadline", "Add pauses. A lock of "+
-		"your own needs p.Holds, or simtest.LockKeys together with p.Resource or p.Critical.")
+	return because(e.Near == 0 && e.Timed == 0, "no lease was seen in use near its deadline", "Measure a lease of "+
+		"your own with Experiment.Margins. Here it needs loss, and p.Holds or else simtest.LockKeys with marked work.")
 }
 
 func farFromDeadline(e *Evidence, _ Claim) *Inconclusive {

@@ -69,6 +69,8 @@ type Judge struct {
 	enoughRecovery  clock.Duration // the calm time after which the last slow recovery was over
 	aimed           *aim.Search    // of the Search, once it has begun
 
+	margins *aim.Ledger // see measureForAdvice
+
 	// The code reports these during a run.
 	notes       rules.Notes
 	panicked    *world.Panic

@@ -16,10 +16,12 @@ import (
 // A lab judges the runs of an aimed search, and adds them to the coverage.
 type lab struct {
 	*Search
-	goOn     func() bool
-	isLate   bool
-	last     *Outcome
-	failures []*Outcome // the distinct ones that OnFailure has not dealt with yet
+	goOn         func() bool
+	isLate       bool
+	isEnded      bool // by the first of the failures
+	onlyMeasures bool // see Search.Measure
+	last         *Outcome
+	failures     []*Outcome // the distinct ones that OnFailure has not dealt with yet
 }
 
 var _ aim.Lab = (*lab)(nil)
@@ -27,14 +29,15 @@ var _ aim.Lab = (*lab)(nil)
 // Aim makes the aimed search, for as long as goOn says. It returns the failure that has ended it, or nil.
 func (s *Search) Aim(goOn func() bool) *Outcome { return s.aim(goOn, false) }
 
-// Measure is Aim for the drift margin alone.
+// Measure is Aim for the drift margin alone. A violation or a call of p.Fatalf does not end it, because a negative margin
+// leads to those.
 func (s *Search) Measure(goOn func() bool) *Outcome { return s.aim(goOn, true) }
 
 func (s *Search) aim(goOn func() bool, onlyMargin bool) *Outcome {
 	if !s.code {
 		return nil
 	}
-	l := &lab{Search: s, goOn: goOn}
+	l := &lab{Search: s, goOn: goOn, onlyMeasures: onlyMargin}
 	config := aim.Config{Space: *s.space, Rules: &s.rules, Shard: s.Shard, OnMachines: hooks.Enabled(), OnlyMargin: onlyMargin}
 	config.InputSeed = s.InputSeed
 	s.lab, s.aimed = l, aim.New(l, config)
@@ -69,8 +72,11 @@ func (l *lab) failure() *Outcome {
 func (l *lab) TTLs() []time.Duration { return l.ttls }
 
 func (l *lab) GoesOn() {
-	for len(l.failures) > 0 && l.OnFailure != nil && l.OnFailure(l.failures[0]) {
-		l.failures = l.failures[1:]
+	for len(l.failures) > 0 && l.OnFailure != nil && !l.isEnded {
+		l.isEnded = !l.OnFailure(l.failures[0])
+		if !l.isEnded {
+			l.failures = l.failures[1:]
+		}
 	}
 }
 
@@ -112,6 +118,9 @@ func (l *lab) count(o *Outcome) {
 // note counts a run, and keeps its failure if that is a new one.
 func (l *lab) note(o *Outcome) *aim.Run {
 	l.count(o)
+	if l.onlyMeasures && (o.Failure == Violated || o.Failure == Fatal) {
+		return o.run()
+	}
 	if l.isNewFailure(o) && l.indexOf(o) < 0 {
 		l.failures = append(l.failures, o)
 	}

@@ -38,7 +38,8 @@ var whyNoMargin = map[aim.Reason]string{
 	aim.Varies:          "it differs from seed to seed, as if the code drew a wait or a TTL at random",
 	aim.NoDeadline:      "the holder was not seen to stop at a deadline, however long it was held up",
 	aim.EndsEarly:       "the work ends before the deadline that this renewal gives. Let it take longer",
-	aim.WaitsForUser:    "it may wait for a user's request, which the search does not move. Let the clients call that code",
+	aim.WaitsForUser: "the search could not move a user's request to the end of the lease. " +
+		"Use a LoadBalancer, and two users that ask alike",
 }
 
 // margin returns the least of the work that is measured after its grant and all its renewals, or nil.
@@ -98,7 +99,8 @@ func marginText(l *aim.Ledger, m *aim.Margin) string {
 	others := l.Where(func(e *aim.Entry) bool {
 		return e.Subject == aim.Work && (e.IsNamesake || aim.Family(e.Name) != aim.Family(m.Work))
 	})
-	return fmt.Sprintf("%v%s %s", m.Rounded(), clauseIf(len(others) > 0, fmt.Sprintf(" for %q", m.Work)), conditions(m))
+	work := clauseIf(len(others) > 0, fmt.Sprintf(" for %q", m.Work))
+	return fmt.Sprintf("%s%v%s %s", clauseIf(m.IsRefuted, "at most "), m.Rounded(), work, conditions(m))
 }
 
 func conditions(m *aim.Margin) string {
@@ -122,7 +124,7 @@ func conditions(m *aim.Margin) string {
 		text += ". The lease then ends because " + ending(m.Ending)
 	}
 	if m.FromReply {
-		text += ". The holder counts from a reply, so a pause or another slow request can take from the margin"
+		text += ". A late reply lets the holder work longer, so a pause or another slow request can take from the margin"
 	}
 	if latency, has := m.HasLatency(); has {
 		text += fmt.Sprintf(". That includes what a latency of %s adds", scenario.Span(latency))
@@ -158,35 +160,12 @@ func (c *Coverage) marginError() error {
 	unmeasured := c.unmeasured(func(e *aim.Entry) bool { return !isNamesake(e) })
 	switch m := c.Ledger.Least(aim.Measured); {
 	case m != nil && m.Rounded() < time.Duration(*c.MinMargin):
-		return fmt.Errorf("the drift margin is %s. simtest.MinMargin asks for %v: stop the work %v earlier",
-			marginText(c.Ledger, m), time.Duration(*c.MinMargin), time.Duration(*c.MinMargin)-m.Rounded())
+		return fmt.Errorf("the drift margin is %s. simtest.MinMargin asks for %v: %s",
+			marginText(c.Ledger, m), time.Duration(*c.MinMargin), allowanceAdvice(m, *c.MinMargin))
 	case len(unmeasured) > 0:
 		return fmt.Errorf("%s asks for the drift margin of all marked work, but it was not measured %s", demand, unmeasured[0])
 	case m == nil:
 		return errors.New(demand + " asks for a drift margin, but it was not measured: " + unmarked)
 	}
 	return nil
-}
-
-// negativeMargin returns the least that a search has seen, if that is negative. The true one may be lower still.
-func (j *Judge) negativeMargin() *aim.Margin {
-	if j.aimed == nil {
-		return nil
-	}
-	if m := j.aimed.Least(aim.Measured, aim.Skipped); m != nil && m.Rounded() < 0 {
-		return m
-	}
-	return nil
-}
-
-// marginCure returns what to do about a failure that comes from a negative margin.
-func marginCure(l *aim.Ledger, m *aim.Margin) string {
-	switch {
-	case m.FromReply:
-		return "count the lease from before the request that takes or renews it, and not from its reply, which may be late"
-	case m.Ending.Kind != "":
-		return fmt.Sprintf("let the next holder wait at least %v longer when %s, because the last one need not learn that",
-			-m.Rounded(), ending(m.Ending))
-	}
-	return fmt.Sprintf("stop the work at least %v earlier in each lease: the drift margin is %s", -m.Rounded(), marginText(l, m))
 }

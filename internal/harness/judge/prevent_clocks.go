@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/arith"
 	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
 	"driftlock/internal/model/skew"
 	"driftlock/sim/scenario"
 )
@@ -89,26 +89,28 @@ func (j *Judge) withinMargin(p *patience, most clock.Duration) clock.Duration {
 	if j.space == nil {
 		return most
 	}
-	sp, settings, aimed := j.space, j.settings, j.aimed
-	defer func() { j.space, j.settings, j.aimed = sp, settings, aimed }()
-	if s := NewSearch(j, sp.Skew(time.Duration(most))); s.Has(rules.LeaseEdge) {
-		s.Measure(func() bool { return p.allows(preventing) })
-	}
-	if m := j.negativeMargin(); m != nil {
-		return max(0, most+m.Is)
+	if negative := negativeMargins(j.measureIn(p, j.space.Skew(time.Duration(most)))); len(negative) > 0 {
+		return max(0, most+negative[0].Margin.Is)
 	}
 	return most
 }
 
-// largestDrift returns the drift at which a negative margin becomes 0. A bisection would mislead, because the rival of a
+// largestDrift returns the drift at which no margin is negative. A bisection would mislead, because the rival of a
 // collision comes just in time for these very clocks.
 func (j *Judge) largestDrift(o *Outcome, vanishes func(scenario.Scenario) bool) string {
-	m := j.negativeMargin()
-	if m == nil || m.Lease == 0 {
+	var bounds []int64
+	for _, e := range j.knownMargins().Where(func(e *aim.Entry) bool { return e.Margin != nil && e.Margin.Rounded() < 0 }) {
+		m := e.Margin
+		if m.Lease <= 0 || m.IsRefuted {
+			return ""
+		}
+		tooMuch := clock.Ratio(int64(lacking(m, 0)), int64(2*m.Lease)).Elapsed(1_000_000) // the holder's clock has half of it
+		bounds = append(bounds, scenario.ClockBound{}.Including(&m.In).DriftPPM-tooMuch)
+	}
+	if len(bounds) == 0 {
 		return ""
 	}
-	lacking := clock.Ratio(int64(-m.Is), int64(2*m.Lease)).Elapsed(1_000_000) + 1 // the holder's clock has half of it
-	ppm := arith.Truncate(scenario.ClockBound{}.Including(&m.In).DriftPPM-lacking, 2)
+	ppm := arith.Truncate(slices.Min(bounds), 2)
 	return clauseIf(ppm > 0 && vanishes(withinDrift(o.Scenario, clock.Drift(ppm)*clock.PPM)),
 		fmt.Sprintf("Drift(%d*clock.PPM) on the space, if your clocks are that good", ppm))
 }

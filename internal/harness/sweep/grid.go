@@ -20,6 +20,16 @@ func (s *Sweep) Grid(result *Result, complete bool) *grid.Grid {
 		made.Runs = cmp.Or(s.Runs, result.Done/uint64(s.Cells()), 1)
 		g.Command = made.Command()
 	}
+	s.fill(g, func(i int) grid.Cell { return result.cell(i).cell(s.Setting(i), s.Question(i)) })
+	g.Notes = s.notes(g)
+	if s.Workload != nil {
+		g.Notes = append(g.Notes, workloadNotes(result)...)
+	}
+	return g
+}
+
+// fill adds the axes and the cells to a grid.
+func (s *Sweep) fill(g *grid.Grid, cellAt func(int) grid.Cell) {
 	varied := slices.DeleteFunc(slices.Clone(s.Axes), func(a Axis) bool { return len(a.Values) == 1 })
 	for _, axis := range varied {
 		shown := grid.Axis{Name: axis.Name}
@@ -29,17 +39,12 @@ func (s *Sweep) Grid(result *Result, complete bool) *grid.Grid {
 		g.Axes = append(g.Axes, shown)
 	}
 	for i := range s.Cells() {
-		cell, values := result.cell(i).cell(s.Setting(i), s.Question(i)), s.axisValues(i)
+		cell, values := cellAt(i), s.axisValues(i)
 		for _, axis := range varied {
 			cell.At[axis.Name] = axis.value(values[axis.Name])
 		}
 		g.Cells = append(g.Cells, cell)
 	}
-	g.Notes = s.notes(g)
-	if s.Workload != nil {
-		g.Notes = append(g.Notes, workloadNotes(result)...)
-	}
-	return g
 }
 
 // fixed lists the settings that no axis varies.

@@ -116,7 +116,7 @@ func (o *observer) grant(e *history.Event) {
 func (o *observer) lease(l *verdict.Lease) {
 	h := o.holders[l.Owner]
 	if h == nil { // known only from a named key or a critical section
-		if o.Marked && (o.nearDeadline(l, 0) || o.nearExpiry(l)) {
+		if o.Marked && !o.isExcusedByPause(l) && (o.nearDeadline(l, 0) || o.nearExpiry(l)) {
 			o.Near++
 		}
 		if l.RanOut() && l.Deadline < int64(o.history.Scenario.Until) {
@@ -136,6 +136,18 @@ func (o *observer) lease(l *verdict.Lease) {
 	if stillWanted && endedInRun && !l.Released {
 		o.Lost++
 	}
+}
+
+// isExcusedByPause reports whether a pause of its holder would have excused a lease that lasts too long. Such a lease is no
+// evidence, however near it came to its deadline. No pause excuses a write, or a section under simtest.ForCorrectness.
+func (o *observer) isExcusedByPause(l *verdict.Lease) bool {
+	sc := &o.history.Scenario
+	end := min(l.TrustEnds, int64(sc.Until))
+	ttl := int64(slices.Max(append([]time.Duration{time.Duration(sc.Lock.TTL)}, o.verdict.TTLs...)))
+	isOwnLock := len(o.holders) == 0
+	return isOwnLock && o.Writes == 0 && !o.Correctness && slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool {
+		return f.Kind == fault.Pause && f.On == l.Client && int64(f.At) <= end && int64(f.At+f.For) > end-ttl
+	})
 }
 
 // nearDeadline reports whether a lease was held into the last tenth of its validity. If its deadline

@@ -1,9 +1,12 @@
 package event
 
 import (
+	"slices"
 	"time"
 
 	"driftlock/sim/history"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
 )
 
 const (
@@ -56,3 +59,29 @@ func KeyTTL(e *history.Event) time.Duration {
 
 // ExpiresAtOnce reports whether a server deletes a key because it was given a time of expiry in the past.
 func ExpiresAtOnce(e *history.Event) bool { return e.Kind == history.Executed && e.Note != 0 }
+
+// LastGrant returns the last event by some time at which package redlock has granted a client a lock, or nil.
+func LastGrant(h *history.History, client int, by int64) *history.Event {
+	for i := range slices.Backward(h.All) {
+		if e := &h.All[i]; e.Kind == history.Granted && int(e.Client) == client && e.At <= by && GrantedFactor(h, e) >= 0 {
+			return e
+		}
+	}
+	return nil
+}
+
+// GrantedFactor returns the drift factor that the validity of a grant shows, in parts per billion, with the scenario's drift
+// buffer. The code may have set another than the scenario's. It returns -1 if the history lacks the attempt or the TTL.
+func GrantedFactor(h *history.History, grant *history.Event) (ppb int64) {
+	ttl := TTL(grant)
+	if ttl == 0 || Deadline(grant) == scenario.Never {
+		return -1
+	}
+	for _, e := range slices.Backward(h.All) {
+		if e.Kind == history.Asked && e.Owner == grant.Owner && e.At <= grant.At && node.Acquires(e.Op) {
+			allowance := int64(ttl) - int64(h.Scenario.Lock.Buffer) - (Deadline(grant) - e.Local)
+			return max(0, allowance*1000/ttl.Milliseconds())
+		}
+	}
+	return -1
+}

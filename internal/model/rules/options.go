@@ -13,15 +13,16 @@ import (
 // Rules are what the options of package simtest say about a run. So those can be ordinary options of package world,
 // and none is a part of its API. The zero value is a run without options.
 type Rules struct {
-	LockKeys    []string         // patterns of the Redis keys that are locks, see Match
-	Correctness bool             // writes take time, and a pause is no excuse
-	Allowed     []string         // commands that may be missing from the simulated servers
-	Erring      []string         // commands, scripts and addresses that may always fail
-	Control     Choice           // whether a pass is followed by the negative control
-	Hosts       []string         // the machines to which options have given a program of their own
-	Stores      map[string]Store // of some of the hosts
-	Users       []string         // the hosts that only make requests
-	HasWorkload bool             // an option has given all clients their code
+	LockKeys     []string         // patterns of the Redis keys that are locks, see Match
+	Correctness  bool             // writes take time, and a pause is no excuse
+	Allowed      []string         // commands that may be missing from the simulated servers
+	Erring       []string         // commands, scripts and addresses that may always fail
+	Control      Choice           // whether a pass is followed by the negative control
+	Hosts        []string         // the machines to which options have given a program of their own
+	Stores       map[string]Store // of some of the hosts
+	Users        []string         // the hosts that only make requests
+	HasOwnLocker bool             // Process.Lock returns a lock of the user's
+	HasWorkload  bool             // an option has given all clients their code
 
 	// AllowedWarnings are not printed as warnings, and fail no strict test.
 	AllowedWarnings []Warning

@@ -1,9 +1,13 @@
 package tcp
 
 import (
+	"slices"
+
+	"driftlock/clock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/draw"
 	"driftlock/sim/history"
+	"driftlock/sim/network"
 )
 
 // Balance returns the client to which a load balancer hands the next connection of a machine. The seed picks among those
@@ -22,6 +26,11 @@ func (n *Network) Balance(from *cluster.Client, port int) (client int) {
 			listening = append(listening, id)
 		}
 	}
+	if service := n.cluster.Scenario.Service; service != nil && service.Standby {
+		if i := slices.IndexFunc(listening, func(id int) bool { return !n.isParted(from.ID, id) }); i >= 0 {
+			return listening[i]
+		}
+	}
 	n.balanced[from.ID]++
 	label := history.Hash(0).Text("load balancer of " + from.Conf.Name) // its number changes if shrinking removes a client
 	key := draw.Key(n.cluster.Scenario.Seed, draw.Choice, uint64(label), n.balanced[from.ID], 0)
@@ -31,4 +40,15 @@ func (n *Network) Balance(from *cluster.Client, port int) (client int) {
 		}
 	}
 	return from.ID // the scenario has only hosts
+}
+
+// isParted reports whether a cut parts two clients now, in either direction.
+func (n *Network) isParted(a, b int) bool {
+	sc, now := &n.cluster.Scenario, clock.Duration(n.cluster.Now)
+	return slices.ContainsFunc(sc.Network.Cuts, func(cut network.Cut) bool {
+		parts := func(from, to int) bool {
+			return slices.Contains(cut.From, sc.Clients[from].Name) && slices.Contains(cut.To, sc.Clients[to].Name)
+		}
+		return cut.At <= now && (cut.For == 0 || now < cut.At+cut.For) && (parts(a, b) || parts(b, a))
+	})
 }

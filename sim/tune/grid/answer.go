@@ -40,6 +40,8 @@ func (g *Grid) Answer() []Conclusion {
 	switch {
 	case len(shown) == 0:
 		return []Conclusion{remark("None: no cell shows anything about safety.")}
+	case g.OfMargins:
+		answer = g.marginAnswer()
 	case g.values(factorAxis) == nil && (shown.neediest() == nil || g.fixed(factorAxis) == ""):
 		answer = g.answerWithoutFactor(shown)
 	default:

@@ -21,13 +21,20 @@ func (g *Grid) WriteCSV(w io.Writer) error {
 	}
 	header = append(header, strings.Fields(`status runs violations grants near_deadline failed_acquires lost_leases
 		worst_margin_s usable acquire_p50_s acquire_p99_s formula_needed formula_safe reason replay`)...)
+	if g.OfMargins {
+		header = append(header, marginColumns...)
+	}
 	rows := [][]string{header}
 	for _, c := range g.Cells {
 		var row []string
 		for _, axis := range g.Axes {
 			row = append(row, number(c.At[axis.Name].Number), c.At[axis.Name].Text)
 		}
-		rows = append(rows, append(row, c.fields()...))
+		row = append(row, c.fields()...)
+		if g.OfMargins {
+			row = append(row, c.marginFields()...)
+		}
+		rows = append(rows, row)
 	}
 	for _, row := range rows {
 		for i, field := range row {

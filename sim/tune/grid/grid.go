@@ -19,6 +19,10 @@ type Grid struct {
 
 	// Assumed has a paragraph for each default of "replay tune" on which the answer rests.
 	Assumed []string `json:"assumed,omitempty"`
+
+	// OfMargins is true for the result of Experiment.Margins. Its cells have a status, margins and their number of runs. A cell
+	// is violated if a margin is negative, and held if all were measured and none is.
+	OfMargins bool `json:"of_margins,omitzero"`
 }
 
 // An Axis is a setting and the values that it takes, in ascending order of their numbers.
@@ -62,6 +66,8 @@ type Cell struct {
 	// WorstMargin is the shortest time from the end of a lease until the servers would have let a
 	// rival in. It is negative for a violation, and nil if no lease was held to its deadline.
 	WorstMargin *clock.Duration `json:"worst_margin"`
+
+	Margins []Margin `json:"margins,omitempty"` // of each piece of work, in a grid OfMargins; WorstMargin is the least
 
 	Usable         float64        `json:"usable"`      // mean validity at the grant, as a share of the TTL
 	AcquireP50     clock.Duration `json:"acquire_p50"` // from the call to the grant, with retries and waiting

@@ -61,6 +61,9 @@ func (g *Grid) Table(show ...string) (string, error) {
 			return "", fmt.Errorf("no figure is called %q; choose from %s, or all", name, figureNames(", "))
 		}
 	}
+	if g.OfMargins {
+		return g.marginTable(), nil
+	}
 	var b strings.Builder
 	advice.WriteAssumptions(&b, g.Assumed)
 	g.writeHead(&b)
@@ -85,12 +88,16 @@ func figureNames(separator string) string {
 	return strings.Join(names, separator)
 }
 
-func (g *Grid) writeHead(w io.Writer) {
+func (g *Grid) writeSettings(w io.Writer) {
 	var settings []string
 	for _, f := range g.Fixed {
 		settings = append(settings, f.Name+" "+f.Text)
 	}
 	story.Para(w, "With:   ", strings.Join(settings, "; "))
+}
+
+func (g *Grid) writeHead(w io.Writer) {
+	g.writeSettings(w)
 	fewest, most := math.MaxInt, 0
 	for _, c := range g.Cells {
 		fewest, most = min(fewest, c.Runs), max(most, c.Runs)

@@ -66,6 +66,9 @@ func HTML(w io.Writer, g *grid.Grid) error {
 	if size == 0 || size != len(g.Cells) {
 		return fmt.Errorf("the sweep has %d cells, and its axes have %d combinations", len(g.Cells), size)
 	}
+	if g.OfMargins {
+		return marginsHTML(w, g)
+	}
 	page := web.Page[body, data]{Title: "Sweep of one setting", Body: body{Grid: g, Columns: columns}}
 	page.Body.Repeat = cmdline.Respell(g.Command)
 	if len(names) > 0 {

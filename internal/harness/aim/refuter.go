@@ -1,0 +1,278 @@
+package aim
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
+	"driftlock/sim/draw"
+	"driftlock/sim/history"
+	"driftlock/sim/scenario"
+	"driftlock/sim/space"
+)
+
+// This file tries to refute a margin by a seeded local search. It knows nothing of grants, renewals or deadlines, so it does
+// not share the blind spots of the measurement. It turns generic knobs, and keeps what makes the gap in a history smaller.
+//
+// A gap is an upper bound of the margin. The refuter pauses nobody, because a pause after the last check makes any gap zero.
+// Each of its runs is a whole one of the space, so a violation in it is an ordinary one.
+
+const (
+	// refuterEvents is the budget for one measurement, and eventsPerRun what a run costs besides its own events.
+	refuterEvents, eventsPerRun = 300_000, 200
+
+	maxDelays = 4 // in one run
+)
+
+// A point is a stage with a value for each knob.
+type point struct {
+	*stage
+	lease  clock.Duration // about how long that is
+	cut    clock.Duration // when the holder is cut off
+	seed   uint64
+	starts []clock.Duration // of each client
+	delays []scenario.Aimed
+
+	// Its run has shown these.
+	gap      clock.Duration // never: none
+	requests []history.Call // that a delay may strike
+}
+
+func (p *point) until() clock.Duration { return p.cut + 2*p.lease }
+
+// noteOrigin keeps the first runs of a measurement without their pauses, as points to begin from.
+func (m *measurement) noteOrigin(r *measured) {
+	const most = 4
+	t := r.latest.unpaused()
+	t.rival = r.first.unpaused.rival
+	sc, ok := r.scenario(t)
+	if !ok || len(m.origins) >= most || r.scale > m.longestScale(sc.Lock.TTL) {
+		return
+	}
+	p := point{stage: r.stage, lease: min(max(r.first.begins-r.cut(), r.scale/2), r.scale*3/2), seed: sc.Seed, delays: sc.Aimed[len(r.sc.Aimed):]}
+	p.cut, _ = r.outage(t)
+	for _, c := range sc.Clients {
+		p.starts = append(p.starts, c.Start)
+	}
+	m.origins = append(m.origins, p)
+}
+
+// ownOrigins returns a point for each of the first clients as the holder, in which all others start at the cut.
+func (m *measurement) ownOrigins() (origins []point) {
+	const holders = 3
+	c := m.staging
+	c.machines = max(c.machines, holders)
+	for c.seed = 1; c.seed <= holders; c.seed++ {
+		st := m.findStage(m.piece, &c)
+		if st == nil {
+			continue
+		}
+		p := point{stage: st, lease: m.origins[0].lease, cut: st.begin + 1, seed: st.sc.Seed}
+		for _, client := range st.sc.Clients {
+			p.starts = append(p.starts, min(client.Start, p.cut))
+		}
+		origins = append(origins, p)
+	}
+	return origins
+}
+
+// planRefutation plans the refuter for a margin that the test demands, or that is negative without a violation. Deepen runs
+// it for each margin, with the seed of the search.
+func (m *measurement) planRefutation() {
+	least := m.leastMargin()
+	if least == nil || len(m.origins) == 0 {
+		return
+	}
+	plan := func(t tier, seed uint64) {
+		e := &Entry{Subject: Machine, Name: fmt.Sprintf("the margin of %q", m.piece.name), Fault: Refutation}
+		m.plan(e, priority{tier: t, rank: 1}, func() Reason { return m.refute(seed) })
+	}
+	m.later = append(m.later, postponed{plan: func() { plan(demandedMargins, m.InputSeed+1) }})
+	seeksViolation := least.Rounded() < 0 && least.Unfenced && !m.isExplained() && len(m.Rules.Accepted) == 0
+	if !m.OnlyMargin && (m.Rules.MinMargin != nil || seeksViolation) {
+		plan(m.marginTier(), 0)
+	}
+}
+
+// leastMargin returns the least that the measurement has shown, or else a negative one that it has seen, or nil.
+func (m *measurement) leastMargin() *Margin {
+	var own Ledger
+	for _, t := range m.tallies {
+		own.add(t.Entry)
+	}
+	if seen := own.Least(Skipped); seen != nil && seen.Is < 0 {
+		return cmp.Or(own.Least(Measured), seen)
+	}
+	return own.Least(Measured)
+}
+
+// A chain is the search from one origin.
+type chain struct {
+	point
+	latestCut clock.Duration
+	idle      int // runs since it has last gained much; the least idle chain goes next
+}
+
+// refute climbs from each origin, and lowers the margin if a run shows a smaller gap. A move that has gained is made again,
+// twice as far.
+func (m *measurement) refute(seed uint64) Reason {
+	const bonus = 20
+	var chains []*chain
+	events := 0
+	for _, origin := range slices.Concat(m.origins, m.ownOrigins()) {
+		events += m.visit(&origin)
+		chains = append(chains, &chain{point: origin, latestCut: origin.cut + 2*origin.lease})
+	}
+	for random := draw.NewStream(seed); events < refuterEvents && m.lab.Status() == Searching; {
+		c := slices.MinFunc(chains, func(a, b *chain) int { return a.idle - b.idle })
+		if draw.Below(random.Next(), 4) == 0 {
+			c = slices.MinFunc(chains, func(a, b *chain) int { return cmp.Compare(a.gap, b.gap) })
+		}
+		for move, stride := random.Next(), clock.Duration(1); stride <= 1024; stride *= 2 {
+			next, before := c.neighbour(move, stride), c.gap
+			events += m.visit(&next)
+			c.idle++
+			if next.gap-4*precision <= before && next.requests != nil && next.cut < c.latestCut { // a server rounds to milliseconds
+				c.point = next
+			}
+			if c.gap >= before-4*precision {
+				break
+			}
+			if c.gap < before/10*9 {
+				c.idle -= bonus
+			}
+		}
+	}
+	if m.lab.Status() == Late {
+		return OutOfTime
+	}
+	return Done
+}
+
+// visit runs a point, lowers the margin to its gap, and returns its cost in events. It forgets the delays that struck nothing.
+func (m *measurement) visit(p *point) (events int) {
+	p.gap, p.requests = never, nil
+	if m.lab.Status() != Searching {
+		return eventsPerRun
+	}
+	r := m.try(m.scenarioOfPoint(p))
+	if r == nil {
+		return eventsPerRun
+	}
+	gap, rivalBegins := p.gapIn(r)
+	p.gap, p.delays = gap, nil
+	for _, strike := range r.History.Strikes {
+		if strike.From <= rivalBegins && strike.Index >= len(p.sc.Aimed) {
+			p.delays = append(p.delays, r.Scenario.Aimed[strike.Index])
+		}
+	}
+	for _, c := range r.History.Calls {
+		isCutOff := c.Client == p.holder && clock.Duration(c.At) > p.cut
+		isWork := c.ToPeer && slices.Contains(p.spared, event.Callee(r.History, &c).Name)
+		if event.IsRequest(&c) && isStrikable(r.History, &c) && clock.Duration(c.At) <= rivalBegins && !isCutOff && !isWork {
+			p.requests = append(p.requests, c)
+		}
+	}
+	if least := m.leastMargin(); gap < least.Is && !near(gap, least.Is) {
+		least.Is, least.In, least.Holder, least.IsRefuted = gap, r.Scenario, p.holder, true
+		least.Ending, least.FromReply, least.ByReplies = scenario.Fault{}, false, 0
+	}
+	return eventsPerRun + r.History.Len()
+}
+
+// scenarioOfPoint returns that of a point, if the space has it.
+func (m *measurement) scenarioOfPoint(p *point) (scenario.Scenario, bool) {
+	sc, ok := m.withCuts(p.sc, p.partition(p.cut, p.until())...)
+	if ok {
+		sc, ok = m.admit(sc, func(sc *scenario.Scenario) {
+			sc.Seed = p.seed
+			for i, at := range p.starts {
+				sc.Clients[i].Start = min(at, FaultsEnd(sc))
+			}
+		})
+	}
+	for i := 0; ok && i < len(p.delays); i++ {
+		sc, ok = space.Admit(m.Space, sc, p.delays[i], p.delays[i].From)
+	}
+	return sc, ok
+}
+
+// gapIn returns the least time from the end of work that the holder does while it is cut off, to the beginning of the same work
+// by a rival. Without the cut, a release would make any gap zero.
+func (p *point) gapIn(r *Run) (gap, rivalBegins clock.Duration) {
+	gap, rivalBegins = never, p.until()
+	seen := map[piece]bool{}
+	for _, w := range r.marked() {
+		if int(w.Client) != p.holder || seen[w.piece] || !p.mark.has(w) || clock.Duration(w.At) >= p.until() {
+			continue
+		}
+		seen[w.piece] = true
+		same := p.mark
+		if w.piece != same.piece {
+			same.piece, same.resources = w.piece, []string{w.resource}
+		}
+		o := same.handover(r.History, p.holder, p.cut, p.until())
+		if o.last() > 0 && o.begins != never && o.begins-o.last() < gap {
+			gap, rivalBegins = o.begins-o.last(), o.begins
+		}
+	}
+	return gap, rivalBegins
+}
+
+// neighbour turns one knob or a few, often by the same length. The same move turns the same knobs.
+func (p point) neighbour(move uint64, stride clock.Duration) point {
+	random := draw.NewStream(move)
+	below := func(n int) int { return int(draw.Below(random.Next(), int64(n))) }
+	length := func() clock.Duration { // drawn from the lease: steps in proportion to the gap would never cross zero
+		most := p.lease >> below([]int{3, 10}[below(2)])
+		return stride * clock.Duration(draw.Between(random.Next(), int64(most/2), int64(most))*int64(1-2*below(2)))
+	}
+	p.starts, p.delays = slices.Clone(p.starts), slices.Clone(p.delays)
+	by := length()
+	for more := true; more; more = below(2) == 0 {
+		if below(2) == 0 {
+			by = length()
+		}
+		switch knob := below(20); {
+		case knob < 7 && len(p.requests) > 0:
+			p.addDelay(&p.requests[below(len(p.requests))], []scenario.AimedKind{fault.LateRequest, fault.LateReply}[below(2)], by)
+		case knob < 10 && len(p.delays) > 0:
+			p.delays[below(len(p.delays))].For += by
+		case knob < 17:
+			movable := slices.Concat([]int{p.holder}, p.rivals, users(&p.sc))
+			p.moveStart(movable[below(len(movable))], by)
+		case knob < 19:
+			p.cut = max(1, p.cut+by)
+		default:
+			p.seed = 1 + uint64(below(1000))
+		}
+	}
+	p.delays = slices.DeleteFunc(p.delays, func(d scenario.Aimed) bool { return d.For <= 0 || d.For > 2*p.lease })
+	for len(p.delays) > maxDelays || len(p.delays) > 0 && below(6) == 0 {
+		i := below(len(p.delays))
+		p.delays = slices.Delete(p.delays, i, i+1)
+	}
+	return p
+}
+
+func (p *point) addDelay(c *history.Call, kind scenario.AimedKind, by clock.Duration) {
+	on := p.sc.Clients[c.Client].Name
+	p.delays = append(p.delays, scenario.Aimed{Kind: kind, On: on, Call: c.Name, Key: c.Key, From: clock.Duration(c.At), For: max(by, -by)})
+}
+
+// moveStart moves that of a client, and with it the faults that strike that client.
+func (p *point) moveStart(client int, by clock.Duration) {
+	by = min(max(0, p.starts[client]+by), p.until()) - p.starts[client]
+	p.starts[client] += by
+	for i := range p.delays {
+		if d := &p.delays[i]; d.On == p.sc.Clients[client].Name {
+			d.From = max(0, d.From+by)
+		}
+	}
+	if client == p.holder {
+		p.cut = max(1, p.cut+by)
+	}
+}

@@ -1,0 +1,56 @@
+package judge
+
+import (
+	"errors"
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/internal/harness/aim"
+	"driftlock/internal/model/rules"
+	"driftlock/sim/tune/grid"
+)
+
+// ErrNoWork means that there is nothing to measure.
+var ErrNoWork = errors.New("in runs without faults, " + unmarked)
+
+// Margins measures the drift margin of each piece of work for as long as goOn says, and makes no other search. It returns an
+// error if the code fails in a way that a negative margin does not explain, or if it marks no work.
+func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
+	if !s.Has(rules.LeaseEdge) || !s.code {
+		return nil, errors.New("the drift margin needs a workload, and the space sim.Service()")
+	}
+	if o := s.Measure(goOn); o != nil {
+		return nil, errors.New(o.Report("in the measurement of the drift margin", nil))
+	}
+	work := s.Coverage.Ledger.Where(func(e *aim.Entry) bool { return e.Subject == aim.Work })
+	if last := s.lab.last; len(work) == 0 && last != nil && last.Failed() {
+		return nil, errors.New(last.Report("in a run without faults", nil))
+	}
+	if len(work) == 0 {
+		return nil, ErrNoWork
+	}
+	var margins []grid.Margin
+	for _, name := range distinct(work, func(e *aim.Entry) string { return e.Name }) {
+		own := slices.DeleteFunc(slices.Clone(work), func(e *aim.Entry) bool { return e.Name != name })
+		margins = append(margins, valueOf(name, &aim.Ledger{Entries: own}))
+	}
+	return margins, nil
+}
+
+// valueOf returns the margin that the entries of one piece of work show. If they are incomplete, the least gap is still worth
+// knowing in two cases: it is negative, or it only differs from seed to seed.
+func valueOf(work string, l *aim.Ledger) grid.Margin {
+	value := grid.Margin{Work: work}
+	isBounded := true
+	for _, e := range l.Unmeasured() {
+		if isBounded {
+			value.Why = whyNoMargin[e.Reason]
+		}
+		isBounded = isBounded && e.Reason == aim.Varies
+	}
+	if m := l.Least(aim.Measured, aim.Skipped); m != nil && (isBounded || m.Rounded() < 0) {
+		value.Is, value.Scenario = new(clock.Duration(m.Rounded())), new(m.In)
+		value.AtMost = value.Why != "" || m.IsRefuted
+	}
+	return value
+}

@@ -1,0 +1,129 @@
+package sweep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/harness/advice"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/overlay/hooks"
+	"driftlock/sim/scenario"
+	"driftlock/sim/space"
+	"driftlock/sim/tune/grid"
+	"driftlock/sim/world"
+)
+
+// This file measures the drift margin in each cell, as simtest.Check does for one space.
+
+// setters has the parameters that such a sweep can vary. The measurement chooses its own losses and pauses.
+var setters = map[string]func(space.Space, int64) space.Space{
+	Drift:   func(sp space.Space, n int64) space.Space { return sp.Drift(clock.Drift(n)) },
+	TTL:     func(sp space.Space, n int64) space.Space { return sp.TTL(time.Duration(n)) },
+	Factor:  func(sp space.Space, n int64) space.Space { return sp.Factor(advice.Factor(n).String()) },
+	Buffer:  func(sp space.Space, n int64) space.Space { return sp.Buffer(time.Duration(n)) },
+	Delay:   func(sp space.Space, n int64) space.Space { return sp.Latency(time.Duration(n), time.Duration(n)) },
+	Nodes:   func(sp space.Space, n int64) space.Space { return sp.Nodes(int(n), int(n)) },
+	Clients: func(sp space.Space, n int64) space.Space { return sp.Clients(int(n), int(n)) },
+}
+
+// Margins measures each cell in a space, until ctx ends or a cell can't be measured. It returns the grid so far in any case.
+func (s *Sweep) Margins(ctx context.Context, sp space.Space) (*grid.Grid, error) {
+	g := &grid.Grid{Command: s.Program, Seed: s.Seed, OfMargins: true, Fixed: []grid.Fixed{{Name: "space", Text: sp.Name()}}}
+	for _, axis := range s.Axes {
+		if axis.Labels == nil && setters[axis.Name] == nil {
+			return nil, fmt.Errorf("the measurement of a margin chooses its own faults and timeouts: leave out the axis %q", axis.Name)
+		}
+		if len(axis.Values) == 1 {
+			g.Fixed = append(g.Fixed, grid.Fixed{Name: axis.Name, Text: axis.list()})
+		}
+	}
+	if _, hasDrift := sp.DriftBound(); !hasDrift && s.Axis(Drift).Values == nil {
+		return nil, errors.New("say how far the clocks drift, with the axis tune.Drifts or with Drift on the space")
+	}
+	slices.SortStableFunc(s.Axes, func(a, b Axis) int { return marginOrder(a) - marginOrder(b) })
+	var err error
+	s.fill(g, func(i int) grid.Cell {
+		cell := grid.Cell{At: map[string]grid.Value{}, Status: grid.ShowsNothing, Reason: "the sweep was stopped"}
+		if err == nil {
+			err = s.measureCell(ctx, sp, s.Setting(i), &cell)
+		}
+		return cell
+	})
+	g.Complete = err == nil
+	g.Notes = []string{"A margin is the least that was found, and no proof. Other bugs need simtest.Check."}
+	if !hooks.Enabled() {
+		g.Notes = append(g.Notes, `Package time did not drift, so a deadline that is kept with it has less: use "go tool replay test".`)
+	}
+	return g, err
+}
+
+// marginOrder puts first the axis whose value the user is to choose, and then the drift.
+func marginOrder(a Axis) int {
+	switch {
+	case a.Labels != nil:
+		return 0
+	case a.Name == Factor || a.Name == Buffer:
+		return 1
+	case a.Name == Drift:
+		return 2
+	}
+	return 3
+}
+
+func (s *Sweep) measureCell(ctx context.Context, sp space.Space, setting Setting, cell *grid.Cell) error {
+	sp = sp.Hosts(world.RulesOf(s.Options...).Hosts...)
+	var values []string
+	for _, axis := range s.Axes {
+		values = append(values, axis.Name+" "+axis.value(setting[axis.Name]).Text)
+		if set := setters[axis.Name]; set != nil {
+			sp = set(sp, setting[axis.Name])
+		}
+	}
+	if s.Edit != nil {
+		sp = sp.Edit(func(sc *scenario.Scenario) { s.Edit(sc, setting) })
+	}
+	if err := sp.Check(); err != nil {
+		cell.Reason = err.Error()
+		return nil
+	}
+	j := judge.New(nil, func(p *world.Process) { s.Workload(p, setting) }, s.Options...)
+	defer j.Close()
+	search := judge.NewSearch(j, sp)
+	search.InputSeed = s.Seed
+	margins, err := search.Margins(func() bool { return ctx.Err() == nil })
+	cell.Runs = search.Coverage.Aimed
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case errors.Is(err, judge.ErrNoWork):
+		cell.Reason = err.Error()
+	case err != nil:
+		return fmt.Errorf("with %s: %w", strings.Join(values, ", "), err)
+	default:
+		setMargins(cell, margins)
+	}
+	return nil
+}
+
+// setMargins gives a cell the status that its margins show.
+func setMargins(cell *grid.Cell, margins []grid.Margin) {
+	cell.Margins, cell.Status, cell.Reason = margins, grid.Held, ""
+	for _, m := range margins {
+		if m.Is == nil {
+			cell.Status, cell.Reason = grid.ShowsNothing, fmt.Sprintf("%q has no margin: %s", m.Work, m.Why)
+		} else if cell.WorstMargin == nil || *m.Is < *cell.WorstMargin {
+			cell.WorstMargin = m.Is
+		}
+	}
+	if cell.WorstMargin != nil && *cell.WorstMargin < 0 {
+		cell.Status, cell.Reason = grid.Violated, ""
+	}
+	if cell.Status == grid.ShowsNothing {
+		cell.WorstMargin = nil
+	}
+}

@@ -1,0 +1,88 @@
+package reportpage
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"driftlock/sim/tune/grid"
+)
+
+// A plot is a chart with two linear axes, in the units of the view box of files/margins.html.
+type plot struct {
+	Title          string
+	X, Y           grid.Axis
+	XTicks, YTicks []label
+	Lines          []line
+	Labels         []label // at the ends of lines
+	Points         []point
+}
+
+// These are the edges of the area for the data.
+const left, right, top, bottom = 70, 450, 30, 290
+
+type position struct{ X, Y int }
+
+type label struct {
+	position
+	Text string
+}
+
+type line struct {
+	Class  string
+	Points []position
+}
+
+type point struct {
+	position
+	Status grid.Status
+	Text   string
+}
+
+const lineHeight, tickWidth = 14, 48
+
+func newPlot(title string, x, y grid.Axis) plot {
+	p := plot{Title: title, X: x, Y: y}
+	for _, v := range x.Values {
+		if at := p.at(v.Number, 0); len(p.XTicks) == 0 || at.X-p.XTicks[len(p.XTicks)-1].X >= tickWidth {
+			p.XTicks = append(p.XTicks, label{at, v.Text})
+		}
+	}
+	for _, v := range y.Values {
+		if at := p.at(0, v.Number); len(p.YTicks) == 0 || p.YTicks[len(p.YTicks)-1].Y-at.Y >= lineHeight {
+			p.YTicks = append(p.YTicks, label{at, v.Text})
+		}
+	}
+	return p
+}
+
+func (p *plot) at(x, y float64) position {
+	return position{scaled(x, p.X, left, right), scaled(y, p.Y, bottom, top)}
+}
+
+func scaled(value float64, axis grid.Axis, from, to float64) int {
+	low, high := axis.Values[0].Number, axis.Values[len(axis.Values)-1].Number
+	return int(math.Round(from + (to-from)*(value-low)/cmp.Or(high-low, 1)))
+}
+
+func (p *plot) addCell(c grid.Cell, x, y float64) position {
+	p.Points = append(p.Points, point{p.at(x, y), c.Status, cmp.Or(c.Reason, fmt.Sprint(c.Margins))})
+	return p.at(x, y)
+}
+
+// addLine puts a text at the end of the line, or below that if another is there.
+func (p *plot) addLine(class, text string, points ...position) {
+	if len(points) == 0 {
+		return
+	}
+	p.Lines = append(p.Lines, line{class, points})
+	at := points[len(points)-1]
+	for slices.ContainsFunc(p.Labels, func(l label) bool { return max(l.Y-at.Y, at.Y-l.Y) < lineHeight }) {
+		at.Y++
+	}
+	if strings.TrimSpace(text) != "" {
+		p.Labels = append(p.Labels, label{at, text})
+	}
+}

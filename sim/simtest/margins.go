@@ -1,0 +1,42 @@
+package simtest
+
+import (
+	"testing"
+
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/model/rules"
+	"driftlock/sim"
+	"driftlock/sim/tune/grid"
+	"driftlock/sim/world"
+)
+
+// Margins measures the drift margin of each piece of work that w marks with p.Critical or p.Resource, and makes no other search:
+//
+//	for _, m := range simtest.Margins(t, sim.Service().Drift(200*clock.PPM), work) {
+//		t.Log(m) // export: 996ms
+//	}
+//
+// A negative margin does not fail t, nor do the violations and calls of p.Fatalf that it leads to. A panic does, and so does
+// code that marks no work. The space must be [sim.Service]. To demand a margin, give [MinMargin] to [Check]; for a table of
+// margins, see [driftlock/sim/tune.Experiment.Margins].
+func Margins(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) []grid.Margin {
+	t.Helper()
+	r := newReporter(t, w, opts)
+	defer r.judge.Close()
+	given := world.RulesOf(opts...)
+	if given.MinMargin != nil || given.Control == rules.On {
+		t.Fatal("simtest.Margins only measures: give MinMargin and Control(true) to Check")
+	}
+	sp = sp.Hosts(given.Hosts...)
+	if err := sp.Check(); err != nil {
+		t.Fatal(err)
+	}
+	margins, err := judge.NewSearch(r.judge, sp).Margins(func() bool { return true })
+	if err != nil {
+		t.Fatal("simtest.Margins: ", err)
+	}
+	if !OnMachines() {
+		announce(t, `package time did not drift, so a deadline that is kept with it has less margin: use "go tool replay test"`)
+	}
+	return margins
+}
