@@ -20,7 +20,7 @@ func (s *Search) Learn(o *Outcome) bool {
 	s.usesLock = s.usesLock || o.has(history.Wanted)
 	ttls := lockTTLs(o.History, &o.Verdict)
 	if len(ttls) == 0 && !s.usesLock && len(s.rules.LockKeys) == 0 {
-		ttls = likelyTTLs(&o.Verdict)
+		ttls = likelyTTLs(o.History, &o.Verdict)
 	}
 	known := len(s.ttls)
 	for _, ttl := range ttls {
@@ -51,10 +51,11 @@ func lockTTLs(h *history.History, v *verdict.Verdict) []time.Duration {
 }
 
 // likelyTTLs returns the TTLs of keys that were set as locks are, for code that has not named its lock. The guess
-// decides only the time scale of the scenarios, never a verdict.
-func likelyTTLs(v *verdict.Verdict) []time.Duration {
+// decides only the time scale of the scenarios, never a verdict. A long TTL makes each run long, so it counts only if
+// there is no other, and clients compete for a key.
+func likelyTTLs(h *history.History, v *verdict.Verdict) []time.Duration {
 	short := slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return ttl > aim.LongestGuess })
-	if marksWork := len(v.Leases) > 0; marksWork && len(short) == 0 {
+	if marksWork := len(v.Leases) > 0; marksWork && len(short) == 0 && asksAgain(h) {
 		return v.TTLs
 	}
 	return short
