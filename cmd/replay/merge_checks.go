@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -22,6 +23,11 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 	if err != nil {
 		return err
 	}
+	strict := cmp.Or(os.Getenv("DRIFTLOCK_STRICT"), "0")
+	isStrict, err := strconv.ParseBool(strict)
+	if err != nil {
+		return fmt.Errorf("DRIFTLOCK_STRICT=%s: write 1 or 0", strict)
+	}
 	var allGaps []string
 	failed := false
 	for _, name := range slices.Sorted(maps.Keys(byCheck)) {
@@ -32,9 +38,7 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 		if gaps != "" {
 			allGaps = append(allGaps, name+": "+gaps)
 		}
-		if isStrict, _ := strconv.ParseBool(os.Getenv("DRIFTLOCK_STRICT")); isStrict {
-			record.Result.IsStrict = true
-		}
+		record.Result.IsStrict = record.Result.IsStrict || isStrict
 		failed = printCheck(prose(cmd), record) || failed
 		if err := saveFailures(prose(cmd), f.out, record); err != nil {
 			return err

@@ -12,8 +12,8 @@ type Service struct {
 	Recovery clock.Duration `json:"recovery"` // how long the calm time before Until is
 	Shutdown clock.Duration `json:"shutdown"` // how long a client that is shut down has to return
 
-	// Standby lets a load balancer send each connection to the first client that listens and that no cut parts from the caller.
-	Standby bool `json:"standby,omitzero"`
+	// FirstReachable lets a load balancer send each connection to the first client that listens and that no cut parts from the caller.
+	FirstReachable bool `json:"first_reachable,omitzero"`
 }
 
 // CalmFrom returns the true time at which the calm time begins, or Never if the scenario has none.

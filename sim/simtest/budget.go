@@ -30,7 +30,7 @@ type budget struct {
 	explicit bool // the user has asked for count
 	least    int  // how many it tries, whatever they cost
 	work     int  // after which it tries no more than that
-	aimWork  int  // after which the aimed search ends
+	aimWork  int  // after which the aimed search ends, for each of its parts
 	parts    int  // how many shards share the scenarios; 0: one
 }
 
@@ -52,6 +52,11 @@ func newLimits(now, timeout time.Time, given, toCleanUp time.Duration) (l timeLi
 		l.Deadline, l.Interrupt = timeout.Add(-toCleanUp), timeout.Add(-toCleanUp*2/3)
 		l.Extra = now.Add(l.Deadline.Sub(now) / 2)
 	}
+	if !timeout.IsZero() && given == 0 { // no count shows that code computes for long, and many such tests may follow
+		const usualShare, leastShare = 16, 20 * time.Second
+		left := l.Deadline.Sub(now)
+		l.Extra = now.Add(max(left/usualShare, min(leastShare, left/2)))
+	}
 	const spareShare = 20 // for the runs that conclude the search
 	fits := timeout.IsZero() || now.Add(given+given/spareShare).Before(l.Deadline)
 	if given > 0 && fits {
@@ -67,8 +72,11 @@ func newBudget(t *testing.T, given time.Duration, full, hasStore bool) budget {
 		b.count, b.work = defaultCount/5, defaultWork/5
 	}
 	b.aimWork = b.work / 2
-	if full && !testing.Short() || given > 0 {
+	if full && !testing.Short() {
 		b.least, b.aimWork = fewest, math.MaxInt
+	}
+	if given > 0 {
+		b.aimWork = math.MaxInt
 	}
 	if count, ok := explicitCount(); ok {
 		b.count, b.explicit, b.least, b.aimWork = count, true, count, math.MaxInt

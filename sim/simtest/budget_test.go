@@ -37,7 +37,7 @@ func TestWhatEndsASearch(t *testing.T) {
 		{name: "a short budget and few scenarios", given: minute, passed: 2 * minute, drawn: 19, aim: budgetOver},
 		{name: "a budget that fits", timeout: 10 * minute, given: 9 * minute, passed: 8 * minute, drawn: 500},
 		{name: "one that does not", timeout: 10 * minute, given: 10 * minute, passed: 9 * minute, drawn: 99, cut: 5 * minute},
-		{name: "half of the timeout", timeout: 10 * minute, passed: 6 * minute, drawn: 100, draw: deadlineNear},
+		{name: "its share of the timeout", timeout: 10 * minute, passed: minute, drawn: 100, draw: deadlineNear},
 		{name: "the timeout", timeout: minute, passed: 2 * minute, margin: deadlineNear, aim: deadlineNear, draw: deadlineNear},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -31,7 +31,12 @@ func Margins(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) []g
 	if err := sp.Check(); err != nil {
 		t.Fatal(err)
 	}
-	margins, err := judge.NewSearch(r.judge, sp).Margins(func() bool { return true })
+	limits := newBudget(t, 0, true, len(r.judge.Products()) > 0).timeLimits
+	r.judge.IsInterrupted = func() bool { return isPast(limits.Deadline) }
+	r.judge.OnBusyLoop = func(text string) { announce(t, text) }
+	search := judge.NewSearch(r.judge, sp)
+	search.InputSeed = flagOf[uint64]("seed")
+	margins, err := search.Margins(func() bool { return true })
 	if err != nil {
 		t.Fatal("simtest.Margins: ", err)
 	}

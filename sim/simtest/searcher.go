@@ -21,15 +21,15 @@ import (
 type searcher struct {
 	*check
 	*checkjob.Record
-	how        searchFlags
-	seed       uint64
-	budget     budget
-	progress   *progress
-	crew       *crew // nil: no other process searches beside it
-	drawn      int   // scenarios
-	ballast    []byte
-	workBefore int  // that the judge had done when this search began
-	isDone     bool // a failure has ended the search
+	how      searchFlags
+	seed     uint64
+	budget   budget
+	progress *progress
+	crew     *crew // nil: no other process searches beside it
+	drawn    int   // scenarios
+	ballast  []byte
+	freeWork int  // of the judge, that does not count for this search
+	isDone   bool // a failure has ended the search
 }
 
 func (c *check) newSearcher(how searchFlags, seed uint64) *searcher {
@@ -123,7 +123,7 @@ func (s *searcher) stops() bool { return s.isDone || s.isCancelled() || s.crew.s
 func (s *searcher) searchShare(shard job.Shard) {
 	s.t.Helper()
 	b := s.budget.shareOf(shard)
-	s.progress, s.workBefore = newProgress(s.t, &s.search.Coverage, s.crew != nil), s.judge.Work
+	s.progress, s.freeWork = newProgress(s.t, &s.search.Coverage, s.crew != nil), s.judge.Work
 	s.judge.BeforeRun, s.judge.Distinguishes = s.beforeRun, s.how.time > 0
 	s.search.Shard, s.search.InputSeed, s.search.OnFailure = shard, s.seed, s.foundByAiming
 	s.aim(b)
@@ -143,27 +143,33 @@ func (s *searcher) searchShare(shard job.Shard) {
 	}
 }
 
-func (s *searcher) work() int { return s.judge.Work - s.workBefore }
+func (s *searcher) work() int { return s.judge.Work - s.freeWork }
 
 // aim makes the usual aimed search.
 func (s *searcher) aim(b budget) {
 	s.t.Helper()
 	covered, reason := &s.search.Coverage, goOn
+	asked := s.judge.Work
 	s.search.Aim(func() bool {
-		reason = b.stopAiming(covered.AimedRuns(), s.work(), s.search.OwesMargin())
+		owesMargin := s.search.OwesMargin()
+		if owesMargin { // a demand takes nothing from the rest of the search
+			s.freeWork += s.judge.Work - asked
+		}
+		asked = s.judge.Work
+		reason = b.stopAiming(covered.AimedRuns(), s.work()/s.search.AimedParts(), owesMargin)
 		return !s.stops() && reason == goOn
 	})
 	if reason == sizeReached {
 		covered.Ledger.EndedBySize()
 	}
-	s.warnOfCut(reason, "the aimed faults")
+	s.warnOfCut(reason, "the aimed faults", true)
 }
 
-// warnOfCut adds a warning if time has ended a part of the usual search.
-func (s *searcher) warnOfCut(reason stopReason, part string) {
+// warnOfCut adds a warning if time has ended a part of the usual search. It gates if a pass needs that part.
+func (s *searcher) warnOfCut(reason stopReason, part string, isNeeded bool) {
 	const text = "%s has cut the usual search, during %s: raise it."
 	if limit := map[stopReason]string{budgetOver: "The time budget", deadlineNear: "-timeout"}[reason]; limit != "" {
-		s.search.Coverage.Warn(judge.Warning{Name: rules.TimeCut, Text: fmt.Sprintf(text, limit, part)})
+		s.search.Coverage.Warn(judge.Warning{Name: rules.TimeCut, Text: fmt.Sprintf(text, limit, part), ByChance: !isNeeded})
 	}
 }
 
@@ -186,7 +192,7 @@ func (s *searcher) drawUsual(shard job.Shard, b budget) {
 		if reason == goOn {
 			continue
 		}
-		s.warnOfCut(reason, "the random scenarios")
+		s.warnOfCut(reason, "the random scenarios", s.drawn < b.least)
 		s.search.Coverage.Undrawn = max(0, b.least-s.drawn)
 		if reason == deadlineNear && s.drawn < b.least {
 			s.Result.Problem = cutShort(s.drawn, b.least)

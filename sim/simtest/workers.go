@@ -240,7 +240,7 @@ func (s *searcher) standIn(shard job.Shard) *checkjob.Result {
 	maps.Copy(c.search.Reported, s.search.Reported)
 	other := c.newSearcher(searchFlags{time: s.how.time, shard: shard}, s.seed)
 	other.budget.timeLimits = s.budget.timeLimits
-	other.budget.Budget, other.budget.work = time.Time{}, 0
+	other.budget.Budget = time.Time{}
 	other.searchShare(shard)
 	return &other.Result
 }

@@ -12,6 +12,11 @@ import (
 
 func init() {
 	settings.Of = func(sp settings.Whole) settings.Space { return new(sp.(Space)).settings() }
+	settings.WithoutLength = func(of settings.Whole) settings.Whole {
+		sp := of.(Space)
+		sp.length = nil
+		return sp
+	}
 	settings.WithRoles = func(of settings.Whole, products map[string]string, users []string) settings.Whole {
 		sp := of.(Space)
 		sp.stores, sp.users = products, users

@@ -31,44 +31,41 @@ func (w *World) inputSource() *inputs.Source {
 	return w.inputs
 }
 
-// A randCount says how much a process has drawn with one label.
-type randCount struct {
-	draws uint64
-	bits  int
-}
-
-// A draw among up to mostChoices numbers follows the scenario's inputs. Clients repeat each other's first choiceBits of a
-// label. That is enough for the choices which lead to some work, and too few to give two clients the same token.
-const mostChoices, choiceBits = 100, 15
+// choiceBits is how many bits of their first choices clients repeat from each other, if the scenario's inputs say so. That is
+// enough for the choices which lead to some work, and too few to give two clients the same token.
+const choiceBits = 16
 
 // Rand returns a random number from 0 to below-1. The nth number for a label depends only on the scenario,
 // the process, the label and n, so other draws don't change it. simtest.Check explores such choices, but only
 // those of simtest.Input are printed and shrunk.
 func (p *Process) Rand(label string, below int64) int64 {
-	count := p.countRand(label, below)
+	nth, chosenBits := p.countRand(label, below)
 	sc := &p.w.Scenario
 	seed, client := sc.Seed, p.client.ID
-	if below <= mostChoices && sc.Inputs.Seed != 0 {
+	if below <= inputs.MostChoices && sc.Inputs.Seed != 0 {
 		seed = sc.Inputs.Seed
 		like := slices.IndexFunc(sc.Clients, func(c scenario.Client) bool { return c.Name == sc.Inputs.Like })
-		if like >= 0 && !p.client.Conf.Host && count.bits <= choiceBits {
+		if like >= 0 && !p.client.Conf.Host && chosenBits <= choiceBits {
 			client = like
 		}
 	}
 	hash := uint64(history.Hash(0).Text(label))
-	return draw.Below(draw.Key(seed, draw.ProcessRand, uint64(client)<<16|uint64(p.n), hash, count.draws), below)
+	return draw.Below(draw.Key(seed, draw.ProcessRand, uint64(client)<<16|uint64(p.n), hash, nth), below)
 }
 
-func (p *Process) countRand(label string, below int64) randCount {
+// countRand returns the number of a draw among those with its label, and how many bits the choices of the process have so far.
+func (p *Process) countRand(label string, below int64) (nth uint64, chosenBits int) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
 	if p.drawn == nil {
-		p.drawn = map[string]randCount{}
+		p.drawn = map[string]uint64{}
 	}
-	count := randCount{p.drawn[label].draws + 1, p.drawn[label].bits + bits.Len64(uint64(below-1))}
-	p.drawn[label] = count
+	p.drawn[label]++
+	if below <= inputs.MostChoices {
+		p.chosenBits += bits.Len64(uint64(below - 1))
+	}
 	if notes := p.w.rules.Notes; notes != nil && below > 1 {
 		notes.FewestChoices = min(cmp.Or(notes.FewestChoices, below), below)
 	}
-	return count
+	return p.drawn[label], p.chosenBits
 }

@@ -36,7 +36,8 @@ type Process struct {
 	ctx        context.Context
 	end        context.CancelCauseFunc // ends ctx
 	stream     draw.Stream
-	drawn      map[string]randCount
+	drawn      map[string]uint64
+	chosenBits int // see countRand
 	claims     []claim
 	held       int          // how often it has called Holds
 	sections   uint32       // how often it has called Critical

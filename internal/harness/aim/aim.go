@@ -102,6 +102,8 @@ type Search struct {
 	isOver    bool
 	crossedBy clock.Duration // holder and rival, in the failure that the Lab has
 
+	hasAcceptedOverlap bool // a run in which those two cross has had a failure that the test accepts
+
 	// The calm runs show these.
 	isBusy     bool            // the code sends so many requests that it seems to retry at once
 	knowsTTL   bool            // the space has one, or the code has shown one

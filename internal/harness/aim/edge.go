@@ -236,6 +236,9 @@ func (r *measured) collide() bool {
 	if both.rival.pause.For > 0 {
 		trials = append(trials, r.lateRivals(natural, r.first.begins+r.precision())...)
 	}
+	if lease := r.first.begins - r.cut(); r.latest.tolerated > lease { // the holder may begin only when the rival is done
+		trials = append(trials, natural.withDelaysUpTo(lease*3/4))
+	}
 	if delayed, ok := both.delayedInstead(); ok {
 		delayed.rival = natural.rival
 		trials = append(trials, delayed)
@@ -252,6 +255,7 @@ func (r *measured) runTogether(trials []trial) (failed bool) {
 		_, until := r.outage(t)
 		isAtEdge := run != nil && run.Failed && run.FailedAt < until // and not at that of a later lease, by chance
 		failed = failed || isAtEdge || run != nil && run.Accepted
+		r.hasAcceptedOverlap = r.hasAcceptedOverlap || run != nil && run.Accepted
 		if !isAtEdge {
 			continue
 		}
@@ -270,7 +274,7 @@ func (r *measured) runTogether(trials []trial) (failed bool) {
 
 // scenarioOf returns that of a trial which was made.
 func (e *edge) scenarioOf(t trial) scenario.Scenario {
-	if sc, ok := e.scenario(t); ok {
+	if sc, _, ok := e.scenarioOfAnyLength(t); ok {
 		return sc
 	}
 	return e.sc

@@ -2,6 +2,7 @@ package aim
 
 import (
 	"cmp"
+	"driftlock/internal/model/inputs"
 	"slices"
 	"time"
 
@@ -22,11 +23,11 @@ const (
 	// exploredRuns is how many such runs all shards make together.
 	exploredRuns = 100
 
-	// Code that gives p.Rand only bounds above tokenBound probably draws tokens and jitter. It gets fruitlessRuns in a row that
-	// show nothing new, and no faults after new predecessors.
-	tokenBound, fruitlessRuns = 1000, 10
+	// Code that draws only tokens gets fruitlessRuns in a row that show nothing new, and no faults after new predecessors.
+	fruitlessRuns = 10
 
-	// The key of a call or the name of some work may be drawn, and then there is no end of them. One stack gets so many.
+	// The key of a call or the name of some work may be drawn, and then there is no end of them. One stack gets so many
+	// keys. After so many names, a further one without a margin only warns.
 	keysPerStack, namesPerStack = 6, 3
 
 	// rivalries is how many kinds of work get a search of their own, in which all clients draw what leads there.
@@ -49,12 +50,14 @@ type workInputs struct {
 	kind   workKind
 	inputs drawn.Inputs
 	ttls   []time.Duration // that the run has used
+
+	isInEachShard bool // that run is
 }
 
 func (x *explorer) noteDraws(r *Run) {
 	bound := r.Notes.FewestChoices
 	x.hasInputs = x.hasInputs || r.Notes.Inputs != nil
-	x.hasChoices = x.hasChoices || x.hasInputs || 0 < bound && bound <= tokenBound
+	x.hasChoices = x.hasChoices || x.hasInputs || 0 < bound && bound <= inputs.MostChoices
 	x.hasTokens = x.hasTokens || bound > 0
 }
 
@@ -172,8 +175,8 @@ func (x *explorer) withKnownKey(r *Run, id callID) callID {
 	return id
 }
 
-// hasDrawnName reports whether new work is marked by lines that have had enough other names, in a run with inputs.
-func (s *Search) hasDrawnName(r *Run, w marking) bool {
+// mayHaveDrawnName reports whether new work is marked by lines that have had enough other names, in a run with inputs.
+func (s *Search) mayHaveDrawnName(r *Run, w marking) bool {
 	isOther := func(k workKind) bool { return w.stack != 0 && k.stack != w.stack }
 	return r.Notes.Inputs != nil && len(slices.DeleteFunc(slices.Clone(s.work.kinds), isOther)) >= namesPerStack
 }
@@ -190,7 +193,7 @@ func (s *Search) noteInputsOf(kind workKind, r *Run, w marking) {
 	if worker := r.Scenario.Clients[w.Client]; in.Like == "" && !worker.Host {
 		in.Like = worker.Name
 	}
-	s.explorer.work = append(s.explorer.work, workInputs{kind, in, slices.Clone(r.TTLs)})
+	s.explorer.work = append(s.explorer.work, workInputs{kind, in, slices.Clone(r.TTLs), s.dealer.isDealing})
 }
 
 func (s *Search) inputsOf(kind workKind) drawn.Inputs {
@@ -208,10 +211,16 @@ func (s *Search) InputsOfWork(nth int) drawn.Inputs {
 	return drawn.Inputs{}
 }
 
-// planRivalries repeats the search with the inputs of the first kinds of work. A fault at a lock shows nothing unless a
+// planRivalries repeats the search with the inputs of some kinds of work. A fault at a lock shows nothing unless a
 // rival wants the same lock.
 func (s *Search) planRivalries() {
-	work := slices.CompactFunc(slices.Clone(s.explorer.work), func(a, b workInputs) bool {
+	var work []workInputs
+	for _, w := range slices.Backward(s.explorer.work) { // the rarest first
+		if !w.isInEachShard || s.Shard.Index <= 1 {
+			work = append(work, w)
+		}
+	}
+	work = slices.CompactFunc(work, func(a, b workInputs) bool {
 		return a.inputs.Seed == b.inputs.Seed && a.inputs.Like == b.inputs.Like
 	})
 	for _, w := range work[:min(len(work), rivalries)] {

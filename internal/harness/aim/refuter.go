@@ -91,20 +91,20 @@ func (m *measurement) planRefutation() {
 		m.plan(e, priority{tier: t, rank: 1}, func() Reason { return m.refute(seed) })
 	}
 	m.later = append(m.later, postponed{plan: func() { plan(demandedMargins, m.InputSeed+1) }})
-	seeksViolation := least.Rounded() < 0 && least.Unfenced && !m.isExplained() && len(m.Rules.Accepted) == 0
+	seeksViolation := least.Rounded() < 0 && least.Unfenced && !m.isExplained() && !m.hasAcceptedOverlap
 	if !m.OnlyMargin && (m.Rules.MinMargin != nil || seeksViolation) {
 		plan(m.marginTier(), 0)
 	}
 }
 
-// leastMargin returns the least that the measurement has shown, or else a negative one that it has seen, or nil.
+// leastMargin returns the least that the measurement has shown, among them a negative one that it could not confirm, or nil.
 func (m *measurement) leastMargin() *Margin {
 	var own Ledger
 	for _, t := range m.tallies {
 		own.add(t.Entry)
 	}
 	if seen := own.Least(Skipped); seen != nil && seen.Is < 0 {
-		return cmp.Or(own.Least(Measured), seen)
+		return own.Least(Measured, Skipped)
 	}
 	return own.Least(Measured)
 }

@@ -73,7 +73,7 @@ func (s *Search) stageIn(f form, kind workKind, c *staging) *stage {
 	latecomers, absent := rivals(&sc, holder), users(&sc)
 	switch f {
 	case onRequest:
-		latecomers, absent, sc.Service.Standby = absent[1:], nil, true
+		latecomers, absent, sc.Service.FirstReachable = absent[1:], nil, true
 	case besideUsers:
 		absent = nil
 	}
@@ -146,7 +146,7 @@ func start(sc *scenario.Scenario, machines []int, times ...clock.Duration) {
 }
 
 // isOnRequest reports whether the stage has that form.
-func (st *stage) isOnRequest() bool { return st.sc.Service.Standby }
+func (st *stage) isOnRequest() bool { return st.sc.Service.FirstReachable }
 
 // withNextRival returns the stage in which the second rival comes first.
 func (st stage) withNextRival() *stage {

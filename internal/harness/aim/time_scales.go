@@ -131,3 +131,6 @@ func (s *Search) scalesToMeasure(drawn clock.Duration) []clock.Duration {
 	}
 	return leaseScales(first, last, known)
 }
+
+// Parts returns how many searches of about the same size this one consists of: one for each time scale, and the exploration.
+func (s *Search) Parts() int { return max(1, len(s.scales)) + min(s.Explored, 1) }

@@ -9,6 +9,7 @@ import (
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
+	"driftlock/internal/model/settings"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -109,6 +110,15 @@ func (t trial) delayedInstead() (_ trial, ok bool) {
 	return t, true
 }
 
+// withDelaysUpTo returns the trial with no hold that is longer than some time.
+func (t trial) withDelaysUpTo(longest clock.Duration) trial {
+	t.holds = slices.Clone(t.holds)
+	for i := range t.holds {
+		t.holds[i].by = min(t.holds[i].by, longest)
+	}
+	return t
+}
+
 // eased returns the trial with a pause that is shorter by some time, if it has one that can be.
 func (t trial) eased(by, shortest clock.Duration) trial {
 	t.holds = slices.Clone(t.holds)
@@ -180,6 +190,17 @@ func (e *edge) scenario(t trial) (_ scenario.Scenario, ok bool) {
 		sc, ok = e.withHold(sc, t, t.holds[i])
 	}
 	return sc, ok
+}
+
+// scenarioOfAnyLength is scenario, but goes beyond the Length of the space if the trial needs that.
+func (e *edge) scenarioOfAnyLength(t trial) (_ scenario.Scenario, fitsLength, ok bool) {
+	if sc, ok := e.scenario(t); ok {
+		return sc, true, true
+	}
+	unbounded := *e
+	unbounded.Search = New(e.lab, Config{Space: settings.WithoutLength(e.Space).(space.Space), Rules: e.Rules})
+	sc, ok := unbounded.scenario(t)
+	return sc, false, ok
 }
 
 // rivalsPause returns the pause of a trial's rival. If the holder still has to ask that peer after it was held up,
@@ -273,9 +294,9 @@ type sighting struct {
 // sight makes a trial. A pause of the holder may come after its last check, and an outage may be longer than a set TTL
 // allows for. Correct code need withstand neither, so those runs only show something.
 func (e *edge) sight(t trial) sighting {
-	sc, ok := e.scenario(t)
+	sc, fitsLength, ok := e.scenarioOfAnyLength(t)
 	e.run = nil
-	isOfSpace := e.scale <= e.longestScale(e.sc.Lock.TTL)
+	isOfSpace := fitsLength && e.scale <= e.longestScale(e.sc.Lock.TTL)
 	switch {
 	case !ok || !e.mayRun():
 	case !isOfSpace:

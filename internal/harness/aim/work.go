@@ -68,8 +68,10 @@ func (s *Search) see(r *Run, isCalm bool) {
 			continue
 		}
 		s.work.seen[w.piece] = true
-		if !slices.ContainsFunc(s.work.kinds, func(k workKind) bool { return k.has(w) }) && !s.hasDrawnName(r, w) {
-			kind, isNamesake := workKind{w.piece, w.stack}, s.work.families[w.family()]
+		mayBeDrawn := s.mayHaveDrawnName(r, w)
+		isBeyondCap := mayBeDrawn && len(s.work.kinds) > MaxPieces // an entry says so already
+		if !isBeyondCap && !slices.ContainsFunc(s.work.kinds, func(k workKind) bool { return k.has(w) }) {
+			kind, isNamesake := workKind{w.piece, w.stack}, s.work.families[w.family()] || mayBeDrawn
 			s.work.kinds, s.work.families[w.family()] = append(s.work.kinds, kind), true
 			s.noteInputsOf(kind, r, w)
 			s.planMargin(kind, anyone, isNamesake)

@@ -133,7 +133,6 @@ func (c *Coverage) addAimed(j *Judge, o *Outcome) {
 		j.addWhatWorked(&c.Evidence, o)
 	}
 	c.Aimed++
-	c.warnOfRun(j, o, false)
 	c.addAny(j, o)
 }
 

@@ -25,6 +25,7 @@ type Destination struct {
 	HasWorked    bool `json:"worked,omitzero"`      // a data command has succeeded, a handler has run, or a host has replied
 	IsAsked      bool `json:"asked,omitzero"`       // the code has sent a data command
 	IsPinged     bool `json:"pinged,omitzero"`      // a command such as PING or INFO has succeeded
+	IsSentinel   bool `json:"sentinel,omitzero"`    // it has answered as one
 
 	Error string `json:"error,omitzero"` // an error reply that no fault has caused
 }
@@ -56,6 +57,7 @@ func (d Destination) merged(other Destination) Destination {
 	d.HasWorked = d.HasWorked || other.HasWorked
 	d.IsAsked = d.IsAsked || other.IsAsked
 	d.IsPinged = d.IsPinged || other.IsPinged
+	d.IsSentinel = d.IsSentinel || other.IsSentinel
 	d.Error = max(d.Error, other.Error)
 	return d
 }
@@ -121,12 +123,12 @@ func (j *Judge) addCommand(called *destinations, o *Outcome, n int) {
 	hasSucceeded := isAnswered && o.notes.Call(n).GaveUp == 0 && c.Reply != "QUEUED"
 	mayFail := c.Result == history.Errored && (j.rules.MayFail(commandName(c)) || j.rules.Allows(c.Text))
 	d := Destination{Kind: redisServer}
-	if c.Result == history.Errored {
+	if c.Result == history.Errored && !mayFail {
 		d.Error = c.Name + ": " + replyAt(c)
 	}
 	switch {
 	case slices.Contains(handshakes, c.Name), isSentinelChannel(c):
-		d.IsPinged = mayFail
+		d.IsPinged, d.IsSentinel = mayFail, c.Name == "SENTINEL" && hasSucceeded
 	case slices.Contains(pings, c.Name):
 		d.IsPinged = hasSucceeded || mayFail
 	default:
@@ -157,7 +159,7 @@ func (j *Judge) addRequest(called *destinations, o *Outcome, c *history.Call) {
 	called.add(host, d)
 }
 
-// lack returns a clause that says which evidence a destination lacks, or "". A client may connect to a server, or ask it as
+// lack returns a clause that says which evidence a destination lacks, or "". A client may ask a server as
 // a sentinel, and then work with another.
 func (all destinations) lack(name string) string {
 	d := all[name]
@@ -170,7 +172,7 @@ func (all destinations) lack(name string) string {
 		return fmt.Sprintf("the code called %s, but never got a reply", name)
 	case d.Kind == redisCommand:
 		return clauseIf(d.Error != "", name+" never succeeded")
-	case !d.IsAsked && (d.IsPinged || d.Error == "" && all.hasWorkingServer()):
+	case !d.IsAsked && d.Error == "" && (d.IsPinged || d.IsSentinel && all.hasWorkingServer()):
 		return ""
 	}
 	return fmt.Sprintf("the code called the Redis server %s, but no data command succeeded there", name)
@@ -193,8 +195,9 @@ func unworkedDestination(e *Evidence, _ Claim) *Inconclusive {
 	for _, name := range slices.Sorted(maps.Keys(e.Destinations)) {
 		d := e.Destinations[name]
 		isUsual := d.IsCalledCalm || d.Error != "" || d.Runs >= max(e.Runs, EnoughRuns) && e.CalmRuns == 0
+		mayBeMeant := !d.IsAsked && (d.IsPinged || d.Error == "" && e.Destinations.hasWorkingServer()) // a ping, or a spare
 		lack := e.Destinations.lack(name)
-		if lack != "" && d.MustWork && isUsual && (d.Kind == redisServer || d.Kind == httpHost) {
+		if lack != "" && d.MustWork && isUsual && (d.Kind == redisServer && !mayBeMeant || d.Kind == httpHost) {
 			return &Inconclusive{lack, d.cure(name)}
 		}
 	}

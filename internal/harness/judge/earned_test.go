@@ -42,8 +42,9 @@ func TestPassNeedsEvidenceOfWork(t *testing.T) {
 	check(t, sp, 20, sends("A GET k", "B INCRBY k x")).fails(t, fmt.Sprintf(lacks, "B"))
 	check(t, sp, 20, sends("A INCRBY k x"), simtest.AllowErrors("A")).passes(t)
 	check(t, sp, 20, sends("A INCRBY k x"), simtest.AllowErrors("INCRBY")).passes(t, "!Warning")
-	check(t, sp, 20, sends("A CLUSTER SLOTS", "A PING")).passes(t, "!Warning")
-	check(t, sp, 20, sends("A GET k", "B SELECT 0")).passes(t, "!Warning")
+	check(t, sp, 20, sends("A CLUSTER SLOTS", "A PING")).passes(t, "no-evidence")
+	check(t, sp, 20, sends("A PING")).passes(t, "!Warning")
+	check(t, sp, 20, sends("A GET k", "B SELECT 0")).passes(t, "no-evidence")
 	check(t, sp, 20, sends("A GET k", "A INCRBY k x")).passes(t, `INCRBY never succeeded.*\[failing-command\]`)
 	check(t, sim.Tame().Calm(), 20, sends("A INCRBY k x")).passes(t, `no data command.*\[no-evidence\]`)
 }

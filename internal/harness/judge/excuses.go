@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"runtime"
 	"slices"
 
 	"driftlock/clock"
@@ -42,6 +43,11 @@ func (o *Outcome) HasMismatchedTTL() bool {
 // mayFailByScale reports whether rules.NewTTL may excuse the failure of a run. The length of a run, its grace period and
 // the faults that a lock must withstand all follow from the TTLs. Any other failure would count with any TTL.
 func (o *Outcome) mayFailByScale() bool {
+	if o.Panic != nil {
+		if _, isCrash := o.Panic.Value.(runtime.Error); isCrash { // any other panic may be an assertion
+			return false
+		}
+	}
 	isAtEnd := o.at() >= min(o.Scenario.CalmFrom(), int64(o.Scenario.Until))
 	return isAtEnd || len(o.Verdict.Unmet) > 0 || o.Panic == nil && (o.Violation == nil || !isSafety(o))
 }

@@ -146,6 +146,9 @@ func (j *Judge) tryOnce(sc scenario.Scenario) *Outcome {
 	if !j.mode.Apart { // in the control, an accepted failure still shows that the test notices
 		j.dropAccepted(o)
 	}
+	if !o.Failed() && o.cut != nil { // the rest of the run is still unknown
+		o.failBy(o.cut)
+	}
 	if !o.Failed() {
 		j.failedRuns.Accepted += o.settle()
 	}
@@ -191,7 +194,7 @@ func (j *Judge) run(sc scenario.Scenario) *Outcome {
 	if j.panicked == nil && crash != nil { // of the simulator, or of a function in an option
 		o.Err = crash
 	}
-	o.ownVariables = j.rules.Variables != nil
+	o.notes.Sharing, o.ownVariables = j.notes.Sharing, j.rules.Variables != nil
 	o.lateFailure, o.lateWrite = j.lateFailure.Load(), j.lateWrite.Load()
 	if o.History = j.runner.History(); o.History != nil { // a run that was given up may still write to its notes
 		o.notes, o.Verdict = j.notes, *j.runner.Check()
@@ -212,10 +215,11 @@ func (j *Judge) run(sc scenario.Scenario) *Outcome {
 			o.Failure = Quit
 		}
 	case o.isCutByRealTime() && !o.Blamed.OK():
+		o.cut = o.Err
 		o.judgeTheRest()
 	case o.Err != nil:
-		o.Failure = failureOf(o.Err)
-		o.isVoid = errors.Is(o.Err, simerr.ErrSpinsOnMemory) && !isMarked
+		o.failBy(o.Err)
+		o.isVoid = o.isVoid && !isMarked
 	case !returned && j.test != nil && j.test.Skipped():
 		j.test.SkipNow()
 	case !returned:
@@ -226,6 +230,12 @@ func (j *Judge) run(sc scenario.Scenario) *Outcome {
 		o.judgeTheRest()
 	}
 	return o
+}
+
+// failBy lets a run fail by the error with which it has ended.
+func (o *Outcome) failBy(err error) {
+	o.Failure, o.Err = failureOf(err), err
+	o.isVoid = errors.Is(err, simerr.ErrSpinsOnMemory) && o.History != nil
 }
 
 // isCutByRealTime reports whether a run has ended early for a reason that its scenario does not decide.

@@ -17,6 +17,7 @@ import (
 type lab struct {
 	*Search
 	goOn         func() bool
+	tolerated    *Outcome // the first failure that has not ended such a measurement
 	isLate       bool
 	isEnded      bool // by the first of the failures
 	onlyMeasures bool // see Search.Measure
@@ -60,6 +61,9 @@ func (s *Search) Deepen(goOn func() bool) *Outcome {
 
 // OwesMargin reports whether the next run of the aimed search is for a margin that the test demands.
 func (s *Search) OwesMargin() bool { return s.aimed != nil && s.aimed.OwesMargin() }
+
+// AimedParts returns aim.Search.Parts, once the aimed search has begun.
+func (s *Search) AimedParts() int { return s.aimed.Parts() }
 
 // failure returns the first, or nil.
 func (l *lab) failure() *Outcome {
@@ -118,7 +122,11 @@ func (l *lab) count(o *Outcome) {
 // note counts a run, and keeps its failure if that is a new one.
 func (l *lab) note(o *Outcome) *aim.Run {
 	l.count(o)
+	l.Coverage.warnOfRun(l.Judge, o, false)
 	if l.onlyMeasures && (o.Failure == Violated || o.Failure == Fatal) {
+		if l.tolerated == nil && !o.HasMismatchedTTL() {
+			l.tolerated = o
+		}
 		return o.run()
 	}
 	if l.isNewFailure(o) && l.indexOf(o) < 0 {

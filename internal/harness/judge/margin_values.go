@@ -14,7 +14,7 @@ import (
 var ErrNoWork = errors.New("in runs without faults, " + unmarked)
 
 // Margins measures the drift margin of each piece of work for as long as goOn says, and makes no other search. It returns an
-// error if the code fails in a way that a negative margin does not explain, or if it marks no work.
+// error if the code panics, does not end, or marks no work.
 func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 	if !s.Has(rules.LeaseEdge) || !s.code {
 		return nil, errors.New("the drift margin needs a workload, and the space sim.Service()")
@@ -23,8 +23,9 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 		return nil, errors.New(o.Report("in the measurement of the drift margin", nil))
 	}
 	work := s.Coverage.Ledger.Where(func(e *aim.Entry) bool { return e.Subject == aim.Work })
-	if last := s.lab.last; len(work) == 0 && last != nil && last.Failed() {
-		return nil, errors.New(last.Report("in a run without faults", nil))
+	failure := s.lab.tolerated
+	if len(work) == 0 && failure != nil {
+		return nil, errors.New(failure.Report("in a run without faults", nil))
 	}
 	if len(work) == 0 {
 		return nil, ErrNoWork
@@ -33,6 +34,12 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 	for _, name := range distinct(work, func(e *aim.Entry) string { return e.Name }) {
 		own := slices.DeleteFunc(slices.Clone(work), func(e *aim.Entry) bool { return e.Name != name })
 		margins = append(margins, valueOf(name, &aim.Ledger{Entries: own}))
+	}
+	if least := s.Coverage.Ledger.Least(aim.Measured, aim.Skipped); failure != nil && (least == nil || least.Is >= 0) {
+		reason := "no negative margin explains a failure, which simtest.Check shows: " + failure.title("in the measurement")
+		for i, m := range margins {
+			margins[i] = grid.Margin{Work: m.Work, Reason: reason, Scenario: new(failure.ForFile())}
+		}
 	}
 	return margins, nil
 }
@@ -44,13 +51,13 @@ func valueOf(work string, l *aim.Ledger) grid.Margin {
 	isBounded := true
 	for _, e := range l.Unmeasured() {
 		if isBounded {
-			value.Why = whyNoMargin[e.Reason]
+			value.Reason = whyNoMargin[e.Reason]
 		}
 		isBounded = isBounded && e.Reason == aim.Varies
 	}
 	if m := l.Least(aim.Measured, aim.Skipped); m != nil && (isBounded || m.Rounded() < 0) {
-		value.Is, value.Scenario = new(clock.Duration(m.Rounded())), new(m.In)
-		value.AtMost = value.Why != "" || m.IsRefuted
+		value.Value, value.Scenario = new(clock.Duration(m.Rounded())), new(m.In)
+		value.AtMost = value.Reason != ""
 	}
 	return value
 }

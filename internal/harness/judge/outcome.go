@@ -50,6 +50,7 @@ type Outcome struct {
 	isVoid       bool   // real time has ended it before anything failed
 	lateFailure  int64  // see Judge
 	loop         string // describes its busy loop, if it has one
+	cut          error  // with which real time has ended it after a violation
 	lateWrite    bool
 	refused      int // writes that a resource refused, in this run and its reruns
 	kept         bool

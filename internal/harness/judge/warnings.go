@@ -17,7 +17,7 @@ type Warning struct {
 	Name rules.Warning `json:"name"`
 	Text string        `json:"text"`
 
-	// ByChance is true if only a random scenario has shown it, so that another seed may not.
+	// ByChance is true if another seed or a faster computer may not get it, as when only a random scenario has shown it.
 	ByChance bool `json:"by_chance,omitzero"`
 }
 

@@ -114,10 +114,10 @@ func (s *Sweep) measureCell(ctx context.Context, sp space.Space, setting Setting
 func setMargins(cell *grid.Cell, margins []grid.Margin) {
 	cell.Margins, cell.Status, cell.Reason = margins, grid.Held, ""
 	for _, m := range margins {
-		if m.Is == nil {
-			cell.Status, cell.Reason = grid.ShowsNothing, fmt.Sprintf("%q has no margin: %s", m.Work, m.Why)
-		} else if cell.WorstMargin == nil || *m.Is < *cell.WorstMargin {
-			cell.WorstMargin = m.Is
+		if m.Value == nil {
+			cell.Status, cell.Reason = grid.ShowsNothing, fmt.Sprintf("%q has no margin: %s", m.Work, m.Reason)
+		} else if cell.WorstMargin == nil || *m.Value < *cell.WorstMargin {
+			cell.WorstMargin = m.Value
 		}
 	}
 	if cell.WorstMargin != nil && *cell.WorstMargin < 0 {

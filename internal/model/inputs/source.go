@@ -26,6 +26,9 @@ type Process interface {
 // Of returns the source of a process's run. Package world sets it.
 var Of func(Process) *Source
 
+// MostChoices is the largest bound of Process.Rand that counts as a choice. A larger one is probably for a token or for jitter.
+const MostChoices = 1000
+
 // A Source has the inputs of one run. Any goroutine of the run may use it.
 type Source struct {
 	Test    Test                 // may be nil

@@ -17,6 +17,9 @@ var Of func(sp Whole) Space
 // space sets it.
 var WithRoles func(sp Whole, products map[string]string, users []string) Whole
 
+// WithoutLength returns a space.Space whose Length is not set. Package space sets it.
+var WithoutLength func(sp Whole) Whole
+
 // A Space has the settings of one.
 type Space struct {
 	IsService                                  bool

@@ -28,6 +28,7 @@ const (
 	untilDeadline style = "until the deadline"
 	sleepsItOut   style = "sleeps for the time that is left"
 	polls         style = "looks at the clock between steps"
+	pollsContext  style = "looks at its context between steps"
 	shortBounded  style = "short, with the context of the lease"
 	shortChecked  style = "short, if enough time is left"
 	inSlots       style = "divides its rows among the slots that are left"
@@ -70,7 +71,7 @@ func (l lease) validity(ttl, allowance time.Duration) time.Duration {
 func (l lease) margin(slow, fast float64, waited time.Duration) time.Duration {
 	of := func(ttl, allowance time.Duration) time.Duration {
 		works := ttl - allowance
-		if l.Work == polls {
+		if l.Work == polls || l.Work == pollsContext {
 			works += pollEvery
 		}
 		return time.Duration(float64(ttl)/fast - float64(works)/slow)
@@ -188,6 +189,10 @@ func (l lease) work(p *sim.Process, held context.Context, t *term) {
 	case polls:
 		defer p.Critical(l.Name)()
 		for t.left() > 0 && sleep(p.Context(), pollEvery) {
+		}
+	case pollsContext:
+		defer p.Critical(l.Name)()
+		for held.Err() == nil && sleep(p.Context(), pollEvery) {
 		}
 	case shortBounded:
 		defer p.Critical(l.Name)()

@@ -34,13 +34,14 @@ func defaultPrograms() int {
 // tolerance is how far a margin may be off.
 const tolerance = 3 * time.Millisecond
 
-// A program holds one lease or two.
+// A program holds some leases.
 type program struct {
 	Leases    []lease
 	Traffic   time.Duration // how often another goroutine sends; 0: never
 	Transacts bool          // in a table
 	Drift     clock.Drift
 	SetsTTL   bool
+	Form      form
 }
 
 // A place is where leases are kept.
@@ -142,9 +143,7 @@ func (pr program) workload(at place) sim.Workload {
 	return func(p *sim.Process) {
 		k := at.dial(p, pr)
 		var all sync.WaitGroup
-		for _, l := range pr.Leases {
-			all.Go(func() { l.run(p, k) })
-		}
+		all.Go(func() { pr.holdLeases(p, k) })
 		for n := 0; pr.Traffic > 0 && n < 6 && p.Context().Err() == nil; n++ {
 			k.chat(p.Context(), "traffic")
 			sleep(p.Context(), pr.Traffic)
@@ -158,14 +157,21 @@ func (pr program) workload(at place) sim.Workload {
 func measure(t *testing.T, pr program, at place, options []sim.Option) (*aim.Ledger, *judge.Outcome) {
 	// Some leases lack a margin. And a write is blamed on any section that its client is in, also one of another lease.
 	options = append(options, simtest.Accept("two-holders"), simtest.Accept("lost-update"), simtest.Accept("stale-write"))
+	options = append(options, pr.Form.options()...)
 	j := judge.New(t, pr.workload(at), append(options, simtest.InBubble(t))...)
 	defer j.Close()
 	sp := at.space.Drift(pr.Drift).Hosts(world.RulesOf(options...).Hosts...)
+	if pr.Form == withRoles {
+		sp = sp.Clients(3, 3)
+	}
 	if pr.SetsTTL {
 		sp = sp.TTL(pr.Leases[0].TTL)
 	}
 	s := judge.NewSearch(j, sp)
 	failure := s.Measure(func() bool { return true })
+	if failure == nil && testkit.IsLong() { // the refuter must find no lower margin
+		failure = s.Deepen(func() bool { return true })
+	}
 	return s.Coverage.Ledger, failure
 }
 

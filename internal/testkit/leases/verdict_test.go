@@ -78,15 +78,19 @@ type subject struct {
 
 // changes are what no verdict may depend on. The name of the lease and its start are in the lease.
 type changes struct {
-	OtherKeys []time.Duration // the TTLs of keys that are set as a lock is, before the lease
-	Traffic   bool
-	Wrappers  int
-	Logs      bool
-	Clients   int
+	OtherKeys   []time.Duration // the TTLs of keys that are set as a lock is, before the lease
+	Traffic     bool
+	Wrappers    int
+	Logs        bool
+	Clients     int
+	Draws       bool // an input that has nothing to do with the lease
+	OtherLeases int  // correct ones, which come first
 
 	Seed, Workers, Shards int
-	HasBudget             bool
+	Size                  string // flags
 }
+
+var sizes = []string{"-rapid.checks=20", "-rapid.checks=40", "-rapid.checks=20 -driftlock.time=1h", ""}
 
 func drawSubject(t *rapid.T, m mistake) subject {
 	l := lease{
@@ -120,7 +124,10 @@ func drawSubject(t *rapid.T, m mistake) subject {
 		Seed:      rapid.IntRange(1, 1000).Draw(t, "seed"),
 		Workers:   rapid.IntRange(1, 2).Draw(t, "workers"),
 		Shards:    rapid.IntRange(1, 2).Draw(t, "shards"),
-		HasBudget: rapid.IntRange(0, 3).Draw(t, "budget") == 3,
+		Draws:     rapid.IntRange(0, 3).Draw(t, "draws") == 3,
+		Size:      rapid.SampledFrom(sizes).Draw(t, "size"),
+
+		OtherLeases: rapid.SampledFrom([]int{0, 0, 0, 1}).Draw(t, "other leases"),
 	}}
 }
 
@@ -140,6 +147,12 @@ func (s subject) workload(p *sim.Process) {
 	k := placeNamed(s.Place).dial(p, program{})
 	for i, ttl := range s.OtherKeys {
 		simredis.Client(p, "A").SetNX(p.Context(), fmt.Sprint("other", i, p.Name()), 1, ttl)
+	}
+	if s.Draws {
+		simtest.Input(p, rapid.String(), "greeting")
+	}
+	for range s.OtherLeases {
+		go lease{Name: "mail", TTL: s.Lease.TTL, Allowance: time.Second, Work: untilDeadline}.run(p, k)
 	}
 	if s.Logs {
 		log.Print("starting ", p.Name())
@@ -171,12 +184,10 @@ func (s subject) search(t *testing.T) *checkjob.Record {
 	folder := t.TempDir()
 	for shard := range s.Shards {
 		cmd := child.Command(t)
-		cmd.Args = append(cmd.Args, fmt.Sprint("-cases=", *cases), "-rapid.checks=20", "-rapid.shrinktime=0s",
+		cmd.Args = append(cmd.Args, fmt.Sprint("-cases=", *cases), "-rapid.shrinktime=0s",
 			fmt.Sprint("-rapid.seed=", s.Seed), fmt.Sprint("-driftlock.workers=", s.Workers),
 			fmt.Sprintf("-driftlock.shard=%d/%d", shard+1, s.Shards), "-driftlock.records="+folder, "-driftlock.strict")
-		if s.HasBudget {
-			cmd.Args = append(cmd.Args, "-driftlock.time=1h")
-		}
+		cmd.Args = append(cmd.Args, strings.Fields(s.Size)...)
 		cmd.Args = append(cmd.Args, "-test.run="+cmdline.RunPattern(t.Name()))
 		if out, _ := cmd.CombinedOutput(); !bytes.Contains(out, []byte("--- ")) {
 			t.Fatalf("the test has crashed:\n%s", out)

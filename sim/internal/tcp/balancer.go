@@ -26,7 +26,7 @@ func (n *Network) Balance(from *cluster.Client, port int) (client int) {
 			listening = append(listening, id)
 		}
 	}
-	if service := n.cluster.Scenario.Service; service != nil && service.Standby {
+	if service := n.cluster.Scenario.Service; service != nil && service.FirstReachable {
 		if i := slices.IndexFunc(listening, func(id int) bool { return !n.isParted(from.ID, id) }); i >= 0 {
 			return listening[i]
 		}

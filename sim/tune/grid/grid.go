@@ -21,7 +21,7 @@ type Grid struct {
 	Assumed []string `json:"assumed,omitempty"`
 
 	// OfMargins is true for the result of Experiment.Margins. Its cells have a status, margins and their number of runs. A cell
-	// is violated if a margin is negative, and held if all were measured and none is.
+	// is violated if a margin is negative, and held if each piece of work has a figure and none is.
 	OfMargins bool `json:"of_margins,omitzero"`
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"driftlock/clock"
 	"driftlock/sim/scenario"
@@ -17,38 +18,43 @@ import (
 // a rival can. It is the least that was found, and no proof.
 type Margin struct {
 	Work   string          `json:"work"`             // the name of its p.Critical or p.Resource
-	Is     *clock.Duration `json:"is"`               // nil if it was not measured
-	AtMost bool            `json:"at_most,omitzero"` // a run has shown Is, but the measurement could not confirm that it is the least
-	Why    string          `json:"why,omitzero"`     // Is is nil, or only an upper bound
+	Value  *clock.Duration `json:"value"`            // nil if it was not measured
+	AtMost bool            `json:"at_most,omitzero"` // a run has shown Value, but the measurement could not confirm it as the least
+	Reason string          `json:"reason,omitzero"`  // why Value is nil, or only an upper bound
 
-	// Scenario replays the figure with the same workload. It is nil if Is is.
+	// Scenario replays the figure with the same workload, or else the failure that Reason names. It may be nil.
 	Scenario *scenario.Scenario `json:"scenario,omitzero"`
+}
+
+// AtLeast reports whether the margin was measured, and is d or more.
+func (m Margin) AtLeast(d time.Duration) bool {
+	return m.Value != nil && !m.AtMost && time.Duration(*m.Value) >= d
 }
 
 // String returns the figure, or why there is none.
 func (m Margin) String() string {
-	if m.Is == nil {
-		return fmt.Sprintf("%s: not measured: %s", m.Work, m.Why)
+	if m.Value == nil {
+		return fmt.Sprintf("%s: not measured: %s", m.Work, m.Reason)
 	}
 	return m.Work + ": " + m.figure()
 }
 
 func (m Margin) figure() string {
 	if m.AtMost {
-		return "at most " + m.Is.String()
+		return "at most " + m.Value.String()
 	}
-	return m.Is.String()
+	return m.Value.String()
 }
 
 func (c *Cell) isUpperBound() bool {
-	return slices.ContainsFunc(c.Margins, func(m Margin) bool { return m.AtMost || m.Is == nil })
+	return slices.ContainsFunc(c.Margins, func(m Margin) bool { return m.AtMost || m.Value == nil })
 }
 
 func (c *Cell) measuredMargin() string {
 	if c.WorstMargin == nil {
 		return "?"
 	}
-	return Margin{Is: c.WorstMargin, AtMost: c.isUpperBound()}.figure()
+	return Margin{Value: c.WorstMargin, AtMost: c.isUpperBound()}.figure()
 }
 
 // marginTable is Table for a grid OfMargins.
@@ -87,18 +93,22 @@ func (g *Grid) marginAnswer() (answer []Conclusion) {
 	}
 	chosen := g.Axes[0]
 	for row := range slices.Chunk(g.cells(), len(chosen.Values)) {
-		var safe []string
-		for _, c := range row.where(func(c *Cell) bool { return c.Status == Held }) {
-			safe = append(safe, c.At[chosen.Name].Text)
+		values := func(isUpperBound bool) string {
+			var texts []string
+			for _, c := range row.where(func(c *Cell) bool { return c.Status == Held && c.isUpperBound() == isUpperBound }) {
+				texts = append(texts, c.At[chosen.Name].Text)
+			}
+			return strings.Join(texts, " or ")
 		}
-		text := fmt.Sprintf("%s %s is safe.", chosen.Name, strings.Join(safe, " or "))
-		if safe == nil {
-			text = fmt.Sprintf("no %s of this sweep is shown to be safe.", chosen.Name)
+		var clauses []string
+		if safe := values(false); safe != "" {
+			clauses = append(clauses, chosen.Name+" "+safe+" is safe")
 		}
-		answer = append(answer, remark("With %s, %s", cmp.Or(row[0].nameOn(g.Axes[1:]), "these settings"), text))
-	}
-	if g.cells().any(func(c *Cell) bool { return c.Status == Held && c.isUpperBound() }) {
-		answer = append(answer, remark(`A margin that is "at most" some time may be less, so leave room there.`))
+		if unconfirmed := values(true); unconfirmed != "" {
+			clauses = append(clauses, "no negative margin was found for "+chosen.Name+" "+unconfirmed+", but a lower one may exist")
+		}
+		text := cmp.Or(strings.Join(clauses, "; "), "no "+chosen.Name+" of this sweep is shown to be safe")
+		answer = append(answer, remark("With %s, %s.", cmp.Or(row[0].nameOn(g.Axes[1:]), "these settings"), text))
 	}
 	return answer
 }

@@ -1,0 +1,19 @@
+// Package lease is the lease of the README and of docs/tuning.md.
+package lease
+
+import (
+	"context"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// Hold takes a key for 10 s. The work gets a context that ends earlier by an allowance for clock drift.
+func Hold(ctx context.Context, rdb *redis.Client, allowance time.Duration, work func(context.Context)) {
+	const ttl = 10 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, ttl-allowance)
+	defer cancel()
+	if rdb.SetNX(ctx, "lock", "taken", ttl).Val() && ctx.Err() == nil {
+		work(ctx)
+	}
+}
