@@ -28,12 +28,12 @@ func (e *edge) latest(first sighting) departure {
 			e.push(&best, first, h)
 		}
 	}
+	if e.alone && e.hasWaited() { // a holder that asks later gets the same lease, and counts from later
+		e.delay(&best, hold{kind: lateStart, at: -1}, e.nudge())
+	}
 	e.delayReplies(&best, first)
 	if e.alone && best.doubt == Done { // a lease may end at a full second, or at the next round of a reaper
 		e.delay(&best, hold{kind: lateStart, at: -1, moves: true}, e.nudge())
-	}
-	if e.alone && best.doubt == Done && e.hasWaited() { // a holder that asks later gets the same lease, and counts from later
-		e.delay(&best, hold{kind: lateStart, at: -1}, e.nudge())
 	}
 	return best
 }

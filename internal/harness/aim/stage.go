@@ -224,7 +224,7 @@ func (st *stage) renewals() (anchors []anchor) {
 }
 
 // withWork returns the anchors on which work may rest in a way of its own. Outside of a section, that is not so if another
-// of its sort comes before the next work, or if a peer asks for its next lease.
+// of its sort comes before the next work, or if a peer or a handler asks for its next lease.
 func (st *stage) withWork(anchors []anchor) (kept []anchor) {
 	ofGrant, next := map[callID]bool{}, map[callID]clock.Duration{}
 	for _, q := range st.before(st.begin) {
@@ -234,7 +234,7 @@ func (st *stage) withWork(anchors []anchor) (kept []anchor) {
 		isInside := slices.ContainsFunc(st.sections, func(s span) bool { return s.from < a.at && a.at < s.until })
 		again := cmp.Or(next[a.renewal], never)
 		enters := slices.ContainsFunc(st.sections, func(s span) bool { return a.at <= s.from && s.from < again })
-		precedesWork, isGrant := enters || st.nextEnd(a.at) < again, ofGrant[a.renewal] && !st.alone
+		precedesWork, isGrant := enters || st.nextEnd(a.at) < again, ofGrant[a.renewal] && (!st.alone || st.isOnRequest())
 		if isInside || precedesWork && !isGrant {
 			kept = append(kept, a)
 		}

@@ -78,6 +78,9 @@ const (
 
 func (h hold) isPause() bool { return h.kind >= pauseAtCut }
 
+// skipsWait reports whether the holder only waits less for the same grant. That moves its deadline, and not its work.
+func (h hold) skipsWait() bool { return h.kind == lateStart && !h.moves }
+
 // with returns the trial with a further hold of some length.
 func (t trial) with(h hold, by clock.Duration) trial {
 	h.by = by
@@ -254,11 +257,14 @@ func (e *edge) withHold(sc scenario.Scenario, t trial, h hold) (_ scenario.Scena
 	kinds := map[holdKind]scenario.AimedKind{
 		lateReply: scenario.LateReply, pauseInFlight: scenario.PauseBeforeReply, pauseAfterReply: fault.PauseAfterReply,
 	}
+	if h.isPause() { // it must still end at the deadline
+		h.by += t.heldUp(hold.skipsWait)
+	}
 	switch h.kind {
 	case lateStart:
 		return e.admit(sc, func(sc *scenario.Scenario) { sc.Clients[e.holder].Start += h.by })
 	case pauseAtCut:
-		at := h.at + t.heldUp(func(other hold) bool { return !other.isPause() })
+		at := h.at + t.heldUp(func(other hold) bool { return !other.isPause() && !other.skipsWait() })
 		return e.withFaults(sc, scenario.Fault{Kind: fault.Pause, On: sc.Clients[e.holder].Name, At: at, For: h.by})
 	}
 	for _, call := range h.calls {

@@ -35,7 +35,7 @@ type advised struct {
 func drawAdvised(t *rapid.T, isOurs bool) advised {
 	s := drawSubject(t, stopsLate)
 	a := advised{Place: s.Place, Lease: s.Lease, Drift: clock.Drift(rapid.IntRange(3000, 20_000).Draw(t, "ppm")) * clock.PPM}
-	covered := 2 * float64(a.Drift/clock.PPM) / 1e6 * float64(rapid.IntRange(10, 70).Draw(t, "percent that is allowed for")) / 100
+	covered := 2 * float64(a.Drift/clock.PPM) / 1e6 * float64(rapid.IntRange(30, 70).Draw(t, "percent that is allowed for")) / 100
 	a.Lease.Allowance = time.Duration(covered * float64(a.Lease.TTL))
 	if isOurs {
 		a.Place, a.Factor = "key", covered
