@@ -19,6 +19,10 @@ const (
 	// ScenarioVariable is the environment variable with the scenario file that a test runs instead of a search.
 	ScenarioVariable = "DRIFTLOCK_SCENARIO"
 
+	// TraceVariable asks for the whole trace, and BreakVariable says where a debugger stops.
+	TraceVariable = "DRIFTLOCK_TRACE"
+	BreakVariable = "DRIFTLOCK_BREAK"
+
 	// UntestedVariable is the environment variable with which a user tries a Go that machines are not tested with.
 	UntestedVariable = "DRIFTLOCK_UNTESTED_GO"
 
@@ -89,7 +93,7 @@ func (t Test) Debugger(file string) string {
 	if t.Tags != "" {
 		args = append(args, "--build-flags=-tags="+t.Tags)
 	}
-	dlv := OnlyScenario(file) + " " + Join(append(args, t.Package, "--", "-test.run", RunPattern(t.Name))...)
+	dlv := BreakVariable + "=fault " + OnlyScenario(file) + " " + Join(append(args, t.Package, "--", "-test.run", RunPattern(t.Name))...)
 	if t.Platform == "" {
 		return dlv
 	}

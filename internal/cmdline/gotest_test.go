@@ -12,7 +12,7 @@ func TestCommands(t *testing.T) {
 		{machines.WithScenario("my file.json"),
 			`DRIFTLOCK_SCENARIO='my file.json' GOTOOLCHAIN=go1.26.8 go tool replay test -tags sim,slow -run '^TestShip$' .`},
 		{machines.Debugger("f.json"), `(eval "$(GOTOOLCHAIN=go1.26.8 go tool replay test --env)"; ` +
-			`DRIFTLOCK_SCENARIO=f.json dlv test --build-flags=-tags=sim,slow . -- -test.run '^TestShip$')`},
+			`DRIFTLOCK_BREAK=fault DRIFTLOCK_SCENARIO=f.json dlv test --build-flags=-tags=sim,slow . -- -test.run '^TestShip$')`},
 		{untested.Command(), `GOTOOLCHAIN=go1.99.0 DRIFTLOCK_UNTESTED_GO=1 replay test -run '^TestShip$' .`},
 		{OfCaller(), `go test -run '^TestCommands$' driftlock/internal/cmdline -v`},
 	} {

@@ -46,5 +46,7 @@ func In(t *testing.T, newProtocol func() Protocol) world.Option {
 var ErrLeft = simerr.ErrLeft
 
 func leftError(stacks string) error {
-	return callsite.WithStacks(fmt.Errorf("%w. It waits here", ErrLeft), stacks)
+	left := callsite.WithStacks(nil, stacks)
+	left.Err = fmt.Errorf("%w: %s. It waits here", ErrLeft, left.Advice())
+	return left
 }

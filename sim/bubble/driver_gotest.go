@@ -66,7 +66,12 @@ func (d *bubbleDriver) Fail(p *world.Process, why string) {
 	d.fail(c, p, why)
 }
 
-func (d *bubbleDriver) spawn(_ *cluster.Client, _ *world.Process, f func()) { go f() }
+func (d *bubbleDriver) spawn(c *cluster.Client, _ *world.Process, f func()) {
+	go func() {
+		d.label(c)
+		f()
+	}()
+}
 
 func (d *bubbleDriver) runCode(now int64, next queue.Event) bool {
 	return d.runTurn(now, next, anyStage)

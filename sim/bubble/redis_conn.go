@@ -2,6 +2,7 @@ package bubble
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -228,6 +229,10 @@ func (c *conn) Read(b []byte) (int, error) {
 	if errors.Is(err, os.ErrDeadlineExceeded) && c.peer != nil {
 		at := c.d.driver.Now()
 		c.d.atRest(func() { c.peer.TimedOut(at) })
+	}
+	if err != nil && c.peer != nil {
+		at := c.d.driver.Now()
+		c.d.atRest(func() { c.peer.ReadFailed(cmp.Or(errors.Unwrap(err), err), at) })
 	}
 	if n > 0 {
 		onReply, c.onReply = c.onReply, nil

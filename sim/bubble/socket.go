@@ -2,6 +2,7 @@ package bubble
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"driftlock/internal/model/trip"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/scheduler"
@@ -84,13 +86,18 @@ func (s *socket) Read(b []byte) (int, error) {
 	for ; ; s.await(nil) {
 		if err := s.unusable(&s.readDeadline); err != nil {
 			s.giveUp()
+			s.noteError(err)
 			return 0, err
 		}
 		switch n, err := s.read(b, false); err {
 		case syscall.EAGAIN:
-		case nil, io.EOF:
+		case nil:
+			return n, nil
+		case io.EOF:
+			s.noteError(err)
 			return n, err
 		default:
+			s.noteError(err)
 			return 0, os.NewSyscallError("read", err)
 		}
 	}
@@ -102,6 +109,18 @@ func (s *socket) giveUp() {
 		w.Rules().Notes.GiveUp(s.calledAs-1, s.d.Now())
 	}
 }
+
+// noteError notes for a report that the code has got an error in place of the reply to its last call.
+func (s *socket) noteError(err error) {
+	if h := &s.d.w.History; s.calledAs > 0 && !h.Closed && !s.kernel.Client.Dead {
+		if err == net.ErrClosed {
+			err = errGaveUp
+		}
+		h.Calls[s.calledAs-1].Trip.Fail(err, trip.Instant{Step: h.Len(), At: s.d.Now()})
+	}
+}
+
+var errGaveUp = errors.New("the caller gave up, and closed the connection")
 
 // RawRead implements hooks.Socket.
 func (s *socket) RawRead(try func(fd uintptr) bool) error {

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/model/debugger"
 	"driftlock/internal/model/rules"
 	"driftlock/redlock"
 	"driftlock/sim/history"
@@ -59,8 +60,9 @@ type Cluster struct {
 	Code     func(queue.Event) // handles the events of the clients' code, if there are any
 	Peers    Peers             // nil: the clients have no connections to each other
 
-	current      []*Client     // the latest program of each client of the scenario
-	aimed        []messageRule // of aimed faults
+	stop         debugger.Break // where the run has yet to stop
+	current      []*Client      // the latest program of each client of the scenario
+	aimed        []messageRule  // of aimed faults
 	failovers    []aimedFailover
 	queue        queue.Queue
 	steps        int // since Now last changed
@@ -232,6 +234,21 @@ func (c *Cluster) Note(e *history.Event) {
 func (c *Cluster) add(e *history.Event) {
 	e.At = c.Now
 	c.History.Add(e)
+	if c.stop != debugger.Nowhere {
+		c.passBreak(e)
+	}
+}
+
+func init() {
+	debugger.Of = func(c debugger.Cluster) *debugger.Break { return &c.(*Cluster).stop }
+}
+
+// passBreak takes an ordinary fault for the first only if none is aimed, because it strikes no call.
+func (c *Cluster) passBreak(e *history.Event) {
+	c.stop.Pass(debugger.Break(c.History.Len()))
+	if e.Kind == history.Faulted && len(c.Scenario.Aimed) == 0 || e.Kind == history.Failed {
+		c.stop.Pass(debugger.FirstFault)
+	}
 }
 
 // Execute makes a server execute a request. It returns the event for the history, without the

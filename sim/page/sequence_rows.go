@@ -19,9 +19,10 @@ import (
 
 // A row is a message between two lanes, or a note on one.
 type row struct {
-	at      trip.Instant
-	turn    int  // among the rows of one step
-	matters bool // it is not folded
+	at        trip.Instant
+	turn      int  // among the rows of one step
+	matters   bool // it is not folded
+	isSymptom bool // see course.Symptoms
 
 	Shape    shape
 	Mark     mark
@@ -146,9 +147,18 @@ func (s *sequencer) addFaults() {
 
 // addNotes adds the logs, and what else the trace says about an event.
 func (s *sequencer) addNotes(v verdict.Verdict) {
-	for _, log := range s.h.Logs {
+	symptoms := s.course.Symptoms()
+	for _, r := range symptoms.Failed {
+		text := fmt.Sprintf("%s's %s failed: %s", s.h.Scenario.Clients[r.Client].Name, r.Name, r.Trip.Error)
+		s.rows = append(s.rows, row{
+			at: r.Trip.Failed, turn: ofReply, isSymptom: true, Shape: note, From: s.clientLane(r.Client), Text: text, Where: r.Where(),
+		})
+	}
+	for i, log := range s.h.Logs {
 		at, name := trip.Instant{Step: log.After, At: log.At}, s.h.Scenario.Clients[log.Client].Name
-		s.rows = append(s.rows, row{at: at, turn: ofLog, Shape: note, From: s.lane(name), Text: name + " logs: " + log.Text})
+		s.rows = append(s.rows, row{
+			at: at, turn: ofLog, isSymptom: slices.Contains(symptoms.Logs, i), Shape: note, From: s.lane(name), Text: name + " logs: " + log.Text,
+		})
 	}
 	for line := range story.Select(s.h, v, story.Filter{}) {
 		if line.Step == 0 {
@@ -191,14 +201,15 @@ func (s *sequencer) addFailure(v verdict.Verdict, failure string) {
 	s.rows = append(s.rows, r)
 }
 
-// openNotes unfolds the failure and, of the faults, the uses of resources and the restarts, the last ones before it.
+// openNotes unfolds the failure, the symptoms and, of the faults, the uses of resources and the restarts, the last ones before it.
 func (s *sequencer) openNotes() {
 	isFailure := func(r row) bool { return r.Shape == note && r.Mark == failureMark }
 	end := slices.IndexFunc(s.rows, isFailure)
 	room := map[mark]int{faultMark: 20, "": 12}
 	for i := len(s.rows) - 1; i >= 0; i-- {
 		r := &s.rows[i]
-		if r.Shape != note {
+		if r.Shape != note || r.isSymptom {
+			r.matters = r.matters || r.isSymptom
 			continue
 		}
 		r.matters = isFailure(*r) || (r.matters || r.Mark == faultMark) && (end < 0 || i < end) && room[r.Mark] > 0

@@ -26,6 +26,10 @@ type Aimed struct {
 	// Nth tells apart the calls of one instant: it strikes only the nth to each machine. With 0, it strikes them all.
 	Nth int `json:"nth,omitzero"`
 
+	// In is the function that made the call when a test saved the scenario. It decides nothing in a run, and helps to find
+	// the call again after an edit.
+	In string `json:"in,omitzero"`
+
 	// Site is the line of code that made the call, with its callers, if a run has shown it. No file has it, because lines move.
 	Site string `json:"-"`
 }

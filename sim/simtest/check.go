@@ -122,64 +122,11 @@ func countCheck(t *testing.T) int {
 	return int(calls.Add(1))
 }
 
-// reportOrphans names the files of a test that none of its calls of Check has tried.
-func reportOrphans(t *testing.T, calls int) {
-	files, report := savedFiles(t.Name()), t.Logf // the test may leave out a call on purpose, as with -short
-	if chosen := chosenFile(); chosen != "" {
-		files, report = []string{chosen}, t.Errorf
-	}
-	for _, file := range files {
-		if sc, err := load(file); err == nil && sc.SavedBy > calls && !t.Failed() && !t.Skipped() {
-			report("%s was saved by call %d of Check, which this test did not make", file, sc.SavedBy)
-		}
-	}
-}
-
-// owns reports whether a scenario is for this call of Check. One that does not say is for each.
-func (r reporter) owns(sc sim.Scenario) bool { return sc.SavedBy == 0 || sc.SavedBy == r.check }
-
-// trySaved tries a scenario that an earlier run of this test has saved. It returns the run if that fails again.
-func (c *check) trySaved(file string) *judge.Outcome {
-	c.t.Helper()
-	sc, err := load(file)
-	if err != nil {
-		c.warnOfFile("%s was saved by an earlier run and does not fit this version of the code. It was not used: %v", file, err)
-		return nil
-	}
-	if !c.owns(sc) {
-		return nil
-	}
-	if err := checkMachines(c.t, file, sc); err != nil {
-		c.warnOfFile("%v", err)
-		return nil
-	}
-	c.noteVersions(file, sc)
-	switch o := c.judge.Judge(sc, judge.AsItIs).Final; {
-	case !o.Failed():
-		text, isStale := c.passesNow(o, file+", in which an earlier run failed,")
-		if isStale {
-			c.warnOfFile("%s", text)
-		} else {
-			c.t.Log(text)
-		}
-	case o.HasMismatchedTTL():
-		c.warnOfFile("%s was saved when the code asked for another TTL: delete it.", file)
-	default:
-		return o
-	}
-	return nil
-}
-
-// warnOfFile adds the warning that a saved failure shows nothing.
-func (c *check) warnOfFile(format string, args ...any) {
-	c.search.Coverage.Warn(judge.Warning{Name: rules.StaleFile, Text: fmt.Sprintf(format, args...)})
-}
-
 // showCalm prints the trace of the run without faults, and draws it.
 func (c *check) showCalm() {
 	c.t.Helper()
 	o := c.search.Calm()
-	shown := o.Trace() + "\n" + c.picture(o, cmdline.TestNamed(c.t.Name()).Command("-"+calmSetting.name), nil)
+	shown := c.trace(o) + "\n" + c.picture(o, cmdline.TestNamed(c.t.Name()).Command("-"+calmSetting.name), nil)
 	if o.Failed() {
 		c.t.Fatal(o.Report("in the run without faults", nil) + "\n" + shown)
 	}

@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"strings"
 	"testing"
@@ -9,9 +10,8 @@ import (
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/model/debugger"
 	"driftlock/sim"
-	"driftlock/sim/explain"
 	"driftlock/sim/page"
 )
 
@@ -31,17 +31,15 @@ func Replay(t *testing.T, file string, w sim.Workload, opts ...sim.Option) sim.V
 	defer r.judge.Close()
 	refuseControl(t, "Replay", opts)
 	r.noteVersions(file, sc)
-	o := r.judge.Judge(sc, judge.AsItIs).Final
+	o, _ := r.replay(sc)
 	if o.Failed() && o.Failure != judge.Violated {
-		t.Fatal(o.Report("in "+file, nil) + o.Trace())
+		t.Fatal(o.Report("in "+file, nil) + r.trace(o))
 	}
-	if why := o.StaleInputs(); why != "" {
-		r.warnOfReplay(file + " shows nothing now: " + why + ".")
-	}
+	r.warnOfReplay(staleWarning(o, file, o.StaleInputs()))
 	if how := o.Verdict.Mismatch(sc.Expect); len(how) > 0 {
 		o.Blamed = o.Verdict // a file says by itself what it expects
 		options := page.Options{Title: t.Name(), Failure: strings.Join(how, "; ")}
-		t.Errorf("%s: %s\n\n%s\n%s", file, options.Failure, o.Trace(), draw(t.Name(), o.History, o.Verdict, options))
+		t.Errorf("%s: %s\n\n%s\n%s", file, options.Failure, r.trace(o), draw(t.Name(), o.History, o.Verdict, options))
 	}
 	return o.Verdict
 }
@@ -59,72 +57,104 @@ func loadChosen(t *testing.T, file string) sim.Scenario {
 	return sc
 }
 
-// runChosen runs one scenario instead of a search, and prints its trace.
-func (r reporter) runChosen(file string) {
+var (
+	traceSetting = newSwitch("trace", "print the whole trace of a run, and not only the lines around its faults and its failure")
+	breakSetting = newSetting("break", "stop the replay of a scenario in the debugger at this `step`, or with \"fault\" at its first fault")
+)
+
+// replay runs a scenario as it is, and stops where the user has asked for that.
+func (r reporter) replay(sc sim.Scenario) (_ *judge.Outcome, isDebugged bool) {
 	r.t.Helper()
-	sc := loadChosen(r.t, file)
-	if !r.owns(sc) {
+	var at debugger.Break
+	if err := breakSetting.read(at.Set); err != nil {
+		r.t.Fatal(err)
+	}
+	r.judge.BreakAt(at)
+	defer r.judge.BreakAt(debugger.Nowhere)
+	o := r.judge.Judge(sc, judge.AsItIs).Final
+	if o.History != nil && int(at) > o.History.Len() {
+		announce(r.t, fmt.Sprintf("the run has only %d steps, so it did not stop at step %d", o.History.Len(), at))
+	}
+	return o, at != debugger.Nowhere || debugger.IsAttached()
+}
+
+// trace returns as much of a run's trace as the user has asked for.
+func (r reporter) trace(o *judge.Outcome) string {
+	r.t.Helper()
+	var isWhole bool
+	if err := traceSetting.read(setSwitch(&isWhole)); err != nil {
+		r.t.Error(err)
+	}
+	if isWhole {
+		return o.WholeTrace()
+	}
+	return o.Trace()
+}
+
+// runChosen runs one scenario instead of a search, and prints its trace. If a saved failure passes, it searches near that.
+func (c *check) runChosen(file string) {
+	c.t.Helper()
+	sc := loadChosen(c.t, file)
+	if !c.owns(sc) {
 		return
 	}
-	r.noteVersions(file, sc)
-	o := r.judge.Judge(sc, judge.AsItIs).Final
+	c.noteVersions(file, sc)
+	o, isDebugged := c.replay(sc)
 	if o.Failed() {
-		r.t.Fatal(r.failedText(o, file))
+		c.t.Fatal(c.failedText(o, file))
 	}
-	r.t.Log(r.passedText(o, file))
+	if isDebugged {
+		announce(c.t, file+" does not fail as it is. Its Rerun line also searches near it.\n\n"+c.trace(o))
+		return
+	}
+	near := c.searchNear(o)
+	if near.Failure != nil {
+		c.t.Fatal(c.diagnoseNear(near.Failure, file, nil).Report)
+	}
+	c.t.Log(c.passedText(o, near, file))
 }
 
 // failedText returns the report and the trace of a file that fails. It runs the code no more, so that logs and
-// breakpoints are those of the failing run: the trace begins with the cause that was saved. Only a picture, which is
+// breakpoints are those of the failing run: the cause is the one that was saved. Only a picture, which is
 // for other people, gets new experiments.
 func (r reporter) failedText(o *judge.Outcome, file string) string {
-	var why *explain.Explanation
+	why := o.SavedCause()
+	if why != nil {
+		o.History.Scenario.About = "" // or the trace would repeat it
+	}
 	if *htmlFlag != "" && o.Failure != judge.Exited { // each experiment would write to the log
 		why = r.judge.Explain(o)
 	}
-	return o.Report("in "+file, why) + "\n" + o.Trace() + "\n" + r.footer(o, file, why)
+	return o.Report("in "+file, why) + "\n" + r.trace(o) + "\n" + r.footer(o, file, why)
 }
 
-// passedText returns the trace of a file that passes.
-func (r reporter) passedText(o *judge.Outcome, file string) string {
+// passedText returns the trace of a file that passes. What the pass of a saved failure means is printed without -v too.
+func (r reporter) passedText(o *judge.Outcome, near judge.Nearby, file string) string {
 	r.t.Helper()
 	text := file + " holds: no invariant was violated, and the code did not fail"
 	if expect := o.Scenario.Expect; expect != nil && !expect.OK || o.Scenario.SavedBy > 0 {
-		var isStale bool
-		text, isStale = r.passesNow(o, file)
-		if isStale {
-			r.warnOfReplay(text)
+		var warning judge.Warning
+		text, warning = r.passesNow(o, near, file)
+		r.warnOfReplay(warning)
+		if warning.Text == "" && !testing.Verbose() {
+			announce(r.t, cmdline.NoticeHead+"\nNote:      "+text)
 		}
 	}
 	o.History.Scenario.About = "" // how an earlier version of the code failed
-	return text + "\n\n" + o.Trace() + "\n" + r.picture(o, cmdline.TestNamed(r.t.Name()).WithScenario(file), nil)
+	return text + "\n\n" + r.trace(o) + "\n" + r.picture(o, cmdline.TestNamed(r.t.Name()).WithScenario(file), nil)
 }
 
-// passesNow says what it means that a saved failure has not recurred. It fails the test if it could not have.
-func (r reporter) passesNow(o *judge.Outcome, file string) (text string, isStale bool) {
+// warnOfReplay gives a warning, unless its text is "", to a test that runs only one file.
+func (r reporter) warnOfReplay(warning judge.Warning) {
 	r.t.Helper()
-	why, err := r.judge.WhyNoFix(o)
-	switch {
-	case err != nil:
-		r.t.Fatalf("%s did not fail, but %v\nOr delete the file.", file, err)
-	case why != "":
-		return file + " shows nothing now: " + why + ". Delete it.", true
+	if warning.Text == "" || r.judge.Allows(warning.Name) {
+		return
 	}
-	return file + " passes now, with this version of the code. If you have fixed nothing, the failure may depend " +
-		"on a random value that the code draws outside the run, in an init function or a sync.Once: " +
-		"draw it in the workload.", false
-}
-
-// warnOfReplay gives the warning of a stale file to a test that runs only that file.
-func (r reporter) warnOfReplay(text string) {
-	r.t.Helper()
 	var isStrict bool
 	if err := strictSetting.read(setSwitch(&isStrict)); err != nil {
 		r.t.Fatal(err)
 	}
-	if !r.judge.Allows(rules.StaleFile) {
-		report(r.t, checkjob.Gate(judge.Warnings{{Name: rules.StaleFile, Text: text}}, isStrict, "in a replay"))
-	}
+	report(r.t, checkjob.Gate(judge.Warnings{warning}, isStrict, "in a replay"))
 }
 
 // unusable explains what to do about a scenario file that cannot be used.

@@ -113,7 +113,11 @@ func (r reporter) save(earlier savedFile, o *judge.Outcome, why *explain.Explana
 	if err != nil {
 		return earlier, fmt.Sprintf("Rerun:   %s\nThe scenario could not be saved: %v. This is it:\n%s", again, err, sc.AppendJSON(nil))
 	}
-	return file, r.footer(o, file.name, why)
+	footer = r.footer(o, file.name, why)
+	if problem := r.judge.WhyNotReplayed(o, sc.AppendJSON(nil)); problem != "" {
+		footer = fmt.Sprintf("The saved file may not repeat the failure: %s. To find it again, run: %s\n", problem, again) + footer
+	}
+	return file, footer
 }
 
 // footer returns the commands to run a failure again, and the file of its picture.

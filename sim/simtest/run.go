@@ -74,7 +74,7 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 	case !f.Failed():
 		p.coverage.Add(r.judge, f)
 		if file != "" && p.coverage.Runs == 1 {
-			t.Log(r.passedText(f, file))
+			t.Log(r.passedText(f, judge.Nearby{}, file))
 		}
 	case sc.Source == drawnSource && f.HasMismatchedTTL():
 		p.coverage.Mismatched++
@@ -186,7 +186,7 @@ func (p *property) saveIfUnreported(rt *rapid.T, r reporter, o *judge.Outcome) {
 		}
 		p.reported = true
 		if file := chosenFile(); file != "" {
-			rt.Log(o.Trace() + r.footer(o, file, nil))
+			rt.Log(r.trace(o) + r.footer(o, file, nil))
 			return
 		}
 		_, footer := r.save(savedFile{}, o, nil, byRapid)

@@ -32,7 +32,7 @@ func chosenFile() string {
 var warnOfOldVariables = sync.OnceFunc(func() {
 	for _, old := range []struct{ name, instead string }{
 		{"DRIFTLOCK_RECORD", "the saved scenario repeats the run; use DRIFTLOCK_SCENARIO=FILE"},
-		{"DRIFTLOCK_STOP", "run DRIFTLOCK_SCENARIO=FILE under the debugger, with a breakpoint on p.TrueTime()"},
+		{"DRIFTLOCK_STOP", "run the Debug line of the report, with DRIFTLOCK_BREAK=STEP"},
 	} {
 		if os.Getenv(old.name) != "" {
 			fmt.Fprintf(os.Stderr, "%s is no longer read: %s\n", old.name, old.instead)

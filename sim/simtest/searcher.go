@@ -1,7 +1,6 @@
 package simtest
 
 import (
-	"context"
 	"crypto/sha256"
 	"fmt"
 	"path/filepath"
@@ -85,29 +84,6 @@ func (s *searcher) recordTest() {
 		s.Result.Problem = fmt.Sprintf("the test has failed outside of this call of Check: see the log of shard %v", s.Shard)
 		s.record()
 	}
-}
-
-// trySavedFiles reports whether the search goes on after the scenarios that earlier runs have saved.
-func (s *searcher) trySavedFiles() bool {
-	s.t.Helper()
-	for _, file := range savedFiles(s.t.Name()) {
-		if o := s.trySaved(file); o != nil && !s.search.Reported[o.Signature()] && !s.failsAgain(o, file) {
-			return false
-		}
-	}
-	return true
-}
-
-func (s *searcher) failsAgain(o *judge.Outcome, file string) (goesOn bool) {
-	if o.Failure == judge.Interrupted && s.isCancelled() {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(s.ctx, shrinkTime(s.t))
-	defer cancel()
-	why := s.judge.ExplainWithin(ctx, o)
-	report := o.Report("in "+file+", which an earlier run has saved", why) + s.footer(o, file, why)
-	s.Result.Failures = append(s.Result.Failures, checkjob.Failure{Signature: o.Signature(), Report: report})
-	return s.goesOnAfter(o)
 }
 
 func (s *searcher) goesOnAfter(o *judge.Outcome) bool {

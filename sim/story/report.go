@@ -182,14 +182,20 @@ func Para(w io.Writer, head, text string) error {
 }
 
 // clean removes line breaks and escape sequences from a string of the run, so that it is safe
-// to print.
+// to print. Bytes that are not UTF-8 are written as in Go.
 func clean(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
+	var b strings.Builder
+	for i, r := range s {
+		switch {
+		case r == utf8.RuneError && !strings.HasPrefix(s[i:], string(utf8.RuneError)):
+			fmt.Fprintf(&b, `\x%02x`, s[i])
+		case unicode.IsPrint(r):
+			b.WriteRune(r)
+		default:
+			b.WriteByte(' ')
 		}
-		return ' '
-	}, s)
+	}
+	return b.String()
 }
 
 // seconds writes a time. It cuts digits off instead of rounding, so that the times stay in

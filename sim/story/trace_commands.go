@@ -25,8 +25,12 @@ func siteOf(call *history.Call) string {
 func (t *formatter) commands(e history.Event) string {
 	const shown = 8
 	var texts []string
-	for _, c := range t.calls[:min(len(t.calls), shown)] {
-		texts = append(texts, c.Text+" → "+cmp.Or(c.Reply, "no reply"))
+	for i, c := range t.calls[:min(len(t.calls), shown)] {
+		reply := cmp.Or(c.Reply, "no reply")
+		if r := t.course.Request(&t.calls[i]); r != nil && r.IsCommand() && hasLanding(r) {
+			reply = fmt.Sprint("in flight until ", time.Duration(r.Served.At).Round(time.Millisecond))
+		}
+		texts = append(texts, c.Text+" → "+reply)
 	}
 	if len(t.calls) > shown {
 		texts = append(texts, "…")
@@ -63,11 +67,12 @@ func newFolder(h *history.History, v verdict.Verdict) *folder {
 	}
 	hasLock := course.HasLock(h) // then other lines tell of its writes
 	f.decisive = f.course.Decisive(mostDecisive, func(r *course.Request) bool { return !hasLock || r.Struck })
-	f.late = slices.DeleteFunc(slices.Clone(f.course.Requests), func(r *course.Request) bool {
-		return !r.Late || r.Rank == 0 && !r.Writes
-	})
+	f.late = slices.DeleteFunc(slices.Clone(f.course.Requests), func(r *course.Request) bool { return !hasLanding(r) })
 	return f
 }
+
+// hasLanding reports whether a request gets a line where it takes effect.
+func hasLanding(r *course.Request) bool { return r.Late && (r.Rank > 0 || r.Writes) }
 
 // landings adds a line for each late request that has taken effect before a step, since the line of its call is far away.
 func (f *folder) landings(pending []Line, step int, filter Filter) []Line {
@@ -78,7 +83,14 @@ func (f *folder) landings(pending []Line, step int, filter Filter) []Line {
 		}
 		text := fmt.Sprintf("only now %s serves what %s has sent at %v: %s → %s", sc.Place(r.To), sc.Clients[r.Client].Name,
 			time.Duration(r.At).Round(time.Millisecond), r.Text, cmp.Or(r.Reply, "no reply"))
-		pending = insert(f.end(pending), Line{At: r.Served.At, Text: clean(text + siteOf(r.Call))})
+		landing := Line{At: r.Served.At, Text: clean(text + siteOf(r.Call))}
+		pending = f.end(pending)
+		isEffect := func(l Line) bool { return l.At == landing.At && l.after > r.Step }
+		if i := slices.IndexFunc(pending, isEffect); i >= 0 {
+			pending = slices.Insert(pending, i, landing)
+		} else {
+			pending = insert(pending, landing)
+		}
 		clear(f.seen)
 	}
 	return pending

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/model/course"
 	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
@@ -18,6 +19,7 @@ import (
 type formatter struct {
 	h        *history.History
 	v        verdict.Verdict
+	course   *course.Course
 	ownLocks bool                  // no lock reports to the simulator, so the commands tell what happens
 	attempts map[event.Process]int // since the process called Acquire
 	first    map[int16]int16       // the first process of each client's latest program

@@ -24,6 +24,7 @@ type callLog struct {
 	places             callsite.Places
 	stacks             []callsite.Stack
 	lines, ledBy       []string // see callsite.Line and callsite.Callers
+	functions          []string // see callsite.Function
 	callers            []callsite.Caller
 
 	goroutines map[int][]string // in a run for a report: the stack traces at a strike, by its number
@@ -66,17 +67,19 @@ func (l *callLog) locate(h *history.History, notes *rules.Notes) {
 		frames := stack.Frames()
 		l.lines = append(l.lines, callsite.Line(frames))
 		l.ledBy = append(l.ledBy, callsite.Callers(frames))
+		l.functions = append(l.functions, callsite.Function(frames))
 		l.callers = append(l.callers, callsite.CallerOf(frames))
 	}
 	for i, n := range l.ofCalls {
 		if n != noStack {
 			h.Calls[i].Site, h.Calls[i].Trip.Callers = l.lines[n], l.ledBy[n]
+			h.Calls[i].Trip.Function = l.functions[n]
 			notes.SetCaller(i, l.callers[n])
 		}
 	}
 	for i, n := range l.ofStrikes {
 		if n != noStack {
-			h.Strikes[i].Site = l.lines[n] + l.ledBy[n]
+			h.Strikes[i].Site, h.Strikes[i].In = l.lines[n]+l.ledBy[n], l.functions[n]
 		}
 	}
 	for i := range h.Strikes {

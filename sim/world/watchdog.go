@@ -5,7 +5,6 @@ package world
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/debugger"
 	"driftlock/internal/model/simerr"
 )
 
@@ -91,7 +91,7 @@ func (d *watchdog) watch(done <-chan struct{}) error {
 				return fmt.Errorf("%w: %s:\n%s", ErrStuck, cureForSleep, stacks[0])
 			}
 		}
-		if s.length > d.patience && !debuggerAttached() {
+		if s.length > d.patience && !debugger.IsAttached() {
 			return callsite.WithStacks(fmt.Errorf("%w (%s)", ErrStuck, mayWait), strings.Join(Stacks(stuck), "\n\n"))
 		}
 	}
@@ -144,13 +144,6 @@ func (s *stall) tick(now time.Time, pulse uint64) {
 	}
 	s.lastTick = now
 	s.length += gap
-}
-
-// debuggerAttached reports whether Linux says that this process is traced.
-func debuggerAttached() bool {
-	status, _ := os.ReadFile("/proc/self/status")
-	_, tracer, known := strings.Cut(string(status), "TracerPid:\t")
-	return known && !strings.HasPrefix(tracer, "0")
 }
 
 // A stackSampler rations stack dumps, each of which stops all goroutines of the program.

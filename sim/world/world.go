@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"driftlock/clock"
+	"driftlock/internal/model/debugger"
 	"driftlock/internal/model/inputs"
 	"driftlock/internal/model/rules"
 	"driftlock/redlock"
@@ -66,6 +67,7 @@ func (w *World) reset(most int) {
 	w.inputs = nil
 	clear(w.tokens)
 	clear(w.databases)
+	*debugger.Of(w.Cluster) = w.mode().Break
 	w.calls.reset(&w.Scenario)
 	if w.mode().Apart {
 		w.KeepApart()

@@ -138,14 +138,19 @@ func (j *Judge) hasCause(o *Outcome, known rules.Accepted) bool {
 		why, _ := j.causes(&patience{Context: context.Background()}, o, *cmp.Or(j.space, new(space.Space)))
 		o.cause = why.Cause()
 	}
-	short := callers.ReplaceAllString(o.cause, "")
+	cause := folders.ReplaceAllString(o.cause, "$1")
+	short := callers.ReplaceAllString(cause, "")
 	return !slices.ContainsFunc(known.Cause, func(part string) bool {
-		return !strings.Contains(o.cause, part) && !strings.Contains(short, part)
+		plain := folders.ReplaceAllString(part, "$1")
+		return !strings.Contains(o.cause, part) && !strings.Contains(cause, plain) && !strings.Contains(short, plain)
 	})
 }
 
 // callers matches those of a line. A test may quote a cause without them.
 var callers = regexp.MustCompile(` from \S+\.go:\d+`)
+
+// folders matches those of a file. They come and go with other files of the same name.
+var folders = regexp.MustCompile(`\S+/(\S+\.go\b)`)
 
 // isNamed reports whether a name is that of a failure's invariant or check, or a part of its message of p.Fatalf.
 func (o *Outcome) isNamed(name string) bool {

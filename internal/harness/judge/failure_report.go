@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 
 	"driftlock/clock"
@@ -113,6 +112,7 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 	if stacks := o.stacks(); stacks != nil && (o.Failure == Panicked || o.Failure == Interrupted || o.isOfTheCode()) {
 		fmt.Fprintf(&b, "Stack:   %s\n", strings.NewReplacer("\n\n", "\n\n         ", "\n", "\n         ", "\t", "    ").Replace(stacks.Stacks()))
 	}
+	o.writeSymptoms(&b)
 	return b.String()
 }
 
@@ -207,35 +207,23 @@ func (o *Outcome) ForFile() scenario.Scenario {
 	return sc
 }
 
-// Trace returns what happened in the run, step by step. Of what came after a violation, it has only a few lines.
-func (o *Outcome) Trace() string {
-	const afterwards = 8
-	if o.History == nil {
-		return ""
+// SavedCause returns the cause that About has written into the run's scenario, with the lines that are struck now, or nil.
+func (o *Outcome) SavedCause() *explain.Explanation {
+	const head = " Cause: "
+	i := strings.LastIndex(o.Scenario.About, head)
+	if i < 0 || o.History == nil {
+		return nil
 	}
-	var filter story.Filter
-	later := 0
-	if o.Violation != nil {
-		for line := range story.Select(o.History, o.Blamed, story.Filter{}) {
-			if line.At <= max(o.Violation.At, 1) {
-				continue
-			}
-			if later++; later <= afterwards {
-				filter.Until = time.Duration(line.At)
-			}
-		}
+	cause := o.Scenario.About[i+len(head):]
+	if none := new(explain.Explanation); cause == none.Cause() {
+		return none
 	}
-	var b strings.Builder
-	if later <= 2*afterwards {
-		story.Story(&b, o.History, o.Blamed, false)
-		if o.Panic != nil && (o.Failure == Fatal || o.Failure == Panicked) && !o.has(history.Failed) {
-			story.Para(&b, fmt.Sprintf("%10s  ", "afterwards"), fmt.Sprintf("%s FAILS: %v", o.Panic.Process, o.Panic.Value))
-		}
-		return b.String()
+	for _, a := range o.located().Aimed {
+		now := a.Says()
+		a.Site = ""
+		cause = strings.Replace(cause, a.Says(), now, 1)
 	}
-	story.Trace(&b, o.History, o.Blamed, filter)
-	fmt.Fprintf(&b, "%12s(the rest of the run is left out; the picture has it)\n", "")
-	return b.String()
+	return &explain.Explanation{Causes: []string{strings.TrimSuffix(cause, ".")}}
 }
 
 // Page returns what the page of the run says. Command repeats the run, and why may be nil.

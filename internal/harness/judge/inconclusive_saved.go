@@ -32,7 +32,6 @@ var savedReasons = []struct {
 		return clauseIf(o.expects(scenario.NoRecovery) && !o.knowsLock() && o.History.Expectations == 0,
 			"the code does not call p.Eventually in it, and has no known lock")
 	}},
-	{"missed-call", missedCall},
 }
 
 // WhyNoFix returns why the pass of a saved failure does not show that it is fixed, or "". If the run could not be judged
@@ -51,7 +50,8 @@ func (j *Judge) WhyNoFix(o *Outcome) (why string, err error) {
 	return "", nil
 }
 
-func missedCall(o *Outcome) string {
+// MissedCall says which aimed fault of the run has not struck, or returns "".
+func (o *Outcome) MissedCall() string {
 	for i, a := range o.Scenario.Aimed {
 		switch {
 		case slices.ContainsFunc(o.History.Strikes, func(s history.Strike) bool { return s.Index == i }):
@@ -82,3 +82,6 @@ func (o *Outcome) expects(invariants ...scenario.Invariant) bool {
 func (o *Outcome) knowsLock() bool {
 	return len(o.Verdict.Leases) > 0 || o.has(history.Named) || o.has(history.Wanted)
 }
+
+// IsAccepted reports whether the run has had a failure that the test accepts.
+func (o *Outcome) IsAccepted() bool { return len(o.accepted) > 0 }

@@ -89,11 +89,10 @@ func TestEachReasonWhyAPassIsNoFix(t *testing.T) {
 		code  world.Workload
 		want  string
 	}{
-		"no-read":     {scenario.LostUpdate, func(*world.Process) {}, "reads no p.Resource"},
-		"no-write":    {scenario.LostUpdate, reads, "writes to no p.Resource"},
-		"no-section":  {scenario.TwoHolders, reads, "enters no p.Critical"},
-		"no-check":    {scenario.NoRecovery, reads, "does not call p.Eventually"},
-		"missed-call": {scenario.StuckShutdown, reads, "c1 no longer makes the call"},
+		"no-read":    {scenario.LostUpdate, func(*world.Process) {}, "reads no p.Resource"},
+		"no-write":   {scenario.LostUpdate, reads, "writes to no p.Resource"},
+		"no-section": {scenario.TwoHolders, reads, "enters no p.Critical"},
+		"no-check":   {scenario.NoRecovery, reads, "does not call p.Eventually"},
 	}
 	for _, r := range savedReasons {
 		c, known := cases[r.name]

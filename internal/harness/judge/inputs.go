@@ -29,8 +29,11 @@ func (o *Outcome) pinnedInputs() drawn.Inputs {
 // pinInputs writes those into the run's scenario.
 func (o *Outcome) pinInputs() { o.Scenario.Inputs = o.pinnedInputs() }
 
-// StaleInputs returns why the run has not had the inputs that its scenario pins, or "".
-func (o *Outcome) StaleInputs() string { return o.notes.Inputs.Stale(o.Scenario.Inputs) }
+// StaleInputs returns how the inputs that the run's scenario pins have changed, or "".
+func (o *Outcome) StaleInputs() string { return o.notes.Inputs.Stale() }
+
+// UndrawnInputs names one of them that the run has not drawn, or returns "".
+func (o *Outcome) UndrawnInputs() string { return o.notes.Inputs.Undrawn(o.Scenario.Inputs) }
 
 // withSimplerInputs returns a run with the same failure, whose inputs are pinned.
 func (j *Judge) withSimplerInputs(ctx context.Context, o *Outcome) *Outcome {

@@ -18,6 +18,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/debugger"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/model/settings"
 	"driftlock/internal/model/simerr"
@@ -102,6 +103,9 @@ func New(test Test, w world.Workload, options ...world.Option) *Judge {
 
 // Close frees what the Judge keeps between runs.
 func (j *Judge) Close() { j.runner.Close() }
+
+// BreakAt makes the next runs stop in a debugger.
+func (j *Judge) BreakAt(b debugger.Break) { j.mode.Break = b }
 
 // Inspect is Try for a report. The history also says what was left in Redis, and where the code waited.
 func (j *Judge) Inspect(sc scenario.Scenario) *Outcome {

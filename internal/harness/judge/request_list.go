@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"driftlock/clock"
 	"driftlock/internal/model/course"
@@ -24,17 +27,13 @@ func (o *Outcome) writeRequests(w io.Writer) {
 		return
 	}
 	h := o.History
-	var blamed *history.Call
-	if o.Violation != nil {
-		blamed = o.Violation.Call
-	}
 	isOfLock := o.Failure == Violated && course.HasLock(h)
 	isToStore := func(r *course.Request) bool { return event.IsToStore(h, r.Call) }
 	isListed := func(r *course.Request) bool {
 		isOurs := strings.HasPrefix(r.Site, "redlock/")
 		return r.At <= o.at() && !r.IsQueued() && (isToStore(r) || !isOfLock && !isOurs)
 	}
-	all := course.Of(h, blamed)
+	all := o.course()
 	shown := all.Decisive(most, isListed)
 	head := "Calls"
 	goesElsewhere := func(r *course.Request) bool { return r.To != shown[0].To }
@@ -58,7 +57,6 @@ func (o *Outcome) writeRequests(w io.Writer) {
 
 // requestLine names the receiver unless it is the usual one.
 func requestLine(h *history.History, r *course.Request, usual string) string {
-	rounded := func(at int64) string { return scenario.Span(clock.Duration(time.Duration(at).Round(time.Millisecond))) }
 	to, when := h.Scenario.Place(r.To), rounded(r.At)
 	if r.Late {
 		when = fmt.Sprintf("%s, sent at %s", rounded(r.Served.At), when)
@@ -83,4 +81,41 @@ func transactionText(commands []*course.Request) string {
 		}
 	}
 	return strings.Join(texts, "; ")
+}
+
+func rounded(at int64) string {
+	return scenario.Span(clock.Duration(time.Duration(at).Round(time.Millisecond)))
+}
+
+func (o *Outcome) course() *course.Course {
+	if o.Violation != nil {
+		return course.Of(o.History, o.Violation.Call)
+	}
+	return course.Of(o.History, nil)
+}
+
+// writeSymptoms lists the errors that the code has got from the faults, and what it has logged next. Log lines are not
+// wrapped, so that a search finds them.
+func (o *Outcome) writeSymptoms(w io.Writer) {
+	const longestLog = 300
+	if o.History == nil {
+		return
+	}
+	symptoms, clients := o.course().Symptoms(), o.History.Scenario.Clients
+	var failures []string
+	for _, r := range symptoms.Failed {
+		failures = append(failures, fmt.Sprintf("%s's %s%s failed at %s: %s",
+			clients[r.Client].Name, r.Name, clauseIf(r.Site != "", " ("+r.Site+")"), rounded(r.Trip.Failed.At), r.Trip.Error))
+	}
+	writeAll(w, "Errors:", failures)
+	head := "Logs:"
+	for _, i := range symptoms.Logs {
+		log := o.History.Logs[i]
+		text := strings.Join(strings.FieldsFunc(log.Text, unicode.IsControl), " ")
+		if !utf8.ValidString(text) {
+			text = strconv.Quote(text)
+		}
+		fmt.Fprintf(w, "%-8s %s at %s: %.*s\n", head, clients[log.Client].Name, rounded(log.At), longestLog, text)
+		head = ""
+	}
 }

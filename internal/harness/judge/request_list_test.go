@@ -65,7 +65,7 @@ func TestTraceKeepsTheRequestThatFailedTheCheck(t *testing.T) {
 		p.Fatalf("the session has outlived its TTL")
 	}), server)
 	report.fails(t, `c1 to api at 10\S*s: GET /me → 200 OK \(request_list_test.go:\d+ from .*\) ← then the check`)
-	trace.fails(t, `\(8 more of these requests, with the same replies\) 10\.\d+ c1 to api: GET /me → 200 OK \S+ 10\.\d+ c1 FAILS`)
+	trace.fails(t, `\(8 more of these requests, with the same replies\) #\d+ 10\.\d+ c1 to api: GET /me → 200 OK \S+ #\d+ 10\.\d+ c1 FAILS`)
 }
 
 func TestTraceKeepsTheLastRequestBeforeALaterCheck(t *testing.T) {

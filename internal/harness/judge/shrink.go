@@ -13,7 +13,6 @@ import (
 	"driftlock/sim/scenario"
 	"driftlock/sim/search"
 	"driftlock/sim/space"
-	"driftlock/sim/verdict"
 )
 
 // A Diagnosis is a failure, as small as it could be made.
@@ -59,11 +58,28 @@ func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
 		return j.unshrunk(o, step)
 	}
 	shrunk.pinInputs()
+	shrunk.noteFunctions()
 	if shrunk.notes.Inputs != nil && shrunk.Violation != nil { // the last edit may have been one of the inputs
 		shrunk.Scenario.Expect = shrunk.ForFile().Expect
 	}
 	shrunk.Scenario.About = shrunk.About(why)
 	return Diagnosis{Outcome: shrunk, Why: why}
+}
+
+// WhyNotReplayed runs a failure from the text of its file, and returns why that does not show it, or "". It leaves out the
+// failures that another run can't show, or would write to the test's log.
+func (j *Judge) WhyNotReplayed(o *Outcome, text []byte) string {
+	sc, err := scenario.Parse("it does not open", text)
+	if err != nil {
+		return err.Error()
+	}
+	if !o.Shrinkable() || o.Failure == Exited {
+		return ""
+	}
+	defer j.insist()()
+	defer j.experiment()()
+	again := j.Try(sc)
+	return clauseIf(!o.Like(again) && again.Failure != Interrupted, "a run from it did not fail in this way")
 }
 
 // unshrunk is the diagnosis of a failure that a rerun has not shown. Step is the first at which the runs differ, or 0.
@@ -160,6 +176,10 @@ func (j *Judge) shrunk(ctx context.Context, sp space.Space, o *Outcome) *Outcome
 			break
 		}
 	}
+	if named := j.withNamedFaults(ctx, sp, o); named != nil {
+		return j.shrunk(ctx, sp, named)
+	}
+	o = j.withNamedCalls(ctx, o)
 	o = j.withPlacedTicks(ctx, o)
 	for _, sc := range stepsForFreezes(o.Scenario) {
 		if j.code && ctx.Err() == nil && sc.Check() == nil && space.Contains(sp, sc, o.Scenario) && settings.Of(sp).Allows(fault.Step) {
@@ -209,10 +229,8 @@ func (j *Judge) smaller(ctx context.Context, sp space.Space, o *Outcome) (small 
 		_, _ = onGoroutine(func() { small, err = search.Shrink(ctx, sp, o.Scenario, o.Violation.Invariant, j.options...) })
 		return small, err
 	}
-	unmet := verdict.Assumptions(&o.Scenario)
-	isNew := func(a verdict.Assumption) bool { return !slices.Contains(unmet, a) }
 	small = search.ShrinkWhile(ctx, sp, o.Scenario, func(c scenario.Scenario) (events int, fails bool) {
-		if slices.ContainsFunc(verdict.Assumptions(&c), isNew) {
+		if isHarder(c, o.Scenario) {
 			return 0, false
 		}
 		if again := j.Try(c); o.Like(again) && (o.keeps == nil || o.keeps(again.History)) {

@@ -54,7 +54,7 @@ func (s *Sweep) Replay(out io.Writer, cell int, seed uint64, result *Result) err
 	}
 	fmt.Fprintln(out)
 	story.Draw(o.History, o.Blamed).Write(out)
-	if _, err := fmt.Fprint(out, "\n", o.Trace()); err != nil {
+	if _, err := fmt.Fprint(out, "\n", o.WholeTrace()); err != nil {
 		return err
 	}
 	if x := tally.First; x != nil {

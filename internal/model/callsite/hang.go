@@ -30,7 +30,7 @@ func hangsOf(trace string, all []string) (hangs []Hang) {
 	}
 	if waitsForOwn := code[0].isUsers() && strings.Contains(trace, "\nsync.(*WaitGroup).Wait("); waitsForOwn {
 		for _, other := range all {
-			if CreatorOf(other) == GoroutineOf(trace) {
+			if CreatorOf(other) == GoroutineOf(trace) && !isOfLibrary(other) {
 				hangs = append(hangs, hangsOf(other, all)...)
 			}
 		}
@@ -39,6 +39,14 @@ func hangsOf(trace string, all []string) (hangs []Hang) {
 		return []Hang{code}
 	}
 	return hangs
+}
+
+// isOfLibrary reports whether a library has started a goroutine for itself, such as a janitor. No WaitGroup of the user waits for that.
+func isOfLibrary(trace string) bool {
+	_, created, _ := strings.Cut(trace, "\ncreated by ")
+	function, _, _ := strings.Cut(created, " in goroutine ")
+	creator := Frame{Function: function}
+	return !creator.isStandard() && !creator.isUsers() && !slices.ContainsFunc(Parse(trace), Frame.isUsers)
 }
 
 func (f Frame) beginsProcess() bool { return f.Function == module+"/sim/world.(*World).Do" }

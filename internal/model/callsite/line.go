@@ -5,6 +5,7 @@ package callsite
 import (
 	"path"
 	"reflect"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -39,18 +40,35 @@ func (s Stack) Frames() (frames []Frame) {
 // Line returns the line that a reader would look at, such as "lock.go:98", or "". That is the user's innermost one,
 // and in a test file only if there is no other, because that is often a fake. Or else it is a library's.
 func Line(frames []Frame) string {
+	f, ok := mainFrame(frames)
+	if !ok {
+		return ""
+	}
+	return f.placeInModule()
+}
+
+// Function returns the function of that line, such as "shop.Store.Add", or "". A closure counts as the function around it,
+// because its number changes with an edit.
+func Function(frames []Frame) string {
+	f, _ := mainFrame(frames)
+	name := plainName(f.Function)
+	return closure.ReplaceAllString(name[strings.LastIndex(name, "/")+1:], "")
+}
+
+var closure = regexp.MustCompile(`(\.(func|gowrap|deferwrap)|-range)\d.*`)
+
+// mainFrame returns the frame of Line.
+func mainFrame(frames []Frame) (_ Frame, ok bool) {
 	own := slices.DeleteFunc(slices.Clone(frames), func(f Frame) bool { return !f.isUsers() })
 	if len(own) > 0 {
-		f := own[max(0, slices.IndexFunc(own, func(f Frame) bool { return !f.inTest() }))]
-		return f.place()
+		return own[max(0, slices.IndexFunc(own, func(f Frame) bool { return !f.inTest() }))], true
 	}
 	foreign := libraries(frames)
 	if len(foreign) == 0 {
-		return ""
+		return Frame{}, false
 	}
 	// The innermost library is the Redis client, unless it is the only one. The line that calls it says more.
-	f := foreign[max(0, slices.IndexFunc(foreign, func(f Frame) bool { return f.repository() != foreign[0].repository() }))]
-	return path.Base(f.repository()) + "/" + f.place()
+	return foreign[max(0, slices.IndexFunc(foreign, func(f Frame) bool { return f.repository() != foreign[0].repository() }))], true
 }
 
 // Lines is Line, followed by the user's line that has called that one. A helper such as sleep alone says little.
@@ -89,7 +107,13 @@ func Origin(frames []Frame) (line string, own bool) {
 	return Line(frames), i >= 0 && frames[i].isUsers()
 }
 
-func (f Frame) place() string { return path.Base(f.File) + ":" + strconv.Itoa(f.Line) }
+func (f Frame) place() string {
+	name := path.Base(f.File)
+	if f.isUsers() {
+		name = shortName(f.File, usersFiles())
+	}
+	return name + ":" + strconv.Itoa(f.Line)
+}
 
 // libraries returns the frames that are neither of the simulator nor of the standard library.
 func libraries(frames []Frame) []Frame {

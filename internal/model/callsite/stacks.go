@@ -61,7 +61,8 @@ func (e *StackError) Line() string {
 	return Lines(e.goroutines[0].frames)
 }
 
-// Stacks returns the first few goroutines. Of the calls inside libraries, it keeps the one that the user's code has made.
+// Stacks returns the first few goroutines. Of the calls inside libraries, it keeps the one that the user's code has made,
+// and the innermost line.
 func (e *StackError) Stacks() string {
 	const shown = 10
 	var texts []string
@@ -69,7 +70,7 @@ func (e *StackError) Stacks() string {
 		var lines []string
 		frames := g.frames
 		if i := slices.IndexFunc(frames, Frame.isUsers); i > 0 {
-			lines, frames = []string{"in " + frames[i-1].Function + ", called by"}, frames[i:]
+			lines, frames = []string{"in " + frames[i-1].Function + innermost(frames[:i]) + ", called by"}, frames[i:]
 		} else if g.waitsFor != "" {
 			lines = []string{"[" + g.waitsFor + "]"}
 		}
@@ -82,4 +83,29 @@ func (e *StackError) Stacks() string {
 		texts = append(texts, fmt.Sprintf("and %d more goroutines", more))
 	}
 	return strings.Join(texts, "\n\n")
+}
+
+// innermost names the innermost line of a library among some frames, if they have one.
+func innermost(frames []Frame) string {
+	code := libraries(frames)
+	if len(code) == 0 {
+		return ""
+	}
+	return " (at " + code[0].placeInModule() + ")"
+}
+
+// Advice says what to do about goroutines that never end, by what the first of them waits for.
+func (e *StackError) Advice() string {
+	var g goroutine
+	if len(e.goroutines) > 0 {
+		g = e.goroutines[0]
+	}
+	code := libraries(g.frames)
+	switch {
+	case slices.ContainsFunc(g.frames, func(f Frame) bool { return f.within("sync.(*Mutex)", "sync.(*RWMutex)") }):
+		return "it waits for a mutex that is never unlocked"
+	case len(code) > 0 && !code[0].isUsers() && !code[0].isOurs():
+		return "a call of a library does not return, because nothing stops it or because of a deadlock"
+	}
+	return "unless that is a deadlock, let it return when p.Context() ends"
 }

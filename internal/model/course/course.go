@@ -68,7 +68,7 @@ type failure struct {
 
 // Of returns the course of a run. Blamed is the call that has violated an invariant, or nil.
 func Of(h *history.History, blamed *history.Call) *Course {
-	c := &Course{h: h, byCall: map[*history.Call]*Request{}}
+	c := &Course{h: h, byCall: map[*history.Call]*Request{}, failure: failureOf(h, blamed)}
 	for i := range h.Calls {
 		if call := &h.Calls[i]; event.IsMessage(call) {
 			r := &Request{Call: call, To: int(h.Event(call.Step).Node), Served: call.Trip.Served, Returned: call.Trip.Returned}
@@ -79,7 +79,6 @@ func Of(h *history.History, blamed *history.Call) *Course {
 	if len(c.Requests) == 0 {
 		return c
 	}
-	c.failure = failureOf(h, blamed)
 	c.followCommands()
 	c.findTransactions()
 	c.markStruck()

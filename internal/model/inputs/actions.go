@@ -107,7 +107,7 @@ func (step *Step) Begin() (end func()) {
 		s.steps[id] = outer
 		for _, saved := range step.Args {
 			if step.count(saved.Label) == 0 {
-				s.changes = append(s.changes, fmt.Sprintf("the action %q no longer draws %q", step.Name, saved.Label))
+				s.undrawn = append(s.undrawn, fmt.Sprintf("the action %q no longer draws %q", step.Name, saved.Label))
 			}
 		}
 	}

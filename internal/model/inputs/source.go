@@ -43,6 +43,7 @@ type Source struct {
 	steps   map[string]*Step // the action that each goroutine is in, by its ID
 	actions map[string]int   // how often each has run
 	changes []string         // see Stale
+	undrawn []string         // see Undrawn
 }
 
 // A Test is a *testing.T, which the simulator may not import.
@@ -173,11 +174,19 @@ func (from origin) decode(generator tape.Decoder) (made any, words tape.Tape, er
 	return made, words, err
 }
 
-// Stale returns why a run has not had the inputs that its scenario pins, or "". The source is nil if the run drew nothing.
-// Code that is fixed may well stop before its last draw, so only a label that its process no longer draws at all counts.
-func (s *Source) Stale(pinned drawn.Inputs) string {
-	if s != nil && len(s.changes) > 0 {
-		return slices.Min(s.changes)
+// Stale returns how a value or an action that the scenario pins has changed, or "". The source is nil if the run drew nothing.
+func (s *Source) Stale() string {
+	if s == nil || len(s.changes) == 0 {
+		return ""
+	}
+	return slices.Min(s.changes)
+}
+
+// Undrawn names a pinned label that its process or action no longer draws at all, or returns "". It may have been renamed,
+// but a fix can also keep the code from getting there.
+func (s *Source) Undrawn(pinned drawn.Inputs) string {
+	if s != nil && len(s.undrawn) > 0 {
+		return slices.Min(s.undrawn)
 	}
 	for _, in := range pinned.Drawn {
 		switch isDrawn := s != nil && s.counts[stream{in.On, in.Label}] > 0; {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/internal/model/alias"
+	"driftlock/internal/model/debugger"
 	"driftlock/internal/model/inputs"
 	"driftlock/internal/model/topology"
 )
@@ -107,6 +108,8 @@ type Mode struct {
 	Inspect bool // the history gets its Remains, which takes a dump of all goroutines
 	Survey  bool // the notes get the visits at which a goroutine can be overtaken
 	NoLines bool // calls get no line, because a stack costs as much as a request
+
+	Break debugger.Break
 
 	Spared []string // functions in which no goroutine is preempted
 }

@@ -5,7 +5,7 @@ package simerr
 import "errors"
 
 // ErrLeft means that goroutines were left at the end of a run.
-var ErrLeft = errors.New("sim: some code never ends: let it return when p.Context() ends")
+var ErrLeft = errors.New("sim: some code never ends")
 
 // ErrStandstill is part of the error of a run in which too much happens at one instant.
 var ErrStandstill = errors.New("time stands still")

@@ -4,12 +4,24 @@ package trip
 
 // A Trip is what became of a request.
 type Trip struct {
-	Callers string // the lines that have led to that of the call, as callsite.Callers returns them
-	Wrote   bool   // Redis or a store has changed data for it, or has committed or rolled back such changes
+	Callers  string // the lines that have led to that of the call, as callsite.Callers returns them
+	Function string // that has the line of the call
+	Wrote    bool   // Redis or a store has changed data for it, or has committed or rolled back such changes
 
 	// Served is when another client or a host read it, or when a store answered it. Returned is when the sender read the
 	// reply. For a Redis command, the events tell both.
 	Served, Returned Instant
+
+	// Error is what the sender has read from its connection in place of a reply, and Failed is when.
+	Error  string
+	Failed Instant
+}
+
+// Fail notes the first error, unless the sender has read a reply.
+func (t *Trip) Fail(err error, at Instant) {
+	if t.Error == "" && !t.Returned.Happened() {
+		t.Error, t.Failed = err.Error(), at
+	}
 }
 
 // An Instant is a place in a history. The zero Instant is none.

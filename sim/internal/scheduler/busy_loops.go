@@ -55,3 +55,25 @@ func (s *Scheduler) noteSpin(m *Machine, polls int) {
 		s.loop.Store(&callsite.Loop{Machine: m.Name, Does: "polled", Times: polls, Trace: string(debug.Stack())})
 	}
 }
+
+// busiest is the goroutine that has taken most of the last steps before a standstill. The very last step may be that of a
+// helper which the loop starts in each round.
+type busiest struct {
+	id      uint64
+	machine string
+	steps   map[uint64]int
+}
+
+// count notes a step after which so many are left.
+func (b *busiest) count(left int, m *Machine, g goroutine) {
+	if left > sampledSteps {
+		return
+	}
+	if left == sampledSteps || b.steps == nil {
+		b.steps = map[uint64]int{}
+	}
+	b.steps[g.id]++
+	if b.steps[g.id] > b.steps[b.id] {
+		b.id, b.machine = g.id, m.Name
+	}
+}

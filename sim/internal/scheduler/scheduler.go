@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"strconv"
@@ -29,8 +30,9 @@ type Scheduler struct {
 	spins    map[string]spin // by the ID of their goroutine
 	err      atomic.Pointer[error]
 
-	meter stepMeter
-	loop  atomic.Pointer[callsite.Loop]
+	meter   stepMeter
+	busiest busiest
+	loop    atomic.Pointer[callsite.Loop]
 
 	watched   bool        // some machine has a Watcher
 	preempted *preemption // nil: no goroutine is
@@ -159,12 +161,14 @@ func (s *Scheduler) run(m *Machine, g goroutine) {
 	if id := s.kernel.Disturbed(); id != 0 && s.Err() == nil {
 		s.fail(ErrLimit, "a goroutine outside the run woke one inside; start both in the workload", stacks(id))
 	}
-	if s.steps++; s.steps > maxSteps {
+	s.steps++
+	s.busiest.count(maxSteps-s.steps, m, g)
+	if s.steps > maxSteps {
 		// The goroutine stays parked for good, which ends its loop. The others get some steps to finish.
 		s.steps -= maxSteps / 100
 		if s.Err() == nil && !m.unjudged.Load() {
-			what := fmt.Sprintf("goroutines woke each other %d times; let the loop on %s sleep", maxSteps, m.Name)
-			s.fail(ErrStandstill, what, stacks(g.id))
+			what := fmt.Sprintf("goroutines woke each other %d times; let the loop on %s sleep", maxSteps, s.busiest.machine)
+			s.fail(ErrStandstill, what, cmp.Or(stacks(s.busiest.id), stacks(g.id)))
 		}
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"driftlock/internal/model/date"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/model/topology"
+	"driftlock/internal/model/trip"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
@@ -197,6 +198,17 @@ func (c *Peer) TimedOut(at int64) {
 		if call := &c.machine.w.History.Calls[n]; call.Reply != "" {
 			call.Reply += tooLate
 		}
+	}
+}
+
+// ReadFailed notes for a report that the client has got an error in place of the replies to its last message.
+func (c *Peer) ReadFailed(err error, at int64) {
+	h := &c.machine.w.History
+	if c.expectsPush || h.Closed {
+		return
+	}
+	for _, n := range c.unread {
+		h.Calls[n].Trip.Fail(err, trip.Instant{Step: h.Len(), At: at})
 	}
 }
 

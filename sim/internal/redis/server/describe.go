@@ -11,19 +11,21 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 )
 
 // describe returns a command as the trace shows it: short, and without passwords.
 func describe(args []string) string {
+	const longestBinary = 24 // each byte may take four columns
 	shown := publicArgs(args)
 	var b strings.Builder
 	for i, a := range args[:shown] {
 		switch {
 		case i > 0 && strings.Contains(a, "\n") && utf8.ValidString(a):
 			a = "<script>"
-		case !utf8.ValidString(a):
-			a = fmt.Sprintf("<%d bytes %.4x>", len(a), a)
+		case !utf8.ValidString(a), strings.ContainsFunc(a, unicode.IsControl):
+			a = endpoint.Quote(a, longestBinary)
 		case len(a) > 40:
 			a = a[:40] + "…"
 		}

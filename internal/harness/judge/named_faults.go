@@ -1,0 +1,132 @@
+package judge
+
+import (
+	"context"
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/internal/harness/aim"
+	"driftlock/internal/model/course"
+	"driftlock/internal/model/fault"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+	"driftlock/sim/space"
+	"driftlock/sim/verdict"
+)
+
+// This file replaces messages that are late or lost by chance, or by their number, with faults that are aimed at a call.
+// Those name a line in the report, and still strike when the code makes another request before.
+
+const (
+	mostSuspects = 16 // disturbed calls that are tried
+	mostAttempts = 4  // of one call: go-redis retries three times
+)
+
+// withNamedFaults returns a run with the same failure in which chance disturbs no message, or nil.
+func (j *Judge) withNamedFaults(ctx context.Context, sp space.Space, o *Outcome) *Outcome {
+	quiet := o.Scenario.Clone()
+	n := &quiet.Network
+	n.Request, n.Reply, n.Rules = network.Path{Delay: n.Request.Delay}, network.Path{Delay: n.Reply.Delay}, nil
+	suspects := disturbedCalls(o)
+	if len(suspects) == 0 || ctx.Err() != nil || !space.Contains(sp, quiet, o.Scenario) {
+		return nil
+	}
+	undisturbed := j.Try(quiet).Keep()
+	for _, suspect := range suspects {
+		last := undisturbed
+		for attempt := 0; attempt < mostAttempts && !last.Failed() && ctx.Err() == nil; attempt++ {
+			variants := aim.Retargeted(aim.Config{Space: sp, Rules: &j.rules}, last.run(), suspect, 1)
+			if len(variants) == 0 || isHarder(variants[0], o.Scenario) {
+				break
+			}
+			last = j.Try(variants[0])
+			if o.Like(last) && !last.HasMismatchedTTL() && (o.keeps == nil || o.keeps(last.History)) {
+				return last.inPlaceOf(o)
+			}
+		}
+	}
+	return nil
+}
+
+// isHarder reports whether a scenario breaks an assumption of a lock that another meets.
+func isHarder(sc, than scenario.Scenario) bool {
+	unmet := verdict.Assumptions(&than)
+	return slices.ContainsFunc(verdict.Assumptions(&sc), func(a verdict.Assumption) bool { return !slices.Contains(unmet, a) })
+}
+
+// disturbedCalls returns aimed faults that do what the network may have done to the calls of a run. Each line of code gets a
+// turn before any gets its second.
+func disturbedCalls(o *Outcome) []scenario.Aimed {
+	h, possible := o.History, messageFaults(&o.Scenario.Network)
+	if len(possible) == 0 {
+		return nil
+	}
+	var first, again []scenario.Aimed
+	requests, seen := course.Of(h, nil), map[string]bool{}
+	for n := range h.Calls {
+		r := requests.Request(&h.Calls[n])
+		for _, a := range possible {
+			if r == nil || r.Struck || r.At > o.at() || !mayHaveMet(r, a) {
+				continue
+			}
+			list, source := &first, string(a.Kind)+r.Name+r.Where()
+			if seen[source] {
+				list = &again
+			}
+			seen[source] = true
+			if len(*list) < mostSuspects {
+				*list = append(*list, new(aim.NewTarget(o.Scenario, h, n)).Aim(a.Kind, a.For))
+			}
+		}
+	}
+	all := append(first, again...)
+	return all[:min(len(all), mostSuspects)]
+}
+
+// messageFaults returns the kinds and lengths of the faults that a network has for single messages. Either direction counts,
+// because a call also suffers from what happens to the handshake before it.
+func messageFaults(n *network.Config) (faults []scenario.Aimed) {
+	late, loses := max(n.Request.SlowBy, n.Reply.SlowBy), n.Request.LossPPM+n.Reply.LossPPM > 0
+	for _, rule := range n.Rules {
+		late, loses = max(late, rule.Late), loses || rule.Drop
+	}
+	if late > 0 {
+		faults = append(faults, scenario.Aimed{Kind: fault.LateRequest, For: late}, scenario.Aimed{Kind: fault.LateReply, For: late})
+	}
+	if loses {
+		faults = append(faults, scenario.Aimed{Kind: fault.LostRequest}, scenario.Aimed{Kind: fault.LostReply})
+	}
+	return faults
+}
+
+// mayHaveMet reports whether a request or its reply has fared as it would with a fault.
+func mayHaveMet(r *course.Request, a scenario.Aimed) bool {
+	left, arrived := r.Sent(), r.Served
+	if fault.Aimed(a.Kind).Victim == fault.Reply {
+		left, arrived = r.Served, r.Returned
+	}
+	return left.Happened() && (!arrived.Happened() || a.For > 0 && clock.Duration(arrived.At-left.At) >= a.For)
+}
+
+// noteFunctions writes into the scenario of a run which function has made each struck call, for the search near it.
+func (o *Outcome) noteFunctions() {
+	o.Scenario.Aimed = slices.Clone(o.Scenario.Aimed)
+	for _, s := range o.History.Strikes {
+		o.Scenario.Aimed[s.Index].In = s.In
+	}
+}
+
+// withNamedCalls returns a run with the same failure, in which no fault waits for just any request.
+func (j *Judge) withNamedCalls(ctx context.Context, o *Outcome) *Outcome {
+	sc := o.located()
+	for i := range sc.Aimed {
+		sc.Aimed[i].Site = ""
+	}
+	if slices.Equal(sc.Aimed, o.Scenario.Aimed) || ctx.Err() != nil {
+		return o
+	}
+	if named := j.Inspect(sc); o.Like(named) {
+		return named.inPlaceOf(o)
+	}
+	return o
+}

@@ -1,0 +1,122 @@
+package judge
+
+import (
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/internal/harness/aim"
+	"driftlock/internal/model/fault"
+	"driftlock/sim/scenario"
+)
+
+// This file searches near a saved failure that no longer fails as it is. An edit that leaves the bug in place may have
+// renamed the call that a fault waits for, moved it in time, or changed what the seed decides.
+
+const (
+	nearbyRuns = 40 // scenarios in all
+
+	// The first aimed fault is tried at so many targets with the file's seed, and with each other seed.
+	targetsOfOwnSeed, targetsOfOtherSeed = 12, 2
+
+	// Faults with a fixed time are put off by up to so many round trips, because the code may make more requests before.
+	mostRoundTrips = 3
+)
+
+// Nearby is what the search near a saved failure has shown. The zero value stands for no search.
+type Nearby struct {
+	Runs    int
+	Struck  int      // the runs in which the file's aimed faults have struck
+	Failure *Outcome // nil: none
+}
+
+// SearchNear searches near the scenario of a run that has passed. It makes no run if the space no longer has that scenario,
+// or if the failure is still there and accepted.
+func (s *Search) SearchNear(saved *Outcome) Nearby {
+	saved.Keep()
+	base, calm := saved.Scenario, s.calm(0, 1)
+	if saved.IsAccepted() || !s.settings.StillHas(base, calm) {
+		return Nearby{}
+	}
+	defer s.countIn(&s.Coverage.FailedRuns)()
+	n := nearSearch{Search: s}
+	faults := base.Aimed
+	s.mode.Survey = slices.ContainsFunc(faults, func(a scenario.Aimed) bool { return a.Kind == fault.Preempt })
+	defer func() { s.mode.Survey = false }()
+	base.Aimed, base.Expect, base.About, base.SavedBy = nil, nil, "", 0
+	n.try(base, faults, targetsOfOwnSeed)
+	for round := 1; n.goesOn(); round++ {
+		base.Seed++
+		sc := putOff(base, round%(mostRoundTrips+1))
+		if sc.Check() != nil || !s.settings.StillHas(sc, calm) {
+			sc = base
+		}
+		n.try(sc, faults, targetsOfOtherSeed)
+	}
+	return n.Nearby
+}
+
+// putOff returns a scenario whose faults and cuts come some round trips later.
+func putOff(sc scenario.Scenario, roundTrips int) scenario.Scenario {
+	sc = sc.Clone()
+	by := clock.Duration(roundTrips) * (sc.Network.Request.Delay.Min + sc.Network.Reply.Delay.Min)
+	for i := range sc.Faults {
+		sc.Faults[i].At += by
+	}
+	for i := range sc.Network.Cuts {
+		sc.Network.Cuts[i].At += by
+	}
+	return sc
+}
+
+type nearSearch struct {
+	*Search
+	Nearby
+}
+
+func (n *nearSearch) goesOn() bool { return n.Runs < nearbyRuns && n.Failure == nil }
+
+// try judges a scenario, and adds the faults one by one, since the call for a later one may follow from an earlier one. It
+// tries the first at several targets.
+func (n *nearSearch) try(sc scenario.Scenario, faults []scenario.Aimed, targets int) {
+	if !n.goesOn() {
+		return
+	}
+	n.Runs++
+	o := n.Judge.Judge(sc, Aimed).Final
+	n.isNewFailure(o) // it settles the run
+	if o.Failed() {
+		if !o.HasMismatchedTTL() {
+			n.Failure = o
+		}
+		return
+	}
+	var variants []scenario.Scenario
+	for len(faults) > 0 && len(variants) == 0 { // fixed code may lack the retry that a later fault waits for
+		variants = aim.Retargeted(aim.Config{Space: *n.space, Rules: &n.rules}, o.run(), faults[0], targets)
+		if len(variants) == 0 {
+			faults = faults[1:]
+		}
+	}
+	if len(faults) == 0 && len(o.History.Strikes) > 0 {
+		n.Struck++
+	}
+	for _, variant := range variants {
+		n.try(variant, following(faults[1:], faults[0], variant.Aimed[len(variant.Aimed)-1]), 1)
+	}
+}
+
+// following returns faults that have moved along with an earlier one, to another replica or another time.
+func following(faults []scenario.Aimed, was, now scenario.Aimed) []scenario.Aimed {
+	faults = slices.Clone(faults)
+	for i := range faults {
+		a := &faults[i]
+		switch a.On {
+		case was.On:
+			a.On = now.On
+		case now.On:
+			a.On = was.On
+		}
+		a.From = max(0, a.From+now.From-was.From)
+	}
+	return faults
+}

@@ -1,0 +1,174 @@
+package judge_test
+
+import (
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"driftlock/internal/harness/judge"
+	"driftlock/sim"
+	"driftlock/sim/bubble"
+	"driftlock/sim/explain"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// impatient fails if the write of a key takes more than a second.
+func impatient(key string) sim.Workload {
+	return first(func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		for range 20 {
+			rdb.Get(p.Context(), "prices")
+			began := p.Clock().Now()
+			rdb.Set(p.Context(), key, 1, 0)
+			if p.Clock().Since(began) > time.Second {
+				p.Fatalf("too slow")
+			}
+		}
+	})
+}
+
+func lateSet(key string) sim.Scenario {
+	sc := service()
+	sc.Aimed = []scenario.Aimed{{Kind: scenario.LateRequest, On: "c1", Call: "SET", Key: key, For: 2 * second}}
+	return sc
+}
+
+func TestSearchNearASavedFailure(t *testing.T) {
+	t.Parallel()
+	paused := lateSet("old")
+	paused.Faults = []scenario.Fault{{Kind: "pause", On: "c2", At: second, For: second}}
+	fixed := first(func(p *sim.Process) { simredis.Client(p, "A").Incr(p.Context(), "new") })
+	for name, c := range map[string]struct {
+		space          sim.Space
+		saved          sim.Scenario
+		code           sim.Workload
+		fails, strikes bool
+	}{
+		"another key":            {sim.Service(), paused, impatient("new"), true, true},
+		"a fix":                  {sim.Service(), paused, fixed, false, true},
+		"no call":                {sim.Service(), paused, func(*sim.Process) {}, false, false},
+		"an aimed fault is out":  {sim.Service().Without("slow"), paused, impatient("new"), false, false},
+		"a timed fault is out":   {sim.Service().Without("pause"), paused, impatient("new"), false, false},
+		"the calm time is other": {sim.Service().Recovery(time.Hour), paused, impatient("new"), false, false},
+	} {
+		s := judge.NewSearch(newJudge(t, c.code), c.space)
+		o := s.Try(c.saved)
+		near := s.SearchNear(o)
+		if o.MissedCall() == "" || (near.Failure != nil) != c.fails || !c.fails && (near.Struck > 0) != c.strikes || near.Runs > 40 {
+			t.Errorf("%s: %+v", name, near)
+		}
+		if runs := s.Coverage.FailedRuns; runs.Unexcused() != runs.Reported {
+			t.Errorf("%s: a failed run is not settled: %+v", name, runs)
+		}
+	}
+}
+
+func TestShrinkingNamesTheLateCall(t *testing.T) {
+	t.Parallel()
+	sc := service()
+	sc.Network.Reply.SlowPPM, sc.Network.Reply.SlowBy = 200_000, 2*second
+	s := judge.NewSearch(newJudge(t, impatient("k\xff")), sim.Service())
+	d := s.Diagnose(s.Try(sc), func(o *judge.Outcome) (sim.Scenario, *explain.Explanation) { return s.Shrink(t.Context(), o) })
+	const cause = `Cause: the reply to c1's SET at replay_test.go:\d+ .*arrived 2s late`
+	file := d.Scenario.AppendJSON(nil)
+	result{failed: d.Failed(), text: d.Report("here", d.Why) + string(file)}.fails(t,
+		cause, `SET "k\\xff" 1`, `"in": "judge_test\.\S+"`, "!some messages", "!slow_ppm")
+
+	rerun := s.Inspect(d.Scenario)
+	result{failed: rerun.Failed(), text: rerun.Report("here", rerun.SavedCause())}.fails(t, cause)
+	if why := s.WhyNotReplayed(d.Outcome, file); why != "" {
+		t.Error(why)
+	}
+	if other := lateSet("other"); s.WhyNotReplayed(d.Outcome, other.AppendJSON(nil)) == "" {
+		t.Error("a file that passes counts as a replay")
+	}
+}
+
+func TestReportHasWhatTheCodeSaw(t *testing.T) {
+	onMachines(t)
+	server := simtest.HTTPHost("api", func(*sim.Process) http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "welcome") })
+	})
+	for want, call := range map[string]func(*sim.Process) error{
+		"i/o timeout": func(p *sim.Process) error {
+			return redis.NewClient(&redis.Options{Addr: "A:6379", MaxRetries: -1}).Get(p.Context(), "k").Err()
+		},
+		"the caller gave up": func(*sim.Process) error {
+			_, err := (&http.Client{Timeout: time.Second}).Get("http://api/")
+			return err
+		},
+	} {
+		sc := service()
+		sc.Aimed = []scenario.Aimed{{Kind: scenario.LateReply, On: "c1", Call: "GET", For: 20 * second}}
+		report, _ := reportOf(t, sc, first(func(p *sim.Process) {
+			log.Print("starting")
+			log.Print("no price: ", call(p))
+			p.Sleep(time.Second)
+			p.Fatalf("no price")
+		}), server)
+		report.fails(t, `Errors: c1's GET \S+ failed at \S+ `+want+`.* Logs: c1 at .*no price: `, "!starting")
+	}
+}
+
+func TestReportNamesTheLineOfALibrary(t *testing.T) {
+	report, _ := reportOf(t, service(), first(func(*sim.Process) { (*redis.Client)(nil).Options() }))
+	report.fails(t, `Stack: in \S+Options \(at go-redis/redis.go:\d+\), called by`)
+}
+
+func TestDeadlockGetsNoAdviceAboutTheContext(t *testing.T) {
+	onMachines(t)
+	report, _ := reportOf(t, service(), first(func(*sim.Process) {
+		var mu sync.Mutex
+		for range 2 {
+			mu.Lock()
+		}
+	}))
+	report.fails(t, "a mutex that is never unlocked", `!p\.Context`)
+}
+
+func TestLongTraceIsCut(t *testing.T) {
+	t.Parallel()
+	wide := strings.Repeat("a long line ", 10)
+	o := newJudge(t, first(func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		for n := range 1000 {
+			rdb.Set(p.Context(), fmt.Sprint("k", n), n, 0)
+			bubble.Log(p, fmt.Sprint(wide, n))
+		}
+		p.Fatalf("the end")
+	})).Inspect(lateSet("k500"))
+	trace := o.Trace()
+	result{failed: o.Failed(), text: trace}.fails(t,
+		`arrived 2s late #\d+ \S+ c1 to A: SET k500 `, `\(\d+ times, but for numbers\)`, "FAILS: the end", "DRIFTLOCK_TRACE=1", "!k250 ")
+	if lines, logs := strings.Count(trace, "\n"), strings.Count(trace, wide); lines > 310 || logs == 0 || logs > 15 {
+		t.Errorf("the trace has %d lines, with %d whole log lines", lines, logs)
+	}
+	if logs := strings.Count(o.WholeTrace(), wide); logs != 1000 {
+		t.Errorf("the whole trace has %d log lines", logs)
+	}
+}
+
+func TestLateScriptTakesEffectWhenItLands(t *testing.T) {
+	t.Parallel()
+	sc := service()
+	sc.Aimed = []scenario.Aimed{{Kind: scenario.LateRequest, On: "c1", Call: "EVAL", For: 2 * second}}
+	_, trace := reportOf(t, sc, func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		if p.Client() == "c1" {
+			rdb.Eval(p.Context(), "return redis.call('DEL', KEYS[1])", []string{"k"})
+			p.Fatalf("deleted")
+		}
+		p.Sleep(time.Second)
+		rdb.SetNX(p.Context(), "k", "c2", time.Minute)
+	})
+	trace.fails(t, `EVAL <script \w+> 1 k → in flight until 2\S*s .* SET k c2 .* only now A serves .* k → 1 .* is gone`)
+}

@@ -1,0 +1,173 @@
+package simtest
+
+// This file tries the failures that earlier runs of a test have saved: each as it is, and then the scenarios near it.
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/model/rules"
+	"driftlock/sim"
+)
+
+// reportOrphans names the files of a test that none of its calls of Check has tried.
+func reportOrphans(t *testing.T, calls int) {
+	files, report := savedFiles(t.Name()), t.Logf // the test may leave out a call on purpose, as with -short
+	if chosen := chosenFile(); chosen != "" {
+		files, report = []string{chosen}, t.Errorf
+	}
+	for _, file := range files {
+		if sc, err := load(file); err == nil && sc.SavedBy > calls && !t.Failed() && !t.Skipped() {
+			report("%s was saved by call %d of Check, which this test did not make", file, sc.SavedBy)
+		}
+	}
+}
+
+// owns reports whether a scenario is for this call of Check. One that does not say is for each.
+func (r reporter) owns(sc sim.Scenario) bool { return sc.SavedBy == 0 || sc.SavedBy == r.check }
+
+// trySavedFiles reports whether the search goes on after the saved failures. All files run as they are first, because a later
+// one may be what was found near an earlier one.
+func (s *searcher) trySavedFiles() bool {
+	s.t.Helper()
+	files, passed := savedFiles(s.t.Name()), map[string]*judge.Outcome{}
+	for _, file := range files {
+		switch o := s.trySaved(file); {
+		case o == nil:
+		case !o.Failed():
+			passed[file] = o.Keep()
+		case o.HasMismatchedTTL():
+			s.warnOfFile("%s was saved when the code asked for another TTL: delete it.", file)
+		case !s.search.Reported[o.Signature()] && !s.failsAgain(o, file):
+			return false
+		}
+	}
+	for _, file := range files {
+		if o := passed[file]; o != nil && !s.follow(o, file) {
+			return false
+		}
+	}
+	return true
+}
+
+// trySaved returns the run of a file, or nil if this call of Check cannot use it.
+func (c *check) trySaved(file string) *judge.Outcome {
+	c.t.Helper()
+	sc, err := load(file)
+	if err != nil {
+		c.warnOfFile("%s was saved by an earlier run and does not fit this version of the code. It was not used: %v", file, err)
+		return nil
+	}
+	if !c.owns(sc) {
+		return nil
+	}
+	if err := checkMachines(c.t, file, sc); err != nil {
+		c.warnOfFile("%v", err)
+		return nil
+	}
+	c.noteVersions(file, sc)
+	return c.judge.Judge(sc, judge.AsItIs).Final
+}
+
+// warnOfFile adds the warning that a saved failure shows nothing.
+func (c *check) warnOfFile(format string, args ...any) {
+	c.search.Coverage.Warn(judge.Warning{Name: rules.StaleFile, Text: fmt.Sprintf(format, args...)})
+}
+
+func (s *searcher) failsAgain(o *judge.Outcome, file string) (goesOn bool) {
+	if o.Failure == judge.Interrupted && s.isCancelled() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(s.ctx, shrinkTime(s.t))
+	defer cancel()
+	why := s.judge.ExplainWithin(ctx, o)
+	report := o.Report("in "+file+", which an earlier run has saved", why) + s.footer(o, file, why)
+	s.Result.Failures = append(s.Result.Failures, checkjob.Failure{Signature: o.Signature(), Report: report})
+	return s.goesOnAfter(o)
+}
+
+// follow searches near a file that passes as it is.
+func (s *searcher) follow(passed *judge.Outcome, file string) (goesOn bool) {
+	s.t.Helper()
+	near := s.searchNear(passed)
+	o := near.Failure
+	switch {
+	case o == nil:
+		text, warning := s.passesNow(passed, near, file+", in which an earlier run failed,")
+		s.search.Coverage.Warn(warning)
+		if warning.Text == "" {
+			s.t.Log(text)
+		}
+		return true
+	case o.Failure == judge.Interrupted && s.isCancelled():
+		return false
+	case s.search.Reported[o.Signature()]:
+		return true
+	}
+	nth := len(s.Result.Failures)
+	note := func(f checkjob.Failure) {
+		s.Result.Failures = append(s.Result.Failures[:nth], f)
+		s.record()
+	}
+	note(s.diagnoseNear(o, file, note))
+	return s.goesOnAfter(o)
+}
+
+// searchNear makes no search near a scenario that a person or a sweep has written.
+func (c *check) searchNear(passed *judge.Outcome) judge.Nearby {
+	if passed.Scenario.SavedBy == 0 {
+		return judge.Nearby{}
+	}
+	return c.search.SearchNear(passed)
+}
+
+func (c *check) diagnoseNear(o *judge.Outcome, file string, found func(checkjob.Failure)) checkjob.Failure {
+	c.t.Helper()
+	return c.diagnose(o, "in a scenario near "+file, cmdline.TestNamed(c.t.Name()).WithScenario(file), c.shrink, found)
+}
+
+// passesNow says what it means that a saved failure has not recurred. If that may show no fix, the warning has the text too.
+// It fails the test if the run could not be judged.
+func (r reporter) passesNow(o *judge.Outcome, near judge.Nearby, file string) (text string, _ judge.Warning) {
+	r.t.Helper()
+	why, err := r.judge.WhyNoFix(o)
+	if err != nil {
+		r.t.Fatalf("%s did not fail, but %v\nOr delete the file.", file, err)
+	}
+	missed := o.MissedCall()
+	if why == "" && near.Struck == 0 {
+		why = missed
+	}
+	if warning := staleWarning(o, file, why); warning.Text != "" {
+		return warning.Text, warning
+	}
+	text = file + " passes now, with this version of the code."
+	switch {
+	case o.IsAccepted():
+		text = file + " has a failure that the test accepts."
+	case near.Runs == 0:
+		text += " No other scenario was tried."
+	case missed != "":
+		text += fmt.Sprintf(" The struck call is gone, and the code has withstood the faults at its neighbours, in %d scenarios.", near.Struck)
+	default:
+		text += fmt.Sprintf(" The code has withstood its faults, and %d scenarios near it.", near.Runs)
+	}
+	return text, judge.Warning{}
+}
+
+// staleWarning returns the warning for a file that shows nothing for some reason. Without a reason it returns one that does
+// not gate if an input is no longer drawn, and otherwise none.
+func staleWarning(o *judge.Outcome, file, why string) judge.Warning {
+	if why != "" {
+		return judge.Warning{Name: rules.StaleFile, Text: file + " shows nothing now: " + why + ". Delete it."}
+	}
+	if undrawn := o.UndrawnInputs(); undrawn != "" {
+		text := file + " passes now, but " + undrawn + ". Unless your fix explains that, the file shows nothing."
+		return judge.Warning{Name: rules.StaleFile, Text: text, ByChance: true}
+	}
+	return judge.Warning{}
+}
