@@ -32,6 +32,8 @@ spec:
           env:
             - name: RECORDS
               value: /records
+            - name: DRIFTLOCK_STRICT
+              value: "1"
           command: ["sh", "-c"]
           args:
             - |
@@ -61,6 +63,8 @@ spec:
           env:
             - name: RECORDS
               value: /records
+            - name: DRIFTLOCK_STRICT
+              value: "1"
           command: ["sh", "-c"]
           args:
             - |

@@ -8,6 +8,8 @@ on:
   schedule:
     - cron: "0 3 * * *"
   workflow_dispatch:
+env:
+  DRIFTLOCK_STRICT: 1 # a warning fails the merge
 jobs:
   test:
     runs-on: ubuntu-latest

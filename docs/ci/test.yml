@@ -26,9 +26,10 @@ jobs:
           key: go-${{ runner.os }}-${{ steps.go.outputs.go-version }}-${{ github.sha }}
           restore-keys: go-${{ runner.os }}-${{ steps.go.outputs.go-version }}-
       # Without -count=1, go would repeat a cached pass instead of trying new scenarios.
+      # With DRIFTLOCK_STRICT, a warning fails its test.
       - name: Test
         shell: bash # with pipefail
-        run: go tool replay test -count=1 ./... 2>&1 | tee test.log
+        run: DRIFTLOCK_STRICT=1 go tool replay test -count=1 ./... 2>&1 | tee test.log
       - uses: actions/cache/save@v4
         if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' }}
         with:

@@ -25,7 +25,7 @@ var reportFolder = flag.String("report", "", "save the sweep in this folder")
 
 func export(allowance time.Duration) sim.Workload {
 	return func(p *sim.Process) {
-		Hold(p.Context(), simredis.Client(p, "A"), allowance, func(ctx context.Context) {
+		Hold(p.Context(), simredis.Client(p, "A"), p.Name(), allowance, func(ctx context.Context) {
 			defer p.Critical("export")() // two clients must never be in here at once
 			<-ctx.Done()
 		})
@@ -90,11 +90,11 @@ func TestSweepOfPausesGivesNoAllClear(t *testing.T) {
 		Axes: []tune.Dimension{tune.Pauses(10 * time.Second), tune.TTLs(10 * time.Second), tune.Servers(1)},
 		Workload: func(p *sim.Process, _ tune.Setting) {
 			rdb := simredis.Client(p, "A")
-			Hold(p.Context(), rdb, 0, func(ctx context.Context) {
+			Hold(p.Context(), rdb, p.Name(), 0, func(ctx context.Context) {
 				leave := p.Critical("export")
 				clock.Sleep(ctx, p.Clock(), 5*time.Second)
 				leave()
-				rdb.Del(ctx, "lock")
+				rdb.Eval(ctx, `if redis.call("GET", KEYS[1]) == ARGV[1] then redis.call("DEL", KEYS[1]) end`, []string{"lock"}, p.Name())
 			})
 		},
 		Options: []sim.Option{simtest.InBubble(t), simtest.LockKeys("lock")},

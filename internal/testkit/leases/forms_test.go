@@ -66,14 +66,14 @@ func (pr program) holdLeases(p *sim.Process, k keeper) {
 	}
 }
 
-// lateGrantor grants nothing in the first seconds of a run, as a queue that is still empty. A holder that counts from before
+// lateGrantor lets its first request wait for the next full second, as an empty queue would. A holder that counts from before
 // its request has more margin for that wait, but need not have had it.
 func lateGrantor(p *sim.Process) http.Handler {
-	grantor := newGrantor(p)
+	grantor, began := newGrantor(p), time.Now()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		const period = time.Second
 		if p.TrueTime() < 20*time.Second && r.URL.Path == "/take" && p.Shared("first job", func() any { return r }) == r {
-			sleep(r.Context(), period-p.TrueTime()%period)
+			sleep(r.Context(), period-time.Since(began)%period)
 		}
 		grantor.ServeHTTP(w, r)
 	})

@@ -25,9 +25,12 @@ func TestReadme(t *testing.T) {
 	yours.run("go mod init yours", 0)
 	yours.run(strings.ReplaceAll(strings.Join(installCommands(t), "\n"), "@$COMMIT", ""), 0)
 	writeExamples(t, yours.dir)
-	got := yours.run("go test . -rapid.seed=1", 1, "two-holders")
+	got := yours.run("go tool replay test -vet=off . -rapid.seed=1", 1, "two-holders")
 	shown := shownReport.FindStringSubmatch(readText(t, "README.md"))
 	if shown == nil || !strings.Contains(squeeze(got), squeeze(shown[1])) {
 		t.Errorf("README.md does not show the report of its test:\n%s", got)
 	}
+	replay := regexp.MustCompile(`DRIFTLOCK_SCENARIO=.*`).FindString(readText(t, "README.md"))
+	yours.run(replay+" -vet=off", 1, "two-holders")
+	yours.run("test -s run.html", 0)
 }

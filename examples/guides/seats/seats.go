@@ -1,0 +1,42 @@
+// Package seats is the service of "Draw the inputs" in docs/testing.md.
+package seats
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// A Cancel frees a seat if a ticket has it.
+type Cancel func(ctx context.Context, rdb *redis.Client, seat, ticket string) error
+
+// CancelInTwoSteps has a bug: go-redis repeats a DEL whose reply gets lost, and the seat may be sold in between.
+func CancelInTwoSteps(ctx context.Context, rdb *redis.Client, seat, ticket string) error {
+	if holder, err := rdb.Get(ctx, seat).Result(); holder != ticket {
+		return err
+	}
+	return rdb.Del(ctx, seat).Err()
+}
+
+// CancelAtOnce is the fix.
+func CancelAtOnce(ctx context.Context, rdb *redis.Client, seat, ticket string) error {
+	const script = `return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1]) or 0`
+	return rdb.Eval(ctx, script, []string{seat}, ticket).Err()
+}
+
+// Handler books and cancels seats.
+func Handler(rdb *redis.Client, cancel Cancel) http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST /book/{seat}/{ticket}", func(w http.ResponseWriter, r *http.Request) {
+		if !rdb.SetNX(r.Context(), r.PathValue("seat"), r.PathValue("ticket"), 0).Val() {
+			w.WriteHeader(http.StatusConflict)
+		}
+	})
+	mux.HandleFunc("POST /cancel/{seat}/{ticket}", func(w http.ResponseWriter, r *http.Request) {
+		if cancel(r.Context(), rdb, r.PathValue("seat"), r.PathValue("ticket")) != nil {
+			w.WriteHeader(http.StatusConflict)
+		}
+	})
+	return mux
+}
