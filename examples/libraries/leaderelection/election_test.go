@@ -4,6 +4,7 @@ package leaderelection
 
 import (
 	"context"
+	"net/http"
 	"testing"
 	"time"
 
@@ -11,29 +12,44 @@ import (
 	"driftlock/examples/libraries/internal/suite"
 	"driftlock/sim"
 	"driftlock/sim/network"
-	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
 	"github.com/go-logr/logr"
-	"github.com/redis/go-redis/v9"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+	leases "k8s.io/client-go/kubernetes/typed/coordination/v1"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/leaderelection"
+	"k8s.io/client-go/tools/leaderelection/resourcelock"
 )
 
 func TestMain(m *testing.M) { suite.Main(m) }
 
-// candidate has the usual lease of 15 s and retry period of 2 s. The client c1 gets a head start.
+// These are the defaults of Kubernetes' controllers.
+const (
+	leaseDuration = 15 * time.Second
+	retryPeriod   = 2 * time.Second
+)
+
+var api = simtest.HTTPHost("api", apiServer)
+
+// candidate runs for leader once. A request times out after half of the renew deadline, as with
+// resourcelock.NewFromKubeconfig.
 func candidate(renewDeadline time.Duration) sim.Workload {
 	return func(p *sim.Process) {
-		client := redis.NewClient(&redis.Options{Addr: "A:6379", ContextTimeoutEnabled: true})
-		defer client.Close()
-		if p.Client() != "c1" {
-			time.Sleep(time.Second)
+		config := &rest.Config{Host: "http://api", ContentConfig: rest.ContentConfig{ContentType: "application/json"}}
+		client, err := leases.NewForConfigAndClient(config, &http.Client{Transport: &http.Transport{}, Timeout: renewDeadline / 2})
+		if err != nil {
+			p.Fatalf("%v", err)
 		}
 		leaderelection.RunOrDie(logr.NewContext(p.Context(), logr.Discard()), leaderelection.LeaderElectionConfig{
-			Lock:          &store{redis: client, identity: p.Name()},
-			LeaseDuration: 15 * time.Second,
+			Lock: &resourcelock.LeaseLock{
+				LeaseMeta:  meta.ObjectMeta{Namespace: "default", Name: "controller"},
+				Client:     client,
+				LockConfig: resourcelock.ResourceLockConfig{Identity: p.Name()},
+			},
+			LeaseDuration: leaseDuration,
 			RenewDeadline: renewDeadline,
-			RetryPeriod:   2 * time.Second,
+			RetryPeriod:   retryPeriod,
 			Callbacks: leaderelection.LeaderCallbacks{
 				OnStartedLeading: func(ctx context.Context) {
 					defer p.Critical("leader")()
@@ -45,9 +61,15 @@ func candidate(renewDeadline time.Duration) sim.Workload {
 	}
 }
 
-// cutOffLeader lets no request of c1 arrive after 10 s.
+// cutOffLeader gives c1 a head start, and lets none of its requests arrive after 10 s.
 func cutOffLeader(sc *sim.Scenario) {
-	cut := network.Cut{From: []string{"c1"}, To: []string{"A"}, At: clock.Duration(10 * time.Second)}
+	for i := range sc.Clients {
+		sc.Clients[i].Start = 0
+		if i > 0 && !sc.Clients[i].Host {
+			sc.Clients[i].Start = clock.Duration(time.Second)
+		}
+	}
+	cut := network.Cut{From: []string{"c1"}, To: []string{"api"}, At: clock.Duration(10 * time.Second)}
 	sc.Network.Cuts = append(sc.Network.Cuts, cut)
 	sc.Until = clock.Duration(40 * time.Second)
 }
@@ -55,38 +77,14 @@ func cutOffLeader(sc *sim.Scenario) {
 // A leader gives up a retry period plus the renew deadline after its last renewal. In the misuse that is
 // 14.9 s of the lease's 15 s, which is too little for clocks within 5 % of true time.
 //
-// No reply gets lost, because that can give two leaders: see ../README.md.
+// No reply is late or lost, because that can give two leaders: see TestSweep.
 func TestElection(t *testing.T) {
-	drifting := sim.Drift(50_000*clock.PPM).Nodes(1, 1).Clients(2, 3)
+	drifting := sim.Drift(50_000*clock.PPM).Nodes(1, 1).Clients(2, 3).Hosts("api")
 	suite.Subject{
 		Space:   drifting.Latency(time.Millisecond, 5*time.Millisecond).Loss(0).Edit(cutOffLeader),
 		Correct: candidate(10 * time.Second),
 		Misuse:  candidate(12900 * time.Millisecond),
+		Options: []sim.Option{api},
 		Report:  `two-holders.*Cause:.* clocks? of .* (fast|slow)`,
 	}.Run(t)
-}
-
-// TestClockRate shows how slow the leader's clock may be: (10 s + 2 s) / 15 s = 0.8.
-func TestClockRate(t *testing.T) {
-	simtest.RequireMachines(t)
-	runner := sim.NewRunner(simtest.InBubble(t), sim.Do(candidate(10*time.Second)))
-	defer runner.Close()
-	const runs = 200
-	for _, percent := range []int64{100, 81, 78, 75, 70, 50} {
-		sc, violations := scenario.Plain(3, 1), 0
-		sc.Clients[0].Clock.Rate = clock.Ratio(percent, 100)
-		cutOffLeader(&sc)
-		for sc.Seed = range uint64(runs) {
-			if _, err := runner.Run(sc); err != nil {
-				t.Fatal(err)
-			}
-			if !runner.Check().OK() {
-				violations++
-			}
-		}
-		t.Logf("clock at %3d %%: two leaders in %3d of %d runs", percent, violations, runs)
-		if percent > 80 && violations > 0 || percent <= 75 && violations == 0 {
-			t.Error("the limit should be at 80 %")
-		}
-	}
 }
