@@ -32,7 +32,7 @@ func TestDelveStopsAtTheStruckCall(t *testing.T) {
 	}
 	run := func(at string, command ...string) string {
 		cmd := exec.Command(command[0], command[1:]...)
-		cmd.Env = append(os.Environ(), cmdline.BreakVariable+"="+at, "XDG_CONFIG_HOME="+folder,
+		cmd.Env = append(os.Environ(), cmdline.BreakVariable+"="+at, "XDG_CONFIG_HOME="+t.TempDir(), "TERM=dumb",
 			cmdline.ScenarioVariable+"=testdata/debugged/late.json")
 		cmd.Stdin = strings.NewReader("continue\nstack\ngoroutines -l -with label machine=c2\ncontinue\nexit\n")
 		out, _ := cmd.CombinedOutput() // the test in it fails

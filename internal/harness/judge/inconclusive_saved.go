@@ -16,7 +16,6 @@ var savedReasons = []struct {
 	name  string
 	check func(*Outcome) string
 }{
-	{"changed-input", (*Outcome).StaleInputs},
 	{"no-read", func(o *Outcome) string {
 		return clauseIf(o.expects(scenario.LostUpdate) && !o.has(history.Looked), "the code reads no p.Resource in it")
 	}},
@@ -47,7 +46,7 @@ func (j *Judge) WhyNoFix(o *Outcome) (why string, err error) {
 			return why, nil
 		}
 	}
-	return "", nil
+	return o.StaleInputs(), nil
 }
 
 // MissedCall says which aimed fault of the run has not struck, or returns "".

@@ -43,9 +43,35 @@ func (j *Judge) withNamedFaults(ctx context.Context, sp space.Space, o *Outcome)
 			if o.Like(last) && !last.HasMismatchedTTL() && (o.keeps == nil || o.keeps(last.History)) {
 				return last.inPlaceOf(o)
 			}
+			if retry, ok := retryOfStruck(last); ok {
+				suspect = retry.Aim(suspect.Kind, suspect.For)
+			}
 		}
 	}
 	return nil
+}
+
+// retryOfStruck returns the call that repeats the last one which a fault has struck, in a run that has passed.
+func retryOfStruck(o *Outcome) (_ aim.Target, ok bool) {
+	if o.Failed() {
+		return aim.Target{}, false
+	}
+	h, requests := o.History, o.course()
+	var struck *course.Request
+	retry := -1
+	for n := range h.Calls {
+		switch r := requests.Request(&h.Calls[n]); {
+		case r == nil:
+		case r.Struck:
+			struck, retry = r, -1
+		case struck != nil && retry < 0 && r.Client == struck.Client && r.Text == struck.Text:
+			retry = n
+		}
+	}
+	if retry < 0 {
+		return aim.Target{}, false
+	}
+	return aim.NewTarget(o.Scenario, h, retry), true
 }
 
 // isHarder reports whether a scenario breaks an assumption of a lock that another meets.

@@ -19,6 +19,7 @@ import (
 	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
+	"pgregory.net/rapid"
 )
 
 // impatient fails if the write of a key takes more than a second.
@@ -148,7 +149,7 @@ func TestLongTraceIsCut(t *testing.T) {
 	})).Inspect(lateSet("k500"))
 	trace := o.Trace()
 	result{failed: o.Failed(), text: trace}.fails(t,
-		`arrived 2s late #\d+ \S+ c1 to A: SET k500 `, `\(\d+ times, but for numbers\)`, "FAILS: the end", "DRIFTLOCK_TRACE=1", "!k250 ")
+		`arrived 2s late .*#\d+ \S+ c1 to A: SET k500 `, `\(\d+ times, but for numbers\)`, "FAILS: the end", "DRIFTLOCK_TRACE=1", "!k250 ")
 	if lines, logs := strings.Count(trace, "\n"), strings.Count(trace, wide); lines > 310 || logs == 0 || logs > 15 {
 		t.Errorf("the trace has %d lines, with %d whole log lines", lines, logs)
 	}
@@ -171,4 +172,18 @@ func TestLateScriptTakesEffectWhenItLands(t *testing.T) {
 		rdb.SetNX(p.Context(), "k", "c2", time.Minute)
 	})
 	trace.fails(t, `EVAL <script \w+> 1 k → in flight until 2\S*s .* SET k c2 .* only now A serves .* k → 1 .* is gone`)
+}
+
+func TestUndrawnInputIsNoChangedInput(t *testing.T) {
+	draws := func(n int) sim.Workload {
+		return first(func(p *sim.Process) { simtest.Input(p, rapid.IntRange(n, n), "amount") })
+	}
+	saved := newJudge(t, draws(1)).Try(service()).ForFile()
+	j := newJudge(t, draws(2))
+	if why, _ := j.WhyNoFix(j.Try(saved)); !strings.Contains(why, "has changed") {
+		t.Errorf("of a changed value: %q", why)
+	}
+	if o := newJudge(t, func(*sim.Process) {}).Try(saved); o.StaleInputs() != "" || o.UndrawnInputs() == "" {
+		t.Errorf("stale: %q, undrawn: %q", o.StaleInputs(), o.UndrawnInputs())
+	}
 }

@@ -79,7 +79,7 @@ func TestTraceKeepsTheLastRequestBeforeALaterCheck(t *testing.T) {
 		}
 		p.Fatalf("it is still there")
 	}))
-	trace.fails(t, `\(8 more of these requests, with the same replies\) 9\.\d+ c1 to A: GET k0 .* c1 FAILS`)
+	trace.fails(t, `\(8 more of these requests, with the same replies\) #\d+ 9\.\d+ c1 to A: GET k0 .* c1 FAILS`)
 }
 
 func TestCauseNamesTheCallerOfAHelper(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,7 +30,7 @@ const editsVariable = "EDITS"
 
 var harmlessEdits = []string{"query", "goroutine", "prefix", "function", "start", "column"}
 
-func isEdited(how string) bool { return strings.Contains(os.Getenv(editsVariable), how) }
+func isEdited(how string) bool { return slices.Contains(strings.Fields(os.Getenv(editsVariable)), how) }
 
 func keyFor(name string) string {
 	if isEdited("prefix") {
