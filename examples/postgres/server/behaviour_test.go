@@ -70,6 +70,13 @@ func TestBehavesAsInProduction(t *testing.T) {
 			"1ns", "check SELECT count(*) FROM t",
 		}}, nil},
 		{"much data", "50000 <nil>.*50001 rows", []steps{{"copy", "TABLE log"}}, nil},
+		{"long request and reply", `\[\[100000\]\].*\[\[(x{1000})+\]\]`, []steps{{
+			"SELECT length('" + strings.Repeat("x", 100_000) + "')", "SELECT repeat('x', 100000)",
+		}}, nil},
+		{"much data behind a lock", "c2 3s 50000 <nil>", []steps{{"BEGIN; LOCK TABLE log IN SHARE MODE", "3s"}, {"1s", "copy"}}, nil},
+		{"client is gone in a statement", `c2 22\S*s \[\[1`, []steps{
+			{"SET client_connection_check_interval = '500ms'", holdLock, "SELECT pg_sleep(40)"}, {"1s", getLock},
+		}, fault("crash", "c1")},
 		{"check", `c1 1s \[\[0 01:00:01.01 NULL\]\]`, []steps{{holdRow, "1s", "check SELECT n, localtime, null FROM t WHERE id = 1"}}, nil},
 		{"check while down", `c1 3s \[\[4`, []steps{{"3s", "check SELECT count(*) FROM t"}}, fault("crash", "db")},
 		{"check after a crash", `c1 3s \[\[4`, []steps{{"BEGIN; LOCK TABLE t", "3s", "check SELECT count(*) FROM t"}}, fault("crash", "db")},

@@ -15,8 +15,8 @@ import (
 // A backend is a process of the server that serves one connection, and that runs only during resume.
 type backend struct {
 	*slot
-	data descriptor // its connection
-	gate descriptor // that on which it takes turns
+	socket descriptor // for which the server has started it; the bytes go through the slot's mailboxes
+	turns  turns
 
 	unsent   []byte
 	received wire.Stream
@@ -34,37 +34,21 @@ var (
 
 // connect starts a backend in a slot, and returns its answer to the settings.
 func (c *cluster) connect(n int, pid int64, seed uint64, settings wire.Settings) (_ *backend, greeting []wire.Message, err error) {
-	b := &backend{slot: &c.memory.slots[n], gate: -1, owed: 1}
+	b := &backend{slot: &c.memory.slots[n], turns: noTurns, owed: 1}
+	b.connection.reset()
 	b.signals.Store(0)
 	b.pid, b.random, b.commits, c.memory.next = pid, ^seed, 0, int64(n)
 	defer func() { c.memory.next = realBackend }()
-	if b.data, err = dial(c.socket()); err == nil {
-		err = b.acceptGate(c.gate)
+	if b.socket, err = dial(c.socket()); err == nil {
+		b.turns, err = acceptTurns(c.gate, b.socket)
 	}
 	if err != nil {
 		b.close()
 		return nil, nil, fmt.Errorf("%w: %w", errDied, err)
 	}
-	b.awaitRest()
+	b.exited = !b.turns.awaitRest()
 	b.unsent = settings.Packet()
 	return b, b.resume(), nil
-}
-
-// acceptGate waits for the new process, unless the server drops the connection.
-func (b *backend) acceptGate(listener int) error {
-	events := []unix.PollFd{{Fd: int32(listener), Events: unix.POLLIN}, {Fd: int32(b.data), Events: unix.POLLIN}}
-	if _, err := retry(func() (int, error) { return unix.Poll(events, -1) }); err != nil {
-		return err
-	}
-	if events[0].Revents == 0 {
-		return errors.New("it has started no backend")
-	}
-	gate, err := retry(func() (int, error) {
-		fd, _, err := unix.Accept4(listener, unix.SOCK_CLOEXEC)
-		return fd, err
-	})
-	b.gate = descriptor(gate)
-	return err
 }
 
 // send queues a message for the next turn.
@@ -83,14 +67,13 @@ func (b *backend) hasCrashed() bool { return b.exited && !b.dismissed }
 
 // resume lets the backend run until it waits for something, and returns what it has said.
 func (b *backend) resume() (said []wire.Message) {
-	const mayBeFull = 1024 // bytes in the buffer of a socket, if each write has had only a few
 	for again := true; again && !b.exited; {
-		wrote := b.write()
-		b.gate.Write([]byte{0}) // awaitRest sees a failure
-		b.awaitRest()
-		bytes := b.read()
-		said = append(said, b.received.Add(bytes)...)
-		again = len(bytes) >= mayBeFull || wrote > 0 && len(b.unsent) > 0
+		b.unsent = b.in.put(b.unsent)
+		b.queued = int64(len(b.unsent))
+		b.turns.give()
+		b.exited = !b.turns.awaitRest()
+		again = b.out.isFull() || len(b.unsent) > 0 && !b.in.isFull()
+		said = append(said, b.received.Add(b.out.take())...)
 	}
 	for _, m := range said {
 		switch m.Kind() {
@@ -102,37 +85,6 @@ func (b *backend) resume() (said []wire.Message) {
 		}
 	}
 	return said
-}
-
-func (b *backend) awaitRest() {
-	n, _ := b.gate.Read(make([]byte, 1))
-	b.exited = n <= 0
-}
-
-// write sends as much as the socket takes.
-func (b *backend) write() (n int) {
-	if len(b.unsent) > 0 {
-		n, _ = retry(func() (int, error) {
-			return unix.SendmsgN(int(b.data), b.unsent, nil, nil, unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL)
-		})
-	}
-	b.unsent = b.unsent[max(n, 0):]
-	return n
-}
-
-// read returns what has arrived.
-func (b *backend) read() (bytes []byte) {
-	for {
-		bytes = slices.Grow(bytes, max(len(bytes), 1024))
-		room := bytes[len(bytes):cap(bytes)]
-		n, _ := retry(func() (int, error) {
-			n, _, err := unix.Recvfrom(int(b.data), room, unix.MSG_DONTWAIT)
-			return n, err
-		})
-		if bytes = bytes[:len(bytes)+max(n, 0)]; n < len(room) {
-			return bytes
-		}
-	}
 }
 
 var errWaits = errors.New("it waits for a lock, or for time to pass")
@@ -174,7 +126,7 @@ func (b *backend) seed(seed uint64) error {
 // closeInput shows the backend that its client is gone.
 func (b *backend) closeInput() {
 	b.dismissed = true
-	unix.Shutdown(int(b.data), unix.SHUT_WR) // if it fails, the backend is gone too
+	b.hungUp = 1
 }
 
 // end rolls back what the backends have in progress, and returns when they have exited. All have the signal before the
@@ -199,6 +151,6 @@ func end(backends ...*backend) {
 
 func (b *backend) close() {
 	b.pid = 0
-	b.data.Close()
-	b.gate.Close()
+	b.socket.Close()
+	b.turns.close()
 }

@@ -53,6 +53,7 @@ type slot struct {
 	wake    int64
 	pid     int64 // or 0
 	commits int64 // the backend sets it before it commits writes, and waits until it is 0
+	connection
 }
 
 const memorySize = int(unsafe.Sizeof(memory{}))
@@ -63,7 +64,8 @@ func mapMemory(path string) (*memory, error) {
 		return nil, err
 	}
 	defer f.Close()
-	if err := f.Truncate(int64(memorySize)); err != nil {
+	// In a sparse file, the first use of a page would crash the process if the disk is full by then.
+	if _, err := f.Write(make([]byte, memorySize)); err != nil {
 		return nil, err
 	}
 	bytes, err := unix.Mmap(int(f.Fd()), 0, memorySize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)

@@ -9,7 +9,7 @@ import (
 
 // This file waits for the server. It uses package unix, whose calls stay real in a run.
 
-// A descriptor is that of a socket that blocks.
+// A descriptor is that of a socket or pipe that blocks.
 type descriptor int
 
 // dial returns -1 with an error.
@@ -33,7 +33,7 @@ func (d descriptor) Read(b []byte) (int, error) {
 	return max(n, 0), err
 }
 
-// Write is for a few bytes, which a socket takes at once.
+// Write is only for a socket, and for a few bytes, which it takes at once.
 func (d descriptor) Write(b []byte) (int, error) {
 	return retry(func() (int, error) { return unix.SendmsgN(int(d), b, nil, nil, unix.MSG_NOSIGNAL) })
 }

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -20,9 +21,14 @@
 #include <time.h>
 #include <unistd.h>
 
-// These are as in memory_linux.go.
+// These are as in memory_linux.go and mailbox_linux.go.
 enum { SLOTS = 101, CHECK_SLOT = 0, FIRST_PID = 5000001, REAL_BACKEND = -1, MIGRATION = -2, ADMIN_BACKEND = -3 };
 static const int64_t NEVER = INT64_MAX, MICROSECOND = 1000, MILLISECOND = 1000000, SECOND = 1000000000;
+
+struct mailbox {
+	int64_t from, to; // the unread bytes
+	char bytes[16 << 10];
+};
 
 struct slot {
 	uint64_t signals; // that wait for the backend's turn
@@ -30,6 +36,9 @@ struct slot {
 	int64_t wake; // when it needs its next turn, on the monotonic clock
 	int64_t pid;
 	int64_t commits; // it is about to, and waits until the simulator has cleared this
+	int64_t hung_up; // the client has closed the connection
+	int64_t queued;  // how many of its bytes wait for room in the mailbox
+	struct mailbox in, out;
 };
 
 static struct memory {
@@ -43,7 +52,10 @@ static struct memory {
 static int64_t accepted = REAL_BACKEND; // in the postmaster, until it has forked
 static struct slot *slot;               // of a backend that takes turns
 static uint64_t *random_state;          // of such a backend, or of a migration's, which has only the clocks and this
-static int gate;                        // its connection to the simulator
+static int wake_pipe, rest_pipe;        // on which a backend gets its turn, and ends it
+static int client = -1;                 // the socket that its mailboxes replace
+static int client_epoll = -1;           // the set in which it waits for that socket
+static struct epoll_event client_event; // what it waits for there
 static int64_t alarm_at = INT64_MAX;
 static bool is_hidden; // it is one of the simulator's own
 
@@ -68,6 +80,28 @@ static void before_commit(int event, void *unused);
 
 static void after_fork_in_parent(void) { accepted = REAL_BACKEND; }
 
+// open_pipes sends the simulator its ends of the two pipes. See turns_linux.go.
+static void open_pipes(void) {
+	struct sockaddr_un address = {AF_UNIX, "../../gate"};
+	int gate = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (connect(gate, (struct sockaddr *)&address, sizeof address) != 0) _exit(1);
+	int wake[2], rest[2];
+	if (pipe2(wake, O_CLOEXEC) != 0 || pipe2(rest, O_CLOEXEC) != 0) _exit(1);
+	wake_pipe = wake[0];
+	rest_pipe = rest[1];
+
+	int far_ends[] = {wake[1], rest[0]};
+	union { char room[CMSG_SPACE(sizeof far_ends)]; struct cmsghdr header; } control = {0};
+	control.header = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof far_ends), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
+	memcpy(control.room + CMSG_LEN(0), far_ends, sizeof far_ends);
+	struct iovec one_byte = {"", 1};
+	struct msghdr message = {.msg_iov = &one_byte, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof control};
+	if (sendmsg(gate, &message, MSG_NOSIGNAL) != 1) _exit(1);
+	close(far_ends[0]);
+	close(far_ends[1]);
+	close(gate);
+}
+
 static void after_fork_in_child(void) {
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	int64_t role = accepted;
@@ -76,9 +110,7 @@ static void after_fork_in_child(void) {
 	if (role == MIGRATION) {
 		random_state = &memory->migration_random;
 	} else if (role >= 0) {
-		struct sockaddr_un address = {AF_UNIX, "../../gate"};
-		gate = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-		if (connect(gate, (struct sockaddr *)&address, sizeof address) != 0) _exit(1);
+		open_pipes();
 		slot = &memory->slots[role];
 		random_state = &slot->random;
 		if (role != CHECK_SLOT) RegisterXactCallback(before_commit, 0);
@@ -143,6 +175,7 @@ struct passwd *getpwuid(uid_t id) {
 int accept(int listener, __SOCKADDR_ARG from, socklen_t *length) {
 	int connection = REAL(accept)(listener, from, length);
 	accepted = connection < 0 ? REAL_BACKEND : memory->next;
+	client = connection;
 	return connection;
 }
 
@@ -151,8 +184,8 @@ static void await_turn(int timeout_ms) {
 	int64_t timeout = timeout_ms < 0 ? NEVER : memory->mono + timeout_ms * MILLISECOND;
 	slot->wake = timeout < alarm_at ? timeout : alarm_at;
 	char byte = 0;
-	ssize_t got = send(gate, &byte, 1, MSG_NOSIGNAL);
-	do got = read(gate, &byte, 1);
+	ssize_t got = write(rest_pipe, &byte, 1); // the server ignores SIGPIPE
+	do got = read(wake_pipe, &byte, 1);
 	while (got < 0 && errno == EINTR);
 	if (got <= 0) { // the simulator is gone, so the backend must be able to see the server end
 		slot = 0, random_state = 0;
@@ -174,10 +207,59 @@ static void before_commit(int event, void *unused __attribute__((unused))) {
 		if (ProcDiePending) ProcessInterrupts();
 }
 
+static size_t smaller(size_t a, size_t b) { return a < b ? a : b; }
+static size_t unread(const struct mailbox *m) { return m->to - m->from; }
+static size_t room(const struct mailbox *m) { return sizeof m->bytes - m->to; }
+static bool is_readable(void) { return unread(&slot->in) > 0 || (slot->hung_up && slot->queued == 0); }
+
+ssize_t recv(int socket, void *bytes, size_t most, int flags) {
+	if (!slot || socket != client) return REAL(recv)(socket, bytes, most, flags);
+	if (!is_readable()) return errno = EAGAIN, -1;
+	size_t n = smaller(most, unread(&slot->in));
+	memcpy(bytes, slot->in.bytes + slot->in.from, n);
+	slot->in.from += n;
+	return n;
+}
+
+// A server that was built with _FORTIFY_SOURCE may call this function in place of recv.
+ssize_t __recv_chk(int socket, void *bytes, size_t most, size_t size, int flags) {
+	if (most > size) abort();
+	return recv(socket, bytes, most, flags);
+}
+
+ssize_t send(int socket, const void *bytes, size_t most, int flags) {
+	if (!slot || socket != client) return REAL(send)(socket, bytes, most, flags);
+	if (room(&slot->out) == 0) return errno = EAGAIN, -1;
+	size_t n = smaller(most, room(&slot->out));
+	memcpy(slot->out.bytes + slot->out.to, bytes, n);
+	slot->out.to += n;
+	return n;
+}
+
+int epoll_ctl(int epoll, int operation, int file, struct epoll_event *event) {
+	if (slot && file == client && operation != EPOLL_CTL_DEL) {
+		client_epoll = epoll;
+		client_event = *event;
+	}
+	return REAL(epoll_ctl)(epoll, operation, file, event);
+}
+
+// poll_client is epoll_wait for the set with the client's socket. The other members of that set need no system call: the
+// backend looks at its latch before each wait, and is killed when the postmaster dies.
+static int poll_client(struct epoll_event *event) {
+	uint32_t ready = 0;
+	if (is_readable()) ready |= EPOLLIN;
+	if (room(&slot->out) > 0) ready |= EPOLLOUT;
+	if (slot->hung_up) ready |= EPOLLRDHUP;
+	*event = client_event;
+	event->events &= ready;
+	return event->events != 0;
+}
+
 // Each wait of a backend comes here: for its client, a lock, a notification or pg_sleep.
 int epoll_wait(int epoll, struct epoll_event *events, int most, int timeout_ms) {
 	if (is_hidden && MyBEEntry && MyBEEntry->pid == getpid()) MyBEEntry->pid = 0;
-	int ready = REAL(epoll_wait)(epoll, events, most, slot ? 0 : timeout_ms);
+	int ready = slot && epoll == client_epoll ? poll_client(events) : REAL(epoll_wait)(epoll, events, most, slot ? 0 : timeout_ms);
 	if (ready != 0 || timeout_ms == 0 || !random_state) return ready;
 	if (!slot) { // the clocks of a migration stand still, except while it sleeps
 		memory->wall += timeout_ms * MILLISECOND, memory->mono += timeout_ms * MILLISECOND;
@@ -202,7 +284,7 @@ int kill(pid_t pid, int number) {
 // A backend has cleaned up when it gets here. The simulator need not wait for its libraries' destructors, or for the kernel.
 void exit(int status) {
 	if (slot) {
-		close(gate);
+		close(rest_pipe);
 		_exit(status);
 	}
 	REAL(exit)(status);
