@@ -1,17 +1,12 @@
 package job
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
-
-	"driftlock/internal/input"
-	"driftlock/internal/output"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -27,10 +22,7 @@ const (
 	Check  Kind = "check" // of a user's test
 )
 
-const (
-	recordVersion = 1
-	maxRecordSize = 1 << 30
-)
+const recordVersion = 1
 
 // A Plan says what a job runs. All its shards have the same plan.
 type Plan interface {
@@ -77,67 +69,6 @@ func Open[P Plan, R any](file string, plan P, shard Shard) (*Record[P, R], error
 		return r, nil
 	}
 	return nil, fmt.Errorf("%w; choose another file with --records", err)
-}
-
-var kindField = regexp.MustCompile(`^\W*\{\s*"record":\s*"(search|sweep|check)"`)
-
-// KindOf returns the kind of the record in a regular file, or "" if there is none.
-func KindOf(file string) Kind {
-	if match := kindField.FindSubmatch(head(file)); match != nil {
-		return Kind(match[1])
-	}
-	return ""
-}
-
-var recordFields = regexp.MustCompile(`(?s)"version":.*"build":.*"shard":.*"plan":`)
-
-// output returns the kind of file that a record of this kind may replace.
-func (k Kind) output() output.Kind {
-	return output.Kind{Name: "the record of a " + string(k), Is: func(file string) bool {
-		return KindOf(file) == k && recordFields.Match(head(file))
-	}}
-}
-
-// head returns the beginning of a file. Without its zero bytes, UTF-16 matches as well.
-func head(file string) []byte { return bytes.ReplaceAll(output.Head(file), []byte{0}, nil) }
-
-// Load reads a record.
-func Load[P Plan, R any](file string) (*Record[P, R], error) {
-	var r Record[P, R]
-	info, err := os.Stat(file)
-	switch {
-	case err != nil:
-		return nil, err
-	case KindOf(file) != r.Plan.Kind():
-		return nil, fmt.Errorf("%s is not the record of a %s", file, r.Plan.Kind())
-	case info.Size() > maxRecordSize:
-		return nil, fmt.Errorf("%s: a record has at most 1 GiB", file)
-	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	if err := r.decode(text); err != nil {
-		return nil, fmt.Errorf("the record %s cannot be read: %w", file, err)
-	}
-	return &r, nil
-}
-
-func (r *Record[P, R]) decode(text []byte) error {
-	text, err := input.Text(text)
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal(text, r); err != nil {
-		return err
-	}
-	if r.Version != recordVersion {
-		return fmt.Errorf("it has format %d, and this program reads format %d", r.Version, recordVersion)
-	}
-	if !r.Shard.valid() {
-		return fmt.Errorf("there is no shard %v", r.Shard)
-	}
-	return r.Plan.Check()
 }
 
 // Save writes the record in one step, so that a kill leaves the old one or the new one. It replaces

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -103,6 +104,21 @@ func (r *Result) Add(other *Result) {
 	for i := range other.Cells {
 		r.cell(i).add(&other.Cells[i])
 	}
+}
+
+// Check implements job.Checker.
+func (r *Result) Check() error {
+	var violations uint64
+	for i, cell := range r.Cells {
+		if cell.Violations < 0 || (cell.Violations > 0) != (cell.First != nil) {
+			return fmt.Errorf("cell %d counts %d violations, which does not fit its first violation", i+1, cell.Violations)
+		}
+		violations += uint64(cell.Violations)
+	}
+	if violations != r.Violations {
+		return fmt.Errorf("it counts %d violations, and its cells have %d", r.Violations, violations)
+	}
+	return nil
 }
 
 // cell returns the tally of a cell, which is empty if it has not run yet.

@@ -74,6 +74,17 @@ func (r *Result) keep(f Finding) {
 	}
 }
 
+// Check implements job.Checker.
+func (r *Result) Check() error {
+	if outcomes := r.Held + r.Violated + r.Excused + r.NoGrant + r.Skipped; outcomes != r.Seeds {
+		return fmt.Errorf("it has %d outcomes for %d seeds", outcomes, r.Seeds)
+	}
+	if uint64(len(r.Findings)) > r.Violated {
+		return fmt.Errorf("it has %d findings for %d violations", len(r.Findings), r.Violated)
+	}
+	return nil
+}
+
 // ShowsNothing reports whether no run tested the lock.
 func (r *Result) ShowsNothing() bool { return r.Held+r.Violated+r.Excused == 0 }
 
