@@ -6,7 +6,9 @@ package redlock
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"driftlock/internal/lock/broadcast"
@@ -158,5 +160,18 @@ func (l *core) whyRefused(key string, t *terms, outcome lease.Outcome, took time
 	default:
 		f.class = v.whyNoQuorum()
 	}
+	f.also = refusedReleases(v, released)
 	return f
+}
+
+// refusedReleases returns the errors of the nodes that forbid the release of an attempt, unless its acquire
+// failed there too. Such a node keeps each key until it expires, so the holder may be a job that has long ended.
+func refusedReleases(acquired, released *tally) (refusals []error) {
+	for _, e := range released.failures {
+		isNamed := slices.ContainsFunc(acquired.failures, func(other *NodeError) bool { return other.Node == e.Node })
+		if !isNamed && errors.Is(e.Err, errScriptRefused) {
+			refusals = append(refusals, e)
+		}
+	}
+	return refusals
 }

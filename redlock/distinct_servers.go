@@ -44,13 +44,17 @@ func checkClient(node int, client any) error {
 	const text = "node %d is a redis.%s, which moves keys to another server when it can't reach the first: " +
 		"give the lock a client for each server"
 	switch t := clientType(client); {
-	case t == reflect.TypeFor[*redis.Ring]():
+	case t == nil:
+	case t.Implements(reflect.TypeFor[ringClient]()):
 		return badArgument(text, node, "Ring")
-	case t != nil && t.Implements(reflect.TypeFor[multiDBClient]()):
+	case t.Implements(reflect.TypeFor[multiDBClient]()):
 		return badArgument(text, node, "MultiDBClient")
 	}
 	return nil
 }
+
+// A ringClient is a *redis.Ring, or a wrapper that embeds one.
+type ringClient interface{ Options() *redis.RingOptions }
 
 // A multiDBClient is a *redis.MultiDBClient, which go-redis has from 9.24 on, or a wrapper that embeds one.
 type multiDBClient interface{ ActiveDatabaseID() int }
@@ -116,6 +120,7 @@ func identity(n Node) any {
 //
 // Of two nodes that are one server, the one that answered later fails every request with
 // ErrBadArgument, so it counts for no quorum. A node that does not tell its ID fails until it does.
+// So does a replica of Redis, even a writable one, until it is promoted.
 // The check costs one round trip, and on Redis the permission for INFO. Clusters, nodes without the
 // method and the transport of Over are not checked.
 func WithRunIDCheck() Option { return func(c *config) { c.runIDs = true } }
@@ -168,9 +173,12 @@ func (n *redisNode) RunID(ctx context.Context) (string, error) {
 	if n.cluster != nil {
 		return "", nil
 	}
-	info, err := n.client.Info(ctx, "server").Result()
+	info, err := n.client.Info(ctx).Result()
 	if err != nil {
 		return "", redact(err)
+	}
+	if strings.Contains(info, "\nrole:slave") {
+		return "", errors.New("the server is a replica: give the lock independent primaries")
 	}
 	for line := range strings.Lines(info) {
 		if id, ok := strings.CutPrefix(strings.TrimSpace(line), "run_id:"); ok {

@@ -35,9 +35,11 @@ var (
 	// ErrLockNotHeld: too many nodes do not have the key any more, or the token was released.
 	ErrLockNotHeld error = loss("lock not held")
 
-	// ErrReleaseUnknown: too few nodes confirmed a release, the keys expired while it waited, or
-	// the token was released before. The lock is not held any more, but no loss before the call is
-	// known. Keys on nodes that did not answer are deleted when they answer again, or expire.
+	// ErrReleaseUnknown: too few nodes confirmed a release, it waited past the deadline and
+	// found the keys gone, or the token was released before.
+	//
+	// The lock is not held any more. A loss before the call is neither known nor ruled out. Keys on
+	// nodes that did not answer are deleted when they answer again, or expire.
 	ErrReleaseUnknown = errors.New("release not confirmed")
 
 	// ErrMaxHold: a watched context ended because of WithMaxHold.
@@ -50,6 +52,10 @@ var (
 	// also the error of an acquire whose key holds other data, such as a Redis hash.
 	ErrBadArgument = errors.New("bad argument")
 )
+
+// errScriptRefused is in the reply of a server that forbids a script, or a command in it.
+var errScriptRefused = errors.New("the server forbids the lock's script, so its keys stay until they expire " +
+	"(allow EVAL, GET, DEL and PEXPIRE)")
 
 // A loss is an error that also matches ErrLockLost.
 type loss string

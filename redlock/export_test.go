@@ -40,7 +40,11 @@ type likeRedis struct {
 func (n likeRedis) do(_ context.Context, reqs []*Request, replies []Reply) { n.Do(reqs, replies) }
 func (n likeRedis) shards() shardMap                                       { return nil }
 
-func (n likeRedis) probe(context.Context, string, time.Duration) (alive bool, dialErr error) {
+var _ redisServer = likeRedis{}
+
+func (n likeRedis) clearPool(context.Context, string, time.Duration) bool { return true }
+
+func (n likeRedis) probe(context.Context, string, time.Duration) (_ probeResult, dialErr error) {
 	time.Sleep(n.roundTrip)
-	return true, nil
+	return answersInPool, nil
 }

@@ -66,8 +66,8 @@ type Locker interface {
 	//	nil                if the lock was held until now
 	//	ErrLockExpired     if the deadline had passed before the call
 	//	ErrLockNotHeld     if too many nodes had lost the key before the deadline
-	//	ErrReleaseUnknown  if too few nodes answered, the keys expired while the release
-	//	                   waited, or the token was released before
+	//	ErrReleaseUnknown  if too few nodes answered, the release waited past the deadline
+	//	                   and found the keys gone, or the token was released before
 	//
 	// It waits for the nodes even if ctx has ended, but then for at most one more node
 	// timeout. Nodes that have not answered are asked again later. Under overload, it leaves

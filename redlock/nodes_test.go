@@ -45,6 +45,7 @@ func TestSameServer(t *testing.T) {
 		"own nodes, no name": {[]redlock.Node{&fakeNode{}, &fakeNode{}}, ""},
 		"own nodes, a name":  {[]redlock.Node{&fakeNode{name: "x"}, &fakeNode{name: "x"}}, "nodes 0 and 1 are the same server: x"},
 		"ring":               {[]redlock.Node{node(ring)}, "node 0 is a redis.Ring"},
+		"embedded ring":      {[]redlock.Node{node(struct{ *redis.Ring }{ring})}, "node 0 is a redis.Ring"},
 		"multi-database":     {[]redlock.Node{node(a), node(multiDB{b})}, "node 1 is a redis.MultiDBClient"},
 		"nil":                {[]redlock.Node{node(a), nil}, "node 1 is nil"},
 		"nil pointer":        {[]redlock.Node{(*fakeNode)(nil)}, "node 0 is nil"},

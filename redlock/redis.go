@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -49,6 +50,8 @@ func RedisNode(client redis.UniversalClient) Node {
 	}
 	return n
 }
+
+var _ redisServer = (*redisNode)(nil)
 
 type redisNode struct {
 	client  redis.UniversalClient
@@ -116,6 +119,9 @@ func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 		if c.failedWith("NOPERM") || c.wrongType() {
 			replies[i].Err = fmt.Errorf("%w (the request uses %s)", replies[i].Err, keysOf(reqs[i]))
 		}
+		if reqs[i].Op == OpRelease && c.isForbidden() {
+			replies[i].Err = fmt.Errorf("%w: %w", errScriptRefused, replies[i].Err)
+		}
 		if c.Err() != nil && n.cluster != nil {
 			n.cluster.Reload() // a replica may have taken over
 		}
@@ -129,6 +135,16 @@ func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 // user may not call EVALSHA, or the server or a proxy has no such command.
 func (c *command) needsText() bool {
 	return c.byHash && (c.failedWith("NOSCRIPT") || c.failedWith("NOPERM") || c.failedWith("unknown command"))
+}
+
+// forbidden matches how servers and proxies refuse a command for good, also one that a script calls.
+var forbidden = regexp.MustCompile(`(?i)NOPERM|ACL failure|can't run this command|unknown (\w+ )?command|` +
+	`not allowed|disabled|unsupported|not supported`)
+
+// isForbidden reports whether the server's settings rule c out. MISCONF says "disabled" too, but ends by itself.
+func (c *command) isForbidden() bool {
+	refusal, ok := errors.AsType[redis.Error](c.Err())
+	return ok && !c.failedWith("MISCONF") && forbidden.MatchString(refusal.Error())
 }
 
 func (c *command) failedWith(prefix string) bool {

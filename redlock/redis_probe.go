@@ -5,11 +5,15 @@ package redlock
 // Is the server silent, or only the connection? A firewall may have dropped every connection of the pool,
 // or the application may occupy them all. Waiting for the client's timeouts, 3 to 5 s each by default, would
 // use up the time for renewal.
+//
+// The pool is the application's, and it closes each connection on which a request times out. So the probe asks on a
+// connection outside the pool first, and leaves the pool alone if the server is silent there too.
 
 import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"net"
 	"reflect"
 	"time"
@@ -17,30 +21,72 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// probe reports whether the server of key answers on another connection. If it can't even be dialled,
-// probe returns why: go-redis tells that only after five dials or more. Once ctx has ended, it takes no further
-// connection.
-func (n *redisNode) probe(ctx context.Context, key string, timeout time.Duration) (alive bool, dialErr error) {
-	client := n.client
-	if n.cluster != nil {
-		if primary := n.cluster.Primary(key); primary != nil {
-			client = primary
-		}
+// A probeResult says where the server has answered a probe.
+type probeResult int
+
+const (
+	answersNowhere     probeResult = iota
+	answersOutsidePool             // the pool was not tried: see clearPool
+	answersInPool
+)
+
+// maxBlindProbes is how many idle connections a probe risks if it can't ask outside the pool, as behind a wrapper.
+const maxBlindProbes = 64
+
+var (
+	errNotAsked  = errors.New("the client can't ask outside its pool")
+	errDialHangs = errors.New("no new connection in time")
+)
+
+// probe asks the server of key on another connection. If it can't even be dialled, probe returns why: go-redis tells
+// that only after five dials or more. Once ctx has ended, it takes no further connection.
+func (n *redisNode) probe(ctx context.Context, key string, timeout time.Duration) (_ probeResult, dialErr error) {
+	idleToRisk := maxBlindProbes
+	switch err := askOutsidePool(ctx, n.clientFor(key), key, timeout); {
+	case err == nil:
+		return answersOutsidePool, nil
+	case err == errNotAsked, isPoolFull(err): // older versions of go-redis count that connection in MaxActiveConns
+	case err == errDialHangs: // probably a partition, but established connections may still work
+		idleToRisk = 0
+	case failedToDial(err):
+		return answersNowhere, redact(err)
+	case isTimeout(err):
+		return answersNowhere, nil
 	}
-	hasty := client
+	if n.askInPool(ctx, key, idleToRisk, timeout) {
+		return answersInPool, nil
+	}
+	return answersNowhere, nil
+}
+
+// clearPool closes the silent connections to a server that answers outside the pool, and reports whether the pool works.
+func (n *redisNode) clearPool(ctx context.Context, key string, timeout time.Duration) bool {
+	return n.askInPool(ctx, key, math.MaxInt, timeout)
+}
+
+// askInPool reports whether a connection of the pool answers. It tries up to maxIdle idle connections at once, and
+// then one more, which is new if no idle one is left.
+func (n *redisNode) askInPool(ctx context.Context, key string, maxIdle int, timeout time.Duration) bool {
+	client := n.clientFor(key)
+	idle := min(idleConnections(client), maxIdle)
 	if c, ok := client.(*redis.Client); ok {
-		copied := withTimeout(c, timeout) // the pool then discards a silent connection soon
-		if err := dial(ctx, copied, timeout); err != nil {
-			return false, redact(err)
-		}
-		hasty = copied
+		client = withTimeout(c, timeout) // the pool then discards a silent connection soon
 	}
-	// The first round takes all idle connections at once, so that the second gets a new one.
-	alive = anyAnswers(ctx, hasty, key, idleConnections(client), timeout) || anyAnswers(ctx, hasty, key, 1, timeout)
+	alive := anyAnswers(ctx, client, key, idle, timeout) || anyAnswers(ctx, client, key, 1, timeout)
 	if alive {
 		n.pipelineOnly.Store(true)
 	}
-	return alive, nil
+	return alive
+}
+
+// clientFor returns the client of the key's shard if that is known, or else the node's client.
+func (n *redisNode) clientFor(key string) redis.UniversalClient {
+	if n.cluster != nil {
+		if primary := n.cluster.Primary(key); primary != nil {
+			return primary
+		}
+	}
+	return n.client
 }
 
 // withTimeout returns a copy of c with other timeouts, which shares its pools and hooks. The copy that go-redis 9.17
@@ -72,29 +118,61 @@ func subscriptionPool(c *redis.Client) reflect.Value {
 	return reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem()
 }
 
-// dial returns the error of a dial that fails before the timeout. It opens a connection for subscriptions,
-// because only that is dialled just once and through the client's hooks. It sends no command of its own.
-func dial(ctx context.Context, c *redis.Client, timeout time.Duration) error {
-	if lacksSubscriptionPool(c) {
-		return nil
+// askOutsidePool returns nil if a new connection answers the probe's request.
+func askOutsidePool(ctx context.Context, client redis.UniversalClient, key string, timeout time.Duration) error {
+	c, ok := client.(*redis.Client)
+	if !ok || lacksSubscriptionPool(c) {
+		return errNotAsked
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, 4*timeout) // a dial and a handshake take several round trips
 	defer cancel()
 	result := make(chan error, 1)
 	go func() { // a dialer may ignore ctx, as that of go-redis does with TLS
-		conn := c.Subscribe(ctx)
-		defer conn.Close()
-		_, err := conn.ReceiveTimeout(ctx, time.Nanosecond)
-		result <- err
+		result <- askInHandshake(ctx, c, key, timeout)
 	}()
 	select {
 	case err := <-result:
-		if failedToDial(err) {
-			return err
+		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" && op.Timeout() || ctx.Err() != nil {
+			return errDialHangs
 		}
+		return err
 	case <-ctx.Done():
+		return errDialHangs
 	}
-	return nil
+}
+
+// askInHandshake opens a connection for subscriptions, because only that is always new, dialled just once and through
+// the client's hooks. Such a connection takes a script only in OnConnect.
+func askInHandshake(ctx context.Context, c *redis.Client, key string, timeout time.Duration) error {
+	c = withTimeout(c, timeout) // the copy has its own options
+	usersOnConnect := c.Options().OnConnect
+	result := errNotAsked
+	c.Options().OnConnect = func(ctx context.Context, conn *redis.Conn) error {
+		if usersOnConnect != nil {
+			if err := usersOnConnect(ctx, conn); err != nil {
+				return err
+			}
+		}
+		result = sendPipeline(ctx, conn.Pipeline(), probeCommand(key))
+		return nil
+	}
+	subscription := c.Subscribe(ctx)
+	defer subscription.Close()
+	if _, err := subscription.ReceiveTimeout(ctx, time.Nanosecond); result == errNotAsked && err != nil {
+		return err
+	}
+	return result
+}
+
+// probeCommand is an extend by an owner that does not exist. It changes nothing and needs no further permission, but
+// unlike a handshake it waits while writes are paused.
+func probeCommand(key string) *command {
+	return newCommand(&Request{Op: OpExtend, Key: key, Owner: "driftlock probe"}, false)
+}
+
+func isTimeout(err error) bool {
+	network, ok := errors.AsType[net.Error](err)
+	return ok && network.Timeout()
 }
 
 // failedToDial reports whether err is neither a timeout nor from a connection that was established.
@@ -120,16 +198,14 @@ func idleConnections(client redis.UniversalClient) int {
 	return int(stats.FieldByName("IdleConns").Uint())
 }
 
-// anyAnswers sends n requests at once, and reports whether one is answered in time. Each is an extend
-// by an owner that does not exist: it changes nothing, and needs no further permission.
+// anyAnswers sends n requests at once, and reports whether one is answered in time.
 func anyAnswers(ctx context.Context, client redis.UniversalClient, key string, n int, timeout time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*timeout) // a new connection has a handshake
 	defer cancel()
 	answered := make(chan bool, n)
 	for range n {
 		go func() {
-			extend := newCommand(&Request{Op: OpExtend, Key: key, Owner: "driftlock probe"}, false)
-			err := sendPipeline(ctx, client, extend)
+			err := sendPipeline(ctx, client.Pipeline(), probeCommand(key))
 			answered <- err == nil
 		}()
 	}

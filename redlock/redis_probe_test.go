@@ -55,11 +55,11 @@ func TestClientFromWithTimeout(t *testing.T) {
 		n := RedisNode(c.WithTimeout(time.Second)).(*redisNode)
 		stop := n.Listen("k", func() {})
 		defer stop() // in a handshake the listener would wait for a mutex of go-redis, and time would stand still
-		alive, err := n.probe(t.Context(), "k", time.Second)
+		result, err := n.probe(t.Context(), "k", time.Second)
 		c.Close()
 		time.Sleep(time.Minute)
-		if alive || err != nil || s.dials.Load() == 0 {
-			t.Errorf("the probe returns %v and %v after %d dials, want silence", alive, err, s.dials.Load())
+		if result != answersNowhere || err != nil || s.dials.Load() == 0 {
+			t.Errorf("the probe returns %v and %v after %d dials, want silence", result, err, s.dials.Load())
 		}
 	})
 }

@@ -13,6 +13,8 @@ import (
 )
 
 // A script does what no command of Redis does. Each returns a Status.
+//
+// A script writes before it says yes. Otherwise a replica would vote with the key of its primary.
 type script struct{ byText, byHash []any } // how a command that calls it begins
 
 func newScript(text string) script {
@@ -51,8 +53,8 @@ if type(reply) == 'table' and not string.find(reply.err, 'number of arg') then
 	return reply
 end
 local left = redis.call('pttl', KEYS[1]) -- Redis 6 has no GT
-if left >= 0 and left < tonumber(ARGV[2]) then
-	redis.call('pexpire', KEYS[1], ARGV[2])
+if left >= 0 then -- always a write, which a replica refuses
+	redis.call('pexpire', KEYS[1], math.max(left, tonumber(ARGV[2])))
 end
 return 1`)
 
@@ -64,6 +66,7 @@ local owner, ttl, fence = ARGV[1], ARGV[2], ARGV[3]
 local holder = redis.call('get', KEYS[1])
 local highest = redis.call('get', KEYS[2]) or '0'
 if holder then
+	redis.call('set', KEYS[1], owner, 'px', ttl, 'nx') -- changes nothing, but a replica refuses it
 	return {holder == owner and 4 or 3, highest} -- Ours or Others
 end
 if #fence < #highest or #fence == #highest and fence <= highest then

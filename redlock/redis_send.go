@@ -28,7 +28,7 @@ func (n *redisNode) send(ctx context.Context, cmds []*command) {
 	case len(cmds) == 1 && knowsNoRetry && !n.pipelineOnly.Load(): // a pipeline costs a lone request twice the allocations
 		err = n.client.Process(ctx, cmds[0])
 	default:
-		err = sendPipeline(ctx, n.client, cmds...)
+		err = sendPipeline(ctx, n.client.Pipeline(), cmds...)
 	}
 	// An error of the handshake, such as a wrong password, or of a wrapper is not set on the commands.
 	if err != nil && !slices.ContainsFunc(cmds, func(c *command) bool { return c.Err() != nil }) {
@@ -38,8 +38,7 @@ func (n *redisNode) send(ctx context.Context, cmds []*command) {
 	}
 }
 
-func sendPipeline(ctx context.Context, client redis.UniversalClient, cmds ...*command) error {
-	pipe := client.Pipeline()
+func sendPipeline(ctx context.Context, pipe redis.Pipeliner, cmds ...*command) error {
 	if knowsNoRetry {
 		for _, c := range cmds {
 			pipe.Process(ctx, c)

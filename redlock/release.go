@@ -67,7 +67,9 @@ func (s *tokenState) endRelease(a lease.ReleaseAttempt, v *tally) *failure {
 	case lease.ReleasedTwice:
 		return &failure{class: ErrReleaseUnknown, note: "it was released before"}
 	case lease.ReleasedLate:
-		return &failure{class: ErrReleaseUnknown, note: "the lock was valid at the call, and expired while its release waited"}
+		const note = "it was called before the deadline and answered after it, " +
+			"so the keys may have expired meanwhile or been lost earlier"
+		return &failure{class: ErrReleaseUnknown, note: note}
 	case lease.NoQuorum:
 		const note = "servers that did not answer delete the key when they answer again, or it expires within %v"
 		return &failure{class: ErrReleaseUnknown, note: fmt.Sprintf(note, s.lease.LongestTTL())}

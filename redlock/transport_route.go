@@ -32,7 +32,8 @@ type route struct {
 // program with a lock would link all of go-redis, also the simulator in the browser.
 type redisServer interface {
 	do(ctx context.Context, reqs []*Request, replies []Reply)
-	probe(ctx context.Context, key string, timeout time.Duration) (alive bool, dialErr error)
+	probe(ctx context.Context, key string, timeout time.Duration) (_ probeResult, dialErr error)
+	clearPool(ctx context.Context, key string, timeout time.Duration) (works bool)
 	shards() shardMap
 }
 

@@ -249,7 +249,7 @@ func (w *worker) probeIfSilent(now, timeout time.Duration) {
 // the next one when the server thaws.
 func (w *worker) probe(batch uint64, key string, timeout time.Duration) {
 	ctx := w.route.transport.open
-	alive, dialErr := w.route.redis.probe(ctx, key, timeout)
+	result, dialErr := w.route.redis.probe(ctx, key, timeout)
 	w.mu.Lock()
 	if w.batches == batch {
 		w.dialErr = dialErr
@@ -257,6 +257,10 @@ func (w *worker) probe(batch uint64, key string, timeout time.Duration) {
 	w.mu.Unlock()
 
 	clock.Sleep(ctx, clockwork.NewRealClock(), shortestProbe) // a server that has just thawed answers the batch too
+	alive := result == answersInPool
+	if result == answersOutsidePool && !w.hasAnsweredSince(batch) {
+		alive = w.route.redis.clearPool(ctx, key, timeout)
+	}
 	alive = alive && ctx.Err() == nil && !starved(timeout)
 
 	w.mu.Lock()
@@ -271,6 +275,13 @@ func (w *worker) probe(batch uint64, key string, timeout time.Duration) {
 		w.size.Restart()
 		w.startSender(now)
 	}
+}
+
+// hasAnsweredSince reports whether a batch has ended, and the node has answered the latest batch.
+func (w *worker) hasAnsweredSince(batch uint64) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.batches != batch && !w.lane.unanswered
 }
 
 // interrupt wakes every caller that waits for this worker.
