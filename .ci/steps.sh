@@ -8,16 +8,11 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export RAPID_SEED=${RAPID_SEED:-1} # property tests draw the same cases in each run
 export DRIFTLOCK_THOROUGH=1
 
-say() { printf '\n== %s\n' "$*"; }
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/driftlock
+timeout=30m # of a package's tests
+at_once=1
 
-# step NAME COMMAND...: runs the command and tells how long it took.
-step() {
-  local name=$1 begin=$SECONDS
-  shift
-  say "$name"
-  "$@"
-  echo "   $((SECONDS - begin)) s"
-}
+say() { printf '\n== %s\n' "$*"; }
 
 scratch=$(mktemp -d) # "rows" has the table
 trap 'rm -rf "$scratch"' EXIT
@@ -27,13 +22,13 @@ readonly skipped=77
 
 # attempt NAME COMMAND...: a step after whose failure the script goes on. It runs in a subshell, and sets result.
 attempt() {
-  local name=$1 begin=$SECONDS status
+  local name=$1 begin=$SECONDS status processor TIMEFORMAT='%0U + %0S'
   shift
   attempts=$((attempts + 1))
   say "$name"
   # Within "if" or "||", bash would ignore a failure of any command of the step but its last.
   set +e
-  (set -e; "$@")
+  { time (set -e; "$@" 2>&1); } 2>"$scratch/time-$attempts"
   status=$?
   set -e
   case $status in
@@ -41,7 +36,8 @@ attempt() {
     "$skipped") result=skipped ;;
     *) result=FAILED ;;
   esac
-  printf '%-32s %-8s %6d s\n' "$name" "$result" $((SECONDS - begin)) >>"$scratch/rows"
+  processor=$(($(tail -n 1 "$scratch/time-$attempts")))
+  printf '%-32s %-8s %6d s, processor %6d s\n' "$name" "$result" $((SECONDS - begin)) "$processor" >>"$scratch/rows"
 }
 
 # attempt_beside LIMIT NAME COMMAND...: an attempt in the background, as soon as fewer than LIMIT run there. Its output
@@ -69,10 +65,62 @@ skip() {
 table() {
   local failures
   wait
-  failures=$((attempts - $(grep -cE ' (passed|skipped) +[0-9]+ s$' "$scratch/rows" || true)))
+  failures=$((attempts - $(grep -cE ' (passed|skipped) +[0-9]+ s,' "$scratch/rows" || true)))
   say "$failures of $attempts steps failed, in $SECONDS s"
   cat "$scratch/rows"
   [ "$failures" = 0 ]
+}
+
+# choose [-j N] [STEP...]: reads a script's arguments into at_once and chosen. The script's function steps prints all steps.
+choose() {
+  local all name
+  all=$(steps)
+  if [ "$*" = --list ]; then
+    echo "$all"
+    exit
+  fi
+  if [ "${1:-}" = -j ]; then
+    [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || { echo "-j needs the number of steps that may run at once" >&2; exit 2; }
+    at_once=$2
+    shift 2
+  fi
+  for name; do
+    grep -qxF -- "$name" <<<"$all" || { printf 'there is no step "%s". The steps are:\n%s\n' "$name" "$all" >&2; exit 2; }
+  done
+  [ $# != 1 ] || at_once=1
+  chosen=${*:-$all}
+}
+
+# attempt_chosen: runs the chosen steps, and prints the table. A step is a function, FUNCTION:ARGUMENT, or the folder
+# of a nested module.
+attempt_chosen() {
+  local name command run=(attempt)
+  [ "$at_once" = 1 ] || run=(attempt_beside "$at_once")
+  for name in $chosen; do
+    IFS=: read -ra command <<<"$name"
+    [ ! -e "$name/go.mod" ] || command=(test_module "$name")
+    "${run[@]}" "$name" "${command[@]}"
+  done
+  table
+}
+
+# enter_copy: goes on in a fresh copy of the working tree, which has the same path for all clones. The caches of Go
+# and staticcheck have the folder of a package in their keys, so each clone would otherwise compile everything again.
+# -trimpath would avoid that too, but it changes the paths that the simulator reads from stacks.
+enter_copy() {
+  local copy=$cache/tree history
+  mkdir -p "$cache"
+  exec 9>"$copy.lock"
+  if [[ $(pwd -P)/ = "$(cd "$cache" && pwd -P)"/tree/* || $copy = "$PWD"/* ]] || ! flock -n 9; then
+    echo "$copy is not available, so the steps run in $PWD"
+    return
+  fi
+  rm -rf "$copy"
+  mkdir "$copy"
+  tar -c --exclude=./.git . | tar -x -C "$copy"
+  if history=$(git rev-parse --absolute-git-dir); then echo "gitdir: $history" >"$copy/.git"; fi
+  cd "$copy"
+  echo "the steps run in a copy of the working tree: $copy"
 }
 
 # not_empty COMMAND...: runs tests that -run picks for a special treatment, and fails if a new name has left none.
@@ -130,7 +178,7 @@ test_module() {
   local folder=$1 command=(go test)
   shift
   if grep -qE '^(tool)?\s+driftlock/cmd/replay$' "$folder/go.mod"; then command=(go tool replay test); fi
-  (cd "$folder" && "${command[@]}" -vet=off -timeout 30m "$@" ./...)
+  (cd "$folder" && "${command[@]}" -vet=off -timeout "$timeout" "$@" ./...)
 }
 
 # on_machines [FLAG...]: runs each package that has a test which needs machines under "replay test".
@@ -139,5 +187,5 @@ on_machines() {
   packages=$(go list -test -f "{{range .Deps}}{{if eq . \"$gate\"}}{{$.ImportPath}}{{end}}{{end}}" ./... | sed -n 's/\.test$//p')
   [ -n "$packages" ] || { echo "no test imports $gate" >&2; return 1; }
   # shellcheck disable=SC2086 # one word for each package
-  go run ./cmd/replay test -vet=off -timeout 30m "$@" $packages
+  go run ./cmd/replay test -vet=off -timeout "$timeout" "$@" $packages
 }

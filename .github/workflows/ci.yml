@@ -28,6 +28,7 @@ jobs:
           path: |
             /go/pkg/mod
             ~/.cache/go-build
+            ~/.cache/staticcheck
           key: go-${{ hashFiles('**/go.sum') }}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: bash .ci/run
@@ -67,6 +68,7 @@ jobs:
           path: |
             /go/pkg/mod
             ~/.cache/go-build
+            ~/.cache/staticcheck
           key: go-${{ hashFiles('**/go.sum') }}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: bash .ci/long "$STEP"

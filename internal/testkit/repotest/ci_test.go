@@ -1,6 +1,7 @@
 package repotest
 
 import (
+	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -27,10 +28,10 @@ ok  x  0.1s [no tests to run]
 fine
 
 == 2 of 4 steps failed, in N s
-first FAILED N s
-second skipped N s
-third FAILED N s
-fourth passed N s`
+first FAILED N s, processor N s
+second skipped N s, processor N s
+third FAILED N s, processor N s
+fourth passed N s, processor N s`
 	out := machine{t: t, dir: "."}.run(script, 1)
 	if got := regexp.MustCompile(`\d+ s\b`).ReplaceAllString(out, "N s"); squeeze(got) != squeeze(want) {
 		t.Errorf("got\n%s\nwant\n%s", out, want)
@@ -64,14 +65,46 @@ func TestLongMissesNoStepThatWasKilled(t *testing.T) {
 	machine{t: t, dir: "."}.run(script, 1, "1 of 2 steps failed")
 }
 
-func TestLongKnowsItsSteps(t *testing.T) {
+func TestScriptsKnowTheirSteps(t *testing.T) {
 	repository := machine{t: t, dir: "."}
-	repository.run("bash .ci/long systems nonsense", 2, `there is no step "nonsense"`)
-	repository.run("bash .ci/long -j systems", 2, "-j needs the number")
-	script := readText(t, ".ci/long")
-	for _, step := range strings.Fields(repository.run("bash .ci/long --list", 0, "untested_go", "examples/postgres")) {
-		if !strings.Contains(script, "\n"+step+"() ") {
-			repository.run("test -e "+step+"/go.mod", 0)
+	for _, script := range []string{".ci/run", ".ci/long"} {
+		repository.run("bash "+script+" machines nonsense", 2, `there is no step "nonsense"`)
+		repository.run("bash "+script+" -j machines", 2, "-j needs the number")
+		for _, step := range strings.Fields(repository.run("bash "+script+" --list", 0, "machines", "examples/postgres")) {
+			function, _, _ := strings.Cut(step, ":")
+			if !strings.Contains(readText(t, script), "\n"+function+"() ") {
+				repository.run("test -e "+step+"/go.mod", 0)
+			}
 		}
 	}
+}
+
+func TestOnlyChosenStepsRun(t *testing.T) {
+	const script = `. .ci/steps.sh
+		steps() { printf '%s\n' false greet:you examples; }
+		greet() { echo "hello $1"; }
+		test_module() { echo "testing $1"; }
+		`
+	repository := machine{t: t, dir: "."}
+	repository.run(script+"choose greet:you examples; attempt_chosen", 0, "hello you", "testing examples", "0 of 2 steps")
+	repository.run(script+"choose -j 2; attempt_chosen", 1, "1 of 3 steps failed")
+}
+
+// The copy has the files of one clone and no others. A second script leaves it alone while it is in use.
+func TestStepsRunInOneCleanFolder(t *testing.T) {
+	if _, err := exec.LookPath("flock"); err != nil {
+		t.Skip(err)
+	}
+	const script = `for clone in a b; do
+			mkdir -p "$TOP/$clone/.ci"
+			cp .ci/steps.sh "$TOP/$clone/.ci"
+			touch "$TOP/$clone/of-$clone"
+		done
+		enter() { . "$TOP/$1/.ci/steps.sh"; enter_copy; }
+		show() { echo "$1: ${PWD##*/} has" *; }
+		(enter a; (enter b; show second); show first)
+		(enter b; show third)`
+	top := t.TempDir()
+	here := machine{t, ".", []string{"TOP=" + top, "XDG_CACHE_HOME=" + top + "/cache"}}
+	here.run(script, 0, "first: tree has of-a", "second: b has of-b", "third: tree has of-b")
 }
