@@ -18,7 +18,7 @@ scratch=$(mktemp -d) # "rows" has the table
 trap 'rm -rf "$scratch"' EXIT
 : >"$scratch/rows"
 attempts=0
-readonly skipped=77
+skipped=77
 
 # attempt NAME COMMAND...: a step after whose failure the script goes on. It runs in a subshell, and sets result.
 attempt() {
@@ -28,7 +28,7 @@ attempt() {
   say "$name"
   # Within "if" or "||", bash would ignore a failure of any command of the step but its last.
   set +e
-  { time (set -e; "$@" 2>&1); } 2>"$scratch/time-$attempts"
+  { time { (set -e; "$@") 2>&1; }; } 2>"$scratch/time-$attempts"
   status=$?
   set -e
   case $status in

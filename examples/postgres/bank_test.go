@@ -52,7 +52,10 @@ func TestLostUpdate(t *testing.T) {
 }
 
 // "bench postgres" times this test, so it must not be skipped.
-func TestVersion(t *testing.T) { checkDeposits(t, Versioned(1)) }
+func TestVersion(t *testing.T) {
+	testkit.Long(t)
+	checkDeposits(t, Versioned(1))
+}
 
 func TestVersionNeverChanges(t *testing.T) {
 	testkit.Long(t)

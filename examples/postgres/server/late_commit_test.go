@@ -71,14 +71,12 @@ func claims(driver, statement string, arguments ...any) sim.Workload {
 
 // The commit must come within the timeout of the rival. Without arguments, both drivers use the simple protocol.
 func TestDoubleClaimIsFound(t *testing.T) {
+	testkit.Long(t)
 	for name, work := range map[string]sim.Workload{
 		"pgx_simple": claims("pgx", brokenClaim), "pgx_extended": claims("pgx", brokenClaim+" AND $1", true),
 		"pq_simple": claims("postgres", brokenClaim), "pq_extended": claims("postgres", brokenClaim+" AND $1", true),
 	} {
 		t.Run(name, func(t *testing.T) {
-			if name != "pq_simple" { // TestClaimWithoutLocking, among the examples, has pgx and the extended protocol
-				testkit.Long(t)
-			}
 			pgtest.Fails(t, func() { simtest.Check(t, sim.Service().Nodes(0, 0), work, host(t)) },
 				`in aimed run \d+ .* claimed twice`, `Cause: c\d's UPDATE at late_commit_test.go:\d+( from \S+)* committed \S+ late db:`)
 		})

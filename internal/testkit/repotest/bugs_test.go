@@ -2,6 +2,8 @@ package repotest
 
 import (
 	"bytes"
+	"flag"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -16,7 +18,9 @@ import (
 // A bug is a change to the code that some test must notice. testdata/bugs.txt lists them.
 type bug struct{ what, where, old, new string }
 
-// TestBugs plants one bug after another, and wants the tests of its package to fail. That takes
+var shareOfBugs = flag.String("bugs", "1/1", "the share of testdata/bugs.txt that TestBugs plants, such as 2/6")
+
+// TestBugs plants one bug after another, and wants the test that it names to fail. That takes
 // minutes, so it needs DRIFTLOCK_LONG=1. Otherwise it only checks that each bug can still be
 // planted. To plant only some, use a word of their description:
 //
@@ -26,8 +30,9 @@ func TestBugs(t *testing.T) {
 	if testkit.IsLong() {
 		dir = copyRepository(t)
 	}
-	for _, b := range readBugs(t) {
+	for _, b := range chosenShare(t, readBugs(t)) {
 		t.Run(b.what, func(t *testing.T) {
+			b.checkNamesTest(t)
 			file := ""
 			for name, text := range code {
 				switch n := strings.Count(text, b.old); {
@@ -53,6 +58,38 @@ func TestBugs(t *testing.T) {
 			b.plant(t, dir, file, code[file])
 		})
 	}
+}
+
+// chosenShare returns the bugs that the flag -bugs asks for. Neighbours stay together, because they share their builds.
+func chosenShare(t *testing.T, bugs []bug) []bug {
+	var index, of int
+	if _, err := fmt.Sscanf(*shareOfBugs, "%d/%d", &index, &of); err != nil || index < 1 || index > of {
+		t.Fatalf("-bugs is %q, want a share such as 2/6", *shareOfBugs)
+	}
+	return bugs[len(bugs)*(index-1)/of : len(bugs)*index/of]
+}
+
+var (
+	packageAndTest = regexp.MustCompile(`^(?:machines )?(\S+) .*-run[ =]([^\s/]+)`)
+	testFunction   = regexp.MustCompile(`(?m)^func (Test\w*)\(`)
+)
+
+// checkNamesTest fails unless the bug has a flag -run that matches a test of its package.
+func (b *bug) checkNamesTest(t *testing.T) {
+	named := packageAndTest.FindStringSubmatch(b.where)
+	if named == nil {
+		t.Fatalf("testdata/bugs.txt: add -run with the test that notices the bug to %q", b.where)
+	}
+	folder, pattern := named[1], regexp.MustCompile(named[2])
+	files, _ := filepath.Glob(folder + "/*_test.go") // a bad folder has no tests
+	for _, file := range files {
+		for _, function := range testFunction.FindAllStringSubmatch(readText(t, file), -1) {
+			if pattern.MatchString(function[1]) {
+				return
+			}
+		}
+	}
+	t.Fatalf("testdata/bugs.txt: no test of %s matches %s", folder, pattern)
 }
 
 // copyRepository returns a folder in which bugs can be planted. An overlay would not do, because machines need their own.
