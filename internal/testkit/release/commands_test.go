@@ -54,6 +54,7 @@ var wrongStatus = map[string]string{"tune --sweep drift=2% --runs 5 --json": "3d
 // replay. The exit status must be the same, and JSON must keep its keys and their types.
 func TestCommandLines(t *testing.T) {
 	var lines []byte
+	today := map[string]outcome{}
 	eachRelease(t, func(t *testing.T, released tree) {
 		commit := filepath.Base(string(released))
 		added, err := os.ReadFile("testdata/commands/" + commit + ".txt")
@@ -63,7 +64,11 @@ func TestCommandLines(t *testing.T) {
 			args := strings.Fields(line)
 			t.Run(strings.TrimSpace(line), func(t *testing.T) {
 				want := run(t, t.TempDir(), released.replay(t), args...)
-				got := run(t, t.TempDir(), current.replay(t), args...)
+				got, hasRun := today[line]
+				if !hasRun {
+					got = run(t, t.TempDir(), current.replay(t), args...)
+					today[line] = got
+				}
 				if got.status != want.status && wrongStatus[strings.TrimSpace(line)] != commit {
 					t.Fatalf("exit status %d, was %d\n%s", got.status, want.status, got.stderr)
 				}
