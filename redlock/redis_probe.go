@@ -181,8 +181,7 @@ func failedToDial(err error) bool {
 		return op.Op != "read" && op.Op != "write" && !op.Timeout()
 	}
 	_, fromServer := errors.AsType[redis.Error](err)
-	network, _ := errors.AsType[net.Error](err)
-	return err != nil && !fromServer && !errors.Is(err, io.EOF) && (network == nil || !network.Timeout())
+	return err != nil && !fromServer && !errors.Is(err, io.EOF) && !isTimeout(err)
 }
 
 // idleConnections returns how many connections wait in the pool that pipelines use; 0 if it can't tell.
