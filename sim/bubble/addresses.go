@@ -2,16 +2,17 @@ package bubble
 
 import (
 	"context"
-	"driftlock/internal/model/alias"
-	"driftlock/sim/history"
-	"driftlock/sim/internal/endpoint"
-	"driftlock/sim/internal/serving"
-	"driftlock/sim/internal/tcp"
 	"fmt"
 	"net"
 	"net/netip"
 	"strconv"
 	"strings"
+
+	"driftlock/internal/model/alias"
+	"driftlock/sim/history"
+	"driftlock/sim/internal/endpoint"
+	"driftlock/sim/internal/serving"
+	"driftlock/sim/internal/tcp"
 )
 
 // unknownAddress begins the error for an address that is not simulated.

@@ -5,7 +5,6 @@ package scenario
 import (
 	"bytes"
 	"cmp"
-	"driftlock/internal/model/drawn"
 	"fmt"
 	"math"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/input/bytetext"
+	"driftlock/internal/model/drawn"
 	"driftlock/redlock"
 	"driftlock/sim/flawed"
 	"driftlock/sim/network"

@@ -1,9 +1,10 @@
 package scenario
 
 import (
+	"slices"
+
 	"driftlock/clock"
 	"driftlock/internal/model/fault"
-	"slices"
 )
 
 // Service marks a scenario of sim.Service. Its run ends with a calm time, after which the code must have recovered,

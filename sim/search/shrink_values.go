@@ -1,12 +1,13 @@
 package search
 
 import (
-	"driftlock/clock"
-	"driftlock/internal/model/arith"
-	"driftlock/sim/scenario"
 	"reflect"
 	"slices"
 	"strings"
+
+	"driftlock/clock"
+	"driftlock/internal/model/arith"
+	"driftlock/sim/scenario"
 )
 
 // Shrink sets fields to their default values, and makes numbers rounder. It finds the fields by

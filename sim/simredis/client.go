@@ -1,11 +1,12 @@
 package simredis
 
 import (
+	"slices"
+
 	"driftlock/internal/goredis"
 	"driftlock/sim/bubble"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/world"
-	"slices"
 
 	"github.com/redis/go-redis/v9"
 )

@@ -2,6 +2,11 @@ package simredis_test
 
 import (
 	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
 	"driftlock/clock"
 	"driftlock/internal/goredis"
 	"driftlock/internal/testkit"
@@ -15,10 +20,6 @@ import (
 	"driftlock/sim/simtest"
 	"driftlock/sim/verdict"
 	"driftlock/sim/world"
-	"fmt"
-	"strings"
-	"testing"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 )

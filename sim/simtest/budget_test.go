@@ -2,9 +2,14 @@ package simtest
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/job"
+	"driftlock/sim"
 )
 
 func TestAimingLeavesTimeForScenarios(t *testing.T) {
@@ -53,5 +58,26 @@ func TestWhatEndsASearch(t *testing.T) {
 				t.Errorf("%s: got %v, and a cut of %v", c.name, got, b.cutFrom(c.given))
 			}
 		})
+	}
+}
+
+// The search began 20 minutes ago, and -timeout has left it 19 of its hour.
+func TestTimeoutThatCutsTheBudgetIsReported(t *testing.T) {
+	c := newCheck(t, sim.Service().Clients(2, 2), func(p *sim.Process) { p.Sleep(time.Second) }, nil)
+	defer c.judge.Close()
+	s := c.newSearcher(searchFlags{time: time.Hour, shard: job.Shard{Index: 1, Of: 2}}, 1)
+	if cut := s.budget.cutFrom(2 * time.Hour); cut != 0 {
+		t.Errorf("a search that ends before its time has lost %v", cut)
+	}
+	s.budget.began = time.Now().Add(-20 * time.Minute)
+	s.budget.timeLimits = timeLimits{Extra: s.budget.began.Add(19 * time.Minute)}
+	s.run()
+	var merged judge.Coverage
+	merged.Join(s.Result.Coverage)
+	const want = "-timeout has taken up to 41m0s"
+	for _, got := range []string{merged.Warnings().String(), merged.Extent("")} {
+		if !strings.Contains(got, want) {
+			t.Errorf("want %q, got %s", want, got)
+		}
 	}
 }

@@ -4,6 +4,13 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"runtime"
+	"strings"
+	"testing"
+
 	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/bubble"
@@ -11,12 +18,6 @@ import (
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
-	"fmt"
-	"os"
-	"os/exec"
-	"runtime"
-	"strings"
-	"testing"
 )
 
 // hashesVariable makes TestBubbleHashes print its hashes. The test sets it when it runs itself

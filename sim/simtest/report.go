@@ -1,6 +1,10 @@
 package simtest
 
 import (
+	"fmt"
+	"strings"
+	"testing"
+
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
@@ -8,9 +12,6 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/world"
-	"fmt"
-	"strings"
-	"testing"
 )
 
 // A reporter is the judge of one test. It prints, saves and draws what that finds.

@@ -207,7 +207,7 @@ func TestHandlerWorksUnderItsOwnLock(t *testing.T) {
 		})
 	}
 	child.Prints(t, func() { simtest.Check(t, replicas().Nodes(1, 1), replica, shop, simtest.Users(2, visitsShop)) },
-		"--- PASS", "without its lock the test would fail", "Margin: not measured .* a user's request")
+		"--- PASS", "without its lock the test would fail", "Margin: [0-3]m?s")
 }
 
 // The replicas share a mutex, as real ones could not. The requests of users do not mean that the lock is on another machine.

@@ -2,14 +2,15 @@ package space
 
 import (
 	"cmp"
-	"driftlock/clock"
-	"driftlock/internal/model/fault"
-	"driftlock/sim/node"
-	"driftlock/sim/scenario"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/model/fault"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
 )
 
 // Service is the space "service", for testing code that runs as several replicas. It has the faults of [Faulty] that

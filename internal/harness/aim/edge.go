@@ -167,6 +167,8 @@ func (r *measured) doubt(m *Margin) Reason {
 		return NoDeadline
 	case best.doubt != Done:
 		return best.doubt
+	case best.isRetried: // the requests between the retries may be late too
+		return Retries
 	case r.followsUser && !r.first.isAtEdge:
 		return WaitsForUser
 	case best.stops || fillsLease:

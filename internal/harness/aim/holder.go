@@ -15,6 +15,7 @@ type departure struct {
 	sighting
 	stops     bool           // a pause has shown that the holder stops at a deadline
 	tolerated clock.Duration // by how much late replies have moved that, and not the end of the lease
+	isRetried bool           // the holder has sent a late request again, and that has moved only its own deadline
 	doubt     Reason         // why they may move it further still, or Done
 }
 
@@ -229,9 +230,10 @@ func (e *edge) delayReplies(best *departure, plain sighting) {
 		}
 		moved++
 		best.tolerated += best.last() - was
-		if best.doubt == Done && (moved > most || e.isRetried(*best, last)) {
+		if best.doubt == Done && moved > most {
 			best.doubt = NoDeadline
 		}
+		e.delayRetries(best, last)
 	}
 }
 
@@ -334,27 +336,4 @@ func (e *edge) delay(best *departure, h hold, short clock.Duration) effect {
 		return is != takesMargin || !followsInFull, never
 	})
 	return takesMargin
-}
-
-// isRetried reports whether the holder sends a request again when it gives up on the reply, and the lease ends no later
-// for that. Each retry could be late too.
-func (e *edge) isRetried(best departure, q request) bool {
-	t := best.trial
-	t.holds = slices.Clone(t.holds)
-	late := &t.holds[len(t.holds)-1]
-	late.by += e.nudge()
-	open := t.unpaused()
-	open.later, open.rival = e.scale, absent
-	if !e.sight(open).made {
-		return false
-	}
-	from, _ := e.outage(t)
-	for _, again := range e.run.requests(e.holder, e.spared, from+e.scale) {
-		if again.id.bySite() == q.id.bySite() && again.at() >= q.at()+late.by-2*e.nudge() {
-			t.later = max(0, again.answered+1-from)
-			s := e.sight(t)
-			return s.last() > best.last() && e.getsIn(s, best.sighting)
-		}
-	}
-	return false
 }

@@ -2,13 +2,13 @@ package aim
 
 import (
 	"cmp"
-	"driftlock/internal/model/inputs"
 	"slices"
 	"time"
 
 	"driftlock/clock"
 	shards "driftlock/internal/job"
 	"driftlock/internal/model/drawn"
+	"driftlock/internal/model/inputs"
 	"driftlock/internal/model/settings"
 	"driftlock/sim/draw"
 	"driftlock/sim/history"

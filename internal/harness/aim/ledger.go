@@ -102,9 +102,13 @@ const (
 	WaitsForUser    // a request of a user comes before it, and the search cannot make that come earlier
 
 	BeyondSize // a short search has made as many runs as it may
+	Retries    // of Work: the holder counts from the reply to a retry that does not renew the lease
 
 	ReasonCount
 )
+
+// MayWorkLater reports whether a reason says that delays can let the holder work later than it was seen to.
+func (r Reason) MayWorkLater() bool { return r == NoDeadline || r == Retries }
 
 func (l *Ledger) add(e *Entry) *Entry {
 	l.Entries = append(l.Entries, e)

@@ -161,9 +161,9 @@ func (t *tally) doubt(shown []*Margin) Reason {
 	}
 	least, hasBare := t.least(), t.hasBare()
 	for _, f := range slices.Concat([]finding{least}, t.findings) {
-		counts := f.alone || f.bare || f.why == NoDeadline
+		counts := f.alone || f.bare || f.why.MayWorkLater()
 		if hasBare {
-			counts = f.bare && f.alone || f.why == NoDeadline && (f.bare || f.margin == nil)
+			counts = f.bare && f.alone || f.why.MayWorkLater() && (f.bare || f.margin == nil)
 		}
 		if (f == least || counts) && !f.isHarmless(shown) {
 			return f.why

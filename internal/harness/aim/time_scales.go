@@ -1,11 +1,11 @@
 package aim
 
 import (
-	"driftlock/internal/model/drawn"
 	"slices"
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/model/drawn"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/scenario"

@@ -85,7 +85,7 @@ func TestLeaseInAHost(t *testing.T) {
 		return check(t, sim.Service(), 0, func(p *sim.Process) { leads(p, lasts-allowance, "leases") }, host)
 	}
 	try(15*time.Second, 150*time.Millisecond, false).passes(t, `Margin: [0-3]m?s`) // 1 %, for another TTL than the space's
-	try(10*time.Second, 0, false).fails(t, "^two-holders", "stop the work at least (9[89]|10[0-2])ms earlier")
+	try(10*time.Second, 0, false).fails(t, "^two-holders", "stop the work at least 110ms earlier")
 	try(10*time.Second, time.Second, true).fails(t, "^two-holders", "the clock of leases .* (ahead|forward)")
 }
 

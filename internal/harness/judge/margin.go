@@ -37,6 +37,7 @@ var whyNoMargin = map[aim.Reason]string{
 	aim.NothingExcludes: "a rival gets in at once. If a very short lease keeps it out, set the space's TTL",
 	aim.Varies:          "it differs from seed to seed, as if the code drew a wait or a TTL at random",
 	aim.NoDeadline:      "the holder was not seen to stop at a deadline, however long it was held up",
+	aim.Retries:         "the holder counts from the reply to a retry, for which its lease lasts no longer",
 	aim.EndsEarly:       "the work ends before the deadline that this renewal gives. Let it take longer",
 	aim.WaitsForUser: "the search could not move a user's request to the end of the lease. " +
 		"Use a LoadBalancer, and two users that ask alike",

@@ -91,7 +91,7 @@ func (j *Judge) marginAdvice(o *Outcome) (texts []string) {
 // positive without late replies.
 func marginCure(l *aim.Ledger, e *aim.Entry) string {
 	m := e.Margin
-	switch isUnbounded := e.Reason == aim.NoDeadline; {
+	switch isUnbounded := e.Reason.MayWorkLater(); {
 	case m.FromReply && (m.Is+m.ByReplies >= 0 || isUnbounded):
 		return "count the lease from before the request that takes or renews it, and not from its reply, which may be late"
 	case m.Ending.Kind != "":

@@ -11,6 +11,7 @@ import (
 // plainData are the packages with the types that internal/model is about.
 var plainData = []string{
 	"driftlock/redlock", "driftlock/sim/history", "driftlock/sim/machine", "driftlock/sim/node", "driftlock/sim/scenario",
+	"driftlock/sim/draw",
 }
 
 func within(pkg string, folders ...string) bool {

@@ -4,10 +4,11 @@
 package endpoint
 
 import (
+	"time"
+
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
-	"time"
 )
 
 // A Message is whole requests that a client writes at once.

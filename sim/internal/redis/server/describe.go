@@ -2,17 +2,18 @@ package server
 
 import (
 	"cmp"
-	"driftlock/internal/model/topology"
-	"driftlock/sim/history"
-	"driftlock/sim/internal/endpoint"
-	"driftlock/sim/internal/redis/resp"
-	"driftlock/sim/internal/redis/script"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"driftlock/internal/model/topology"
+	"driftlock/sim/history"
+	"driftlock/sim/internal/endpoint"
+	"driftlock/sim/internal/redis/resp"
+	"driftlock/sim/internal/redis/script"
 )
 
 // describe returns a command as the trace shows it: short, and without passwords.

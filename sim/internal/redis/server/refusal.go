@@ -1,10 +1,11 @@
 package server
 
 import (
-	"driftlock/internal/model/fault"
-	"driftlock/sim/internal/redis/resp"
 	"slices"
 	"strings"
+
+	"driftlock/internal/model/fault"
+	"driftlock/sim/internal/redis/resp"
 )
 
 // This file has the errors of a server that loads its data, has become a replica, or has no memory left.
