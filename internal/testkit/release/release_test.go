@@ -14,7 +14,7 @@ import (
 )
 
 // releases are the commits with which the working tree is wholly compatible. Of the earlier 2636878, the kept
-// programs and files are guarded; docs/upgrading.md lists the rest.
+// programs and files are guarded; docs/reference/older-releases.md lists the rest.
 var releases = []string{"1258cc0", "e6fc82c", "c20d61c", "3d8ad19f", "295bd392"}
 
 // A tree is the folder of one version of the repository.
