@@ -19,8 +19,9 @@ func runsEachTickOnce(t *testing.T, every func(context.Context, time.Duration, f
 				p.Fatalf("the job of %s ran twice", tick.UTC().Format(time.TimeOnly))
 			}
 			ran[tick.Unix()] = true
+			p.Reached("a job runs")
 		})
-	})
+	}, simtest.Sometimes("a job runs"))
 }
 
 // To see the report: FAIL=1 go tool replay test -run TestEvery$ -rapid.nofailfile

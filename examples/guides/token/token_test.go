@@ -21,13 +21,15 @@ func acceptsFreshTokens(t *testing.T, leeway time.Duration) {
 			if p.Name() == "c1" {
 				at := p.TrueTime()
 				*latest = issued{Issue(), at}
-			} else if got := *latest; got != (issued{}) && !got.token.Valid(leeway) {
+			} else if got := *latest; got.token.Valid(leeway) {
+				p.Reached("a token is accepted")
+			} else if got != (issued{}) {
 				if age := p.TrueTime() - got.at; age < TTL/2 {
 					p.Fatalf("a token was refused at the age of %v", age)
 				}
 			}
 		}
-	})
+	}, simtest.Sometimes("a token is accepted"))
 }
 
 func TestWithoutLeeway(t *testing.T) {

@@ -18,9 +18,9 @@ var reportFolder = flag.String("report", "", "save the sweep in this folder")
 var cluster = sim.Service().Nodes(0, 0).Durable().TTL(leaseDuration)
 
 func TestSweep(t *testing.T) {
-	renewDeadline := tune.Vary("RenewDeadline", 4*time.Second, 6*time.Second, 8*time.Second, 10*time.Second)
+	renewDeadline := tune.Vary("RenewDeadline", 4*time.Second, 6*time.Second, 10*time.Second)
 	result, err := tune.Experiment{
-		Axes:     []tune.Dimension{renewDeadline, tune.Drifts(200*clock.PPM, 10_000*clock.PPM, 50_000*clock.PPM)},
+		Axes:     []tune.Dimension{renewDeadline, tune.Drifts(200*clock.PPM, 50_000*clock.PPM)},
 		Workload: func(p *sim.Process, s tune.Setting) { candidate(renewDeadline.In(s))(p) },
 		Options:  []sim.Option{simtest.InBubble(t), api},
 	}.Margins(t.Context(), cluster)

@@ -105,10 +105,11 @@ type Search struct {
 	hasAcceptedOverlap bool // a run in which those two cross has had a failure that the test accepts
 
 	// The calm runs show these.
-	isBusy     bool            // the code sends so many requests that it seems to retry at once
-	knowsTTL   bool            // the space has one, or the code has shown one
-	longestTTL clock.Duration  // of the keys that are set as locks are
-	renewed    []rules.Renewal // one for each TTL with which a key is renewed again and again
+	isBusy     bool             // the code sends so many requests that it seems to retry at once
+	knowsTTL   bool             // the space has one, or the code has shown one
+	longestTTL clock.Duration   // of the keys that are set as locks are
+	longTTLs   []clock.Duration // those above LongestGuess, none similar to another
+	renewed    []rules.Renewal  // one for each TTL with which a key is renewed again and again
 }
 
 // A job is what is left to do for a pending entry.

@@ -124,6 +124,7 @@ func (s *Search) learnFrom(r *Run) *Run {
 	s.knowsTTL = s.knowsTTL || s.settings.HasTTL || len(r.TTLs) > 0
 	for _, ttl := range r.TTLs {
 		s.longestTTL = max(s.longestTTL, min(clock.Duration(ttl), scenario.MaxSpan/100))
+		s.noteLongTTL(clock.Duration(ttl))
 	}
 	s.noteRenewals(r)
 	s.explorer.noteDraws(r)

@@ -31,18 +31,8 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 		f.idle = true
 		return f, nil
 	}
-	r := &measured{}
-	for _, scale := range m.scalesToMeasure(st.sc.Lock.TTL) {
-		if scale < m.scale {
-			continue
-		}
-		r, f.why = m.findEarliestRival(&edge{Search: m.Search, stage: st, anchor: a, scale: scale, deadline: m.deadline})
-		outlasts := f.why == Done && (r.first.begins > r.beyond() || r.first.last() > r.beyond() && !r.first.inside)
-		mayWorkLater := f.why == NoTrace && scale < max(slices.Max(m.knownTTLs(st.sc.Lock.TTL)), usualLease) && !m.settings.HasTTL
-		if f.why != NoRivalGetsIn && !outlasts && !mayWorkLater || !m.mayRun() {
-			break
-		}
-	}
+	r, why := m.findLease(st, a)
+	f.why = why
 	if f.why == NoRivalGetsIn && st.followsUser {
 		f.why = WaitsForUser
 	}
@@ -85,6 +75,35 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 		r.strikeEdge()
 	}
 	return f, r
+}
+
+// findLease is findEarliestRival with longer and longer outages, until one outlasts the lease. A long-lived key may be a
+// cache entry, so its TTL is tried only if the holder still works at the end of all others.
+func (m *measurement) findLease(st *stage, a anchor) (r *measured, why Reason) {
+	scales := m.scalesToMeasure(st.sc.Lock.TTL)
+	for _, scale := range scales {
+		if scale < min(m.scale, slices.Max(scales)) {
+			continue
+		}
+		r, why = m.findEarliestRival(&edge{Search: m.Search, stage: st, anchor: a, scale: scale, deadline: m.deadline})
+		outlasts := why == Done && (r.first.begins > r.beyond() || r.first.last() > r.beyond() && !r.first.inside)
+		mayWorkLater := why == NoTrace && scale < max(slices.Max(m.knownTTLs(st.sc.Lock.TTL)), usualLease) && !m.settings.HasTTL
+		if why != NoRivalGetsIn && !outlasts && !mayWorkLater || !m.mayRun() {
+			break
+		}
+	}
+	for _, scale := range m.unscaledTTLs(r.scale) {
+		if why == NoRivalGetsIn && r.first.inside && r.canAfford(scale) {
+			r, why = m.findEarliestRival(&edge{Search: m.Search, stage: st, anchor: a, scale: scale})
+		}
+	}
+	return r, why
+}
+
+// canAfford reports whether trials of a longer scale would be of a usual size, even if the code is as active all the time.
+func (e *edge) canAfford(scale clock.Duration) bool {
+	const mostEvents = 200_000
+	return e.run != nil && clock.Duration(e.run.History.Len())*(scale/e.scale) <= mostEvents
 }
 
 // planIfLonger plans the faults for a lease that no fault of the search has outlasted so far.

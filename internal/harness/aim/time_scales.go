@@ -132,5 +132,20 @@ func (s *Search) scalesToMeasure(drawn clock.Duration) []clock.Duration {
 	return leaseScales(first, last, known)
 }
 
+func (s *Search) noteLongTTL(ttl clock.Duration) {
+	isKnown := slices.ContainsFunc(s.longTTLs, func(other clock.Duration) bool { return isSimilar(other, ttl) })
+	if !isKnown && clock.Duration(LongestGuess) < ttl && ttl <= scenario.MaxSpan/100 {
+		s.longTTLs = append(s.longTTLs, ttl)
+	}
+}
+
+// unscaledTTLs returns the TTLs above some length for which no scenario is drawn, in ascending order.
+func (s *Search) unscaledTTLs(above clock.Duration) []clock.Duration {
+	if s.settings.HasTTL || len(s.Rules.LockKeys) > 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Sorted(slices.Values(s.longTTLs)), func(ttl clock.Duration) bool { return ttl <= above })
+}
+
 // Parts returns how many searches of about the same size this one consists of: one for each time scale, and the exploration.
 func (s *Search) Parts() int { return max(1, len(s.scales)) + min(s.Explored, 1) }

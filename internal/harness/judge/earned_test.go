@@ -209,3 +209,19 @@ func TestRunThatRealTimeEndsIsStillChecked(t *testing.T) {
 		t.Error(o.Report("here", nil))
 	}
 }
+
+func TestShortKeyDoesNotHideALongLease(t *testing.T) {
+	thorough(t)
+	allowing := func(allowance time.Duration) sim.Workload {
+		return func(p *sim.Process) {
+			rdb, stop := simredis.Client(p, "A"), p.Clock().Now().Add(time.Hour-allowance)
+			rdb.SetNX(p.Context(), "rate:"+p.Name(), 1, time.Second)
+			if rdb.SetNX(p.Context(), "lock", p.Name(), time.Hour).Val() && p.Clock().Until(stop) > 0 {
+				defer p.Critical("export")()
+				p.Sleep(p.Clock().Until(stop))
+			}
+		}
+	}
+	check(t, sim.Service().Durable(), 0, allowing(time.Second)).fails(t, "^two-holders", `drift margin is -35\.`)
+	check(t, sim.Service().Durable(), 0, allowing(time.Minute)).passes(t, `Margin: 24\.`)
+}

@@ -101,14 +101,14 @@ func TestMarginIsTheArithmetic(t *testing.T) {
 
 func TestMissingMarginIsACollision(t *testing.T) {
 	thorough(t)
-	const advice = `stop the work at least (79|8[01])ms earlier`
+	const advice = `stop the work at least 8[3-6]ms earlier`
 	for invariant, l := range map[string]lease{
 		"two-holders": {allowance: 20 * time.Millisecond},
 		"lost-update": {allowance: 20 * time.Millisecond, writes: true},
 	} {
 		t.Run(invariant, func(t *testing.T) {
 			r := check(t, sim.Service(), 0, l.work)
-			r.fails(t, "^"+invariant, advice, "Cause: .*the clock of .* runs", `Prevent: Drift\((9\d0|1[01]00)\*clock.PPM\)`)
+			r.fails(t, "^"+invariant, advice, "Cause: .*the clock of .* runs", `Prevent: Drift\([78]\d0\*clock.PPM\)`)
 			if !l.writes { // the overlap is all of the margin that is missing
 				r.fails(t, `entered the critical section "work" at 9.95[01]s`)
 			}
@@ -139,7 +139,7 @@ func TestMinMargin(t *testing.T) {
 	thorough(t)
 	work := lease{allowance: 300 * time.Millisecond, writes: true}.work
 	check(t, sim.Service(), 20, work, simtest.MinMargin(150*time.Millisecond)).passes(t)
-	check(t, sim.Service(), 20, work, simtest.MinMargin(time.Second)).fails(t, `asks for 1s: stop the work (79\d|80\d)ms earlier`)
+	check(t, sim.Service(), 20, work, simtest.MinMargin(time.Second)).fails(t, `asks for 1s: stop the work at least 820ms earlier`)
 	check(t, sim.Service(), 20, count, simtest.MinMargin(0)).fails(t, "not measured: the code marks no work")
 
 	twoLeases := func(p *sim.Process) {

@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the summaries in testdata")
 
-// leaseHost grants one lease for each path, for as long as the query says. A holder may renew it.
+// leaseHost grants one lease for each path, for as long as the query says. A holder may renew it, unless it is "fixed".
 var leaseHost = simtest.HTTPHost("leases", func(p *sim.Process) http.Handler {
 	type grant struct {
 		owner string
@@ -31,7 +31,9 @@ var leaseHost = simtest.HTTPHost("leases", func(p *sim.Process) http.Handler {
 			w.WriteHeader(http.StatusConflict)
 			return
 		}
-		disk[r.URL.Path] = grant{r.FormValue("owner"), time.Now().Add(lasts)}
+		if r.URL.Path != "/fixed" || !time.Now().Before(disk[r.URL.Path].until) {
+			disk[r.URL.Path] = grant{r.FormValue("owner"), time.Now().Add(lasts)}
+		}
 	})
 })
 
@@ -154,6 +156,16 @@ var summaries = []struct {
 		return func(p *sim.Process) {
 			if asks(p, "export", leaseTTL) {
 				stays(time.Second)(p)
+			}
+		}
+	}},
+	{name: "retries", reason: aim.Retries, work: func() sim.Workload {
+		return func(p *sim.Process) {
+			for range 2 {
+				if asks(p, "fixed", leaseTTL) {
+					exports(p, time.Now().Add(6*time.Second))
+					return
+				}
 			}
 		}
 	}},

@@ -138,7 +138,7 @@ func (o *Outcome) ownFactor() (ppb int64, isOwn bool) {
 	}
 	ppb = event.GrantedFactor(h, &h.All[i])
 	ofScenario, _ := scenario.FactorPPB(h.Scenario.Lock.Factor) // the scenario is checked
-	if ppb >= 0 && ppb < ofScenario-tolerance {
+	if ppb >= 0 && max(ppb-ofScenario, ofScenario-ppb) > tolerance {
 		return ppb, true
 	}
 	return ofScenario, slices.ContainsFunc(h.All, func(e history.Event) bool { return event.WantsOwnLock(&e) })

@@ -229,7 +229,7 @@ func TestOnePercentIsEnough(t *testing.T) {
 	thorough(t)
 	work := lease{allowance: leaseTTL / 100}.work
 	check(t, sim.Service(), 30, work).passes(t, "Margin: [01]m?s")
-	check(t, sim.Service().Buffer(5*time.Millisecond), 0, work).fails(t, "stop the work at least [45]ms earlier")
+	check(t, sim.Service().Buffer(5*time.Millisecond), 0, work).fails(t, "stop the work at least [78][.0-9]*ms earlier")
 }
 
 func TestLateWriteBelongsToItsSection(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"driftlock/internal/model/inputs"
 )
 
-// Notes are what a run tells its judge besides the history. No hash covers them, and no verdict rests on them. Who
+// Notes are what a run tells its judge besides the history. No hash covers them, and no invariant rests on them. Who
 // writes them must have exclusive access to the world. The methods do nothing on nil, which is a run without a judge.
 type Notes struct {
 	Renewals []Renewal
