@@ -68,6 +68,28 @@ func TestStallKeepsPool(t *testing.T) {
 	}
 }
 
+// TestPausedWritesAreNoCancellation: the probe stops the retries of go-redis by ending a context of its own.
+func TestPausedWritesAreNoCancellation(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		s := &stallingServer{prefix: "eval"}
+		c := newClient(t, "127.0.0.1:1", func(o *redis.Options) {
+			o.Dialer = s.dial
+			goredis.DisableMaintenanceNotifications(o)
+		})
+		l := redlock.NewLock(c, redlock.WithOutageBudget(time.Second))
+		defer l.Close()
+		token, err := l.Acquire(t.Context(), "k", 10*time.Second)
+		wantError(t, err)
+		s.until.Store(new(time.Now().Add(20 * time.Second)))
+		err = l.Extend(t.Context(), "k", token, 10*time.Second)
+		if !errors.Is(err, redlock.ErrNoAnswer) || errors.Is(err, context.Canceled) {
+			t.Errorf("Extend returns %v", err)
+		}
+		time.Sleep(time.Minute)
+	})
+}
+
 // TestPoolBehindFirewall: the pool also recovers if the probe can't ask outside it, or needs the user's OnConnect.
 func TestPoolBehindFirewall(t *testing.T) {
 	t.Parallel()

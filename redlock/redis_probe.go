@@ -10,6 +10,7 @@ package redlock
 // connection outside the pool first, and leaves the pool alone if the server is silent there too.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -153,7 +154,9 @@ func askInHandshake(ctx context.Context, c *redis.Client, key string, timeout ti
 				return err
 			}
 		}
-		result = sendPipeline(ctx, conn.Pipeline(), probeCommand(key))
+		probe := probeCommand(key)
+		err := sendPipeline(ctx, conn.Pipeline(), probe)
+		result = cmp.Or(probe.Err(), err) // a pipeline whose retry was stopped returns context.Canceled
 		return nil
 	}
 	subscription := c.Subscribe(ctx)
