@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -138,19 +139,34 @@ func (j *Judge) hasCause(o *Outcome, known rules.Accepted) bool {
 		why, _ := j.causes(&patience{Context: context.Background()}, o, *cmp.Or(j.space, new(space.Space)))
 		o.cause = why.Cause()
 	}
-	cause := folders.ReplaceAllString(o.cause, "$1")
-	short := callers.ReplaceAllString(cause, "")
-	return !slices.ContainsFunc(known.Cause, func(part string) bool {
-		plain := folders.ReplaceAllString(part, "$1")
-		return !strings.Contains(o.cause, part) && !strings.Contains(cause, plain) && !strings.Contains(short, plain)
-	})
+	return !slices.ContainsFunc(known.Cause, func(part string) bool { return !isQuoteOf(part, o.cause) })
+}
+
+// isQuoteOf reports whether a cause has a part. Either may have more folders of a file, because those come and go with
+// other files of the same name. But a file in another folder is another file.
+func isQuoteOf(part, cause string) bool {
+	if strings.Contains(cause, part) {
+		return true
+	}
+	files := goFile.FindAllString(cause, -1)
+	for _, quoted := range goFile.FindAllString(part, -1) {
+		isSame := func(file string) bool {
+			return strings.HasSuffix("/"+file, "/"+quoted) || strings.HasSuffix(quoted, "/"+file)
+		}
+		if strings.Contains(quoted, "/") && !slices.ContainsFunc(files, isSame) {
+			return false
+		}
+	}
+	part = goFile.ReplaceAllStringFunc(part, path.Base)
+	cause = goFile.ReplaceAllStringFunc(cause, path.Base)
+	return strings.Contains(cause, part) || strings.Contains(callers.ReplaceAllString(cause, ""), part)
 }
 
 // callers matches those of a line. A test may quote a cause without them.
 var callers = regexp.MustCompile(` from \S+\.go:\d+`)
 
-// folders matches those of a file. They come and go with other files of the same name.
-var folders = regexp.MustCompile(`\S+/(\S+\.go\b)`)
+// goFile matches the name of a file, with its folders.
+var goFile = regexp.MustCompile(`[^\s(]+\.go\b`)
 
 // isNamed reports whether a name is that of a failure's invariant or check, or a part of its message of p.Fatalf.
 func (o *Outcome) isNamed(name string) bool {
