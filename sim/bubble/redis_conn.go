@@ -73,6 +73,7 @@ type conn struct {
 	in            bytes.Buffer  // what has arrived and is unread
 	changed       chan struct{} // closed to wake the readers; nil if none waits
 	used          bool          // something has been written
+	awaitsReply   bool          // nothing has been read since the last request
 	foreign       string        // its protocol, if that is not Redis'
 	closed        bool          // by the client
 	hungUp        bool          // by the server
@@ -177,6 +178,7 @@ func (c *conn) Write(b []byte) (int, error) {
 	case n > 0:
 		c.stream.Send(data, m.Setup, m.Text)
 		c.peer.Sent(m)
+		c.awaitsReply = true
 	}
 	if onReply != nil {
 		c.onReply = onReply
@@ -230,12 +232,13 @@ func (c *conn) Read(b []byte) (int, error) {
 		at := c.d.driver.Now()
 		c.d.atRest(func() { c.peer.TimedOut(at) })
 	}
-	if err != nil && c.peer != nil {
+	if err != nil && c.awaitsReply {
 		at := c.d.driver.Now()
 		c.d.atRest(func() { c.peer.ReadFailed(cmp.Or(errors.Unwrap(err), err), at) })
 	}
 	if n > 0 {
 		onReply, c.onReply = c.onReply, nil
+		c.awaitsReply = false
 	}
 	c.mu.Unlock()
 	if onReply != nil {
