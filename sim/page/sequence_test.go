@@ -11,6 +11,7 @@ import (
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/testkit/webtest"
 	"driftlock/sim"
+	"driftlock/sim/bubble"
 	"driftlock/sim/history"
 	"driftlock/sim/page"
 	"driftlock/sim/scenario"
@@ -98,6 +99,42 @@ note failure: c2 FAILS:
 	text = renamePage(t, 5, 0)
 	if _, legend := outline(text); legend != " request reply write" || !strings.Contains(text, ">passed<") {
 		t.Errorf("a run without faults has the legend%s, or has not passed", legend)
+	}
+}
+
+func TestErrorAndNextLogAreUnfolded(t *testing.T) {
+	t.Parallel()
+	sc := scenario.Plain(1, 1)
+	sc.Until, sc.Service = clock.Duration(time.Hour), &scenario.Service{Recovery: clock.Duration(time.Minute), Shutdown: 1e9}
+	sc.Aimed = []scenario.Aimed{{Kind: scenario.LateReply, On: "c1", Call: "SET", For: clock.Duration(20 * time.Second)}}
+	j := judge.New(t, func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		logAmongPolls := func(text string) {
+			for n := range 40 {
+				rdb.Get(p.Context(), "idle")
+				if n == 20 {
+					bubble.Log(p, text)
+				}
+			}
+		}
+		logAmongPolls("starting")
+		rdb.Set(p.Context(), "title", "new", 0)
+		logAmongPolls("retried " + hostile)
+		p.Fatalf("too slow")
+	}, simtest.InBubble(t))
+	defer j.Close()
+	o := j.Inspect(sc)
+	var b strings.Builder
+	if err := page.HTML(&b, o.History, o.Blamed, o.Page("rename", "", nil)); err != nil {
+		t.Fatal(err)
+	}
+	_, diagram, _ := strings.Cut(b.String(), `class="row heads"`)
+	diagram, _, _ = strings.Cut(diagram, "</section>")
+	unfolded := folded.ReplaceAllString(diagram, "")
+	for text, want := range map[string]bool{"SET failed: i/o timeout": true, "logs: retried &lt;img": true, "logs: starting": false} {
+		if !strings.Contains(diagram, text) || strings.Contains(unfolded, text) != want {
+			t.Errorf("the diagram must have %q, unfolded: %v", text, want)
+		}
 	}
 }
 

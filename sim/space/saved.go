@@ -26,14 +26,17 @@ func (sp *Space) stillHas(sc, calm scenario.Scenario) bool {
 		}
 	}
 	isSmallEnough := len(sc.Nodes) <= sp.nodes[1] && len(sc.Clients)-len(sc.Hosts()) <= sp.clients[1]
-	isRuledOut := func(f scenario.Fault) bool { return !sp.allowsFault(&sc, f) }
+	isRuledOut := func(f scenario.Fault) bool { return !sp.allowsFault(&sc, &calm, f) }
 	return isSmallEnough && Contains(*sp, sc, calm) && !slices.ContainsFunc(sc.Faults, isRuledOut) &&
 		sp.allowsNetwork(&sc.Network) && sp.allowsClocks(sc, &calm)
 }
 
-func (sp *Space) allowsFault(sc *scenario.Scenario, f scenario.Fault) bool {
+func (sp *Space) allowsFault(sc, calm *scenario.Scenario, f scenario.Fault) bool {
 	endsProgram := fault.Of(f.Kind).Has(fault.EndsProgram) && !isServer(sc, f.On)
 	switch {
+	case losesData(f.Kind) && sp.withstood > 0:
+		isAddedByEdit := slices.ContainsFunc(calm.Faults, func(other scenario.Fault) bool { return other.Kind == f.Kind })
+		return sp.asksToLose(f.Kind) || isAddedByEdit
 	case f.Kind == fault.Pause && sp.pauses != nil:
 		return f.For <= sp.pauses.high
 	case endsProgram && isHost(sc, f.On) && !sp.hostsEnd() && sp.stores[f.On] == "":

@@ -51,8 +51,11 @@ func (sp Space) Durable() Space {
 
 // asksToLose reports whether a class makes a running server lose data, and With has added it to a service.
 func (sp *Space) asksToLose(class string) bool {
-	losesData := class == fault.Failover || class == fault.Evict || class == fault.Flush
-	return losesData && sp.service && sp.allows(class) && slices.Contains(sp.always, class)
+	return losesData(class) && sp.service && sp.allows(class) && slices.Contains(sp.always, class)
+}
+
+func losesData(class string) bool {
+	return class == fault.Failover || class == fault.Evict || class == fault.Flush
 }
 
 // restartClass lets clients start again after a crash or a shutdown.

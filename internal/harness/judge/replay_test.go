@@ -11,12 +11,14 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/model/fault"
 	"driftlock/sim"
 	"driftlock/sim/bubble"
 	"driftlock/sim/explain"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
+	"driftlock/testdata/racy"
 
 	"github.com/redis/go-redis/v9"
 	"pgregory.net/rapid"
@@ -47,6 +49,8 @@ func TestSearchNearASavedFailure(t *testing.T) {
 	t.Parallel()
 	paused := lateSet("old")
 	paused.Faults = []scenario.Fault{{Kind: "pause", On: "c2", At: second, For: second}}
+	flushed := lateSet("old")
+	flushed.Faults = []scenario.Fault{{Kind: fault.Flush, On: "A", At: second}}
 	fixed := first(func(p *sim.Process) { simredis.Client(p, "A").Incr(p.Context(), "new") })
 	for name, c := range map[string]struct {
 		space          sim.Space
@@ -59,6 +63,8 @@ func TestSearchNearASavedFailure(t *testing.T) {
 		"no call":                {sim.Service(), paused, func(*sim.Process) {}, false, false},
 		"an aimed fault is out":  {sim.Service().Without("slow"), paused, impatient("new"), false, false},
 		"a timed fault is out":   {sim.Service().Without("pause"), paused, impatient("new"), false, false},
+		"a flush is asked for":   {sim.Service().With("flush"), flushed, impatient("new"), true, true},
+		"a flush no longer is":   {sim.Service(), flushed, impatient("new"), false, false},
 		"the calm time is other": {sim.Service().Recovery(time.Hour), paused, impatient("new"), false, false},
 	} {
 		s := judge.NewSearch(newJudge(t, c.code), c.space)
@@ -69,6 +75,24 @@ func TestSearchNearASavedFailure(t *testing.T) {
 		}
 		if runs := s.Coverage.FailedRuns; runs.Unexcused() != runs.Reported {
 			t.Errorf("%s: a failed run is not settled: %+v", name, runs)
+		}
+	}
+}
+
+func TestFaultInCodeFollowsARenamedFunction(t *testing.T) {
+	onMachines(t)
+	for kind, code := range map[string]sim.Workload{fault.Preempt: takeTogether(racy.ReadClock), fault.Tick: expectsInstant} {
+		saved := sim.Generate(inMemory().Calm(), 1)
+		saved.Aimed = []scenario.Aimed{{Kind: scenario.AimedKind(kind), On: "c1", Call: fault.AtClock, Key: "shop.OldName"}}
+		for fails, sp := range map[bool]sim.Space{true: inMemory(), false: inMemory().Without(kind)} {
+			s := judge.NewSearch(newJudge(t, code), sp)
+			o := s.Try(saved)
+			if o.Failed() || o.MissedCall() == "" {
+				t.Fatalf("%s: the file still strikes as it is", kind)
+			}
+			if near := s.SearchNear(o); (near.Failure != nil) != fails || near.Struck > 0 && !fails {
+				t.Errorf("%s, in a space that has it: %v: %+v", kind, fails, near)
+			}
 		}
 	}
 }
@@ -118,6 +142,23 @@ func TestReportHasWhatTheCodeSaw(t *testing.T) {
 		}), server)
 		report.fails(t, `Errors: c1's GET \S+ failed at \S+ `+want+`.* Logs: c1 at .*no price: `, "!starting")
 	}
+}
+
+// A client that multiplexes, such as rueidis, reads its connection all the time.
+func TestErrorAfterTheReplyIsNotOfTheCall(t *testing.T) {
+	t.Parallel()
+	report, _ := reportOf(t, lateSet("k"), first(func(p *sim.Process) {
+		conn, err := bubble.Dialer(p, "A")(p.Context(), "tcp", "")
+		mustSucceed(p, err)
+		io.WriteString(conn, "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n")
+		reply := make([]byte, len("+OK\r\n"))
+		conn.Read(reply)
+		conn.Close()
+		conn.Read(reply)
+		p.Sleep(time.Second)
+		p.Fatalf("got %q", reply)
+	}))
+	report.fails(t, `got "\+OK`, "!Errors:")
 }
 
 func TestReportNamesTheLineOfALibrary(t *testing.T) {
