@@ -48,6 +48,9 @@ func (d *machineDriver) Run(loop, cleanUp func()) error {
 	var failure error
 	_, err := d.inBubble(func(*testing.T) {
 		d.fleet = &fleet{Scheduler: scheduler.New(d.w.Scenario.Seed)}
+		if service := d.w.Scenario.Service; service != nil {
+			d.fleet.ExpectSpin(service.SpinsIn)
+		}
 		if own := d.variables; own != nil {
 			d.fleet.SetVariables(own.Variables, own.Copied)
 		}

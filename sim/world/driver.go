@@ -2,6 +2,10 @@ package world
 
 import (
 	"context"
+	"fmt"
+	"runtime/debug" // Deterministic: for the stack of a panic.
+	"time"
+
 	"driftlock/internal/model/date"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
@@ -9,10 +13,6 @@ import (
 	"driftlock/sim/internal/supervision"
 	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
-	"fmt"
-	"runtime/debug" // Deterministic: for the stack of a panic.
-	"strings"
-	"time"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -151,13 +151,7 @@ func (w *World) Asked(p *Process, req *redlock.Request, timeout time.Duration) {
 // Transport. It may do so several times for one attempt. Only a Witness tells when an
 // attempt is over, so without one it is not judged.
 func (w *World) AskedItself(p *Process, req *redlock.Request, timeout time.Duration) {
-	again := func(e *history.Event) bool {
-		return e.Kind == history.Asked && w.History.Text(e.Owner) == req.Owner && w.History.Text(e.Key) == req.Key
-	}
-	wants := func(e *history.Event) bool { // the lock may add a prefix
-		return e.Kind == history.Wanted && strings.Contains(req.Key, w.History.Text(e.Key))
-	}
-	if p.judged.Load() && p.latest(wants).Kind != 0 && p.latest(again).Kind == 0 {
+	if p.judged.Load() && w.isNewAttempt(p, req) {
 		w.Asked(p, req, timeout)
 	}
 }

@@ -42,6 +42,8 @@ type World struct {
 	tokens   map[string]uint64 // the highest fencing token that each resource has seen
 	lockers  lockers
 
+	attemptIndex attemptIndex
+
 	limits   limits
 	watchdog watchdog
 	aborted  atomic.Pointer[error] // why the simulator gave up on the run
@@ -63,7 +65,7 @@ func (w *World) reset(most int) {
 	w.processes = make([][]*Process, len(w.Scenario.Clients))
 	w.programs, w.downs = make([]program, len(w.Clients)), make([]int, len(w.Clients))
 	w.backoffs, w.supervised = append(w.backoffs[:0], make([]clock.Duration, len(w.Clients))...), 0
-	w.lockers = lockers{}
+	w.lockers, w.attemptIndex = lockers{}, attemptIndex{}
 	w.inputs = nil
 	clear(w.tokens)
 	clear(w.databases)

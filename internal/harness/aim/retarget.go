@@ -74,10 +74,12 @@ func closestFirst(all []candidate, sc *scenario.Scenario, wanted scenario.Aimed)
 	if slices.ContainsFunc(all, func(c candidate) bool { return c.likeness <= sameFunction }) {
 		all = slices.DeleteFunc(all, func(c candidate) bool { return c.likeness > sameFunction })
 	}
-	if due := slices.IndexFunc(all, func(c candidate) bool { return c.at >= int64(wanted.From) }); due > 0 {
-		slices.Reverse(all[:due])
-		all = slices.Concat(all[due:], all[:due])
+	due := slices.IndexFunc(all, func(c candidate) bool { return c.at >= int64(wanted.From) })
+	if due < 0 {
+		due = len(all)
 	}
+	slices.Reverse(all[:due])
+	all = slices.Concat(all[due:], all[:due])
 	type source struct {
 		client  int
 		site    string

@@ -225,3 +225,28 @@ func TestShortKeyDoesNotHideALongLease(t *testing.T) {
 	check(t, sim.Service().Durable(), 0, allowing(time.Second)).fails(t, "^two-holders", `drift margin is -35\.`)
 	check(t, sim.Service().Durable(), 0, allowing(time.Minute)).passes(t, `Margin: 24\.`)
 }
+
+func TestKnownSpinIsNotCountedOutAgain(t *testing.T) {
+	onMachines(t)
+	polls := 0
+	s := judge.NewSearch(newJudge(t, first(func(p *sim.Process) {
+		if took := readClock(100_000); took > 0 {
+			p.Fatalf("a loop that ends by itself took %v", took)
+		}
+		due := time.Now().Add(time.Millisecond)
+		for polls = 0; time.Now().Before(due); {
+			polls++
+		}
+	})), sim.Service())
+	if o := s.Calm(); o.Failed() || polls == 0 || polls > 100_000 {
+		t.Errorf("%d polls, and the failure %v", polls, o.Failure)
+	}
+}
+
+func readClock(times int) (took time.Duration) {
+	began := time.Now()
+	for range times {
+		took = time.Since(began)
+	}
+	return took
+}

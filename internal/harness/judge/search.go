@@ -32,6 +32,7 @@ type Search struct {
 
 	ttls     []time.Duration    // that the code has used so far
 	usesLock bool               // the code has used p.Lock so far
+	spinsIn  string             // the first loop that has waited for the clock
 	passed   *scenario.Scenario // the last random one
 }
 
@@ -113,5 +114,8 @@ func (s *Search) calm(seed uint64, machines int64) scenario.Scenario {
 func (s *Search) draw(by space.Drawer) scenario.Scenario {
 	sc := space.Draw(s.fitted(), by)
 	sc.Until = max(sc.Until, min(sc.Until*s.stretch(), scenario.MaxSpan))
+	if sc.Service != nil {
+		sc.Service.SpinsIn = s.spinsIn
+	}
 	return sc
 }

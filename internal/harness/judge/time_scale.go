@@ -16,7 +16,10 @@ import (
 
 // Learn notes what a run has shown about the code, and reports whether scenarios must be drawn anew for that.
 func (s *Search) Learn(o *Outcome) bool {
-	hadBuffer := s.hasBuffer()
+	hadBuffer, spunIn := s.hasBuffer(), s.spinsIn
+	if loop := o.notes.Loop; loop != nil && spunIn == "" && s.settings.IsService {
+		s.spinsIn = loop.SpinsIn
+	}
 	s.usesLock = s.usesLock || o.has(history.Wanted)
 	ttls := lockTTLs(o.History, &o.Verdict)
 	if len(ttls) == 0 && !s.usesLock && len(s.rules.LockKeys) == 0 {
@@ -29,7 +32,7 @@ func (s *Search) Learn(o *Outcome) bool {
 			s.ttls = append(s.ttls, ttl)
 		}
 	}
-	return len(s.ttls) > known || s.hasBuffer() != hadBuffer
+	return len(s.ttls) > known || s.hasBuffer() != hadBuffer || s.spinsIn != spunIn
 }
 
 // lockTTLs returns the TTLs of the locks that were held in a run.

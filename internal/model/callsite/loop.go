@@ -1,6 +1,10 @@
 package callsite
 
-import "time"
+import (
+	"path"
+	"strings"
+	"time"
+)
 
 // A Loop is code that repeats something with next to no wait in between.
 type Loop struct {
@@ -9,6 +13,7 @@ type Loop struct {
 	Times   int           // how often it did that
 	Within  time.Duration // of true time
 	Trace   string        // the stack trace of its goroutine, or ""
+	SpinsIn string        // its InnermostFunctions, if it waits for the clock without blocking
 }
 
 // InnermostLine is Line, preceded by the library's innermost line if the code is inside a library.
@@ -19,4 +24,14 @@ func InnermostLine(frames []Frame) string {
 		return line
 	}
 	return code[0].placeInModule() + " from " + line
+}
+
+// InnermostFunctions names the code that a goroutine runs, with a few of its callers. An edit that moves lines keeps the name.
+func InnermostFunctions(frames []Frame) string {
+	const most = 4
+	var names []string
+	for _, f := range libraries(frames) {
+		names = append(names, path.Base(f.Function))
+	}
+	return strings.Join(names[:min(len(names), most)], " from ")
 }

@@ -30,9 +30,10 @@ type Scheduler struct {
 	spins    map[string]spin // by the ID of their goroutine
 	err      atomic.Pointer[error]
 
-	meter   stepMeter
-	busiest busiest
-	loop    atomic.Pointer[callsite.Loop]
+	meter     stepMeter
+	busiest   busiest
+	knownSpin string // see ExpectSpin
+	loop      atomic.Pointer[callsite.Loop]
 
 	watched   bool        // some machine has a Watcher
 	preempted *preemption // nil: no goroutine is

@@ -31,7 +31,7 @@ func (sys *system) Polls(inARow int, holdsMutex, readsClock bool) (spins bool) {
 	switch {
 	case m.unjudged.Load() && !holdsMutex:
 		runtime.Goexit()
-	case readsClock && (isEndless || s.spins != nil) && (!holdsMutex || !callsite.CalledByDriftlock()):
+	case readsClock && (isEndless || s.spins != nil || s.isInKnownSpin()) && (!holdsMutex || !callsite.CalledByDriftlock()):
 		s.noteSpin(m, inARow)
 		sys.spin(inARow)
 		return true
@@ -42,6 +42,15 @@ func (sys *system) Polls(inARow int, holdsMutex, readsClock bool) (spins bool) {
 	}
 	return false
 }
+
+// ExpectSpin names the functions of a loop that is known to wait for the clock, or "".
+func (s *Scheduler) ExpectSpin(functions string) { s.knownSpin = functions }
+
+func (s *Scheduler) isInKnownSpin() bool {
+	return s.knownSpin != "" && s.knownSpin == spinningFunctions()
+}
+
+func spinningFunctions() string { return callsite.InnermostFunctions(callsite.Here().Frames()) }
 
 // A spin is a loop that polls the clock.
 type spin struct {
