@@ -3,6 +3,8 @@
 // It is a part of the simulator, which tests don't need to import.
 package queue
 
+import "sort"
+
 // An Event is something that will happen. What A and B mean depends on the kind of event.
 //
 // Events of the same instant happen in the order of kind, client and node, and only then in that of Push.
@@ -41,12 +43,20 @@ func (q *Queue) Len() int { return len(q.events) }
 // Reset removes all events.
 func (q *Queue) Reset() { q.events, q.pushes = q.events[:0], 0 }
 
+// shortQueue is the length up to which a linear search is the fastest.
+const shortQueue = 64
+
 // Push adds an event.
 func (q *Queue) Push(at int64, kind uint8, client, node int, a int32, b uint32) {
 	q.pushes++
 	e := Event{at, uint64(kind)<<56 | uint64(uint8(client))<<48 | uint64(uint8(node))<<40 | q.pushes, a, b}
 	q.events = append(q.events, e)
 	i := len(q.events) - 1
+	if i > shortQueue { // as when many timeouts wait
+		place := sort.Search(i, func(n int) bool { return q.events[n].before(e) })
+		copy(q.events[place+1:], q.events[place:])
+		i = place
+	}
 	for ; i > 0 && q.events[i-1].before(e); i-- {
 		q.events[i] = q.events[i-1]
 	}

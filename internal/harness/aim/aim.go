@@ -67,7 +67,8 @@ type Run struct {
 	PanickedAt clock.Duration // of a panic or a call of p.Fatalf
 	Accepted   bool           // it has had a failure that the test knows
 
-	left map[event.Section]int // see leaves
+	left     map[event.Section]int // see leaves
+	families map[string]string     // see family
 }
 
 // A Config says what to search.

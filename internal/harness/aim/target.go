@@ -125,7 +125,7 @@ func (r *Run) idOf(n int) callID {
 	if c.Script != "" { // the first run of a script sends its text, and the others its hash
 		name = "EVAL"
 	}
-	return callID{name, c.Script, c.Site, Family(c.Key), min(c.Nth, maxSends), r.Notes.Call(n).Caller.Stack, false}
+	return callID{name, c.Script, c.Site, r.family(c.Key), min(c.Nth, maxSends), r.Notes.Call(n).Caller.Stack, false}
 }
 
 // bySite returns the ID without its callers.

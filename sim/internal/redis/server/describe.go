@@ -18,27 +18,43 @@ import (
 
 // describe returns a command as the trace shows it: short, and without passwords.
 func describe(args []string) string {
-	const longestBinary = 24 // each byte may take four columns
-	shown := publicArgs(args)
-	var b strings.Builder
+	const usualLength = 256
+	shown, text := publicArgs(args), make([]byte, 0, usualLength)
 	for i, a := range args[:shown] {
-		switch {
-		case i > 0 && strings.Contains(a, "\n") && utf8.ValidString(a):
-			a = "<script>"
-		case !utf8.ValidString(a), strings.ContainsFunc(a, unicode.IsControl):
-			a = endpoint.Quote(a, longestBinary)
-		case len(a) > 40:
-			a = a[:40] + "…"
-		}
 		if i > 0 {
-			b.WriteByte(' ')
+			text = append(text, ' ')
 		}
-		b.WriteString(strings.ToValidUTF8(a, "?"))
+		text = appendArg(text, a, i > 0)
 	}
 	if shown < len(args) {
-		b.WriteString(" <redacted>")
+		text = append(text, " <redacted>"...)
 	}
-	return b.String()
+	return string(text)
+}
+
+func appendArg(text []byte, a string, mayBeScript bool) []byte {
+	const longest, longestBinary = 40, 24 // a binary byte may take four columns
+	switch {
+	case isPrintableASCII(a):
+	case mayBeScript && strings.Contains(a, "\n") && utf8.ValidString(a):
+		return append(text, "<script>"...)
+	case !utf8.ValidString(a), strings.ContainsFunc(a, unicode.IsControl):
+		return append(text, endpoint.Quote(a, longestBinary)...)
+	}
+	if len(a) <= longest {
+		return append(text, a...)
+	}
+	text = append(text, strings.ToValidUTF8(a[:longest], "?")...)
+	return append(text, "…"...)
+}
+
+func isPrintableASCII(s string) bool {
+	for i := range len(s) {
+		if s[i] < ' ' || s[i] > '~' {
+			return false
+		}
+	}
+	return true
 }
 
 // call returns a command, which may be nil or malformed, as data.
