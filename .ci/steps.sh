@@ -173,11 +173,13 @@ tools() {
 # modules: the folders of the nested modules.
 modules() { find . -mindepth 2 -name go.mod -not -path '*/testdata/*' -exec dirname {} \; | cut -c3- | sort; }
 
-# test_module FOLDER [FLAG...]: runs the tests of a nested module, on machines if it has replay as a tool.
+# test_module FOLDER [FLAG...]: runs the tests of a nested module, on machines if it has replay as a tool. The examples
+# of the manual must pass the gate on warnings.
 test_module() {
   local folder=$1 command=(go test)
   shift
   if grep -qE '^(tool)?\s+driftlock/cmd/replay$' "$folder/go.mod"; then command=(go tool replay test); fi
+  if [[ $folder = examples || $folder = examples/postgres ]]; then command=(env DRIFTLOCK_STRICT=1 "${command[@]}"); fi
   (cd "$folder" && "${command[@]}" -vet=off -timeout "$timeout" "$@" ./...)
 }
 

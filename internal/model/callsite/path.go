@@ -5,7 +5,7 @@ package callsite
 import "runtime"
 
 // A Path is the return addresses of a goroutine. Goroutines with the same path have the same Stack.
-type Path [len(Stack{})]uintptr
+type Path [len(Stack{}) + 24]uintptr // the handshake of go-redis is deeper than a Stack
 
 // unwinder is nil in an ordinary build. Package overlay adds its method to the runtime.
 var unwinder, _ = any(new(runtime.Frames)).(interface{ ReturnAddresses(pcs []uintptr) bool })

@@ -40,7 +40,9 @@ type Places struct {
 // OfHook returns the place that has called the runtime's hook, which has called the caller.
 func (ps *Places) OfHook() Place {
 	if !ps.path.Find() {
-		ps.path = Path(Here())
+		stack := Here()
+		ps.path = Path{}
+		copy(ps.path[:], stack[:])
 	}
 	place, known := ps.byPath[ps.path]
 	if known {
