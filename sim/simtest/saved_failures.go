@@ -156,6 +156,9 @@ func (r reporter) passesNow(o *judge.Outcome, near judge.Nearby, file string) (t
 	default:
 		text += fmt.Sprintf(" The code has withstood its faults, and %d scenarios near it.", near.Runs)
 	}
+	if near.HasOtherTTL {
+		text += " But the file is for another TTL than the code's, so only the whole search shows a fix."
+	}
 	return text, judge.Warning{}
 }
 

@@ -55,7 +55,7 @@ func faultsEndOf(sc *scenario.Scenario) clock.Duration {
 func (sp *Space) missing(sc *scenario.Scenario) []string {
 	return slices.DeleteFunc(slices.Clone(sp.always), func(name string) bool {
 		switch {
-		case !sp.allows(name): // a later call of Without has taken it back
+		case !sp.allows(name) && !(sp.durable && losesData(name)): // a later call of Without has taken it back
 			return true
 		case name == "fence", name == "exit": // they are about steps
 			return false

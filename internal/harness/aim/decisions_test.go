@@ -30,7 +30,7 @@ func TestLeaseScales(t *testing.T) {
 }
 
 func TestWhichWorkIsOfOneKind(t *testing.T) {
-	kind := workKind{piece{"job-7", true}, 1}
+	kind := workKind{piece: piece{"job-7", true}, stack: 1}
 	for _, c := range []struct {
 		name  string
 		stack uint64

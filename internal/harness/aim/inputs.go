@@ -216,7 +216,7 @@ func (s *Search) InputsOfWork(nth int) drawn.Inputs {
 func (s *Search) planRivalries() {
 	var work []workInputs
 	for _, w := range slices.Backward(s.explorer.work) { // the rarest first
-		if !w.isInEachShard || s.Shard.Index <= 1 {
+		if !w.kind.isSibling && (!w.isInEachShard || s.Shard.Index <= 1) {
 			work = append(work, w)
 		}
 	}

@@ -29,7 +29,7 @@ type Entry struct {
 
 	CameLate bool `json:"came_late,omitzero"` // of Work: only a random scenario has shown it
 
-	// IsNamesake is true for Work whose name is that of earlier work or of its Family, and that other lines of code have marked.
+	// IsNamesake is true for Work whose name is that of earlier work or of its Family.
 	IsNamesake bool `json:"namesake,omitzero"`
 
 	State  State  `json:"state,omitzero"`

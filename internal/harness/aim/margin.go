@@ -126,7 +126,9 @@ func (m *measurement) run() Reason {
 		}
 	}
 	conclude(m.tallies, m.lab.Status() == Late)
-	m.planRefutation()
+	if !m.dropUnmeasuredSibling() {
+		m.planRefutation()
+	}
 	return Done
 }
 
@@ -168,7 +170,7 @@ func (m *measurement) measureStage(st *stage, wanted func(*tally) bool) {
 			return nil
 		}
 		f, result := m.measureAnchor(st, a, last, t.findings)
-		if !m.mayRun() {  // a bisection that was cut short has shown nothing
+		if !m.mayRun() { // a bisection that was cut short has shown nothing
 			return nil
 		}
 		t.findings = append(t.findings, f)

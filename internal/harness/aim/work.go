@@ -27,16 +27,18 @@ type piece struct {
 
 func (p piece) family() piece { return piece{Family(p.name), p.isSection} }
 
-// A workKind is a piece, with all that need no measurement of their own. Those have its name, or are marked by the same
+// A workKind is a piece, with all for which it stands. Those have its name, or are marked by the same
 // lines of code with a name of the same Family, as "job-7" and "job-8" are.
 type workKind struct {
 	piece
 	stack uint64 // see callsite.Caller; 0: not known
+
+	isSibling bool // it stands for its own name alone: see planSibling
 }
 
 func (k workKind) has(w marking) bool {
 	isSameCode := w.stack == k.stack || w.stack == 0 || k.stack == 0
-	return w.piece == k.piece || isSameCode && w.family() == k.family()
+	return w.piece == k.piece || isSameCode && !k.isSibling && w.family() == k.family()
 }
 
 // A workIndex has the pieces that runs have shown.
@@ -44,6 +46,7 @@ type workIndex struct {
 	seen     map[piece]bool
 	kinds    []workKind
 	roles    map[workKind][]role
+	sampled  map[workKind][]clock.Duration // the TTL before each piece of a kind that is measured
 	families map[piece]bool
 	inside   map[string]bool // the families of the resources that calm runs write in a section
 }
@@ -58,7 +61,7 @@ func (s *Search) see(r *Run, isCalm bool) {
 	}
 	if s.work.seen == nil {
 		s.work = workIndex{seen: map[piece]bool{}, families: map[piece]bool{}, inside: map[string]bool{}}
-		s.work.roles = map[workKind][]role{}
+		s.work.roles, s.work.sampled = map[workKind][]role{}, map[workKind][]clock.Duration{}
 	}
 	for _, w := range r.marked() {
 		if isCalm && w.isSection && w.resource != "" {
@@ -70,9 +73,12 @@ func (s *Search) see(r *Run, isCalm bool) {
 		s.work.seen[w.piece] = true
 		mayBeDrawn := s.mayHaveDrawnName(r, w)
 		isBeyondCap := mayBeDrawn && len(s.work.kinds) > MaxPieces // an entry says so already
-		if !isBeyondCap && !slices.ContainsFunc(s.work.kinds, func(k workKind) bool { return k.has(w) }) {
-			kind, isNamesake := workKind{w.piece, w.stack}, s.work.families[w.family()] || mayBeDrawn
+		if i := slices.IndexFunc(s.work.kinds, func(k workKind) bool { return k.has(w) }); i >= 0 {
+			s.planSibling(s.work.kinds[i], r, w)
+		} else if !isBeyondCap {
+			kind, isNamesake := workKind{piece: w.piece, stack: w.stack}, s.work.families[w.family()] || mayBeDrawn
 			s.work.kinds, s.work.families[w.family()] = append(s.work.kinds, kind), true
+			s.work.sampled[kind] = []clock.Duration{r.ttlBefore(w)}
 			s.noteInputsOf(kind, r, w)
 			s.planMargin(kind, anyone, isNamesake)
 		}
@@ -148,7 +154,8 @@ type mark struct {
 	unfenced  bool // some of it has no fencing token
 }
 
-// markOf returns the first piece of a kind that a client does in the fault phase, and who that is. It prefers one client.
+// markOf returns the first piece of a kind that a client does in the fault phase, and who that is. It prefers one client,
+// and then the name of the kind.
 func (r *Run) markOf(kind workKind, preferred int) (m mark, client int, ok bool) {
 	list := slices.DeleteFunc(r.marked(), func(w marking) bool {
 		isLate := clock.Duration(w.At) >= FaultsEnd(&r.Scenario)
@@ -157,8 +164,10 @@ func (r *Run) markOf(kind workKind, preferred int) (m mark, client int, ok bool)
 	if len(list) == 0 {
 		return mark{}, 0, false
 	}
-	first := list[max(0, slices.IndexFunc(list, func(w marking) bool { return int(w.Client) == preferred }))]
-	m.workKind = workKind{first.piece, first.stack}
+	byPreferred := slices.IndexFunc(list, func(w marking) bool { return int(w.Client) == preferred })
+	withName := slices.IndexFunc(list, func(w marking) bool { return int(w.Client) == preferred && w.piece == kind.piece })
+	first := list[max(0, byPreferred, withName)]
+	m.workKind = workKind{piece: first.piece, stack: first.stack}
 	for _, w := range list {
 		if w.piece != m.piece {
 			continue

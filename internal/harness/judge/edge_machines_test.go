@@ -12,6 +12,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
@@ -90,6 +91,7 @@ func TestLeaseInAHost(t *testing.T) {
 }
 
 func TestLeaseAmongPeers(t *testing.T) {
+	testkit.Long(t)
 	onMachines(t)
 	const lasts = 3 * time.Second
 	try := func(allowance time.Duration) result {

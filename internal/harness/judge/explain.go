@@ -56,6 +56,10 @@ func (j *Judge) adviceFor(o *Outcome, needsFault bool) []string {
 	if other := cmp.Or(deadlineAdvice(o), advice(o, needsFault)); other != "" {
 		return []string{other}
 	}
+	if negative := negativeMargins(j.knownMargins()); len(negative) > 0 && negative[0].Margin.Ending.Kind == "" && !needsFault &&
+		2*o.at() < int64(negative[0].Margin.Lease) { // no lease has ended yet, so this is another bug
+		return nil
+	}
 	return texts
 }
 

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -43,7 +44,7 @@ func (j *Judge) WhyNoFix(o *Outcome) (why string, err error) {
 	}
 	for _, r := range savedReasons {
 		if why := r.check(o); why != "" {
-			return why, nil
+			return cmp.Or(o.StaleInputs(), why), nil
 		}
 	}
 	return o.StaleInputs(), nil

@@ -121,6 +121,9 @@ func conditions(m *aim.Margin) string {
 	if len(clocks) > 0 {
 		text = "if the holder's clock " + strings.Join(clocks, ", and ")
 	}
+	if m.Is < 0 && pausesHolder(m) {
+		text += ", and the holder is paused"
+	}
 	if m.Ending.Kind != "" {
 		text += ". The lease then ends because " + ending(m.Ending)
 	}
@@ -131,6 +134,14 @@ func conditions(m *aim.Margin) string {
 		text += fmt.Sprintf(". That includes what a latency of %s adds", scenario.Span(latency))
 	}
 	return text
+}
+
+func pausesHolder(m *aim.Margin) bool {
+	holder := m.In.Clients[m.Holder].Name
+	isTimed := slices.ContainsFunc(m.In.Faults, func(f scenario.Fault) bool { return f.Kind == fault.Pause && f.On == holder })
+	return isTimed || slices.ContainsFunc(m.In.Aimed, func(a scenario.Aimed) bool {
+		return a.On == holder && (a.Kind == scenario.PauseBeforeReply || a.Kind == fault.PauseAfterReply)
+	})
 }
 
 func ending(f scenario.Fault) string {
@@ -161,8 +172,8 @@ func (c *Coverage) marginError() error {
 	unmeasured := c.unmeasured(func(e *aim.Entry) bool { return !isNamesake(e) })
 	switch m := c.Ledger.Least(aim.Measured); {
 	case m != nil && m.Rounded() < time.Duration(*c.MinMargin):
-		return fmt.Errorf("the drift margin is %s. simtest.MinMargin asks for %v: %s",
-			marginText(c.Ledger, m), time.Duration(*c.MinMargin), allowanceAdvice(m, *c.MinMargin))
+		return fmt.Errorf("the drift margin is %s. simtest.MinMargin asks for %v: %s. simtest.Margins gives the scenario",
+			marginText(c.Ledger, m), time.Duration(*c.MinMargin), allowanceAdvice(c.Ledger, m, *c.MinMargin))
 	case len(unmeasured) > 0:
 		return fmt.Errorf("%s asks for the drift margin of all marked work, but it was not measured %s", demand, unmeasured[0])
 	case m == nil:

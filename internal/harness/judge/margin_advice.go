@@ -100,7 +100,7 @@ func marginCure(l *aim.Ledger, e *aim.Entry) string {
 	case isUnbounded:
 		return ""
 	}
-	return allowanceAdvice(m, 0) + ": the drift margin is " + marginText(l, m)
+	return allowanceAdvice(l, m, 0) + ": the drift margin is " + marginText(l, m)
 }
 
 // lacking returns by how much a margin must grow to reach a wanted one. It adds the precision of the measurement and a
@@ -113,9 +113,12 @@ func lacking(m *aim.Margin, wanted clock.Duration) clock.Duration {
 
 // allowanceAdvice says how a margin reaches a wanted one. The refuter stops at the first gap that it finds too small, so its
 // figure is not enough for that.
-func allowanceAdvice(m *aim.Margin, wanted clock.Duration) string {
+func allowanceAdvice(l *aim.Ledger, m *aim.Margin, wanted clock.Duration) string {
 	lack := lacking(m, wanted)
+	endless := l.Where(func(e *aim.Entry) bool { return e.Name == m.Work && e.Reason == aim.NoDeadline })
 	switch {
+	case m.Is < 0 && (len(endless) > 0 || -m.Is >= m.Lease): // no allowance is enough
+		return "end the work at a deadline that counts from before the request which takes or renews the lease"
 	case m.IsRefuted:
 		return "stop the work earlier in each lease, by more than was found to be lacking"
 	case m.OwnTTL > lack:

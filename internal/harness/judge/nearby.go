@@ -2,6 +2,7 @@ package judge
 
 import (
 	"slices"
+	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
@@ -10,7 +11,7 @@ import (
 )
 
 // This file searches near a saved failure that no longer fails as it is. An edit that leaves the bug in place may have
-// renamed the call that a fault waits for, moved it in time, or changed what the seed decides.
+// renamed the call that a fault waits for, moved it in time, or changed a TTL or what the seed decides.
 
 const (
 	nearbyRuns = 40 // scenarios in all
@@ -27,6 +28,8 @@ type Nearby struct {
 	Runs    int
 	Struck  int      // the runs in which the file's aimed faults have struck
 	Failure *Outcome // nil: none
+
+	HasOtherTTL bool // the code no longer uses the TTL of the file
 }
 
 // SearchNear searches near the scenario of a run that has passed. It makes no run if the space no longer has that scenario,
@@ -38,8 +41,8 @@ func (s *Search) SearchNear(saved *Outcome) Nearby {
 		return Nearby{}
 	}
 	defer s.countIn(&s.Coverage.FailedRuns)()
-	n := nearSearch{Search: s}
-	faults := base.Aimed
+	faults, newTTLs := base.Aimed, s.changedTTLs(saved)
+	n := nearSearch{Search: s, Nearby: Nearby{HasOtherTTL: len(newTTLs) > 0}}
 	s.mode.Survey = slices.ContainsFunc(faults, func(a scenario.Aimed) bool { return a.Kind == fault.Preempt })
 	defer func() { s.mode.Survey = false }()
 	base.Aimed, base.Expect, base.About, base.SavedBy = nil, nil, "", 0
@@ -47,12 +50,61 @@ func (s *Search) SearchNear(saved *Outcome) Nearby {
 	for round := 1; n.goesOn(); round++ {
 		base.Seed++
 		sc := putOff(base, round%(mostRoundTrips+1))
-		if sc.Check() != nil || !s.settings.StillHas(sc, calm) {
-			sc = base
+		sc.Aimed = faults
+		if round%2 == 1 && len(newTTLs) > 0 {
+			sc = scaledTo(sc, clock.Duration(newTTLs[round/2%len(newTTLs)]))
 		}
-		n.try(sc, faults, targetsOfOtherSeed)
+		if sc.Check() != nil || !s.settings.StillHas(sc, calm) {
+			n.try(base, faults, targetsOfOtherSeed)
+			continue
+		}
+		aimed := sc.Aimed
+		sc.Aimed = nil
+		n.try(sc, aimed, targetsOfOtherSeed)
 	}
 	return n.Nearby
+}
+
+// changedTTLs returns those of the code if the scenario was drawn for none of them.
+func (s *Search) changedTTLs(saved *Outcome) []time.Duration {
+	if slices.Contains(saved.Verdict.TTLs, time.Duration(saved.Scenario.Lock.TTL)) {
+		return nil
+	}
+	return s.ttlsOf(saved)
+}
+
+// scaledTo returns a scenario whose starts and faults are in the same proportion to another TTL. Its calm time gets no shorter.
+func scaledTo(sc scenario.Scenario, ttl clock.Duration) scenario.Scenario {
+	sc = sc.Clone()
+	ratio := clock.Ratio(int64(ttl), int64(sc.Lock.TTL))
+	scale := func(times ...*clock.Duration) {
+		for _, d := range times {
+			*d = clock.Duration(ratio.Elapsed(int64(*d)))
+		}
+	}
+	if ttl > sc.Lock.TTL {
+		scale(&sc.Until, &sc.Grace)
+		if sc.Service != nil {
+			scale(&sc.Service.Recovery, &sc.Service.Shutdown)
+		}
+	}
+	for i := range sc.Clients {
+		scale(&sc.Clients[i].Start)
+		if sc.Clients[i].Start > 0 { // a rival must come after the millisecond in which a key expires
+			sc.Clients[i].Start += clock.Duration(time.Millisecond)
+		}
+	}
+	for i := range sc.Faults {
+		scale(&sc.Faults[i].At, &sc.Faults[i].For)
+	}
+	for i := range sc.Network.Cuts {
+		scale(&sc.Network.Cuts[i].At, &sc.Network.Cuts[i].For)
+	}
+	for i := range sc.Aimed {
+		scale(&sc.Aimed[i].From, &sc.Aimed[i].For)
+	}
+	sc.Lock.TTL = ttl
+	return sc
 }
 
 // putOff returns a scenario whose faults and cuts come some round trips later.

@@ -21,7 +21,7 @@ func (j *Judge) setters(p *patience, o *Outcome, failing []scenario.Scenario) (f
 	for _, a := range []struct {
 		try      assumption
 		violates func(scenario.Scenario) bool // nil: any scenario may
-	}{{durable, forgets}, {j.largestDrift, drifts}, {awake, suspends}, {longerGrace, nil}, {longerRecovery, nil}} {
+	}{{j.durable, forgets}, {j.largestDrift, drifts}, {awake, suspends}, {longerGrace, nil}, {longerRecovery, nil}} {
 		if a.violates != nil && !allHave(failing, a.violates) {
 			continue
 		}
@@ -42,7 +42,11 @@ func allHave(scenarios []scenario.Scenario, has func(scenario.Scenario) bool) bo
 	return !slices.ContainsFunc(scenarios, func(sc scenario.Scenario) bool { return !has(sc) })
 }
 
-func durable(o *Outcome, vanishes func(scenario.Scenario) bool) string {
+// durable is no prevention in a test that asks for a loss of data, which it would only switch off.
+func (j *Judge) durable(o *Outcome, vanishes func(scenario.Scenario) bool) string {
+	if j.settings.LosesData {
+		return ""
+	}
 	sc, changed := withDurableServers(o.Scenario)
 	return clauseIf(changed && vanishes(sc), "Durable() on the space, if your servers never lose data")
 }

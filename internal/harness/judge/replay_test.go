@@ -228,3 +228,19 @@ func TestUndrawnInputIsNoChangedInput(t *testing.T) {
 		t.Errorf("stale: %q, undrawn: %q", o.StaleInputs(), o.UndrawnInputs())
 	}
 }
+
+func TestSavedFailureFollowsTheTTL(t *testing.T) {
+	t.Parallel()
+	trusting := func(ttl, trusted time.Duration) sim.Workload {
+		return func(p *sim.Process) { holdFor(p, "export", ttl, trusted) }
+	}
+	saved := check(t, sim.Service(), 0, trusting(leaseTTL, leaseTTL)).small
+	for _, ttl := range []time.Duration{7 * time.Second, 30 * time.Second} {
+		for _, trusted := range []time.Duration{ttl, ttl - time.Second} {
+			s := judge.NewSearch(newJudge(t, trusting(ttl, trusted)), sim.Service())
+			if near := s.SearchNear(s.Try(saved)); (near.Failure != nil) != (trusted == ttl) || !near.HasOtherTTL {
+				t.Errorf("%v of %v: %+v", trusted, ttl, near)
+			}
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -157,6 +158,7 @@ func (v voter) run(p *sim.Process) {
 }
 
 func TestPromiseOfAVoter(t *testing.T) {
+	testkit.Long(t)
 	onMachines(t)
 	sp := sim.Service().Nodes(0, 0).Clients(3, 3).TTL(3 * time.Second)
 	aimedOnly(t, sp, voter{forgets: true}.run).fails(t, "^two-holders", `c\d crashed`)

@@ -21,18 +21,23 @@ func (s *Search) Learn(o *Outcome) bool {
 		s.spinsIn = loop.SpinsIn
 	}
 	s.usesLock = s.usesLock || o.has(history.Wanted)
-	ttls := lockTTLs(o.History, &o.Verdict)
-	if len(ttls) == 0 && !s.usesLock && len(s.rules.LockKeys) == 0 {
-		ttls = likelyTTLs(o.History, &o.Verdict)
-	}
 	known := len(s.ttls)
-	for _, ttl := range ttls {
+	for _, ttl := range s.ttlsOf(o) {
 		// Beyond the limit, a TTL still counts if runs would be too short for it.
 		if !slices.Contains(s.ttls, ttl) && (len(s.ttls) < maxTTLs || ttl/2 > slices.Max(s.ttls)) {
 			s.ttls = append(s.ttls, ttl)
 		}
 	}
 	return len(s.ttls) > known || s.hasBuffer() != hadBuffer || s.spinsIn != spunIn
+}
+
+// ttlsOf returns the TTLs of a run that scenarios should fit.
+func (s *Search) ttlsOf(o *Outcome) []time.Duration {
+	ttls := lockTTLs(o.History, &o.Verdict)
+	if len(ttls) == 0 && !s.usesLock && len(s.rules.LockKeys) == 0 {
+		return likelyTTLs(o.History, &o.Verdict)
+	}
+	return ttls
 }
 
 // lockTTLs returns the TTLs of the locks that were held in a run.

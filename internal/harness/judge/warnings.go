@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/scenario"
 )
@@ -105,16 +106,23 @@ func (c *Coverage) evidenceWarnings() (w Warnings) {
 	w.addIf(c.LacksControl && c.mayLock(), rules.NoControl, noControl, "because the clients dial no Redis server")
 	w.addIf(c.Controls > 0 && c.marks() && c.Noticed == "" && c.UsedStore != "", rules.NoControl,
 		noControl, "if that is in "+c.UsedStore)
+	w.addIf(c.Service && c.Controls > 0 && c.Grants > 0 && c.Noticed == "" && c.UsedStore == "", rules.NoEvidence,
+		"The test also passes without its lock: mark the work with p.Critical or p.Resource. If the code needs no lock, "+
+			"pass the option simtest.Control(false).")
 	return w
 }
 
 func (c *Coverage) marginWarnings() (w Warnings) {
 	if m := c.leastUnfenced(); m != nil && m.Rounded() < 0 && len(c.Accepted) == 0 {
-		w.addIf(true, rules.NegativeMargin, "The drift margin is %v. No run has failed by it, because a pause excuses sections "+
-			"that overlap. To make it fail the test, pass the option simtest.MinMargin(0).", marginText(c.Ledger, m))
+		w.addIf(true, rules.NegativeMargin, "The drift margin is %s%v. No run has failed by it, because a pause excuses sections "+
+			"that overlap. To make it fail the test, pass the option simtest.MinMargin(0).",
+			clauseIf(m != c.Ledger.Least(aim.Measured) && !m.IsRefuted, "at most "), marginText(c.Ledger, m))
 	}
 	for _, text := range c.unmeasured(isNamesake) {
 		w.addIf(c.MinMargin != nil, rules.UnmeasuredWork, "simtest.MinMargin was not checked %s.", text)
+	}
+	for _, text := range c.unmeasured(func(e *aim.Entry) bool { return e.Reason == aim.BeyondSize && !e.IsNamesake }) {
+		w.addIf(true, rules.UnmeasuredWork, "The drift margin was not measured %s.", text)
 	}
 	return w
 }
@@ -133,8 +141,9 @@ func (c *Coverage) optionWarnings() (w Warnings) {
 	}
 	w.addIf(len(c.Unprepared) > 0, rules.SharedVariables, "Programs still share the variables of %s.", some(c.Unprepared))
 	for _, class := range c.Missing {
-		w.addIf(true, rules.UnusedClass, "With(%q) has had no effect. Check leaves out faults that no lock withstands, and "+
-			"those that are about a client's scripted steps. To have them anyway, add them with Edit.", class)
+		w.addIf(true, rules.UnusedClass, "With(%q) has had no effect. Durable rules out each loss of data. Check leaves out "+
+			"faults that no lock withstands, and those that are about a client's scripted steps. "+
+			"To have them anyway, add them with Edit.", class)
 	}
 	return w
 }
