@@ -16,7 +16,7 @@ type Service struct {
 	// FirstReachable lets a load balancer send each connection to the first client that listens and that no cut parts from the caller.
 	FirstReachable bool `json:"first_reachable,omitzero"`
 
-	// SpinsIn names the functions of a loop that an earlier run has shown to wait for the clock. Time passes there without
+	// SpinsIn names the lines of a loop that an earlier run has shown to wait for the clock. Time passes there without
 	// millions of polls.
 	SpinsIn string `json:"spins_in,omitzero"`
 }

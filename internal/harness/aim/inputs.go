@@ -205,18 +205,22 @@ func (s *Search) inputsOf(kind workKind) drawn.Inputs {
 
 // InputsOfWork returns inputs with which all clients get to the nth kind of work, or the zero Inputs.
 func (s *Search) InputsOfWork(nth int) drawn.Inputs {
-	if nth < len(s.explorer.work) {
-		return s.explorer.work[nth].inputs
+	if work := s.explorer.withoutSiblings(); nth < len(work) {
+		return work[nth].inputs
 	}
 	return drawn.Inputs{}
+}
+
+func (x *explorer) withoutSiblings() []workInputs {
+	return slices.DeleteFunc(slices.Clone(x.work), func(w workInputs) bool { return w.kind.isSibling })
 }
 
 // planRivalries repeats the search with the inputs of some kinds of work. A fault at a lock shows nothing unless a
 // rival wants the same lock.
 func (s *Search) planRivalries() {
 	var work []workInputs
-	for _, w := range slices.Backward(s.explorer.work) { // the rarest first
-		if !w.kind.isSibling && (!w.isInEachShard || s.Shard.Index <= 1) {
+	for _, w := range slices.Backward(s.explorer.withoutSiblings()) { // the rarest first
+		if !w.isInEachShard || s.Shard.Index <= 1 {
 			work = append(work, w)
 		}
 	}

@@ -66,10 +66,14 @@ func (s *Search) planMargin(p workKind, holder int, isNamesake bool) {
 	case (len(s.work.families) > MaxPieces || isNamesake && len(s.work.kinds) > MaxPieces) && !s.Lifted:
 		s.postpone(&e, Capped, func() { s.planMargin(p, holder, isNamesake) })
 	default:
+		order := priority{tier: s.marginTier()}
+		if p.isSibling {
+			order.rank++
+		}
 		for _, clocks := range s.worstClocks() {
 			m := &measurement{Search: s, piece: p, staging: staging{clocks: clocks, seed: 1, holder: holder}}
 			m.tallies = []*tally{{Entry: new(e)}}
-			s.plan(m.tallies[0].Entry, priority{tier: s.marginTier()}, m.run)
+			s.plan(m.tallies[0].Entry, order, m.run)
 		}
 	}
 }

@@ -48,11 +48,11 @@ func (r *Run) ttlBefore(w marking) clock.Duration {
 	return 0
 }
 
-// dropUnmeasuredSibling takes a sibling without a margin out of the ledger, since its kind stands for it. Its name may be one that
-// only a single run has. It reports whether it has done so.
+// dropUnmeasuredSibling takes a sibling out of the ledger if the measurement has shown nothing about it, since its kind stands for
+// it. Its name may be one that only a single run has. It reports whether it has done so.
 func (m *measurement) dropUnmeasuredSibling() bool {
-	isUnmeasured := slices.ContainsFunc(m.tallies, func(t *tally) bool { return t.State != Measured })
-	if least := m.leastMargin(); !m.piece.isSibling || !isUnmeasured || least != nil && least.Is < 0 {
+	showsSomething := func(t *tally) bool { return t.Margin != nil || t.Reason.MayWorkLater() }
+	if !m.piece.isSibling || slices.ContainsFunc(m.tallies, showsSomething) {
 		return false
 	}
 	for _, t := range m.tallies {

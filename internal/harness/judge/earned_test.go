@@ -286,5 +286,5 @@ func TestLockThatProtectsNothingIsAWarning(t *testing.T) {
 	for seed := range uint64(judge.EnoughRuns) {
 		s.Seed(seed)
 	}
-	result{failed: s.Control() != nil, text: s.Coverage.Warnings().String()}.passes(t, `also passes without its lock.*\[no-evidence\]`)
+	result{failed: s.Control() != nil, text: s.Coverage.Warnings().String()}.passes(t, `also passes without its lock.*\[no-control\]`)
 }

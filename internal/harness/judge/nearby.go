@@ -8,6 +8,8 @@ import (
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/scenario"
+	"driftlock/sim/space"
+	"driftlock/sim/verdict"
 )
 
 // This file searches near a saved failure that no longer fails as it is. An edit that leaves the bug in place may have
@@ -52,7 +54,7 @@ func (s *Search) SearchNear(saved *Outcome) Nearby {
 		sc := putOff(base, round%(mostRoundTrips+1))
 		sc.Aimed = faults
 		if round%2 == 1 && len(newTTLs) > 0 {
-			sc = scaledTo(sc, clock.Duration(newTTLs[round/2%len(newTTLs)]))
+			sc = s.scaledTo(sc, clock.Duration(newTTLs[round/2%len(newTTLs)]))
 		}
 		if sc.Check() != nil || !s.settings.StillHas(sc, calm) {
 			n.try(base, faults, targetsOfOtherSeed)
@@ -67,15 +69,15 @@ func (s *Search) SearchNear(saved *Outcome) Nearby {
 
 // changedTTLs returns those of the code if the scenario was drawn for none of them.
 func (s *Search) changedTTLs(saved *Outcome) []time.Duration {
-	if slices.Contains(saved.Verdict.TTLs, time.Duration(saved.Scenario.Lock.TTL)) {
+	if s.settings.HasTTL || slices.Contains(saved.Verdict.TTLs, time.Duration(saved.Scenario.Lock.TTL)) {
 		return nil
 	}
 	return s.ttlsOf(saved)
 }
 
 // scaledTo returns a scenario whose starts and faults are in the same proportion to another TTL. Its calm time gets no shorter.
-func scaledTo(sc scenario.Scenario, ttl clock.Duration) scenario.Scenario {
-	sc = sc.Clone()
+func (s *Search) scaledTo(original scenario.Scenario, ttl clock.Duration) scenario.Scenario {
+	sc := original.Clone()
 	ratio := clock.Ratio(int64(ttl), int64(sc.Lock.TTL))
 	scale := func(times ...*clock.Duration) {
 		for _, d := range times {
@@ -84,8 +86,9 @@ func scaledTo(sc scenario.Scenario, ttl clock.Duration) scenario.Scenario {
 	}
 	if ttl > sc.Lock.TTL {
 		scale(&sc.Until, &sc.Grace)
-		if sc.Service != nil {
-			scale(&sc.Service.Recovery, &sc.Service.Shutdown)
+		if now := s.withTTL(ttl).Service; sc.Service != nil && now != nil {
+			sc.Until += max(0, now.Recovery-sc.Service.Recovery)
+			sc.Service.Recovery, sc.Service.Shutdown = max(sc.Service.Recovery, now.Recovery), max(sc.Service.Shutdown, now.Shutdown)
 		}
 	}
 	for i := range sc.Clients {
@@ -104,7 +107,15 @@ func scaledTo(sc scenario.Scenario, ttl clock.Duration) scenario.Scenario {
 		scale(&sc.Aimed[i].From, &sc.Aimed[i].For)
 	}
 	sc.Lock.TTL = ttl
+	if sc.Check() != nil || len(verdict.Assumptions(&sc)) > len(verdict.Assumptions(&original)) { // a drift buffer covers less of a longer TTL
+		return original
+	}
 	return sc
+}
+
+// withTTL returns the calmest scenario of the space for a TTL.
+func (s *Search) withTTL(ttl clock.Duration) scenario.Scenario {
+	return space.Draw(s.space.Fit(time.Duration(ttl)), aim.Calmest{Machines: 1})
 }
 
 // putOff returns a scenario whose faults and cuts come some round trips later.

@@ -17,7 +17,7 @@ import (
 // Learn notes what a run has shown about the code, and reports whether scenarios must be drawn anew for that.
 func (s *Search) Learn(o *Outcome) bool {
 	hadBuffer, spunIn := s.hasBuffer(), s.spinsIn
-	if loop := o.notes.Loop; loop != nil && spunIn == "" && s.settings.IsService {
+	if loop := o.notes.Loop; loop != nil && spunIn == "" && !o.Failed() && s.settings.IsService {
 		s.spinsIn = loop.SpinsIn
 	}
 	s.usesLock = s.usesLock || o.has(history.Wanted)

@@ -106,7 +106,7 @@ func (c *Coverage) evidenceWarnings() (w Warnings) {
 	w.addIf(c.LacksControl && c.mayLock(), rules.NoControl, noControl, "because the clients dial no Redis server")
 	w.addIf(c.Controls > 0 && c.marks() && c.Noticed == "" && c.UsedStore != "", rules.NoControl,
 		noControl, "if that is in "+c.UsedStore)
-	w.addIf(c.Service && c.Controls > 0 && c.Grants > 0 && c.Noticed == "" && c.UsedStore == "", rules.NoEvidence,
+	w.addIf(c.Service && c.Controls > 0 && c.Grants > 0 && c.Noticed == "" && c.UsedStore == "", rules.NoControl,
 		"The test also passes without its lock: mark the work with p.Critical or p.Resource. If the code needs no lock, "+
 			"pass the option simtest.Control(false).")
 	return w
@@ -115,8 +115,9 @@ func (c *Coverage) evidenceWarnings() (w Warnings) {
 func (c *Coverage) marginWarnings() (w Warnings) {
 	if m := c.leastUnfenced(); m != nil && m.Rounded() < 0 && len(c.Accepted) == 0 {
 		w.addIf(true, rules.NegativeMargin, "The drift margin is %s%v. No run has failed by it, because a pause excuses sections "+
-			"that overlap. To make it fail the test, pass the option simtest.MinMargin(0).",
-			clauseIf(m != c.Ledger.Least(aim.Measured) && !m.IsRefuted, "at most "), marginText(c.Ledger, m))
+			"that overlap.%s",
+			clauseIf(m != c.Ledger.Least(aim.Measured) && !m.IsRefuted, "at most "), marginText(c.Ledger, m),
+			clauseIf(c.MinMargin == nil, " To make it fail the test, pass the option simtest.MinMargin(0)."))
 	}
 	for _, text := range c.unmeasured(isNamesake) {
 		w.addIf(c.MinMargin != nil, rules.UnmeasuredWork, "simtest.MinMargin was not checked %s.", text)

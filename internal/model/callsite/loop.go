@@ -2,6 +2,7 @@ package callsite
 
 import (
 	"path"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -13,7 +14,7 @@ type Loop struct {
 	Times   int           // how often it did that
 	Within  time.Duration // of true time
 	Trace   string        // the stack trace of its goroutine, or ""
-	SpinsIn string        // its InnermostFunctions, if it waits for the clock without blocking
+	SpinsIn string        // its InnermostLines, if it waits for the clock without blocking
 }
 
 // InnermostLine is Line, preceded by the library's innermost line if the code is inside a library.
@@ -26,12 +27,12 @@ func InnermostLine(frames []Frame) string {
 	return code[0].placeInModule() + " from " + line
 }
 
-// InnermostFunctions names the code that a goroutine runs, with a few of its callers. An edit that moves lines keeps the name.
-func InnermostFunctions(frames []Frame) string {
+// InnermostLines names the code that a goroutine runs, with a few of its callers.
+func InnermostLines(frames []Frame) string {
 	const most = 4
 	var names []string
 	for _, f := range libraries(frames) {
-		names = append(names, path.Base(f.Function))
+		names = append(names, path.Base(f.File)+":"+strconv.Itoa(f.Line))
 	}
 	return strings.Join(names[:min(len(names), most)], " from ")
 }

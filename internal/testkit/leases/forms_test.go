@@ -108,6 +108,7 @@ func TestMarginOfEachForm(t *testing.T) {
 			if pr.Form == afterWait {
 				at, options = placeNamed("host"), []sim.Option{simtest.HTTPHost("leases", lateGrantor)}
 			}
+			pr.MeetsRefuter = meetsRefuter(seed)
 			ledger, failure := measure(t, pr, at, options)
 			if failure != nil {
 				t.Fatalf("%+v\n%s", pr, failure.Report("in the margin's search", nil))

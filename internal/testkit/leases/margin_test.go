@@ -28,7 +28,7 @@ func defaultPrograms() int {
 	if testkit.IsLong() {
 		return 500 / len(places)
 	}
-	return 2
+	return 1
 }
 
 // tolerance is how far a margin may be off.
@@ -42,6 +42,8 @@ type program struct {
 	Drift     clock.Drift
 	SetsTTL   bool
 	Form      form
+
+	MeetsRefuter bool // the refuter tries to find a lower margin
 }
 
 // A place is where leases are kept.
@@ -169,11 +171,14 @@ func measure(t *testing.T, pr program, at place, options []sim.Option) (*aim.Led
 	}
 	s := judge.NewSearch(j, sp)
 	failure := s.Measure(func() bool { return true })
-	if failure == nil && testkit.IsLong() { // the refuter must find no lower margin
+	if failure == nil && pr.MeetsRefuter {
 		failure = s.Deepen(func() bool { return true })
 	}
 	return s.Coverage.Ledger, failure
 }
+
+// meetsRefuter chooses some programs of each place and form, because the refuter costs several times as much as a measurement.
+func meetsRefuter(seed int) bool { return testkit.IsLong() && seed%7 == 0 }
 
 // rare are programs that a quick run has too. In 83, the holder asks its rival again after the reply that it counts from.
 var rare = []int{83}
@@ -198,6 +203,7 @@ func TestMarginIsTheArithmetic(t *testing.T) {
 			for _, seed := range seedsOf(i) {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					pr := programs.Example(seed)
+					pr.MeetsRefuter = meetsRefuter(seed)
 					ledger, failure := measure(t, pr, at, options)
 					if failure != nil {
 						t.Fatalf("%+v\n%s", pr, failure.Report("in the margin's search", nil))

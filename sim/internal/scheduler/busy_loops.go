@@ -52,7 +52,7 @@ func (s *Scheduler) countStep(m *Machine, g goroutine) {
 // noteSpin notes that the calling goroutine has polled so many times without blocking.
 func (s *Scheduler) noteSpin(m *Machine, polls int) {
 	if s.Loop() == nil {
-		s.loop.Store(&callsite.Loop{Machine: m.Name, Does: "polled", Times: polls, Trace: string(debug.Stack()), SpinsIn: spinningFunctions()})
+		s.loop.Store(&callsite.Loop{Machine: m.Name, Does: "polled", Times: polls, Trace: string(debug.Stack()), SpinsIn: spinningLines()})
 	}
 }
 

@@ -43,14 +43,14 @@ func (sys *system) Polls(inARow int, holdsMutex, readsClock bool) (spins bool) {
 	return false
 }
 
-// ExpectSpin names the functions of a loop that is known to wait for the clock, or "".
-func (s *Scheduler) ExpectSpin(functions string) { s.knownSpin = functions }
+// ExpectSpin names the lines of a loop that is known to wait for the clock, or "".
+func (s *Scheduler) ExpectSpin(lines string) { s.knownSpin = lines }
 
 func (s *Scheduler) isInKnownSpin() bool {
-	return s.knownSpin != "" && s.knownSpin == spinningFunctions()
+	return s.knownSpin != "" && s.knownSpin == spinningLines()
 }
 
-func spinningFunctions() string { return callsite.InnermostFunctions(callsite.Here().Frames()) }
+func spinningLines() string { return callsite.InnermostLines(callsite.Here().Frames()) }
 
 // A spin is a loop that polls the clock.
 type spin struct {
