@@ -27,7 +27,7 @@ func TestVersionWithFake(t *testing.T) {
 			}
 			return err
 		})
-	}, simtest.HTTPHost("db", fakeAccount))
+	}, simtest.HTTPHost("db", fakeAccount), simtest.AllowWarnings("no-control")) // the version makes the lock needless
 }
 
 func fakeAccount(p *sim.Process) http.Handler {

@@ -1,7 +1,7 @@
 package callsite
 
 import (
-	"path"
+	"path" // Not simulated: it only cuts the names of files.
 	"strconv"
 	"strings"
 	"time"
