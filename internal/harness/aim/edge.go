@@ -109,8 +109,7 @@ func (e *edge) canAfford(scale clock.Duration) bool {
 // planIfLonger plans the faults for a lease that no fault of the search has outlasted so far.
 func (m *measurement) planIfLonger(r *measured) {
 	lease := r.first.begins - r.cut()
-	outlasts := func(scale *timeScale) bool { return 2*scale.ttl > lease }
-	if r.first.prompt && len(m.Rules.LockKeys) == 0 && !slices.ContainsFunc(m.scales, outlasts) {
+	if r.first.prompt && len(m.Rules.LockKeys) == 0 && !m.aimsOutageOf(lease) {
 		m.planLease(lease)
 	}
 }

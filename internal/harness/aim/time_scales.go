@@ -39,6 +39,11 @@ func (s *Search) hasScale(ttl clock.Duration) bool {
 	return slices.ContainsFunc(s.scales, func(scale *timeScale) bool { return isSimilar(scale.ttl, ttl) })
 }
 
+// aimsOutageOf reports whether the search has outages that outlast some time.
+func (s *Search) aimsOutageOf(length clock.Duration) bool {
+	return slices.ContainsFunc(s.scales, func(scale *timeScale) bool { return 2*scale.ttl > length })
+}
+
 // planOtherScales plans the faults for each further TTL that random scenarios are drawn for, and for each heartbeat's.
 func (s *Search) planOtherScales() {
 	if s.settings.HasTTL {

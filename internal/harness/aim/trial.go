@@ -322,7 +322,8 @@ func (e *edge) sight(t trial) sighting {
 			s.resumed = f.At + f.For
 		}
 	}
-	if isOfSpace && s.blamesCodeFor(e.run.PanickedAt) {
+	panicCounts := isOfSpace || fitsLength && e.aimsOutageOf(e.run.PanickedAt-from) // the rest of the outage comes too late to matter
+	if panicCounts && s.blamesCodeFor(e.run.PanickedAt) {
 		e.run = cmp.Or(e.try(sc, true), e.run)
 	}
 	s.lingered = max(0, s.left-s.resumed)
