@@ -109,7 +109,7 @@ func (e *edge) canAfford(scale clock.Duration) bool {
 // planIfLonger plans the faults for a lease that no fault of the search has outlasted so far.
 func (m *measurement) planIfLonger(r *measured) {
 	lease := r.first.begins - r.cut()
-	if r.first.prompt && len(m.Rules.LockKeys) == 0 && !m.aimsOutageOf(lease) {
+	if r.first.isAtEdge && len(m.Rules.LockKeys) == 0 && !m.aimsOutageOf(lease) {
 		m.planLease(lease)
 	}
 }

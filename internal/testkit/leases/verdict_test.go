@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -201,9 +202,19 @@ func (s subject) search(t *testing.T) *checkjob.Record {
 	return record
 }
 
+// subjectSeeds include two in which a lease that is no key panics at its edge, beside a very short key.
+func subjectSeeds() []int {
+	seeds := []int{250, 271}
+	for seed := range *cases {
+		seeds = append(seeds, seed)
+	}
+	slices.Sort(seeds)
+	return slices.Compact(seeds)
+}
+
 func TestVerdictSurvivesWhatShouldNotMatter(t *testing.T) {
 	machines.Need(t)
-	for seed := range *cases {
+	for _, seed := range subjectSeeds() {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			s := subjectOf(seed)
 			if child.Is() {
