@@ -125,10 +125,11 @@ func TestOutageOutlastsEachTTL(t *testing.T) {
 		rdb := simredis.Client(p, "A")
 		rdb.SetNX(p.Context(), "short", 1, time.Second)
 		rdb.SetNX(p.Context(), "long", 1, time.Minute)
-		for began := p.TrueTime(); rdb.Incr(p.Context(), "n").Err() != nil && p.Sleep(time.Second) == nil; {
-			if p.TrueTime()-began > 90*time.Second {
-				p.Fatalf("gave up")
-			}
+		began := p.TrueTime()
+		for rdb.Incr(p.Context(), "n").Err() != nil && p.Sleep(time.Second) == nil {
+		}
+		if p.TrueTime()-began > 90*time.Second { // one call may take most of that, by the retries of go-redis
+			p.Fatalf("gave up")
 		}
 	}
 	sp := sim.Service().Without("pause").Without("loading")

@@ -20,6 +20,13 @@ type Spellings struct {
 	Hints   map[string]string // the same for a flag that never existed
 }
 
+// isNoWholeNumber reports whether an integer flag has got other text. From 1.1 on, pflag hides the error of strconv.
+func isNoWholeNumber(bad *pflag.InvalidValueError) bool {
+	_, err := strconv.ParseInt(bad.GetValue(), 0, 64)
+	isMalformed := errors.Is(bad, strconv.ErrSyntax) || errors.Is(err, strconv.ErrSyntax)
+	return isMalformed && strings.Contains(bad.GetFlag().Value.Type(), "int")
+}
+
 // Apply lets a command accept aliases and any letter case, and explain the flags that it lacks.
 func (s Spellings) Apply(cmd *cobra.Command) {
 	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
@@ -31,7 +38,7 @@ func (s Spellings) Apply(cmd *cobra.Command) {
 	})
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		bad, _ := errors.AsType[*pflag.InvalidValueError](err)
-		if errors.Is(err, strconv.ErrSyntax) && bad != nil && strings.Contains(bad.GetFlag().Value.Type(), "int") {
+		if bad != nil && isNoWholeNumber(bad) {
 			return fmt.Errorf("--%s %.40q: must be one whole number", bad.GetFlag().Name, bad.GetValue())
 		}
 		unknown, ok := errors.AsType[*pflag.NotExistError](err)
