@@ -27,7 +27,17 @@ func (j *Judge) withNamedFaults(ctx context.Context, sp space.Space, o *Outcome)
 	quiet := o.Scenario.Clone()
 	n := &quiet.Network
 	n.Request, n.Reply, n.Rules = network.Path{Delay: n.Request.Delay}, network.Path{Delay: n.Reply.Delay}, nil
-	suspects := disturbedCalls(o)
+	named := j.withOneOf(ctx, sp, o, quiet, messageFaults(&o.Scenario.Network))
+	if named != nil || o.notes.Inputs == nil || len(n.Cuts) == 0 {
+		return named
+	}
+	n.Cuts = nil // a cut has a fixed time, so shrinking could remove no action before it
+	return j.withOneOf(ctx, sp, o, quiet, []scenario.Aimed{{Kind: fault.LostRequest}, {Kind: fault.LostReply}})
+}
+
+// withOneOf returns a run of a quieter scenario with the same failure, in which a call meets one of some faults, or nil.
+func (j *Judge) withOneOf(ctx context.Context, sp space.Space, o *Outcome, quiet scenario.Scenario, faults []scenario.Aimed) *Outcome {
+	suspects := disturbedCalls(o, faults)
 	if len(suspects) == 0 || ctx.Err() != nil || !space.Contains(sp, quiet, o.Scenario) {
 		return nil
 	}
@@ -82,8 +92,8 @@ func isHarder(sc, than scenario.Scenario) bool {
 
 // disturbedCalls returns aimed faults that do what the network may have done to the calls of a run. Each line of code gets a
 // turn before any gets its second.
-func disturbedCalls(o *Outcome) []scenario.Aimed {
-	h, possible := o.History, messageFaults(&o.Scenario.Network)
+func disturbedCalls(o *Outcome, possible []scenario.Aimed) []scenario.Aimed {
+	h := o.History
 	if len(possible) == 0 {
 		return nil
 	}
