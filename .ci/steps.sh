@@ -178,7 +178,7 @@ modules() { find . -mindepth 2 -name go.mod -not -path '*/testdata/*' -exec dirn
 test_module() {
   local folder=$1 command=(go test)
   shift
-  if grep -qE '^(tool)?\s+driftlock/cmd/replay$' "$folder/go.mod"; then command=(go tool replay test); fi
+  if grep -qE '^(tool)?\s+driftlock/cmd/tool/replay$' "$folder/go.mod"; then command=(go tool replay test); fi
   if [[ $folder = examples || $folder = examples/postgres ]]; then command=(env DRIFTLOCK_STRICT=1 "${command[@]}"); fi
   (cd "$folder" && "${command[@]}" -vet=off -timeout "$timeout" "$@" ./...)
 }

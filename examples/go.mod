@@ -30,4 +30,4 @@ require (
 
 replace driftlock => ../
 
-tool driftlock/cmd/replay
+tool driftlock/cmd/tool/replay

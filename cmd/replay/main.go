@@ -86,19 +86,10 @@ func execute(args []string, stdout, stderr io.Writer) int {
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	cmd, err := root.ExecuteC()
-	if err == nil || errors.Is(err, syscall.EPIPE) {
-		return 0
-	}
-	// A wrapped status has more to say, and that of a process which was killed is negative.
-	if exit, ok := err.(interface{ ExitCode() int }); ok && exit.ExitCode() > 0 {
-		return exit.ExitCode()
-	}
 	if cmd.Hidden {
 		cmd = root
 	}
-	path := strings.Fields(cmd.CommandPath())[1:]
-	fmt.Fprintf(stderr, "replay: %v\nFor help: %s --help\n", err, commandLine(path...))
-	return 2
+	return cmdline.Report(stderr, err, strings.Fields(cmd.CommandPath())[1:]...)
 }
 
 // self returns the program as the user called it, quoted for a shell.

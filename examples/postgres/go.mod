@@ -43,4 +43,4 @@ require (
 
 replace driftlock => ../..
 
-tool driftlock/cmd/replay
+tool driftlock/cmd/tool/replay

@@ -2,7 +2,7 @@ module driftlock/examples/realbugs
 
 go 1.26.0
 
-tool driftlock/cmd/replay
+tool driftlock/cmd/tool/replay
 
 require (
 	driftlock v0.0.0

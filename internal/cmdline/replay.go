@@ -33,7 +33,7 @@ func RespellAs(call, command string) string {
 }
 
 // toolLine matches the tool directive of a go.mod file, alone or in a block.
-var toolLine = regexp.MustCompile(`(?m)^\s*(tool\s+)?driftlock/cmd/replay\s*(//.*)?$`)
+var toolLine = regexp.MustCompile(`(?m)^\s*(tool\s+)?driftlock/cmd/(tool/)?replay\s*(//.*)?$`)
 
 func replayIn(program, dir string) string {
 	if !builtByGo(program) {

@@ -13,6 +13,7 @@ func TestName(t *testing.T) {
 		{"/home/go-builder/bin/replay", "tool driftlock/cmd/replay\n", "replay"},
 		{cached, "tool driftlock/cmd/replay\r\n", "go tool replay"},
 		{"/tmp/go-build12/b001/exe/replay", "tool (\n\tdriftlock/cmd/replay // sim\n)\n", "go tool replay"},
+		{cached, "tool driftlock/cmd/tool/replay\n", "go tool replay"},
 		{cached, "require driftlock v0.0.0\n", "go run driftlock/cmd/replay"},
 	} {
 		module := t.TempDir()

@@ -63,7 +63,7 @@ func Prepare(dir string, progress io.Writer) (*Build, error) {
 // addWrapper lets the build prepare packages for simtest.OwnVariables. A wrapper of the user's takes its place, on the
 // command line by coming later.
 func (b *Build) addWrapper(tools toolchain) error {
-	cache, err := cacheDir()
+	cache, err := CacheDir()
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (t toolchain) release() (string, error) {
 }
 
 func (t toolchain) build(files sources) (*Build, error) {
-	cache, err := cacheDir()
+	cache, err := CacheDir()
 	if err != nil {
 		return nil, err
 	}
@@ -165,17 +165,6 @@ func (t toolchain) build(files sources) (*Build, error) {
 
 // ErrOtherOverlay means that the user has an overlay of their own.
 var ErrOtherOverlay = errors.New("machines need the flag -overlay, and the go command takes only one: leave yours out")
-
-func cacheDir() (string, error) {
-	if dir := os.Getenv("DRIFTLOCK_CACHE"); dir != "" {
-		return filepath.Abs(dir)
-	}
-	dir, err := os.UserCacheDir()
-	if err != nil {
-		return "", fmt.Errorf("%w: set DRIFTLOCK_CACHE to a folder for the overlay", err)
-	}
-	return filepath.Join(dir, "driftlock", "machines"), nil
-}
 
 // alias gives a downloaded toolchain a path outside the module cache, in which overlays do not apply.
 // It is a symbolic link, or a copy on systems that have none.

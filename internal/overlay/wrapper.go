@@ -31,35 +31,24 @@ func (t toolchain) wrapper(cache string) (string, error) {
 		files[path.Base(name)] = string(text)
 		hash.Write(text)
 	}
-	dir := filepath.Join(cache, fmt.Sprintf("prepare-%.8x", hash.Sum(nil)))
-	program := filepath.Join(dir, "prepare.exe")
-	if _, err := os.Stat(program); err == nil {
-		return program, nil
-	}
-	if err := os.MkdirAll(dir, 0o777); err != nil {
-		return "", err
-	}
-	temp, err := os.MkdirTemp(dir, "new-")
-	if err != nil {
-		return "", err
-	}
-	defer os.RemoveAll(temp)
+	program := filepath.Join(cache, fmt.Sprintf("prepare-%.8x", hash.Sum(nil)), "prepare.exe")
+	return program, EnsureProgram(program, func(draft string) error { return t.compile(files, draft) })
+}
+
+// compile writes the files of a module into the folder of a program, and builds that from them.
+func (t toolchain) compile(files sources, program string) error {
+	dir := filepath.Dir(program)
 	for name, text := range files {
-		if err := ensureFile(filepath.Join(temp, name), text); err != nil {
-			return "", err
+		if err := ensureFile(filepath.Join(dir, name), text); err != nil {
+			return err
 		}
 	}
 	build := exec.Command(filepath.Join(t.GOROOT, "bin", "go"), "build", "-buildvcs=false", "-o", filepath.Base(program))
-	build.Dir = temp
+	build.Dir = dir
 	build.Env = append(os.Environ(), "GOROOT="+t.GOROOT, "GOTOOLCHAIN=local", "GOWORK=off", "GO111MODULE=on",
 		"GOFLAGS=-mod=mod", "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
 	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building the wrapper of the compiler: %w\n%s", err, strings.TrimSpace(string(out)))
+		return fmt.Errorf("building the wrapper of the compiler: %w\n%s", err, strings.TrimSpace(string(out)))
 	}
-	if err := os.Rename(filepath.Join(temp, filepath.Base(program)), program); err != nil {
-		if _, missing := os.Stat(program); missing != nil { // on Windows, another build may be running it
-			return "", err
-		}
-	}
-	return program, nil
+	return nil
 }

@@ -24,7 +24,7 @@ func RequireMachines(t testing.TB) {
 
 func useMachines(t testing.TB) string {
 	return fmt.Sprintf("Run it with:\n\t%s\n"+
-		"If the module lacks that tool: go get -tool driftlock/cmd/replay", cmdline.TestNamed(t.Name()).OnMachines())
+		"If the module lacks that tool: go get -tool driftlock/cmd/tool/replay", cmdline.TestNamed(t.Name()).OnMachines())
 }
 
 // stamped returns a scenario that records whether it was found on machines.

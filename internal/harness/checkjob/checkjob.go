@@ -21,30 +21,7 @@ import (
 type Record = job.Record[Plan, Result]
 
 // A Plan names a call of Check.
-type Plan struct {
-	Package string `json:"package"`
-	Test    string `json:"test"`
-	Call    int    `json:"call"` // which of its test, from 1
-}
-
-// Kind implements job.Plan.
-func (Plan) Kind() job.Kind { return job.Check }
-
-// Check implements job.Plan.
-func (p Plan) Check() error {
-	if p.Test == "" || p.Call < 1 {
-		return errors.New("it names no test")
-	}
-	return nil
-}
-
-// Command implements job.Plan.
-func (p Plan) Command() string {
-	if p.Call > 1 {
-		return fmt.Sprintf("%s %s, call %d of Check", p.Package, p.Test, p.Call)
-	}
-	return p.Package + " " + p.Test
-}
+type Plan = job.CheckPlan
 
 // A Result is what some shards have shown.
 type Result struct {

@@ -35,4 +35,4 @@ replace driftlock => ../../..
 
 replace example.com/library => ./testdata/library
 
-tool driftlock/cmd/replay
+tool driftlock/cmd/tool/replay

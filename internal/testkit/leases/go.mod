@@ -29,4 +29,4 @@ require (
 
 replace driftlock => ../../..
 
-tool driftlock/cmd/replay
+tool driftlock/cmd/tool/replay

@@ -71,7 +71,8 @@ func TestInstall(t *testing.T) {
 	teammate.run("go tool replay search", 1, "go tool replay run driftlock-")
 	teammate.run("go tool replay run driftlock-*.json --html run.html || cat run.html", 0, "<code>go tool replay run ")
 	teammate.run(`GOBIN="$TOP/bin" go install driftlock/cmd/replay`, 0)
-	teammate.run(`rm -r "$GOMODCACHE" "$TOP/driftlock.git"`, 0)
+	teammate.run(`go mod vendor && rm -r "$GOMODCACHE" "$TOP/driftlock.git"`, 0)
+	teammate.run("GOPROXY=off go tool replay scenarios", 0, "go tool replay run NAME")
 	here.in(top+"/empty", "PATH="+top+"/bin:"+os.Getenv("PATH")).run("replay search", 1, "  replay run driftlock-")
 
 	ci := here.in(top+"/ci", "GOPRIVATE=", "GOPROXY=file://"+top+"/proxy,"+proxies)
@@ -101,7 +102,7 @@ func TestInstallInApplication(t *testing.T) {
 	for _, d := range dependencies {
 		app.run(fmt.Sprintf(`go mod edit -require=%s@%s && echo 'import _ "%s"' >> app.go`, d.module, d.before, d.module+d.pkg), 0)
 	}
-	app.run("go mod tidy", 0)
+	app.run("go mod tidy && go mod edit -tool=driftlock/cmd/replay", 0) // as an earlier release has installed it
 
 	for i, command := range installCommands(t) {
 		app.run(strings.ReplaceAll(command, "@$COMMIT", ""), 0)
@@ -114,6 +115,7 @@ func TestInstallInApplication(t *testing.T) {
 			t.Errorf("the install changes %s from %s to %s, want %s", d.module, d.before, got, d.after)
 		}
 	}
+	app.run("go tool replay test --env", 0, "-overlay=")
 	writeExamples(t, app.dir)
 	app.run("go test . -rapid.seed=1", 1, "two-holders")
 }

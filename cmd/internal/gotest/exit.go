@@ -8,9 +8,13 @@ import (
 	"path/filepath"
 	"strings"
 
-	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/job"
 )
+
+// An exitResult is the part of a checkjob.Result that the record of go test itself needs.
+type exitResult struct {
+	Problem string `json:"problem,omitzero"`
+}
 
 // setting returns the value of a flag of package simtest, or else of its variable.
 func (l Line) setting(name string) string {
@@ -29,7 +33,7 @@ func (l Line) RecordExit(dir string, run func() error) error {
 	}
 	plan := l.plan(dir)
 	file := filepath.Join(folder, fmt.Sprintf("go-test-%.4x.jsonl", sha256.Sum256([]byte(plan.Command()))))
-	record := job.NewRecord[checkjob.Plan, checkjob.Result](plan, job.Whole)
+	record := job.NewRecord[job.CheckPlan, exitResult](plan, job.Whole)
 	if err := record.Save(file); err != nil { // a kill leaves it unfinished
 		return err
 	}
@@ -46,12 +50,12 @@ func (l Line) RecordExit(dir string, run func() error) error {
 }
 
 // plan names the tests and the shard, so that the same shard replaces the record when it runs again.
-func (l Line) plan(dir string) checkjob.Plan {
+func (l Line) plan(dir string) job.CheckPlan {
 	words := append([]string{"go test"}, l.packages...)
 	if pattern := l.flags["run"]; pattern != "" {
 		words = append(words, "-run", pattern)
 	}
 	absolute, _ := filepath.Abs(dir) // without a working folder, go test fails too
 	where := fmt.Sprintf("in %s, shard %s", filepath.Base(absolute), cmp.Or(l.setting("shard"), "1/1"))
-	return checkjob.Plan{Package: strings.Join(words, " "), Test: where, Call: 1}
+	return job.CheckPlan{Package: strings.Join(words, " "), Test: where, Call: 1}
 }

@@ -1,5 +1,5 @@
-// Package gotest has what "replay test" adds to a run of go test: it shows the warnings of packages that pass, and records
-// the exit status of a shard.
+// Package gotest is the command "replay test". It runs go test with the overlay, shows the warnings of packages that pass,
+// and records the exit status of a shard. It must not import the simulator: see cmd/tool/replay.
 package gotest
 
 import (

@@ -1,0 +1,110 @@
+package gotest
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+
+	"driftlock/internal/cmdline"
+	"driftlock/internal/overlay"
+)
+
+// AsksForHelp reports whether the arguments of "replay test" have -h or -help.
+func AsksForHelp(args []string) bool {
+	_, args = cutDirectory(args)
+	return hasGoFlag(args, "h") || hasGoFlag(args, "help")
+}
+
+// Run is the command "replay test". If go test fails, the error has its exit status.
+func Run(args []string, stdout, stderr io.Writer) error {
+	dir, args := cutDirectory(args)
+	if hasGoFlag(args, "overlay") {
+		return overlay.ErrOtherOverlay
+	}
+	build, err := overlay.Prepare(dir, stderr)
+	if err != nil {
+		return err
+	}
+	build.Env = append(build.Env, cmdline.ReplayVariable+"="+cmdline.Join(cmdline.ReplayWords()...))
+	if len(args) > 0 && hasGoFlag(args[:1], "env") {
+		if len(args) > 1 {
+			return fmt.Errorf("--env runs no test, so leave out %s", cmdline.Join(args[1:]...))
+		}
+		return printExports(stdout, build.Environment())
+	}
+	if !mayBeDebugged(args) {
+		build.OmitDebugInfo()
+	}
+	line := Parse(build.UserFlags(), args)
+	if line.HidesPasses() {
+		filter := NewFilter(stdout)
+		defer filter.Flush()
+		args, stdout = ShowingPasses(args), filter
+	}
+	test := build.Command("test", args...)
+	test.Dir = dir
+	test.Stdin, test.Stdout, test.Stderr = os.Stdin, stdout, stderr
+	return line.RecordExit(dir, func() error { return RunWithSignals(test) })
+}
+
+// mayBeDebugged reports whether the arguments of "go test" keep the test binary or hand it to another program.
+func mayBeDebugged(args []string) bool {
+	return hasGoFlag(args, "c") || hasGoFlag(args, "o") || hasGoFlag(args, "exec")
+}
+
+// cutDirectory takes off the flag -C, which the go command allows only in first place.
+func cutDirectory(args []string) (dir string, rest []string) {
+	if len(args) == 0 || !hasGoFlag(args[:1], "C") {
+		return "", args
+	}
+	if _, dir, ok := strings.Cut(args[0], "="); ok {
+		return dir, args[1:]
+	}
+	if len(args) == 1 {
+		return "", args // the go command says what is missing
+	}
+	return args[1], args[2:]
+}
+
+// hasGoFlag reports whether the go command gets a flag. What follows -args is for the test binary.
+func hasGoFlag(args []string, name string) bool {
+	if i := slices.Index(args, "-args"); i >= 0 {
+		args = args[:i]
+	}
+	return slices.ContainsFunc(args, func(arg string) bool {
+		flag, _, _ := strings.Cut(arg, "=")
+		return flag == "-"+name || flag == "--"+name
+	})
+}
+
+func printExports(w io.Writer, env []string) error {
+	for _, setting := range env {
+		name, value, _ := strings.Cut(setting, "=")
+		if _, err := fmt.Fprintf(w, "export %s=%s\n", name, cmdline.Quote(value)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// RunWithSignals runs a command, and passes on the signals that would end this program before it.
+func RunWithSignals(cmd *exec.Cmd) error {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)
+	defer close(signals)
+	defer signal.Stop(signals)
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	go func() {
+		for s := range signals {
+			cmd.Process.Signal(s) // it may have ended
+		}
+	}()
+	return cmd.Wait()
+}

@@ -1,0 +1,6 @@
+//go:build tools
+
+package main
+
+// No build includes this file. Its import makes "go mod tidy" and "go mod vendor" keep what wholeReplay compiles.
+import _ "driftlock/cmd/replay"
