@@ -57,7 +57,8 @@ var Table = [ruleCount]RuleRow{
 	OnlyCode: {"only-code", Service,
 		"The clients run a workload, and never random steps. Shrinking keeps all that the space has set."},
 	FullSearch: {"full-search", Service,
-		"`Check` makes all aimed runs and tries at least 100 random scenarios, unless `-short` or `-rapid.checks` asks for fewer."},
+		"`Check` makes all aimed runs and tries at least 100 random scenarios, " +
+			"unless `-short` or `-rapid.checks` asks for fewer, or time cuts the search."},
 	LateRivals: {"late-rivals", Service,
 		"Aimed faults are planned again for clients that start one after another."},
 	PauseBeforeAnyCommand: {"pause-before-any-command", Service,

@@ -47,7 +47,8 @@ var Warnings = []WarningRow{
 	{RefusedRequests, true, "An HTTP server has answered only with 401 or 403."},
 	{UndeclaredName, true, "`p.Reached` has a name that `Sometimes` lacks."},
 	{NegativeMargin, true, "The drift margin is negative, and no run has failed by that."},
-	{UnmeasuredWork, true, "Under `MinMargin`, work has no margin, although work with a similar name has. Or `-short` has left a margin out."},
+	{UnmeasuredWork, true, "Under `MinMargin`, a variant of measured work has no margin: a similar or drawn name, " +
+		"or another role. Or `-short` has left a margin out."},
 	{NoControl, true, "The negative control could not take the lock away, or a test that marks no work has passed without it."},
 	{SilentWait, true, "A request still waits on a silenced connection at the end of a run."},
 	{SharedPath, true, "Two machines have used a file or folder that a run created."},
