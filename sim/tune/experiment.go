@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 	"time"
@@ -101,11 +102,25 @@ func (e Experiment) Margins(ctx context.Context, space sim.Space) (*grid.Grid, e
 	if e.Workload == nil || world.RulesOf(e.Options...).Test == nil {
 		return nil, errors.New("tune: Margins needs a Workload, and simtest.InBubble(t) among the Options")
 	}
-	g, err := s.Margins(ctx, space)
+	g, err := s.Margins(ctx, space, cellProgress(os.Stderr, s.Cells(), time.Now))
 	if err != nil {
 		err = fmt.Errorf("tune: %w", err)
 	}
 	return g, err
+}
+
+// cellProgress returns a function that says how far a sweep is, if it has been silent for ten seconds. It writes whole lines,
+// because the output of a test is no terminal.
+func cellProgress(w io.Writer, cells int, now func() time.Time) func(done int) {
+	const silence = 10 * time.Second
+	began := now()
+	spoke := began
+	return func(done int) {
+		if at := now(); at.Sub(spoke) >= silence {
+			spoke = at
+			fmt.Fprintf(w, "tune: %d of %d cells are measured after %v\n", done, cells, at.Sub(began).Round(time.Second))
+		}
+	}
 }
 
 // Save writes a report to a folder: sweep.csv, sweep.json, and index.html, a self-contained page with

@@ -24,7 +24,7 @@
 //     may grant or renew the lease (stage.go).
 //  2. A trial is the stage with the holder cut off after one anchor (trial.go). A sighting is what its history shows.
 //  3. A bisection over the rival's start finds the arrival (rival.go). A rival that waits for a timer of its own is paused
-//     and woken instead, and its requests are delayed (late_rivals.go).
+//     and woken instead, as is one on a schedule (scheduled_rivals.go), and its requests are delayed (late_rivals.go).
 //  4. A bisection over the length of a pause finds the departure (holder.go). Above, no pause leads to work after 9.045 s,
 //     which shows a deadline. Then each reply is delayed, which moves the deadline of a holder that counts from a reply.
 //  5. Their difference is the finding of that anchor (edge.go). If it is negative, a run with both violates an invariant.

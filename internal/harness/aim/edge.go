@@ -46,6 +46,7 @@ func (m *measurement) measureAnchor(st *stage, a anchor, last *measured, known [
 	}
 	lease := r.first.begins - r.cut()
 	f.works, f.prompt, r.stop = r.first.last()-r.cut(), r.first.prompt, r.first.last()
+	f.rivalWaits = r.first.due > 0 && !r.first.isAtEdge
 	if i := slices.IndexFunc(known, func(other finding) bool { return other.hasHolderOf(f) }); i >= 0 {
 		margin := *known[i].margin
 		margin.Is, margin.Lease, margin.Ending = margin.Is+lease-margin.Lease, lease, r.first.ending
@@ -236,11 +237,7 @@ func (m *measurement) isLike(first *measured, a anchor) bool {
 	}
 	by := a.at - first.at
 	t := first.first.knob(first.first.at - e.nudge())
-	for i := range t.rival.starts {
-		t.rival.starts[i] = min(t.rival.starts[i], never-by) + by
-	}
-	t.rival.pause.At += by
-	t.rival.late.From += by
+	t.rival = t.rival.later(by)
 	s := e.sight(t)
 	sameWork := s.last() <= first.stop-first.latest.tolerated+by+e.nudge()/2 && (s.wrote > 0) == (first.first.wrote > 0)
 	return s.made && sameWork && s.begins > first.first.begins+by-e.nudge()/2 && !first.outlasts(&e, by)
@@ -256,6 +253,7 @@ func (r *measured) collide() bool {
 	if both.rival.pause.For > 0 {
 		trials = append(trials, r.lateRivals(natural, r.first.begins+r.precision())...)
 	}
+	trials = append(trials, r.punctualRivals(natural)...)
 	if lease := r.first.begins - r.cut(); r.latest.tolerated > lease { // the holder may begin only when the rival is done
 		trials = append(trials, natural.withDelaysUpTo(lease*3/4))
 	}

@@ -103,6 +103,7 @@ const (
 
 	BeyondSize // a short search has made as many runs as it may
 	Retries    // of Work: the holder counts from the reply to a retry that does not renew the lease
+	OnSchedule // of Work: the rival asks on a schedule, and no pause could move that to the end of the lease
 
 	ReasonCount
 )

@@ -26,6 +26,8 @@ type arrival struct {
 	// isAtEdge says that the rival was refused when it asked a little earlier, however long it needs to get to its request.
 	isAtEdge bool
 
+	due clock.Duration // when a rival that asks on a schedule of its wall clock first does so; 0: it has none
+
 	knob knob // nil: nothing has moved it
 	at   clock.Duration
 }
@@ -46,6 +48,9 @@ func (e *edge) earliest(plain sighting, guesses []clock.Duration) arrival {
 		if found := e.earliestAfter(ended, guesses); found.begins < best.begins-e.precision() {
 			best = found
 		}
+	}
+	if len(e.latecomers) > 0 && !best.isAtEdge && !e.isOnRequest() {
+		e.wakeScheduledRival(&best, trial{rival: absent, ending: best.ending}, guesses)
 	}
 	return best
 }

@@ -30,6 +30,8 @@ type finding struct {
 	unmoved bool // nothing could make the holder work later
 	excused bool // the margin is negative, and a pause of the rival has excused the overlap
 	idle    bool // the anchor makes no difference to the work or its lease
+
+	rivalWaits bool // the rival asks on a schedule, and was not seen at the end of the lease, so the margin may include its wait
 }
 
 // near reports whether two times are the same, but for the precision and a server's rounding.
@@ -170,6 +172,8 @@ func (t *tally) doubt(shown []*Margin) Reason {
 		}
 	}
 	switch {
+	case least.rivalWaits:
+		return OnSchedule
 	case least.why == Done && !t.isConfirmed():
 		return Varies
 	case least.margin != nil && least.hasStandIn && !hasBare:

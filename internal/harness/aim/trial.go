@@ -146,6 +146,24 @@ type placement struct {
 	starts [2]clock.Duration // of the first two, if the holder works alone; never: after the outage
 	pause  scenario.Fault    // of one of them; zero: none
 	late   scenario.Aimed    // delays a request of one, or its reply; zero: none
+
+	// These move a first rival that asks on a schedule.
+	isOverdue bool           // it starts with the run, and its pause begins before it first asks
+	setBack   clock.Duration // its wall clock goes back by this before it starts
+}
+
+// later returns the placement in which the rivals ask some time later.
+func (p placement) later(by clock.Duration) placement {
+	if p.isOverdue {
+		p.pause.For += by
+		return p
+	}
+	for i := range p.starts {
+		p.starts[i] = min(p.starts[i], never-by) + by
+	}
+	p.pause.At += by
+	p.late.From += by
+	return p
 }
 
 // absent are rivals that nothing moves.
@@ -175,6 +193,9 @@ func (e *edge) scenario(t trial) (_ scenario.Scenario, ok bool) {
 		}
 		if e.isOnRequest() && len(e.latecomers) == 0 && e.settings.Allows(fault.Reset) { // or the only user waits for the holder
 			sc.Faults = append(sc.Faults, scenario.Fault{Kind: fault.Reset, On: sc.Clients[users(sc)[0]].Name, At: from + e.settling()})
+		}
+		if by := t.rival.setBack; by > 0 {
+			sc.Faults = append(sc.Faults, scenario.Fault{Kind: fault.Step, On: sc.Clients[e.rivals[0]].Name, By: -by})
 		}
 		if t.ending.Kind != "" {
 			t.ending.At = from

@@ -169,6 +169,18 @@ var summaries = []struct {
 			}
 		}
 	}},
+	{
+		name: "on-schedule", reason: aim.OnSchedule,
+		space: func(sp sim.Space) sim.Space { return sp.TTL(leaseTTL).Pauses(time.Millisecond, 9500*time.Millisecond) },
+		work: func() sim.Workload {
+			return func(p *sim.Process) {
+				const period = 15 * time.Second
+				for p.Sleep(time.Until(time.Now().Truncate(period).Add(period))) == nil {
+					exporter(p)
+				}
+			}
+		},
+	},
 	{name: "ends-early", reason: aim.EndsEarly, work: func() sim.Workload {
 		return under("export", leaseTTL, func(p *sim.Process, deadline time.Time) {
 			p.Go(func(p *sim.Process) {

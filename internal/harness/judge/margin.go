@@ -30,15 +30,16 @@ var whyNoMargin = map[aim.Reason]string{
 	aim.NoRivals:        "the space has only one client",
 	aim.NoOutage:        "the space rules out a partition that outlasts the lease",
 	aim.NoPause:         "the space rules out the pause that would push the work to the end of the lease",
-	aim.NoCalmWork:      "no client does it early in a run without faults",
+	aim.NoCalmWork:      "no client does it early in a run without faults. If it waits for a schedule, set the space's Length",
 	aim.NoRequest:       "the client asks no other machine before it works",
 	aim.NoTrace:         "a holder that is cut off never writes, and no p.Critical shows when it stops",
 	aim.NoRivalGetsIn:   "no rival got in while the holder was cut off. If the lease is long, set the space's TTL",
 	aim.NothingExcludes: "a rival gets in at once. If a very short lease keeps it out, set the space's TTL",
-	aim.Varies:          "it differs from seed to seed, as if the code drew a wait or a TTL at random",
+	aim.Varies:          "it differs from seed to seed, as if a wait, a TTL or the length of the work were drawn at random",
 	aim.NoDeadline:      "the holder was not seen to stop at a deadline, however long it was held up",
 	aim.Retries:         "the holder counts from the reply to a retry, for which its lease lasts no longer",
 	aim.EndsEarly:       "the work ends before the deadline that this renewal gives. Let it take longer",
+	aim.OnSchedule:      "a rival asks on a schedule, and no pause in the space moves its request to the end of the lease",
 	aim.WaitsForUser: "the search could not move a user's request to the end of the lease. " +
 		"Use a LoadBalancer, and two users that ask alike",
 }

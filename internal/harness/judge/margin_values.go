@@ -45,7 +45,8 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 }
 
 // valueOf returns the margin that the entries of one piece of work show. If they are incomplete, the least gap is still worth
-// knowing if it is negative, if it only differs from seed to seed, or if it includes all retries of the holder.
+// knowing if it is negative, if it only differs from seed to seed, or if it includes all retries of the holder
+// or the wait of a rival.
 func valueOf(work string, l *aim.Ledger) grid.Margin {
 	value := grid.Margin{Work: work}
 	isBounded := true
@@ -53,7 +54,7 @@ func valueOf(work string, l *aim.Ledger) grid.Margin {
 		if isBounded {
 			value.Reason = whyNoMargin[e.Reason]
 		}
-		isBounded = isBounded && (e.Reason == aim.Varies || e.Reason == aim.Retries)
+		isBounded = isBounded && slices.Contains([]aim.Reason{aim.Varies, aim.Retries, aim.OnSchedule}, e.Reason)
 	}
 	if m := l.Least(aim.Measured, aim.Skipped); m != nil && (isBounded || m.Rounded() < 0) {
 		value.Value, value.Scenario = new(clock.Duration(m.Rounded())), new(m.In)

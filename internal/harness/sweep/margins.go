@@ -32,7 +32,8 @@ var setters = map[string]func(space.Space, int64) space.Space{
 }
 
 // Margins measures each cell in a space, until ctx ends or a cell can't be measured. It returns the grid so far in any case.
-func (s *Sweep) Margins(ctx context.Context, sp space.Space) (*grid.Grid, error) {
+// Before each cell, it tells progress how many are done.
+func (s *Sweep) Margins(ctx context.Context, sp space.Space, progress func(done int)) (*grid.Grid, error) {
 	g := &grid.Grid{Command: s.Program, Seed: s.Seed, OfMargins: true, Fixed: []grid.Fixed{{Name: "space", Text: sp.Name()}}}
 	for _, axis := range s.Axes {
 		if axis.Labels == nil && setters[axis.Name] == nil {
@@ -50,6 +51,7 @@ func (s *Sweep) Margins(ctx context.Context, sp space.Space) (*grid.Grid, error)
 	s.fill(g, func(i int) grid.Cell {
 		cell := grid.Cell{At: map[string]grid.Value{}, Status: grid.ShowsNothing, Reason: "the sweep was stopped"}
 		if err == nil {
+			progress(i)
 			err = s.measureCell(ctx, sp, s.Setting(i), &cell)
 		}
 		return cell

@@ -54,7 +54,7 @@ var Warnings = []WarningRow{
 	{SharedPath, true, "Two machines have used a file or folder that a run created."},
 	{SharedVariables, true, "`OwnVariables` could not prepare a package."},
 	{BusyLoop, true, "The code repeats a request, a poll or a wait with next to no time in between."},
-	{StaleFile, true, "A saved failure can't show any more whether its bug is fixed."},
+	{StaleFile, true, "A saved failure can't show any more whether its bug is fixed. If only an input is no longer drawn, this does not gate."},
 	{UnusedClass, true, "A class of faults that `With` asks for was in no scenario."},
 	{AlwaysAccepted, true, "An accepted failure occurs in every run."},
 	{NeverAccepted, false, "An accepted failure has not occurred."},

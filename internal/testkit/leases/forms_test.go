@@ -3,10 +3,13 @@ package leases
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"driftlock/clock"
+	"driftlock/internal/harness/judge"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
@@ -26,9 +29,10 @@ const (
 	besideUsers  form = "in the background, beside users"
 	withRoles    form = "the last client has other code, and less allowance"
 	afterWait    form = "the grant waits for its first job"
+	onSchedule   form = "a cron job, whose period may be longer than its lease"
 )
 
-var forms = []form{inBackground, inHandler, forOneUser, besideUsers, withRoles, afterWait}
+var forms = []form{inBackground, inHandler, forOneUser, besideUsers, withRoles, afterWait, onSchedule}
 
 func (f form) options() []sim.Option {
 	users := map[form]int{inHandler: 2, forOneUser: 1, besideUsers: 1}[f]
@@ -89,6 +93,9 @@ func programIn(f form) *rapid.Generator[program] {
 				pr.Leases = append(pr.Leases, drawLease(t, name, pr.Drift))
 			}
 		}
+		if f == onSchedule {
+			pr.Leases[0].Schedule = pr.Leases[0].TTL * rapid.SampledFrom([]time.Duration{4, 3, 6, 1}).Draw(t, "halves of the ttl") / 2
+		}
 		for i := range pr.Leases {
 			if l := &pr.Leases[i]; l.Work == polls || l.Work == untilDeadline && rapid.Bool().Draw(t, "polls its context") {
 				l.Work = pollsContext
@@ -146,5 +153,44 @@ func TestRivalWhoseRequestIsLate(t *testing.T) {
 	})
 	if m := margins[0]; m.Value == nil || (time.Duration(*m.Value)+1300*time.Millisecond).Abs() > tolerance {
 		t.Errorf("want -1.3s, got %v", m)
+	}
+}
+
+// A job is due each minute, and its lease of 30 s lacks 100 ms. The wait for the next minute is no margin.
+func TestRivalOnSchedule(t *testing.T) {
+	machines.Need(t)
+	const drift = 5000 * clock.PPM
+	l := lease{Name: "backup", TTL: 30 * time.Second, Allowance: 200 * time.Millisecond, Work: untilDeadline, Schedule: time.Minute}
+	workload := program{Leases: []lease{l}}.workload(placeNamed("key"))
+	want := l.margin(0.995, 1.005, 0)
+	for name, sp := range map[string]sim.Space{"usual": sim.Service(), "skew": sim.Service().Skew(2 * time.Second)} {
+		m := simtest.Margins(t, sp.Drift(drift), workload)[0]
+		if m.Value == nil || m.AtMost || (time.Duration(*m.Value)-want).Abs() > tolerance {
+			t.Errorf("%s: want %v, got %v", name, want, m)
+		}
+	}
+	search := judge.NewSearch(judge.New(t, workload, simtest.InBubble(t)), sim.Service().Drift(drift))
+	defer search.Close()
+	if o := search.Aim(func() bool { return true }); o == nil || o.Violation == nil {
+		t.Errorf("no aimed run has two holders: %v", o)
+	}
+	m := simtest.Margins(t, sim.Service().Drift(drift).Pauses(time.Millisecond, 30200*time.Millisecond), workload)[0]
+	if m.AtLeast(0) || !strings.Contains(m.Reason, "schedule") {
+		t.Errorf("with pauses that are too short for the rival, the margin is %v: %s", m, m.Reason)
+	}
+}
+
+// The first job is due after the faults of a run for a lease of 3 s. The advice to set Length must work.
+func TestScheduleBeyondTheRun(t *testing.T) {
+	machines.Need(t)
+	l := lease{Name: "backup", TTL: 3 * time.Second, Allowance: 200 * time.Millisecond, Work: untilDeadline, Schedule: time.Minute}
+	workload := program{Leases: []lease{l}}.workload(placeNamed("key"))
+	sp := sim.Service().Drift(0).TTL(l.TTL)
+	if m := simtest.Margins(t, sp, workload)[0]; !strings.Contains(m.Reason, "Length") {
+		t.Errorf("without a Length: %v", m)
+	}
+	m := simtest.Margins(t, sp.Length(5*time.Minute), workload)[0]
+	if m.Value == nil || (time.Duration(*m.Value)-l.Allowance).Abs() > tolerance {
+		t.Errorf("want %v, got %v", l.Allowance, m)
 	}
 }

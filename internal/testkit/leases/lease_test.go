@@ -56,6 +56,8 @@ type lease struct {
 
 	Begins, Prepares time.Duration // sleeps before its first request, and between the grant and the work
 	FirstPrepares    time.Duration // the first holder of a run sleeps right after its grant
+
+	Schedule time.Duration // it asks only when its wall clock shows a multiple of this; 0: at once
 }
 
 // validity returns for how long the holder trusts a lease.
@@ -114,6 +116,9 @@ func (l lease) run(p *sim.Process, k keeper) {
 		sleep(ctx, l.Begins)
 	}
 	for ; ctx.Err() == nil; sleep(ctx, retryIn) {
+		if l.Schedule > 0 && !sleep(ctx, time.Until(time.Now().Truncate(l.Schedule).Add(l.Schedule))) {
+			return
+		}
 		if l.Before && !l.within(ctx, func(ctx context.Context) bool { return k.chat(ctx, "before") }) {
 			continue
 		}
