@@ -89,7 +89,7 @@ func execute(args []string, stdout, stderr io.Writer) int {
 	if cmd.Hidden {
 		cmd = root
 	}
-	return cmdline.Report(stderr, err, strings.Fields(cmd.CommandPath())[1:]...)
+	return cmdline.ExitStatus(stderr, err, strings.Fields(cmd.CommandPath())[1:]...)
 }
 
 // self returns the program as the user called it, quoted for a shell.

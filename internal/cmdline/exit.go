@@ -8,9 +8,9 @@ import (
 	"syscall"
 )
 
-// Report returns the exit status for the error of one of replay's commands. It prints the error, unless that has an exit
+// ExitStatus returns the status for the error of one of replay's commands. It prints the error, unless that has an exit
 // status of its own: such a command has said why it failed.
-func Report(stderr io.Writer, err error, command ...string) int {
+func ExitStatus(stderr io.Writer, err error, command ...string) int {
 	if err == nil || errors.Is(err, syscall.EPIPE) {
 		return 0
 	}

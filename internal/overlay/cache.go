@@ -18,8 +18,8 @@ func CacheDir() (string, error) {
 	return filepath.Join(dir, "driftlock", "machines"), nil
 }
 
-// EnsureProgram calls build unless a program exists. Build writes a draft, in an empty folder, which then becomes the
-// program in one step. So several processes may do this at once.
+// EnsureProgram calls build unless a program exists. That function writes a draft into an empty folder, and the draft
+// becomes the program in one step. So several processes may do this at once.
 func EnsureProgram(program string, build func(draft string) error) error {
 	if _, err := os.Stat(program); err == nil {
 		return nil

@@ -26,7 +26,7 @@ func Run(args []string, stdout, stderr io.Writer) error {
 	if hasGoFlag(args, "overlay") {
 		return overlay.ErrOtherOverlay
 	}
-	build, err := overlay.Prepare(dir, stderr)
+	build, err := prepare(dir, stderr)
 	if err != nil {
 		return err
 	}
@@ -50,6 +50,19 @@ func Run(args []string, stdout, stderr io.Writer) error {
 	test.Dir = dir
 	test.Stdin, test.Stdout, test.Stderr = os.Stdin, stdout, stderr
 	return line.RecordExit(dir, func() error { return RunWithSignals(test) })
+}
+
+// prepare is overlay.Prepare, and turns a signal that comes meanwhile into an error.
+func prepare(dir string, progress io.Writer) (*overlay.Build, error) {
+	signals, stop := catchSignals()
+	defer stop()
+	build, err := overlay.Prepare(dir, progress)
+	select {
+	case s := <-signals:
+		return nil, fmt.Errorf("no test has run: %v", s)
+	default:
+		return build, err
+	}
 }
 
 // mayBeDebugged reports whether the arguments of "go test" keep the test binary or hand it to another program.
@@ -94,10 +107,8 @@ func printExports(w io.Writer, env []string) error {
 
 // RunWithSignals runs a command, and passes on the signals that would end this program before it.
 func RunWithSignals(cmd *exec.Cmd) error {
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)
-	defer close(signals)
-	defer signal.Stop(signals)
+	signals, stop := catchSignals()
+	defer stop()
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -107,4 +118,15 @@ func RunWithSignals(cmd *exec.Cmd) error {
 		}
 	}()
 	return cmd.Wait()
+}
+
+// catchSignals keeps signals from ending this program until stop is called. If one did end it, "go tool" would exit with 0,
+// which looks like a pass.
+func catchSignals() (_ <-chan os.Signal, stop func()) {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)
+	return signals, func() {
+		signal.Stop(signals)
+		close(signals)
+	}
 }

@@ -19,12 +19,12 @@ func main() {
 	if len(args) > 0 && args[0] == "test" && !gotest.AsksForHelp(args[1:]) {
 		signal.Ignore(syscall.SIGPIPE) // "replay test | head" is no error
 		err := gotest.Run(args[1:], os.Stdout, os.Stderr)
-		os.Exit(cmdline.Report(os.Stderr, err, "test"))
+		os.Exit(cmdline.ExitStatus(os.Stderr, err, "test"))
 	}
-	program, err := wholeReplay()
+	program, err := buildFullReplay()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "replay:", err)
 		os.Exit(2)
 	}
-	os.Exit(cmdline.Report(os.Stderr, become(program)))
+	os.Exit(cmdline.ExitStatus(os.Stderr, execProgram(program)))
 }

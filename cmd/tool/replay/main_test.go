@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -40,7 +41,7 @@ func TestToolHasEveryCommand(t *testing.T) {
 		}
 	}
 	var shards sync.WaitGroup
-	for range 2 { // both build the whole program
+	for range 2 { // both build the full program
 		shards.Go(func() { expect(".", "scenarios", 0, "mine.exe run NAME") })
 	}
 	shards.Wait()
@@ -51,4 +52,16 @@ func TestToolHasEveryCommand(t *testing.T) {
 	expect(outside, "test -overlay=mine.json", 2, "leave yours out")
 	expect(outside, "test", 1, "go.mod")
 	expect(outside, "search", 2, "go install driftlock/cmd/replay")
+
+	if runtime.GOOS == "windows" {
+		return
+	}
+	// This go command sends SIGTERM to the tool, which must not die of it: "go tool" would then exit with 0.
+	script := "#!/bin/sh\nkill $PPID\nsleep 1\nexit 1\n"
+	if err := os.WriteFile(filepath.Join(outside, "go"), []byte(script), 0o777); err != nil {
+		t.Fatal(err)
+	}
+	path := "PATH=" + outside + ":" + os.Getenv("PATH")
+	expect(".", "merge", 2, "building driftlock/cmd/replay", path)
+	expect(".", "test", 2, "no test has run", path)
 }

@@ -2,5 +2,5 @@
 
 package main
 
-// No build includes this file. Its import makes "go mod tidy" and "go mod vendor" keep what wholeReplay compiles.
+// No build includes this file. Its import makes "go mod tidy" and "go mod vendor" keep what buildFullReplay compiles.
 import _ "driftlock/cmd/replay"

@@ -26,7 +26,7 @@ type arrival struct {
 	// isAtEdge says that the rival was refused when it asked a little earlier, however long it needs to get to its request.
 	isAtEdge bool
 
-	due clock.Duration // when a rival that asks on a schedule of its wall clock first does so; 0: it has none
+	due clock.Duration // when a rival that asks on a schedule of its wall clock is due, around the grant; 0: it has none
 
 	knob knob // nil: nothing has moved it
 	at   clock.Duration

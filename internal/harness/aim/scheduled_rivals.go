@@ -11,14 +11,15 @@ import (
 // with a lease of 30 s from 60 s on. A rival asks at 120 s whenever it starts, and its wait would count as margin. But a rival
 // that is paused just before 60 s has an overdue timer, and asks when it wakes.
 
-// wakeScheduledRival turns that knob, if the first rival asks on a schedule.
+// wakeScheduledRival bisects for the end of such a pause, if the first rival asks on a schedule.
 func (e *edge) wakeScheduledRival(best *arrival, natural trial, guesses []clock.Duration) {
-	due, isScheduled := e.scheduledAt(natural)
-	if !isScheduled {
+	starts := max(0, e.lastAttempt()-e.scale)
+	due := e.dueOnSchedule(natural, starts)
+	if due == never {
 		return
 	}
 	best.due = due
-	early := starting(natural, 0)(0)
+	early := starting(natural, 0)(starts)
 	early.rival.isOverdue = true
 	from := due - e.settling()
 	waking := e.waking(early, e.rivals[0], from)
@@ -58,28 +59,52 @@ func (r *measured) punctualRivals(natural trial) []trial {
 	return trials
 }
 
-// scheduledAt returns when a rival that starts with the run first asks for the lease. It asks on a schedule if a later start
-// does not put that off.
-func (e *edge) scheduledAt(natural trial) (due clock.Duration, isScheduled bool) {
-	due = e.firstAttempt(starting(natural, 0)(0))
-	if due == never || due <= e.soon() {
-		return 0, false
-	}
-	again := e.firstAttempt(starting(natural, 0)(due / 2))
-	return due, again <= due+e.nudge()
-}
-
-// firstAttempt returns when the first rival of a trial first sends the request with which the holder has asked, or never.
-func (e *edge) firstAttempt(t trial) clock.Duration {
-	grant, _ := e.grant() // a stage without one has no edge
-	i := slices.IndexFunc(e.requests, func(q request) bool { return q.at() == grant.began })
-	if i < 0 || !e.sight(t).made {
+// dueOnSchedule returns when a rival that starts at some time first asks for the lease. It returns never if a later start puts
+// that off, because the rival then has no schedule.
+func (e *edge) dueOnSchedule(natural trial, starts clock.Duration) clock.Duration {
+	due := e.firstAttempt(starting(natural, 0)(starts))
+	if due == never || due <= starts+e.soon() {
 		return never
 	}
-	for n, c := range e.run.History.Calls {
-		if c.Client == e.rivals[0] && e.run.idOf(n).byStack() == e.requests[i].id.byStack() {
-			return clock.Duration(c.At)
+	if again := e.firstAttempt(starting(natural, 0)((starts + due) / 2)); again > due+e.nudge() {
+		return never
+	}
+	return due
+}
+
+// grantRequests returns the requests with which the holder has got its first lease.
+func (st *stage) grantRequests() []request {
+	grant, _ := st.grant() // a stage without one has no edge
+	return slices.DeleteFunc(slices.Clone(st.before(grant.at)), func(q request) bool { return q.at() < grant.began })
+}
+
+// lastAttempt returns when the holder has last asked for a lease before the cut.
+func (e *edge) lastAttempt() (at clock.Duration) {
+	first := e.grantRequests()[0]
+	for _, q := range e.before(e.at) {
+		if q.id.byStack() == first.id.byStack() {
+			at = q.at()
 		}
 	}
-	return never
+	return at
+}
+
+// firstAttempt returns when the first rival of a trial first asks as the holder did, or never. A rival with another role asks
+// from other lines, but for the same key.
+func (e *edge) firstAttempt(t trial) clock.Duration {
+	if !e.sight(t).made {
+		return never
+	}
+	asked, forSameKey := e.grantRequests(), never
+	for n, c := range e.run.History.Calls {
+		hasKey := func(q request) bool { return q.Key != "" && q.Key == c.Key && q.Name == c.Name }
+		switch {
+		case c.Client != e.rivals[0]:
+		case e.run.idOf(n).byStack() == asked[0].id.byStack():
+			return clock.Duration(c.At)
+		case slices.ContainsFunc(asked, hasKey):
+			forSameKey = min(forSameKey, clock.Duration(c.At))
+		}
+	}
+	return forSameKey
 }

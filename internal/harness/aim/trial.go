@@ -148,7 +148,7 @@ type placement struct {
 	late   scenario.Aimed    // delays a request of one, or its reply; zero: none
 
 	// These move a first rival that asks on a schedule.
-	isOverdue bool           // it starts with the run, and its pause begins before it first asks
+	isOverdue bool           // it starts before the holder asks, and its pause begins before its own first request
 	setBack   clock.Duration // its wall clock goes back by this before it starts
 }
 

@@ -39,7 +39,8 @@ var whyNoMargin = map[aim.Reason]string{
 	aim.NoDeadline:      "the holder was not seen to stop at a deadline, however long it was held up",
 	aim.Retries:         "the holder counts from the reply to a retry, for which its lease lasts no longer",
 	aim.EndsEarly:       "the work ends before the deadline that this renewal gives. Let it take longer",
-	aim.OnSchedule:      "a rival asks on a schedule, and no pause in the space moves its request to the end of the lease",
+	aim.OnSchedule: "a rival asks on a schedule, and no pause moved its request to the end of the lease. " +
+		"Test it with a schedule that is much shorter than the lease",
 	aim.WaitsForUser: "the search could not move a user's request to the end of the lease. " +
 		"Use a LoadBalancer, and two users that ask alike",
 }
@@ -71,7 +72,8 @@ func (c *Coverage) unmeasured(is func(*aim.Entry) bool) (texts []string) {
 	return texts
 }
 
-func isNamesake(e *aim.Entry) bool { return e.IsNamesake }
+// onlyWarns reports whether MinMargin lets work pass without a margin. Earlier releases have printed a figure for such work.
+func onlyWarns(e *aim.Entry) bool { return e.IsNamesake || e.Reason == aim.OnSchedule }
 
 // hasWork reports whether the ledger has marked work.
 func (c *Coverage) hasWork() bool {
@@ -170,8 +172,11 @@ func (c *Coverage) marginError() error {
 		return nil
 	}
 	demand := fmt.Sprintf("simtest.MinMargin(%v)", time.Duration(*c.MinMargin))
-	unmeasured := c.unmeasured(func(e *aim.Entry) bool { return !isNamesake(e) })
-	switch m := c.Ledger.Least(aim.Measured); {
+	unmeasured := c.unmeasured(func(e *aim.Entry) bool { return !onlyWarns(e) })
+	bounded := aim.Ledger{Entries: c.Ledger.Where(func(e *aim.Entry) bool {
+		return e.State == aim.Measured || e.Reason == aim.OnSchedule // the rival's wait only adds to the figure
+	})}
+	switch m := bounded.Least(aim.Measured, aim.Skipped); {
 	case m != nil && m.Rounded() < time.Duration(*c.MinMargin):
 		return fmt.Errorf("the drift margin is %s. simtest.MinMargin asks for %v: %s. simtest.Margins gives the scenario",
 			marginText(c.Ledger, m), time.Duration(*c.MinMargin), allowanceAdvice(c.Ledger, m, *c.MinMargin))

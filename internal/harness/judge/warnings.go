@@ -119,7 +119,7 @@ func (c *Coverage) marginWarnings() (w Warnings) {
 			clauseIf(m != c.Ledger.Least(aim.Measured) && !m.IsRefuted, "at most "), marginText(c.Ledger, m),
 			clauseIf(c.MinMargin == nil, " To make it fail the test, pass the option simtest.MinMargin(0)."))
 	}
-	for _, text := range c.unmeasured(isNamesake) {
+	for _, text := range c.unmeasured(onlyWarns) {
 		w.addIf(c.MinMargin != nil, rules.UnmeasuredWork, "simtest.MinMargin was not checked %s.", text)
 	}
 	for _, text := range c.unmeasured(func(e *aim.Entry) bool { return e.Reason == aim.BeyondSize && !e.IsNamesake }) {

@@ -48,7 +48,7 @@ var Warnings = []WarningRow{
 	{UndeclaredName, true, "`p.Reached` has a name that `Sometimes` lacks."},
 	{NegativeMargin, true, "The drift margin is negative, and no run has failed by that."},
 	{UnmeasuredWork, true, "Under `MinMargin`, a variant of measured work has no margin: a similar or drawn name, " +
-		"or another role. Or `-short` has left a margin out."},
+		"or another role. Or a rival waits for its schedule, or `-short` has left a margin out."},
 	{NoControl, true, "The negative control could not take the lock away, or a test that marks no work has passed without it."},
 	{SilentWait, true, "A request still waits on a silenced connection at the end of a run."},
 	{SharedPath, true, "Two machines have used a file or folder that a run created."},

@@ -13,6 +13,7 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
+	"driftlock/sim/tune/grid"
 
 	"github.com/redis/go-redis/v9"
 	"pgregory.net/rapid"
@@ -163,20 +164,42 @@ func TestRivalOnSchedule(t *testing.T) {
 	l := lease{Name: "backup", TTL: 30 * time.Second, Allowance: 200 * time.Millisecond, Work: untilDeadline, Schedule: time.Minute}
 	workload := program{Leases: []lease{l}}.workload(placeNamed("key"))
 	want := l.margin(0.995, 1.005, 0)
-	for name, sp := range map[string]sim.Space{"usual": sim.Service(), "skew": sim.Service().Skew(2 * time.Second)} {
-		m := simtest.Margins(t, sp.Drift(drift), workload)[0]
+	twoRoles := func(p *sim.Process) {
+		if p.Client() == "c1" {
+			l.run(p, dialRedis(p, false))
+		} else {
+			workload(p)
+		}
+	}
+	sp := sim.Service().Drift(drift)
+	for name, m := range map[string]grid.Margin{
+		"usual":     simtest.Margins(t, sp, workload)[0],
+		"skew":      simtest.Margins(t, sp.Skew(2*time.Second), workload)[0],
+		"two roles": simtest.Margins(t, sp.Clients(2, 2), twoRoles)[0],
+		"each minute, with pauses of less": simtest.Margins(t, sp.Pauses(time.Millisecond, 45*time.Second), func(p *sim.Process) {
+			for k := dialRedis(p, false); p.Context().Err() == nil; {
+				l.run(p, k)
+			}
+		})[0],
+	} {
 		if m.Value == nil || m.AtMost || (time.Duration(*m.Value)-want).Abs() > tolerance {
 			t.Errorf("%s: want %v, got %v", name, want, m)
 		}
 	}
-	search := judge.NewSearch(judge.New(t, workload, simtest.InBubble(t)), sim.Service().Drift(drift))
+	search := judge.NewSearch(judge.New(t, workload, simtest.InBubble(t)), sp)
 	defer search.Close()
 	if o := search.Aim(func() bool { return true }); o == nil || o.Violation == nil {
 		t.Errorf("no aimed run has two holders: %v", o)
 	}
-	m := simtest.Margins(t, sim.Service().Drift(drift).Pauses(time.Millisecond, 30200*time.Millisecond), workload)[0]
+	shortPauses := sp.Pauses(time.Millisecond, 30200*time.Millisecond)
+	m := simtest.Margins(t, shortPauses, workload)[0]
 	if m.AtLeast(0) || !strings.Contains(m.Reason, "schedule") {
 		t.Errorf("with pauses that are too short for the rival, the margin is %v: %s", m, m.Reason)
+	}
+	l.Schedule = 5 * time.Second // as that reason advises
+	m = simtest.Margins(t, shortPauses, program{Leases: []lease{l}}.workload(placeNamed("key")))[0]
+	if m.Value == nil || m.AtMost || (time.Duration(*m.Value)-want).Abs() > tolerance {
+		t.Errorf("with a short schedule: want %v, got %v", want, m)
 	}
 }
 

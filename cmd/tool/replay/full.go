@@ -1,57 +1,60 @@
 package main
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"syscall"
+	"time"
 
 	"driftlock/cmd/internal/gotest"
 	"driftlock/internal/overlay"
 )
 
-const wholePackage = "driftlock/cmd/replay"
+const fullPackage = "driftlock/cmd/replay"
 
-// wholeReplay returns the executable of cmd/replay, as the current module builds it. "go run" would not do, because it
+// buildFullReplay returns the executable of cmd/replay, as the current module builds it. "go run" would not do, because it
 // turns every exit status into 1.
-func wholeReplay() (string, error) {
+func buildFullReplay() (string, error) {
 	cache, err := overlay.CacheDir()
 	if err != nil {
 		return "", err
 	}
+	const silence = 5 * time.Second
+	notice := time.AfterFunc(silence, func() { fmt.Fprintln(os.Stderr, "replay: compiling the simulator for this command") })
+	defer notice.Stop()
 	// The build IDs change with the source, the flags and the toolchain. The version is what --version prints.
 	const identity = "{{.BuildID}} {{with .Module}}{{.}}{{end}}"
-	packages, err := goCommand("list", "-export", "-deps", "-f", identity, wholePackage)
+	packages, err := goCommand("list", "-export", "-deps", "-f", identity, fullPackage)
 	if err != nil {
 		return "", err
 	}
 	program := filepath.Join(cache, fmt.Sprintf("replay-%.8x", sha256.Sum256(packages)), "replay.exe")
 	return program, overlay.EnsureProgram(program, func(draft string) error {
-		_, err := goCommand("build", "-ldflags=-s -w", "-o", draft, wholePackage)
+		_, err := goCommand("build", "-ldflags=-s -w", "-o", draft, fullPackage)
 		return err
 	})
 }
 
 // goCommand runs a go command that builds for this computer, as "go tool" does, and returns its output.
 func goCommand(args ...string) ([]byte, error) {
-	var stderr strings.Builder
+	var stdout, stderr bytes.Buffer
 	cmd := exec.Command("go", args...)
 	cmd.Env = append(os.Environ(), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		return nil, fmt.Errorf("building %s: %w\n%sRun this in a module that requires Driftlock, after \"go mod tidy\". "+
-			"There, \"go install %[1]s\" makes a replay that works in any folder", wholePackage, err, &stderr)
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	if err := gotest.RunWithSignals(cmd); err != nil {
+		return nil, fmt.Errorf("building %s: %w\n%sThis tool needs a module that requires Driftlock. "+
+			"\"go install %[1]s\" there makes a replay that works in any folder", fullPackage, err, &stderr)
 	}
-	return out, nil
+	return stdout.Bytes(), nil
 }
 
-// become runs a program in place of this one. It gets this one's name too, so its messages say "go tool replay".
-func become(program string) error {
+// execProgram runs a program in place of this one. It gets this one's name too, so its messages say "go tool replay".
+func execProgram(program string) error {
 	if runtime.GOOS != "windows" {
 		return syscall.Exec(program, os.Args, os.Environ())
 	}
