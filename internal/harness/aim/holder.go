@@ -29,8 +29,8 @@ func (e *edge) latest(first sighting) departure {
 			e.push(&best, first, h)
 		}
 	}
-	if e.alone && e.hasWaited() { // a holder that asks later gets the same lease, and counts from later
-		e.delay(&best, hold{kind: lateStart, at: -1}, e.nudge())
+	if e.alone && e.longestWait() > 2*e.nudge() {
+		e.skipWait(&best)
 	}
 	e.delayReplies(&best, first)
 	if e.alone && best.doubt == Done { // a lease may end at a full second, or at the next round of a reaper
@@ -39,9 +39,29 @@ func (e *edge) latest(first sighting) departure {
 	return best
 }
 
-// hasWaited reports whether a request of the anchor has blocked, as a read from an empty queue does.
-func (e *edge) hasWaited() bool {
-	return slices.ContainsFunc(e.before(e.at), func(q request) bool { return q.at() >= e.began && q.answered-q.at() > 2*e.nudge() })
+// longestWait returns for how long a request of the anchor has blocked, as a read from an empty queue does.
+func (e *edge) longestWait() (wait clock.Duration) {
+	for _, q := range e.before(e.at) {
+		if q.at() >= e.began {
+			wait = max(wait, q.answered-q.at())
+		}
+	}
+	return wait
+}
+
+// skipWait lets the holder ask later for the same lease. If it counts from its request, that moves its deadline. If it counts
+// from the reply, the wait no longer uses up its timeout, so the reply can be later.
+func (e *edge) skipWait(best *departure) {
+	h := hold{kind: lateStart, at: -1}
+	if e.delay(best, h, e.nudge()) != noEffect {
+		return
+	}
+	h.keepsDeadline = true
+	s := e.sight(best.with(h, e.longestWait()-e.settling()))
+	if s.last() >= best.last()-e.precision() && e.getsIn(s, best.sighting) {
+		s.begins = best.begins
+		best.sighting = s
+	}
 }
 
 // pauses returns the places at which a pause may come before a check of the deadline, the latest first.

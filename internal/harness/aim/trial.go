@@ -64,6 +64,9 @@ type hold struct {
 
 	// precedesCheck is true for a pause at a place where the holder has withstood a pause that outlasts its lease.
 	precedesCheck bool
+
+	// keepsDeadline is true for a late start of a holder that counts from the reply to its request.
+	keepsDeadline bool
 }
 
 type holdKind uint8
@@ -78,7 +81,7 @@ const (
 
 func (h hold) isPause() bool { return h.kind >= pauseAtCut }
 
-// skipsWait reports whether the holder only waits less for the same grant. That moves its deadline, and not its work.
+// skipsWait reports whether the holder only waits less for the same grant. That may move its deadline, and not its work.
 func (h hold) skipsWait() bool { return h.kind == lateStart && !h.moves }
 
 // with returns the trial with a further hold of some length.
@@ -279,7 +282,7 @@ func (e *edge) withHold(sc scenario.Scenario, t trial, h hold) (_ scenario.Scena
 		lateReply: scenario.LateReply, pauseInFlight: scenario.PauseBeforeReply, pauseAfterReply: fault.PauseAfterReply,
 	}
 	if h.isPause() { // it must still end at the deadline
-		h.by += t.heldUp(hold.skipsWait)
+		h.by += t.heldUp(func(other hold) bool { return other.skipsWait() && !other.keepsDeadline })
 	}
 	switch h.kind {
 	case lateStart:

@@ -130,6 +130,20 @@ func TestMarginOfEachForm(t *testing.T) {
 	}
 }
 
+// The first grant blocks for a second of the holder's timeout of 1.2 s. A holder that asks later can wait that long for the reply.
+func TestWaitThatUsesUpTheTimeout(t *testing.T) {
+	machines.Need(t)
+	pr := program{Drift: 200 * clock.PPM, Leases: []lease{{
+		Name: "export", TTL: 8 * time.Second, Allowance: 20 * time.Millisecond, Work: writes,
+		Waits: true, Timeout: 1200 * time.Millisecond, FromReply: true,
+	}}}
+	at := placeNamed("host")
+	ledger, _ := measure(t, pr, at, []sim.Option{simtest.HTTPHost("leases", lateGrantor)})
+	if compare(t, pr, at, ledger) == 0 {
+		t.Error("it was not measured")
+	}
+}
+
 // A candidate takes over when the version of the lease has not changed for 10 s on its own clock. It counts from before the
 // request in which it first saw that version, so a request that is late by its timeout of 1.5 s takes that from the margin.
 func TestRivalWhoseRequestIsLate(t *testing.T) {

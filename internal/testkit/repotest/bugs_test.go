@@ -140,7 +140,7 @@ func (b *bug) runTests(t *testing.T, dir string) (out []byte, failed [][]byte) {
 	command := "test -count=1 -failfast -vet=off -timeout=2m "
 	where, onMachines := strings.CutPrefix(b.where, "machines ")
 	if onMachines {
-		command = "tool replay " + command
+		command = "run ./cmd/tool/replay " + command // cmd/replay would compile the planted simulator a second time
 	}
 	cmd := exec.CommandContext(t.Context(), "go", strings.Fields(command+where)...)
 	cmd.Dir = dir
