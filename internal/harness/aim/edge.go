@@ -165,10 +165,10 @@ func (r *measured) findRival(lease clock.Duration) Reason {
 		guesses[0] = clock.Duration(fast.Reached(int64(r.scale)))
 	}
 	r.first = r.earliest(plain, guesses)
-	switch lease := r.first.begins - r.cut(); {
+	switch {
 	case r.first.begins == never:
 		return NoRivalGetsIn
-	case lease < r.scale/100 && r.first.ending.Kind == "" && r.lab.Status() == Searching:
+	case r.isAtOnce(r.first.begins) && r.first.ending.Kind == "" && r.lab.Status() == Searching:
 		return NothingExcludes
 	}
 	return Done

@@ -28,7 +28,11 @@ func (e *edge) delayRival(best *arrival) {
 	for _, q := range requests[:min(len(requests), most)] {
 		longest := e.toleratedDelay(best.unpaused.trial, &q)
 		for _, t := range e.delayedRivals(*best, &q, q.at()-started, longest) {
-			if s := e.sight(t); s.begins < best.begins-e.nudge()/2 && s.last() >= best.last()-e.nudge() {
+			s := e.sight(t)
+			if e.isAtOnce(s.begins) { // it trusts an earlier lease of its own, or has another bug: the run is judged, but is no margin
+				continue
+			}
+			if s.begins < best.begins-e.nudge()/2 && s.last() >= best.last()-e.nudge() {
 				e.hastenFurther(best, s)
 			}
 		}

@@ -38,6 +38,9 @@ func (e *edge) cut() clock.Duration { return e.at + 1 }
 // beyond returns a time at which the lease is over.
 func (e *edge) beyond() clock.Duration { return e.cut() + 2*e.scale }
 
+// isAtOnce reports whether a rival begins too soon after the cut for the lease to have kept it out.
+func (e *edge) isAtOnce(begins clock.Duration) bool { return begins-e.cut() < e.scale/100 }
+
 func (e *edge) precision() clock.Duration { return max(1, min(precision, e.scale/1000)) }
 
 // nudge returns a time that trips no timeout, and that neither the precision nor a server's rounding hides.

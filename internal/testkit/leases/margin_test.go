@@ -180,8 +180,9 @@ func measure(t *testing.T, pr program, at place, options []sim.Option) (*aim.Led
 // meetsRefuter chooses some programs of each place and form, because the refuter costs several times as much as a measurement.
 func meetsRefuter(seed int) bool { return testkit.IsLong() && seed%7 == 0 }
 
-// rare are programs that a quick run has too. In 83, the holder asks its rival again after the reply that it counts from.
-var rare = []int{83}
+// rare are programs that a quick run has too. In 83, the holder asks its rival again after the reply that it counts from. In
+// 121, a late rival still trusts a lease of its own.
+var rare = []int{83, 121}
 
 // seedsOf returns those of the programs for the place with some number.
 func seedsOf(place int) (seeds []int) {
