@@ -55,14 +55,12 @@ func Run(args []string, stdout, stderr io.Writer) error {
 // prepare is overlay.Prepare, and turns a signal that comes meanwhile into an error.
 func prepare(dir string, progress io.Writer) (*overlay.Build, error) {
 	signals, stop := catchSignals()
-	defer stop()
 	build, err := overlay.Prepare(dir, progress)
-	select {
-	case s := <-signals:
+	stop()
+	if s, hasCome := <-signals; hasCome {
 		return nil, fmt.Errorf("no test has run: %v", s)
-	default:
-		return build, err
 	}
+	return build, err
 }
 
 // mayBeDebugged reports whether the arguments of "go test" keep the test binary or hand it to another program.
@@ -125,6 +123,9 @@ func RunWithSignals(cmd *exec.Cmd) error {
 func catchSignals() (_ <-chan os.Signal, stop func()) {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)
+	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
+		signal.Notify(signals, syscall.SIGHUP)
+	}
 	return signals, func() {
 		signal.Stop(signals)
 		close(signals)

@@ -47,8 +47,8 @@ func goCommand(args ...string) ([]byte, error) {
 	cmd.Env = append(os.Environ(), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := gotest.RunWithSignals(cmd); err != nil {
-		return nil, fmt.Errorf("building %s: %w\n%sThis tool needs a module that requires Driftlock. "+
-			"\"go install %[1]s\" there makes a replay that works in any folder", fullPackage, err, &stderr)
+		return nil, fmt.Errorf("building %s: %w\n%sTo use replay outside of a module that requires Driftlock, "+
+			"run \"go install %[1]s\" in one", fullPackage, err, &stderr)
 	}
 	return stdout.Bytes(), nil
 }

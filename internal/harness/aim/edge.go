@@ -145,7 +145,7 @@ func (m *measurement) findEarliestRival(e *edge) (*measured, Reason) {
 		}
 	}
 	if why == Done && delaysRivals(m.staging.seed) {
-		best.delayRival(&best.first)
+		best.delayRival(&best.first, slices.ContainsFunc(m.tallies[0].findings, finding.isNegative))
 	}
 	return best, why
 }

@@ -53,11 +53,12 @@ func (e *edge) longestWait() (wait clock.Duration) {
 // from the reply, the wait no longer uses up its timeout, so the reply can be later.
 func (e *edge) skipWait(best *departure) {
 	h := hold{kind: lateStart, at: -1}
-	if e.delay(best, h, e.nudge()) != noEffect {
+	wait := e.longestWait() - e.settling()
+	if e.delay(best, h, e.nudge()) != noEffect || wait <= 0 {
 		return
 	}
 	h.keepsDeadline = true
-	s := e.sight(best.with(h, e.longestWait()-e.settling()))
+	s := e.sight(best.with(h, wait))
 	if s.last() >= best.last()-e.precision() && e.getsIn(s, best.sighting) {
 		s.begins = best.begins
 		best.sighting = s

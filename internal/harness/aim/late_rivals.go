@@ -16,8 +16,9 @@ import (
 func delaysRivals(seed uint64) bool { return seed%2 == 0 }
 
 // delayRival tries each of the first distinct requests of the earliest rival late, and its reply, for as long as the code
-// tolerates.
-func (e *edge) delayRival(best *arrival) {
+// tolerates. If the lease is known to be trusted for too long, a rival that gets in at once may only be its previous holder, and
+// does not count.
+func (e *edge) delayRival(best *arrival, isTrustedTooLong bool) {
 	const most = 3
 	if best.knob == nil || !e.alone || e.isOnRequest() || !e.sight(best.unpaused.trial).made {
 		return
@@ -29,7 +30,7 @@ func (e *edge) delayRival(best *arrival) {
 		longest := e.toleratedDelay(best.unpaused.trial, &q)
 		for _, t := range e.delayedRivals(*best, &q, q.at()-started, longest) {
 			s := e.sight(t)
-			if e.isAtOnce(s.begins) { // it trusts an earlier lease of its own, or has another bug: the run is judged, but is no margin
+			if isTrustedTooLong && e.isAtOnce(s.begins) {
 				continue
 			}
 			if s.begins < best.begins-e.nudge()/2 && s.last() >= best.last()-e.nudge() {

@@ -97,7 +97,7 @@ func (e *edge) firstAttempt(t trial) clock.Duration {
 	}
 	asked, forSameKey := e.grantRequests(), never
 	for n, c := range e.run.History.Calls {
-		hasKey := func(q request) bool { return q.Key != "" && q.Key == c.Key && q.Name == c.Name }
+		hasKey := func(q request) bool { return q.Key != "" && q.Key == c.Key }
 		switch {
 		case c.Client != e.rivals[0]:
 		case e.run.idOf(n).byStack() == asked[0].id.byStack():

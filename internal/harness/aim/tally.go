@@ -141,7 +141,7 @@ func (t *tally) isIdle() bool {
 
 // shown returns the margin, if it was shown.
 func (t *tally) shown() *Margin {
-	if len(t.findings) == 0 || t.least().why != Done || t.least().rivalWaits || !t.isConfirmed() {
+	if len(t.findings) == 0 || t.least().why != Done || !t.isConfirmed() {
 		return nil
 	}
 	return t.least().margin

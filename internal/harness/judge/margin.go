@@ -72,7 +72,7 @@ func (c *Coverage) unmeasured(is func(*aim.Entry) bool) (texts []string) {
 	return texts
 }
 
-// onlyWarns reports whether MinMargin lets work pass without a margin. Earlier releases have printed a figure for such work.
+// onlyWarns reports whether MinMargin lets work pass without a margin. Correct code can do nothing about these cases.
 func onlyWarns(e *aim.Entry) bool { return e.IsNamesake || e.Reason == aim.OnSchedule }
 
 // hasWork reports whether the ledger has marked work.
