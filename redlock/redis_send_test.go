@@ -194,8 +194,30 @@ func testFurtherAttempts(t *testing.T, wrap func(*redis.ClusterClient) redis.Uni
 func TestRedirectionOfPlainClient(t *testing.T) {
 	t.Parallel()
 	client := newClient(t, scriptedShard(t, func(c *mock.Peer, _ string) { c.WriteError("MOVED 1 elsewhere:6379") }))
+	client.AddHook(resettingErrors{})
 	if r := ask(redlock.RedisNode(client), redlock.OpExtend, 0); r.Err == nil || !strings.HasPrefix(r.Err.Error(), "MOVED") {
 		t.Errorf("reply %+v", r)
+	}
+}
+
+// resettingErrors is a hook that sets the error of each command once more, as newer versions of go-redis do.
+type resettingErrors struct{ afterPipeline }
+
+func (resettingErrors) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		err := next(ctx, cmd)
+		cmd.SetErr(cmd.Err())
+		return err
+	}
+}
+
+func (resettingErrors) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(ctx context.Context, cmds []redis.Cmder) error {
+		err := next(ctx, cmds)
+		for _, cmd := range cmds {
+			cmd.SetErr(cmd.Err())
+		}
+		return err
 	}
 }
 
