@@ -49,7 +49,8 @@ func (e *edge) earliest(plain sighting, guesses []clock.Duration) arrival {
 			best = found
 		}
 	}
-	if len(e.latecomers) > 0 && !best.isAtEdge && !e.isOnRequest() {
+	asksAtStart := best.prompt && best.begins-best.rival.starts[0] <= e.soon()
+	if len(e.latecomers) > 0 && !asksAtStart && !e.isOnRequest() {
 		e.wakeScheduledRival(&best, trial{rival: absent, ending: best.ending}, guesses)
 	}
 	return best

@@ -13,12 +13,13 @@ import (
 
 // wakeScheduledRival bisects for the end of such a pause, if the first rival asks on a schedule.
 func (e *edge) wakeScheduledRival(best *arrival, natural trial, guesses []clock.Duration) {
-	starts := max(0, e.lastAttempt()-e.scale)
+	offBeat := 4 * e.soon() // after a start at a round time, the rival's tickers would fire together with its schedule
+	starts := max(0, e.lastAttempt()-e.scale) + offBeat
 	due := e.dueOnSchedule(natural, starts)
-	if due == never {
+	if due == never || e.isShownAtEdge(best, due) {
 		return
 	}
-	best.due = due
+	best.due, best.isAtEdge, best.prompt = due, false, false
 	early := starting(natural, 0)(starts)
 	early.rival.isOverdue = true
 	from := due - e.settling()
@@ -29,17 +30,34 @@ func (e *edge) wakeScheduledRival(best *arrival, natural trial, guesses []clock.
 		return
 	}
 	e.turn(best, waking, low, late, e.lag(waking, late), guesses)
-	if best.isAtEdge {
+	sooner := e.justBeforeRequest(best)
+	if sooner < low || late < sooner || !e.asksAt(waking, sooner) {
+		best.isAtEdge = false
 		return
 	}
 	// A request that blocks is never refused. The lease is what holds it back, if an earlier one gets in at the same time.
-	grant, _ := e.grant()
-	sooner := best.begins - (e.begin - grant.began) - 4*e.soon()
-	if low <= sooner && sooner <= late {
-		asksAtOnce := e.firstAttempt(waking(sooner)) <= sooner+e.soon()
-		best.isAtEdge = asksAtOnce && e.sight(waking(sooner)).begins <= best.begins+e.nudge()
-	}
+	best.isAtEdge = best.isAtEdge || e.sight(waking(sooner)).begins <= best.begins+e.nudge()
 }
+
+// isShownAtEdge reports whether the usual knobs have moved a scheduled rival to the end of the lease. A scheduler that polls
+// its clock begins later when it wakes a little earlier, which looks like a refusal although it has not asked. A request that
+// is first due at the end of the lease may only follow the grant, and shows no schedule.
+func (e *edge) isShownAtEdge(best *arrival, due clock.Duration) bool {
+	if !best.isAtEdge || best.knob == nil {
+		return false
+	}
+	sooner := e.justBeforeRequest(best)
+	return due > sooner || e.asksAt(best.knob, sooner)
+}
+
+// justBeforeRequest returns a time shortly before a rival has asked, if its grant takes as long as the holder's.
+func (e *edge) justBeforeRequest(rival *arrival) clock.Duration {
+	grant, _ := e.grant()
+	return rival.begins - (e.begin - grant.began) - 4*e.soon()
+}
+
+// asksAt reports whether a knob makes the first rival ask for the lease at some time.
+func (e *edge) asksAt(k knob, at clock.Duration) bool { return e.nextAttempt(k(at), at) <= at+e.soon() }
 
 // punctualRivals returns the trials in which a rival on a schedule asks at the end of the lease without a pause, which would excuse
 // an overlap. Its wall clock is set back so that it is due then, or its last request before that is late.
@@ -60,13 +78,14 @@ func (r *measured) punctualRivals(natural trial) []trial {
 }
 
 // dueOnSchedule returns when a rival that starts at some time first asks for the lease. It returns never if a later start puts
-// that off, because the rival then has no schedule.
+// that off by about as much, because the rival then has no schedule. A scheduler that polls its clock is put off a little.
 func (e *edge) dueOnSchedule(natural trial, starts clock.Duration) clock.Duration {
-	due := e.firstAttempt(starting(natural, 0)(starts))
+	due := e.nextAttempt(starting(natural, 0)(starts), 0)
 	if due == never || due <= starts+e.soon() {
 		return never
 	}
-	if again := e.firstAttempt(starting(natural, 0)((starts + due) / 2)); again > due+e.nudge() {
+	delay := (due - starts) / 2
+	if again := e.nextAttempt(starting(natural, 0)(starts+delay), 0); again > due+delay/2 {
 		return never
 	}
 	return due
@@ -74,7 +93,7 @@ func (e *edge) dueOnSchedule(natural trial, starts clock.Duration) clock.Duratio
 
 // grantRequests returns the requests with which the holder has got its first lease.
 func (st *stage) grantRequests() []request {
-	grant, _ := st.grant() // a stage without one has no edge
+	grant, _ := st.grant() // without one, the list is empty
 	return slices.DeleteFunc(slices.Clone(st.before(grant.at)), func(q request) bool { return q.at() < grant.began })
 }
 
@@ -89,17 +108,31 @@ func (e *edge) lastAttempt() (at clock.Duration) {
 	return at
 }
 
-// firstAttempt returns when the first rival of a trial first asks as the holder did, or never. A rival with another role asks
-// from other lines, but for the same key.
-func (e *edge) firstAttempt(t trial) clock.Duration {
+// rivalsGrantRequests returns the requests with which the first rival has got its first lease in the last trial, if it has.
+func (e *edge) rivalsGrantRequests() []request {
+	begins := e.mark.handover(e.run.History, e.holder, 0, never).begins
+	if begins == never {
+		return nil
+	}
+	ofRival := stage{sc: e.sc, begin: begins, requests: e.run.requests(e.rivals[0], e.spared, begins)}
+	return ofRival.grantRequests()
+}
+
+// nextAttempt returns when the first rival of a trial next makes the request that leads to its work, or never. A rival
+// that never gets in is taken to ask as the holder did: from the same lines, or else for the same key.
+func (e *edge) nextAttempt(t trial, from clock.Duration) clock.Duration {
 	if !e.sight(t).made {
 		return never
 	}
-	asked, forSameKey := e.grantRequests(), never
+	asked := e.rivalsGrantRequests()
+	if len(asked) == 0 {
+		asked = e.grantRequests()
+	}
+	forSameKey := never
 	for n, c := range e.run.History.Calls {
 		hasKey := func(q request) bool { return q.Key != "" && q.Key == c.Key }
 		switch {
-		case c.Client != e.rivals[0]:
+		case c.Client != e.rivals[0] || clock.Duration(c.At) < from:
 		case e.run.idOf(n).byStack() == asked[0].id.byStack():
 			return clock.Duration(c.At)
 		case slices.ContainsFunc(asked, hasKey):

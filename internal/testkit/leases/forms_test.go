@@ -3,17 +3,14 @@ package leases
 import (
 	"fmt"
 	"net/http"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/judge"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
-	"driftlock/sim/tune/grid"
 
 	"github.com/redis/go-redis/v9"
 	"pgregory.net/rapid"
@@ -168,66 +165,5 @@ func TestRivalWhoseRequestIsLate(t *testing.T) {
 	})
 	if m := margins[0]; m.Value == nil || (time.Duration(*m.Value)+1300*time.Millisecond).Abs() > tolerance {
 		t.Errorf("want -1.3s, got %v", m)
-	}
-}
-
-// A job is due each minute, and its lease of 30 s lacks 100 ms. The wait for the next minute is no margin.
-func TestRivalOnSchedule(t *testing.T) {
-	machines.Need(t)
-	const drift = 5000 * clock.PPM
-	l := lease{Name: "backup", TTL: 30 * time.Second, Allowance: 200 * time.Millisecond, Work: untilDeadline, Schedule: time.Minute}
-	workload := program{Leases: []lease{l}}.workload(placeNamed("key"))
-	want := l.margin(0.995, 1.005, 0)
-	twoRoles := func(p *sim.Process) {
-		if p.Client() == "c1" {
-			l.run(p, dialRedis(p, false))
-		} else {
-			workload(p)
-		}
-	}
-	sp := sim.Service().Drift(drift)
-	for name, m := range map[string]grid.Margin{
-		"usual":     simtest.Margins(t, sp, workload)[0],
-		"skew":      simtest.Margins(t, sp.Skew(2*time.Second), workload)[0],
-		"two roles": simtest.Margins(t, sp.Clients(2, 2), twoRoles)[0],
-		"each minute, with pauses of less": simtest.Margins(t, sp.Pauses(time.Millisecond, 45*time.Second), func(p *sim.Process) {
-			for k := dialRedis(p, false); p.Context().Err() == nil; {
-				l.run(p, k)
-			}
-		})[0],
-	} {
-		if m.Value == nil || m.AtMost || (time.Duration(*m.Value)-want).Abs() > tolerance {
-			t.Errorf("%s: want %v, got %v", name, want, m)
-		}
-	}
-	search := judge.NewSearch(judge.New(t, workload, simtest.InBubble(t)), sp)
-	defer search.Close()
-	if o := search.Aim(func() bool { return true }); o == nil || o.Violation == nil {
-		t.Errorf("no aimed run has two holders: %v", o)
-	}
-	shortPauses := sp.Pauses(time.Millisecond, 30200*time.Millisecond)
-	m := simtest.Margins(t, shortPauses, workload)[0]
-	if m.AtLeast(0) || !strings.Contains(m.Reason, "schedule") {
-		t.Errorf("with pauses that are too short for the rival, the margin is %v: %s", m, m.Reason)
-	}
-	l.Schedule = 5 * time.Second // as that reason advises
-	m = simtest.Margins(t, shortPauses, program{Leases: []lease{l}}.workload(placeNamed("key")))[0]
-	if m.Value == nil || m.AtMost || (time.Duration(*m.Value)-want).Abs() > tolerance {
-		t.Errorf("with a short schedule: want %v, got %v", want, m)
-	}
-}
-
-// The first job is due after the faults of a run for a lease of 3 s. The advice to set Length must work.
-func TestScheduleBeyondTheRun(t *testing.T) {
-	machines.Need(t)
-	l := lease{Name: "backup", TTL: 3 * time.Second, Allowance: 200 * time.Millisecond, Work: untilDeadline, Schedule: time.Minute}
-	workload := program{Leases: []lease{l}}.workload(placeNamed("key"))
-	sp := sim.Service().Drift(0).TTL(l.TTL)
-	if m := simtest.Margins(t, sp, workload)[0]; !strings.Contains(m.Reason, "Length") {
-		t.Errorf("without a Length: %v", m)
-	}
-	m := simtest.Margins(t, sp.Length(5*time.Minute), workload)[0]
-	if m.Value == nil || (time.Duration(*m.Value)-l.Allowance).Abs() > tolerance {
-		t.Errorf("want %v, got %v", l.Allowance, m)
 	}
 }

@@ -57,7 +57,8 @@ type lease struct {
 	Begins, Prepares time.Duration // sleeps before its first request, and between the grant and the work
 	FirstPrepares    time.Duration // the first holder of a run sleeps right after its grant
 
-	Schedule time.Duration // it asks only when its wall clock shows a multiple of this; 0: at once
+	Schedule      time.Duration // it asks only when its wall clock shows a multiple of this; 0: at once
+	PollsSchedule time.Duration // how often it looks whether that time has come; 0: it sets a timer
 }
 
 // validity returns for how long the holder trusts a lease.
@@ -116,7 +117,7 @@ func (l lease) run(p *sim.Process, k keeper) {
 		sleep(ctx, l.Begins)
 	}
 	for ; ctx.Err() == nil; sleep(ctx, retryIn) {
-		if l.Schedule > 0 && !sleep(ctx, time.Until(time.Now().Truncate(l.Schedule).Add(l.Schedule))) {
+		if l.Schedule > 0 && !l.awaitSchedule(ctx) {
 			return
 		}
 		if l.Before && !l.within(ctx, func(ctx context.Context) bool { return k.chat(ctx, "before") }) {
@@ -138,6 +139,17 @@ func (l lease) run(p *sim.Process, k keeper) {
 			return
 		}
 	}
+}
+
+// awaitSchedule sleeps until the job is next due. It returns false if ctx ends first.
+func (l lease) awaitSchedule(ctx context.Context) bool {
+	due := time.Now().Truncate(l.Schedule).Add(l.Schedule)
+	if l.PollsSchedule == 0 {
+		return sleep(ctx, time.Until(due))
+	}
+	for time.Now().Before(due) && sleep(ctx, l.PollsSchedule) {
+	}
+	return ctx.Err() == nil
 }
 
 // isFirst reports whether p is the first process of its run to ask.
