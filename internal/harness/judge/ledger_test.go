@@ -7,12 +7,15 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/judge"
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 )
 
@@ -260,6 +263,22 @@ func TestSummaryOfEachReason(t *testing.T) {
 	for reason := range aim.ReasonCount {
 		if !tested[reason] {
 			t.Errorf("reason %d has no test", reason)
+		}
+	}
+}
+
+func TestMinMarginFailsOnUpperBound(t *testing.T) {
+	const second = clock.Duration(time.Second)
+	m := &aim.Margin{Work: "export", Is: second, Lease: 10 * second}
+	m.In.Clients = []scenario.Client{{Name: "c1"}, {Name: "c2"}}
+	entry := &aim.Entry{Subject: aim.Work, Name: m.Work, State: aim.Skipped, Reason: aim.OnSchedule, Margin: m}
+	var c judge.Coverage
+	c.Ledger = &aim.Ledger{Entries: []*aim.Entry{entry}}
+	c.MinMargin = new(2 * second)
+	got := fmt.Sprint(judge.MarginError(&c))
+	for _, want := range []string{"is at most 1s", "by more than was found"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("want %q in: %s", want, got)
 		}
 	}
 }

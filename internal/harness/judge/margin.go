@@ -104,7 +104,13 @@ func marginText(l *aim.Ledger, m *aim.Margin) string {
 		return e.Subject == aim.Work && (e.IsNamesake || aim.Family(e.Name) != aim.Family(m.Work))
 	})
 	work := clauseIf(len(others) > 0, fmt.Sprintf(" for %q", m.Work))
-	return fmt.Sprintf("%s%v%s %s", clauseIf(m.IsRefuted, "at most "), m.Rounded(), work, conditions(m))
+	return fmt.Sprintf("%s%v%s %s", clauseIf(isUpperBound(l, m), "at most "), m.Rounded(), work, conditions(m))
+}
+
+// isUpperBound reports whether the true margin may be lower than a figure, because that is the refuter's, or its
+// measurement is incomplete.
+func isUpperBound(l *aim.Ledger, m *aim.Margin) bool {
+	return m.IsRefuted || slices.ContainsFunc(l.Unmeasured(), func(e *aim.Entry) bool { return e.Margin == m })
 }
 
 func conditions(m *aim.Margin) string {

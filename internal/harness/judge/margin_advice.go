@@ -112,14 +112,15 @@ func lacking(m *aim.Margin, wanted clock.Duration) clock.Duration {
 }
 
 // allowanceAdvice says how a margin reaches a wanted one. The refuter stops at the first gap that it finds too small, so its
-// figure is not enough for that.
+// figure is not enough for that. Nor is one that includes a rival's wait for its schedule.
 func allowanceAdvice(l *aim.Ledger, m *aim.Margin, wanted clock.Duration) string {
 	lack := lacking(m, wanted)
 	endless := l.Where(func(e *aim.Entry) bool { return e.Name == m.Work && e.Reason == aim.NoDeadline })
+	waits := l.Where(func(e *aim.Entry) bool { return e.Margin == m && e.Reason == aim.OnSchedule })
 	switch {
 	case m.Is < 0 && (len(endless) > 0 || -m.Is >= m.Lease): // no allowance is enough
 		return "end the work at a deadline that counts from before the request which takes or renews the lease"
-	case m.IsRefuted:
+	case m.IsRefuted || len(waits) > 0:
 		return "stop the work earlier in each lease, by more than was found to be lacking"
 	case m.OwnTTL > lack:
 		return factorAdvice(m.OwnFactor + clock.Ratio(int64(lack), int64(m.OwnTTL)).Elapsed(1e9))

@@ -114,9 +114,9 @@ func (c *Coverage) evidenceWarnings() (w Warnings) {
 
 func (c *Coverage) marginWarnings() (w Warnings) {
 	if m := c.leastUnfenced(); m != nil && m.Rounded() < 0 && len(c.Accepted) == 0 {
-		w.addIf(true, rules.NegativeMargin, "The drift margin is %s%v. No run has failed by it, because a pause excuses sections "+
+		w.addIf(true, rules.NegativeMargin, "The drift margin is %s. No run has failed by it, because a pause excuses sections "+
 			"that overlap.%s",
-			clauseIf(m != c.Ledger.Least(aim.Measured) && !m.IsRefuted, "at most "), marginText(c.Ledger, m),
+			marginText(c.Ledger, m),
 			clauseIf(c.MinMargin == nil, " To make it fail the test, pass the option simtest.MinMargin(0)."))
 	}
 	for _, text := range c.unmeasured(onlyWarns) {
