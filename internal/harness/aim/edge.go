@@ -145,7 +145,8 @@ func (m *measurement) findEarliestRival(e *edge) (*measured, Reason) {
 		}
 	}
 	if why == Done && delaysRivals(m.staging.seed) {
-		best.delayRival(&best.first, slices.ContainsFunc(m.tallies[0].findings, finding.isNegative))
+		needsNoDelay := func(f finding) bool { return f.isNegative() && !delaysRivals(f.seed) }
+		best.delayRival(&best.first, slices.ContainsFunc(m.tallies[0].findings, needsNoDelay))
 	}
 	return best, why
 }

@@ -104,7 +104,7 @@ func (m *measurement) isOpen(t *tally) bool {
 	if m.lab.Status() != Searching {
 		return seeksCollision && m.staging.seed <= collisions && m.mayRun() && !m.isExplained()
 	}
-	isUnknown := len(t.findings) == 0 || !t.isConfirmed() || t.lacksBare()
+	isUnknown := len(t.findings) == 0 || !t.isConfirmed() || t.lacksBare() || t.hasHiddenHolder()
 	return isUnknown && m.staging.seed <= opinions || seeksCollision && m.staging.seed <= collisions
 }
 
@@ -117,6 +117,7 @@ func (m *measurement) run() Reason {
 			continue
 		}
 		m.measureSeed(st)
+		m.staging.startsLate = m.staging.startsLate || m.tallies[0].hasHiddenHolder()
 		grant := m.tallies[0].findings
 		switch {
 		case len(grant) == 0:

@@ -16,8 +16,11 @@ func (e *edge) wakeScheduledRival(best *arrival, natural trial, guesses []clock.
 	offBeat := 4 * e.soon() // after a start at a round time, the rival's tickers would fire together with its schedule
 	starts := max(0, e.lastAttempt()-e.scale) + offBeat
 	due := e.dueOnSchedule(natural, starts)
-	if due == never || e.isShownAtEdge(best, due) {
+	if due == never || e.isShownAtEdge(best) {
 		return
+	}
+	if due > e.justBeforeRequest(best) && e.hasFixedLag(natural, due+offBeat) {
+		return // the request has waited for the end of the lease, as one does that follows a sleep for the key's TTL
 	}
 	best.due, best.isAtEdge, best.prompt = due, false, false
 	early := starting(natural, 0)(starts)
@@ -40,14 +43,16 @@ func (e *edge) wakeScheduledRival(best *arrival, natural trial, guesses []clock.
 }
 
 // isShownAtEdge reports whether the usual knobs have moved a scheduled rival to the end of the lease. A scheduler that polls
-// its clock begins later when it wakes a little earlier, which looks like a refusal although it has not asked. A request that
-// is first due at the end of the lease may only follow the grant, and shows no schedule.
-func (e *edge) isShownAtEdge(best *arrival, due clock.Duration) bool {
-	if !best.isAtEdge || best.knob == nil {
-		return false
-	}
-	sooner := e.justBeforeRequest(best)
-	return due > sooner || e.asksAt(best.knob, sooner)
+// its clock begins later when it wakes a little earlier, which looks like a refusal although it has not asked.
+func (e *edge) isShownAtEdge(best *arrival) bool {
+	return best.isAtEdge && best.knob != nil && e.asksAt(best.knob, e.justBeforeRequest(best))
+}
+
+// hasFixedLag reports whether a rival needs about as long from its start to its work whenever it starts, once the lease is free.
+func (e *edge) hasFixedLag(natural trial, free clock.Duration) bool {
+	first := starting(natural, 0)
+	lag := e.lag(first, free)
+	return lag != never && e.lag(first, free+lag/2) >= lag*3/4
 }
 
 // justBeforeRequest returns a time shortly before a rival has asked, if its grant takes as long as the holder's.
@@ -108,13 +113,14 @@ func (e *edge) lastAttempt() (at clock.Duration) {
 	return at
 }
 
-// rivalsGrantRequests returns the requests with which the first rival has got its first lease in the last trial, if it has.
-func (e *edge) rivalsGrantRequests() []request {
-	begins := e.mark.handover(e.run.History, e.holder, 0, never).begins
+// grantOfRival returns the requests with which the first rival has got its first lease in the run of a trial, if it has.
+func (e *edge) grantOfRival(run *Run, t trial) []request {
+	_, othersStart := e.outage(t)
+	begins := e.mark.handover(run.History, e.holder, 0, othersStart).begins
 	if begins == never {
 		return nil
 	}
-	ofRival := stage{sc: e.sc, begin: begins, requests: e.run.requests(e.rivals[0], e.spared, begins)}
+	ofRival := stage{sc: e.sc, begin: begins, requests: run.requests(e.rivals[0], e.spared, begins)}
 	return ofRival.grantRequests()
 }
 
@@ -124,7 +130,7 @@ func (e *edge) nextAttempt(t trial, from clock.Duration) clock.Duration {
 	if !e.sight(t).made {
 		return never
 	}
-	asked := e.rivalsGrantRequests()
+	asked := e.grantOfRival(e.run, t)
 	if len(asked) == 0 {
 		asked = e.grantRequests()
 	}

@@ -31,6 +31,10 @@ type staging struct {
 
 	// cutsOffServices is true if the holder also loses the hosts that it calls only during its work.
 	cutsOffServices bool
+
+	// startsLate is true once a rival has waited for its schedule. A holder whose wall clock is behind may be due right at
+	// the start of a run, at a tick that no rival sees.
+	startsLate bool
 }
 
 // findStage returns nil if no client does the work. It tries each form unless one is known, and notes which has worked.
@@ -79,7 +83,7 @@ func (s *Search) stageIn(f form, kind workKind, c *staging) *stage {
 	}
 	r := s.try(s.admit(sc, func(sc *scenario.Scenario) {
 		start(sc, slices.Concat(latecomers, absent), FaultsEnd(sc))
-		if delaysRivals(c.seed) && f == byItself { // so that a rival can ask before the holder does
+		if (delaysRivals(c.seed) || c.startsLate) && f == byItself { // so that a rival can ask before the holder does
 			sc.Clients[holder].Start += min(sc.Lock.TTL/2, FaultsEnd(sc)/8)
 		}
 	}))

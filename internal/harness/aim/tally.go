@@ -156,6 +156,18 @@ func (f finding) isHarmless(shown []*Margin) bool {
 	return f.why == Done || f.why == NoTrace && len(shown) > 0 || f.why == EndsEarly && slices.ContainsFunc(shown, isLike)
 }
 
+// hasHiddenHolder reports whether each margin of some client includes a rival's wait for its schedule. The true margin of that
+// client may be the least of all.
+func (t *tally) hasHiddenHolder() bool {
+	isShown := map[int]bool{}
+	for _, f := range t.findings {
+		if f.margin != nil && !f.rivalWaits {
+			isShown[f.margin.Holder] = true
+		}
+	}
+	return slices.ContainsFunc(t.findings, func(f finding) bool { return f.rivalWaits && !isShown[f.margin.Holder] })
+}
+
 // doubt returns why the entry is not measured, or Done. Among peers, a seed may show nothing by chance.
 func (t *tally) doubt(shown []*Margin) Reason {
 	if len(t.findings) == 0 {
@@ -172,7 +184,7 @@ func (t *tally) doubt(shown []*Margin) Reason {
 		}
 	}
 	switch {
-	case least.rivalWaits:
+	case least.rivalWaits || t.hasHiddenHolder():
 		return OnSchedule
 	case least.why == Done && !t.isConfirmed():
 		return Varies

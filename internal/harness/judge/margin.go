@@ -72,7 +72,7 @@ func (c *Coverage) unmeasured(is func(*aim.Entry) bool) (texts []string) {
 	return texts
 }
 
-// onlyWarns reports whether MinMargin lets work pass without a margin. Correct code can do nothing about these cases.
+// onlyWarns reports whether MinMargin lets work pass without a margin. These are limits of the search, and no fault of the code.
 func onlyWarns(e *aim.Entry) bool { return e.IsNamesake || e.Reason == aim.OnSchedule }
 
 // hasWork reports whether the ledger has marked work.
@@ -110,7 +110,10 @@ func marginText(l *aim.Ledger, m *aim.Margin) string {
 // isUpperBound reports whether the true margin may be lower than a figure, because that is the refuter's, or its
 // measurement is incomplete.
 func isUpperBound(l *aim.Ledger, m *aim.Margin) bool {
-	return m.IsRefuted || slices.ContainsFunc(l.Unmeasured(), func(e *aim.Entry) bool { return e.Margin == m })
+	return m.IsRefuted || slices.ContainsFunc(l.Unmeasured(), func(e *aim.Entry) bool {
+		mayBeRepeated := e.State == aim.Pending || e.Reason == aim.OutOfTime // a failure ends a measurement, and starts another
+		return e.Margin == m || e.Name == m.Work && !mayBeRepeated
+	})
 }
 
 func conditions(m *aim.Margin) string {

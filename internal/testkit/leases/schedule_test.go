@@ -12,6 +12,7 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
+	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 	"driftlock/sim/tune/grid"
 )
@@ -34,9 +35,10 @@ func TestRivalOnSchedule(t *testing.T) {
 	}
 	sp := sim.Service().Drift(drift)
 	for name, m := range map[string]grid.Margin{
-		"usual":     simtest.Margins(t, sp, workload)[0],
-		"skew":      simtest.Margins(t, sp.Skew(2*time.Second), workload)[0],
-		"two roles": simtest.Margins(t, sp.Clients(2, 2), twoRoles)[0],
+		"usual":             simtest.Margins(t, sp, workload)[0],
+		"skew":              simtest.Margins(t, sp.Skew(2*time.Second), workload)[0],
+		"skew, two clients": simtest.Margins(t, sp.Skew(2*time.Second).Clients(2, 2), workload)[0],
+		"two roles":         simtest.Margins(t, sp.Clients(2, 2), twoRoles)[0],
 		"each minute, with pauses of less": simtest.Margins(t, sp.Pauses(time.Millisecond, 45*time.Second), func(p *sim.Process) {
 			for k := dialRedis(p, false); p.Context().Err() == nil; {
 				l.run(p, k)
@@ -76,6 +78,46 @@ func TestScheduleBeyondTheRun(t *testing.T) {
 	m := simtest.Margins(t, sp.Length(5*time.Minute), workload)[0]
 	if m.Value == nil || (time.Duration(*m.Value)-l.Allowance).Abs() > tolerance {
 		t.Errorf("want %v, got %v", l.Allowance, m)
+	}
+}
+
+// The lease is over long before the other client's job is due, and no pause brings a request forward.
+func TestRivalWithAnotherSchedule(t *testing.T) {
+	machines.Need(t)
+	for _, polls := range []time.Duration{0, 170 * time.Millisecond} {
+		m := simtest.Margins(t, sim.Service().Clients(2, 2), func(p *sim.Process) {
+			l := lease{Name: "backup", TTL: 8 * time.Second, Work: untilDeadline, Schedule: 5 * time.Second, PollsSchedule: polls}
+			if p.Client() == "c2" {
+				l.Schedule, l.Allowance = 18*time.Second, time.Second
+			}
+			l.run(p, dialRedis(p, false))
+		})[0]
+		if m.AtLeast(0) {
+			t.Errorf("c1 has no allowance, and polls every %v, but the margin is %v", polls, m)
+		}
+	}
+}
+
+// The rival's second request comes at the same time whenever the rival starts, but it has no schedule.
+func TestRivalThatSleepsUntilExpiry(t *testing.T) {
+	machines.Need(t)
+	const ttl, allowance = 10 * time.Second, 200 * time.Millisecond
+	m := simtest.Margins(t, sim.Service().Drift(0), func(p *sim.Process) {
+		ctx, rdb := p.Context(), simredis.Client(p, "A")
+		sleep(ctx, 50*time.Millisecond)
+		asked := time.Now()
+		granted := rdb.SetNX(ctx, "lock", p.Name(), ttl).Val()
+		for !granted && sleep(ctx, rdb.PTTL(ctx, "lock").Val()+2*time.Millisecond) {
+			asked = time.Now()
+			granted = rdb.SetNX(ctx, "lock", p.Name(), ttl).Val()
+		}
+		if left := ttl - allowance - time.Since(asked); granted && left > 0 {
+			defer p.Critical("backup")()
+			sleep(ctx, left)
+		}
+	})[0]
+	if m.Value == nil || m.AtMost || (time.Duration(*m.Value)-allowance).Abs() > tolerance {
+		t.Errorf("want %v, got %v", allowance, m)
 	}
 }
 
@@ -129,7 +171,8 @@ func TestScheduleInEachVariant(t *testing.T) {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					drawn++
 					pr, at := programIn(onSchedule).Example(seed), placeNamed("host")
-					at.space = at.space.Clients(2, 2)
+					clients := 2 + seed/5%2
+					at.space = at.space.Clients(clients, clients)
 					variant.apply(&pr.Leases[0], &at)
 					ledger, failure := measure(t, pr, at, []sim.Option{simtest.HTTPHost("leases", versionedGrantor)})
 					if failure != nil {
