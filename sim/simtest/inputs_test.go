@@ -130,7 +130,8 @@ func TestAnyGeneratorIsShrunk(t *testing.T) {
 func TestMarginAndControlGetInputsThatReachTheWork(t *testing.T) {
 	for _, subject := range []string{"rare input", "rare choice"} {
 		t.Run(subject, func(t *testing.T) {
-			newDesk(t, subject).shell("$TEST -rapid.checks=100", "Margin: 90[56]ms", "sections overlapped", "status 0")
+			newDesk(t, subject).shell("$TEST -rapid.checks=100", "Margin: 90[56]ms", "Other inputs may have less",
+				"sections overlapped", "status 0")
 		})
 	}
 }

@@ -98,6 +98,11 @@ type measurement struct {
 	lease, deadline clock.Duration
 }
 
+// owns reports whether an entry of the ledger is of this measurement.
+func (m *measurement) owns(e *Entry) bool {
+	return slices.ContainsFunc(m.tallies, func(t *tally) bool { return t.Entry == e })
+}
+
 // isOpen reports whether another seed may show more. After a violation, only a better report is of use.
 func (m *measurement) isOpen(t *tally) bool {
 	seeksCollision := len(t.findings) > 0 && t.seeksCollision()
@@ -131,7 +136,7 @@ func (m *measurement) run() Reason {
 		}
 	}
 	conclude(m.tallies, m.lab.Status() == Late)
-	if !m.dropUnmeasuredSibling() {
+	if !m.dropRedundantSample() && !m.dropUnmeasuredSibling() {
 		m.planRefutation()
 	}
 	return Done

@@ -55,8 +55,6 @@ func (m *measurement) dropUnmeasuredSibling() bool {
 	if !m.piece.isSibling || slices.ContainsFunc(m.tallies, showsSomething) {
 		return false
 	}
-	for _, t := range m.tallies {
-		m.Entries = slices.DeleteFunc(m.Entries, func(e *Entry) bool { return e == t.Entry })
-	}
+	m.Entries = slices.DeleteFunc(m.Entries, m.owns)
 	return true
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/model/drawn"
 	"driftlock/internal/model/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -34,6 +35,7 @@ type workKind struct {
 	stack uint64 // see callsite.Caller; 0: not known
 
 	isSibling bool // it stands for its own name alone: see planSibling
+	sample    int  // above 0, it is measured with further inputs: see planInputSamples
 }
 
 func (k workKind) has(w marking) bool {
@@ -43,12 +45,13 @@ func (k workKind) has(w marking) bool {
 
 // A workIndex has the pieces that runs have shown.
 type workIndex struct {
-	seen     map[piece]bool
-	kinds    []workKind
-	roles    map[workKind][]role
-	sampled  map[workKind][]clock.Duration // the TTL before each piece of a kind that is measured
-	families map[piece]bool
-	inside   map[string]bool // the families of the resources that calm runs write in a section
+	seen         map[piece]bool
+	kinds        []workKind
+	roles        map[workKind][]role
+	sampled      map[workKind][]clock.Duration // the TTL before each piece of a kind that is measured
+	inputSamples map[workKind][][]drawn.Value  // of each set of inputs with which a kind is measured
+	families     map[piece]bool
+	inside       map[string]bool // the families of the resources that calm runs write in a section
 }
 
 // See adds an entry for each new piece of work in a run. So work that only a fault or a random scenario brings to light
@@ -62,6 +65,7 @@ func (s *Search) see(r *Run, isCalm bool) {
 	if s.work.seen == nil {
 		s.work = workIndex{seen: map[piece]bool{}, families: map[piece]bool{}, inside: map[string]bool{}}
 		s.work.roles, s.work.sampled = map[workKind][]role{}, map[workKind][]clock.Duration{}
+		s.work.inputSamples = map[workKind][][]drawn.Value{}
 	}
 	for _, w := range r.marked() {
 		if isCalm && w.isSection && w.resource != "" {
@@ -79,12 +83,14 @@ func (s *Search) see(r *Run, isCalm bool) {
 			kind, isNamesake := workKind{piece: w.piece, stack: w.stack}, s.work.families[w.family()] || mayBeDrawn
 			s.work.kinds, s.work.families[w.family()] = append(s.work.kinds, kind), true
 			s.work.sampled[kind] = []clock.Duration{r.ttlBefore(w)}
+			s.work.inputSamples[kind] = [][]drawn.Value{r.firstValues(w)}
 			s.noteInputsOf(kind, r, w)
 			s.planMargin(kind, anyone, isNamesake)
 		}
 	}
 	if isCalm {
 		s.noteRoles(r)
+		s.planInputSamples(r)
 	}
 }
 

@@ -89,7 +89,7 @@ func (c *Coverage) driftMargin() (r remarks) {
 		} else if !c.OnMachines && !c.UsesLock {
 			text += ". Package time did not drift, so a deadline that is kept with it has less"
 		}
-		r = append(r, text)
+		r = append(r, text+clauseIf(m.Unfenced && m.In.Inputs.Seed != 0, ". Other inputs may have less"))
 	}
 	for _, text := range c.unmeasured(func(*aim.Entry) bool { return true }) {
 		r = append(r, "not measured "+text)
