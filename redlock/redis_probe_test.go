@@ -13,14 +13,20 @@ import (
 )
 
 // A frozenServer accepts connections and answers nothing.
-type frozenServer struct{ open, dials atomic.Int32 }
+type frozenServer struct {
+	open, dials atomic.Int32
+	backlog     int32 // after so many dials, further ones hang; 0: none does
+}
 
 // client returns one without timeouts.
 func (s *frozenServer) client() *redis.Client {
 	return redis.NewClient(&redis.Options{
 		Addr: "127.0.0.1:1", ReadTimeout: -1, WriteTimeout: -1,
-		Dialer: func(context.Context, string, string) (net.Conn, error) {
-			s.dials.Add(1)
+		Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			if s.dials.Add(1) > s.backlog && s.backlog > 0 {
+				<-ctx.Done()
+				return nil, &net.OpError{Op: "dial", Err: ctx.Err()}
+			}
 			s.open.Add(1)
 			conn, server := net.Pipe()
 			go func() {
@@ -66,8 +72,12 @@ func TestClientFromWithTimeout(t *testing.T) {
 
 // TestProbeEndsWithClose: the bubble also fails if a goroutine outlives the lock and its client.
 func TestProbeEndsWithClose(t *testing.T) {
+	t.Run("in its handshake", func(t *testing.T) { closeDuringProbe(t, &frozenServer{}) })
+	t.Run("in its dial, before it tries the pool", func(t *testing.T) { closeDuringProbe(t, &frozenServer{backlog: 1}) })
+}
+
+func closeDuringProbe(t *testing.T, s *frozenServer) {
 	synctest.Test(t, func(t *testing.T) {
-		var s frozenServer
 		c := s.client()
 		defer c.Close()
 		l := NewLock(c, WithNodeTimeout(5*time.Second))

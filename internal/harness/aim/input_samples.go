@@ -29,10 +29,10 @@ func (s *Search) planInputSamples(r *Run) {
 			continue
 		}
 		s.work.inputSamples[kind] = append(samples, values)
-		sibling := workKind{piece: marked[i].piece, stack: marked[i].stack, isSibling: true, sample: len(samples)}
-		s.work.roles[sibling] = s.work.roles[kind]
-		s.noteInputsOf(sibling, r, marked[i])
-		s.planMargin(sibling, anyone, true)
+		sample := workKind{piece: marked[i].piece, stack: marked[i].stack, isSibling: true, sample: len(samples)}
+		s.work.roles[sample] = s.work.roles[kind]
+		s.noteInputsOf(sample, r, marked[i])
+		s.planMargin(sample, anyone, true)
 	}
 }
 

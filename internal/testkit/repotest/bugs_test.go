@@ -142,7 +142,11 @@ func (b *bug) runTests(t *testing.T, dir string) (out []byte, failed [][]byte) {
 	if onMachines {
 		command = "run ./cmd/tool/replay " + command // cmd/replay would compile the planted simulator a second time
 	}
-	cmd := exec.CommandContext(t.Context(), "go", strings.Fields(command+where)...)
+	args := strings.Fields(command + where)
+	if last := len(args) - 1; strings.Contains(args[last], "@") {
+		args[last] = modfileWith(t, dir, args[last])
+	}
+	cmd := exec.CommandContext(t.Context(), "go", args...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "DRIFTLOCK_LONG=", "DRIFTLOCK_THOROUGH=1")
 	out, err := cmd.CombinedOutput()
@@ -151,6 +155,22 @@ func (b *bug) runTests(t *testing.T, dir string) (out []byte, failed [][]byte) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return out, failed
+}
+
+// modfileWith returns the flag for a copy of the repository's go.mod that has another version of a requirement.
+func modfileWith(t *testing.T, dir, requirement string) string {
+	folder := t.TempDir()
+	for _, name := range []string{"go.mod", "go.sum"} {
+		if err := os.WriteFile(filepath.Join(folder, name), []byte(readText(t, name)), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	modfile := "-modfile=" + filepath.Join(folder, "go.mod")
+	get := exec.CommandContext(t.Context(), "go", "-C", dir, "get", modfile, requirement)
+	if out, err := get.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return modfile
 }
 
 // readBugs reads testdata/bugs.txt. Each paragraph has a description, a package with any flags
