@@ -83,7 +83,7 @@ func (c *Coverage) hasWork() bool {
 // driftMargin is that part of a summary.
 func (c *Coverage) driftMargin() (r remarks) {
 	if m := c.margin(); m != nil {
-		text := marginText(c.Ledger, m)
+		text := marginText(c.Ledger, m, c.isUpperBound(m))
 		if !m.Unfenced {
 			text += ". The work has fencing tokens, so it needs none"
 		} else if !c.OnMachines && !c.UsesLock {
@@ -99,21 +99,18 @@ func (c *Coverage) driftMargin() (r remarks) {
 }
 
 // marginText returns a margin with the work and the clocks that it holds for.
-func marginText(l *aim.Ledger, m *aim.Margin) string {
+func marginText(l *aim.Ledger, m *aim.Margin, isUpperBound bool) string {
 	others := l.Where(func(e *aim.Entry) bool {
 		return e.Subject == aim.Work && (e.IsNamesake || aim.Family(e.Name) != aim.Family(m.Work))
 	})
 	work := clauseIf(len(others) > 0, fmt.Sprintf(" for %q", m.Work))
-	return fmt.Sprintf("%s%v%s %s", clauseIf(isUpperBound(l, m), "at most "), m.Rounded(), work, conditions(m))
+	return fmt.Sprintf("%s%v%s %s", clauseIf(isUpperBound, "at most "), m.Rounded(), work, conditions(m))
 }
 
-// isUpperBound reports whether the true margin may be lower than a figure, because that is the refuter's, or its
-// measurement is incomplete.
-func isUpperBound(l *aim.Ledger, m *aim.Margin) bool {
-	return m.IsRefuted || slices.ContainsFunc(l.Unmeasured(), func(e *aim.Entry) bool {
-		mayBeRepeated := e.State == aim.Pending || e.Reason == aim.OutOfTime // a failure ends a measurement, and starts another
-		return e.Margin == m || e.Name == m.Work && !mayBeRepeated
-	})
+// isUpperBound reports whether the true margin may be lower than a figure of the search, because that is the refuter's, or the
+// measurement of its work is incomplete.
+func (c *Coverage) isUpperBound(m *aim.Margin) bool {
+	return m.IsRefuted || slices.ContainsFunc(c.Ledger.Unmeasured(), func(e *aim.Entry) bool { return e.Name == m.Work })
 }
 
 func conditions(m *aim.Margin) string {
@@ -188,7 +185,8 @@ func (c *Coverage) marginError() error {
 	switch m := bounded.Least(aim.Measured, aim.Skipped); {
 	case m != nil && m.Rounded() < time.Duration(*c.MinMargin):
 		return fmt.Errorf("the drift margin is %s. simtest.MinMargin asks for %v: %s. simtest.Margins gives the scenario",
-			marginText(c.Ledger, m), time.Duration(*c.MinMargin), allowanceAdvice(c.Ledger, m, *c.MinMargin))
+			marginText(c.Ledger, m, c.isUpperBound(m)), time.Duration(*c.MinMargin),
+			allowanceAdvice(c.Ledger, m, *c.MinMargin))
 	case len(unmeasured) > 0:
 		return fmt.Errorf("%s asks for the drift margin of all marked work, but it was not measured %s", demand, unmeasured[0])
 	case m == nil:

@@ -100,7 +100,7 @@ func marginCure(l *aim.Ledger, e *aim.Entry) string {
 	case isUnbounded:
 		return ""
 	}
-	return allowanceAdvice(l, m, 0) + ": the drift margin is " + marginText(l, m)
+	return allowanceAdvice(l, m, 0) + ": the drift margin is " + marginText(l, m, m.IsRefuted || e.Reason == aim.OnSchedule)
 }
 
 // lacking returns by how much a margin must grow to reach a wanted one. It adds the precision of the measurement and a

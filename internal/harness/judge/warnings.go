@@ -116,7 +116,7 @@ func (c *Coverage) marginWarnings() (w Warnings) {
 	if m := c.leastUnfenced(); m != nil && m.Rounded() < 0 && len(c.Accepted) == 0 {
 		w.addIf(true, rules.NegativeMargin, "The drift margin is %s. No run has failed by it, because a pause excuses sections "+
 			"that overlap.%s",
-			marginText(c.Ledger, m),
+			marginText(c.Ledger, m, c.isUpperBound(m)),
 			clauseIf(c.MinMargin == nil, " To make it fail the test, pass the option simtest.MinMargin(0)."))
 	}
 	for _, text := range c.unmeasured(onlyWarns) {
