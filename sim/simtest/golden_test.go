@@ -27,14 +27,15 @@ type recordedWorkload struct {
 	work         sim.Workload
 	option       sim.Option
 	needMachines bool
+	usesGoRedis  bool // its handshake has the exact version of Go, and so has the hash
 }
 
 var recordedWorkloads = []recordedWorkload{
 	{name: "steps"},
 	{name: "racing", work: racing},
 	{name: "fenced", work: writesFenced, option: simtest.ForCorrectness()},
-	{name: "own-lock", work: locksByItself, option: simtest.LockKeys("lock:*")},
-	{name: "unmodified", work: unmodified, needMachines: true},
+	{name: "own-lock", work: locksByItself, option: simtest.LockKeys("lock:*"), usesGoRedis: true},
+	{name: "unmodified", work: unmodified, needMachines: true, usesGoRedis: true},
 }
 
 func writesFenced(p *sim.Process) {
@@ -93,18 +94,26 @@ func TestRecordedHashes(t *testing.T) {
 	if err != nil && simtest.OnMachines() && !*update {
 		t.Skipf("no hashes are recorded for this platform: %v", err)
 	}
-	var got strings.Builder
+	recordedWith, _, _ := strings.Cut(string(want), "\n")
+	got := runtime.Version() + "\n"
 	for _, w := range recordedWorkloads {
-		if simtest.OnMachines() || !w.needMachines {
-			fmt.Fprintln(&got, w.name, w.hash(t))
+		if w.needMachines && !simtest.OnMachines() {
+			continue
+		}
+		if w.usesGoRedis && recordedWith != runtime.Version() && !*update {
+			t.Logf("%s is not compared: its hash is recorded only for %s", w.name, recordedWith)
+			continue
+		}
+		line := fmt.Sprintln(w.name, w.hash(t))
+		got += line
+		if !*update && !strings.Contains(string(want), line) {
+			t.Errorf("the hash is\n%s%s has\n%s", line, file, want)
 		}
 	}
 	if *update {
-		if err := os.WriteFile(file, []byte(got.String()), 0o644); err != nil {
+		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
 			t.Fatal(err)
 		}
-	} else if got.String() != string(want) {
-		t.Errorf("the hashes are\n%s%s has\n%s", &got, file, want)
 	}
 }
 
