@@ -91,9 +91,12 @@ func holdToTheEnd(p *sim.Process) {
 	}
 }
 
+// withoutControl lets a test that expects this warning pass under DRIFTLOCK_STRICT.
+var withoutControl = simtest.AllowWarnings("no-control")
+
 func TestSQLNodeWithinItsFactor(t *testing.T) {
 	testkit.Long(t)
-	pgtest.Prints(t, func() { simtest.Check(t, sim.Service(), holdToTheEnd, lockHost(t)) },
+	pgtest.Prints(t, func() { simtest.Check(t, sim.Service(), holdToTheEnd, lockHost(t), withoutControl) },
 		"--- PASS", `Margin: \d`, "could not take the lock away", "!without its lock")
 }
 
@@ -115,7 +118,7 @@ func TestControlClaimsOnlyRedis(t *testing.T) {
 				defer p.Critical("once")()
 				p.Sleep(time.Second)
 			}
-		}, host(t))
+		}, host(t), withoutControl)
 	}, "--- PASS", "What db does to keep them apart was not taken away", "could not take the lock away, if that is in db")
 }
 
