@@ -72,7 +72,7 @@ end
 if #fence < #highest or #fence == #highest and fence <= highest then
 	return {2, highest}
 end
-redis.call('set', KEYS[1], owner, 'px', ttl)
+redis.call('set', KEYS[1], owner, 'nx', 'px', ttl) -- the key is free, but NX tells the simulator that it is a lock
 redis.call('set', KEYS[2], fence)
 return {1, fence}`)
 )
