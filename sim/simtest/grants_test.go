@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/history"
@@ -35,4 +36,24 @@ func TestServerRecordsEachGrant(t *testing.T) {
 			t.Errorf("the history lacks the grant of the %s lock", name)
 		}
 	}
+}
+
+// A server that refuses a fencing token as too low leaves no event. Its answer still counts for the quorum of a refusal.
+func TestOwnFencedLockRaisesNoAlarm(t *testing.T) {
+	machines.Need(t)
+	simtest.Check(t, sim.Service().Nodes(3, 3).Durable(), func(p *sim.Process) {
+		var nodes []redlock.Node
+		for _, client := range simredis.Clients(p) {
+			nodes = append(nodes, redlock.RedisNode(client))
+		}
+		own, _ := redlock.New(nodes, redlock.WithFencing(), redlock.WithClock(p.Clock()))
+		defer own.Close()
+		lock := p.Witness(own)
+		for n := 0; n < 8 && p.Sleep(time.Second) == nil; n++ {
+			if token, err := lock.TryAcquire(p.Context(), "k", 5*time.Second); err == nil {
+				p.Sleep(time.Second)
+				_ = lock.Release(p.Context(), "k", token) // the key expires anyway
+			}
+		}
+	}, simtest.Control(false))
 }

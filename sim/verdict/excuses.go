@@ -35,7 +35,7 @@ var excuses = []struct {
 	{rules.SectionAfterEnd, func(c *Checker, s *suspect) bool { return s.from >= int64(c.sc.Until) }},
 	{rules.HostShutdown, func(c *Checker, s *suspect) bool { return c.sc.Clients[s.client].Host }},
 	{rules.DelayedShutdown, heldUp},
-	{rules.OwnRetries, func(c *Checker, s *suspect) bool { return c.keys[s.key.set.Key].ownRedlock }},
+	{rules.OwnRetries, func(c *Checker, s *suspect) bool { return c.isOwnRedlock(s.key.set.Key) }},
 	{rules.RestoredKey, func(_ *Checker, s *suspect) bool { return s.key.set.Kind == history.Holds }},
 	{rules.LateSet, lateSet},
 	{rules.ProgramEnded, programEnded},
