@@ -146,6 +146,9 @@ func (b *bug) runTests(t *testing.T, dir string) (out []byte, failed [][]byte) {
 	if last := len(args) - 1; strings.Contains(args[last], "@") {
 		args[last] = modfileWith(t, dir, args[last])
 	}
+	if !onMachines { // most of the time goes into compiling; on machines, -N would compile the standard library again
+		args = append(args, "-gcflags=driftlock/...=-N -l -dwarf=false")
+	}
 	cmd := exec.CommandContext(t.Context(), "go", args...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "DRIFTLOCK_LONG=", "DRIFTLOCK_THOROUGH=1")
