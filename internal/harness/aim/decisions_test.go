@@ -103,3 +103,18 @@ func TestRefuterMovesFaultsWithAStart(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestSiblingThatTimeCutsStaysInLedger(t *testing.T) {
+	for why, want := range map[Reason]int{OutOfTime: 1, NoDeadline: 1, NoTrace: 0} {
+		for sample := range 2 {
+			m := measurement{Search: &Search{}, piece: workKind{isSibling: true, sample: sample}}
+			entry := m.Ledger.add(&Entry{Subject: Work, State: Skipped, Reason: why})
+			m.tallies = []*tally{{Entry: entry}}
+			m.dropRedundantSample()
+			m.dropUnmeasuredSibling()
+			if got := len(m.Entries); got != want {
+				t.Errorf("reason %d, sample %d: %d entries, want %d", why, sample, got, want)
+			}
+		}
+	}
+}

@@ -62,8 +62,9 @@ func (r *Run) firstValues(w marking) (values []drawn.Value) {
 	return values
 }
 
-// dropRedundantSample takes a further sample out of the ledger unless it has lowered the margin of its work, or has shown no
-// deadline. Some inputs make the work too short to be measured, which casts no doubt on the others. It reports whether it has.
+// dropRedundantSample takes a further sample out of the ledger unless it has lowered the margin of its work, has
+// shown no deadline, or was cut by time. Some inputs make the work too short to be measured, which casts no doubt on the
+// others. It reports whether it has dropped the sample.
 func (m *measurement) dropRedundantSample() bool {
 	if m.piece.sample == 0 {
 		return false
@@ -72,7 +73,7 @@ func (m *measurement) dropRedundantSample() bool {
 	known := others.Least(Measured)
 	matters := func(t *tally) bool {
 		switch {
-		case t.Reason.MayWorkLater():
+		case t.mayHaveLessMargin():
 			return true
 		case t.Margin == nil:
 			return false

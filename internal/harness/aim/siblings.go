@@ -51,10 +51,13 @@ func (r *Run) ttlBefore(w marking) clock.Duration {
 // dropUnmeasuredSibling takes a sibling out of the ledger if the measurement has shown nothing about it, since its kind stands for
 // it. Its name may be one that only a single run has. It reports whether it has done so.
 func (m *measurement) dropUnmeasuredSibling() bool {
-	showsSomething := func(t *tally) bool { return t.Margin != nil || t.Reason.MayWorkLater() }
+	showsSomething := func(t *tally) bool { return t.Margin != nil || t.mayHaveLessMargin() }
 	if !m.piece.isSibling || slices.ContainsFunc(m.tallies, showsSomething) {
 		return false
 	}
 	m.Entries = slices.DeleteFunc(m.Entries, m.owns)
 	return true
 }
+
+// mayHaveLessMargin reports whether a measurement has ended with a doubt that the margin of similar work does not settle.
+func (t *tally) mayHaveLessMargin() bool { return t.Reason.MayWorkLater() || t.Reason == OutOfTime }
