@@ -15,10 +15,14 @@ import (
 // A script does what no command of Redis does. Each returns a Status.
 //
 // A script writes before it says yes. Otherwise a replica would vote with the key of its primary.
-type script struct{ byText, byHash []any } // how a command that calls it begins
+type script struct {
+	hash           string
+	byText, byHash []any // how a command that calls it begins
+}
 
 func newScript(text string) script {
-	return script{[]any{"eval", text}, []any{"evalsha", redis.NewScript(text).Hash()}}
+	hash := redis.NewScript(text).Hash()
+	return script{hash, []any{"eval", text}, []any{"evalsha", hash}}
 }
 
 // command returns a call of the script. Args are the number of keys, the keys and the arguments.

@@ -13,10 +13,12 @@ import (
 	"driftlock/sim/simtest"
 )
 
+var redlockVariants = map[string][]redlock.Option{"plain": nil, "fenced": {redlock.WithFencing()}}
+
 // The verdict compares a lease with the life of its key. If it misses the grant, it checks nothing, or takes the key to have
 // been free until a restart of the server shows it.
 func TestServerRecordsEachGrant(t *testing.T) {
-	for name, options := range map[string][]redlock.Option{"plain": nil, "fenced": {redlock.WithFencing()}} {
+	for name, options := range redlockVariants {
 		runner := sim.NewRunner(simtest.InBubble(t), sim.Do(func(p *sim.Process) {
 			lock := redlock.NewLock(simredis.Client(p, "A"), options...)
 			defer lock.Close()
@@ -38,22 +40,31 @@ func TestServerRecordsEachGrant(t *testing.T) {
 	}
 }
 
-// A server that refuses a fencing token as too low leaves no event. Its answer still counts for the quorum of a refusal.
-func TestOwnFencedLockRaisesNoAlarm(t *testing.T) {
+// A server that refuses a fencing token as too low leaves no event, and the scenario does not know the lock's timeouts.
+func TestWitnessedRedlockRaisesNoAlarm(t *testing.T) {
 	machines.Need(t)
-	simtest.Check(t, sim.Service().Nodes(3, 3).Durable(), func(p *sim.Process) {
+	for name, options := range redlockVariants {
+		t.Run(name, func(t *testing.T) {
+			simtest.Check(t, sim.Service().Nodes(3, 3).Durable(), usesWitnessedRedlock(options), simtest.Control(false))
+		})
+	}
+}
+
+func usesWitnessedRedlock(options []redlock.Option) func(*sim.Process) {
+	const key = "a key with a name so long that the trace has to shorten it"
+	return func(p *sim.Process) {
 		var nodes []redlock.Node
 		for _, client := range simredis.Clients(p) {
 			nodes = append(nodes, redlock.RedisNode(client))
 		}
-		own, _ := redlock.New(nodes, redlock.WithFencing(), redlock.WithClock(p.Clock()))
+		own, _ := redlock.New(nodes, append(options, redlock.WithClock(p.Clock()))...)
 		defer own.Close()
 		lock := p.Witness(own)
 		for n := 0; n < 8 && p.Sleep(time.Second) == nil; n++ {
-			if token, err := lock.TryAcquire(p.Context(), "k", 5*time.Second); err == nil {
+			if token, err := lock.TryAcquire(p.Context(), key, 5*time.Second); err == nil {
 				p.Sleep(time.Second)
-				_ = lock.Release(p.Context(), "k", token) // the key expires anyway
+				_ = lock.Release(p.Context(), key, token) // the key expires anyway
 			}
 		}
-	}, simtest.Control(false))
+	}
 }

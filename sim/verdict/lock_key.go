@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"math/bits"
 	"slices"
-	"strings"
 
 	"driftlock/internal/model/rules"
-	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
@@ -33,12 +31,12 @@ func (c *Checker) isNamed(key history.Text) bool {
 // isLock reports whether a key is known to be a lock. SET NX alone does not show that: caches use it too.
 func (c *Checker) isLock(key history.Text) bool { return c.keys[key].reported || c.isNamed(key) }
 
-// isOwnRedlock reports whether the code has made the lock of a key with package redlock. Behind Process.Witness, only the
-// script for fencing tokens shows that.
-func (c *Checker) isOwnRedlock(key history.Text) bool {
-	fenceKey := redlock.FenceKey(c.h.Text(key))
-	isFenced := func(call history.Call) bool { return strings.Contains(call.Text, fenceKey) }
-	return c.keys[key].ownRedlock || slices.ContainsFunc(c.h.Calls, isFenced)
+// hasCalled reports whether a client has called, for a key, a script with one of some hashes.
+func (c *Checker) hasCalled(client int16, key history.Text, hashes ...string) bool {
+	name := c.h.Text(key)
+	return slices.ContainsFunc(c.h.Calls, func(call history.Call) bool {
+		return call.Client == int(client) && call.Key == name && slices.Contains(hashes, call.Script)
+	})
 }
 
 // noteAskedForKey notes a request that sets a named key, or fails to.
