@@ -81,8 +81,11 @@ func checkFence(c *Checker, e *history.Event) {
 // at least one node had another's key. Otherwise it is an outage. The script for fencing tokens is
 // exempt: it may refuse a token as too low, and that answer leaves no event.
 func checkRefusal(c *Checker, e *history.Event, a *attempt) {
+	if a.Event == nil || event.Refusal(e) != history.RefusedHeld {
+		return
+	}
 	isUnfounded := a.granted+a.held < c.quorum() || a.held == 0
-	if a.Event != nil && event.Refusal(e) == history.RefusedHeld && isUnfounded && !c.hasCalled(e.Client, e.Key, simhook.FencedScript) {
+	if isUnfounded && !c.hasCalled(e.Client, e.Key, simhook.FencedScript) {
 		wrongResult(c, e, "did not get", " because another holds it, but only %d of %d servers had another's key", a.held, len(c.nodes))
 	}
 }
