@@ -15,14 +15,10 @@ import (
 // A script does what no command of Redis does. Each returns a Status.
 //
 // A script writes before it says yes. Otherwise a replica would vote with the key of its primary.
-type script struct {
-	hash           string
-	byText, byHash []any // how a command that calls it begins
-}
+type script struct{ byText, byHash []any } // how a command that calls it begins
 
 func newScript(text string) script {
-	hash := redis.NewScript(text).Hash()
-	return script{hash, []any{"eval", text}, []any{"evalsha", hash}}
+	return script{[]any{"eval", text}, []any{"evalsha", redis.NewScript(text).Hash()}}
 }
 
 // command returns a call of the script. Args are the number of keys, the keys and the arguments.
@@ -70,13 +66,13 @@ local owner, ttl, fence = ARGV[1], ARGV[2], ARGV[3]
 local holder = redis.call('get', KEYS[1])
 local highest = redis.call('get', KEYS[2]) or '0'
 if holder then
-	redis.call('set', KEYS[1], owner, 'px', ttl, 'nx') -- changes nothing, but a replica refuses it
+	redis.call('set', KEYS[2], highest, 'nx') -- changes no token, but a replica refuses it
 	return {holder == owner and 4 or 3, highest} -- Ours or Others
 end
 if #fence < #highest or #fence == #highest and fence <= highest then
 	return {2, highest}
 end
-redis.call('set', KEYS[1], owner, 'nx', 'px', ttl) -- the key is free, but NX tells the simulator that it is a lock
+redis.call('set', KEYS[1], owner, 'px', ttl)
 redis.call('set', KEYS[2], fence)
 return {1, fence}`)
 )

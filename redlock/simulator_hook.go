@@ -7,8 +7,6 @@ import (
 	"driftlock/internal/lock/simhook"
 )
 
-func init() { simhook.ReleaseScript, simhook.FencedScript = releaseScript.hash, fencedScript.hash }
-
 // A front has the methods of a Locker. It passes each call to the core: through the simulator's witness, if the caller
 // is on a simulated machine.
 type front struct {

@@ -1,7 +1,6 @@
 package verdict
 
 import (
-	"driftlock/internal/lock/simhook"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -86,41 +85,6 @@ func TestHeldByNobody(t *testing.T) {
 		if got := len(marginsOf(Check(h.History), scenario.WrongResult)); got != c.broken {
 			t.Errorf("%d granted, %d held: wrong-result broken %d times, want %d", c.granted, c.held, got, c.broken)
 		}
-	}
-}
-
-func TestRefusalOfOwnRedlock(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		name   string
-		call   history.Call
-		broken int
-	}{
-		{"plain", history.Call{Key: "k", Script: simhook.ReleaseScript}, 1},
-		{"fenced", history.Call{Key: "k", Script: simhook.FencedScript}, 0},
-		{"another client is fenced", history.Call{Client: 1, Key: "k", Script: simhook.FencedScript}, 1},
-		{"another key is fenced", history.Call{Key: "kk", Script: simhook.FencedScript}, 1},
-	} {
-		h := newHistory(2, 3)
-		h.Calls = append(h.Calls, c.call)
-		h.asked(0, redlock.OpAcquire, 0, "x")
-		h.executed(0, redlock.OpAcquire, redlock.Others, 0, 0, "x", 0)
-		h.event(1, history.Refused, 0, "", int64(history.RefusedHeld))
-		if got := len(marginsOf(Check(h.History), scenario.WrongResult)); got != c.broken {
-			t.Errorf("%s: wrong-result broken %d times, want %d", c.name, got, c.broken)
-		}
-	}
-}
-
-func TestLeftoverKeyOfWrappedRedlockWithoutFault(t *testing.T) {
-	t.Parallel()
-	h := newHistory(2, 3)
-	h.Calls = append(h.Calls, history.Call{Key: "k", Script: simhook.ReleaseScript})
-	h.asked(0, redlock.OpAcquire, 0, "x")
-	h.executed(milli, redlock.OpAcquire, redlock.Done, 0, 1, "x", 5000)
-	h.asked(20*milli, redlock.OpAcquire, 0, "y")
-	if got := len(marginsOf(Check(h.History), scenario.LeftoverKey)); got != 1 {
-		t.Errorf("leftover-key broken %d times, want once", got)
 	}
 }
 

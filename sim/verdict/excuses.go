@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/lock/simhook"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
@@ -36,7 +35,7 @@ var excuses = []struct {
 	{rules.SectionAfterEnd, func(c *Checker, s *suspect) bool { return s.from >= int64(c.sc.Until) }},
 	{rules.HostShutdown, func(c *Checker, s *suspect) bool { return c.sc.Clients[s.client].Host }},
 	{rules.DelayedShutdown, heldUp},
-	{rules.OwnRetries, ownRetries},
+	{rules.OwnRetries, func(c *Checker, s *suspect) bool { return c.keys[s.key.set.Key].ownRedlock }},
 	{rules.RestoredKey, func(_ *Checker, s *suspect) bool { return s.key.set.Kind == history.Holds }},
 	{rules.LateSet, lateSet},
 	{rules.ProgramEnded, programEnded},
@@ -86,16 +85,6 @@ func (c *Checker) pauses(sections [2]*Lease) (times []machine.Interval) {
 	}
 	slices.SortFunc(times, func(a, b machine.Interval) int { return cmp.Compare(a.From, b.From) })
 	return times
-}
-
-// ownRetries applies to a redlock that the code has made. Behind Process.Witness, only its scripts show that. A wrapper may
-// forget to release it there, so the excuse also needs a fault, without which timeouts play no part.
-func ownRetries(c *Checker, s *suspect) bool {
-	key := s.key.set.Key
-	if c.keys[key].ownRedlock {
-		return true
-	}
-	return c.hasCalled(s.client, key, simhook.ReleaseScript, simhook.FencedScript) && heldUp(c, s)
 }
 
 func lateSet(c *Checker, s *suspect) bool {

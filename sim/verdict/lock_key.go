@@ -31,14 +31,6 @@ func (c *Checker) isNamed(key history.Text) bool {
 // isLock reports whether a key is known to be a lock. SET NX alone does not show that: caches use it too.
 func (c *Checker) isLock(key history.Text) bool { return c.keys[key].reported || c.isNamed(key) }
 
-// hasCalled reports whether a client has called, for a key, a script with one of some hashes.
-func (c *Checker) hasCalled(client int16, key history.Text, hashes ...string) bool {
-	name := c.h.Text(key)
-	return slices.ContainsFunc(c.h.Calls, func(call history.Call) bool {
-		return call.Client == int(client) && call.Key == name && slices.Contains(hashes, call.Script)
-	})
-}
-
 // noteAskedForKey notes a request that sets a named key, or fails to.
 func (c *Checker) noteAskedForKey(e *history.Event) {
 	if len(c.patterns) > 0 && node.Acquires(e.Op) && c.isNamed(e.Key) {

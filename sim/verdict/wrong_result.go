@@ -4,7 +4,6 @@ import (
 	"math/bits"
 	"time"
 
-	"driftlock/internal/lock/simhook"
 	"driftlock/internal/model/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
@@ -78,14 +77,9 @@ func checkFence(c *Checker, e *history.Event) {
 }
 
 // checkRefusal: a client may be told that another holds the lock only if a quorum answered and
-// at least one node had another's key. Otherwise it is an outage. The script for fencing tokens is
-// exempt: it may refuse a token as too low, and that answer leaves no event.
+// at least one node had another's key. Otherwise it is an outage.
 func checkRefusal(c *Checker, e *history.Event, a *attempt) {
-	if a.Event == nil || event.Refusal(e) != history.RefusedHeld {
-		return
-	}
-	isUnfounded := a.granted+a.held < c.quorum() || a.held == 0
-	if isUnfounded && !c.hasCalled(e.Client, e.Key, simhook.FencedScript) {
+	if a.Event != nil && event.Refusal(e) == history.RefusedHeld && (a.granted+a.held < c.quorum() || a.held == 0) {
 		wrongResult(c, e, "did not get", " because another holds it, but only %d of %d servers had another's key", a.held, len(c.nodes))
 	}
 }

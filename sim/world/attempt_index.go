@@ -15,6 +15,8 @@ type attemptIndex struct {
 	wanted map[event.Process][]string
 	asked  map[indexedAttempt]bool
 	events int
+
+	wantedKeys, grantedOwners map[string]bool // of all processes
 }
 
 type indexedAttempt struct {
@@ -25,12 +27,16 @@ type indexedAttempt struct {
 func (x *attemptIndex) catchUp(h *history.History) {
 	if x.asked == nil {
 		x.wanted, x.asked = map[event.Process][]string{}, map[indexedAttempt]bool{}
+		x.wantedKeys, x.grantedOwners = map[string]bool{}, map[string]bool{}
 	}
 	for ; x.events < h.Len(); x.events++ {
 		switch e := &h.All[x.events]; e.Kind {
 		case history.Wanted:
 			by := event.ProcessOf(e)
 			x.wanted[by] = append(x.wanted[by], h.Text(e.Key))
+			x.wantedKeys[h.Text(e.Key)] = true
+		case history.Granted:
+			x.grantedOwners[h.Text(e.Owner)] = true
 		case history.Asked:
 			x.asked[indexedAttempt{event.ProcessOf(e), h.Text(e.Key), h.Text(e.Owner)}] = true
 		}
@@ -41,6 +47,9 @@ func (x *attemptIndex) catchUp(h *history.History) {
 func (w *World) isNewAttempt(p *Process, req *redlock.Request) bool {
 	x, by := &w.attemptIndex, event.Process{Client: int16(p.client.ID), Number: int16(p.n)}
 	x.catchUp(&w.History)
+	if _, isRedlock := w.RedlockDatabase(req.Key); isRedlock && x.grantedOwners[req.Owner] {
+		return false // a backfill, which is the first SET NX of a lock with fencing tokens
+	}
 	for _, key := range slices.Backward(x.wanted[by]) {
 		if strings.Contains(req.Key, key) { // the lock may add a prefix
 			return !x.asked[indexedAttempt{by, req.Key, req.Owner}]

@@ -11,10 +11,6 @@ type Simulated interface{ Simulated() }
 // one that the caller's call for a key in a database is to go through, or nil.
 var Witness func(lock any, servers, db int, key string) any
 
-// ReleaseScript and FencedScript are the SHA-1 of two scripts of package redlock. A history shows by them that a lock
-// behind a wrapper is of that package.
-var ReleaseScript, FencedScript string
-
 type extendedKey struct{}
 
 // OnExtended returns a context for an extend. F is called if that moves the token's deadline and then goes on. The

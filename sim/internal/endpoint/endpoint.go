@@ -46,6 +46,9 @@ type Machine interface {
 	// IsLock reports whether the verdict follows a key, so that its changes must go through Conn.Do.
 	IsLock(key string) bool
 
+	// RedlockDatabase returns the database in which a redlock of the code's own has a key. The verdict follows that key too.
+	RedlockDatabase(key string) (db int, ok bool)
+
 	// Refusal returns the kind of the fault because of which the server now answers with errors, or "".
 	Refusal() string
 

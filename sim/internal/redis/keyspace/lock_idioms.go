@@ -30,6 +30,13 @@ func (w *Writer) Acquire(key Key, value string, expires int64) {
 	}
 }
 
+// isLock reports whether the verdict follows a key. A redlock with fencing tokens sets its key without Acquire.
+func (w *Writer) isLock(key Key) bool {
+	name := w.storedName(key)
+	db, isRedlock := w.machine.RedlockDatabase(name)
+	return isRedlock && db == key.DB || w.machine.IsLock(name)
+}
+
 // Put replaces the entry of a key.
 func (w *Writer) Put(key Key, e Entry) {
 	switch {
@@ -41,7 +48,7 @@ func (w *Writer) Put(key Key, e Entry) {
 		return
 	}
 	e.Value = w.storedValue(e)
-	if name := w.storedName(key); w.machine.IsLock(name) {
+	if name := w.storedName(key); w.isLock(key) {
 		// A string is always set anew. Other types keep their placeholder, and so their holder, until they go.
 		if e.Type == String || e.Value != w.Get(key).Value {
 			w.Delete(key)
@@ -58,7 +65,7 @@ func (w *Writer) Put(key Key, e Entry) {
 // counter, or has its lease in a field. So it belongs to whoever has changed it last, and no client is to blame for that.
 func (w *Writer) Change(key Key, e Entry) {
 	name := w.storedName(key)
-	if !e.Exists() || e.Expires != Never || !w.machine.IsLock(name) {
+	if !e.Exists() || e.Expires != Never || !w.isLock(key) {
 		w.Put(key, e)
 		return
 	}
@@ -110,7 +117,7 @@ func (w *Writer) put(key Key, e Entry) {
 // request executes one of two operations if the key is a lock: the first if the client acts as its owner.
 func (w *Writer) request(key Key, asOwner, asOther redlock.Op, ttl time.Duration) {
 	req := redlock.Request{Op: asOther, Key: w.storedName(key), TTL: ttl}
-	if !w.machine.IsLock(req.Key) {
+	if !w.isLock(key) {
 		return
 	}
 	if value := w.Get(key).Value; w.Conn.Owns(req.Key, value, slices.Contains(w.Known, value)) {

@@ -54,6 +54,8 @@ func (h *stillMachine) IsLock(key string) bool  { return strings.HasSuffix(key, 
 func (h *stillMachine) At(int64, func())        {}
 func (h *stillMachine) Unsimulated(name string) { h.lacked = append(h.lacked, name) }
 
+func (h *stillMachine) RedlockDatabase(string) (int, bool) { return 0, false }
+
 type stillConn struct {
 	machine  *stillMachine
 	received bytes.Buffer

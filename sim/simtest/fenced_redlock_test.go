@@ -1,0 +1,180 @@
+package simtest
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"testing"
+	"time"
+
+	"driftlock/internal/testkit/machines"
+	"driftlock/redlock"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// If the verdict misses the grant of a key, it takes each lease to have a margin of 0.
+func TestLeaseOfOwnRedlockIsComparedWithItsKey(t *testing.T) {
+	machines.Need(t)
+	const ttl = 10 * time.Second
+	for name, options := range map[string][]redlock.Option{"plain": nil, "fenced": {redlock.WithFencing()}} {
+		o := newJudge(t, func(p *sim.Process) {
+			ownRedlock(p, func(lock redlock.Locker) {
+				_, _ = lock.TryAcquire(p.Context(), "k", ttl) // the verdict has the result
+				p.Sleep(2 * ttl)
+			}, append(options, redlock.WithClockDriftFactor(0.1))...)
+		}).Try(serviceWith())
+		if o.Failed() || len(o.Verdict.Leases) != 1 {
+			t.Fatalf("%s: %d leases\n%s", name, len(o.Verdict.Leases), o.Report("", nil))
+		}
+		lease := o.Verdict.Leases[0]
+		margin := time.Duration(lease.ExclusionEnds - lease.TrustEnds)
+		if margin.Round(ttl/100) != ttl/10 {
+			t.Errorf("%s: the margin is %v, want about %v", name, margin, ttl/10)
+		}
+	}
+}
+
+// A prefixedLock has other keys on the servers than its witness sees.
+type prefixedLock struct{ redlock.Locker }
+
+func (l prefixedLock) TryAcquire(ctx context.Context, key string, ttl time.Duration) (redlock.Token, error) {
+	return l.Locker.TryAcquire(ctx, "app:"+key, ttl)
+}
+
+func (l prefixedLock) Release(ctx context.Context, key string, token redlock.Token) error {
+	return l.Locker.Release(ctx, "app:"+key, token)
+}
+
+func TestWitnessedFencedLockMayHaveAnyKeyAndServer(t *testing.T) {
+	for name, c := range map[string]struct {
+		servers   int
+		hasPrefix bool
+	}{
+		"a prefix":            {servers: 1, hasPrefix: true},
+		"one server of three": {servers: 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			mustPass(t, scenario.Plain(2, c.servers), func(p *sim.Process) {
+				own := redlock.NewLock(simredis.Client(p, "A"), redlock.WithFencing(), redlock.WithClock(p.Clock()))
+				defer own.Close()
+				var lock redlock.Locker = own
+				if c.hasPrefix {
+					lock = prefixedLock{own}
+				}
+				triesEachSecond(p, p.Witness(lock))
+			})
+		})
+	}
+}
+
+// A backfill sends SET NX after the grant. That is no attempt, and no sign that only this server has the key.
+func TestBackfillOfFencedLockRaisesNoAlarm(t *testing.T) {
+	machines.Need(t)
+	sc := serviceWith()
+	sc.Clients, sc.Nodes = sc.Clients[:1], scenario.Plain(1, 3).Nodes
+	for job := time.Millisecond; job < time.Second; job *= 2 { // one of these ends after a single backfill
+		for _, isWitnessed := range []bool{false, true} {
+			mustPass(t, sc, func(p *sim.Process) {
+				ownRedlock(p, func(lock redlock.Locker) {
+					if isWitnessed {
+						lock = p.Witness(lock)
+					}
+					backfillsThenIsRefused(p, lock, job)
+				}, redlock.WithFencing())
+			})
+		}
+	}
+}
+
+func backfillsThenIsRefused(p *sim.Process, lock redlock.Locker, job time.Duration) {
+	ctx := p.Context()
+	simredis.Client(p, "C").Set(ctx, "k", "rival", time.Minute)
+	err := redlock.Do(ctx, lock, "k", 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
+		return clockSleep(p, ctx, job)
+	})
+	if err != nil {
+		p.Fatalf("%v", err)
+	}
+	simredis.Client(p, "B").Set(ctx, "k", "rival", time.Minute)
+	if _, err := lock.TryAcquire(ctx, "k", time.Second); !errors.Is(err, redlock.ErrLockAlreadyHeld) {
+		p.Fatalf("the second attempt has returned %v", err)
+	}
+}
+
+// inDatabase returns a client of a server's database, which lasts as long as p.
+func inDatabase(p *sim.Process, server string, db int) *redis.Client {
+	client := redis.NewClient(&redis.Options{Addr: server + ":6379", DB: db})
+	context.AfterFunc(p.Context(), func() { client.Close() })
+	return client
+}
+
+func TestDataMayHaveTheNameOfAFencedLock(t *testing.T) {
+	machines.Need(t)
+	mustPass(t, serviceWith(), func(p *sim.Process) {
+		data := inDatabase(p, "A", 0)
+		data.Get(p.Context(), "k")
+		lock := redlock.NewLock(inDatabase(p, "A", 1), redlock.WithFencing())
+		defer lock.Close()
+		err := redlock.Do(p.Context(), lock, "k", bookTTL, func(ctx context.Context, _ redlock.Token) error {
+			return data.Set(ctx, "k", p.TrueTime().String(), time.Minute).Err()
+		})
+		if err != nil {
+			p.Fatalf("%v", err)
+		}
+	})
+}
+
+func TestServersAgreeOnTheDatabaseOfALock(t *testing.T) {
+	machines.Need(t)
+	mustPassOnThreeServers(t, func(p *sim.Process) {
+		var workers sync.WaitGroup
+		for db := range 2 {
+			var locks []*redlock.Lock
+			for _, server := range p.Nodes() {
+				locks = append(locks, redlock.NewLock(inDatabase(p, server, db)))
+			}
+			lock := redlock.NewDistributedLock(locks, redlock.WithFencing())
+			defer lock.Close()
+			workers.Go(func() { triesEachSecond(p, lock) })
+		}
+		workers.Wait()
+	})
+}
+
+func TestFencedLockRaisesNoAlarmUnderFaults(t *testing.T) {
+	machines.Need(t)
+	for name, isWitnessed := range map[string]bool{"recognised": false, "witnessed": true} {
+		t.Run(name, func(t *testing.T) {
+			mustPassOnThreeServers(t, func(p *sim.Process) {
+				ownRedlock(p, func(lock redlock.Locker) {
+					if isWitnessed {
+						lock = p.Witness(lock)
+					}
+					shipsUnder(p)(lock)
+					triesEachSecond(p, lock)
+				}, redlock.WithFencing())
+			})
+		})
+	}
+}
+
+func triesEachSecond(p *sim.Process, lock redlock.Locker) {
+	for n := 0; n < 8 && p.Sleep(time.Second) == nil; n++ {
+		if token, err := lock.TryAcquire(p.Context(), "k", 5*time.Second); err == nil {
+			p.Sleep(time.Second)
+			_ = lock.Release(p.Context(), "k", token) // the key expires anyway
+		}
+	}
+}
+
+func mustPassOnThreeServers(t *testing.T, w sim.Workload) {
+	t.Helper()
+	n := scenarioCount(30, 300)
+	if _, o := searchedUpTo(t, sim.Service().Nodes(3, 3).Durable(), w, n, n); o != nil {
+		t.Fatal(o.Report("", nil))
+	}
+}
