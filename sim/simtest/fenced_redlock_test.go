@@ -77,16 +77,9 @@ func TestBackfillOfFencedLockRaisesNoAlarm(t *testing.T) {
 	sc := serviceWith()
 	sc.Clients, sc.Nodes = sc.Clients[:1], scenario.Plain(1, 3).Nodes
 	for job := time.Millisecond; job < time.Second; job *= 2 { // one of these ends after a single backfill
-		for _, isWitnessed := range []bool{false, true} {
-			mustPass(t, sc, func(p *sim.Process) {
-				ownRedlock(p, func(lock redlock.Locker) {
-					if isWitnessed {
-						lock = p.Witness(lock)
-					}
-					backfillsThenIsRefused(p, lock, job)
-				}, redlock.WithFencing())
-			})
-		}
+		mustPass(t, sc, func(p *sim.Process) {
+			ownRedlock(p, func(lock redlock.Locker) { backfillsThenIsRefused(p, lock, job) }, redlock.WithFencing())
+		})
 	}
 }
 
@@ -128,7 +121,7 @@ func TestDataMayHaveTheNameOfAFencedLock(t *testing.T) {
 	})
 }
 
-func TestServersAgreeOnTheDatabaseOfALock(t *testing.T) {
+func TestFencedLocksOfTwoDatabasesMayShareAName(t *testing.T) {
 	machines.Need(t)
 	mustPassOnThreeServers(t, func(p *sim.Process) {
 		var workers sync.WaitGroup
@@ -147,17 +140,27 @@ func TestServersAgreeOnTheDatabaseOfALock(t *testing.T) {
 
 func TestFencedLockRaisesNoAlarmUnderFaults(t *testing.T) {
 	machines.Need(t)
-	for name, isWitnessed := range map[string]bool{"recognised": false, "witnessed": true} {
-		t.Run(name, func(t *testing.T) {
-			mustPassOnThreeServers(t, func(p *sim.Process) {
-				ownRedlock(p, func(lock redlock.Locker) {
-					if isWitnessed {
-						lock = p.Witness(lock)
-					}
-					shipsUnder(p)(lock)
-					triesEachSecond(p, lock)
-				}, redlock.WithFencing())
-			})
+	mustPassOnThreeServers(t, func(p *sim.Process) {
+		ownRedlock(p, func(lock redlock.Locker) {
+			shipsUnder(p)(lock)
+			triesEachSecond(p, lock)
+		}, redlock.WithFencing())
+	})
+}
+
+func TestOwnRedlockMayHaveAnotherDatabaseOnEachServer(t *testing.T) {
+	machines.Need(t)
+	sc := serviceWith()
+	sc.Nodes = scenario.Plain(1, 3).Nodes
+	for _, options := range [][]redlock.Option{nil, {redlock.WithFencing()}} {
+		mustPass(t, sc, func(p *sim.Process) {
+			var locks []*redlock.Lock
+			for db, server := range p.Nodes() {
+				locks = append(locks, redlock.NewLock(inDatabase(p, server, db)))
+			}
+			lock := redlock.NewDistributedLock(locks, options...)
+			defer lock.Close()
+			triesEachSecond(p, lock)
 		})
 	}
 }

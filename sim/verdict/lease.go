@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"fmt"
+	"math/bits"
 	"time"
 
 	"driftlock/internal/model/event"
@@ -142,10 +143,29 @@ func (c *Checker) endTrust(e *history.Event) {
 // exits reports whether a client's program ends with an event.
 func (c *Checker) exits(e *history.Event) bool { return event.EndsProgram(c.sc, e) }
 
+// areKeysKnown reports whether the history has the keys of a lease. Its lock may ask no node. A recognised redlock with
+// fencing tokens has had a quorum, but leaves no event on a node where its key has another name or database.
+func (c *Checker) areKeysKnown(l *Lease) bool {
+	of := &c.owners[l.grant.Owner]
+	if of.attempt > 0 {
+		return true
+	}
+	if !c.keys[l.grant.Key].ownRedlock {
+		return of.block > 0
+	}
+	var nodes uint64
+	for b := range c.blocksOf(l.grant.Owner) {
+		if b.set.Key == l.grant.Key && b.From <= l.Granted {
+			nodes |= 1 << b.Node
+		}
+	}
+	return bits.OnesCount64(nodes) >= c.quorum()
+}
+
 // excluded returns when a rival could first get a quorum.
 func (c *Checker) excluded(l *Lease) int64 {
-	if of := &c.owners[l.grant.Owner]; of.attempt == 0 && of.block == 0 {
-		return l.TrustEnds // its lock asks no node
+	if !c.areKeysKnown(l) {
+		return l.TrustEnds
 	}
 	l.mustBlock = c.mustBlock()
 	for at := l.Granted; ; {

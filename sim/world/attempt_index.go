@@ -12,11 +12,10 @@ import (
 // An attemptIndex has the locks that processes have wanted and their attempts, as of some event. A waiter makes thousands of
 // attempts, so a search of the history for each would take quadratic time.
 type attemptIndex struct {
-	wanted map[event.Process][]string
-	asked  map[indexedAttempt]bool
-	events int
-
-	wantedKeys, grantedOwners map[string]bool // of all processes
+	wanted  map[event.Process][]string
+	asked   map[indexedAttempt]bool
+	granted map[string]bool // by owner value
+	events  int
 }
 
 type indexedAttempt struct {
@@ -27,16 +26,15 @@ type indexedAttempt struct {
 func (x *attemptIndex) catchUp(h *history.History) {
 	if x.asked == nil {
 		x.wanted, x.asked = map[event.Process][]string{}, map[indexedAttempt]bool{}
-		x.wantedKeys, x.grantedOwners = map[string]bool{}, map[string]bool{}
+		x.granted = map[string]bool{}
 	}
 	for ; x.events < h.Len(); x.events++ {
 		switch e := &h.All[x.events]; e.Kind {
 		case history.Wanted:
 			by := event.ProcessOf(e)
 			x.wanted[by] = append(x.wanted[by], h.Text(e.Key))
-			x.wantedKeys[h.Text(e.Key)] = true
 		case history.Granted:
-			x.grantedOwners[h.Text(e.Owner)] = true
+			x.granted[h.Text(e.Owner)] = true
 		case history.Asked:
 			x.asked[indexedAttempt{event.ProcessOf(e), h.Text(e.Key), h.Text(e.Owner)}] = true
 		}
@@ -47,7 +45,7 @@ func (x *attemptIndex) catchUp(h *history.History) {
 func (w *World) isNewAttempt(p *Process, req *redlock.Request) bool {
 	x, by := &w.attemptIndex, event.Process{Client: int16(p.client.ID), Number: int16(p.n)}
 	x.catchUp(&w.History)
-	if _, isRedlock := w.RedlockDatabase(req.Key); isRedlock && x.grantedOwners[req.Owner] {
+	if _, isRedlock := w.redlockDatabase(req.Key); isRedlock && x.granted[req.Owner] {
 		return false // a backfill, which is the first SET NX of a lock with fencing tokens
 	}
 	for _, key := range slices.Backward(x.wanted[by]) {

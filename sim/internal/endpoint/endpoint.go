@@ -46,7 +46,7 @@ type Machine interface {
 	// IsLock reports whether the verdict follows a key, so that its changes must go through Conn.Do.
 	IsLock(key string) bool
 
-	// RedlockDatabase returns the database in which a redlock of the code's own has a key. The verdict follows that key too.
+	// RedlockDatabase returns the database in which a recognised redlock has a key. The verdict follows that key too.
 	RedlockDatabase(key string) (db int, ok bool)
 
 	// Refusal returns the kind of the fault because of which the server now answers with errors, or "".
@@ -96,3 +96,9 @@ type Conn interface {
 
 // Lapsed is the TTL of a release that stands for a time of expiry in the past.
 const Lapsed = time.Millisecond
+
+// A World is a *world.World.
+type World interface{ Busy() bool }
+
+// RedlockDatabase is Machine.RedlockDatabase for all machines of a world. Package world sets it.
+var RedlockDatabase func(w World, key string) (db int, ok bool)

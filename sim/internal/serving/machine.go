@@ -97,7 +97,9 @@ func (m *Machine) Refusal() string        { return m.server.Refusal(m.w.Now) }
 func (m *Machine) IsLock(key string) bool { return m.locks[key] || m.w.Rules().IsLockKey(key) }
 
 // RedlockDatabase implements endpoint.Machine.
-func (m *Machine) RedlockDatabase(key string) (db int, ok bool) { return m.w.RedlockDatabase(key) }
+func (m *Machine) RedlockDatabase(key string) (db int, ok bool) {
+	return endpoint.RedlockDatabase(m.w, key)
+}
 
 // Number implements endpoint.Machine.
 func (m *Machine) Number() int { return m.at }

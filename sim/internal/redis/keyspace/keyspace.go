@@ -115,9 +115,6 @@ func (ks *Keyspace) storedName(key Key) string {
 
 // taken reports whether a name in the store belongs to another key.
 func (ks *Keyspace) taken(name string, key Key) bool {
-	if db, isRedlock := ks.machine.RedlockDatabase(name); isRedlock && db != key.DB {
-		return true // also if the lock's request has not yet come, so that all servers agree
-	}
 	_, given := ks.keys[name]
 	_, _, stored := ks.store.Holder(ks.machine.Wall(), name)
 	return (given || stored) && ks.keyOf(name) != key
