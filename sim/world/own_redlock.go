@@ -3,11 +3,11 @@ package world
 import (
 	"driftlock/internal/model/rules"
 	"driftlock/redlock"
-	"driftlock/sim/internal/endpoint"
+	"driftlock/sim/internal/ownlock"
 )
 
 func init() {
-	endpoint.RedlockDatabase = func(w endpoint.World, key string) (int, bool) { return w.(*World).redlockDatabase(key) }
+	ownlock.Database = func(w ownlock.World, key string) (int, bool) { return w.(*World).redlockDatabase(key) }
 }
 
 // Recognise returns a witness for a call of a lock of package redlock that the code of p has made itself, or nil. It

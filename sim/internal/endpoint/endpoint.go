@@ -96,9 +96,3 @@ type Conn interface {
 
 // Lapsed is the TTL of a release that stands for a time of expiry in the past.
 const Lapsed = time.Millisecond
-
-// A World is a *world.World.
-type World interface{ Busy() bool }
-
-// RedlockDatabase is Machine.RedlockDatabase for all machines of a world. Package world sets it.
-var RedlockDatabase func(w World, key string) (db int, ok bool)

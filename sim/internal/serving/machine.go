@@ -13,6 +13,7 @@ import (
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
+	"driftlock/sim/internal/ownlock"
 	"driftlock/sim/machine"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
@@ -98,7 +99,7 @@ func (m *Machine) IsLock(key string) bool { return m.locks[key] || m.w.Rules().I
 
 // RedlockDatabase implements endpoint.Machine.
 func (m *Machine) RedlockDatabase(key string) (db int, ok bool) {
-	return endpoint.RedlockDatabase(m.w, key)
+	return ownlock.Database(m.w, key)
 }
 
 // Number implements endpoint.Machine.
