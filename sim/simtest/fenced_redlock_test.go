@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/model/fault"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
@@ -148,21 +149,43 @@ func TestFencedLockRaisesNoAlarmUnderFaults(t *testing.T) {
 	})
 }
 
-func TestOwnRedlockMayHaveAnotherDatabaseOnEachServer(t *testing.T) {
+func TestOwnRedlockMayHaveAnotherDatabaseOnOneServer(t *testing.T) {
 	machines.Need(t)
-	sc := serviceWith()
-	sc.Nodes = scenario.Plain(1, 3).Nodes
+	sc := serviceWith(scenario.Fault{Kind: fault.ReadOnly, On: "B", At: seconds(1), For: seconds(20)})
+	sc.Clients, sc.Nodes = sc.Clients[:1], scenario.Plain(1, 3).Nodes
 	for _, options := range [][]redlock.Option{nil, {redlock.WithFencing()}} {
 		mustPass(t, sc, func(p *sim.Process) {
 			var locks []*redlock.Lock
-			for db, server := range p.Nodes() {
-				locks = append(locks, redlock.NewLock(inDatabase(p, server, db)))
+			for i, db := range []int{0, 0, 1} {
+				locks = append(locks, redlock.NewLock(inDatabase(p, p.Nodes()[i], db)))
 			}
 			lock := redlock.NewDistributedLock(locks, options...)
 			defer lock.Close()
-			triesEachSecond(p, lock)
+			err := redlock.Do(p.Context(), lock, "k", 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
+				return clockSleep(p, ctx, 13*time.Second)
+			})
+			if err != nil {
+				p.Fatalf("%v", err)
+			}
 		})
 	}
+}
+
+func TestOtherLockOfARecognisedKeyNeedsAQuorum(t *testing.T) {
+	machines.Need(t)
+	sc := serviceWith()
+	sc.Nodes = scenario.Plain(1, 3).Nodes
+	sc.Clients[1].Start = seconds(10)
+	o := newJudge(t, func(p *sim.Process) {
+		if p.TrueTime() > time.Second {
+			ownRedlock(p, shipsUnder(p))
+			return
+		}
+		simredis.Client(p, "A").SetNX(p.Context(), "k", "mine", 5*time.Second)
+		p.Holds("k", p.Clock().Now().Add(time.Second))
+		p.Sleep(2 * time.Second)
+	}).Try(sc)
+	mustMatch(t, o.Report("", nil), `^trusted-too-long`)
 }
 
 func triesEachSecond(p *sim.Process, lock redlock.Locker) {

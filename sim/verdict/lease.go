@@ -143,23 +143,33 @@ func (c *Checker) endTrust(e *history.Event) {
 // exits reports whether a client's program ends with an event.
 func (c *Checker) exits(e *history.Event) bool { return event.EndsProgram(c.sc, e) }
 
-// areKeysKnown reports whether the history has the keys of a lease. Its lock may ask no node. A recognised redlock with
-// fencing tokens has had a quorum, but leaves no event on a node where its key has another name or database.
+// areKeysKnown reports whether the history has the keys of a lease. Its lock may ask no node.
 func (c *Checker) areKeysKnown(l *Lease) bool {
-	of := &c.owners[l.grant.Owner]
-	if of.attempt > 0 {
+	switch of := &c.owners[l.grant.Owner]; {
+	case of.attempt > 0:
 		return true
+	case of.block == 0:
+		return false
+	case c.findOrAddCaller(&l.grant).isRecognised && !c.isNamed(l.grant.Key):
+		return c.allNodesShowKey(l)
 	}
-	if !c.keys[l.grant.Key].ownRedlock {
-		return of.block > 0
-	}
+	return true
+}
+
+// allNodesShowKey reports whether each node has had the key of a lease, for that lease or before it. A redlock with fencing
+// tokens leaves no event on a node where its key has another name or database.
+func (c *Checker) allNodesShowKey(l *Lease) bool {
 	var nodes uint64
-	for b := range c.blocksOf(l.grant.Owner) {
-		if b.set.Key == l.grant.Key && b.From <= l.Granted {
+	for i := range c.Blocks {
+		b := &c.Blocks[i]
+		if b.set.Key == l.grant.Key && (b.From <= l.Granted || b.set.Owner == l.grant.Owner) {
 			nodes |= 1 << b.Node
 		}
+		if bits.OnesCount64(nodes) == len(c.nodes) {
+			return true
+		}
 	}
-	return bits.OnesCount64(nodes) >= c.quorum()
+	return false
 }
 
 // excluded returns when a rival could first get a quorum.

@@ -48,11 +48,11 @@ func (w *Writer) Put(key Key, e Entry) {
 		return
 	}
 	e.Value = w.storedValue(e)
-	if name := w.storedName(key); w.isLock(key) {
+	if w.isLock(key) {
 		// A string is always set anew. Other types keep their placeholder, and so their holder, until they go.
 		if e.Type == String || e.Value != w.Get(key).Value {
 			w.Delete(key)
-			w.Conn.Do(&redlock.Request{Op: node.OpAcquireForever, Key: name, Owner: e.Value, TTL: anyTTL})
+			w.Conn.Do(&redlock.Request{Op: node.OpAcquireForever, Key: w.storedName(key), Owner: e.Value, TTL: anyTTL})
 		}
 		if w.Get(key).Expires != e.Expires {
 			w.request(key, node.OpExpireOwn, node.OpExpire, w.ttl(e.Expires))
