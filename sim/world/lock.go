@@ -25,6 +25,10 @@ func (p *Process) Lock(opts ...redlock.Option) redlock.Locker {
 }
 
 // Witness wraps a lock of your own, so that the simulator checks its invariants.
+//
+// A lock that sends SET NX is expected to use all servers, the caller's key without a prefix, and the scenario's timeouts.
+// Otherwise a correct lock may fail. So may a redlock with fencing tokens over several clients of go-redis. Under
+// "go tool replay test", a redlock over all servers needs no witness.
 func (p *Process) Witness(l redlock.Locker) redlock.Locker {
 	p.hasWitness.Store(true)
 	return &witness{inner: l, p: p}
