@@ -3,6 +3,7 @@ package simtest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"testing"
 	"time"
@@ -106,6 +107,15 @@ func inDatabase(p *sim.Process, server string, db int) *redis.Client {
 	return client
 }
 
+// lockInDatabases returns a lock that uses one database of each server.
+func lockInDatabases(p *sim.Process, databases []int, options ...redlock.Option) *redlock.DistributedLock {
+	var locks []*redlock.Lock
+	for i, db := range databases {
+		locks = append(locks, redlock.NewLock(inDatabase(p, p.Nodes()[i], db)))
+	}
+	return redlock.NewDistributedLock(locks, options...)
+}
+
 func TestDataMayHaveTheNameOfAFencedLock(t *testing.T) {
 	machines.Need(t)
 	mustPass(t, serviceWith(), func(p *sim.Process) {
@@ -127,11 +137,7 @@ func TestFencedLocksOfTwoDatabasesMayShareAName(t *testing.T) {
 	mustPassOnThreeServers(t, func(p *sim.Process) {
 		var workers sync.WaitGroup
 		for db := range 2 {
-			var locks []*redlock.Lock
-			for _, server := range p.Nodes() {
-				locks = append(locks, redlock.NewLock(inDatabase(p, server, db)))
-			}
-			lock := redlock.NewDistributedLock(locks, redlock.WithFencing())
+			lock := lockInDatabases(p, []int{db, db, db}, redlock.WithFencing())
 			defer lock.Close()
 			workers.Go(func() { triesEachSecond(p, lock) })
 		}
@@ -155,11 +161,7 @@ func TestOwnRedlockMayHaveAnotherDatabaseOnOneServer(t *testing.T) {
 	sc.Clients, sc.Nodes = sc.Clients[:1], scenario.Plain(1, 3).Nodes
 	for _, options := range [][]redlock.Option{nil, {redlock.WithFencing()}} {
 		mustPass(t, sc, func(p *sim.Process) {
-			var locks []*redlock.Lock
-			for i, db := range []int{0, 0, 1} {
-				locks = append(locks, redlock.NewLock(inDatabase(p, p.Nodes()[i], db)))
-			}
-			lock := redlock.NewDistributedLock(locks, options...)
+			lock := lockInDatabases(p, []int{0, 0, 1}, options...)
 			defer lock.Close()
 			err := redlock.Do(p.Context(), lock, "k", 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
 				return clockSleep(p, ctx, 13*time.Second)
@@ -168,6 +170,44 @@ func TestOwnRedlockMayHaveAnotherDatabaseOnOneServer(t *testing.T) {
 				p.Fatalf("%v", err)
 			}
 		})
+	}
+}
+
+func TestAnotherClientMayExtendAFencedLock(t *testing.T) {
+	machines.Need(t)
+	sc := serviceWith()
+	sc.Nodes = scenario.Plain(1, 3).Nodes
+	sc.Clients[1].Start = seconds(2)
+	for _, databases := range [][]int{{0, 0, 0}, {0, 0, 1}, {0, 1, 2}} {
+		for _, witnessed := range []string{"none", "c1", "c2"} {
+			t.Run(fmt.Sprint(databases, witnessed), func(t *testing.T) {
+				mustPass(t, sc, handsOverToken(databases, witnessed))
+			})
+		}
+	}
+}
+
+// handsOverToken has c1 acquire a fenced lock and c2 extend it. The client that is named has a witness.
+func handsOverToken(databases []int, witnessed string) sim.Workload {
+	const ttl = 10 * time.Second
+	var token redlock.Token
+	return func(p *sim.Process) {
+		own := lockInDatabases(p, databases, redlock.WithFencing())
+		defer own.Close()
+		var lock redlock.Locker = own
+		if p.Name() == witnessed {
+			lock = p.Witness(own)
+		}
+		var err error
+		if p.Name() == "c1" {
+			token, err = lock.TryAcquire(p.Context(), "k", ttl)
+		} else {
+			err = lock.Extend(p.Context(), "k", token, ttl)
+		}
+		if err != nil {
+			p.Fatalf("%v", err)
+		}
+		p.Sleep(2 * ttl)
 	}
 }
 
@@ -183,6 +223,7 @@ func TestOtherLockOfARecognisedKeyNeedsAQuorum(t *testing.T) {
 		}
 		simredis.Client(p, "A").SetNX(p.Context(), "k", "mine", 5*time.Second)
 		p.Holds("k", p.Clock().Now().Add(time.Second))
+		p.Fence("k", 1)
 		p.Sleep(2 * time.Second)
 	}).Try(sc)
 	mustMatch(t, o.Report("", nil), `^trusted-too-long`)

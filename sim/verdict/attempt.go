@@ -33,7 +33,7 @@ type caller struct {
 	several bool // some of them overlap, so it is not known whose attempt is whose
 	attempt int  // the newest of a call that has not returned
 
-	isRecognised bool // it asks a redlock that its code has made
+	hasCalledAcquire bool // false if only Process.Holds reports its lock
 }
 
 // findOrAddCaller returns the process of an event.
@@ -52,7 +52,7 @@ func (c *Checker) noteWanted(e *history.Event) {
 	c.asks = append(c.asks, e)
 	c.keys[e.Key].ownRedlock = c.keys[e.Key].ownRedlock || event.WantsOwnLock(e)
 	p := c.findOrAddCaller(e)
-	p.isRecognised = event.WantsOwnLock(e)
+	p.hasCalledAcquire = true
 	p.calls++
 	p.several = p.several || p.calls > 1
 }

@@ -150,10 +150,17 @@ func (c *Checker) areKeysKnown(l *Lease) bool {
 		return true
 	case of.block == 0:
 		return false
-	case c.findOrAddCaller(&l.grant).isRecognised && !c.isNamed(l.grant.Key):
+	case c.isOfFencedRedlock(l) && !c.isNamed(l.grant.Key):
 		return c.allNodesShowKey(l)
 	}
 	return true
+}
+
+// isOfFencedRedlock reports whether a lease goes back to an Acquire that gave a fencing token, on the key of a redlock that the
+// code has made. Another client may have called that Acquire.
+func (c *Checker) isOfFencedRedlock(l *Lease) bool {
+	first := &c.Leases[l.lock]
+	return first.fence != 0 && c.keys[first.grant.Key].ownRedlock && c.findOrAddCaller(&first.grant).hasCalledAcquire
 }
 
 // allNodesShowKey reports whether each node has had the key of a lease, for that lease or before it. A redlock with fencing
