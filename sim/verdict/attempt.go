@@ -33,7 +33,7 @@ type caller struct {
 	several bool // some of them overlap, so it is not known whose attempt is whose
 	attempt int  // the newest of a call that has not returned
 
-	hasCalledAcquire bool // false if only Process.Holds reports its lock
+	isRecognised bool // it asks a redlock that its code has made
 }
 
 // findOrAddCaller returns the process of an event.
@@ -52,7 +52,7 @@ func (c *Checker) noteWanted(e *history.Event) {
 	c.asks = append(c.asks, e)
 	c.keys[e.Key].ownRedlock = c.keys[e.Key].ownRedlock || event.WantsOwnLock(e)
 	p := c.findOrAddCaller(e)
-	p.hasCalledAcquire = true
+	p.isRecognised = event.WantsOwnLock(e)
 	p.calls++
 	p.several = p.several || p.calls > 1
 }

@@ -79,6 +79,9 @@ func (c *Checker) leaseOf(e *history.Event) *Lease {
 // another clock.
 func (c *Checker) noteGrant(e *history.Event) {
 	c.keys[e.Key].reported, c.keys[e.Key].granted = true, true
+	if c.findOrAddCaller(e).isRecognised {
+		c.owners[e.Owner].isRecognised = true
+	}
 	l := c.leaseOf(e)
 	if e.Kind == history.Extended && l != nil {
 		checkExtension(c, e, l)
@@ -150,17 +153,10 @@ func (c *Checker) areKeysKnown(l *Lease) bool {
 		return true
 	case of.block == 0:
 		return false
-	case c.isOfFencedRedlock(l) && !c.isNamed(l.grant.Key):
+	case of.isRecognised && !c.isNamed(l.grant.Key):
 		return c.allNodesShowKey(l)
 	}
 	return true
-}
-
-// isOfFencedRedlock reports whether a lease goes back to an Acquire that gave a fencing token, on the key of a redlock that the
-// code has made. Another client may have called that Acquire.
-func (c *Checker) isOfFencedRedlock(l *Lease) bool {
-	first := &c.Leases[l.lock]
-	return first.fence != 0 && c.keys[first.grant.Key].ownRedlock && c.findOrAddCaller(&first.grant).hasCalledAcquire
 }
 
 // allNodesShowKey reports whether each node has had the key of a lease, for that lease or before it. A redlock with fencing
