@@ -86,7 +86,7 @@ var Table = [ruleCount]RuleRow{
 		"A script, a lock command, an address or an HTTP server that gives only errors fails the test. So does " +
 			"a Redis server on which no data command succeeds, and an `HTTPHost` whose handler never runs."},
 	OwnRedlock: {"own-redlock", Service | Sweep,
-		"A `redlock` that the code builds over all servers is judged as `p.Lock()` is."},
+		"A `redlock` that the code builds over all servers is judged without `p.Witness`."},
 	UniqueValues: {"unique-values", Service,
 		"A client that stores the same value in a lock key as another does not own the other's key."},
 	SeparatePrograms: {"separate-programs", Service,
