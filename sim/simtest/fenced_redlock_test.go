@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"sync"
 	"testing"
 	"time"
@@ -22,13 +23,24 @@ import (
 func TestLeaseOfOwnRedlockIsComparedWithItsKey(t *testing.T) {
 	machines.Need(t)
 	const ttl = 10 * time.Second
-	for name, options := range map[string][]redlock.Option{"plain": nil, "fenced": {redlock.WithFencing()}} {
+	fenced := []redlock.Option{redlock.WithFencing()}
+	twoOfThree := serviceWith(scenario.Fault{Kind: fault.ReadOnly, On: "C", For: seconds(30)})
+	twoOfThree.Clients, twoOfThree.Nodes = twoOfThree.Clients[:1], scenario.Plain(1, 3).Nodes
+	for name, c := range map[string]struct {
+		sc      scenario.Scenario
+		options []redlock.Option
+		rules   []sim.Option
+	}{
+		"plain":                       {sc: serviceWith()},
+		"fenced":                      {sc: serviceWith(), options: fenced},
+		"named, two servers of three": {sc: twoOfThree, options: fenced, rules: []sim.Option{LockKeys("k")}},
+	} {
 		o := newJudge(t, func(p *sim.Process) {
 			ownRedlock(p, func(lock redlock.Locker) {
 				_, _ = lock.TryAcquire(p.Context(), "k", ttl) // the verdict has the result
 				p.Sleep(2 * ttl)
-			}, append(options, redlock.WithClockDriftFactor(0.1))...)
-		}).Try(serviceWith())
+			}, append(c.options, redlock.WithClockDriftFactor(0.1))...)
+		}, c.rules...).Try(c.sc)
 		if o.Failed() || len(o.Verdict.Leases) != 1 {
 			t.Fatalf("%s: %d leases\n%s", name, len(o.Verdict.Leases), o.Report("", nil))
 		}
@@ -221,12 +233,40 @@ func TestOtherLockOfARecognisedKeyNeedsAQuorum(t *testing.T) {
 			ownRedlock(p, shipsUnder(p))
 			return
 		}
-		simredis.Client(p, "A").SetNX(p.Context(), "k", "mine", 5*time.Second)
-		p.Holds("k", p.Clock().Now().Add(time.Second))
-		p.Fence("k", 1)
-		p.Sleep(2 * time.Second)
+		trustsOneServer(p)
 	}).Try(sc)
 	mustMatch(t, o.Report("", nil), `^trusted-too-long`)
+}
+
+func TestLockThatFollowsARecognisedRedlockNeedsAQuorum(t *testing.T) {
+	machines.Need(t)
+	sc := serviceWith()
+	sc.Clients, sc.Nodes = sc.Clients[:1], scenario.Plain(1, 3).Nodes
+	for name, ttl := range map[string]time.Duration{"granted": time.Second, "refused": time.Millisecond} {
+		t.Run(name, func(t *testing.T) {
+			o := newJudge(t, func(p *sim.Process) {
+				lock := lockInDatabases(p, []int{0, 0, 1}, redlock.WithFencing())
+				defer lock.Close()
+				if _, err := lock.TryAcquire(p.Context(), "k", ttl); (err == nil) != (name == "granted") {
+					p.Fatalf("TryAcquire: %v", err)
+				}
+				p.Sleep(2 * time.Second)
+				trustsOneServer(p)
+			}).Try(sc)
+			mustMatch(t, o.Report("", nil), `^trusted-too-long`)
+		})
+	}
+}
+
+// trustsOneServer is a fenced lock that asks for no quorum. Its last SET has no NX, so the history has no attempt for its value.
+func trustsOneServer(p *sim.Process) {
+	client := simredis.Client(p, "A")
+	client.SetNX(p.Context(), "k", "reserved", 5*time.Second)
+	client.Del(p.Context(), "k")
+	client.Set(p.Context(), "k", "mine", 5*time.Second)
+	p.Holds("k", p.Clock().Now().Add(time.Second))
+	p.Fence("k", math.MaxInt64)
+	p.Sleep(2 * time.Second)
 }
 
 func triesEachSecond(p *sim.Process, lock redlock.Locker) {

@@ -32,8 +32,6 @@ type caller struct {
 	calls   int  // of Acquire that have not returned
 	several bool // some of them overlap, so it is not known whose attempt is whose
 	attempt int  // the newest of a call that has not returned
-
-	isRecognised bool // it asks a redlock that its code has made
 }
 
 // findOrAddCaller returns the process of an event.
@@ -52,7 +50,6 @@ func (c *Checker) noteWanted(e *history.Event) {
 	c.asks = append(c.asks, e)
 	c.keys[e.Key].ownRedlock = c.keys[e.Key].ownRedlock || event.WantsOwnLock(e)
 	p := c.findOrAddCaller(e)
-	p.isRecognised = event.WantsOwnLock(e)
 	p.calls++
 	p.several = p.several || p.calls > 1
 }

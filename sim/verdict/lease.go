@@ -79,7 +79,7 @@ func (c *Checker) leaseOf(e *history.Event) *Lease {
 // another clock.
 func (c *Checker) noteGrant(e *history.Event) {
 	c.keys[e.Key].reported, c.keys[e.Key].granted = true, true
-	if c.findOrAddCaller(e).isRecognised {
+	if event.GetsOwnLock(e) {
 		c.owners[e.Owner].isRecognised = true
 	}
 	l := c.leaseOf(e)

@@ -30,12 +30,12 @@ func (w *witness) owner(key string, t redlock.Token) string {
 	return t.String()
 }
 
-func (w *witness) note(k history.EventKind, key, owner string, value int64, ttl time.Duration, err error) {
+func (w *witness) note(k history.EventKind, key, owner string, value int64, err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
 	}
-	w.p.note(history.Event{Kind: k, Value: value, Nth: milliseconds(ttl)}, key, owner, text)
+	w.p.note(history.Event{Kind: k, Value: value}, key, owner, text)
 }
 
 func (w *witness) acquired(
@@ -47,18 +47,27 @@ func (w *witness) acquired(
 		if ctx.Err() != nil {
 			why = history.RefusedOther // the rest of the error is about an earlier attempt
 		}
-		w.note(history.Refused, key, w.owner(key, t), int64(why), 0, err)
+		w.note(history.Refused, key, w.owner(key, t), int64(why), err)
 		call.end(false)
 		return t, err
 	}
 	if !w.reported(key, t) {
-		w.note(history.Granted, key, w.owner(key, t), w.until(t, ttl), ttl, nil)
+		w.p.note(w.newGrant(history.Granted, t, ttl), key, w.owner(key, t), "")
 		if fence, ok := t.Fence(); ok {
-			w.note(history.Fenced, key, w.owner(key, t), int64(fence), 0, nil)
+			w.note(history.Fenced, key, w.owner(key, t), int64(fence), nil)
 		}
 		call.end(true)
 	}
 	return t, err
+}
+
+// newGrant returns the event for a token that was granted or extended.
+func (w *witness) newGrant(k history.EventKind, t redlock.Token, ttl time.Duration) history.Event {
+	e := history.Event{Kind: k, Value: w.until(t, ttl), Nth: milliseconds(ttl)}
+	if w.recognised {
+		e.Status = redlock.Done
+	}
+	return e
 }
 
 // reported reports whether the lock itself has called Process.Holds, because its token has no
@@ -114,10 +123,10 @@ func (w *witness) extended(call ownCall, t redlock.Token, ttl time.Duration, err
 	case err == nil:
 		w.noteExtended(call, t, ttl)
 	case errors.Is(err, redlock.ErrLockNotHeld), errors.Is(err, redlock.ErrLockExpired):
-		w.note(history.Unextended, key, w.owner(key, t), 1, 0, err)
+		w.note(history.Unextended, key, w.owner(key, t), 1, err)
 		w.p.forget(key)
 	default:
-		w.note(history.Unextended, key, w.owner(key, t), 0, 0, err)
+		w.note(history.Unextended, key, w.owner(key, t), 0, err)
 	}
 	call.end(err == nil)
 	return err
@@ -127,7 +136,7 @@ func (w *witness) extended(call ownCall, t redlock.Token, ttl time.Duration, err
 // came first, and only its note comes later.
 func (w *witness) noteExtended(call ownCall, t redlock.Token, ttl time.Duration) {
 	p, h, owner := w.p, &w.p.w.History, w.owner(call.Key, t)
-	e := history.Event{Kind: history.Extended, Value: w.until(t, ttl), Nth: milliseconds(ttl)}
+	e := w.newGrant(history.Extended, t, ttl)
 	p.w.driver.Enter(p, e.Kind, call.Key)
 	for i := h.Len() - 1; i >= 0 && h.All[i].At >= call.At; i-- {
 		if x := &h.All[i]; x.Kind == history.Releasing && h.Text(x.Owner) == owner && !t.Valid() {
@@ -173,9 +182,9 @@ func (w *witness) Release(ctx context.Context, key string, t redlock.Token) erro
 	call := w.p.beginCall(scenario.CallRelease, key)
 	owner := w.owner(key, t)
 	w.p.forget(key)
-	w.note(history.Releasing, key, owner, 0, 0, nil)
+	w.note(history.Releasing, key, owner, 0, nil)
 	err := w.inner.Release(ctx, key, t)
-	w.note(history.Released, key, owner, 0, 0, err)
+	w.note(history.Released, key, owner, 0, err)
 	call.end(err == nil)
 	return err
 }

@@ -96,7 +96,7 @@ func (s *stepper) holding(key string) *holding {
 		if h.ctx.Err() == nil || s.p.ctx.Err() != nil {
 			return h
 		}
-		s.lock.note(history.Lost, key, s.lock.owner(key, h.token), 0, 0, context.Cause(h.ctx))
+		s.lock.note(history.Lost, key, s.lock.owner(key, h.token), 0, context.Cause(h.ctx))
 		s.drop(key)
 		return nil
 	}
@@ -161,7 +161,7 @@ func (w *witness) expectEnd(held context.Context, key string, t redlock.Token, o
 		w.p.Clock().AfterFunc(time.Duration(max(left, 1)), func() { w.expectEnd(held, key, t, left <= 0) })
 		return
 	}
-	w.note(history.Extended, key, w.owner(key, t), until, 0, nil)
+	w.note(history.Extended, key, w.owner(key, t), until, nil)
 }
 
 // delete deletes a key on all nodes, whoever holds it.
@@ -241,7 +241,7 @@ func (s *stepper) length(step *scenario.Step, t redlock.Token) time.Duration {
 	}
 	left := s.remaining(step.Key, t)
 	if end := t.ValidUntil(); !end.IsZero() && left > 0 && s.p.reading(end) != machine.Later(s.p.client.Local(), left) {
-		s.lock.note(history.Extended, step.Key, s.lock.owner(step.Key, t), machine.Later(s.p.client.Local(), left), 0, nil) // the client trusts the lock for as long as Remaining says
+		s.lock.note(history.Extended, step.Key, s.lock.owner(step.Key, t), machine.Later(s.p.client.Local(), left), nil) // the client trusts the lock for as long as Remaining says
 	}
 	return left/100*time.Duration(step.Percent) + left%100*time.Duration(step.Percent)/100
 }
