@@ -213,13 +213,31 @@ func handsOverToken(databases []int, witnessed string) sim.Workload {
 		var err error
 		if p.Name() == "c1" {
 			token, err = lock.TryAcquire(p.Context(), "k", ttl)
-		} else {
+		} else if token, err = redlock.ParseToken(token.String()); err == nil {
 			err = lock.Extend(p.Context(), "k", token, ttl)
 		}
 		if err != nil {
 			p.Fatalf("%v", err)
 		}
 		p.Sleep(2 * ttl)
+	}
+}
+
+// The servers follow a key from the first call of a recognised lock, which may come in the middle of a witnessed call.
+func TestWitnessedAndRecognisedLocksMayShareAKey(t *testing.T) {
+	machines.Need(t)
+	for _, databases := range [][]int{{0, 0, 0}, {0, 1, 2}} {
+		t.Run(fmt.Sprint(databases), func(t *testing.T) {
+			mustPassOnThreeServers(t, func(p *sim.Process) {
+				lock := lockInDatabases(p, databases, redlock.WithFencing())
+				defer lock.Close()
+				if p.Name() == "c1" {
+					triesEachSecond(p, p.Witness(lock))
+				} else {
+					triesEachSecond(p, lock)
+				}
+			})
+		})
 	}
 }
 

@@ -43,8 +43,6 @@ type Checker struct {
 type owner struct {
 	attempt int // the newest
 	block   int // the newest, counted from 1; 0: there is none
-
-	isRecognised bool // a redlock that the code has made granted or extended this owner value, whichever client has the token now
 }
 
 // Check checks a history. The verdict is valid until the next call.

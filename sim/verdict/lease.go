@@ -79,9 +79,6 @@ func (c *Checker) leaseOf(e *history.Event) *Lease {
 // another clock.
 func (c *Checker) noteGrant(e *history.Event) {
 	c.keys[e.Key].reported, c.keys[e.Key].granted = true, true
-	if event.GetsOwnLock(e) {
-		c.owners[e.Owner].isRecognised = true
-	}
 	l := c.leaseOf(e)
 	if e.Kind == history.Extended && l != nil {
 		checkExtension(c, e, l)
@@ -153,7 +150,7 @@ func (c *Checker) areKeysKnown(l *Lease) bool {
 		return true
 	case of.block == 0:
 		return false
-	case of.isRecognised && !c.isNamed(l.grant.Key):
+	case event.IsOfOwnFencedLock(&c.Leases[l.lock].grant) && c.keys[l.grant.Key].ownRedlock && !c.isNamed(l.grant.Key):
 		return c.allNodesShowKey(l)
 	}
 	return true

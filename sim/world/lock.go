@@ -31,7 +31,7 @@ func (p *Process) Lock(opts ...redlock.Option) redlock.Locker {
 // "go tool replay test", a redlock over all servers needs no witness.
 func (p *Process) Witness(l redlock.Locker) redlock.Locker {
 	p.hasWitness.Store(true)
-	return &witness{inner: l, p: p}
+	return &witness{inner: l, p: p, isOwn: true}
 }
 
 // locker returns the lock that the scenario describes.

@@ -19,7 +19,8 @@ type witness struct {
 	inner redlock.Locker
 	p     *Process
 
-	recognised bool // the code has made the lock, so it does not have the scenario's settings
+	isOwn      bool // the lock is recognised, or was passed to Process.Witness
+	recognised bool // World.Recognise has found the lock, so it does not have the scenario's settings
 }
 
 // owner returns the owner value of a token, or what the lock has reported with Holds.
@@ -52,22 +53,23 @@ func (w *witness) acquired(
 		return t, err
 	}
 	if !w.reported(key, t) {
-		w.p.note(w.newGrant(history.Granted, t, ttl), key, w.owner(key, t), "")
-		if fence, ok := t.Fence(); ok {
-			w.note(history.Fenced, key, w.owner(key, t), int64(fence), nil)
-		}
+		w.noteGranted(key, t, ttl)
 		call.end(true)
 	}
 	return t, err
 }
 
-// newGrant returns the event for a token that was granted or extended.
-func (w *witness) newGrant(k history.EventKind, t redlock.Token, ttl time.Duration) history.Event {
-	e := history.Event{Kind: k, Value: w.until(t, ttl), Nth: milliseconds(ttl)}
-	if w.recognised {
-		e.Status = redlock.Done
+// noteGranted notes a new token, and its fencing token if it has one.
+func (w *witness) noteGranted(key string, t redlock.Token, ttl time.Duration) {
+	granted := history.Event{Kind: history.Granted, Value: w.until(t, ttl), Nth: milliseconds(ttl)}
+	fence, isFenced := t.Fence()
+	if w.isOwn && isFenced {
+		granted.Status = redlock.Done
 	}
-	return e
+	w.p.note(granted, key, w.owner(key, t), "")
+	if isFenced {
+		w.note(history.Fenced, key, w.owner(key, t), int64(fence), nil)
+	}
 }
 
 // reported reports whether the lock itself has called Process.Holds, because its token has no
@@ -136,7 +138,7 @@ func (w *witness) extended(call ownCall, t redlock.Token, ttl time.Duration, err
 // came first, and only its note comes later.
 func (w *witness) noteExtended(call ownCall, t redlock.Token, ttl time.Duration) {
 	p, h, owner := w.p, &w.p.w.History, w.owner(call.Key, t)
-	e := w.newGrant(history.Extended, t, ttl)
+	e := history.Event{Kind: history.Extended, Value: w.until(t, ttl), Nth: milliseconds(ttl)}
 	p.w.driver.Enter(p, e.Kind, call.Key)
 	for i := h.Len() - 1; i >= 0 && h.All[i].At >= call.At; i-- {
 		if x := &h.All[i]; x.Kind == history.Releasing && h.Text(x.Owner) == owner && !t.Valid() {

@@ -20,7 +20,7 @@ func (w *World) Recognise(p *Process, l redlock.Locker, servers, db int, key str
 	if w.firstDatabase(key, db) != db {
 		return nil
 	}
-	return &witness{inner: l, p: p, recognised: true}
+	return &witness{inner: l, p: p, isOwn: true, recognised: true}
 }
 
 // firstDatabase returns the database in which a key was first locked, which may be this one.
