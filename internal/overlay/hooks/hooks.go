@@ -12,7 +12,7 @@ import (
 
 // protocol is the version of the interfaces in this file. The replay command may be of another version of
 // Driftlock than the test. Raise it, here and in the overlay, whenever they change.
-const protocol = 9
+const protocol = 10
 
 // Runtime is nil in an ordinary build. The overlay adds these methods to a type of package runtime. Add none to
 // the list: an older overlay would then be taken for none at all, and not be refused.
@@ -72,8 +72,8 @@ type Kernel interface {
 	Disturbed() (id uint64)
 	// Contended visits each goroutine that waits for a mutex, with its machine and that of the holder.
 	Contended(visit func(waiter, holder int, id uint64))
-	// Goroutines visits each goroutine that has not ended.
-	Goroutines(visit func(machine int, id uint64))
+	// Goroutines visits each goroutine that has not ended, with its go statement, and whether it is blocked in a channel send.
+	Goroutines(visit func(machine int, id uint64, createdAt uintptr, sends bool))
 	// Discard ends those goroutines, without their deferred calls. It is the last use of the kernel.
 	Discard()
 }

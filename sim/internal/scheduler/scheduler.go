@@ -244,7 +244,7 @@ func (s *Scheduler) contended(waiter, holder int, id uint64) {
 // Left returns the stacks of the goroutines that have not ended on some of the machines.
 func (s *Scheduler) Left(on func(*Machine) bool) string {
 	var ids []uint64
-	s.kernel.Goroutines(func(machine int, id uint64) {
+	s.kernel.Goroutines(func(machine int, id uint64, _ uintptr, _ bool) {
 		if on(s.machines[machine]) {
 			ids = append(ids, id)
 		}
