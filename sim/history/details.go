@@ -1,6 +1,7 @@
 package history
 
 import (
+	"driftlock/internal/model/access"
 	"driftlock/internal/model/trip"
 	"driftlock/sim/scenario"
 )
@@ -26,6 +27,8 @@ type Call struct {
 	Nth    int  // of a scenario.CallSend: its number on its connection
 
 	Trip trip.Trip `json:"-"` // for reports
+
+	access.Access `json:"-"` // of a call to a SQL store, for the search
 }
 
 // IsCommand reports whether the call is a Redis command.

@@ -25,7 +25,7 @@ type Store interface {
 
 // A Conversation tells calls and their replies from the bytes of a connection.
 type Conversation interface {
-	// Sent gets each write of the client. It returns the Name, Key and Text of the call that this makes, if any.
+	// Sent gets each write of the client. It returns the Name, Key, Text and Access of the call that this makes, if any.
 	Sent(b []byte) (_ history.Call, isCall bool)
 
 	// Answered gets each write of the store, and returns the answers that it completes, in the order of their calls.

@@ -33,25 +33,31 @@ func Exec(dsn string, statements ...string) error {
 	if err != nil {
 		return err
 	}
-	return execAt(filepath.Join(u.Query().Get("host"), socketName), statements...)
+	_, err = execAt(filepath.Join(u.Query().Get("host"), socketName), statements...)
+	return err
 }
 
-func execAt(socket string, statements ...string) error {
+// execAt returns the rows of the last statement.
+func execAt(socket string, statements ...string) ([][]string, error) {
 	conn, err := net.Dial("unix", socket)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer conn.Close()
 	c := client{conn: conn}
 	if err := c.exchange(wire.Settings{"user": role, "database": database}.Packet()); err != nil {
-		return err
+		return nil, err
 	}
-	return c.exec(statements...)
+	if err := c.exec(statements...); err != nil {
+		return nil, err
+	}
+	return wire.Rows(c.rows)
 }
 
 type client struct {
 	conn io.ReadWriteCloser
 	in   wire.Stream
+	rows []wire.Message // of the last exchange
 }
 
 func (c *client) exec(statements ...string) error {
@@ -67,11 +73,14 @@ func (c *client) exec(statements ...string) error {
 func (c *client) exchange(request []byte) error {
 	_, err := c.conn.Write(request)
 	var failure error
+	c.rows = nil
 	for buffer := make([]byte, 4096); err == nil; {
 		var n int
 		n, err = c.conn.Read(buffer)
 		for _, m := range c.in.Add(buffer[:n]) {
 			switch m.Kind() {
+			case wire.Row:
+				c.rows = append(c.rows, m)
 			case wire.Error:
 				failure = m.Err()
 			case wire.Ready:

@@ -7,6 +7,7 @@ import (
 
 	"driftlock/internal/model/date"
 	"driftlock/sim/internal/postgres/wire"
+	"driftlock/sim/internal/sqltext"
 )
 
 // This file runs the migration, and brings the database back to its result before each run. See preload/reset.c.
@@ -48,6 +49,15 @@ func (s *Server) administer(function string) error {
 	return err
 }
 
+// opaqueNames lists what the migration has made that touches tables of its own accord. See sqltext.Opacity.
+const opaqueNames = `SET statement_timeout = 0; SET search_path = pg_catalog;
+	SELECT proname, 'called' FROM pg_proc WHERE oid >= 16384 AND provolatile <> 'i'
+		AND prolang NOT IN (SELECT oid FROM pg_language WHERE lanname IN ('c', 'internal'))
+	UNION SELECT relname, 'read' FROM pg_class WHERE oid >= 16384 AND (relkind = 'v' OR oid IN (SELECT inhrelid FROM pg_inherits))
+	UNION SELECT relname, 'written' FROM pg_class WHERE oid >= 16384 AND (relhasrules
+		OR oid IN (SELECT tgrelid FROM pg_trigger WHERE NOT tgisinternal)
+		OR oid IN (SELECT confrelid FROM pg_constraint WHERE confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd')))`
+
 // migrate runs the migration, and saves its result. It has a clock that stands still and seeded randomness, so the rows
 // that it inserts are the same in each process.
 func (s *Server) migrate(migrate func(dsn string) error) error {
@@ -63,9 +73,11 @@ func (s *Server) migrate(migrate func(dsn string) error) error {
 		return err
 	}
 	// The first session after a change of the catalogs writes a cache, which each run would otherwise have to.
-	if err := execAt(s.socket()); err != nil {
+	opaque, err := execAt(s.socket(), opaqueNames)
+	if err != nil {
 		return fmt.Errorf("the migration has left no database that clients can use: %w", err)
 	}
+	s.sql = sqltext.NewReader(sqltext.PostgreSQL, opaque)
 	s.memory.next = realBackend
 	if err := s.administer("save"); err != nil {
 		return fmt.Errorf("the result of the migration cannot be saved: %w", err)

@@ -9,12 +9,14 @@ import (
 
 	"driftlock/internal/model/rules"
 	"driftlock/sim/internal/postgres/wire"
+	"driftlock/sim/internal/sqltext"
 )
 
 // A Server is a private cluster. It serves one run at a time.
 type Server struct {
 	cluster
 	version int
+	sql     *sqltext.Reader
 
 	inUse   sync.Mutex // is held for the length of a run
 	stuck   bool       // in a statement of a run that was given up; inUse guards it
@@ -85,7 +87,7 @@ func (*Server) Port() int { return port }
 func (*Server) Hint() string { return "It has no TLS, so the clients need sslmode=disable or prefer." }
 
 // Converse implements rules.Store.
-func (*Server) Converse() rules.Conversation { return wire.NewConversation() }
+func (s *Server) Converse() rules.Conversation { return wire.NewConversation(s.sql) }
 
 // Reserve implements rules.Store.
 func (s *Server) Reserve() (release func() error, err error) {

@@ -8,35 +8,41 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/model/event"
+	"driftlock/internal/model/access"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/sqltext"
 )
 
 // A Conversation follows both directions of one connection. Its calls are the statements that the client executes. A
 // handshake, a ping and a preparation that succeeds are none.
 type Conversation struct {
+	sql            *sqltext.Reader
 	startup        []byte // that is not whole yet
 	started        bool
 	toServer, back Stream
 
-	statements map[string]*statement
-	portals    map[string]*portal
-	exchanges  []*exchange // the oldest first; the client is still writing the last
-	hasWritten bool        // in the transaction that is open
+	statements  map[string]*statement
+	portals     map[string]*portal
+	exchanges   []*exchange // the oldest first; the client is still writing the last
+	hasWritten  bool        // in the transaction that is open
+	transaction sqltext.Transaction
 }
 
 var _ rules.Conversation = (*Conversation)(nil)
 
 // NewConversation returns that of a new connection.
-func NewConversation() *Conversation {
-	return &Conversation{statements: map[string]*statement{}, portals: map[string]*portal{}}
+func NewConversation(sql *sqltext.Reader) *Conversation {
+	return &Conversation{sql: sql, statements: map[string]*statement{}, portals: map[string]*portal{}}
 }
 
 type statement struct {
-	sql                 string // on one line
-	parameters, columns []int  // their types, if the client has asked for them
+	*sqltext.Statement
+	parameters, columns []int // their types, if the client has asked for them
 }
+
+// noStatement returns one for a name that the client has not prepared.
+func noStatement() *statement { return &statement{Statement: sqltext.Ping} }
 
 // A portal is a statement with its parameters.
 type portal struct {
@@ -62,37 +68,25 @@ type exchange struct {
 func (c *Conversation) Sent(b []byte) (call history.Call, isCall bool) {
 	var texts []string
 	var announced *exchange
+	touched := access.Nothing
 	for _, m := range c.toServer.Add(c.skipStartup(b)) {
 		x := c.exchanges[len(c.exchanges)-1]
-		if p := c.follow(m, x); p != nil && (verb(p.sql) != "" || m.Kind() == Query) && (announced == x || announced == nil && !x.isCall) {
+		p := c.follow(m, x)
+		if p != nil {
+			touched = touched.With(c.transaction.Run(p.Statement))
+		}
+		if p != nil && (p.Statement != sqltext.Ping || m.Kind() == Query) && (announced == x || announced == nil && !x.isCall) {
 			if announced == nil {
-				announced, x.isCall, call = x, true, newCall(p.sql)
+				announced, x.isCall, call = x, true, p.Call
 			}
-			texts = append(texts, newCall(p.sql).Text+p.arguments)
+			texts = append(texts, p.Call.Text+p.arguments)
 		}
 		if m.AsksForReady() {
 			c.exchanges = append(c.exchanges, new(exchange))
 		}
 	}
-	call.Text = some(texts)
+	call.Text, call.Access = sqltext.Some(texts), touched
 	return call, announced != nil
-}
-
-// newCall returns that of a statement. Drivers ping with an empty one.
-func newCall(sql string) history.Call {
-	if verb(sql) == "" {
-		return history.Call{Name: event.Ping, Text: "ping"}
-	}
-	return history.Call{Name: verb(sql), Key: shape(sql), Text: abridge(sql)}
-}
-
-// some joins the first few texts of a batch.
-func some(texts []string) string {
-	const shown = 4
-	if len(texts) > shown {
-		texts = append(texts[:shown:shown], "…")
-	}
-	return strings.Join(texts, "; ")
 }
 
 // skipStartup returns what comes after the packets with which a connection begins.
@@ -117,13 +111,13 @@ func (c *Conversation) skipStartup(b []byte) []byte {
 func (c *Conversation) follow(m Message, x *exchange) (executed *portal) {
 	switch r := m.body(); m.Kind() {
 	case Query:
-		executed = &portal{statement: &statement{sql: oneLine(m.SQL())}}
+		executed = &portal{statement: &statement{Statement: c.sql.Read(m.SQL())}}
 	case Parse:
 		name := r.text()
-		x.parsed = &statement{sql: oneLine(r.text()), parameters: r.numbers(4)}
+		x.parsed = &statement{Statement: c.sql.Read(r.text()), parameters: r.numbers(4)}
 		c.statements[name] = x.parsed
 	case Bind:
-		name, p := r.text(), &portal{statement: cmp.Or(c.statements[r.text()], new(statement))}
+		name, p := r.text(), &portal{statement: cmp.Or(c.statements[r.text()], noStatement())}
 		if formats, values := r.numbers(2), r.values(); len(values) > 0 {
 			p.arguments = " with " + list(values, formats, p.parameters)
 		}
@@ -134,7 +128,7 @@ func (c *Conversation) follow(m Message, x *exchange) (executed *portal) {
 		if p := c.portals[name]; what == "P" && p != nil {
 			described = p.statement
 		}
-		x.described = append(x.described, cmp.Or(described, new(statement)))
+		x.described = append(x.described, cmp.Or(described, noStatement()))
 	case Execute:
 		executed = c.portals[r.text()]
 	}
@@ -156,17 +150,21 @@ func (c *Conversation) Answered(b []byte) (answers []rules.Answer) {
 		if m.Kind() != Ready && !isFatal {
 			continue
 		}
-		answer := rules.Answer{Reply: cmp.Or(some(x.replies), "done"), Result: cmp.Or(x.result, history.Succeeded)}
+		answer := rules.Answer{Reply: cmp.Or(sqltext.Some(x.replies), "done"), Result: cmp.Or(x.result, history.Succeeded)}
 		answer.Wrote = x.wrote || x.rolledBack && c.hasWritten
 		c.hasWritten = (c.hasWritten || x.wrote) && !isFatal && string(m.body().take(1)) != "I" // which means idle
 		if x.isCall {
 			answers = append(answers, answer)
 		} else if x.parsed != nil && x.result == history.Errored {
-			answer.Unannounced = new(newCall(x.parsed.sql))
+			answer.Unannounced = new(x.parsed.Call)
+			answer.Unannounced.Access = access.Nothing
 			answers = append(answers, answer)
 		}
 		if c.exchanges = c.exchanges[1:]; len(c.exchanges) == 0 {
 			c.exchanges = []*exchange{{}}
+		}
+		if m.Kind() == Ready && !m.InTransaction() && len(c.exchanges) == 1 && len(c.exchanges[0].executed) == 0 {
+			c.transaction.End()
 		}
 	}
 	return answers
@@ -185,7 +183,7 @@ func (x *exchange) hear(m Message) {
 			x.described[0].columns, x.described = columnTypes(r), x.described[1:]
 		}
 	case Row:
-		p := &portal{statement: new(statement)} // as that of a simple query
+		p := &portal{statement: noStatement()} // as that of a simple query
 		if len(x.executed) > 0 {
 			p = x.executed[0]
 		}
@@ -199,7 +197,7 @@ func (x *exchange) hear(m Message) {
 		if x.result = history.Succeeded; strings.HasSuffix(tag, " 0") {
 			x.result = history.Nothing
 		}
-		changesRows := slices.Contains([]string{"INSERT", "UPDATE", "DELETE", "MERGE"}, verb(tag))
+		changesRows := slices.Contains([]string{"INSERT", "UPDATE", "DELETE", "MERGE"}, sqltext.Verb(tag))
 		x.wrote = x.wrote || changesRows && x.result == history.Succeeded
 		x.rolledBack = x.rolledBack || tag == "ROLLBACK"
 		if rows, selected := strings.CutPrefix(tag, "SELECT "); selected && rows == "1" {
@@ -210,7 +208,7 @@ func (x *exchange) hear(m Message) {
 		x.replies, x.rows = append(x.replies, strings.Join(append([]string{tag}, x.rows...), " ")), nil
 		x.executed = x.executed[min(1, len(x.executed)):]
 	case Error:
-		x.replies, x.result = append(x.replies, abridge(m.Err().Error())), resultOf(m.Err())
+		x.replies, x.result = append(x.replies, sqltext.Abridge(m.Err().Error())), resultOf(m.Err())
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"driftlock/sim/history"
+	"driftlock/sim/internal/sqltext"
 
 	"pgregory.net/rapid"
 )
@@ -15,7 +16,7 @@ var ready = New(Ready, "I")
 
 // loggedIn returns a conversation after a handshake in which the client has asked for TLS first.
 func loggedIn(t *testing.T) *Conversation {
-	c := NewConversation()
+	c := NewConversation(sqltext.NewReader(sqltext.PostgreSQL, nil))
 	for _, packet := range [][]byte{{0, 0, 0, 8, 4, 0xd2, 0x16, 0x2f}, Settings{"user": "u"}.Packet()} {
 		if _, isCall := c.Sent(packet); isCall {
 			t.Fatal("the handshake is a call")
@@ -121,6 +122,22 @@ func TestAnswersSayWhatHasWritten(t *testing.T) {
 		answers := c.Answered(slices.Concat(New(Complete, step.tag+"\x00"), New(Ready, step.status)))
 		if len(answers) != 1 || answers[0].Wrote != step.wrote {
 			t.Errorf("%d, %s: %+v", i, step.tag, answers)
+		}
+	}
+}
+
+func TestCommitWritesTheTablesOfItsTransaction(t *testing.T) {
+	c := loggedIn(t)
+	for _, step := range []struct{ sql, status, want string }{
+		{"DELETE FROM a", "I", "a true"},
+		{"BEGIN", "T", " true"}, {"UPDATE b SET n = 1", "T", "b true"}, {"TABLE c", "T", " true"}, {"COMMIT", "I", "b true"},
+		{"BEGIN", "T", " true"}, {"CALL p()", "T", " false"}, {"COMMIT", "I", " false"},
+		{"BEGIN", "T", " true"}, {"COMMIT", "I", " true"},
+	} {
+		call, _ := c.Sent(NewQuery(step.sql))
+		c.Answered(slices.Concat(New(Complete, "\x00"), New(Ready, step.status)))
+		if got := fmt.Sprint(call.Writes, call.IsKnown); got != step.want {
+			t.Errorf("%s: got %q, want %q", step.sql, got, step.want)
 		}
 	}
 }

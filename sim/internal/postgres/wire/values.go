@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -10,6 +9,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"driftlock/sim/internal/sqltext"
 )
 
 // This file writes parameters and rows for a trace.
@@ -58,9 +59,7 @@ func decode(value []byte, format, oid int) string {
 
 // list returns values in parentheses. One format stands for all, and none for text.
 func list(values [][]byte, formats, oids []int) string {
-	const shown, longest = 8, 40
-	var texts []string
-	for i, value := range values[:min(len(values), shown)] {
+	return sqltext.List(len(values), func(i int) string {
 		format, oid := textFormat, 0
 		if len(formats) > 0 {
 			format = formats[min(i, len(formats)-1)]
@@ -68,17 +67,6 @@ func list(values [][]byte, formats, oids []int) string {
 		if i < len(oids) {
 			oid = oids[i]
 		}
-		texts = append(texts, cmp.Or(clip(decode(value, format, oid), longest), "''"))
-	}
-	if len(values) > shown {
-		texts = append(texts, "…")
-	}
-	return "(" + strings.Join(texts, ", ") + ")"
-}
-
-func clip(text string, longest int) string {
-	if len(text) > longest {
-		text = text[:longest] + "…"
-	}
-	return strings.ToValidUTF8(text, "")
+		return decode(values[i], format, oid)
+	})
 }

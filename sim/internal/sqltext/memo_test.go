@@ -1,20 +1,21 @@
-package wire
+package sqltext
 
 import (
 	"strings"
 	"testing"
 )
 
-func BenchmarkTidy(b *testing.B) {
+func BenchmarkRead(b *testing.B) {
 	sql := "-- name: Fetch\n" + strings.Repeat("SELECT id, 'x' /* why */ FROM job WHERE queue = $1 AND n < 25\n", 10)
+	r := NewReader(PostgreSQL, nil)
 	b.Run("anew", func(b *testing.B) {
 		for b.Loop() {
-			findShape(findOneLine(sql))
+			r.read(sql)
 		}
 	})
 	b.Run("remembered", func(b *testing.B) {
 		for b.Loop() {
-			shape(oneLine(sql))
+			r.Read(sql)
 		}
 	})
 }
