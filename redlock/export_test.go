@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"driftlock/redlock/internal/batchsize"
+
+	"github.com/redis/go-redis/v9"
 )
 
 // Kept returns how many things the lane remembers, for the test that this is limited.
@@ -28,6 +30,13 @@ func (l *DistributedLock) ShareTimers() { l.inAnyTime = true }
 
 // GateIsFull reports whether new calls wait for capacity.
 func (l *DistributedLock) GateIsFull() bool { return l.gate.Full() }
+
+// RedisNodeWithNonces returns the node that go-redis 9.7.0 gets.
+func RedisNodeWithNonces(client redis.UniversalClient) Node {
+	n := RedisNode(client).(*redisNode)
+	n.needsNonces = true
+	return n
+}
 
 // AsRedis returns a node that the transport takes for Redis. It answers each probe after a round trip.
 func AsRedis(n Node, roundTrip time.Duration) Node { return likeRedis{n, roundTrip} }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"driftlock/internal/goredis"
 	"driftlock/redlock/internal/slotmap"
 )
 
@@ -44,7 +45,7 @@ import (
 // Any other error wraps ErrUnsent if the command was certainly not sent, or else
 // ErrNoAnswer.
 func RedisNode(client redis.UniversalClient) Node {
-	n := &redisNode{client: client}
+	n := &redisNode{client: client, needsNonces: goredis.MixesUpReplies(redis.Version())}
 	if c, ok := client.(slotmap.Client); ok {
 		n.cluster = slotmap.New(c)
 	}
@@ -56,6 +57,9 @@ var _ redisServer = (*redisNode)(nil)
 type redisNode struct {
 	client  redis.UniversalClient
 	cluster *slotmap.Map // nil: one server
+
+	needsNonces bool          // see redis_nonce.go
+	nonces      atomic.Uint64 // how many it has made
 
 	// pipelineOnly is set once a probe was needed. In newer versions of go-redis, pipelines have a small pool
 	// of their own, which the probe has cleaned, and which the application's blocking commands don't use.
@@ -73,23 +77,28 @@ func (n *redisNode) shards() shardMap {
 // A command is the Redis command for a request.
 type command struct {
 	redis.Cmder
-	byHash bool // a script that the server may not know
+	byHash bool   // a script that the server may not know
+	nonce  string // the reply must repeat it; "": none
+
+	isProven func() bool // reports whether the OK of a SET is its own; nil: it always is
 }
 
-func newCommand(r *Request, byHash bool) *command {
+func newCommand(r *Request, byHash bool, nonce string) *command {
 	ttl := r.TTL.Milliseconds()
 	switch {
-	case r.Op == OpAcquire && r.Fence == 0:
+	case r.Op == OpAcquire && r.Fence == 0 && nonce == "":
 		// To a BoolCmd a refusal is no error.
 		return &command{Cmder: redis.NewBoolCmd(context.Background(), "set", r.Key, r.Owner, "px", ttl, "nx")}
+	case r.Op == OpAcquire && r.Fence == 0:
+		return acquireScript.command(byHash, nonce, 1, r.Key, r.Owner, ttl)
 	case r.Op == OpAcquire:
-		return fencedScript.command(byHash, 2, r.Key, FenceKey(r.Key), r.Owner, ttl, strconv.FormatUint(r.Fence, 10))
+		return fencedScript.command(byHash, nonce, 2, r.Key, FenceKey(r.Key), r.Owner, ttl, strconv.FormatUint(r.Fence, 10))
 	case r.Op == OpExtend:
-		return extendScript.command(byHash, 1, r.Key, r.Owner, ttl)
+		return extendScript.command(byHash, nonce, 1, r.Key, r.Owner, ttl)
 	case r.Wake:
-		return releaseScript.command(byHash, 1, r.Key, r.Owner, "wake")
+		return releaseScript.command(byHash, nonce, 1, r.Key, r.Owner, "wake")
 	}
-	return releaseScript.command(byHash, 1, r.Key, r.Owner)
+	return releaseScript.command(byHash, nonce, 1, r.Key, r.Owner)
 }
 
 // Do implements Node.
@@ -99,17 +108,18 @@ func (n *redisNode) Do(reqs []*Request, replies []Reply) { n.do(context.Backgrou
 func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
 	cmds := make([]*command, len(reqs))
 	for i, r := range reqs {
-		cmds[i] = newCommand(r, true)
+		cmds[i] = newCommand(r, true, n.newNonce(r))
 	}
 	n.send(ctx, cmds)
 	var texts []*command
 	for i, c := range cmds {
 		if c.needsText() || c.wasStopped() {
-			cmds[i] = newCommand(reqs[i], false)
+			cmds[i] = newCommand(reqs[i], false, n.newNonce(reqs[i]))
 			texts = append(texts, cmds[i])
 		}
 	}
 	n.send(ctx, texts)
+	n.acquireWithoutScripts(ctx, reqs, cmds)
 	for i, c := range cmds {
 		replies[i] = c.reply()
 		if c.wrongType() && reqs[i].Op != OpAcquire { // of a fenced acquire, it may be the other key
@@ -169,11 +179,17 @@ func (c *command) reply() Reply {
 	if err := c.Err(); err != nil {
 		return failedReply(redact(err))
 	}
+	if c.nonce != "" {
+		return provenReply(c.Cmder.(*redis.StringSliceCmd).Val(), c.nonce)
+	}
 	if set, ok := c.Cmder.(*redis.BoolCmd); ok {
-		if set.Val() {
-			return Reply{Status: Done}
+		switch {
+		case !set.Val():
+			return Reply{Status: Others}
+		case c.isProven != nil && !c.isProven():
+			return failedReply(errStrayReply)
 		}
-		return Reply{Status: Others}
+		return Reply{Status: Done}
 	}
 	answer, fence := c.Cmder.(*redis.Cmd).Val(), uint64(0)
 	if pair, ok := answer.([]any); ok && len(pair) == 2 {

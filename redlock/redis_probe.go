@@ -170,7 +170,7 @@ func askInHandshake(ctx context.Context, c *redis.Client, key string, timeout ti
 // probeCommand is an extend by an owner that does not exist. It changes nothing and needs no further permission, but
 // unlike a handshake it waits while writes are paused.
 func probeCommand(key string) *command {
-	return newCommand(&Request{Op: OpExtend, Key: key, Owner: "driftlock probe"}, false)
+	return newCommand(&Request{Op: OpExtend, Key: key, Owner: "driftlock probe"}, false, "")
 }
 
 func isTimeout(err error) bool {

@@ -52,6 +52,7 @@ func (c *spoiledConn) Read(p []byte) (int, error) {
 // TestSentOnce: after each of these failures go-redis would send a command again. A second release would find no key,
 // and report a loss. (Rule 6)
 func TestSentOnce(t *testing.T) {
+	skipWithNonces(t)
 	t.Parallel()
 	type dialer = func(ctx context.Context, network, addr string) (net.Conn, error)
 	addr := testservers.New(t, testservers.Redis).Addr
@@ -126,6 +127,7 @@ func scriptedShard(t *testing.T, answer func(c *mock.Peer, key string)) string {
 // TestFurtherAttemptsOfCluster: a cluster's pipeline goes on after a redirection or a failed dial. What it then sends is
 // sent once, and its reply is that of the last attempt.
 func TestFurtherAttemptsOfCluster(t *testing.T) {
+	skipWithNonces(t)
 	t.Parallel()
 	t.Run("client", func(t *testing.T) {
 		testFurtherAttempts(t, func(c *redis.ClusterClient) redis.UniversalClient { return c })
