@@ -1,0 +1,10 @@
+// Package fingerprint has only a test, which pins the search. For each of some workloads, testdata has a hash of each scenario
+// that the search tries, the ledger, and the verdict. A change that only moves code must leave those files alone.
+//
+// After a change of the search, this rewrites the files of both drivers. Their diff then shows what the change has done:
+//
+//	go generate ./internal/testkit/fingerprint
+package fingerprint
+
+//go:generate go test -vet=off -update
+//go:generate go run driftlock/cmd/replay test -vet=off -update

@@ -1,0 +1,251 @@
+package fingerprint
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/job"
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
+	"driftlock/sim"
+	"driftlock/sim/simtest"
+	"driftlock/sim/world"
+
+	"github.com/redis/go-redis/v9"
+)
+
+var update = flag.Bool("update", false, "rewrite the fingerprints in testdata")
+
+// Counts end each search, because time would end it elsewhere on each computer.
+const (
+	maxAimedRuns = 400
+	randomRuns   = judge.EnoughRuns
+)
+
+// A workload is the arguments of a call of simtest.Check, with the part of its search that is pinned.
+type workload struct {
+	name    string
+	space   sim.Space
+	code    sim.Workload
+	options []sim.Option
+
+	needsMachines bool
+	onlyMargins   bool      // the search is that of simtest.Margins
+	deeperRuns    int       // that a time budget adds to the aimed search
+	shard         job.Shard // the zero value is the whole search
+}
+
+// A fingerprint is what one search has done.
+type fingerprint struct {
+	scenarios [][]byte // as JSON, in the order of their runs
+	result    string   // the verdict and the ledger
+}
+
+func TestFingerprints(t *testing.T) {
+	testkit.Slow(t)
+	folder := filepath.Join("testdata", platform())
+	if _, err := os.Stat(folder); err != nil && !*update {
+		t.Skipf("no fingerprints are recorded for this platform: %v", err)
+	}
+	for _, w := range workloads {
+		t.Run(w.name, func(t *testing.T) {
+			if w.needsMachines {
+				machines.Need(t)
+			}
+			got, file := w.search(t), filepath.Join(folder, w.name+".txt")
+			if *update {
+				save(t, file, got.String())
+			}
+			want, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if difference := got.differenceFrom(string(want)); difference != "" {
+				t.Errorf("%s: %s\nIf the search is meant to change, run: go generate ./internal/testkit/fingerprint", file, difference)
+			}
+		})
+	}
+}
+
+func TestDifferenceNamesTheFirstRun(t *testing.T) {
+	of := func(result, scenarios string) fingerprint {
+		f := fingerprint{result: result}
+		for _, sc := range strings.Fields(scenarios) {
+			f.scenarios = append(f.scenarios, []byte(sc))
+		}
+		return f
+	}
+	recorded := of("PASS\n", "a b c").String()
+	for want, got := range map[string]fingerprint{
+		`^$`:                            of("PASS\n", "a b c"),
+		`^run 2 is the first .*\nx\n?$`: of("PASS\n", "a x y"),
+		`^run 4 is the first .*\nd\n?$`: of("PASS\n", "a b c d"),
+		`^the search ends after 2 of `:  of("PASS\n", "a b"),
+		`(?s)same runs.*FAIL.*PASS`:     of("FAIL\n", "a b c"),
+	} {
+		if text := got.differenceFrom(recorded); !regexp.MustCompile(want).MatchString(text) {
+			t.Errorf("got %q, want %s", text, want)
+		}
+	}
+}
+
+// platform names what a search depends on besides Driftlock. The timeouts and retries of go-redis are a part of each run, and
+// runs on machines repeat only within one version of Go and one architecture.
+func platform() string {
+	driver := "bubble"
+	if simtest.OnMachines() {
+		driver = fmt.Sprintf("machines-%s-%s", regexp.MustCompile(`go\d+\.\d+`).FindString(runtime.Version()), runtime.GOARCH)
+	}
+	return driver + "-go-redis-" + redis.Version()
+}
+
+func save(t *testing.T, file, text string) {
+	if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// search takes the steps of simtest.Check until the first failure, which it does not shrink.
+func (w workload) search(t *testing.T) (f fingerprint) {
+	j := judge.New(t, w.code, append(slices.Clip(w.options), simtest.InBubble(t))...)
+	defer j.Close()
+	j.BeforeRun = func(sc sim.Scenario) { f.scenarios = append(f.scenarios, sc.AppendJSON(nil)) }
+	s := judge.NewSearch(j, w.space.Hosts(world.RulesOf(w.options...).Hosts...))
+	s.Shard, s.InputSeed = w.shard, 1
+	until := func(runs int) func() bool { return func() bool { return len(f.scenarios) < runs } }
+	if w.onlyMargins {
+		margins, err := s.Margins(until(maxAimedRuns))
+		f.result = fmt.Sprintf("margins: %v, error: %v\n%s", margins, err, ledgerText(s.Coverage.Ledger))
+		return f
+	}
+	failure := s.Aim(until(maxAimedRuns))
+	for seed := uint64(1); failure == nil && seed <= randomRuns; seed++ {
+		failure = s.Seed(seed)
+	}
+	if failure == nil && w.deeperRuns > 0 {
+		failure = s.Deepen(until(len(f.scenarios) + w.deeperRuns))
+	}
+	f.result = verdictText(s, failure, cmp.Or(w.shard, job.Whole)) + ledgerText(s.Coverage.Ledger)
+	return f
+}
+
+// verdictText has names and counts. It leaves out sentences, whose wording other tests compare.
+func verdictText(s *judge.Search, failure *judge.Outcome, shard job.Shard) string {
+	if failure != nil {
+		return fmt.Sprintf("%s by %s\n", checkjob.Failed, withoutLines(failure.Kind()))
+	}
+	result := checkjob.Result{Coverage: &s.Coverage}
+	if err := s.Control(); err != nil {
+		result.Problem = err.Error()
+	}
+	verdict := checkjob.Decide(&checkjob.Record{Shard: shard, Finished: true, Result: result})
+	var warnings []string
+	for _, w := range s.Coverage.Warnings() {
+		warnings = append(warnings, string(w.Name))
+	}
+	return fmt.Sprintf("%s, warnings %v, failed runs %+v\n", verdict.Status, warnings, s.Coverage.FailedRuns)
+}
+
+var places = regexp.MustCompile(`(\S*/)?(\w+\.go):\d+`)
+
+// withoutLines drops folders and line numbers, so an edit of one workload leaves the fingerprints of the others alone.
+func withoutLines(text string) string { return places.ReplaceAllString(text, "$2") }
+
+// ledgerText has a line for each entry about work, and one for all faults at each other target.
+func ledgerText(l *aim.Ledger) string {
+	var lines []string
+	faults := map[string][]string{}
+	for _, e := range l.Where(func(*aim.Entry) bool { return true }) {
+		name := withoutLines(strings.TrimSpace(e.Name + " " + e.Renewal))
+		if e.Subject == aim.Work {
+			lines = append(lines, fmt.Sprintf("work %s: %s\n", name, ending(e)))
+		} else {
+			faults[name] = append(faults[name], e.Fault+"="+ending(e))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(faults)) {
+		lines = append(lines, fmt.Sprintf("%s: %s\n", name, counted(faults[name])))
+	}
+	return strings.Join(lines, "")
+}
+
+// ending says how an entry has ended. A reason has the number that it has in a record.
+func ending(e *aim.Entry) string {
+	text := [...]string{aim.Pending: "pending", aim.Tried: "tried", aim.Measured: "measured", aim.Skipped: "skipped"}[e.State]
+	if e.State == aim.Skipped {
+		text += fmt.Sprintf("(%d)", e.Reason)
+	}
+	if e.Margin != nil {
+		text += fmt.Sprintf(" %v of %v", e.Margin.Is, e.Margin.Lease)
+	}
+	return text
+}
+
+// counted returns each distinct word once, with its count.
+func counted(words []string) string {
+	counts := map[string]int{}
+	for _, word := range words {
+		counts[word]++
+	}
+	var distinct []string
+	for _, word := range slices.Sorted(maps.Keys(counts)) {
+		distinct = append(distinct, fmt.Sprintf("%d %s", counts[word], word))
+	}
+	return strings.Join(distinct, ", ")
+}
+
+// runsHeading parts the result from the hashes in a file.
+const runsHeading = "\nruns:\n"
+
+func (f fingerprint) hashes() (hashes []string) {
+	for _, sc := range f.scenarios {
+		hashes = append(hashes, fmt.Sprintf("%05x", crc32.ChecksumIEEE(sc)>>12))
+	}
+	return hashes
+}
+
+// String returns the text of a file.
+func (f fingerprint) String() string {
+	const perLine = 20
+	var b strings.Builder
+	b.WriteString(f.result + runsHeading)
+	for line := range slices.Chunk(f.hashes(), perLine) {
+		fmt.Fprintln(&b, strings.Join(line, " "))
+	}
+	return b.String()
+}
+
+// differenceFrom describes the first difference from the text of a file, or returns "".
+func (f fingerprint) differenceFrom(file string) string {
+	result, runs, _ := strings.Cut(file, runsHeading)
+	got, want := f.hashes(), strings.Fields(runs)
+	for i, hash := range got {
+		if i >= len(want) || hash != want[i] {
+			return fmt.Sprintf("run %d is the first that differs, of %d (recorded: %d). Its scenario is now\n%s",
+				i+1, len(got), len(want), f.scenarios[i])
+		}
+	}
+	switch {
+	case len(got) < len(want):
+		return fmt.Sprintf("the search ends after %d of %d runs, with\n%s", len(got), len(want), f.result)
+	case f.result != result:
+		return fmt.Sprintf("the same runs have led to\n%s\nand not to\n%s", f.result, result)
+	}
+	return ""
+}
