@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+
 	"pgregory.net/rapid"
 )
 
@@ -74,5 +77,21 @@ func TestRapidFinalCaseIsKnown(t *testing.T) {
 	})
 	if cases < 3 || finals != 1 || !lastWasFinal {
 		t.Errorf("%d of %d cases count as final, the last: %v; %s", finals, cases, lastWasFinal, upgradeHint)
+	}
+}
+
+func TestRunCountsItsFailedRuns(t *testing.T) {
+	sc := scenario.Plain(2, 1)
+	overlaps := func(p *sim.Process) {
+		defer p.Critical("work")()
+		p.Sleep(time.Second)
+	}
+	cases := 0
+	rapid.Check(t, func(rt *rapid.T) {
+		cases++
+		Run(t, rt, sc, overlaps, Accept("two-holders"))
+	})
+	if failed := propertyOf(t).coverage.FailedRuns; failed.All != cases || failed.Accepted != cases {
+		t.Errorf("%d cases have failed, and the counts are %+v", cases, failed)
 	}
 }

@@ -73,11 +73,13 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 		p.saveIfUnreported(rt, r, ruling.Original)
 	case !f.Failed():
 		p.coverage.Add(r.judge, f)
+		p.coverage.AddFailedRuns(r.judge, f)
 		if file != "" && p.coverage.Runs == 1 {
 			t.Log(r.passedText(f, judge.Nearby{}, file))
 		}
 	case sc.Source == drawnSource && f.HasMismatchedTTL():
 		p.coverage.Mismatched++
+		p.coverage.AddFailedRuns(r.judge, f)
 		rt.Skip("the scenario was drawn for another TTL than the code's")
 	case f.Panic != nil && isSkip(f.Panic.Value):
 		panic(f.Panic.Value)

@@ -77,3 +77,12 @@ func (s *Search) isNewFailure(o *Outcome) bool {
 	s.failedRuns.Reported += o.settle()
 	return !s.Reported[o.Signature()]
 }
+
+// AddFailedRuns adds the failed runs of a Judge that has served one case of simtest.Run, which has no Search. The case has ended
+// with o: it has passed, or its scenario was drawn for another TTL.
+func (c *Coverage) AddFailedRuns(j *Judge, o *Outcome) {
+	if o.HasMismatchedTTL() {
+		j.excuse(o, rules.MismatchedTTL)
+	}
+	c.FailedRuns.join(j.failedRuns)
+}
