@@ -98,6 +98,7 @@ func (l *core) attempt(ctx context.Context, key string, t terms, slot gate.Slot)
 		return nil, start, &failure{op: OpAcquire.String(), key: key, class: ErrClosed}
 	}
 	req := Request{Op: OpAcquire, Key: key, Owner: l.newOwner(), TTL: t.TTL}
+	l.noteOwner(req.Owner)
 	if l.fencing {
 		highest := l.fence.Load()
 		req.Fence = max(highest+1, highest) // highest+1 may overflow

@@ -105,6 +105,7 @@ type core struct {
 	config
 	transport  Transport
 	n          int   // how many nodes there are
+	overRedis  bool  // all of them are Redis servers
 	bad        error // what every call returns
 	closed     atomic.Bool
 	fence      atomic.Uint64 // the highest fencing token that it has seen of any key

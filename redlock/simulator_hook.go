@@ -11,8 +11,14 @@ import (
 // is on a simulated machine.
 type front struct {
 	core
-	overRedis bool // all its nodes are Redis servers
-	db        int  // the database that the first of them uses
+	db int // the database of its first node, which tells apart two locks with the same key
+}
+
+// noteOwner tells the simulator the owner value of an attempt.
+func (l *core) noteOwner(owner string) {
+	if l.overRedis && simhook.NoteOwner != nil {
+		simhook.NoteOwner(owner, l.n)
+	}
 }
 
 func (l *front) locker(key string) Locker {

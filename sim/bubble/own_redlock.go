@@ -3,10 +3,18 @@ package bubble
 import (
 	"driftlock/internal/lock/simhook"
 	"driftlock/redlock"
+	"driftlock/sim/internal/ownlock"
 	"driftlock/sim/internal/scheduler"
 )
 
-func init() { simhook.Witness = witnessOnMachine }
+func init() { simhook.Witness, simhook.NoteOwner = witnessOnMachine, noteOwnerOnMachine }
+
+// noteOwnerOnMachine passes on the owner value of a lock that code has made itself, if the caller is on a machine.
+func noteOwnerOnMachine(owner string, servers int) {
+	if p, ok := scheduler.CurrentProcess().(process); ok && p.p != nil {
+		ownlock.NoteOwner(p.d.w, owner, servers)
+	}
+}
 
 // witnessOnMachine returns the witness of a lock that code has made itself, or nil if the caller is on no machine.
 func witnessOnMachine(lock any, servers, db int, key string) any {

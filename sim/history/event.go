@@ -42,7 +42,7 @@ const (
 	Answered                        // a node replied to request Nth; Value: when the reply arrives, or LostOnWay
 	Heard                           // a client received the reply to request Nth; Op, Status
 	GaveUp                          // a client's connection gave up waiting for the reply to request Nth
-	Granted                         // Acquire succeeded; Key, Owner; Value: the reading until which the holder trusts the lock; Status: Done for a fenced redlock that the code has made itself
+	Granted                         // Acquire succeeded; Key, Owner; Value: the reading until which the holder trusts the lock; Status: Done for a redlock that the code has made itself, if it is recognised or fenced
 	Refused                         // Acquire failed; Key, Note; Value: a Refusal
 	Extended                        // Extend succeeded; Key, Owner; Value: the reading until which the holder trusts the lock now
 	Unextended                      // Extend failed; Key, Owner, Note; Value 1: the holder learned that it has lost the lock

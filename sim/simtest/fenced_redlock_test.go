@@ -185,6 +185,80 @@ func TestOwnRedlockMayHaveAnotherDatabaseOnOneServer(t *testing.T) {
 	}
 }
 
+// A prefixHook puts "app:" before the keys of a lock's commands.
+type prefixHook struct{}
+
+func (prefixHook) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (prefixHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		addPrefix(cmd)
+		return next(ctx, cmd)
+	}
+}
+
+func (prefixHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(ctx context.Context, cmds []redis.Cmder) error {
+		for _, cmd := range cmds {
+			addPrefix(cmd)
+		}
+		return next(ctx, cmds)
+	}
+}
+
+func addPrefix(cmd redis.Cmder) {
+	for i, arg := range cmd.Args() {
+		if arg == "k" || arg == redlock.FenceKey("k") {
+			cmd.Args()[i] = fmt.Sprint("app:", arg)
+		}
+	}
+}
+
+// B is read-only, so the lease rests on the key that C has in another database or under another name.
+func TestEachServerShowsItsOwnKeyOfARedlock(t *testing.T) {
+	machines.Need(t)
+	const ttl = 10 * time.Second
+	sc := serviceWith(scenario.Fault{Kind: fault.ReadOnly, On: "B", For: seconds(30)})
+	sc.Clients, sc.Nodes = sc.Clients[:1], scenario.Plain(1, 3).Nodes
+	for name, c := range map[string]struct{ plain, hasData, hasPrefix, witnessed bool }{
+		"database":          {},
+		"data first":        {hasData: true},
+		"data first, plain": {hasData: true, plain: true},
+		"prefix":            {hasPrefix: true},
+		"witness":           {hasData: true, witnessed: true},
+	} {
+		o := newJudge(t, func(p *sim.Process) {
+			onC, data := inDatabase(p, "C", 1), inDatabase(p, "C", 0)
+			if c.hasPrefix {
+				onC.AddHook(prefixHook{})
+			}
+			if c.hasData {
+				data.Set(p.Context(), "k", "data", time.Hour)
+			}
+			options := []redlock.Option{redlock.WithClockDriftFactor(0.1)}
+			if !c.plain {
+				options = append(options, redlock.WithFencing())
+			}
+			own := redlock.NewDistributedLock([]*redlock.Lock{
+				redlock.NewLock(inDatabase(p, "A", 0)), redlock.NewLock(inDatabase(p, "B", 0)), redlock.NewLock(onC),
+			}, options...)
+			defer own.Close()
+			var lock redlock.Locker = own
+			if c.witnessed {
+				lock = p.Witness(own)
+			}
+			_, _ = lock.TryAcquire(p.Context(), "k", ttl) // the verdict has the result
+			data.Del(p.Context(), "k")
+			p.Sleep(2 * ttl)
+		}).Try(sc)
+		if o.Failed() || len(o.Verdict.Leases) != 1 {
+			t.Errorf("%s: %d leases\n%s", name, len(o.Verdict.Leases), o.Report("", nil))
+		} else if margin := o.Verdict.Leases[0].Margin(); margin.Round(ttl/100) != ttl/10 {
+			t.Errorf("%s: the margin is %v, want about %v", name, margin, ttl/10)
+		}
+	}
+}
+
 func TestAnotherClientMayExtendAFencedLock(t *testing.T) {
 	machines.Need(t)
 	sc := serviceWith()
@@ -223,7 +297,6 @@ func handsOverToken(databases []int, witnessed string) sim.Workload {
 	}
 }
 
-// The servers follow a key from the first call of a recognised lock, which may come in the middle of a witnessed call.
 func TestWitnessedAndRecognisedLocksMayShareAKey(t *testing.T) {
 	machines.Need(t)
 	for _, databases := range [][]int{{0, 0, 0}, {0, 1, 2}} {

@@ -30,7 +30,11 @@ type Block struct {
 	when     int64         // the millisecond of the node's wall clock at which the key expires
 	before   int           // the block before it of the same owner, counted from 1; 0: none
 	overtook bool          // the request that set the key was sent after the release that freed it
+	lockKey  string        // what a redlock calls the key; "": not known
 }
+
+// isOf reports whether the server or the lock knows the block's key by that name.
+func (b *Block) isOf(key string) bool { return b.Key == key || b.lockKey != "" && b.lockKey == key }
 
 // A BlockEnd is why a node stopped keeping others out.
 type BlockEnd uint8
@@ -51,7 +55,7 @@ func (e BlockEnd) String() string {
 func (v Verdict) Keepers(sc *scenario.Scenario, owner, key string, at int64) string {
 	var nodes []string
 	for _, b := range v.Blocks {
-		if b.Owner == owner && b.Key == key && b.From <= at && at < b.To {
+		if b.Owner == owner && b.isOf(key) && b.From <= at && at < b.To {
 			nodes = append(nodes, sc.Nodes[b.Node].Name)
 		}
 	}

@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"fmt"
-	"math/bits"
 	"time"
 
 	"driftlock/internal/model/event"
@@ -145,31 +144,22 @@ func (c *Checker) exits(e *history.Event) bool { return event.EndsProgram(c.sc, 
 
 // areKeysKnown reports whether the history has the keys of a lease. Its lock may ask no node.
 func (c *Checker) areKeysKnown(l *Lease) bool {
-	switch of := &c.owners[l.grant.Owner]; {
-	case of.attempt > 0:
-		return true
-	case of.block == 0:
-		return false
-	case event.IsOfOwnFencedLock(&c.Leases[l.lock].grant) && c.keys[l.grant.Key].ownRedlock && !c.isNamed(l.grant.Key):
-		return c.allNodesShowKey(l)
-	}
-	return true
+	of := &c.owners[l.grant.Owner]
+	return of.attempt > 0 || of.block > 0
 }
 
-// allNodesShowKey reports whether each node has had the key of a lease, for that lease or before it. A redlock with fencing
-// tokens leaves no event on a node where its key has another name or database.
-func (c *Checker) allNodesShowKey(l *Lease) bool {
-	var nodes uint64
-	for i := range c.Blocks {
-		b := &c.Blocks[i]
-		if b.set.Key == l.grant.Key && (b.From <= l.Granted || b.set.Owner == l.grant.Owner) {
-			nodes |= 1 << b.Node
-		}
-		if bits.OnesCount64(nodes) == len(c.nodes) {
-			return true
+// findKeys notes which blocks are those of a redlock's lease. A server may have its key under another name, because of
+// a prefix or a database. But no key there has had the lease's owner value before it.
+func (c *Checker) findKeys(l *Lease) {
+	first := map[int]history.Text{} // by node
+	for b := range c.blocksOf(l.grant.Owner) {
+		first[b.Node] = b.set.Key
+	}
+	for b := range c.blocksOf(l.grant.Owner) {
+		if b.set.Key == first[b.Node] {
+			b.lockKey = l.Key
 		}
 	}
-	return false
 }
 
 // excluded returns when a rival could first get a quorum.
@@ -177,11 +167,14 @@ func (c *Checker) excluded(l *Lease) int64 {
 	if !c.areKeysKnown(l) {
 		return l.TrustEnds
 	}
+	if event.IsOfOwnRedlock(&c.Leases[l.lock].grant) {
+		c.findKeys(l)
+	}
 	l.mustBlock = c.mustBlock()
 	for at := l.Granted; ; {
 		blocking, next := 0, int64(scenario.Never)
 		for b := range c.blocksOf(l.grant.Owner) {
-			if b.set.Key == l.grant.Key && b.From <= at && at < b.To {
+			if b.isOf(l.Key) && b.From <= at && at < b.To {
 				blocking++
 				next = min(next, b.To)
 			}

@@ -12,10 +12,10 @@ import (
 // An attemptIndex has the locks that processes have wanted and their attempts, as of some event. A waiter makes thousands of
 // attempts, so a search of the history for each would take quadratic time.
 type attemptIndex struct {
-	wanted  map[event.Process][]string
-	asked   map[indexedAttempt]bool
-	granted map[string]bool // by owner value
-	events  int
+	wanted map[event.Process][]string
+	asked  map[indexedAttempt]bool
+	seen   map[string]bool // the owner values of attempts and grants
+	events int
 }
 
 type indexedAttempt struct {
@@ -26,7 +26,7 @@ type indexedAttempt struct {
 func (x *attemptIndex) catchUp(h *history.History) {
 	if x.asked == nil {
 		x.wanted, x.asked = map[event.Process][]string{}, map[indexedAttempt]bool{}
-		x.granted = map[string]bool{}
+		x.seen = map[string]bool{}
 	}
 	for ; x.events < h.Len(); x.events++ {
 		switch e := &h.All[x.events]; e.Kind {
@@ -34,8 +34,9 @@ func (x *attemptIndex) catchUp(h *history.History) {
 			by := event.ProcessOf(e)
 			x.wanted[by] = append(x.wanted[by], h.Text(e.Key))
 		case history.Granted:
-			x.granted[h.Text(e.Owner)] = true
+			x.seen[h.Text(e.Owner)] = true
 		case history.Asked:
+			x.seen[h.Text(e.Owner)] = true
 			x.asked[indexedAttempt{event.ProcessOf(e), h.Text(e.Key), h.Text(e.Owner)}] = true
 		}
 	}
@@ -45,8 +46,10 @@ func (x *attemptIndex) catchUp(h *history.History) {
 func (w *World) isNewAttempt(p *Process, req *redlock.Request) bool {
 	x, by := &w.attemptIndex, event.Process{Client: int16(p.client.ID), Number: int16(p.n)}
 	x.catchUp(&w.History)
-	if _, isRedlock := w.redlockDatabase(req.Key); isRedlock && x.granted[req.Owner] {
-		return false // a backfill, which is the first SET NX of a lock with fencing tokens
+	// A redlock makes one attempt with each value, whatever the key's name on a server. With fencing tokens, its first
+	// SET NX is a backfill.
+	if x.seen[req.Owner] && w.isRedlockOwner(req.Owner) {
+		return false
 	}
 	for _, key := range slices.Backward(x.wanted[by]) {
 		if strings.Contains(req.Key, key) { // the lock may add a prefix

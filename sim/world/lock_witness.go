@@ -63,7 +63,7 @@ func (w *witness) acquired(
 func (w *witness) noteGranted(key string, t redlock.Token, ttl time.Duration) {
 	granted := history.Event{Kind: history.Granted, Value: w.until(t, ttl), Nth: milliseconds(ttl)}
 	fence, isFenced := t.Fence()
-	if w.isOwn && isFenced {
+	if w.recognised || w.isOwn && isFenced {
 		granted.Status = redlock.Done
 	}
 	w.p.note(granted, key, w.owner(key, t), "")

@@ -177,7 +177,7 @@ func (w *World) adoptsRegistry(err error) bool {
 
 func (r *Runner) newWorld() *World {
 	w := &World{Cluster: new(cluster.Cluster), locker: r.opts.locker, rules: r.opts.rules}
-	w.tokens, w.databases = map[string]uint64{}, map[string]int{}
+	w.tokens, w.databases, w.redlockOwners = map[string]uint64{}, map[string]int{}, map[string]bool{}
 	w.driver = r.opts.driver(w)
 	w.calls = callLog{recorded: !r.Steps(), numbers: map[callsite.Stack]int{}, byPath: map[callsite.Path]int{}}
 	if driver, ok := w.driver.(supervisor); ok {

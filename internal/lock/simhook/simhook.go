@@ -11,6 +11,10 @@ type Simulated interface{ Simulated() }
 // one that the caller's call for a key in a database is to go through, or nil.
 var Witness func(lock any, servers, db int, key string) any
 
+// NoteOwner is nil, unless the program has the simulator. A lock over Redis servers calls it before it sends a new
+// owner value. Each server then knows the lock's key by that value, whatever its name and database are there.
+var NoteOwner func(owner string, servers int)
+
 type extendedKey struct{}
 
 // OnExtended returns a context for an extend. F is called if that moves the token's deadline and then goes on. The

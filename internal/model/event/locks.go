@@ -37,9 +37,9 @@ func LearnsOfLoss(e *history.Event) bool { return e.Kind == history.Unextended &
 // WantsOwnLock reports whether a process asks a redlock that its code has built, with settings of its own.
 func WantsOwnLock(e *history.Event) bool { return e.Kind == history.Wanted && e.Value == 1 }
 
-// IsOfOwnFencedLock reports whether a grant comes from a redlock with fencing tokens that the code has built.
-// It is false for an extension.
-func IsOfOwnFencedLock(e *history.Event) bool { return grants.must(e).Status == redlock.Done }
+// IsOfOwnRedlock reports whether a grant comes from a redlock that the code has built.
+// It is false for an extension, and for a lock without fencing tokens behind a witness.
+func IsOfOwnRedlock(e *history.Event) bool { return grants.must(e).Status == redlock.Done }
 
 // FencingToken returns the token of a grant, or the one that a read or write presents, or 0.
 func FencingToken(e *history.Event) uint64 { return uint64(fenced.must(e).Value) }

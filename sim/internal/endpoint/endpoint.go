@@ -46,8 +46,8 @@ type Machine interface {
 	// IsLock reports whether the verdict follows a key, so that its changes must go through Conn.Do.
 	IsLock(key string) bool
 
-	// RedlockDatabase returns the database in which a recognised redlock has a key. The verdict follows that key too.
-	RedlockDatabase(key string) (db int, ok bool)
+	// FollowIfRedlock makes a key a lock, if a redlock that the verdict judges has that owner value.
+	FollowIfRedlock(key, owner string)
 
 	// Refusal returns the kind of the fault because of which the server now answers with errors, or "".
 	Refusal() string

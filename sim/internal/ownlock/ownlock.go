@@ -4,5 +4,11 @@ package ownlock
 // A World is a *world.World.
 type World interface{ Busy() bool }
 
-// Database returns the database in which a recognised lock has a key. Package world sets it.
-var Database func(w World, key string) (db int, ok bool)
+// Package world sets these.
+var (
+	// NoteOwner notes a new owner value of a lock over that many servers.
+	NoteOwner func(w World, owner string, servers int)
+
+	// IsOwner reports whether a value is an owner value of a lock over all servers.
+	IsOwner func(w World, value string) bool
+)

@@ -97,9 +97,11 @@ func (m *Machine) Store() *node.Store     { return m.store }
 func (m *Machine) Refusal() string        { return m.server.Refusal(m.w.Now) }
 func (m *Machine) IsLock(key string) bool { return m.locks[key] || m.w.Rules().IsLockKey(key) }
 
-// RedlockDatabase implements endpoint.Machine.
-func (m *Machine) RedlockDatabase(key string) (db int, ok bool) {
-	return ownlock.Database(m.w, key)
+// FollowIfRedlock implements endpoint.Machine.
+func (m *Machine) FollowIfRedlock(key, owner string) {
+	if ownlock.IsOwner(m.w, owner) {
+		m.locks[key] = true
+	}
 }
 
 // Number implements endpoint.Machine.
@@ -331,7 +333,7 @@ func (c *Peer) Do(req *redlock.Request) (reply redlock.Reply) {
 		m.locks[req.Key] = true
 		w.AskedItself(c.p, req, time.Duration(w.Scenario.Lock.GiveUp))
 	}
-	if _, isRedlock := m.RedlockDatabase(req.Key); isRedlock || m.IsLock(req.Key) {
+	if m.IsLock(req.Key) {
 		e.Client, e.Proc, e.Nth = int16(client.ID), int16(process), c.nth
 		if req.Op == redlock.OpRelease && req.TTL == endpoint.Lapsed {
 			e.Note = w.History.Number("its time of expiry is in the past")

@@ -2,6 +2,7 @@ package keyspace
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"driftlock/redlock"
@@ -30,12 +31,16 @@ func (w *Writer) Acquire(key Key, value string, expires int64) {
 	}
 }
 
-// isLock reports whether the verdict follows a key. A redlock with fencing tokens sets its key without Acquire.
-func (w *Writer) isLock(key Key) bool {
-	name := w.storedName(key)
-	db, isRedlock := w.machine.RedlockDatabase(name)
-	return isRedlock && db == key.DB || w.machine.IsLock(name)
+// NoteScript is called before a script runs. If that is the acquire of a redlock with fencing tokens, which has no
+// SET NX, it makes the key a lock. A hook of the client may have added a prefix to both keys.
+func (w *Writer) NoteScript(db int, keys, args []string) {
+	if len(keys) == 2 && strings.Contains(keys[1], ":fence") && len(args) > 0 {
+		w.machine.FollowIfRedlock(w.storedName(Key{DB: db, Name: keys[0]}), args[0])
+	}
 }
+
+// isLock reports whether the verdict follows a key.
+func (w *Writer) isLock(key Key) bool { return w.machine.IsLock(w.storedName(key)) }
 
 // Put replaces the entry of a key.
 func (w *Writer) Put(key Key, e Entry) {

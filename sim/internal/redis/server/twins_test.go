@@ -54,7 +54,7 @@ func (h *stillMachine) IsLock(key string) bool  { return strings.HasSuffix(key, 
 func (h *stillMachine) At(int64, func())        {}
 func (h *stillMachine) Unsimulated(name string) { h.lacked = append(h.lacked, name) }
 
-func (h *stillMachine) RedlockDatabase(string) (int, bool) { return 0, false }
+func (h *stillMachine) FollowIfRedlock(key, owner string) {}
 
 type stillConn struct {
 	machine  *stillMachine
