@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync"
@@ -168,6 +169,9 @@ func (c *runIDCheck) check(ctx context.Context) error {
 	return err
 }
 
+// replicaRole matches the INFO of a replica. An active replica is a writable one of KeyDB.
+var replicaRole = regexp.MustCompile(`(?m)^role:(slave|replica|active-replica)\b`)
+
 // RunID implements identifier. A cluster has no ID.
 func (n *redisNode) RunID(ctx context.Context) (string, error) {
 	if n.cluster != nil {
@@ -177,7 +181,7 @@ func (n *redisNode) RunID(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", redact(err)
 	}
-	if strings.Contains(info, "\nrole:slave") {
+	if replicaRole.MatchString(info) {
 		return "", errors.New("the server is a replica: give the lock independent primaries")
 	}
 	for line := range strings.Lines(info) {

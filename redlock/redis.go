@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"syscall"
 
@@ -147,24 +146,41 @@ func (c *command) needsText() bool {
 	return c.byHash && (c.failedWith("NOSCRIPT") || c.failedWith("NOPERM") || c.failedWith("unknown command"))
 }
 
-// forbidden matches how servers and proxies refuse a command for good, also one that a script calls.
+// errorCode matches the code of a server's error, such as NOPERM. If a command of a script has failed, Redis 6 puts
+// ERR and the script's line before that command's error.
+var errorCode = regexp.MustCompile(`^(?:.*@user_script: ?\d+: -?)?([A-Z]{3,})(?: |$)`)
+
+// code returns the code of the error that the server has returned for c, and "" if there is no such error.
+func (c *command) code() string {
+	if c.Err() == nil {
+		return ""
+	}
+	refusal, ok := errors.AsType[redis.Error](c.Err())
+	if !ok {
+		return ""
+	}
+	if match := errorCode.FindStringSubmatch(refusal.Error()); match != nil {
+		return match[1]
+	}
+	return "ERR" // some proxies send no code
+}
+
+// forbidden matches how servers and proxies refuse a command for good under the general code ERR.
 var forbidden = regexp.MustCompile(`(?i)NOPERM|ACL failure|can't run this command|unknown (\w+ )?command|` +
 	`not allowed|disabled|unsupported|not supported`)
 
-// isForbidden reports whether the server's settings rule c out. MISCONF says "disabled" too, but ends by itself.
+// isForbidden reports whether the server's settings rule out c, or a command in its script.
 func (c *command) isForbidden() bool {
-	refusal, ok := errors.AsType[redis.Error](c.Err())
-	return ok && !c.failedWith("MISCONF") && forbidden.MatchString(refusal.Error())
+	code := c.code()
+	return code == "NOPERM" || code == "ERR" && forbidden.MatchString(c.Err().Error())
 }
 
 func (c *command) failedWith(prefix string) bool {
 	return c.Err() != nil && redis.HasErrorPrefix(c.Err(), prefix)
 }
 
-// wrongType reports whether a script found a key that is no string. Redis 6 puts other text before that.
-func (c *command) wrongType() bool {
-	return c.Err() != nil && strings.Contains(c.Err().Error(), "WRONGTYPE ")
-}
+// wrongType reports whether a script found a key that is no string. Kvrocks puts ERR before the code.
+func (c *command) wrongType() bool { return c.code() == "WRONGTYPE" || c.failedWith("WRONGTYPE ") }
 
 // keysOf names the keys that a request touches. Redis does not say which one it refused.
 func keysOf(r *Request) string {

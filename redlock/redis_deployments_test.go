@@ -163,6 +163,75 @@ func TestReplicaNeverVotes(t *testing.T) {
 	}
 }
 
+// TestRefusedAcquireWritesNothing: so a server that is full still tells a waiter that the lock is held.
+func TestRefusedAcquireWritesNothing(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []testservers.Kind{testservers.Redis, testservers.OlderRedis, testservers.NewerRedis} {
+		t.Run(string(kind), func(t *testing.T) {
+			ctx, admin := t.Context(), newClient(t, testservers.New(t, kind).Addr)
+			wantError(t, admin.Set(ctx, "k", "a worker without fencing", time.Hour).Err())
+			l := redlock.NewLock(admin, redlock.WithFencing(), patient)
+			defer l.Close()
+			for _, maxMemory := range []string{"0", "1"} {
+				wantError(t, admin.ConfigSet(ctx, "maxmemory", maxMemory).Err())
+				_, err := l.TryAcquire(ctx, "k", longTTL)
+				wantError(t, err, redlock.ErrLockAlreadyHeld)
+			}
+			if info := admin.Info(ctx, "persistence").Val(); !strings.Contains(info, "rdb_changes_since_last_save:1\r") {
+				t.Errorf("the server has more changes than the worker's:\n%s", info)
+			}
+			demote(t, admin)
+			wantError(t, admin.ConfigSet(ctx, "maxmemory", "0").Err())
+			_, err := l.TryAcquire(ctx, "k", longTTL)
+			wantWords(t, err, "READONLY")
+		})
+	}
+}
+
+// answering returns a node whose server gives this reply to each command with that word.
+func answering(t *testing.T, addr, word, reply string) redlock.Node {
+	return redlock.RedisNode(newClient(t, addr, editReplies(func(request, real []byte) ([]byte, error) {
+		if strings.Contains(string(request), word) {
+			return []byte(reply + "\r\n"), nil
+		}
+		return real, nil
+	})))
+}
+
+func TestErrorsAreToldApartByCode(t *testing.T) {
+	t.Parallel()
+	const (
+		inRedis6 = "ERR Error running script (call to f_0a): @user_script:6: @user_script: 6: "
+		misconf  = "MISCONF Redis is configured to save RDB snapshots. Commands that may modify the data set are disabled"
+	)
+	addr := startServers(t, 1)[0].Addr
+	for text, isForbidden := range map[string]bool{
+		"WRONGPASS invalid username-password pair or user is disabled.": false,
+		misconf:                  false,
+		inRedis6 + "-" + misconf: false,
+		"OOM command not allowed when used memory > 'maxmemory'.":             false,
+		"NOPERM User app has no permissions to access the 'WRONGTYPE x' key":  true,
+		inRedis6 + "The user executing the script can't run this command":     true,
+		"ERR ACL failure in script: User app has no permissions to run 'del'": true,
+		"ERR unknown command 'eval'":                                          true,
+		"unsupported command 'eval'":                                          true,
+	} {
+		r := ask(answering(t, addr, "eval", "-"+text), redlock.OpRelease, 0)
+		if r.Err == nil || strings.Contains(r.Err.Error(), "forbids the lock's script") != isForbidden {
+			t.Errorf("%s: %+v", text, r)
+		}
+	}
+}
+
+func TestRunIDCheckRefusesActiveReplica(t *testing.T) {
+	t.Parallel()
+	node := answering(t, startServers(t, 1)[0].Addr, "\ninfo", "$31\r\nrun_id:1\r\nrole:active-replica\r\n")
+	l, err := redlock.New([]redlock.Node{node}, redlock.WithRunIDCheck(), patient, redlock.WithOutageBudget(0))
+	wantError(t, err)
+	defer l.Close()
+	wantWords(t, lockOnce(t.Context(), l, "k"), "is a replica")
+}
+
 func TestRunIDCheckRefusesWritableReplica(t *testing.T) {
 	t.Parallel()
 	servers := startServers(t, 1, "--replica-read-only", "no")

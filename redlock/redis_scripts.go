@@ -82,9 +82,15 @@ return 1`)
 	fencedScript = newScript(`
 local owner, ttl, fence = ARGV[1], ARGV[2], ARGV[3]
 local holder = redis.call('get', KEYS[1])
-local highest = redis.call('get', KEYS[2]) or '0'
+local stored = redis.call('get', KEYS[2])
+local highest = stored or '0'
 if holder then
-	redis.call('set', KEYS[2], highest, 'nx') -- changes no token, but a replica refuses it
+	-- The condition never holds, so this writes nothing. But a replica refuses it. So does a server
+	-- that is full, which may still say that another client has the lock.
+	local reply = redis.pcall('set', KEYS[2], highest, stored and 'nx' or 'xx')
+	if type(reply) == 'table' and (holder == owner or string.find(reply.err, 'READONLY')) then
+		return reply
+	end
 	return {holder == owner and 4 or 3, highest} -- Ours or Others
 end
 if #fence < #highest or #fence == #highest and fence <= highest then
