@@ -24,8 +24,8 @@ import (
 	"driftlock/sim/simredis"
 )
 
-// ledger reads for a GET, writes for a PUT, and does both for a POST.
-func ledger(p *sim.Process) http.Handler {
+// plainLedger reads for a GET, writes for a PUT, and does both for a POST.
+func plainLedger(p *sim.Process) http.Handler {
 	return http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPut && p.Resource("ledger").Read(r.Context()) != nil || r.Method == http.MethodGet {
 			return
@@ -35,7 +35,7 @@ func ledger(p *sim.Process) http.Handler {
 }
 
 func fencedLedger(p *sim.Process) http.Handler {
-	return fence.Handler(new(fence.Guard), func(*http.Request) string { return "ledger" }, ledger(p))
+	return fence.Handler(new(fence.Guard), func(*http.Request) string { return "ledger" }, plainLedger(p))
 }
 
 func ask(ctx context.Context, method string, token uint64) bool {
@@ -66,7 +66,7 @@ func searchWith(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) 
 
 func TestLateRequestOnMachines(t *testing.T) {
 	machines.Need(t)
-	s := searchWith(t, sim.Service(), asksUnderLock("GET", "PUT"), HTTPHost("store", ledger))
+	s := searchWith(t, sim.Service(), asksUnderLock("GET", "PUT"), HTTPHost("store", plainLedger))
 	d, report := reportOf(t, s, s.Aim(always))
 	mustMatch(t, report, `With: clients c1, c2; host store; .* `+
 		`Cause: c\d's PUT at host_test.go:\d+( from \S+)* arrived \S+ late .* Try: a request can`)
@@ -133,7 +133,7 @@ func TestWritesCountForTheSenderOnMachines(t *testing.T) {
 	mustMatch(t, report, `^stale-write .* had got the lock and written to it`)
 
 	for _, newProxy := range []func(*sim.Process) http.Handler{proxy, queuedProxy} {
-		hosts := []sim.Option{HTTPHost("store", newProxy), HTTPHost("behind", ledger)}
+		hosts := []sim.Option{HTTPHost("store", newProxy), HTTPHost("behind", plainLedger)}
 		s = searchWith(t, sim.Service().Hosts("behind"), asksUnderLock("PUT", "PUT"), hosts...)
 		_, report = reportOf(t, s, s.Aim(always))
 		mustMatch(t, report, `^stale-write .* c\d wrote to ledger`)
@@ -208,7 +208,7 @@ func TestReadsOfRequestsOnMachines(t *testing.T) {
 		"two goroutines":               {together(inTurn("GET", "PUT"), inTurn("GET", "PUT")), true},
 		"a later read is not its read": {together(inTurn("GET", "PUT"), inTurn("POST", "GET")), true},
 	} {
-		o := newJudge(t, c.work, HTTPHost("store", ledger)).Try(scenario.Plain(1, 1))
+		o := newJudge(t, c.work, HTTPHost("store", plainLedger)).Try(scenario.Plain(1, 1))
 		if lost := o.Violation != nil && o.Violation.Invariant == scenario.LostUpdate; lost != c.lost || o.Failed() != lost {
 			t.Errorf("%s: want a lost update: %t\n%s%s", name, c.lost, o.Report("", nil), o.Trace())
 		}
@@ -225,7 +225,7 @@ func TestLateRequestRestsOnAnEarlierReadOnMachines(t *testing.T) {
 			ask(ctx, method, 1)
 			cancel()
 		}
-	}, HTTPHost("store", ledger)).Try(sc)
+	}, HTTPHost("store", plainLedger)).Try(sc)
 	mustMatch(t, o.Report("here", nil), `^lost-update`)
 }
 
@@ -237,9 +237,9 @@ func TestBrokenHostsFailByNameOnMachines(t *testing.T) {
 		})
 	}
 	for want, host := range map[string]sim.Option{
-		`the host "store" accepted no connection .* dial tcp store:80: connect: connection refused`: HTTPHost("store:81", ledger),
+		`the host "store" accepted no connection .* dial tcp store:80: connect: connection refused`: HTTPHost("store:81", plainLedger),
 		`the host "store" accepted no connection .* only on localhost`: Host("store", func(p *sim.Process) {
-			go http.ListenAndServe("localhost:80", ledger(p))
+			go http.ListenAndServe("localhost:80", plainLedger(p))
 			p.Sleep(time.Second)
 			http.Get("http://localhost")
 		}),
@@ -265,6 +265,6 @@ func TestBrokenHostsFailByNameOnMachines(t *testing.T) {
 
 func TestHostNeedsMachines(t *testing.T) {
 	machines.Exclude(t)
-	o := newJudge(t, func(*sim.Process) {}, HTTPHost("store", ledger)).Try(scenario.Plain(1, 1))
+	o := newJudge(t, func(*sim.Process) {}, HTTPHost("store", plainLedger)).Try(scenario.Plain(1, 1))
 	mustMatch(t, o.Report("", nil), `the host "store" needs simulated machines`)
 }

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/job"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
@@ -289,7 +289,7 @@ func TestShardsTryWhatOneProcessTries(t *testing.T) {
 		"for i in 1 2; do $TEST -driftlock.records=both -driftlock.shard=$i/2 -driftlock.workers=$i; done", "status 0", "!FAIL", "!searches shard")
 	tried := func(r *checkjob.Result) map[string]int {
 		counts := map[string]int{}
-		for _, e := range r.Coverage.Ledger.Where(func(e *aim.Entry) bool { return e.State == aim.Tried }) {
+		for _, e := range r.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.State == ledger.Tried }) {
 			counts[fmt.Sprint(e.Name, e.Call, e.Fault)]++
 		}
 		return counts

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/ledger"
 	"driftlock/sim"
 )
 
@@ -35,7 +35,7 @@ func TestLongSearchShowsItsProgress(t *testing.T) {
 
 func TestProgressCountsTheLedger(t *testing.T) {
 	var line string
-	ledger := &aim.Ledger{Entries: []*aim.Entry{{State: aim.Tried}, {State: aim.Measured}, {State: aim.Skipped}, {}}}
+	ledger := &ledger.Ledger{Entries: []*ledger.Entry{{State: ledger.Tried}, {State: ledger.Measured}, {State: ledger.Skipped}, {}}}
 	p := &progress{print: func(text string) { line = text }, covered: &judge.Coverage{Ledger: ledger}, began: time.Now()}
 	p.hasWorkers = true
 	p.beforeRun(sim.Scenario{})

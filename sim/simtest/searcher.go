@@ -24,8 +24,8 @@ type searcher struct {
 	seed     uint64
 	budget   budget
 	progress *progress
-	crew     *crew // nil: no other process searches beside it
-	drawn    int   // scenarios
+	group    *workerGroup // nil: no other process searches beside it
+	drawn    int          // scenarios
 	ballast  []byte
 	freeWork int  // of the judge, that does not count for this search
 	isDone   bool // a failure has ended the search
@@ -93,13 +93,13 @@ func (s *searcher) goesOnAfter(o *judge.Outcome) bool {
 	return !s.isDone
 }
 
-func (s *searcher) stops() bool { return s.isDone || s.isCancelled() || s.crew.stops() }
+func (s *searcher) stops() bool { return s.isDone || s.isCancelled() || s.group.stops() }
 
 // searchShare makes the usual search of a share, and with a time budget the extra one.
 func (s *searcher) searchShare(shard job.Shard) {
 	s.t.Helper()
 	b := s.budget.shareOf(shard)
-	s.progress, s.freeWork = newProgress(s.t, &s.search.Coverage, s.crew != nil), s.judge.Work
+	s.progress, s.freeWork = newProgress(s.t, &s.search.Coverage, s.group != nil), s.judge.Work
 	s.judge.BeforeRun, s.judge.Distinguishes = s.beforeRun, s.how.time > 0
 	s.search.Shard, s.search.InputSeed, s.search.OnFailure = shard, s.seed, s.foundByAiming
 	s.aim(b)
@@ -222,7 +222,7 @@ func (s *searcher) found(o *judge.Outcome, where string, scenarios uint64) (goes
 		s.record()
 	}
 	note(checkjob.Failure{Signature: o.Signature(), Report: o.Report(where, nil)}) // before the claim ends the others' search
-	if !s.crew.claims(o.Signature()) {
+	if !s.group.claims(o.Signature()) {
 		s.Result.Failures = s.Result.Failures[:nth]
 		s.record()
 		return s.goesOnAfter(o)

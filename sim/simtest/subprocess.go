@@ -16,8 +16,8 @@ import (
 
 // This file runs a test again in another process, which does not outlive this one for long.
 
-// leashVariable tells a process that the end of its standard input is the order to stop.
-const leashVariable = "DRIFTLOCK_LEASH"
+// stopPipeVariable tells a process that the end of its standard input is the order to stop.
+const stopPipeVariable = "DRIFTLOCK_STOP_PIPE"
 
 // grace is how long a subprocess has to end by itself when its parent no longer waits for it.
 const grace = 10 * time.Second
@@ -26,10 +26,10 @@ const grace = 10 * time.Second
 var isDismissed atomic.Bool
 
 func init() {
-	if os.Getenv(leashVariable) == "" {
+	if os.Getenv(stopPipeVariable) == "" {
 		return
 	}
-	os.Unsetenv(leashVariable)
+	os.Unsetenv(stopPipeVariable)
 	go func() {
 		io.Copy(io.Discard, os.Stdin) // until the parent closes it, or dies
 		isDismissed.Store(true)
@@ -41,9 +41,9 @@ func init() {
 }
 
 type subprocess struct {
-	cmd   *exec.Cmd
-	leash io.Closer
-	err   error // of its start, or its end
+	cmd      *exec.Cmd
+	stopPipe io.Closer
+	err      error // of its start, or its end
 }
 
 // testAgain prepares one with the same flags and some more. Those of go test would make it overwrite logs and profiles.
@@ -58,12 +58,12 @@ func testAgain(t *testing.T, timeout time.Duration, flags ...string) *subprocess
 	binary, err := os.Executable()
 	cmd := exec.Command(binary, append(args, flags...)...)
 	cmd.Err = errors.Join(err, cmd.Err)
-	cmd.Env, cmd.Dir = append(os.Environ(), leashVariable+"=1"), home
+	cmd.Env, cmd.Dir = append(os.Environ(), stopPipeVariable+"=1"), home
 	return &subprocess{cmd: cmd}
 }
 
 func (p *subprocess) start() {
-	p.leash, p.err = p.cmd.StdinPipe()
+	p.stopPipe, p.err = p.cmd.StdinPipe()
 	if p.err == nil {
 		p.err = p.cmd.Start()
 	}
@@ -73,8 +73,8 @@ func (p *subprocess) isRunning() bool { return p.err == nil && p.cmd.ProcessStat
 
 // dismiss tells it to stop.
 func (p *subprocess) dismiss() {
-	if p.leash != nil {
-		p.leash.Close()
+	if p.stopPipe != nil {
+		p.stopPipe.Close()
 	}
 }
 

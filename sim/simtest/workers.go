@@ -41,33 +41,33 @@ func init() {
 	os.Unsetenv(workerVariable)
 }
 
-// A crew is what the processes of one search share: a folder with their records, and with a claim for each failure, so that
+// A workerGroup is what the processes of one search share: a folder with their records, and with a claim for each failure, so that
 // only one of them shrinks it. The methods do for nil what a search does alone.
-type crew struct {
+type workerGroup struct {
 	folder string
 	goesOn bool // after a failure
 
 	lastRead time.Time // when the parent last looked for news of its workers
 }
 
-func (c *crew) claimOf(signature string) string {
-	if !c.goesOn { // the first failure stands for all
+func (g *workerGroup) claimOf(signature string) string {
+	if !g.goesOn { // the first failure stands for all
 		signature = ""
 	}
-	return filepath.Join(c.folder, fmt.Sprintf("%.8x.claim", sha256.Sum256([]byte(signature))))
+	return filepath.Join(g.folder, fmt.Sprintf("%.8x.claim", sha256.Sum256([]byte(signature))))
 }
 
 // claims reports whether the caller is the first with a failure.
-func (c *crew) claims(signature string) bool {
-	return c == nil || !errors.Is(os.Mkdir(c.claimOf(signature), 0o777), os.ErrExist)
+func (g *workerGroup) claims(signature string) bool {
+	return g == nil || !errors.Is(os.Mkdir(g.claimOf(signature), 0o777), os.ErrExist)
 }
 
 // stops reports whether the search is over for all.
-func (c *crew) stops() bool {
-	if c == nil {
+func (g *workerGroup) stops() bool {
+	if g == nil {
 		return false
 	}
-	_, err := os.Stat(c.claimOf(""))
+	_, err := os.Stat(g.claimOf(""))
 	return err == nil
 }
 
@@ -86,9 +86,9 @@ func (s *searcher) searchOn(processes uint64) {
 		s.searchShare(s.Shard)
 		return
 	}
-	s.crew = &crew{folder: s.t.TempDir(), goesOn: s.how.time > 0}
+	s.group = &workerGroup{folder: s.t.TempDir(), goesOn: s.how.time > 0}
 	for signature := range s.search.Reported {
-		s.crew.claims(signature)
+		s.group.claims(signature)
 	}
 	shards := s.Shard.Split(processes)
 	var workers []*worker
@@ -113,7 +113,7 @@ func (s *searcher) startWorker(shard job.Shard) *worker {
 	}
 	w := &worker{shard: shard}
 	w.subprocess = testAgain(s.t, timeout, fmt.Sprint("-rapid.seed=", s.seed),
-		fmt.Sprintf("-%s=%v", shardSetting.name, shard), fmt.Sprintf("-%s=%s", recordsSetting.name, s.crew.folder))
+		fmt.Sprintf("-%s=%v", shardSetting.name, shard), fmt.Sprintf("-%s=%s", recordsSetting.name, s.group.folder))
 	text, _ := json.Marshal(order{s.t.Name(), s.reporter.check, s.budget.timeLimits}) // its types can't fail
 	w.cmd.Env = append(w.cmd.Env, workerVariable+"="+string(text))
 	w.cmd.Stdout, w.cmd.Stderr, w.cmd.WaitDelay = &w.output, &w.output, time.Second
@@ -143,7 +143,7 @@ func (s *searcher) tell(headline string) {
 	s.t.Helper()
 	headline, _, _ = strings.Cut(headline, "\n")
 	if ownOrder != nil {
-		file := filepath.Join(s.crew.folder, fmt.Sprintf("%d-%d.news", s.Shard.Index, len(s.Result.Failures)))
+		file := filepath.Join(s.group.folder, fmt.Sprintf("%d-%d.news", s.Shard.Index, len(s.Result.Failures)))
 		_ = os.WriteFile(file, fmt.Appendf(nil, "worker %v has found: %s", s.Shard, headline), 0o666) // the record has it too
 	} else if s.how.time > 0 {
 		announce(s.t, "found: "+headline)
@@ -152,13 +152,13 @@ func (s *searcher) tell(headline string) {
 
 // showNews prints what workers have told since the last call.
 func (s *searcher) showNews() {
-	if s.crew == nil || ownOrder != nil || time.Since(s.crew.lastRead) < newsEvery {
+	if s.group == nil || ownOrder != nil || time.Since(s.group.lastRead) < newsEvery {
 		return
 	}
-	s.crew.lastRead = time.Now()
-	entries, _ := os.ReadDir(s.crew.folder) // the records have the failures too
+	s.group.lastRead = time.Now()
+	entries, _ := os.ReadDir(s.group.folder) // the records have the failures too
 	for _, entry := range entries {
-		file := filepath.Join(s.crew.folder, entry.Name())
+		file := filepath.Join(s.group.folder, entry.Name())
 		if filepath.Ext(file) != ".news" {
 			continue
 		}
@@ -191,7 +191,7 @@ func (s *searcher) await(w *worker) {
 // join adds the result of a worker. If that is of no use, this process searches its shard too.
 func (s *searcher) join(w *worker) {
 	s.t.Helper()
-	record, err := job.Load[checkjob.Plan, checkjob.Result](recordOf(s.crew.folder, s.Plan, w.shard))
+	record, err := job.Load[checkjob.Plan, checkjob.Result](recordOf(s.group.folder, s.Plan, w.shard))
 	hasFailed := err == nil && checkjob.Decide(record).Status == checkjob.Failed
 	trouble := ""
 	switch output := strings.TrimSpace(w.output.String()); {
@@ -252,7 +252,7 @@ func (c *check) workForParent(how searchFlags) {
 		return
 	}
 	s := c.newSearcher(how, searchSeed())
-	s.crew = &crew{folder: how.records, goesOn: how.time > 0}
+	s.group = &workerGroup{folder: how.records, goesOn: how.time > 0}
 	s.budget.timeLimits = ownOrder.Limits
 	if c.t.Failed() { // then it would not notice that the code fails it
 		c.t.FailNow()

@@ -6,8 +6,9 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/target"
 	shards "driftlock/internal/job"
-	"driftlock/internal/model/event"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/model/settings"
 	"driftlock/sim/history"
@@ -25,50 +26,25 @@ type Lab interface {
 
 	// Calm is Try for a scenario that is drawn again whenever its run shows more about the code.
 	// Together says that its clients all start at once.
-	Calm(draw func() scenario.Scenario, together bool) *Run
+	Calm(draw func() scenario.Scenario, together bool) *target.Run
 
 	// Try runs a scenario. The Lab keeps each distinct failure.
-	Try(scenario.Scenario) *Run
+	Try(scenario.Scenario) *target.Run
 
 	// Survey is Calm, with the visits of the code in its notes.
-	Survey(draw func() scenario.Scenario) *Run
+	Survey(draw func() scenario.Scenario) *target.Run
 
 	// Probe runs a scenario that correct code need not withstand. A rule excuses its failure, unless that can't be taken
 	// back, as after t.Errorf.
-	Probe(scenario.Scenario, rules.Excuse) *Run
+	Probe(scenario.Scenario, rules.Excuse) *target.Run
 
 	// Prefer lets the violation of the last Try come first, and replace one that is like it. Shrinking keeps what it shows.
 	Prefer(shows func(*history.History) bool)
 
-	Status() Status
+	Status() target.Status
 
 	// GoesOn is called between entries, after a failure. If the Lab has dealt with that, its Status is no longer about it.
 	GoesOn()
-}
-
-// A Status says whether the search may go on.
-type Status uint8
-
-const (
-	Searching Status = iota
-	Violated         // an invariant is violated. A measurement goes on, because the report needs it
-	Failed           // in another way
-	Late             // the time is up
-)
-
-// A Run is what a search reads of one.
-type Run struct {
-	Scenario   scenario.Scenario
-	History    *history.History
-	Notes      *rules.Notes
-	TTLs       []time.Duration // of the keys that were set as locks are
-	Failed     bool
-	FailedAt   clock.Duration // of a violation
-	PanickedAt clock.Duration // of a panic or a call of p.Fatalf
-	Accepted   bool           // it has had a failure that the test knows
-
-	left     map[event.Section]int // see leaves
-	families map[string]string     // see family
 }
 
 // A Config says what to search.
@@ -84,7 +60,8 @@ type Config struct {
 // A Search is one aimed search.
 type Search struct {
 	Config
-	Ledger
+	ledger.Ledger
+	target.Editor
 
 	lab      Lab
 	settings settings.Space
@@ -101,9 +78,8 @@ type Search struct {
 	measures  bool // the space has a drift margin
 	isPlanned bool // the calm runs are over
 	isOver    bool
-	crossedBy clock.Duration // holder and rival, in the failure that the Lab has
 
-	hasAcceptedOverlap bool // a run in which those two cross has had a failure that the test accepts
+	hasAcceptedOverlap bool // a run in which a holder and its rival overlap has had a failure that the test accepts
 
 	// The calm runs show these.
 	isBusy     bool             // the code sends so many requests that it seems to retry at once
@@ -115,10 +91,10 @@ type Search struct {
 
 // A job is what is left to do for a pending entry.
 type job struct {
-	*Entry
+	*ledger.Entry
 	priority
-	run      func() Reason // Done, unless it has skipped the entry
-	isOthers bool          // another shard has it. It still counts for the cap
+	run      func() ledger.Reason // Done, unless it has skipped the entry
+	isOthers bool                 // another shard has it. It still counts for the cap
 }
 
 // A priority orders jobs, by its fields. The lower is the more promising.
@@ -155,7 +131,7 @@ func (p priority) compare(other priority) int {
 
 // New returns a search that has not begun.
 func New(lab Lab, c Config) *Search {
-	return &Search{Config: c, lab: lab, settings: settings.Of(c.Space)}
+	return &Search{Config: c, Editor: target.NewEditor(c.Space), lab: lab, settings: settings.Of(c.Space)}
 }
 
 // Run makes the search, until the Lab ends it.
@@ -176,11 +152,11 @@ func (s *Search) Run() {
 func (s *Search) Deepen() {
 	later := s.later
 	s.later, s.Lifted, s.isOver = nil, true, false
-	replaced := map[*Entry]bool{}
+	replaced := map[*ledger.Entry]bool{}
 	for _, p := range later {
 		replaced[p.entry] = true
 	}
-	s.Entries = slices.DeleteFunc(s.Entries, func(e *Entry) bool { return replaced[e] })
+	s.Entries = slices.DeleteFunc(s.Entries, func(e *ledger.Entry) bool { return replaced[e] })
 	for _, p := range later {
 		p.plan()
 	}
@@ -188,18 +164,18 @@ func (s *Search) Deepen() {
 }
 
 func (s *Search) runJobs() {
-	for len(s.pending) > 0 && s.lab.Status() == Searching {
+	for len(s.pending) > 0 && s.lab.Status() == target.Searching {
 		next := s.pending[0]
 		s.pending = s.pending[1:]
 		if !next.isOthers {
 			s.running = &next
-			next.end(next.run())
+			next.End(next.run())
 			s.running = nil
-			s.getOverFailure()
+			s.lab.GoesOn()
 		}
 	}
 	for _, left := range s.pending {
-		s.drop(left, OutOfTime)
+		s.drop(left, ledger.OutOfTime)
 	}
 	s.pending, s.isOver = nil, true
 }
@@ -211,29 +187,22 @@ func (s *Search) OwesMargin() bool {
 	return s.Rules.MinMargin != nil && (!s.isPlanned || isNext || isRunning)
 }
 
-func (s *Search) getOverFailure() {
-	s.lab.GoesOn()
-	if s.lab.Status() == Searching {
-		s.crossedBy = 0
-	}
-}
-
 // plan adds an entry to the ledger, with the job that will end it.
-func (s *Search) plan(e *Entry, p priority, run func() Reason) {
+func (s *Search) plan(e *ledger.Entry, p priority, run func() ledger.Reason) {
 	isOurs := s.deal(e, p)
 	if isOurs {
-		s.Ledger.add(e)
+		s.Ledger.Add(e)
 	}
 	s.queue(job{e, p, run, !isOurs})
 }
 
 // planWithin is plan for an entry that may be beyond a cap.
-func (s *Search) planWithin(isWithin bool, e *Entry, p priority, run func() Reason) {
+func (s *Search) planWithin(isWithin bool, e *ledger.Entry, p priority, run func() ledger.Reason) {
 	if isWithin || s.Lifted {
 		s.plan(e, p, run)
 		return
 	}
-	s.postpone(new(*e), Capped, func() { s.plan(e, p, run) })
+	s.postpone(new(*e), ledger.Capped, func() { s.plan(e, p, run) })
 }
 
 func (s *Search) queue(j job) {
@@ -243,29 +212,29 @@ func (s *Search) queue(j job) {
 
 // A postponed job is one that the usual search has skipped. Deepen removes its entry from the ledger, and plans it again.
 type postponed struct {
-	entry *Entry // may be nil
+	entry *ledger.Entry // may be nil
 	plan  func()
 }
 
 // postpone adds an entry that is skipped, unless there is time for Deepen.
-func (s *Search) postpone(e *Entry, why Reason, plan func()) {
+func (s *Search) postpone(e *ledger.Entry, why ledger.Reason, plan func()) {
 	if s.deal(e, priority{}) {
-		s.Ledger.add(e).end(why)
+		s.Ledger.Add(e).End(why)
 		s.later = append(s.later, postponed{e, plan})
 	}
 }
 
 // drop is postpone for a job that was planned.
-func (s *Search) drop(j job, why Reason) {
+func (s *Search) drop(j job, why ledger.Reason) {
 	if j.isOthers {
 		return
 	}
-	if j.Subject == Place && !slices.Contains(s.Entries, j.Entry) { // the survey, which each shard needs
-		s.Ledger.add(j.Entry)
+	if j.Subject == ledger.Place && !slices.Contains(s.Entries, j.Entry) { // the survey, which each shard needs
+		s.Ledger.Add(j.Entry)
 	}
-	j.end(why)
+	j.End(why)
 	s.later = append(s.later, postponed{j.Entry, func() {
-		j.State, j.Reason = Pending, Done
+		j.State, j.Reason = ledger.Pending, ledger.NotSkipped
 		s.plan(j.Entry, j.priority, j.run)
 	}})
 }
@@ -273,17 +242,13 @@ func (s *Search) drop(j job, why Reason) {
 // has reports whether a rule holds in the space.
 func (s *Search) has(r rules.Rule) bool { return r.In(new(s.together())) }
 
-// mayRun reports whether another run is of use.
-func (s *Search) mayRun() bool {
-	status := s.lab.Status()
-	return status == Searching || status == Violated
+func (s *Search) hasFailed() bool {
+	return s.lab.Status() == target.Violated || s.lab.Status() == target.Failed
 }
 
-func (s *Search) hasFailed() bool { return s.lab.Status() == Violated || s.lab.Status() == Failed }
-
 // try runs a scenario, if there is one.
-func (s *Search) try(sc scenario.Scenario, ok bool) *Run {
-	if !ok || !s.mayRun() {
+func (s *Search) try(sc scenario.Scenario, ok bool) *target.Run {
+	if !ok || !s.lab.Status().MayRun() {
 		return nil
 	}
 	r := s.lab.Try(sc)
@@ -292,38 +257,13 @@ func (s *Search) try(sc scenario.Scenario, ok bool) *Run {
 }
 
 // once is a job that makes one run.
-func (s *Search) once(sc scenario.Scenario, ok bool) Reason {
+func (s *Search) once(sc scenario.Scenario, ok bool) ledger.Reason {
 	if !ok {
-		return RuledOut
+		return ledger.RuledOut
 	}
-	if !s.mayRun() {
-		return OutOfTime
+	if !s.lab.Status().MayRun() {
+		return ledger.OutOfTime
 	}
 	s.try(sc, true)
-	return Done
-}
-
-// admit returns a changed copy of a scenario, and whether that is still of the space.
-func (s *Search) admit(sc scenario.Scenario, change func(*scenario.Scenario)) (_ scenario.Scenario, ok bool) {
-	changed := sc.Clone()
-	change(&changed)
-	return changed, changed.Check() == nil && space.Contains(s.Space, changed, sc)
-}
-
-// withFaults is admit for further faults.
-func (s *Search) withFaults(sc scenario.Scenario, faults ...scenario.Fault) (_ scenario.Scenario, ok bool) {
-	return s.admit(sc, func(sc *scenario.Scenario) { sc.Faults = append(sc.Faults, faults...) })
-}
-
-// FaultsEnd returns the time by which a fault should be over.
-func FaultsEnd(sc *scenario.Scenario) clock.Duration {
-	return clock.Duration(min(sc.CalmFrom(), int64(sc.Until)))
-}
-
-// HasRivals reports whether a scenario has several clients that are no hosts.
-func HasRivals(sc *scenario.Scenario) bool { return len(sc.Clients)-len(sc.Hosts()) > 1 }
-
-// latency returns the longest time that a reply takes without a fault.
-func latency(sc *scenario.Scenario) clock.Duration {
-	return max(sc.Network.Reply.Delay.Min, sc.Network.Reply.Delay.Max)
+	return ledger.NotSkipped
 }

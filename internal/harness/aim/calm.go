@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/model/settings"
 	"driftlock/sim/scenario"
@@ -52,7 +54,7 @@ func (s *Search) togetherWith(clocks settings.Clocks, nthTTL int) scenario.Scena
 func (s *Search) inTurns(clocks settings.Clocks, nthTTL int) scenario.Scenario {
 	sc := s.lab.Draw(extreme{Calmest{scenario.MaxMachines}, clocks, nthTTL})
 	sc.Seed = 2
-	late, ok := s.admit(sc, func(late *scenario.Scenario) {
+	late, ok := s.Admit(sc, func(late *scenario.Scenario) {
 		for i := range late.Clients {
 			if !late.Clients[i].Host {
 				late.Clients[i].Start = sc.Lock.TTL * clock.Duration(i) * 5 / 4
@@ -102,21 +104,21 @@ func (s *Search) runCalmly(scale *timeScale) {
 }
 
 // calmRun makes one if there is time, and returns it if it has passed.
-func (s *Search) calmRun(draw func() scenario.Scenario, together bool) *Run {
-	if s.lab.Status() == Late {
-		s.Ledger.add(&Entry{Subject: Call, Name: "the calls of a calm run"}).end(OutOfTime)
+func (s *Search) calmRun(draw func() scenario.Scenario, together bool) *target.Run {
+	if s.lab.Status() == target.Late {
+		s.Ledger.Add(&ledger.Entry{Subject: ledger.Call, Name: "the calls of a calm run"}).End(ledger.OutOfTime)
 	}
-	if s.lab.Status() != Searching {
+	if s.lab.Status() != target.Searching {
 		return nil
 	}
 	return s.learnFrom(s.lab.Calm(draw, together))
 }
 
 // learnFrom notes what a calm run shows about the code. It returns nil unless the run has passed.
-func (s *Search) learnFrom(r *Run) *Run {
+func (s *Search) learnFrom(r *target.Run) *target.Run {
 	const manyCalls = 5000
 	if r == nil || r.Failed && (!s.OnlyMargin || s.hasFailed()) {
-		s.getOverFailure()
+		s.lab.GoesOn()
 		return nil
 	}
 	s.see(r, true)

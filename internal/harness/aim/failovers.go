@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
@@ -20,11 +22,11 @@ func (s *Search) mayLose(c *history.Call) bool {
 
 // failOver loses a write in three ways. A failover at once lets in a rival that asks at the same moment. One that comes
 // some round trips later also fools code that reads its write back. And a real failover ends the clients' connections.
-func (s *Search) failOver(e *Entry, t *strike) Reason {
-	soon := 16*latency(&t.in) + clock.Duration(10*time.Millisecond)
+func (s *Search) failOver(e *ledger.Entry, t *plannedCall) ledger.Reason {
+	soon := 16*target.Latency(&t.Scenario) + clock.Duration(10*time.Millisecond)
 	after := func(delay clock.Duration) variant {
 		return func(clock.Duration) (scenario.Scenario, bool) {
-			return s.aimed(t.in, &t.Target, fault.FailoverAfter, delay)
+			return s.WithAimed(t.Scenario, &t.Target, fault.FailoverAfter, delay)
 		}
 	}
 	withResets := func(clock.Duration) (scenario.Scenario, bool) {
@@ -32,12 +34,12 @@ func (s *Search) failOver(e *Entry, t *strike) Reason {
 		if !ok || !s.settings.Allows(fault.Reset) {
 			return sc, false
 		}
-		return s.withFaults(sc, resets(&sc, t.at()+latency(&sc)+soon)...)
+		return s.WithFaults(sc, resets(&sc, t.SentAt()+target.Latency(&sc)+soon)...)
 	}
 	why := s.tryLengths(e, t, 0, after(0))
 	for _, later := range []variant{after(soon), withResets} {
-		if why == Done && !s.hasFailed() && s.tryLengths(e, t, 0, later) == OutOfTime {
-			return OutOfTime
+		if why == ledger.NotSkipped && !s.hasFailed() && s.tryLengths(e, t, 0, later) == ledger.OutOfTime {
+			return ledger.OutOfTime
 		}
 	}
 	return why

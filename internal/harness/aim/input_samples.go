@@ -3,6 +3,9 @@ package aim
 import (
 	"slices"
 
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/margin"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/drawn"
 )
 
@@ -12,33 +15,33 @@ import (
 const maxInputSamples = 6
 
 // planInputSamples plans a measurement for each kind of work that a calm run reaches with a value that no sample has had.
-func (s *Search) planInputSamples(r *Run) {
+func (s *Search) planInputSamples(r *target.Run) {
 	isWanted := s.Rules.MinMargin != nil || s.OnlyMargin
-	if r.Notes.Inputs == nil || !isWanted || len(s.work.kinds) > MaxPieces || !HasRivals(&r.Scenario) {
+	if r.Notes.Inputs == nil || !isWanted || len(s.work.kinds) > MaxPieces || !target.HasRivals(&r.Scenario) {
 		return
 	}
-	marked := r.marked()
+	marked := r.Marks()
 	for _, kind := range s.work.kinds {
 		samples := s.work.inputSamples[kind]
-		i := slices.IndexFunc(marked, kind.has)
+		i := slices.IndexFunc(marked, kind.Has)
 		if i < 0 || len(samples) >= maxInputSamples {
 			continue
 		}
-		known, values := slices.Concat(samples...), r.firstValues(marked[i])
+		known, values := slices.Concat(samples...), firstValues(r, marked[i])
 		if !slices.ContainsFunc(values, func(v drawn.Value) bool { return !slices.Contains(known, v) }) {
 			continue
 		}
 		s.work.inputSamples[kind] = append(samples, values)
-		sample := workKind{piece: marked[i].piece, stack: marked[i].stack, isSibling: true, sample: len(samples)}
+		sample := target.WorkKind{Work: marked[i].Work, Stack: marked[i].Stack, IsSibling: true, Sample: len(samples)}
 		s.work.roles[sample] = s.work.roles[kind]
 		s.noteInputsOf(sample, r, marked[i])
-		s.planMargin(sample, anyone, true)
+		s.planMargin(sample, margin.AnyHolder, true)
 	}
 }
 
 // firstValues returns the first value of each label, without its tape. It leaves out those of the worker's rivals, which
 // repeat the worker's draws in a measurement.
-func (r *Run) firstValues(w marking) (values []drawn.Value) {
+func firstValues(r *target.Run, w target.Mark) (values []drawn.Value) {
 	if r.Notes.Inputs == nil {
 		return nil
 	}
@@ -47,7 +50,7 @@ func (r *Run) firstValues(w marking) (values []drawn.Value) {
 			values = append(values, drawn.Value{Label: label, Text: text})
 		}
 	}
-	others := rivals(&r.Scenario, int(w.Client))
+	others := target.Rivals(&r.Scenario, int(w.Client))
 	for _, in := range r.Notes.Inputs.Pinned(r.Scenario.Inputs).Drawn {
 		if slices.ContainsFunc(others, func(i int) bool { return r.Scenario.Clients[i].Name == in.On }) {
 			continue
@@ -65,15 +68,15 @@ func (r *Run) firstValues(w marking) (values []drawn.Value) {
 // dropRedundantSample takes a further sample out of the ledger unless it has lowered the margin of its work, has
 // shown no deadline, or was cut by time. Some inputs make the work too short to be measured, which casts no doubt on the
 // others. It reports whether it has dropped the sample.
-func (m *measurement) dropRedundantSample() bool {
-	if m.piece.sample == 0 {
+func (s *Search) dropRedundantSample(kind target.WorkKind, own []*ledger.Entry) bool {
+	if kind.Sample == 0 {
 		return false
 	}
-	others := Ledger{Entries: m.Where(func(e *Entry) bool { return e.Name == m.piece.name && !m.owns(e) })}
-	known := others.Least(Measured)
-	matters := func(t *tally) bool {
+	others := ledger.Ledger{Entries: s.Where(func(e *ledger.Entry) bool { return e.Name == kind.Name && !slices.Contains(own, e) })}
+	known := others.Least(ledger.Measured)
+	matters := func(t *ledger.Entry) bool {
 		switch {
-		case t.mayHaveLessMargin():
+		case mayHaveLessMargin(t):
 			return true
 		case t.Margin == nil:
 			return false
@@ -81,11 +84,11 @@ func (m *measurement) dropRedundantSample() bool {
 			return t.Margin.Rounded() < known.Rounded()
 		}
 		// The first measurement has another name, or is in another shard.
-		return t.State == Measured || t.Margin.Is < 0 || m.Rules.MinMargin != nil && t.Margin.Rounded() < *m.Rules.MinMargin
+		return t.State == ledger.Measured || t.Margin.Is < 0 || s.Rules.MinMargin != nil && t.Margin.Rounded() < *s.Rules.MinMargin
 	}
-	if slices.ContainsFunc(m.tallies, matters) {
+	if slices.ContainsFunc(own, matters) {
 		return false
 	}
-	m.Entries = slices.DeleteFunc(m.Entries, m.owns)
+	s.Entries = slices.DeleteFunc(s.Entries, func(e *ledger.Entry) bool { return slices.Contains(own, e) })
 	return true
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/target"
 	shards "driftlock/internal/job"
 	"driftlock/internal/model/drawn"
 	"driftlock/internal/model/inputs"
@@ -40,21 +42,21 @@ type explorer struct {
 	isExploring                      bool
 
 	scales    []*timeScale // their own, so that inputs take nothing from the cap of the first runs
-	keys      map[callID][]string
+	keys      map[target.CallID][]string
 	sequences map[sequence]bool
 	work      []workInputs
 }
 
 // workInputs are inputs with which each client gets to a kind of work.
 type workInputs struct {
-	kind   workKind
+	kind   target.WorkKind
 	inputs drawn.Inputs
 	ttls   []time.Duration // that the run has used
 
-	isInEachShard bool // that run is
+	isFoundByEachShard bool // that run is
 }
 
-func (x *explorer) noteDraws(r *Run) {
+func (x *explorer) noteDraws(r *target.Run) {
 	bound := r.Notes.FewestChoices
 	x.hasInputs = x.hasInputs || r.Notes.Inputs != nil
 	x.hasChoices = x.hasChoices || x.hasInputs || 0 < bound && bound <= inputs.MostChoices
@@ -72,17 +74,17 @@ func (s *Search) planExploration() {
 	case x.hasInputs:
 		p.tier = callsAfterFaults
 	}
-	s.plan(&Entry{Subject: Call, Name: "the calls of other inputs", Fault: OtherInputs}, p, s.explore)
+	s.plan(&ledger.Entry{Subject: ledger.Call, Name: "the calls of other inputs", Fault: ledger.OtherInputs}, p, s.explore)
 }
 
-func (s *Search) explore() Reason {
+func (s *Search) explore() ledger.Reason {
 	x, shard := &s.explorer, cmp.Or(s.Shard, shards.Whole)
 	x.isExploring = true
 	defer func() { x.isExploring = false }()
 	fruitless := 0
 	for n := uint64(0); s.Explored < int(shard.Share(exploredRuns)) && (x.hasChoices || fruitless < fruitlessRuns); n++ {
-		if s.lab.Status() != Searching {
-			return OutOfTime
+		if s.lab.Status() != target.Searching {
+			return ledger.OutOfTime
 		}
 		fruitless++
 		if s.exploreSeed(draw.Key(s.InputSeed, draw.Choice, shard.Offset(n), 0, 0) >> 32) {
@@ -92,12 +94,12 @@ func (s *Search) explore() Reason {
 	if !s.OnlyMargin {
 		s.planRivalries()
 	}
-	return Done
+	return ledger.NotSkipped
 }
 
 // exploreSeed makes the calm run of a seed, and reports whether it has new calls. If so, it is made for each TTL that it uses.
 func (s *Search) exploreSeed(seed uint64) (hasNewCalls bool) {
-	run := func(nthTTL int) *Run {
+	run := func(nthTTL int) *target.Run {
 		s.Explored++
 		return s.learnFrom(s.lab.Survey(func() scenario.Scenario {
 			sc := s.togetherWith(settings.Clocks{}, nthTTL)
@@ -125,7 +127,7 @@ func (s *Search) exploreSeed(seed uint64) (hasNewCalls bool) {
 	used := slices.Clone(r.TTLs)
 	for nth, ttl := range s.lab.TTLs() {
 		isOther := slices.Contains(used, ttl) && !isSimilar(clock.Duration(ttl), scale.ttl) && !s.settings.HasTTL
-		if !isOther || s.lab.Status() != Searching || s.Explored >= exploredRuns {
+		if !isOther || s.lab.Status() != target.Searching || s.Explored >= exploredRuns {
 			continue
 		}
 		if r := run(nth); r != nil {
@@ -136,7 +138,7 @@ func (s *Search) exploreSeed(seed uint64) (hasNewCalls bool) {
 }
 
 // exploredScale returns the explorer's scale for the TTL of a run. It knows the calls that the first calm runs have shown.
-func (s *Search) exploredScale(r *Run) *timeScale {
+func (s *Search) exploredScale(r *target.Run) *timeScale {
 	x, ttl := &s.explorer, r.Scenario.Lock.TTL
 	fits := func(scale *timeScale) bool { return isSimilar(scale.ttl, ttl) }
 	if i := slices.IndexFunc(x.scales, fits); i >= 0 {
@@ -156,33 +158,33 @@ func (s *Search) exploredScale(r *Run) *timeScale {
 }
 
 // withKnownKey returns the ID of a call without its key, if that may be drawn and its stack has had enough others.
-func (x *explorer) withKnownKey(r *Run, id callID) callID {
+func (x *explorer) withKnownKey(r *target.Run, id target.CallID) target.CallID {
 	if r.Notes.Inputs == nil && !x.isExploring {
 		return id
 	}
 	anyKey := id
-	anyKey.key = "*"
+	anyKey.Key = "*"
 	if x.keys == nil {
-		x.keys = map[callID][]string{}
+		x.keys = map[target.CallID][]string{}
 	}
 	switch known := x.keys[anyKey]; {
-	case slices.Contains(known, id.key):
+	case slices.Contains(known, id.Key):
 	case len(known) >= keysPerStack:
 		return anyKey
 	default:
-		x.keys[anyKey] = append(known, id.key)
+		x.keys[anyKey] = append(known, id.Key)
 	}
 	return id
 }
 
 // mayHaveDrawnName reports whether new work is marked by lines that have had enough other names, in a run with inputs.
-func (s *Search) mayHaveDrawnName(r *Run, w marking) bool {
-	isOther := func(k workKind) bool { return w.stack != 0 && k.stack != w.stack }
+func (s *Search) mayHaveDrawnName(r *target.Run, w target.Mark) bool {
+	isOther := func(k target.WorkKind) bool { return w.Stack != 0 && k.Stack != w.Stack }
 	return r.Notes.Inputs != nil && len(slices.DeleteFunc(slices.Clone(s.work.kinds), isOther)) >= namesPerStack
 }
 
 // noteInputsOf remembers the inputs that have led to new work, because those of another seed may lead to none.
-func (s *Search) noteInputsOf(kind workKind, r *Run, w marking) {
+func (s *Search) noteInputsOf(kind target.WorkKind, r *target.Run, w target.Mark) {
 	if r.Notes.Inputs == nil && !s.explorer.isExploring {
 		return
 	}
@@ -196,7 +198,7 @@ func (s *Search) noteInputsOf(kind workKind, r *Run, w marking) {
 	s.explorer.work = append(s.explorer.work, workInputs{kind, in, slices.Clone(r.TTLs), s.dealer.isDealing})
 }
 
-func (s *Search) inputsOf(kind workKind) drawn.Inputs {
+func (s *Search) inputsOf(kind target.WorkKind) drawn.Inputs {
 	if i := slices.IndexFunc(s.explorer.work, func(w workInputs) bool { return w.kind == kind }); i >= 0 {
 		return s.explorer.work[i].inputs
 	}
@@ -212,7 +214,7 @@ func (s *Search) InputsOfWork(nth int) drawn.Inputs {
 }
 
 func (x *explorer) withoutSiblings() []workInputs {
-	return slices.DeleteFunc(slices.Clone(x.work), func(w workInputs) bool { return w.kind.isSibling })
+	return slices.DeleteFunc(slices.Clone(x.work), func(w workInputs) bool { return w.kind.IsSibling })
 }
 
 // planRivalries repeats the search with the inputs of some kinds of work. A fault at a lock shows nothing unless a
@@ -220,7 +222,7 @@ func (x *explorer) withoutSiblings() []workInputs {
 func (s *Search) planRivalries() {
 	var work []workInputs
 	for _, w := range slices.Backward(s.explorer.withoutSiblings()) { // the rarest first
-		if !w.isInEachShard || s.Shard.Index <= 1 {
+		if !w.isFoundByEachShard || s.Shard.Index <= 1 {
 			work = append(work, w)
 		}
 	}
@@ -252,11 +254,11 @@ func Reaimed(sc scenario.Scenario, h *history.History, earlier []history.Strike)
 		for _, was := range earlier {
 			isStruck := func(s history.Strike) bool { return s.Index == was.Index && int64(s.From) == c.At }
 			isAlike := c.Name == was.Call && c.Site+c.Trip.Callers == was.Site && sc.Clients[c.Client].Name == was.On
-			if !isAlike || slices.ContainsFunc(h.Strikes, isStruck) || c.At+int64(was.For) >= int64(FaultsEnd(&sc)) {
+			if !isAlike || slices.ContainsFunc(h.Strikes, isStruck) || c.At+int64(was.For) >= int64(target.FaultsEnd(&sc)) {
 				continue
 			}
 			variant := sc.Clone()
-			variant.Aimed[was.Index] = new(NewTarget(sc, h, n)).Aim(was.Kind, sc.Aimed[was.Index].For)
+			variant.Aimed[was.Index] = new(target.New(sc, h, n)).Aim(was.Kind, sc.Aimed[was.Index].For)
 			variants = append(variants, variant)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/arith"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
@@ -22,24 +24,24 @@ type variant func(lasts clock.Duration) (_ scenario.Scenario, ok bool)
 
 // tryLengths tries a fault with its longest length, and then with those that this run suggests. A long one alone finds
 // little: the code gives up safely, and the rivals are done when it ends.
-func (s *Search) tryLengths(e *Entry, t *strike, ways fault.Length, variant variant) Reason {
+func (s *Search) tryLengths(e *ledger.Entry, t *plannedCall, ways fault.Length, variant variant) ledger.Reason {
 	longest, ok := fit(variant, t.longest(ways))
 	if !ok {
-		return NoRoom
+		return ledger.NoRoom
 	}
 	lengths := []clock.Duration{longest}
 	for i := 0; i < len(lengths); i++ {
-		if s.lab.Status() == Late {
-			return OutOfTime
+		if s.lab.Status() == target.Late {
+			return ledger.OutOfTime
 		}
 		r := s.try(variant(lengths[i]))
 		if s.hasFailed() {
-			return Done
+			return ledger.NotSkipped
 		}
 		if r == nil {
 			continue
 		}
-		if r.lastAimedStruck() {
+		if lastAimedStruck(r) {
 			e.Struck++
 		}
 		if i == 0 {
@@ -50,9 +52,9 @@ func (s *Search) tryLengths(e *Entry, t *strike, ways fault.Length, variant vari
 		}
 	}
 	if e.Struck == 0 {
-		return Missed
+		return ledger.Missed
 	}
-	return Done
+	return ledger.NotSkipped
 }
 
 // fit returns a length that the space allows: all of one, or a part if an edit caps it.
@@ -66,97 +68,66 @@ func fit(variant variant, whole clock.Duration) (_ clock.Duration, ok bool) {
 }
 
 // longest returns the first length to try.
-func (t *strike) longest(ways fault.Length) clock.Duration {
+func (t *plannedCall) longest(ways fault.Length) clock.Duration {
 	switch {
 	case ways == 0:
 		return 0
 	case ways&fault.Half != 0:
 		return t.scale.ttl / 2
-	case ways == fault.Tolerated && t.patience != nil && *t.patience > 0:
-		return *t.patience
+	case ways == fault.Tolerated && t.replyTimeout != nil && *t.replyTimeout > 0:
+		return *t.replyTimeout
 	}
-	return outlastingTTLs * t.scale.ttl
+	return target.OutlastingTTLs * t.scale.ttl
 }
 
 // shorter returns the other lengths, from the run with the longest.
-func (t *strike) shorter(r *Run, ways fault.Length, longest clock.Duration) (lengths []clock.Duration) {
+func (t *plannedCall) shorter(r *target.Run, ways fault.Length, longest clock.Duration) (lengths []clock.Duration) {
 	if ways&fault.Fleeting != 0 {
-		lengths = append(lengths, 8*latency(&t.in)+clock.Duration(time.Millisecond))
+		lengths = append(lengths, 8*target.Latency(&t.Scenario)+clock.Duration(time.Millisecond))
 	}
 	if ways&fault.Brief != 0 {
 		lengths = append(lengths, t.scale.ttl/4)
 	}
-	if ways&fault.Tolerated != 0 && t.patience == nil && rules.ToleratedDelays.In(&t.in) {
-		t.patience = new(r.patience(&t.Target, longest))
-		if *t.patience > 0 {
-			lengths = append(lengths, *t.patience)
+	if ways&fault.Tolerated != 0 && t.replyTimeout == nil && rules.ToleratedDelays.In(&t.Scenario) {
+		t.replyTimeout = new(roundedWaitFor(r, &t.Target, longest))
+		if *t.replyTimeout > 0 {
+			lengths = append(lengths, *t.replyTimeout)
 		}
 	}
 	if ways&fault.UntilRetry != 0 {
-		lengths = append(lengths, r.endOfRetries(&t.Target, longest)...)
+		lengths = append(lengths, endOfRetries(r, &t.Target, longest)...)
 	}
 	if ways&fault.UntilRival != 0 {
-		lengths = append(lengths, r.rivalMoments(&t.Target, longest)...)
+		lengths = append(lengths, rivalMoments(r, &t.Target, longest)...)
 	}
 	return lengths
 }
 
 // lastAimedStruck reports whether the last aimed fault of the scenario has struck.
-func (r *Run) lastAimedStruck() bool {
+func lastAimedStruck(r *target.Run) bool {
 	return slices.ContainsFunc(r.History.Strikes, func(s history.Strike) bool { return s.Index == len(r.Scenario.Aimed)-1 })
 }
 
-// find returns the number of a target's call in a run that is the same until then, or -1.
-func (r *Run) find(t *Target) int {
-	seen := 0
-	return slices.IndexFunc(r.History.Calls, func(c history.Call) bool {
-		if c.At >= t.At && c.Client == t.Client && c.Name == t.Name && c.Key == t.Key {
-			seen++
-		}
-		return seen > t.skip
-	})
-}
-
-// patience is waitFor with a round figure, which reads better in a report.
-func (r *Run) patience(t *Target, delayed clock.Duration) clock.Duration {
-	return clock.Duration(arith.Truncate(int64(max(0, r.waitFor(t, delayed)-clock.Duration(time.Millisecond))), 3))
-}
-
-// waitFor returns the longest delay after which the code still takes the reply to a call, from a run with a longer
-// one; 0: it has waited for all of that. Code that keeps its connection shows by its next message that it has gone on.
-func (r *Run) waitFor(t *Target, delayed clock.Duration) clock.Duration {
-	n := r.find(t)
-	if n < 0 {
-		return 0
-	}
-	call, slack := &r.History.Calls[n], 4*latency(&t.in)+clock.Duration(time.Millisecond)
-	gaveUp := r.Notes.Call(n).GaveUp
-	for _, next := range r.History.Calls[n+1:] {
-		goesOn := call.Nth > 0 && next.Client == call.Client && next.Key == call.Key && next.Nth > call.Nth
-		if gaveUp == 0 && goesOn && next.At > call.At+int64(slack) {
-			gaveUp = next.At
-		}
-	}
-	if waited := clock.Duration(gaveUp - call.At); slack < waited && waited < delayed {
-		return waited - 4*latency(&t.in)
-	}
-	return 0
+// roundedWaitFor is waitFor with a round figure, which reads better in a report.
+func roundedWaitFor(r *target.Run, t *target.Target, delayed clock.Duration) clock.Duration {
+	return clock.Duration(arith.Truncate(int64(max(0, r.WaitFor(t, delayed)-clock.Duration(time.Millisecond))), 3))
 }
 
 // endOfRetries returns after how long errors would end just when the code has given up a call, and makes another. Client
 // libraries retry by themselves, so a shorter fault never reaches the code, and a longer one also hits its reaction.
-func (r *Run) endOfRetries(t *Target, longest clock.Duration) []clock.Duration {
-	struck := r.find(t)
+func endOfRetries(r *target.Run, t *target.Target, longest clock.Duration) []clock.Duration {
+	const atOnce = clock.Duration(250 * time.Microsecond)
+	struck := r.Find(t)
 	if struck < 0 {
 		return nil
 	}
-	id, soon, retried := r.idOf(struck).bySite(), int64(4*latency(&t.in)+precision), t.At
+	id, soon, retried := r.IDOf(struck).BySite(), int64(4*target.Latency(&t.Scenario)+atOnce), t.At
 	for n := range r.History.Calls {
 		switch c := &r.History.Calls[n]; {
 		case c.Client != t.Client || c.At <= t.At || !event.IsRequest(c):
 		case c.At >= t.At+int64(longest):
 			return nil
-		case r.idOf(n).bySite() == id:
+		case r.IDOf(n).BySite() == id:
 			retried = c.At
 		case c.At <= retried+soon:
 			return []clock.Duration{clock.Duration(c.At - t.At)}
@@ -167,7 +138,7 @@ func (r *Run) endOfRetries(t *Target, longest clock.Duration) []clock.Duration {
 
 // rivalMoments returns after how long a fault on a call would end just after a rival has got the lock, and just after
 // that rival's next two steps of work.
-func (r *Run) rivalMoments(t *Target, longest clock.Duration) (lengths []clock.Duration) {
+func rivalMoments(r *target.Run, t *target.Target, longest clock.Duration) (lengths []clock.Duration) {
 	const most = 3
 	calls, rival := r.History.Calls, -1
 	roundTrip := r.Scenario.Network.Request.Delay.Min + r.Scenario.Network.Reply.Delay.Min

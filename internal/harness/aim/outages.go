@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/rules"
-	"driftlock/sim/network"
-	"driftlock/sim/scenario"
 )
 
 // This file cuts a client off.
@@ -17,30 +17,12 @@ import (
 // LongestGuess is the longest TTL that is taken for that of a lease. A key that lives longer is more likely a cache entry.
 const LongestGuess = 10 * time.Minute
 
-// withCuts returns a scenario with further partitions, if the space allows them.
-func (s *Search) withCuts(sc scenario.Scenario, cuts ...network.Cut) (_ scenario.Scenario, ok bool) {
-	for _, cut := range cuts {
-		sc = s.settings.Lengthen(sc, cut.At+cut.For+sc.Lock.TTL)
-	}
-	sc, ok = s.admit(sc, func(sc *scenario.Scenario) { sc.Network.Cuts = append(sc.Network.Cuts, cuts...) })
-	return sc, ok && s.settings.Allows("partition")
-}
-
-// isolation returns the partition in which a client can reach no machine for a while, except some.
-func isolation(sc *scenario.Scenario, client int, from, until clock.Duration, spared []string) network.Cut {
-	clients, places := sc.Machines()
-	others := slices.DeleteFunc(slices.Concat(places[:len(sc.Nodes)], clients), func(name string) bool {
-		return name == clients[client] || slices.Contains(spared, name)
-	})
-	return network.Cut{From: []string{clients[client]}, To: others, At: from, For: until - from}
-}
-
 // leastRenewals is how often a client must renew a key so that it counts as a lease. The TTL of any other key says how
 // long data is kept, and a longer outage would blame correct code.
 const leastRenewals = 3
 
 // noteRenewals remembers the keys that a client keeps renewing in a calm run, each with its first renewal.
-func (s *Search) noteRenewals(run *Run) {
+func (s *Search) noteRenewals(run *target.Run) {
 	type lease struct {
 		client int
 		key    string
@@ -69,21 +51,21 @@ func (s *Search) longestRenewed() clock.Duration {
 
 // planOutages cuts a client off for twice the TTL of a scale: as it sends a request, and when it has read the reply. It matters
 // what the client is in the middle of.
-func (s *Search) planOutages(t *strike) {
+func (s *Search) planOutages(t *plannedCall) {
 	const most = 60 // for each scale
-	if !rules.RenewedKeys.In(&t.in) || !event.IsRequest(&t.Call) {
+	if !rules.RenewedKeys.In(&t.Scenario) || !event.IsRequest(&t.Call) {
 		return
 	}
-	e := &Entry{Subject: Call, Name: t.about.Name, Call: t.about.Call, Fault: Outage}
-	cutFrom := func(from clock.Duration) Reason {
-		return s.once(s.withCuts(t.in, isolation(&t.in, t.Client, from, from+2*t.scale.ttl, nil)))
+	e := &ledger.Entry{Subject: ledger.Call, Name: t.about.Name, Call: t.about.Call, Fault: ledger.Outage}
+	cutFrom := func(from clock.Duration) ledger.Reason {
+		return s.once(s.WithCuts(t.Scenario, target.Isolation(&t.Scenario, t.Client, from, from+2*t.scale.ttl, nil)))
 	}
 	t.scale.outages++
-	s.planWithin(t.scale.outages <= most, e, priority{round: t.scale.round, tier: outages}, func() Reason {
-		why := cutFrom(t.at() + 4*latency(&t.in) + 1)
-		if why != Done || s.hasFailed() {
+	s.planWithin(t.scale.outages <= most, e, priority{round: t.scale.round, tier: outages}, func() ledger.Reason {
+		why := cutFrom(t.SentAt() + 4*target.Latency(&t.Scenario) + 1)
+		if why != ledger.NotSkipped || s.hasFailed() {
 			return why
 		}
-		return cutFrom(t.at())
+		return cutFrom(t.SentAt())
 	})
 }

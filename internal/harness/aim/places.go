@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
@@ -24,7 +26,7 @@ type placeIndex struct {
 }
 
 // planNewPlaces plans the faults at the places that only the inputs of a surveyed run lead to.
-func (s *Search) planNewPlaces(r *Run) {
+func (s *Search) planNewPlaces(r *target.Run) {
 	if !s.OnMachines || !s.settings.IsService || !s.settings.AllowsAimed(fault.Preempt) {
 		return
 	}
@@ -38,17 +40,17 @@ func (s *Search) planPlaces(sc scenario.Scenario) {
 		return
 	}
 	s.planTicks(sc)
-	survey := &Entry{Subject: Place, Name: "the places of a calm run"}
+	survey := &ledger.Entry{Subject: ledger.Place, Name: "the places of a calm run"}
 	if !s.settings.AllowsAimed(fault.Preempt) {
 		survey.Fault = fault.Preempt
-		s.add(survey).end(RuledOut)
+		s.add(survey).End(ledger.RuledOut)
 		return
 	}
-	s.queue(job{Entry: s.add(survey), priority: priority{tier: ownPlaces}, run: func() Reason { return s.survey(sc) }})
+	s.queue(job{Entry: s.add(survey), priority: priority{tier: ownPlaces}, run: func() ledger.Reason { return s.survey(sc) }})
 }
 
 func (s *Search) planTicks(sc scenario.Scenario) {
-	s.plan(&Entry{Subject: Machine, Name: "each clock", Fault: fault.Tick}, priority{tier: clockSteps, rank: 1}, func() Reason {
+	s.plan(&ledger.Entry{Subject: ledger.Machine, Name: "each clock", Fault: fault.Tick}, priority{tier: clockSteps, rank: 1}, func() ledger.Reason {
 		ticking, ok := sc, true
 		for _, c := range sc.Clients {
 			if ok && c.Store == "" && !c.User {
@@ -61,13 +63,13 @@ func (s *Search) planTicks(sc scenario.Scenario) {
 
 // survey runs a calm scenario again, and plans a preemption at each place where another goroutine could overtake. The run
 // before it has filled the libraries' caches, so it sees no place that only the first run of a process reaches.
-func (s *Search) survey(sc scenario.Scenario) Reason {
+func (s *Search) survey(sc scenario.Scenario) ledger.Reason {
 	r := s.lab.Survey(func() scenario.Scenario { return sc })
 	if r == nil || r.Failed {
-		return Done
+		return ledger.NotSkipped
 	}
 	s.inEachShard(func() { s.planPreemptions(sc, slices.Clone(r.Notes.Contended)) })
-	return Done
+	return ledger.NotSkipped
 }
 
 // planPreemptions plans one at the first visit of each place. Deepen adds the later visits.
@@ -78,7 +80,7 @@ func (s *Search) planPreemptions(sc scenario.Scenario, visits []rules.Visit) {
 	}
 	seen, planned := s.places.seen, s.places.planned
 	for _, v := range visits {
-		e, p := &Entry{Subject: Place, Name: v.Line, Fault: fault.Preempt}, priority{tier: otherPlaces}
+		e, p := &ledger.Entry{Subject: ledger.Place, Name: v.Line, Fault: fault.Preempt}, priority{tier: otherPlaces}
 		if v.Owner == callsite.User {
 			p = priority{tier: ownPlaces}
 		}
@@ -93,20 +95,20 @@ func (s *Search) planPreemptions(sc scenario.Scenario, visits []rules.Visit) {
 	}
 }
 
-func (s *Search) preemption(e *Entry, sc scenario.Scenario, v rules.Visit) (run func() Reason) {
-	return func() Reason {
+func (s *Search) preemption(e *ledger.Entry, sc scenario.Scenario, v rules.Visit) (run func() ledger.Reason) {
+	return func() ledger.Reason {
 		preempted, ok := space.Admit(s.Space, sc, Preemption(&sc, v), clock.Duration(v.At))
 		if !ok {
-			return NoRoom
+			return ledger.NoRoom
 		}
 		switch r := s.try(preempted, true); {
-		case r == nil && s.lab.Status() == Late:
-			return OutOfTime
-		case r != nil && !r.lastAimedStruck():
-			return Missed
+		case r == nil && s.lab.Status() == target.Late:
+			return ledger.OutOfTime
+		case r != nil && !lastAimedStruck(r):
+			return ledger.Missed
 		}
 		e.Struck++
-		return Done
+		return ledger.NotSkipped
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
@@ -39,7 +40,7 @@ type candidate struct {
 // Retargeted returns at most so many variants of a run's scenario, each with the wanted fault added at another target. The
 // closest targets come first. Those that are merely near count only if the original is gone. All are faults that the
 // aimed search could have planned.
-func Retargeted(c Config, r *Run, wanted scenario.Aimed, most int) (variants []scenario.Scenario) {
+func Retargeted(c Config, r *target.Run, wanted scenario.Aimed, most int) (variants []scenario.Scenario) {
 	s := New(nil, c)
 	var all []candidate
 	switch wanted.Kind {
@@ -53,11 +54,11 @@ func Retargeted(c Config, r *Run, wanted scenario.Aimed, most int) (variants []s
 	default:
 		all = s.callsFor(r, wanted)
 	}
-	for _, target := range closestFirst(all, &r.Scenario, wanted) {
+	for _, c := range closestFirst(all, &r.Scenario, wanted) {
 		if len(variants) == most {
 			break
 		}
-		if sc, ok := target.admit(); ok {
+		if sc, ok := c.admit(); ok {
 			variants = append(variants, sc)
 		}
 	}
@@ -99,7 +100,7 @@ func closestFirst(all []candidate, sc *scenario.Scenario, wanted scenario.Aimed)
 	return all
 }
 
-func (s *Search) callsFor(r *Run, wanted scenario.Aimed) (all []candidate) {
+func (s *Search) callsFor(r *target.Run, wanted scenario.Aimed) (all []candidate) {
 	h := r.History
 	for n := range h.Calls {
 		c := &h.Calls[n]
@@ -110,12 +111,12 @@ func (s *Search) callsFor(r *Run, wanted scenario.Aimed) (all []candidate) {
 		hasStruck := func(s history.Strike) bool {
 			return s.Kind == wanted.Kind && s.On == h.Scenario.Clients[client].Name && int64(s.From) == c.At && s.Key == c.Key
 		}
-		if !isStrikable(h, c) || c.At >= h.Scenario.CalmFrom() || slices.ContainsFunc(h.Strikes, hasStruck) {
+		if !target.IsStrikable(h, c) || c.At >= h.Scenario.CalmFrom() || slices.ContainsFunc(h.Strikes, hasStruck) {
 			continue
 		}
 		all = append(all, candidate{
 			likeness: likenessOf(c, wanted), client: client, at: c.At, site: c.Name + c.Site + c.Trip.Callers,
-			admit: func() (scenario.Scenario, bool) { return s.admitAt(r.strikeAt(n, callID{}, nil), wanted) },
+			admit: func() (scenario.Scenario, bool) { return s.admitAt(plannedCallAt(r, n, target.CallID{}, nil), wanted) },
 		})
 	}
 	return all
@@ -123,7 +124,7 @@ func (s *Search) callsFor(r *Run, wanted scenario.Aimed) (all []candidate) {
 
 func likenessOf(c *history.Call, wanted scenario.Aimed) likeness {
 	hasName := strings.TrimSuffix(c.Name, "SHA") == strings.TrimSuffix(wanted.Call, "SHA") // EVAL is like EVALSHA
-	hasKey := Family(c.Key) == Family(wanted.Key)
+	hasKey := target.Family(c.Key) == target.Family(wanted.Key)
 	hasFunction := wanted.In != "" && c.Trip.Function == wanted.In
 	switch {
 	case hasName && hasKey:
@@ -137,19 +138,19 @@ func likenessOf(c *history.Call, wanted scenario.Aimed) likeness {
 }
 
 // admitAt adds a fault at a call, unless the space lacks it or the code need not withstand it there.
-func (s *Search) admitAt(t *strike, wanted scenario.Aimed) (_ scenario.Scenario, ok bool) {
+func (s *Search) admitAt(t *plannedCall, wanted scenario.Aimed) (_ scenario.Scenario, ok bool) {
 	kind := fault.Aimed(wanted.Kind)
 	if kind.Like == fault.Pause && s.Rules.Correctness && event.IsWork(t.Name) {
-		return t.AfterCheck(wanted.For, t.in.Lock.TTL)
+		return t.AfterCheck(wanted.For, t.Scenario.Lock.TTL)
 	}
-	if t.isSpared(kind) || !s.fits(kind, t) || t.ToPeer && kind.Victim == fault.Server {
-		return t.in, false
+	if t.IsSpared(kind) || !s.fits(kind, t) || t.ToPeer && kind.Victim == fault.Server {
+		return t.Scenario, false
 	}
-	return s.aimed(t.in, &t.Target, kind.Name, wanted.For)
+	return s.WithAimed(t.Scenario, &t.Target, kind.Name, wanted.For)
 }
 
 // placesFor needs a run that was surveyed.
-func (s *Search) placesFor(r *Run, wanted scenario.Aimed) (all []candidate) {
+func (s *Search) placesFor(r *target.Run, wanted scenario.Aimed) (all []candidate) {
 	visits := slices.Clone(r.Notes.Contended)
 	slices.SortStableFunc(visits, func(a, b rules.Visit) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Owner, b.Owner)) })
 	for _, v := range visits {

@@ -1,6 +1,10 @@
 package aim
 
-import "slices"
+import (
+	"slices"
+
+	"driftlock/internal/harness/target"
+)
 
 // This file notices clients that do the same work by different code, as the readers and the writer of a cache do.
 
@@ -14,17 +18,17 @@ type role struct {
 const usualHolders = 2
 
 // noteRoles notes those of a calm run, and plans a measurement for each that the usual holders don't have.
-func (s *Search) noteRoles(r *Run) {
-	marked := r.marked()
-	slices.SortStableFunc(marked, func(a, b marking) int { return int(a.Client - b.Client) })
+func (s *Search) noteRoles(r *target.Run) {
+	marked := r.Marks()
+	slices.SortStableFunc(marked, func(a, b target.Mark) int { return int(a.Client - b.Client) })
 	for _, kind := range s.work.kinds {
 		for _, w := range marked {
 			client, known := int(w.Client), s.work.roles[kind]
-			isKnown := slices.ContainsFunc(known, func(other role) bool { return other.stack == w.stack || other.client == client })
-			if isKnown || w.piece != kind.piece || r.Scenario.Clients[client].Host {
+			isKnown := slices.ContainsFunc(known, func(other role) bool { return other.stack == w.Stack || other.client == client })
+			if isKnown || w.Work != kind.Work || r.Scenario.Clients[client].Host {
 				continue
 			}
-			s.work.roles[kind] = append(known, role{client, w.stack})
+			s.work.roles[kind] = append(known, role{client, w.Stack})
 			if client >= usualHolders && len(known) > 0 {
 				s.planMargin(kind, client, true)
 			}
@@ -32,10 +36,10 @@ func (s *Search) noteRoles(r *Run) {
 	}
 }
 
-func (s *Search) hasRoles(kind workKind) bool { return len(s.work.roles[kind]) > 1 }
+func (s *Search) hasRoles(kind target.WorkKind) bool { return len(s.work.roles[kind]) > 1 }
 
 // clientsFor returns how many clients a stage needs so that it has each role.
-func (s *Search) clientsFor(kind workKind) int64 {
+func (s *Search) clientsFor(kind target.WorkKind) int64 {
 	clients := usualHolders
 	for _, r := range s.work.roles[kind] {
 		clients = max(clients, r.client+1)

@@ -2,6 +2,7 @@ package aim
 
 import (
 	"driftlock/clock"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
@@ -24,7 +25,7 @@ func halfDone(kind fault.AimedKind) bool {
 }
 
 // planSequences plans such faults at each call of a run that has new predecessors.
-func (s *Search) planSequences(r *Run, scale *timeScale) {
+func (s *Search) planSequences(r *target.Run, scale *timeScale) {
 	type goroutine struct {
 		client int
 		root   uint64
@@ -36,11 +37,11 @@ func (s *Search) planSequences(r *Run, scale *timeScale) {
 	writes, calls := map[string][2]uint64{}, map[goroutine][2]uint64{}
 	for n := range r.History.Calls {
 		c := &r.History.Calls[n]
-		if !isStrikable(r.History, c) || event.IsPing(c) || clock.Duration(c.At) >= FaultsEnd(&r.Scenario) {
+		if !target.IsStrikable(r.History, c) || event.IsPing(c) || clock.Duration(c.At) >= target.FaultsEnd(&r.Scenario) {
 			continue
 		}
-		id := x.withKnownKey(r, r.idOf(n))
-		caller, own := goroutine{c.Client, r.Notes.Call(n).Caller.Root}, id.hash()
+		id := x.withKnownKey(r, r.IDOf(n))
+		caller, own := goroutine{c.Client, r.Notes.Call(n).Caller.Root}, id.Hash()
 		byKey := sequence{afterOtherWrites, [3]uint64{writes[c.Key][0], writes[c.Key][1], own}}
 		byCaller := sequence{afterOtherCalls, [3]uint64{calls[caller][0], calls[caller][1], own}}
 		calls[caller] = [2]uint64(byCaller.calls[1:])
@@ -51,7 +52,7 @@ func (s *Search) planSequences(r *Run, scale *timeScale) {
 		for _, q := range []sequence{byKey, byCaller} {
 			if !x.sequences[q] {
 				x.sequences[byKey], x.sequences[byCaller] = true, true
-				s.planFaults(r.strikeAt(n, id, scale), q.tier, halfDone)
+				s.planFaults(plannedCallAt(r, n, id, scale), q.tier, halfDone)
 			}
 		}
 	}

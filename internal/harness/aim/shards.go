@@ -2,7 +2,9 @@ package aim
 
 import (
 	"fmt"
-	"hash/fnv"
+
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/target"
 )
 
 // This file splits a search. Each shard makes the calm runs, and plans the same entries from them. It keeps its share of
@@ -20,39 +22,33 @@ func (s *Search) inEachShard(plan func()) {
 	s.dealer.isDealing = true
 	plan()
 	s.dealer.isDealing = false
-	if s.lab.Status() == Searching {
+	if s.lab.Status() == target.Searching {
 		s.Plans = append(s.Plans, s.dealer.hash)
 	}
 }
 
 // deal reports whether an entry belongs to this shard. Those of one priority cost about the same, so each is dealt apart.
-func (s *Search) deal(e *Entry, p priority) bool {
+func (s *Search) deal(e *ledger.Entry, p priority) bool {
 	d := &s.dealer
 	if !d.isDealing {
 		return true
 	}
-	if e.Subject == Place { // each shard has surveyed them after other runs, so a cache of the code may have hidden some
-		return s.Shard.Of == 0 || hashOf(e.Name)%s.Shard.Of == s.Shard.Index-1
+	if e.Subject == ledger.Place { // each shard has surveyed them after other runs, so a cache of the code may have hidden some
+		return s.Shard.Of == 0 || target.Hash(e.Name)%s.Shard.Of == s.Shard.Index-1
 	}
 	if d.dealt == nil {
 		d.dealt = map[priority]uint64{}
 	}
 	turn := d.dealt[p] + uint64(p.tier) + uint64(p.rank)
 	d.dealt[p]++
-	d.hash = hashOf(fmt.Sprint(d.hash, e.Subject, e.Name, e.Fault, p))
+	d.hash = target.Hash(fmt.Sprint(d.hash, e.Subject, e.Name, e.Fault, p))
 	return s.Shard.Of == 0 || turn%s.Shard.Of == s.Shard.Index-1
 }
 
 // add adds an entry that needs no job. If all shards plan it, only the first keeps it.
-func (s *Search) add(e *Entry) *Entry {
+func (s *Search) add(e *ledger.Entry) *ledger.Entry {
 	if s.dealer.isDealing && s.Shard.Index > 1 {
 		return e
 	}
-	return s.Ledger.add(e)
-}
-
-func hashOf(text string) uint64 {
-	h := fnv.New64a()
-	h.Write([]byte(text))
-	return h.Sum64()
+	return s.Ledger.Add(e)
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
@@ -16,7 +18,7 @@ import (
 
 // planSteps plans the steps of each client and host of a calm run. It leaves out stores: leases expire on their
 // clocks, so no code withstands a large step there.
-func (s *Search) planSteps(r *Run, scale *timeScale) {
+func (s *Search) planSteps(r *target.Run, scale *timeScale) {
 	sc := r.Scenario
 	if !rules.AimedClocks.In(&sc) {
 		return
@@ -25,7 +27,7 @@ func (s *Search) planSteps(r *Run, scale *timeScale) {
 		if c.Store != "" || c.User {
 			continue
 		}
-		s.planRevisit(sc, client, r.wakeups(client))
+		s.planRevisit(sc, client, wakeupsOf(r, client))
 		if s.settings.Skew != nil && (client == 0 || c.Host) {
 			s.planSkewedSteps(s.togetherWith(settings.Clocks{}, scale.nth), client)
 		}
@@ -34,24 +36,24 @@ func (s *Search) planSteps(r *Run, scale *timeScale) {
 
 // planStep plans one run in which a client's clock steps.
 func (s *Search) planStep(client string, by clock.Duration, variant func() (scenario.Scenario, bool)) {
-	e := &Entry{Subject: Machine, Name: client, Fault: StepAhead}
+	e := &ledger.Entry{Subject: ledger.Machine, Name: client, Fault: ledger.StepAhead}
 	if by < 0 {
-		e.Fault = StepBack
+		e.Fault = ledger.StepBack
 	}
-	s.plan(e, priority{tier: clockSteps}, func() Reason { return s.once(variant()) })
+	s.plan(e, priority{tier: clockSteps}, func() ledger.Reason { return s.once(variant()) })
 }
 
 // planSkewedSteps steps a clock by all of a set Skew, in both directions: early, and in the middle of the faults.
 func (s *Search) planSkewedSteps(sc scenario.Scenario, client int) {
 	plan := func(at, by clock.Duration) {
-		s.planStep(sc.Clients[client].Name, by, func() (scenario.Scenario, bool) { return s.withStepBy(sc, client, at, by) })
+		s.planStep(sc.Clients[client].Name, by, func() (scenario.Scenario, bool) { return s.WithStepBy(sc, client, at, by) })
 	}
-	for _, at := range []clock.Duration{sc.Lock.TTL / 10, FaultsEnd(&sc) / 10, FaultsEnd(&sc) / 2} {
+	for _, at := range []clock.Duration{sc.Lock.TTL / 10, target.FaultsEnd(&sc) / 10, target.FaultsEnd(&sc) / 2} {
 		plan(at, -*s.settings.Skew)
 		plan(at, *s.settings.Skew)
 	}
 	// A step back can delay a timer by as much, and code may notice only when that fires.
-	if outlasted := FaultsEnd(&sc) / 2; outlasted < *s.settings.Skew {
+	if outlasted := target.FaultsEnd(&sc) / 2; outlasted < *s.settings.Skew {
 		plan(sc.Lock.TTL/10, -outlasted)
 	}
 }
@@ -59,28 +61,23 @@ func (s *Search) planSkewedSteps(sc scenario.Scenario, client int) {
 // planRevisit sets a clock back so that the code reads the same times again, which a step of random size rarely
 // achieves: once while it runs, and once while it is down, so that its next program begins when the first did.
 func (s *Search) planRevisit(sc scenario.Scenario, client int, wakeups []clock.Duration) {
-	most := *cmp.Or(s.settings.Skew, new(outlastingTTLs*sc.Lock.TTL))
+	most := *cmp.Or(s.settings.Skew, new(target.OutlastingTTLs*sc.Lock.TTL))
 	c := sc.Clients[client]
 	if at, by := revisit(wakeups, most); by > 0 {
-		s.planStep(c.Name, -by, func() (scenario.Scenario, bool) { return s.withStepBy(sc, client, at, -by) })
+		s.planStep(c.Name, -by, func() (scenario.Scenario, bool) { return s.WithStepBy(sc, client, at, -by) })
 	}
 	crash := scenario.Fault{Kind: fault.Crash, On: c.Name, At: c.Start + sc.Lock.TTL/2, For: 2 * sc.Lock.TTL}
-	if by := crash.At + crash.For - c.Start; client == 0 && by <= most && s.mayRestart(c) {
+	if by := crash.At + crash.For - c.Start; client == 0 && by <= most && s.MayRestart(c) {
 		s.planStep(c.Name, -by, func() (scenario.Scenario, bool) {
-			down, ok := s.withFaults(sc, crash)
-			stepped, steps := s.withStepBy(down, client, crash.At+crash.For/2, -by)
+			down, ok := s.WithFaults(sc, crash)
+			stepped, steps := s.WithStepBy(down, client, crash.At+crash.For/2, -by)
 			return stepped, ok && steps
 		})
 	}
 }
 
-// mayRestart reports whether the space lets a client or a host crash and start again.
-func (s *Search) mayRestart(c scenario.Client) bool {
-	return s.settings.Allows("death") && s.settings.Allows("restart") && (!c.Host || s.settings.HostsEnd)
-}
-
-// wakeups returns the instants of the fault phase at which a client's code has run, as far as they are known.
-func (r *Run) wakeups(client int) (instants []clock.Duration) {
+// wakeupsOf returns the instants of the fault phase at which a client's code has run, as far as they are known.
+func wakeupsOf(r *target.Run, client int) (instants []clock.Duration) {
 	for _, at := range r.Notes.Wakeups[client] {
 		instants = append(instants, clock.Duration(at))
 	}
@@ -91,7 +88,7 @@ func (r *Run) wakeups(client int) (instants []clock.Duration) {
 			}
 		}
 	}
-	end, _ := slices.BinarySearch(instants, FaultsEnd(&r.Scenario))
+	end, _ := slices.BinarySearch(instants, target.FaultsEnd(&r.Scenario))
 	return slices.Compact(instants[:end])
 }
 
@@ -122,31 +119,4 @@ func revisit(instants []clock.Duration, most clock.Duration) (at, by clock.Durat
 		}
 	}
 	return (before[len(before)-1] + after[0] + 1) / 2, by
-}
-
-// withStep returns a scenario in which a client's wall clock steps. With a Skew, it steps by all of that instead.
-func (s *Search) withStep(sc scenario.Scenario, client int, at, by clock.Duration) (_ scenario.Scenario, ok bool) {
-	if most := s.settings.Skew; most != nil {
-		by = *most * clock.Duration(cmp.Compare(by, 0))
-	}
-	return s.withStepBy(sc, client, at, by)
-}
-
-// withStepBy returns a scenario with such a step. With a Skew, the step goes from one side of true time to the other,
-// or is half as large if the space has no offsets.
-func (s *Search) withStepBy(sc scenario.Scenario, client int, at, by clock.Duration) (_ scenario.Scenario, ok bool) {
-	sc, ok = s.admit(sc, func(sc *scenario.Scenario) {
-		c := &sc.Clients[client]
-		if s.settings.Skew != nil {
-			if s.settings.Allows("offset") {
-				c.Clock.Offset = -by / 2
-			} else {
-				by /= 2
-			}
-			isDrift := func(f scenario.Fault) bool { return f.On == c.Name && f.Kind == fault.Rate }
-			sc.Faults = slices.DeleteFunc(sc.Faults, isDrift) // the step may use up all of the skew
-		}
-		sc.Faults = append(sc.Faults, scenario.Fault{Kind: fault.Step, On: c.Name, At: at, By: by})
-	})
-	return sc, ok && s.settings.Allows(fault.Step)
 }

@@ -2,7 +2,6 @@ package aim
 
 import (
 	"slices"
-	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/model/drawn"
@@ -68,8 +67,8 @@ func (s *Search) planLease(ttl clock.Duration) {
 	scale := s.addScale(0)
 	scale.ttl = ttl
 	for _, known := range s.scales[0].calls.first {
-		t := &strike{Target: known.Target, about: known.about, commits: known.commits, scale: scale, isLast: true}
-		t.in.Lock.TTL = max(t.in.Lock.TTL, ttl) // a pause excuses a section for so long
+		t := &plannedCall{Target: known.Target, about: known.about, commits: known.commits, scale: scale, isLast: true}
+		t.Scenario.Lock.TTL = max(t.Scenario.Lock.TTL, ttl) // a pause excuses a section for so long
 		s.planOutages(t)
 		if len(s.Rules.LockKeys) == 0 {
 			s.planFaults(t, callsTogether, func(kind fault.AimedKind) bool { return kind.Lengths&fault.Outlasting != 0 })
@@ -77,79 +76,11 @@ func (s *Search) planLease(ttl clock.Duration) {
 	}
 }
 
-// knownTTLs returns the lengths that a lease may have, as far as runs have shown. Drawn is the TTL of a scenario.
-func (s *Search) knownTTLs(drawn clock.Duration) []clock.Duration {
-	ttls := []clock.Duration{drawn}
-	if s.settings.HasTTL {
-		return ttls
-	}
-	for _, ttl := range s.lab.TTLs() {
-		ttls = append(ttls, min(clock.Duration(ttl), scenario.MaxSpan/100))
-	}
-	return ttls
-}
-
-const (
-	// A measurement looks for a lease of up to reach times the longest TTL, because the lease need not be a key.
-	reach = 16
-
-	// usualLease counts as a TTL for that, unless the test has said which its locks are.
-	usualLease = clock.Duration(10 * time.Second)
-
-	// longestFirstScale keeps a long TTL from hiding a short lease.
-	longestFirstScale = clock.Duration(time.Minute)
-)
-
-// leaseScales returns the lengths of a lease for a measurement to try, in ascending order from first to at least last. It
-// takes each known TTL, and fills wide gaps with steps of four.
-func leaseScales(first, last clock.Duration, known []clock.Duration) []clock.Duration {
-	known = slices.Sorted(slices.Values(known))
-	scales := []clock.Duration{first}
-	for scale := first; scale < last; scales = append(scales, scale) {
-		i, _ := slices.BinarySearch(known, scale*3/2)
-		if i < len(known) && known[i] <= reach*scale {
-			scale = known[i]
-		} else {
-			scale = min(4*scale, last)
-		}
-	}
-	return scales
-}
-
-// longestScale returns the longest lease that the code's keys suggest. Correct code must withstand an outage for that.
-func (s *Search) longestScale(drawn clock.Duration) clock.Duration {
-	if s.settings.HasTTL {
-		return drawn
-	}
-	return max(reach*slices.Max(s.knownTTLs(drawn)), s.longestRenewed())
-}
-
-// scalesToMeasure returns the leaseScales for a stage that was drawn for some TTL.
-func (s *Search) scalesToMeasure(drawn clock.Duration) []clock.Duration {
-	known := s.knownTTLs(drawn)
-	first, last := slices.Min(known), max(reach*drawn, s.longestScale(drawn))
-	if !s.settings.HasTTL && len(s.Rules.LockKeys) == 0 {
-		first, last = min(first, longestFirstScale), max(last, reach*usualLease)
-		if slices.Max(known) < usualLease/reach {
-			known = append(known, usualLease)
-		}
-	}
-	return leaseScales(first, last, known)
-}
-
 func (s *Search) noteLongTTL(ttl clock.Duration) {
 	isKnown := slices.ContainsFunc(s.longTTLs, func(other clock.Duration) bool { return isSimilar(other, ttl) })
 	if !isKnown && clock.Duration(LongestGuess) < ttl && ttl <= scenario.MaxSpan/100 {
 		s.longTTLs = append(s.longTTLs, ttl)
 	}
-}
-
-// unscaledTTLs returns the TTLs above some length for which no scenario is drawn, in ascending order.
-func (s *Search) unscaledTTLs(above clock.Duration) []clock.Duration {
-	if s.settings.HasTTL || len(s.Rules.LockKeys) > 0 {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Sorted(slices.Values(s.longTTLs)), func(ttl clock.Duration) bool { return ttl <= above })
 }
 
 // Parts returns how many searches of about the same size this one consists of: one for each time scale, and the exploration.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/job"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/scenario"
@@ -107,9 +107,9 @@ func TestRecordKeepsBinaryKeys(t *testing.T) {
 }
 
 func TestDamagedLedgerIsRefused(t *testing.T) {
-	for want, entry := range map[string]*aim.Entry{"is null": nil, "lacks its scenario": {Margin: new(aim.Margin)}} {
+	for want, entry := range map[string]*ledger.Entry{"is null": nil, "lacks its scenario": {Margin: new(ledger.Margin)}} {
 		record := job.NewRecord[Plan, Result](Plan{Test: "TestX", Call: 1}, job.Whole)
-		record.Result.Coverage = &judge.Coverage{Ledger: &aim.Ledger{Entries: []*aim.Entry{entry}}}
+		record.Result.Coverage = &judge.Coverage{Ledger: &ledger.Ledger{Entries: []*ledger.Entry{entry}}}
 		file := filepath.Join(t.TempDir(), "record.jsonl")
 		if err := record.Save(file); err != nil {
 			t.Fatal(err)

@@ -136,7 +136,7 @@ func (j *Judge) hasCause(o *Outcome, known rules.Accepted) bool {
 		return len(known.Cause) == 0
 	}
 	if o.cause == "" {
-		why, _ := j.causes(&patience{Context: context.Background()}, o, *cmp.Or(j.space, new(space.Space)))
+		why, _ := j.causes(&diagnosisBudget{Context: context.Background()}, o, *cmp.Or(j.space, new(space.Space)))
 		o.cause = why.Cause()
 	}
 	return !slices.ContainsFunc(known.Cause, func(part string) bool { return !isQuoteOf(part, o.cause) })

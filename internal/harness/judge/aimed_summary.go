@@ -3,7 +3,7 @@ package judge
 import (
 	"slices"
 
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/model/fault"
 )
 
@@ -12,8 +12,8 @@ import (
 // aimedCoverage is what a summary says about those that were tried.
 func (c *Coverage) aimedCoverage() (r remarks) {
 	calls, places, faults := map[uint64]bool{}, map[string]bool{}, 0
-	for _, e := range c.Ledger.Where(func(e *aim.Entry) bool { return e.Struck > 0 }) {
-		if e.Subject == aim.Place {
+	for _, e := range c.Ledger.Where(func(e *ledger.Entry) bool { return e.Struck > 0 }) {
+		if e.Subject == ledger.Place {
 			places[e.Name] = true
 			continue
 		}
@@ -27,41 +27,41 @@ func (c *Coverage) aimedCoverage() (r remarks) {
 
 // whyNotAimed has each reason why a fault is not tried, as the end of a sentence about some of them.
 var whyNotAimed = []struct {
-	aim.Reason
+	ledger.Reason
 	text string
 }{
-	{aim.OutOfTime, "for lack of time (raise -timeout, or give -driftlock.time more)"},
-	{aim.Capped, "the least promising, which are beyond the search's limit (-driftlock.time lifts it)"},
-	{aim.BeyondSize, "beyond the size of a short search (-rapid.checks lifts that)"},
-	{aim.NoRoom, "for which the space's length or edits leave no room"},
-	{aim.Missed, "because the code did not get there again"},
+	{ledger.OutOfTime, "for lack of time (raise -timeout, or give -driftlock.time more)"},
+	{ledger.Capped, "the least promising, which are beyond the search's limit (-driftlock.time lifts it)"},
+	{ledger.BeyondSize, "beyond the size of a short search (-rapid.checks lifts that)"},
+	{ledger.NoRoom, "for which the space's length or edits leave no room"},
+	{ledger.Missed, "because the code did not get there again"},
 }
 
 // skippedFaults is what a summary says about the others.
 func (c *Coverage) skippedFaults() (r remarks) {
-	faults := c.Ledger.Where(func(e *aim.Entry) bool {
-		return e.Subject != aim.Work && (e.Fault != "" || e.Subject == aim.Place) && e.Reason != aim.NotAsked
+	faults := c.Ledger.Where(func(e *ledger.Entry) bool {
+		return e.Subject != ledger.Work && (e.Fault != "" || e.Subject == ledger.Place) && e.Reason != ledger.NotAsked
 	})
-	skipped := func(why aim.Reason) []*aim.Entry {
-		return c.Ledger.Where(func(e *aim.Entry) bool { return e.Subject != aim.Work && e.Reason == why })
+	skipped := func(why ledger.Reason) []*ledger.Entry {
+		return c.Ledger.Where(func(e *ledger.Entry) bool { return e.Subject != ledger.Work && e.Reason == why })
 	}
-	name := func(e *aim.Entry) string { return e.Name }
+	name := func(e *ledger.Entry) string { return e.Name }
 	for _, why := range whyNotAimed {
 		left := skipped(why.Reason)
-		if len(left) > 0 && left[0].Fault == "" && left[0].Subject == aim.Call {
+		if len(left) > 0 && left[0].Fault == "" && left[0].Subject == ledger.Call {
 			r.addIf(true, "aimed faults %s", why.text)
 		} else {
 			r.addIf(len(left) > 0, "%d of %d aimed faults, %s: at %s", len(left), len(faults), why.text, some(distinct(left, name)))
 		}
 	}
-	deep, ruledOut := distinct(skipped(aim.TooDeep), name), distinct(skipped(aim.RuledOut), func(e *aim.Entry) string { return e.Fault })
+	deep, ruledOut := distinct(skipped(ledger.TooDeep), name), distinct(skipped(ledger.RuledOut), func(e *ledger.Entry) string { return e.Fault })
 	r.addIf(len(deep) > 0, "aimed faults at calls that only %d others bring to light: %s", c.Ledger.Depth(), some(deep))
 	r.addIf(len(ruledOut) > 0, "aimed faults that the space rules out: %s", some(ruledOut))
-	return append(r, distinct(skipped(aim.NotAsked), func(e *aim.Entry) string { return fault.Aimed(e.Fault).Lasting })...)
+	return append(r, distinct(skipped(ledger.NotAsked), func(e *ledger.Entry) string { return fault.Aimed(e.Fault).Lasting })...)
 }
 
 // distinct returns something of each entry, once.
-func distinct(entries []*aim.Entry, of func(*aim.Entry) string) (texts []string) {
+func distinct(entries []*ledger.Entry, of func(*ledger.Entry) string) (texts []string) {
 	for _, e := range entries {
 		if text := of(e); !slices.Contains(texts, text) {
 			texts = append(texts, text)

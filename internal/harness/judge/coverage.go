@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
@@ -22,8 +22,8 @@ import (
 // Coverage is what has happened in the scenarios of a test that passed.
 type Coverage struct {
 	Evidence
-	Mismatched int         `json:"mismatched,omitzero"` // scenarios that were not judged, because they were drawn for other TTLs
-	Ledger     *aim.Ledger `json:"ledger,omitzero"`     // nil without an aimed search
+	Mismatched int            `json:"mismatched,omitzero"` // scenarios that were not judged, because they were drawn for other TTLs
+	Ledger     *ledger.Ledger `json:"ledger,omitzero"`     // nil without an aimed search
 
 	Setup    `json:"setup"`
 	settings *settings.Space // nil without a Search

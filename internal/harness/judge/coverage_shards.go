@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/ledger"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -44,7 +44,7 @@ func (c *Coverage) Join(other *Coverage) {
 	}
 	c.Merge(&other.Evidence)
 	if other.Ledger != nil {
-		c.Ledger = cmp.Or(c.Ledger, new(aim.Ledger))
+		c.Ledger = cmp.Or(c.Ledger, new(ledger.Ledger))
 		c.Ledger.Join(other.Ledger)
 	}
 	c.FailedRuns.join(&other.FailedRuns)

@@ -5,8 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/margin"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -310,7 +311,7 @@ func TestManyRequestsDuringTheWork(t *testing.T) {
 		rdb := simredis.Client(p, "A")
 		if deadline := takes(p, rdb, leaseTTL, 9*time.Second); p.Clock().Until(deadline) > 0 {
 			p.Go(func(p *sim.Process) {
-				for n := 0; n <= aim.MaxRenewals && p.Sleep(100*time.Millisecond) == nil; n++ {
+				for n := 0; n <= margin.MaxRenewals && p.Sleep(100*time.Millisecond) == nil; n++ {
 					rdb.Get(p.Context(), letters(n))
 				}
 			})
@@ -350,7 +351,7 @@ func TestWriteBesideASection(t *testing.T) {
 	if o := s.Measure(func() bool { return true }); o != nil {
 		t.Fatal(o.Report("here", nil))
 	}
-	if m := s.Coverage.Ledger.Least(aim.Measured); m == nil || m.Work != "data" || m.Rounded()/(10*time.Millisecond) != 40 {
+	if m := s.Coverage.Ledger.Least(ledger.Measured); m == nil || m.Work != "data" || m.Rounded()/(10*time.Millisecond) != 40 {
 		t.Errorf("the least margin is %+v, and that of the write is 402ms", m)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
@@ -85,7 +85,7 @@ const maxCandidates = 100
 func (j *Judge) Evidence(o *Outcome) Evidence {
 	h, v := o.History, &o.Verdict
 	e := Evidence{Runs: 1, Grants: len(v.Leases)}
-	e.Several = oneIf(aim.HasRivals(&h.Scenario))
+	e.Several = oneIf(target.HasRivals(&h.Scenario))
 	e.Correctness, e.Contended = j.rules.Correctness, oneIf(contended(h, v))
 	e.UsedRedis = oneIf(len(event.UnusedServers(h)) < len(h.Scenario.Nodes))
 	e.Retaken = oneIf(j.code && asksAgain(h))

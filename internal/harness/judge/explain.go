@@ -18,11 +18,11 @@ func (j *Judge) Explain(o *Outcome) *explain.Explanation {
 
 // ExplainWithin is Explain until ctx ends.
 func (j *Judge) ExplainWithin(ctx context.Context, o *Outcome) *explain.Explanation {
-	return j.explain(&patience{Context: ctx}, o, space.Space{})
+	return j.explain(&diagnosisBudget{Context: ctx}, o, space.Space{})
 }
 
 // explain is Explain with experiments that stay inside a space.
-func (j *Judge) explain(p *patience, o *Outcome, sp space.Space) *explain.Explanation {
+func (j *Judge) explain(p *diagnosisBudget, o *Outcome, sp space.Space) *explain.Explanation {
 	if !o.Shrinkable() {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (j *Judge) explain(p *patience, o *Outcome, sp space.Space) *explain.Explan
 	if len(why.Causes) == 0 {
 		why.Causes = o.limitsMet()
 	}
-	p.confess(why)
+	p.noteTimeouts(why)
 	return why
 }
 
@@ -65,7 +65,7 @@ func (j *Judge) adviceFor(o *Outcome, needsFault bool) []string {
 
 // causes finds what a failure needs. For one of a lock, it also finds the settings of the lock that prevent it.
 // Failing are the experiments that have failed in the same way.
-func (j *Judge) causes(p *patience, o *Outcome, sp space.Space) (why *explain.Explanation, failing []scenario.Scenario) {
+func (j *Judge) causes(p *diagnosisBudget, o *Outcome, sp space.Space) (why *explain.Explanation, failing []scenario.Scenario) {
 	defer func(was bool) { j.explaining = was }(j.explaining)
 	defer j.experiment()()
 	j.explaining = true
@@ -93,7 +93,7 @@ func (j *Judge) causes(p *patience, o *Outcome, sp space.Space) (why *explain.Ex
 			return !other.Failed() && len(other.Verdict.Leases) > 0
 		}
 		why = experiment.Explain(sc, explain.IsBug(sc, o.Blamed, *o.Violation), holds)
-		if p.lacked[preventing] {
+		if p.timedOut[preventing] {
 			why.Prevention = nil
 		}
 		return why, failing

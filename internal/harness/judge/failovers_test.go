@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/model/fault"
 	"driftlock/redlock"
 	"driftlock/sim"
@@ -68,7 +68,7 @@ func TestFailoverIsAimedAtEachWrite(t *testing.T) {
 			t.Fatal(o.Report("here", nil))
 		}
 		var names []string
-		for _, e := range s.Coverage.Ledger.Where(func(e *aim.Entry) bool { return e.Fault == fault.FailoverAfter && e.Struck > 0 }) {
+		for _, e := range s.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Fault == fault.FailoverAfter && e.Struck > 0 }) {
 			names = append(names, strings.Fields(e.Name)[0])
 		}
 		slices.Sort(names)

@@ -17,6 +17,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/debugger"
 	"driftlock/internal/model/rules"
@@ -70,7 +71,7 @@ type Judge struct {
 	enoughRecovery  clock.Duration // the calm time after which the last slow recovery was over
 	aimed           *aim.Search    // of the Search, once it has begun
 
-	margins *aim.Ledger // see measureForAdvice
+	margins *ledger.Ledger // see measureForAdvice
 
 	// The code reports these during a run.
 	notes       rules.Notes

@@ -6,6 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/history"
@@ -86,7 +87,7 @@ func (l *lab) GoesOn() {
 
 func (l *lab) Draw(by space.Drawer) scenario.Scenario { return l.draw(by) }
 
-func (l *lab) Calm(draw func() scenario.Scenario, together bool) *aim.Run {
+func (l *lab) Calm(draw func() scenario.Scenario, together bool) *target.Run {
 	o := l.judgeFitted(draw, Aimed)
 	if together && !o.Failed() {
 		l.Coverage.noteCalmExit(o)
@@ -94,15 +95,15 @@ func (l *lab) Calm(draw func() scenario.Scenario, together bool) *aim.Run {
 	return l.note(o)
 }
 
-func (l *lab) Try(sc scenario.Scenario) *aim.Run { return l.note(l.Judge.Judge(sc, Aimed).Final) }
+func (l *lab) Try(sc scenario.Scenario) *target.Run { return l.note(l.Judge.Judge(sc, Aimed).Final) }
 
-func (l *lab) Survey(draw func() scenario.Scenario) *aim.Run {
+func (l *lab) Survey(draw func() scenario.Scenario) *target.Run {
 	l.mode.Survey = true
 	defer func() { l.mode.Survey = false }()
 	return l.Calm(draw, false)
 }
 
-func (l *lab) Probe(sc scenario.Scenario, excuse rules.Excuse) *aim.Run {
+func (l *lab) Probe(sc scenario.Scenario, excuse rules.Excuse) *target.Run {
 	o := l.Judge.Try(sc)
 	if slices.Contains([]Failure{Marked, Exited, Misused, Unsimulated, Interrupted}, o.Failure) {
 		return l.note(o)
@@ -120,7 +121,7 @@ func (l *lab) count(o *Outcome) {
 }
 
 // note counts a run, and keeps its failure if that is a new one.
-func (l *lab) note(o *Outcome) *aim.Run {
+func (l *lab) note(o *Outcome) *target.Run {
 	l.count(o)
 	l.Coverage.warnOfRun(l.Judge, o, false)
 	if l.onlyMeasures && (o.Failure == Violated || o.Failure == Fatal) {
@@ -150,26 +151,26 @@ func (l *lab) Prefer(shows func(*history.History) bool) {
 	l.failures = slices.Insert(others, 0, l.last)
 }
 
-func (l *lab) Status() aim.Status {
+func (l *lab) Status() target.Status {
 	if len(l.failures) > 0 && l.failures[0].Failure != Violated {
-		return aim.Failed
+		return target.Failed
 	}
 	l.isLate = l.isLate || !l.goOn()
 	switch {
 	case l.isLate:
-		return aim.Late
+		return target.Late
 	case len(l.failures) > 0:
-		return aim.Violated
+		return target.Violated
 	}
-	return aim.Searching
+	return target.Searching
 }
 
 // run returns what a search reads of an outcome, or nil.
-func (o *Outcome) run() *aim.Run {
+func (o *Outcome) run() *target.Run {
 	if o.History == nil {
 		return nil
 	}
-	r := &aim.Run{
+	r := &target.Run{
 		Scenario: o.Scenario, History: o.History, Notes: &o.notes, TTLs: o.Verdict.TTLs,
 		Failed: o.Failed(), Accepted: len(o.accepted) > 0,
 	}

@@ -14,6 +14,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/ledger"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
@@ -70,14 +71,14 @@ func letters(n int) string { return string([]rune{'a' + rune(n/26), 'a' + rune(n
 // summaries has a test for each way in which an entry of the ledger ends.
 var summaries = []struct {
 	name   string
-	reason aim.Reason
+	reason ledger.Reason
 	space  func(sim.Space) sim.Space
 	runs   int // after which the time is up; 0: never
 	work   func() sim.Workload
 	users  []sim.Option
 }{
-	{name: "measured", reason: aim.Done},
-	{name: "numbered-work", reason: aim.Done, work: func() sim.Workload {
+	{name: "measured", reason: ledger.NotSkipped},
+	{name: "numbered-work", reason: ledger.NotSkipped, work: func() sim.Workload {
 		return func(p *sim.Process) {
 			for n := range aim.MaxPieces + 1 {
 				name := fmt.Sprint("job-", n)
@@ -88,25 +89,25 @@ var summaries = []struct {
 			}
 		}
 	}},
-	{name: "out-of-time", reason: aim.OutOfTime, runs: 9},
-	{name: "beyond-size", reason: aim.BeyondSize, runs: 9},
-	{name: "many-calls", reason: aim.Capped, work: func() sim.Workload {
+	{name: "out-of-time", reason: ledger.OutOfTime, runs: 9},
+	{name: "beyond-size", reason: ledger.BeyondSize, runs: 9},
+	{name: "many-calls", reason: ledger.Capped, work: func() sim.Workload {
 		return func(p *sim.Process) {
 			for n := range aim.MaxEntries/2 + 2 {
 				_ = p.Resource(letters(n)).Read(p.Context()) // the run may be over
 			}
 		}
 	}},
-	{name: "much-work", reason: aim.Capped, work: func() sim.Workload {
+	{name: "much-work", reason: ledger.Capped, work: func() sim.Workload {
 		return func(p *sim.Process) {
 			for n := range aim.MaxPieces + 1 {
 				p.Critical(letters(n))()
 			}
 		}
 	}},
-	{name: "ruled-out", reason: aim.RuledOut, space: func(sp sim.Space) sim.Space { return sp.Without("death").Without("step") }},
+	{name: "ruled-out", reason: ledger.RuledOut, space: func(sp sim.Space) sim.Space { return sp.Without("death").Without("step") }},
 	{
-		name: "no-room", reason: aim.NoRoom, space: func(sp sim.Space) sim.Space { return sp.Length(time.Second) },
+		name: "no-room", reason: ledger.NoRoom, space: func(sp sim.Space) sim.Space { return sp.Length(time.Second) },
 		work: func() sim.Workload {
 			return func(p *sim.Process) {
 				p.Sleep(20 * time.Second)
@@ -114,55 +115,55 @@ var summaries = []struct {
 			}
 		},
 	},
-	{name: "missed", reason: aim.Missed, work: func() sim.Workload {
+	{name: "missed", reason: ledger.Missed, work: func() sim.Workload {
 		calls := 0
 		return func(p *sim.Process) {
 			calls++
 			asks(p, fmt.Sprint("call-", calls), 0)
 		}
 	}},
-	{name: "too-deep", reason: aim.TooDeep, work: func() sim.Workload {
+	{name: "too-deep", reason: ledger.TooDeep, work: func() sim.Workload {
 		return func(p *sim.Process) {
-			for n := 0; n <= aim.MaxDepth && !asks(p, letters(n), 0); n++ {
+			for n := 0; n <= ledger.MaxDepth && !asks(p, letters(n), 0); n++ {
 			}
 		}
 	}},
-	{name: "not-asked", reason: aim.NotAsked},
-	{name: "no-rivals", reason: aim.NoRivals, space: func(sp sim.Space) sim.Space { return sp.Clients(1, 1) }},
-	{name: "no-outage", reason: aim.NoOutage, space: func(sp sim.Space) sim.Space { return sp.Without("partition") }},
-	{name: "no-pause", reason: aim.NoPause, space: func(sp sim.Space) sim.Space { return sp.Without("pause") }, work: func() sim.Workload {
+	{name: "not-asked", reason: ledger.NotAsked},
+	{name: "no-rivals", reason: ledger.NoRivals, space: func(sp sim.Space) sim.Space { return sp.Clients(1, 1) }},
+	{name: "no-outage", reason: ledger.NoOutage, space: func(sp sim.Space) sim.Space { return sp.Without("partition") }},
+	{name: "no-pause", reason: ledger.NoPause, space: func(sp sim.Space) sim.Space { return sp.Without("pause") }, work: func() sim.Workload {
 		return under("export", leaseTTL, func(p *sim.Process, deadline time.Time) { exports(p, time.Now().Add(time.Second)) })
 	}},
-	{name: "no-calm-work", reason: aim.NoCalmWork, work: func() sim.Workload {
+	{name: "no-calm-work", reason: ledger.NoCalmWork, work: func() sim.Workload {
 		return func(p *sim.Process) {
 			if !asks(p, "healthy", 0) {
 				p.Critical("repair")()
 			}
 		}
 	}},
-	{name: "no-request", reason: aim.NoRequest, work: func() sim.Workload { return first(stays(time.Second)) }},
-	{name: "no-trace", reason: aim.NoTrace, work: func() sim.Workload {
+	{name: "no-request", reason: ledger.NoRequest, work: func() sim.Workload { return first(stays(time.Second)) }},
+	{name: "no-trace", reason: ledger.NoTrace, work: func() sim.Workload {
 		return under("export", leaseTTL, func(p *sim.Process, _ time.Time) { p.Critical("export")() })
 	}},
-	{name: "no-rival-gets-in", reason: aim.NoRivalGetsIn, work: func() sim.Workload { return under("export", 24*time.Hour, exports) }},
-	{name: "nothing-excludes", reason: aim.NothingExcludes, work: func() sim.Workload {
+	{name: "no-rival-gets-in", reason: ledger.NoRivalGetsIn, work: func() sim.Workload { return under("export", 24*time.Hour, exports) }},
+	{name: "nothing-excludes", reason: ledger.NothingExcludes, work: func() sim.Workload {
 		return under("log", 0, func(p *sim.Process, _ time.Time) { _ = p.Resource("log").Write(p.Context()) })
 	}},
-	{name: "varies", reason: aim.Varies, work: func() sim.Workload {
+	{name: "varies", reason: ledger.Varies, work: func() sim.Workload {
 		return under("export", leaseTTL, func(p *sim.Process, deadline time.Time) {
 			if p.Sleep(time.Duration(p.Rand("jitter", int64(3*time.Second)))) == nil && time.Now().Before(deadline) {
 				exports(p, deadline)
 			}
 		})
 	}},
-	{name: "no-deadline", reason: aim.NoDeadline, work: func() sim.Workload {
+	{name: "no-deadline", reason: ledger.NoDeadline, work: func() sim.Workload {
 		return func(p *sim.Process) {
 			if asks(p, "export", leaseTTL) {
 				stays(time.Second)(p)
 			}
 		}
 	}},
-	{name: "retries", reason: aim.Retries, work: func() sim.Workload {
+	{name: "retries", reason: ledger.Retries, work: func() sim.Workload {
 		return func(p *sim.Process) {
 			for range 2 {
 				if asks(p, "fixed", leaseTTL) {
@@ -173,7 +174,7 @@ var summaries = []struct {
 		}
 	}},
 	{
-		name: "on-schedule", reason: aim.OnSchedule,
+		name: "on-schedule", reason: ledger.OnSchedule,
 		space: func(sp sim.Space) sim.Space { return sp.TTL(leaseTTL).Pauses(time.Millisecond, 9500*time.Millisecond) },
 		work: func() sim.Workload {
 			return func(p *sim.Process) {
@@ -184,7 +185,7 @@ var summaries = []struct {
 			}
 		},
 	},
-	{name: "ends-early", reason: aim.EndsEarly, work: func() sim.Workload {
+	{name: "ends-early", reason: ledger.EndsEarly, work: func() sim.Workload {
 		return under("export", leaseTTL, func(p *sim.Process, deadline time.Time) {
 			p.Go(func(p *sim.Process) {
 				p.Sleep(time.Second)
@@ -194,11 +195,11 @@ var summaries = []struct {
 		})
 	}},
 	{
-		name: "waits-for-user", reason: aim.WaitsForUser, space: func(sp sim.Space) sim.Space { return sp.Hosts("u1").Clients(2, 2) },
+		name: "waits-for-user", reason: ledger.WaitsForUser, space: func(sp sim.Space) sim.Space { return sp.Hosts("u1").Clients(2, 2) },
 		work: exportsOnRequest, users: []sim.Option{asksEachAt("http://")},
 	},
 	{
-		name: "behind-a-gateway", reason: aim.WaitsForUser,
+		name: "behind-a-gateway", reason: ledger.WaitsForUser,
 		space: func(sp sim.Space) sim.Space { return sp.Hosts("gateway", "u1").Clients(2, 2) },
 		work:  exportsOnRequest, users: []sim.Option{gateway, asksEachAt("http://gateway/")},
 	},
@@ -230,7 +231,7 @@ var lineNumbers = regexp.MustCompile(`\.go:\d+`)
 // Whole summaries are compared, because a fragment can't show that a line is missing.
 func TestSummaryOfEachReason(t *testing.T) {
 	onMachines(t)
-	tested := map[aim.Reason]bool{}
+	tested := map[ledger.Reason]bool{}
 	for _, c := range summaries {
 		tested[c.reason] = true
 		t.Run(c.name, func(t *testing.T) {
@@ -249,18 +250,18 @@ func TestSummaryOfEachReason(t *testing.T) {
 			if o != nil {
 				t.Fatal(o.Report("here", nil))
 			}
-			ledger := s.Coverage.Ledger
-			if c.reason == aim.BeyondSize {
-				ledger.EndedBySize()
+			entries := s.Coverage.Ledger
+			if c.reason == ledger.BeyondSize {
+				entries.EndedBySize()
 			}
-			if done, all := ledger.Progress(); done != all || len(ledger.Where(func(e *aim.Entry) bool { return e.Reason == c.reason })) == 0 {
+			if done, all := entries.Progress(); done != all || len(entries.Where(func(e *ledger.Entry) bool { return e.Reason == c.reason })) == 0 {
 				t.Errorf("%d of %d entries are done, or none has the reason", done, all)
 			}
 			text := fmt.Sprintf("%s\n\nMinMargin: %v\n", s.Coverage.Summary("test"), judge.MarginError(&s.Coverage))
 			golden(t, filepath.Join("testdata", "summaries", c.name+".txt"), lineNumbers.ReplaceAllString(text, ".go"))
 		})
 	}
-	for reason := range aim.ReasonCount {
+	for reason := range ledger.ReasonCount {
 		if !tested[reason] {
 			t.Errorf("reason %d has no test", reason)
 		}
@@ -269,11 +270,11 @@ func TestSummaryOfEachReason(t *testing.T) {
 
 func TestMinMarginFailsOnUpperBound(t *testing.T) {
 	const second = clock.Duration(time.Second)
-	m := &aim.Margin{Work: "export", Is: second, Lease: 10 * second}
+	m := &ledger.Margin{Work: "export", Is: second, Lease: 10 * second}
 	m.In.Clients = []scenario.Client{{Name: "c1"}, {Name: "c2"}}
-	entry := &aim.Entry{Subject: aim.Work, Name: m.Work, State: aim.Skipped, Reason: aim.OnSchedule, Margin: m}
+	entry := &ledger.Entry{Subject: ledger.Work, Name: m.Work, State: ledger.Skipped, Reason: ledger.OnSchedule, Margin: m}
 	var c judge.Coverage
-	c.Ledger = &aim.Ledger{Entries: []*aim.Entry{entry}}
+	c.Ledger = &ledger.Ledger{Entries: []*ledger.Entry{entry}}
 	c.MinMargin = new(2 * second)
 	got := fmt.Sprint(judge.MarginError(&c))
 	for _, want := range []string{"is at most 1s", "by more than was found"} {

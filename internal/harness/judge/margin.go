@@ -10,6 +10,9 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/margin"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/scenario"
 )
@@ -19,49 +22,49 @@ import (
 const unmarked = "the code marks no work with p.Critical or p.Resource"
 
 var beyondCaps = fmt.Sprintf("the search measures %d kinds of work, each with %d distinct renewals, and delays some dozens "+
-	"of the replies before each", aim.MaxPieces, aim.MaxRenewals)
+	"of the replies before each", aim.MaxPieces, margin.MaxRenewals)
 
 // whyNoMargin has each reason why work is not measured.
-var whyNoMargin = map[aim.Reason]string{
-	aim.OutOfTime:       "the search ran out of time",
-	aim.BeyondSize:      "it is beyond the size of a short search (-rapid.checks lifts that)",
-	aim.Capped:          beyondCaps,
-	aim.Missed:          "among its peers, the search could not show what a late reply does to the holder",
-	aim.NoRivals:        "the space has only one client",
-	aim.NoOutage:        "the space rules out a partition that outlasts the lease",
-	aim.NoPause:         "the space rules out the pause that would push the work to the end of the lease",
-	aim.NoCalmWork:      "no client does it early in a run without faults. If it waits for a schedule, set the space's Length",
-	aim.NoRequest:       "the client asks no other machine before it works",
-	aim.NoTrace:         "a holder that is cut off never writes, and no p.Critical shows when it stops",
-	aim.NoRivalGetsIn:   "no rival got in while the holder was cut off. If the lease is long, set the space's TTL",
-	aim.NothingExcludes: "a rival gets in at once. If a very short lease keeps it out, set the space's TTL",
-	aim.Varies:          "it differs from seed to seed, as if a wait, a TTL or the length of the work were drawn at random",
-	aim.NoDeadline:      "the holder was not seen to stop at a deadline, however long it was held up",
-	aim.Retries:         "the holder counts from the reply to a retry, for which its lease lasts no longer",
-	aim.EndsEarly:       "the work ends before the deadline that this renewal gives. Let it take longer",
-	aim.OnSchedule: "a rival asks on a schedule, and no pause moved its request to the end of the lease. " +
+var whyNoMargin = map[ledger.Reason]string{
+	ledger.OutOfTime:       "the search ran out of time",
+	ledger.BeyondSize:      "it is beyond the size of a short search (-rapid.checks lifts that)",
+	ledger.Capped:          beyondCaps,
+	ledger.Missed:          "among its peers, the search could not show what a late reply does to the holder",
+	ledger.NoRivals:        "the space has only one client",
+	ledger.NoOutage:        "the space rules out a partition that outlasts the lease",
+	ledger.NoPause:         "the space rules out the pause that would push the work to the end of the lease",
+	ledger.NoCalmWork:      "no client does it early in a run without faults. If it waits for a schedule, set the space's Length",
+	ledger.NoRequest:       "the client asks no other machine before it works",
+	ledger.NoTrace:         "a holder that is cut off never writes, and no p.Critical shows when it stops",
+	ledger.NoRivalGetsIn:   "no rival got in while the holder was cut off. If the lease is long, set the space's TTL",
+	ledger.NothingExcludes: "a rival gets in at once. If a very short lease keeps it out, set the space's TTL",
+	ledger.Varies:          "it differs from seed to seed, as if a wait, a TTL or the length of the work were drawn at random",
+	ledger.NoDeadline:      "the holder was not seen to stop at a deadline, however long it was held up",
+	ledger.Retries:         "the holder counts from the reply to a retry, for which its lease lasts no longer",
+	ledger.EndsEarly:       "the work ends before the deadline that this renewal gives. Let it take longer",
+	ledger.OnSchedule: "a rival asks on a schedule, and no pause moved its request to the end of the lease. " +
 		"Test it with a schedule that is much shorter than the lease",
-	aim.WaitsForUser: "the search could not move a user's request to the end of the lease. " +
+	ledger.WaitsForUser: "the search could not move a user's request to the end of the lease. " +
 		"Use a LoadBalancer, and two users that ask alike",
 }
 
 // margin returns the least of the work that is measured after its grant and all its renewals, or nil.
-func (c *Coverage) margin() *aim.Margin {
+func (c *Coverage) margin() *ledger.Margin {
 	unmeasured := c.Ledger.Unmeasured()
-	whole := aim.Ledger{Entries: c.Ledger.Where(func(e *aim.Entry) bool {
-		return !slices.ContainsFunc(unmeasured, func(other *aim.Entry) bool { return other.Name == e.Name })
+	whole := ledger.Ledger{Entries: c.Ledger.Where(func(e *ledger.Entry) bool {
+		return !slices.ContainsFunc(unmeasured, func(other *ledger.Entry) bool { return other.Name == e.Name })
 	})}
-	return whole.Least(aim.Measured)
+	return whole.Least(ledger.Measured)
 }
 
 // leastUnfenced returns the least that was seen of work that needs one, or nil. The true one may be lower still.
-func (c *Coverage) leastUnfenced() *aim.Margin {
-	unfenced := aim.Ledger{Entries: c.Ledger.Where(func(e *aim.Entry) bool { return e.Margin != nil && e.Margin.Unfenced })}
-	return unfenced.Least(aim.Measured, aim.Skipped)
+func (c *Coverage) leastUnfenced() *ledger.Margin {
+	unfenced := ledger.Ledger{Entries: c.Ledger.Where(func(e *ledger.Entry) bool { return e.Margin != nil && e.Margin.Unfenced })}
+	return unfenced.Least(ledger.Measured, ledger.Skipped)
 }
 
 // unmeasured returns a sentence about each piece of work of some sort that has no margin.
-func (c *Coverage) unmeasured(is func(*aim.Entry) bool) (texts []string) {
+func (c *Coverage) unmeasured(is func(*ledger.Entry) bool) (texts []string) {
 	for _, e := range c.Ledger.Unmeasured() {
 		renewal := clauseIf(e.Renewal != "", " after the "+e.Renewal)
 		text := fmt.Sprintf("for %q%s: %s", e.Name, renewal, whyNoMargin[e.Reason])
@@ -73,11 +76,11 @@ func (c *Coverage) unmeasured(is func(*aim.Entry) bool) (texts []string) {
 }
 
 // onlyWarns reports whether MinMargin lets work pass without a margin. These are limits of the search, and no fault of the code.
-func onlyWarns(e *aim.Entry) bool { return e.IsNamesake || e.Reason == aim.OnSchedule }
+func onlyWarns(e *ledger.Entry) bool { return e.IsNamesake || e.Reason == ledger.OnSchedule }
 
 // hasWork reports whether the ledger has marked work.
 func (c *Coverage) hasWork() bool {
-	return len(c.Ledger.Where(func(e *aim.Entry) bool { return e.Subject == aim.Work })) > 0
+	return len(c.Ledger.Where(func(e *ledger.Entry) bool { return e.Subject == ledger.Work })) > 0
 }
 
 // driftMargin is that part of a summary.
@@ -91,7 +94,7 @@ func (c *Coverage) driftMargin() (r remarks) {
 		}
 		r = append(r, text+clauseIf(m.Unfenced && m.In.Inputs.Seed != 0, ". Other inputs may have less"))
 	}
-	for _, text := range c.unmeasured(func(*aim.Entry) bool { return true }) {
+	for _, text := range c.unmeasured(func(*ledger.Entry) bool { return true }) {
 		r = append(r, "not measured "+text)
 	}
 	r.addIf(c.Service && c.Ledger != nil && c.mayLock() && !c.hasWork() && !c.marks(), "not measured: %s", unmarked)
@@ -99,9 +102,9 @@ func (c *Coverage) driftMargin() (r remarks) {
 }
 
 // marginText returns a margin with the work and the clocks that it holds for.
-func marginText(l *aim.Ledger, m *aim.Margin, isUpperBound bool) string {
-	others := l.Where(func(e *aim.Entry) bool {
-		return e.Subject == aim.Work && (e.IsNamesake || aim.Family(e.Name) != aim.Family(m.Work))
+func marginText(l *ledger.Ledger, m *ledger.Margin, isUpperBound bool) string {
+	others := l.Where(func(e *ledger.Entry) bool {
+		return e.Subject == ledger.Work && (e.IsNamesake || target.Family(e.Name) != target.Family(m.Work))
 	})
 	work := clauseIf(len(others) > 0, fmt.Sprintf(" for %q", m.Work))
 	return fmt.Sprintf("%s%v%s %s", clauseIf(isUpperBound, "at most "), m.Rounded(), work, conditions(m))
@@ -109,11 +112,11 @@ func marginText(l *aim.Ledger, m *aim.Margin, isUpperBound bool) string {
 
 // isUpperBound reports whether the true margin may be lower than a figure of the search, because that is the refuter's, or the
 // measurement of its work is incomplete.
-func (c *Coverage) isUpperBound(m *aim.Margin) bool {
-	return m.IsRefuted || slices.ContainsFunc(c.Ledger.Unmeasured(), func(e *aim.Entry) bool { return e.Name == m.Work })
+func (c *Coverage) isUpperBound(m *ledger.Margin) bool {
+	return m.IsRefuted || slices.ContainsFunc(c.Ledger.Unmeasured(), func(e *ledger.Entry) bool { return e.Name == m.Work })
 }
 
-func conditions(m *aim.Margin) string {
+func conditions(m *ledger.Margin) string {
 	sc, holder := &m.In, m.In.Clients[m.Holder]
 	other := sc.Clients[(m.Holder+1)%len(sc.Clients)]
 	var clocks []string
@@ -145,7 +148,7 @@ func conditions(m *aim.Margin) string {
 	return text
 }
 
-func pausesHolder(m *aim.Margin) bool {
+func pausesHolder(m *ledger.Margin) bool {
 	holder := m.In.Clients[m.Holder].Name
 	isTimed := slices.ContainsFunc(m.In.Faults, func(f scenario.Fault) bool { return f.Kind == fault.Pause && f.On == holder })
 	return isTimed || slices.ContainsFunc(m.In.Aimed, func(a scenario.Aimed) bool {
@@ -178,11 +181,11 @@ func (c *Coverage) marginError() error {
 		return nil
 	}
 	demand := fmt.Sprintf("simtest.MinMargin(%v)", time.Duration(*c.MinMargin))
-	unmeasured := c.unmeasured(func(e *aim.Entry) bool { return !onlyWarns(e) })
-	bounded := aim.Ledger{Entries: c.Ledger.Where(func(e *aim.Entry) bool {
-		return e.State == aim.Measured || e.Reason == aim.OnSchedule // the rival's wait only adds to the figure
+	unmeasured := c.unmeasured(func(e *ledger.Entry) bool { return !onlyWarns(e) })
+	bounded := ledger.Ledger{Entries: c.Ledger.Where(func(e *ledger.Entry) bool {
+		return e.State == ledger.Measured || e.Reason == ledger.OnSchedule // the rival's wait only adds to the figure
 	})}
-	switch m := bounded.Least(aim.Measured, aim.Skipped); {
+	switch m := bounded.Least(ledger.Measured, ledger.Skipped); {
 	case m != nil && m.Rounded() < time.Duration(*c.MinMargin):
 		return fmt.Errorf("the drift margin is %s. simtest.MinMargin asks for %v: %s. simtest.Margins gives the scenario",
 			marginText(c.Ledger, m, c.isUpperBound(m)), time.Duration(*c.MinMargin),

@@ -8,7 +8,7 @@ import (
 
 	"driftlock/clock"
 	factors "driftlock/internal/harness/advice"
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/model/arith"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/rules"
@@ -24,7 +24,7 @@ import (
 var leaseInvariants = []scenario.Invariant{scenario.TwoHolders, scenario.TrustedTooLong, scenario.LostUpdate, scenario.StaleWrite}
 
 // measureIn returns the ledger of a measurement in a space, or nil if the space has no margins or the time ran out.
-func (j *Judge) measureIn(p *patience, sp space.Space) *aim.Ledger {
+func (j *Judge) measureIn(p *diagnosisBudget, sp space.Space) *ledger.Ledger {
 	searched, settings, aimed := j.space, j.settings, j.aimed
 	defer func() { j.space, j.settings, j.aimed = searched, settings, aimed }()
 	s := NewSearch(j, sp)
@@ -34,7 +34,7 @@ func (j *Judge) measureIn(p *patience, sp space.Space) *aim.Ledger {
 	if !s.Has(rules.LeaseEdge) {
 		return nil
 	}
-	if s.Measure(func() bool { return p.allows(preventing) }) != nil || p.lacked[preventing] {
+	if s.Measure(func() bool { return p.allows(preventing) }) != nil || p.timedOut[preventing] {
 		return nil
 	}
 	return s.Coverage.Ledger
@@ -42,7 +42,7 @@ func (j *Judge) measureIn(p *patience, sp space.Space) *aim.Ledger {
 
 // measureForAdvice measures the margins after a failure that a larger allowance may cure. The search has ended at that failure,
 // often before its own measurement.
-func (j *Judge) measureForAdvice(p *patience, o *Outcome) {
+func (j *Judge) measureForAdvice(p *diagnosisBudget, o *Outcome) {
 	mayCure := o.Failure == Fatal && o.drifts() || o.Violation != nil && slices.Contains(leaseInvariants, o.Violation.Invariant)
 	if j.margins == nil && j.space != nil && j.code && mayCure && (o.has(history.Entered) || o.has(history.Used)) {
 		j.margins = j.measureIn(p, *j.space)
@@ -50,8 +50,8 @@ func (j *Judge) measureForAdvice(p *patience, o *Outcome) {
 }
 
 // knownMargins returns what the search and that measurement have seen.
-func (j *Judge) knownMargins() *aim.Ledger {
-	known := new(aim.Ledger)
+func (j *Judge) knownMargins() *ledger.Ledger {
+	known := new(ledger.Ledger)
 	if j.margins != nil {
 		known.Join(j.margins)
 	}
@@ -62,11 +62,11 @@ func (j *Judge) knownMargins() *aim.Ledger {
 }
 
 // negativeMargins returns the least of each piece of work that lacks one, the least first.
-func negativeMargins(l *aim.Ledger) (list []*aim.Entry) {
-	entries := l.Where(func(e *aim.Entry) bool { return e.Margin != nil && e.Margin.Rounded() < 0 })
-	slices.SortStableFunc(entries, func(a, b *aim.Entry) int { return cmp.Compare(a.Margin.Rounded(), b.Margin.Rounded()) })
+func negativeMargins(l *ledger.Ledger) (list []*ledger.Entry) {
+	entries := l.Where(func(e *ledger.Entry) bool { return e.Margin != nil && e.Margin.Rounded() < 0 })
+	slices.SortStableFunc(entries, func(a, b *ledger.Entry) int { return cmp.Compare(a.Margin.Rounded(), b.Margin.Rounded()) })
 	for _, e := range entries {
-		if !slices.ContainsFunc(list, func(other *aim.Entry) bool { return other.Name == e.Name }) {
+		if !slices.ContainsFunc(list, func(other *ledger.Entry) bool { return other.Name == e.Name }) {
 			list = append(list, e)
 		}
 	}
@@ -89,7 +89,7 @@ func (j *Judge) marginAdvice(o *Outcome) (texts []string) {
 
 // marginCure returns what to do about a negative margin, or "". To count from the request cures it only if the margin is
 // positive without late replies.
-func marginCure(l *aim.Ledger, e *aim.Entry) string {
+func marginCure(l *ledger.Ledger, e *ledger.Entry) string {
 	m := e.Margin
 	switch isUnbounded := e.Reason.MayWorkLater(); {
 	case m.FromReply && (m.Is+m.ByReplies >= 0 || isUnbounded):
@@ -100,12 +100,12 @@ func marginCure(l *aim.Ledger, e *aim.Entry) string {
 	case isUnbounded:
 		return ""
 	}
-	return allowanceAdvice(l, m, 0) + ": the drift margin is " + marginText(l, m, m.IsRefuted || e.Reason == aim.OnSchedule)
+	return allowanceAdvice(l, m, 0) + ": the drift margin is " + marginText(l, m, m.IsRefuted || e.Reason == ledger.OnSchedule)
 }
 
 // lacking returns by how much a margin must grow to reach a wanted one. It adds the precision of the measurement and a
 // fiftieth, because a clock that waits may be fast.
-func lacking(m *aim.Margin, wanted clock.Duration) clock.Duration {
+func lacking(m *ledger.Margin, wanted clock.Duration) clock.Duration {
 	precision := min(3*clock.Duration(time.Millisecond), m.Lease/100)
 	lack := wanted - m.Is
 	return clock.Duration(arith.RoundUp(int64(lack+lack/50+precision), 2))
@@ -113,10 +113,10 @@ func lacking(m *aim.Margin, wanted clock.Duration) clock.Duration {
 
 // allowanceAdvice says how a margin reaches a wanted one. The refuter stops at the first gap that it finds too small, so its
 // figure is not enough for that. Nor is one that includes a rival's wait for its schedule.
-func allowanceAdvice(l *aim.Ledger, m *aim.Margin, wanted clock.Duration) string {
+func allowanceAdvice(l *ledger.Ledger, m *ledger.Margin, wanted clock.Duration) string {
 	lack := lacking(m, wanted)
-	endless := l.Where(func(e *aim.Entry) bool { return e.Name == m.Work && e.Reason == aim.NoDeadline })
-	waits := l.Where(func(e *aim.Entry) bool { return e.Margin == m && e.Reason == aim.OnSchedule })
+	endless := l.Where(func(e *ledger.Entry) bool { return e.Name == m.Work && e.Reason == ledger.NoDeadline })
+	waits := l.Where(func(e *ledger.Entry) bool { return e.Margin == m && e.Reason == ledger.OnSchedule })
 	switch {
 	case m.Is < 0 && (len(endless) > 0 || -m.Is >= m.Lease): // no allowance is enough
 		return "end the work at a deadline that counts from before the request which takes or renews the lease"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/tune/grid"
 )
@@ -22,7 +22,7 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 	if o := s.Measure(goOn); o != nil {
 		return nil, errors.New(o.Report("in the measurement of the drift margin", nil))
 	}
-	work := s.Coverage.Ledger.Where(func(e *aim.Entry) bool { return e.Subject == aim.Work })
+	work := s.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Subject == ledger.Work })
 	failure := s.lab.tolerated
 	if len(work) == 0 && failure != nil {
 		return nil, errors.New(failure.Report("in a run without faults", nil))
@@ -31,11 +31,11 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 		return nil, ErrNoWork
 	}
 	var margins []grid.Margin
-	for _, name := range distinct(work, func(e *aim.Entry) string { return e.Name }) {
-		own := slices.DeleteFunc(slices.Clone(work), func(e *aim.Entry) bool { return e.Name != name })
-		margins = append(margins, valueOf(name, &aim.Ledger{Entries: own}))
+	for _, name := range distinct(work, func(e *ledger.Entry) string { return e.Name }) {
+		own := slices.DeleteFunc(slices.Clone(work), func(e *ledger.Entry) bool { return e.Name != name })
+		margins = append(margins, valueOf(name, &ledger.Ledger{Entries: own}))
 	}
-	if least := s.Coverage.Ledger.Least(aim.Measured, aim.Skipped); failure != nil && (least == nil || least.Is >= 0) {
+	if least := s.Coverage.Ledger.Least(ledger.Measured, ledger.Skipped); failure != nil && (least == nil || least.Is >= 0) {
 		reason := "no negative margin explains a failure, which simtest.Check shows: " + failure.title("in the measurement")
 		for i, m := range margins {
 			margins[i] = grid.Margin{Work: m.Work, Reason: reason, Scenario: new(failure.ForFile())}
@@ -47,16 +47,16 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 // valueOf returns the margin that the entries of one piece of work show. If they are incomplete, the least gap is still worth
 // knowing if it is negative, if it only differs from seed to seed, or if it includes all retries of the holder
 // or the wait of a rival.
-func valueOf(work string, l *aim.Ledger) grid.Margin {
+func valueOf(work string, l *ledger.Ledger) grid.Margin {
 	value := grid.Margin{Work: work}
 	isBounded := true
 	for _, e := range l.Unmeasured() {
 		if isBounded {
 			value.Reason = whyNoMargin[e.Reason]
 		}
-		isBounded = isBounded && slices.Contains([]aim.Reason{aim.Varies, aim.Retries, aim.OnSchedule}, e.Reason)
+		isBounded = isBounded && slices.Contains([]ledger.Reason{ledger.Varies, ledger.Retries, ledger.OnSchedule}, e.Reason)
 	}
-	if m := l.Least(aim.Measured, aim.Skipped); m != nil && (isBounded || m.Rounded() < 0) {
+	if m := l.Least(ledger.Measured, ledger.Skipped); m != nil && (isBounded || m.Rounded() < 0) {
 		value.Value, value.Scenario = new(clock.Duration(m.Rounded())), new(m.In)
 		value.AtMost = value.Reason != ""
 	}

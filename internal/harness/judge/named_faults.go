@@ -6,6 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/course"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/network"
@@ -62,9 +63,9 @@ func (j *Judge) withOneOf(ctx context.Context, sp space.Space, o *Outcome, quiet
 }
 
 // retryOfStruck returns the call that repeats the last one which a fault has struck, in a run that has passed.
-func retryOfStruck(o *Outcome) (_ aim.Target, ok bool) {
+func retryOfStruck(o *Outcome) (_ target.Target, ok bool) {
 	if o.Failed() {
-		return aim.Target{}, false
+		return target.Target{}, false
 	}
 	h, requests := o.History, o.course()
 	var struck *course.Request
@@ -79,9 +80,9 @@ func retryOfStruck(o *Outcome) (_ aim.Target, ok bool) {
 		}
 	}
 	if retry < 0 {
-		return aim.Target{}, false
+		return target.Target{}, false
 	}
-	return aim.NewTarget(o.Scenario, h, retry), true
+	return target.New(o.Scenario, h, retry), true
 }
 
 // isHarder reports whether a scenario breaks an assumption of a lock that another meets.
@@ -111,7 +112,7 @@ func disturbedCalls(o *Outcome, possible []scenario.Aimed) []scenario.Aimed {
 			}
 			seen[source] = true
 			if len(*list) < mostSuspects {
-				*list = append(*list, new(aim.NewTarget(o.Scenario, h, n)).Aim(a.Kind, a.For))
+				*list = append(*list, new(target.New(o.Scenario, h, n)).Aim(a.Kind, a.For))
 			}
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
@@ -76,7 +76,7 @@ func commandName(c *history.Call) string {
 	if c.Script != "" {
 		return "script " + c.Script[:min(len(c.Script), 8)]
 	}
-	return c.Name + " " + aim.Family(c.Key)
+	return c.Name + " " + target.Family(c.Key)
 }
 
 // addHosts notes the hosts of a run, and which of them listen and dial.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
@@ -117,7 +117,7 @@ func (o *Outcome) Signature() string {
 	case hang != nil:
 		return "a hang in " + hang.Function()
 	case o.Violation != nil:
-		return fmt.Sprintf("%v of %q", o.Violation.Invariant, aim.Family(o.Violation.Key))
+		return fmt.Sprintf("%v of %q", o.Violation.Invariant, target.Family(o.Violation.Key))
 	case o.Panic != nil:
 		return origin(o.Panic)
 	}

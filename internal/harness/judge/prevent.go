@@ -17,7 +17,7 @@ type assumption func(o *Outcome, vanishes func(scenario.Scenario) bool) string
 
 // setters returns those under which a failure vanishes, each with the assumption that it states. Failing are other
 // scenarios with that failure. If one of them meets an assumption already, its setter only helps by a shift in timing.
-func (j *Judge) setters(p *patience, o *Outcome, failing []scenario.Scenario) (found []string) {
+func (j *Judge) setters(p *diagnosisBudget, o *Outcome, failing []scenario.Scenario) (found []string) {
 	for _, a := range []struct {
 		try      assumption
 		violates func(scenario.Scenario) bool // nil: any scenario may
@@ -26,7 +26,7 @@ func (j *Judge) setters(p *patience, o *Outcome, failing []scenario.Scenario) (f
 			continue
 		}
 		setter := a.try(o, func(sc scenario.Scenario) bool { return j.vanishes(p, sc) })
-		if setter != "" && !p.lacked[preventing] { // a bisection that was cut short shows nothing
+		if setter != "" && !p.timedOut[preventing] { // a bisection that was cut short shows nothing
 			found = append(found, setter)
 		}
 	}
@@ -34,7 +34,7 @@ func (j *Judge) setters(p *patience, o *Outcome, failing []scenario.Scenario) (f
 }
 
 // vanishes reports whether a changed scenario is legal and passes.
-func (j *Judge) vanishes(p *patience, sc scenario.Scenario) bool {
+func (j *Judge) vanishes(p *diagnosisBudget, sc scenario.Scenario) bool {
 	return sc.Check() == nil && p.allows(preventing) && !j.Try(sc).Failed()
 }
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/model/arith"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/skew"
@@ -17,14 +17,14 @@ import (
 
 // skewAdvice is for a failure that needs wrong wall clocks, and otherwise "". A smaller Skew is no prevention, because
 // code may pass with it just because its events lie that far apart in this test. Failing is as for setters.
-func (j *Judge) skewAdvice(p *patience, o *Outcome, failing []scenario.Scenario) string {
+func (j *Judge) skewAdvice(p *diagnosisBudget, o *Outcome, failing []scenario.Scenario) string {
 	const cure = "make the code tolerate wall clocks that differ and step. "
 	if !allHave(failing, isSkewed) {
 		return ""
 	}
 	most, found := j.largestSkew(p, o)
 	switch {
-	case !found || p.lacked[preventing]: // a bisection that was cut short shows nothing
+	case !found || p.timedOut[preventing]: // a bisection that was cut short shows nothing
 		return ""
 	case most == 0:
 		return cure + "This scenario passes only with Skew(0), which no real clocks keep"
@@ -34,7 +34,7 @@ func (j *Judge) skewAdvice(p *patience, o *Outcome, failing []scenario.Scenario)
 }
 
 // largestSkew scales all offsets, steps and stops of wall clocks, and bisects for the largest with which the run passes.
-func (j *Judge) largestSkew(p *patience, o *Outcome) (most clock.Duration, found bool) {
+func (j *Judge) largestSkew(p *diagnosisBudget, o *Outcome) (most clock.Duration, found bool) {
 	vanishes := func(sc scenario.Scenario) bool { return j.vanishes(p, sc) }
 	whole := skew.Of(new(withinDrift(o.Scenario, 0)))
 	scaled := func(to clock.Duration) scenario.Scenario {
@@ -85,7 +85,7 @@ func (j *Judge) largestSkew(p *patience, o *Outcome) (most clock.Duration, found
 func isSkewed(sc scenario.Scenario) bool { return skew.Of(new(withinDrift(sc, 0))) > 0 }
 
 // withinMargin lowers a skew that saves one scenario to what the edge of the code's lease tolerates.
-func (j *Judge) withinMargin(p *patience, most clock.Duration) clock.Duration {
+func (j *Judge) withinMargin(p *diagnosisBudget, most clock.Duration) clock.Duration {
 	if j.space == nil {
 		return most
 	}
@@ -99,7 +99,7 @@ func (j *Judge) withinMargin(p *patience, most clock.Duration) clock.Duration {
 // collision comes just in time for these very clocks.
 func (j *Judge) largestDrift(o *Outcome, vanishes func(scenario.Scenario) bool) string {
 	var bounds []int64
-	for _, e := range j.knownMargins().Where(func(e *aim.Entry) bool { return e.Margin != nil && e.Margin.Rounded() < 0 }) {
+	for _, e := range j.knownMargins().Where(func(e *ledger.Entry) bool { return e.Margin != nil && e.Margin.Rounded() < 0 }) {
 		m := e.Margin
 		if m.Lease <= 0 || m.IsRefuted {
 			return ""

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
@@ -133,7 +133,7 @@ func (j *Judge) untilWarm(r Ruling) Ruling {
 
 // pausedAfterCheck is the fault of ForCorrectness, at one of the run's writes or sections.
 func (j *Judge) pausedAfterCheck(o *Outcome) (_ scenario.Scenario, ok bool) {
-	if !j.rules.Correctness || !aim.HasRivals(&o.Scenario) {
+	if !j.rules.Correctness || !target.HasRivals(&o.Scenario) {
 		return o.Scenario, false
 	}
 	t, ok := pickTarget(o, func(c *history.Call) bool { return event.IsWork(c.Name) })
@@ -180,7 +180,7 @@ func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
 
 // pickTarget returns one of a run's calls of some sort, by its seed. It prefers early ones, after which more rivals
 // are still to come.
-func pickTarget(o *Outcome, is func(*history.Call) bool) (_ aim.Target, ok bool) {
+func pickTarget(o *Outcome, is func(*history.Call) bool) (_ target.Target, ok bool) {
 	var numbers []int
 	for i := range o.History.Calls {
 		if c := &o.History.Calls[i]; c.At < int64(o.Scenario.Until) && is(c) {
@@ -188,9 +188,9 @@ func pickTarget(o *Outcome, is func(*history.Call) bool) (_ aim.Target, ok bool)
 		}
 	}
 	if len(numbers) == 0 {
-		return aim.Target{}, false
+		return target.Target{}, false
 	}
 	choice := space.Seeded(o.Scenario.Seed)
 	latest := choice.Int("latest call", 0, int64(len(numbers)-1))
-	return aim.NewTarget(o.Scenario, o.History, numbers[choice.Int("struck call", 0, latest)]), true
+	return target.New(o.Scenario, o.History, numbers[choice.Int("struck call", 0, latest)]), true
 }

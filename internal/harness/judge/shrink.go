@@ -128,14 +128,14 @@ func (s *Search) Shrink(ctx context.Context, o *Outcome) (scenario.Scenario, *ex
 func (j *Judge) shrinkAndExplain(
 	ctx context.Context, sp space.Space, shrink func(context.Context) *Outcome,
 ) (scenario.Scenario, *explain.Explanation) {
-	share, p := ctx, &patience{Context: ctx}
+	share, p := ctx, &diagnosisBudget{Context: ctx}
 	if end, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
 		share, cancel = context.WithTimeout(ctx, time.Until(end)*2/3)
 		defer cancel()
 	}
 	o := shrink(share)
-	p.lacked[shrinking] = share.Err() != nil
+	p.timedOut[shrinking] = share.Err() != nil
 	return o.Scenario, j.explain(p, o, sp)
 }
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -37,7 +37,7 @@ func (j *Judge) mayWait(o *Outcome) bool {
 // withRecovery returns a scenario with another calm time after the same faults.
 func withRecovery(sc scenario.Scenario, recovery clock.Duration) scenario.Scenario {
 	sc = sc.Clone()
-	sc.Until, sc.Service.Recovery = aim.FaultsEnd(&sc)+recovery, recovery
+	sc.Until, sc.Service.Recovery = target.FaultsEnd(&sc)+recovery, recovery
 	return sc
 }
 

@@ -14,7 +14,7 @@ import (
 
 // blameWallClocks adds to a cause that names a drift, if what matters is not the rate but the offset that has built up. A
 // drift of 0.5 % takes 50 ms from a lease of 10 s, but after ten minutes it has put a wall clock 3 s off.
-func (j *Judge) blameWallClocks(p *patience, o *Outcome, why *explain.Explanation) {
+func (j *Judge) blameWallClocks(p *diagnosisBudget, o *Outcome, why *explain.Explanation) {
 	i := lastDrift(&o.Scenario, why.Causes)
 	if i < 0 {
 		return

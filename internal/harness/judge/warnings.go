@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/scenario"
 )
@@ -122,7 +122,7 @@ func (c *Coverage) marginWarnings() (w Warnings) {
 	for _, text := range c.unmeasured(onlyWarns) {
 		w.addIf(c.MinMargin != nil, rules.UnmeasuredWork, "simtest.MinMargin was not checked %s.", text)
 	}
-	for _, text := range c.unmeasured(func(e *aim.Entry) bool { return e.Reason == aim.BeyondSize && !e.IsNamesake }) {
+	for _, text := range c.unmeasured(func(e *ledger.Entry) bool { return e.Reason == ledger.BeyondSize && !e.IsNamesake }) {
 		w.addIf(true, rules.UnmeasuredWork, "The drift margin was not measured %s.", text)
 	}
 	return w

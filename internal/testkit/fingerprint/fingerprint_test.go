@@ -14,9 +14,9 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/job"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
@@ -168,12 +168,12 @@ var places = regexp.MustCompile(`(\S*/)?(\w+\.go):\d+`)
 func withoutLines(text string) string { return places.ReplaceAllString(text, "$2") }
 
 // ledgerText has a line for each entry about work, and one for all faults at each other target.
-func ledgerText(l *aim.Ledger) string {
+func ledgerText(l *ledger.Ledger) string {
 	var lines []string
 	faults := map[string][]string{}
-	for _, e := range l.Where(func(*aim.Entry) bool { return true }) {
+	for _, e := range l.Where(func(*ledger.Entry) bool { return true }) {
 		name := withoutLines(strings.TrimSpace(e.Name + " " + e.Renewal))
-		if e.Subject == aim.Work {
+		if e.Subject == ledger.Work {
 			lines = append(lines, fmt.Sprintf("work %s: %s\n", name, ending(e)))
 		} else {
 			faults[name] = append(faults[name], e.Fault+"="+ending(e))
@@ -186,9 +186,9 @@ func ledgerText(l *aim.Ledger) string {
 }
 
 // ending says how an entry has ended. A reason has the number that it has in a record.
-func ending(e *aim.Entry) string {
-	text := [...]string{aim.Pending: "pending", aim.Tried: "tried", aim.Measured: "measured", aim.Skipped: "skipped"}[e.State]
-	if e.State == aim.Skipped {
+func ending(e *ledger.Entry) string {
+	text := [...]string{ledger.Pending: "pending", ledger.Tried: "tried", ledger.Measured: "measured", ledger.Skipped: "skipped"}[e.State]
+	if e.State == ledger.Skipped {
 		text += fmt.Sprintf("(%d)", e.Reason)
 	}
 	if e.Margin != nil {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/internal/testkit/testservers"
@@ -156,7 +156,7 @@ func (pr program) workload(at place) sim.Workload {
 }
 
 // measure returns the ledger of the margin's search, and its failure, if any.
-func measure(t *testing.T, pr program, at place, options []sim.Option) (*aim.Ledger, *judge.Outcome) {
+func measure(t *testing.T, pr program, at place, options []sim.Option) (*ledger.Ledger, *judge.Outcome) {
 	// Some leases lack a margin. And a write is blamed on any section that its client is in, also one of another lease.
 	options = append(options, simtest.Accept("two-holders"), simtest.Accept("lost-update"), simtest.Accept("stale-write"))
 	options = append(options, pr.Form.options()...)
@@ -254,11 +254,11 @@ func TestLeaseThatIsNearlyOver(t *testing.T) {
 }
 
 // compare holds each margin that would be printed against the arithmetic, and returns how many there are.
-func compare(t *testing.T, pr program, at place, ledger *aim.Ledger) (measured int) {
+func compare(t *testing.T, pr program, at place, ledger *ledger.Ledger) (measured int) {
 	drift := float64(pr.Drift/clock.PPM) / 1e6
 	for _, l := range pr.Leases {
-		own := aim.Ledger{Entries: ledger.Where(func(e *aim.Entry) bool { return e.Name == l.Name })}
-		got, want := own.Least(aim.Measured), l.margin(1-drift, 1+drift, at.waits)
+		own := ledger.Ledger{Entries: ledger.Where(func(e *ledger.Entry) bool { return e.Name == l.Name })}
+		got, want := own.Least(ledger.Measured), l.margin(1-drift, 1+drift, at.waits)
 		switch unmeasured := own.Unmeasured(); {
 		case len(unmeasured) > 0:
 			t.Logf("not measured: %+v\nof %+v", *unmeasured[0], pr)

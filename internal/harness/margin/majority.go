@@ -1,8 +1,9 @@
-package aim
+package margin
 
 import (
 	"slices"
 
+	"driftlock/internal/harness/target"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -11,21 +12,21 @@ import (
 
 // voters returns the machines whose votes the holder may ask for, if there are several, and how many of them have
 // answered by the time it works. Those come first.
-func (st *stage) voters() (answered int, most []int) {
+func (st *baseline) voters() (answered int, most []int) {
 	byStack := map[uint64][]int{}
-	for _, q := range st.before(st.begin + st.settling()) {
-		if q.callee >= 0 && !slices.Contains(byStack[q.id.stack], q.callee) {
-			byStack[q.id.stack] = append(byStack[q.id.stack], q.callee)
+	for _, q := range st.answeredBy(st.workBegins + st.connectTime()) {
+		if q.callee >= 0 && !slices.Contains(byStack[q.id.Stack], q.callee) {
+			byStack[q.id.Stack] = append(byStack[q.id.Stack], q.callee)
 		}
-		if len(byStack[q.id.stack]) > len(most) {
-			most = byStack[q.id.stack]
+		if len(byStack[q.id.Stack]) > len(most) {
+			most = byStack[q.id.Stack]
 		}
 	}
 	slices.Sort(most)
 	answered = len(most)
 	if len(most) > 0 && !st.sc.Clients[most[0]].Host { // it may have given up on a slower peer
 		hasAnswered := func(peer int) bool { return slices.Contains(most, peer) }
-		most = append(most, slices.DeleteFunc(rivals(&st.sc, st.holder), hasAnswered)...)
+		most = append(most, slices.DeleteFunc(target.Rivals(&st.sc, st.holder), hasAnswered)...)
 	}
 	if len(most) < 2 {
 		return 0, nil
@@ -35,10 +36,10 @@ func (st *stage) voters() (answered int, most []int) {
 
 // withBareMajority returns the stage in which the holder reaches just enough voters, from its grant on. Then each reply
 // counts, and so does each promise. It returns nil if the holder works only with all of them.
-func (s *Search) withBareMajority(st *stage) *stage {
+func (v *env) withBareMajority(st *baseline) *baseline {
 	_, voters := st.voters()
 	grant, ok := st.grant()
-	if !ok || len(voters) == 0 || !s.settings.Allows("partition") {
+	if !ok || len(voters) == 0 || !v.settings.Allows("partition") {
 		return nil
 	}
 	majority := len(voters)/2 + 1
@@ -46,14 +47,14 @@ func (s *Search) withBareMajority(st *stage) *stage {
 		majority = (len(voters) + 1) / 2
 	}
 	for needed := majority; needed < len(voters); needed++ {
-		cut := network.Cut{From: []string{st.sc.Clients[st.holder].Name}, At: grant.began, Refuse: true}
-		cut.For = FaultsEnd(&st.sc) - cut.At
+		cut := network.Cut{From: []string{st.sc.Clients[st.holder].Name}, At: grant.firstSent, Refuse: true}
+		cut.For = target.FaultsEnd(&st.sc) - cut.At
 		for _, voter := range voters[needed:] {
 			cut.To = append(cut.To, st.sc.Clients[voter].Name)
 		}
-		r := s.try(s.admit(st.sc, func(sc *scenario.Scenario) { sc.Network.Cuts = append(sc.Network.Cuts, cut) }))
-		if bare := r.stage(st.mark.workKind, st.holder); bare != nil {
-			bare.alone, bare.latecomers, bare.outsiders = st.alone, st.latecomers, cut.To
+		r := v.try(v.Admit(st.sc, func(sc *scenario.Scenario) { sc.Network.Cuts = append(sc.Network.Cuts, cut) }))
+		if bare := baselineOf(r, st.work.WorkKind, st.holder); bare != nil {
+			bare.alone, bare.lateStarters, bare.unreachableVoters = st.alone, st.lateStarters, cut.To
 			return bare
 		}
 	}

@@ -1,8 +1,10 @@
-package aim
+package ledger
 
 import (
 	"fmt"
 	"slices"
+
+	"driftlock/internal/harness/target"
 )
 
 // A Ledger lists all that a search has set out to do. What a pass says about the aimed search follows from it alone.
@@ -76,7 +78,7 @@ const (
 type Reason uint8
 
 const (
-	Done Reason = iota // it was not
+	NotSkipped Reason = iota // it was not
 
 	OutOfTime
 	Capped   // there are too many entries, and the others promise more
@@ -111,16 +113,17 @@ const (
 // MayWorkLater reports whether a reason says that delays can let the holder work later than it was seen to.
 func (r Reason) MayWorkLater() bool { return r == NoDeadline || r == Retries }
 
-func (l *Ledger) add(e *Entry) *Entry {
+// Add appends an entry, and returns it.
+func (l *Ledger) Add(e *Entry) *Entry {
 	l.Entries = append(l.Entries, e)
 	return e
 }
 
-// end ends an entry, unless its job has done so.
-func (e *Entry) end(why Reason) {
+// End ends an entry, unless its job has done so.
+func (e *Entry) End(why Reason) {
 	switch {
 	case e.State != Pending:
-	case why == Done:
+	case why == NotSkipped:
 		e.State = Tried
 	default:
 		e.State, e.Reason = Skipped, why
@@ -147,14 +150,6 @@ func (l *Ledger) Check() error {
 	return nil
 }
 
-// Depth returns how many aimed faults a run may have had.
-func (l *Ledger) Depth() int {
-	if l != nil && l.Lifted {
-		return MaxDepth + 1
-	}
-	return MaxDepth
-}
-
 // Join adds the entries of another shard. Work that one has seen too late may have been measured in another.
 func (l *Ledger) Join(other *Ledger) {
 	l.Explored += other.Explored
@@ -165,7 +160,7 @@ func (l *Ledger) Join(other *Ledger) {
 	all := slices.Concat(l.Entries, other.Entries)
 	l.Entries = slices.DeleteFunc(slices.Clone(all), func(e *Entry) bool {
 		return e.CameLate && slices.ContainsFunc(all, func(planned *Entry) bool {
-			return planned.Subject == Work && !planned.CameLate && Family(planned.Name) == Family(e.Name)
+			return planned.Subject == Work && !planned.CameLate && target.Family(planned.Name) == target.Family(e.Name)
 		})
 	})
 }
@@ -198,4 +193,15 @@ func (l *Ledger) Least(states ...State) (least *Margin) {
 // Unmeasured returns the entries about work that have no margin.
 func (l *Ledger) Unmeasured() []*Entry {
 	return l.Where(func(e *Entry) bool { return e.Subject == Work && e.State != Measured })
+}
+
+// MaxDepth is how many aimed faults a run may have. Each further one multiplies the number of runs.
+const MaxDepth = 2
+
+// Depth returns how many aimed faults a run may have had. A search that has lifted its caps adds one.
+func (l *Ledger) Depth() int {
+	if l != nil && l.Lifted {
+		return MaxDepth + 1
+	}
+	return MaxDepth
 }

@@ -1,11 +1,12 @@
-package aim
+package margin
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/draw"
@@ -27,9 +28,9 @@ const (
 	maxDelays = 4 // in one run
 )
 
-// A point is a stage with a value for each knob.
-type point struct {
-	*stage
+// A candidateRun is a stage with a value for each knob.
+type candidateRun struct {
+	*baseline
 	lease  clock.Duration // about how long that is
 	cut    clock.Duration // when the holder is cut off
 	seed   uint64
@@ -41,18 +42,18 @@ type point struct {
 	requests []history.Call // that a delay may strike
 }
 
-func (p *point) until() clock.Duration { return p.cut + 2*p.lease }
+func (p *candidateRun) until() clock.Duration { return p.cut + 2*p.lease }
 
 // noteOrigin keeps the first runs of a measurement without their pauses, as points to begin from.
-func (m *measurement) noteOrigin(r *measured) {
+func (m *measurement) noteOrigin(r *cutResult) {
 	const most = 4
-	t := r.latest.unpaused()
-	t.rival = r.first.unpaused.rival
+	t := r.lastWork.unpaused()
+	t.rival = r.firstRival.unpaused.rival
 	sc, ok := r.scenario(t)
 	if !ok || len(m.origins) >= most || r.scale > m.longestScale(sc.Lock.TTL) {
 		return
 	}
-	p := point{stage: r.stage, lease: min(max(r.first.begins-r.cut(), r.scale/2), r.scale*3/2), seed: sc.Seed, delays: sc.Aimed[len(r.sc.Aimed):]}
+	p := candidateRun{baseline: r.baseline, lease: min(max(r.firstRival.rivalBegins-r.cut(), r.scale/2), r.scale*3/2), seed: sc.Seed, delays: sc.Aimed[len(r.sc.Aimed):]}
 	p.cut, _ = r.outage(t)
 	for _, c := range sc.Clients {
 		p.starts = append(p.starts, c.Start)
@@ -61,16 +62,16 @@ func (m *measurement) noteOrigin(r *measured) {
 }
 
 // ownOrigins returns a point for each of the first clients as the holder, in which all others start at the cut.
-func (m *measurement) ownOrigins() (origins []point) {
+func (m *measurement) ownOrigins() (origins []candidateRun) {
 	const holders = 3
-	c := m.staging
-	c.machines = max(c.machines, holders)
+	c := m.spec
+	c.clients = max(c.clients, holders)
 	for c.seed = 1; c.seed <= holders; c.seed++ {
-		st := m.findStage(m.piece, &c)
+		st := m.findBaseline(&c)
 		if st == nil {
 			continue
 		}
-		p := point{stage: st, lease: m.origins[0].lease, cut: st.begin + 1, seed: st.sc.Seed}
+		p := candidateRun{baseline: st, lease: m.origins[0].lease, cut: st.workBegins + 1, seed: st.sc.Seed}
 		for _, client := range st.sc.Clients {
 			p.starts = append(p.starts, min(client.Start, p.cut))
 		}
@@ -79,64 +80,46 @@ func (m *measurement) ownOrigins() (origins []point) {
 	return origins
 }
 
-// planRefutation plans the refuter for a margin that the test demands, or that is negative without a violation. Deepen runs
-// it for each margin, with the seed of the search.
-func (m *measurement) planRefutation() {
-	least := m.leastMargin()
-	if least == nil || len(m.origins) == 0 {
-		return
-	}
-	plan := func(t tier, seed uint64) {
-		e := &Entry{Subject: Machine, Name: fmt.Sprintf("the margin of %q", m.piece.name), Fault: Refutation}
-		m.plan(e, priority{tier: t, rank: 1}, func() Reason { return m.refute(seed) })
-	}
-	m.later = append(m.later, postponed{plan: func() { plan(demandedMargins, m.InputSeed+1) }})
-	seeksViolation := least.Rounded() < 0 && least.Unfenced && !m.isExplained() && !m.hasAcceptedOverlap
-	if !m.OnlyMargin && (m.Rules.MinMargin != nil || seeksViolation) {
-		plan(m.marginTier(), 0)
-	}
-}
-
 // leastMargin returns the least that the measurement has shown, among them a negative one that it could not confirm, or nil.
-func (m *measurement) leastMargin() *Margin {
-	var own Ledger
-	for _, t := range m.tallies {
-		own.add(t.Entry)
+func (m *measurement) leastMargin() *ledger.Margin {
+	var own ledger.Ledger
+	for _, t := range m.entries {
+		own.Add(t.Entry)
 	}
-	if seen := own.Least(Skipped); seen != nil && seen.Is < 0 {
-		return own.Least(Measured, Skipped)
+	if seen := own.Least(ledger.Skipped); seen != nil && seen.Is < 0 {
+		return own.Least(ledger.Measured, ledger.Skipped)
 	}
-	return own.Least(Measured)
+	return own.Least(ledger.Measured)
 }
 
-// A chain is the search from one origin.
-type chain struct {
-	point
+// A climb is the search from one origin.
+type climb struct {
+	candidateRun
 	latestCut clock.Duration
 	idle      int // runs since it has last gained much; the least idle chain goes next
 }
 
 // refute climbs from each origin, and lowers the margin if a run shows a smaller gap. A move that has gained is made again,
 // twice as far.
-func (m *measurement) refute(seed uint64) Reason {
+func (m *measurement) refute(seed uint64) ledger.Reason {
 	const bonus = 20
-	var chains []*chain
+	var chains []*climb
 	events := 0
 	for _, origin := range slices.Concat(m.origins, m.ownOrigins()) {
-		events += m.visit(&origin)
-		chains = append(chains, &chain{point: origin, latestCut: origin.cut + 2*origin.lease})
+		events += m.evaluate(&origin)
+		chains = append(chains, &climb{candidateRun: origin, latestCut: origin.cut + 2*origin.lease})
 	}
-	for random := draw.NewStream(seed); events < refuterEvents && m.lab.Status() == Searching; {
-		c := slices.MinFunc(chains, func(a, b *chain) int { return a.idle - b.idle })
+	for random := draw.NewStream(seed); events < refuterEvents && m.runner.Status() == target.Searching; {
+		c := slices.MinFunc(chains, func(a, b *climb) int { return a.idle - b.idle })
 		if draw.Below(random.Next(), 4) == 0 {
-			c = slices.MinFunc(chains, func(a, b *chain) int { return cmp.Compare(a.gap, b.gap) })
+			c = slices.MinFunc(chains, func(a, b *climb) int { return cmp.Compare(a.gap, b.gap) })
 		}
 		for move, stride := random.Next(), clock.Duration(1); stride <= 1024; stride *= 2 {
 			next, before := c.neighbour(move, stride), c.gap
-			events += m.visit(&next)
+			events += m.evaluate(&next)
 			c.idle++
 			if next.gap-4*precision <= before && next.requests != nil && next.cut < c.latestCut { // a server rounds to milliseconds
-				c.point = next
+				c.candidateRun = next
 			}
 			if c.gap >= before-4*precision {
 				break
@@ -146,19 +129,19 @@ func (m *measurement) refute(seed uint64) Reason {
 			}
 		}
 	}
-	if m.lab.Status() == Late {
-		return OutOfTime
+	if m.runner.Status() == target.Late {
+		return ledger.OutOfTime
 	}
-	return Done
+	return ledger.NotSkipped
 }
 
-// visit runs a point, lowers the margin to its gap, and returns its cost in events. It forgets the delays that struck nothing.
-func (m *measurement) visit(p *point) (events int) {
+// evaluate runs a point, lowers the margin to its gap, and returns its cost in events. It forgets the delays that struck nothing.
+func (m *measurement) evaluate(p *candidateRun) (events int) {
 	p.gap, p.requests = never, nil
-	if m.lab.Status() != Searching {
+	if m.runner.Status() != target.Searching {
 		return eventsPerRun
 	}
-	r := m.try(m.scenarioOfPoint(p))
+	r := m.try(m.scenarioOfCandidate(p))
 	if r == nil {
 		return eventsPerRun
 	}
@@ -171,8 +154,8 @@ func (m *measurement) visit(p *point) (events int) {
 	}
 	for _, c := range r.History.Calls {
 		isCutOff := c.Client == p.holder && clock.Duration(c.At) > p.cut
-		isWork := c.ToPeer && slices.Contains(p.spared, event.Callee(r.History, &c).Name)
-		if event.IsRequest(&c) && isStrikable(r.History, &c) && clock.Duration(c.At) <= rivalBegins && !isCutOff && !isWork {
+		isWork := c.ToPeer && slices.Contains(p.reachableHosts, event.Callee(r.History, &c).Name)
+		if event.IsRequest(&c) && target.IsStrikable(r.History, &c) && clock.Duration(c.At) <= rivalBegins && !isCutOff && !isWork {
 			p.requests = append(p.requests, c)
 		}
 	}
@@ -183,14 +166,14 @@ func (m *measurement) visit(p *point) (events int) {
 	return eventsPerRun + r.History.Len()
 }
 
-// scenarioOfPoint returns that of a point, if the space has it.
-func (m *measurement) scenarioOfPoint(p *point) (scenario.Scenario, bool) {
-	sc, ok := m.withCuts(p.sc, p.partition(p.cut, p.until())...)
+// scenarioOfCandidate returns that of a point, if the space has it.
+func (m *measurement) scenarioOfCandidate(p *candidateRun) (scenario.Scenario, bool) {
+	sc, ok := m.WithCuts(p.sc, p.partition(p.cut, p.until())...)
 	if ok {
-		sc, ok = m.admit(sc, func(sc *scenario.Scenario) {
+		sc, ok = m.Admit(sc, func(sc *scenario.Scenario) {
 			sc.Seed = p.seed
 			for i, at := range p.starts {
-				sc.Clients[i].Start = min(at, FaultsEnd(sc))
+				sc.Clients[i].Start = min(at, target.FaultsEnd(sc))
 			}
 		})
 	}
@@ -202,28 +185,28 @@ func (m *measurement) scenarioOfPoint(p *point) (scenario.Scenario, bool) {
 
 // gapIn returns the least time from the end of work that the holder does while it is cut off, to the beginning of the same work
 // by a rival. Without the cut, a release would make any gap zero.
-func (p *point) gapIn(r *Run) (gap, rivalBegins clock.Duration) {
+func (p *candidateRun) gapIn(r *target.Run) (gap, rivalBegins clock.Duration) {
 	gap, rivalBegins = never, p.until()
-	seen := map[piece]bool{}
-	for _, w := range r.marked() {
-		if int(w.Client) != p.holder || seen[w.piece] || !p.mark.has(w) || clock.Duration(w.At) >= p.until() {
+	seen := map[target.Work]bool{}
+	for _, w := range r.Marks() {
+		if int(w.Client) != p.holder || seen[w.Work] || !p.work.Has(w) || clock.Duration(w.At) >= p.until() {
 			continue
 		}
-		seen[w.piece] = true
-		same := p.mark
-		if w.piece != same.piece {
-			same.piece, same.resources = w.piece, []string{w.resource}
+		seen[w.Work] = true
+		same := p.work
+		if w.Work != same.Work {
+			same.Work, same.resources = w.Work, []string{w.Resource}
 		}
-		o := same.handover(r.History, p.holder, p.cut, p.until())
-		if o.last() > 0 && o.begins != never && o.begins-o.last() < gap {
-			gap, rivalBegins = o.begins-o.last(), o.begins
+		o := same.timesIn(r.History, p.holder, p.cut, p.until())
+		if o.lastWorked() > 0 && o.rivalBegins != never && o.rivalBegins-o.lastWorked() < gap {
+			gap, rivalBegins = o.rivalBegins-o.lastWorked(), o.rivalBegins
 		}
 	}
 	return gap, rivalBegins
 }
 
 // neighbour turns one knob or a few, often by the same length. The same move turns the same knobs.
-func (p point) neighbour(move uint64, stride clock.Duration) point {
+func (p candidateRun) neighbour(move uint64, stride clock.Duration) candidateRun {
 	random := draw.NewStream(move)
 	below := func(n int) int { return int(draw.Below(random.Next(), int64(n))) }
 	length := func() clock.Duration { // drawn from the lease: steps in proportion to the gap would never cross zero
@@ -258,13 +241,13 @@ func (p point) neighbour(move uint64, stride clock.Duration) point {
 	return p
 }
 
-func (p *point) addDelay(c *history.Call, kind scenario.AimedKind, by clock.Duration) {
+func (p *candidateRun) addDelay(c *history.Call, kind scenario.AimedKind, by clock.Duration) {
 	on := p.sc.Clients[c.Client].Name
 	p.delays = append(p.delays, scenario.Aimed{Kind: kind, On: on, Call: c.Name, Key: c.Key, From: clock.Duration(c.At), For: max(by, -by)})
 }
 
 // moveStart moves that of a client, and with it the faults that strike that client.
-func (p *point) moveStart(client int, by clock.Duration) {
+func (p *candidateRun) moveStart(client int, by clock.Duration) {
 	by = min(max(0, p.starts[client]+by), p.until()) - p.starts[client]
 	p.starts[client] += by
 	for i := range p.delays {

@@ -1,0 +1,46 @@
+package ledger
+
+import (
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/harness/target"
+	"driftlock/internal/model/arith"
+	"driftlock/sim/scenario"
+)
+
+// MeasuringLatency is that of messages in a measurement. It hides less than the precision of a margin, although a first connection
+// takes some twenty messages.
+const MeasuringLatency = clock.Duration(10 * time.Microsecond)
+
+// A Margin is the time from the last moment at which a holder works to the first at which a rival can.
+type Margin struct {
+	Is    clock.Duration `json:"is,omitzero"`
+	Lease clock.Duration `json:"lease,omitzero"` // from the anchor until the rival begins
+
+	In     scenario.Scenario `json:"in,omitzero"` // in which the holder works until its latest, and the rival begins at its earliest
+	Holder int               `json:"holder,omitzero"`
+	Ending scenario.Fault    `json:"ending,omitzero"` // of a machine that has made a promise, if the lease ends by that
+
+	Work      string `json:"work,omitzero"`
+	Unfenced  bool   `json:"unfenced,omitzero"`   // some of the work has no fencing token
+	FromReply bool   `json:"from_reply,omitzero"` // the lease ends later for the holder if a reply is late
+
+	ByReplies clock.Duration `json:"by_replies,omitzero"` // how much late replies have taken from the margin
+	IsRefuted bool           `json:"refuted,omitzero"`    // the refuter has lowered the figure, so the true one may be lower still
+
+	// If the lock is of package redlock, these are its TTL, and its drift factor in parts per billion.
+	OwnTTL    clock.Duration `json:"own_ttl,omitzero"`
+	OwnFactor int64          `json:"own_factor_ppb,omitzero"`
+}
+
+// Rounded returns the margin to about the precision with which it was measured.
+func (m *Margin) Rounded() time.Duration {
+	unit := min(time.Millisecond, time.Duration(arith.LastDigit(int64(m.Lease), 3)))
+	return time.Duration(m.Is).Round(unit)
+}
+
+// HasLatency reports whether messages took more than next to no time.
+func (m *Margin) HasLatency() (_ clock.Duration, has bool) {
+	return target.Latency(&m.In), target.Latency(&m.In) > MeasuringLatency
+}

@@ -1,0 +1,134 @@
+package margin
+
+import (
+	"slices"
+
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/target"
+	"driftlock/internal/model/fault"
+	"driftlock/sim/scenario"
+)
+
+// This file has the other faults that are aimed at the end of a lease. The search runs them after the measurement.
+
+// A FollowUp is a fault that needs what a measurement has found, such as the end of the lease.
+type FollowUp struct {
+	Entry *ledger.Entry
+
+	// Run tries the fault, and may find further ones. It is nil if the entry has ended already.
+	Run func() (_ ledger.Reason, more []FollowUp)
+
+	IsBeyondCap bool // only a search with a time budget should try it
+}
+
+// followUps returns those of a cut point.
+func (r *cutResult) followUps() (list []FollowUp) {
+	add := func(client int, kind string, run func() (ledger.Reason, []FollowUp)) {
+		f := FollowUp{Entry: &ledger.Entry{Subject: ledger.Machine, Name: r.sc.Clients[client].Name, Fault: kind}, Run: run}
+		if !r.fitsTTL() {
+			f.Entry.End(ledger.RuledOut)
+			f.Run = nil
+		}
+		list = append(list, f)
+	}
+	add(r.holder, ledger.StepBack, func() (ledger.Reason, []FollowUp) { return r.stepBack(), nil })
+	for _, client := range r.grantors() {
+		if r.sc.Clients[client].Store == "" {
+			add(client, ledger.StepAhead, func() (ledger.Reason, []FollowUp) { return r.stepAhead(client), nil })
+		}
+	}
+	if r.firstRival.lastWrite == 0 && r.firstRival.leftAt > r.cut()+r.scale/2 && r.alone && r.renewal == (target.CallID{}) {
+		add(r.holder, ledger.LateRelease, r.releaseLate)
+	}
+	if r.work.IsSection && r.renewal == (target.CallID{}) {
+		add(r.holder, fault.Shutdown, func() (ledger.Reason, []FollowUp) { return r.shutDown(), nil })
+	}
+	return list
+}
+
+// once makes the only run of a follow-up. Ok says whether the space has its scenario.
+func (v *env) once(sc scenario.Scenario, ok bool) ledger.Reason {
+	switch {
+	case !ok:
+		return ledger.RuledOut
+	case !v.mayRun():
+		return ledger.OutOfTime
+	}
+	v.runner.Try(sc)
+	return ledger.NotSkipped
+}
+
+// stepBack sets the holder's wall clock back at the anchor. A holder that keeps its deadline on that clock then works on.
+func (r *cutResult) stepBack() ledger.Reason {
+	t, rival := r.firstRival.unpaused.trial, r.firstRival.unpaused.rivalBegins
+	if pause := r.lastWork.pause(); pause != nil && !pause.movesCut && r.firstRival.lastWorked() < rival-r.scale/4 && rival != never {
+		t = t.with(*pause, min(rival+4*r.precision()-pause.at, r.settings.LongestPause)) // short work comes just after the rival's
+	}
+	sc, ok := r.scenario(t)
+	stepped, steps := r.WithStep(sc, r.holder, r.cut(), -target.OutlastingTTLs*r.scale)
+	return r.once(stepped, ok && steps)
+}
+
+// stepAhead sets the wall clock of a machine forward at the anchor. If it keeps its promise on that clock, a rival then
+// gets in at once.
+func (r *cutResult) stepAhead(client int) ledger.Reason {
+	sc, ok := r.scenario(starting(trial{rival: unmovedRivals}, 0)(r.cut()))
+	stepped, steps := r.WithStep(sc, client, r.cut(), target.OutlastingTTLs*r.scale)
+	return r.once(stepped, ok && steps)
+}
+
+// shutDown ends the holder's program as it begins to work. It may then give up its lease before it has stopped, so a rival
+// asks right after its first requests.
+func (r *cutResult) shutDown() ledger.Reason {
+	const most = 2
+	shutdown := scenario.Fault{Kind: fault.Shutdown, On: r.sc.Clients[r.holder].Name, At: r.workBegins + r.connectTime()}
+	if r.settings.Allows("restart") {
+		shutdown.For = r.sc.Lock.TTL
+	}
+	long := r.settings.Lengthen(r.sc, shutdown.At+shutdown.For+r.sc.Service.Shutdown)
+	sc, ok := r.WithFaults(long, shutdown)
+	ok = ok && r.settings.Allows(fault.Shutdown)
+	if !ok || !r.alone {
+		return r.once(sc, ok)
+	}
+	run := r.try(sc, true)
+	if run == nil {
+		return ledger.OutOfTime
+	}
+	left := r.work.timesIn(run.History, r.holder, shutdown.At, shutdown.At+sc.Service.Shutdown).leftAt
+	reactions := slices.DeleteFunc(answeredRequests(run, r.holder, r.reachableHosts, left-1), func(q request) bool { return q.SentAt() < shutdown.At })
+	for _, q := range reactions[:min(len(reactions), most)] {
+		lag := r.firstRival.unpaused.rivalBegins - r.firstRival.unpaused.rival.starts[0]
+		r.try(r.Admit(sc, func(sc *scenario.Scenario) {
+			start(sc, r.lateStarters, max(0, q.answered+r.connectTime()-max(lag, 0)), target.FaultsEnd(sc))
+		}))
+	}
+	return ledger.NotSkipped
+}
+
+// releaseLate makes each of the first distinct requests late that a holder sends after the loss of its lease. A release may
+// follow the retries of a renewal. It arrives when the holder has got the lease again, and a rival is there. A holder that
+// sends none has passed.
+func (r *cutResult) releaseLate() (_ ledger.Reason, more []FollowUp) {
+	const most = 8
+	lost := r.firstRival.leftAt
+	long := r.settings.Lengthen(r.sc, lost+(target.OutlastingTTLs+1)*r.scale)
+	sc, ok := r.WithCuts(long, target.Isolation(&r.sc, r.holder, r.cut(), lost-1, r.reachableHosts))
+	start(&sc, r.lateStarters, min(lost+2*r.scale, target.FaultsEnd(&sc)), target.FaultsEnd(&sc))
+	run := r.try(sc, ok)
+	if run == nil {
+		return r.once(sc, ok), nil
+	}
+	targets := run.DistinctRequests(r.holder, lost)
+	if len(targets) == 0 {
+		return ledger.NotSkipped, nil
+	}
+	strike := func(t target.Target) ledger.Reason {
+		return r.once(r.WithAimed(sc, &t, fault.LateRequest, target.OutlastingTTLs*r.scale))
+	}
+	for i, t := range targets[1:] {
+		e := &ledger.Entry{Subject: ledger.Machine, Name: r.sc.Clients[r.holder].Name, Fault: ledger.LateRelease}
+		more = append(more, FollowUp{Entry: e, Run: func() (ledger.Reason, []FollowUp) { return strike(t), nil }, IsBeyondCap: i+1 >= most})
+	}
+	return strike(targets[0]), more
+}

@@ -1,0 +1,94 @@
+package target
+
+import (
+	"cmp"
+	"slices"
+
+	"driftlock/internal/model/event"
+	"driftlock/sim/history"
+)
+
+// This file reads from a history which work clients do. Work is what the test has marked with p.Critical or p.Resource.
+
+// A Work is work that one lease protects: a section with the resources that are written in it, or a resource that is
+// written outside of any.
+type Work struct {
+	Name      string
+	IsSection bool
+}
+
+func (p Work) Family() Work { return Work{Family(p.Name), p.IsSection} }
+
+// A WorkKind is a piece, with all for which it stands. Those have its name, or are marked by the same
+// lines of code with a name of the same Family, as "job-7" and "job-8" are.
+type WorkKind struct {
+	Work
+	Stack uint64 // see callsite.Caller; 0: not known
+
+	IsSibling bool // it stands for its own name alone: see planSibling
+	Sample    int  // above 0, it is measured with further inputs: see planInputSamples
+}
+
+func (k WorkKind) Has(w Mark) bool {
+	isSameCode := w.Stack == k.Stack || w.Stack == 0 || k.Stack == 0
+	return w.Work == k.Work || isSameCode && !k.IsSibling && w.Family() == k.Family()
+}
+
+// A Mark is the entry into a section, or a write.
+type Mark struct {
+	Work
+	*history.Event
+	Resource string // of a write
+	Stack    uint64 // of the call that has marked the piece
+}
+
+// Marks returns the markings of a run. A write belongs to a section that its own goroutine is in.
+func (r *Run) Marks() (list []Mark) {
+	type section struct {
+		*history.Event
+		goroutine string
+		stack     uint64
+	}
+	h := r.History
+	var open []section
+	for n := range h.Calls {
+		c := &h.Calls[n]
+		if !event.IsWork(c.Name) {
+			continue
+		}
+		e, goroutine, stack := &h.All[c.Step-1], r.Notes.Call(n).Goroutine, r.Notes.Call(n).Caller.Stack
+		if goroutine == "" { // the run has the lines of only a few calls, which would tell work apart by chance
+			stack = 0
+		}
+		open = slices.DeleteFunc(open, func(in section) bool { return r.LeavesAt(in.Event) < c.Step })
+		switch e.Kind {
+		case history.Entered:
+			open = append(open, section{e, goroutine, stack})
+			list = append(list, Mark{Work: Work{c.Key, true}, Event: e, Stack: stack})
+		case history.Used:
+			m := Mark{Work{c.Key, false}, e, c.Key, stack}
+			for _, in := range slices.Backward(open) {
+				isOwn := event.ProcessOf(in.Event) == event.ProcessOf(e) && (in.goroutine == goroutine || event.ByHandler(e))
+				if isOwn {
+					m.Work, m.Stack = Work{h.Text(in.Key), true}, in.stack
+					break
+				}
+			}
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// LeavesAt returns the step at which a section ends, or one after the last.
+func (r *Run) LeavesAt(entered *history.Event) int {
+	if r.left == nil {
+		r.left = map[event.Section]int{}
+		for i := range r.History.All {
+			if e := &r.History.All[i]; e.Kind == history.Left {
+				r.left[event.SectionOf(e)] = i + 1
+			}
+		}
+	}
+	return cmp.Or(r.left[event.SectionOf(entered)], r.History.Len()+1)
+}
