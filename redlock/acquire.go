@@ -54,6 +54,7 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 	}
 	var token Token
 	called := l.began()
+	p.called = called
 	defer l.waiters.Add(-1)
 	if l.waiters.Add(1) > int64(l.maxWaiters) {
 		f := &failure{op: OpAcquire.String(), key: key, class: ErrOverloaded}

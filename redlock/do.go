@@ -15,8 +15,8 @@ import (
 // fn's error, joined with the reason if the lock was lost before fn returned. So
 // nil means that fn returned nil and held the lock all the while.
 //
-// The lock is not reentrant. A Do inside fn on the same key waits like any other caller, and when it
-// gives up, its error names the nesting.
+// The lock is not reentrant. A Do inside fn on the same key waits like any other caller. It says so
+// at once (WaitsForItself), and in its error when it gives up.
 //
 // A release that too few nodes confirm, or that waits until the keys have expired, is no error: the
 // work is done, and a caller that tries again on any error would do it twice. Observers see it (Released).
@@ -51,21 +51,5 @@ func whileHeld(
 			err = errors.Join(err, lost)
 		}
 	}()
-	return fn(context.WithValue(w.ctx, heldKey(key), token), token)
-}
-
-// heldKey is the context key under which Do keeps its token.
-type heldKey string
-
-// explainNesting returns f, with a note if the call has waited for the Do that it runs in.
-func explainNesting(ctx context.Context, f *failure) *failure {
-	if !errors.Is(f, ErrLockAlreadyHeld) {
-		return f
-	}
-	if outer, _ := ctx.Value(heldKey(f.key)).(Token); !outer.Valid() {
-		return f
-	}
-	nested := *f // observers may have kept f
-	nested.note = "this call is nested inside a Do that holds the same key, and the lock is not reentrant"
-	return &nested
+	return fn(w.ctx, token)
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"slices"
+	"sync"
 	"time"
 
 	"driftlock/redlock"
@@ -47,6 +49,35 @@ func Example_lostLock() {
 	})
 	fmt.Println(errors.Is(err, redlock.ErrLockLost)) // true
 	// Output: true
+}
+
+func withKeys(ctx context.Context, lock redlock.Locker, keys []string, work func(context.Context) error) error {
+	if len(keys) == 0 {
+		return work(ctx)
+	}
+	keys = slices.Compact(slices.Sorted(slices.Values(keys))) // the same order everywhere, and no key twice
+	return redlock.Do(ctx, lock, keys[0], 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
+		return withKeys(ctx, lock, keys[1:], work) // ctx ends if any of the locks is lost
+	})
+}
+
+func Example_severalKeys() {
+	lock := memlock.New()
+	defer lock.Close()
+	transfers := 0
+	var all sync.WaitGroup
+	for _, accounts := range [][]string{{"a", "b"}, {"b", "a"}, {"b", "b"}} {
+		all.Go(func() {
+			for range 20 {
+				if err := withKeys(context.Background(), lock, accounts, func(context.Context) error { transfers++; return nil }); err != nil {
+					fmt.Println(err)
+				}
+			}
+		})
+	}
+	all.Wait()
+	fmt.Println(transfers)
+	// Output: 60
 }
 
 func isLocked(ctx context.Context, clients []redis.UniversalClient, key string) (locked bool, failed error) {

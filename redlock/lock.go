@@ -108,6 +108,7 @@ type core struct {
 	overRedis  bool  // all of them are Redis servers
 	bad        error // what every call returns
 	closed     atomic.Bool
+	hasWarned  atomic.Bool   // the default logger has been told of a call that waits for itself
 	fence      atomic.Uint64 // the highest fencing token that it has seen of any key
 	waitlist   waitlist.List
 	own        ownTransport // transport, if it is one

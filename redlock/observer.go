@@ -35,6 +35,10 @@ const (
 	Renewed    Kind = "renewed"     // a token was extended
 	Lost       Kind = "lost"        // a lock was lost before its release; Err says why
 	Released   Kind = "released"    // Release has returned; Err is its result
+
+	// WaitsForItself: an Acquire was refused a key that its own context holds, through Do or Watch, and goes on
+	// waiting. A lock without the observer Slog also writes the first such event to slog.Default.
+	WaitsForItself Kind = "waits for itself"
 )
 
 // began returns the time if an observer wants to know how long something takes.

@@ -76,6 +76,7 @@ type patience struct {
 	outage time.Duration // how long to go on while no quorum answers in time
 	held   *tokenState   // the call ends with this lease instead; nil: there is none
 	inLine bool          // wait behind other calls of this lock for the same key
+	called time.Time     // when an acquire began, if an observer wants to know
 
 	extension *extension // its late answers end a backoff; nil: the call is no extend
 }
@@ -117,6 +118,7 @@ func (p *patience) backoff(l *core, n int, f *failure, o outage) (wait time.Dura
 func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt func(n int) (time.Time, *failure)) (n int, failed *failure) {
 	var last *failure // of the last attempt that ctx did not cut short
 	var o outage
+	var wasRefused bool
 	var w *waitlist.Waiter
 	if p.inLine {
 		w = l.waitlist.Join(key, false)
@@ -156,6 +158,10 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 		wait, again := p.backoff(l, n, f, o)
 		if !again || f.tally.OutOfReach() {
 			return n, f
+		}
+		if p.inLine && !wasRefused && f.class == ErrLockAlreadyHeld {
+			wasRefused = true
+			l.reportIfNested(ctx, p.called, n, f)
 		}
 		if p.inLine && o.failed == 0 {
 			if w == nil {

@@ -13,8 +13,8 @@ import (
 )
 
 // Slog returns an Observer that writes to a logger; nil stands for slog.Default. A lost lock
-// is an error. An Acquire that failed in an outage or waits for capacity, a failed release and a node that
-// fails are warnings. Everything else is for debugging. So is a further delay, or a further failure of a
+// is an error. An Acquire that failed in an outage or waits for capacity or for itself, a failed release and a
+// node that fails are warnings. Everything else is for debugging. So is a further delay, or a further failure of a
 // node, within a minute of the last one.
 func Slog(l *slog.Logger) Observer { return &slogger{l: l, failed: map[string]time.Time{}} }
 
@@ -31,6 +31,7 @@ func (s *slogger) Observe(ctx context.Context, e Event) {
 	case e.Kind == Lost:
 		level = slog.LevelError
 	case e.Kind == Refused && !errors.Is(e.Err, ErrLockAlreadyHeld), e.Kind == Released && e.Err != nil,
+		e.Kind == WaitsForItself,
 		e.Kind == NodeFailed && s.news(e.Err), e.Kind == Delayed && s.firstInAMinute(""):
 		level = slog.LevelWarn
 	}

@@ -76,7 +76,7 @@ func newWatch(ctx context.Context, l Locker, key string, token Token, ttl time.D
 		parent = context.Background()
 	}
 	w := &watch{locker: l, key: key, token: token, ttl: ttl, toTheEnd: toTheEnd}
-	w.ctx, w.cancel = context.WithCancelCause(gate.Deeper(parent))
+	w.ctx, w.cancel = context.WithCancelCause(context.WithValue(gate.Deeper(parent), heldKey(key), token))
 	w.mu.Lock() // the timer may fire at once
 	defer w.mu.Unlock()
 	if w.why = w.start(ctx); w.why != nil {

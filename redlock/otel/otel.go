@@ -22,8 +22,8 @@
 //
 // The spans redlock.acquire, redlock.extend and redlock.release are children of the caller's span.
 // They have the key and the number of attempts. If another client holds the lock, that is no error
-// of the span. A delay, a lost lock and a failed node are events of the caller's span. A key or an
-// error that is not UTF-8 is recorded as a quoted Go string.
+// of the span. A delay, a call that waits for itself, a lost lock and a failed node are events of
+// the caller's span. A key or an error that is not UTF-8 is recorded as a quoted Go string.
 package otel
 
 import (
@@ -141,6 +141,8 @@ func (o *Observer) Observe(ctx context.Context, e redlock.Event) {
 	case redlock.Delayed:
 		o.delays.Add(ctx, 1)
 		addEvent(ctx, "redlock.delayed", e)
+	case redlock.WaitsForItself:
+		addEvent(ctx, "redlock.waits_for_itself", e)
 	case redlock.Granted, redlock.Refused:
 		o.acquire.Record(ctx, took, outcome(e.Err, "granted"))
 		if e.Kind == redlock.Granted {
