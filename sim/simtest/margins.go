@@ -16,6 +16,8 @@ import (
 //		t.Log(m) // export: 996ms
 //	}
 //
+// If the same lines mark work with many names, it measures at least twelve, and logs how many it has left out.
+//
 // A negative margin does not fail t, nor do the violations and calls of p.Fatalf that it leads to. A panic does, and so does
 // code that marks no work. The space must be [sim.Service]. To demand a margin, give [MinMargin] to [Check]; for a table of
 // margins, see [driftlock/sim/tune.Experiment.Margins].
@@ -39,6 +41,9 @@ func Margins(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) []g
 	margins, err := search.Margins(func() bool { return true })
 	if err != nil {
 		t.Fatal("simtest.Margins: ", err)
+	}
+	if counted := search.Coverage.CountedVariants(); counted != "" {
+		announce(t, counted)
 	}
 	if !OnMachines() {
 		announce(t, `package time did not drift, so a deadline that is kept with it has less margin: use "go tool replay test"`)

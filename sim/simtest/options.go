@@ -68,8 +68,8 @@ func Control(on bool) sim.Option {
 // The margin is the time from the last moment at which a holder still works to the first at which a rival can, under the
 // worst clocks that the space allows. It needs [sim.Service], and work that is marked with p.Critical or p.Resource. Each
 // section and resource must have that margin, after its grant and after each renewal. A variant of measured work, such as
-// "job-8" beside "job-7", only gets the warning "unmeasured-work" if it has no figure. So does work whose rival can't be
-// moved from its schedule.
+// "job-8" beside "job-7", only gets a warning if it has no figure. So does work whose rival can't be moved from its
+// schedule. Of many such variants at least twelve are measured, and the summary counts the others.
 func MinMargin(d time.Duration) sim.Option {
 	return world.WithRules(func(r *rules.Rules) { r.MinMargin = &d })
 }

@@ -49,11 +49,10 @@ type explorer struct {
 
 // workInputs are inputs with which each client gets to a kind of work.
 type workInputs struct {
-	kind   target.WorkKind
 	inputs drawn.Inputs
 	ttls   []time.Duration // that the run has used
 
-	isFoundByEachShard bool // that run is
+	isFoundByEachShard bool // every shard makes the run that has found these inputs
 }
 
 func (x *explorer) noteDraws(r *target.Run) {
@@ -179,14 +178,14 @@ func (x *explorer) withKnownKey(r *target.Run, id target.CallID) target.CallID {
 
 // mayHaveDrawnName reports whether new work is marked by lines that have had enough other names, in a run with inputs.
 func (s *Search) mayHaveDrawnName(r *target.Run, w target.Mark) bool {
-	isOther := func(k target.WorkKind) bool { return w.Stack != 0 && k.Stack != w.Stack }
-	return r.Notes.Inputs != nil && len(slices.DeleteFunc(slices.Clone(s.work.kinds), isOther)) >= namesPerStack
+	isOther := func(k *workVariant) bool { return w.Stack != 0 && k.Stack != w.Stack }
+	return r.Notes.Inputs != nil && len(slices.DeleteFunc(slices.Clone(s.work.firsts), isOther)) >= namesPerStack
 }
 
-// noteInputsOf remembers the inputs that have led to new work, because those of another seed may lead to none.
-func (s *Search) noteInputsOf(kind target.WorkKind, r *target.Run, w target.Mark) {
+// inputsThatReach returns inputs with which each client gets to some work, because those of another seed may lead to none.
+func (s *Search) inputsThatReach(r *target.Run, w target.Mark) drawn.Inputs {
 	if r.Notes.Inputs == nil && !s.explorer.isExploring {
-		return
+		return drawn.Inputs{}
 	}
 	in := r.Scenario.Inputs
 	if in.Seed == 0 {
@@ -195,33 +194,29 @@ func (s *Search) noteInputsOf(kind target.WorkKind, r *target.Run, w target.Mark
 	if worker := r.Scenario.Clients[w.Client]; in.Like == "" && !worker.Host {
 		in.Like = worker.Name
 	}
-	s.explorer.work = append(s.explorer.work, workInputs{kind, in, slices.Clone(r.TTLs), s.dealer.isDealing})
+	return in
 }
 
-func (s *Search) inputsOf(kind target.WorkKind) drawn.Inputs {
-	if i := slices.IndexFunc(s.explorer.work, func(w workInputs) bool { return w.kind == kind }); i >= 0 {
-		return s.explorer.work[i].inputs
+// noteInputs remembers the inputs with which a run has reached a new kind of work.
+func (s *Search) noteInputs(r *target.Run, in drawn.Inputs) {
+	if r.Notes.Inputs != nil || s.explorer.isExploring {
+		s.explorer.work = append(s.explorer.work, workInputs{in, slices.Clone(r.TTLs), s.dealer.isDealing})
 	}
-	return drawn.Inputs{}
 }
 
 // InputsOfWork returns inputs with which all clients get to the nth kind of work, or the zero Inputs.
 func (s *Search) InputsOfWork(nth int) drawn.Inputs {
-	if work := s.explorer.withoutSiblings(); nth < len(work) {
+	if work := s.explorer.work; nth < len(work) {
 		return work[nth].inputs
 	}
 	return drawn.Inputs{}
-}
-
-func (x *explorer) withoutSiblings() []workInputs {
-	return slices.DeleteFunc(slices.Clone(x.work), func(w workInputs) bool { return w.kind.IsSibling })
 }
 
 // planRivalries repeats the search with the inputs of some kinds of work. A fault at a lock shows nothing unless a
 // rival wants the same lock.
 func (s *Search) planRivalries() {
 	var work []workInputs
-	for _, w := range slices.Backward(s.explorer.withoutSiblings()) { // the rarest first
+	for _, w := range slices.Backward(s.explorer.work) { // the rarest first
 		if !w.isFoundByEachShard || s.Shard.Index <= 1 {
 			work = append(work, w)
 		}

@@ -2,6 +2,7 @@ package aim
 
 import (
 	"fmt"
+	"math"
 
 	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
@@ -18,12 +19,9 @@ import (
 
 // This file plans the measurements of drift margins, which package margin makes.
 
-// MaxPieces is how many pieces of work are measured.
-const MaxPieces = 12
-
-// planMargin plans the measurement of a piece of work with each of the worst clocks.
-func (s *Search) planMargin(p target.WorkKind, holder int, isNamesake bool) {
-	e := ledger.Entry{Subject: ledger.Work, Name: p.Name, CameLate: s.isOver, IsNamesake: isNamesake}
+// planMargin plans the measurement of a variant with each of the worst clocks.
+func (s *Search) planMargin(v *workVariant) {
+	e := ledger.Entry{Subject: ledger.Work, Name: v.Name, CameLate: s.isOver, IsVariant: v.isOptional, IsExtra: v.isExtra}
 	switch {
 	case s.isOver && s.lab.Status() == target.Late:
 		s.add(&e).End(ledger.OutOfTime)
@@ -31,18 +29,26 @@ func (s *Search) planMargin(p target.WorkKind, holder int, isNamesake bool) {
 		s.add(&e).End(ledger.NoCalmWork)
 	case !target.HasRivals(new(s.together())):
 		s.add(&e).End(ledger.NoRivals)
-	case (len(s.work.families) > MaxPieces || isNamesake && len(s.work.kinds) > MaxPieces) && !s.Lifted:
-		s.postpone(&e, ledger.Capped, func() { s.planMargin(p, holder, isNamesake) })
 	default:
-		order := priority{tier: s.marginTier()}
-		if p.IsSibling {
-			order.rank++
-		}
 		for _, clocks := range s.worstClocks() {
 			entry := new(e)
-			s.plan(entry, order, func() ledger.Reason { return s.measure(entry, p, holder, clocks) })
+			s.plan(entry, s.marginPriority(v), func() ledger.Reason { return s.measure(entry, v, clocks) })
 		}
 	}
+}
+
+// marginPriority puts extra variants last, so that they take no fault away from a search of limited size.
+func (s *Search) marginPriority(v *workVariant) priority {
+	p := priority{tier: s.marginTier()}
+	switch {
+	case v.isExtra && p.tier != demandedMargins:
+		p.round = math.MaxInt
+	case v.isExtra:
+		p.rank = 2
+	case v.IsExact:
+		p.rank = 1
+	}
+	return p
 }
 
 func (s *Search) marginTier() tier {
@@ -79,25 +85,40 @@ func (s *Search) withoutLatency(sc scenario.Scenario) scenario.Scenario {
 	return quick
 }
 
-// measure ends the entry about the grant of some work, adds those about its renewals, and plans what follows from them.
-func (s *Search) measure(grant *ledger.Entry, kind target.WorkKind, holder int, clocks func(holder string) settings.Clocks) ledger.Reason {
-	result := margin.Measure(marginRunner{s, clocks, s.inputsOf(kind)}, margin.Config{
+// measure ends the entry about the grant of a variant, adds those about its renewals, and plans what follows from them.
+func (s *Search) measure(grant *ledger.Entry, v *workVariant, clocks func(holder string) settings.Clocks) ledger.Reason {
+	clients, hasRoles := v.clients()
+	result := margin.Measure(marginRunner{s, clocks, v.inputs}, margin.Config{
 		Space: s.Space, Rules: s.Rules, OnlyMargin: s.OnlyMargin,
-		Work: kind, Holder: holder, Clients: s.clientsFor(kind), HasRoles: s.hasRoles(kind),
+		Work: v.WorkKind, Holder: v.holder, Clients: clients, HasRoles: hasRoles,
 		TTLs: s.lab.TTLs(), LongTTLs: s.longTTLs, LongestRenewed: s.longestRenewed(),
 	})
 	grant.State, grant.Reason, grant.Margin = result.Grant.State, result.Grant.Reason, result.Grant.Margin
 	own := []*ledger.Entry{grant}
 	for _, renewal := range result.Renewals {
-		renewal.IsNamesake = grant.IsNamesake
+		renewal.IsVariant, renewal.IsExtra = grant.IsVariant, grant.IsExtra
 		own = append(own, s.add(renewal))
 	}
 	s.planFollowUps(result.FollowUps)
 	s.hasAcceptedOverlap = s.hasAcceptedOverlap || result.HasAcceptedOverlap
-	if !s.dropRedundantSample(kind, own) && !s.dropUnmeasuredSibling(kind, own) {
-		s.planRefutation(kind, result)
+	switch {
+	case s.isRedundant(v, own):
+		for _, e := range own {
+			if e.State == ledger.Skipped || e.Margin == nil {
+				e.State = ledger.Counted
+			}
+		}
+	case !v.isExtra || s.hasLeastMargin(own): // the refuter costs as much as twenty measurements
+		s.planRefutation(v, result)
 	}
 	return ledger.NotSkipped
+}
+
+// hasLeastMargin reports whether the entries of one variant have a smaller margin than all others so far.
+func (s *Search) hasLeastMargin(own []*ledger.Entry) bool {
+	ours := (&ledger.Ledger{Entries: own}).Least(ledger.Measured, ledger.Skipped)
+	others := s.leastBeside(own, func(*ledger.Entry) bool { return true })
+	return ours != nil && (others == nil || ours.Rounded() < others.Rounded())
 }
 
 func (s *Search) planFollowUps(list []margin.FollowUp) {
@@ -116,12 +137,12 @@ func (s *Search) planFollowUps(list []margin.FollowUp) {
 
 // planRefutation plans the refuter for a margin that the test demands, or that is negative without a violation. Deepen runs
 // it for each margin, with the seed of the search.
-func (s *Search) planRefutation(kind target.WorkKind, result margin.Result) {
+func (s *Search) planRefutation(v *workVariant, result margin.Result) {
 	if result.Refute == nil {
 		return
 	}
 	plan := func(t tier, seed uint64) {
-		e := &ledger.Entry{Subject: ledger.Machine, Name: fmt.Sprintf("the margin of %q", kind.Name), Fault: ledger.Refutation}
+		e := &ledger.Entry{Subject: ledger.Machine, Name: fmt.Sprintf("the margin of %q", v.Name), Fault: ledger.Refutation}
 		s.plan(e, priority{tier: t, rank: 1}, func() ledger.Reason { return result.Refute(seed) })
 	}
 	s.later = append(s.later, postponed{plan: func() { plan(demandedMargins, s.InputSeed+1) }})

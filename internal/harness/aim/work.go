@@ -2,28 +2,30 @@ package aim
 
 import (
 	"slices"
+	"sort"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/margin"
 	"driftlock/internal/harness/target"
 	"driftlock/internal/model/drawn"
+	"driftlock/internal/model/event"
+	"driftlock/redlock"
+	"driftlock/sim/history"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
 )
 
 // This file finds the work whose margins are to be measured.
 
-// A workIndex has the pieces that runs have shown.
+// A workIndex has the work that runs have shown.
 type workIndex struct {
-	seen         map[target.Work]bool
-	kinds        []target.WorkKind
-	roles        map[target.WorkKind][]role
-	sampled      map[target.WorkKind][]clock.Duration // the TTL before each piece of a kind that is measured
-	inputSamples map[target.WorkKind][][]drawn.Value  // of each set of inputs with which a kind is measured
-	families     map[target.Work]bool
-	inside       map[string]bool // the families of the resources that calm runs write in a section
+	seen   map[target.Work]bool
+	pieces map[uint64]*piece // by the call stack that marks each; 0: the run has not noted its lines
+	firsts []*workVariant    // of all pieces: the variants with the first name of a family
+	inside map[string]bool   // the families of the resources that calm runs write in a section
 }
 
-// See adds an entry for each new piece of work in a run. So work that only a fault or a random scenario brings to light
-// is not left out in silence.
+// See notes the new work of a run in the ledger. So work that only a fault or a random scenario brings to light is not left
+// out in silence.
 func (s *Search) See(r *target.Run) { s.see(r, false) }
 
 func (s *Search) see(r *target.Run, isCalm bool) {
@@ -31,33 +33,65 @@ func (s *Search) see(r *target.Run, isCalm bool) {
 		return
 	}
 	if s.work.seen == nil {
-		s.work = workIndex{seen: map[target.Work]bool{}, families: map[target.Work]bool{}, inside: map[string]bool{}}
-		s.work.roles, s.work.sampled = map[target.WorkKind][]role{}, map[target.WorkKind][]clock.Duration{}
-		s.work.inputSamples = map[target.WorkKind][][]drawn.Value{}
+		s.work = workIndex{seen: map[target.Work]bool{}, pieces: map[uint64]*piece{}, inside: map[string]bool{}}
 	}
 	for _, w := range r.Marks() {
 		if isCalm && w.IsSection && w.Resource != "" {
 			s.work.inside[target.Family(w.Resource)] = true
 		}
-		if s.work.seen[w.Work] || !isCalm && !w.IsSection && s.work.inside[target.Family(w.Name)] { // a fault has made the write late
+		isLateWrite := func() bool { return !isCalm && !w.IsSection && s.work.inside[target.Family(w.Name)] } // by a fault
+		if s.work.seen[w.Work] || isLateWrite() {
 			continue
 		}
 		s.work.seen[w.Work] = true
-		mayBeDrawn := s.mayHaveDrawnName(r, w)
-		isBeyondCap := mayBeDrawn && len(s.work.kinds) > MaxPieces // an entry says so already
-		if i := slices.IndexFunc(s.work.kinds, func(k target.WorkKind) bool { return k.Has(w) }); i >= 0 {
-			s.planSibling(s.work.kinds[i], r, w)
-		} else if !isBeyondCap {
-			kind, isNamesake := target.WorkKind{Work: w.Work, Stack: w.Stack}, s.work.families[w.Family()] || mayBeDrawn
-			s.work.kinds, s.work.families[w.Family()] = append(s.work.kinds, kind), true
-			s.work.sampled[kind] = []clock.Duration{ttlBefore(r, w)}
-			s.work.inputSamples[kind] = [][]drawn.Value{firstValues(r, w)}
-			s.noteInputsOf(kind, r, w)
-			s.planMargin(kind, margin.AnyHolder, isNamesake)
+		if i := slices.IndexFunc(s.work.firsts, func(v *workVariant) bool { return v.Has(w) }); i >= 0 {
+			s.seeSimilarName(s.work.firsts[i], r, w)
+		} else {
+			s.seeNewName(r, w)
 		}
 	}
 	if isCalm {
-		s.noteRoles(r)
-		s.planInputSamples(r)
+		s.seeRoles(r)
+		s.seeInputs(r)
 	}
+}
+
+// ttlBefore returns the TTL of the last key that a client has set as a lock before a marking, or 0.
+func ttlBefore(r *target.Run, w target.Mark) clock.Duration {
+	const lookBack = 1000 // events
+	all := r.History.All
+	end := sort.Search(len(all), func(i int) bool { return all[i].At > w.At })
+	for i := end - 1; i >= max(0, end-lookBack); i-- {
+		e := &all[i]
+		if e.Kind == history.Executed && e.Client == w.Client && node.Acquires(e.Op) && e.Status == redlock.Done {
+			return min(clock.Duration(event.KeyTTL(e)), scenario.MaxSpan)
+		}
+	}
+	return 0
+}
+
+// firstValues returns the first value of each label, without its tape. It leaves out those of the worker's rivals, which
+// repeat the worker's draws in a measurement.
+func firstValues(r *target.Run, w target.Mark) (values []drawn.Value) {
+	if r.Notes.Inputs == nil {
+		return nil
+	}
+	add := func(label, text string) {
+		if label != "" && !slices.ContainsFunc(values, func(v drawn.Value) bool { return v.Label == label }) {
+			values = append(values, drawn.Value{Label: label, Text: text})
+		}
+	}
+	others := target.Rivals(&r.Scenario, int(w.Client))
+	for _, in := range r.Notes.Inputs.Pinned(r.Scenario.Inputs).Drawn {
+		if slices.ContainsFunc(others, func(i int) bool { return r.Scenario.Clients[i].Name == in.On }) {
+			continue
+		}
+		add(in.Label, in.Text)
+		for _, action := range in.Actions {
+			for _, arg := range action.Args {
+				add(arg.Label, arg.Text)
+			}
+		}
+	}
+	return values
 }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"driftlock/internal/harness/judge"
@@ -125,14 +126,12 @@ func TestEachFieldSurvivesAJoin(t *testing.T) {
 }
 
 func TestCountsOfShardsAddUp(t *testing.T) {
-	notCounts := []string{
-		"Result.Coverage.DiffersAt", "Result.Coverage.Ledger.Entries[].Struck", "Result.Coverage.Ledger.Entries[].Margin.Holder",
-	}
 	keep := func(*Result) {}
 	joined := filled(keep)
 	joined.Add(filled(keep))
 	for path, got := range leavesOf(joined) {
-		if got.Type() == reflect.TypeFor[int]() && got.Int() != 2 && !slices.Contains(notCounts, path) {
+		isCount := got.Type() == reflect.TypeFor[int]() && !strings.Contains(path, ".Entries[]") && !strings.HasSuffix(path, ".DiffersAt")
+		if isCount && got.Int() != 2 {
 			t.Errorf("%s is %v, after a join of 1 and 1", path, got)
 		}
 	}

@@ -80,7 +80,7 @@ var summaries = []struct {
 	{name: "measured", reason: ledger.NotSkipped},
 	{name: "numbered-work", reason: ledger.NotSkipped, work: func() sim.Workload {
 		return func(p *sim.Process) {
-			for n := range aim.MaxPieces + 1 {
+			for n := range aim.MaxVariants + 3 {
 				name := fmt.Sprint("job-", n)
 				p.Go(under(name, leaseTTL, func(p *sim.Process, deadline time.Time) {
 					defer p.Critical(name)()
@@ -100,7 +100,7 @@ var summaries = []struct {
 	}},
 	{name: "much-work", reason: ledger.Capped, work: func() sim.Workload {
 		return func(p *sim.Process) {
-			for n := range aim.MaxPieces + 1 {
+			for n := range aim.MaxVariants + 1 {
 				p.Critical(letters(n))()
 			}
 		}

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/margin"
 	"driftlock/internal/harness/target"
@@ -21,8 +21,8 @@ import (
 
 const unmarked = "the code marks no work with p.Critical or p.Resource"
 
-var beyondCaps = fmt.Sprintf("the search measures %d kinds of work, each with %d distinct renewals, and delays some dozens "+
-	"of the replies before each", aim.MaxPieces, margin.MaxRenewals)
+var beyondCaps = fmt.Sprintf("the search measures %d distinct renewals, and delays some dozens of the replies before each",
+	margin.MaxRenewals)
 
 // whyNoMargin has each reason why work is not measured.
 var whyNoMargin = map[ledger.Reason]string{
@@ -57,9 +57,10 @@ func (c *Coverage) margin() *ledger.Margin {
 	return whole.Least(ledger.Measured)
 }
 
-// leastUnfenced returns the least that was seen of work that needs one, or nil. The true one may be lower still.
-func (c *Coverage) leastUnfenced() *ledger.Margin {
-	unfenced := ledger.Ledger{Entries: c.Ledger.Where(func(e *ledger.Entry) bool { return e.Margin != nil && e.Margin.Unfenced })}
+// leastUnfenced returns the least margin that was seen of some work that needs one, or nil. The true one may be lower still.
+func (c *Coverage) leastUnfenced(is func(*ledger.Entry) bool) *ledger.Margin {
+	needsMargin := func(e *ledger.Entry) bool { return is(e) && e.Margin != nil && e.Margin.Unfenced }
+	unfenced := ledger.Ledger{Entries: c.Ledger.Where(needsMargin)}
 	return unfenced.Least(ledger.Measured, ledger.Skipped)
 }
 
@@ -76,7 +77,7 @@ func (c *Coverage) unmeasured(is func(*ledger.Entry) bool) (texts []string) {
 }
 
 // onlyWarns reports whether MinMargin lets work pass without a margin. These are limits of the search, and no fault of the code.
-func onlyWarns(e *ledger.Entry) bool { return e.IsNamesake || e.Reason == ledger.OnSchedule }
+func onlyWarns(e *ledger.Entry) bool { return e.IsVariant || e.Reason == ledger.OnSchedule }
 
 // hasWork reports whether the ledger has marked work.
 func (c *Coverage) hasWork() bool {
@@ -97,14 +98,23 @@ func (c *Coverage) driftMargin() (r remarks) {
 	for _, text := range c.unmeasured(func(*ledger.Entry) bool { return true }) {
 		r = append(r, "not measured "+text)
 	}
+	r.addIf(c.Ledger.CountedVariants() > 0, "%s", c.CountedVariants())
 	r.addIf(c.Service && c.Ledger != nil && c.mayLock() && !c.hasWork() && !c.marks(), "not measured: %s", unmarked)
 	return r
+}
+
+// CountedVariants says how many variants of the work have no margin of their own, or returns "".
+func (c *Coverage) CountedVariants() string {
+	counted := c.Ledger.Where(func(e *ledger.Entry) bool { return e.State == ledger.Counted && e.Renewal == "" })
+	names := distinct(counted, func(e *ledger.Entry) string { return strconv.Quote(target.Family(e.Name)) })
+	n := c.Ledger.CountedVariants()
+	return clauseIf(n > 0, fmt.Sprintf("further names or inputs of %s that were seen and not measured: %d", some(names), n))
 }
 
 // marginText returns a margin with the work and the clocks that it holds for.
 func marginText(l *ledger.Ledger, m *ledger.Margin, isUpperBound bool) string {
 	others := l.Where(func(e *ledger.Entry) bool {
-		return e.Subject == ledger.Work && (e.IsNamesake || target.Family(e.Name) != target.Family(m.Work))
+		return e.Subject == ledger.Work && e.State != ledger.Counted && (e.IsVariant || target.Family(e.Name) != target.Family(m.Work))
 	})
 	work := clauseIf(len(others) > 0, fmt.Sprintf(" for %q", m.Work))
 	return fmt.Sprintf("%s%v%s %s", clauseIf(isUpperBound, "at most "), m.Rounded(), work, conditions(m))

@@ -63,7 +63,9 @@ func (j *Judge) knownMargins() *ledger.Ledger {
 
 // negativeMargins returns the least of each piece of work that lacks one, the least first.
 func negativeMargins(l *ledger.Ledger) (list []*ledger.Entry) {
-	entries := l.Where(func(e *ledger.Entry) bool { return e.Margin != nil && e.Margin.Rounded() < 0 })
+	entries := l.Where(func(e *ledger.Entry) bool {
+		return e.State != ledger.Counted && e.Margin != nil && e.Margin.Rounded() < 0
+	})
 	slices.SortStableFunc(entries, func(a, b *ledger.Entry) int { return cmp.Compare(a.Margin.Rounded(), b.Margin.Rounded()) })
 	for _, e := range entries {
 		if !slices.ContainsFunc(list, func(other *ledger.Entry) bool { return other.Name == e.Name }) {

@@ -22,7 +22,7 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 	if o := s.Measure(goOn); o != nil {
 		return nil, errors.New(o.Report("in the measurement of the drift margin", nil))
 	}
-	work := s.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Subject == ledger.Work })
+	work := s.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Subject == ledger.Work && e.State != ledger.Counted })
 	failure := s.lab.tolerated
 	if len(work) == 0 && failure != nil {
 		return nil, errors.New(failure.Report("in a run without faults", nil))

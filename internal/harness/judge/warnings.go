@@ -25,7 +25,7 @@ type Warning struct {
 // Gates reports whether the warning fails a strict test.
 func (w Warning) Gates() bool {
 	row := w.Name.Row()
-	return row >= 0 && rules.Warnings[row].Gates && !w.ByChance
+	return row >= 0 && rules.Warnings[row].Gate == rules.GateStrict && !w.ByChance
 }
 
 // Warnings are those of one search.
@@ -112,18 +112,27 @@ func (c *Coverage) evidenceWarnings() (w Warnings) {
 	return w
 }
 
-func (c *Coverage) marginWarnings() (w Warnings) {
-	if m := c.leastUnfenced(); m != nil && m.Rounded() < 0 && len(c.Accepted) == 0 {
-		w.addIf(true, rules.NegativeMargin, "The drift margin is %s. No run has failed by it, because a pause excuses sections "+
+// marginWarnings has the same texts for extra variants as for other work, under a name that gates less.
+func (c *Coverage) marginWarnings() Warnings {
+	isExtra := func(e *ledger.Entry) bool { return e.IsExtra }
+	isUsual := func(e *ledger.Entry) bool { return !e.IsExtra }
+	return slices.Concat(
+		c.marginWarningsOf(isUsual, rules.NegativeMargin, rules.UnmeasuredWork),
+		c.marginWarningsOf(isExtra, rules.VariantMargin, rules.VariantMargin))
+}
+
+func (c *Coverage) marginWarningsOf(is func(*ledger.Entry) bool, negative, unmeasured rules.Warning) (w Warnings) {
+	if m := c.leastUnfenced(is); m != nil && m.Rounded() < 0 && len(c.Accepted) == 0 {
+		w.addIf(true, negative, "The drift margin is %s. No run has failed by it, because a pause excuses sections "+
 			"that overlap.%s",
 			marginText(c.Ledger, m, c.isUpperBound(m)),
 			clauseIf(c.MinMargin == nil, " To make it fail the test, pass the option simtest.MinMargin(0)."))
 	}
-	for _, text := range c.unmeasured(onlyWarns) {
-		w.addIf(c.MinMargin != nil, rules.UnmeasuredWork, "simtest.MinMargin was not checked %s.", text)
+	for _, text := range c.unmeasured(func(e *ledger.Entry) bool { return is(e) && onlyWarns(e) }) {
+		w.addIf(c.MinMargin != nil, unmeasured, "simtest.MinMargin was not checked %s.", text)
 	}
-	for _, text := range c.unmeasured(func(e *ledger.Entry) bool { return e.Reason == ledger.BeyondSize && !e.IsNamesake }) {
-		w.addIf(true, rules.UnmeasuredWork, "The drift margin was not measured %s.", text)
+	for _, text := range c.unmeasured(func(e *ledger.Entry) bool { return is(e) && e.Reason == ledger.BeyondSize && !e.IsVariant }) {
+		w.addIf(true, unmeasured, "The drift margin was not measured %s.", text)
 	}
 	return w
 }

@@ -31,8 +31,15 @@ type Entry struct {
 
 	CameLate bool `json:"came_late,omitzero"` // of Work: only a random scenario has shown it
 
-	// IsNamesake is true for Work whose name is that of earlier work or of its Family.
-	IsNamesake bool `json:"namesake,omitzero"`
+	// IsVariant is true for Work that is like earlier work, but has a similar or drawn name, another role, or other inputs.
+	// MinMargin only warns if it has no margin.
+	IsVariant bool `json:"namesake,omitzero"`
+
+	// IsExtra is true for Work that release 9284850c would not have measured. DRIFTLOCK_STRICT=1 does not gate on its warnings.
+	IsExtra bool `json:"extra,omitzero"`
+
+	// Variants is how many of them are beyond the cap. One Counted entry has that for a piece of work, whose first name it bears.
+	Variants int `json:"variants,omitzero"`
 
 	State  State  `json:"state,omitzero"`
 	Reason Reason `json:"reason,omitzero"` // why it was skipped
@@ -72,13 +79,14 @@ const (
 	Tried
 	Measured
 	Skipped
+	Counted // of variants of Work: they are beyond the cap, or their measurement has shown nothing that matters
 )
 
 // A Reason says why an entry was skipped.
 type Reason uint8
 
 const (
-	NotSkipped Reason = iota // it was not
+	NotSkipped Reason = iota // the entry was tried or measured, or is pending
 
 	OutOfTime
 	Capped   // there are too many entries, and the others promise more
@@ -160,7 +168,8 @@ func (l *Ledger) Join(other *Ledger) {
 	all := slices.Concat(l.Entries, other.Entries)
 	l.Entries = slices.DeleteFunc(slices.Clone(all), func(e *Entry) bool {
 		return e.CameLate && slices.ContainsFunc(all, func(planned *Entry) bool {
-			return planned.Subject == Work && !planned.CameLate && target.Family(planned.Name) == target.Family(e.Name)
+			return planned.Subject == Work && !planned.CameLate && planned.State != Counted &&
+				target.Family(planned.Name) == target.Family(e.Name)
 		})
 	})
 }
@@ -192,7 +201,23 @@ func (l *Ledger) Least(states ...State) (least *Margin) {
 
 // Unmeasured returns the entries about work that have no margin.
 func (l *Ledger) Unmeasured() []*Entry {
-	return l.Where(func(e *Entry) bool { return e.Subject == Work && e.State != Measured })
+	return l.Where(func(e *Entry) bool { return e.Subject == Work && e.State != Measured && e.State != Counted })
+}
+
+// CountedVariants returns at least how many variants have no margin of their own. Shards may have counted the same ones.
+func (l *Ledger) CountedVariants() (sum int) {
+	capped, tried := map[string]int{}, map[string]bool{}
+	for _, e := range l.Where(func(e *Entry) bool { return e.State == Counted && e.Renewal == "" }) {
+		if e.Reason == Capped {
+			capped[e.Name] = max(capped[e.Name], e.Variants)
+		} else {
+			tried[e.Name] = true
+		}
+	}
+	for _, n := range capped {
+		sum += n
+	}
+	return sum + len(tried)
 }
 
 // MaxDepth is how many aimed faults a run may have. Each further one multiplies the number of runs.

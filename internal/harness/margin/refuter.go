@@ -145,7 +145,7 @@ func (m *measurement) evaluate(p *candidateRun) (events int) {
 	if r == nil {
 		return eventsPerRun
 	}
-	gap, rivalBegins := p.gapIn(r)
+	gap, rivalBegins, work := p.gapIn(r)
 	p.gap, p.delays = gap, nil
 	for _, strike := range r.History.Strikes {
 		if strike.From <= rivalBegins && strike.Index >= len(p.sc.Aimed) {
@@ -160,7 +160,7 @@ func (m *measurement) evaluate(p *candidateRun) (events int) {
 		}
 	}
 	if least := m.leastMargin(); gap < least.Is && !near(gap, least.Is) {
-		least.Is, least.In, least.Holder, least.IsRefuted = gap, r.Scenario, p.holder, true
+		least.Is, least.In, least.Holder, least.Work, least.IsRefuted = gap, r.Scenario, p.holder, work, true
 		least.Ending, least.FromReply, least.ByReplies = scenario.Fault{}, false, 0
 	}
 	return eventsPerRun + r.History.Len()
@@ -184,8 +184,8 @@ func (m *measurement) scenarioOfCandidate(p *candidateRun) (scenario.Scenario, b
 }
 
 // gapIn returns the least time from the end of work that the holder does while it is cut off, to the beginning of the same work
-// by a rival. Without the cut, a release would make any gap zero.
-func (p *candidateRun) gapIn(r *target.Run) (gap, rivalBegins clock.Duration) {
+// by a rival. Without the cut, a release would make any gap zero. The work may have any name of the measured family.
+func (p *candidateRun) gapIn(r *target.Run) (gap, rivalBegins clock.Duration, work string) {
 	gap, rivalBegins = never, p.until()
 	seen := map[target.Work]bool{}
 	for _, w := range r.Marks() {
@@ -199,10 +199,10 @@ func (p *candidateRun) gapIn(r *target.Run) (gap, rivalBegins clock.Duration) {
 		}
 		o := same.timesIn(r.History, p.holder, p.cut, p.until())
 		if o.lastWorked() > 0 && o.rivalBegins != never && o.rivalBegins-o.lastWorked() < gap {
-			gap, rivalBegins = o.rivalBegins-o.lastWorked(), o.rivalBegins
+			gap, rivalBegins, work = o.rivalBegins-o.lastWorked(), o.rivalBegins, w.Name
 		}
 	}
-	return gap, rivalBegins
+	return gap, rivalBegins, work
 }
 
 // neighbour turns one knob or a few, often by the same length. The same move turns the same knobs.

@@ -38,7 +38,7 @@ func firstWork(r *target.Run, kind target.WorkKind, preferred int) (m workMatche
 	byPreferred := slices.IndexFunc(list, func(w target.Mark) bool { return int(w.Client) == preferred })
 	withName := slices.IndexFunc(list, func(w target.Mark) bool { return int(w.Client) == preferred && w.Work == kind.Work })
 	first := list[max(0, byPreferred, withName)]
-	m.WorkKind = target.WorkKind{Work: first.Work, Stack: first.Stack}
+	m.WorkKind = target.WorkKind{Work: first.Work, Stack: first.Stack, IsExact: kind.IsExact}
 	for _, w := range list {
 		if w.Work != m.Work {
 			continue

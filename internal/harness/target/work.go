@@ -10,28 +10,28 @@ import (
 
 // This file reads from a history which work clients do. Work is what the test has marked with p.Critical or p.Resource.
 
-// A Work is work that one lease protects: a section with the resources that are written in it, or a resource that is
-// written outside of any.
+// Work is what one lease protects: a section with the resources that are written in it, or a resource that is written outside
+// of any section.
 type Work struct {
 	Name      string
 	IsSection bool
 }
 
-func (p Work) Family() Work { return Work{Family(p.Name), p.IsSection} }
+// Family returns the work without the numbers in its name.
+func (w Work) Family() Work { return Work{Family(w.Name), w.IsSection} }
 
-// A WorkKind is a piece, with all for which it stands. Those have its name, or are marked by the same
-// lines of code with a name of the same Family, as "job-7" and "job-8" are.
+// A WorkKind is the work with one name. It also stands for what the same lines mark with a name of the same Family, as "job-7"
+// does for "job-8", because the numbers may differ from run to run.
 type WorkKind struct {
 	Work
-	Stack uint64 // see callsite.Caller; 0: not known
-
-	IsSibling bool // it stands for its own name alone: see planSibling
-	Sample    int  // above 0, it is measured with further inputs: see planInputSamples
+	Stack   uint64 // see callsite.Caller; 0: not known
+	IsExact bool   // it stands for its own name alone
 }
 
+// Has reports whether a mark is of this kind.
 func (k WorkKind) Has(w Mark) bool {
 	isSameCode := w.Stack == k.Stack || w.Stack == 0 || k.Stack == 0
-	return w.Work == k.Work || isSameCode && !k.IsSibling && w.Family() == k.Family()
+	return w.Work == k.Work || isSameCode && !k.IsExact && w.Family() == k.Family()
 }
 
 // A Mark is the entry into a section, or a write.
@@ -39,10 +39,10 @@ type Mark struct {
 	Work
 	*history.Event
 	Resource string // of a write
-	Stack    uint64 // of the call that has marked the piece
+	Stack    uint64 // of the call that has marked the work
 }
 
-// Marks returns the markings of a run. A write belongs to a section that its own goroutine is in.
+// Marks returns the marks of a run. A write belongs to a section that its own goroutine is in.
 func (r *Run) Marks() (list []Mark) {
 	type section struct {
 		*history.Event

@@ -24,7 +24,7 @@ func TestManualHasTheTables(t *testing.T) {
 		fmt.Fprintf(&excuseRows, "| `%s` | %s | %s |\n", x.Name, covered(x), x.Sentence)
 	}
 	for _, w := range Warnings {
-		fmt.Fprintf(&warningRows, "| `%s` | %s | %s |\n", w.Name, map[bool]string{true: "yes", false: "no"}[w.Gates], w.Sentence)
+		fmt.Fprintf(&warningRows, "| `%s` | %s | %s |\n", w.Name, map[bool]string{true: "yes", false: "no"}[w.Gate == GateStrict], w.Sentence)
 	}
 	for _, rows := range []string{ruleRows.String(), excuseRows.String(), warningRows.String()} {
 		if !strings.Contains(string(page), "---|\n"+rows+"\n") {

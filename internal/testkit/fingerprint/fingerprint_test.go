@@ -187,8 +187,8 @@ func ledgerText(l *ledger.Ledger) string {
 
 // ending says how an entry has ended. A reason has the number that it has in a record.
 func ending(e *ledger.Entry) string {
-	text := [...]string{ledger.Pending: "pending", ledger.Tried: "tried", ledger.Measured: "measured", ledger.Skipped: "skipped"}[e.State]
-	if e.State == ledger.Skipped {
+	text := []string{"pending", "tried", "measured", "skipped", "counted"}[e.State]
+	if e.Reason != ledger.NotSkipped {
 		text += fmt.Sprintf("(%d)", e.Reason)
 	}
 	if e.Margin != nil {
