@@ -88,11 +88,12 @@ func (p process) dialPeer(ctx context.Context, to int, remote net.TCPAddr, addre
 	}
 	n := p.acquirePeers()
 	s := p.newSocket(n.Dial(p.client, to, remote, address))
+	n.dialled[s.kernel.Local], s.calls = s, p.d.callsTo(to, remote.Port) // a server may speak before the dial returns
 	err := s.awaitConnection(ctx)
 	if err == nil {
-		n.dialled[s.kernel.Local], s.calls = s, p.d.callsTo(to, remote.Port)
 		return s, nil
 	}
+	delete(n.dialled, s.kernel.Local)
 	s.kernel.Close()
 	if err == syscall.ECONNREFUSED {
 		if err = os.NewSyscallError("connect", err); remote.IP.IsLoopback() { // as in localhost:6379

@@ -9,16 +9,11 @@
 package simpg
 
 import (
-	"fmt"
 	"testing"
 
-	"driftlock/internal/model/rules"
 	"driftlock/sim"
 	"driftlock/sim/internal/postgres"
-	"driftlock/sim/internal/scheduler"
-	"driftlock/sim/internal/supervision"
-	"driftlock/sim/simtest"
-	"driftlock/sim/world"
+	"driftlock/sim/internal/sqlhost/attach"
 )
 
 // Host starts a server that lasts until t ends, and returns the option that adds it as a host with that name. It listens
@@ -28,16 +23,7 @@ import (
 // It may be nil.
 func Host(t *testing.T, name string, migrate func(dsn string) error) sim.Option {
 	t.Helper()
-	simtest.RequireMachines(t)
-	if migrate == nil {
-		migrate = SQL()
-	}
-	server, err := postgres.Start(migrate)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(server.Stop)
-	return rules.All(simtest.Host(name, server.Serve), world.WithRules(func(r *rules.Rules) { r.AddStore(name, server) }))
+	return attach.Host(t, name, postgres.Start, migrate)
 }
 
 // SQL returns a migration for [Host] that executes some scripts, each in one transaction.
@@ -56,22 +42,7 @@ func SQL(scripts ...string) func(dsn string) error {
 // It sees what is committed, takes no simulated time, meets no fault, and works while the host is down. A query that
 // writes, waits or has an error fails the test.
 func Query(p *sim.Process, host, sql string) [][]string {
-	program, ok := scheduler.CurrentProcess().(supervision.Program)
-	if !ok {
-		p.Fatalf(`simpg.Query needs simulated machines: use package simtest, and "go tool replay test"`)
-		return nil
-	}
-	state := program.Store(host)
-	server, ok := state.Store.(*postgres.Server)
-	if !ok {
-		program.Misused(fmt.Sprintf("simpg.Query: the test has no simpg.Host named %q", host))
-		return nil
-	}
-	rows, err := server.Query(state, sql)
-	if err != nil {
-		program.Misused(fmt.Sprintf("simpg.Query(%.200q): %v", sql, err))
-	}
-	return rows
+	return attach.Query("simpg", p, host, sql)
 }
 
 // Available returns nil if this computer has what [Host] needs, and otherwise says what to install. Host fails the test

@@ -1,80 +1,49 @@
 package postgres
 
 import (
-	"errors"
 	"fmt"
-	"slices"
 	"strings"
-	"time"
 
 	"driftlock/sim/internal/postgres/wire"
+	"driftlock/sim/internal/sqlhost"
 
 	"golang.org/x/sys/unix"
 )
 
-// A backend is a process of the server that serves one connection, and that runs only during resume.
+// A backend is a process of the server, and what its messages tell about it.
 type backend struct {
-	*slot
-	socket descriptor // for which the server has started it; the bytes go through the slot's mailboxes
-	turns  turns
-
-	unsent   []byte
+	*sqlhost.Backend
 	received wire.Stream
 
 	owed          int // how often it has yet to say Ready
 	inTransaction bool
-	exited        bool
 	dismissed     bool // it has said why it exits, or was given a reason
 }
 
-var (
-	errDied     = errors.New("the server has died")
-	errComputer = errors.New("the real computer has failed the server, which is no fault of the scenario")
-)
-
-// connect starts a backend in a slot, and returns its answer to the settings.
-func (c *cluster) connect(n int, pid int64, seed uint64, settings wire.Settings) (_ *backend, greeting []wire.Message, err error) {
-	b := &backend{slot: &c.memory.slots[n], turns: noTurns, owed: 1}
-	b.connection.reset()
-	b.signals.Store(0)
-	b.pid, b.random, b.commits, c.memory.next = pid, ^seed, 0, int64(n)
-	defer func() { c.memory.next = realBackend }()
-	if b.socket, err = dial(c.socket()); err == nil {
-		b.turns, err = acceptTurns(c.gate, b.socket)
-	}
-	if err != nil {
-		b.close()
-		return nil, nil, fmt.Errorf("%w: %w", errDied, err)
-	}
-	b.exited = !b.turns.awaitRest()
-	b.unsent = settings.Packet()
-	return b, b.resume(), nil
+// logIn returns a backend that has just started, and its answer to the settings.
+func logIn(started *sqlhost.Backend, settings wire.Settings) (_ *backend, greeting []wire.Message) {
+	b := &backend{Backend: started, owed: 1}
+	b.Unsent = settings.Packet()
+	return b, b.resume()
 }
 
 // send queues a message for the next turn.
 func (b *backend) send(m wire.Message) {
-	b.unsent = append(b.unsent, m...)
+	b.Unsent = append(b.Unsent, m...)
 	if m.AsksForReady() {
 		b.owed++
 	}
 }
 
 // isIdle reports whether the backend has answered all queries.
-func (b *backend) isIdle() bool { return b.owed == 0 && !b.exited }
+func (b *backend) isIdle() bool { return b.owed == 0 && !b.Exited }
 
 // hasCrashed reports whether the backend has exited without a reason. The server then ends too.
-func (b *backend) hasCrashed() bool { return b.exited && !b.dismissed }
+func (b *backend) hasCrashed() bool { return b.Exited && !b.dismissed }
 
 // resume lets the backend run until it waits for something, and returns what it has said.
 func (b *backend) resume() (said []wire.Message) {
-	for again := true; again && !b.exited; {
-		b.unsent = b.in.put(b.unsent)
-		b.queued = int64(len(b.unsent))
-		b.turns.give()
-		b.exited = !b.turns.awaitRest()
-		again = b.out.isFull() || len(b.unsent) > 0 && !b.in.isFull()
-		said = append(said, b.received.Add(b.out.take())...)
-	}
+	said = b.received.Add(b.Resume())
 	for _, m := range said {
 		switch m.Kind() {
 		case wire.Ready:
@@ -87,19 +56,17 @@ func (b *backend) resume() (said []wire.Message) {
 	return said
 }
 
-var errWaits = errors.New("it waits for a lock, or for time to pass")
-
 // query executes statements of the simulator's own. No time passes, so it cancels one that waits.
 func (b *backend) query(sql string) ([][]string, error) {
 	b.send(wire.NewQuery(sql))
 	said := b.resume()
-	if b.owed > 0 && !b.exited {
-		b.signal(unix.SIGINT)
+	if b.owed > 0 && !b.Exited {
+		b.Signal(unix.SIGINT)
 		b.resume()
-		return nil, errWaits
+		return nil, sqlhost.ErrWaits
 	}
 	if b.hasCrashed() {
-		return nil, errDied
+		return nil, sqlhost.ErrDied
 	}
 	return wire.Rows(said)
 }
@@ -118,7 +85,7 @@ func (b *backend) discard() bool {
 
 // seed decides the random numbers of an idle backend.
 func (b *backend) seed(seed uint64) error {
-	b.random = seed
+	b.Random = seed
 	_, err := b.query(fmt.Sprintf("SELECT setseed(0.%d)", uint32(seed)))
 	return err
 }
@@ -126,31 +93,14 @@ func (b *backend) seed(seed uint64) error {
 // closeInput shows the backend that its client is gone.
 func (b *backend) closeInput() {
 	b.dismissed = true
-	b.hungUp = 1
+	b.HangUp()
 }
 
 // end rolls back what the backends have in progress, and returns when they have exited. All have the signal before the
 // first releases its locks, or one that waits for those would commit.
-func end(backends ...*backend) {
+func end(backends ...*sqlhost.Backend) {
 	for _, b := range backends {
-		b.unsent, b.dismissed = nil, true
-		b.signal(unix.SIGTERM)
+		b.Signal(unix.SIGTERM)
 	}
-	for left := slices.Clone(backends); len(left) > 0; {
-		for _, b := range left {
-			b.resume()
-		}
-		if left = slices.DeleteFunc(left, func(b *backend) bool { return b.exited }); len(left) > 0 {
-			realSleep(time.Millisecond) // it may need another process of the server first
-		}
-	}
-	for _, b := range backends {
-		b.close()
-	}
-}
-
-func (b *backend) close() {
-	b.pid = 0
-	b.socket.Close()
-	b.turns.close()
+	sqlhost.AwaitExit(backends...)
 }

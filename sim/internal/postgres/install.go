@@ -11,9 +11,13 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+
+	"driftlock/sim/internal/sqlhost"
 )
 
 const (
+	name = "simpg"
+
 	// binVariable names the folder with the server's programs.
 	binVariable = "DRIFTLOCK_POSTGRES"
 
@@ -40,12 +44,8 @@ func find() (found installation, err error) {
 	if found.bin, found.version, err = findServer(); err != nil {
 		return found, err
 	}
-	if found.compiler, err = exec.LookPath("cc"); err != nil {
-		if found.compiler, err = exec.LookPath("gcc"); err != nil {
-			return found, errors.New(`simpg needs a C compiler, and there is no "cc" on the PATH: install one, as with "apt-get install gcc libc6-dev"`)
-		}
-	}
-	return found, nil
+	found.compiler, err = sqlhost.FindCompiler(name)
+	return found, err
 }
 
 // findServer takes the folder that is set, or else the first that is new enough.

@@ -3,10 +3,10 @@ package postgres
 import (
 	"errors"
 	"fmt"
-	"os"
+	"path/filepath"
 
-	"driftlock/internal/model/date"
 	"driftlock/sim/internal/postgres/wire"
+	"driftlock/sim/internal/sqlhost"
 	"driftlock/sim/internal/sqltext"
 )
 
@@ -22,10 +22,10 @@ func ownSettings(database string) wire.Settings {
 }
 
 // openAdmin opens the session that saves and restores the database. It runs in real time, and clients don't see it.
-func (s *Server) openAdmin() error {
-	s.memory.next = adminBackend
-	defer func() { s.memory.next = realBackend }()
-	conn, err := dial(s.socket())
+func (s *server) openAdmin() error {
+	s.Memory.Next = sqlhost.AdminBackend
+	defer func() { s.Memory.Next = sqlhost.RealBackend }()
+	conn, err := sqlhost.Dial(s.Socket())
 	if err != nil {
 		return err
 	}
@@ -35,16 +35,16 @@ func (s *Server) openAdmin() error {
 	}
 	statements := []string{"CREATE DATABASE " + database}
 	for _, name := range []string{"save", "restore", "recover"} {
-		statements = append(statements, fmt.Sprintf("CREATE FUNCTION driftlock_%s() RETURNS void LANGUAGE c AS '%s'", name, s.path("reset.so")))
+		statements = append(statements, fmt.Sprintf("CREATE FUNCTION driftlock_%s() RETURNS void LANGUAGE c AS '%s'", name, s.Path("reset.so")))
 	}
 	return s.admin.exec(statements...)
 }
 
 // administer calls a function of preload/reset.c.
-func (s *Server) administer(function string) error {
+func (s *server) administer(function string) error {
 	err := s.admin.exec("SELECT public.driftlock_" + function + "()")
 	if refusal, ok := errors.AsType[*wire.ServerError](err); err != nil && (!ok || refusal.Severity != "ERROR") {
-		return fmt.Errorf("%w: %w", errDied, err)
+		return fmt.Errorf("%w: %w", sqlhost.ErrDied, err)
 	}
 	return err
 }
@@ -58,45 +58,30 @@ const opaqueNames = `SET statement_timeout = 0; SET search_path = pg_catalog;
 		OR oid IN (SELECT tgrelid FROM pg_trigger WHERE NOT tgisinternal)
 		OR oid IN (SELECT confrelid FROM pg_constraint WHERE confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd')))`
 
-// migrate runs the migration, and saves its result. It has a clock that stands still and seeded randomness, so the rows
-// that it inserts are the same in each process.
-func (s *Server) migrate(migrate func(dsn string) error) error {
-	if err := os.Symlink(s.socket(), s.path(socketName)); err != nil {
+// prepare runs the migration, and saves its result.
+func (s *server) prepare(migrate func(dsn string) error) error {
+	if err := s.Compile(resetSource, "reset.so"); err != nil {
 		return err
 	}
-	s.memory.clocks = startedAt(date.Usual)
-	s.memory.next = migration
-	if err := migrate(dsnOf(s.root)); err != nil {
-		return fmt.Errorf("the migration has failed: %w", err)
+	if err := s.openAdmin(); err != nil {
+		return err
 	}
-	if err := os.Remove(s.path(socketName)); err != nil { // its pool may still try to connect
+	if err := s.Migrate(func(socket string) error { return migrate(dsnOf(filepath.Dir(socket))) }); err != nil {
 		return err
 	}
 	// The first session after a change of the catalogs writes a cache, which each run would otherwise have to.
-	opaque, err := execAt(s.socket(), opaqueNames)
+	opaque, err := execAt(s.Socket(), opaqueNames)
 	if err != nil {
 		return fmt.Errorf("the migration has left no database that clients can use: %w", err)
 	}
 	s.sql = sqltext.NewReader(sqltext.PostgreSQL, opaque)
-	s.memory.next = realBackend
+	s.Memory.Next = sqlhost.RealBackend
 	if err := s.administer("save"); err != nil {
 		return fmt.Errorf("the result of the migration cannot be saved: %w", err)
 	}
 	return nil
 }
 
-// reset is called before each run.
-func (s *Server) reset() error {
-	s.memory.clocks = startedAt(date.Usual)
-	s.opened, s.isDirty = [slots]int{}, false
-	return s.administer("restore")
-}
+func (s *server) Reset() error { return s.administer("restore") }
 
-// recoverFromCrash does what a crash and the next start do, if the host's program has ended without a shutdown.
-func (s *Server) recoverFromCrash() {
-	if s.isDirty {
-		s.isDirty = false
-		s.endSessions()
-		s.fail(s.administer("recover"))
-	}
-}
+func (s *server) Recover() error { return s.administer("recover") }

@@ -1,148 +1,106 @@
 package postgres
 
 import (
-	"errors"
+	_ "embed"
 	"fmt"
-	"sync"
-	"sync/atomic"
-	"time"
+	"os"
+	"strings"
 
 	"driftlock/internal/model/rules"
 	"driftlock/sim/internal/postgres/wire"
+	"driftlock/sim/internal/sqlhost"
 	"driftlock/sim/internal/sqltext"
 )
 
-// A Server is a private cluster. It serves one run at a time.
-type Server struct {
-	cluster
+var (
+	//go:embed preload/hooks.c
+	hooksSource string
+	//go:embed preload/reset.c
+	resetSource string
+	//go:embed preload/server.sh
+	serverScript string
+)
+
+// A server is a private cluster. It implements sqlhost.Store and sqlhost.Dialect.
+type server struct {
+	sqlhost.Server
 	version int
 	sql     *sqltext.Reader
-
-	inUse   sync.Mutex // is held for the length of a run
-	stuck   bool       // in a statement of a run that was given up; inUse guards it
-	lastSQL atomic.Pointer[string]
-
-	mu       sync.Mutex // guards the rest; it is never held while a goroutine waits for the simulator
-	admin    *client
-	checker  *backend // or nil
-	sessions [slots]*session
-	opened   [slots]int // how many sessions each slot has had in this run
-	isDirty  bool       // the host's program has started, and has not been shut down
-	failure  error      // after which nothing works
+	admin   *client
+	checker *backend // or nil
 }
 
-var _ rules.Store = (*Server)(nil)
-
 // Start starts a server, and runs the migration with the address of its database. Stop it when you don't need it any more.
-func Start(migrate func(dsn string) error) (*Server, error) {
+func Start(migrate func(dsn string) error) (sqlhost.Store, error) {
 	in, err := find()
 	if err != nil {
 		return nil, err
 	}
-	s, started := &Server{version: in.version}, false
-	defer func() {
-		if !started { // the migration may have ended its goroutine
-			s.Stop()
-		}
-	}()
-	if err := s.start(in); err != nil {
-		return nil, fmt.Errorf("simpg: %w", err)
+	s := &server{version: in.version}
+	program := sqlhost.Program{
+		Name: name, Compiler: in.compiler, Hooks: hooksSource, Socket: socketName, IsReady: s.isReady,
+		Script: serverScript, Arguments: append([]string{in.bin}, settings(in.version)...),
 	}
-	if err := s.openAdmin(); err != nil {
-		return nil, s.withLog(fmt.Errorf("simpg: %w", err))
+	if err := s.Start(s, program, func() error { return s.prepare(migrate) }); err != nil {
+		return nil, err
 	}
-	if err := s.migrate(migrate); err != nil {
-		return nil, s.withLog(fmt.Errorf("simpg: %w", err))
-	}
-	started = true
 	return s, nil
 }
 
-// Stop returns when no process and no file is left.
-func (s *Server) Stop() {
-	isFree := s.mu.TryLock() // or a run is stuck in a statement
-	if isFree {
-		defer s.mu.Unlock()
-		s.failure = errors.New("simpg: the test that has started this server is over")
-		for _, b := range s.takeBackends() {
-			b.close()
-		}
-		if s.admin != nil {
-			s.admin.conn.Close()
-			s.admin = nil
-		}
+// settings are the server's. It does nothing by itself, because that would not repeat.
+func settings(version int) (arguments []string) {
+	all := []string{
+		"listen_addresses=", fmt.Sprint("port=", port), fmt.Sprint("max_connections=", sqlhost.Slots+8), "restart_after_crash=off",
+		"fsync=off", "full_page_writes=off", "wal_level=minimal", "max_wal_senders=0", "max_wal_size=1GB",
+		"shared_buffers=32MB", "dynamic_shared_memory_type=mmap", "update_process_title=off", "jit=off",
+		"timezone=UTC", "log_checkpoints=off", "max_prepared_transactions=0",
+		"autovacuum=off", "checkpoint_timeout=1d", "bgwriter_lru_maxpages=0", "synchronize_seqscans=off",
+		"max_parallel_workers=0", "max_parallel_workers_per_gather=0", "max_parallel_maintenance_workers=0",
+		"max_logical_replication_workers=0", "log_startup_progress_interval=0",
 	}
-	if s.stop(); isFree {
-		s.free()
+	if version >= 18 {
+		all = append(all, "io_method=sync")
 	}
+	for _, setting := range all {
+		arguments = append(arguments, "-c", setting)
+	}
+	return arguments
 }
 
-// Product implements rules.Store.
-func (s *Server) Product() string { return fmt.Sprint("PostgreSQL ", s.version) }
-
-// Port implements rules.Store.
-func (*Server) Port() int { return port }
-
-// Hint implements rules.Store.
-func (*Server) Hint() string { return "It has no TLS, so the clients need sslmode=disable or prefer." }
-
-// Converse implements rules.Store.
-func (s *Server) Converse() rules.Conversation { return wire.NewConversation(s.sql) }
-
-// Reserve implements rules.Store.
-func (s *Server) Reserve() (release func() error, err error) {
-	if s.inUse.Lock(); s.stuck {
-		s.inUse.Unlock()
-		return nil, errStuck
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.failure == nil {
-		s.fail(s.reset())
-	}
-	if s.failure != nil {
-		s.inUse.Unlock()
-		return nil, s.failure
-	}
-	return s.release, nil
+func (s *server) isReady() bool {
+	state, _ := os.ReadFile(s.Home("data/postmaster.pid")) // then it is not
+	return strings.Contains(string(state), "\nready")
 }
 
-var errStuck = errors.New("simpg: a statement computes for too long, and no simulated timeout can end it")
+func (s *server) Product() string { return fmt.Sprint("PostgreSQL ", s.version) }
 
-func (s *Server) release() error {
-	defer s.inUse.Unlock()
-	if s.stuck = !s.mu.TryLock(); s.stuck {
-		return fmt.Errorf("%w: %.200s", errStuck, *s.lastSQL.Load())
-	}
-	defer s.mu.Unlock()
-	s.endSessions()
-	return s.failure
+func (*server) Port() int { return port }
+
+func (*server) Hint() string { return "It has no TLS, so the clients need sslmode=disable or prefer." }
+
+func (s *server) Converse() rules.Conversation { return wire.NewConversation(s.sql) }
+
+func (*server) StartUp(*sqlhost.Host) {}
+
+// Farewell is that of a fast shutdown.
+func (*server) Farewell() []byte {
+	return wire.NewFatal("57P01", "terminating connection due to administrator command")
 }
 
-// fail notes the first error, if there is one.
-func (s *Server) fail(err error) {
-	if err == nil || s.failure != nil {
-		return
-	}
-	for i := 0; i < 200 && errors.Is(err, errDied) && !s.hasEnded(); i++ { // it writes why before it exits
-		realSleep(5 * time.Millisecond)
-	}
-	s.failure = s.withLog(fmt.Errorf("simpg: %w", err))
-}
-
-// takeBackends returns all that take turns, and forgets them.
-func (s *Server) takeBackends() (all []*backend) {
+func (s *server) End(backends []*sqlhost.Backend) {
 	if s.checker != nil {
-		all = append(all, s.checker)
+		backends = append([]*sqlhost.Backend{s.checker.Backend}, backends...)
 	}
-	for _, c := range s.sessions {
-		if c != nil {
-			all = append(all, c.backend)
-		}
-	}
-	s.checker, s.sessions = nil, [slots]*session{}
-	return all
+	s.checker = nil
+	end(backends...)
 }
 
-// endSessions rolls back what is in progress.
-func (s *Server) endSessions() { end(s.takeBackends()...) }
+func (s *server) Close() {
+	if s.checker != nil {
+		s.checker.Close()
+	}
+	if s.admin != nil {
+		s.admin.conn.Close()
+	}
+	s.checker, s.admin = nil, nil
+}

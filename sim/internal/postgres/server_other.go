@@ -2,18 +2,7 @@
 
 package postgres
 
-import (
-	"driftlock/internal/model/rules"
-	"driftlock/sim/internal/supervision"
-	"driftlock/sim/world"
-)
-
-// A Server exists only on Linux.
-type Server struct{ rules.Store }
+import "driftlock/sim/internal/sqlhost"
 
 // Start says that it needs Linux.
-func Start(func(dsn string) error) (*Server, error) { return nil, Available() }
-
-func (*Server) Stop()                                                    {}
-func (*Server) Serve(*world.Process)                                     {}
-func (*Server) Query(supervision.StoreState, string) ([][]string, error) { return nil, Available() }
+func Start(func(dsn string) error) (sqlhost.Store, error) { return nil, Available() }

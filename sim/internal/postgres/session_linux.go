@@ -1,122 +1,133 @@
 package postgres
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"slices"
-	"time"
 
 	"driftlock/sim/internal/postgres/wire"
+	"driftlock/sim/internal/sqlhost"
+
+	"golang.org/x/sys/unix"
 )
 
-// A session is a simulated connection with its backend. Its methods are called within host.do.
+// A session follows the messages of a connection. Its methods are called within sqlhost.Host.Do.
 type session struct {
-	*backend
-	host   *host
-	n      int // its slot
-	conn   net.Conn
-	began  int64 // the wall clock at its last request
-	isLate bool  // its commit waits for a fault to end
-	alarm  *time.Timer
+	*sqlhost.Session
+	backend *backend
+	in      wire.Stream
 }
 
-// isOpen reports whether the session still has its backend.
-func (c *session) isOpen() bool { return c.host.sessions[c.n] == c }
+func (*server) Attend(h *sqlhost.Host, conn net.Conn) {
+	if c := greet(h, conn); c != nil {
+		c.Receive(c.take)
+	} else {
+		conn.Close()
+	}
+}
 
-// secret is what a request to cancel must know. No other session of the run has the same, even after a restart.
-func (c *session) secret() uint32 { return uint32(c.pid) }
+// greet answers the first packets of a connection, and returns its session or nil.
+func greet(h *sqlhost.Host, conn net.Conn) (c *session) {
+	packet, err := wire.ReadStartup(conn)
+	for ; err == nil && packet.WantsEncryption(); packet, err = wire.ReadStartup(conn) {
+		conn.Write([]byte("N"))
+	}
+	if secret, cancels := packet.Cancels(); err == nil && cancels {
+		h.Do(func() { cancel(h, secret) })
+	} else if err == nil {
+		h.Do(func() { c = open(h, conn, packet.Settings()) })
+	}
+	return c
+}
 
-// receive hands messages of the client to the backend, and reports whether more may come.
-func (c *session) receive(messages []wire.Message, hungUp bool) (open bool) {
+// secretOf returns what a request to cancel must know. No other session of the run has the same, even after a restart.
+func secretOf(c *sqlhost.Session) uint32 { return uint32(c.ID) }
+
+func cancel(h *sqlhost.Host, secret uint32) {
+	for _, c := range h.Sessions() {
+		if secretOf(c) == secret {
+			c.Signal(unix.SIGINT)
+		}
+	}
+	h.RunWoken()
+}
+
+func open(h *sqlhost.Host, conn net.Conn, settings wire.Settings) *session {
+	opened, err := h.Open(conn)
+	switch {
+	case errors.Is(err, sqlhost.ErrDown):
+		conn.Write(wire.NewFatal("57P03", "the database system is shutting down"))
+	case errors.Is(err, sqlhost.ErrFull):
+		conn.Write(wire.NewFatal("53300", "sorry, too many clients already"))
+	}
+	if err != nil {
+		return nil
+	}
+	settings["user"], settings["database"] = role, database
+	b, greeting := logIn(opened.Backend, settings)
+	if b.isIdle() {
+		b.seed(opened.Seed) // it fails only with an exit, which pass sees
+	}
+	c := &session{Session: opened, backend: b}
+	c.Run = func() { c.pass(c.commit(b.resume())) }
+	c.pass(c.commit(greeting)) // a trigger on login may write
+	return c
+}
+
+// take hands the messages of the client to the backend.
+func (c *session) take(b []byte, hungUp bool) (leaves bool) {
 	executes := false
-	for _, m := range messages {
-		if hungUp = hungUp || m.Kind() == wire.Terminate; m.Kind() == wire.Terminate || !c.isOpen() {
+	for _, m := range c.in.Add(b) {
+		if leaves = m.Kind() == wire.Terminate; leaves {
 			break
 		}
 		if sql := m.SQL(); sql != "" {
-			c.host.lastSQL.Store(&sql)
+			c.Host.NoteSQL(sql)
 		}
 		executes = executes || m.Kind() == wire.Query || m.Kind() == wire.Execute
-		c.send(m)
+		c.backend.send(m)
 	}
 	if executes {
-		c.began = c.host.memory.beginRequest(c.began)
+		c.BeginRequest()
 	}
-	if c.isOpen() && len(c.unsent) > 0 {
-		c.run()
+	if len(c.Unsent) > 0 {
+		c.Run()
 	}
-	if c.isOpen() && hungUp { // a backend that is at work learns that only afterwards, as in production
-		c.closeInput()
-		c.run()
+	if c.IsOpen() && (hungUp || leaves) { // a backend that is at work learns that only afterwards, as in production
+		c.backend.closeInput()
+		c.Run()
 	}
-	c.host.runWoken()
-	return c.isOpen() && !hungUp
-}
-
-// run gives the backend a turn.
-func (c *session) run() { c.pass(c.commit(c.resume())) }
-
-// wakeUp is for a goroutine that has waited. Unless the session has ended meanwhile, it calls before and gives the backend a turn.
-func (c *session) wakeUp(before func()) {
-	c.host.do(func() {
-		if c.isOpen() {
-			before()
-			c.run()
-			c.host.runWoken()
-		}
-	})
+	return leaves
 }
 
 // commit lets a backend go on that has stopped before a commit, now or when the scenario says. It adds to what that has said.
 func (c *session) commit(said []wire.Message) []wire.Message {
-	for c.commits != 0 && !c.isLate && !c.exited {
-		if due := c.host.program.Commits(c.conn.RemoteAddr()); due != nil {
-			c.isLate = true
-			go c.commitAt(due)
+	for c.Commits != 0 && !c.IsLate() && !c.Exited {
+		if due := c.CommitIsDue(); due != nil {
+			c.AwaitCommit(due)
 			break
 		}
-		c.commits = 0
-		said = append(said, c.resume()...)
+		c.Commits = 0
+		said = append(said, c.backend.resume()...)
 	}
 	return said
 }
 
-func (c *session) commitAt(due <-chan struct{}) {
-	select {
-	case <-due:
-	case <-c.host.ended:
-	}
-	c.wakeUp(func() { c.commits, c.isLate = 0, false })
-}
-
-// pass sends the client what the backend has said, in one write, and sets the backend's next alarm.
+// pass sends the client what the backend has said, without what depends on earlier runs.
 func (c *session) pass(said []wire.Message) {
-	h := c.host
 	for i, m := range said {
 		switch {
 		case m.Kind() == wire.BackendKey:
-			said[i] = m.WithKey(c.secret())
+			said[i] = m.WithKey(secretOf(c.Session))
 		case m.Kind() == wire.Error && m.Err().IsOfComputer():
-			h.fail(fmt.Errorf("%w: %w", errComputer, m.Err()))
+			c.Host.Fail(fmt.Errorf("%w: %w", sqlhost.ErrComputer, m.Err()))
 		case m.Kind() == wire.Error:
 			said[i] = m.WithoutTransactionIDs()
 		}
 	}
-	if c.hasCrashed() {
-		h.fail(errDied)
+	if c.backend.hasCrashed() {
+		c.Host.Fail(sqlhost.ErrDied)
 	}
-	if out := slices.Concat(said...); len(out) > 0 {
-		c.conn.Write(out) // a client that is gone is noticed by its reader
-	}
-	if c.alarm != nil {
-		c.alarm.Stop()
-	}
-	switch {
-	case c.exited:
-		c.conn.Close()
-		c.close()
-		h.sessions[c.n] = nil
-	case c.wake != never:
-		c.alarm = time.AfterFunc(time.Duration(c.wake-h.memory.mono), func() { c.wakeUp(func() {}) })
-	}
+	c.Pass(slices.Concat(said...))
 }

@@ -1,59 +1,12 @@
 // This library is preloaded into an unmodified PostgreSQL. It gives a backend the clocks, alarms, signals, process ID and
 // randomness of the simulation, and lets it run only when the simulator says so. Other processes of the server stay real.
-#define _GNU_SOURCE
-#include <dlfcn.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <pthread.h>
+//
+// It follows sqlhost/preload/turns.h.
 #include <pwd.h>
-#include <signal.h>
-#include <stdbool.h>
-#include <stdint.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/epoll.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/shm.h>
-#include <sys/socket.h>
-#include <sys/time.h>
-#include <sys/un.h>
-#include <time.h>
-#include <unistd.h>
-
-// These are as in memory_linux.go and mailbox_linux.go.
-enum { SLOTS = 101, CHECK_SLOT = 0, FIRST_PID = 5000001, REAL_BACKEND = -1, MIGRATION = -2, ADMIN_BACKEND = -3 };
-static const int64_t NEVER = INT64_MAX, MICROSECOND = 1000, MILLISECOND = 1000000, SECOND = 1000000000;
-
-struct mailbox {
-	int64_t from, to; // the unread bytes
-	char bytes[16 << 10];
-};
-
-struct slot {
-	uint64_t signals; // that wait for the backend's turn
-	uint64_t random;
-	int64_t wake; // when it needs its next turn, on the monotonic clock
-	int64_t pid;
-	int64_t commits; // it is about to, and waits until the simulator has cleared this
-	int64_t hung_up; // the client has closed the connection
-	int64_t queued;  // how many of its bytes wait for room in the mailbox
-	struct mailbox in, out;
-};
-
-static struct memory {
-	int64_t loaded;
-	int64_t wall, mono, shown, host_wall, started;
-	int64_t next; // what the next connection gets: the number of a slot, REAL_BACKEND, MIGRATION or ADMIN_BACKEND
-	uint64_t migration_random;
-	struct slot slots[SLOTS];
-} *memory;
 
 static int64_t accepted = REAL_BACKEND; // in the postmaster, until it has forked
-static struct slot *slot;               // of a backend that takes turns
-static uint64_t *random_state;          // of such a backend, or of a migration's, which has only the clocks and this
-static int wake_pipe, rest_pipe;        // on which a backend gets its turn, and ends it
-static int client = -1;                 // the socket that its mailboxes replace
 static int client_epoll = -1;           // the set in which it waits for that socket
 static struct epoll_event client_event; // what it waits for there
 static int64_t alarm_at = INT64_MAX;
@@ -73,34 +26,9 @@ void pgstat_force_next_flush(void) __attribute__((weak)), ProcessInterrupts(void
 void RegisterXactCallback(void (*)(int, void *), void *) __attribute__((weak));
 unsigned GetTopTransactionIdIfAny(void) __attribute__((weak));
 
-// REAL is the function that one of these hides.
-#define REAL(f) ({ static __typeof__(f) *found; found ? found : (found = dlsym(RTLD_NEXT, #f)); })
-
 static void before_commit(int event, void *unused);
 
 static void after_fork_in_parent(void) { accepted = REAL_BACKEND; }
-
-// open_pipes sends the simulator its ends of the two pipes. See turns_linux.go.
-static void open_pipes(void) {
-	struct sockaddr_un address = {AF_UNIX, "../../gate"};
-	int gate = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (connect(gate, (struct sockaddr *)&address, sizeof address) != 0) _exit(1);
-	int wake[2], rest[2];
-	if (pipe2(wake, O_CLOEXEC) != 0 || pipe2(rest, O_CLOEXEC) != 0) _exit(1);
-	wake_pipe = wake[0];
-	rest_pipe = rest[1];
-
-	int far_ends[] = {wake[1], rest[0]};
-	union { char room[CMSG_SPACE(sizeof far_ends)]; struct cmsghdr header; } control = {0};
-	control.header = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof far_ends), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
-	memcpy(control.room + CMSG_LEN(0), far_ends, sizeof far_ends);
-	struct iovec one_byte = {"", 1};
-	struct msghdr message = {.msg_iov = &one_byte, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof control};
-	if (sendmsg(gate, &message, MSG_NOSIGNAL) != 1) _exit(1);
-	close(far_ends[0]);
-	close(far_ends[1]);
-	close(gate);
-}
 
 static void after_fork_in_child(void) {
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -141,13 +69,7 @@ static void replace_builtin(sql_function *old, sql_function *new) {
 }
 
 __attribute__((constructor)) static void load(void) {
-	const char *path = getenv("DRIFTLOCK_MEMORY");
-	int file = path ? open(path, O_RDWR) : -1;
-	memory = mmap(0, sizeof *memory, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
-	if (memory == MAP_FAILED) abort();
-	close(file);
-	memory->loaded = 1;
-	prctl(PR_SET_PDEATHSIG, SIGKILL); // whichever process is killed, none below it is left
+	map_memory();
 	pthread_atfork(0, after_fork_in_parent, after_fork_in_child);
 	if (fmgr_builtins) {
 		replace_builtin(clock_timestamp, ticking_clock_timestamp);
@@ -182,12 +104,7 @@ int accept(int listener, __SOCKADDR_ARG from, socklen_t *length) {
 // await_turn tells the simulator that the backend waits, and returns when it may run again.
 static void await_turn(int timeout_ms) {
 	int64_t timeout = timeout_ms < 0 ? NEVER : memory->mono + timeout_ms * MILLISECOND;
-	slot->wake = timeout < alarm_at ? timeout : alarm_at;
-	char byte = 0;
-	ssize_t got = write(rest_pipe, &byte, 1); // the server ignores SIGPIPE
-	do got = read(wake_pipe, &byte, 1);
-	while (got < 0 && errno == EINTR);
-	if (got <= 0) { // the simulator is gone, so the backend must be able to see the server end
+	if (!rest(timeout < alarm_at ? timeout : alarm_at)) { // so the backend must be able to see the server end
 		slot = 0, random_state = 0;
 		return;
 	}
@@ -207,33 +124,14 @@ static void before_commit(int event, void *unused __attribute__((unused))) {
 		if (ProcDiePending) ProcessInterrupts();
 }
 
-static size_t smaller(size_t a, size_t b) { return a < b ? a : b; }
-static size_t unread(const struct mailbox *m) { return m->to - m->from; }
-static size_t room(const struct mailbox *m) { return sizeof m->bytes - m->to; }
-static bool is_readable(void) { return unread(&slot->in) > 0 || (slot->hung_up && slot->queued == 0); }
-
 ssize_t recv(int socket, void *bytes, size_t most, int flags) {
 	if (!slot || socket != client) return REAL(recv)(socket, bytes, most, flags);
-	if (!is_readable()) return errno = EAGAIN, -1;
-	size_t n = smaller(most, unread(&slot->in));
-	memcpy(bytes, slot->in.bytes + slot->in.from, n);
-	slot->in.from += n;
-	return n;
-}
-
-// A server that was built with _FORTIFY_SOURCE may call this function in place of recv.
-ssize_t __recv_chk(int socket, void *bytes, size_t most, size_t size, int flags) {
-	if (most > size) abort();
-	return recv(socket, bytes, most, flags);
+	return read_mailbox(bytes, most);
 }
 
 ssize_t send(int socket, const void *bytes, size_t most, int flags) {
 	if (!slot || socket != client) return REAL(send)(socket, bytes, most, flags);
-	if (room(&slot->out) == 0) return errno = EAGAIN, -1;
-	size_t n = smaller(most, room(&slot->out));
-	memcpy(slot->out.bytes + slot->out.to, bytes, n);
-	slot->out.to += n;
-	return n;
+	return write_mailbox(bytes, most);
 }
 
 int epoll_ctl(int epoll, int operation, int file, struct epoll_event *event) {
@@ -272,9 +170,9 @@ int epoll_wait(int epoll, struct epoll_event *events, int most, int timeout_ms) 
 
 // A signal to another backend waits for that one's turn.
 int kill(pid_t pid, int number) {
-	if (abs(pid) < FIRST_PID) return REAL(kill)(pid, number);
-	struct slot *other = &memory->slots[(abs(pid) - FIRST_PID) % SLOTS];
-	if (other->pid != abs(pid)) return errno = ESRCH, -1;
+	if (abs(pid) < FIRST_ID) return REAL(kill)(pid, number);
+	struct slot *other = &memory->slots[(abs(pid) - FIRST_ID) % SLOTS];
+	if (other->id != abs(pid)) return errno = ESRCH, -1;
 	if (number == 0) return 0;
 	if (other == slot) return raise(number);
 	__atomic_or_fetch(&other->signals, 1ULL << number, __ATOMIC_SEQ_CST);
@@ -291,7 +189,7 @@ void exit(int status) {
 	__builtin_unreachable();
 }
 
-pid_t getpid(void) { return slot ? slot->pid : REAL(getpid)(); }
+pid_t getpid(void) { return slot ? slot->id : REAL(getpid)(); }
 
 int setitimer(__itimer_which_t which, const struct itimerval *value, struct itimerval *old) {
 	if (!slot) return REAL(setitimer)(which, value, old);
@@ -314,16 +212,6 @@ int clock_gettime(clockid_t id, struct timespec *now) {
 	return 0;
 }
 
-// PostgreSQL takes UUIDs and the seeds of its generators from this function of OpenSSL.
-int RAND_bytes(unsigned char *bytes, int length) {
-	if (!random_state) return REAL(RAND_bytes)(bytes, length);
-	for (int i = 0; i < length; i++) {
-		*random_state = *random_state * 6364136223846793005u + 1442695040888963407u;
-		bytes[i] = *random_state >> 56;
-	}
-	return 1;
-}
-
 // OpenSSL's own generator is not used, so it need not be started in each backend.
 int RAND_status(void) { return random_state ? 1 : REAL(RAND_status)(); }
 int RAND_poll(void) { return random_state ? 1 : REAL(RAND_poll)(); }
@@ -335,13 +223,6 @@ void uuid_generate_random(unsigned char *bytes) {
 }
 
 void uuid_generate_time(unsigned char *bytes) {
-	const uint64_t since_1582 = 122192928000000000;
-	struct timeval now;
 	tick();
-	gettimeofday(&now, 0);
-	uint64_t time = since_1582 + (now.tv_sec * SECOND + now.tv_usec * MICROSECOND) / 100;
-	const int shifts[] = {24, 16, 8, 0, 40, 32, 56, 48};
-	uuid_generate_random(bytes); // for the clock sequence and the node
-	for (int i = 0; i < 8; i++) bytes[i] = time >> shifts[i];
-	bytes[6] |= 0x10, bytes[10] |= 0x01;
+	make_uuid(bytes);
 }

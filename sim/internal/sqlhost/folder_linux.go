@@ -1,4 +1,4 @@
-package postgres
+package sqlhost
 
 import (
 	"errors"
@@ -16,11 +16,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A folder holds the files of one server. Only this process writes to it, and only the server's account writes to its
+// A Folder holds the files of one server. Only this process writes to it, and only the server's account writes to its
 // subfolder serverHome. So root never follows a link that another user has made.
 //
 // It is locked while its test or its janitor lives. One that is not locked was left by a test that was killed.
-type folder struct {
+type Folder struct {
+	name    string // of the package through which tests use the server
 	root    string
 	account *syscall.Credential // of the server, or nil if that is ours
 	lock    *os.File
@@ -29,19 +30,24 @@ type folder struct {
 }
 
 const (
-	folderPrefix = "driftlock-simpg-"
+	folderPrefix = "driftlock-"
 	serverHome   = "db"
 
 	// janitorScript removes its working folder when its standard input ends, unless the server has left files in its home.
 	janitorScript = `trap '' HUP INT PIPE TERM; read -r _; rmdir ` + serverHome + `; rm -f ./* ./.[!.]* && rmdir "$PWD"`
 )
 
-var folderName = regexp.MustCompile(`^` + folderPrefix + `\d+$`)
+var folderName = regexp.MustCompile(`^` + folderPrefix + `sim(pg|mysql)-\d+$`)
 
-func (f *folder) path(names ...string) string { return filepath.Join(f.root, filepath.Join(names...)) }
+// Name implements [Store].
+func (f *Folder) Name() string { return f.name }
 
-// create makes the folder. After an error too, it must be removed.
-func (f *folder) create() (err error) {
+// Path returns that of a file in the folder.
+func (f *Folder) Path(names ...string) string { return filepath.Join(f.root, filepath.Join(names...)) }
+
+// Create makes the folder for the package with a name. After an error too, it must be removed.
+func (f *Folder) Create(name string) (err error) {
+	f.name = name
 	if f.account, err = serverAccount(); err != nil {
 		return err
 	}
@@ -55,7 +61,7 @@ func (f *folder) create() (err error) {
 	return fmt.Errorf("there is no place for the server's folder, so set TMPDIR to one:\n%w", problems)
 }
 
-func (f *folder) createIn(temp string) error {
+func (f *Folder) createIn(temp string) error {
 	temp, err := checkTemp(temp)
 	if err != nil {
 		return err
@@ -67,7 +73,7 @@ func (f *folder) createIn(temp string) error {
 		}
 	}
 	for {
-		root, err := os.MkdirTemp(temp, folderPrefix)
+		root, err := os.MkdirTemp(temp, folderPrefix+f.name+"-")
 		if err != nil {
 			return err
 		}
@@ -81,7 +87,7 @@ func (f *folder) createIn(temp string) error {
 }
 
 // furnish starts the janitor, and gives the server its home.
-func (f *folder) furnish() error {
+func (f *Folder) furnish() error {
 	unused, inUse, err := os.Pipe()
 	if err != nil {
 		return err
@@ -92,22 +98,22 @@ func (f *folder) furnish() error {
 	if err := f.janitor.Start(); err != nil {
 		return err
 	}
-	if err := os.Mkdir(f.path(serverHome), 0o700); err != nil || f.account == nil {
+	if err := os.Mkdir(f.Path(serverHome), 0o700); err != nil || f.account == nil {
 		return err
 	}
-	return errors.Join(os.Chown(f.path(serverHome), int(f.account.Uid), int(f.account.Gid)), f.share(".", 0o710))
+	return errors.Join(os.Chown(f.Path(serverHome), int(f.account.Uid), int(f.account.Gid)), f.share(".", 0o710))
 }
 
 // share gives a file to the server's group, and sets its mode.
-func (f *folder) share(name string, mode fs.FileMode) error {
+func (f *Folder) share(name string, mode fs.FileMode) error {
 	if f.account == nil {
 		return nil
 	}
-	return errors.Join(os.Chown(f.path(name), -1, int(f.account.Gid)), os.Chmod(f.path(name), mode))
+	return errors.Join(os.Chown(f.Path(name), -1, int(f.account.Gid)), os.Chmod(f.Path(name), mode))
 }
 
-// remove is for a folder whose server has ended.
-func (f *folder) remove() {
+// Remove is for a folder whose server has ended.
+func (f *Folder) Remove() {
 	if f.janitor != nil {
 		f.inUse.Close()
 		f.janitor.Wait() // what it has left is removed below
@@ -174,7 +180,7 @@ func janitorOf(root string) *exec.Cmd {
 
 // shell returns a command that outlives a kill of our process group.
 func shell(as *syscall.Credential, script string, arguments ...string) *exec.Cmd {
-	cmd := exec.Command("/bin/sh", append([]string{"-c", script, "simpg"}, arguments...)...)
+	cmd := exec.Command("/bin/sh", append([]string{"-c", script, "driftlock"}, arguments...)...)
 	cmd.Dir, cmd.SysProcAttr = "/", &syscall.SysProcAttr{Setsid: true, Credential: as}
 	cmd.Env = []string{"PATH=/usr/bin:/bin:" + os.Getenv("PATH"), "LD_LIBRARY_PATH=" + os.Getenv("LD_LIBRARY_PATH")}
 	return cmd
@@ -208,7 +214,7 @@ func checkTemp(temp string) (string, error) {
 	}
 }
 
-// serverAccount returns the IDs with which the server runs if this process is root, which PostgreSQL refuses to be. The
+// serverAccount returns the IDs with which the server runs if this process is root, which servers refuse to be. The
 // tested SQL can run programs, so they are those of no account, and own nothing.
 func serverAccount() (*syscall.Credential, error) {
 	if os.Geteuid() != 0 {

@@ -1,4 +1,4 @@
-package postgres
+package sqlhost_test
 
 import (
 	"bufio"
@@ -17,12 +17,18 @@ import (
 
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
+	"driftlock/sim/internal/postgres"
+	"driftlock/sim/internal/sqlhost"
 )
+
+const folderPrefix = "driftlock-simpg-"
+
+type server interface{ Path(...string) string }
 
 func need(t *testing.T) {
 	t.Helper()
 	testkit.Slow(t)
-	if err := Available(); err != nil {
+	if err := postgres.Available(); err != nil {
 		testservers.Need(t, testservers.Postgres, fmt.Errorf("%w: %w", testservers.ErrMissing, err))
 	}
 }
@@ -52,12 +58,12 @@ func ownTemp(t *testing.T) string {
 	return temp
 }
 
-func startServer(t *testing.T, statements ...string) *Server {
+func startServer(t *testing.T, statements ...string) server {
 	t.Helper()
-	s, err := Start(func(dsn string) error { return Exec(dsn, statements...) })
+	s, err := postgres.Start(func(dsn string) error { return postgres.Exec(dsn, statements...) })
 	must(t, err)
 	t.Cleanup(s.Stop)
-	return s
+	return s.(server)
 }
 
 func statOf(t *testing.T, path string) *syscall.Stat_t {
@@ -74,12 +80,12 @@ func TestRootKeepsToItsOwnFolder(t *testing.T) {
 	defer syscall.Umask(syscall.Umask(0o077))
 	s := startServer(t, "COPY (SELECT) TO PROGRAM 'cat >../written'")
 
-	server := statOf(t, s.path(serverHome, "written")).Uid
+	server := statOf(t, s.Path(sqlhost.Home, "written")).Uid
 	if account, err := user.LookupId(fmt.Sprint(server)); err == nil {
 		t.Errorf("the SQL runs as %s", account.Username)
 	}
-	must(t, filepath.WalkDir(s.root, func(path string, _ fs.DirEntry, err error) error {
-		if err != nil || path == s.path(serverHome) {
+	must(t, filepath.WalkDir(s.Path(), func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || path == s.Path(sqlhost.Home) {
 			return err
 		}
 		file, parent := statOf(t, path), statOf(t, filepath.Dir(path))
@@ -88,7 +94,7 @@ func TestRootKeepsToItsOwnFolder(t *testing.T) {
 		}
 		return nil
 	}))
-	if mode := statOf(t, s.root).Mode; mode&0o007 != 0 {
+	if mode := statOf(t, s.Path()).Mode; mode&0o007 != 0 {
 		t.Errorf("others can enter the folder: its mode is %o", mode)
 	}
 }
@@ -115,7 +121,7 @@ func TestRootAvoidsTempThatOthersControl(t *testing.T) {
 			must(t, os.Chown(above, c.owner, 0))
 			must(t, os.Chmod(above, c.mode))
 			for _, temp := range []string{above, above + "/below"} {
-				if _, err := checkTemp(temp); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+				if _, err := sqlhost.CheckTemp(temp); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 					t.Errorf("%s: got %v, want %q", temp, err, c.want)
 				}
 			}
@@ -160,7 +166,7 @@ func await(t *testing.T, what string, holds func() bool) {
 func TestNextTestRemovesWhatIsLeft(t *testing.T) {
 	need(t)
 	if os.Getenv("VICTIM") != "" {
-		fmt.Println(startServer(t).root)
+		fmt.Println(startServer(t).Path())
 		os.Stdin.Read(make([]byte, 1))
 		return
 	}
@@ -173,16 +179,16 @@ func TestNextTestRemovesWhatIsLeft(t *testing.T) {
 	must(t, victim.Start())
 	line, _ := bufio.NewReader(out).ReadString('\n')
 	left := strings.TrimSpace(line)
-	state, err := os.ReadFile(filepath.Join(left, serverHome, "data/postmaster.pid"))
+	state, err := os.ReadFile(filepath.Join(left, sqlhost.Home, "data/postmaster.pid"))
 	must(t, err)
 	lines := strings.Split(string(state), "\n")
 	postmaster, _ := strconv.Atoi(lines[0])
 	segment := strings.Fields(lines[6])[1]
 
-	var neighbour folder
-	must(t, neighbour.create())
-	defer neighbour.remove()
-	if _, err := os.Stat(filepath.Join(left, serverHome, "data")); err != nil {
+	var neighbour sqlhost.Folder
+	must(t, neighbour.Create("simpg"))
+	defer neighbour.Remove()
+	if _, err := os.Stat(filepath.Join(left, sqlhost.Home, "data")); err != nil {
 		t.Fatalf("a running test has lost its files: %v", err)
 	}
 
@@ -205,10 +211,10 @@ func TestNextTestRemovesWhatIsLeft(t *testing.T) {
 	if _, err := os.Stat(left); err != nil {
 		t.Fatalf("the test shows nothing, because nothing is left: %v", err)
 	}
-	var next folder
-	must(t, next.create())
-	next.remove()
-	for path, stays := range map[string]bool{left: false, next.root: false, neighbour.root: true} {
+	var next sqlhost.Folder
+	must(t, next.Create("simpg"))
+	next.Remove()
+	for path, stays := range map[string]bool{left: false, next.Path(): false, neighbour.Path(): true} {
 		if _, err := os.Stat(path); (err == nil) != stays {
 			t.Errorf("%s should stay: %t, and has the error %v", path, stays, err)
 		}
@@ -226,18 +232,18 @@ func TestOnlyOwnFoldersAreRemoved(t *testing.T) {
 	kept := []string{withFile("linked"), withFile(folderPrefix + "notes"), open}
 	must(t, os.Chmod(open, 0o777))
 	must(t, os.Symlink(kept[0], filepath.Join(temp, folderPrefix+"3")))
-	must(t, os.Symlink(kept[0], filepath.Join(abandoned, serverHome)))
+	must(t, os.Symlink(kept[0], filepath.Join(abandoned, sqlhost.Home)))
 	if os.Geteuid() == 0 {
 		kept = append(kept, withFile(folderPrefix+"4"))
 		must(t, os.Chown(kept[3], 65521, 0))
 	}
-	var running, next folder
-	must(t, running.create())
-	defer running.remove()
-	must(t, os.WriteFile(running.path("file"), nil, 0o600))
-	must(t, next.create())
-	next.remove()
-	for _, dir := range append(kept, running.root) {
+	var running, next sqlhost.Folder
+	must(t, running.Create("simpg"))
+	defer running.Remove()
+	must(t, os.WriteFile(running.Path("file"), nil, 0o600))
+	must(t, next.Create("simpg"))
+	next.Remove()
+	for _, dir := range append(kept, running.Path()) {
 		if _, err := os.Stat(dir + "/file"); err != nil {
 			t.Error(err)
 		}
@@ -251,7 +257,7 @@ func TestOnlyOwnFoldersAreRemoved(t *testing.T) {
 func TestFailedMigrationLeavesNothing(t *testing.T) {
 	need(t)
 	temp := ownTemp(t)
-	_, err := Start(func(dsn string) error { return Exec(dsn, "CREATE TABEL t ()") })
+	_, err := postgres.Start(func(dsn string) error { return postgres.Exec(dsn, "CREATE TABEL t ()") })
 	if err == nil || !strings.Contains(err.Error(), "the migration has failed") {
 		t.Fatalf("got the error %v", err)
 	}

@@ -1,9 +1,9 @@
-package postgres
+package sqlhost
 
 import "slices"
 
 // A connection replaces a backend's socket. It lies in shared memory, and needs no mutex, because the simulator and
-// the backend take turns. Its layout is as in preload/hooks.c.
+// the backend take turns. Its layout is as in preload/turns.h.
 type connection struct {
 	hungUp  int64   // 1 once the client has closed it
 	queued  int64   // how many bytes wait for room; the backend reads the end of the stream only after them

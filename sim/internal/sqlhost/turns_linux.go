@@ -1,4 +1,4 @@
-package postgres
+package sqlhost
 
 import (
 	"errors"
@@ -10,12 +10,12 @@ import (
 
 // turns are the two pipes on which a backend gets its turn and ends it, with one byte each. A socket would cost more
 // context switches, because each read of it wakes the writer too.
-type turns struct{ wake, rest descriptor }
+type turns struct{ wake, rest Descriptor }
 
 var noTurns = turns{-1, -1}
 
 // acceptTurns waits for the pipes of a new backend, unless the server drops the connection on socket.
-func acceptTurns(listener int, socket descriptor) (turns, error) {
+func acceptTurns(listener int, socket Descriptor) (turns, error) {
 	events := []unix.PollFd{{Fd: int32(listener), Events: unix.POLLIN}, {Fd: int32(socket), Events: unix.POLLIN}}
 	if _, err := retry(func() (int, error) { return unix.Poll(events, -1) }); err != nil {
 		return noTurns, err
@@ -54,7 +54,7 @@ func receiveTurns(gate int) (turns, error) {
 		}
 		return noTurns, errors.New("the pipes of its new backend have not arrived (are too many files open?)")
 	}
-	return turns{wake: descriptor(fds[0]), rest: descriptor(fds[1])}, nil
+	return turns{wake: Descriptor(fds[0]), rest: Descriptor(fds[1])}, nil
 }
 
 // give lets the backend run. The pipe is empty, so the write does not block. If it fails, awaitRest does too.

@@ -1,4 +1,4 @@
-package postgres
+package sqlhost
 
 import (
 	"testing"
@@ -6,7 +6,7 @@ import (
 )
 
 func TestWallClockTicksAndFollowsItsHost(t *testing.T) {
-	c, began := startedAt(time.UnixMicro(100)), int64(0)
+	c, began := StartedAt(time.UnixMicro(100)), int64(0)
 	for i, step := range []struct{ host, want int64 }{{100, 100}, {100, 101}, {100, 102}, {101, 103}, {200, 200}, {50, 50}, {50, 51}} {
 		c.setWall(time.UnixMicro(step.host))
 		began = c.beginRequest(began)

@@ -1,4 +1,4 @@
-package postgres
+package sqlhost
 
 import (
 	"io"
@@ -9,11 +9,11 @@ import (
 
 // This file waits for the server. It uses package unix, whose calls stay real in a run.
 
-// A descriptor is that of a socket or pipe that blocks.
-type descriptor int
+// A Descriptor is that of a socket or pipe that blocks.
+type Descriptor int
 
-// dial returns -1 with an error.
-func dial(socket string) (descriptor, error) {
+// Dial returns -1 with an error.
+func Dial(socket string) (Descriptor, error) {
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return -1, err
@@ -22,10 +22,10 @@ func dial(socket string) (descriptor, error) {
 		unix.Close(fd)
 		return -1, err
 	}
-	return descriptor(fd), nil
+	return Descriptor(fd), nil
 }
 
-func (d descriptor) Read(b []byte) (int, error) {
+func (d Descriptor) Read(b []byte) (int, error) {
 	n, err := retry(func() (int, error) { return unix.Read(int(d), b) })
 	if n == 0 && err == nil {
 		return 0, io.EOF
@@ -33,12 +33,17 @@ func (d descriptor) Read(b []byte) (int, error) {
 	return max(n, 0), err
 }
 
-// Write is only for a socket, and for a few bytes, which it takes at once.
-func (d descriptor) Write(b []byte) (int, error) {
-	return retry(func() (int, error) { return unix.SendmsgN(int(d), b, nil, nil, unix.MSG_NOSIGNAL) })
+// Write is only for a socket.
+func (d Descriptor) Write(b []byte) (written int, err error) {
+	for written < len(b) && err == nil {
+		var n int
+		n, err = retry(func() (int, error) { return unix.SendmsgN(int(d), b[written:], nil, nil, unix.MSG_NOSIGNAL) })
+		written += max(n, 0)
+	}
+	return written, err
 }
 
-func (d descriptor) Close() error { return unix.Close(int(d)) }
+func (d Descriptor) Close() error { return unix.Close(int(d)) }
 
 // realSleep may be cut short by a signal.
 func realSleep(d time.Duration) { unix.Nanosleep(new(unix.NsecToTimespec(int64(d))), nil) }

@@ -1,0 +1,53 @@
+// Package attach connects a SQL server with a test. It is what packages simpg and simmysql share.
+package attach
+
+import (
+	"fmt"
+	"testing"
+
+	"driftlock/internal/model/rules"
+	"driftlock/sim"
+	"driftlock/sim/internal/scheduler"
+	"driftlock/sim/internal/sqlhost"
+	"driftlock/sim/internal/supervision"
+	"driftlock/sim/simtest"
+	"driftlock/sim/world"
+)
+
+// A Migration prepares the database at an address.
+type Migration = func(dsn string) error
+
+// Host starts a server that lasts until t ends, and returns the option that adds it as a host. The migration may be nil.
+func Host(t *testing.T, name string, start func(Migration) (sqlhost.Store, error), migrate Migration) sim.Option {
+	t.Helper()
+	simtest.RequireMachines(t)
+	if migrate == nil {
+		migrate = func(string) error { return nil }
+	}
+	server, err := start(migrate)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(server.Stop)
+	return rules.All(simtest.Host(name, server.Serve), world.WithRules(func(r *rules.Rules) { r.AddStore(name, server) }))
+}
+
+// Query is the function Query of the package with the name pkg.
+func Query(pkg string, p *sim.Process, host, sql string) [][]string {
+	program, ok := scheduler.CurrentProcess().(supervision.Program)
+	if !ok {
+		p.Fatalf(`%s.Query needs simulated machines: use package simtest, and "go tool replay test"`, pkg)
+		return nil
+	}
+	state := program.Store(host)
+	server, ok := state.Store.(sqlhost.Store)
+	if !ok || server.Name() != pkg {
+		program.Misused(fmt.Sprintf("%[1]s.Query: the test has no %[1]s.Host named %[2]q", pkg, host))
+		return nil
+	}
+	rows, err := server.Query(state, sql)
+	if err != nil {
+		program.Misused(fmt.Sprintf("%s.Query(%.200q): %v", pkg, sql, err))
+	}
+	return rows
+}

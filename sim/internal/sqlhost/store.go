@@ -1,0 +1,44 @@
+// Package sqlhost runs an unmodified SQL server as the program of a simulated host. Packages postgres and mysql are its dialects.
+//
+// Each test has a private server, in which a backend, a process or a thread, serves each connection. A preloaded library stops
+// a backend whenever it would wait, and gives it the host's clocks. So one backend runs at a time, and the server itself handles
+// locks, timeouts and deadlocks. The host passes bytes between simulated connections and backends, with system calls that take
+// no simulated time.
+package sqlhost
+
+import (
+	"fmt"
+	"os/exec"
+
+	"driftlock/internal/model/rules"
+	"driftlock/sim/internal/supervision"
+	"driftlock/sim/world"
+)
+
+// A Store is a server that has started. It serves one run at a time.
+type Store interface {
+	rules.Store
+
+	// Name is that of the package through which tests use it, as in "simpg".
+	Name() string
+
+	// Serve is the program of the host.
+	Serve(*world.Process)
+
+	// Query returns the rows that are committed. It leaves nothing behind in the server, such as an advisory lock.
+	Query(host supervision.StoreState, sql string) ([][]string, error)
+
+	// Stop returns when no process and no file is left.
+	Stop()
+}
+
+// FindCompiler returns the path of the C compiler, or says that the package with that name needs one.
+func FindCompiler(name string) (string, error) {
+	for _, program := range []string{"cc", "gcc"} {
+		if path, err := exec.LookPath(program); err == nil {
+			return path, nil
+		}
+	}
+	return "", fmt.Errorf(`%s needs a C compiler, and there is no "cc" on the PATH: `+
+		`install one, as with "apt-get install gcc libc6-dev"`, name)
+}
