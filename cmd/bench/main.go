@@ -11,6 +11,7 @@
 //	go run . workers      how much faster a pass is on all cores
 //	go run . variables    what simtest.OwnVariables costs, in a test and in the first build
 //	go run . postgres     what a real PostgreSQL costs a test, next to a fake, and what untouched tables add
+//	go run . mysql        what a run costs with a real MariaDB or MySQL, next to PostgreSQL
 //	go run . ticks        looks for a scheduled job that runs twice
 //
 // It needs redis-server. Compare only figures of the same run with each other.
@@ -40,11 +41,11 @@ func main() {
 	commands := map[string]func() error{
 		"lock": measureLocks, "distant": measureDistance, "contended": measureContention, "load": measureLoad,
 		"sim": measureSimulator, "find": measureFinding, "check": measureChecks, "ticks": watchTicks,
-		"variables": measureVariables, "postgres": measurePostgres, "workers": measureWorkers,
+		"variables": measureVariables, "postgres": measurePostgres, "mysql": measureMySQL, "workers": measureWorkers,
 		"worker": work, "replica": replicate, "loader": runLoad, // started by contended, ticks and load
 	}
 	flag.Usage = func() {
-		const names = "lock|distant|contended|load|sim|find|check|workers|variables|postgres|ticks"
+		const names = "lock|distant|contended|load|sim|find|check|workers|variables|postgres|mysql|ticks"
 		fmt.Fprintln(os.Stderr, "usage: bench", names, "[flags]")
 		flag.PrintDefaults()
 	}

@@ -19,7 +19,8 @@
 //
 //   - To demand more: [MinMargin], [ForCorrectness], [LockKeys], [Sometimes].
 //   - To accept something: [Accept], [AllowErrors], [AllowCommands], [AllowWarnings], [Control].
-//   - To add machines: [Users], [LoadBalancer], [Host], [HTTPHost], and [driftlock/sim/simpg.Host] for PostgreSQL.
+//   - To add machines: [Users], [LoadBalancer], [Host], [HTTPHost], [driftlock/sim/simpg.Host] for PostgreSQL,
+//     and [driftlock/sim/simmysql.Host] for MySQL.
 //   - To run an application as it is: [OwnVariables], [Env] and [Addresses], with [Main] as the workload.
 //
 // The last two groups need "go tool replay test". Without OwnVariables, the machines share package variables.

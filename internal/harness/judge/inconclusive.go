@@ -163,7 +163,7 @@ func checkNeverReturned(e *Evidence, _ Claim) *Inconclusive {
 	check, found := firstFalse(e.Checks)
 	return because(found, fmt.Sprintf("the check %q never returned", check),
 		"The run ends soon after p.Eventually calls it, so it may read Redis and the test's own state, but not wait. "+
-			"Read PostgreSQL with simpg.Query. Let simtest.Users send requests, and keep the results for the check.")
+			"Read tables with simpg.Query or simmysql.Query. Let simtest.Users send requests, and keep the results for the check.")
 }
 
 func unmatchedLockKeys(e *Evidence, claim Claim) *Inconclusive {

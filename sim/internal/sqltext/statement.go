@@ -43,6 +43,7 @@ type use struct {
 // A Statement is the text of one request, which may have several statements of SQL.
 type Statement struct {
 	Call  history.Call // with its Name, Key and Text; a Transaction tells its Access
+	Line  string // the whole text, without comments
 	Parts []Part
 }
 
@@ -53,6 +54,9 @@ type Part struct {
 	EndsTransaction bool
 }
 
+// ChangesRows reports whether the statement is one that says how many rows it has changed.
+func (p Part) ChangesRows() bool { return changingVerbs[p.Verb] }
+
 // Read returns the statement of a text. The caller must not change it.
 func (r *Reader) Read(sql string) *Statement { return r.memo.get(sql, r.read) }
 
@@ -61,7 +65,7 @@ func (r *Reader) read(sql string) *Statement {
 	if Verb(line) == "" {
 		return Ping
 	}
-	s := &Statement{Call: history.Call{Name: Verb(line), Key: r.dialect.shape(line), Text: Abridge(line)}}
+	s := &Statement{Line: line, Call: history.Call{Name: Verb(line), Key: r.dialect.shape(line), Text: Abridge(line)}}
 	for _, tokens := range r.dialect.split(sql) {
 		s.Parts = append(s.Parts, r.partOf(tokens))
 	}

@@ -23,7 +23,8 @@ var (
 	// namingVerbs begin the statements that touch only the tables that they name. In MySQL, DO is one too.
 	namingVerbs = setOf(`select with values table insert replace update delete merge truncate copy
 		begin start commit end rollback abort savepoint release set reset show use deallocate discard`)
-	endingVerbs = setOf("commit end rollback abort")
+	changingVerbs = setOf("insert replace update delete merge")
+	endingVerbs   = setOf("commit end rollback abort")
 
 	// endsTables are the words after which a comma no longer separates tables.
 	endsTables = setOf("select where set group order having limit offset fetch window for union intersect except returning values into")
@@ -191,7 +192,9 @@ func (s *scan) hidesObject(word string) bool {
 	createsTable := word == "into" && !s.dialect.isMySQL
 	usesSequence := word == "for" && s.word(-1) == "value"
 	wrapsStatement := word == "set" && s.at == 0 && s.word(1) == "statement"
-	return createsTable || usesSequence || wrapsStatement
+	isGlobal := func(t token) bool { return t.word() == "global" || strings.HasPrefix(t.word(), "persist") }
+	changesServer := word == "set" && s.at == 0 && (s.word(1) == "password" || s.word(1) == "default" || slices.ContainsFunc(s.tokens, isGlobal))
+	return changesServer || createsTable || usesSequence || wrapsStatement
 }
 
 func (s *scan) table(name string, r role) {

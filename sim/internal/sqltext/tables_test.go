@@ -79,6 +79,7 @@ func TestTables(t *testing.T) {
 			"DO RELEASE_LOCK('a')":                                                 "> (locks)",
 			"SELECT IS_FREE_LOCK('a') INTO @free":                                  "(locks) >",
 			"SET @x = (SELECT x FROM a)":                                           "a >",
+			"SET a = 1, @@GLOBAL.b = 2":                                            "> ?",
 			"SELECT NEXT VALUE FOR s":                                              "> ?",
 		}},
 	} {
