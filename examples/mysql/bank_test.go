@@ -85,7 +85,7 @@ func checkLease(t *testing.T, allowance time.Duration) {
 // The clocks may drift apart by 1 %, which is 100 ms of the lease.
 func TestLeaseWithoutAllowance(t *testing.T) {
 	mysqltest.Long(t)
-	child.Fails(t, func() { checkLease(t, 0) }, "two-holders", `Margin: (-|−)(9[7-9]|10[0-3])(\.\d+)?ms`)
+	child.Fails(t, func() { checkLease(t, 0) }, "two-holders", `margin is -(9[7-9]|10[0-3])(\.\d+)?ms`)
 }
 
 func TestLeaseWithAllowance(t *testing.T) {

@@ -49,7 +49,7 @@ func TestSQLNode(t *testing.T) {
 }
 
 // checkFence makes deposits in which the write may come after the lease. The column booked counts them.
-func checkFence(t *testing.T, claims bool) {
+func checkFence(t *testing.T, isFenced bool) {
 	accounts := fence.Column{Dialect: dialect.MySQL, Table: "account", Key: "id", Fence: "fence"}
 	migrate := func(dsn string) error {
 		return errors.Join(withLockTable(dsn), simmysql.SQL("ALTER TABLE account ADD booked INT NOT NULL DEFAULT 0")(dsn))
@@ -65,7 +65,7 @@ func checkFence(t *testing.T, claims bool) {
 		defer lock.Close()
 		redlock.Do(p.Context(), lock, "account:1", 10*time.Second, func(ctx context.Context, token redlock.Token) error {
 			fencingToken, _ := token.Fence()
-			if claims {
+			if isFenced {
 				if err := accounts.Claim(ctx, db, 1, fencingToken); err != nil {
 					return err
 				}
@@ -75,6 +75,10 @@ func checkFence(t *testing.T, claims bool) {
 				return err
 			}
 			p.Sleep(100 * time.Millisecond)
+			if !isFenced {
+				_, err := db.ExecContext(ctx, "UPDATE account SET balance = ?, booked = booked + 10", balance+10)
+				return err
+			}
 			return accounts.Update(ctx, db, 1, fencingToken, "balance = {1}, booked = booked + 10", balance+10)
 		})
 	}, simmysql.Host(t, "db", migrate), simtest.Control(false))
@@ -85,7 +89,7 @@ func TestFence(t *testing.T) {
 	checkFence(t, true)
 }
 
-func TestFenceWithoutClaim(t *testing.T) {
+func TestWithoutFence(t *testing.T) {
 	mysqltest.Long(t)
 	child.Fails(t, func() { checkFence(t, false) }, "a deposit is lost")
 }
