@@ -2,6 +2,7 @@ package aim
 
 import (
 	"cmp"
+	"io"
 	"slices"
 	"time"
 
@@ -55,6 +56,8 @@ type Config struct {
 	InputSeed  uint64       // decides which inputs are explored
 	OnMachines bool         // goroutines can be preempted, and clocks tick
 	OnlyMargin bool         // measure the drift margin, and aim no other fault
+
+	Transcript io.Writer // see margin.Config
 }
 
 // A Search is one aimed search.

@@ -89,7 +89,7 @@ func (s *Search) withoutLatency(sc scenario.Scenario) scenario.Scenario {
 func (s *Search) measure(grant *ledger.Entry, v *workVariant, clocks func(holder string) settings.Clocks) ledger.Reason {
 	clients, hasRoles := v.clients()
 	result := margin.Measure(marginRunner{s, clocks, v.inputs}, margin.Config{
-		Space: s.Space, Rules: s.Rules, OnlyMargin: s.OnlyMargin,
+		Space: s.Space, Rules: s.Rules, OnlyMargin: s.OnlyMargin, Transcript: s.Transcript,
 		Work: v.WorkKind, Holder: v.holder, Clients: clients, HasRoles: hasRoles,
 		TTLs: s.lab.TTLs(), LongTTLs: s.longTTLs, LongestRenewed: s.longestRenewed(),
 	})

@@ -10,11 +10,13 @@ import (
 	"driftlock/internal/model/drawn"
 )
 
-// This file lists the variants of each piece of work. A piece of work is the call stack that marks it. The same lines may take
-// "job-1" and "job-2" with settings from a table, or draw their TTL, so one measurement does not stand for all that they do.
+// This file lists the variants of each piece of work. A piece of work is the call stack that marks it. The same lines may
+// take "job-1" and "job-2" with settings from a table, or draw their TTL, so one measurement does not stand for all that
+// they do.
 
-// MaxVariants is how many variants of one piece of work are measured for each difference. Each costs some sixty runs, and a lock
-// for each order has no end of names. Differences are counted apart, so that such names can't crowd out another role or TTL.
+// MaxVariants is how many variants of one piece of work are measured for each difference. Each costs some sixty runs, and
+// a lock for each order has no end of names. Differences are counted apart, so that such names can't crowd out another
+// role or TTL.
 const MaxVariants = 12
 
 // A difference is what sets a variant apart from the earlier ones of its piece of work.
@@ -67,7 +69,8 @@ func (first *workVariant) variantsBy(differences ...difference) []*workVariant {
 	})
 }
 
-// addVariant plans the measurement of a variant, or only counts it if it is beyond the cap. It reports whether it has planned it.
+// addVariant plans the measurement of a variant, or only counts it if it is beyond the cap. It reports whether it has
+// planned it.
 func (s *Search) addVariant(v *workVariant) bool {
 	p, alike := v.first.piece, 0
 	for _, other := range p.variants {
@@ -85,8 +88,8 @@ func (s *Search) addVariant(v *workVariant) bool {
 	return true
 }
 
-// countVariant counts a variant that is not measured. Deepen measures it if it has a name of its own that is not drawn, because
-// only those are known to be few.
+// countVariant counts a variant that is not measured. Deepen measures it if it has a name of its own that is not drawn,
+// because only those are known to be few.
 func (s *Search) countVariant(v *workVariant) {
 	p := v.first.piece
 	if p.rest == nil {
@@ -149,7 +152,8 @@ func (s *Search) seeSimilarName(first *workVariant, r *target.Run, w target.Mark
 	s.addVariant(v)
 }
 
-// seeInputs adds a variant for each family that a calm run reaches with a new value. It does so only if the test asks for margins.
+// seeInputs adds a variant for each family that a calm run reaches with a new value. It does so only if the test asks for
+// margins.
 func (s *Search) seeInputs(r *target.Run) {
 	isWanted := s.Rules.MinMargin != nil || s.OnlyMargin
 	if r.Notes.Inputs == nil || !isWanted || !target.HasRivals(&r.Scenario) {
@@ -218,8 +222,8 @@ func (v *workVariant) clients() (_ int64, hasRoles bool) {
 	return int64(clients), len(v.first.roles) > 1
 }
 
-// isRedundant reports whether the entries of a variant say nothing that the others don't. A similar name may be one that only a
-// single run has, and some inputs make the work too short to be measured. Neither casts doubt on the margin.
+// isRedundant reports whether the entries of a variant say nothing that the others don't. A similar name may be one that
+// only a single run has, and some inputs make the work too short to be measured. Neither casts doubt on the margin.
 func (s *Search) isRedundant(v *workVariant, own []*ledger.Entry) bool {
 	if !v.IsExact {
 		return false

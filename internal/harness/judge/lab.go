@@ -41,7 +41,7 @@ func (s *Search) aim(goOn func() bool, onlyMargin bool) *Outcome {
 	}
 	l := &lab{Search: s, goOn: goOn, onlyMeasures: onlyMargin}
 	config := aim.Config{Space: *s.space, Rules: &s.rules, Shard: s.Shard, OnMachines: hooks.Enabled(), OnlyMargin: onlyMargin}
-	config.InputSeed = s.InputSeed
+	config.InputSeed, config.Transcript = s.InputSeed, s.Transcript
 	s.lab, s.aimed = l, aim.New(l, config)
 	s.Coverage.Ledger = &s.aimed.Ledger
 	defer s.countIn(&s.Coverage.FailedRuns)()

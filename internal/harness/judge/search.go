@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"io"
 	"time"
 
 	"driftlock/internal/harness/aim"
@@ -22,6 +23,9 @@ type Search struct {
 
 	// InputSeed decides which inputs the aimed search explores.
 	InputSeed uint64
+
+	// Transcript, unless nil, gets a line for each trial of each measurement of a margin.
+	Transcript io.Writer
 
 	// OnFailure, unless nil, is told of each failure of the aimed search, and reports whether that goes on. Reported has the
 	// Signature of those that count no more.

@@ -35,10 +35,12 @@ type Entry struct {
 	// MinMargin only warns if it has no margin.
 	IsVariant bool `json:"namesake,omitzero"`
 
-	// IsExtra is true for Work that release 9284850c would not have measured. DRIFTLOCK_STRICT=1 does not gate on its warnings.
+	// IsExtra is true for Work that release 9284850c would not have measured. DRIFTLOCK_STRICT=1 does not gate on its
+	// warnings.
 	IsExtra bool `json:"extra,omitzero"`
 
-	// Variants is how many of them are beyond the cap. One Counted entry has that for a piece of work, whose first name it bears.
+	// Variants is how many of them are beyond the cap. One Counted entry has that for a piece of work, whose first name it
+	// bears.
 	Variants int `json:"variants,omitzero"`
 
 	State  State  `json:"state,omitzero"`

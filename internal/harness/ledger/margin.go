@@ -9,18 +9,19 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// MeasuringLatency is that of messages in a measurement. It hides less than the precision of a margin, although a first connection
-// takes some twenty messages.
+// MeasuringLatency is the latency of messages in a measurement. Latency hides drift, and this one hides less than the
+// precision, although a first connection takes some twenty messages. With none, code that retries at once would let no
+// time pass.
 const MeasuringLatency = clock.Duration(10 * time.Microsecond)
 
 // A Margin is the time from the last moment at which a holder works to the first at which a rival can.
 type Margin struct {
 	Is    clock.Duration `json:"is,omitzero"`
-	Lease clock.Duration `json:"lease,omitzero"` // from the anchor until the rival begins
+	Lease clock.Duration `json:"lease,omitzero"` // from the cut until the rival begins
 
-	In     scenario.Scenario `json:"in,omitzero"` // in which the holder works until its latest, and the rival begins at its earliest
+	In     scenario.Scenario `json:"in,omitzero"` // with the latest holder and the earliest rival
 	Holder int               `json:"holder,omitzero"`
-	Ending scenario.Fault    `json:"ending,omitzero"` // of a machine that has made a promise, if the lease ends by that
+	Ending scenario.Fault    `json:"ending,omitzero"` // of a grantor, if that fault ends the lease
 
 	Work      string `json:"work,omitzero"`
 	Unfenced  bool   `json:"unfenced,omitzero"`   // some of the work has no fencing token

@@ -13,31 +13,32 @@ import (
 
 // This file finds a run in which a holder does a piece of work, and the requests after which it can be cut off.
 
-// A baseline is a run without faults in which the holder's clock is as slow as the space allows, and all others are as fast.
+// A baseline is a run without faults in which the holder's clock is as slow as the space allows, and all others are as
+// fast.
 type baseline struct {
 	sc     scenario.Scenario
 	work   workMatcher
 	holder int
 
-	// alone says that the holder works without the other clients, which then have latecomers. Otherwise they all
-	// run from the beginning.
+	// alone says that the holder works without the other clients, which start late. Otherwise all clients run from the
+	// beginning.
 	alone bool
 
-	workBegins        clock.Duration   // of the holder's first work
+	workBegins        clock.Duration   // when the holder first works
 	workEnds          []clock.Duration // when it writes, or leaves a section
-	sections          []span           // in which it is
+	sections          []span           // when the holder is in a section
 	requests          []request        // those of the holder, in the order of their replies
 	reachableHosts    []string         // the hosts that it needs for its work
-	hasServices       bool             // see spareServices
+	hasServices       bool             // see keepServicesReachable
 	unreachableVoters []string         // the machines that it does without, to have a bare majority
 
 	rivals []int // the clients that may compete with the holder, the likeliest first
 
-	// lateStarters start only after the stage's work, in a stage that is alone. A trial moves a rival by the start of the first.
-	// They are the rivals or, if the work is done for a user's request, the other users.
+	// lateStarters start only after the fault phase, if the holder works alone. A trial moves a rival by the start of the
+	// first. They are the rivals or, if the work is done for a user's request, the other users.
 	lateStarters []int
 
-	ownTTL    clock.Duration // see Margin
+	ownTTL    clock.Duration // see ledger.Margin.OwnTTL
 	ownFactor int64
 
 	followsUser bool // a user has sent the holder a request by the time of its work
@@ -45,7 +46,7 @@ type baseline struct {
 
 type span struct{ from, until clock.Duration }
 
-// A request is one that was answered.
+// A request is a call to another machine that has had its reply.
 type request struct {
 	target.Target
 	id        target.CallID
@@ -64,39 +65,41 @@ func baselineOf(r *target.Run, p target.WorkKind, holder int) *baseline {
 		return nil
 	}
 	h := r.History
-	st := &baseline{sc: r.Scenario, work: m, holder: holder, workBegins: never, reachableHosts: workplaces(h, holder), rivals: target.Rivals(&r.Scenario, holder)}
+	b := &baseline{sc: r.Scenario, work: m, holder: holder, workBegins: never}
+	b.reachableHosts, b.rivals = workplaces(h, holder), target.Rivals(&r.Scenario, holder)
 	for i := range h.All {
 		e := &h.All[i]
 		if int(e.Client) != holder {
 			continue
 		}
 		if at, ok := m.begins(h, e); ok {
-			st.workBegins = min(st.workBegins, at)
+			b.workBegins = min(b.workBegins, at)
 		}
 		if m.isEntry(h, e) {
 			left := clock.Duration(h.End)
 			if step := r.LeavesAt(e); step <= h.Len() {
 				left = clock.Duration(h.Event(step).At)
 			}
-			st.sections = append(st.sections, span{clock.Duration(e.At), left})
+			b.sections = append(b.sections, span{clock.Duration(e.At), left})
 		}
 		if m.isWrite(h, e) || m.IsSection && e.Kind == history.Left && h.Text(e.Key) == m.Name {
-			st.workEnds = append(st.workEnds, clock.Duration(e.At))
+			b.workEnds = append(b.workEnds, clock.Duration(e.At))
 		}
 	}
-	if grant := event.LastGrant(h, holder, int64(st.workBegins)); grant != nil {
-		st.ownTTL, st.ownFactor = clock.Duration(event.TTL(grant)), event.GrantedFactor(h, grant)
+	if grant := event.LastGrant(h, holder, int64(b.workBegins)); grant != nil {
+		b.ownTTL, b.ownFactor = clock.Duration(event.TTL(grant)), event.GrantedFactor(h, grant)
 	}
-	st.followsUser = r.IsAskedByUser(holder, st.workBegins)
-	horizon := target.FaultsEnd(&st.sc)
-	if o := m.timesIn(h, holder, 0, horizon); !o.isStillInside && st.workBegins < horizon {
-		horizon = max(o.lastWorked(), st.workBegins)
+	b.followsUser = r.IsAskedByUser(holder, b.workBegins)
+	horizon := target.FaultsEnd(&b.sc)
+	if o := m.timesIn(h, holder, 0, horizon); !o.isStillInside && b.workBegins < horizon {
+		horizon = max(o.lastWorked(), b.workBegins)
 	}
-	st.requests = answeredRequests(r, holder, st.reachableHosts, horizon)
-	return st
+	b.requests = answeredRequests(r, holder, b.reachableHosts, horizon)
+	return b
 }
 
-// answeredRequests returns those of a client that are answered by some time, except the ones that go to some machines.
+// answeredRequests returns the requests of a client that are answered by some time, except the ones that go to some
+// machines.
 func answeredRequests(r *target.Run, client int, except []string, by clock.Duration) (list []request) {
 	h, heard := r.History, map[event.Message]int64{}
 	for i := range h.All {
@@ -127,68 +130,69 @@ func answeredRequests(r *target.Run, client int, except []string, by clock.Durat
 }
 
 // connectTime returns a time that is longer than it takes to open a connection.
-func (st *baseline) connectTime() clock.Duration { return instant + 30*target.Latency(&st.sc) }
+func (b *baseline) connectTime() clock.Duration { return instant + 30*target.Latency(&b.sc) }
 
 // answeredBy returns the requests that are answered by some time.
-func (st *baseline) answeredBy(by clock.Duration) []request {
-	n, _ := slices.BinarySearchFunc(st.requests, by+1, func(q request, at clock.Duration) int { return cmp.Compare(q.answered, at) })
-	return st.requests[:n]
+func (b *baseline) answeredBy(by clock.Duration) []request {
+	compare := func(q request, at clock.Duration) int { return cmp.Compare(q.answered, at) }
+	n, _ := slices.BinarySearchFunc(b.requests, by+1, compare)
+	return b.requests[:n]
 }
 
 // A cutPoint is a moment after which the holder is cut off: the end of the requests that may give or renew its lease.
 type cutPoint struct {
-	renewal      target.CallID  // of the first of them, or zero for the grant
-	firstSent    clock.Duration // when that was sent
-	lastAnswered clock.Duration // when the last is answered
+	renewal      target.CallID  // the first of those requests, or zero for the grant
+	firstSent    clock.Duration // when the first request was sent
+	lastAnswered clock.Duration // when the last reply arrived
 }
 
-// grant returns the anchor before the first work. Any request until then may be the one that starts the lease.
-func (st *baseline) grant() (_ cutPoint, ok bool) {
-	before := st.answeredBy(st.workBegins)
+// grant returns the cut point before the first work. Any request until then may be the one that starts the lease.
+func (b *baseline) grant() (_ cutPoint, ok bool) {
+	before := b.answeredBy(b.workBegins)
 	if len(before) == 0 {
 		return cutPoint{}, false
 	}
 	a := cutPoint{firstSent: never, lastAnswered: before[len(before)-1].answered}
 	for _, q := range slices.Backward(before) {
-		if a.firstSent == never || q.answered+st.connectTime() >= a.firstSent {
+		if a.firstSent == never || q.answered+b.connectTime() >= a.firstSent {
 			a.firstSent = min(a.firstSent, q.SentAt())
 		}
 	}
 	return a, true
 }
 
-// renewals returns an anchor for each burst of requests after that. A burst is what a goroutine sends without a break,
-// such as a transaction. It ends where the holder does some of its work.
-func (st *baseline) renewals() (anchors []cutPoint) {
-	const longest = 32
-	type burst struct{ anchor, size int }
+// renewals returns a cut point for each burst of requests after the grant. A burst is what a goroutine sends without a
+// break, such as a transaction. It ends where the holder does some of its work.
+func (b *baseline) renewals() (points []cutPoint) {
+	const longest = 32 // requests in a burst. Fewer would split a transaction, and more would hide a renewal in a busy loop
+	type burst struct{ point, size int }
 	latest := map[uint64]burst{} // by goroutine
-	for _, q := range st.requests[len(st.answeredBy(st.workBegins)):] {
-		b, known := latest[q.goroutine]
-		goesOn := known && b.size < longest && q.SentAt() <= anchors[b.anchor].lastAnswered+st.connectTime()
-		if goesOn && st.nextEnd(anchors[b.anchor].lastAnswered) > q.answered {
-			anchors[b.anchor].lastAnswered = q.answered
+	for _, q := range b.requests[len(b.answeredBy(b.workBegins)):] {
+		run, known := latest[q.goroutine]
+		goesOn := known && run.size < longest && q.SentAt() <= points[run.point].lastAnswered+b.connectTime()
+		if goesOn && b.nextEnd(points[run.point].lastAnswered) > q.answered {
+			points[run.point].lastAnswered = q.answered
 		} else {
-			b = burst{anchor: len(anchors)}
-			anchors = append(anchors, cutPoint{q.id, q.SentAt(), q.answered})
+			run = burst{point: len(points)}
+			points = append(points, cutPoint{q.id, q.SentAt(), q.answered})
 		}
-		latest[q.goroutine] = burst{b.anchor, b.size + 1}
+		latest[q.goroutine] = burst{run.point, run.size + 1}
 	}
-	return st.withWork(anchors)
+	return b.withWork(points)
 }
 
-// withWork returns the anchors on which work may rest in a way of its own. Outside of a section, that is not so if another
-// of its sort comes before the next work, or if a peer or a handler asks for its next lease.
-func (st *baseline) withWork(anchors []cutPoint) (kept []cutPoint) {
+// withWork returns the cut points on which work may rest in a way of its own. Outside of a section, that is not so if
+// another of its sort comes before the next work, or if a peer or a handler asks for its next lease.
+func (b *baseline) withWork(points []cutPoint) (kept []cutPoint) {
 	ofGrant, next := map[target.CallID]bool{}, map[target.CallID]clock.Duration{}
-	for _, q := range st.answeredBy(st.workBegins) {
+	for _, q := range b.answeredBy(b.workBegins) {
 		ofGrant[q.id] = true
 	}
-	for _, a := range slices.Backward(anchors) {
-		isInside := slices.ContainsFunc(st.sections, func(s span) bool { return s.from < a.lastAnswered && a.lastAnswered < s.until })
+	for _, a := range slices.Backward(points) {
+		isInside := slices.ContainsFunc(b.sections, func(s span) bool { return s.from < a.lastAnswered && a.lastAnswered < s.until })
 		again := cmp.Or(next[a.renewal], never)
-		enters := slices.ContainsFunc(st.sections, func(s span) bool { return a.lastAnswered <= s.from && s.from < again })
-		precedesWork, isGrant := enters || st.nextEnd(a.lastAnswered) < again, ofGrant[a.renewal] && (!st.alone || st.isOnRequest())
+		enters := slices.ContainsFunc(b.sections, func(s span) bool { return a.lastAnswered <= s.from && s.from < again })
+		precedesWork, isGrant := enters || b.nextEnd(a.lastAnswered) < again, ofGrant[a.renewal] && (!b.alone || b.isOnRequest())
 		if isInside || precedesWork && !isGrant {
 			kept = append(kept, a)
 		}
@@ -199,9 +203,9 @@ func (st *baseline) withWork(anchors []cutPoint) (kept []cutPoint) {
 }
 
 // nextEnd returns when the holder next writes or leaves a section, or never.
-func (st *baseline) nextEnd(from clock.Duration) clock.Duration {
-	if i, _ := slices.BinarySearch(st.workEnds, from); i < len(st.workEnds) {
-		return st.workEnds[i]
+func (b *baseline) nextEnd(from clock.Duration) clock.Duration {
+	if i, _ := slices.BinarySearch(b.workEnds, from); i < len(b.workEnds) {
+		return b.workEnds[i]
 	}
 	return never
 }

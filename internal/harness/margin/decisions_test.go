@@ -84,7 +84,8 @@ func TestWhatFindingsShow(t *testing.T) {
 }
 
 func TestRefuterMovesFaultsWithAStart(t *testing.T) {
-	p := candidateRun{baseline: &baseline{sc: scenario.Plain(2, 1)}, lease: 10 * sec, cut: 3 * sec, starts: []clock.Duration{sec, 5 * sec}}
+	p := candidateRun{baseline: &baseline{sc: scenario.Plain(2, 1)}, lease: 10 * sec, cut: 3 * sec}
+	p.starts = []clock.Duration{sec, 5 * sec}
 	p.delays = []scenario.Aimed{{On: "c1", From: 2 * sec}, {On: "c2", From: 6 * sec}}
 	p.moveStart(0, -5*sec)
 	if got := fmt.Sprint(p.starts, p.cut, p.delays[0].From, p.delays[1].From); got != "[0s 5s] 2s 1s 6s" {

@@ -10,28 +10,28 @@ import (
 
 // This file decides what the findings of a measurement have shown.
 
-// An entryFindings has the findings about one entry of the ledger: a grant, or one distinct renewal.
+// The entryFindings are the findings about one entry of the ledger: a grant, or one distinct renewal.
 type entryFindings struct {
 	*ledger.Entry
 	renewal  target.CallID
 	findings []finding
 }
 
-// A finding is what one anchor has shown.
+// A finding is the margin that one cut point has shown with one seed, or the reason why it has shown none.
 type finding struct {
 	margin     *ledger.Margin // with a reason, it is too large or nil
 	skipReason ledger.Reason
-	works      clock.Duration // for how long after the cut a holder works that nothing holds up
+	works      clock.Duration // for how long after the cut a holder works without a delay
 
 	seed                uint64
-	alone, bareMajority bool // see stage.alone and stage.outsiders
+	alone, bareMajority bool // see baseline.alone and baseline.unreachableVoters
 	hasSpareVoters      bool // the holder had peers, and could reach all of them
 	hasStandIn          bool // one of those had not answered, and might have in place of a late one
 
-	isPrompt bool // the rival began as soon as it asked: see arrival.prompt
+	isPrompt bool // the rival began as soon as it asked: see rivalEntry.isPrompt
 	unmoved  bool // nothing could make the holder work later
 	excused  bool // the margin is negative, and a pause of the rival has excused the overlap
-	idle     bool // the anchor makes no difference to the work or its lease
+	idle     bool // the cut point makes no difference to the work or its lease
 
 	rivalWaits bool // the rival asks on a schedule, and was not seen at the end of the lease, so the margin may include its wait
 }
@@ -49,18 +49,18 @@ func (f finding) hasHolderOf(other finding) bool {
 
 func (f finding) hasGrantorFault() bool { return f.margin != nil && f.margin.Ending.Kind != "" }
 
-// mayDoWithoutGrantorFault reports whether another seed may show the same margin without the fault that has ended the lease. The
-// restart of a peer also clears what its failed attempts have left, and a report should not blame it for that.
+// mayDoWithoutGrantorFault reports whether another seed may show the same margin without the fault that has ended the
+// lease. The restart of a peer also clears what its failed attempts have left, and a report should not blame it for that.
 func (f finding) mayDoWithoutGrantorFault(known []finding) bool {
-	const tries = 3
+	const tries = 3 // the seed from which on the fault is blamed. Each earlier seed costs a measurement
 	isSame := func(other finding) bool {
 		return other.margin != nil && !other.hasGrantorFault() && near(other.margin.Is, f.margin.Is)
 	}
 	return f.hasGrantorFault() && !f.alone && (f.seed < tries || slices.ContainsFunc(known, isSame))
 }
 
-// least returns the finding with the least margin, or else the first. Of two that are the same, it prefers one without an
-// ending, and then one with a bare majority.
+// least returns the finding with the least margin, or else the first. Of two that are the same, it prefers one without the
+// fault of a grantor, and then one with a bare majority.
 func (t *entryFindings) least() finding {
 	least := t.findings[0]
 	for _, f := range t.findings {
@@ -83,14 +83,16 @@ func (t *entryFindings) least() finding {
 	return least
 }
 
-// hasBareMajority reports whether a holder with a bare majority has shown a margin. That settles the doubts of runs in which
-// it had voters to spare.
+// hasBareMajority reports whether a holder with a bare majority has shown a margin. That settles the doubts of runs in
+// which it had voters to spare.
 func (t *entryFindings) hasBareMajority() bool {
-	return slices.ContainsFunc(t.findings, func(f finding) bool { return f.bareMajority && f.margin != nil && f.skipReason == ledger.NotSkipped })
+	return slices.ContainsFunc(t.findings, func(f finding) bool {
+		return f.bareMajority && f.margin != nil && f.skipReason == ledger.NotSkipped
+	})
 }
 
-// lacksBareMajority reports whether a margin is known only from a holder that may have had peers to spare. In any one seed, chance
-// may keep it from working with fewer.
+// lacksBareMajority reports whether a margin is known only from a holder that may have had peers to spare. In any one
+// seed, chance may keep it from working with fewer.
 func (t *entryFindings) lacksBareMajority() bool {
 	least := t.least()
 	return least.margin != nil && least.hasSpareVoters && !t.hasBareMajority()
@@ -125,7 +127,7 @@ func (t *entryFindings) seeksOverlap() bool {
 	return t.least().excused && !slices.ContainsFunc(t.findings, func(f finding) bool { return f.isNegative() && !f.excused })
 }
 
-// lacksOnlyOverlap returns the least finding if further seeds are only for a collision, and the holder needs no delay for
+// lacksOnlyOverlap returns the least finding if further seeds are only for an overlap, and the holder needs no delay for
 // that. After a violation, the margin need not be confirmed.
 func (t *entryFindings) lacksOnlyOverlap(hasFailed bool) (_ finding, ok bool) {
 	if len(t.findings) == 0 || !t.seeksOverlap() {
@@ -136,7 +138,7 @@ func (t *entryFindings) lacksOnlyOverlap(hasFailed bool) (_ finding, ok bool) {
 	return least, isPlain && (hasFailed || t.isConfirmed())
 }
 
-// isIdle reports whether its anchors have made no difference.
+// isIdle reports whether its cut points have made no difference.
 func (t *entryFindings) isIdle() bool {
 	return len(t.findings) > 0 && !slices.ContainsFunc(t.findings, func(f finding) bool { return !f.idle })
 }
@@ -149,17 +151,23 @@ func (t *entryFindings) shown() *ledger.Margin {
 	return t.least().margin
 }
 
-// isHarmless reports whether a finding leaves no doubt about the margins that were shown. No work rests on an anchor
+// isHarmless reports whether a finding leaves no doubt about the margins that were shown. No work rests on a cut point
 // without a trace. A renewal whose deadline the work does not reach counts if it gives the same lease or margin as another.
 func (f finding) isHarmless(shown []*ledger.Margin) bool {
 	isLike := func(other *ledger.Margin) bool {
 		return near(f.margin.Lease, other.Lease) && f.margin.Is >= other.Is || near(f.margin.Is, other.Is)
 	}
-	return f.skipReason == ledger.NotSkipped || f.skipReason == ledger.NoTrace && len(shown) > 0 || f.skipReason == ledger.EndsEarly && slices.ContainsFunc(shown, isLike)
+	switch f.skipReason {
+	case ledger.NoTrace:
+		return len(shown) > 0
+	case ledger.EndsEarly:
+		return slices.ContainsFunc(shown, isLike)
+	}
+	return f.skipReason == ledger.NotSkipped
 }
 
-// hasHiddenHolder reports whether each margin of some client includes a rival's wait for its schedule. The true margin of that
-// client may be the least of all.
+// hasHiddenHolder reports whether each margin of some client includes a rival's wait for its schedule. The true margin of
+// that client may be the least of all.
 func (t *entryFindings) hasHiddenHolder() bool {
 	isShown := map[int]bool{}
 	for _, f := range t.findings {
@@ -170,7 +178,7 @@ func (t *entryFindings) hasHiddenHolder() bool {
 	return slices.ContainsFunc(t.findings, func(f finding) bool { return f.rivalWaits && !isShown[f.margin.Holder] })
 }
 
-// skipReason returns why the entry is not measured, or Done. Among peers, a seed may show nothing by chance.
+// skipReason returns why the entry is not measured, or NotSkipped. Among peers, a seed may show nothing by chance.
 func (t *entryFindings) skipReason(shown []*ledger.Margin) ledger.Reason {
 	if len(t.findings) == 0 {
 		return ledger.NoCalmWork
@@ -197,14 +205,14 @@ func (t *entryFindings) skipReason(shown []*ledger.Margin) ledger.Reason {
 }
 
 // conclude ends the entries of a measurement.
-func conclude(tallies []*entryFindings, isLate bool) {
+func conclude(entries []*entryFindings, isLate bool) {
 	var shown []*ledger.Margin
-	for _, t := range tallies {
+	for _, t := range entries {
 		if m := t.shown(); m != nil {
 			shown = append(shown, m)
 		}
 	}
-	for _, t := range tallies {
+	for _, t := range entries {
 		why := t.skipReason(shown)
 		if isLate {
 			why = ledger.OutOfTime

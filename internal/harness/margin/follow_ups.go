@@ -21,7 +21,7 @@ type FollowUp struct {
 	IsBeyondCap bool // only a search with a time budget should try it
 }
 
-// followUps returns those of a cut point.
+// followUps returns the faults that are aimed at the lease of a cut point.
 func (r *cutResult) followUps() (list []FollowUp) {
 	add := func(client int, kind string, run func() (ledger.Reason, []FollowUp)) {
 		f := FollowUp{Entry: &ledger.Entry{Subject: ledger.Machine, Name: r.sc.Clients[client].Name, Fault: kind}, Run: run}
@@ -58,10 +58,12 @@ func (v *env) once(sc scenario.Scenario, ok bool) ledger.Reason {
 	return ledger.NotSkipped
 }
 
-// stepBack sets the holder's wall clock back at the anchor. A holder that keeps its deadline on that clock then works on.
+// stepBack sets the holder's wall clock back at the cut point. A holder that keeps its deadline on that clock then works
+// on.
 func (r *cutResult) stepBack() ledger.Reason {
 	t, rival := r.firstRival.unpaused.trial, r.firstRival.unpaused.rivalBegins
-	if pause := r.lastWork.pause(); pause != nil && !pause.movesCut && r.firstRival.lastWorked() < rival-r.scale/4 && rival != never {
+	isShort := r.firstRival.lastWorked() < rival-r.scale/4 && rival != never
+	if pause := r.lastWork.pause(); pause != nil && !pause.movesCut && isShort {
 		t = t.with(*pause, min(rival+4*r.precision()-pause.at, r.settings.LongestPause)) // short work comes just after the rival's
 	}
 	sc, ok := r.scenario(t)
@@ -69,7 +71,7 @@ func (r *cutResult) stepBack() ledger.Reason {
 	return r.once(stepped, ok && steps)
 }
 
-// stepAhead sets the wall clock of a machine forward at the anchor. If it keeps its promise on that clock, a rival then
+// stepAhead sets the wall clock of a machine forward at the cut point. If it keeps the lease on that clock, a rival then
 // gets in at once.
 func (r *cutResult) stepAhead(client int) ledger.Reason {
 	sc, ok := r.scenario(starting(trial{rival: unmovedRivals}, 0)(r.cut()))
@@ -80,7 +82,7 @@ func (r *cutResult) stepAhead(client int) ledger.Reason {
 // shutDown ends the holder's program as it begins to work. It may then give up its lease before it has stopped, so a rival
 // asks right after its first requests.
 func (r *cutResult) shutDown() ledger.Reason {
-	const most = 2
+	const most = 2 // requests after the shutdown. Each costs a run, and a release comes early
 	shutdown := scenario.Fault{Kind: fault.Shutdown, On: r.sc.Clients[r.holder].Name, At: r.workBegins + r.connectTime()}
 	if r.settings.Allows("restart") {
 		shutdown.For = r.sc.Lock.TTL
@@ -96,7 +98,8 @@ func (r *cutResult) shutDown() ledger.Reason {
 		return ledger.OutOfTime
 	}
 	left := r.work.timesIn(run.History, r.holder, shutdown.At, shutdown.At+sc.Service.Shutdown).leftAt
-	reactions := slices.DeleteFunc(answeredRequests(run, r.holder, r.reachableHosts, left-1), func(q request) bool { return q.SentAt() < shutdown.At })
+	requests := answeredRequests(run, r.holder, r.reachableHosts, left-1)
+	reactions := slices.DeleteFunc(requests, func(q request) bool { return q.SentAt() < shutdown.At })
 	for _, q := range reactions[:min(len(reactions), most)] {
 		lag := r.firstRival.unpaused.rivalBegins - r.firstRival.unpaused.rival.starts[0]
 		r.try(r.Admit(sc, func(sc *scenario.Scenario) {
@@ -110,7 +113,7 @@ func (r *cutResult) shutDown() ledger.Reason {
 // follow the retries of a renewal. It arrives when the holder has got the lease again, and a rival is there. A holder that
 // sends none has passed.
 func (r *cutResult) releaseLate() (_ ledger.Reason, more []FollowUp) {
-	const most = 8
+	const most = 8 // requests. Each costs a long run, and a time budget tries the others
 	lost := r.firstRival.leftAt
 	long := r.settings.Lengthen(r.sc, lost+(target.OutlastingTTLs+1)*r.scale)
 	sc, ok := r.WithCuts(long, target.Isolation(&r.sc, r.holder, r.cut(), lost-1, r.reachableHosts))
@@ -128,7 +131,8 @@ func (r *cutResult) releaseLate() (_ ledger.Reason, more []FollowUp) {
 	}
 	for i, t := range targets[1:] {
 		e := &ledger.Entry{Subject: ledger.Machine, Name: r.sc.Clients[r.holder].Name, Fault: ledger.LateRelease}
-		more = append(more, FollowUp{Entry: e, Run: func() (ledger.Reason, []FollowUp) { return strike(t), nil }, IsBeyondCap: i+1 >= most})
+		strikeLater := func() (ledger.Reason, []FollowUp) { return strike(t), nil }
+		more = append(more, FollowUp{Entry: e, Run: strikeLater, IsBeyondCap: i+1 >= most})
 	}
 	return strike(targets[0]), more
 }

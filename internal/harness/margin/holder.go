@@ -12,17 +12,17 @@ import (
 // This file finds the last moment at which a holder that is cut off still works, in a run in which the rival gets in
 // no later for that.
 
-// A holderExit is the latest work so far.
+// A holderExit is the trial in which the holder has worked the latest so far.
 type holderExit struct {
 	trialResult
 	hasDeadline   bool           // a pause has shown that the holder stops at a deadline
-	byLateReplies clock.Duration // by how much late replies have moved that, and not the end of the lease
+	byLateReplies clock.Duration // by how much late replies have moved the deadline, and not the end of the lease
 	isRetried     bool           // the holder has sent a late request again, and that has moved only its own deadline
-	skipReason    ledger.Reason  // why they may move it further still, or Done
+	skipReason    ledger.Reason  // why delays may move the deadline further still, or NotSkipped
 }
 
-// findLastWork holds up the holder of a trial with the earliest rival: by a pause, until its work meets its deadline, and then by
-// all that moves the deadline.
+// findLastWork delays the holder of a trial with the earliest rival: by a pause, until its work meets its deadline, and
+// then by all that moves the deadline.
 func (e *cutSearch) findLastWork(first trialResult) holderExit {
 	best := holderExit{trialResult: first}
 	for i, h := range e.pauses(first) {
@@ -41,7 +41,7 @@ func (e *cutSearch) findLastWork(first trialResult) holderExit {
 	return best
 }
 
-// longestWait returns for how long a request of the anchor has blocked, as a read from an empty queue does.
+// longestWait returns for how long a request of the cut point has blocked, as a read from an empty queue does.
 func (e *cutSearch) longestWait() (wait clock.Duration) {
 	for _, q := range e.answeredBy(e.lastAnswered) {
 		if q.SentAt() >= e.firstSent {
@@ -51,8 +51,8 @@ func (e *cutSearch) longestWait() (wait clock.Duration) {
 	return wait
 }
 
-// skipWait lets the holder ask later for the same lease. If it counts from its request, that moves its deadline. If it counts
-// from the reply, the wait no longer uses up its timeout, so the reply can be later.
+// skipWait lets the holder ask later for the same lease. If it counts from its request, that moves its deadline. If it
+// counts from the reply, the wait no longer uses up its timeout, so the reply can be later.
 func (e *cutSearch) skipWait(best *holderExit) {
 	h := holderDelay{kind: lateStart, at: -1}
 	wait := e.longestWait() - e.connectTime()
@@ -60,7 +60,7 @@ func (e *cutSearch) skipWait(best *holderExit) {
 		return
 	}
 	h.keepsDeadline = true
-	s := e.runTrial(best.with(h, wait))
+	s := e.runTrial("let the holder skip its wait for the grant", best.with(h, wait))
 	if s.lastWorked() >= best.lastWorked()-e.precision() && e.getsIn(s, best.trialResult) {
 		s.rivalBegins = best.rivalBegins
 		best.trialResult = s
@@ -88,7 +88,8 @@ func (e *cutSearch) pauses(plain trialResult) (list []holderDelay) {
 			if q.answered < e.firstSent {
 				return list
 			}
-			h := holderDelay{kind: pauseAfterReply, calls: []target.Target{q.Target}, at: q.answered, movesCut: q.answered < e.lastAnswered}
+			h := holderDelay{kind: pauseAfterReply, calls: []target.Target{q.Target}, at: q.answered}
+			h.movesCut = q.answered < e.lastAnswered
 			list = append(list, h)
 			if event.IsOfLock(q.Name) { // a lock checks its deadline before it returns
 				h.kind, h.at = pauseInFlight, q.SentAt()
@@ -99,7 +100,7 @@ func (e *cutSearch) pauses(plain trialResult) (list []holderDelay) {
 	return list
 }
 
-// entry returns the first call with which the holder enters its section after the anchor, or nil.
+// entry returns the first call with which the holder enters its section after the cut point, or nil.
 func (e *cutSearch) entry(plain trialResult) *target.Target {
 	if !e.work.IsSection || plain.enteredAt < e.lastAnswered {
 		return nil
@@ -107,7 +108,7 @@ func (e *cutSearch) entry(plain trialResult) *target.Target {
 	return e.entered
 }
 
-// groups returns the requests until the anchor, the latest first. Those that go to several machines at once are one.
+// groups returns the requests until the cut point, the latest first. Those that go to several machines at once are one.
 func (e *cutSearch) groups() (groups [][]request) {
 	for _, q := range e.answeredBy(e.lastAnswered) {
 		i := slices.IndexFunc(groups, q.joins)
@@ -133,7 +134,7 @@ func (e *cutSearch) tryPause(best *holderExit, plain trialResult, h holderDelay)
 		base.rival = unmovedRivals
 	}
 	longest := min(e.horizon()-h.at, e.settings.LongestPause)
-	outlasted := e.runTrial(base.with(h, longest))
+	outlasted := e.runTrial("see whether the holder still works after a pause that outlasts the lease", base.with(h, longest))
 	h.precedesCheck = outlasted.ran && e.lastRun.PanickedAt == 0
 	h.windDown = max(0, outlasted.leftAt-outlasted.resumed)
 	hasChoice := plain.leftAt-h.at > h.windDown+instant && !outlasted.isStillInside
@@ -163,8 +164,8 @@ func (e *cutSearch) tryPause(best *holderExit, plain trialResult, h holderDelay)
 	}
 }
 
-// longestPause is the bisection of push. Threshold is when the longest pause ends after which the holder works, or 0, and step
-// for how long it then stays in its section.
+// longestPause is the bisection of tryPause. Threshold is when the longest pause ends after which the holder works, or 0,
+// and step for how long it then stays in its section.
 func (e *cutSearch) longestPause(best holderExit, plain trialResult, base trial, h holderDelay, longest clock.Duration) (
 	_ holderExit, threshold, step clock.Duration,
 ) {
@@ -173,7 +174,7 @@ func (e *cutSearch) longestPause(best holderExit, plain trialResult, base trial,
 		guesses = slices.Insert(guesses, 0, e.cut()+e.deadline-h.at)
 	}
 	e.bisect(e.settings.ShortestPause, longest, guesses, func(by clock.Duration) (bool, clock.Duration) {
-		s := e.runTrial(base.with(h, by))
+		s := e.runTrial("bisect for the longest pause after which the holder works", base.with(h, by))
 		works := s.lastWorked() >= s.resumed && s.lastWorked() > 0 && (!h.movesCut || e.getsIn(s, plain))
 		if works && s.resumed > threshold {
 			threshold, step = s.resumed, s.stayedAfterPause
@@ -196,7 +197,8 @@ func (e *cutSearch) endsByDeadline(plain trialResult) bool {
 	by := max(e.smallDelay()+e.connectTime(), e.settings.ShortestPause)
 	before := holderDelay{kind: pauseAtCut, at: e.firstSent - e.connectTime(), movesCut: true}
 	plain.rival = unmovedRivals
-	return e.runTrial(plain.with(before, by)).leftAt > plain.leftAt+e.smallDelay()/2
+	s := e.runTrial("see whether the end of the section follows the renewal", plain.with(before, by))
+	return s.leftAt > plain.leftAt+e.smallDelay()/2
 }
 
 // getsIn reports whether the rival of one trial is no later than that of another.
@@ -208,12 +210,15 @@ func (e *cutSearch) getsIn(s, than trialResult) bool {
 // of the lease takes from the margin, if the holder counts from a later moment.
 func (e *cutSearch) delayReplies(best *holderExit, plain trialResult) {
 	const (
-		most = 8 // replies whose delays add up
+		// The delays of so many replies may add up. Each costs a bisection, and with more the holder counts as having no
+		// deadline.
+		most = 8
 
-		// After so many harmless replies from the same lines, earlier ones are skipped if the lease was renewed since.
+		// After so many harmless replies from the same lines, earlier ones are skipped if the lease was renewed since. That saves
+		// a trial for each round of a loop, and misses a round that differs.
 		alike = 3
 
-		// Otherwise they may be for other leases, and at most so many are tried.
+		// Without a renewal the earlier replies may be for other leases, and so many are tried. With more there is no margin.
 		further = 48
 	)
 	harmless, moved, rounds, isRenewed := map[target.CallID]int{}, 0, 0, false
@@ -239,7 +244,7 @@ func (e *cutSearch) delayReplies(best *holderExit, plain trialResult) {
 		if effect == unknown {
 			best.skipReason = ledger.Missed
 		}
-		if effect == movesLease && h.movesCut { // or it is the cut that has moved, and the anchor is of another goroutine
+		if effect == movesLease && h.movesCut { // or it is the cut that has moved, and the cut point is of another goroutine
 			h.movesCut = false
 			if e.tryDelay(best, h, e.smallDelay()) != takesMargin {
 				return
@@ -267,11 +272,11 @@ func (e *cutSearch) delayReplies(best *holderExit, plain trialResult) {
 func (e *cutSearch) isRenewedAfter(q request, plain trialResult) bool {
 	earlier := *e
 	earlier.lastAnswered = q.answered
-	s := earlier.runTrial(trial{rival: unmovedRivals})
+	s := earlier.runTrial("see whether a later request has renewed the lease", trial{rival: unmovedRivals})
 	return s.lastWorked() > 0 && s.lastWorked() < plain.lastWorked()-e.smallDelay()
 }
 
-// lateReply returns the hold that delays the replies to a group of requests.
+// lateReply returns the delay of the replies to a group of requests.
 func (e *cutSearch) lateReply(group []request) holderDelay {
 	answered := group[len(group)-1].answered
 	h := holderDelay{kind: lateReply, at: answered, movesCut: answered < e.lastAnswered}
@@ -294,7 +299,7 @@ func (e *cutSearch) nextLike(q request) clock.Duration {
 	return never
 }
 
-// An effect is that of a hold.
+// An effect is what a delay of the holder does to the margin.
 type effect uint8
 
 const (
@@ -304,20 +309,21 @@ const (
 	unknown            // among peers, the run has taken another course, in which the holder's pause has missed its place
 )
 
-// tryDelay tries a short hold, and if that takes from the margin, bisects for the longest that does.
+// tryDelay tries a short delay, and if that takes from the margin, bisects for the longest that does.
 func (e *cutSearch) tryDelay(best *holderExit, h holderDelay, short clock.Duration) effect {
 	base := best.trialResult
 	// A delay takes the place of a segment's latency, so it moves the deadline by a little less than it moves the pause.
 	eased := base.withShorterPause(min(2*target.Latency(&e.sc), e.precision()), e.settings.ShortestPause)
-	try := func(by clock.Duration) (trialResult, effect) {
-		s := e.runTrial(eased.with(h, by))
+	try := func(purpose string, by clock.Duration) (trialResult, effect) {
+		s := e.runTrial(purpose, eased.with(h, by))
 		isMissed := s.resumed == 0 || s.resumed > base.resumed+by+e.smallDelay()
+		unexplained := s.lastWorked() - base.lastWorked() - by
 		switch {
 		case !e.alone && base.resumed > 0 && isMissed:
 			return s, unknown
 		case s.lastWorked() < base.lastWorked()+e.smallDelay()/2:
 			return s, noEffect
-		case h.movesCut && (s.lastWorked()-base.lastWorked()-by > e.smallDelay()/2 || by+base.lastWorked()-s.lastWorked() > e.smallDelay()/2):
+		case h.movesCut && max(unexplained, -unexplained) > e.smallDelay()/2:
 			return s, noEffect // it was in reach for longer, and may have got a new lease
 		case !e.getsIn(s, base):
 			return s, movesLease
@@ -327,12 +333,12 @@ func (e *cutSearch) tryDelay(best *holderExit, h holderDelay, short clock.Durati
 		}
 		return s, takesMargin
 	}
-	_, first := try(short)
+	_, first := try("see whether a short delay moves the deadline, and not the lease", short)
 	if first == noEffect && h.kind == lateReply && h.at >= e.firstSent && !h.movesCut {
 		// A short delay may be harmless only because a later request corrects the deadline in time.
 		for lease, part := base.rivalBegins-e.cut(), clock.Duration(8); part > 1 && first != takesMargin; part /= 2 {
 			short = lease / part
-			if _, is := try(short); is == takesMargin {
+			if _, is := try("see whether a longer delay does", short); is == takesMargin {
 				first = is
 			}
 		}
@@ -344,7 +350,7 @@ func (e *cutSearch) tryDelay(best *holderExit, h holderDelay, short clock.Durati
 	if from, _ := e.outage(base.trial); h.movesCut { // a holder that is in reach after the rival may get the next lease
 		longest = base.rivalBegins - from - e.smallDelay()
 	}
-	s, outlasted := try(longest)
+	s, outlasted := try("see whether the holder tolerates any such delay", longest)
 	if outlasted == takesMargin && (h.movesCut || s.lastWorked() >= e.horizon()) {
 		best.skipReason = ledger.NoDeadline
 		return takesMargin
@@ -356,8 +362,9 @@ func (e *cutSearch) tryDelay(best *holderExit, h holderDelay, short clock.Durati
 		}
 	}
 	e.bisect(short, longest, guesses, func(by clock.Duration) (bool, clock.Duration) {
-		s, is := try(by)
-		followsInFull := outlasted != takesMargin || s.lastWorked() >= base.lastWorked()+by-e.smallDelay() // or it has gone on without the reply
+		s, is := try("bisect for the longest delay that the holder tolerates", by)
+		// A holder that is delayed by less has gone on without the reply.
+		followsInFull := outlasted != takesMargin || s.lastWorked() >= base.lastWorked()+by-e.smallDelay()
 		return is != takesMargin || !followsInFull, never
 	})
 	return takesMargin

@@ -1,6 +1,7 @@
 package margin
 
 import (
+	"io"
 	"time"
 
 	"driftlock/clock"
@@ -51,6 +52,8 @@ type Config struct {
 	TTLs           []time.Duration  // for which scenarios are drawn
 	LongTTLs       []clock.Duration // of keys that live so long that they are more likely cache entries
 	LongestRenewed clock.Duration   // the longest TTL of a key that a client renews again and again
+
+	Transcript io.Writer // gets a line for each trial, unless it is nil
 }
 
 // AnyHolder lets each seed take the next client as the holder, because clients may differ.

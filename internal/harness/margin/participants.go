@@ -8,9 +8,9 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file decides who takes part in a stage. The fewer, the better a trial can move the rival.
+// This file decides who takes part in a baseline. The fewer, the better a trial can move the rival.
 
-// A participants is a way in which a holder comes to its work.
+// The participants of a baseline are those whom the holder needs in order to get to its work.
 type participants uint8
 
 const (
@@ -21,11 +21,11 @@ const (
 	allPeers                         // it needs other clients
 )
 
-// A baselineSpec says which stage to look for.
+// A baselineSpec says which baseline to look for.
 type baselineSpec struct {
 	seed         uint64
 	clients      int64
-	holder       int          // or anyone: then each seed takes the next client, because they may differ
+	holder       int          // a client, or AnyHolder
 	participants participants // that earlier seeds have shown
 
 	// cutsOffServices is true if the holder also loses the hosts that it calls only during its work.
@@ -36,19 +36,20 @@ type baselineSpec struct {
 	startsLate bool
 }
 
-// findBaseline returns nil if no client does the work. It tries each form unless one is known, and notes which has worked.
+// findBaseline returns nil if no client does the work. It tries ever more participants, unless an earlier seed has
+// shown which are needed.
 func (v *env) findBaseline(c *baselineSpec) *baseline {
-	forms := []participants{holderAlone, allPeers}
+	options := []participants{holderAlone, allPeers}
 	if len(v.Rules.Users) > 0 {
-		forms = []participants{holderAlone, oneUser, allUsers, allPeers}
+		options = []participants{holderAlone, oneUser, allUsers, allPeers}
 	}
 	if c.participants != unknownParticipants {
-		forms = []participants{c.participants}
+		options = []participants{c.participants}
 	}
-	for _, f := range forms {
-		if st := v.baselineWith(f, c); st != nil {
+	for _, f := range options {
+		if b := v.baselineWith(f, c); b != nil {
 			c.participants = f
-			return st
+			return b
 		}
 	}
 	return nil
@@ -72,28 +73,28 @@ func (v *env) baselineWith(f participants, c *baselineSpec) *baseline {
 		holder = int(c.seed-1) % (len(target.Rivals(new(v.drawBaseline(c, 0)), 0)) + 1)
 	}
 	sc := v.drawBaseline(c, holder).Clone()
-	latecomers, absent := target.Rivals(&sc, holder), users(&sc)
+	lateStarters, absent := target.Rivals(&sc, holder), users(&sc)
 	switch f {
 	case oneUser:
-		latecomers, absent, sc.Service.FirstReachable = absent[1:], nil, true
+		lateStarters, absent, sc.Service.FirstReachable = absent[1:], nil, true
 	case allUsers:
 		absent = nil
 	}
 	r := v.try(v.Admit(sc, func(sc *scenario.Scenario) {
-		start(sc, slices.Concat(latecomers, absent), target.FaultsEnd(sc))
+		start(sc, slices.Concat(lateStarters, absent), target.FaultsEnd(sc))
 		if (delaysRivals(c.seed) || c.startsLate) && f == holderAlone { // so that a rival can ask before the holder does
 			sc.Clients[holder].Start += min(sc.Lock.TTL/2, target.FaultsEnd(sc)/8)
 		}
 	}))
-	st := baselineOf(r, v.Work, holder)
-	if st == nil {
+	b := baselineOf(r, v.Work, holder)
+	if b == nil {
 		return nil
 	}
-	st.alone, st.lateStarters = true, latecomers
+	b.alone, b.lateStarters = true, lateStarters
 	if !c.cutsOffServices {
-		st.keepServicesReachable()
+		b.keepServicesReachable()
 	}
-	return st
+	return b
 }
 
 func (v *env) baselineAmongPeers(c *baselineSpec) *baseline {
@@ -108,29 +109,29 @@ func (v *env) baselineAmongPeers(c *baselineSpec) *baseline {
 	return baselineOf(r, v.Work, holder)
 }
 
-// keepServicesReachable keeps the hosts in reach that the holder first calls when it already works. They have not granted its lease, and
-// work that can't reach them may give up long before its deadline.
-func (st *baseline) keepServicesReachable() {
-	grantors := st.answeredBy(st.workBegins + st.connectTime())
+// keepServicesReachable keeps the hosts in reach that the holder first calls when it already works. They have not granted
+// its lease, and work that can't reach them may give up long before its deadline.
+func (b *baseline) keepServicesReachable() {
+	grantors := b.answeredBy(b.workBegins + b.connectTime())
 	isService := func(q request) bool {
-		isGrantor := slices.ContainsFunc(grantors, func(g request) bool { return g.callee == q.callee && g.SentAt() < st.workBegins })
-		return q.callee >= 0 && st.sc.Clients[q.callee].Host && !isGrantor
+		isGrantor := slices.ContainsFunc(grantors, func(g request) bool { return g.callee == q.callee && g.SentAt() < b.workBegins })
+		return q.callee >= 0 && b.sc.Clients[q.callee].Host && !isGrantor
 	}
-	if _, voters := st.voters(); len(voters) > 0 { // a slow voter looks the same
+	if _, voters := b.voters(); len(voters) > 0 { // a slow voter looks the same
 		return
 	}
 	var kept []request
-	for _, q := range st.requests {
+	for _, q := range b.requests {
 		if !isService(q) {
 			kept = append(kept, q)
-		} else if name := st.sc.Clients[q.callee].Name; !slices.Contains(st.reachableHosts, name) {
-			st.reachableHosts, st.hasServices = append(st.reachableHosts, name), true
+		} else if name := b.sc.Clients[q.callee].Name; !slices.Contains(b.reachableHosts, name) {
+			b.reachableHosts, b.hasServices = append(b.reachableHosts, name), true
 		}
 	}
-	st.requests = kept
+	b.requests = kept
 }
 
-// users returns their numbers.
+// users returns the numbers of the clients that are users.
 func users(sc *scenario.Scenario) (numbers []int) {
 	for i, c := range sc.Clients {
 		if c.User {
@@ -147,12 +148,12 @@ func start(sc *scenario.Scenario, machines []int, times ...clock.Duration) {
 	}
 }
 
-// isOnRequest reports whether the stage has that form.
-func (st *baseline) isOnRequest() bool { return st.sc.Service.FirstReachable }
+// isOnRequest reports whether the holder works for the request of one user.
+func (b *baseline) isOnRequest() bool { return b.sc.Service.FirstReachable }
 
-// withNextRival returns the stage in which the second rival comes first.
-func (st baseline) withNextRival() *baseline {
-	st.rivals = slices.Concat(st.rivals[1:], st.rivals[:1])
-	st.lateStarters = st.rivals
-	return &st
+// withNextRival returns the baseline in which the second rival comes first.
+func (b baseline) withNextRival() *baseline {
+	b.rivals = slices.Concat(b.rivals[1:], b.rivals[:1])
+	b.lateStarters = b.rivals
+	return &b
 }

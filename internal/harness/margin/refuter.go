@@ -15,23 +15,28 @@ import (
 	"driftlock/sim/space"
 )
 
-// This file tries to refute a margin by a seeded local search. It knows nothing of grants, renewals or deadlines, so it does
-// not share the blind spots of the measurement. It turns generic knobs, and keeps what makes the gap in a history smaller.
+// This file tries to refute a margin by a seeded local search. It knows nothing of grants, renewals or deadlines, so it
+// does not share the blind spots of the measurement. It varies starts, delays, the cut and the seed, and keeps what makes
+// the gap in a history smaller.
 //
-// A gap is an upper bound of the margin. The refuter pauses nobody, because a pause after the last check makes any gap zero.
-// Each of its runs is a whole one of the space, so a violation in it is an ordinary one.
+// A gap is an upper bound of the margin. The refuter pauses nobody, because a pause after the last check makes any gap
+// zero. Each of its runs is a whole one of the space, so a violation in it is an ordinary one.
 
 const (
-	// refuterEvents is the budget for one measurement, and eventsPerRun what a run costs besides its own events.
-	refuterEvents, eventsPerRun = 300_000, 200
+	// refuterEvents is the budget for one margin. More finds rarer gaps, and slows down each test with MinMargin.
+	refuterEvents = 300_000
 
-	maxDelays = 4 // in one run
+	// eventsPerRun is what a run costs besides its own events. Less would give quiet code more runs than its budget pays for.
+	eventsPerRun = 200
+
+	// maxDelays is how many delays a run may have. More can add up to a smaller gap, and mostly trip the code's timeouts.
+	maxDelays = 4
 )
 
-// A candidateRun is a stage with a value for each knob.
+// A candidateRun is a baseline with a value for all that the refuter varies.
 type candidateRun struct {
 	*baseline
-	lease  clock.Duration // about how long that is
+	lease  clock.Duration // about how long the lease is
 	cut    clock.Duration // when the holder is cut off
 	seed   uint64
 	starts []clock.Duration // of each client
@@ -44,16 +49,17 @@ type candidateRun struct {
 
 func (p *candidateRun) until() clock.Duration { return p.cut + 2*p.lease }
 
-// noteOrigin keeps the first runs of a measurement without their pauses, as points to begin from.
+// noteOrigin keeps the first runs of a measurement without their pauses, as candidates to begin from.
 func (m *measurement) noteOrigin(r *cutResult) {
-	const most = 4
+	const most = 4 // origins. They share one budget, so more of them climb less far
 	t := r.lastWork.unpaused()
 	t.rival = r.firstRival.unpaused.rival
 	sc, ok := r.scenario(t)
 	if !ok || len(m.origins) >= most || r.scale > m.longestScale(sc.Lock.TTL) {
 		return
 	}
-	p := candidateRun{baseline: r.baseline, lease: min(max(r.firstRival.rivalBegins-r.cut(), r.scale/2), r.scale*3/2), seed: sc.Seed, delays: sc.Aimed[len(r.sc.Aimed):]}
+	lease := min(max(r.firstRival.rivalBegins-r.cut(), r.scale/2), r.scale*3/2)
+	p := candidateRun{baseline: r.baseline, lease: lease, seed: sc.Seed, delays: sc.Aimed[len(r.sc.Aimed):]}
 	p.cut, _ = r.outage(t)
 	for _, c := range sc.Clients {
 		p.starts = append(p.starts, c.Start)
@@ -61,18 +67,18 @@ func (m *measurement) noteOrigin(r *cutResult) {
 	m.origins = append(m.origins, p)
 }
 
-// ownOrigins returns a point for each of the first clients as the holder, in which all others start at the cut.
+// ownOrigins returns a candidate for each of the first clients as the holder, in which all others start at the cut.
 func (m *measurement) ownOrigins() (origins []candidateRun) {
-	const holders = 3
+	const holders = 3 // one more than the measurement takes. Each further origin thins out the budget
 	c := m.spec
 	c.clients = max(c.clients, holders)
 	for c.seed = 1; c.seed <= holders; c.seed++ {
-		st := m.findBaseline(&c)
-		if st == nil {
+		b := m.findBaseline(&c)
+		if b == nil {
 			continue
 		}
-		p := candidateRun{baseline: st, lease: m.origins[0].lease, cut: st.workBegins + 1, seed: st.sc.Seed}
-		for _, client := range st.sc.Clients {
+		p := candidateRun{baseline: b, lease: m.origins[0].lease, cut: b.workBegins + 1, seed: b.sc.Seed}
+		for _, client := range b.sc.Clients {
 			p.starts = append(p.starts, min(client.Start, p.cut))
 		}
 		origins = append(origins, p)
@@ -80,7 +86,8 @@ func (m *measurement) ownOrigins() (origins []candidateRun) {
 	return origins
 }
 
-// leastMargin returns the least that the measurement has shown, among them a negative one that it could not confirm, or nil.
+// leastMargin returns the least margin that the measurement has shown, among them a negative one that it could not
+// confirm, or nil.
 func (m *measurement) leastMargin() *ledger.Margin {
 	var own ledger.Ledger
 	for _, t := range m.entries {
@@ -96,23 +103,23 @@ func (m *measurement) leastMargin() *ledger.Margin {
 type climb struct {
 	candidateRun
 	latestCut clock.Duration
-	idle      int // runs since it has last gained much; the least idle chain goes next
+	idle      int // runs since it has last gained much; the least idle climb goes next
 }
 
 // refute climbs from each origin, and lowers the margin if a run shows a smaller gap. A move that has gained is made again,
 // twice as far.
 func (m *measurement) refute(seed uint64) ledger.Reason {
-	const bonus = 20
-	var chains []*climb
+	const bonus = 20 // runs for a climb that has gained a tenth. More would starve the other climbs
+	var climbs []*climb
 	events := 0
 	for _, origin := range slices.Concat(m.origins, m.ownOrigins()) {
 		events += m.evaluate(&origin)
-		chains = append(chains, &climb{candidateRun: origin, latestCut: origin.cut + 2*origin.lease})
+		climbs = append(climbs, &climb{candidateRun: origin, latestCut: origin.cut + 2*origin.lease})
 	}
 	for random := draw.NewStream(seed); events < refuterEvents && m.runner.Status() == target.Searching; {
-		c := slices.MinFunc(chains, func(a, b *climb) int { return a.idle - b.idle })
+		c := slices.MinFunc(climbs, func(a, b *climb) int { return a.idle - b.idle })
 		if draw.Below(random.Next(), 4) == 0 {
-			c = slices.MinFunc(chains, func(a, b *climb) int { return cmp.Compare(a.gap, b.gap) })
+			c = slices.MinFunc(climbs, func(a, b *climb) int { return cmp.Compare(a.gap, b.gap) })
 		}
 		for move, stride := random.Next(), clock.Duration(1); stride <= 1024; stride *= 2 {
 			next, before := c.neighbour(move, stride), c.gap
@@ -135,7 +142,8 @@ func (m *measurement) refute(seed uint64) ledger.Reason {
 	return ledger.NotSkipped
 }
 
-// evaluate runs a point, lowers the margin to its gap, and returns its cost in events. It forgets the delays that struck nothing.
+// evaluate runs a candidate, lowers the margin to its gap, and returns its cost in events. It forgets the delays that
+// struck nothing.
 func (m *measurement) evaluate(p *candidateRun) (events int) {
 	p.gap, p.requests = never, nil
 	if m.runner.Status() != target.Searching {
@@ -166,7 +174,7 @@ func (m *measurement) evaluate(p *candidateRun) (events int) {
 	return eventsPerRun + r.History.Len()
 }
 
-// scenarioOfCandidate returns that of a point, if the space has it.
+// scenarioOfCandidate returns the scenario of a candidate, and whether the space has it.
 func (m *measurement) scenarioOfCandidate(p *candidateRun) (scenario.Scenario, bool) {
 	sc, ok := m.WithCuts(p.sc, p.partition(p.cut, p.until())...)
 	if ok {
@@ -183,8 +191,9 @@ func (m *measurement) scenarioOfCandidate(p *candidateRun) (scenario.Scenario, b
 	return sc, ok
 }
 
-// gapIn returns the least time from the end of work that the holder does while it is cut off, to the beginning of the same work
-// by a rival. Without the cut, a release would make any gap zero. The work may have any name of the measured family.
+// gapIn returns the least time from the end of work that the holder does while it is cut off, to the beginning of the
+// same work by a rival. Without the cut, a release would make any gap zero. The work may have any name of the measured
+// family.
 func (p *candidateRun) gapIn(r *target.Run) (gap, rivalBegins clock.Duration, work string) {
 	gap, rivalBegins = never, p.until()
 	seen := map[target.Work]bool{}
@@ -205,7 +214,7 @@ func (p *candidateRun) gapIn(r *target.Run) (gap, rivalBegins clock.Duration, wo
 	return gap, rivalBegins, work
 }
 
-// neighbour turns one knob or a few, often by the same length. The same move turns the same knobs.
+// neighbour changes one value or a few, often by the same length. The same move changes the same values.
 func (p candidateRun) neighbour(move uint64, stride clock.Duration) candidateRun {
 	random := draw.NewStream(move)
 	below := func(n int) int { return int(draw.Below(random.Next(), int64(n))) }
@@ -219,15 +228,15 @@ func (p candidateRun) neighbour(move uint64, stride clock.Duration) candidateRun
 		if below(2) == 0 {
 			by = length()
 		}
-		switch knob := below(20); {
-		case knob < 7 && len(p.requests) > 0:
+		switch choice := below(20); {
+		case choice < 7 && len(p.requests) > 0:
 			p.addDelay(&p.requests[below(len(p.requests))], []scenario.AimedKind{fault.LateRequest, fault.LateReply}[below(2)], by)
-		case knob < 10 && len(p.delays) > 0:
+		case choice < 10 && len(p.delays) > 0:
 			p.delays[below(len(p.delays))].For += by
-		case knob < 17:
+		case choice < 17:
 			movable := slices.Concat([]int{p.holder}, p.rivals, users(&p.sc))
 			p.moveStart(movable[below(len(movable))], by)
-		case knob < 19:
+		case choice < 19:
 			p.cut = max(1, p.cut+by)
 		default:
 			p.seed = 1 + uint64(below(1000))
@@ -243,10 +252,11 @@ func (p candidateRun) neighbour(move uint64, stride clock.Duration) candidateRun
 
 func (p *candidateRun) addDelay(c *history.Call, kind scenario.AimedKind, by clock.Duration) {
 	on := p.sc.Clients[c.Client].Name
-	p.delays = append(p.delays, scenario.Aimed{Kind: kind, On: on, Call: c.Name, Key: c.Key, From: clock.Duration(c.At), For: max(by, -by)})
+	delay := scenario.Aimed{Kind: kind, On: on, Call: c.Name, Key: c.Key, From: clock.Duration(c.At), For: max(by, -by)}
+	p.delays = append(p.delays, delay)
 }
 
-// moveStart moves that of a client, and with it the faults that strike that client.
+// moveStart moves the start of a client, and with it the faults that strike that client.
 func (p *candidateRun) moveStart(client int, by clock.Duration) {
 	by = min(max(0, p.starts[client]+by), p.until()) - p.starts[client]
 	p.starts[client] += by

@@ -12,10 +12,11 @@ import (
 
 // This file finds the first moment at which a rival can begin the work, while the holder is cut off.
 
-// A trialAt makes a rival ask at some time, or a fixed time after that.
+// A trialAt is one way to move a rival, such as its start or the end of its pause. It returns the trial in which the
+// rival asks at some time, or a fixed time after that.
 type trialAt func(at clock.Duration) trial
 
-// A rivalEntry is the earliest rival so far.
+// A rivalEntry is the trial in which a rival has begun the earliest so far.
 type rivalEntry struct {
 	trialResult
 	unpaused trialResult // the earliest that needs no pause of a rival, which would excuse an overlap
@@ -29,22 +30,22 @@ type rivalEntry struct {
 
 	due clock.Duration // when a rival that asks on a schedule of its wall clock is due, around the grant; 0: it has none
 
-	trialAt trialAt // nil: nothing has moved it
-	at      clock.Duration
+	trialAt trialAt        // has made the trial; nil: nothing has moved the rival
+	at      clock.Duration // its argument
 }
 
-// findFirstRival returns the earliest rival in each way in which the lease can end: it runs out, or a machine that has made a
-// promise forgets that. Guesses are lengths of the lease.
+// findFirstRival returns the earliest rival in each way in which the lease can end: it runs out, or a machine that has
+// granted it forgets that. Guesses are lengths of the lease.
 func (e *cutSearch) findFirstRival(plain trialResult, guesses []clock.Duration) rivalEntry {
 	best := e.findFirstRivalAfter(plain, guesses)
-	for _, ending := range e.grantorFaults() {
-		if best.trialAt != nil && !e.letsRivalInEarlier(ending, best) {
+	for _, grantorFault := range e.grantorFaults() {
+		if best.trialAt != nil && !e.letsRivalInEarlier(grantorFault, best) {
 			continue
 		}
 		ended := plain
-		ended.grantorFault = ending
+		ended.grantorFault = grantorFault
 		if !e.alone {
-			ended = e.runTrial(ended.trial)
+			ended = e.runTrial("see what the peers do after the fault of a grantor", ended.trial)
 		}
 		if found := e.findFirstRivalAfter(ended, guesses); found.rivalBegins < best.rivalBegins-e.precision() {
 			best = found
@@ -57,8 +58,8 @@ func (e *cutSearch) findFirstRival(plain trialResult, guesses []clock.Duration) 
 	return best
 }
 
-// letsRivalInEarlier reports whether a rival gets in earlier after an ending: a little, or at once.
-func (e *cutSearch) letsRivalInEarlier(ending scenario.Fault, best rivalEntry) bool {
+// letsRivalInEarlier reports whether a rival gets in earlier after the fault of a grantor: a little, or at once.
+func (e *cutSearch) letsRivalInEarlier(grantorFault scenario.Fault, best rivalEntry) bool {
 	trials := []trial{best.trialAt(best.at - e.smallDelay())}
 	for _, rival := range target.Rivals(&e.sc, e.holder) {
 		if from, ok := e.overdueFrom(rival); ok {
@@ -66,12 +67,14 @@ func (e *cutSearch) letsRivalInEarlier(ending scenario.Fault, best rivalEntry) b
 		}
 	}
 	return slices.ContainsFunc(trials, func(t trial) bool {
-		t.grantorFault = ending
-		return e.runTrial(t).rivalBegins <= best.rivalBegins-e.smallDelay()/2
+		t.grantorFault = grantorFault
+		s := e.runTrial("see whether the fault of a grantor lets a rival in earlier", t)
+		return s.rivalBegins <= best.rivalBegins-e.smallDelay()/2
 	})
 }
 
-// overdueFrom returns when a pause of a peer may begin so that its timers are overdue at the cut. The holder must not need it.
+// overdueFrom returns when a pause of a peer may begin so that its timers are overdue at the cut. The holder must not
+// need it.
 func (e *cutSearch) overdueFrom(rival int) (_ clock.Duration, ok bool) {
 	from := max(1, e.cut()-e.scale)
 	isAllowed := e.settings.ShortestPause <= e.cut()-from && e.horizon()-from <= e.settings.LongestPause
@@ -96,14 +99,16 @@ func (e *cutSearch) grantorFaults() (faults []scenario.Fault) {
 // grantors returns the clients and hosts that have answered the holder.
 func (e *cutSearch) grantors() (clients []int) {
 	for _, q := range e.answeredBy(e.lastAnswered) {
-		if q.callee >= 0 && !slices.Contains(clients, q.callee) && !slices.Contains(e.unreachableVoters, e.sc.Clients[q.callee].Name) {
+		isNew := q.callee >= 0 && !slices.Contains(clients, q.callee)
+		if isNew && !slices.Contains(e.unreachableVoters, e.sc.Clients[q.callee].Name) {
 			clients = append(clients, q.callee)
 		}
 	}
 	return clients
 }
 
-// findFirstRivalAfter turns one knob after another, from a trial in which nothing moves the rivals, until one is prompt.
+// findFirstRivalAfter tries one way to move a rival after another, until a rival is prompt. In the natural trial, none is
+// moved.
 func (e *cutSearch) findFirstRivalAfter(natural trialResult, guesses []clock.Duration) rivalEntry {
 	best := rivalEntry{trialResult: natural, unpaused: natural}
 	awake := e.cut()
@@ -128,7 +133,8 @@ func (e *cutSearch) findFirstRivalAfter(natural trialResult, guesses []clock.Dur
 	return best
 }
 
-// wakeRivals pauses each of some rivals, early or halfway. It turns only those knobs after which a rival is the quickest.
+// wakeRivals pauses each of some rivals, early or halfway. It bisects only those pauses after which a rival is the
+// quickest.
 func (e *cutSearch) wakeRivals(best *rivalEntry, others []int, awake clock.Duration, guesses []clock.Duration) {
 	type choice struct {
 		trialAt
@@ -136,7 +142,7 @@ func (e *cutSearch) wakeRivals(best *rivalEntry, others []int, awake clock.Durat
 	}
 	var choices []choice
 	unpaused, latest, least := best.trial, min(best.rivalBegins, e.horizon()), never
-	for _, rival := range slices.Backward(others) { // the outsiders come last in the list, and are the most eager
+	for _, rival := range slices.Backward(others) { // the unreachable voters come last in the list, and are the most eager
 		froms := []clock.Duration{awake, (awake + latest) / 2}
 		if from, ok := e.overdueFrom(rival); ok {
 			froms = slices.Insert(froms, 0, from)
@@ -168,14 +174,14 @@ func (e *cutSearch) grantTime() clock.Duration { return 4*e.precision() + 2*e.co
 
 // lag returns how long after a late time a rival begins, or never.
 func (e *cutSearch) lag(k trialAt, late clock.Duration) clock.Duration {
-	begins := e.runTrial(k(late)).rivalBegins
+	begins := e.runTrial("see how long a rival needs once the lease is free", k(late)).rivalBegins
 	if begins == never {
 		return never
 	}
 	return max(0, begins-late)
 }
 
-// starting is the knob that starts the nth rival.
+// starting moves the nth rival by its start.
 func starting(t trial, nth int) trialAt {
 	return func(at clock.Duration) trial {
 		t.rival.starts[nth] = at
@@ -183,7 +189,7 @@ func starting(t trial, nth int) trialAt {
 	}
 }
 
-// waking is the knob that ends the pause of a rival. All its timers that were due meanwhile fire then.
+// waking moves a rival by the end of its pause. All its timers that were due meanwhile fire then.
 func (e *cutSearch) waking(t trial, rival int, from clock.Duration) trialAt {
 	return func(at clock.Duration) trial {
 		t.rival.pause = scenario.Fault{Kind: fault.Pause, On: e.sc.Clients[rival].Name, At: from, For: max(1, at-from)}
@@ -191,7 +197,7 @@ func (e *cutSearch) waking(t trial, rival int, from clock.Duration) trialAt {
 	}
 }
 
-// bisectRival bisects for the first time, above low, at which a knob lets a rival in with no more than its lag.
+// bisectRival bisects for the first time, above low, at which a moved rival gets in with no more than its lag.
 func (e *cutSearch) bisectRival(best *rivalEntry, k trialAt, low, late, lag clock.Duration, guesses []clock.Duration) {
 	if lag == never {
 		return
@@ -200,7 +206,7 @@ func (e *cutSearch) bisectRival(best *rivalEntry, k trialAt, low, late, lag cloc
 	own := rivalEntry{trialResult: trialResult{workTimes: workTimes{rivalBegins: never}}}
 	refused := clock.Duration(-1) // the latest time at which the rival had to ask again
 	ask := func(at clock.Duration) clock.Duration {
-		s := e.runTrial(k(at))
+		s := e.runTrial("bisect for the earliest rival that gets in", k(at))
 		if s.lastWorked() < work-e.smallDelay() { // it has got in the holder's way
 			return never
 		}
@@ -214,7 +220,7 @@ func (e *cutSearch) bisectRival(best *rivalEntry, k trialAt, low, late, lag cloc
 		times = append(times, e.cut()+lease-lag)
 	}
 	if best.trialAt != nil {
-		times = slices.Insert(times, 0, best.rivalBegins-lag) // mostly, this knob does no better
+		times = slices.Insert(times, 0, best.rivalBegins-lag) // mostly, this way does no better
 	}
 	e.bisect(low, late+2*e.precision(), times, func(at clock.Duration) (bool, clock.Duration) {
 		works := ask(at)
@@ -230,7 +236,8 @@ func (e *cutSearch) bisectRival(best *rivalEntry, k trialAt, low, late, lag cloc
 	best.isAtExpiry = best.isAtExpiry || best.isPrompt || wasRefused && own.rivalBegins <= best.rivalBegins+e.smallDelay()
 }
 
-// keepIfEarlier takes what a knob has found, if that is earlier. If it is as early, it may still have shown that it is prompt.
+// keepIfEarlier takes what a bisection has found, if that is earlier. If it is as early, it may still have shown that it
+// is prompt.
 func (e *cutSearch) keepIfEarlier(best *rivalEntry, found rivalEntry, k trialAt, prompt bool) {
 	if found.rivalBegins < best.rivalBegins-e.precision() {
 		best.trialResult, best.trialAt, best.at, best.isPrompt = found.trialResult, k, found.at, false
@@ -244,8 +251,8 @@ func (e *cutSearch) keepIfEarlier(best *rivalEntry, found rivalEntry, k trialAt,
 // lateRivals returns trials in which a rival asks at some time without a pause: one of its last requests before that is
 // late. That must stay within its timeout, so it works only if the rival happens to ask shortly before.
 func (e *cutSearch) lateRivals(natural trial, at clock.Duration) (trials []trial) {
-	const most = 3
-	if !e.runTrial(natural).ran {
+	const most = 3 // requests. Each costs a run, and an earlier one would need a delay that its timeout does not allow
+	if !e.runTrial("list the requests of the rival", natural).ran {
 		return nil
 	}
 	h := e.lastRun.History

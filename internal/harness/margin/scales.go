@@ -11,13 +11,16 @@ import (
 // This file says for how long to cut a holder off, since the length of its lease is not known.
 
 const (
-	// A measurement looks for a lease of up to reach times the longest TTL, because the lease need not be a key.
+	// A measurement looks for a lease of up to reach times the longest TTL, because the lease need not be a key. A larger
+	// factor finds longer leases, and lengthens the trials of all code in which no rival gets in.
 	reach = 16
 
-	// usualLease counts as a TTL for that, unless the test has said which its locks are.
+	// usualLease counts as a TTL of the code, unless the test has named its locks. Without it, the key of a rate limit would
+	// hide a lease that is no key. The price is longer outages for code whose leases are all short.
 	usualLease = clock.Duration(10 * time.Second)
 
-	// longestFirstScale keeps a long TTL from hiding a short lease.
+	// longestFirstScale caps the first scale. A long TTL would otherwise hide a short lease, and each scale below the lease
+	// costs only a few trials.
 	longestFirstScale = clock.Duration(time.Minute)
 )
 
@@ -57,7 +60,7 @@ func (v *env) longestScale(drawn clock.Duration) clock.Duration {
 	return max(reach*slices.Max(v.knownTTLs(drawn)), v.LongestRenewed)
 }
 
-// scalesToMeasure returns the leaseScales for a stage that was drawn for some TTL.
+// scalesToMeasure returns the leaseScales for a baseline that was drawn for some TTL.
 func (v *env) scalesToMeasure(drawn clock.Duration) []clock.Duration {
 	known := v.knownTTLs(drawn)
 	first, last := slices.Min(known), max(reach*drawn, v.longestScale(drawn))

@@ -8,9 +8,9 @@ import (
 	"driftlock/internal/model/fault"
 )
 
-// This file moves a rival that asks on a schedule of its wall clock, as a cron job does. Take a job that is due each minute,
-// with a lease of 30 s from 60 s on. A rival asks at 120 s whenever it starts, and its wait would count as margin. But a rival
-// that is paused just before 60 s has an overdue timer, and asks when it wakes.
+// This file moves a rival that asks on a schedule of its wall clock, as a cron job does. Take a job that is due each
+// minute, with a lease of 30 s from 60 s on. A rival asks at 120 s whenever it starts, and its wait would count as
+// margin. But a rival that is paused just before 60 s has an overdue timer, and asks when it wakes.
 
 // wakeScheduledRival bisects for the end of such a pause, if the first rival asks on a schedule.
 func (e *cutSearch) wakeScheduledRival(best *rivalEntry, natural trial, guesses []clock.Duration) {
@@ -40,16 +40,20 @@ func (e *cutSearch) wakeScheduledRival(best *rivalEntry, natural trial, guesses 
 		return
 	}
 	// A request that blocks is never refused. The lease is what holds it back, if an earlier one gets in at the same time.
-	best.isAtExpiry = best.isAtExpiry || e.runTrial(waking(sooner)).rivalBegins <= best.rivalBegins+e.smallDelay()
+	if !best.isAtExpiry {
+		s := e.runTrial("see whether it is the lease that blocks the request", waking(sooner))
+		best.isAtExpiry = s.rivalBegins <= best.rivalBegins+e.smallDelay()
+	}
 }
 
-// isShownAtExpiry reports whether the usual knobs have moved a scheduled rival to the end of the lease. A scheduler that polls
-// its clock begins later when it wakes a little earlier, which looks like a refusal although it has not asked.
+// isShownAtExpiry reports whether the usual bisections have moved a scheduled rival to the end of the lease. A scheduler
+// that polls its clock begins later when it wakes a little earlier, which looks like a refusal although it has not asked.
 func (e *cutSearch) isShownAtExpiry(best *rivalEntry) bool {
 	return best.isAtExpiry && best.trialAt != nil && e.asksAt(best.trialAt, e.justBeforeRequest(best))
 }
 
-// hasFixedLag reports whether a rival needs about as long from its start to its work whenever it starts, once the lease is free.
+// hasFixedLag reports whether a rival needs about as long from its start to its work whenever it starts, once the lease
+// is free.
 func (e *cutSearch) hasFixedLag(natural trial, free clock.Duration) bool {
 	first := starting(natural, 0)
 	lag := e.lag(first, free)
@@ -62,13 +66,13 @@ func (e *cutSearch) justBeforeRequest(rival *rivalEntry) clock.Duration {
 	return rival.rivalBegins - (e.workBegins - grant.firstSent) - 4*e.grantTime()
 }
 
-// asksAt reports whether a knob makes the first rival ask for the lease at some time.
+// asksAt reports whether moving the first rival makes it ask for the lease at some time.
 func (e *cutSearch) asksAt(k trialAt, at clock.Duration) bool {
 	return e.nextAttempt(k(at), at) <= at+e.grantTime()
 }
 
-// punctualRivals returns the trials in which a rival on a schedule asks at the end of the lease without a pause, which would excuse
-// an overlap. Its wall clock is set back so that it is due then, or its last request before that is late.
+// punctualRivals returns the trials in which a rival on a schedule asks at the end of the lease without a pause, which
+// would excuse an overlap. Its wall clock is set back so that it is due then, or its last request before that is late.
 func (r *cutResult) punctualRivals(natural trial) []trial {
 	if r.firstRival.due == 0 {
 		return nil
@@ -85,8 +89,9 @@ func (r *cutResult) punctualRivals(natural trial) []trial {
 	return trials
 }
 
-// dueOnSchedule returns when a rival that starts at some time first asks for the lease. It returns never if a later start puts
-// that off by about as much, because the rival then has no schedule. A scheduler that polls its clock is put off a little.
+// dueOnSchedule returns when a rival that starts at some time first asks for the lease. It returns never if a later start
+// puts that off by about as much, because the rival then has no schedule. A scheduler that polls its clock is put off a
+// little.
 func (e *cutSearch) dueOnSchedule(natural trial, starts clock.Duration) clock.Duration {
 	due := e.nextAttempt(starting(natural, 0)(starts), 0)
 	if due == never || due <= starts+e.grantTime() {
@@ -100,9 +105,10 @@ func (e *cutSearch) dueOnSchedule(natural trial, starts clock.Duration) clock.Du
 }
 
 // grantRequests returns the requests with which the holder has got its first lease.
-func (st *baseline) grantRequests() []request {
-	grant, _ := st.grant() // without one, the list is empty
-	return slices.DeleteFunc(slices.Clone(st.answeredBy(grant.lastAnswered)), func(q request) bool { return q.SentAt() < grant.firstSent })
+func (b *baseline) grantRequests() []request {
+	grant, _ := b.grant() // without one, the list is empty
+	isEarlier := func(q request) bool { return q.SentAt() < grant.firstSent }
+	return slices.DeleteFunc(slices.Clone(b.answeredBy(grant.lastAnswered)), isEarlier)
 }
 
 // lastAttempt returns when the holder has last asked for a lease before the cut.
@@ -130,7 +136,7 @@ func (e *cutSearch) grantOfRival(run *target.Run, t trial) []request {
 // nextAttempt returns when the first rival of a trial next makes the request that leads to its work, or never. A rival
 // that never gets in is taken to ask as the holder did: from the same lines, or else for the same key.
 func (e *cutSearch) nextAttempt(t trial, from clock.Duration) clock.Duration {
-	if !e.runTrial(t).ran {
+	if !e.runTrial("see when the rival asks by itself", t).ran {
 		return never
 	}
 	asked := e.grantOfRival(e.lastRun, t)

@@ -16,24 +16,25 @@ import (
 	"driftlock/sim/space"
 )
 
-// This file makes the runs at the edge of a lease.
+// This file runs trials: it partitions the holder at a cut point, delays the holder, and moves the rivals.
 
-// precision is that of each bisection, for a lease of a quarter of a second or more.
+// precision is where a bisection ends, for a lease of a quarter of a second or more. Half as much costs one more trial in
+// each bisection, and shows little, because Redis rounds to milliseconds.
 const precision = clock.Duration(250 * time.Microsecond)
 
-// A cutSearch is the search at one anchor.
+// A cutSearch runs the trials at one cut point of one baseline.
 type cutSearch struct {
 	*env
 	*baseline
 	cutPoint
 	scale   clock.Duration // the lease lasts for less than twice as long
-	lastRun *target.Run    // the last one, valid until the next
+	lastRun *target.Run    // of the last trial, and valid until the next
 
-	entered  *target.Target // the first entry of the holder into its section after the anchor, or nil
+	entered  *target.Target // the first entry of the holder into its section after the cut point, or nil
 	deadline clock.Duration // a guess: how long after the cut a pause may end so that the holder still works; 0: none
 }
 
-// cut returns when the holder is cut off, if nothing holds it up.
+// cut returns when the holder is cut off, if it has no delay.
 func (e *cutSearch) cut() clock.Duration { return e.lastAnswered + 1 }
 
 // horizon returns a time at which the lease is over.
@@ -47,20 +48,20 @@ func (e *cutSearch) precision() clock.Duration { return max(1, min(precision, e.
 // smallDelay returns a time that trips no timeout, and that neither the precision nor a server's rounding hides.
 func (e *cutSearch) smallDelay() clock.Duration { return 8 * e.precision() }
 
-// A trial is a run of the stage in which the holder is cut off after the anchor.
+// A trial is a run of the baseline in which the holder is cut off after the cut point.
 type trial struct {
-	grantorFault scenario.Fault // of a machine that has made a promise, as the cut begins; zero: none
+	grantorFault scenario.Fault // a crash or reset of a machine that has granted the lease, at the cut; zero: none
 	delays       []holderDelay
 	rival        rivalTiming
 	cutLater     clock.Duration // the cut begins so much later
 }
 
-// A holderDelay holds up the holder.
+// A holderDelay is a pause of the holder, a late reply to it, or a late start of its program.
 type holderDelay struct {
 	kind     delayKind
-	calls    []target.Target // that it strikes
-	at, by   clock.Duration  // when it begins in the stage, and how long it lasts
-	movesCut bool            // the anchor comes later by as much
+	calls    []target.Target // the calls at which the delay strikes
+	at, by   clock.Duration  // when it begins in the baseline, and how long it lasts
+	movesCut bool            // the delay comes before the cut point, and so moves it by as much
 
 	// windDown is how long a holder stays in its section after a pause that has outlasted its lease. Only what it does
 	// after that is work by its own choice.
@@ -80,7 +81,7 @@ const (
 	lateReply
 	pauseAtCut
 	pauseInFlight
-	pauseAfterReply // of a section: just inside it
+	pauseAfterReply // at the call that enters a section, this pause begins just inside
 )
 
 func (h holderDelay) isPause() bool { return h.kind >= pauseAtCut }
@@ -88,14 +89,14 @@ func (h holderDelay) isPause() bool { return h.kind >= pauseAtCut }
 // skipsWait reports whether the holder only waits less for the same grant. That may move its deadline, and not its work.
 func (h holderDelay) skipsWait() bool { return h.kind == lateStart && !h.movesCut }
 
-// with returns the trial with a further hold of some length.
+// with returns the trial with a further delay of some length.
 func (t trial) with(h holderDelay, by clock.Duration) trial {
 	h.by = by
 	t.delays = append(slices.Clip(t.delays), h)
 	return t
 }
 
-// pause returns the hold that pauses the holder, or nil.
+// pause returns the delay that pauses the holder, or nil.
 func (t trial) pause() *holderDelay {
 	if i := slices.IndexFunc(t.delays, holderDelay.isPause); i >= 0 {
 		return &t.delays[i]
@@ -103,13 +104,14 @@ func (t trial) pause() *holderDelay {
 	return nil
 }
 
-// unpaused returns the trial without that.
+// unpaused returns the trial without a pause of the holder.
 func (t trial) unpaused() trial {
 	t.delays = slices.DeleteFunc(slices.Clone(t.delays), holderDelay.isPause)
 	return t
 }
 
-// delayedInstead returns the trial with a late reply in place of a pause at that reply. Ok is false if it has no such pause.
+// delayedInstead returns the trial with a late reply in place of a pause at that reply. Ok is false if it has no such
+// pause.
 func (t trial) delayedInstead() (_ trial, ok bool) {
 	t.delays = slices.Clone(t.delays)
 	p := t.pause()
@@ -120,7 +122,7 @@ func (t trial) delayedInstead() (_ trial, ok bool) {
 	return t, true
 }
 
-// withDelaysUpTo returns the trial with no hold that is longer than some time.
+// withDelaysUpTo returns the trial with no delay that is longer than some time.
 func (t trial) withDelaysUpTo(longest clock.Duration) trial {
 	t.delays = slices.Clone(t.delays)
 	for i := range t.delays {
@@ -138,7 +140,7 @@ func (t trial) withShorterPause(by, shortest clock.Duration) trial {
 	return t
 }
 
-// totalDelay adds up the holds of some sort.
+// totalDelay adds up the delays of some sort.
 func (t trial) totalDelay(counts func(holderDelay) bool) (sum clock.Duration) {
 	for _, h := range t.delays {
 		if counts(h) {
@@ -150,16 +152,16 @@ func (t trial) totalDelay(counts func(holderDelay) bool) (sum clock.Duration) {
 
 // A rivalTiming says when the rivals ask.
 type rivalTiming struct {
-	starts [2]clock.Duration // of the first two, if the holder works alone; never: after the outage
-	pause  scenario.Fault    // of one of them; zero: none
-	late   scenario.Aimed    // delays a request of one, or its reply; zero: none
+	starts [2]clock.Duration // of the first two rivals, if the holder works alone; never: after the outage
+	pause  scenario.Fault    // of one rival; zero: none
+	late   scenario.Aimed    // delays a request of one rival, or its reply; zero: none
 
 	// These move a first rival that asks on a schedule.
 	isOverdue bool           // it starts before the holder asks, and its pause begins before its own first request
 	setBack   clock.Duration // its wall clock goes back by this before it starts
 }
 
-// later returns the placement in which the rivals ask some time later.
+// later returns the timing in which the rivals ask some time later.
 func (p rivalTiming) later(by clock.Duration) rivalTiming {
 	if p.isOverdue {
 		p.pause.For += by
@@ -173,7 +175,7 @@ func (p rivalTiming) later(by clock.Duration) rivalTiming {
 	return p
 }
 
-// unmovedRivals are rivals that nothing moves.
+// unmovedRivals is the timing of the baseline: rivals that start late do so only after the outage.
 var unmovedRivals = rivalTiming{starts: [2]clock.Duration{never, never}}
 
 // outage returns when the holder is cut off in a trial.
@@ -182,7 +184,7 @@ func (e *cutSearch) outage(t trial) (from, until clock.Duration) {
 	return from, from + target.OutlastingTTLs*e.scale
 }
 
-// scenario returns that of a trial, if the space has it.
+// scenario returns the scenario of a trial, and whether the space has it.
 func (e *cutSearch) scenario(t trial) (_ scenario.Scenario, ok bool) {
 	from, until := e.outage(t)
 	sc, ok := e.WithCuts(e.sc, e.partition(from, until)...)
@@ -191,7 +193,8 @@ func (e *cutSearch) scenario(t trial) (_ scenario.Scenario, ok bool) {
 	}
 	sc, ok = e.Admit(sc, func(sc *scenario.Scenario) {
 		for i := range sc.Network.Cuts { // the bare majority lasts until the holder is cut off from all
-			if c := &sc.Network.Cuts[i]; len(e.unreachableVoters) > 0 && slices.Equal(c.To, e.unreachableVoters) && c.Refuse && !c.OneWay {
+			c := &sc.Network.Cuts[i]
+			if len(e.unreachableVoters) > 0 && slices.Equal(c.To, e.unreachableVoters) && c.Refuse && !c.OneWay {
 				c.For = max(c.For, from-c.At)
 			}
 		}
@@ -199,7 +202,8 @@ func (e *cutSearch) scenario(t trial) (_ scenario.Scenario, ok bool) {
 			start(sc, e.lateStarters, min(t.rival.starts[0], until), min(t.rival.starts[1], until), until)
 		}
 		if e.isOnRequest() && len(e.lateStarters) == 0 && e.settings.Allows(fault.Reset) { // or the only user waits for the holder
-			sc.Faults = append(sc.Faults, scenario.Fault{Kind: fault.Reset, On: sc.Clients[users(sc)[0]].Name, At: from + e.connectTime()})
+			user := sc.Clients[users(sc)[0]].Name
+			sc.Faults = append(sc.Faults, scenario.Fault{Kind: fault.Reset, On: user, At: from + e.connectTime()})
 		}
 		if by := t.rival.setBack; by > 0 {
 			sc.Faults = append(sc.Faults, scenario.Fault{Kind: fault.Step, On: sc.Clients[e.rivals[0]].Name, By: -by})
@@ -234,7 +238,7 @@ func (e *cutSearch) scenarioOfAnyLength(t trial) (_ scenario.Scenario, fitsLengt
 	return sc, false, ok
 }
 
-// rivalsPause returns the pause of a trial's rival. If the holder still has to ask that peer after it was held up,
+// rivalsPause returns the pause of a trial's rival. If the holder still has to ask that peer after a delay,
 // the pause begins only after the cut.
 func (e *cutSearch) rivalsPause(t trial) scenario.Fault {
 	pause := t.rival.pause
@@ -253,12 +257,12 @@ func (e *cutSearch) rivalsPause(t trial) scenario.Fault {
 
 // partition returns the cuts that isolate the holder. It hears nothing. A peer that asks it is refused at once, because
 // it would begin later if it had to wait for that reply.
-func (st *baseline) partition(from, until clock.Duration) []network.Cut {
-	out := target.Isolation(&st.sc, st.holder, from, until, st.reachableHosts)
-	if st.isOnRequest() && len(st.lateStarters) > 0 { // the holder's user must not turn to the rival when it gives up
-		return []network.Cut{out, target.Isolation(&st.sc, users(&st.sc)[0], from, until, nil)}
+func (b *baseline) partition(from, until clock.Duration) []network.Cut {
+	out := target.Isolation(&b.sc, b.holder, from, until, b.reachableHosts)
+	if b.isOnRequest() && len(b.lateStarters) > 0 { // the holder's user must not turn to the rival when it gives up
+		return []network.Cut{out, target.Isolation(&b.sc, users(&b.sc)[0], from, until, nil)}
 	}
-	if st.alone {
+	if b.alone {
 		return []network.Cut{out}
 	}
 	out.OneWay = true
@@ -267,8 +271,8 @@ func (st *baseline) partition(from, until clock.Duration) []network.Cut {
 	return []network.Cut{out, in}
 }
 
-// cutsAroundPausedRival returns the cuts that keep its peers from a rival while it is paused. Their requests would wait for it, and take
-// its vote as it wakes.
+// cutsAroundPausedRival returns the cuts that keep its peers from a rival while it is paused. Their requests would wait
+// for it, and take its vote as it wakes.
 func (e *cutSearch) cutsAroundPausedRival(pause scenario.Fault) (cuts []network.Cut) {
 	for _, i := range target.Rivals(&e.sc, e.holder) {
 		if peer := e.sc.Clients[i].Name; !e.alone && pause.For > 0 && peer != pause.On {
@@ -280,7 +284,7 @@ func (e *cutSearch) cutsAroundPausedRival(pause scenario.Fault) (cuts []network.
 	return cuts
 }
 
-// withDelay adds one hold of a trial. Those before it have moved the calls that it strikes.
+// withDelay adds one delay of a trial. Those before it have moved the calls that it strikes.
 func (e *cutSearch) withDelay(sc scenario.Scenario, t trial, h holderDelay) (_ scenario.Scenario, ok bool) {
 	kinds := map[delayKind]scenario.AimedKind{
 		lateReply: scenario.LateReply, pauseInFlight: scenario.PauseBeforeReply, pauseAfterReply: fault.PauseAfterReply,
@@ -313,21 +317,23 @@ func (e *cutSearch) withDelay(sc scenario.Scenario, t trial, h holderDelay) (_ s
 	return sc, ok
 }
 
-// fitsTTL reports whether faults of the edge's scale are as long as those that the space draws, or it has no TTL.
+// fitsTTL reports whether faults at this scale are no longer than those that the space draws for its TTL, if it has one.
 func (e *cutSearch) fitsTTL() bool { return !e.settings.HasTTL || e.scale <= e.sc.Lock.TTL }
 
-// A trialResult is what a trial has shown.
+// A trialResult is a trial with the times at which the holder last worked and a rival began.
 type trialResult struct {
 	trial
 	workTimes
-	ran              bool           // the space has it, and it has run
+	ran              bool           // the space has the trial, and there was time to run it
 	resumed          clock.Duration // when the holder's pause ended
-	stayedAfterPause clock.Duration // for how long it stayed in its section after that
+	stayedAfterPause clock.Duration // for how long the holder stayed in its section after the pause
 }
 
-// runTrial makes a trial. A pause of the holder may come after its last check, and an outage may be longer than a set TTL
-// allows for. Correct code need withstand neither, so those runs only show something.
-func (e *cutSearch) runTrial(t trial) trialResult {
+// runTrial runs a trial, and notes its purpose in the transcript. A pause of the holder may come after its last check,
+// and an outage may be longer than a set TTL allows for. Correct code need withstand neither, so a failure of such a run
+// is excused.
+func (e *cutSearch) runTrial(purpose string, t trial) (s trialResult) {
+	defer func() { e.logTrial(purpose, s) }()
 	sc, fitsLength, ok := e.scenarioOfAnyLength(t)
 	e.lastRun = nil
 	isOfSpace := fitsLength && e.scale <= e.longestScale(e.sc.Lock.TTL)
@@ -344,13 +350,14 @@ func (e *cutSearch) runTrial(t trial) trialResult {
 		return trialResult{trial: t, workTimes: workTimes{rivalBegins: never}}
 	}
 	from, until := e.outage(t)
-	s := trialResult{trial: t, workTimes: e.work.timesIn(e.lastRun.History, e.holder, e.cut(), until), ran: true}
+	s = trialResult{trial: t, workTimes: e.work.timesIn(e.lastRun.History, e.holder, e.cut(), until), ran: true}
 	for _, f := range e.lastRun.History.Scenario.Faults {
 		if f.Kind == fault.Pause && f.On == e.sc.Clients[e.holder].Name {
 			s.resumed = f.At + f.For
 		}
 	}
-	panicCounts := isOfSpace || fitsLength && e.runner.AimsOutageOf(e.lastRun.PanickedAt-from) // the rest of the outage comes too late to matter
+	// An outage that is too long excuses no panic that comes early in it.
+	panicCounts := isOfSpace || fitsLength && e.runner.AimsOutageOf(e.lastRun.PanickedAt-from)
 	if panicCounts && s.blamesCodeFor(e.lastRun.PanickedAt) {
 		e.lastRun = cmp.Or(e.try(sc, true), e.lastRun)
 	}
@@ -364,16 +371,18 @@ func (e *cutSearch) runTrial(t trial) trialResult {
 	return s
 }
 
-// blamesCodeFor reports whether a panic at some time, or 0, counts although the holder was paused. It does if the holder woke
-// before any rival began, and still had a check of its deadline to come.
+// blamesCodeFor reports whether a panic at some time, or 0, counts although the holder was paused. It does if the holder
+// woke before any rival began, and still had a check of its deadline to come.
 func (s trialResult) blamesCodeFor(panicAt clock.Duration) bool {
 	pause := s.pause()
 	return pause != nil && pause.precedesCheck && panicAt > 0 && s.resumed <= panicAt && s.resumed < s.rivalBegins
 }
 
-// bisect bisects for the time at which something turns from false, which it is at low, to true, which it is at high. It
-// tries the neighbourhood of each guess first. Holds may return a time from which on it is known to be true, or never.
-func (e *cutSearch) bisect(low, high clock.Duration, guesses []clock.Duration, holds func(clock.Duration) (bool, clock.Duration)) {
+// bisect looks for the time at which a condition turns from false, as it is at low, to true, as it is at high. It tries the
+// neighbourhood of each guess first. Holds tests the condition, and may return a time from which on it is true, or never.
+func (e *cutSearch) bisect(
+	low, high clock.Duration, guesses []clock.Duration, holds func(clock.Duration) (bool, clock.Duration),
+) {
 	isAgain := false // two tries have named the same time, so that may well be the one
 	probe := func(at clock.Duration) {
 		if at <= low || at >= high || !e.mayRun() {

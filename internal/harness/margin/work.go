@@ -15,7 +15,8 @@ import (
 
 const never = clock.Duration(scenario.Never)
 
-// instant is longer than code takes to enter a section, see that it is too late, and leave.
+// instant is longer than code takes to enter a section, see that it is too late, and leave. A longer one would
+// take short work for no work.
 const instant = clock.Duration(10 * time.Microsecond)
 
 // A workMatcher names the events of one piece of work exactly, because a rival for job-7 is none for job-8.
@@ -25,7 +26,7 @@ type workMatcher struct {
 	unfenced  bool // some of it has no fencing token
 }
 
-// firstWork returns the first piece of a kind that a client does in the fault phase, and who that is. It prefers one client,
+// firstWork returns the first work of a kind that a client does in the fault phase, and who that is. It prefers one client,
 // and then the name of the kind.
 func firstWork(r *target.Run, kind target.WorkKind, preferred int) (m workMatcher, client int, ok bool) {
 	list := slices.DeleteFunc(r.Marks(), func(w target.Mark) bool {
@@ -73,7 +74,7 @@ func (m *workMatcher) begins(h *history.History, e *history.Event) (at clock.Dur
 	return clock.Duration(e.At), true
 }
 
-// A workTimes is what a run shows of a holder and its rivals, between two instants.
+// The workTimes of a run say when the holder last worked and a rival began, between two instants.
 type workTimes struct {
 	lastWrite, leftAt clock.Duration // the holder's last write, and the end of its last section; 0: none
 	isStillInside     bool           // it is still in a section at the end

@@ -31,7 +31,7 @@ func (e *Editor) Admit(sc scenario.Scenario, change func(*scenario.Scenario)) (_
 	return changed, changed.Check() == nil && space.Contains(e.space, changed, sc)
 }
 
-// WithFaults is admit for further faults.
+// WithFaults is Admit for further faults.
 func (e *Editor) WithFaults(sc scenario.Scenario, faults ...scenario.Fault) (_ scenario.Scenario, ok bool) {
 	return e.Admit(sc, func(sc *scenario.Scenario) { sc.Faults = append(sc.Faults, faults...) })
 }

@@ -11,7 +11,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// A Run is what a search reads of one.
+// A Run is what a search reads of one run of a scenario.
 type Run struct {
 	Scenario   scenario.Scenario
 	History    *history.History

@@ -23,7 +23,7 @@ type Target struct {
 	Receiver *Target // the same call among those of all clients to one other; nil: it goes to a server or a host
 }
 
-// New returns the nth call of the run of a scenario.
+// New returns the target for the nth call in the run of a scenario.
 func New(sc scenario.Scenario, h *history.History, n int) Target {
 	call := &h.Calls[n]
 	t := targetAmong(sc, h, n, func(c *history.Call) bool { return c.Client == call.Client })
@@ -52,10 +52,13 @@ func targetAmong(sc scenario.Scenario, h *history.History, n int, counts func(*h
 	return t
 }
 
+// Target returns the target for the nth call.
 func (r *Run) Target(n int) Target { return New(r.Scenario, r.History, n) }
 
+// SentAt returns the true time of the call.
 func (t *Target) SentAt() clock.Duration { return clock.Duration(t.At) }
 
+// IsOfUser reports whether a user has made the call.
 func (t *Target) IsOfUser() bool { return t.Scenario.Clients[t.Client].User }
 
 // IsAskedByUser reports whether a user has sent a request to a client by some time, also through hosts such as a gateway.
@@ -116,10 +119,11 @@ type CallID struct {
 	MayBeLost          bool // in a failover; a script may write in only some of its calls
 }
 
-// maxSends is how many messages of a connection count as distinct, if they come from the same lines.
+// maxSends is how many messages of a connection count as distinct, if they come from the same lines. More would aim
+// deeper into an unknown protocol, at the cost of a fault of each kind for each.
 const maxSends = 8
 
-// IDOf returns that of the nth call.
+// IDOf returns the ID of the nth call.
 func (r *Run) IDOf(n int) CallID {
 	c := &r.History.Calls[n]
 	name := c.Name
@@ -141,6 +145,7 @@ func (id CallID) ByStack() CallID {
 	return id
 }
 
+// Hash returns a number that is the same in each shard.
 func (id CallID) Hash() uint64 {
 	return Hash(fmt.Sprint(id.Name, id.script, id.Site, id.Key, id.nth, id.Stack))
 }
@@ -152,6 +157,7 @@ func (id CallID) String() string {
 	return id.Name + " at " + id.Site
 }
 
+// Hash returns the hash of a text.
 func Hash(text string) uint64 {
 	h := fnv.New64a()
 	h.Write([]byte(text))

@@ -10,8 +10,8 @@ import (
 
 // This file reads from a history which work clients do. Work is what the test has marked with p.Critical or p.Resource.
 
-// Work is what one lease protects: a section with the resources that are written in it, or a resource that is written outside
-// of any section.
+// Work is what one lease protects: a section with the resources that are written in it, or a resource that is written
+// outside of any section.
 type Work struct {
 	Name      string
 	IsSection bool
@@ -20,8 +20,8 @@ type Work struct {
 // Family returns the work without the numbers in its name.
 func (w Work) Family() Work { return Work{Family(w.Name), w.IsSection} }
 
-// A WorkKind is the work with one name. It also stands for what the same lines mark with a name of the same Family, as "job-7"
-// does for "job-8", because the numbers may differ from run to run.
+// A WorkKind is the work with one name. It also stands for what the same lines mark with a name of the same Family, as
+// "job-7" does for "job-8", because the numbers may differ from run to run.
 type WorkKind struct {
 	Work
 	Stack   uint64 // see callsite.Caller; 0: not known
