@@ -27,8 +27,14 @@ func (s suite) build(t *testing.T, flags ...string) {
 }
 
 // eachSuite runs a subtest with each build of each package in testdata/programs/COMMIT/tests.
-func eachSuite(t *testing.T, test func(t *testing.T, s suite)) {
+func eachSuite(t *testing.T, test func(t *testing.T, s suite)) { eachSuiteWith(t, ".", test) }
+
+// eachSuiteWith is eachSuite for the packages that have some file.
+func eachSuiteWith(t *testing.T, file string, test func(t *testing.T, s suite)) {
 	for _, dir := range glob(t, "testdata/programs/*/tests") {
+		if _, err := os.Stat(filepath.Join(dir, file)); err != nil {
+			continue
+		}
 		for _, builder := range []string{"go", "replay"} {
 			name := filepath.Base(filepath.Dir(dir)) + "-" + builder
 			t.Run(name, func(t *testing.T) {
@@ -56,6 +62,25 @@ func TestCorrectTestsPass(t *testing.T) {
 		}
 		if out := succeed(t, s.dir, s.binary, args...); !strings.Contains(out, "--- PASS: TestCorrect") {
 			t.Errorf("the tests did not run:\n%s", out)
+		}
+	})
+}
+
+// TestStrictTestsKeepTheirVerdicts runs the suites of the releases that have DRIFTLOCK_STRICT=1. That gate must let each
+// TestStrict pass, whatever later releases warn of, and must still stop each TestGated.
+func TestStrictTestsKeepTheirVerdicts(t *testing.T) {
+	t.Setenv("DRIFTLOCK_STRICT", "1")
+	eachSuiteWith(t, "strict_test.go", func(t *testing.T, s suite) {
+		for _, name := range strings.Fields(succeed(t, s.dir, s.binary, "-test.list=^Test(Strict|Gated)")) {
+			needsMachines := strings.Contains(name, "OnMachines")
+			if needsMachines != s.onMachines && (needsMachines || !long()) {
+				continue
+			}
+			got := run(t, s.dir, s.binary, "-test.run=^"+name+"$", "-rapid.seed=1", "-rapid.nofailfile", "-rapid.checks=40")
+			isGated := got.status != 0 && strings.Contains(got.stdout, "DRIFTLOCK_STRICT")
+			if wantsGate := strings.HasPrefix(name, "TestGated"); wantsGate != isGated || !wantsGate && got.status != 0 {
+				t.Errorf("%s: exit status %d\n%s%s", name, got.status, got.stdout, got.stderr)
+			}
 		}
 	})
 }

@@ -1,6 +1,6 @@
 // Package release tests that what worked with a release still works: exported names, programs, command lines,
-// JSON, files, and what the lock stores in Redis and SQL. Correct tests must still pass, and saved failures still
-// fail. It has only tests.
+// JSON, files, and what the lock stores in Redis and SQL. Correct tests must still pass, also with DRIFTLOCK_STRICT=1,
+// and saved failures must still fail. It has only tests.
 //
 // A release is a commit, whose source the tests take from git. To add one, append it to releases, and keep
 // programs and files of it in testdata/programs/COMMIT and testdata/files/COMMIT. Add the correct tests of its

@@ -38,6 +38,8 @@ var correctExamples = []struct {
 	{"3d8ad19f", "examples/otherlocks", "./etcd -short", "^TestLeaseOutlastsRun$", true},
 	{"295bd392", "examples", "./linearizable", "^TestWithoutCache$", false},
 	{"295bd392", "examples/postgres", ". ./tickets", "^Test(Claim|Fixed)$", true},
+	{"9284850c", "examples", "./guides/lease ./guides/seats", "^Test(Margin|CancelAtOnce)$", false},
+	{"9284850c", "examples/postgres", ".", "^TestVersionWithstandsFailover$", true},
 }
 
 // TestExamples runs the correct tests among the examples of a release, on today's simulator.
@@ -75,6 +77,8 @@ func TestSavedFailuresOfExamples(t *testing.T) {
 		{"295bd392", "examples", "linearizable"},
 		{"295bd392", "examples/postgres", "."},
 		{"295bd392", "examples/postgres", "tickets"},
+		{"9284850c", "examples", "guides/lease"},
+		{"9284850c", "examples", "guides/seats"},
 	} {
 		name := filepath.Join(c.release, c.module, c.folder)
 		t.Run(name, func(t *testing.T) {

@@ -8,30 +8,33 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// recordsOfTests has two shards of each test in testdata/programs/295bd392/tests/records_test.go.
-const recordsOfTests = "testdata/files/295bd392/records"
+// recordsOf returns the folder with two shards of each test in testdata/programs/COMMIT/tests/records_test.go.
+func recordsOf(commit string) string { return "testdata/files/" + commit + "/records" }
 
 // TestRecordsOfTestsKeepTheirVerdicts merges the records with the release that wrote them, and with today's replay.
 // The merged record must keep each value too.
 func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
-	released := checkOut(t, "295bd392")
 	for _, c := range []struct {
-		files           string
+		release, files  string
 		status          int
 		verdict, detail string
 	}{
-		{"Passed-*", 0, "PASS", "906ms"},
-		{"PassedWithHost-*", 0, "PASS", "100 scenarios"},
-		{"PassedWithUsers-*", 0, "PASS", "100 scenarios"},
-		{"Failed-*", 1, "FAIL", "no-recovery"},
-		{"SmallMargin-*", 1, "FAIL", "MinMargin"},
-		{"NeverReached-*", 1, "FAIL", "the export is sent"},
-		{"OnlyErrors-*", 1, "FAIL", "script 24df5c82"},
-		{"Passed-*-1of2", 4, "INCOMPLETE", "2/2"},
-		{"Failed-*-2of2", 4, "FAIL", "1/2"},
+		{"295bd392", "Passed-*", 0, "PASS", "906ms"},
+		{"295bd392", "PassedWithHost-*", 0, "PASS", "100 scenarios"},
+		{"295bd392", "PassedWithUsers-*", 0, "PASS", "100 scenarios"},
+		{"295bd392", "Failed-*", 1, "FAIL", "no-recovery"},
+		{"295bd392", "SmallMargin-*", 1, "FAIL", "MinMargin"},
+		{"295bd392", "NeverReached-*", 1, "FAIL", "the export is sent"},
+		{"295bd392", "OnlyErrors-*", 1, "FAIL", "script 24df5c82"},
+		{"295bd392", "Passed-*-1of2", 4, "INCOMPLETE", "2/2"},
+		{"295bd392", "Failed-*-2of2", 4, "FAIL", "1/2"},
+		{"9284850c", "Passed-*", 0, "PASS", "906ms"},
+		{"9284850c", "PassedWithInputs-*", 0, "PASS", "cancel=4281"},
+		{"9284850c", "Failed-*", 1, "FAIL", "c2 drew batch"},
+		{"9284850c", "Gated-*", 1, "FAIL", "no-evidence"},
 	} {
-		t.Run(c.files, func(t *testing.T) {
-			files := glob(t, recordsOfTests+"/TestRecord"+c.files+".jsonl")
+		t.Run(c.release+"/"+c.files, func(t *testing.T) {
+			files := glob(t, recordsOf(c.release)+"/TestRecord"+c.files+".jsonl")
 			merge := func(tr tree) (record string) {
 				got := run(t, ".", tr.replay(t), append([]string{"merge", "--json"}, files...)...)
 				hasVerdict := strings.Contains(got.stderr, "--- "+c.verdict)
@@ -41,7 +44,7 @@ func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 				return got.stdout
 			}
 			got := leaves(t, merge(current))
-			for path, want := range leaves(t, merge(released)) {
+			for path, want := range leaves(t, merge(checkOut(t, c.release))) {
 				if got[path] != want {
 					t.Errorf("%s is %q, was %q", path, got[path], want)
 				}
@@ -52,7 +55,7 @@ func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 
 func TestRecordOfTestYieldsItsFailure(t *testing.T) {
 	out := t.TempDir()
-	files := glob(t, recordsOfTests+"/TestRecordFailed-*")
+	files := glob(t, recordsOf("295bd392")+"/TestRecordFailed-*")
 	run(t, ".", current.replay(t), append([]string{"merge", "--out", out}, files...)...)
 	sc, err := scenario.Load(filepath.Join(out, "example.com/tests/testdata/driftlock/TestRecordFailed.json"))
 	check(t, err)
