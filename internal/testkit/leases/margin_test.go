@@ -254,10 +254,10 @@ func TestLeaseThatIsNearlyOver(t *testing.T) {
 }
 
 // compare holds each margin that would be printed against the arithmetic, and returns how many there are.
-func compare(t *testing.T, pr program, at place, ledger *ledger.Ledger) (measured int) {
+func compare(t *testing.T, pr program, at place, all *ledger.Ledger) (measured int) {
 	drift := float64(pr.Drift/clock.PPM) / 1e6
 	for _, l := range pr.Leases {
-		own := ledger.Ledger{Entries: ledger.Where(func(e *ledger.Entry) bool { return e.Name == l.Name })}
+		own := ledger.Ledger{Entries: all.Where(func(e *ledger.Entry) bool { return e.Name == l.Name })}
 		got, want := own.Least(ledger.Measured), l.margin(1-drift, 1+drift, at.waits)
 		switch unmeasured := own.Unmeasured(); {
 		case len(unmeasured) > 0:
