@@ -51,6 +51,9 @@ func (n likeRedis) shards() shardMap                                       { ret
 
 var _ redisServer = likeRedis{}
 
+// canSpare has a pool of 16 connections.
+func (n likeRedis) canSpare(_ string, used int, _ bool) bool { return used < 8 }
+
 func (n likeRedis) clearPool(context.Context, string, time.Duration) bool { return true }
 
 func (n likeRedis) probe(context.Context, string, time.Duration) (_ probeResult, dialErr error) {

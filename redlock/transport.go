@@ -5,7 +5,7 @@ package redlock
 // How requests travel in production: each node or shard has a worker, and each worker a Lane,
 // which decides what to send next. A worker needs a goroutine only while there is
 // something to send. So an idle lock has none, and a node that hangs holds up one
-// goroutine, whatever the number of callers.
+// goroutine for each lane, whatever the number of callers.
 
 import (
 	"context"
@@ -59,7 +59,7 @@ func newTransport(nodes []Node, c clockwork.Clock) *transport {
 	t := &transport{clock: c, origin: c.Now(), transportState: new(transportState)}
 	t.open, t.endProbes = context.WithCancel(context.Background())
 	for i, n := range nodes {
-		t.routes = append(t.routes, newRoute(t, i, n))
+		t.routes = append(t.routes, newRoute(t, i, len(nodes), n))
 	}
 	return t
 }
@@ -178,7 +178,11 @@ func (t *transport) Close() error {
 	defer t.endProbes()
 	t.closed.Store(true)
 	var errs []error
+	var late *workerGroup // named already
 	for _, w := range t.workers() {
+		if w.group == late {
+			continue
+		}
 		idle := w.drain()
 		select {
 		case <-idle:
@@ -188,6 +192,7 @@ func (t *transport) Close() error {
 		select {
 		case <-idle: // both were ready
 		default:
+			late = w.group
 			errs = append(errs, fmt.Errorf("%s: %w, still waiting", t.NodeName(w.route.index), ErrNoAnswer))
 		}
 	}

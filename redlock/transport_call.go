@@ -26,6 +26,7 @@ type call struct {
 	timeout    time.Duration
 	options    broadcast.Options
 	began      time.Duration
+	workers    []*worker       // nil, or for each node the one that has the request, unless that is the route's main one
 	excuses    uint8           // how often a silence was put down to this process
 	overdue    bool            // it has had overtime
 	callerDone <-chan struct{} // ends an overtime that is longer than the node timeout
@@ -69,7 +70,9 @@ func (c *call) run(yield func(Reply) bool) {
 	c.began, c.alarm = now.Sub(t.origin), alarm.New(t.clock, now)
 	var stuck uint64
 	for i, r := range t.routes {
-		if r.assign(&c.req).push(c, c.began, c.timeout) {
+		w, isStuck := r.assign(&c.req).group.push(c, c.began, c.timeout)
+		c.noteWorker(w)
+		if isStuck {
 			stuck |= 1 << i
 		}
 	}
@@ -96,6 +99,23 @@ func (c *call) run(yield func(Reply) bool) {
 		}
 		over = c.wait()
 	}
+}
+
+func (c *call) noteWorker(w *worker) {
+	if w == w.route.main {
+		return
+	}
+	if c.workers == nil {
+		c.workers = make([]*worker, len(c.transport.routes))
+	}
+	c.workers[w.route.index] = w
+}
+
+func (c *call) workerAt(node int) *worker {
+	if c.workers != nil && c.workers[node] != nil {
+		return c.workers[node]
+	}
+	return c.transport.routes[node].main
 }
 
 // wait waits until there may be news. It returns an error if the caller must give up.
@@ -135,9 +155,9 @@ func (c *call) grantOvertime() (time.Duration, error) {
 	heard := c.heard
 	wait.Settled = c.req.Op == OpRelease && broadcast.Decided(len(t.routes), int(c.answered), int(c.done))
 	c.mu.Unlock()
-	for i, r := range t.routes {
+	for i := range t.routes {
 		if heard>>i&1 == 0 {
-			wait.Silence = min(wait.Silence, r.assigned(&c.req).checkSilence(now, c.timeout))
+			wait.Silence = min(wait.Silence, c.workerAt(i).checkSilence(now, c.timeout))
 		}
 	}
 	_, fake := t.clock.(*clockwork.FakeClock)
@@ -169,7 +189,7 @@ func (c *call) giveUp(heard uint64, why error, yield func(Reply) bool) {
 	Silence(len(c.transport.routes), heard, why, func(r Reply) bool {
 		if why == ErrNoAnswer { // the other reasons say nothing about the node
 			c.silent |= 1 << r.Node
-			r.Err = c.transport.routes[r.Node].assigned(&c.req).noAnswer()
+			r.Err = c.workerAt(r.Node).noAnswer()
 		}
 		return yield(r)
 	})

@@ -11,11 +11,12 @@ import (
 	"driftlock/redlock/internal/batchsize"
 )
 
-// A route leads to one node. It has one worker, and for a Redis Cluster one more for each shard, so
-// that a shard that hangs holds up only its own keys.
+// A route leads to one node. It has one main worker, and for a Redis Cluster one more for each shard, so
+// that a shard that hangs holds up only its own keys. Each of them may have side lanes.
 type route struct {
 	transport *transport
 	index     int
+	nodes     int // of the transport
 	node      Node
 	redis     redisServer // node, if it is one
 	cluster   shardMap    // nil unless node is a Redis Cluster
@@ -34,6 +35,7 @@ type redisServer interface {
 	do(ctx context.Context, reqs []*Request, replies []Reply)
 	probe(ctx context.Context, key string, timeout time.Duration) (_ probeResult, dialErr error)
 	clearPool(ctx context.Context, key string, timeout time.Duration) (works bool)
+	canSpare(key string, used int, mayDial bool) bool
 	shards() shardMap
 }
 
@@ -50,8 +52,8 @@ type pin struct {
 	requests int
 }
 
-func newRoute(t *transport, index int, node Node) *route {
-	r := &route{transport: t, index: index, node: node}
+func newRoute(t *transport, index, nodes int, node Node) *route {
+	r := &route{transport: t, index: index, nodes: nodes, node: node}
 	if n, ok := node.(redisServer); ok && !t.simulated() { // probes and reloads take goroutines and real time
 		r.redis, r.cluster = n, n.shards()
 	}
@@ -60,9 +62,7 @@ func newRoute(t *transport, index int, node Node) *route {
 }
 
 func (r *route) addWorker() *worker {
-	w := &worker{route: r, lane: Lane{Node: r.index}, size: batchsize.New(r.batchLimits())}
-	w.applySize()
-	w.rate.Store(int64(batchsize.Unknown))
+	w := newWorkerGroup(r, r.nodes).main
 	r.all = append(r.all, w)
 	return w
 }
@@ -77,13 +77,20 @@ func (r *route) batchLimits() batchsize.Limits {
 	return batchsize.ForNode
 }
 
-func (r *route) workers() []*worker {
+// workers returns the main workers, and the side lanes that are busy.
+func (r *route) workers() (all []*worker) {
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.Clone(r.all)
+	mains := slices.Clone(r.all)
+	r.mu.Unlock()
+	for _, w := range mains {
+		w.mu.Lock()
+		all = append(all, w.group.inUse()...)
+		w.mu.Unlock()
+	}
+	return all
 }
 
-// assign returns the worker for req. Its reply must be followed by unpin.
+// assign returns the main worker for req. Its reply must be followed by unpin.
 func (r *route) assign(req *Request) *worker {
 	if r.cluster == nil {
 		return r.main
@@ -120,19 +127,6 @@ func (r *route) workerOf(key string) *worker {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.shardWorker(addr)
-}
-
-// assigned returns the worker that has req. After the reply it may return any.
-func (r *route) assigned(req *Request) *worker {
-	if r.cluster == nil {
-		return r.main
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if p, ok := r.pins[req.holding()]; ok {
-		return p.worker
-	}
-	return r.main
 }
 
 func (r *route) unpin(req *Request) {

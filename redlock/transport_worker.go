@@ -24,6 +24,7 @@ const shortestProbe = 100 * time.Millisecond
 // something to send.
 type worker struct {
 	route *route
+	group *workerGroup
 
 	// progress is when the sender started or last ended a batch. Thousands of callers read it, and
 	// the sender must not queue for mu behind them.
@@ -35,15 +36,13 @@ type worker struct {
 	// limit and rate are those of size and throughput, for the gate.
 	limit, rate atomic.Int64
 
-	mu         sync.Mutex // guards the rest; not held while the node works
+	mu         *sync.Mutex // that of the group; guards the rest
 	lane       Lane
 	size       batchsize.Window
 	throughput batchsize.Throughput
 	sender     *sender
 	busy       bool            // the sender runs
 	batches    uint64          // how many have ended
-	probing    bool            // a probe is in flight
-	dialErr    error           // why the last probe could not connect; nil once the node has answered
 	idle       chan struct{}   // made by drain, and closed when nothing is in flight any more
 	retry      clockwork.Timer // starts the worker again for the releases that the lane owes
 }
@@ -56,22 +55,33 @@ type sender struct {
 	replies []Reply // to the batch in flight
 }
 
-// push queues the request of c, and reports whether the node is stuck.
-func (w *worker) push(c *call, now, timeout time.Duration) (stuck bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if c.transport.closed.Load() {
-		c.Receive(Reply{Node: w.lane.Node, Err: ErrClosed})
-		return false
-	}
-	w.size.FitTimeout(now, timeout, c.req.TTL)
+func newWorker(r *route, g *workerGroup, limits batchsize.Limits) *worker {
+	w := &worker{route: r, group: g, mu: &g.mu, lane: Lane{Node: r.index}, size: batchsize.New(limits)}
 	w.applySize()
+	w.rate.Store(int64(batchsize.Unknown))
+	return w
+}
+
+// push queues the request of c. It returns the worker that has it, and whether the node is stuck.
+func (g *workerGroup) push(c *call, now, timeout time.Duration) (w *worker, stuck bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if c.transport.closed.Load() {
+		c.Receive(Reply{Node: g.main.lane.Node, Err: ErrClosed})
+		return g.main, false
+	}
+	g.main.size.FitTimeout(now, timeout, c.req.TTL)
+	g.main.applySize()
+	w = g.choose(now, &c.req, timeout)
 	stuck = w.lane.Push(now, &c.req, timeout, c)
 	w.start(now)
 	if stuck {
 		w.probeIfSilent(now, timeout)
 	}
-	return stuck
+	if !w.busy && w != g.main { // the lane has answered the request itself
+		g.closeSide(w)
+	}
+	return w, stuck
 }
 
 // start starts a goroutine if there is something to send and none runs. The caller holds mu.
@@ -90,10 +100,22 @@ func (w *worker) startSender(now time.Duration) {
 	w.busy = true
 	w.progress.Store(int64(now))
 	clock.Go(w.route.transport.clock, func() {
+		if w.route.redis != nil {
+			growStack(0)
+		}
 		for reqs := w.settleAndTake(s); reqs != nil; reqs = w.settleAndTake(s) {
 			w.send(s, reqs)
 		}
 	})
+}
+
+// growStack makes room for the calls of go-redis while the stack is almost empty. To copy it later, from the depth of
+// a read, costs a tenth of a lone request's processor time.
+//
+//go:noinline
+func growStack(i int) byte {
+	var room [8 << 10]byte
+	return room[i]
 }
 
 func (w *worker) send(s *sender, reqs []*Request) {
@@ -125,15 +147,16 @@ func (w *worker) settleAndTake(s *sender) []*Request {
 		w.progress.Store(int64(now))
 		w.batches++
 		w.lane.Settle(now, s.replies)
+		w.group.learn(now, w, s.replies)
 		if w.lane.unanswered {
 			w.size.Restart()
 		} else {
-			w.dialErr = nil
+			w.group.dialErr = nil
 			w.measure(now, s.replies)
 		}
 		s.replies = s.replies[:0]
 	}
-	if !t.simulated() && w.lane.backlog.len == 0 { // a simulation decides by itself who runs
+	if !t.simulated() && w == w.group.main && w.lane.backlog.len == 0 { // a simulation decides by itself who runs
 		w.mu.Unlock()
 		gather()
 		w.mu.Lock()
@@ -185,13 +208,22 @@ func gather() {
 	}
 }
 
-// rest notes that the goroutine ends, and sets the timer for the releases that must be sent again.
+// rest notes that the goroutine ends.
 func (w *worker) rest() {
-	t := w.route.transport
 	w.busy = false
 	if w.idle != nil {
 		close(w.idle)
 	}
+	if w == w.group.main {
+		w.planRetry()
+	} else {
+		w.group.closeSide(w)
+	}
+}
+
+// planRetry sets the timer for the releases that must be sent again.
+func (w *worker) planRetry() {
+	t := w.route.transport
 	if w.retry != nil {
 		w.retry.Stop()
 	}
@@ -226,8 +258,8 @@ func (w *worker) silentFor(now time.Duration) time.Duration {
 func (w *worker) noAnswer() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.dialErr != nil {
-		return fmt.Errorf("%w: %w", ErrNoAnswer, w.dialErr)
+	if w.group.dialErr != nil {
+		return fmt.Errorf("%w: %w", ErrNoAnswer, w.group.dialErr)
 	}
 	return ErrNoAnswer
 }
@@ -238,21 +270,32 @@ func (w *worker) probeIfSilent(now, timeout time.Duration) {
 	if silent && w.route.cluster != nil {
 		w.route.cluster.Reload() // a replica may have taken over
 	}
-	if silent && w.route.redis != nil && !w.probing {
-		w.probing = true
-		go w.probe(w.batches, w.lane.batch[0].req.Key, max(timeout, shortestProbe))
+	if silent && w.route.redis != nil && !w.group.probing {
+		w.group.probing = true
+		go w.probe(w.group.inFlight(), w.lane.batch[0].req.Key, timeout)
 	}
+}
+
+// inFlight returns the number of each worker's batch, if it has one. The caller holds mu.
+func (g *workerGroup) inFlight() map[*worker]uint64 {
+	batches := map[*worker]uint64{}
+	for _, w := range g.inUse() {
+		if len(w.lane.batch) > 0 {
+			batches[w] = w.batches
+		}
+	}
+	return batches
 }
 
 // probe gives up a batch if the server answers on another connection. That is what the client's read
 // timeout would do later. The batch of a frozen server stays in flight, so that it is executed before
-// the next one when the server thaws.
-func (w *worker) probe(batch uint64, key string, timeout time.Duration) {
-	ctx := w.route.transport.open
+// the next one when the server thaws. One probe serves all lanes whose batches were in flight when it began.
+func (w *worker) probe(batches map[*worker]uint64, key string, nodeTimeout time.Duration) {
+	ctx, batch, timeout := w.route.transport.open, batches[w], max(nodeTimeout, shortestProbe)
 	result, dialErr := w.route.redis.probe(ctx, key, timeout)
 	w.mu.Lock()
 	if w.batches == batch {
-		w.dialErr = dialErr
+		w.group.dialErr = dialErr
 	}
 	w.mu.Unlock()
 
@@ -265,16 +308,23 @@ func (w *worker) probe(batch uint64, key string, timeout time.Duration) {
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.probing = false
-	if alive && w.batches == batch {
-		now := w.route.transport.now()
-		w.sender.abandon()
-		w.sender = nil
-		w.batches++
-		w.lane.abandon(now)
-		w.size.Restart()
-		w.startSender(now)
+	w.group.probing = false
+	now := w.route.transport.now()
+	for _, other := range w.group.inUse() {
+		if number, was := batches[other]; alive && was && other.batches == number && other.silentFor(now) >= nodeTimeout {
+			other.abandonBatch(now)
+		}
 	}
+}
+
+// abandonBatch replaces the sender. The caller holds mu.
+func (w *worker) abandonBatch(now time.Duration) {
+	w.sender.abandon()
+	w.sender = nil
+	w.batches++
+	w.lane.abandon(now)
+	w.size.Restart()
+	w.startSender(now)
 }
 
 // hasAnsweredSince reports whether a batch has ended, and the node has answered the latest batch.
@@ -302,7 +352,8 @@ func (w *worker) drain() <-chan struct{} {
 	if w.idle == nil {
 		w.idle = make(chan struct{})
 		if !w.busy {
-			w.rest()
+			close(w.idle)
+			w.planRetry() // stops the timer
 		}
 	}
 	return w.idle

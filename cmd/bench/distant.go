@@ -24,7 +24,7 @@ func measureDistance() error {
 		return err
 	}
 	defer farm.stop()
-	client := redis.NewClient(&redis.Options{Addr: farm[0].Addr, PoolSize: distantPool, Dialer: dialDistant})
+	client := redis.NewClient(&redis.Options{Addr: farm[0].Addr, PoolSize: distantPool, Dialer: dialAt(distantRoundTrip)})
 	defer client.Close()
 	var locks []contender
 	for _, l := range contenders() {
@@ -81,18 +81,22 @@ func steadyRate(acquire acquirer, n int) float64 {
 	return float64(locks.Load()) / measured.Seconds()
 }
 
-func dialDistant(ctx context.Context, network, addr string) (net.Conn, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, network, addr)
-	if err != nil {
-		return nil, err
+// dialAt returns a dialer for a server that is a round trip away.
+func dialAt(roundTrip time.Duration) func(ctx context.Context, network, addr string) (net.Conn, error) {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		return &distantConn{Conn: conn, roundTrip: roundTrip}, nil
 	}
-	return &distantConn{Conn: conn}, nil
 }
 
 // A distantConn adds a round trip between a request and its answer. It does not limit the bandwidth.
 type distantConn struct {
 	net.Conn
-	asked bool // go-redis writes and reads in turns
+	roundTrip time.Duration
+	asked     bool // go-redis writes and reads in turns
 }
 
 func (c *distantConn) Write(p []byte) (int, error) {
@@ -104,7 +108,7 @@ func (c *distantConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if c.asked {
 		c.asked = false
-		time.Sleep(distantRoundTrip)
+		time.Sleep(c.roundTrip)
 	}
 	return n, err
 }
