@@ -34,7 +34,8 @@ func measureMySQL() error {
 	os.Setenv("DRIFTLOCK_REQUIRE", "postgres,mariadb") // a test that is skipped would cost nothing
 	return withTests(repository+"/examples/postgres", "./server", func(postgres runTest) error {
 		return withTests(repository+"/examples/mysql", "./server", func(mysql runTest) error {
-			figures, err := medians(2, *rounds, func(i int) ([]float64, error) { return costOfRun([]runTest{postgres, mysql}[i], 10) })
+			tests := []runTest{postgres, mysql}
+			figures, err := medians(2, *rounds, func(i int) ([]float64, error) { return costOfRun(tests[i], 10) })
 			if err == nil {
 				base, other := figures[0][0], figures[1][0]
 				header := []string{"processor ms for a run, PostgreSQL", "MySQL", "ratio"}

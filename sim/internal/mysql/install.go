@@ -37,7 +37,8 @@ func Available() error {
 
 func find() (found installation, err error) {
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" && runtime.GOARCH != "arm64" {
-		return found, errors.New("simmysql needs Linux on amd64 or arm64: run the test in a container that has MariaDB and a C compiler")
+		return found, errors.New("simmysql needs Linux on amd64 or arm64: " +
+			"run the test in a container that has MariaDB and a C compiler")
 	}
 	if found, err = findServer(); err != nil {
 		return found, err
@@ -45,6 +46,9 @@ func find() (found installation, err error) {
 	found.compiler, err = sqlhost.FindCompiler(name)
 	return found, err
 }
+
+// programs are the usual ones. /usr/sbin is not on every PATH.
+var programs = []string{"mariadbd", "mysqld", "/usr/sbin/mariadbd", "/usr/sbin/mysqld"}
 
 // findServer takes the program that is set, or else the first that works.
 func findServer() (installation, error) {
@@ -56,7 +60,7 @@ func findServer() (installation, error) {
 		return found, err
 	}
 	var first error
-	for _, program := range []string{"mariadbd", "mysqld", "/usr/sbin/mariadbd", "/usr/sbin/mysqld"} {
+	for _, program := range programs {
 		if _, err := exec.LookPath(program); err != nil {
 			continue
 		}

@@ -65,15 +65,19 @@ func (s *server) save(systemTables []string) error {
 		schema = slices.DeleteFunc(schema, func(o *object) bool { return o.database == defaultDatabase })
 	}
 	s.sql = sqltext.NewReader(sqltext.MySQL, a.query(opaqueNames))
-	s.saved = &saved{databases: a.databases(), schema: schema, tables: a.saveTables(schema), variables: a.variables(), system: a.systemState()}
-	s.saved.setsGlobals = slices.ContainsFunc(schema, func(o *object) bool { return o.kind != "TABLE" && mentionsGlobal.MatchString(o.create) })
+	s.saved = &saved{databases: a.databases(), schema: schema, variables: a.variables(), system: a.systemState()}
+	s.saved.tables = a.saveTables(schema)
+	s.saved.setsGlobals = slices.ContainsFunc(schema, func(o *object) bool {
+		return o.kind != "TABLE" && mentionsGlobal.MatchString(o.create)
+	})
 	s.restoreFirst()
 	return a.err
 }
 
 // endMigration ends the sessions that the migration has left open.
 func (s *server) endMigration() {
-	others := fmt.Sprintf("SELECT id FROM information_schema.processlist WHERE id NOT IN (%s, %s) AND host = 'localhost'", s.admin.id, s.pin.id)
+	const sessions = "SELECT id FROM information_schema.processlist WHERE host = 'localhost' AND id NOT IN (%s, %s)"
+	others := fmt.Sprintf(sessions, s.admin.id, s.pin.id)
 	for id := s.admin.value(others); id != ""; id = s.admin.value(others) {
 		s.admin.try("KILL " + id)
 		time.Sleep(time.Millisecond)
@@ -140,6 +144,11 @@ func (s *server) Reset() error {
 	}
 	if a.err != nil {
 		return fmt.Errorf("the result of the migration cannot be restored: %w", a.err)
+	}
+	// MySQL slows down with the deleted rows of its dictionary, so it may remove those of earlier runs. MariaDB keeps its first
+	// snapshot, because its purge also visits rows that were inserted, and locks their tables meanwhile.
+	if s.isOracle {
+		return s.takeSnapshot()
 	}
 	return nil
 }
@@ -212,7 +221,7 @@ func (a *admin) rollBackPrepared() {
 
 func (a *admin) systemTables() (names []string) {
 	for _, row := range a.query("SHOW TABLES FROM mysql") {
-		if !strings.HasPrefix(row[0], "driftlock_") {
+		if !strings.HasPrefix(row[0], "driftlock_") { // later versions of MariaDB list temporary tables too
 			names = append(names, row[0])
 		}
 	}

@@ -1,9 +1,12 @@
 package mysql
 
 import (
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
+
+	"driftlock/sim/internal/mysql/wire"
 )
 
 // This file reads the definitions of all databases and what is in them, and brings them back.
@@ -92,8 +95,9 @@ func (a *admin) define(o *object) {
 }
 
 func (a *admin) drop(o *object) {
-	const noDatabase = "ERROR 1049"
-	if refusal := a.try("DROP " + o.kind + " IF EXISTS " + o.String()); refusal != nil && !strings.Contains(refusal.Error(), noDatabase) {
+	const noDatabase = 1049
+	refusal := a.try("DROP " + o.kind + " IF EXISTS " + o.String())
+	if e, ok := errors.AsType[*wire.ServerError](refusal); ok && e.Code != noDatabase {
 		a.err = refusal
 	}
 }

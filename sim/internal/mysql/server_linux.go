@@ -100,13 +100,20 @@ func (s *server) prepare(migrate func(dsn string) error) (err error) {
 		return err
 	}
 	s.Memory.Next = sqlhost.RealBackend
+	if err := s.takeSnapshot(); err != nil {
+		return err
+	}
 	if err := s.save(system); err != nil {
 		return fmt.Errorf("the result of the migration cannot be saved: %w", err)
 	}
 	if _, err := s.Check("DO 1"); err != nil {
 		return fmt.Errorf("the migration has left no account that clients can use: %w", err)
 	}
-	// This snapshot is never given up. So no thread in the background removes deleted rows, which would move locks.
+	return nil
+}
+
+// takeSnapshot keeps the threads in the background from removing the rows that are deleted from now on, which would move locks.
+func (s *server) takeSnapshot() error {
 	s.pin.exec("START TRANSACTION WITH CONSISTENT SNAPSHOT")
 	return s.pin.err
 }

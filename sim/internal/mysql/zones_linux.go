@@ -28,7 +28,8 @@ func loadZones(a *admin) {
 			id = len(ids) + 1
 			ids[string(data)] = id
 			ownTypes, ownTransitions := rowsOf(id, zone)
-			zones, types, transitions = append(zones, fmt.Sprintf("(%d, 'N')", id)), append(types, ownTypes...), append(transitions, ownTransitions...)
+			zones = append(zones, fmt.Sprintf("(%d, 'N')", id))
+			types, transitions = append(types, ownTypes...), append(transitions, ownTransitions...)
 		}
 		names = append(names, fmt.Sprintf("(%s, %d)", literal(path), id))
 		return nil

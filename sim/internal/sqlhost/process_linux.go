@@ -76,7 +76,8 @@ func (p *Process) start(program Program) (err error) {
 
 // Compile makes a library for the server.
 func (p *Process) Compile(source, name string) error {
-	cmd := exec.Command(p.compiler, "-O1", "-shared", "-fPIC", "-ftls-model=initial-exec", "-x", "c", "-o", p.Path(name), "-", "-ldl")
+	cmd := exec.Command(p.compiler, "-O1", "-shared", "-fPIC", "-ftls-model=initial-exec",
+		"-x", "c", "-o", p.Path(name), "-", "-ldl")
 	cmd.Stdin, cmd.Env = strings.NewReader(source), append(os.Environ(), "TMPDIR="+p.root)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("the C compiler has failed (%w); it needs the headers of the C library, as in Debian's libc6-dev:\n%s", err, out)

@@ -126,7 +126,8 @@ func (s *Server) Reserve() (release func() error, err error) {
 func (s *Server) NoteSQL(sql string) { s.lastSQL.Store(&sql) }
 
 func (s *Server) errStuck() error {
-	return fmt.Errorf("%s: a statement computes for too long, and no simulated timeout can end it: %.200s", s.name, *s.lastSQL.Load())
+	const why = "a statement computes for too long, and no simulated timeout can end it"
+	return fmt.Errorf("%s: "+why+": %.200s", s.name, *s.lastSQL.Load())
 }
 
 func (s *Server) release() error {

@@ -26,7 +26,8 @@ const (
 	WhenWritten Opacity = "written" // a table with a trigger or a cascade
 )
 
-// NewReader returns a reader for a schema. Each row of opaque has a name and its Opacity.
+// NewReader returns a reader for a schema. Each row of opaque has a name and its Opacity. What a run adds to the schema
+// is not known.
 func NewReader(d Dialect, opaque [][]string) *Reader {
 	r := &Reader{dialect: d, opaque: map[use]bool{}}
 	for _, row := range opaque {
@@ -43,7 +44,7 @@ type use struct {
 // A Statement is the text of one request, which may have several statements of SQL.
 type Statement struct {
 	Call  history.Call // with its Name, Key and Text; a Transaction tells its Access
-	Line  string // the whole text, without comments
+	Line  string       // the whole text, without comments
 	Parts []Part
 }
 

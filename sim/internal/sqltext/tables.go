@@ -27,7 +27,8 @@ var (
 	endingVerbs   = setOf("commit end rollback abort")
 
 	// endsTables are the words after which a comma no longer separates tables.
-	endsTables = setOf("select where set group order having limit offset fetch window for union intersect except returning values into")
+	endsTables = setOf(`select where set group order having limit offset fetch window for
+		union intersect except returning values into`)
 
 	// beforeTable are the words that may stand between a keyword and its table.
 	beforeTable = setOf("only lateral into table ignore low_priority high_priority delayed quick")
@@ -145,6 +146,7 @@ func (s *scan) step(in *scope) {
 func (s *scan) keyword(in *scope, word string) bool {
 	before, after := s.word(-1), s.word(1)
 	begins := in.verb == "" && (s.at == 0 || before == "(" || before == ")")
+	isComparison := before == "distinct" && (s.word(-2) == "is" || s.word(-2) == "not")
 	expect := func(next, list role) { in.next, in.list = next, list }
 	begin := func(next, list role) { in.verb, in.inWith, in.next, in.list = word, false, next, list }
 	switch {
@@ -169,7 +171,7 @@ func (s *scan) keyword(in *scope, word string) bool {
 		s.writes = append(s.writes, access.Locks)
 	case word == "from" && in.verb == "delete":
 		expect(changed, changed)
-	case word == "from" && in.verb != "" && in.verb != "copy" && !(before == "distinct" && (s.word(-2) == "is" || s.word(-2) == "not")):
+	case word == "from" && in.verb != "" && in.verb != "copy" && !isComparison:
 		expect(source, source)
 	case word == "using" && (in.verb == "merge" || in.verb == "delete" && after != "("):
 		expect(source, source)
@@ -193,7 +195,8 @@ func (s *scan) hidesObject(word string) bool {
 	usesSequence := word == "for" && s.word(-1) == "value"
 	wrapsStatement := word == "set" && s.at == 0 && s.word(1) == "statement"
 	isGlobal := func(t token) bool { return t.word() == "global" || strings.HasPrefix(t.word(), "persist") }
-	changesServer := word == "set" && s.at == 0 && (s.word(1) == "password" || s.word(1) == "default" || slices.ContainsFunc(s.tokens, isGlobal))
+	changesAccount := s.word(1) == "password" || s.word(1) == "default" // as in SET DEFAULT ROLE
+	changesServer := word == "set" && s.at == 0 && (changesAccount || slices.ContainsFunc(s.tokens, isGlobal))
 	return changesServer || createsTable || usesSequence || wrapsStatement
 }
 

@@ -36,7 +36,8 @@ bool mysql_set_string(void *string, const char *, size_t, void *charset) SERVERS
 extern void *mysql_charset SERVERS("system_charset_info");
 
 // VERSIONED is REAL for a function of which dlsym would find an obsolete version.
-#define VERSIONED(f, version) ({ static __typeof__(f) *found; if (!found) found = dlvsym(RTLD_NEXT, #f, version); found ? found : REAL(f); })
+#define VERSIONED(f, version) \
+	({ static __typeof__(f) *found; if (!found) found = dlvsym(RTLD_NEXT, #f, version); found ? found : REAL(f); })
 #define REAL_COND(f) VERSIONED(f, "GLIBC_2.3.2")
 #define REAL_TIMER(f) VERSIONED(f, "GLIBC_2.3.3")
 
@@ -46,7 +47,10 @@ int fdatasync(int file __attribute__((unused))) { return 0; }
 
 // Clocks
 
-static int64_t nanoseconds(const struct timespec *t) { return t->tv_sec > NEVER / SECOND / 2 ? NEVER / 2 : t->tv_sec * SECOND + t->tv_nsec; }
+static int64_t nanoseconds(const struct timespec *t) {
+	return t->tv_sec > NEVER / SECOND / 2 ? NEVER / 2 : t->tv_sec * SECOND + t->tv_nsec;
+}
+
 static struct timespec timespec_of(int64_t n) { return (struct timespec){n / SECOND, n % SECOND}; }
 static bool is_wall(clockid_t id) { return id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE; }
 static bool is_simulated(clockid_t id) { return is_wall(id) ? random_state != 0 : slot != 0; }
@@ -145,7 +149,9 @@ static bool waits_in_simulation(bool has_timeout) {
 // clock_of reads the flag that pthread_condattr_setclock sets in glibc.
 static clockid_t clock_of(pthread_cond_t *cond) { return cond->__data.__wrefs & 2 ? CLOCK_MONOTONIC : CLOCK_REALTIME; }
 
-static int64_t time_until(pthread_cond_t *cond, const struct timespec *deadline) { return nanoseconds(deadline) - reading(clock_of(cond)); }
+static int64_t time_until(pthread_cond_t *cond, const struct timespec *deadline) {
+	return nanoseconds(deadline) - reading(clock_of(cond));
+}
 
 static int await_signal(pthread_cond_t *cond, pthread_mutex_t *mutex, int64_t wake) {
 	if (wake <= memory->mono) return ETIMEDOUT;
@@ -249,7 +255,9 @@ static int poll_client(struct pollfd *event, int64_t timeout) {
 
 static bool is_client(struct pollfd *events, nfds_t n) { return slot && n == 1 && events->fd == client; }
 
-int poll(struct pollfd *events, nfds_t n, int ms) { return is_client(events, n) ? poll_client(events, ms * MILLISECOND) : REAL(poll)(events, n, ms); }
+int poll(struct pollfd *events, nfds_t n, int ms) {
+	return is_client(events, n) ? poll_client(events, ms * MILLISECOND) : REAL(poll)(events, n, ms);
+}
 
 // A server that was built with _FORTIFY_SOURCE may call this function in place of poll.
 int __poll_chk(struct pollfd *events, nfds_t n, int ms, size_t size __attribute__((unused))) { return poll(events, n, ms); }

@@ -92,7 +92,8 @@ func (c *Conversation) Executes(p Packet) *sqltext.Statement {
 func (c *Conversation) IsFollowed(p Packet) bool {
 	const cursorAt = headerLength + 5
 	followed := []int{
-		comQuit, comInitDB, comQuery, comPing, comPrepare, comExecute, comLongData, comClose, comResetStatement, comSetOption, comResetSession,
+		comQuit, comInitDB, comQuery, comPing, comSetOption, comResetSession,
+		comPrepare, comExecute, comLongData, comClose, comResetStatement,
 	}
 	opensCursor := p.first() == comExecute && len(p) > cursorAt && p[cursorAt]&1 != 0
 	return !c.isCommand() || slices.Contains(followed, p.first()) && !opensCursor

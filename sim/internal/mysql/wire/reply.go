@@ -47,12 +47,12 @@ type result struct {
 
 func (r result) String() string {
 	switch {
-	case r.hasRows && r.count == 1:
-		return "1 row " + r.shown[0]
-	case r.hasRows:
-		return strings.Join(append([]string{fmt.Sprint(r.count, " rows")}, r.shown...), " ")
+	case !r.hasRows:
+		return fmt.Sprint(r.count, " changed")
+	case r.count == 1:
+		return strings.Join(append([]string{"1 row"}, r.shown...), " ")
 	}
-	return fmt.Sprint(r.count, " changed")
+	return strings.Join(append([]string{fmt.Sprint(r.count, " rows")}, r.shown...), " ")
 }
 
 // Hear notes a packet of the server, and reports whether it is the last.
