@@ -28,7 +28,7 @@ type Invariant = scenario.Invariant
 //	network   Latency(low, high), Loss(0.01)
 //	faults    Pauses(low, high), With("crash"), Without("loss"), Calm()
 //	lock      TTL(d), Factor("0.01"), Buffer(d), Timeouts(node, giveUp), Retry(tries, low, high), DefaultRetry()
-//	service   Recovery(d), ShutdownGrace(d), Durable()
+//	service   Recovery(d), ShutdownGrace(d), Durable(), SocketBuffers(low, high)
 //	the rest  Length(d), Edit(func(*Scenario))
 //
 // [space.Space] describes them all.
@@ -45,7 +45,7 @@ type Space = space.Space
 //	p.Reached(what)              it has happened, as it must in some run: see simtest.Sometimes
 //	p.Fatalf(…), p.Logf(…)       fail the run; add a line to its trace
 //	p.Rand(label, n)             a number below n that repeats with the scenario
-//	p.Shared(name, make)         a value that all machines of one run share
+//	p.Shared(name, make)         a value that all machines of one run share; sim.Shared is its typed form
 //	p.Cleanup(f)                 runs at the end, to close things or for a last check
 //	p.TrueTime()                 how long the run has really lasted, for checks
 //	p.Client(), p.Nodes()        "c1", "c2", …; the servers "A", "B", …

@@ -8,11 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/job"
+	"driftlock/internal/model/rules"
 
 	"github.com/spf13/cobra"
 )
@@ -23,10 +23,10 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 	if err != nil {
 		return err
 	}
+	var gate rules.Gate
 	strict := cmp.Or(os.Getenv("DRIFTLOCK_STRICT"), "0")
-	isStrict, err := strconv.ParseBool(strict)
-	if err != nil {
-		return fmt.Errorf("DRIFTLOCK_STRICT=%s: write 1 or 0", strict)
+	if err := gate.Set(strict); err != nil {
+		return fmt.Errorf("DRIFTLOCK_STRICT=%s: %w", strict, err)
 	}
 	var allGaps []string
 	failed := false
@@ -38,7 +38,7 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 		if gaps != "" {
 			allGaps = append(allGaps, name+": "+gaps)
 		}
-		record.Result.IsStrict = record.Result.IsStrict || isStrict
+		record.Result.SetGate(gate)
 		failed = printCheck(prose(cmd), record) || failed
 		if err := saveFailures(prose(cmd), f.out, record); err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/date"
+	"driftlock/internal/model/inputs"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/overlay/variables"
 	"driftlock/sim/cluster"
@@ -142,6 +143,7 @@ type fleet struct {
 	working  []*atomic.Int64      // processes of each client that have not returned
 	cleaning atomic.Bool          // the functions given to Cleanup have not returned
 	logged   lastLines
+	timers   map[string][]rules.Timer // by the goroutine that has set them, until a silence strikes
 }
 
 // addMachines gives each client that has none yet a machine. A program that starts again gets a new one with the
@@ -158,8 +160,9 @@ func (d *machineDriver) addMachines() {
 			Boot:      &c.Boot,
 			NextRun:   func(now int64) int64 { return d.nextRun(c, now) },
 			Program:   d.programNumber(c),
-			LongTimer: d.longTimer(),
+			LongTimer: d.watchedTimer(),
 			OnWakeup:  func(now int64) { d.w.Rules().Notes.AddWakeup(c.ID, now) },
+			OnTimers:  func() { d.w.Rules().Notes.FireTimers(c.ID) },
 			Watcher:   d.watch(c),
 		}))
 	}
@@ -309,6 +312,7 @@ type process struct {
 	p       *world.Process // nil: the client's transport, which does not dial
 	program *program       // the client's; in a check, that which has registered it
 	serves  *socket        // from which the goroutine, or the one that started it, has last read a request
+	action  *inputs.Step   // that the goroutine runs, or in which it was started
 }
 
 // Panicked implements scheduler.Process.

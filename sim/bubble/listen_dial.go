@@ -1,6 +1,7 @@
 package bubble
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -128,7 +129,9 @@ func (s *socket) request(ctx context.Context, call history.Call, goroutine strin
 	}
 	answered = s.d.w.Request(from, k.Other, call, k.Disturb)
 	s.calledAs = len(s.d.w.History.Calls)
+	s.silence = cmp.Or(s.silence, s.d.w.Rules().Notes.ClaimSilence())
 	r := &request{From: from, Goroutine: goroutine, Step: s.d.w.History.Len() + 1, Call: s.calledAs - 1, For: s.d.Serving(ctx)}
+	r.Action = s.d.Action()
 	if s.calls != nil {
 		r.Call = -1
 	}

@@ -1,11 +1,15 @@
 package bubble
 
 import (
+	"slices"
 	"time"
 
 	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
+	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/machine"
+	"driftlock/sim/scenario"
 )
 
 // longTimer returns the wait above which the judge is told of a timer, because it may never fire. It is 0 if the run
@@ -27,9 +31,42 @@ func (d *core) noteTimer(wait time.Duration, isPending func() bool) {
 	})
 }
 
+// watchedTimer is longTimer for a machine. A run with a silence is told of all timers, for Deadline.
+func (d *machineDriver) watchedTimer() time.Duration {
+	isSilence := func(a scenario.Aimed) bool { return a.Kind == fault.Silence }
+	if long := d.longTimer(); long == 0 || !slices.ContainsFunc(d.w.Scenario.Aimed, isSilence) {
+		return long
+	}
+	if d.fleet.timers == nil {
+		d.fleet.timers = map[string][]rules.Timer{}
+	}
+	return 1
+}
+
 // SetsLongTimer implements scheduler.Process.
 func (p process) SetsLongTimer(wait int64, timer interface{ IsPending() bool }) {
-	p.d.noteTimer(time.Duration(wait), timer.IsPending)
+	d := p.d
+	if time.Duration(wait) > d.longTimer() {
+		d.noteTimer(time.Duration(wait), timer.IsPending)
+	}
+	if d.fleet.Acquire(); d.fleet.timers != nil && d.w.Rules().Notes.Silence == nil {
+		id := d.fleet.Goroutine()
+		pending := slices.DeleteFunc(d.fleet.timers[id], func(t rules.Timer) bool { return !t.IsPending() })
+		d.fleet.timers[id] = append(pending, rules.Timer{Stack: callsite.Here(), Wait: time.Duration(wait), IsPending: timer.IsPending})
+	}
+}
+
+// Deadline implements supervision.Supervisor.
+func (d *machineDriver) Deadline() (found *rules.Timer) {
+	timers := d.fleet.timers[d.fleet.Goroutine()]
+	scheduler.Aside(func() { // looking up lines takes locks
+		for _, t := range slices.Backward(timers) {
+			if found == nil && t.IsPending() && t.Stack.Within("context.WithDeadlineCause") {
+				found = &t
+			}
+		}
+	})
+	return found
 }
 
 // noteIfLong is SetsLongTimer for a timer of Process.Clock that has just been set.

@@ -14,10 +14,12 @@ import (
 	"syscall"
 	"time"
 
+	"driftlock/internal/model/rules"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/serving"
+	"driftlock/sim/internal/streams"
 	"driftlock/sim/internal/tcp"
 	simnode "driftlock/sim/node"
 	"driftlock/sim/world"
@@ -68,17 +70,18 @@ type conn struct {
 	setup     []byte        // the requests that have prepared it
 	ofChecks  *serving.Peer // see redis_checks.go
 
-	mu            sync.Mutex    // guards the rest; never held while waiting
-	out           []byte        // the beginning of a request
-	in            bytes.Buffer  // what has arrived and is unread
-	changed       chan struct{} // closed to wake the readers; nil if none waits
-	used          bool          // something has been written
-	awaitsReply   bool          // nothing has been read since the last request
-	foreign       string        // its protocol, if that is not Redis'
-	closed        bool          // by the client
-	hungUp        bool          // by the server
-	wasReset      bool          // by a fault
-	onReply       func()        // an aimed fault, for when the client has read its next bytes
+	mu            sync.Mutex     // guards the rest; never held while waiting
+	out           []byte         // the beginning of a request
+	in            bytes.Buffer   // what has arrived and is unread
+	changed       chan struct{}  // closed to wake the readers; nil if none waits
+	used          bool           // something has been written
+	awaitsReply   bool           // nothing has been read since the last request
+	foreign       string         // its protocol, if that is not Redis'
+	closed        bool           // by the client
+	hungUp        bool           // by the server
+	wasReset      bool           // by a fault
+	onReply       func()         // an aimed fault, for when the client has read its next bytes
+	silence       *rules.Silence // nil, unless one has struck it
 	parsed        map[string]endpoint.Message
 	readDeadline  time.Time
 	writeDeadline time.Time
@@ -165,11 +168,19 @@ func (c *conn) Write(b []byte) (int, error) {
 	for i := range m.Calls {
 		m.Calls[i].At = c.d.driver.Now()
 	}
+	if n > 0 && c.open() && streams.TimesOut(c.stream) {
+		c.receive(nil, true)
+		return 0, c.failed("write", syscall.ETIMEDOUT)
+	}
+	var silence *rules.Silence
 	if n > 0 && !m.Setup && c.open() {
 		onReply = c.d.w.Aim(c.p, c.at, m.Calls...)
+		silence = c.d.w.Rules().Notes.ClaimSilence()
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.silence = cmp.Or(c.silence, silence)
+	c.silence.Writes(c.d.driver.Now())
 	switch {
 	case c.closed: // while it waited for its turn
 		return 0, c.failed("write", net.ErrClosed)
@@ -231,6 +242,9 @@ func (c *conn) Read(b []byte) (int, error) {
 	if errors.Is(err, os.ErrDeadlineExceeded) && c.peer != nil {
 		at := c.d.driver.Now()
 		c.d.atRest(func() { c.peer.TimedOut(at) })
+	}
+	if err != nil {
+		c.silence.End()
 	}
 	if err != nil && c.awaitsReply {
 		at := c.d.driver.Now()
@@ -308,7 +322,10 @@ func (c *conn) receive(answer []byte, refused bool) {
 // Close implements net.Conn. It does not wait for a turn, because pools close connections under their mutex.
 func (c *conn) Close() error {
 	tellServer := false
-	err := c.update("close", func() { c.closed, tellServer = true, !c.hungUp })
+	err := c.update("close", func() {
+		c.closed, tellServer = true, !c.hungUp
+		c.silence.End()
+	})
 	if tellServer {
 		c.d.Later(c.p, func() {
 			c.peer.Abandoned()

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"driftlock/internal/model/rules"
 	"driftlock/internal/model/trip"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/history"
@@ -36,6 +37,8 @@ type socket struct {
 	answered    func(reply string) // of the last of them, until data is read
 	calledAs    int                // how many calls the history had with its last one; 0: it has made none
 	handled     *request           // the last one whose handler has returned
+	isWriting   bool               // a write waits for room, and others must not come between its parts
+	silence     *rules.Silence     // nil, unless one has struck its connection
 }
 
 var _ hooks.Socket = (*socket)(nil)
@@ -91,6 +94,7 @@ func (s *socket) Read(b []byte) (int, error) {
 		}
 		switch n, err := s.read(b, false); err {
 		case syscall.EAGAIN:
+			s.noteWait()
 		case nil:
 			return n, nil
 		case io.EOF:
@@ -103,6 +107,14 @@ func (s *socket) Read(b []byte) (int, error) {
 	}
 }
 
+// noteWait notes that the code waits for data, which may be the reply to its last call.
+func (s *socket) noteWait() {
+	s.silence.Reads()
+	if w := s.d.w; s.calledAs > 0 && !w.History.Closed {
+		w.Rules().Notes.Await(s.calledAs - 1)
+	}
+}
+
 // giveUp notes that the code no longer waits for the reply to its last call.
 func (s *socket) giveUp() {
 	if w := s.d.w; s.calledAs > 0 && !w.History.Closed {
@@ -112,6 +124,7 @@ func (s *socket) giveUp() {
 
 // noteError notes for a report that the code has got an error in place of the reply to its last call.
 func (s *socket) noteError(err error) {
+	s.silence.End()
 	if h := &s.d.w.History; s.calledAs > 0 && !h.Closed && !s.kernel.Client.Dead {
 		if err == net.ErrClosed {
 			err = errGaveUp
@@ -175,11 +188,19 @@ func (s *socket) read(b []byte, peek bool) (int, error) {
 	return n, err
 }
 
-// Write implements net.Conn. It never waits for the other end.
+// Write implements net.Conn.
 func (s *socket) Write(b []byte) (int, error) {
-	if err := s.unusable(&s.writeDeadline); err != nil {
+	err := s.unusable(&s.writeDeadline)
+	for ; err == nil && s.isWriting; err = s.unusable(&s.writeDeadline) {
+		s.awaitUntil(s.writeDeadline, nil)
+	}
+	if err != nil {
 		return 0, err
 	}
+	if s.kernel.TimesOut() {
+		return 0, os.NewSyscallError("write", syscall.ETIMEDOUT)
+	}
+	s.silence.Writes(s.d.Now())
 	s.d.noteUse(s.p, func() string { return s.kernel.Address })
 	switch k, caller := s.kernel, s.peers.dialled[s.kernel.Remote]; {
 	case caller != nil && caller.calls != nil:
@@ -193,18 +214,51 @@ func (s *socket) Write(b []byte) (int, error) {
 		call := history.Call{Name: scenario.CallSend, Key: k.Address, Text: tcp.Describe(b), Nth: s.sends}
 		s.answered = s.request(context.Background(), call, "")
 	}
-	if !s.kernel.Writable() {
-		return 0, os.NewSyscallError("write", syscall.EPIPE)
+	return s.send(b)
+}
+
+// send hands data to the kernel, and waits whenever that has no room.
+func (s *socket) send(b []byte) (sent int, _ error) {
+	for {
+		n := min(len(b)-sent, s.kernel.Room())
+		if !s.kernel.Writable() {
+			return sent, os.NewSyscallError("write", syscall.EPIPE)
+		}
+		s.kernel.Write(b[sent : sent+n])
+		if sent += n; sent == len(b) {
+			return sent, nil
+		}
+		if n > 0 {
+			continue
+		}
+		if err := s.awaitRoom(); err != nil {
+			return sent, err
+		}
 	}
-	s.kernel.Write(b)
-	return len(b), nil
+}
+
+// awaitRoom returns when the kernel may have room, or the reason why the write fails.
+func (s *socket) awaitRoom() error {
+	s.isWriting = true
+	s.awaitUntil(s.writeDeadline, nil)
+	s.isWriting = false
+	s.wake() // another write may wait for this one
+	if s.kernel.TimesOut() {
+		return os.NewSyscallError("write", syscall.ETIMEDOUT)
+	}
+	return s.unusable(&s.writeDeadline)
 }
 
 // Shutdown implements hooks.Socket.
 func (s *socket) Shutdown(write bool) error { return s.update(func() { s.kernel.Shutdown(write) }) }
 
 // Close implements net.Conn.
-func (s *socket) Close() error { return s.update(s.kernel.Close) }
+func (s *socket) Close() error {
+	return s.update(func() {
+		s.silence.End()
+		s.kernel.Close()
+	})
+}
 
 // SetDeadline implements net.Conn.
 func (s *socket) SetDeadline(t time.Time) error {
@@ -257,10 +311,13 @@ func (s *socket) wake() {
 }
 
 // await returns when the socket has changed, its read deadline has passed, or done is closed.
-func (s *socket) await(done <-chan struct{}) {
+func (s *socket) await(done <-chan struct{}) { s.awaitUntil(s.readDeadline, done) }
+
+// awaitUntil is await with any deadline.
+func (s *socket) awaitUntil(deadline time.Time, done <-chan struct{}) {
 	if s.changed == nil {
 		s.changed = make(chan struct{})
 	}
-	awaitChange(s.changed, done, s.readDeadline)
+	awaitChange(s.changed, done, deadline)
 	s.d.fleet.Acquire()
 }

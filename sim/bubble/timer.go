@@ -119,6 +119,7 @@ func (t *timer) fire(nth int64) {
 		return
 	}
 	t.nth = 0
+	t.d.w.Rules().Notes.FireTimers(t.client.ID)
 	if t.f != nil {
 		if !t.keepsRunAlive() {
 			t.client.Begin()

@@ -3,7 +3,9 @@ package cluster
 import (
 	"slices"
 
+	"driftlock/internal/model/fault"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/streams"
 	"driftlock/sim/machine"
 	"driftlock/sim/network"
 	"driftlock/sim/node"
@@ -38,6 +40,7 @@ type Stream struct {
 	unanswered  uint32 // the number of the message that Serve has not answered, or 0
 	cut         bool
 	silent      bool // it is cut, and does not heal
+	silentFrom  int64
 	wasReset    bool
 }
 
@@ -62,7 +65,9 @@ func (s *Stream) Send(data []byte, setup bool, text string) {
 	}
 	sent := network.Message{Client: m.client, Node: m.server, Nth: m.nth}
 	delivery := c.transmit(sent)
-	s.silent = s.silent || c.silences(sent)
+	if !s.silent && c.silences(sent) {
+		s.silent, s.silentFrom = true, c.Now
+	}
 	delivery.Lost = delivery.Lost || s.cut
 	s.cut = delivery.Lost || delivery.Refused
 	if !delivery.Refused {
@@ -106,6 +111,19 @@ func (s *Stream) Close(closed func()) {
 		c.Schedule(s.receiver().notices(max(s.sent, c.Now+roundTrip/2)), closed)
 	}
 }
+
+// timesOut ends a stream that has been silent for as long as TCP sends data again, and reports whether it has.
+func (s *Stream) timesOut() bool {
+	c := s.client.cluster
+	if !s.silent || c.Scenario.Service.SocketBuffer == 0 || c.Now < s.client.After(s.silentFrom, fault.SilenceTimeout) {
+		return false
+	}
+	s.silent = false
+	s.end()
+	return true
+}
+
+func init() { streams.TimesOut = func(s streams.Stream) bool { return s.(*Stream).timesOut() } }
 
 // WasReset reports whether a fault has ended the stream, and not the server.
 func (s *Stream) WasReset() bool { return s.wasReset }

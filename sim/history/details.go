@@ -28,7 +28,7 @@ type Call struct {
 
 	Trip trip.Trip `json:"-"` // for reports
 
-	access.Access `json:"-"` // of a call to a SQL store, for the search
+	Access access.Access `json:"-"` // of a call to Redis or a SQL store, for the search
 }
 
 // IsCommand reports whether the call is a Redis command.

@@ -5,6 +5,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/model/finding"
 )
 
 // Service marks a scenario of sim.Service. Its run ends with a calm time, after which the code must have recovered,
@@ -19,6 +20,13 @@ type Service struct {
 	// SpinsIn names the lines of a loop that an earlier run has shown to wait for the clock. Time passes there without
 	// millions of polls.
 	SpinsIn string `json:"spins_in,omitzero"`
+
+	// SocketBuffer is how many bytes a connection between machines takes before a write waits for the reader. With 0, a write
+	// never waits, and a connection that has gone silent never times out.
+	SocketBuffer int `json:"socket_buffer,omitzero"`
+
+	// FailsOn names a warning, such as "stuck-action", that fails this scenario with any setting of DRIFTLOCK_STRICT.
+	FailsOn string `json:"fails_on,omitzero"`
 }
 
 // CalmFrom returns the true time at which the calm time begins, or Never if the scenario has none.
@@ -29,6 +37,8 @@ func (s *Scenario) CalmFrom() int64 {
 	return int64(s.Until - s.Service.Recovery)
 }
 
+const maxSocketBuffer = 1 << 30
+
 // maxRestarts keeps the number of programs in a run within the 8 bits that the event queue has for it.
 const maxRestarts = 128
 
@@ -37,6 +47,10 @@ func (c *checker) service() {
 	if s := c.Service; s != nil {
 		within(c, "service.recovery", s.Recovery, 1, c.Until-1)
 		within(c, "service.shutdown", s.Shutdown, 1, MaxSpan)
+		within(c, "service.socket_buffer", s.SocketBuffer, 0, maxSocketBuffer)
+		if s.FailsOn != "" {
+			c.oneOf("service.fails_on", s.FailsOn, finding.Names())
+		}
 	}
 	within(c, "saved_by", c.SavedBy, 0, maxList)
 	restarts := 0

@@ -43,10 +43,10 @@ import (
 //
 // Check tries 1,000 random scenarios, or fewer if they have many events, but at least 20. In sim.Service it makes all
 // aimed runs and tries at least 100, except with -short. It logs what they covered, and fails if they showed nothing.
-// With -driftlock.strict, a warning fails the test too: see [AllowWarnings].
+// With DRIFTLOCK_STRICT=all, a warning fails the test too: see [AllowWarnings].
 // It honours rapid's flags and their environment variables: -rapid.checks (so many random scenarios, or the test fails
 // unless a time budget has ended them; up to 20 if fewer leave open whether it shows anything), -rapid.seed,
-// -rapid.shrinktime, -rapid.nofailfile, -rapid.v, -rapid.log, and -rapid.failfile with a scenario file.
+// -rapid.steps, -rapid.shrinktime, -rapid.nofailfile, -rapid.v, -rapid.log, and -rapid.failfile with a scenario file.
 //
 // These flags make a search longer or faster. Each has an environment variable, such as DRIFTLOCK_TIME:
 //

@@ -3,10 +3,7 @@ package simtest
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"testing"
-	"time"
 
 	"driftlock/internal/model/inputs"
 	"driftlock/sim"
@@ -64,62 +61,4 @@ func misuse(p *sim.Process, message string) {
 		tell(message)
 	}
 	panic(message)
-}
-
-// Repeat runs a drawn sequence of named actions, as rapid's Repeat does. An action draws its arguments with [Input]:
-//
-//	simtest.Repeat(p, map[string]func(){
-//		"deposit": func() { bank.Deposit(simtest.Input(p, amounts, "amount")) },
-//		"close":   func() { bank.Close() },
-//	})
-//
-// Some runs leave out some actions, and some repeat one many times. Before each action comes a drawn wait of up to 30 s. The
-// action with the name "" is not drawn: it runs first and after each other, to check an invariant. An action that does not
-// apply can just return.
-//
-// Repeat returns after the last action. It begins none once p.Context has ended, nor in the calm time of [sim.Service].
-// A pass counts each action, and a failure is shrunk to the actions that it needs.
-func Repeat(p *sim.Process, actions map[string]func()) {
-	var names []string
-	for _, name := range slices.Sorted(maps.Keys(actions)) {
-		if actions[name] == nil {
-			misuse(p, fmt.Sprintf("simtest.Repeat: the action %q is nil", name))
-		}
-		if name != "" {
-			names = append(names, name)
-		}
-	}
-	if len(names) == 0 {
-		misuse(p, "simtest.Repeat needs an action with a name")
-	}
-	check := actions[""]
-	if check == nil {
-		check = func() {}
-	}
-	var steps []*inputs.Step
-	scheduler.Aside(func() { steps = inputs.Of(p).Sequence(p.Name(), names) })
-	check()
-	for _, step := range steps {
-		if !awaitStep(p, step) {
-			return
-		}
-		runStep(p, step, actions[step.Name])
-		check()
-	}
-}
-
-// awaitStep waits until an action is due, and reports whether it is to run.
-func awaitStep(p *sim.Process, step *inputs.Step) bool {
-	scheduler.Aside(step.Schedule)
-	return p.Sleep(time.Duration(step.After)) == nil && int64(p.TrueTime()) < p.Scenario().CalmFrom()
-}
-
-func runStep(p *sim.Process, step *inputs.Step, action func()) {
-	var end func()
-	scheduler.Aside(func() {
-		end = step.Begin()
-		bubble.Log(p, "action "+step.Name)
-	})
-	action()
-	scheduler.Aside(end)
 }

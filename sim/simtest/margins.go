@@ -3,6 +3,7 @@ package simtest
 import (
 	"testing"
 
+	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/model/rules"
 	"driftlock/sim"
@@ -19,7 +20,8 @@ import (
 // If the same lines mark work with many names, it measures at least twelve, and logs how many it has left out.
 //
 // A negative margin does not fail t, nor do the violations and calls of p.Fatalf that it leads to. A panic does, and so does
-// code that marks no work. The space must be [sim.Service]. To demand a margin, give [MinMargin] to [Check]; for a table of
+// code that marks no work. Work without a figure gets a warning, which fails t under DRIFTLOCK_STRICT=all.
+// The space must be [sim.Service]. To demand a margin, give [MinMargin] to [Check]; for a table of
 // margins, see [driftlock/sim/tune.Experiment.Margins].
 func Margins(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) []grid.Margin {
 	t.Helper()
@@ -47,6 +49,9 @@ func Margins(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) []g
 	}
 	if !OnMachines() {
 		announce(t, `package time did not drift, so a deadline that is kept with it has less margin: use "go tool replay test"`)
+	}
+	if warnings := search.MarginWarnings(); len(warnings) > 0 {
+		report(t, checkjob.Gate(warnings, r.judge.Gate, "in simtest.Margins"))
 	}
 	return margins
 }

@@ -111,14 +111,15 @@ func Accept(name string, cause ...string) sim.Option {
 
 // AllowWarnings accepts warnings, by the names that a pass prints in brackets:
 //
-//	simtest.AllowWarnings("busy-loop")
+//	simtest.AllowWarnings("busy-loop", "stuck-action:receive", "no-deadline:report-*")
 //
-// With the flag -driftlock.strict or DRIFTLOCK_STRICT=1, any other fails the test, unless a correct test may get it by
-// chance. docs/reference/rules.md lists them.
+// After a colon comes the action or the marked work for which the warning is allowed, in which * stands for any text. With
+// DRIFTLOCK_STRICT=all or -driftlock.strict=all, any other warning fails the test, unless a correct test may get it by chance.
+// That includes the warnings that later releases add; DRIFTLOCK_STRICT=1 gates a fixed list. docs/reference/rules.md has both.
 func AllowWarnings(names ...string) sim.Option {
 	var allowed []rules.Warning
 	for _, name := range names {
-		if rules.Warning(name).Row() < 0 {
+		if warning, _ := rules.Warning(name).Cut(); warning.Row() < 0 {
 			return invalid(fmt.Errorf("simtest.AllowWarnings: no warning is called %q: see docs/reference/rules.md", name))
 		}
 		allowed = append(allowed, rules.Warning(name))

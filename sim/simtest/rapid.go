@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"testing"
 
+	"driftlock/internal/harness/judge"
 	"driftlock/internal/model/tape"
 
 	"pgregory.net/rapid"
@@ -23,10 +25,22 @@ func isFinalCase(t testing.TB, rt *rapid.T) bool { return t.Failed() && rt.Outpu
 func isSkip(value any) bool { return fmt.Sprintf("%T", value) == "rapid.invalidData" }
 
 // explicitCount returns how many cases the user has asked rapid for.
-func explicitCount() (count int, ok bool) {
-	_, ok = os.LookupEnv("RAPID_CHECKS")
-	flag.Visit(func(f *flag.Flag) { ok = ok || f.Name == "rapid.checks" })
-	return flagOf[int]("checks"), ok
+func explicitCount() (count int, ok bool) { return flagOf[int]("checks"), isSet("checks") }
+
+// sequenceLengths returns how long rapid's Repeat would make a sequence.
+func sequenceLengths() judge.Sequences {
+	mean := flagOf[int]("steps")
+	if testing.Short() {
+		mean /= 2
+	}
+	return judge.Sequences{Mean: max(mean, 1), IsAsked: isSet("steps")}
+}
+
+// isSet reports whether the user has given a flag of rapid, or its environment variable.
+func isSet(name string) bool {
+	_, ok := os.LookupEnv("RAPID_" + strings.ToUpper(name))
+	flag.Visit(func(f *flag.Flag) { ok = ok || f.Name == "rapid."+name })
+	return ok
 }
 
 // flagOf returns the value of a flag of rapid, whose default is that of its environment variable.

@@ -150,11 +150,7 @@ func (r reporter) warnOfReplay(warning judge.Warning) {
 	if warning.Text == "" || r.judge.Allows(warning.Name) {
 		return
 	}
-	var isStrict bool
-	if err := strictSetting.read(setSwitch(&isStrict)); err != nil {
-		r.t.Fatal(err)
-	}
-	report(r.t, checkjob.Gate(judge.Warnings{warning}, isStrict, "in a replay"))
+	report(r.t, checkjob.Gate(judge.Warnings{warning}, r.judge.Gate, "in a replay"))
 }
 
 // unusable explains what to do about a scenario file that cannot be used.

@@ -35,7 +35,10 @@ func newReporter(t *testing.T, w sim.Workload, opts []sim.Option) reporter {
 		t.Context().Done() // or the first bubble would make the channel, and the next could not use it
 		opts = append([]sim.Option{InBubble(t)}, opts...)
 	}
-	return reporter{t: t, judge: judge.New(t, w, opts...)}
+	gate := readGate(t)
+	r := reporter{t: t, judge: judge.New(t, w, opts...)}
+	r.judge.Gate = gate
+	return r
 }
 
 // refuseControl fails a test that asks an entry point for a control or a margin, which only a search can make.

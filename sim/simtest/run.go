@@ -149,9 +149,7 @@ func (p *property) conclude(t *testing.T) {
 		return
 	}
 	result := checkjob.Result{Space: "drawn by rapid", Coverage: &p.coverage}
-	if err := strictSetting.read(setSwitch(&result.IsStrict)); err != nil {
-		t.Error(err)
-	}
+	result.SetGate(readGate(t))
 	count, explicit := explicitCount()
 	deadline, limited := t.Deadline()
 	outOfTime := limited && time.Until(deadline) < reserve // rapid then stops early, and passes

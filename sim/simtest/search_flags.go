@@ -8,9 +8,11 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"testing"
 	"time"
 
 	"driftlock/internal/job"
+	"driftlock/internal/model/rules"
 )
 
 // A setting is a flag with an environment variable. "go test ./..." refuses a flag that some package lacks.
@@ -65,9 +67,11 @@ var (
 	workersSetting = newSetting("workers", "search with this `number` of processes, or \"all\" for one on each core")
 	shardSetting   = newSetting("shard", "search only this `share`, such as 2/4")
 	recordsSetting = newSetting("records", "write the record of each search to this `folder`, for \"replay merge\"")
-	strictSetting  = newSwitch("strict", "let a warning fail the test, unless simtest.AllowWarnings names it")
+	strictSetting  = newSwitch("strict", `let a warning fail the test: "all" of them, or with 1 a fixed list`)
 	calmSetting    = newSwitch("calm", "print the trace of the run without faults, and make no search")
 )
+
+var fullGateFlag = "-" + strictSetting.name + "=all"
 
 // searchFlags say how long a search is, and how it is split.
 type searchFlags struct {
@@ -75,11 +79,11 @@ type searchFlags struct {
 	workers uint64        // 0: not set
 	shard   job.Shard
 	records string
-	strict  bool
+	gate    rules.Gate
 	calm    bool // show the run without faults instead
 }
 
-func (f searchFlags) isPlain() bool { return f == searchFlags{shard: job.Whole, strict: f.strict} }
+func (f searchFlags) isPlain() bool { return f == searchFlags{shard: job.Whole, gate: f.gate} }
 
 const maxWorkers = 1024
 
@@ -88,11 +92,20 @@ func readSearchFlags() (f searchFlags, _ error) {
 	err := errors.Join(
 		timeSetting.read(f.setTime), workersSetting.read(f.setWorkers),
 		shardSetting.read(f.shard.Set), recordsSetting.read(f.setRecords),
-		calmSetting.read(setSwitch(&f.calm)), strictSetting.read(setSwitch(&f.strict)))
+		calmSetting.read(setSwitch(&f.calm)), strictSetting.read(f.gate.Set))
 	if err == nil && f.shard != job.Whole && f.records == "" {
 		err = errors.New(`a shard is judged by "replay merge", so it needs a folder for its record: set DRIFTLOCK_RECORDS`)
 	}
 	return f, err
+}
+
+// readGate returns the setting of DRIFTLOCK_STRICT, and fails t if that is wrong.
+func readGate(t *testing.T) (gate rules.Gate) {
+	t.Helper()
+	if err := strictSetting.read(gate.Set); err != nil {
+		t.Fatal(err)
+	}
+	return gate
 }
 
 func (f *searchFlags) setTime(text string) error {

@@ -3,6 +3,7 @@ package simtest
 import (
 	"crypto/sha256"
 	"fmt"
+	"math"
 	"path/filepath"
 	"time"
 
@@ -38,7 +39,8 @@ func (c *check) newSearcher(how searchFlags, seed uint64) *searcher {
 		record = job.NewRecord[checkjob.Plan, checkjob.Result](plan, how.shard)
 	}
 	record.Result = checkjob.Result{Space: c.space.Name(), Seeds: []uint64{seed}, Coverage: &c.search.Coverage}
-	record.Result.HasBudget, record.Result.IsStrict = how.time > 0, how.strict
+	record.Result.HasBudget = how.time > 0
+	record.Result.SetGate(how.gate)
 	b := newBudget(c.t, how.time, c.search.Has(rules.FullSearch), len(c.judge.Products()) > 0)
 	s := &searcher{check: c, Record: record, how: how, seed: seed, budget: b}
 	c.judge.IsInterrupted = func() bool { return c.isCancelled() || isPast(s.budget.Interrupt) }
@@ -102,6 +104,11 @@ func (s *searcher) searchShare(shard job.Shard) {
 	s.progress, s.freeWork = newProgress(s.t, &s.search.Coverage, s.group != nil), s.judge.Work
 	s.judge.BeforeRun, s.judge.Distinguishes = s.beforeRun, s.how.time > 0
 	s.search.Shard, s.search.InputSeed, s.search.OnFailure = shard, s.seed, s.foundByAiming
+	s.search.IsShort, s.search.Sequences = b.aimWork < math.MaxInt, sequenceLengths()
+	if s.how.shard == job.Whole { // shards may have different seeds, and must make the same first runs
+		s.search.FirstSeed = s.seed
+	}
+	s.judge.ShowsRun = cmdline.TestNamed(s.t.Name()).Command(fmt.Sprint("-rapid.seed=", s.seed), fullGateFlag)
 	s.aim(b)
 	s.drawUsual(shard, b)
 	hasTime := func() bool { return s.how.time > 0 && !s.stops() && !isPast(b.Extra) }
@@ -128,7 +135,7 @@ func (s *searcher) aim(b budget) {
 	asked := s.judge.Work
 	s.search.Aim(func() bool {
 		owesMargin := s.search.OwesMargin()
-		if owesMargin { // a demand takes nothing from the rest of the search
+		if owesMargin || s.search.IsRacing() { // those take nothing from the rest of the search
 			s.freeWork += s.judge.Work - asked
 		}
 		asked = s.judge.Work
@@ -232,6 +239,9 @@ func (s *searcher) found(o *judge.Outcome, where string, scenarios uint64) (goes
 		s.tell(o.Headline(where))
 	}
 	flags := []string{fmt.Sprint("-rapid.seed=", s.seed), fmt.Sprint("-rapid.checks=", scenarios)}
+	if s.how.gate == rules.FullGate {
+		flags = append(flags, fullGateFlag)
+	}
 	if s.how.time > 0 {
 		flags = append(flags, fmt.Sprintf("-%s=%v", timeSetting.name, s.how.time))
 	}

@@ -63,6 +63,8 @@ func (sp *Space) allowsAimed(name scenario.AimedKind) bool {
 	switch {
 	case kind.Victim == fault.Receiver && sp.survivors == nil:
 		return false
+	case kind.Victim == fault.Connection && sp.aimsSilence && !sp.allows(fault.Silence):
+		return sp.allowsAimed(scenario.LostRequest) // a space that loses no message loses none for good
 	case kind.Victim == fault.Write:
 		return sp.asksToLose(kind.Like)
 	case kind.Drops() && sp.loss != nil:
@@ -81,6 +83,10 @@ func (sp *Space) editsSpare(sc scenario.Scenario, a scenario.Aimed, at clock.Dur
 	}
 	sc = sc.Clone()
 	kind := fault.Aimed(a.Kind)
+	if kind.Victim == fault.Connection && !sp.allows(fault.Silence) { // the edits were written without it in mind
+		a.Kind = fault.LostRequest
+		return sp.editsSpareMessage(sc, a)
+	}
 	if kind.InCode() || kind.Victim == fault.Connection { // no ordinary fault is like it
 		sc.Aimed = append(sc.Aimed, a)
 		edited, _ := sp.edited(sc)

@@ -20,6 +20,7 @@ import (
 //   - A client is shut down, and must return within a grace period: see [Space.ShutdownGrace].
 //   - Connections are reset, and servers answer LOADING, READONLY or OOM for a while.
 //   - Under "replay test", a goroutine is preempted, and the readings of a clock differ within one instant.
+//   - A connection goes silent for good. What fails only then is a warning, unless the space has With("silence").
 //
 // All faults end, and a calm time follows: see [Space.Recovery]. After that, what the test has said with
 // p.Eventually must hold. It has one server and two or three clients, unless you set others.
@@ -27,7 +28,27 @@ func Service() Space {
 	sp := Tame().ForWorkload().Nodes(1, 1).Clients(2, 3).Without(fault.Suspend).Without(fault.Silence)
 	sp.name, sp.about = "service", "faults that end, and then a calm time in which a service must recover"
 	sp.service, sp.classes = true, slices.Concat(classNames, serviceNames)
+	sp.aimsSilence = true
 	return sp
+}
+
+// SocketBuffers sets how many bytes a connection between two machines of [Service] takes in each direction before a write waits
+// for the reader. Each scenario draws a size from low to high. Otherwise it is 10 MB, the most that Linux gives by default. A
+// small buffer shows what code does when its peer falls behind:
+//
+//	sim.Service().SocketBuffers(4<<10, 64<<10)
+func (sp Space) SocketBuffers(low, high int) Space {
+	sp.socketBuffers = &[2]int{low, high}
+	return sp
+}
+
+const usualSocketBuffer, largestSocketBuffer = 10 << 20, 1 << 30
+
+func (sp *Space) checkSocketBuffers() error {
+	if sizes := sp.socketBuffers; sizes != nil && (sizes[0] < 1 || sizes[0] > sizes[1] || sizes[1] > largestSocketBuffer) {
+		return fmt.Errorf("socket buffers of %d to %d bytes: must be in order, and from 1 to %d", sizes[0], sizes[1], largestSocketBuffer)
+	}
+	return nil
 }
 
 // Recovery sets how long the calm time of [Service] is. Otherwise it is a minute, or six TTLs if that is longer.
@@ -96,7 +117,10 @@ func (sp *Space) checkService() error {
 	own := slices.IndexFunc(sp.always, func(class string) bool { return slices.Contains(serviceNames, class) })
 	switch {
 	case sp.service:
-		return cmp.Or(checkSpan("a recovery", sp.recovery, 1), checkSpan("a grace period", sp.grace, 1), sp.checkSurvivors())
+		spans := cmp.Or(checkSpan("a recovery", sp.recovery, 1), checkSpan("a grace period", sp.grace, 1))
+		return cmp.Or(spans, sp.checkSurvivors(), sp.checkSocketBuffers())
+	case sp.socketBuffers != nil:
+		return errors.New("only sim.Service() has SocketBuffers")
 	case sp.survivors != nil:
 		return errors.New("only sim.Service() has Survivors")
 	case own >= 0:
@@ -109,11 +133,16 @@ func (sp *Space) checkService() error {
 
 // service adds the calm time, and draws when the clients start.
 func (d *draft) service() {
-	longest := clock.Duration(min(slices.Max(d.ttls), maxTTL))
+	ttls := append([]time.Duration{time.Duration(d.ttl), time.Duration(d.other)}, d.timeScales()...)
+	longest := clock.Duration(min(slices.Max(ttls), maxTTL))
 	setOr := func(set *clock.Duration, least time.Duration, ttls clock.Duration) clock.Duration {
 		return *cmp.Or(set, new(max(clock.Duration(least), ttls*longest)))
 	}
 	s := scenario.Service{Recovery: setOr(d.sp.recovery, time.Minute, 6), Shutdown: setOr(d.sp.grace, 30*time.Second, 3)}
+	s.SocketBuffer = usualSocketBuffer
+	if sizes := d.sp.socketBuffers; sizes != nil {
+		s.SocketBuffer = int(d.Int("socket buffer", int64(sizes[0]), int64(sizes[1])))
+	}
 	if l := &d.sc.Lock; d.sp.timeouts == nil { // or a request that was lost would block its connection in the calm time
 		l.GiveUp = min(l.GiveUp, max(s.Recovery/8, clock.Duration(time.Millisecond)))
 		l.NodeTimeout = min(l.NodeTimeout, l.GiveUp)

@@ -49,6 +49,8 @@ func (sp Space) Without(class string) Space {
 		sp.pauses = nil
 	case "offset":
 		sp.offset = nil
+	case fault.Silence:
+		sp.aimsSilence = false
 	}
 	return sp
 }

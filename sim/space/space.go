@@ -44,6 +44,9 @@ type Space struct {
 	service   bool     // see Service
 	durable   bool     // servers keep their data
 
+	aimsSilence   bool    // silence is aimed although the class is left out; what fails only with it is a warning
+	socketBuffers *[2]int // smallest, largest; nil: the usual size
+
 	survivors *int // how many clients must be up in the end; nil: not set
 
 	date time.Time // zero: the usual one

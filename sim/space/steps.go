@@ -2,6 +2,7 @@ package space
 
 import (
 	"slices"
+	"time"
 
 	"driftlock/clock"
 	"driftlock/sim/scenario"
@@ -42,13 +43,21 @@ func (d *draft) until() clock.Duration {
 		return *d.sp.length
 	}
 	until := 4 * d.ttl * clock.Duration(len(d.sc.Clients)+1)
-	for _, ttl := range d.sp.asked {
+	for _, ttl := range d.timeScales() {
 		until = max(until, 2*min(clock.Duration(ttl), scenario.MaxSpan))
 	}
 	if d.sp.workload && d.happens("long", 1) {
 		until = max(until, 60e9)
 	}
 	return min(until, scenario.MaxSpan/2)
+}
+
+// timeScales returns the TTLs of the code that a run must outlast. In a service, a TTL that the test has set replaces them.
+func (d *draft) timeScales() []time.Duration {
+	if d.sp.service && d.sp.ttl != 0 {
+		return nil
+	}
+	return d.sp.asked
 }
 
 // dropSteps removes what the code of the clients decides by itself.

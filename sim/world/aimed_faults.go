@@ -95,6 +95,7 @@ func (w *World) aim(p *Process, server int, calls []history.Call, disturb func(s
 		}
 		if a.struckAt < 0 {
 			w.noteStrike(i, &calls[n], w.calls.noteStack())
+			w.watchSilence(a, p, n)
 		} else if server == allServers || a.awaited == 0 && a.kind.Victim == fault.Caller {
 			continue // it is not the same call to another server
 		} else if a.kind.Victim == fault.Connection {
@@ -151,7 +152,8 @@ func (a *aim) skips(server int) bool {
 
 func (w *World) waitsFor(a *aim, p *Process, c *history.Call) bool {
 	needsRedis := a.kind.Victim == fault.Server || a.kind.Victim == fault.Write
-	lacksVictim := needsRedis && c.ToPeer || a.kind.Victim == fault.Connection && !event.IsMessage(c)
+	lacksVictim := needsRedis && c.ToPeer || a.kind.Victim == fault.Session && !c.ToPeer
+	lacksVictim = lacksVictim || a.kind.Victim == fault.Connection && !event.IsMessage(c)
 	return a.On == p.Client() && !lacksVictim && w.isAwaited(a, c)
 }
 
@@ -208,6 +210,9 @@ func (w *World) strikeAfter(a *aim, p *Process) {
 		w.noteEnd(p.client.ID, a.For)
 	}
 	w.stop(p, a.kind.Like, a.For)
+	if a.kind.Moment == fault.BeforeCheck {
+		_ = w.driver.Wait(context.Background(), p, 1) // it fails only when the run is over
+	}
 }
 
 // moment is longer than a write takes, and shorter than a round trip.

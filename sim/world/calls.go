@@ -105,8 +105,13 @@ func (w *World) record(p *Process, stack int, calls ...history.Call) {
 	if w.History.Closed {
 		return
 	}
+	action := w.actionOfCaller()
 	for _, c := range calls {
 		c.Step, c.Client = w.History.Len(), p.client.ID
+		c.Trip.Timers = w.rules.Notes.TimersOf(c.Client)
+		if action != nil {
+			w.rules.Notes.SetAction(len(w.History.Calls), action)
+		}
 		w.History.Calls, w.calls.ofCalls = append(w.History.Calls, c), append(w.calls.ofCalls, stack)
 	}
 }

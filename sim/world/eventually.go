@@ -60,6 +60,7 @@ func (w *World) planRecovery() {
 			w.noteWaiting()
 		}
 		w.rules.Notes.EndTimers()
+		w.noteWaits()
 		if len(w.expected) == 0 {
 			return
 		}

@@ -31,6 +31,19 @@ func (w *World) inputSource() *inputs.Source {
 	return w.inputs
 }
 
+// actionOfCaller returns the step of simtest.Repeat for which the calling goroutine works, if the run is to note that.
+func (w *World) actionOfCaller() *inputs.Step {
+	if !w.mode().Survey {
+		return nil
+	}
+	if driver, onMachines := w.driver.(supervisor); onMachines {
+		return driver.Action()
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.inputs.StepOfCaller()
+}
+
 // choiceBits is how many bits of their first choices clients repeat from each other, if the scenario's inputs say so. That is
 // enough for the choices which lead to some work, and too few to give two clients the same token.
 const choiceBits = 16

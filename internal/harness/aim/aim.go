@@ -54,6 +54,9 @@ type Config struct {
 	Rules      *rules.Rules
 	Shard      shards.Shard // the zero value is the whole
 	InputSeed  uint64       // decides which inputs are explored
+	FirstSeed  uint64       // above 1, it decides the inputs of the first runs too
+	Steps      int          // the mean length of the long sequences of actions; 0: there are none
+	IsShort    bool         // the Lab ends the search after some work, so the races come first, and are fewer
 	OnMachines bool         // goroutines can be preempted, and clocks tick
 	OnlyMargin bool         // measure the drift margin, and aim no other fault
 
@@ -72,6 +75,8 @@ type Search struct {
 	later    []postponed
 	places   placeIndex
 	explorer explorer
+	racer    racer
+	silences silences
 	dealer   dealer
 	running  *job // nil between jobs
 
@@ -81,6 +86,7 @@ type Search struct {
 	measures  bool // the space has a drift margin
 	isPlanned bool // the calm runs are over
 	isOver    bool
+	isRacing  bool
 
 	hasAcceptedOverlap bool // a run in which a holder and its rival overlap has had a failure that the test accepts
 
@@ -112,20 +118,21 @@ type tier uint8
 
 const (
 	demandedMargins tier = iota // the test fails without them
+	firstRaces                  // the exploration and the races of a short search
 	callsTogether               // the calls of clients that start together
 	callsInTurns                // the same with rivals that come later
 	callersTogether             // calls that differ from those only in their callers
 	ownPlaces                   // preemptions in the user's code
 	clockSteps
 	callsAfterFaults // calls that only a fault brings to light
-	otherPlaces      // preemptions in dependencies
-	otherCallers     // all else that differs only in its callers
+	races
+	otherPlaces  // preemptions in dependencies
+	otherCallers // all else that differs only in its callers
 	margins
 	edges // other faults at the edge of a lease
 	outages
-	exploration      // calm runs with other inputs
-	afterOtherWrites // known calls after other writes to their key
-	afterOtherCalls  // known calls after other calls of their goroutine
+	unaskedSilences
+	exploration // calm runs with other inputs
 )
 
 func (p priority) compare(other priority) int {

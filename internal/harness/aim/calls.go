@@ -99,10 +99,7 @@ func anyKind(fault.AimedKind) bool { return true }
 // planFaults plans each wanted kind of fault that fits a call.
 func (s *Search) planFaults(planned *plannedCall, t tier, isWanted func(fault.AimedKind) bool) {
 	for _, kind := range fault.AimedKinds {
-		rank, afterCheck := kind.Rank, s.isAfterCheck(kind, planned)
-		if planned.ToPeer {
-			rank = kind.PeerRank
-		}
+		rank, afterCheck := planned.rankOf(kind), s.isAfterCheck(kind, planned)
 		if rank == 0 || !isWanted(kind) || planned.IsSpared(kind) || !afterCheck && !s.fits(kind, planned) {
 			continue
 		}
@@ -112,10 +109,22 @@ func (s *Search) planFaults(planned *plannedCall, t tier, isWanted func(fault.Ai
 			s.ruleOut(&e, kind)
 			continue
 		}
+		if kind.Name == fault.Silence && !s.settings.Allows(fault.Silence) {
+			s.planSilence(&e, planned)
+			continue
+		}
 		s.plan(&e, priority{planned.scale.round, t, rank}, func() ledger.Reason { return s.strike(&e, planned, kind) })
 		planned.scale.entries++
 		s.applyCap(planned.scale)
 	}
+}
+
+// rankOf returns that of a kind of fault at the call, or 0 if the search does not try it there.
+func (t *plannedCall) rankOf(kind fault.AimedKind) int {
+	if t.ToPeer {
+		return kind.PeerRank
+	}
+	return kind.Rank
 }
 
 // ruleOut ends an entry whose fault the space lacks.
@@ -130,7 +139,7 @@ func (s *Search) ruleOut(e *ledger.Entry, kind fault.AimedKind) {
 // applyCap drops the least promising entry about a call, if there is one too many.
 func (s *Search) applyCap(scale *timeScale) {
 	for i := len(s.pending) - 1; i >= 0 && scale.entries > MaxEntries && !s.Lifted; i-- {
-		if j := s.pending[i]; j.Subject == ledger.Call && j.round == scale.round && j.tier != outages {
+		if j := s.pending[i]; j.Subject == ledger.Call && j.round == scale.round && j.tier != outages && j.tier != unaskedSilences && j.Fault != ledger.OtherInputs {
 			s.drop(j, ledger.Capped)
 			s.pending = slices.Delete(s.pending, i, i+1)
 			scale.entries--
@@ -160,6 +169,8 @@ func (s *Search) fits(kind fault.AimedKind, t *plannedCall) bool {
 		return s.settings.IsService && t.Receiver != nil && clients > cmp.Or(s.settings.Survivors, smallestQuorum)
 	case kind.Victim == fault.Write:
 		return s.mayLose(&t.Call)
+	case kind.Victim == fault.Session:
+		return t.Access.TakesSessionLock && s.settings.IsService
 	case kind.Victim == fault.Commit:
 		return t.commits && rules.Recovery.In(&t.Scenario)
 	case kind.Lengths == fault.Tolerated:

@@ -82,6 +82,10 @@ func (s *Search) runCalmly(scale *timeScale) {
 	for i, clocks := range s.offsets() {
 		together := func() scenario.Scenario { return scale.withInputs(s.togetherWith(clocks, scale.nth)) }
 		r := s.calmRun(together, true)
+		if s.explorer.hasInputs && scale.inputs.Seed == 0 && s.FirstSeed > 1 && !s.OnlyMargin {
+			scale.inputs.Seed = s.FirstSeed
+			r = s.calmRun(together, true)
+		}
 		scale.ttl = together().Lock.TTL
 		scale.calls.beginRun()
 		if r != nil && !s.OnlyMargin {
@@ -128,7 +132,7 @@ func (s *Search) learnFrom(r *target.Run) *target.Run {
 		s.longestTTL = max(s.longestTTL, min(clock.Duration(ttl), scenario.MaxSpan/100))
 		s.noteLongTTL(clock.Duration(ttl))
 	}
-	s.noteRenewals(r)
+	s.noteRenewals(r, true)
 	s.explorer.noteDraws(r)
 	return r
 }

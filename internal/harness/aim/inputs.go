@@ -18,14 +18,20 @@ import (
 )
 
 // This file explores the inputs of code that draws. It makes calm runs with other seeds, and aims at what they bring to
-// light: new calls, new places, new work, and known calls after new predecessors. Each shard explores its own seeds, and
+// light: new calls, new places, new work, and races among actions. Each shard explores its own seeds, and
 // keeps all that follows from them.
 
 const (
 	// exploredRuns is how many such runs all shards make together.
 	exploredRuns = 100
 
-	// Code that draws only tokens gets fruitlessRuns in a row that show nothing new, and no faults after new predecessors.
+	// shortExploredRuns is the same for the actions of a short search.
+	shortExploredRuns = 30
+
+	// LongOneIn is in how many runs one has long sequences of actions. They cost several times as much.
+	LongOneIn = 8
+
+	// Code that draws only tokens gets fruitlessRuns in a row that show nothing new.
 	fruitlessRuns = 10
 
 	// The key of a call or the name of some work may be drawn, and then there is no end of them. One stack gets so many
@@ -38,13 +44,12 @@ const (
 
 // An explorer has what the search knows about inputs.
 type explorer struct {
-	hasInputs, hasChoices, hasTokens bool // what calm runs have drawn
-	isExploring                      bool
+	hasActions, hasInputs, hasChoices, hasTokens bool // what calm runs have drawn
+	isExploring                                  bool
 
-	scales    []*timeScale // their own, so that inputs take nothing from the cap of the first runs
-	keys      map[target.CallID][]string
-	sequences map[sequence]bool
-	work      []workInputs
+	scales []*timeScale // their own, so that inputs take nothing from the cap of the first runs
+	keys   map[target.CallID][]string
+	work   []workInputs
 }
 
 // workInputs are inputs with which each client gets to a kind of work.
@@ -57,6 +62,8 @@ type workInputs struct {
 
 func (x *explorer) noteDraws(r *target.Run) {
 	bound := r.Notes.FewestChoices
+	actions, _ := r.Notes.Inputs.Actions()
+	x.hasActions = x.hasActions || len(actions) > 0
 	x.hasInputs = x.hasInputs || r.Notes.Inputs != nil
 	x.hasChoices = x.hasChoices || x.hasInputs || 0 < bound && bound <= inputs.MostChoices
 	x.hasTokens = x.hasTokens || bound > 0
@@ -70,6 +77,8 @@ func (s *Search) planExploration() {
 		return
 	case x.hasChoices && s.Rules.MinMargin != nil: // there may be work that no run has shown yet
 		p.tier = demandedMargins
+	case x.hasActions && s.IsShort:
+		p.tier = firstRaces
 	case x.hasInputs:
 		p.tier = callsAfterFaults
 	}
@@ -80,29 +89,36 @@ func (s *Search) explore() ledger.Reason {
 	x, shard := &s.explorer, cmp.Or(s.Shard, shards.Whole)
 	x.isExploring = true
 	defer func() { x.isExploring = false }()
-	fruitless := 0
-	for n := uint64(0); s.Explored < int(shard.Share(exploredRuns)) && (x.hasChoices || fruitless < fruitlessRuns); n++ {
+	fruitless, runs := 0, int(shard.Share(exploredRuns))
+	if x.hasActions && s.IsShort && s.Rules.MinMargin == nil {
+		runs = int(shard.Share(shortExploredRuns))
+	}
+	for n := uint64(0); s.Explored < runs && (x.hasChoices || fruitless < fruitlessRuns); n++ {
 		if s.lab.Status() != target.Searching {
 			return ledger.OutOfTime
 		}
 		fruitless++
-		if s.exploreSeed(draw.Key(s.InputSeed, draw.Choice, shard.Offset(n), 0, 0) >> 32) {
+		isLong := x.hasActions && s.Explored >= runs-runs/LongOneIn // they come last, so that faults strike a call in a short run
+		if s.exploreSeed(draw.Key(s.InputSeed, draw.Choice, shard.Offset(n), 0, 0)>>32, isLong) {
 			fruitless = 0
 		}
 	}
 	if !s.OnlyMargin {
 		s.planRivalries()
+		s.planRaces()
 	}
 	return ledger.NotSkipped
 }
 
 // exploreSeed makes the calm run of a seed, and reports whether it has new calls. If so, it is made for each TTL that it uses.
-func (s *Search) exploreSeed(seed uint64) (hasNewCalls bool) {
+func (s *Search) exploreSeed(seed uint64, isLong bool) (hasNewCalls bool) {
 	run := func(nthTTL int) *target.Run {
 		s.Explored++
 		return s.learnFrom(s.lab.Survey(func() scenario.Scenario {
 			sc := s.togetherWith(settings.Clocks{}, nthTTL)
-			sc.Seed = seed
+			if sc.Seed = seed; isLong {
+				sc.Inputs.Steps = s.Steps
+			}
 			return sc
 		}))
 	}
@@ -114,9 +130,7 @@ func (s *Search) exploreSeed(seed uint64) (hasNewCalls bool) {
 	scale := s.exploredScale(r)
 	known := len(scale.calls.first)
 	s.planCalls(r, scale, callsTogether, 0)
-	if s.explorer.hasChoices {
-		s.planSequences(r, scale)
-	}
+	s.seeRaces(r)
 	if len(scale.calls.first) == known {
 		return false
 	}
@@ -238,7 +252,9 @@ func (s *Search) planRivalries() {
 }
 
 func (scale *timeScale) withInputs(sc scenario.Scenario) scenario.Scenario {
+	steps := sc.Inputs.Steps
 	sc.Inputs = scale.inputs
+	sc.Inputs.Steps = max(sc.Inputs.Steps, steps)
 	return sc
 }
 

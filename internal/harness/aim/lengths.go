@@ -1,11 +1,13 @@
 package aim
 
 import (
+	"iter"
 	"slices"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/race"
 	"driftlock/internal/harness/target"
 	"driftlock/internal/model/arith"
 	"driftlock/internal/model/event"
@@ -45,10 +47,11 @@ func (s *Search) tryLengths(e *ledger.Entry, t *plannedCall, ways fault.Length, 
 			e.Struck++
 		}
 		if i == 0 {
-			lengths = append(lengths, t.shorter(r, ways, longest)...)
+			lengths = append(lengths, s.shorter(t, r, ways, longest)...)
 		}
 		if !r.Failed && !t.isLast {
 			s.planCalls(r, t.scale, callsAfterFaults, t.depth+1)
+			s.planHeartbeats(r)
 		}
 	}
 	if e.Struck == 0 {
@@ -81,7 +84,7 @@ func (t *plannedCall) longest(ways fault.Length) clock.Duration {
 }
 
 // shorter returns the other lengths, from the run with the longest.
-func (t *plannedCall) shorter(r *target.Run, ways fault.Length, longest clock.Duration) (lengths []clock.Duration) {
+func (s *Search) shorter(t *plannedCall, r *target.Run, ways fault.Length, longest clock.Duration) (lengths []clock.Duration) {
 	if ways&fault.Fleeting != 0 {
 		lengths = append(lengths, 8*target.Latency(&t.Scenario)+clock.Duration(time.Millisecond))
 	}
@@ -98,7 +101,7 @@ func (t *plannedCall) shorter(r *target.Run, ways fault.Length, longest clock.Du
 		lengths = append(lengths, endOfRetries(r, &t.Target, longest)...)
 	}
 	if ways&fault.UntilRival != 0 {
-		lengths = append(lengths, rivalMoments(r, &t.Target, longest)...)
+		lengths = append(lengths, rivalMoments(r, &t.Target, longest, !s.explorer.hasActions)...)
 	}
 	return lengths
 }
@@ -136,29 +139,85 @@ func endOfRetries(r *target.Run, t *target.Target, longest clock.Duration) []clo
 	return nil
 }
 
-// rivalMoments returns after how long a fault on a call would end just after a rival has got the lock, and just after
-// that rival's next two steps of work.
-func rivalMoments(r *target.Run, t *target.Target, longest clock.Duration) (lengths []clock.Duration) {
-	const most = 3
-	calls, rival := r.History.Calls, -1
+// rivalMoments returns after how long a fault on a call would end just after a rival has got the lock, and just after that
+// rival's next two steps of work. With anyConflict, it also ends after the next calls that conflict with the struck one. Code
+// with actions leaves those to package race.
+func rivalMoments(r *target.Run, t *target.Target, longest clock.Duration, anyConflict bool) (lengths []clock.Duration) {
+	const afterLock, withoutLock = 3, 2
 	roundTrip := r.Scenario.Network.Request.Delay.Min + r.Scenario.Network.Reply.Delay.Min
-	for i := 0; i < len(calls) && len(lengths) < most; i++ {
-		c := &calls[i]
+	add := func(c *history.Call) {
 		done := r.History.Event(c.Step).At
-		if c.Client == t.Client || done <= t.At || c.Result != history.Succeeded {
-			continue
-		}
-		if rival < 0 && TakesLock(r.History, c) {
-			rival = c.Client
-		} else if c.Client != rival || event.IsRequest(c) && !c.ToPeer {
-			continue
-		}
 		lasts := clock.Duration(arith.RoundUp(done-t.At+int64(2*roundTrip)+int64(time.Millisecond), 4))
 		if lasts < longest && !slices.Contains(lengths, lasts) {
 			lengths = append(lengths, lasts)
 		}
 	}
+	for c := range rivalsWork(r, t) {
+		if add(c); len(lengths) == afterLock {
+			break
+		}
+	}
+	if !anyConflict || len(lengths) > 0 {
+		return lengths
+	}
+	for c := range conflicts(r, t) {
+		if add(c); len(lengths) == withoutLock {
+			break
+		}
+	}
 	return lengths
+}
+
+// rivalsWork yields the call with which another client first gets a lock after a target, and that client's work from then on.
+func rivalsWork(r *target.Run, t *target.Target) iter.Seq[*history.Call] {
+	return func(yield func(*history.Call) bool) {
+		rival := -1
+		for i := range r.History.Calls {
+			c := &r.History.Calls[i]
+			if c.Client == t.Client || r.History.Event(c.Step).At <= t.At || c.Result != history.Succeeded {
+				continue
+			}
+			if rival < 0 && TakesLock(r.History, c) {
+				rival = c.Client
+			} else if c.Client != rival || event.IsRequest(c) && !c.ToPeer {
+				continue
+			}
+			if !yield(c) {
+				return
+			}
+		}
+	}
+}
+
+// conflicts yields the first call of each line that follows a target and conflicts with it, but for the target's own retries.
+// Those that write come first, because a read leaves no trace unless its caller checks it.
+func conflicts(r *target.Run, t *target.Target) iter.Seq[*history.Call] {
+	return func(yield func(*history.Call) bool) {
+		const farthest = 200 // calls
+		struck := r.Find(t)
+		if struck < 0 {
+			return
+		}
+		footprint, seen := race.FootprintOf(r.History, struck), map[target.CallID]bool{}
+		var reads []*history.Call
+		for n := struck + 1; n < min(len(r.History.Calls), struck+farthest); n++ {
+			c, id := &r.History.Calls[n], r.IDOf(n).BySite()
+			isRetry := c.Client == t.Client && id == r.IDOf(struck).BySite()
+			if c.At <= t.At || isRetry || seen[id] || !target.IsStrikable(r.History, c) || c.Result != history.Succeeded {
+				continue
+			}
+			other := race.FootprintOf(r.History, n)
+			if !footprint.Conflicts(other) {
+				continue
+			}
+			if seen[id] = true; !other.Writes() {
+				reads = append(reads, c)
+			} else if !yield(c) {
+				return
+			}
+		}
+		slices.Values(reads)(yield)
+	}
 }
 
 // TakesLock reports whether a call that has succeeded gave its client a lock, as far as the history shows.

@@ -25,6 +25,8 @@ func (s *Search) planMargin(v *workVariant) {
 	switch {
 	case s.isOver && s.lab.Status() == target.Late:
 		s.add(&e).End(ledger.OutOfTime)
+	case v.isByUser:
+		s.add(&e).End(ledger.NotByClient)
 	case s.isOver:
 		s.add(&e).End(ledger.NoCalmWork)
 	case !target.HasRivals(new(s.together())):

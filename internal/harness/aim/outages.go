@@ -21,23 +21,35 @@ const LongestGuess = 10 * time.Minute
 // long data is kept, and a longer outage would blame correct code.
 const leastRenewals = 3
 
-// noteRenewals remembers the keys that a client keeps renewing in a calm run, each with its first renewal.
-func (s *Search) noteRenewals(run *target.Run) {
+// noteRenewals remembers the keys that a client keeps renewing, each with its first renewal. A fault may make code repeat a
+// write, so in a run with one the renewals must come at regular times.
+func (s *Search) noteRenewals(run *target.Run, isCalm bool) {
 	type lease struct {
 		client int
 		key    string
 	}
-	counts, first := map[lease]int{}, map[lease]rules.Renewal{}
+	times, first := map[lease][]int64{}, map[lease]rules.Renewal{}
 	for _, r := range run.Notes.Renewals {
+		known := func(other rules.Renewal) bool { return isSimilar(clock.Duration(other.TTL), clock.Duration(r.TTL)) }
+		if r.TTL > LongestGuess || slices.ContainsFunc(s.renewed, known) {
+			continue
+		}
 		l := lease{r.Client, r.Key}
-		counts[l]++
-		if counts[l] == 1 {
+		if times[l] = append(times[l], r.At); len(times[l]) == 1 {
 			first[l] = r
 		}
-		known := func(other rules.Renewal) bool { return isSimilar(clock.Duration(other.TTL), clock.Duration(r.TTL)) }
-		if counts[l] == leastRenewals && r.TTL <= LongestGuess && !slices.ContainsFunc(s.renewed, known) {
+		if len(times[l]) >= leastRenewals && (isCalm || target.IsPeriodic(times[l])) {
 			s.renewed = append(s.renewed, first[l])
 		}
+	}
+}
+
+// planHeartbeats plans the faults for the leases that only a run with a fault renews. Code may be done at once without one.
+func (s *Search) planHeartbeats(r *target.Run) {
+	known := len(s.renewed)
+	s.noteRenewals(r, false)
+	for _, heartbeat := range s.renewed[known:] {
+		s.planLease(clock.Duration(heartbeat.TTL))
 	}
 }
 

@@ -39,6 +39,7 @@ type workVariant struct {
 	inputs drawn.Inputs // with which each client gets to the work
 	ttl    clock.Duration
 
+	isByUser   bool // only users do the work in the run that has shown it
 	isOptional bool // see ledger.Entry.IsVariant
 	isExtra    bool // see ledger.Entry.IsExtra
 
@@ -119,6 +120,8 @@ func (s *Search) seeNewName(r *target.Run, w target.Mark) {
 	hasFamily := func(other *workVariant) bool { return other.Family() == w.Family() }
 	v.isOptional = slices.ContainsFunc(s.work.firsts, hasFamily) || s.mayHaveDrawnName(r, w)
 	v.isExtra = len(s.work.firsts) >= gatedFirstNames
+	isByOther := func(other target.Mark) bool { return v.Has(other) && !r.Scenario.Clients[other.Client].User }
+	v.isByUser = !slices.ContainsFunc(r.Marks(), isByOther)
 	v.inputs = s.inputsThatReach(r, w)
 	v.noteValues(firstValues(r, w))
 	if s.addVariant(v) {

@@ -56,6 +56,30 @@ func (s *Search) see(r *target.Run, isCalm bool) {
 	}
 }
 
+// firstOf returns the first variant of a family of names, or nil.
+func (s *Search) firstOf(family string) *workVariant {
+	i := slices.IndexFunc(s.work.firsts, func(v *workVariant) bool { return target.Family(v.Name) == family })
+	if i < 0 {
+		return nil
+	}
+	return s.work.firsts[i]
+}
+
+// IsFirstName reports whether a family of names is a piece of work, and no variant of one.
+func (s *Search) IsFirstName(family string) bool {
+	v := s.firstOf(family)
+	return v != nil && !v.isOptional
+}
+
+// Marks reports whether a call stack is the one that marks a family.
+func (s *Search) Marks(stack uint64, family string) bool {
+	v := s.firstOf(family)
+	return v != nil && stack != 0 && v.Stack == stack
+}
+
+// InputsOfFamily returns inputs with which all clients get to the work of a family, for which IsFirstName must hold.
+func (s *Search) InputsOfFamily(family string) drawn.Inputs { return s.firstOf(family).inputs }
+
 // ttlBefore returns the TTL of the last key that a client has set as a lock before a marking, or 0.
 func ttlBefore(r *target.Run, w target.Mark) clock.Duration {
 	const lookBack = 1000 // events

@@ -11,6 +11,7 @@ import (
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/input/bytetext"
 	"driftlock/internal/job"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/scenario"
 
 	"github.com/go-json-experiment/json"
@@ -31,6 +32,7 @@ type Result struct {
 	Failures  []Failure       `json:"failures,omitempty"`
 	HasBudget bool            `json:"has_budget,omitzero"` // of time, so the search goes on after a failure
 	IsStrict  bool            `json:"strict,omitzero"`     // a warning fails the test
+	GatesAll  bool            `json:"strict_all,omitzero"` // also one that only rules.FullGate has
 
 	// Shares is among how many processes the search was split, and Searched how many of those shares were searched to their
 	// end. Records of release 295bd392 have neither.
@@ -39,6 +41,23 @@ type Result struct {
 
 	// Problem is why the test fails although no run has failed, or "".
 	Problem string `json:"problem,omitzero"`
+}
+
+// Gate returns the strictest of any shard.
+func (r *Result) Gate() rules.Gate {
+	switch {
+	case r.GatesAll:
+		return rules.FullGate
+	case r.IsStrict:
+		return rules.FixedGate
+	}
+	return rules.NoGate
+}
+
+// SetGate makes the gate at least as strict as another.
+func (r *Result) SetGate(g rules.Gate) {
+	r.IsStrict = r.IsStrict || g >= rules.FixedGate
+	r.GatesAll = r.GatesAll || g == rules.FullGate
 }
 
 type resultFields Result
@@ -85,7 +104,7 @@ func (r *Result) Add(other *Result) {
 		r.Problem = ErrOtherEntries.Error()
 	}
 	r.HasBudget = r.HasBudget || other.HasBudget
-	r.IsStrict = r.IsStrict || other.IsStrict
+	r.SetGate(other.Gate())
 	r.Shares += other.Shares
 	r.Searched += other.Searched
 	r.Problem = max(r.Problem, other.Problem)

@@ -9,6 +9,7 @@ import (
 
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/job"
+	"driftlock/internal/model/rules"
 )
 
 // A Status is the result of a test.
@@ -59,7 +60,7 @@ func Decide(record *Record) Verdict {
 	if err := covered.Err(r.Source()); err != nil {
 		return failed(err.Error())
 	}
-	v := Gate(covered.Warnings(), r.IsStrict, r.Source())
+	v := Gate(covered.Warnings(), r.Gate(), r.Source())
 	if v.Status == Passed {
 		v.Summary, v.IsWeak = covered.SummaryWithoutWarnings(r.Source()), covered.Weak()
 	}
@@ -67,9 +68,16 @@ func Decide(record *Record) Verdict {
 }
 
 // Gate is the last step of Decide. It is all that the replay of one file needs, once that has passed.
-func Gate(warnings judge.Warnings, isStrict bool, source string) Verdict {
-	if isStrict && slices.ContainsFunc(warnings, judge.Warning.Gates) {
-		return failed(gateReport(warnings, source))
+func Gate(warnings judge.Warnings, gate rules.Gate, source string) Verdict {
+	var allowances []string
+	for _, w := range warnings {
+		if allowance := strconv.Quote(w.Allowance()); w.Gates(gate) && !slices.Contains(allowances, allowance) {
+			allowances = append(allowances, allowance)
+		}
+	}
+	if len(allowances) > 0 {
+		return failed(fmt.Sprintf("no run has failed (%s), but with DRIFTLOCK_STRICT a warning fails the test\n%v\n"+
+			"If that is intended, pass the option simtest.AllowWarnings(%s).", source, warnings, strings.Join(allowances, ", ")))
 	}
 	return Verdict{Status: Passed, Warnings: warnings}
 }
@@ -81,16 +89,4 @@ func (r *Result) reports() (texts []string) {
 		texts = append(texts, f.Report)
 	}
 	return texts
-}
-
-// gateReport is the report of a strict test with warnings.
-func gateReport(warnings judge.Warnings, source string) string {
-	var names []string
-	for _, w := range warnings {
-		if w.Gates() {
-			names = append(names, strconv.Quote(string(w.Name)))
-		}
-	}
-	return fmt.Sprintf("no run has failed (%s), but with DRIFTLOCK_STRICT a warning fails the test\n%v\n"+
-		"If that is intended, pass the option simtest.AllowWarnings(%s).", source, warnings, strings.Join(slices.Compact(names), ", "))
 }

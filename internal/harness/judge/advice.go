@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"driftlock/clock"
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/model/event"
-	"driftlock/internal/model/fault"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
@@ -50,43 +48,6 @@ func advice(o *Outcome, needsFault bool) string {
 		return leaseAdvice(o, v, e.Client)
 	}
 	return ""
-}
-
-// deadlineAdvice names the call that was still waiting on a silent connection when the run failed.
-func deadlineAdvice(o *Outcome) string {
-	h := o.History
-	for _, s := range h.Strikes {
-		n := slices.IndexFunc(h.Calls, func(c history.Call) bool {
-			return c.Step > s.Step && c.Name == s.Call && c.Key == s.Key && h.Scenario.Clients[c.Client].Name == s.On
-		})
-		if s.Kind != fault.Silence || n < 0 {
-			continue
-		}
-		end := min(clock.Duration(o.at()), o.Scenario.Until)
-		note := o.notes.Call(n)
-		if gaveUp := cmp.Or(note.GaveUp, note.Abandoned); gaveUp != 0 && gaveUp < int64(end) {
-			continue
-		}
-		how := clauseIf(h.Calls[n].IsCommand(), ". go-redis needs a ReadTimeout or ContextTimeoutEnabled, and a subscription ReceiveTimeout")
-		return fmt.Sprintf("give the call %.60q%s a deadline: it has none that ends a wait on its connection, which was still open after %s%s",
-			h.Calls[n].Text, clauseIf(s.Site != "", " at "+s.Site), scenario.Span(roundDown(end-s.From)), how)
-	}
-	return ""
-}
-
-// silentWait is deadlineAdvice for a run that has passed, and has lasted to its end. Another fault may have ended the wait.
-// And of a protocol that the simulator does not know, it can't tell whether a message awaits a reply.
-func silentWait(o *Outcome) string {
-	h := o.History
-	isOnlySilence := len(h.Strikes) == 1 && h.Strikes[0].Call != scenario.CallSend && o.hasOnlyAimedFaults()
-	if !isOnlySilence || h.End < int64(o.Scenario.Until) {
-		return ""
-	}
-	hasExited := slices.ContainsFunc(h.All[h.Strikes[0].Step:], func(e history.Event) bool {
-		return event.IsExit(&e) && e.At < int64(o.Scenario.Until) && h.Scenario.Clients[e.Client].Name == h.Strikes[0].On
-	})
-	advice := deadlineAdvice(o)
-	return clauseIf(advice != "" && !hasExited, "A request waits for good, so "+advice+".")
 }
 
 // readWithoutToken reports whether the read on which a write rests has presented no fencing token.

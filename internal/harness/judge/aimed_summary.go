@@ -40,10 +40,10 @@ var whyNotAimed = []struct {
 // skippedFaults is what a summary says about the others.
 func (c *Coverage) skippedFaults() (r remarks) {
 	faults := c.Ledger.Where(func(e *ledger.Entry) bool {
-		return e.Subject != ledger.Work && (e.Fault != "" || e.Subject == ledger.Place) && e.Reason != ledger.NotAsked
+		return isAboutFault(e) && (e.Fault != "" || e.Subject == ledger.Place) && e.Reason != ledger.NotAsked
 	})
 	skipped := func(why ledger.Reason) []*ledger.Entry {
-		return c.Ledger.Where(func(e *ledger.Entry) bool { return e.Subject != ledger.Work && e.Reason == why })
+		return c.Ledger.Where(func(e *ledger.Entry) bool { return isAboutFault(e) && e.Reason == why })
 	}
 	name := func(e *ledger.Entry) string { return e.Name }
 	for _, why := range whyNotAimed {
@@ -59,6 +59,8 @@ func (c *Coverage) skippedFaults() (r remarks) {
 	r.addIf(len(ruledOut) > 0, "aimed faults that the space rules out: %s", some(ruledOut))
 	return append(r, distinct(skipped(ledger.NotAsked), func(e *ledger.Entry) string { return fault.Aimed(e.Fault).Lasting })...)
 }
+
+func isAboutFault(e *ledger.Entry) bool { return e.Subject != ledger.Work && e.Subject != ledger.Race }
 
 // distinct returns something of each entry, once.
 func distinct(entries []*ledger.Entry, of func(*ledger.Entry) string) (texts []string) {

@@ -63,6 +63,11 @@ type Coverage struct {
 
 	Actions map[string]int `json:"actions,omitzero"` // by each name of simtest.Repeat: how often it has run
 
+	// SkippedActions is how often each has said that it does not apply.
+	SkippedActions map[string]int `json:"skipped_actions,omitzero"`
+
+	Work workFacts `json:"work,omitzero"`
+
 	Expired int            `json:"expired,omitzero"` // leases that reached their deadline
 	Refused int            `json:"refused,omitzero"` // writes that a resource refused
 	Struck  map[string]int `json:"struck,omitzero"`  // by class of faults: scenarios in which it struck a holder
@@ -80,7 +85,7 @@ type Setup struct {
 	Unprepared    []string         `json:"unprepared,omitzero"` // packages whose variables programs still share
 	Registries    []string         `json:"registries,omitzero"` // packages whose variables they have had for themselves, unasked
 
-	AllowedWarnings []rules.Warning `json:"allowed_warnings,omitzero"`
+	AllowedWarnings rules.Allowances `json:"allowed_warnings,omitzero"`
 }
 
 func (j *Judge) setup(sc *scenario.Scenario, sp *settings.Space) Setup {
@@ -129,10 +134,13 @@ func (c *Coverage) AimedRuns() int { return c.Aimed }
 
 // addAimed adds a run of the aimed search.
 func (c *Coverage) addAimed(j *Judge, o *Outcome) {
+	c.Aimed++
+	if j.hasUnaskedSilence(o) { // what only such a run gets to must not decide a test
+		return
+	}
 	if o.History != nil {
 		j.addWhatWorked(&c.Evidence, o)
 	}
-	c.Aimed++
 	c.addAny(j, o)
 }
 
@@ -146,7 +154,10 @@ func (c *Coverage) addAny(j *Judge, o *Outcome) {
 	if c.Accepted == nil {
 		c.Accepted, c.Unjudged = map[int]int{}, map[string]int{}
 	}
-	addCounts(&c.Actions, o.notes.Inputs.Actions())
+	ran, skipped := o.notes.Inputs.Actions()
+	addCounts(&c.Actions, ran)
+	addCounts(&c.SkippedActions, skipped)
+	c.addWork(o)
 	c.addSpared(j.mode.Spared)
 	c.Refused += o.refused
 	c.Skew = max(c.Skew, skew.Of(&o.Scenario))

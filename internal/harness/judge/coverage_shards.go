@@ -2,6 +2,7 @@ package judge
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"driftlock/internal/harness/ledger"
@@ -79,7 +80,11 @@ func (c *Coverage) Join(other *Coverage) {
 	c.Undeclared = max(c.Undeclared, other.Undeclared)
 	addCounts(&c.Reached, other.Reached)
 	addCounts(&c.Actions, other.Actions)
+	addCounts(&c.SkippedActions, other.SkippedActions)
 	addCounts(&c.Struck, other.Struck)
+	for _, family := range slices.Sorted(maps.Keys(other.Work)) {
+		c.Work.add(family, other.Work[family])
+	}
 }
 
 func addCounts[K comparable](sum *map[K]int, other map[K]int) {

@@ -10,6 +10,7 @@ import (
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
+	"driftlock/sim/scenario"
 )
 
 // This file has the evidence that the code has got work done on each machine that it calls. An error, a handshake and a
@@ -85,7 +86,7 @@ func (j *Judge) addDestinations(e *Evidence, o *Outcome) {
 		case c.IsCommand():
 			j.addCommand(&called, o, n)
 		case c.ToPeer && !event.StaysOnMachine(h, c) && event.Callee(h, c).Host && !event.IsToStore(h, c):
-			j.addRequest(&called, o, c)
+			j.addRequest(&called, o, n)
 		}
 	}
 	for name, d := range called {
@@ -145,11 +146,12 @@ func isSentinelChannel(c *history.Call) bool {
 	return strings.HasSuffix(c.Name, "SUBSCRIBE") && strings.Contains(c.Text, " +")
 }
 
-// addRequest adds a request to a host.
-func (j *Judge) addRequest(called *destinations, o *Outcome, c *history.Call) {
-	h := o.History
+// addRequest adds the nth call of a run, which is a request to a host.
+func (j *Judge) addRequest(called *destinations, o *Outcome, n int) {
+	h, c := o.History, &o.History.Calls[n]
+	isOneWay := c.Name == scenario.CallSend && c.Trip.Served.Happened() && !o.notes.Call(n).IsAwaited
 	host := event.Callee(h, c).Name
-	d := Destination{Kind: otherHost, HasWorked: c.Result != history.Unanswered}
+	d := Destination{Kind: otherHost, HasWorked: c.Result != history.Unanswered || isOneWay}
 	if j.rules.HTTPPorts[host] != "" {
 		id := int(h.Event(c.Step).Node) - h.Scenario.PlaceOf(0)
 		d = Destination{Kind: httpHost, HasWorked: o.notes.Handlers>>id&1 == 1}
@@ -211,7 +213,7 @@ func (e *Evidence) destinationWarnings() (list Warnings) {
 		if lack == "" {
 			continue
 		}
-		w := Warning{rules.NoEvidence, strings.ToUpper(lack[:1]) + lack[1:] + ". " + d.cure(name), !d.IsCalledCalm}
+		w := Warning{Name: rules.NoEvidence, Text: strings.ToUpper(lack[:1]) + lack[1:] + ". " + d.cure(name), ByChance: !d.IsCalledCalm}
 		if d.Kind == redisCommand {
 			w.Name = rules.FailingCommand
 		}

@@ -30,11 +30,12 @@ type Evidence struct {
 // Observed is the evidence that only a workload has.
 type Observed struct {
 	// These count runs.
-	Several   int `json:"several,omitzero"`    // with more than one client
-	Contended int `json:"contended,omitzero"`  // two clients wanted the same lock
-	Retaken   int `json:"retaken,omitzero"`    // a key was asked for again, as that of a lock is
-	UsedRedis int `json:"used_redis,omitzero"` // the code has sent something to a server
-	CutOff    int `json:"cut_off,omitzero"`    // ended before the code's first write or critical section, and it tried to write afterwards
+	Several    int `json:"several,omitzero"`    // with more than one client
+	Contended  int `json:"contended,omitzero"`  // two clients wanted the same lock
+	Retaken    int `json:"retaken,omitzero"`    // a key was asked for again, as that of a lock is
+	Heartbeats int `json:"heartbeats,omitzero"` // a client repeated a write on a timer
+	UsedRedis  int `json:"used_redis,omitzero"` // the code has sent something to a server
+	CutOff     int `json:"cut_off,omitzero"`    // ended before the code's first write or critical section, and it tried to write afterwards
 
 	Reads    int `json:"reads,omitzero"` // of a resource
 	Writes   int `json:"writes,omitzero"`
@@ -89,6 +90,7 @@ func (j *Judge) Evidence(o *Outcome) Evidence {
 	e.Correctness, e.Contended = j.rules.Correctness, oneIf(contended(h, v))
 	e.UsedRedis = oneIf(len(event.UnusedServers(h)) < len(h.Scenario.Nodes))
 	e.Retaken = oneIf(j.code && asksAgain(h))
+	e.Heartbeats = oneIf(j.code && hasHeartbeat(h))
 	e.ReadsStore = o.notes.ReadsStore
 	e.addEvents(h, v)
 	e.CutOff = oneIf(o.lateWrite && !e.marks())
@@ -166,6 +168,7 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.Lasted += other.Lasted
 	e.Commands += other.Commands
 	e.Retaken += other.Retaken
+	e.Heartbeats += other.Heartbeats
 	e.Refusal = max(e.Refusal, other.Refusal)
 	e.Requests += other.Requests
 	e.OfUsers += other.OfUsers

@@ -46,6 +46,9 @@ func (j *Judge) explain(p *diagnosisBudget, o *Outcome, sp space.Space) *explain
 
 // adviceFor returns what to change in the code. Some texts may be "".
 func (j *Judge) adviceFor(o *Outcome, needsFault bool) []string {
+	if o.Failure == Found {
+		return []string{cmp.Or(deadlineAdvice(o), o.finding.cure)}
+	}
 	texts := j.marginAdvice(o)
 	if needed := j.neededFactor(o); len(texts) == 0 && needed > 0 {
 		return []string{factorAdvice(needed)}

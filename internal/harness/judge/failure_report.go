@@ -32,6 +32,8 @@ func (o *Outcome) Headline(where string) string {
 		return o.Err.Error()
 	case Violated:
 		return fmt.Sprintf("%v %s", o.Violation.Invariant, where)
+	case Found:
+		return fmt.Sprintf("%s %s: %s", o.finding.name, where, o.finding.text)
 	case Panicked, Fatal:
 		p, how := o.Panic, "panicked"
 		if o.Failure == Fatal {
@@ -100,6 +102,9 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 		story.Explanation(&b, why)
 	}
 	writeList(&b, "Inputs:", new(o.pinnedInputs()).Lines())
+	if o.Failure == Found {
+		story.Para(&b, "Known:   ", fmt.Sprintf("if that is intended, pass the option simtest.AllowWarnings(%q)", o.finding.warning().Allowance()))
+	}
 	if o.loop != "" {
 		story.Para(&b, "Loop:    ", o.loop)
 	}
@@ -137,7 +142,7 @@ func (o *Outcome) line() string {
 // p.Fatalf it says only the first.
 func (o *Outcome) writeFinalState(w io.Writer) {
 	v := o.Violation
-	if o.Failure != Fatal && (v == nil || v.Invariant != scenario.NoRecovery && v.Invariant != scenario.StuckShutdown) {
+	if o.Failure != Fatal && o.Failure != Found && (v == nil || v.Invariant != scenario.NoRecovery && v.Invariant != scenario.StuckShutdown) {
 		return
 	}
 	if i := slices.IndexFunc(o.History.Remains, func(r history.Remains) bool { return r.At == o.at() }); i >= 0 {

@@ -8,6 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/model/rules"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
@@ -68,7 +69,23 @@ type result struct {
 // check makes the aimed search, and tries some random scenarios: at least one.
 func check(t *testing.T, sp sim.Space, random uint64, w sim.Workload, options ...sim.Option) result {
 	t.Helper()
-	s := judge.NewSearch(newJudge(t, w, options...), sp.Hosts(world.RulesOf(options...).Hosts...))
+	return finish(t, newSearch(t, sp, w, options...), random)
+}
+
+func newSearch(t *testing.T, sp sim.Space, w sim.Workload, options ...sim.Option) *judge.Search {
+	return judge.NewSearch(newJudge(t, w, options...), sp.Hosts(world.RulesOf(options...).Hosts...))
+}
+
+// checkGated is check with the full gate.
+func checkGated(t *testing.T, sp sim.Space, random uint64, w sim.Workload, options ...sim.Option) result {
+	t.Helper()
+	s := newSearch(t, sp, w, options...)
+	s.Gate = rules.FullGate
+	return finish(t, s, random)
+}
+
+func finish(t *testing.T, s *judge.Search, random uint64) result {
+	t.Helper()
 	o := s.Aim(func() bool { return true })
 	for seed := uint64(0); o == nil && seed <= random; seed++ {
 		o = s.Seed(seed)
@@ -82,6 +99,10 @@ func check(t *testing.T, sp sim.Space, random uint64, w sim.Workload, options ..
 		}
 		return result{text: s.Coverage.Summary("test")}
 	}
+	return diagnose(t, s, o)
+}
+
+func diagnose(t *testing.T, s *judge.Search, o *judge.Outcome) result {
 	d := s.Diagnose(o, func(o *judge.Outcome) (sim.Scenario, *explain.Explanation) { return s.Shrink(t.Context(), o) })
 	return result{true, d.Report("here", d.Why) + d.Unrepeatable, d.Scenario}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/ledger"
 	"driftlock/internal/model/drawn"
 	"driftlock/internal/model/inputs"
 	"driftlock/sim/scenario"
@@ -20,7 +21,7 @@ import (
 func (o *Outcome) pinnedInputs() drawn.Inputs {
 	if o.notes.Inputs == nil {
 		was := o.Scenario.Inputs
-		was.Drawn = nil
+		was.Drawn, was.Steps = nil, 0
 		return was
 	}
 	return o.notes.Inputs.Pinned(o.Scenario.Inputs)
@@ -81,8 +82,36 @@ func (c *Coverage) inputCoverage() (r remarks) {
 	}
 	var counts []string
 	for _, name := range slices.Sorted(maps.Keys(c.Actions)) {
-		counts = append(counts, fmt.Sprintf("%s=%d", name, c.Actions[name]))
+		skipped := clauseIf(c.SkippedActions[name] > 0, fmt.Sprintf(" (and %d skipped)", c.SkippedActions[name]))
+		counts = append(counts, fmt.Sprintf("%s=%d%s", name, c.Actions[name], skipped))
 	}
 	r.addIf(len(counts) > 0, "actions: %s", strings.Join(counts, ", "))
+	return append(r, c.raceCoverage()...)
+}
+
+// raceCoverage says how many of the races that runs without faults suggest were tried. Shards may have seen the same.
+func (c *Coverage) raceCoverage() (r remarks) {
+	count := func(kind string) (tried, all int) {
+		isTried := map[uint64]bool{}
+		for _, e := range c.Ledger.Where(func(e *ledger.Entry) bool { return e.Subject == ledger.Race && e.Fault == kind }) {
+			isTried[e.Call] = isTried[e.Call] || e.State == ledger.Tried
+		}
+		for _, is := range isTried {
+			tried += oneIf(is)
+		}
+		return tried, len(isTried)
+	}
+	tried, all := count(ledger.Conflict)
+	r.addIf(all > 0, "%d of %d conflicts were tried inside a delay", tried, all)
+	tried, all = count(ledger.Audited)
+	r.addIf(all > 0, "%d of %d faults in an action were followed by a call of each action", tried, all)
+	isLeft := func(e *ledger.Entry) bool { return e.Subject == ledger.Race && e.Reason == ledger.Capped }
+	r.addIf(len(c.Ledger.Where(isLeft)) > 0, "-driftlock.time tries more of those")
 	return r
+}
+
+// Sequences says how long those of simtest.Repeat are, besides the usual short ones.
+type Sequences struct {
+	Mean    int  // 0: there are no others
+	IsAsked bool // the user has set Mean, so all have it
 }

@@ -47,6 +47,12 @@ type Judge struct {
 	// OnBusyLoop, unless nil, is told of the first run that has one.
 	OnBusyLoop func(text string)
 
+	// Gate is the test's. With rules.FullGate, a finding fails its run.
+	Gate rules.Gate
+
+	// ShowsRun is the command that repeats the search with that gate, or "".
+	ShowsRun string
+
 	// Work is what the runs so far have cost, in events. Unlike time, it is the same on each computer.
 	Work int
 
@@ -70,6 +76,10 @@ type Judge struct {
 	explaining      bool           // the runs are experiments for a cause
 	enoughRecovery  clock.Duration // the calm time after which the last slow recovery was over
 	aimed           *aim.Search    // of the Search, once it has begun
+
+	onlyMeasures bool           // see Search.Measure
+	doubted      map[string]int // see heed
+	found        Warnings       // for findings, until the coverage takes them
 
 	margins *ledger.Ledger // see measureForAdvice
 
@@ -233,6 +243,7 @@ func (j *Judge) run(sc scenario.Scenario) *Outcome {
 		o.Failure = Marked
 	default:
 		o.judgeTheRest()
+		j.failByFinding(o)
 	}
 	return o
 }

@@ -17,13 +17,12 @@ import (
 // A lab judges the runs of an aimed search, and adds them to the coverage.
 type lab struct {
 	*Search
-	goOn         func() bool
-	tolerated    *Outcome // the first failure that has not ended such a measurement
-	isLate       bool
-	isEnded      bool // by the first of the failures
-	onlyMeasures bool // see Search.Measure
-	last         *Outcome
-	failures     []*Outcome // the distinct ones that OnFailure has not dealt with yet
+	goOn      func() bool
+	tolerated *Outcome // the first failure that has not ended such a measurement
+	isLate    bool
+	isEnded   bool // by the first of the failures
+	last      *Outcome
+	failures  []*Outcome // the distinct ones that OnFailure has not dealt with yet
 }
 
 var _ aim.Lab = (*lab)(nil)
@@ -39,9 +38,11 @@ func (s *Search) aim(goOn func() bool, onlyMargin bool) *Outcome {
 	if !s.code {
 		return nil
 	}
-	l := &lab{Search: s, goOn: goOn, onlyMeasures: onlyMargin}
+	l := &lab{Search: s, goOn: goOn}
 	config := aim.Config{Space: *s.space, Rules: &s.rules, Shard: s.Shard, OnMachines: hooks.Enabled(), OnlyMargin: onlyMargin}
-	config.InputSeed, config.Transcript = s.InputSeed, s.Transcript
+	config.InputSeed, config.FirstSeed, config.Transcript = s.InputSeed, s.FirstSeed, s.Transcript
+	config.IsShort, config.Steps = s.IsShort, s.Sequences.Mean
+	s.onlyMeasures = onlyMargin
 	s.lab, s.aimed = l, aim.New(l, config)
 	s.Coverage.Ledger = &s.aimed.Ledger
 	defer s.countIn(&s.Coverage.FailedRuns)()
@@ -62,6 +63,9 @@ func (s *Search) Deepen(goOn func() bool) *Outcome {
 
 // OwesMargin reports whether the next run of the aimed search is for a margin that the test demands.
 func (s *Search) OwesMargin() bool { return s.aimed != nil && s.aimed.OwesMargin() }
+
+// IsRacing reports whether the next run of the aimed search is for the races among actions.
+func (s *Search) IsRacing() bool { return s.aimed != nil && s.aimed.IsRacing() }
 
 // AimedParts returns aim.Search.Parts, once the aimed search has begun.
 func (s *Search) AimedParts() int { return s.aimed.Parts() }
@@ -123,7 +127,11 @@ func (l *lab) count(o *Outcome) {
 // note counts a run, and keeps its failure if that is a new one.
 func (l *lab) note(o *Outcome) *target.Run {
 	l.count(o)
+	isExcused := l.excusesSilence(o)
 	l.Coverage.warnOfRun(l.Judge, o, false)
+	if isExcused {
+		return o.run()
+	}
 	if l.onlyMeasures && (o.Failure == Violated || o.Failure == Fatal) {
 		if l.tolerated == nil && !o.HasMismatchedTTL() {
 			l.tolerated = o

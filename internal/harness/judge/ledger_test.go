@@ -128,7 +128,7 @@ var summaries = []struct {
 			}
 		}
 	}},
-	{name: "not-asked", reason: ledger.NotAsked},
+	{name: "not-asked", reason: ledger.NotAsked, space: func(sp sim.Space) sim.Space { return sp.Without("silence") }},
 	{name: "no-rivals", reason: ledger.NoRivals, space: func(sp sim.Space) sim.Space { return sp.Clients(1, 1) }},
 	{name: "no-outage", reason: ledger.NoOutage, space: func(sp sim.Space) sim.Space { return sp.Without("partition") }},
 	{name: "no-pause", reason: ledger.NoPause, space: func(sp sim.Space) sim.Space { return sp.Without("pause") }, work: func() sim.Workload {
@@ -145,7 +145,12 @@ var summaries = []struct {
 	{name: "no-trace", reason: ledger.NoTrace, work: func() sim.Workload {
 		return under("export", leaseTTL, func(p *sim.Process, _ time.Time) { p.Critical("export")() })
 	}},
-	{name: "no-rival-gets-in", reason: ledger.NoRivalGetsIn, work: func() sim.Workload { return under("export", 24*time.Hour, exports) }},
+	{name: "no-rival-gets-in", reason: ledger.NoRivalGetsIn, work: func() sim.Workload { return under("export", 20*time.Minute, exports) }},
+	{name: "never-expires", reason: ledger.NeverExpires, work: func() sim.Workload { return under("export", 24*time.Hour, exports) }},
+	{
+		name: "not-by-client", reason: ledger.NotByClient, space: func(sp sim.Space) sim.Space { return sp.Hosts("u1") },
+		work: func() sim.Workload { return func(*sim.Process) {} }, users: []sim.Option{simtest.Users(1, exporter)},
+	},
 	{name: "nothing-excludes", reason: ledger.NothingExcludes, work: func() sim.Workload {
 		return under("log", 0, func(p *sim.Process, _ time.Time) { _ = p.Resource("log").Write(p.Context()) })
 	}},

@@ -44,31 +44,32 @@ var whyNoMargin = map[ledger.Reason]string{
 	ledger.EndsEarly:       "the work ends before the deadline that this renewal gives. Let it take longer",
 	ledger.OnSchedule: "a rival asks on a schedule, and no pause moved its request to the end of the lease. " +
 		"Test it with a schedule that is much shorter than the lease",
+	ledger.NeverExpires: "no rival got in, even after an hour, so the lock does not seem to expire",
+	ledger.NotByClient:  "only users do it, whose clocks are exact and who are never paused. Let clients do the work",
 	ledger.WaitsForUser: "the search could not move a user's request to the end of the lease. " +
 		"Use a LoadBalancer, and two users that ask alike",
 }
 
 // margin returns the least of the work that is measured after its grant and all its renewals, or nil.
 func (c *Coverage) margin() *ledger.Margin {
-	unmeasured := c.Ledger.Unmeasured()
+	unmeasured := append(c.Ledger.Unmeasured(), c.byLuck()...)
 	whole := ledger.Ledger{Entries: c.Ledger.Where(func(e *ledger.Entry) bool {
 		return !slices.ContainsFunc(unmeasured, func(other *ledger.Entry) bool { return other.Name == e.Name })
 	})}
 	return whole.Least(ledger.Measured)
 }
 
-// leastUnfenced returns the least margin that was seen of some work that needs one, or nil. The true one may be lower still.
-func (c *Coverage) leastUnfenced(is func(*ledger.Entry) bool) *ledger.Margin {
-	needsMargin := func(e *ledger.Entry) bool { return is(e) && e.Margin != nil && e.Margin.Unfenced }
-	unfenced := ledger.Ledger{Entries: c.Ledger.Where(needsMargin)}
-	return unfenced.Least(ledger.Measured, ledger.Skipped)
+// byLuck returns the entries that count as measured, although their holder has no deadline.
+func (c *Coverage) byLuck() []*ledger.Entry {
+	return c.Ledger.Where(func(e *ledger.Entry) bool {
+		return e.State == ledger.Measured && e.Margin.IsByLuck() && e.Margin.Unfenced
+	})
 }
 
 // unmeasured returns a sentence about each piece of work of some sort that has no margin.
 func (c *Coverage) unmeasured(is func(*ledger.Entry) bool) (texts []string) {
 	for _, e := range c.Ledger.Unmeasured() {
-		renewal := clauseIf(e.Renewal != "", " after the "+e.Renewal)
-		text := fmt.Sprintf("for %q%s: %s", e.Name, renewal, whyNoMargin[e.Reason])
+		text := fmt.Sprintf("for %q%s: %s", e.Name, afterRenewal(e), whyNoMargin[e.Reason])
 		if is(e) && !slices.Contains(texts, text) {
 			texts = append(texts, text)
 		}
@@ -94,6 +95,9 @@ func (c *Coverage) driftMargin() (r remarks) {
 			text += ". Package time did not drift, so a deadline that is kept with it has less"
 		}
 		r = append(r, text+clauseIf(m.Unfenced && m.In.Inputs.Seed != 0, ". Other inputs may have less"))
+	}
+	for _, name := range distinct(c.byLuck(), func(e *ledger.Entry) string { return e.Name }) {
+		r.addIf(true, "not measured for %q: %s", name, whyNoMargin[ledger.NoDeadline])
 	}
 	for _, text := range c.unmeasured(func(*ledger.Entry) bool { return true }) {
 		r = append(r, "not measured "+text)
@@ -162,7 +166,7 @@ func pausesHolder(m *ledger.Margin) bool {
 	holder := m.In.Clients[m.Holder].Name
 	isTimed := slices.ContainsFunc(m.In.Faults, func(f scenario.Fault) bool { return f.Kind == fault.Pause && f.On == holder })
 	return isTimed || slices.ContainsFunc(m.In.Aimed, func(a scenario.Aimed) bool {
-		return a.On == holder && (a.Kind == scenario.PauseBeforeReply || a.Kind == fault.PauseAfterReply)
+		return a.On == holder && slices.Contains([]string{fault.PauseBeforeReply, fault.PauseAfterReply, fault.PauseBeforeCheck}, string(a.Kind))
 	})
 }
 

@@ -44,6 +44,12 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 	return margins, nil
 }
 
+// MarginWarnings returns the warnings after Margins. A negative figure is a result there, and no warning.
+func (s *Search) MarginWarnings() Warnings {
+	s.Coverage.Setup.AllowedWarnings = s.rules.AllowedWarnings
+	return slices.DeleteFunc(s.Coverage.warningsNamed(rules.NoDeadline, rules.NoMargin), s.Coverage.allows)
+}
+
 // valueOf returns the margin that the entries of one piece of work show. If they are incomplete, the least gap is still worth
 // knowing if it is negative, if it only differs from seed to seed, or if it includes all retries of the holder
 // or the wait of a rival.
@@ -55,6 +61,12 @@ func valueOf(work string, l *ledger.Ledger) grid.Margin {
 			value.Reason = whyNoMargin[e.Reason]
 		}
 		isBounded = isBounded && slices.Contains([]ledger.Reason{ledger.Varies, ledger.Retries, ledger.OnSchedule}, e.Reason)
+	}
+	isByLuck := func(e *ledger.Entry) bool {
+		return e.Margin.IsByLuck() && e.Margin.Unfenced && e.Reason != ledger.Retries
+	}
+	if isBounded && slices.ContainsFunc(l.Entries, isByLuck) {
+		value.Reason, isBounded = whyNoMargin[ledger.NoDeadline], false
 	}
 	if m := l.Least(ledger.Measured, ledger.Skipped); m != nil && (isBounded || m.Rounded() < 0) {
 		value.Value, value.Scenario = new(clock.Duration(m.Rounded())), new(m.In)

@@ -2,8 +2,11 @@ package judge
 
 import (
 	"errors"
+	"maps"
 	"slices"
 
+	"driftlock/clock"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
@@ -15,11 +18,15 @@ import (
 // The negative control runs the code with its lock taken away: each client gets servers of its own. A test that
 // notices nothing then could not have seen a broken lock either. Hosts and peers stay in reach, because the clients
 // need them for more than a lock.
+//
+// That also takes away a queue, and with it the work. So work that it leaves unnoticed gets a second control, in which the
+// servers are shared, and the lease expires as the work begins.
 
-// The control ends at the first run in which the test notices. Half of its runs are calm.
+// The control ends when the test has noticed each piece of work. Half of its runs are calm.
 const (
 	controlRuns  = 20
 	unmarkedRuns = 4 // for code without a resource or a section, which fails no test
+	expiryRuns   = 4 // attempts of the second control, for each piece of work
 )
 
 // Controls reports whether a pass in a scenario is to be followed by the control.
@@ -37,7 +44,7 @@ func (s *Search) Control() error {
 	if s.Coverage.LacksControl = e.locksElsewhere(); s.Coverage.LacksControl {
 		return nil
 	}
-	for n := uint64(0); e.Noticed == "" && n < controlRuns && (e.marks() || n < unmarkedRuns); n++ {
+	for n := uint64(0); (e.Noticed == "" || len(s.unnoticed()) > 0) && n < controlRuns && (e.marks() || n < unmarkedRuns); n++ {
 		sc := s.calm(n, int64(2+n%4))
 		if n%2 == 1 {
 			sc = s.draw(space.Seeded(n))
@@ -45,33 +52,136 @@ func (s *Search) Control() error {
 		if n%4 == 0 && s.aimed != nil { // the inputs of these seeds may lead to no work
 			sc.Inputs = s.aimed.InputsOfWork(int(n / 4))
 		}
-		if err := s.ControlRun(sc, e); err != nil {
+		o, err := s.runApart(sc, e)
+		if err != nil {
+			return err
+		}
+		s.noteNoticed(o)
+	}
+	for _, family := range s.unnoticed() {
+		if err := s.controlByExpiry(family); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// unnoticed returns the families of the work that no run of the control has noticed yet.
+func (s *Search) unnoticed() (families []string) {
+	for _, family := range slices.Sorted(maps.Keys(s.Coverage.Work)) {
+		if !s.Coverage.Work[family].IsNoticed && s.aimed != nil && s.aimed.IsFirstName(family) {
+			families = append(families, family)
+		}
+	}
+	return families
+}
+
+// noteNoticed notes the work that the test has noticed in a run of the control. A check of its own may be about any work.
+func (s *Search) noteNoticed(o *Outcome) {
+	if o.History == nil || !rules.LeaseEdge.In(&o.Scenario) {
+		return
+	}
+	marks := o.run().Marks()
+	noticed := overlapping(o, marks)
+	for _, resource := range writtenTogether(o.History) {
+		noticed = append(noticed, slices.DeleteFunc(slices.Clone(marks), func(m target.Mark) bool { return m.Resource != resource })...)
+	}
+	for family := range s.Coverage.Work {
+		isOfSameLines := func(m target.Mark) bool { return s.aimed != nil && s.aimed.Marks(m.Stack, family) }
+		isNoticed := func(m target.Mark) bool { return target.Family(m.Name) == family || isOfSameLines(m) }
+		if o.Failure == Fatal || slices.ContainsFunc(noticed, isNoticed) {
+			s.Coverage.Work.add(family, WorkFacts{IsNoticed: true})
+		}
+	}
+}
+
+// controlByExpiry lets a rival start just after a client has begun some work, with all other clocks far ahead. The test must
+// notice that, and must not without the jump of the clocks: then no lease is what keeps the two apart.
+func (s *Search) controlByExpiry(family string) error {
+	for seed := range uint64(expiryRuns) {
+		sc := s.calm(seed+1, 2)
+		sc.Inputs = s.aimed.InputsOfFamily(family)
+		if !target.HasRivals(&sc) || s.Coverage.Work[family].IsNoticed {
+			return nil
+		}
+		holder := int(seed % 2)
+		rival := &sc.Clients[1-holder]
+		if seed < expiryRuns/2 { // or else the holder needs its rival
+			rival.Start = target.FaultsEnd(&sc)
+		}
+		alone, err := s.runInControl(sc)
+		begins, ok := beginningOf(alone, family, holder)
+		if err != nil {
+			return err
+		} else if !ok {
+			continue
+		}
+		rival.Start = min(rival.Start, begins+1)
+		if together, err := s.runInControl(sc); err != nil || notices(together, true) != "" {
+			return err
+		}
+		expired, err := s.runInControl(target.WithTimeSkipped(sc, holder, begins+1, target.Ages))
+		if err != nil {
+			return err
+		}
+		s.Coverage.Noticed = max(s.Coverage.Noticed, notices(expired, true))
+		s.noteNoticed(expired)
+	}
+	return nil
+}
+
+// beginningOf returns when a client first begins some work in a run.
+func beginningOf(o *Outcome, family string, client int) (_ clock.Duration, ok bool) {
+	if o.History == nil {
+		return 0, false
+	}
+	for _, m := range o.run().Marks() {
+		if int(m.Client) != client || target.Family(m.Name) != family || m.At >= o.Scenario.CalmFrom() {
+			continue
+		}
+		if m.Kind == history.Used && event.ReadStep(m.Event) > 0 {
+			return clock.Duration(o.History.Event(event.ReadStep(m.Event)).At), true
+		}
+		return clock.Duration(m.At), true
+	}
+	return 0, false
+}
+
 // ControlRun runs a scenario with the clients apart, and adds the result to e.
 func (j *Judge) ControlRun(sc scenario.Scenario, e *Evidence) error {
+	_, err := j.runApart(sc, e)
+	return err
+}
+
+// runApart is ControlRun, and returns the run.
+func (j *Judge) runApart(sc scenario.Scenario, e *Evidence) (*Outcome, error) {
 	j.mode.Apart = true
 	defer func() { j.mode.Apart = false }()
-	o := j.Try(sc)
-	if o.Failure == Marked || o.Failure == Exited {
-		return errors.New("the code called t.Errorf or t.Fatal during the negative control, in which each client has " +
-			"servers of its own so that the test should notice. It did, but that has failed t. " +
-			"Call p.Fatalf instead, or pass the option simtest.Control(false)")
+	o, err := j.runInControl(sc)
+	if err != nil {
+		return o, err
 	}
-	if o.Failure == Interrupted {
-		return errors.New(o.Report("in the negative control", nil))
-	}
-	j.excuse(o, rules.InControl)
 	e.Controls++
 	e.Noticed = max(e.Noticed, notices(o, e.marks()))
 	if o.Err != nil && o.Failure != Misused || o.Failure == Unsimulated || o.Failure == Panicked || o.Failure == Quit {
 		e.ControlError = max(e.ControlError, o.title("in the control"))
 	}
-	return nil
+	return o, nil
+}
+
+// runInControl makes a run that may well fail. It returns an error if that can't be taken back.
+func (j *Judge) runInControl(sc scenario.Scenario) (*Outcome, error) {
+	o := j.Try(sc)
+	if o.Failure == Marked || o.Failure == Exited {
+		return o, errors.New("the code called t.Errorf or t.Fatal during the negative control, in which its lock is taken " +
+			"away so that the test should notice. It did, but that has failed t. " +
+			"Call p.Fatalf instead, or pass the option simtest.Control(false)")
+	}
+	if o.Failure == Interrupted {
+		return o, errors.New(o.Report("in the negative control", nil))
+	}
+	j.excuse(o, rules.InControl)
+	return o, nil
 }
 
 // notices returns how a test has noticed that its lock keeps no rival out, or "". The lock's own invariants don't count.
@@ -94,7 +204,7 @@ func notices(o *Outcome, marks bool) string {
 	switch {
 	case !marks && o.has(history.Unmet):
 		return "its own check failed"
-	case writeTogether(o.History):
+	case len(writtenTogether(o.History)) > 0:
 		return "two holders of one key wrote to one resource"
 	}
 	return ""
@@ -106,21 +216,21 @@ type lockedWrite struct {
 	verdict.Lease
 }
 
-// writeTogether reports whether two clients wrote to one resource under leases of one key that overlap.
-func writeTogether(h *history.History) bool {
+// writtenTogether returns the resources to which two clients wrote under leases of one key that overlap.
+func writtenTogether(h *history.History) (resources []string) {
 	var earlier []lockedWrite
 	for client := range h.Scenario.Clients {
 		own := lockedWrites(h, int16(client))
 		for _, w := range own {
-			if slices.ContainsFunc(earlier, func(o lockedWrite) bool {
+			if !slices.Contains(resources, h.Text(w.resource)) && slices.ContainsFunc(earlier, func(o lockedWrite) bool {
 				return o.resource == w.resource && o.Key == w.Key && o.Granted < w.TrustEnds && w.Granted < o.TrustEnds
 			}) {
-				return true
+				resources = append(resources, h.Text(w.resource))
 			}
 		}
 		earlier = append(earlier, own...)
 	}
-	return false
+	return resources
 }
 
 // lockedWrites returns those of a client. It checks the client's events alone, as its own servers saw them.

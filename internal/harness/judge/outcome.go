@@ -31,6 +31,7 @@ const (
 	Unsimulated         // the code needs what the servers lack: see Outcome.Lacking
 	Misused             // the test has made a call that the scenario cannot honour: see Outcome.Err
 	Interrupted         // the deadline of the test, or a signal, has ended the run
+	Found               // the run has the finding that its scenario fails on: see Outcome.Err
 )
 
 // An Outcome is what came of one run.
@@ -61,6 +62,7 @@ type Outcome struct {
 	knownHangs   int           // how many of its first hangs the test has accepted
 	cause        string        // of its failure, once that was needed to accept it
 	slow         *slowRecovery // nil, unless it has passed only with its longer calm time
+	finding      *finding      // of the failure Found
 	short        *Outcome      // of a run that has not recovered in the longest calm time: the same with the usual one
 
 	// keeps is what shrinking must keep besides the failure, in a run in which a holder and a rival cross at the edge of a
@@ -96,6 +98,8 @@ func (o *Outcome) at() int64 {
 		return o.Violation.At
 	case o.Panic != nil:
 		return o.Panic.At
+	case o.Failure == Found:
+		return o.finding.at
 	}
 	return o.History.End
 }
@@ -107,6 +111,8 @@ func (o *Outcome) Kind() string {
 		return o.Violation.Invariant.String()
 	case o.Panic != nil:
 		return "the code failed at " + place(o.Panic)
+	case o.Failure == Found:
+		return string(o.finding.name)
 	}
 	return "the run did not reach its end"
 }
@@ -120,13 +126,15 @@ func (o *Outcome) Signature() string {
 		return fmt.Sprintf("%v of %q", o.Violation.Invariant, target.Family(o.Violation.Key))
 	case o.Panic != nil:
 		return origin(o.Panic)
+	case o.Failure == Found:
+		return o.finding.signature()
 	}
 	return fmt.Sprint("failure ", o.Failure, " ", o.line())
 }
 
 // LetsSearchGoOn reports whether other runs can still be judged after this failure.
 func (o *Outcome) LetsSearchGoOn() bool {
-	return slices.Contains([]Failure{Violated, Fatal, Panicked, NeverEnds}, o.Failure) && !o.SharesMemory()
+	return slices.Contains([]Failure{Violated, Fatal, Panicked, NeverEnds, Found}, o.Failure) && !o.SharesMemory()
 }
 
 // ofTheWork are the invariants that only the code under a lock can violate.
@@ -159,13 +167,15 @@ func (o *Outcome) Like(other *Outcome) bool {
 		return slices.Contains(other.Blamed.Broken(), o.Violation.Invariant)
 	case o.Panic != nil:
 		return other.Panic != nil && origin(other.Panic) == origin(o.Panic)
+	case o.Failure == Found:
+		return other.Signature() == o.Signature()
 	}
 	return o.isOfTheCode() && other.Failure == o.Failure && other.History != nil
 }
 
 // isOfTheCode reports whether the code has ended the run, or has kept it from ending.
 func (o *Outcome) isOfTheCode() bool {
-	return o.Failure == Exited || o.Failure == NeverEnds || o.Failure == Spins
+	return o.Failure == Exited || o.Failure == NeverEnds || o.Failure == Spins || o.Failure == Found
 }
 
 // has reports whether the run has an event of a kind.

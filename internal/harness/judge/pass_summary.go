@@ -57,6 +57,7 @@ func (c *Coverage) SummaryWithoutWarnings(source string) string {
 	c.covered().write(&b, "Covered:")
 	c.inputCoverage().write(&b, "Inputs:")
 	c.sometimes().write(&b, "Sometimes:")
+	c.workSummary().write(&b, "Work:")
 	c.driftMargin().write(&b, "Margin:")
 	c.control().write(&b, "Control:")
 	c.acceptedFailures().write(&b, "Accepted:")
@@ -108,8 +109,8 @@ func (c *Coverage) acceptedFailures() (r remarks) {
 	for n, known := range c.Known {
 		r.addIf(c.Accepted[n] > 0, "%s occurred in %d runs", describe(known), c.Accepted[n])
 	}
-	for _, w := range c.warningsNamed(c.AllowedWarnings...) {
-		r.addIf(true, "%s [%s]", w.Text, w.Name)
+	for _, w := range c.allWarnings() {
+		r.addIf(c.allows(w), "%s [%s]", w.Text, w.Allowance())
 	}
 	return r
 }
@@ -192,7 +193,7 @@ func (c *Coverage) notTried() (r remarks) {
 			return c.Struck[class] > 0 || c.Service && class == "suspend" || c.UsedRedis == 0 && strings.HasPrefix(class, "server-")
 		})
 	r.addIf(c.Grants > 0 && len(missed) > 0, "these faults on a holder: %s", faultPhrases.Replace(strings.Join(missed, ", ")))
-	r = append(r, c.Timers.unfired(c.isIdle())...)
+	r = append(r, c.Timers.unfired(c.isIdle() || c.checksNothing())...)
 	r.addIf(c.LacksSuspends, `suspends, during which the monotonic clock stops (With("suspend"))`)
 	r.addIf(c.Code && c.mayLock() && !c.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
 	r.addIf(c.Code && !c.OnMachines, `package time did not drift (it does under "go tool replay test")`)

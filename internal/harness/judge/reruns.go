@@ -69,6 +69,9 @@ func (j *Judge) Judge(sc scenario.Scenario, scope Scope) Ruling {
 			}
 		}
 	}
+	if scope != AsItIs {
+		ruling.Final = j.heed(ruling.Final)
+	}
 	return ruling
 }
 

@@ -31,6 +31,13 @@ var effects = map[rules.Rule]func(t *testing.T) bool{
 		never := func(p *sim.Process) { p.Eventually("never", func() error { return io.EOF }) }
 		return violates(newJudge(t, never).Try(service()), scenario.NoRecovery)
 	},
+	rules.Findings: func(t *testing.T) bool {
+		sc := service()
+		sc.Service.FailsOn = string(rules.StuckAction)
+		return newJudge(t, func(p *sim.Process) {
+			simtest.Repeat(p, map[string]func(){"wait": func() { <-p.Context().Done() }})
+		}).Try(sc).Failed()
+	},
 	rules.OnlyCode: func(t *testing.T) bool {
 		return !strings.Contains(story.Setup(service(), sim.Verdict{}), "drift factor") // which only steps would use
 	},

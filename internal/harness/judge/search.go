@@ -27,6 +27,12 @@ type Search struct {
 	// Transcript, unless nil, gets a line for each trial of each measurement of a margin.
 	Transcript io.Writer
 
+	// FirstSeed and IsShort are as in aim.Config.
+	FirstSeed uint64
+	IsShort   bool
+
+	Sequences Sequences
+
 	// OnFailure, unless nil, is told of each failure of the aimed search, and reports whether that goes on. Reported has the
 	// Signature of those that count no more.
 	OnFailure func(*Outcome) (goesOn bool)
@@ -67,7 +73,13 @@ func (s *Search) Seed(seed uint64) *Outcome {
 	s.mode.NoLines = s.Coverage.Runs > 0 // the first run names the lines of errors, and a failure is run again
 	defer func() { s.mode.NoLines = false }()
 	defer s.countIn(&s.Coverage.FailedRuns)()
-	o := s.judgeFitted(func() scenario.Scenario { return s.draw(space.Seeded(seed)) }, Drawn)
+	o := s.judgeFitted(func() scenario.Scenario {
+		sc := s.draw(space.Seeded(seed))
+		if len(s.Coverage.Actions) > 0 && seed%aim.LongOneIn == 0 {
+			sc.Inputs.Steps = s.Sequences.Mean
+		}
+		return sc
+	}, Drawn)
 	switch {
 	case !o.Failed():
 		s.Coverage.Add(s.Judge, o)
@@ -118,6 +130,9 @@ func (s *Search) calm(seed uint64, machines int64) scenario.Scenario {
 func (s *Search) draw(by space.Drawer) scenario.Scenario {
 	sc := space.Draw(s.fitted(), by)
 	sc.Until = max(sc.Until, min(sc.Until*s.stretch(), scenario.MaxSpan))
+	if s.Sequences.IsAsked {
+		sc.Inputs.Steps = s.Sequences.Mean
+	}
 	if sc.Service != nil {
 		sc.Service.SpinsIn = s.spinsIn
 	}

@@ -9,6 +9,7 @@ import (
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/ledger"
+	"driftlock/internal/model/rules"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 )
@@ -88,7 +89,7 @@ func TestOnlyEarlyVariantsGate(t *testing.T) {
 		}))
 		s.Coverage.MinMargin = new(second / 2)
 		got := s.Coverage.Warnings()
-		if len(got) == 0 || slices.ContainsFunc(got, judge.Warning.Gates) != gates {
+		if len(got) == 0 || slices.ContainsFunc(got, func(w judge.Warning) bool { return w.Gates(rules.FixedGate) }) != gates {
 			t.Errorf("job-%d writes too late, and the warnings are\n%v", odd, got)
 		}
 	}

@@ -20,13 +20,19 @@ type Warning struct {
 
 	// ByChance is true if another seed or a faster computer may not get it, as when only a random scenario has shown it.
 	ByChance bool `json:"by_chance,omitzero"`
+
+	// About is the action or the marked work, if the warning is about one.
+	About string `json:"about,omitzero"`
 }
 
-// Gates reports whether the warning fails a strict test.
-func (w Warning) Gates() bool {
+// Gates reports whether the warning fails a test with a gate.
+func (w Warning) Gates(gate rules.Gate) bool {
 	row := w.Name.Row()
-	return row >= 0 && rules.Warnings[row].Gate == rules.GateStrict && !w.ByChance
+	return row >= 0 && rules.Warnings[row].Gate != rules.NoGate && rules.Warnings[row].Gate <= gate && !w.ByChance
 }
+
+// Allowance returns the argument of simtest.AllowWarnings that allows just this warning.
+func (w Warning) Allowance() string { return string(w.Name) + clauseIf(w.About != "", ":"+w.About) }
 
 // Warnings are those of one search.
 type Warnings []Warning
@@ -35,22 +41,27 @@ type Warnings []Warning
 func (list Warnings) String() string {
 	var b strings.Builder
 	for _, w := range list {
-		remarks{fmt.Sprintf("%s [%s]", w.Text, w.Name)}.write(&b, "Warning:")
+		remarks{fmt.Sprintf("%s [%s]", w.Text, w.Allowance())}.write(&b, "Warning:")
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
 func (list *Warnings) addIf(applies bool, name rules.Warning, format string, args ...any) {
+	list.addAbout("", applies, name, format, args...)
+}
+
+// addAbout is addIf for a warning about an action or about marked work.
+func (list *Warnings) addAbout(subject string, applies bool, name rules.Warning, format string, args ...any) {
 	if applies {
-		*list = append(*list, Warning{Name: name, Text: fmt.Sprintf(format, args...)})
+		*list = append(*list, Warning{Name: name, Text: fmt.Sprintf(format, args...), About: subject})
 	}
 }
 
-// Warn adds a warning that does not follow from the counts, unless its text is "". The coverage keeps one of each name, and
-// one for each stale file.
+// Warn adds a warning that does not follow from the counts, unless its text is "". The coverage keeps one of each name and
+// subject, and one for each stale file.
 func (c *Coverage) Warn(w Warning) {
 	i := slices.IndexFunc(c.Seen, func(other Warning) bool {
-		return other.Name == w.Name && (w.Name != rules.StaleFile || other.Text == w.Text)
+		return other.Name == w.Name && other.About == w.About && (w.Name != rules.StaleFile || other.Text == w.Text)
 	})
 	switch {
 	case w.Text == "":
@@ -61,20 +72,26 @@ func (c *Coverage) Warn(w Warning) {
 	}
 }
 
-// warnOfRun adds the warnings that a single run can show.
+// warnOfRun adds the warnings that a single run can show. Those that rules.FixedGate has gate only in the kinds of run that
+// its release has made.
 func (c *Coverage) warnOfRun(j *Judge, o *Outcome, isRandom bool) {
-	if o.Failed() {
+	for _, w := range j.found {
+		c.Warn(w)
+	}
+	if j.found = nil; o.Failed() {
 		return
 	}
-	c.Warn(Warning{rules.BusyLoop, o.loop, isRandom})
-	c.Warn(Warning{rules.SharedPath, j.sharedPath(o), isRandom})
-	c.Warn(Warning{rules.SilentWait, silentWait(o), isRandom})
+	isScript := o.Scenario.Inputs.Pinned || o.Scenario.Inputs.Steps > 0
+	byChance := isRandom || isScript || j.hasUnaskedSilence(o)
+	c.Warn(Warning{Name: rules.BusyLoop, Text: o.loop, ByChance: byChance})
+	c.Warn(Warning{Name: rules.SharedPath, Text: j.sharedPath(o), ByChance: byChance})
+	c.Warn(Warning{Name: rules.SilentWait, Text: j.silentWait(o), ByChance: byChance})
 }
 
 // Warnings returns those that the test has not allowed, in the order of the table.
-func (c *Coverage) Warnings() Warnings {
-	return slices.DeleteFunc(c.allWarnings(), func(w Warning) bool { return slices.Contains(c.AllowedWarnings, w.Name) })
-}
+func (c *Coverage) Warnings() Warnings { return slices.DeleteFunc(c.allWarnings(), c.allows) }
+
+func (c *Coverage) allows(w Warning) bool { return c.AllowedWarnings.Cover(w.Name, w.About) }
 
 // warningsNamed returns some of them.
 func (c *Coverage) warningsNamed(names ...rules.Warning) Warnings {
@@ -82,7 +99,7 @@ func (c *Coverage) warningsNamed(names ...rules.Warning) Warnings {
 }
 
 func (c *Coverage) allWarnings() Warnings {
-	all := slices.Concat(c.Seen, c.evidenceWarnings(), c.marginWarnings(), c.optionWarnings(), c.runWarnings())
+	all := slices.Concat(c.Seen, c.evidenceWarnings(), c.controlWarnings(), c.workWarnings(), c.marginWarnings(), c.optionWarnings(), c.runWarnings())
 	slices.SortStableFunc(all, func(a, b Warning) int { return a.Name.Row() - b.Name.Row() })
 	return all
 }
@@ -98,9 +115,17 @@ func (c *Coverage) evidenceWarnings() (w Warnings) {
 			address, "HTTP to "+address)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Actions)) {
-		w.addIf(c.Actions[name] == 0, rules.NoEvidence, "The action %q never ran. Does the code get to simtest.Repeat only "+
+		skipped := c.SkippedActions[name]
+		w.addIf(c.Actions[name]+skipped == 0, rules.NoEvidence, "The action %q never ran. Does the code get to simtest.Repeat only "+
 			"in the calm time?", name)
+		w.addAbout(name, c.Actions[name] == 0 && skipped > 0, rules.IdleAction,
+			"The action %q never applied: it has called simtest.SkipAction each of %d times.", name, skipped)
 	}
+	return w
+}
+
+// controlWarnings say that the control has shown nothing at all.
+func (c *Coverage) controlWarnings() (w Warnings) {
 	const noControl = "The negative control could not take the lock away, %s. To see that the test can fail, break the lock " +
 		"once. The option simtest.Control(false) silences this."
 	w.addIf(c.LacksControl && c.mayLock(), rules.NoControl, noControl, "because the clients dial no Redis server")
@@ -112,22 +137,14 @@ func (c *Coverage) evidenceWarnings() (w Warnings) {
 	return w
 }
 
-// marginWarnings has the same texts for extra variants as for other work, under a name that gates less.
+// marginWarnings are about a measurement that was asked for, or cut short. Extra variants get them under a name that gates less.
 func (c *Coverage) marginWarnings() Warnings {
 	isExtra := func(e *ledger.Entry) bool { return e.IsExtra }
 	isUsual := func(e *ledger.Entry) bool { return !e.IsExtra }
-	return slices.Concat(
-		c.marginWarningsOf(isUsual, rules.NegativeMargin, rules.UnmeasuredWork),
-		c.marginWarningsOf(isExtra, rules.VariantMargin, rules.VariantMargin))
+	return slices.Concat(c.marginWarningsOf(isUsual, rules.UnmeasuredWork), c.marginWarningsOf(isExtra, rules.VariantMargin))
 }
 
-func (c *Coverage) marginWarningsOf(is func(*ledger.Entry) bool, negative, unmeasured rules.Warning) (w Warnings) {
-	if m := c.leastUnfenced(is); m != nil && m.Rounded() < 0 && len(c.Accepted) == 0 {
-		w.addIf(true, negative, "The drift margin is %s. No run has failed by it, because a pause excuses sections "+
-			"that overlap.%s",
-			marginText(c.Ledger, m, c.isUpperBound(m)),
-			clauseIf(c.MinMargin == nil, " To make it fail the test, pass the option simtest.MinMargin(0)."))
-	}
+func (c *Coverage) marginWarningsOf(is func(*ledger.Entry) bool, unmeasured rules.Warning) (w Warnings) {
 	for _, text := range c.unmeasured(func(e *ledger.Entry) bool { return is(e) && onlyWarns(e) }) {
 		w.addIf(c.MinMargin != nil, unmeasured, "simtest.MinMargin was not checked %s.", text)
 	}
@@ -175,4 +192,4 @@ func (c *Coverage) runWarnings() (w Warnings) {
 }
 
 // Allows reports whether the test has accepted a warning.
-func (j *Judge) Allows(w rules.Warning) bool { return slices.Contains(j.rules.AllowedWarnings, w) }
+func (j *Judge) Allows(w rules.Warning) bool { return j.rules.AllowedWarnings.Cover(w, "") }

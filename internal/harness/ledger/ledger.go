@@ -59,6 +59,7 @@ const (
 	Machine                    // one fault of a machine
 	Place                      // one fault at a place in the code
 	Work                       // the drift margin of marked work, after its grant or a renewal
+	Race                       // a candidate of package race
 )
 
 // These are the faults of a Machine.
@@ -68,6 +69,12 @@ const (
 	Outage      = "outage"
 	Refutation  = "refutation" // of the margin of some work
 	LateRelease = "late-release"
+)
+
+// These are the faults of a Race.
+const (
+	Conflict = "conflict" // a delay with a conflicting action inside
+	Audited  = "audited"  // a fault that an audit follows
 )
 
 // OtherInputs stands for the faults at the calls that the exploration of inputs is to find.
@@ -113,9 +120,11 @@ const (
 	EndsEarly       // the work ends before the deadline that the renewal gives
 	WaitsForUser    // a request of a user comes before it, and the search cannot make that come earlier
 
-	BeyondSize // a short search has made as many runs as it may
-	Retries    // of Work: the holder counts from the reply to a retry that does not renew the lease
-	OnSchedule // of Work: the rival asks on a schedule, and no pause could move that to the end of the lease
+	BeyondSize   // a short search has made as many runs as it may
+	Retries      // of Work: the holder counts from the reply to a retry that does not renew the lease
+	OnSchedule   // of Work: the rival asks on a schedule, and no pause could move that to the end of the lease
+	NeverExpires // of Work: no rival gets in, even when the lease is given an hour to run out
+	NotByClient  // of Work: only users do it
 
 	ReasonCount
 )

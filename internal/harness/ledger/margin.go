@@ -27,6 +27,9 @@ type Margin struct {
 	Unfenced  bool   `json:"unfenced,omitzero"`   // some of the work has no fencing token
 	FromReply bool   `json:"from_reply,omitzero"` // the lease ends later for the holder if a reply is late
 
+	// LacksDeadline is true if no pause has stopped the holder. Is then only says how long its work happens to take.
+	LacksDeadline bool `json:"lacks_deadline,omitzero"`
+
 	ByReplies clock.Duration `json:"by_replies,omitzero"` // how much late replies have taken from the margin
 	IsRefuted bool           `json:"refuted,omitzero"`    // the refuter has lowered the figure, so the true one may be lower still
 
@@ -40,6 +43,9 @@ func (m *Margin) Rounded() time.Duration {
 	unit := min(time.Millisecond, time.Duration(arith.LastDigit(int64(m.Lease), 3)))
 	return time.Duration(m.Is).Round(unit)
 }
+
+// IsByLuck reports whether the figure is no margin, because it is positive only for want of a pause. The margin may be nil.
+func (m *Margin) IsByLuck() bool { return m != nil && m.LacksDeadline && m.Rounded() >= 0 }
 
 // HasLatency reports whether messages took more than next to no time.
 func (m *Margin) HasLatency() (_ clock.Duration, has bool) {

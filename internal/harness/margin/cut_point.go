@@ -38,6 +38,9 @@ func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, 
 	if f.skipReason == ledger.NoRivalGetsIn && b.followsUser {
 		f.skipReason = ledger.WaitsForUser
 	}
+	if f.skipReason == ledger.NoRivalGetsIn && r.neverExpires() {
+		f.skipReason = ledger.NeverExpires
+	}
 	if f.skipReason != ledger.NotSkipped {
 		return f, nil
 	}
@@ -66,7 +69,7 @@ func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, 
 		Is: r.firstRival.rivalBegins - r.lastWork.lastWorked(), Lease: lease,
 		In: r.scenarioOf(r.lastWork.trial), Holder: b.holder, Ending: r.firstRival.grantorFault,
 		Work: b.work.Name, Unfenced: b.work.unfenced, FromReply: r.lastWork.byLateReplies > 0, ByReplies: r.lastWork.byLateReplies,
-		OwnTTL: b.ownTTL, OwnFactor: b.ownFactor,
+		OwnTTL: b.ownTTL, OwnFactor: b.ownFactor, LacksDeadline: !r.lastWork.hasDeadline,
 	}
 	f.skipReason = r.skipReason(f.margin)
 	if f.isNegative() && f.mayDoWithoutGrantorFault(known) {

@@ -116,7 +116,8 @@ func (t *entryFindings) isConfirmed() bool {
 	least := t.least()
 	return slices.ContainsFunc(t.findings, func(f finding) bool {
 		if least.margin == nil {
-			return least.skipReason != ledger.NoRivalGetsIn || least.alone || f.seed != least.seed
+			isKeptOut := least.skipReason == ledger.NoRivalGetsIn || least.skipReason == ledger.NeverExpires
+			return !isKeptOut || least.alone || f.seed != least.seed
 		}
 		return f.margin != nil && near(f.margin.Is, least.margin.Is) && f.seed != least.seed
 	})

@@ -31,6 +31,11 @@ func (e *cutSearch) findLastWork(first trialResult) holderExit {
 			e.tryPause(&best, first, h)
 		}
 	}
+	if groups := e.groups(); !best.hasDeadline && len(groups) > 0 && e.settings.LongestPause > 0 && e.entry(first) != nil {
+		// Code that looks at its context only once sees no deadline unless the timer of that context fires first.
+		last := groups[0][len(groups[0])-1]
+		e.tryPause(&best, first, holderDelay{kind: pauseBeforeCheck, calls: []target.Target{last.Target}, at: last.answered})
+	}
 	if e.alone && e.longestWait() > 2*e.smallDelay() {
 		e.skipWait(&best)
 	}

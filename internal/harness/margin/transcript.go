@@ -92,6 +92,7 @@ var caveats = map[ledger.Reason]string{
 	ledger.OutOfTime:     "the search has ended",
 	ledger.NoTrace:       "a holder that is cut off shows no work",
 	ledger.NoRivalGetsIn: "no rival gets in",
+	ledger.NeverExpires:  "no rival gets in, even after an hour",
 	ledger.Varies:        "no second seed agrees",
 	ledger.NoDeadline:    "the holder was not seen to stop at a deadline",
 	ledger.EndsEarly:     "the work ends before the deadline",
@@ -138,6 +139,8 @@ func (d holderDelay) place() string {
 		return fmt.Sprint("at ", rounded(d.at))
 	case d.calls[0].Name == scenario.CallSection:
 		return "inside its section"
+	case d.kind == pauseBeforeCheck:
+		return "between its " + d.calls[0].Name + " and its overdue timers"
 	case d.kind == pauseInFlight:
 		return "during its " + d.calls[0].Name
 	}

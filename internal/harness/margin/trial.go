@@ -82,6 +82,7 @@ const (
 	pauseAtCut
 	pauseInFlight
 	pauseAfterReply // at the call that enters a section, this pause begins just inside
+	pauseBeforeCheck
 )
 
 func (h holderDelay) isPause() bool { return h.kind >= pauseAtCut }
@@ -288,6 +289,7 @@ func (e *cutSearch) cutsAroundPausedRival(pause scenario.Fault) (cuts []network.
 func (e *cutSearch) withDelay(sc scenario.Scenario, t trial, h holderDelay) (_ scenario.Scenario, ok bool) {
 	kinds := map[delayKind]scenario.AimedKind{
 		lateReply: scenario.LateReply, pauseInFlight: scenario.PauseBeforeReply, pauseAfterReply: fault.PauseAfterReply,
+		pauseBeforeCheck: fault.PauseBeforeCheck,
 	}
 	if h.isPause() { // it must still end at the deadline
 		h.by += t.totalDelay(func(other holderDelay) bool { return other.skipsWait() && !other.keepsDeadline })

@@ -3,6 +3,7 @@ package target
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/model/fault"
@@ -112,4 +113,27 @@ func Rivals(sc *scenario.Scenario, holder int) (numbers []int) {
 		}
 	}
 	return numbers
+}
+
+// Ages is longer than any lease.
+const Ages = clock.Duration(400 * 24 * time.Hour)
+
+// WithTimeSkipped returns a scenario in which the wall clocks of all machines but one client jump ahead, so that the leases of
+// that client expire. No space has such a scenario.
+func WithTimeSkipped(sc scenario.Scenario, client int, at, by clock.Duration) scenario.Scenario {
+	sc = sc.Clone()
+	skip := func(machine string) {
+		sc.Faults = append(sc.Faults, scenario.Fault{Kind: fault.Step, On: machine, At: at, By: by})
+	}
+	for _, n := range sc.Nodes {
+		if n.Alias == "" {
+			skip(n.Name)
+		}
+	}
+	for i, c := range sc.Clients {
+		if i != client && !c.User {
+			skip(c.Name)
+		}
+	}
+	return sc
 }

@@ -86,3 +86,15 @@ func (r *Run) DistinctRequests(client int, from clock.Duration) (targets []Targe
 	}
 	return targets
 }
+
+// IsPeriodic reports whether the last three of some true times are a timer's: their two intervals are equal within a tenth, and
+// longer than the backoff of a client library.
+func IsPeriodic(times []int64) bool {
+	const shortestPeriod = int64(100 * time.Millisecond)
+	n := len(times)
+	if n < 3 {
+		return false
+	}
+	first, second := times[n-2]-times[n-3], times[n-1]-times[n-2]
+	return first >= shortestPeriod && 10*max(first-second, second-first) <= first
+}

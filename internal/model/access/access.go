@@ -1,4 +1,4 @@
-// Package access says which tables a call to a SQL store reads and writes. No hash covers that.
+// Package access says which keys or tables a call reads and writes on its server. No hash covers that.
 package access
 
 import (
@@ -9,7 +9,10 @@ import (
 // Locks is the pseudo-table of all advisory and named locks.
 const Locks = "(locks)"
 
-// An Access is what the statements of one call touch. The zero Access is that of a call about which nothing is known.
+// Everything stands for all keys or tables of a server, as KEYS reads them.
+const Everything = "(everything)"
+
+// An Access is what the commands or statements of one call touch. The zero Access is that of a call about which nothing is known.
 type Access struct {
 	// An UPDATE, a DELETE and a SELECT … FOR UPDATE both read and write their table. A COMMIT or ROLLBACK writes the tables
 	// that its transaction has written. A statement that takes or frees an advisory or named lock writes [Locks].
@@ -33,6 +36,21 @@ func (a Access) With(b Access) Access {
 		Writes:           a.Writes.With(b.Writes),
 		IsKnown:          a.IsKnown && b.IsKnown,
 		TakesSessionLock: a.TakesSessionLock || b.TakesSessionLock,
+	}
+}
+
+// Use adds a key that a Redis command reads, or may write. Too many keys become Everything.
+func (a *Access) Use(key string, writes bool) {
+	const longest = 4096
+	set := &a.Reads
+	if writes {
+		set = &a.Writes
+	}
+	if len(set.sorted) > longest {
+		*set = Tables{Everything}
+	}
+	if a.IsKnown = true; set.sorted != Everything {
+		*set = set.With(Tables{key})
 	}
 }
 

@@ -18,10 +18,17 @@ type Inputs struct {
 	Seed uint64 `json:"seed,omitzero"` // takes the place of the scenario's for inputs; 0: it does not
 	Like string `json:"like,omitzero"` // the client whose draws all clients repeat, so that they are rivals
 
+	// Steps is the mean length of a sequence, as for rapid's flag -rapid.steps. With 0, a sequence has up to 16 actions, or 64
+	// if one dominates.
+	Steps int `json:"steps,omitzero"`
+
 	// With Pinned, the nth draw of a process with a label gets the nth such entry of Drawn, or else the simplest value.
 	Pinned bool    `json:"pinned,omitzero"`
 	Drawn  []Input `json:"drawn,omitempty"`
 }
+
+// MaxSteps bounds Inputs.Steps.
+const MaxSteps = 1_000_000
 
 // An Input is a value, or a sequence of actions.
 type Input struct {
@@ -44,6 +51,9 @@ type Action struct {
 	Name  string         `json:"name"`
 	After clock.Duration `json:"after,omitzero"` // the wait before it
 	Args  []Value        `json:"args,omitempty"` // that it has drawn
+
+	// At is a true time before which the action does not begin. Only a search sets it, and a run turns it into a longer After.
+	At clock.Duration `json:"-"`
 }
 
 // IsSequence reports whether the input is of simtest.Repeat.
@@ -66,6 +76,9 @@ func (all Inputs) Clone() Inputs {
 func (all *Inputs) Check() error {
 	if len(all.Drawn) > 0 && !all.Pinned {
 		return errors.New(`inputs.drawn: needs "pinned": true`)
+	}
+	if all.Steps < 0 || all.Steps > MaxSteps {
+		return fmt.Errorf("inputs.steps: must be from 0 to %d", MaxSteps)
 	}
 	for i, in := range all.Drawn {
 		if err := in.check(); err != nil {

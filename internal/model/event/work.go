@@ -53,3 +53,11 @@ func WithoutRead(e history.Event) history.Event {
 
 // ByHandler reports whether another machine, the event's Node, uses a resource for a request of the event's client.
 func ByHandler(e *history.Event) bool { return ofResource.has(e) && e.Node >= 0 }
+
+// WorkName returns the section that an event enters, or the resource that it writes.
+func WorkName(h *history.History, e *history.Event) string {
+	if e.Kind == history.Entered {
+		return h.Text(e.Key)
+	}
+	return h.Text(Resource(e))
+}

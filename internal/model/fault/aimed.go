@@ -1,6 +1,9 @@
 package fault
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // This file has the table of the faults that wait for a call. A new kind needs a row. What it does belongs in
 // sim/world/aimed_faults.go or points.go, unless its traits already say that.
@@ -10,6 +13,7 @@ const (
 	PauseBefore      = "pause-before"
 	PauseBeforeReply = "pause-before-reply"
 	PauseAfterReply  = "pause-after-reply"
+	PauseBeforeCheck = "pause-before-check"
 	CrashAfter       = "crash-after"
 	LateRequest      = "late-request"
 	LostRequest      = "lost-request"
@@ -22,7 +26,11 @@ const (
 	Silence          = "silence"
 	CrashReceiver    = "crash-receiver"
 	FailoverAfter    = "failover-after"
+	ResetAfter       = "reset-after"
 )
+
+// SilenceTimeout is how long Linux sends unacknowledged data again before it ends the connection.
+const SilenceTimeout = 924600 * time.Millisecond
 
 // These are the calls for which a fault in the code waits.
 const (
@@ -44,6 +52,7 @@ const (
 	Goroutine                    // that reads the clock or locks a mutex
 	Readings                     // of the clock
 	Write                        // what the Redis server has changed for the call
+	Session                      // the connection that carries it, and that holds a lock of a store from then on
 )
 
 // A Moment is when a fault strikes the Caller.
@@ -53,6 +62,9 @@ const (
 	BeforeCall Moment = iota + 1
 	InFlight          // while the request is on its way, if the call has one
 	AfterReply        // when the reply has been read, and before the code sees it
+
+	// BeforeCheck is AfterReply, but the timers that have come due fire before the code goes on. So it finds its context done.
+	BeforeCheck
 )
 
 // A Length is a way in which the search chooses how long a fault lasts.
@@ -123,6 +135,10 @@ var AimedKinds = []AimedKind{
 		InSection: "{client} was paused for {for} in its {call}",
 	},
 	{
+		Name: PauseBeforeCheck, Victim: Caller, Moment: BeforeCheck, Like: Pause, Fields: "for", Classes: pauses,
+		Says: "{client} was paused for {for} after the reply to its {call}",
+	},
+	{
 		Name: LostReply, Victim: Reply, Classes: losses,
 		Says: "the reply to {client}'s {call} got lost",
 		Rank: 4, PeerRank: 2,
@@ -166,6 +182,11 @@ var AimedKinds = []AimedKind{
 		Name: FailoverAfter, Victim: Write, Like: Failover, Fields: "/ for", Classes: []string{Failover},
 		Says: "Redis failed over, and lost {client}'s {call}",
 		Rank: 1,
+	},
+	{
+		Name: ResetAfter, Victim: Session, Like: Reset, Fields: "for", Classes: []string{Reset},
+		Says:     "the connection of {client}'s {call} was reset {for} after the reply",
+		PeerRank: 1, Lengths: Half | Fleeting,
 	},
 	{
 		Name: Preempt, Victim: Goroutine, Classes: []string{Preempt},

@@ -17,11 +17,7 @@ func (s *Source) Pinned(was drawn.Inputs) drawn.Inputs {
 	for _, e := range s.sorted() {
 		in := drawn.Input{On: e.on, Label: e.Label, Text: e.Text, Tape: e.Tape}
 		for _, step := range e.steps {
-			a := drawn.Action{Name: step.Name, After: step.After}
-			for _, arg := range step.args {
-				a.Args = append(a.Args, arg.Value)
-			}
-			in.Actions = append(in.Actions, a)
+			in.Actions = append(in.Actions, step.Drawn())
 		}
 		all.Drawn = append(all.Drawn, in)
 	}

@@ -41,9 +41,10 @@ type Source struct {
 	counts  map[stream]int
 	entries []*entry
 	steps   map[string]*Step // the action that each goroutine is in, by its ID
-	actions map[string]int   // how often each has run
-	changes []string         // see Stale
-	undrawn []string         // see Undrawn
+	begun   []*Step
+	actions map[string]int // has the name of each, with the count 0
+	changes []string       // see Stale
+	undrawn []string       // see Undrawn
 }
 
 // A Test is a *testing.T, which the simulator may not import.
@@ -57,6 +58,7 @@ type entry struct {
 	on string
 	value
 	steps []*Step
+	names []string // of the actions of a sequence
 }
 
 // A value is one with its generator.
@@ -141,7 +143,7 @@ func (s *Source) reserve(at stream) (origin, *value) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.steps) > 0 && at.on != "" {
-		if step := s.steps[callsite.Goroutine()]; step != nil {
+		if step := s.steps[callsite.Goroutine()]; step != nil && step.Name != "" {
 			return step.reserve(at.label)
 		}
 	}

@@ -39,6 +39,8 @@ const (
 	FirstUse
 	MeasuringPause
 	MeasuringOutage
+	UnaskedSilence
+	LongerWait
 	InControl
 	RealTime
 	excuseCount
@@ -132,6 +134,10 @@ var Excuses = [excuseCount]ExcuseRow{
 			"came before the holder's last check."},
 	MeasuringOutage: {"measuring-outage", nil,
 		"The measurement of a margin has cut the holder off for longer than any scenario of the space does."},
+	UnaskedSilence: {"unasked-silence", nil,
+		"A connection has gone silent, and the space does not ask for that. The test gets the warning `fails-in-silence`."},
+	LongerWait: {"longer-wait", nil,
+		"A run that has passed got a longer calm time, only to see whether something still waits then."},
 	InControl: {"in-control", nil,
 		"The run is one of the negative control, which should fail."},
 	RealTime: {"real-time", nil,

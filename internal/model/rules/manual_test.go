@@ -16,6 +16,7 @@ func TestManualHasTheTables(t *testing.T) {
 		t.Fatal(err)
 	}
 	scopes := map[Scope]string{Service: "`Service`", Sweep: "sweeps", Service | Sweep: "both"}
+	gates := map[Gate]string{NoGate: "no", FixedGate: "`all`, `1`", FullGate: "`all`"}
 	var ruleRows, excuseRows, warningRows strings.Builder
 	for _, r := range Table {
 		fmt.Fprintf(&ruleRows, "| `%s` | %s | %s |\n", r.Name, scopes[r.Scope], r.Sentence)
@@ -24,7 +25,7 @@ func TestManualHasTheTables(t *testing.T) {
 		fmt.Fprintf(&excuseRows, "| `%s` | %s | %s |\n", x.Name, covered(x), x.Sentence)
 	}
 	for _, w := range Warnings {
-		fmt.Fprintf(&warningRows, "| `%s` | %s | %s |\n", w.Name, map[bool]string{true: "yes", false: "no"}[w.Gate == GateStrict], w.Sentence)
+		fmt.Fprintf(&warningRows, "| `%s` | %s | %s |\n", w.Name, gates[w.Gate], w.Sentence)
 	}
 	for _, rows := range []string{ruleRows.String(), excuseRows.String(), warningRows.String()} {
 		if !strings.Contains(string(page), "---|\n"+rows+"\n") {

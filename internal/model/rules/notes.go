@@ -20,6 +20,9 @@ type Notes struct {
 	// Wakeups has, for each client on a machine, the first instants at which its code has run.
 	Wakeups map[int][]int64
 
+	// timersFired has, for each client on a machine, how often timers have woken it so far.
+	timersFired []int
+
 	// Contended has the first visits of each point at which another goroutine could overtake. See Mode.Survey.
 	Contended []Visit
 	visits    map[callsite.Point]int
@@ -32,6 +35,12 @@ type Notes struct {
 
 	// Waiting has those of all programs when a check has failed, if the test accepts some failure.
 	Waiting string
+
+	// Waits has the code that waits at the end of the calm time, and may do so for ever.
+	Waits Waits
+
+	// Silence is the first that has struck, or nil.
+	Silence *Silence
 
 	// Unreached has, by name or address, why the code could not exchange anything with it.
 	Unreached map[string]string
@@ -82,7 +91,12 @@ type Call struct {
 	Answered  int64  // when the client read the reply of another machine
 	GaveUp    int64  // when it stopped waiting for a reply
 	Abandoned int64  // when it closed its connection to Redis, which had not answered
+	IsAwaited bool   // the client has waited for a reply from another machine
 	Commits   bool   // a store has committed writes for it
+
+	// Action is the step of simtest.Repeat that has caused the call, also through other machines. Only a run with
+	// Mode.Survey knows it. It is nil for the work of the background.
+	Action *inputs.Step
 }
 
 // Call returns what is known about the nth call.
@@ -105,8 +119,10 @@ func (n *Notes) call(nth int) *Call {
 
 func (n *Notes) SetCaller(nth int, c callsite.Caller) { n.call(nth).Caller = c }
 func (n *Notes) SetGoroutine(nth int, id string)      { n.call(nth).Goroutine = id }
+func (n *Notes) SetAction(nth int, step *inputs.Step) { n.call(nth).Action = step }
 func (n *Notes) Answer(nth int, at int64)             { n.call(nth).Answered = at }
 func (n *Notes) Abandon(nth int, at int64)            { n.call(nth).Abandoned = at }
+func (n *Notes) Await(nth int)                        { n.call(nth).IsAwaited = true }
 func (n *Notes) Commit(nth int)                       { n.call(nth).Commits = true }
 
 // GiveUp notes that a client no longer waits for a reply, unless it has got that or has given up before.
@@ -127,6 +143,25 @@ func (n *Notes) AddWakeup(client int, at int64) {
 	n.Wakeups[client] = append(n.Wakeups[client], at)
 }
 
+// FireTimers notes that timers of a client fire.
+func (n *Notes) FireTimers(client int) {
+	if n == nil {
+		return
+	}
+	for len(n.timersFired) <= client {
+		n.timersFired = append(n.timersFired, 0)
+	}
+	n.timersFired[client]++
+}
+
+// TimersOf returns how often that has happened.
+func (n *Notes) TimersOf(client int) int {
+	if n == nil || client >= len(n.timersFired) {
+		return 0
+	}
+	return n.timersFired[client]
+}
+
 // An Exit is the end of a client's program.
 type Exit struct {
 	Client int
@@ -143,6 +178,7 @@ type Sharing struct {
 // A Renewal gives a key that has a TTL a later time of expiry.
 type Renewal struct {
 	Client int
+	At     int64
 	Key    string
 	TTL    time.Duration
 }

@@ -26,7 +26,7 @@ type Rules struct {
 	HasWorkload  bool             // an option has given all clients their code
 
 	// AllowedWarnings are not printed as warnings, and fail no strict test.
-	AllowedWarnings []Warning
+	AllowedWarnings Allowances
 
 	// Invalid says what is wrong with the arguments of an option. It is mostly nil.
 	Invalid error
@@ -106,7 +106,7 @@ const (
 type Mode struct {
 	Apart   bool // each client has servers of its own: the negative control
 	Inspect bool // the history gets its Remains, which takes a dump of all goroutines
-	Survey  bool // the notes get the visits at which a goroutine can be overtaken
+	Survey  bool // the notes get the visits at which a goroutine can be overtaken, and the action of each call
 	NoLines bool // calls get no line, because a stack costs as much as a request
 
 	Break debugger.Break

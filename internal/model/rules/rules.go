@@ -22,6 +22,7 @@ const (
 	RenewedKeys
 	AimedClocks
 	SlowRecovery
+	Findings
 	BoundedPause
 	NegativeControl
 	MustWork
@@ -78,6 +79,9 @@ var Table = [ruleCount]RuleRow{
 			"`Skew` or `Offsets` allows."},
 	SlowRecovery: {"slow-recovery", Service,
 		"Unless the space has a `Recovery`, the calm time grows to up to 55 minutes while a check of `p.Eventually` fails."},
+	Findings: {"findings", Service,
+		"A run that passes is searched for code that waits for ever, leaks goroutines, retries without backoff or deletes " +
+			"another client's lock. Each is a warning, and a failure under the full gate."},
 	BoundedPause: {"bounded-pause", Service,
 		"A pause excuses a critical section until one TTL after its end, and not for good."},
 	NegativeControl: {"negative-control", Service,

@@ -1,6 +1,13 @@
 package rules
 
-import "slices"
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"driftlock/internal/model/finding"
+)
 
 // A Warning names a reason why a pass shows less than it seems to. Users and records have these names, so none may change.
 type Warning string
@@ -28,53 +35,119 @@ const (
 	UnjudgedCheck    Warning = "unjudged-check"
 	SparedPreemption Warning = "spared-preemption"
 	RunsDiffer       Warning = "runs-differ"
+
+	UnacceptedMargin Warning = "unaccepted-margin"
+	NoDeadline       Warning = "no-deadline"
+	NoMargin         Warning = "no-margin"
+	UnnoticedWork    Warning = "unnoticed-work"
+	NothingChecked   Warning = "nothing-checked"
+	StuckAction      Warning = finding.StuckAction
+	StuckCall        Warning = finding.StuckCall
+	GoroutineLeak    Warning = finding.GoroutineLeak
+	RetryStorm       Warning = finding.RetryStorm
+	ForeignDelete    Warning = finding.ForeignDelete
+	FailsInSilence   Warning = "fails-in-silence"
+	IdleAction       Warning = "idle-action"
 )
+
+// A Gate is a setting of DRIFTLOCK_STRICT. Each fails a test on more warnings than the one before.
+type Gate uint8
+
+const (
+	NoGate    Gate = iota
+	FixedGate      // "1": the warnings that gated in release 9284850c, so that a test which passes it keeps passing
+	FullGate       // "all": also those of later releases
+)
+
+// Set parses the setting.
+func (g *Gate) Set(text string) error {
+	isOn, err := strconv.ParseBool(text)
+	switch {
+	case text == "all":
+		*g = FullGate
+	case err != nil:
+		return errors.New(`write "all", 1 or 0`)
+	case isOn:
+		*g = FixedGate
+	default:
+		*g = NoGate
+	}
+	return nil
+}
 
 // A WarningRow describes a warning.
 type WarningRow struct {
-	Name     Warning
+	Name Warning
+
+	// Gate is the weakest that fails a test on the warning. It is NoGate if a correct test may get the warning with some seeds
+	// only. A new warning gets FullGate.
 	Gate     Gate
 	Sentence string
 }
 
-// A Gate says in which tests a warning is a failure.
-type Gate uint8
-
-const (
-	GateNever  Gate = iota // a correct test may get the warning with some seeds only
-	GateStrict             // DRIFTLOCK_STRICT=1 gates on it
-	GateAll                // DRIFTLOCK_STRICT=1 does not, because release 9284850c had no such warning
-)
-
 // Warnings has each Warning, in the order in which they are printed.
 var Warnings = []WarningRow{
-	{TimeCut, GateStrict, "The time budget or `-timeout` has cut the usual search."},
-	{BudgetCut, GateStrict, "The time budget did not fit before `-timeout`."},
-	{NoEvidence, GateStrict, "Nothing shows that the code worked, or that a machine which it called did."},
-	{FailingCommand, GateStrict, "A Redis command gets an error without any fault, and has never succeeded."},
-	{RefusedRequests, GateStrict, "An HTTP server has answered only with 401 or 403."},
-	{UndeclaredName, GateStrict, "`p.Reached` has a name that `Sometimes` lacks."},
-	{NegativeMargin, GateStrict, "The drift margin is negative, and no run has failed by that."},
-	{UnmeasuredWork, GateStrict, "Under `MinMargin`, a variant of measured work has no margin: a similar or drawn name, " +
+	{TimeCut, FixedGate, "The time budget or `-timeout` has cut the usual search."},
+	{BudgetCut, FixedGate, "The time budget did not fit before `-timeout`."},
+	{NoEvidence, FixedGate, "Nothing shows that the code worked, or that a machine which it called did."},
+	{FailingCommand, FixedGate, "A Redis command gets an error without any fault, and has never succeeded."},
+	{RefusedRequests, FixedGate, "An HTTP server has answered only with 401 or 403."},
+	{UndeclaredName, FixedGate, "`p.Reached` has a name that `Sometimes` lacks."},
+	{NegativeMargin, FixedGate, "The drift margin is negative, and no run has failed by that."},
+	{UnmeasuredWork, FixedGate, "Under `MinMargin`, a variant of measured work has no margin: a similar or drawn name, " +
 		"or another role. Or a rival waits for its schedule, or `-short` has left a margin out."},
-	{VariantMargin, GateAll, "The same as `negative-margin` or `unmeasured-work`, from the fourth similar name, " +
+	{NoControl, FixedGate, "The negative control could not take the lock away, or a test that marks no work has passed without it."},
+	{SilentWait, FixedGate, "A request still waits on a silenced connection at the end of a run."},
+	{SharedPath, FixedGate, "Two machines have used a file or folder that a run created."},
+	{SharedVariables, FixedGate, "`OwnVariables` could not prepare a package."},
+	{BusyLoop, FixedGate, "The code repeats a request, a poll or a wait with next to no time in between."},
+	{StaleFile, FixedGate, "A saved failure can't show any more whether its bug is fixed. If only an input is no longer drawn, this does not gate."},
+	{UnusedClass, FixedGate, "A class of faults that `With` asks for was in no scenario."},
+	{AlwaysAccepted, FixedGate, "An accepted failure occurs in every run."},
+	{VariantMargin, FullGate, "The same as `negative-margin` or `unmeasured-work`, from the fourth similar name, " +
 		"the seventh set of inputs, or the thirteenth kind of work on."},
-	{NoControl, GateStrict, "The negative control could not take the lock away, or a test that marks no work has passed without it."},
-	{SilentWait, GateStrict, "A request still waits on a silenced connection at the end of a run."},
-	{SharedPath, GateStrict, "Two machines have used a file or folder that a run created."},
-	{SharedVariables, GateStrict, "`OwnVariables` could not prepare a package."},
-	{BusyLoop, GateStrict, "The code repeats a request, a poll or a wait with next to no time in between."},
-	{StaleFile, GateStrict, "A saved failure can't show any more whether its bug is fixed. If only an input is no longer drawn, this does not gate."},
-	{UnusedClass, GateStrict, "A class of faults that `With` asks for was in no scenario."},
-	{AlwaysAccepted, GateStrict, "An accepted failure occurs in every run."},
-	{NeverAccepted, GateNever, "An accepted failure has not occurred."},
-	{RecoversSlowly, GateNever, "A check of `p.Eventually` has held only after a longer calm time."},
-	{UnjudgedCheck, GateNever, "Such a check had not returned at the end of some runs."},
-	{SparedPreemption, GateNever, "The search has stopped preempting in a function."},
-	{RunsDiffer, GateNever, "Two runs of one scenario differed."},
+	{UnacceptedMargin, FullGate, "The same as `negative-margin`, in a test that accepts a failure which is no overlap of that work."},
+	{NoDeadline, FullGate, "A holder still works after a pause that outlasts its lease."},
+	{NoMargin, FullGate, "Work needs a drift margin, and the search could not measure one."},
+	{UnnoticedWork, FullGate, "The negative control has noticed other work, but not this."},
+	{NothingChecked, FullGate, "The code takes a lock or keeps a heartbeat, and no run has got to a mark, `p.Reached`, " +
+		"`p.Eventually` or an action."},
+	{StuckAction, FullGate, "An action of `Repeat` has not returned after the longest calm time."},
+	{StuckCall, FullGate, "A call on a silent connection waits for good, or its client never sends a request again."},
+	{FailsInSilence, FullGate, "A run fails when a connection goes silent, and the space does not ask for that."},
+	{GoroutineLeak, FullGate, "Goroutines pile up at one line: they are left in a channel send, or keep growing in the calm time."},
+	{RetryStorm, FullGate, "A request fails 500 times, and no timer comes between most of the attempts."},
+	{ForeignDelete, FullGate, "A client deletes the key of its lock while that has another client's value."},
+	{IdleAction, FullGate, "An action of `Repeat` has always called `SkipAction`."},
+	{NeverAccepted, NoGate, "An accepted failure has not occurred."},
+	{RecoversSlowly, NoGate, "A check of `p.Eventually` has held only after a longer calm time."},
+	{UnjudgedCheck, NoGate, "Such a check had not returned at the end of some runs."},
+	{SparedPreemption, NoGate, "The search has stopped preempting in a function."},
+	{RunsDiffer, NoGate, "Two runs of one scenario differed."},
 }
 
 // Row returns the number of the warning's row, or -1 if no warning has that name.
 func (w Warning) Row() int {
 	return slices.IndexFunc(Warnings, func(row WarningRow) bool { return row.Name == w })
+}
+
+// Cut splits an allowance such as "no-deadline:job-*" into the name of a warning and a pattern of what it may be about.
+// The pattern is "*" if there is none.
+func (w Warning) Cut() (name Warning, pattern string) {
+	text, pattern, hasPattern := strings.Cut(string(w), ":")
+	if !hasPattern {
+		pattern = "*"
+	}
+	return Warning(text), pattern
+}
+
+// Allowances are the arguments of simtest.AllowWarnings.
+type Allowances []Warning
+
+// Cover reports whether a test has allowed a warning about some work or action.
+func (list Allowances) Cover(w Warning, about string) bool {
+	return slices.ContainsFunc(list, func(allowed Warning) bool {
+		name, pattern := allowed.Cut()
+		return name == w && Match(pattern, about)
+	})
 }

@@ -1,5 +1,5 @@
-// Package trip has what a run notes about a request only so that it can be reported. No hash covers that, and neither a
-// verdict nor a search rests on it. Package course reads it.
+// Package trip has what a run notes about a request for reports and for the search. No hash covers that, and no verdict rests
+// on it.
 package trip
 
 // A Trip is what became of a request.
@@ -7,6 +7,9 @@ type Trip struct {
 	Callers  string // the lines that have led to that of the call, as callsite.Callers returns them
 	Function string // that has the line of the call
 	Wrote    bool   // Redis or a store has changed data for it, or has committed or rolled back such changes
+
+	// Timers is how often timers had woken its machine before.
+	Timers int
 
 	// Served is when another client or a host read it, or when a store answered it. Returned is when the sender read the
 	// reply. For a Redis command, the events tell both.

@@ -77,6 +77,9 @@ type Conn interface {
 	// Wrote records that the oldest request without a reply has changed a key.
 	Wrote()
 
+	// Uses records that this request reads a key, or may write it.
+	Uses(key string, writes bool)
+
 	// Replied records the reply to the oldest request that has none.
 	Replied(result history.Result, text string)
 

@@ -39,6 +39,9 @@ type Config struct {
 	// OnWakeup, unless nil, is told of each instant at which the machine runs code.
 	OnWakeup func(now int64)
 
+	// OnTimers, unless nil, is told whenever timers of the machine fire.
+	OnTimers func()
+
 	// Watcher, unless nil, may preempt goroutines and let the clocks tick.
 	Watcher callsite.Watcher
 }
@@ -95,6 +98,12 @@ func (m *Machine) noteWakeup(now int64) {
 		m.OnWakeup(now)
 	}
 	m.ranAt = now
+}
+
+func (m *Machine) noteTimers() {
+	if m.OnTimers != nil {
+		m.OnTimers()
+	}
 }
 
 func (m *Machine) runs(now int64) bool { return m.NextRun(now) == now }

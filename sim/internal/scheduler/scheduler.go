@@ -28,6 +28,7 @@ type Scheduler struct {
 	now      atomic.Int64
 	visiting atomic.Bool     // the goroutine that drives it is on a machine for a moment
 	spins    map[string]spin // by the ID of their goroutine
+	spans    map[uint64]span // by the same
 	err      atomic.Pointer[error]
 
 	meter     stepMeter
@@ -44,7 +45,7 @@ type Scheduler struct {
 // New returns the scheduler of the caller's bubble. The hooks must be enabled.
 func New(seed uint64) *Scheduler {
 	s := &Scheduler{kernel: hooks.Runtime.NewSimulation().(hooks.Kernel), epoch: time.Now().UnixNano(), random: rand.NewPCG(seed, 1)}
-	s.checkMutex = s.contended
+	s.checkMutex, s.spans = s.contended, map[uint64]span{}
 	return s
 }
 
@@ -175,6 +176,7 @@ func (s *Scheduler) run(m *Machine, g goroutine) {
 	}
 	s.countStep(m, g)
 	m.noteWakeup(now)
+	s.noteResumed(g, now)
 	s.setClocks(now)
 	s.running = g.id
 	s.kernel.Resume(g.handle)
@@ -190,6 +192,7 @@ func (s *Scheduler) FireTimers() (fired bool) {
 		if m.nextTimer(now) <= now && m.runs(now) {
 			m.setClocks(now)
 			m.kernel.RunTimers()
+			m.noteTimers()
 			fired = true
 		}
 	}

@@ -31,7 +31,7 @@ func TestOneGoroutineAtATime(t *testing.T) {
 }
 
 func countGoroutines(s *Scheduler) (n int) {
-	s.kernel.Goroutines(func(int, uint64) { n++ })
+	s.kernel.Goroutines(func(int, uint64, uintptr, bool) { n++ })
 	return n
 }
 

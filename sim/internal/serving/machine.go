@@ -197,7 +197,7 @@ const tooLate = " (never read: the client timed out)"
 
 // TimedOut notes that the client has given up waiting at a true time. The replies to its last message may still be on their way.
 func (c *Peer) TimedOut(at int64) {
-	if c.timedOut || c.expectsPush {
+	if client, _ := c.machine.w.Of(c.p); c.timedOut || c.expectsPush || client.Dead { // a crashed program only unwinds
 		return
 	}
 	c.timedOut = true
@@ -250,6 +250,12 @@ func (c *Peer) Sent(m endpoint.Message) {
 func (c *Peer) Wrote() {
 	if len(c.unanswered) > 0 && c.unanswered[0] >= 0 {
 		c.machine.w.History.Calls[c.unanswered[0]].Trip.Wrote = true
+	}
+}
+
+func (c *Peer) Uses(key string, writes bool) {
+	if len(c.unanswered) > 0 && c.unanswered[0] >= 0 {
+		c.machine.w.History.Calls[c.unanswered[0]].Access.Use(key, writes)
 	}
 }
 
@@ -307,7 +313,7 @@ func (c *Peer) hangupAt(at int64) {
 func (c *Peer) Renewed(key string, ttl time.Duration) {
 	w := c.machine.w
 	client, _ := w.Of(c.p)
-	w.Rules().Notes.AddRenewal(rules.Renewal{Client: client.ID, Key: key, TTL: ttl})
+	w.Rules().Notes.AddRenewal(rules.Renewal{Client: client.ID, At: w.Now, Key: key, TTL: ttl})
 }
 
 func (c *Peer) Mine(key string) bool {

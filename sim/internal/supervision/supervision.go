@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/inputs"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/cluster"
 )
@@ -45,6 +46,16 @@ type Supervisor[P any] interface {
 	// Serving returns the request on which the calling goroutine works with a context, or nil.
 	Serving(ctx context.Context) *Request[P]
 
+	// Deadline returns the timer of a context that the calling goroutine has made and that has not ended, or nil. Only a run
+	// with a silence knows those.
+	Deadline() *rules.Timer
+
+	// Leaks returns the goroutines that have piled up on the clients. It is for the end of the calm time.
+	Leaks() []rules.Leak
+
+	// Action returns the step of simtest.Repeat for which the calling goroutine works, or nil.
+	Action() *inputs.Step
+
 	// TrueTime returns when package time will show t to the caller, or false if it shows the true time.
 	TrueTime(t time.Time) (at int64, ok bool)
 }
@@ -56,7 +67,8 @@ type Request[P any] struct {
 	Step      int    // of its event
 	Call      int    // its number in the history, if it takes effect when it is read; otherwise -1
 
-	For *Request[P] // that its sender was serving, as a proxy does; nil: none
+	For    *Request[P]  // that its sender was serving, as a proxy does; nil: none
+	Action *inputs.Step // for which its sender was working; nil: none
 }
 
 // Checks is a driver with connections to Redis.
@@ -69,6 +81,9 @@ type Checks[P any] interface {
 // A Program is what a goroutine on a machine belongs to.
 type Program interface {
 	OwnsVariables() bool
+
+	// WorksFor makes the calling goroutine, and those that it starts from now on, work for a step. That may be nil.
+	WorksFor(step *inputs.Step)
 
 	// RunMain runs the rest of the program, and does not return.
 	RunMain(main func())

@@ -89,6 +89,7 @@ func (g *segment) transmit() {
 		s.abort()
 	case s.silent:
 		g.note(history.LostOnWay)
+		s.swallow()
 	case g.fault.Kind != "" && fault.Aimed(g.fault.Kind).Drops():
 		g.note(history.LostOnWay)
 		s.abort()
@@ -98,6 +99,11 @@ func (g *segment) transmit() {
 	case delivery.Lost || g.receiverIsDown():
 		g.note(history.LostOnWay)
 		g.retry()
+	case g.fault.Kind == fault.ResetAfter:
+		g.arrives = delivery.At
+		g.note(g.arrives)
+		c.Schedule(g.arrives, g.arrive)
+		c.Schedule(g.arrives+int64(g.fault.For), s.peer.abort)
 	default:
 		g.arrives = max(delivery.At, g.sent+int64(g.fault.For)) // the fault may make it late
 		g.note(g.arrives)

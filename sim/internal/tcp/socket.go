@@ -34,6 +34,10 @@ type Socket struct {
 	silent                         bool // nothing crosses the connection, and the end that has dialled never learns that
 	err                            error
 
+	unread     int   // bytes that it has written, and that the other end has not read
+	lacksRoom  bool  // a writer waits for that
+	timesOutAt int64 // when TCP gives up on data that a silence has swallowed; 0: there is none
+
 	nextOut, nextIn int
 	last            *segment         // that was sent with data
 	early           map[int]*segment // those that wait for an earlier one
@@ -64,7 +68,9 @@ func (s *Socket) Read(b []byte, peek bool) (int, error) {
 	case s.in.Len() > 0 && peek:
 		return copy(b, s.in.Bytes()), nil
 	case s.in.Len() > 0 || len(b) == 0:
-		return s.in.Read(b)
+		n, err := s.in.Read(b)
+		s.peer.wasRead(n)
+		return n, err
 	case s.eof:
 		return 0, io.EOF
 	case s.err != nil:
@@ -76,9 +82,10 @@ func (s *Socket) Read(b []byte, peek bool) (int, error) {
 // Writable reports whether data can still be sent.
 func (s *Socket) Writable() bool { return s.err == nil && !s.shut }
 
-// Write sends data, if the socket is Writable.
+// Write sends data, if the socket is Writable. The caller must have asked for Room.
 func (s *Socket) Write(b []byte) {
 	if s.Writable() && len(b) > 0 {
+		s.unread += len(b)
 		s.send(data, bytes.Clone(b))
 	}
 }
@@ -86,7 +93,7 @@ func (s *Socket) Write(b []byte) {
 // Disturb applies an aimed fault to the next data, or to the reply. Since TCP sends again, they are lost for good only
 // with their connection.
 func (s *Socket) Disturb(a scenario.Aimed) {
-	if fault.Aimed(a.Kind).Victim == fault.Reply && s.peer != nil {
+	if victim := fault.Aimed(a.Kind).Victim; (victim == fault.Reply || victim == fault.Session) && s.peer != nil {
 		s = s.peer
 	}
 	s.fault = a

@@ -1,7 +1,7 @@
 // Package tcp is the kernels' side of TCP between the clients of a run. Nothing in it blocks.
 //
 // A kernel goes on while its machine is paused. It sends again what was lost, also after Close, so a partition makes a
-// request late and does not drop it. There is no flow control, and acknowledgements are never lost.
+// request late and does not drop it. Acknowledgements are never lost, and a writer learns at once that its reader has made room.
 package tcp
 
 import (

@@ -12,6 +12,7 @@ import (
 	"math"
 	"slices"
 
+	"driftlock/internal/model/access"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/node"
 )
@@ -71,6 +72,9 @@ func (e Entry) WithFieldExpiry(when int64, fields ...string) Entry {
 type Keyspace struct {
 	// OnChange is called after each change of a key, whatever the cause. It must not read or change keys.
 	OnChange func(Key)
+
+	// OnLookup is called with each key that is looked up, or with access.Everything.
+	OnLookup func(name string)
 
 	machine      endpoint.Machine
 	store        *node.Store
@@ -143,6 +147,12 @@ func (ks *Keyspace) At(when int64, f func()) {
 
 // Get looks up a key. What has expired is deleted, and stays so if the clock is set back.
 func (ks *Keyspace) Get(key Key) Entry {
+	ks.OnLookup(key.Name)
+	return ks.get(key)
+}
+
+// get is Get without a call of OnLookup.
+func (ks *Keyspace) get(key Key) Entry {
 	e := ks.peek(key)
 	if !e.Exists() {
 		ks.put(key, e)
@@ -209,7 +219,7 @@ func (ks *Keyspace) expireFields(key Key, e Entry) Entry {
 	ks.contents.execute(ks.newStep(command))
 	e.Type = ks.contents.typeOf(key)
 	ks.put(key, e.WithFieldExpiry(Never, expired...))
-	return ks.Get(key)
+	return ks.get(key)
 }
 
 // ExpireOnTime deletes a key as soon as it or one of its fields expires, so that OnChange is called then and not
@@ -221,15 +231,16 @@ func (ks *Keyspace) ExpireOnTime(key Key) {
 		when = min(when, fieldExpires)
 	}
 	if when != Never {
-		ks.At(when+1, func() { ks.Get(key) })
+		ks.At(when+1, func() { ks.get(key) })
 	}
 }
 
 // Names returns the keys of a database, sorted.
 func (ks *Keyspace) Names(db int) []string {
+	ks.OnLookup(access.Everything)
 	var names []string
 	for _, name := range ks.store.Names() {
-		if key := ks.keyOf(name); key.DB == db && ks.Get(key).Exists() {
+		if key := ks.keyOf(name); key.DB == db && ks.get(key).Exists() {
 			names = append(names, key.Name)
 		}
 	}

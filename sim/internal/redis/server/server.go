@@ -84,7 +84,7 @@ func (srv *Server) Serve(conn endpoint.Conn, b []byte) []byte {
 func (srv *Server) start(machine endpoint.Machine) {
 	srv.machine, srv.keys = machine, keyspace.Of(machine)
 	srv.members = machine.Cluster()
-	srv.keys.OnChange = srv.changed
+	srv.keys.OnChange, srv.keys.OnLookup = srv.changed, srv.used
 	srv.random = draw.NewStream(machine.Seed() + uint64(machine.Now()))
 	srv.scripts = map[string]*script.Script{}
 	srv.sessions = map[endpoint.Conn]*session{}
@@ -105,10 +105,18 @@ func (srv *Server) session(conn endpoint.Conn) *session {
 	return s
 }
 
+// used records that the command that runs, if any, has looked up or changed a key.
+func (srv *Server) used(key string) {
+	if s := srv.current; s != nil {
+		s.conn.Uses(key, s.writing)
+	}
+}
+
 // changed tells the sessions that care about a key. The cause may be a command, an expiry or a fault.
 func (srv *Server) changed(key keyspace.Key) {
-	if s := srv.current; s != nil && !s.reading { // a read may find that a key has expired
+	if s := srv.current; s != nil && s.writing { // any other command may find that a key has expired
 		s.conn.Wrote()
+		srv.used(key.Name)
 	}
 	for _, s := range srv.listeners {
 		s.tx.dirty = s.tx.dirty || slices.Contains(s.tx.watched, key)

@@ -24,6 +24,7 @@ type session struct {
 	delayed []resp.Push // caused by its own command, and so sent after the reply
 
 	reading  bool // the command that runs only reads
+	writing  bool // it may change its keys
 	atomic   bool // it runs in a transaction or a script, and so must not block
 	wrote    bool // the script that runs has written
 	refused  bool // a fault has refused the command that runs, or a part of it
@@ -94,8 +95,11 @@ func (s *session) dispatch(args []string) resp.Value {
 // run executes a command that lookUp has accepted.
 func (s *session) run(args []string) resp.Value {
 	c := commands[args[0]]
-	s.reading = c.is(reads)
-	defer func() { s.reading = false }()
+	s.reading, s.writing = c.is(reads), c.is(writes)
+	defer func() { s.reading, s.writing = false, false }()
+	if key := c.firstKey(args); key != "" { // a command may be refused before it looks
+		s.srv.used(key)
+	}
 	reply := s.call(args...)
 	if c.is(groupsOnly) {
 		s.noteWrite(reply)

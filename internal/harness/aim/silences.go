@@ -1,0 +1,52 @@
+package aim
+
+import (
+	"driftlock/internal/harness/ledger"
+	"driftlock/internal/model/fault"
+)
+
+// This file silences the connection of each distinct call, in a space that has not asked for that. Such a run can only warn, so
+// it takes nothing from the caps of the others, and nothing follows from it.
+
+const (
+	// maxSilences trades the time of a pass for the calls of a large program.
+	maxSilences = 100
+
+	// maxFailedSilences ends them early. A failure takes the longest calm time, and one warning is enough.
+	maxFailedSilences = 3
+)
+
+// silences has the calls that have got one.
+type silences struct {
+	planned map[uint64]bool
+	failed  int
+}
+
+// planSilence leaves out users and hosts, which are mostly fakes of the test.
+func (s *Search) planSilence(e *ledger.Entry, t *plannedCall) {
+	if s.silences.planned[e.Call] || t.Scenario.Clients[t.Client].Host {
+		return
+	}
+	if s.silences.planned == nil {
+		s.silences.planned = map[uint64]bool{}
+	}
+	s.silences.planned[e.Call] = true
+	s.planWithin(len(s.silences.planned) <= maxSilences, e, priority{tier: unaskedSilences}, func() ledger.Reason {
+		sc, ok := s.WithAimed(t.Scenario, &t.Target, fault.Silence, 0)
+		switch {
+		case !ok:
+			return ledger.NoRoom
+		case s.silences.failed >= maxFailedSilences && !s.Lifted:
+			return ledger.Capped
+		}
+		r := s.lab.Try(sc)
+		if r == nil || r.Failed {
+			s.silences.failed++
+		}
+		if r == nil || !lastAimedStruck(r) {
+			return ledger.Missed
+		}
+		e.Struck++
+		return ledger.NotSkipped
+	})
+}

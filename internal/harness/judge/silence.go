@@ -1,0 +1,73 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
+	"driftlock/sim/scenario"
+)
+
+// This file judges the runs in which a connection goes silent for good.
+
+func hasSilence(sc *scenario.Scenario) bool {
+	return slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Kind == fault.Silence })
+}
+
+// hasUnaskedSilence reports whether the search has aimed a silence at a run, although its space lacks With("silence").
+func (j *Judge) hasUnaskedSilence(o *Outcome) bool {
+	return j.space != nil && hasSilence(&o.Scenario) && !j.settings.Allows(fault.Silence) && j.settings.AllowsAimed(fault.Silence)
+}
+
+// excusesSilence turns the failure of such a run into a warning, and reports whether it has. The full gate lets it stay, and
+// nothing can take back a call of t.Errorf.
+func (j *Judge) excusesSilence(o *Outcome) bool {
+	isFinal := slices.Contains([]Failure{None, Found, Marked, Exited, Interrupted}, o.Failure)
+	if isFinal || !j.hasUnaskedSilence(o) || j.Gate == rules.FullGate && !j.Allows(rules.FailsInSilence) {
+		return false
+	}
+	j.excuse(o, rules.UnaskedSilence)
+	if o.HasMismatchedTTL() {
+		return true
+	}
+	where, cure := "when a connection went silent for good", ""
+	if o.History != nil && len(o.History.Strikes) > 0 {
+		where, cure = "when "+o.History.Strikes[len(o.History.Strikes)-1].Says(), deadlineAdvice(o)
+	}
+	text := fmt.Sprintf("A run has failed: %s.%s%s", o.title(where), clauseIf(cure != "", " To cure it, "+cure+"."), j.howToSee())
+	j.found = append(j.found, Warning{Name: rules.FailsInSilence, Text: text})
+	return true
+}
+
+// deadlineAdvice names the call that was still waiting on a silent connection at the end of the calm time, or returns "".
+func deadlineAdvice(o *Outcome) string {
+	waiting := o.notes.Waits.Call
+	if waiting == nil {
+		return ""
+	}
+	c := &o.History.Calls[waiting.Call]
+	call := fmt.Sprintf("the call %.60q%s", c.Text, clauseIf(c.Site != "", " at "+c.Site))
+	waited := scenario.Span(roundDown(o.Scenario.Until - clock.Duration(c.At)))
+	if d := waiting.Deadline; d != nil {
+		return fmt.Sprintf("let the library close the connection when a deadline passes: %s had one of %s (%s), which was ignored, "+
+			"and still waited after %s", call, scenario.Span(roundUp(clock.Duration(d.Wait))), callsite.Line(d.Stack.Frames()), waited)
+	}
+	how := clauseIf(c.IsCommand(), ". go-redis needs a ReadTimeout or ContextTimeoutEnabled, and a subscription ReceiveTimeout")
+	return fmt.Sprintf("give %s a deadline: it has none that ends a wait on its connection, which was still open after %s%s", call, waited, how)
+}
+
+// silentWait is the text of the warning of that name, or "". It is for a run that has passed although it has asked for a
+// silence. Another fault may have ended the wait. And of a protocol that the simulator does not know, it can't tell whether a
+// message awaits a reply.
+func (j *Judge) silentWait(o *Outcome) string {
+	h := o.History
+	isOnlySilence := len(h.Strikes) == 1 && h.Strikes[0].Call != scenario.CallSend && o.hasOnlyAimedFaults()
+	if !isOnlySilence || j.hasUnaskedSilence(o) {
+		return ""
+	}
+	advice := deadlineAdvice(o)
+	return clauseIf(advice != "", "A request waits for good, so "+advice+".")
+}

@@ -1,0 +1,82 @@
+package bubble
+
+import (
+	"slices"
+
+	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/rules"
+	"driftlock/sim/internal/scheduler"
+)
+
+// This file finds goroutines that pile up. A library's workers wait for good too, but they start together, and wait to receive.
+// So a leak is several goroutines at one line that have started at different times and are there to stay, and that either
+//
+//   - have been blocked in a send for half of the calm time, or
+//   - have still become more in its second quarter, when no action runs and no fault.
+//
+// The judge believes that only if it holds in ever longer calm times.
+
+// fewestLeaked is at how many instants the goroutines of a leak must have started.
+const fewestLeaked = 3
+
+// Leaks implements supervision.Supervisor.
+func (d *machineDriver) Leaks() (leaks []rules.Leak) {
+	calm := d.w.Scenario.CalmFrom()
+	p := pileFinder{quarter: calm + (d.Now()-calm)/4, half: calm + (d.Now()-calm)/2}
+	all := d.fleet.Lives()
+	for i, m := range d.fleet.clients {
+		c := d.w.Clients[i]
+		if c.Dead || c.Conf.Host {
+			continue
+		}
+		old := slices.DeleteFunc(slices.Clone(all), func(g scheduler.Life) bool { return g.Machine != m || g.Began > p.half })
+		for _, pile := range groupsOf(old, func(g scheduler.Life) uintptr { return g.CreatedAt }) {
+			leaks = append(leaks, p.leaksAmong(pile, c.Conf.Name)...)
+		}
+	}
+	return leaks
+}
+
+// A pileFinder has two instants of the calm time.
+type pileFinder struct{ quarter, half int64 }
+
+// leaksAmong looks at goroutines of one go statement. It takes their stacks only if there may be a leak, because that is slow.
+func (p pileFinder) leaksAmong(goroutines []scheduler.Life, client string) (leaks []rules.Leak) {
+	if p.leaked(goroutines) == nil {
+		return nil
+	}
+	traces := scheduler.Traces(goroutines)
+	lineOf := func(g scheduler.Life) string { return callsite.InnermostLine(callsite.Parse(traces[g.ID])) }
+	for _, atLine := range groupsOf(goroutines, lineOf) {
+		isOfStandardLibrary := lineOf(atLine[0]) == ""
+		if leaked := p.leaked(atLine); leaked != nil && !isOfStandardLibrary {
+			leaks = append(leaks, rules.Leak{Client: client, Count: len(leaked), Sends: leaked[0].Sends, Trace: traces[leaked[0].ID]})
+		}
+	}
+	return leaks
+}
+
+// leaked returns those of some goroutines that make a leak, or nil.
+func (p pileFinder) leaked(goroutines []scheduler.Life) []scheduler.Life {
+	isGrowing := slices.ContainsFunc(goroutines, func(g scheduler.Life) bool { return g.Began > p.quarter })
+	if !isGrowing {
+		goroutines = slices.DeleteFunc(slices.Clone(goroutines), func(g scheduler.Life) bool { return !g.Sends || g.LastRan > p.half })
+	}
+	if len(groupsOf(goroutines, func(g scheduler.Life) int64 { return g.Began })) < fewestLeaked {
+		return nil
+	}
+	return goroutines
+}
+
+// groupsOf returns the goroutines that have the same key, in the order of their first.
+func groupsOf[Key comparable](goroutines []scheduler.Life, keyOf func(scheduler.Life) Key) (groups [][]scheduler.Life) {
+	numbers := map[Key]int{}
+	for _, g := range goroutines {
+		key := keyOf(g)
+		if _, isKnown := numbers[key]; !isKnown {
+			numbers[key], groups = len(groups), append(groups, nil)
+		}
+		groups[numbers[key]] = append(groups[numbers[key]], g)
+	}
+	return groups
+}

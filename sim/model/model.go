@@ -1,0 +1,162 @@
+// Package model checks what users read from a service against what they have written, although a call that fails may still
+// take effect.
+//
+//	text := model.Variable[string](p, "profile", id)
+//
+//	// An action that writes:
+//	model.Do(p, func() model.Outcome { return put(id, "new") }, text.Becomes("new"))
+//
+//	// An action that reads:
+//	var got string
+//	call := model.Do(p, func() (outcome model.Outcome) {
+//		got, outcome = get(id)
+//		return outcome
+//	})
+//	text.Saw(call, got)
+//
+// A call may see the value of any write that had begun when the call ended, unless a later write was done before the call began.
+// So each variable is a regular register. That is weaker than linearizability, which a correct cache lacks. To demand that,
+// see examples/linearizable.
+package model
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+
+	"driftlock/sim"
+)
+
+// An Outcome is what a caller knows about its call.
+type Outcome uint8
+
+const (
+	// Unknown is a timeout, a broken connection, or an error of the server. The call may take effect at any later time.
+	Unknown Outcome = iota
+
+	// Done is a call that has taken effect.
+	Done
+
+	// Refused is a call that has had no effect and never will: the service has said no, or the dial has failed. A refusal after
+	// a hidden retry, such as go-redis makes by default, is Unknown.
+	Refused
+)
+
+// A Call is one that has returned.
+type Call struct {
+	Outcome Outcome
+
+	p            *sim.Process
+	began, ended int
+}
+
+// A Change is what a call does to a variable if it takes effect. See [Var.Becomes].
+type Change struct {
+	begin func(*Call)
+}
+
+// Do makes a call, which makes the changes if it takes effect.
+func Do(p *sim.Process, call func() Outcome, changes ...Change) *Call {
+	m := modelOf(p)
+	c := &Call{p: p, ended: never}
+	m.locked(func() {
+		c.began = m.tick()
+		for _, change := range changes {
+			change.begin(c)
+		}
+	})
+	outcome := call()
+	m.locked(func() { c.Outcome, c.ended = outcome, m.tick() })
+	return c
+}
+
+// never is the end of a call that has not returned.
+const never = math.MaxInt
+
+// settled returns when the effect of a call was certain, which may be never.
+func (c *Call) settled() int {
+	if c.Outcome != Done {
+		return never
+	}
+	return c.ended
+}
+
+// A model orders the starts and ends of all calls of a run.
+type model struct {
+	mu    sync.Mutex
+	ticks int
+}
+
+func modelOf(p *sim.Process) *model {
+	return sim.Shared(p, "package model", func() *model { return new(model) })
+}
+
+func (m *model) locked(f func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f()
+}
+
+func (m *model) tick() int {
+	m.ticks++
+	return m.ticks
+}
+
+// A Var is one value that the service keeps, such as the state of an order.
+type Var[T comparable] struct {
+	model  *model
+	name   string
+	writes []write[T]
+}
+
+type write[T comparable] struct {
+	*Call
+	value T
+}
+
+// Variable returns the variable with a name, which all processes of the run share. The parts of the name are printed with spaces
+// between them. It begins with the zero value.
+func Variable[T comparable](p *sim.Process, name ...any) *Var[T] {
+	m, whole := modelOf(p), strings.TrimSpace(fmt.Sprintln(name...))
+	return sim.Shared(p, "the variable "+whole, func() *Var[T] {
+		return &Var[T]{model: m, name: whole, writes: []write[T]{{Call: &Call{Outcome: Done}}}}
+	})
+}
+
+// Becomes is the change that gives the variable a value, for [Do].
+func (v *Var[T]) Becomes(value T) Change {
+	return Change{func(c *Call) { v.writes = append(v.writes, write[T]{c, value}) }}
+}
+
+// Possible returns the values that the variable may have had during a call, the oldest first. The call's own change is not among
+// them, so they are also the values that it may have replaced.
+func (v *Var[T]) Possible(c *Call) (values []T) {
+	v.model.locked(func() {
+		replacedBy := 0 // the latest start of a write that was done before the call
+		for _, w := range v.writes {
+			if w.settled() < c.began {
+				replacedBy = max(replacedBy, w.began)
+			}
+		}
+		for _, w := range v.writes {
+			mayBeSeen := w.Call != c && w.Outcome != Refused && w.began < c.ended && w.settled() >= replacedBy
+			if mayBeSeen && !slices.Contains(values, w.value) {
+				values = append(values, w.value)
+			}
+		}
+	})
+	return values
+}
+
+// Saw fails the run if a call is Done, and the variable cannot have had the value that it has shown.
+func (v *Var[T]) Saw(c *Call, value T) {
+	if possible := v.Possible(c); c.Outcome == Done && !slices.Contains(possible, value) {
+		texts := make([]string, len(possible))
+		for i, other := range possible {
+			texts[i] = fmt.Sprintf("%#v", other)
+		}
+		c.p.Fatalf("%s was %#v, but could only be %s", v.name, value, strings.Join(texts, " or "))
+	}
+}

@@ -1,0 +1,53 @@
+// Not simulated: what this file finds goes into warnings and reports, and decides nothing in a run.
+
+package world
+
+import (
+	"time"
+
+	"driftlock/internal/model/callsite"
+	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
+)
+
+// watchSilence begins to follow a connection, if the fault that strikes the nth of the next calls is the first silence.
+func (w *World) watchSilence(a *aim, p *Process, nth int) {
+	notes := w.rules.Notes
+	if a.kind.Victim != fault.Connection || notes == nil || notes.Silence != nil {
+		return
+	}
+	notes.Silence = &rules.Silence{Call: len(w.History.Calls) + nth, At: w.Now, Goroutine: callsite.Goroutine()}
+	notes.Silence.IsAlive = func() bool { return !p.client.Dead }
+	if driver, onMachines := w.driver.(supervisor); onMachines {
+		notes.Silence.Deadline = driver.Deadline()
+	}
+}
+
+// noteWaits tells the judge of the code that still waits at the end of the calm time.
+func (w *World) noteWaits() {
+	notes := w.rules.Notes
+	if notes == nil {
+		return
+	}
+	for _, step := range notes.Inputs.Running() {
+		if p := step.Process.(*Process); !p.client.Dead && !w.rules.AllowedWarnings.Cover(rules.StuckAction, step.Name) {
+			stuck := rules.WaitingAction{Process: p.name, Name: step.Name, Since: time.Duration(step.Began), Trace: traceOf(step.Goroutine)}
+			notes.Waits.Actions = append(notes.Waits.Actions, stuck)
+		}
+	}
+	if call := notes.Silence.Stuck(); call != nil && call.Call < len(w.History.Calls) {
+		call.Trace = traceOf(notes.Silence.Goroutine)
+		notes.Waits.Call = call
+	}
+	if driver, onMachines := w.driver.(supervisor); onMachines {
+		notes.Waits.Leaks = driver.Leaks()
+	}
+}
+
+// traceOf returns the stack trace of a goroutine, or "" if that has ended.
+func traceOf(goroutine string) string {
+	for _, trace := range Stacks(func(head, _ string) bool { return callsite.GoroutineOf(head) == goroutine }) {
+		return trace
+	}
+	return ""
+}
