@@ -179,7 +179,7 @@ test_module() {
   local folder=$1 command=(go test)
   shift
   if grep -qE '^(tool)?\s+driftlock/cmd/tool/replay$' "$folder/go.mod"; then command=(go tool replay test); fi
-  if [[ $folder =~ ^examples(/postgres|/mysql)?$ ]]; then command=(env DRIFTLOCK_STRICT=1 "${command[@]}"); fi
+  if [[ $folder =~ ^examples(/postgres|/mysql)?$ ]]; then command=(env DRIFTLOCK_STRICT=all "${command[@]}"); fi
   (cd "$folder" && "${command[@]}" -vet=off -timeout "$timeout" "$@" ./...)
 }
 

@@ -33,7 +33,7 @@ spec:
             - name: RECORDS
               value: /records
             - name: DRIFTLOCK_STRICT
-              value: "1"
+              value: all
           command: ["sh", "-c"]
           args:
             - |
@@ -64,7 +64,7 @@ spec:
             - name: RECORDS
               value: /records
             - name: DRIFTLOCK_STRICT
-              value: "1"
+              value: all
           command: ["sh", "-c"]
           args:
             - |

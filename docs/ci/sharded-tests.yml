@@ -9,7 +9,7 @@ on:
     - cron: "0 3 * * *"
   workflow_dispatch:
 env:
-  DRIFTLOCK_STRICT: 1 # a warning fails the merge
+  DRIFTLOCK_STRICT: all # a warning fails the merge
 jobs:
   test:
     runs-on: ubuntu-latest

@@ -29,7 +29,7 @@ jobs:
       # With DRIFTLOCK_STRICT, a warning fails its test.
       - name: Test
         shell: bash # with pipefail
-        run: DRIFTLOCK_STRICT=1 go tool replay test -count=1 ./... 2>&1 | tee test.log
+        run: DRIFTLOCK_STRICT=all go tool replay test -count=1 ./... 2>&1 | tee test.log
       - uses: actions/cache/save@v4
         if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' }}
         with:
