@@ -130,7 +130,7 @@ func TestCalls(t *testing.T) {
 	var got []string
 	for _, c := range h.Calls {
 		if c.Text != "" && !strings.Contains(c.Text, "max_allowed_packet") {
-			got = append(got, fmt.Sprintf("%s → %.30s, %v>%v %t", c.Text, c.Reply, c.Reads, c.Writes, c.TakesSessionLock))
+			got = append(got, fmt.Sprintf("%s → %.30s, %v>%v %t", c.Text, c.Reply, c.Access.Reads, c.Access.Writes, c.Access.TakesSessionLock))
 		}
 	}
 	want := []string{

@@ -23,7 +23,7 @@ func TestCallsNameTheirTables(t *testing.T) {
 	var got []string
 	for _, c := range h.Calls {
 		if c.Text != "" {
-			got = append(got, fmt.Sprintf("%v>%v %t", c.Reads, c.Writes, c.IsKnown))
+			got = append(got, fmt.Sprintf("%v>%v %t", c.Access.Reads, c.Access.Writes, c.Access.IsKnown))
 		}
 	}
 	if want := []string{"> true", "t>log true", ">log true", "> false", "v> false", "t>t false"}; !slices.Equal(got, want) {

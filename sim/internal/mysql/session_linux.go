@@ -160,7 +160,7 @@ func (c *session) advance() {
 }
 
 func (c *session) send() {
-	if call, isCall := c.talk.Sent(c.current.Packet); isCall && !call.IsKnown {
+	if call, isCall := c.talk.Sent(c.current.Packet); isCall && !call.Access.IsKnown {
 		c.server.run.mayWrite = true
 	}
 	c.Unsent = append(c.Unsent, c.current.Packet...)

@@ -63,7 +63,7 @@ func (c *Conversation) Sent(b []byte) (call history.Call, isCall bool) {
 		}
 	}
 	call.Access = touched
-	call.IsKnown = call.IsKnown && c.status&noEscapes == 0 // the end of a string may have been missed
+	call.Access.IsKnown = call.Access.IsKnown && c.status&noEscapes == 0 // the end of a string may have been missed
 	return call, isCall
 }
 

@@ -136,7 +136,7 @@ func TestCommitWritesTheTablesOfItsTransaction(t *testing.T) {
 	} {
 		call, _ := c.Sent(NewQuery(step.sql))
 		c.Answered(slices.Concat(New(Complete, "\x00"), New(Ready, step.status)))
-		if got := fmt.Sprint(call.Writes, call.IsKnown); got != step.want {
+		if got := fmt.Sprint(call.Access.Writes, call.Access.IsKnown); got != step.want {
 			t.Errorf("%s: got %q, want %q", step.sql, got, step.want)
 		}
 	}
