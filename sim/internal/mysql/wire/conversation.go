@@ -233,11 +233,12 @@ func resultOf(e *ServerError) history.Result {
 	var (
 		exists      = []int{1050, 1060, 1061, 1068, 1091, 1304} // code may create what it needs at each start
 		interrupted = []int{1053, 1317, 1927, 3024, 4031}       // it has not had its chance
-		wrong       = []int{1046, 1048, 1136, 1193, 1364, 1366}
+		wrong       = []int{1046, 1048, 1136, 1153, 1193, 1364, 1366}
 	)
+	isOfConnection := strings.HasPrefix(e.State, "08") && !slices.Contains(wrong, e.Code)
 	isOfWrongClass := strings.HasPrefix(e.State, "42") || strings.HasPrefix(e.State, "22")
 	switch {
-	case slices.Contains(interrupted, e.Code):
+	case slices.Contains(interrupted, e.Code), isOfConnection:
 		return history.Postponed
 	case (isOfWrongClass || slices.Contains(wrong, e.Code)) && !slices.Contains(exists, e.Code):
 		return history.Errored

@@ -43,7 +43,7 @@ func (c *Conversation) exchange(request Packet, answer ...Packet) string {
 			if a.Unannounced != nil {
 				text += a.Unannounced.Text
 			}
-			result := map[history.Result]string{history.Nothing: ", nothing", history.Errored: ", wrong"}[a.Result]
+			result := map[history.Result]string{history.Nothing: ", nothing", history.Errored: ", wrong", history.Postponed: ", cut"}[a.Result]
 			text += " → " + a.Reply + result + map[bool]string{true: ", wrote"}[a.Wrote]
 		}
 	}
@@ -73,6 +73,7 @@ func TestCallsAndReplies(t *testing.T) {
 		{NewQuery("LOAD DATA"), []Packet{packet("\xfbfile")}, "LOAD DATA"},
 		{slices.Concat(NewQuery("a line of the file"), packet("")), []Packet{ok(1, autocommit)}, " → 1 changed, wrote"},
 		{NewQuery("COMMIT"), []Packet{failure(1213, "40001")}, "COMMIT → ERROR 1213: no, nothing"},
+		{NewQuery("DO 1"), []Packet{failure(1158, "08S01")}, "DO 1 → ERROR 1158: no, cut"},
 		{packet("\x16TABLE u"), []Packet{failure(1146, "42S02")}, "TABLE u → ERROR 1146: no, wrong"},
 	} {
 		if got := c.exchange(step.request, step.answer...); got != step.want {
