@@ -52,6 +52,10 @@ func (d *machineDriver) Run(loop, cleanUp func()) error {
 		if service := d.w.Scenario.Service; service != nil {
 			d.fleet.ExpectSpin(service.SpinsIn)
 		}
+		if mode := d.w.Rules().Mode; mode != nil && mode.Gauge != nil {
+			d.fleet.FindBusiest(&mode.Gauge.WantsBusiest)
+			mode.Gauge.Run.Store(new(rules.Running(d.fleet.Scheduler)))
+		}
 		if own := d.variables; own != nil {
 			d.fleet.SetVariables(own.Variables, own.Copied)
 		}

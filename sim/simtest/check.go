@@ -67,6 +67,7 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 		c.shrinkForParent(file)
 		return
 	}
+	defer c.showProgress("searching")()
 	if file := chosenFile(); file != "" {
 		c.runChosen(file)
 		return

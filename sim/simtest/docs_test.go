@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "rewrite the recorded hashes, and the ou
 var varies = regexp.MustCompile(`\(\d+\.\d+s\)|\t\d+\.\d+s|in (scenario|aimed run) \d+|(?s:Covered:.*?Control:)`)
 
 // progressLine appears on a slow computer.
-var progressLine = regexp.MustCompile(`(?m)^.*still searching after.*\n`)
+var progressLine = regexp.MustCompile(`(?m)^.*(still searching after|runs are slow, at).*\n`)
 
 // TestDocs follows docs/tutorial.md. It writes the files that the page shows, applies its diffs, and compares what the
 // commands print with the page.

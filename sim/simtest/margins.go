@@ -40,6 +40,8 @@ func Margins(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) []g
 	r.judge.OnBusyLoop = func(text string) { announce(t, text) }
 	search := judge.NewSearch(r.judge, sp)
 	search.InputSeed = flagOf[uint64]("seed")
+	defer r.showProgress("measuring")()
+	r.judge.Progress.Follow(search.MarginStage)
 	margins, err := search.Margins(func() bool { return true })
 	if err != nil {
 		t.Fatal("simtest.Margins: ", err)

@@ -7,50 +7,55 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
-	"driftlock/sim"
+	"driftlock/internal/harness/progress"
 )
 
-// progressEvery is how long a search stays silent.
-const progressEvery = 10 * time.Second
-
-// A progress prints how far a long search has got.
-type progress struct {
-	print       func(line string)
-	covered     *judge.Coverage
-	began, next time.Time
-	failure     string // that is being shrunk
-	hasWorkers  bool   // whose runs it does not count
+// startProgress returns nil in a worker, whose output is not shown.
+func startProgress(t *testing.T, verb string) *progress.Meter {
+	if ownOrder != nil {
+		return nil
+	}
+	return progress.Start(verb, progress.ToTestOutput(t.Name(), testing.Verbose()))
 }
 
-func newProgress(t *testing.T, covered *judge.Coverage, hasWorkers bool) *progress {
-	now := time.Now()
-	say := func(line string) { announce(t, line) }
-	return &progress{print: say, covered: covered, began: now, next: now.Add(progressEvery), hasWorkers: hasWorkers}
+// showProgress keeps the reporter's runs from being silent, until the result is called.
+func (r reporter) showProgress(verb string) (stop func()) {
+	r.judge.Progress = startProgress(r.t, verb)
+	return r.judge.Progress.Stop
 }
 
-func (p *progress) beforeRun(sim.Scenario) {
-	now := time.Now()
-	if now.Before(p.next) {
-		return
+// stage says how far the search of a share is.
+func (s *searcher) stage(b budget) progress.Stage {
+	stage := searchStage(&s.search.Coverage, s.drawn, b, s.work())
+	if s.group != nil {
+		stage.Text = "in this process alone, " + stage.Text
 	}
-	p.next = now.Add(progressEvery)
-	doing := fmt.Sprintf("%d aimed runs and %d random scenarios have passed", p.covered.AimedRuns(), p.covered.Runs)
-	if done, all := p.covered.Ledger.Progress(); done < all {
-		doing = fmt.Sprintf("%d of %d aimed faults and margins are done, in %d runs", done, all, p.covered.AimedRuns())
+	if s.how.time > 0 {
+		stage.RunsLeft, stage.Ends = 0, b.Extra
 	}
-	if p.hasWorkers {
-		doing = "in this process alone, " + doing
-	}
-	if p.failure != "" {
-		doing = "shrinking and explaining: " + p.failure
-	}
-	p.print(fmt.Sprintf("still searching after %v: %s", now.Sub(p.began).Round(time.Second), doing))
+	return stage
 }
 
-// found notes a failure, or with "" that it is dealt with. After a long search it says so at once, because shrinking may take as long again.
-func (p *progress) found(headline string) {
-	p.failure, _, _ = strings.Cut(headline, "\n")
-	if headline != "" && time.Since(p.began) > progressEvery {
-		p.next = time.Time{}
+// searchStage is that of the usual search, after some random scenarios and some work.
+func searchStage(covered *judge.Coverage, drawn int, b budget, work int) progress.Stage {
+	aimed := covered.AimedRuns()
+	if done, all := covered.Ledger.Progress(); drawn == 0 && (done < all || all == 0) {
+		text := fmt.Sprintf("%d of %d aimed faults and margins are done, in %d runs", done, all, aimed)
+		if all == 0 {
+			text = "it runs the code without faults, to find its calls"
+		}
+		stage := progress.Extrapolated(text, aimed, done, all)
+		stage.RunsLeft, stage.Ends = stage.RunsLeft+b.least, b.Deadline
+		return stage
 	}
+	affordable := (b.work - work) / max(1, work/max(1, aimed+drawn))
+	left := max(1, b.least-drawn, min(b.count-drawn, affordable))
+	text := fmt.Sprintf("%d aimed runs and %d random scenarios have passed", aimed, covered.Runs)
+	return progress.Stage{Text: text, RunsLeft: left, Ends: b.Deadline}
+}
+
+// showDiagnosis names the failure that is being shrunk, until the result is called.
+func (r reporter) showDiagnosis(headline string) (restore func()) {
+	headline, _, _ = strings.Cut(headline, "\n")
+	return r.judge.Progress.Show(progress.Stage{Text: "shrinking and explaining: " + headline, Ends: time.Now().Add(shrinkTime(r.t))})
 }

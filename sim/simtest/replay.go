@@ -10,6 +10,7 @@ import (
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/progress"
 	"driftlock/internal/model/debugger"
 	"driftlock/sim"
 	"driftlock/sim/page"
@@ -30,6 +31,7 @@ func Replay(t *testing.T, file string, w sim.Workload, opts ...sim.Option) sim.V
 	r := newReporter(t, w, opts)
 	defer r.judge.Close()
 	refuseControl(t, "Replay", opts)
+	defer r.showProgress("replaying")()
 	r.noteVersions(file, sc)
 	o, _ := r.replay(sc)
 	if o.Failed() && o.Failure != judge.Violated {
@@ -69,6 +71,7 @@ func (r reporter) replay(sc sim.Scenario) (_ *judge.Outcome, isDebugged bool) {
 	if err := breakSetting.read(at.Set); err != nil {
 		r.t.Fatal(err)
 	}
+	defer r.judge.Progress.Show(progress.Stage{Text: "it runs the scenario as it is"})()
 	r.judge.BreakAt(at)
 	defer r.judge.BreakAt(debugger.Nowhere)
 	o := r.judge.Judge(sc, judge.AsItIs).Final

@@ -60,6 +60,7 @@ func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.S
 	if o.SharesMemory() {
 		return failure
 	}
+	defer r.showDiagnosis(o.Headline(where))()
 	var file savedFile
 	d := r.judge.Diagnose(o, func(o *judge.Outcome) (sim.Scenario, *explain.Explanation) {
 		r.t.Helper()

@@ -13,6 +13,7 @@ import (
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/progress"
 	"driftlock/internal/job"
 	"driftlock/sim"
 	"driftlock/sim/explain"
@@ -57,6 +58,8 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 	r := newReporter(t, w, opts)
 	defer r.judge.Close()
 	refuseControl(t, "Run", opts)
+	r.judge.Progress = p.progress
+	p.progress.Show(progress.Stage{Text: fmt.Sprint(p.coverage.Runs, " cases of rapid have passed")})
 	scope := judge.OwnFaults
 	if file != "" {
 		scope = judge.AsItIs
@@ -113,6 +116,7 @@ type property struct {
 	coverage judge.Coverage
 	bound    scenario.ClockBound // of the cases that have failed, so that advice does not shrink with them
 	reported bool
+	progress *progress.Meter
 	inFlight string // the file with the scenario that is running, which only a crash leaves behind
 
 	last     sim.Scenario // of the case that failed last while rapid did not log
@@ -133,8 +137,10 @@ func propertyOf(t *testing.T) *property {
 			again = fmt.Sprintf("-rapid.seed=%d", seed)
 		}
 		announce(t, "if the test binary crashes, rerun with "+again)
+		p.progress = startProgress(t, "searching")
 		t.Cleanup(func() {
 			t.Helper()
+			p.progress.Stop()
 			properties.Delete(t)
 			p.conclude(t)
 		})

@@ -10,6 +10,7 @@ import (
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/progress"
 	"driftlock/internal/model/rules"
 	"driftlock/sim"
 )
@@ -70,6 +71,7 @@ func (c *check) trySaved(file string) *judge.Outcome {
 		return nil
 	}
 	c.noteVersions(file, sc)
+	defer c.judge.Progress.Show(progress.Stage{Text: "it runs " + file})()
 	return c.judge.Judge(sc, judge.AsItIs).Final
 }
 
@@ -84,6 +86,7 @@ func (s *searcher) failsAgain(o *judge.Outcome, file string) (goesOn bool) {
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, shrinkTime(s.t))
 	defer cancel()
+	defer s.showDiagnosis(o.Headline("in " + file))()
 	why := s.judge.ExplainWithin(ctx, o)
 	report := o.Report("in "+file+", which an earlier run has saved", why) + s.footer(o, file, why)
 	s.Result.Failures = append(s.Result.Failures, checkjob.Failure{Signature: o.Signature(), Report: report})

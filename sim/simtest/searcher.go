@@ -11,6 +11,7 @@ import (
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/progress"
 	"driftlock/internal/job"
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/rules"
@@ -24,7 +25,6 @@ type searcher struct {
 	how      searchFlags
 	seed     uint64
 	budget   budget
-	progress *progress
 	group    *workerGroup // nil: no other process searches beside it
 	drawn    int          // scenarios
 	ballast  []byte
@@ -101,7 +101,8 @@ func (s *searcher) stops() bool { return s.isDone || s.isCancelled() || s.group.
 func (s *searcher) searchShare(shard job.Shard) {
 	s.t.Helper()
 	b := s.budget.shareOf(shard)
-	s.progress, s.freeWork = newProgress(s.t, &s.search.Coverage, s.group != nil), s.judge.Work
+	s.freeWork = s.judge.Work
+	s.judge.Progress.Follow(func() progress.Stage { return s.stage(b) })
 	s.judge.BeforeRun, s.judge.Distinguishes = s.beforeRun, s.how.time > 0
 	s.search.Shard, s.search.InputSeed, s.search.OnFailure = shard, s.seed, s.foundByAiming
 	s.search.IsShort, s.search.Sequences = b.aimWork < math.MaxInt, sequenceLengths()
@@ -158,12 +159,11 @@ func (s *searcher) warnOfCut(reason stopReason, part string, isNeeded bool) {
 
 // beforeRun also gives a search that is not over at once some ballast. Runs make much garbage and keep little, so the collector
 // would run all the time. Memory that is never touched makes it wait, without a change to its settings.
-func (s *searcher) beforeRun(sc sim.Scenario) {
+func (s *searcher) beforeRun(sim.Scenario) {
 	const after, size = 100 * time.Millisecond, 32 << 20
 	if s.ballast == nil && time.Since(s.budget.began) > after {
 		s.ballast = make([]byte, size)
 	}
-	s.progress.beforeRun(sc)
 	s.showNews()
 }
 
@@ -235,7 +235,6 @@ func (s *searcher) found(o *judge.Outcome, where string, scenarios uint64) (goes
 		return s.goesOnAfter(o)
 	}
 	if !o.SharesMemory() {
-		s.progress.found(o.Headline(where))
 		s.tell(o.Headline(where))
 	}
 	flags := []string{fmt.Sprint("-rapid.seed=", s.seed), fmt.Sprint("-rapid.checks=", scenarios)}
@@ -246,6 +245,5 @@ func (s *searcher) found(o *judge.Outcome, where string, scenarios uint64) (goes
 		flags = append(flags, fmt.Sprintf("-%s=%v", timeSetting.name, s.how.time))
 	}
 	note(s.diagnose(o, where, cmdline.TestNamed(s.t.Name()).Command(flags...), s.shrink, note))
-	s.progress.found("")
 	return s.goesOnAfter(o)
 }

@@ -15,6 +15,7 @@ import (
 
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/progress"
 	"driftlock/internal/job"
 )
 
@@ -101,6 +102,7 @@ func (s *searcher) searchOn(processes uint64) {
 		return
 	}
 	for _, w := range workers {
+		s.judge.Progress.Show(progress.Stage{Text: fmt.Sprint("waiting for worker ", w.shard), Ends: s.budget.Budget})
 		s.await(w)
 		s.join(w)
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/progress"
 	"driftlock/internal/harness/sweep"
 	"driftlock/internal/job"
 	"driftlock/sim"
@@ -46,8 +46,9 @@ type Experiment struct {
 	Jobs int    // how many runs are made at once; 0: one for each processor
 }
 
-// Run runs the experiment, and shows its progress if standard error is a terminal. A violation is no
-// error: see the cells. If ctx ends or a run cannot be made, Run returns the grid so far, with the error.
+// Run runs the experiment, and shows its progress on standard error. A violation is no error: see the cells.
+// If ctx ends or a run cannot be made, Run returns the grid so far, with the error. With simtest.InBubble(t)
+// it also does shortly before the -timeout of go test, and prints that grid.
 //
 // The command of a violation sets DRIFTLOCK_RUN. Run then makes only that run, prints its trace, and
 // returns the violation as an error.
@@ -75,16 +76,24 @@ func (e Experiment) Run(ctx context.Context) (*grid.Grid, error) {
 		fmt.Fprintf(os.Stderr, "tune: %s is no run of this experiment, so all of it runs\n", address)
 	}
 	total := s.Total(job.Whole)
-	progress := job.NewProgress(os.Stderr, 0, total, 0)
-	defer progress.Clear()
+	ctx, cancel := s.BeforeTimeout(ctx)
+	defer cancel()
+	line := job.NewProgress(os.Stderr, 0, total, 0)
+	if len(e.Options) > 0 || line == nil && e.Workload != nil { // the user's code may take long for one run
+		line, s.Progress = nil, progress.Start("sweeping", progress.ToStderr("tune"))
+	}
+	defer s.Progress.Stop()
+	defer line.Clear()
 	err = s.Run(ctx, job.Whole, &result, func() error {
-		progress.Update(result.Done, result.Violations)
+		line.Update(result.Done, result.Violations)
 		return nil
 	})
 	if result.Done < total {
 		err = fmt.Errorf("tune: stopped after %d of %d runs: %w", result.Done, total, cmp.Or(err, context.Cause(ctx)))
 	}
-	return s.Grid(&result, err == nil), err
+	g := s.Grid(&result, err == nil)
+	showIfCut(g, err)
+	return g, err
 }
 
 // Margins measures the drift margin of the workload in each cell, as simtest.Margins does for one space. It is the experiment for
@@ -93,7 +102,8 @@ func (e Experiment) Run(ctx context.Context) (*grid.Grid, error) {
 // The axes change the space. They may be your own, Drifts, TTLs, Factors, Buffers, Latencies, Servers and Clients. Yours come
 // first in the grid, and its answer names the safe values of the first. Runs and Jobs have no effect.
 //
-// A negative margin is no error. If ctx ends or the workload panics, Margins returns the grid so far, with the error.
+// A negative margin is no error. If ctx ends, the -timeout of go test is near or the workload panics, Margins returns the
+// grid so far, with the error.
 func (e Experiment) Margins(ctx context.Context, space sim.Space) (*grid.Grid, error) {
 	s, err := e.sweep()
 	if err != nil {
@@ -102,24 +112,22 @@ func (e Experiment) Margins(ctx context.Context, space sim.Space) (*grid.Grid, e
 	if e.Workload == nil || world.RulesOf(e.Options...).Test == nil {
 		return nil, errors.New("tune: Margins needs a Workload, and simtest.InBubble(t) among the Options")
 	}
-	g, err := s.Margins(ctx, space, cellProgress(os.Stderr, s.Cells(), time.Now))
+	ctx, cancel := s.BeforeTimeout(ctx)
+	defer cancel()
+	s.Progress = progress.Start("measuring", progress.ToStderr("tune"))
+	defer s.Progress.Stop()
+	g, err := s.Margins(ctx, space)
+	showIfCut(g, err)
 	if err != nil {
 		err = fmt.Errorf("tune: %w", err)
 	}
 	return g, err
 }
 
-// cellProgress returns a function that says how far a sweep is, if it has been silent for ten seconds. It writes whole lines,
-// because the output of a test is no terminal.
-func cellProgress(w io.Writer, cells int, now func() time.Time) func(done int) {
-	const silence = 10 * time.Second
-	began := now()
-	spoke := began
-	return func(done int) {
-		if at := now(); at.Sub(spoke) >= silence {
-			spoke = at
-			fmt.Fprintf(w, "tune: %d of %d cells are measured after %v\n", done, cells, at.Sub(began).Round(time.Second))
-		}
+// showIfCut prints the cells of a sweep that the deadline of go test has ended, because a test that gets an error seldom does.
+func showIfCut(g *grid.Grid, err error) {
+	if g != nil && errors.Is(err, sweep.ErrTimeout) {
+		fmt.Fprintf(os.Stderr, "tune: -timeout ends the sweep. These are its cells so far:\n%v\n", g)
 	}
 }
 

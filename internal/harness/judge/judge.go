@@ -18,6 +18,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/progress"
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/debugger"
 	"driftlock/internal/model/rules"
@@ -43,6 +44,9 @@ type Judge struct {
 
 	// IsInterrupted, unless nil, is asked before each run, and now and then during it. True fails the run as Interrupted.
 	IsInterrupted func() bool
+
+	// Progress, unless nil, is told of each run.
+	Progress *progress.Meter
 
 	// OnBusyLoop, unless nil, is told of the first run that has one.
 	OnBusyLoop func(text string)
@@ -205,7 +209,9 @@ func (j *Judge) run(sc scenario.Scenario) *Outcome {
 	j.lateFailure.Store(0)
 	j.lateWrite.Store(false)
 	failedBefore := j.testFailed()
+	j.mode.Gauge = j.Progress.BeginRun(&sc)
 	returned, crash := onGoroutine(func() { _, o.Err = j.runner.Run(sc) })
+	j.Progress.EndRun(j.runner.History())
 	if j.panicked == nil && crash != nil { // of the simulator, or of a function in an option
 		o.Err = crash
 	}

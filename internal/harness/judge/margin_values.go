@@ -2,10 +2,12 @@ package judge
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/progress"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/tune/grid"
 )
@@ -73,4 +75,12 @@ func valueOf(work string, l *ledger.Ledger) grid.Margin {
 		value.AtMost = value.Reason != ""
 	}
 	return value
+}
+
+// MarginStage says how far a measurement of the margins is.
+func (s *Search) MarginStage() progress.Stage {
+	done, all := s.Coverage.Ledger.Progress()
+	runs := s.Coverage.AimedRuns()
+	text := fmt.Sprintf("%d of %d margins are measured, in %d runs", done, all, runs)
+	return progress.Extrapolated(text, runs, done, max(all, 1))
 }

@@ -1,11 +1,13 @@
 package judge
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/progress"
 	"driftlock/internal/model/fault"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -45,6 +47,7 @@ func (s *Search) SearchNear(saved *Outcome) Nearby {
 	defer s.countIn(&s.Coverage.FailedRuns)()
 	faults, newTTLs := base.Aimed, s.changedTTLs(saved)
 	n := nearSearch{Search: s, Nearby: Nearby{HasOtherTTL: len(newTTLs) > 0}}
+	defer s.Progress.Follow(n.stage)()
 	s.mode.Survey = slices.ContainsFunc(faults, func(a scenario.Aimed) bool { return a.Kind == fault.Preempt })
 	defer func() { s.mode.Survey = false }()
 	base.Aimed, base.Expect, base.About, base.SavedBy = nil, nil, "", 0
@@ -134,6 +137,11 @@ func putOff(sc scenario.Scenario, roundTrips int) scenario.Scenario {
 type nearSearch struct {
 	*Search
 	Nearby
+}
+
+func (n *nearSearch) stage() progress.Stage {
+	text := fmt.Sprintf("the saved failure passes as it is, and so do %d of %d scenarios near it", n.Runs, nearbyRuns)
+	return progress.Stage{Text: text, RunsLeft: nearbyRuns - n.Runs}
 }
 
 func (n *nearSearch) goesOn() bool { return n.Runs < nearbyRuns && n.Failure == nil }

@@ -11,6 +11,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/advice"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/progress"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -32,8 +33,7 @@ var setters = map[string]func(space.Space, int64) space.Space{
 }
 
 // Margins measures each cell in a space, until ctx ends or a cell can't be measured. It returns the grid so far in any case.
-// Before each cell, it tells progress how many are done.
-func (s *Sweep) Margins(ctx context.Context, sp space.Space, progress func(done int)) (*grid.Grid, error) {
+func (s *Sweep) Margins(ctx context.Context, sp space.Space) (*grid.Grid, error) {
 	g := &grid.Grid{Command: s.Program, Seed: s.Seed, OfMargins: true, Fixed: []grid.Fixed{{Name: "space", Text: sp.Name()}}}
 	for _, axis := range s.Axes {
 		if axis.Labels == nil && setters[axis.Name] == nil {
@@ -48,11 +48,12 @@ func (s *Sweep) Margins(ctx context.Context, sp space.Space, progress func(done 
 	}
 	slices.SortStableFunc(s.Axes, func(a, b Axis) int { return marginOrder(a) - marginOrder(b) })
 	var err error
+	var done cellCount
 	s.fill(g, func(i int) grid.Cell {
 		cell := grid.Cell{At: map[string]grid.Value{}, Status: grid.ShowsNothing, Reason: "the sweep was stopped"}
 		if err == nil {
-			progress(i)
-			err = s.measureCell(ctx, sp, s.Setting(i), &cell)
+			err = s.measureCell(ctx, sp, s.Setting(i), &cell, done)
+			done = cellCount{done.cells + 1, done.runs + cell.Runs}
 		}
 		return cell
 	})
@@ -77,7 +78,23 @@ func marginOrder(a Axis) int {
 	return 3
 }
 
-func (s *Sweep) measureCell(ctx context.Context, sp space.Space, setting Setting, cell *grid.Cell) error {
+// A cellCount is the cells that are measured, and the runs that they took.
+type cellCount struct{ cells, runs int }
+
+// stage says how far the sweep is, from the stage of the cell in flight and the runs of that cell so far.
+func (s *Sweep) stage(done cellCount, inCell progress.Stage, runs int) progress.Stage {
+	perCell := runs + inCell.RunsLeft
+	if done.cells > 0 {
+		perCell = max(runs, done.runs/done.cells)
+	}
+	return progress.Stage{
+		Text:     fmt.Sprintf("in cell %d of %d, %s", done.cells+1, s.Cells(), inCell.Text),
+		RunsLeft: perCell*(s.Cells()-done.cells) - runs,
+		IsLeast:  done.cells == 0,
+	}
+}
+
+func (s *Sweep) measureCell(ctx context.Context, sp space.Space, setting Setting, cell *grid.Cell, done cellCount) error {
 	sp = sp.Hosts(world.RulesOf(s.Options...).Hosts...)
 	var values []string
 	for _, axis := range s.Axes {
@@ -97,6 +114,8 @@ func (s *Sweep) measureCell(ctx context.Context, sp space.Space, setting Setting
 	defer j.Close()
 	search := judge.NewSearch(j, sp)
 	search.InputSeed = s.Seed
+	j.Progress, j.IsInterrupted = s.Progress, func() bool { return ctx.Err() != nil }
+	s.Progress.Follow(func() progress.Stage { return s.stage(done, search.MarginStage(), search.Coverage.AimedRuns()) })
 	margins, err := search.Margins(func() bool { return ctx.Err() == nil })
 	cell.Runs = search.Coverage.Aimed
 	switch {

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"sync/atomic"
 	"time"
 
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/progress"
 	"driftlock/internal/job"
 	"driftlock/sim/scenario"
 	"driftlock/sim/tune/grid"
@@ -29,6 +31,8 @@ type Sweep struct {
 	Scale    func(Setting) time.Duration       // how long a turn of the workload takes; nil: a TTL
 	Options  []world.Option
 	Program  string // the command that runs this code; "" if there is none
+
+	Progress *progress.Meter // may be nil
 }
 
 // Run adds the runs of a shard that result still lacks, until ctx ends, and calls each after every
@@ -42,8 +46,21 @@ func (s *Sweep) Run(ctx context.Context, shard job.Shard, result *Result, each f
 	if s.Runs == 0 {
 		end = math.MaxUint64
 	}
-	newWorker := func() job.Worker[outcome] { return s.newWorker(shard) }
+	var tasks, runs atomic.Int64 // a task is one seed in one cell, with its reruns
+	s.Progress.Follow(func() progress.Stage {
+		done, all := int(tasks.Load()), int(s.Total(shard))
+		return progress.Extrapolated(fmt.Sprintf("%d of %d runs are done", done, all), int(runs.Load()), done, all)
+	})
+	newWorker := func() job.Worker[outcome] {
+		w := s.newWorker(shard)
+		w.BeforeRun, w.afterTask = func(scenario.Scenario) { runs.Add(1) }, func() { tasks.Add(1) }
+		w.IsInterrupted = func() bool { return context.Cause(ctx) == ErrTimeout }
+		return w
+	}
 	for o := range job.Parallel(ctx, s.Jobs, result.Done, end, newWorker) {
+		if o.isCut {
+			return nil
+		}
 		if o.err != nil {
 			return o.err
 		}
@@ -89,6 +106,7 @@ type outcome struct {
 	cell  int
 	tally Tally
 	err   error
+	isCut bool // by the deadline of the test, so the tally is void
 }
 
 type worker struct {
@@ -96,6 +114,8 @@ type worker struct {
 	sweep   *Sweep
 	shard   job.Shard
 	setting Setting // of the current run
+
+	afterTask func()
 }
 
 func (s *Sweep) newWorker(shard job.Shard) *worker {
@@ -105,6 +125,7 @@ func (s *Sweep) newWorker(shard job.Shard) *worker {
 		code = func(p *world.Process) { s.Workload(p, w.setting) }
 	}
 	w.Judge = judge.New(nil, code, s.Options...)
+	w.Progress = s.Progress
 	return w
 }
 
@@ -113,6 +134,8 @@ func (w *worker) Do(run uint64) (o outcome, last bool) {
 	cells := uint64(w.sweep.Cells())
 	o.cell = int(run % cells)
 	o.tally, _, o.err = w.measure(o.cell, w.sweep.Seed+w.shard.Offset(run/cells))
+	o.isCut = w.IsInterrupted()
+	w.afterTask()
 	return o, o.err != nil
 }
 

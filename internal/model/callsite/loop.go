@@ -36,3 +36,16 @@ func InnermostLines(frames []Frame) string {
 	}
 	return strings.Join(names[:min(len(names), most)], " from ")
 }
+
+// ComputingLine is Line for a goroutine that is running. It is "" if the goroutine is inside the simulator.
+func ComputingLine(frames []Frame) string {
+	for _, f := range frames {
+		switch {
+		case f.isOurs():
+			return ""
+		case f.isUsers():
+			return Line(frames)
+		}
+	}
+	return ""
+}

@@ -110,6 +110,7 @@ type Mode struct {
 	NoLines bool // calls get no line, because a stack costs as much as a request
 
 	Break debugger.Break
+	Gauge *Gauge // may be nil
 
 	Spared []string // functions in which no goroutine is preempted
 }

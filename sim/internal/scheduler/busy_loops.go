@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"runtime/debug"
+	"sync/atomic"
 	"time"
 
 	"driftlock/internal/model/callsite"
@@ -46,6 +47,23 @@ func (s *Scheduler) countStep(m *Machine, g goroutine) {
 	if times := meter.byGoroutine[g.id]; times >= sampledSteps/4 && now > meter.sampledAt && s.Loop() == nil {
 		within := time.Duration(now - meter.sampledAt)
 		s.loop.Store(&callsite.Loop{Machine: m.Name, Does: "woke", Times: times, Within: within, Trace: stacks(g.id)})
+	}
+}
+
+// FindBusiest makes the scheduler look for its busiest goroutine whenever wanted is true.
+func (s *Scheduler) FindBusiest(wanted *atomic.Bool) { s.wantsBusiest = wanted }
+
+// Busiest returns the goroutine that has woken most often, to within a factor of two, or nil. Any goroutine may call it.
+func (s *Scheduler) Busiest() *callsite.Loop { return s.mostWoken.Load() }
+
+func (s *Scheduler) noteIfBusiest(m *Machine, g goroutine, life span) {
+	const every = 1024 // wakeups, which cost much more than one dump of the stacks
+	if life.wakeups%every != 0 || s.wantsBusiest == nil || !s.wantsBusiest.Load() {
+		return
+	}
+	if known := s.Busiest(); known == nil || life.wakeups >= 2*known.Times {
+		within := time.Duration(life.LastRan - life.Began)
+		s.mostWoken.Store(&callsite.Loop{Machine: m.Name, Does: "woke", Times: life.wakeups, Within: within, Trace: stacks(g.id)})
 	}
 }
 

@@ -24,16 +24,19 @@ type Life struct {
 type span struct {
 	Began, LastRan int64
 	rank           uint64
+	wakeups        int // the instants at which it has run
 }
 
-func (s *Scheduler) noteResumed(g goroutine, now int64) {
+func (s *Scheduler) noteResumed(m *Machine, g goroutine, now int64) {
 	life, isKnown := s.spans[g.id]
 	if !isKnown {
 		life = span{Began: now, LastRan: -1, rank: g.rank}
 	}
 	if life.LastRan != now {
 		life.LastRan = now
+		life.wakeups++
 		s.spans[g.id] = life
+		s.noteIfBusiest(m, g, life)
 	}
 }
 

@@ -36,6 +36,9 @@ type Scheduler struct {
 	knownSpin string // see ExpectSpin
 	loop      atomic.Pointer[callsite.Loop]
 
+	wantsBusiest *atomic.Bool // may be nil
+	mostWoken    atomic.Pointer[callsite.Loop]
+
 	watched   bool        // some machine has a Watcher
 	preempted *preemption // nil: no goroutine is
 
@@ -176,7 +179,7 @@ func (s *Scheduler) run(m *Machine, g goroutine) {
 	}
 	s.countStep(m, g)
 	m.noteWakeup(now)
-	s.noteResumed(g, now)
+	s.noteResumed(m, g, now)
 	s.setClocks(now)
 	s.running = g.id
 	s.kernel.Resume(g.handle)
