@@ -75,7 +75,7 @@ func TestSweep(t *testing.T) {
 	if err := errors.Join(tune.Save(folder, result), tune.Save(folder, result)); err != nil { // a report replaces an earlier one
 		t.Fatal(err)
 	}
-	const answer = "allowance 80ms or 250ms is safe"
+	const answer = "no overlap was found for allowance 80ms or 250ms. The margin crosses zero at about 3"
 	for file, want := range map[string]string{"index.html": ">margin 0<", "sweep.json": answer, "sweep.csv": "false,export: -1"} {
 		if text, _ := os.ReadFile(filepath.Join(folder, file)); !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %q", file, want)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/model/crossing"
 	"driftlock/sim/scenario"
 )
 
@@ -86,31 +87,57 @@ func (c *Cell) nameOn(axes []Axis) string {
 	return strings.Join(values, " and ")
 }
 
-// marginAnswer names the safe values of the first axis, for each combination of the others.
+// marginAnswer says what the first axis does to the margin, for each combination of the others.
 func (g *Grid) marginAnswer() (answer []Conclusion) {
 	if len(g.Axes) == 0 {
 		return []Conclusion{remark("The drift margin is %s.", g.Cells[0].measuredMargin())}
 	}
-	chosen := g.Axes[0]
-	for row := range slices.Chunk(g.cells(), len(chosen.Values)) {
-		values := func(isUpperBound bool) string {
-			var texts []string
-			for _, c := range row.where(func(c *Cell) bool { return c.Status == Held && c.isUpperBound() == isUpperBound }) {
-				texts = append(texts, c.At[chosen.Name].Text)
-			}
-			return strings.Join(texts, " or ")
-		}
-		var clauses []string
-		if safe := values(false); safe != "" {
-			clauses = append(clauses, chosen.Name+" "+safe+" is safe")
-		}
-		if unconfirmed := values(true); unconfirmed != "" {
-			clauses = append(clauses, "no negative margin was found for "+chosen.Name+" "+unconfirmed+", but a lower one may exist")
-		}
-		text := cmp.Or(strings.Join(clauses, "; "), "no "+chosen.Name+" of this sweep is shown to be safe")
-		answer = append(answer, remark("With %s, %s.", cmp.Or(row[0].nameOn(g.Axes[1:]), "these settings"), text))
+	chosen := g.Axes[0].Name
+	for row := range slices.Chunk(g.cells(), len(g.Axes[0].Values)) {
+		others := cmp.Or(row[0].nameOn(g.Axes[1:]), "these settings")
+		answer = append(answer, remark("With %s, %s.%s", others, row.withoutOverlap(chosen), row.zeros(chosen)))
 	}
 	return answer
+}
+
+// withoutOverlap names the values of an axis whose margin is zero or more.
+func (cs cells) withoutOverlap(axis string) string {
+	values := func(isUpperBound bool) string {
+		var texts []string
+		for _, c := range cs.where(func(c *Cell) bool { return c.Status == Held && c.isUpperBound() == isUpperBound }) {
+			texts = append(texts, c.At[axis].Text)
+		}
+		return strings.Join(texts, " or ")
+	}
+	var clauses []string
+	if confirmed := values(false); confirmed != "" {
+		clauses = append(clauses, "no overlap was found for "+axis+" "+confirmed)
+	}
+	if unconfirmed := values(true); unconfirmed != "" {
+		clauses = append(clauses, "no overlap was found for "+axis+" "+unconfirmed+", but a lower margin may exist")
+	}
+	switch {
+	case clauses != nil:
+		return strings.Join(clauses, "; ")
+	case cs.any((*Cell).violated):
+		return "each margin that was measured is negative"
+	}
+	return "no margin was measured"
+}
+
+// zeros has a sentence, after a space, for each place on an axis at which the margin changes its sign.
+func (cs cells) zeros(axis string) (sentences string) {
+	var samples []crossing.Sample
+	for _, c := range cs {
+		samples = append(samples, crossing.Sample{Text: c.At[axis].Text, Number: c.At[axis].Number, Margin: c.WorstMargin})
+	}
+	for _, zero := range crossing.Find(samples) {
+		if zero.Text != "" {
+			const format = " The margin crosses zero at about %s (interpolated between %s and %s)."
+			sentences += fmt.Sprintf(format, zero.Text, zero.From.Text, zero.To.Text)
+		}
+	}
+	return sentences
 }
 
 // marginColumns follow the others in the CSV of a grid OfMargins.

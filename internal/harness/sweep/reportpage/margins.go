@@ -1,12 +1,14 @@
 package reportpage
 
 import (
+	"fmt"
 	"io"
 	"math"
 	"slices"
 	"sync"
 	"time"
 
+	"driftlock/internal/model/crossing"
 	"driftlock/internal/web"
 	"driftlock/sim/tune/grid"
 )
@@ -65,9 +67,18 @@ func curves(title string, x, by grid.Axis, rows [][]grid.Cell) plot {
 		for _, c := range slices.DeleteFunc(slices.Clone(row), hasNoMargin) {
 			line = append(line, p.addCell(c, c.At[x.Name].Number, seconds(c)))
 		}
-		p.addLine("series chosen", by.Name+" "+by.Values[i].Text, line...)
+		p.addLine(curveClass(i), by.Name+" "+by.Values[i].Text, line...)
+		for _, zero := range zeros(row, x.Name) {
+			p.addZero(curveClass(i), zero.Text, p.at(zero.Number, 0))
+		}
 	}
 	return p
+}
+
+// curveClass gives a curve one of the colours and dashes of files/margins.css. The first thirty curves all differ.
+func curveClass(n int) string {
+	const colours, dashes = 6, 5
+	return fmt.Sprintf("curve colour%d dash%d", n%colours, n%dashes)
 }
 
 // boundary plots the cells over both axes, with the line on which the margin is zero.
@@ -78,8 +89,8 @@ func boundary(title string, y, x grid.Axis, rows [][]grid.Cell) plot {
 		for _, c := range row {
 			p.addCell(c, x.Values[i].Number, c.At[y.Name].Number)
 		}
-		if zero, ok := crossing(row, y.Name); ok {
-			line = append(line, p.at(x.Values[i].Number, zero))
+		for _, zero := range zeros(row, y.Name) {
+			line = append(line, p.addZero("", zero.Text, p.at(x.Values[i].Number, zero.Number)))
 		}
 	}
 	for n, value := range y.Values { // the line may leave the plot between two values of x
@@ -87,8 +98,8 @@ func boundary(title string, y, x grid.Axis, rows [][]grid.Cell) plot {
 		for _, row := range rows {
 			column = append(column, row[n])
 		}
-		if zero, ok := crossing(column, x.Name); ok {
-			line = append(line, p.at(zero, value.Number))
+		for _, zero := range zeros(column, x.Name) {
+			line = append(line, p.addZero("", zero.Text, p.at(zero.Number, value.Number)))
 		}
 	}
 	slices.SortStableFunc(line, func(a, b position) int { return a.X - b.X })
@@ -96,16 +107,13 @@ func boundary(title string, y, x grid.Axis, rows [][]grid.Cell) plot {
 	return p
 }
 
-// crossing returns the first value of an axis at which the margin changes its sign, between two neighbours.
-func crossing(cells []grid.Cell, axis string) (at float64, ok bool) {
-	for i := 1; i < len(cells); i++ {
-		a, b := cells[i-1], cells[i]
-		if !hasNoMargin(a) && !hasNoMargin(b) && (seconds(a) < 0) != (seconds(b) < 0) {
-			from, to := a.At[axis].Number, b.At[axis].Number
-			return from + (to-from)*seconds(a)/(seconds(a)-seconds(b)), true
-		}
+// zeros returns the values of an axis at which the margin changes its sign.
+func zeros(cells []grid.Cell, axis string) []crossing.Zero {
+	var samples []crossing.Sample
+	for _, c := range cells {
+		samples = append(samples, crossing.Sample{Text: c.At[axis].Text, Number: c.At[axis].Number, Margin: c.WorstMargin})
 	}
-	return 0, false
+	return crossing.Find(samples)
 }
 
 // timeTicks returns a few round times that include two, which are in seconds.

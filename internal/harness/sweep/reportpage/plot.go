@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"driftlock/sim/tune/grid"
 )
@@ -18,6 +19,7 @@ type plot struct {
 	Lines          []line
 	Labels         []label // at the ends of lines
 	Points         []point
+	Zeros          []zero
 }
 
 // These are the edges of the area for the data.
@@ -27,7 +29,14 @@ type position struct{ X, Y int }
 
 type label struct {
 	position
-	Text string
+	Text  string
+	Class string // of the line to which it belongs
+}
+
+// A zero marks where a margin is zero. Its label has the number.
+type zero struct {
+	position
+	Label label
 }
 
 type line struct {
@@ -41,18 +50,18 @@ type point struct {
 	Text   string
 }
 
-const lineHeight, tickWidth = 14, 48
+const lineHeight, letterWidth, tickWidth = 14, 8, 48
 
 func newPlot(title string, x, y grid.Axis) plot {
 	p := plot{Title: title, X: x, Y: y}
 	for _, v := range x.Values {
 		if at := p.at(v.Number, 0); len(p.XTicks) == 0 || at.X-p.XTicks[len(p.XTicks)-1].X >= tickWidth {
-			p.XTicks = append(p.XTicks, label{at, v.Text})
+			p.XTicks = append(p.XTicks, label{position: at, Text: v.Text})
 		}
 	}
 	for _, v := range y.Values {
 		if at := p.at(0, v.Number); len(p.YTicks) == 0 || p.YTicks[len(p.YTicks)-1].Y-at.Y >= lineHeight {
-			p.YTicks = append(p.YTicks, label{at, v.Text})
+			p.YTicks = append(p.YTicks, label{position: at, Text: v.Text})
 		}
 	}
 	return p
@@ -83,6 +92,31 @@ func (p *plot) addLine(class, text string, points ...position) {
 		at.Y++
 	}
 	if strings.TrimSpace(text) != "" {
-		p.Labels = append(p.Labels, label{at, text})
+		p.Labels = append(p.Labels, label{at, text, class})
 	}
+}
+
+// addZero puts a mark at a place, and its number above it. If another number is there, it takes the nearest free row above
+// or below. A zero without a number gets no mark.
+func (p *plot) addZero(class, number string, at position) position {
+	if number == "" {
+		return at
+	}
+	l := label{at, "≈" + number, class}
+	l.X = min(max(l.X, left+l.width()/2), right-l.width()/2)
+	for row := 1; ; row++ {
+		for _, l.Y = range []int{at.Y - row*lineHeight, at.Y + row*lineHeight} {
+			if l.Y >= top && !slices.ContainsFunc(p.Zeros, func(z zero) bool { return z.Label.overlaps(l) }) {
+				p.Zeros = append(p.Zeros, zero{at, l})
+				return at
+			}
+		}
+	}
+}
+
+func (l label) width() int { return letterWidth * utf8.RuneCountInString(l.Text) }
+
+// overlaps is for two labels that are centred on their positions.
+func (l label) overlaps(m label) bool {
+	return max(l.Y-m.Y, m.Y-l.Y) < lineHeight && 2*max(l.X-m.X, m.X-l.X) < l.width()+m.width()
 }
