@@ -10,6 +10,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/sweep"
+	"driftlock/sim"
 	"driftlock/sim/tune/grid"
 )
 
@@ -48,6 +49,10 @@ func Factors(values ...float64) Dimension { return shares(sweep.Factor, values) 
 // Drifts is the axis "drift": how fast or slow any clock may run, such as 200*clock.PPM. By default,
 // clocks gain or lose up to 50ms in one TTL.
 func Drifts(values ...clock.Drift) Dimension { return integers(sweep.Drift, values) }
+
+// Skews is the axis "skew": how far apart any two wall clocks may be, as with Skew on a space. It is for a lease that
+// compares wall times, and only for [Experiment.Margins].
+func Skews(values ...time.Duration) Dimension { return integers(sweep.Skew, values) }
 
 // TTLs is the axis "ttl". A workload gets it from [Setting.TTL]. The default is 30s.
 func TTLs(values ...time.Duration) Dimension { return integers(sweep.TTL, values) }
@@ -125,6 +130,20 @@ func quantity(value any, otherwise float64) float64 {
 
 // A Setting has the values of all axes in one cell.
 type Setting struct{ values sweep.Setting }
+
+// SettingOf returns the setting of the cell in which p runs. It is for the programs of Experiment.Options, such as users
+// and hosts, which get no argument for it:
+//
+//	simtest.HTTPHost("queue", func(p *sim.Process) http.Handler { return newQueue(timeout.In(tune.SettingOf(p))) })
+//
+// It panics if p is in no experiment.
+func SettingOf(p *sim.Process) Setting {
+	values, ok := sweep.SettingOf(p)
+	if !ok {
+		panic("tune.SettingOf: this run is in no tune.Experiment, so it has no setting: give the program its values as arguments")
+	}
+	return Setting{values}
+}
 
 // TTL returns the TTL that the workload should ask for.
 func (s Setting) TTL() time.Duration { return time.Duration(s.values[sweep.TTL]) }

@@ -39,6 +39,7 @@ type Experiment struct {
 
 	// Options apply to every run. A workload with goroutines, package time or a Redis client needs
 	// simtest.InBubble(t). With any option, one run is made at a time: bubbles share crypto/rand.
+	// Users and hosts get the setting of their cell from [SettingOf].
 	Options []sim.Option
 
 	Runs int    // for each cell; 0: 300
@@ -99,8 +100,9 @@ func (e Experiment) Run(ctx context.Context) (*grid.Grid, error) {
 // Margins measures the drift margin of the workload in each cell, as simtest.Margins does for one space. It is the experiment for
 // a lease of your own, wherever that is kept. The space is sim.Service() with your setters, and Options needs simtest.InBubble(t).
 //
-// The axes change the space. They may be your own, Drifts, TTLs, Factors, Buffers, Latencies, Servers and Clients. Yours come
-// first in the grid, and its answer names the safe values of the first. Runs and Jobs have no effect.
+// The axes change the space. They may be your own, Drifts, Skews, TTLs, Factors, Buffers, Latencies, Servers and Clients. Yours
+// come first in the grid. Its answer names the values of the first axis for which no overlap was found, and where the margin
+// crosses zero. Runs and Jobs have no effect.
 //
 // A negative margin is no error. If ctx ends, the -timeout of go test is near or the workload panics, Margins returns the
 // grid so far, with the error.

@@ -243,6 +243,8 @@ func TestBadExperiments(t *testing.T) {
 		"given twice":            {tune.Servers(1), tune.Servers(3)},
 		"cannot be called":       {tune.Vary("ttl", 1, 2)},
 		"the value 1 twice":      {tune.Vary("n", 1, 1)},
+		"Experiment.Margins":     {tune.Skews(0, time.Second)},
+		"skew -1s: must be":      {tune.Skews(-time.Second)},
 		"leave nothing":          {tune.TTLs(time.Millisecond)},
 	} {
 		e := tune.Experiment{Axes: axes, Workload: func(_ *sim.Process, s tune.Setting) { forgotten.In(s) }}

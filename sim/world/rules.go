@@ -1,9 +1,14 @@
 package world
 
 import (
+	"driftlock/internal/model/inputs"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 )
+
+func init() {
+	rules.Of = func(p inputs.Process) *rules.Rules { return p.(*Process).w.Rules() }
+}
 
 // WithRules changes how a run is judged. Only package simtest can use it: see its options.
 func WithRules(change func(*rules.Rules)) Option { return func(o *options) { change(&o.rules) } }

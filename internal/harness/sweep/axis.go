@@ -27,12 +27,20 @@ func NewAxis(name string, values ...int64) Axis {
 // With returns an axis of a parameter with more values.
 func (a Axis) With(values ...int64) Axis { return NewAxis(a.Name, slices.Concat(a.Values, values)...) }
 
+// parameter returns what an axis varies, unless it is the user's own.
+func (a Axis) parameter() (Parameter, error) {
+	if a.Name == Skew {
+		return skewParameter, nil
+	}
+	return Find(a.Name)
+}
+
 // value returns one of the axis's values as results show it.
 func (a Axis) value(n int64) grid.Value {
 	if a.Labels != nil {
 		return a.Labels[n]
 	}
-	p, _ := Find(a.Name) // check reports the error
+	p, _ := a.parameter() // check reports the error
 	return p.value(n)
 }
 
@@ -52,7 +60,7 @@ func (a Axis) check() error {
 	if a.Labels != nil {
 		return a.checkCustom()
 	}
-	p, err := Find(a.Name)
+	p, err := a.parameter()
 	if err != nil {
 		return err
 	}

@@ -24,6 +24,7 @@ import (
 // setters has the parameters that such a sweep can vary. The measurement chooses its own losses and pauses.
 var setters = map[string]func(space.Space, int64) space.Space{
 	Drift:   func(sp space.Space, n int64) space.Space { return sp.Drift(clock.Drift(n)) },
+	Skew:    func(sp space.Space, n int64) space.Space { return sp.Skew(time.Duration(n)) },
 	TTL:     func(sp space.Space, n int64) space.Space { return sp.TTL(time.Duration(n)) },
 	Factor:  func(sp space.Space, n int64) space.Space { return sp.Factor(advice.Factor(n).String()) },
 	Buffer:  func(sp space.Space, n int64) space.Space { return sp.Buffer(time.Duration(n)) },
@@ -59,20 +60,26 @@ func (s *Sweep) Margins(ctx context.Context, sp space.Space) (*grid.Grid, error)
 	})
 	g.Complete = err == nil
 	g.Notes = []string{"A margin is the least that was found, and no proof. Other bugs need simtest.Check."}
+	if s.sweepsSkew() {
+		g.Notes = append(g.Notes, "A clock drifts only until it is at the limit of the skew, so a small skew also limits the drift.")
+	}
 	if !hooks.Enabled() {
 		g.Notes = append(g.Notes, `Package time did not drift, so a deadline that is kept with it has less: use "go tool replay test".`)
 	}
 	return g, err
 }
 
-// marginOrder puts first the axis whose value the user is to choose, and then the drift.
+// sweepsSkew reports whether the plan has the axis tune.Skews, and not one of the user's with that name.
+func (p Plan) sweepsSkew() bool { return p.Axis(Skew).Values != nil && p.Axis(Skew).Labels == nil }
+
+// marginOrder puts first the axis whose value the user is to choose, and then those of the clocks.
 func marginOrder(a Axis) int {
 	switch {
 	case a.Labels != nil:
 		return 0
 	case a.Name == Factor || a.Name == Buffer:
 		return 1
-	case a.Name == Drift:
+	case a.Name == Drift || a.Name == Skew:
 		return 2
 	}
 	return 3
@@ -99,7 +106,7 @@ func (s *Sweep) measureCell(ctx context.Context, sp space.Space, setting Setting
 	var values []string
 	for _, axis := range s.Axes {
 		values = append(values, axis.Name+" "+axis.value(setting[axis.Name]).Text)
-		if set := setters[axis.Name]; set != nil {
+		if set := setters[axis.Name]; set != nil && axis.Labels == nil {
 			sp = set(sp, setting[axis.Name])
 		}
 	}
@@ -110,7 +117,7 @@ func (s *Sweep) measureCell(ctx context.Context, sp space.Space, setting Setting
 		cell.Reason = err.Error()
 		return nil
 	}
-	j := judge.New(nil, func(p *world.Process) { s.Workload(p, setting) }, s.Options...)
+	j := judge.New(nil, func(p *world.Process) { s.Workload(p, setting) }, s.optionsFor(&setting)...)
 	defer j.Close()
 	search := judge.NewSearch(j, sp)
 	search.InputSeed = s.Seed

@@ -30,6 +30,7 @@ const (
 	Clients = "clients"
 	Buffer  = "buffer"
 	Timeout = "timeout"
+	Skew    = "skew"
 )
 
 // A unit says how values are read and written. All are integers, so that no float decides a run.
@@ -58,7 +59,7 @@ type Parameter struct {
 	steps     int    // how many values a range has by default
 }
 
-// Parameters lists them all.
+// Parameters lists those that each run of a sweep has. They are the flags of "replay tune".
 var Parameters = []Parameter{
 	{Factor, "factor", decimal, 0, billion - 1, "0.0001..0.1", 10},
 	{Drift, "drift", share, 0, maxDrift, "10ppm..10%", 9},
@@ -72,6 +73,9 @@ var Parameters = []Parameter{
 	{Buffer, "buffer", duration, 0, hour, "1ms..1s", 7},
 	{Timeout, "node-timeout", duration, 1, hour, "1ms..1s", 7},
 }
+
+// skewParameter is only for a sweep of margins. Find does not know it, so a user's own axis may still have that name.
+var skewParameter = Parameter{Name: Skew, unit: duration, high: 24 * hour}
 
 const maxDrift = billion / 10 * 9
 

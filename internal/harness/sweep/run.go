@@ -86,6 +86,9 @@ func (p Plan) Tallies(ctx context.Context) ([]Tally, error) {
 
 // runnable returns an error unless at least one cell has valid settings.
 func (s *Sweep) runnable() (err error) {
+	if s.sweepsSkew() {
+		return errors.New("only a sweep of margins has the axis tune.Skews: call Experiment.Margins")
+	}
 	for cell := range s.Cells() {
 		if err = valid(s.scenario(s.Setting(cell), s.Seed)); err == nil {
 			return nil
@@ -124,7 +127,7 @@ func (s *Sweep) newWorker(shard job.Shard) *worker {
 	if s.Workload != nil {
 		code = func(p *world.Process) { s.Workload(p, w.setting) }
 	}
-	w.Judge = judge.New(nil, code, s.Options...)
+	w.Judge = judge.New(nil, code, s.optionsFor(&w.setting)...)
 	w.Progress = s.Progress
 	return w
 }

@@ -59,6 +59,9 @@ type Rules struct {
 	// MinMargin is the least drift margin that the test demands, or nil.
 	MinMargin *time.Duration
 
+	// Cell returns the value of each setting in the run's cell of a sweep. It is nil outside of one.
+	Cell func() map[string]int64
+
 	// Mode says how the next run is made. It may be nil.
 	Mode *Mode
 
@@ -78,6 +81,9 @@ type Rules struct {
 	// OnLateWrite is called for each write to a Resource after it.
 	OnLateWrite func()
 }
+
+// Of returns the rules of the run of a *world.Process. Package world sets it, and so needs no exported method.
+var Of func(inputs.Process) *Rules
 
 // Variables is a *variables.Choice, whose package needs more of the standard library than the simulator may import.
 type Variables interface {
