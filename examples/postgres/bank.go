@@ -1,4 +1,4 @@
-// Package bank is ordinary code with PostgreSQL, which knows nothing of the simulator. It has five ways to make an update
+// Package bank is ordinary code with PostgreSQL, which knows nothing of the simulator. It has six ways to make an update
 // safe, each beside a form that looks as good and is not. The tests run it against a real server.
 package bank
 
