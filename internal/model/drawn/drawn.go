@@ -114,7 +114,7 @@ func (v Value) check() error {
 	if v.Label == "" {
 		return errors.New("label: missing")
 	}
-	if _, err := tape.Parse(v.Tape); err != nil {
+	if err := tape.Check(v.Tape); err != nil {
 		return fmt.Errorf("tape: %w", err)
 	}
 	return nil
@@ -175,4 +175,18 @@ func folded(texts []string) (short []string) {
 		short = append(short, fmt.Sprintf("and %d more", len(texts)))
 	}
 	return short
+}
+
+// WithoutTexts returns a copy that has only the tapes of its values.
+func (all Inputs) WithoutTexts() Inputs {
+	all = all.Clone()
+	for i := range all.Drawn {
+		all.Drawn[i].Text = ""
+		for _, a := range all.Drawn[i].Actions {
+			for n := range a.Args {
+				a.Args[n].Text = ""
+			}
+		}
+	}
+	return all
 }

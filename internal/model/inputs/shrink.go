@@ -119,6 +119,9 @@ func (s *Shrinker) Simplify(of *Source) {
 }
 
 func (s *Shrinker) simplify(together ...slot) {
+	if s.Context.Err() != nil {
+		return
+	}
 	words, _ := tape.Parse(*together[0].tapeIn(&s.Best)) // Tape.String has written it
 	together[0].decode.Shrink(s.Context, words, func(simpler tape.Tape) bool {
 		return s.try(func(all *drawn.Inputs) {

@@ -127,12 +127,13 @@ func (s *Source) Draw(on, label string, decode tape.Decoder) (_ any, text string
 	if err != nil {
 		return nil, "", err
 	}
-	text = tape.Text(made)
+	printed := decode.Text(made, words)
+	text = printed.String()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	*into = value{drawn.Value{Label: label, Text: text, Tape: words.String()}, decode}
-	if was := from.saved; was.Label != "" && was.Text != text {
-		const change = "the generator of %q has changed, and gives %.200s in place of %.200s"
+	if was := from.saved; was.Text != "" && !printed.Matches(was.Text) {
+		const change = "the generator of %q has changed, and gives %.200s in place of %.200s (or that value was edited: only its tape counts)"
 		s.changes = append(s.changes, fmt.Sprintf(change, label, text, was.Text))
 	}
 	return made, text, nil
@@ -161,14 +162,14 @@ func (from origin) decode(generator tape.Decoder) (made any, words tape.Tape, er
 	const tries = 100
 	if from.isPinned {
 		saved, _ := tape.Parse(from.saved.Tape) // the scenario is checked
-		made, words, err = generator.Extend(saved, tape.Zero)
+		made, words, err = generator.Extend(saved, tape.Zero, tape.MostZeros)
 		if err != tape.ErrRejected && err != tape.ErrShort {
 			return made, words, err
 		}
 	}
 	random := draw.NewStream(from.key)
 	for range tries {
-		made, words, err = generator.Extend(nil, random.Next)
+		made, words, err = generator.Extend(nil, random.Next, tape.MostRandom)
 		if err != tape.ErrRejected {
 			break
 		}

@@ -199,3 +199,29 @@ func (s *Source) Played() (all []Played) {
 	slices.SortStableFunc(all, func(a, b Played) int { return cmp.Compare(a.Began, b.Began) })
 	return all
 }
+
+// ArgumentsAt returns the texts of the arguments of the last action that a client has begun by a true time. If the client has
+// begun none, as a host does, the last action of any client counts. The source may be nil.
+func (s *Source) ArgumentsAt(client string, at clock.Duration) (texts []string) {
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var own, others *Step
+	for _, step := range s.begun {
+		switch {
+		case step.Name == "" || step.Began > at:
+		case step.Process.Client() == client:
+			own = step
+		default:
+			others = step
+		}
+	}
+	if step := cmp.Or(own, others); step != nil {
+		for _, arg := range step.args {
+			texts = append(texts, arg.Text)
+		}
+	}
+	return texts
+}

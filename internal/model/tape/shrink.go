@@ -16,24 +16,30 @@ type shrinker struct {
 	fails  func(Tape) bool
 
 	best   Tape
-	value  string          // the fingerprint of its value
-	passed map[string]bool // by fingerprint
+	value  fingerprint // of its value
+	passed map[fingerprint]bool
 }
 
 // Shrink calls fails with ever simpler tapes until ctx ends, and goes on from each for which that is true.
 func (decode Decoder) Shrink(ctx context.Context, t Tape, fails func(Tape) bool) {
-	value, t, err := decode.Extend(t, Zero)
+	if ctx.Err() != nil {
+		return
+	}
+	value, t, err := decode.Extend(t, Zero, MostZeros)
 	if err != nil {
 		return
 	}
-	s := &shrinker{ctx, decode, fails, t, fingerprint(value), map[string]bool{}}
-	for before := ""; before != s.value; {
+	s := &shrinker{ctx, decode, fails, t, decode.fingerprint(value, t), map[fingerprint]bool{}}
+	for before := (fingerprint{}); before != s.value && s.hasTime(); {
 		before = s.value
 		s.zeroBlocks()
 		s.removeWords()
 		s.lowerWords()
 	}
 }
+
+// hasTime is in the condition of each loop, because even an edit that is not tried copies the tape.
+func (s *shrinker) hasTime() bool { return s.ctx.Err() == nil }
 
 // A fit says which tapes are worth a run.
 type fit bool
@@ -45,7 +51,7 @@ const (
 
 // try makes a tape the best if it is simpler, and gives the same value or one that fails.
 func (s *shrinker) try(t Tape, want fit) bool {
-	if s.ctx.Err() != nil {
+	if !s.hasTime() {
 		return false
 	}
 	padded := slices.Concat(t, Tape{0}) // a rejection of the last word would look like an overrun
@@ -55,7 +61,7 @@ func (s *shrinker) try(t Tape, want fit) bool {
 	}
 	t = padded[:read]
 	isSimpler := cmp.Or(len(t)-len(s.best), slices.Compare(t, s.best)) < 0
-	text := fingerprint(value)
+	text := s.decode.fingerprint(value, t)
 	if !isSimpler || s.passed[text] {
 		return false
 	}
@@ -70,7 +76,7 @@ func (s *shrinker) try(t Tape, want fit) bool {
 // zeroBlocks sets ever smaller parts of the tape to zero. That ends a list early, or makes many of its elements simple.
 func (s *shrinker) zeroBlocks() {
 	for size := len(s.best); size > 1; size /= 2 {
-		for i := 0; i < len(s.best); i += size {
+		for i := 0; i < len(s.best) && s.hasTime(); i += size {
 			t := slices.Clone(s.best)
 			clear(t[i:min(i+size, len(t))])
 			s.try(t, anyLength)
@@ -81,8 +87,8 @@ func (s *shrinker) zeroBlocks() {
 // removeWords takes elements out of lists.
 func (s *shrinker) removeWords() {
 	const longest = 32
-	for i := 0; i < len(s.best); i++ {
-		for n := longest; n > 0 && s.best[min(i, len(s.best)-1)] != 0; n-- { // an element begins with the word that says "more"
+	for i := 0; i < len(s.best) && s.hasTime(); i++ {
+		for n := longest; n > 0 && s.best[min(i, len(s.best)-1)] != 0 && s.hasTime(); n-- { // an element begins with the word that says "more"
 			if i+n <= len(s.best) && n < len(s.best) && s.try(slices.Concat(s.best[:i], s.best[i+n:]), exact) {
 				n = longest + 1
 			}
@@ -93,10 +99,10 @@ func (s *shrinker) removeWords() {
 // lowerWords bisects for the least value of each word. Equal words are lowered together first, because several operations
 // may have to name the same thing.
 func (s *shrinker) lowerWords() {
-	for i := 0; i < len(s.best); i++ {
+	for i := 0; i < len(s.best) && s.hasTime(); i++ {
 		s.dropUnreadBits(i)
 	}
-	for i := 0; i < len(s.best); i++ {
+	for i := 0; i < len(s.best) && s.hasTime(); i++ {
 		word := s.best[i]
 		if word == 0 || s.try(s.with(i, 0), anyLength) {
 			continue
@@ -111,7 +117,7 @@ func (s *shrinker) lowerWords() {
 
 // bisect stops at the highest bits of a large word, which stands for a fraction.
 func (s *shrinker) bisect(high uint64, edit func(lower uint64) Tape) {
-	for low := uint64(0); high-low > high>>24; {
+	for low := uint64(0); high-low > high>>24 && s.hasTime(); {
 		middle := low + (high-low)/2
 		if s.try(edit(middle), exact) {
 			high = middle
@@ -124,12 +130,13 @@ func (s *shrinker) bisect(high uint64, edit func(lower uint64) Tape) {
 // dropUnreadBits is needed because rapid reads only the low bits of a word. With the others, lower does not mean simpler.
 func (s *shrinker) dropUnreadBits(i int) {
 	word := s.best[i]
-	for n := 0; n < bits.Len64(word) && s.ctx.Err() == nil; n++ {
+	for n := 0; n < bits.Len64(word) && s.hasTime(); n++ {
 		if n > 0 && word>>(n-1)&1 == 0 { // the same as with a bit less
 			continue
 		}
 		masked := s.with(i, word&(1<<n-1))
-		if value, read, err := s.decode(masked); err == nil && read == len(masked) && fingerprint(value) == s.value {
+		value, read, err := s.decode(masked)
+		if err == nil && read == len(masked) && s.decode.fingerprint(value, masked) == s.value {
 			s.best = masked
 			return
 		}

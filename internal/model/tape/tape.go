@@ -4,29 +4,11 @@ package tape
 
 import (
 	"errors"
-	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 )
 
 // A Tape is a list of random words.
 type Tape []uint64
-
-// String returns the words in hexadecimal, as a scenario has them.
-func (t Tape) String() string { return strings.Trim(fmt.Sprintf("%x", []uint64(t)), "[]") }
-
-// Parse is the inverse of String.
-func Parse(text string) (t Tape, _ error) {
-	for field := range strings.FieldsSeq(text) {
-		word, err := strconv.ParseUint(field, 16, 64)
-		if err != nil {
-			return nil, fmt.Errorf("%.40q is no hexadecimal number of up to 16 digits", field)
-		}
-		t = append(t, word)
-	}
-	return t, nil
-}
 
 // A Decoder runs a generator, and returns its value and how many words of the tape it has read.
 type Decoder func(Tape) (value any, read int, err error)
@@ -37,12 +19,17 @@ var (
 	ErrRejected = errors.New("the generator rejects nearly all of its values")
 )
 
-const maxWords = 1 << 18
+// These bound the words that Extend adds. A byte takes three. A generator that draws until it gets another value never ends
+// on zeros, so those have the lower bound.
+const (
+	MostRandom = 1 << 22
+	MostZeros  = 1 << 18
+)
 
-// Extend decodes a tape, and adds words for as long as it is too short. It returns the words that were read.
-func (decode Decoder) Extend(t Tape, next func() uint64) (value any, _ Tape, err error) {
+// Extend decodes a tape, and adds up to about most words for as long as it is too short. It returns the words that were read.
+func (decode Decoder) Extend(t Tape, next func() uint64, most int) (value any, _ Tape, err error) {
 	t = slices.Clip(t)
-	for more := 8; len(t) < maxWords; more = 2 * len(t) {
+	for more, limit := 8, len(t)+most; len(t) < limit; more = 2 * len(t) {
 		for range more {
 			t = append(t, next())
 		}
