@@ -84,6 +84,7 @@ func (p process) Dial(ctx context.Context, network, address string) (net.Conn, e
 		if err != nil {
 			return nil, err
 		}
+		c.(*conn).isToSentinel = askedPort == strconv.Itoa(endpoint.SentinelPort)
 		return redisSocket{c.(*conn)}, nil
 	}
 	if to, ip := p.peer(host); to >= 0 && strings.HasPrefix(network, "tcp") {

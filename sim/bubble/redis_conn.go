@@ -70,6 +70,8 @@ type conn struct {
 	setup     []byte        // the requests that have prepared it
 	ofChecks  *serving.Peer // see redis_checks.go
 
+	isToSentinel bool // it was dialled with the port of the sentinel
+
 	mu            sync.Mutex     // guards the rest; never held while waiting
 	out           []byte         // the beginning of a request
 	in            bytes.Buffer   // what has arrived and is unread
@@ -158,6 +160,9 @@ func (c *conn) Write(b []byte) (int, error) {
 		c.d.driver.Enter(c.p, history.Sent, c.name+string(data))
 		c.d.noteUse(c.p, func() string { return fmt.Sprintf("%s:%d", c.name, endpoint.Port) })
 	}
+	if c.isToSentinel {
+		c.refuseData(m.Calls)
+	}
 	if n > 0 && m.Setup {
 		c.setup = append(c.setup, data...)
 	}
@@ -195,6 +200,22 @@ func (c *conn) Write(b []byte) (int, error) {
 		c.onReply = onReply
 	}
 	return len(b), nil
+}
+
+// sentinelCommands are those of a real sentinel that may seem to have a key.
+var sentinelCommands = []string{
+	"ACL", "AUTH", "CLIENT", "CLUSTER", "COMMAND", "HELLO", "INFO", "PING", "PSUBSCRIBE", "PUBLISH", "PUNSUBSCRIBE", "SENTINEL",
+	"SUBSCRIBE", "UNSUBSCRIBE",
+}
+
+// refuseData fails a test that takes the sentinel for its master. The simulated server is both, and would answer.
+func (c *conn) refuseData(calls []history.Call) {
+	for _, call := range calls {
+		if call.Key != "" && !slices.Contains(sentinelCommands, call.Name) {
+			c.d.w.Rules().Misused(fmt.Sprintf(`%s sends %s to %s:%d, where a real sentinel answers "unknown command": `+
+				"use a client for Sentinel, or the port %d", c.p.Client(), call.Name, c.name, endpoint.SentinelPort, endpoint.Port))
+		}
+	}
 }
 
 // split returns the whole requests among what has been written. Bytes of another protocol are none, so a trace shows
