@@ -11,6 +11,7 @@ import (
 
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/date"
+	"driftlock/internal/model/debugger"
 	"driftlock/internal/model/inputs"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/overlay/variables"
@@ -51,6 +52,9 @@ func (d *machineDriver) Run(loop, cleanUp func()) error {
 		d.fleet = &fleet{Scheduler: scheduler.New(d.w.Scenario.Seed)}
 		if service := d.w.Scenario.Service; service != nil {
 			d.fleet.ExpectSpin(service.SpinsIn)
+		}
+		if mode := d.w.Rules().Mode; mode != nil {
+			d.fleet.ExpectEndless(mode.EndlessIn)
 		}
 		if mode := d.w.Rules().Mode; mode != nil && mode.Gauge != nil {
 			d.fleet.FindBusiest(&mode.Gauge.WantsBusiest)
@@ -280,6 +284,7 @@ type aborted struct{}
 // abortOnError ends a run that cannot be judged any more.
 func (d *machineDriver) abortOnError() {
 	if d.fleet.Err() != nil && !d.w.History.Closed {
+		debugger.Of(d.w.Cluster).Pass(debugger.FirstFault)
 		panic(aborted{})
 	}
 }

@@ -246,7 +246,7 @@ func init() {
 // passBreak takes an ordinary fault for the first only if none is aimed, because it strikes no call.
 func (c *Cluster) passBreak(e *history.Event) {
 	c.stop.Pass(debugger.Break(c.History.Len()))
-	if e.Kind == history.Faulted && len(c.Scenario.Aimed) == 0 || e.Kind == history.Failed {
+	if e.Kind == history.Faulted && len(c.Scenario.Aimed) == 0 || e.Kind == history.Failed || e.Kind == history.Unmet {
 		c.stop.Pass(debugger.FirstFault)
 	}
 }

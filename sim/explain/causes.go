@@ -131,14 +131,14 @@ func (x *experiment) failsAboutThen(sc scenario.Scenario) bool {
 func (x *experiment) causes(sc scenario.Scenario) []change {
 	sc = x.minimize(sc, x.failsThen)
 	sc = x.minimize(sc, x.failsAboutThen)
-	needed := deviations(sc)
+	needed := x.untilFailure(deviations(sc))
 	if x.spent() {
 		return needed
 	}
 	fixed := slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return x.inside(d.changed(sc)) })
 	free := slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return has(fixed, d) })
 	if calm := without(sc, free); len(free) > 0 && x.run(calm).failed {
-		sc, needed = calm, deviations(calm) // they only decide when the code fails
+		sc, needed = calm, x.untilFailure(deviations(calm)) // they only decide when the code fails
 	}
 	return slices.DeleteFunc(needed, func(d change) bool {
 		if d.usual {
@@ -146,6 +146,11 @@ func (x *experiment) causes(sc scenario.Scenario) []change {
 		}
 		return has(fixed, d) && x.run(d.changed(sc)).failed
 	})
+}
+
+// untilFailure drops the deviations that begin after the failure, for which there may have been no time to experiment.
+func (x *experiment) untilFailure(all []change) []change {
+	return slices.DeleteFunc(all, func(d change) bool { return int64(d.at) > x.At })
 }
 
 // minimize removes deviations, the latest first, for as long as the scenario still fails. Ordinary latency

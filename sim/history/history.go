@@ -24,6 +24,9 @@ type History struct {
 	Logs     []Log
 	LogsLost int // how many came before those
 
+	// Clues are texts about a failure that no event has, such as the inputs of the failing action. Package simtest sets them.
+	Clues []string `json:"-"`
+
 	Expectations int       // calls of Process.Eventually
 	Remains      []Remains // only in the runs that package simtest reports
 

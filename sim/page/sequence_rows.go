@@ -33,6 +33,8 @@ type row struct {
 
 	Text, Reply, Remark, Where string
 
+	Machine string // of a note, for the filter
+	When    string // its time
 	Time    string // "" if the row before has the same
 	Stopped []int  // the lanes that are paused or down
 }
@@ -92,16 +94,21 @@ func (s *sequencer) addRequest(r *course.Request, hasNested bool) {
 		at: r.Effect(), turn: ofEffect, matters: r.Rank > 0, Shape: roundTrip, Writes: r.Writes, From: s.lane(from), To: s.lane(to),
 		Label: r.Name, Route: from + " to " + to, Text: r.Text, Reply: r.Reply, Where: r.Where(),
 	}
-	if r.Struck || r.Late {
+	if r.Struck || r.IsLost || r.Late && !event.IsToStore(s.h, r.Call) { // a store may have waited for a lock
 		main.Mark = faultMark
+	}
+	if r.IsLost {
+		main.Remark = "lost in the failover at " + instant(r.LostAt)
 	}
 	if r.Late {
 		sent := main
 		sent.at, sent.turn, sent.Shape, sent.Writes, sent.Reply = r.Sent(), ofEvent, departure, false, ""
-		sent.Remark, main.Remark = "takes effect at "+instant(r.Served.At), "sent at "+instant(r.At)
+		sent.Remark, main.Remark = "takes effect at "+instant(r.Served.At), join(main.Remark, "sent at "+instant(r.At))
 		s.rows = append(s.rows, sent)
 	}
 	switch {
+	case r.Blocks && !r.Served.Happened():
+		main.Shape, main.Reply = request, "still waiting"
 	case !r.Served.Happened() && !r.Returned.Happened():
 		main.Shape, main.Remark = lost, "never served"
 	case !r.Returned.Happened():
@@ -225,8 +232,11 @@ func (s *sequencer) finish(stretches []stretch) {
 		before := ""
 		for i := range stretch.Rows {
 			r := &stretch.Rows[i]
-			if now := instant(r.at.At); now != before {
-				r.Time, before = now, now
+			if r.When = instant(r.at.At); r.When != before {
+				r.Time, before = r.When, r.When
+			}
+			if r.Shape == note && r.From != noLane {
+				r.Machine = s.names[r.From]
 			}
 			r.Text, r.Reply, r.Stopped = clip(r.Text), clip(r.Reply), s.stoppedAt(r.at.At)
 		}

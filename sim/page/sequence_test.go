@@ -56,7 +56,7 @@ func renamePage(t *testing.T, polls int, late time.Duration) string {
 
 var (
 	folded  = regexp.MustCompile(`(?s)<details><summary>(.*?) ·.*?</details>`)
-	part    = regexp.MustCompile(`(?s)\[.*?\]|<div class="row ([^"]*)">.*?<span class="text">(\S+ \S+)`)
+	part    = regexp.MustCompile(`(?s)\[.*?\]|<div class="row ([^"]*)"[^>]*>.*?<span class="text">(\S+ \S+)`)
 	symbols = regexp.MustCompile(`<span><i class="(\w+)">`)
 )
 

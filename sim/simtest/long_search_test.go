@@ -256,7 +256,7 @@ func TestShrinkingKeepsFailuresApart(t *testing.T) {
 func TestTimeBudgetAimsAThirdFault(t *testing.T) {
 	d := newDesk(t, "three faults")
 	d.shell("$TEST -rapid.checks=20", "only 2 others bring to light", "status 0")
-	d.shell("DRIFTLOCK_TIME=10m $TEST -rapid.checks=20", "failed in aimed run .* all three failed", "status 1")
+	d.shell("DRIFTLOCK_TIME=10m $TEST -rapid.checks=20", "failed in (aimed )?run .* all three failed", "status 1")
 }
 
 func TestShortBudgetSaysWhatIsLeft(t *testing.T) {

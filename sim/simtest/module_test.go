@@ -186,9 +186,9 @@ func (m *module) failuresOfCode() {
 		want []string
 		kept string // the file, unless it is the test's name
 	}{
-		{"TestPanic", []string{`c1 panicked in aimed run \d+ \(drift\+0ppm, -rapid\.seed=1\), at step \d+, true time \S+: assignment to entry in nil map`, `yours.TestPanic.func1`, `yours_test.go:\d+`, `Cause: +Clocks`}, ""},
-		{"TestFatal", []string{`too many nodes`, `the code ended the test in aimed run \d+ \(drift\+0ppm, -rapid\.seed=1\), at step \d+`}, ""},
-		{"TestError", []string{`too many nodes`, `the code failed the test in aimed run \d+ \(drift\+0ppm`}, ""},
+		{"TestPanic", []string{`c1 panicked in (aimed )?run \d+ \(drift\+0ppm, -rapid\.seed=1\), at step \d+, true time \S+: assignment to entry in nil map`, `yours.TestPanic.func1`, `yours_test.go:\d+`, `Cause: +Clocks`}, ""},
+		{"TestFatal", []string{`too many nodes`, `the code ended the test in (aimed )?run \d+ \(drift\+0ppm, -rapid\.seed=1\), at step \d+`}, ""},
+		{"TestError", []string{`too many nodes`, `the code failed the test in (aimed )?run \d+ \(drift\+0ppm`}, ""},
 		{"TestStuck", []string{`some code never ends`, `\[chan receive\]`, `yours.TestStuck.func1`}, ""},
 		{"TestSub", []string{`trusted-too-long `}, "TestSub/a_name/with_%24pecial_%27characters%27"},
 		{"TestAway", []string{`trusted-too-long `}, ""},

@@ -72,9 +72,7 @@ func (r reporter) replay(sc sim.Scenario) (_ *judge.Outcome, isDebugged bool) {
 		r.t.Fatal(err)
 	}
 	defer r.judge.Progress.Show(progress.Stage{Text: "it runs the scenario as it is"})()
-	r.judge.BreakAt(at)
-	defer r.judge.BreakAt(debugger.Nowhere)
-	o := r.judge.Judge(sc, judge.AsItIs).Final
+	o := r.judge.Debug(sc, at)
 	if o.History != nil && int(at) > o.History.Len() {
 		announce(r.t, fmt.Sprintf("the run has only %d steps, so it did not stop at step %d", o.History.Len(), at))
 	}
@@ -128,7 +126,7 @@ func (r reporter) failedText(o *judge.Outcome, file string) string {
 	if *htmlFlag != "" && o.Failure != judge.Exited { // each experiment would write to the log
 		why = r.judge.Explain(o)
 	}
-	return o.Report("in "+file, why) + "\n" + r.trace(o) + "\n" + r.footer(o, file, why)
+	return o.Report("in "+file, why) + o.StaleNote() + "\n" + r.trace(o) + "\n" + r.footer(o, file, why)
 }
 
 // passedText returns the trace of a file that passes. What the pass of a saved failure means is printed without -v too.

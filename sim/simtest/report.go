@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -19,6 +20,8 @@ type reporter struct {
 	t     *testing.T
 	judge *judge.Judge
 	check int // which call of Check it is for; 0: none
+
+	unshrunk savedFile // the file that already has the failure to diagnose, if there is one
 }
 
 // newReporter fails t if an option cannot be honoured. Close its judge.
@@ -82,7 +85,7 @@ func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.S
 	}
 	file, footer := r.save(file, d.Outcome, d.Why, again)
 	if d.IsCut {
-		footer = "A rerun was interrupted, so the failure is neither confirmed nor shrunk.\n" + footer
+		footer = "A rerun was interrupted, so the failure is neither confirmed nor shrunk. The next run of the test does that.\n" + footer
 	}
 	failure.Report, failure.File, failure.Scenario = d.Report(where, d.Why)+footer, file.name, new(r.labelled(d.Scenario))
 	return failure
@@ -102,6 +105,10 @@ func (r reporter) saveAtOnce(where string, sc sim.Scenario) (file savedFile) {
 	if flagOf[bool]("nofailfile") {
 		return file
 	}
+	if r.unshrunk.name != "" {
+		announce(r.t, r.unshrunk.name+" was saved before it was shrunk, and is being shrunk now")
+		return r.unshrunk
+	}
 	if file, _ = keepNew(r.t.Name(), sc); file.name != "" { // save reports an error
 		announce(r.t, fmt.Sprintf("a failure %s is saved in %s, and is being shrunk", where, file.name))
 	}
@@ -115,11 +122,15 @@ func (r reporter) save(earlier savedFile, o *judge.Outcome, why *explain.Explana
 	}
 	sc := r.labelled(o.Scenario)
 	file, err := earlier.replace(r.t.Name(), sc)
+	if errors.Is(err, errTooLarge) {
+		return earlier, fmt.Sprintf("Rerun:   %s\nThe scenario is not saved, because %v.\n", again, err)
+	}
 	if err != nil {
 		return earlier, fmt.Sprintf("Rerun:   %s\nThe scenario could not be saved: %v. This is it:\n%s", again, err, sc.AppendJSON(nil))
 	}
 	footer = r.footer(o, file.name, why)
-	if problem := r.judge.WhyNotReplayed(o, sc.AppendJSON(nil)); problem != "" {
+	text, _ := fileText(sc) // replace has had no error
+	if problem := r.judge.WhyNotReplayed(o, text); problem != "" {
 		footer = fmt.Sprintf("The saved file may not repeat the failure: %s. To find it again, run: %s\n", problem, again) + footer
 	}
 	return file, footer

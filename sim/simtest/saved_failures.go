@@ -84,11 +84,18 @@ func (s *searcher) failsAgain(o *judge.Outcome, file string) (goesOn bool) {
 	if o.Failure == judge.Interrupted && s.isCancelled() {
 		return false
 	}
+	where := "in " + file + ", which an earlier run has saved"
+	if o.IsSavedUnshrunk() {
+		r := s.reporter
+		r.unshrunk = savedFile{name: file, isNew: true}
+		s.Result.Failures = append(s.Result.Failures, r.diagnose(o, where, cmdline.TestNamed(s.t.Name()).WithScenario(file), s.shrink, nil))
+		return s.goesOnAfter(o)
+	}
 	ctx, cancel := context.WithTimeout(s.ctx, shrinkTime(s.t))
 	defer cancel()
 	defer s.showDiagnosis(o.Headline("in " + file))()
 	why := s.judge.ExplainWithin(ctx, o)
-	report := o.Report("in "+file+", which an earlier run has saved", why) + s.footer(o, file, why)
+	report := o.Report(where, why) + o.StaleNote() + s.footer(o, file, why)
 	s.Result.Failures = append(s.Result.Failures, checkjob.Failure{Signature: o.Signature(), Report: report})
 	return s.goesOnAfter(o)
 }
@@ -157,7 +164,7 @@ func (r reporter) passesNow(o *judge.Outcome, near judge.Nearby, file string) (t
 	case missed != "":
 		text += fmt.Sprintf(" The struck call is gone, and the code has withstood the faults at its neighbours, in %d scenarios.", near.Struck)
 	default:
-		text += fmt.Sprintf(" The code has withstood its faults, and %d scenarios near it.", near.Runs)
+		text += fmt.Sprintf(" So do %d scenarios near it.", near.Runs)
 	}
 	if near.HasOtherTTL {
 		text += " But the file is for another TTL than the code's, so only the whole search shows a fix."

@@ -1,7 +1,7 @@
 package simtest
 
-// Each test keeps the scenarios in which it has failed in files with its name. No later run replaces one, because the
-// user may have committed it. So a command from an old log still works.
+// Each test keeps the scenarios in which it has failed in files with its name. No later run replaces one with another
+// failure, because the user may have committed it. So a command from an old log still works.
 
 import (
 	"bytes"
@@ -17,6 +17,7 @@ import (
 
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/input"
 	"driftlock/sim"
 )
 
@@ -77,14 +78,34 @@ func savedFiles(test string) (files []string) {
 // A savedFile is where a failure is kept.
 type savedFile struct {
 	name  string // "": nowhere
-	isNew bool   // this run has made it
+	isNew bool   // this run has made it, or it has the same failure unshrunk
+}
+
+// errTooLarge is the error for a scenario that could not be opened again.
+var errTooLarge = fmt.Errorf("its file would have more than %d MB: draw fewer inputs", input.MaxSize>>20)
+
+// fileText returns the text of a scenario's file. If that would be too large to open, it lacks the printed values of the inputs.
+func fileText(sc sim.Scenario) ([]byte, error) {
+	text := sc.AppendJSON(nil)
+	if len(text) > input.MaxSize {
+		sc.Inputs = sc.Inputs.WithoutTexts()
+		text = sc.AppendJSON(nil)
+	}
+	if len(text) > input.MaxSize {
+		return nil, errTooLarge
+	}
+	return text, nil
 }
 
 // keepNew writes a scenario to the first free file of a test, unless one has it already. No test has a plus sign in the name
 // of its file.
 func keepNew(test string, sc sim.Scenario) (savedFile, error) {
 	first := fileOf(test)
-	file, isNew, err := checkjob.SaveNew(path(first), sc.AppendJSON(nil))
+	text, err := fileText(sc)
+	if err != nil {
+		return savedFile{}, err
+	}
+	file, isNew, err := checkjob.SaveNew(path(first), text)
 	if err != nil {
 		return savedFile{}, err
 	}
@@ -97,7 +118,10 @@ func (f savedFile) replace(test string, sc sim.Scenario) (savedFile, error) {
 	if !f.isNew {
 		return keepNew(test, sc)
 	}
-	text := sc.AppendJSON(nil)
+	text, err := fileText(sc)
+	if err != nil {
+		return f, err
+	}
 	for _, other := range savedFiles(test) {
 		if old, _ := os.ReadFile(path(other)); other != f.name && bytes.Equal(old, text) {
 			return savedFile{name: other}, os.Remove(path(f.name))

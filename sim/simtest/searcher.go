@@ -214,7 +214,11 @@ func (s *searcher) conclude(shard job.Shard, b budget) {
 
 func (s *searcher) foundByAiming(o *judge.Outcome) (goesOn bool) {
 	s.t.Helper()
-	return s.found(o, fmt.Sprintf("in aimed run %d (%s)", s.search.Coverage.AimedRuns(), s.Result.Source()), 1)
+	run := "run"
+	if len(o.Scenario.Aimed)+len(o.Scenario.Faults)+len(o.Scenario.Network.Cuts) > 0 {
+		run = "aimed run"
+	}
+	return s.found(o, fmt.Sprintf("in %s %d (%s)", run, s.search.Coverage.AimedRuns(), s.Result.Source()), 1)
 }
 
 // found deals with a failure, after which so many scenarios would repeat it.

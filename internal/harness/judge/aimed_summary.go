@@ -34,7 +34,7 @@ var whyNotAimed = []struct {
 	{ledger.Capped, "the least promising, which are beyond the search's limit (-driftlock.time lifts it)"},
 	{ledger.BeyondSize, "beyond the size of a short search (-rapid.checks lifts that)"},
 	{ledger.NoRoom, "for which the space's length or edits leave no room"},
-	{ledger.Missed, "because the code did not get there again"},
+	{ledger.Missed, "whose call was not made again in the run with the fault (usual if timing decides a call, and no sign of a bug)"},
 }
 
 // skippedFaults is what a summary says about the others.

@@ -63,3 +63,12 @@ func requestLoop(h *history.History) (_ *callsite.Loop, line string) {
 	}
 	return nil, ""
 }
+
+// expectSpin lets runs fail early in the loop of a failure, if that is a spin, until the result is called.
+func (j *Judge) expectSpin(o *Outcome) (end func()) {
+	before := j.mode.EndlessIn
+	if stacks := o.stacks(); o.Failure == Spins && stacks != nil {
+		j.mode.EndlessIn = callsite.InnermostLines(callsite.Parse(stacks.Traces))
+	}
+	return func() { j.mode.EndlessIn = before }
+}

@@ -7,6 +7,7 @@ import (
 
 	"driftlock/internal/model/fault"
 	"driftlock/sim/explain"
+	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 )
@@ -18,6 +19,7 @@ func (j *Judge) Explain(o *Outcome) *explain.Explanation {
 
 // ExplainWithin is Explain until ctx ends.
 func (j *Judge) ExplainWithin(ctx context.Context, o *Outcome) *explain.Explanation {
+	defer j.expectSpin(o)()
 	return j.explain(&diagnosisBudget{Context: ctx}, o, space.Space{})
 }
 
@@ -27,6 +29,9 @@ func (j *Judge) explain(p *diagnosisBudget, o *Outcome, sp space.Space) *explain
 		return nil
 	}
 	why, failing := j.causes(p, o, sp)
+	if p.timedOut[rulingOut] {
+		why.Causes = o.withoutLateStrikes(why.Causes)
+	}
 	if !j.blamesLock(o) {
 		j.measureForAdvice(p, o)
 		aboutSkew := ""
@@ -107,6 +112,20 @@ func (j *Judge) causes(p *diagnosisBudget, o *Outcome, sp space.Space) (why *exp
 		j.blameWallClocks(p, o, why)
 	}
 	return why, failing
+}
+
+// withoutLateStrikes drops the causes that are aimed faults which have struck after the failure, or never.
+func (o *Outcome) withoutLateStrikes(causes []string) []string {
+	inTime, late := map[string]bool{}, map[string]bool{}
+	for i, a := range o.located().Aimed {
+		hasStruck := func(s history.Strike) bool { return s.Index == i && int64(s.From) <= o.at() }
+		if slices.ContainsFunc(o.History.Strikes, hasStruck) {
+			inTime[a.Says()] = true
+		} else {
+			late[a.Says()] = true
+		}
+	}
+	return slices.DeleteFunc(causes, func(cause string) bool { return late[cause] && !inTime[cause] })
 }
 
 // located returns the scenario of a run, in which each aimed fault names the call and the line that it has struck.

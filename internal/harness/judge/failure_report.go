@@ -111,6 +111,7 @@ func (o *Outcome) Report(where string, why *explain.Explanation) string {
 	if hang := o.unknownHang(); hang != nil {
 		story.Para(&b, "Known:   ", fmt.Sprintf("to search on past this hang, pass the option simtest.Accept(%q)", hang.Function()))
 	}
+	o.writeLostWrites(&b)
 	o.writeFinalState(&b)
 	o.writeRequests(&b)
 	o.writeLastLines(&b)
@@ -229,6 +230,12 @@ func (o *Outcome) SavedCause() *explain.Explanation {
 		cause = strings.Replace(cause, a.Says(), now, 1)
 	}
 	return &explain.Explanation{Causes: []string{strings.TrimSuffix(cause, ".")}}
+}
+
+// IsSavedUnshrunk reports whether Check has saved the scenario of a failure as ForFile returns it, and was then interrupted.
+func (o *Outcome) IsSavedUnshrunk() bool {
+	isByCheck := o.Scenario.SavedBy > 0 && strings.Contains(o.Scenario.About, " in this scenario")
+	return isByCheck && o.Shrinkable() && o.Failure != Exited && o.SavedCause() == nil
 }
 
 // Page returns what the page of the run says. Command repeats the run, and why may be nil.

@@ -33,6 +33,15 @@ func (o *Outcome) pinInputs() { o.Scenario.Inputs = o.pinnedInputs() }
 // StaleInputs returns how the inputs that the run's scenario pins have changed, or "".
 func (o *Outcome) StaleInputs() string { return o.notes.Inputs.Stale() }
 
+// StaleNote is StaleInputs as a paragraph, for the report of a file that still fails.
+func (o *Outcome) StaleNote() string {
+	var b strings.Builder
+	if stale := o.StaleInputs(); stale != "" {
+		writeAll(&b, "Note:", []string{stale})
+	}
+	return b.String()
+}
+
 // UndrawnInputs names one of them that the run has not drawn, or returns "".
 func (o *Outcome) UndrawnInputs() string { return o.notes.Inputs.Undrawn(o.Scenario.Inputs) }
 

@@ -20,7 +20,6 @@ import (
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/progress"
 	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/debugger"
 	"driftlock/internal/model/rules"
 	"driftlock/internal/model/settings"
 	"driftlock/internal/model/simerr"
@@ -119,9 +118,6 @@ func New(test Test, w world.Workload, options ...world.Option) *Judge {
 // Close frees what the Judge keeps between runs.
 func (j *Judge) Close() { j.runner.Close() }
 
-// BreakAt makes the next runs stop in a debugger.
-func (j *Judge) BreakAt(b debugger.Break) { j.mode.Break = b }
-
 // Inspect is Try for a report. The history also says what was left in Redis, and where the code waited.
 func (j *Judge) Inspect(sc scenario.Scenario) *Outcome {
 	j.mode.Inspect = true
@@ -160,6 +156,7 @@ func (j *Judge) tryOnce(sc scenario.Scenario) *Outcome {
 		return o
 	}
 	o.Keep()
+	o.noteClues()
 	o.unsettled = 1
 	j.failedRuns.All++
 	if !j.mode.Apart { // in the control, an accepted failure still shows that the test notices

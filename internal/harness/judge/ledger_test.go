@@ -282,7 +282,7 @@ func TestMinMarginFailsOnUpperBound(t *testing.T) {
 	c.Ledger = &ledger.Ledger{Entries: []*ledger.Entry{entry}}
 	c.MinMargin = new(2 * second)
 	got := fmt.Sprint(judge.MarginError(&c))
-	for _, want := range []string{"is at most 1s", "by more than was found"} {
+	for _, want := range []string{"is at most 1s", "and measure again"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("want %q in: %s", want, got)
 		}

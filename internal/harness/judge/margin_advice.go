@@ -123,7 +123,7 @@ func allowanceAdvice(l *ledger.Ledger, m *ledger.Margin, wanted clock.Duration) 
 	case m.Is < 0 && (len(endless) > 0 || -m.Is >= m.Lease): // no allowance is enough
 		return "end the work at a deadline that counts from before the request which takes or renews the lease"
 	case m.IsRefuted || len(waits) > 0:
-		return "stop the work earlier in each lease, by more than was found to be lacking"
+		return fmt.Sprintf("stop the work more than %v earlier in each lease, and measure again: the true margin may be lower", lack)
 	case m.OwnTTL > lack:
 		return factorAdvice(m.OwnFactor + clock.Ratio(int64(lack), int64(m.OwnTTL)).Elapsed(1e9))
 	}

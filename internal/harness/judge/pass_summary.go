@@ -213,7 +213,8 @@ func (c *Coverage) notes() (r remarks) {
 		"See simtest.LockKeys and p.Critical.")
 	r.addIf(!locks && c.Commands > 0 && c.marks(), "No lock is known, so only the marked work was checked, and not who "+
 		"owns a key. See simtest.LockKeys.")
-	r.addIf(len(c.Registries) > 0, "Programs register with %s, so each has had its own variables of that too.", some(c.Registries))
+	r.addIf(len(c.Registries) > 0, "Each program also had its own copy of the package variables of %s, "+
+		"so that their registrations did not collide.", some(c.Registries))
 	r.addIf(c.Mismatched > 0, "%d more scenarios were not judged, because they were drawn for other TTLs than the code's: "+
 		"set the space's TTL.", c.Mismatched)
 	r.addIf(c.Undecided(), "%d scenarios are too few to tell whether the test shows anything: run at least %d.",

@@ -18,12 +18,20 @@ import (
 	"driftlock/sim/scenario"
 )
 
+// noteClues gives the history of a failure the inputs of the action in which the code has failed.
+func (o *Outcome) noteClues() {
+	if o.History != nil && o.Panic != nil {
+		client, _, _ := strings.Cut(o.Panic.Process, "/")
+		o.History.Clues = o.notes.Inputs.ArgumentsAt(client, clock.Duration(o.Panic.At))
+	}
+}
+
 // writeRequests lists the requests that have decided a failure, in the order in which they took effect. For a violation in
 // a run with a lock, which the rest of the report is about, they are only those to stores. A check of the test's own may be
 // about anything but the commands of our lock.
 func (o *Outcome) writeRequests(w io.Writer) {
 	const most = 12
-	if o.History == nil || o.Failure != Fatal && o.Failure != Violated {
+	if o.History == nil || o.Failure != Fatal && o.Failure != Violated && o.Failure != Found {
 		return
 	}
 	h := o.History
@@ -61,13 +69,16 @@ func requestLine(h *history.History, r *course.Request, usual string) string {
 	if r.Late {
 		when = fmt.Sprintf("%s, sent at %s", rounded(r.Served.At), when)
 	}
+	if r.Blocks && !r.Late && r.Served.At-r.At > int64(time.Second) {
+		when = fmt.Sprintf("%s, waiting since %s", rounded(r.Served.At), when)
+	}
 	text, checked := r.Text, r.Checked
 	if r.Transaction != nil {
 		text = transactionText(r.Transaction)
 		checked = slices.ContainsFunc(r.Transaction, func(command *course.Request) bool { return command.Checked })
 	}
 	return fmt.Sprintf("%s%s at %s: %s → %s%s%s", h.Scenario.Clients[r.Client].Name, clauseIf(to != usual, " to "+to), when,
-		text, cmp.Or(r.Reply, "no reply"), clauseIf(r.Site != "", " ("+r.Where()+")"), clauseIf(checked, " ← then the check failed"))
+		text, cmp.Or(r.Reply, clauseIf(r.Blocks, "still waiting"), "no reply"), clauseIf(r.Site != "", " ("+r.Where()+")"), clauseIf(checked, " ← then the check failed"))
 }
 
 // transactionText returns the commands of a transaction that matter.
@@ -90,6 +101,9 @@ func rounded(at int64) string {
 func (o *Outcome) course() *course.Course {
 	if o.Violation != nil {
 		return course.Of(o.History, o.Violation.Call)
+	}
+	if o.Failure == Found {
+		return course.Until(o.History, o.at(), o.finding.text)
 	}
 	return course.Of(o.History, nil)
 }

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -44,6 +45,8 @@ func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
 	if o.short != nil {
 		o.short.isDistinct = j.Distinguishes
 	}
+	countInFull := j.expectSpin(o)
+	defer countInFull()
 	again := j.Try(o.Scenario)
 	step := difference(o, again)
 	if o.Like(again) {
@@ -53,7 +56,11 @@ func (j *Judge) Diagnose(o *Outcome, shrink Shrinker) Diagnosis {
 		return j.unshrunk(o, step)
 	}
 	small, why := shrink(o)
+	countInFull()
 	shrunk := j.Inspect(small)
+	if !o.Like(shrunk) && o.Failure == Spins { // with other inputs, the loop is long but ends
+		shrunk, why = j.Inspect(o.Scenario), nil
+	}
 	if !o.Like(shrunk) {
 		return j.unshrunk(o, step)
 	}
@@ -78,6 +85,7 @@ func (j *Judge) WhyNotReplayed(o *Outcome, text []byte) string {
 	}
 	defer j.insist()()
 	defer j.experiment()()
+	defer j.expectSpin(o)()
 	again := j.Try(sc)
 	return clauseIf(!o.Like(again) && again.Failure != Interrupted, "a run from it did not fail in this way")
 }
@@ -179,6 +187,7 @@ func (j *Judge) shrunk(ctx context.Context, sp space.Space, o *Outcome) *Outcome
 	if named := j.withNamedFaults(ctx, sp, o); named != nil {
 		return j.shrunk(ctx, sp, named)
 	}
+	o = cmp.Or(j.withFewerLostWrites(ctx, sp, o), o)
 	o = j.withNamedCalls(ctx, o)
 	o = j.withPlacedTicks(ctx, o)
 	for _, sc := range stepsForFreezes(o.Scenario) {

@@ -33,7 +33,7 @@ func WithStacks(err error, traces string) *StackError {
 			g.waitsFor = m[1]
 		}
 		known := func(other goroutine) bool { return slices.Equal(other.frames, g.frames) }
-		if len(g.frames) > 0 && !slices.ContainsFunc(e.goroutines, known) {
+		if len(g.frames) > 0 && !g.frames[0].within("internal/synctest") && !slices.ContainsFunc(e.goroutines, known) {
 			e.goroutines = append(e.goroutines, g)
 		}
 	}
@@ -74,8 +74,11 @@ func (e *StackError) Stacks() string {
 		} else if g.waitsFor != "" {
 			lines = []string{"[" + g.waitsFor + "]"}
 		}
+		hasCode := slices.ContainsFunc(frames, Frame.isUsers)
 		for _, f := range frames {
-			lines = append(lines, f.String())
+			if !hasCode || !f.isSimulator() { // such as those between Repeat and its action
+				lines = append(lines, f.String())
+			}
 		}
 		texts = append(texts, strings.Join(lines, "\n"))
 	}

@@ -1,12 +1,14 @@
 // Package course tells the requests of a run in the order in which they took effect, and decides which of them matter:
-// those that a fault has touched, what their senders served meanwhile, the writes, the reads on which those rest, and the
-// one that has failed a check. The report, the trace and the page all ask it.
+// those that a fault has touched, those about the thing that has failed, what their senders served meanwhile,
+// the writes, the reads on which those rest, and the one that has failed a check. The report, the trace and the page all ask it.
 package course
 
 import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
+	"strings"
 	"time"
 
 	"driftlock/internal/model/event"
@@ -28,6 +30,9 @@ type Request struct {
 	Writes  bool
 	Struck  bool // by an aimed fault
 	Late    bool // it took effect long after it was sent, and was struck or overtaken
+	Blocks  bool // it is a command such as BLPOP that has reached Redis in time, so its wait is no fault
+	IsLost  bool // a failover has undone its write, at the true time LostAt
+	LostAt  int64
 	Last    bool // it is the last that the failing machine has seen
 	Checked bool // and the failure came at once
 
@@ -63,12 +68,21 @@ type Course struct {
 // A failure is where a run has failed. One that has not ends after its last event, on no machine.
 type failure struct {
 	trip.Instant
-	client int
+	client  int
+	message string // if no event has it
 }
 
 // Of returns the course of a run. Blamed is the call that has violated an invariant, or nil.
-func Of(h *history.History, blamed *history.Call) *Course {
-	c := &Course{h: h, byCall: map[*history.Call]*Request{}, failure: failureOf(h, blamed)}
+func Of(h *history.History, blamed *history.Call) *Course { return of(h, blamed, failureOf(h, blamed)) }
+
+// Until is Of for a failure that has no event, but a true time and a message.
+func Until(h *history.History, at int64, message string) *Course {
+	step := sort.Search(h.Len(), func(i int) bool { return h.All[i].At > at })
+	return of(h, nil, failure{trip.Instant{Step: step, At: at}, -1, message})
+}
+
+func of(h *history.History, blamed *history.Call, f failure) *Course {
+	c := &Course{h: h, byCall: map[*history.Call]*Request{}, failure: f}
 	for i := range h.Calls {
 		if call := &h.Calls[i]; event.IsMessage(call) {
 			r := &Request{Call: call, To: int(h.Event(call.Step).Node), Served: call.Trip.Served, Returned: call.Trip.Returned}
@@ -82,11 +96,13 @@ func Of(h *history.History, blamed *history.Call) *Course {
 	c.followCommands()
 	c.findTransactions()
 	c.markStruck()
+	c.orderWakeups()
 	// Of two that end in one step, the one that has waited longer was waiting for the other.
 	slices.SortStableFunc(c.Requests, func(a, b *Request) int {
 		return cmp.Or(cmp.Compare(a.Effect().Step, b.Effect().Step), cmp.Compare(a.Effect().At, b.Effect().At), b.Step-a.Step)
 	})
 	c.markLate()
+	c.markLost()
 	c.rank(blamed)
 	return c
 }
@@ -123,12 +139,12 @@ func writes(h *history.History, r *Request) bool {
 
 func failureOf(h *history.History, blamed *history.Call) failure {
 	if blamed != nil {
-		return failure{trip.Instant{Step: blamed.Step, At: h.Event(blamed.Step).At}, blamed.Client}
+		return failure{trip.Instant{Step: blamed.Step, At: h.Event(blamed.Step).At}, blamed.Client, ""}
 	}
 	if i := slices.IndexFunc(h.All, func(e history.Event) bool { return e.Kind == history.Failed }); i >= 0 {
-		return failure{trip.Instant{Step: i + 1, At: h.All[i].At}, int(h.All[i].Client)}
+		return failure{trip.Instant{Step: i + 1, At: h.All[i].At}, int(h.All[i].Client), ""}
 	}
-	return failure{trip.Instant{Step: math.MaxInt, At: h.End}, -1}
+	return failure{trip.Instant{Step: math.MaxInt, At: h.End}, -1, ""}
 }
 
 // followCommands finds when Redis has answered each command, and when the answer has arrived. The requests must still be
@@ -145,6 +161,10 @@ func (c *Course) followCommands() {
 		switch e.Kind {
 		case history.Sent:
 			open[message] = rest[:sent]
+			arrives := e.Value >= e.At && time.Duration(e.Value-e.At) <= slow
+			for _, r := range rest[:sent] {
+				r.Blocks = arrives && isBlocking(r)
+			}
 		case history.Answered:
 			for _, r := range open[message] {
 				r.Served = cmp.Or(r.Served, now)
@@ -158,6 +178,58 @@ func (c *Course) followCommands() {
 			delete(open, message)
 		}
 		rest = rest[sent:]
+	}
+}
+
+// isBlocking reports whether a Redis command waits until there is data.
+func isBlocking(r *Request) bool {
+	switch r.Name {
+	case "BLPOP", "BRPOP", "BRPOPLPUSH", "BLMOVE", "BLMPOP", "BZPOPMIN", "BZPOPMAX", "BZMPOP", "WAIT", "WAITAOF":
+		return true
+	case "XREAD", "XREADGROUP":
+		return strings.Contains(strings.ToUpper(r.Text), " BLOCK ")
+	}
+	return false
+}
+
+// orderWakeups puts the effect of a blocking command after the write that has woken it, although Redis answers that later.
+func (c *Course) orderWakeups() {
+	type moment struct {
+		server int
+		at     int64
+	}
+	writes := map[moment][]*Request{}
+	for _, r := range c.Requests {
+		if r.Writes && !r.Blocks && !r.ToPeer {
+			writes[moment{r.To, r.Served.At}] = append(writes[moment{r.To, r.Served.At}], r)
+		}
+	}
+	for _, r := range c.Requests {
+		if !r.Blocks || !r.Served.Happened() {
+			continue
+		}
+		wakes := func(write *Request) bool { return write.Step > r.Step && write.Served.Step > r.Served.Step }
+		if at := writes[moment{r.To, r.Served.At}]; slices.ContainsFunc(at, wakes) {
+			r.Served.Step = at[slices.IndexFunc(at, wakes)].Served.Step
+		}
+	}
+}
+
+// markLost finds the writes that each failover has undone.
+func (c *Course) markLost() {
+	sc := &c.h.Scenario
+	for i := range c.h.All {
+		e := &c.h.All[i]
+		if e.Kind != history.Faulted || sc.Faults[e.Value].Kind != fault.Failover {
+			continue
+		}
+		since := int64(sc.Faults[e.Value].At - sc.Faults[e.Value].By)
+		for _, r := range c.Requests {
+			isUndone := r.Served.Happened() && r.Served.At > since && r.Served.Step <= i
+			if isUndone && r.Writes && !r.ToPeer && !r.IsLost && sc.Server(r.To) == int(e.Node) {
+				r.IsLost, r.LostAt = true, e.At
+			}
+		}
 	}
 }
 
@@ -210,7 +282,7 @@ func (c *Course) markLate() {
 	latestSent := 0 // of those that have taken effect
 	for _, r := range c.Requests {
 		if r.Served.Happened() {
-			r.Late = time.Duration(r.Served.At-r.At) > slow && (r.Struck || latestSent > r.Step)
+			r.Late = !r.Blocks && time.Duration(r.Served.At-r.At) > slow && (r.Struck || latestSent > r.Step)
 			latestSent = max(latestSent, r.Step)
 		}
 	}

@@ -53,6 +53,7 @@ func (c *Course) rank(blamed *history.Call) {
 			k.add(append(k.around(r), k.retry(r))...)
 		}
 	}
+	k.addSubject(c.clues(blamed))
 	for _, r := range c.Requests {
 		if r.Struck && r.Step <= end && k.ranks < mostRanks {
 			k.add(k.meanwhile(r)...)
@@ -230,8 +231,9 @@ func (k *ranking) retry(first *Request) *Request {
 // disturbed returns the requests that were late, or lacked their reply for long. Writes come first.
 func (k *ranking) disturbed() (requests []*Request) {
 	for _, r := range k.before {
-		unanswered := !r.Returned.Happened() && k.failure.At-r.At > int64(slow)
-		if r.Rank == 0 && (r.Late || unanswered) {
+		waits := r.Blocks && !r.Served.Happened()
+		unanswered := !waits && !r.Returned.Happened() && k.failure.At-r.At > int64(slow)
+		if r.Rank == 0 && (r.Late || r.IsLost || unanswered) {
 			requests = append(requests, r)
 		}
 	}

@@ -27,7 +27,7 @@ func (c *Course) Symptoms() (s Symptoms) {
 		disturbed = c.Decisive(most, hasFailed)
 	}
 	for _, r := range disturbed[:min(most, len(disturbed))] {
-		if r.Trip.Error != "" && r.Trip.Failed.At <= c.failure.At {
+		if r.Trip.Error != "" && r.Trip.Failed.At <= c.failure.At && !c.isAfterEnd(r.Trip.Failed) {
 			s.Failed = append(s.Failed, r)
 		}
 		s.addLogs(c, r.Client, r.Sent(), 1) // the code may stop waiting before its library does
@@ -43,6 +43,11 @@ func (c *Course) Symptoms() (s Symptoms) {
 	slices.Sort(s.Logs)
 	s.Logs = slices.Compact(s.Logs)
 	return s
+}
+
+// isAfterEnd reports whether the time of the run was up at an instant. Connections end then, which is no symptom.
+func (c *Course) isAfterEnd(i trip.Instant) bool {
+	return c.h.Scenario.Until > 0 && i.At >= int64(c.h.Scenario.Until)
 }
 
 // addLogs adds the next lines of a client that differ in more than numbers.

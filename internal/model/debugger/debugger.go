@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync/atomic"
 )
 
 // A Break is where a run stops: at the step with that number, or at one of these.
@@ -39,10 +40,16 @@ func (b *Break) Set(text string) error {
 	return nil
 }
 
+var stops atomic.Int64
+
+// Stops returns how often runs have got to their break.
+func Stops() int64 { return stops.Load() }
+
 // Pass stops if the run has got to its break for the first time.
 func (b *Break) Pass(at Break) {
 	if *b == at && at != Nowhere {
 		*b = Nowhere
+		stops.Add(1)
 		stop()
 	}
 }

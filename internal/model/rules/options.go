@@ -118,6 +118,9 @@ type Mode struct {
 	Break debugger.Break
 	Gauge *Gauge // may be nil
 
+	// EndlessIn has the callsite.InnermostLines of a loop that is known never to end. A run counts less of it before it fails.
+	EndlessIn string
+
 	Spared []string // functions in which no goroutine is preempted
 }
 

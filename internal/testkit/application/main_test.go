@@ -130,7 +130,7 @@ func TestExitWithoutFaultsFails(t *testing.T) {
 				os.Exit(1)
 			})
 		}, simtest.OwnVariables())
-	}, "FAIL", `c\d exited with status 1 in aimed run 1 .* no faults`, `Line: main_test.go:\d+`, "Output: starting no configuration")
+	}, "FAIL", `c\d exited with status 1 in run 1 .* no faults`, `Line: main_test.go:\d+`, "Output: starting no configuration")
 }
 
 func TestExitInCalmestRunFails(t *testing.T) {

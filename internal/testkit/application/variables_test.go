@@ -60,7 +60,7 @@ func TestClientInVariable(t *testing.T) {
 func TestMutexIsNoLock(t *testing.T) {
 	prints(t, func() {
 		simtest.Check(t, sim.Service(), func(p *sim.Process) { shop.WithMutex(p.Context(), update(p)) }, simtest.OwnVariables())
-	}, "FAIL", "lost-update in aimed run 1 ", "With: clients c1, c2 Broken")
+	}, "FAIL", "lost-update in run 1 ", "With: clients c1, c2 Broken")
 }
 
 func TestChecksSeeTheirProgram(t *testing.T) {
@@ -111,14 +111,14 @@ func gathered(counter string) float64 {
 func TestPassNamesWhatIsOwnAndShared(t *testing.T) {
 	prints(t, func() {
 		simtest.Check(t, sim.Service(), func(*sim.Process) { _ = assembly.Count }, simtest.OwnVariables())
-	}, "PASS", "Programs register with github.com/prometheus/client_golang/prometheus,",
+	}, "PASS", "own copy of the package variables of github.com/prometheus/client_golang/prometheus,",
 		`Programs still share the variables of example.com/application/assembly \(it has assembly`)
 }
 
 func TestRegistrationInMain(t *testing.T) {
 	prints(t, func() {
 		simtest.Check(t, sim.Service(), func(*sim.Process) { library.Register("name") }, simtest.OwnVariables(), simtest.OwnVariables())
-	}, "PASS", "Programs register with .*example.com/library")
+	}, "PASS", "own copy of the package variables of .*example.com/library")
 }
 
 func TestOtherPanicsFail(t *testing.T) {
@@ -128,7 +128,7 @@ func TestOtherPanicsFail(t *testing.T) {
 				library.Check()
 			}
 		}, simtest.OwnVariables())
-	}, "FAIL", "panicked in aimed run 1 .*library: misused")
+	}, "FAIL", "panicked in run 1 .*library: misused")
 }
 
 func pings(p *sim.Process) {

@@ -34,6 +34,7 @@ type Scheduler struct {
 	meter     stepMeter
 	busiest   busiest
 	knownSpin string // see ExpectSpin
+	endless   string // see ExpectEndless
 	loop      atomic.Pointer[callsite.Loop]
 
 	wantsBusiest *atomic.Bool // may be nil
@@ -166,6 +167,7 @@ func (s *Scheduler) run(m *Machine, g goroutine) {
 	if id := s.kernel.Disturbed(); id != 0 && s.Err() == nil {
 		s.fail(ErrLimit, "a goroutine outside the run woke one inside; start both in the workload", stacks(id))
 	}
+	s.skipKnownSteps(g)
 	s.steps++
 	s.busiest.count(maxSteps-s.steps, m, g)
 	if s.steps > maxSteps {

@@ -27,7 +27,7 @@ func (sys *system) Polls(inARow int, holdsMutex, readsClock bool) (spins bool) {
 		return false
 	}
 	s.Acquire()
-	isEndless := inARow >= maxPolls
+	isEndless := inARow >= maxPolls || inARow >= maxPolls/knownSooner && s.endless != "" && s.endless == spinningLines()
 	switch {
 	case m.unjudged.Load() && !holdsMutex:
 		runtime.Goexit()
@@ -45,6 +45,23 @@ func (sys *system) Polls(inARow int, holdsMutex, readsClock bool) (spins bool) {
 
 // ExpectSpin names the lines of a loop that is known to wait for the clock, or "".
 func (s *Scheduler) ExpectSpin(lines string) { s.knownSpin = lines }
+
+// knownSooner is how many times sooner a loop counts as endless if it is known to be.
+const knownSooner = 100
+
+// ExpectEndless names the lines of a loop at which an earlier run has failed, or "".
+func (s *Scheduler) ExpectEndless(lines string) { s.endless = lines }
+
+// skipKnownSteps takes the count of steps close to its limit, if a goroutine of a known loop is among the next few to run.
+func (s *Scheduler) skipKnownSteps(g goroutine) {
+	const looks = 8 // each takes a dump of all stacks
+	if from := maxSteps / knownSooner; s.endless == "" || s.steps < from || s.steps >= from+looks {
+		return
+	}
+	if callsite.InnermostLines(callsite.Parse(stacks(g.id))) == s.endless {
+		s.steps = maxSteps - sampledSteps - 1
+	}
+}
 
 func (s *Scheduler) isInKnownSpin() bool {
 	return s.knownSpin != "" && s.knownSpin == spinningLines()

@@ -10,7 +10,7 @@ const folds = [...sequence.querySelectorAll('details')];
  */
 function marked(classes) {
   const rows = [...sequence.querySelectorAll(`.row:is(${classes})`)].filter((row) => row instanceof HTMLElement);
-  return rows.filter((row) => !row.closest('details:not([open])'));
+  return rows.filter((row) => !row.hidden && !row.closest('details:not([open])'));
 }
 
 /**
@@ -41,6 +41,40 @@ byId('unfold').onclick = () => {
   const open = byId('unfold').ariaPressed !== 'true';
   for (const fold of folds) fold.open = open;
   byId('unfold').ariaPressed = String(open);
+};
+
+const filter = /** @type {HTMLInputElement} */ (byId('filter'));
+const allRows = [...sequence.querySelectorAll('.row:not(.heads)')].filter((row) => row instanceof HTMLElement);
+const machines = [...sequence.querySelectorAll('.heads b')].map((name) => name.textContent.toLowerCase());
+
+/**
+ * Returns whether a row has a word. The name of a machine matches only its own rows, because "a" is in most texts.
+ * @param {HTMLElement} row
+ * @param {string} word in lower case
+ */
+function has(row, word) {
+  if (!machines.includes(word)) return row.querySelector('p')?.textContent.toLowerCase().includes(word);
+  const [from, , to] = row.querySelector('.route')?.textContent.split(' ') ?? [row.dataset.machine];
+  return [from, to].some((name) => name?.toLowerCase() === word);
+}
+
+// A filter shows the rows that have all its words, also those in folds. The failure always stays.
+filter.oninput = () => {
+  const words = filter.value.toLowerCase().split(/\s+/).filter(Boolean);
+  const matches = new Set(allRows.filter((row) => words.every((word) => has(row, word))));
+  let before;
+  for (const row of allRows) {
+    row.hidden = !matches.has(row) && !row.matches('.failure.note');
+    const time = row.querySelector('.time');
+    if (row.hidden || !time) continue;
+    const repeats = row.dataset.time === before && row.previousElementSibling?.matches('.row');
+    before = row.dataset.time;
+    time.textContent = repeats ? '' : before ?? '';
+  }
+  for (const fold of folds) fold.open = words.length > 0 || byId('unfold').ariaPressed === 'true';
+  sequence.classList.toggle('filtered', words.length > 0);
+  byId('matches').hidden = words.length === 0;
+  byId('matches').textContent = `${matches.size} of ${allRows.length} rows match`;
 };
 
 byId('save-scenario').onclick = () => download('scenario.json', byId('scenario').textContent);

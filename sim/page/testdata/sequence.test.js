@@ -19,5 +19,22 @@ export default async function (open) {
     for (let i = 0; i < 5; i++) page.press('body', 'n');
     const [chosen, frame] = [page.box('.chosen.failure'), page.box('#sequence')];
     page.check(frame.top < chosen.top && chosen.bottom <= frame.bottom, 'the fifth mark is the failure, and in sight');
+
+    page.click('#unfold');
+    /** @param {string} words */
+    const filtered = (words) => {
+      const input = /** @type {HTMLInputElement} */ (page.all('#filter')[0]);
+      input.value = words;
+      input.dispatchEvent(new Event('input'));
+      return page.all('.row:not(.heads, .failure.note)').filter((row) => row.checkVisibility()).map((row) => row.textContent);
+    };
+    const unfiltered = filtered('');
+    const [ofKey, ofMachine, ofBoth] = [filtered('TITLE'), filtered('c1'), filtered('c2 title')];
+    page.check(ofKey.length > 2 && ofKey.every((text) => text.includes('title')), 'a key shows its rows');
+    page.check(ofMachine.length > 0 && ofMachine.every((text) => !text.includes('c2 to')), 'a machine shows its rows');
+    page.check(ofBoth.length > 0 && ofBoth.length < ofKey.length, 'a row has all words');
+    page.check(filtered('c2').length > unfiltered.length, 'a filter looks into the folds');
+    page.check(filtered('nowhere').length === 0 && page.all('#matches')[0].textContent.startsWith('0 of'), 'no match is told');
+    page.check(filtered('').length === unfiltered.length, 'an empty filter folds the rows again');
   }
 }

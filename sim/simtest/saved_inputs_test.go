@@ -1,0 +1,66 @@
+package simtest_test
+
+import (
+	"bytes"
+	"maps"
+	"os"
+	"testing"
+
+	"driftlock/internal/testkit"
+	"driftlock/sim"
+	"driftlock/sim/simtest"
+
+	"pgregory.net/rapid"
+)
+
+type shard struct {
+	name  string
+	state *[]string
+}
+
+func init() {
+	maps.Copy(subjects, map[string]func(*testing.T){
+		"upload": rejects(rapid.SliceOfN(rapid.Byte(), 200<<10, 200<<10), func(b []byte) bool { return bytes.Count(b, []byte{0}) < 100<<10 }),
+		"handle": func(t *testing.T) {
+			simtest.Check(t, small(), func(p *sim.Process) {
+				state := []string{os.Getenv("FIXED")}
+				shards := []*shard{{"users", &state}, {"orders", &state}}
+				if simtest.Input(p, rapid.SampledFrom(shards), "shard").name == "orders" && state[0] == "" {
+					p.Fatalf("planted")
+				}
+			})
+		},
+		"amount": rejects(rapid.IntRange(0, 999), func(n int) bool { return n >= 500 }),
+	})
+}
+
+const savedSubject = "testdata/driftlock/TestSubject.json"
+
+func TestLargeValueIsSavedAndOpened(t *testing.T) {
+	testkit.Thorough(t)
+	d := newDesk(t, "upload")
+	d.shell("$TEST -rapid.shrinktime=1ms; wc -c "+savedSubject, "!may not repeat", `\b\d{4} `+savedSubject)
+	d.shell("DRIFTLOCK_SCENARIO="+savedSubject+" $TEST", "failed in testdata", "!Note:", "status 1")
+}
+
+func TestFixWithAHandleIsNotStale(t *testing.T) {
+	d := newDesk(t, "handle")
+	d.shell("$TEST", `drew shard = shard\{name: "orders", …\}`, "status 1")
+	d.shell("FIXED=1 DRIFTLOCK_SCENARIO="+savedSubject+" $TEST -driftlock.strict", "passes now", "!stale-file", "status 0")
+}
+
+func TestEditedValueIsNamed(t *testing.T) {
+	d := newDesk(t, "amount")
+	d.shell("$TEST", "v = 500", "status 1")
+	d.shell(`sed 's/"value": "500"/"value": "7"/' `+savedSubject+" >edited.json; $TEST -rapid.failfile=edited.json",
+		`Note: .* gives 500 in place of 7 \(or that value was edited`, "status 1")
+}
+
+func TestUnshrunkFailureIsShrunkByTheNextRun(t *testing.T) {
+	d := newDesk(t, "amount")
+	d.shell("$TEST -rapid.shrinktime=0s", "!v = 500 ", "status 1")
+	d.shell(`sed 's/ Cause: .*",$/",/' ` + savedSubject + " >unshrunk; mv unshrunk " + savedSubject) // as Ctrl-C leaves it
+	d.shell("$TEST", "is being shrunk now", "v = 500 ", "status 1")
+	d.shell("$TEST", "!being shrunk", "which an earlier run has saved", "v = 500 ", "status 1")
+	d.hasSaved(1)
+}
