@@ -88,6 +88,9 @@ func (s *Search) shorter(t *plannedCall, r *target.Run, ways fault.Length, longe
 	if ways&fault.Fleeting != 0 {
 		lengths = append(lengths, 8*target.Latency(&t.Scenario)+clock.Duration(time.Millisecond))
 	}
+	if ways&fault.Instant != 0 {
+		lengths = append(lengths, clock.Duration(time.Microsecond))
+	}
 	if ways&fault.Brief != 0 {
 		lengths = append(lengths, t.scale.ttl/4)
 	}

@@ -78,6 +78,7 @@ const (
 	UntilRetry                    // until the code has given up the call, and makes another
 	Tolerated                     // as long as the code waits for the reply
 	Fleeting                      // a few round trips: a rival that has started together with it comes meanwhile, and no timeout ends its wait
+	Instant                       // less than a round trip: a rival that already waits then overlaps even work of a few requests
 )
 
 // An AimedKind is a row of the table.
@@ -186,7 +187,7 @@ var AimedKinds = []AimedKind{
 	{
 		Name: ResetAfter, Victim: Session, Like: Reset, Fields: "for", Classes: []string{Reset},
 		Says:     "the connection of {client}'s {call} was reset {for} after the reply",
-		PeerRank: 1, Lengths: Half | Fleeting,
+		PeerRank: 1, Lengths: Half | Fleeting | Instant,
 	},
 	{
 		Name: Preempt, Victim: Goroutine, Classes: []string{Preempt},
