@@ -208,3 +208,20 @@ func TestHTTPSHostHasOnlyItsOwnNames(t *testing.T) {
 		}
 	}
 }
+
+func TestCallsHaveTheReadBeforeAWatch(t *testing.T) {
+	t.Parallel()
+	report, _ := reportOf(t, service(), first(func(p *sim.Process) {
+		ctx, rdb := p.Context(), simredis.Client(p, "A")
+		rdb.Get(ctx, "invoice")
+		for i := range 30 {
+			rdb.Set(ctx, fmt.Sprint("other", i), "x", 0)
+		}
+		_ = rdb.Watch(ctx, func(tx *redis.Tx) error {
+			_, _ = tx.TxPipelined(ctx, func(pipe redis.Pipeliner) error { return pipe.Set(ctx, "invoice", 1, 0).Err() })
+			p.Fatalf("given twice")
+			return nil
+		}, "invoice")
+	}))
+	report.fails(t, `Calls: \S+ to A at \S+ GET invoice .* WATCH invoice .* MULTI`)
+}

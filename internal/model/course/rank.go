@@ -46,14 +46,14 @@ func (c *Course) rank(blamed *history.Call) {
 		k.before = c.Requests[:i]
 	}
 	if seen != nil && seen.Checked {
-		k.add(append(k.servedBy(seen), seen)...)
+		k.add(append(k.servedBy(seen), seen, k.readFor(seen, false), k.readFor(seen, true))...)
 	}
 	for _, r := range c.Requests {
 		if r.Struck && r.Step <= end {
 			k.add(append(k.around(r), k.retry(r))...)
 		}
 	}
-	k.addSubject(c.clues(blamed))
+	isOffTopic := k.addSubject(c.clues(blamed))
 	for _, r := range c.Requests {
 		if r.Struck && r.Step <= end && k.ranks < mostRanks {
 			k.add(k.meanwhile(r)...)
@@ -63,6 +63,7 @@ func (c *Course) rank(blamed *history.Call) {
 	const few = 3 // a partition disturbs hundreds
 	k.addEach(disturbed[:min(few, len(disturbed))])
 	first, again := k.writesByWeight()
+	first, again = slices.DeleteFunc(first, isOffTopic), slices.DeleteFunc(again, isOffTopic)
 	k.addEach(first)
 	if seen != nil && !event.IsPing(seen.Call) && (len(first) == 0 || !event.IsToStore(c.h, seen.Call)) {
 		k.add(seen) // a check that comes later may be about what it has returned
@@ -196,10 +197,7 @@ func (k *ranking) around(r *Request) []*Request {
 		return all
 	}
 	isOwn := func(other *Request) bool { return other.Client == r.Client && other.To == r.To }
-	what := k.subject(r)
-	all = append(all, last(k.before[:i], func(read *Request) bool {
-		return isOwn(read) && !read.Writes && !read.IsQueued() && read.Step < r.Step && k.isAbout(read, what)
-	}))
+	all = append(all, k.readFor(r, false), k.readFor(r, true))
 	isBoundary := func(other *Request) bool { return isOwn(other) && (begins(other) || ends(other)) }
 	if opening := last(k.before[:i], isBoundary); opening != nil && begins(opening) {
 		if n := slices.IndexFunc(k.before[i:], isBoundary); n >= 0 && ends(k.before[i+n]) {
@@ -207,6 +205,19 @@ func (k *ranking) around(r *Request) []*Request {
 		}
 	}
 	return all
+}
+
+// readFor returns the last read on which a write rests, or its last WATCH. It is nil if there is none, or if r is no write.
+func (k *ranking) readFor(r *Request, isWatch bool) *Request {
+	i := slices.Index(k.before, r)
+	if i < 0 || !r.Writes {
+		return nil
+	}
+	what := k.subject(r)
+	return last(k.before[:i], func(read *Request) bool {
+		isOwn := read.Client == r.Client && read.To == r.To && read.Step < r.Step
+		return isOwn && !read.Writes && !read.IsQueued() && (read.Name == "WATCH") == isWatch && k.isAbout(read, what)
+	})
 }
 
 func begins(r *Request) bool { return r.Name == "BEGIN" || r.Name == "START" || r.Name == "MULTI" }

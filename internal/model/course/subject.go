@@ -36,10 +36,18 @@ func (c *Course) clues(blamed *history.Call) []string {
 	return slices.Compact(words)
 }
 
-// words returns those of a request, of its keys or tables, and of its reply.
+// words returns those of a request, of its keys or tables, and of its reply. Of a Redis command, a single character counts only
+// in a key, because it is mostly a count.
 func (r *Request) words() []string {
-	return wordsOf(strings.Join([]string{r.Text, r.Key, r.Reply, r.Access.Reads.String(), r.Access.Writes.String()}, " "))
+	words := wordsOf(r.Text + " " + r.Reply)
+	if !r.ToPeer {
+		words = slices.DeleteFunc(words, func(word string) bool { return len(word) == 1 })
+	}
+	return append(words, wordsOf(r.Key+" "+strings.Join(r.keys(), " "))...)
 }
+
+// keys returns the keys or tables that a request reads or writes.
+func (r *Request) keys() []string { return r.Access.Reads.With(r.Access.Writes).Names() }
 
 // weight returns how much a word tells that some of all requests have. One such as "job2" is surely a name, and one such as "1"
 // may be there by chance.
@@ -83,23 +91,31 @@ func (k *ranking) named(clues []string) (named []*Request) {
 	return named
 }
 
-// addSubject ranks the requests that the clues name, the other writes of their keys, and the writes that they have read.
-func (k *ranking) addSubject(clues []string) {
-	const mostNamed, mostOthers = 5, 2
+// addSubject ranks the requests that the clues name, the other writes of their keys, and the writes that they have read. It
+// returns a test for the commands about other keys. Those only distract, unless the subject has few of its own: then the reader
+// needs them to see what it lacks.
+func (k *ranking) addSubject(clues []string) (isOffTopic func(*Request) bool) {
+	const mostNamed, mostOthers, enough = 5, 2, 3
 	named := k.named(clues)
-	chosen := representatives(named, mostNamed)
 	var keys []string
-	for _, r := range chosen {
-		k.add(append(k.servedBy(r), r, k.source(r))...)
+	for _, r := range representatives(named, mostNamed*mostNamed) {
 		if !r.ToPeer { // a table has other rows too
-			keys = append(keys, r.Access.Reads.With(r.Access.Writes).Names()...)
+			keys = append(keys, r.keys()...)
 		}
+	}
+	unranked := slices.DeleteFunc(slices.Clone(named), func(r *Request) bool { return r.Rank > 0 })
+	for _, r := range representatives(unranked, mostNamed) {
+		k.add(append(k.servedBy(r), r, k.source(r))...)
 	}
 	others := slices.DeleteFunc(slices.Clone(k.before), func(r *Request) bool {
 		return r.Rank > 0 || r.ToPeer || !r.Writes || !slices.ContainsFunc(keys, r.Access.Writes.Has)
 	})
 	for _, r := range representatives(others, mostOthers) {
 		k.add(r)
+	}
+	return func(r *Request) bool {
+		isSubject := func(key string) bool { return slices.Contains(keys, key) }
+		return len(named) >= enough && len(keys) > 0 && !r.ToPeer && !slices.ContainsFunc(r.keys(), isSubject)
 	}
 }
 
