@@ -359,5 +359,11 @@ func logging() []purpose {
 		"TestExit", []edit{
 			entry("os/proc.go", "Exit", "machineSystem().(interface{ Exit(int) }).Exit(code); machineExits()"),
 		},
+	}, {
+		"t.Errorf must not fail the test in a run whose failure is excused.",
+		"TestFailOnAMachine", []edit{
+			entry("testing/testing.go", "(c *common) Fail",
+				"if s, ok := machineSystem().(interface{ FailsTest() bool }); ok && s.FailsTest() { return }"),
+		},
 	}}
 }

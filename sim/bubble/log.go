@@ -55,6 +55,17 @@ func (p process) finishLine() {
 	}
 }
 
+// FailsTest implements scheduler.Process.
+func (p process) FailsTest() bool {
+	p.d.fleet.Acquire()
+	notes := p.d.w.Rules().Notes
+	if notes == nil || !notes.SparesTest {
+		return false
+	}
+	notes.WouldFailTest = true
+	return true
+}
+
 // Exits implements scheduler.Process. There will be no trace, and the reason is probably what was logged last, as by
 // log.Fatal.
 func (p process) Exits() {

@@ -106,7 +106,7 @@ func (s *searcher) searchShare(shard job.Shard) {
 	s.judge.BeforeRun, s.judge.Distinguishes = s.beforeRun, s.how.time > 0
 	s.search.Shard, s.search.InputSeed, s.search.OnFailure = shard, s.seed, s.foundByAiming
 	s.search.IsShort, s.search.Sequences = b.aimWork < math.MaxInt, sequenceLengths()
-	if s.how.shard == job.Whole { // shards may have different seeds, and must make the same first runs
+	if s.how.shard == job.Whole && s.how.workers <= 1 { // shards and workers may have different seeds, and must make the same first runs
 		s.search.FirstSeed = s.seed
 	}
 	s.judge.ShowsRun = cmdline.TestNamed(s.t.Name()).Command(fmt.Sprint("-rapid.seed=", s.seed), fullGateFlag)

@@ -9,6 +9,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/model/fault"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
@@ -135,10 +136,16 @@ func (sp *Space) checkService() error {
 func (d *draft) service() {
 	ttls := append([]time.Duration{time.Duration(d.ttl), time.Duration(d.other)}, d.timeScales()...)
 	longest := clock.Duration(min(slices.Max(ttls), maxTTL))
-	setOr := func(set *clock.Duration, least time.Duration, ttls clock.Duration) clock.Duration {
-		return *cmp.Or(set, new(max(clock.Duration(least), ttls*longest)))
+	longestJob := longest // a job that is shut down may take as long as its own lease, whatever the TTL of the space
+	for _, ttl := range d.sp.asked {
+		if ttl <= rules.LongestLease {
+			longestJob = max(longestJob, clock.Duration(ttl))
+		}
 	}
-	s := scenario.Service{Recovery: setOr(d.sp.recovery, time.Minute, 6), Shutdown: setOr(d.sp.grace, 30*time.Second, 3)}
+	s := scenario.Service{
+		Recovery: *cmp.Or(d.sp.recovery, new(max(clock.Duration(time.Minute), 6*longest))),
+		Shutdown: *cmp.Or(d.sp.grace, new(max(clock.Duration(30*time.Second), 3*longestJob))),
+	}
 	s.SocketBuffer = usualSocketBuffer
 	if sizes := d.sp.socketBuffers; sizes != nil {
 		s.SocketBuffer = int(d.Int("socket buffer", int64(sizes[0]), int64(sizes[1])))

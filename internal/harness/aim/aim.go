@@ -94,7 +94,7 @@ type Search struct {
 	isBusy     bool             // the code sends so many requests that it seems to retry at once
 	knowsTTL   bool             // the space has one, or the code has shown one
 	longestTTL clock.Duration   // of the keys that are set as locks are
-	longTTLs   []clock.Duration // those above LongestGuess, none similar to another
+	longTTLs   []clock.Duration // those above rules.LongestLease, none similar to another
 	renewed    []rules.Renewal  // one for each TTL with which a key is renewed again and again
 }
 

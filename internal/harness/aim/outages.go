@@ -3,7 +3,6 @@ package aim
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
@@ -13,9 +12,6 @@ import (
 )
 
 // This file cuts a client off.
-
-// LongestGuess is the longest TTL that is taken for that of a lease. A key that lives longer is more likely a cache entry.
-const LongestGuess = 10 * time.Minute
 
 // leastRenewals is how often a client must renew a key so that it counts as a lease. The TTL of any other key says how
 // long data is kept, and a longer outage would blame correct code.
@@ -31,7 +27,7 @@ func (s *Search) noteRenewals(run *target.Run, isCalm bool) {
 	times, first := map[lease][]int64{}, map[lease]rules.Renewal{}
 	for _, r := range run.Notes.Renewals {
 		known := func(other rules.Renewal) bool { return isSimilar(clock.Duration(other.TTL), clock.Duration(r.TTL)) }
-		if r.TTL > LongestGuess || slices.ContainsFunc(s.renewed, known) {
+		if r.TTL > rules.LongestLease || slices.ContainsFunc(s.renewed, known) {
 			continue
 		}
 		l := lease{r.Client, r.Key}

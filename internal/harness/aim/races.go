@@ -57,7 +57,7 @@ func (s *Search) race(runs int) ledger.Reason {
 	defer func() { s.isRacing = false }()
 	b := race.Budget{Runs: runs, TTLs: []clock.Duration{s.scales[0].ttl}}
 	for _, ttl := range s.lab.TTLs() {
-		if !s.settings.HasTTL && ttl <= LongestGuess && !slices.Contains(b.TTLs, clock.Duration(ttl)) {
+		if !s.settings.HasTTL && ttl <= rules.LongestLease && !slices.Contains(b.TTLs, clock.Duration(ttl)) {
 			b.TTLs = append(b.TTLs, clock.Duration(ttl))
 		}
 	}

@@ -78,7 +78,7 @@ func (s *Search) planLease(ttl clock.Duration) {
 
 func (s *Search) noteLongTTL(ttl clock.Duration) {
 	isKnown := slices.ContainsFunc(s.longTTLs, func(other clock.Duration) bool { return isSimilar(other, ttl) })
-	if !isKnown && clock.Duration(LongestGuess) < ttl && ttl <= scenario.MaxSpan/100 {
+	if !isKnown && clock.Duration(rules.LongestLease) < ttl && ttl <= scenario.MaxSpan/100 {
 		s.longTTLs = append(s.longTTLs, ttl)
 	}
 }

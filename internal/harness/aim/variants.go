@@ -79,7 +79,7 @@ func (s *Search) addVariant(v *workVariant) bool {
 			alike++
 		}
 	}
-	if alike >= MaxVariants {
+	if alike >= MaxVariants && (v.isExtra || len(s.work.firsts) > gatedFirstNames) {
 		s.countVariant(v)
 		return false
 	}
@@ -115,7 +115,7 @@ func (s *Search) seeNewName(r *target.Run, w target.Mark) {
 	if s.work.pieces[w.Stack] == nil {
 		s.work.pieces[w.Stack] = new(piece)
 	}
-	v := &workVariant{WorkKind: target.WorkKind{Work: w.Work, Stack: w.Stack}, holder: margin.AnyHolder, ttl: ttlBefore(r, w)}
+	v := &workVariant{WorkKind: target.WorkKind{Work: w.Work, Stack: w.Stack}, holder: margin.AnyHolder, ttl: r.TTLBefore(w)}
 	v.first, v.piece, v.values = v, s.work.pieces[w.Stack], map[drawn.Value]bool{}
 	hasFamily := func(other *workVariant) bool { return other.Family() == w.Family() }
 	v.isOptional = slices.ContainsFunc(s.work.firsts, hasFamily) || s.mayHaveDrawnName(r, w)
@@ -145,7 +145,7 @@ func (s *Search) seeSimilarName(first *workVariant, r *target.Run, w target.Mark
 		s.countVariant(v)
 		return
 	}
-	v.ttl = ttlBefore(r, w)
+	v.ttl = r.TTLBefore(w)
 	hasTTL := func(other *workVariant) bool { return other.ttl == v.ttl || isSimilar(other.ttl, v.ttl) }
 	gated := len(slices.DeleteFunc(slices.Clone(names), func(other *workVariant) bool { return other.isExtra }))
 	v.isExtra = gated >= gatedNames

@@ -2,16 +2,9 @@ package aim
 
 import (
 	"slices"
-	"sort"
 
-	"driftlock/clock"
 	"driftlock/internal/harness/target"
 	"driftlock/internal/model/drawn"
-	"driftlock/internal/model/event"
-	"driftlock/redlock"
-	"driftlock/sim/history"
-	"driftlock/sim/node"
-	"driftlock/sim/scenario"
 )
 
 // This file finds the work whose margins are to be measured.
@@ -79,20 +72,6 @@ func (s *Search) Marks(stack uint64, family string) bool {
 
 // InputsOfFamily returns inputs with which all clients get to the work of a family, for which IsFirstName must hold.
 func (s *Search) InputsOfFamily(family string) drawn.Inputs { return s.firstOf(family).inputs }
-
-// ttlBefore returns the TTL of the last key that a client has set as a lock before a marking, or 0.
-func ttlBefore(r *target.Run, w target.Mark) clock.Duration {
-	const lookBack = 1000 // events
-	all := r.History.All
-	end := sort.Search(len(all), func(i int) bool { return all[i].At > w.At })
-	for i := end - 1; i >= max(0, end-lookBack); i-- {
-		e := &all[i]
-		if e.Kind == history.Executed && e.Client == w.Client && node.Acquires(e.Op) && e.Status == redlock.Done {
-			return min(clock.Duration(event.KeyTTL(e)), scenario.MaxSpan)
-		}
-	}
-	return 0
-}
 
 // firstValues returns the first value of each label, without its tape. It leaves out those of the worker's rivals, which
 // repeat the worker's draws in a measurement.

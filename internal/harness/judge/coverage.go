@@ -135,7 +135,7 @@ func (c *Coverage) AimedRuns() int { return c.Aimed }
 // addAimed adds a run of the aimed search.
 func (c *Coverage) addAimed(j *Judge, o *Outcome) {
 	c.Aimed++
-	if j.hasUnaskedSilence(o) { // what only such a run gets to must not decide a test
+	if j.hasUnaskedSilence(&o.Scenario) { // what only such a run gets to must not decide a test
 		return
 	}
 	if o.History != nil {

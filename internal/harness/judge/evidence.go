@@ -77,6 +77,8 @@ type Observed struct {
 	Controls     int    `json:"controls,omitzero"`      // runs of the negative control
 	Noticed      string `json:"noticed,omitzero"`       // how the test noticed in one of them
 	ControlError string `json:"control_error,omitzero"` // how one of them has failed for another reason
+
+	LongKey string `json:"long_key,omitzero"` // names a key whose TTL has stretched the runs, and that TTL
 }
 
 // maxCandidates is how many keys are remembered in order to suggest LockKeys.
@@ -175,6 +177,7 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.Correctness = e.Correctness || other.Correctness
 	e.Controls += other.Controls
 	e.CalmExit = cmp.Or(e.CalmExit, other.CalmExit)
+	e.LongKey = max(e.LongKey, other.LongKey)
 	e.Noticed, e.ControlError = max(e.Noticed, other.Noticed), max(e.ControlError, other.ControlError)
 	for name, text := range other.Errors {
 		e.noteError(name, text)

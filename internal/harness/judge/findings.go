@@ -122,7 +122,7 @@ func (j *Judge) confirm(o *Outcome, f finding) (*Outcome, *finding) {
 		if sc.Check() != nil {
 			break
 		}
-		longer := j.Try(sc).Keep()
+		longer := j.tryWithoutHarm(sc).Keep()
 		j.excuse(longer, rules.LongerWait)
 		again := j.findings(longer)
 		i := slices.IndexFunc(again, func(other finding) bool { return other.signature() == f.signature() })

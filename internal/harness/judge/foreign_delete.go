@@ -1,7 +1,9 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"driftlock/internal/harness/target"
@@ -15,28 +17,54 @@ import (
 // foreignDelete finds an unlock that does not compare the value: a client sets a key if it is free, does marked work, and deletes
 // the key when another client has it. A test with simtest.LockKeys has an invariant for that.
 func (j *Judge) foreignDelete(o *Outcome) []finding {
-	type tenure struct {
-		client int16
-		key    history.Text
-	}
 	h := o.History
-	work, lastSet := map[tenure]string{}, map[int16][]history.Text{}
+	held := map[int16]map[history.Text]string{} // by client: the keys that it has set and not deleted, each with its work
+	isCalm := o.hasOnlyAimedFaults() && len(h.Strikes) == 0
+	var deletes []*history.Event
+	var works []string
 	for i := range h.All {
 		switch e := &h.All[i]; {
 		case e.Client < 0:
 		case e.Kind == history.Entered || e.Kind == history.Used:
-			for _, key := range lastSet[e.Client] {
-				work[tenure{e.Client, key}] = event.WorkName(h, e)
+			var keys []string
+			for key, work := range held[e.Client] { // Deterministic: only the set of the keys is used
+				held[e.Client][key] = cmp.Or(work, event.WorkName(h, e))
+				keys = append(keys, target.Family(h.Text(key)))
 			}
-			delete(lastSet, e.Client)
-		case e.Kind != history.Executed || e.Status != redlock.Done:
-		case e.Op == redlock.OpAcquire:
-			lastSet[e.Client] = append(lastSet[e.Client], e.Key)
-		case e.Op == node.OpDelete && work[tenure{e.Client, e.Key}] != "" && !event.BeginsOverwrite(h, i):
-			return []finding{foreignDeleteAt(h, e, work[tenure{e.Client, e.Key}])}
+			if isCalm {
+				j.narrowLeaseKeys(target.Family(event.WorkName(h, e)), keys)
+			}
+		case e.Kind != history.Executed:
+		case e.Op == redlock.OpAcquire && e.Status == redlock.Done:
+			if held[e.Client] == nil {
+				held[e.Client] = map[history.Text]string{}
+			}
+			held[e.Client][e.Key] = ""
+		case (e.Op == node.OpDelete || e.Op == redlock.OpRelease) && !event.BeginsOverwrite(h, i):
+			if work := held[e.Client][e.Key]; work != "" && e.Op == node.OpDelete && e.Status == redlock.Done {
+				deletes, works = append(deletes, e), append(works, work)
+			}
+			delete(held[e.Client], e.Key)
+		}
+	}
+	for i, e := range deletes {
+		if keys, isKnown := j.leaseKeys[target.Family(works[i])]; !isKnown || slices.Contains(keys, target.Family(h.Text(e.Key))) {
+			return []finding{foreignDeleteAt(h, e, works[i])}
 		}
 	}
 	return nil
+}
+
+// narrowLeaseKeys keeps the keys that a client has had at one more mark. Work that is also done without a key, as without an
+// entry of a cache, does not rest on it.
+func (j *Judge) narrowLeaseKeys(work string, keys []string) {
+	if j.leaseKeys == nil {
+		j.leaseKeys = map[string][]string{}
+	}
+	if known, isKnown := j.leaseKeys[work]; isKnown {
+		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(known, key) })
+	}
+	j.leaseKeys[work] = keys
 }
 
 func foreignDeleteAt(h *history.History, e *history.Event, work string) finding {

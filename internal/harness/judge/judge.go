@@ -39,6 +39,13 @@ type Test interface {
 
 // A Judge runs one scenario after another with the same code. Only one goroutine may use it at a time.
 type Judge struct {
+	Sequences Sequences
+
+	// leaseKeys has, by the family of marked work, those of the keys that its client has had at each of its marks without faults.
+	leaseKeys map[string][]string
+
+	mayFail bool // the runs are experiments, in which t.Errorf should not fail the test
+
 	BeforeRun func(scenario.Scenario) // may be nil
 
 	// IsInterrupted, unless nil, is asked before each run, and now and then during it. True fails the run as Interrupted.
@@ -200,7 +207,7 @@ func (j *Judge) run(sc scenario.Scenario) *Outcome {
 	if j.BeforeRun != nil {
 		j.BeforeRun(sc)
 	}
-	j.panicked, j.notes = nil, rules.Notes{}
+	j.panicked, j.notes = nil, rules.Notes{SparesTest: j.mayFail || j.wouldExcuseSilence(&sc)}
 	j.fatal.Store(nil)
 	j.misuse.Store(nil)
 	j.lateFailure.Store(0)
@@ -240,6 +247,8 @@ func (j *Judge) run(sc scenario.Scenario) *Outcome {
 		o.isVoid = o.isVoid && !isMarked
 	case !returned && j.test != nil && j.test.Skipped():
 		j.test.SkipNow()
+	case o.notes.WouldFailTest:
+		o.Failure = Marked
 	case !returned:
 		o.Failure = Exited
 	case isMarked:
@@ -318,3 +327,10 @@ func onGoroutine(f func()) (returned bool, crash error) {
 
 // Products returns that of each store, by its host.
 func (j *Judge) Products() map[string]string { return j.rules.Products() }
+
+// tryWithoutHarm is Try for a run whose failure does not count.
+func (j *Judge) tryWithoutHarm(sc scenario.Scenario) *Outcome {
+	j.mayFail = true
+	defer func() { j.mayFail = false }()
+	return j.Try(sc)
+}

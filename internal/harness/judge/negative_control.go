@@ -89,7 +89,7 @@ func (s *Search) noteNoticed(o *Outcome) {
 	for family := range s.Coverage.Work {
 		isOfSameLines := func(m target.Mark) bool { return s.aimed != nil && s.aimed.Marks(m.Stack, family) }
 		isNoticed := func(m target.Mark) bool { return target.Family(m.Name) == family || isOfSameLines(m) }
-		if o.Failure == Fatal || slices.ContainsFunc(noticed, isNoticed) {
+		if o.Failure == Fatal || o.Failure == Marked || slices.ContainsFunc(noticed, isNoticed) {
 			s.Coverage.Work.add(family, WorkFacts{IsNoticed: true})
 		}
 	}
@@ -171,8 +171,8 @@ func (j *Judge) runApart(sc scenario.Scenario, e *Evidence) (*Outcome, error) {
 
 // runInControl makes a run that may well fail. It returns an error if that can't be taken back.
 func (j *Judge) runInControl(sc scenario.Scenario) (*Outcome, error) {
-	o := j.Try(sc)
-	if o.Failure == Marked || o.Failure == Exited {
+	o := j.tryWithoutHarm(sc)
+	if o.hasFailedTest() {
 		return o, errors.New("the code called t.Errorf or t.Fatal during the negative control, in which its lock is taken " +
 			"away so that the test should notice. It did, but that has failed t. " +
 			"Call p.Fatalf instead, or pass the option simtest.Control(false)")
@@ -187,7 +187,7 @@ func (j *Judge) runInControl(sc scenario.Scenario) (*Outcome, error) {
 // notices returns how a test has noticed that its lock keeps no rival out, or "". The lock's own invariants don't count.
 // Nor does a lack of recovery if the code marks its work, because a queue in Redis is taken away too.
 func notices(o *Outcome, marks bool) string {
-	if o.Failure == Fatal {
+	if o.Failure == Fatal || o.Failure == Marked {
 		return "its own check failed"
 	}
 	if o.History == nil {

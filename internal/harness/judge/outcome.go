@@ -73,6 +73,11 @@ type Outcome struct {
 // Failed reports whether the run has failed.
 func (o *Outcome) Failed() bool { return o.Failure != None }
 
+// hasFailedTest reports whether the code has failed its testing.T, which nothing can take back.
+func (o *Outcome) hasFailedTest() bool {
+	return o.Failure == Marked && !o.notes.WouldFailTest || o.Failure == Exited
+}
+
 // Keep copies the memory that the next run would use again, and returns o.
 func (o *Outcome) Keep() *Outcome {
 	if o.History == nil || o.kept {

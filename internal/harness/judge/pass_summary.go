@@ -223,6 +223,7 @@ func (c *Coverage) notes() (r remarks) {
 		c.Excused)
 	r.addIf(c.Short > 0 && c.mayLock(), "%d scenarios were shorter than the TTL of a key. If that is a lock, set the space's TTL.",
 		c.Short)
+	r.addIf(c.LongKey != "", "The key %s, and the runs were stretched to that. If the lease is shorter, set the space's TTL.", c.LongKey)
 	r.addIf(15*c.Waited > c.Runs, "In %d scenarios a client still waited for a lock at the end: is there a deadlock?",
 		c.Waited)
 	r.addIf(locks && c.Contended == 0, "No two clients wanted the same lock.")

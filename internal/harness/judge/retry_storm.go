@@ -15,6 +15,9 @@ import (
 // timers have woken the machine in fewer than half of them.
 const stormRounds = 500
 
+// stormTime is the longest that those rounds may take. A slower loop waits for something else, such as a blocking read or its users.
+const stormTime = 25 * time.Second
+
 // retryStorm finds a loop that repeats a failing request at once, however many other requests a round has. Only machines see
 // all timers.
 func (j *Judge) retryStorm(o *Outcome) []finding {
@@ -39,8 +42,9 @@ func (j *Judge) retryStorm(o *Outcome) []finding {
 			continue
 		}
 		first := failures[q][len(failures[q])-stormRounds]
-		if isBurst := c.At == first.At; !isBurst && 2*(c.Trip.Timers-first.Trip.Timers) < stormRounds {
-			return []finding{stormOf(h, failures[q], time.Duration(c.At-first.At))}
+		took := time.Duration(c.At - first.At)
+		if isBurst := took == 0; !isBurst && took <= stormTime && 2*(c.Trip.Timers-first.Trip.Timers) < stormRounds {
+			return []finding{stormOf(h, failures[q], took)}
 		}
 	}
 	return nil

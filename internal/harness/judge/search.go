@@ -31,8 +31,6 @@ type Search struct {
 	FirstSeed uint64
 	IsShort   bool
 
-	Sequences Sequences
-
 	// OnFailure, unless nil, is told of each failure of the aimed search, and reports whether that goes on. Reported has the
 	// Signature of those that count no more.
 	OnFailure func(*Outcome) (goesOn bool)

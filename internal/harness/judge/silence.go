@@ -18,15 +18,19 @@ func hasSilence(sc *scenario.Scenario) bool {
 }
 
 // hasUnaskedSilence reports whether the search has aimed a silence at a run, although its space lacks With("silence").
-func (j *Judge) hasUnaskedSilence(o *Outcome) bool {
-	return j.space != nil && hasSilence(&o.Scenario) && !j.settings.Allows(fault.Silence) && j.settings.AllowsAimed(fault.Silence)
+func (j *Judge) hasUnaskedSilence(sc *scenario.Scenario) bool {
+	return j.space != nil && hasSilence(sc) && !j.settings.Allows(fault.Silence) && j.settings.AllowsAimed(fault.Silence)
 }
 
-// excusesSilence turns the failure of such a run into a warning, and reports whether it has. The full gate lets it stay, and
-// nothing can take back a call of t.Errorf.
+// wouldExcuseSilence reports whether a failure of a scenario would be only a warning. The full gate lets it stay a failure.
+func (j *Judge) wouldExcuseSilence(sc *scenario.Scenario) bool {
+	return j.hasUnaskedSilence(sc) && (j.Gate != rules.FullGate || j.Allows(rules.FailsInSilence))
+}
+
+// excusesSilence turns such a failure into a warning, and reports whether it has.
 func (j *Judge) excusesSilence(o *Outcome) bool {
-	isFinal := slices.Contains([]Failure{None, Found, Marked, Exited, Interrupted}, o.Failure)
-	if isFinal || !j.hasUnaskedSilence(o) || j.Gate == rules.FullGate && !j.Allows(rules.FailsInSilence) {
+	isFinal := slices.Contains([]Failure{None, Found, Interrupted}, o.Failure) || o.hasFailedTest()
+	if isFinal || !j.wouldExcuseSilence(&o.Scenario) {
 		return false
 	}
 	j.excuse(o, rules.UnaskedSilence)
@@ -65,7 +69,7 @@ func deadlineAdvice(o *Outcome) string {
 func (j *Judge) silentWait(o *Outcome) string {
 	h := o.History
 	isOnlySilence := len(h.Strikes) == 1 && h.Strikes[0].Call != scenario.CallSend && o.hasOnlyAimedFaults()
-	if !isOnlySilence || j.hasUnaskedSilence(o) {
+	if !isOnlySilence || j.hasUnaskedSilence(&o.Scenario) {
 		return ""
 	}
 	advice := deadlineAdvice(o)

@@ -1,13 +1,16 @@
 package judge
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/model/event"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
+	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 	"driftlock/sim/verdict"
 )
@@ -26,6 +29,7 @@ func (s *Search) Learn(o *Outcome) bool {
 		// Beyond the limit, a TTL still counts if runs would be too short for it.
 		if !slices.Contains(s.ttls, ttl) && (len(s.ttls) < maxTTLs || ttl/2 > slices.Max(s.ttls)) {
 			s.ttls = append(s.ttls, ttl)
+			s.noteLongKey(o.History, ttl)
 		}
 	}
 	return len(s.ttls) > known || s.hasBuffer() != hadBuffer || s.spinsIn != spunIn
@@ -35,7 +39,7 @@ func (s *Search) Learn(o *Outcome) bool {
 func (s *Search) ttlsOf(o *Outcome) []time.Duration {
 	ttls := lockTTLs(o.History, &o.Verdict)
 	if len(ttls) == 0 && !s.usesLock && len(s.rules.LockKeys) == 0 {
-		return likelyTTLs(o.History, &o.Verdict)
+		return likelyTTLs(o)
 	}
 	return ttls
 }
@@ -61,12 +65,29 @@ func lockTTLs(h *history.History, v *verdict.Verdict) []time.Duration {
 // likelyTTLs returns the TTLs of keys that were set as locks are, for code that has not named its lock. The guess
 // decides only the time scale of the scenarios, never a verdict. A long TTL makes each run long, so it counts only if
 // there is no other, and clients compete for a key.
-func likelyTTLs(h *history.History, v *verdict.Verdict) []time.Duration {
-	short := slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return ttl > aim.LongestGuess })
-	if marksWork := len(v.Leases) > 0; marksWork && len(short) == 0 && asksAgain(h) {
-		return v.TTLs
+func likelyTTLs(o *Outcome) []time.Duration {
+	v := &o.Verdict
+	short := slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return ttl > rules.LongestLease })
+	switch marksWork := len(v.Leases) > 0; {
+	case len(short) > 0 || !marksWork || !asksAgain(o.History):
+		return short
+	case o.notes.LongestLateTTL > 0:
+		return []time.Duration{o.notes.LongestLateTTL}
 	}
-	return short
+	return v.TTLs
+}
+
+// noteLongKey remembers a key that has stretched the runs by its TTL, for the summary.
+func (s *Search) noteLongKey(h *history.History, ttl time.Duration) {
+	if ttl <= rules.LongestLease || s.settings.HasTTL {
+		return
+	}
+	for i := range h.All {
+		if e := &h.All[i]; e.Kind == history.Executed && event.KeyTTL(e) == ttl {
+			s.Coverage.LongKey = fmt.Sprintf("%q lives for %s", target.Family(h.Text(e.Key)), scenario.Span(clock.Duration(ttl)))
+			return
+		}
+	}
 }
 
 // hasBuffer reports whether clocks use up a drift buffer besides the factor. In a service they do only if the code takes our

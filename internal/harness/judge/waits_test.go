@@ -131,6 +131,16 @@ func TestSilenceByDefault(t *testing.T) {
 			return ping(ctx, conn)
 		})(p)
 	}
+	t.Run("t.Errorf only warns", func(t *testing.T) {
+		check(t, oneClient().Durable().Recovery(10*time.Minute), 0, asksEcho(func(ctx context.Context, conn net.Conn) error {
+			began := time.Now()
+			err := ping(ctx, conn)
+			if time.Since(began) > 9*time.Minute {
+				t.Error("this line is expected, and must not fail the test")
+			}
+			return err
+		}), echo).passes(t, `t.Errorf.*\[fails-in-silence\]`)
+	})
 	t.Run("a failure only warns, unless the test asks", func(t *testing.T) {
 		check(t, oneClient(), 0, withCheck, echo).passes(t, `no-recovery when the connection .*\[fails-in-silence\]`)
 		checkGated(t, oneClient(), 0, withCheck, echo).fails(t, "no-recovery")

@@ -81,8 +81,8 @@ func (c *Coverage) warnOfRun(j *Judge, o *Outcome, isRandom bool) {
 	if j.found = nil; o.Failed() {
 		return
 	}
-	isScript := o.Scenario.Inputs.Pinned || o.Scenario.Inputs.Steps > 0
-	byChance := isRandom || isScript || j.hasUnaskedSilence(o)
+	isScript := o.Scenario.Inputs.Pinned || o.Scenario.Inputs.Steps > 0 && !j.Sequences.IsAsked
+	byChance := isRandom || isScript || j.hasUnaskedSilence(&o.Scenario)
 	c.Warn(Warning{Name: rules.BusyLoop, Text: o.loop, ByChance: byChance})
 	c.Warn(Warning{Name: rules.SharedPath, Text: j.sharedPath(o), ByChance: byChance})
 	c.Warn(Warning{Name: rules.SilentWait, Text: j.silentWait(o), ByChance: byChance})

@@ -7,6 +7,7 @@ import (
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/target"
 	"driftlock/internal/model/event"
+	"driftlock/internal/model/fault"
 	"driftlock/internal/model/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -185,10 +186,13 @@ func (c *Coverage) lacks(r *workRow) (w Warnings) {
 	return w
 }
 
-// nameOfNegative returns the warning for a negative margin. Release 9284850c had none for further variants, nor if the test had
-// accepted any failure.
+// nameOfNegative returns the warning for a negative margin. Release 9284850c had none for further variants, for work that checks
+// its context only once, nor if the test had accepted any failure.
 func (c *Coverage) nameOfNegative(r *workRow) rules.Warning {
-	isUsual := func(e *ledger.Entry) bool { return !e.IsExtra && stateOf(e) == isNegative }
+	isNew := func(a scenario.Aimed) bool { return a.Kind == fault.PauseBeforeCheck }
+	isUsual := func(e *ledger.Entry) bool {
+		return !e.IsExtra && stateOf(e) == isNegative && !slices.ContainsFunc(e.Margin.In.Aimed, isNew)
+	}
 	switch {
 	case len(c.Accepted) > 0:
 		return rules.UnacceptedMargin

@@ -3,6 +3,8 @@ package judge_test
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -110,6 +112,19 @@ func TestForeignDelete(t *testing.T) {
 	checkGated(t, sp, 0, unlocks(func(rdb *redis.Client, owner string) {
 		rdb.Eval(context.Background(), `if redis.call("GET", KEYS[1]) == ARGV[1] then redis.call("DEL", KEYS[1]) end`, []string{"lock"}, owner)
 	})).passes(t, "!foreign-delete")
+
+	invalidatesACache := func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		for round := 0; p.Sleep(time.Second) == nil; round++ {
+			if round%2 == 0 {
+				rdb.SetNX(p.Context(), "cache", p.Name(), 1500*time.Millisecond)
+			}
+			p.Critical("update by " + p.Name())()
+			p.Sleep(2 * time.Second)
+			rdb.Del(p.Context(), "cache")
+		}
+	}
+	check(t, sp, 0, invalidatesACache, simtest.Control(false)).passes(t, "!foreign-delete")
 }
 
 // Only c1 fills the queue, so with a server for each client no other gets any work.
@@ -139,6 +154,36 @@ func TestTTLOfTheSpaceWinsOverAKey(t *testing.T) {
 	}
 }
 
+func TestLongKeyStretchesRunsOnlyIfItIsTheLease(t *testing.T) {
+	longest := func(w sim.Workload) (until clock.Duration, summary string) {
+		s := newSearch(t, durable(), w)
+		s.BeforeRun = func(sc sim.Scenario) { until = max(until, sc.Until) }
+		for seed := range uint64(5) {
+			s.Seed(seed)
+		}
+		return until, s.Coverage.Summary("test")
+	}
+	marks := func(p *sim.Process) {
+		if simredis.Client(p, "A").SetNX(p.Context(), "done", p.Name(), 24*time.Hour).Val() {
+			stays(time.Second)(p)
+		}
+	}
+	if _, summary := longest(marks); !strings.Contains(summary, `The key "done" lives for 24h`) {
+		t.Errorf("the summary does not name the key:\n%s", summary)
+	}
+	until, _ := longest(func(p *sim.Process) {
+		const lock = `return redis.call("MSETNX", KEYS[1], "x") == 1 and redis.call("PEXPIRE", KEYS[1], 30000)`
+		if simredis.Client(p, "A").Eval(p.Context(), lock, []string{"lock"}).Err() == nil {
+			marks(p)
+		}
+		p.Sleep(time.Minute)
+		marks(p)
+	})
+	if until > 30*minute {
+		t.Errorf("beside a lock of 30 s, a run lasts %v", until)
+	}
+}
+
 // Without a fault, the program is done before its first heartbeat.
 func TestOutageOutlastsAHeartbeatThatOnlyAFaultShows(t *testing.T) {
 	thorough(t)
@@ -157,4 +202,57 @@ func TestOutageOutlastsAHeartbeatThatOnlyAFaultShows(t *testing.T) {
 		}
 		_ = p.Sleep(600 * time.Millisecond)
 	}).fails(t, "its heartbeat expired", `could not reach|paused for \dm`)
+}
+
+// Each lease lasts 10 s on a clock that is 0.5 % fast, and its holder's clock is as slow.
+func TestMarginOfEachKindOfHolder(t *testing.T) {
+	thorough(t)
+	onMachines(t)
+	worksUntil := func(p *sim.Process, deadline time.Time) {
+		if time.Now().Before(deadline) {
+			defer p.Critical("job")()
+			p.Sleep(time.Until(deadline))
+		}
+	}
+	for name, c := range map[string]struct {
+		work sim.Workload
+		want string
+	}{
+		"checks its context once, and works for 200 ms": {want: `margin 70\dms`, work: func(p *sim.Process) {
+			ctx, cancel := context.WithTimeout(p.Context(), 9*time.Second)
+			defer cancel()
+			if simredis.Client(p, "A").SetNX(ctx, "job", p.Name(), 10*time.Second).Val() && ctx.Err() == nil {
+				defer p.Critical("job")()
+				time.Sleep(200 * time.Millisecond)
+			}
+		}},
+		"draws up to 2 s more for its TTL": {want: `margin at most 9[0-4]\dms`, work: func(p *sim.Process) {
+			deadline, ttl := time.Now().Add(9*time.Second), 10*time.Second+rand.N(2*time.Second)
+			if simredis.Client(p, "A").SetNX(p.Context(), "job", p.Name(), ttl).Val() {
+				worksUntil(p, deadline)
+			}
+		}},
+		"counts from before a blocking read of its own queue": {want: `margin 90\dms`, work: func(p *sim.Process) {
+			ctx, rdb := p.Context(), simredis.Client(p, "A")
+			rdb.XGroupCreateMkStream(ctx, "jobs", "all", "0")
+			time.AfterFunc(3*time.Second, func() { rdb.XAdd(ctx, &redis.XAddArgs{Stream: "jobs", ID: "1-1", Values: []string{"a", "b"}}) })
+			claim := redis.XAutoClaimArgs{Stream: "jobs", Group: "all", Consumer: p.Name(), MinIdle: 10 * time.Second, Start: "0"}
+			read := redis.XReadGroupArgs{Group: "all", Consumer: p.Name(), Streams: []string{"jobs", ">"}, Block: 2 * time.Second}
+			for range 12 {
+				deadline := time.Now().Add(9 * time.Second)
+				claimed, _, _ := rdb.XAutoClaim(ctx, &claim).Result() // after an error, there are none
+				if len(claimed) == 0 {
+					deadline = time.Now().Add(9 * time.Second)
+				}
+				if len(claimed) > 0 || rdb.XReadGroup(ctx, &read).Err() == nil {
+					worksUntil(p, deadline)
+					return
+				}
+			}
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			check(t, durable().TTL(10*time.Second), 0, c.work).passes(t, c.want)
+		})
+	}
 }

@@ -69,7 +69,7 @@ func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, 
 		Is: r.firstRival.rivalBegins - r.lastWork.lastWorked(), Lease: lease,
 		In: r.scenarioOf(r.lastWork.trial), Holder: b.holder, Ending: r.firstRival.grantorFault,
 		Work: b.work.Name, Unfenced: b.work.unfenced, FromReply: r.lastWork.byLateReplies > 0, ByReplies: r.lastWork.byLateReplies,
-		OwnTTL: b.ownTTL, OwnFactor: b.ownFactor, LacksDeadline: !r.lastWork.hasDeadline,
+		OwnTTL: b.ownTTL, OwnFactor: b.ownFactor, LacksDeadline: !r.hasShownDeadline(),
 	}
 	f.skipReason = r.skipReason(f.margin)
 	if f.isNegative() && f.mayDoWithoutGrantorFault(known) {
@@ -82,6 +82,12 @@ func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, 
 		m.followUps = append(m.followUps, r.followUps()...)
 	}
 	return f, r
+}
+
+// hasShownDeadline reports whether a pause has stopped the holder. After a renewal, the deadline of the grant counts too,
+// because the work may not rest on its renewals.
+func (r *cutResult) hasShownDeadline() bool {
+	return r.lastWork.hasDeadline || r.renewal != (target.CallID{}) && r.deadline > 0
 }
 
 // findLease is findEarliestRival with longer and longer outages, until one outlasts the lease. A long-lived key may be a

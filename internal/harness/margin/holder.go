@@ -36,8 +36,8 @@ func (e *cutSearch) findLastWork(first trialResult) holderExit {
 		last := groups[0][len(groups[0])-1]
 		e.tryPause(&best, first, holderDelay{kind: pauseBeforeCheck, calls: []target.Target{last.Target}, at: last.answered})
 	}
-	if e.alone && e.longestWait() > 2*e.smallDelay() {
-		e.skipWait(&best)
+	if blocked, wait := e.longestBlocked(); e.alone && wait > 2*e.smallDelay() {
+		e.skipWait(&best, blocked, wait-e.connectTime())
 	}
 	e.delayReplies(&best, first)
 	if e.alone && best.skipReason == ledger.NotSkipped { // a lease may end at a full second, or at the next round of a reaper
@@ -46,22 +46,22 @@ func (e *cutSearch) findLastWork(first trialResult) holderExit {
 	return best
 }
 
-// longestWait returns for how long a request of the cut point has blocked, as a read from an empty queue does.
-func (e *cutSearch) longestWait() (wait clock.Duration) {
+// longestBlocked returns the request of the cut point that has blocked the longest, as a read from an empty queue does, and for
+// how long.
+func (e *cutSearch) longestBlocked() (blocked request, wait clock.Duration) {
 	for _, q := range e.answeredBy(e.lastAnswered) {
-		if q.SentAt() >= e.firstSent {
-			wait = max(wait, q.answered-q.SentAt())
+		if q.SentAt() >= e.firstSent && q.answered-q.SentAt() > wait {
+			blocked, wait = q, q.answered-q.SentAt()
 		}
 	}
-	return wait
+	return blocked, wait
 }
 
 // skipWait lets the holder ask later for the same lease. If it counts from its request, that moves its deadline. If it
 // counts from the reply, the wait no longer uses up its timeout, so the reply can be later.
-func (e *cutSearch) skipWait(best *holderExit) {
+func (e *cutSearch) skipWait(best *holderExit, blocked request, wait clock.Duration) {
 	h := holderDelay{kind: lateStart, at: -1}
-	wait := e.longestWait() - e.connectTime()
-	if e.tryDelay(best, h, e.smallDelay()) != noEffect || wait <= 0 {
+	if e.tryDelay(best, h, e.smallDelay()) != noEffect || e.askLater(best, blocked) || wait <= 0 {
 		return
 	}
 	h.keepsDeadline = true
@@ -70,6 +70,18 @@ func (e *cutSearch) skipWait(best *holderExit) {
 		s.rivalBegins = best.rivalBegins
 		best.trialResult = s
 	}
+}
+
+// askLater delays only the goroutine that blocks, by a late reply to its request before. A late start is of no use if the holder
+// itself fills the queue. It reports whether that takes from the margin.
+func (e *cutSearch) askLater(best *holderExit, blocked request) bool {
+	for _, q := range slices.Backward(e.answeredBy(blocked.SentAt())) {
+		if q.goroutine == blocked.goroutine {
+			h := holderDelay{kind: lateReply, calls: []target.Target{q.Target}, at: q.answered, precedesWait: true}
+			return e.tryDelay(best, h, e.smallDelay()) == takesMargin
+		}
+	}
+	return false
 }
 
 // pauses returns the places at which a pause may come before a check of the deadline, the latest first.
@@ -268,7 +280,10 @@ func (e *cutSearch) delayReplies(best *holderExit, plain trialResult) {
 		if best.skipReason == ledger.NotSkipped && moved > most {
 			best.skipReason = ledger.NoDeadline
 		}
-		e.delayRetries(best, last)
+		// The grant's measurement has the retries that only postpone the start of the work.
+		if e.renewal == (target.CallID{}) || best.hasDeadline || last.answered > e.workBegins {
+			e.delayRetries(best, last)
+		}
 	}
 }
 

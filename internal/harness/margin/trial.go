@@ -70,6 +70,9 @@ type holderDelay struct {
 	// precedesCheck is true for a pause at a place where the holder has withstood a pause that outlasts its lease.
 	precedesCheck bool
 
+	// precedesWait is true for a late reply to the request before a blocking one, which then waits less.
+	precedesWait bool
+
 	// keepsDeadline is true for a late start of a holder that counts from the reply to its request.
 	keepsDeadline bool
 }
@@ -88,7 +91,7 @@ const (
 func (h holderDelay) isPause() bool { return h.kind >= pauseAtCut }
 
 // skipsWait reports whether the holder only waits less for the same grant. That may move its deadline, and not its work.
-func (h holderDelay) skipsWait() bool { return h.kind == lateStart && !h.movesCut }
+func (h holderDelay) skipsWait() bool { return h.kind == lateStart && !h.movesCut || h.precedesWait }
 
 // with returns the trial with a further delay of some length.
 func (t trial) with(h holderDelay, by clock.Duration) trial {

@@ -24,6 +24,8 @@ type workMatcher struct {
 	target.WorkKind
 	resources []string
 	unfenced  bool // some of it has no fencing token
+
+	ttl clock.Duration // of the last key that the holder has set as a lock before its first work, or 0
 }
 
 // firstWork returns the first work of a kind that a client does in the fault phase, and who that is. It prefers one client,
@@ -40,6 +42,7 @@ func firstWork(r *target.Run, kind target.WorkKind, preferred int) (m workMatche
 	withName := slices.IndexFunc(list, func(w target.Mark) bool { return int(w.Client) == preferred && w.Work == kind.Work })
 	first := list[max(0, byPreferred, withName)]
 	m.WorkKind = target.WorkKind{Work: first.Work, Stack: first.Stack, IsExact: kind.IsExact}
+	m.ttl = r.TTLBefore(first)
 	for _, w := range list {
 		if w.Work != m.Work {
 			continue

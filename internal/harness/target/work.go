@@ -3,9 +3,14 @@ package target
 import (
 	"cmp"
 	"slices"
+	"sort"
 
+	"driftlock/clock"
 	"driftlock/internal/model/event"
+	"driftlock/redlock"
 	"driftlock/sim/history"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
 )
 
 // This file reads from a history which work clients do. Work is what the test has marked with p.Critical or p.Resource.
@@ -91,4 +96,18 @@ func (r *Run) LeavesAt(entered *history.Event) int {
 		}
 	}
 	return cmp.Or(r.left[event.SectionOf(entered)], r.History.Len()+1)
+}
+
+// TTLBefore returns the TTL of the last key that a client has set as a lock before a marking, or 0.
+func (r *Run) TTLBefore(w Mark) clock.Duration {
+	const lookBack = 1000 // events
+	all := r.History.All
+	end := sort.Search(len(all), func(i int) bool { return all[i].At > w.At })
+	for i := end - 1; i >= max(0, end-lookBack); i-- {
+		e := &all[i]
+		if e.Kind == history.Executed && e.Client == w.Client && node.Acquires(e.Op) && e.Status == redlock.Done {
+			return min(clock.Duration(event.KeyTTL(e)), scenario.MaxSpan)
+		}
+	}
+	return 0
 }

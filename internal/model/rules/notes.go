@@ -14,6 +14,12 @@ type Notes struct {
 	Renewals []Renewal
 	Timers   []Timer
 
+	// LongestLateTTL is that of the keys which got their TTL from a second command, up to LongestLease. It is 0 if none has.
+	LongestLateTTL time.Duration
+
+	// SparesTest is set by the judge for a run whose failure is excused. On machines, t.Errorf then only sets WouldFailTest.
+	SparesTest, WouldFailTest bool
+
 	// Calls says more about those of the history, by their number. It may be shorter than that list: see Call.
 	Calls []Call
 
@@ -198,6 +204,15 @@ const maxNotes = 10_000
 func (n *Notes) AddRenewal(r Renewal) {
 	if n != nil && len(n.Renewals) < maxNotes {
 		n.Renewals = append(n.Renewals, r)
+	}
+}
+
+// LongestLease is the longest TTL that is taken for that of a lease. A key that lives longer is more likely a cache entry.
+const LongestLease = 10 * time.Minute
+
+func (n *Notes) AddLateTTL(ttl time.Duration) {
+	if n != nil && ttl <= LongestLease {
+		n.LongestLateTTL = max(n.LongestLateTTL, ttl)
 	}
 }
 

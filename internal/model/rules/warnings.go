@@ -105,7 +105,7 @@ var Warnings = []WarningRow{
 	{UnusedClass, FixedGate, "A class of faults that `With` asks for was in no scenario."},
 	{AlwaysAccepted, FixedGate, "An accepted failure occurs in every run."},
 	{VariantMargin, FullGate, "The same as `negative-margin` or `unmeasured-work`, from the fourth similar name, " +
-		"the seventh set of inputs, or the thirteenth kind of work on."},
+		"the seventh set of inputs, or the thirteenth kind of work on; or of work that checks its context only once."},
 	{UnacceptedMargin, FullGate, "The same as `negative-margin`, in a test that accepts a failure which is no overlap of that work."},
 	{NoDeadline, FullGate, "A holder still works after a pause that outlasts its lease."},
 	{NoMargin, FullGate, "Work needs a drift margin, and the search could not measure one."},

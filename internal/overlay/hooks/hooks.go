@@ -119,6 +119,9 @@ type System interface {
 	Signal(pid int, signal Signal) (taken bool) // 0 stands for the real process; if it is not taken, it is really sent
 	Exit(code int)                              // if it returns, the test binary exits
 
+	// FailsTest is called by the method Fail of a testing.T, which does nothing if the failure is taken.
+	FailsTest() (taken bool)
+
 	// WantsDescriptor is called before the method File of a Socket fails.
 	WantsDescriptor()
 

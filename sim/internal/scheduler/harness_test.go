@@ -30,12 +30,14 @@ func (c linear) Reach(from, reading int64) int64 {
 
 // A computer is a machine with its only process. Its wall clock is an hour ahead.
 type computer struct {
-	seed    uint64
-	percent int64
-	program int
-	panics  []any
-	logged  []string
-	paths   []string
+	sparesTest bool
+	fails      int
+	seed       uint64
+	percent    int64
+	program    int
+	panics     []any
+	logged     []string
+	paths      []string
 
 	variables Variables
 
@@ -68,6 +70,11 @@ func (c *computer) Panicked(value any) {
 }
 
 func (c *computer) Logged(text string) { c.logged = append(c.logged, text) }
+
+func (c *computer) FailsTest() bool {
+	c.fails++
+	return c.sparesTest
+}
 
 func (c *computer) Exits() { fmt.Printf("exits after %q", c.logged) }
 

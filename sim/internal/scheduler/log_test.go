@@ -37,3 +37,9 @@ func TestExit(t *testing.T) {
 	out, _ := child.CombinedOutput()
 	equal(t, "output", string(out), `exits after ["the reason\n"]`)
 }
+
+func TestFailOnAMachine(t *testing.T) {
+	c := computer{percent: 100, sparesTest: true}
+	equal(t, "error", c.run(t, t.Fail), nil)
+	equal(t, "failures", c.fails, 1)
+}

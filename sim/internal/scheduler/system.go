@@ -27,6 +27,7 @@ type Process interface {
 	StopNotify(c chan<- os.Signal)
 	ResetSignals(signals []os.Signal)
 	Exit(code int)
+	FailsTest() (taken bool)
 	UsesPath(name string, creates, writes bool)
 	OwnsVariables() bool
 	Environment() hooks.Environment

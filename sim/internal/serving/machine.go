@@ -316,6 +316,8 @@ func (c *Peer) Renewed(key string, ttl time.Duration) {
 	w.Rules().Notes.AddRenewal(rules.Renewal{Client: client.ID, At: w.Now, Key: key, TTL: ttl})
 }
 
+func (c *Peer) Limited(ttl time.Duration) { c.machine.w.Rules().Notes.AddLateTTL(ttl) }
+
 func (c *Peer) Mine(key string) bool {
 	by, ok := c.machine.setBy[key]
 	client, _ := c.machine.w.Of(c.p)

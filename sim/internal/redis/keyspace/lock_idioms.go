@@ -104,6 +104,9 @@ func (w *Writer) Expire(key Key, when int64) {
 		return
 	}
 	e := w.Get(key)
+	if e.Expires == Never {
+		w.Conn.Limited(w.ttl(when))
+	}
 	e.Expires = when
 	w.request(key, node.OpExpireOwn, node.OpExpire, w.ttl(when))
 	w.put(key, e)

@@ -271,3 +271,4 @@ func (tw *twins) same(command string, got, want resp.Value) bool {
 }
 
 func (*stillConn) Renewed(string, time.Duration) {}
+func (*stillConn) Limited(time.Duration)         {}
