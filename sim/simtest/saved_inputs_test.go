@@ -24,8 +24,8 @@ func init() {
 		"handle": func(t *testing.T) {
 			simtest.Check(t, small(), func(p *sim.Process) {
 				state := []string{os.Getenv("FIXED")}
-				shards := []*shard{{"users", &state}, {"orders", &state}}
-				if simtest.Input(p, rapid.SampledFrom(shards), "shard").name == "orders" && state[0] == "" {
+				shards := []*shard{{name: "users", state: &state}, {name: "orders", state: &state}}
+				if s := simtest.Input(p, rapid.SampledFrom(shards), "shard"); s.name == "orders" && (*s.state)[0] == "" {
 					p.Fatalf("planted")
 				}
 			})

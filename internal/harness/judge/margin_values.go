@@ -38,7 +38,8 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 		margins = append(margins, valueOf(name, &ledger.Ledger{Entries: own}))
 	}
 	if least := s.Coverage.Ledger.Least(ledger.Measured, ledger.Skipped); failure != nil && (least == nil || least.Is >= 0) {
-		reason := "the code has failed for another reason than drift, so run simtest.Check for a report: " + failure.title("in the measurement")
+		reason := "the code has failed for another reason than drift, so run simtest.Check for a report: " +
+			failure.title("in the measurement")
 		for i, m := range margins {
 			margins[i] = grid.Margin{Work: m.Work, Reason: reason, Scenario: new(failure.ForFile())}
 		}

@@ -78,7 +78,8 @@ func requestLine(h *history.History, r *course.Request, usual string) string {
 		checked = slices.ContainsFunc(r.Transaction, func(command *course.Request) bool { return command.Checked })
 	}
 	return fmt.Sprintf("%s%s at %s: %s → %s%s%s", h.Scenario.Clients[r.Client].Name, clauseIf(to != usual, " to "+to), when,
-		text, cmp.Or(r.Reply, clauseIf(r.Blocks, "still waiting"), "no reply"), clauseIf(r.Site != "", " ("+r.Where()+")"), clauseIf(checked, " ← then the check failed"))
+		text, cmp.Or(r.Reply, clauseIf(r.Blocks, "still waiting"), "no reply"),
+		clauseIf(r.Site != "", " ("+r.Where()+")"), clauseIf(checked, " ← then the check failed"))
 }
 
 // transactionText returns the commands of a transaction that matter.

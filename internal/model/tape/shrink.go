@@ -88,7 +88,8 @@ func (s *shrinker) zeroBlocks() {
 func (s *shrinker) removeWords() {
 	const longest = 32
 	for i := 0; i < len(s.best) && s.hasTime(); i++ {
-		for n := longest; n > 0 && s.best[min(i, len(s.best)-1)] != 0 && s.hasTime(); n-- { // an element begins with the word that says "more"
+		// An element begins with the word that says "more".
+		for n := longest; n > 0 && s.best[min(i, len(s.best)-1)] != 0 && s.hasTime(); n-- {
 			if i+n <= len(s.best) && n < len(s.best) && s.try(slices.Concat(s.best[:i], s.best[i+n:]), exact) {
 				n = longest + 1
 			}

@@ -26,7 +26,8 @@ export default async function (open) {
       const input = /** @type {HTMLInputElement} */ (page.all('#filter')[0]);
       input.value = words;
       input.dispatchEvent(new Event('input'));
-      return page.all('.row:not(.heads, .failure.note)').filter((row) => row.checkVisibility()).map((row) => row.textContent);
+      const rows = page.all('.row:not(.heads, .failure.note)');
+      return rows.filter((row) => row.checkVisibility()).map((row) => row.textContent);
     };
     const unfiltered = filtered('');
     const [ofKey, ofMachine, ofBoth] = [filtered('TITLE'), filtered('c1'), filtered('c2 title')];
@@ -34,7 +35,8 @@ export default async function (open) {
     page.check(ofMachine.length > 0 && ofMachine.every((text) => !text.includes('c2 to')), 'a machine shows its rows');
     page.check(ofBoth.length > 0 && ofBoth.length < ofKey.length, 'a row has all words');
     page.check(filtered('c2').length > unfiltered.length, 'a filter looks into the folds');
-    page.check(filtered('nowhere').length === 0 && page.all('#matches')[0].textContent.startsWith('0 of'), 'no match is told');
+    page.check(filtered('nowhere').length === 0, 'an unknown word has no rows');
+    page.check(page.all('#matches')[0].textContent.startsWith('0 of'), 'no match is told');
     page.check(filtered('').length === unfiltered.length, 'an empty filter folds the rows again');
   }
 }
