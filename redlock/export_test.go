@@ -39,11 +39,15 @@ func RedisNodeWithNonces(client redis.UniversalClient) Node {
 }
 
 // AsRedis returns a node that the transport takes for Redis. It answers each probe after a round trip.
-func AsRedis(n Node, roundTrip time.Duration) Node { return likeRedis{n, roundTrip} }
+func AsRedis(n Node, roundTrip time.Duration) Node { return likeRedis{n, roundTrip, 16} }
+
+// AsColdRedis is AsRedis with a pool that has no idle connection.
+func AsColdRedis(n Node, roundTrip time.Duration) Node { return likeRedis{n, roundTrip, 0} }
 
 type likeRedis struct {
 	Node
 	roundTrip time.Duration
+	idle      int
 }
 
 func (n likeRedis) do(_ context.Context, reqs []*Request, replies []Reply) { n.Do(reqs, replies) }
@@ -52,7 +56,7 @@ func (n likeRedis) shards() shardMap                                       { ret
 var _ redisServer = likeRedis{}
 
 // canSpare has a pool of 16 connections.
-func (n likeRedis) canSpare(_ string, used int, _ bool) bool { return used < 8 }
+func (n likeRedis) canSpare(_ string, used int) (idle int, can bool) { return n.idle, used < 8 }
 
 func (n likeRedis) clearPool(context.Context, string, time.Duration) bool { return true }
 

@@ -35,7 +35,7 @@ type redisServer interface {
 	do(ctx context.Context, reqs []*Request, replies []Reply)
 	probe(ctx context.Context, key string, timeout time.Duration) (_ probeResult, dialErr error)
 	clearPool(ctx context.Context, key string, timeout time.Duration) (works bool)
-	canSpare(key string, used int, mayDial bool) bool
+	canSpare(key string, used int) (idle int, can bool)
 	shards() shardMap
 }
 

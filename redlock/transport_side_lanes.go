@@ -19,6 +19,7 @@ import (
 	"sync"
 	"time"
 
+	"driftlock/internal/goredis"
 	"driftlock/redlock/internal/batchsize"
 )
 
@@ -118,13 +119,28 @@ func (g *workerGroup) mostForSideLanes() int {
 
 // soonest returns the lane in which a request leaves first, while the main lane has a batch in flight.
 func (g *workerGroup) soonest(now time.Duration, req *Request, timeout time.Duration) *worker {
-	mayDial := req.Op != OpExtend && timeout >= dialRoundTrips*g.distance // a renewal must not depend on a dial
-	if g.main.route.redis.canSpare(req.Key, 1+len(g.busy), mayDial) {
-		return g.openSide()
+	idle, canSpare := g.main.route.redis.canSpare(req.Key, 1+len(g.busy))
+	dialTime := dialRoundTrips * g.distance
+	for _, side := range g.busy {
+		if len(side.lane.batch) == 0 { // it has yet to take its connection
+			idle--
+		}
+		if side.dials && goredis.DialsUnderMutex() { // the dials are then made one after another
+			dialTime += dialRoundTrips * g.distance
+		}
+	}
+	mayDial := req.Op != OpExtend && timeout >= dialTime // a renewal must not depend on a dial
+	if canSpare && (idle > 0 || mayDial) {
+		side := g.openSide()
+		side.dials = idle <= 0
+		return side
 	}
 	isOverdue := func(w *worker) bool { return now-w.lane.since > 2*g.distance }
 	first := g.main
 	for _, side := range g.busy {
+		if side.dials && !mayDial {
+			continue
+		}
 		if len(side.lane.batch) == 0 { // it is about to send
 			return side
 		}
@@ -163,6 +179,7 @@ func (g *workerGroup) closeSide(side *worker) {
 
 // learn takes into account a batch that a worker has just settled.
 func (g *workerGroup) learn(now time.Duration, w *worker, replies []Reply) {
+	w.dials = false
 	if w == g.main {
 		g.crowd -= (g.crowd + 7) / 8
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/goredis"
 	"driftlock/redlock"
 
 	"github.com/redis/go-redis/v9"
@@ -133,6 +134,22 @@ func TestCallWaitsForNoOtherRoundTrip(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestDialsThatQueueFitIntoTheTimeout(t *testing.T) {
+	if !goredis.DialsUnderMutex() {
+		t.Skip("this version of go-redis dials side by side")
+	}
+	inBubble(t, func(t *testing.T) {
+		n := &pooledNode{fakeNode: newFakeNodes(1)[0], owners: map[string]bool{}}
+		n.delay = oneTrip
+		l := lockOver(t, []redlock.Node{redlock.AsColdRedis(n, oneTrip)}, redlock.WithNodeTimeout(20*oneTrip)) // time for two dials
+		wantError(t, lockOnce(t.Context(), l, "first"))
+		staggered(8, oneTrip/2, func(key string) { wantError(t, lockOnce(t.Context(), l, key)) })
+		if most := n.mostBatches(); most > 3 {
+			t.Errorf("the lock has used %d connections at once", most)
+		}
+	})
 }
 
 func TestOtherNodeGetsOneBatchAtATime(t *testing.T) {

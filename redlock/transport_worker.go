@@ -45,6 +45,8 @@ type worker struct {
 	batches    uint64          // how many have ended
 	idle       chan struct{}   // made by drain, and closed when nothing is in flight any more
 	retry      clockwork.Timer // starts the worker again for the releases that the lane owes
+
+	dials bool // it is a side lane whose first batch needs a new connection
 }
 
 // A sender is the state of the goroutine that calls the node. A worker replaces one that is stuck on a
