@@ -132,7 +132,7 @@ func TestSilenceByDefault(t *testing.T) {
 		})(p)
 	}
 	t.Run("t.Errorf only warns", func(t *testing.T) {
-		check(t, oneClient().Durable().Recovery(10*time.Minute), 0, asksEcho(func(ctx context.Context, conn net.Conn) error {
+		check(t, oneClient().Durable().Without("death").Recovery(10*time.Minute), 0, asksEcho(func(ctx context.Context, conn net.Conn) error {
 			began := time.Now()
 			err := ping(ctx, conn)
 			if time.Since(began) > 9*time.Minute {
