@@ -21,6 +21,9 @@ func (s *server) databases() []string {
 
 // databaseFor returns the name with which a client logs in that has asked for one.
 func (s *server) databaseFor(asked string) (string, error) {
+	if !slices.Contains(s.saved.databases, asked) && slices.Contains(s.databases(), asked) {
+		s.run.usesOwnDatabase = true
+	}
 	if asked == "" || slices.Contains(systemDatabases, asked) || slices.Contains(s.databases(), asked) {
 		return asked, nil
 	}
@@ -42,7 +45,7 @@ func (s *server) databaseFor(asked string) (string, error) {
 // databaseOfChecks returns "" if the query of a check must name its databases.
 func (s *server) databaseOfChecks() string {
 	switch all := s.databases(); {
-	case slices.Contains(all, defaultDatabase):
+	case slices.Contains(all, defaultDatabase) && !s.run.usesOwnDatabase:
 		return defaultDatabase
 	case len(all) == 1:
 		return all[0]

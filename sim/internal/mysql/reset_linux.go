@@ -33,6 +33,8 @@ type changes struct {
 	mayWrite   bool // other tables too
 	mayAlter   bool // anything
 	hasStarted bool // the host's program
+
+	usesOwnDatabase bool // a client has logged in to one that the run has created, so a check must say which it means
 }
 
 // rowVerbs begin statements that change only rows, even if they fire triggers or call functions.

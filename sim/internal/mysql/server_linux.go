@@ -55,15 +55,16 @@ func settings(isOracle bool) (arguments []string) {
 		"skip-networking", "thread-cache-size=0", fmt.Sprint("max-connections=", sqlhost.Slots+50), "event-scheduler=OFF",
 		"default-time-zone=+00:00", "character-set-server=utf8mb4", "skip-log-bin",
 		"innodb-buffer-pool-size=64M", "innodb-flush-log-at-trx-commit=0", "innodb-doublewrite=0", "innodb-use-native-aio=0",
-		"innodb-stats-persistent=0", "innodb-adaptive-hash-index=0", "innodb-file-per-table=0", "innodb-flush-method=fsync",
+		"innodb-stats-persistent=0", "innodb-adaptive-hash-index=0", "innodb-flush-method=fsync",
 		"innodb-buffer-pool-load-at-startup=0",
 	}
 	if isOracle {
 		all = append(all, "loose-mysqlx=OFF", "tls-version=", "auto-generate-certs=OFF", "innodb-log-writer-threads=OFF",
-			"innodb-redo-log-capacity=64M", "information-schema-stats-expiry=0",
+			"innodb-file-per-table=0", "innodb-redo-log-capacity=64M", "information-schema-stats-expiry=0",
 			"performance-schema=ON", "performance-schema-instrument=%=OFF") // without it, threads have no names
 	} else {
-		all = append(all, "innodb-log-file-size=32M", "performance-schema=OFF")
+		// Its purge never runs, so only a table with a file of its own gives back its space when it is emptied.
+		all = append(all, "innodb-file-per-table=1", "innodb-log-file-size=32M", "performance-schema=OFF")
 	}
 	for _, setting := range all {
 		arguments = append(arguments, "--"+setting)

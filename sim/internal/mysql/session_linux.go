@@ -259,11 +259,11 @@ func (c *session) planCommit(s *sqltext.Statement) {
 
 // planRowCount lets ROW_COUNT() see the statement before a late commit, by one that changes as many rows.
 func (c *session) planRowCount(s *sqltext.Statement) {
-	const imitation = `CREATE TEMPORARY TABLE IF NOT EXISTS mysql.driftlock_count (n INT) ENGINE = MEMORY;
-		INSERT INTO mysql.driftlock_count SELECT n
+	const create = "CREATE TEMPORARY TABLE IF NOT EXISTS mysql.driftlock_count (n INT) ENGINE = MEMORY"
+	const imitation = `INSERT INTO mysql.driftlock_count SELECT n
 		FROM JSON_TABLE(CONCAT('[', REPEAT('0,', %d), '0]'), '$[*]' COLUMNS (n INT PATH '$')) j`
 	if c.heldCount > 0 && strings.Contains(strings.ToLower(s.Line), "row_count") {
-		c.queue = slices.Insert(c.queue, 0, own(fmt.Sprintf(imitation, c.heldCount-1), dropped))
+		c.queue = slices.Insert(c.queue, 0, own(create, dropped), own(fmt.Sprintf(imitation, c.heldCount-1), dropped))
 	}
 	c.heldCount = 0
 }
