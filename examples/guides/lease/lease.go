@@ -1,4 +1,4 @@
-// Package lease is the lease of the README and of docs/tuning.md.
+// Package lease is the lease of docs/tuning.md: that of the README, with its allowance as a parameter.
 package lease
 
 import (

@@ -178,22 +178,17 @@ func installCommands(t *testing.T) (commands []string) {
 	return commands
 }
 
-// writeExamples puts the README's test and its use of the lock into a module. The test's lines count as in the README's block.
+// writeExamples pastes the README's test and its use of the lock into a module, and imports the module for OpenTelemetry.
 func writeExamples(t *testing.T, dir string) {
 	t.Helper()
 	examples := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(readText(t, "README.md"), -1)
-	if len(examples) != 3 {
-		t.Fatalf("README.md has %d examples, want 3", len(examples))
+	if len(examples) != 2 {
+		t.Fatalf("README.md has %d examples, want 2", len(examples))
 	}
 	for file, code := range map[string]string{
-		"ship.go": `package yours
-import ("context"; "time"; "driftlock/redlock"; _ "driftlock/redlock/otel"; "github.com/redis/go-redis/v9")
-func run(ctx context.Context, shipped func(context.Context, string) bool, ship func(context.Context, string) error) error {
-` + examples[2][1] + "return err\n}\n",
-		"lease_test.go": `package yours
-import ("context"; "testing"; "time"; "github.com/redis/go-redis/v9"; "driftlock/sim"; "driftlock/sim/simredis"; "driftlock/sim/simtest")
-//line lease_test.go:1
-` + examples[0][1],
+		"lease_test.go": examples[0][1],
+		"ship.go":       examples[1][1],
+		"otel.go":       "package shop\n\nimport _ \"driftlock/redlock/otel\"\n",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, file), []byte(code), 0o644); err != nil {
 			t.Fatal(err)
