@@ -1,4 +1,4 @@
-// Package seats is the service of "Draw the inputs" in docs/testing.md.
+// Package seats is the shop of "Keep a model" in docs/testing.md.
 package seats
 
 import (
