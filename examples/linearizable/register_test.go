@@ -41,7 +41,7 @@ type history struct {
 
 // historyOf returns that of the run, which is checked when the run has ended.
 func historyOf(p *sim.Process) *history {
-	return p.Shared("history", func() any {
+	return sim.Shared(p, "history", func() *history {
 		h := new(history)
 		p.Cleanup(func() {
 			if !porcupine.CheckOperations(register, h.operations) {
@@ -49,7 +49,7 @@ func historyOf(p *sim.Process) *history {
 			}
 		})
 		return h
-	}).(*history)
+	})
 }
 
 // record sends a request. A PUT that has failed may take effect at any later time, and a GET that has failed says nothing.

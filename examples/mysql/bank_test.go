@@ -18,7 +18,8 @@ import (
 	"gorm.io/gorm/logger"
 )
 
-const dsn = "bank:secret@tcp(db:3306)/bank?parseTime=true"
+// readTimeout ends a wait on a silent connection. A context would not do, because the driver ignores it in a COMMIT.
+const dsn = "bank:secret@tcp(db:3306)/bank?parseTime=true&readTimeout=1m"
 
 func init() { mysql.SetLogger(&mysql.NopLogger{}) }
 

@@ -20,12 +20,14 @@ import (
 
 const dsn = "postgres://bank:secret@db:5432/bank"
 
-// replica makes a deposit.
+// replica makes a deposit. Without a deadline, it would renew the lock for as long as its connection to the database is silent.
 func replica(p *sim.Process, db *sql.DB, deposit Deposit) {
+	ctx, cancel := context.WithTimeout(p.Context(), time.Minute)
+	defer cancel()
 	client := redis.NewClient(&redis.Options{Addr: "A:6379"})
 	lock := redlock.NewDistributedLock([]*redlock.Lock{redlock.NewLock(client)}, redlock.WithFencing())
 	defer lock.Close()
-	redlock.Do(p.Context(), lock, "account:1", 10*time.Second, func(ctx context.Context, token redlock.Token) error {
+	redlock.Do(ctx, lock, "account:1", 10*time.Second, func(ctx context.Context, token redlock.Token) error {
 		return deposit(ctx, db, token)
 	})
 }

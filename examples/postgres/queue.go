@@ -3,11 +3,14 @@ package bank
 import (
 	"context"
 	"database/sql"
+	"time"
 )
 
 // Claim gives the oldest free job to a worker. One statement is not enough without the locking clause "FOR UPDATE SKIP
 // LOCKED": until it has committed, the subquery of another worker sees the same job as free.
 func Claim(ctx context.Context, db *sql.DB, worker, locking string) error {
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
 	_, err := db.ExecContext(ctx, `UPDATE job SET owner = $1, claims = claims + 1
 		WHERE id = (SELECT id FROM job WHERE owner IS NULL ORDER BY id LIMIT 1 `+locking+")", worker)
 	return err

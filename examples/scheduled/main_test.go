@@ -14,7 +14,7 @@ import (
 // The real gocron runs in the simulator, on three replicas whose clocks drift apart.
 func TestEachTickRunsOnce(t *testing.T) {
 	simtest.Check(t, sim.DriftCovered().Clients(3, 3).Without("offset"), func(p *sim.Process) {
-		runs := p.Shared("runs", func() any { return new(ticks) }).(*ticks)
+		runs := sim.Shared(p, "runs", func() *ticks { return new(ticks) })
 		scheduler, err := schedule(p.Context(), p.Lock(), func() {
 			if tick := p.Clock().Now().Truncate(time.Second); runs.add(tick) > 1 {
 				p.Fatalf("tick %v ran twice", tick)

@@ -65,7 +65,7 @@ func ExampleCheck() {
 func ExampleCheck_recovery() {
 	inTest(func(t *testing.T) {
 		simtest.Check(t, sim.Service(), func(p *sim.Process) {
-			built := p.Shared("built", func() any { return new(atomic.Bool) }).(*atomic.Bool)
+			built := sim.Shared(p, "built", func() *atomic.Bool { return new(atomic.Bool) })
 			p.Eventually("the report is built", func() error {
 				if !built.Load() {
 					return errors.New("no client has built it")

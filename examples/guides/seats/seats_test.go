@@ -22,7 +22,7 @@ func post(action string, seat int, ticket int64) bool {
 }
 
 func customer(p *sim.Process) {
-	sold := p.Shared("sold", func() any { return map[int]bool{} }).(map[int]bool) // the model
+	sold := sim.Shared(p, "sold", func() map[int]bool { return map[int]bool{} }) // the model
 	mine, seats := map[int]int64{}, rapid.IntRange(1, 2)
 	simtest.Repeat(p, map[string]func(){
 		"book": func() {

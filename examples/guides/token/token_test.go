@@ -16,7 +16,7 @@ func acceptsFreshTokens(t *testing.T, leeway time.Duration) {
 		at    time.Duration // in true time
 	}
 	simtest.Check(t, sim.Service().Clients(2, 2).Skew(time.Second), func(p *sim.Process) {
-		latest := p.Shared("token", func() any { return new(issued) }).(*issued)
+		latest := sim.Shared(p, "token", func() *issued { return new(issued) })
 		for ; p.Context().Err() == nil; p.Sleep(700 * time.Millisecond) {
 			if p.Name() == "c1" {
 				at := p.TrueTime()

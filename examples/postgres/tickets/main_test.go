@@ -14,7 +14,7 @@ import (
 
 func sellsEachSeatOnce(t *testing.T, args ...string) {
 	buyer := func(p *sim.Process) {
-		owners := p.Shared("owners", func() any { return new(sync.Map) }).(*sync.Map)
+		owners := sim.Shared(p, "owners", func() *sync.Map { return new(sync.Map) })
 		pending := errors.New("no response has said so")
 		p.Eventually("all seats are sold", func() error { return pending })
 		client := http.Client{Timeout: 5 * time.Second}
