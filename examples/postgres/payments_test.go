@@ -19,6 +19,10 @@ import (
 // untilDone calls work until it has nothing left to do. The queries must return no rows: never, and after the faults.
 func untilDone(t *testing.T, driver, schema, never, undone string, work func(context.Context, *sql.DB) (done bool)) {
 	pgtest.Need(t)
+	options := []sim.Option{simpg.Host(t, "db", simpg.SQL(schema))}
+	if driver == "postgres" { // lib/pq ignores a deadline on a silent connection
+		options = append(options, simtest.AllowWarnings("stuck-call"))
+	}
 	simtest.Check(t, sim.Service().Nodes(0, 0), func(p *sim.Process) {
 		p.Cleanup(func() {
 			if rows := simpg.Query(p, "db", never); len(rows) > 0 {
@@ -38,7 +42,7 @@ func untilDone(t *testing.T, driver, schema, never, undone string, work func(con
 			done = work(ctx, db)
 			cancel()
 		}
-	}, simpg.Host(t, "db", simpg.SQL(schema)))
+	}, options...)
 }
 
 func checkCharges(t *testing.T, key string) {

@@ -1,6 +1,7 @@
 package libraries
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -25,9 +26,9 @@ type Product struct {
 
 type Order struct{ gorm.Model }
 
-// withGORM calls f with a connection that it closes afterwards.
+// withGORM calls f with a connection that it closes afterwards. GORM's own ping would have no deadline.
 func withGORM(dsn string, f func(*gorm.DB) error) error {
-	db, err := gorm.Open(postgres.Open(dsn), &gorm.Config{Logger: logger.Discard})
+	db, err := gorm.Open(postgres.Open(dsn), &gorm.Config{Logger: logger.Discard, DisableAutomaticPing: true})
 	if pool, noPool := db.DB(); noPool == nil {
 		defer pool.Close()
 	}
@@ -54,8 +55,10 @@ func sellsOne(t *testing.T, locking ...clause.Expression) {
 				p.Fatalf("%d orders for one product", len(orders))
 			}
 		})
+		ctx, cancel := context.WithTimeout(p.Context(), time.Minute)
+		defer cancel()
 		withGORM(dsn, func(db *gorm.DB) error {
-			return db.WithContext(p.Context()).Transaction(func(tx *gorm.DB) error {
+			return db.WithContext(ctx).Transaction(func(tx *gorm.DB) error {
 				var product Product
 				if err := tx.Clauses(locking...).First(&product, "stock > 0").Error; err != nil {
 					return err

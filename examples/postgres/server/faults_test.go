@@ -114,7 +114,9 @@ func TestControlClaimsOnlyRedis(t *testing.T) {
 			simredis.Client(p, "A").Incr(p.Context(), "starts")
 			db, _ := sql.Open("pgx", dsn)
 			defer db.Close()
-			if db.QueryRowContext(p.Context(), "INSERT INTO t VALUES (9) RETURNING id").Scan(new(int)) == nil {
+			ctx, cancel := context.WithTimeout(p.Context(), time.Minute)
+			defer cancel()
+			if db.QueryRowContext(ctx, "INSERT INTO t VALUES (9) RETURNING id").Scan(new(int)) == nil {
 				defer p.Critical("once")()
 				p.Sleep(time.Second)
 			}
@@ -140,7 +142,7 @@ func TestClockIsFastAsOftenAsSlow(t *testing.T) {
 	testkit.Long(t)
 	sides := map[int]int{}
 	db := host(t)
-	simtest.Check(t, sim.Service(), func(p *sim.Process) {
+	simtest.Check(t, sim.Service().Without("silence"), func(p *sim.Process) {
 		if sc := p.Scenario(); p.Name() == "c1" && sc.Seed > 2 { // those are the seeds of aimed runs
 			p.Cleanup(func() { sides[sc.Clients[len(sc.Clients)-1].Clock.Rate.Cmp(clock.Rate{})]++ })
 		}

@@ -86,13 +86,14 @@ func TestDoubleClaimIsFound(t *testing.T) {
 func TestCorrectClaimsPass(t *testing.T) {
 	testkit.Long(t)
 	db := host(t)
+	ofTheDriver := simtest.AllowWarnings("stuck-call") // lib/pq ignores a deadline on a silent connection
 	for name, statement := range map[string]string{
 		"for update":    "UPDATE t SET n = n + 1 WHERE id = (" + freeRow + " FOR UPDATE)",
 		"checked again": brokenClaim + " AND n = 0",
 		"serializable":  "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; " + brokenClaim,
 	} {
 		t.Run(name, func(t *testing.T) {
-			simtest.Check(t, sim.Service().Nodes(0, 0).With("late-commit"), claims("postgres", statement), db)
+			simtest.Check(t, sim.Service().Nodes(0, 0).With("late-commit"), claims("postgres", statement), db, ofTheDriver)
 		})
 	}
 }
