@@ -203,6 +203,7 @@ func TestRetryStorm(t *testing.T) {
 			rdb := simredis.Client(p, "A")
 			for range 600 {
 				rdb.Incr(p.Context(), "attempts")
+				time.AfterFunc(time.Millisecond/2, func() {}).Stop() // as a driver does that watches its writes
 				if res, err := http.Get("http://api"); err == nil {
 					res.Body.Close()
 				}

@@ -39,7 +39,7 @@ type Config struct {
 	// OnWakeup, unless nil, is told of each instant at which the machine runs code.
 	OnWakeup func(now int64)
 
-	// OnTimers, unless nil, is told whenever timers of the machine fire.
+	// OnTimers, unless nil, is told whenever timers of the machine wake a goroutine.
 	OnTimers func()
 
 	// Watcher, unless nil, may preempt goroutines and let the clocks tick.

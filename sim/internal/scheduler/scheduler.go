@@ -197,7 +197,11 @@ func (s *Scheduler) FireTimers() (fired bool) {
 		if m.nextTimer(now) <= now && m.runs(now) {
 			m.setClocks(now)
 			m.kernel.RunTimers()
-			m.noteTimers()
+			before := len(m.runnable)
+			s.collectFor(tellWatcher)
+			if len(m.runnable) > before { // a timer that was stopped may still be due, and wakes nobody
+				m.noteTimers()
+			}
 			fired = true
 		}
 	}
