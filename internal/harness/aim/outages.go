@@ -65,15 +65,22 @@ func (s *Search) planOutages(t *plannedCall) {
 		return
 	}
 	e := &ledger.Entry{Subject: ledger.Call, Name: t.about.Name, Call: t.about.Call, Fault: ledger.Outage}
-	cutFrom := func(from clock.Duration) ledger.Reason {
-		return s.once(s.WithCuts(t.Scenario, target.Isolation(&t.Scenario, t.Client, from, from+2*t.scale.ttl, nil)))
+	cutFrom := func(from clock.Duration, refuses bool) ledger.Reason {
+		cut := target.Isolation(&t.Scenario, t.Client, from, from+2*t.scale.ttl, nil)
+		cut.Refuse = refuses
+		return s.once(s.WithCuts(t.Scenario, cut))
 	}
+	isOfScale := func(r rules.Renewal) bool { return isSimilar(clock.Duration(r.TTL), t.scale.ttl) }
 	t.scale.outages++
 	s.planWithin(t.scale.outages <= most, e, priority{round: t.scale.round, tier: outages}, func() ledger.Reason {
-		why := cutFrom(t.SentAt() + 4*target.Latency(&t.Scenario) + 1)
+		afterReply := t.SentAt() + 4*target.Latency(&t.Scenario) + 1
+		if slices.ContainsFunc(s.renewed, isOfScale) { // a heartbeat may count its errors, and timeouts come too seldom for that
+			cutFrom(afterReply, true)
+		}
+		why := cutFrom(afterReply, false)
 		if why != ledger.NotSkipped || s.hasFailed() {
 			return why
 		}
-		return cutFrom(t.SentAt())
+		return cutFrom(t.SentAt(), false)
 	})
 }
