@@ -8,13 +8,10 @@ import (
 	"crypto/x509"
 	"math/big"
 	"net"
-	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
 
-	"driftlock/internal/model/alias"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/internal/tcp"
 )
@@ -112,28 +109,11 @@ func (s *httpSocket) tlsConfig() *tls.Config {
 	dialled, _, _ := net.SplitHostPort(s.kernel.Address)
 	return &tls.Config{
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return certificateFor(s.certifiedName(hello.ServerName, dialled))
+			return certificateFor(cmp.Or(hello.ServerName, dialled))
 		},
 		NextProtos:             []string{"http/1.1"}, // traces and aimed faults see no request of HTTP/2
 		SessionTicketsDisabled: true,                 // a client's cache of sessions may outlive the run
 	}
-}
-
-// certifiedName returns the name in the host's certificate. A client that dials the host by its domain name must ask for that, or
-// for a name from simtest.Addresses. After a dial of an IP address or a name such as "api", the real name is not known.
-func (s *httpSocket) certifiedName(asked, dialled string) string {
-	isAsked := func(name string) bool { return strings.EqualFold(strings.TrimSuffix(name, "."), asked) }
-	isDomain := strings.Contains(dialled, ".") && net.ParseIP(dialled) == nil
-	isHost := func(name string) bool { return strings.EqualFold(strings.TrimSuffix(dialled, "."), name) }
-	isAlias := func(a alias.Alias) bool {
-		name, _ := a.Address.Split()
-		return isAsked(name)
-	}
-	rules := s.d.w.Rules()
-	if isDomain && slices.ContainsFunc(rules.Hosts, isHost) && !isAsked(dialled) && !slices.ContainsFunc(rules.Aliases, isAlias) {
-		return dialled
-	}
-	return cmp.Or(asked, dialled)
 }
 
 // certificateFor returns a self-signed certificate for a name or an IP address, which is valid at any date of a scenario.

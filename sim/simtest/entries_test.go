@@ -16,6 +16,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/overlay/hooks"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
@@ -269,5 +270,9 @@ func TestEachCheckKeepsItsFailures(t *testing.T) {
 }
 
 func TestErrorfInControlIsExplained(t *testing.T) {
+	if hooks.Enabled() { // there the control can take it back
+		mustMatch(t, childOutput(t, t.TempDir(), "TestErrorfInControlChild", "yes", false), `scenarios passed`)
+		return
+	}
 	mustMatch(t, childOutput(t, t.TempDir(), "TestErrorfInControlChild", "yes", true), `during the negative control`)
 }

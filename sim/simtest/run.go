@@ -59,6 +59,8 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 	defer r.judge.Close()
 	refuseControl(t, "Run", opts)
 	r.judge.Progress = p.progress
+	p.progress.Resume()
+	defer p.progress.Stop()
 	p.progress.Show(progress.Stage{Text: fmt.Sprint(p.coverage.Runs, " cases of rapid have passed")})
 	scope := judge.OwnFaults
 	if file != "" {
@@ -138,9 +140,9 @@ func propertyOf(t *testing.T) *property {
 		}
 		announce(t, "if the test binary crashes, rerun with "+again)
 		p.progress = startProgress(t, "searching")
+		p.progress.Stop() // it runs only inside Run, or a test that looks for leaked goroutines would find its one
 		t.Cleanup(func() {
 			t.Helper()
-			p.progress.Stop()
 			properties.Delete(t)
 			p.conclude(t)
 		})

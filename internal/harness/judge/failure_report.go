@@ -234,8 +234,8 @@ func (o *Outcome) SavedCause() *explain.Explanation {
 
 // IsSavedUnshrunk reports whether Check has saved the scenario of a failure as ForFile returns it, and was then interrupted.
 func (o *Outcome) IsSavedUnshrunk() bool {
-	isByCheck := o.Scenario.SavedBy > 0 && strings.Contains(o.Scenario.About, " in this scenario")
-	return isByCheck && o.Shrinkable() && o.Failure != Exited && o.SavedCause() == nil
+	isTheSame := o.Scenario.SavedBy > 0 && o.Scenario.About == o.About(nil) // or shrinking would lose the saved one
+	return isTheSame && o.Shrinkable() && o.Failure != Exited
 }
 
 // Page returns what the page of the run says. Command repeats the run, and why may be nil.

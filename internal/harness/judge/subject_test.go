@@ -2,9 +2,7 @@ package judge_test
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -188,25 +186,6 @@ func TestPlainClientAtTheSentinelsPortIsRefused(t *testing.T) {
 		rdb.Set(p.Context(), "k", 1, 0)
 	}))
 	report.fails(t, `c1 sends SET to A:26379, where a real sentinel`)
-}
-
-func TestHTTPSHostHasOnlyItsOwnNames(t *testing.T) {
-	onMachines(t)
-	host := simtest.HTTPHost("api.example.com", func(*sim.Process) http.Handler { return http.NotFoundHandler() })
-	for name, isValid := range map[string]bool{"": true, "API.example.com": true, "www.example.com": true, "other.example.org": false} {
-		var err error
-		reportOf(t, service(), first(func(*sim.Process) {
-			transport := &http.Transport{TLSClientConfig: &tls.Config{ServerName: name}}
-			defer transport.CloseIdleConnections()
-			var res *http.Response
-			if res, err = (&http.Client{Transport: transport}).Get("https://api.example.com/"); err == nil {
-				res.Body.Close()
-			}
-		}), host, simtest.Addresses("api.example.com", "www.example.com"))
-		if (err == nil) != isValid {
-			t.Errorf("with the ServerName %q: %v", name, err)
-		}
-	}
 }
 
 func TestCallsHaveTheReadBeforeAWatch(t *testing.T) {

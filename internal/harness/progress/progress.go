@@ -42,6 +42,9 @@ func Extrapolated(text string, runs, done, all int) Stage {
 
 // A Meter prints the progress of one search. The methods of a nil Meter do nothing.
 type Meter struct {
+	due    time.Time // when its goroutine next has something to do
+	isWarm bool      // half of the time until the first line has passed
+
 	print      func(line string)
 	verb       string
 	began      time.Time
@@ -67,9 +70,18 @@ type state struct {
 
 // Start returns a Meter that calls print from another goroutine, until Stop. The verb is one such as "searching".
 func Start(verb string, print func(line string)) *Meter {
-	m := &Meter{print: print, verb: verb, began: time.Now(), stop: make(chan struct{}), done: make(chan struct{})}
-	go m.speak()
+	m := &Meter{print: print, verb: verb, began: time.Now()}
+	m.due = m.began.Add(Every / 2)
+	m.Resume()
 	return m
+}
+
+// Resume starts a Meter again that has been stopped.
+func (m *Meter) Resume() {
+	if m != nil {
+		m.stop, m.done = make(chan struct{}), make(chan struct{})
+		go m.speak()
+	}
 }
 
 // Stop returns when the last line is printed.
@@ -129,11 +141,13 @@ func (m *Meter) EndRun(h *history.History) {
 
 func (m *Meter) speak() {
 	defer close(m.done)
-	if !m.sleep(Every / 2) {
-		return
-	}
-	m.gauge.WantsBusiest.Store(true) // a short search does not pay for that
-	for wait := Every / 2; m.sleep(wait); wait = Every {
+	for m.sleep(time.Until(m.due)) {
+		if !m.isWarm { // a short search does not pay for the gauge
+			m.gauge.WantsBusiest.Store(true)
+			m.isWarm, m.due = true, time.Now().Add(Every/2)
+			continue
+		}
+		m.due = time.Now().Add(Every)
 		m.mu.Lock()
 		now := m.state
 		m.mu.Unlock()
