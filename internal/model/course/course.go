@@ -161,7 +161,7 @@ func (c *Course) followCommands() {
 		switch e.Kind {
 		case history.Sent:
 			open[message] = rest[:sent]
-			arrives := e.Value >= e.At && time.Duration(e.Value-e.At) <= slow
+			arrives := event.Arrival(e) >= e.At && time.Duration(event.Arrival(e)-e.At) <= slow
 			for _, r := range rest[:sent] {
 				r.Blocks = arrives && isBlocking(r)
 			}
@@ -220,10 +220,14 @@ func (c *Course) markLost() {
 	sc := &c.h.Scenario
 	for i := range c.h.All {
 		e := &c.h.All[i]
-		if e.Kind != history.Faulted || sc.Faults[e.Value].Kind != fault.Failover {
+		if e.Kind != history.Faulted {
 			continue
 		}
-		since := int64(sc.Faults[e.Value].At - sc.Faults[e.Value].By)
+		f := event.Fault(sc, e)
+		if f == nil || f.Kind != fault.Failover {
+			continue
+		}
+		since := int64(f.At - f.By)
 		for _, r := range c.Requests {
 			isUndone := r.Served.Happened() && r.Served.At > since && r.Served.Step <= i
 			if isUndone && r.Writes && !r.ToPeer && !r.IsLost && sc.Server(r.To) == int(e.Node) {
