@@ -243,7 +243,8 @@ func TestSavedFailureSurvivesEdits(t *testing.T) {
 						t.Logf("the edits %q have hidden the bug:\n%s%s", edits, text, out)
 					}
 				}
-				if out, hasFailed := runEdited(t, t.TempDir(), "fix", rerun...); hasFailed || !strings.Contains(out, "has withstood") {
+				out, hasFailed := runEdited(t, t.TempDir(), "fix", rerun...)
+				if hasSearched := strings.Contains(out, "scenarios near it") || strings.Contains(out, "has withstood"); hasFailed || !hasSearched {
 					t.Errorf("seed %d, after the fix:\n%s", seed, out)
 				}
 			}

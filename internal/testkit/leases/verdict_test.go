@@ -2,6 +2,7 @@ package leases
 
 import (
 	"bytes"
+	"context"
 	"flag"
 	"fmt"
 	"log"
@@ -153,7 +154,7 @@ func (s subject) workload(p *sim.Process) {
 		simtest.Input(p, rapid.String(), "greeting")
 	}
 	for range s.OtherLeases {
-		go lease{Name: "mail", TTL: s.Lease.TTL, Allowance: time.Second, Work: untilDeadline}.run(p, k)
+		go lease{Name: "mail", TTL: s.Lease.TTL, Allowance: time.Second, Timeout: 2 * time.Second, Work: untilDeadline}.run(p, k)
 	}
 	if s.Logs {
 		log.Print("starting ", p.Name())
@@ -161,7 +162,7 @@ func (s subject) workload(p *sim.Process) {
 	if s.Traffic {
 		go func() {
 			for n := 0; n < 3 && sleep(p.Context(), 1700*time.Millisecond); n++ {
-				k.chat(p.Context(), "traffic")
+				lease{Timeout: 2 * time.Second}.within(p.Context(), func(ctx context.Context) bool { return k.chat(ctx, "traffic") })
 			}
 		}()
 	}
