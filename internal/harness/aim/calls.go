@@ -139,7 +139,9 @@ func (s *Search) ruleOut(e *ledger.Entry, kind fault.AimedKind) {
 // applyCap drops the least promising entry about a call, if there is one too many.
 func (s *Search) applyCap(scale *timeScale) {
 	for i := len(s.pending) - 1; i >= 0 && scale.entries > MaxEntries && !s.Lifted; i-- {
-		if j := s.pending[i]; j.Subject == ledger.Call && j.round == scale.round && j.tier != outages && j.tier != unaskedSilences && j.Fault != ledger.OtherInputs {
+		j := s.pending[i]
+		hasOwnCap := j.tier == outages || j.tier == unaskedSilences || j.Fault == ledger.OtherInputs
+		if j.Subject == ledger.Call && j.round == scale.round && !hasOwnCap {
 			s.drop(j, ledger.Capped)
 			s.pending = slices.Delete(s.pending, i, i+1)
 			scale.entries--

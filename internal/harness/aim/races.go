@@ -46,7 +46,8 @@ func (s *Search) planRaces() {
 		runs, p.tier = shortRacingRuns, firstRaces
 	}
 	plan := func(p priority, runs int) {
-		s.plan(&ledger.Entry{Subject: ledger.Call, Name: "the races among actions", Fault: ledger.OtherInputs}, p, func() ledger.Reason { return s.race(runs) })
+		e := &ledger.Entry{Subject: ledger.Call, Name: "the races among actions", Fault: ledger.OtherInputs}
+		s.plan(e, p, func() ledger.Reason { return s.race(runs) })
 	}
 	plan(p, int(cmp.Or(s.Shard, shards.Whole).Share(runs)))
 	s.later = append(s.later, postponed{plan: func() { plan(priority{tier: races}, math.MaxInt/2) }})

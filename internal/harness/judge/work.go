@@ -248,7 +248,8 @@ func (c *Coverage) workWarnings() (w Warnings) {
 	for _, r := range c.workRows() {
 		w = append(w, c.lacks(&r)...)
 	}
-	w.addIf(c.checksNothing() && len(c.controlWarnings()) == 0, rules.NothingChecked, "The code takes a lock or keeps a heartbeat, but no run has got to "+
+	isEmpty := c.checksNothing() && len(c.controlWarnings()) == 0
+	w.addIf(isEmpty, rules.NothingChecked, "The code takes a lock or keeps a heartbeat, but no run has got to "+
 		"p.Critical, p.Resource, p.Reached, p.Eventually or an action. If the work waits for a long timer, set the space's Length. "+
 		"Otherwise mark it, or say what must happen with simtest.Sometimes.")
 	return w
