@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"driftlock/internal/overlay/hooks"
 )
 
 // A Frame is one call in a stack.
@@ -72,8 +74,11 @@ func (f Frame) isHarness() bool {
 	return f.isSimulator() || f.within("panic", "runtime", "iter", "pgregory.net/rapid")
 }
 
-// Goroutine returns the ID of the calling goroutine.
+// Goroutine returns the ID of the calling goroutine. Without the overlay it needs a stack trace, which is slow.
 func Goroutine() string {
+	if id := hooks.Goroutine(); id != 0 {
+		return strconv.FormatUint(id, 10)
+	}
 	head := make([]byte, 40)
 	return GoroutineOf(string(head[:runtime.Stack(head, false)]))
 }

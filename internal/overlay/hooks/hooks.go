@@ -40,6 +40,14 @@ func Compatible() bool { return Runtime.MachineProtocol() == protocol }
 // Compatible, the caller outside a bubble, and no goroutines held.
 func CloseFiles() { Runtime.(interface{ CloseFiles() }).CloseFiles() }
 
+// Goroutine returns the number that the caller has in stack traces, or 0 if the runtime does not tell it.
+func Goroutine() uint64 {
+	if r, tells := Runtime.(interface{ GoroutineID() uint64 }); tells {
+		return r.GoroutineID()
+	}
+	return 0
+}
+
 // A Kernel is the runtime's side of a scheduler. An id is the number of a goroutine in stack traces.
 type Kernel interface {
 	// NewMachine returns a Machine.
