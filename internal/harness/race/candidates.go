@@ -139,7 +139,10 @@ func (s *Search) offerWorkers(at example, own *step) {
 
 // offerRival holds up a call while a later step runs.
 func (s *Search) offerRival(at example, own, rival *step) {
-	const sameID, otherProcess = 4, 2 // another process may lack the state that the action needs
+	const (
+		sameID       = 2 * farthestRival // a far rival for the same order beats a near one for another
+		otherProcess = 2                 // a process that takes over may lack the state that the action needs
+	)
 	c := at.call
 	if shareAny(own.ids, rival.ids) {
 		at.score += sameID
