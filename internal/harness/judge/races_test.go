@@ -105,6 +105,45 @@ func TestScriptsPassACorrectCache(t *testing.T) {
 	result{text: s.Coverage.Summary("test")}.passes(t, `[1-9]\d* of \d+ conflicts were tried`)
 }
 
+// sweeps deletes an entry that it has found expired. Without the guard, that may be one that a refresh has replaced meanwhile.
+func sweeps(isGuarded bool) sim.Workload {
+	const remove = `if ARGV[2] == "0" or redis.call("GET", KEYS[1]) == ARGV[1] then redis.call("DEL", KEYS[1]) end`
+	const life = 20 * time.Second
+	return func(p *sim.Process) {
+		ctx, rdb := p.Context(), withoutRetries(p)
+		if p.Client() == "c1" {
+			for p.Sleep(4321*time.Millisecond) == nil {
+				if end, err := rdb.Get(ctx, "entry").Int64(); err == nil && end < int64(p.TrueTime()) {
+					rdb.Eval(ctx, remove, []string{"entry"}, end, isGuarded)
+				}
+			}
+			return
+		}
+		until, isUnsure := time.Duration(0), false
+		simtest.Repeat(p, map[string]func(){
+			"refresh": func() {
+				until = p.TrueTime() + life
+				isUnsure = rdb.Set(ctx, "entry", int64(until), 0).Err() != nil || isUnsure
+			},
+			"get": func() {
+				if err := rdb.Get(ctx, "entry").Err(); errors.Is(err, redis.Nil) && !isUnsure && p.TrueTime() < until {
+					p.Fatalf("the entry is gone")
+				}
+			},
+		})
+	}
+}
+
+func TestScriptFindsTheRaceWithAWorker(t *testing.T) {
+	testkit.Slow(t)
+	if s, o := racesOnly(t, sweeps(false), job.Whole); o == nil || !o.Scenario.Inputs.Pinned {
+		t.Errorf("no script has failed:\n%s", s.Coverage.Summary("test"))
+	}
+	if _, o := racesOnly(t, sweeps(true), job.Whole); o != nil {
+		t.Error(o.Report("here", nil))
+	}
+}
+
 func TestShardsShareTheScripts(t *testing.T) {
 	testkit.Slow(t)
 	_, first := racesOnly(t, cache(false), job.Shard{Index: 1, Of: 2})

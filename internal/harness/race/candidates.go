@@ -1,10 +1,9 @@
 package race
 
 import (
-	"cmp"
+	"fmt"
 	"slices"
 
-	"driftlock/clock"
 	"driftlock/internal/model/fault"
 )
 
@@ -51,7 +50,7 @@ type example struct {
 	*trace
 	call   *call
 	own    int   // the step of the call or, if it has none, the last to have begun before it
-	rival  int   // a later step; with own, the rival is a twin or a worker
+	rival  int   // a later step; with own, the rival is a twin, a worker, or that step again
 	worker *call // of the background, if that is the rival
 
 	isOwned  bool
@@ -73,22 +72,17 @@ func (s *Search) See(r *Run) {
 			s.offerCall(r, example{trace: t, call: c, own: i, rival: i, isOwned: true}, own)
 		}
 	}
-	for _, c := range t.background {
-		if last := t.firstAfter(c.at) - 1; last >= 0 && c.at-t.steps[len(t.steps)-1].ended() < 2*t.sc.Lock.TTL {
-			own := &step{footprint: c.footprint, ids: c.ids, calls: []*call{c}}
-			s.offerCall(r, example{trace: t, call: c, own: last, rival: last}, own)
-		}
-	}
+	s.offerBackground(r, t)
 }
 
-// offerCall offers all candidates at one call. Own is its step, which for a call of the background has only that call.
+// offerCall offers all candidates at one call. Own is its step, or else the result of workerStep.
 func (s *Search) offerCall(r *Run, at example, own *step) {
 	c := at.call
 	c.target = r.Calls.Target(c.n)
 	at.score = -at.own / 4
 	state := own.behaviour
 	if !at.isOwned { // a worker's call is in a new state after another action
-		state = at.steps[at.own].behaviour
+		state = hashOf(state, at.steps[at.own].behaviour)
 	}
 	writes := c.footprint.Writes()
 	for i, kind := range singleFaults {
@@ -100,6 +94,9 @@ func (s *Search) offerCall(r *Run, at example, own *step) {
 	if at.isOwned && !c.isOfUser {
 		s.offerTwins(at, own)
 		s.offerWorkers(at, own)
+	}
+	if !at.isOwned {
+		s.offerRepetition(at, own)
 	}
 	first := at.firstAfter(c.at)
 	for rival := first; rival < min(len(at.steps), first+farthestRival); rival++ {
@@ -122,21 +119,6 @@ func (s *Search) offerTwins(at example, own *step) {
 	}
 }
 
-// offerWorkers holds up an action until a conflicting call of the background is done.
-func (s *Search) offerWorkers(at example, own *step) {
-	next, _ := slices.BinarySearchFunc(at.background, at.call.at, func(c *call, at clock.Duration) int { return cmp.Compare(c.at, at+1) })
-	for _, worker := range at.background[next:min(len(at.background), next+farthestRival)] {
-		if !worker.footprint.Conflicts(own.footprint) {
-			continue
-		}
-		at.worker, at.isLikely = worker, own.after(at.call).overwrites(worker.footprint)
-		s.offer(inside, "", at, own.Name, worker.behaviour)
-		if at.isLikely = at.call.footprint.overwrites(worker.footprint); at.call.footprint.Writes() {
-			s.offer(straggle, "", at, own.Name, worker.behaviour)
-		}
-	}
-}
-
 // offerRival holds up a call while a later step runs.
 func (s *Search) offerRival(at example, own, rival *step) {
 	const (
@@ -147,10 +129,10 @@ func (s *Search) offerRival(at example, own, rival *step) {
 	if shareAny(own.ids, rival.ids) {
 		at.score += sameID
 	}
-	if c.footprint.Writes() && at.isOwned {
+	if c.footprint.Writes() {
 		at.isLikely = !c.footprint.isToReplica() && own.Name != rival.Name &&
 			c.footprint.overwrites(rival.footprint) && !own.after(c).overwrites(c.footprint)
-		s.offer(straggle, "", at, own.Name, rival.behaviour)
+		s.offer(straggle, "", at, own.context(), rival.behaviour)
 	}
 	if c.isOfUser {
 		return
@@ -159,7 +141,15 @@ func (s *Search) offerRival(at example, own, rival *step) {
 		at.score += otherProcess
 	}
 	at.isLikely = own.after(c).overwrites(rival.footprint) || !at.isOwned
-	s.offer(inside, "", at, own.Name, rival.behaviour)
+	s.offer(inside, "", at, own.context(), rival.behaviour)
+}
+
+// context tells apart the steps that make one call: an action by its name, and a worker's step by what it does.
+func (s *step) context() string {
+	if s.Name == "" {
+		return fmt.Sprint(s.behaviour)
+	}
+	return s.Name
 }
 
 // after returns the footprint of the step's calls that follow one of them.

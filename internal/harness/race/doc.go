@@ -13,9 +13,10 @@
 //	inside    the reply is held while a conflicting action runs, or a call of a background worker
 //	straggle  the request is held until its own action has given up and a conflicting one is done
 //
-// The conflicting action is a later one of the same run, or a twin: another process repeats the steps of the struck one. Each
-// script ends with an audit, which calls each action with the struck arguments, at once and a TTL later.
+// The conflicting action is a later one of the same run, or a twin: another process repeats the steps of the struck one. For the
+// call of a worker, it may also be an earlier action again. Each script ends with an audit, which calls each action with the
+// struck arguments, at once and a TTL later.
 //
-// conflict.go says when two calls conflict. trace.go keeps what a run has shown, and candidates.go turns that into candidates.
-// script.go and audit.go write a candidate's scenario, and search.go decides which is next.
+// conflict.go says when two calls conflict. trace.go keeps what a run has shown, and candidates.go and workers.go turn that into
+// candidates. script.go and audit.go write a candidate's scenario, and search.go decides which is next.
 package race

@@ -135,6 +135,8 @@ func (s *Search) writeRival(sp *script, busy string) (ok bool) {
 	switch {
 	case sp.worker != nil:
 		sp.now, ok = max(sp.now, sp.worker.done), true
+	case sp.rival == sp.own && !sp.isOwned:
+		ok = sp.replay(sp.steps[sp.own:sp.own+1], busy, false)
 	case sp.rival == sp.own:
 		ok = s.writeTwin(sp)
 	default:
