@@ -30,6 +30,9 @@ type searcher struct {
 	ballast  []byte
 	freeWork int  // of the judge, that does not count for this search
 	isDone   bool // a failure has ended the search
+
+	// firstSeed decides the inputs of the first runs. It is 0 in a shard: each may have another seed, and all must make the same.
+	firstSeed uint64
 }
 
 func (c *check) newSearcher(how searchFlags, seed uint64) *searcher {
@@ -43,6 +46,9 @@ func (c *check) newSearcher(how searchFlags, seed uint64) *searcher {
 	record.Result.SetGate(how.gate)
 	b := newBudget(c.t, how.time, c.search.Has(rules.FullSearch), len(c.judge.Products()) > 0)
 	s := &searcher{check: c, Record: record, how: how, seed: seed, budget: b}
+	if how.shard == job.Whole {
+		s.firstSeed = seed
+	}
 	c.judge.IsInterrupted = func() bool { return c.isCancelled() || isPast(s.budget.Interrupt) }
 	c.judge.OnBusyLoop = func(text string) { announce(c.t, text) }
 	return s
@@ -106,9 +112,7 @@ func (s *searcher) searchShare(shard job.Shard) {
 	s.judge.BeforeRun, s.judge.Distinguishes = s.beforeRun, s.how.time > 0
 	s.search.Shard, s.search.InputSeed, s.search.OnFailure = shard, s.seed, s.foundByAiming
 	s.search.IsShort, s.search.Sequences = b.aimWork < math.MaxInt, sequenceLengths()
-	if s.how.shard == job.Whole && s.how.workers <= 1 { // shards and workers may have different seeds, and must make the same first runs
-		s.search.FirstSeed = s.seed
-	}
+	s.search.FirstSeed = s.firstSeed
 	s.judge.ShowsRun = cmdline.TestNamed(s.t.Name()).Command(fmt.Sprint("-rapid.seed=", s.seed), fullGateFlag)
 	s.aim(b)
 	s.drawUsual(shard, b)

@@ -26,9 +26,10 @@ const workerVariable = "DRIFTLOCK_WORKER"
 
 // An order says which call of Check a worker is for, and when its parent must have the result.
 type order struct {
-	Test   string
-	Call   int
-	Limits timeLimits
+	Test      string
+	Call      int
+	Limits    timeLimits
+	FirstSeed uint64
 }
 
 // ownOrder is nil unless this process is a worker. The variable is unset, so that a process which a worker starts is no worker.
@@ -116,7 +117,7 @@ func (s *searcher) startWorker(shard job.Shard) *worker {
 	w := &worker{shard: shard}
 	w.subprocess = testAgain(s.t, timeout, fmt.Sprint("-rapid.seed=", s.seed),
 		fmt.Sprintf("-%s=%v", shardSetting.name, shard), fmt.Sprintf("-%s=%s", recordsSetting.name, s.group.folder))
-	text, _ := json.Marshal(order{s.t.Name(), s.reporter.check, s.budget.timeLimits}) // its types can't fail
+	text, _ := json.Marshal(order{s.t.Name(), s.reporter.check, s.budget.timeLimits, s.firstSeed}) // its types can't fail
 	w.cmd.Env = append(w.cmd.Env, workerVariable+"="+string(text))
 	w.cmd.Stdout, w.cmd.Stderr, w.cmd.WaitDelay = &w.output, &w.output, time.Second
 	w.start()
@@ -241,7 +242,7 @@ func (s *searcher) standIn(shard job.Shard) *checkjob.Result {
 	c := &check{s.reporter, judge.NewSearch(s.judge, s.space), s.space, s.ctx}
 	maps.Copy(c.search.Reported, s.search.Reported)
 	other := c.newSearcher(searchFlags{time: s.how.time, shard: shard}, s.seed)
-	other.budget.timeLimits = s.budget.timeLimits
+	other.budget.timeLimits, other.firstSeed = s.budget.timeLimits, s.firstSeed
 	other.budget.Budget = time.Time{}
 	other.searchShare(shard)
 	return &other.Result
@@ -255,7 +256,7 @@ func (c *check) workForParent(how searchFlags) {
 	}
 	s := c.newSearcher(how, searchSeed())
 	s.group = &workerGroup{folder: how.records, goesOn: how.time > 0}
-	s.budget.timeLimits = ownOrder.Limits
+	s.budget.timeLimits, s.firstSeed = ownOrder.Limits, ownOrder.FirstSeed
 	if c.t.Failed() { // then it would not notice that the code fails it
 		c.t.FailNow()
 	}
