@@ -23,8 +23,8 @@ import (
 // Each run starts from its result. It may be nil.
 //
 // Databases that the migration or the code creates keep their names. If the migration makes its tables without creating a
-// database, they are in the database "app", which a client gets for any name that does not exist. If it makes nothing, the
-// database that a client asks for is created.
+// database, they are in the database "app", which a client gets if its DSN has a name that does not exist. Statements that name
+// a database, such as USE, need a migration that creates it. If the migration makes nothing, the database of the DSN is created.
 func Host(t *testing.T, name string, migrate func(dsn string) error) sim.Option {
 	t.Helper()
 	return attach.Host(t, name, mysql.Start, migrate)

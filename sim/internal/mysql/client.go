@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"regexp"
+	"slices"
 	"strings"
 
 	"driftlock/sim/internal/mysql/wire"
@@ -46,8 +47,15 @@ func Exec(dsn string, scripts ...string) error {
 	if err != nil {
 		return err
 	}
-	return c.exec(append([]string{seedOf(1<<40 | 2)}, scripts...)...)
+	err = c.exec(append([]string{seedOf(1<<40 | 2)}, scripts...)...)
+	if err != nil && slices.ContainsFunc(scripts, clientCommand.MatchString) {
+		return fmt.Errorf("%w\nDELIMITER and SOURCE are commands of the program mysql, and no SQL. "+
+			"End a trigger or a procedure with a semicolon, and give simmysql.SQL the text of each file", err)
+	}
+	return err
 }
+
+var clientCommand = regexp.MustCompile(`(?im)^\s*(delimiter\s|source\s+\S+\.sql)`)
 
 type client struct {
 	conn    io.ReadWriteCloser

@@ -45,6 +45,7 @@ type Process struct {
 	leash            io.WriteCloser // the keeper's standard input
 	keeperGone       chan struct{}
 	gate             int // listens for new backends
+	startupLog       int // the length of the log when the server was ready
 }
 
 // start starts a server. After an error too, it must be stopped.
@@ -151,6 +152,7 @@ func (p *Process) Migrate(migrate func(socket string) error) error {
 		return err
 	}
 	p.Memory.Clocks, p.Memory.Next = StartedAt(date.Usual), Migration
+	p.startupLog = len(p.log())
 	if err := migrate(link); err != nil {
 		return fmt.Errorf("the migration has failed: %w", err)
 	}
@@ -160,7 +162,7 @@ func (p *Process) Migrate(migrate func(socket string) error) error {
 // Kill ends the server, so that whatever waits for it returns. Any goroutine may call it.
 func (p *Process) Kill() { p.leash.Close() }
 
-// withLog adds the end of the server's log to an error, and says if the disk is nearly full.
+// withLog adds to an error what the server has last logged since it was ready, and says if the disk is nearly full.
 func (p *Process) withLog(err error) error {
 	const shown, megabyte, needed = 12, 1 << 20, 100
 	var disk unix.Statfs_t
@@ -168,9 +170,19 @@ func (p *Process) withLog(err error) error {
 		err = fmt.Errorf("%w\nThe disk of %s has %d MB free, and a server needs about %d: make room, or set TMPDIR",
 			err, filepath.Dir(p.root), disk.Bavail*uint64(disk.Bsize)/megabyte, needed)
 	}
-	log, _ := os.ReadFile(p.Path("log")) // then there is none to show
-	lines := strings.Split(strings.TrimSpace(string(log)), "\n")
+	log := p.log()
+	news := strings.TrimSpace(log[min(p.startupLog, len(log)):])
+	if news == "" {
+		return err
+	}
+	lines := strings.Split(news, "\n")
 	return fmt.Errorf("%w\nThe end of its log:\n\t%s", err, strings.Join(lines[max(0, len(lines)-shown):], "\n\t"))
+}
+
+// log returns the server's, or "" if there is none.
+func (p *Process) log() string {
+	log, _ := os.ReadFile(p.Path("log"))
+	return string(log)
 }
 
 // stop returns when the server and its folder are gone.

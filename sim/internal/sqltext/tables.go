@@ -30,8 +30,12 @@ var (
 	endsTables = setOf(`select where set group order having limit offset fetch window for
 		union intersect except returning values into`)
 
-	// beforeTable are the words that may stand between a keyword and its table.
-	beforeTable = setOf("only lateral into table ignore low_priority high_priority delayed quick")
+	// These words may stand between a keyword and its table. Any other word there is the table, even one such as "offset".
+	beforeMySQLTable    = setOf("lateral into table ignore low_priority high_priority delayed")
+	beforePostgresTable = setOf("lateral into table only")
+
+	// beginsQuery are the words that may follow an opening parenthesis in the place of a table.
+	beginsQuery = setOf("select values table with")
 
 	sessionLocks = setOf("get_lock pg_advisory_lock pg_advisory_lock_shared pg_try_advisory_lock pg_try_advisory_lock_shared")
 	otherLocks   = setOf(`release_lock release_all_locks pg_advisory_unlock pg_advisory_unlock_shared pg_advisory_unlock_all
@@ -127,10 +131,10 @@ func (s *scan) step(in *scope) {
 		in.next = in.list
 	case !t.isName:
 		in.next = role{}
-	case in.next != role{} && beforeTable[word]:
+	case in.next != role{} && s.precedesTable(word):
 	case s.word(1) == ".": // a schema, or the table of a column
 		s.at++
-	case s.word(-1) != "." && s.keyword(in, word):
+	case s.word(-1) != "." && (in.next == role{} || s.word(-1) == "(" && beginsQuery[word]) && s.keyword(in, word):
 	case in.inWith && (s.word(-1) == "with" || s.word(-1) == "recursive" || s.word(-1) == ","):
 		in.defining = t.text
 	case s.word(1) == "(" && !in.next.writes:
@@ -140,6 +144,13 @@ func (s *scan) step(in *scope) {
 		s.table(t.text, in.next)
 		in.next = role{}
 	}
+}
+
+func (s *scan) precedesTable(word string) bool {
+	if s.dialect.isMySQL {
+		return beforeMySQLTable[word]
+	}
+	return beforePostgresTable[word]
 }
 
 // keyword notes what a word says about the names after it, and reports whether it is a keyword.
