@@ -91,7 +91,7 @@ func (j *Judge) heed(o *Outcome) *Outcome {
 		}
 		last, confirmed := j.confirm(o.Keep(), f)
 		if confirmed == nil {
-			if j.doubted[key]++; j.doubted[key] == mostDoubts && f.name == rules.StuckAction {
+			if j.doubted[key]++; j.doubted[key] == mostDoubts {
 				j.found = append(j.found, givenUp(&f))
 			}
 			continue
@@ -105,10 +105,14 @@ func (j *Judge) heed(o *Outcome) *Outcome {
 	return o
 }
 
-// givenUp says that the search no longer asks whether an action returns.
+// givenUp says that the search no longer looks into a finding.
 func givenUp(f *finding) Warning {
-	text := fmt.Sprintf("The action %q has outlasted the calm time in %d runs, at %s, and has returned in a longer one each time. "+
-		"Further runs were not checked for that. Recovery(d) on the space sets a calm time that fits it.", f.about, mostDoubts, f.line)
+	what := "the code"
+	if f.about != "" {
+		what = fmt.Sprintf("the action %q", f.about)
+	}
+	text := fmt.Sprintf("In %d runs, %s was still waiting at %s when the calm time ended, and a further run has cleared it each time. "+
+		"Later runs were not checked for %s there. Recovery(d) on the space sets a longer calm time.", mostDoubts, what, f.line, f.name)
 	return Warning{Name: rules.RecoversSlowly, About: f.about, Text: text}
 }
 

@@ -18,11 +18,16 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// noteClues gives the history of a failure the inputs of the action in which the code has failed.
+// noteClues gives the history of a failure the inputs of the action in which the code has failed. A failure after the run, as in
+// p.Cleanup, is in no action and has no event, so its message takes their place.
 func (o *Outcome) noteClues() {
-	if o.History != nil && o.Panic != nil {
+	switch {
+	case o.History == nil || o.Panic == nil:
+	case o.has(history.Failed):
 		client, _, _ := strings.Cut(o.Panic.Process, "/")
 		o.History.Clues = o.notes.Inputs.ArgumentsAt(client, clock.Duration(o.Panic.At))
+	default:
+		o.History.Clues = []string{fmt.Sprint(o.Panic.Value)}
 	}
 }
 

@@ -1,6 +1,7 @@
 package judge_test
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -150,4 +151,16 @@ func TestTransactionIsOneCall(t *testing.T) {
 	}))
 	report.fails(t, `GET hits .* MULTI; INCR hits; INCR hits; EXEC → \[1 2\] .* MULTI; INCR hits; INCR hits; EXEC → \[3 4\]`+
 		` .* MULTI; (INCR hits; ){8}…; EXEC → .* ← then the check failed`, "!QUEUED")
+}
+
+func TestCheckAfterTheRunNamesItsCalls(t *testing.T) {
+	t.Parallel()
+	report, _ := reportOf(t, service(), first(func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		p.Cleanup(func() { p.Fatalf("guest17 has no seat") })
+		for n := range 40 {
+			rdb.Set(p.Context(), "seat", fmt.Sprint("guest", n), 0)
+		}
+	}))
+	report.fails(t, "SET seat guest17")
 }

@@ -47,7 +47,7 @@ func TestStuckAction(t *testing.T) {
 		checkGated(t, oneClient().Calm(), 0, hangs, simtest.AllowWarnings("stuck-action:other")).fails(t, "stuck-action")
 	})
 	slow := repeats("export", func(p *sim.Process) { _ = p.Sleep(20 * time.Minute) })
-	t.Run("slow is not never", func(t *testing.T) { checkGated(t, oneClient().Calm(), 0, slow).passes(t, "!stuck-action") })
+	t.Run("slow is not never", func(t *testing.T) { checkGated(t, oneClient().Calm(), 0, slow).passes(t, `!\[stuck-action`) })
 	t.Run("unless the space says so", func(t *testing.T) {
 		checkGated(t, oneClient().Calm().Recovery(time.Minute), 0, slow).fails(t, "after 1m without faults")
 	})
@@ -181,7 +181,11 @@ func TestGoroutineLeak(t *testing.T) {
 		checkGated(t, calm, 0, every(func(p *sim.Process) { go func() { <-p.Context().Done() }() })).fails(t, "goroutine-leak")
 	})
 	t.Run("slow goroutines", func(t *testing.T) {
-		checkGated(t, calm, 0, every(func(*sim.Process) { go func() { time.Sleep(5 * time.Minute) }() })).passes(t, "!goroutine-leak")
+		checkGated(t, calm, 0, every(func(*sim.Process) { go func() { time.Sleep(5 * time.Minute) }() })).passes(t, `!\[goroutine-leak`)
+	})
+	t.Run("a search that stops checking says so", func(t *testing.T) {
+		slow := every(func(*sim.Process) { go func() { time.Sleep(5 * time.Minute) }() })
+		checkGated(t, calm, 20, slow).passes(t, `Later runs were not checked for goroutine-leak there.* \[slow-recovery\]`)
 	})
 	t.Run("listeners and generators", func(t *testing.T) {
 		checkGated(t, calm, 0, func(p *sim.Process) {

@@ -28,6 +28,14 @@ type frequent struct {
 	times           int
 }
 
+// text names the request. The key of a statement is its text, which begins with its name.
+func (f frequent) text() string {
+	if first, _, _ := strings.Cut(f.key, " "); strings.EqualFold(first, f.name) {
+		return f.key
+	}
+	return strings.TrimSpace(f.name + " " + f.key)
+}
+
 func mostFrequent(h *history.History) (most frequent) {
 	counts := map[[2]string]frequent{}
 	for i := range h.Calls {
@@ -61,7 +69,7 @@ func (m *Meter) whySlow(s state, perRun time.Duration) string {
 	switch {
 	case ofRequests >= max(spent, ofWakeups):
 		return head + fmt.Sprintf("a run sends %s %d times%s. Let the test configure a longer interval for that, or %s.",
-			strings.TrimSpace(r.name+" "+r.key), r.times, at(r.line), shorten)
+			r.text(), r.times, at(r.line), shorten)
 	case ofWakeups >= spent:
 		every := loop.Within / time.Duration(loop.Times-1)
 		return head + fmt.Sprintf("a goroutine of %s wakes every %s%s. Let the test configure a longer sleep or tick there, or %s.",
@@ -72,7 +80,7 @@ func (m *Meter) whySlow(s state, perRun time.Duration) string {
 	}
 	if r.times > 1 {
 		return head + fmt.Sprintf("the most frequent request is %s, %d times in a run%s. See -cpuprofile=cpu.out, or %s.",
-			strings.TrimSpace(r.name+" "+r.key), r.times, at(r.line), shorten)
+			r.text(), r.times, at(r.line), shorten)
 	}
 	return head + "no goroutine or request stands out. See -cpuprofile=cpu.out, or " + shorten + "."
 }

@@ -120,7 +120,7 @@ var Warnings = []WarningRow{
 	{ForeignDelete, FullGate, "A client deletes the key of its lock while that has another client's value."},
 	{IdleAction, FullGate, "An action of `Repeat` has always called `SkipAction`."},
 	{NeverAccepted, NoGate, "An accepted failure has not occurred."},
-	{RecoversSlowly, NoGate, "A check of `p.Eventually` has held only after a longer calm time."},
+	{RecoversSlowly, NoGate, "A check of `p.Eventually` has held, or a wait has ended, only after a longer calm time."},
 	{UnjudgedCheck, NoGate, "Such a check had not returned at the end of some runs."},
 	{SparedPreemption, NoGate, "The search has stopped preempting in a function."},
 	{RunsDiffer, NoGate, "Two runs of one scenario differed."},
