@@ -40,12 +40,12 @@ func New(sc scenario.Scenario, h *history.History, n int) Target {
 // targetAmong returns the nth call for a fault that waits for some of the calls.
 func targetAmong(sc scenario.Scenario, h *history.History, n int, counts func(*history.Call) bool) Target {
 	t := Target{Scenario: sc, Call: h.Calls[n]}
-	for _, c := range h.Calls[:n] {
-		switch {
-		case !counts(&c) || c.Name != t.Name || c.Key != t.Key:
+	for i := range n {
+		switch c := &h.Calls[i]; {
+		case c.Name != t.Name || c.Key != t.Key || !counts(c):
 		case c.At < t.At:
 			t.From = max(t.From, clock.Duration(c.At+t.At+1)/2) // halfway, so that shrinking may shift both
-		case c.Step != t.Step && h.Event(c.Step).Node == h.Event(t.Step).Node && event.IsMessage(&c):
+		case c.Step != t.Step && h.Event(c.Step).Node == h.Event(t.Step).Node && event.IsMessage(c):
 			t.Skip++
 		}
 	}
