@@ -87,3 +87,13 @@ func TestDatabasesKeepTheirNames(t *testing.T) {
 		}
 	}
 }
+
+// A check that named no database would otherwise look at the empty tables of the migration.
+func TestCheckMustNameADatabaseThatTheCodeHasMade(t *testing.T) {
+	mysqltest.Long(t)
+	db := simmysql.Host(t, "db", simmysql.SQL("CREATE TABLE t (n INT)"))
+	const check = "check SELECT DATABASE()"
+	if got, want := alone(t, db, check, "CREATE DATABASE made", "dial made", "SELECT 1", check), "[[app]] | [[1]] | [[NULL]]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
