@@ -89,7 +89,11 @@ func (j *Judge) heed(o *Outcome) *Outcome {
 		if j.doubted == nil {
 			j.doubted = map[string]int{}
 		}
-		last, confirmed := j.confirm(o.Keep(), f)
+		o.Keep()
+		if f.isOnlyQuiet && !j.getsOnWithoutSilence(o) {
+			continue
+		}
+		last, confirmed := j.confirm(o, f)
 		if confirmed == nil {
 			if j.doubted[key]++; j.doubted[key] == mostDoubts {
 				j.found = append(j.found, givenUp(&f))
@@ -111,16 +115,13 @@ func givenUp(f *finding) Warning {
 	if f.about != "" {
 		what = fmt.Sprintf("the action %q", f.about)
 	}
-	text := fmt.Sprintf("In %d runs, %s was still waiting at %s when the calm time ended, and a further run has cleared it each time. "+
+	text := fmt.Sprintf("In %d runs, %s was still waiting at %s when the calm time ended, and had got on in a longer run each time. "+
 		"Later runs were not checked for %s there. Recovery(d) on the space sets a longer calm time.", mostDoubts, what, f.line, f.name)
 	return Warning{Name: rules.RecoversSlowly, About: f.about, Text: text}
 }
 
 // confirm doubles the calm time of a run for as long as it has a finding. It returns the last run with that finding, or nil.
 func (j *Judge) confirm(o *Outcome, f finding) (*Outcome, *finding) {
-	if f.isOnlyQuiet && !j.getsOnWithoutSilence(o) {
-		return nil, nil
-	}
 	for o.Scenario.Service.Recovery < f.longestCalm {
 		sc := withRecovery(o.Scenario, min(2*o.Scenario.Service.Recovery, f.longestCalm))
 		if sc.Check() != nil {

@@ -58,10 +58,11 @@ func (list *Warnings) addAbout(subject string, applies bool, name rules.Warning,
 }
 
 // Warn adds a warning that does not follow from the counts, unless its text is "". The coverage keeps one of each name and
-// subject, and one for each stale file.
+// subject, but one for each stale file and for each line that is slow.
 func (c *Coverage) Warn(w Warning) {
+	isByText := w.Name == rules.StaleFile || w.Name == rules.RecoversSlowly
 	i := slices.IndexFunc(c.Seen, func(other Warning) bool {
-		return other.Name == w.Name && other.About == w.About && (w.Name != rules.StaleFile || other.Text == w.Text)
+		return other.Name == w.Name && other.About == w.About && (!isByText || other.Text == w.Text)
 	})
 	switch {
 	case w.Text == "":
