@@ -31,7 +31,7 @@ func Host(t *testing.T, name string, migrate func(dsn string) error) sim.Option 
 }
 
 // SQL returns a migration for [Host] that executes some scripts in one session. The body of a trigger or a procedure needs no
-// DELIMITER, which is a command of the program mysql, and no SQL.
+// DELIMITER, which is a command of the program mysql, not SQL.
 func SQL(scripts ...string) func(dsn string) error {
 	return func(dsn string) error { return mysql.Exec(dsn, scripts...) }
 }

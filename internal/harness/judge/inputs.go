@@ -113,7 +113,7 @@ func (c *Coverage) raceCoverage() (r remarks) {
 	tried, all := count(ledger.Conflict)
 	r.addIf(all > 0, "%d of %d conflicts were tried inside a delay", tried, all)
 	lacksRoom := func(e *ledger.Entry) bool { return e.Fault == ledger.Conflict && e.Reason == ledger.NoRoom }
-	r.addIf(tried < all && len(c.Ledger.Where(lacksRoom)) > 0, "some fit into no delay, or need one more user or client")
+	r.addIf(tried < all && len(c.Ledger.Where(lacksRoom)) > 0, "some take longer than the longest delay, or need one more user or client")
 	tried, all = count(ledger.Audited)
 	r.addIf(all > 0, "%d of %d faults in an action were followed by a call of each action", tried, all)
 	isLeft := func(e *ledger.Entry) bool { return e.Subject == ledger.Race && e.Reason == ledger.Capped }

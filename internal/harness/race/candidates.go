@@ -50,7 +50,7 @@ type example struct {
 	*trace
 	call   *call
 	own    int   // the step of the call or, if it has none, the last to have begun before it
-	rival  int   // a later step; with own, the rival is a twin, a worker, or that step again
+	rival  int   // a later step; if it equals own, the rival is a twin, a worker, or that step again
 	worker *call // of the background, if that is the rival
 
 	isOwned  bool

@@ -55,7 +55,7 @@ func workerStep(first *call, later []*call) *step {
 }
 
 // offerRepetition holds up a worker's call while the last action that has written its objects runs again. A worker often acts
-// on what has been left alone for a while, so its run may have no later action about that.
+// on what has been left alone for a while, so its run may have no later action on those objects.
 func (s *Search) offerRepetition(at example, own *step) {
 	for i, earlier := range slices.Backward(at.steps[:at.own+1]) {
 		if earlier.footprint.overwrites(own.footprint.asWrites()) {

@@ -49,7 +49,7 @@ func Exec(dsn string, scripts ...string) error {
 	}
 	err = c.exec(append([]string{seedOf(1<<40 | 2)}, scripts...)...)
 	if err != nil && slices.ContainsFunc(scripts, clientCommand.MatchString) {
-		return fmt.Errorf("%w\nDELIMITER and SOURCE are commands of the program mysql, and no SQL. "+
+		return fmt.Errorf("%w\nDELIMITER and SOURCE are commands of the program mysql, not SQL. "+
 			"End a trigger or a procedure with a semicolon, and give simmysql.SQL the text of each file", err)
 	}
 	return err

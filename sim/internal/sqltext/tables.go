@@ -35,7 +35,7 @@ var (
 	beforePostgresTable = setOf("lateral into table only")
 
 	// beginsQuery are the words that may follow an opening parenthesis in the place of a table.
-	beginsQuery = setOf("select values table with")
+	beginsQuery = setOf("select values table with insert update delete merge")
 
 	sessionLocks = setOf("get_lock pg_advisory_lock pg_advisory_lock_shared pg_try_advisory_lock pg_try_advisory_lock_shared")
 	otherLocks   = setOf(`release_lock release_all_locks pg_advisory_unlock pg_advisory_unlock_shared pg_advisory_unlock_all

@@ -65,6 +65,7 @@ func TestTables(t *testing.T) {
 			"SELECT * FROM generate_series(1, 2), LATERAL (SELECT 1 FROM a) s, pick(1)":                 "a > ?",
 			"SELECT pg_try_advisory_lock($1)":                                                           "> (locks) !",
 			"SELECT pg_advisory_xact_lock(1), pg_catalog.pg_advisory_unlock(2), count(*) FROM pg_locks": "(locks) > (locks)",
+			"COPY (DELETE FROM a RETURNING x) TO STDOUT":                                                "a > a",
 			"UPDATE ignore SET x = 1":                                                                   "ignore > ignore",
 			"SELECT 1 INTO a":                                                                           "> ?",
 			"DO $$ BEGIN NULL; END$$":                                                                   "> ?",
