@@ -71,6 +71,8 @@ func withTests(module, pkg string, measure func(runTest) error) error {
 	if err != nil {
 		return err
 	}
+	os.Setenv("DRIFTLOCK_LONG", "1") // a test that is skipped would cost nothing
+	os.Setenv("DRIFTLOCK_REQUIRE", "postgres,mariadb")
 	return measure(func(name string, flags ...string) (float64, error) {
 		return processorTime(dir, binary, append([]string{"-test.run=^" + name + "$", "-rapid.seed=1"}, flags...)...)
 	})

@@ -1,9 +1,6 @@
 package main
 
-import (
-	"fmt"
-	"os"
-)
+import "fmt"
 
 // measurePostgres compares a passing test with a real server to the same test with a fake, and a run in a large schema to
 // the same run in a small one.
@@ -30,8 +27,6 @@ func costOfRun(run runTest, tables int) ([]float64, error) {
 
 // measureMySQL compares a run with MariaDB, or with the server that DRIFTLOCK_MYSQL names, to the same run with PostgreSQL.
 func measureMySQL() error {
-	os.Setenv("DRIFTLOCK_LONG", "1")
-	os.Setenv("DRIFTLOCK_REQUIRE", "postgres,mariadb") // a test that is skipped would cost nothing
 	return withTests(repository+"/examples/postgres", "./server", func(postgres runTest) error {
 		return withTests(repository+"/examples/mysql", "./server", func(mysql runTest) error {
 			tests := []runTest{postgres, mysql}
