@@ -53,7 +53,7 @@ func TestLostUpdate(t *testing.T) {
 		child.ReportIn(t, "../../docs/postgres.md", "PostgreSQL and MySQL"))
 }
 
-// "bench postgres" times this test, so it must not be skipped.
+// "bench postgres" times this test.
 func TestVersion(t *testing.T) {
 	testkit.Long(t)
 	checkDeposits(t, Versioned(1))

@@ -91,9 +91,9 @@ func (k *ranking) named(clues []string) (named []*Request) {
 	return named
 }
 
-// addSubject ranks the requests that the clues name, the other writes of their keys, and the writes that they have read. It
-// returns a test for the commands about other keys. Those only distract, unless the subject has few of its own: then the reader
-// needs them to see what it lacks.
+// addSubject ranks the requests that the clues name, the other writes of their keys, and the writes and reads on which they
+// rest. It returns a test for the commands about other keys. Those only distract, unless the subject has few of its own: then
+// the reader needs them to see what it lacks.
 func (k *ranking) addSubject(clues []string) (isOffTopic func(*Request) bool) {
 	const mostNamed, mostOthers, enough = 5, 2, 3
 	named := k.named(clues)
@@ -105,7 +105,7 @@ func (k *ranking) addSubject(clues []string) (isOffTopic func(*Request) bool) {
 	}
 	unranked := slices.DeleteFunc(slices.Clone(named), func(r *Request) bool { return r.Rank > 0 })
 	for _, r := range representatives(unranked, mostNamed) {
-		k.add(append(k.servedBy(r), r, k.source(r))...)
+		k.add(append(k.servedBy(r), r, k.source(r), k.readFor(r, false))...)
 	}
 	others := slices.DeleteFunc(slices.Clone(k.before), func(r *Request) bool {
 		return r.Rank > 0 || r.ToPeer || !r.Writes || !slices.ContainsFunc(keys, r.Access.Writes.Has)
