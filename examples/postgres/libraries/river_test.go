@@ -78,10 +78,12 @@ func riverSpace() sim.Space {
 		Latency(time.Millisecond, 5*time.Millisecond)
 }
 
+// River gives some statements no deadline, such as the ping of Start. On a connection that goes silent, they wait for good.
 func TestRiverDoesEachJob(t *testing.T) {
 	testkit.Long(t)
 	pgtest.Need(t)
-	simtest.Check(t, riverSpace(), func(p *sim.Process) { worker(p, new(bool)) }, simpg.Host(t, "db", migrateRiver))
+	work := func(p *sim.Process) { worker(p, new(bool)) }
+	simtest.Check(t, riverSpace(), work, simpg.Host(t, "db", migrateRiver), simtest.AllowWarnings("stuck-call", "fails-in-silence"))
 }
 
 // Each run has thousands of statements. So this runs some scenarios, each twice.
