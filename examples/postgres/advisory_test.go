@@ -28,6 +28,7 @@ func checkAdvisoryLock(t *testing.T, sameConnection bool) {
 }
 
 func TestAdvisoryLockOnAnotherConnection(t *testing.T) {
+	testkit.Long(t)
 	pgtest.Fails(t, func() { checkAdvisoryLock(t, false) }, "the balance and the ledger differ",
 		`Cause: the connection of c\d's SELECT at advisory.go:\d+( from \S+)* was reset \S+ after the reply`)
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
@@ -29,5 +30,6 @@ func checkClaims(t *testing.T, locking string) {
 func TestClaim(t *testing.T) { checkClaims(t, "FOR UPDATE SKIP LOCKED") }
 
 func TestClaimWithoutLocking(t *testing.T) {
+	testkit.Long(t)
 	pgtest.Fails(t, func() { checkClaims(t, "") }, "claimed twice", `Cause: c\d's UPDATE at queue.go:\d+( from \S+)* committed \S+ late`)
 }

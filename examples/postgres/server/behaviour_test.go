@@ -8,6 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simpg"
@@ -134,6 +135,7 @@ func TestBehavesAsInProduction(t *testing.T) {
 
 // Each case runs twice.
 func TestUnusualMigrations(t *testing.T) {
+	testkit.Long(t)
 	pgtest.Need(t)
 	for name, c := range map[string]struct {
 		migration, want string

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"driftlock/examples/postgres/pgtest"
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
@@ -152,6 +153,7 @@ func TestFullDisk(t *testing.T) {
 }
 
 func TestClearErrors(t *testing.T) {
+	testkit.Long(t)
 	check := func(w sim.Workload) func(*testing.T) {
 		return func(t *testing.T) { simtest.Check(t, sim.Service(), w, host(t)) }
 	}

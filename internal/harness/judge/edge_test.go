@@ -8,6 +8,7 @@ import (
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/margin"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -199,7 +200,8 @@ func TestUnrelatedKeyExcusesNothing(t *testing.T) {
 
 // Another request may come between the loss and the release.
 func TestLateRequestAfterALostLease(t *testing.T) {
-	thorough(t)
+	testkit.Long(t)
+	t.Parallel()
 	r := check(t, sim.Service(), 0, func(p *sim.Process) {
 		for p.Sleep(time.Second) == nil {
 			lease{allowance: time.Second, renewals: 1000, timeout: 5 * time.Second, counts: true, releasesByName: true}.work(p)

@@ -3,6 +3,7 @@ package release
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -50,12 +51,22 @@ func eachSuiteWith(t *testing.T, file string, test func(t *testing.T, s suite)) 
 
 func long() bool { return os.Getenv("DRIFTLOCK_LONG") != "" }
 
+// needRecent skips a slow test of a release before the last two, unless the run is long. So the time of a usual run does not grow
+// with each release.
+func needRecent(t *testing.T, release string) {
+	t.Helper()
+	if !long() && !slices.Contains(releases[len(releases)-2:], release) {
+		t.Skip("it is slow, and of an older release: set DRIFTLOCK_LONG=1")
+	}
+}
+
 func TestCorrectTestsPass(t *testing.T) {
 	checks := "-rapid.checks=40"
 	if long() {
 		checks = "-rapid.checks=500"
 	}
 	eachSuite(t, func(t *testing.T, s suite) {
+		needRecent(t, filepath.Base(filepath.Dir(s.dir)))
 		args := []string{"-test.v", "-test.run=^TestCorrect", "-rapid.seed=1", "-rapid.nofailfile", checks}
 		if !s.onMachines {
 			args = append(args, "-test.skip=OnMachines")

@@ -49,6 +49,7 @@ func TestExamples(t *testing.T) {
 			if c.slow && !long() {
 				t.Skip("it is slow, or compiles large libraries: set DRIFTLOCK_LONG=1")
 			}
+			needRecent(t, c.release)
 			args := []string{"test", "-v", "-mod=mod", "-vet=off", "-timeout=1h", "-run=" + c.tests}
 			args = append(args, "-skip=TestOtherProcessesRepeat")
 			args = append(args, strings.Fields(c.packages)...)
@@ -82,6 +83,7 @@ func TestSavedFailuresOfExamples(t *testing.T) {
 	} {
 		name := filepath.Join(c.release, c.module, c.folder)
 		t.Run(name, func(t *testing.T) {
+			needRecent(t, c.release)
 			dir := filepath.Join(exampleModule(t, c.release, c.module), c.folder)
 			s := suite{dir, filepath.Join(t.TempDir(), "example.test"), true}
 			s.build(t, "-mod=mod")
