@@ -98,7 +98,7 @@ func TestInstallInApplication(t *testing.T) {
 		// We import nothing of this one, so "go get" alone raises it and leaves go.sum incomplete.
 		{"github.com/cpuguy83/go-md2man/v2", "/md2man", "v2.0.0", "v2.0.2"},
 	}
-	app.run("go mod init yours && go mod edit -go=1.24 && echo 'package yours' > app.go", 0)
+	app.run("go mod init yours && go mod edit -go=1.24 && echo 'package shop' > app.go", 0)
 	for _, d := range dependencies {
 		app.run(fmt.Sprintf(`go mod edit -require=%s@%s && echo 'import _ "%s"' >> app.go`, d.module, d.before, d.module+d.pkg), 0)
 	}
