@@ -20,7 +20,7 @@ import (
 
 const dsn = "postgres://bank:secret@db:5432/bank"
 
-// replica makes a deposit. Without a deadline, it would renew the lock for as long as its connection to the database is silent.
+// replica makes a deposit. Without a deadline, a silent connection to the database would keep it in the lock.
 func replica(p *sim.Process, db *sql.DB, deposit Deposit) {
 	ctx, cancel := context.WithTimeout(p.Context(), time.Minute)
 	defer cancel()

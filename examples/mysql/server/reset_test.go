@@ -93,7 +93,8 @@ func TestCheckMustNameADatabaseThatTheCodeHasMade(t *testing.T) {
 	mysqltest.Long(t)
 	db := simmysql.Host(t, "db", simmysql.SQL("CREATE TABLE t (n INT)"))
 	const check = "check SELECT DATABASE()"
-	if got, want := alone(t, db, check, "CREATE DATABASE made", "dial made", "SELECT 1", check), "[[app]] | [[1]] | [[NULL]]"; got != want {
+	got := alone(t, db, check, "CREATE DATABASE made", "dial made", "SELECT 1", check)
+	if want := "[[app]] | [[1]] | [[NULL]]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -83,7 +83,8 @@ func TestRiverDoesEachJob(t *testing.T) {
 	testkit.Long(t)
 	pgtest.Need(t)
 	work := func(p *sim.Process) { worker(p, new(bool)) }
-	simtest.Check(t, riverSpace(), work, simpg.Host(t, "db", migrateRiver), simtest.AllowWarnings("stuck-call", "fails-in-silence"))
+	db := simpg.Host(t, "db", migrateRiver)
+	simtest.Check(t, riverSpace(), work, db, simtest.AllowWarnings("stuck-call", "fails-in-silence"))
 }
 
 // Each run has thousands of statements. So this runs some scenarios, each twice.

@@ -74,7 +74,8 @@ func (s *Search) planOutages(t *plannedCall) {
 	t.scale.outages++
 	s.planWithin(t.scale.outages <= most, e, priority{round: t.scale.round, tier: outages}, func() ledger.Reason {
 		afterReply := t.SentAt() + 4*target.Latency(&t.Scenario) + 1
-		if slices.ContainsFunc(s.renewed, isOfScale) { // a heartbeat may count its errors, and timeouts come too seldom for that
+		// A heartbeat may count its errors, and timeouts come too seldom for that.
+		if slices.ContainsFunc(s.renewed, isOfScale) {
 			cutFrom(afterReply, true)
 		}
 		why := cutFrom(afterReply, false)

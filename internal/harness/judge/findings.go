@@ -115,8 +115,9 @@ func givenUp(f *finding) Warning {
 	if f.about != "" {
 		what = fmt.Sprintf("the action %q", f.about)
 	}
-	text := fmt.Sprintf("In %d runs, %s was still waiting at %s when the calm time ended, and had got on in a longer run each time. "+
-		"Later runs were not checked for %s there. Recovery(d) on the space sets a longer calm time.", mostDoubts, what, f.line, f.name)
+	const format = "In %d runs, %s was still waiting at %s when the calm time ended, but not in a longer run. " +
+		"Later runs were not checked for %s there. Recovery(d) on the space sets a longer calm time."
+	text := fmt.Sprintf(format, mostDoubts, what, f.line, f.name)
 	return Warning{Name: rules.RecoversSlowly, About: f.about, Text: text}
 }
 
