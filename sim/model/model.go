@@ -26,7 +26,9 @@ import (
 	"strings"
 	"sync"
 
+	"driftlock/internal/model/rules"
 	"driftlock/sim"
+	"driftlock/sim/internal/scheduler"
 )
 
 // An Outcome is what a caller knows about its call.
@@ -69,8 +71,16 @@ func Do(p *sim.Process, call func() Outcome, changes ...Change) *Call {
 	})
 	outcome := call()
 	m.locked(func() { c.Outcome, c.ended = outcome, m.tick() })
+	use := rules.ModelUse{Calls: 1}
+	if outcome == Unknown {
+		use.Unknown = 1
+	}
+	c.count(use)
 	return c
 }
+
+// count adds to what a pass says about its model.
+func (c *Call) count(use rules.ModelUse) { scheduler.Aside(func() { rules.NoteModelUse(c.p, use) }) }
 
 // never is the end of a call that has not returned.
 const never = math.MaxInt
@@ -133,6 +143,7 @@ func (v *Var[T]) Becomes(value T) Change {
 // Possible returns the values that the variable may have had during a call, the oldest first. The call's own change is not among
 // them, so they are also the values that it may have replaced.
 func (v *Var[T]) Possible(c *Call) (values []T) {
+	c.count(rules.ModelUse{Judged: 1})
 	v.model.locked(func() {
 		replacedBy := 0 // the latest start of a write that was done before the call
 		for _, w := range v.writes {
@@ -152,7 +163,10 @@ func (v *Var[T]) Possible(c *Call) (values []T) {
 
 // Saw fails the run if a call is Done, and the variable cannot have had the value that it has shown.
 func (v *Var[T]) Saw(c *Call, value T) {
-	if possible := v.Possible(c); c.Outcome == Done && !slices.Contains(possible, value) {
+	if c.Outcome != Done {
+		return
+	}
+	if possible := v.Possible(c); !slices.Contains(possible, value) {
 		texts := make([]string, len(possible))
 		for i, other := range possible {
 			texts[i] = fmt.Sprintf("%#v", other)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"driftlock/internal/model/inputs"
+	"driftlock/internal/model/rules"
 	"driftlock/sim/draw"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -15,6 +16,7 @@ import (
 
 func init() {
 	inputs.Of = func(p inputs.Process) *inputs.Source { return p.(*Process).w.inputSource() }
+	rules.NoteModelUse = func(p inputs.Process, use rules.ModelUse) { p.(*Process).w.noteModelUse(use) }
 }
 
 func (w *World) inputSource() *inputs.Source {
@@ -42,6 +44,20 @@ func (w *World) actionOfCaller() *inputs.Step {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.inputs.StepOfCaller()
+}
+
+// noteModelUse counts nothing after the end of the run, except in a function given to Cleanup.
+func (w *World) noteModelUse(use rules.ModelUse) {
+	if w.rules.Notes == nil || w.over.Load() && !w.cleaning.Load() {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	action := ""
+	if step := w.inputs.StepOfCaller(); step != nil {
+		action = step.Name
+	}
+	w.rules.Notes.Model.Add(action, use)
 }
 
 // choiceBits is how many bits of their first choices clients repeat from each other, if the scenario's inputs say so. That is

@@ -66,6 +66,8 @@ type Coverage struct {
 	// SkippedActions is how often each has said that it does not apply.
 	SkippedActions map[string]int `json:"skipped_actions,omitzero"`
 
+	Model rules.ModelUses `json:"model,omitzero"`
+
 	Work workFacts `json:"work,omitzero"`
 
 	Expired int            `json:"expired,omitzero"` // leases that reached their deadline
@@ -157,6 +159,7 @@ func (c *Coverage) addAny(j *Judge, o *Outcome) {
 	ran, skipped := o.notes.Inputs.Actions()
 	addCounts(&c.Actions, ran)
 	addCounts(&c.SkippedActions, skipped)
+	c.Model.Join(o.notes.Model)
 	c.addWork(o)
 	c.addSpared(j.mode.Spared)
 	c.Refused += o.refused

@@ -81,6 +81,7 @@ func (c *Coverage) Join(other *Coverage) {
 	addCounts(&c.Reached, other.Reached)
 	addCounts(&c.Actions, other.Actions)
 	addCounts(&c.SkippedActions, other.SkippedActions)
+	c.Model.Join(other.Model)
 	addCounts(&c.Struck, other.Struck)
 	for _, family := range slices.Sorted(maps.Keys(other.Work)) {
 		c.Work.add(family, other.Work[family])

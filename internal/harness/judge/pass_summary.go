@@ -56,6 +56,7 @@ func (c *Coverage) SummaryWithoutWarnings(source string) string {
 	fmt.Fprintf(&b, "%d scenarios passed (%s)\n", c.Runs, source)
 	c.covered().write(&b, "Covered:")
 	c.inputCoverage().write(&b, "Inputs:")
+	c.modelSummary().write(&b, "Model:")
 	c.sometimes().write(&b, "Sometimes:")
 	c.workSummary().write(&b, "Work:")
 	c.driftMargin().write(&b, "Margin:")

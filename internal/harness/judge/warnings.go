@@ -100,7 +100,8 @@ func (c *Coverage) warningsNamed(names ...rules.Warning) Warnings {
 }
 
 func (c *Coverage) allWarnings() Warnings {
-	all := slices.Concat(c.Seen, c.evidenceWarnings(), c.controlWarnings(), c.workWarnings(), c.marginWarnings(), c.optionWarnings(), c.runWarnings())
+	all := slices.Concat(c.Seen, c.evidenceWarnings(), c.modelWarnings(), c.controlWarnings(), c.workWarnings(), c.marginWarnings(),
+		c.optionWarnings(), c.runWarnings())
 	slices.SortStableFunc(all, func(a, b Warning) int { return a.Name.Row() - b.Name.Row() })
 	return all
 }

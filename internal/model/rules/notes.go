@@ -74,6 +74,9 @@ type Notes struct {
 	// Inputs has what the code has drawn with simtest.Input and simtest.Repeat. It is nil if that is nothing.
 	Inputs *inputs.Source
 
+	// Model has what the code has told package sim/model.
+	Model ModelUses
+
 	// FewestChoices is the least bound above 1 that the code has given to Process.Rand, or 0.
 	FewestChoices int64
 

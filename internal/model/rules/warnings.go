@@ -48,6 +48,8 @@ const (
 	ForeignDelete    Warning = finding.ForeignDelete
 	FailsInSilence   Warning = "fails-in-silence"
 	IdleAction       Warning = "idle-action"
+	UnjudgedModel    Warning = "unjudged-model"
+	UnknownOutcome   Warning = "unknown-outcome"
 )
 
 // A Gate is a setting of DRIFTLOCK_STRICT. Each fails a test on more warnings than the one before.
@@ -119,6 +121,8 @@ var Warnings = []WarningRow{
 	{RetryStorm, FullGate, "A request fails 500 times, and no timer comes between most of the attempts."},
 	{ForeignDelete, FullGate, "A client deletes the key of its lock while that has another client's value."},
 	{IdleAction, FullGate, "An action of `Repeat` has always called `SkipAction`."},
+	{UnjudgedModel, FullGate, "The test uses `sim/model`, which has judged no read."},
+	{UnknownOutcome, NoGate, "Each call that an action has given to `sim/model` was `Unknown`."},
 	{NeverAccepted, NoGate, "An accepted failure has not occurred."},
 	{RecoversSlowly, NoGate, "A check of `p.Eventually` has held, or a wait has ended, only after a longer calm time."},
 	{UnjudgedCheck, NoGate, "Such a check had not returned at the end of some runs."},
