@@ -1,6 +1,7 @@
 package world
 
 import (
+	"context"
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"
@@ -105,10 +106,15 @@ func (w *World) record(p *Process, stack int, calls ...history.Call) {
 	if w.History.Closed {
 		return
 	}
-	action := w.actionOfCaller()
+	action, served := w.actionOfCaller(), 0
+	if driver, onMachines := w.driver.(supervisor); onMachines && stack != noStack {
+		if r := driver.Serving(context.Background()); r != nil {
+			served = r.Call + 1
+		}
+	}
 	for _, c := range calls {
 		c.Step, c.Client = w.History.Len(), p.client.ID
-		c.Trip.Timers = w.rules.Notes.TimersOf(c.Client)
+		c.Trip.For, c.Trip.Timers = served, w.rules.Notes.TimersOf(c.Client)
 		if action != nil {
 			w.rules.Notes.SetAction(len(w.History.Calls), action)
 		}

@@ -68,7 +68,7 @@ func (o *Outcome) writeRequests(w io.Writer) {
 	writeAll(w, head+":", lines)
 }
 
-// requestLine names the receiver unless it is the usual one.
+// requestLine names the receiver unless it is the usual one, and the request of the handler if several handlers were running.
 func requestLine(h *history.History, r *course.Request, usual string) string {
 	to, when := h.Scenario.Place(r.To), rounded(r.At)
 	if r.Late {
@@ -76,6 +76,9 @@ func requestLine(h *history.History, r *course.Request, usual string) string {
 	}
 	if r.Blocks && !r.Late && r.Served.At-r.At > int64(time.Second) {
 		when = fmt.Sprintf("%s, waiting since %s", rounded(r.Served.At), when)
+	}
+	if r.IsAmbiguous {
+		when += fmt.Sprintf(", for %s's %s", h.Scenario.Clients[r.For.Client].Name, r.For.Text)
 	}
 	text, checked := r.Text, r.Checked
 	if r.Transaction != nil {

@@ -164,3 +164,41 @@ func TestCheckAfterTheRunNamesItsCalls(t *testing.T) {
 	}))
 	report.fails(t, "SET seat guest17")
 }
+
+// Two handlers of one machine overlap. The last read before the stale write is that of the other handler.
+func TestCallsOfOverlappingHandlersAreToldApart(t *testing.T) {
+	onMachines(t)
+	const key = "session17"
+	server := simtest.HTTPHost("api", func(p *sim.Process) http.Handler {
+		rdb := simredis.Client(p, "A")
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			value := rdb.Get(r.Context(), key).Val()
+			switch r.URL.Path {
+			case "/touch":
+				time.Sleep(time.Second)
+				rdb.Set(r.Context(), key, value, time.Hour)
+			case "/logout":
+				rdb.Del(r.Context(), key)
+			}
+		})
+	})
+	get := func(path string) {
+		if res, err := http.Get("http://api" + path); err == nil {
+			res.Body.Close()
+		}
+	}
+	report, _ := reportOf(t, service(), func(p *sim.Process) {
+		if p.Client() == "c2" {
+			p.Sleep(500 * time.Millisecond)
+			get("/logout")
+			return
+		}
+		rdb := simredis.Client(p, "A")
+		rdb.Set(p.Context(), key, "ann", 0)
+		get("/touch")
+		rdb.Get(p.Context(), key)
+		p.Fatalf("%s is back", key)
+	}, server)
+	report.fails(t, `c1 to api at \S+: GET /touch .* api to A at \d+ms: GET session17 .*`+
+		` api to A at \S+, for c2's GET /logout: DEL session17 .* api to A at 1\S*s: SET session17 ann`)
+}

@@ -24,6 +24,11 @@ type Request struct {
 
 	Served, Returned trip.Instant // when it took effect, and when its reply reached the sender
 
+	// For is the request that the sender was serving. It is nil if there is none, or if that is not known.
+	// IsAmbiguous says, of a request with a rank, that the sender was serving others too.
+	For         *Request
+	IsAmbiguous bool
+
 	// Transaction has the commands from MULTI to EXEC, if the request is one of them and they were sent together.
 	Transaction []*Request
 
@@ -87,6 +92,9 @@ func of(h *history.History, blamed *history.Call, f failure) *Course {
 		if call := &h.Calls[i]; event.IsMessage(call) {
 			r := &Request{Call: call, To: int(h.Event(call.Step).Node), Served: call.Trip.Served, Returned: call.Trip.Returned}
 			r.Writes = writes(h, r)
+			if n := call.Trip.For; n > 0 {
+				r.For = c.byCall[&h.Calls[n-1]]
+			}
 			c.Requests, c.byCall[call] = append(c.Requests, r), r
 		}
 	}
@@ -104,11 +112,28 @@ func of(h *history.History, blamed *history.Call, f failure) *Course {
 	c.markLate()
 	c.markLost()
 	c.rank(blamed)
+	c.markAmbiguous()
 	return c
 }
 
 // Request returns that of a call of the history, or nil.
 func (c *Course) Request(call *history.Call) *Request { return c.byCall[call] }
+
+// markAmbiguous needs the ranks.
+func (c *Course) markAmbiguous() {
+	for _, r := range c.Requests {
+		isRival := func(other *Request) bool { return other != r.For && c.overlaps(r, other) }
+		r.IsAmbiguous = r.Rank > 0 && r.For != nil && slices.ContainsFunc(c.Requests, isRival)
+	}
+}
+
+// overlaps reports whether a machine has sent a request while it was serving another.
+func (c *Course) overlaps(inner, outer *Request) bool {
+	if outer.To != c.h.Scenario.PlaceOf(inner.Client) || !outer.Served.Happened() || inner.Step <= outer.Served.Step {
+		return false
+	}
+	return inner.Step <= outer.Returned.Step || !outer.Returned.Happened() && inner.At-outer.Served.At < int64(slow)
+}
 
 // HasLock reports whether a run has asked for a lock, or has entered a critical section. So has any whose clients run
 // the steps of their scenario. SET NX alone does not show that, since records and caches use it too: it counts only if

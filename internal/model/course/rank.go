@@ -144,17 +144,17 @@ func (k *ranking) lastSeen(blamed *history.Call) (seen *Request) {
 	return seen
 }
 
-// isDuring reports whether a machine has sent a request while it was serving another.
-func (k *ranking) isDuring(inner, outer *Request) bool {
-	if outer.To != k.h.Scenario.PlaceOf(inner.Client) || !outer.Served.Happened() || inner.Step <= outer.Served.Step {
-		return false
+// isFor reports whether a machine has sent a request in order to serve another. If that is not known, their times decide.
+func (k *ranking) isFor(inner, outer *Request) bool {
+	if inner.For != nil {
+		return inner.For == outer
 	}
-	return inner.Step <= outer.Returned.Step || !outer.Returned.Happened() && inner.At-outer.Served.At < int64(slow)
+	return k.overlaps(inner, outer)
 }
 
 // outer returns the request that a machine was serving when it sent one, or nil.
 func (k *ranking) outer(inner *Request) *Request {
-	return last(k.before, func(r *Request) bool { return k.isDuring(inner, r) })
+	return last(k.before, func(r *Request) bool { return k.isFor(inner, r) })
 }
 
 // meanwhile returns a few requests that a machine has served while a fault held up one of its own. They share its memory
@@ -181,7 +181,7 @@ func (k *ranking) meanwhile(held *Request) (served []*Request) {
 func (k *ranking) servedBy(outer *Request) (inner []*Request) {
 	const most = 3
 	for _, r := range slices.Backward(k.before) {
-		if len(inner) < most && k.isDuring(r, outer) && !r.IsQueued() && !event.IsPing(r.Call) {
+		if len(inner) < most && k.isFor(r, outer) && !r.IsQueued() && !event.IsPing(r.Call) {
 			inner = append(inner, r)
 		}
 	}
@@ -207,17 +207,20 @@ func (k *ranking) around(r *Request) []*Request {
 	return all
 }
 
-// readFor returns the last read on which a write rests, or its last WATCH. It is nil if there is none, or if r is no write.
+// readFor returns the last read on which a write rests, or its last WATCH. One for the same request goes before that of another
+// handler. It is nil if there is none, or if r is no write.
 func (k *ranking) readFor(r *Request, isWatch bool) *Request {
 	i := slices.Index(k.before, r)
 	if i < 0 || !r.Writes {
 		return nil
 	}
 	what := k.subject(r)
-	return last(k.before[:i], func(read *Request) bool {
+	isBasis := func(read *Request) bool {
 		isOwn := read.Client == r.Client && read.To == r.To && read.Step < r.Step
 		return isOwn && !read.Writes && !read.IsQueued() && (read.Name == "WATCH") == isWatch && k.isAbout(read, what)
-	})
+	}
+	isOfHandler := func(read *Request) bool { return read.For == r.For && isBasis(read) }
+	return cmp.Or(last(k.before[:i], isOfHandler), last(k.before[:i], isBasis))
 }
 
 func begins(r *Request) bool { return r.Name == "BEGIN" || r.Name == "START" || r.Name == "MULTI" }

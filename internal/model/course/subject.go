@@ -106,6 +106,9 @@ func (k *ranking) addSubject(clues []string) (isOffTopic func(*Request) bool) {
 	unranked := slices.DeleteFunc(slices.Clone(named), func(r *Request) bool { return r.Rank > 0 })
 	for _, r := range representatives(unranked, mostNamed) {
 		k.add(append(k.servedBy(r), r, k.source(r), k.readFor(r, false))...)
+		if r.Writes {
+			k.add(r.For)
+		}
 	}
 	others := slices.DeleteFunc(slices.Clone(k.before), func(r *Request) bool {
 		return r.Rank > 0 || r.ToPeer || !r.Writes || !slices.ContainsFunc(keys, r.Access.Writes.Has)

@@ -8,6 +8,9 @@ type Trip struct {
 	Function string // that has the line of the call
 	Wrote    bool   // Redis or a store has changed data for it, or has committed or rolled back such changes
 
+	// For is the number, from 1, of the call that its sender was serving. It is 0 if there is none, or if that is not known.
+	For int
+
 	// Timers is how often timers had woken its machine before.
 	Timers int
 
