@@ -95,7 +95,7 @@ func (s *searcher) failsAgain(o *judge.Outcome, file string) (goesOn bool) {
 	defer cancel()
 	defer s.showDiagnosis(o.Headline("in " + file))()
 	why := s.judge.ExplainWithin(ctx, o)
-	report := o.Report(where, why) + o.StaleNote() + s.footer(o, file, why)
+	report := o.Report(where, why) + o.StaleNote() + s.search.RuledOutNote(o) + s.footer(o, file, why)
 	s.Result.Failures = append(s.Result.Failures, checkjob.Failure{Signature: o.Signature(), Report: report})
 	return s.goesOnAfter(o)
 }

@@ -3,6 +3,7 @@ package judge
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"driftlock/clock"
@@ -34,6 +35,15 @@ type Nearby struct {
 	Failure *Outcome // nil: none
 
 	HasOtherTTL bool // the code no longer uses the TTL of the file
+}
+
+// RuledOutNote is a paragraph for the report of a saved failure that the space no longer has, and otherwise "".
+func (s *Search) RuledOutNote(saved *Outcome) string {
+	var b strings.Builder
+	if saved.Scenario.SavedBy > 0 && !s.settings.StillHas(saved.Scenario, s.calm(0, 1)) {
+		writeAll(&b, "Note:", []string{"The test's space no longer has this scenario. If production can't have it either, delete the file."})
+	}
+	return b.String()
 }
 
 // SearchNear searches near the scenario of a run that has passed. It makes no run if the space no longer has that scenario,
