@@ -103,7 +103,7 @@ func (failing) TryAcquire(context.Context, string, time.Duration) (redlock.Token
 // that all are refused. One of them must run the job, even if a server is down and the lock's own retry
 // policy gives up.
 func TestOncePerTickCollision(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	for _, spoil := range []func(*fakeNode){healthy, down, hang} {
 		inBubble(t, func(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 // TestFloodOfReleases: the server slows down, so that it can renew 107 locks in a third of their TTL. Far more jobs
 // than that end together. Their releases cost no other lock, and those that come too late report no loss.
 func TestFloodOfReleases(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	const ttl = 10 * time.Second
 	for name, c := range map[string]struct {
@@ -92,7 +92,7 @@ func (l *starvedLocker) TryExtend(ctx context.Context, key string, token redlock
 // TestStarvedProcess: with a share of the processor time that its renewals usually take, a process could at best keep
 // three times that share of its locks. It keeps most of those, and spends little on the releases of the others.
 func TestStarvedProcess(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	const locks, ttl = 1000, 10 * time.Second
 	for _, c := range []struct {

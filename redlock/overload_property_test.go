@@ -17,7 +17,7 @@ import (
 // see workload.run. Workloads are drawn in shares of the capacity, so they follow the limits of the lock.
 // With DRIFTLOCK_LONG=1 rapid searches for -rapid.checks of them, and shrinks a failure.
 func TestOverloadProperty(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	if os.Getenv("DRIFTLOCK_LONG") != "" {
 		rapid.Check(t, func(r *rapid.T) {

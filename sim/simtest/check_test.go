@@ -16,7 +16,7 @@ import (
 // TestScenariosFitTheCode: correct code does not fail because it uses other TTLs than the space
 // draws.
 func TestScenariosFitTheCode(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	var c *judge.Search
 	j := newJudge(t, func(p *sim.Process) {

@@ -261,7 +261,7 @@ func leads(stepsDown bool) sim.Workload {
 }
 
 func TestPauseExcusesForOneTTL(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	onlyPauses := sim.Service().Calm().Pauses(2*bookTTL, 3*bookTTL)
 	s, o := searchedIn(t, onlyPauses, leads(false), 5)
 	_, report := reportOf(t, s, o)

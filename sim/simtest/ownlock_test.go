@@ -239,7 +239,7 @@ func TestSectionsKnowAboutFaults(t *testing.T) {
 // TestFencingWithstandsThePause: the service of the bug "no fencing" passes with fencing, because its late writes are
 // refused.
 func TestFencingWithstandsThePause(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	c, f := searched(t, fenced, scenarioCount(40, 3000), ForCorrectness())
 	if f != nil {

@@ -446,7 +446,7 @@ var correct = map[string]sim.Workload{
 
 // TestDeadlock: a deadlock breaks no promise. But the test says that clients waited until the end.
 func TestDeadlock(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	c, f := searchedBriefly(t, func(p *sim.Process) {
 		under(p, "k", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {
@@ -470,7 +470,7 @@ func clockTimeout(p *sim.Process, token redlock.Token) (context.Context, context
 // TestForgottenFenceNumbers: servers may forget fencing tokens. A service that does not use them
 // must not fail because of that.
 func TestForgottenFenceNumbers(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	if _, f := searched(t, func(p *sim.Process) {
 		for range 6 {

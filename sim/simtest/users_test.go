@@ -14,7 +14,6 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/model/fault"
-	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
@@ -194,7 +193,6 @@ func TestUserFindsARetryThatCountsTwice(t *testing.T) {
 
 // The replica has the lock, and works for a user that has none.
 func TestHandlerWorksUnderItsOwnLock(t *testing.T) {
-	testkit.Thorough(t)
 	machines.Need(t)
 	replica := func(p *sim.Process) {
 		lock := p.Lock()

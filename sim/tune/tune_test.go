@@ -50,7 +50,7 @@ func TestAnswer(t *testing.T) {
 
 // The lock holds with the recommended factor, and is violated with half of the needed one.
 func TestTry(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	for _, ask := range []Question{
 		{50 * time.Millisecond, "", 30 * time.Second},

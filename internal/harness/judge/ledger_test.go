@@ -15,6 +15,7 @@ import (
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/ledger"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
@@ -76,9 +77,10 @@ var summaries = []struct {
 	runs   int // after which the time is up; 0: never
 	work   func() sim.Workload
 	users  []sim.Option
+	isLong bool
 }{
 	{name: "measured", reason: ledger.NotSkipped},
-	{name: "numbered-work", reason: ledger.NotSkipped, work: func() sim.Workload {
+	{name: "numbered-work", reason: ledger.NotSkipped, isLong: true, work: func() sim.Workload {
 		return func(p *sim.Process) {
 			for n := range aim.MaxVariants + 3 {
 				name := fmt.Sprint("job-", n)
@@ -240,6 +242,9 @@ func TestSummaryOfEachReason(t *testing.T) {
 	for _, c := range summaries {
 		tested[c.reason] = true
 		t.Run(c.name, func(t *testing.T) {
+			if c.isLong {
+				testkit.Long(t)
+			}
 			sp, work := sim.Service().Nodes(0, 0).Hosts("leases"), exporter
 			if c.space != nil {
 				sp = c.space(sp)

@@ -206,8 +206,8 @@ func TestOutageOutlastsAHeartbeatThatOnlyAFaultShows(t *testing.T) {
 
 // Each lease lasts 10 s on a clock that is 0.5 % fast, and its holder's clock is as slow.
 func TestMarginOfEachKindOfHolder(t *testing.T) {
-	thorough(t)
 	onMachines(t)
+	t.Parallel()
 	worksUntil := func(p *sim.Process, deadline time.Time) {
 		if time.Now().Before(deadline) {
 			defer p.Critical("job")()

@@ -2,7 +2,6 @@ package release
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -17,6 +16,7 @@ var (
 // a value if and only if it did.
 func TestFlags(t *testing.T) {
 	eachRelease(t, func(t *testing.T, released tree) {
+		needRecent(t, released.commit())
 		commands := commandInHelp.FindAllStringSubmatch(succeed(t, ".", released.replay(t), "--help"), -1)
 		if len(commands) == 0 {
 			t.Fatal("the help of the release lists no commands")
@@ -56,10 +56,11 @@ func TestCommandLines(t *testing.T) {
 	var lines []byte
 	today := map[string]outcome{}
 	eachRelease(t, func(t *testing.T, released tree) {
-		commit := filepath.Base(string(released))
+		commit := released.commit()
 		added, err := os.ReadFile("testdata/commands/" + commit + ".txt")
 		check(t, err)
 		lines = append(lines, added...)
+		needRecent(t, commit) // the later releases run its lines too
 		for line := range strings.Lines(string(lines)) {
 			args := strings.Fields(line)
 			t.Run(strings.TrimSpace(line), func(t *testing.T) {

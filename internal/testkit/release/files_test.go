@@ -12,7 +12,8 @@ import (
 func TestScenarioFiles(t *testing.T) {
 	kept := glob(t, filesOf2636878+"/scenario-*.json")
 	eachRelease(t, func(t *testing.T, released tree) {
-		kept = append(kept, glob(t, "testdata/files/"+filepath.Base(string(released))+"/scenario-*.json")...)
+		kept = append(kept, glob(t, "testdata/files/"+released.commit()+"/scenario-*.json")...)
+		needRecent(t, released.commit()) // the later releases read its kept files too
 		for _, file := range slices.Concat(kept, released.catalogue(t)) {
 			got := leaves(t, succeed(t, ".", current.replay(t), "run", file, "--print"))
 			for path, want := range leaves(t, succeed(t, ".", released.replay(t), "run", file, "--print")) {
@@ -26,9 +27,13 @@ func TestScenarioFiles(t *testing.T) {
 
 // TestCatalogueNames checks that the name of each scenario of a release is still an argument of run.
 func TestCatalogueNames(t *testing.T) {
+	isTried := map[string]bool{}
 	eachRelease(t, func(t *testing.T, released tree) {
 		for _, file := range released.catalogue(t) {
-			succeed(t, ".", current.replay(t), "run", strings.TrimSuffix(filepath.Base(file), ".json"), "--print")
+			if name := strings.TrimSuffix(filepath.Base(file), ".json"); !isTried[name] {
+				isTried[name] = true
+				succeed(t, ".", current.replay(t), "run", name, "--print")
+			}
 		}
 	})
 }

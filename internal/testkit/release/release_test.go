@@ -22,6 +22,9 @@ type tree string
 
 const current tree = "../../.."
 
+// commit returns that of a release's tree.
+func (tr tree) commit() string { return filepath.Base(string(tr)) }
+
 // scratch holds binaries, and the trees that tests change. The tests don't run in parallel.
 var scratch string
 
