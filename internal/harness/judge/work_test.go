@@ -32,6 +32,16 @@ func controlled(t *testing.T, sp sim.Space, w sim.Workload, options ...sim.Optio
 
 func durable() sim.Space { return sim.Service().Durable().Clients(2, 2) }
 
+// timelyClient waits 3 s for a reply, so a second of work after that still fits into a TTL of 5 s. The default of go-redis
+// depends on its version.
+func timelyClient(p *sim.Process) *redis.Client {
+	options := simredis.Options(p, "A")
+	options.ReadTimeout = 3 * time.Second
+	rdb := redis.NewClient(options)
+	p.Cleanup(func() { rdb.Close() })
+	return rdb
+}
+
 // once takes a key, unless it is taken, and works for a second. It never deletes the key. A limit of 0 is none.
 func once(p *sim.Process, name string, ttl, limit time.Duration) {
 	ctx, cancel := p.Context(), func() {}
@@ -39,7 +49,7 @@ func once(p *sim.Process, name string, ttl, limit time.Duration) {
 		ctx, cancel = clock.WithTimeout(ctx, p.Clock(), limit)
 	}
 	defer cancel()
-	if simredis.Client(p, "A").SetNX(ctx, name, p.Name(), ttl).Val() && ctx.Err() == nil {
+	if timelyClient(p).SetNX(ctx, name, p.Name(), ttl).Val() && ctx.Err() == nil {
 		defer p.Critical(name)()
 		_ = clock.Sleep(ctx, p.Clock(), time.Second)
 	}
@@ -97,7 +107,7 @@ func TestWorkThatNoRunReaches(t *testing.T) {
 func TestForeignDelete(t *testing.T) {
 	unlocks := func(unlock func(rdb *redis.Client, owner string)) sim.Workload {
 		return func(p *sim.Process) {
-			rdb, owner := simredis.Client(p, "A"), p.Name()+p.TrueTime().String()
+			rdb, owner := timelyClient(p), p.Name()+p.TrueTime().String()
 			if rdb.SetNX(p.Context(), "lock", owner, 5*time.Second).Val() {
 				defer unlock(rdb, owner)
 				stays(time.Second)(p)
