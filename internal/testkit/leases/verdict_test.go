@@ -177,6 +177,9 @@ func (s subject) check(t *testing.T) {
 	if s.Mistake == thinMargin {
 		options = append(options, simtest.MinMargin(demandedMargin))
 	}
+	if s.Mistake == trustsReply { // it has no timeout either, and a worker may find that first
+		options = append(options, simtest.AllowWarnings("stuck-call"))
+	}
 	sp := sim.Service().Durable().Without("step").Drift(subjectDrift).Clients(s.Clients, s.Clients)
 	simtest.Check(t, sp, s.workload, options...)
 }
