@@ -16,7 +16,10 @@ import (
 )
 
 // A bug is a change to the code that some test must notice. testdata/bugs.txt lists them.
-type bug struct{ what, where, old, new string }
+type bug struct {
+	what, where, old, new string
+	isLong                bool // its test runs only with DRIFTLOCK_LONG
+}
 
 var shareOfBugs = flag.String("bugs", "1/1", "the share of testdata/bugs.txt that TestBugs plants, such as 2/6")
 
@@ -32,7 +35,7 @@ func TestBugs(t *testing.T) {
 	}
 	for _, b := range chosenShare(t, readBugs(t)) {
 		t.Run(b.what, func(t *testing.T) {
-			b.checkNamesTest(t)
+			b.findTest(t)
 			file := ""
 			for name, text := range code {
 				switch n := strings.Count(text, b.old); {
@@ -71,11 +74,11 @@ func chosenShare(t *testing.T, bugs []bug) []bug {
 
 var (
 	packageAndTest = regexp.MustCompile(`^(?:machines )?(\S+) .*-run[ =]([^\s/]+)`)
-	testFunction   = regexp.MustCompile(`(?m)^func (Test\w*)\(`)
+	testFunction   = regexp.MustCompile(`(?m)^func (Test\w*)\(.*(\n\ttestkit\.Long\()?`)
 )
 
-// checkNamesTest fails unless the bug has a flag -run that matches a test of its package.
-func (b *bug) checkNamesTest(t *testing.T) {
+// findTest fails unless the bug has a flag -run that matches a test of its package. It sets isLong.
+func (b *bug) findTest(t *testing.T) {
 	named := packageAndTest.FindStringSubmatch(b.where)
 	if named == nil {
 		t.Fatalf("testdata/bugs.txt: add -run with the test that notices the bug to %q", b.where)
@@ -85,6 +88,7 @@ func (b *bug) checkNamesTest(t *testing.T) {
 	for _, file := range files {
 		for _, function := range testFunction.FindAllStringSubmatch(readText(t, file), -1) {
 			if pattern.MatchString(function[1]) {
+				b.isLong = function[2] != ""
 				return
 			}
 		}
@@ -152,6 +156,9 @@ func (b *bug) runTests(t *testing.T, dir string) (out []byte, failed [][]byte) {
 	cmd := exec.CommandContext(t.Context(), "go", args...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "DRIFTLOCK_LONG=", "DRIFTLOCK_THOROUGH=1")
+	if b.isLong {
+		cmd.Env = append(cmd.Env, "DRIFTLOCK_LONG=1")
+	}
 	out, err := cmd.CombinedOutput()
 	failed = failedTest.FindAll(out, -1)
 	if bytes.Contains(out, []byte(" failed]")) || err != nil && len(failed) == 0 {
