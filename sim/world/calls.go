@@ -2,6 +2,7 @@ package world
 
 import (
 	"context"
+
 	"driftlock/internal/model/callsite"
 	"driftlock/internal/model/event"
 	"driftlock/internal/model/fault"

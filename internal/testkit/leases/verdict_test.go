@@ -177,7 +177,7 @@ func (s subject) check(t *testing.T) {
 	if s.Mistake == thinMargin {
 		options = append(options, simtest.MinMargin(demandedMargin))
 	}
-	if s.Mistake == trustsReply { // it has no timeout either, and a worker may find that first
+	if s.Mistake == trustsReply { // that lease has no timeout, so a worker may report its stuck call before the overlap
 		options = append(options, simtest.AllowWarnings("stuck-call"))
 	}
 	sp := sim.Service().Durable().Without("step").Drift(subjectDrift).Clients(s.Clients, s.Clients)
