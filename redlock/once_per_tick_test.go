@@ -21,7 +21,7 @@ func noWork(context.Context, redlock.Token) error { return nil }
 // TestOncePerTick: five replicas, whose clocks are up to 0.9 ticks apart, run a job once in each
 // tick.
 func TestOncePerTick(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		const every, ticks = time.Second, 1000

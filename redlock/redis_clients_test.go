@@ -188,7 +188,7 @@ func TestACL(t *testing.T) {
 
 // TestACLKeepsSubscription: what keeps an idle subscription alive needs no further permission.
 func TestACLKeepsSubscription(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	s := startServers(t, 1)[0]
 	addUser(t, s, baseACL+wakingACL)

@@ -105,7 +105,7 @@ func TestClusterShardFails(t *testing.T) {
 
 // TestWaiterFollowsSlot: after its key has moved, a waiter listens at the new shard.
 func TestWaiterFollowsSlot(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	const key = "{c}k"
 	ctx := t.Context()
@@ -139,7 +139,7 @@ func TestWaiterFollowsSlot(t *testing.T) {
 // TestRedirectionsAreFollowed: a shard that answers ASK or MOVED has executed nothing, so the request goes on to the
 // other. An unknown script in the same batch does not keep it from that.
 func TestRedirectionsAreFollowed(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	const key = "{c}k"
 	ctx := t.Context()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"driftlock/internal/goredis"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 
 	"github.com/redis/go-redis/v9"
@@ -165,6 +166,7 @@ func TestOtherNodeGetsOneBatchAtATime(t *testing.T) {
 
 // TestCrowdUsesOneLane: so one backlog orders all requests. Afterwards the side lanes open again.
 func TestCrowdUsesOneLane(t *testing.T) {
+	testkit.Thorough(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		l, n := pooledLock(t, true)

@@ -60,7 +60,7 @@ func TestMeasureServers(t *testing.T) {
 // The command reports an address that is listed twice, one that does not answer, and one that
 // needs another password.
 func TestMeasureProblems(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	one := testservers.New(t, testservers.Redis).Addr
 	locked := testservers.New(t, testservers.Redis, "--requirepass", "sesame").Addr

@@ -74,6 +74,7 @@ func statOf(t *testing.T, path string) *syscall.Stat_t {
 }
 
 func TestRootKeepsToItsOwnFolder(t *testing.T) {
+	testkit.Thorough(t)
 	need(t)
 	needRoot(t)
 	ownTemp(t)
@@ -164,6 +165,7 @@ func await(t *testing.T, what string, holds func() bool) {
 
 // A test is killed with its janitor and its keeper, as by a runner that ends a tree of processes.
 func TestNextTestRemovesWhatIsLeft(t *testing.T) {
+	testkit.Thorough(t)
 	need(t)
 	if os.Getenv("VICTIM") != "" {
 		fmt.Println(startServer(t).Path())
@@ -255,6 +257,7 @@ func TestOnlyOwnFoldersAreRemoved(t *testing.T) {
 
 // During the migration the folder has a link to the server's socket, whose name begins with a dot.
 func TestFailedMigrationLeavesNothing(t *testing.T) {
+	testkit.Thorough(t)
 	need(t)
 	temp := ownTemp(t)
 	_, err := postgres.Start(func(dsn string) error { return postgres.Exec(dsn, "CREATE TABEL t ()") })
