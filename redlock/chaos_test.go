@@ -24,7 +24,7 @@ var chaosFor = flag.Duration("chaos", 2*time.Second, "how long TestChaos runs")
 //
 //	go test ./redlock -run Chaos -chaos 10m -timeout 15m -v
 func TestChaos(t *testing.T) {
-	testkit.Thorough(t)
+	testkit.Slow(t)
 	t.Parallel()
 	servers := startServers(t, 5, "--appendonly", "yes", "--appendfsync", "always")
 	var addrs []string

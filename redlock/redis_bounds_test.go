@@ -100,7 +100,6 @@ func (c *failingCluster) dial(_ context.Context, _, addr string) (net.Conn, erro
 // TestFailoverOfFrozenShard: a held lock is renewed within 3 s of the promotion. From go-redis 9.24 on, that needs a
 // short read timeout, and a longer one is added. go-redis asks a random server for the map, so there are many rounds.
 func TestFailoverOfFrozenShard(t *testing.T) {
-	testkit.Thorough(t)
 	skipWithNonces(t)
 	testkit.Slow(t)
 	t.Parallel()
