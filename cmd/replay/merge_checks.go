@@ -12,7 +12,7 @@ import (
 
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/job"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 
 	"github.com/spf13/cobra"
 )

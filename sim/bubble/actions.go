@@ -3,7 +3,7 @@ package bubble
 import (
 	"context"
 
-	"driftlock/internal/model/inputs"
+	"driftlock/internal/simdata/inputs"
 	"driftlock/sim/internal/scheduler"
 )
 

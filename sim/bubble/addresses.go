@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/internal/model/alias"
+	"driftlock/internal/simdata/alias"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/serving"

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/internal/model/alias"
+	"driftlock/internal/simdata/alias"
 	"driftlock/sim/internal/endpoint"
 )
 

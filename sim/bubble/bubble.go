@@ -22,9 +22,9 @@ import (
 	"fmt"
 	"testing"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/simerr"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/simerr"
 	"driftlock/sim/world"
 )
 

@@ -1,7 +1,7 @@
 package bubble
 
 import (
-	"driftlock/internal/model/callsite"
+	"driftlock/internal/simdata/callsite"
 	"driftlock/sim/world"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"driftlock/internal/model/date"
+	"driftlock/internal/simdata/date"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/internal/supervision"

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"driftlock/internal/model/date"
+	"driftlock/internal/simdata/date"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/queue"

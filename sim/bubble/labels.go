@@ -4,7 +4,7 @@ import (
 	"context"
 	"runtime/pprof"
 
-	"driftlock/internal/model/debugger"
+	"driftlock/internal/simdata/debugger"
 	"driftlock/sim/cluster"
 )
 

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/internal/model/rules"
-	"driftlock/internal/model/trip"
+	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/trip"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/internal/supervision"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"driftlock/internal/model/callsite"
+	"driftlock/internal/simdata/callsite"
 	"driftlock/sim/cluster"
 	"driftlock/sim/world"
 )

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/machine"
 	"driftlock/sim/scenario"

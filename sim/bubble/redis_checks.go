@@ -5,7 +5,7 @@ import (
 	"runtime/debug"
 	"slices"
 
-	"driftlock/internal/model/callsite"
+	"driftlock/internal/simdata/callsite"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/world"

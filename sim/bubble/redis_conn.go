@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"

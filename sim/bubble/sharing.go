@@ -3,8 +3,8 @@ package bubble
 import (
 	"path/filepath"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/world"
 )

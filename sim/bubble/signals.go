@@ -7,7 +7,7 @@ import (
 	"slices"
 	"syscall"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/internal/supervision"
 )
 

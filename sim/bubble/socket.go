@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/internal/model/rules"
-	"driftlock/internal/model/trip"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/trip"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/internal/tcp"

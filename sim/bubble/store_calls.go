@@ -6,8 +6,8 @@ import (
 	"net"
 	"time"
 
-	"driftlock/internal/model/date"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/date"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/supervision"
 	"driftlock/sim/world"

@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/model/debugger"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/debugger"
+	"driftlock/internal/simdata/rules"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"

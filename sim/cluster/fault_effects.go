@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"
 	"driftlock/sim/node"

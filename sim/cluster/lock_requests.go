@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/machine"

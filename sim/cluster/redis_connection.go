@@ -3,7 +3,7 @@ package cluster
 import (
 	"slices"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/streams"
 	"driftlock/sim/machine"

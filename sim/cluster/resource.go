@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/network"

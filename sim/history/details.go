@@ -1,8 +1,8 @@
 package history
 
 import (
-	"driftlock/internal/model/access"
-	"driftlock/internal/model/trip"
+	"driftlock/internal/simdata/access"
+	"driftlock/internal/simdata/trip"
 	"driftlock/sim/scenario"
 )
 

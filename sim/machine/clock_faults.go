@@ -2,7 +2,7 @@ package machine
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 )
 
 // changeClocks applies faults to the clocks. Faults of the same kind never overlap.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )

@@ -26,7 +26,7 @@ import (
 	"strings"
 	"sync"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/internal/scheduler"
 )

@@ -4,7 +4,7 @@ package page
 
 import (
 	"cmp"
-	kinds "driftlock/internal/model/fault"
+	kinds "driftlock/internal/simdata/fault"
 	"slices"
 
 	"driftlock/sim/machine"

@@ -1,7 +1,7 @@
 package page
 
 import (
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"

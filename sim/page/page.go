@@ -13,8 +13,8 @@ import (
 	"strings"
 	"sync"
 
-	"driftlock/internal/model/course"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/course"
+	"driftlock/internal/simdata/event"
 	"driftlock/internal/web"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"

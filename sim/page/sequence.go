@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/course"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/course"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/course"
+	"driftlock/internal/simdata/course"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/page"

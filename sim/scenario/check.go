@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"driftlock/clock"
-	"driftlock/internal/model/date"
+	"driftlock/internal/simdata/date"
 	"driftlock/sim/flawed"
 	"driftlock/sim/network"
 	"driftlock/sim/spell"

@@ -3,7 +3,7 @@ package scenario
 import (
 	"cmp"
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/node"
 	"driftlock/sim/spell"
 	"fmt"

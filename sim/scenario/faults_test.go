@@ -1,7 +1,7 @@
 package scenario
 
 import (
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"strings"
 	"testing"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/flawed"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"driftlock/clock"
-	"driftlock/internal/model/arith"
+	"driftlock/internal/simdata/arith"
 )
 
 // This file writes times, speeds and machines for people.

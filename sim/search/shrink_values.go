@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"driftlock/clock"
-	"driftlock/internal/model/arith"
+	"driftlock/internal/simdata/arith"
 	"driftlock/sim/scenario"
 )
 

@@ -3,7 +3,7 @@ package simtest
 import (
 	"testing"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/bubble"
 	"driftlock/sim/simredis"

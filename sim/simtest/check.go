@@ -14,7 +14,7 @@ import (
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/world"

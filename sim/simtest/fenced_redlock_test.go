@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/world"
 )

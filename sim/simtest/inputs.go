@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"driftlock/internal/model/inputs"
+	"driftlock/internal/simdata/inputs"
 	"driftlock/sim"
 	"driftlock/sim/bubble"
 	"driftlock/sim/internal/scheduler"

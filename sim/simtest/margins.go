@@ -5,7 +5,7 @@ import (
 
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/tune/grid"
 	"driftlock/sim/world"

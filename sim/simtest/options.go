@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/world"
 )

@@ -4,9 +4,9 @@ import (
 	"os"
 	"testing"
 
-	"driftlock/internal/model/alias"
-	"driftlock/internal/model/rules"
 	"driftlock/internal/overlay/variables"
+	"driftlock/internal/simdata/alias"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/internal/supervision"

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/tape"
+	"driftlock/internal/simdata/tape"
 
 	"pgregory.net/rapid"
 )

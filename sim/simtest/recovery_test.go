@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"

@@ -1,7 +1,7 @@
 package simtest
 
 import (
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/world"
 )

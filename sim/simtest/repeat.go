@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/inputs"
+	"driftlock/internal/simdata/inputs"
 	"driftlock/sim"
 	"driftlock/sim/bubble"
 	"driftlock/sim/internal/scheduler"

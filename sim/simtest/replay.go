@@ -11,7 +11,7 @@ import (
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/progress"
-	"driftlock/internal/model/debugger"
+	"driftlock/internal/simdata/debugger"
 	"driftlock/sim"
 	"driftlock/sim/page"
 )

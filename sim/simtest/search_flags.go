@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"driftlock/internal/job"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 )
 
 // A setting is a flag with an environment variable. "go test ./..." refuses a flag that some package lacks.

@@ -13,8 +13,8 @@ import (
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/progress"
 	"driftlock/internal/job"
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 )
 

@@ -3,8 +3,8 @@ package simtest
 import (
 	"fmt"
 
-	"driftlock/internal/model/alias"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/alias"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/world"

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/model/date"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/date"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/scenario"
 )
 

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/settings"
+	"driftlock/internal/simdata/settings"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )

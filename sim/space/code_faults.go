@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/scenario"
 )
 

@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"slices"
 
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/skew"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/skew"
 	"driftlock/sim/network"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"

@@ -9,8 +9,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/lock/defaults"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/settings"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/settings"
 	"driftlock/redlock"
 	"driftlock/sim/draw"
 	"driftlock/sim/scenario"

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"

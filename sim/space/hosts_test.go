@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/scenario"
 )
 

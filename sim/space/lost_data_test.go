@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/scenario"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )

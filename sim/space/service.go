@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )

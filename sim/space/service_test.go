@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/settings"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/settings"
 	"driftlock/sim/scenario"
 )
 

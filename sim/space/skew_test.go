@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/skew"
+	"driftlock/internal/simdata/skew"
 )
 
 func TestSkewIsKeptAndUsedUp(t *testing.T) {

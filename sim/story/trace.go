@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/model/course"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/course"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/model/course"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/course"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 	"driftlock/sim/verdict"
 )

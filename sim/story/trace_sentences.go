@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/course"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/course"
+	"driftlock/internal/simdata/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"

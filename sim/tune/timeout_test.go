@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/sweep"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 	"driftlock/sim/tune"

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/machine"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 )
 

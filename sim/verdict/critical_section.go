@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/fault"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"

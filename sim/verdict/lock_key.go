@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"

@@ -2,7 +2,7 @@ package verdict
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/model/arith"
+	"driftlock/internal/simdata/arith"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"fmt"

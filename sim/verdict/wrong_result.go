@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"time"
 
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"driftlock/internal/model/date"
+	"driftlock/internal/simdata/date"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 

@@ -6,7 +6,7 @@ import (
 	"runtime/debug" // Deterministic: for the stack of a panic.
 	"time"
 
-	"driftlock/internal/model/date"
+	"driftlock/internal/simdata/date"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/supervision"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/model/callsite"
+	"driftlock/internal/simdata/callsite"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"

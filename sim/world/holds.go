@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"driftlock/internal/model/date"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/date"
+	"driftlock/internal/simdata/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"

@@ -5,8 +5,8 @@ import (
 	"math/bits"
 	"slices"
 
-	"driftlock/internal/model/inputs"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/inputs"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/draw"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"driftlock/clock"
-	"driftlock/internal/model/simerr"
+	"driftlock/internal/simdata/simerr"
 	"driftlock/sim/history"
 )
 

@@ -1,7 +1,7 @@
 package world
 
 import (
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/redlock"
 	"driftlock/sim/internal/ownlock"
 )

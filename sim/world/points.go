@@ -3,9 +3,9 @@ package world
 import (
 	"slices"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"driftlock/internal/model/callsite"
+	"driftlock/internal/simdata/callsite"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/supervision"
 	"driftlock/sim/node"

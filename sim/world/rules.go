@@ -1,8 +1,8 @@
 package world
 
 import (
-	"driftlock/internal/model/inputs"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/inputs"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 )
 

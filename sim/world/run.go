@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/rules"
-	"driftlock/internal/model/simerr"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/simerr"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"

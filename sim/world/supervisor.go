@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/simerr"
+	"driftlock/internal/simdata/simerr"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/supervision"

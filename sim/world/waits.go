@@ -5,9 +5,9 @@ package world
 import (
 	"time"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
 )
 
 // watchSilence begins to follow a connection, if the fault that strikes the nth of the next calls is the first silence.

@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/debugger"
-	"driftlock/internal/model/simerr"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/debugger"
+	"driftlock/internal/simdata/simerr"
 )
 
 // ErrStuck means that a process waits for something that is not part of the simulation, such as real time.

@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 
 	"driftlock/clock"
-	"driftlock/internal/model/debugger"
-	"driftlock/internal/model/inputs"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/debugger"
+	"driftlock/internal/simdata/inputs"
+	"driftlock/internal/simdata/rules"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/queue"

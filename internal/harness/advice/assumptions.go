@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/model/arith"
+	"driftlock/internal/simdata/arith"
 )
 
 // Assumed says which parts of a question are defaults, which the user did not give.

@@ -6,8 +6,8 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/rules"
-	"driftlock/internal/model/settings"
+	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/settings"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 )

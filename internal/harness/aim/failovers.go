@@ -6,8 +6,8 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

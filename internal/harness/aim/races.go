@@ -10,9 +10,9 @@ import (
 	"driftlock/internal/harness/race"
 	"driftlock/internal/harness/target"
 	shards "driftlock/internal/job"
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/scenario"
 )
 

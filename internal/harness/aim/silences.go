@@ -2,7 +2,7 @@ package aim
 
 import (
 	"driftlock/internal/harness/ledger"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 )
 
 // This file silences the connection of each distinct call, in a space that has not asked for that. Such a run can only warn, so

@@ -7,10 +7,10 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
-	"driftlock/internal/model/settings"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/settings"
 	"driftlock/sim/scenario"
 )
 

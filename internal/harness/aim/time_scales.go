@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/model/drawn"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/drawn"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/scenario"
 )
 

@@ -7,7 +7,7 @@ import (
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/margin"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/drawn"
+	"driftlock/internal/simdata/drawn"
 )
 
 // This file lists the variants of each piece of work. A piece of work is the call stack that marks it. The same lines may

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/drawn"
+	"driftlock/internal/simdata/drawn"
 )
 
 // This file finds the work whose margins are to be measured.

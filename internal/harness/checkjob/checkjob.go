@@ -11,7 +11,7 @@ import (
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/input/bytetext"
 	"driftlock/internal/job"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/scenario"
 
 	"github.com/go-json-experiment/json"

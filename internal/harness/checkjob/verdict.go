@@ -9,7 +9,7 @@ import (
 
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/job"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 )
 
 // A Status is the result of a test.

@@ -10,7 +10,7 @@ import (
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/job"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/scenario"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"

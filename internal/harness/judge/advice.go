@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"driftlock/internal/harness/aim"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"

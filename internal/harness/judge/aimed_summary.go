@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/internal/harness/ledger"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 )
 
 // This file says what the ledger has about aimed faults.

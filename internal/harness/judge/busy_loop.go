@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"driftlock/internal/model/arith"
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/arith"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 )
 

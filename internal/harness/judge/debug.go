@@ -3,7 +3,7 @@ package judge
 import (
 	"slices"
 
-	"driftlock/internal/model/debugger"
+	"driftlock/internal/simdata/debugger"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

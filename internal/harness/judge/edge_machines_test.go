@@ -11,7 +11,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"

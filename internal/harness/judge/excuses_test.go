@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/history"

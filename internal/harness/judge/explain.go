@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"

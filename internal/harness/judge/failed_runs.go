@@ -1,6 +1,6 @@
 package judge
 
-import "driftlock/internal/model/rules"
+import "driftlock/internal/simdata/rules"
 
 // This file accounts for the runs of a search that fail. Judge.Try counts each. Whatever then looks at the failure must
 // report, accept or excuse it, because a search passes only if the counts add up.

@@ -8,9 +8,9 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/course"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/settings"
+	"driftlock/internal/simdata/course"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/settings"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"

@@ -9,7 +9,7 @@ import (
 
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/ledger"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/simredis"

@@ -9,10 +9,10 @@ import (
 	"unicode"
 
 	"driftlock/clock"
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/simerr"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/simerr"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
 	"driftlock/sim/network"

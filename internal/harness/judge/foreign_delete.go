@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/rules"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/arith"
+	"driftlock/internal/simdata/arith"
 )
 
 // This file writes durations as a user would in a setter.

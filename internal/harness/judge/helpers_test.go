@@ -8,7 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

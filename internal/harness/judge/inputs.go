@@ -10,8 +10,8 @@ import (
 
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/ledger"
-	"driftlock/internal/model/drawn"
-	"driftlock/internal/model/inputs"
+	"driftlock/internal/simdata/drawn"
+	"driftlock/internal/simdata/inputs"
 	"driftlock/sim/scenario"
 )
 

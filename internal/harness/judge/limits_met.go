@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/model/topology"
+	"driftlock/internal/simdata/topology"
 	"driftlock/sim/history"
 )
 

@@ -13,7 +13,7 @@ import (
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/margin"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/scenario"
 )
 

@@ -8,7 +8,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/progress"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/tune/grid"
 )
 

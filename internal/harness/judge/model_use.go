@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 )
 
 // This file says how much package sim/model has checked. A model that is told too little cannot fail.

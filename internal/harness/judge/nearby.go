@@ -9,7 +9,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/progress"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 	"driftlock/sim/verdict"

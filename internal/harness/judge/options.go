@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/model/alias"
-	"driftlock/internal/model/rules"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/simdata/alias"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/world"
 )
 

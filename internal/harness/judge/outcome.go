@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"

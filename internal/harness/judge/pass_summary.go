@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"driftlock/clock"
-	"driftlock/internal/model/arith"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/arith"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/scenario"
 	"driftlock/sim/story"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"driftlock/internal/harness/aim"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/scenario"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
-	"driftlock/internal/model/arith"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/skew"
+	"driftlock/internal/simdata/arith"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/skew"
 	"driftlock/sim/scenario"
 )
 

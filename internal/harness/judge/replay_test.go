@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim"
 	"driftlock/sim/bubble"
 	"driftlock/sim/explain"

@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 
 	"driftlock/clock"
-	"driftlock/internal/model/course"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/course"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/model/course"
+	"driftlock/internal/simdata/course"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"

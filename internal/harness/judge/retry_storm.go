@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/rules"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 )
 

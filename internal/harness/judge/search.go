@@ -6,8 +6,8 @@ import (
 
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/job"
-	"driftlock/internal/model/rules"
-	"driftlock/internal/model/settings"
+	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/settings"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 )

@@ -7,8 +7,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/skew"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/skew"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"

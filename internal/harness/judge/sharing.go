@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"driftlock/internal/model/callsite"
+	"driftlock/internal/simdata/callsite"
 	"driftlock/sim/story"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/network"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/settings"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/settings"
 	"driftlock/sim/explain"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"

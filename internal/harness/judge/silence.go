@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/scenario"
 )
 

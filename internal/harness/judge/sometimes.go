@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 )
 
 // This file counts what must happen in some run. Any shard may be the only one to see that, so only Err judges it.

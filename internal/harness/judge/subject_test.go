@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/debugger"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/debugger"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/page"

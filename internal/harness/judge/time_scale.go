@@ -7,8 +7,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/model/callsite"
+	"driftlock/internal/simdata/callsite"
 	"driftlock/sim/scenario"
 )
 

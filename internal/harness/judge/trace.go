@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"driftlock/internal/cmdline"
-	"driftlock/internal/model/course"
+	"driftlock/internal/simdata/course"
 	"driftlock/sim/history"
 	"driftlock/sim/story"
 )

@@ -9,7 +9,7 @@ import (
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/ledger"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 )

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

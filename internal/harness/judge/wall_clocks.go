@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/explain"
 	"driftlock/sim/machine"
 	"driftlock/sim/scenario"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"driftlock/internal/harness/ledger"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/scenario"
 )
 

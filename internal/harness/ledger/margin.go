@@ -5,7 +5,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/arith"
+	"driftlock/internal/simdata/arith"
 	"driftlock/sim/scenario"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 )
 
 // This file tells a lock that cannot expire from a lease that is longer than any outage of the measurement.

@@ -5,7 +5,7 @@ import (
 
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/scenario"
 )
 

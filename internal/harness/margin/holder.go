@@ -6,7 +6,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/event"
 )
 
 // This file finds the last moment at which a holder that is cut off still works, in a run in which the rival gets in

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/scenario"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/scenario"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 )
 
 // This file moves a rival that asks on a schedule of its wall clock, as a cron job does. Take a job that is due each

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/target"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

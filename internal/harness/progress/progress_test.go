@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

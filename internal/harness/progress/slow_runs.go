@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/world"

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"driftlock/internal/model/drawn"
+	"driftlock/internal/simdata/drawn"
 )
 
 // This file ends a script with a look at what the race has left.

@@ -3,8 +3,8 @@ package race
 import (
 	"slices"
 
-	"driftlock/internal/model/access"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/access"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/drawn"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/drawn"
+	"driftlock/internal/simdata/fault"
 )
 
 // This file writes the actions and the fault of a script.

@@ -5,7 +5,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/job"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/draw"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"

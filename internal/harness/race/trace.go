@@ -9,8 +9,8 @@ import (
 	"unicode"
 
 	"driftlock/clock"
-	"driftlock/internal/model/drawn"
-	"driftlock/internal/model/inputs"
+	"driftlock/internal/simdata/drawn"
+	"driftlock/internal/simdata/inputs"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"driftlock/internal/model/arith"
+	"driftlock/internal/simdata/arith"
 	"driftlock/sim/tune/grid"
 )
 

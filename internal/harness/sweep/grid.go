@@ -8,7 +8,7 @@ import (
 
 	"driftlock/internal/harness/advice"
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/arith"
+	"driftlock/internal/simdata/arith"
 	"driftlock/sim/tune/grid"
 )
 

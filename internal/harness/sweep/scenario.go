@@ -9,7 +9,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/cmdline"
 	"driftlock/internal/input"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"

@@ -3,7 +3,7 @@ package sweep
 import (
 	"slices"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/world"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/model/arith"
+	"driftlock/internal/simdata/arith"
 	"driftlock/sim/tune/grid"
 )
 

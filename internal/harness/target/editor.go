@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/settings"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/settings"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

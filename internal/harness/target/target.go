@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

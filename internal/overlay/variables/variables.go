@@ -16,8 +16,8 @@ import (
 	"sync"
 	"time"
 
-	"driftlock/internal/model/callsite"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/simdata/callsite"
 )
 
 // A pkg is a package of the test binary. See hooks.Runtime.

@@ -12,7 +12,7 @@ import (
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/job"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"

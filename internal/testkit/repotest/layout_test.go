@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// plainData are the packages with the types that internal/model is about.
+// plainData are the packages with the types that internal/simdata is about.
 var plainData = []string{
 	"driftlock/redlock", "driftlock/sim/history", "driftlock/sim/machine", "driftlock/sim/node", "driftlock/sim/scenario",
 	"driftlock/sim/draw",
@@ -27,7 +27,7 @@ func forbidden(pkg, imported string) string {
 		return "shipped code imports nothing from testdata"
 	case within(pkg, "redlock", "clock") && within(imported, "sim"):
 		return "the lock never imports the simulator"
-	case within(pkg, "internal/model") && slices.Contains(plainData, imported):
+	case within(pkg, "internal/simdata") && slices.Contains(plainData, imported):
 	case within(pkg, "internal") && !within(pkg, "internal/harness") && within(imported, "sim", "redlock", "cmd"):
 		return "only internal/harness lies above the simulator"
 	case within(imported, "internal/testkit") && !within(pkg, "internal/testkit"):

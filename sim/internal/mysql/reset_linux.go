@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/model/access"
+	"driftlock/internal/simdata/access"
 	"driftlock/sim/internal/sqlhost"
 	"driftlock/sim/internal/sqltext"
 )

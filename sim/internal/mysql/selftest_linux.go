@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/model/date"
+	"driftlock/internal/simdata/date"
 	"driftlock/sim/internal/sqlhost"
 )
 

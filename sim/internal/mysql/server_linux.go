@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/internal/mysql/wire"
 	"driftlock/sim/internal/sqlhost"
 	"driftlock/sim/internal/sqltext"

@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/internal/postgres/wire"
 	"driftlock/sim/internal/sqlhost"
 	"driftlock/sim/internal/sqltext"

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/model/callsite"
+	"driftlock/internal/simdata/callsite"
 )
 
 // This file notices loops that make a run expensive. It changes nothing in the run.

@@ -9,8 +9,8 @@ import (
 	"errors"
 
 	"driftlock/internal/lock/simhook"
-	"driftlock/internal/model/simerr"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/simdata/simerr"
 )
 
 // ErrLimit means that code did something that cannot be simulated.

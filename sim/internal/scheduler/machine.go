@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/model/callsite"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/simdata/callsite"
 )
 
 // Never is the time of something that does not happen.

@@ -3,9 +3,9 @@ package scheduler
 import (
 	"time"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/simerr"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/simerr"
 )
 
 // This file preempts one goroutine. It then waits until the other goroutines of its machine have done all that they can at

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/model/callsite"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/simdata/callsite"
 )
 
 // maxSteps is how often goroutines may be resumed at one instant.

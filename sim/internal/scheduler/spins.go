@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"time"
 
-	"driftlock/internal/model/callsite"
+	"driftlock/internal/simdata/callsite"
 )
 
 // This file deals with goroutines that wait for something without blocking.

@@ -3,8 +3,8 @@ package scheduler
 import (
 	"time"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/fault"
 )
 
 // This file lets the readings of one instant differ, by a nanosecond each.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/model/date"
+	"driftlock/internal/simdata/date"
 
 	"golang.org/x/sys/unix"
 )

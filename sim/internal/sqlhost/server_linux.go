@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/model/date"
+	"driftlock/internal/simdata/date"
 	"driftlock/sim/internal/supervision"
 )
 

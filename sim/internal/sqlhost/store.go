@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"os/exec"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/internal/supervision"
 	"driftlock/sim/world"
 )

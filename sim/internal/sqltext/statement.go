@@ -5,8 +5,8 @@ package sqltext
 import (
 	"strings"
 
-	"driftlock/internal/model/access"
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/access"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/model/access"
+	"driftlock/internal/simdata/access"
 )
 
 // This file finds the tables of a statement. In doubt it names too many, or says that they are not known.

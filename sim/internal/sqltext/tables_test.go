@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/model/access"
+	"driftlock/internal/simdata/access"
 
 	"pgregory.net/rapid"
 )

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/inputs"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/inputs"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/cluster"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"

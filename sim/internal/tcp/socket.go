@@ -7,7 +7,7 @@ import (
 	"slices"
 	"syscall"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/cluster"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/crossing"
+	"driftlock/internal/simdata/crossing"
 	"driftlock/sim/scenario"
 )
 

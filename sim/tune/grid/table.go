@@ -12,7 +12,7 @@ import (
 
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/advice"
-	"driftlock/internal/model/arith"
+	"driftlock/internal/simdata/arith"
 	"driftlock/sim/story"
 	"driftlock/sim/verdict"
 )

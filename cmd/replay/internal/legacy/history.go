@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"

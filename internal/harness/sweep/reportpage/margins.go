@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"driftlock/internal/model/crossing"
+	"driftlock/internal/simdata/crossing"
 	"driftlock/internal/web"
 	"driftlock/sim/tune/grid"
 )

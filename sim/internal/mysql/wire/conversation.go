@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/model/access"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/access"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/sqltext"
 )

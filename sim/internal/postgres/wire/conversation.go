@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/model/access"
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/access"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/sqltext"
 )

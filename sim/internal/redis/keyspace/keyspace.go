@@ -12,7 +12,7 @@ import (
 	"math"
 	"slices"
 
-	"driftlock/internal/model/access"
+	"driftlock/internal/simdata/access"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/node"
 )

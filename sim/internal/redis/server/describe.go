@@ -9,7 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"driftlock/internal/model/topology"
+	"driftlock/internal/simdata/topology"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
 	"driftlock/sim/internal/redis/resp"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/internal/redis/resp"
 )
 

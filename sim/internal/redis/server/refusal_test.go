@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/internal/redis/resp"
 )
 

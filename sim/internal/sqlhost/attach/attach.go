@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"driftlock/internal/model/rules"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/internal/sqlhost"

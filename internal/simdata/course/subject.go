@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 )
 

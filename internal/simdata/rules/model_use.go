@@ -1,6 +1,6 @@
 package rules
 
-import "driftlock/internal/model/inputs"
+import "driftlock/internal/simdata/inputs"
 
 // A ModelUse counts what code has told package sim/model.
 type ModelUse struct {

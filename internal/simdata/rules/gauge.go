@@ -3,7 +3,7 @@ package rules
 import (
 	"sync/atomic"
 
-	"driftlock/internal/model/callsite"
+	"driftlock/internal/simdata/callsite"
 )
 
 // A Gauge shows a run on machines to a goroutine outside it. It changes nothing in the run.

@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"driftlock/internal/model/drawn"
-	"driftlock/internal/model/tape"
+	"driftlock/internal/simdata/drawn"
+	"driftlock/internal/simdata/tape"
 )
 
 // This file pins the inputs of a run that has ended, and makes them simpler.

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/model/callsite"
+	"driftlock/internal/simdata/callsite"
 )
 
 // This file has what a run notes about code that still waits at the end of its calm time.

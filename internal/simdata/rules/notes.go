@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/inputs"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/inputs"
 )
 
 // Notes are what a run tells its judge besides the history. No hash covers them, and no invariant rests on them. Who

@@ -165,7 +165,7 @@ func (f Frame) isBorrowed() bool {
 
 // borrowedFolders returns those of the standard library and of the lock.
 var borrowedFolders = sync.OnceValue(func() []string {
-	const standard, own = "/strings/strings.go", "/internal/model/callsite/line.go"
+	const standard, own = "/strings/strings.go", "/internal/simdata/callsite/line.go"
 	pc := reflect.ValueOf(strings.Fields).Pointer()
 	ofStrings, _ := runtime.FuncForPC(pc).FileLine(pc)
 	_, here, _, _ := runtime.Caller(0)

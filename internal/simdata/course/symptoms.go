@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"slices"
 
-	"driftlock/internal/model/trip"
+	"driftlock/internal/simdata/trip"
 	"driftlock/sim/history"
 )
 

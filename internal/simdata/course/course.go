@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/model/event"
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/trip"
+	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/trip"
 	"driftlock/sim/history"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/model/drawn"
+	"driftlock/internal/simdata/drawn"
 	"driftlock/sim/draw"
 )
 

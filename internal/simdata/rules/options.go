@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/model/alias"
-	"driftlock/internal/model/debugger"
-	"driftlock/internal/model/inputs"
-	"driftlock/internal/model/topology"
+	"driftlock/internal/simdata/alias"
+	"driftlock/internal/simdata/debugger"
+	"driftlock/internal/simdata/inputs"
+	"driftlock/internal/simdata/topology"
 )
 
 // Rules are what the options of package simtest say about a run. So those can be ordinary options of package world,

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"driftlock/clock"
-	"driftlock/internal/model/tape"
+	"driftlock/internal/simdata/tape"
 )
 
 // Inputs decide what simtest.Input, SharedInput and Repeat return in a run. They are never changed in place, so scenarios

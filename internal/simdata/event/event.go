@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"time"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/internal/model/finding"
+	"driftlock/internal/simdata/finding"
 )
 
 // A Warning names a reason why a pass shows less than it seems to. Users and records have these names, so none may change.

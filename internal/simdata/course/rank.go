@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/model/event"
+	"driftlock/internal/simdata/event"
 	"driftlock/sim/history"
 )
 

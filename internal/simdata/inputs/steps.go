@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"driftlock/clock"
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/drawn"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/drawn"
 )
 
 // This file runs the steps of a sequence, and notes what became of each.

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"driftlock/clock"
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/machine"
 	"driftlock/sim/scenario"
 )

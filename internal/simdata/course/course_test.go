@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/model/fault"
-	"driftlock/internal/model/trip"
+	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/trip"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

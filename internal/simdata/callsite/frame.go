@@ -56,7 +56,7 @@ func Workload(frames []Frame) []Frame {
 }
 
 // module is the path of Driftlock's module.
-var module = strings.TrimSuffix(reflect.TypeFor[Frame]().PkgPath(), "/internal/model/callsite")
+var module = strings.TrimSuffix(reflect.TypeFor[Frame]().PkgPath(), "/internal/simdata/callsite")
 
 // within reports whether the frame's package is one of these, or below it.
 func (f Frame) within(paths ...string) bool {

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"sync"
 
-	"driftlock/internal/model/callsite"
-	"driftlock/internal/model/drawn"
-	"driftlock/internal/model/tape"
+	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/drawn"
+	"driftlock/internal/simdata/tape"
 	"driftlock/sim/draw"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"

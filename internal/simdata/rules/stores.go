@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"driftlock/internal/model/fault"
+	"driftlock/internal/simdata/fault"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )

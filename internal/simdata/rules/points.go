@@ -3,7 +3,7 @@ package rules
 import (
 	"slices"
 
-	"driftlock/internal/model/callsite"
+	"driftlock/internal/simdata/callsite"
 )
 
 // A Visit is one arrival of a client's code at a Point. Its times are true time.
