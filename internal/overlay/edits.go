@@ -82,6 +82,12 @@ func scheduling() []purpose {
 			after(proc, "\tgp.bubble = nil", "gp.sim.process != nil", "gp.sim = machineState{}"),
 		},
 	}, {
+		"Goroutines start with 16 KB of stack, unless there are thousands. Each run starts them anew, and growing is slow.",
+		"TestStartingStackSize", []edit{
+			after("runtime/stack.go", "startingStackSize = uint32(round2(...)))", "scannedStacks < 2000",
+				"startingStackSize = max(startingStackSize, 16<<10)"),
+		},
+	}, {
 		"A goroutine that spins lets others run, and time pass.",
 		"TestGosched", []edit{
 			entry(proc, "Gosched", "if !isRuntimeCode(sys.GetCallerPC()) { machineGosched(); return }"),

@@ -43,12 +43,21 @@ func (t toolchain) compile(files sources, program string) error {
 			return err
 		}
 	}
-	build := exec.Command(filepath.Join(t.GOROOT, "bin", "go"), "build", "-buildvcs=false", "-o", filepath.Base(program))
+	build := exec.Command(filepath.Join(t.GOROOT, "bin", "go"), "build", "-buildvcs=false", "-ldflags=-s -w", "-o", filepath.Base(program))
 	build.Dir = dir
-	build.Env = append(os.Environ(), "GOROOT="+t.GOROOT, "GOTOOLCHAIN=local", "GOWORK=off", "GO111MODULE=on",
+	build.Env = append(CompilerEnvironment(), "GOROOT="+t.GOROOT, "GOTOOLCHAIN=local", "GOWORK=off", "GO111MODULE=on",
 		"GOFLAGS=-mod=mod", "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("building the wrapper of the compiler: %w\n%s", err, strings.TrimSpace(string(out)))
 	}
 	return nil
+}
+
+// CompilerEnvironment returns the environment for a go command that builds a tool, and so runs without the wrapper. Like
+// the wrapper, it trades memory for processor time, unless the user has tuned the garbage collector.
+func CompilerEnvironment() []string {
+	if os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
+		return os.Environ()
+	}
+	return append(os.Environ(), "GOGC=400", "GOMEMLIMIT=2GiB")
 }

@@ -44,7 +44,7 @@ func buildFullReplay() (string, error) {
 func goCommand(args ...string) ([]byte, error) {
 	var stdout, stderr bytes.Buffer
 	cmd := exec.Command("go", args...)
-	cmd.Env = append(os.Environ(), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
+	cmd.Env = append(overlay.CompilerEnvironment(), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := gotest.RunWithSignals(cmd); err != nil {
 		return nil, fmt.Errorf("building %s: %w\n%sTo use replay outside of a module that requires Driftlock, "+

@@ -6,6 +6,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -46,8 +47,11 @@ func collectLessOften() {
 }
 
 func wrap(tool string, args []string) error {
+	name := strings.TrimSuffix(filepath.Base(tool), ".exe")
 	switch {
-	case strings.TrimSuffix(filepath.Base(tool), ".exe") != "compile":
+	case name == "vet":
+		return vet(tool, args)
+	case name != "compile":
 		return run(tool, args)
 	case slices.Equal(args, []string{"-V=full"}):
 		return printVersion(tool)
@@ -66,6 +70,30 @@ func wrap(tool string, args []string) error {
 		return nil
 	}
 	return run(tool, args) // it prints what is wrong with the package itself
+}
+
+// standardVetFlags are the flags that "go test" gives to vet for a standard package, unless the user has chosen checks.
+var standardVetFlags = []string{"-unsafeptr=false", "-unreachable=false"}
+
+// vet skips the standard packages that a test imports. The default checks would learn from them only which functions
+// wrap Printf, and vet has a list of those in fmt, log and testing.
+func vet(tool string, args []string) error {
+	last := len(args) - 1
+	if last < 0 || !slices.Equal(args[:last], standardVetFlags) {
+		return run(tool, args)
+	}
+	text, err := os.ReadFile(args[last])
+	if err != nil {
+		return err
+	}
+	var config struct {
+		VetxOnly   bool   // the package is only imported, and not tested
+		VetxOutput string // the file for its facts
+	}
+	if json.Unmarshal(text, &config) != nil || !config.VetxOnly {
+		return run(tool, args)
+	}
+	return os.WriteFile(config.VetxOutput, nil, 0o666)
 }
 
 func run(tool string, args []string) error {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"runtime"
+	"runtime/metrics"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -46,6 +47,24 @@ func TestCoroutines(t *testing.T) {
 		at, _ := next()
 		equal(t, "true time", at, 2*time.Second)
 	})
+}
+
+func TestStartingStackSize(t *testing.T) {
+	simulate(t, 1, func() {}) // it skips the test in an ordinary build
+	startingSize := func() uint64 {
+		runtime.GC() // each collection sets the size
+		sample := []metrics.Sample{{Name: "/gc/stack/starting-size:bytes"}}
+		metrics.Read(sample)
+		return sample[0].Value.Uint64()
+	}
+	equal(t, "the size with few goroutines", startingSize(), 16<<10)
+
+	var crowd sync.WaitGroup
+	t.Cleanup(crowd.Wait)
+	for range 3000 {
+		crowd.Go(func() { <-t.Context().Done() })
+	}
+	equal(t, "it is smaller with thousands", startingSize() < 16<<10, true)
 }
 
 func TestGosched(t *testing.T) {
