@@ -11,9 +11,11 @@ import (
 
 	"driftlock/internal/overlay/variables"
 	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/config"
 	"driftlock/internal/simdata/date"
 	"driftlock/internal/simdata/debugger"
 	"driftlock/internal/simdata/inputs"
+	"driftlock/internal/simdata/notes"
 	"driftlock/internal/simdata/rules"
 	"driftlock/sim/cluster"
 	"driftlock/sim/draw"
@@ -58,7 +60,7 @@ func (d *machineDriver) Run(loop, cleanUp func()) error {
 		}
 		if mode := d.w.Rules().Mode; mode != nil && mode.Gauge != nil {
 			d.fleet.FindBusiest(&mode.Gauge.WantsBusiest)
-			mode.Gauge.Run.Store(new(rules.Running(d.fleet.Scheduler)))
+			mode.Gauge.Run.Store(new(config.Running(d.fleet.Scheduler)))
 		}
 		if own := d.variables; own != nil {
 			d.fleet.SetVariables(own.Variables, own.Copied)
@@ -151,7 +153,7 @@ type fleet struct {
 	working  []*atomic.Int64      // processes of each client that have not returned
 	cleaning atomic.Bool          // the functions given to Cleanup have not returned
 	logged   lastLines
-	timers   map[string][]rules.Timer // by the goroutine that has set them, until a silence strikes
+	timers   map[string][]notes.Timer // by the goroutine that has set them, until a silence strikes
 }
 
 // addMachines gives each client that has none yet a machine. A program that starts again gets a new one with the

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/internal/simdata/callsite"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/internal/scheduler"
 )
 
@@ -20,7 +20,7 @@ import (
 const fewestLeaked = 3
 
 // Leaks implements supervision.Supervisor.
-func (d *machineDriver) Leaks() (leaks []rules.Leak) {
+func (d *machineDriver) Leaks() (leaks []notes.Leak) {
 	calm := d.w.Scenario.CalmFrom()
 	p := pileFinder{quarter: calm + (d.Now()-calm)/4, half: calm + (d.Now()-calm)/2}
 	all := d.fleet.Lives()
@@ -41,7 +41,7 @@ func (d *machineDriver) Leaks() (leaks []rules.Leak) {
 type pileFinder struct{ quarter, half int64 }
 
 // leaksAmong looks at goroutines of one go statement. It takes their stacks only if there may be a leak, because that is slow.
-func (p pileFinder) leaksAmong(goroutines []scheduler.Life, client string) (leaks []rules.Leak) {
+func (p pileFinder) leaksAmong(goroutines []scheduler.Life, client string) (leaks []notes.Leak) {
 	if p.leaked(goroutines) == nil {
 		return nil
 	}
@@ -50,7 +50,7 @@ func (p pileFinder) leaksAmong(goroutines []scheduler.Life, client string) (leak
 	for _, atLine := range groupsOf(goroutines, lineOf) {
 		isOfStandardLibrary := lineOf(atLine[0]) == ""
 		if leaked := p.leaked(atLine); leaked != nil && !isOfStandardLibrary {
-			leaks = append(leaks, rules.Leak{Client: client, Count: len(leaked), Sends: leaked[0].Sends, Trace: traces[leaked[0].ID]})
+			leaks = append(leaks, notes.Leak{Client: client, Count: len(leaked), Sends: leaked[0].Sends, Trace: traces[leaked[0].ID]})
 		}
 	}
 	return leaks

@@ -6,6 +6,7 @@ import (
 
 	"driftlock/internal/simdata/callsite"
 	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/notes"
 	"driftlock/internal/simdata/rules"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/machine"
@@ -23,7 +24,7 @@ func (d *core) longTimer() time.Duration {
 
 // noteTimer tells the judge of a long timer that the caller sets.
 func (d *core) noteTimer(wait time.Duration, isPending func() bool) {
-	t := rules.Timer{Stack: callsite.Here(), Wait: wait, Due: machine.Later(d.driver.Now(), wait), IsPending: isPending}
+	t := notes.Timer{Stack: callsite.Here(), Wait: wait, Due: machine.Later(d.driver.Now(), wait), IsPending: isPending}
 	d.atRest(func() {
 		if !d.w.History.Closed {
 			d.w.Rules().Notes.AddTimer(t)
@@ -38,7 +39,7 @@ func (d *machineDriver) watchedTimer() time.Duration {
 		return long
 	}
 	if d.fleet.timers == nil {
-		d.fleet.timers = map[string][]rules.Timer{}
+		d.fleet.timers = map[string][]notes.Timer{}
 	}
 	return 1
 }
@@ -51,13 +52,13 @@ func (p process) SetsLongTimer(wait int64, timer interface{ IsPending() bool }) 
 	}
 	if d.fleet.Acquire(); d.fleet.timers != nil && d.w.Rules().Notes.Silence == nil {
 		id := d.fleet.Goroutine()
-		pending := slices.DeleteFunc(d.fleet.timers[id], func(t rules.Timer) bool { return !t.IsPending() })
-		d.fleet.timers[id] = append(pending, rules.Timer{Stack: callsite.Here(), Wait: time.Duration(wait), IsPending: timer.IsPending})
+		pending := slices.DeleteFunc(d.fleet.timers[id], func(t notes.Timer) bool { return !t.IsPending() })
+		d.fleet.timers[id] = append(pending, notes.Timer{Stack: callsite.Here(), Wait: time.Duration(wait), IsPending: timer.IsPending})
 	}
 }
 
 // Deadline implements supervision.Supervisor.
-func (d *machineDriver) Deadline() (found *rules.Timer) {
+func (d *machineDriver) Deadline() (found *notes.Timer) {
 	timers := d.fleet.timers[d.fleet.Goroutine()]
 	scheduler.Aside(func() { // looking up lines takes locks
 		for _, t := range slices.Backward(timers) {

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/endpoint"
@@ -83,7 +83,7 @@ type conn struct {
 	hungUp        bool           // by the server
 	wasReset      bool           // by a fault
 	onReply       func()         // an aimed fault, for when the client has read its next bytes
-	silence       *rules.Silence // nil, unless one has struck it
+	silence       *notes.Silence // nil, unless one has struck it
 	parsed        map[string]endpoint.Message
 	readDeadline  time.Time
 	writeDeadline time.Time
@@ -177,7 +177,7 @@ func (c *conn) Write(b []byte) (int, error) {
 		c.receive(nil, true)
 		return 0, c.failed("write", syscall.ETIMEDOUT)
 	}
-	var silence *rules.Silence
+	var silence *notes.Silence
 	if n > 0 && !m.Setup && c.open() {
 		onReply = c.d.w.Aim(c.p, c.at, m.Calls...)
 		silence = c.d.w.Rules().Notes.ClaimSilence()
@@ -348,10 +348,7 @@ func (c *conn) Close() error {
 		c.silence.End()
 	})
 	if tellServer {
-		c.d.Later(c.p, func() {
-			c.peer.Abandoned()
-			c.stream.Close(c.peer.Closed)
-		})
+		c.d.Later(c.p, func() { c.stream.Close(c.peer.Closed) })
 	}
 	return err
 }

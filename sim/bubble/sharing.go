@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 
 	"driftlock/internal/simdata/callsite"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/world"
 )
@@ -17,7 +17,7 @@ func (d *core) noteUse(opener *world.Process, address func() string) {
 	if !onMachine || user.client == owner || d.w.History.Closed || user.d.enterCheck() {
 		return
 	}
-	d.w.Rules().Notes.AddSharing(rules.Sharing{
+	d.w.Rules().Notes.AddSharing(notes.Sharing{
 		User: user.client.Conf.Name, Owner: owner.Conf.Name, Address: address(), Stack: callsite.Here(),
 	})
 }

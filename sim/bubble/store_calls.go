@@ -6,8 +6,8 @@ import (
 	"net"
 	"time"
 
+	"driftlock/internal/simdata/config"
 	"driftlock/internal/simdata/date"
-	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/supervision"
 	"driftlock/sim/world"
@@ -18,7 +18,7 @@ import (
 
 // storeCalls are those of the end that has dialled.
 type storeCalls struct {
-	rules.Conversation
+	config.Conversation
 	open   []*storeCall // that the store has not answered
 	unread []func()     // what is left to do for the others when the client reads
 }
@@ -75,7 +75,7 @@ func (s *socket) answerCalls(b []byte) {
 	}
 }
 
-func (s *socket) finish(c *storeCall, answer rules.Answer) {
+func (s *socket) finish(c *storeCall, answer config.Answer) {
 	if c.answered == nil {
 		return
 	}

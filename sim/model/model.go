@@ -26,7 +26,7 @@ import (
 	"strings"
 	"sync"
 
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim"
 	"driftlock/sim/internal/scheduler"
 )
@@ -71,7 +71,7 @@ func Do(p *sim.Process, call func() Outcome, changes ...Change) *Call {
 	})
 	outcome := call()
 	m.locked(func() { c.Outcome, c.ended = outcome, m.tick() })
-	use := rules.ModelUse{Calls: 1}
+	use := notes.ModelUse{Calls: 1}
 	if outcome == Unknown {
 		use.Unknown = 1
 	}
@@ -80,7 +80,7 @@ func Do(p *sim.Process, call func() Outcome, changes ...Change) *Call {
 }
 
 // count adds to what a pass says about its model.
-func (c *Call) count(use rules.ModelUse) { scheduler.Aside(func() { rules.NoteModelUse(c.p, use) }) }
+func (c *Call) count(use notes.ModelUse) { scheduler.Aside(func() { notes.NoteModelUse(c.p, use) }) }
 
 // never is the end of a call that has not returned.
 const never = math.MaxInt
@@ -143,7 +143,7 @@ func (v *Var[T]) Becomes(value T) Change {
 // Possible returns the values that the variable may have had during a call, the oldest first. The call's own change is not among
 // them, so they are also the values that it may have replaced.
 func (v *Var[T]) Possible(c *Call) (values []T) {
-	c.count(rules.ModelUse{Judged: 1})
+	c.count(notes.ModelUse{Judged: 1})
 	v.model.locked(func() {
 		replacedBy := 0 // the latest start of a write that was done before the call
 		for _, w := range v.writes {

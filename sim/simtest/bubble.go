@@ -3,7 +3,7 @@ package simtest
 import (
 	"testing"
 
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim"
 	"driftlock/sim/bubble"
 	"driftlock/sim/simredis"
@@ -14,5 +14,5 @@ import (
 // parallel with other tests, crypto/rand gives the same numbers in each run. math/rand never does, so
 // code that uses it can't be repeated.
 func InBubble(t *testing.T) sim.Option {
-	return rules.All(bubble.In(t, simredis.New), world.WithRules(func(r *rules.Rules) { r.Test = t }))
+	return config.All(bubble.In(t, simredis.New), world.WithRules(func(r *config.Config) { r.Test = t }))
 }

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim"
 	"driftlock/sim/world"
 )
@@ -39,7 +39,7 @@ func HTTPHost(address string, newHandler func(p *sim.Process) http.Handler) sim.
 		return Host(name, nil)
 	}
 	port = cmp.Or(port, "80")
-	servesHTTP := world.WithRules(func(r *rules.Rules) {
+	servesHTTP := world.WithRules(func(r *config.Config) {
 		if r.HTTPPorts == nil {
 			r.HTTPPorts = map[string]string{}
 		}
@@ -58,5 +58,5 @@ func HTTPHost(address string, newHandler func(p *sim.Process) http.Handler) sim.
 		}
 		<-stopped
 	})
-	return rules.All(host, servesHTTP)
+	return config.All(host, servesHTTP)
 }

@@ -5,7 +5,7 @@ import (
 
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim"
 	"driftlock/sim/tune/grid"
 	"driftlock/sim/world"
@@ -28,7 +28,7 @@ func Margins(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) []g
 	r := newReporter(t, w, opts)
 	defer r.judge.Close()
 	given := world.RulesOf(opts...)
-	if given.MinMargin != nil || given.Control == rules.On {
+	if given.MinMargin != nil || given.Control == config.On {
 		t.Fatal("simtest.Margins only measures: give MinMargin and Control(true) to Check")
 	}
 	sp = sp.Hosts(given.Hosts...)

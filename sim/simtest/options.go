@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/internal/simdata/config"
 	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/world"
@@ -22,7 +23,7 @@ import (
 //
 // For a lock of any other kind, mark the work with [world.Process.Critical].
 func LockKeys(patterns ...string) sim.Option {
-	return world.WithRules(func(r *rules.Rules) { r.LockKeys = append(r.LockKeys, patterns...) })
+	return world.WithRules(func(r *config.Config) { r.LockKeys = append(r.LockKeys, patterns...) })
 }
 
 // ForCorrectness is for a lock that guards correctness rather than efficiency: one late write would do harm.
@@ -32,20 +33,20 @@ func LockKeys(patterns ...string) sim.Option {
 // No lock with a TTL withstands that by itself. Code passes if it writes with fencing tokens: see
 // [driftlock/redlock.WithFencing] and [world.Resource.WriteFenced].
 func ForCorrectness() sim.Option {
-	return world.WithRules(func(r *rules.Rules) { r.Correctness = true })
+	return world.WithRules(func(r *config.Config) { r.Correctness = true })
 }
 
 // AllowCommands lets the code use Redis commands, options or Lua functions that are not simulated, by the
 // names that the failing test prints, such as "CLIENT PAUSE". The code gets an error reply. Without this option
 // that fails the test, because code that takes the error for an outage does nothing, and would pass.
 func AllowCommands(names ...string) sim.Option {
-	return world.WithRules(func(r *rules.Rules) { r.Allowed = append(r.Allowed, names...) })
+	return world.WithRules(func(r *config.Config) { r.Allowed = append(r.Allowed, names...) })
 }
 
 // AllowErrors lets a script, a lock command or an address always fail, by the name that the failing test prints, such
 // as "metrics:9091". In [sim.Service] that otherwise fails the test, because code that never worked would pass.
 func AllowErrors(names ...string) sim.Option {
-	return world.WithRules(func(r *rules.Rules) { r.Erring = append(r.Erring, names...) })
+	return world.WithRules(func(r *config.Config) { r.Erring = append(r.Erring, names...) })
 }
 
 // Control turns the negative control of [Check] or of a sweep on or off. By default only [sim.Service] has it.
@@ -56,9 +57,9 @@ func AllowErrors(names ...string) sim.Option {
 // other, there is no lock to take away, and the test passes with a warning. Turn the control off if they use Redis for
 // something else than their lock.
 func Control(on bool) sim.Option {
-	return world.WithRules(func(r *rules.Rules) {
-		if r.Control = rules.Off; on {
-			r.Control = rules.On
+	return world.WithRules(func(r *config.Config) {
+		if r.Control = config.Off; on {
+			r.Control = config.On
 		}
 	})
 }
@@ -71,7 +72,7 @@ func Control(on bool) sim.Option {
 // "job-8" beside "job-7", only gets a warning if it has no figure. So does work whose rival can't be moved from its
 // schedule. Of many such variants at least twelve are measured, and the summary counts the others.
 func MinMargin(d time.Duration) sim.Option {
-	return world.WithRules(func(r *rules.Rules) { r.MinMargin = &d })
+	return world.WithRules(func(r *config.Config) { r.MinMargin = &d })
 }
 
 // Sometimes names what must happen in some run, so that the test cannot pass without getting to its checks:
@@ -88,7 +89,7 @@ func Sometimes(names ...string) sim.Option {
 	if len(names) == 0 || slices.Contains(names, "") {
 		return invalid(errors.New("simtest.Sometimes needs the names that the test gives to p.Reached, and none may be empty"))
 	}
-	return world.WithRules(func(r *rules.Rules) { r.Sometimes = append(r.Sometimes, names...) })
+	return world.WithRules(func(r *config.Config) { r.Sometimes = append(r.Sometimes, names...) })
 }
 
 // Accept lets a known failure pass, so that the search goes on past it:
@@ -105,8 +106,8 @@ func Sometimes(names ...string) sim.Option {
 //
 // A pass says how often each accepted failure has occurred, and warns of one that has not.
 func Accept(name string, cause ...string) sim.Option {
-	known := rules.Accepted{Name: name, Cause: cause}
-	return world.WithRules(func(r *rules.Rules) { r.Accepted = append(r.Accepted, known) })
+	known := config.Accepted{Name: name, Cause: cause}
+	return world.WithRules(func(r *config.Config) { r.Accepted = append(r.Accepted, known) })
 }
 
 // AllowWarnings accepts warnings, by the names that a pass prints in brackets:
@@ -124,10 +125,10 @@ func AllowWarnings(names ...string) sim.Option {
 		}
 		allowed = append(allowed, rules.Warning(name))
 	}
-	return world.WithRules(func(r *rules.Rules) { r.AllowedWarnings = append(r.AllowedWarnings, allowed...) })
+	return world.WithRules(func(r *config.Config) { r.AllowedWarnings = append(r.AllowedWarnings, allowed...) })
 }
 
 // invalid returns an option that fails the test.
 func invalid(err error) sim.Option {
-	return world.WithRules(func(r *rules.Rules) { r.Invalid = err })
+	return world.WithRules(func(r *config.Config) { r.Invalid = err })
 }

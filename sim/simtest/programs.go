@@ -6,7 +6,7 @@ import (
 
 	"driftlock/internal/overlay/variables"
 	"driftlock/internal/simdata/alias"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/internal/supervision"
@@ -27,7 +27,7 @@ import (
 //
 // It needs "replay test", and the test must not call t.Parallel. See docs/unmodified-code.md.
 func OwnVariables(dependencies ...string) sim.Option {
-	return world.WithRules(func(r *rules.Rules) {
+	return world.WithRules(func(r *config.Config) {
 		earlier, _ := r.Variables.(*variables.Choice)
 		r.Variables = earlier.With(dependencies...)
 	})
@@ -58,7 +58,7 @@ func Main(p *sim.Process, main func(), args ...string) {
 //
 // It needs the option [OwnVariables].
 func Env(settings ...string) sim.Option {
-	return world.WithRules(func(r *rules.Rules) { r.Env = append(r.Env, settings...) })
+	return world.WithRules(func(r *config.Config) { r.Env = append(r.Env, settings...) })
 }
 
 // Addresses gives a server or a host further addresses, so that the code's configuration can stay as it is:
@@ -69,7 +69,7 @@ func Env(settings ...string) sim.Option {
 // If the machine is given without a port, an address leads to the port of Redis on a server, and to its own port on a
 // host. An address without a port is another name of the machine. It needs "replay test".
 func Addresses(machine string, addresses ...string) sim.Option {
-	return world.WithRules(func(r *rules.Rules) {
+	return world.WithRules(func(r *config.Config) {
 		for _, address := range addresses {
 			r.Aliases = append(r.Aliases, alias.Alias{Address: alias.Endpoint(address), Target: alias.Endpoint(machine)})
 		}

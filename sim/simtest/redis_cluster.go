@@ -1,7 +1,7 @@
 package simtest
 
 import (
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim"
 	"driftlock/sim/world"
 )
@@ -15,5 +15,5 @@ import (
 //
 // A Sentinel client needs no option, because each server is its own sentinel. See docs/reference/simulated-redis.md.
 func RedisCluster(servers ...string) sim.Option {
-	return world.WithRules(func(r *rules.Rules) { r.Clusters = append(r.Clusters, servers) })
+	return world.WithRules(func(r *config.Config) { r.Clusters = append(r.Clusters, servers) })
 }

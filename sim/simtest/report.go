@@ -9,7 +9,7 @@ import (
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/world"
@@ -47,7 +47,7 @@ func newReporter(t *testing.T, w sim.Workload, opts []sim.Option) reporter {
 // refuseControl fails a test that asks an entry point for a control or a margin, which only a search can make.
 func refuseControl(t *testing.T, entry string, opts []sim.Option) {
 	t.Helper()
-	if world.RulesOf(opts...).Control == rules.On {
+	if world.RulesOf(opts...).Control == config.On {
 		t.Fatalf("simtest.%s runs one scenario, so it has no negative control: use Check, or leave out Control(true)", entry)
 	}
 	if world.RulesOf(opts...).MinMargin != nil {

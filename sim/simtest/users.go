@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"driftlock/internal/simdata/alias"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/world"
@@ -30,10 +30,10 @@ func Users(n int, w sim.Workload) sim.Option {
 	var options []sim.Option
 	for i := range n {
 		name := fmt.Sprint("u", i+1)
-		asUser := world.WithRules(func(r *rules.Rules) { r.Users = append(r.Users, name) })
+		asUser := world.WithRules(func(r *config.Config) { r.Users = append(r.Users, name) })
 		options = append(options, Host(name, w), asUser)
 	}
-	return rules.All(options...)
+	return config.All(options...)
 }
 
 // LoadBalancer gives the clients a common address, such as "shop:8080". For each connection to it, the seed picks one of

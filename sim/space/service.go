@@ -9,7 +9,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/simdata/fault"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
@@ -138,7 +138,7 @@ func (d *draft) service() {
 	longest := clock.Duration(min(slices.Max(ttls), maxTTL))
 	longestJob := longest // a job that is shut down may take as long as its own lease, whatever the TTL of the space
 	for _, ttl := range d.sp.asked {
-		if ttl <= rules.LongestLease {
+		if ttl <= notes.LongestLease {
 			longestJob = max(longestJob, clock.Duration(ttl))
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/sweep"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 	"driftlock/sim/tune"
@@ -22,7 +22,7 @@ func TestSweepStopsBeforeTheTimeout(t *testing.T) {
 	e := tune.Experiment{
 		Axes:     []tune.Dimension{tune.Drifts(0, 100)},
 		Workload: func(p *sim.Process, _ tune.Setting) { _ = p.Sleep(time.Second) },
-		Options:  []sim.Option{simtest.InBubble(t), world.WithRules(func(r *rules.Rules) { r.Test = lateTest{t} })},
+		Options:  []sim.Option{simtest.InBubble(t), world.WithRules(func(r *config.Config) { r.Test = lateTest{t} })},
 	}
 	if g, err := e.Run(t.Context()); !errors.Is(err, sweep.ErrTimeout) || g.Complete {
 		t.Errorf("Run returns %v and the grid\n%v", err, g)

@@ -6,7 +6,7 @@ import (
 	"driftlock/internal/simdata/callsite"
 	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/fault"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -64,7 +64,7 @@ func (l *callLog) noteStack() int {
 }
 
 // locate gives the calls and strikes of a run their lines of code.
-func (l *callLog) locate(h *history.History, notes *rules.Notes) {
+func (l *callLog) locate(h *history.History, notes *notes.Notes) {
 	for _, stack := range l.stacks[len(l.lines):] {
 		frames := stack.Frames()
 		l.lines = append(l.lines, callsite.Line(frames))

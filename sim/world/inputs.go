@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"driftlock/internal/simdata/inputs"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/draw"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -16,7 +16,7 @@ import (
 
 func init() {
 	inputs.Of = func(p inputs.Process) *inputs.Source { return p.(*Process).w.inputSource() }
-	rules.NoteModelUse = func(p inputs.Process, use rules.ModelUse) { p.(*Process).w.noteModelUse(use) }
+	notes.NoteModelUse = func(p inputs.Process, use notes.ModelUse) { p.(*Process).w.noteModelUse(use) }
 }
 
 func (w *World) inputSource() *inputs.Source {
@@ -47,7 +47,7 @@ func (w *World) actionOfCaller() *inputs.Step {
 }
 
 // noteModelUse counts nothing after the end of the run, except in a function given to Cleanup.
-func (w *World) noteModelUse(use rules.ModelUse) {
+func (w *World) noteModelUse(use notes.ModelUse) {
 	if w.rules.Notes == nil || w.over.Load() && !w.cleaning.Load() {
 		return
 	}

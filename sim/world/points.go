@@ -5,7 +5,7 @@ import (
 
 	"driftlock/internal/simdata/callsite"
 	"driftlock/internal/simdata/fault"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 )
@@ -21,7 +21,7 @@ type watcher struct {
 	counts map[visitKey]visitCount
 
 	// uncontended are the visits of one instant, which a survey notes if another goroutine wakes at that instant.
-	uncontended []rules.Visit
+	uncontended []notes.Visit
 }
 
 type visitKey struct{ call, function string }
@@ -96,14 +96,14 @@ func (x *watcher) Preempts(at callsite.Point, contended bool) (preempts bool) {
 func (x *watcher) Ticks(at callsite.Point) (ticks bool) {
 	for _, i := range x.aims {
 		if x.waitsFor(i, fault.Readings, at) {
-			x.strike(i, rules.Visit{Point: at, Client: x.client.ID, At: x.w.Now})
+			x.strike(i, notes.Visit{Point: at, Client: x.client.ID, At: x.w.Now})
 			ticks = true
 		}
 	}
 	return ticks
 }
 
-func (x *watcher) strike(i int, v rules.Visit) {
+func (x *watcher) strike(i int, v notes.Visit) {
 	w, a := x.w, &x.w.calls.aims[i]
 	w.rules.Notes.AddStruck(i, v)
 	if a.struckAt >= 0 {
@@ -116,7 +116,7 @@ func (x *watcher) strike(i int, v rules.Visit) {
 }
 
 // count returns a visit with what tells it from all others.
-func (x *watcher) count(at callsite.Point) rules.Visit {
+func (x *watcher) count(at callsite.Point) notes.Visit {
 	now, key := x.w.Now, visitKey{at.Call, at.Function}
 	c, known := x.counts[key]
 	switch {
@@ -130,10 +130,10 @@ func (x *watcher) count(at callsite.Point) rules.Visit {
 	}
 	c.n++
 	x.counts[key] = c
-	return rules.Visit{Point: at, Client: x.client.ID, At: now, From: c.from, Nth: c.n}
+	return notes.Visit{Point: at, Client: x.client.ID, At: now, From: c.from, Nth: c.n}
 }
 
-func (x *watcher) survey(v rules.Visit, contended bool) {
+func (x *watcher) survey(v notes.Visit, contended bool) {
 	x.forgetEarlierInstant()
 	if contended {
 		x.w.rules.Notes.AddContended(v)

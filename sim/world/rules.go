@@ -1,20 +1,20 @@
 package world
 
 import (
+	"driftlock/internal/simdata/config"
 	"driftlock/internal/simdata/inputs"
-	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
 )
 
 func init() {
-	rules.Of = func(p inputs.Process) *rules.Rules { return p.(*Process).w.Rules() }
+	config.Of = func(p inputs.Process) *config.Config { return p.(*Process).w.Rules() }
 }
 
 // WithRules changes how a run is judged. Only package simtest can use it: see its options.
-func WithRules(change func(*rules.Rules)) Option { return func(o *options) { change(&o.rules) } }
+func WithRules(change func(*config.Config)) Option { return func(o *options) { change(&o.rules) } }
 
 // RulesOf returns what the options of package simtest among opts have set.
-func RulesOf(opts ...Option) rules.Rules {
+func RulesOf(opts ...Option) config.Config {
 	var o options
 	for _, apply := range opts {
 		apply(&o)
@@ -23,7 +23,7 @@ func RulesOf(opts ...Option) rules.Rules {
 }
 
 // Rules returns what the options of package simtest have set for this run.
-func (w *World) Rules() *rules.Rules { return &w.rules }
+func (w *World) Rules() *config.Config { return &w.rules }
 
 // nameLockKeys records which keys are locks, because the verdict knows only the history.
 func (w *World) nameLockKeys() {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"driftlock/internal/simdata/callsite"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/internal/simdata/simerr"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
@@ -26,7 +26,7 @@ type options struct {
 	locker   func(p *Process) redlock.Locker
 	panics   []func(Panic)
 	driver   func(w *World) Driver
-	rules    rules.Rules
+	rules    config.Config
 	most     int           // events
 	patience time.Duration // stuckAfter, except in tests
 }

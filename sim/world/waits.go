@@ -7,40 +7,41 @@ import (
 
 	"driftlock/internal/simdata/callsite"
 	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/notes"
 	"driftlock/internal/simdata/rules"
 )
 
 // watchSilence begins to follow a connection, if the fault that strikes the nth of the next calls is the first silence.
 func (w *World) watchSilence(a *aim, p *Process, nth int) {
-	notes := w.rules.Notes
-	if a.kind.Victim != fault.Connection || notes == nil || notes.Silence != nil {
+	noted := w.rules.Notes
+	if a.kind.Victim != fault.Connection || noted == nil || noted.Silence != nil {
 		return
 	}
-	notes.Silence = &rules.Silence{Call: len(w.History.Calls) + nth, At: w.Now, Goroutine: callsite.Goroutine()}
-	notes.Silence.IsAlive = func() bool { return !p.client.Dead }
+	noted.Silence = &notes.Silence{Call: len(w.History.Calls) + nth, At: w.Now, Goroutine: callsite.Goroutine()}
+	noted.Silence.IsAlive = func() bool { return !p.client.Dead }
 	if driver, onMachines := w.driver.(supervisor); onMachines {
-		notes.Silence.Deadline = driver.Deadline()
+		noted.Silence.Deadline = driver.Deadline()
 	}
 }
 
 // noteWaits tells the judge of the code that still waits at the end of the calm time.
 func (w *World) noteWaits() {
-	notes := w.rules.Notes
-	if notes == nil {
+	noted := w.rules.Notes
+	if noted == nil {
 		return
 	}
-	for _, step := range notes.Inputs.Running() {
+	for _, step := range noted.Inputs.Running() {
 		if p := step.Process.(*Process); !p.client.Dead && !w.rules.AllowedWarnings.Cover(rules.StuckAction, step.Name) {
-			stuck := rules.WaitingAction{Process: p.name, Name: step.Name, Since: time.Duration(step.Began), Trace: traceOf(step.Goroutine)}
-			notes.Waits.Actions = append(notes.Waits.Actions, stuck)
+			stuck := notes.WaitingAction{Process: p.name, Name: step.Name, Since: time.Duration(step.Began), Trace: traceOf(step.Goroutine)}
+			noted.Waits.Actions = append(noted.Waits.Actions, stuck)
 		}
 	}
-	if call := notes.Silence.Stuck(); call != nil && call.Call < len(w.History.Calls) {
-		call.Trace = traceOf(notes.Silence.Goroutine)
-		notes.Waits.Call = call
+	if call := noted.Silence.Stuck(); call != nil && call.Call < len(w.History.Calls) {
+		call.Trace = traceOf(noted.Silence.Goroutine)
+		noted.Waits.Call = call
 	}
 	if driver, onMachines := w.driver.(supervisor); onMachines {
-		notes.Waits.Leaks = driver.Leaks()
+		noted.Waits.Leaks = driver.Leaks()
 	}
 }
 

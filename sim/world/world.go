@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 
 	"driftlock/clock"
+	"driftlock/internal/simdata/config"
 	"driftlock/internal/simdata/debugger"
 	"driftlock/internal/simdata/inputs"
-	"driftlock/internal/simdata/rules"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/queue"
@@ -34,7 +34,7 @@ type World struct {
 	failure    *Panic
 	stopped    bool                            // the run ends early: a process has failed, say
 	locker     func(p *Process) redlock.Locker // the user's own lock, if any
-	rules      rules.Rules                     // what the test has said about its code
+	rules      config.Config                   // what the test has said about its code
 
 	calls    callLog
 	expected []expectation // see Process.Eventually
@@ -80,9 +80,9 @@ func (w *World) reset(most int) {
 }
 
 // mode returns how this run is made.
-func (w *World) mode() rules.Mode {
+func (w *World) mode() config.Mode {
 	if w.rules.Mode == nil {
-		return rules.Mode{}
+		return config.Mode{}
 	}
 	return *w.rules.Mode
 }

@@ -10,6 +10,8 @@ import (
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/target"
 	shards "driftlock/internal/job"
+	"driftlock/internal/simdata/config"
+	"driftlock/internal/simdata/notes"
 	"driftlock/internal/simdata/rules"
 	"driftlock/internal/simdata/settings"
 	"driftlock/sim/history"
@@ -51,7 +53,7 @@ type Lab interface {
 // A Config says what to search.
 type Config struct {
 	Space      space.Space
-	Rules      *rules.Rules
+	Rules      *config.Config
 	Shard      shards.Shard // the zero value is the whole
 	InputSeed  uint64       // decides which inputs are explored
 	FirstSeed  uint64       // above 1, it decides the inputs of the first runs too
@@ -94,8 +96,8 @@ type Search struct {
 	isBusy     bool             // the code sends so many requests that it seems to retry at once
 	knowsTTL   bool             // the space has one, or the code has shown one
 	longestTTL clock.Duration   // of the keys that are set as locks are
-	longTTLs   []clock.Duration // those above rules.LongestLease, none similar to another
-	renewed    []rules.Renewal  // one for each TTL with which a key is renewed again and again
+	longTTLs   []clock.Duration // those above notes.LongestLease, none similar to another
+	renewed    []notes.Renewal  // one for each TTL with which a key is renewed again and again
 }
 
 // A job is what is left to do for a pending entry.

@@ -8,6 +8,7 @@ import (
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/target"
 	"driftlock/internal/simdata/event"
+	"driftlock/internal/simdata/notes"
 	"driftlock/internal/simdata/rules"
 )
 
@@ -24,10 +25,10 @@ func (s *Search) noteRenewals(run *target.Run, isCalm bool) {
 		client int
 		key    string
 	}
-	times, first := map[lease][]int64{}, map[lease]rules.Renewal{}
+	times, first := map[lease][]int64{}, map[lease]notes.Renewal{}
 	for _, r := range run.Notes.Renewals {
-		known := func(other rules.Renewal) bool { return isSimilar(clock.Duration(other.TTL), clock.Duration(r.TTL)) }
-		if r.TTL > rules.LongestLease || slices.ContainsFunc(s.renewed, known) {
+		known := func(other notes.Renewal) bool { return isSimilar(clock.Duration(other.TTL), clock.Duration(r.TTL)) }
+		if r.TTL > notes.LongestLease || slices.ContainsFunc(s.renewed, known) {
 			continue
 		}
 		l := lease{r.Client, r.Key}
@@ -54,7 +55,7 @@ func (s *Search) longestRenewed() clock.Duration {
 	if len(s.renewed) == 0 {
 		return 0
 	}
-	return clock.Duration(slices.MaxFunc(s.renewed, func(a, b rules.Renewal) int { return cmp.Compare(a.TTL, b.TTL) }).TTL)
+	return clock.Duration(slices.MaxFunc(s.renewed, func(a, b notes.Renewal) int { return cmp.Compare(a.TTL, b.TTL) }).TTL)
 }
 
 // planOutages cuts a client off for twice the TTL of a scale: as it sends a request, and when it has read the reply. It matters
@@ -70,7 +71,7 @@ func (s *Search) planOutages(t *plannedCall) {
 		cut.Refuse = refuses
 		return s.once(s.WithCuts(t.Scenario, cut))
 	}
-	isOfScale := func(r rules.Renewal) bool { return isSimilar(clock.Duration(r.TTL), t.scale.ttl) }
+	isOfScale := func(r notes.Renewal) bool { return isSimilar(clock.Duration(r.TTL), t.scale.ttl) }
 	t.scale.outages++
 	s.planWithin(t.scale.outages <= most, e, priority{round: t.scale.round, tier: outages}, func() ledger.Reason {
 		afterReply := t.SentAt() + 4*target.Latency(&t.Scenario) + 1

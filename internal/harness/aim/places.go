@@ -8,7 +8,7 @@ import (
 	"driftlock/internal/harness/target"
 	"driftlock/internal/simdata/callsite"
 	"driftlock/internal/simdata/fault"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 )
@@ -30,7 +30,7 @@ func (s *Search) planNewPlaces(r *target.Run) {
 	if !s.OnMachines || !s.settings.IsService || !s.settings.AllowsAimed(fault.Preempt) {
 		return
 	}
-	isKnown := func(v rules.Visit) bool { return s.places.seen[v.Point] }
+	isKnown := func(v notes.Visit) bool { return s.places.seen[v.Point] }
 	s.planPreemptions(r.Scenario, slices.DeleteFunc(slices.Clone(r.Notes.Contended), isKnown))
 }
 
@@ -73,8 +73,8 @@ func (s *Search) survey(sc scenario.Scenario) ledger.Reason {
 }
 
 // planPreemptions plans one at the first visit of each place. Deepen adds the later visits.
-func (s *Search) planPreemptions(sc scenario.Scenario, visits []rules.Visit) {
-	slices.SortStableFunc(visits, func(a, b rules.Visit) int { return int(a.Owner) - int(b.Owner) })
+func (s *Search) planPreemptions(sc scenario.Scenario, visits []notes.Visit) {
+	slices.SortStableFunc(visits, func(a, b notes.Visit) int { return int(a.Owner) - int(b.Owner) })
 	if s.places.seen == nil {
 		s.places = placeIndex{map[callsite.Point]bool{}, map[tier]int{}}
 	}
@@ -95,7 +95,7 @@ func (s *Search) planPreemptions(sc scenario.Scenario, visits []rules.Visit) {
 	}
 }
 
-func (s *Search) preemption(e *ledger.Entry, sc scenario.Scenario, v rules.Visit) (run func() ledger.Reason) {
+func (s *Search) preemption(e *ledger.Entry, sc scenario.Scenario, v notes.Visit) (run func() ledger.Reason) {
 	return func() ledger.Reason {
 		preempted, ok := space.Admit(s.Space, sc, Preemption(&sc, v), clock.Duration(v.At))
 		if !ok {
@@ -113,7 +113,7 @@ func (s *Search) preemption(e *ledger.Entry, sc scenario.Scenario, v rules.Visit
 }
 
 // Preemption returns the fault that strikes a visit of a scenario's run.
-func Preemption(sc *scenario.Scenario, v rules.Visit) scenario.Aimed {
+func Preemption(sc *scenario.Scenario, v notes.Visit) scenario.Aimed {
 	return scenario.Aimed{
 		Kind: fault.Preempt, On: sc.Clients[v.Client].Name, Call: v.Call, Key: v.Function, From: clock.Duration(v.From), Nth: v.Nth,
 	}

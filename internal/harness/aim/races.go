@@ -12,7 +12,7 @@ import (
 	shards "driftlock/internal/job"
 	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/fault"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/scenario"
 )
 
@@ -58,7 +58,7 @@ func (s *Search) race(runs int) ledger.Reason {
 	defer func() { s.isRacing = false }()
 	b := race.Budget{Runs: runs, TTLs: []clock.Duration{s.scales[0].ttl}}
 	for _, ttl := range s.lab.TTLs() {
-		if !s.settings.HasTTL && ttl <= rules.LongestLease && !slices.Contains(b.TTLs, clock.Duration(ttl)) {
+		if !s.settings.HasTTL && ttl <= notes.LongestLease && !slices.Contains(b.TTLs, clock.Duration(ttl)) {
 			b.TTLs = append(b.TTLs, clock.Duration(ttl))
 		}
 	}
@@ -137,7 +137,7 @@ func (t racingTarget) Allows(name string) bool {
 	return t.call.rankOf(kind) > 0 && !t.call.IsSpared(kind) && t.fits(kind, t.call) && t.settings.AllowsAimed(scenario.AimedKind(name))
 }
 
-func (t racingTarget) Strike(sc scenario.Scenario, kind string, lasts, faultsEnd clock.Duration) *rules.Notes {
+func (t racingTarget) Strike(sc scenario.Scenario, kind string, lasts, faultsEnd clock.Duration) *notes.Notes {
 	sc, ok := t.WithAimed(t.settings.Lengthen(sc, faultsEnd), &t.call.Target, kind, lasts)
 	if !ok {
 		return nil

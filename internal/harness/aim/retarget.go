@@ -9,7 +9,7 @@ import (
 	"driftlock/internal/harness/target"
 	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/fault"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -152,7 +152,7 @@ func (s *Search) admitAt(t *plannedCall, wanted scenario.Aimed) (_ scenario.Scen
 // placesFor needs a run that was surveyed.
 func (s *Search) placesFor(r *target.Run, wanted scenario.Aimed) (all []candidate) {
 	visits := slices.Clone(r.Notes.Contended)
-	slices.SortStableFunc(visits, func(a, b rules.Visit) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Owner, b.Owner)) })
+	slices.SortStableFunc(visits, func(a, b notes.Visit) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Owner, b.Owner)) })
 	for _, v := range visits {
 		c := candidate{likeness: unrelated, client: v.Client, at: v.At, site: v.Line}
 		switch {

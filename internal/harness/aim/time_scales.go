@@ -6,6 +6,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/simdata/drawn"
 	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/notes"
 	"driftlock/internal/simdata/rules"
 	"driftlock/sim/scenario"
 )
@@ -78,7 +79,7 @@ func (s *Search) planLease(ttl clock.Duration) {
 
 func (s *Search) noteLongTTL(ttl clock.Duration) {
 	isKnown := slices.ContainsFunc(s.longTTLs, func(other clock.Duration) bool { return isSimilar(other, ttl) })
-	if !isKnown && clock.Duration(rules.LongestLease) < ttl && ttl <= scenario.MaxSpan/100 {
+	if !isKnown && clock.Duration(notes.LongestLease) < ttl && ttl <= scenario.MaxSpan/100 {
 		s.longTTLs = append(s.longTTLs, ttl)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"driftlock/internal/simdata/callsite"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -89,7 +89,7 @@ func (j *Judge) isUsualWait(function string, sc scenario.Scenario) bool {
 
 // acceptedHang returns the number of the known failure that names a function of a hang, or -1.
 func (j *Judge) acceptedHang(o *Outcome, hang callsite.Hang) int {
-	return slices.IndexFunc(j.rules.Accepted, func(known rules.Accepted) bool {
+	return slices.IndexFunc(j.rules.Accepted, func(known config.Accepted) bool {
 		_, isCheck := o.notes.Checks[known.Name]
 		return !isCheck && hang.WaitsIn(known.Name) && j.hasCause(o, known)
 	})
@@ -126,12 +126,12 @@ func (o *Outcome) hangs() (hangs []callsite.Hang) {
 // acceptedAs returns the number of the first known failure that a run's is, or -1.
 func (j *Judge) acceptedAs(o *Outcome) int {
 	o.cause = "" // it was that of another failure
-	return slices.IndexFunc(j.rules.Accepted, func(known rules.Accepted) bool { return o.isNamed(known.Name) && j.hasCause(o, known) })
+	return slices.IndexFunc(j.rules.Accepted, func(known config.Accepted) bool { return o.isNamed(known.Name) && j.hasCause(o, known) })
 }
 
 // hasCause reports whether the failure of a run has the cause of a known one. The experiments for a cause accept no
 // failure by its cause.
-func (j *Judge) hasCause(o *Outcome, known rules.Accepted) bool {
+func (j *Judge) hasCause(o *Outcome, known config.Accepted) bool {
 	if len(known.Cause) == 0 || j.explaining {
 		return len(known.Cause) == 0
 	}
@@ -177,7 +177,7 @@ func (o *Outcome) isNamed(name string) bool {
 }
 
 // describe returns a known failure as the test has written it.
-func describe(known rules.Accepted) string {
+func describe(known config.Accepted) string {
 	words := []string{strconv.Quote(known.Name)}
 	for _, part := range known.Cause {
 		words = append(words, strconv.Quote(part))

@@ -7,8 +7,10 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/simdata/config"
 	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/fault"
+	"driftlock/internal/simdata/notes"
 	"driftlock/internal/simdata/rules"
 	"driftlock/internal/simdata/settings"
 	"driftlock/internal/simdata/skew"
@@ -66,7 +68,7 @@ type Coverage struct {
 	// SkippedActions is how often each has said that it does not apply.
 	SkippedActions map[string]int `json:"skipped_actions,omitzero"`
 
-	Model rules.ModelUses `json:"model,omitzero"`
+	Model notes.ModelUses `json:"model,omitzero"`
 
 	Work workFacts `json:"work,omitzero"`
 
@@ -77,15 +79,15 @@ type Coverage struct {
 
 // A Setup is what a summary must know about the test.
 type Setup struct {
-	Code          bool             `json:"code,omitzero"`    // the clients ran code, not steps
-	Service       bool             `json:"service,omitzero"` // the scenarios were of sim.Service
-	OnMachines    bool             `json:"on_machines,omitzero"`
-	LacksSuspends bool             `json:"lacks_suspends,omitzero"`
-	Known         []rules.Accepted `json:"known,omitzero"`
-	MinMargin     *clock.Duration  `json:"min_margin,omitzero"`
-	Allowed       []string         `json:"allowed,omitzero"`    // commands that are not simulated
-	Unprepared    []string         `json:"unprepared,omitzero"` // packages whose variables programs still share
-	Registries    []string         `json:"registries,omitzero"` // packages whose variables they have had for themselves, unasked
+	Code          bool              `json:"code,omitzero"`    // the clients ran code, not steps
+	Service       bool              `json:"service,omitzero"` // the scenarios were of sim.Service
+	OnMachines    bool              `json:"on_machines,omitzero"`
+	LacksSuspends bool              `json:"lacks_suspends,omitzero"`
+	Known         []config.Accepted `json:"known,omitzero"`
+	MinMargin     *clock.Duration   `json:"min_margin,omitzero"`
+	Allowed       []string          `json:"allowed,omitzero"`    // commands that are not simulated
+	Unprepared    []string          `json:"unprepared,omitzero"` // packages whose variables programs still share
+	Registries    []string          `json:"registries,omitzero"` // packages whose variables they have had for themselves, unasked
 
 	AllowedWarnings rules.Allowances `json:"allowed_warnings,omitzero"`
 }

@@ -7,6 +7,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/config"
 	"driftlock/internal/simdata/fault"
 	"driftlock/internal/simdata/rules"
 	"driftlock/sim/scenario"
@@ -51,7 +52,7 @@ func (j *Judge) findings(o *Outcome) (all []finding) {
 		all = append(all, detect(j, o)...)
 	}
 	return slices.DeleteFunc(all, func(f finding) bool {
-		isAccepted := func(known rules.Accepted) bool { return callsite.Hang(callsite.Parse(f.trace)).WaitsIn(known.Name) }
+		isAccepted := func(known config.Accepted) bool { return callsite.Hang(callsite.Parse(f.trace)).WaitsIn(known.Name) }
 		return j.rules.AllowedWarnings.Cover(f.name, f.about) || slices.ContainsFunc(j.rules.Accepted, isAccepted)
 	})
 }

@@ -20,6 +20,8 @@ import (
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/progress"
 	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/config"
+	"driftlock/internal/simdata/notes"
 	"driftlock/internal/simdata/rules"
 	"driftlock/internal/simdata/settings"
 	"driftlock/internal/simdata/simerr"
@@ -71,12 +73,12 @@ type Judge struct {
 
 	test     Test // nil in a sweep
 	options  []world.Option
-	rules    rules.Rules
+	rules    config.Config
 	code     bool // the clients run a workload, not steps
 	runner   *search.Runner
 	space    *space.Space   // of the Search, if there is one
 	settings settings.Space // of that space
-	mode     rules.Mode     // of the next run
+	mode     config.Mode    // of the next run
 
 	failedRuns   *FailedRuns     // in which the next run is counted
 	createdPaths map[string]bool // the real paths that runs have created; false for a folder with another such path in it
@@ -94,7 +96,7 @@ type Judge struct {
 	margins *ledger.Ledger // see measureForAdvice
 
 	// The code reports these during a run.
-	notes       rules.Notes
+	notes       notes.Notes
 	panicked    *world.Panic
 	fatal       atomic.Pointer[string] // the message of the first p.Fatalf
 	misuse      atomic.Pointer[string] // why the first call could not be honoured
@@ -106,12 +108,12 @@ type Judge struct {
 func New(test Test, w world.Workload, options ...world.Option) *Judge {
 	j := &Judge{test: test, code: w != nil, rules: world.RulesOf(options...), options: slices.Clone(options)}
 	j.failedRuns, j.createdPaths = new(FailedRuns), map[string]bool{}
-	j.options = append(j.options, world.WithRules(func(r *rules.Rules) { r.IsInterrupted = j.isInterrupted }))
+	j.options = append(j.options, world.WithRules(func(r *config.Config) { r.IsInterrupted = j.isInterrupted }))
 	if w != nil {
 		j.options = append(j.options, world.Do(w))
 	}
 	onPanic := world.OnPanic(func(p world.Panic) { j.panicked = &p })
-	reports := world.WithRules(func(r *rules.Rules) {
+	reports := world.WithRules(func(r *config.Config) {
 		r.Mode, r.Notes, r.Variables = &j.mode, &j.notes, j.rules.Variables
 		r.OnFatalf = func(message string) { j.fatal.CompareAndSwap(nil, &message) }
 		r.OnMisuse = func(message string) { j.misuse.CompareAndSwap(nil, &message) }
@@ -207,7 +209,7 @@ func (j *Judge) run(sc scenario.Scenario) *Outcome {
 	if j.BeforeRun != nil {
 		j.BeforeRun(sc)
 	}
-	j.panicked, j.notes = nil, rules.Notes{SparesTest: j.mayFail || j.wouldExcuseSilence(&sc)}
+	j.panicked, j.notes = nil, notes.Notes{SparesTest: j.mayFail || j.wouldExcuseSilence(&sc)}
 	j.fatal.Store(nil)
 	j.misuse.Store(nil)
 	j.lateFailure.Store(0)

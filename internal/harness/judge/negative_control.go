@@ -7,6 +7,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/target"
+	"driftlock/internal/simdata/config"
 	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
@@ -31,7 +32,7 @@ const (
 
 // Controls reports whether a pass in a scenario is to be followed by the control.
 func (j *Judge) Controls(sc *scenario.Scenario) bool {
-	return j.code && (j.rules.Control == rules.On || j.rules.Control == rules.ByDefault && rules.NegativeControl.In(sc))
+	return j.code && (j.rules.Control == config.On || j.rules.Control == config.ByDefault && rules.NegativeControl.In(sc))
 }
 
 // Control makes the control's runs, if the test is to have them, and adds them to the coverage.

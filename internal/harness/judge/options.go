@@ -8,7 +8,7 @@ import (
 
 	"driftlock/internal/overlay/hooks"
 	"driftlock/internal/simdata/alias"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim/world"
 )
 
@@ -21,9 +21,9 @@ func CheckOptions(hasWorkload bool, options []world.Option) error {
 		return world.RulesOf(options...).Invalid
 	case !hasWorkload && len(world.RulesOf(options...).Hosts) > 0:
 		return errors.New("a host needs clients with a workload, which dial it")
-	case !hasWorkload && world.RulesOf(options...).Control == rules.On:
+	case !hasWorkload && world.RulesOf(options...).Control == config.On:
 		return errors.New("simtest.Control needs a workload")
-	case slices.ContainsFunc(world.RulesOf(options...).Accepted, func(a rules.Accepted) bool { return a.Name == "" }):
+	case slices.ContainsFunc(world.RulesOf(options...).Accepted, func(a config.Accepted) bool { return a.Name == "" }):
 		return errors.New("simtest.Accept needs the name of an invariant or a check, or a part of a message of p.Fatalf")
 	case hasWorkload && world.RulesOf(options...).HasWorkload:
 		return errors.New("the clients have a workload, and another in the option sim.Do: " +
@@ -33,7 +33,7 @@ func CheckOptions(hasWorkload bool, options []world.Option) error {
 }
 
 // checkProgramOptions checks those that make a client like a process in production.
-func checkProgramOptions(r *rules.Rules) error {
+func checkProgramOptions(r *config.Config) error {
 	const needsMachines = `simtest.%s needs simulated machines, which "go test" does not provide: run "go tool replay test"`
 	malformed := slices.IndexFunc(r.Env, func(setting string) bool { return strings.Index(setting, "=") < 1 })
 	switch {
@@ -56,7 +56,7 @@ func checkProgramOptions(r *rules.Rules) error {
 	return alias.Check(r.Aliases)
 }
 
-func namesUserTwice(r *rules.Rules) bool {
+func namesUserTwice(r *config.Config) bool {
 	return slices.ContainsFunc(r.Users, func(user string) bool {
 		return slices.Contains(r.Hosts[slices.Index(r.Hosts, user)+1:], user)
 	})

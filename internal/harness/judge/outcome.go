@@ -6,7 +6,7 @@ import (
 
 	"driftlock/internal/harness/target"
 	"driftlock/internal/simdata/callsite"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
@@ -55,7 +55,7 @@ type Outcome struct {
 	lateWrite    bool
 	refused      int // writes that a resource refused, in this run and its reruns
 	kept         bool
-	notes        rules.Notes
+	notes        notes.Notes
 	ownVariables bool          // its programs had them
 	accepted     []int         // the known failures that it has had, by their number
 	isDistinct   bool          // only a failure with its Signature is like it

@@ -7,7 +7,7 @@ import (
 
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/simdata/fault"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/scenario"
 )
 
@@ -32,7 +32,7 @@ func (j *Judge) withPlacedTicks(ctx context.Context, o *Outcome) *Outcome {
 			continue
 		}
 		visits := slices.Clone(o.notes.Struck[i])
-		slices.SortStableFunc(visits, func(a, b rules.Visit) int { return int(a.Owner) - int(b.Owner) })
+		slices.SortStableFunc(visits, func(a, b notes.Visit) int { return int(a.Owner) - int(b.Owner) })
 		for n := 0; n < len(visits) && ctx.Err() == nil; n++ {
 			sc := o.Scenario.Clone()
 			sc.Aimed[i].Call, sc.Aimed[i].Key = fault.AtClock, visits[n].Function
@@ -46,12 +46,12 @@ func (j *Judge) withPlacedTicks(ctx context.Context, o *Outcome) *Outcome {
 }
 
 // lastPreempted returns the function of a run's last preemption. The run must have had one.
-func lastPreempted(sc *scenario.Scenario, notes *rules.Notes) string {
-	var struck []rules.Visit
+func lastPreempted(sc *scenario.Scenario, noted *notes.Notes) string {
+	var struck []notes.Visit
 	for i, a := range sc.Aimed {
 		if a.Kind == fault.Preempt {
-			struck = append(struck, notes.Struck[i]...)
+			struck = append(struck, noted.Struck[i]...)
 		}
 	}
-	return slices.MaxFunc(struck, func(a, b rules.Visit) int { return cmp.Compare(a.At, b.At) }).Function
+	return slices.MaxFunc(struck, func(a, b notes.Visit) int { return cmp.Compare(a.At, b.At) }).Function
 }

@@ -8,7 +8,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/target"
 	"driftlock/internal/simdata/event"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -67,7 +67,7 @@ func lockTTLs(h *history.History, v *verdict.Verdict) []time.Duration {
 // there is no other, and clients compete for a key.
 func likelyTTLs(o *Outcome) []time.Duration {
 	v := &o.Verdict
-	short := slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return ttl > rules.LongestLease })
+	short := slices.DeleteFunc(slices.Clone(v.TTLs), func(ttl time.Duration) bool { return ttl > notes.LongestLease })
 	switch marksWork := len(v.Leases) > 0; {
 	case len(short) > 0 || !marksWork || !asksAgain(o.History):
 		return short
@@ -79,7 +79,7 @@ func likelyTTLs(o *Outcome) []time.Duration {
 
 // noteLongKey remembers a key that has stretched the runs by its TTL, for the summary.
 func (s *Search) noteLongKey(h *history.History, ttl time.Duration) {
-	if ttl <= rules.LongestLease || s.settings.HasTTL {
+	if ttl <= notes.LongestLease || s.settings.HasTTL {
 		return
 	}
 	for i := range h.All {

@@ -7,6 +7,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/target"
+	"driftlock/internal/simdata/config"
 	"driftlock/internal/simdata/rules"
 	"driftlock/internal/simdata/settings"
 	"driftlock/sim/history"
@@ -40,7 +41,7 @@ type Runner interface {
 // A Config says what to measure.
 type Config struct {
 	Space      space.Space
-	Rules      *rules.Rules
+	Rules      *config.Config
 	OnlyMargin bool // no violation is sought for a negative margin, and the Result has no FollowUps
 
 	Work     target.WorkKind

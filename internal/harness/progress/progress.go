@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -48,7 +48,7 @@ type Meter struct {
 	print      func(line string)
 	verb       string
 	began      time.Time
-	gauge      rules.Gauge
+	gauge      config.Gauge
 	stop, done chan struct{}
 	hasToldWhy bool // only the Meter's goroutine uses it
 
@@ -112,7 +112,7 @@ func (m *Meter) Follow(describe func() Stage) (restore func()) {
 func (m *Meter) Show(stage Stage) (restore func()) { return m.Follow(func() Stage { return stage }) }
 
 // BeginRun notes that a run begins, and returns the gauge for it.
-func (m *Meter) BeginRun(sc *scenario.Scenario) *rules.Gauge {
+func (m *Meter) BeginRun(sc *scenario.Scenario) *config.Gauge {
 	if m == nil {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/simdata/callsite"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -42,7 +42,7 @@ func (napper) Busiest() *callsite.Loop {
 func TestSpeaksInsideARun(t *testing.T) {
 	wantLines(t, func(m *Meter) {
 		m.Show(Extrapolated("the first run", 0, 0, 10))
-		m.BeginRun(hourLong).Run.Store(new(rules.Running(napper{time.Now()})))
+		m.BeginRun(hourLong).Run.Store(new(config.Running(napper{time.Now()})))
 		time.Sleep(25 * time.Second)
 	},
 		"still searching after 10s: the first run; this run is at 10m of 1h; at least 10m to go",

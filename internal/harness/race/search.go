@@ -5,7 +5,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/job"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/draw"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -18,7 +18,7 @@ const triesPerCandidate = 8
 type Run struct {
 	Scenario scenario.Scenario
 	History  *history.History
-	Notes    *rules.Notes
+	Notes    *notes.Notes
 	Calls    Calls
 }
 
@@ -38,7 +38,7 @@ type Target interface {
 
 	// Strike runs a scenario that is the same until the call, with a fault at it. The faults of the scenario go on until some
 	// time. It returns the notes of the run, or nil if the space has no such scenario or the fault has not struck.
-	Strike(sc scenario.Scenario, kind string, lasts, faultsEnd clock.Duration) *rules.Notes
+	Strike(sc scenario.Scenario, kind string, lasts, faultsEnd clock.Duration) *notes.Notes
 }
 
 // A Search writes and runs scripts, from the runs that it has seen.
@@ -143,7 +143,7 @@ func (s *Search) cost(c *Candidate) int {
 }
 
 // play runs a script. It returns nil unless its fault has struck.
-func (s *Search) play(f form, sp *script) *rules.Notes {
+func (s *Search) play(f form, sp *script) *notes.Notes {
 	s.runs[f]++
 	sc := sp.sc
 	sc.Inputs = sp.inputs
@@ -166,7 +166,7 @@ func (s *Search) measureStall(of *script) clock.Duration {
 }
 
 // stallIn returns how long the struck action of a script has gone on in its run. It is 0 if that has outlasted a delay.
-func stallIn(notes *rules.Notes, sp *script) clock.Duration {
+func stallIn(notes *notes.Notes, sp *script) clock.Duration {
 	own, stall := sp.steps[sp.own], clock.Duration(0)
 	for _, p := range notes.Inputs.Played() {
 		if sp.isOwned && p.Process.Name() == own.process && p.Began <= sp.call.at && !p.IsRunning() {

@@ -3,7 +3,7 @@ package sweep
 import (
 	"slices"
 
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim/world"
 )
 
@@ -11,13 +11,13 @@ import (
 
 // optionsFor returns the options of runs whose setting is in a variable. It may change between two runs.
 func (s *Sweep) optionsFor(setting *Setting) []world.Option {
-	inCell := world.WithRules(func(r *rules.Rules) { r.Cell = func() map[string]int64 { return *setting } })
+	inCell := world.WithRules(func(r *config.Config) { r.Cell = func() map[string]int64 { return *setting } })
 	return append(slices.Clip(s.Options), inCell)
 }
 
 // SettingOf returns the setting of the cell in which a process runs. Ok is false outside of a sweep.
 func SettingOf(p *world.Process) (_ Setting, ok bool) {
-	if cell := rules.Of(p).Cell; cell != nil {
+	if cell := config.Of(p).Cell; cell != nil {
 		return cell(), true
 	}
 	return nil, false

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/simdata/event"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -15,7 +15,7 @@ import (
 type Run struct {
 	Scenario   scenario.Scenario
 	History    *history.History
-	Notes      *rules.Notes
+	Notes      *notes.Notes
 	TTLs       []time.Duration // of the keys that were set as locks are
 	Failed     bool
 	FailedAt   clock.Duration // of a violation

@@ -1,4 +1,4 @@
-// Package rules says how a run is judged: by which rules, with which excuses, and with which options of the test.
+// Package rules is the policy by which a run is judged: the rules, the excuses and the warnings.
 //
 // Rules and excuses are rows of tables, and code asks for one by its name. A test holds the manual against both.
 package rules

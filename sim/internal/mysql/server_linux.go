@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim/internal/mysql/wire"
 	"driftlock/sim/internal/sqlhost"
 	"driftlock/sim/internal/sqltext"
@@ -127,7 +127,7 @@ func (*server) Hint() string {
 	return "It has no TLS, so the clients need tls=false or preferred. If the migration has created databases, they must name one."
 }
 
-func (s *server) Converse() rules.Conversation { return wire.NewConversation(s.sql) }
+func (s *server) Converse() config.Conversation { return wire.NewConversation(s.sql) }
 
 func (s *server) StartUp(*sqlhost.Host) {
 	s.judge.startUp(s.Memory)

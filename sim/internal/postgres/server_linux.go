@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim/internal/postgres/wire"
 	"driftlock/sim/internal/sqlhost"
 	"driftlock/sim/internal/sqltext"
@@ -78,7 +78,7 @@ func (*server) Port() int { return port }
 
 func (*server) Hint() string { return "It has no TLS, so the clients need sslmode=disable or prefer." }
 
-func (s *server) Converse() rules.Conversation { return wire.NewConversation(s.sql) }
+func (s *server) Converse() config.Conversation { return wire.NewConversation(s.sql) }
 
 func (*server) StartUp(*sqlhost.Host) {}
 

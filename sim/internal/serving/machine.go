@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/internal/simdata/date"
+	"driftlock/internal/simdata/notes"
 	"driftlock/internal/simdata/rules"
 	"driftlock/internal/simdata/topology"
 	"driftlock/internal/simdata/trip"
@@ -220,15 +221,6 @@ func (c *Peer) ReadFailed(err error, at int64) {
 	}
 }
 
-// Abandoned notes that the client has closed the connection, and so waits for no reply that the server still owes.
-func (c *Peer) Abandoned() {
-	for _, n := range c.unanswered {
-		if n >= 0 {
-			c.machine.w.Rules().Notes.Abandon(n, c.machine.Now())
-		}
-	}
-}
-
 // Sent records the calls of a message that the client has just sent, unless they only prepare the connection.
 func (c *Peer) Sent(m endpoint.Message) {
 	w := c.machine.w
@@ -313,7 +305,7 @@ func (c *Peer) hangupAt(at int64) {
 func (c *Peer) Renewed(key string, ttl time.Duration) {
 	w := c.machine.w
 	client, _ := w.Of(c.p)
-	w.Rules().Notes.AddRenewal(rules.Renewal{Client: client.ID, At: w.Now, Key: key, TTL: ttl})
+	w.Rules().Notes.AddRenewal(notes.Renewal{Client: client.ID, At: w.Now, Key: key, TTL: ttl})
 }
 
 func (c *Peer) Limited(ttl time.Duration) { c.machine.w.Rules().Notes.AddLateTTL(ttl) }

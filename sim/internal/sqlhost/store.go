@@ -10,14 +10,14 @@ import (
 	"fmt"
 	"os/exec"
 
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim/internal/supervision"
 	"driftlock/sim/world"
 )
 
 // A Store is a server that has started. It serves one run at a time.
 type Store interface {
-	rules.Store
+	config.Store
 
 	// Name is that of the package through which tests use it, as in "simpg".
 	Name() string

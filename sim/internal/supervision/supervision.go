@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"driftlock/internal/simdata/callsite"
+	"driftlock/internal/simdata/config"
 	"driftlock/internal/simdata/inputs"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/notes"
 	"driftlock/sim/cluster"
 )
 
@@ -48,10 +49,10 @@ type Supervisor[P any] interface {
 
 	// Deadline returns the timer of a context that the calling goroutine has made and that has not ended, or nil. Only a run
 	// with a silence knows those.
-	Deadline() *rules.Timer
+	Deadline() *notes.Timer
 
 	// Leaks returns the goroutines that have piled up on the clients. It is for the end of the calm time.
-	Leaks() []rules.Leak
+	Leaks() []notes.Leak
 
 	// Action returns the step of simtest.Repeat for which the calling goroutine works, or nil.
 	Action() *inputs.Step
@@ -101,8 +102,8 @@ type Program interface {
 
 // A StoreState is that of a host now.
 type StoreState struct {
-	Store rules.Store // nil: it has none
-	Now   time.Time   // by its wall clock
+	Store config.Store // nil: it has none
+	Now   time.Time    // by its wall clock
 	Down  bool
 }
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"driftlock/internal/simdata/access"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/sqltext"
 )
@@ -27,7 +27,7 @@ type Conversation struct {
 	transaction sqltext.Transaction
 }
 
-var _ rules.Conversation = (*Conversation)(nil)
+var _ config.Conversation = (*Conversation)(nil)
 
 // NewConversation returns that of a new connection.
 func NewConversation(sql *sqltext.Reader) *Conversation {
@@ -47,7 +47,7 @@ type exchange struct {
 	isCall    bool
 }
 
-// Sent implements rules.Conversation. Of several statements in one write, the first names the call.
+// Sent implements config.Conversation. Of several statements in one write, the first names the call.
 func (c *Conversation) Sent(b []byte) (call history.Call, isCall bool) {
 	touched := access.Nothing
 	for _, p := range c.toServer.Add(b) {
@@ -166,8 +166,8 @@ func (c *Conversation) arguments(p Packet) string {
 	return " with " + list(values)
 }
 
-// Answered implements rules.Conversation.
-func (c *Conversation) Answered(b []byte) (answers []rules.Answer) {
+// Answered implements config.Conversation.
+func (c *Conversation) Answered(b []byte) (answers []config.Answer) {
 	for _, p := range c.back.Add(b) {
 		if !c.isGreeted {
 			c.isGreeted = true
@@ -191,7 +191,7 @@ func (c *Conversation) Answered(b []byte) (answers []rules.Answer) {
 }
 
 // conclude notes the end of an exchange.
-func (c *Conversation) conclude(x *exchange) rules.Answer {
+func (c *Conversation) conclude(x *exchange) config.Answer {
 	const deadlock = 1213
 	if x.status != nil {
 		c.status = x.lastStatus()
@@ -212,9 +212,9 @@ func (c *Conversation) conclude(x *exchange) rules.Answer {
 	return answer
 }
 
-func (x *exchange) answer() rules.Answer {
+func (x *exchange) answer() config.Answer {
 	s := cmp.Or(x.statement, sqltext.Ping)
-	answer := rules.Answer{Reply: x.text(s)}
+	answer := config.Answer{Reply: x.text(s)}
 	for i, r := range x.results {
 		changesRows := i < len(s.Parts) && s.Parts[i].ChangesRows()
 		answer.Wrote = answer.Wrote || r.count > 0 && (changesRows || !r.hasRows && s.Call.Name != "SELECT")

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"driftlock/internal/simdata/access"
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim/history"
 	"driftlock/sim/internal/sqltext"
 )
@@ -29,7 +29,7 @@ type Conversation struct {
 	transaction sqltext.Transaction
 }
 
-var _ rules.Conversation = (*Conversation)(nil)
+var _ config.Conversation = (*Conversation)(nil)
 
 // NewConversation returns that of a new connection.
 func NewConversation(sql *sqltext.Reader) *Conversation {
@@ -64,7 +64,7 @@ type exchange struct {
 	wrote, rolledBack bool
 }
 
-// Sent implements rules.Conversation. Of several statements in one write, the first names the call.
+// Sent implements config.Conversation. Of several statements in one write, the first names the call.
 func (c *Conversation) Sent(b []byte) (call history.Call, isCall bool) {
 	var texts []string
 	var announced *exchange
@@ -138,8 +138,8 @@ func (c *Conversation) follow(m Message, x *exchange) (executed *portal) {
 	return executed
 }
 
-// Answered implements rules.Conversation.
-func (c *Conversation) Answered(b []byte) (answers []rules.Answer) {
+// Answered implements config.Conversation.
+func (c *Conversation) Answered(b []byte) (answers []config.Answer) {
 	if !c.started { // it refuses encryption
 		return nil
 	}
@@ -150,7 +150,7 @@ func (c *Conversation) Answered(b []byte) (answers []rules.Answer) {
 		if m.Kind() != Ready && !isFatal {
 			continue
 		}
-		answer := rules.Answer{Reply: cmp.Or(sqltext.Some(x.replies), "done"), Result: cmp.Or(x.result, history.Succeeded)}
+		answer := config.Answer{Reply: cmp.Or(sqltext.Some(x.replies), "done"), Result: cmp.Or(x.result, history.Succeeded)}
 		answer.Wrote = x.wrote || x.rolledBack && c.hasWritten
 		c.hasWritten = (c.hasWritten || x.wrote) && !isFatal && string(m.body().take(1)) != "I" // which means idle
 		if x.isCall {

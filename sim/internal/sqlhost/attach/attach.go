@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"driftlock/internal/simdata/rules"
+	"driftlock/internal/simdata/config"
 	"driftlock/sim"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/internal/sqlhost"
@@ -29,7 +29,7 @@ func Host(t *testing.T, name string, start func(Migration) (sqlhost.Store, error
 		t.Fatal(err)
 	}
 	t.Cleanup(server.Stop)
-	return rules.All(simtest.Host(name, server.Serve), world.WithRules(func(r *rules.Rules) { r.AddStore(name, server) }))
+	return config.All(simtest.Host(name, server.Serve), world.WithRules(func(r *config.Config) { r.AddStore(name, server) }))
 }
 
 // Query is the function Query of the package with the name pkg.

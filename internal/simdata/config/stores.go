@@ -1,4 +1,4 @@
-package rules
+package config
 
 import (
 	"maps"
@@ -32,7 +32,7 @@ type Conversation interface {
 	Answered(b []byte) []Answer
 }
 
-// An Answer is that to a call. The Result Errored is for a call that can never work.
+// An Answer is a store's reply to a call. The Result Errored is for a call that can never work.
 type Answer struct {
 	Reply  string
 	Result history.Result
@@ -43,18 +43,18 @@ type Answer struct {
 }
 
 // AddStore makes a host a store.
-func (r *Rules) AddStore(host string, s Store) {
+func (r *Config) AddStore(host string, s Store) {
 	if r.Stores == nil {
 		r.Stores = map[string]Store{}
 	}
 	r.Stores[host] = s
 }
 
-// StoreNames returns those of their hosts, in order.
-func (r *Rules) StoreNames() []string { return slices.Sorted(maps.Keys(r.Stores)) }
+// StoreNames returns the names of the hosts that are stores, sorted.
+func (r *Config) StoreNames() []string { return slices.Sorted(maps.Keys(r.Stores)) }
 
-// Products returns that of each store, by its host.
-func (r *Rules) Products() map[string]string {
+// Products returns the Product of each store, by the name of its host.
+func (r *Config) Products() map[string]string {
 	products := map[string]string{}
 	for _, host := range r.StoreNames() {
 		products[host] = r.Stores[host].Product()
@@ -63,7 +63,7 @@ func (r *Rules) Products() map[string]string {
 }
 
 // WithHosts returns a scenario that has the hosts of the test, and says which of them are stores and users.
-func (r *Rules) WithHosts(sc scenario.Scenario) scenario.Scenario {
+func (r *Config) WithHosts(sc scenario.Scenario) scenario.Scenario {
 	sc = sc.WithHosts(r.Hosts...)
 	for i, c := range sc.Clients {
 		if c.Host && c.Store != r.Products()[c.Name] {
@@ -81,7 +81,7 @@ func (r *Rules) WithHosts(sc scenario.Scenario) scenario.Scenario {
 	return sc
 }
 
-// spare takes from a user what it has got as a host, as from Space.Hosts, and no user has.
+// spare removes the clock errors and faults that a user has got as a host, as from Space.Hosts. Users have none.
 func spare(sc *scenario.Scenario, user *scenario.Client) {
 	user.Clock = scenario.Clock{}
 	sc.Faults = slices.DeleteFunc(slices.Clone(sc.Faults), func(f scenario.Fault) bool {

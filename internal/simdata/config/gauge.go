@@ -1,4 +1,4 @@
-package rules
+package config
 
 import (
 	"sync/atomic"

@@ -1,4 +1,4 @@
-package rules
+package notes
 
 import (
 	"sync/atomic"

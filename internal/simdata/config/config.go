@@ -1,4 +1,6 @@
-package rules
+// Package config is the input of a run besides its scenario: what the options of a test say, and how its judge wants
+// the run to be made. Package notes is the output, and package rules the policy.
+package config
 
 import (
 	"slices"
@@ -8,13 +10,15 @@ import (
 	"driftlock/internal/simdata/alias"
 	"driftlock/internal/simdata/debugger"
 	"driftlock/internal/simdata/inputs"
+	"driftlock/internal/simdata/notes"
+	"driftlock/internal/simdata/rules"
 	"driftlock/internal/simdata/topology"
 )
 
-// Rules are what the options of package simtest say about a run. So those can be ordinary options of package world,
-// and none is a part of its API. The zero value is a run without options.
-type Rules struct {
-	LockKeys     []string         // patterns of the Redis keys that are locks, see Match
+// A Config is what the options of package simtest say about a run. It lets them be ordinary options of package world,
+// without being a part of that package's API. The zero value is a run without options.
+type Config struct {
+	LockKeys     []string         // patterns of the Redis keys that are locks, see rules.Match
 	Correctness  bool             // writes take time, and a pause is no excuse
 	Allowed      []string         // commands that may be missing from the simulated servers
 	Erring       []string         // commands, scripts and addresses that may always fail
@@ -26,7 +30,7 @@ type Rules struct {
 	HasWorkload  bool             // an option has given all clients their code
 
 	// AllowedWarnings are not printed as warnings, and fail no strict test.
-	AllowedWarnings Allowances
+	AllowedWarnings rules.Allowances
 
 	// Invalid says what is wrong with the arguments of an option. It is mostly nil.
 	Invalid error
@@ -51,7 +55,7 @@ type Rules struct {
 	Test inputs.Test
 
 	// Notes gets what the run tells besides its history. It may be nil.
-	Notes *Notes
+	Notes *notes.Notes
 
 	// Accepted are known failures, past which a search goes on.
 	Accepted []Accepted
@@ -82,8 +86,8 @@ type Rules struct {
 	OnLateWrite func()
 }
 
-// Of returns the rules of the run of a *world.Process. Package world sets it, and so needs no exported method.
-var Of func(inputs.Process) *Rules
+// Of returns the Config of the run of a *world.Process. Package world sets it, and so needs no exported method.
+var Of func(inputs.Process) *Config
 
 // Variables is a *variables.Choice, whose package needs more of the standard library than the simulator may import.
 type Variables interface {
@@ -125,7 +129,7 @@ type Mode struct {
 }
 
 // Misused tells of a call that the scenario cannot honour, and reports whether there is a judge to tell.
-func (r *Rules) Misused(message string) bool {
+func (r *Config) Misused(message string) bool {
 	if r.OnMisuse != nil {
 		r.OnMisuse(message)
 	}
@@ -133,9 +137,9 @@ func (r *Rules) Misused(message string) bool {
 }
 
 // IsLockKey reports whether the test has named a key as a lock.
-func (r *Rules) IsLockKey(key string) bool {
+func (r *Config) IsLockKey(key string) bool {
 	for _, pattern := range r.LockKeys {
-		if Match(pattern, key) {
+		if rules.Match(pattern, key) {
 			return true
 		}
 	}
@@ -144,30 +148,16 @@ func (r *Rules) IsLockKey(key string) bool {
 
 // Allows reports whether the code may use a command that is not simulated. Case does not matter. "CLIENT" covers
 // "CLIENT PAUSE", and "cmsgpack" covers "cmsgpack.pack".
-func (r *Rules) Allows(name string) bool { return covers(r.Allowed, name) }
+func (r *Config) Allows(name string) bool { return covers(r.Allowed, name) }
 
 // MayFail reports whether a command, a script or an address may always fail. "SET" covers "SET lock:order".
-func (r *Rules) MayFail(name string) bool { return covers(r.Erring, name) }
+func (r *Config) MayFail(name string) bool { return covers(r.Erring, name) }
 
 func covers(names []string, name string) bool {
 	return slices.ContainsFunc(names, func(allowed string) bool {
 		rest, ok := strings.CutPrefix(strings.ToLower(name), strings.ToLower(allowed))
 		return ok && (rest == "" || rest[0] == ' ' || rest[0] == '.')
 	})
-}
-
-// Match reports whether a key matches a pattern in which * stands for any text. Nothing else is special,
-// because keys often contain slashes and brackets.
-func Match(pattern, key string) bool {
-	parts := strings.Split(pattern, "*")
-	if len(parts) == 1 {
-		return pattern == key
-	}
-	rest, ok := strings.CutPrefix(key, parts[0])
-	for i := 1; ok && i < len(parts)-1; i++ {
-		_, rest, ok = strings.Cut(rest, parts[i])
-	}
-	return ok && strings.HasSuffix(rest, parts[len(parts)-1])
 }
 
 // All makes one option of several. It is generic because the argument of an option has an unexported type.

@@ -1,4 +1,5 @@
-package rules
+// Package notes is the output of a run besides its history: what the simulator has observed for the judge and the search.
+package notes
 
 import (
 	"slices"
@@ -8,19 +9,19 @@ import (
 	"driftlock/internal/simdata/inputs"
 )
 
-// Notes are what a run tells its judge besides the history. No hash covers them, and no invariant rests on them. Who
-// writes them must have exclusive access to the world. The methods do nothing on nil, which is a run without a judge.
+// Notes are what a run tells its judge besides the history. No hash covers them, and no invariant rests on them. A
+// writer must have exclusive access to the world. The methods do nothing on nil, which is a run without a judge.
 type Notes struct {
 	Renewals []Renewal
 	Timers   []Timer
 
-	// LongestLateTTL is that of the keys which got their TTL from a second command, up to LongestLease. It is 0 if none has.
+	// LongestLateTTL is the longest TTL of the keys which got their TTL from a second command, up to LongestLease. It is 0 if none has.
 	LongestLateTTL time.Duration
 
 	// SparesTest is set by the judge for a run whose failure is excused. On machines, t.Errorf then only sets WouldFailTest.
 	SparesTest, WouldFailTest bool
 
-	// Calls says more about those of the history, by their number. It may be shorter than that list: see Call.
+	// Calls says more about the calls of the history, by their number. It may be the shorter list: see Call.
 	Calls []Call
 
 	// Wakeups has, for each client on a machine, the first instants at which its code has run.
@@ -29,7 +30,7 @@ type Notes struct {
 	// timersFired has, for each client on a machine, how often timers have woken it so far.
 	timersFired []int
 
-	// Contended has the first visits of each point at which another goroutine could overtake. See Mode.Survey.
+	// Contended has the first visits of each point at which another goroutine could overtake. See config.Mode.
 	Contended []Visit
 	visits    map[callsite.Point]int
 
@@ -39,13 +40,13 @@ type Notes struct {
 	// Killed has, by true time, the stack traces of the programs that did not return from a shutdown.
 	Killed map[int64]string
 
-	// Waiting has those of all programs when a check has failed, if the test accepts some failure.
+	// Waiting has the stack traces of all programs when a check has failed, if the test accepts some failure.
 	Waiting string
 
 	// Waits has the code that waits at the end of the calm time, and may do so for ever.
 	Waits Waits
 
-	// Silence is the first that has struck, or nil.
+	// Silence is the first silence that has struck, or nil.
 	Silence *Silence
 
 	// Unreached has, by name or address, why the code could not exchange anything with it.
@@ -89,17 +90,16 @@ type Notes struct {
 	// Loop is the first busy loop that the scheduler has seen, or nil.
 	Loop *callsite.Loop
 
-	// Sharing is the first of the run, or nil.
+	// Sharing is the first use of a connection by another program, or nil.
 	Sharing *Sharing
 }
 
 // A Call says more about a history.Call. Its times are true time, or 0.
 type Call struct {
 	Caller    callsite.Caller
-	Goroutine string // the ID of that which has entered a section, or has written
+	Goroutine string // the ID of the goroutine that has entered a section, or has written
 	Answered  int64  // when the client read the reply of another machine
 	GaveUp    int64  // when it stopped waiting for a reply
-	Abandoned int64  // when it closed its connection to Redis, which had not answered
 	IsAwaited bool   // the client has waited for a reply from another machine
 	Commits   bool   // a store has committed writes for it
 
@@ -130,7 +130,6 @@ func (n *Notes) SetCaller(nth int, c callsite.Caller) { n.call(nth).Caller = c }
 func (n *Notes) SetGoroutine(nth int, id string)      { n.call(nth).Goroutine = id }
 func (n *Notes) SetAction(nth int, step *inputs.Step) { n.call(nth).Action = step }
 func (n *Notes) Answer(nth int, at int64)             { n.call(nth).Answered = at }
-func (n *Notes) Abandon(nth int, at int64)            { n.call(nth).Abandoned = at }
 func (n *Notes) Await(nth int)                        { n.call(nth).IsAwaited = true }
 func (n *Notes) Commit(nth int)                       { n.call(nth).Commits = true }
 
@@ -163,7 +162,7 @@ func (n *Notes) FireTimers(client int) {
 	n.timersFired[client]++
 }
 
-// TimersOf returns how often that has happened.
+// TimersOf returns how often timers of a client have fired.
 func (n *Notes) TimersOf(client int) int {
 	if n == nil || client >= len(n.timersFired) {
 		return 0
@@ -192,7 +191,7 @@ type Renewal struct {
 	TTL    time.Duration
 }
 
-// A Timer is one that was set for more than half of the run.
+// A Timer is a timer of the code that was set for more than half of the run.
 type Timer struct {
 	Stack     callsite.Stack
 	Wait      time.Duration
