@@ -75,6 +75,9 @@ func (s *Search) isNewFailure(o *Outcome) bool {
 		return false
 	}
 	s.failedRuns.Reported += o.settle()
+	if o.Failure == Found && s.doubted != nil {
+		s.doubted[o.finding.signature()] = 1
+	}
 	return !s.Reported[o.Signature()]
 }
 

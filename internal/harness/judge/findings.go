@@ -101,11 +101,11 @@ func (j *Judge) heed(o *Outcome) *Outcome {
 			}
 			continue
 		}
-		j.doubted[f.signature()] = 1 // once is enough
 		j.found = append(j.found, j.warningOf(last, confirmed))
 		if failed := j.asFailure(o, last, f.name); failed != nil {
 			return failed
 		}
+		j.doubted[f.signature()] = 1 // one warning is enough
 	}
 	return o
 }

@@ -27,6 +27,7 @@ var leaseInvariants = []scenario.Invariant{scenario.TwoHolders, scenario.Trusted
 func (j *Judge) measureIn(p *diagnosisBudget, sp space.Space) *ledger.Ledger {
 	searched, settings, aimed := j.space, j.settings, j.aimed
 	defer func() { j.space, j.settings, j.aimed = searched, settings, aimed }()
+	defer func(was bool) { j.onlyMeasures = was }(j.onlyMeasures)
 	s := NewSearch(j, sp)
 	if aimed != nil {
 		s.InputSeed = aimed.InputSeed

@@ -151,6 +151,8 @@ func (j *Judge) shrinkAndExplain(
 // reader need not wonder whether the faults are to blame. It stops after 50,000 events, which take about half a
 // second. The limit is not a time, so that a seed always gives the same report.
 func (s *Search) calmer(ctx context.Context, o *Outcome) *Outcome {
+	defer func(was bool) { s.onlyMeasures = was }(s.onlyMeasures)
+	s.onlyMeasures = true
 	for seed, events := uint64(0), 0; events < 50_000 && ctx.Err() == nil; seed++ {
 		calm := s.Judge.Judge(s.calm(seed, int64(2+seed%2)), Aimed).Final
 		if o.Like(calm) && !calm.HasMismatchedTTL() {

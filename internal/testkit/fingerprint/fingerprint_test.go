@@ -1,7 +1,6 @@
 package fingerprint
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"hash/crc32"
@@ -14,50 +13,46 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/harness/checkjob"
-	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/ledger"
-	"driftlock/internal/job"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
-	"driftlock/sim/world"
 
 	"github.com/redis/go-redis/v9"
 )
 
 var update = flag.Bool("update", false, "rewrite the fingerprints in testdata")
 
-// Counts end each search, because time would end it elsewhere on each computer.
-const (
-	maxAimedRuns = 400
-	randomRuns   = judge.EnoughRuns
-)
-
-// A workload is the arguments of a call of simtest.Check, with the part of its search that is pinned.
+// A workload is a user's test: the arguments of a call of simtest.Check, and the flags with which it runs.
 type workload struct {
 	name    string
 	space   sim.Space
 	code    sim.Workload
 	options []sim.Option
+	flags   []string
+
+	// edited is the code of a second run of the test, which begins with the files that the first has saved. It may be nil.
+	edited sim.Workload
+
+	// saves is how many scenario files the test must leave. It keeps -update from recording a search that misses a bug.
+	saves int
 
 	needsMachines bool
-	onlyMargins   bool      // the search is that of simtest.Margins
-	deeperRuns    int       // that a time budget adds to the aimed search
-	shard         job.Shard // the zero value is the whole search
+	isCostly      bool // without machines, only the thorough tests have it
+	onlyMargins   bool // the test calls simtest.Margins
 }
 
 // A fingerprint is what one search has done.
 type fingerprint struct {
 	scenarios [][]byte // as JSON, in the order of their runs
-	result    string   // the verdict and the ledger
+	result    string   // the verdict, the reports, the saved files and the ledger
 }
 
 func TestFingerprints(t *testing.T) {
 	testkit.Slow(t)
 	folder := filepath.Join("testdata", platform())
-	if _, err := os.Stat(folder); err != nil && !*update {
+	if _, err := os.Stat(folder); err != nil && !*update && os.Getenv(stageVariable) == "" {
 		t.Skipf("no fingerprints are recorded for this platform: %v", err)
 	}
 	for _, w := range workloads {
@@ -65,6 +60,14 @@ func TestFingerprints(t *testing.T) {
 			if w.needsMachines {
 				machines.Need(t)
 			}
+			if stage := os.Getenv(stageVariable); stage != "" {
+				w.runAsUser(t, stage)
+				return
+			}
+			if w.isCostly && !*update && !simtest.OnMachines() {
+				testkit.Thorough(t)
+			}
+			t.Parallel()
 			got, file := w.search(t), filepath.Join(folder, w.name+".txt")
 			if *update {
 				save(t, file, got.String())
@@ -121,48 +124,7 @@ func save(t *testing.T, file, text string) {
 	}
 }
 
-// search takes the steps of simtest.Check until the first failure, which it does not shrink.
-func (w workload) search(t *testing.T) (f fingerprint) {
-	j := judge.New(t, w.code, append(slices.Clip(w.options), simtest.InBubble(t))...)
-	defer j.Close()
-	j.BeforeRun = func(sc sim.Scenario) { f.scenarios = append(f.scenarios, sc.AppendJSON(nil)) }
-	s := judge.NewSearch(j, w.space.Hosts(world.RulesOf(w.options...).Hosts...))
-	s.Shard, s.InputSeed = w.shard, 1
-	until := func(runs int) func() bool { return func() bool { return len(f.scenarios) < runs } }
-	if w.onlyMargins {
-		margins, err := s.Margins(until(maxAimedRuns))
-		f.result = fmt.Sprintf("margins: %v, error: %v\n%s", margins, err, ledgerText(s.Coverage.Ledger))
-		return f
-	}
-	failure := s.Aim(until(maxAimedRuns))
-	for seed := uint64(1); failure == nil && seed <= randomRuns; seed++ {
-		failure = s.Seed(seed)
-	}
-	if failure == nil && w.deeperRuns > 0 {
-		failure = s.Deepen(until(len(f.scenarios) + w.deeperRuns))
-	}
-	f.result = verdictText(s, failure, cmp.Or(w.shard, job.Whole)) + ledgerText(s.Coverage.Ledger)
-	return f
-}
-
-// verdictText has names and counts. It leaves out sentences, whose wording other tests compare.
-func verdictText(s *judge.Search, failure *judge.Outcome, shard job.Shard) string {
-	if failure != nil {
-		return fmt.Sprintf("%s by %s\n", checkjob.Failed, withoutLines(failure.Kind()))
-	}
-	result := checkjob.Result{Coverage: &s.Coverage}
-	if err := s.Control(); err != nil {
-		result.Problem = err.Error()
-	}
-	verdict := checkjob.Decide(&checkjob.Record{Shard: shard, Finished: true, Result: result})
-	var warnings []string
-	for _, w := range s.Coverage.Warnings() {
-		warnings = append(warnings, string(w.Name))
-	}
-	return fmt.Sprintf("%s, warnings %v, failed runs %+v\n", verdict.Status, warnings, s.Coverage.FailedRuns)
-}
-
-var places = regexp.MustCompile(`(\S*/)?(\w+\.go):\d+`)
+var places = regexp.MustCompile(`([^\s(]*/)?(\w+\.go):\d+`)
 
 // withoutLines drops folders and line numbers, so an edit of one workload leaves the fingerprints of the others alone.
 func withoutLines(text string) string { return places.ReplaceAllString(text, "$2") }

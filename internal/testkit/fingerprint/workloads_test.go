@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/job"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
@@ -28,30 +27,37 @@ var (
 	noRedis      = sim.Service().Nodes(0, 0)
 	shortRuns    = sim.Service().TTL(ttl).Length(8 * ttl).Recovery(ttl)
 	demandMargin = []sim.Option{simtest.MinMargin(0)}
+
+	fullGate   = []string{"-driftlock.strict=all"}
+	longSearch = []string{"-driftlock.time=1h"} // it ends with the aimed search, because the random scenarios are counted
 )
 
 // Each workload takes the search down a path of its own.
 var workloads = []workload{
-	{name: "steps", space: sim.Faulty()},
+	{name: "steps", space: sim.Faulty(), saves: 1},
 	{name: "redlock-faulty", space: sim.Faulty(), code: underRedlock},
 	{name: "redlock", space: service, code: underRedlock},
 	{name: "fenced", space: service, code: fenced, options: []sim.Option{simtest.ForCorrectness()}},
-	{name: "lease", space: service, code: lease("export", safe), deeperRuns: 100},
-	{name: "lease-shard", space: service, code: lease("export", safe), shard: job.Shard{Index: 2, Of: 3}},
+	{name: "lease", space: service, code: lease("export", safe), flags: longSearch},
+	{name: "lease-shard", space: service, code: lease("export", safe), flags: []string{"-driftlock.shard=2/3"}},
 	{name: "lease-skew", space: service.Skew(200 * time.Millisecond), code: lease("export", safe)},
-	{name: "lease-failover", space: service.With("failover"), code: lease("export", safe)},
-	{name: "no-allowance", space: service, code: lease("export", ttl)},
+	{name: "lease-failover", space: service.With("failover"), code: lease("export", safe), saves: 1},
+	{name: "no-allowance", space: service, code: lease("export", ttl), edited: lease("export", ttl), saves: 1},
+	{name: "fixed", space: service, code: lease("export", ttl), edited: lease("export", safe), flags: fullGate, saves: 1},
+	{name: "second-failure", space: service, code: twoWrongLeases, flags: longSearch, saves: 2, isCostly: true},
+	{name: "leak-in-first-run", space: service, code: leaks, flags: fullGate, saves: 1, needsMachines: true},
+	{name: "accepted-cause", space: service, code: countsOnce, options: []sim.Option{simtest.Accept("twice", "INCR")}, saves: 1},
 	{name: "from-reply", space: service, code: countsFromReply, onlyMargins: true},
 	{name: "renewals", space: service, code: renews},
 	{name: "write", space: service, code: writes, options: demandMargin},
 	{name: "schedule", space: shortRuns, code: onSchedule(lease("export", safe)), onlyMargins: true},
-	{name: "schedule-no-allowance", space: shortRuns, code: onSchedule(lease("export", ttl))},
+	{name: "schedule-no-allowance", space: shortRuns, code: onSchedule(lease("export", ttl)), isCostly: true},
 	{name: "two-ttls", space: service, code: limitsItsRate},
 	{name: "numbered-jobs", space: service, code: numberedJobs, onlyMargins: true},
 	{name: "roles", space: service.Clients(3, 3), code: thirdClientDiffers, onlyMargins: true},
 	{name: "drawn-validity", space: service, code: drawsValidity, onlyMargins: true},
 	{name: "actions", space: service, code: actsOnOrders},
-	{name: "preemption", space: noRedis, code: sharesQuota, needsMachines: true},
+	{name: "preemption", space: noRedis, code: sharesQuota, saves: 1, needsMachines: true},
 	{name: "host", space: noRedis, code: leads(safe, "leases"), options: []sim.Option{leaseHost}, needsMachines: true},
 	{name: "peers", space: noRedis.Clients(3, 3).TTL(ttl), code: electsLeader, onlyMargins: true, needsMachines: true},
 	{name: "users", space: service.Clients(2, 2), code: servesExports, options: askForExports, needsMachines: true},
@@ -90,6 +96,28 @@ func workUntil(p *sim.Process, name string, deadline time.Time) {
 
 func lease(name string, validity time.Duration) sim.Workload {
 	return func(p *sim.Process) { workUntil(p, name, acquire(p, name, validity)) }
+}
+
+// twoWrongLeases has a gross mistake, whose advice measures the margins, and a slight one that only an aimed run finds.
+func twoWrongLeases(p *sim.Process) {
+	p.Go(lease("export", 15*time.Second))
+	lease("mail", 9910*time.Millisecond)(p)
+}
+
+// leaks shows its leak in the run that also shows its TTL, and which is therefore drawn again.
+func leaks(p *sim.Process) {
+	lease("export", safe)(p)
+	for p.Sleep(time.Second) == nil {
+		results := make(chan int)
+		go func() { results <- 1 }()
+	}
+}
+
+// countsOnce does not expect the retries of go-redis.
+func countsOnce(p *sim.Process) {
+	if simredis.Client(p, "A").Incr(p.Context(), p.Name()).Val() > 1 {
+		p.Fatalf("counted twice")
+	}
 }
 
 // countsFromReply also retries, and takes its own key for a grant.
