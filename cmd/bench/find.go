@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/search"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -84,9 +85,11 @@ const giveUp = 2000
 
 // runsToFind searches sim.Service for a mistake, with the aimed runs first or without them.
 func runsToFind(t *testing.T, m mistake, aimed bool, seed uint64) (runs int) {
-	s := judge.NewSearch(judge.New(t, m.work, simtest.InBubble(t), simtest.LockKeys(orderKey)), sim.Service())
-	defer s.Close()
-	s.BeforeRun = func(sim.Scenario) { runs++ }
+	options := []sim.Option{simtest.InBubble(t), simtest.LockKeys(orderKey)}
+	j := judge.New(judge.Case{Test: t, Workload: m.work, Options: options})
+	defer j.Close()
+	counting := judge.Watch{BeforeRun: func(sim.Scenario) { runs++ }}
+	s := search.New(j.Watched(counting), sim.Service(), search.Config{})
 	found := aimed && s.Aim(func() bool { return true }) != nil
 	for n := uint64(0); !found && runs < giveUp; n++ {
 		found = s.Seed(seed<<32+n) != nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/report"
 	"driftlock/internal/simdata/course"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
@@ -27,7 +28,7 @@ func TestSequenceHasEachRequestOfADrawnRun(t *testing.T) {
 			}
 		})
 	})
-	j := judge.New(t, func(p *sim.Process) {
+	work := func(p *sim.Process) {
 		client := http.Client{Timeout: 5 * time.Second}
 		for range 10 {
 			if res, err := client.Post("http://api/count", "", nil); err == nil {
@@ -35,7 +36,8 @@ func TestSequenceHasEachRequestOfADrawnRun(t *testing.T) {
 			}
 			p.Sleep(3 * time.Second)
 		}
-	}, counter, simtest.InBubble(t))
+	}
+	j := judge.New(judge.Case{Test: t, Workload: work, Options: []sim.Option{counter, simtest.InBubble(t)}})
 	defer j.Close()
 	for seed := range uint64(60) {
 		o := j.Inspect(space.Generate(sim.Service().Hosts("api"), seed))
@@ -47,7 +49,7 @@ func TestSequenceHasEachRequestOfADrawnRun(t *testing.T) {
 			}
 		}
 		var b strings.Builder
-		if err := page.HTML(&b, o.History, o.Blamed, o.Page("", "", nil)); err != nil {
+		if err := page.HTML(&b, o.History, o.Blamed, report.Page(o, "", "", nil)); err != nil {
 			t.Fatal(err)
 		}
 		arrows := 0

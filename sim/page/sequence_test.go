@@ -9,6 +9,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/report"
 	"driftlock/internal/testkit/webtest"
 	"driftlock/sim"
 	"driftlock/sim/bubble"
@@ -29,7 +30,7 @@ func renamePage(t *testing.T, polls int, late time.Duration) string {
 	if late > 0 {
 		sc.Aimed = []scenario.Aimed{{Kind: scenario.LateRequest, On: "c1", Call: "SET", For: clock.Duration(late)}}
 	}
-	j := judge.New(t, func(p *sim.Process) {
+	work := func(p *sim.Process) {
 		rdb, ctx := simredis.Client(p, "A"), p.Context()
 		if p.Client() == "c1" {
 			rdb.Set(ctx, "title", hostile, 0)
@@ -44,11 +45,12 @@ func renamePage(t *testing.T, polls int, late time.Duration) string {
 		if title := rdb.Get(ctx, "title").Val(); title != "new" {
 			p.Fatalf("the title is %s", title)
 		}
-	}, simtest.InBubble(t))
+	}
+	j := judge.New(judge.Case{Test: t, Workload: work, Options: []sim.Option{simtest.InBubble(t)}})
 	defer j.Close()
 	o := j.Inspect(sc)
 	var b strings.Builder
-	if err := page.HTML(&b, o.History, o.Blamed, o.Page("rename", "", nil)); err != nil {
+	if err := page.HTML(&b, o.History, o.Blamed, report.Page(o, "rename", "", nil)); err != nil {
 		t.Fatal(err)
 	}
 	return b.String()
@@ -107,7 +109,7 @@ func TestErrorAndNextLogAreUnfolded(t *testing.T) {
 	sc := scenario.Plain(1, 1)
 	sc.Until, sc.Service = clock.Duration(time.Hour), &scenario.Service{Recovery: clock.Duration(time.Minute), Shutdown: 1e9}
 	sc.Aimed = []scenario.Aimed{{Kind: scenario.LateReply, On: "c1", Call: "SET", For: clock.Duration(20 * time.Second)}}
-	j := judge.New(t, func(p *sim.Process) {
+	work := func(p *sim.Process) {
 		rdb := simredis.Client(p, "A")
 		logAmongPolls := func(text string) {
 			for n := range 40 {
@@ -121,11 +123,12 @@ func TestErrorAndNextLogAreUnfolded(t *testing.T) {
 		rdb.Set(p.Context(), "title", "new", 0)
 		logAmongPolls("retried " + hostile)
 		p.Fatalf("too slow")
-	}, simtest.InBubble(t))
+	}
+	j := judge.New(judge.Case{Test: t, Workload: work, Options: []sim.Option{simtest.InBubble(t)}})
 	defer j.Close()
 	o := j.Inspect(sc)
 	var b strings.Builder
-	if err := page.HTML(&b, o.History, o.Blamed, o.Page("rename", "", nil)); err != nil {
+	if err := page.HTML(&b, o.History, o.Blamed, report.Page(o, "rename", "", nil)); err != nil {
 		t.Fatal(err)
 	}
 	_, diagram, _ := strings.Cut(b.String(), `class="row heads"`)

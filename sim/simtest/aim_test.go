@@ -9,7 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/harness/diagnosis"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/outcome"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/network"
@@ -94,17 +98,17 @@ var textbookBugs = []struct {
 }
 
 // reportOf shrinks and explains a failure as Check does.
-func reportOf(t *testing.T, s *judge.Search, o *judge.Outcome) (judge.Diagnosis, string) {
+func reportOf(t *testing.T, s *search.Search, o *outcome.Outcome) (diagnosis.Diagnosis, string) {
 	t.Helper()
 	if o == nil {
 		t.Fatal("nothing was found")
 	}
-	c := check{reporter{t: t, judge: s.Judge}, s, sim.Space{}, t.Context()}
-	d := s.Diagnose(o, c.shrinkHere)
+	c := check{reporter{t: t}, s, sim.Space{}, t.Context()}
+	d := diagnosis.OfSearch(s).Diagnose(o, c.shrinkHere)
 	if d.Unrepeatable != "" {
 		t.Fatal(d.Unrepeatable)
 	}
-	return d, oneLine(d.Report("here", d.Why))
+	return d, oneLine(report.Of(d.Outcome, "here", d.Why))
 }
 
 func mustMatch(t *testing.T, text, pattern string) {
@@ -121,7 +125,7 @@ func TestAimFindsTextbookBugs(t *testing.T) {
 		t.Run(bug.name, func(t *testing.T) {
 			t.Parallel()
 			s, o := searchedIn(t, sim.Service(), bug.lock.work, 0, namedKeys...)
-			if runs := s.Coverage.AimedRuns(); runs > 100 {
+			if runs := s.Coverage.Aimed; runs > 100 {
 				t.Errorf("it took %d runs", runs)
 			}
 			d, report := reportOf(t, s, o)
@@ -161,13 +165,15 @@ func TestAimRespectsTheSpace(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := judge.NewSearch(newJudge(t, textbook{}.work, namedKeys...), c.space)
+			sp := c.space
 			runs := 0
-			s.BeforeRun = func(sc scenario.Scenario) {
+			beforeRun := func(sc scenario.Scenario) {
 				if runs++; slices.ContainsFunc(sc.Aimed, c.forbidden) {
 					t.Errorf("aimed %+v", sc.Aimed)
 				}
 			}
+			j := newJudge(t, textbook{}.work, namedKeys...).Watched(judge.Watch{BeforeRun: beforeRun})
+			s := search.New(j, sp, search.Config{})
 			if o := s.Aim(func() bool { return runs < 40 }); o != nil || runs < 2 {
 				t.Errorf("%d runs, and the failure %v", runs, o)
 			}
@@ -178,9 +184,9 @@ func TestAimRespectsTheSpace(t *testing.T) {
 func TestSummaryCountsAimedFaults(t *testing.T) {
 	s, o := searchedIn(t, sim.Service().Without("death"), textbook{}.work, 3, namedKeys...)
 	if o != nil {
-		t.Fatal(o.Report("", nil))
+		t.Fatal(report.Of(o, "", nil))
 	}
-	mustMatch(t, oneLine(s.Coverage.Summary("")), `\d distinct calls met \d\d+ aimed faults .* rules out: crash-after`)
+	mustMatch(t, oneLine(summaryOf(&s.Coverage)), `\d distinct calls met \d\d+ aimed faults .* rules out: crash-after`)
 }
 
 func TestTraceHasCommands(t *testing.T) {
@@ -191,7 +197,7 @@ func TestTraceHasCommands(t *testing.T) {
 			p.Sleep(time.Second)
 		}
 	}
-	trace := newJudge(t, polls).Try(sc).Trace()
+	trace := report.Trace(newJudge(t, polls).Try(sc))
 	mustMatch(t, oneLine(trace), `(?i)SET "?lock:order.*aim_test.go:\d+`)
 	if n := strings.Count(trace, bookKey); n > 16 {
 		t.Errorf("the repeats are not folded:\n%s", trace)
@@ -229,7 +235,7 @@ func TestTimeInThePastIsNoRelease(t *testing.T) {
 		}
 		book(p, ctx)
 	}, namedKeys...).Try(sc)
-	mustMatch(t, oneLine(o.Report("", nil)), `after its lock on "lock:order" had ended`)
+	mustMatch(t, oneLine(report.Of(o, "", nil)), `after its lock on "lock:order" had ended`)
 }
 
 // An attempt fails and cleans up. If the next one has the same value, a late clean-up deletes its key.
@@ -248,7 +254,7 @@ func TestLateCleanUpIsNoRelease(t *testing.T) {
 		}
 		book(p, ctx)
 	}, namedKeys...).Try(sc)
-	report := oneLine(o.Report("", nil))
+	report := oneLine(report.Of(o, "", nil))
 	mustMatch(t, report, `after its lock on "lock:order" had been deleted by a late release`)
 	if strings.Contains(report, "Try:") {
 		t.Errorf("want no advice in %s", report)
@@ -258,7 +264,7 @@ func TestLateCleanUpIsNoRelease(t *testing.T) {
 func TestTraceTellsOfAStrikeOnce(t *testing.T) {
 	s, o := searchedIn(t, sim.Service(), getThenDelete.work, 0, namedKeys...)
 	d, _ := reportOf(t, s, o)
-	_, lines, _ := strings.Cut(d.Trace(), "0.0")
+	_, lines, _ := strings.Cut(report.Trace(d.Outcome), "0.0")
 	if strings.Count(lines, "paused") != 1 {
 		t.Errorf("want one pause in:\n%s", lines)
 	}
@@ -267,19 +273,21 @@ func TestTraceTellsOfAStrikeOnce(t *testing.T) {
 
 func TestEditsBindAllPauses(t *testing.T) {
 	pauses := func(edit func(*scenario.Fault)) (aimed []scenario.Aimed) {
-		s := judge.NewSearch(newJudge(t, textbook{}.work, namedKeys...), sim.Service().With("pause").Edit(func(sc *sim.Scenario) {
+		sp := sim.Service().With("pause").Edit(func(sc *sim.Scenario) {
 			for i := range sc.Faults {
 				if f := &sc.Faults[i]; f.Kind == "pause" {
 					edit(f)
 				}
 			}
-		}))
+		})
 		runs := 0
-		s.BeforeRun = func(sc scenario.Scenario) {
+		beforeRun := func(sc scenario.Scenario) {
 			if runs++; len(sc.Aimed) > 0 && strings.HasPrefix(string(sc.Aimed[len(sc.Aimed)-1].Kind), "pause") {
 				aimed = append(aimed, sc.Aimed[len(sc.Aimed)-1])
 			}
 		}
+		j := newJudge(t, textbook{}.work, namedKeys...).Watched(judge.Watch{BeforeRun: beforeRun})
+		s := search.New(j, sp, search.Config{})
 		s.Aim(func() bool { return runs < 20 })
 		for seed := range uint64(8) {
 			s.Seed(seed)
@@ -312,7 +320,7 @@ func TestSavedFailureThatCannotRecur(t *testing.T) {
 	} {
 		sc, j := serviceWith(), newJudge(t, func(*sim.Process) {})
 		sc.Expect = &scenario.Expect{Breaks: []scenario.Invariant{invariant}}
-		why, _ := j.WhyNoFix(j.Try(sc))
+		why, _ := j.Test().WhyNoFix(j.Try(sc))
 		mustMatch(t, why, want)
 	}
 }

@@ -13,7 +13,11 @@ import (
 
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/harness/diagnosis"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/outcome"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 	"driftlock/sim/explain"
@@ -67,7 +71,9 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 		c.shrinkForParent(file)
 		return
 	}
-	defer c.showProgress("searching")()
+	meter := startProgress(t, "searching")
+	defer meter.Stop()
+	c = c.searching(c.judge.WithProgress(meter), search.Config{})
 	if file := chosenFile(); file != "" {
 		c.runChosen(file)
 		return
@@ -91,7 +97,7 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 // A check is one call of Check.
 type check struct {
 	reporter
-	search *judge.Search
+	search *search.Search
 	space  sim.Space
 	ctx    context.Context // Ctrl-C ends it
 }
@@ -104,7 +110,14 @@ func newCheck(t *testing.T, sp sim.Space, w sim.Workload, opts []sim.Option) *ch
 		t.Fatal(err)
 	}
 	r.check = countCheck(t)
-	return &check{r, judge.NewSearch(r.judge, sp), sp, context.Background()}
+	return check{reporter: r, space: sp, ctx: context.Background()}.searching(r.judge, search.Config{})
+}
+
+// searching returns a copy of the check with a new search.
+func (c check) searching(j judge.Judge, config search.Config) *check {
+	c.search = search.New(j, c.space, config)
+	c.judge, c.diagnoser = j, diagnosis.OfSearch(c.search)
+	return &c
 }
 
 // checks has the number of calls of Check for each *testing.T that is running.
@@ -129,7 +142,7 @@ func (c *check) showCalm() {
 	o := c.search.Calm()
 	shown := c.trace(o) + "\n" + c.picture(o, cmdline.TestNamed(c.t.Name()).Command("-"+calmSetting.name), nil)
 	if o.Failed() {
-		c.t.Fatal(o.Report("in the run without faults", nil) + "\n" + shown)
+		c.t.Fatal(report.Of(o, "in the run without faults", nil) + "\n" + shown)
 	}
 	announce(c.t, "no search was made, because of -"+calmSetting.name+". This is the run without faults:\n\n"+shown)
 }
@@ -138,16 +151,16 @@ func (c *check) showCalm() {
 func (c *check) searchAll(how searchFlags) {
 	c.t.Helper()
 	began := time.Now()
-	s := c.newSearcher(how, searchSeed())
+	s := c.newSearcher(how, c.newStart(how))
 	s.run()
 	if how.records != "" {
 		c.t.Cleanup(s.recordTest)
 	}
 	verdict := checkjob.Decide(s.Record)
 	if c.isCancelled() {
-		c.showInterrupted(verdict)
+		s.showInterrupted(verdict)
 	}
-	if report(c.t, verdict) {
+	if tellVerdict(c.t, verdict) {
 		c.t.FailNow()
 	}
 	if took := time.Since(began); took > longPass && how.isPlain() {
@@ -172,15 +185,15 @@ func slowPassAdvice(took time.Duration, cores int, isService bool) string {
 }
 
 // shrink is the shrinker of Check.
-func (c *check) shrink(o *judge.Outcome) (sim.Scenario, *explain.Explanation) {
-	if o.Failure == judge.Exited {
+func (c *check) shrink(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
+	if o.Failure == outcome.Exited {
 		return c.shrinkInSubprocess(o.Scenario)
 	}
-	return c.shrinkHere(o)
+	return c.shrinkHere(d, o)
 }
 
-func (c *check) shrinkHere(o *judge.Outcome) (sim.Scenario, *explain.Explanation) {
+func (c *check) shrinkHere(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
 	ctx, cancel := context.WithTimeout(c.ctx, shrinkTime(c.t))
 	defer cancel()
-	return c.search.Shrink(ctx, o)
+	return d.Shrink(ctx, o)
 }

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
+	"driftlock/internal/job"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -18,7 +20,7 @@ import (
 func TestScenariosFitTheCode(t *testing.T) {
 	testkit.Thorough(t)
 	t.Parallel()
-	var c *judge.Search
+	var c *search.Search
 	j := newJudge(t, func(p *sim.Process) {
 		ttl := 5 * time.Second
 		if p.Client() == "c3" {
@@ -30,10 +32,10 @@ func TestScenariosFitTheCode(t *testing.T) {
 	})
 	for seed := range uint64(scenarioCount(100, 300)) {
 		if seed%10 == 0 { // as at the beginning of a test
-			c = judge.NewSearch(j, sim.Tame())
+			c = search.New(j, sim.Tame(), search.Config{})
 		}
 		if f := c.Seed(seed); f != nil {
-			t.Fatalf("seed %d: %s", seed, f.Report("here", nil))
+			t.Fatalf("seed %d: %s", seed, report.Of(f, "here", nil))
 		}
 		if c.Coverage.Mismatched > 0 {
 			t.Fatalf("seed %d was drawn for another TTL", seed)
@@ -85,16 +87,11 @@ func TestSearchGoesOnWhileUndecided(t *testing.T) {
 	}
 	c := newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, []sim.Option{LockKeys("lock:*")})
 	defer c.judge.Close()
-	covered := &c.search.Coverage
-	for n, b := 0, (budget{count: 5, explicit: true}); b.stopDrawing(n, 0, covered.Undecided()) == goOn; n++ {
-		c.search.Seed(uint64(n))
-	}
+	s := c.newSearcher(searchFlags{shard: job.Whole}, start{Seed: 1})
+	s.budget = search.NewBudget(search.Wish{Count: 5, HasCount: true})
+	s.searchShare()
+	covered := s.Result.Coverage
 	if err := covered.Err("test"); err == nil || !strings.Contains(err.Error(), "no two clients competed") {
 		t.Errorf("after %d scenarios: %v", covered.Runs, err)
-	}
-	few := c.newSearcher(searchFlags{}, 1).budget
-	full := newCheck(t, sim.Service(), ownKey, nil).newSearcher(searchFlags{}, 1).budget
-	if few.least != judge.EnoughRuns || !testing.Short() && full.least != fewest {
-		t.Errorf("a slow computer runs %d scenarios, and %d of a service", few.least, full.least)
 	}
 }

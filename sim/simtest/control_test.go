@@ -10,7 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
@@ -104,16 +105,16 @@ func panicsApart(p *sim.Process) {
 // concluded returns what Check would say after a few scenarios and the control.
 func concluded(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) (summary string, err error) {
 	t.Helper()
-	s := judge.NewSearch(newJudge(t, w, opts...), sp)
+	s := search.New(newJudge(t, w, opts...), sp, search.Config{})
 	for seed := range uint64(3) {
 		if o := s.Seed(seed); o != nil {
-			t.Fatal(o.Report("", nil))
+			t.Fatal(report.Of(o, "", nil))
 		}
 	}
 	if err := s.Control(); err != nil {
 		t.Fatal(err)
 	}
-	return oneLine(s.Coverage.Summary("")), s.Coverage.Err("")
+	return oneLine(summaryOf(&s.Coverage)), s.Coverage.Err("")
 }
 
 func TestControl(t *testing.T) {
@@ -264,9 +265,9 @@ func TestPauseExcusesForOneTTL(t *testing.T) {
 	testkit.Thorough(t)
 	onlyPauses := sim.Service().Calm().Pauses(2*bookTTL, 3*bookTTL)
 	s, o := searchedIn(t, onlyPauses, leads(false), 5)
-	_, report := reportOf(t, s, o)
-	mustMatch(t, report, `^two-holders .* a TTL after the pause`)
+	_, reported := reportOf(t, s, o)
+	mustMatch(t, reported, `^two-holders .* a TTL after the pause`)
 	if _, o := searchedIn(t, onlyPauses, leads(true), 5); o != nil {
-		t.Error(o.Report("for a leader that steps down", nil))
+		t.Error(report.Of(o, "for a leader that steps down", nil))
 	}
 }

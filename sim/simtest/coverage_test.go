@@ -5,7 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/harness/coverage"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/report"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -38,7 +40,7 @@ func TestShowedNothing(t *testing.T) {
 	} {
 		c, f := searchedIn(t, test.sp, test.w, 20, test.opts...)
 		if f != nil {
-			t.Fatal(f.Report("", nil))
+			t.Fatal(report.Of(f, "", nil))
 		}
 		if err := c.Coverage.Err("calm"); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("got %v, want %s", err, test.want)
@@ -70,11 +72,11 @@ func TestCoverageCounts(t *testing.T) {
 	})
 	o := x.Try(sc)
 	if o.Failed() {
-		t.Fatal(o.Report("", nil))
+		t.Fatal(report.Of(o, "", nil))
 	}
-	var c judge.Coverage
-	c.Add(x, o)
-	got := oneLine(c.Summary("plain"))
+	var c coverage.Coverage
+	c.Add(x.Test(), o)
+	got := oneLine(summaryOf(&c))
 	for _, want := range []string{
 		"2 grants, of which 1 reached their deadline", "contention in 1 scenarios; clock drift in 0", " 1 writes",
 		"struck a holder: pause=1 Not tried: restarts, shutdowns and recovery after faults (sim.Service) these faults on a holder: suspend, a client's crash,",
@@ -88,11 +90,11 @@ func TestCoverageCounts(t *testing.T) {
 
 func TestUnsimulatedCommand(t *testing.T) {
 	work := func(p *sim.Process) { simredis.Client(p, "A").Do(p.Context(), "FCALL", "f", 0) }
-	if _, f := searched(t, work, 5); f == nil || !strings.Contains(f.Report("", nil), `AllowCommands("FCALL")`) {
+	if _, f := searched(t, work, 5); f == nil || !strings.Contains(report.Of(f, "", nil), `AllowCommands("FCALL")`) {
 		t.Errorf("FCALL is not reported: %+v", f)
 	}
 	if _, f := searched(t, work, 5, AllowCommands("fcall")); f != nil {
-		t.Error(f.Report("", nil))
+		t.Error(report.Of(f, "", nil))
 	}
 }
 
@@ -115,8 +117,11 @@ func TestFailureAfterTheEnd(t *testing.T) {
 			c.wait(p)
 			p.Fatalf("wrong")
 		})
-		if r := x.Judge(sc, judge.AsItIs); r.Final.Failed() != c.fails || r.Final.Scenario.Until <= sc.Until {
+		if r := x.Rule(sc, judge.AsItIs); r.Final.Failed() != c.fails || r.Final.Scenario.Until <= sc.Until {
 			t.Errorf("%s: failed: %v, in a run until %v", c.name, r.Final.Failed(), r.Final.Scenario.Until)
 		}
 	}
 }
+
+// summaryOf returns all that a pass prints.
+func summaryOf(c *coverage.Coverage) string { return c.Summary("test") + "\n" + c.Warnings().String() }

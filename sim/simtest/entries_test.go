@@ -15,7 +15,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/cmdline"
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/outcome"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
@@ -204,7 +204,7 @@ func TestOptionsAreNotIgnored(t *testing.T) {
 	}
 	told := false
 	j := newJudge(t, func(*sim.Process) { panic("wrong") }, world.OnPanic(func(world.Panic) { told = true }))
-	if f := j.Try(scenario.Plain(1, 1)); f.Failure != judge.Panicked || !told {
+	if f := j.Try(scenario.Plain(1, 1)); f.Failure != outcome.Panicked || !told {
 		t.Errorf("the failure is %v, and OnPanic was called: %v", f.Failure, told)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/harness/report"
 	"driftlock/internal/simdata/fault"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
@@ -42,7 +43,7 @@ func TestLeaseOfOwnRedlockIsComparedWithItsKey(t *testing.T) {
 			}, append(c.options, redlock.WithClockDriftFactor(0.1))...)
 		}, c.rules...).Try(c.sc)
 		if o.Failed() || len(o.Verdict.Leases) != 1 {
-			t.Fatalf("%s: %d leases\n%s", name, len(o.Verdict.Leases), o.Report("", nil))
+			t.Fatalf("%s: %d leases\n%s", name, len(o.Verdict.Leases), report.Of(o, "", nil))
 		}
 		lease := o.Verdict.Leases[0]
 		margin := time.Duration(lease.ExclusionEnds - lease.TrustEnds)
@@ -252,7 +253,7 @@ func TestEachServerShowsItsOwnKeyOfARedlock(t *testing.T) {
 			p.Sleep(2 * ttl)
 		}).Try(sc)
 		if o.Failed() || len(o.Verdict.Leases) != 1 {
-			t.Errorf("%s: %d leases\n%s", name, len(o.Verdict.Leases), o.Report("", nil))
+			t.Errorf("%s: %d leases\n%s", name, len(o.Verdict.Leases), report.Of(o, "", nil))
 		} else if margin := o.Verdict.Leases[0].Margin(); margin.Round(ttl/100) != ttl/10 {
 			t.Errorf("%s: the margin is %v, want about %v", name, margin, ttl/10)
 		}
@@ -326,7 +327,7 @@ func TestOtherLockOfARecognisedKeyNeedsAQuorum(t *testing.T) {
 		}
 		trustsOneServer(p)
 	}).Try(sc)
-	mustMatch(t, o.Report("", nil), `^trusted-too-long`)
+	mustMatch(t, report.Of(o, "", nil), `^trusted-too-long`)
 }
 
 func TestLockThatFollowsARecognisedRedlockNeedsAQuorum(t *testing.T) {
@@ -344,7 +345,7 @@ func TestLockThatFollowsARecognisedRedlockNeedsAQuorum(t *testing.T) {
 				p.Sleep(2 * time.Second)
 				trustsOneServer(p)
 			}).Try(sc)
-			mustMatch(t, o.Report("", nil), `^trusted-too-long`)
+			mustMatch(t, report.Of(o, "", nil), `^trusted-too-long`)
 		})
 	}
 }
@@ -373,6 +374,6 @@ func mustPassOnThreeServers(t *testing.T, w sim.Workload) {
 	t.Helper()
 	n := scenarioCount(30, 300)
 	if _, o := searchedUpTo(t, sim.Service().Nodes(3, 3).Durable(), w, n, n); o != nil {
-		t.Fatal(o.Report("", nil))
+		t.Fatal(report.Of(o, "", nil))
 	}
 }

@@ -14,7 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/redlock/fence"
@@ -60,19 +61,19 @@ func asksUnderLock(methods ...string) sim.Workload {
 
 func always() bool { return true }
 
-func searchWith(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) *judge.Search {
-	return judge.NewSearch(newJudge(t, w, opts...), sp.Hosts("store"))
+func searchWith(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) *search.Search {
+	return search.New(newJudge(t, w, opts...), sp.Hosts("store"), search.Config{})
 }
 
 func TestLateRequestOnMachines(t *testing.T) {
 	machines.Need(t)
 	s := searchWith(t, sim.Service(), asksUnderLock("GET", "PUT"), HTTPHost("store", plainLedger))
-	d, report := reportOf(t, s, s.Aim(always))
-	mustMatch(t, report, `With: clients c1, c2; host store; .* `+
+	d, reported := reportOf(t, s, s.Aim(always))
+	mustMatch(t, reported, `With: clients c1, c2; host store; .* `+
 		`Cause: c\d's PUT at host_test.go:\d+( from \S+)* arrived \S+ late .* Try: a request can`)
-	mustMatch(t, oneLine(d.Trace()), `c\d to store: GET /ledger → 200 OK \(host_test.go:\d+\).* store writes to ledger, for c\d`)
+	mustMatch(t, oneLine(report.Trace(d.Outcome)), `c\d to store: GET /ledger → 200 OK \(host_test.go:\d+\).* store writes to ledger, for c\d`)
 	file := filepath.Join(t.TempDir(), "run.html")
-	if err := page.Write(file, d.History, d.Blamed, d.Page("", "", d.Why)); err != nil {
+	if err := page.Write(file, d.History, d.Blamed, report.Page(d.Outcome, "", "", d.Why)); err != nil {
 		t.Fatal(err)
 	}
 	html, _ := os.ReadFile(file)
@@ -149,7 +150,7 @@ func TestFencedHostPassesOnMachines(t *testing.T) {
 		opts = append(opts, HTTPHost("store", fencedLedger))
 		s, o := searchedIn(t, sim.Service().Durable().Hosts("store"), asksUnderLock("GET", "PUT"), 100, opts...)
 		if o != nil {
-			t.Fatal(o.Report("", nil))
+			t.Fatal(report.Of(o, "", nil))
 		}
 		if err := errors.Join(s.Control(), s.Coverage.Err("")); err != nil {
 			t.Error(err)
@@ -173,10 +174,10 @@ func TestForgetfulHostOnMachines(t *testing.T) {
 	}
 	j := newJudge(t, ignoresLoss, HTTPHost("store", fencedLedger))
 	if o := j.Try(sc); o.Failed() {
-		t.Fatal(o.Report("without the crash", nil))
+		t.Fatal(report.Of(o, "without the crash", nil))
 	}
 	sc.Faults = []scenario.Fault{{Kind: "crash", On: "store", At: seconds(17), For: seconds(1)}}
-	mustMatch(t, j.Try(sc).Report("here", nil), `^lost-update`)
+	mustMatch(t, report.Of(j.Try(sc), "here", nil), `^lost-update`)
 }
 
 func TestReadsOfRequestsOnMachines(t *testing.T) {
@@ -210,7 +211,7 @@ func TestReadsOfRequestsOnMachines(t *testing.T) {
 	} {
 		o := newJudge(t, c.work, HTTPHost("store", plainLedger)).Try(scenario.Plain(1, 1))
 		if lost := o.Violation != nil && o.Violation.Invariant == scenario.LostUpdate; lost != c.lost || o.Failed() != lost {
-			t.Errorf("%s: want a lost update: %t\n%s%s", name, c.lost, o.Report("", nil), o.Trace())
+			t.Errorf("%s: want a lost update: %t\n%s%s", name, c.lost, report.Of(o, "", nil), report.Trace(o))
 		}
 	}
 }
@@ -226,7 +227,7 @@ func TestLateRequestRestsOnAnEarlierReadOnMachines(t *testing.T) {
 			cancel()
 		}
 	}, HTTPHost("store", plainLedger)).Try(sc)
-	mustMatch(t, o.Report("here", nil), `^lost-update`)
+	mustMatch(t, report.Of(o, "here", nil), `^lost-update`)
 }
 
 func TestBrokenHostsFailByNameOnMachines(t *testing.T) {
@@ -253,11 +254,11 @@ func TestBrokenHostsFailByNameOnMachines(t *testing.T) {
 		s := searchWith(t, sim.Service().Calm(), asksUnderLock("GET"), host)
 		var said string
 		if o := s.Seed(1); o != nil {
-			said = o.Report("", nil)
+			said = report.Of(o, "", nil)
 		} else if err := s.Coverage.Err(""); err != nil {
 			said = err.Error()
 		} else {
-			said = s.Coverage.Summary("")
+			said = summaryOf(&s.Coverage)
 		}
 		mustMatch(t, oneLine(said), want)
 	}
@@ -266,5 +267,5 @@ func TestBrokenHostsFailByNameOnMachines(t *testing.T) {
 func TestHostNeedsMachines(t *testing.T) {
 	machines.Exclude(t)
 	o := newJudge(t, func(*sim.Process) {}, HTTPHost("store", plainLedger)).Try(scenario.Plain(1, 1))
-	mustMatch(t, o.Report("", nil), `the host "store" needs simulated machines`)
+	mustMatch(t, report.Of(o, "", nil), `the host "store" needs simulated machines`)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/harness/search"
 )
 
 // This file lets Ctrl-C end a search without the loss of what it has found.
@@ -40,7 +41,7 @@ var searches atomic.Int64
 
 // raiseInterrupt gives the signal its usual effect, once the other searches have had time to print their failures.
 func raiseInterrupt() {
-	for until := time.Now().Add(grace); searches.Load() > 0 && !isPast(until); {
+	for until := time.Now().Add(grace); searches.Load() > 0 && !search.IsPast(until); {
 		time.Sleep(10 * time.Millisecond)
 	}
 	self, err := os.FindProcess(os.Getpid())

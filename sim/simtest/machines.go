@@ -37,7 +37,7 @@ func stamped(sc sim.Scenario) sim.Scenario {
 func (r reporter) noteVersions(file string, sc sim.Scenario) {
 	r.t.Helper()
 	for _, c := range sc.Clients {
-		if now := r.judge.Products()[c.Name]; c.Store != "" && now != "" && now != c.Store {
+		if now := r.judge.Config().Products()[c.Name]; c.Store != "" && now != "" && now != c.Store {
 			r.t.Logf("%s was found with %s, and this is %s. The run may differ, so a pass shows no fix.", file, c.Store, now)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/simdata/config"
 	"driftlock/sim"
 	"driftlock/sim/tune/grid"
@@ -35,25 +36,27 @@ func Margins(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) []g
 	if err := sp.Check(); err != nil {
 		t.Fatal(err)
 	}
-	limits := newBudget(t, 0, true, len(r.judge.Products()) > 0).timeLimits
-	r.judge.IsInterrupted = func() bool { return isPast(limits.Deadline) }
-	r.judge.OnBusyLoop = func(text string) { announce(t, text) }
-	search := judge.NewSearch(r.judge, sp)
-	search.InputSeed = flagOf[uint64]("seed")
-	defer r.showProgress("measuring")()
-	r.judge.Progress.Follow(search.MarginStage)
-	margins, err := search.Margins(func() bool { return true })
+	deadline := r.newBudget(0, true).Deadline
+	meter := startProgress(t, "measuring")
+	defer meter.Stop()
+	watched := r.judge.WithProgress(meter).Watched(judge.Watch{
+		IsInterrupted: func() bool { return search.IsPast(deadline) },
+		OnBusyLoop:    func(text string) { announce(t, text) },
+	})
+	s := search.New(watched, sp, search.Config{Seed: flagOf[uint64]("seed")})
+	meter.Follow(s.MarginStage)
+	margins, err := s.Margins(func() bool { return true })
 	if err != nil {
 		t.Fatal("simtest.Margins: ", err)
 	}
-	if counted := search.Coverage.CountedVariants(); counted != "" {
+	if counted := s.Coverage.CountedVariants(); counted != "" {
 		announce(t, counted)
 	}
 	if !OnMachines() {
 		announce(t, `package time did not drift, so a deadline that is kept with it has less margin: use "go tool replay test"`)
 	}
-	if warnings := search.MarginWarnings(); len(warnings) > 0 {
-		report(t, checkjob.Gate(warnings, r.judge.Gate, "in simtest.Margins"))
+	if warnings := s.Coverage.MeasurementWarnings(given.AllowedWarnings); len(warnings) > 0 {
+		tellVerdict(t, checkjob.Gate(warnings, r.judge.Gate(), "in simtest.Margins"))
 	}
 	return margins
 }

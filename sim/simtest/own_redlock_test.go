@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/report"
 	"driftlock/internal/simdata/fault"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
@@ -47,8 +48,8 @@ func TestOwnRedlockOnMachines(t *testing.T) {
 	correct := func(p *sim.Process) { ownRedlock(p, shipsUnder(p)) }
 	s, o := searchedIn(t, sim.Service().Nodes(1, 3), correct, scenarioCount(30, 2000))
 	if o != nil {
-		d, report := reportOf(t, s, o)
-		t.Fatalf("%s\n%s", report, d.Scenario.GoString())
+		d, reported := reportOf(t, s, o)
+		t.Fatalf("%s\n%s", reported, d.Scenario.GoString())
 	}
 	if err := errors.Join(s.Control(), s.Coverage.Err("")); err != nil {
 		t.Error(err)
@@ -62,8 +63,8 @@ func TestOwnRedlockOnMachines(t *testing.T) {
 			}
 		})
 	}, 0)
-	_, report := reportOf(t, s, o)
-	mustMatch(t, report, `^stale-write .* never renewed`)
+	_, reported := reportOf(t, s, o)
+	mustMatch(t, reported, `^stale-write .* never renewed`)
 
 	witnessed := func(p *sim.Process) { ownRedlock(p, func(l redlock.Locker) { shipsUnder(p)(p.Witness(l)) }) }
 	for name, c := range map[string]struct {
@@ -75,7 +76,7 @@ func TestOwnRedlockOnMachines(t *testing.T) {
 		"in an older space":     {correct, scenario.Plain(2, 1), 0},
 	} {
 		if o := newJudge(t, c.work).Try(c.sc); o.Failed() || len(o.Verdict.Leases) != c.leases {
-			t.Errorf("%s: %d leases\n%s", name, len(o.Verdict.Leases), o.Report("", nil))
+			t.Errorf("%s: %d leases\n%s", name, len(o.Verdict.Leases), report.Of(o, "", nil))
 		}
 	}
 }

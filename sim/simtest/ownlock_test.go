@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/diagnosis"
+	"driftlock/internal/harness/report"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
@@ -193,8 +195,8 @@ func TestBugsFoundWithOneLine(t *testing.T) {
 			if f == nil {
 				t.Fatal("not found")
 			}
-			small, why := c.Shrink(t.Context(), f)
-			report := c.Try(small).Report(fmt.Sprint("in scenario ", c.Coverage.Runs+1), why)
+			small, why := diagnosis.OfSearch(c).Shrink(t.Context(), f)
+			report := report.Of(c.Judge().Try(small), fmt.Sprint("in scenario ", c.Coverage.Runs+1), why)
 			t.Log(report)
 			if f.Kind() != bug.want.String() || !strings.Contains(oneLine(report), bug.report) {
 				t.Errorf("want %v and %q", bug.want, bug.report)
@@ -243,10 +245,10 @@ func TestFencingWithstandsThePause(t *testing.T) {
 	t.Parallel()
 	c, f := searched(t, fenced, scenarioCount(40, 3000), ForCorrectness())
 	if f != nil {
-		t.Fatal(f.Report("", nil))
+		t.Fatal(report.Of(f, "", nil))
 	}
-	t.Log(c.Coverage.Summary("faulty"))
-	if !strings.Contains(oneLine(c.Coverage.Summary("")), "refused for an old") {
+	t.Log(summaryOf(&c.Coverage))
+	if !strings.Contains(oneLine(summaryOf(&c.Coverage)), "refused for an old") {
 		t.Error("no write was refused")
 	}
 }

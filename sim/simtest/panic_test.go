@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/harness/diagnosis"
+	"driftlock/internal/harness/report"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 )
@@ -15,7 +17,7 @@ func TestOwnFrames(t *testing.T) {
 	t.Parallel()
 	x := newJudge(t, func(p *sim.Process) { index(nil) })
 	f := x.Try(sim.Generate(sim.Drift(0), 1))
-	_, stack, _ := strings.Cut(f.Report("", nil), "Stack:")
+	_, stack, _ := strings.Cut(report.Of(f, "", nil), "Stack:")
 	lines := strings.Split(strings.TrimSpace(stack), "\n")
 	if len(lines) != 4 || !strings.HasSuffix(lines[0], ".index") || !strings.HasSuffix(lines[2], ".TestOwnFrames.func1") {
 		t.Errorf("%q of\n%s", lines, f.Panic.Stack)
@@ -41,7 +43,7 @@ func TestPanicsAreNotMixedUp(t *testing.T) {
 		}
 	})
 	sc := sim.Generate(sim.Drift(0).Nodes(6, 6).Clients(3, 3), 1)
-	small, _ := x.ShrinkWithin(t.Context(), sim.Space{}, x.Try(sc))
+	small, _ := diagnosis.New(x).ShrinkWithin(t.Context(), sim.Space{}, x.Try(sc))
 	if len(small.Nodes) != 6 || len(small.Clients) != 1 {
 		t.Errorf("%s left", small.Size())
 	}

@@ -8,6 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/report"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/page"
@@ -50,7 +51,7 @@ func TestFailuresAreDrawn(t *testing.T) {
 		if !f.Failed() {
 			t.Fatalf("%s does not fail", name)
 		}
-		options := f.Page("TestX", cmdline.TestNamed("TestX").WithScenario("file.json"), nil)
+		options := report.Page(f, "TestX", cmdline.TestNamed("TestX").WithScenario("file.json"), nil)
 		file := filepath.Join(t.TempDir(), "new", "a.html")
 		if err := page.Write(file, f.History, f.Verdict, options); err != nil {
 			t.Fatal(err)

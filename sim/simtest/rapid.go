@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/simdata/tape"
 
 	"pgregory.net/rapid"
@@ -28,12 +28,12 @@ func isSkip(value any) bool { return fmt.Sprintf("%T", value) == "rapid.invalidD
 func explicitCount() (count int, ok bool) { return flagOf[int]("checks"), isSet("checks") }
 
 // sequenceLengths returns how long rapid's Repeat would make a sequence.
-func sequenceLengths() judge.Sequences {
+func sequenceLengths() search.Sequences {
 	mean := flagOf[int]("steps")
 	if testing.Short() {
 		mean /= 2
 	}
-	return judge.Sequences{Mean: max(mean, 1), IsAsked: isSet("steps")}
+	return search.Sequences{Mean: max(mean, 1), IsAsked: isSet("steps")}
 }
 
 // isSet reports whether the user has given a flag of rapid, or its environment variable.

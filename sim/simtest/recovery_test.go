@@ -14,6 +14,9 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/diagnosis"
+	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/report"
 	"driftlock/internal/simdata/fault"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
@@ -58,7 +61,7 @@ func (d *diary) mustBe(t *testing.T, want ...string) {
 func mustPass(t *testing.T, sc scenario.Scenario, w sim.Workload) {
 	t.Helper()
 	if o := newJudge(t, w).Try(sc); o.Failed() {
-		t.Fatal(o.Report("", nil))
+		t.Fatal(report.Of(o, "", nil))
 	}
 }
 
@@ -91,8 +94,8 @@ func TestStuckShutdown(t *testing.T) {
 		}
 	}
 	mustPass(t, sc, stopsIn(9*time.Second))
-	report := oneLine(newJudge(t, stopsIn(11*time.Second)).Inspect(sc).Report("here", nil))
-	mustMatch(t, report, `^stuck-shutdown .* c1 was shut down at 5s, and had not returned 10s later.* Waits: .*_test.go:\d+`)
+	reported := oneLine(report.Of(newJudge(t, stopsIn(11*time.Second)).Inspect(sc), "here", nil))
+	mustMatch(t, reported, `^stuck-shutdown .* c1 was shut down at 5s, and had not returned 10s later.* Waits: .*_test.go:\d+`)
 }
 
 func TestServersRefuse(t *testing.T) {
@@ -155,13 +158,13 @@ func queue(leases bool) sim.Workload {
 
 func TestEventually(t *testing.T) {
 	s, o := searchedIn(t, sim.Service(), queue(false), 0)
-	d, report := reportOf(t, s, o)
-	mustMatch(t, report, `^no-recovery .* "the job is done" did not hold after 55m without faults: it is not\. `+
+	d, reported := reportOf(t, s, o)
+	mustMatch(t, reported, `^no-recovery .* "the job is done" did not hold after 55m without faults: it is not\. `+
 		`Line: recovery_test.go:\d+ Cause: c\d crashed after its SET(NX)? at recovery_test.go:\d+( from \S+)* Redis: A: "job" .* Waits:`)
 	if sc := d.Scenario; len(sc.Clients) < 2 || sc.Service.Recovery < seconds(60) {
 		t.Errorf("shrinking left the space: %s", sc.GoString())
 	}
-	mustMatch(t, oneLine(newJudge(t, queue(true)).Try(scenario.Plain(1, 1)).Report("", nil)), `^p.Eventually.* end: [^:]*$`)
+	mustMatch(t, oneLine(report.Of(newJudge(t, queue(true)).Try(scenario.Plain(1, 1)), "", nil)), `^p.Eventually.* end: [^:]*$`)
 }
 
 func TestEventuallyOutlivesItsMachine(t *testing.T) {
@@ -184,9 +187,10 @@ func TestShrinkingStaysInside(t *testing.T) {
 	for seed := range uint64(scenarioCount(8, 200)) {
 		j := newJudge(t, fails)
 		o := j.Try(space.Generate(sp, seed))
-		j.BeforeRun = func(sc scenario.Scenario) {
-			if sc.Service.Recovery > seconds(7) { // shrinking is over, and these look for a setter that prevents the failure
-				j.BeforeRun = nil
+		isShrunk := false
+		staysInside := func(sc scenario.Scenario) {
+			isShrunk = isShrunk || sc.Service.Recovery > seconds(7) // later runs look for a setter that prevents the failure
+			if isShrunk {
 				return
 			}
 			forgets := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Persistence != o.Scenario.Nodes[0].Persistence })
@@ -197,7 +201,8 @@ func TestShrinkingStaysInside(t *testing.T) {
 				t.Fatalf("seed %d: outside the space:\n%s", seed, sc.GoString())
 			}
 		}
-		if small, _ := j.ShrinkWithin(t.Context(), sp, o); len(small.Faults) > 0 {
+		j = j.Watched(judge.Watch{BeforeRun: staysInside})
+		if small, _ := diagnosis.New(j).ShrinkWithin(t.Context(), sp, o); len(small.Faults) > 0 {
 			t.Errorf("seed %d: faults are left:\n%s", seed, small.GoString())
 		}
 	}
@@ -262,7 +267,7 @@ func (neverWakes) Acquire(ctx context.Context, _ string, _ time.Duration) (redlo
 
 func TestAcquireWaitsForAFreeLock(t *testing.T) {
 	o := newJudge(t, func(p *sim.Process) { p.Witness(neverWakes{}).Acquire(p.Context(), "k", time.Second) }).Inspect(serviceWith())
-	mustMatch(t, oneLine(o.Report("here", nil)), `^no-recovery .* has waited for the lock on "k" .* Waits: .*recovery_test.go`)
+	mustMatch(t, oneLine(report.Of(o, "here", nil)), `^no-recovery .* has waited for the lock on "k" .* Waits: .*recovery_test.go`)
 }
 
 func TestFaultsOfAServiceAreShown(t *testing.T) {
@@ -274,11 +279,11 @@ func TestFaultsOfAServiceAreShown(t *testing.T) {
 	sc.Aimed = []scenario.Aimed{{Kind: scenario.PauseBefore, On: "c1", Call: "DEL", For: seconds(12)}}
 	o := newJudge(t, getThenDelete.work, namedKeys...).Inspect(sc)
 	file := filepath.Join(t.TempDir(), "run.html")
-	if err := page.Write(file, o.History, o.Blamed, o.Page("", "", nil)); err != nil {
+	if err := page.Write(file, o.History, o.Blamed, report.Page(o, "", "", nil)); err != nil {
 		t.Fatal(err)
 	}
 	html, _ := os.ReadFile(file)
-	for _, text := range []string{oneLine(o.Trace()), string(html)} {
+	for _, text := range []string{oneLine(report.Trace(o)), string(html)} {
 		for _, want := range []string{"c2 was shut down at 3s", "reset at 6s", "OOM", "before its DEL at aim_test.go:"} {
 			if !strings.Contains(text, want) {
 				t.Errorf("no %q in %.3000s", want, text)
@@ -297,7 +302,7 @@ func TestLongKeyDoesNotLengthenTheExcuse(t *testing.T) {
 		defer p.Critical("work")()
 		p.Sleep(8 * time.Second)
 	}, LockKeys("lock")).Try(sc)
-	mustMatch(t, oneLine(o.Report("", nil)), `Both were still in it at 6s`)
+	mustMatch(t, oneLine(report.Of(o, "", nil)), `Both were still in it at 6s`)
 }
 
 func TestOtherLockDoesNotShortenTheExcuse(t *testing.T) {

@@ -9,8 +9,12 @@ import (
 
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/harness/coverage"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/outcome"
 	"driftlock/internal/harness/progress"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/simdata/debugger"
 	"driftlock/sim"
 	"driftlock/sim/page"
@@ -31,11 +35,12 @@ func Replay(t *testing.T, file string, w sim.Workload, opts ...sim.Option) sim.V
 	r := newReporter(t, w, opts)
 	defer r.judge.Close()
 	refuseControl(t, "Replay", opts)
-	defer r.showProgress("replaying")()
+	meter := startProgress(t, "replaying")
+	defer meter.Stop()
 	r.noteVersions(file, sc)
-	o, _ := r.replay(sc)
-	if o.Failed() && o.Failure != judge.Violated {
-		t.Fatal(o.Report("in "+file, nil) + r.trace(o))
+	o, _ := r.replay(r.judge.WithProgress(meter), sc)
+	if o.Failed() && o.Failure != outcome.Violated {
+		t.Fatal(report.Of(o, "in "+file, nil) + r.trace(o))
 	}
 	r.warnOfReplay(staleWarning(o, file, o.StaleInputs()))
 	if how := o.Verdict.Mismatch(sc.Expect); len(how) > 0 {
@@ -65,14 +70,14 @@ var (
 )
 
 // replay runs a scenario as it is, and stops where the user has asked for that.
-func (r reporter) replay(sc sim.Scenario) (_ *judge.Outcome, isDebugged bool) {
+func (r reporter) replay(j judge.Judge, sc sim.Scenario) (_ *outcome.Outcome, isDebugged bool) {
 	r.t.Helper()
 	var at debugger.Break
 	if err := breakSetting.read(at.Set); err != nil {
 		r.t.Fatal(err)
 	}
-	defer r.judge.Progress.Show(progress.Stage{Text: "it runs the scenario as it is"})()
-	o := r.judge.Debug(sc, at)
+	defer j.Progress().Show(progress.Stage{Text: "it runs the scenario as it is"})()
+	o := j.Debug(sc, at)
 	if o.History != nil && int(at) > o.History.Len() {
 		announce(r.t, fmt.Sprintf("the run has only %d steps, so it did not stop at step %d", o.History.Len(), at))
 	}
@@ -80,16 +85,16 @@ func (r reporter) replay(sc sim.Scenario) (_ *judge.Outcome, isDebugged bool) {
 }
 
 // trace returns as much of a run's trace as the user has asked for.
-func (r reporter) trace(o *judge.Outcome) string {
+func (r reporter) trace(o *outcome.Outcome) string {
 	r.t.Helper()
 	var isWhole bool
 	if err := traceSetting.read(setSwitch(&isWhole)); err != nil {
 		r.t.Error(err)
 	}
 	if isWhole {
-		return o.WholeTrace()
+		return report.WholeTrace(o)
 	}
-	return o.Trace()
+	return report.Trace(o)
 }
 
 // runChosen runs one scenario instead of a search, and prints its trace. If a saved failure passes, it searches near that.
@@ -100,7 +105,7 @@ func (c *check) runChosen(file string) {
 		return
 	}
 	c.noteVersions(file, sc)
-	o, isDebugged := c.replay(sc)
+	o, isDebugged := c.replay(c.search.Judge(), sc)
 	if o.Failed() {
 		c.t.Fatal(c.failedText(o, file))
 	}
@@ -118,23 +123,23 @@ func (c *check) runChosen(file string) {
 // failedText returns the report and the trace of a file that fails. It runs the code no more, so that logs and
 // breakpoints are those of the failing run: the cause is the one that was saved. Only a picture, which is
 // for other people, gets new experiments.
-func (r reporter) failedText(o *judge.Outcome, file string) string {
-	why := o.SavedCause()
+func (r reporter) failedText(o *outcome.Outcome, file string) string {
+	why := report.SavedCause(o)
 	if why != nil {
 		o.History.Scenario.About = "" // or the trace would repeat it
 	}
-	if *htmlFlag != "" && o.Failure != judge.Exited { // each experiment would write to the log
-		why = r.judge.Explain(o)
+	if *htmlFlag != "" && o.Failure != outcome.Exited { // each experiment would write to the log
+		why = r.diagnoser.Explain(o)
 	}
-	return o.Report("in "+file, why) + o.StaleNote() + "\n" + r.trace(o) + "\n" + r.footer(o, file, why)
+	return report.Of(o, "in "+file, why) + report.StaleNote(o) + "\n" + r.trace(o) + "\n" + r.footer(o, file, why)
 }
 
 // passedText returns the trace of a file that passes. What the pass of a saved failure means is printed without -v too.
-func (r reporter) passedText(o *judge.Outcome, near judge.Nearby, file string) string {
+func (r reporter) passedText(o *outcome.Outcome, near search.Nearby, file string) string {
 	r.t.Helper()
 	text := file + " holds: no invariant was violated, and the code did not fail"
 	if expect := o.Scenario.Expect; expect != nil && !expect.OK || o.Scenario.SavedBy > 0 {
-		var warning judge.Warning
+		var warning coverage.Warning
 		text, warning = r.passesNow(o, near, file)
 		r.warnOfReplay(warning)
 		if warning.Text == "" && !testing.Verbose() {
@@ -146,12 +151,12 @@ func (r reporter) passedText(o *judge.Outcome, near judge.Nearby, file string) s
 }
 
 // warnOfReplay gives a warning, unless its text is "", to a test that runs only one file.
-func (r reporter) warnOfReplay(warning judge.Warning) {
+func (r reporter) warnOfReplay(warning coverage.Warning) {
 	r.t.Helper()
 	if warning.Text == "" || r.judge.Allows(warning.Name) {
 		return
 	}
-	report(r.t, checkjob.Gate(judge.Warnings{warning}, r.judge.Gate, "in a replay"))
+	tellVerdict(r.t, checkjob.Gate(coverage.Warnings{warning}, r.judge.Gate(), "in a replay"))
 }
 
 // unusable explains what to do about a scenario file that cannot be used.

@@ -8,18 +8,22 @@ import (
 
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/harness/diagnosis"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/outcome"
+	"driftlock/internal/harness/report"
 	"driftlock/internal/simdata/config"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 	"driftlock/sim/world"
 )
 
-// A reporter is the judge of one test. It prints, saves and draws what that finds.
+// A reporter prints, saves and draws what the judge of one test finds.
 type reporter struct {
-	t     *testing.T
-	judge *judge.Judge
-	check int // which call of Check it is for; 0: none
+	t         *testing.T
+	judge     judge.Judge
+	diagnoser diagnosis.Diagnoser
+	check     int // which call of Check it is for; 0: none
 
 	unshrunk savedFile // the file that already has the failure to diagnose, if there is one
 }
@@ -38,9 +42,13 @@ func newReporter(t *testing.T, w sim.Workload, opts []sim.Option) reporter {
 		t.Context().Done() // or the first bubble would make the channel, and the next could not use it
 		opts = append([]sim.Option{InBubble(t)}, opts...)
 	}
-	gate := readGate(t)
-	r := reporter{t: t, judge: judge.New(t, w, opts...)}
-	r.judge.Gate = gate
+	j := judge.New(judge.Case{Test: t, Workload: w, Options: opts, Gate: readGate(t), CauseOf: diagnosis.CauseOf})
+	return reporter{t: t}.with(j)
+}
+
+// with returns a copy of the reporter that makes its runs with another judge.
+func (r reporter) with(j judge.Judge) reporter {
+	r.judge, r.diagnoser = j, diagnosis.New(j)
 	return r
 }
 
@@ -57,27 +65,27 @@ func refuseControl(t *testing.T, entry string, opts []sim.Option) {
 
 // diagnose saves a failure as soon as it has recurred, and tells found, which may be nil. Then it shrinks and explains it. Again
 // says how to repeat it without the file.
-func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.Shrinker, found func(checkjob.Failure)) checkjob.Failure {
+func (r reporter) diagnose(o *outcome.Outcome, where, again string, shrink diagnosis.Shrinker, found func(checkjob.Failure)) checkjob.Failure {
 	r.t.Helper()
-	failure := checkjob.Failure{Signature: o.Signature(), Report: o.Report(where, nil)}
+	failure := checkjob.Failure{Signature: o.Signature(), Report: report.Of(o, where, nil)}
 	if o.SharesMemory() {
 		return failure
 	}
-	defer r.showDiagnosis(o.Headline(where))()
+	defer r.showDiagnosis(report.Headline(o, where))()
 	var file savedFile
-	d := r.judge.Diagnose(o, func(o *judge.Outcome) (sim.Scenario, *explain.Explanation) {
+	d := r.diagnoser.Diagnose(o, func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
 		r.t.Helper()
-		failure.Scenario = new(r.labelled(o.ForFile()))
+		failure.Scenario = new(r.labelled(report.ForFile(o)))
 		file = r.saveAtOnce(where, *failure.Scenario)
 		failure.File = file.name
 		if found != nil {
 			found(failure)
 		}
-		return shrink(o)
+		return shrink(d, o)
 	})
-	if d.Failure == judge.Unsimulated || d.Failure == judge.Misused || d.Failure == judge.Interrupted ||
+	if d.Failure == outcome.Unsimulated || d.Failure == outcome.Misused || d.Failure == outcome.Interrupted ||
 		d.SharesMemory() || d.Unrepeatable != "" {
-		failure.Report = d.Report(where, nil) + d.Unrepeatable
+		failure.Report = report.Of(d.Outcome, where, nil) + d.Unrepeatable
 		if file.name != "" {
 			failure.Report += "\nIt did recur once, and is saved in " + file.name + "."
 		}
@@ -87,7 +95,7 @@ func (r reporter) diagnose(o *judge.Outcome, where, again string, shrink judge.S
 	if d.IsCut {
 		footer = "A rerun was interrupted, so the failure is neither confirmed nor shrunk. The next run of the test does that.\n" + footer
 	}
-	failure.Report, failure.File, failure.Scenario = d.Report(where, d.Why)+footer, file.name, new(r.labelled(d.Scenario))
+	failure.Report, failure.File, failure.Scenario = report.Of(d.Outcome, where, d.Why)+footer, file.name, new(r.labelled(d.Scenario))
 	return failure
 }
 
@@ -116,7 +124,7 @@ func (r reporter) saveAtOnce(where string, sc sim.Scenario) (file savedFile) {
 }
 
 // save saves a scenario in place of an earlier one, unless rapid's flags forbid it. It returns the last lines of its report.
-func (r reporter) save(earlier savedFile, o *judge.Outcome, why *explain.Explanation, again string) (_ savedFile, footer string) {
+func (r reporter) save(earlier savedFile, o *outcome.Outcome, why *explain.Explanation, again string) (_ savedFile, footer string) {
 	if flagOf[bool]("nofailfile") {
 		return earlier, "Rerun:   " + again + "\n" + r.picture(o, again, why)
 	}
@@ -130,30 +138,30 @@ func (r reporter) save(earlier savedFile, o *judge.Outcome, why *explain.Explana
 	}
 	footer = r.footer(o, file.name, why)
 	text, _ := fileText(sc) // replace has had no error
-	if problem := r.judge.WhyNotReplayed(o, text); problem != "" {
+	if problem := r.diagnoser.WhyNotReplayed(o, text); problem != "" {
 		footer = fmt.Sprintf("The saved file may not repeat the failure: %s. To find it again, run: %s\n", problem, again) + footer
 	}
 	return file, footer
 }
 
 // footer returns the commands to run a failure again, and the file of its picture.
-func (r reporter) footer(o *judge.Outcome, file string, why *explain.Explanation) string {
+func (r reporter) footer(o *outcome.Outcome, file string, why *explain.Explanation) string {
 	test := cmdline.TestNamed(r.t.Name())
 	rerun := test.WithScenario(file)
 	return fmt.Sprintf("Rerun:   %s\nDebug:   %s\n", rerun, test.Debugger(file)) + r.picture(o, rerun, why)
 }
 
 // picture draws the run if the flag asks for it, and returns a line about that. Command repeats the run.
-func (r reporter) picture(o *judge.Outcome, command string, why *explain.Explanation) string {
+func (r reporter) picture(o *outcome.Outcome, command string, why *explain.Explanation) string {
 	if o.History == nil {
 		return ""
 	}
-	return draw(r.t.Name(), o.History, o.Blamed, o.Page(r.t.Name(), command, why))
+	return draw(r.t.Name(), o.History, o.Blamed, report.Page(o, r.t.Name(), command, why))
 }
 
-// report tells a test its verdict, and reports whether it has failed. Warnings are printed without -v too, and so is the
+// tellVerdict tells a test its verdict, and reports whether it has failed. Warnings are printed without -v too, and so is the
 // summary of a pass that rests on the test's own checks.
-func report(t *testing.T, v checkjob.Verdict) (hasFailed bool) {
+func tellVerdict(t *testing.T, v checkjob.Verdict) (hasFailed bool) {
 	t.Helper()
 	switch {
 	case v.Status == checkjob.Failed:

@@ -12,8 +12,13 @@ import (
 
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/harness/coverage"
+	"driftlock/internal/harness/diagnosis"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/outcome"
 	"driftlock/internal/harness/progress"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/job"
 	"driftlock/sim"
 	"driftlock/sim/explain"
@@ -58,7 +63,7 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 	r := newReporter(t, w, opts)
 	defer r.judge.Close()
 	refuseControl(t, "Run", opts)
-	r.judge.Progress = p.progress
+	r = r.with(r.judge.WithProgress(p.progress))
 	p.progress.Resume()
 	defer p.progress.Stop()
 	p.progress.Show(progress.Stage{Text: fmt.Sprint(p.coverage.Runs, " cases of rapid have passed")})
@@ -66,33 +71,36 @@ func Run(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts ...sim
 	if file != "" {
 		scope = judge.AsItIs
 	}
-	r.judge.BeforeRun = func(sc sim.Scenario) {
+	keepInFlight := func(sc sim.Scenario) {
 		if err := os.WriteFile(p.inFlight, sc.AppendJSON(nil), 0o666); err != nil {
 			t.Fatal(err)
 		}
 	}
-	ruling := r.judge.Judge(sc, scope)
-	r.judge.BeforeRun = nil
+	var account coverage.Account // of this case, which counts only if rapid goes on after it
+	j := r.judge.WithAccount(&account).Watched(judge.Watch{BeforeRun: keepInFlight})
+	ruling := j.Rule(sc, scope)
 	switch f := ruling.Final; {
 	case !f.Failed() && final:
 		p.saveIfUnreported(rt, r, ruling.Original)
 	case !f.Failed():
-		p.coverage.Add(r.judge, f)
-		p.coverage.AddFailedRuns(r.judge, f)
+		j.WarnOf(f, true)
+		p.coverage.Add(j.Test(), f)
+		p.coverage.Account.Join(&account)
 		if file != "" && p.coverage.Runs == 1 {
-			t.Log(r.passedText(f, judge.Nearby{}, file))
+			t.Log(r.passedText(f, search.Nearby{}, file))
 		}
 	case sc.Source == drawnSource && f.HasMismatchedTTL():
 		p.coverage.Mismatched++
-		p.coverage.AddFailedRuns(r.judge, f)
+		j.Settle(f)
+		p.coverage.Account.Join(&account)
 		rt.Skip("the scenario was drawn for another TTL than the code's")
 	case f.Panic != nil && isSkip(f.Panic.Value):
 		panic(f.Panic.Value)
-	case f.Failure == judge.Unsimulated, f.Failure == judge.Misused:
-		t.Fatal(f.Report("in a case of rapid", nil))
-	case f.Failure == judge.Exited, f.Failure == judge.Marked: // t has failed, so rapid could not go on
+	case f.Failure == outcome.Unsimulated, f.Failure == outcome.Misused:
+		t.Fatal(report.Of(f, "in a case of rapid", nil))
+	case f.Failure == outcome.Exited, f.Failure == outcome.Marked: // t has failed, so rapid could not go on
 		_, footer := r.save(savedFile{}, f, nil, byRapid)
-		t.Fatal(f.Report("in a case of rapid", nil) + footer +
+		t.Fatal(report.Of(f, "in a case of rapid", nil) + footer +
 			"Call p.Fatalf instead, so that rapid can shrink the case and save its inputs.")
 	case final:
 		p.reported = true
@@ -115,7 +123,7 @@ const byRapid = "with the -rapid.seed that rapid names above"
 
 // A property is what the calls of Run in one test share.
 type property struct {
-	coverage judge.Coverage
+	coverage coverage.Coverage
 	bound    scenario.ClockBound // of the cases that have failed, so that advice does not shrink with them
 	reported bool
 	progress *progress.Meter
@@ -162,30 +170,30 @@ func (p *property) conclude(t *testing.T) {
 	deadline, limited := t.Deadline()
 	outOfTime := limited && time.Until(deadline) < reserve // rapid then stops early, and passes
 	if explicit && outOfTime && p.coverage.Runs < count {
-		result.Problem = cutShort(p.coverage.Runs, count)
+		result.Problem = search.CutShort(p.coverage.Runs, count)
 	}
-	report(t, checkjob.Decide(&checkjob.Record{Shard: job.Whole, Finished: true, Result: result}))
+	tellVerdict(t, checkjob.Decide(&checkjob.Record{Shard: job.Whole, Finished: true, Result: result}))
 }
 
 // report returns the report of the case that rapid has shrunk. File is the scenario file that the user chose, if any.
-func (p *property) report(r reporter, f *judge.Outcome, file string) string {
+func (p *property) report(r reporter, f *outcome.Outcome, file string) string {
 	if file != "" {
 		return r.failedText(f, file)
 	}
 	bound := &f.Scenario.ClockBound
 	bound.DriftPPM, bound.Jump = max(bound.DriftPPM, p.bound.DriftPPM), max(bound.Jump, p.bound.Jump)
-	shrink := func(f *judge.Outcome) (sim.Scenario, *explain.Explanation) {
+	shrink := func(d diagnosis.Diagnoser, f *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
 		ctx, cancel := context.WithTimeout(context.Background(), shrinkTime(r.t))
 		defer cancel()
 		// Only the generator knows how few it allows.
 		nodes, clients := len(f.Scenario.Nodes), len(f.Scenario.Clients)-len(f.Scenario.Hosts())
-		return r.judge.ShrinkWithin(ctx, sim.Space{}.Nodes(nodes, nodes).Clients(clients, clients), f)
+		return d.ShrinkWithin(ctx, sim.Space{}.Nodes(nodes, nodes).Clients(clients, clients), f)
 	}
 	return r.diagnose(f, "in the shrunk case", byRapid, shrink, nil).Report
 }
 
 // saveIfUnreported saves and draws a run that has passed, if the property fails by a check of its own.
-func (p *property) saveIfUnreported(rt *rapid.T, r reporter, o *judge.Outcome) {
+func (p *property) saveIfUnreported(rt *rapid.T, r reporter, o *outcome.Outcome) {
 	r.t.Helper()
 	rt.Cleanup(func() {
 		r.t.Helper()

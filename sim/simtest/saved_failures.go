@@ -9,21 +9,25 @@ import (
 
 	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/harness/coverage"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/outcome"
 	"driftlock/internal/harness/progress"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/simdata/rules"
 	"driftlock/sim"
 )
 
 // reportOrphans names the files of a test that none of its calls of Check has tried.
 func reportOrphans(t *testing.T, calls int) {
-	files, report := savedFiles(t.Name()), t.Logf // the test may leave out a call on purpose, as with -short
+	files, tell := savedFiles(t.Name()), t.Logf // the test may leave out a call on purpose, as with -short
 	if chosen := chosenFile(); chosen != "" {
-		files, report = []string{chosen}, t.Errorf
+		files, tell = []string{chosen}, t.Errorf
 	}
 	for _, file := range files {
 		if sc, err := load(file); err == nil && sc.SavedBy > calls && !t.Failed() && !t.Skipped() {
-			report("%s was saved by call %d of Check, which this test did not make", file, sc.SavedBy)
+			tell("%s was saved by call %d of Check, which this test did not make", file, sc.SavedBy)
 		}
 	}
 }
@@ -35,7 +39,7 @@ func (r reporter) owns(sc sim.Scenario) bool { return sc.SavedBy == 0 || sc.Save
 // one may be what was found near an earlier one.
 func (s *searcher) trySavedFiles() bool {
 	s.t.Helper()
-	files, passed := savedFiles(s.t.Name()), map[string]*judge.Outcome{}
+	files, passed := savedFiles(s.t.Name()), map[string]*outcome.Outcome{}
 	for _, file := range files {
 		switch o := s.trySaved(file); {
 		case o == nil:
@@ -43,7 +47,7 @@ func (s *searcher) trySavedFiles() bool {
 			passed[file] = o.Keep()
 		case o.HasMismatchedTTL():
 			s.warnOfFile("%s was saved when the code asked for another TTL: delete it.", file)
-		case !s.search.Reported[o.Signature()] && !s.failsAgain(o, file):
+		case !s.search.IsReported(o) && !s.failsAgain(o, file):
 			return false
 		}
 	}
@@ -56,7 +60,7 @@ func (s *searcher) trySavedFiles() bool {
 }
 
 // trySaved returns the run of a file, or nil if this call of Check cannot use it.
-func (c *check) trySaved(file string) *judge.Outcome {
+func (c *check) trySaved(file string) *outcome.Outcome {
 	c.t.Helper()
 	sc, err := load(file)
 	if err != nil {
@@ -71,21 +75,21 @@ func (c *check) trySaved(file string) *judge.Outcome {
 		return nil
 	}
 	c.noteVersions(file, sc)
-	defer c.judge.Progress.Show(progress.Stage{Text: "it runs " + file})()
-	return c.judge.Judge(sc, judge.AsItIs).Final
+	defer c.judge.Progress().Show(progress.Stage{Text: "it runs " + file})()
+	return c.search.Judge().Rule(sc, judge.AsItIs).Final
 }
 
 // warnOfFile adds the warning that a saved failure shows nothing.
 func (c *check) warnOfFile(format string, args ...any) {
-	c.search.Coverage.Warn(judge.Warning{Name: rules.StaleFile, Text: fmt.Sprintf(format, args...)})
+	c.search.Coverage.Warn(coverage.Warning{Name: rules.StaleFile, Text: fmt.Sprintf(format, args...)})
 }
 
-func (s *searcher) failsAgain(o *judge.Outcome, file string) (goesOn bool) {
-	if o.Failure == judge.Interrupted && s.isCancelled() {
+func (s *searcher) failsAgain(o *outcome.Outcome, file string) (goesOn bool) {
+	if o.Failure == outcome.Interrupted && s.isCancelled() {
 		return false
 	}
 	where := "in " + file + ", which an earlier run has saved"
-	if o.IsSavedUnshrunk() {
+	if report.IsSavedUnshrunk(o) {
 		r := s.reporter
 		r.unshrunk = savedFile{name: file, isNew: true}
 		s.Result.Failures = append(s.Result.Failures, r.diagnose(o, where, cmdline.TestNamed(s.t.Name()).WithScenario(file), s.shrink, nil))
@@ -93,15 +97,15 @@ func (s *searcher) failsAgain(o *judge.Outcome, file string) (goesOn bool) {
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, shrinkTime(s.t))
 	defer cancel()
-	defer s.showDiagnosis(o.Headline("in " + file))()
-	why := s.judge.ExplainWithin(ctx, o)
-	report := o.Report(where, why) + o.StaleNote() + s.search.RuledOutNote(o) + s.footer(o, file, why)
-	s.Result.Failures = append(s.Result.Failures, checkjob.Failure{Signature: o.Signature(), Report: report})
+	defer s.showDiagnosis(report.Headline(o, "in "+file))()
+	why := s.diagnoser.ExplainWithin(ctx, o)
+	text := report.Of(o, where, why) + report.StaleNote(o) + s.search.RuledOutNote(o) + s.footer(o, file, why)
+	s.Result.Failures = append(s.Result.Failures, checkjob.Failure{Signature: o.Signature(), Report: text})
 	return s.goesOnAfter(o)
 }
 
 // follow searches near a file that passes as it is.
-func (s *searcher) follow(passed *judge.Outcome, file string) (goesOn bool) {
+func (s *searcher) follow(passed *outcome.Outcome, file string) (goesOn bool) {
 	s.t.Helper()
 	near := s.searchNear(passed)
 	o := near.Failure
@@ -113,9 +117,9 @@ func (s *searcher) follow(passed *judge.Outcome, file string) (goesOn bool) {
 			s.t.Log(text)
 		}
 		return true
-	case o.Failure == judge.Interrupted && s.isCancelled():
+	case o.Failure == outcome.Interrupted && s.isCancelled():
 		return false
-	case s.search.Reported[o.Signature()]:
+	case s.search.IsReported(o):
 		return true
 	}
 	nth := len(s.Result.Failures)
@@ -128,27 +132,27 @@ func (s *searcher) follow(passed *judge.Outcome, file string) (goesOn bool) {
 }
 
 // searchNear makes no search near a scenario that a person or a sweep has written.
-func (c *check) searchNear(passed *judge.Outcome) judge.Nearby {
+func (c *check) searchNear(passed *outcome.Outcome) search.Nearby {
 	if passed.Scenario.SavedBy == 0 {
-		return judge.Nearby{}
+		return search.Nearby{}
 	}
 	return c.search.SearchNear(passed)
 }
 
-func (c *check) diagnoseNear(o *judge.Outcome, file string, found func(checkjob.Failure)) checkjob.Failure {
+func (c *check) diagnoseNear(o *outcome.Outcome, file string, found func(checkjob.Failure)) checkjob.Failure {
 	c.t.Helper()
 	return c.diagnose(o, "in a scenario near "+file, cmdline.TestNamed(c.t.Name()).WithScenario(file), c.shrink, found)
 }
 
 // passesNow says what it means that a saved failure has not recurred. If that may show no fix, the warning has the text too.
 // It fails the test if the run could not be judged.
-func (r reporter) passesNow(o *judge.Outcome, near judge.Nearby, file string) (text string, _ judge.Warning) {
+func (r reporter) passesNow(o *outcome.Outcome, near search.Nearby, file string) (text string, _ coverage.Warning) {
 	r.t.Helper()
-	why, err := r.judge.WhyNoFix(o)
+	why, err := r.judge.Test().WhyNoFix(o)
 	if err != nil {
 		r.t.Fatalf("%s did not fail, but %v\nOr delete the file.", file, err)
 	}
-	missed := o.MissedCall()
+	missed := coverage.MissedCall(o)
 	if why == "" && near.Struck == 0 {
 		why = missed
 	}
@@ -169,18 +173,18 @@ func (r reporter) passesNow(o *judge.Outcome, near judge.Nearby, file string) (t
 	if near.HasOtherTTL {
 		text += " But the file is for another TTL than the code's, so only the whole search shows a fix."
 	}
-	return text, judge.Warning{}
+	return text, coverage.Warning{}
 }
 
 // staleWarning returns the warning for a file that shows nothing for some reason. Without a reason it returns one that does
 // not gate if an input is no longer drawn, and otherwise none.
-func staleWarning(o *judge.Outcome, file, why string) judge.Warning {
+func staleWarning(o *outcome.Outcome, file, why string) coverage.Warning {
 	if why != "" {
-		return judge.Warning{Name: rules.StaleFile, Text: file + " shows nothing now: " + why + ". Delete it."}
+		return coverage.Warning{Name: rules.StaleFile, Text: file + " shows nothing now: " + why + ". Delete it."}
 	}
 	if undrawn := o.UndrawnInputs(); undrawn != "" {
 		text := file + " passes now, but " + undrawn + ". Unless your fix explains that, the file shows nothing."
-		return judge.Warning{Name: rules.StaleFile, Text: text, ByChance: true}
+		return coverage.Warning{Name: rules.StaleFile, Text: text, ByChance: true}
 	}
-	return judge.Warning{}
+	return coverage.Warning{}
 }

@@ -85,6 +85,9 @@ type searchFlags struct {
 
 func (f searchFlags) isPlain() bool { return f == searchFlags{shard: job.Whole, gate: f.gate} }
 
+// shares returns the share of each process. The first is for this process.
+func (f searchFlags) shares() []job.Shard { return f.shard.Split(max(f.workers, 1)) }
+
 const maxWorkers = 1024
 
 func readSearchFlags() (f searchFlags, _ error) {

@@ -11,7 +11,11 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/diagnosis"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/outcome"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
@@ -76,22 +80,22 @@ func plainly(p *sim.Process, work func(l redlock.Locker, token redlock.Token)) {
 }
 
 // searched runs a service in up to n scenarios, until it fails.
-func searched(t *testing.T, w sim.Workload, n int, opts ...sim.Option) (*judge.Search, *judge.Outcome) {
+func searched(t *testing.T, w sim.Workload, n int, opts ...sim.Option) (*search.Search, *outcome.Outcome) {
 	return searchedIn(t, sim.Faulty(), w, n, opts...)
 }
 
-func searchedIn(t *testing.T, sp sim.Space, w sim.Workload, n int, opts ...sim.Option) (*judge.Search, *judge.Outcome) {
+func searchedIn(t *testing.T, sp sim.Space, w sim.Workload, n int, opts ...sim.Option) (*search.Search, *outcome.Outcome) {
 	return searchedUpTo(t, sp, w, math.MaxInt, n, opts...)
 }
 
 // searchedBriefly is searched with only the first aimed runs, except in a long run.
-func searchedBriefly(t *testing.T, w sim.Workload, n int, opts ...sim.Option) (*judge.Search, *judge.Outcome) {
+func searchedBriefly(t *testing.T, w sim.Workload, n int, opts ...sim.Option) (*search.Search, *outcome.Outcome) {
 	return searchedUpTo(t, sim.Faulty(), w, scenarioCount(12, math.MaxInt), n, opts...)
 }
 
-func searchedUpTo(t *testing.T, sp sim.Space, w sim.Workload, aimed, n int, opts ...sim.Option) (*judge.Search, *judge.Outcome) {
-	s := judge.NewSearch(newJudge(t, w, opts...), sp)
-	if f := s.Aim(func() bool { return s.Coverage.AimedRuns() < aimed }); f != nil {
+func searchedUpTo(t *testing.T, sp sim.Space, w sim.Workload, aimed, n int, opts ...sim.Option) (*search.Search, *outcome.Outcome) {
+	s := search.New(newJudge(t, w, opts...), sp, search.Config{})
+	if f := s.Aim(func() bool { return s.Coverage.Aimed < aimed }); f != nil {
 		return s, f
 	}
 	for seed := range uint64(n) {
@@ -102,7 +106,7 @@ func searchedUpTo(t *testing.T, sp sim.Space, w sim.Workload, aimed, n int, opts
 	return s, nil
 }
 
-func newJudge(t *testing.T, w sim.Workload, opts ...sim.Option) *judge.Judge {
+func newJudge(t *testing.T, w sim.Workload, opts ...sim.Option) judge.Judge {
 	j := newReporter(t, w, opts).judge
 	t.Cleanup(j.Close)
 	return j
@@ -179,13 +183,13 @@ func TestPlantedBugs(t *testing.T) {
 			if f == nil {
 				t.Fatal("not found")
 			}
-			small, why := c.Shrink(t.Context(), f)
-			t.Logf("%s\n%s", c.Try(small).Report("", why), small.Size())
+			small, why := diagnosis.OfSearch(c).Shrink(t.Context(), f)
+			t.Logf("%s\n%s", report.Of(c.Judge().Try(small), "", why), small.Size())
 			if f.Violation == nil || f.Violation.Invariant != scenario.StaleWrite || !strings.Contains(why.Cause(), bug.cause) || !strings.Contains(strings.Join(why.Advice, ""), bug.advice) {
 				t.Errorf("want stale-write, cause %q and advice %q", bug.cause, bug.advice)
 			}
 			if _, f := searchedBriefly(t, bug.right, 100); f != nil {
-				t.Errorf("fails without the bug: %s", f.Report("", nil))
+				t.Errorf("fails without the bug: %s", report.Of(f, "", nil))
 			}
 		})
 	}
@@ -210,8 +214,8 @@ func TestCorrectServices(t *testing.T) {
 			t.Parallel()
 			c, f := searchedBriefly(t, w, scenarioCount(20, long), opts...)
 			if f != nil {
-				small, why := c.Shrink(t.Context(), f)
-				t.Fatalf("%s\n%#v", c.Try(small).Report("", why), small)
+				small, why := diagnosis.OfSearch(c).Shrink(t.Context(), f)
+				t.Fatalf("%s\n%#v", report.Of(c.Judge().Try(small), "", why), small)
 			}
 			if err := c.Coverage.Err(name); err != nil {
 				t.Error(err)
@@ -453,7 +457,7 @@ func TestDeadlock(t *testing.T) {
 			return redlock.Do(ctx, p.Lock(), "k", 5*time.Second, pay(p))
 		})
 	}, 40)
-	if f != nil || !strings.Contains(oneLine(c.Coverage.Summary("")), "still waited for a lock") {
+	if f != nil || !strings.Contains(oneLine(summaryOf(&c.Coverage)), "still waited for a lock") {
 		t.Errorf("%+v %+v", f, c.Coverage)
 	}
 }
@@ -478,7 +482,7 @@ func TestForgottenFenceNumbers(t *testing.T) {
 			p.Sleep(20 * time.Second)
 		}
 	}, 150); f != nil {
-		t.Error(f.Report("", nil))
+		t.Error(report.Of(f, "", nil))
 	}
 }
 
@@ -498,7 +502,7 @@ func TestFatalfIsExplained(t *testing.T) {
 	if f == nil || f.Panic == nil {
 		t.Fatal("not found")
 	}
-	small, why := c.Shrink(t.Context(), f)
+	small, why := diagnosis.OfSearch(c).Shrink(t.Context(), f)
 	t.Log(small.Size(), why.Paragraphs())
 	if len(why.Causes) == 0 || len(why.Advice) > 0 {
 		t.Errorf("%+v", why)

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/outcome"
 	"driftlock/sim"
 	"driftlock/sim/explain"
 )
@@ -59,12 +59,12 @@ func (c *check) shrinkForParent(file string) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	f := c.judge.Try(sc)
-	if f.Failure != judge.Exited {
+	f := c.search.Judge().Try(sc)
+	if f.Failure != outcome.Exited {
 		return // a later Check of this test is meant
 	}
 	c.search.Learn(f)
-	small, why := c.shrinkHere(f)
+	small, why := c.shrinkHere(c.diagnoser, f)
 	text, err := json.Marshal(why)
 	if err := errors.Join(err, keep(file, small), os.WriteFile(file+".why", text, 0o666)); err != nil {
 		c.t.Fatal(err)

@@ -7,14 +7,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"driftlock/internal/harness/checkjob"
-	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/progress"
 	"driftlock/internal/job"
 )
@@ -26,10 +24,9 @@ const workerVariable = "DRIFTLOCK_WORKER"
 
 // An order says which call of Check a worker is for, and when its parent must have the result.
 type order struct {
-	Test      string
-	Call      int
-	Limits    timeLimits
-	FirstSeed uint64
+	Test  string
+	Call  int
+	Start start
 }
 
 // ownOrder is nil unless this process is a worker. The variable is unset, so that a process which a worker starts is no worker.
@@ -80,30 +77,30 @@ type worker struct {
 	output bytes.Buffer
 }
 
-// searchOn searches with so many processes.
-func (s *searcher) searchOn(processes uint64) {
+// searchShares searches with as many processes as the user has asked for.
+func (s *searcher) searchShares() {
 	s.t.Helper()
-	s.Result.Shares = int(max(processes, 1))
-	if processes <= 1 {
-		s.searchShare(s.Shard)
+	shards := s.how.shares()
+	s.Result.Shares = len(shards)
+	if len(shards) == 1 {
+		s.searchShare()
 		return
 	}
 	s.group = &workerGroup{folder: s.t.TempDir(), goesOn: s.how.time > 0}
-	for signature := range s.search.Reported {
+	for _, signature := range s.search.Reported() {
 		s.group.claims(signature)
 	}
-	shards := s.Shard.Split(processes)
 	var workers []*worker
 	for _, shard := range shards[1:] {
 		workers = append(workers, s.startWorker(shard))
 	}
 	defer s.dismiss(workers)
-	s.searchShare(shards[0])
+	s.searchShare()
 	if s.isDone && len(s.Result.Failures) > 0 && s.how.time == 0 { // their results are of no use
 		return
 	}
 	for _, w := range workers {
-		s.judge.Progress.Show(progress.Stage{Text: fmt.Sprint("waiting for worker ", w.shard), Ends: s.budget.Budget})
+		s.judge.Progress().Show(progress.Stage{Text: fmt.Sprint("waiting for worker ", w.shard), Ends: s.budget.Budget})
 		s.await(w)
 		s.join(w)
 	}
@@ -115,9 +112,9 @@ func (s *searcher) startWorker(shard job.Shard) *worker {
 		timeout = max(time.Until(deadline), time.Second)
 	}
 	w := &worker{shard: shard}
-	w.subprocess = testAgain(s.t, timeout, fmt.Sprint("-rapid.seed=", s.seed),
+	w.subprocess = testAgain(s.t, timeout, fmt.Sprint("-rapid.seed=", s.start.Seed),
 		fmt.Sprintf("-%s=%v", shardSetting.name, shard), fmt.Sprintf("-%s=%s", recordsSetting.name, s.group.folder))
-	text, _ := json.Marshal(order{s.t.Name(), s.reporter.check, s.budget.timeLimits, s.firstSeed}) // its types can't fail
+	text, _ := json.Marshal(order{s.t.Name(), s.reporter.check, s.start}) // its types can't fail
 	w.cmd.Env = append(w.cmd.Env, workerVariable+"="+string(text))
 	w.cmd.Stdout, w.cmd.Stderr, w.cmd.WaitDelay = &w.output, &w.output, time.Second
 	w.start()
@@ -239,12 +236,12 @@ func (s *searcher) lastMoment() time.Time {
 // standIn searches the shard of a worker. It makes the whole usual search, also if the time budget is spent.
 func (s *searcher) standIn(shard job.Shard) *checkjob.Result {
 	s.t.Helper()
-	c := &check{s.reporter, judge.NewSearch(s.judge, s.space), s.space, s.ctx}
-	maps.Copy(c.search.Reported, s.search.Reported)
-	other := c.newSearcher(searchFlags{time: s.how.time, shard: shard}, s.seed)
-	other.budget.timeLimits, other.firstSeed = s.budget.timeLimits, s.firstSeed
-	other.budget.Budget = time.Time{}
-	other.searchShare(shard)
+	from := s.start
+	from.Limits.Budget = time.Time{}
+	other := s.newSearcher(searchFlags{time: s.how.time, shard: shard}, from)
+	other.search.MarkReported(s.search.Reported()...)
+	other.searchShare()
+	other.Result.Coverage.NoteEnd(other.isDone, 0)
 	return &other.Result
 }
 
@@ -254,18 +251,17 @@ func (c *check) workForParent(how searchFlags) {
 	if ownOrder.Test != c.t.Name() || ownOrder.Call != c.check {
 		return
 	}
-	s := c.newSearcher(how, searchSeed())
+	how.workers = 0 // the worker has the flags of its parent
+	s := c.newSearcher(how, ownOrder.Start)
 	s.group = &workerGroup{folder: how.records, goesOn: how.time > 0}
-	s.budget.timeLimits, s.firstSeed = ownOrder.Limits, ownOrder.FirstSeed
 	if c.t.Failed() { // then it would not notice that the code fails it
 		c.t.FailNow()
 	}
 	s.record() // tells the parent that a crash is one of the search
-	s.searchShare(how.shard)
+	s.searchShare()
 	if c.t.Failed() && checkjob.Decide(s.Record).Status != checkjob.Failed { // as by the race detector
 		s.Result.Problem = fmt.Sprintf("the test has failed in worker %v", how.shard)
 	}
-	s.Finished = !s.isCancelled()
-	s.record()
+	s.finish()
 	c.t.SkipNow()
 }

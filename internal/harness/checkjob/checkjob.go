@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/coverage"
 	"driftlock/internal/input/bytetext"
 	"driftlock/internal/job"
 	"driftlock/internal/simdata/rules"
@@ -26,13 +26,13 @@ type Plan = job.CheckPlan
 
 // A Result is what some shards have shown.
 type Result struct {
-	Space     string          `json:"space"`
-	Seeds     []uint64        `json:"seeds"` // each shard may have drawn its own
-	Coverage  *judge.Coverage `json:"coverage"`
-	Failures  []Failure       `json:"failures,omitempty"`
-	HasBudget bool            `json:"has_budget,omitzero"` // of time, so the search goes on after a failure
-	IsStrict  bool            `json:"strict,omitzero"`     // a warning fails the test
-	GatesAll  bool            `json:"strict_all,omitzero"` // also one that only rules.FullGate has
+	Space     string             `json:"space"`
+	Seeds     []uint64           `json:"seeds"` // each shard may have drawn its own
+	Coverage  *coverage.Coverage `json:"coverage"`
+	Failures  []Failure          `json:"failures,omitempty"`
+	HasBudget bool               `json:"has_budget,omitzero"` // of time, so the search goes on after a failure
+	IsStrict  bool               `json:"strict,omitzero"`     // a warning fails the test
+	GatesAll  bool               `json:"strict_all,omitzero"` // also one that only rules.FullGate has
 
 	// Shares is among how many processes the search was split, and Searched how many of those shares were searched to their
 	// end. Records of release 295bd392 have neither.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/coverage"
 	"driftlock/sim/scenario"
 
 	"github.com/go-json-experiment/json"
@@ -107,7 +107,7 @@ func stored(t *testing.T, r *Result) (read *Result) {
 
 // A new field of Result, Coverage, Evidence or Ledger fails this test until it is stored and joined.
 func TestEachFieldSurvivesAJoin(t *testing.T) {
-	idle := func() *Result { return &Result{Space: "x", Coverage: new(judge.Coverage)} }
+	idle := func() *Result { return &Result{Space: "x", Coverage: new(coverage.Coverage)} }
 	for name, change := range map[string]func(*Result){
 		"a lock in Redis":  func(r *Result) { r.Coverage.LacksControl = false },
 		"a lock elsewhere": func(r *Result) { r.Coverage.UsedRedis, r.Coverage.OfUsers = 0, 0 }, // which LacksControl needs

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/coverage"
 	"driftlock/internal/job"
 	"driftlock/internal/simdata/rules"
 )
@@ -28,7 +28,7 @@ type Verdict struct {
 
 	// A pass has these.
 	Summary  string
-	Warnings judge.Warnings
+	Warnings coverage.Warnings
 	IsWeak   bool // it rests on the test's own checks alone
 }
 
@@ -39,7 +39,7 @@ type Verdict struct {
 // excused, evidence that the code worked, and in a strict test no warning.
 func Decide(record *Record) Verdict {
 	r := &record.Result
-	covered := cmp.Or(r.Coverage, new(judge.Coverage))
+	covered := cmp.Or(r.Coverage, new(coverage.Coverage))
 	isWhole := record.Finished && record.Shard == job.Whole
 	switch unexcused := covered.FailedRuns.Unexcused(); {
 	case len(r.Failures) > 0 && isWhole && r.HasBudget:
@@ -62,13 +62,13 @@ func Decide(record *Record) Verdict {
 	}
 	v := Gate(covered.Warnings(), r.Gate(), r.Source())
 	if v.Status == Passed {
-		v.Summary, v.IsWeak = covered.SummaryWithoutWarnings(r.Source()), covered.Weak()
+		v.Summary, v.IsWeak = covered.Summary(r.Source()), covered.Weak()
 	}
 	return v
 }
 
 // Gate is the last step of Decide. It is all that the replay of one file needs, once that has passed.
-func Gate(warnings judge.Warnings, gate rules.Gate, source string) Verdict {
+func Gate(warnings coverage.Warnings, gate rules.Gate, source string) Verdict {
 	var allowances []string
 	for _, w := range warnings {
 		if allowance := strconv.Quote(w.Allowance()); w.Gates(gate) && !slices.Contains(allowances, allowance) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/coverage"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/job"
 	"driftlock/internal/simdata/rules"
@@ -16,14 +16,14 @@ import (
 
 // earned returns the record of a search that passes.
 func earned() *Record {
-	covered := &judge.Coverage{Evidence: judge.Evidence{Runs: 100}}
+	covered := &coverage.Coverage{Evidence: coverage.Evidence{Runs: 100}}
 	return &Record{Shard: job.Whole, Finished: true, Result: Result{Coverage: covered, Shares: 2, Searched: 2}}
 }
 
 func TestDecide(t *testing.T) {
 	type change = func(*Record)
-	warns := func(w judge.Warning) change { return func(r *Record) { r.Result.Coverage.Warn(w) } }
-	hasRuns := func(f judge.FailedRuns) change { return func(r *Record) { r.Result.Coverage.FailedRuns = f } }
+	warns := func(w coverage.Warning) change { return func(r *Record) { r.Result.Coverage.Warn(w) } }
+	hasRuns := func(f coverage.FailedRuns) change { return func(r *Record) { r.Result.Coverage.FailedRuns = f } }
 	var (
 		fails      = func(r *Record) { r.Result.Failures = []Failure{{Report: "two-holders"}} }
 		problem    = func(r *Record) { r.Result.Problem = "only 5 of 100" }
@@ -38,8 +38,8 @@ func TestDecide(t *testing.T) {
 		strict     = func(r *Record) { r.Result.IsStrict = true }
 		allows     = func(r *Record) { r.Result.Coverage.AllowedWarnings = []rules.Warning{rules.BusyLoop} }
 		slow       = func(r *Record) { r.Result.Coverage.SlowRuns = 1 }
-		loop       = warns(judge.Warning{Name: rules.BusyLoop, Text: "A loop."})
-		rareLoop   = warns(judge.Warning{Name: rules.BusyLoop, Text: "A rare loop.", ByChance: true})
+		loop       = warns(coverage.Warning{Name: rules.BusyLoop, Text: "A loop."})
+		rareLoop   = warns(coverage.Warning{Name: rules.BusyLoop, Text: "A rare loop.", ByChance: true})
 		excused    = map[string]int{"new-ttl": 2}
 	)
 	for _, c := range []struct {
@@ -58,9 +58,9 @@ func TestDecide(t *testing.T) {
 		{"a missing shard", []change{unfinished}, Incomplete, ""},
 		{"an unsearched share", []change{unsearched}, Failed, "1 of the 2 shares"},
 		{"no scenario", []change{empty}, Failed, "no scenario ran"},
-		{"settled runs", []change{hasRuns(judge.FailedRuns{All: 3, Accepted: 1, Excused: excused})}, Passed, "new-ttl: 2"},
-		{"a dropped run", []change{hasRuns(judge.FailedRuns{All: 3, Excused: excused})}, Failed, "no rule excuses"},
-		{"a lost report", []change{hasRuns(judge.FailedRuns{All: 1, Reported: 1})}, Failed, "no rule excuses"},
+		{"settled runs", []change{hasRuns(coverage.FailedRuns{All: 3, Accepted: 1, Excused: excused})}, Passed, "new-ttl: 2"},
+		{"a dropped run", []change{hasRuns(coverage.FailedRuns{All: 3, Excused: excused})}, Failed, "no rule excuses"},
+		{"a lost report", []change{hasRuns(coverage.FailedRuns{All: 1, Reported: 1})}, Failed, "no rule excuses"},
 		{"Sometimes", []change{unreached}, Failed, `"sold" must happen`},
 		{"MinMargin", []change{margin}, Failed, "not measured"},
 		{"a warning", []change{loop}, Passed, "A loop. [busy-loop]"},
@@ -109,7 +109,7 @@ func TestRecordKeepsBinaryKeys(t *testing.T) {
 func TestDamagedLedgerIsRefused(t *testing.T) {
 	for want, entry := range map[string]*ledger.Entry{"is null": nil, "lacks its scenario": {Margin: new(ledger.Margin)}} {
 		record := job.NewRecord[Plan, Result](Plan{Test: "TestX", Call: 1}, job.Whole)
-		record.Result.Coverage = &judge.Coverage{Ledger: &ledger.Ledger{Entries: []*ledger.Entry{entry}}}
+		record.Result.Coverage = &coverage.Coverage{Ledger: &ledger.Ledger{Entries: []*ledger.Entry{entry}}}
 		file := filepath.Join(t.TempDir(), "record.jsonl")
 		if err := record.Save(file); err != nil {
 			t.Fatal(err)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"driftlock/internal/harness/outcome"
+	"driftlock/internal/harness/prose"
 	"driftlock/internal/simdata/arith"
 	"driftlock/internal/simdata/callsite"
 	"driftlock/internal/simdata/event"
@@ -18,10 +20,10 @@ const (
 )
 
 // busyLoop describes the busy loop of a run, with its line and its rate. It returns "" if there is none.
-func busyLoop(o *Outcome) string {
+func busyLoop(o *outcome.Outcome) string {
 	loop, line := requestLoop(o.History)
-	if loop == nil && o.notes.Loop != nil {
-		loop = o.notes.Loop
+	if loop == nil && o.Notes.Loop != nil {
+		loop = o.Notes.Loop
 		line = callsite.InnermostLine(callsite.Parse(loop.Trace))
 	}
 	if loop == nil {
@@ -32,7 +34,7 @@ func busyLoop(o *Outcome) string {
 		rate = fmt.Sprintf("%d times a second", arith.RoundNearest(int64(loop.Times)*int64(time.Second)/int64(loop.Within), 2))
 	}
 	return fmt.Sprintf("%s is in a busy loop%s, which %s %s. That makes each run slow: let the loop sleep.",
-		loop.Machine, clauseIf(line != "", " at "+line), loop.Does, rate)
+		loop.Machine, prose.If(line != "", " at "+line), loop.Does, rate)
 }
 
 // requestLoop returns the first busy loop of requests, or nil.
@@ -62,13 +64,4 @@ func requestLoop(h *history.History) (_ *callsite.Loop, line string) {
 		}
 	}
 	return nil, ""
-}
-
-// expectSpin lets runs fail early in the loop of a failure, if that is a spin, until the result is called.
-func (j *Judge) expectSpin(o *Outcome) (end func()) {
-	before := j.mode.EndlessIn
-	if stacks := o.stacks(); o.Failure == Spins && stacks != nil {
-		j.mode.EndlessIn = callsite.InnermostLines(callsite.Parse(stacks.Traces))
-	}
-	return func() { j.mode.EndlessIn = before }
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/internal/harness/outcome"
+	"driftlock/internal/harness/prose"
 	"driftlock/internal/harness/target"
 	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/rules"
@@ -16,10 +18,10 @@ import (
 
 // foreignDelete finds an unlock that does not compare the value: a client sets a key if it is free, does marked work, and deletes
 // the key when another client has it. A test with simtest.LockKeys has an invariant for that.
-func (j *Judge) foreignDelete(o *Outcome) []finding {
+func (j Judge) foreignDelete(o *outcome.Outcome) []outcome.Finding {
 	h := o.History
 	held := map[int16]map[history.Text]string{} // by client: the keys that it has set and not deleted, each with its work
-	isCalm := o.hasOnlyAimedFaults() && len(h.Strikes) == 0
+	isCalm := o.HasOnlyAimedFaults() && len(h.Strikes) == 0
 	var deletes []*history.Event
 	var works []string
 	for i := range h.All {
@@ -49,7 +51,7 @@ func (j *Judge) foreignDelete(o *Outcome) []finding {
 	}
 	for i, e := range deletes {
 		if keys, isKnown := j.leaseKeys[target.Family(works[i])]; !isKnown || slices.Contains(keys, target.Family(h.Text(e.Key))) {
-			return []finding{foreignDeleteAt(h, e, works[i])}
+			return []outcome.Finding{foreignDeleteAt(h, e, works[i])}
 		}
 	}
 	return nil
@@ -57,7 +59,7 @@ func (j *Judge) foreignDelete(o *Outcome) []finding {
 
 // narrowLeaseKeys keeps the keys that a client has had at one more mark. Work that is also done without a key, as without an
 // entry of a cache, does not rest on it.
-func (j *Judge) narrowLeaseKeys(work string, keys []string) {
+func (j Judge) narrowLeaseKeys(work string, keys []string) {
 	if j.leaseKeys == nil {
 		j.leaseKeys = map[string][]string{}
 	}
@@ -67,7 +69,7 @@ func (j *Judge) narrowLeaseKeys(work string, keys []string) {
 	j.leaseKeys[work] = keys
 }
 
-func foreignDeleteAt(h *history.History, e *history.Event, work string) finding {
+func foreignDeleteAt(h *history.History, e *history.Event, work string) outcome.Finding {
 	line := ""
 	for _, c := range h.Calls {
 		if c.IsCommand() && event.MessageOf(&h.All[c.Step-1]) == event.MessageOf(e) {
@@ -75,7 +77,7 @@ func foreignDeleteAt(h *history.History, e *history.Event, work string) finding 
 		}
 	}
 	text := fmt.Sprintf("%s has deleted the key %q%s at %v, when it had the value of another client. The work %q rests on that key",
-		h.Scenario.Clients[e.Client].Name, h.Text(e.Key), clauseIf(line != "", " ("+line+")"), time.Duration(e.At), work)
+		h.Scenario.Clients[e.Client].Name, h.Text(e.Key), prose.If(line != "", " ("+line+")"), time.Duration(e.At), work)
 	const cure = "store a random value in the key, and compare and delete it in one script"
-	return finding{name: rules.ForeignDelete, about: target.Family(work), text: text, cure: cure, at: e.At}
+	return outcome.Finding{Name: rules.ForeignDelete, About: target.Family(work), Text: text, Cure: cure, At: e.At}
 }

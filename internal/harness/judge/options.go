@@ -32,7 +32,7 @@ func CheckOptions(hasWorkload bool, options []world.Option) error {
 	return checkProgramOptions(new(world.RulesOf(options...)))
 }
 
-// checkProgramOptions checks those that make a client like a process in production.
+// checkProgramOptions checks the options that make a client like a process in production.
 func checkProgramOptions(r *config.Config) error {
 	const needsMachines = `simtest.%s needs simulated machines, which "go test" does not provide: run "go tool replay test"`
 	malformed := slices.IndexFunc(r.Env, func(setting string) bool { return strings.Index(setting, "=") < 1 })

@@ -2,10 +2,10 @@ package judge
 
 import (
 	"cmp"
-	"context"
 	"slices"
 
 	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/outcome"
 	"driftlock/internal/simdata/fault"
 	"driftlock/internal/simdata/notes"
 	"driftlock/sim/scenario"
@@ -15,34 +15,14 @@ import (
 
 // withPlacedPreemptions returns the scenario of a failure with each preemption aimed at the place that it has struck. A
 // place that only the first run of a process reaches is not reached again, so that failure does not count.
-func withPlacedPreemptions(o *Outcome) (_ scenario.Scenario, ok bool) {
+func withPlacedPreemptions(o *outcome.Outcome) (_ scenario.Scenario, ok bool) {
 	sc := o.Scenario.Clone()
 	for i, a := range sc.Aimed {
-		if visits := o.notes.Struck[i]; a.Kind == fault.Preempt && a.Key == "" && len(visits) > 0 {
+		if visits := o.Notes.Struck[i]; a.Kind == fault.Preempt && a.Key == "" && len(visits) > 0 {
 			sc.Aimed[i], ok = aim.Preemption(&sc, visits[0]), true
 		}
 	}
-	return sc, ok && o.Shrinkable() && o.Failure != Exited
-}
-
-// withPlacedTicks returns a run with the same failure, in which a clock ticks only in one function if that is enough.
-func (j *Judge) withPlacedTicks(ctx context.Context, o *Outcome) *Outcome {
-	for i, a := range o.Scenario.Aimed {
-		if a.Kind != fault.Tick || a.Key != "" {
-			continue
-		}
-		visits := slices.Clone(o.notes.Struck[i])
-		slices.SortStableFunc(visits, func(a, b notes.Visit) int { return int(a.Owner) - int(b.Owner) })
-		for n := 0; n < len(visits) && ctx.Err() == nil; n++ {
-			sc := o.Scenario.Clone()
-			sc.Aimed[i].Call, sc.Aimed[i].Key = fault.AtClock, visits[n].Function
-			if placed := j.Inspect(sc); o.Like(placed) {
-				o = placed.inPlaceOf(o)
-				break
-			}
-		}
-	}
-	return o
+	return sc, ok && o.Shrinkable() && o.Failure != outcome.Exited
 }
 
 // lastPreempted returns the function of a run's last preemption. The run must have had one.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/outcome"
 	"driftlock/internal/harness/target"
 	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/fault"
@@ -36,24 +37,24 @@ const (
 // is shrunk, explained and saved like any other.
 type rerun struct {
 	in      []Scope
-	variant func(*Judge, *Outcome) (_ scenario.Scenario, ok bool)
+	variant func(Judge, *outcome.Outcome) (_ scenario.Scenario, ok bool)
 }
 
 // nearMisses look for a failure that a run which has passed came close to. The aimed search does that for its calm runs,
 // but a bug may need what the code draws with another seed.
 var nearMisses = []rerun{
-	{[]Scope{OwnFaults, Drawn}, (*Judge).pausedAfterCheck},
-	{[]Scope{OwnFaults, Drawn}, (*Judge).pauseReaimed},
+	{[]Scope{OwnFaults, Drawn}, Judge.pausedAfterCheck},
+	{[]Scope{OwnFaults, Drawn}, Judge.pauseReaimed},
 }
 
 // A Ruling is what came of a scenario and its reruns.
 type Ruling struct {
-	Original *Outcome // of the scenario itself
-	Final    *Outcome // the first failure; or else the run that stands for the scenario, which may be a longer one
+	Original *outcome.Outcome // of the scenario itself
+	Final    *outcome.Outcome // the first failure; or else the run that stands for the scenario, which may be a longer one
 }
 
-// Judge runs a scenario and its reruns.
-func (j *Judge) Judge(sc scenario.Scenario, scope Scope) Ruling {
+// Rule runs a scenario and its reruns.
+func (j Judge) Rule(sc scenario.Scenario, scope Scope) Ruling {
 	ruling := j.tryPatiently(sc, scope)
 	for _, r := range nearMisses {
 		if ruling.Final.Failed() || !slices.Contains(r.in, scope) {
@@ -64,34 +65,34 @@ func (j *Judge) Judge(sc scenario.Scenario, scope Scope) Ruling {
 			if struck := j.tryPatiently(variant, scope).Final; struck.Failed() {
 				ruling.Final = struck
 			} else {
-				ruling.Final.refused += struck.refused
-				ruling.Final.accepted = append(ruling.Final.accepted, struck.accepted...)
+				ruling.Final.Refused += struck.Refused
+				ruling.Final.Accepted = append(ruling.Final.Accepted, struck.Accepted...)
 			}
 		}
 	}
 	if scope != AsItIs {
-		ruling.Final = j.heed(ruling.Final)
+		ruling.Final = j.confirmFindings(ruling.Final)
 	}
 	return ruling
 }
 
 // tryPatiently is tryFairly, with the further runs that it takes to believe a failure, or the pass of a saved one.
-func (j *Judge) tryPatiently(sc scenario.Scenario, scope Scope) Ruling {
+func (j Judge) tryPatiently(sc scenario.Scenario, scope Scope) Ruling {
 	if scope == AsItIs {
-		defer j.insist()()
+		j = j.Insisting()
 		return j.untilWarm(j.tryFairly(sc, scope))
 	}
 	r := j.tryFairly(sc, scope)
 	if placed, ok := withPlacedPreemptions(r.Final); ok {
-		r.Final = j.supersede(r.Final, j.placedOrNot(placed, r.Final.Scenario, scope), rules.FirstUse)
+		r.Final = j.Supersede(r.Final, j.placedOrNot(placed, r.Final.Scenario, scope), rules.FirstUse)
 	}
-	r.Final = j.awaitRecovery(r.Final, func(sc scenario.Scenario) *Outcome { return j.tryFairly(sc, scope).Final })
+	r.Final = j.awaitRecovery(r.Final, func(sc scenario.Scenario) *outcome.Outcome { return j.tryFairly(sc, scope).Final })
 	return r
 }
 
 // placedOrNot returns the run of a failure whose random preemptions have got their places, unless it then passes.
-func (j *Judge) placedOrNot(placed, unplaced scenario.Scenario, scope Scope) *Outcome {
-	defer j.insist()()
+func (j Judge) placedOrNot(placed, unplaced scenario.Scenario, scope Scope) *outcome.Outcome {
+	j = j.Insisting()
 	o := j.tryFairly(placed, scope).Final
 	if o.Failed() {
 		return o
@@ -100,7 +101,7 @@ func (j *Judge) placedOrNot(placed, unplaced scenario.Scenario, scope Scope) *Ou
 }
 
 // tryFairly runs a scenario, and replaces the run if it may have an excuse.
-func (j *Judge) tryFairly(sc scenario.Scenario, scope Scope) Ruling {
+func (j Judge) tryFairly(sc scenario.Scenario, scope Scope) Ruling {
 	try := j.Try
 	if scope == AsItIs {
 		try = j.Inspect
@@ -113,7 +114,7 @@ func (j *Judge) tryFairly(sc scenario.Scenario, scope Scope) Ruling {
 		}
 		if variant, ok := r.variant(j, final); ok {
 			original.Keep()
-			final = j.supersede(final, try(variant), r.Excuse)
+			final = j.Supersede(final, try(variant), r.Excuse)
 		}
 	}
 	return Ruling{original, final}
@@ -121,11 +122,11 @@ func (j *Judge) tryFairly(sc scenario.Scenario, scope Scope) Ruling {
 
 // untilWarm runs a saved failure again for as long as it passes, and differs from the run before. It was found in a
 // process whose libraries had long set themselves up. Doing so on first use changes the order of goroutines and maps.
-func (j *Judge) untilWarm(r Ruling) Ruling {
+func (j Judge) untilWarm(r Ruling) Ruling {
 	const most = 3
 	sc := r.Original.Scenario
 	wasFailure := sc.SavedBy > 0 || sc.Expect != nil && !sc.Expect.OK
-	for n := 0; j.code && wasFailure && n < most && !r.Final.Failed() && len(r.Final.accepted) == 0; n++ {
+	for n := 0; j.hasWorkload && wasFailure && n < most && !r.Final.Failed() && len(r.Final.Accepted) == 0; n++ {
 		before := r.Final.History.Hash()
 		if r = j.tryFairly(sc, AsItIs); !r.Final.Failed() && r.Final.History.Hash() == before {
 			break
@@ -135,8 +136,8 @@ func (j *Judge) untilWarm(r Ruling) Ruling {
 }
 
 // pausedAfterCheck is the fault of ForCorrectness, at one of the run's writes or sections.
-func (j *Judge) pausedAfterCheck(o *Outcome) (_ scenario.Scenario, ok bool) {
-	if !j.rules.Correctness || !target.HasRivals(&o.Scenario) {
+func (j Judge) pausedAfterCheck(o *outcome.Outcome) (_ scenario.Scenario, ok bool) {
+	if !j.config.Correctness || !target.HasRivals(&o.Scenario) {
 		return o.Scenario, false
 	}
 	t, ok := pickTarget(o, func(c *history.Call) bool { return event.IsWork(c.Name) })
@@ -152,7 +153,7 @@ func (j *Judge) pausedAfterCheck(o *Outcome) (_ scenario.Scenario, ok bool) {
 
 // pauseReaimed moves a client's pause to the reply of one of its calls. That finds code which counts its validity from
 // the reply.
-func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
+func (j Judge) pauseReaimed(o *outcome.Outcome) (_ scenario.Scenario, ok bool) {
 	sc := o.Scenario
 	pauseOf := func(c *history.Call) int {
 		return slices.IndexFunc(sc.Faults, func(f scenario.Fault) bool {
@@ -160,7 +161,7 @@ func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
 		})
 	}
 	t, ok := pickTarget(o, func(c *history.Call) bool {
-		known := rules.PauseAtAnyReply.In(&sc) || j.rules.IsLockKey(c.Key)
+		known := rules.PauseAtAnyReply.In(&sc) || j.config.IsLockKey(c.Key)
 		return known && event.IsRequest(c) && !event.StaysOnMachine(o.History, c) && c.Result == history.Succeeded && pauseOf(c) >= 0
 	})
 	if !ok {
@@ -172,8 +173,8 @@ func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
 		pause.From = min(pause.From, sc.Faults[i].At)
 	}
 	sc.Faults = slices.Delete(slices.Clone(sc.Faults), i, i+1)
-	if j.space != nil { // an edit may say when pauses are
-		if _, ok := space.Admit(*j.space, sc, pause, clock.Duration(t.At)); !ok {
+	if j.searched != nil { // an edit may say when pauses are
+		if _, ok := space.Admit(j.Space(), sc, pause, clock.Duration(t.At)); !ok {
 			return sc, false
 		}
 	}
@@ -183,7 +184,7 @@ func (j *Judge) pauseReaimed(o *Outcome) (_ scenario.Scenario, ok bool) {
 
 // pickTarget returns one of a run's calls of some sort, by its seed. It prefers early ones, after which more rivals
 // are still to come.
-func pickTarget(o *Outcome, is func(*history.Call) bool) (_ target.Target, ok bool) {
+func pickTarget(o *outcome.Outcome, is func(*history.Call) bool) (_ target.Target, ok bool) {
 	var numbers []int
 	for i := range o.History.Calls {
 		if c := &o.History.Calls[i]; c.At < int64(o.Scenario.Until) && is(c) {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"driftlock/internal/harness/outcome"
+	"driftlock/internal/harness/prose"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/rules"
@@ -20,7 +22,7 @@ const stormTime = 25 * time.Second
 
 // retryStorm finds a loop that repeats a failing request at once, however many other requests a round has. Only machines see
 // all timers.
-func (j *Judge) retryStorm(o *Outcome) []finding {
+func (j Judge) retryStorm(o *outcome.Outcome) []outcome.Finding {
 	h := o.History
 	if len(h.Calls) < stormRounds || !hooks.Enabled() {
 		return nil
@@ -44,7 +46,7 @@ func (j *Judge) retryStorm(o *Outcome) []finding {
 		first := failures[q][len(failures[q])-stormRounds]
 		took := time.Duration(c.At - first.At)
 		if isBurst := took == 0; !isBurst && took <= stormTime && 2*(c.Trip.Timers-first.Trip.Timers) < stormRounds {
-			return []finding{stormOf(h, failures[q], took)}
+			return []outcome.Finding{stormOf(h, failures[q], took)}
 		}
 	}
 	return nil
@@ -61,12 +63,12 @@ func hasFailed(h *history.History, c *history.Call) bool {
 	return c.ToPeer && (strings.HasPrefix(c.Reply, "50") || strings.HasPrefix(c.Reply, "429 ")) && !strings.HasSuffix(c.Reply, " bytes")
 }
 
-func stormOf(h *history.History, failures []*history.Call, within time.Duration) finding {
+func stormOf(h *history.History, failures []*history.Call, within time.Duration) outcome.Finding {
 	last, line := failures[len(failures)-1], ""
 	for _, c := range failures { // a random run has the lines of only a few calls
 		line = max(line, c.Site)
 	}
 	text := fmt.Sprintf("%s has sent %.60q%s %d times within %v without waiting for a timer, and it has failed each time",
-		h.Scenario.Clients[last.Client].Name, last.Text, clauseIf(line != "", " at "+line), stormRounds, within.Round(time.Millisecond))
-	return finding{name: rules.RetryStorm, text: text, cure: "back off after an error", at: last.At}
+		h.Scenario.Clients[last.Client].Name, last.Text, prose.If(line != "", " at "+line), stormRounds, within.Round(time.Millisecond))
+	return outcome.Finding{Name: rules.RetryStorm, Text: text, Cure: "back off after an error", At: last.At}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/search"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -123,11 +124,10 @@ func TestTranscripts(t *testing.T) {
 }
 
 func transcriptOf(t *testing.T, code sim.Workload) string {
-	j := judge.New(t, code, simtest.InBubble(t))
+	j := judge.New(judge.Case{Test: t, Workload: code, Options: []sim.Option{simtest.InBubble(t)}})
 	defer j.Close()
 	var transcript strings.Builder
-	s := judge.NewSearch(j, sim.Service())
-	s.Transcript = &transcript
+	s := search.New(j, sim.Service(), search.Config{Transcript: &transcript})
 	if _, err := s.Margins(func() bool { return true }); err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"driftlock/internal/harness/advice"
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/coverage"
 	"driftlock/internal/simdata/arith"
 	"driftlock/sim/tune/grid"
 )
@@ -179,7 +179,7 @@ func (t *Tally) status(setting Setting) (status grid.Status, reason string) {
 	case t.Runs == 0:
 		return grid.ShowsNothing, "it did not run"
 	}
-	s := t.Inconclusive(judge.DeadlinesHold)
+	s := t.Inconclusive(coverage.DeadlinesHold)
 	if s == nil {
 		return grid.Held, ""
 	}

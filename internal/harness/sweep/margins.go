@@ -10,8 +10,10 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/advice"
+	"driftlock/internal/harness/coverage"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/progress"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
@@ -117,18 +119,17 @@ func (s *Sweep) measureCell(ctx context.Context, sp space.Space, setting Setting
 		cell.Reason = err.Error()
 		return nil
 	}
-	j := judge.New(nil, func(p *world.Process) { s.Workload(p, setting) }, s.optionsFor(&setting)...)
+	j := s.newJudge(func(p *world.Process) { s.Workload(p, setting) }, &setting)
 	defer j.Close()
-	search := judge.NewSearch(j, sp)
-	search.InputSeed = s.Seed
-	j.Progress, j.IsInterrupted = s.Progress, func() bool { return ctx.Err() != nil }
-	s.Progress.Follow(func() progress.Stage { return s.stage(done, search.MarginStage(), search.Coverage.AimedRuns()) })
-	margins, err := search.Margins(func() bool { return ctx.Err() == nil })
-	cell.Runs = search.Coverage.Aimed
+	j = j.Watched(judge.Watch{IsInterrupted: func() bool { return ctx.Err() != nil }})
+	measurement := search.New(j, sp, search.Config{Seed: s.Seed})
+	s.Progress.Follow(func() progress.Stage { return s.stage(done, measurement.MarginStage(), measurement.Coverage.Aimed) })
+	margins, err := measurement.Margins(func() bool { return ctx.Err() == nil })
+	cell.Runs = measurement.Coverage.Aimed
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case errors.Is(err, judge.ErrNoWork):
+	case errors.Is(err, coverage.ErrNoWork):
 		cell.Reason = err.Error()
 	case err != nil:
 		return fmt.Errorf("with %s: %w", strings.Join(values, ", "), err)

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/advice"
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/coverage"
 	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/fault"
 	"driftlock/redlock"
@@ -40,7 +40,7 @@ type holder struct {
 }
 
 // observe returns the tally of a run whose clocks are within drift.
-func observe(evidence judge.Evidence, h *history.History, v *verdict.Verdict, drift int64) Tally {
+func observe(evidence coverage.Evidence, h *history.History, v *verdict.Verdict, drift int64) Tally {
 	o := observer{history: h, verdict: v, calls: map[call]int64{}, holders: map[string]*holder{}}
 	o.Evidence = evidence
 	for i := range h.All {

@@ -6,7 +6,9 @@ import (
 	"io"
 
 	"driftlock/internal/cmdline"
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/diagnosis"
+	"driftlock/internal/harness/outcome"
+	"driftlock/internal/harness/report"
 	"driftlock/internal/job"
 	"driftlock/sim/explain"
 	"driftlock/sim/page"
@@ -44,8 +46,8 @@ func (s *Sweep) Replay(out io.Writer, cell int, seed uint64, result *Result) err
 	result.cell(cell).add(&tally)
 
 	if o.Failed() {
-		why := w.Explain(o)
-		fmt.Fprint(out, o.Report("in this run", why))
+		why := diagnosis.New(w.Judge).Explain(o)
+		fmt.Fprint(out, report.Of(o, "in this run", why))
 		if err := draw(out, o, why); err != nil {
 			return err
 		}
@@ -54,7 +56,7 @@ func (s *Sweep) Replay(out io.Writer, cell int, seed uint64, result *Result) err
 	}
 	fmt.Fprintln(out)
 	story.Draw(o.History, o.Blamed).Write(out)
-	if _, err := fmt.Fprint(out, "\n", o.WholeTrace()); err != nil {
+	if _, err := fmt.Fprint(out, "\n", report.WholeTrace(o)); err != nil {
 		return err
 	}
 	if x := tally.First; x != nil {
@@ -64,7 +66,7 @@ func (s *Sweep) Replay(out io.Writer, cell int, seed uint64, result *Result) err
 }
 
 // draw writes the page of a failure, if the program is a test whose flag asks for that.
-func draw(out io.Writer, o *judge.Outcome, why *explain.Explanation) error {
+func draw(out io.Writer, o *outcome.Outcome, why *explain.Explanation) error {
 	asked := flag.Lookup(cmdline.PictureFlag)
 	if asked == nil || o.History == nil {
 		return nil
@@ -74,7 +76,7 @@ func draw(out io.Writer, o *judge.Outcome, why *explain.Explanation) error {
 		fmt.Fprintf(out, "Picture: add -%s=picture.html\n", asked.Name)
 		return nil
 	}
-	if err := page.Write(file, o.History, o.Blamed, o.Page("A run of a sweep", "", why)); err != nil {
+	if err := page.Write(file, o.History, o.Blamed, report.Page(o, "A run of a sweep", "", why)); err != nil {
 		return err
 	}
 	fmt.Fprintln(out, "Picture:", file)

@@ -10,8 +10,11 @@ import (
 	"time"
 
 	"driftlock/internal/cmdline"
+	"driftlock/internal/harness/diagnosis"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/outcome"
 	"driftlock/internal/harness/progress"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/job"
 	"driftlock/sim/scenario"
 	"driftlock/sim/tune/grid"
@@ -51,10 +54,13 @@ func (s *Sweep) Run(ctx context.Context, shard job.Shard, result *Result, each f
 		done, all := int(tasks.Load()), int(s.Total(shard))
 		return progress.Extrapolated(fmt.Sprintf("%d of %d runs are done", done, all), int(runs.Load()), done, all)
 	})
-	newWorker := func() job.Worker[outcome] {
+	newWorker := func() job.Worker[taskResult] {
 		w := s.newWorker(shard)
-		w.BeforeRun, w.afterTask = func(scenario.Scenario) { runs.Add(1) }, func() { tasks.Add(1) }
-		w.IsInterrupted = func() bool { return context.Cause(ctx) == ErrTimeout }
+		w.afterTask = func() { tasks.Add(1) }
+		w.Judge = w.Watched(judge.Watch{
+			BeforeRun:     func(scenario.Scenario) { runs.Add(1) },
+			IsInterrupted: func() bool { return context.Cause(ctx) == ErrTimeout },
+		})
 		return w
 	}
 	for o := range job.Parallel(ctx, s.Jobs, result.Done, end, newWorker) {
@@ -104,8 +110,8 @@ func valid(sc scenario.Scenario) error {
 	return sc.Check()
 }
 
-// An outcome is what came of one run.
-type outcome struct {
+// An taskResult is what came of one run.
+type taskResult struct {
 	cell  int
 	tally Tally
 	err   error
@@ -113,7 +119,7 @@ type outcome struct {
 }
 
 type worker struct {
-	*judge.Judge
+	judge.Judge
 	sweep   *Sweep
 	shard   job.Shard
 	setting Setting // of the current run
@@ -127,13 +133,18 @@ func (s *Sweep) newWorker(shard job.Shard) *worker {
 	if s.Workload != nil {
 		code = func(p *world.Process) { s.Workload(p, w.setting) }
 	}
-	w.Judge = judge.New(nil, code, s.optionsFor(&w.setting)...)
-	w.Progress = s.Progress
+	w.Judge = s.newJudge(code, &w.setting)
 	return w
 }
 
+// newJudge returns a judge for the cell that setting has at the time of each run.
+func (s *Sweep) newJudge(code world.Workload, setting *Setting) judge.Judge {
+	c := judge.Case{Workload: code, Options: s.optionsFor(setting), CauseOf: diagnosis.CauseOf}
+	return judge.New(c).WithProgress(s.Progress)
+}
+
 // Do implements job.Worker.
-func (w *worker) Do(run uint64) (o outcome, last bool) {
+func (w *worker) Do(run uint64) (o taskResult, last bool) {
 	cells := uint64(w.sweep.Cells())
 	o.cell = int(run % cells)
 	o.tally, _, o.err = w.measure(o.cell, w.sweep.Seed+w.shard.Offset(run/cells))
@@ -149,28 +160,28 @@ const controlSeeds = 20
 const failed = "failed"
 
 // measure runs a seed in a cell. It returns the run that has failed, or else the scenario's own.
-func (w *worker) measure(cell int, seed uint64) (Tally, *judge.Outcome, error) {
+func (w *worker) measure(cell int, seed uint64) (Tally, *outcome.Outcome, error) {
 	w.setting = w.sweep.Setting(cell)
 	sc := w.sweep.scenario(w.setting, seed)
 	if err := valid(sc); err != nil {
 		return Tally{Obstacle: err.Error()}, nil, nil
 	}
-	ruling := w.Judge.Judge(sc, judge.OwnFaults)
+	ruling := w.Rule(sc, judge.OwnFaults)
 	original, f := ruling.Original, ruling.Final
 	if err := fatalError(f); err != nil {
 		return Tally{}, nil, fmt.Errorf("%w\nReplay: %s", err, w.sweep.replayCommand(w.setting, seed))
 	}
-	tally := observe(w.Evidence(f), original.History, &original.Verdict, w.setting[Drift])
+	tally := observe(w.Test().Evidence(f), original.History, &original.Verdict, w.setting[Drift])
 	if w.sweep.Workload != nil && original.Panic == nil && cutShort(original.History, &original.Verdict) {
 		tally.CutShort = 1
 	}
 	switch {
-	case f.Failure == judge.Unsimulated:
+	case f.Failure == outcome.Unsimulated:
 		tally.Obstacle = "the simulated Redis lacks " + f.Lacking[0] + " (see simtest.AllowCommands)"
 		return tally, f, nil
-	case !f.Failed() && w.Controls(&sc) && seed-w.sweep.Seed < controlSeeds:
+	case !f.Failed() && search.HasControl(w.Judge, &sc) && seed-w.sweep.Seed < controlSeeds:
 		f.Keep()
-		err := w.ControlRun(sc, &tally.Evidence)
+		err := search.ControlRun(w.Judge, sc, &tally.Evidence)
 		return tally, f, err
 	case !f.Failed():
 		return tally, f, nil
@@ -192,11 +203,11 @@ type Misuse string
 func (m Misuse) Error() string { return string(m) }
 
 // fatalError returns the error of a failure that is no result, and so ends the sweep.
-func fatalError(f *judge.Outcome) error {
+func fatalError(f *outcome.Outcome) error {
 	switch {
 	case f.Err != nil:
 		return f.Err
-	case f.Failure == judge.Exited:
+	case f.Failure == outcome.Exited:
 		return errors.New("the workload called t.FailNow or runtime.Goexit: call p.Fatalf, which counts as a violation")
 	case f.Panic != nil:
 		if misuse, ok := f.Panic.Value.(Misuse); ok {

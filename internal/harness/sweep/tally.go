@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/coverage"
 	"driftlock/internal/simdata/arith"
 	"driftlock/sim/tune/grid"
 )
@@ -14,7 +14,7 @@ import (
 // A Tally sums up runs of one cell. It has only integers, sums and extremes, so tallies can be added
 // in any order, and shards merge into exactly the whole.
 type Tally struct {
-	judge.Evidence
+	coverage.Evidence
 	Violations int `json:"violations"`
 	Failed     int `json:"failed_acquires"`
 	Lost       int `json:"lost_leases"`

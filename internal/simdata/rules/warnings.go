@@ -145,6 +145,14 @@ func (w Warning) Cut() (name Warning, pattern string) {
 	return Warning(text), pattern
 }
 
+// For returns the allowance of the warning about one action or piece of work, or with "" about any. Cut is its inverse.
+func (w Warning) For(about string) string {
+	if about == "" {
+		return string(w)
+	}
+	return string(w) + ":" + about
+}
+
 // Allowances are the arguments of simtest.AllowWarnings.
 type Allowances []Warning
 

@@ -11,7 +11,12 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/coverage"
+	"driftlock/internal/harness/diagnosis"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/outcome"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
@@ -61,18 +66,20 @@ func (a advised) workload(p *sim.Process) {
 // report returns that of the program's test on one line, or "" if it passes without a negative margin.
 func (a advised) report(t *testing.T) string {
 	options := placeNamed(a.Place).optionsFor(t)
-	j := judge.New(t, a.workload, append(options, simtest.InBubble(t))...)
+	j := judge.New(judge.Case{Test: t, Workload: a.workload, Options: append(options, simtest.InBubble(t))})
 	defer j.Close()
-	s := judge.NewSearch(j, sim.Service().Durable().Without("step").Drift(a.Drift).Hosts(world.RulesOf(options...).Hosts...))
+	s := search.New(j, sim.Service().Durable().Without("step").Drift(a.Drift).Hosts(world.RulesOf(options...).Hosts...), search.Config{})
 	o := s.Aim(func() bool { return true })
-	for seed := uint64(0); o == nil && seed < judge.EnoughRuns; seed++ {
+	for seed := uint64(0); o == nil && seed < coverage.EnoughRuns; seed++ {
 		o = s.Seed(seed)
 	}
 	if o == nil {
 		return s.Coverage.Warnings().String()
 	}
-	d := s.Diagnose(o, func(o *judge.Outcome) (sim.Scenario, *explain.Explanation) { return s.Shrink(t.Context(), o) })
-	return strings.Join(strings.Fields(d.Report("here", d.Why)), " ")
+	d := diagnosis.OfSearch(s).Diagnose(o, func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
+		return d.Shrink(t.Context(), o)
+	})
+	return strings.Join(strings.Fields(report.Of(d.Outcome, "here", d.Why)), " ")
 }
 
 // cures returns the program as each piece of advice in a report would have it.

@@ -10,7 +10,10 @@ import (
 	"time"
 
 	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/harness/coverage"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/job"
 	"driftlock/internal/simdata/rules"
 	"driftlock/internal/testkit"
@@ -103,16 +106,15 @@ func (f flawed) verdict(t *testing.T) (checkjob.Status, string) {
 	if f.Place == "host" {
 		options = append(options, simtest.AllowWarnings("no-control"))
 	}
-	j := judge.New(t, f.workload, options...)
+	j := judge.New(judge.Case{Test: t, Workload: f.workload, Options: options, Gate: rules.FullGate})
 	defer j.Close()
-	j.Gate = rules.FullGate
-	s := judge.NewSearch(j, placeNamed(f.Place).space.Durable().Without("step").Hosts(world.RulesOf(options...).Hosts...))
+	s := search.New(j, placeNamed(f.Place).space.Durable().Without("step").Hosts(world.RulesOf(options...).Hosts...), search.Config{})
 	o := s.Aim(func() bool { return true })
-	for seed := uint64(0); o == nil && seed < judge.EnoughRuns; seed++ {
+	for seed := uint64(0); o == nil && seed < coverage.EnoughRuns; seed++ {
 		o = s.Seed(seed)
 	}
 	if o != nil {
-		return checkjob.Failed, o.Headline("here")
+		return checkjob.Failed, report.Headline(o, "here")
 	}
 	if err := s.Control(); err != nil {
 		t.Fatal(err)

@@ -11,6 +11,9 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/ledger"
+	"driftlock/internal/harness/outcome"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/internal/testkit/testservers"
@@ -156,11 +159,11 @@ func (pr program) workload(at place) sim.Workload {
 }
 
 // measure returns the ledger of the margin's search, and its failure, if any.
-func measure(t *testing.T, pr program, at place, options []sim.Option) (*ledger.Ledger, *judge.Outcome) {
+func measure(t *testing.T, pr program, at place, options []sim.Option) (*ledger.Ledger, *outcome.Outcome) {
 	// Some leases lack a margin. And a write is blamed on any section that its client is in, also one of another lease.
 	options = append(options, simtest.Accept("two-holders"), simtest.Accept("lost-update"), simtest.Accept("stale-write"))
 	options = append(options, pr.Form.options()...)
-	j := judge.New(t, pr.workload(at), append(options, simtest.InBubble(t))...)
+	j := judge.New(judge.Case{Test: t, Workload: pr.workload(at), Options: append(options, simtest.InBubble(t))})
 	defer j.Close()
 	sp := at.space.Drift(pr.Drift).Hosts(world.RulesOf(options...).Hosts...)
 	if pr.Form == withRoles {
@@ -169,7 +172,7 @@ func measure(t *testing.T, pr program, at place, options []sim.Option) (*ledger.
 	if pr.SetsTTL {
 		sp = sp.TTL(pr.Leases[0].TTL)
 	}
-	s := judge.NewSearch(j, sp)
+	s := search.New(j, sp, search.Config{})
 	failure := s.Measure(func() bool { return true })
 	if failure == nil && pr.MeetsRefuter {
 		failure = s.Deepen(func() bool { return true })
@@ -207,7 +210,7 @@ func TestMarginIsTheArithmetic(t *testing.T) {
 					pr.MeetsRefuter = meetsRefuter(seed)
 					ledger, failure := measure(t, pr, at, options)
 					if failure != nil {
-						t.Fatalf("%+v\n%s", pr, failure.Report("in the margin's search", nil))
+						t.Fatalf("%+v\n%s", pr, report.Of(failure, "in the margin's search", nil))
 					}
 					drawn += len(pr.Leases)
 					measured += compare(t, pr, at, ledger)

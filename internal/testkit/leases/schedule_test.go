@@ -9,6 +9,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/judge"
+	"driftlock/internal/harness/report"
+	"driftlock/internal/harness/search"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
@@ -49,9 +51,9 @@ func TestRivalOnSchedule(t *testing.T) {
 			t.Errorf("%s: want %v, got %v", name, want, m)
 		}
 	}
-	search := judge.NewSearch(judge.New(t, workload, simtest.InBubble(t)), sp)
-	defer search.Close()
-	if o := search.Aim(func() bool { return true }); o == nil || o.Violation == nil {
+	s := search.New(judge.New(judge.Case{Test: t, Workload: workload, Options: []sim.Option{simtest.InBubble(t)}}), sp, search.Config{})
+	defer s.Judge().Close()
+	if o := s.Aim(func() bool { return true }); o == nil || o.Violation == nil {
 		t.Errorf("no aimed run has two holders: %v", o)
 	}
 	shortPauses := sp.Pauses(time.Millisecond, 30200*time.Millisecond)
@@ -176,7 +178,7 @@ func TestScheduleInEachVariant(t *testing.T) {
 					variant.apply(&pr.Leases[0], &at)
 					ledger, failure := measure(t, pr, at, []sim.Option{simtest.HTTPHost("leases", versionedGrantor)})
 					if failure != nil {
-						t.Fatalf("%+v\n%s", pr, failure.Report("in the margin's search", nil))
+						t.Fatalf("%+v\n%s", pr, report.Of(failure, "in the margin's search", nil))
 					}
 					measured += compare(t, pr, at, ledger)
 				})

@@ -20,9 +20,26 @@ func within(pkg string, folders ...string) bool {
 	})
 }
 
+// stages are the packages of a test, in the order of their imports. None before the judge can start a run.
+var stages = []string{"outcome", "report", "coverage", "judge", "search", "diagnosis"}
+
+// runners are the packages that start runs.
+var runners = []string{"driftlock/sim", "driftlock/sim/search", "driftlock/sim/cluster", "driftlock/sim/bubble"}
+
+// stageOf returns the number of a package among the stages, or -1.
+func stageOf(pkg string) int {
+	return slices.Index(stages, strings.TrimPrefix(pkg, "driftlock/internal/harness/"))
+}
+
 // forbidden returns the rule that an import breaks, or "".
 func forbidden(pkg, imported string) string {
+	stage := stageOf(pkg)
+	onlyReads := 0 <= stage && stage < slices.Index(stages, "judge")
 	switch {
+	case stage >= 0 && stageOf(imported) > stage:
+		return "a stage imports only the stages before it: " + strings.Join(stages, ", ")
+	case onlyReads && slices.Contains(runners, imported):
+		return "no stage before the judge starts a run"
 	case strings.Contains(imported, "/testdata/"):
 		return "shipped code imports nothing from testdata"
 	case within(pkg, "redlock", "clock") && within(imported, "sim"):

@@ -9,15 +9,6 @@ import (
 	"driftlock/internal/harness/advice"
 )
 
-// Drift returns a bound on how fast or slow the measured clocks ran, steps aside.
-func (r *Result) Drift() clock.Drift {
-	ppm := 0.0
-	for _, s := range r.Measured() {
-		ppm = max(ppm, s.Rate.atMost(), math.Abs(s.Slew))
-	}
-	return clock.Drift(math.Ceil(min(ppm, 1e9) * float64(clock.PPM)))
-}
-
 // Cover returns q, changed so that its answer covers the measured clocks, and a sentence about each
 // change. A clock is taken to keep its rate for a whole TTL, however short the measurement was.
 func (r *Result) Cover(q advice.Question) (_ advice.Question, notes []string) {

@@ -63,7 +63,7 @@ func TestAdviceCoversTheRate(t *testing.T) {
 		})
 		answer := advise(t, r, kinds[random.IntN(len(kinds))], ttl)
 		expires := time.Duration(drift.Rate().Reached(int64(ttl)))
-		if answer.Usable > expires || r.Drift() < drift {
+		if answer.Usable > expires || r.Measured()[0].Rate.atMost() < float64(drift/clock.PPM) {
 			t.Fatalf("%v at a latency of %v: %+v\n%v", drift, latency, r.Servers, answer)
 		}
 	}

@@ -1,0 +1,31 @@
+package coverage
+
+import (
+	"maps"
+	"slices"
+
+	"driftlock/internal/harness/prose"
+	"driftlock/internal/simdata/rules"
+)
+
+// This file says how much package sim/model has checked. A model that is told too little cannot fail.
+
+func (c *Coverage) modelSummary() (r prose.Remarks) {
+	sum := c.Model.Sum()
+	r.AddIf(sum.Calls > 0, "%d reads were judged; %d of %d calls were Unknown", sum.Judged, sum.Unknown, sum.Calls)
+	return r
+}
+
+// modelWarnings does not gate on an action that is always Unknown, because a correct one may only queue its work.
+func (c *Coverage) modelWarnings() (w Warnings) {
+	sum := c.Model.Sum()
+	w.addIf(sum.Calls > 0 && sum.Judged == 0, rules.UnjudgedModel,
+		"The model has judged no read, so it could not fail. Call Saw with a call that has returned model.Done.")
+	for _, action := range slices.Sorted(maps.Keys(c.Model)) {
+		use := c.Model[action]
+		w.addAbout(action, action != "" && use.Calls > 0 && use.Unknown == use.Calls, rules.UnknownOutcome,
+			"All %d calls of the action %q were model.Unknown, so the model demands nothing of them. Return model.Done for a success.",
+			use.Calls, action)
+	}
+	return w
+}

@@ -1,0 +1,56 @@
+package diagnosis
+
+import (
+	"cmp"
+	"context"
+
+	"driftlock/internal/harness/aim"
+	"driftlock/internal/harness/outcome"
+	"driftlock/internal/simdata/drawn"
+	"driftlock/internal/simdata/inputs"
+	"driftlock/sim/scenario"
+)
+
+// This file pins and shrinks what the code has drawn with simtest.Input and simtest.Repeat.
+
+// pinInputs writes the inputs of a run into its scenario.
+func pinInputs(o *outcome.Outcome) { o.Scenario.Inputs = o.PinnedInputs() }
+
+// withSimplerInputs returns a run with the same failure, whose inputs are pinned.
+func (d Diagnoser) withSimplerInputs(ctx context.Context, o *outcome.Outcome) *outcome.Outcome {
+	if o.Notes.Inputs == nil {
+		return o
+	}
+	s := inputs.Shrinker{Context: ctx, Best: o.PinnedInputs()}
+	s.Fails = func(simpler drawn.Inputs) bool {
+		sc := o.Scenario
+		sc.Inputs = simpler
+		again := d.failsReaimed(ctx, o, sc)
+		o = cmp.Or(again, o)
+		return again != nil
+	}
+	s.Shorten()
+	if o.Notes.Inputs != nil {
+		s.Best = o.PinnedInputs()
+		s.Simplify(o.Notes.Inputs)
+	}
+	pinInputs(o)
+	return o
+}
+
+// failsReaimed returns a run of a scenario that fails like o, or nil. Other inputs move a call and change its key, so an aimed
+// fault is also tried at other calls from its line.
+func (d Diagnoser) failsReaimed(ctx context.Context, o *outcome.Outcome, sc scenario.Scenario) *outcome.Outcome {
+	const most = 5
+	tries := []scenario.Scenario{sc}
+	for i := 0; i < min(len(tries), most) && ctx.Err() == nil; i++ {
+		again := d.judge.Try(tries[i])
+		if o.Like(again) && !again.HasMismatchedTTL() && (o.Keeps == nil || o.Keeps(again.History)) {
+			return inPlaceOf(again, o)
+		}
+		if i == 0 && again.History != nil {
+			tries = append(tries, aim.Reaimed(sc, again.History, o.History.Strikes)...)
+		}
+	}
+	return nil
+}

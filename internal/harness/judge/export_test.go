@@ -1,6 +1,0 @@
-package judge
-
-var (
-	MarginError = (*Coverage).marginError
-	Forgets     = forgets
-)

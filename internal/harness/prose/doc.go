@@ -1,0 +1,2 @@
+// Package prose has the helpers with which reports and summaries lay out their rows and write their numbers.
+package prose
