@@ -1,7 +1,7 @@
 // Package harness has no code. Its folders lie above the simulator: they choose scenarios, run them, and judge tests and sweeps.
 // The tests in this folder drive the stages together.
 //
-// A call of simtest.Check passes through six stages, each of which imports only the stages before it:
+// A call of simtest.Check has six stages, each of which imports only the stages before it:
 //
 //	outcome    what came of one run
 //	report     the text of a failure

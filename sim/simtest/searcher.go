@@ -98,13 +98,13 @@ func (s *searcher) run() {
 		announce(s.t, "searching ("+s.Result.Source()+")")
 		s.searchShares()
 	}
-	s.finish()
+	s.finish(s.budget.TimeCut())
 }
 
 // finish writes the last record.
-func (s *searcher) finish() {
+func (s *searcher) finish(timeCut time.Duration) {
 	s.t.Helper()
-	s.Result.Coverage.NoteEnd(s.isDone, s.budget.TimeCut())
+	s.Result.Coverage.NoteEnd(s.isDone, timeCut)
 	s.Finished = !s.isCancelled()
 	s.record()
 }

@@ -238,7 +238,7 @@ func (s *searcher) standIn(shard job.Shard) *checkjob.Result {
 	s.t.Helper()
 	from := s.start
 	from.Limits.Budget = time.Time{}
-	other := s.newSearcher(searchFlags{time: s.how.time, shard: shard}, from)
+	other := s.newSearcher(searchFlags{time: s.how.time, shard: shard, gate: s.how.gate}, from)
 	other.search.MarkReported(s.search.Reported()...)
 	other.searchShare()
 	other.Result.Coverage.NoteEnd(other.isDone, 0)
@@ -262,6 +262,6 @@ func (c *check) workForParent(how searchFlags) {
 	if c.t.Failed() && checkjob.Decide(s.Record).Status != checkjob.Failed { // as by the race detector
 		s.Result.Problem = fmt.Sprintf("the test has failed in worker %v", how.shard)
 	}
-	s.finish()
+	s.finish(0) // the parent knows what -timeout has cut
 	c.t.SkipNow()
 }

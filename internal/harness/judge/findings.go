@@ -53,12 +53,12 @@ func (j Judge) failByFinding(o *outcome.Outcome) {
 	}
 }
 
-// mostDoubts is how often a finding may vanish in a longer run before it is taken for slow code for good. It trades the time
+// mostVanished is how often a finding may vanish in a longer run before it is taken for slow code for good. It trades the time
 // of a search for the hangs at a line that is often slow.
-const mostDoubts = 12
+const mostVanished = 12
 
-// A doubt is a finding that has vanished in a longer run. A wait on a silent connection counts apart from other waits at its line.
-type doubt struct {
+// A findingKey says which findings are counted together. A wait on a silent connection counts apart from other waits at its line.
+type findingKey struct {
 	signature string
 	inSilence bool
 }
@@ -70,8 +70,8 @@ func (j Judge) confirmFindings(o *outcome.Outcome) *outcome.Outcome {
 		return o
 	}
 	for _, f := range j.findings(o) {
-		key := doubt{f.Signature(), hasSilence(&o.Scenario)}
-		if j.doubts[key] >= mostDoubts || j.toldFindings[f.Signature()] {
+		key := findingKey{f.Signature(), hasSilence(&o.Scenario)}
+		if j.vanished[key] >= mostVanished || j.toldFindings[f.Signature()] {
 			continue
 		}
 		o.Keep()
@@ -80,8 +80,8 @@ func (j Judge) confirmFindings(o *outcome.Outcome) *outcome.Outcome {
 		}
 		last, confirmed := j.confirm(o, f)
 		if confirmed == nil {
-			j.doubts[key]++
-			if j.doubts[key] == mostDoubts {
+			j.vanished[key]++
+			if j.vanished[key] == mostVanished {
 				j.account.Warn(givenUp(&f))
 			}
 			continue
@@ -103,7 +103,7 @@ func givenUp(f *outcome.Finding) coverage.Warning {
 	}
 	const format = "In %d runs, %s was still waiting at %s when the calm time ended, but not in a longer run. " +
 		"Later runs were not checked for %s there. Recovery(d) on the space sets a longer calm time."
-	text := fmt.Sprintf(format, mostDoubts, what, f.Line, f.Name)
+	text := fmt.Sprintf(format, mostVanished, what, f.Line, f.Name)
 	return coverage.Warning{Name: rules.RecoversSlowly, About: f.About, Text: text}
 }
 

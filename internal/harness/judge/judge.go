@@ -15,8 +15,8 @@ import (
 	"driftlock/sim/world"
 )
 
-// A Test is the *testing.T that the code may use.
-type Test interface {
+// A T is the *testing.T that the code may use.
+type T interface {
 	Failed() bool
 	Skipped() bool
 	SkipNow()
@@ -24,7 +24,7 @@ type Test interface {
 
 // A Case is what a judge is for. It holds for all runs of that judge.
 type Case struct {
-	Test     Test           // nil in a sweep
+	Test     T              // nil in a sweep
 	Workload world.Workload // nil: the clients do the steps of their scenario
 	Options  []world.Option
 	Gate     rules.Gate // with rules.FullGate, a finding fails its run
@@ -45,7 +45,7 @@ type Judge struct {
 // A runner is what the copies of a Judge share. It has no setting.
 type runner struct {
 	// These never change.
-	test        Test
+	test        T
 	options     []world.Option // the test's, and its workload
 	config      config.Config  // what the options say
 	hasWorkload bool
@@ -72,8 +72,8 @@ type lessons struct {
 	// toldFindings has the signature of each finding that has become a warning or a reported failure.
 	toldFindings map[string]bool
 
-	// doubts has how often a finding has vanished in a longer run. A count ends at mostDoubts.
-	doubts map[doubt]int
+	// vanished has how often a finding has vanished in a longer run. A count ends at mostVanished.
+	vanished map[findingKey]int
 }
 
 // inFlight is the memory through which the simulator and the judge talk during one run. Each run begins by overwriting all of it.
@@ -93,7 +93,7 @@ type inFlight struct {
 func New(c Case) Judge {
 	r := &runner{test: c.Test, gate: c.Gate, causeOf: c.CauseOf, hasWorkload: c.Workload != nil}
 	r.options, r.config = slices.Clone(c.Options), world.RulesOf(c.Options...)
-	r.createdPaths, r.toldFindings, r.doubts = map[string]bool{}, map[string]bool{}, map[doubt]int{}
+	r.createdPaths, r.toldFindings, r.vanished = map[string]bool{}, map[string]bool{}, map[findingKey]int{}
 	if r.hasWorkload {
 		r.options = append(r.options, world.Do(c.Workload))
 	}

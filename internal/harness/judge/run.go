@@ -18,7 +18,7 @@ import (
 	"driftlock/sim/world"
 )
 
-// Try runs a scenario once. If it passes, the outcome is valid until the next run: see [Outcome.Keep].
+// Try runs a scenario once. If it passes, the outcome is valid until the next run: see [outcome.Outcome.Keep].
 //
 // A run that real time has voided is made again, because the computer may have stalled. If that run is void too, a goroutine
 // spins, and the function of the last preemption is spared from then on.

@@ -6,8 +6,8 @@ import (
 	"driftlock/internal/simdata/rules"
 )
 
-// WarnOf adds the warnings that a single run can show to the account, if the run has passed. The warnings of rules.FixedGate gate
-// only in the kinds of run that its release has made, so byChance must be true for any other.
+// WarnOf adds the warnings that a single run can show to the account, if the run has passed. With byChance they do not gate. That is
+// for a run which depends on the seed: a random scenario, a written race or a long sequence of actions.
 func (j Judge) WarnOf(o *outcome.Outcome, byChance bool) {
 	if o.Failed() {
 		return

@@ -26,9 +26,9 @@ type Budget struct {
 
 	count    int  // of random scenarios
 	explicit bool // the user has asked for count
-	least    int  // how many it tries, whatever they cost
-	cost     int  // after which it tries no more than that
-	aimCost  int  // after which the aimed search ends, for each of its parts
+	least    int  // the random scenarios that are tried whatever they cost
+	cost     int  // the cost at which the search ends, once it has tried least
+	aimCost  int  // the cost at which the aimed search ends, for each of its parts
 	parts    int  // how many shards share the scenarios; 0: one
 }
 

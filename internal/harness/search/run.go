@@ -13,7 +13,7 @@ import (
 )
 
 // Run makes the whole search of the shard. It tells the listener of each distinct failure. It returns an error if the test
-// must fail although no run has.
+// must fail although no run has. The last two phases only support a pass, so a failure leaves them out.
 func (s *Search) Run(b Budget, l Listener) error {
 	shard := cmp.Or(s.config.Shard, job.Whole)
 	r := &phases{Search: s, shard: shard, budget: b.shareOf(shard), listener: l, freeCost: s.judge.Cost()}

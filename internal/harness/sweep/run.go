@@ -110,7 +110,7 @@ func valid(sc scenario.Scenario) error {
 	return sc.Check()
 }
 
-// An taskResult is what came of one run.
+// A taskResult is what came of one run.
 type taskResult struct {
 	cell  int
 	tally Tally

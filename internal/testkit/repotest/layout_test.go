@@ -3,6 +3,7 @@ package repotest
 import (
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -72,5 +73,21 @@ func TestImportsRunOneWay(t *testing.T) {
 func TestOneGoFileAtTheTop(t *testing.T) {
 	if files, _ := filepath.Glob("*.go"); !slices.Equal(files, []string{"properties_test.go"}) {
 		t.Errorf("the Go files at the top are %q", files)
+	}
+}
+
+// The stages before the judge need types of package world, which also has functions that start a run.
+func TestFirstStagesStartNoRun(t *testing.T) {
+	startsRun := regexp.MustCompile(`world\.(Run|NewRunner)`)
+	for _, stage := range stages[:slices.Index(stages, "judge")] {
+		files, _ := filepath.Glob("internal/harness/" + stage + "/*.go") // the pattern is valid
+		if len(files) == 0 {
+			t.Errorf("the stage %s has no files", stage)
+		}
+		for _, file := range files {
+			if call := startsRun.FindString(readText(t, file)); call != "" && !strings.HasSuffix(file, "_test.go") {
+				t.Errorf("%s uses %s", file, call)
+			}
+		}
 	}
 }
