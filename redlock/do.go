@@ -38,18 +38,27 @@ func whileHeld(
 	ctx context.Context, l Locker, key string, ttl time.Duration, token Token, fn func(context.Context, Token) error,
 ) (err error) {
 	w := newWatch(ctx, l, key, token, ttl, true)
-	defer func() {
-		w.stop()
-		lost := l.Release(ctx, key, token)
-		if errors.Is(lost, ErrReleaseUnknown) || errors.Is(lost, ErrClosed) {
-			lost = nil
-		}
-		if w.why != nil {
-			lost = w.why
-		}
-		if lost != nil && !errors.Is(err, lost) { // fn may have returned it
-			err = errors.Join(err, lost)
-		}
-	}()
+	defer func() { err = withLoss(err, w.release(ctx)) }()
 	return fn(w.ctx, token)
+}
+
+// release stops the watch and releases its lock. If the lock was lost before, it returns the reason.
+func (w *watch) release(ctx context.Context) (lost error) {
+	w.stop()
+	err := w.locker.Release(ctx, w.key, w.token)
+	if w.why != nil {
+		return w.why
+	}
+	if errors.Is(err, ErrReleaseUnknown) || errors.Is(err, ErrClosed) {
+		return nil
+	}
+	return err
+}
+
+// withLoss joins the error of some work with the loss of its lock, unless the work has returned that itself.
+func withLoss(err, lost error) error {
+	if lost == nil || errors.Is(err, lost) {
+		return err
+	}
+	return errors.Join(err, lost)
 }

@@ -8,9 +8,9 @@
 //		return work(ctx) // ctx ends, with the cause, if the lock is lost
 //	})
 //
-// Most programs need only these three functions, and perhaps [Watch], [OncePerTick] and the options whose names begin
-// with With. [DistributedLock] has the methods to acquire and release by hand. [Node], [Transport], [Lane], [Enough] and
-// [Silence] are for those who add a store or a transport.
+// Most programs need only these three functions, and perhaps [DoAll], [Watch], [OncePerTick] and the options whose
+// names begin with With. [DistributedLock] has the methods to acquire and release by hand. [Node], [Transport], [Lane],
+// [Enough] and [Silence] are for those who add a store or a transport.
 //
 // # Testing code that locks
 //

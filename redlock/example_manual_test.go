@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"slices"
-	"sync"
 	"time"
 
 	"driftlock/redlock"
@@ -51,33 +49,22 @@ func Example_lostLock() {
 	// Output: true
 }
 
-func withKeys(ctx context.Context, lock redlock.Locker, keys []string, work func(context.Context) error) error {
-	if len(keys) == 0 {
-		return work(ctx)
-	}
-	keys = slices.Compact(slices.Sorted(slices.Values(keys))) // the same order everywhere, and no key twice
-	return redlock.Do(ctx, lock, keys[0], 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
-		return withKeys(ctx, lock, keys[1:], work) // ctx ends if any of the locks is lost
-	})
-}
-
-func Example_severalKeys() {
-	lock := memlock.New()
+func ExampleDoAll() {
+	ctx, lock := context.Background(), memlock.New()
 	defer lock.Close()
-	transfers := 0
-	var all sync.WaitGroup
-	for _, accounts := range [][]string{{"a", "b"}, {"b", "a"}, {"b", "b"}} {
-		all.Go(func() {
-			for range 20 {
-				if err := withKeys(context.Background(), lock, accounts, func(context.Context) error { transfers++; return nil }); err != nil {
-					fmt.Println(err)
-				}
-			}
-		})
+	transfer := func(_ context.Context, from, to redlock.Token) error {
+		fmt.Println(from.Valid(), to.Valid())
+		return nil
 	}
-	all.Wait()
-	fmt.Println(transfers)
-	// Output: 60
+
+	keys := []string{"account-7", "account-3"}
+	err := redlock.DoAll(ctx, lock, keys, 10*time.Second, func(ctx context.Context, tokens map[string]redlock.Token) error {
+		return transfer(ctx, tokens["account-7"], tokens["account-3"]) // ctx ends if either lock is lost
+	})
+	fmt.Println(err)
+	// Output:
+	// true true
+	// <nil>
 }
 
 func isLocked(ctx context.Context, clients []redis.UniversalClient, key string) (locked bool, failed error) {

@@ -12,6 +12,22 @@ import (
 // heldKey is the context key under which Do and Watch keep their token.
 type heldKey string
 
+// A holderContext has the tokens of DoAll under their heldKey. A chain of values would slow down every lookup.
+type holderContext struct {
+	context.Context
+	tokens map[string]Token
+}
+
+// Value implements context.Context.
+func (c holderContext) Value(key any) any {
+	if name, ok := key.(heldKey); ok {
+		if token, isHeld := c.tokens[string(name)]; isHeld {
+			return token
+		}
+	}
+	return c.Context.Value(key)
+}
+
 // explainNesting returns f, with a note if the call was refused a key that its context holds. Only a refusal shows
 // that: the context may hold a key of that name on other servers.
 func explainNesting(ctx context.Context, f *failure) *failure {

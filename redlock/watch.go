@@ -77,13 +77,18 @@ func newWatch(ctx context.Context, l Locker, key string, token Token, ttl time.D
 	}
 	w := &watch{locker: l, key: key, token: token, ttl: ttl, toTheEnd: toTheEnd}
 	w.ctx, w.cancel = context.WithCancelCause(context.WithValue(gate.Deeper(parent), heldKey(key), token))
+	w.begin(ctx)
+	return w
+}
+
+// begin starts a watch that has its context, or ends that context if there is nothing to watch.
+func (w *watch) begin(ctx context.Context) {
 	w.mu.Lock() // the timer may fire at once
 	defer w.mu.Unlock()
 	if w.why = w.start(ctx); w.why != nil {
 		w.over = true
 		w.cancel(w.why)
 	}
-	return w
 }
 
 // start starts the timer, or returns why there is nothing to watch.

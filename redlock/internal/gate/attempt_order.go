@@ -20,8 +20,11 @@ func Depth(ctx context.Context) int {
 }
 
 // Deeper returns the context for the holder of one more lock.
-func Deeper(ctx context.Context) context.Context {
-	return context.WithValue(ctx, depthKey{}, Depth(ctx)+1)
+func Deeper(ctx context.Context) context.Context { return DeeperBy(ctx, 1) }
+
+// DeeperBy returns the context for the holder of so many more locks.
+func DeeperBy(ctx context.Context, locks int) context.Context {
+	return context.WithValue(ctx, depthKey{}, Depth(ctx)+locks)
 }
 
 // A Ticket is an attempt that waits at a gate.

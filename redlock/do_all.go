@@ -1,0 +1,185 @@
+package redlock
+
+// How one job holds several keys. It waits for a key only while all that it holds are smaller, so no two jobs wait for
+// each other. To save round trips, it tries the next keys side by side, and gives back those behind the first refusal.
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jonboulle/clockwork"
+
+	"driftlock/clock"
+	"driftlock/redlock/internal/batchsize"
+	"driftlock/redlock/internal/gate"
+)
+
+// DoAll is [Do] for several keys: it runs fn while it holds them all, and gives it the token of each. The order of keys
+// does not matter, and a key that is named twice is locked once. Without keys, fn just runs.
+//
+// Calls with overlapping keys don't deadlock, because each waits for a key only while it holds smaller ones, in the
+// order of strings. It renews those meanwhile, so other callers wait for them, and WithMaxHold counts for each key from
+// its grant. Free keys are acquired side by side: over Redis, a hundred take a few round trips.
+//
+// If a key can't be acquired, or one is lost during the wait for another, DoAll returns that error and fn does not run.
+// The context of fn ends with ctx, and when any key is lost; the others are kept until fn returns. So nil means that fn
+// returned nil and held all keys all the while. Whatever the result, DoAll releases every key that it got.
+//
+// The keys are separate locks, so they may be in different slots of a cluster, and observers get events for each.
+func DoAll(
+	ctx context.Context, l Locker, keys []string, ttl time.Duration,
+	fn func(ctx context.Context, tokens map[string]Token) error,
+) (err error) {
+	if ctx == nil || l == nil || fn == nil {
+		return badArgument("the context, locker or function is nil")
+	}
+	s := &keySet{locker: l, ttl: ttl, caller: ctx, keys: slices.Compact(slices.Sorted(slices.Values(keys)))}
+	s.watches = make([]atomic.Pointer[watch], len(s.keys))
+	s.ctx, s.cancel = context.WithCancelCause(ctx)
+	defer func() {
+		s.cancel(nil)
+		s.release(0, len(s.keys))
+		err = withLoss(err, s.firstLoss())
+	}()
+	if err := s.acquire(); err != nil {
+		return err
+	}
+	return fn(holderContext{gate.DeeperBy(s.ctx, len(s.keys)), s.tokens()}, s.tokens()) // fn may change its map
+}
+
+// A keySet is the state of one DoAll.
+type keySet struct {
+	locker  Locker
+	ttl     time.Duration
+	keys    []string                // sorted
+	watches []atomic.Pointer[watch] // of each key; nil unless it is held
+	clock   clockwork.Clock         // the lock's, which the first token tells
+
+	caller context.Context
+	ctx    context.Context // ends with caller, and at the first loss
+	cancel context.CancelCauseFunc
+
+	mu   sync.Mutex
+	lost error // the first loss
+}
+
+// How many keys DoAll tries at once. It starts with the most, and goes on with twice as many as it could keep. So
+// however many keys are contended, the number of requests grows only linearly.
+const fewestAtOnce, mostAtOnce = 4, batchsize.Default
+
+// acquire returns nil when all keys are held.
+func (s *keySet) acquire() error {
+	held, width, mustWait := 0, mostAtOnce, true
+	for held < len(s.keys) && s.firstLoss() == nil {
+		if mustWait {
+			if err := s.take(held, s.locker.Acquire); err != nil {
+				return cmp.Or(s.firstLoss(), err)
+			}
+			held, mustWait = held+1, false
+			continue
+		}
+		end := min(held+width, len(s.keys))
+		missing := s.tryRange(held, end)
+		width = min(max(2*(missing-held), fewestAtOnce), mostAtOnce)
+		held, mustWait = missing, missing < end
+	}
+	return s.firstLoss()
+}
+
+// tryRange asks once for each of keys[from:end], and keeps those before the first that it did not get. It returns the
+// index of that key, or end. The reason does not matter here: Acquire then waits for the key, or reports the error.
+func (s *keySet) tryRange(from, end int) (missing int) {
+	s.clock = s.watches[0].Load().lock.clock
+	sideBySide(s.clock, end-from, func(i int) { s.take(from+i, s.locker.TryAcquire) })
+	missing = from
+	for missing < end && s.watches[missing].Load() != nil {
+		missing++
+	}
+	s.release(missing, end)
+	return missing
+}
+
+// take acquires the i-th key, and renews it from then on. To the gate, the call is nested in those for all smaller keys.
+// So under overload, the job that is furthest along can finish.
+func (s *keySet) take(i int, acquire func(context.Context, string, time.Duration) (Token, error)) error {
+	ctx := gate.DeeperBy(s.ctx, i)
+	token, err := acquire(ctx, s.keys[i], s.ttl)
+	if err != nil {
+		return err
+	}
+	watched, cancel := context.WithCancelCause(ctx)
+	w := &watch{locker: s.locker, key: s.keys[i], token: token, ttl: s.ttl, toTheEnd: true, ctx: watched}
+	w.cancel = func(why error) {
+		cancel(why)
+		s.noteLoss(why) // in the same call, so the work's context ends before the lost key is deleted
+	}
+	w.begin(ctx)
+	s.watches[i].Store(w)
+	return nil
+}
+
+// release gives back those of keys[from:end] that are held.
+func (s *keySet) release(from, end int) {
+	var held []*watch
+	for i := from; i < end; i++ {
+		if w := s.watches[i].Swap(nil); w != nil {
+			w.stop()
+			held = append(held, w)
+		}
+	}
+	sideBySide(s.clock, len(held), func(i int) { s.noteLoss(held[i].release(s.caller)) })
+}
+
+// noteLoss ends the context of the set, unless why is nil.
+func (s *keySet) noteLoss(why error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if why != nil && s.lost == nil {
+		s.lost = why
+		s.cancel(why)
+	}
+}
+
+func (s *keySet) firstLoss() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.lost
+}
+
+func (s *keySet) tokens() map[string]Token {
+	tokens := make(map[string]Token, len(s.keys))
+	for i, key := range s.keys {
+		tokens[key] = s.watches[i].Load().token
+	}
+	return tokens
+}
+
+// sideBySide calls f(0) to f(n-1) concurrently, and waits for them. It blocks only through the clock, so that it runs in
+// the simulator. It needs no clock for a single call.
+func sideBySide(c clockwork.Clock, n int, f func(i int)) {
+	if n <= 1 {
+		for i := range n {
+			f(i)
+		}
+		return
+	}
+	running, finish := context.WithCancel(context.Background())
+	defer finish()
+	var done atomic.Int64
+	for i := range n {
+		clock.Go(c, func() {
+			defer func() {
+				if done.Add(1) == int64(n) {
+					finish()
+				}
+			}()
+			f(i)
+		})
+	}
+	for clock.Sleep(running, c, maxTTL) == nil { // it fails when all are done, or a simulation has ended
+	}
+}
