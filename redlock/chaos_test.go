@@ -62,9 +62,11 @@ func TestChaos(t *testing.T) {
 		})
 	}
 
-	l := newRedisLock(t, addrs, redlock.WithNodeTimeout(time.Second))
+	timeout := redlock.WithNodeTimeout(time.Second)
+	locks := []*redlock.DistributedLock{newRedisLock(t, addrs, timeout), newRedisLock(t, addrs, timeout, redlock.WithSideLanes())}
 	holders, held := [4]atomic.Pointer[redlock.Token]{}, atomic.Int32{}
-	for range 8 {
+	for caller := range 8 {
+		l := locks[caller%len(locks)]
 		all.Go(func() {
 			for ctx.Err() == nil {
 				i := rand.N(len(holders))

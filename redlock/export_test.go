@@ -34,7 +34,21 @@ func (l *DistributedLock) GateIsFull() bool { return l.gate.Full() }
 // RedisNodeWithNonces returns the node that go-redis 9.7.0 gets.
 func RedisNodeWithNonces(client redis.UniversalClient) Node {
 	n := RedisNode(client).(*redisNode)
-	n.needsNonces = true
+	n.proofs.init(client, "9.7.0")
+	return n
+}
+
+// RedisNodeForMock returns a node that believes replies without a nonce, whatever the version of go-redis.
+func RedisNodeForMock(client redis.UniversalClient) Node {
+	n := RedisNode(client).(*redisNode)
+	n.proofs = proofs{}
+	return n
+}
+
+// RedisNodeWithHandoffs returns the node that go-redis 9.17 gets.
+func RedisNodeWithHandoffs(client redis.UniversalClient) Node {
+	n := RedisNode(client).(*redisNode)
+	n.proofs.init(client, "9.17.2")
 	return n
 }
 

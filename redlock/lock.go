@@ -130,6 +130,9 @@ type ownTransport = broadcast.Transport[Request, Reply]
 func (l *core) use(t Transport) {
 	if real, ok := t.(*transport); ok {
 		l.gate.Lanes = real.mainLanes()
+		if l.sideLanes {
+			real.hasSideLanes.Store(true)
+		}
 		t = real.reporting(func(ctx context.Context, r *Request, failed Reply) {
 			l.reportNodeFailure(ctx, r.Key, l.nodeError(r.Op, &failed))
 		})

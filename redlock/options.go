@@ -32,6 +32,7 @@ type config struct {
 	ownRetry      bool // retry is the user's
 	runIDs        bool
 	fencing       bool
+	sideLanes     bool
 	observers     []Observer
 	clock         clockwork.Clock
 	next          func() uint64
@@ -177,6 +178,18 @@ func WithMaxSubscriptions(n int) Option {
 		c.require(n >= 0, "maximum of %d subscriptions: must not be negative", n)
 	}
 }
+
+// WithSideLanes lets concurrent calls use further connections to a Redis server, up to half of the client's pool.
+// By default a lock sends one batch at a time, so a request may wait for another caller's round trip. With a few
+// callers at once, side lanes save that wait, which is a third to a half of a call's time. One caller, or hundreds,
+// gain nothing.
+//
+// The risk is that the lock then needs more than one working connection. While dials hang or are refused, or after a
+// firewall has dropped idle connections, calls fail and held locks can expire. Mutual exclusion is not affected.
+//
+// A client with MaxActiveConns gets no side lanes, because they would make the application's commands fail. Nor does
+// a wrapper of a client, whose pool the lock can't see.
+func WithSideLanes() Option { return func(c *config) { c.sideLanes = true } }
 
 // WithFencing gives every grant of a key a higher fencing token than all before it: Token.Fence.
 // A holder that was paused for too long can then do no harm, if the protected resource

@@ -71,6 +71,7 @@ func workloads(batch, ttl int) *rapid.Generator[workload] {
 		}
 		n := rapid.SampledFrom([]int{1, 1, 3}).Draw(t, "n")
 		w.Servers = rapid.SliceOfN(servers(shares, w.RedisBatch == 0), n, n).Draw(t, "servers")
+		w.SideLanes = w.RedisBatch > 0 && rapid.Bool().Draw(t, "side lanes")
 		return w
 	})
 }

@@ -21,6 +21,7 @@ type workload struct {
 	Batch        int // the largest
 	RedisBatch   int // unless 0, the servers are Redis: the lock probes them, and this is their least batch
 	RenewPercent int // WithRenewInterval, of the shortest TTL; 0: the default
+	SideLanes    bool
 	Retry        policy
 	Groups       []group
 }
@@ -129,6 +130,9 @@ func (w workload) newTrial(t *testing.T) *trial {
 	}[w.Retry]}
 	if w.RenewPercent > 0 {
 		options = append(options, redlock.WithRenewInterval(r.unit*time.Duration(w.RenewPercent)/100))
+	}
+	if w.SideLanes {
+		options = append(options, redlock.WithSideLanes())
 	}
 	r.ctx, r.fail = context.WithCancelCause(t.Context())
 	var nodes []redlock.Node

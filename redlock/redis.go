@@ -11,12 +11,10 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"sync/atomic"
 	"syscall"
 
 	"github.com/redis/go-redis/v9"
 
-	"driftlock/internal/goredis"
 	"driftlock/redlock/internal/slotmap"
 )
 
@@ -44,7 +42,8 @@ import (
 // Any other error wraps ErrUnsent if the command was certainly not sent, or else
 // ErrNoAnswer.
 func RedisNode(client redis.UniversalClient) Node {
-	n := &redisNode{client: client, needsNonces: goredis.MixesUpReplies(redis.Version())}
+	n := &redisNode{client: client}
+	n.proofs.init(client, redis.Version())
 	if c, ok := client.(slotmap.Client); ok {
 		n.cluster = slotmap.New(c)
 	}
@@ -56,13 +55,7 @@ var _ redisServer = (*redisNode)(nil)
 type redisNode struct {
 	client  redis.UniversalClient
 	cluster *slotmap.Map // nil: one server
-
-	needsNonces bool          // see redis_nonce.go
-	nonces      atomic.Uint64 // how many it has made
-
-	// pipelineOnly is set once a probe was needed. In newer versions of go-redis, pipelines have a small pool
-	// of their own, which the probe has cleaned, and which the application's blocking commands don't use.
-	pipelineOnly atomic.Bool
+	proofs  proofs
 }
 
 // shards returns nil unless the node is a cluster.
@@ -79,7 +72,7 @@ type command struct {
 	byHash bool   // a script that the server may not know
 	nonce  string // the reply must repeat it; "": none
 
-	isProven func() bool // reports whether the OK of a SET is its own; nil: it always is
+	isProven func() bool // reports whether the yes to an acquire without a nonce is its own; nil: it always is
 }
 
 func newCommand(r *Request, byHash bool, nonce string) *command {
@@ -105,20 +98,24 @@ func (n *redisNode) Do(reqs []*Request, replies []Reply) { n.do(context.Backgrou
 
 // do is Do, but takes no further connection once ctx has ended.
 func (n *redisNode) do(ctx context.Context, reqs []*Request, replies []Reply) {
+	need := n.proofs.need()
 	cmds := make([]*command, len(reqs))
 	for i, r := range reqs {
-		cmds[i] = newCommand(r, true, n.newNonce(r))
+		cmds[i] = newCommand(r, true, n.proofs.newNonce(need, r))
 	}
 	n.send(ctx, cmds)
 	var texts []*command
 	for i, c := range cmds {
 		if c.needsText() || c.wasStopped() {
-			cmds[i] = newCommand(reqs[i], false, n.newNonce(reqs[i]))
+			cmds[i] = newCommand(reqs[i], false, n.proofs.newNonce(need, reqs[i]))
 			texts = append(texts, cmds[i])
 		}
 	}
 	n.send(ctx, texts)
 	n.acquireWithoutScripts(ctx, reqs, cmds)
+	if need == proofUndecided {
+		n.proveAfterwards(ctx, reqs, cmds)
+	}
 	for i, c := range cmds {
 		replies[i] = c.reply()
 		if c.wrongType() && reqs[i].Op != OpAcquire { // of a fenced acquire, it may be the other key
@@ -192,6 +189,16 @@ func keysOf(r *Request) string {
 
 // reply translates the answer to c.
 func (c *command) reply() Reply {
+	r := c.decode()
+	if isYes(r.Status) && c.isProven != nil && !c.isProven() {
+		return failedReply(errStrayReply)
+	}
+	return r
+}
+
+func isYes(s Status) bool { return s == Done || s == Ours }
+
+func (c *command) decode() Reply {
 	if err := c.Err(); err != nil {
 		return failedReply(redact(err))
 	}
@@ -199,11 +206,8 @@ func (c *command) reply() Reply {
 		return provenReply(c.Cmder.(*redis.StringSliceCmd).Val(), c.nonce)
 	}
 	if set, ok := c.Cmder.(*redis.BoolCmd); ok {
-		switch {
-		case !set.Val():
+		if !set.Val() {
 			return Reply{Status: Others}
-		case c.isProven != nil && !c.isProven():
-			return failedReply(errStrayReply)
 		}
 		return Reply{Status: Done}
 	}

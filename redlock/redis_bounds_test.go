@@ -100,7 +100,6 @@ func (c *failingCluster) dial(_ context.Context, _, addr string) (net.Conn, erro
 // TestFailoverOfFrozenShard: a held lock is renewed within 3 s of the promotion. From go-redis 9.24 on, that needs a
 // short read timeout, and a longer one is added. go-redis asks a random server for the map, so there are many rounds.
 func TestFailoverOfFrozenShard(t *testing.T) {
-	skipWithNonces(t)
 	testkit.Slow(t)
 	t.Parallel()
 	for readTimeout, added := range map[time.Duration]time.Duration{advisedReadTimeout: 0, 5 * time.Second: 5 * time.Second} {
@@ -112,7 +111,8 @@ func TestFailoverOfFrozenShard(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				var cluster failingCluster
 				c := cluster.client(readTimeout)
-				l := redlock.NewLock(c)
+				l, err := redlock.New([]redlock.Node{redlock.RedisNodeForMock(c)})
+				wantError(t, err)
 				defer func() {
 					l.Close()
 					c.Close()

@@ -12,14 +12,14 @@ func (n *redisNode) canSpare(key string, used int) (idle int, can bool) {
 	if !ok || lacksSubscriptionPool(c) {
 		return 0, false
 	}
-	size := c.Options().PoolSize
-	if most := c.Options().MaxActiveConns; most > 0 {
-		size = min(size, most)
+	if c.Options().MaxActiveConns > 0 { // beyond that limit, the application's commands fail instead of waiting
+		return 0, false
 	}
+	size := c.Options().PoolSize
 	if used >= size/2 {
 		return 0, false
 	}
 	stats := c.PoolStats()
 	active := int(stats.TotalConns) - int(stats.IdleConns)
-	return int(stats.IdleConns), active < size*3/4
+	return idleConnections(c), active < size*3/4
 }

@@ -73,11 +73,7 @@ func (n *redisNode) askInPool(ctx context.Context, key string, maxIdle int, time
 	if c, ok := client.(*redis.Client); ok {
 		client = withTimeout(c, timeout) // the pool then discards a silent connection soon
 	}
-	alive := anyAnswers(ctx, client, key, idle, timeout) || anyAnswers(ctx, client, key, 1, timeout)
-	if alive {
-		n.pipelineOnly.Store(true)
-	}
-	return alive
+	return anyAnswers(ctx, client, key, idle, timeout) || anyAnswers(ctx, client, key, 1, timeout)
 }
 
 // clientFor returns the client of the key's shard if that is known, or else the node's client.

@@ -20,16 +20,13 @@ func (*command) NoRetry() bool { return true }
 // knowsNoRetry is false before go-redis 9.19. Those versions get a stoppingCommand.
 var _, knowsNoRetry = redis.Cmder(new(redis.Cmd)).(interface{ NoRetry() bool })
 
-// send has the server execute commands in order.
+// send has the server execute commands in order. A single command takes a pipeline too: from go-redis 9.23 on,
+// pipelines have a pool of their own, and a lock that used both pools would need two working connections.
 func (n *redisNode) send(ctx context.Context, cmds []*command) {
-	var err error
-	switch {
-	case len(cmds) == 0:
-	case len(cmds) == 1 && knowsNoRetry && !n.pipelineOnly.Load(): // a pipeline costs a lone request twice the allocations
-		err = n.client.Process(ctx, cmds[0])
-	default:
-		err = sendPipeline(ctx, n.client.Pipeline(), cmds...)
+	if len(cmds) == 0 {
+		return
 	}
+	err := sendPipeline(ctx, n.client.Pipeline(), cmds...)
 	// An error of the handshake, such as a wrong password, or of a wrapper is not set on the commands.
 	if err != nil && !slices.ContainsFunc(cmds, func(c *command) bool { return c.Err() != nil }) {
 		for _, c := range cmds {

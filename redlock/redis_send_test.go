@@ -52,7 +52,6 @@ func (c *spoiledConn) Read(p []byte) (int, error) {
 // TestSentOnce: after each of these failures go-redis would send a command again. A second release would find no key,
 // and report a loss. (Rule 6)
 func TestSentOnce(t *testing.T) {
-	skipWithNonces(t)
 	t.Parallel()
 	type dialer = func(ctx context.Context, network, addr string) (net.Conn, error)
 	addr := testservers.New(t, testservers.Redis).Addr
@@ -86,7 +85,7 @@ func TestSentOnce(t *testing.T) {
 					for i := range reqs {
 						reqs[i] = &redlock.Request{Op: redlock.OpRelease, Key: fmt.Sprint("k", i), Owner: spoiledOwner}
 					}
-					redlock.RedisNode(client).Do(reqs, replies)
+					redlock.RedisNodeForMock(client).Do(reqs, replies)
 					if got := int(sent.Load()); got != size {
 						t.Errorf("%d requests were sent %d times in all", size, got)
 					}
@@ -127,7 +126,6 @@ func scriptedShard(t *testing.T, answer func(c *mock.Peer, key string)) string {
 // TestFurtherAttemptsOfCluster: a cluster's pipeline goes on after a redirection or a failed dial. What it then sends is
 // sent once, and its reply is that of the last attempt.
 func TestFurtherAttemptsOfCluster(t *testing.T) {
-	skipWithNonces(t)
 	t.Parallel()
 	t.Run("client", func(t *testing.T) {
 		testFurtherAttempts(t, func(c *redis.ClusterClient) redis.UniversalClient { return c })
@@ -147,7 +145,7 @@ func testFurtherAttempts(t *testing.T, wrap func(*redis.ClusterClient) redis.Uni
 		for i, key := range keys {
 			reqs[i] = &redlock.Request{Op: redlock.OpRelease, Key: key, Owner: spoiledOwner}
 		}
-		redlock.RedisNode(wrap(client)).Do(reqs, replies)
+		redlock.RedisNodeForMock(wrap(client)).Do(reqs, replies)
 		return replies
 	}
 
@@ -197,7 +195,7 @@ func TestRedirectionOfPlainClient(t *testing.T) {
 	t.Parallel()
 	client := newClient(t, scriptedShard(t, func(c *mock.Peer, _ string) { c.WriteError("MOVED 1 elsewhere:6379") }))
 	client.AddHook(resettingErrors{})
-	if r := ask(redlock.RedisNode(client), redlock.OpExtend, 0); r.Err == nil || !strings.HasPrefix(r.Err.Error(), "MOVED") {
+	if r := ask(redlock.RedisNodeForMock(client), redlock.OpExtend, 0); r.Err == nil || !strings.HasPrefix(r.Err.Error(), "MOVED") {
 		t.Errorf("reply %+v", r)
 	}
 }

@@ -38,6 +38,7 @@ type transport struct {
 // transportState is shared with the copies that reporting makes.
 type transportState struct {
 	interrupted, closed atomic.Bool
+	hasSideLanes        atomic.Bool  // see WithSideLanes
 	overdue             atomic.Int64 // calls in overtime
 
 	open      context.Context // of the probes; ends when Close returns, since they may help it until then

@@ -2,8 +2,8 @@
 
 package redlock
 
-// A lane has one batch in flight, so a request may wait for another caller's round trip. While a Redis server has few
-// requests, such a request takes a side lane instead, and so another connection of the pool.
+// A lane has one batch in flight, so a request may wait for another caller's round trip. With WithSideLanes, and while
+// a Redis server has few requests, such a request takes a side lane instead, and so another connection of the pool.
 //
 //   - Order. All requests of one owner that wait or are in flight are in one lane. So are those for one key, while
 //     all fit into one batch.
@@ -71,6 +71,9 @@ func (g *workerGroup) inUse() []*worker { return append([]*worker{g.main}, g.bus
 // choose returns the worker for a request. The caller holds mu.
 func (g *workerGroup) choose(now time.Duration, req *Request, timeout time.Duration) *worker {
 	main := g.main
+	if !main.route.transport.hasSideLanes.Load() {
+		return main
+	}
 	requests := 1 + main.lane.requests()
 	var sameKey *worker
 	isSilent := main.lane.isSilent(now, timeout)

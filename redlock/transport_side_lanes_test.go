@@ -37,7 +37,7 @@ func pooledLock(t *testing.T, isRedis bool) (*redlock.DistributedLock, *pooledNo
 	if isRedis {
 		node = redlock.AsRedis(n, oneTrip)
 	}
-	l := lockOver(t, []redlock.Node{node})
+	l := lockOver(t, []redlock.Node{node}, redlock.WithSideLanes())
 	wantError(t, lockOnce(t.Context(), l, "first"))
 	return l, n
 }
@@ -144,7 +144,8 @@ func TestDialsThatQueueFitIntoTheTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := &pooledNode{fakeNode: newFakeNodes(1)[0], owners: map[string]bool{}}
 		n.delay = oneTrip
-		l := lockOver(t, []redlock.Node{redlock.AsColdRedis(n, oneTrip)}, redlock.WithNodeTimeout(20*oneTrip)) // time for two dials
+		twoDials := redlock.WithNodeTimeout(20 * oneTrip)
+		l := lockOver(t, []redlock.Node{redlock.AsColdRedis(n, oneTrip)}, twoDials, redlock.WithSideLanes())
 		wantError(t, lockOnce(t.Context(), l, "first"))
 		staggered(8, oneTrip/2, func(key string) { wantError(t, lockOnce(t.Context(), l, key)) })
 		if most := n.mostBatches(); most > 3 {
@@ -321,7 +322,7 @@ func TestApplicationKeepsHalfOfThePool(t *testing.T) {
 			defer conn.Close()
 			wantError(t, conn.Ping(t.Context()).Err())
 		}
-		l := redlock.NewLock(client, patient)
+		l := redlock.NewLock(client, patient, redlock.WithSideLanes())
 		defer l.Close()
 		eventually(t, "the lock uses its share", func() bool {
 			staggered(32, 20*ms, func(key string) { wantError(t, lockOnce(t.Context(), l, key)) })

@@ -28,7 +28,7 @@ func measureDistance() error {
 	defer client.Close()
 	var locks []contender
 	for _, l := range contenders() {
-		if !strings.Contains(l.name, "-") { // the variants differ only with several servers or fencing
+		if !strings.Contains(l.name, "-") || l.name == "driftlock-side-lanes" { // distance does not tell the other variants apart
 			locks = append(locks, l)
 		}
 	}

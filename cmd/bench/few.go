@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"driftlock/redlock"
+
 	"github.com/redis/go-redis/v9"
 )
 
@@ -18,7 +20,10 @@ func measureFewCallers() error {
 		return err
 	}
 	defer farm.stop()
-	rows := [][]string{{"round trip", "goroutines", "locks/s", "redsync", "ratio", "p50 ms", "redsync", "ratio"}}
+	rows := [][]string{{
+		"round trip", "goroutines", "redsync: locks/s", "p50 ms",
+		"ratios, default: locks/s", "p50", "side lanes: locks/s", "p50",
+	}}
 	for _, roundTrip := range []time.Duration{time.Millisecond, distantRoundTrip} {
 		var clients []*redis.Client
 		for _, addr := range farm.addresses() {
@@ -26,7 +31,7 @@ func measureFewCallers() error {
 			defer c.Close()
 			clients = append(clients, c)
 		}
-		locks := []acquirer{useDriftlock()(clients), useRedsync()(clients)}
+		locks := []acquirer{useDriftlock()(clients), useDriftlock(redlock.WithSideLanes())(clients), useRedsync()(clients)}
 		spell := max(100*time.Millisecond, 20*roundTrip)
 		turns := *rounds * int(time.Second/spell) // short turns share the machine's busy moments more evenly
 		for _, n := range []int{2, 8, 32} {
@@ -41,9 +46,10 @@ func measureFewCallers() error {
 			if err != nil {
 				return err
 			}
-			ours, theirs := figures[0], figures[1]
-			rows = append(rows, slices.Concat([]string{roundTrip.String(), fmt.Sprint(n)},
-				cells([]float64{ours[0], theirs[0], ours[0] / theirs[0], ours[1], theirs[1], ours[1] / theirs[1]})))
+			oneLane, sideLanes, theirs := figures[0], figures[1], figures[2]
+			ratios := func(ours []float64) []string { return cells([]float64{ours[0] / theirs[0], ours[1] / theirs[1]}) }
+			load := []string{roundTrip.String(), fmt.Sprint(n)}
+			rows = append(rows, slices.Concat(load, cells(theirs), ratios(oneLane), ratios(sideLanes)))
 		}
 	}
 	printTable(rows)

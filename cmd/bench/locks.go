@@ -32,6 +32,8 @@ func contenders() (chosen []contender) {
 	for _, c := range []contender{
 		{"driftlock", useDriftlock()},
 		{"driftlock-fenced", useDriftlock(redlock.WithFencing())},
+		{"driftlock-side-lanes", useDriftlock(redlock.WithSideLanes())},
+		{"driftlock-nonce", useDriftlockWithNonces},
 		{"by-hand", byHand(true)},
 		{"by-hand-quorum", byHand(false)},
 		{"redsync", useRedsync()},
@@ -51,11 +53,24 @@ func useDriftlock(opts ...redlock.Option) func([]*redis.Client) acquirer {
 		for _, c := range clients {
 			each = append(each, redlock.NewLock(c))
 		}
-		lock := redlock.NewDistributedLock(each, opts...)
-		return func(ctx context.Context, key string) (func(), error) {
-			token, err := lock.Acquire(ctx, key, ttl)
-			return func() { lock.Release(context.Background(), key, token) }, err
-		}
+		return acquirerOf(redlock.NewDistributedLock(each, opts...))
+	}
+}
+
+// useDriftlockWithNonces wraps each client, so that the lock must expect maintenance notifications. It then sends nonces
+// with go-redis 9.16 to 9.23.
+func useDriftlockWithNonces(clients []*redis.Client) acquirer {
+	var each []*redlock.Lock
+	for _, c := range clients {
+		each = append(each, redlock.NewLock(struct{ redis.UniversalClient }{c}))
+	}
+	return acquirerOf(redlock.NewDistributedLock(each))
+}
+
+func acquirerOf(lock redlock.Locker) acquirer {
+	return func(ctx context.Context, key string) (func(), error) {
+		token, err := lock.Acquire(ctx, key, ttl)
+		return func() { lock.Release(context.Background(), key, token) }, err
 	}
 }
 

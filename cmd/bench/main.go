@@ -2,8 +2,8 @@
 // so that driftlock doesn't depend on the other libraries.
 //
 //	go run . lock         locks that no other client wants, also while a server hangs
-//	go run . distant      the same on one server that is 50 ms away (takes 4 minutes)
-//	go run . few          the same for a few callers that pause, at 1 ms and 50 ms (takes 2 minutes)
+//	go run . distant      the same on one server that is 50 ms away (takes 5 minutes)
+//	go run . few          the same for a few callers that pause, at 1 ms and 50 ms (takes 3 minutes)
 //	go run . contended    several processes compete for one key (takes 8 minutes)
 //	go run . load         up to 100,000 locks or waiters in one process (takes 15 minutes and 4 GB)
 //	go run . sim          how many runs the simulator makes in a second

@@ -21,3 +21,13 @@ func MixesUpReplies(version string) bool {
 	}
 	return minor < 6 || minor <= 7 && patch < 3
 }
+
+// MixesUpRepliesInHandoffs reports whether a version of go-redis can give a command the reply to another, when a
+// maintenance notification moves a connection.
+func MixesUpRepliesInHandoffs(version string) bool {
+	var minor int
+	if _, err := fmt.Sscanf(version, "9.%d.", &minor); err != nil {
+		return true // a fork, of which nothing is known
+	}
+	return 15 <= minor && minor <= 23
+}

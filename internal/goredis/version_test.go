@@ -12,3 +12,14 @@ func TestMixesUpReplies(t *testing.T) {
 		}
 	}
 }
+
+func TestMixesUpRepliesInHandoffs(t *testing.T) {
+	for version, want := range map[string]bool{
+		"9.15.1": true, "9.16.0": true, "9.18.0-beta.1": true, "9.23.0": true, "fork": true,
+		"9.6.3": false, "9.14.1": false, "9.24.0": false, "9.160.0": false,
+	} {
+		if MixesUpRepliesInHandoffs(version) != want {
+			t.Errorf("%s: want %v", version, want)
+		}
+	}
+}

@@ -1,7 +1,10 @@
 // Package simhook has the hooks by which the simulator follows packages redlock and clock, which cannot import it.
 package simhook
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // Simulated marks the clock of package sim/bubble, which runs the production transport too. On it, the transport does
 // nothing that takes real time or goroutines of its own.
@@ -14,6 +17,19 @@ var Witness func(lock any, servers, db int, key string) any
 // NoteOwner is nil, unless the program has the simulator. A lock over Redis servers calls it before it sends a new
 // owner value. Each server then knows the lock's key by that value, whatever its name and database are there.
 var NoteOwner func(owner string, servers int)
+
+// InSimulation reports whether the caller is on a simulated machine, or in a synctest bubble of a program that has the
+// simulator.
+func InSimulation() bool {
+	if Witness == nil {
+		return false
+	}
+	if CurrentMachine() != nil { // asked first, because reading the time advances a machine's clock
+		return true
+	}
+	now := time.Now()
+	return now == now.Round(0) // a bubble's time has no monotonic reading
+}
 
 type extendedKey struct{}
 
