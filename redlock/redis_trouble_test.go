@@ -20,7 +20,7 @@ const (
 	// troubleTimeout is so long that only a request on a bad connection reaches it, even on a busy machine.
 	troubleTimeout = 5 * time.Second
 
-	appWorkers = 2
+	appWorkers = 4
 )
 
 // A sharedClient is one go-redis client for a lock and an application, whose network and server a test can spoil.
@@ -78,6 +78,7 @@ func newSharedClient(t *testing.T, maxActive int, option redlock.Option) *shared
 	c.configure("acl", "setuser", "app", "on", ">old", "~*", "&*", "+@all")
 	c.Client = newClient(t, addr, func(o *redis.Options) {
 		o.Username, o.Password, o.Dialer, o.MaxActiveConns = "app", "old", c.dial, maxActive
+		o.PoolSize = 20 // the default depends on the machine
 	})
 	noFailure := observer(func(e redlock.Event) {
 		if e.Kind == redlock.NodeFailed && t.Context().Err() == nil { // a retry would hide it
