@@ -20,6 +20,8 @@ var NoteOwner func(owner string, servers int)
 
 // InSimulation reports whether the caller is on a simulated machine, or in a synctest bubble of a program that has the
 // simulator.
+//
+// Deterministic: it looks only at the kind of the reading, and not at the time.
 func InSimulation() bool {
 	if Witness == nil {
 		return false
