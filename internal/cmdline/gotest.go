@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 
 	"driftlock/internal/overlay/hooks"
@@ -15,6 +16,9 @@ import (
 const (
 	// ReplayVariable is the environment variable in which "replay test" says how the user calls replay.
 	ReplayVariable = "DRIFTLOCK_REPLAY"
+
+	// WithoutReplay is its value if plain "go test" provides the machines, through package simtest/full.
+	WithoutReplay = "go"
 
 	// ScenarioVariable is the environment variable with the scenario file that a test runs instead of a search.
 	ScenarioVariable = "DRIFTLOCK_SCENARIO"
@@ -44,6 +48,7 @@ type Test struct {
 	Name     string // "": all tests
 	Package  string // its import path; "": that of the current folder
 	Tags     string // its build tags, with commas between them
+	Flags    []Flag // its other build flags
 	Platform string // see Platform; "": it needs no machines
 	Replay   string // how the user calls replay; "": by that name
 	Untested bool   // the user has set UntestedVariable
@@ -61,6 +66,7 @@ func TestNamed(name string) Test {
 	if path := strings.TrimSuffix(info.Path, ".test"); path != "" && path != "command-line-arguments" {
 		t.Package = path
 	}
+	t.Flags = flagsToRerun(typedArguments(), info.Settings)
 	for _, setting := range info.Settings {
 		if setting.Key == "-tags" {
 			t.Tags = setting.Value
@@ -81,7 +87,7 @@ func (t Test) Command(flags ...string) string {
 	if t.Package != "" {
 		args = append(args, t.Package)
 	}
-	return t.tool() + " " + Join(append(args, flags...)...)
+	return t.tool() + " " + Join(slices.Concat(args, Words(t.Flags), flags)...)
 }
 
 // WithScenario returns the command that runs the test with one scenario file.
@@ -90,19 +96,42 @@ func (t Test) WithScenario(file string) string { return OnlyScenario(file) + " "
 // Debugger returns the command that does so in a debugger.
 func (t Test) Debugger(file string) string {
 	args := []string{"dlv", "test"}
-	if t.Tags != "" {
-		args = append(args, "--build-flags=-tags="+t.Tags)
+	if flags := t.debuggerFlags(); flags != "" {
+		args = append(args, "--build-flags="+flags)
 	}
 	dlv := BreakVariable + "=fault " + OnlyScenario(file) + " " + Join(append(args, t.Package, "--", "-test.run", RunPattern(t.Name))...)
 	if t.Platform == "" {
 		return dlv
 	}
+	if t.Replay == WithoutReplay {
+		t.Replay = t.replayOfModule()
+	}
 	return fmt.Sprintf(`(eval "$(%s --env)"; %s)`, t.tool(), dlv)
 }
 
+// debuggerFlags returns the build flags as Delve reads them. It has -gcflags of its own, which turn off optimizations.
+func (t Test) debuggerFlags() string {
+	flags := slices.DeleteFunc(slices.Clone(t.Flags), func(f Flag) bool { return f.Name == "gcflags" })
+	if t.Tags != "" {
+		flags = append(flags, Flag{Name: "tags", Value: t.Tags})
+	}
+	return Join(Words(flags)...)
+}
+
+// replayOfModule returns a call of replay that works in the test's module, with or without a tool line.
+func (t Test) replayOfModule() string {
+	if modfile := (Arguments{Flags: t.Flags}).GoFlags("modfile"); len(modfile) > 0 { // go.mod may not require Driftlock
+		return "go run " + Join(Words(modfile)...) + " " + toolPackage
+	}
+	return cmp.Or(replayOfModule(startDir), "go run "+toolPackage)
+}
+
+// startDir is the folder of the test's package. A test may leave it.
+var startDir, _ = os.Getwd()
+
 // OnMachines returns the command that runs the test on machines, for a user who has run it without.
 func (t Test) OnMachines() string {
-	t.Platform, t.Replay = "any", "go tool replay"
+	t.Platform, t.Replay = "any", t.replayOfModule()
 	return t.Command()
 }
 

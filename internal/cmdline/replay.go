@@ -1,6 +1,7 @@
 package cmdline
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -39,15 +40,35 @@ func replayIn(program, dir string) string {
 	if !builtByGo(program) {
 		return "replay"
 	}
+	return cmp.Or(replayOfModule(dir), "go tool replay")
+}
+
+// toolPackage needs no other module for "replay test", so it builds wherever Driftlock is required.
+const toolPackage = "driftlock/cmd/tool/replay"
+
+// replayOfModule returns how the go command runs replay in a folder, or "" if that is in no module.
+func replayOfModule(dir string) string {
+	text, err := os.ReadFile(findAbove(dir, "go.mod"))
+	switch {
+	case err != nil:
+		return ""
+	case toolLine.Match(text):
+		return "go tool replay"
+	case findAbove(dir, "vendor/modules.txt") != "": // only a tool line gets the package vendored
+		return "go run -mod=readonly " + toolPackage
+	}
+	return "go run " + toolPackage
+}
+
+// findAbove returns the nearest file with a name in a folder or above it, or "".
+func findAbove(dir, name string) string {
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if text, err := os.ReadFile(filepath.Join(dir, "go.mod")); err == nil {
-			if !toolLine.Match(text) {
-				return "go run driftlock/cmd/replay"
-			}
-			break
+		file := filepath.Join(dir, name)
+		if _, err := os.Stat(file); err == nil {
+			return file
 		}
 	}
-	return "go tool replay"
+	return ""
 }
 
 // goFolder matches where go run and go tool put a program: a temporary folder, or an entry of any GOCACHE.

@@ -14,7 +14,7 @@ func TestName(t *testing.T) {
 		{cached, "tool driftlock/cmd/replay\r\n", "go tool replay"},
 		{"/tmp/go-build12/b001/exe/replay", "tool (\n\tdriftlock/cmd/replay // sim\n)\n", "go tool replay"},
 		{cached, "tool driftlock/cmd/tool/replay\n", "go tool replay"},
-		{cached, "require driftlock v0.0.0\n", "go run driftlock/cmd/replay"},
+		{cached, "require driftlock v0.0.0\n", "go run driftlock/cmd/tool/replay"},
 	} {
 		module := t.TempDir()
 		if err := os.WriteFile(filepath.Join(module, "go.mod"), []byte(c.goMod), 0o666); err != nil {

@@ -79,7 +79,14 @@ func (b *Build) addWrapper(tools toolchain) error {
 // The user's -gcflags take precedence, on the command line by coming later.
 func (b *Build) OmitDebugInfo() {
 	if !strings.Contains(b.goflags, "-gcflags=") {
-		b.Flags = append(b.Flags, "-gcflags=all=-dwarf=false")
+		b.Flags = append(b.Flags, cmdline.NoDWARF.String())
+	}
+}
+
+// OmitSymbols lets "go test -c" link as quickly as "go test" does. The user's -ldflags take precedence in the same way.
+func (b *Build) OmitSymbols() {
+	if !strings.Contains(b.goflags, "-ldflags=") {
+		b.Flags = append(b.Flags, cmdline.NoSymbols.String())
 	}
 }
 

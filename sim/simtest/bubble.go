@@ -3,6 +3,7 @@ package simtest
 import (
 	"testing"
 
+	"driftlock/internal/fullmode"
 	"driftlock/internal/simdata/config"
 	"driftlock/sim"
 	"driftlock/sim/bubble"
@@ -14,5 +15,9 @@ import (
 // parallel with other tests, crypto/rand gives the same numbers in each run. math/rand never does, so
 // code that uses it can't be repeated.
 func InBubble(t *testing.T) sim.Option {
+	if fullmode.Refusal != nil {
+		t.Helper()
+		t.Fatal(fullmode.Refusal)
+	}
 	return config.All(bubble.In(t, simredis.New), world.WithRules(func(r *config.Config) { r.Test = t }))
 }

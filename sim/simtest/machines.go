@@ -5,16 +5,18 @@ import (
 	"testing"
 
 	"driftlock/internal/cmdline"
+	"driftlock/internal/fullmode"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim"
 )
 
-// OnMachines reports whether the test runs under "replay test". There package time, goroutines, randomness
-// and net.Dial follow the simulated machine of the code that uses them. See docs/unmodified-code.md.
+// OnMachines reports whether the test runs on simulated machines, by the import of [driftlock/sim/simtest/full] or under
+// "replay test". There package time, goroutines, randomness and net.Dial follow the machine of the code that uses them.
+// See docs/unmodified-code.md.
 func OnMachines() bool { return hooks.Enabled() }
 
-// RequireMachines fails the test unless it runs under "replay test". Call it first in a test whose code reads
-// package time or dials by address: under "go test" its clock would never be wrong, and it would dial for real.
+// RequireMachines fails the test unless it runs on simulated machines. Without them, the clock of package time is never
+// wrong, and code dials for real. A package that imports [driftlock/sim/simtest/full] does not need this call.
 func RequireMachines(t testing.TB) {
 	t.Helper()
 	if !OnMachines() {
@@ -22,9 +24,12 @@ func RequireMachines(t testing.TB) {
 	}
 }
 
+// useMachines says how a test without machines gets them.
 func useMachines(t testing.TB) string {
-	return fmt.Sprintf("Run it with:\n\t%s\n"+
-		"If the module lacks that tool: go get -tool driftlock/cmd/tool/replay", cmdline.TestNamed(t.Name()).OnMachines())
+	if fullmode.Refusal != nil {
+		return "The reason: " + fullmode.Refusal.Error()
+	}
+	return fmt.Sprintf("Run it with:\n\t%s\nOr add this to a test file: %s", cmdline.TestNamed(t.Name()).OnMachines(), fullmode.Import)
 }
 
 // stamped returns a scenario that records whether it was found on machines.

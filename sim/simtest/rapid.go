@@ -38,10 +38,22 @@ func sequenceLengths() search.Sequences {
 
 // isSet reports whether the user has given a flag of rapid, or its environment variable.
 func isSet(name string) bool {
-	_, ok := os.LookupEnv("RAPID_" + strings.ToUpper(name))
+	_, ok := os.LookupEnv(rapidVariable(name))
 	flag.Visit(func(f *flag.Flag) { ok = ok || f.Name == "rapid."+name })
 	return ok
 }
+
+// noteRapidVariables makes rapid's environment variables a part of the key of Go's test cache. That has only the variables which
+// are read while a test runs, and rapid reads its own before.
+func noteRapidVariables() {
+	flag.VisitAll(func(f *flag.Flag) {
+		if name, isRapids := strings.CutPrefix(f.Name, "rapid."); isRapids {
+			os.LookupEnv(rapidVariable(name))
+		}
+	})
+}
+
+func rapidVariable(flagName string) string { return "RAPID_" + strings.ToUpper(flagName) }
 
 // flagOf returns the value of a flag of rapid, whose default is that of its environment variable.
 func flagOf[T any](name string) (value T) {

@@ -32,6 +32,7 @@ type reporter struct {
 func newReporter(t *testing.T, w sim.Workload, opts []sim.Option) reporter {
 	t.Helper()
 	warnOfOldVariables()
+	noteRapidVariables()
 	if err := judge.CheckOptions(w != nil, opts); err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/fullmode"
 	"driftlock/internal/job"
 	"driftlock/internal/simdata/rules"
 )
@@ -91,7 +92,7 @@ func (f searchFlags) shares() []job.Shard { return f.shard.Split(max(f.workers, 
 const maxWorkers = 1024
 
 func readSearchFlags() (f searchFlags, _ error) {
-	f.shard = job.Whole
+	f.shard, f.gate = job.Whole, defaultGate()
 	err := errors.Join(
 		timeSetting.read(f.setTime), workersSetting.read(f.setWorkers),
 		shardSetting.read(f.shard.Set), recordsSetting.read(f.setRecords),
@@ -102,9 +103,18 @@ func readSearchFlags() (f searchFlags, _ error) {
 	return f, err
 }
 
+// defaultGate returns the gate of a test without DRIFTLOCK_STRICT.
+func defaultGate() rules.Gate {
+	if fullmode.IsOn {
+		return rules.FullGate
+	}
+	return rules.NoGate
+}
+
 // readGate returns the setting of DRIFTLOCK_STRICT, and fails t if that is wrong.
-func readGate(t *testing.T) (gate rules.Gate) {
+func readGate(t *testing.T) rules.Gate {
 	t.Helper()
+	gate := defaultGate()
 	if err := strictSetting.read(gate.Set); err != nil {
 		t.Fatal(err)
 	}

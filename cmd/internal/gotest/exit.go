@@ -18,7 +18,7 @@ type exitResult struct {
 
 // setting returns the value of a flag of package simtest, or else of its variable.
 func (l Line) setting(name string) string {
-	return cmp.Or(l.flags["driftlock."+name], os.Getenv("DRIFTLOCK_"+strings.ToUpper(name)))
+	return cmp.Or(l.Value("driftlock."+name), os.Getenv("DRIFTLOCK_"+strings.ToUpper(name)))
 }
 
 // RecordExit runs go test in a folder. If the tests leave records, it adds one that fails "replay merge" unless go test
@@ -51,8 +51,8 @@ func (l Line) RecordExit(dir string, run func() error) error {
 
 // plan names the tests and the shard, so that the same shard replaces the record when it runs again.
 func (l Line) plan(dir string) job.CheckPlan {
-	words := append([]string{"go test"}, l.packages...)
-	if pattern := l.flags["run"]; pattern != "" {
+	words := append([]string{"go test"}, l.Packages...)
+	if pattern := l.Value("run"); pattern != "" {
 		words = append(words, "-run", pattern)
 	}
 	absolute, _ := filepath.Abs(dir) // without a working folder, go test fails too

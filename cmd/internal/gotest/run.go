@@ -40,6 +40,7 @@ func Run(args []string, stdout, stderr io.Writer) error {
 	if !mayBeDebugged(args) {
 		build.OmitDebugInfo()
 	}
+	build.Env = append(build.Env, cmdline.FlagsVariable+"="+cmdline.ParseArguments(args).RerunFlags())
 	line := Parse(build.UserFlags(), args)
 	if line.HidesPasses() {
 		filter := NewFilter(stdout)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"driftlock/internal/fullmode"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/internal/simdata/alias"
 	"driftlock/internal/simdata/config"
@@ -15,6 +16,8 @@ import (
 // CheckOptions returns an error if an option could not be honoured.
 func CheckOptions(hasWorkload bool, options []world.Option) error {
 	switch {
+	case fullmode.Refusal != nil:
+		return fullmode.Refusal
 	case slices.ContainsFunc(options, func(o world.Option) bool { return o == nil }):
 		return errors.New("an option is nil")
 	case world.RulesOf(options...).Invalid != nil:
@@ -34,7 +37,7 @@ func CheckOptions(hasWorkload bool, options []world.Option) error {
 
 // checkProgramOptions checks the options that make a client like a process in production.
 func checkProgramOptions(r *config.Config) error {
-	const needsMachines = `simtest.%s needs simulated machines, which "go test" does not provide: run "go tool replay test"`
+	const needsMachines = `simtest.%s needs simulated machines: add ` + fullmode.Import + ` to a test file, or run "go tool replay test"`
 	malformed := slices.IndexFunc(r.Env, func(setting string) bool { return strings.Index(setting, "=") < 1 })
 	switch {
 	case r.Variables != nil && !hooks.Enabled():
