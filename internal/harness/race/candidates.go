@@ -73,6 +73,7 @@ func (s *Search) See(r *Run) {
 		}
 	}
 	s.offerBackground(r, t)
+	t.dropCalls()
 }
 
 // offerCall offers all candidates at one call. Own is its step, or else the result of workerStep.

@@ -21,7 +21,16 @@ import (
 type trace struct {
 	sc         scenario.Scenario // with pinned inputs
 	steps      []*step           // in the order of their start
-	background []*call           // that no action has caused, such as those of a worker
+	background []*call           // that no action has caused, such as those of a worker; nil after dropCalls
+}
+
+// dropCalls frees what only the listing of candidates needs. A script needs the steps, and the calls that its example
+// points to. All other calls, each with a target, would take most of the memory of a search with long sequences.
+func (t *trace) dropCalls() {
+	t.background = nil
+	for _, s := range t.steps {
+		s.calls, s.ids = nil, nil
+	}
 }
 
 // A step is an action that the run has done.
@@ -33,9 +42,9 @@ type step struct {
 	began    clock.Duration
 	lasted   clock.Duration
 
-	calls     []*call
+	calls     []*call // nil after dropCalls
 	footprint Footprint
-	ids       map[string]bool // see call.ids; also its arguments
+	ids       map[string]bool // see call.ids; also its arguments; nil after dropCalls
 	isOpaque  bool            // it has taken time, and no server has seen what it used
 	behaviour uint64          // a hash of its name, and of the lines and results of its calls
 }
