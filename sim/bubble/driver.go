@@ -52,6 +52,7 @@ type core struct {
 	w           *world.World
 	t           *testing.T
 	newProtocol func() Protocol
+	requests    requestCache
 
 	ended      chan struct{}       // closed at the end
 	transports []redlock.Transport // of each client, by its Slot

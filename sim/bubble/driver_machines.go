@@ -39,6 +39,8 @@ type machineDriver struct {
 
 	watch func(*cluster.Client) callsite.Watcher
 
+	printers callsite.Printers
+
 	variables *variables.Set // that each program has for itself, or nil
 }
 

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 
-	"driftlock/internal/simdata/callsite"
 	"driftlock/sim/cluster"
 	"driftlock/sim/world"
 )
@@ -35,7 +34,8 @@ func (p process) Logged(text string) {
 // Prints implements scheduler.Process. With -v, t.Log writes to standard output too, and that stays real. So does what a
 // test file prints, unless it is part of a program with its own variables.
 func (p process) Prints(text string) (taken bool) {
-	if callsite.Here().Within("testing.(*chattyPrinter)") || !p.OwnsVariables() && callsite.CalledByTest() {
+	by := p.d.printers.OfHook()
+	if by.IsTestLog || by.InTest && !p.OwnsVariables() {
 		return false
 	}
 	const longest = 1000

@@ -5,11 +5,14 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit/child"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
@@ -113,4 +116,35 @@ func TestExitPrintsTheLastLines(t *testing.T) {
 	if err := child.Run(); err == nil || !strings.HasPrefix(stderr.String(), want) {
 		t.Errorf("%v: %s", err, &stderr)
 	}
+}
+
+// Printing must not order goroutines for the race detector more than it has to.
+func TestRaceBesideLogLineIsFound(t *testing.T) {
+	machines.Need(t)
+	if info, _ := debug.ReadBuildInfo(); !slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		t.Skip("it needs -race")
+	}
+	for name, racy := range map[string]func(count *int){
+		"logged":  func(count *int) { *count++; slog.Info("counted") },
+		"printed": func(count *int) { os.Stderr.WriteString("counting\n"); *count++ },
+	} {
+		t.Run(name, func(t *testing.T) {
+			child.Fails(t, func() { runTwice(t, racy) }, `DATA RACE \w+ at \S+ by goroutine \d+: \S+TestRaceBesideLogLine`)
+		})
+	}
+}
+
+// runTwice calls a function on two goroutines of one client, with the same variable.
+func runTwice(t *testing.T, f func(*int)) {
+	on(t, "c1", func(*sim.Process) {
+		var shared int
+		var all sync.WaitGroup
+		for range 2 {
+			all.Go(func() {
+				f(&shared)
+				time.Sleep(time.Second)
+			})
+		}
+		all.Wait()
+	})
 }

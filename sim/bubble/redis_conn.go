@@ -84,7 +84,6 @@ type conn struct {
 	wasReset      bool           // by a fault
 	onReply       func()         // an aimed fault, for when the client has read its next bytes
 	silence       *notes.Silence // nil, unless one has struck it
-	parsed        map[string]endpoint.Message
 	readDeadline  time.Time
 	writeDeadline time.Time
 }
@@ -221,31 +220,13 @@ func (c *conn) refuseData(calls []history.Call) {
 // split returns the whole requests among what has been written. Bytes of another protocol are none, so a trace shows
 // only their number. The caller holds the mutex.
 func (c *conn) split() endpoint.Message {
-	m := c.parse()
+	m := c.d.requests.split(c.machine, c.out)
 	if !c.used && c.machine.SpeaksRedis() {
 		c.used, c.foreign = true, serving.Foreign(c.out)
 	}
 	if c.foreign != "" {
 		return endpoint.Message{Length: len(c.out), Text: fmt.Sprintf("%d bytes of %s", len(c.out), c.foreign)}
 	}
-	return m
-}
-
-// parse remembers the last messages, because code that polls sends the same again and again.
-func (c *conn) parse() endpoint.Message {
-	const longest, most = 1024, 64
-	if len(c.out) > longest || !c.machine.SpeaksRedis() {
-		return c.machine.Split(c.out)
-	}
-	m, known := c.parsed[string(c.out)]
-	if !known {
-		if c.parsed == nil || len(c.parsed) == most {
-			c.parsed = map[string]endpoint.Message{}
-		}
-		m = c.machine.Split(c.out)
-		c.parsed[string(c.out)] = m
-	}
-	m.Calls = slices.Clone(m.Calls)
 	return m
 }
 

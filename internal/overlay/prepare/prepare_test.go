@@ -91,3 +91,24 @@ func compile(t *testing.T, dir, path, archive, importCfg string) {
 	files, _ := filepath.Glob(filepath.Join(dir, "*.go"))
 	must(t, wrap(filepath.Join(build.ToolDir, "compile"), append(args, files...)))
 }
+
+// The vet of this test does not exist, so the wrapper succeeds only if it skips the package.
+func TestVetSkipsOnlyImportedStandardPackages(t *testing.T) {
+	for name, c := range map[string]struct {
+		flags                 []string
+		isImported, isSkipped bool
+	}{
+		"an imported standard package": {standardVetFlags, true, true},
+		"a tested standard package":    {standardVetFlags, false, false},
+		"a library":                    {[]string{"-atomic", "-printf"}, true, false},
+	} {
+		dir := t.TempDir()
+		config := filepath.Join(dir, "vet.cfg")
+		text := fmt.Appendf(nil, `{"VetxOnly": %t, "VetxOutput": %q}`, c.isImported, filepath.Join(dir, "vet.out"))
+		must(t, os.WriteFile(config, text, 0o666))
+		err := wrap(filepath.Join(dir, "vet"), append(c.flags, config))
+		if isSkipped := err == nil; isSkipped != c.isSkipped {
+			t.Errorf("%s: got the error %v", name, err)
+		}
+	}
+}

@@ -48,9 +48,6 @@ func IsUsers(pc uintptr) bool { return Stack{pc}.Frames()[0].isUsers() }
 // running.
 func CalledByDriftlock() bool { return callerOfHook(Here().Frames()).isOurs() }
 
-// CalledByTest is CalledByDriftlock for a test file.
-func CalledByTest() bool { return callerOfHook(Here().Frames()).inTest() }
-
 // callerOfHook returns the zero Frame if the standard library is alone.
 func callerOfHook(frames []Frame) Frame {
 	for len(frames) > 0 && frames[0].isSimulator() {

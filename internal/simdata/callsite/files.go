@@ -25,7 +25,7 @@ func shortName(file string, all []string) string {
 // usersFiles returns the user's files that have code in the binary. The runtime has no list of functions, so this walks the
 // text segment. It may run on a machine, where a map would draw from that machine's random numbers, so it makes none.
 var usersFiles = sync.OnceValue(func() (files []string) {
-	const block, alignment = 2048, 16
+	const block = 2048
 	start := reflect.ValueOf(Here).Pointer()
 	for runtime.FuncForPC(start) != nil {
 		start -= block
@@ -33,10 +33,8 @@ var usersFiles = sync.OnceValue(func() (files []string) {
 	for first := (Frame{}); ; start += block {
 		last := functionAt(start + block)
 		isForeign := first.pkg() == last.pkg() && !first.isUsers() && !last.isUsers() // the linker keeps a package together
-		for pc := start; pc < start+block && !isForeign; pc += alignment {
-			if f := functionAt(pc); f.isUsers() && !slices.Contains(files, f.File) {
-				files = append(files, f.File)
-			}
+		if !isForeign {
+			files = withUsersFiles(files, start, start+block, first, last)
 		}
 		if last == (Frame{}) {
 			return files
@@ -44,6 +42,22 @@ var usersFiles = sync.OnceValue(func() (files []string) {
 		first = last
 	}
 })
+
+// withUsersFiles adds the user's files that have code between two addresses, at which are the functions first and last.
+// It bisects, because most functions span many addresses.
+func withUsersFiles(files []string, from, to uintptr, first, last Frame) []string {
+	const alignment = 16
+	if first != last && to-from > alignment {
+		middle := from + (to-from)/2
+		between := functionAt(middle)
+		files = withUsersFiles(files, from, middle, first, between)
+		return withUsersFiles(files, middle, to, between, last)
+	}
+	if first.isUsers() && !slices.Contains(files, first.File) {
+		files = append(files, first.File)
+	}
+	return files
+}
 
 // functionAt returns the beginning of the function with an address, or the zero Frame.
 func functionAt(pc uintptr) Frame {

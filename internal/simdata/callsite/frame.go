@@ -66,9 +66,12 @@ func (f Frame) within(paths ...string) bool {
 	})
 }
 
-func (f Frame) isSimulator() bool {
-	return f.within(module+"/sim", module+"/internal") && !f.inTest()
-}
+var (
+	simulatorPaths = []string{module + "/sim", module + "/internal"}
+	lockPaths      = []string{module + "/redlock", module + "/clock"}
+)
+
+func (f Frame) isSimulator() bool { return f.within(simulatorPaths...) && !f.inTest() }
 
 func (f Frame) isHarness() bool {
 	return f.isSimulator() || f.within("panic", "runtime", "iter", "pgregory.net/rapid")

@@ -149,7 +149,7 @@ var MainModule = sync.OnceValue(func() string {
 
 func (f Frame) inTest() bool { return strings.HasSuffix(f.File, "_test.go") }
 
-func (f Frame) isOurs() bool { return f.isSimulator() || f.within(module+"/redlock", module+"/clock") }
+func (f Frame) isOurs() bool { return f.isSimulator() || f.within(lockPaths...) }
 
 func (f Frame) isUsers() bool {
 	return f.inTest() || !f.isOurs() && f.within(MainModule(), "main", "command-line-arguments") && !f.isBorrowed()

@@ -16,3 +16,10 @@ func (p *Path) Find() bool {
 	*p = Path{}
 	return unwinder != nil && unwinder.ReturnAddresses(p[:]) && p[len(p)-1] == 0
 }
+
+func (p *Path) hash() (h uintptr) {
+	for _, pc := range p {
+		h = 31*h + pc
+	}
+	return h
+}

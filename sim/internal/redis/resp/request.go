@@ -16,13 +16,13 @@ func Request(b []byte) (args []string, n int, bad Error) {
 	if n == 0 {
 		return nil, 0, ""
 	}
-	if line == "" || line[0] != '*' { // an inline command
-		for _, f := range bytes.Fields([]byte(line)) {
+	if len(line) == 0 || line[0] != '*' { // an inline command
+		for _, f := range bytes.Fields(line) {
 			args = append(args, string(f))
 		}
 		return args, n, ""
 	}
-	count, err := strconv.Atoi(line[1:])
+	count, err := strconv.Atoi(string(line[1:]))
 	if err != nil || count > 1<<20 {
 		return nil, len(b), "ERR Protocol error: invalid multibulk length"
 	}
@@ -33,10 +33,10 @@ func Request(b []byte) (args []string, n int, bad Error) {
 		if k == 0 {
 			return nil, 0, ""
 		}
-		if line == "" || line[0] != '$' {
+		if len(line) == 0 || line[0] != '$' {
 			return nil, len(b), Errorf("Protocol error: expected '$', got '%.1s'", line)
 		}
-		length, err := strconv.Atoi(line[1:])
+		length, err := strconv.Atoi(string(line[1:]))
 		if err != nil || length < 0 || length > maxBulk {
 			return nil, len(b), "ERR Protocol error: invalid bulk length"
 		}
@@ -52,10 +52,10 @@ func Request(b []byte) (args []string, n int, bad Error) {
 
 // header returns the first line of b, and its length with the line break, or 0 if the line is
 // not complete.
-func header(b []byte) (line string, n int) {
+func header(b []byte) (line []byte, n int) {
 	i := bytes.IndexByte(b, '\n')
 	if i < 0 {
-		return "", 0
+		return nil, 0
 	}
-	return string(bytes.TrimSuffix(b[:i], []byte("\r"))), i + 1
+	return bytes.TrimSuffix(b[:i], []byte("\r")), i + 1
 }

@@ -70,6 +70,7 @@ func compile(text string) (*Script, resp.Error) {
 	if err != nil {
 		return nil, resp.Errorf("Error compiling script (new function): %s", strings.TrimSpace(err.Error()))
 	}
+	s.proto.IsVarArg &^= lua.VarArgNeedsArg // each call would build a table "arg", which a main chunk cannot name
 	return s, ""
 }
 

@@ -46,6 +46,7 @@ type Interpreter struct {
 	readOnly    []*lua.LTable
 	random      draw.Stream
 	budget      budget
+	onError     *lua.LFunction // calls notePlace
 
 	// Of the script that runs:
 	server  Server
@@ -66,6 +67,7 @@ func New(seed uint64) *Interpreter {
 	l.SetMetatable(l.G.Global, metatable)
 	in.protect(metatable)
 	in.environment = in.newEnvironment()
+	in.onError = l.NewFunction(in.notePlace)
 	l.SetContext(&in.budget)
 	return in
 }
@@ -75,12 +77,12 @@ func (in *Interpreter) Run(s *Script, server Server, keys, args []string) resp.V
 	in.server, in.version, in.budget.steps = server, 2, 0
 	l := in.state
 	defer l.SetTop(0)
-	l.G.Global.RawSetString("KEYS", in.toLua(resp.Bulks(keys...)))
-	l.G.Global.RawSetString("ARGV", in.toLua(resp.Bulks(args...)))
+	l.G.Global.RawSetString("KEYS", in.list(keys))
+	l.G.Global.RawSetString("ARGV", in.list(args))
 	main := l.NewFunctionFromProto(s.proto)
 	main.Env = in.environment
 	l.Push(main)
-	err := l.PCall(0, 1, l.NewFunction(in.notePlace))
+	err := l.PCall(0, 1, in.onError)
 	if in.budget.Err() != nil {
 		return server.Unsimulated(busyScript)
 	}
@@ -88,6 +90,15 @@ func (in *Interpreter) Run(s *Script, server Server, keys, args []string) resp.V
 		return resp.Error(fmt.Sprintf("%s script: %s, on @%s.", errorText(err), s.Hash, in.where))
 	}
 	return in.fromLua(l.Get(-1), 0)
+}
+
+// list returns strings as a Lua array.
+func (in *Interpreter) list(texts []string) *lua.LTable {
+	t := in.state.CreateTable(len(texts), 0)
+	for i, text := range texts {
+		t.RawSetInt(i+1, lua.LString(text))
+	}
+	return t
 }
 
 // notePlace is the handler of errors that end a script.

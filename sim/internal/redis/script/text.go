@@ -76,6 +76,12 @@ func toNumber(l *lua.LState) int {
 }
 
 func parseNumber(text string) (n lua.LNumber, ok bool) {
+	if text == "" {
+		return 0, false
+	}
+	if whole, err := strconv.Atoi(text); err == nil && whole != 0 { // the usual case; "-0" needs a float
+		return lua.LNumber(whole), true
+	}
 	text = strings.ToLower(strings.TrimSpace(text))
 	if strings.Contains(text, "_") { // only Go allows it between digits
 		return 0, false

@@ -44,6 +44,17 @@ func (c *command) is(t trait) bool { return c.traits&t != 0 }
 
 var commands = map[string]*command{}
 
+// lowerNames has the name of each command under the two usual spellings, in lower and in upper case.
+var lowerNames = map[string]string{}
+
+// lowerName is strings.ToLower, without an allocation for the name of a command.
+func lowerName(name string) string {
+	if lower, isKnown := lowerNames[name]; isKnown {
+		return lower
+	}
+	return strings.ToLower(name)
+}
+
 // A row defines a command. Its syntax has a word for each argument that is required. "word..." may be repeated, and
 // "..." stands for options. These words have a meaning:
 //
@@ -67,6 +78,8 @@ func define(keyType keyspace.Type, rows []row) {
 			words: words, variadic: variadic, repeats: variadic && !strings.HasSuffix(required, " "),
 			keyType: keyType, traits: r.traits, do: r.do,
 		}
+		lowerNames[words[0]] = words[0]
+		lowerNames[strings.ToUpper(words[0])] = words[0]
 	}
 }
 
@@ -93,7 +106,7 @@ func (c *command) firstKey(args []string) string {
 
 // lookUp returns a command and puts its name in lower case, or returns the error that refuses it.
 func (s *session) lookUp(args []string) (*command, resp.Error) {
-	name := strings.ToLower(args[0])
+	name := lowerName(args[0])
 	c := commands[name]
 	switch {
 	case c == nil && lacksCommand(strings.ToUpper(name)):

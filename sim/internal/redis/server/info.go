@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"driftlock/sim/internal/redis/keyspace"
@@ -25,7 +26,7 @@ func init() {
 func (s *session) time([]string) resp.Value {
 	wall := s.srv.machine.Wall()
 	micros := s.keys.Now()*1000 + (wall-node.Milliseconds(wall)*1e6)/1000
-	return resp.Bulks(fmt.Sprint(micros/1e6), fmt.Sprint(micros%1e6))
+	return resp.Bulks(strconv.FormatInt(micros/1e6, 10), strconv.FormatInt(micros%1e6, 10))
 }
 
 // info has the fields by which clients tell what they are connected to. Those on memory and persistence are constants: a

@@ -48,10 +48,13 @@ func (s *session) popList(args []string) resp.Value {
 	if bad := checkCount(args); bad != nil {
 		return bad
 	}
-	if len(args) == 3 && !s.entry(args[1]).Exists() {
+	switch {
+	case s.entry(args[1]).Exists(): // miniredis gets no idle poll, which would stay in the log of writes
+		return mini(s, args)
+	case len(args) == 3:
 		return resp.NullArray{}
 	}
-	return mini(s, args)
+	return resp.Null{}
 }
 
 func isNoEnd(word string) bool { return !has([]string{"left", "right"}, word) }

@@ -71,7 +71,7 @@ func (s *session) eval(args []string) resp.Value {
 	bad := errNoScript
 	if name == "eval" {
 		compiled, bad = s.srv.load(args[1])
-	} else {
+	} else if compiled = s.srv.scripts[args[1]]; compiled == nil {
 		compiled = s.srv.scripts[strings.ToLower(args[1])]
 	}
 	switch {
