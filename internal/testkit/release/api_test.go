@@ -32,12 +32,27 @@ func TestExportedNames(t *testing.T) {
 	})
 }
 
-var internalFolder = regexp.MustCompile(`driftlock/(\w+/)*internal/(\w+/)*`)
+var internalType = regexp.MustCompile(`driftlock/(\w+/)*internal(/\w+)*\.\w+`)
 
-// onlyMoved reports whether "OLD to NEW" differ only in the folder of an internal type, which no user can name.
+// onlyMoved reports whether "OLD to NEW" differ only in the packages or names of internal types, which no user can name.
 func onlyMoved(change string) bool {
-	old, today, _ := strings.Cut(internalFolder.ReplaceAllString(change, ""), " to ")
+	old, today, _ := strings.Cut(internalType.ReplaceAllString(change, "internal"), " to ")
 	return old != "" && old == today
+}
+
+func TestOnlyInternalTypesMayMove(t *testing.T) {
+	const old = "func(int) *driftlock/internal/model/rules.Rules"
+	for today, want := range map[string]bool{
+		"func(int) *driftlock/sim/internal/rules.Rules":        true,
+		"func(int) *driftlock/internal/simdata/config.Config":  true,
+		"func(int) driftlock/internal/simdata/config.Config":   false,
+		"func(bool) *driftlock/internal/simdata/config.Config": false,
+		"func(int) *driftlock/sim/rules.Rules":                 false,
+	} {
+		if got := onlyMoved(old + " to " + today); got != want {
+			t.Errorf("%s: got %v, want %v", today, got, want)
+		}
+	}
 }
 
 // api loads the public packages of the module in dir.

@@ -77,11 +77,15 @@ func TestCorrectTestsPass(t *testing.T) {
 	})
 }
 
-// TestStrictTestsKeepTheirVerdicts runs the suites of the releases that have DRIFTLOCK_STRICT=1. That gate must let each
-// TestStrict pass, whatever later releases warn of, and must still stop each TestGated.
-func TestStrictTestsKeepTheirVerdicts(t *testing.T) {
-	t.Setenv("DRIFTLOCK_STRICT", "1")
-	eachSuiteWith(t, "strict_test.go", func(t *testing.T, s suite) {
+func TestStrictTestsKeepTheirVerdicts(t *testing.T) { checkGate(t, "1", "strict_test.go") }
+
+func TestFullGateKeepsItsVerdicts(t *testing.T) { checkGate(t, "all", "full_gate_test.go") }
+
+// checkGate runs the suites that have a file, with a setting of DRIFTLOCK_STRICT. That gate must let each TestStrict
+// pass, whatever later releases warn of, and must still stop each TestGated.
+func checkGate(t *testing.T, setting, file string) {
+	t.Setenv("DRIFTLOCK_STRICT", setting)
+	eachSuiteWith(t, file, func(t *testing.T, s suite) {
 		for _, name := range strings.Fields(succeed(t, s.dir, s.binary, "-test.list=^Test(Strict|Gated)")) {
 			needsMachines := strings.Contains(name, "OnMachines")
 			if needsMachines != s.onMachines && (needsMachines || !long()) {

@@ -10,6 +10,7 @@ import (
 
 	"driftlock/internal/testkit/testservers"
 	"driftlock/sim/scenario"
+	"driftlock/sim/simmysql"
 	"driftlock/sim/simpg"
 )
 
@@ -40,6 +41,8 @@ var correctExamples = []struct {
 	{"295bd392", "examples/postgres", ". ./tickets", "^Test(Claim|Fixed)$", true},
 	{"9284850c", "examples", "./guides/lease ./guides/seats", "^Test(Margin|CancelAtOnce)$", false},
 	{"9284850c", "examples/postgres", ".", "^TestVersionWithstandsFailover$", true},
+	{"0dfaf381", "examples/postgres", ".", "^TestAdvisoryLockOnItsConnection$", true},
+	{"0dfaf381", "examples/mysql", ".", "^Test(ForUpdate|GetLockOnItsConnection|UniqueOrder)$", true},
 }
 
 // TestExamples runs the correct tests among the examples of a release, on today's simulator.
@@ -80,6 +83,7 @@ func TestSavedFailuresOfExamples(t *testing.T) {
 		{"295bd392", "examples/postgres", "tickets"},
 		{"9284850c", "examples", "guides/lease"},
 		{"9284850c", "examples", "guides/seats"},
+		{"0dfaf381", "examples/mysql", "."},
 	} {
 		name := filepath.Join(c.release, c.module, c.folder)
 		t.Run(name, func(t *testing.T) {
@@ -103,8 +107,11 @@ func TestSavedFailuresOfExamples(t *testing.T) {
 // exampleModule returns the folder of a module of a release, which now imports today's Driftlock.
 func exampleModule(t *testing.T, release, module string) (dir string) {
 	t.Helper()
-	if module == "examples/postgres" {
-		needPostgres(t)
+	switch module {
+	case "examples/postgres":
+		needServer(t, "postgres", simpg.Available())
+	case "examples/mysql":
+		needServer(t, "mariadb", simmysql.Available())
 	}
 	today, err := filepath.Abs(string(current))
 	check(t, err)
@@ -123,14 +130,15 @@ func ownVersion(t *testing.T, module string) string {
 	return strings.TrimSpace(succeed(t, ".", "go", "list", "-m", "-f={{.Path}}@{{.Version}}", module))
 }
 
-func needPostgres(t *testing.T) {
+// needServer skips or fails the test if the search for a server has ended with an error.
+func needServer(t *testing.T, kind testservers.Kind, err error) {
 	t.Helper()
-	if err := simpg.Available(); err != nil {
-		testservers.Need(t, "postgres", errors.Join(testservers.ErrMissing, err))
+	if err != nil {
+		testservers.Need(t, kind, errors.Join(testservers.ErrMissing, err))
 	}
 }
 
-// keepHelper gives a module its own copy of the one internal package that examples import. So today's is free to change.
+// keepHelper gives a module its own copy of the internal package that checks the reports of examples. So today's is free to change.
 func (tr tree) keepHelper(t *testing.T, module string) {
 	t.Helper()
 	const helper = "internal/testkit/child"

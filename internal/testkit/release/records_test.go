@@ -32,6 +32,11 @@ func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 		{"9284850c", "PassedWithInputs-*", 0, "PASS", "cancel=4281"},
 		{"9284850c", "Failed-*", 1, "FAIL", "c2 drew batch"},
 		{"9284850c", "Gated-*", 1, "FAIL", "no-evidence"},
+		{"0dfaf381", "Passed-*", 0, "PASS", "906ms"},
+		{"0dfaf381", "PassedWithModel-*", 0, "PASS", "get="},
+		{"0dfaf381", "Allowed-*", 0, "PASS", "refund"},
+		{"0dfaf381", "Failed-*", 1, "FAIL", "stuck-action"},
+		{"0dfaf381", "Gated-*", 1, "FAIL", "idle-action"},
 	} {
 		t.Run(c.release+"/"+c.files, func(t *testing.T) {
 			files := glob(t, recordsOf(c.release)+"/TestRecord"+c.files+".jsonl")
