@@ -2,9 +2,11 @@ package bubble
 
 import (
 	"slices"
+	"strings"
 
 	"driftlock/internal/simdata/callsite"
 	"driftlock/internal/simdata/notes"
+	"driftlock/internal/simdata/rules"
 	"driftlock/sim/internal/scheduler"
 )
 
@@ -35,6 +37,30 @@ func (d *machineDriver) Leaks() (leaks []notes.Leak) {
 		}
 	}
 	return leaks
+}
+
+// Piles implements supervision.Supervisor. A goroutine that only sleeps ends by itself.
+func (d *machineDriver) Piles() (piles []notes.Pile) {
+	sc := &d.w.Scenario
+	if sc.Service.Probes == 0 {
+		return nil
+	}
+	young := slices.DeleteFunc(d.fleet.Lives(), func(g scheduler.Life) bool {
+		i := slices.Index(d.fleet.clients, g.Machine)
+		return i < 0 || d.w.Clients[i].Conf.Host || g.Began < int64(rules.RecoveredBy(sc))
+	})
+	for _, pile := range groupsOf(young, func(g scheduler.Life) uintptr { return g.CreatedAt }) {
+		if len(pile) < sc.Service.Probes {
+			continue
+		}
+		first, last := pile[0], pile[len(pile)-1]
+		trace := scheduler.Traces(pile[:1])[first.ID]
+		isOfStandardLibrary := callsite.InnermostLine(callsite.Parse(trace)) == ""
+		if !isOfStandardLibrary && !strings.Contains(trace, "\ntime.Sleep(") {
+			piles = append(piles, notes.Pile{Count: len(pile), First: first.Began, Last: last.Began, Trace: trace})
+		}
+	}
+	return piles
 }
 
 // A pileFinder has two instants of the calm time.

@@ -31,6 +31,7 @@ type peers struct {
 	*tcp.Network
 	listeners []*socket
 	dialled   map[*net.TCPAddr]*socket // by the pointer that LocalAddr returns, which TLS passes on
+	ofUsers   []*socket                // that users have dialled to clients, in order
 	raw       *socket                  // whose RawRead runs
 	gone      bool                     // the run is over and cleaned up
 }
@@ -71,6 +72,9 @@ func (p process) Listen(at *net.TCPAddr) (net.Conn, error) {
 		return nil, err
 	}
 	p.d.w.Rules().Notes.AddListener(p.client.ID)
+	if !p.client.Conf.Host {
+		p.d.w.Rules().Notes.Listen(p.client.ID, kernel.Local.Port, p.d.Now())
+	}
 	l := p.newSocket(kernel)
 	n.listeners = append(n.listeners, l)
 	return l, nil
@@ -90,12 +94,14 @@ func (p process) dialPeer(ctx context.Context, to int, remote net.TCPAddr, addre
 	n := p.acquirePeers()
 	s := p.newSocket(n.Dial(p.client, to, remote, address))
 	n.dialled[s.kernel.Local], s.calls = s, p.d.callsTo(to, remote.Port) // a server may speak before the dial returns
+	p.noteDial(s)
 	err := s.awaitConnection(ctx)
 	if err == nil {
 		return s, nil
 	}
 	delete(n.dialled, s.kernel.Local)
 	s.kernel.Close()
+	p.noteFailedDial()
 	if err == syscall.ECONNREFUSED {
 		if err = os.NewSyscallError("connect", err); remote.IP.IsLoopback() { // as in localhost:6379
 			err = fmt.Errorf("%w (nothing listens on that port of %s; %s)", err, p.client.Conf.Name, p.unknown())

@@ -56,7 +56,8 @@ type Call struct {
 
 // A Change is what a call does to a variable if it takes effect. See [Var.Becomes].
 type Change struct {
-	begin func(*Call)
+	begin     func(*Call)
+	isVisible bool // a read can tell its value from the initial one
 }
 
 // Do makes a call, which makes the changes if it takes effect.
@@ -72,8 +73,14 @@ func Do(p *sim.Process, call func() Outcome, changes ...Change) *Call {
 	outcome := call()
 	m.locked(func() { c.Outcome, c.ended = outcome, m.tick() })
 	use := notes.ModelUse{Calls: 1}
-	if outcome == Unknown {
+	switch outcome {
+	case Unknown:
 		use.Unknown = 1
+	case Refused:
+		use.Refused = 1
+	}
+	if slices.ContainsFunc(changes, func(change Change) bool { return change.isVisible }) {
+		use.Writes = 1
 	}
 	c.count(use)
 	return c
@@ -137,13 +144,32 @@ func Variable[T comparable](p *sim.Process, name ...any) *Var[T] {
 
 // Becomes is the change that gives the variable a value, for [Do].
 func (v *Var[T]) Becomes(value T) Change {
-	return Change{func(c *Call) { v.writes = append(v.writes, write[T]{c, value}) }}
+	return Change{func(c *Call) { v.writes = append(v.writes, write[T]{c, value}) }, isWritten(value)}
 }
 
 // Possible returns the values that the variable may have had during a call, the oldest first. The call's own change is not among
 // them, so they are also the values that it may have replaced.
 func (v *Var[T]) Possible(c *Call) (values []T) {
-	c.count(notes.ModelUse{Judged: 1})
+	values = v.possible(c)
+	c.countRead(slices.ContainsFunc(values, isWritten))
+	return values
+}
+
+// isWritten reports whether a value differs from the one with which a variable begins.
+func isWritten[T comparable](value T) bool {
+	var zero T
+	return value != zero
+}
+
+func (c *Call) countRead(seesWrite bool) {
+	use := notes.ModelUse{Judged: 1}
+	if seesWrite {
+		use.Seen = 1
+	}
+	c.count(use)
+}
+
+func (v *Var[T]) possible(c *Call) (values []T) {
 	v.model.locked(func() {
 		replacedBy := 0 // the latest start of a write that was done before the call
 		for _, w := range v.writes {
@@ -166,7 +192,8 @@ func (v *Var[T]) Saw(c *Call, value T) {
 	if c.Outcome != Done {
 		return
 	}
-	if possible := v.Possible(c); !slices.Contains(possible, value) {
+	c.countRead(isWritten(value))
+	if possible := v.possible(c); !slices.Contains(possible, value) {
 		texts := make([]string, len(possible))
 		for i, other := range possible {
 			texts[i] = fmt.Sprintf("%#v", other)

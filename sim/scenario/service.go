@@ -27,6 +27,16 @@ type Service struct {
 
 	// FailsOn names a warning, such as "stuck-action", that fails this scenario with any setting of DRIFTLOCK_STRICT.
 	FailsOn string `json:"fails_on,omitzero"`
+
+	// Demands is what must work in the second half of the calm time if FailsOn is "stops-working": with Probes the name of an
+	// action, and otherwise that of marked work.
+	Demands string `json:"demands,omitzero"`
+
+	// Probes is how often simtest.Repeat calls each action in the second half of the calm time. Only FailsOn fails such a run.
+	Probes int `json:"probes,omitzero"`
+
+	// UpAt is the true time by which the service listens if nothing goes wrong. A user's simtest.Repeat waits until then.
+	UpAt clock.Duration `json:"up_at,omitzero"`
 }
 
 // CalmFrom returns the true time at which the calm time begins, or Never if the scenario has none.
@@ -48,6 +58,8 @@ func (c *checker) service() {
 		within(c, "service.recovery", s.Recovery, 1, c.Until-1)
 		within(c, "service.shutdown", s.Shutdown, 1, MaxSpan)
 		within(c, "service.socket_buffer", s.SocketBuffer, 0, maxSocketBuffer)
+		within(c, "service.probes", s.Probes, 0, maxList)
+		within(c, "service.up_at", s.UpAt, 0, MaxSpan)
 		if s.FailsOn != "" {
 			c.oneOf("service.fails_on", s.FailsOn, finding.Names())
 		}

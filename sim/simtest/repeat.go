@@ -12,6 +12,7 @@ import (
 	"driftlock/sim/bubble"
 	"driftlock/sim/internal/scheduler"
 	"driftlock/sim/internal/supervision"
+	"driftlock/sim/scenario"
 )
 
 // Repeat runs a drawn sequence of named actions, as rapid's Repeat does. An action draws its arguments with [Input]:
@@ -31,6 +32,12 @@ import (
 // Repeat returns after the last action. It begins none once p.Context has ended, nor in the calm time of [sim.Service]. An
 // action that has not returned after that time gets the warning "stuck-action". A pass counts each action, and a failure is
 // shrunk to the actions that it needs.
+//
+// On one of the [Users], Repeat first waits for as long as the service takes to listen without faults. Some runs don't wait.
+//
+// Under the full gate, some runs are made again with probes: Repeat then calls each action a few more times in the calm time. An
+// action that is always answered without faults must be answered again, or the test fails with "stops-working". No other check
+// counts in those runs. AllowWarnings("stops-working") turns them off.
 func Repeat(p *sim.Process, actions map[string]func()) {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(actions)) {
@@ -46,15 +53,17 @@ func Repeat(p *sim.Process, actions map[string]func()) {
 	}
 	var steps []*inputs.Step
 	scheduler.Aside(func() { steps = inputs.Of(p).Sequence(p, names) })
+	awaitService(p)
 	checkInvariant(p, nil, actions[""])
 	for _, step := range steps {
 		if !awaitStep(p, step) {
-			return
+			break
 		}
 		scheduler.Aside(func() { bubble.Log(p, "action "+step.Name) })
 		runStep(p, step, actions[step.Name])
 		checkInvariant(p, step, actions[""])
 	}
+	probe(p, names, actions)
 }
 
 // SkipAction ends the action of [Repeat] that calls it, because that does not apply now:
@@ -79,6 +88,22 @@ func SkipAction(p *sim.Process) {
 
 // skipped is the panic with which SkipAction leaves an action.
 type skipped struct{}
+
+// awaitService lets a user wait until the service is up, if the scenario says when that is.
+func awaitService(p *sim.Process) {
+	sc := p.Scenario()
+	if sc.Service == nil || !sc.Clients[clientNumber(p)].User {
+		return
+	}
+	if wait := time.Duration(sc.Service.UpAt) - p.TrueTime(); wait > 0 {
+		_ = p.Sleep(wait) // the first step notices if the run has ended
+	}
+}
+
+// clientNumber returns the place of a process's machine among the clients of its scenario.
+func clientNumber(p *sim.Process) int {
+	return slices.IndexFunc(p.Scenario().Clients, func(c scenario.Client) bool { return c.Name == p.Client() })
+}
 
 // awaitStep waits until an action is due, and reports whether it is to run.
 func awaitStep(p *sim.Process, step *inputs.Step) bool {

@@ -35,11 +35,11 @@ func (w *World) inputSource() *inputs.Source {
 
 // actionOfCaller returns the step of simtest.Repeat for which the calling goroutine works, if the run is to note that.
 func (w *World) actionOfCaller() *inputs.Step {
-	if !w.mode().Survey {
-		return nil
-	}
 	if driver, onMachines := w.driver.(supervisor); onMachines {
 		return driver.Action()
+	}
+	if !w.mode().Survey { // it would take a stack for each call
+		return nil
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -56,6 +56,10 @@ func (w *World) noteModelUse(use notes.ModelUse) {
 	action := ""
 	if step := w.inputs.StepOfCaller(); step != nil {
 		action = step.Name
+		if told := &step.Told; use.Calls > 0 {
+			told.IsUnknown, told.IsRefused = use.Unknown > 0, use.Refused > 0
+			told.IsDone = !told.IsUnknown && !told.IsRefused
+		}
 	}
 	w.rules.Notes.Model.Add(action, use)
 }

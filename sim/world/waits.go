@@ -30,6 +30,7 @@ func (w *World) noteWaits() {
 	if noted == nil {
 		return
 	}
+	noted.Programs = w.programsNow()
 	for _, step := range noted.Inputs.Running() {
 		if p := step.Process.(*Process); !p.client.Dead && !w.rules.AllowedWarnings.Cover(rules.StuckAction, step.Name) {
 			stuck := notes.WaitingAction{Process: p.name, Name: step.Name, Since: time.Duration(step.Began), Trace: traceOf(step.Goroutine)}
@@ -42,7 +43,25 @@ func (w *World) noteWaits() {
 	}
 	if driver, onMachines := w.driver.(supervisor); onMachines {
 		noted.Waits.Leaks = driver.Leaks()
+		noted.Waits.Piles = driver.Piles()
 	}
+}
+
+func (w *World) programsNow() *notes.Programs {
+	all := new(notes.Programs)
+	for id := range w.Scenario.Clients {
+		switch c := w.Current(id); {
+		case c.Dead:
+			all.Down |= 1 << id
+		case w.programs[c.Slot].running == 0:
+			all.Returned |= 1 << id
+		}
+		if w.downs[id] > 0 {
+			all.WasDown |= 1 << id
+		}
+	}
+	all.WasDown |= all.Down
+	return all
 }
 
 // traceOf returns the stack trace of a goroutine, or "" if that has ended.

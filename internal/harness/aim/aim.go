@@ -62,6 +62,8 @@ type Config struct {
 	OnMachines bool         // goroutines can be preempted, and clocks tick
 	OnlyMargin bool         // measure the drift margin, and aim no other fault
 
+	TriesSilences bool // connections go silent even if the space does not ask for that
+
 	Transcript io.Writer // see margin.Config
 }
 

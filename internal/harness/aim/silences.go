@@ -5,8 +5,8 @@ import (
 	"driftlock/internal/simdata/fault"
 )
 
-// This file silences the connection of each distinct call, in a space that has not asked for that. Such a run can only warn, so
-// it takes nothing from the caps of the others, and nothing follows from it.
+// This file silences the connection of each distinct call, in a space that has not asked for that. Only the full gate does that. Such
+// a run takes nothing from the caps of the others, and nothing follows from it.
 
 const (
 	// maxSilences trades the time of a pass for the calls of a large program.
@@ -31,6 +31,10 @@ func (s *Search) planSilence(e *ledger.Entry, t *plannedCall) {
 		s.silences.planned = map[uint64]bool{}
 	}
 	s.silences.planned[e.Call] = true
+	if !s.TriesSilences {
+		s.add(e).End(ledger.NotAsked)
+		return
+	}
 	s.planWithin(len(s.silences.planned) <= maxSilences, e, priority{tier: unaskedSilences}, func() ledger.Reason {
 		sc, ok := s.WithAimed(t.Scenario, &t.Target, fault.Silence, 0)
 		switch {

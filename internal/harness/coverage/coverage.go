@@ -68,6 +68,9 @@ type Coverage struct {
 
 	Model notes.ModelUses `json:"model,omitzero"`
 
+	Demands     Demands     `json:"demands,omitzero"`
+	CalmAnswers calmAnswers `json:"calm_answers,omitzero"`
+
 	Work workFacts `json:"work,omitzero"`
 
 	Expired int            `json:"expired,omitzero"` // leases that reached their deadline
@@ -88,6 +91,7 @@ type Setup struct {
 	Service       bool              `json:"service,omitzero"` // the scenarios were of sim.Service
 	OnMachines    bool              `json:"on_machines,omitzero"`
 	LacksSuspends bool              `json:"lacks_suspends,omitzero"`
+	IsCalm        bool              `json:"calm,omitzero"` // the space has no faults
 	Known         []config.Accepted `json:"known,omitzero"`
 	MinMargin     *clock.Duration   `json:"min_margin,omitzero"`
 	Allowed       []string          `json:"allowed,omitzero"`    // commands that are not simulated
@@ -101,6 +105,7 @@ func (t Test) setup(sc *scenario.Scenario) Setup {
 	r := t.Config
 	s := Setup{Code: t.HasWorkload, Service: rules.Recovery.In(sc), OnMachines: hooks.Enabled(), Known: r.Accepted, Allowed: r.Allowed}
 	s.LacksSuspends = t.Space != nil && s.Service && !t.Space.Allows(fault.Suspend)
+	s.IsCalm = t.Space != nil && t.Space.IsCalm
 	s.AllowedWarnings = r.AllowedWarnings
 	s.MinMargin = (*clock.Duration)(r.MinMargin)
 	if own := r.Variables; own != nil {
@@ -161,6 +166,7 @@ func (c *Coverage) addAny(t Test, o *outcome.Outcome) {
 	addCounts(&c.SkippedActions, skipped)
 	c.Model.Join(o.Notes.Model)
 	c.addWork(o)
+	c.addAnswers(t, o)
 	c.addSpared(o.Spared)
 	c.Refused += o.Refused
 	c.Skew = max(c.Skew, skew.Of(&o.Scenario))

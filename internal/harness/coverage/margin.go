@@ -95,6 +95,10 @@ func (c *Coverage) driftMargin() (r prose.Remarks) {
 		} else if !c.OnMachines && !c.UsesLock {
 			text += ". Package time did not drift, so a deadline that is kept with it has less"
 		}
+		isRenewal := func(e *ledger.Entry) bool { return e.Name == m.Work && e.Renewal != "" && e.Margin != nil }
+		if m.Unfenced && len(c.Ledger.Where(isRenewal)) == 0 {
+			text += ". No renewal was seen: if the code renews its lease, let the work outlast the TTL"
+		}
 		r = append(r, text+prose.If(m.Unfenced && m.In.Inputs.Seed != 0, ". Other inputs may have less"))
 	}
 	for _, name := range distinct(c.byLuck(), func(e *ledger.Entry) string { return e.Name }) {

@@ -21,6 +21,9 @@ func (c *Coverage) modelWarnings() (w Warnings) {
 	sum := c.Model.Sum()
 	w.addIf(sum.Calls > 0 && sum.Judged == 0, rules.UnjudgedModel,
 		"The model has judged no read, so it could not fail. Call Saw with a call that has returned model.Done.")
+	w.addIf(sum.Judged > 0 && sum.Writes > 0 && sum.Seen == 0, rules.UnseenWrites,
+		"None of %d reads has seen a value that the test had written, so the model has checked only the initial values. "+
+			"Do writes and reads of stored data succeed? Do they use the same few IDs, drawn with simtest.Input?", sum.Judged)
 	for _, action := range slices.Sorted(maps.Keys(c.Model)) {
 		use := c.Model[action]
 		w.addAbout(action, action != "" && use.Calls > 0 && use.Unknown == use.Calls, rules.UnknownOutcome,

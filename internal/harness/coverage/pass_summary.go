@@ -57,6 +57,7 @@ func (c *Coverage) Summary(source string) string {
 	c.sometimes().Write(&b, "Sometimes:")
 	c.workSummary().Write(&b, "Work:")
 	c.driftMargin().Write(&b, "Margin:")
+	c.recovery().Write(&b, "Recovery:")
 	c.control().Write(&b, "Control:")
 	c.acceptedFailures().Write(&b, "Accepted:")
 	c.excusedRuns().Write(&b, "Excused:")

@@ -79,6 +79,11 @@ func (c *Coverage) Join(other *Coverage) {
 	addCounts(&c.Actions, other.Actions)
 	addCounts(&c.SkippedActions, other.SkippedActions)
 	c.Model.Join(other.Model)
+	c.Demands.Actions.join(other.Demands.Actions)
+	c.Demands.Work.join(other.Demands.Work)
+	for action, a := range other.CalmAnswers {
+		c.CalmAnswers.add(action, a)
+	}
 	addCounts(&c.Struck, other.Struck)
 	for _, family := range slices.Sorted(maps.Keys(other.Work)) {
 		c.Work.Add(family, other.Work[family])

@@ -71,7 +71,7 @@ func (c *Coverage) warningsNamed(names ...rules.Warning) Warnings {
 
 func (c *Coverage) allWarnings() Warnings {
 	all := slices.Concat(c.Seen, c.evidenceWarnings(), c.modelWarnings(), c.controlWarnings(), c.workWarnings(), c.marginWarnings(),
-		c.optionWarnings(), c.runWarnings())
+		c.optionWarnings(), c.runWarnings(), c.demandWarnings())
 	slices.SortStableFunc(all, func(a, b Warning) int { return a.Name.Row() - b.Name.Row() })
 	return all
 }
@@ -100,9 +100,9 @@ func (c *Coverage) evidenceWarnings() (w Warnings) {
 func (c *Coverage) controlWarnings() (w Warnings) {
 	const noControl = "The negative control could not take the lock away, %s. To see that the test can fail, break the lock " +
 		"once. The option simtest.Control(false) silences this."
-	w.addIf(c.LacksControl && c.mayLock(), rules.NoControl, noControl, "because the clients dial no Redis server")
-	w.addIf(c.Controls > 0 && c.HasMarks() && c.Noticed == "" && c.UsedStore != "", rules.NoControl,
-		noControl, "if that is in "+c.UsedStore)
+	w.addIf(c.LacksControl && c.mayLock() && !c.hasAllMargins(), rules.NoControl, noControl, "because the clients dial no Redis server")
+	isUnnoticed := c.Controls > 0 && c.HasMarks() && c.Noticed == ""
+	w.addIf(isUnnoticed && c.UsedStore != "" && !c.hasAllMargins(), rules.NoControl, noControl, "if that is in "+c.UsedStore)
 	w.addIf(c.Service && c.Controls > 0 && c.Grants > 0 && c.Noticed == "" && c.UsedStore == "", rules.NoControl,
 		"The test also passes without its lock: mark the work with p.Critical or p.Resource. If the code needs no lock, "+
 			"pass the option simtest.Control(false).")

@@ -140,6 +140,19 @@ func (r *workRow) margin() (marginState, *ledger.Entry) {
 	return state, worst
 }
 
+// isMeasured reports whether the work has a margin. Its measurement has then seen a lease keep a rival from the same work, and
+// let it in later, which is what the negative control is to show.
+func (r *workRow) isMeasured() bool {
+	state, _ := r.margin()
+	return state == hasMargin || state == isNegative
+}
+
+// hasAllMargins reports whether there is marked work, and all of it is measured.
+func (c *Coverage) hasAllMargins() bool {
+	rows := c.workRows()
+	return len(rows) > 0 && !slices.ContainsFunc(rows, func(r workRow) bool { return !r.isMeasured() })
+}
+
 // severity orders the states by what a user should hear first.
 func severity(s marginState) int {
 	return slices.Index([]marginState{hasNoRival, isFenced, neverExpires, hasMargin, isUnmeasured, lacksDeadline, isNegative}, s)
@@ -168,7 +181,8 @@ func stateOf(e *ledger.Entry) marginState {
 
 // lacks returns a warning for each column of a row that is missing.
 func (c *Coverage) lacks(r *workRow) (w Warnings) {
-	isLockElsewhere := len(c.controlWarnings()) > 0 || c.UsedStore != "" && c.AllowedWarnings.Cover(rules.NoControl, r.name)
+	mayBeInStore := c.UsedStore != "" && (r.isMeasured() || c.AllowedWarnings.Cover(rules.NoControl, r.name))
+	isLockElsewhere := len(c.controlWarnings()) > 0 || mayBeInStore
 	w.addAbout(r.name, r.needsControl && !r.IsNoticed && !isLockElsewhere, rules.UnnoticedWork,
 		"Nothing could have noticed a broken lock around %q: no two clients did that work at once when their leases were "+
 			"taken away. Does it have a lock that other machines see, and does it take simulated time?", r.name)
@@ -183,7 +197,7 @@ func (c *Coverage) lacks(r *workRow) (w Warnings) {
 			"TTL after that; or send a fencing token with each write.", e.Name, afterRenewal(e), whyNoDeadline(e))
 	case isUnmeasured:
 		isCut := e.Reason == ledger.OutOfTime || e.Reason == ledger.BeyondSize // other warnings say that
-		w.addAbout(r.name, !isCut, rules.NoMargin, "The work %q has no drift margin%s, so nothing shows that it stops before its "+
+		w.addAbout(r.name, !isCut && !c.IsCalm, rules.NoMargin, "The work %q has no drift margin%s, so nothing shows that it stops before its "+
 			"lease ends: %s.", e.Name, afterRenewal(e), whyNoMargin[e.Reason])
 	}
 	return w

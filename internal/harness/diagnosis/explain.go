@@ -34,12 +34,13 @@ func (d Diagnoser) explain(b *budget, o *outcome.Outcome, sp space.Space) *expla
 	}
 	if !d.blamesLock(o) {
 		d.measureForAdvice(b, o)
-		aboutSkew := ""
+		aboutSkew, aboutRepeats := "", ""
 		if o.Failure != outcome.Exited {
 			why.Prevention = d.setters(b, o, failing)
 			aboutSkew = d.skewAdvice(b, o, failing)
+			aboutRepeats = d.repeatAdvice(b, o)
 		}
-		texts := append(d.adviceFor(o, len(why.Causes) > 0), aboutSkew)
+		texts := append(d.adviceFor(o, len(why.Causes) > 0), aboutSkew, aboutRepeats)
 		why.Advice = append(why.Advice, slices.DeleteFunc(texts, func(text string) bool { return text == "" })...)
 	}
 	if len(why.Causes) == 0 {

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/outcome"
@@ -53,4 +54,17 @@ func (d Diagnoser) failsReaimed(ctx context.Context, o *outcome.Outcome, sc scen
 		}
 	}
 	return nil
+}
+
+// repeatAdvice returns the advice for a failure that needs an ID to be drawn twice, and otherwise "".
+func (d Diagnoser) repeatAdvice(b *budget, o *outcome.Outcome) string {
+	for _, repeat := range o.Notes.Inputs.Repeats(o.Scenario.Inputs) {
+		sc := o.Scenario
+		sc.Inputs = repeat.Apart
+		if d.vanishes(b, sc) {
+			return fmt.Sprintf("if each %q must be unique, take it from p.Rand and not from simtest.Input: "+
+				"the search has repeated a value on purpose, and the failure needs that", repeat.Label)
+		}
+	}
+	return ""
 }

@@ -7,8 +7,8 @@ import (
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/outcome"
 	"driftlock/internal/harness/prose"
+	"driftlock/internal/harness/target"
 	"driftlock/internal/simdata/fault"
-	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
 
@@ -24,7 +24,7 @@ func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Sce
 	for _, a := range []struct {
 		try      assumption
 		violates func(scenario.Scenario) bool // nil: any scenario may
-	}{{d.durable, forgets}, {d.largestDrift, outcome.Drifts}, {awake, suspends}, {longerGrace, nil}, {longerRecovery, nil}} {
+	}{{d.durable, target.Forgets}, {d.largestDrift, outcome.Drifts}, {awake, suspends}, {longerGrace, nil}, {longerRecovery, nil}} {
 		if a.violates != nil && !allHave(failing, a.violates) {
 			continue
 		}
@@ -50,42 +50,8 @@ func (d Diagnoser) durable(o *outcome.Outcome, vanishes func(scenario.Scenario) 
 	if d.judge.SpaceSettings().LosesData {
 		return ""
 	}
-	sc, changed := withDurableServers(o.Scenario)
+	sc, changed := target.WithDurableServers(o.Scenario)
 	return prose.If(changed && vanishes(sc), "Durable() on the space, if your servers never lose data")
-}
-
-// forgets reports whether a server loses data in a scenario.
-func forgets(sc scenario.Scenario) bool {
-	_, changed := withDurableServers(sc)
-	return changed
-}
-
-// withDurableServers returns a scenario without its losses of data, and whether it had any. A store has none: it keeps
-// what it has committed, also when it crashes.
-func withDurableServers(original scenario.Scenario) (sc scenario.Scenario, forgets bool) {
-	sc = original.Clone()
-	isHost := func(name string) bool {
-		return slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return c.Name == name && c.Host && c.Store == "" })
-	}
-	var kept []scenario.Fault
-	for _, f := range sc.Faults {
-		n := slices.IndexFunc(sc.Nodes, func(n scenario.Node) bool { return n.Name == f.On })
-		loses := n >= 0 && f.Loses(&sc.Nodes[n]) || isHost(f.On) && fault.Of(f.Kind).Has(fault.EndsProgram)
-		if forgets = forgets || loses; n >= 0 && f.Kind == fault.Crash {
-			f.By, loses = 0, false
-		}
-		if !loses {
-			kept = append(kept, f)
-		}
-	}
-	for i := range sc.Nodes {
-		sc.Nodes[i].Persistence = node.Always
-	}
-	sc.Faults = kept
-	sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool {
-		return a.Kind == fault.FailoverAfter || a.Kind == scenario.CrashAfter && isHost(a.On)
-	})
-	return sc, forgets || len(sc.Aimed) < len(original.Aimed)
 }
 
 func suspends(sc scenario.Scenario) bool {

@@ -23,7 +23,7 @@ import (
 // fails in the same way.
 func (d Diagnoser) Shrink(ctx context.Context, o *outcome.Outcome) (scenario.Scenario, *explain.Explanation) {
 	return d.shrinkAndExplain(ctx, d.judge.Space(), func(ctx context.Context) *outcome.Outcome {
-		if d.judge.HasWorkload() {
+		if d.judge.HasWorkload() && o.Failure != outcome.Found { // a calm scenario names no finding
 			o = d.calmer(ctx, o)
 		}
 		if o.Short != nil {
@@ -160,7 +160,9 @@ func (d Diagnoser) smaller(ctx context.Context, sp space.Space, o *outcome.Outco
 // takes the short one, unless that ends in a scenario which only recovers slowly.
 func (d Diagnoser) shrinkNeverRecovers(ctx context.Context, o *outcome.Outcome) *outcome.Outcome {
 	small := d.shrunk(ctx, d.judge.Space(), o.Short)
-	if confirmed := d.judge.Inspect(judge.WithRecovery(small.Scenario, o.Scenario.Service.Recovery)); o.Like(confirmed) {
+	long := judge.WithRecovery(small.Scenario, o.Scenario.Service.Recovery)
+	long.Service.Probes = o.Scenario.Service.Probes
+	if confirmed := d.judge.Inspect(long); o.Like(confirmed) {
 		return confirmed
 	}
 	return d.shrunk(ctx, d.judge.Space(), o)

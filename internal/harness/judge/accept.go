@@ -10,7 +10,6 @@ import (
 	"driftlock/internal/harness/outcome"
 	"driftlock/internal/simdata/callsite"
 	"driftlock/internal/simdata/config"
-	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/verdict"
 )
@@ -69,10 +68,7 @@ func (j Judge) isUsualWait(function string, sc scenario.Scenario) bool {
 	}
 	j = j.Experiment()
 	j.isWithoutFaults = true
-	sc = sc.Clone()
-	sc.Faults, sc.Aimed = nil, nil
-	sc.Network = network.Config{Request: network.Path{Delay: sc.Network.Request.Delay}, Reply: network.Path{Delay: sc.Network.Reply.Delay}}
-	waiting := callsite.Hangs(j.Inspect(sc).Notes.Waiting)
+	waiting := callsite.Hangs(j.Inspect(withoutFaults(sc)).Notes.Waiting)
 	return slices.ContainsFunc(waiting, func(h callsite.Hang) bool { return h.WaitsIn(function) })
 }
 

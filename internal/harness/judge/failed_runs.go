@@ -46,3 +46,9 @@ func (j Judge) Supersede(o, rerun *outcome.Outcome, by rules.Excuse) *outcome.Ou
 	}
 	return rerun
 }
+
+// Adopt counts the failure of an experiment in the judge's account, and returns it. The caller must settle it.
+func (j Judge) Adopt(o *outcome.Outcome) *outcome.Outcome {
+	j.account.FailedRuns.All += o.Unsettled
+	return o
+}

@@ -10,6 +10,7 @@ import (
 	"driftlock/internal/harness/outcome"
 	"driftlock/internal/simdata/callsite"
 	"driftlock/internal/simdata/config"
+	"driftlock/internal/simdata/debugger"
 	"driftlock/internal/simdata/fault"
 	"driftlock/internal/simdata/rules"
 	"driftlock/sim/scenario"
@@ -28,13 +29,31 @@ func (j Judge) findings(o *outcome.Outcome) (all []outcome.Finding) {
 	if o.Failed() || !rules.Findings.In(&o.Scenario) || !j.hasWorkload {
 		return nil
 	}
-	for _, detect := range detectors {
+	list := detectors
+	if hasProbes(&o.Scenario) {
+		list = nil
+	}
+	all = j.namedByScenario(o)
+	for _, detect := range list {
 		all = append(all, detect(j, o)...)
 	}
 	return slices.DeleteFunc(all, func(f outcome.Finding) bool {
 		isAccepted := func(known config.Accepted) bool { return callsite.Hang(callsite.Parse(f.Trace)).WaitsIn(known.Name) }
 		return j.config.AllowedWarnings.Cover(f.Name, f.About) || slices.ContainsFunc(j.config.Accepted, isAccepted)
 	})
+}
+
+// namedByScenario returns the findings that take further runs, and are therefore sought only if the scenario names them.
+func (j Judge) namedByScenario(o *outcome.Outcome) []outcome.Finding {
+	j = j.Experiment().SparingTest()
+	j.mode.Break, j.mode.Inspect = debugger.Nowhere, false
+	switch rules.Warning(o.Scenario.Service.FailsOn) {
+	case rules.StopsWorking:
+		return j.stopsWorking(o)
+	case rules.GoroutineLeak:
+		return j.leftByActions(o)
+	}
+	return nil
 }
 
 // failByFinding lets a run fail if it has the finding that its scenario names.

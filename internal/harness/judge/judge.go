@@ -69,6 +69,9 @@ type lessons struct {
 	// runs without faults. A list only gets shorter.
 	leaseKeys map[string][]string
 
+	// endlessPiles has, by the line at which goroutines wait, whether they have kept piling up in a flood of probes.
+	endlessPiles map[string]bool
+
 	// toldFindings has the signature of each finding that has become a warning or a reported failure.
 	toldFindings map[string]bool
 
@@ -94,6 +97,7 @@ func New(c Case) Judge {
 	r := &runner{test: c.Test, gate: c.Gate, causeOf: c.CauseOf, hasWorkload: c.Workload != nil}
 	r.options, r.config = slices.Clone(c.Options), world.RulesOf(c.Options...)
 	r.createdPaths, r.toldFindings, r.vanished = map[string]bool{}, map[string]bool{}, map[findingKey]int{}
+	r.endlessPiles = map[string]bool{}
 	if r.hasWorkload {
 		r.options = append(r.options, world.Do(c.Workload))
 	}

@@ -91,7 +91,7 @@ func (j Judge) costOf(o *outcome.Outcome) int {
 
 // run makes a run, and says how it has failed.
 func (j Judge) run(sc scenario.Scenario) *outcome.Outcome {
-	o := &outcome.Outcome{Scenario: sc, Spared: j.spared}
+	o := &outcome.Outcome{Scenario: sc, Spared: j.spared, HasUnaskedSilence: j.hasUnaskedSilence(&sc)}
 	if j.IsInterrupted() {
 		o.Failure, o.Err = outcome.Interrupted, simerr.ErrInterrupted
 		return o
@@ -101,7 +101,7 @@ func (j Judge) run(sc scenario.Scenario) *outcome.Outcome {
 	}
 	mode, told := j.mode, &j.inFlight
 	mode.Gauge, mode.Spared = j.progress.BeginRun(&sc), j.spared
-	told.begin(mode, j.sparesTest || j.wouldExcuseSilence(&sc), j.IsInterrupted)
+	told.begin(mode, j.sparesTest || hasProbes(&sc) || j.wouldExcuseSilence(&sc), j.IsInterrupted)
 	failedBefore := j.testFailed()
 	returned, crash := onGoroutine(func() { _, o.Err = j.simulator.Run(sc) })
 	j.progress.EndRun(j.simulator.History())
@@ -117,6 +117,9 @@ func (j Judge) run(sc scenario.Scenario) *outcome.Outcome {
 	}
 	isMarked := !failedBefore && j.testFailed()
 	switch {
+	case hasProbes(&sc) && o.History != nil && !isCutByRealTime(o): // the test has not asked for the probes, so its checks may not hold
+		o.Blamed.Violations, o.Err = nil, nil
+		j.failByFinding(o)
 	case told.misuse.Load() != nil:
 		o.Failure, o.Err = outcome.Misused, errors.New(*told.misuse.Load())
 	case len(o.Lacking) > 0: // whatever else went wrong may follow from that

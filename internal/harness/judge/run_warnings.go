@@ -12,7 +12,7 @@ func (j Judge) WarnOf(o *outcome.Outcome, byChance bool) {
 	if o.Failed() {
 		return
 	}
-	byChance = byChance || j.HasUnaskedSilence(&o.Scenario)
+	byChance = byChance || o.HasUnaskedSilence
 	j.account.Warn(coverage.Warning{Name: rules.BusyLoop, Text: o.BusyLoop, ByChance: byChance})
 	j.account.Warn(coverage.Warning{Name: rules.SharedPath, Text: j.sharedPath(o), ByChance: byChance})
 	j.account.Warn(coverage.Warning{Name: rules.SilentWait, Text: j.silentWait(o), ByChance: byChance})

@@ -21,14 +21,14 @@ func hasSilence(sc *scenario.Scenario) bool {
 	return slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Kind == fault.Silence })
 }
 
-// HasUnaskedSilence reports whether the search has aimed a silence at a run, although its space lacks With("silence").
-func (j Judge) HasUnaskedSilence(sc *scenario.Scenario) bool {
+// hasUnaskedSilence reports whether the search has aimed a silence at a run, although its space lacks With("silence").
+func (j Judge) hasUnaskedSilence(sc *scenario.Scenario) bool {
 	return j.searched != nil && hasSilence(sc) && !j.SpaceSettings().Allows(fault.Silence) && j.SpaceSettings().AllowsAimed(fault.Silence)
 }
 
-// wouldExcuseSilence reports whether a failure of a scenario would be only a warning. The full gate lets it stay a failure.
+// wouldExcuseSilence reports whether the test has allowed a failure of a scenario, because of its silence.
 func (j Judge) wouldExcuseSilence(sc *scenario.Scenario) bool {
-	return j.HasUnaskedSilence(sc) && (j.gate != rules.FullGate || j.Allows(rules.FailsInSilence))
+	return j.hasUnaskedSilence(sc) && (j.gate != rules.FullGate || j.Allows(rules.FailsInSilence))
 }
 
 // ExcusesSilence turns the failure of a run with an unasked silence into a warning, and reports whether it has.
@@ -73,7 +73,7 @@ func DeadlineAdvice(o *outcome.Outcome) string {
 func (j Judge) silentWait(o *outcome.Outcome) string {
 	h := o.History
 	isOnlySilence := len(h.Strikes) == 1 && h.Strikes[0].Call != scenario.CallSend && o.HasOnlyAimedFaults()
-	if !isOnlySilence || j.HasUnaskedSilence(&o.Scenario) {
+	if !isOnlySilence || j.hasUnaskedSilence(&o.Scenario) {
 		return ""
 	}
 	advice := DeadlineAdvice(o)

@@ -36,7 +36,7 @@ func (j Judge) stuckActions(o *outcome.Outcome) (all []outcome.Finding) {
 		f.About = a.Name
 		f.Text = fmt.Sprintf("%s has begun %s at %v, which has not returned after %s without faults. It waits at %s",
 			a.Process, action, a.Since, calmSpan(o), f.Line)
-		f.Cure = "look at what the other goroutines wait for: unless that is a deadlock, give the wait a deadline"
+		f.Cure = "look at what the other goroutines wait for, such as a mutex or a slot that an error path has not given back"
 		all = append(all, f)
 	}
 	return all

@@ -3,8 +3,10 @@ package margin
 import (
 	"slices"
 
+	"driftlock/clock"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/target"
+	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/fault"
 	"driftlock/sim/scenario"
 )
@@ -40,6 +42,9 @@ func (r *cutResult) followUps() (list []FollowUp) {
 	if r.firstRival.lastWrite == 0 && r.firstRival.leftAt > r.cut()+r.scale/2 && r.alone && r.renewal == (target.CallID{}) {
 		add(r.holder, ledger.LateRelease, r.releaseLate)
 	}
+	if r.work.IsSection && r.alone && r.renewal == (target.CallID{}) {
+		add(r.holder, ledger.LateRelease, func() (ledger.Reason, []FollowUp) { return r.releaseInsideNextWork(), nil })
+	}
 	if r.work.IsSection && r.renewal == (target.CallID{}) {
 		add(r.holder, fault.Shutdown, func() (ledger.Reason, []FollowUp) { return r.shutDown(), nil })
 	}
@@ -58,8 +63,8 @@ func (v *env) once(sc scenario.Scenario, ok bool) ledger.Reason {
 	return ledger.NotSkipped
 }
 
-// stepBack sets the holder's wall clock back at the cut point. A holder that keeps its deadline on that clock then works
-// on.
+// stepBack sets the holder's wall clock back at the cut point, and in another run while its last request is in flight. A holder that
+// keeps its deadline on that clock then works on, and so does one that only times the request with it.
 func (r *cutResult) stepBack() ledger.Reason {
 	t, rival := r.firstRival.unpaused.trial, r.firstRival.unpaused.rivalBegins
 	isShort := r.firstRival.lastWorked() < rival-r.scale/4 && rival != never
@@ -67,8 +72,13 @@ func (r *cutResult) stepBack() ledger.Reason {
 		t = t.with(*pause, min(rival+4*r.precision()-pause.at, r.settings.LongestPause)) // short work comes just after the rival's
 	}
 	sc, ok := r.scenario(t)
-	stepped, steps := r.WithStep(sc, r.holder, r.cut(), -target.OutlastingTTLs*r.scale)
-	return r.once(stepped, ok && steps)
+	for _, at := range []clock.Duration{r.cut(), max(0, r.lastAnswered-1)} {
+		stepped, steps := r.WithStep(sc, r.holder, at, -target.OutlastingTTLs*r.scale)
+		if why := r.once(stepped, ok && steps); why != ledger.NotSkipped {
+			return why
+		}
+	}
+	return ledger.NotSkipped
 }
 
 // stepAhead sets the wall clock of a machine forward at the cut point. If it keeps the lease on that clock, a rival then
@@ -135,4 +145,33 @@ func (r *cutResult) releaseLate() (_ ledger.Reason, more []FollowUp) {
 		more = append(more, FollowUp{Entry: e, Run: strikeLater, IsBeyondCap: i+1 >= most})
 	}
 	return strike(targets[0]), more
+}
+
+// releaseInsideNextWork delays the first request after the holder's work, which is its release, until the lease has expired and
+// the holder works again. A rival asks right then. Short work is not hit by a delay of any fixed length.
+func (r *cutResult) releaseInsideNextWork() ledger.Reason {
+	if len(r.workEnds) == 0 {
+		return ledger.NotSkipped
+	}
+	i := slices.IndexFunc(r.requests, func(q request) bool { return q.SentAt() >= r.workEnds[0] && !event.IsPing(&q.Call) })
+	if i < 0 {
+		return ledger.NotSkipped
+	}
+	release, longest := &r.requests[i].Target, target.OutlastingTTLs*r.scale
+	long := r.settings.Lengthen(r.sc, release.SentAt()+longest+r.scale).Clone()
+	start(&long, r.lateStarters, target.FaultsEnd(&long))
+	sc, ok := r.WithAimed(long, release, fault.LateRequest, longest)
+	run := r.try(sc, ok)
+	if run == nil {
+		return r.once(sc, ok)
+	}
+	const nobody = -1 // so that each client counts as a rival
+	next := r.work.timesIn(run.History, nobody, release.SentAt()+1, release.SentAt()+longest).rivalBegins
+	if next == never {
+		return ledger.NotSkipped
+	}
+	lag := max(0, r.firstRival.unpaused.rivalBegins-r.firstRival.unpaused.rival.starts[0])
+	arrives := next + r.connectTime()
+	start(&long, r.lateStarters, max(0, arrives+2*r.connectTime()-lag), target.FaultsEnd(&long))
+	return r.once(r.WithAimed(long, release, fault.LateRequest, arrives-release.SentAt()))
 }

@@ -152,3 +152,9 @@ func (o *Outcome) StaleInputs() string { return o.Notes.Inputs.Stale() }
 
 // UndrawnInputs names a pinned input that the run has not drawn, or returns "".
 func (o *Outcome) UndrawnInputs() string { return o.Notes.Inputs.Undrawn(o.Scenario.Inputs) }
+
+// IsFaultless reports whether no fault strikes a machine or a message. Clocks may drift, and may be set wrong.
+func (o *Outcome) IsFaultless() bool {
+	n := &o.Scenario.Network
+	return o.OnlyDrifts() && len(n.Rules)+n.Reply.LossPPM+n.Reply.SlowPPM == 0
+}

@@ -60,6 +60,8 @@ type Outcome struct {
 	LateWrite    bool          // the code tried to write to a resource after the end
 	OwnVariables bool          // each program had its own package variables
 
+	HasUnaskedSilence bool // the search has silenced a connection, although the space does not ask for that
+
 	IsVoid bool  // real time has ended the run before anything failed, so it shows nothing
 	Cut    error // with which real time has ended the run after a violation, or nil
 

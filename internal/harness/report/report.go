@@ -108,6 +108,7 @@ func Of(o *outcome.Outcome, where string, why *explain.Explanation) string {
 	if o.Failure == outcome.Found {
 		story.Para(&b, "Known:   ", fmt.Sprintf("if that is intended, pass the option simtest.AllowWarnings(%q)", o.Finding.Name.For(o.Finding.About)))
 	}
+	writeUnaskedSilence(o, &b)
 	if o.BusyLoop != "" {
 		story.Para(&b, "Loop:    ", o.BusyLoop)
 	}
@@ -178,4 +179,16 @@ func participants(o *outcome.Outcome) scenario.Scenario {
 		sc.Lock.Factor = factors.Factor(arith.RoundNearest(ppb, 3)).String()
 	}
 	return sc
+}
+
+// writeUnaskedSilence names a silence that the test has not asked for. After t.Errorf there is no cause that would.
+func writeUnaskedSilence(o *outcome.Outcome, w io.Writer) {
+	if !o.HasUnaskedSilence || o.History == nil {
+		return
+	}
+	for _, s := range o.History.Strikes {
+		if s.Kind == fault.Silence {
+			prose.WriteRow(w, "Note:", []string{"In this run " + s.Says() + `. The full gate tries that unless the space has Without("silence").`})
+		}
+	}
 }

@@ -54,7 +54,7 @@ func (s *Search) aimIn(l *lab) *outcome.Outcome {
 	s.aimed = aim.New(l, aim.Config{
 		Space: s.space, Rules: s.judge.Config(), OnMachines: hooks.Enabled(), OnlyMargin: l.onlyMeasures,
 		Shard: c.Shard, InputSeed: c.Seed, FirstSeed: c.FirstSeed, IsShort: c.IsShort, Steps: c.Sequences.Mean,
-		Transcript: c.Transcript,
+		Transcript: c.Transcript, TriesSilences: s.judge.Gate() == rules.FullGate,
 	})
 	s.Coverage.Ledger = &s.aimed.Ledger
 	s.aimed.Run()
@@ -129,7 +129,7 @@ func (l *lab) count(o *outcome.Outcome) {
 	l.last = o
 	switch {
 	case len(l.failures) > 0: // a report names its run by the count
-	case l.judge.HasUnaskedSilence(&o.Scenario): // what only such a run gets to must not decide a test
+	case o.HasUnaskedSilence: // what only such a run gets to must not decide a test
 		l.Coverage.Aimed++
 	default:
 		l.Coverage.AddAimed(l.judge.Test(), o)
@@ -138,6 +138,9 @@ func (l *lab) count(o *outcome.Outcome) {
 
 // note counts a run, and keeps its failure if that is a new one.
 func (l *lab) note(o *outcome.Outcome) *target.Run {
+	if !l.onlyMeasures {
+		o = l.demandRecovery(o, false)
+	}
 	l.count(o)
 	isExcused := l.judge.ExcusesSilence(o)
 	isScript := o.Scenario.Inputs.Pinned || o.Scenario.Inputs.Steps > 0 && !l.config.Sequences.IsAsked

@@ -16,7 +16,7 @@ import (
 // must fail although no run has. The last two phases only support a pass, so a failure leaves them out.
 func (s *Search) Run(b Budget, l Listener) error {
 	shard := cmp.Or(s.config.Shard, job.Whole)
-	r := &phases{Search: s, shard: shard, budget: b.shareOf(shard), listener: l, freeCost: s.judge.Cost()}
+	r := &phases{Search: s, shard: shard, budget: b.shareOf(shard), listener: l, freeCost: s.ownCost()}
 	s.judge.Progress().Follow(r.stage)
 
 	r.aimFaults()
@@ -54,17 +54,17 @@ type phases struct {
 	freeCost int // the part of the judge's cost that takes nothing from the budget
 }
 
-func (r *phases) cost() int { return r.judge.Cost() - r.freeCost }
+func (r *phases) cost() int { return r.ownCost() - r.freeCost }
 
 // aimFaults runs the code without faults, strikes each of its calls, and measures its margins.
 func (r *phases) aimFaults() {
-	reason, costBefore := goOn, r.judge.Cost()
+	reason, costBefore := goOn, r.ownCost()
 	mayGoOn := func() bool {
 		owesMargin := r.OwesMargin()
 		if owesMargin || r.IsRacing() { // those runs take nothing from the rest of the search
-			r.freeCost += r.judge.Cost() - costBefore
+			r.freeCost += r.ownCost() - costBefore
 		}
-		costBefore = r.judge.Cost()
+		costBefore = r.ownCost()
 		reason = r.budget.stopAiming(r.Coverage.Aimed, r.cost()/r.aimed.Parts(), owesMargin)
 		return !r.listener.Stops() && reason == goOn
 	}
@@ -143,3 +143,6 @@ func (r *phases) warnOfCut(reason stopReason, part string, isNeeded bool) {
 		r.Coverage.Warn(coverage.Warning{Name: rules.TimeCut, Text: fmt.Sprintf(text, limit, part), ByChance: !isNeeded})
 	}
 }
+
+// ownCost returns the cost of the judge's runs, but for those that look for recovery.
+func (s *Search) ownCost() int { return s.judge.Cost() - s.recovery.cost }

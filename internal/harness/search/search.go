@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/harness/aim"
 	"driftlock/internal/harness/coverage"
 	"driftlock/internal/harness/judge"
@@ -49,6 +50,9 @@ type Search struct {
 	lab   *lab
 	aimed *aim.Search
 
+	recovery recovery
+
+	upAt     *clock.Duration    // when the service listens without faults; nil until the first run
 	reported map[string]bool    // the signatures of the failures that count no more
 	ttls     []time.Duration    // that the code has used so far
 	usesLock bool               // the code has used p.Lock so far
@@ -61,6 +65,7 @@ const maxTTLs = 8 // how many TTLs the scenarios are drawn for
 // New returns a search in a space. Code gets no faults that a lock need not withstand.
 func New(j judge.Judge, sp space.Space, c Config) *Search {
 	s := &Search{config: c, reported: map[string]bool{}}
+	s.recovery = recovery{twinned: map[string]bool{}, slow: map[*coverage.Demand]int{}}
 	sp = settings.WithRoles(sp, j.Config().Products(), j.Config().Users).(space.Space)
 	if j.HasWorkload() {
 		sp = sp.Withstood().ForWorkload()
@@ -107,8 +112,12 @@ func (s *Search) Seed(seed uint64) *outcome.Outcome {
 		if len(s.Coverage.Actions) > 0 && seed%aim.LongOneIn == 0 {
 			sc.Inputs.Steps = s.config.Sequences.Mean
 		}
+		if sc.Service != nil && seed%earlyUsersOneIn == 1 {
+			sc.Service.UpAt = 0
+		}
 		return sc
 	}, judge.Drawn)
+	o = s.demandRecovery(o, true)
 	switch {
 	case !o.Failed():
 		s.Coverage.Add(j.Test(), o)
@@ -165,6 +174,7 @@ func (s *Search) draw(by space.Drawer) scenario.Scenario {
 	}
 	if sc.Service != nil {
 		sc.Service.SpinsIn = s.spinsIn
+		sc = s.withStartUp(sc)
 	}
 	return sc
 }

@@ -37,7 +37,8 @@ func (s *Search) Learn(o *outcome.Outcome) bool {
 			s.noteLongKey(o.History, ttl)
 		}
 	}
-	return len(s.ttls) > known || s.hasBuffer() != hadBuffer || s.spinsIn != spunIn
+	hasNewScale := len(s.ttls) > known || s.hasBuffer() != hadBuffer
+	return s.learnStartUp(o) || hasNewScale || s.spinsIn != spunIn
 }
 
 // ttlsOf returns the TTLs of a run that scenarios should fit.

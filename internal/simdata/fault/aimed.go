@@ -172,7 +172,7 @@ var AimedKinds = []AimedKind{
 	{
 		Name: Silence, Victim: Connection, Classes: []string{Silence},
 		Says: "the connection of {client}'s {call} went silent for good",
-		Rank: 1, PeerRank: 1, Lasting: `a connection that stays silent for good (With("silence"))`,
+		Rank: 1, PeerRank: 1, Lasting: `a connection that stays silent for good (With("silence"), or the full gate)`,
 	},
 	{
 		Name: CrashReceiver, Victim: Receiver, Like: Crash, Classes: []string{"death"},

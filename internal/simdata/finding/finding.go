@@ -8,9 +8,10 @@ const (
 	GoroutineLeak = "goroutine-leak"
 	RetryStorm    = "retry-storm"
 	ForeignDelete = "foreign-delete"
+	StopsWorking  = "stops-working"
 )
 
 // Names returns them all.
 func Names() []string {
-	return []string{StuckAction, StuckCall, GoroutineLeak, RetryStorm, ForeignDelete}
+	return []string{StuckAction, StuckCall, GoroutineLeak, RetryStorm, ForeignDelete, StopsWorking}
 }

@@ -22,6 +22,8 @@ type Step struct {
 	Goroutine    string         // the ID of that which runs it
 	Began, Ended clock.Duration // true time
 	IsSkipped    bool           // the action has said that it does not apply
+	Round        int            // of a probe, from 1; 0: the step is no probe
+	Told         Told
 
 	source   *Source
 	sequence *entry
@@ -130,7 +132,8 @@ func (step *Step) count(label string) (n int) {
 func (step *Step) reserve(label string) (origin, *value) {
 	nth := step.count(label)
 	saved := slices.DeleteFunc(slices.Clone(step.Args), func(v drawn.Value) bool { return v.Label != label })
-	from := origin{key: keyOf(step.key, "", label, nth), isPinned: step.source.sc.Inputs.Pinned && nth < len(saved)+mostSimplest}
+	isPinned := step.source.sc.Inputs.Pinned && step.Round == 0
+	from := origin{key: keyOf(step.key, "", label, nth), isPinned: isPinned && nth < len(saved)+mostSimplest}
 	if nth < len(saved) {
 		from.saved = drawn.Input{Label: label, Text: saved[nth].Text, Tape: saved[nth].Tape}
 	}

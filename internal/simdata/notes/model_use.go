@@ -7,11 +7,20 @@ type ModelUse struct {
 	Calls   int `json:"calls,omitzero"`
 	Unknown int `json:"unknown,omitzero"` // calls that may still take effect
 	Judged  int `json:"judged,omitzero"`  // reads that were compared with the possible values
+	Refused int `json:"refused,omitzero"` // calls that have had no effect
+	Writes  int `json:"writes,omitzero"`  // changes to another value than the zero value
+	Seen    int `json:"seen,omitzero"`    // reads that have seen such a value
 }
 
 // Plus returns the sum of two counts.
 func (u ModelUse) Plus(other ModelUse) ModelUse {
-	return ModelUse{u.Calls + other.Calls, u.Unknown + other.Unknown, u.Judged + other.Judged}
+	u.Calls += other.Calls
+	u.Unknown += other.Unknown
+	u.Judged += other.Judged
+	u.Refused += other.Refused
+	u.Writes += other.Writes
+	u.Seen += other.Seen
+	return u
 }
 
 // ModelUses has the counts by the name of an action of simtest.Repeat. Code outside of the named actions has the name "".

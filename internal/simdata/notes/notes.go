@@ -46,6 +46,12 @@ type Notes struct {
 	// Waits has the code that waits at the end of the calm time, and may do so for ever.
 	Waits Waits
 
+	// Programs is nil if the run has not got to the end of a calm time.
+	Programs *Programs
+
+	// Ports has the ports on which clients have listened, or which other machines have dialled on them.
+	Ports map[int]PortUse
+
 	// Silence is the first silence that has struck, or nil.
 	Silence *Silence
 
@@ -103,8 +109,8 @@ type Call struct {
 	IsAwaited bool   // the client has waited for a reply from another machine
 	Commits   bool   // a store has committed writes for it
 
-	// Action is the step of simtest.Repeat that has caused the call, also through other machines. Only a run with
-	// Mode.Survey knows it. It is nil for the work of the background.
+	// Action is the step of simtest.Repeat that has caused the call, also through other machines. Without machines,
+	// only a run with Mode.Survey knows it. It is nil for the work of the background.
 	Action *inputs.Step
 }
 

@@ -14,6 +14,21 @@ type Waits struct {
 	Actions []WaitingAction
 	Call    *WaitingCall // nil: none
 	Leaks   []Leak
+	Piles   []Pile // only in a run with probes
+}
+
+// Programs says how the clients' programs stand at the end of the calm time. Each field has a bit for each client.
+type Programs struct {
+	Down     uint64 // it has ended, and has not started again
+	WasDown  uint64 // it has ended at some time
+	Returned uint64 // its workload has returned by itself
+}
+
+// A Pile is goroutines of any clients that one go statement has started since the probes began, and that are still there.
+type Pile struct {
+	Count       int
+	First, Last int64  // when the oldest and the youngest began
+	Trace       string // the stack trace of the oldest
 }
 
 // A WaitingAction is a step of simtest.Repeat that has not returned.

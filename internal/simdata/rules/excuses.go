@@ -135,7 +135,7 @@ var Excuses = [excuseCount]ExcuseRow{
 	MeasuringOutage: {"measuring-outage", nil,
 		"The measurement of a margin has cut the holder off for longer than any scenario of the space does."},
 	UnaskedSilence: {"unasked-silence", nil,
-		"A connection has gone silent, and the space does not ask for that. The test gets the warning `fails-in-silence`."},
+		"A connection has gone silent, the space does not ask for that, and the test allows the warning `fails-in-silence`."},
 	LongerWait: {"longer-wait", nil,
 		"A run that has passed got a longer calm time, only to see whether something still waits then."},
 	InControl: {"in-control", nil,

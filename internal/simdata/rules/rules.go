@@ -3,7 +3,10 @@
 // Rules and excuses are rows of tables, and code asks for one by its name. A test holds the manual against both.
 package rules
 
-import "driftlock/sim/scenario"
+import (
+	"driftlock/clock"
+	"driftlock/sim/scenario"
+)
 
 // A Rule holds only in some scenarios. Each would fail a correct test of a space that was released without it, or change
 // what a saved scenario does.
@@ -111,3 +114,6 @@ func (r Rule) In(sc *scenario.Scenario) bool {
 	scope := Table[r].Scope
 	return scope&Service != 0 && sc.Service != nil || scope&Sweep != 0 && sc.Sweep
 }
+
+// RecoveredBy returns the middle of a scenario's calm time. What works without faults must work again from then on.
+func RecoveredBy(sc *scenario.Scenario) clock.Duration { return sc.Until - sc.Service.Recovery/2 }

@@ -46,6 +46,9 @@ const (
 	GoroutineLeak    Warning = finding.GoroutineLeak
 	RetryStorm       Warning = finding.RetryStorm
 	ForeignDelete    Warning = finding.ForeignDelete
+	StopsWorking     Warning = finding.StopsWorking
+	NeverWorks       Warning = "never-works"
+	UnseenWrites     Warning = "unseen-writes"
 	FailsInSilence   Warning = "fails-in-silence"
 	IdleAction       Warning = "idle-action"
 	UnjudgedModel    Warning = "unjudged-model"
@@ -98,7 +101,8 @@ var Warnings = []WarningRow{
 	{NegativeMargin, FixedGate, "The drift margin is negative, and no run has failed by that."},
 	{UnmeasuredWork, FixedGate, "Under `MinMargin`, a variant of measured work has no margin: a similar or drawn name, " +
 		"or another role. Or a rival waits for its schedule, or `-short` has left a margin out."},
-	{NoControl, FixedGate, "The negative control could not take the lock away, or a test that marks no work has passed without it."},
+	{NoControl, FixedGate, "The negative control could not take the lock away and no margin was measured, " +
+		"or a test that marks no work has passed without it."},
 	{SilentWait, FixedGate, "A request still waits on a silenced connection at the end of a run."},
 	{SharedPath, FixedGate, "Two machines have used a file or folder that a run created."},
 	{SharedVariables, FixedGate, "`OwnVariables` could not prepare a package."},
@@ -114,14 +118,20 @@ var Warnings = []WarningRow{
 	{UnnoticedWork, FullGate, "The negative control has noticed other work, but not this."},
 	{NothingChecked, FullGate, "The code takes a lock or keeps a heartbeat, and no run has got to a mark, `p.Reached`, " +
 		"`p.Eventually` or an action."},
+	{StopsWorking, FullGate, "An action that is always answered without faults, or marked work that always recurs, does not " +
+		"after them. Only the full gate looks for this."},
+	{NeverWorks, FullGate, "An action has got only the status 5xx or 405 in all runs without faults."},
 	{StuckAction, FullGate, "An action of `Repeat` has not returned after the longest calm time."},
 	{StuckCall, FullGate, "A call on a silent connection waits for good, or its client never sends a request again."},
-	{FailsInSilence, FullGate, "A run fails when a connection goes silent, and the space does not ask for that."},
-	{GoroutineLeak, FullGate, "Goroutines pile up at one line: they are left in a channel send, or keep growing in the calm time."},
+	{FailsInSilence, FullGate, "A run fails when a connection goes silent, and the space does not ask for that. " +
+		"Only the full gate tries that fault unasked."},
+	{GoroutineLeak, FullGate, "Goroutines pile up at one line: they are left in a channel send, keep growing in the calm time, " +
+		"or stay behind after each call of an action."},
 	{RetryStorm, FullGate, "A request fails 500 times, and no timer comes between most of the attempts."},
 	{ForeignDelete, FullGate, "A client deletes the key of its lock while that has another client's value."},
 	{IdleAction, FullGate, "An action of `Repeat` has always called `SkipAction`."},
 	{UnjudgedModel, FullGate, "The test uses `sim/model`, which has judged no read."},
+	{UnseenWrites, FullGate, "The test writes to variables of `sim/model`, and no read has seen a written value."},
 	{UnknownOutcome, NoGate, "Each call that an action has given to `sim/model` was `Unknown`."},
 	{NeverAccepted, NoGate, "An accepted failure has not occurred."},
 	{RecoversSlowly, NoGate, "A check of `p.Eventually` has held, or a wait has ended, only after a longer calm time."},

@@ -32,6 +32,9 @@ type Space struct {
 	// AllowsAimed reports whether a kind of aimed fault can happen.
 	AllowsAimed func(scenario.AimedKind) bool
 
+	// IsCalm says that the space has no faults at all.
+	IsCalm bool
+
 	// Survivors is how many clients must be up in the end; 0: not set.
 	Survivors int
 

@@ -54,6 +54,9 @@ type Supervisor[P any] interface {
 	// Leaks returns the goroutines that have piled up on the clients. It is for the end of the calm time.
 	Leaks() []notes.Leak
 
+	// Piles returns the goroutines that the probes of the calm time may have left behind.
+	Piles() []notes.Pile
+
 	// Action returns the step of simtest.Repeat for which the calling goroutine works, or nil.
 	Action() *inputs.Step
 
@@ -85,6 +88,9 @@ type Program interface {
 
 	// WorksFor makes the calling goroutine, and those that it starts from now on, work for a step. That may be nil.
 	WorksFor(step *inputs.Step)
+
+	// DropIdleConnections closes the idle HTTP connections that the program has to clients, as their server might.
+	DropIdleConnections()
 
 	// RunMain runs the rest of the program, and does not return.
 	RunMain(main func())

@@ -53,6 +53,7 @@ func (w *Writer) Put(key Key, e Entry) {
 		return
 	}
 	e.Value = w.storedValue(e)
+	w.noteRenewal(key, e)
 	if w.isLock(key) {
 		// A string is always set anew. Other types keep their placeholder, and so their holder, until they go.
 		if e.Type == String || e.Value != w.Get(key).Value {
@@ -108,18 +109,18 @@ func (w *Writer) Expire(key Key, when int64) {
 		w.Conn.Limited(w.ttl(when))
 	}
 	e.Expires = when
+	w.noteRenewal(key, e) // before the request, which changes the expiry of a lock key
 	w.request(key, node.OpExpireOwn, node.OpExpire, w.ttl(when))
 	w.put(key, e)
 }
 
-// put is that of the Keyspace, and notes if it renews the key.
-func (w *Writer) put(key Key, e Entry) {
+// noteRenewal notes if an entry that is about to be stored gives a key a later expiry.
+func (w *Writer) noteRenewal(key Key, e Entry) {
 	if e.Exists() && e.Expires != Never {
 		if old := w.Get(key); old.Exists() && old.Expires != Never && old.Expires < e.Expires {
 			w.Conn.Renewed(w.storedName(key), w.ttl(e.Expires))
 		}
 	}
-	w.Keyspace.put(key, e)
 }
 
 // request executes one of two operations if the key is a lock: the first if the client acts as its owner.

@@ -1,4 +1,4 @@
-package diagnosis
+package target
 
 import (
 	"testing"
@@ -12,7 +12,7 @@ func TestCrashOfAStoreLosesNoData(t *testing.T) {
 		sc := scenario.Plain(2, 1)
 		sc.Faults = []scenario.Fault{{Kind: fault.Crash, On: "db", At: 1, For: 1}}
 		sc.Clients = append(sc.Clients, scenario.Client{Name: "db", Host: true, Store: store})
-		if got := forgets(sc); got != want {
+		if got := Forgets(sc); got != want {
 			t.Errorf("a host with the store %q loses data: %v", store, got)
 		}
 	}
