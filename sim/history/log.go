@@ -25,8 +25,24 @@ func (h *History) AddLog(at int64, client int, text string) {
 		h.Logs = append([]Log(nil), h.Logs[maxLogs/2:]...)
 		h.LogsLost += maxLogs / 2
 	}
+	if strings.Contains(text, "\x1b[") {
+		text = withoutColours(text)
+	}
 	if text = strings.TrimSuffix(text, "\n"); len(text) > maxLogLength {
 		text = strings.ToValidUTF8(text[:maxLogLength], "") + "…"
 	}
 	h.Logs = append(h.Logs, Log{h.Len(), at, client, text})
+}
+
+// withoutColours drops the escape sequences with which a logger colours a terminal.
+func withoutColours(text string) string {
+	parts := strings.Split(text, "\x1b[")
+	for i := 1; i < len(parts); i++ {
+		if rest, isColour := strings.CutPrefix(strings.TrimLeft(parts[i], "0123456789;"), "m"); isColour {
+			parts[i] = rest
+		} else {
+			parts[i] = "\x1b[" + parts[i]
+		}
+	}
+	return strings.Join(parts, "")
 }

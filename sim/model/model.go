@@ -16,7 +16,7 @@
 //
 // A call may see the value of any write that had begun when the call ended, unless a later write was done before the call began.
 // So each variable is a regular register. That is weaker than linearizability, which a correct cache lacks. To demand that,
-// see examples/linearizable.
+// see examples/linearizable. For a cache that may be stale for a while, see [Var.StaleFor].
 package model
 
 import (
@@ -26,7 +26,9 @@ import (
 	"strings"
 	"sync"
 
+	"driftlock/clock"
 	"driftlock/internal/simdata/notes"
+	"driftlock/internal/simdata/staleness"
 	"driftlock/sim"
 	"driftlock/sim/internal/scheduler"
 )
@@ -52,6 +54,7 @@ type Call struct {
 
 	p            *sim.Process
 	began, ended int
+	span         staleness.Span // the same in true time
 }
 
 // A Change is what a call does to a variable if it takes effect. See [Var.Becomes].
@@ -64,14 +67,17 @@ type Change struct {
 func Do(p *sim.Process, call func() Outcome, changes ...Change) *Call {
 	m := modelOf(p)
 	c := &Call{p: p, ended: never}
+	c.span.From = clock.Duration(p.TrueTime())
 	m.locked(func() {
 		c.began = m.tick()
+		m.calls = append(m.calls, c)
 		for _, change := range changes {
 			change.begin(c)
 		}
 	})
 	outcome := call()
-	m.locked(func() { c.Outcome, c.ended = outcome, m.tick() })
+	now := clock.Duration(p.TrueTime())
+	m.locked(func() { c.Outcome, c.ended, c.span.To = outcome, m.tick(), now })
 	use := notes.ModelUse{Calls: 1}
 	switch outcome {
 	case Unknown:
@@ -104,6 +110,7 @@ func (c *Call) settled() int {
 type model struct {
 	mu    sync.Mutex
 	ticks int
+	calls []*Call // in the order of their starts
 }
 
 func modelOf(p *sim.Process) *model {
@@ -123,9 +130,10 @@ func (m *model) tick() int {
 
 // A Var is one value that the service keeps, such as the state of an order.
 type Var[T comparable] struct {
-	model  *model
-	name   string
-	writes []write[T]
+	model    *model
+	name     string
+	writes   *[]write[T] // in the order of their starts; the results of StaleFor share them
+	staleFor clock.Duration
 }
 
 type write[T comparable] struct {
@@ -138,20 +146,20 @@ type write[T comparable] struct {
 func Variable[T comparable](p *sim.Process, name ...any) *Var[T] {
 	m, whole := modelOf(p), strings.TrimSpace(fmt.Sprintln(name...))
 	return sim.Shared(p, "the variable "+whole, func() *Var[T] {
-		return &Var[T]{model: m, name: whole, writes: []write[T]{{Call: &Call{Outcome: Done}}}}
+		return &Var[T]{model: m, name: whole, writes: &[]write[T]{{Call: &Call{Outcome: Done}}}}
 	})
 }
 
 // Becomes is the change that gives the variable a value, for [Do].
 func (v *Var[T]) Becomes(value T) Change {
-	return Change{func(c *Call) { v.writes = append(v.writes, write[T]{c, value}) }, isWritten(value)}
+	return Change{func(c *Call) { *v.writes = append(*v.writes, write[T]{c, value}) }, isWritten(value)}
 }
 
 // Possible returns the values that the variable may have had during a call, the oldest first. The call's own change is not among
 // them, so they are also the values that it may have replaced.
 func (v *Var[T]) Possible(c *Call) (values []T) {
 	values = v.possible(c)
-	c.countRead(slices.ContainsFunc(values, isWritten))
+	v.countRead(c, slices.ContainsFunc(values, isWritten))
 	return values
 }
 
@@ -161,8 +169,8 @@ func isWritten[T comparable](value T) bool {
 	return value != zero
 }
 
-func (c *Call) countRead(seesWrite bool) {
-	use := notes.ModelUse{Judged: 1}
+func (v *Var[T]) countRead(c *Call, seesWrite bool) {
+	use := notes.ModelUse{Judged: 1, StaleFor: v.staleFor}
 	if seesWrite {
 		use.Seen = 1
 	}
@@ -170,14 +178,16 @@ func (c *Call) countRead(seesWrite bool) {
 }
 
 func (v *Var[T]) possible(c *Call) (values []T) {
+	mayBeHidden := v.hiddenFrom(c)
 	v.model.locked(func() {
 		replacedBy := 0 // the latest start of a write that was done before the call
-		for _, w := range v.writes {
-			if w.settled() < c.began {
-				replacedBy = max(replacedBy, w.began)
+		for _, w := range slices.Backward(*v.writes) {
+			if w.settled() < c.began && !mayBeHidden(w.Call) {
+				replacedBy = w.began
+				break
 			}
 		}
-		for _, w := range v.writes {
+		for _, w := range *v.writes {
 			mayBeSeen := w.Call != c && w.Outcome != Refused && w.began < c.ended && w.settled() >= replacedBy
 			if mayBeSeen && !slices.Contains(values, w.value) {
 				values = append(values, w.value)
@@ -192,7 +202,7 @@ func (v *Var[T]) Saw(c *Call, value T) {
 	if c.Outcome != Done {
 		return
 	}
-	c.countRead(isWritten(value))
+	v.countRead(c, isWritten(value))
 	if possible := v.possible(c); !slices.Contains(possible, value) {
 		texts := make([]string, len(possible))
 		for i, other := range possible {

@@ -108,7 +108,7 @@ func stepsAround(h *history.History, at int64, n int) (first, last int) {
 
 // clip shortens a text of the run, such as a log line, which may have any length.
 func clip(text string) string {
-	const most = 1000
+	const most = 2000 // a value of 1,000 characters fits, with its key and its escapes
 	if len(text) <= most {
 		return text
 	}

@@ -25,6 +25,9 @@ type Service struct {
 	// never waits, and a connection that has gone silent never times out.
 	SocketBuffer int `json:"socket_buffer,omitzero"`
 
+	// CloseResets lets a socket that is closed with unread data reset its connection, as on Linux. Otherwise its peer reads EOF.
+	CloseResets bool `json:"close_resets,omitzero"`
+
 	// FailsOn names a warning, such as "stuck-action", that fails this scenario with any setting of DRIFTLOCK_STRICT.
 	FailsOn string `json:"fails_on,omitzero"`
 

@@ -30,8 +30,8 @@ func Host(t *testing.T, name string, migrate func(dsn string) error) sim.Option 
 	return attach.Host(t, name, mysql.Start, migrate)
 }
 
-// SQL returns a migration for [Host] that executes some scripts in one session. The body of a trigger or a procedure needs no
-// DELIMITER, which is a command of the program mysql, not SQL.
+// SQL returns a migration for [Host] that executes some scripts in one session. A script may be the output of
+// mysqldump. The body of a trigger or a procedure works with or without DELIMITER. An error names its line.
 func SQL(scripts ...string) func(dsn string) error {
 	return func(dsn string) error { return mysql.Exec(dsn, scripts...) }
 }

@@ -26,7 +26,8 @@ func Host(t *testing.T, name string, migrate func(dsn string) error) sim.Option 
 	return attach.Host(t, name, postgres.Start, migrate)
 }
 
-// SQL returns a migration for [Host] that executes some scripts, each in one transaction.
+// SQL returns a migration for [Host] that executes some scripts, each in one transaction. A script may be the output of
+// pg_dump, whose roles it creates. An error names its line.
 func SQL(scripts ...string) func(dsn string) error {
 	return func(dsn string) error { return postgres.Exec(dsn, scripts...) }
 }

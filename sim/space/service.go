@@ -146,7 +146,7 @@ func (d *draft) service() {
 		Recovery: *cmp.Or(d.sp.recovery, new(max(clock.Duration(time.Minute), 6*longest))),
 		Shutdown: *cmp.Or(d.sp.grace, new(max(clock.Duration(30*time.Second), 3*longestJob))),
 	}
-	s.SocketBuffer = usualSocketBuffer
+	s.SocketBuffer, s.CloseResets = usualSocketBuffer, true
 	if sizes := d.sp.socketBuffers; sizes != nil {
 		s.SocketBuffer = int(d.Int("socket buffer", int64(sizes[0]), int64(sizes[1])))
 	}

@@ -7,6 +7,7 @@ import (
 
 	"driftlock/internal/simdata/inputs"
 	"driftlock/internal/simdata/notes"
+	"driftlock/internal/simdata/staleness"
 	"driftlock/sim/draw"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -17,6 +18,11 @@ import (
 func init() {
 	inputs.Of = func(p inputs.Process) *inputs.Source { return p.(*Process).w.inputSource() }
 	notes.NoteModelUse = func(p inputs.Process, use notes.ModelUse) { p.(*Process).w.noteModelUse(use) }
+	staleness.HistoryOf = func(of inputs.Process) *history.History {
+		p := of.(*Process)
+		p.w.driver.Enter(p, history.Looked, "the faults so far")
+		return &p.w.History
+	}
 }
 
 func (w *World) inputSource() *inputs.Source {

@@ -124,7 +124,8 @@ func TestClearErrors(t *testing.T) {
 		want string
 	}{
 		"migration":    {migrate("CREATE TABEL t (n INT)"), `the migration has failed: ERROR 1064: .*TABEL`},
-		"delimiter":    {migrate("DELIMITER //\nSELECT 1//"), "DELIMITER and SOURCE are commands of the program mysql"},
+		"source":       {migrate("DO 1;\nsource more.sql"), `is a command of the program mysql.* \(line 2 of`},
+		"collation":    {migrate("CREATE TABLE t (s TEXT) COLLATE nonesuch"), `ERROR 1273`},
 		"own_database": {migrate("CREATE TABLE mysql.t (n INT)"), "tables in the server's own database mysql"},
 		"no_server": {func(t *testing.T) {
 			t.Setenv("DRIFTLOCK_MYSQL", "/bin/true")

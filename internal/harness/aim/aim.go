@@ -81,6 +81,7 @@ type Search struct {
 	explorer explorer
 	racer    racer
 	silences silences
+	startUp  startUpCalls
 	dealer   dealer
 	running  *job // nil between jobs
 
@@ -130,6 +131,7 @@ const (
 	clockSteps
 	callsAfterFaults // calls that only a fault brings to light
 	races
+	startUp      // the calls that a service makes before it listens
 	otherPlaces  // preemptions in dependencies
 	otherCallers // all else that differs only in its callers
 	margins

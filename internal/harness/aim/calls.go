@@ -70,6 +70,12 @@ func (s *Search) planCalls(r *target.Run, scale *timeScale, t tier, depth int) {
 		if event.IsPing(c) { // a pool makes one before any statement, and hides its failure
 			id = target.CallID{Name: c.Name, Site: event.Callee(r.History, c).Name}
 		}
+		if isOfStartUp(r, n) {
+			planned := plannedCallAt(r, n, id, scale)
+			planned.depth = depth
+			s.planStartUp(planned, id)
+			continue
+		}
 		newSite := scale.calls.isNew(id.BySite(), c.Result, depth == 0)
 		newStack := scale.calls.isNew(id.ByStack(), c.Result, false)
 		if !newSite && !newStack {
@@ -110,10 +116,14 @@ func (s *Search) planFaults(planned *plannedCall, t tier, isWanted func(fault.Ai
 			continue
 		}
 		if kind.Name == fault.Silence && !s.settings.Allows(fault.Silence) {
-			s.planSilence(&e, planned)
+			s.planSilence(&e, planned, t == startUp)
 			continue
 		}
 		s.plan(&e, priority{planned.scale.round, t, rank}, func() ledger.Reason { return s.strike(&e, planned, kind) })
+		if t == startUp {
+			s.capStartUp()
+			continue
+		}
 		planned.scale.entries++
 		s.applyCap(planned.scale)
 	}
@@ -138,15 +148,25 @@ func (s *Search) ruleOut(e *ledger.Entry, kind fault.AimedKind) {
 
 // applyCap drops the least promising entry about a call, if there is one too many.
 func (s *Search) applyCap(scale *timeScale) {
-	for i := len(s.pending) - 1; i >= 0 && scale.entries > MaxEntries && !s.Lifted; i-- {
-		j := s.pending[i]
-		hasOwnCap := j.tier == outages || j.tier == unaskedSilences || j.Fault == ledger.OtherInputs
-		if j.Subject == ledger.Call && j.round == scale.round && !hasOwnCap {
-			s.drop(j, ledger.Capped)
+	counts := func(j job) bool {
+		hasOwnCap := slices.Contains([]tier{outages, unaskedSilences, startUp}, j.tier) || j.Fault == ledger.OtherInputs
+		return j.Subject == ledger.Call && j.round == scale.round && !hasOwnCap
+	}
+	for scale.entries > MaxEntries && s.dropLast(counts) {
+		scale.entries--
+	}
+}
+
+// dropLast drops the least promising pending job of some sort, unless the caps are lifted. It reports whether it has.
+func (s *Search) dropLast(is func(job) bool) bool {
+	for i := len(s.pending) - 1; i >= 0 && !s.Lifted; i-- {
+		if is(s.pending[i]) {
+			s.drop(s.pending[i], ledger.Capped)
 			s.pending = slices.Delete(s.pending, i, i+1)
-			scale.entries--
+			return true
 		}
 	}
+	return false
 }
 
 // isAfterCheck reports whether a fault is the pause of ForCorrectness.

@@ -13,7 +13,9 @@ import (
 	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/fault"
 	"driftlock/internal/simdata/notes"
+	"driftlock/sim/node"
 	"driftlock/sim/scenario"
+	"driftlock/sim/verdict"
 )
 
 // This file lets package race write sequences of actions, from the calm runs that have explored the inputs.
@@ -123,26 +125,56 @@ func (c racingCalls) Line(n int) (uint64, string) {
 }
 
 func (c racingCalls) Target(n int) race.Target {
-	return racingTarget{c.Search, plannedCallAt(c.run, n, target.CallID{}, nil)}
+	h := c.run.History
+	return racingTarget{c.Search, plannedCallAt(c.run, n, target.CallID{}, nil), int(h.Event(h.Calls[n].Step).Node)}
 }
 
 // racingTarget implements race.Target.
 type racingTarget struct {
 	*Search
-	call *plannedCall
+	call   *plannedCall
+	server int // the number of the Redis server, if the call is a command
 }
 
 func (t racingTarget) Allows(name string) bool {
+	if name == race.DataLoss {
+		return t.mayLoseData()
+	}
 	kind := fault.Aimed(name)
 	return t.call.rankOf(kind) > 0 && !t.call.IsSpared(kind) && t.fits(kind, t.call) && t.settings.AllowsAimed(scenario.AimedKind(name))
 }
 
 func (t racingTarget) Strike(sc scenario.Scenario, kind string, lasts, faultsEnd clock.Duration) *notes.Notes {
-	sc, ok := t.WithAimed(t.settings.Lengthen(sc, faultsEnd), &t.call.Target, kind, lasts)
+	sc = t.settings.Lengthen(sc, faultsEnd)
+	if kind == race.DataLoss {
+		return t.loseData(sc, lasts)
+	}
+	sc, ok := t.WithAimed(sc, &t.call.Target, kind, lasts)
 	if !ok {
 		return nil
 	}
 	if r := t.lab.Try(sc); r != nil && lastAimedStruck(r) && r.Notes.Inputs != nil {
+		return r.Notes
+	}
+	return nil
+}
+
+// mayLoseData reports whether the call writes to a Redis server that may crash and forget.
+func (t racingTarget) mayLoseData() bool {
+	isWrite := t.call.IsCommand() && t.call.Trip.Wrote
+	mayCrash := t.settings.IsService && t.settings.Allows(fault.Crash)
+	return isWrite && mayCrash && t.call.Scenario.Nodes[t.server].Persistence != node.Always
+}
+
+// loseData is Strike for race.DataLoss. The server stays down for longer than any lease, as in a random scenario.
+func (t racingTarget) loseData(sc scenario.Scenario, lasts clock.Duration) *notes.Notes {
+	const roundTrips = 16 // for the rest of the handler
+	at := t.call.SentAt() + 2*roundTrips*target.Latency(&sc) + 1
+	sc, ok := t.WithFaults(sc, scenario.Fault{Kind: fault.Crash, On: sc.Nodes[t.server].Name, At: at, For: lasts})
+	if !ok || len(verdict.Assumptions(&sc)) > 0 {
+		return nil
+	}
+	if r := t.lab.Try(sc); r != nil && r.Notes.Inputs != nil {
 		return r.Notes
 	}
 	return nil

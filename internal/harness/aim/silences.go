@@ -18,12 +18,13 @@ const (
 
 // silences has the calls that have got one.
 type silences struct {
-	planned map[uint64]bool
-	failed  int
+	planned   map[uint64]bool
+	ofStartUp int // of those calls, which have a small share of their own
+	failed    int
 }
 
 // planSilence leaves out users and hosts, which are mostly fakes of the test.
-func (s *Search) planSilence(e *ledger.Entry, t *plannedCall) {
+func (s *Search) planSilence(e *ledger.Entry, t *plannedCall, isOfStartUp bool) {
 	if s.silences.planned[e.Call] || t.Scenario.Clients[t.Client].Host {
 		return
 	}
@@ -35,7 +36,12 @@ func (s *Search) planSilence(e *ledger.Entry, t *plannedCall) {
 		s.add(e).End(ledger.NotAsked)
 		return
 	}
-	s.planWithin(len(s.silences.planned) <= maxSilences, e, priority{tier: unaskedSilences}, func() ledger.Reason {
+	isWithin := len(s.silences.planned)-s.silences.ofStartUp <= maxSilences
+	if isOfStartUp {
+		s.silences.ofStartUp++
+		isWithin = s.silences.ofStartUp <= maxSilences/10
+	}
+	s.planWithin(isWithin, e, priority{tier: unaskedSilences}, func() ledger.Reason {
 		sc, ok := s.WithAimed(t.Scenario, &t.Target, fault.Silence, 0)
 		switch {
 		case !ok:

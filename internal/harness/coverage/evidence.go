@@ -71,6 +71,9 @@ type Observed struct {
 	Served    bool            `json:"served,omitzero"`   // a user has had an answer
 	Admitted  map[string]bool `json:"admitted,omitzero"` // by HTTP server: whether it ever answered other than with 401 or 403
 
+	HasListened bool   `json:"listened,omitzero"`    // a client that is no host has listened on some port
+	ClosedPort  string `json:"closed_port,omitzero"` // an address of such a client at which a user was refused
+
 	ReadsStore bool          `json:"reads_store,omitzero"` // the test has a check of its own of a store
 	UsedStore  string        `json:"used_store,omitzero"`  // a store that has answered a call
 	CalmExit   *Inconclusive `json:"calm_exit,omitzero"`   // see noteCalmExit
@@ -195,6 +198,7 @@ func (e *Evidence) Merge(other *Evidence) {
 	merge(&e.Dialers, other.Dialers)
 	merge(&e.Listeners, other.Listeners)
 	e.HasUsers, e.Served = e.HasUsers || other.HasUsers, e.Served || other.Served
+	e.HasListened, e.ClosedPort = e.HasListened || other.HasListened, max(e.ClosedPort, other.ClosedPort)
 	merge(&e.Admitted, other.Admitted)
 	merge(&e.Addresses, other.Addresses)
 	merge(&e.Worked, other.Worked)

@@ -54,6 +54,7 @@ const (
 // reasons are in the order in which they are reported: a reason comes before those that may follow from it.
 var reasons = slices.Concat([]reason{
 	{"calm-exit", always, func(e *Evidence, _ Claim) *Inconclusive { return e.CalmExit }},
+	{"no-listener", always, noListener},
 	{"idle-host", always, idleHost},
 	{"never-worked", always, neverWorked},
 	{"only-refusals", always, onlyRefusals},
@@ -116,6 +117,12 @@ func because(holds bool, what, cure string) *Inconclusive {
 		return nil
 	}
 	return &Inconclusive{what, cure}
+}
+
+func noListener(e *Evidence, _ Claim) *Inconclusive {
+	isDown := e.HasUsers && !e.Served && e.ClosedPort != "" && !e.HasListened
+	return because(isDown, "the service never listened", "Users have dialled "+e.ClosedPort+
+		". Does the start wait for something that is missing? -driftlock.calm shows what it does without faults.")
 }
 
 func idleHost(e *Evidence, _ Claim) *Inconclusive {

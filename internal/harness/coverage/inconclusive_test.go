@@ -27,6 +27,7 @@ func TestEachReasonToShowNothing(t *testing.T) {
 	never := func(name string) map[string]bool { return map[string]bool{name: false} }
 	changes := map[string]func(e *Evidence){
 		"calm-exit":     func(e *Evidence) { e.CalmExit = &Inconclusive{"c1 exited", "Its last lines"} },
+		"no-listener":   func(e *Evidence) { e.HasUsers, e.ClosedPort = true, "shop:80" },
 		"idle-host":     func(e *Evidence) { e.Hosts = never("storage") },
 		"never-worked":  func(e *Evidence) { e.Worked = never("script 1a2b") },
 		"only-refusals": func(e *Evidence) { e.Grants, e.Refusal = 0, "no quorum" },

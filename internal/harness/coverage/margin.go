@@ -95,7 +95,7 @@ func (c *Coverage) driftMargin() (r prose.Remarks) {
 		} else if !c.OnMachines && !c.UsesLock {
 			text += ". Package time did not drift, so a deadline that is kept with it has less"
 		}
-		isRenewal := func(e *ledger.Entry) bool { return e.Name == m.Work && e.Renewal != "" && e.Margin != nil }
+		isRenewal := func(e *ledger.Entry) bool { return e.Name == m.Work && e.Margin != nil && e.Margin.FollowsRenewal }
 		if m.Unfenced && len(c.Ledger.Where(isRenewal)) == 0 {
 			text += ". No renewal was seen: if the code renews its lease, let the work outlast the TTL"
 		}
@@ -104,8 +104,11 @@ func (c *Coverage) driftMargin() (r prose.Remarks) {
 	for _, name := range distinct(c.byLuck(), func(e *ledger.Entry) string { return e.Name }) {
 		r.AddIf(true, "not measured for %q: %s", name, whyNoMargin[ledger.NoDeadline])
 	}
-	for _, text := range c.unmeasured(func(*ledger.Entry) bool { return true }) {
+	for _, text := range c.unmeasured(func(e *ledger.Entry) bool { return !isBounded(e) }) {
 		r = append(r, "not measured "+text)
+	}
+	for _, text := range c.unmeasured(isBounded) {
+		r = append(r, "only an upper bound "+text)
 	}
 	r.AddIf(c.Ledger.CountedVariants() > 0, "%s", c.CountedVariants())
 	r.AddIf(c.Service && c.Ledger != nil && c.mayLock() && !c.hasWork() && !c.HasMarks(), "not measured: %s", unmarked)

@@ -48,7 +48,8 @@ func allowanceAdvice(l *ledger.Ledger, m *ledger.Margin, wanted clock.Duration) 
 	case m.IsRefuted || len(waits) > 0:
 		return fmt.Sprintf("stop the work more than %v earlier in each lease, and measure again: the true margin may be lower", lack)
 	case m.OwnTTL > lack:
-		return FactorAdvice(m.OwnFactor + clock.Ratio(int64(lack), int64(m.OwnTTL)).Elapsed(1e9))
+		factor := m.OwnFactor + clock.Ratio(int64(lack), int64(m.OwnTTL)).Elapsed(1e9)
+		return fmt.Sprintf("%s; or if the code keeps a deadline of its own, shorten that by %v", FactorAdvice(factor), lack)
 	}
 	return fmt.Sprintf("stop the work at least %v earlier in each lease", lack)
 }

@@ -7,6 +7,7 @@ import (
 
 	"driftlock/internal/harness/outcome"
 	"driftlock/internal/harness/target"
+	"driftlock/internal/simdata/config"
 	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/rules"
 	"driftlock/sim/history"
@@ -46,6 +47,9 @@ func (t Test) addWhatWorked(e *Evidence, o *outcome.Outcome) {
 		}
 	}
 	for _, gap := range h.Gaps {
+		if gap.Kind == history.ClosedPort && len(o.Notes.Ports) > 0 && h.Scenario.Clients[h.Event(gap.Step).Client].User {
+			e.ClosedPort = max(e.ClosedPort, gap.Name)
+		}
 		if gap.Kind == history.UnknownAddress || gap.Kind == history.ClosedPort {
 			note(&e.Addresses, gap.Name, false)
 			add(gap.Name, false, h.Text(h.Event(gap.Step).Note))
@@ -58,7 +62,7 @@ func (t Test) addWhatWorked(e *Evidence, o *outcome.Outcome) {
 			e.UsedStore = event.Callee(h, c).Name
 			note(&e.Hosts, e.UsedStore, true)
 			if c.Result != history.Postponed {
-				add(c.Key, c.Result != history.Errored, replyAt(c))
+				add(c.Key, c.Result != history.Errored, replyAt(c)+t.adviceOfStore(e.UsedStore, c))
 			}
 		case !rules.MustWork.In(&h.Scenario), event.StaysOnMachine(h, c):
 		case c.ToPeer && c.Name != scenario.CallSend && c.Result != history.Unanswered:
@@ -84,6 +88,7 @@ func (t Test) addHosts(e *Evidence, o *outcome.Outcome) {
 	h := o.History
 	for id, c := range h.Scenario.Clients {
 		e.HasUsers = e.HasUsers || c.User
+		e.HasListened = e.HasListened || !c.Host && o.Notes.Listeners>>id&1 == 1
 		if !c.Host || c.User {
 			continue
 		}
@@ -206,4 +211,12 @@ func (e *Evidence) NoteCalmExit(o *outcome.Outcome) {
 		name := o.Scenario.Clients[x.Client].Name
 		e.CalmExit = &Inconclusive{name + " " + x.How + " even without faults", "Its last lines:\n" + strings.Join(o.LastLines(name), "\n")}
 	}
+}
+
+// adviceOfStore returns what a store has to add to its error reply, or "".
+func (t Test) adviceOfStore(host string, c *history.Call) string {
+	if store, ok := t.Config.Stores[host].(config.Adviser); ok && c.Result == history.Errored {
+		return store.Advice(c.Reply)
+	}
+	return ""
 }

@@ -161,15 +161,14 @@ func severity(s marginState) int {
 // stateOf returns what one entry shows. A figure that differs from seed to seed, or includes the wait of a rival, still rests on a
 // deadline. A variant that could not be measured casts no doubt on the work that could.
 func stateOf(e *ledger.Entry) marginState {
-	isBounded := e.Margin != nil && (e.Reason == ledger.Varies || e.Reason == ledger.OnSchedule)
 	switch {
 	case e.Margin != nil && !e.Margin.Unfenced:
 		return isFenced
 	case e.Margin != nil && e.Margin.Rounded() < 0:
 		return isNegative
-	case e.Reason.MayWorkLater(), e.Margin.IsByLuck() && (e.State == ledger.Measured || isBounded):
+	case e.Reason.MayWorkLater(), e.Margin.IsByLuck() && (e.State == ledger.Measured || isBounded(e)):
 		return lacksDeadline
-	case e.State == ledger.Measured, isBounded:
+	case e.State == ledger.Measured, isBounded(e):
 		return hasMargin
 	case e.Reason == ledger.NeverExpires:
 		return neverExpires
@@ -295,4 +294,9 @@ func hasHeartbeat(h *history.History) bool {
 		}
 	}
 	return false
+}
+
+// isBounded reports whether an entry has a figure that its true margin cannot exceed.
+func isBounded(e *ledger.Entry) bool {
+	return e.Margin != nil && (e.Reason == ledger.Varies || e.Reason == ledger.OnSchedule)
 }

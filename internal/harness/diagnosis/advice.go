@@ -9,6 +9,7 @@ import (
 	"driftlock/internal/harness/coverage"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/outcome"
+	"driftlock/internal/harness/prose"
 	"driftlock/internal/simdata/event"
 	"driftlock/redlock"
 	"driftlock/sim/history"
@@ -142,4 +143,17 @@ func (d Diagnoser) adviceFor(o *outcome.Outcome, needsFault bool) []string {
 		return nil
 	}
 	return texts
+}
+
+// retryAdvice names a command that took effect twice before a check of the test failed, or returns "".
+func retryAdvice(o *outcome.Outcome) string {
+	if o.Failure != outcome.Fatal && !o.FailsCheck() {
+		return ""
+	}
+	r := o.Course().Repeated()
+	if r == nil {
+		return ""
+	}
+	return fmt.Sprintf("make the %s%s safe to repeat: Redis has executed it twice. go-redis sends a command again after a timeout "+
+		"or a broken connection, and hides that, unless its options have MaxRetries: -1", r.Name, prose.If(r.Site != "", " at "+r.Site))
 }

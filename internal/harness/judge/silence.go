@@ -60,8 +60,8 @@ func DeadlineAdvice(o *outcome.Outcome) string {
 	call := fmt.Sprintf("the call %.60q%s", c.Text, prose.If(c.Site != "", " at "+c.Site))
 	waited := scenario.Span(prose.RoundDown(o.Scenario.Until - clock.Duration(c.At)))
 	if d := waiting.Deadline; d != nil {
-		return fmt.Sprintf("let the library close the connection when a deadline passes: %s had one of %s (%s), which was ignored, "+
-			"and still waited after %s", call, scenario.Span(prose.RoundUp(clock.Duration(d.Wait))), callsite.Line(d.Stack.Frames()), waited)
+		return fmt.Sprintf("pass the context to the call, and let the library close the connection when that ends: %s had a deadline "+
+			"of %s at hand (%s), and still waited after %s", call, scenario.Span(prose.RoundUp(clock.Duration(d.Wait))), callsite.Line(d.Stack.Frames()), waited)
 	}
 	how := prose.If(c.IsCommand(), ". go-redis needs a ReadTimeout or ContextTimeoutEnabled, and a subscription ReceiveTimeout")
 	return fmt.Sprintf("give %s a deadline: it has none that ends a wait on its connection, which was still open after %s%s", call, waited, how)

@@ -30,6 +30,9 @@ type Margin struct {
 	// LacksDeadline is true if no pause has stopped the holder. Is then only says how long its work happens to take.
 	LacksDeadline bool `json:"lacks_deadline,omitzero"`
 
+	// FollowsRenewal says that the holder has renewed the lease which was measured.
+	FollowsRenewal bool `json:"follows_renewal,omitzero"`
+
 	ByReplies clock.Duration `json:"by_replies,omitzero"` // how much late replies have taken from the margin
 	IsRefuted bool           `json:"refuted,omitzero"`    // the refuter has lowered the figure, so the true one may be lower still
 

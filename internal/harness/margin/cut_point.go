@@ -69,7 +69,7 @@ func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, 
 		Is: r.firstRival.rivalBegins - r.lastWork.lastWorked(), Lease: lease,
 		In: r.scenarioOf(r.lastWork.trial), Holder: b.holder, Ending: r.firstRival.grantorFault,
 		Work: b.work.Name, Unfenced: b.work.unfenced, FromReply: r.lastWork.byLateReplies > 0, ByReplies: r.lastWork.byLateReplies,
-		OwnTTL: b.ownTTL, OwnFactor: b.ownFactor, LacksDeadline: !r.hasShownDeadline(),
+		OwnTTL: b.ownTTL, OwnFactor: b.ownFactor, LacksDeadline: !r.hasShownDeadline(), FollowsRenewal: r.followsRenewal(),
 	}
 	f.skipReason = r.skipReason(f.margin)
 	if f.isNegative() && f.mayDoWithoutGrantorFault(known) {
@@ -82,6 +82,16 @@ func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, 
 		m.followUps = append(m.followUps, r.followUps()...)
 	}
 	return f, r
+}
+
+// followsRenewal reports whether the cut point comes after a renewal, and not after the first grant or a later one.
+func (r *cutResult) followsRenewal() bool {
+	if r.renewal == (target.CallID{}) {
+		return false
+	}
+	isInside := func(s span) bool { return s.from <= r.firstSent && r.firstSent < s.until }
+	isSame := func(q request) bool { return q.id.ByStack() == r.renewal.ByStack() }
+	return slices.ContainsFunc(r.sections, isInside) || !slices.ContainsFunc(r.answeredBy(r.workBegins), isSame)
 }
 
 // hasShownDeadline reports whether a pause has stopped the holder. After a renewal, the deadline of the grant counts too,

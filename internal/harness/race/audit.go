@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"driftlock/internal/simdata/drawn"
+	"driftlock/internal/simdata/staleness"
 )
 
 // This file ends a script with a look at what the race has left.
@@ -28,15 +29,27 @@ func (s *Search) audit(sp *script, turn int) {
 	}
 	if s.below(2) == 0 {
 		round(names...)
-		sp.outlast()
+		s.awaitExpiry(sp)
 		round(names...)
 		return
 	}
 	round(names[0])
-	sp.outlast()
+	s.awaitExpiry(sp)
 	round(names[0], names[0])
 	round(names[1:]...)
 	round(names[0])
+}
+
+// awaitExpiry waits until what was set just now has expired, and the model allows no stale value any more.
+func (s *Search) awaitExpiry(sp *script) {
+	const longOneIn, longTTLs = 16, 7 // data may expire that should not
+	sp.outlast()
+	if s.below(longOneIn) == 0 {
+		sp.now += longTTLs * sp.ttl
+	}
+	if s.staleFor > 0 {
+		sp.now += s.staleFor*9/8 + 4*staleness.Grace
+	}
 }
 
 // auditCast returns a step of each process that takes part, beginning with the struck process or its rival.

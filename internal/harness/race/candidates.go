@@ -36,7 +36,7 @@ type Candidate struct {
 	Tries      int    // the scripts that were written for it
 	Struck     int    // those in which the fault has struck
 
-	form     form
+	share
 	kind     string // the fault of the form single
 	examples []example
 	turn     int // of the action with which its first audit begins
@@ -59,13 +59,19 @@ type example struct {
 }
 
 // singleFaults leave work half done, or make the code repeat it. The first two also strike a read.
-var singleFaults = []string{fault.LostReply, fault.ErrorReply, fault.CrashAfter, fault.LostRequest, fault.LateRequest, fault.LateCommit}
+var singleFaults = []string{
+	fault.LostReply, fault.ErrorReply, fault.CrashAfter, fault.LostRequest, fault.LateRequest, fault.LateCommit, DataLoss,
+}
+
+// DataLoss is a kind of fault that only scripts have: the Redis server crashes after a write, and comes back without its data.
+const DataLoss = "data-loss"
 
 // See notes the candidates of a run without faults.
 func (s *Search) See(r *Run) {
 	if r.Notes.Inputs == nil {
 		return
 	}
+	s.staleFor = max(s.staleFor, r.Notes.Model.Sum().StaleFor)
 	t := s.code.traceOf(r)
 	for i, own := range t.steps {
 		for _, c := range own.calls {
@@ -168,7 +174,10 @@ func (s *Search) offer(f form, kind string, ex example, context ...any) {
 	id := hashOf(f, kind, ex.call.behaviour, context)
 	c := s.byID[id]
 	if c == nil {
-		c = &Candidate{Name: ex.call.name, ID: id, IsConflict: f != single, form: f, kind: kind, turn: s.below(1000)}
+		c = &Candidate{Name: ex.call.name, ID: id, IsConflict: f != single, share: share{form: f}, kind: kind, turn: s.below(1000)}
+		if ex.isOwned {
+			c.action = ex.steps[ex.own].Name
+		}
 		s.byID[id], s.Candidates = c, append(s.Candidates, c)
 	}
 	c.isLikely = c.isLikely || ex.isLikely

@@ -91,7 +91,10 @@ func (s *Search) write(c *Candidate, sp *script) (ok bool) {
 
 func (s *Search) writeSingle(sp *script, kind string) {
 	sp.kind = kind
-	if ways := fault.Aimed(kind).Lengths; ways&fault.Half != 0 {
+	if kind == DataLoss {
+		sp.lasts = s.longestDelay
+		sp.now += sp.ttl / 2 // for the clients to connect again
+	} else if ways := fault.Aimed(kind).Lengths; ways&fault.Half != 0 {
 		sp.lasts = sp.ttl / 2
 	} else if ways != 0 {
 		sp.lasts = s.longestDelay
@@ -142,10 +145,19 @@ func (s *Search) writeRival(sp *script, busy string) (ok bool) {
 	default:
 		fits := sp.now+sp.steps[sp.rival].ended()-2*sp.call.at < 2*sp.ttl
 		ok = sp.replay(sp.steps[sp.firstAfter(sp.call.at):sp.rival+1], busy, fits && s.below(4) == 0)
+		s.readAgain(sp, busy)
 	}
 	sp.lasts = sp.now - sp.call.at
 	sp.now += 2*sp.steps[sp.own].lasted + 4*gap
 	return ok && sp.lasts <= s.longestDelay
+}
+
+// readAgain often lets another process repeat a read whose reply is still held, after the rival's write. It may get the result of
+// the held read, as with singleflight.
+func (s *Search) readAgain(sp *script, busy string) {
+	if sp.isOwned && sp.kind == fault.LateReply && !sp.call.footprint.Writes() && s.below(2) == 0 {
+		sp.replay(sp.steps[sp.own:sp.own+1], busy, false)
+	}
 }
 
 // writeTwin lets another process repeat the last steps that have led to the call, often after what they have set has expired.

@@ -45,17 +45,27 @@ type Target interface {
 type Search struct {
 	Candidates []*Candidate
 
-	shard  job.Shard
-	random draw.Stream
-	code   codeIndex
-	byID   map[uint64]*Candidate
-	runs   [formCount]int
+	shard      job.Shard
+	random     draw.Stream
+	code       codeIndex
+	byID       map[uint64]*Candidate
+	runs       [formCount]int
+	tries      map[share]int
+	leastTries int // that each share gets before any gets more
+
+	staleFor clock.Duration // the longest that a variable of the model may be stale
 
 	ttls         []clock.Duration
 	longestDelay clock.Duration
 
 	// stalls has how long an action goes on once a fault has struck its call. It is 0 if that waits for the end of a delay.
 	stalls map[stall]clock.Duration
+}
+
+// A share is the candidates of one form at the calls of one action. Those of workers have the action "".
+type share struct {
+	form   form
+	action string
 }
 
 type stall struct {
@@ -69,7 +79,7 @@ func stallOf(sp *script) stall { return stall{sp.call.line, sp.kind} }
 func New(seed uint64, shard job.Shard) *Search {
 	return &Search{
 		shard: shard, random: draw.NewStream(draw.Key(seed, draw.Choice, shard.Index, 1, 0)),
-		code: newCodeIndex(), byID: map[uint64]*Candidate{}, stalls: map[stall]clock.Duration{},
+		code: newCodeIndex(), byID: map[uint64]*Candidate{}, stalls: map[stall]clock.Duration{}, tries: map[share]int{},
 	}
 }
 
@@ -86,6 +96,7 @@ type Budget struct {
 // Run makes scripts until the budget ends, or each candidate has had all its tries. The forms get equal shares.
 func (s *Search) Run(b Budget) {
 	s.ttls, s.longestDelay = b.TTLs, b.LongestDelay
+	s.leastTries = max(1, b.Runs/int(formCount)/(2*len(s.code.samples)+1)) // about half of the budget
 	for b.GoesOn() {
 		c := s.next(b.Runs)
 		if c == nil {
@@ -93,6 +104,7 @@ func (s *Search) Run(b Budget) {
 		}
 		sp := cut(c.examples[c.Tries%len(c.examples)], s.ttls[s.below(len(s.ttls))])
 		c.Tries++
+		s.tries[c.share]++
 		if s.write(c, sp) && b.GoesOn() {
 			s.audit(sp, c.turn+c.Tries)
 			if s.play(c.form, sp) != nil {
@@ -126,7 +138,17 @@ func (s *Search) compare(a, b *Candidate) int {
 	if b == nil {
 		return -1
 	}
-	return cmp.Or(cmp.Compare(s.runs[a.form], s.runs[b.form]), cmp.Compare(a.form, b.form), cmp.Compare(s.cost(a), s.cost(b)))
+	return cmp.Or(cmp.Compare(s.runs[a.form], s.runs[b.form]), cmp.Compare(a.form, b.form),
+		cmp.Compare(s.turnOf(a), s.turnOf(b)), cmp.Compare(s.cost(a), s.cost(b)))
+}
+
+// turnOf lets the untried candidates of an action that has not had its share come first. Otherwise a few actions with many
+// calls would crowd out the others.
+func (s *Search) turnOf(c *Candidate) int {
+	if c.Tries == 0 && s.tries[c.share] < s.leastTries {
+		return 0
+	}
+	return 1
 }
 
 // cost orders the next tries of the candidates of one form. Shards see many of the same, so each puts off those of the others.

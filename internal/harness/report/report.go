@@ -134,7 +134,12 @@ func writeFinalState(o *outcome.Outcome, w io.Writer) {
 		return
 	}
 	if i := slices.IndexFunc(o.History.Remains, func(r history.Remains) bool { return r.At == o.At() }); i >= 0 {
-		prose.WriteRow(w, "Redis:", o.History.Remains[i].Keys)
+		var keys []string
+		all := o.Course()
+		for _, key := range o.History.Remains[i].Keys {
+			keys = append(keys, all.Excerpt(key))
+		}
+		prose.WriteRow(w, "Redis:", keys)
 		if o.Failure != outcome.Fatal {
 			prose.WriteRow(w, "Waits:", o.History.Remains[i].Waits)
 		}

@@ -52,13 +52,13 @@ func writeRequests(o *outcome.Outcome, w io.Writer) {
 		if skipped && len(lines) > 0 {
 			lines = append(lines, "…")
 		}
-		lines, shown, skipped = append(lines, requestLine(h, r, head)), shown[1:], false
+		lines, shown, skipped = append(lines, requestLine(h, all, r, head)), shown[1:], false
 	}
 	prose.WriteWholeRow(w, head+":", lines)
 }
 
 // requestLine names the receiver unless it is the usual one, and the request of the handler if several handlers were running.
-func requestLine(h *history.History, r *course.Request, usual string) string {
+func requestLine(h *history.History, all *course.Course, r *course.Request, usual string) string {
 	to, when := h.Scenario.Place(r.To), rounded(r.At)
 	if r.Late {
 		when = fmt.Sprintf("%s, sent at %s", rounded(r.Served.At), when)
@@ -69,22 +69,28 @@ func requestLine(h *history.History, r *course.Request, usual string) string {
 	if r.IsAmbiguous {
 		when += fmt.Sprintf(", for %s's %s", h.Scenario.Clients[r.For.Client].Name, r.For.Text)
 	}
-	text, checked := r.Text, r.Checked
+	text, reply, checked := r.Text, r.Reply, r.Checked
+	if r.IsCommand() { // a statement of SQL is cut already
+		text = all.Excerpt(text)
+	}
+	if r.IsCommand() && r.Result == history.Succeeded {
+		reply = all.Excerpt(reply)
+	}
 	if r.Transaction != nil {
-		text = transactionText(r.Transaction)
+		text = transactionText(all, r.Transaction)
 		checked = slices.ContainsFunc(r.Transaction, func(command *course.Request) bool { return command.Checked })
 	}
 	return fmt.Sprintf("%s%s at %s: %s → %s%s%s", h.Scenario.Clients[r.Client].Name, prose.If(to != usual, " to "+to), when,
-		text, cmp.Or(r.Reply, prose.If(r.Blocks, "still waiting"), "no reply"),
+		text, cmp.Or(reply, prose.If(r.Blocks, "still waiting"), "no reply"),
 		prose.If(r.Site != "", " ("+r.Where()+")"), prose.If(checked, " ← then the check failed"))
 }
 
 // transactionText returns the commands of a transaction that matter.
-func transactionText(commands []*course.Request) string {
+func transactionText(all *course.Course, commands []*course.Request) string {
 	var texts []string
 	for _, r := range commands {
 		if r.Rank > 0 {
-			texts = append(texts, r.Text)
+			texts = append(texts, all.Excerpt(r.Text))
 		} else if len(texts) == 0 || texts[len(texts)-1] != "…" {
 			texts = append(texts, "…")
 		}
@@ -127,12 +133,13 @@ func writeLostWrites(o *outcome.Outcome, w io.Writer) {
 		return
 	}
 	var lines []string
+	all := o.Course()
 	for _, r := range o.LostWrites() {
 		for _, command := range r.Transaction {
 			command.Rank = 1
 		}
 		r.Checked = false
-		lines = append(lines, requestLine(o.History, r, ""))
+		lines = append(lines, requestLine(o.History, all, r, ""))
 	}
 	prose.WriteRow(w, "Lost:", lines)
 }

@@ -109,6 +109,7 @@ func (b Budget) IsShort() bool { return b.aimCost < math.MaxInt }
 func (b Budget) shareOf(shard job.Shard) Budget {
 	b.count, b.least = int(shard.Share(uint64(b.count))), int(shard.Share(uint64(b.least)))
 	b.parts = int(shard.Of)
+	b.cost /= b.parts
 	return b
 }
 

@@ -75,7 +75,7 @@ func (a Axis) check() error {
 func (a Axis) checkCustom() error {
 	if _, err := Find(a.Name); err == nil || a.Name == "" {
 		return fmt.Errorf("an axis of your own cannot be called %q: "+
-			"choose another name, or use a built-in axis such as tune.TTLs", a.Name)
+			"choose another name, such as %q, or use a built-in axis such as tune.TTLs", a.Name, "own-"+a.Name)
 	}
 	seen := make(map[string]bool)
 	for _, label := range a.Labels {

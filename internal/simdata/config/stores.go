@@ -23,6 +23,12 @@ type Store interface {
 	Converse() Conversation
 }
 
+// An Adviser is a Store that knows the cure of some of its errors.
+type Adviser interface {
+	// Advice returns the text to append to the message of an error, or "".
+	Advice(message string) string
+}
+
 // A Conversation tells calls and their replies from the bytes of a connection.
 type Conversation interface {
 	// Sent gets each write of the client. It returns the Name, Key, Text and Access of the call that this makes, if any.

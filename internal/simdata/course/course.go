@@ -68,6 +68,8 @@ type Course struct {
 	h       *history.History
 	byCall  map[*history.Call]*Request
 	failure failure
+
+	clueWords []string // what the run has said about its failure, sorted
 }
 
 // A failure is where a run has failed. One that has not ends after its last event, on no machine.

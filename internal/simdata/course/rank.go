@@ -36,6 +36,7 @@ type ranking struct {
 
 func (c *Course) rank(blamed *history.Call) {
 	k := ranking{Course: c, before: c.Requests}
+	c.clueWords = c.clues(blamed)
 	seen := k.lastSeen(blamed)
 	end := c.failure.Step
 	if seen != nil {
@@ -47,13 +48,14 @@ func (c *Course) rank(blamed *history.Call) {
 	}
 	if seen != nil && seen.Checked {
 		k.add(append(k.servedBy(seen), seen, k.readFor(seen, false), k.readFor(seen, true))...)
+		k.add(k.wayOfValue(seen)...)
 	}
 	for _, r := range c.Requests {
 		if r.Struck && r.Step <= end {
 			k.add(append(k.around(r), k.retry(r))...)
 		}
 	}
-	isOffTopic := k.addSubject(c.clues(blamed))
+	isOffTopic := k.addSubject(c.clueWords)
 	for _, r := range c.Requests {
 		if r.Struck && r.Step <= end && k.ranks < mostRanks {
 			k.add(k.meanwhile(r)...)

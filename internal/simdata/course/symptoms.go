@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strings"
 
 	"driftlock/internal/simdata/trip"
 	"driftlock/sim/history"
@@ -32,6 +33,7 @@ func (c *Course) Symptoms() (s Symptoms) {
 		}
 		s.addLogs(c, r.Client, r.Sent(), 1) // the code may stop waiting before its library does
 		s.addLogs(c, r.Client, cmp.Or(r.Trip.Failed, r.Returned, r.Sent()), most)
+		s.addError(c, r)
 	}
 	sc := &c.h.Scenario
 	for _, f := range sc.Faults[:min(most, len(sc.Faults))] {
@@ -66,7 +68,49 @@ func (s *Symptoms) addLogs(c *Course, client int, from trip.Instant, most int) {
 	}
 }
 
+var mentionsError = regexp.MustCompile(`(?i)\b(err|error|fail\w*|warn\w*|cannot|unable|timeout)\b`)
+
+// addError adds the line in which a client has logged the error of a request, or else its next line about any error. A
+// talkative service logs much in between.
+func (s *Symptoms) addError(c *Course, r *Request) {
+	from := cmp.Or(r.Trip.Failed, r.Returned, r.Sent())
+	find := func(is func(string) bool) int {
+		return slices.IndexFunc(c.h.Logs, func(log history.Log) bool {
+			isAfter := log.At >= from.At && log.After >= from.Step
+			return log.Client == r.Client && isAfter && log.At <= c.failure.At && is(log.Text)
+		})
+	}
+	message := r.Trip.Error
+	if r.Result == history.Postponed || r.Result == history.Errored {
+		message = r.Reply
+	}
+	i := find(func(text string) bool { return message != "" && strings.Contains(text, message) })
+	if i < 0 {
+		i = find(mentionsError.MatchString)
+	}
+	if i >= 0 {
+		s.Logs = append(s.Logs, i)
+	}
+}
+
 var number = regexp.MustCompile(`\d+(\.\d+)?`)
 
 // Shape returns what log lines have in common that differ only in numbers.
 func Shape(text string) string { return number.ReplaceAllLiteralString(text, "0") }
+
+// Repeated returns a decisive Redis write that its sender has sent again for lack of a reply, and that the server has executed
+// both times. It returns nil if there is none.
+func (c *Course) Repeated() *Request {
+	k := ranking{Course: c, before: c.Requests}
+	for _, r := range c.Requests {
+		if r.Rank == 0 || !r.IsCommand() || !r.Served.Happened() || r.Trip.Error == "" {
+			continue
+		}
+		again := k.retry(r)
+		isSameCall := again != nil && again.For == r.For && again.Where() == r.Where()
+		if isSameCall && again.Served.Happened() && (r.Writes || again.Writes) {
+			return r
+		}
+	}
+	return nil
+}

@@ -1,6 +1,9 @@
 package notes
 
-import "driftlock/internal/simdata/inputs"
+import (
+	"driftlock/clock"
+	"driftlock/internal/simdata/inputs"
+)
 
 // A ModelUse counts what code has told package sim/model.
 type ModelUse struct {
@@ -10,6 +13,8 @@ type ModelUse struct {
 	Refused int `json:"refused,omitzero"` // calls that have had no effect
 	Writes  int `json:"writes,omitzero"`  // changes to another value than the zero value
 	Seen    int `json:"seen,omitzero"`    // reads that have seen such a value
+
+	StaleFor clock.Duration `json:"stale_for,omitzero"` // the longest that a read may be stale
 }
 
 // Plus returns the sum of two counts.
@@ -20,6 +25,7 @@ func (u ModelUse) Plus(other ModelUse) ModelUse {
 	u.Refused += other.Refused
 	u.Writes += other.Writes
 	u.Seen += other.Seen
+	u.StaleFor = max(u.StaleFor, other.StaleFor)
 	return u
 }
 

@@ -21,8 +21,8 @@ func Content(value string) string {
 	return "= " + Quote(value, LongestValue)
 }
 
-// LongestValue is how many characters of a value a report shows.
-const LongestValue = 40
+// LongestValue is how many characters of a value a history keeps. A page shows them all, and a report the part that matters.
+const LongestValue = 1000
 
 // Quote quotes at most so many characters of a text, and marks it if there are more.
 func Quote(text string, most int) string {

@@ -3,9 +3,6 @@ package mysql
 import (
 	"fmt"
 	"io"
-	"net"
-	"regexp"
-	"slices"
 	"strings"
 
 	"driftlock/sim/internal/mysql/wire"
@@ -29,33 +26,6 @@ func dsnOf(socket string) string {
 func seedOf(seed uint64) string {
 	return fmt.Sprintf("SET rand_seed1 = %d, rand_seed2 = %d", seed>>35, seed&(1<<29-1))
 }
-
-var socketOfDSN = regexp.MustCompile(`@unix\((.*)\)/`)
-
-// Exec executes scripts in the database that a migration has been given.
-func Exec(dsn string, scripts ...string) error {
-	match := socketOfDSN.FindStringSubmatch(dsn)
-	if match == nil {
-		return fmt.Errorf("%q is not the address that simmysql.Host gives to a migration", dsn)
-	}
-	conn, err := net.Dial("unix", match[1])
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	c, err := logIn(conn, defaultDatabase)
-	if err != nil {
-		return err
-	}
-	err = c.exec(append([]string{seedOf(1<<40 | 2)}, scripts...)...)
-	if err != nil && slices.ContainsFunc(scripts, clientCommand.MatchString) {
-		return fmt.Errorf("%w\nDELIMITER and SOURCE are commands of the program mysql, not SQL. "+
-			"End a trigger or a procedure with a semicolon, and give simmysql.SQL the text of each file", err)
-	}
-	return err
-}
-
-var clientCommand = regexp.MustCompile(`(?im)^\s*(delimiter\s|source\s+\S+\.sql)`)
 
 type client struct {
 	conn    io.ReadWriteCloser

@@ -147,12 +147,25 @@ func (s *server) Reset() error {
 	if a.err != nil {
 		return fmt.Errorf("the result of the migration cannot be restored: %w", a.err)
 	}
-	// MySQL slows down with the deleted rows of its dictionary, so it may remove those of earlier runs. MariaDB keeps its first
-	// snapshot, because its purge also visits rows that were inserted, and locks their tables meanwhile.
-	if s.isOracle {
-		return s.takeSnapshot()
+	return s.purge()
+}
+
+// purgeEvery is after how many runs MariaDB drops its undo logs. That takes a tenth of a second or more.
+const purgeEvery = 200
+
+// purge lets the server remove the old rows of earlier runs. MySQL slows down with those of its dictionary, and removes them in
+// the background. MariaDB only grows. Its purge also visits rows that were inserted, and locks their tables meanwhile, so it
+// must be over before the next run.
+func (s *server) purge() error {
+	s.resets++
+	if !s.isOracle && s.resets%purgeEvery != 0 {
+		return nil
 	}
-	return nil
+	if !s.isOracle {
+		s.pin.exec("COMMIT")
+		s.pin.exec("SET GLOBAL innodb_max_purge_lag_wait = 0")
+	}
+	return s.takeSnapshot()
 }
 
 // Recover forgets what the server keeps only in its memory.

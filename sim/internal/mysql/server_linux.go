@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 
 	"driftlock/internal/simdata/config"
 	"driftlock/sim/internal/mysql/wire"
@@ -23,13 +24,14 @@ var (
 type server struct {
 	sqlhost.Server
 	installation
-	sql   *sqltext.Reader
-	admin *admin
-	pin   *admin  // holds a snapshot
-	judge *judge  // or nil
-	saved *saved  // the result of the migration
-	run   changes // since the last reset
-	alias string  // the name under which the clients of this run use defaultDatabase
+	sql    *sqltext.Reader
+	admin  *admin
+	pin    *admin  // holds a snapshot
+	judge  *judge  // or nil
+	saved  *saved  // the result of the migration
+	run    changes // since the last reset
+	resets int
+	alias  string // the name under which the clients of this run use defaultDatabase
 }
 
 // Start starts a server, and runs the migration with the address of its database. Stop it when you don't need it any more.
@@ -63,7 +65,7 @@ func settings(isOracle bool) (arguments []string) {
 			"innodb-file-per-table=0", "innodb-redo-log-capacity=64M", "information-schema-stats-expiry=0",
 			"performance-schema=ON", "performance-schema-instrument=%=OFF") // without it, threads have no names
 	} else {
-		// Its purge never runs, so only a table with a file of its own gives back its space when it is emptied.
+		// Its purge seldom runs, so only a table with a file of its own gives back its space when it is emptied.
 		all = append(all, "innodb-file-per-table=1", "innodb-log-file-size=32M", "performance-schema=OFF")
 	}
 	for _, setting := range all {
@@ -98,7 +100,7 @@ func (s *server) prepare(migrate func(dsn string) error) (err error) {
 		return s.admin.err
 	}
 	if err := s.Migrate(func(socket string) error { return migrate(dsnOf(socket)) }); err != nil {
-		return err
+		return fmt.Errorf("%w%s", err, s.Advice(err.Error()))
 	}
 	s.Memory.Next = sqlhost.RealBackend
 	if err := s.takeSnapshot(); err != nil {
@@ -124,7 +126,19 @@ func (s *server) Product() string { return s.product }
 func (*server) Port() int { return port }
 
 func (*server) Hint() string {
-	return "It has no TLS, so the clients need tls=false or preferred. If the migration has created databases, they must name one."
+	return "It has no TLS, so the clients need tls=false or preferred. If the migration has created databases, they must name one. " +
+		"MariaDB needs allowNativePasswords=true; " + programVariable + " can name the mysqld of MySQL instead."
+}
+
+// unknownName matches the errors for a system variable, a collation and a character set that the server lacks.
+var unknownName = regexp.MustCompile(`(?i)\berror (1193|1273|1115)\b`)
+
+// Advice implements config.Adviser.
+func (s *server) Advice(message string) string {
+	if s.isOracle || !unknownName.MatchString(message) {
+		return ""
+	}
+	return fmt.Sprintf(". This server is %s. If the code is for MySQL, set %s to its mysqld", s.product, programVariable)
 }
 
 func (s *server) Converse() config.Conversation { return wire.NewConversation(s.sql) }

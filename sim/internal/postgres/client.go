@@ -6,7 +6,6 @@ import (
 	"io"
 	"net"
 	"net/url"
-	"path/filepath"
 
 	"driftlock/sim/internal/postgres/wire"
 )
@@ -27,27 +26,13 @@ func dsnOf(folder string) string {
 	return fmt.Sprintf("postgres://%s@/%s?host=%s&port=%d&sslmode=disable", role, database, url.QueryEscape(folder), port)
 }
 
-// Exec executes statements in the database that a migration has been given.
-func Exec(dsn string, statements ...string) error {
-	u, err := url.Parse(dsn)
-	if err != nil {
-		return err
-	}
-	_, err = execAt(filepath.Join(u.Query().Get("host"), socketName), statements...)
-	return err
-}
-
 // execAt returns the rows of the last statement.
 func execAt(socket string, statements ...string) ([][]string, error) {
-	conn, err := net.Dial("unix", socket)
+	c, err := dial(socket)
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close()
-	c := client{conn: conn}
-	if err := c.exchange(wire.Settings{"user": role, "database": database}.Packet()); err != nil {
-		return nil, err
-	}
+	defer c.conn.Close()
 	if err := c.exec(statements...); err != nil {
 		return nil, err
 	}
@@ -58,6 +43,22 @@ type client struct {
 	conn io.ReadWriteCloser
 	in   wire.Stream
 	rows []wire.Message // of the last exchange
+
+	completed int      // statements of the last exchange
+	copies    []string // the rows for each COPY … FROM stdin that is to come
+}
+
+func dial(socket string) (*client, error) {
+	conn, err := net.Dial("unix", socket)
+	if err != nil {
+		return nil, err
+	}
+	c := &client{conn: conn}
+	if err := c.exchange(wire.Settings{"user": role, "database": database}.Packet()); err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return c, nil
 }
 
 func (c *client) exec(statements ...string) error {
@@ -73,7 +74,7 @@ func (c *client) exec(statements ...string) error {
 func (c *client) exchange(request []byte) error {
 	_, err := c.conn.Write(request)
 	var failure error
-	c.rows = nil
+	c.rows, c.completed = nil, 0
 	for buffer := make([]byte, 4096); err == nil; {
 		var n int
 		n, err = c.conn.Read(buffer)
@@ -81,6 +82,10 @@ func (c *client) exchange(request []byte) error {
 			switch m.Kind() {
 			case wire.Row:
 				c.rows = append(c.rows, m)
+			case wire.Complete:
+				c.completed++
+			case wire.CopyIn:
+				err = c.sendCopy()
 			case wire.Error:
 				failure = m.Err()
 			case wire.Ready:

@@ -85,6 +85,9 @@ func (r *Reader) partOf(tokens []token) Part {
 	}
 	verb := s.part.Verb
 	s.part.IsKnown = namingVerbs[verb] || verb == "do" && r.dialect.isMySQL
+	if isBlock := verb == "begin" && s.word(1) == "not"; isBlock && r.dialect.isMySQL { // BEGIN NOT ATOMIC may do anything
+		return Part{Verb: verb}
+	}
 	s.part.EndsTransaction = endingVerbs[verb] || r.dialect.isMySQL && (verb == "begin" || verb == "start")
 	if !s.part.IsKnown || verb == "show" {
 		return s.part

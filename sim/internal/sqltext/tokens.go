@@ -49,6 +49,8 @@ func (d Dialect) next(sql string) (_ token, length int, isToken bool) {
 		return token{}, len(executableComment.FindString(sql)), false
 	case d.isMySQL && strings.HasPrefix(sql, "*/"):
 		return token{}, 2, false
+	case !d.isMySQL && strings.HasPrefix(sql, "/*"):
+		return token{}, nestedCommentLength(sql), false
 	case strings.HasPrefix(sql, "/*"):
 		return token{}, through(sql, 2, "*/"), false
 	case c == '\'':
@@ -90,6 +92,22 @@ func quotedLength(sql string, hasEscapes bool) int {
 			i++
 		case sql[i] == sql[0]:
 			return i + 1
+		}
+	}
+	return len(sql)
+}
+
+// nestedCommentLength returns the length of the comment of PostgreSQL with which a text begins.
+func nestedCommentLength(sql string) int {
+	for at, depth := 0, 0; at+1 < len(sql); at++ {
+		switch sql[at : at+2] {
+		case "/*":
+			at, depth = at+1, depth+1
+		case "*/":
+			at, depth = at+1, depth-1
+		}
+		if depth == 0 {
+			return at + 1
 		}
 	}
 	return len(sql)

@@ -108,7 +108,7 @@ func (s *Socket) Shutdown(write bool) {
 	s.wake()
 }
 
-// Close closes the socket. What it has sent still arrives.
+// Close closes the socket. What it has sent still arrives. If it has unread data, a reset follows that.
 func (s *Socket) Close() {
 	if s.closed {
 		return
@@ -120,6 +120,9 @@ func (s *Socket) Close() {
 		c.abort()
 	}
 	s.backlog, s.closed = nil, true
+	if service := s.network.cluster.Scenario.Service; service != nil && service.CloseResets && s.in.Len() > 0 {
+		s.abort()
+	}
 	s.Shutdown(true)
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"regexp"
+	"strconv"
 )
 
 // A Message has its kind, its length and its body.
@@ -31,6 +32,7 @@ const (
 	Ready          = 'Z'
 	Error          = 'E'
 	Row            = 'D'
+	CopyIn         = 'G'
 	Complete       = 'C'
 	Suspended      = 's'
 	EmptyQuery     = 'I'
@@ -46,6 +48,9 @@ func New(kind byte, body string) Message {
 
 // NewQuery returns a simple query.
 func NewQuery(sql string) Message { return New(Query, sql+"\x00") }
+
+// NewCopy returns the answer to CopyIn: the rows, and their end.
+func NewCopy(rows string) []byte { return append(New('d', rows), New('c', "")...) }
 
 // NewFatal returns the error with which a server ends a connection.
 func NewFatal(code, text string) Message {
@@ -111,6 +116,7 @@ func (m Message) WithoutTransactionIDs() Message {
 // A ServerError is the content of an Error.
 type ServerError struct {
 	Severity, Code, Text string
+	Position             int    // of the character in the query, from 1; 0: unknown
 	routine              string // of the server, that has raised it
 }
 
@@ -141,6 +147,8 @@ func (m Message) Err() *ServerError {
 		switch value := string(field[1:]); field[0] {
 		case 'S':
 			e.Severity = value
+		case 'P':
+			e.Position, _ = strconv.Atoi(value) // or it is unknown
 		case 'C':
 			e.Code = value
 		case 'M':

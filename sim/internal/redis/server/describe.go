@@ -17,14 +17,19 @@ import (
 )
 
 // describe returns a command as the trace shows it: short, and without passwords.
-func describe(args []string) string {
+func describe(args []string) string { return describeUpTo(args, longestInEvent, true) }
+
+// longestInEvent is how many bytes of an argument an event has. A call has up to endpoint.LongestValue.
+const longestInEvent = 40
+
+func describeUpTo(args []string, longest int, mayHaveScript bool) string {
 	const usualLength = 256
 	shown, text := publicArgs(args), make([]byte, 0, usualLength)
 	for i, a := range args[:shown] {
 		if i > 0 {
 			text = append(text, ' ')
 		}
-		text = appendArg(text, a, i > 0)
+		text = appendArg(text, a, longest, mayHaveScript && i > 0)
 	}
 	if shown < len(args) {
 		text = append(text, " <redacted>"...)
@@ -32,8 +37,8 @@ func describe(args []string) string {
 	return string(text)
 }
 
-func appendArg(text []byte, a string, mayBeScript bool) []byte {
-	const longest, longestBinary = 40, 24 // a binary byte may take four columns
+func appendArg(text []byte, a string, longest int, mayBeScript bool) []byte {
+	longestBinary := longest * 3 / 5 // a binary byte may take four columns
 	switch {
 	case isPrintableASCII(a):
 	case mayBeScript && strings.Contains(a, "\n") && utf8.ValidString(a):
@@ -71,7 +76,7 @@ func (c *command) call(args []string) history.Call {
 	if shown[0] = call.Name; call.Script != "" {
 		shown[1] = fmt.Sprintf("<script %.8s>", call.Script)
 	}
-	call.Text = cmp.Or(describe(shown), `""`)
+	call.Text = cmp.Or(describeUpTo(shown, endpoint.LongestValue, call.Name == "SCRIPT" || call.Name == "FUNCTION"), `""`)
 	return call
 }
 
