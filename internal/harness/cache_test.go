@@ -98,6 +98,12 @@ func TestCacheMayBeStaleForItsTTL(t *testing.T) {
 	r.fails(t, `GET row → "x+…x+ `+stale+` .* SET cache x+…x+ `+stale+` .* GET cache → "x+…x+ `+stale+` x+…x+"`)
 }
 
+func TestRunsTooShortForTheCacheWarn(t *testing.T) {
+	onMachines(t)
+	s, _ := scripted(t, durable().Calm().Length(time.Minute), replica(cacheAside{}.start), readsAndWrites(time.Hour)...)
+	result{text: summary(s)}.passes(t, `No read came more than StaleFor.*\[unjudged-model\]`)
+}
+
 // With a short TTL, faults outlast it.
 func TestStalenessCountsFromTheEndOfFaults(t *testing.T) {
 	onMachines(t)

@@ -62,12 +62,12 @@ func TestSilence(t *testing.T) {
 	}
 	one := sim.Service().Clients(1, 1).With("restart").Without("shutdown").Recovery(time.Minute)
 	const warning = `\[fails-in-silence\]`
-	check(t, one, 0, redisWith(-1)).passes(t, warning)
+	checkGated(t, one, 0, redisWith(-1), simtest.AllowWarnings("fails-in-silence")).passes(t, warning)
 	check(t, one.With("silence"), 0, redisWith(-1)).fails(t, `INCR at \S+ from \S+ went silent for good`,
 		`Try: give the call "INCR.* a deadline: it has none`)
 	check(t, one.With("silence"), 20, redisWith(time.Second)).passes(t, "!"+warning)
 	check(t, one.With("silence").Without("silence"), 0, redisWith(-1)).passes(t)
-	check(t, one, 0, httpWith(0), leaseHost).passes(t, warning)
+	check(t, one, 0, httpWith(0), leaseHost).passes(t, "!"+warning)
 	check(t, one.With("silence"), 0, httpWith(0), leaseHost).fails(t, `Try: give the call "GET.* a deadline`)
 	check(t, one.With("silence"), 0, httpWith(0), leaseHost, simtest.Accept("get")).passes(t, `Accept\("get"\) occurred`)
 	check(t, one.With("silence"), 20, httpWith(time.Second), leaseHost).passes(t)

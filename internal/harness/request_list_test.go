@@ -129,11 +129,11 @@ func TestValueThatIsCutOffIsMarked(t *testing.T) {
 	t.Parallel()
 	report, _ := reportOf(t, service(), first(func(p *sim.Process) {
 		rdb, ctx := simredis.Client(p, "A"), p.Context()
-		rdb.MSet(ctx, "long", strings.Repeat("x", 41), "whole", strings.Repeat("é", 40))
+		rdb.MSet(ctx, "long", strings.Repeat("x", 1001), "whole", strings.Repeat("é", 40))
 		rdb.Get(ctx, "long")
 		p.Fatalf("no")
 	}))
-	report.fails(t, `"long" = "x{40}"…, no TTL`, `"whole" = "é{40}", no TTL`, `GET long → "x{40}"… `)
+	report.fails(t, `"long" = "x+…[x…]+"…, no TTL`, `"whole" = "é{40}", no TTL`, `GET long → "x+…[x…]+"… `)
 }
 
 func TestTransactionIsOneCall(t *testing.T) {

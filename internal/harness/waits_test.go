@@ -85,9 +85,9 @@ func ping(_ context.Context, conn net.Conn) error {
 func TestSilenceByDefault(t *testing.T) {
 	onMachines(t)
 	t.Run("a call without a deadline", func(t *testing.T) {
-		check(t, oneClient(), 0, asksEcho(ping), echo).passes(t, `c1 still waits for the reply to its send at waits_test.go:\d+.*\[stuck-call\]`)
+		check(t, oneClient(), 0, asksEcho(ping), echo).passes(t, "!stuck-call", "Not tried: .*stays silent")
 		r := checkGated(t, oneClient(), 0, asksEcho(ping), echo)
-		r.fails(t, "stuck-call here", "went silent for good", "a deadline: it has none")
+		r.fails(t, "stuck-call here: c1 still waits for the reply", "Note: .*went silent for good", "a deadline: it has none")
 		r.failsFromItsFile(t, asksEcho(ping), echo)
 	})
 	t.Run("a deadline that is ignored", func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestSilenceByDefault(t *testing.T) {
 			ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 			defer cancel()
 			return ping(ctx, conn)
-		}), echo).fails(t, `had one of 5s \(waits_test.go:\d+\), which was ignored`)
+		}), echo).fails(t, `had a deadline of 5s at hand \(waits_test.go:\d+\)`)
 	})
 	t.Run("a reader of its own", func(t *testing.T) {
 		checkGated(t, oneClient(), 0, asksEcho(func(_ context.Context, conn net.Conn) error {
@@ -131,18 +131,18 @@ func TestSilenceByDefault(t *testing.T) {
 			return ping(ctx, conn)
 		})(p)
 	}
-	t.Run("t.Errorf only warns", func(t *testing.T) {
-		check(t, oneClient().Durable().Without("death").Recovery(10*time.Minute), 0, asksEcho(func(ctx context.Context, conn net.Conn) error {
+	t.Run("t.Errorf can be allowed", func(t *testing.T) {
+		checkGated(t, oneClient().Durable().Without("death").Recovery(10*time.Minute), 0, asksEcho(func(ctx context.Context, conn net.Conn) error {
 			began := time.Now()
 			err := ping(ctx, conn)
 			if time.Since(began) > 9*time.Minute {
 				t.Error("this line is expected, and must not fail the test")
 			}
 			return err
-		}), echo).passes(t, `t.Errorf.*\[fails-in-silence\]`)
+		}), echo, simtest.AllowWarnings("fails-in-silence")).passes(t, `t.Errorf.*\[fails-in-silence\]`)
 	})
-	t.Run("a failure only warns, unless the test asks", func(t *testing.T) {
-		check(t, oneClient(), 0, withCheck, echo).passes(t, `no-recovery when the connection .*\[fails-in-silence\]`)
+	t.Run("only the full gate or the space asks for it", func(t *testing.T) {
+		check(t, oneClient(), 0, withCheck, echo).passes(t, "!fails-in-silence")
 		checkGated(t, oneClient(), 0, withCheck, echo).fails(t, "no-recovery")
 		check(t, oneClient().With("silence"), 0, withCheck, echo).fails(t, "no-recovery")
 	})
@@ -172,8 +172,9 @@ func TestGoroutineLeak(t *testing.T) {
 	}
 	calm := oneClient().Calm()
 	t.Run("a send", func(t *testing.T) {
+		check(t, calm, 0, timesOut(0)).passes(t, `goroutines of c1 have piled up at waits_test.go.*\[goroutine-leak\]`)
 		r := checkGated(t, calm, 0, timesOut(0))
-		r.fails(t, `3 goroutines of c1 have piled up at waits_test.go:\d+`, "its receiver has gone")
+		r.fails(t, `leaves a goroutine behind at waits_test.go:\d+`, "its receiver has gone")
 		r.failsFromItsFile(t, timesOut(0))
 		checkGated(t, calm, 0, timesOut(1)).passes(t, "!goroutine-leak")
 	})
@@ -192,7 +193,10 @@ func TestGoroutineLeak(t *testing.T) {
 			for range 5 {
 				go func() { make(chan int) <- 1 }()
 			}
-			repeats("subscribe", func(p *sim.Process) { go func() { <-p.Context().Done() }() })(p)
+			for range 5 {
+				p.Sleep(time.Second)
+				go func() { <-p.Context().Done() }()
+			}
 		}).passes(t, "!goroutine-leak")
 	})
 }

@@ -57,7 +57,7 @@ func (d *machineDriver) Piles() (piles []notes.Pile) {
 		trace := scheduler.Traces(pile[:1])[first.ID]
 		isOfStandardLibrary := callsite.InnermostLine(callsite.Parse(trace)) == ""
 		if !isOfStandardLibrary && !strings.Contains(trace, "\ntime.Sleep(") {
-			piles = append(piles, notes.Pile{Count: len(pile), First: first.Began, Last: last.Began, Trace: trace})
+			piles = append(piles, notes.Pile{Count: len(pile), Sends: first.Sends, First: first.Began, Last: last.Began, Trace: trace})
 		}
 	}
 	return piles

@@ -179,8 +179,8 @@ func (v *Var[T]) countRead(c *Call, seesWrite bool) {
 
 func (v *Var[T]) possible(c *Call) (values []T) {
 	mayBeHidden := v.hiddenFrom(c)
+	replacedBy := 0 // the latest start of a write that the call must see, unless it sees a later one
 	v.model.locked(func() {
-		replacedBy := 0 // the latest start of a write that was done before the call
 		for _, w := range slices.Backward(*v.writes) {
 			if w.settled() < c.began && !mayBeHidden(w.Call) {
 				replacedBy = w.began
@@ -194,6 +194,9 @@ func (v *Var[T]) possible(c *Call) (values []T) {
 			}
 		}
 	})
+	if v.staleFor > 0 && replacedBy > 0 {
+		c.count(notes.ModelUse{Expired: 1})
+	}
 	return values
 }
 

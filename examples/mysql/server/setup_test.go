@@ -125,7 +125,7 @@ func TestClearErrors(t *testing.T) {
 	}{
 		"migration":    {migrate("CREATE TABEL t (n INT)"), `the migration has failed: ERROR 1064: .*TABEL`},
 		"source":       {migrate("DO 1;\nsource more.sql"), `is a command of the program mysql.* \(line 2 of`},
-		"collation":    {migrate("CREATE TABLE t (s TEXT) COLLATE nonesuch"), `ERROR 1273`},
+		"collation":    {migrate("CREATE TABLE t (s TEXT) COLLATE nonesuch"), `ERROR 1273.* script\)(\. This server is MariaDB.* DRIFTLOCK_MYSQL| --- FAIL)`},
 		"own_database": {migrate("CREATE TABLE mysql.t (n INT)"), "tables in the server's own database mysql"},
 		"no_server": {func(t *testing.T) {
 			t.Setenv("DRIFTLOCK_MYSQL", "/bin/true")

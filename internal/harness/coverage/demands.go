@@ -25,7 +25,7 @@ type DemandList map[string]*Demand
 // A Demand says whether one action must be answered after faults, or one piece of work must recur.
 type Demand struct {
 	State DemandState `json:"state,omitzero"`
-	Runs  int         `json:"runs,omitzero"` // with faults, in which it was demanded
+	Runs  int         `json:"runs,omitzero"` // with faults, after which it has worked
 }
 
 // A DemandState only rises. Records have its number.
@@ -58,7 +58,7 @@ func (list *DemandList) join(other DemandList) {
 	}
 }
 
-// in returns the quoted names of the demands in a state, or "". It leaves out what no run with faults has demanded.
+// in returns the quoted names of the demands in a state, or "". It leaves out what no run with faults has shown to work.
 func (list DemandList) in(state DemandState) string {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(list)) {
@@ -76,7 +76,7 @@ func (c *Coverage) recovery() (r prose.Remarks) {
 	add("after faults, these actions were answered again: %s", actions.in(Demanded))
 	add("after faults, this work resumed: %s", work.in(Demanded))
 	add("not checked for actions that also fail without faults: %s", actions.in(Unreliable))
-	add("not checked for actions that gave no HTTP status and no outcome of model.Do when probed: %s", actions.in(unknowable))
+	add("not checked for actions whose probes gave no HTTP status and no outcome of model.Do, or ended the run: %s", actions.in(unknowable))
 	add("not checked for work that does not recur in each run without faults: %s", work.in(Unreliable))
 	return r
 }
@@ -121,7 +121,7 @@ func (c *Coverage) addAnswers(t Test, o *outcome.Outcome) {
 		answer := calmAnswer{HasWorked: a.IsGood}
 		if r := a.Request; r != nil && (strings.HasPrefix(r.Reply, "5") || strings.HasPrefix(r.Reply, "405")) {
 			address, _, _ := strings.Cut(r.Key, "/")
-			answer = calmAnswer{t.Config.MayFail("HTTP to " + address), r.Text + " → " + r.Reply}
+			answer = calmAnswer{a.Told.IsDone || t.Config.MayFail("HTTP to "+address), r.Text + " → " + r.Reply}
 		}
 		c.CalmAnswers.add(a.Name, answer)
 	}

@@ -9,6 +9,7 @@ import (
 	"driftlock/internal/harness/outcome"
 	"driftlock/internal/harness/target"
 	"driftlock/internal/simdata/course"
+	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -76,7 +77,7 @@ func retryOfStruck(o *outcome.Outcome) (_ target.Target, ok bool) {
 		case r == nil:
 		case r.Struck:
 			struck, retry = r, -1
-		case struck != nil && retry < 0 && r.Client == struck.Client && r.Text == struck.Text:
+		case struck != nil && retry < 0 && r.Client == struck.Client && event.Brief(r.Call) == event.Brief(struck.Call):
 			retry = n
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/harness/outcome"
-	"driftlock/internal/simdata/callsite"
 	"driftlock/internal/simdata/inputs"
 	"driftlock/internal/simdata/notes"
 	"driftlock/internal/simdata/rules"
@@ -31,6 +30,9 @@ func (j Judge) leftByActions(o *outcome.Outcome) (all []outcome.Finding) {
 			f.Text = fmt.Sprintf("each call of an action leaves a goroutine behind at %s, and their number still grows after %d calls",
 				f.Line, floodProbes)
 			f.Cure = "close or cancel what the action opens, such as a subscription, a response body or a context"
+			if pile.Sends {
+				f.Cure = cureOfSend
+			}
 			all = append(all, f)
 		}
 	}
@@ -50,14 +52,12 @@ func (j Judge) flood(o *outcome.Outcome) {
 	sc := WithRecovery(o.Scenario, 2*floodProbes*round)
 	sc.Service.Probes, sc.Service.FailsOn = floodProbes, ""
 	for _, pile := range GrowingPiles(o) {
-		j.endlessPiles[lineOf(pile)] = false
+		j.endlessPiles[pile.Line()] = false
 	}
 	for _, pile := range GrowingPiles(j.Try(sc)) {
-		j.endlessPiles[lineOf(pile)] = true
+		j.endlessPiles[pile.Line()] = true
 	}
 }
-
-func lineOf(pile notes.Pile) string { return callsite.InnermostLine(callsite.Parse(pile.Trace)) }
 
 // GrowingPiles returns the goroutines that have piled up from the first round of probes to the last, at least one for each
 // call of some action.

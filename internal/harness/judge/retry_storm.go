@@ -38,7 +38,7 @@ func (j Judge) retryStorm(o *outcome.Outcome) []outcome.Finding {
 		if isInPipeline || !hasFailed(h, c) || h.Scenario.Clients[c.Client].Host || c.At >= int64(o.Scenario.Until) {
 			continue
 		}
-		q := request{c.Client, c.Text}
+		q := request{c.Client, event.Brief(c)}
 		failures[q] = append(failures[q], c)
 		if len(failures[q]) < stormRounds {
 			continue

@@ -89,9 +89,11 @@ func (j Judge) leaks(o *outcome.Outcome) (all []outcome.Finding) {
 			leak.Count, leak.Client, f.Line, calmSpan(o))
 		f.Cure = "end each goroutine when its work is over"
 		if leak.Sends {
-			f.Cure = "give the channel room for the value, or let the send select on a context: its receiver has gone"
+			f.Cure = cureOfSend
 		}
 		all = append(all, f)
 	}
 	return all
 }
+
+const cureOfSend = "give the channel room for the value, or let the send select on a context: its receiver has gone"

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"driftlock/internal/harness/target"
 	"driftlock/internal/simdata/event"
@@ -125,6 +126,12 @@ func (o *Outcome) actionStates() map[string]state {
 			}
 		}
 		states[a.Name] = max(states[a.Name], s)
+	}
+	from := time.Duration(rules.RecoveredBy(&o.Scenario))
+	for _, stuck := range o.Notes.Waits.Actions { // a probe without a timeout
+		if from <= stuck.Since && 2*stuck.Since < from+time.Duration(o.Scenario.Until) {
+			states[stuck.Name] = failing
+		}
 	}
 	return states
 }

@@ -5,7 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"driftlock/clock"
 	"driftlock/internal/simdata/drawn"
+	"driftlock/internal/simdata/notes"
 	"driftlock/internal/simdata/staleness"
 )
 
@@ -47,7 +49,8 @@ func (s *Search) awaitExpiry(sp *script) {
 	if s.below(longOneIn) == 0 {
 		sp.now += longTTLs * sp.ttl
 	}
-	if s.staleFor > 0 {
+	const costlyOneIn = 8 // a service that polls makes a long wait slow
+	if s.staleFor > 0 && (s.staleFor <= clock.Duration(notes.LongestLease) || s.below(costlyOneIn) == 0) {
 		sp.now += s.staleFor*9/8 + 4*staleness.Grace
 	}
 }

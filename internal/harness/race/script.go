@@ -155,7 +155,7 @@ func (s *Search) writeRival(sp *script, busy string) (ok bool) {
 // readAgain often lets another process repeat a read whose reply is still held, after the rival's write. It may get the result of
 // the held read, as with singleflight.
 func (s *Search) readAgain(sp *script, busy string) {
-	if sp.isOwned && sp.kind == fault.LateReply && !sp.call.footprint.Writes() && s.below(2) == 0 {
+	if sp.isOwned && sp.kind == fault.LateReply && sp.call.isRead && s.below(2) == 0 {
 		sp.replay(sp.steps[sp.own:sp.own+1], busy, false)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/simdata/drawn"
+	"driftlock/internal/simdata/event"
 	"driftlock/internal/simdata/inputs"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
@@ -64,6 +65,7 @@ type call struct {
 	behaviour uint64 // the same with the kind of its reply
 	footprint Footprint
 	succeeded bool
+	isRead    bool // a request to a host has the footprint of a write, even if it is a GET
 	isOfUser  bool
 	target    Target // nil until a candidate needs it
 
@@ -125,6 +127,7 @@ func (x *codeIndex) callOf(r *Run, n int) *call {
 		c.footprint = c.footprint.asWrites()
 	}
 	x.writers[c.line] = c.footprint.Writes()
+	c.isRead = !c.footprint.Writes() || made.ToPeer && made.Name == "GET"
 	c.ids = wordsOf(messageOf(h, n))
 	if x.constants[c.line] == nil {
 		x.constants[c.line] = maps.Clone(c.ids)
@@ -172,7 +175,7 @@ func wordsOf(calls []history.Call) map[string]bool {
 	words := map[string]bool{}
 	isSeparator := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '-' && r != '_' }
 	for _, c := range calls {
-		for word := range strings.FieldsFuncSeq(c.Text, isSeparator) {
+		for word := range strings.FieldsFuncSeq(event.Brief(&c), isSeparator) {
 			if len(words) < most {
 				words[word] = true
 			}

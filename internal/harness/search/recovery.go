@@ -19,8 +19,9 @@ import (
 // end before the calm time, so some runs get a twin with probes. Probes in an ordinary run would break its other checks.
 
 const (
-	calmTwins  = 6  // of runs without faults. More would only show more of the actions that fail by chance
-	manyProbes = 24 // rounds in a longer calm time
+	calmTwins   = 6   // of runs without faults. More would only show more of the actions that fail by chance
+	mostDemands = 100 // because the names of work may be drawn
+	manyProbes  = 24  // rounds in a longer calm time
 
 	// mostSlowRecoveries is how often something may take many calm times to work again before the search gives up on it.
 	mostSlowRecoveries = 12
@@ -28,11 +29,11 @@ const (
 
 // A recovery is what a search remembers for that. What it demands is in the coverage.
 type recovery struct {
-	calmRuns  int
-	twinned   map[string]bool // the kinds and lines of the aimed faults whose run has had a twin
-	slow      map[*coverage.Demand]int
-	hasLeaked bool // the search has looked into goroutines that actions leave behind
-	cost      int  // of its runs, which takes nothing from the rest of the search
+	calmRuns int
+	twinned  map[string]bool // the kinds and lines of the aimed faults whose run has had a twin
+	slow     map[*coverage.Demand]int
+	piles    map[string]bool // the lines at which the search has looked into goroutines that actions leave behind
+	cost     int             // of its runs, which takes nothing from the rest of the search
 }
 
 // demandRecovery returns a run of the search, or a failure that stands for it.
@@ -114,18 +115,20 @@ func (s *Search) checkHealth(o *outcome.Outcome, demands *coverage.DemandList) *
 	health := o.Health()
 	for _, name := range names {
 		demand := demands.Of(name)
-		demand.Runs++
+		if health.Works(name) {
+			demand.Runs++
+		}
 		if !health.HasStopped(name) {
 			continue
 		}
 		sc := o.Keep().Scenario.Clone()
 		sc.Service.FailsOn, sc.Service.Demands = string(rules.StopsWorking), name
-		failure, isSlow := s.outlastsCalm(sc, min(sc.Service.Probes, 1)*manyProbes)
+		failure, isCostly := s.outlastsCalm(sc, min(sc.Service.Probes, 1)*manyProbes)
 		if failure != nil {
 			demand.State = coverage.Stopped
 			return failure
 		}
-		if isSlow {
+		if isCostly {
 			s.recovery.slow[demand]++
 		}
 		if s.recovery.slow[demand] == mostSlowRecoveries {
@@ -138,9 +141,13 @@ func (s *Search) checkHealth(o *outcome.Outcome, demands *coverage.DemandList) *
 // learnHealth demands an action until one of its probes fails, and work until a run lacks it.
 func (s *Search) learnHealth(o *outcome.Outcome, demands *coverage.DemandList) {
 	health := o.Health()
-	if isFirst := s.recovery.calmRuns == 1; isFirst {
-		for _, name := range health.Names() {
-			demands.Of(name)
+	for _, name := range health.Names() {
+		if len(*demands) >= mostDemands {
+			break
+		}
+		_, isKnown := (*demands)[name]
+		if demand := demands.Of(name); !isKnown && s.recovery.calmRuns > 1 { // an earlier run has lacked this work
+			demand.State = coverage.Unreliable
 		}
 	}
 	for name, demand := range *demands {
@@ -155,11 +162,16 @@ func (s *Search) learnHealth(o *outcome.Outcome, demands *coverage.DemandList) {
 
 // checkLeaks returns a failure if the actions of a run without faults leave goroutines behind, and otherwise nil.
 func (s *Search) checkLeaks(twin *outcome.Outcome) *outcome.Outcome {
-	isWanted := !s.recovery.hasLeaked && !s.judge.Allows(rules.GoroutineLeak)
-	if !isWanted || !twin.IsFaultless() || len(judge.GrowingPiles(twin)) == 0 {
+	if s.judge.Allows(rules.GoroutineLeak) || !twin.IsFaultless() {
 		return nil
 	}
-	s.recovery.hasLeaked = true
+	known := len(s.recovery.piles)
+	for _, pile := range judge.GrowingPiles(twin) {
+		s.recovery.piles[pile.Line()] = true
+	}
+	if len(s.recovery.piles) == known {
+		return nil
+	}
 	sc := twin.Scenario.Clone()
 	sc.Service.FailsOn = string(rules.GoroutineLeak)
 	failure, _ := s.outlastsCalm(sc, outcome.FewProbes)
@@ -168,8 +180,8 @@ func (s *Search) checkLeaks(twin *outcome.Outcome) *outcome.Outcome {
 
 // outlastsCalm lengthens the calm time of a scenario for as long as it has the finding that it names, whatever Recovery the
 // space has: the first probe may open a circuit breaker. The longer runs have so many probes. It returns the failure with the
-// longest calm time, or nil. IsSlow says that the finding has vanished, but only in a costly run.
-func (s *Search) outlastsCalm(sc scenario.Scenario, probes int) (failure *outcome.Outcome, isSlow bool) {
+// longest calm time, or nil. IsCostly says that it took a long run to drop the finding.
+func (s *Search) outlastsCalm(sc scenario.Scenario, probes int) (failure *outcome.Outcome, isCostly bool) {
 	const firstFactor, laterFactor = 2, 8
 	experiment := s.Judge().SparingTest()
 	short := experiment.Try(sc)
@@ -183,6 +195,12 @@ func (s *Search) outlastsCalm(sc scenario.Scenario, probes int) (failure *outcom
 			sc.Service.Probes = probes
 		}
 		failure = experiment.Try(sc)
+		if failure.Notes.Programs == nil {
+			text := fmt.Sprintf("A suspicion of %s could not be confirmed, because a run with a calm time of %s did not get to its end: %s.",
+				short.Finding.Name, scenario.Span(sc.Service.Recovery), short.Finding.Text)
+			s.Coverage.Warn(coverage.Warning{Name: rules.UnjudgedCheck, About: short.Finding.About, Text: text})
+			return nil, true
+		}
 		if !short.Like(failure) {
 			return nil, factor > firstFactor
 		}

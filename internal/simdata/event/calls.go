@@ -1,6 +1,8 @@
 package event
 
 import (
+	"cmp"
+
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -40,3 +42,6 @@ const Ping = "PING"
 
 // IsPing reports whether a call is one.
 func IsPing(c *history.Call) bool { return c.ToPeer && c.Name == Ping }
+
+// Brief returns the text by which calls count as the same. It lacks the ends of long values, which may have a timestamp.
+func Brief(c *history.Call) string { return cmp.Or(c.Trip.Brief, c.Text) }

@@ -15,6 +15,7 @@ type ModelUse struct {
 	Seen    int `json:"seen,omitzero"`    // reads that have seen such a value
 
 	StaleFor clock.Duration `json:"stale_for,omitzero"` // the longest that a read may be stale
+	Expired  int            `json:"expired,omitzero"`   // reads that came when a write could be hidden no longer
 }
 
 // Plus returns the sum of two counts.
@@ -26,6 +27,7 @@ func (u ModelUse) Plus(other ModelUse) ModelUse {
 	u.Writes += other.Writes
 	u.Seen += other.Seen
 	u.StaleFor = max(u.StaleFor, other.StaleFor)
+	u.Expired += other.Expired
 	return u
 }
 

@@ -27,9 +27,13 @@ type Programs struct {
 // A Pile is goroutines of any clients that one go statement has started since the probes began, and that are still there.
 type Pile struct {
 	Count       int
+	Sends       bool   // the oldest is blocked in a channel send
 	First, Last int64  // when the oldest and the youngest began
 	Trace       string // the stack trace of the oldest
 }
+
+// Line returns the line at which the oldest goroutine waits.
+func (p Pile) Line() string { return callsite.InnermostLine(callsite.Parse(p.Trace)) }
 
 // A WaitingAction is a step of simtest.Repeat that has not returned.
 type WaitingAction struct {

@@ -11,6 +11,9 @@ type Trip struct {
 	// For is the number, from 1, of the call that its sender was serving. It is 0 if there is none, or if that is not known.
 	For int
 
+	// Brief is the text of a Redis command with its long arguments cut. It is "" for other calls: see event.Brief.
+	Brief string
+
 	// Timers is how often timers had woken its machine before.
 	Timers int
 

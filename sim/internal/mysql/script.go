@@ -55,7 +55,11 @@ var (
 // the body of a trigger needs no DELIMITER.
 func (c *client) runScript(script string) (line int, err error) {
 	sql := ""
-	for _, p := range sqltext.MySQL.Pieces(script) {
+	pieces := sqltext.MySQL.Pieces(script)
+	if strings.Contains(script, "NO_BACKSLASH_ESCAPES") && !strings.Contains(script, "DELIMITER") { // only the server can split it
+		pieces = []sqltext.Piece{{Text: script, Line: 1}}
+	}
+	for _, p := range pieces {
 		if p.IsCommand {
 			return p.Line, fmt.Errorf("%q is a command of the program mysql, not SQL: give simmysql.SQL the text of each file", p.Text)
 		}

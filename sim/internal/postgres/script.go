@@ -44,12 +44,15 @@ var (
 	harmlessCommand = regexp.MustCompile(`^\\(restrict|unrestrict|echo|set ON_ERROR_STOP)\b`)
 )
 
+// restorePath gives the next script the usual search path, unless the dump has ended with one of its own.
+const restorePath = `SELECT set_config(name, reset_val, false) FROM pg_settings WHERE name = 'search_path' AND setting = ''`
+
 // runDump is runScript for the output of pg_dump. That names roles which it does not create, and clears the search path.
 func (c *client) runDump(script string) (line int, err error) {
 	for {
 		line, err = c.runScript(script)
 		if err == nil {
-			return line, c.exec("RESET ALL")
+			return line, c.exec(restorePath)
 		}
 		match := missingRole.FindStringSubmatch(err.Error())
 		if match == nil {

@@ -148,3 +148,18 @@ func TestLostReplyTakesItsConnection(t *testing.T) {
 	server.Write([]byte("reply"))
 	l.expect(t, client, 20*ms, "", syscall.ECONNRESET)
 }
+
+func TestCloseWithUnreadDataResets(t *testing.T) {
+	for resets, want := range map[bool]error{true: syscall.ECONNRESET, false: io.EOF} {
+		l := newLink()
+		l.cluster.Scenario.Service = &scenario.Service{CloseResets: resets}
+		client, server := l.connect(t)
+		client.Write([]byte("upload"))
+		l.runUntil(20 * ms)
+		server.Write([]byte("no"))
+		l.runUntil(20 * ms)
+		server.Close()
+		l.expect(t, client, 30*ms, "no", nil)
+		l.expect(t, client, 30*ms, "", want)
+	}
+}

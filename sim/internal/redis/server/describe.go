@@ -76,7 +76,11 @@ func (c *command) call(args []string) history.Call {
 	if shown[0] = call.Name; call.Script != "" {
 		shown[1] = fmt.Sprintf("<script %.8s>", call.Script)
 	}
-	call.Text = cmp.Or(describeUpTo(shown, endpoint.LongestValue, call.Name == "SCRIPT" || call.Name == "FUNCTION"), `""`)
+	call.Text = cmp.Or(describe(shown), `""`)
+	if isCut := strings.Contains(call.Text, "…") || strings.Contains(call.Text, "<script>"); isCut {
+		call.Trip.Brief = call.Text
+		call.Text = describeUpTo(shown, endpoint.LongestValue, call.Name == "SCRIPT" || call.Name == "FUNCTION")
+	}
 	return call
 }
 
