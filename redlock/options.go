@@ -181,8 +181,8 @@ func WithMaxSubscriptions(n int) Option {
 
 // WithSideLanes lets concurrent calls use further connections to a Redis server, up to half of the client's pool.
 // By default a lock sends one batch at a time, so a request may wait for another caller's round trip. With a few
-// callers at once, side lanes save that wait, which is a third to a half of a call's time. One caller, or hundreds,
-// gain nothing.
+// callers at once, side lanes save that wait, which is about a third of a call's time. A single caller gains nothing,
+// and hundreds of callers share one connection in any case.
 //
 // The risk is that the lock then needs more than one working connection. While dials hang or are refused, or after a
 // firewall has dropped idle connections, calls fail and held locks can expire. Mutual exclusion is not affected.
