@@ -1,6 +1,9 @@
 package cmdline
 
-import "testing"
+import (
+	"runtime/debug"
+	"testing"
+)
 
 func TestCommands(t *testing.T) {
 	plain := Test{Name: "TestShip/a.b", Package: "example.com/ship"}
@@ -14,10 +17,26 @@ func TestCommands(t *testing.T) {
 		{machines.Debugger("f.json"), `(eval "$(GOTOOLCHAIN=go1.26.8 go tool replay test --env)"; ` +
 			`DRIFTLOCK_BREAK=fault DRIFTLOCK_SCENARIO=f.json dlv test --build-flags=-tags=sim,slow . -- -test.run '^TestShip$')`},
 		{untested.Command(), `GOTOOLCHAIN=go1.99.0 DRIFTLOCK_UNTESTED_GO=1 replay test -run '^TestShip$' .`},
-		{OfCaller(), `go test -run '^TestCommands$' driftlock/internal/cmdline -v`},
+		{OfCaller(), `go test -run '^TestCommands$' driftlock/internal/cmdline ` + Join(append(Words(TestNamed("").Flags), "-v")...)},
 	} {
 		if c.got != c.want {
 			t.Errorf("got  %s\nwant %s", c.got, c.want)
+		}
+	}
+}
+
+func TestRerunKeepsBuildFlags(t *testing.T) {
+	typed := ParseArguments([]string{"-modfile", "alt.mod", "-gcflags=a=-l", "-gcflags", "-N -l", "-v", ".", "-args", "-mod=x"})
+	settings := []debug.BuildSetting{{Key: "-gcflags", Value: "-N -l"}, {Key: "-ldflags", Value: "-s -w"}, {Key: "-race", Value: "true"}}
+	t.Setenv(FlagsVariable, typed.RerunFlags())
+	test := Test{Name: "T", Package: ".", Platform: "go1.26.8 amd64", Replay: WithoutReplay, Flags: flagsToRerun(typedArguments(), settings)}
+	for got, want := range map[string]string{
+		test.Command(): `GOTOOLCHAIN=go1.26.8 go test -run '^T$' . -modfile=alt.mod -gcflags=a=-l '-gcflags=-N -l' -race`,
+		test.Debugger("f"): `(eval "$(GOTOOLCHAIN=go1.26.8 go run -modfile=alt.mod driftlock/cmd/tool/replay test --env)"; ` +
+			`DRIFTLOCK_BREAK=fault DRIFTLOCK_SCENARIO=f dlv test '--build-flags=-modfile=alt.mod -race' . -- -test.run '^T$')`,
+	} {
+		if got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
 }

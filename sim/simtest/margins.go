@@ -3,6 +3,7 @@ package simtest
 import (
 	"testing"
 
+	"driftlock/internal/fullmode"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/search"
@@ -53,7 +54,7 @@ func Margins(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) []g
 		announce(t, counted)
 	}
 	if !OnMachines() {
-		announce(t, `package time did not drift, so a deadline that is kept with it has less margin: use "go tool replay test"`)
+		announce(t, "package time did not drift, so a deadline that is kept with it has less margin. To try that, "+fullmode.Import)
 	}
 	if warnings := s.Coverage.MeasurementWarnings(given.AllowedWarnings); len(warnings) > 0 {
 		tellVerdict(t, checkjob.Gate(warnings, r.judge.Gate(), "in simtest.Margins"))

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"driftlock/internal/cmdline"
+	"driftlock/internal/fullmode"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/diagnosis"
 	"driftlock/internal/harness/judge"
@@ -167,7 +168,7 @@ func tellVerdict(t *testing.T, v checkjob.Verdict) (hasFailed bool) {
 	switch {
 	case v.Status == checkjob.Failed:
 		for _, text := range v.Reports {
-			t.Error(text)
+			t.Error(text + whyStrict(text))
 		}
 		return true
 	case v.Status == checkjob.Incomplete:
@@ -184,6 +185,14 @@ func tellVerdict(t *testing.T, v checkjob.Verdict) (hasFailed bool) {
 		announce(t, cmdline.NoticeHead+"\n"+v.Warnings.String())
 	}
 	return false
+}
+
+// whyStrict returns a line for a report that blames DRIFTLOCK_STRICT, which a test with the import need not have set.
+func whyStrict(report string) string {
+	if fullmode.IsOn && strings.Contains(report, strictSetting.variable()) {
+		return "\nThe import of simtest/full makes " + strictSetting.variable() + "=all the default."
+	}
+	return ""
 }
 
 // announce writes a line that stays in the log if the test binary crashes. Without -v, that of t.Log would be lost.

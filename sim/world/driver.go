@@ -98,7 +98,7 @@ func (w *World) Do(c *cluster.Client, p *Process, f func(), serialize func(func(
 	returned := false
 	defer func() {
 		v := recover()
-		if returned || supervised && driver.IgnoresFailure() {
+		if returned || w.endedByLateFailNow(v) || supervised && driver.IgnoresFailure() {
 			serialize(c.End)
 			return
 		}

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"slices"
 
 	"driftlock/internal/simdata/callsite"
@@ -71,7 +72,7 @@ func (x *watcher) isDue(i int) bool {
 
 func (x *watcher) waitsFor(i int, victim fault.Victim, at callsite.Point) bool {
 	a := &x.w.calls.aims[i]
-	return a.kind.Victim == victim && x.isDue(i) && (a.Call == "" || a.Call == at.Call) && (a.Key == "" || a.Key == at.Function)
+	return a.kind.Victim == victim && x.isDue(i) && (a.Call == "" || a.Call == at.Call) && (a.Key == "" || at.IsIn(a.Key))
 }
 
 // Preempts implements callsite.Watcher.
@@ -112,7 +113,7 @@ func (x *watcher) strike(i int, v notes.Visit) {
 	if a.kind.Victim == fault.Readings && a.Key == "" { // it is not about this place
 		v.Point = callsite.Point{}
 	}
-	w.noteStrike(i, &history.Call{Name: v.Call, Key: v.Function, Site: v.Line}, noStack)
+	w.noteStrike(i, &history.Call{Name: v.Call, Key: cmp.Or(a.Key, v.Function), Site: v.Line}, noStack)
 }
 
 // count returns a visit with what tells it from all others.

@@ -179,6 +179,17 @@ func (p *Process) Cleanup(f func()) {
 	p.cleanups = append(p.cleanups, f)
 }
 
+// cleanUp calls those functions. They are deferred, so that all are called even if FailNow ends the goroutine in one.
+func (p *Process) cleanUp() {
+	for _, f := range p.cleanups {
+		check := func() {
+			p.w.beginCheck(p, p)
+			f()
+		}
+		defer p.w.Do(p.client, p, check, func(end func()) { end() }) // no other code runs now
+	}
+}
+
 // rand returns random numbers for the process's locks.
 func (p *Process) rand() uint64 {
 	p.w.mu.Lock()

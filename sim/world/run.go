@@ -230,6 +230,9 @@ func (r *Runner) drive(w *World) (failure error) {
 		return nil // Run passes the panic on
 	}
 	r.last = &w.History
+	if w.failedNow.Load() && errors.Is(err, simerr.ErrLeft) {
+		return nil
+	}
 	return err
 }
 

@@ -30,6 +30,7 @@ type World struct {
 	backoffs   []clock.Duration // the last of each client
 	supervised int              // how often the supervisor has started a program again
 	over       atomic.Bool      // the contexts have ended
+	failedNow  atomic.Bool      // Process.FailNow has ended a goroutine since then, for which others may wait in vain
 	cleaning   atomic.Bool      // the functions given to Cleanup run
 	failure    *Panic
 	stopped    bool                            // the run ends early: a process has failed, say
@@ -63,6 +64,7 @@ func (w *World) reset(most int) {
 	w.History.Most = most
 	w.limits.turns = 0
 	w.over.Store(false)
+	w.failedNow.Store(false)
 	w.stopped, w.failure, w.shared, w.expected, w.reads = false, nil, nil, nil, nil
 	w.processes = make([][]*Process, len(w.Scenario.Clients))
 	w.programs, w.downs = make([]program, len(w.Clients)), make([]int, len(w.Clients))
@@ -174,13 +176,7 @@ func (w *World) endContext(p *Process, cause error) {
 func (w *World) cleanUp() {
 	w.cleaning.Store(true)
 	defer w.cleaning.Store(false) // code that wakes up later is no cleanup
-	for _, p := range slices.Concat(w.processes...) {
-		for _, f := range slices.Backward(p.cleanups) {
-			check := func() {
-				w.beginCheck(p, p)
-				f()
-			}
-			w.Do(p.client, p, check, func(end func()) { end() }) // no other code runs now
-		}
+	for _, p := range slices.Backward(slices.Concat(w.processes...)) {
+		defer p.cleanUp()
 	}
 }

@@ -156,7 +156,7 @@ func (s *Search) placesFor(r *target.Run, wanted scenario.Aimed) (all []candidat
 	for _, v := range visits {
 		c := candidate{likeness: unrelated, client: v.Client, at: v.At, site: v.Line}
 		switch {
-		case v.Function == wanted.Key:
+		case v.IsIn(wanted.Key):
 			c.likeness = sameFunction
 		case v.Call == wanted.Call:
 			c.likeness = related

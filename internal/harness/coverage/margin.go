@@ -92,8 +92,8 @@ func (c *Coverage) driftMargin() (r prose.Remarks) {
 		text := marginText(c.Ledger, m, c.isUpperBound(m))
 		if !m.Unfenced {
 			text += ". The work has fencing tokens, so it needs none"
-		} else if !c.OnMachines && !c.UsesLock {
-			text += ". Package time did not drift, so a deadline that is kept with it has less"
+		} else {
+			text += c.driftCaveat(m)
 		}
 		isRenewal := func(e *ledger.Entry) bool { return e.Name == m.Work && e.Margin != nil && e.Margin.FollowsRenewal }
 		if m.Unfenced && len(c.Ledger.Where(isRenewal)) == 0 {

@@ -51,5 +51,5 @@ func (c *Coverage) Margins() (margins []grid.Margin) {
 // MeasurementWarnings returns the warnings of a search that has only measured. A negative margin is a result there, and no warning.
 func (c *Coverage) MeasurementWarnings(allowed rules.Allowances) Warnings {
 	isAllowed := func(w Warning) bool { return allowed.Cover(w.Name, w.About) }
-	return slices.DeleteFunc(c.warningsNamed(rules.NoDeadline, rules.NoMargin), isAllowed)
+	return slices.DeleteFunc(c.warningsNamed(rules.NoDeadline, rules.NoMargin, rules.UntriedDrift), isAllowed)
 }

@@ -71,7 +71,7 @@ func (c *Coverage) warningsNamed(names ...rules.Warning) Warnings {
 
 func (c *Coverage) allWarnings() Warnings {
 	all := slices.Concat(c.Seen, c.evidenceWarnings(), c.modelWarnings(), c.controlWarnings(), c.workWarnings(), c.marginWarnings(),
-		c.optionWarnings(), c.runWarnings(), c.demandWarnings())
+		c.optionWarnings(), c.runWarnings(), c.demandWarnings(), c.driftWarnings())
 	slices.SortStableFunc(all, func(a, b Warning) int { return a.Name.Row() - b.Name.Row() })
 	return all
 }

@@ -36,6 +36,11 @@ type Margin struct {
 	ByReplies clock.Duration `json:"by_replies,omitzero"` // how much late replies have taken from the margin
 	IsRefuted bool           `json:"refuted,omitzero"`    // the refuter has lowered the figure, so the true one may be lower still
 
+	// Without machines, a deadline that is kept with package time ignores the holder's slow clock. UntriedDrift is what that clock
+	// would take from such a margin. FollowsClock is true if the deadline was seen to follow it.
+	UntriedDrift clock.Duration `json:"untried_drift,omitzero"`
+	FollowsClock bool           `json:"follows_clock,omitzero"`
+
 	// If the lock is of package redlock, these are its TTL, and its drift factor in parts per billion.
 	OwnTTL    clock.Duration `json:"own_ttl,omitzero"`
 	OwnFactor int64          `json:"own_factor_ppb,omitzero"`

@@ -58,6 +58,7 @@ func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, 
 		same.In, same.Holder = r.scenarioOf(r.firstRival.trial), b.holder
 		if same.Is >= 0 { // or the holder must be delayed again, for an overlap
 			f.margin, f.skipReason, f.unmoved = &same, known[i].skipReason, true
+			f.result = known[i].result
 			return f, r
 		}
 	}
@@ -71,7 +72,7 @@ func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, 
 		Work: b.work.Name, Unfenced: b.work.unfenced, FromReply: r.lastWork.byLateReplies > 0, ByReplies: r.lastWork.byLateReplies,
 		OwnTTL: b.ownTTL, OwnFactor: b.ownFactor, LacksDeadline: !r.hasShownDeadline(), FollowsRenewal: r.followsRenewal(),
 	}
-	f.skipReason = r.skipReason(f.margin)
+	f.result, f.skipReason = r, r.skipReason(f.margin)
 	if f.isNegative() && f.mayDoWithoutGrantorFault(known) {
 		f.excused = true
 	} else if f.isNegative() && !m.OnlyMargin && !r.provokeOverlap() {

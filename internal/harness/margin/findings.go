@@ -20,6 +20,7 @@ type entryFindings struct {
 // A finding is the margin that one cut point has shown with one seed, or the reason why it has shown none.
 type finding struct {
 	margin     *ledger.Margin // with a reason, it is too large or nil
+	result     *cutResult     // with the trial in which the holder of that margin has worked the latest
 	skipReason ledger.Reason
 	works      clock.Duration // for how long after the cut a holder works without a delay
 

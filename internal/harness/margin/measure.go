@@ -83,6 +83,7 @@ func (m *measurement) run() {
 		m.measureShortestTTL()
 	}
 	conclude(m.entries, m.runner.Status() == target.Late)
+	m.noteUntriedDrift()
 	m.logConclusion()
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"driftlock/clock"
+	"driftlock/internal/cmdline"
+	"driftlock/internal/fullmode"
 	factors "driftlock/internal/harness/advice"
 	"driftlock/internal/harness/outcome"
 	"driftlock/internal/harness/prose"
@@ -51,7 +53,7 @@ func Headline(o *outcome.Outcome, where string) string {
 		return fmt.Sprintf("the code ended the test %s, at step %d, true time %v (t.FailNow, t.Fatal or runtime.Goexit)",
 			where, o.History.Len(), clock.Duration(o.History.End))
 	case outcome.Interrupted:
-		return "the deadline of go test has interrupted the run " + where + ": raise -timeout"
+		return "the deadline of go test has interrupted the run " + where + ": raise -timeout, as with " + cmdline.LongerTimeout()
 	case outcome.Marked:
 		return fmt.Sprintf("the code failed the test %s (t.Errorf, t.Error or t.Fail)", where)
 	}
@@ -109,6 +111,10 @@ func Of(o *outcome.Outcome, where string, why *explain.Explanation) string {
 		story.Para(&b, "Known:   ", fmt.Sprintf("if that is intended, pass the option simtest.AllowWarnings(%q)", o.Finding.Name.For(o.Finding.About)))
 	}
 	writeUnaskedSilence(o, &b)
+	if o.Failure == outcome.Exited || o.Failure == outcome.Marked {
+		story.Para(&b, "Hint:    ", "pass p in place of t, as in require.Equal(p, want, got), or call p.Fatalf. Only then can "+
+			"the search shrink and explain the failure in full")
+	}
 	if o.BusyLoop != "" {
 		story.Para(&b, "Loop:    ", o.BusyLoop)
 	}
@@ -173,7 +179,7 @@ func WhyRunsDiffer(onMachines bool) string {
 	return "The code depends on something else than the run: on math/rand, the order of a map, " +
 		"a select with several cases that are ready, or on what an earlier run has left in a variable outside it. " +
 		"In a test that calls t.Parallel, crypto/rand differs too. " +
-		`Run the test with "go tool replay test", or use p.Rand; and keep state in p.Shared.`
+		"Add " + fullmode.Import + " to a test file, or use p.Rand; and keep state in p.Shared."
 }
 
 // participants returns the scenario as a report describes it: without the servers that the code has not used, and with the

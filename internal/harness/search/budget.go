@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/coverage"
 	"driftlock/internal/job"
 )
@@ -173,5 +174,5 @@ func (b Budget) stopDrawing(n, cost int, undecided bool) stopReason {
 // CutShort is the failure of a test whose deadline has left time for too few scenarios.
 func CutShort(ran, wanted int) string {
 	return fmt.Sprintf("only %d of %d scenarios ran before the deadline of go test: "+
-		"raise -timeout, or ask for fewer with -rapid.checks", ran, wanted)
+		"raise -timeout, as with %s, or ask for fewer with -rapid.checks", ran, wanted, cmdline.LongerTimeout())
 }

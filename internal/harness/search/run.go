@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"driftlock/internal/cmdline"
 	"driftlock/internal/harness/coverage"
 	"driftlock/internal/harness/outcome"
 	"driftlock/internal/harness/prose"
@@ -138,9 +139,10 @@ func (r *phases) found(o *outcome.Outcome, where string, scenarios uint64) (goes
 
 // warnOfCut adds a warning if time has ended a part of the usual search. It gates if a pass needs that part.
 func (r *phases) warnOfCut(reason stopReason, part string, isNeeded bool) {
-	const text = "%s has cut the usual search, during %s: raise it."
+	const text = "%s has cut the usual search, during %s: raise it%s."
+	example := prose.If(reason == deadlineNear, ", as with "+cmdline.LongerTimeout())
 	if limit := map[stopReason]string{budgetOver: "The time budget", deadlineNear: "-timeout"}[reason]; limit != "" {
-		r.Coverage.Warn(coverage.Warning{Name: rules.TimeCut, Text: fmt.Sprintf(text, limit, part), ByChance: !isNeeded})
+		r.Coverage.Warn(coverage.Warning{Name: rules.TimeCut, Text: fmt.Sprintf(text, limit, part, example), ByChance: !isNeeded})
 	}
 }
 

@@ -42,7 +42,7 @@ func Parse(stack string) (frames []Frame) {
 	return frames
 }
 
-// Workload returns the frames from the innermost to the outermost that are not of the simulator, the runtime or rapid,
+// Workload returns the frames from the innermost to the outermost that are not of the simulator, the runtime, rapid or testify,
 // or all of them if there is none.
 func Workload(frames []Frame) []Frame {
 	first := slices.IndexFunc(frames, func(f Frame) bool { return !f.isHarness() })
@@ -74,7 +74,7 @@ var (
 func (f Frame) isSimulator() bool { return f.within(simulatorPaths...) && !f.inTest() }
 
 func (f Frame) isHarness() bool {
-	return f.isSimulator() || f.within("panic", "runtime", "iter", "pgregory.net/rapid")
+	return f.isSimulator() || f.within("panic", "runtime", "iter", "pgregory.net/rapid", "github.com/stretchr/testify")
 }
 
 // Goroutine returns the ID of the calling goroutine. Without the overlay it needs a stack trace, which is slow.

@@ -11,10 +11,12 @@ import (
 // A Place is where code reads the clock or locks a mutex. If the standard library does that, it is the call into that
 // library.
 type Place struct {
-	Function string // which survives an edit that only moves lines
+	Function string // which survives an edit that only moves lines: see Frame.stableName
 	Line     string // with that of its caller, such as "cache.go:12 from main.go:40"
 	Owner    Owner
 	InTest   bool
+
+	symbol string // the compiler's name of the function
 }
 
 // An Owner is whose code a Place is in. The lower is the nearer to the user.
@@ -69,7 +71,7 @@ func placeOf(frames []Frame) Place {
 		return Place{Owner: Driftlock}
 	}
 	f, callers := frames[0], libraries(frames[1:])
-	p := Place{Function: f.Function, Line: f.placeInModule(), Owner: Dependency, InTest: f.inTest()}
+	p := Place{Function: f.stableName(), symbol: f.Function, Line: f.placeInModule(), Owner: Dependency, InTest: f.inTest()}
 	if len(callers) > 0 {
 		p.Line += " from " + callers[0].placeInModule()
 	}

@@ -20,6 +20,8 @@ type StackError struct {
 type goroutine struct {
 	waitsFor string // such as "chan receive"; "": it runs
 	frames   []Frame
+
+	outlivesRun bool // the simulator has suspended it, because it kept making calls after its process's context had ended
 }
 
 var waitReason = regexp.MustCompile(`^goroutine \d+[^\[]*\[([^\],]+?)( \(durable\))?[\],]`)
@@ -28,7 +30,7 @@ var waitReason = regexp.MustCompile(`^goroutine \d+[^\[]*\[([^\],]+?)( \(durable
 func WithStacks(err error, traces string) *StackError {
 	e := &StackError{Err: err, Traces: traces}
 	for trace := range strings.SplitSeq(traces, "\n\n") {
-		g := goroutine{frames: Workload(Parse(trace))}
+		g := goroutine{frames: Workload(Parse(trace)), outlivesRun: strings.Contains(trace, "/sim/bubble.(*core).limitLateCalls(")}
 		if m := waitReason.FindStringSubmatch(trace); m != nil && !strings.HasPrefix(m[1], "runn") {
 			g.waitsFor = m[1]
 		}
@@ -99,6 +101,7 @@ func innermost(frames []Frame) string {
 
 // Advice says what to do about goroutines that never end, by what the first of them waits for.
 func (e *StackError) Advice() string {
+	const notOfTest = " (t.Context() outlasts the run)"
 	var g goroutine
 	if len(e.goroutines) > 0 {
 		g = e.goroutines[0]
@@ -107,8 +110,10 @@ func (e *StackError) Advice() string {
 	switch {
 	case slices.ContainsFunc(g.frames, func(f Frame) bool { return f.within("sync.(*Mutex)", "sync.(*RWMutex)") }):
 		return "it waits for a mutex that is never unlocked"
+	case g.outlivesRun:
+		return "it makes calls without end. Let its loop return when p.Context() ends" + notOfTest
 	case len(code) > 0 && !code[0].isUsers() && !code[0].isOurs():
-		return "a call of a library does not return, because nothing stops it or because of a deadlock"
+		return "a call of a library does not return, because nothing stops it or because of a deadlock. If it takes a context, pass p.Context()" + notOfTest
 	}
-	return "unless that is a deadlock, let it return when p.Context() ends"
+	return "unless that is a deadlock, let it return when p.Context() ends" + notOfTest
 }

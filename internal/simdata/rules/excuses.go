@@ -133,7 +133,7 @@ var Excuses = [excuseCount]ExcuseRow{
 		"The measurement of a margin has paused the holder. A panic or `p.Fatalf` still counts if the pause " +
 			"came before the holder's last check."},
 	MeasuringOutage: {"measuring-outage", nil,
-		"The measurement of a margin has cut the holder off for longer than any scenario of the space does."},
+		"The measurement of a margin has cut the holder off for longer than any scenario of the space does, or sped up its clock."},
 	UnaskedSilence: {"unasked-silence", nil,
 		"A connection has gone silent, the space does not ask for that, and the test allows the warning `fails-in-silence`."},
 	LongerWait: {"longer-wait", nil,

@@ -39,6 +39,7 @@ const (
 	UnacceptedMargin Warning = "unaccepted-margin"
 	NoDeadline       Warning = "no-deadline"
 	NoMargin         Warning = "no-margin"
+	UntriedDrift     Warning = "untried-drift"
 	UnnoticedWork    Warning = "unnoticed-work"
 	NothingChecked   Warning = "nothing-checked"
 	StuckAction      Warning = finding.StuckAction
@@ -115,6 +116,7 @@ var Warnings = []WarningRow{
 	{UnacceptedMargin, FullGate, "The same as `negative-margin`, in a test that accepts a failure which is no overlap of that work."},
 	{NoDeadline, FullGate, "A holder still works after a pause that outlasts its lease."},
 	{NoMargin, FullGate, "Work needs a drift margin, and the search could not measure one."},
+	{UntriedDrift, FullGate, "Without machines, the holder's deadline has not followed its clock, and that drift would use up the margin."},
 	{UnnoticedWork, FullGate, "The negative control has noticed other work, but not this."},
 	{NothingChecked, FullGate, "The code takes a lock or keeps a heartbeat, and no run has got to a mark, `p.Reached`, " +
 		"`p.Eventually` or an action."},

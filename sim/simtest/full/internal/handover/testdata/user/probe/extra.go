@@ -1,0 +1,5 @@
+//go:build extra
+
+package probe
+
+func init() { tag = "extra" }

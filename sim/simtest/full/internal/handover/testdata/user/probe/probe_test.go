@@ -1,0 +1,21 @@
+package probe
+
+import (
+	"os"
+	"testing"
+
+	"driftlock/internal/cmdline"
+	"driftlock/internal/fullmode"
+	"driftlock/internal/overlay/hooks"
+	_ "driftlock/sim/simtest/full"
+	_ "driftlock/user/early"
+)
+
+func TestProbe(t *testing.T) {
+	t.Logf("machines=%v dependency=%s stamp=%s tag=%s", hooks.Enabled(), version(), stamp, tag)
+	t.Log("Rerun:", cmdline.TestNamed(t.Name()).Command())
+	t.Log(fullmode.Refusal)
+	if _, err := os.Stat("probe/probe.go"); err != nil {
+		t.Error("the test runs in another folder:", err)
+	}
+}
