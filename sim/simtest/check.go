@@ -164,7 +164,8 @@ func (c *check) searchAll(how searchFlags) {
 		c.t.FailNow()
 	}
 	if took := time.Since(began); took > longPass && how.isPlain() {
-		announce(c.t, slowPassAdvice(took, runtime.GOMAXPROCS(0), c.search.Has(rules.Recovery)))
+		mayBeParallel := c.judge.Config().Variables == nil && OnMachines() // without machines, crypto/rand would not repeat
+		announce(c.t, slowPassAdvice(took, runtime.GOMAXPROCS(0), c.search.Has(rules.Recovery), mayBeParallel))
 	}
 }
 
@@ -172,10 +173,13 @@ func (c *check) searchAll(how searchFlags) {
 const longPass = 10 * time.Second
 
 // slowPassAdvice says what makes a search faster, and at what price.
-func slowPassAdvice(took time.Duration, cores int, isService bool) string {
+func slowPassAdvice(took time.Duration, cores int, isService, mayBeParallel bool) string {
 	lines := []string{fmt.Sprintf("that took %v on one core.", took.Round(time.Second))}
 	if cores > 1 {
 		lines = append(lines, fmt.Sprintf("DRIFTLOCK_WORKERS=all uses all %d.", cores))
+	}
+	if cores > 1 && mayBeParallel {
+		lines = append(lines, "With t.Parallel(), tests that share no variables run side by side.")
 	}
 	lines = append(lines, "-cpuprofile=cpu.out shows what in the code is slow, such as the hashing of passwords.")
 	if isService {

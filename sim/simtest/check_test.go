@@ -95,3 +95,11 @@ func TestSearchGoesOnWhileUndecided(t *testing.T) {
 		t.Errorf("after %d scenarios: %v", covered.Runs, err)
 	}
 }
+
+func TestSlowPassSuggestsParallelWhereItIsAllowed(t *testing.T) {
+	for _, isAllowed := range []bool{true, false} {
+		if advice := slowPassAdvice(time.Minute, 2, true, isAllowed); strings.Contains(advice, "t.Parallel()") != isAllowed {
+			t.Errorf("allowed: %v, and the advice is %s", isAllowed, advice)
+		}
+	}
+}

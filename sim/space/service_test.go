@@ -103,7 +103,7 @@ func TestLateCommits(t *testing.T) {
 }
 
 func TestServiceSetters(t *testing.T) {
-	want := scenario.Service{Recovery: clock.Duration(time.Hour), Shutdown: clock.Duration(time.Second), SocketBuffer: 10 << 20}
+	want := scenario.Service{Recovery: clock.Duration(time.Hour), Shutdown: clock.Duration(time.Second), SocketBuffer: 10 << 20, CloseResets: true}
 	for seed := range uint64(200) {
 		sc := Generate(Service().Recovery(time.Hour).ShutdownGrace(time.Second).Durable().With("crash"), seed)
 		forgets := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Persistence != node.Always })

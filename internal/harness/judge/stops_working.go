@@ -58,21 +58,22 @@ func (j Judge) stopsWorking(o *outcome.Outcome) []outcome.Finding {
 	f.Text = fmt.Sprintf("the work %q recurs if there are no faults, but it has not resumed %s after the last fault", name, calmSpan(o))
 	f.Cure = "look for what an error leaves behind: a lock that never expires, or a loop that has ended"
 	if hasProbes(&o.Scenario) {
-		f.Text = fmt.Sprintf("the action %q is answered if there are no faults, but it still fails %s after the last fault%s",
-			name, calmSpan(o), lastFailure(o, name))
+		f.Text = fmt.Sprintf("the action %q is answered if there are no faults, but it still fails %s after the last fault", name, calmSpan(o))
+		addFailedProbe(&f, o)
 		f.Cure = "look for what an error leaves behind: a locked mutex, a slot or a connection that is not given back, or a flag that stays set"
 	}
 	return []outcome.Finding{f}
 }
 
-// lastFailure describes the request of the last probe of an action that has failed, or returns "".
-func lastFailure(o *outcome.Outcome, action string) string {
-	for _, a := range slices.Backward(o.Answers()) {
-		if a.Name == action && !a.IsGood && a.Request != nil {
-			return fmt.Sprintf(" (%s to %s: %s)", a.Request.Text, event.Callee(o.History, a.Request).Name, cmp.Or(a.Request.Reply, "no reply"))
-		}
+// addFailedProbe adds the first request of a probe that has failed, if there is one.
+func addFailedProbe(f *outcome.Finding, o *outcome.Outcome) {
+	answers := o.Answers()
+	isFailure := func(a outcome.Answer) bool { return a.Round > 0 && a.Name == f.About && !a.IsGood }
+	if i := slices.IndexFunc(answers, isFailure); i >= 0 && answers[i].Request != nil {
+		r := answers[i].Request
+		f.Text += fmt.Sprintf(" (%s to %s: %s)", r.Text, event.Callee(o.History, r).Name, cmp.Or(r.Reply, "no reply"))
+		f.FirstSeen = int64(answers[i].Ended)
 	}
-	return ""
 }
 
 // isStoppedByFaults reports whether something that has stopped in a run works in its baseline, and has no other reason to stop.

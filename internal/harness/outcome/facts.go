@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -104,7 +105,7 @@ func (o *Outcome) Course() *course.Course {
 		return course.Of(o.History, o.Violation.Call)
 	}
 	if o.Failure == Found {
-		return course.Until(o.History, o.At(), o.Finding.Text)
+		return course.Until(o.History, cmp.Or(o.Finding.FirstSeen, o.At()), o.Finding.Text)
 	}
 	return course.Of(o.History, nil)
 }

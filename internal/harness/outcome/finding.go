@@ -17,6 +17,9 @@ type Finding struct {
 	Trace string // the stack trace of the goroutine, or ""
 	At    int64
 
+	// FirstSeen is the true time at which it first showed, or 0. A report leaves out the later requests.
+	FirstSeen int64
+
 	// LongestCalm is the calm time that it must outlast. It is 0 if no time would cure it.
 	LongestCalm clock.Duration
 

@@ -10,6 +10,7 @@ import (
 	"driftlock/internal/harness/coverage"
 	"driftlock/internal/harness/ledger"
 	"driftlock/internal/harness/progress"
+	"driftlock/internal/job"
 )
 
 func TestAimingLeavesTimeForScenarios(t *testing.T) {
@@ -79,5 +80,18 @@ func TestCostlyCodeGetsItsFewestScenarios(t *testing.T) {
 		if drawn != want {
 			t.Errorf("%+v: %d scenarios, want %d", wish, drawn, want)
 		}
+	}
+}
+
+func TestShardsShareTheCost(t *testing.T) {
+	const costOfRun = 1000
+	drawnBy := func(shard job.Shard) (n int) {
+		for b := NewBudget(Wish{IsFull: true}).shareOf(shard); b.stopDrawing(n, n*costOfRun, false) == goOn; {
+			n++
+		}
+		return n
+	}
+	if whole, half := drawnBy(job.Whole), drawnBy(job.Shard{Index: 2, Of: 2}); 10*half > 6*whole || 2*half < whole {
+		t.Errorf("one of two shards draws %d scenarios, and the whole search %d", half, whole)
 	}
 }
