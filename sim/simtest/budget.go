@@ -23,7 +23,7 @@ func (r reporter) newBudget(given time.Duration, isFull bool) search.Budget {
 	if len(r.judge.Config().Stores) > 0 {
 		wish.ToCleanUp = storeReserve
 	}
-	return search.NewBudget(wish)
+	return search.NewBudget(r.limitForSuite(wish))
 }
 
 // searchSeed returns the seed from which those of a search's scenarios follow.

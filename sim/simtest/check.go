@@ -91,7 +91,7 @@ func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {
 		c.workForParent(how)
 		return
 	}
-	c.searchAll(how)
+	c.searchAll(c.flagsForSuite(how))
 }
 
 // A check is one call of Check.
@@ -160,12 +160,16 @@ func (c *check) searchAll(how searchFlags) {
 	if c.isCancelled() {
 		s.showInterrupted(verdict)
 	}
+	if s.tellSuite(verdict) {
+		return
+	}
 	if tellVerdict(c.t, verdict) {
 		c.t.FailNow()
 	}
+	ownsSpace := c.suite().OnResult == nil
 	if took := time.Since(began); took > longPass && how.isPlain() {
 		mayBeParallel := c.judge.Config().Variables == nil && OnMachines() // without machines, crypto/rand would not repeat
-		announce(c.t, slowPassAdvice(took, runtime.GOMAXPROCS(0), c.search.Has(rules.Recovery), mayBeParallel))
+		announce(c.t, slowPassAdvice(took, runtime.GOMAXPROCS(0), ownsSpace && c.search.Has(rules.Recovery), mayBeParallel))
 	}
 }
 

@@ -112,7 +112,7 @@ func (r reporter) labelled(sc sim.Scenario) sim.Scenario {
 // saveAtOnce saves and names a failure that is still to be shrunk, because the test binary may not live to report it.
 func (r reporter) saveAtOnce(where string, sc sim.Scenario) (file savedFile) {
 	r.t.Helper()
-	if flagOf[bool]("nofailfile") {
+	if !r.savesFailures() {
 		return file
 	}
 	if r.unshrunk.name != "" {
@@ -127,7 +127,7 @@ func (r reporter) saveAtOnce(where string, sc sim.Scenario) (file savedFile) {
 
 // save saves a scenario in place of an earlier one, unless rapid's flags forbid it. It returns the last lines of its report.
 func (r reporter) save(earlier savedFile, o *outcome.Outcome, why *explain.Explanation, again string) (_ savedFile, footer string) {
-	if flagOf[bool]("nofailfile") {
+	if !r.savesFailures() {
 		return earlier, "Rerun:   " + again + "\n" + r.picture(o, again, why)
 	}
 	sc := r.labelled(o.Scenario)

@@ -63,6 +63,9 @@ type Config struct {
 	// MinMargin is the least drift margin that the test demands, or nil.
 	MinMargin *time.Duration
 
+	// Suite is the zero value unless the test is a part of one.
+	Suite Suite
+
 	// Cell returns the value of each setting in the run's cell of a sweep. It is nil outside of one.
 	Cell func() map[string]int64
 

@@ -1,0 +1,19 @@
+package config
+
+// A Suite makes a call of Check one part of a larger test, such as simlock.Test. It changes how no run is judged.
+type Suite struct {
+	// Scenarios is the most random scenarios that the search tries. 0 means the usual number.
+	Scenarios int
+
+	// ExpectsFailure makes Check log a failure, and neither save it nor fail the test.
+	ExpectsFailure bool
+
+	// OnResult is called at the end of a search. It is not called for a replay, nor in a shard that has found nothing.
+	OnResult func(Result)
+}
+
+// A Result is what a search has shown.
+type Result struct {
+	Report      string // of the first failure; "" after a pass
+	HasAccepted bool   // a failure that the test accepts has occurred
+}

@@ -1,0 +1,145 @@
+package simlock
+
+import (
+	"context"
+	"time"
+)
+
+// A holding is a lease in the hands of a careful caller, who trusts it exactly as far as the lock says.
+// One goroutine uses it.
+type holding struct {
+	*client
+	lease Lease
+	asked time.Time // before the call that has granted or last renewed the lease
+
+	// firstTTLOnly makes the caller rely on no renewal in the background, and on no signal of a loss.
+	firstTTLOnly bool
+
+	deadline time.Time // the last answer of Lease.Deadline
+	renewal  *renewal  // in flight, or nil
+	renewErr error     // of the last renewal; after an error there is no further one
+}
+
+// A renewal is a call of Lease.Renew. It has its own goroutine, because the work must end in time even if the call does not.
+type renewal struct {
+	began time.Time
+	done  chan error
+}
+
+// validFor returns for how much longer the lease can be trusted. That is Never if it has no deadline.
+func (h *holding) validFor() time.Duration {
+	select {
+	case <-h.lease.Lost:
+		return 0
+	default:
+	}
+	left := Never
+	if h.lease.Deadline != nil {
+		if h.renewal == nil {
+			h.deadline = h.lease.Deadline()
+		}
+		left = time.Until(h.deadline)
+	}
+	if h.countsTTL() {
+		left = min(left, h.lock.assumedValidity()-time.Since(h.asked))
+	}
+	if left == Never && h.renewErr != nil {
+		return 0
+	}
+	return left
+}
+
+// countsTTL reports whether the caller must work out the deadline by itself.
+func (h *holding) countsTTL() bool {
+	signalsExpiry := h.lease.Lost != nil && h.lease.Renew == nil
+	isTold := h.lease.Deadline != nil || signalsExpiry
+	return h.firstTTLOnly || !isTold && !h.lock.lastsUntilRelease()
+}
+
+func (h *holding) isValid() bool { return h.validFor() > 0 && h.isRunning() }
+
+// keep holds and renews the lease for some time. It returns false as soon as the lease cannot be trusted.
+func (h *holding) keep(d time.Duration) bool {
+	for ends := time.Now().Add(d); h.isValid(); {
+		left := time.Until(ends)
+		if left <= 0 {
+			return true
+		}
+		if h.untilRenewal() <= 0 {
+			h.beginRenewal()
+		}
+		h.wait(min(left, h.validFor(), h.untilRenewal()))
+	}
+	return false
+}
+
+// wait returns after some time, or when something has happened to the lease.
+func (h *holding) wait(d time.Duration) {
+	var renewed chan error
+	if h.renewal != nil {
+		renewed = h.renewal.done
+	}
+	select {
+	case err := <-renewed:
+		h.endRenewal(err)
+	case <-time.After(d):
+	case <-h.lease.Lost:
+	case <-h.p.Context().Done():
+	}
+}
+
+func (h *holding) untilRenewal() time.Duration {
+	if h.lease.Renew == nil || h.renewal != nil || h.renewErr != nil {
+		return Never
+	}
+	return h.lock.TTL/3 - time.Since(h.asked)
+}
+
+func (h *holding) beginRenewal() {
+	r := &renewal{began: time.Now(), done: make(chan error, 1)}
+	h.renewal = r
+	go func() {
+		ctx, cancel := context.WithTimeout(h.p.Context(), h.lock.TTL)
+		defer cancel()
+		r.done <- h.lease.Renew(ctx)
+	}()
+}
+
+func (h *holding) endRenewal(err error) {
+	if err == nil {
+		h.asked = h.renewal.began
+	}
+	h.renewal, h.renewErr = nil, err
+}
+
+// renew makes one renewal, and reports whether the lease can be trusted by it. No other must be in flight.
+func (h *holding) renew() bool {
+	if h.lease.Renew == nil {
+		return false
+	}
+	h.beginRenewal()
+	h.endRenewal(<-h.renewal.done)
+	return h.renewErr == nil && h.isValid()
+}
+
+// work is keep inside a critical section, after a delay. If the wait for the lock has used up the validity that the
+// caller can count on, it renews first.
+func (h *holding) work(delay, d time.Duration) {
+	if h.countsTTL() && h.validFor() <= 0 {
+		h.renew()
+	}
+	if h.keep(delay) {
+		defer h.p.Critical(sectionName)()
+		h.keep(d)
+	}
+}
+
+// release also runs at a shutdown.
+func (h *holding) release() error {
+	if h.renewal != nil {
+		h.endRenewal(<-h.renewal.done)
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(h.p.Context()), h.lock.TTL/2)
+	defer cancel()
+	return h.lease.Release(ctx)
+}

@@ -1,0 +1,86 @@
+package simlock
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"driftlock/clock"
+	"driftlock/internal/harness/coverage"
+	"driftlock/internal/harness/ledger"
+	"driftlock/sim"
+	"driftlock/sim/simtest"
+	"driftlock/sim/tune"
+	"driftlock/sim/tune/grid"
+)
+
+// Sweep measures the drift margin of a lock with each of some drift factors, as tune.Experiment.Margins does:
+//
+//	t.Log(simlock.Sweep(t, adapterWithFactor, 0.001, 0.01, 0.05))
+//
+// The grid says where the margin crosses zero, and tune.Save plots it. A negative margin does not fail t. The TTL,
+// machines and clocks are those of the first factor's adapter.
+func Sweep(t *testing.T, adapter func(factor float64) Lock, factors ...float64) *grid.Grid {
+	t.Helper()
+	if adapter == nil || len(factors) == 0 {
+		t.Fatal("simlock.Sweep needs an adapter and at least one factor")
+	}
+	locks := map[float64]Lock{}
+	for _, factor := range factors {
+		locks[factor] = prepare(t, adapter(factor))
+	}
+	first, axis := locks[factors[0]], tune.Vary("drift_factor", factors...)
+	result, err := tune.Experiment{
+		Axes:     []tune.Dimension{axis},
+		Workload: func(p *sim.Process, s tune.Setting) { locks[axis.In(s)].workload(workLong)(p) },
+		Options:  append(slices.Clone(first.Options), simtest.InBubble(t)),
+	}.Margins(t.Context(), first.marginSpace())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result
+}
+
+func (l Lock) marginSpace() sim.Space { return l.faultySpace().Clients(2, 2).Without("silence") }
+
+// workLong outlasts several renewals and a late notice of a loss. Shorter work would end by itself, and show too large a margin.
+func workLong(c *client) {
+	if h, err := c.acquire(2 * oneTTL); err == nil {
+		h.work(0, 4*c.lock.TTL)
+		h.release()
+	}
+}
+
+func (l Lock) measureMargin(t *testing.T) grid.Margin {
+	t.Helper()
+	options := append(slices.Clone(l.Options), simtest.AllowWarnings(marginWarnings...))
+	return simtest.Margins(t, l.marginSpace(), l.workload(workLong), options...)[0]
+}
+
+// demandMargin turns a margin that is negative or unknown into a failure with a report.
+func demandMargin(l Lock) []experiment {
+	return []experiment{{space: l.marginSpace(), workload: l.workload(workLong), scenarios: fewScenarios, needsMargin: true}}
+}
+
+// describeMargin returns the figure, and what would make it positive.
+func (l Lock) describeMargin(m grid.Margin) string {
+	if m.Value == nil {
+		return "not measured: " + m.Reason
+	}
+	text := m.Value.String()
+	if m.AtMost {
+		text = "at most " + text
+	}
+	if *m.Value >= 0 {
+		return text
+	}
+	ttl := clock.Duration(l.TTL)
+	lack := coverage.MarginLack(&ledger.Margin{Is: *m.Value, Lease: ttl}, 0)
+	switch {
+	case l.Session || lack >= ttl:
+		return text + ", which no allowance within the TTL makes positive"
+	case m.AtMost:
+		return fmt.Sprintf("%s; the holder must stop at least %v earlier", text, lack)
+	}
+	return fmt.Sprintf("%s; positive if the holder stops %v earlier", text, lack)
+}

@@ -1,0 +1,151 @@
+package simlock_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
+	"driftlock/redlock"
+	"driftlock/sim"
+	"driftlock/sim/simlock"
+	"driftlock/sim/simredis"
+)
+
+func ourLock(servers int) simlock.Lock {
+	return simlock.Lock{Servers: servers, TTL: time.Second, Waits: true, AutoRenews: true, Open: openRedlock}
+}
+
+func openRedlock(p *sim.Process, ttl time.Duration) (simlock.Client, error) {
+	var nodes []redlock.Node
+	for _, client := range simredis.Clients(p) {
+		nodes = append(nodes, redlock.RedisNode(client))
+	}
+	lock, err := redlock.New(nodes)
+	return simlock.Client{Close: func() { lock.Close() }, Do: func(ctx context.Context, work func(context.Context)) error {
+		return redlock.Do(ctx, lock, "job", ttl, func(held context.Context, _ redlock.Token) error {
+			work(held)
+			return nil
+		})
+	}}, err
+}
+
+// TestChild runs the suite for the other tests, on the adapter or the mistake that the variable LOCK names.
+func TestChild(t *testing.T) {
+	name := os.Getenv("LOCK")
+	if name == "" {
+		return
+	}
+	lock, isNamed := adapters()[name]
+	if !isNamed {
+		lock = small(mistake(name))
+	}
+	simlock.Test(t, lock)
+}
+
+// A run is a process with TestChild, under the full gate.
+type run struct {
+	lock       string
+	properties simlock.Property // a pattern; "" means all
+	seed       int
+	folder     string // in which it saves failures
+	flags      []string
+}
+
+// expect checks the result and the output, in which any white space is one space.
+func (r run) expect(t *testing.T, passes bool, patterns ...string) {
+	t.Helper()
+	machines.Need(t)
+	binary, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command(binary, "-test.v", "-test.run=^TestChild$/^("+string(r.properties)+")", fmt.Sprint("-rapid.seed=", max(r.seed, 1)))
+	cmd.Args = append(cmd.Args, r.flags...)
+	cmd.Env = append(os.Environ(), "LOCK="+r.lock, "DRIFTLOCK_STRICT=all")
+	if cmd.Dir = r.folder; r.folder == "" {
+		cmd.Dir = t.TempDir()
+	}
+	out, err := cmd.CombinedOutput()
+	if (err == nil) != passes {
+		t.Fatalf("seed %d: want a pass: %v, got %v:\n%s", r.seed, passes, err, out)
+	}
+	text := strings.Join(strings.Fields(string(out)), " ")
+	for _, pattern := range patterns {
+		if !regexp.MustCompile(pattern).MatchString(text) {
+			t.Errorf("seed %d: want output that matches %q, got:\n%s", r.seed, pattern, out)
+		}
+	}
+	t.Log("processor time:", cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
+}
+
+var mistakes = []struct {
+	mistake  mistake
+	property simlock.Property
+	detail   string // in the table
+}{
+	{neverGrants, simlock.FreeAfterRelease, "a free lock is refused without a fault: no connection"},
+	{keepsKey, simlock.FreeAfterRelease, "a free lock is refused after the client's own release"},
+	{wrongUnit, simlock.FreeAfterCrash, "the lock is still refused 40s after its holder's crash"},
+	{refusalKeepsSlot, simlock.FreeAfterRefusals, "a free lock is refused to a client that was refused 128 times"},
+	{reentrant, simlock.Contention, "two holders without a fault"},
+	{renewalEndsWithCtx, simlock.Renewal, "the lock is lost without a fault"},
+	{wholeSeconds, simlock.FractionalTTL, "two holders with a TTL of"},
+	{blindRelease, simlock.StaleHolder, "two holders after the release of a lease that was lost"},
+	{blindRenewal, simlock.StaleHolder, "the lock is still refused .* while c1 renews"},
+	{releaseHangs, simlock.StaleHolder, "the run did not reach its end"},
+	{oversleeps, simlock.Cancellation, "a call still waits for the lock 100ms after"},
+	{givesUp, simlock.Waiting, "a call gives up after 12s"},
+	{leaksPerLease, simlock.NoLeak, "goroutine-leak"},
+	{leaksPerWait, simlock.NoLeak, "goroutine-leak"},
+	{noAllowance, simlock.Margin, `-\d+ms; positive if the holder stops 110ms earlier`},
+	{renewalFromReply, simlock.Margin, `(at most )?-\d`},
+	{silentLoss, simlock.LossNoticed, "two-holders. Cause: .* set NoticesWithin"},
+	{lateNotice, simlock.LossNoticed, "two-holders. Cause: "},
+	{tokenFromClock, simlock.Exclusion, "two-holders"},
+	{tokenReused, simlock.Exclusion, "two-holders. Cause: .* late"},
+	{tokenPerCall, simlock.Exclusion, "two-holders. Cause: .* late"},
+	{errorKeepsSlot, simlock.FreeAfterFaults, "no-recovery. Cause: "},
+}
+
+func findMistakes(t *testing.T, seed int) {
+	for _, m := range mistakes {
+		t.Run(string(m.mistake), func(t *testing.T) {
+			run{lock: string(m.mistake), properties: m.property, seed: seed}.expect(t, false, string(m.property)+" failed "+m.detail)
+		})
+	}
+}
+
+func TestMistakes(t *testing.T) { findMistakes(t, 1) }
+
+func TestMistakesWithOtherSeeds(t *testing.T) {
+	testkit.Long(t)
+	findMistakes(t, 2)
+	findMistakes(t, 3)
+}
+
+const allHeld = `(\S+ held (\d\S+ )?){14}`
+
+func TestCorrectLock(t *testing.T) {
+	run{lock: string(none), flags: []string{"-test.short"}}.expect(t, true, allHeld)
+}
+
+func TestCorrectLocksWithTenSeeds(t *testing.T) {
+	testkit.Long(t)
+	for seed := 1; seed <= 10; seed++ {
+		for _, lock := range []string{string(none), "redlock"} {
+			t.Run(fmt.Sprint(lock, "-", seed), func(t *testing.T) { run{lock: lock, seed: seed}.expect(t, true, allHeld) })
+		}
+	}
+}
+
+func TestReportNamesTheValueOfARefusedAttempt(t *testing.T) {
+	run{lock: string(tokenPerCall), properties: simlock.Exclusion}.expect(t, false,
+		`Writes: .* sent at .* Value: the grant to c1 at \S+ stored the same value as c1's refused attempt`)
+}

@@ -1,0 +1,81 @@
+package simlock
+
+// A Property is something that a lock should do, and the name of its subtest.
+type Property string
+
+// The properties, in the order in which they are tested.
+const (
+	FreeAfterRelease  Property = "free-after-release"  // a released lock is granted at once
+	FreeAfterCrash    Property = "free-after-crash"    // the lock of a crashed holder is granted within four TTLs
+	FreeAfterRefusals Property = "free-after-refusals" // a client that was refused many times gets a free lock
+	Contention        Property = "contention"          // without faults, goroutines and clients exclude each other
+	Renewal           Property = "renewal"             // without faults, a lease lasts for its TTL, and for as long as it is renewed
+	FractionalTTL     Property = "fractional-ttl"      // it also does if the TTL has a fraction of a second
+	StaleHolder       Property = "stale-holder"        // a holder that has lost the lock neither releases nor renews another's
+	Cancellation      Property = "cancellation"        // waiting ends with its context
+	Waiting           Property = "waiting"             // without faults it ends no sooner, and a waiter gets a released lock
+	NoLeak            Property = "no-leak"             // no goroutines pile up
+	Margin            Property = "margin"              // with the worst clocks, a holder that is cut off stops before a rival starts
+	LossNoticed       Property = "loss-noticed"        // under faults, a holder learns of a loss within Lock.NoticesWithin
+	Exclusion         Property = "exclusion"           // under faults, there are never two holders
+	FreeAfterFaults   Property = "free-after-faults"   // after any faults, each client gets the lock again
+)
+
+// A definition says how a property is tested.
+type definition struct {
+	name        Property
+	experiments func(Lock) []experiment
+}
+
+var definitions = []definition{
+	{FreeAfterRelease, freeAfterRelease},
+	{FreeAfterCrash, freeAfterCrash},
+	{FreeAfterRefusals, freeAfterRefusals},
+	{Contention, contention},
+	{Renewal, keptWithoutFaults},
+	{FractionalTTL, fractionalTTL},
+	{StaleHolder, staleHolder},
+	{Cancellation, cancellation},
+	{Waiting, waiting},
+	{NoLeak, noLeak},
+	{Margin, demandMargin},
+	{LossNoticed, lossNoticed},
+	{Exclusion, exclusion},
+	{FreeAfterFaults, freeAfterFaults},
+}
+
+func propertyNames() (names []Property) {
+	for _, d := range definitions {
+		names = append(names, d.name)
+	}
+	return names
+}
+
+// promises reports whether the lock is held to a property.
+func (l Lock) promises(p Property) bool {
+	switch p {
+	case FractionalTTL:
+		return !l.Session
+	case Waiting:
+		return l.Waits
+	case Margin:
+		return l.NoticesWithin == 0
+	case LossNoticed:
+		return l.NoticesWithin != Never
+	}
+	return true
+}
+
+// limitOf returns in what way the lock is held to less than the whole property, or "".
+func (l Lock) limitOf(p Property) string {
+	switch {
+	case l.NoticesWithin == 0:
+	case p == LossNoticed:
+		return "within " + l.NoticesWithin.String()
+	case p == Exclusion && l.Session:
+		return "while no connection fails"
+	case p == Exclusion:
+		return "for a TTL after each Acquire or Renew"
+	}
+	return ""
+}

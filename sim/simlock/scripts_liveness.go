@@ -1,0 +1,157 @@
+package simlock
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+)
+
+// This file has the scripts in which a call must succeed or return, and leave nothing behind.
+
+func freeAfterRelease(l Lock) []experiment {
+	const rounds = 6
+	useOnce := func(c *client, when string) {
+		h, err := c.acquire(oneTTL / 5)
+		if err != nil {
+			c.fail("a free lock is refused %s: %v", when, err)
+			return
+		}
+		isHeld := h.keep(l.duration(promptly))
+		if err := h.release(); err != nil && isHeld {
+			c.fail("the release of a held lock fails: %v", err)
+		}
+	}
+	inTurns := func(first percent) role {
+		return func(c *client) {
+			for round := range percent(rounds) {
+				c.at(first + round*oneTTL)
+				useOnce(c, "without a fault")
+				useOnce(c, "after the client's own release")
+			}
+		}
+	}
+	return []experiment{l.scripted(script{length: (rounds + 2) * oneTTL, roles: []role{inTurns(oneTTL), inTurns(3 * oneTTL / 2)}})}
+}
+
+// freeAfterCrash crashes a holder before its first renewal, and after it.
+func freeAfterCrash(l Lock) (experiments []experiment) {
+	for _, crash := range []percent{oneTTL + oneTTL/4, oneTTL + oneTTL*3/4} {
+		successor := func(c *client) {
+			c.at(crash - promptly)
+			c.mustTakeOver("after its holder's crash")
+		}
+		experiments = append(experiments, l.scripted(script{
+			length: crash + takeover + oneTTL, faults: []scenario.Fault{l.crash("c1", crash)}, roles: []role{holder(oneTTL), successor},
+		}))
+	}
+	return experiments
+}
+
+// freeAfterRefusals has more refusals than most pools have connections.
+func freeAfterRefusals(l Lock) []experiment {
+	const rounds, perRound = 4, 32
+	const end = (rounds + 2) * oneTTL
+	owner := func(c *client) {
+		for round := range percent(rounds) {
+			c.at((round + 1) * oneTTL)
+			c.withFreeLock("after a rival has given up", keeping(oneTTL*3/4))
+		}
+	}
+	refused := func(c *client) {
+		refusals := 0
+		for round := range percent(rounds) {
+			began := (round + 1) * oneTTL
+			c.at(began + oneTTL/4)
+			for i := 0; i < perRound && c.until(began+oneTTL*3/4) > 0; i++ {
+				if c.ask(promptly) != nil {
+					refusals++
+				}
+			}
+		}
+		c.at(end)
+		c.withFreeLock(fmt.Sprintf("to a client that was refused %d times", refusals), keeping(promptly))
+	}
+	e := l.scripted(script{length: end + oneTTL, roles: []role{owner, refused}})
+	e.scenarios = 2
+	return []experiment{e}
+}
+
+// cancellation ends a context before the call, by its deadline, and by its cancel function.
+func cancellation(l Lock) []experiment {
+	waiter := func(c *client) {
+		c.at(oneTTL + oneTTL/4)
+		for _, wait := range []percent{3, 0, 11} {
+			ctx, cancel := context.WithTimeout(c.p.Context(), l.duration(wait))
+			c.mustReturnAfter(ctx, wait)
+			cancel()
+		}
+		const wait = 7
+		ctx, cancel := context.WithCancel(c.p.Context())
+		time.AfterFunc(l.duration(wait), cancel)
+		c.mustReturnAfter(ctx, wait)
+	}
+	return []experiment{l.scripted(script{length: 8 * oneTTL, roles: []role{holder(oneTTL), waiter}})}
+}
+
+// mustReturnAfter asks for the lock with a context that ends after some time.
+func (c *client) mustReturnAfter(ctx context.Context, wait percent) {
+	late := time.AfterFunc(c.lock.duration(wait+promptly), func() {
+		c.fail("a call still waits for the lock %v after the end of its context", c.lock.duration(promptly))
+	})
+	h, err := c.acquireUntil(ctx)
+	late.Stop()
+	if err == nil {
+		h.release()
+	}
+}
+
+// waiting keeps the lock for several TTLs, if it can be renewed. The waiter's context lasts until well after that.
+func waiting(l Lock) []experiment {
+	const held = 4 * oneTTL
+	const wait = held + takeover
+	waiter := func(c *client) {
+		c.at(oneTTL + oneTTL/4)
+		began := time.Now()
+		err := c.ask(wait)
+		switch took := time.Since(began); {
+		case err == nil:
+		case took < l.duration(wait-promptly):
+			c.fail("a call gives up after %v, although its context lasts %v: %v", took.Round(time.Millisecond), l.duration(wait), err)
+		default:
+			c.fail("a waiter does not get the lock within %v of its release: %v", l.duration(takeover), err)
+		}
+	}
+	return []experiment{l.scripted(script{length: wait + 2*oneTTL, roles: []role{holder(held), waiter}})}
+}
+
+// noLeak repeats grants, refusals and waits until the end, so that a leak keeps growing in the calm time. Before that, c1
+// loses its lock several times.
+func noLeak(l Lock) []experiment {
+	const losses, period = 4, 3 * oneTTL
+	var faults []scenario.Fault
+	for i := range percent(losses) {
+		faults = append(faults, l.loss("c1", i*period+staleFrom, i*period+staleFrom+3*oneTTL/2))
+	}
+	owner := func(c *client) {
+		for began := oneTTL; c.at(began); began += period {
+			if h, err := c.acquire(oneTTL / 5); err == nil {
+				h.keep(l.TTL * 6 / 10)
+				c.sleep(promptly)
+				h.release()
+			}
+		}
+	}
+	rival := func(c *client) {
+		for began := oneTTL; c.at(began + oneTTL/4); began += period {
+			c.ask(oneTTL / 20)
+			c.ask(oneTTL)
+		}
+	}
+	e := l.scripted(script{length: (losses + 1) * period, faults: faults, roles: []role{owner, rival}})
+	e.space = e.space.Recovery(max(l.duration(8*period), 2*time.Minute)).Edit(func(sc *sim.Scenario) { sc.Service.FailsOn = leakWarning })
+	e.scenarios, e.findsLeaks = 2, true
+	return []experiment{e}
+}

@@ -1,0 +1,176 @@
+package simlock
+
+import (
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+)
+
+// This file has the scripts in which a holder must keep its lock.
+
+func contention(l Lock) []experiment {
+	crowd := func(c *client) {
+		if c.p.Client() != "c1" { // so the goroutines of c1 first have only each other as rivals
+			c.at(2 * oneTTL)
+		}
+		together(3, func() { c.compete(3*oneTTL, "without a fault") })
+	}
+	return []experiment{l.scripted(script{length: 4 * oneTTL, roles: []role{crowd, crowd}})}
+}
+
+func keptWithoutFaults(l Lock) []experiment {
+	return []experiment{l.longHold("without a fault", 4*oneTTL)}
+}
+
+// fractionalTTL tries a TTL that is almost halved if it is cut to seconds, one that rounds down, and one that becomes 0.
+func fractionalTTL(l Lock) (experiments []experiment) {
+	for _, milliseconds := range []time.Duration{1900, 1400, 900} {
+		l.TTL = milliseconds * time.Millisecond
+		when := fmt.Sprint("with a TTL of ", l.TTL)
+		experiments = append(experiments, l.longHold(when, 2*oneTTL))
+	}
+	return experiments
+}
+
+// longHold has three leases, each against a rival. The first is not renewed, the second once, and the third for some time.
+func (l Lock) longHold(when string, long percent) experiment {
+	const second, third = 3 * oneTTL, 5 * oneTTL
+	withoutRenewals := func(h *holding) {
+		h.lease.Renew, h.firstTTLOnly = nil, true
+		h.keepAlone(oneTTL, when)
+	}
+	owner := func(c *client) {
+		c.withFreeLock(when, withoutRenewals)
+		c.at(second)
+		c.withFreeLock(when, func(h *holding) {
+			h.renew()
+			withoutRenewals(h)
+		})
+		c.at(third)
+		c.withFreeLock(when, func(h *holding) { h.mustKeep(long, when) })
+	}
+	rival := func(c *client) {
+		for _, lease := range []struct{ from, to percent }{{oneTTL, 2 * oneTTL}, {second, second + oneTTL}, {third, third + long}} {
+			c.at(lease.from + oneTTL/4)
+			c.compete(lease.to, when)
+		}
+	}
+	patientRival := func(c *client) {
+		c.at(third + oneTTL/4)
+		if h, err := c.acquire(long); err == nil {
+			h.asked = time.Now() // without faults, a grant is fresh
+			h.keepAlone(promptly, when)
+			h.release()
+		}
+	}
+	return l.scripted(script{length: third + long + oneTTL, roles: []role{owner, rival, patientRival}})
+}
+
+// mustKeep fails the run if a lease that can be renewed ends early.
+func (h *holding) mustKeep(d percent, when string) {
+	isRenewable := h.lease.Renew != nil || h.lock.lastsUntilRelease()
+	switch {
+	case h.keepAlone(d, when) || !isRenewable:
+	case h.renewErr != nil:
+		h.fail("the renewal of a held lock fails %s: %v", when, h.renewErr)
+	default:
+		h.fail("the lock is lost %s", when)
+	}
+}
+
+// In the scripts of a stale holder, c1 takes the lock and loses it. At staleWakes it goes on, and the lock has a new holder.
+const (
+	staleFrom  = oneTTL + oneTTL/4
+	staleWakes = staleFrom + takeover + oneTTL
+)
+
+func staleHolder(l Lock) []experiment {
+	return []experiment{l.staleRelease(), l.staleRenewal(), l.staleReleaseInOneClient()}
+}
+
+// succeed takes the lock from the stale holder, and uses a fresh lease from just before that one wakes. It does nothing if the
+// lock does not expire, which is for FreeAfterCrash to report.
+func (c *client) succeed(use func(*holding)) {
+	c.at(staleFrom + promptly)
+	if h, err := c.insist(takeover); err == nil {
+		h.release()
+		c.at(staleWakes - oneTTL/4)
+		c.withFreeLock("after a release", use)
+	}
+}
+
+const afterStaleRelease = "after the release of a lease that was lost"
+
+// staleRival asks for the lock after the stale holder has released it.
+func staleRival(c *client) {
+	c.at(staleWakes + oneTTL/8)
+	c.compete(staleWakes+oneTTL/4, afterStaleRelease)
+}
+
+func (l Lock) staleRelease() experiment {
+	stale := func(c *client) {
+		c.withFreeLock("at first", func(*holding) { c.at(staleWakes + promptly) })
+	}
+	successor := func(c *client) {
+		c.succeed(func(h *holding) { h.mustKeep(oneTTL*3/4, afterStaleRelease) })
+	}
+	faults := []scenario.Fault{l.loss("c1", staleFrom, staleWakes)}
+	return l.scripted(script{length: staleWakes + oneTTL, faults: faults, roles: []role{stale, successor, staleRival}})
+}
+
+// staleReleaseInOneClient lets the stale holder's own client be the successor. That may be refused, as by a local mutex.
+func (l Lock) staleReleaseInOneClient() experiment {
+	stale := func(c *client) {
+		var successor *holding
+		c.withFreeLock("at first", func(*holding) {
+			c.at(staleWakes + promptly)
+			successor, _ = c.acquire(oneTTL / 20)
+		})
+		if successor != nil {
+			successor.mustKeep(oneTTL/2, afterStaleRelease)
+			successor.release()
+		}
+	}
+	faults := []scenario.Fault{l.loss("c1", staleFrom, staleWakes)}
+	return l.scripted(script{length: staleWakes + oneTTL, faults: faults, roles: []role{stale, staleRival}})
+}
+
+// staleRenewal crashes the successor, whose lock must then expire. That also shows a renewal in the background, and one that
+// extends the lock although it returns an error.
+func (l Lock) staleRenewal() experiment {
+	const crash = staleWakes + oneTTL/4
+	const end = crash + takeover + oneTTL
+	stale := func(c *client) {
+		c.withFreeLock("at first", func(h *holding) {
+			c.at(staleWakes + promptly)
+			if h.renew() && c.hasSuccessor().Load() {
+				c.fail("a lease that was lost is renewed while c2 holds the lock")
+			}
+			for c.sleep(oneTTL/3) && c.until(end) > 0 {
+				if h.renew() { // it has taken the free lock anew
+					return
+				}
+			}
+		})
+	}
+	successor := func(c *client) {
+		c.succeed(func(h *holding) {
+			c.hasSuccessor().Store(true)
+			h.keep(l.TTL)
+		})
+	}
+	third := func(c *client) {
+		if c.at(crash) && c.hasSuccessor().Load() {
+			c.mustTakeOver("after its holder's crash, while c1 renews a lease that it has lost")
+		}
+	}
+	faults := []scenario.Fault{l.loss("c1", staleFrom, staleWakes), l.crash("c2", crash)}
+	return l.scripted(script{length: end, faults: faults, roles: []role{stale, successor, third}})
+}
+
+func (c *client) hasSuccessor() *atomic.Bool {
+	return sim.Shared(c.p, "simlock successor", func() *atomic.Bool { return new(atomic.Bool) })
+}

@@ -1,0 +1,59 @@
+package simlock
+
+import (
+	"fmt"
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/world"
+)
+
+// baseSpace has the lock's machines. A host that is no database keeps its memory, as a replicated lock service does.
+func (l Lock) baseSpace() sim.Space {
+	sp := sim.Service().Nodes(l.Servers, l.Servers).TTL(l.TTL)
+	if given := world.RulesOf(l.Options...); len(given.Hosts) > len(given.Stores) {
+		return sp.Durable()
+	}
+	return sp
+}
+
+// faultySpace has all faults that a lock must withstand, and the clocks that the adapter states.
+func (l Lock) faultySpace() sim.Space {
+	sp := l.baseSpace()
+	if l.Drift > 0 { // the factor bounds the steps of a server's clock
+		sp = sp.Drift(l.Drift).Factor(fmt.Sprintf("0.%06d", l.driftApartPPM()))
+	}
+	if l.Skew > 0 {
+		sp = sp.Skew(l.Skew)
+	}
+	return sp
+}
+
+// scriptedSpace has only the faults that a script names. Its clients start at once, but not in the same nanosecond.
+func (l Lock) scriptedSpace(clients int, length percent, faults []scenario.Fault) sim.Space {
+	sp := l.baseSpace().Calm().Clients(clients, clients).Length(l.duration(length)).Recovery(l.TTL)
+	return sp.Edit(func(sc *sim.Scenario) {
+		sc.Faults = slices.Clone(faults)
+		for i := range sc.Clients {
+			if !sc.Clients[i].Host {
+				sc.Clients[i].Start = clock.Duration(l.duration(percent(i + 1)))
+			}
+		}
+	})
+}
+
+// crash returns the fault that ends a client for good.
+func (l Lock) crash(client string, at percent) scenario.Fault {
+	return scenario.Fault{Kind: "crash", On: client, At: clock.Duration(l.duration(at))}
+}
+
+// loss returns a fault by which a holder loses its lock between two instants.
+func (l Lock) loss(client string, from, to percent) scenario.Fault {
+	at := clock.Duration(l.duration(from))
+	if l.Session {
+		return scenario.Fault{Kind: "reset", On: client, At: at}
+	}
+	return scenario.Fault{Kind: "pause", On: client, At: at, For: clock.Duration(l.duration(to - from))}
+}

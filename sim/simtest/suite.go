@@ -1,0 +1,54 @@
+package simtest
+
+import (
+	"driftlock/internal/harness/checkjob"
+	"driftlock/internal/harness/search"
+	"driftlock/internal/job"
+	"driftlock/internal/simdata/config"
+)
+
+// This file has what Check does differently as a part of a suite: see config.Suite.
+
+func (r reporter) suite() config.Suite { return r.judge.Config().Suite }
+
+// savesFailures reports whether a failing scenario is written to a file.
+func (r reporter) savesFailures() bool {
+	return !flagOf[bool]("nofailfile") && !r.suite().ExpectsFailure
+}
+
+// limitForSuite lowers the number of random scenarios to the suite's.
+func (r reporter) limitForSuite(wish search.Wish) search.Wish {
+	most := r.suite().Scenarios
+	if most > 0 && (!wish.HasCount || wish.Count > most) {
+		wish.Count, wish.HasCount = most, true
+	}
+	return wish
+}
+
+// flagsForSuite keeps the search for an expected failure in one process. Its record would fail "replay merge".
+func (r reporter) flagsForSuite(how searchFlags) searchFlags {
+	if r.suite().ExpectsFailure {
+		return searchFlags{shard: job.Whole, gate: how.gate}
+	}
+	return how
+}
+
+// tellSuite gives the suite the verdict, and reports whether that is an expected failure.
+func (s *searcher) tellSuite(v checkjob.Verdict) (isExpected bool) {
+	s.t.Helper()
+	suite := s.suite()
+	if suite.OnResult == nil || v.Status == checkjob.Incomplete {
+		return false
+	}
+	result := config.Result{HasAccepted: s.Result.Coverage.FailedRuns.Accepted > 0}
+	if v.Status == checkjob.Failed {
+		result.Report = v.Reports[0]
+	}
+	suite.OnResult(result)
+	hasProblem := s.Result.Problem != "" // such as -timeout, which says nothing about the code
+	isExpected = suite.ExpectsFailure && v.Status == checkjob.Failed && !hasProblem
+	if isExpected {
+		s.t.Log("a known failure: " + result.Report)
+	}
+	return isExpected
+}
