@@ -40,7 +40,7 @@ func (d Diagnoser) explain(b *budget, o *outcome.Outcome, sp space.Space) *expla
 			aboutSkew = d.skewAdvice(b, o, failing)
 			aboutRepeats = d.repeatAdvice(b, o)
 		}
-		texts := append(d.adviceFor(o, len(why.Causes) > 0), aboutSkew, aboutRepeats, retryAdvice(o))
+		texts := append(d.adviceFor(o, len(why.Causes) > 0), aboutSkew, aboutRepeats, retryAdvice(o), d.sameStartAdvice(b, o))
 		why.Advice = append(why.Advice, slices.DeleteFunc(texts, func(text string) bool { return text == "" })...)
 	}
 	if len(why.Causes) == 0 {

@@ -97,7 +97,8 @@ func Of(o *outcome.Outcome, where string, why *explain.Explanation) string {
 		}
 	}
 	b.WriteString("\n\n")
-	if !o.Blamed.OK() {
+	beside := violationBesideHang(o)
+	if !o.Blamed.OK() && beside == nil {
 		story.Summary(&b, participants(o), o.Blamed, why) // a Builder takes everything
 	} else if o.History != nil {
 		story.Para(&b, "With:    ", story.Setup(participants(o), o.Verdict))
@@ -105,6 +106,9 @@ func Of(o *outcome.Outcome, where string, why *explain.Explanation) string {
 			story.Para(&b, "Line:    ", line)
 		}
 		story.Explanation(&b, why)
+	}
+	if beside != nil {
+		story.Para(&b, "Also:    ", beside.Invariant.String()+": "+beside.Text)
 	}
 	prose.WriteRow(&b, "Inputs:", new(o.PinnedInputs()).Lines())
 	if o.Failure == outcome.Found {
@@ -122,6 +126,7 @@ func Of(o *outcome.Outcome, where string, why *explain.Explanation) string {
 		story.Para(&b, "Known:   ", fmt.Sprintf("to search on past this hang, pass the option simtest.Accept(%q)", hang.Function()))
 	}
 	writeLostWrites(o, &b)
+	writeKeyWrites(o, &b)
 	writeFinalState(o, &b)
 	writeRequests(o, &b)
 	writeLastLines(o, &b)
