@@ -13,13 +13,13 @@ import (
 
 func freeAfterRelease(l Lock) []experiment {
 	const rounds = 6
-	useOnce := func(c *client, when string) {
+	useOnce := func(c *client, work percent, when string) {
 		h, err := c.acquire(oneTTL / 5)
 		if err != nil {
 			c.fail("a free lock is refused %s: %v", when, err)
 			return
 		}
-		isHeld := h.keep(l.duration(promptly))
+		isHeld := h.keep(l.duration(work))
 		if err := h.release(); err != nil && isHeld {
 			c.fail("the release of a held lock fails: %v", err)
 		}
@@ -28,8 +28,8 @@ func freeAfterRelease(l Lock) []experiment {
 		return func(c *client) {
 			for round := range percent(rounds) {
 				c.at(first + round*oneTTL)
-				useOnce(c, "without a fault")
-				useOnce(c, "after the client's own release")
+				useOnce(c, round%2*promptly, "without a fault") // work that takes no time races with what a grant starts
+				useOnce(c, promptly, "after the client's own release")
 			}
 		}
 	}
@@ -44,7 +44,7 @@ func freeAfterCrash(l Lock) (experiments []experiment) {
 			c.mustTakeOver("after its holder's crash")
 		}
 		experiments = append(experiments, l.scripted(script{
-			length: crash + takeover + oneTTL, faults: []scenario.Fault{l.crash("c1", crash)}, roles: []role{holder(oneTTL), successor},
+			length: crash + takeover + oneTTL, faults: l.crash("c1", crash), roles: []role{holder(oneTTL), successor},
 		}))
 	}
 	return experiments

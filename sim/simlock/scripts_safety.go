@@ -96,6 +96,7 @@ func staleHolder(l Lock) []experiment {
 func (c *client) succeed(use func(*holding)) {
 	c.at(staleFrom + promptly)
 	if h, err := c.insist(takeover); err == nil {
+		c.sleep(promptly)
 		h.release()
 		c.at(staleWakes - oneTTL/4)
 		c.withFreeLock("after a release", use)
@@ -167,7 +168,7 @@ func (l Lock) staleRenewal() experiment {
 			c.mustTakeOver("after its holder's crash, while c1 renews a lease that it has lost")
 		}
 	}
-	faults := []scenario.Fault{l.loss("c1", staleFrom, staleWakes), l.crash("c2", crash)}
+	faults := append([]scenario.Fault{l.loss("c1", staleFrom, staleWakes)}, l.crash("c2", crash)...)
 	return l.scripted(script{length: end, faults: faults, roles: []role{stale, successor, third}})
 }
 

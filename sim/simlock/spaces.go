@@ -44,9 +44,14 @@ func (l Lock) scriptedSpace(clients int, length percent, faults []scenario.Fault
 	})
 }
 
-// crash returns the fault that ends a client for good.
-func (l Lock) crash(client string, at percent) scenario.Fault {
-	return scenario.Fault{Kind: "crash", On: client, At: clock.Duration(l.duration(at))}
+// crash returns the faults that end a client for good. A server keeps the session of a machine that has vanished until
+// TCP gives up, so the holder of a session lock dies as a process does, whose connections are closed.
+func (l Lock) crash(client string, at percent) []scenario.Fault {
+	crash := scenario.Fault{Kind: "crash", On: client, At: clock.Duration(l.duration(at))}
+	if l.Session {
+		return []scenario.Fault{{Kind: "reset", On: client, At: crash.At - 1}, crash}
+	}
+	return []scenario.Fault{crash}
 }
 
 // loss returns a fault by which a holder loses its lock between two instants.
