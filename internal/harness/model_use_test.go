@@ -16,7 +16,7 @@ func TestModelThatIsToldTooLittle(t *testing.T) {
 		callsSaw bool
 		want     []string
 	}{
-		"all is told":    {model.Done, model.Done, true, []string{`Model: [1-9]\d* reads were judged; 0 of [1-9]`, "!Warning"}},
+		"all is told":    {model.Done, model.Done, true, []string{`Model: [1-9]\d* reads were compared with the model; 0 of [1-9]`, "!Warning"}},
 		"refused writes": {model.Refused, model.Done, true, []string{"!Warning"}},
 		"unknown writes": {model.Unknown, model.Done, true, []string{unknownPut, "!" + unknownGet, "!" + unjudged}},
 		"unknown reads":  {model.Done, model.Unknown, true, []string{unjudged, unknownGet, "!" + unknownPut}},

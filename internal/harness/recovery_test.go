@@ -6,6 +6,7 @@ import (
 	"math"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"pgregory.net/rapid"
 
+	"driftlock/internal/harness/coverage"
 	"driftlock/internal/harness/diagnosis"
 	"driftlock/internal/harness/judge"
 	"driftlock/internal/harness/outcome"
@@ -279,5 +281,17 @@ func TestOnlyTheFullGateTriesSilences(t *testing.T) {
 		if isTried != want {
 			t.Errorf("gate %d has tried a silence: %v", gate, isTried)
 		}
+	}
+}
+
+func TestPassReadsInTenLines(t *testing.T) {
+	onMachines(t)
+	s := search.New(newGatedJudge(t, rules.FullGate, watchdog{work: time.Second}.run), durable(), search.Config{})
+	finish(t, s, coverage.EnoughRuns).passes(t)
+	brief := s.Coverage.Brief("test")
+	result{text: brief}.passes(t, `Held: critical sections did not overlap; after faults, "job" worked again Margin: \d+ms .* Tried: \d+ runs`,
+		"Next: .*ForCorrectness")
+	if strings.Count(brief, "\n") >= 10 {
+		t.Errorf("too long:\n%s", brief)
 	}
 }

@@ -192,7 +192,7 @@ func TestLongTraceIsCut(t *testing.T) {
 	})).Inspect(lateSet("k500"))
 	trace := report.Trace(o)
 	result{failed: o.Failed(), text: trace}.fails(t,
-		`arrived 2s late .*#\d+ \S+ c1 to A: SET k500 `, `\(\d+ times, but for numbers\)`, "FAILS: the end", "DRIFTLOCK_TRACE=1", "!k250 ")
+		`arrived 2s late .*#\d+ \S+ c1 to A: SET k500 `, `\(\d+ lines like this one\)`, "FAILS: the end", "DRIFTLOCK_TRACE=1", "!k250 ")
 	if lines, logs := strings.Count(trace, "\n"), strings.Count(trace, wide); lines > 310 || logs == 0 || logs > 15 {
 		t.Errorf("the trace has %d lines, with %d whole log lines", lines, logs)
 	}

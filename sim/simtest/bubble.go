@@ -11,7 +11,8 @@ import (
 	"driftlock/sim/world"
 )
 
-// InBubble is an option for Replay, sim.Run and sim.Runner, which then use bubbles. Unless t runs in
+// InBubble lets Replay, sim.Run and sim.Runner make each run inside testing/synctest, as Check always does. The code may then
+// start goroutines, wait for channels and use package time. Unless t runs in
 // parallel with other tests, crypto/rand gives the same numbers in each run. math/rand never does, so
 // code that uses it can't be repeated.
 func InBubble(t *testing.T) sim.Option {

@@ -46,7 +46,7 @@ import (
 // search, and shows the run without faults in the same way.
 //
 // Check tries 1,000 random scenarios, or fewer if they have many events, but at least 20. In sim.Service it makes all
-// aimed runs and tries at least 100, except with -short. It logs what they covered, and fails if they showed nothing.
+// aimed runs and tries at least 100, except with -short. It logs what has held, with -driftlock.v in detail, and fails if they showed nothing.
 // With DRIFTLOCK_STRICT=all, a warning fails the test too: see [AllowWarnings].
 // It honours rapid's flags and their environment variables: -rapid.checks (so many random scenarios, or the test fails
 // unless a time budget has ended them; up to 20 if fewer leave open whether it shows anything), -rapid.seed,

@@ -15,7 +15,7 @@ var update = flag.Bool("update", false, "rewrite the recorded hashes, and the ou
 
 // varies matches what may change without making the tutorial wrong: real times, the number of the run that failed, and
 // the counts of a summary.
-var varies = regexp.MustCompile(`\(\d+\.\d+s\)|\t\d+\.\d+s|in (scenario|aimed run) \d+|(?s:Covered:.*?Control:)`)
+var varies = regexp.MustCompile(`\(\d+\.\d+s\)|\t\d+\.\d+s|in (scenario|aimed run) \d+|Tried: .*`)
 
 // progressLine appears on a slow computer.
 var progressLine = regexp.MustCompile(`(?m)^.*(still searching after|runs are slow, at).*\n`)

@@ -183,7 +183,7 @@ func (d desk) shell(command string, patterns ...string) string {
 	}
 	cmd := exec.Command("sh", "-c", command+"; echo status $?")
 	cmd.Dir = d.dir
-	cmd.Env = append(os.Environ(), "SUBJECT="+d.subject, "TEST="+binary+" -test.v -test.run=^TestSubject$ -rapid.seed=1")
+	cmd.Env = append(os.Environ(), "DRIFTLOCK_V=1", "SUBJECT="+d.subject, "TEST="+binary+" -test.v -test.run=^TestSubject$ -rapid.seed=1")
 	out, _ := cmd.CombinedOutput()
 	text := strings.Join(strings.Fields(string(out)), " ")
 	for _, pattern := range patterns {
@@ -255,7 +255,7 @@ func TestShrinkingKeepsFailuresApart(t *testing.T) {
 
 func TestTimeBudgetAimsAThirdFault(t *testing.T) {
 	d := newDesk(t, "three faults")
-	d.shell("$TEST -rapid.checks=20", "only 2 others bring to light", "status 0")
+	d.shell("$TEST -rapid.checks=20", "only after 2 other faults", "status 0")
 	d.shell("DRIFTLOCK_TIME=10m $TEST -rapid.checks=20", "failed in (aimed )?run .* all three failed", "status 1")
 }
 

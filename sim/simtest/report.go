@@ -165,6 +165,7 @@ func (r reporter) picture(o *outcome.Outcome, command string, why *explain.Expla
 // summary of a pass that rests on the test's own checks.
 func tellVerdict(t *testing.T, v checkjob.Verdict) (hasFailed bool) {
 	t.Helper()
+	summary, isDetailed := summaryToShow(t, v)
 	switch {
 	case v.Status == checkjob.Failed:
 		for _, text := range v.Reports {
@@ -174,12 +175,12 @@ func tellVerdict(t *testing.T, v checkjob.Verdict) (hasFailed bool) {
 	case v.Status == checkjob.Incomplete:
 		announce(t, `this shard has found no failure. "replay merge" judges the test, from the records of all shards`)
 	case testing.Verbose():
-		t.Log(strings.TrimSpace(v.Summary + "\n" + v.Warnings.String()))
+		t.Log(strings.TrimSpace(summary + "\n" + v.Warnings.String()))
 		return false
-	case v.IsWeak:
-		announce(t, v.Summary)
+	case v.IsWeak, isDetailed && summary != "":
+		announce(t, summary)
 	default:
-		t.Log(v.Summary)
+		t.Log(summary)
 	}
 	if len(v.Warnings) > 0 {
 		announce(t, cmdline.NoticeHead+"\n"+v.Warnings.String())
@@ -193,6 +194,20 @@ func whyStrict(report string) string {
 		return "\nThe import of simtest/full makes " + strictSetting.variable() + "=all the default."
 	}
 	return ""
+}
+
+var detailsSetting = newSwitch("v", "print all that a pass has covered, and what it has left out")
+
+// summaryToShow returns as much about a pass as the user has asked for.
+func summaryToShow(t *testing.T, v checkjob.Verdict) (_ string, isDetailed bool) {
+	t.Helper()
+	if err := detailsSetting.read(setSwitch(&isDetailed)); err != nil {
+		t.Error(err)
+	}
+	if isDetailed {
+		return v.Summary, true
+	}
+	return v.Brief, false
 }
 
 // announce writes a line that stays in the log if the test binary crashes. Without -v, that of t.Log would be lost.

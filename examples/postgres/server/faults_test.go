@@ -97,7 +97,7 @@ var withoutControl = simtest.AllowWarnings("no-control")
 func TestSQLNodeWithinItsFactor(t *testing.T) {
 	testkit.Long(t)
 	pgtest.Prints(t, func() { simtest.Check(t, sim.Service(), holdToTheEnd, lockHost(t), withoutControl) },
-		"--- PASS", `Margin: \d`, "could not take the lock away", "!without its lock")
+		"--- PASS", `Margin: \d`, "!could not take the lock away", "!without its lock")
 }
 
 func TestSQLNodeBeyondItsFactor(t *testing.T) {

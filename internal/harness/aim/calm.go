@@ -110,7 +110,7 @@ func (s *Search) runCalmly(scale *timeScale) {
 // calmRun makes one if there is time, and returns it if it has passed.
 func (s *Search) calmRun(draw func() scenario.Scenario, together bool) *target.Run {
 	if s.lab.Status() == target.Late {
-		s.Ledger.Add(&ledger.Entry{Subject: ledger.Call, Name: "the calls of a calm run"}).End(ledger.OutOfTime)
+		s.Ledger.Add(&ledger.Entry{Subject: ledger.Call, Name: "the calls of a run without faults"}).End(ledger.OutOfTime)
 	}
 	if s.lab.Status() != target.Searching {
 		return nil

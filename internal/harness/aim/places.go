@@ -40,7 +40,7 @@ func (s *Search) planPlaces(sc scenario.Scenario) {
 		return
 	}
 	s.planTicks(sc)
-	survey := &ledger.Entry{Subject: ledger.Place, Name: "the places of a calm run"}
+	survey := &ledger.Entry{Subject: ledger.Place, Name: "the lines at which a goroutine can be preempted"}
 	if !s.settings.AllowsAimed(fault.Preempt) {
 		survey.Fault = fault.Preempt
 		s.add(survey).End(ledger.RuledOut)

@@ -27,7 +27,8 @@ type Verdict struct {
 	Reports []string // why the test fails
 
 	// A pass has these.
-	Summary  string
+	Brief    string // a few lines
+	Summary  string // all details
 	Warnings coverage.Warnings
 	IsWeak   bool // it rests on the test's own checks alone
 }
@@ -62,6 +63,7 @@ func Decide(record *Record) Verdict {
 	}
 	v := Gate(covered.Warnings(), r.Gate(), r.Source())
 	if v.Status == Passed {
+		v.Brief = covered.Brief(r.Source())
 		v.Summary, v.IsWeak = covered.Summary(r.Source()), covered.Weak()
 	}
 	return v

@@ -24,7 +24,7 @@ func (c *Coverage) aimedCoverage() (r prose.Remarks) {
 		calls[e.Call] = true
 		faults++
 	}
-	r.AddIf(faults > 0, "%d distinct calls met %d aimed faults", len(calls), faults)
+	r.AddIf(faults > 0, "%d faults were aimed at %d distinct calls", faults, len(calls))
 	r.AddIf(len(places) > 0, "places at which a goroutine was preempted: %d", len(places))
 	return r
 }
@@ -38,7 +38,7 @@ var whyNotAimed = []struct {
 	{ledger.Capped, "the least promising, which are beyond the search's limit (-driftlock.time lifts it)"},
 	{ledger.BeyondSize, "beyond the size of a short search (-rapid.checks lifts that)"},
 	{ledger.NoRoom, "for which the space's length or edits leave no room"},
-	{ledger.Missed, "whose call was not made again in the run with the fault (usual if timing decides a call, and no sign of a bug)"},
+	{ledger.Missed, "because the code did not make their call again, which is usual if it depends on timing"},
 }
 
 // skippedFaults is what a summary says about the aimed faults that were left out.
@@ -49,17 +49,16 @@ func (c *Coverage) skippedFaults() (r prose.Remarks) {
 	skipped := func(why ledger.Reason) []*ledger.Entry {
 		return c.Ledger.Where(func(e *ledger.Entry) bool { return isAboutFault(e) && e.Reason == why })
 	}
-	name := func(e *ledger.Entry) string { return e.Name }
 	for _, why := range whyNotAimed {
 		left := skipped(why.Reason)
 		if len(left) > 0 && left[0].Fault == "" && left[0].Subject == ledger.Call {
 			r.AddIf(true, "aimed faults %s", why.text)
 		} else {
-			r.AddIf(len(left) > 0, "%d of %d aimed faults, %s: at %s", len(left), len(faults), why.text, prose.Some(distinct(left, name)))
+			r.AddIf(len(left) > 0, "%d of %d aimed faults, %s: at %s", len(left), len(faults), why.text, prose.Some(distinct(left, targetOf)))
 		}
 	}
-	deep, ruledOut := distinct(skipped(ledger.TooDeep), name), distinct(skipped(ledger.RuledOut), func(e *ledger.Entry) string { return e.Fault })
-	r.AddIf(len(deep) > 0, "aimed faults at calls that only %d others bring to light: %s", c.Ledger.Depth(), prose.Some(deep))
+	deep, ruledOut := distinct(skipped(ledger.TooDeep), targetOf), distinct(skipped(ledger.RuledOut), func(e *ledger.Entry) string { return e.Fault })
+	r.AddIf(len(deep) > 0, "faults at calls that the code makes only after %d other faults: %s", c.Ledger.Depth(), prose.Some(deep))
 	r.AddIf(len(ruledOut) > 0, "aimed faults that the space rules out: %s", prose.Some(ruledOut))
 	return append(r, distinct(skipped(ledger.NotAsked), func(e *ledger.Entry) string { return fault.Aimed(e.Fault).Lasting })...)
 }
@@ -103,12 +102,20 @@ func (c *Coverage) raceCoverage() (r prose.Remarks) {
 		return tried, len(isTried)
 	}
 	tried, all := count(ledger.Conflict)
-	r.AddIf(all > 0, "%d of %d conflicts were tried inside a delay", tried, all)
+	r.AddIf(all > 0, "%d of %d races were tried: one action was held up while another used the same data", tried, all)
 	lacksRoom := func(e *ledger.Entry) bool { return e.Fault == ledger.Conflict && e.Reason == ledger.NoRoom }
-	r.AddIf(tried < all && len(c.Ledger.Where(lacksRoom)) > 0, "some take longer than the longest delay, or need one more user or client")
+	r.AddIf(tried < all && len(c.Ledger.Where(lacksRoom)) > 0, "some of the other races need a longer delay than the space has, or one more user or client")
 	tried, all = count(ledger.Audited)
-	r.AddIf(all > 0, "%d of %d faults in an action were followed by a call of each action", tried, all)
+	r.AddIf(all > 0, "%d of %d faults inside an action were tried, with a call of every action afterwards to find damage", tried, all)
 	isLeft := func(e *ledger.Entry) bool { return e.Subject == ledger.Race && e.Reason == ledger.Capped }
-	r.AddIf(len(c.Ledger.Where(isLeft)) > 0, "-driftlock.time tries more of those")
+	r.AddIf(len(c.Ledger.Where(isLeft)) > 0, "-driftlock.time tries more races and faults")
 	return r
+}
+
+// targetOf names what a fault was to be aimed at.
+func targetOf(e *ledger.Entry) string {
+	if e.Subject == ledger.Machine {
+		return fmt.Sprintf("%s (%s)", e.Name, e.Fault)
+	}
+	return e.Name
 }

@@ -58,15 +58,17 @@ func (list *DemandList) join(other DemandList) {
 	}
 }
 
-// in returns the quoted names of the demands in a state, or "". It leaves out what no run with faults has shown to work.
-func (list DemandList) in(state DemandState) string {
-	var names []string
+// in lists the result of namesIn, or returns "".
+func (list DemandList) in(state DemandState) string { return prose.Some(list.namesIn(state)) }
+
+// namesIn returns the quoted names of the demands in a state. It leaves out what no run with faults has shown to work.
+func (list DemandList) namesIn(state DemandState) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(list)) {
 		if d := list.Of(name); d.State == state && (state != Demanded || d.Runs > 0) {
 			names = append(names, strconv.Quote(name))
 		}
 	}
-	return prose.Some(names)
+	return names
 }
 
 // recovery returns the lines of a summary about the demands.

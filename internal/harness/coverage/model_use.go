@@ -12,7 +12,7 @@ import (
 
 func (c *Coverage) modelSummary() (r prose.Remarks) {
 	sum := c.Model.Sum()
-	r.AddIf(sum.Calls > 0, "%d reads were judged; %d of %d calls were Unknown", sum.Judged, sum.Unknown, sum.Calls)
+	r.AddIf(sum.Calls > 0, "%d reads were compared with the model; %d of %d calls were Unknown", sum.Judged, sum.Unknown, sum.Calls)
 	return r
 }
 
@@ -20,7 +20,7 @@ func (c *Coverage) modelSummary() (r prose.Remarks) {
 func (c *Coverage) modelWarnings() (w Warnings) {
 	sum := c.Model.Sum()
 	w.addIf(sum.Calls > 0 && sum.Judged == 0, rules.UnjudgedModel,
-		"The model has judged no read, so it could not fail. Call Saw with a call that has returned model.Done.")
+		"No read was compared with the model, so it could not fail. Call Saw with a call that has returned model.Done.")
 	w.addIf(sum.Judged > 0 && sum.Writes > 0 && sum.Seen == 0, rules.UnseenWrites,
 		"None of %d reads has seen a value that the test had written, so the model has checked only the initial values. "+
 			"Do writes and reads of stored data succeed? Do they use the same few IDs, drawn with simtest.Input?", sum.Judged)

@@ -1,4 +1,4 @@
-// Package progress keeps a search from being silent. A goroutine of its own says every ten seconds how far the search is, also
+// Package progress keeps a search from being silent. A goroutine of its own says now and then how far the search is, also
 // in the middle of a run, and once why its runs are slow.
 package progress
 
@@ -14,8 +14,10 @@ import (
 )
 
 const (
-	// Every is how long a search stays silent.
-	Every = 10 * time.Second
+	// Every is how long a search stays silent at first. Later it is silent for half of its age, up to rarest: a CI service may
+	// end a job that prints nothing for ten minutes.
+	Every  = 10 * time.Second
+	rarest = 5 * time.Minute
 
 	// staleAfter is the age at which a Stage is computed again, which may take a pass over a long ledger.
 	staleAfter = 200 * time.Millisecond
@@ -147,7 +149,7 @@ func (m *Meter) speak() {
 			m.isWarm, m.due = true, time.Now().Add(Every/2)
 			continue
 		}
-		m.due = time.Now().Add(Every)
+		m.due = time.Now().Add(min(max(Every, time.Since(m.began)/2), rarest))
 		m.mu.Lock()
 		now := m.state
 		m.mu.Unlock()

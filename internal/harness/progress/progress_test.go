@@ -78,3 +78,15 @@ func TestFastRunsGetNoAdvice(t *testing.T) {
 		}
 	}, "still searching after 10s: shrinking; at most 20s to go")
 }
+
+func TestLinesGrowRarer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		lines := 0
+		m := Start("searching", func(string) { lines++ })
+		time.Sleep(time.Hour)
+		m.Stop()
+		if lines < 12 || lines > 24 {
+			t.Errorf("%d lines in an hour", lines)
+		}
+	})
+}

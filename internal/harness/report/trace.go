@@ -161,7 +161,7 @@ func foldLogs(all []entry, faults []int64) (kept []entry) {
 		case folded < 2, nth < similarLogs, nth == len(similar)-1:
 			kept = append(kept, e)
 		case nth == similarLogs:
-			kept = append(kept, entry{story.Line{At: e.At, Text: fmt.Sprintf("(%d times, but for numbers) %s", folded, e.Text)}, true})
+			kept = append(kept, entry{story.Line{At: e.At, Text: fmt.Sprintf("(%d lines like this one) %s", folded, e.Text)}, true})
 		}
 	}
 	return kept

@@ -177,7 +177,7 @@ var AimedKinds = []AimedKind{
 	{
 		Name: CrashReceiver, Victim: Receiver, Like: Crash, Classes: []string{"death"},
 		Says:     "{client} crashed for good as a {call} was sent to it",
-		PeerRank: 1, Lasting: "a lasting crash of the receiver of each call, which a quorum must survive (Survivors)",
+		PeerRank: 1, Lasting: "a peer that crashes for good just as a call reaches it (Survivors)",
 	},
 	{
 		Name: FailoverAfter, Victim: Write, Like: Failover, Fields: "/ for", Classes: []string{Failover},

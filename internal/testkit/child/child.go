@@ -16,7 +16,7 @@ func Is() bool { return os.Getenv("FAIL") != "" }
 // Command returns the command that runs a test again, as the child.
 func Command(t *testing.T) *exec.Cmd {
 	cmd := exec.Command(os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$", "-rapid.seed=1", "-rapid.nofailfile", "-rapid.shrinktime=10m")
-	cmd.Env = append(os.Environ(), "FAIL=1")
+	cmd.Env = append(os.Environ(), "FAIL=1", "DRIFTLOCK_V=1")
 	return cmd
 }
 
