@@ -19,7 +19,7 @@ import (
 )
 
 func ourLock(servers int) simlock.Lock {
-	return simlock.Lock{Servers: servers, TTL: time.Second, Waits: true, AutoRenews: true, Open: openRedlock}
+	return simlock.Lock{Servers: servers, TTL: 2 * time.Second, Waits: true, AutoRenews: true, Open: openRedlock}
 }
 
 func openRedlock(p *sim.Process, ttl time.Duration) (simlock.Client, error) {

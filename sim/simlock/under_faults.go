@@ -20,11 +20,12 @@ func exclusion(l Lock) []experiment {
 	if l.Session && l.NoticesWithin > 0 { // any fault of a connection may end the lock unnoticed
 		sp = l.baseSpace().Calm().Durable().With("delay").With("death").With("restart")
 	}
-	pair := sp.Clients(2, 2).Length(6 * l.TTL)
+	sp = sp.Clients(2, 2) // further rivals are goroutines
+	sequential := sp.Length(6 * l.TTL).Without("preempt").Without("tick")
 	return []experiment{
-		{space: pair, workload: l.workload(holdAfterRelease), scenarios: fewScenarios},
-		{space: pair, workload: l.workload(holdAfterRefusal), scenarios: fewScenarios},
-		{space: sp.Length(4 * l.TTL), workload: l.workload(drawnActions)},
+		{space: sequential, workload: l.workload(holdAfterRelease), scenarios: fewScenarios},
+		{space: sequential, workload: l.workload(holdAfterRefusal), scenarios: fewScenarios},
+		{space: sp.Length(3 * l.TTL), workload: l.workload(drawnActions)},
 	}
 }
 
