@@ -4,5 +4,5 @@
 //
 // Each test has a correct use, which passes, and a misuse, which is found. To read the report of one:
 //
-//	MISUSE=1 go tool replay test -run TestRedsync . -rapid.nofailfile
+//	MISUSE=1 go tool replay test -run TestGocron . -rapid.nofailfile
 package libraries

@@ -12,36 +12,7 @@ import (
 	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
-	"github.com/redis/rueidis"
-	"github.com/redis/rueidis/rueidislock"
 )
-
-// rueidislock sends the client's time with PXAT, so it needs clocks that agree. After a pause, an extension without a
-// reply keeps its context alive although the key is gone. Its waiters rely on client tracking.
-// The bug: the work ignores the lock's context.
-func TestRueidislock(t *testing.T) {
-	space := awake.Without("offset").Without("step").Without("freeze").Without("pause")
-	show(t, space, "two-holders", func(p *sim.Process, bug bool) {
-		locker, err := rueidislock.NewLocker(rueidislock.LockerOption{
-			ClientOption: rueidis.ClientOption{InitAddress: []string{"A:6379"}}, KeyMajority: 1, KeyValidity: ttl,
-			NoLoopTracking: true,
-		})
-		if err != nil {
-			return
-		}
-		defer locker.Close()
-		ctx, release, err := locker.WithContext(p.Context(), "lock")
-		if err != nil {
-			return
-		}
-		defer release()
-		nap(ctx, ttl) // if an extension gets no reply, the previous holder's context outlasts its key
-		if bug && ctx.Err() == nil {
-			ctx = p.Context()
-		}
-		alone(ctx, p, 3*ttl)
-	})
-}
 
 // The hash has one field, the owner, and counts how often it has entered.
 var (
@@ -94,22 +65,6 @@ func patientLock(p *sim.Process) redlock.Locker {
 	}
 	p.Cleanup(func() { lock.Close() })
 	return lock
-}
-
-// The bug: the work ignores the lock's context.
-func TestRedlock(t *testing.T) {
-	show(t, oneServer.Nodes(1, 3), "two-holders", func(p *sim.Process, bug bool) {
-		lock := patientLock(p)
-		for nap(p.Context(), ttl/5) {
-			redlock.Do(p.Context(), lock, "lock", ttl, func(ctx context.Context, _ redlock.Token) error {
-				if bug {
-					ctx = p.Context()
-				}
-				alone(ctx, p, 2*ttl)
-				return nil
-			})
-		}
-	})
 }
 
 func TestRedlockWakesItsWaiters(t *testing.T) {

@@ -1,0 +1,6 @@
+// Package locks has adapters of simlock for well-known Go locks, and makes the table of docs/reference/go-locks.md:
+//
+//	DRIFTLOCK_LONG=1 go tool replay test -v -timeout 1h
+//
+// With the flag -update it rewrites that table.
+package locks
