@@ -2,7 +2,7 @@ package world
 
 import (
 	"fmt"
-	"runtime"
+	"runtime" // Deterministic: it only ends the calling goroutine.
 
 	"driftlock/sim/internal/assertion"
 )
