@@ -12,7 +12,7 @@ import (
 // plainData are the packages with the types that internal/simdata is about.
 var plainData = []string{
 	"driftlock/redlock", "driftlock/sim/history", "driftlock/sim/machine", "driftlock/sim/node", "driftlock/sim/scenario",
-	"driftlock/sim/draw",
+	"driftlock/sim/draw", "driftlock/sim/network",
 }
 
 func within(pkg string, folders ...string) bool {
