@@ -93,7 +93,11 @@ func (s *keySet) acquire() error {
 // tryRange asks once for each of keys[from:end], and keeps those before the first that it did not get. It returns the
 // index of that key, or end. The reason does not matter here: Acquire then waits for the key, or reports the error.
 func (s *keySet) tryRange(from, end int) (missing int) {
-	s.clock = s.watches[0].Load().lock.clock
+	lock := s.watches[0].Load().lock
+	s.clock = lock.clock
+	if awaited := slices.IndexFunc(s.keys[from:end], lock.waitlist.HasWaiters); awaited >= 0 {
+		end = from + awaited // TryAcquire would overtake the calls that stand in line
+	}
 	sideBySide(s.clock, end-from, func(i int) { s.take(from+i, s.locker.TryAcquire) })
 	missing = from
 	for missing < end && s.watches[missing].Load() != nil {

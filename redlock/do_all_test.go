@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -136,6 +138,38 @@ func TestCallInsideDoAllThatWaitsForItselfSaysSo(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(err), "not reentrant") {
 			t.Error(err)
 		}
+	})
+}
+
+// TestDoAllDoesNotOvertakeEarlierCall: new jobs come so often that one asks for "k" right behind its release.
+func TestDoAllDoesNotOvertakeEarlierCall(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, nodes := newLock(t, 1)
+		nodes.set(slow(10 * ms))
+		holder := acquire(t, l, longTTL)
+		var calls sync.WaitGroup
+		var finished atomic.Int64
+		calls.Go(func() {
+			wantError(t, redlock.Do(t.Context(), l, "k", longTTL, func(context.Context, redlock.Token) error {
+				if n := finished.Load(); n > 0 {
+					t.Errorf("%d later jobs got the key first", n)
+				}
+				return nil
+			}))
+		})
+		time.Sleep(time.Second)
+		time.AfterFunc(100*ms, func() { wantError(t, l.Release(t.Context(), "k", holder)) })
+		for _, own := range numberedKeys("a", 100) {
+			calls.Go(func() {
+				wantError(t, redlock.DoAll(t.Context(), l, []string{own, "k"}, longTTL, func(context.Context, tokens) error {
+					finished.Add(1)
+					return nil
+				}))
+			})
+			time.Sleep(7 * ms)
+		}
+		calls.Wait()
 	})
 }
 

@@ -78,6 +78,14 @@ func (q *List) Join(key string, refused bool) *Waiter {
 	return w
 }
 
+// HasWaiters reports whether a call stands in line for key.
+func (q *List) HasWaiters(key string) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	l := q.lines[key]
+	return l != nil && l.waiters.Len() > 0
+}
+
 // TakeTurn reports whether it is the turn of this call to ask the nodes. That uses up the line's wake-up.
 func (w *Waiter) TakeTurn() bool {
 	if w == nil {
