@@ -11,16 +11,17 @@ import "net/http"
 // 499, each other status, and each error: even a failed dial may follow a redirect or a retry. If you read the body, pass the
 // error of that too. OutcomeOf neither reads nor closes the body.
 //
-// [Var.Saw] judges only a call that is Done. So if 404 is how a read says that a value is absent, return Done for it yourself.
+// A GET that gets 404 is Done too: it has read that the value is absent. Give [Var.Saw] the zero value then, and not the body.
 func OutcomeOf(resp *http.Response, err error) Outcome {
 	const clientClosedRequest = 499
 	if err != nil || resp == nil {
 		return Unknown
 	}
+	isRead := resp.Request != nil && resp.Request.Method == http.MethodGet
 	switch status := resp.StatusCode; {
 	case status == http.StatusAccepted, status == http.StatusRequestTimeout, status == clientClosedRequest:
 		return Unknown
-	case status/100 == 2:
+	case status/100 == 2, status == http.StatusNotFound && isRead:
 		return Done
 	case status/100 == 4:
 		return Refused

@@ -19,3 +19,11 @@ func TestOutcomeOf(t *testing.T) {
 		}
 	}
 }
+
+func TestAbsentValueIsRead(t *testing.T) {
+	for method, want := range map[string]Outcome{"GET": Done, "PUT": Refused} {
+		if got := OutcomeOf(&http.Response{StatusCode: 404, Request: &http.Request{Method: method}}, nil); got != want {
+			t.Errorf("404 for %s gives %d, want %d", method, got, want)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"driftlock/clock"
+	"driftlock/internal/fullmode"
 	"driftlock/internal/harness/prose"
 	"driftlock/internal/simdata/arith"
 	"driftlock/internal/simdata/config"
@@ -170,9 +171,9 @@ func (c *Coverage) notTried() (r prose.Remarks) {
 	r = append(r, c.Timers.unfired(c.isIdle() || c.checksNothing())...)
 	r.AddIf(c.LacksSuspends, `suspends, during which the monotonic clock stops (With("suspend"))`)
 	r.AddIf(c.Code && c.mayLock() && !c.Correctness, "a pause between the last check and a write (simtest.ForCorrectness)")
-	r.AddIf(c.Code && !c.OnMachines, `package time did not drift (it does under "go tool replay test")`)
+	r.AddIf(c.Code && !c.OnMachines, `package time did not drift (it does with %s)`, fullmode.Import)
 	r.AddIf(c.Code && c.Service && !c.OnMachines,
-		`preemptions, and readings that differ within one instant ("replay test" has them, except at atomics)`)
+		`preemptions, and readings that differ within one instant (that import adds them, except at atomics)`)
 	r.AddIf(c.Code && c.Service && c.OnMachines, "preemptions at atomics (package sync/atomic)")
 	r.AddIf(c.Withstood && c.mayLock() && c.UsedRedis > 0, "faults that no lock withstands, such as a server that loses live keys")
 	r.AddIf(c.Withstood && !c.mayLock() && c.Commands > 0, "a server that loses keys and is back at once")

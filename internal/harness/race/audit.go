@@ -29,6 +29,11 @@ func (s *Search) audit(sp *script, turn int) {
 			}
 		}
 	}
+	if s.staleFor > 0 && s.below(4) > 0 { // an earlier read may be stale, and an earlier write would repair the cache
+		s.awaitExpiry(sp)
+		round(names...)
+		return
+	}
 	if s.below(2) == 0 {
 		round(names...)
 		s.awaitExpiry(sp)

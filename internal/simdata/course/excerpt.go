@@ -3,6 +3,7 @@ package course
 import (
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // This file cuts a long value around the part that matters.
@@ -16,7 +17,7 @@ func (c *Course) Excerpt(text string) string {
 	}
 	middle := text[head : len(text)-tail]
 	kept := "…"
-	if at := c.focus(text) - head; -around < at && at < len(middle) {
+	if at := c.focus(text, head, len(text)-tail) - head; -around < at {
 		from, to := max(0, at-around), min(len(middle), at+around)
 		kept = middle[from:to]
 		if from > 0 {
@@ -29,29 +30,33 @@ func (c *Course) Excerpt(text string) string {
 	return strings.ToValidUTF8(text[:head]+kept+text[len(text)-tail:], "")
 }
 
-// focus returns the index of the word that matters most in a text, or 0. Such a word tells the text from other long values. A
-// clue goes before any other word, and a long clue before a short one.
-func (c *Course) focus(text string) (at int) {
+// focus returns the index of the word that matters most between two indexes of a text, or 0. A word matters if it tells the
+// text from other long values, and if it is a clue, above all a long one with digits.
+func (c *Course) focus(text string, from, to int) (at int) {
+	const ofDifference = 10 // more than a clue has that only names a field
 	var others [][]string
 	for _, r := range c.Requests {
 		if r.Rank > 0 && 2*max(len(r.Text), len(r.Reply)) > len(text) {
 			others = append(others, wordsOf(r.Text+" "+r.Reply))
 		}
 	}
-	best, from := 0, 0
-	for n, word := range wordsOf(text) {
-		from += strings.Index(text[from:], word)
+	best, end := 0, 0
+	for _, word := range wordsOf(text) {
+		start := end + strings.Index(text[end:], word)
+		end = start + len(word)
 		score := 0
-		if lacksIt := func(other []string) bool { return !slices.Contains(other, word) }; n > 0 && slices.ContainsFunc(others, lacksIt) {
-			score = len(text)
-		}
 		if _, isClue := slices.BinarySearch(c.clueWords, word); isClue {
-			score += len(word)
+			score = len(word)
 		}
-		if score > best {
-			best, at = score, from
+		if strings.ContainsFunc(word, unicode.IsDigit) {
+			score *= 3
 		}
-		from += len(word)
+		if slices.ContainsFunc(others, func(other []string) bool { return !slices.Contains(other, word) }) {
+			score += ofDifference
+		}
+		if isHidden := end > from && start < to; isHidden && score > best {
+			best, at = score, start
+		}
 	}
 	return at
 }
