@@ -111,6 +111,9 @@ func (b Budget) shareOf(shard job.Shard) Budget {
 	b.count, b.least = int(shard.Share(uint64(b.count))), int(shard.Share(uint64(b.least)))
 	b.parts = int(shard.Of)
 	b.cost /= b.parts
+	if b.IsShort() {
+		b.aimCost /= b.parts
+	}
 	return b
 }
 
