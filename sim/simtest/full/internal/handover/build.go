@@ -84,7 +84,7 @@ func (r recipe) compile(ctx context.Context, tools *overlay.Build, e entry) erro
 	defer os.RemoveAll(work)
 	parallelism := cmdline.Words(r.typed.GoFlags("p"))
 	cmd := tools.Command("test", slices.Concat([]string{"-c", "-vet=off", "-json=false", "-o", e.binary()}, parallelism, r.flags(), r.target())...)
-	cmd.Env = append(cmd.Env, "GOTMPDIR="+work)
+	cmd.Env = slices.Concat(overlay.CompilerEnvironment(), tools.Env, []string{"GOTMPDIR=" + work})
 	_, err := r.output(ctx, cmd)
 	return err
 }
@@ -102,12 +102,17 @@ func (r recipe) verify(ctx context.Context, binary string) error {
 	return r.compare(&info)
 }
 
-// wasEditedSince reports whether a Go file of the binary may have changed since an instant.
+// wasEditedSince reports whether a Go file, an embedded file or a go.mod of the binary may have changed since an instant.
 func (r recipe) wasEditedSince(instant time.Time) bool {
-	const format = `{{if not .Standard}}{{range .GoFiles}}{{$.Dir}}/{{println .}}{{end}}{{end}}`
+	const format = `{{if not .Standard}}{{range .GoFiles}}{{$.Dir}}/{{println .}}{{end}}` +
+		`{{range .CgoFiles}}{{$.Dir}}/{{println .}}{{end}}` +
+		`{{range .EmbedFiles}}{{$.Dir}}/{{println .}}{{end}}` +
+		`{{with .Module}}{{.GoMod}}{{end}}{{end}}`
 	flags := cmdline.Words(r.typed.GoFlags("mod", "modfile"))
 	args := slices.Concat([]string{"list", "-deps", "-test", "-f", format, "-tags=" + setting(r.info, "-tags")}, flags, r.target())
-	files, err := r.output(context.Background(), exec.Command("go", args...))
+	list := exec.Command("go", args...)
+	list.Env = overlay.CompilerEnvironment()
+	files, err := r.output(context.Background(), list)
 	return err != nil || slices.ContainsFunc(strings.Split(string(files), "\n"), func(file string) bool {
 		info, err := os.Stat(file) // the generated main package has no such file
 		return err == nil && info.ModTime().After(instant)

@@ -51,7 +51,7 @@ func replaceProcess() error {
 		return err
 	}
 	os.Setenv(cmdline.FlagsVariable, r.typed.RerunFlags())
-	if err := r.check(); err != nil {
+	if err := r.check(own); err != nil {
 		return err
 	}
 
@@ -62,11 +62,12 @@ func replaceProcess() error {
 	args[0] = filepath.Join(folder, successorFolder, name)
 	notice := time.AfterFunc(silence, func() { announceBuild(r.typed) })
 	err = r.build(ctx, args[0])
-	wasSlow := !notice.Stop()
+	notice.Stop()
 	if err != nil {
 		return err
 	}
-	if wasSlow && r.wasEditedSince(began) { // the go command would cache the result under the old source
+	isCacheable := own.Value("testlogfile") != ""
+	if isCacheable && r.wasEditedSince(firstBuildBegan(folder)) { // the go command would cache the result under the old source
 		args = uncached(args)
 	}
 	if left := timeForTests(timeout, time.Since(began)); left < timeout {
@@ -74,6 +75,16 @@ func replaceProcess() error {
 		args = withTimeout(args, left)
 	}
 	return execute(args)
+}
+
+// firstBuildBegan returns when the go command wrote the main package into the binary's folder, which it does before it compiles
+// anything. Without that file it returns the zero time, so that all source counts as edited.
+func firstBuildBegan(folder string) time.Time {
+	info, err := os.Stat(filepath.Join(folder, "_testmain.go"))
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
 }
 
 // execute runs a binary in place of this one. An earlier init function may have left the package's folder, and will do so again.

@@ -28,13 +28,14 @@ func ownRecipe() (recipe, error) {
 	return recipe{command, info}, err
 }
 
-// check returns an error if a build with machines is not what the user has asked for.
-func (r recipe) check() error {
+// check returns an error if a build with machines is not what the user has asked for. The binary's own arguments
+// include the test flags of GOFLAGS.
+func (r recipe) check(own cmdline.Arguments) error {
 	if len(r.typed.GoFlags("overlay")) > 0 {
 		return overlay.ErrOtherOverlay
 	}
 	for _, name := range []string{"bench", "fuzz", "list"} {
-		if r.typed.Value(name) != "" {
+		if own.Value(name) != "" {
 			return fmt.Errorf("-%s keeps the ordinary runtime. With -run '^$' it leaves out the tests", name)
 		}
 	}

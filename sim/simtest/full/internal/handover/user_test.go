@@ -141,3 +141,16 @@ func TestProgramIsLeftAlone(t *testing.T) {
 	const program = `package main; import (_ "driftlock/sim/simtest/full"; m "driftlock/internal/fullmode"); func main() { println(m.IsOn) }`
 	newUser(t).passes("echo '"+program+"' > main.go; go run .", "false")
 }
+
+func TestResultOfEditedSourceIsNotCached(t *testing.T) {
+	testkit.Thorough(t)
+	u := newUser(t)
+	u.passes("cp v1/dependency.go saved; EDIT=1 go test -v ./probe", "dependency=edited")
+	u.passes("mv saved v1/dependency.go; go test -v ./probe", "dependency=v1")
+	u.passes("go test -v ./probe", "(cached)")
+}
+
+func TestBenchmarksOfGOFLAGSKeepTheRuntime(t *testing.T) {
+	testkit.Thorough(t)
+	newUser(t).passes(`GOFLAGS="$GOFLAGS -bench=." go test -v ./probe`, "machines=false", "-bench keeps")
+}

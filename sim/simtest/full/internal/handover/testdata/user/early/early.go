@@ -3,4 +3,9 @@ package early
 
 import "os"
 
-func init() { os.Chdir("..") }
+func init() {
+	os.Chdir("..")
+	if os.Getenv("EDIT") != "" { // as an editor that saves a file between the two builds
+		os.WriteFile("v1/dependency.go", []byte(`package dependency; const Version = "edited"`), 0o666)
+	}
+}
