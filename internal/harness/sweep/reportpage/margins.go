@@ -72,6 +72,7 @@ func curves(title string, x, by grid.Axis, rows [][]grid.Cell) plot {
 			p.addZero(curveClass(i), zero.Text, p.at(zero.Number, 0))
 		}
 	}
+	p.placeLabels()
 	return p
 }
 
@@ -104,6 +105,7 @@ func boundary(title string, y, x grid.Axis, rows [][]grid.Cell) plot {
 	}
 	slices.SortStableFunc(line, func(a, b position) int { return a.X - b.X })
 	p.addLine("boundary", "margin 0", line...)
+	p.placeLabels()
 	return p
 }
 

@@ -1,6 +1,7 @@
 package reportpage
 
 import (
+	"image"
 	"regexp"
 	"slices"
 	"strings"
@@ -63,11 +64,33 @@ func TestCurvesAndTheirZerosCanBeToldApart(t *testing.T) {
 		if slices.ContainsFunc(p.Labels[:i], func(l label) bool { return l.Class == name.Class }) || number.Class != name.Class {
 			t.Errorf("%s has the style %q, which is not its own, or not that of its zero", name.Text, name.Class)
 		}
-		if slices.ContainsFunc(p.Zeros[:i], func(z zero) bool { return z.Label.overlaps(number) }) {
-			t.Errorf("%s covers another number", number.Text)
-		}
 		if colour := strings.Fields(name.Class)[1]; !strings.Contains(page, "."+colour+" {") {
 			t.Errorf("the style sheet lacks %s", colour)
+		}
+	}
+}
+
+func TestLabelsCoverNothing(t *testing.T) {
+	// The zeros crowd at the lower edge, in the middle and at the upper edge. With the last skews, all curves end at the bottom.
+	for _, first := range []time.Duration{990 * time.Millisecond, 2 * time.Second, 2950 * time.Millisecond, time.Minute} {
+		var skews []time.Duration
+		for n := range time.Duration(12) {
+			skews = append(skews, first+n*10*time.Millisecond)
+		}
+		for _, p := range marginPlots(marginGrid(skews...)) {
+			taken := p.markBoxes()
+			check := func(text string, box image.Rectangle) {
+				if !box.In(labelArea) || slices.ContainsFunc(taken, box.Overlaps) {
+					t.Errorf("%s, with skews from %v: %q at %v covers an axis, a mark or a label", p.Title, first, text, box)
+				}
+				taken = append(taken, box)
+			}
+			for _, name := range p.Labels {
+				check(name.Text, name.nameBox())
+			}
+			for _, zero := range p.Zeros {
+				check(zero.Label.Text, zero.Label.centredBox())
+			}
 		}
 	}
 }

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"driftlock/sim/tune/grid"
 )
@@ -81,42 +79,22 @@ func (p *plot) addCell(c grid.Cell, x, y float64) position {
 	return p.at(x, y)
 }
 
-// addLine puts a text at the end of the line, or below that if another is there.
+// addLine draws a line, with a text at its end. placeLabels may move the text.
 func (p *plot) addLine(class, text string, points ...position) {
 	if len(points) == 0 {
 		return
 	}
 	p.Lines = append(p.Lines, line{class, points})
 	at := points[len(points)-1]
-	for slices.ContainsFunc(p.Labels, func(l label) bool { return max(l.Y-at.Y, at.Y-l.Y) < lineHeight }) {
-		at.Y++
-	}
 	if strings.TrimSpace(text) != "" {
 		p.Labels = append(p.Labels, label{at, text, class})
 	}
 }
 
-// addZero puts a mark at a place, and its number above it. If another number is there, it takes the nearest free row above
-// or below. A zero without a number gets no mark.
+// addZero puts a mark at a place, with a number that placeLabels moves beside it. A zero without a number gets no mark.
 func (p *plot) addZero(class, number string, at position) position {
-	if number == "" {
-		return at
+	if number != "" {
+		p.Zeros = append(p.Zeros, zero{at, label{at, "≈" + number, class}})
 	}
-	l := label{at, "≈" + number, class}
-	l.X = min(max(l.X, left+l.width()/2), right-l.width()/2)
-	for row := 1; ; row++ {
-		for _, l.Y = range []int{at.Y - row*lineHeight, at.Y + row*lineHeight} {
-			if l.Y >= top && !slices.ContainsFunc(p.Zeros, func(z zero) bool { return z.Label.overlaps(l) }) {
-				p.Zeros = append(p.Zeros, zero{at, l})
-				return at
-			}
-		}
-	}
-}
-
-func (l label) width() int { return letterWidth * utf8.RuneCountInString(l.Text) }
-
-// overlaps is for two labels that are centred on their positions.
-func (l label) overlaps(m label) bool {
-	return max(l.Y-m.Y, m.Y-l.Y) < lineHeight && 2*max(l.X-m.X, m.X-l.X) < l.width()+m.width()
+	return at
 }
