@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// TestListForAuditors: each function that docs/design.md names for auditors is in the file that follows it.
+// TestListForAuditors: each function that docs/lock-rules.md names for auditors is in the file that follows it.
 func TestListForAuditors(t *testing.T) {
-	design, err := os.ReadFile("../docs/design.md")
+	design, err := os.ReadFile("../docs/lock-rules.md")
 	wantError(t, err)
-	_, section, _ := strings.Cut(string(design), "### What an auditor reads")
+	_, section, _ := strings.Cut(string(design), "## What an auditor reads")
 	section, _, _ = strings.Cut(section, "\n#")
 	places := regexp.MustCompile("((?:`\\w+`(?:, | and )?)+) in `([\\w/]+\\.go)`").FindAllStringSubmatch(section, -1)
 	if len(places) == 0 {

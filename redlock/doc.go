@@ -81,5 +81,5 @@
 // Package internal/lease decides who holds a lock, and until when. acquire.go, extend.go, release.go and
 // renewal.go ask the servers for it, and lane.go decides in which order a server gets the requests.
 // Packages internal/gate and internal/batchsize deal with overload.
-// docs/design.md has the arguments.
+// docs/lock-rules.md has the arguments.
 package redlock

@@ -31,7 +31,9 @@ type Invariant = scenario.Invariant
 //	service   Recovery(d), ShutdownGrace(d), Durable(), SocketBuffers(low, high)
 //	the rest  Length(d), Edit(func(*Scenario))
 //
-// [space.Space] describes them all.
+// [space.Space] describes them all. "go doc" follows no alias, so ask for a setter like this:
+//
+//	go doc driftlock/sim/space.Space.Skew
 type Space = space.Space
 
 // A Process is what a [Workload] sees of its simulated machine:
@@ -51,7 +53,9 @@ type Space = space.Space
 //	p.Client(), p.Nodes()        "c1", "c2", …; the servers "A", "B", …
 //	p.Name()                     p.Client(), with a number in a process of p.Go
 //
-// [world.Process] describes them all.
+// [world.Process] describes them all. "go doc" follows no alias, so ask for a method like this:
+//
+//	go doc driftlock/sim/world.Process.Critical
 type Process = world.Process
 
 // A Workload is a func(p *Process): the code of a client. With package simtest it is ordinary Go code. Without,

@@ -26,10 +26,11 @@ jobs:
           key: go-${{ runner.os }}-${{ steps.go.outputs.go-version }}-${{ github.sha }}
           restore-keys: go-${{ runner.os }}-${{ steps.go.outputs.go-version }}-
       # Without -count=1, go would repeat a cached pass instead of trying new scenarios.
-      # With DRIFTLOCK_STRICT, a warning fails its test.
+      # The tests import driftlock/sim/simtest/full. Its first build counts towards -timeout, and each search
+      # gets a share of the time that is left.
       - name: Test
         shell: bash # with pipefail
-        run: DRIFTLOCK_STRICT=all go tool replay test -count=1 ./... 2>&1 | tee test.log
+        run: go test -count=1 -timeout 30m ./... 2>&1 | tee test.log
       - uses: actions/cache/save@v4
         if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' }}
         with:

@@ -1,4 +1,4 @@
-// Package bubble runs services in the simulator as they are: with goroutines, channels,
+// Package bubble (engine) runs services in the simulator as they are: with goroutines, channels,
 // package time, and clients of Redis that connect by themselves. Package simtest has it
 // ready for use.
 //
@@ -14,8 +14,6 @@
 // Under "replay test", each goroutine is on its client's machine: package time shows that machine's
 // clocks, one goroutine runs at a time, and none while its machine is stopped. See
 // docs/unmodified-code.md.
-//
-// It is a part of the simulator, which tests don't need to import.
 package bubble
 
 import (

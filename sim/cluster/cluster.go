@@ -1,8 +1,6 @@
-// Package cluster simulates everything in a run except the code of the clients: the servers,
+// Package cluster (engine) simulates everything in a run except the code of the clients: the servers,
 // the clients' machines, the messages between them, and the faults of the scenario. It takes
 // one event after another, and writes the history.
-//
-// It is a part of the simulator, which tests don't need to import.
 package cluster
 
 import (

@@ -1,11 +1,9 @@
-// Package draw makes the random numbers of the simulator. They do not come from one stream: the delay of
+// Package draw (engine) makes the random numbers of the simulator. They do not come from one stream: the delay of
 // the 3rd request from client 2 to node 4 is a hash of (seed, RequestDelay, 2, 4, 3). So a change to one
 // part of a scenario leaves the others as they were.
 //
 // The package calculates only with integers, because the last bit of a float may differ between
 // processors. All functions are safe for concurrent use, but a Stream is not.
-//
-// It is a part of the simulator, which tests don't need to import.
 package draw
 
 import (

@@ -1,11 +1,9 @@
-// Package explain says why a run violated an invariant, by experiment.
+// Package explain (engine) says why a run violated an invariant, by experiment.
 //
 // It removes one deviation after another (a clock that drifts, a crash, a slow
 // link) for as long as the same violation recurs. What can't be removed is the
 // cause. Machines, steps and values stay as they are, so the explanation is about
 // the run that the user has.
-//
-// It is a part of the simulator, which tests don't need to import.
 package explain
 
 import (

@@ -1,6 +1,4 @@
-// Package history records what happens in a run.
-//
-// It is a part of the simulator, which tests don't need to import.
+// Package history (engine) records what happens in a run.
 package history
 
 import "driftlock/sim/scenario"

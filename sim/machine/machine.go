@@ -1,6 +1,4 @@
-// Package machine calculates what the clocks of a machine show, and when the machine runs.
-//
-// It is a part of the simulator, which tests don't need to import.
+// Package machine (engine) calculates what the clocks of a machine show, and when the machine runs.
 package machine
 
 import (

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// This file runs the example of docs/testing.md, on a service in memory.
+// This file runs a user like that of docs/testing.md, on a service in memory.
 
 var (
 	put func(id int, text string) model.Outcome

@@ -2,7 +2,7 @@
 // a message depends only on the seed and on the message's number. So a scenario can change
 // in one place, and the messages elsewhere still take the same time.
 //
-// It is a part of the simulator, which tests don't need to import.
+// A test imports it to describe the latency and loss of a scenario that it builds itself.
 package network
 
 import "driftlock/clock"

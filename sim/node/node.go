@@ -1,6 +1,4 @@
-// Package node contains the keys of a simulated lock server.
-//
-// It is a part of the simulator, which tests don't need to import.
+// Package node (engine) contains the keys of a simulated lock server.
 package node
 
 import "driftlock/clock"

@@ -1,8 +1,6 @@
-// Package page writes a run as one page for the browser. The page loads nothing and works from disk. It has
+// Package page (engine) writes a run as one page for the browser. The page loads nothing and works from disk. It has
 // the verdict, a chart of leases, clocks, keys and messages, and the trace. A run without a lock has a sequence diagram
 // instead.
-//
-// It is a part of the simulator, which tests don't need to import.
 package page
 
 import (

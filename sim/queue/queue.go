@@ -1,6 +1,4 @@
-// Package queue keeps the events of a run in the order in which they will happen.
-//
-// It is a part of the simulator, which tests don't need to import.
+// Package queue (engine) keeps the events of a run in the order in which they will happen.
 package queue
 
 import "sort"

@@ -1,6 +1,4 @@
-// Package search runs random scenarios until one violates an invariant, and shrinks such a scenario.
-//
-// It is a part of the simulator, which tests don't need to import.
+// Package search (engine) runs random scenarios until one violates an invariant, and shrinks such a scenario.
 package search
 
 import (

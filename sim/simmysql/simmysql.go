@@ -5,7 +5,8 @@
 // The code dials db:3306 with go-sql-driver/mysql, or with a library on top of it. The server runs on its machine's clock, and is
 // paused, cut off and restarted like other hosts. Faults are aimed at each statement, and a check reads the tables with [Query].
 //
-// It needs "replay test", Linux, a C compiler, and the server of MariaDB or MySQL: see [Available], and docs/postgres.md.
+// It needs the import of [driftlock/sim/simtest/full] or "replay test".
+// It also needs Linux, a C compiler, and the server of MariaDB or MySQL: see [Available], and docs/postgres.md.
 package simmysql
 
 import (

@@ -5,7 +5,8 @@
 // The code dials db:5432 with any driver. The server runs on its machine's clock, and is paused, cut off and restarted like
 // other hosts. Faults are aimed at each statement, and a check reads the tables with [Query].
 //
-// It needs "replay test", Linux, a C compiler, and PostgreSQL 15 or later: see [Available], and docs/postgres.md.
+// It needs the import of [driftlock/sim/simtest/full] or "replay test".
+// It also needs Linux, a C compiler, and PostgreSQL 15 or later: see [Available], and docs/postgres.md.
 package simpg
 
 import (

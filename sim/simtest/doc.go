@@ -1,5 +1,7 @@
 // Package simtest runs property tests of your code in the simulator. Call [Check] with the space [sim.Service]:
 //
+//	import _ "driftlock/sim/simtest/full"
+//
 //	func TestExport(t *testing.T) {
 //		simtest.Check(t, sim.Service(), func(p *sim.Process) {
 //			if simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), 10*time.Second).Val() {
@@ -23,7 +25,7 @@
 //     and [driftlock/sim/simmysql.Host] for MySQL.
 //   - To run an application as it is: [OwnVariables], [Env] and [Addresses], with [Main] as the workload.
 //
-// The last two groups need "go tool replay test". Without OwnVariables, the machines share package variables.
+// The last two groups need the import of [driftlock/sim/simtest/full]. Without OwnVariables, the machines share package variables.
 //
 // # With rapid
 //

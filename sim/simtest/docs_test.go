@@ -13,12 +13,12 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the recorded hashes, and the outputs in docs/tutorial.md")
 
-// varies matches what may change without making the tutorial wrong: real times, the number of the run that failed, and
-// the counts of a summary.
-var varies = regexp.MustCompile(`\(\d+\.\d+s\)|\t\d+\.\d+s|in (scenario|aimed run) \d+|Tried: .*`)
+// varies matches what may change without making the tutorial wrong: real times, the number of the run that failed,
+// the counts of a summary, and the version of Go.
+var varies = regexp.MustCompile(`\(\d+\.\d+s\)|\t\d+\.\d+s|in (scenario|aimed run) \d+|Tried: .*|GOTOOLCHAIN=\S+`)
 
-// progressLine appears on a slow computer.
-var progressLine = regexp.MustCompile(`(?m)^.*(still searching after|runs are slow, at).*\n`)
+// progressLine appears on a slow computer, or in the first build. The advice after a slow pass has further, indented lines.
+var progressLine = regexp.MustCompile(`(?m)^(driftlock: |.*still searching after|.*runs are slow, at).*\n|^.*: that took .*\n( {8}.*\n)*`)
 
 // TestDocs follows docs/tutorial.md. It writes the files that the page shows, applies its diffs, and compares what the
 // commands print with the page.

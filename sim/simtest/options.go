@@ -116,12 +116,12 @@ func Accept(name string, cause ...string) sim.Option {
 //
 // After a colon comes the action or the marked work for which the warning is allowed, in which * stands for any text. With
 // DRIFTLOCK_STRICT=all or -driftlock.strict=all, any other warning fails the test, unless a correct test may get it by chance.
-// That includes the warnings that later releases add; DRIFTLOCK_STRICT=1 gates a fixed list. docs/reference/rules.md has both.
+// That includes the warnings that later releases add; DRIFTLOCK_STRICT=1 gates a fixed list. docs/reference/warnings.md has both.
 func AllowWarnings(names ...string) sim.Option {
 	var allowed []rules.Warning
 	for _, name := range names {
 		if warning, _ := rules.Warning(name).Cut(); warning.Row() < 0 {
-			return invalid(fmt.Errorf("simtest.AllowWarnings: no warning is called %q: see docs/reference/rules.md", name))
+			return invalid(fmt.Errorf("simtest.AllowWarnings: no warning is called %q: see docs/reference/warnings.md", name))
 		}
 		allowed = append(allowed, rules.Warning(name))
 	}

@@ -4,7 +4,7 @@
 // Faults are drawn at random. If the lock has to withstand the scenario, package verdict
 // then judges it, and the faults that are too much for the lock are removed.
 //
-// It is a part of the simulator, which tests don't need to import.
+// Tests use its [Space] under the name sim.Space, whose setters are documented here.
 package space
 
 import (

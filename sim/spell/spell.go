@@ -1,6 +1,4 @@
-// Package spell suggests the right word for a misspelt one.
-//
-// It is a part of the simulator, which tests don't need to import.
+// Package spell (engine) suggests the right word for a misspelt one.
 package spell
 
 import (

@@ -1,9 +1,7 @@
-// Package story writes a run as text: which invariant was violated and why, who held the lock when,
+// Package story (engine) writes a run as text: which invariant was violated and why, who held the lock when,
 // and the trace.
 //
 // Times are seconds of true time since the start of the run.
-//
-// It is a part of the simulator, which tests don't need to import.
 package story
 
 import (

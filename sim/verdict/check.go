@@ -1,7 +1,5 @@
-// Package verdict finds the invariants that a run has violated. Each invariant has a file, and
+// Package verdict (engine) finds the invariants that a run has violated. Each invariant has a file, and
 // assumptions.go and excuses.go say when a violation is no bug.
-//
-// It is a part of the simulator, which tests don't need to import.
 package verdict
 
 import (

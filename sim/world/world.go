@@ -1,6 +1,6 @@
 // Package world runs a scenario, with the code of its clients, and returns what happened.
 //
-// It is a part of the simulator, which tests don't need to import.
+// Tests use its [Process] under the name sim.Process, whose methods are documented here.
 package world
 
 import (

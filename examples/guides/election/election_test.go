@@ -20,7 +20,7 @@ func oneLeader(t *testing.T, allowance time.Duration) {
 			defer p.Critical("leader")()
 			<-term.Done()
 		})
-	}, simtest.Control(false)) // the negative control can take away only Redis
+	})
 }
 
 // To see the report: FAIL=1 go tool replay test -run TestNoMargin -rapid.nofailfile

@@ -115,7 +115,7 @@ func (s *Search) fitted() space.Space {
 }
 
 // stretch returns how many times as long as drawn a run is. Work may take many TTLs, so the runs grow for as long
-// as all of them end before its write.
+// as all of them end before its write, up to 64 times.
 func (s *Search) stretch() clock.Duration {
 	const byChance, maxDoublings = 3, 6
 	return 1 << min(max(s.Coverage.CutOff-byChance, 0), maxDoublings)

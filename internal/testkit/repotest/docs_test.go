@@ -2,6 +2,7 @@ package repotest
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -11,8 +12,8 @@ import (
 
 var (
 	sourcedExample = regexp.MustCompile("(?s)<!-- from: (\\S+) -->\\s*```\\w*\n(.*?)```")
-	codeBlock      = regexp.MustCompile("(?s)```.*?```")
-	link           = regexp.MustCompile(`\]\(([^):]+)\)`) // without a colon, so not a URL
+	codeBlock      = regexp.MustCompile("(?s)```.*?```|`[^`\n]*`") // or code within a line
+	link           = regexp.MustCompile(`\]\(([^):]+)\)`)          // without a colon, so not a URL
 	heading        = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	notInAnchor    = regexp.MustCompile(`[^\pL\pN _-]`)
 )
@@ -28,7 +29,7 @@ func pages(t *testing.T) []string {
 		}
 		files = append(files, found...)
 	}
-	return append(files, "README.md", "CONTRIBUTING.md", "cmd/bench/rivals/README.md")
+	return append(files, "README.md", "CONTRIBUTING.md", "sim/README.md", "cmd/bench/rivals/README.md")
 }
 
 // readText opens the file by its absolute path. The go command does not know that TestMain has left the package's folder,
@@ -100,6 +101,29 @@ func TestEveryPageIsListed(t *testing.T) {
 	for _, page := range pages(t) {
 		if !listed[filepath.FromSlash(page)] {
 			t.Errorf("neither README.md nor %s has a link to %s", reference, page)
+		}
+	}
+}
+
+// TestEveryPackageIsListed: sim/README.md has each public package of the simulator, and those of the engine say so themselves.
+func TestEveryPackageIsListed(t *testing.T) {
+	out, err := exec.Command("go", "list", "-f", "{{.ImportPath}} {{.Doc}}", "./sim/...").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	forUsers, engine, _ := strings.Cut(readText(t, "sim/README.md"), "## The engine")
+	for line := range strings.Lines(string(out)) {
+		path, sentence, _ := strings.Cut(line, " ")
+		name, isBelow := strings.CutPrefix(path, "driftlock/sim/")
+		if !isBelow || strings.Contains(path, "/internal") {
+			continue
+		}
+		tables := forUsers
+		if strings.Contains(sentence, "(engine)") {
+			tables = engine
+		}
+		if !strings.Contains(tables, "| [`"+name+"`]") {
+			t.Errorf("sim/README.md lacks %s, or has it in a table that its first sentence contradicts: %s", name, sentence)
 		}
 	}
 }

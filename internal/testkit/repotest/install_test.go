@@ -103,6 +103,7 @@ func TestInstallInApplication(t *testing.T) {
 		app.run(fmt.Sprintf(`go mod edit -require=%s@%s && echo 'import _ "%s"' >> app.go`, d.module, d.before, d.module+d.pkg), 0)
 	}
 	app.run("go mod tidy && go mod edit -tool=driftlock/cmd/replay", 0) // as an earlier release has installed it
+	app.run(regexp.MustCompile("go mod edit -droptool=[^`]+").FindString(readText(t, "docs/upgrading.md")), 0)
 
 	for i, command := range installCommands(t) {
 		app.run(strings.ReplaceAll(command, "@$COMMIT", ""), 0)
@@ -157,17 +158,18 @@ func followRecipe(ci machine, recipe string) {
 	_, uploaded, _ := strings.Cut(recipe[strings.Index(recipe, "upload-artifact"):], "path: |")
 	ci.run("shopt -s globstar nullglob; tar -cf ../failures.tar "+strings.Join(strings.Fields(uploaded), " "), 0)
 	ci.run("git clean -qfd && tar -xf ../failures.tar && cat test.log", 0, "two-holders")
-	rerun := regexp.MustCompile(`Rerun: +(.*go tool replay test .*)`).FindStringSubmatch(log)
+	rerun := regexp.MustCompile(`Rerun: +(.*go test .*)`).FindStringSubmatch(log)
 	if rerun == nil {
-		ci.t.Fatalf("the log has no command Rerun with go tool replay:\n%s", log)
+		ci.t.Fatalf("the log has no command Rerun with go test:\n%s", log)
 	}
 	ci.run(rerun[1], 1, "two-holders")
 }
 
-// installCommands returns the lines of each code block in the README that installs something.
+// installCommands returns the lines of each code block that installs something: that of the README, and that for OpenTelemetry.
 func installCommands(t *testing.T) (commands []string) {
 	t.Helper()
-	for _, block := range regexp.MustCompile("(?s)```\\w*\n(.*?)\n```").FindAllStringSubmatch(readText(t, "README.md"), -1) {
+	text := readText(t, "README.md") + readText(t, "docs/reference/operations.md")
+	for _, block := range regexp.MustCompile("(?s)```\\w*\n(.*?)\n```").FindAllStringSubmatch(text, -1) {
 		if strings.Contains(block[1], "go mod edit") {
 			commands = append(commands, strings.Split(block[1], "\n")...)
 		}

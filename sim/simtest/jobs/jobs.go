@@ -1,5 +1,5 @@
 // Package jobs is a small service that accepts jobs over HTTP. Its workers run each job once.
-// It knows nothing of the simulator. The tests, and docs/testing.md, show how it runs
+// It knows nothing of the simulator. Its tests show how it runs
 // there unchanged.
 package jobs
 
