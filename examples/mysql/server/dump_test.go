@@ -17,7 +17,7 @@ const dump = "/*M!999999\\- enable the sandbox mode */\n/*!40101 SET NAMES utf8m
 func TestDumpLoadsAsSavedOnWindows(t *testing.T) {
 	mysqltest.Need(t)
 	db := simmysql.Host(t, "db", func(dsn string) error {
-		err := simmysql.SQL("DO 1;\nCREATE PROCEDURE p() BEGIN DO 1;\nDO 2;\nDO DO DO; END")(dsn)
+		err := simmysql.SQL("DO 1;\nCREATE PROCEDURE p() BEGIN DO 1;\nDO 2;\nDO ); END")(dsn)
 		if err == nil || !strings.HasSuffix(err.Error(), "(line 4 of the script)") {
 			t.Errorf("the error of line 4 is %v", err)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/harness/report"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
@@ -116,7 +117,7 @@ func TestMarginOfEachForm(t *testing.T) {
 			pr.MeetsRefuter = meetsRefuter(seed)
 			ledger, failure := measure(t, pr, at, options)
 			if failure != nil {
-				t.Fatalf("%+v\n%s", pr, failure.Report("in the margin's search", nil))
+				t.Fatalf("%+v\n%s", pr, report.Of(failure, "in the margin's search", nil))
 			}
 			drawn += len(pr.Leases)
 			measured += compare(t, pr, at, ledger)
