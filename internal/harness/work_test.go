@@ -268,3 +268,12 @@ func TestMarginOfEachKindOfHolder(t *testing.T) {
 		})
 	}
 }
+
+func TestRetriesAreNoHeartbeat(t *testing.T) {
+	t.Parallel()
+	check(t, sim.Service(), 200, func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		rdb.Set(p.Context(), "name", p.Name(), 0)
+		rdb.Incr(p.Context(), "visits")
+	}).passes(t, "!nothing-checked")
+}

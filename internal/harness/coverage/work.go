@@ -287,7 +287,8 @@ func hasHeartbeat(h *history.History) bool {
 	times := map[write][]int64{}
 	for i := range h.Calls {
 		c := &h.Calls[i]
-		if w := (write{c.Client, c.Name, c.Key}); c.Trip.Wrote && !h.Scenario.Clients[c.Client].Host {
+		hasSucceeded := c.Trip.Wrote && c.Trip.Error == "" // the retries after a timeout come at regular times too
+		if w := (write{c.Client, c.Name, c.Key}); hasSucceeded && !h.Scenario.Clients[c.Client].Host {
 			if times[w] = append(times[w], c.At); target.IsPeriodic(times[w]) {
 				return true
 			}
