@@ -14,6 +14,7 @@ const promptly = oneTTL / 100
 // What the workloads tell the simulator.
 const (
 	grantedMark = "the lock is granted"
+	trustedMark = "a lease stays valid after its grant, by its Deadline and Lost"
 	sectionName = "lock"
 )
 
@@ -22,6 +23,7 @@ type client struct {
 	p       *sim.Process
 	lock    Lock
 	adapter Client
+	onGrant func(*holding) // may be nil
 }
 
 // workload opens the lock on each machine, and runs a program with it. It closes the lock only at the end of the run,
@@ -104,7 +106,11 @@ func (c *client) acquireUntil(ctx context.Context) (*holding, error) {
 		return nil, context.Canceled
 	}
 	c.p.Reached(grantedMark)
-	return &holding{client: c, lease: lease, asked: asked}, nil
+	h := &holding{client: c, lease: lease, asked: asked}
+	if c.onGrant != nil {
+		c.onGrant(h)
+	}
+	return h, nil
 }
 
 // insist asks for the lock again and again, for some time. Each call may wait for the rest of that time, because some locks

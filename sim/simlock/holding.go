@@ -69,6 +69,9 @@ func (h *holding) keep(d time.Duration) bool {
 			h.beginRenewal()
 		}
 		h.wait(min(left, h.validFor(), h.untilRenewal()))
+		if time.Until(ends) < left {
+			h.p.Reached(trustedMark)
+		}
 	}
 	return false
 }

@@ -3,6 +3,7 @@ package simlock
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"driftlock/clock"
@@ -51,10 +52,20 @@ func workLong(c *client) {
 	}
 }
 
-func (l Lock) measureMargin(t *testing.T) grid.Margin {
+// measureMargin puts the margin into a row, and says if that comes from the test's own allowance for drift.
+func (l Lock) measureMargin(t *testing.T, row *Row) {
 	t.Helper()
+	var countsTTL atomic.Bool
+	workload := l.workload(func(c *client) {
+		c.onGrant = func(h *holding) { countsTTL.Store(h.countsTTL()) }
+		workLong(c)
+	})
 	options := append(slices.Clone(l.Options), simtest.AllowWarnings(marginWarnings...))
-	return simtest.Margins(t, l.marginSpace(), l.workload(workLong), options...)[0]
+	row.Margin = &simtest.Margins(t, l.marginSpace(), workload, options...)[0]
+	row.note(l.describeMargin(*row.Margin))
+	if countsTTL.Load() {
+		row.note(fmt.Sprintf("the lease has no Deadline, so this is for a holder that stops %v after its call", l.assumedValidity()))
+	}
 }
 
 // demandMargin turns a margin that is negative or unknown into a failure with a report.

@@ -35,6 +35,8 @@ func adapters() map[string]simlock.Lock {
 		"redlock-on-three": ourLock(3),
 		"host":             onHost(),
 		"election":         election(),
+		"never-valid":      withLeases(func(l *simlock.Lease) { l.Deadline = func() time.Time { return time.Time{} } }),
+		"no-deadline":      withLeases(func(l *simlock.Lease) { l.Lost = nil }),
 		"within-6s":        noticing(lateNotice, 6*time.Second),
 		"within-4s":        noticing(lateNotice, 4*time.Second),
 		"never":            noticing(silentLoss, simlock.Never),
@@ -47,6 +49,18 @@ func adapters() map[string]simlock.Lock {
 		"no-acquire":       opening(nil),
 		"open-fails":       opening(errors.New("wrong password")),
 	}
+}
+
+// withLeases returns a lock without renewals, whose leases a function edits.
+func withLeases(edit func(*simlock.Lease)) simlock.Lock {
+	return simlock.Lock{Open: func(p *sim.Process, ttl time.Duration) (simlock.Client, error) {
+		inner, err := small(renewalEndsWithCtx).Open(p, ttl)
+		return simlock.Client{Close: inner.Close, Acquire: func(ctx context.Context) (simlock.Lease, error) {
+			lease, err := inner.Acquire(ctx)
+			edit(&lease)
+			return lease, err
+		}}, err
+	}}
 }
 
 // election calls the work on a goroutine of its own, and leads until its context ends.
@@ -85,6 +99,16 @@ func TestNoNotice(t *testing.T) {
 	run{lock: "never", properties: "margin|loss|exclusion", flags: []string{"-test.short"}}.expect(t, true,
 		"margin not promised loss-noticed not promised exclusion held for a TTL")
 	run{lock: "never-reused", properties: "exclusion"}.expect(t, false, "exclusion failed two-holders")
+}
+
+func TestUntriedPropertyIsNotHeld(t *testing.T) {
+	run{lock: "never-valid", properties: "contention|renewal|exclusion", flags: []string{"-test.short"}}.expect(t, false,
+		"contention failed .*stays valid.* renewal failed .*stays valid.* exclusion failed .*stays valid")
+	run{lock: string(wrongUnit), properties: simlock.StaleHolder}.expect(t, false, "stale-holder failed a stale holder cannot be tested")
+}
+
+func TestMarginNamesTheTestsAllowance(t *testing.T) {
+	run{lock: "no-deadline", properties: simlock.Margin}.expect(t, true, `margin held \d+ms; the lease has no Deadline, .* stops 9.798s after`)
 }
 
 func TestKnownFailure(t *testing.T) {

@@ -51,6 +51,15 @@ func propertyNames() (names []Property) {
 	return names
 }
 
+// needsHolders reports whether a property is about overlapping holders. Leases that end at once would never violate it.
+func (p Property) needsHolders() bool {
+	switch p {
+	case Contention, Renewal, FractionalTTL, LossNoticed, Exclusion:
+		return true
+	}
+	return false
+}
+
 // promises reports whether the lock is held to a property.
 func (l Lock) promises(p Property) bool {
 	switch p {

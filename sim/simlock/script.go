@@ -33,7 +33,8 @@ func (l Lock) scripted(s script) experiment {
 			}
 		}
 	}
-	return experiment{space: l.scriptedSpace(len(s.roles), s.length, s.faults), workload: l.workload(play), scenarios: scriptScenarios}
+	space := l.scriptedSpace(len(s.roles), s.length, s.faults)
+	return experiment{space: space, workload: l.workload(play), scenarios: scriptScenarios, isScripted: true}
 }
 
 // at waits for an instant of the script, and reports whether the program goes on.

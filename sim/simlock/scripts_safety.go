@@ -91,16 +91,19 @@ func staleHolder(l Lock) []experiment {
 	return []experiment{l.staleRelease(), l.staleRenewal(), l.staleReleaseInOneClient()}
 }
 
-// succeed takes the lock from the stale holder, and uses a fresh lease from just before that one wakes. It does nothing if the
-// lock does not expire, which is for FreeAfterCrash to report.
+// succeed takes the lock from the stale holder, and uses a fresh lease from just before that one wakes.
 func (c *client) succeed(use func(*holding)) {
 	c.at(staleFrom + promptly)
-	if h, err := c.insist(takeover); err == nil {
-		c.sleep(promptly)
-		h.release()
-		c.at(staleWakes - oneTTL/4)
-		c.withFreeLock("after a release", use)
+	h, err := c.insist(takeover)
+	if err != nil {
+		c.fail("a stale holder cannot be tested, because the lock is still refused %v after its holder has stopped: %v",
+			c.lock.duration(takeover), err)
+		return
 	}
+	c.sleep(promptly)
+	h.release()
+	c.at(staleWakes - oneTTL/4)
+	c.withFreeLock("after a release", use)
 }
 
 const afterStaleRelease = "after the release of a lease that was lost"

@@ -44,8 +44,7 @@ func prepare(t *testing.T, lock Lock) Lock {
 // test fills in the row as it goes, because a failure ends its goroutine.
 func (l Lock) test(t *testing.T, d definition, row *Row) {
 	if d.name == Margin && l.NoticesWithin != Never {
-		row.Margin = new(l.measureMargin(t))
-		row.note(l.describeMargin(*row.Margin))
+		l.measureMargin(t, row)
 	}
 	if !l.promises(d.name) {
 		row.Status = NotPromised
@@ -84,7 +83,7 @@ func (l Lock) search(t *testing.T, experiments []experiment, row *Row) {
 	}
 	for _, e := range experiments {
 		suite := config.Suite{Scenarios: e.scenarios, ExpectsFailure: isKnown, OnResult: record}
-		simtest.Check(t, e.space, e.workload, append(e.options(suite), l.Options...)...)
+		simtest.Check(t, e.space, e.workload, append(e.options(row.Property, suite), l.Options...)...)
 		if row.Status == Known {
 			return
 		}
@@ -104,7 +103,7 @@ type experiment struct {
 	workload  sim.Workload
 	scenarios int // the most random ones; 0: the usual number
 
-	findsLeaks, needsMargin bool
+	isScripted, findsLeaks, needsMargin bool
 }
 
 const leakWarning = "goroutine-leak"
@@ -113,17 +112,24 @@ var marginWarnings = []string{"no-margin", "no-deadline", "negative-margin", "va
 
 // options allow the warnings that another property stands for, so that one mistake does not fail them all. The workloads
 // need no negative control: the tests of this package show that they notice a broken lock.
-func (e experiment) options(suite config.Suite) []sim.Option {
+func (e experiment) options(property Property, suite config.Suite) []sim.Option {
 	options := []sim.Option{
 		world.WithRules(func(c *config.Config) { c.Suite = suite }),
 		simtest.Sometimes(grantedMark),
 		simtest.Control(false),
 		simtest.AllowWarnings("never-accepted", "foreign-delete", "stops-working"),
 		simtest.AllowWarnings(marginWarnings...),
-
+	}
+	if property.needsHolders() {
+		options = append(options, simtest.Sometimes(trustedMark))
+	} else {
+		options = append(options, simtest.AllowWarnings("undeclared-name"))
+	}
+	if !e.isScripted {
 		// The simulator judges the results of a redlock. But a pause at another goroutine's request can come between the lock's
-		// last check and its return, which no lock can prevent. The workloads check the lease again.
-		simtest.Accept("wrong-result", "paused"),
+		// last check and its return, which no lock can prevent. This also accepts a result that is truly wrong after a pause.
+		// The workloads check the lease again, and two holders still fail.
+		options = append(options, simtest.Accept("wrong-result", "paused"))
 	}
 	if !e.findsLeaks {
 		options = append(options, simtest.AllowWarnings(leakWarning))
