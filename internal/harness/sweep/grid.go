@@ -76,7 +76,7 @@ func (s *Sweep) fixed() (list []grid.Fixed) {
 		}
 	}
 	if s.Workload == nil {
-		list = append(list, grid.Fixed{Name: "hold", Text: cmp.Or(s.Hold, "one lock is held until its deadline, and another is renewed")})
+		list = append(list, grid.Fixed{Name: "hold", Text: cmp.Or(s.Hold, "one lease to its deadline, one renewed")})
 	}
 	return list
 }

@@ -11,8 +11,8 @@ import (
 // forUsers are the packages of the simulator that tests import. The others below sim are its parts. They are public
 // only because a release has exported them, and each name that they export has to stay for good.
 var forUsers = []string{
-	"./sim", "./sim/model", "./sim/scenario", "./sim/simmysql", "./sim/simpg", "./sim/simredis",
-	"./sim/simtest", "./sim/simtest/jobs", "./sim/tune", "./sim/tune/grid",
+	"./sim", "./sim/model", "./sim/scenario", "./sim/simlock", "./sim/simmysql", "./sim/simpg", "./sim/simredis",
+	"./sim/simtest", "./sim/simtest/full", "./sim/simtest/jobs", "./sim/tune", "./sim/tune/grid",
 }
 
 func isPart(folder string) bool {
