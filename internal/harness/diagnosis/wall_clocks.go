@@ -22,10 +22,7 @@ func (d Diagnoser) blameWallClocks(b *budget, o *outcome.Outcome, why *explain.E
 		return
 	}
 	sc, apart := withOffsetsForDrift(o.Scenario, o.At())
-	fails := func(sc scenario.Scenario) bool {
-		return sc.Check() == nil && b.allows(rulingOut) && o.Like(d.judge.Try(sc))
-	}
-	if apart > 0 && fails(sc) && !fails(withinDrift(o.Scenario, 0)) { // or the offsets are not what it needs
+	if apart > 0 && sc.Check() == nil && b.allows(rulingOut) && o.Like(d.judge.Try(sc)) {
 		why.Causes[i] += fmt.Sprintf(". By then that had moved the wall clocks %s apart, which is enough without any drift",
 			scenario.Span(prose.RoundDown(apart)))
 	}
