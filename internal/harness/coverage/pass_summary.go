@@ -102,7 +102,8 @@ func (c *Coverage) acceptedFailures() (r prose.Remarks) {
 // excusedRuns counts the failed runs that each rule has excused. The control has a line of its own.
 func (c *Coverage) excusedRuns() (r prose.Remarks) {
 	for _, rule := range slices.Sorted(maps.Keys(c.FailedRuns.Excused)) {
-		r.AddIf(rule != rules.Excuses[rules.InControl].Name, "runs whose failure the code is not to blame for, by the rule %s: %d", rule, c.FailedRuns.Excused[rule])
+		isControl := rule == rules.Excuses[rules.InControl].Name
+		r.AddIf(!isControl, "failed runs by the rule %s: %d (the code is not to blame)", rule, c.FailedRuns.Excused[rule])
 	}
 	return r
 }

@@ -244,7 +244,8 @@ func TestSavedFailureSurvivesEdits(t *testing.T) {
 					}
 				}
 				out, hasFailed := runEdited(t, t.TempDir(), "fix", rerun...)
-				if hasSearched := strings.Contains(out, "scenarios near it") || strings.Contains(out, "has withstood"); hasFailed || !hasSearched {
+				hasSearched := strings.Contains(out, "scenarios near it") || strings.Contains(out, "With that fault at similar calls")
+				if hasFailed || !hasSearched {
 					t.Errorf("seed %d, after the fix:\n%s", seed, out)
 				}
 			}

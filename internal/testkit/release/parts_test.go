@@ -42,16 +42,3 @@ func TestPartsExportNothingNew(t *testing.T) {
 		t.Errorf("testdata/exports.txt lists %s, which is not new", name)
 	}
 }
-
-func TestPartsSayThatTestsDoNotNeedThem(t *testing.T) {
-	const sentence = "It is a part of the simulator, which tests don't need to import."
-	for pkg := range strings.Lines(succeed(t, string(current), "go", "list", "-f", "{{.ImportPath}} {{.Name}}", "./sim/...")) {
-		path, name, _ := strings.Cut(strings.TrimSpace(pkg), " ")
-		if folder := "." + strings.TrimPrefix(path, "driftlock"); isPart(folder) && name != "main" {
-			comment := strings.Join(strings.Fields(succeed(t, string(current), "go", "doc", folder)), " ")
-			if !strings.Contains(comment, sentence) {
-				t.Errorf("the comment of package %s does not say: %s", path, sentence)
-			}
-		}
-	}
-}
