@@ -34,7 +34,7 @@ func (l Lock) scripted(s script) experiment {
 		}
 	}
 	space := l.scriptedSpace(len(s.roles), s.length, s.faults)
-	return experiment{space: space, workload: l.workload(play), scenarios: scriptScenarios, isScripted: true}
+	return experiment{space: space, workload: l.workload(play), scenarios: scriptScenarios}
 }
 
 // at waits for an instant of the script, and reports whether the program goes on.

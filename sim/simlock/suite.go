@@ -89,7 +89,7 @@ func (l Lock) search(t *testing.T, experiments []experiment, row *Row) {
 		}
 	}
 	switch {
-	case hasAccepted && len(world.RulesOf(l.Options...).Accepted) > 0:
+	case hasAccepted:
 		row.Status = Known
 		row.note("a failure that simtest.Accept names")
 	case passes == len(experiments):
@@ -103,7 +103,7 @@ type experiment struct {
 	workload  sim.Workload
 	scenarios int // the most random ones; 0: the usual number
 
-	isScripted, findsLeaks, needsMargin bool
+	findsLeaks, needsMargin bool
 }
 
 const leakWarning = "goroutine-leak"
@@ -124,12 +124,6 @@ func (e experiment) options(property Property, suite config.Suite) []sim.Option 
 		options = append(options, simtest.Sometimes(trustedMark))
 	} else {
 		options = append(options, simtest.AllowWarnings("undeclared-name"))
-	}
-	if !e.isScripted {
-		// The simulator judges the results of a redlock. But a pause at another goroutine's request can come between the lock's
-		// last check and its return, which no lock can prevent. This also accepts a result that is truly wrong after a pause.
-		// The workloads check the lease again, and two holders still fail.
-		options = append(options, simtest.Accept("wrong-result", "paused"))
 	}
 	if !e.findsLeaks {
 		options = append(options, simtest.AllowWarnings(leakWarning))

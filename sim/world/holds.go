@@ -52,6 +52,7 @@ func (p *Process) forget(key string) {
 // process set the key tells which keys on the servers belong to the lock. If it asked no server, only
 // two-holders is checked.
 func (p *Process) Holds(key string, until time.Time) {
+	returnedAt := p.w.driver.Now()
 	p.w.driver.Enter(p, history.Extended, key)
 	owner, value := p.lastSet(key), int64(scenario.Never)
 	if !until.IsZero() {
@@ -72,7 +73,8 @@ func (p *Process) Holds(key string, until time.Time) {
 		}
 		p.claims = append(p.claims, claim{key: key, owner: owner, until: until})
 	}
-	p.note(e, key, owner, "")
+	p.w.driver.Enter(p, e.Kind, key)
+	p.w.Record(p, e, key, owner, p.lateness(returnedAt))
 }
 
 // Drops tells the simulator that the process no longer believes that it has the lock on key.
@@ -136,3 +138,12 @@ func (p *Process) noteTTL(ttl time.Duration) { p.ttl.Store(int64(ttl)) }
 
 // milliseconds returns a TTL as events store it.
 func milliseconds(ttl time.Duration) uint32 { return uint32(min(ttl.Milliseconds(), 1<<32-1)) }
+
+// lateness returns the text for the note of a grant or an extension. A note waits for its goroutine's turn, and meanwhile
+// a fault at another goroutine's call can pause the client. See event.IsNotedLate.
+func (p *Process) lateness(returnedAt int64) string {
+	if p.w.driver.Now() > returnedAt {
+		return "the lock returned this result before the pause"
+	}
+	return ""
+}

@@ -52,21 +52,24 @@ func (w *witness) acquired(
 		call.end(false)
 		return t, err
 	}
+	returnedAt := w.p.w.driver.Now()
 	if !w.reported(key, t) {
-		w.noteGranted(key, t, ttl)
+		w.noteGranted(key, t, ttl, returnedAt)
 		call.end(true)
 	}
 	return t, err
 }
 
 // noteGranted notes a new token, and its fencing token if it has one.
-func (w *witness) noteGranted(key string, t redlock.Token, ttl time.Duration) {
+func (w *witness) noteGranted(key string, t redlock.Token, ttl time.Duration, returnedAt int64) {
 	granted := history.Event{Kind: history.Granted, Value: w.until(t, ttl), Nth: milliseconds(ttl)}
 	fence, isFenced := t.Fence()
 	if w.recognised || w.isOwn && isFenced {
 		granted.Status = redlock.Done
 	}
-	w.p.note(granted, key, w.owner(key, t), "")
+	owner := w.owner(key, t)
+	w.p.w.driver.Enter(w.p, granted.Kind, key)
+	w.p.w.Record(w.p, granted, key, owner, w.p.lateness(returnedAt))
 	if isFenced {
 		w.note(history.Fenced, key, w.owner(key, t), int64(fence), nil)
 	}
@@ -137,6 +140,7 @@ func (w *witness) extended(call ownCall, t redlock.Token, ttl time.Duration, err
 // noteExtended notes that a call has moved the deadline, unless a release has ended the token meanwhile. Then the extend
 // came first, and only its note comes later.
 func (w *witness) noteExtended(call ownCall, t redlock.Token, ttl time.Duration) {
+	returnedAt := w.p.w.driver.Now()
 	p, h, owner := w.p, &w.p.w.History, w.owner(call.Key, t)
 	e := history.Event{Kind: history.Extended, Value: w.until(t, ttl), Nth: milliseconds(ttl)}
 	p.w.driver.Enter(p, e.Kind, call.Key)
@@ -145,7 +149,7 @@ func (w *witness) noteExtended(call ownCall, t redlock.Token, ttl time.Duration)
 			return
 		}
 	}
-	p.w.Record(p, e, call.Key, owner, "")
+	p.w.Record(p, e, call.Key, owner, p.lateness(returnedAt))
 }
 
 // following returns the context for an extend, which may move the deadline before it returns.

@@ -23,6 +23,10 @@ func Deadline(e *history.Event) int64 { return grants.must(e).Value }
 // Validity returns for how long from now a holder trusts that lock, on its own clock. The lock must have a deadline.
 func Validity(e *history.Event) time.Duration { return time.Duration(Deadline(e) - e.Local) }
 
+// IsNotedLate reports whether a pause came between a lock's return and the note of its grant or extension. The lock could
+// not know of that pause, so the lease may be over without a bug.
+func IsNotedLate(e *history.Event) bool { return grants.must(e).Note != 0 }
+
 // TTL returns the TTL with which a lock was got or extended, or 0 if that is not known.
 func TTL(e *history.Event) time.Duration { return time.Duration(grants.must(e).Nth) * time.Millisecond }
 
