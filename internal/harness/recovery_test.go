@@ -289,7 +289,7 @@ func TestPassReadsInTenLines(t *testing.T) {
 	s := search.New(newGatedJudge(t, rules.FullGate, watchdog{work: time.Second}.run), durable(), search.Config{})
 	finish(t, s, coverage.EnoughRuns).passes(t)
 	brief := s.Coverage.Brief("test")
-	result{text: brief}.passes(t, `Held: critical sections did not overlap; after faults, "job" worked again Margin: \d+ms .* Tried: \d+ runs`,
+	result{text: brief}.passes(t, `Held: critical sections did not overlap, unless a holder was paused; after faults, "job" worked again Margin: \d+ms .* Tried: \d+ runs`,
 		"Next: .*ForCorrectness")
 	if strings.Count(brief, "\n") >= 10 {
 		t.Errorf("too long:\n%s", brief)

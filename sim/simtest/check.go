@@ -47,14 +47,14 @@ import (
 //
 // Check tries 1,000 random scenarios, or fewer if they have many events, but at least 20. In sim.Service it makes all
 // aimed runs and tries at least 100, except with -short. It logs what has held, with -driftlock.v in detail, and fails if they showed nothing.
-// With DRIFTLOCK_STRICT=all, a warning fails the test too: see [AllowWarnings].
+// With the import of [driftlock/sim/simtest/full], a warning fails the test too: see [AllowWarnings].
 // It honours rapid's flags and their environment variables: -rapid.checks (so many random scenarios, or the test fails
 // unless a time budget has ended them; up to 20 if fewer leave open whether it shows anything), -rapid.seed,
 // -rapid.steps, -rapid.shrinktime, -rapid.nofailfile, -rapid.v, -rapid.log, and -rapid.failfile with a scenario file.
 //
 // These flags make a search longer or faster. Each has an environment variable, such as DRIFTLOCK_TIME:
 //
-//	-driftlock.time=10m     search for so long, and report each distinct failure
+//	-driftlock.time=10m     search for so long, and report each distinct failure; raise -timeout too
 //	-driftlock.workers=all  use a process for each core; the test's own counters then miss their runs
 //	-driftlock.shard=2/4    search a share, and leave a record in the folder -driftlock.records for "replay merge"
 func Check(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) {

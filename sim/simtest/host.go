@@ -16,7 +16,8 @@ import (
 //
 //	simtest.Host("api", func(p *sim.Process) { http.ListenAndServe(":8080", newAPI()) })
 //
-// It needs "replay test". The program need not return. The test fails if it accepts no connection in any run,
+// It needs the import of [driftlock/sim/simtest/full].
+// The program need not return. The test fails if it accepts no connection in any run,
 // unless it only dials.
 //
 // A host is paused and cut off as clients are. In [sim.Service] it also crashes or is shut down, and always starts

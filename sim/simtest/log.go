@@ -11,7 +11,7 @@ import (
 // shown only with a failure. They are no part of the run's hash, and may hold addresses or real times. Any goroutine
 // may log. Options may be nil, as for [slog.NewTextHandler].
 //
-// Under "replay test", the default loggers of packages log and slog do the same without it.
+// On simulated machines, the default loggers of packages log and slog do the same without it.
 func LogHandler(p *sim.Process, options *slog.HandlerOptions) slog.Handler {
 	var o slog.HandlerOptions
 	if options != nil {

@@ -22,7 +22,7 @@ import (
 // If the same lines mark work with many names, it measures at least twelve, and logs how many it has left out.
 //
 // A negative margin does not fail t, nor do the violations and calls of p.Fatalf that it leads to. A panic does, and so does
-// code that marks no work. Work without a figure gets a warning, which fails t under DRIFTLOCK_STRICT=all.
+// code that marks no work. Work without a figure gets a warning, which fails t under the full gate.
 // The space must be [sim.Service]. To demand a margin, give [MinMargin] to [Check]; for a table of
 // margins, see [driftlock/sim/tune.Experiment.Margins].
 func Margins(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) []grid.Margin {

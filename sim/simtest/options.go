@@ -115,7 +115,8 @@ func Accept(name string, cause ...string) sim.Option {
 //	simtest.AllowWarnings("busy-loop", "stuck-action:receive", "no-deadline:report-*")
 //
 // After a colon comes the action or the marked work for which the warning is allowed, in which * stands for any text. With
-// DRIFTLOCK_STRICT=all or -driftlock.strict=all, any other warning fails the test, unless a correct test may get it by chance.
+// the import of [driftlock/sim/simtest/full] or DRIFTLOCK_STRICT=all, any other warning fails the test,
+// unless a correct test may get it by chance.
 // That includes the warnings that later releases add; DRIFTLOCK_STRICT=1 gates a fixed list. docs/reference/warnings.md has both.
 func AllowWarnings(names ...string) sim.Option {
 	var allowed []rules.Warning

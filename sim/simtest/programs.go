@@ -25,7 +25,8 @@ import (
 // trace. os.Exit and log.Fatal end only that program, and it starts again after a backoff. An exit with an error fails
 // the test if the run has no fault.
 //
-// It needs "replay test", and the test must not call t.Parallel. See docs/unmodified-code.md.
+// It needs the import of [driftlock/sim/simtest/full], and the test must not call t.Parallel.
+// See docs/unmodified-code.md.
 func OwnVariables(dependencies ...string) sim.Option {
 	return world.WithRules(func(r *config.Config) {
 		earlier, _ := r.Variables.(*variables.Choice)
@@ -67,7 +68,8 @@ func Env(settings ...string) sim.Option {
 //	simtest.Addresses("api:8080", "api.example.com:80")
 //
 // If the machine is given without a port, an address leads to the port of Redis on a server, and to its own port on a
-// host. An address without a port is another name of the machine. It needs "replay test".
+// host. An address without a port is another name of the machine.
+// It needs the import of [driftlock/sim/simtest/full].
 func Addresses(machine string, addresses ...string) sim.Option {
 	return world.WithRules(func(r *config.Config) {
 		for _, address := range addresses {

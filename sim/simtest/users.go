@@ -22,7 +22,7 @@ import (
 // goes on in the calm time, so it can see a recovery. When p.Context has ended, it has a minute to return before the
 // functions given to p.Cleanup run. With [OwnVariables], it sees the package variables of the test, and runs no init.
 //
-// It needs "replay test". The test fails if no user gets an answer in any run.
+// It needs the import of [driftlock/sim/simtest/full]. The test fails if no user gets an answer in any run.
 func Users(n int, w sim.Workload) sim.Option {
 	if n < 1 || n >= scenario.MaxMachines || w == nil {
 		return invalid(fmt.Errorf("simtest.Users needs from 1 to %d users, and a function for them", scenario.MaxMachines-1))
@@ -40,7 +40,8 @@ func Users(n int, w sim.Workload) sim.Option {
 // those that listen on that port. An address without a port does so for all ports.
 //
 // A client that is paused or cut off still gets connections, as it does until a health check notices. An HTTP client
-// keeps its connection, and so its replica, unless the request has Close set. It needs "replay test".
+// keeps its connection, and so its replica, unless the request has Close set.
+// It needs the import of [driftlock/sim/simtest/full].
 func LoadBalancer(address string) sim.Option {
 	return Addresses(string(alias.AnyClient), address)
 }

@@ -20,7 +20,7 @@ import (
 //   - Clients start at drawn times. One that crashes may start again, or stay down while another goes on.
 //   - A client is shut down, and must return within a grace period: see [Space.ShutdownGrace].
 //   - Connections are reset, and servers answer LOADING, READONLY or OOM for a while.
-//   - Under "replay test", a goroutine is preempted, and the readings of a clock differ within one instant.
+//   - On simulated machines, a goroutine is preempted, and the readings of a clock differ within one instant.
 //   - A connection goes silent for good. What fails only then is a warning, unless the space has With("silence").
 //
 // All faults end, and a calm time follows: see [Space.Recovery]. After that, what the test has said with

@@ -39,5 +39,5 @@
 //
 //	Options: []sim.Option{simtest.InBubble(t)}
 //
-// Run that test with "replay test" if package time should drift too.
+// With the import of [driftlock/sim/simtest/full], package time drifts too.
 package tune

@@ -27,9 +27,10 @@ func (c *Coverage) Brief(source string) string {
 func (c *Coverage) held() string {
 	var r prose.Remarks
 	recovers := c.Demands.Actions.in(Demanded) != "" || c.Demands.Work.in(Demanded) != ""
-	r.AddIf(c.Sections > 0, "critical sections did not overlap")
+	r.AddIf(c.Sections > 0, "critical sections did not overlap%s", prose.If(!c.Correctness, ", unless a holder was paused"))
 	r.AddIf(c.Sections == 0 && c.Grants > 0, "no lock had two holders")
-	r.AddIf(c.Writes > 0, "no write was stale or lost")
+	r.AddIf(c.Writes > 0 && c.Grants > 0, "no write was stale or lost")
+	r.AddIf(c.Writes > 0 && c.Grants == 0, "no update was lost")
 	r.AddIf(c.Model.Sum().Judged > 0, "%d reads matched the model", c.Model.Sum().Judged)
 	r.AddIf(len(c.Checks) > 0, "the checks of p.Eventually passed")
 	r.AddIf(len(r) == 0, "the code did not panic or fail a check of the test")
@@ -55,7 +56,7 @@ func (c *Coverage) recovered() string {
 func (c *Coverage) briefMargin() prose.Remarks {
 	all := c.driftMargin()
 	if len(all) > 1 {
-		return prose.Remarks{all[0] + ". Other work has no exact margin: see the details"}
+		return prose.Remarks{all[0] + ". Not everything was measured exactly: see -driftlock.v"}
 	}
 	return all
 }
@@ -85,7 +86,7 @@ func (c *Coverage) additions() (r prose.Remarks) {
 	r.AddIf(c.Code && !c.OnMachines, `import _ "driftlock/sim/simtest/full", so that package time drifts too`)
 	r.AddIf(c.Code && !c.Service, "use sim.Service(), which adds restarts and checks recovery")
 	r.AddIf(len(c.Actions) > 0 && c.Model.Sum().Calls == 0 && !c.HasMarks(), "package sim/model can check what the actions read")
-	r.AddIf(c.leftOut() > 0, "-driftlock.time=10m also tries the faults that were left out")
+	r.AddIf(c.leftOut() > 0, "-driftlock.time=10m -timeout 1h also tries the faults that were left out")
 	r.AddIf(c.Code && c.HasMarks() && !c.Correctness, "if one late write would do harm, add simtest.ForCorrectness()")
 	return r
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/fullmode"
 	"driftlock/internal/harness/advice"
 	"driftlock/internal/harness/coverage"
 	"driftlock/internal/harness/judge"
@@ -66,7 +67,7 @@ func (s *Sweep) Margins(ctx context.Context, sp space.Space) (*grid.Grid, error)
 		g.Notes = append(g.Notes, "A clock drifts only until it is at the limit of the skew, so a small skew also limits the drift.")
 	}
 	if !hooks.Enabled() {
-		g.Notes = append(g.Notes, `Package time did not drift, so a deadline that is kept with it has less: use "go tool replay test".`)
+		g.Notes = append(g.Notes, "Package time did not drift, so a deadline that is kept with it has a smaller margin: add "+fullmode.Import+".")
 	}
 	return g, err
 }
