@@ -166,7 +166,7 @@ func (r reporter) passesNow(o *outcome.Outcome, near search.Nearby, file string)
 	case near.Runs == 0:
 		text += " No other scenario was tried."
 	case missed != "":
-		text += fmt.Sprintf(" The code no longer makes the call that the fault hit. With that fault at similar calls, it has passed %d scenarios.", near.Struck)
+		text += fmt.Sprintf(" The saved fault hit a call that is gone, so it was tried at similar calls: the code has passed %d scenarios.", near.Struck)
 	default:
 		text += fmt.Sprintf(" So do %d scenarios near it.", near.Runs)
 	}

@@ -78,7 +78,7 @@ func Gate(warnings coverage.Warnings, gate rules.Gate, source string) Verdict {
 		}
 	}
 	if len(allowances) > 0 {
-		return failed(fmt.Sprintf("no run has failed (%s), but with DRIFTLOCK_STRICT a warning fails the test\n%v\n"+
+		return failed(fmt.Sprintf("no run has failed (%s), but a warning fails the test\n%v\n"+
 			"If that is intended, pass the option simtest.AllowWarnings(%s).", source, warnings, strings.Join(allowances, ", ")))
 	}
 	return Verdict{Status: Passed, Warnings: warnings}

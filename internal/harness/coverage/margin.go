@@ -36,7 +36,7 @@ var whyNoMargin = map[ledger.Reason]string{
 	ledger.NoPause:         "the space rules out the pause that would push the work to the end of the lease",
 	ledger.NoCalmWork:      "no client does it early in a run without faults. If it waits for a schedule, set the space's Length",
 	ledger.NoRequest:       "the client asks no other machine before it works",
-	ledger.NoTrace:         "a holder that is cut off never writes, and no p.Critical shows when it stops",
+	ledger.NoTrace:         "once the holder is cut off, no marked write and no p.Critical shows when it stops",
 	ledger.NoRivalGetsIn:   "no rival got in while the holder was cut off. If the lease is long, set the space's TTL",
 	ledger.NothingExcludes: "a rival gets in at once. If a very short lease keeps it out, set the space's TTL",
 	ledger.Varies:          "it differs from seed to seed, as if a wait, a TTL or the length of the work were drawn at random",

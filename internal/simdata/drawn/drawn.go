@@ -133,6 +133,16 @@ func (a Action) String() string {
 	return call
 }
 
+// opening is String for the action that follows the verb of a sentence: "pay(order = 2) after 1s".
+func (a Action) opening() string {
+	wait := a.After
+	if wait <= 0 {
+		return a.String()
+	}
+	a.After = 0
+	return fmt.Sprintf("%v after %v", a, wait)
+}
+
 // Lines returns a sentence for each process and label.
 func (all *Inputs) Lines() (lines []string) {
 	var heads []string
@@ -144,6 +154,9 @@ func (all *Inputs) Lines() (lines []string) {
 		}
 		for _, a := range in.Actions {
 			texts = append(texts, a.String())
+		}
+		if len(in.Actions) > 0 && parts[head] == nil {
+			texts[0] = in.Actions[0].opening()
 		}
 		if len(texts) > 0 && parts[head] == nil {
 			heads = append(heads, head)

@@ -244,7 +244,7 @@ func TestSavedFailureSurvivesEdits(t *testing.T) {
 					}
 				}
 				out, hasFailed := runEdited(t, t.TempDir(), "fix", rerun...)
-				hasSearched := strings.Contains(out, "scenarios near it") || strings.Contains(out, "With that fault at similar calls")
+				hasSearched := strings.Contains(out, "scenarios near it") || strings.Contains(out, "tried at similar calls")
 				if hasFailed || !hasSearched {
 					t.Errorf("seed %d, after the fix:\n%s", seed, out)
 				}

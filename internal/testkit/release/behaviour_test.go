@@ -92,7 +92,8 @@ func checkGate(t *testing.T, setting, file string) {
 				continue
 			}
 			got := run(t, s.dir, s.binary, "-test.run=^"+name+"$", "-rapid.seed=1", "-rapid.nofailfile", "-rapid.checks=40")
-			isGated := got.status != 0 && strings.Contains(got.stdout, "DRIFTLOCK_STRICT")
+			namesGate := strings.Contains(got.stdout, "a warning fails the test") || strings.Contains(got.stdout, "DRIFTLOCK_STRICT")
+			isGated := got.status != 0 && namesGate
 			if wantsGate := strings.HasPrefix(name, "TestGated"); wantsGate != isGated || !wantsGate && got.status != 0 {
 				t.Errorf("%s: exit status %d\n%s%s", name, got.status, got.stdout, got.stderr)
 			}
