@@ -106,7 +106,7 @@ const silence = 5 * time.Second
 
 // announceBuild also writes to the terminal if the go command holds back the output of the test binary.
 func announceBuild(typed cmdline.Arguments) {
-	const text = "driftlock: compiling for simulated machines. The first build takes minutes, and all packages share it."
+	const text = "driftlock: compiling for simulated machines. The first build takes minutes, and later ones compile only what has changed."
 	fmt.Fprintln(os.Stderr, text)
 	if !typed.HidesPasses() {
 		return
