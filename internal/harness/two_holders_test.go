@@ -59,3 +59,13 @@ func TestSameStartIsNamed(t *testing.T) {
 	check(t, sim.Service(), 0, idFromClock).fails(t, "start in the same nanosecond, as c1 and c2 do")
 	check(t, sim.Service(), 0, race).fails(t, "Writes: .* SET lock", "!nanosecond")
 }
+
+func hangsInAnEarlierTest(*sim.Process) { <-make(chan struct{}) }
+
+func TestHangShowsOnlyItsOwnGoroutines(t *testing.T) {
+	t.Parallel()
+	earlier, _ := reportOf(t, service(), hangsInAnEarlierTest)
+	earlier.fails(t, "hangsInAnEarlierTest")
+	later, _ := reportOf(t, service(), func(*sim.Process) { <-make(chan struct{}) })
+	later.fails(t, "did not reach its end", "!hangsInAnEarlierTest")
+}

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"driftlock/internal/simdata/callsite"
 	"driftlock/internal/simdata/date"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
@@ -27,7 +28,9 @@ var _ driver = (*bubbleDriver)(nil)
 
 // Run implements world.Driver.
 func (d *bubbleDriver) Run(loop, cleanUp func()) error {
+	var bubble string // other bubbles have the goroutines of parallel tests, and those that earlier runs have left
 	left, err := d.inBubble(func(t *testing.T) {
+		bubble = callsite.Bubble()
 		seedCryptoRand(t)
 		d.start, d.alarm = time.Now(), time.NewTimer(time.Hour)
 		defer d.alarm.Stop()
@@ -39,7 +42,7 @@ func (d *bubbleDriver) Run(loop, cleanUp func()) error {
 		d.run(d.Now() + int64(time.Hour)) // code may sleep without a context
 	})
 	if left {
-		stacks := world.Stacks(func(head, _ string) bool { return strings.Contains(head, "synctest bubble") })
+		stacks := world.Stacks(func(head, _ string) bool { return bubble != "" && callsite.BubbleOf(head) == bubble })
 		return leftError(strings.Join(stacks, "\n\n"))
 	}
 	return err

@@ -4,8 +4,6 @@ package world
 
 import (
 	"fmt"
-	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -92,11 +90,8 @@ func waits(who string, stacks []string) []string {
 	return []string{who + " at " + strings.Join(lines, ", ")}
 }
 
-var bubbleName = regexp.MustCompile(`synctest bubble \d+\]`)
-
 // stacksInBubble returns the stacks of the goroutines in the caller's bubble.
 func stacksInBubble() []string {
-	own := make([]byte, 200)
-	bubble := string(bubbleName.Find(own[:runtime.Stack(own, false)]))
-	return Stacks(func(head, _ string) bool { return bubble != "" && strings.Contains(head, bubble) })
+	bubble := callsite.Bubble()
+	return Stacks(func(head, _ string) bool { return bubble != "" && callsite.BubbleOf(head) == bubble })
 }

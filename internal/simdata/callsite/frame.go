@@ -7,6 +7,7 @@ package callsite
 import (
 	"path"
 	"reflect"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -91,6 +92,17 @@ func GoroutineOf(head string) string {
 	id, _, _ := strings.Cut(strings.TrimPrefix(head, "goroutine "), " ")
 	return id
 }
+
+var bubbleName = regexp.MustCompile(`synctest bubble \d+`)
+
+// Bubble returns the name of the caller's synctest bubble, or "".
+func Bubble() string {
+	head := make([]byte, 200)
+	return BubbleOf(string(head[:runtime.Stack(head, false)]))
+}
+
+// BubbleOf returns the "synctest bubble 3" of "goroutine 7 [sleep, synctest bubble 3]:", or "".
+func BubbleOf(head string) string { return bubbleName.FindString(head) }
 
 // CreatorOf returns the ID of the goroutine that has started that of a stack trace.
 func CreatorOf(stack string) string {

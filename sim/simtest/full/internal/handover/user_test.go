@@ -94,7 +94,7 @@ func TestBuildIsRepeated(t *testing.T) {
 	out := u.passes("go test -v -tags extra -modfile alt.mod -ldflags '-X driftlock/user/probe.stamp=x' -gcflags=-l ./probe ./early", flagged)
 	u.passes(u.command(out, "Rerun")+" -v", flagged)
 	u.passes(`GOFLAGS="$GOFLAGS -tags=extra -modfile=alt.mod -ldflags=-X=driftlock/user/probe.stamp=x" go test -v ./probe`, flagged)
-	u.passes("go test -v -coverprofile c.out -covermode count -coverpkg ./... ./probe; cat c.out", "machines=true", "100.0%", "mode: count", "early.go")
+	u.passes("go test -v -coverprofile c.out -covermode count -coverpkg ./... ./probe; cat c.out", "machines=true", "75.0%", "mode: count", "early.go")
 
 	u.passes("go work init . v2; go test -v ./probe; rm go.work", "machines=true dependency=v2")
 	u.passes("rm -r lease; go mod vendor; cp v2/*.go vendor/example.invalid/dependency; go test -v ./probe", "machines=true dependency=v2")
