@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"driftlock/internal/cmdline"
-	"driftlock/internal/fullmode"
 	"driftlock/internal/harness/checkjob"
 	"driftlock/internal/harness/diagnosis"
 	"driftlock/internal/harness/judge"
@@ -169,7 +168,7 @@ func tellVerdict(t *testing.T, v checkjob.Verdict) (hasFailed bool) {
 	switch {
 	case v.Status == checkjob.Failed:
 		for _, text := range v.Reports {
-			t.Error(text + whyStrict(text))
+			t.Error(text)
 		}
 		return true
 	case v.Status == checkjob.Incomplete:
@@ -186,14 +185,6 @@ func tellVerdict(t *testing.T, v checkjob.Verdict) (hasFailed bool) {
 		announce(t, cmdline.NoticeHead+"\n"+v.Warnings.String())
 	}
 	return false
-}
-
-// whyStrict returns a line for a report that blames DRIFTLOCK_STRICT, which a test with the import need not have set.
-func whyStrict(report string) string {
-	if fullmode.IsOn && strings.Contains(report, strictSetting.variable()) {
-		return "\nThe import of simtest/full makes " + strictSetting.variable() + "=all the default."
-	}
-	return ""
 }
 
 var detailsSetting = newSwitch("v", "print all that a pass has covered, and what it has left out")

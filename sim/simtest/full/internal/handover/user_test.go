@@ -115,7 +115,7 @@ func TestVerdicts(t *testing.T) {
 	u.passes("go test -run Safe ./lease", "(cached)")
 	u.passes("RAPID_SEED=2 go test -run Safe ./lease", "!(cached)")
 
-	out := u.fails("go test -run 'Tight|NoDeadline' ./lease", "two-holders", "-9ms", "[no-deadline:export]", "simtest/full makes")
+	out := u.fails("go test -run 'Tight|NoDeadline' ./lease", "two-holders", "-9ms", "[no-deadline:export]", "a warning fails the test")
 	u.fails(u.command(out, "Rerun"), "two-holders in testdata")
 	u.passes("DRIFTLOCK_STRICT=1 go test -run NoDeadline ./lease")
 	u.fails("RAPID_SHRINKTIME=0s go test -run 'ThroughT|ContextOfT' ./lease", "pass p in place of t", "t.Context() outlasts")
