@@ -22,7 +22,11 @@ func wrongResult(c *Checker, e *history.Event, told, format string, args ...any)
 
 // checkGrant: a lock that a client gets was granted by a quorum and has not expired.
 func checkGrant(c *Checker, e *history.Event) {
-	if e.Local >= event.Deadline(e) && !event.IsNotedLate(e) {
+	reading := e.Local
+	if returnedAt := event.ReturnedAt(c.h, e); returnedAt < e.At {
+		reading = c.clock(int(e.Client)).At(returnedAt)
+	}
+	if reading >= event.Deadline(e) {
 		wrongResult(c, e, "holds", ", which had expired %v before", -event.Validity(e))
 	}
 	if a := c.attemptOf(e.Owner); a.Event != nil && a.granted < c.quorum() {
@@ -32,7 +36,7 @@ func checkGrant(c *Checker, e *history.Event) {
 
 // checkExtension: a lock that is over can't be extended.
 func checkExtension(c *Checker, e *history.Event, l *Lease) {
-	if e.At >= l.TrustEnds && !event.IsNotedLate(e) {
+	if event.ReturnedAt(c.h, e) >= l.TrustEnds {
 		wrongResult(c, e, "still holds", ", which had ended %v before", time.Duration(e.At-l.TrustEnds))
 	}
 }

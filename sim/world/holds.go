@@ -140,11 +140,11 @@ func (p *Process) noteTTL(ttl time.Duration) { p.ttl.Store(int64(ttl)) }
 func milliseconds(ttl time.Duration) uint32 { return uint32(min(ttl.Milliseconds(), 1<<32-1)) }
 
 // lateness returns the text for the note of a grant or an extension. A note waits for its goroutine's turn, and meanwhile
-// a fault at another goroutine's call can pause the client. See event.IsNotedLate.
+// a fault at another goroutine's call can pause the client. See event.ReturnedAt.
 func (p *Process) lateness(returnedAt int64) string {
 	_, onMachines := p.w.driver.(supervisor) // elsewhere code runs on during a pause, so the time of its return says nothing
 	if onMachines && p.w.driver.Now() > returnedAt {
-		return "the lock returned this result before the pause"
+		return event.LateNote(time.Duration(p.w.driver.Now() - returnedAt))
 	}
 	return ""
 }

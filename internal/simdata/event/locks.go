@@ -2,6 +2,7 @@ package event
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"driftlock/redlock"
@@ -23,9 +24,20 @@ func Deadline(e *history.Event) int64 { return grants.must(e).Value }
 // Validity returns for how long from now a holder trusts that lock, on its own clock. The lock must have a deadline.
 func Validity(e *history.Event) time.Duration { return time.Duration(Deadline(e) - e.Local) }
 
-// IsNotedLate reports whether a pause came between a lock's return and the note of its grant or extension. The lock could
-// not know of that pause, so the lease may be over without a bug.
-func IsNotedLate(e *history.Event) bool { return grants.must(e).Note != 0 }
+const lateNote = "the lock returned this result before a pause of "
+
+// LateNote returns the note of a grant or an extension that is recorded after a pause of which the lock could not know.
+func LateNote(pause time.Duration) string { return lateNote + pause.String() }
+
+// ReturnedAt returns the true time at which a lock returned a grant or an extension. It is e.At, unless e has a [LateNote].
+func ReturnedAt(h *history.History, e *history.Event) int64 {
+	text, isLate := strings.CutPrefix(h.Text(grants.must(e).Note), lateNote)
+	if !isLate {
+		return e.At
+	}
+	pause, _ := time.ParseDuration(text) // LateNote wrote the text
+	return e.At - int64(pause)
+}
 
 // TTL returns the TTL with which a lock was got or extended, or 0 if that is not known.
 func TTL(e *history.Event) time.Duration { return time.Duration(grants.must(e).Nth) * time.Millisecond }
