@@ -192,7 +192,11 @@ func TestWorkThatStopsRecurringFails(t *testing.T) {
 func TestWorkMayStopWithItsOnlyWorker(t *testing.T) {
 	t.Parallel()
 	exitsAtError := func(p *sim.Process) {
-		for rdb := simredis.Client(p, "A"); rdb.Incr(p.Context(), "n").Err() == nil && p.Sleep(10*time.Second) == nil; {
+		options := simredis.Options(p, "A")
+		options.MaxRetries = -1 // the default retries of some versions of go-redis outlast the pause
+		rdb := redis.NewClient(options)
+		defer rdb.Close()
+		for rdb.Incr(p.Context(), "n").Err() == nil && p.Sleep(10*time.Second) == nil {
 			p.Critical("job")()
 		}
 	}
@@ -200,7 +204,7 @@ func TestWorkMayStopWithItsOnlyWorker(t *testing.T) {
 		sc := service(f)
 		sc.Service.FailsOn, sc.Service.Demands = "stops-working", "job"
 		if o := newJudge(t, first(exitsAtError)).Try(sc); o.Failed() || !o.Health().HasStopped("job") {
-			t.Errorf("after a %s, the run has failed: %v", f.Kind, o.Failed())
+			t.Errorf("after a %s, the run has failed: %v; the job has stopped: %v", f.Kind, o.Failed(), o.Health().HasStopped("job"))
 		}
 	}
 }

@@ -20,7 +20,8 @@ type shard struct {
 
 func init() {
 	maps.Copy(subjects, map[string]func(*testing.T){
-		"upload": rejects(rapid.SliceOfN(rapid.Byte(), 200<<10, 200<<10), func(b []byte) bool { return bytes.Count(b, []byte{0}) < 100<<10 }),
+		// The tape is longer than tape.MostZeros. To draw a much larger value would alarm the watchdog on a busy computer.
+		"upload": rejects(rapid.SliceOfN(rapid.Byte(), 128<<10, 128<<10), func(b []byte) bool { return bytes.Count(b, []byte{0}) < 64<<10 }),
 		"handle": func(t *testing.T) {
 			simtest.Check(t, small(), func(p *sim.Process) {
 				state := []string{os.Getenv("FIXED")}

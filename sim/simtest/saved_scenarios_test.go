@@ -28,7 +28,7 @@ func TestFilesAndCommands(t *testing.T) {
 			t.Errorf("%s is kept in %s, want %s", c.test, got, c.file)
 		}
 		test := cmdline.TestNamed(c.test)
-		test.Tags = "" // this binary may have some
+		test.Tags, test.Flags = "", nil // this binary may have some
 		if got := test.WithScenario(fileOf(c.test)); got != c.command {
 			t.Errorf("%s is run by\n%s, want\n%s", c.test, got, c.command)
 		}

@@ -208,8 +208,8 @@ func TestFailureOfTheWorkloadReplays(t *testing.T) {
 	g := mustRun(t, e, mode)
 	wantStatuses(t, g, grid.ShowsNothing, grid.Violated)
 	assignment, program, _ := strings.Cut(g.Cell(1).Violation.Command, " ")
-	want := " test -run '^" + t.Name() + "$' driftlock/sim/tune -v"
-	if !strings.HasSuffix(program, want) || g.Cell(1).Violations != 3 {
+	want := " test -run '^" + t.Name() + "$' driftlock/sim/tune " // the build flags of this binary follow
+	if !strings.Contains(program, want) || !strings.HasSuffix(program, " -v") || g.Cell(1).Violations != 3 {
 		t.Errorf("want 3 violations and %s:\n%v", want, g)
 	}
 	name, address, _ := strings.Cut(assignment, "=")
