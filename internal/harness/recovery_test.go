@@ -203,8 +203,10 @@ func TestWorkMayStopWithItsOnlyWorker(t *testing.T) {
 	for _, f := range []scenario.Fault{{Kind: fault.Crash, On: "c1", At: second}, {Kind: fault.Pause, On: "A", At: second, For: 50 * second}} {
 		sc := service(f)
 		sc.Service.FailsOn, sc.Service.Demands = "stops-working", "job"
-		if o := newJudge(t, first(exitsAtError)).Try(sc); o.Failed() || !o.Health().HasStopped("job") {
-			t.Errorf("after a %s, the run has failed: %v; the job has stopped: %v", f.Kind, o.Failed(), o.Health().HasStopped("job"))
+		o := newJudge(t, first(exitsAtError)).Try(sc)
+		hasStopped := o.Health().HasStopped("job")
+		if o.Failed() || !hasStopped {
+			t.Errorf("after a %s, the run has failed: %v; the job has stopped: %v", f.Kind, o.Failed(), hasStopped)
 		}
 	}
 }

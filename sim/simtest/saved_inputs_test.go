@@ -19,9 +19,11 @@ type shard struct {
 }
 
 func init() {
+	// An upload's tape is longer than tape.MostZeros. A much larger upload would trip the watchdog on a busy computer.
+	const uploadSize = 128 << 10
+	hasFewZeros := func(b []byte) bool { return bytes.Count(b, []byte{0}) < uploadSize/2 }
 	maps.Copy(subjects, map[string]func(*testing.T){
-		// The tape is longer than tape.MostZeros. To draw a much larger value would alarm the watchdog on a busy computer.
-		"upload": rejects(rapid.SliceOfN(rapid.Byte(), 128<<10, 128<<10), func(b []byte) bool { return bytes.Count(b, []byte{0}) < 64<<10 }),
+		"upload": rejects(rapid.SliceOfN(rapid.Byte(), uploadSize, uploadSize), hasFewZeros),
 		"handle": func(t *testing.T) {
 			simtest.Check(t, small(), func(p *sim.Process) {
 				state := []string{os.Getenv("FIXED")}
