@@ -6,7 +6,10 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
+	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 )
 
@@ -23,6 +26,33 @@ func init() {
 			}
 		})
 	}
+	subjects["never renews"] = func(t *testing.T) { simtest.Check(t, small(), neverRenews) }
+}
+
+// neverRenews loses an update if it gets its lock late. With PING=1, it has a connection before it asks for the lock.
+func neverRenews(p *sim.Process) {
+	ctx, client := p.Context(), simredis.Client(p, "A")
+	if os.Getenv("PING") != "" {
+		pipeline := client.Pipeline() // the lock uses the pool for pipelines
+		pipeline.Ping(ctx)
+		pipeline.Exec(ctx)
+	}
+	lock := redlock.NewLock(client, redlock.WithClock(p.Clock()))
+	if _, err := lock.Acquire(ctx, "k", 5*time.Second); err != nil {
+		return
+	}
+	p.Resource("balance").Read(ctx)
+	p.Sleep(2 * time.Second)
+	p.Resource("balance").Write(ctx)
+}
+
+// Without the PING, the saved pause strikes the handshake, where it does no harm.
+func TestSavedFaultAtLockIsTriedAtItsCommands(t *testing.T) {
+	machines.Need(t)
+	d := newDesk(t, "never renews")
+	const replay = "DRIFTLOCK_SCENARIO=testdata/driftlock/TestSubject.json $TEST"
+	d.shell("PING=1 $TEST -rapid.shrinktime=10m", "Cause: .* before the reply to its acquire", "status 1")
+	d.shell(replay, "Cause: .* before the reply to its SET", "status 1")
 }
 
 func TestSavedFailureSaysThatTheSpaceRulesItOut(t *testing.T) {

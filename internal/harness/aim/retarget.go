@@ -23,6 +23,7 @@ type likeness int
 const (
 	sameKey      likeness = iota // the same command, with a key of the same Family
 	sameFunction                 // the same command, from the same function
+	partOfCall                   // a command with the key of a lock's call
 	related                      // only the command, the key or the function is the same
 	unrelated
 )
@@ -73,7 +74,7 @@ func closestFirst(all []candidate, sc *scenario.Scenario, wanted scenario.Aimed)
 		return on.Name != wanted.On && (on.Host || slices.Contains(hosts, wanted.On))
 	})
 	if slices.ContainsFunc(all, func(c candidate) bool { return c.likeness <= sameFunction }) {
-		all = slices.DeleteFunc(all, func(c candidate) bool { return c.likeness > sameFunction })
+		all = slices.DeleteFunc(all, func(c candidate) bool { return c.likeness > partOfCall })
 	}
 	due := slices.IndexFunc(all, func(c candidate) bool { return c.at >= int64(wanted.From) })
 	if due < 0 {
@@ -131,6 +132,9 @@ func likenessOf(c *history.Call, wanted scenario.Aimed) likeness {
 		return sameKey
 	case hasName && hasFunction:
 		return sameFunction
+	case hasKey && c.IsCommand() && event.IsOfLock(wanted.Call):
+		// A fault at a lock's call strikes its first message, which is the handshake if the call now has to connect.
+		return partOfCall
 	case hasName, hasKey, hasFunction:
 		return related
 	}
