@@ -124,7 +124,7 @@ func (t *formatter) lock(e history.Event) string {
 		if from != "" {
 			from = " from " + from
 		}
-		return fmt.Sprintf("gets the lock on %s%s, valid %s", key, from, trust(e))
+		return fmt.Sprintf("gets the lock on %s%s, valid %s", key, from, t.trust(e))
 	case history.Refused:
 		tries := ""
 		if n := t.attempts[event.ProcessOf(&e)]; n > 1 {
@@ -132,7 +132,7 @@ func (t *formatter) lock(e history.Event) string {
 		}
 		return fmt.Sprintf("does not get the lock on %s%s: %s", key, tries, note)
 	case history.Extended:
-		return fmt.Sprintf("extends its lock on %s, valid %s", key, trust(e))
+		return fmt.Sprintf("extends its lock on %s, valid %s", key, t.trust(e))
 	case history.Unextended:
 		return fmt.Sprintf("cannot extend its lock on %s: %s", key, note)
 	case history.Releasing:
@@ -153,12 +153,16 @@ func (t *formatter) lock(e history.Event) string {
 	return ""
 }
 
-// trust returns how long a holder will trust its lock, by its own clock.
-func trust(e history.Event) string {
+// trust returns how long a holder will trust its lock, by its own clock. It names a pause that has used up some of that time.
+func (t *formatter) trust(e history.Event) string {
 	if event.Deadline(&e) == scenario.Never {
 		return "without a deadline"
 	}
-	return fmt.Sprintf("for %v of its own clock", event.Validity(&e).Round(time.Microsecond))
+	text := fmt.Sprintf("for %v of its own clock", event.Validity(&e).Round(time.Microsecond))
+	if event.ReturnedAt(t.h, &e) < e.At {
+		text += ": " + t.h.Text(e.Note)
+	}
+	return text
 }
 
 // message returns what happens to a message, or "" for any other event.

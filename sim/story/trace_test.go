@@ -2,8 +2,12 @@ package story
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"driftlock/internal/simdata/event"
+	"driftlock/sim/history"
 )
 
 func TestFiltersSelectPartOfTheWholeTrace(t *testing.T) {
@@ -26,5 +30,17 @@ func TestFiltersSelectPartOfTheWholeTrace(t *testing.T) {
 		if got := slices.Collect(Select(h, v, filter)); !slices.Equal(got, want) {
 			t.Errorf("%+v selects\n%v, want\n%v", filter, got, want)
 		}
+	}
+}
+
+func TestTraceNamesThePauseBeforeALateGrant(t *testing.T) {
+	t.Parallel()
+	h, v := run(t, "testdata/slewed-nodes.json", nil)
+	grant := slices.IndexFunc(h.All, func(e history.Event) bool { return e.Kind == history.Granted })
+	h.Closed = false // a closed history takes no new text
+	h.All[grant].Note = h.Number(event.LateNote(time.Microsecond))
+	const want = "of its own clock: the lock returned this result before a pause of 1µs"
+	if !slices.ContainsFunc(Lines(h, v), func(l Line) bool { return strings.Contains(l.Text, want) }) {
+		t.Errorf("no line of the trace has %q", want)
 	}
 }

@@ -13,31 +13,35 @@ import (
 // The checks of wrong-result compare what a client was told with what the nodes really did.
 
 // wrongResult reports that a client was told something untrue about its lock, such as that it
-// "holds" it. The format says what is wrong with that.
+// "holds" it. The format says what is wrong with that. The text has the time at which the lock returned. The violation
+// has the time of its event, so that a trace reaches that event.
 func wrongResult(c *Checker, e *history.Event, told, format string, args ...any) {
-	key := c.h.Text(e.Key)
+	key, toldAt := c.h.Text(e.Key), e.At
+	if e.Kind == history.Granted || e.Kind == history.Extended {
+		toldAt = event.ReturnedAt(c.h, e)
+	}
 	c.report(Violation{Invariant: scenario.WrongResult, At: e.At, Key: key}, 1e9,
-		"%s was told at %v that it %s the lock on %q"+format, append([]any{c.client(e), e.At, told, key}, args...)...)
+		"%s was told at %v that it %s the lock on %q"+format, append([]any{c.client(e), toldAt, told, key}, args...)...)
 }
 
-// checkGrant: a lock that a client gets was granted by a quorum and has not expired.
+// checkGrant: a lock that a client gets was granted by a quorum and had not expired when the call returned.
 func checkGrant(c *Checker, e *history.Event) {
 	reading := e.Local
 	if returnedAt := event.ReturnedAt(c.h, e); returnedAt < e.At {
 		reading = c.clock(int(e.Client)).At(returnedAt)
 	}
 	if reading >= event.Deadline(e) {
-		wrongResult(c, e, "holds", ", which had expired %v before", -event.Validity(e))
+		wrongResult(c, e, "holds", ", which had expired %v before", time.Duration(reading-event.Deadline(e)))
 	}
 	if a := c.attemptOf(e.Owner); a.Event != nil && a.granted < c.quorum() {
 		wrongResult(c, e, "holds", ", which only %d of %d servers had granted", a.granted, len(c.nodes))
 	}
 }
 
-// checkExtension: a lock that is over can't be extended.
+// checkExtension: a lock that was over when the call returned can't be extended.
 func checkExtension(c *Checker, e *history.Event, l *Lease) {
-	if event.ReturnedAt(c.h, e) >= l.TrustEnds {
-		wrongResult(c, e, "still holds", ", which had ended %v before", time.Duration(e.At-l.TrustEnds))
+	if returnedAt := event.ReturnedAt(c.h, e); returnedAt >= l.TrustEnds {
+		wrongResult(c, e, "still holds", ", which had ended %v before", time.Duration(returnedAt-l.TrustEnds))
 	}
 }
 

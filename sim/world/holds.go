@@ -139,7 +139,7 @@ func (p *Process) noteTTL(ttl time.Duration) { p.ttl.Store(int64(ttl)) }
 // milliseconds returns a TTL as events store it.
 func milliseconds(ttl time.Duration) uint32 { return uint32(min(ttl.Milliseconds(), 1<<32-1)) }
 
-// lateness returns the text for the note of a grant or an extension. A note waits for its goroutine's turn, and meanwhile
+// lateness returns the note of a grant or an extension. The event is recorded in its goroutine's turn, and until then
 // a fault at another goroutine's call can pause the client. See event.ReturnedAt.
 func (p *Process) lateness(returnedAt int64) string {
 	_, onMachines := p.w.driver.(supervisor) // elsewhere code runs on during a pause, so the time of its return says nothing

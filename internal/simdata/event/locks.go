@@ -24,6 +24,7 @@ func Deadline(e *history.Event) int64 { return grants.must(e).Value }
 // Validity returns for how long from now a holder trusts that lock, on its own clock. The lock must have a deadline.
 func Validity(e *history.Event) time.Duration { return time.Duration(Deadline(e) - e.Local) }
 
+// lateNote is stored in recorded histories, and ReturnedAt parses it, so its wording must stay.
 const lateNote = "the lock returned this result before a pause of "
 
 // LateNote returns the note of a grant or an extension that is recorded after a pause of which the lock could not know.
