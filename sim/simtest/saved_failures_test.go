@@ -50,7 +50,7 @@ func neverRenews(p *sim.Process) {
 func TestSavedFaultAtLockIsTriedAtItsCommands(t *testing.T) {
 	machines.Need(t)
 	d := newDesk(t, "never renews")
-	const replay = "DRIFTLOCK_SCENARIO=testdata/driftlock/TestSubject.json $TEST"
+	const replay = "DRIFTLOCK_SCENARIO=testdata/driftlock/TestSubject.json $TEST -rapid.shrinktime=10m"
 	d.shell("PING=1 $TEST -rapid.shrinktime=10m", "Cause: .* before the reply to its acquire", "status 1")
 	d.shell(replay, "Cause: .* before the reply to its SET", "status 1")
 }

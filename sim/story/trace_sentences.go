@@ -153,7 +153,8 @@ func (t *formatter) lock(e history.Event) string {
 	return ""
 }
 
-// trust returns how long a holder will trust its lock, by its own clock. It names a pause that has used up some of that time.
+// trust returns how long a holder will trust its lock, by its own clock.
+// If the holder was paused after the lock had returned, the text says so.
 func (t *formatter) trust(e history.Event) string {
 	if event.Deadline(&e) == scenario.Never {
 		return "without a deadline"
