@@ -1,4 +1,4 @@
-// Package warnings runs the examples of docs/reference/warnings.md. Each must get its warning.
+// Package warnings has code that provokes the warnings of docs/reference/warnings.md. Each example must get its warning.
 package warnings
 
 import (

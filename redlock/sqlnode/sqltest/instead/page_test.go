@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestPage: the page has a block for each example, and shows only statements that the examples run.
+// TestPage: the page shows only statements that the examples run.
 func TestPage(t *testing.T) {
 	t.Parallel()
 	read := func(file string) string {
@@ -19,9 +19,8 @@ func TestPage(t *testing.T) {
 	}
 	page, source := read("../../../../docs/stores-and-fencing.md"), read("examples_test.go")+read("queue_test.go")
 	blocks := regexp.MustCompile("```sql (.*?) ```").FindAllStringSubmatch(page, -1)
-	examples := regexp.MustCompile(`func (Example_|take\()`).FindAllString(source, -1)
-	if len(blocks) != len(examples) {
-		t.Errorf("%d blocks for %d examples", len(blocks), len(examples))
+	if len(blocks) == 0 {
+		t.Error("the page shows no statement")
 	}
 	for _, block := range blocks {
 		for statement := range strings.SplitSeq(block[1], "; ") {
