@@ -20,7 +20,8 @@ func TestUnfenced(t *testing.T) {
 	cmd := exec.Command(os.Args[0], "-test.run=^TestUnfenced$", "-rapid.seed=1", "-rapid.nofailfile")
 	cmd.Env = append(os.Environ(), "FAIL=1")
 	report, err := cmd.CombinedOutput()
-	want := regexp.MustCompile(`(?s)lost-update in aimed run .*Cause: +c\d could not reach A and storage`)
+	want := regexp.MustCompile(`(?s)lost-update in aimed run .*` +
+		`Cause: +c\d's PUT at storage.go:\d+( from \S+)*\s+arrived \S+ late`)
 	if err == nil || !want.Match(report) {
 		t.Errorf("want a failure that matches %q, got:\n%s", want, report)
 	}

@@ -49,7 +49,7 @@ func checkDeposits(t *testing.T, space sim.Space, deposit Deposit) {
 
 // To see a report: FAIL=1 go tool replay test -run TestLostUpdate -rapid.nofailfile
 func TestLostUpdate(t *testing.T) {
-	space := sim.Service().Durable().Without("partition") // a partition also delays the UPDATE, but its report is harder to read
+	space := sim.Service().Durable().Without("partition") // a partition finds the bug too, but the manual shows the late UPDATE
 	pgtest.Fails(t, func() { checkDeposits(t, space, Plain) }, "the balance and the ledger differ",
 		child.ReportIn(t, "../../docs/databases.md", "PostgreSQL and MySQL"))
 }

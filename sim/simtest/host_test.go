@@ -65,6 +65,14 @@ func searchWith(t *testing.T, sp sim.Space, w sim.Workload, opts ...sim.Option) 
 	return search.New(newJudge(t, w, opts...), sp.Hosts("store"), search.Config{})
 }
 
+// The holder waits for its PUT and renews its lock meanwhile, so no single late request can stand for the partition.
+func TestRequestThatPartitionHoldsBackOnMachines(t *testing.T) {
+	machines.Need(t)
+	s := searchWith(t, sim.Service(), asksUnderLock("GET", "PUT"), HTTPHost("store", plainLedger))
+	_, reported := reportOf(t, s, s.Aim(always))
+	mustMatch(t, reported, `Cause: c\d could not reach A and store .* Try: a request can`)
+}
+
 func TestLateRequestOnMachines(t *testing.T) {
 	machines.Need(t)
 	s := searchWith(t, sim.Service().Without("partition"), asksUnderLock("GET", "PUT"), HTTPHost("store", plainLedger))

@@ -184,7 +184,7 @@ func TestUserFindsARetryThatCountsTwice(t *testing.T) {
 				return http.StatusOK
 			})
 		}
-		simtest.Check(t, replicas().Without("partition"), replica, shop, simtest.Users(1, func(p *sim.Process) {
+		simtest.Check(t, replicas(), replica, shop, simtest.Users(1, func(p *sim.Process) {
 			for p.Sleep(time.Second) == nil && visit("http://shop:8080") == "" {
 			}
 		}))

@@ -58,11 +58,18 @@ func readWithoutToken(h *history.History, write *history.Event) bool {
 	return event.FencingToken(&h.All[event.ReadStep(write)-1]) == 0
 }
 
-// servedLate reports whether an event is a write without a token, for a request that an aimed fault has made late.
+// servedLate reports whether an event is a write without a token, for a request that an aimed fault or a partition has made
+// late.
 func servedLate(o *outcome.Outcome, e *history.Event) bool {
-	late := func(s history.Strike) bool { return s.Kind == scenario.LateRequest }
-	return event.IsUnfencedWrite(e) && event.ByHandler(e) && o.HasOnlyAimedFaults() &&
-		slices.ContainsFunc(o.History.Strikes, late)
+	if !event.IsUnfencedWrite(e) || !event.ByHandler(e) {
+		return false
+	}
+	wasStruck := func(s history.Strike) bool { return s.Kind == scenario.LateRequest }
+	if o.HasOnlyAimedFaults() && slices.ContainsFunc(o.History.Strikes, wasStruck) {
+		return true
+	}
+	wasHeldBack := func(a scenario.Aimed) bool { return a.Kind == scenario.LateRequest }
+	return slices.ContainsFunc(disturbedCalls(o, byCuts(o.Scenario.Network.Cuts)), wasHeldBack)
 }
 
 // lateGrant reports whether the only fault of a run made the code read late that a command had got it a lock.

@@ -10,6 +10,7 @@ import (
 	"driftlock/internal/check/target"
 	"driftlock/internal/run/event"
 	"driftlock/internal/run/fault"
+	"driftlock/internal/run/notes/callinfo"
 	"driftlock/internal/text/timeline"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -17,37 +18,45 @@ import (
 	"driftlock/sim/verdict"
 )
 
-// This file replaces messages that are late or lost by chance, or by their number, with faults that are aimed at a call.
-// Those name a line in the report, and still strike when the code makes another request before.
+// This file replaces messages that are late or lost by chance, by their number or in a partition, with faults that are aimed
+// at a call. Those name a line in the report, and still strike when the code makes another request before.
 
 const (
 	mostSuspects = 16 // disturbed calls that are tried
 	mostAttempts = 4  // of one call: go-redis retries three times
 )
 
-// withNamedFaults returns a run with the same failure in which chance disturbs no message, or nil.
+// withNamedFaults returns a run with the same failure in which a fault at a call stands for one of the network, or nil.
 func (d Diagnoser) withNamedFaults(ctx context.Context, sp space.Space, o *outcome.Outcome) *outcome.Outcome {
 	quiet := o.Scenario.Clone()
 	n := &quiet.Network
 	n.Request, n.Reply, n.Rules = network.Path{Delay: n.Request.Delay}, network.Path{Delay: n.Reply.Delay}, nil
-	named := d.withOneOf(ctx, sp, o, quiet, messageFaults(&o.Scenario.Network))
-	if named != nil || o.Notes.Inputs == nil || len(n.Cuts) == 0 {
+	if named := d.withOneOf(ctx, sp, o, quiet, disturbedCalls(o, byChance(&o.Scenario.Network)), mostAttempts); named != nil {
 		return named
 	}
-	n.Cuts = nil // a cut has a fixed time, so shrinking could remove no action before it
-	return d.withOneOf(ctx, sp, o, quiet, []scenario.Aimed{{Kind: fault.LostRequest}, {Kind: fault.LostReply}})
+	if len(n.Cuts) == 0 || !d.judge.HasWorkload() {
+		return nil
+	}
+	n.Cuts = nil
+	attempts := 1 // a partition is easier to read than a fault at each retry
+	if o.Notes.Inputs != nil {
+		attempts = mostAttempts // but it has a fixed time, so shrinking could remove no action before it
+	}
+	return d.withOneOf(ctx, sp, o, quiet, disturbedCalls(o, byCuts(o.Scenario.Network.Cuts)), attempts)
 }
 
-// withOneOf returns a run of a quieter scenario with the same failure, in which a call meets one of some faults, or nil.
-func (d Diagnoser) withOneOf(ctx context.Context, sp space.Space, o *outcome.Outcome, quiet scenario.Scenario, faults []scenario.Aimed) *outcome.Outcome {
-	suspects := disturbedCalls(o, faults)
+// withOneOf returns a run of a quieter scenario with the same failure, or nil. In it, one of the suspects strikes at most so
+// many attempts of its call.
+func (d Diagnoser) withOneOf(
+	ctx context.Context, sp space.Space, o *outcome.Outcome, quiet scenario.Scenario, suspects []scenario.Aimed, attempts int,
+) *outcome.Outcome {
 	if len(suspects) == 0 || ctx.Err() != nil || !space.Contains(sp, quiet, o.Scenario) {
 		return nil
 	}
 	undisturbed := d.judge.Try(quiet).Keep()
 	for _, suspect := range suspects {
 		last := undisturbed
-		for attempt := 0; attempt < mostAttempts && !last.Failed() && ctx.Err() == nil; attempt++ {
+		for attempt := 0; attempt < attempts && !last.Failed() && ctx.Err() == nil; attempt++ {
 			variants := search.Retargeted(d.judge, sp, last, suspect)
 			if len(variants) == 0 || isHarder(variants[0], o.Scenario) {
 				break
@@ -95,19 +104,16 @@ func isHarder(sc, than scenario.Scenario) bool {
 
 // disturbedCalls returns aimed faults that do what the network may have done to the calls of a run. Each line of code gets a
 // turn before any gets its second.
-func disturbedCalls(o *outcome.Outcome, possible []scenario.Aimed) []scenario.Aimed {
+func disturbedCalls(o *outcome.Outcome, fateOf disturbance) []scenario.Aimed {
 	h := o.History
-	if len(possible) == 0 {
-		return nil
-	}
 	var first, again []scenario.Aimed
 	requests, seen := timeline.Of(h, nil), map[string]bool{}
 	for n := range h.Calls {
 		r := requests.Request(&h.Calls[n])
-		for _, a := range possible {
-			if r == nil || r.Struck || r.At > o.At() || !mayHaveMet(r, a) {
-				continue
-			}
+		if r == nil || r.Struck || r.At > o.At() {
+			continue
+		}
+		for _, a := range fateOf(r) {
 			list, source := &first, string(a.Kind)+r.Name+r.Where()
 			if seen[source] {
 				list = &again
@@ -122,29 +128,63 @@ func disturbedCalls(o *outcome.Outcome, possible []scenario.Aimed) []scenario.Ai
 	return all[:min(len(all), mostSuspects)]
 }
 
-// messageFaults returns the kinds and lengths of the faults that a network has for single messages. Either direction counts,
-// because a call also suffers from what happens to the handshake before it.
-func messageFaults(n *network.Config) (faults []scenario.Aimed) {
+// A disturbance returns the kinds and lengths of the faults that do to a request what the network may have done to it.
+type disturbance func(*timeline.Request) []scenario.Aimed
+
+// A leg is the way of a request, or that of its reply.
+type leg struct {
+	left, arrived callinfo.Instant
+	late, lost    scenario.AimedKind
+}
+
+// legsOf returns those that have begun.
+func legsOf(r *timeline.Request) []leg {
+	legs := []leg{
+		{r.Sent(), r.Served, fault.LateRequest, fault.LostRequest},
+		{r.Served, r.Returned, fault.LateReply, fault.LostReply},
+	}
+	return slices.DeleteFunc(legs, func(l leg) bool { return !l.left.Happened() })
+}
+
+func (l leg) delay() clock.Duration { return clock.Duration(l.arrived.At - l.left.At) }
+
+// byChance is the disturbance by the faults that a network has for single messages. Either direction counts, because a call
+// also suffers from what happens to the handshake before it.
+func byChance(n *network.Config) disturbance {
 	late, loses := max(n.Request.SlowBy, n.Reply.SlowBy), n.Request.LossPPM+n.Reply.LossPPM > 0
 	for _, rule := range n.Rules {
 		late, loses = max(late, rule.Late), loses || rule.Drop
 	}
-	if late > 0 {
-		faults = append(faults, scenario.Aimed{Kind: fault.LateRequest, For: late}, scenario.Aimed{Kind: fault.LateReply, For: late})
+	return func(r *timeline.Request) (faults []scenario.Aimed) {
+		for _, l := range legsOf(r) {
+			if late > 0 && (!l.arrived.Happened() || l.delay() >= late) {
+				faults = append(faults, scenario.Aimed{Kind: l.late, For: late})
+			}
+			if loses && !l.arrived.Happened() {
+				faults = append(faults, scenario.Aimed{Kind: l.lost})
+			}
+		}
+		return faults
 	}
-	if loses {
-		faults = append(faults, scenario.Aimed{Kind: fault.LostRequest}, scenario.Aimed{Kind: fault.LostReply})
-	}
-	return faults
 }
 
-// mayHaveMet reports whether a request or its reply has fared as it would with a fault.
-func mayHaveMet(r *timeline.Request, a scenario.Aimed) bool {
-	left, arrived := r.Sent(), r.Served
-	if fault.Aimed(a.Kind).Victim == fault.Reply {
-		left, arrived = r.Served, r.Returned
+// byCuts is the disturbance by partitions. TCP delivers a message when the partition is over, unless its connection was reset.
+func byCuts(cuts []network.Cut) disturbance {
+	return func(r *timeline.Request) (faults []scenario.Aimed) {
+		for _, l := range legsOf(r) {
+			hasOutlasted := func(c network.Cut) bool {
+				end := int64(c.At + c.For)
+				return c.For > 0 && l.left.At < end && end <= l.arrived.At
+			}
+			switch {
+			case !l.arrived.Happened():
+				faults = append(faults, scenario.Aimed{Kind: l.lost})
+			case slices.ContainsFunc(cuts, hasOutlasted):
+				faults = append(faults, scenario.Aimed{Kind: l.late, For: l.delay()})
+			}
+		}
+		return faults
 	}
-	return left.Happened() && (!arrived.Happened() || a.For > 0 && clock.Duration(arrived.At-left.At) >= a.For)
 }
 
 // noteFunctions writes into the scenario of a run which function has made each struck call, for the search near it.
