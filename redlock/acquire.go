@@ -56,7 +56,8 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 	called := l.began()
 	p.called = called
 	var admitted bool
-	if set := waitingSetOf(ctx); set != nil {
+	set := waitingSetOf(ctx)
+	if set != nil {
 		admitted = set.enter(l)
 		p.policy = set.watchingOverload(p, l, key)
 	} else {
@@ -85,6 +86,8 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 				break
 			}
 		}
+		// Without a limit at the gate, an attempt is overloaded only after its turn. A set does not queue again.
+		t.hadTurn = set != nil && t.maxWait == maxTTL && f != nil && f.class == ErrOverloaded
 		e := Event{Kind: Attempted, Key: key, Attempt: n}
 		if f != nil { // a nil *failure in an error would not be nil
 			e.Err = f

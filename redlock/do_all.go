@@ -30,7 +30,9 @@ import (
 // The context of fn ends with ctx, and when any key is lost; the others are kept until fn returns. So nil means that fn
 // returned nil and held all keys all the while. Whatever the result, DoAll releases every key that it got.
 //
-// A set with more keys than the lock can keep renewed gets ErrOverloaded. For WithMaxWaiters, a call counts once.
+// A set with more keys than the lock can keep renewed gets ErrOverloaded, two to six TTLs after its first key. Near the
+// limit that takes longer, since such a set may still succeed. If other locks hold the room that a set needs, it waits
+// for them, and gives back its keys for a while whenever it stalls. For WithMaxWaiters, a call counts once.
 //
 // The keys are separate locks, so they may be in different slots of a cluster, and observers get events for each.
 func DoAll(
@@ -43,7 +45,7 @@ func DoAll(
 	s := &keySet{locker: l, ttl: ttl, caller: ctx, keys: slices.Compact(slices.Sorted(slices.Values(keys)))}
 	s.watches = make([]atomic.Pointer[watch], len(s.keys))
 	s.ctx, s.cancel = context.WithCancelCause(ctx)
-	s.waiting = &waitingSet{keys: s.keys, ttl: ttl}
+	s.waiting = &waitingSet{keys: s.keys, ttl: ttl, watches: s.watches}
 	defer func() {
 		defer s.waiting.leave()
 		s.cancel(nil)
@@ -78,9 +80,13 @@ type keySet struct {
 // however many keys are contended, the number of requests grows only linearly.
 const fewestAtOnce, mostAtOnce = 4, batchsize.Default
 
+// The pauses of a set that makes room grow up to this, so that many sets spread out until one of them fits.
+const mostPauseTTLs = 24
+
 // acquire returns nil when all keys are held.
 func (s *keySet) acquire() error {
 	held, width, mustWait := 0, mostAtOnce, true
+	longestPause := 3 * s.ttl
 	for held < len(s.keys) && s.firstLoss() == nil {
 		if mustWait {
 			err := s.take(held, s.locker.Acquire)
@@ -92,7 +98,8 @@ func (s *keySet) acquire() error {
 			case stall.refusal != nil:
 				return stall.refusal
 			case held > 0: // otherwise it has nothing to give back, and just asks again
-				s.makeRoom(held)
+				s.makeRoom(held, longestPause)
+				longestPause = min(2*longestPause, mostPauseTTLs*s.ttl)
 				held = 0
 			}
 			continue
@@ -109,10 +116,11 @@ func (s *keySet) acquire() error {
 }
 
 // makeRoom gives back all keys, and lets other calls use the capacity for a while.
-func (s *keySet) makeRoom(held int) {
+func (s *keySet) makeRoom(held int, longestPause time.Duration) {
 	lock := s.watches[0].Load().lock
+	lock.lastRetreat.Store(&retreat{at: lock.clock.Now(), size: len(s.keys)})
 	s.release(0, held)
-	pause, _ := lock.drawBackoff(Between(s.ttl, 3*s.ttl), 1, nil)
+	pause, _ := lock.drawBackoff(Between(s.ttl, longestPause), 1, nil)
 	lock.sleep(s.ctx, pause)
 }
 
@@ -130,9 +138,11 @@ func (s *keySet) tryRange(from, end int) (missing int, _ error) {
 	for missing < end && s.watches[missing].Load() != nil {
 		missing++
 	}
-	wasOverloaded := missing < end && errors.Is(errs[missing-from], ErrOverloaded)
-	if wasOverloaded && s.waiting.staysTooLarge(lock.clock.Now(), s.waiting.shortage(lock, s.keys[missing])) {
-		return missing, s.waiting.errTooLarge(s.keys[missing])
+	if missing < len(s.keys) {
+		wasOverloaded := missing < end && errors.Is(errs[missing-from], ErrOverloaded)
+		if stall := s.waiting.judge(lock, s.keys[missing], wasOverloaded); stall != nil && stall.refusal != nil {
+			return missing, stall.refusal
+		}
 	}
 	s.release(missing, end)
 	return missing, nil

@@ -4,25 +4,28 @@ package redlock
 // set that is too large would take keys until their renewals fill the lanes, and then shut out every caller for good.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"driftlock/redlock/internal/batchsize"
 	"driftlock/redlock/internal/gate"
 )
 
-// Near the limit, an attempt still gets through now and then. So an overloaded set gets a trial of trialTTLs. It has
-// stalled if at that pace the rest of its keys would take more than mostTrials, and other locks have made no room.
-const trialTTLs, mostTrials = 2, 4
+// Near the limit, an attempt still gets through now and then. So an overloaded set gets a trial of at least trialTTLs.
+// It has stalled if at that pace the rest of its keys would take more than mostTTLs, and other locks have made no room.
+const trialTTLs, mostTTLs = 2, 8
 
 // A waitingSet is a DoAll whose work has not begun. A lock finds it in the context of a call, also behind a wrapper.
 type waitingSet struct {
-	keys []string
-	ttl  time.Duration
+	keys    []string // sorted
+	ttl     time.Duration
+	watches []atomic.Pointer[watch] // of each key; nil unless it is held
 
 	mu       sync.Mutex // guards the rest
 	locks    []*core    // each counts the set as one waiter, and as an attempt that Close waits for
@@ -31,14 +34,24 @@ type waitingSet struct {
 	stall    *stall // has ended the last Acquire
 	attempts int    // of the calls that stalls have ended
 
-	tooLargeSince time.Time // when it was first above the throughput; zero: it was not at the last overloaded attempt
+	sizes         map[*gate.Gate]int // see sizeAt
+	tooLargeSince time.Time          // zero: it was not above the limit at its last step
+	queuedSince   time.Time          // when it asked for its first key; zero: the gate was not full then
 }
 
-// A trial measures the progress of a set under overload.
+// A trial is the time since a set under overload last made progress.
 type trial struct {
-	began  time.Time
-	held   int               // keys, at that time
-	others batchsize.PerHour // the fewest renewals of other locks at the start of this trial and those before it
+	began    time.Time
+	next     int               // the index of the first key that it lacked then
+	first    time.Time         // when the first trial with this shortage began
+	others   batchsize.PerHour // the fewest renewals of other locks since then
+	shortage gate.Shortage
+}
+
+// A retreat is a set that has given back its keys to make room.
+type retreat struct {
+	at   time.Time
+	size int
 }
 
 // A stall is a time in which renewals have left no room for the further keys of a set.
@@ -96,80 +109,121 @@ func (s *waitingSet) watchingOverload(p patience, l *core, key string) RetryPoli
 	if !p.inLine { // the call does not wait
 		return p.policy
 	}
+	if key == s.keys[0] {
+		s.noteStart(l, key)
+	}
 	return func(n int, err error) (least, most time.Duration, again bool) {
 		if !errors.Is(err, ErrOverloaded) {
 			s.endTrial()
 			return p.policy(n, err)
 		}
 		least, most, again = p.policy(n+s.earlierAttempts(), err) // so a policy that gives up still does
-		shortage := s.shortage(l, key)
-		isFarTooLarge := s.staysTooLarge(l.clock.Now(), shortage)
-		isSlow := s.failsTrial(l, key)
-		switch {
-		case !again:
-		case isFarTooLarge, shortage == gate.AboveBooked && isSlow:
-			s.noteStall(n, &stall{refusal: s.errTooLarge(key)})
-		case shortage == gate.WithinBooked && isSlow:
-			s.noteStall(n, new(stall))
-		default:
-			return least, most, true
+		if !again {
+			return 0, 0, false
 		}
-		return 0, 0, false
+		if found := s.judge(l, key, true); found != nil {
+			s.noteStall(n, found)
+			return 0, 0, false
+		}
+		return least, most, true
 	}
 }
 
-// staysTooLarge is told the shortage after an overloaded attempt. It reports whether the set has been above the
-// throughput for a TTL. A server that is slow for a moment lowers the throughput too.
-func (s *waitingSet) staysTooLarge(now time.Time, shortage gate.Shortage) bool {
+// noteStart is told that the set, which holds nothing, asks for its first key.
+func (s *waitingSet) noteStart(l *core, key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if shortage != gate.AboveThroughput {
+	s.tooLargeSince, s.queuedSince = time.Time{}, time.Time{}
+	if l.gateOf(key).Full() {
+		s.queuedSince = l.clock.Now()
+	}
+}
+
+// judge is told that the set lacks key after a step. It returns nil if the set is to keep its keys and go on.
+func (s *waitingSet) judge(l *core, key string, wasOverloaded bool) *stall {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	g := l.gateOf(key)
+	if s.staysTooLarge(l, g) {
+		return &stall{refusal: s.errTooLarge(key)}
+	}
+	if !wasOverloaded {
+		return nil
+	}
+	next, _ := slices.BinarySearch(s.keys, key)
+	held := s.countAt(l, g, func(i int) bool { return s.watches[i].Load() != nil })
+	now, others, shortage := l.clock.Now(), g.BookedBeside(held, s.ttl), g.ShortageFor(s.sizeAt(l, g), held, s.ttl)
+	if s.trial == nil || s.trial.shortage != shortage {
+		s.trial = &trial{began: now, next: next, first: now, others: others, shortage: shortage}
+	}
+	switch late := s.lateBy(now, next, others); {
+	case shortage == gate.AboveBooked && late >= 0:
+		return &stall{refusal: s.errTooLarge(key)}
+	case shortage == gate.WithinBooked && next > 0 && late >= s.extraPatience(l):
+		return new(stall)
+	}
+	return nil
+}
+
+// staysTooLarge reports whether the gate is full, and the set has been above its limit for a trial, or for a TTL if it
+// is twice as large. A server that is slow for a moment lowers the limit too. The caller holds mu.
+func (s *waitingSet) staysTooLarge(l *core, g *gate.Gate) bool {
+	if !g.AboveLimit(len(s.keys), s.ttl) || !g.AboveLimit(s.sizeAt(l, g), s.ttl) { // the first test needs no count
 		s.tooLargeSince = time.Time{}
 		return false
 	}
-	if s.tooLargeSince.IsZero() {
-		s.tooLargeSince = now
+	now, grace := l.clock.Now(), trialTTLs*s.ttl
+	s.tooLargeSince = cmp.Or(s.tooLargeSince, now)
+	if g.AboveLimit(s.sizeAt(l, g)/2, s.ttl) {
+		grace = s.ttl
 	}
-	return now.Sub(s.tooLargeSince) >= s.ttl
+	return now.Sub(s.tooLargeSince) >= grace && g.Full()
 }
 
-// failsTrial is told that an attempt for key was overloaded. It reports whether a trial has ended with too few new keys.
-// A set passes while the other locks get fewer: if it gave back its keys, new jobs would take the room each time.
-func (s *waitingSet) failsTrial(l *core, key string) bool {
-	now, g := l.clock.Now(), l.gateOf(key)
-	held, _ := slices.BinarySearch(s.keys, key)
-	others := g.BookedBeside(l.countAt(g, s.keys[:held]), s.ttl)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	last := s.trial
-	if last != nil && now.Sub(last.began) < trialTTLs*s.ttl {
-		return false
+// lateBy returns for how long the set has stalled, which is negative during its trial. A new trial begins when the set
+// keeps pace, or the other locks get fewer: if it gave back its keys then, new jobs would take the room each time.
+// The caller holds mu.
+func (s *waitingSet) lateBy(now time.Time, next int, others batchsize.PerHour) time.Duration {
+	t, least := s.trial, trialTTLs*s.ttl
+	perKey := mostTTLs * s.ttl / time.Duration(max(len(s.keys)-next, 1)) // a wrapper may lock keys of its own
+	earned, took := time.Duration(next-t.next)*perKey, now.Sub(t.began)
+	if others < t.others || earned >= max(took, least) {
+		t.began, t.next, t.others = now, next, min(others, t.others)
+		return -least
 	}
-	s.trial = &trial{began: now, held: held, others: others}
-	if last == nil || others < last.others {
-		return false
-	}
-	s.trial.others = last.others
-	return (held-last.held)*mostTrials < len(s.keys)-held
+	return took - max(earned+perKey, least) // its next attempt may succeed
 }
 
+// extraPatience returns for how long a set that has stalled keeps its keys: as long as it took to get that far. So it
+// outlasts jobs that end slowly, and a lock that is full without it, where new jobs would just take the room. The time
+// counts from the last retreat of a set of similar size, or such sets would outwait each other. The caller holds mu.
+func (s *waitingSet) extraPatience(l *core) time.Duration {
+	since := cmp.Or(s.queuedSince, s.trial.first)
+	if r := l.lastRetreat.Load(); r != nil && r.at.After(since) && 2*r.size >= len(s.keys) {
+		since = r.at
+	}
+	return max(s.trial.began.Sub(since), 0)
+}
+
+// endTrial is told that an attempt has failed for another reason than overload.
 func (s *waitingSet) endTrial() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.trial = nil
+	s.trial, s.tooLargeSince = nil, time.Time{}
 }
 
-// shortage judges the keys that share a gate with key. In a cluster, those are the keys of its shard.
-func (s *waitingSet) shortage(l *core, key string) gate.Shortage {
-	g := l.gateOf(key)
-	held, _ := slices.BinarySearch(s.keys, key)
-	return g.ShortageFor(l.countAt(g, s.keys), l.countAt(g, s.keys[:held]), s.ttl)
+// sizeAt returns how many keys of the set have the gate g. In a cluster, each shard has one. The caller holds mu.
+func (s *waitingSet) sizeAt(l *core, g *gate.Gate) int {
+	if s.sizes[g] == 0 {
+		put(&s.sizes, g, s.countAt(l, g, func(int) bool { return true }))
+	}
+	return s.sizes[g]
 }
 
-// countAt returns how many of the keys have the gate g.
-func (l *core) countAt(g *gate.Gate, keys []string) (n int) {
-	for _, key := range keys {
-		if l.gateOf(key) == g {
+// countAt returns how many of the keys that count have the gate g.
+func (s *waitingSet) countAt(l *core, g *gate.Gate, counts func(i int) bool) (n int) {
+	for i, key := range s.keys {
+		if counts(i) && l.gateOf(key) == g {
 			n++
 		}
 	}

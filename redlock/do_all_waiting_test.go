@@ -34,9 +34,10 @@ func TestDoAllBeyondCapacityIsRefused(t *testing.T) {
 		ttls time.Duration
 		want []error
 	}{
-		{90, 10, nil},
-		{170, 40, []error{redlock.ErrOverloaded}},  // the order of goroutines decides when: mostly after 10 TTLs
-		{1000, 12, []error{redlock.ErrOverloaded}}, // mostly after 4
+		{90, 3, nil},
+		{130, 15, []error{redlock.ErrOverloaded}}, // the order of goroutines decides when: mostly after 8 TTLs
+		{170, 8, []error{redlock.ErrOverloaded}},  // mostly after 4
+		{1000, 5, []error{redlock.ErrOverloaded}}, // mostly after 2.3
 	} {
 		inBubble(t, func(t *testing.T) {
 			l, nodes := newSlowLock(t)
@@ -67,32 +68,76 @@ func TestDoAllMakesRoom(t *testing.T) {
 	})
 }
 
+// besideWorkers runs f while so many workers take one job after another. The n-th job of a worker lasts for ttls.
+func besideWorkers(t *testing.T, l redlock.Locker, workers int, ttls func(worker, n int) time.Duration, f func()) {
+	ctx, stop := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	for i, key := range numberedKeys("worker", workers) {
+		running.Go(func() {
+			for n := 0; ctx.Err() == nil; n++ {
+				redlock.Do(ctx, l, key, setTTL, func(held context.Context, _ redlock.Token) error {
+					select {
+					case <-held.Done():
+						if ctx.Err() == nil {
+							t.Errorf("a worker lost its lock: %v", context.Cause(held))
+						}
+					case <-time.After(ttls(i, n) * setTTL):
+					}
+					return nil
+				})
+			}
+		})
+	}
+	time.Sleep(2 * setTTL)
+	f()
+	stop()
+	running.Wait()
+}
+
 // TestDoAllOutlastsLongJobs: workers take the next job whenever there is room, so the set must keep what it has.
 func TestDoAllOutlastsLongJobs(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
-		const job = 60 * setTTL
 		l, _ := newSlowLock(t)
-		ctx, stop := context.WithCancel(t.Context())
-		work := func(ctx context.Context, _ redlock.Token) error {
-			select {
-			case <-ctx.Done():
-			case <-time.After(job):
+		job := func(worker, n int) time.Duration {
+			if n == 0 {
+				return time.Duration(3 + worker)
 			}
-			return nil
+			return 60
 		}
-		var workers sync.WaitGroup
-		for _, key := range numberedKeys("worker", 60) {
-			workers.Go(func() {
-				for ctx.Err() == nil {
-					redlock.Do(ctx, l, key, setTTL, work)
-				}
-			})
-			time.Sleep(job / 60)
-		}
-		wantError(t, doAllWithin(t, l, "k", 90, 80))
-		stop()
-		workers.Wait()
+		besideWorkers(t, l, 60, job, func() { wantError(t, doAllWithin(t, l, "k", 90, 80)) })
+	})
+}
+
+// TestDoAllGetsThroughFullLock: there are more workers than the lock can renew, so it is full without the set too.
+func TestDoAllGetsThroughFullLock(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, _ := newSlowLock(t)
+		job := func(int, int) time.Duration { return 20 }
+		besideWorkers(t, l, 200, job, func() { wantError(t, doAllWithin(t, l, "k", 100, 150)) })
+	})
+}
+
+// TestDoAllThatNeverFitsStaysAway: other locks are held for good. The set comes back less and less often.
+func TestDoAllThatNeverFitsStaysAway(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		ctx, stop := context.WithTimeout(t.Context(), 200*setTTL)
+		defer stop()
+		var released time.Time
+		l, _ := newSlowLock(t, redlock.WithObserver(observer(func(e redlock.Event) {
+			switch {
+			case e.Key != "k/0000":
+			case e.Kind == redlock.Released:
+				released = time.Now()
+			case e.Kind == redlock.Granted && !released.IsZero() && time.Since(released) > 5*setTTL:
+				stop()
+			}
+		})))
+		besideWorkers(t, l, 60, func(int, int) time.Duration { return 1000 }, func() {
+			wantError(t, redlock.DoAll(ctx, l, numberedKeys("k", 90), setTTL, mustNotRun(t)), context.Canceled)
+		})
 	})
 }
 

@@ -119,6 +119,8 @@ type core struct {
 	gate       gate.Gate
 	shardGates sync.Map // a *gate.Gate for each result of shardsOf
 
+	lastRetreat atomic.Pointer[retreat] // of a DoAll
+
 	// For Close.
 	dependents dependents
 	attempts   atomic.Int64                       // in flight, and the calls of DoAll that are acquiring

@@ -16,6 +16,7 @@ type terms struct {
 	timeout time.Duration // how long to wait for a node
 	outage  time.Duration // how long to try while no quorum answers in time
 	maxWait time.Duration // how long an attempt waits at the gate
+	hadTurn bool          // see gate.Ticket
 }
 
 // maxTTL is far more than makes sense, and far less than makes times overflow.

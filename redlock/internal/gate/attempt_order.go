@@ -31,6 +31,7 @@ func DeeperBy(ctx context.Context, locks int) context.Context {
 type Ticket struct {
 	Depth        int
 	TTL, Timeout time.Duration
+	HadTurn      bool               // its last attempt passed the gate and found no room in the lanes, so it goes first
 	Wake         context.CancelFunc // is called when it has a verdict
 
 	arrival uint64
@@ -54,6 +55,10 @@ func (q *tickets) add(k *Ticket) {
 		q.byDepth = append(q.byDepth, list.New())
 	}
 	q.len++
+	if k.HadTurn {
+		k.place = q.byDepth[k.Depth].PushFront(k)
+		return
+	}
 	q.arrived++
 	k.arrival, k.place = q.arrived, q.byDepth[k.Depth].PushBack(k)
 }

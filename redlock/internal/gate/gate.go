@@ -118,10 +118,9 @@ func (g *Gate) BookedBeside(watches int, ttl time.Duration) batchsize.PerHour {
 type Shortage uint8
 
 const (
-	NotOverbooked   Shortage = iota
-	WithinBooked             // it renews about as many, so they may fit without the other locks
-	AboveBooked              // they are more than it renews
-	AboveThroughput          // the nodes could not even renew each once in a TTL
+	NotOverbooked Shortage = iota
+	WithinBooked           // it renews about as many, so they may fit without the other locks
+	AboveBooked            // they are more than it renews
 )
 
 // ShortageFor judges so many locks with one TTL, of which some are held already.
@@ -135,14 +134,16 @@ func (g *Gate) ShortageFor(locks, held int, ttl time.Duration) Shortage {
 	others := g.booked - batchsize.PerHour(held)*booking(ttl)
 	// Other locks stop at the throughput, but nested ones can book up to half as much again. So while others hold
 	// the room, what is booked understates what would fit.
-	mayFit := max(g.booked, min(g.booked+others, throughput*3/2))
-	switch {
-	case needed <= mayFit:
+	if needed <= max(g.booked, min(g.booked+others, throughput*3/2)) {
 		return WithinBooked
-	case needed*2/5 <= throughput: // see booking
-		return AboveBooked
 	}
-	return AboveThroughput
+	return AboveBooked
+}
+
+// AboveLimit reports whether the nodes would need more than 7/10 of the TTL to renew so many locks. Not even nested
+// attempts get that many: from 2/3 on, the renewals are so late that a lane sends nothing else.
+func (g *Gate) AboveLimit(locks int, ttl time.Duration) bool {
+	return len(g.Lanes) > 0 && batchsize.PerHour(locks)*batchsize.Rate(10, 7*ttl) > ofQuorum(g.Lanes, Lane.Throughput)
 }
 
 // Full reports whether only nested attempts pass.

@@ -25,7 +25,7 @@ func TestShortageFor(t *testing.T) {
 		{100, 0, 81, WithinBooked},
 		{115, 109, 1, AboveBooked},
 		{170, 0, 100, AboveBooked},
-		{210, 100, 0, AboveThroughput},
+		{210, 100, 0, AboveBooked},
 	} {
 		g := &Gate{Lanes: []Lane{steadyLane(batchsize.Rate(200, ttl))}}
 		for range c.held + c.others {
