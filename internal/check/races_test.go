@@ -145,6 +145,49 @@ func TestScriptFindsTheRaceWithAWorker(t *testing.T) {
 	}
 }
 
+// copies has a worker that copies counters. Without the guard, a late copy overwrites a newer one. No action reads a copy.
+func copies(isGuarded bool) sim.Workload {
+	const store = `local isNewer = tonumber(ARGV[1]) > tonumber(redis.call("GET", KEYS[1]) or 0)
+		if isNewer or ARGV[2] == "0" then redis.call("SET", KEYS[1], ARGV[1]) end
+		return 1`
+	ids := []string{"x", "y"}
+	return func(p *sim.Process) {
+		ctx, rdb := p.Context(), withoutRetries(p)
+		if p.Client() != "c1" {
+			simtest.Repeat(p, map[string]func(){
+				"count": func() { rdb.Incr(ctx, "count:"+simtest.Input(p, rapid.SampledFrom(ids), "id")) },
+			})
+			return
+		}
+		p.Eventually("the copies are up to date", func() error {
+			for _, id := range ids {
+				if rdb.Get(ctx, "copy:"+id).Val() != rdb.Get(ctx, "count:"+id).Val() {
+					return fmt.Errorf("the copy of %s is stale", id)
+				}
+			}
+			return nil
+		})
+		for copied := map[string]string{}; p.Sleep(4321*time.Millisecond) == nil; {
+			for _, id := range ids {
+				count, err := rdb.Get(ctx, "count:"+id).Result()
+				if err == nil && count != copied[id] && rdb.Eval(ctx, store, []string{"copy:" + id}, count, isGuarded).Err() == nil {
+					copied[id] = count
+				}
+			}
+		}
+	}
+}
+
+func TestScriptLetsANewerCopyOvertake(t *testing.T) {
+	testkit.Slow(t)
+	if s, o := racesOnly(t, copies(false), job.Whole); o == nil || !o.Scenario.Inputs.Pinned {
+		t.Errorf("no script has failed:\n%s", summary(s))
+	}
+	if _, o := racesOnly(t, copies(true), job.Whole); o != nil {
+		t.Error(report.Of(o, "here", nil))
+	}
+}
+
 func TestShardsShareTheScripts(t *testing.T) {
 	testkit.Slow(t)
 	_, first := racesOnly(t, cache(false), job.Shard{Index: 1, Of: 2})

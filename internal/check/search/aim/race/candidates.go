@@ -55,7 +55,8 @@ type example struct {
 
 	isOwned  bool
 	isLikely bool
-	score    int // the higher, the sooner it is tried
+	isCopy   bool // the call is a worker's, and carries the result of the step to another server
+	score    int  // the higher, the sooner it is tried
 }
 
 // singleFaults leave work half done, or make the code repeat it. The first two also strike a read.

@@ -15,7 +15,7 @@
 //
 // The conflicting action is a later one of the same run, or a twin: another process repeats the steps of the struck one. For the
 // call of a worker, it may also be an earlier action again. Each script ends with an audit, which calls each action with the
-// struck arguments, at once and a TTL later.
+// struck arguments, at once and a TTL later. Only half of the scripts for a worker's copy have one.
 //
 // conflict.go says when two calls conflict. trace.go keeps what a run has shown, and candidates.go and workers.go turn that into
 // candidates. script.go and audit.go write a candidate's scenario, and search.go decides which is next.

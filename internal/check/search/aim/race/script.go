@@ -116,7 +116,20 @@ func (s *Search) writeInside(sp *script) (ok bool) {
 	return s.writeRival(sp, sp.ownProcess())
 }
 
+// writeCopy repeats the action that a worker is copying. No run has shown when the worker gives up and makes the next copy,
+// so the delay is the longest.
+func (s *Search) writeCopy(sp *script) (ok bool) {
+	sp.kind, sp.lasts = fault.LateRequest, s.longestDelay
+	sp.now += gap
+	ok = sp.replay(sp.steps[sp.own:sp.own+1], "", false)
+	sp.now = max(sp.now, sp.call.at+sp.lasts) + 4*gap
+	return ok
+}
+
 func (s *Search) writeStraggle(sp *script) (ok bool) {
+	if sp.isCopy {
+		return s.writeCopy(sp)
+	}
 	kinds := sp.allowed(fault.LateRequest, fault.LateRequest, fault.LateRequest, fault.LateCommit, fault.PauseBefore)
 	if len(kinds) == 0 {
 		return false

@@ -106,7 +106,10 @@ func (s *Search) Run(b Budget) {
 		c.Tries++
 		s.tries[c.share]++
 		if s.write(c, sp) && b.GoesOn() {
-			s.audit(sp, c.turn+c.Tries)
+			// The actions of an audit repair a stale copy, perhaps before any has read it. The test's final checks may see it.
+			if !sp.isCopy || c.Tries%2 == 0 {
+				s.audit(sp, c.turn+c.Tries)
+			}
 			if s.play(c.form, sp) != nil {
 				c.Struck++
 			}

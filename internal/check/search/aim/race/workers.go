@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/internal/run/fault"
 )
 
 // This file lists the races between an action and a background worker, whose calls no action has caused.
@@ -61,6 +62,23 @@ func (s *Search) offerRepetition(at example, own *step) {
 		if earlier.footprint.overwrites(own.footprint.asWrites()) {
 			at.own, at.rival = i, i
 			s.offerRival(at, own, earlier)
+			return
+		}
+	}
+	s.offerCopy(at)
+}
+
+// offerCopy lets a newer copy overtake a worker's write, as to a search index. No action writes such an object itself, so
+// only an ID that they share ties the write to the action that has led to it.
+func (s *Search) offerCopy(at example) {
+	if at.call.isRead || !at.call.target.Allows(fault.LateRequest) {
+		return
+	}
+	for i, earlier := range slices.Backward(at.steps[:at.own+1]) {
+		if earlier.footprint.Writes() && shareAny(earlier.ids, at.call.ids) {
+			at.own, at.rival = i, i
+			at.isCopy, at.isLikely = true, true
+			s.offer(straggle, fault.LateRequest, at)
 			return
 		}
 	}
