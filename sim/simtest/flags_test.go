@@ -29,7 +29,7 @@ func (m *module) ownProperties() {
 		"TestDrawnClock":   {`draw client clock: .* -1\d{4}ppm`, `Cause: +the clock of c1 runs 1`, `Prevent: `},
 		"TestOwnAssertion": {`draw clients: 2\n`, `too many grants`},
 	} {
-		out := m.test(name, false)
+		out := m.test(name, false, "RAPID_SHRINKTIME=10m") // a busy machine must not cut shrinking short
 		m.wants(out, wants...)
 		rerun := rerunLine.FindAllStringSubmatch(out, -1)
 		if len(rerun) != 1 || strings.Count(out, "no room") > 2 {
