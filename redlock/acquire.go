@@ -76,12 +76,14 @@ func (l *core) acquire(ctx context.Context, key string, ttl time.Duration, p pat
 			l.release(ctx, key, token.state)
 		}
 	}()
+	var owners callOwners
 	// try (in retry.go) calls this until it succeeds or patience ends.
-	n, f := l.try(ctx, OpAcquire, key, p, func(n int) (start time.Time, f *failure) {
+	n, f := l.try(ctx, OpAcquire, key, p, func(n int, isExtra bool) (start time.Time, f *failure) {
+		owners.isExtra = isExtra
 		// If only the fencing token was too low, it asks again at once with a higher one, up to three
 		// times in all. For the retry policy and the observers, that is one attempt.
 		for range 3 {
-			token.state, start, f = l.gatedAttempt(ctx, key, t)
+			token.state, start, f = l.gatedAttempt(ctx, key, t, &owners)
 			if f == nil || f.class != ErrLockAlreadyHeld || !f.tally.FencingTokenTooLow() || broadcast.Ended(ctx) {
 				break
 			}
@@ -110,7 +112,9 @@ func (l *core) addWaiter() bool { return l.waiters.Add(1) <= int64(l.maxWaiters)
 
 // attempt asks all nodes once. If it fails, it sends a release to every node, and waits for the
 // nodes that work.
-func (l *core) attempt(ctx context.Context, key string, t terms, slot gate.Slot) (_ *tokenState, start time.Time, _ *failure) {
+func (l *core) attempt(
+	ctx context.Context, key string, t terms, owners *callOwners, slot gate.Slot,
+) (_ *tokenState, start time.Time, _ *failure) {
 	l.attempts.Add(1)
 	defer l.endAttempt()
 	defer slot.Leave(nil) // an observer may panic
@@ -118,7 +122,7 @@ func (l *core) attempt(ctx context.Context, key string, t terms, slot gate.Slot)
 	if l.closed.Load() { // Close may not have seen this attempt
 		return nil, start, &failure{op: OpAcquire.String(), key: key, class: ErrClosed}
 	}
-	req := Request{Op: OpAcquire, Key: key, Owner: l.newOwner(), TTL: t.TTL}
+	req := Request{Op: OpAcquire, Key: key, Owner: l.nextOwner(owners), TTL: t.TTL}
 	l.noteOwner(req.Owner)
 	if l.fencing {
 		highest := l.fence.Load()

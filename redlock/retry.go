@@ -116,12 +116,14 @@ func (p *patience) backoff(l *core, n int, f *failure, o outage) (wait time.Dura
 
 // try calls attempt until it succeeds, the lock is lost, ctx ends or patience does. It
 // returns the number of attempts. An attempt returns when it started.
-func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt func(n int) (time.Time, *failure)) (n int, failed *failure) {
+func (l *core) try(
+	ctx context.Context, op Op, key string, p patience, attempt func(n int, isExtra bool) (time.Time, *failure),
+) (n int, failed *failure) {
 	var last *failure // of the last attempt that ctx did not cut short
 	var o outage
 	var wasRefused bool
-	var extra int          // attempts that the policy does not count
-	var rest time.Duration // of the backoff that an extra attempt has interrupted
+	var extra int     // attempts that the policy does not count
+	var due time.Time // the end of the backoff that an extra attempt has interrupted
 	var w *waitlist.Waiter
 	if p.inLine {
 		w = l.waitlist.Join(key)
@@ -135,7 +137,7 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 		asked := l.waitlist.Mark()
 		start, f := time.Time{}, l.takeTurn(ctx, key, w)
 		if f == nil {
-			start, f = attempt(n)
+			start, f = attempt(n, !due.IsZero())
 			w.NoteOutage(f != nil && f.outage() && !broadcast.Ended(ctx))
 		}
 		if f == nil {
@@ -159,11 +161,12 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 		}
 		last = f
 		o.count(f, start)
-		wait, again := rest, true
-		if rest > 0 {
-			extra, rest = extra+1, 0
-		} else {
+		wait, again := time.Duration(0), true
+		if due.IsZero() {
 			wait, again = p.backoff(l, n-extra, f, o)
+		} else { // an extra attempt delays no other, so a saved failure keeps its timing
+			wait = max(l.clock.Until(due), 0)
+			extra, due = extra+1, time.Time{}
 		}
 		if !again || f.tally.OutOfReach() {
 			return n, f
@@ -179,7 +182,7 @@ func (l *core) try(ctx context.Context, op Op, key string, p patience, attempt f
 			if !l.ownRetry { // a user's policy may give up, so it is asked after each backoff
 				l.awaitTurn(ctx, w, n)
 			}
-			rest = w.BackOff(ctx, wait)
+			due = w.BackOff(ctx, wait)
 			continue
 		}
 		w.Leave(false) // an outage is no reason to stand in line

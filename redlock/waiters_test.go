@@ -174,6 +174,7 @@ func TestExtraAttemptsLeaveThePolicyAlone(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		fakes := newFakeNodes(3)
+		fakes.set(slow(2 * ms)) // an attempt and its release take 4 ms
 		fakes.set(taken)
 		nodes := []redlock.Node{
 			redlock.Subscribing(fakes[0], 10*ms, 1500*ms),
@@ -190,8 +191,8 @@ func TestExtraAttemptsLeaveThePolicyAlone(t *testing.T) {
 		l := lockOver(t, nodes, redlock.WithRetry(redlock.Between(time.Second, time.Second).Times(3)), redlock.WithObserver(note))
 		_, err := l.Acquire(t.Context(), "k", longTTL)
 		wantError(t, err, redlock.ErrLockAlreadyHeld)
-		if want := []time.Duration{0, 20 * ms, 1000 * ms, 1500 * ms, 2000 * ms}; !slices.Equal(attempts, want) {
-			t.Errorf("attempts at %v, want %v", attempts, want)
+		if want := []time.Duration{4 * ms, 28 * ms, 1008 * ms, 1508 * ms, 2012 * ms}; !slices.Equal(attempts, want) {
+			t.Errorf("attempts ended at %v, want %v", attempts, want)
 		}
 	})
 }

@@ -174,10 +174,10 @@ func (w *Waiter) AwaitTurn(ctx context.Context) {
 func (l *line) first() *Waiter { return l.waiters.Front().Value.(*Waiter) }
 
 // BackOff waits for d. The first in line also wakes when the key is released. If it wakes for an extra attempt,
-// BackOff returns the rest of d, and otherwise 0.
-func (w *Waiter) BackOff(ctx context.Context, d time.Duration) (rest time.Duration) {
+// BackOff returns when d is over, and otherwise the zero Time.
+func (w *Waiter) BackOff(ctx context.Context, d time.Duration) (due time.Time) {
 	l, q := w.line, w.line.owner
-	began := q.Clock.Now()
+	due = q.Clock.Now().Add(d)
 	ctx, wake := context.WithCancel(ctx)
 	defer wake()
 	q.mu.Lock()
@@ -189,13 +189,11 @@ func (w *Waiter) BackOff(ctx context.Context, d time.Duration) (rest time.Durati
 		l.stop = q.Listen(l.key, func() { q.NoteRelease(l.key) }, l.noteSubscribed)
 	}
 	q.mu.Unlock()
-	if !now {
-		clock.Sleep(ctx, q.Clock, d)
+	isOver := !now && clock.Sleep(ctx, q.Clock, d) == nil
+	if isOver || !w.rechecks() {
+		return time.Time{}
 	}
-	if !w.rechecks() {
-		return 0
-	}
-	return max(d-q.Clock.Since(began), 0)
+	return due
 }
 
 // rechecks reports whether the call has woken only for an extra attempt.
