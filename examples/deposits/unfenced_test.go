@@ -17,7 +17,8 @@ func TestUnfenced(t *testing.T) {
 		simtest.Check(t, sim.Service().Durable(), replica, simtest.HTTPHost("storage", unfenced))
 		return
 	}
-	cmd := exec.Command(os.Args[0], "-test.run=^TestUnfenced$", "-rapid.seed=1", "-rapid.nofailfile", "-rapid.shrinktime=10m")
+	cmd := exec.Command(os.Args[0], "-test.run=^TestUnfenced$",
+		"-rapid.seed=1", "-rapid.nofailfile", "-rapid.shrinktime=10m")
 	cmd.Env = append(os.Environ(), "FAIL=1")
 	report, err := cmd.CombinedOutput()
 	want := regexp.MustCompile(`(?s)lost-update in aimed run .*` +

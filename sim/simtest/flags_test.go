@@ -36,7 +36,7 @@ func (m *module) ownProperties() {
 			m.Fatalf("%s does not report exactly once:\n%s", name, out)
 		}
 		command := strings.TrimSuffix(rerun[0][1], "yours") + "-driftlock.html=" + name + ".html"
-		m.wants(m.again(command), wants...)
+		m.wants(m.again("RAPID_SHRINKTIME=10m "+command), wants...)
 		m.wants(m.read(name+".html"), "<title>"+name)
 	}
 	crash := m.again("RAPID_SEED=0 TMPDIR=. GOTMPDIR=. go test -run TestDrawnCrash")

@@ -31,7 +31,8 @@ func (d Diagnoser) withNamedFaults(ctx context.Context, sp space.Space, o *outco
 	quiet := o.Scenario.Clone()
 	n := &quiet.Network
 	n.Request, n.Reply, n.Rules = network.Path{Delay: n.Request.Delay}, network.Path{Delay: n.Reply.Delay}, nil
-	if named := d.withOneOf(ctx, sp, o, quiet, disturbedCalls(o, byChance(&o.Scenario.Network)), mostAttempts); named != nil {
+	suspects := disturbedCalls(o, byChance(&o.Scenario.Network))
+	if named := d.withOneOf(ctx, sp, o, quiet, suspects, mostAttempts); named != nil {
 		return named
 	}
 	if len(n.Cuts) == 0 || !d.judge.HasWorkload() {
@@ -42,11 +43,12 @@ func (d Diagnoser) withNamedFaults(ctx context.Context, sp space.Space, o *outco
 	if o.Notes.Inputs != nil {
 		attempts = mostAttempts // but it has a fixed time, so shrinking could remove no action before it
 	}
-	return d.withOneOf(ctx, sp, o, quiet, disturbedCalls(o, byCuts(o.Scenario.Network.Cuts)), attempts)
+	suspects = disturbedCalls(o, byCuts(o.Scenario.Network.Cuts))
+	return d.withOneOf(ctx, sp, o, quiet, suspects, attempts)
 }
 
-// withOneOf returns a run of a quieter scenario with the same failure, or nil. In it, one of the suspects strikes at most so
-// many attempts of its call.
+// withOneOf adds each suspect fault in turn to a quieter scenario, and returns the first run with the same failure, or nil.
+// If the code retries the struck call, the fault strikes again, up to the given number of attempts.
 func (d Diagnoser) withOneOf(
 	ctx context.Context, sp space.Space, o *outcome.Outcome, quiet scenario.Scenario, suspects []scenario.Aimed, attempts int,
 ) *outcome.Outcome {
@@ -137,7 +139,7 @@ type leg struct {
 	late, lost    scenario.AimedKind
 }
 
-// legsOf returns those that have begun.
+// legsOf returns the legs of a request that have begun.
 func legsOf(r *timeline.Request) []leg {
 	legs := []leg{
 		{r.Sent(), r.Served, fault.LateRequest, fault.LostRequest},

@@ -174,7 +174,7 @@ func (w *Waiter) AwaitTurn(ctx context.Context) {
 func (l *line) first() *Waiter { return l.waiters.Front().Value.(*Waiter) }
 
 // BackOff waits for d. The first in line also wakes when the key is released. If it wakes for an extra attempt,
-// BackOff returns when d is over, and otherwise the zero Time.
+// BackOff returns the time at which d will be over. Otherwise it returns the zero Time.
 func (w *Waiter) BackOff(ctx context.Context, d time.Duration) (due time.Time) {
 	l, q := w.line, w.line.owner
 	due = q.Clock.Now().Add(d)

@@ -69,7 +69,8 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 }
 
 func rerun(test string, env ...string) (string, error) {
-	cmd := exec.Command(os.Args[0], "-test.run=^"+test+"$", "-rapid.checks=2000", "-rapid.nofailfile", "-rapid.shrinktime=10m")
+	cmd := exec.Command(os.Args[0], "-test.run=^"+test+"$",
+		"-rapid.checks=2000", "-rapid.nofailfile", "-rapid.shrinktime=10m")
 	cmd.Env = append(os.Environ(), env...)
 	out, err := cmd.CombinedOutput()
 	return string(out), err

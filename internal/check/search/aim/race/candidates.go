@@ -55,7 +55,7 @@ type example struct {
 
 	isOwned  bool
 	isLikely bool
-	isCopy   bool // the call is a worker's, and carries the result of the step to another server
+	isCopy   bool // the call is a worker's, and writes a copy of what the step has written
 	score    int  // the higher, the sooner it is tried
 }
 
