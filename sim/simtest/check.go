@@ -34,11 +34,13 @@ import (
 //
 // Check searches in this order:
 //
-//  1. It replays the failures that the test has saved earlier. 2. It runs w without faults, and notes each distinct
-//     call that w makes to another machine. 3. It makes aimed runs. An aimed run injects a fault at one of those calls.
-//     Check plans one for each call and each kind of fault that the space allows, up to a limit. 4. It runs 1,000
-//     random scenarios. If they have many events it runs fewer, but at least 20. 5. In [sim.Service], it ends with a
-//     negative control: it takes the lock away, and expects the test to notice. See [Control].
+//  1. It replays the failures that the test has saved earlier.
+//  2. It runs w without faults, and notes each distinct call that w makes to another machine.
+//  3. It makes aimed runs. An aimed run injects a fault at one of those calls. Check plans one for each call and each
+//     kind of fault that the space allows, up to a limit.
+//  4. It runs 1,000 random scenarios. If they have many events it runs fewer, but at least 20.
+//  5. In [sim.Service], it ends with a negative control: it takes the lock away, and expects the test to notice. See
+//     [Control].
 //
 // In sim.Service, Check makes all the aimed runs that it has planned, and runs at least 100 random scenarios. With
 // -short it may make fewer of both.

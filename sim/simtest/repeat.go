@@ -33,9 +33,9 @@ import (
 // -rapid.steps sets.
 //
 // [Check] also constructs sequences, to find races. Two actions conflict if their requests use the same key, table or
-// host. Check delays a request of one action, or its reply, while a conflicting action runs. Then it looks for damage:
-// it calls each action again, and Input returns the values that the delayed action drew. So any action may run at any
-// time, in any process that passes it to Repeat.
+// host, and at least one of them writes. Check delays a request of one action, or its reply, while a conflicting action
+// runs. Then it looks for damage: it calls each action again, and Input returns the values that the delayed action
+// drew. So any action may run at any time, in any process that passes it to Repeat.
 //
 // The summary of a passing test says how often each action has run. A failing sequence is shrunk to the actions that
 // the failure needs.
