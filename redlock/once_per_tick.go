@@ -18,7 +18,7 @@ import (
 //
 //	ran, err := redlock.OncePerTick(ctx, lock, "report", 5*time.Minute, report)
 //
-// All replicas must call it at the same time of day, as cron does. Every is the length of
+// All replicas must follow one wall-clock schedule, as cron does. Every is the length of
 // a tick. Ticks are counted in UTC: with an hour, all calls from 13:00 until 14:00 UTC
 // belong to one tick. A call that comes up to half a second early (or half a tick, if that
 // is less) counts for the next tick, because schedulers are not exact. For a job that runs
