@@ -17,8 +17,9 @@ import (
 const setTTL = 10 * time.Second
 
 // staleWrites runs code on three clients, and counts the stale writes to the resource "row".
-func staleWrites(t rapid.TB, isDeclared bool, code sim.Workload) (n int) {
+func staleWrites(t rapid.TB, isDeclared bool, code sim.Workload, faults ...scenario.Fault) (n int) {
 	sc := scenario.Plain(3, 1)
+	sc.Faults = faults
 	sc.Until = clock.Duration(3 * time.Minute)
 	if isDeclared {
 		sc.Resources = []scenario.ResourceConfig{{Name: "row"}}
@@ -124,6 +125,31 @@ func TestOneValidLockKeepsWritesApart(t *testing.T) {
 			t.Fatalf("%d stale writes, want none", got)
 		}
 	})
+}
+
+// The server forgets the lock of c1 on "other", and c2 gets it and writes first. The lock on "row" still orders the two writes.
+func TestLostLockBesideAValidOne(t *testing.T) {
+	t.Parallel()
+	flush := scenario.Fault{Kind: "flush", On: "A", At: clock.Duration(time.Second)}
+	for _, isDeclared := range []bool{false, true} {
+		got := staleWrites(t, isDeclared, func(p *sim.Process) {
+			switch p.Client() {
+			case "c1":
+				defer acquireInOrder(p, "other")()
+				p.Sleep(4 * time.Second)
+				defer acquireInOrder(p, "row")()
+			case "c2":
+				p.Sleep(2 * time.Second)
+				defer acquireInOrder(p, "other", "row")()
+			default:
+				return
+			}
+			p.Resource("row").Write(p.Context())
+		}, flush)
+		if got != 0 {
+			t.Errorf("declared=%v: %d stale writes, want none", isDeclared, got)
+		}
+	}
 }
 
 // Each client takes its job from a queue, under a lock that it releases before it does the job. The first job takes longest.
