@@ -64,6 +64,7 @@ func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, 
 			return f, r
 		}
 	}
+	r.hasTicker = r.hasTicker || r.mayHaveTicker()
 	r.lastWork = r.cutSearch.findLastWork(r.firstRival.trialResult)
 	r.stopsAt = r.lastWork.lastWorked()
 	f.unmoved = r.stopsAt == r.firstRival.lastWorked()

@@ -35,8 +35,7 @@ func (e *cutSearch) findLastWork(first trialResult) holderExit {
 		}
 	}
 	if e.hasTicker && best.hasDeadline && !e.isRenewal() {
-		// After an earlier pause, the holder waits for its next tick. After this one, its tick is overdue.
-		e.tryPause(&best, first, holderDelay{kind: pauseAtCut, at: max(e.cut(), e.workBegins-e.connectTime())})
+		e.tryPause(&best, first, e.pauseBeforeTick())
 	}
 	mayPauseAtCheck := e.settings.LongestPause > 0 && e.entry(first) != nil
 	if groups := e.groups(); !best.hasDeadline && mayPauseAtCheck && len(groups) > 0 {
@@ -345,25 +344,17 @@ const (
 	unknown            // among peers, the run has taken another course, in which the holder's pause has missed its place
 )
 
-// withPauseUntil repeats a trial whose pause has not ended at some time. A late reply moves the deadline by its length, but a pause
-// at the start of the work by whole periods of the holder's ticker.
-func (e *cutSearch) withPauseUntil(s trialResult, until clock.Duration) trialResult {
-	if max(s.resumed-until, until-s.resumed) <= 2*e.precision() {
-		return s
-	}
-	return e.runTrial("let the pause end at the moved deadline", s.withShorterPause(s.resumed-until, e.settings.ShortestPause))
-}
-
 // tryDelay tries a short delay, and if that takes from the margin, bisects for the longest that does.
 func (e *cutSearch) tryDelay(best *holderExit, h holderDelay, short clock.Duration) effect {
 	base := best.trialResult
 	// A delay takes the place of a segment's latency, so it moves the deadline by a little less than it moves the pause.
 	eased := base.withShorterPause(min(2*target.Latency(&e.sc), e.precision()), e.settings.ShortestPause)
 	try := func(purpose string, by clock.Duration) (trialResult, effect) {
-		s := e.runTrial(purpose, eased.with(h, by))
-		if e.hasTicker && h.kind == lateReply && s.resumed > 0 {
-			s = e.withPauseUntil(s, base.resumed+by-e.precision())
+		t := eased.with(h, by)
+		if e.hasTicker && h.kind == lateReply {
+			t = e.followTick(t)
 		}
+		s := e.runTrial(purpose, t)
 		missesPause := base.resumed > 0 && (s.resumed == 0 || s.resumed > base.resumed+by+e.smallDelay())
 		later := s.lastWorked() - base.lastWorked()
 		mayHaveNewLease := h.movesCut && max(later-by, by-later) > e.smallDelay()/2 // it was in reach for longer

@@ -54,29 +54,41 @@ func (e *cutSearch) skipRivalsWait(best *rivalEntry, base trialResult) {
 	}
 }
 
-// lastBursts returns the last bursts of a rival before its work, the latest first, and only one from the same lines.
-func (e *cutSearch) lastBursts(s trialResult) (bursts []burst) {
+// lastBursts returns the last bursts of a rival before its work, the latest first. Those that a later one repeats come last: they
+// are mostly heartbeats, but one helper may also send all kinds of requests from the same lines.
+func (e *cutSearch) lastBursts(s trialResult) []burst {
 	const most = 4 // each costs a trial. With more between the grant and the work, the wait counts from the last request
 	if !e.runTrial("list the requests of the rival", s.trial).ran {
 		return nil
 	}
-	var all []burst
+	var distinct, repeated []burst
+	for _, b := range burstsOf(answeredRequests(e.lastRun, s.rivalClient, e.reachableHosts, s.rivalBegins), e.connectTime()) {
+		repeatsIt := func(later burst) bool { return later.first.id.ByStack() == b.first.id.ByStack() }
+		if slices.ContainsFunc(distinct, repeatsIt) {
+			repeated = append(repeated, b)
+		} else {
+			distinct = append(distinct, b)
+		}
+	}
+	bursts := append(distinct, repeated...)
+	return bursts[:min(len(bursts), most)]
+}
+
+// burstsOf groups requests into bursts, the latest first. Goroutines with the same function can be told apart only if they have
+// requests to one machine in flight together.
+func burstsOf(requests []request, longestBreak clock.Duration) (all []burst) {
 	latest := map[uint64]int{} // by goroutine
-	for _, q := range answeredRequests(e.lastRun, s.rivalClient, e.reachableHosts, s.rivalBegins) {
+	for _, q := range requests {
 		i, isKnown := latest[q.goroutine]
-		if goesOn := isKnown && q.SentAt() <= all[i].lastAnswered+e.connectTime(); !goesOn {
+		goesOn := isKnown && q.SentAt() <= all[i].lastAnswered+longestBreak
+		isBeside := goesOn && q.callee >= 0 && q.callee == all[i].first.callee && q.SentAt() < all[i].lastAnswered
+		if !goesOn || isBeside {
 			i, all = len(all), append(all, burst{first: q})
 		}
 		all[i].lastAnswered, latest[q.goroutine] = q.answered, i
 	}
 	slices.SortStableFunc(all, func(a, b burst) int { return cmp.Compare(b.lastAnswered, a.lastAnswered) })
-	for _, b := range all {
-		repeatsIt := func(later burst) bool { return later.first.id.ByStack() == b.first.id.ByStack() }
-		if !slices.ContainsFunc(bursts, repeatsIt) && len(bursts) < most {
-			bursts = append(bursts, b)
-		}
-	}
-	return bursts
+	return all
 }
 
 // A trialBy returns the trial in which the first rival starts earlier by some time, and gets its lease no earlier.
@@ -112,7 +124,8 @@ func (e *cutSearch) pauseBeforeGrant(best *rivalEntry, base trialResult, q reque
 		if again == never {
 			return
 		}
-		earlier := starting(base.trial, 0)(max(0, starts-e.smallDelay()-(again-q.SentAt())))
+		slack := e.smallDelay() / 2 // a server rounds the end of a request that blocks, which may bring the attempt forward
+		earlier := starting(base.trial, 0)(max(0, starts-e.smallDelay()-(again-q.SentAt())+slack))
 		base = e.runTrial("let the rival get the lease in its second attempt", earlier)
 	}
 	if base.rivalBegins != never {

@@ -33,7 +33,7 @@ type cutSearch struct {
 	entered  *target.Target // the first entry of the holder into its section after the cut point, or nil
 	deadline clock.Duration // a guess: how long after the cut a pause may end so that the holder still works; 0: none
 
-	hasTicker bool // the rival waits for a timer of its own before its work, so the holder probably does too
+	hasTicker bool // the rival waits for a timer of its own before its work, or the holder may
 }
 
 // cut returns when the holder is cut off, if it has no delay.
@@ -66,6 +66,9 @@ type holderDelay struct {
 	calls    []target.Target // the calls at which the delay strikes
 	at, by   clock.Duration  // when it begins in the baseline, and how long it lasts
 	movesCut bool            // the delay comes before the cut point, and so moves it by as much
+
+	// earlier is by how much a pause begins sooner than the other delays suggest, because the work waits for a tick.
+	earlier clock.Duration
 
 	// windDown is how long a holder stays in its section after a pause that has outlasted its lease. Only what it does
 	// after that is work by its own choice.
@@ -146,6 +149,20 @@ func (t trial) withShorterPause(by, shortest clock.Duration) trial {
 		p.by -= by
 	}
 	return t
+}
+
+// withEarlierPause returns the trial with a pause that begins sooner by some time and ends when it did, if it can.
+func (t trial) withEarlierPause(by, shortest clock.Duration) trial {
+	t.delays = slices.Clone(t.delays)
+	if p := t.pause(); p != nil && p.by+by-p.earlier > shortest {
+		p.by, p.earlier = p.by+by-p.earlier, by
+	}
+	return t
+}
+
+// workMovedBy adds up the delays that move the work of a holder without a ticker.
+func (t trial) workMovedBy() clock.Duration {
+	return t.totalDelay(func(h holderDelay) bool { return !h.isPause() && !h.skipsWait() })
 }
 
 // totalDelay adds up the delays of some sort.
@@ -311,7 +328,7 @@ func (e *cutSearch) withDelay(sc scenario.Scenario, t trial, h holderDelay) (_ s
 	case lateStart:
 		return e.Admit(sc, func(sc *scenario.Scenario) { sc.Clients[e.holder].Start += h.by })
 	case pauseAtCut:
-		at := h.at + t.totalDelay(func(other holderDelay) bool { return !other.isPause() && !other.skipsWait() })
+		at := h.at + t.workMovedBy() - h.earlier
 		return e.WithFaults(sc, scenario.Fault{Kind: fault.Pause, On: sc.Clients[e.holder].Name, At: at, For: h.by})
 	}
 	for _, call := range h.calls {
@@ -321,7 +338,7 @@ func (e *cutSearch) withDelay(sc scenario.Scenario, t trial, h holderDelay) (_ s
 		}
 		a.From += t.totalDelay(func(other holderDelay) bool { return other.movesCut && other.at < call.From && call.From > 0 })
 		if moved := t.cutMovedBy(call.SentAt()); moved > 0 {
-			a.From = max(a.From, call.SentAt()+moved-e.connectTime()) // other goroutines may make the same call meanwhile
+			a.From = max(a.From, call.SentAt()+moved-h.earlier-e.connectTime()) // other goroutines may make the same call meanwhile
 		}
 		at := call.SentAt() + t.totalDelay(func(other holderDelay) bool { return other.at < h.at })
 		sc, ok = space.Admit(e.Space, sc, a, at)
@@ -364,7 +381,7 @@ func (e *cutSearch) runTrial(purpose string, t trial) (s trialResult) {
 		e.lastRun = e.try(sc, true)
 	}
 	if e.lastRun == nil {
-		return trialResult{trial: t, workTimes: workTimes{rivalBegins: never}}
+		return trialResult{trial: t, workTimes: workTimes{holderBegins: never, rivalBegins: never}}
 	}
 	from, until := e.outage(t)
 	s = trialResult{trial: t, workTimes: e.work.timesIn(e.lastRun.History, e.holder, e.cut(), until), ran: true}

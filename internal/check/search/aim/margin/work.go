@@ -82,6 +82,7 @@ type workTimes struct {
 	lastWrite, leftAt clock.Duration // the holder's last write, and the end of its last section; 0: none
 	isStillInside     bool           // it is still in a section at the end
 	enteredAt         clock.Duration // when it entered that last section
+	holderBegins      clock.Duration // when it first begins the work; never: it does not
 	rivalBegins       clock.Duration // when the first rival begins; never: none does
 	rivalClient       int            // which client that is
 }
@@ -90,18 +91,21 @@ type workTimes struct {
 func (o workTimes) lastWorked() clock.Duration { return max(o.lastWrite, o.leftAt) }
 
 func (m *workMatcher) timesIn(h *history.History, holder int, from, until clock.Duration) workTimes {
-	o := workTimes{rivalBegins: never}
+	o := workTimes{holderBegins: never, rivalBegins: never}
 	entered := map[event.Section]clock.Duration{}
 	for i := range h.All {
 		e := &h.All[i]
 		at := clock.Duration(e.At)
+		began, ok := m.begins(h, e)
 		if int(e.Client) != holder {
-			began, ok := m.begins(h, e)
 			isFirst := ok && from <= began && began < min(until, o.rivalBegins)
 			if isFirst && !h.Scenario.Clients[e.Client].Host {
 				o.rivalBegins, o.rivalClient = began, int(e.Client)
 			}
 			continue
+		}
+		if ok {
+			o.holderBegins = min(o.holderBegins, began)
 		}
 		switch {
 		case at >= until:
