@@ -37,7 +37,7 @@ var table = []struct {
 	{"TestWorkStops", true, ""},
 	{"TestWorkDoesEachJob", true, `no-recovery .* Cause: .*EVAL\w* at work/worker.go:\d+`},
 	{"TestAsynqDoesEachTask", true, ""},
-	{"TestCacheEntriesExpire", false, `served at the age of .* Try: make the code tolerate wall clocks`},
+	{"TestCacheEntriesExpire", false, `served at the age of .* Line: gocache_test.go:\d+`},
 	{"TestRaftShutsDown", false, `never ends.* Stack: in \S+shutdownFuture\)\.Error.*netPipeline\)\.AppendEntries`},
 	{"TestNeoqStarts", false, `never ends.* Stack: in \S+PgBackend\)\.Start`},
 	{"TestThrottledKeepsItsRate", false, `requests were admitted in .* GET limit:user → nil`},

@@ -62,7 +62,7 @@ func worksAlone(t *testing.T, ttl int, work time.Duration) {
 
 // A holder that is cut off from etcd works on after its lease has ended.
 func TestWorkOutlastsLease(t *testing.T) {
-	child.Fails(t, func() { worksAlone(t, 10, 20*time.Second) }, `two-holders in .*With: +clients c1, c2; host etcd Broken`)
+	child.Fails(t, func() { worksAlone(t, 10, 20*time.Second) }, `two-holders in .*Line: etcd_test.go:\d+`)
 }
 
 func TestLeaseOutlastsRun(t *testing.T) { worksAlone(t, 3600, 2*time.Second) }
