@@ -127,7 +127,8 @@ func TestOneValidLockKeepsWritesApart(t *testing.T) {
 	})
 }
 
-// The server forgets the lock of c1 on "other", and c2 gets it and writes first. The lock on "row" still orders the two writes.
+// The server forgets the lock of c1 on "other", and c2 gets it and writes first. The lock on "row" still orders the
+// two writes.
 func TestLostLockBesideAValidOne(t *testing.T) {
 	t.Parallel()
 	flush := scenario.Fault{Kind: "flush", On: "A", At: clock.Duration(time.Second)}

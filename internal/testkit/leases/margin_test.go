@@ -187,14 +187,20 @@ func meetsRefuter(seed int) bool { return testkit.IsLong() && seed%7 == 0 }
 // 121, a late rival still trusts a lease of its own.
 var rare = []int{83, 121}
 
-// seedsOf returns those of the programs for the place with some number.
-func seedsOf(place int) (seeds []int) {
-	for seed := place; seed < max(*perPlace*len(places), slices.Max(rare)+1); seed += len(places) {
-		if seed < *perPlace*len(places) || slices.Contains(rare, seed) {
+// seedsBelow returns the seeds below a count, and the rare ones.
+func seedsBelow(count int, rare []int) (seeds []int) {
+	for seed := range max(count, slices.Max(rare)+1) {
+		if seed < count || slices.Contains(rare, seed) {
 			seeds = append(seeds, seed)
 		}
 	}
 	return seeds
+}
+
+// seedsOf returns the seeds of the programs for the place with some number.
+func seedsOf(place int) []int {
+	all := seedsBelow(*perPlace*len(places), rare)
+	return slices.DeleteFunc(all, func(seed int) bool { return seed%len(places) != place })
 }
 
 // The programs are examples of a rapid generator, so each has a seed with which it can be run alone.

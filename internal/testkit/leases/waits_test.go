@@ -2,7 +2,6 @@ package leases
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
@@ -37,26 +36,15 @@ func programWith(w wait) *rapid.Generator[program] {
 // rareWaits are programs with a ticker that a quick run has too:
 //
 //   - 33 sends its grant and other traffic through one helper, at the same instant.
-//   - 83 and 387 count from a reply. A pause brings the first to its deadline inside its section, and the second before its tick.
+//   - 83 and 387 count from a reply. 83 needs a pause inside its section, and 387 a pause before its tick.
 //   - In 116 the grant blocks only the rival, and in 306 it blocks under a timeout.
 var rareWaits = []int{33, 83, 116, 306, 387}
-
-// seedsOfWaits returns those of the programs that wait.
-func seedsOfWaits() (seeds []int) {
-	count := len(waits) * max(2, *perPlace/3)
-	for seed := range max(count, slices.Max(rareWaits)+1) {
-		if seed < count || slices.Contains(rareWaits, seed) {
-			seeds = append(seeds, seed)
-		}
-	}
-	return seeds
-}
 
 func TestMarginAfterAWait(t *testing.T) {
 	machines.Need(t)
 	alone := places[:3] // among peers, no trial moves the ticker of a rival
 	drawn, measured := 0, 0
-	for _, seed := range seedsOfWaits() {
+	for _, seed := range seedsBelow(len(waits)*max(2, *perPlace/3), rareWaits) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			pr, at := programWith(waits[seed%len(waits)]).Example(seed), alone[seed/len(waits)%len(alone)]
 			pr.MeetsRefuter = meetsRefuter(seed)

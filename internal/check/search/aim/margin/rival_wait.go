@@ -54,15 +54,16 @@ func (e *cutSearch) skipRivalsWait(best *rivalEntry, base trialResult) {
 	}
 }
 
-// lastBursts returns the last bursts of a rival before its work, the latest first. Those that a later one repeats come last: they
-// are mostly heartbeats, but one helper may also send all kinds of requests from the same lines.
+// lastBursts returns the last bursts of a rival before its work, the latest first. A burst from the same lines as a
+// later one goes to the end. It is mostly a heartbeat, but it may be the grant if one helper sends all requests.
 func (e *cutSearch) lastBursts(s trialResult) []burst {
 	const most = 4 // each costs a trial. With more between the grant and the work, the wait counts from the last request
 	if !e.runTrial("list the requests of the rival", s.trial).ran {
 		return nil
 	}
 	var distinct, repeated []burst
-	for _, b := range burstsOf(answeredRequests(e.lastRun, s.rivalClient, e.reachableHosts, s.rivalBegins), e.connectTime()) {
+	requests := answeredRequests(e.lastRun, s.rivalClient, e.reachableHosts, s.rivalBegins)
+	for _, b := range burstsOf(requests, e.connectTime()) {
 		repeatsIt := func(later burst) bool { return later.first.id.ByStack() == b.first.id.ByStack() }
 		if slices.ContainsFunc(distinct, repeatsIt) {
 			repeated = append(repeated, b)
@@ -74,8 +75,8 @@ func (e *cutSearch) lastBursts(s trialResult) []burst {
 	return bursts[:min(len(bursts), most)]
 }
 
-// burstsOf groups requests into bursts, the latest first. Goroutines with the same function can be told apart only if they have
-// requests to one machine in flight together.
+// burstsOf groups requests into bursts, the latest first. Goroutines with the same function can be told apart only if
+// they have requests to one machine in flight together.
 func burstsOf(requests []request, longestBreak clock.Duration) (all []burst) {
 	latest := map[uint64]int{} // by goroutine
 	for _, q := range requests {

@@ -33,7 +33,7 @@ type cutSearch struct {
 	entered  *target.Target // the first entry of the holder into its section after the cut point, or nil
 	deadline clock.Duration // a guess: how long after the cut a pause may end so that the holder still works; 0: none
 
-	hasTicker bool // the rival waits for a timer of its own before its work, or the holder may
+	hasTicker bool // the holder's work may wait for a ticker: the rival's does, or see mayHaveTicker
 }
 
 // cut returns when the holder is cut off, if it has no delay.
@@ -338,7 +338,8 @@ func (e *cutSearch) withDelay(sc scenario.Scenario, t trial, h holderDelay) (_ s
 		}
 		a.From += t.totalDelay(func(other holderDelay) bool { return other.movesCut && other.at < call.From && call.From > 0 })
 		if moved := t.cutMovedBy(call.SentAt()); moved > 0 {
-			a.From = max(a.From, call.SentAt()+moved-h.earlier-e.connectTime()) // other goroutines may make the same call meanwhile
+			sent := call.SentAt() + moved - h.earlier
+			a.From = max(a.From, sent-e.connectTime()) // other goroutines may make the same call meanwhile
 		}
 		at := call.SentAt() + t.totalDelay(func(other holderDelay) bool { return other.at < h.at })
 		sc, ok = space.Admit(e.Space, sc, a, at)
