@@ -134,3 +134,40 @@ func TestCheckBeforePreparation(t *testing.T) {
 		})
 	}
 }
+
+// The holder waits for its tick, checks its deadline, and only then prepares its work. A pause after that check would
+// delay the work of any holder, so it must not count against the margin.
+func TestCheckBetweenTickAndPreparation(t *testing.T) {
+	thorough(t)
+	const ms, timeout, prepares = time.Millisecond, 3 * time.Second, 201 * time.Millisecond
+	writes := func(p *sim.Process) { _ = p.Resource("report").Write(p.Context()) } // the run may be over
+	for name, c := range map[string]struct {
+		work      sim.Workload
+		lasts     time.Duration
+		fromReply bool
+	}{
+		"a write":                   {writes, 0, false},
+		"a write, from the reply":   {writes, 0, true},
+		"a section":                 {stays(time.Second), time.Second, false},
+		"a section, from the reply": {stays(time.Second), time.Second, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			check(t, sim.Service(), 0, func(p *sim.Process) {
+				rdb, clock, started := clientWithTimeout(p, timeout+time.Second), p.Clock(), p.Clock().Now()
+				isGranted := rdb.SetNX(p.Context(), "lock", p.Name(), leaseTTL).Val()
+				if !isGranted || clock.Since(started) > timeout { // the timeout of go-redis drifts only on machines
+					return
+				}
+				asked := started
+				if c.fromReply {
+					asked = clock.Now().Add(-timeout)
+				}
+				p.Sleep(time.Second - clock.Since(started)%time.Second)
+				if clock.Since(asked)+prepares+c.lasts < 9800*ms {
+					p.Sleep(prepares)
+					c.work(p)
+				}
+			}).passes(t, `[Mm]argin: (29[89]|30[0-3])ms`)
+		})
+	}
+}

@@ -35,7 +35,8 @@ func (e *cutSearch) findLastWork(first trialResult) holderExit {
 		}
 	}
 	if e.hasTicker && best.hasDeadline && !e.isRenewal() {
-		e.tryPause(&best, first, e.pauseBeforeTick())
+		outlasted := e.tryPause(&best, first, e.pauseBeforeTick())
+		e.checksAtWork = outlasted.lastWorked() < outlasted.resumed
 	}
 	mayPauseAtCheck := e.settings.LongestPause > 0 && e.entry(first) != nil
 	if groups := e.groups(); !best.hasDeadline && mayPauseAtCheck && len(groups) > 0 {

@@ -21,7 +21,8 @@ func (e *cutSearch) followTick(t trial) trial {
 	if p == nil || e.isRenewal() {
 		return t
 	}
-	if isAtRequest := p.kind != pauseAtCut && p.at < e.workBegins; isAtRequest {
+	mayMoveToWork := p.kind == pauseAtCut && e.checksAtWork // a pause after the last check would delay any holder
+	if p.at < e.workBegins && !mayMoveToWork {
 		return t
 	}
 	unpaused := t.unpaused()

@@ -34,6 +34,9 @@ type cutSearch struct {
 	deadline clock.Duration // a guess: how long after the cut a pause may end so that the holder still works; 0: none
 
 	hasTicker bool // the holder's work may wait for a ticker: the rival's does, or see mayHaveTicker
+
+	// checksAtWork is true if a holder with a ticker has not worked after a long pause just before its work.
+	checksAtWork bool
 }
 
 // cut returns when the holder is cut off, if it has no delay.
