@@ -66,15 +66,16 @@ func TestEachEditIsNeeded(t *testing.T) {
 			if isField := !strings.Contains(e.with, "$on"); isField {
 				continue
 			}
-			if skipped || strings.Contains(e.at, "NumCPU") && runtime.NumCPU() == 4 {
-				t.Logf("%s, %q: makes no difference on this computer", e.file, e.at)
-				continue
-			}
-			ctx, cancel := context.WithTimeout(t.Context(), patience)
-			if without(ctx, n, p.test).Run() == nil {
-				t.Errorf("%s passes without the edit of %s at %q", p.test, e.file, e.at)
-			}
-			cancel()
+			t.Run(fmt.Sprint(n), func(t *testing.T) {
+				if skipped || strings.Contains(e.at, "NumCPU") && runtime.NumCPU() == 4 {
+					t.Skipf("%s, %q: makes no difference on this computer", e.file, e.at)
+				}
+				ctx, cancel := context.WithTimeout(t.Context(), patience)
+				defer cancel()
+				if without(ctx, n, p.test).Run() == nil {
+					t.Errorf("%s passes without the edit of %s at %q", p.test, e.file, e.at)
+				}
+			})
 		}
 	}
 	t.Logf("%d edits", n+1)
