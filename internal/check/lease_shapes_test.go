@@ -171,3 +171,41 @@ func TestCheckBetweenTickAndPreparation(t *testing.T) {
 		})
 	}
 }
+
+// slowJob takes a lease again and again, and works only if its tick comes before the deadline.
+func slowJob(period, trusts time.Duration) sim.Workload {
+	const release = `if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[1]) end`
+	return func(p *sim.Process) {
+		rdb, clock := clientWithTimeout(p, 3*time.Second), p.Clock()
+		tick := clock.Now().Add(period)
+		for ok := true; ok; ok = p.Sleep(1300*time.Millisecond) == nil {
+			deadline := clock.Now().Add(trusts)
+			if !rdb.SetNX(p.Context(), "lock", p.Name(), leaseTTL).Val() {
+				continue
+			}
+			err := p.Sleep(min(clock.Until(tick), clock.Until(deadline)))
+			if left := clock.Until(deadline); err == nil && left > 0 {
+				tick = tick.Add(clock.Since(tick).Truncate(period) + period)
+				stays(min(left, 500*time.Millisecond))(p)
+			}
+			rdb.Eval(p.Context(), release, []string{"lock"}, p.Name())
+		}
+	}
+}
+
+func TestTickerSlowerThanLease(t *testing.T) {
+	thorough(t)
+	const ms, trusts, want = time.Millisecond, 9896 * time.Millisecond, 5 * time.Millisecond
+	for _, period := range []time.Duration{15 * time.Second, 22 * time.Second} { // the second ticks between two leases
+		t.Run(period.String(), func(t *testing.T) {
+			s := newSearch(t, sim.Service(), slowJob(period, trusts))
+			if failure := s.Measure(func() bool { return true }); failure != nil {
+				t.Fatal("a run of the correct job has failed")
+			}
+			margin := s.Coverage.Margins()[0]
+			if margin.Value == nil || (time.Duration(*margin.Value)-want).Abs() > 2*ms {
+				t.Errorf("the margin is %v, want %v", margin.Value, want)
+			}
+		})
+	}
+}

@@ -23,7 +23,8 @@
 //     last worked, and when a rival began (work.go).
 //  3. A bisection over the rival's start finds its earliest entry (rival.go). A rival that waits for a timer of its own
 //     is paused and woken instead, as is one on a schedule (scheduled_rivals.go), and its requests are delayed
-//     (late_rivals.go). Its wait for a timer between its grant and its work is taken out (rival_wait.go).
+//     (late_rivals.go). Its wait for a timer between its grant and its work is taken out (rival_wait.go). One
+//     that needs longer than a lease to reach its work starts before the holder's grant (early_rivals.go).
 //  4. A bisection over the length of a pause finds the holder's latest exit (holder.go). Above, no pause leads to work
 //     after 9.045 s, which shows a deadline, unless the pauses have only used up a sleep (late_entry.go). Then each reply
 //     is delayed, which moves the deadline of a holder that counts from a reply. If the work waits for a ticker, the pause

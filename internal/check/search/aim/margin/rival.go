@@ -123,7 +123,9 @@ func (e *cutSearch) findFirstRivalAfter(natural trialResult, guesses []clock.Dur
 	awake := e.cut()
 	if len(e.lateStarters) > 0 {
 		first := starting(best.trial, 0)
-		e.bisectRival(&best, first, 0, e.horizon(), e.lag(first, e.horizon()), guesses)
+		lag := e.lag(first, e.horizon())
+		e.bisectRival(&best, first, 0, e.horizon(), lag, guesses)
+		e.startRivalBeforeGrant(&best, lag)
 		awake = max(awake, best.at)
 	}
 	if best.rivalBegins == never && e.alone {

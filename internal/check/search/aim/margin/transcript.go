@@ -125,6 +125,7 @@ func (e *cutSearch) describe(t trial) string {
 	addIf(t.cutLater > 0, "cut %v later", rounded(t.cutLater))
 	addIf(t.grantorFault.Kind != "", "%s of %s", t.grantorFault.Kind, t.grantorFault.On)
 	addIf(rival.starts[0] != never, "rival starts at %v", rounded(rival.starts[0]))
+	addIf(rival.isKeptOut, "rival kept out until the cut")
 	addIf(rival.starts[1] != never, "second rival starts at %v", rounded(rival.starts[1]))
 	addIf(rival.pause.For > 0, "rival paused from %v until %v", rounded(rival.pause.At), rounded(rival.pause.At+rival.pause.For))
 	addIf(rival.late.For > 0, "%s of %v at the rival's %s", rival.late.Kind, rounded(rival.late.For), rival.late.Call)

@@ -189,6 +189,8 @@ type rivalTiming struct {
 	pause  scenario.Fault    // of one rival; zero: none
 	late   scenario.Aimed    // delays a request of one rival, or its reply; zero: none
 
+	isKeptOut bool // the first rival reaches no machine before the cut, so it can start early without taking the lease
+
 	// These move a first rival that asks on a schedule.
 	isOverdue bool           // it starts before the holder asks, and its pause begins before its own first request
 	setBack   clock.Duration // its wall clock goes back by this before it starts
@@ -220,7 +222,11 @@ func (e *cutSearch) outage(t trial) (from, until clock.Duration) {
 // scenario returns the scenario of a trial, and whether the space has it.
 func (e *cutSearch) scenario(t trial) (_ scenario.Scenario, ok bool) {
 	from, until := e.outage(t)
-	sc, ok := e.WithCuts(e.sc, e.partition(from, until)...)
+	cuts := e.partition(from, until)
+	if t.rival.isKeptOut {
+		cuts = append(cuts, e.cutBeforeGrant(from))
+	}
+	sc, ok := e.WithCuts(e.sc, cuts...)
 	if !ok {
 		return sc, false
 	}
@@ -403,7 +409,7 @@ func (e *cutSearch) runTrial(purpose string, t trial) (s trialResult) {
 	if onlyWindsDown := t.pause() != nil && s.leftAt <= s.resumed+t.pause().windDown+instant; onlyWindsDown {
 		s.leftAt = 0
 	}
-	if mayHaveReleased := s.lastWorked() < from; mayHaveReleased {
+	if mayHaveReleased := s.lastWorked() < from; mayHaveReleased || e.hasDisplacedHolder(t) {
 		s.lastWrite, s.leftAt = 0, 0
 	}
 	return s
