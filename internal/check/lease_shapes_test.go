@@ -1,6 +1,8 @@
 package check_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -135,41 +137,66 @@ func TestCheckBeforePreparation(t *testing.T) {
 	}
 }
 
-// The holder waits for its tick, checks its deadline, and only then prepares its work. A pause after that check would
-// delay the work of any holder, so it must not count against the margin.
-func TestCheckBetweenTickAndPreparation(t *testing.T) {
+// The holder sleeps around its tick and its check of the deadline. Each sleep adds to the margin, and the wait for the tick
+// does not. A pause after the check would delay the work of any holder, so it must not count against the margin.
+func TestSleepsAroundTickAndCheck(t *testing.T) {
 	thorough(t)
-	const ms, timeout, prepares = time.Millisecond, 3 * time.Second, 201 * time.Millisecond
-	writes := func(p *sim.Process) { _ = p.Resource("report").Write(p.Context()) } // the run may be over
-	for name, c := range map[string]struct {
-		work      sim.Workload
-		lasts     time.Duration
-		fromReply bool
-	}{
-		"a write":                   {writes, 0, false},
-		"a write, from the reply":   {writes, 0, true},
-		"a section":                 {stays(time.Second), time.Second, false},
-		"a section, from the reply": {stays(time.Second), time.Second, true},
+	for steps, margin := range map[string]string{
+		"tick check sleep":       `(29[89]|30[0-3])ms`,
+		"tick sleep check":       `(29[89]|30[0-3])ms`,
+		"sleep tick check sleep": `(49[89]|50[0-3])ms`,
+		"sleep check tick":       `1\.10\ds`, // the last tick that the check allows comes at 9 s
 	} {
-		t.Run(name, func(t *testing.T) {
-			check(t, sim.Service(), 0, func(p *sim.Process) {
-				rdb, clock, started := clientWithTimeout(p, timeout+time.Second), p.Clock(), p.Clock().Now()
-				isGranted := rdb.SetNX(p.Context(), "lock", p.Name(), leaseTTL).Val()
-				if !isGranted || clock.Since(started) > timeout { // the timeout of go-redis drifts only on machines
-					return
-				}
-				asked := started
-				if c.fromReply {
-					asked = clock.Now().Add(-timeout)
-				}
-				p.Sleep(time.Second - clock.Since(started)%time.Second)
-				if clock.Since(asked)+prepares+c.lasts < 9800*ms {
-					p.Sleep(prepares)
-					c.work(p)
-				}
-			}).passes(t, `[Mm]argin: (29[89]|30[0-3])ms`)
-		})
+		for _, section := range []time.Duration{0, time.Second} {
+			for _, fromReply := range []bool{false, true} {
+				job := tickerJob{steps: steps, section: section, fromReply: fromReply}
+				t.Run(fmt.Sprint(steps, ", ", section, ", ", fromReply), func(t *testing.T) {
+					check(t, sim.Service(), 0, job.run).passes(t, `[Mm]argin: `+margin)
+				})
+			}
+		}
 	}
+}
+
+// A tickerJob takes some steps between its grant and its work. It trusts its lease for 9.8 s.
+type tickerJob struct {
+	steps     string        // "sleep", "tick" and one "check", with spaces between them
+	section   time.Duration // how long the work lasts; 0: it is one write
+	fromReply bool          // the job counts from the reply, and allows for its timeout
+}
+
+func (j tickerJob) run(p *sim.Process) {
+	const timeout, sleep, period = 3 * time.Second, 201 * time.Millisecond, time.Second
+	rdb, clock, started := clientWithTimeout(p, timeout+time.Second), p.Clock(), p.Clock().Now()
+	isGranted := rdb.SetNX(p.Context(), "lock", p.Name(), leaseTTL).Val()
+	if !isGranted || clock.Since(started) > timeout { // the timeout of go-redis drifts only on machines
+		return
+	}
+	asked := started
+	if j.fromReply {
+		asked = clock.Now().Add(-timeout)
+	}
+	_, afterCheck, _ := strings.Cut(j.steps, "check")
+	needs := j.section
+	needs += sleep * time.Duration(strings.Count(afterCheck, "sleep"))
+	needs += period * time.Duration(strings.Count(afterCheck, "tick"))
+	for step := range strings.FieldsSeq(j.steps) {
+		switch step {
+		case "sleep":
+			p.Sleep(sleep)
+		case "tick":
+			p.Sleep(period - clock.Since(started)%period)
+		case "check":
+			if clock.Since(asked)+needs >= 9800*time.Millisecond {
+				return
+			}
+		}
+	}
+	if j.section > 0 {
+		stays(j.section)(p)
+		return
+	}
+	_ = p.Resource("report").Write(p.Context()) // the run may be over
 }
 
 // slowJob takes a lease again and again, and works only if its tick comes before the deadline.

@@ -271,7 +271,7 @@ func (r *cutResult) canWorkLaterAt(e *cutSearch, later clock.Duration) bool {
 	if r.stopsAt == r.firstRival.lastWorked() || by < max(1, e.settings.ShortestPause) || by > e.settings.LongestPause {
 		return false
 	}
-	paused := trial{rival: unmovedRivals}.with(holderDelay{kind: pauseAtCut, at: e.cut()}, by)
+	paused := pausingHolder(e.cut(), by)
 	s := e.runTrial("see whether a paused holder works later than at the earlier cut point", paused)
 	return s.lastWrite >= s.resumed || s.enteredAt >= s.resumed
 }

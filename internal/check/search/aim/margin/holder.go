@@ -35,8 +35,7 @@ func (e *cutSearch) findLastWork(first trialResult) holderExit {
 		}
 	}
 	if e.hasTicker && best.hasDeadline && !e.isRenewal() {
-		outlasted := e.tryPause(&best, first, e.pauseBeforeTick())
-		e.checksAtWork = outlasted.lastWorked() < outlasted.resumed
+		e.pauseAtLastCheck(&best, first)
 	}
 	mayPauseAtCheck := e.settings.LongestPause > 0 && e.entry(first) != nil
 	if groups := e.groups(); !best.hasDeadline && mayPauseAtCheck && len(groups) > 0 {

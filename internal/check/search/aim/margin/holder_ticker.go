@@ -1,5 +1,7 @@
 package margin
 
+import "driftlock/clock"
+
 // This file delays a holder whose work waits for a ticker of its own. A late reply moves the deadline of such a holder
 // by the length of the delay, but its work by whole periods of the ticker.
 
@@ -8,21 +10,72 @@ func (r *cutResult) mayHaveTicker() bool {
 	return r.alone && !r.firstRival.isWaitTried && r.workBegins-r.cut() > r.grantTime()
 }
 
-// pauseBeforeTick returns the pause after which the holder's tick is overdue. After an earlier pause, the holder may
-// wait for its next tick.
-func (e *cutSearch) pauseBeforeTick() holderDelay {
-	return holderDelay{kind: pauseAtCut, at: max(e.cut(), e.workBegins-e.connectTime())}
+// pauseAtLastCheck tries the pause that begins right before the holder's last check of its deadline. After an earlier
+// pause, the holder may wait for its next tick. Of two pauses that lead to equally late work it prefers this one, which
+// followTick can move.
+func (e *cutSearch) pauseAtLastCheck(best *holderExit, plain trialResult) {
+	at := e.lastCheck()
+	if e.awaitsTickAfter(at) { // such a check does not move with the tick
+		return
+	}
+	found := holderExit{trialResult: plain}
+	e.tryPause(&found, plain, holderDelay{kind: pauseAtCut, at: at, beforeWork: e.workBegins - at})
+	later := found.lastWorked() - best.lastWorked()
+	pausesBeforeWork := best.pause() != nil && best.pause().at < e.workBegins
+	if later > e.precision() || pausesBeforeWork && later >= -e.precision() {
+		best.trialResult = found.trialResult
+	}
 }
 
-// followTick moves the beginning of a trial's pause to the tick at which the delayed holder begins its work. The end
+// lastCheck returns the latest time before the holder's work at which a long pause prevents that work.
+func (e *cutSearch) lastCheck() clock.Duration {
+	atWork := max(e.cut(), e.workBegins-e.connectTime())
+	if e.checksAfter(atWork) {
+		return atWork
+	}
+	latest := e.cut()
+	e.bisect(e.cut(), atWork, nil, func(at clock.Duration) (bool, clock.Duration) {
+		checks := e.checksAfter(at)
+		if checks {
+			latest = at
+		}
+		return !checks, never
+	})
+	return max(e.cut(), latest-e.connectTime())
+}
+
+// checksAfter reports whether the holder still checks its deadline after some time.
+func (e *cutSearch) checksAfter(at clock.Duration) bool {
+	longest := min(e.horizon()-at, e.settings.LongestPause)
+	s := e.runTrial("see whether a check of the deadline is still to come", pausingHolder(at, longest))
+	return s.lastWorked() < s.resumed
+}
+
+// awaitsTickAfter reports whether the holder waits for a tick between its last check and its work. Then a short pause at
+// that check moves the work by a whole period, or not at all.
+func (e *cutSearch) awaitsTickAfter(check clock.Duration) bool {
+	if e.workBegins-check <= e.connectTime() {
+		return false
+	}
+	by := max(2*e.smallDelay()+e.connectTime(), e.settings.ShortestPause)
+	s := e.runTrial("see whether the work follows the last check", pausingHolder(check, by))
+	moved := s.holderBegins - e.workBegins
+	return moved < e.smallDelay() || moved > by+e.smallDelay()
+}
+
+// pausingHolder returns the trial that has only a pause of the holder.
+func pausingHolder(at, by clock.Duration) trial {
+	return trial{rival: unmovedRivals}.with(holderDelay{kind: pauseAtCut, at: at}, by)
+}
+
+// followTick moves the beginning of a trial's pause with the tick after which the delayed holder begins its work. The end
 // of the pause stays, because the deadline decides that.
 func (e *cutSearch) followTick(t trial) trial {
 	p := t.pause()
 	if p == nil || e.isRenewal() {
 		return t
 	}
-	mayMoveToWork := p.kind == pauseAtCut && e.checksAtWork // a pause after the last check would delay any holder
-	if p.at < e.workBegins && !mayMoveToWork {
+	if p.at < e.workBegins && p.beforeWork == 0 {
 		return t
 	}
 	unpaused := t.unpaused()
@@ -32,7 +85,7 @@ func (e *cutSearch) followTick(t trial) trial {
 		return t
 	}
 	if p.kind == pauseAtCut {
-		begins -= e.connectTime()
+		begins -= max(p.beforeWork, e.connectTime())
 	}
 	withoutTicker := p.at + t.workMovedBy()
 	return t.withEarlierPause(withoutTicker-begins, e.settings.ShortestPause)

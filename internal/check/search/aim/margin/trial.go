@@ -34,9 +34,6 @@ type cutSearch struct {
 	deadline clock.Duration // a guess: how long after the cut a pause may end so that the holder still works; 0: none
 
 	hasTicker bool // the holder's work may wait for a ticker: the rival's does, or see mayHaveTicker
-
-	// checksAtWork is true if a holder with a ticker has not worked after a long pause just before its work.
-	checksAtWork bool
 }
 
 // cut returns when the holder is cut off, if it has no delay.
@@ -72,6 +69,9 @@ type holderDelay struct {
 
 	// earlier is by how much a pause begins sooner than the other delays suggest, because the work waits for a tick.
 	earlier clock.Duration
+
+	// beforeWork is set for a pause right before the last check of a holder with a ticker: how long before the work it begins.
+	beforeWork clock.Duration
 
 	// windDown is how long a holder stays in its section after a pause that has outlasted its lease. Only what it does
 	// after that is work by its own choice.
