@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"driftlock/internal/testkit"
 )
@@ -29,7 +30,7 @@ var shareOfBugs = flag.String("bugs", "1/1", "the share of testdata/bugs.txt tha
 //
 //	DRIFTLOCK_LONG=1 go test ./internal/testkit/repotest -run TestBugs/watchdog -v
 func TestBugs(t *testing.T) {
-	code, sound, dir := readCode(t), map[string]bool{}, ""
+	code, timeouts, dir := readCode(t), map[string]time.Duration{}, ""
 	if testkit.IsLong() {
 		dir = copyRepository(t)
 	}
@@ -49,14 +50,10 @@ func TestBugs(t *testing.T) {
 				t.Fatalf("testdata/bugs.txt: this text is not in the code any more, so update it\n%s", b.old)
 			}
 			testkit.Long(t)
-			if !sound[b.where] { // otherwise they would fail with any bug
-				out, failed := b.runTests(t, dir)
-				if len(failed) > 0 {
-					t.Fatalf("the tests fail without a bug:\n%s", out)
-				}
-				sound[b.where] = true
+			if timeouts[b.where] == 0 {
+				timeouts[b.where] = b.runUnplanted(t, dir)
 			}
-			b.plant(t, dir, file, code[file])
+			b.plant(t, dir, file, code[file], timeouts[b.where])
 		})
 	}
 }
@@ -118,8 +115,19 @@ func copyRepository(t *testing.T) string {
 	return dir
 }
 
+// runUnplanted wants the bug's tests to pass without it, and returns the timeout for a run with it. A test that times out
+// counts as having noticed the bug, so the timeout grows on a slow machine.
+func (b *bug) runUnplanted(t *testing.T, dir string) (timeout time.Duration) {
+	began := time.Now()
+	out, failed := b.runTests(t, dir, 20*time.Minute) // a test may compile a module with empty caches
+	if len(failed) > 0 {
+		t.Fatalf("the tests fail without a bug:\n%s", out)
+	}
+	return max(2*time.Minute, 2*time.Since(began))
+}
+
 // plant runs the tests of the bug's package in a copy of the repository, with the bug in the text of one file.
-func (b *bug) plant(t *testing.T, dir, file, text string) {
+func (b *bug) plant(t *testing.T, dir, file, text string, timeout time.Duration) {
 	write := func(text string) {
 		err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o644)
 		if err != nil {
@@ -128,7 +136,7 @@ func (b *bug) plant(t *testing.T, dir, file, text string) {
 	}
 	write(strings.Replace(text, b.old, b.new, 1))
 	defer write(text)
-	out, failed := b.runTests(t, dir)
+	out, failed := b.runTests(t, dir, timeout)
 	if len(failed) == 0 {
 		t.Fatalf("no test of %s notices the bug:\n%s", b.where, out)
 	}
@@ -138,8 +146,8 @@ func (b *bug) plant(t *testing.T, dir, file, text string) {
 var failedTest = regexp.MustCompile(`(?m)^--- FAIL: \S+|^(panic|fatal error): .*`)
 
 // runTests returns the output of the tests that must notice the bug, and those that have failed.
-func (b *bug) runTests(t *testing.T, dir string) (out []byte, failed [][]byte) {
-	command := "test -count=1 -failfast -vet=off -timeout=2m "
+func (b *bug) runTests(t *testing.T, dir string, timeout time.Duration) (out []byte, failed [][]byte) {
+	command := fmt.Sprintf("test -count=1 -failfast -vet=off -timeout=%v ", timeout)
 	where, onMachines := strings.CutPrefix(b.where, "machines ")
 	if onMachines {
 		command = "run ./cmd/tool/replay " + command // cmd/replay would compile the planted simulator a second time
