@@ -19,7 +19,7 @@ func (e *cutSearch) pauseAtLastCheck(best *holderExit, plain trialResult) {
 		return
 	}
 	found := holderExit{trialResult: plain}
-	e.tryPause(&found, plain, holderDelay{kind: pauseAtCut, at: at, beforeWork: e.workBegins - at})
+	e.tryPause(&found, plain, holderDelay{kind: pauseAtCut, at: at, isAtLastCheck: true})
 	later := found.lastWorked() - best.lastWorked()
 	pausesBeforeWork := best.pause() != nil && best.pause().at < e.workBegins
 	if later > e.precision() || pausesBeforeWork && later >= -e.precision() {
@@ -68,14 +68,14 @@ func pausingHolder(at, by clock.Duration) trial {
 	return trial{rival: unmovedRivals}.with(holderDelay{kind: pauseAtCut, at: at}, by)
 }
 
-// followTick moves the beginning of a trial's pause with the tick after which the delayed holder begins its work. The end
-// of the pause stays, because the deadline decides that.
+// followTick moves the beginning of a trial's pause by as much as the delays have moved the holder's work. The end of
+// the pause stays, because the deadline decides that.
 func (e *cutSearch) followTick(t trial) trial {
 	p := t.pause()
 	if p == nil || e.isRenewal() {
 		return t
 	}
-	if p.at < e.workBegins && p.beforeWork == 0 {
+	if p.at < e.workBegins && !p.isAtLastCheck {
 		return t
 	}
 	unpaused := t.unpaused()
@@ -85,7 +85,7 @@ func (e *cutSearch) followTick(t trial) trial {
 		return t
 	}
 	if p.kind == pauseAtCut {
-		begins -= max(p.beforeWork, e.connectTime())
+		begins -= max(e.workBegins-p.at, e.connectTime())
 	}
 	withoutTicker := p.at + t.workMovedBy()
 	return t.withEarlierPause(withoutTicker-begins, e.settings.ShortestPause)

@@ -70,8 +70,8 @@ type holderDelay struct {
 	// earlier is by how much a pause begins sooner than the other delays suggest, because the work waits for a tick.
 	earlier clock.Duration
 
-	// beforeWork is set for a pause right before the last check of a holder with a ticker: how long before the work it begins.
-	beforeWork clock.Duration
+	// isAtLastCheck is true for a pause that begins right before a holder with a ticker last checks its deadline.
+	isAtLastCheck bool
 
 	// windDown is how long a holder stays in its section after a pause that has outlasted its lease. Only what it does
 	// after that is work by its own choice.
