@@ -1,5 +1,6 @@
 // Package check has no code. Its folders are what simtest.Check does: they choose scenarios, run them, and judge the test.
-// The tests in this folder drive the stages together.
+// The tests in this folder drive the stages together. The name of a test file begins with the stage that it is about,
+// or with margin, model (package sim/model) or run (what code meets within one run).
 //
 // A call of simtest.Check has six stages, each of which imports only the stages before it:
 //

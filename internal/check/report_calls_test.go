@@ -67,7 +67,7 @@ func TestTraceKeepsTheRequestThatFailedTheCheck(t *testing.T) {
 		}
 		p.Fatalf("the session has outlived its TTL")
 	}), server)
-	report.fails(t, `c1 to api at 10\S*s: GET /me → 200 OK \(request_list_test.go:\d+ from .*\) ← then the check`)
+	report.fails(t, `c1 to api at 10\S*s: GET /me → 200 OK \(report_calls_test.go:\d+ from .*\) ← then the check`)
 	trace.fails(t, `\(8 more of these requests, with the same replies\) #\d+ 10\.\d+ c1 to api: GET /me → 200 OK \S+ #\d+ 10\.\d+ c1 FAILS`)
 }
 
@@ -99,7 +99,7 @@ func TestCauseNamesTheCallerOfAHelper(t *testing.T) {
 	j := newJudge(t, first(w))
 	o := j.Inspect(sc)
 	result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.New(j).Explain(o))}.
-		fails(t, `Cause: c1's INCR at request_list_test.go:\d+ from request_list_test.go:\d+ from helpers_test.go:\d+ got an error`)
+		fails(t, `Cause: c1's INCR at report_calls_test.go:\d+ from report_calls_test.go:\d+ from helpers_test.go:\d+ got an error`)
 	call := o.History.Calls[0]
 	for _, line := range []string{call.Site, call.Site + call.Trip.Callers} {
 		if newJudge(t, first(w), simtest.Accept("no", line+" got an error")).Try(sc).Failed() {

@@ -180,7 +180,7 @@ func TestReportNamesTheHiddenRetryAndTheLoggedError(t *testing.T) {
 	}))
 	o := j.Inspect(sc)
 	result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.New(j).Explain(o))}.
-		fails(t, "INCR at cache_test.go.* executed it twice.* MaxRetries: -1", "Logs: .* error: too many")
+		fails(t, "INCR at model_cache_test.go.* executed it twice.* MaxRetries: -1", "Logs: .* error: too many")
 }
 
 func TestEachKindOfActionGetsItsConflicts(t *testing.T) {

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"driftlock/sim"
 	"driftlock/sim/history"
 	"driftlock/sim/simtest"
-
-	"github.com/redis/go-redis/v9"
 )
 
 // leasesThrough takes a key with a universal client, and works for half of its TTL.
@@ -120,7 +120,7 @@ func TestHTTPSReachesHost(t *testing.T) {
 	}
 	sp, host := sim.Service().Without("restart"), simtest.HTTPHost("pay", chargesOnce)
 	check(t, sp, 20, postsUpTo(1, "https://pay/charge"), host).passes(t)
-	check(t, sp, 0, postsUpTo(2, "https://pay/charge"), host).fails(t, "charged twice", `Cause: .*c1's POST at deployments_test.go`, `!\d bytes`)
+	check(t, sp, 0, postsUpTo(2, "https://pay/charge"), host).fails(t, "charged twice", `Cause: .*c1's POST at run_deployments_test.go`, `!\d bytes`)
 }
 
 func TestAdvertisedAddresses(t *testing.T) {
@@ -181,4 +181,14 @@ func TestLimitIsNotBlamedOnCode(t *testing.T) {
 			p.Fatalf("the file says %s", id)
 		}
 	}).fails(t, `a limit of the simulator: .* used "id"`, "!bug is in")
+}
+
+func TestPlainClientAtTheSentinelsPortIsRefused(t *testing.T) {
+	onMachines(t)
+	report, _ := reportOf(t, service(), first(func(p *sim.Process) {
+		rdb := redis.NewClient(&redis.Options{Addr: "A:26379"})
+		defer rdb.Close()
+		rdb.Set(p.Context(), "k", 1, 0)
+	}))
+	report.fails(t, `c1 sends SET to A:26379, where a real sentinel`)
 }

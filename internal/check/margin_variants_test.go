@@ -13,6 +13,7 @@ import (
 	"driftlock/internal/check/search/aim"
 	"driftlock/internal/run/rules"
 	"driftlock/sim"
+	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 )
 
@@ -109,5 +110,33 @@ func TestVariantThatShowsNothingStaysInLedger(t *testing.T) {
 	}))
 	if c := &s.Coverage; c.Ledger.CountedVariants() != 1 || len(c.Ledger.Unmeasured()) > 0 {
 		t.Errorf("%d are counted, and %d unmeasured", c.Ledger.CountedVariants(), len(c.Ledger.Unmeasured()))
+	}
+}
+
+// One line takes all jobs, with settings from a table.
+func TestNumberedWorkWithOtherSettings(t *testing.T) {
+	thorough(t)
+	jobs := func(odd int, oddTTL, oddAllowance time.Duration) sim.Workload {
+		return func(p *sim.Process) {
+			for n := range 5 {
+				name, ttl, allowance := fmt.Sprint("job-", n), leaseTTL, 200*time.Millisecond
+				if n == odd {
+					ttl, allowance = oddTTL, oddAllowance
+				}
+				p.Go(func(p *sim.Process) { holdFor(p, name, ttl, ttl-allowance) })
+				p.Sleep(10 * time.Millisecond)
+			}
+		}
+	}
+	sp := sim.Service().TTL(3 * leaseTTL)
+	check(t, sp, 0, jobs(1, leaseTTL, 90*time.Millisecond)).fails(t, `drift margin is -(9|10)ms for "job-1"`)
+	check(t, sp, 0, jobs(4, 3*leaseTTL, 200*time.Millisecond)).fails(t, `drift margin is -(99|100)ms for "job-4"`)
+}
+
+func holdFor(p *sim.Process, name string, ttl, trusted time.Duration) {
+	stop := p.Clock().Now().Add(trusted)
+	if simredis.Client(p, "A").SetNX(p.Context(), name, p.Name(), ttl).Val() && p.Clock().Until(stop) > 0 {
+		defer p.Critical(name)()
+		p.Sleep(p.Clock().Until(stop))
 	}
 }

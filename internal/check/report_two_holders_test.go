@@ -38,7 +38,7 @@ func TestHangIsNotReportedAsAnotherFailure(t *testing.T) {
 		stays(time.Second)(p)
 		<-make(chan struct{})
 	})
-	report.fails(t, "did not reach its end", `Line: two_holders_test.go`, "Also: two-holders", "!Broken:")
+	report.fails(t, "did not reach its end", `Line: report_two_holders_test.go`, "Also: two-holders", "!Broken:")
 }
 
 func TestSameStartIsNamed(t *testing.T) {

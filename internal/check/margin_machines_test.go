@@ -138,7 +138,7 @@ func TestLongSpinHasACause(t *testing.T) {
 	}
 	o := stepBack(20 * second)
 	result{failed: o.Failure == outcome.Spins, text: report.Of(o, "", diagnosis.New(j).Explain(o))}.fails(t,
-		`Line: edge_machines_test.go:\d+`, "Cause: the clock of c1 went back", "!set a latency")
+		`Line: margin_machines_test.go:\d+`, "Cause: the clock of c1 went back", "!set a latency")
 }
 
 func TestCodeThatReachedNothing(t *testing.T) {

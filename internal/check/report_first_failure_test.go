@@ -65,7 +65,7 @@ func TestSmallerSkewIsNoPrevention(t *testing.T) {
 			p.Fatalf("the token is not valid yet")
 		}
 	}
-	check(t, sim.Service().Skew(time.Hour), 0, tolerates).fails(t, "With:", `Line: first_failure_test.go:\d+`,
+	check(t, sim.Service().Skew(time.Hour), 0, tolerates).fails(t, "With:", `Line: report_first_failure_test.go:\d+`,
 		`Try: make the code tolerate wall clocks .* Skew\((5\*time.Minute|29\d\*time.Second)\), but that only hides`, "!Prevent")
 	check(t, sim.Service().Skew(5*time.Minute), 50, tolerates, simtest.Control(false)).passes(t, "wall clocks up to 5m apart")
 }
@@ -119,7 +119,7 @@ func TestTimersThatNeverFired(t *testing.T) {
 	t.Parallel()
 	nightly := func(p *sim.Process) { p.Sleep(6 * time.Hour) }
 	check(t, sim.Service(), 0, nightly).passes(t,
-		`the timer of 6h at first_failure_test.go:\d+, which never fired: Length\(3[67]0\*time.Minute\)`, "suspends", `!\block`)
+		`the timer of 6h at report_first_failure_test.go:\d+, which never fired: Length\(3[67]0\*time.Minute\)`, "suspends", `!\block`)
 	check(t, sim.Service().Length(370*time.Minute), 0, nightly).passes(t, "!never fired")
 }
 
@@ -143,7 +143,7 @@ func TestOneReportForEveryFailure(t *testing.T) {
 		"did not reach its end": func(*sim.Process) { <-make(chan struct{}) },
 	} {
 		t.Run(headline, func(t *testing.T) {
-			check(t, sim.Service(), 0, afterError(w)).fails(t, headline, "With: ", `Line: first_failure_test.go:\d+`, "Cause: .*(INCR|could not reach A)")
+			check(t, sim.Service(), 0, afterError(w)).fails(t, headline, "With: ", `Line: report_first_failure_test.go:\d+`, "Cause: .*(INCR|could not reach A)")
 		})
 	}
 }
