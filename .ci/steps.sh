@@ -153,6 +153,15 @@ install() {
     apt-get -qq install -y --no-install-recommends "$@" >/dev/null' install "$@"
 }
 
+# require_if NAME PROBE...: forbids tests to skip for lack of a feature of the kernel, or else says that they will skip.
+require_if() {
+  if "${@:2}" 2>/dev/null; then
+    DRIFTLOCK_REQUIRE+=,$1
+  else
+    echo "${GITHUB_ACTIONS:+::warning::}skipped: tests that need $1, because this fails: ${*:2}"
+  fi
+}
+
 # tools COMMAND:PACKAGE...: installs the packages whose command is missing, and those that both scripts need.
 # It sets the environment of the tests.
 tools() {
@@ -164,6 +173,8 @@ tools() {
   [ -z "$(missing initdb)" ] || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || wanted+=(postgresql)
   [ ${#wanted[@]} = 0 ] || install "${wanted[@]}"
   export DRIFTLOCK_REQUIRE=redis,postgres,mariadb,chromium,git # a test that finds no such program fails here
+  require_if loopback grep -q ' lo$' /proc/net/if_inet6
+  require_if mount unshare --mount true
   GOFLAGS="$(go env GOFLAGS) -count=1" # the cache of results does not see what a test's own go commands read
   export GOFLAGS
   go version
@@ -174,12 +185,17 @@ tools() {
 modules() { find . -mindepth 2 -name go.mod -not -path '*/testdata/*' -exec dirname {} \; | cut -c3- | sort; }
 
 # test_module FOLDER [FLAG...]: runs the tests of a nested module, on machines if it has replay as a tool. The examples
-# of the manual must pass the gate on warnings. The variable packages can name fewer than all.
+# of the manual and the tests of the databases must pass the gate on warnings. The variable packages can name fewer
+# than all.
 test_module() {
   local folder=$1 command=(go test)
   shift
   if grep -qE '^(tool)?\s+driftlock/cmd/tool/replay$' "$folder/go.mod"; then command=(go tool replay test); fi
-  if [[ $folder =~ ^examples(/postgres|/mysql)?$ ]]; then command=(env DRIFTLOCK_STRICT=all "${command[@]}"); fi
+  case $folder in
+    examples | examples/postgres | examples/mysql | internal/testkit/databases)
+      command=(env DRIFTLOCK_STRICT=all "${command[@]}")
+      ;;
+  esac
   if [ "$folder" = internal/testkit/application ]; then # it has a user's module path, so it can't import testkit.ShrinkTime
     command=(env "$(sed -n 's/^const ShrinkTime = "\(.*\)"$/\1/p' internal/testkit/*.go)" "${command[@]}")
   fi

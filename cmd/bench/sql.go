@@ -2,6 +2,8 @@ package main
 
 import "fmt"
 
+const databaseTests = repository + "/internal/testkit/databases"
+
 // measurePostgres compares a passing test with a real server to the same test with a fake, and a run in a large schema to
 // the same run in a small one.
 func measurePostgres() error {
@@ -9,7 +11,7 @@ func measurePostgres() error {
 	if err := compareTests(module, ".", "TestVersionWithFake", "TestVersion", "-rapid.checks=100"); err != nil {
 		return err
 	}
-	return withTests(module, "./server", measureReset)
+	return withTests(databaseTests, "./postgres", measureReset)
 }
 
 // costOfRun returns the milliseconds of a run that inserts one row. It leaves out the start of the server and the migration, by
@@ -27,8 +29,8 @@ func costOfRun(run runTest, tables int) ([]float64, error) {
 
 // measureMySQL compares a run with MariaDB, or with the server that DRIFTLOCK_MYSQL names, to the same run with PostgreSQL.
 func measureMySQL() error {
-	return withTests(repository+"/examples/postgres", "./server", func(postgres runTest) error {
-		return withTests(repository+"/examples/mysql", "./server", func(mysql runTest) error {
+	return withTests(databaseTests, "./postgres", func(postgres runTest) error {
+		return withTests(databaseTests, "./mysql", func(mysql runTest) error {
 			tests := []runTest{postgres, mysql}
 			figures, err := medians(2, *rounds, func(i int) ([]float64, error) { return costOfRun(tests[i], 10) })
 			if err == nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"driftlock/internal/testkit/machines"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 
@@ -172,11 +173,10 @@ func reservePort() (fd, port int, err error) {
 func needLoopback(t *testing.T) {
 	machines.Need(t)
 	l, err := net.Listen("tcp", "[::1]:0")
-	if err != nil {
-		t.Skipf("the comparison needs IPv6 on the loopback device: %v", err)
-	}
+	testservers.NeedAvailable(t, testservers.Loopback, err)
 	l.Close()
 	if _, err := runOnLinux(nil, pace{}); errors.Is(err, syscall.EPERM) {
-		t.Skipf("before Linux 5.7, only root can bind a socket to the loopback device: %v", err)
+		err = fmt.Errorf("before Linux 5.7, only root can bind a socket to a device: %w", err)
+		testservers.NeedAvailable(t, testservers.Loopback, err)
 	}
 }

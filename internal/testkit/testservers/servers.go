@@ -33,6 +33,12 @@ const (
 	MariaDB     Kind = "mariadb"
 )
 
+// DRIFTLOCK_REQUIRE can also name what a test needs of the kernel.
+const (
+	Loopback Kind = "loopback" // a socket can be bound to the loopback device, which has IPv6
+	Mount    Kind = "mount"    // this user can mount a tmpfs in a namespace of its own
+)
+
 // AsSentinel is the argument with which Redis or Valkey starts as a sentinel.
 const AsSentinel = "--sentinel"
 
@@ -111,6 +117,14 @@ func Need(t testing.TB, k Kind, err error) {
 		testkit.Skip(t, "tests that need "+string(k))
 	case err != nil:
 		t.Fatal(err)
+	}
+}
+
+// NeedAvailable is Need for the result of a probe, such as simpg.Available: any error means that this computer lacks k.
+func NeedAvailable(t testing.TB, k Kind, probeErr error) {
+	t.Helper()
+	if probeErr != nil {
+		Need(t, k, errors.Join(ErrMissing, probeErr))
 	}
 }
 

@@ -1,11 +1,10 @@
-package server
+package postgres
 
 import (
 	"flag"
 	"testing"
 	"time"
 
-	"driftlock/examples/postgres/pgtest"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 
@@ -14,7 +13,7 @@ import (
 
 // fails checks the report of a client that has two sessions, and fails after its statements.
 func fails(t *testing.T, statements func(p *sim.Process, one, other *pgx.Conn), patterns ...string) {
-	pgtest.Fails(t, func() {
+	childFails(t, func() {
 		simtest.Check(t, sim.Service().Calm().Nodes(0, 0).Clients(1, 1), func(p *sim.Process) {
 			one, err := pgx.Connect(p.Context(), dsn)
 			other, otherErr := pgx.Connect(p.Context(), dsn)
@@ -54,7 +53,7 @@ func TestReportNamesTheSessionOfAnAdvisoryLock(t *testing.T) {
 // A batch may leave its errors to the COMMIT. The trace has the statements that could not be prepared, but no rule counts them.
 func TestBatchInAnAbortedTransactionIsNoStorm(t *testing.T) {
 	space := sim.Service().Calm().Nodes(0, 0).Clients(1, 1).Latency(time.Millisecond, time.Millisecond)
-	pgtest.Prints(t, func() {
+	childPrints(t, func() {
 		flag.Set("rapid.checks", "1") // in the child process
 		simtest.Check(t, space, func(p *sim.Process) {
 			conn, err := pgx.Connect(p.Context(), dsn)

@@ -1,4 +1,4 @@
-package server
+package postgres
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/examples/postgres/pgtest"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -80,7 +79,7 @@ func TestDoubleClaimIsFound(t *testing.T) {
 		"pq_simple": claims("postgres", brokenClaim), "pq_extended": claims("postgres", brokenClaim+" AND $1", true),
 	} {
 		t.Run(name, func(t *testing.T) {
-			pgtest.Fails(t, func() { simtest.Check(t, sim.Service().Nodes(0, 0), work, host(t), withoutDeadline) },
+			childFails(t, func() { simtest.Check(t, sim.Service().Nodes(0, 0), work, host(t), withoutDeadline) },
 				`in aimed run \d+ .* claimed twice`, `Cause: c\d's UPDATE at late_commit_test.go:\d+( from \S+)* committed \S+ late db:`)
 		})
 	}

@@ -1,11 +1,10 @@
-package server
+package postgres
 
 import (
 	"flag"
 	"fmt"
 	"testing"
 
-	"driftlock/examples/postgres/pgtest"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 )
@@ -18,7 +17,7 @@ var (
 
 // Each table has three indexes, and refers to the one before it.
 func TestUntouchedTables(t *testing.T) {
-	pgtest.Need(t)
+	needServer(t)
 	var scripts []string
 	for i := range *tables {
 		scripts = append(scripts, fmt.Sprintf(`

@@ -1,10 +1,10 @@
-package server
+package mysql
 
 import (
 	"strings"
 	"testing"
 
-	"driftlock/examples/mysql/mysqltest"
+	"driftlock/internal/testkit"
 	"driftlock/sim/simmysql"
 )
 
@@ -15,7 +15,7 @@ const dump = "/*M!999999\\- enable the sandbox mode */\n/*!40101 SET NAMES utf8m
 	"SET NEW.n = NEW.n + 1000;\nEND */;;\nDELIMITER ;\n-- Dump completed"
 
 func TestDumpLoadsAsSavedOnWindows(t *testing.T) {
-	mysqltest.Need(t)
+	needServer(t)
 	db := simmysql.Host(t, "db", func(dsn string) error {
 		err := simmysql.SQL("DO 1;\nCREATE PROCEDURE p() BEGIN DO 1;\nDO 2;\nDO ); END")(dsn)
 		if err == nil || !strings.HasSuffix(err.Error(), "(line 4 of the script)") {
@@ -29,7 +29,8 @@ func TestDumpLoadsAsSavedOnWindows(t *testing.T) {
 }
 
 func TestOldRowsArePurged(t *testing.T) {
-	mysqltest.Long(t)
+	testkit.Long(t)
+	needServer(t)
 	db := simmysql.Host(t, "db", simmysql.SQL("CREATE TABLE t (n INT); INSERT INTO t VALUES (1)"))
 	if isOracle(t, db) {
 		t.Skip("MySQL purges in the background")

@@ -1,4 +1,4 @@
-package server
+package postgres
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/postgres/pgtest"
 	"driftlock/sim"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -34,7 +33,7 @@ ALTER DATABASE app SET work_mem = '5MB'`
 )
 
 func host(t *testing.T) sim.Option {
-	pgtest.Need(t)
+	needServer(t)
 	return simpg.Host(t, "db", simpg.SQL(schema))
 }
 

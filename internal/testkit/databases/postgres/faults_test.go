@@ -1,4 +1,4 @@
-package server
+package postgres
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/examples/postgres/pgtest"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/redlock/dialect"
@@ -25,7 +24,7 @@ func TestFaultAtCommit(t *testing.T) {
 	testkit.Long(t)
 	for _, driver := range []string{"pgx", "postgres"} {
 		t.Run(driver, func(t *testing.T) {
-			pgtest.Fails(t, func() {
+			childFails(t, func() {
 				simtest.Check(t, sim.Service().Clients(1, 1).Without("restart"), func(p *sim.Process) {
 					p.Cleanup(func() {
 						if rows := simpg.Query(p, "db", "SELECT FROM log WHERE who = 'c1'"); len(rows) > 1 {
@@ -69,7 +68,7 @@ func TestSessionEndsInPause(t *testing.T) {
 }
 
 func lockHost(t *testing.T) sim.Option {
-	pgtest.Need(t)
+	needServer(t)
 	return simpg.Host(t, "db", func(dsn string) error {
 		db, _ := sql.Open("pgx", dsn)
 		defer db.Close()
@@ -96,20 +95,20 @@ var withoutControl = simtest.AllowWarnings("no-control")
 
 func TestSQLNodeWithinItsFactor(t *testing.T) {
 	testkit.Long(t)
-	pgtest.Prints(t, func() { simtest.Check(t, sim.Service(), holdToTheEnd, lockHost(t), withoutControl) },
+	childPrints(t, func() { simtest.Check(t, sim.Service(), holdToTheEnd, lockHost(t), withoutControl) },
 		"--- PASS", `Margin: \d`, "!could not take the lock away", "!without its lock")
 }
 
 func TestSQLNodeBeyondItsFactor(t *testing.T) {
 	testkit.Long(t)
-	pgtest.Fails(t, func() { simtest.Check(t, sim.Service().Drift(20_000*clock.PPM), holdToTheEnd, lockHost(t)) },
+	childFails(t, func() { simtest.Check(t, sim.Service().Drift(20_000*clock.PPM), holdToTheEnd, lockHost(t)) },
 		"two-holders", `Cause: the clock of (db runs \S+ % fast|c1 runs \S+ % slow)`, "!the lock has a bug")
 }
 
 // The clients use Redis, but what keeps them apart is in the database.
 func TestControlClaimsOnlyRedis(t *testing.T) {
 	testkit.Long(t)
-	pgtest.Prints(t, func() {
+	childPrints(t, func() {
 		simtest.Check(t, sim.Service().Durable(), func(p *sim.Process) {
 			simredis.Client(p, "A").Incr(p.Context(), "starts")
 			db, _ := sql.Open("pgx", dsn)
@@ -127,7 +126,7 @@ func TestControlClaimsOnlyRedis(t *testing.T) {
 // A database is no excuse for a test that could not see its lock in Redis fail.
 func TestControlFailsBlindTest(t *testing.T) {
 	testkit.Long(t)
-	pgtest.Fails(t, func() {
+	childFails(t, func() {
 		simtest.Check(t, sim.Service().Calm(), func(p *sim.Process) {
 			execute("pgx", dsn, "SELECT 1")(p)
 			if simredis.Client(p, "A").SetNX(p.Context(), "lock", 1, 10*time.Second).Val() {

@@ -1,4 +1,4 @@
-package server
+package postgres
 
 import (
 	"context"
@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/examples/postgres/pgtest"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/sim"
@@ -216,7 +215,7 @@ func inSimulation(t *testing.T, db sim.Option, moves []move) (answers []string, 
 
 // All sequences run on one simulated host, so each also shows that nothing is left of those before it.
 func TestSameAsPlainServer(t *testing.T) {
-	pgtest.Need(t)
+	needServer(t)
 	server := testservers.New(t, testservers.Postgres, "-c", "autovacuum=off")
 	db := simpg.Host(t, "db", simpg.SQL(comparedSchema))
 	if checks := flag.Lookup("rapid.checks"); !testkit.IsLong() && checks.Value.String() == checks.DefValue {

@@ -1,11 +1,10 @@
-package server
+package postgres
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
-	"driftlock/examples/postgres/pgtest"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/sim"
@@ -60,7 +59,7 @@ func fingerprints(t *testing.T, backwards bool) (all []string) {
 // Two parallel tests and another process get the same runs, in whichever order.
 func TestRunsRepeat(t *testing.T) {
 	var mine [2][]string
-	other := pgtest.Prints(t, func() { fmt.Println(fingerprints(t, false)) }, "PASS")
+	other := childPrints(t, func() { fmt.Println(fingerprints(t, false)) }, "PASS")
 	if child.Is() {
 		return
 	}

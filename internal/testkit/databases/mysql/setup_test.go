@@ -1,4 +1,4 @@
-package server
+package mysql
 
 import (
 	"bufio"
@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/mysql/mysqltest"
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/simmysql"
@@ -23,7 +23,8 @@ import (
 
 // start returns a host, its folder and its process.
 func start(t *testing.T) (db sim.Option, folder string, pid int) {
-	mysqltest.Long(t)
+	testkit.Long(t)
+	needServer(t)
 	var file string
 	db = simmysql.Host(t, "db", func(dsn string) error {
 		pool, _ := sql.Open("mysql", dsn) // it stays open, in a transaction, as that of a careless migration may
@@ -59,7 +60,8 @@ func TestNothingIsLeft(t *testing.T) {
 }
 
 func TestNothingIsLeftAfterKill(t *testing.T) {
-	if mysqltest.Long(t); child.Is() {
+	testkit.Long(t)
+	if needServer(t); child.Is() {
 		db, folder, pid := start(t)
 		alone(t, db, "SELECT 1")
 		fmt.Println("server", folder, pid)
@@ -95,7 +97,8 @@ func execute(address, query string, args ...any) sim.Workload {
 }
 
 func TestServerDies(t *testing.T) {
-	mysqltest.Long(t)
+	testkit.Long(t)
+	needServer(t)
 	child.Fails(t, func() {
 		db, _, pid := start(t)
 		runs := 0
@@ -109,7 +112,8 @@ func TestServerDies(t *testing.T) {
 }
 
 func TestClearErrors(t *testing.T) {
-	mysqltest.Long(t)
+	testkit.Long(t)
+	needServer(t)
 	check := func(w sim.Workload) func(*testing.T) {
 		return func(t *testing.T) { simtest.Check(t, sim.Service(), w, host(t)) }
 	}

@@ -1,10 +1,10 @@
-package server
+package mysql
 
 import (
 	"strings"
 	"testing"
 
-	"driftlock/examples/mysql/mysqltest"
+	"driftlock/internal/testkit"
 	"driftlock/sim/simmysql"
 )
 
@@ -38,7 +38,8 @@ var shows = steps{
 }
 
 func TestEachRunStartsAlike(t *testing.T) {
-	mysqltest.Long(t)
+	testkit.Long(t)
+	needServer(t)
 	db := simmysql.Host(t, "db", simmysql.SQL(richSchema))
 	want := alone(t, db, shows...)
 	for _, part := range []string{"[[1 2 4 2000-01-01 00:00:00] [2 3 6 ", "[[4] [50]]", "[[1 é2] [2 é3] [3 é4] [4 é11]]"} {
@@ -70,7 +71,8 @@ func TestEachRunStartsAlike(t *testing.T) {
 }
 
 func TestDatabasesKeepTheirNames(t *testing.T) {
-	mysqltest.Long(t)
+	testkit.Long(t)
+	needServer(t)
 	const name = "SELECT DATABASE()"
 	list := steps{"dial shop", name, "check " + name, "CREATE DATABASE made", "dial made", name, "dial ", name}
 	for migration, want := range map[string]string{
@@ -90,7 +92,8 @@ func TestDatabasesKeepTheirNames(t *testing.T) {
 
 // A check that named no database would otherwise look at the empty tables of the migration.
 func TestCheckMustNameADatabaseThatTheCodeHasMade(t *testing.T) {
-	mysqltest.Long(t)
+	testkit.Long(t)
+	needServer(t)
 	db := simmysql.Host(t, "db", simmysql.SQL("CREATE TABLE t (n INT)"))
 	const check = "check SELECT DATABASE()"
 	got := alone(t, db, check, "CREATE DATABASE made", "dial made", "SELECT 1", check)

@@ -1,4 +1,4 @@
-package server
+package mysql
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/examples/mysql/mysqltest"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -40,7 +40,8 @@ func init() {
 }
 
 func host(t *testing.T) sim.Option {
-	mysqltest.Long(t)
+	testkit.Long(t)
+	needServer(t)
 	return simmysql.Host(t, "db", simmysql.SQL(schema))
 }
 

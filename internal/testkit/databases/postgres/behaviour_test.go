@@ -1,4 +1,4 @@
-package server
+package postgres
 
 import (
 	"regexp"
@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/examples/postgres/pgtest"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -136,7 +135,7 @@ func TestBehavesAsInProduction(t *testing.T) {
 // Each case runs twice.
 func TestUnusualMigrations(t *testing.T) {
 	testkit.Long(t)
-	pgtest.Need(t)
+	needServer(t)
 	for name, c := range map[string]struct {
 		migration, want string
 		steps           steps
@@ -169,7 +168,7 @@ func TestUnusualMigrations(t *testing.T) {
 }
 
 func TestMigrationLeavesASessionInATablespace(t *testing.T) {
-	pgtest.Need(t)
+	needServer(t)
 	db := simpg.Host(t, "db", func(dsn string) error {
 		err := simpg.SQL("SET allow_in_place_tablespaces = on", "CREATE TABLESPACE s LOCATION ''", "CREATE DATABASE other TABLESPACE s")(dsn)
 		if err != nil {

@@ -1,4 +1,4 @@
-package server
+package postgres
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/postgres/pgtest"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -115,6 +114,6 @@ func TestFailedUnlockIsFound(t *testing.T) {
 		}
 	}
 	sp := sim.Service().Calm().Nodes(0, 0).Clients(1, 1).With("statement-timeout")
-	pgtest.Fails(t, func() { simtest.Check(t, sp, keepsSession, host(t)) },
+	childFails(t, func() { simtest.Check(t, sp, keepsSession, host(t)) },
 		`in aimed run \d+ .* the pool has the lock`, `Cause: c1's SELECT at \S+( from \S+)* failed with a statement timeout`)
 }

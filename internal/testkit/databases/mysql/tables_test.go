@@ -1,15 +1,15 @@
-package server
+package mysql
 
 import (
 	"flag"
 	"fmt"
 	"testing"
 
-	"driftlock/examples/mysql/mysqltest"
+	"driftlock/internal/testkit"
 	"driftlock/sim/simmysql"
 )
 
-// cmd/bench sets these, to measure what a run costs. The test does the same work as its namesake in examples/postgres.
+// cmd/bench sets these, to measure what a run costs. The test does the same work as its namesake in ../postgres.
 var (
 	tables = flag.Int("tables", 3, "TestUntouchedTables: how many tables with 100 rows the schema has")
 	runs   = flag.Int("runs", 2, "TestUntouchedTables: how many runs write to the first")
@@ -17,7 +17,8 @@ var (
 
 // Each table has three indexes, and refers to the one before it.
 func TestUntouchedTables(t *testing.T) {
-	mysqltest.Long(t)
+	testkit.Long(t)
+	needServer(t)
 	var scripts []string
 	for i := range *tables {
 		scripts = append(scripts, fmt.Sprintf(`

@@ -1,11 +1,11 @@
-package server
+package mysql
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
-	"driftlock/examples/mysql/mysqltest"
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 )
@@ -54,7 +54,8 @@ func runHard(t *testing.T, backwards bool) (seen, fingerprints []string) {
 
 // This process gets the same runs backwards as another gets forwards.
 func TestRunsRepeat(t *testing.T) {
-	mysqltest.Long(t)
+	testkit.Long(t)
+	needServer(t)
 	other := child.Prints(t, func() {
 		_, fingerprints := runHard(t, false)
 		fmt.Println(fingerprints)

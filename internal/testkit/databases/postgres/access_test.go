@@ -1,11 +1,10 @@
-package server
+package postgres
 
 import (
 	"fmt"
 	"slices"
 	"testing"
 
-	"driftlock/examples/postgres/pgtest"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
@@ -13,7 +12,7 @@ import (
 
 // A call's tables are not known if it uses what the migration has made to touch other tables.
 func TestCallsNameTheirTables(t *testing.T) {
-	pgtest.Need(t)
+	needServer(t)
 	db := simpg.Host(t, "db", simpg.SQL(schema, `CREATE VIEW v AS TABLE log; CREATE TABLE child (id int REFERENCES t ON DELETE CASCADE)`))
 	list := steps{"BEGIN", "INSERT INTO log (who) SELECT gen_random_uuid() FROM t", "COMMIT", "SELECT stamp()", "TABLE v", "DELETE FROM t"}
 	h, err := sim.Run(plain(1), simtest.InBubble(t), db, sim.Do(func(p *sim.Process) { new(notes).follow(p, list) }))

@@ -1,10 +1,9 @@
-package server
+package postgres
 
 import (
 	"strings"
 	"testing"
 
-	"driftlock/examples/postgres/pgtest"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 )
@@ -23,7 +22,7 @@ COPY public.t (n, s) FROM stdin;
 `
 
 func TestDumpLoadsAsSavedOnWindows(t *testing.T) {
-	pgtest.Need(t)
+	needServer(t)
 	db := simpg.Host(t, "db", func(dsn string) error {
 		for _, wrong := range []string{"SELECT 'é';\nSELECT\nnothing", "SELECT 1;\n\nSELECT 1/0", "\n\n\\i more.sql"} {
 			if err := simpg.SQL(wrong)(dsn); err == nil || !strings.HasSuffix(err.Error(), "(line 3 of the script)") {

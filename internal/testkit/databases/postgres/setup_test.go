@@ -1,4 +1,4 @@
-package server
+package postgres
 
 import (
 	"bufio"
@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/postgres/pgtest"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
@@ -28,7 +28,7 @@ import (
 
 // start returns a host and its folder.
 func start(t *testing.T) (db sim.Option, folder string) {
-	pgtest.Need(t)
+	needServer(t)
 	db = simpg.Host(t, "db", func(dsn string) error {
 		for _, driver := range []string{"pgx", "postgres"} {
 			pool, _ := sql.Open(driver, dsn) // it stays open, as that of a careless migration does
@@ -75,7 +75,7 @@ func TestNothingIsLeft(t *testing.T) {
 }
 
 func TestNothingIsLeftAfterKill(t *testing.T) {
-	if pgtest.Need(t); child.Is() {
+	if needServer(t); child.Is() {
 		db, folder := start(t)
 		run(t, db, plain(1), func(*sim.Process) steps { return steps{"SELECT 1"} })
 		fmt.Println("folder", folder)
@@ -110,7 +110,7 @@ func execute(driver, dsn, query string, args ...any) sim.Workload {
 }
 
 func TestServerDies(t *testing.T) {
-	pgtest.Fails(t, func() {
+	childFails(t, func() {
 		db, folder := start(t)
 		runs := 0
 		simtest.Check(t, sim.Service(), func(p *sim.Process) {
@@ -127,7 +127,7 @@ func TestServerDies(t *testing.T) {
 
 // A full disk is no fault of the scenario, so the code must not get to handle it.
 func TestFullDisk(t *testing.T) {
-	pgtest.Need(t)
+	needServer(t)
 	if !child.Is() {
 		temp, _ := os.MkdirTemp("/tmp", "pg")
 		defer os.Remove(temp)
@@ -137,7 +137,7 @@ func TestFullDisk(t *testing.T) {
 		mounted.Env = append(process.Env, "TMPDIR="+temp)
 		out, err := mounted.CombinedOutput()
 		if !strings.HasPrefix(string(out), "mounted") {
-			t.Skipf("this user cannot make a small file system: %v: %s", err, out)
+			testservers.NeedAvailable(t, testservers.Mount, fmt.Errorf("no small file system: %v: %s", err, out))
 		}
 		if want := regexp.MustCompile(`(?s)no fault of the scenario: ERROR 53100.*has 0 MB free.*--- FAIL`); !want.Match(out) {
 			t.Errorf("want %s, got:\n%s", want, out)
@@ -187,12 +187,12 @@ func TestClearErrors(t *testing.T) {
 		"query_waits":    {query("db", "SELECT pg_sleep(1)"), "it waits for a lock, or for time to pass"},
 		"query_host":     {query("database", "TABLE t"), `no simpg.Host named "database"`},
 	} {
-		t.Run(name, func(t *testing.T) { pgtest.Fails(t, func() { c.test(t) }, c.want, "!panic") })
+		t.Run(name, func(t *testing.T) { childFails(t, func() { c.test(t) }, c.want, "!panic") })
 	}
 }
 
 func TestSavedScenarioNotesTheVersion(t *testing.T) {
-	pgtest.Prints(t, func() {
+	childPrints(t, func() {
 		sc, file := plain(1), filepath.Join(t.TempDir(), "old.json")
 		sc.Clients[1].Store = "PostgreSQL 9"
 		os.WriteFile(file, sc.AppendJSON(nil), 0o666)

@@ -1,2 +1,0 @@
-// Package server tests package simpg itself, whose own module has no driver.
-package server

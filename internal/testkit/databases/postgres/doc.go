@@ -1,0 +1,2 @@
+// Package postgres tests package simpg through real drivers, which the main module does not require.
+package postgres
