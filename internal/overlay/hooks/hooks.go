@@ -14,6 +14,9 @@ import (
 // Driftlock than the test. Raise it, here and in the overlay, whenever they change.
 const protocol = 11
 
+// PlaceholderDescriptor is no real descriptor. On a machine, setting a socket option on it succeeds without any effect.
+const PlaceholderDescriptor = 0x7ffffff1
+
 // Runtime is nil in an ordinary build. The overlay adds these methods to a type of package runtime. Add none to
 // the list: an older overlay would then be taken for none at all, and not be refused.
 var Runtime, _ = any(new(runtime.Frames)).(interface {
