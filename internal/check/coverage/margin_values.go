@@ -41,7 +41,7 @@ var ErrNoWork = errors.New("in runs without faults, " + unmarked)
 
 // Margins returns the drift margin of each piece of work in the ledger.
 func (c *Coverage) Margins() (margins []grid.Margin) {
-	work := c.Ledger.Where(func(e *ledger.Entry) bool { return e.Subject == ledger.Work && e.State != ledger.Counted })
+	work := c.workEntries()
 	for _, name := range distinct(work, func(e *ledger.Entry) string { return e.Name }) {
 		own := slices.DeleteFunc(slices.Clone(work), func(e *ledger.Entry) bool { return e.Name != name })
 		margins = append(margins, valueOf(name, &ledger.Ledger{Entries: own}))

@@ -1,83 +1,67 @@
-package margin_test
+package check_test
 
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"driftlock/internal/check/judge"
 	"driftlock/internal/check/search"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/sim"
-	"driftlock/sim/simredis"
-	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
 )
 
-const (
-	ttl      = 10 * time.Second
-	validity = 9 * time.Second
-)
+const leaseValidity = 9 * time.Second
 
-// transcripts has the code of each file in testdata.
+// transcripts has the code of each file in testdata/transcripts.
 var transcripts = map[string]sim.Workload{
 	"lease": func(p *sim.Process) {
-		deadline := p.Clock().Now().Add(validity)
-		if acquire(p, connect(p)) && p.Clock().Until(deadline) > 0 {
-			export(p, min(2*time.Second, p.Clock().Until(deadline)))
+		deadline := p.Clock().Now().Add(leaseValidity)
+		if setsLock(p, clientWithTimeout(p, 3*time.Second)) && p.Clock().Until(deadline) > 0 {
+			exportsFor(p, min(2*time.Second, p.Clock().Until(deadline)))
 		}
 	},
 	"no-deadline": func(p *sim.Process) {
-		if acquire(p, connect(p)) {
-			export(p, 2*time.Second)
+		if setsLock(p, clientWithTimeout(p, 3*time.Second)) {
+			exportsFor(p, 2*time.Second)
 		}
 	},
 	"from-reply": func(p *sim.Process) {
-		if acquire(p, connect(p)) {
-			export(p, validity)
+		if setsLock(p, clientWithTimeout(p, 3*time.Second)) {
+			exportsFor(p, leaseValidity)
 		}
 	},
 	"renewal": renewsOnce,
 	"schedule": func(p *sim.Process) {
 		const period = 15 * time.Second
-		rdb := connect(p)
+		rdb := clientWithTimeout(p, 3*time.Second)
 		for p.Sleep(p.Clock().Until(p.Clock().Now().Truncate(period).Add(period))) == nil {
-			deadline := p.Clock().Now().Add(validity)
-			if acquire(p, rdb) && p.Clock().Until(deadline) > 0 {
-				export(p, p.Clock().Until(deadline))
+			deadline := p.Clock().Now().Add(leaseValidity)
+			if setsLock(p, rdb) && p.Clock().Until(deadline) > 0 {
+				exportsFor(p, p.Clock().Until(deadline))
 				return
 			}
 		}
 	},
 }
 
-// connect returns a client whose timeouts and retries are the same with each version of go-redis.
-func connect(p *sim.Process) *redis.Client {
-	options := simredis.Options(p, "A")
-	options.ReadTimeout, options.MaxRetries = 3*time.Second, -1
-	rdb := redis.NewClient(options)
-	p.Cleanup(func() { rdb.Close() })
-	return rdb
+func setsLock(p *sim.Process, rdb *redis.Client) bool {
+	return rdb.SetNX(p.Context(), "lock", p.Name(), leaseTTL).Val()
 }
 
-func acquire(p *sim.Process, rdb *redis.Client) bool {
-	return rdb.SetNX(p.Context(), "lock", p.Name(), ttl).Val()
-}
-
-func export(p *sim.Process, lasts time.Duration) {
+func exportsFor(p *sim.Process, lasts time.Duration) {
 	defer p.Critical("export")()
 	p.Sleep(lasts)
 }
 
 func renewsOnce(p *sim.Process) {
 	const renew = `if redis.call("GET", KEYS[1]) ~= ARGV[1] then return 0 end return redis.call("PEXPIRE", KEYS[1], 10000)`
-	rdb, deadline := connect(p), p.Clock().Now().Add(validity)
-	if !acquire(p, rdb) || p.Clock().Until(deadline) <= 0 {
+	rdb, deadline := clientWithTimeout(p, 3*time.Second), p.Clock().Now().Add(leaseValidity)
+	if !setsLock(p, rdb) || p.Clock().Until(deadline) <= 0 {
 		return
 	}
 	leave := sync.OnceFunc(p.Critical("export"))
@@ -86,7 +70,7 @@ func renewsOnce(p *sim.Process) {
 	p.Sleep(3 * time.Second)
 	began := p.Clock().Now()
 	if rdb.Eval(p.Context(), renew, []string{"lock"}, p.Name()).Val() == int64(1) && alarm.Stop() {
-		deadline = began.Add(validity)
+		deadline = began.Add(leaseValidity)
 	}
 	p.Sleep(p.Clock().Until(deadline))
 }
@@ -94,12 +78,10 @@ func renewsOnce(p *sim.Process) {
 // separator ends the description at the top of a file, which is written by hand.
 const separator = "----\n"
 
-var lineNumbers = regexp.MustCompile(`\.go:\d+`)
-
 func TestTranscripts(t *testing.T) {
 	for name, code := range transcripts {
 		t.Run(name, func(t *testing.T) {
-			file := filepath.Join("testdata", name+".txt")
+			file := filepath.Join("testdata", "transcripts", name+".txt")
 			text, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
@@ -111,10 +93,8 @@ func TestTranscripts(t *testing.T) {
 }
 
 func transcriptOf(t *testing.T, code sim.Workload) string {
-	j := judge.New(judge.Case{Test: t, Workload: code, Options: []sim.Option{simtest.InBubble(t)}})
-	defer j.Close()
 	var transcript strings.Builder
-	s := search.New(j, sim.Service(), search.Config{Transcript: &transcript})
+	s := search.New(newJudge(t, code), sim.Service(), search.Config{Transcript: &transcript})
 	if _, err := s.Margins(func() bool { return true }); err != nil {
 		t.Fatal(err)
 	}
