@@ -27,7 +27,6 @@ func TestSameServer(t *testing.T) {
 	m := sentinel("m")
 	ring := redis.NewRing(&redis.RingOptions{})
 	defer ring.Close()
-	type wrapper struct{ redis.UniversalClient }
 	for name, c := range map[string]struct {
 		nodes []redlock.Node
 		want  string // "": allowed
@@ -45,8 +44,6 @@ func TestSameServer(t *testing.T) {
 		"own nodes, no name": {[]redlock.Node{&fakeNode{}, &fakeNode{}}, ""},
 		"own nodes, a name":  {[]redlock.Node{&fakeNode{name: "x"}, &fakeNode{name: "x"}}, "nodes 0 and 1 are the same server: x"},
 		"ring":               {[]redlock.Node{node(ring)}, "node 0 is a redis.Ring"},
-		"embedded ring":      {[]redlock.Node{node(struct{ *redis.Ring }{ring})}, "node 0 is a redis.Ring"},
-		"multi-database":     {[]redlock.Node{node(a), node(multiDB{b})}, "node 1 is a redis.MultiDBClient"},
 		"nil":                {[]redlock.Node{node(a), nil}, "node 1 is nil"},
 		"nil pointer":        {[]redlock.Node{(*fakeNode)(nil)}, "node 0 is nil"},
 	} {
@@ -59,10 +56,26 @@ func TestSameServer(t *testing.T) {
 	}
 }
 
-// A multiDB stands in for the client that the oldest supported go-redis lacks.
-type multiDB struct{ redis.UniversalClient }
+// These have the methods by which the lock knows a Ring and a MultiDBClient, as any type has that embeds such a client.
+type (
+	likeRing    struct{}
+	likeMultiDB struct{}
+)
 
-func (multiDB) ActiveDatabaseID() int { return 0 }
+func (likeRing) Options() *redis.RingOptions { return nil }
+func (likeMultiDB) ActiveDatabaseID() int    { return 0 }
+
+func TestClientsAreRefusedByTheirMethods(t *testing.T) {
+	t.Parallel()
+	for want, err := range map[string]error{
+		"node 0 is a redis.Ring":          redlock.CheckClient(0, likeRing{}),
+		"node 1 is a redis.MultiDBClient": redlock.CheckClient(1, likeMultiDB{}),
+	} {
+		if !errors.Is(err, redlock.ErrBadArgument) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
+		}
+	}
+}
 
 // TestConstructors: constructors without an error keep it for Err and later calls.
 func TestConstructors(t *testing.T) {

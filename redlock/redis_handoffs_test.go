@@ -41,7 +41,7 @@ func TestHandoffGivesNoSecondHolder(t *testing.T) {
 	nodes := map[string]func(*redis.Client) redlock.Node{
 		"a client that tells": func(c *redis.Client) redlock.Node { return redlock.RedisNodeWithHandoffs(&notifiedClient{c, new(int)}) },
 		"an opaque wrapper": func(c *redis.Client) redlock.Node {
-			return redlock.RedisNodeWithHandoffs(struct{ redis.UniversalClient }{c})
+			return redlock.RedisNodeWithHandoffs(wrapper{c})
 		},
 	}
 	if goredis.MixesUpRepliesInHandoffs(redis.Version()) {

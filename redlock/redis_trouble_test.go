@@ -27,7 +27,7 @@ const (
 
 // A sharedClient is one go-redis client for a lock and an application, whose network and server a test can spoil.
 type sharedClient struct {
-	*redis.Client
+	app   *redis.Client
 	t     *testing.T
 	admin *redis.Client
 	lock  *redlock.Lock
@@ -95,9 +95,9 @@ func needTwoPools(t *testing.T, o *redis.Options) {
 // fills its pool again, and from then on dials hang.
 func (c *sharedClient) idleOut() {
 	c.configure("client", "kill", "user", "app")
-	eventually(c.t, "the pool has dropped them", func() bool { return c.Ping(c.t.Context()).Err() == nil })
+	eventually(c.t, "the pool has dropped them", func() bool { return c.app.Ping(c.t.Context()).Err() == nil })
 	for range appWorkers + 1 {
-		conn := c.Conn()
+		conn := c.app.Conn()
 		defer conn.Close()
 		wantError(c.t, conn.Ping(c.t.Context()).Err())
 	}
@@ -106,9 +106,9 @@ func (c *sharedClient) idleOut() {
 
 // fillPool occupies each connection of the application's pool with a BLPOP, until the test ends.
 func (c *sharedClient) fillPool() {
-	size := c.Options().PoolSize
+	size := c.app.Options().PoolSize
 	for range size {
-		go c.BLPop(c.t.Context(), 0, "jobs")
+		go c.app.BLPop(c.t.Context(), 0, "jobs")
 	}
 	eventually(c.t, "the pool is full", func() bool {
 		return strings.Contains(c.admin.Info(c.t.Context(), "clients").Val(), fmt.Sprintf("blocked_clients:%d\r", size))
@@ -120,7 +120,7 @@ func newSharedClient(t *testing.T, configure func(*testing.T, *redis.Options), o
 	addr := startServers(t, 1)[0].Addr
 	c := &sharedClient{t: t, admin: newClient(t, addr)}
 	c.configure("acl", "setuser", "app", "on", ">old", "~*", "&*", "+@all")
-	c.Client = newClient(t, addr, func(o *redis.Options) {
+	c.app = newClient(t, addr, func(o *redis.Options) {
 		o.Username, o.Password, o.Dialer = "app", "old", c.dial
 		o.PoolSize = 20 // the default depends on the machine
 		if configure != nil {
@@ -132,7 +132,7 @@ func newSharedClient(t *testing.T, configure func(*testing.T, *redis.Options), o
 			t.Error(e.Err)
 		}
 	})
-	c.lock = redlock.NewLock(c.Client, option,
+	c.lock = redlock.NewLock(c.app, option,
 		redlock.WithNodeTimeout(troubleTimeout), redlock.WithRenewInterval(20*ms), redlock.WithObserver(noFailure))
 	t.Cleanup(func() { c.lock.Close() })
 	return c
@@ -146,7 +146,7 @@ func (c *sharedClient) configure(command ...any) {
 func (c *sharedClient) useNeededConnections() {
 	c.epoch.Add(1)
 	for range appWorkers {
-		conn := c.Conn()
+		conn := c.app.Conn()
 		defer conn.Close()
 		wantError(c.t, conn.Ping(c.t.Context()).Err())
 	}
@@ -166,7 +166,7 @@ func (c *sharedClient) burst() {
 		})
 	}
 	for i := 0; i < appWorkers && !c.isBlocked; i++ {
-		repeat(40, func() error { return c.Incr(ctx, "orders").Err() })
+		repeat(40, func() error { return c.app.Incr(ctx, "orders").Err() })
 	}
 	for i := range 8 {
 		repeat(8, func() error { return lockOnce(ctx, c.lock, fmt.Sprint("k", i)) })
@@ -232,7 +232,7 @@ func TestErrorSaysThatThereWasNoConnection(t *testing.T) {
 				o.ReadTimeout, o.MaxRetries, o.DB = row.readTimeout, -1, 1 // SELECT waits in a pause
 			}, nil)
 			row.begin(c)
-			l := redlock.NewLock(c.Client, redlock.WithNodeTimeout(row.nodeTimeout))
+			l := redlock.NewLock(c.app, redlock.WithNodeTimeout(row.nodeTimeout))
 			defer l.Close()
 			_, err := l.TryAcquire(t.Context(), "k", longTTL)
 			wantError(t, err, redlock.ErrNoQuorum, redlock.ErrNoAnswer)
