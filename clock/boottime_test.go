@@ -24,8 +24,9 @@ func TestBoottimeCountsSleep(t *testing.T) {
 	began := c.Now()
 	m.sleep(time.Minute)
 	time.Sleep(2 * askAgain)
-	if got := c.Since(began); got < time.Minute || got > time.Minute+10*time.Second {
-		t.Errorf("has counted %v, want a little more than a minute", got)
+	now := c.Now()
+	if counted, ahead := now.Sub(began), time.Until(now); counted < time.Minute || ahead > time.Minute {
+		t.Errorf("after a suspend of a minute, the clock has counted %v, and is %v ahead of time.Now", counted, ahead)
 	}
 }
 
@@ -44,14 +45,25 @@ func TestBoottimeCallsAfterSleep(t *testing.T) {
 	}
 }
 
+// TestBoottimeTimerStops: the clock restarts its timers after a suspend, but not one that was stopped.
 func TestBoottimeTimerStops(t *testing.T) {
 	t.Parallel()
-	timer := Boottime().AfterFunc(2*lookAgain, func() { t.Error("a stopped timer has fired") })
-	time.Sleep(lookAgain + lookAgain/2) // it has looked once
-	if !timer.Stop() || timer.Stop() {
-		t.Error("Stop must return true once")
+	m := new(machine)
+	c := m.clock()
+	suspend := func() {
+		m.sleep(time.Hour)
+		time.Sleep(2 * askAgain)
+		c.look()
 	}
-	time.Sleep(lookAgain)
+	timer := c.AfterFunc(100*time.Hour, func() { t.Error("the timer has fired early") })
+	suspend()
+	if !timer.Stop() {
+		t.Error("Stop reports that the timer was not active")
+	}
+	suspend()
+	if timer.Stop() {
+		t.Error("a stopped timer is active")
+	}
 }
 
 func TestBoottimeInBubble(t *testing.T) {

@@ -110,22 +110,20 @@ func TestDoAllOutlastsLongJobs(t *testing.T) {
 }
 
 // TestDoAllGetsThroughFullLock: there are more workers than the lock can renew, so it is full without the set too.
-// The order of goroutines decides how long the set needs, and about one order in 70 takes more than 150 TTLs. So the
-// test fails only if three runs in a row take that long.
+// The node timeout is the default. With that of newSlowLock, a sixth of the TTL, a full lock may grant little but acquires
+// whose callers have given up: see "Load" in docs/reference/operations.md.
 func TestDoAllGetsThroughFullLock(t *testing.T) {
 	t.Parallel()
-	var err error
-	for range 3 {
-		inBubble(t, func(t *testing.T) {
-			l, _ := newSlowLock(t)
-			job := func(int, int) time.Duration { return 20 }
-			besideWorkers(t, l, 200, job, func() { err = doAllWithin(t, l, "k", 100, 150) })
+	inBubble(t, func(t *testing.T) {
+		l, _ := pacedLock(t, slowStore)
+		job := func(int, int) time.Duration { return 20 }
+		const ttls = 120 // the set needs about 80, and 140 or more if it gives back its keys
+		besideWorkers(t, l, 200, job, func() { wantError(t, doAllWithin(t, l, "k", 100, ttls)) })
+			b := time.Now()
+			wantError(t, doAllWithin(t, l, "k", 100, 150))
+			t.Log("TTLS", int(time.Since(b)/setTTL))
 		})
-		if err == nil {
-			return
-		}
-	}
-	t.Error(err)
+	})
 }
 
 // TestDoAllThatNeverFitsStaysAway: other locks are held for good. The set comes back less and less often.
