@@ -3,6 +3,7 @@ package properties
 import (
 	"context"
 	"fmt"
+	"net"
 	"time"
 
 	"driftlock/clock"
@@ -101,6 +102,31 @@ func (r setRecorder) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.P
 				r.sets = append(r.sets, setCommand{r.p.TrueTime(), fmt.Sprint(cmd.Args()[2])})
 			}
 		}
+		return next(ctx, cmds)
+	}
+}
+
+// countTraffic counts the dials and the commands of the lock to the first server.
+func (l *program) countTraffic() *trafficCounter {
+	c := new(trafficCounter)
+	l.clients[0].AddHook(c)
+	return c
+}
+
+type trafficCounter struct{ dials, commands int }
+
+func (c *trafficCounter) DialHook(next redis.DialHook) redis.DialHook {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		c.dials++
+		return next(ctx, network, addr)
+	}
+}
+
+func (*trafficCounter) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return next }
+
+func (c *trafficCounter) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(ctx context.Context, cmds []redis.Cmder) error {
+		c.commands += len(cmds)
 		return next(ctx, cmds)
 	}
 }

@@ -260,26 +260,18 @@ func TestDoReleasesHoweverWorkEnds(t *testing.T) {
 	machines.Need(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		sc, ttl := steady(rt, 1), drawTTL(rt, 2*time.Second)
-		result := rapid.SampledFrom([]error{nil, errors.New("out of stock")}).Draw(rt, "result")
-		lasts, panics := share(rt, "work", 2*ttl), rapid.Bool().Draw(rt, "it panics with the result")
+		f := rapid.SampledFrom([]fate{succeeds, fails, panics}).Draw(rt, "fate")
+		lasts := share(rt, "work", 2*ttl)
 
 		simtest.Run(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
-			var got error
-			func() {
-				defer func() {
-					if value, ok := recover().(error); ok {
-						got = value
-					}
-				}()
-				got = redlock.Do(p.Context(), lock, "k", ttl, func(context.Context, redlock.Token) error {
-					if time.Sleep(lasts); panics && result != nil {
-						panic(result)
-					}
-					return result
+			got := catch(func() error {
+				return redlock.Do(p.Context(), lock, "k", ttl, func(ctx context.Context, token redlock.Token) error {
+					time.Sleep(lasts)
+					return f.endWork(ctx, lock, token)
 				})
-			}()
-			if left := lock.keyTTLs(); got != result || len(left) > 0 {
-				p.Fatalf("Do ends with %v, want %v, and leaves keys with %v to live", got, result, left)
+			})
+			if left := lock.keyTTLs(); got != f.result() || len(left) > 0 {
+				p.Fatalf("Do ends with %v, want %v, and leaves keys with %v to live", got, f.result(), left)
 			}
 		}))
 	})

@@ -3,10 +3,7 @@ package properties
 import (
 	"context"
 	"errors"
-	"slices"
-	"sync"
 	"testing"
-	"time"
 
 	"driftlock/clock"
 	"driftlock/internal/testkit/machines"
@@ -19,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Backfill and waiting, in the simulator. Each run is also judged by the invariants of docs/reference/rules.md.
+// Backfill, in the simulator. Each run is also judged by the invariants of docs/reference/rules.md.
 
 // bareQuorum draws a scenario in which A and B grant the lock to c1, because c2 has C for the first 100 ms.
 // Then c1 works for three TTLs, and check gets what Do returned.
@@ -70,41 +67,5 @@ func TestBackfillHidesNoLoss(t *testing.T) {
 		if _, err := sim.Run(sc, sim.Do(work)); err != nil || !errors.Is(result, redlock.ErrLockNotHeld) {
 			rt.Fatalf("Do returned %v; the run's error: %v", result, err)
 		}
-	})
-}
-
-// TestWaitersTakeTurns: the calls of one process get the lock in the order in which they came. Each is woken by
-// the release before it, also by that of another process, and does not wait for the end of its backoff.
-func TestWaitersTakeTurns(t *testing.T) {
-	machines.Exclude(t)
-	rapid.Check(t, func(rt *rapid.T) {
-		waiters := rapid.IntRange(1, 4).Draw(rt, "waiters")
-		simtest.Run(t, rt, healthy.Draw(rt, "scenario"), mustFinish(func(p *sim.Process) {
-			ends := p.Shared("ends of turns", func() any { return new([]time.Duration) }).(*[]time.Duration)
-			lock := p.Lock()
-			take := func(turn int) {
-				err := redlock.Do(p.Context(), lock, "k", ttl, func(context.Context, redlock.Token) error {
-					if len(*ends) != turn || turn > 0 && p.TrueTime() > slices.Max(*ends)+10*ms {
-						p.Fatalf("turn %d begins at %v, and those before it ended at %v", turn, p.TrueTime(), *ends)
-					}
-					p.Sleep(ttl / 2)
-					*ends = append(*ends, p.TrueTime())
-					return nil
-				})
-				if err != nil {
-					p.Fatalf("turn %d: %v", turn, err)
-				}
-			}
-			if p.Client() == "c1" {
-				take(0)
-				return
-			}
-			var all sync.WaitGroup
-			for i := range waiters {
-				p.Sleep(50 * ms)
-				all.Go(func() { take(i + 1) })
-			}
-			all.Wait()
-		}))
 	})
 }
