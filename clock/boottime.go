@@ -15,10 +15,14 @@ import (
 // Boottime returns a clock that also counts while the machine sleeps. Go's own clock stops then, so a
 // client would still trust its lock after the machine has slept through the end of it.
 //
-// The clock's AfterFunc also counts the time for which the machine is suspended. If its function becomes due during a
-// suspension, it is called within 100 ms after the machine wakes. The clock's Sleep method, timers and tickers come
-// from package time, so they do not count a suspension. In a synctest bubble the clock is the bubble's. On other
-// systems than Linux it may stop while the machine sleeps.
+// Use it only for durations. Its Now is ahead of time.Now by all the time for which the machine has been suspended since
+// the process started. So do not read its times as dates, compare them with those of package time, or pass them to
+// time.Until or context.WithDeadline. Use the clock's own Since and Until.
+//
+// The clock's AfterFunc, and so [WithTimeout], also counts the time for which the machine is suspended. If its function
+// becomes due during a suspension, it is called within 100 ms after the machine wakes. [Sleep], and the clock's Sleep
+// method, timers and tickers come from package time, so they do not count a suspension. In a synctest bubble the clock
+// is the bubble's. On other systems than Linux it may stop while the machine sleeps.
 //
 // In the first millisecond after the machine wakes, the clock may not have noticed yet.
 func Boottime() clockwork.Clock { return boottime }

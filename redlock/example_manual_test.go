@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"net"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/redlock/memlock"
 
@@ -133,4 +135,55 @@ func ExampleWithClock() {
 	server.FastForward(9900 * time.Millisecond)
 	fmt.Println(token.Valid(), server.Exists("order-7")) // false true: validity ends before the key does
 	// Output: false true
+}
+
+// The context ends with the lock, although the lock's clock is an hour ahead of package time, as after a suspend.
+func ExampleToken_Remaining() {
+	fake := clockwork.NewFakeClockAt(time.Now().Add(time.Hour))
+	ctx, lock := context.Background(), memlock.New(redlock.WithClock(fake))
+	defer lock.Close()
+	token, err := lock.Acquire(ctx, "order-7", 10*time.Second)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer lock.Release(ctx, "order-7", token)
+
+	held, cancel := clock.WithTimeout(ctx, lock.Clock(), token.Remaining())
+	defer cancel()
+
+	fake.Advance(9897 * time.Millisecond)
+	fmt.Println(token.Valid(), context.Cause(held))
+	fake.Advance(time.Millisecond)
+	<-held.Done()
+	fmt.Println(token.Valid(), context.Cause(held))
+	// Output:
+	// true <nil>
+	// false context deadline exceeded
+}
+
+// The contexts of Do, Watch and clock.WithTimeout end by cancellation, which does not interrupt go-redis while it waits for
+// a reply. A Redis call needs a context with a Deadline, and a client with ContextTimeoutEnabled.
+func Example_boundRedisCall() {
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // a server that never answers
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer silent.Close()
+	client := redis.NewClient(&redis.Options{
+		Addr:                  silent.Addr().String(),
+		ContextTimeoutEnabled: true,
+		ReadTimeout:           time.Hour, // so only the context can end the call
+	})
+	defer client.Close()
+	lock := memlock.New()
+	defer lock.Close()
+
+	err = redlock.Do(context.Background(), lock, "order-7", time.Minute, func(held context.Context, token redlock.Token) error {
+		call, cancel := context.WithTimeout(held, min(100*time.Millisecond, token.Remaining()))
+		defer cancel()
+		return client.Get(call, "stock").Err()
+	})
+	failure, ok := errors.AsType[net.Error](err)
+	fmt.Println("timed out:", ok && failure.Timeout())
+	// Output: timed out: true
 }

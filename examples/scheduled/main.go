@@ -29,8 +29,8 @@ func main() {
 }
 
 // schedule runs report every second, on only one of the replicas that call schedule.
-func schedule(ctx context.Context, lock redlock.Locker, report func(), options ...gocron.SchedulerOption) (gocron.Scheduler, error) {
-	scheduler, err := gocron.NewScheduler(options...)
+func schedule(ctx context.Context, lock redlock.Locker, report func()) (gocron.Scheduler, error) {
+	scheduler, err := gocron.NewScheduler()
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,19 @@
 //
 // A test can take the lock away from the code under test, at any moment and
 // without waiting: see Occupy and Lose.
+//
+// # Fake time
+//
+// Run the test inside synctest.Test, and make the lock there, without redlock.WithClock. Renewals, expiry and the ticks
+// of redlock.OncePerTick then all follow the bubble's time. If your code needs clockwork's fake clock, there are
+// three traps:
+//
+//   - BlockUntilContext returns before a renewal has ended, so Advance can make redlock.Do lose its lock. Stay in the
+//     bubble, call synctest.Wait before each Advance, and advance by at most a third of the TTL.
+//   - redlock.OncePerTick ignores the lock's clock. Also put the fake clock into its context, with clockwork.AddToContext.
+//   - A call of redlock.OncePerTick that finds its tick taken backs off on that clock, so it blocks until the clock moves.
+//
+// The file fake_time_test.go has a test of each kind to copy.
 package memlock
 
 import (

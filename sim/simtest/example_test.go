@@ -141,9 +141,9 @@ func ExampleLockKeys() {
 	inTest(func(t *testing.T) {
 		simtest.Check(t, sim.Service(), func(p *sim.Process) {
 			client := simredis.Client(p, "A")
-			ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), 4*time.Second) // ends before the key expires
+			ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), 4*time.Second) // ends the work before the key expires
 			defer cancel()
-			if client.SetNX(ctx, "lock:orders", p.Name(), 5*time.Second).Val() {
+			if client.SetNX(p.Context(), "lock:orders", p.Name(), 5*time.Second).Val() {
 				p.Sleep(time.Duration(p.Rand("work", 8)) * time.Second)
 				p.Resource("orders").Write(ctx)
 			}
