@@ -12,6 +12,7 @@ import (
 
 // A suite is a package of tests that users of a release wrote, as "go test" or "replay test" has built it.
 type suite struct {
+	release     string
 	dir, binary string
 	onMachines  bool // only then can it run the tests with OnMachines in their name
 }
@@ -37,9 +38,10 @@ func eachSuiteWith(t *testing.T, file string, test func(t *testing.T, s suite)) 
 			continue
 		}
 		for _, builder := range []string{"go", "replay"} {
-			name := filepath.Base(filepath.Dir(dir)) + "-" + builder
+			release := filepath.Base(filepath.Dir(dir))
+			name := release + "-" + builder
 			t.Run(name, func(t *testing.T) {
-				s := suite{dir, filepath.Join(scratch, name+".test"), builder != "go"}
+				s := suite{release, dir, filepath.Join(scratch, name+".test"), builder != "go"}
 				if _, err := os.Stat(s.binary); err != nil {
 					s.build(t)
 				}
@@ -66,7 +68,7 @@ func TestCorrectTestsPass(t *testing.T) {
 		checks = "-rapid.checks=500"
 	}
 	eachSuite(t, func(t *testing.T, s suite) {
-		needRecent(t, filepath.Base(filepath.Dir(s.dir)))
+		needRecent(t, s.release)
 		args := []string{"-test.v", "-test.run=^TestCorrect", "-rapid.seed=1", "-rapid.nofailfile", checks}
 		if !s.onMachines {
 			args = append(args, "-test.skip=OnMachines")
@@ -116,18 +118,25 @@ func TestSavedFailuresFail(t *testing.T) {
 	})
 }
 
-// mustFail runs a buggy test with its saved scenario: as the first of a search, and by itself. A change of the lock
-// may move the timing, so it is enough if the failure recurs near that scenario.
+// movedFailures are the saved scenarios that pass as they are, so that Check finds their failure only near them.
+var movedFailures = map[savedFailure]string{}
+
+// A savedFailure is a file below testdata/driftlock, as a release has saved it.
+type savedFailure struct{ release, file string }
+
+// mustFail runs a buggy test with its saved scenario: as the first of a search, and by itself.
 func (s suite) mustFail(t *testing.T, sc scenario.Scenario, name string) {
 	t.Helper()
 	file := "testdata/driftlock/" + name
 	failure, _, _ := strings.Cut(sc.About, " in this scenario") // such as "stale-write" or "c1 failed"
+	want := failure + " in " + file
+	if _, hasMoved := movedFailures[savedFailure{s.release, name}]; hasMoved {
+		want = failure + " in a scenario near " + file
+	}
 	for _, flag := range []string{"-rapid.checks=1", "-rapid.failfile=" + file} {
 		got := run(t, s.dir, s.binary, "-test.run=^"+sc.Name+"$", "-rapid.nofailfile", flag)
-		isAtFile := strings.Contains(got.stdout, failure+" in "+file)
-		isNearFile := strings.Contains(got.stdout, failure+" in a scenario near "+file)
-		if got.status == 0 || !isAtFile && !isNearFile {
-			t.Errorf("%s %s: want the failure %q in or near %s, got %+v", sc.Name, flag, failure, file, got)
+		if got.status == 0 || !strings.Contains(got.stdout, want) {
+			t.Errorf("%s %s: want %q (see movedFailures), got %+v", sc.Name, flag, want, got)
 		}
 	}
 }
@@ -142,6 +151,26 @@ func TestFailFilesOfRapidFail(t *testing.T) {
 			got := run(t, s.dir, s.binary, "-test.run=^"+test+"$", "-rapid.nofailfile", "-rapid.checks=0", "-rapid.failfile="+file)
 			if got.status == 0 || !strings.Contains(got.stdout, "[rapid] failed after 0 tests") {
 				t.Errorf("%s no longer fails: %+v", file, got)
+			}
+		}
+	})
+}
+
+// TestSavedDrawsFail reruns the scenarios that have the draws of their property. Each message names a drawn value.
+func TestSavedDrawsFail(t *testing.T) {
+	eachSuiteWith(t, "testdata/draws", func(t *testing.T, s suite) {
+		if !s.onMachines {
+			return // they were saved on machines
+		}
+		for _, path := range glob(t, s.dir+"/testdata/draws/*.json") {
+			sc, err := scenario.Load(path)
+			check(t, err)
+			headline, _, _ := strings.Cut(sc.About, ". Cause:")
+			_, message, _ := strings.Cut(headline, ": ")
+			t.Setenv("DRIFTLOCK_SCENARIO", "testdata/draws/"+filepath.Base(path))
+			got := run(t, s.dir, s.binary, "-test.run=^"+sc.Name+"$", "-rapid.nofailfile")
+			if got.status == 0 || !strings.Contains(got.stdout, message) {
+				t.Errorf("%s: want the failure %q, got %+v", path, message, got)
 			}
 		}
 	})

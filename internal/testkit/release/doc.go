@@ -9,8 +9,8 @@
 //
 // The tests of a kept program go into its folder tests. With a file strict_test.go they also run under DRIFTLOCK_STRICT=1,
 // and with a file full_gate_test.go under the full gate. Saved scenarios go into its testdata/driftlock, and the fail
-// files of rapid into testdata/failfiles/TEST, because git ignores testdata/rapid. Tests that import simtest/full go into
-// tests/imported.
+// files of rapid into testdata/failfiles/TEST, because git ignores testdata/rapid. Scenarios with the draws of a property go
+// into testdata/draws, and tests that import simtest/full into tests/imported.
 //
 // Give new programs a module of their own: the simulator takes code below driftlock/internal for its own, and does not
 // preempt it.

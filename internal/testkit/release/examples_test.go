@@ -91,7 +91,7 @@ func TestSavedFailuresOfExamples(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			needRecent(t, c.release)
 			dir := filepath.Join(exampleModule(t, c.release, c.module), c.folder)
-			s := suite{dir, filepath.Join(t.TempDir(), "example.test"), true}
+			s := suite{c.release, dir, filepath.Join(t.TempDir(), "example.test"), true}
 			s.build(t, "-mod=mod")
 
 			kept, saved := filepath.Join("testdata/failures", name), filepath.Join(dir, "testdata/driftlock")

@@ -15,7 +15,9 @@ import (
 
 // releases are the commits whose names, flags and JSON keys all still exist. Of the earlier 2636878, the kept
 // programs and files are guarded; docs/upgrading.md says what has moved.
-var releases = []string{"1258cc0", "e6fc82c", "c20d61c", "3d8ad19f", "295bd392", "9284850c", "0dfaf381", "9def6e02", "6b4fa8af"}
+var releases = []string{
+	"1258cc0", "e6fc82c", "c20d61c", "3d8ad19f", "295bd392", "9284850c", "0dfaf381", "9def6e02", "6b4fa8af", "cd67039c",
+}
 
 // A tree is the folder of one version of the repository.
 type tree string
