@@ -68,7 +68,8 @@ func (p process) Listen(config *net.ListenConfig, network string, at *net.TCPAdd
 		if network != "tcp" || !tcp.IsWildcard(at.IP) {
 			family = familyOf(network, at.IP)
 		}
-		if err := config.Control(family, at.String(), unconnected{}); err != nil {
+		err := withRawConn(func(c syscall.RawConn) error { return config.Control(family, at.String(), c) })
+		if err != nil {
 			return nil, err
 		}
 	}
