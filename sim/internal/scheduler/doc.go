@@ -7,6 +7,7 @@ package scheduler
 
 import (
 	"errors"
+	"os/user"
 
 	"driftlock/internal/lock/simhook"
 	"driftlock/internal/overlay/hooks"
@@ -29,6 +30,8 @@ func init() {
 	if !hooks.Compatible() {
 		panic(`the replay command and this module use different versions of Driftlock: run "go tool replay test"`)
 	}
+	// Database drivers ask for the user. The first call needs cgo, which a machine lacks. Later calls read its cached result.
+	user.Current()
 	simhook.CurrentMachine = func() simhook.Machine {
 		if m := Current(); m != nil {
 			return m

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -171,4 +172,26 @@ func TestContextOrder(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The channels of new timers have falling addresses if they reuse memory that the collector has freed.
+func TestTimersOfOneSelect(t *testing.T) {
+	winners := func(collectEvery int) (text string) {
+		simulate(t, 1, func() {
+			for i := range 100 {
+				first := time.After(time.Second)
+				if i%collectEvery == 1 {
+					Aside(runtime.GC)
+				}
+				select {
+				case <-first:
+					text += "1"
+				case <-time.After(time.Second):
+					text += "2"
+				}
+			}
+		})
+		return text
+	}
+	equal(t, "the timers that win", winners(3), winners(7))
 }

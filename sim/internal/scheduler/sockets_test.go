@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/overlay/hooks"
 	"driftlock/internal/testkit/machines"
 )
 
@@ -69,6 +70,14 @@ func TestSocketOptions(t *testing.T) {
 	})
 }
 
+func TestControlThatWaits(t *testing.T) {
+	keepAlive := func() error {
+		return syscall.SetsockoptInt(hooks.PlaceholderDescriptor, syscall.SOL_SOCKET, syscall.SO_KEEPALIVE, 1)
+	}
+	simulate(t, 1, func() { succeed(t, keepAlive()) })
+	equal[error](t, "outside a machine", keepAlive(), syscall.EBADF)
+}
+
 func TestRawRead(t *testing.T) {
 	onConnection(t, "raw, peek=false, raw, peek=true, raw read", func(c *net.TCPConn) {
 		raw, err := c.SyscallConn()
@@ -87,6 +96,13 @@ func TestPortNames(t *testing.T) {
 		succeed(t, err)
 		equal(t, "port", port, 80)
 	})
+}
+
+func TestCurrentUserNeedsNoCgo(t *testing.T) {
+	needCgo(t)
+	var err error
+	simulate(t, 1, func() { _, err = user.Current() })
+	equal(t, "the error on a machine", err, second(user.Current()))
 }
 
 func needCgo(t *testing.T) {
