@@ -37,7 +37,7 @@ func Available() error {
 
 func find() (found installation, err error) {
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" && runtime.GOARCH != "arm64" {
-		return found, errors.New("simmysql needs Linux on amd64 or arm64: " +
+		return found, errors.New("simmysql needs Linux with glibc on amd64 or arm64: " +
 			"run the test in a container that has MariaDB and a C compiler")
 	}
 	if found, err = findServer(); err != nil {

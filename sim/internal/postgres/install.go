@@ -39,7 +39,7 @@ func Available() error {
 
 func find() (found installation, err error) {
 	if runtime.GOOS != "linux" {
-		return found, errors.New("simpg needs Linux: run the test in a container that has PostgreSQL and a C compiler")
+		return found, errors.New("simpg needs Linux with glibc: run the test in a container that has PostgreSQL and a C compiler")
 	}
 	if found.bin, found.version, err = findServer(); err != nil {
 		return found, err

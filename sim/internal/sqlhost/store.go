@@ -7,9 +7,6 @@
 package sqlhost
 
 import (
-	"fmt"
-	"os/exec"
-
 	"driftlock/internal/run/config"
 	"driftlock/sim/internal/supervision"
 	"driftlock/sim/world"
@@ -30,15 +27,4 @@ type Store interface {
 
 	// Stop returns when no process and no file is left.
 	Stop()
-}
-
-// FindCompiler returns the path of the C compiler, or says that the package with that name needs one.
-func FindCompiler(name string) (string, error) {
-	for _, program := range []string{"cc", "gcc"} {
-		if path, err := exec.LookPath(program); err == nil {
-			return path, nil
-		}
-	}
-	return "", fmt.Errorf(`%s needs a C compiler, and there is no "cc" on the PATH: `+
-		`install one, as with "apt-get install gcc libc6-dev"`, name)
 }
