@@ -38,7 +38,7 @@ spec:
           args:
             - |
               DRIFTLOCK_SHARD="$((JOB_COMPLETION_INDEX + 1))/4" DRIFTLOCK_RECORDS="$RECORDS" \
-                go tool replay test -count=1 -timeout 1h ./...
+                go tool replay test -buildvcs=true -count=1 -timeout 1h ./...
           volumeMounts:
             - name: records
               mountPath: /records

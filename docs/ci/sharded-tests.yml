@@ -23,13 +23,13 @@ jobs:
         with:
           go-version-file: go.mod
       - run: |
-          DRIFTLOCK_SHARD=${{ matrix.shard }}/4 DRIFTLOCK_RECORDS="$PWD/records" \
-            go tool replay test -count=1 -timeout 1h ./...
+          DRIFTLOCK_SHARD=${{ matrix.shard }}/4 DRIFTLOCK_RECORDS="$RUNNER_TEMP/records" \
+            go tool replay test -buildvcs=true -count=1 -timeout 1h ./...
       - uses: actions/upload-artifact@v4
         if: always()
         with:
           name: records-${{ matrix.shard }}
-          path: records
+          path: ${{ runner.temp }}/records
   merge:
     needs: test
     if: always()

@@ -51,7 +51,9 @@ func (r *Record[P, R]) sameJob(other *Record[P, R]) error {
 	case r.Shard.Of != other.Shard.Of:
 		return fmt.Errorf("one is shard %v, and the other %v", r.Shard, other.Shard)
 	case r.Build != other.Build:
-		return fmt.Errorf("versions %s and %s wrote them, and a seed is valid for one version", r.Build, other.Build)
+		return fmt.Errorf("versions %s and %s wrote them, and a seed is valid for one version. "+
+			"Build each shard from the same commit with -buildvcs=true, in a clone without changed or untracked files",
+			r.Build, other.Build)
 	}
 	return nil
 }

@@ -5,11 +5,12 @@ package callsite
 import (
 	"hash/fnv"
 	"slices"
+	"strconv"
 )
 
 // A Caller tells apart the ways on which code gets to a call. The zero Caller is unknown.
 type Caller struct {
-	Stack uint64 // a hash of the lines that lead to the call
+	Stack uint64 // a hash of the lines that lead to the call, without their folders, which differ between shards
 	Root  uint64 // a hash of the function at the root of its goroutine
 }
 
@@ -27,7 +28,7 @@ func CallerOf(frames []Frame) Caller {
 	}
 	var lines []string
 	for _, f := range code {
-		lines = append(lines, f.String())
+		lines = append(lines, f.Function+":"+strconv.Itoa(f.Line))
 	}
 	slices.Sort(lines)
 	return Caller{hash(slices.Compact(lines)...), hash(root)}
