@@ -9,6 +9,7 @@ func TestCommands(t *testing.T) {
 	plain := Test{Name: "TestShip/a.b", Package: "example.com/ship"}
 	machines := Test{Name: "TestShip", Package: ".", Tags: "sim,slow", Platform: "go1.26.8 amd64", Replay: "go tool replay"}
 	untested := Test{Name: "TestShip", Package: ".", Platform: "go1.99.0 amd64", Untested: true}
+	portable := Test{Name: "TestShip", Package: ".", Platform: "go1.26.8 arm64 cpu.aes=off"}
 	for _, c := range []struct{ got, want string }{
 		{plain.Command("-rapid.seed=1"), `go test -run '^TestShip$/^a\.b$' example.com/ship -rapid.seed=1`},
 		{plain.OnMachines(), `go tool replay test -run '^TestShip$/^a\.b$' example.com/ship`},
@@ -16,6 +17,7 @@ func TestCommands(t *testing.T) {
 			`DRIFTLOCK_SCENARIO='my file.json' GOTOOLCHAIN=go1.26.8 go tool replay test -tags sim,slow -run '^TestShip$' .`},
 		{machines.Debugger("f.json"), `(eval "$(GOTOOLCHAIN=go1.26.8 go tool replay test --env)"; ` +
 			`DRIFTLOCK_BREAK=fault DRIFTLOCK_SCENARIO=f.json dlv test --build-flags=-tags=sim,slow . -- -test.run '^TestShip$')`},
+		{portable.Command(), `GOTOOLCHAIN=go1.26.8 GODEBUG=cpu.aes=off replay test -run '^TestShip$' .`},
 		{untested.Command(), `GOTOOLCHAIN=go1.99.0 DRIFTLOCK_UNTESTED_GO=1 replay test -run '^TestShip$' .`},
 		{OfCaller(), `go test -run '^TestCommands$' driftlock/internal/cmdline ` + Join(append(Words(TestNamed("").Flags), "-v")...)},
 	} {

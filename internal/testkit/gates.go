@@ -1,7 +1,7 @@
 // Package testkit has what Driftlock's own tests share. The folders below it have servers and a browser for them, and
 // the tests of the repository as a whole.
 //
-// A test says what it costs or needs by calling a gate first: Slow, Thorough, Long, or machines.Need. A script names
+// A test says what it costs or needs by calling a gate first: Slow, Thorough, Long, Unix, or machines.Need. A script names
 // tests only to run them again in a special way.
 package testkit
 
@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -47,6 +48,14 @@ func Long(t testing.TB) {
 
 // IsLong reports whether tests are wanted in their long form.
 func IsLong() bool { return os.Getenv("DRIFTLOCK_LONG") != "" }
+
+// Unix skips a test that needs a Unix shell or signals, on Windows.
+func Unix(t testing.TB) {
+	t.Helper()
+	if runtime.GOOS == "windows" {
+		t.Skip("it needs a Unix shell or signals")
+	}
+}
 
 // Skip skips a test, and says so even without -v. What names the kind of test, and how to run it.
 func Skip(t testing.TB, what string) {

@@ -199,3 +199,14 @@ func TestSavedScenarioNotesTheVersion(t *testing.T) {
 		simtest.Replay(t, file, execute("pgx", dsn, "SELECT 1"), host(t))
 	}, `was found with PostgreSQL 9, and this is PostgreSQL 1\d`)
 }
+
+func TestPassOfAFailureFromAnotherVersionShowsNoFix(t *testing.T) {
+	childPrints(t, func() {
+		sc, file := plain(1), filepath.Join(t.TempDir(), "old.json")
+		sc.Clients[1].Store = "PostgreSQL 9"
+		sc.SavedBy = 1
+		os.WriteFile(file, sc.AppendJSON(nil), 0o666)
+		t.Setenv("DRIFTLOCK_SCENARIO", file)
+		simtest.Check(t, sim.Service(), execute("pgx", dsn, "SELECT 1"), host(t))
+	}, `passes now.* But it was found with PostgreSQL 9, and this is PostgreSQL 1\d`)
+}
