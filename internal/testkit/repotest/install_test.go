@@ -35,6 +35,7 @@ func (m machine) in(dir string, env ...string) machine {
 // run runs a script, which must end with that status and print each of the texts.
 func (m machine) run(script string, status int, texts ...string) string {
 	m.t.Helper()
+	testkit.Unix(m.t)
 	cmd := exec.Command("bash", "-eo", "pipefail", "-c", script)
 	cmd.Dir, cmd.Env = m.dir, append(os.Environ(), m.env...)
 	out, err := cmd.CombinedOutput()
