@@ -5,7 +5,7 @@ set -euo pipefail
 exec </dev/null
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-export RAPID_SEED=${RAPID_SEED:-1} # property tests draw the same cases in each run
+export RAPID_SEED=${RAPID_SEED:-1} # property tests draw the same cases in each run; .ci/long has drawn another seed
 export DRIFTLOCK_THOROUGH=1
 
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/driftlock
