@@ -68,6 +68,7 @@ type wait struct {
 	Waiters      int
 	GivesUp      int  // the place of a waiter that gives up; there may be no such place
 	IsNested     bool // the waiters hold another lock
+	HasOwnPolicy bool // each waiter then wakes after each backoff, to ask its retry policy
 	ShortOutage  bool
 	FalseRelease bool // a former holder releases its expired token
 	Windows      int  // how long the line then lasts
@@ -97,7 +98,11 @@ func (w wait) scenario(seed uint64) sim.Scenario {
 func (w wait) run(p *sim.Process) {
 	const ttl = 10 * time.Second
 	m := &meter{Clock: p.Clock()}
-	ctx, lock, holder := p.Context(), p.Lock(redlock.WithClock(m), redlock.WithObserver(m)), p.Lock()
+	options, mostCost := []redlock.Option{redlock.WithClock(m), redlock.WithObserver(m)}, 3 // times the cost of one waiter
+	if w.HasOwnPolicy {
+		options, mostCost = append(options, redlock.WithRetry(redlock.Between(0, longestBackoff))), mostCost+w.Waiters
+	}
+	ctx, lock, holder := p.Context(), p.Lock(options...), p.Lock()
 	expired, _ := lock.Acquire(ctx, "k", 100*ms)
 	held, _ := holder.Acquire(ctx, "k", 2*w.end())
 	if w.IsNested {
@@ -111,7 +116,7 @@ func (w wait) run(p *sim.Process) {
 	join := func(place int) {
 		ctx, want, deadline := ctx, error(nil), w.end()+time.Duration(w.Waiters)*10*ms
 		if place == w.GivesUp {
-			ctx, want = impatient, errGaveUp
+			ctx, want, deadline = impatient, errGaveUp, disturbedAt+handOver
 		} else if w.EndsInOutage {
 			want, deadline = redlock.ErrNoQuorum, w.end()+4*outageBudget
 		}
@@ -136,7 +141,7 @@ func (w wait) run(p *sim.Process) {
 	}
 	p.Sleep(settledAt - p.TrueTime())
 	for range w.Windows {
-		if cost := m.measure(p); cost > 3*costOfOne {
+		if cost := m.measure(p); cost > int64(mostCost)*costOfOne {
 			p.Fatalf("at %v, the line calls its clock %d times in %v; one waiter took %d", p.TrueTime(), cost, window, costOfOne)
 		}
 	}
@@ -153,6 +158,7 @@ func TestWaitingStaysCheap(t *testing.T) {
 			Waiters:      rapid.SampledFrom([]int{2, 4, 12}).Draw(rt, "waiters"),
 			GivesUp:      rapid.IntRange(0, 4).Draw(rt, "the waiter that gives up"),
 			IsNested:     rapid.Bool().Draw(rt, "nested"),
+			HasOwnPolicy: rapid.Bool().Draw(rt, "WithRetry"),
 			ShortOutage:  rapid.Bool().Draw(rt, "a short outage"),
 			FalseRelease: rapid.Bool().Draw(rt, "a false release"),
 			Windows:      1,
