@@ -7,7 +7,7 @@ import (
 
 // measureWorkers compares how long a pass of asynq takes in one process, and with a worker for each core.
 func measureWorkers() error {
-	os.Setenv("REALBUGS", "1") // or the test is skipped
+	os.Setenv("FAIL", "1") // or the test is skipped
 	workers := []string{"1", "all"}
 	return withTests(repository+"/examples/realbugs", ".", func(run runTest) error {
 		figures, err := medians(len(workers), *rounds, func(i int) ([]float64, error) {

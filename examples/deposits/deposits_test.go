@@ -3,17 +3,26 @@ package deposits
 import (
 	"io"
 	"net/http"
+	"os"
 	"testing"
 	"time"
 
 	"driftlock/redlock/fence"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
+	_ "driftlock/sim/simtest/full"
 )
 
 func TestDeposits(t *testing.T) {
-	simtest.RequireMachines(t)
 	simtest.Check(t, sim.Service().Durable(), replica, simtest.HTTPHost("storage", fenced))
+}
+
+// To see the report: FAIL=1 go test -run 'TestUnfenced$' -rapid.seed=1 -rapid.nofailfile
+func TestUnfenced(t *testing.T) {
+	if os.Getenv("FAIL") == "" {
+		t.Skip("it is meant to fail: set FAIL=1 to see the report")
+	}
+	simtest.Check(t, sim.Service().Durable(), replica, simtest.HTTPHost("storage", unfenced))
 }
 
 // replica runs the service, and a customer who sends it three deposits.

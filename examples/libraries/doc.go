@@ -2,7 +2,7 @@
 //
 //	go tool replay test ./...
 //
-// Each test has a correct use, which passes, and a misuse, which is found. To read the report of one:
+// Each library has a correct use, which passes, and a misuse, which is found. To read the report of one:
 //
-//	MISUSE=1 go tool replay test -run TestGocron . -rapid.nofailfile
+//	FAIL=1 go tool replay test -run TestGocronMisuse -rapid.checks=2000 -rapid.seed=1 -rapid.nofailfile
 package libraries

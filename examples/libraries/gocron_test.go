@@ -5,22 +5,29 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/libraries/internal/suite"
 	"driftlock/sim"
+	"driftlock/sim/simtest"
 
 	"github.com/bsm/redislock"
 	"github.com/go-co-op/gocron/v2"
 	"github.com/redis/go-redis/v9"
 )
 
-// The job takes 4 s under a lock of 5 s. The misuse starts it however late the lock's reply arrives.
+var slowNetwork = faulty(5*time.Second).Latency(time.Millisecond, 500*time.Millisecond).With("slow")
+
+// The job takes 4 s under a lock of 5 s.
 func TestGocron(t *testing.T) {
-	suite.Subject{
-		Space:   faulty(5*time.Second).Latency(time.Millisecond, 500*time.Millisecond).With("slow"),
-		Correct: schedule(800 * time.Millisecond),
-		Misuse:  schedule(time.Hour),
-		Report:  `two-holders .* Line: gocron_test.go:\d+`,
-	}.Run(t)
+	simtest.RequireMachines(t)
+	simtest.Check(t, slowNetwork, schedule(800*time.Millisecond))
+}
+
+// The job starts however late the lock's reply arrives.
+//
+// To see the report: FAIL=1 go tool replay test -run TestGocronMisuse -rapid.checks=2000 -rapid.seed=1 -rapid.nofailfile
+func TestGocronMisuse(t *testing.T) {
+	meantToFail(t)
+	simtest.RequireMachines(t)
+	simtest.Check(t, slowNetwork, schedule(time.Hour))
 }
 
 // A locker implements gocron.Locker.
@@ -63,6 +70,6 @@ func schedule(patience time.Duration) sim.Workload {
 			panic(err)
 		}
 		scheduler.Start()
-		suite.Sleep(p.Context(), 30*time.Second)
+		sleep(p.Context(), 30*time.Second)
 	}
 }

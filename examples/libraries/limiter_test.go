@@ -7,28 +7,38 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/libraries/internal/suite"
 	"driftlock/sim"
+	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/ulule/limiter/v3"
 	limiterredis "github.com/ulule/limiter/v3/drivers/store/redis"
 )
 
-// The misuse ignores the error, so it admits every request while the server cannot be reached.
+var withoutCrashes = faulty(5 * time.Second).Without("crash") // the count outlives any quarantine
+
+func refuseOnError(ctx context.Context, l *limiter.Limiter) bool {
+	result, err := l.Get(ctx, "api")
+	return err == nil && !result.Reached
+}
+
+func ignoreError(ctx context.Context, l *limiter.Limiter) bool {
+	result, _ := l.Get(ctx, "api")
+	return !result.Reached
+}
+
 func TestLimiter(t *testing.T) {
-	suite.Subject{
-		Space: faulty(5 * time.Second).Without("crash"), // the count outlives any quarantine
-		Correct: handleRequests(func(ctx context.Context, l *limiter.Limiter) bool {
-			result, err := l.Get(ctx, "api")
-			return err == nil && !result.Reached
-		}),
-		Misuse: handleRequests(func(ctx context.Context, l *limiter.Limiter) bool {
-			result, _ := l.Get(ctx, "api")
-			return !result.Reached
-		}),
-		Report: `more than 5 requests.* Line: limiter_test.go:\d+`,
-	}.Run(t)
+	simtest.RequireMachines(t)
+	simtest.Check(t, withoutCrashes, handleRequests(refuseOnError))
+}
+
+// Every request is admitted while the server cannot be reached.
+//
+// To see the report: FAIL=1 go tool replay test -run TestLimiterMisuse -rapid.checks=2000 -rapid.seed=1 -rapid.nofailfile
+func TestLimiterMisuse(t *testing.T) {
+	meantToFail(t)
+	simtest.RequireMachines(t)
+	simtest.Check(t, withoutCrashes, handleRequests(ignoreError))
 }
 
 func handleRequests(admit func(context.Context, *limiter.Limiter) bool) sim.Workload {
@@ -45,7 +55,7 @@ func handleRequests(admit func(context.Context, *limiter.Limiter) bool) sim.Work
 		var handlers sync.WaitGroup
 		for range 3 {
 			handlers.Go(func() {
-				for i := 0; i < 3 && suite.Sleep(p.Context(), 2*time.Second); i++ {
+				for i := 0; i < 3 && sleep(p.Context(), 2*time.Second); i++ {
 					if admit(p.Context(), limit) && admitted.Add(1) > rate.Limit {
 						p.Fatalf("more than %d requests were admitted", rate.Limit)
 					}

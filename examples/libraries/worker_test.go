@@ -5,14 +5,11 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/examples/libraries/internal/suite"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
 )
-
-func TestMain(m *testing.M) { suite.Main(m) }
 
 func TestWorker(t *testing.T) {
 	simtest.RequireMachines(t)

@@ -5,15 +5,16 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"os"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
+	_ "driftlock/sim/simtest/full"
 
 	"github.com/anishathalye/porcupine"
 	"github.com/redis/go-redis/v9"
@@ -110,7 +111,10 @@ func isLinearizable(t *testing.T, cacheFor time.Duration) {
 
 func TestWithoutCache(t *testing.T) { isLinearizable(t, 0) }
 
-// To see the report: FAIL=1 go tool replay test -run TestWithCache -rapid.nofailfile
+// To see the report: FAIL=1 go test -run 'TestWithCache$' -rapid.seed=1 -rapid.nofailfile
 func TestWithCache(t *testing.T) {
-	child.Fails(t, func() { isLinearizable(t, 10*time.Second) }, "not linearizable: u\\d at")
+	if os.Getenv("FAIL") == "" {
+		t.Skip("it is meant to fail: set FAIL=1 to see the report")
+	}
+	isLinearizable(t, 10*time.Second)
 }

@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/mysql/mysqltest"
-	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/simmysql"
 	"driftlock/sim/simtest"
@@ -25,6 +23,7 @@ func init() { mysql.SetLogger(&mysql.NopLogger{}) }
 
 // check runs code that uses no Redis, so there is no lock that the negative control could take away.
 func check(t *testing.T, migrate func(dsn string) error, work func(*sim.Process, *sql.DB)) {
+	needMySQL(t)
 	simtest.Check(t, sim.Service().Nodes(0, 0), func(p *sim.Process) {
 		db, _ := sql.Open("mysql", dsn)
 		defer db.Close()
@@ -46,28 +45,22 @@ func checkDeposits(t *testing.T, deposit func(context.Context, *sql.DB) error) {
 	})
 }
 
-// To see a report: FAIL=1 go tool replay test -run TestLostUpdate -rapid.nofailfile
+// To see the report: FAIL=1 go test -run 'TestLostUpdate$' -rapid.seed=1 -rapid.nofailfile
 func TestLostUpdate(t *testing.T) {
-	mysqltest.Need(t)
-	child.Fails(t, func() {
-		checkDeposits(t, func(ctx context.Context, db *sql.DB) error { return Deposit(ctx, db, "") })
-	}, "the balance and the ledger differ", `host db \((MariaDB|MySQL) \d+\.\d+\)`, `UPDATE account SET balance = \? WHERE id = 1 with \(10\)`)
+	meantToFail(t)
+	checkDeposits(t, func(ctx context.Context, db *sql.DB) error { return Deposit(ctx, db, "") })
 }
 
 func TestForUpdate(t *testing.T) {
-	mysqltest.Long(t)
 	checkDeposits(t, func(ctx context.Context, db *sql.DB) error { return Deposit(ctx, db, "FOR UPDATE") })
 }
 
 func TestGetLockBesideThePool(t *testing.T) {
-	mysqltest.Long(t)
-	child.Fails(t, func() {
-		checkDeposits(t, func(ctx context.Context, db *sql.DB) error { return DepositLocked(ctx, db, false) })
-	}, "the balance and the ledger differ")
+	meantToFail(t)
+	checkDeposits(t, func(ctx context.Context, db *sql.DB) error { return DepositLocked(ctx, db, false) })
 }
 
 func TestGetLockOnItsConnection(t *testing.T) {
-	mysqltest.Long(t)
 	checkDeposits(t, func(ctx context.Context, db *sql.DB) error { return DepositLocked(ctx, db, true) })
 }
 
@@ -85,13 +78,12 @@ func checkLease(t *testing.T, allowance time.Duration) {
 
 // The clocks may drift apart by 1 %, which is 100 ms of the lease.
 func TestLeaseWithoutAllowance(t *testing.T) {
-	mysqltest.Long(t)
-	child.Fails(t, func() { checkLease(t, 0) }, "two-holders", `margin is -(9[7-9]|10[0-3])(\.\d+)?ms`)
+	meantToFail(t)
+	checkLease(t, 0)
 }
 
 func TestLeaseWithAllowance(t *testing.T) {
-	mysqltest.Long(t)
-	child.Prints(t, func() { checkLease(t, 250*time.Millisecond) }, "--- PASS", `Margin: 1(4[89]|5[0-4])(\.\d+)?ms`)
+	checkLease(t, 250*time.Millisecond)
 }
 
 func checkOrders(t *testing.T, model any) {
@@ -115,11 +107,10 @@ func checkOrders(t *testing.T, model any) {
 }
 
 func TestOrderTwice(t *testing.T) {
-	mysqltest.Long(t)
-	child.Fails(t, func() { checkOrders(t, &Order{}) }, "2 orders")
+	meantToFail(t)
+	checkOrders(t, &Order{})
 }
 
 func TestUniqueOrder(t *testing.T) {
-	mysqltest.Long(t)
 	checkOrders(t, &UniqueOrder{})
 }

@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/mysql/mysqltest"
-	"driftlock/internal/testkit/child"
 	"driftlock/redlock"
 	"driftlock/redlock/dialect"
 	"driftlock/redlock/fence"
@@ -34,22 +32,21 @@ func openLock(options ...redlock.Option) (_ *redlock.DistributedLock, db *sql.DB
 }
 
 func TestSQLNode(t *testing.T) {
-	mysqltest.Long(t)
-	child.Prints(t, func() {
-		simtest.Check(t, sim.Service().Nodes(0, 0), func(p *sim.Process) {
-			lock, db := openLock()
-			defer db.Close()
-			defer lock.Close()
-			if token, err := lock.Acquire(p.Context(), "k", 10*time.Second); err == nil && token.Remaining() > 0 {
-				defer p.Critical("work")()
-				p.Sleep(token.Remaining())
-			}
-		}, simmysql.Host(t, "db", withLockTable), simtest.Control(false))
-	}, "--- PASS", `Margin: \d`)
+	needMySQL(t)
+	simtest.Check(t, sim.Service().Nodes(0, 0), func(p *sim.Process) {
+		lock, db := openLock()
+		defer db.Close()
+		defer lock.Close()
+		if token, err := lock.Acquire(p.Context(), "k", 10*time.Second); err == nil && token.Remaining() > 0 {
+			defer p.Critical("work")()
+			p.Sleep(token.Remaining())
+		}
+	}, simmysql.Host(t, "db", withLockTable), simtest.Control(false))
 }
 
 // checkFence makes deposits in which the write may come after the lease. The column booked counts them.
 func checkFence(t *testing.T, isFenced bool) {
+	needMySQL(t)
 	accounts := fence.Column{Dialect: dialect.MySQL, Table: "account", Key: "id", Fence: "fence"}
 	migrate := func(dsn string) error {
 		return errors.Join(withLockTable(dsn), simmysql.SQL("ALTER TABLE account ADD booked INT NOT NULL DEFAULT 0")(dsn))
@@ -85,11 +82,10 @@ func checkFence(t *testing.T, isFenced bool) {
 }
 
 func TestFence(t *testing.T) {
-	mysqltest.Long(t)
 	checkFence(t, true)
 }
 
 func TestWithoutFence(t *testing.T) {
-	mysqltest.Long(t)
-	child.Fails(t, func() { checkFence(t, false) }, "a deposit is lost")
+	meantToFail(t)
+	checkFence(t, false)
 }

@@ -4,8 +4,6 @@ import (
 	"database/sql"
 	"testing"
 
-	"driftlock/examples/postgres/pgtest"
-	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
@@ -13,7 +11,7 @@ import (
 
 // checkAdvisoryLock uses no Redis, so there is no lock that the negative control could take away.
 func checkAdvisoryLock(t *testing.T, sameConnection bool) {
-	pgtest.Need(t)
+	needPostgres(t)
 	simtest.Check(t, sim.Service().Nodes(0, 0), func(p *sim.Process) {
 		p.Cleanup(func() {
 			const differ = "SELECT balance, sum(amount) FROM account, ledger GROUP BY 1 HAVING balance <> sum(amount)"
@@ -28,12 +26,10 @@ func checkAdvisoryLock(t *testing.T, sameConnection bool) {
 }
 
 func TestAdvisoryLockOnAnotherConnection(t *testing.T) {
-	testkit.Long(t)
-	pgtest.Fails(t, func() { checkAdvisoryLock(t, false) }, "the balance and the ledger differ",
-		`Cause: the connection of c\d's SELECT at advisory.go:\d+( from \S+)* was reset \S+ after the reply`)
+	meantToFail(t)
+	checkAdvisoryLock(t, false)
 }
 
 func TestAdvisoryLockOnItsConnection(t *testing.T) {
-	testkit.Long(t)
 	checkAdvisoryLock(t, true)
 }

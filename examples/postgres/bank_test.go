@@ -6,9 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/postgres/pgtest"
-	"driftlock/internal/testkit"
-	"driftlock/internal/testkit/recorded"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
@@ -33,7 +30,7 @@ func replica(p *sim.Process, db *sql.DB, deposit Deposit) {
 }
 
 func checkDeposits(t *testing.T, space sim.Space, deposit Deposit) {
-	pgtest.Need(t)
+	needPostgres(t)
 	simtest.Check(t, space, func(p *sim.Process) {
 		p.Cleanup(func() {
 			const differ = "SELECT balance, sum(amount) FROM account, ledger GROUP BY 1 HAVING balance <> sum(amount)"
@@ -47,30 +44,27 @@ func checkDeposits(t *testing.T, space sim.Space, deposit Deposit) {
 	}, simpg.Host(t, "db", simpg.SQL(Schema)))
 }
 
-// To see a report: FAIL=1 go tool replay test -run TestLostUpdate -rapid.nofailfile
+// To see the report: FAIL=1 go test -run 'TestLostUpdate$' -rapid.seed=1 -rapid.nofailfile
 func TestLostUpdate(t *testing.T) {
+	meantToFail(t)
 	space := sim.Service().Durable().Without("partition") // a partition finds the bug too, but the manual shows the late UPDATE
-	out := pgtest.Fails(t, func() { checkDeposits(t, space, Plain) }, "the balance and the ledger differ")
-	recorded.Report(t, "../../docs/databases.md", "PostgreSQL and MySQL", out)
+	checkDeposits(t, space, Plain)
 }
 
-// "bench postgres" times this test.
 func TestVersion(t *testing.T) {
-	testkit.Long(t)
 	checkDeposits(t, sim.Service().Durable(), Versioned(1))
 }
 
 func TestVersionNeverChanges(t *testing.T) {
-	testkit.Long(t)
-	pgtest.Fails(t, func() { checkDeposits(t, sim.Service().Durable(), Versioned(0)) }, "the balance and the ledger differ")
+	meantToFail(t)
+	checkDeposits(t, sim.Service().Durable(), Versioned(0))
 }
 
 func TestFenced(t *testing.T) {
-	testkit.Long(t)
 	checkDeposits(t, sim.Service().Durable(), Fenced(true))
 }
 
 func TestFencedWithoutClaim(t *testing.T) {
-	testkit.Long(t)
-	pgtest.Fails(t, func() { checkDeposits(t, sim.Service().Durable(), Fenced(false)) }, "the balance and the ledger differ")
+	meantToFail(t)
+	checkDeposits(t, sim.Service().Durable(), Fenced(false))
 }

@@ -6,9 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/postgres/pgtest"
-	"driftlock/internal/testkit"
-	"driftlock/internal/testkit/recorded"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
@@ -30,19 +27,17 @@ func locked(p *sim.Process, work func(context.Context)) {
 }
 
 func TestFailoverGivesTwoHolders(t *testing.T) {
-	out := pgtest.Fails(t, func() {
-		simtest.Check(t, sim.Service().With("failover"), func(p *sim.Process) {
-			locked(p, func(ctx context.Context) {
-				defer p.Critical("deposit")()
-				<-ctx.Done()
-			})
+	meantToFail(t)
+	simtest.Check(t, sim.Service().With("failover"), func(p *sim.Process) {
+		locked(p, func(ctx context.Context) {
+			defer p.Critical("deposit")()
+			<-ctx.Done()
 		})
-	}, "two-holders")
-	recorded.Report(t, "../../docs/databases.md", "When Redis fails over", out)
+	})
 }
 
 func checkUnderFailover(t *testing.T, deposit Deposit) {
-	pgtest.Need(t)
+	needPostgres(t)
 	simtest.Check(t, sim.Service().With("failover"), func(p *sim.Process) {
 		p.Cleanup(func() {
 			const differ = "SELECT balance, sum(amount) FROM account, ledger GROUP BY 1 HAVING balance <> sum(amount)"
@@ -57,11 +52,10 @@ func checkUnderFailover(t *testing.T, deposit Deposit) {
 }
 
 func TestFailoverLosesUpdate(t *testing.T) {
-	testkit.Long(t)
-	pgtest.Fails(t, func() { checkUnderFailover(t, Plain) }, "the balance and the ledger differ", "Redis failed over")
+	meantToFail(t)
+	checkUnderFailover(t, Plain)
 }
 
 func TestVersionWithstandsFailover(t *testing.T) {
-	testkit.Long(t)
 	checkUnderFailover(t, Versioned(1))
 }

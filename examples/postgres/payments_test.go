@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/postgres/pgtest"
-	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
@@ -18,7 +16,7 @@ import (
 
 // untilDone calls work until it has nothing left to do. The queries must return no rows: never, and after the faults.
 func untilDone(t *testing.T, driver, schema, never, undone string, work func(context.Context, *sql.DB) (done bool)) {
-	pgtest.Need(t)
+	needPostgres(t)
 	options := []sim.Option{simpg.Host(t, "db", simpg.SQL(schema))}
 	if driver == "postgres" { // lib/pq ignores a deadline on a silent connection
 		options = append(options, simtest.AllowWarnings("stuck-call"))
@@ -52,13 +50,12 @@ func checkCharges(t *testing.T, key string) {
 }
 
 func TestUniqueKey(t *testing.T) {
-	testkit.Long(t)
 	checkCharges(t, "UNIQUE")
 }
 
 func TestNoUniqueKey(t *testing.T) {
-	testkit.Long(t)
-	pgtest.Fails(t, func() { checkCharges(t, "") }, "done twice")
+	meantToFail(t)
+	checkCharges(t, "")
 }
 
 func checkPayments(t *testing.T, locking string) {
@@ -74,11 +71,10 @@ func checkPayments(t *testing.T, locking string) {
 }
 
 func TestSkipLocked(t *testing.T) {
-	testkit.Long(t)
 	checkPayments(t, "FOR UPDATE SKIP LOCKED")
 }
 
 func TestNoLocking(t *testing.T) {
-	testkit.Long(t)
-	pgtest.Fails(t, func() { checkPayments(t, "") }, "done twice")
+	meantToFail(t)
+	checkPayments(t, "")
 }

@@ -2,5 +2,5 @@
 // promises. go.mod has the versions with the bugs, and fixed.mod the current ones.
 //
 //	DRIFTLOCK_LONG=1 go tool replay test                      # checks all that docs/reference/real-bugs.md says
-//	REALBUGS=1 go tool replay test -run TestWorkDoesEachJob   # shows one report
+//	FAIL=1 go tool replay test -run TestWorkDoesEachJob       # shows one report
 package realbugs

@@ -2,11 +2,13 @@ package main
 
 import (
 	"net/http"
+	"os"
 	"testing"
 	"time"
 
 	"driftlock/sim"
 	"driftlock/sim/simtest"
+	_ "driftlock/sim/simtest/full"
 )
 
 func TestFixed(t *testing.T) { oneReportADay(t, "-fixed") }
@@ -28,4 +30,12 @@ func oneReportADay(t *testing.T, args ...string) {
 		simtest.OwnVariables(),
 		simtest.Addresses("A", "localhost:6379"),
 		simtest.HTTPHost("mail.internal:8025", mailServer))
+}
+
+// To see the report: FAIL=1 go test -run 'TestBug$' -rapid.seed=1 -rapid.nofailfile
+func TestBug(t *testing.T) {
+	if os.Getenv("FAIL") == "" {
+		t.Skip("it is meant to fail: set FAIL=1 to see the report")
+	}
+	oneReportADay(t)
 }

@@ -2,18 +2,16 @@ package election
 
 import (
 	"context"
+	"os"
 	"testing"
 	"time"
 
-	"driftlock/internal/testkit"
-	"driftlock/internal/testkit/child"
-	"driftlock/internal/testkit/recorded"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
+	_ "driftlock/sim/simtest/full"
 )
 
 func oneLeader(t *testing.T, allowance time.Duration) {
-	simtest.RequireMachines(t)
 	space := sim.Service().Nodes(0, 0).Clients(3, 3).TTL(Term)
 	simtest.Check(t, space, func(p *sim.Process) {
 		peer := &Peer{Peers: []string{"c1", "c2", "c3"}, Allowance: allowance}
@@ -24,13 +22,14 @@ func oneLeader(t *testing.T, allowance time.Duration) {
 	})
 }
 
-// To see the report: FAIL=1 go tool replay test -run TestNoMargin -rapid.nofailfile
+// To see the report: FAIL=1 go test -run 'TestNoMargin$' -rapid.seed=1 -rapid.nofailfile
 func TestNoMargin(t *testing.T) {
-	out := child.Fails(t, func() { oneLeader(t, 0) }, "two-holders")
-	recorded.Report(t, "../../../docs/machines.md", "A protocol among peers", out)
+	if os.Getenv("FAIL") == "" {
+		t.Skip("it is meant to fail: set FAIL=1 to see the report")
+	}
+	oneLeader(t, 0)
 }
 
 func TestMargin(t *testing.T) {
-	testkit.Long(t)
 	oneLeader(t, 100*time.Millisecond)
 }

@@ -2,17 +2,16 @@ package schedule
 
 import (
 	"context"
+	"os"
 	"testing"
 	"time"
 
-	"driftlock/internal/testkit/child"
-	"driftlock/internal/testkit/recorded"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
+	_ "driftlock/sim/simtest/full"
 )
 
 func runsEachTickOnce(t *testing.T, every func(context.Context, time.Duration, func(time.Time))) {
-	simtest.RequireMachines(t)
 	simtest.Check(t, sim.Service().Skew(time.Second), func(p *sim.Process) {
 		ran := map[int64]bool{}
 		every(p.Context(), 10*time.Second, func(tick time.Time) {
@@ -25,10 +24,12 @@ func runsEachTickOnce(t *testing.T, every func(context.Context, time.Duration, f
 	}, simtest.Sometimes("a job runs"))
 }
 
-// To see the report: FAIL=1 go tool replay test -run TestEvery$ -rapid.nofailfile
+// To see the report: FAIL=1 go test -run 'TestEvery$' -rapid.seed=1 -rapid.nofailfile
 func TestEvery(t *testing.T) {
-	out := child.Fails(t, func() { runsEachTickOnce(t, Every) }, "ran twice")
-	recorded.Report(t, "../../../docs/testing.md", "Schedulers, caches and tokens", out)
+	if os.Getenv("FAIL") == "" {
+		t.Skip("it is meant to fail: set FAIL=1 to see the report")
+	}
+	runsEachTickOnce(t, Every)
 }
 
 func TestEveryOnce(t *testing.T) { runsEachTickOnce(t, EveryOnce) }

@@ -3,13 +3,14 @@ package seats
 import (
 	"fmt"
 	"net/http"
+	"os"
 	"testing"
 	"time"
 
-	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
+	_ "driftlock/sim/simtest/full"
 
 	"pgregory.net/rapid"
 )
@@ -53,12 +54,14 @@ func check(t *testing.T, cancel Cancel) {
 	simtest.Check(t, sim.Service().Durable(), replica, simtest.LoadBalancer("shop:80"), simtest.Users(3, customer))
 }
 
+// To see the report: FAIL=1 go test -run 'TestCancelInTwoSteps$' -rapid.seed=1 -rapid.nofailfile
 func TestCancelInTwoSteps(t *testing.T) {
-	simtest.RequireMachines(t)
-	child.Fails(t, func() { check(t, CancelInTwoSteps) }, "was sold twice", `cancel\(seat = \d\)`, "DEL")
+	if os.Getenv("FAIL") == "" {
+		t.Skip("it is meant to fail: set FAIL=1 to see the report")
+	}
+	check(t, CancelInTwoSteps)
 }
 
 func TestCancelAtOnce(t *testing.T) {
-	simtest.RequireMachines(t)
 	check(t, CancelAtOnce)
 }

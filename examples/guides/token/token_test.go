@@ -1,16 +1,16 @@
 package token
 
 import (
+	"os"
 	"testing"
 	"time"
 
-	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
+	_ "driftlock/sim/simtest/full"
 )
 
 func acceptsFreshTokens(t *testing.T, leeway time.Duration) {
-	simtest.RequireMachines(t)
 	type issued struct {
 		token Token
 		at    time.Duration // in true time
@@ -32,8 +32,12 @@ func acceptsFreshTokens(t *testing.T, leeway time.Duration) {
 	}, simtest.Sometimes("a token is accepted"))
 }
 
+// To see the report: FAIL=1 go test -run 'TestWithoutLeeway$' -rapid.seed=1 -rapid.nofailfile
 func TestWithoutLeeway(t *testing.T) {
-	child.Fails(t, func() { acceptsFreshTokens(t, 0) }, "a token was refused")
+	if os.Getenv("FAIL") == "" {
+		t.Skip("it is meant to fail: set FAIL=1 to see the report")
+	}
+	acceptsFreshTokens(t, 0)
 }
 
 func TestWithLeeway(t *testing.T) { acceptsFreshTokens(t, time.Second) }

@@ -2,9 +2,9 @@
 package gobreaker
 
 import (
+	"os"
 	"testing"
 
-	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 
@@ -33,7 +33,11 @@ func callInAnyOrder(p *sim.Process) {
 	})
 }
 
+// To see the report: FAIL=1 go tool replay test -run 'TestNewPanics$' -rapid.seed=1 -rapid.nofailfile
 func TestNewPanics(t *testing.T) {
+	if os.Getenv("FAIL") == "" {
+		t.Skip("it is meant to fail: set FAIL=1 to see the report")
+	}
 	simtest.RequireMachines(t)
-	child.Fails(t, func() { simtest.Check(t, sim.Service().Durable(), callInAnyOrder) }, "nil pointer", "distributed_gobreaker.go")
+	simtest.Check(t, sim.Service().Durable(), callInAnyOrder)
 }

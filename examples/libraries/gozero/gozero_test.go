@@ -3,10 +3,10 @@ package gozero
 
 import (
 	"context"
+	"os"
 	"testing"
 	"time"
 
-	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 
@@ -40,14 +40,21 @@ func TestWithinTheTTL(t *testing.T) {
 	simtest.Check(t, sim.Service(), update(4*time.Second), ownClients, simtest.LockKeys("lock"))
 }
 
+// To see the report: FAIL=1 go tool replay test -run TestBeyondTheTTL -rapid.seed=1 -rapid.nofailfile
 func TestBeyondTheTTL(t *testing.T) {
-	child.Fails(t, func() {
-		simtest.Check(t, sim.Service(), update(time.Minute), ownClients, simtest.LockKeys("lock"))
-	}, `(lost-update|stale-write) in .* Line: gozero_test.go:\d+`)
+	meantToFail(t)
+	simtest.Check(t, sim.Service(), update(time.Minute), ownClients, simtest.LockKeys("lock"))
 }
 
 func TestSharedClients(t *testing.T) {
-	child.Fails(t, func() {
-		simtest.Check(t, sim.Service(), update(4*time.Second), simtest.LockKeys("lock"))
-	}, `simtest.OwnVariables.*go-zero/core/stores/redis`)
+	meantToFail(t)
+	simtest.Check(t, sim.Service(), update(4*time.Second), simtest.LockKeys("lock"))
+}
+
+// meantToFail skips a test that shows a bug, unless FAIL=1 is set.
+func meantToFail(t *testing.T) {
+	t.Helper()
+	if os.Getenv("FAIL") == "" {
+		t.Skip("it is meant to fail: set FAIL=1 to see the report")
+	}
 }

@@ -4,10 +4,10 @@ package grpc
 import (
 	"context"
 	"net"
+	"os"
 	"testing"
 	"time"
 
-	"driftlock/examples/libraries/internal/suite"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
@@ -17,17 +17,27 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-func TestMain(m *testing.M) { suite.Main(m) }
+var space = sim.Service().Hosts("store").TTL(ttl)
 
-// The misuse sends no fencing token, so a late write loses an update.
+func fencingToken(t redlock.Token) uint64 {
+	token, _ := t.Fence()
+	return token
+}
+
 func TestGRPC(t *testing.T) {
-	suite.Subject{
-		Space:   sim.Service().Hosts("store").TTL(ttl),
-		Options: []sim.Option{simtest.Host("store", store)},
-		Correct: update(func(t redlock.Token) uint64 { token, _ := t.Fence(); return token }),
-		Misuse:  update(func(redlock.Token) uint64 { return 0 }),
-		Report:  `(lost-update|stale-write) in .* Line: grpc_test.go:\d+`,
-	}.Run(t)
+	simtest.RequireMachines(t)
+	simtest.Check(t, space, update(fencingToken), simtest.Host("store", store))
+}
+
+// Without a fencing token, a late write loses an update.
+//
+// To see the report: FAIL=1 go tool replay test -run TestGRPCMisuse -rapid.checks=2000 -rapid.seed=1 -rapid.nofailfile
+func TestGRPCMisuse(t *testing.T) {
+	if os.Getenv("FAIL") == "" {
+		t.Skip("it is meant to fail: set FAIL=1 to see the report")
+	}
+	simtest.RequireMachines(t)
+	simtest.Check(t, space, update(func(redlock.Token) uint64 { return 0 }), simtest.Host("store", store))
 }
 
 const ttl = 5 * time.Second
@@ -62,7 +72,7 @@ func update(tokenOf func(redlock.Token) uint64) sim.Workload {
 		}
 		defer conn.Close()
 		lock := p.Lock(redlock.WithFencing())
-		for i := 0; i < 2 && suite.Sleep(p.Context(), time.Second); i++ {
+		for i := 0; i < 2 && sleep(p.Context(), time.Second); i++ {
 			redlock.Do(p.Context(), lock, "counter", ttl, func(ctx context.Context, t redlock.Token) error {
 				ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 				defer cancel()
@@ -73,5 +83,15 @@ func update(tokenOf func(redlock.Token) uint64) sim.Workload {
 				return conn.Invoke(ctx, "/Store/Write", token, new(wrapperspb.UInt64Value))
 			})
 		}
+	}
+}
+
+// sleep waits for d of package time, and returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
 	}
 }

@@ -5,11 +5,11 @@ package leaderelection
 import (
 	"context"
 	"net/http"
+	"os"
 	"testing"
 	"time"
 
 	"driftlock/clock"
-	"driftlock/examples/libraries/internal/suite"
 	"driftlock/sim"
 	"driftlock/sim/network"
 	"driftlock/sim/simtest"
@@ -21,8 +21,6 @@ import (
 	"k8s.io/client-go/tools/leaderelection"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 )
-
-func TestMain(m *testing.M) { suite.Main(m) }
 
 // These are the defaults of Kubernetes' controllers.
 const (
@@ -74,17 +72,23 @@ func cutOffLeader(sc *sim.Scenario) {
 	sc.Until = clock.Duration(40 * time.Second)
 }
 
-// A leader gives up a retry period plus the renew deadline after its last renewal. In the misuse that is
-// 14.9 s of the lease's 15 s, which is too little for clocks within 5 % of true time.
-//
-// No reply is late or lost, because that can give two leaders: see TestSweep.
+// drifting has no late or lost reply, because that can give two leaders: see TestSweep.
+var drifting = sim.Drift(50_000*clock.PPM).Nodes(1, 1).Clients(2, 3).Hosts("api").
+	Latency(time.Millisecond, 5*time.Millisecond).Loss(0).Edit(cutOffLeader)
+
 func TestElection(t *testing.T) {
-	drifting := sim.Drift(50_000*clock.PPM).Nodes(1, 1).Clients(2, 3).Hosts("api")
-	suite.Subject{
-		Space:   drifting.Latency(time.Millisecond, 5*time.Millisecond).Loss(0).Edit(cutOffLeader),
-		Correct: candidate(10 * time.Second),
-		Misuse:  candidate(12900 * time.Millisecond),
-		Options: []sim.Option{api},
-		Report:  `two-holders .* Line: election_test.go:\d+`,
-	}.Run(t)
+	simtest.RequireMachines(t)
+	simtest.Check(t, drifting, candidate(10*time.Second), api)
+}
+
+// A leader gives up a retry period plus the renew deadline after its last renewal. Here that is 14.9 s of the lease's 15 s,
+// which is too little for clocks within 5 % of true time.
+//
+// To see the report: FAIL=1 go tool replay test -run TestElectionMisuse -rapid.checks=2000 -rapid.seed=1 -rapid.nofailfile
+func TestElectionMisuse(t *testing.T) {
+	if os.Getenv("FAIL") == "" {
+		t.Skip("it is meant to fail: set FAIL=1 to see the report")
+	}
+	simtest.RequireMachines(t)
+	simtest.Check(t, drifting, candidate(12900*time.Millisecond), api)
 }

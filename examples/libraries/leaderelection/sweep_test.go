@@ -21,6 +21,7 @@ var reportFolder = flag.String("report", "", "save the sweep in this folder")
 var cluster = sim.Service().Nodes(0, 0).Durable().TTL(leaseDuration)
 
 func TestSweep(t *testing.T) {
+	simtest.RequireMachines(t)
 	deadlines := []time.Duration{4 * time.Second, 6 * time.Second, 10 * time.Second}
 	drifts := []clock.Drift{200 * clock.PPM, 50_000 * clock.PPM}
 	renewDeadline := tune.Vary("RenewDeadline", deadlines...)
@@ -47,6 +48,7 @@ func TestSweep(t *testing.T) {
 
 // Each scenario adds one late reply to the one before. The clocks are exact, and the settings are the defaults.
 func TestWhatTakesFromTheMargin(t *testing.T) {
+	simtest.RequireMachines(t)
 	const ms = clock.Duration(time.Millisecond)
 	late := func(call string, from, by clock.Duration) scenario.Aimed {
 		return scenario.Aimed{Kind: scenario.LateReply, On: "c1", Call: call, From: from * ms, For: by * ms}

@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/examples/postgres/pgtest"
-	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
@@ -48,7 +46,7 @@ func migrateShop(dsn string) error {
 }
 
 func sellsOne(t *testing.T, locking ...clause.Expression) {
-	pgtest.Need(t)
+	needPostgres(t)
 	simtest.Check(t, sim.Service(), func(p *sim.Process) {
 		p.Cleanup(func() {
 			if orders := simpg.Query(p, "db", "TABLE orders"); len(orders) > 1 {
@@ -72,12 +70,10 @@ func sellsOne(t *testing.T, locking ...clause.Expression) {
 }
 
 func TestGORM(t *testing.T) {
-	testkit.Long(t)
 	sellsOne(t, clause.Locking{Strength: "UPDATE"})
 }
 
 func TestGORMWithoutLocking(t *testing.T) {
-	testkit.Long(t)
-	pgtest.Fails(t, func() { sellsOne(t) }, "2 orders for one product",
-		`UPDATE "products" SET .* \(gorm_test.go:\d+ from gorm_test.go:\d+\)`)
+	meantToFail(t)
+	sellsOne(t)
 }

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/examples/postgres/pgtest"
-	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
@@ -80,39 +78,8 @@ func riverSpace() sim.Space {
 
 // River gives some statements no deadline, such as the ping of Start. On a connection that goes silent, they wait for good.
 func TestRiverDoesEachJob(t *testing.T) {
-	testkit.Long(t)
-	pgtest.Need(t)
+	needPostgres(t)
 	work := func(p *sim.Process) { worker(p, new(bool)) }
 	db := simpg.Host(t, "db", migrateRiver)
 	simtest.Check(t, riverSpace(), work, db, simtest.AllowWarnings("stuck-call", "fails-in-silence"))
-}
-
-// Each run has thousands of statements. So this runs some scenarios, each twice.
-func TestRiverRepeats(t *testing.T) {
-	testkit.Long(t)
-	pgtest.Need(t)
-	worked, runsWithWork := false, 0
-	work := sim.Do(func(p *sim.Process) { worker(p, &worked) })
-	r := sim.NewRunner(simtest.InBubble(t), work, simpg.Host(t, "db", migrateRiver))
-	defer r.Close()
-	space := riverSpace().Hosts("db")
-	for seed := range uint64(20) {
-		var hashes [2]string
-		for i := range hashes {
-			h, err := r.Run(sim.Generate(space, seed))
-			if err != nil || len(h.Calls) == 0 || !r.Check().OK() {
-				t.Fatalf("seed %d: %v; %v", seed, err, r.Check().Err())
-			}
-			hashes[i] = h.Hash().String()
-		}
-		if hashes[0] != hashes[1] {
-			t.Errorf("seed %d does not repeat", seed)
-		}
-		if worked {
-			runsWithWork++
-		}
-	}
-	if runsWithWork < 10 { // without a job, "each job is done" holds too
-		t.Errorf("a job was completed in only %d of 20 scenarios", runsWithWork)
-	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"net/http"
+	"os"
 	"sync"
 	"testing"
 	"time"
@@ -10,9 +11,13 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
+	_ "driftlock/sim/simtest/full"
 )
 
 func sellsEachSeatOnce(t *testing.T, args ...string) {
+	if err := simpg.Available(); err != nil {
+		t.Skip(err)
+	}
 	buyer := func(p *sim.Process) {
 		owners := sim.Shared(p, "owners", func() *sync.Map { return new(sync.Map) })
 		pending := errors.New("no response has said so")
@@ -39,4 +44,16 @@ func sellsEachSeatOnce(t *testing.T, args ...string) {
 		simtest.OwnVariables(), simtest.Env("DATABASE_URL=postgres://db/tickets?sslmode=disable"),
 		simpg.Host(t, "db", simpg.SQL(schema)),
 		simtest.LoadBalancer("tickets:8080"), simtest.Users(2, buyer), simtest.Sometimes("a seat is sold"))
+}
+
+// To see the report: FAIL=1 go test -run 'TestBug$' -rapid.seed=1 -rapid.nofailfile
+func TestBug(t *testing.T) {
+	if os.Getenv("FAIL") == "" {
+		t.Skip("it is meant to fail: set FAIL=1 to see the report")
+	}
+	sellsEachSeatOnce(t)
+}
+
+func TestFixed(t *testing.T) {
+	sellsEachSeatOnce(t, "-fixed")
 }

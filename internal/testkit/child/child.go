@@ -21,8 +21,7 @@ func Command(t *testing.T) *exec.Cmd {
 	return cmd
 }
 
-// Prints returns the output of the body, which must match some patterns. For them, any white space is one space. A pattern
-// that begins with ! must not match. In the child, Prints returns "".
+// Prints returns the output of the body, which must Match some patterns. In the child, Prints returns "".
 func Prints(t *testing.T, body func(), patterns ...string) string {
 	t.Helper()
 	if Is() {
@@ -30,13 +29,20 @@ func Prints(t *testing.T, body func(), patterns ...string) string {
 		return ""
 	}
 	out, _ := Command(t).CombinedOutput() // the patterns say whether it fails
-	text := squeeze(string(out))
+	Match(t, string(out), patterns...)
+	return string(out)
+}
+
+// Match fails the test unless an output matches each pattern. For them, any white space is one space. A pattern that begins
+// with ! must not match.
+func Match(t *testing.T, out string, patterns ...string) {
+	t.Helper()
+	text := squeeze(out)
 	for _, pattern := range patterns {
 		if positive, negated := strings.CutPrefix(pattern, "!"); regexp.MustCompile(positive).MatchString(text) == negated {
 			t.Errorf("want output that matches %q, got:\n%s", pattern, out)
 		}
 	}
-	return string(out)
 }
 
 // Fails is Prints for a body that must fail.

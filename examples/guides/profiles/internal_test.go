@@ -1,4 +1,3 @@
-// Package profiles is the first test of docs/testing.md.
 package profiles
 
 import (
@@ -6,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/testkit/child"
+	"driftlock/internal/testkit/example"
 	"driftlock/internal/testkit/recorded"
 )
 
@@ -26,11 +25,7 @@ func TestPageShowsTheWholeFile(t *testing.T) {
 	}
 }
 
-// To see the report: FAIL=1 go test -run TestWithRetries -rapid.seed=1 -rapid.nofailfile
-func TestWithRetries(t *testing.T) {
-	out := child.Fails(t, func() {
-		maxRetries = 3
-		TestProfiles(t)
-	}, "but could only be")
+func TestReportOfWithRetries(t *testing.T) {
+	out := example.Run(t, TestWithRetries).Fails("but could only be")
 	recorded.Report(t, page, "Read a failure", out)
 }

@@ -17,7 +17,6 @@ import (
 // TestVersionWithFake is TestVersion as it would be without simpg: a host imitates the account. "bench postgres" compares
 // the two.
 func TestVersionWithFake(t *testing.T) {
-	simtest.RequireMachines(t)
 	simtest.Check(t, sim.Service().Durable(), func(p *sim.Process) {
 		replica(p, nil, func(ctx context.Context, _ *sql.DB, _ redlock.Token) error {
 			balance, version, err := callFake(ctx, http.MethodGet, "")

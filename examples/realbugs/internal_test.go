@@ -10,16 +10,7 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit"
-	"driftlock/sim/simtest"
 )
-
-// onRequest skips a test unless it is asked for, because most of them are meant to fail.
-func onRequest(t *testing.T) {
-	if os.Getenv("REALBUGS") == "" {
-		t.Skip("set REALBUGS=1; TestTable does")
-	}
-	simtest.RequireMachines(t)
-}
 
 // table is that of docs/reference/real-bugs.md. A report is a regular expression, or "" for a pass. It names the
 // invariant and the place of the bug, and no fault, because a stronger search may find the bug with another.
@@ -60,7 +51,7 @@ func TestTable(t *testing.T) {
 				t.Parallel()
 				search := exec.Command(binaries[row.fixed], "-test.v", "-test.run=^"+row.test+"$",
 					fmt.Sprint("-rapid.seed=", seed), "-rapid.nofailfile")
-				search.Env = append(os.Environ(), "REALBUGS=1", testkit.ShrinkTime)
+				search.Env = append(os.Environ(), "FAIL=1", testkit.ShrinkTime)
 				out, err := search.CombinedOutput()
 				text := strings.Join(strings.Fields(string(out)), " ")
 				passed := err == nil && strings.Contains(text, "--- PASS: "+row.test+" ")

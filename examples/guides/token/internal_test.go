@@ -1,0 +1,11 @@
+package token
+
+import (
+	"testing"
+
+	"driftlock/internal/testkit/example"
+)
+
+func TestReportOfWithoutLeeway(t *testing.T) {
+	example.Run(t, TestWithoutLeeway).Fails("a token was refused")
+}

@@ -1,0 +1,18 @@
+package grpc
+
+import (
+	"testing"
+
+	"driftlock/internal/testkit/example"
+	"driftlock/sim/simtest"
+)
+
+func TestMain(m *testing.M) { example.LibraryMain(m) }
+
+func TestReportOfGRPCMisuse(t *testing.T) {
+	example.Run(t, TestGRPCMisuse, example.MisuseChecks).Fails(`(lost-update|stale-write) in .* Line: grpc_test.go:\d+`)
+}
+
+func TestRunsOfGRPCRepeat(t *testing.T) {
+	example.Repeats(t, space, update(fencingToken), simtest.Host("store", store))
+}
