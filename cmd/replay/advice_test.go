@@ -61,7 +61,7 @@ func TestMeasuredRateAddsToTheError(t *testing.T) {
 	create(t, "m.json", `{"format": "driftlock-clocks-1", "for": "4s",
 		"servers": [{"name": "db:1", "rate_ppm": {"value": 3993, "low": 3990, "high": 3996}}]}`)
 	for _, clocks := range []string{"--measured m.json", "--measured m.json --drift 10ppm", "--drift 0.4% --clock-error 25ms"} {
-		expect(t, "tune --ttl 10s --runs 1 "+clocks, 0, "Factor(0.018)", "gains or loses more than 90ms")
+		expect(t, "tune --ttl 10s --runs 1 "+clocks, 0, "Factor(0.018)", "that is 180ms")
 	}
 }
 

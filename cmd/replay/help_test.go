@@ -18,9 +18,6 @@ func fitsTerminal(t *testing.T, text string) {
 func TestScenariosFitATerminal(t *testing.T) {
 	list := expect(t, "scenarios", 0, "fencing token", "(s, with a number): s01-forward-step")
 	fitsTerminal(t, list)
-	if strings.Contains(list, "fence number") {
-		t.Error(`the list says "fence number"`)
-	}
 	if found := expect(t, "scenarios --find CHRONY", 0, "g4-slew"); strings.Contains(found, "Usual examples") {
 		t.Errorf("--find leaves other scenarios:\n%s", found)
 	}

@@ -48,7 +48,9 @@ func TestCommands(t *testing.T) {
 		{"run drift:7", 0, "OK:"},
 		{"run drift:x", 2, "a seed is a number"},
 		{"run nowhere", 2, "no such file"},
-		{"run code.json", 2, "/code.json go test -run '^TestShip$'"},
+		{"run code.json", 2, string(os.PathSeparator) + "code.json"},
+		{"run code.json", 2, " go test -run '^TestShip$'"},
+		{"run chrony --print", 0, `"name": "chrony-slew"`},
 		{"run mine.json --html mine.json", 2, "choose another name"},
 		{"run mine.json --html run.html", 1, "Broken:"},
 		{"run mine.json --html run.html", 1, "Broken:"}, // replaces the page

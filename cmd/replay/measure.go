@@ -39,8 +39,8 @@ func measureCommand() *cobra.Command {
 		Use:   "measure HOST:PORT…",
 		Short: "Measure the clocks of your Redis servers",
 		Long: `measure polls each server's clock, and reports its offset, rate and clock steps relative to
-this machine's. It recommends a drift factor that covers --clock-error plus the
-measured rate over a whole TTL, and warns of settings that lose locks. It writes nothing
+this machine's. It recommends a drift factor that covers --clock or --clock-error plus
+the measured rate over a whole TTL, and warns of settings that lose locks. It writes nothing
 to any server. A measurement shows what the clocks did, not the worst that they can do.
 
 A server is HOST:PORT, redis://HOST:PORT or rediss://HOST:PORT. Name every primary of a

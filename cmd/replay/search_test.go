@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -72,6 +73,9 @@ func (w *interrupter) Write(p []byte) (int, error) {
 }
 
 func TestInterruptedSearch(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("on Windows, a process cannot send itself an interrupt")
+	}
 	var w interrupter
 	status := execute(strings.Fields("search --space drift --bugs --first 7 --seeds 100k"), &w, &w)
 	out := w.text.String()

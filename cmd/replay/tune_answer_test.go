@@ -27,8 +27,9 @@ func tuneAsJSON(t *testing.T, flags string) (report tuneJSON) {
 func TestSameClocksSameFactor(t *testing.T) {
 	for clocks, want := range map[string]string{
 		"--drift 200ppm --ttl 8s":                    "0.01",
-		"--clock chrony --ttl 8s":                    "0.013",
-		"--clock chrony --drift 0.1% --ttl 8s":       "0.015",
+		"--clock chrony --ttl 8s":                    "0.21",
+		"--clock timesyncd --drift 0.1% --ttl 8s":    "0.015",
+		"--clock chrony --clock-error 25ms --ttl 8s": "0.013",
 		"--clock chrony --clock-error 1h --ttl 8s":   "0.21",  // beyond the default factors
 		"--clock-error 42.5ms --ttl 8s":              "0.022", // the default factors have 0.0215, which is safe too
 		"--drift 1% --buffer 0 --ttl 20ms --delay 0": "0.069",
@@ -55,7 +56,7 @@ func TestListedFactorsStay(t *testing.T) {
 
 // The runs have drift and corrections together, and the grid is labelled with the drifts that were given.
 func TestDriftAndCorrectionsAddUp(t *testing.T) {
-	report := tuneAsJSON(t, "--clock chrony --ttl 10s --drift 0,0.1% --factor 0.011")
+	report := tuneAsJSON(t, "--clock timesyncd --ttl 10s --drift 0,0.1% --factor 0.011")
 	last := report.Cell(1)
 	if report.Cell(0).Status != grid.Held || last.Status != grid.Violated || last.At["drift"].Text != "0.1%" {
 		t.Fatalf("the cells are %+v", report.Cells)
@@ -67,33 +68,24 @@ func TestDriftAndCorrectionsAddUp(t *testing.T) {
 	}
 }
 
-func TestAssumptionsComeFirst(t *testing.T) {
+func TestSweepNamesItsAssumptions(t *testing.T) {
 	t.Chdir(t.TempDir())
-	const unbounded = "If clocks can be further off, chrony needs a factor of 0.21."
 	for flags, want := range map[string]string{ // "": the answer rests on no default
-		"--clock chrony --ttl 8s":                    unbounded,
-		"--clock chrony --ttl 100ms,8s":              unbounded, // only the longer TTL rests on it
-		"--clock ntpd --ttl 8s --sweep factor":       "no factor is enough: ntpd steps a clock that is more than 128ms",
-		"--ttl 8s":                                   "0.21 for chrony, 0.01 for chrony-limited",
+		"--clock timesyncd --ttl 8s":              "no factor is enough: timesyncd steps a clock that is more than 400ms",
+		"--clock timesyncd --ttl 8s --drift 0,1%": "and drift by 1%, no factor",
+		"--ttl 8s":                                   "0.21 for chrony, 0.01 for chrony-limited, 0.01 for ntpd",
 		"--clock-error 1s":                           "0.14 covers a TTL of 28.6s or more, and none covers every TTL.",
 		"--clock chrony --clock-error 50ms":          "0.01 covers a TTL of 20s or more, and 0.21 covers any.",
 		"--clock chrony --clock-error 50ms --ttl 8s": "",
-		"--clock chrony --ttl 8s --sweep drift":      "and drift by 10%, chrony needs a factor of 0.41.",
-		"--clock chrony --ttl 8s --drift 20%":        "because chrony corrects at most 10%.",
-		"--clock ntpd --ttl 10s --drift 7%":          "A drift of 7% rules out a bound of 25ms on the error",
-		"--clock chrony-limited":                     "",
+		"--clock chrony":                             "",
 		"--drift 200ppm":                             "",
 	} {
-		out := strings.Join(strings.Fields(expect(t, "tune --runs 1 --nodes 1 --out report "+flags, 0)), " ")
-		before, _, _ := strings.Cut(out, "redlock.WithClockDriftFactor")
-		before, _, _ = strings.Cut(before, "Answer:")
-		_, assumed, _ := strings.Cut(before, "Assumed:")
-		if (assumed == "") != (want == "") || !strings.Contains(assumed, want) {
-			t.Errorf("%s: the answer follows the assumption %q, want %q", flags, assumed, want)
+		out := expect(t, "tune --runs 1 --nodes 1 --factor 0.3,0.4 --out report "+flags, 0, want)
+		if strings.Contains(out, "Assumed:") != (want != "") {
+			t.Errorf("%s: want the assumption %q in: %s", flags, want, out)
 		}
-		_, table, _ := strings.Cut(out, "With:")
-		if want != "" && (strings.Contains(table, want) || strings.Count(out, want) != 1) {
-			t.Errorf("%s: want %q once, and before the table: %s", flags, want, out)
+		if want == "" && !strings.Contains(contentOf(t, "report/sweep.json"), `"assumed":[]`) {
+			t.Errorf("%s: the JSON lacks the empty list of assumptions", flags)
 		}
 		for _, file := range []string{"report/index.html", "report/sweep.json"} {
 			if !strings.Contains(contentOf(t, file), want) {
@@ -105,20 +97,22 @@ func TestAssumptionsComeFirst(t *testing.T) {
 
 func TestEachAnswerStatesItsPremise(t *testing.T) {
 	for flags, parts := range map[string][]string{
-		"--clock-error 50ms --ttl 10s": {"Within any 10s, no clock gains or loses more than 100ms.", "more than 50ms off",
-			"no client's clock is stepped", "the first sentence is enough for a TTL of 10s. For a longer TTL, the second"},
-		"--drift 1% --ttl 10s": {"1% of any interval", "no clock is stepped", "a TTL of 10s or more"},
+		"--clock-error 50ms --ttl 10s": {"Within any 10s, no clock gains or loses more than 100ms.", "TTLs of 10s or more",
+			"more than 50ms off", "no client's clock is stepped"},
+		"--drift 1% --ttl 10s": {"1% of any interval", "a drift of 1%", "no clock is stepped"},
 		"--clock chrony-limited --drift 200ppm": {"more than 39ms.", "maxslewrate 500", "maxdrift 500", "makestep", "initstepslew",
-			"a drift of 200ppm"},
-		"--clock ntpd --sweep factor":          {"more than 18ms.", "disable kernel", "tinker step 0", "for a TTL of 30s."},
+			"chronyd -q", "a drift of 200ppm"},
+		"--clock ntpd --ttl 5m --sweep factor": {"more than 180ms.", "for a TTL of 5m", "disable kernel", "tinker step 0"},
 		"--clock quartz":                       {"more than 3ms.", "100ppm", "--drift"},
-		"--drift 1% --ttl 100ms --factor 0.01": {"1% of any interval", "no clock is stepped", "for a TTL of 100ms."},
-		"--clock ntpd --ttl 1s,5m":             {"50ms or 600ppm of the TTL", "25ms off", "disable kernel", "TTLs that it names"},
+		"--clock timesyncd":                    {"25ms off (assumed)"},
+		"--drift 1% --ttl 100ms --factor 0.01": {"1% of any interval", "for a TTL of 100ms", "no clock is stepped"},
+		"--clock ntpd --clock-error 25ms --ttl 1s,5m": {"50ms or 600ppm of the TTL", "TTLs that it names", "25ms off",
+			"disable kernel"},
 	} {
 		premise := tuneAsJSON(t, flags).Premise
-		text := strings.Join(strings.Fields(expect(t, "tune --runs 1 --nodes 1 "+flags, 0)), " ")
-		if strings.Count(text, premise) != 1 {
-			t.Errorf("%s: want %q once in: %s", flags, premise, text)
+		_, checklist, _ := strings.Cut(premise, "\n")
+		if text := expect(t, "tune --runs 1 --nodes 1 "+flags, 0); strings.Count(text, checklist) != 1 {
+			t.Errorf("%s: want %q once in: %s", flags, checklist, text)
 		}
 		rest := premise
 		for _, part := range parts {
@@ -128,7 +122,7 @@ func TestEachAnswerStatesItsPremise(t *testing.T) {
 			}
 		}
 	}
-	expect(t, "tune --json --ttl 1m", 0, `"premise":"Within any 1m, no clock gains or loses more than 50ms.`)
+	expect(t, "tune --json --clock chrony --ttl 10s", 0, `"assumed":[]`, `"premise":"Within any 10s, no clock gains`)
 	expect(t, "tune --list --json", 0, `"premise":"Within any 30s, no clock gains or loses more than 18ms.`)
 }
 
@@ -153,10 +147,29 @@ func TestSweepSaysWhyItAdvisesNoFactor(t *testing.T) {
 func TestNoteSaysWhenTheSlewLimitsTheRuns(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--clock chrony-limited --clock-error 1h": "within one TTL, or as far as a rate of 0.11% takes them.",
-		"--clock chrony": "from up to 25ms behind to as much ahead, or back, within one TTL.",
+		"--clock chrony":    "run up to 10.01% fast or slow, which is the limit of chrony.",
+		"--clock timesyncd": "from up to 25ms behind to as much ahead, or back, within one TTL.",
 	} {
 		if text := strings.Join(strings.Fields(expect(t, "tune --runs 1 "+flags, 0)), " "); !strings.Contains(text, want) {
 			t.Errorf("%s: want %q in: %s", flags, want, text)
 		}
+	}
+}
+
+func TestAnswerComesFirst(t *testing.T) {
+	t.Chdir(t.TempDir())
+	create(t, "m.json", measuredServer(`"offset": "1s"`))
+	for flags, first := range map[string]string{
+		"":                  "The drift factor depends on your clocks.",
+		"--measured m.json": "redlock.WithClockDriftFactor(0.14)",
+		"--factor 0.01":     "Answer: Use a drift factor of 0.01",
+		"--clock chrony-limited --measured m.json --factor 0.02 --out report": "Answer: A drift factor of 0.02 is enough",
+	} {
+		out := expect(t, "tune --runs 1 --nodes 1 "+flags, 0)
+		tenLines := strings.Join(strings.Split(out, "\n")[:10], "\n")
+		if !strings.HasPrefix(out, first) || !strings.Contains(tenLines, "paused virtual machine") {
+			t.Errorf("%s: want %q, and the last condition within ten lines:\n%s", flags, first, out)
+		}
+		fitsTerminal(t, tenLines)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"driftlock/internal/job"
 	"driftlock/internal/text/advice"
 	"driftlock/redlock"
-	"driftlock/sim/story"
 
 	"github.com/spf13/pflag"
 )
@@ -23,17 +22,21 @@ type clockFlags struct {
 }
 
 func (f *clockFlags) add(fl *pflag.FlagSet) {
-	cli.Duration(fl, &f.clockError, "clock-error", advice.DefaultError,
-		"how far any clock is ever ahead or behind. A clock may gain or lose twice that")
+	cli.Duration(fl, &f.clockError, "clock-error", 0, fmt.Sprintf("how far any clock is ever ahead or behind. "+
+		"A clock may gain or lose twice that (default: any error if --clock limits the corrections, else %v)", advice.DefaultError))
 	fl.Var(&f.kind, "clock", "what corrects the clocks, if you know: "+strings.Join(advice.Names(advice.Clocks), ", "))
 }
 
 // question returns the question about these clocks, for a lock with the default buffer.
 func (f *clockFlags) question(fl *pflag.FlagSet, ttl time.Duration) advice.Question {
-	return advice.Question{
+	q := advice.Question{
 		Error: f.clockError, Clock: advice.Clock(f.kind), TTL: ttl, Buffer: redlock.DefaultDriftBuffer,
-		Assumed: advice.Assumed{Error: !fl.Changed("clock-error"), TTL: !fl.Changed("ttl")},
+		Assumed: advice.Assumed{TTL: !fl.Changed("ttl")},
 	}
+	if !fl.Changed("clock-error") {
+		return q.WithUnknownError()
+	}
+	return q
 }
 
 // A clockKind is the value of --clock.
@@ -58,8 +61,11 @@ func (k *clockKind) Set(name string) error {
 	return err
 }
 
-// largestSlewed returns the largest error that a kind of clock corrects without a step.
-func largestSlewed(kind advice.Clock) time.Duration { return cmp.Or(kind.Jump, advice.Unbounded) }
+// withLargestSlewed returns q with the largest error that its kind of clock, as installed, corrects without a step.
+func withLargestSlewed(q advice.Question) advice.Question {
+	q.Error, q.AnyError, q.Assumed.Error = cmp.Or(q.Clock.Jump, advice.Unbounded), false, false
+	return q
+}
 
 // A listedClock is a line of --list.
 type listedClock struct {
@@ -76,7 +82,10 @@ func (t *tuner) listClocks() error {
 	table := tabwriter.NewWriter(prose(t.cmd), 0, 0, 3, ' ', 0)
 	fmt.Fprintf(table, "clock\twhat corrects it\tfactor for any error that it slews (TTL %v)\n", q.TTL)
 	for _, c := range advice.Clocks {
-		q.Clock, q.Error, q.Assumed.Error = c, largestSlewed(c), false
+		q.Clock = c
+		if q = q.WithUnknownError(); !q.AnyError {
+			q = withLargestSlewed(q)
+		}
 		line := listedClock{Clock: c.Name, About: c.About, Factor: "none"}
 		if answer, err := q.Answer(); err == nil {
 			line.Factor, line.Premise = answer.Factor.String(), answer.Premise()
@@ -84,7 +93,7 @@ func (t *tuner) listClocks() error {
 			line.Premise = fmt.Sprintf("No factor is advised, because %v.", err)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\n", line.Clock, line.About, line.Factor)
-		story.Para(&premises, fmt.Sprintf("%-16s", c.Name+":"), line.Premise)
+		fmt.Fprintf(&premises, "\n%s: %s\n", c.Name, line.Premise)
 		if !t.json {
 			continue
 		}
@@ -95,6 +104,6 @@ func (t *tuner) listClocks() error {
 	if err := table.Flush(); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(prose(t.cmd), "\nEach factor has a premise.\n\n%s", &premises)
+	_, err := fmt.Fprint(prose(t.cmd), &premises)
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -66,9 +67,12 @@ func TestSweepFlags(t *testing.T) {
 		{"--sweep latency=1ms..1s:4,servers=3..4 --show broken", 0, `nodes \ delay 1ms 10ms 100ms 1s 3 0 0`},
 		{"--sweep loss=0..0.2:3,nodes --nodes 1,3 --show lost", 0, `nodes \ loss 0 10% 20% 1`},
 		{"--drift 1% --buffer 0 --ttl 20ms --delay 0", 0, "WithClockDriftFactor(0.069)"},
-		{"--drift 1% --buffer 5s", 0, "you may use 24.4s"},
+		{"--drift 1% --buffer 5s", 0, "leaves 24.4s of 30s"},
 		{"--ttl 1s --delay 1s", 2, "exceeds the node timeout"},
-		{"--clock chrony", 0, "If clocks can be further off, chrony needs a factor of 0.21"},
+		{"--clock chrony --clock-error 25ms", 0, "Without it, chrony needs 0.21"},
+		{"--clock ntpd --clock-error 25ms --ttl 5m --drift 7%", 0, "ntpd cannot keep a clock that drifts by 7% within 25ms"},
+		{"--clock ntpd --clock-error 1h", 2, "leave out --clock-error"},
+		{"--drift 300ppm --factor 0.001,0.01", 0, "never goes below the lock's default"},
 		{"--sweep factr", 2, `did you mean "factor"`},
 		{"--sweep factor,factor", 2, "given twice"},
 		{"--sweep ttl=5s..1s", 2, "LOW below HIGH"},
@@ -116,6 +120,9 @@ func TestAddedFactorDoesNotCountForStatus(t *testing.T) {
 }
 
 func TestStoppedSweepResumes(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("the clock of Windows is too coarse to end a budget of 1ns before the first run")
+	}
 	t.Chdir(t.TempDir())
 	const line = "tune --nodes 1,3 --runs 3"
 	resume := printed(t, expect(t, line+" --for 1ns", 4), "Resume:")
@@ -140,4 +147,18 @@ func TestSweepAnswerInJSON(t *testing.T) {
 		t.Errorf("the answer is %#v", got)
 	}
 	expect(t, "tune --drift 1% --ttl 30s --factor 0.015 --runs 5", 1, "0.015 is not safe")
+}
+
+// No run of these has a violation, so only the formula says that the factor is not safe.
+func TestNotSafeFailsACheckOfOneFactor(t *testing.T) {
+	for flags, status := range map[string]int{
+		"--clock-error 1s --ttl 10s --factor 0.35":             1,
+		"--drift 0.6% --ttl 10s --factor 0.01 --delay 100ms":   1,
+		"--clock-error 1s --ttl 10s --factor 0.35 --nodes 1,3": 0, // two cells
+		"--ttl 250ms --factor 0.35":                            0, // the error is assumed
+		"--sweep drift=0.6% --ttl 10s --delay 100ms":           0, // no factor is given
+	} {
+		expect(t, "tune --runs 1 "+flags, status, "no run had a violation")
+	}
+	expect(t, "tune --runs 1 --clock-error 1s --ttl 10s --factor 0.4", 0)
 }

@@ -20,7 +20,7 @@ func (q Question) Assumptions() (paragraphs []string) {
 	factor := q.Factor()
 	if q.Assumed.Error && q.dependsOnError() {
 		paragraphs = append(paragraphs, fmt.Sprintf("A clock error of %v, since you gave no --clock-error. %s",
-			short(q.Error), q.doubtsAboutError()))
+			short(q.Error), q.withoutBound()))
 	}
 	if q.Assumed.TTL && factor != 0 && q.withTTL(shortestTTL).Factor() != factor {
 		paragraphs = append(paragraphs, fmt.Sprintf("A TTL of %v, since you gave no --ttl. %s", short(q.TTL), q.withoutTTL()))
@@ -32,29 +32,6 @@ func (q Question) Assumptions() (paragraphs []string) {
 func (q Question) dependsOnError() bool {
 	factor := q.Factor()
 	return factor == 0 || q.unbounded().Factor() != factor
-}
-
-// driftRulesOutError reports whether clocks drift faster than their kind can be corrected, so that they exceed any error.
-func (q Question) driftRulesOutError() bool {
-	return q.Error > 0 && q.Clock.Slew > 0 && q.Drift > q.Clock.Slew-oscillator
-}
-
-// doubtsAboutError says whether the clocks can stay within their error, and what they need if they do not.
-func (q Question) doubtsAboutError() string {
-	if !q.driftRulesOutError() {
-		return q.withoutBound()
-	}
-	because := "nothing corrects it"
-	if fastest := q.Clock.Slew - oscillator; fastest > 0 {
-		because = fmt.Sprintf("%s corrects at most %v", q.Clock.Name, Share(fastest))
-	}
-	return fmt.Sprintf("A drift of %v rules out a bound of %v on the error, because %s. %s",
-		Share(q.Drift), short(q.Error), because, q.withoutBound())
-}
-
-func (q Question) unbounded() Question {
-	q.Error = Unbounded
-	return q
 }
 
 func (q Question) withTTL(ttl time.Duration) Question {
@@ -81,7 +58,7 @@ func (q Question) withoutBound() string {
 	}
 	var needs []string
 	for _, q.Clock = range Clocks {
-		if factor := q.Factor(); factor != 0 {
+		if factor := q.unbounded().Factor(); factor != 0 {
 			needs = append(needs, fmt.Sprintf("%v for %s", factor, q.Clock.Name))
 		}
 	}

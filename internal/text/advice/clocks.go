@@ -27,27 +27,24 @@ var Clocks = []Clock{
 	{Name: "chrony", About: "chrony on Linux, without makestep", Slew: 100_000*clock.PPM + oscillator},
 	{Name: "chrony-limited", About: "chrony with maxslewrate 500 and maxdrift 500, without makestep",
 		Slew: arith.LimitedChrony},
-	{Name: "ntpd", About: "ntpd with disable kernel; it steps beyond 128ms", Slew: 500*clock.PPM + oscillator,
-		Jump: 128 * time.Millisecond},
+	{Name: "ntpd", About: "ntpd with disable kernel and tinker step 0", Slew: 500*clock.PPM + oscillator,
+		Jump: 128 * time.Millisecond}, // unless Question.AnyError relies on "tinker step 0"
 	{Name: "timesyncd", About: "systemd-timesyncd; it steps beyond 400ms", Jump: 400 * time.Millisecond},
 }
 
 // slewConditions says what must hold for a kind of clock to keep to its Slew, apart from the drift of its oscillator.
 var slewConditions = map[string][]string{
-	"quartz":         {"no time daemon or hypervisor sets a clock"},
-	"chrony":         {"chrony runs on Linux, which limits its corrections to 10%", noMakestep, noOtherStep},
-	"chrony-limited": {`chrony.conf has "maxslewrate 500" and "maxdrift 500"`, noMakestep, noOtherStep},
-	"ntpd": {
-		`ntp.conf has "disable kernel"`,
-		`ntp.conf has "tinker step 0", or no clock is ever more than 128ms from the source that ntpd follows`,
-		noOtherStep,
+	"quartz": {"no time daemon or hypervisor sets a clock"},
+	"chrony": {`chrony runs on Linux, without "makestep" (Debian has it) or "initstepslew"`, onlyStepAtBoot},
+	"chrony-limited": {
+		`chrony.conf has "maxslewrate 500" and "maxdrift 500"`,
+		`chrony.conf has neither "makestep" (Debian has it) nor "initstepslew"`,
+		onlyStepAtBoot,
 	},
+	"ntpd": {`ntp.conf has "disable kernel" and "tinker step 0"`, "nothing steps a clock once Redis or a client has started"},
 }
 
-const (
-	noMakestep  = `chrony.conf has neither "makestep" (Debian's does) nor "initstepslew"`
-	noOtherStep = "nothing else steps a clock"
-)
+const onlyStepAtBoot = `only "chronyd -q" steps a clock: once, before Redis and the clients start`
 
 // SlewFor returns the fastest rate at which the clock corrects an error of that size. It is 0 if
 // there is no limit, because the clock may jump.
@@ -71,6 +68,12 @@ func FindClock(name string, among []Clock) (Clock, error) {
 	names := Names(among)
 	return Clock{}, fmt.Errorf("no clock is called %q%s; choose one of %s",
 		name, spell.Hint(name, names), strings.Join(names, ", "))
+}
+
+// named returns one of Clocks, or the zero Clock if none has that name.
+func named(name string) Clock {
+	kind, _ := FindClock(name, Clocks)
+	return kind
 }
 
 // Names returns the names of some clocks.

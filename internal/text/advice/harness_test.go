@@ -30,20 +30,24 @@ func towards[N ~int64](rt *rapid.T, label string, sign, limit N) N {
 
 func drawAnswer(rt *rapid.T) advice.Answer {
 	ttl := oneOf(rt, "TTL", 10_000*ms, 10*ms, 250*ms, 1000*ms, 30_000*ms, time.Hour)
-	a, err := advice.Question{
+	q := advice.Question{
 		TTL:    ttl,
 		Error:  ttl / 1000 * oneOf[time.Duration](rt, "error in thousandths of the TTL", 5, 0, 1, 13, 50, 125, 200, 249, 1000),
 		Drift:  oneOf[clock.Drift](rt, "drift in ppm", 0, 0, 200, 10_000, 70_000) * clock.PPM,
 		Clock:  oneOf(rt, "clock", append([]advice.Clock{{}, {}}, advice.Clocks...)...),
 		Buffer: oneOf(rt, "buffer", 2*ms, 0, ms),
-	}.Answer()
+	}
+	if oneOf(rt, "the error is unknown", false, false, false, true) {
+		q = q.WithUnknownError()
+	}
+	a, err := q.Answer()
 	if err != nil {
 		rt.Skip(err)
 	}
 	return a
 }
 
-var printedShift = regexp.MustCompile(`^Within any \S+, no clock gains or loses more than (\S+)\. `)
+var printedShift = regexp.MustCompile(`^Within any \S+, no clock gains or loses more than (\S+)\.\n`)
 
 // A premise is what the text of an answer demands of the clocks. Whatever the text does not rule out may happen.
 type premise struct {

@@ -85,7 +85,8 @@ func TestGainOrLossIsOfferedOnlyForItsTTL(t *testing.T) {
 	if violation(t, sc) == nil {
 		t.Errorf("a factor of %v holds for a TTL of %v", a.Factor, longer.TTL)
 	}
-	if want := "the first sentence is enough for a TTL of 10s. For a longer"; !strings.Contains(a.Premise(), want) {
+	const want = "10s or more if, on every server and client:\n  - no clock is ever more than 25ms off"
+	if !strings.Contains(a.Premise(), want) {
 		t.Errorf("want %q in: %s", want, a.Premise())
 	}
 }
@@ -101,7 +102,7 @@ func TestClearlySmallerFactorIsViolated(t *testing.T) {
 		sc := oneHolder(a.Question, smaller)
 		for _, p := range []path{{on: "A", drift: a.Drift, offset: -a.Error}, {on: "c1", drift: -a.Drift, offset: a.Error}} {
 			for to := -p.offset; p.now < 2*a.TTL; {
-				p.slew(a.Clock.SlewFor(a.Error), to, a.TTL/2)
+				p.slew(a.Slew(), to, a.TTL/2)
 			}
 			sc.Faults = append(sc.Faults, p.faults...)
 		}
@@ -134,4 +135,29 @@ func TestLeastCoversTheTTLsInBetween(t *testing.T) {
 			t.Errorf("a TTL of %v needs %v, and the whole range only %v", q.TTL, its, forAll)
 		}
 	}
+}
+
+func TestAnswerTakesAtMostTenLines(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		a := drawAnswer(rt)
+		if !strings.HasPrefix(a.String(), "redlock.WithClockDriftFactor("+a.Factor.String()+")") {
+			rt.Fatalf("the factor is not first:\n%v", a)
+		}
+		for _, text := range []string{a.String(), a.Overview()} {
+			if strings.Count(text, "\n") > 10 || !strings.Contains(text, "paused virtual machine") {
+				rt.Fatalf("this is too long, or allows a clock that stops:\n%s", text)
+			}
+		}
+	})
+}
+
+func TestFactorForAnyTTLCoversEach(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		a := drawAnswer(rt)
+		shortest := a.Question
+		shortest.TTL = 3 * ms
+		if least := shortest.Least(time.Hour); least > a.Factor && strings.Contains(a.String(), "any TTL") {
+			rt.Fatalf("some TTL needs %v:\n%v", least, a)
+		}
+	})
 }

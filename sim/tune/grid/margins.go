@@ -3,6 +3,7 @@ package grid
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,18 +17,18 @@ import (
 // This file has the result of a sweep that measures the drift margin in each cell.
 
 // A Margin is the drift margin of a piece of work: the time from the last moment at which a holder works to the first at which
-// a rival can. It is the least that was found, and no proof.
+// a rival can. Its value is the smallest gap found, so the true margin is at most that.
 type Margin struct {
 	Work   string          `json:"work"`             // the name of its p.Critical or p.Resource
 	Value  *clock.Duration `json:"value"`            // nil if it was not measured
-	AtMost bool            `json:"at_most,omitzero"` // a run has shown Value, but the measurement could not confirm it as the least
-	Reason string          `json:"reason,omitzero"`  // why Value is nil, or only an upper bound
+	AtMost bool            `json:"at_most,omitzero"` // the measurement is incomplete, so a smaller gap is more likely
+	Reason string          `json:"reason,omitzero"`  // why Value is nil, or the measurement incomplete
 
 	// Scenario replays the figure with the same workload, or else the failure that Reason names. It may be nil.
 	Scenario *scenario.Scenario `json:"scenario,omitzero"`
 }
 
-// AtLeast reports whether the margin was measured, and is d or more.
+// AtLeast reports whether the measurement is complete, and has found no gap below d.
 func (m Margin) AtLeast(d time.Duration) bool {
 	return m.Value != nil && !m.AtMost && time.Duration(*m.Value) >= d
 }
@@ -37,17 +38,12 @@ func (m Margin) String() string {
 	if m.Value == nil {
 		return fmt.Sprintf("%s: not measured: %s", m.Work, m.Reason)
 	}
-	return m.Work + ": " + m.figure()
+	return m.Work + ": " + atMost(m.Value)
 }
 
-func (m Margin) figure() string {
-	if m.AtMost {
-		return "at most " + m.Value.String()
-	}
-	return m.Value.String()
-}
+func atMost(gap *clock.Duration) string { return gap.String() + " at most" }
 
-func (c *Cell) isUpperBound() bool {
+func (c *Cell) isIncomplete() bool {
 	return slices.ContainsFunc(c.Margins, func(m Margin) bool { return m.AtMost || m.Value == nil })
 }
 
@@ -55,27 +51,23 @@ func (c *Cell) measuredMargin() string {
 	if c.WorstMargin == nil {
 		return "?"
 	}
-	return Margin{Value: c.WorstMargin, AtMost: c.isUpperBound()}.figure()
+	return atMost(c.WorstMargin)
 }
 
-// marginTable is Table for a grid OfMargins.
-func (g *Grid) marginTable() string {
-	var b strings.Builder
-	g.writeSettings(&b)
+// writeMargins writes the cells of a grid OfMargins.
+func (g *Grid) writeMargins(w io.Writer) {
+	g.writeSettings(w)
 	if len(g.Axes) > 1 {
-		g.writeMaps(&b, figure{title: "Drift margin", of: (*Cell).measuredMargin})
+		g.writeMaps(w, figure{title: "Drift margin", of: (*Cell).measuredMargin})
 	} else {
-		table := newTable(&b)
+		table := newTable(w)
 		for _, c := range g.cells() {
 			fmt.Fprintf(table, "\n%s\tmargin %s\t", c.nameOn(g.Axes), c.measuredMargin())
 		}
 		fmt.Fprintln(table)
 		table.Flush()
 	}
-	fmt.Fprintln(&b)
-	g.writeFoot(&b)
-	g.writeAnswer(&b)
-	return b.String()
+	fmt.Fprintln(w)
 }
 
 // nameOn returns the values that a cell has on some axes, as in "drift 1% and ttl 10s".
@@ -97,24 +89,24 @@ func (g *Grid) marginAnswer() (answer []Conclusion) {
 		others := cmp.Or(row[0].nameOn(g.Axes[1:]), "these settings")
 		answer = append(answer, remark("With %s, %s.%s", others, row.withoutOverlap(chosen), row.zeros(chosen)))
 	}
-	return answer
+	return append(answer, remark("Each figure is the smallest gap found. The true margin may be smaller, so keep a reserve."))
 }
 
 // withoutOverlap names the values of an axis whose margin is zero or more.
 func (cs cells) withoutOverlap(axis string) string {
-	values := func(isUpperBound bool) string {
+	values := func(isIncomplete bool) string {
 		var texts []string
-		for _, c := range cs.where(func(c *Cell) bool { return c.Status == Held && c.isUpperBound() == isUpperBound }) {
+		for _, c := range cs.where(func(c *Cell) bool { return c.Status == Held && c.isIncomplete() == isIncomplete }) {
 			texts = append(texts, c.At[axis].Text)
 		}
 		return strings.Join(texts, " or ")
 	}
 	var clauses []string
-	if confirmed := values(false); confirmed != "" {
-		clauses = append(clauses, "no overlap was found for "+axis+" "+confirmed)
+	if complete := values(false); complete != "" {
+		clauses = append(clauses, "no overlap was found for "+axis+" "+complete)
 	}
-	if unconfirmed := values(true); unconfirmed != "" {
-		clauses = append(clauses, "no overlap was found for "+axis+" "+unconfirmed+", but a lower margin may exist")
+	if incomplete := values(true); incomplete != "" {
+		clauses = append(clauses, "no overlap was found for "+axis+" "+incomplete+", but that measurement is incomplete")
 	}
 	switch {
 	case clauses != nil:
@@ -148,5 +140,5 @@ func (c *Cell) marginFields() []string {
 	for _, m := range c.Margins {
 		each = append(each, m.String())
 	}
-	return []string{strconv.FormatBool(c.WorstMargin != nil && c.isUpperBound()), strings.Join(each, "; ")}
+	return []string{strconv.FormatBool(c.WorstMargin != nil && c.isIncomplete()), strings.Join(each, "; ")}
 }

@@ -25,12 +25,12 @@ func (r *Result) Cover(q advice.Question) (_ advice.Question, notes []string) {
 			notes = append(notes, fmt.Sprintf(note, s.Name, s.Rate.Value))
 		}
 		if q.Clock.Name != "" && s.contradicts(q) {
-			const note = "The clock of %s was not seen to keep the limits of --clock %s, which is ignored."
-			notes = append(notes, fmt.Sprintf(note, s.Name, q.Clock.Name))
-			q.Clock = advice.Clock{}
+			var what string
+			q, what = withoutKind(q)
+			notes = append(notes, fmt.Sprintf("The clock of %s was not seen to keep the limits of %s.", s.Name, what))
 		}
 	}
-	if clockError, why := r.clockError(q.TTL); clockError > q.Error {
+	if clockError, why := r.clockError(q.TTL); clockError > q.Error && !q.AnyError {
 		q.Error, q.Assumed.Error = clockError, false
 		notes = append(notes, why+" That replaces --clock-error.")
 	}
@@ -39,6 +39,18 @@ func (r *Result) Cover(q advice.Question) (_ advice.Question, notes []string) {
 		notes = append(notes, fmt.Sprintf("%s So a drift of at least %v adds to the clock error.", why, advice.Share(drift)))
 	}
 	return q, notes
+}
+
+// withoutKind returns q so that it does not rely on its kind of clock, and the end of a sentence about that.
+func withoutKind(q advice.Question) (_ advice.Question, what string) {
+	kind := q.Clock
+	q.Clock = advice.Clock{}
+	what = "--clock " + kind.Name + ", which is ignored"
+	if !q.AnyError {
+		return q, what
+	}
+	q.Drift = max(q.Drift, kind.Slew) // or a daemon that also steps would get a smaller factor than one that only slews
+	return q.WithUnknownError(), fmt.Sprintf("%s, except that its rate of up to %v counts as drift", what, advice.Share(kind.Slew))
 }
 
 // clockError returns the smallest clock error that covers the measured offsets, and the steps within a TTL, and why.

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"encoding/json"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+// The clocks of these scenarios are traces of a real chronyd. Their TTL is 10 s.
+func TestAdviceCoversTracesOfChrony(t *testing.T) {
+	for trace, kind := range map[string]string{
+		"chrony-after-pause":                              "chrony",
+		"testdata/daemons/inserted-leap-smear.json":       "chrony",
+		"testdata/daemons/inserted-leap-unannounced.json": "chrony",
+		"testdata/daemons/limited-after-pause.json":       "chrony-limited",
+	} {
+		advised := tuneAsJSON(t, "--ttl 10s --clock "+kind).Factor
+		expect(t, "run "+trace+" --set lock.factor="+advised, 0, "OK:")
+		expect(t, "run "+trace+" --set lock.factor=0", 1)
+	}
+}
+
+func TestDaemonWithALimitAssumesNoError(t *testing.T) {
+	for kind, want := range map[string]string{"chrony": "0.21", "chrony-limited": "0.01", "ntpd": "0.01"} {
+		for _, ttl := range []string{"100ms", "1h"} {
+			got := tuneAsJSON(t, "--clock "+kind+" --ttl "+ttl)
+			if got.Factor != want || len(got.Assumed) > 0 || strings.Contains(got.Premise, "no clock is ever more") {
+				t.Errorf("%s with a TTL of %s: factor %s, want %s\n%s\n%s", kind, ttl, got.Factor, want, got.Assumed, got.Premise)
+			}
+		}
+	}
+}
+
+// measuredServer returns the measurement of a server whose clock has the right rate, with some more fields.
+func measuredServer(fields string) string {
+	return `{"format": "driftlock-clocks-1", "for": "4s",
+		"servers": [{"name": "db:1", "rate_ppm": {"value": 0, "low": -1, "high": 1}, ` + fields + `}]}`
+}
+
+func TestMeasurementOfADaemonWithALimit(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, c := range []struct{ kind, fields, factor string }{
+		{"chrony", `"offset": "1ms"`, "0.21"},
+		{"ntpd", `"offset": "3h"`, "0.01"},
+		{"chrony", `"steps": [{"at": "1s", "by": "200ms"}]`, "0.25"}, // the step adds to the slew
+	} {
+		create(t, "m.json", measuredServer(c.fields))
+		if got := tuneAsJSON(t, "--measured m.json --ttl 10s --clock "+c.kind).Factor; got != c.factor {
+			t.Errorf("%+v: the factor is %s", c, got)
+		}
+	}
+}
+
+// Release cd67039c wrote its record for --clock chrony alone, for which it assumed an error of 25 ms.
+func TestCommandOfARecordHasItsClocks(t *testing.T) {
+	released := contentOf(t, "testdata/cd67039c-chrony.jsonl")
+	t.Chdir(t.TempDir())
+	create(t, "released.jsonl", released)
+	tuneAsJSON(t, "--clock ntpd --ttl 10m --factor 0.01,0.02 --records today.jsonl")
+	for _, record := range []string{"released.jsonl", "today.jsonl"} {
+		var merged tuneJSON
+		if err := json.Unmarshal([]byte(expect(t, "merge --json "+record, 0)), &merged); err != nil {
+			t.Fatal(err)
+		}
+		again := tuneAsJSON(t, strings.TrimPrefix(merged.Command, "replay tune "))
+		sameClocks := reflect.DeepEqual(again.Fixed, merged.Fixed) && *again.Cells[0].Formula == *merged.Cells[0].Formula
+		if !sameClocks || merged.Answer[0].Factor != "0.01" {
+			t.Errorf("%s has %v and %v, but %s has %v", record, merged.Fixed, merged.Answer, merged.Command, again.Fixed)
+		}
+	}
+}

@@ -1,0 +1,49 @@
+package advice
+
+import (
+	"fmt"
+	"strings"
+	"text/tabwriter"
+)
+
+// usualDaemons are the first rows of an overview.
+var usualDaemons = []struct{ name, about string }{
+	{"chrony", "chrony"},
+	{"chrony-limited", "chrony, set to correct slowly"},
+	{"ntpd", "ntpd, set to correct slowly"},
+}
+
+// Overview answers a user who has said nothing about the clocks, in at most ten lines. It has the factor for each usual
+// daemon, and then for the assumed error of q. It is "" if the TTL and the buffer allow no factor for any clock.
+func (q Question) Overview() string {
+	if perfect := (Question{TTL: q.TTL, Buffer: q.Buffer}); perfect.Factor() == 0 {
+		return ""
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "The drift factor depends on your clocks. For TTLs of %v or more%s:\n", exact(q.TTL), q.unusualBuffer())
+	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	for _, daemon := range usualDaemons {
+		fmt.Fprintf(table, "  %s\t%s\t--clock %s\n", q.withClock(daemon.name).factorOrNone(), daemon.about, daemon.name)
+	}
+	fmt.Fprintf(table, "  %s\tno clock is ever more than %v off\t--clock-error %[2]v\n", q.factorOrNone(), exact(q.Error))
+	table.Flush()
+	b.WriteString("The daemons must not step a clock, and as installed they may. No clock may stop,\n" +
+		"as in a paused virtual machine. Add the flag of a row to see all its conditions.\n")
+	if a, err := q.Answer(); err == nil {
+		fmt.Fprintf(&b, "\nThe rest assumes the last row:\n%s\n", a.option())
+	}
+	return b.String()
+}
+
+// withClock returns the question for one of Clocks, whose error is not known.
+func (q Question) withClock(name string) Question {
+	q.Clock = named(name)
+	return q.WithUnknownError()
+}
+
+func (q Question) factorOrNone() string {
+	if factor := q.Factor(); factor != 0 {
+		return factor.String()
+	}
+	return "none"
+}
