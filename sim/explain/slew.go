@@ -13,7 +13,8 @@ import (
 // slewChange returns the settings of chrony that limit every correction. If the lock's drift factor and buffer do not cover
 // clocks at that limit, the defaults are a part of the change.
 func slewChange(sc scenario.Scenario) change {
-	const text = "correcting all clocks slowly (chrony: maxslewrate 500, maxdrift 500, no makestep)"
+	const text = "correcting all clocks slowly (chrony: maxslewrate 500, maxdrift 500, no makestep; " +
+		"set the clock once with chronyd -q, before Redis and the clients start)"
 	limited := arith.Clocks{Drift: arith.LimitedChrony, Shift: arith.ExpiryRounding}
 	factor, _ := scenario.FactorPPB(sc.Lock.Factor) // if it is not valid, it covers nothing
 	uncovered := func(ttl time.Duration) bool { return factor < limited.Factor(ttl, time.Duration(sc.Lock.Buffer)) }
