@@ -54,16 +54,19 @@ func (t *formatter) commands(e history.Event) string {
 }
 
 // A folder hides commands that only repeat earlier ones, as those of a client that polls do, unless they have decided the run.
+// A hidden command has the reply that the trace has shown last for such a command.
 type folder struct {
 	h        *history.History
 	timeline *timeline.Timeline
 	decisive []*timeline.Request
 	late     []*timeline.Request // that have not landed yet, in that order
 
-	seen   map[repeat]bool
-	news   map[int]bool // by client: its last call was one to a store, and no repeat
-	hidden int          // since the last line that was shown
-	last   int64        // when the last of them was sent
+	seen    map[repeat]bool
+	replies map[question]string // the last one, from any server
+	news    map[int]bool        // by client: its last call was one to a store, and no repeat
+	hidden  int                 // since the last line that was shown
+	folded  foldedCalls         // what they were
+	last    int64               // when the last of them was sent
 }
 
 func newFolder(h *history.History, v verdict.Verdict) *folder {
@@ -73,6 +76,7 @@ func newFolder(h *history.History, v verdict.Verdict) *folder {
 		blamed = v.Worst().Call
 	}
 	f := &folder{h: h, timeline: timeline.Of(h, blamed), seen: map[repeat]bool{}, news: map[int]bool{}}
+	f.replies = map[question]string{}
 	if len(f.timeline.Requests) == 0 {
 		return f
 	}
@@ -107,15 +111,21 @@ func (f *folder) landings(pending []Line, step int, filter Filter) []Line {
 	return pending
 }
 
-// A repeat is what two commands have in common if one says nothing new.
-type repeat struct {
+// A question is what two requests have in common if a reader would compare their replies.
+type question struct {
 	client, session         int
 	name, key, script, site string
-	reply, text             string
+	statement               string // the text of a request that is no Redis command
+}
+
+// A repeat is what two commands have in common if one says nothing new.
+type repeat struct {
+	question
+	reply, text string
 }
 
 // hides reports whether the calls of an event are repeats. IsLock knows the keys of locks that report to the simulator.
-func (f *folder) hides(calls []history.Call, at int64, isLock func(key string) bool) bool {
+func (f *folder) hides(calls []history.Call, e *history.Event, isLock func(key string) bool) bool {
 	if len(calls) == 0 || !event.IsMessage(&calls[0]) {
 		clear(f.seen) // something else has happened, so the same command may matter again
 		return false
@@ -129,20 +139,28 @@ func (f *folder) hides(calls []history.Call, at int64, isLock func(key string) b
 				clear(f.seen)
 			}
 		}
-		r := repeat{c.Client, 0, c.Name, c.Key, c.Script, c.Site, c.Reply, ""}
+		q := question{client: c.Client, name: c.Name, key: c.Key, script: c.Script, site: c.Site}
 		if request != nil {
-			r.session = request.Session
+			q.session = request.Session
 		}
+		if !c.IsCommand() {
+			q.statement = c.Text
+		}
+		r := repeat{question: q, reply: c.Reply}
 		// An attempt that fails is the same with any random value, and a known lock has lines for its results.
 		if c.Result == history.Succeeded && !isLock(c.Key) {
 			r.text = c.Text
 		}
-		known, f.seen[r] = known && f.seen[r], true
+		known = known && f.seen[r] && f.replies[q] == c.Reply
+		f.seen[r], f.replies[q] = true, c.Reply
 	}
 	followsNews := f.news[calls[0].Client] // as the COMMIT of a new write does
 	f.news[calls[0].Client] = !known && event.IsToStore(f.h, &calls[0])
 	if known = known && !followsNews; known {
-		f.hidden, f.last = f.hidden+1, at
+		f.hidden, f.last = f.hidden+1, e.At
+		for _, c := range calls {
+			f.folded.add(c.Name, c.Reply, f.h.Scenario.Place(int(e.Node)))
+		}
 	}
 	return known
 }
@@ -152,8 +170,8 @@ func (f *folder) end(pending []Line) []Line {
 	if f.hidden == 0 {
 		return pending
 	}
-	line := Line{At: f.last, Text: fmt.Sprintf("(%d more of these requests, with the same replies)", f.hidden)}
-	f.hidden = 0
+	line := Line{At: f.last, Text: clean(f.folded.summary(f.hidden))}
+	f.hidden, f.folded = 0, nil
 	i, _ := slices.BinarySearchFunc(pending, line, func(a, b Line) int { return cmp.Compare(a.At, b.At) })
 	return slices.Insert(pending, i, line)
 }
