@@ -66,7 +66,7 @@ func TestSmallerSkewIsNoPrevention(t *testing.T) {
 		}
 	}
 	check(t, sim.Service().Skew(time.Hour), 0, tolerates).fails(t, "With:", `Line: report_first_failure_test.go:\d+`,
-		`Try: make the code tolerate wall clocks .* Skew\((5\*time.Minute|29\d\*time.Second)\), but that only hides`, "!Prevent")
+		`Try: make the code tolerate wall clocks .* with a smaller Skew, but others may still fail`, "!Prevent")
 	check(t, sim.Service().Skew(5*time.Minute), 50, tolerates, simtest.Control(false)).passes(t, "wall clocks up to 5m apart")
 }
 

@@ -1,6 +1,8 @@
 package page
 
 import (
+	"time"
+
 	"driftlock/internal/run/event"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
@@ -16,7 +18,7 @@ type term struct {
 	Allowance int64 `json:"allowance"`
 }
 
-// termsOf returns the terms of each lease. A lease has none if its lock did not report a TTL and a deadline.
+// termsOf returns the terms of each lease. A lease has none if its TTL or its deadline is not known.
 func (b *builder) termsOf(leases []verdict.Lease) [][]term {
 	type holder struct{ client, key, owner string }
 	type found struct {
@@ -41,18 +43,21 @@ func (b *builder) termsOf(leases []verdict.Lease) [][]term {
 		if asks && leasesOf[who] != nil {
 			requests[who] = e
 		}
-		request := requests[who]
-		if asks || request == nil || event.TTL(e) == 0 || event.Deadline(e) == scenario.Never {
+		if asks || leasesOf[who] == nil {
+			continue
+		}
+		t, isKnown := b.termAt(i, requests[who])
+		if !isKnown {
 			continue
 		}
 		delete(requests, who)
-		ttl, until := int64(event.TTL(e)), event.Deadline(e)
+		until := event.Deadline(e)
 		for _, n := range leasesOf[who] {
 			deadline, extends := deadlines[n]
 			during := leases[n].Granted <= e.At && e.At <= leases[n].TrustEnds
 			if during && (!extends || until > deadline) {
 				deadlines[n] = until
-				all = append(all, found{term{request.At, ttl - (until - request.Local)}, n})
+				all = append(all, found{term{t.Request.At, int64(t.TTL - t.Validity)}, n})
 			}
 		}
 	}
@@ -64,4 +69,15 @@ func (b *builder) termsOf(leases []verdict.Lease) [][]term {
 		terms[f.lease] = append(terms[f.lease], f.term)
 	}
 	return terms
+}
+
+// termAt returns the term of the grant or extension b.h.All[i]. Asked is nil if the lock has reported no request.
+func (b *builder) termAt(i int, asked *history.Event) (_ event.Term, isKnown bool) {
+	grant := &b.h.All[i]
+	if asked == nil || event.TTL(grant) == 0 {
+		return event.TermOf(b.h, i)
+	}
+	deadline := event.Deadline(grant)
+	t := event.Term{Request: asked, TTL: event.TTL(grant), Validity: time.Duration(deadline - asked.Local)}
+	return t, deadline != scenario.Never
 }

@@ -45,7 +45,7 @@ func paragraphs(w io.Writer, list []explain.Paragraph) error {
 	return nil
 }
 
-// Setup lists the machines and the settings of the lock.
+// Setup lists the machines and TTLs, and the settings of package redlock's lock if that has run.
 func Setup(sc scenario.Scenario, v verdict.Verdict) string {
 	const mostTTLs = 6 // code may draw them at random
 	clients, places := sc.Machines()
@@ -84,7 +84,8 @@ func Setup(sc scenario.Scenario, v verdict.Verdict) string {
 		parts = append(parts, several("TTL", ttls))
 	}
 	reported := slices.ContainsFunc(v.Leases, func(l verdict.Lease) bool { return !l.Inferred() })
-	if !reported && (len(v.Leases) > 0 || rules.OnlyCode.In(&sc)) { // the scenario does not configure the code's own lock
+	isAboutOtherCode := !reported && (len(v.Leases) > 0 || rules.OnlyCode.In(&sc))
+	if isAboutOtherCode || !v.UsesRedlock() { // the scenario does not configure the code's own lock
 		return strings.Join(parts, "; ")
 	}
 	if len(ttls) == 0 {
