@@ -28,6 +28,10 @@ type Service struct {
 	// CloseResets lets a socket that is closed with unread data reset its connection, as on Linux. Otherwise its peer reads EOF.
 	CloseResets bool `json:"close_resets,omitzero"`
 
+	// NoticesPauses demands that a client allows for a pause before its critical section, such as one inside Acquire. That
+	// pause then excuses the section only if the client leaves at once. Otherwise it excuses the section for a TTL.
+	NoticesPauses bool `json:"notices_pauses,omitzero"`
+
 	// FailsOn names a warning, such as "stuck-action", that fails this scenario with any setting of DRIFTLOCK_STRICT.
 	FailsOn string `json:"fails_on,omitzero"`
 

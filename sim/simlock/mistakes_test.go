@@ -1,6 +1,7 @@
 package simlock_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -22,7 +23,7 @@ import (
 func ourLock(servers int) simlock.Lock {
 	return simlock.Lock{
 		Open: openRedlock, Servers: servers, TTL: 2 * time.Second,
-		Waits: true, AutoRenews: true, SurvivesFailedRenewal: true,
+		Waits: true, AutoRenews: true, SurvivesFailedRenewal: true, SurvivesMinority: servers >= 3,
 	}
 }
 
@@ -48,6 +49,7 @@ func TestChild(t *testing.T) {
 	}
 	named := adapters()
 	maps.Copy(named, unusualAdapters())
+	maps.Copy(named, quorumAdapters())
 	lock, isNamed := named[name]
 	if !isNamed {
 		lock = small(mistake(name))
@@ -55,13 +57,14 @@ func TestChild(t *testing.T) {
 	simlock.Test(t, lock)
 }
 
-// A run is a process with TestChild, under the full gate.
+// A run is a process with TestChild.
 type run struct {
 	lock       string
 	properties simlock.Property // a pattern; "" means all
 	seed       int
 	folder     string // in which it saves failures
 	flags      []string
+	gate       string // DRIFTLOCK_STRICT; "" means all
 }
 
 // expect checks the result and the output, in which any white space is one space. A pattern after "!" must not match.
@@ -74,7 +77,7 @@ func (r run) expect(t *testing.T, passes bool, patterns ...string) {
 	}
 	cmd := exec.Command(binary, "-test.v", "-test.run=^TestChild$/^("+string(r.properties)+")", fmt.Sprint("-rapid.seed=", max(r.seed, 1)))
 	cmd.Args = append(cmd.Args, r.flags...)
-	cmd.Env = append(os.Environ(), "LOCK="+r.lock, "DRIFTLOCK_STRICT=all", testkit.ShrinkTime)
+	cmd.Env = append(os.Environ(), "LOCK="+r.lock, "DRIFTLOCK_STRICT="+cmp.Or(r.gate, "all"), testkit.ShrinkTime)
 	if cmd.Dir = r.folder; r.folder == "" {
 		cmd.Dir = t.TempDir()
 	}
@@ -114,8 +117,8 @@ var mistakes = []struct {
 	{renewsAfterLoss, simlock.NoLeak, "goroutine-leak: 3 goroutines of c1 .* Cause: c1 was paused"},
 	{leaksPerLease, simlock.NoLeak, "goroutine-leak"},
 	{leaksPerWait, simlock.NoLeak, "goroutine-leak"},
-	{noAllowance, simlock.Margin, `-\d+ms; positive if the holder stops 110ms earlier`},
-	{renewalFromReply, simlock.Margin, `(at most )?-\d`},
+	{noAllowance, simlock.Margin, `-\d+ms at most; the holder must stop 110ms earlier, which may not be enough`},
+	{renewalFromReply, simlock.Margin, `-\S+ at most; count the lease from before the request`},
 	{silentLoss, simlock.LossNoticed, "two-holders. Cause: .* set NoticesWithin"},
 	{lateNotice, simlock.LossNoticed, "two-holders. Cause: "},
 	{tokenFromClock, simlock.Exclusion, "two-holders"},
@@ -140,7 +143,7 @@ func TestMistakesWithOtherSeeds(t *testing.T) {
 	findMistakes(t, 3)
 }
 
-const allHeld = `(\S+ held (\d+ planned faults were left out |\d\S+ )?){15}`
+const allHeld = `(minority-down not promised |\S+ held (\d+ planned faults were left out |\d\S+ at most )?){16}`
 
 func TestCorrectLock(t *testing.T) {
 	run{lock: string(none), flags: []string{"-test.short"}}.expect(t, true, allHeld,

@@ -47,6 +47,7 @@ func adapters() map[string]simlock.Lock {
 		"no-reason":        knowing(map[simlock.Property]string{simlock.Waiting: ""}),
 		"no-open":          {},
 		"renewed-session":  {Open: openRedlock, Session: true, SurvivesFailedRenewal: true},
+		"no-minority":      {Open: openRedlock, Servers: 2, SurvivesMinority: true},
 		"no-acquire":       opening(nil),
 		"open-fails":       opening(errors.New("wrong password")),
 	}
@@ -92,7 +93,7 @@ var fewChecks = []string{"-rapid.checks=20"}
 
 func TestLateNotice(t *testing.T) {
 	run{lock: "within-6s", properties: "margin|loss", flags: fewChecks}.expect(t, true,
-		`margin not promised -5.1\d*s; positive if the holder stops 5.3s earlier loss-noticed held within 6s`)
+		`margin not promised -5.1\d*s at most; the holder must stop 5.3s earlier, .* loss-noticed held within 6s`)
 	run{lock: "within-4s", properties: "loss"}.expect(t, false, "loss-noticed failed two-holders")
 }
 
@@ -109,7 +110,7 @@ func TestUntriedPropertyIsNotHeld(t *testing.T) {
 }
 
 func TestMarginNamesTheTestsAllowance(t *testing.T) {
-	run{lock: "no-deadline", properties: simlock.Margin}.expect(t, true, `margin held \d+ms; the lease has no Deadline, .* stops 9.798s after`)
+	run{lock: "no-deadline", properties: simlock.Margin}.expect(t, true, `margin held \d+ms at most; the lease has no Deadline, .* stops 9.798s after`)
 }
 
 func TestKnownFailure(t *testing.T) {
@@ -142,6 +143,7 @@ func TestBadAdapters(t *testing.T) {
 		"misspelt":        `"wait" is no property: use one of .*"waiting"`,
 		"no-reason":       "needs a reason",
 		"renewed-session": "a Session lock has no renewals",
+		"no-minority":     "needs at least three Redis servers",
 		"no-open":         "needs the function Open",
 		"no-acquire":      "needs either Acquire or Do",
 		"open-fails":      "Open still fails at the end of the run: wrong password",

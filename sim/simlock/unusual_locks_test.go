@@ -312,13 +312,13 @@ func TestIgnoredTTL(t *testing.T) {
 func TestWhatRedisLacksIsReportedOnce(t *testing.T) {
 	const once = "!lack.*lack"
 	run{lock: "configures"}.expect(t, false, `lacks CONFIG. That is no fault of the lock.* simtest.AllowCommands\("CONFIG"\)`,
-		once, "(\\S+ not tested ){15}")
+		once, "(minority-down not promised |\\S+ not tested ){16}")
 	run{lock: "configures", properties: "renewal|stale", flags: []string{"-driftlock.workers=2"}}.expect(t, false,
 		"lacks CONFIG")
 	run{lock: "configures-allowed", properties: simlock.Renewal}.expect(t, true, "renewal held")
 	run{lock: "listens"}.expect(t, false, "lacks KEYSPACE NOTIFICATIONS", once)
 	run{lock: "listens-allowed"}.expect(t, false,
-		"(\\S+ not tested ){15}This lock cannot be tested: .* no fault of the lock")
+		"(minority-down not promised |\\S+ not tested ){16}This lock cannot be tested: .* no fault of the lock")
 	run{lock: "listens-and-polls", properties: "free-after-crash|waiting"}.expect(t, true, "free-after-crash held waiting held")
 	run{lock: "listens-briefly", properties: simlock.FreeAfterCrash}.expect(t, true, "free-after-crash held")
 }

@@ -1,12 +1,21 @@
 package config
 
-// A Suite makes a call of Check one part of a larger test, such as simlock.Test. It changes how no run is judged.
+import "driftlock/sim/scenario"
+
+// A Suite makes a call of Check one part of a larger test, such as simlock.Test. A saved scenario is judged the
+// same without it.
 type Suite struct {
 	// Scenarios is the most random scenarios that the search tries. 0 means the usual number.
 	Scenarios int
 
 	// ExpectsFailure makes Check log a failure, and neither save it nor fail the test.
 	ExpectsFailure bool
+
+	// FullGateEdit, unless nil, is applied under the full gate to each scenario that is drawn.
+	FullGateEdit func(*scenario.Scenario)
+
+	// OnLateReply, unless nil, is called by simtest.Margins if a late reply makes the holder stop later.
+	OnLateReply func()
 
 	// OnResult is called at the end of a search. It is not called for a replay, nor in a shard that has found nothing.
 	// If the result has Lacking, the suite must report that, because Check does not.

@@ -1,0 +1,101 @@
+package simlock_test
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"testing"
+	"time"
+
+	"driftlock/sim"
+	"driftlock/sim/simlock"
+	"driftlock/sim/simredis"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// A quorumLock is a Redlock that asks its servers in turn, until enough have agreed.
+type quorumLock struct {
+	servers         int
+	toGrant         int           // the votes that it needs
+	toRenew         int           // the same for a renewal
+	timeout         time.Duration // for one server
+	countsFromReply bool
+}
+
+func quorumAdapters() map[string]simlock.Lock {
+	const brief = 500 * time.Millisecond
+	return map[string]simlock.Lock{
+		"three-of-five":     quorumLock{servers: 5, toGrant: 3, toRenew: 3, timeout: 3 * brief}.adapter(),
+		"four-of-five":      quorumLock{servers: 5, toGrant: 4, toRenew: 4, timeout: brief}.adapter(),
+		"renews-on-all":     quorumLock{servers: 3, toGrant: 2, toRenew: 3, timeout: brief}.adapter(),
+		"waits-for-silence": quorumLock{servers: 3, toGrant: 2, toRenew: 2, timeout: 15 * time.Second}.adapter(),
+		"counts-from-reply": quorumLock{servers: 1, toGrant: 1, toRenew: 1, timeout: brief, countsFromReply: true}.adapter(),
+	}
+}
+
+func (q quorumLock) adapter() simlock.Lock {
+	return simlock.Lock{Open: q.open, Servers: q.servers, SurvivesMinority: q.servers >= 3}
+}
+
+func (q quorumLock) open(p *sim.Process, ttl time.Duration) (simlock.Client, error) {
+	const setScript = `return redis.call("SET", KEYS[1], ARGV[1], "NX", "PX", ARGV[2]) and 1 or 0`
+	validity := ttl * 9 / 10 // which also covers a reply that takes a brief timeout
+	var servers []*redis.Client
+	for _, name := range p.Nodes() {
+		options := simredis.Options(p, name)
+		options.MaxRetries, options.ReadTimeout, options.DialTimeout = -1, q.timeout, q.timeout
+		servers = append(servers, redis.NewClient(options))
+	}
+	return simlock.Client{Acquire: func(ctx context.Context) (simlock.Lease, error) {
+		owner, deadline := rand.Text(), time.Time{}
+		ask := func(ctx context.Context, script string, missing int) error {
+			start := time.Now()
+			for i := 0; i < len(servers) && missing > 0; i++ {
+				vote, _ := servers[i].Eval(ctx, script, []string{"lock"}, owner, ttl.Milliseconds()).Int()
+				missing -= vote
+			}
+			if q.countsFromReply && deadline.IsZero() {
+				start = time.Now()
+			}
+			if missing > 0 || time.Since(start) >= validity {
+				return errors.New("no quorum in time")
+			}
+			deadline = start.Add(validity)
+			return nil
+		}
+		return simlock.Lease{
+			Release:  func(ctx context.Context) error { return ask(ctx, ifOwner+releaseScript, q.toGrant) },
+			Renew:    func(ctx context.Context) error { return ask(ctx, ifOwner+renewScript, q.toRenew) },
+			Deadline: func() time.Time { return deadline },
+		}, ask(ctx, setScript, q.toGrant)
+	}}, nil
+}
+
+func TestMinorityDown(t *testing.T) {
+	for lock, row := range map[string]string{
+		"redlock-on-three": "held",
+		"three-of-five":    "held",
+		"redlock":          "not promised",
+	} {
+		run{lock: lock, properties: simlock.MinorityDown}.expect(t, true, "minority-down "+row)
+	}
+	for lock, detail := range map[string]string{
+		"four-of-five":      "a free lock is refused with only A and B down:",
+		"renews-on-all":     "the renewal of a held lock fails with only A down:",
+		"waits-for-silence": "a free lock is refused with only A down and silent:",
+	} {
+		run{lock: lock, properties: simlock.MinorityDown}.expect(t, false, "minority-down failed "+detail)
+	}
+}
+
+// The rule is part of the full gate, and a saved failure keeps it under any gate.
+func TestPauseInsideAcquire(t *testing.T) {
+	r := run{lock: "counts-from-reply", properties: simlock.LossNoticed, folder: t.TempDir(), flags: []string{"-test.short"}}
+	r.gate = "1"
+	r.expect(t, true, "loss-noticed held")
+	r.gate = "all"
+	r.expect(t, false, `loss-noticed failed two-holders. Cause: c\d was paused`)
+	r.gate = "1"
+	r.expect(t, false, "which an earlier run has saved")
+}
