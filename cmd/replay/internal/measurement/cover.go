@@ -50,7 +50,8 @@ func withoutKind(q advice.Question) (_ advice.Question, what string) {
 		return q, what
 	}
 	q.Drift = max(q.Drift, kind.Slew) // or a daemon that also steps would get a smaller factor than one that only slews
-	return q.WithUnknownError(), fmt.Sprintf("%s, except that its rate of up to %v counts as drift", what, advice.Share(kind.Slew))
+	what += fmt.Sprintf(", except that its rate of up to %v counts as drift", advice.Share(kind.Slew))
+	return q.WithUnknownError(), what
 }
 
 // clockError returns the smallest clock error that covers the measured offsets, and the steps within a TTL, and why.
