@@ -38,6 +38,7 @@ func TestExamples(t *testing.T) {
 		{"Accept", ExampleAccept},
 		{"Run", ExampleRun},
 		{"Replay", ExampleReplay},
+		{"Scenarios", ExampleScenarios},
 		{"Draw", ExampleDraw},
 	} {
 		inTest = func(test func(*testing.T)) { t.Run(example.name, test) }
@@ -173,6 +174,17 @@ func ExampleReplay() {
 	inTest(func(t *testing.T) {
 		v := simtest.Replay(t, "../../internal/catalog/chrony-slew.json", nil)
 		t.Logf("%d locks were granted", len(v.Leases))
+	})
+}
+
+// A drift factor of 0.01 covers clocks that are up to 0.4 % fast or slow. If it did not, rapid would shrink the scenario.
+func ExampleScenarios() {
+	space := sim.Drift(4000 * clock.PPM).TTL(10 * time.Second).Factor("0.01").Buffer(2 * time.Millisecond)
+	inTest(func(t *testing.T) {
+		rapid.Check(t, func(rt *rapid.T) {
+			sc := simtest.Scenarios(space).Draw(rt, "scenario")
+			simtest.Run(t, rt, sc, nil) // without a workload, the clients take Driftlock's lock
+		})
 	})
 }
 
