@@ -53,8 +53,9 @@ func TestRunThatRealTimeEndsIsStillChecked(t *testing.T) {
 		for p.Sleep(time.Microsecond) == nil {
 		}
 	})
-	j = j.Watched(judge.Watch{IsInterrupted: overlaps.Load})
-	if o := j.Try(service()); o.History != nil && !violates(o, scenario.TwoHolders) { // a busy computer may give the run up
+	// If the interrupt lasted, the watchdog would abandon the run on a busy computer before it has ended in order.
+	j = j.Watched(judge.Watch{IsInterrupted: func() bool { return overlaps.Swap(false) }})
+	if o := j.Try(service()); !violates(o, scenario.TwoHolders) {
 		t.Error(report.Of(o, "here", nil))
 	}
 }

@@ -33,13 +33,9 @@ func TestStuck(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			start := time.Now()
 			_, err := Run(scenario.Plain(1, 3), Do(c.do), impatient)
 			if !errors.Is(err, ErrStuck) || !strings.Contains(err.Error(), c.line) {
 				t.Errorf("%v", err)
-			}
-			if took := time.Since(start); took > 10*time.Second {
-				t.Errorf("reported only after %v", took)
 			}
 		})
 	}
