@@ -1,7 +1,6 @@
 package repotest
 
 import (
-	"bytes"
 	"flag"
 	"fmt"
 	"io/fs"
@@ -9,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,9 +18,29 @@ import (
 
 // A bug is a change to the code that some test must notice. testdata/bugs.txt lists them.
 type bug struct {
-	what, where, old, new string
-	isLong                bool // its test runs only with DRIFTLOCK_LONG
+	id, what, old, new string
+	where              string // the package and the flags of its tests
+	marks              []mark
+
+	matches    int    // how often the code has the old text
+	file       string // that has it
+	isLong     bool   // its test runs only with DRIFTLOCK_LONG
+	isSwitched bool   // see bugVariable
 }
+
+// A mark is a word before the package of an entry. The head of testdata/bugs.txt explains each.
+type mark string
+
+const (
+	onMachines mark = "machines"
+	crashes    mark = "crashes"
+	hangs      mark = "hangs"
+	rebuilt    mark = "rebuilt"
+)
+
+func (b *bug) has(m mark) bool { return slices.Contains(b.marks, m) }
+
+func (b *bug) plantedIn(text string) string { return strings.Replace(text, b.old, b.new, 1) }
 
 var shareOfBugs = flag.String("bugs", "1/1", "the share of testdata/bugs.txt that TestBugs plants, such as 2/6")
 
@@ -30,36 +50,49 @@ var shareOfBugs = flag.String("bugs", "1/1", "the share of testdata/bugs.txt tha
 //
 //	DRIFTLOCK_LONG=1 go test ./internal/testkit/repotest -run TestBugs/watchdog -v
 func TestBugs(t *testing.T) {
-	code, timeouts, dir := readCode(t), map[string]time.Duration{}, ""
+	code, bugs := readCode(t), chosenShare(t, readBugs(t))
+	for _, b := range bugs {
+		b.findFile(code)
+	}
+	var dir string
 	if testkit.IsLong() {
 		dir = copyRepository(t)
+		for name, text := range switchedCode(t, code, bugs) {
+			writeCode(t, filepath.Join(dir, name), text)
+		}
 	}
-	for _, b := range chosenShare(t, readBugs(t)) {
+	timeouts := map[string]time.Duration{} // by command
+	for _, b := range bugs {
 		t.Run(b.what, func(t *testing.T) {
 			b.findTest(t)
-			file := ""
-			for name, text := range code {
-				switch n := strings.Count(text, b.old); {
-				case n > 1 || n == 1 && file != "":
-					t.Fatalf("testdata/bugs.txt: this text is in the code more than once, so add more lines to it\n%s", b.old)
-				case n == 1:
-					file = name
-				}
-			}
-			if file == "" {
+			switch {
+			case b.matches == 0:
 				t.Fatalf("testdata/bugs.txt: this text is not in the code any more, so update it\n%s", b.old)
+			case b.matches > 1:
+				t.Fatalf("testdata/bugs.txt: this text is in the code more than once, so add more lines to it\n%s", b.old)
 			}
 			testkit.Long(t)
-			if timeouts[b.where] == 0 {
-				timeouts[b.where] = b.runUnplanted(t, dir)
+			command := strings.Join(b.arguments(), " ")
+			if timeouts[command] == 0 {
+				timeouts[command] = b.runUnplanted(t, dir)
 			}
-			b.plant(t, dir, file, code[file], timeouts[b.where])
+			b.plant(t, dir, code[b.file], timeouts[command])
 		})
 	}
 }
 
+// findFile sets matches and file.
+func (b *bug) findFile(code map[string]string) {
+	for name, text := range code {
+		if n := strings.Count(text, b.old); n > 0 {
+			b.matches += n
+			b.file = name
+		}
+	}
+}
+
 // chosenShare returns the bugs that the flag -bugs asks for. Neighbours stay together, because they share their builds.
-func chosenShare(t *testing.T, bugs []bug) []bug {
+func chosenShare(t *testing.T, bugs []*bug) []*bug {
 	var index, of int
 	if _, err := fmt.Sscanf(*shareOfBugs, "%d/%d", &index, &of); err != nil || index < 1 || index > of {
 		t.Fatalf("-bugs is %q, want a share such as 2/6", *shareOfBugs)
@@ -68,7 +101,7 @@ func chosenShare(t *testing.T, bugs []bug) []bug {
 }
 
 var (
-	packageAndTest = regexp.MustCompile(`^(?:machines )?(\S+) .*-run[ =]([^\s/]+)`)
+	packageAndTest = regexp.MustCompile(`^(\S+) .*-run[ =]([^\s/]+)`)
 	testFunction   = regexp.MustCompile(`(?m)^func (Test\w*)\(.*(\n\ttestkit\.Long\()?`)
 )
 
@@ -115,62 +148,77 @@ func copyRepository(t *testing.T) string {
 	return dir
 }
 
-// runUnplanted wants the bug's tests to pass without it, and returns the timeout for a run with it. A test that times out
-// counts as having noticed the bug, so the timeout grows on a slow machine.
+func writeCode(t *testing.T, file, text string) {
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// runUnplanted wants the bug's tests to pass without it, and returns the timeout for a run with it, which grows on a slow
+// machine.
 func (b *bug) runUnplanted(t *testing.T, dir string) (timeout time.Duration) {
 	began := time.Now()
-	out, failed := b.runTests(t, dir, 20*time.Minute) // a test may compile a module with empty caches
-	if len(failed) > 0 {
-		t.Fatalf("the tests fail without a bug:\n%s", out)
+	out, err := b.runTests(t, dir, "", 20*time.Minute) // a test may compile a module with empty caches
+	if err != nil {
+		t.Fatalf("the tests fail while no bug is turned on. An error of the compiler may come from any entry "+
+			"for that file.\n%s", out)
 	}
 	return max(2*time.Minute, 2*time.Since(began))
 }
 
-// plant runs the tests of the bug's package in a copy of the repository, with the bug in the text of one file.
-func (b *bug) plant(t *testing.T, dir, file, text string, timeout time.Duration) {
-	write := func(text string) {
-		err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o644)
-		if err != nil {
-			t.Fatal(err)
-		}
+// plant runs the bug's tests in a copy of the repository, and wants them to fail. Text is the original of the bug's file.
+func (b *bug) plant(t *testing.T, dir, text string, timeout time.Duration) {
+	if !b.isSwitched {
+		file := filepath.Join(dir, b.file)
+		defer writeCode(t, file, readText(t, file))
+		writeCode(t, file, b.plantedIn(text))
 	}
-	write(strings.Replace(text, b.old, b.new, 1))
-	defer write(text)
-	out, failed := b.runTests(t, dir, timeout)
-	if len(failed) == 0 {
+	out, err := b.runTests(t, dir, b.id, timeout)
+	line, needs := failureIn(out)
+	switch {
+	case err == nil:
 		t.Fatalf("no test of %s notices the bug:\n%s", b.where, out)
+	case line == "" || strings.Contains(out, " failed]"):
+		t.Fatalf("%v\n%s", err, out)
+	case needs != "" && !b.has(needs):
+		t.Fatalf("no check has failed, but the test %s. If that is what the bug does, write %q before its package in "+
+			"testdata/bugs.txt. Otherwise, give the test a check that notices the bug.\n%s", needs, needs, out)
 	}
-	t.Logf("noticed by %s", bytes.Join(failed, []byte(", ")))
+	t.Logf("noticed by %s", line)
 }
 
-var failedTest = regexp.MustCompile(`(?m)^--- FAIL: \S+|^(panic|fatal error): .*`)
-
-// runTests returns the output of the tests that must notice the bug, and those that have failed.
-func (b *bug) runTests(t *testing.T, dir string, timeout time.Duration) (out []byte, failed [][]byte) {
-	command := fmt.Sprintf("test -count=1 -failfast -vet=off -timeout=%v ", timeout)
-	where, onMachines := strings.CutPrefix(b.where, "machines ")
-	if onMachines {
-		command = "run ./cmd/tool/replay " + command // cmd/replay would compile the planted simulator a second time
+// arguments returns those with which the go command runs the bug's tests.
+func (b *bug) arguments() []string {
+	args := []string{"test", "-count=1", "-failfast", "-vet=off"}
+	binary := "plain.test"
+	if b.has(onMachines) { // cmd/replay would compile the planted simulator a second time
+		args = append([]string{"run", "./cmd/tool/replay"}, args...)
+		binary = "machines.test"
 	}
-	args := strings.Fields(command + where)
+	where := strings.Fields(b.where)
+	switch {
+	case b.isSwitched: // a binary that is kept is not linked again
+		args = append(args, "-o="+filepath.Join(".binaries", where[0], binary))
+	case !b.has(onMachines): // on machines, -N would compile the standard library again
+		args = append(args, "-gcflags=driftlock/...=-N -l -dwarf=false")
+	}
+	return append(args, where...)
+}
+
+// runTests returns the output of the tests that must notice the bug. It turns on the switch with an ID, if there is one.
+func (b *bug) runTests(t *testing.T, dir, id string, timeout time.Duration) (string, error) {
+	args := b.arguments()
 	if last := len(args) - 1; strings.Contains(args[last], "@") {
 		args[last] = modfileWith(t, dir, args[last])
 	}
-	if !onMachines { // most of the time goes into compiling; on machines, -N would compile the standard library again
-		args = append(args, "-gcflags=driftlock/...=-N -l -dwarf=false")
-	}
-	cmd := exec.CommandContext(t.Context(), "go", args...)
+	cmd := exec.CommandContext(t.Context(), "go", append(args, "-timeout="+timeout.String())...)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "DRIFTLOCK_LONG=", "DRIFTLOCK_THOROUGH=1")
+	cmd.Env = append(os.Environ(), "DRIFTLOCK_LONG=", "DRIFTLOCK_THOROUGH=1", bugVariable+"="+id)
 	if b.isLong {
 		cmd.Env = append(cmd.Env, "DRIFTLOCK_LONG=1")
 	}
 	out, err := cmd.CombinedOutput()
-	failed = failedTest.FindAll(out, -1)
-	if bytes.Contains(out, []byte(" failed]")) || err != nil && len(failed) == 0 {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return out, failed
+	return string(out), err
 }
 
 // modfileWith returns the flag for a copy of the repository's go.mod that has another version of a requirement.
@@ -191,14 +239,20 @@ func modfileWith(t *testing.T, dir, requirement string) string {
 
 // readBugs reads testdata/bugs.txt. Each paragraph has a description, a package with any flags
 // for its tests, and a change.
-func readBugs(t *testing.T) (bugs []bug) {
+func readBugs(t *testing.T) (bugs []*bug) {
 	text, err := os.ReadFile("testdata/bugs.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, paragraph := range strings.Split(strings.TrimSpace(string(text)), "\n\n")[1:] {
 		lines := strings.Split(paragraph, "\n")
-		b := bug{what: lines[0], where: lines[1]}
+		b := &bug{id: fmt.Sprint(len(bugs) + 1), what: lines[0]}
+		words := strings.Fields(lines[1])
+		for len(words) > 0 && slices.Contains([]mark{onMachines, crashes, hangs, rebuilt}, mark(words[0])) {
+			b.marks = append(b.marks, mark(words[0]))
+			words = words[1:]
+		}
+		b.where = strings.Join(words, " ")
 		var old, new []string
 		for _, line := range lines[2:] {
 			if rest, ok := strings.CutPrefix(line, "-"); ok {
