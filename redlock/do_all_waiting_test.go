@@ -119,10 +119,6 @@ func TestDoAllGetsThroughFullLock(t *testing.T) {
 		job := func(int, int) time.Duration { return 20 }
 		const ttls = 120 // the set needs about 80, and 140 or more if it gives back its keys
 		besideWorkers(t, l, 200, job, func() { wantError(t, doAllWithin(t, l, "k", 100, ttls)) })
-			b := time.Now()
-			wantError(t, doAllWithin(t, l, "k", 100, 150))
-			t.Log("TTLS", int(time.Since(b)/setTTL))
-		})
 	})
 }
 
