@@ -14,17 +14,25 @@ import (
 
 	"github.com/bsm/redislock"
 	"github.com/go-redsync/redsync/v4"
+	"github.com/go-redsync/redsync/v4/redis"
 	"github.com/go-redsync/redsync/v4/redis/goredis/v9"
 	"github.com/redis/rueidis"
 	"github.com/redis/rueidis/rueidislock"
 )
 
 func TestRedlock(t *testing.T) {
-	compare(t, "redlock", simlock.Lock{Open: openRedlock, Waits: true, AutoRenews: true, SurvivesFailedRenewal: true})
+	compare(t, "redlock", simlock.Lock{
+		Open: openRedlock, Servers: 3, SurvivesMinority: true,
+		Waits: true, AutoRenews: true, SurvivesFailedRenewal: true,
+	})
 }
 
 func openRedlock(p *sim.Process, ttl time.Duration) (simlock.Client, error) {
-	lock, err := redlock.New([]redlock.Node{redlock.RedisNode(simredis.Client(p, "A"))})
+	var nodes []redlock.Node
+	for _, client := range simredis.Clients(p) {
+		nodes = append(nodes, redlock.RedisNode(client))
+	}
+	lock, err := redlock.New(nodes)
 	do := func(ctx context.Context, work func(context.Context)) error {
 		return redlock.Do(ctx, lock, "job", ttl, func(held context.Context, _ redlock.Token) error {
 			work(held)
@@ -36,13 +44,17 @@ func openRedlock(p *sim.Process, ttl time.Duration) (simlock.Client, error) {
 
 // redsync gives up after 32 attempts, so it does not promise to wait.
 func TestRedsync(t *testing.T) {
-	compare(t, "redsync", simlock.Lock{Open: openRedsync, Known: map[simlock.Property]string{
+	compare(t, "redsync", simlock.Lock{Open: openRedsync, Servers: 3, SurvivesMinority: true, Known: map[simlock.Property]string{
 		simlock.Exclusion: "all attempts of a call store the same value, so a late clean-up deletes the key",
 	}})
 }
 
 func openRedsync(p *sim.Process, ttl time.Duration) (simlock.Client, error) {
-	locks := redsync.New(goredis.NewPool(simredis.Client(p, "A")))
+	var pools []redis.Pool
+	for _, client := range simredis.Clients(p) {
+		pools = append(pools, goredis.NewPool(client))
+	}
+	locks := redsync.New(pools...)
 	return simlock.Client{Acquire: func(ctx context.Context) (simlock.Lease, error) {
 		mutex := locks.NewMutex("job", redsync.WithExpiry(ttl))
 		return simlock.Lease{

@@ -8,10 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"driftlock/clock"
-	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/example"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/sim/simlock"
 )
@@ -23,24 +21,14 @@ func TestMain(m *testing.M) {
 	if err := errors.Join(flag.Set("rapid.seed", "1"), flag.Set("test.short", "true")); err != nil {
 		panic(err)
 	}
+	example.Long(TestRedlock, TestRedsync, TestRedislock, TestRueidislock, TestPglock, TestMySQLLock)
+	onTable = checkColumn
 	m.Run()
 }
 
-// needServer skips a test on a computer that lacks a database, unless DRIFTLOCK_REQUIRE names that.
-func needServer(t *testing.T, name string, err error) {
+// checkColumn compares the results of a lock with its column of the page.
+func checkColumn(t *testing.T, name string, table simlock.Table) {
 	t.Helper()
-	testkit.Long(t)
-	if err != nil && !slices.Contains(strings.Split(os.Getenv("DRIFTLOCK_REQUIRE"), ","), name) {
-		t.Skip(err)
-	}
-}
-
-// compare tests a lock with the TTL and the clocks of all others, and checks its column of the page.
-func compare(t *testing.T, name string, lock simlock.Lock) {
-	t.Helper()
-	testkit.Long(t)
-	lock.TTL, lock.Drift, lock.Skew = 5*time.Second, 500*clock.PPM, 100*time.Millisecond
-	table := simlock.Test(t, lock)
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
@@ -85,10 +73,8 @@ func cellOf(row simlock.Row) string {
 		return "**fails**"
 	case m != nil && m.Value != nil && *m.Value < 0:
 		return "negative"
-	case m != nil && m.Value != nil && m.AtMost:
-		return "at most " + m.Value.String()
 	case m != nil && m.Value != nil:
-		return m.Value.String()
+		return m.Value.String() + " at most"
 	case row.Status == simlock.Held:
 		limit := leftOut.ReplaceAllString(row.Detail, "")
 		cell := strings.TrimSpace("held " + limit)
