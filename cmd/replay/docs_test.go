@@ -152,6 +152,7 @@ func installReplay(t *testing.T) {
 
 func inShell(t *testing.T, script string) (status int, output string) {
 	t.Helper()
+	testkit.Unix(t)
 	cmd := exec.Command("bash", "-c", script)
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {

@@ -35,6 +35,7 @@ func TestTestArguments(t *testing.T) {
 // test unless a command ends with the given status and prints the given texts.
 func newService(t *testing.T) (sh func(command string, status int, wants ...string) string) {
 	testkit.Long(t)
+	testkit.Unix(t)
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
