@@ -17,6 +17,7 @@ const (
 	defaultCount = 1000
 	defaultCost  = 400_000 // see judge.Judge.Cost; it takes about three seconds
 	fewest       = 100     // scenarios of a service, and of a search that the deadline has ended
+	mostEarly    = 20      // random scenarios before the margins
 )
 
 // A Budget says how much Check tries.
@@ -28,6 +29,7 @@ type Budget struct {
 	count    int  // of random scenarios
 	explicit bool // the user has asked for count
 	least    int  // the random scenarios that are tried whatever they cost
+	early    int  // how many of those run before the margins
 	cost     int  // the cost at which the search ends, once it has tried least
 	aimCost  int  // the cost at which the aimed search ends, for each of its parts
 	parts    int  // how many shards share the scenarios; 0: one
@@ -93,6 +95,9 @@ func NewBudget(w Wish) Budget {
 	if w.HasCount {
 		b.count, b.explicit, b.least, b.aimCost = w.Count, true, w.Count, math.MaxInt
 	}
+	if !w.IsShort {
+		b.early = min(b.least, mostEarly)
+	}
 	b.TimeLimits = newLimits(b.began, w.Timeout, w.Time, w.ToCleanUp)
 	return b
 }
@@ -109,6 +114,7 @@ func (b Budget) IsShort() bool { return b.aimCost < math.MaxInt }
 // shareOf returns the budget of a shard.
 func (b Budget) shareOf(shard job.Shard) Budget {
 	b.count, b.least = int(shard.Share(uint64(b.count))), int(shard.Share(uint64(b.least)))
+	b.early = int(shard.Share(uint64(b.early)))
 	b.parts = int(shard.Of)
 	b.cost /= b.parts
 	if b.IsShort() {

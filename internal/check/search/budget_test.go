@@ -9,6 +9,7 @@ import (
 
 	"driftlock/internal/check/coverage"
 	"driftlock/internal/check/coverage/ledger"
+	"driftlock/internal/check/judge"
 	"driftlock/internal/check/progress"
 	"driftlock/internal/job"
 )
@@ -62,13 +63,25 @@ func TestWhatEndsASearch(t *testing.T) {
 	}
 }
 
-func TestProgressCountsTheLedger(t *testing.T) {
-	entries := []*ledger.Entry{{State: ledger.Tried}, {State: ledger.Measured}, {State: ledger.Skipped}, {}}
-	covered := &coverage.Coverage{Ledger: &ledger.Ledger{Entries: entries}, Aimed: 20}
-	want := progress.Stage{Text: "2 of 3 aimed faults and margins are done, in 20 runs", RunsLeft: 10 + 100}
-	want.RunsDone, want.IsLeast = 20, true
-	if got := searchStage(covered, 0, Budget{least: 100}, 0); got != want {
-		t.Errorf("the stage is %+v, want %+v", got, want)
+func TestProgressNamesItsStage(t *testing.T) {
+	r := &phases{Search: new(Search), budget: Budget{least: 100, early: 20}}
+	r.Coverage = coverage.Coverage{Aimed: 20, Ledger: &ledger.Ledger{Entries: []*ledger.Entry{
+		{State: ledger.Tried}, {State: ledger.Skipped}, {}, {}, {Subject: ledger.Work, State: ledger.Measured}, {Subject: ledger.Work},
+	}}}
+	got := []progress.Stage{r.stage(), r.MarginStage()}
+	r.isPreviewing, r.previewed = true, 3
+	got = append(got, r.stage())
+	r.drawn, r.Coverage.Runs, r.judge = 30, 29, judge.New(judge.Case{})
+	defer r.judge.Close()
+	got = append(got, r.stage())
+	want := []progress.Stage{
+		{Text: "aimed faults, 1 of 3 done after 20 runs"},
+		{Text: "drift margins, 1 of 2 done after 20 runs"},
+		{Text: "the first random scenarios, 3 of 20 done; drift margins come next"},
+		{Text: "random scenarios, 29 passed after 20 aimed runs", RunsLeft: 70, RunsDone: 50},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the stages are\n%+v, want\n%+v", got, want)
 	}
 }
 
