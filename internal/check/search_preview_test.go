@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -77,14 +78,14 @@ func TestEarlyScenariosChangeNoPass(t *testing.T) {
 func TestEasyBugComesBeforeTheMargins(t *testing.T) {
 	thorough(t)
 	work := func(p *sim.Process) {
-		if start := p.TrueTime(); p.Client() == "c3" && 0 < start && start < leaseTTL { // no aimed run has such a client
+		if start := p.TrueTime(); p.Client() == "c3" && 0 < start && start < leaseTTL { // no aimed fault meets such a client
 			p.Fatalf("an easy bug")
 		}
 		lease{allowance: time.Second}.work(p)
 	}
 	early, late := searchWhole(t, work, job.Whole, false), searchWhole(t, work, job.Whole, false, simtest.MinMargin(0))
-	if !early.Stops() || early.foundIn != late.foundIn {
-		t.Errorf("the bug was found %q, and with MinMargin %q", early.foundIn, late.foundIn)
+	if early.foundIn != fmt.Sprint("in scenario ", early.early) {
+		t.Errorf("the bug was found %q, after %d early scenarios", early.foundIn, early.early)
 	}
 	if early.Coverage.Ledger.Least(ledger.Measured) != nil || late.early > 0 {
 		t.Errorf("the margin came first, or %d scenarios came before a demanded one", late.early)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/check/coverage"
 	"driftlock/internal/check/coverage/ledger"
 	"driftlock/internal/check/judge"
 	"driftlock/internal/check/outcome"
@@ -209,7 +210,6 @@ func TestMarginIsTheArithmetic(t *testing.T) {
 	for i, at := range places {
 		t.Run(at.name, func(t *testing.T) {
 			options := at.optionsFor(t)
-			drawn, measured := 0, 0
 			for _, seed := range seedsOf(i) {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					pr := programs.Example(seed)
@@ -218,13 +218,8 @@ func TestMarginIsTheArithmetic(t *testing.T) {
 					if failure != nil {
 						t.Fatalf("%+v\n%s", pr, report.Of(failure, "in the margin's search", nil))
 					}
-					drawn += len(pr.Leases)
-					measured += compare(t, pr, at, ledger)
+					compare(t, pr, at, ledger)
 				})
-			}
-			t.Logf("%d of %d leases were measured", measured, drawn)
-			if 10*measured < 9*drawn {
-				t.Error("that is less than nine of ten")
 			}
 		})
 	}
@@ -243,9 +238,7 @@ func TestLeaseAmongOthers(t *testing.T) {
 	pr.Leases[0].Prepares = 200 * time.Millisecond
 	at := placeNamed("host")
 	ledger, _ := measure(t, pr, at, at.optionsFor(t))
-	if measured := compare(t, pr, at, ledger); measured < len(pr.Leases) {
-		t.Errorf("only %d leases were measured", measured)
-	}
+	compare(t, pr, at, ledger)
 }
 
 // The holder counts from a reply that is much older than what is left of the lease when its work begins.
@@ -257,27 +250,31 @@ func TestLeaseThatIsNearlyOver(t *testing.T) {
 	}}}
 	at := placeNamed("host") // of a key, the search would know the TTL
 	ledger, _ := measure(t, pr, at, at.optionsFor(t))
-	if compare(t, pr, at, ledger) == 0 {
-		t.Error("it was not measured")
-	}
+	compare(t, pr, at, ledger)
 }
 
-// compare holds each margin that would be printed against the arithmetic, and returns how many there are.
-func compare(t *testing.T, pr program, at place, all *ledger.Ledger) (measured int) {
+// exceptions has each lease that the search cannot measure, by the name of its subtest and its own name, with the reason.
+var exceptions = map[string]ledger.Reason{}
+
+// compare holds the margin of each lease against the arithmetic. Exactly the exceptions must be without one.
+func compare(t *testing.T, pr program, at place, all *ledger.Ledger) {
 	drift := float64(pr.Drift/clock.PPM) / 1e6
 	for _, l := range pr.Leases {
 		own := ledger.Ledger{Entries: all.Where(func(e *ledger.Entry) bool { return e.Name == l.Name })}
 		got, want := own.Least(ledger.Measured), l.margin(1-drift, 1+drift, at.waits)
-		switch unmeasured := own.Unmeasured(); {
-		case len(unmeasured) > 0:
-			t.Logf("not measured: %+v\nof %+v", *unmeasured[0], pr)
+		name, reason := t.Name()+" "+l.Name, ledger.OK
+		if unmeasured := own.Unmeasured(); len(unmeasured) > 0 {
+			reason = unmeasured[0].Reason
+		}
+		switch {
+		case reason != exceptions[name]:
+			shown := coverage.Coverage{Ledger: &own}
+			t.Errorf("%q has ledger.Reason %d, and the exceptions say %d: %v\nof %+v", name, reason, exceptions[name], shown.Margins(), pr)
+		case reason != ledger.OK:
 		case got == nil:
 			t.Errorf("%s is not in the ledger\nof %+v", l.Name, pr)
 		case (got.Rounded() - want).Abs() > tolerance:
 			t.Errorf("the margin of %s is %v, and not %v\nof %+v", l.Name, want, got.Rounded(), pr)
-		default:
-			measured++
 		}
 	}
-	return measured
 }

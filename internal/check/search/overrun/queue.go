@@ -6,7 +6,7 @@ import (
 )
 
 // perKind is how many overruns of one kind a Queue keeps.
-const perKind = 5
+const perKind = 4
 
 // A Queue chooses among the overruns of many runs. The zero value is empty.
 type Queue struct {
