@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"driftlock/internal/check/search"
+	"driftlock/internal/testkit/machines"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/sim"
 
@@ -79,6 +80,7 @@ func renewsOnce(p *sim.Process) {
 const separator = "----\n"
 
 func TestTranscripts(t *testing.T) {
+	machines.Exclude(t) // there the timeouts of go-redis drift, which moves some trials
 	for name, code := range transcripts {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join("testdata", "transcripts", name+".txt")
