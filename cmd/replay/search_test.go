@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"runtime"
 	"strings"
 	"testing"
 
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 )
 
@@ -73,9 +73,7 @@ func (w *interrupter) Write(p []byte) (int, error) {
 }
 
 func TestInterruptedSearch(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("on Windows, a process cannot send itself an interrupt")
-	}
+	testkit.Unix(t)
 	var w interrupter
 	status := execute(strings.Fields("search --space drift --bugs --first 7 --seeds 100k"), &w, &w)
 	out := w.text.String()

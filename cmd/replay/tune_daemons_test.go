@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -19,6 +20,19 @@ func TestAdviceCoversTracesOfChrony(t *testing.T) {
 		expect(t, "run "+trace+" --set lock.factor="+advised, 0, "OK:")
 		expect(t, "run "+trace+" --set lock.factor=0", 1)
 	}
+}
+
+// The manual's flags for a daemon that also steps must cover its slews, which the steps alone do not.
+func TestAdviceForStepsCoversSlewsToo(t *testing.T) {
+	manual := contentOf(t, "../../docs/tuning.md")
+	example := regexp.MustCompile("steps of .* needs? `(--clock-error .*?)`").FindStringSubmatch(manual)
+	if example == nil {
+		t.Fatal("tuning.md has no example of flags for clock steps")
+	}
+	const run = "run chrony-after-pause --set lock.factor="
+	expect(t, run+tuneAsJSON(t, "--ttl 10s "+example[1]).Factor, 0, "OK:")
+	onlySteps, _, _ := strings.Cut(example[1], " --drift")
+	expect(t, run+tuneAsJSON(t, "--ttl 10s "+onlySteps).Factor, 1, "both held the lock")
 }
 
 func TestDaemonWithALimitAssumesNoError(t *testing.T) {
