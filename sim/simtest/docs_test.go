@@ -23,6 +23,7 @@ var progressLine = regexp.MustCompile(`(?m)^(driftlock: |.*still searching after
 func TestDocs(t *testing.T) {
 	machines.Exclude(t)
 	testkit.Thorough(t)
+	testkit.Unix(t)
 	t.Parallel()
 	const page = "../../docs/tutorial.md"
 	m := &module{t, t.TempDir()}
