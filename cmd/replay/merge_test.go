@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -39,8 +40,10 @@ func TestMerge(t *testing.T) {
 			if status := execute([]string{"merge", "1.jsonl"}, closedPipe{}, io.Discard); status != 4 {
 				t.Errorf("with a closed pipe, missing shards give status %d", status)
 			}
-			expect(t, shard(2)+" --for 1ns", 4, "Out of time", "Resume:")
-			expect(t, "merge 1.jsonl 2.jsonl 3.jsonl", 4, "shard 2/3 did not finish")
+			if runtime.GOOS != "windows" { // whose clock is too coarse to end a budget of 1ns before the first run
+				expect(t, shard(2)+" --for 1ns", 4, "Out of time", "Resume:")
+				expect(t, "merge 1.jsonl 2.jsonl 3.jsonl", 4, "shard 2/3 did not finish")
+			}
 			expect(t, shard(2), j.status)
 			expect(t, shard(2), j.status, "Resuming") // and counts nothing twice
 
@@ -59,7 +62,7 @@ func TestMerge(t *testing.T) {
 			for want, text := range map[string]string{
 				"cannot be read":    record[:len(record)/2],
 				"is not the record": "",
-				"for one version":   strings.Replace(record, job.Build(), "v0.0.1", 1),
+				"binary of replay":  strings.Replace(record, job.Build(), "v0.0.1", 1),
 				"different jobs":    otherPlan.Replace(record),
 			} {
 				create(t, "2.jsonl", text)

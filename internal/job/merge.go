@@ -51,9 +51,17 @@ func (r *Record[P, R]) sameJob(other *Record[P, R]) error {
 	case r.Shard.Of != other.Shard.Of:
 		return fmt.Errorf("one is shard %v, and the other %v", r.Shard, other.Shard)
 	case r.Build != other.Build:
-		return fmt.Errorf("versions %s and %s wrote them, and a seed is valid for one version. "+
-			"Build each shard from the same commit with -buildvcs=true, in a clone without changed or untracked files",
-			r.Build, other.Build)
+		return fmt.Errorf("versions %s and %s wrote them, and a seed is valid for one version. %s",
+			r.Build, other.Build, r.buildAdvice())
 	}
 	return nil
+}
+
+// buildAdvice says how all shards of the job get the same Build.
+func (r *Record[P, R]) buildAdvice() string {
+	if r.Kind == Check {
+		return "Build each shard from the same commit with -buildvcs=true, " +
+			"in a clone without changed or untracked files, such as a failure that another shard has saved"
+	}
+	return "Run each shard with the same binary of replay, or pin a commit of Driftlock in go.mod"
 }
