@@ -30,6 +30,43 @@ func editIsOn(n int) bool {
 
 const declareSwitch = "\n//go:linkname editIsOn runtime.editIsOn\nfunc editIsOn(n int) bool\n"
 
+// An ending is what a test does without an edit.
+type ending string
+
+const (
+	passes  ending = "passes"
+	fails   ending = "fails"
+	crashes ending = "crashes"
+	hangs   ending = "hangs"
+)
+
+// otherEndings lists the tests that can't report the lack of some edit, with the reason. Any other test must fail.
+var otherEndings = map[string]ending{
+	"TestSpinOnMemory":    hangs,   // the loop never yields
+	"TestGlobalSignals":   hangs,   // time does not pass during the wait
+	"TestMutexes":         hangs,   // a goroutine blocks on the real mutex
+	"TestDiscard":         hangs,   // the discarded goroutines go on
+	"TestHTTPTestServer":  hangs,   // Close waits for a server whose run has ended
+	"TestPanic":           crashes, // the panic ends the test binary
+	"TestSignalToItself":  crashes, // the real process gets the signal
+	"TestSignals":         crashes, // this and the following use a channel or WaitGroup across bubbles
+	"TestNoFinalizers":    crashes,
+	"TestLeftoverChannel": crashes,
+	"TestOwnWaitGroup":    crashes,
+}
+
+func endingOf(ctx context.Context, output string, err error) ending {
+	switch {
+	case err == nil:
+		return passes
+	case ctx.Err() != nil:
+		return hangs
+	case strings.HasSuffix(output, "\nFAIL\n"):
+		return fails
+	}
+	return crashes
+}
+
 // TestEachEditIsNeeded builds the tests of package scheduler once, with a switch on every edit.
 func TestEachEditIsNeeded(t *testing.T) {
 	testkit.Long(t)
@@ -60,7 +97,10 @@ func TestEachEditIsNeeded(t *testing.T) {
 	for _, p := range purposes(version) {
 		start := time.Now()
 		skipped := strings.Contains(succeed(t, without(t.Context(), none, p.test)), "--- SKIP")
-		patience := time.Second + 10*time.Since(start) // without some edits, a test hangs
+		patience := 5 * time.Minute
+		if otherEndings[p.test] == hangs {
+			patience = time.Second + 10*time.Since(start)
+		}
 		for _, e := range p.edits {
 			n++
 			if isField := !strings.Contains(e.with, "$on"); isField {
@@ -72,8 +112,10 @@ func TestEachEditIsNeeded(t *testing.T) {
 				}
 				ctx, cancel := context.WithTimeout(t.Context(), patience)
 				defer cancel()
-				if without(ctx, n, p.test).Run() == nil {
-					t.Errorf("%s passes without the edit of %s at %q", p.test, e.file, e.at)
+				out, err := without(ctx, n, p.test).CombinedOutput()
+				got := endingOf(ctx, string(out), err)
+				if got != fails && got != otherEndings[p.test] {
+					t.Errorf("%s %s without the edit of %s at %q:\n%.2000s", p.test, got, e.file, e.at, out)
 				}
 			})
 		}
