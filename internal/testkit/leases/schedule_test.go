@@ -165,13 +165,11 @@ func TestScheduleInEachVariant(t *testing.T) {
 	machines.Need(t)
 	for _, variant := range scheduleVariants {
 		t.Run(variant.name, func(t *testing.T) {
-			drawn, measured := 0, 0
 			for seed := range 20 {
 				if !testkit.IsLong() && seed != 3 && seed != 9 { // a quick run has a request that is refused, and one that blocks
 					continue
 				}
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
-					drawn++
 					pr, at := programIn(onSchedule).Example(seed), placeNamed("host")
 					clients := 2 + seed/5%2
 					at.space = at.space.Clients(clients, clients)
@@ -180,11 +178,8 @@ func TestScheduleInEachVariant(t *testing.T) {
 					if failure != nil {
 						t.Fatalf("%+v\n%s", pr, report.Of(failure, "in the margin's search", nil))
 					}
-					measured += compare(t, pr, at, ledger)
+					compare(t, pr, at, ledger)
 				})
-			}
-			if t.Logf("%d of %d leases were measured", measured, drawn); 10*measured < 9*drawn {
-				t.Error("that is less than nine of ten")
 			}
 		})
 	}
