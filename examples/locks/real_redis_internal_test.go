@@ -3,6 +3,7 @@ package locks
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 	"driftlock/internal/testkit/testservers"
 
 	"github.com/go-redsync/redsync/v4"
+	redsyncredis "github.com/go-redsync/redsync/v4/redis"
 	"github.com/go-redsync/redsync/v4/redis/goredis/v9"
 	"github.com/redis/go-redis/v9"
 )
@@ -99,6 +101,26 @@ func TestRedsyncLateCleanUpOnRealRedis(t *testing.T) {
 	must(t, rival.Lock())
 	if time.Now().After(holder.Until()) {
 		t.Error("the rival has got the lock only after the holder's deadline")
+	}
+}
+
+func TestRedsyncWaitsForSilentServerOnRealRedis(t *testing.T) {
+	testkit.Long(t)
+	poolAt := func(address string) redsyncredis.Pool {
+		client := redis.NewClient(&redis.Options{Addr: address})
+		t.Cleanup(func() { client.Close() })
+		return goredis.NewPool(client)
+	}
+	newServer := func() string { return testservers.New(t, testservers.Redis).Addr }
+	isExtension := func(request []byte) bool { return bytes.Contains(request, []byte("evalsha")) }
+	silent := newSlowLink(t, newServer(), isExtension)
+	locks := redsync.New(poolAt(silent.address), poolAt(newServer()), poolAt(newServer()))
+	for _, failsFast := range []bool{false, true} {
+		mutex := locks.NewMutex(fmt.Sprint("job-", failsFast), redsync.WithExpiry(5*time.Second), redsync.WithFailFast(failsFast))
+		must(t, mutex.Lock())
+		if isExtended, err := mutex.Extend(); isExtended != failsFast {
+			t.Errorf("with WithFailFast(%v), Extend returns %v, %v", failsFast, isExtended, err)
+		}
 	}
 }
 

@@ -45,7 +45,8 @@ func openRedlock(p *sim.Process, ttl time.Duration) (simlock.Client, error) {
 // redsync gives up after 32 attempts, so it does not promise to wait.
 func TestRedsync(t *testing.T) {
 	compare(t, "redsync", simlock.Lock{Open: openRedsync, Servers: 3, SurvivesMinority: true, Known: map[simlock.Property]string{
-		simlock.Exclusion: "all attempts of a call store the same value, so a late clean-up deletes the key",
+		simlock.MinorityDown: "Extend waits for a silent server, and has no timeout of its own",
+		simlock.Exclusion:    "all attempts of a call store the same value, so a late clean-up deletes the key",
 	}})
 }
 
