@@ -147,10 +147,32 @@ func (w wait) run(p *sim.Process) {
 	}
 	holder.Release(ctx, "k", held)
 	all.Wait()
+	if !w.EndsInOutage {
+		expectWakeUp(p, lock, holder)
+	}
+}
+
+// expectWakeUp fails the run unless a release by holder wakes a call of lock that waits for a new key. That takes a
+// subscription, so earlier lines must not have used them all up.
+func expectWakeUp(p *sim.Process, lock, holder redlock.Locker) {
+	const key, heldFor = "new", 500 * ms
+	ctx := p.Context()
+	held, _ := holder.Acquire(ctx, key, ttl)
+	releasedAt := p.TrueTime() + heldFor
+	var release sync.WaitGroup
+	release.Go(func() {
+		p.Sleep(heldFor)
+		holder.Release(ctx, key, held)
+	})
+	if err := redlock.Do(ctx, lock, key, ttl, noWork); err != nil || p.TrueTime() > releasedAt+handOver {
+		p.Fatalf("a new key is released at %v, and its waiter gets %v at %v", releasedAt, err, p.TrueTime())
+	}
+	release.Wait()
 }
 
 // TestWaitingStaysCheap: a line asks the server as often as one waiter does, also after a waiter has given up, an outage has
 // let all of them ask, or a release has woken the first for nothing. In the end, all soon learn of a release or an outage.
+// The line leaves subscriptions for other keys.
 func TestWaitingStaysCheap(t *testing.T) {
 	machines.Exclude(t)
 	rapid.Check(t, func(rt *rapid.T) {
