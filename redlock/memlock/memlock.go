@@ -14,7 +14,8 @@
 // three traps:
 //
 //   - BlockUntilContext returns before a renewal has ended, so Advance can make redlock.Do lose its lock. Stay in the
-//     bubble, call synctest.Wait before each Advance, and advance by at most a third of the TTL.
+//     bubble, call synctest.Wait before each Advance, and advance by at most a third of the TTL. The TTL of
+//     redlock.OncePerTick is 30 s, or one tick if that is shorter.
 //   - redlock.OncePerTick ignores the lock's clock. Also put the fake clock into its context, with clockwork.AddToContext.
 //   - A call of redlock.OncePerTick that finds its tick taken backs off on that clock, so it blocks until the clock moves.
 //
