@@ -69,6 +69,19 @@ func Find(o *outcome.Outcome) (found []Overrun) {
 	return found
 }
 
+// ExpiredKey returns a key that has expired before a violation, while its holder was still at the work that is violated.
+func ExpiredKey(o *outcome.Outcome, v *verdict.Violation) (key string, ok bool) {
+	work, tenures, at := spansByClient(o), tenuresOf(o), clock.Duration(v.At)
+	for i, t := range tenures {
+		late, isLate := t.lastLateWork(work[t.client], tenures[i+1:])
+		isViolated := isLate && (v.Key == late.name || v.Key == t.key) && t.to <= at && at <= late.to
+		if isViolated && t.ends == verdict.Expired && !followsPause(&o.History.Scenario, t.client, at) {
+			return t.key, true
+		}
+	}
+	return "", false
+}
+
 // spansByClient returns the work of each client before the end of a run, in the order in which it begins.
 func spansByClient(o *outcome.Outcome) map[int][]span {
 	run, h := o.Run(), o.History
