@@ -14,7 +14,7 @@ import (
 	"driftlock/sim/simlock"
 )
 
-const page = "../../docs/testing-a-lock.md"
+const page = "../../docs/reference/simlock.md"
 
 // TestMain fixes the seed and the size of the search, unless flags set others.
 func TestMain(m *testing.M) {
