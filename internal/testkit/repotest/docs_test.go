@@ -29,7 +29,14 @@ func pages(t *testing.T) []string {
 		}
 		files = append(files, found...)
 	}
-	return append(files, "README.md", "CONTRIBUTING.md", "sim/README.md", "cmd/bench/rivals/README.md")
+	return append(files, "README.md", "CONTRIBUTING.md", "sim/README.md", "examples/README.md", "cmd/bench/rivals/README.md")
+}
+
+// libraryPages describe examples, and are in no index of the manual.
+var libraryPages = []string{
+	"examples/libraries/README.md",
+	"examples/libraries/leaderelection/README.md",
+	"examples/libraries/redislibs/README.md",
 }
 
 // readText opens the file by its absolute path. The go command does not know that TestMain has left the package's folder,
@@ -64,7 +71,7 @@ func TestDocsExamples(t *testing.T) {
 
 // TestDocsLinks checks that each relative link leads to a file, and to a heading if it names one.
 func TestDocsLinks(t *testing.T) {
-	for _, page := range pages(t) {
+	for _, page := range append(pages(t), libraryPages...) {
 		prose := codeBlock.ReplaceAllString(readText(t, page), "")
 		for _, match := range link.FindAllStringSubmatch(prose, -1) {
 			file, anchor, _ := strings.Cut(match[1], "#")
