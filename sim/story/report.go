@@ -13,6 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"driftlock/internal/run/event"
 	"driftlock/internal/run/rules"
 	"driftlock/redlock"
 	"driftlock/sim/explain"
@@ -85,7 +86,7 @@ func Setup(sc scenario.Scenario, v verdict.Verdict) string {
 	}
 	reported := slices.ContainsFunc(v.Leases, func(l verdict.Lease) bool { return !l.Inferred() })
 	isAboutOtherCode := !reported && (len(v.Leases) > 0 || rules.OnlyCode.In(&sc))
-	if isAboutOtherCode || !v.UsesRedlock() { // the scenario does not configure the code's own lock
+	if isAboutOtherCode || !event.UsesRedlock(v) { // the scenario does not configure the code's own lock
 		return strings.Join(parts, "; ")
 	}
 	if len(ttls) == 0 {

@@ -9,9 +9,9 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// UsesRedlock reports whether the clients have used the lock of package redlock, or the scenario's flawed copy of it.
-// Otherwise the scenario's drift factor and drift buffer say nothing about their code.
-func (v Verdict) UsesRedlock() bool { return !v.lacksRedlock }
+func init() {
+	event.UsesRedlock = func(v event.Verdict) bool { return !v.(Verdict).lacksRedlock }
+}
 
 func (c *Checker) usesRedlock() bool {
 	if len(c.callers) == 0 { // no client has asked for a lock, but its steps would ask for ours
