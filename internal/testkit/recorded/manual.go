@@ -63,8 +63,8 @@ func Report(t *testing.T, page, heading, output string) {
 func corresponding(shown, output string) string {
 	old := slices.Collect(strings.Lines(shown))
 	lines := slices.Collect(strings.Lines(strings.TrimRight(output, "\n") + "\n"))
-	lines = lines[mostLike(old[0], lines):]
-	lines = lines[:mostLike(old[len(old)-1], lines)+1]
+	lines = lines[mostLike(old[0], lines, 0):]
+	lines = lines[:mostLike(old[len(old)-1], lines, len(old)-1)+1]
 
 	extra := strings.Repeat(" ", max(indentation(lines[0])-indentation(old[0]), 0))
 	var text strings.Builder
@@ -74,19 +74,27 @@ func corresponding(shown, output string) string {
 	return text.String()
 }
 
-// mostLike returns the index of the first line that has the most words in common with a model.
-func mostLike(model string, lines []string) (best int) {
-	wanted := strings.Fields(model)
+var lineNumber = regexp.MustCompile(`\.go:\d+`)
+
+// wordsOf leaves out line numbers, which any edit of an example may change.
+func wordsOf(line string) []string { return strings.Fields(lineNumber.ReplaceAllString(line, ".go")) }
+
+// mostLike returns the index of the line that has the most words in common with a model. Of several, it takes the one
+// that is nearest to an expected index.
+func mostLike(model string, lines []string, expected int) (best int) {
+	distance := func(i int) int { return max(i-expected, expected-i) }
+	wanted := wordsOf(model)
 	most := 0
 	for i, line := range lines {
-		words := strings.Fields(line)
+		words := wordsOf(line)
 		common := 0
 		for _, word := range wanted {
 			if slices.Contains(words, word) {
 				common++
 			}
 		}
-		if common > most {
+		winsTie := common == most && distance(i) < distance(best)
+		if common > most || winsTie {
 			best, most = i, common
 		}
 	}
