@@ -161,5 +161,5 @@ func TestCorrectLocksWithTenSeeds(t *testing.T) {
 
 func TestReportNamesTheValueOfARefusedAttempt(t *testing.T) {
 	run{lock: string(tokenPerCall), properties: simlock.Exclusion}.expect(t, false,
-		`Writes: .* sent at .* Value: the grant to c1 at \S+ stored the same value as c1's refused attempt`)
+		`Writes: .* sent at .* Value: the grant to c2 at \S+ stored the same value as c2's refused attempt`)
 }
