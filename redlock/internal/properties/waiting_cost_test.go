@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -112,7 +111,7 @@ func (w wait) run(p *sim.Process) {
 		defer stop()
 	}
 	impatient, giveUp := context.WithCancelCause(ctx)
-	var all sync.WaitGroup
+	var all waitGroup
 	join := func(place int) {
 		ctx, want, deadline := ctx, error(nil), w.end()+time.Duration(w.Waiters)*10*ms
 		if place == w.GivesUp {
@@ -159,7 +158,7 @@ func expectWakeUp(p *sim.Process, lock, holder redlock.Locker) {
 	ctx := p.Context()
 	held, _ := holder.Acquire(ctx, key, ttl)
 	releasedAt := p.TrueTime() + heldFor
-	var release sync.WaitGroup
+	var release waitGroup
 	release.Go(func() {
 		p.Sleep(heldFor)
 		holder.Release(ctx, key, held)
