@@ -118,8 +118,11 @@ func TestSavedFailuresFail(t *testing.T) {
 	})
 }
 
-// movedFailures are the saved scenarios that pass as they are, so that Check finds their failure only near them.
-var movedFailures = map[savedFailure]string{}
+// movedFailures are the saved scenarios that pass as they are, so that Check finds their failure only near them. Each
+// has the reason.
+var movedFailures = map[savedFailure]string{
+	{"3d8ad19f", "TestFencedWithoutClaim.json"}: "the lock draws an owner value for an extra attempt, which moves its backoffs",
+}
 
 // A savedFailure is a file below testdata/driftlock, as a release has saved it.
 type savedFailure struct{ release, file string }
