@@ -21,9 +21,9 @@ const second = clock.Duration(time.Second)
 
 // A user sends commands to server A.
 type user struct {
-	*redis.Client
-	t *testing.T
-	p *world.Process
+	client *redis.Client
+	t      *testing.T
+	p      *world.Process
 }
 
 func newUser(t *testing.T, p *world.Process) user { return user{simredis.Client(p, "A"), t, p} }
@@ -33,7 +33,7 @@ func (u user) do(command string) string {
 	for word := range strings.FieldsSeq(command) {
 		args = append(args, word)
 	}
-	reply, err := u.Do(u.p.Context(), args...).Result()
+	reply, err := u.client.Do(u.p.Context(), args...).Result()
 	if err != nil && err != redis.Nil {
 		u.t.Errorf("%s: %v", command, err)
 	}
@@ -88,7 +88,7 @@ func TestFaultsStrikeEveryType(t *testing.T) {
 					o := simredis.Options(p, "A")
 					o.DB = db
 					u := user{redis.NewClient(o), t, p}
-					defer u.Close()
+					defer u.client.Close()
 					u.do(fmt.Sprintf(kind.add, "a"))
 					u.do("expire k 10")
 					sleepUntil(p, 2*time.Second)
@@ -175,7 +175,7 @@ func TestScanWhileDeleting(t *testing.T) {
 			u.do(fmt.Sprintf("sadd k%d a", i))
 		}
 		u.do("mset k 1 other 1")
-		for keys := u.ScanType(p.Context(), 0, "k*", 4, "set").Iterator(); keys.Next(p.Context()); {
+		for keys := u.client.ScanType(p.Context(), 0, "k*", 4, "set").Iterator(); keys.Next(p.Context()); {
 			u.want("del "+keys.Val(), "1")
 		}
 		u.want("keys *", "[k other]")
@@ -222,16 +222,16 @@ func TestCommandsWithoutExactCounterpart(t *testing.T) {
 		u.do("xadd x maxlen ~ 5 limit 9 * a 1")
 		u.do("xadd x * a 2")
 		u.do("xreadgroup group g c count 1 streams x >")
-		if g := u.XInfoGroups(p.Context(), "x").Val(); len(g) != 1 || g[0].Pending != 1 || g[0].Lag != 1 {
+		if g := u.client.XInfoGroups(p.Context(), "x").Val(); len(g) != 1 || g[0].Pending != 1 || g[0].Lag != 1 {
 			t.Errorf("groups: %+v", g)
 		}
-		if c := u.XInfoConsumers(p.Context(), "x", "g").Val(); len(c) != 1 || c[0].Idle != 4*time.Millisecond {
+		if c := u.client.XInfoConsumers(p.Context(), "x", "g").Val(); len(c) != 1 || c[0].Idle != 4*time.Millisecond {
 			t.Errorf("consumers: %+v", c)
 		}
-		if get := u.Command(p.Context()).Val()["get"]; get == nil || !get.ReadOnly || get.FirstKeyPos != 1 {
+		if get := u.client.Command(p.Context()).Val()["get"]; get == nil || !get.ReadOnly || get.FirstKeyPos != 1 {
 			t.Errorf("GET: %+v", get)
 		}
-		if info := u.InfoMap(p.Context()); len(info.Item("Server", "run_id")) != 40 {
+		if info := u.client.InfoMap(p.Context()); len(info.Item("Server", "run_id")) != 40 {
 			t.Error(info)
 		}
 	})

@@ -34,7 +34,6 @@ type workload struct {
 	saves int
 
 	needsMachines bool
-	isCostly      bool // without machines, only the thorough tests have it
 	onlyMargins   bool // the test calls simtest.Margins
 }
 
@@ -46,6 +45,9 @@ type fingerprint struct {
 
 func TestFingerprints(t *testing.T) {
 	testkit.Slow(t)
+	if !recorded.Rewriting() && !simtest.OnMachines() {
+		testkit.Thorough(t)
+	}
 	for _, w := range workloads {
 		t.Run(w.name, func(t *testing.T) {
 			if w.needsMachines {
@@ -54,9 +56,6 @@ func TestFingerprints(t *testing.T) {
 			if stage := os.Getenv(stageVariable); stage != "" {
 				w.runAsUser(t, stage)
 				return
-			}
-			if w.isCostly && !recorded.Rewriting() && !simtest.OnMachines() {
-				testkit.Thorough(t)
 			}
 			t.Parallel()
 			got, file := w.search(t), filepath.Join("testdata", driver(), w.name+".txt")

@@ -3,6 +3,7 @@ package repotest
 import (
 	"flag"
 	"fmt"
+	"index/suffixarray"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -51,9 +52,7 @@ var shareOfBugs = flag.String("bugs", "1/1", "the share of testdata/bugs.txt tha
 //	DRIFTLOCK_LONG=1 go test ./internal/testkit/repotest -run TestBugs/watchdog -v
 func TestBugs(t *testing.T) {
 	code, bugs := readCode(t), chosenShare(t, readBugs(t))
-	for _, b := range bugs {
-		b.findFile(code)
-	}
+	findFiles(code, bugs)
 	var dir string
 	if testkit.IsLong() {
 		dir = copyRepository(t)
@@ -81,12 +80,15 @@ func TestBugs(t *testing.T) {
 	}
 }
 
-// findFile sets matches and file.
-func (b *bug) findFile(code map[string]string) {
+// findFiles sets matches and file of each bug.
+func findFiles(code map[string]string, bugs []*bug) {
 	for name, text := range code {
-		if n := strings.Count(text, b.old); n > 0 {
-			b.matches += n
-			b.file = name
+		index := suffixarray.New([]byte(text))
+		for _, b := range bugs {
+			if n := len(index.Lookup([]byte(b.old), -1)); n > 0 {
+				b.matches += n
+				b.file = name
+			}
 		}
 	}
 }
@@ -102,7 +104,7 @@ func chosenShare(t *testing.T, bugs []*bug) []*bug {
 
 var (
 	packageAndTest = regexp.MustCompile(`^(\S+) .*-run[ =]([^\s/]+)`)
-	testFunction   = regexp.MustCompile(`(?m)^func (Test\w*)\(.*(\n\ttestkit\.Long\()?`)
+	testFunction   = regexp.MustCompile(`^(Test\w*)\(.*(\n\ttestkit\.Long\()?`)
 )
 
 // findTest fails unless the bug has a flag -run that matches a test of its package. It sets isLong.
@@ -114,8 +116,9 @@ func (b *bug) findTest(t *testing.T) {
 	folder, pattern := named[1], regexp.MustCompile(named[2])
 	files, _ := filepath.Glob(folder + "/*_test.go") // a bad folder has no tests
 	for _, file := range files {
-		for _, function := range testFunction.FindAllStringSubmatch(readText(t, file), -1) {
-			if pattern.MatchString(function[1]) {
+		for _, declaration := range strings.Split(readText(t, file), "\nfunc ") {
+			function := testFunction.FindStringSubmatch(declaration)
+			if function != nil && pattern.MatchString(function[1]) {
 				b.isLong = function[2] != ""
 				return
 			}
