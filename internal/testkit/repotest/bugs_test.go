@@ -53,11 +53,11 @@ var shareOfBugs = flag.String("bugs", "1/1", "the share of testdata/bugs.txt tha
 func TestBugs(t *testing.T) {
 	code, bugs := readCode(t), chosenShare(t, readBugs(t))
 	findFiles(code, bugs)
-	var dir string
+	var switched string // the folder of the shared build
 	if testkit.IsLong() {
-		dir = copyRepository(t)
+		switched = copyRepository(t)
 		for name, text := range switchedCode(t, code, bugs) {
-			writeCode(t, filepath.Join(dir, name), text)
+			writeCode(t, filepath.Join(switched, name), text)
 		}
 	}
 	timeouts := map[string]time.Duration{} // by command
@@ -71,6 +71,10 @@ func TestBugs(t *testing.T) {
 				t.Fatalf("testdata/bugs.txt: this text is in the code more than once, so add more lines to it\n%s", b.old)
 			}
 			testkit.Long(t)
+			dir := switched
+			if b.has(rebuilt) { // a test that reads source code would also see the bugs that are turned off
+				dir = copyRepository(t)
+			}
 			command := strings.Join(b.arguments(), " ")
 			if timeouts[command] == 0 {
 				timeouts[command] = b.runUnplanted(t, dir)
