@@ -7,8 +7,9 @@ import (
 )
 
 var (
-	failedTest = regexp.MustCompile(`(?m)^--- FAIL: \S+`)
-	crashLine  = regexp.MustCompile(`(?m)^(panic|fatal error): .*`)
+	failedTest    = regexp.MustCompile(`(?m)^--- FAIL: \S+`)
+	propertyPanic = regexp.MustCompile(`\[rapid\] panic after .*`)
+	crashLine     = regexp.MustCompile(`(?m)^(panic|fatal error): .*`)
 )
 
 // failureIn returns the line of an output of "go test" that shows a failure, or "". If no check of a test has failed, but
@@ -18,7 +19,10 @@ func failureIn(out string) (line string, needs mark) {
 	if len(failed) > 0 && strings.Contains(out, "[recovered") && crash != "" {
 		failed = failed[:len(failed)-1] // the test that has panicked
 	}
+	inProperties := propertyPanic.FindAllString(out, -1) // rapid recovers, and fails the test
 	switch {
+	case len(inProperties) > 0 && len(inProperties) >= len(failed):
+		return inProperties[0], crashes
 	case len(failed) > 0:
 		return failed[0], ""
 	case strings.HasPrefix(crash, "panic: test timed out"):
@@ -39,6 +43,7 @@ func TestCrashIsNoFailedCheck(t *testing.T) {
 		{"--- FAIL: TestA (0.00s)\n    a_test.go:1: got\n        panic: oops [recovered]\n", "--- FAIL: TestA", ""},
 		{"--- FAIL: TestA (0.00s)\n" + panics, "--- FAIL: TestA", ""},
 		{panics, "panic: oops [recovered, repanicked]", crashes},
+		{"--- FAIL: TestA (0.00s)\n    a_test.go:1: [rapid] panic after 3 tests: oops\n", "[rapid] panic after 3 tests: oops", crashes},
 		{"fatal error: stack overflow\n", "fatal error: stack overflow", crashes},
 		{"panic: test timed out after 2m0s\n", "panic: test timed out after 2m0s", hangs},
 	} {
