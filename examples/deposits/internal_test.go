@@ -4,12 +4,13 @@ import (
 	"flag"
 	"testing"
 
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/example"
 )
 
-// TestMain fixes the seed, unless a flag sets another.
+// TestMain fixes the seed, unless a flag or RAPID_SEED sets another.
 func TestMain(m *testing.M) {
-	if err := flag.Set("rapid.seed", "1"); err != nil {
+	if err := flag.Set("rapid.seed", testkit.Seed()); err != nil {
 		panic(err)
 	}
 	m.Run()

@@ -9,11 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit"
+
 	"pgregory.net/rapid"
 )
 
 func TestMain(m *testing.M) {
-	flag.Set("rapid.seed", "1") // the command line overrides both
+	flag.Set("rapid.seed", testkit.Seed()) // the command line overrides both
 	flag.Set("rapid.checks", "2000")
 	m.Run()
 }

@@ -6,6 +6,7 @@
 package testkit
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,6 +19,9 @@ import (
 // ShrinkTime belongs into the environment of each process that a test starts to see its report. With rapid's default of
 // 30 s, a busy machine would cut shrinking short, and the report would be another.
 const ShrinkTime = "RAPID_SHRINKTIME=1h"
+
+// Seed is the default of -rapid.seed for a package that wants the same cases in each run. RAPID_SEED still chooses others.
+func Seed() string { return cmp.Or(os.Getenv("RAPID_SEED"), "1") }
 
 // Slow skips a test that takes about a second or more, if only the quick ones are wanted.
 func Slow(t testing.TB) {

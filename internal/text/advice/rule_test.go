@@ -9,6 +9,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/run/clocks/arith"
+	"driftlock/internal/testkit"
 	"driftlock/internal/text/advice"
 	"driftlock/sim/scenario"
 
@@ -16,7 +17,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	flag.Set("rapid.seed", "1") // the command line overrides both
+	flag.Set("rapid.seed", testkit.Seed()) // the command line overrides both
 	flag.Set("rapid.checks", "1000")
 	m.Run()
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/sim/internal/redis/resp"
 
@@ -23,9 +24,9 @@ func onEachRedis(t *testing.T, test func(t *testing.T, addr string)) {
 	}
 }
 
-// check is rapid.Check with a fixed seed, and with more cases in a long run. Flags still decide.
+// check is rapid.Check with testkit.Seed, and with more cases in a long run. Flags still decide.
 func check(t *testing.T, property func(*rapid.T)) {
-	defaults := map[string]string{"rapid.seed": "1", "rapid.nofailfile": "true", "rapid.checks": "30"}
+	defaults := map[string]string{"rapid.seed": testkit.Seed(), "rapid.nofailfile": "true", "rapid.checks": "30"}
 	if os.Getenv("DRIFTLOCK_LONG") != "" {
 		defaults["rapid.checks"] = "500"
 	}
@@ -101,6 +102,9 @@ func compareSequence(t failer, addr, version string, sequence [][]string) {
 			continue
 		}
 		keys := slices.DeleteFunc(slices.Clone(args), func(a string) bool { return !isOneOf(a, anyKey+" x2") })
+		if args[0] == "pfcount" { // only Redis stores the count in the key, which WATCH notices
+			keys = nil
+		}
 		tw.do(0, append([]string{"watch", "none"}, keys...)...)
 		tw.do(0, args...)
 		if tw.session(0).wait != nil {
