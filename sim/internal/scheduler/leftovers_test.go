@@ -1,7 +1,9 @@
 package scheduler
 
 import (
+	"maps"
 	"runtime"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -25,7 +27,7 @@ func TestDiscard(t *testing.T) {
 	defer close(signal) // these must wake the goroutines outside, and no other
 	defer group.Done()
 	defer cond.Broadcast()
-	for name, wait := range map[string]func(){
+	waits := map[string]func(){
 		"nothing":   func() { select {} },
 		"receive":   func() { <-make(chan int) },
 		"send":      func() { make(chan int) <- 1 },
@@ -50,14 +52,16 @@ func TestDiscard(t *testing.T) {
 			}
 		},
 		"not begun": func() { stop(); go t.Error("it ran"); select {} },
-	} {
+	}
+	// A goroutine that goes on breaks the runtime, in another way for each wait. A fixed order gives that one result.
+	for _, name := range slices.Sorted(maps.Keys(waits)) {
 		var held weak.Pointer[[64]byte]
 		c := computer{percent: 100, discards: true}
 		equal(t, name, c.run(t, func() {
 			memory := new([64]byte)
 			held = weak.Make(memory)
 			defer func() { t.Error(name, "ran a deferred call", memory) }()
-			wait()
+			waits[name]()
 			t.Error(name, "went on")
 		}), nil)
 		runtime.GC()
