@@ -48,5 +48,6 @@ func (l Lock) withServersDown(down []string, refuses bool) experiment {
 	}
 	e := l.scripted(script{length: takeover + held + 2*oneTTL, faults: crashes, roles: []role{owner}})
 	e.scenarios = 2
+	e.down = down
 	return e
 }

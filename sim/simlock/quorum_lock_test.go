@@ -78,7 +78,7 @@ func TestMinorityDown(t *testing.T) {
 		"three-of-five":    "held",
 		"redlock":          "not promised",
 	} {
-		run{lock: lock, properties: simlock.MinorityDown}.expect(t, true, "minority-down "+row)
+		run{lock: lock, properties: simlock.MinorityDown}.expect(t, true, "minority-down "+row, "!Warning")
 	}
 	for lock, detail := range map[string]string{
 		"four-of-five":      "a free lock is refused with only A and B down:",
