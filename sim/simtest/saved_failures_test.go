@@ -57,9 +57,10 @@ func neverRenews(p *sim.Process) {
 // Without the PING, the saved pause strikes the handshake, where it does no harm.
 func TestSavedFaultAtLockIsTriedAtItsCommands(t *testing.T) {
 	machines.Need(t)
-	d := newDesk(t, "never renews")
+	d := quickDesk(t, "never renews")
 	const replay = "DRIFTLOCK_SCENARIO=testdata/driftlock/TestSubject.json $TEST"
-	d.shell("PING=1 $TEST", "Cause: .* before the reply to its acquire", "status 1")
+	// The saved fault must be an aimed one. With more random scenarios, one of those would find the bug first.
+	d.shell("PING=1 $TEST -rapid.checks=1", "Cause: .* before the reply to its acquire", "status 1")
 	d.shell("REPLAY=testdata/driftlock/TestSubject.json $TEST", "status 0")
 	d.shell(replay, "Cause: .* before the reply to its ", "status 1")
 
