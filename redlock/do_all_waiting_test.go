@@ -223,6 +223,21 @@ func TestDoAllCountsAsOneWaiter(t *testing.T) {
 	})
 }
 
+// If each key counted as a waiter, the limit would leave the set one key for each round trip.
+func TestMaxWaitersDoesNotSlowDoAll(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		const keys, roundTrip = 100, 10 * ms
+		l, nodes := newLock(t, 1, redlock.WithMaxWaiters(1))
+		nodes.set(slow(roundTrip))
+		began := time.Now()
+		wantError(t, doAllWithin(t, l, "k", keys, 1))
+		if trips := int(time.Since(began) / roundTrip); trips >= keys/2 {
+			t.Errorf("%d free keys have taken %d round trips", keys, trips)
+		}
+	})
+}
+
 func TestObserversPanicReachesCallerOfDoAll(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []redlock.Kind{redlock.Attempted, redlock.Granted, redlock.Released} {

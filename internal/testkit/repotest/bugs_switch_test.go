@@ -15,7 +15,7 @@ import (
 // environment variable turns one on:
 //
 //	func Quorum(n int) int {
-//		switch plantedBug {
+//		switch idOfPlantedBug {
 //		default:
 //			return n/2 + 1
 //		case "3":
@@ -41,7 +41,7 @@ func switchedCode(t *testing.T, code map[string]string, bugs []*bug) map[string]
 			t.Fatal(err)
 		}
 		files[name] = withSwitches(tree, code[name], bugs)
-		const declaration = "package %s\n\nimport \"os\"\n\nvar plantedBug = os.Getenv(%q)\n"
+		const declaration = "package %s\n\nimport \"os\"\n\nvar idOfPlantedBug = os.Getenv(%q)\n"
 		files[filepath.Join(filepath.Dir(name), "planted_bug.go")] = fmt.Sprintf(declaration, tree.Name, bugVariable)
 	}
 	return files
@@ -65,7 +65,7 @@ func withSwitches(tree *ast.File, text string, bugs []*bug) string {
 			}
 		}
 		if cases != "" {
-			result = result[:from] + "switch plantedBug { default:" + text[from:to] + cases + "}" + result[to:]
+			result = result[:from] + "switch idOfPlantedBug { default:" + text[from:to] + cases + "}" + result[to:]
 		}
 	}
 	return result
@@ -114,7 +114,7 @@ func jumps() { again: f(3); goto again }
 	for _, old := range []string{"1", "2", "3", "4", "5", "8"} {
 		bugs = append(bugs, &bug{id: old, old: old, new: "16", file: "p.go", matches: 1})
 	}
-	const want = unchanged + `func plain(n int8) int {switch plantedBug { default: return 4 + 5
+	const want = unchanged + `func plain(n int8) int {switch idOfPlantedBug { default: return 4 + 5
 		case "4": return 16 + 5
 		case "5": return 4 + 16 }}`
 	if got := switchedCode(t, code, bugs)["p.go"]; squeeze(got) != squeeze(want) {
