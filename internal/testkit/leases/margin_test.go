@@ -253,9 +253,6 @@ func TestLeaseThatIsNearlyOver(t *testing.T) {
 	compare(t, pr, at, ledger)
 }
 
-// exceptions has each lease that the search cannot measure, by the name of its subtest and its own name, with the reason.
-var exceptions = map[string]ledger.Reason{}
-
 // compare holds the margin of each lease against the arithmetic. Exactly the exceptions must be without one.
 func compare(t *testing.T, pr program, at place, all *ledger.Ledger) {
 	drift := float64(pr.Drift/clock.PPM) / 1e6
