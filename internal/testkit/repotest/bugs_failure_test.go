@@ -35,6 +35,7 @@ func failureIn(out string) (line string, needs mark) {
 
 func TestCrashIsNoFailedCheck(t *testing.T) {
 	const panics = "--- FAIL: TestB (0.00s)\npanic: oops [recovered, repanicked]\n"
+	const inProperty = "[rapid] panic after 3 tests: oops"
 	for _, c := range []struct {
 		out, line string
 		needs     mark
@@ -43,7 +44,7 @@ func TestCrashIsNoFailedCheck(t *testing.T) {
 		{"--- FAIL: TestA (0.00s)\n    a_test.go:1: got\n        panic: oops [recovered]\n", "--- FAIL: TestA", ""},
 		{"--- FAIL: TestA (0.00s)\n" + panics, "--- FAIL: TestA", ""},
 		{panics, "panic: oops [recovered, repanicked]", crashes},
-		{"--- FAIL: TestA (0.00s)\n    a_test.go:1: [rapid] panic after 3 tests: oops\n", "[rapid] panic after 3 tests: oops", crashes},
+		{"--- FAIL: TestA (0.00s)\n    a_test.go:1: " + inProperty, inProperty, crashes},
 		{"fatal error: stack overflow\n", "fatal error: stack overflow", crashes},
 		{"panic: test timed out after 2m0s\n", "panic: test timed out after 2m0s", hangs},
 	} {
