@@ -53,7 +53,7 @@ func TestDiscard(t *testing.T) {
 		},
 		"not begun": func() { stop(); go t.Error("it ran"); select {} },
 	}
-	// A goroutine that goes on breaks the runtime, in another way for each wait. A fixed order gives that one result.
+	// If discarding is broken, some waits hang and others crash. A fixed order gives TestEachEditIsNeeded one result.
 	for _, name := range slices.Sorted(maps.Keys(waits)) {
 		var held weak.Pointer[[64]byte]
 		c := computer{percent: 100, discards: true}
