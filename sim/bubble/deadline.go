@@ -18,12 +18,14 @@ func monotonic(deadline time.Time) time.Time {
 	return now.Add(deadline.Sub(now))
 }
 
+func hasPassed(deadline time.Time) bool { return !deadline.IsZero() && time.Until(deadline) <= 0 }
+
 // unusable returns why an operation with that deadline fails at once, or nil.
 func unusable(closed bool, deadline time.Time) error {
 	switch {
 	case closed:
 		return net.ErrClosed
-	case !deadline.IsZero() && time.Until(deadline) <= 0:
+	case hasPassed(deadline):
 		return os.ErrDeadlineExceeded
 	}
 	return nil

@@ -32,6 +32,10 @@ type driver interface {
 	// awaitRest returns when all goroutines are blocked.
 	awaitRest()
 
+	// awaitTimers is called by code that has waited with a deadline. If the deadline has passed, the code must not
+	// race with the other timers of package time that fire at this instant.
+	awaitTimers(deadline time.Time)
+
 	// sleep lets time pass until an instant. It returns earlier if code needs the driver.
 	sleep(now, until int64)
 

@@ -21,7 +21,9 @@ type bubbleDriver struct {
 	start time.Time   // when true time was 0
 	alarm *time.Timer // ends its sleep
 
-	checks map[string]*world.Process // by the ID of their goroutine; mu guards it
+	// mu guards the rest.
+	checks      map[string]*world.Process // by the ID of their goroutine
+	timersFired chan struct{}             // closed to wake the callers of awaitTimers; nil if none waits
 }
 
 var _ driver = (*bubbleDriver)(nil)
@@ -34,7 +36,7 @@ func (d *bubbleDriver) Run(loop, cleanUp func()) error {
 		seedCryptoRand(t)
 		d.start, d.alarm = time.Now(), time.NewTimer(time.Hour)
 		defer d.alarm.Stop()
-		d.checks = nil
+		d.checks, d.timersFired = nil, nil
 		d.begin()
 		loop()
 		d.end()
@@ -81,6 +83,31 @@ func (d *bubbleDriver) runCode(now int64, next queue.Event) bool {
 }
 
 func (d *bubbleDriver) awaitRest() { synctest.Wait() }
+
+// awaitTimers returns when all other goroutines are blocked. Unlike a turn, it does not wait for the end of a pause, and
+// all its callers continue together.
+func (d *bubbleDriver) awaitTimers(deadline time.Time) {
+	if !hasPassed(deadline) {
+		return
+	}
+	d.mu.Lock()
+	if d.timersFired == nil {
+		d.timersFired = make(chan struct{})
+		d.onIdle = append(d.onIdle, d.resumeAfterTimers)
+	}
+	fired := d.timersFired
+	d.mu.Unlock()
+	d.wake()
+	<-fired
+}
+
+func (d *bubbleDriver) resumeAfterTimers() {
+	d.mu.Lock()
+	close(d.timersFired)
+	d.timersFired = nil
+	d.mu.Unlock()
+	d.awaitRest()
+}
 
 func (d *bubbleDriver) sleep(now, until int64) {
 	d.asleep.Store(true)

@@ -117,6 +117,9 @@ func (d *machineDriver) awaitRest() {
 	}
 }
 
+// awaitTimers returns at once, because on machines the seed decides the order.
+func (d *machineDriver) awaitTimers(time.Time) {}
+
 // nextRun lets code run after the end, so that its goroutines return. Crashed machines wait until they unwind.
 func (d *machineDriver) nextRun(c *cluster.Client, now int64) int64 {
 	at := c.NextRun(now)

@@ -307,6 +307,7 @@ func (c *conn) await() {
 	c.mu.Unlock()
 	defer c.mu.Lock()
 	awaitChange(changed, nil, deadline)
+	c.d.driver.awaitTimers(deadline) // the deadline is often a context's, and the caller looks at that context next
 }
 
 // update calls change with the mutex held and wakes the readers, unless the client has closed the connection.

@@ -1,0 +1,52 @@
+package bubble_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"driftlock/internal/testkit/machines"
+	"driftlock/sim"
+	"driftlock/sim/bubble"
+)
+
+// TestContextEndsBeforeRead: a read has the deadline of a context, as with go-redis' ContextTimeoutEnabled. Whether the
+// client then retries depends on the context, so that must have ended in every run.
+func TestContextEndsBeforeRead(t *testing.T) {
+	machines.Exclude(t)
+	var inOrder atomic.Int64
+	read := func(ctx context.Context, p *sim.Process, server string) {
+		conn, err := bubble.Dialer(p, server)(ctx, "tcp", "")
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer conn.Close()
+		deadline, _ := ctx.Deadline()
+		conn.SetReadDeadline(deadline)
+		_, err = conn.Read(make([]byte, 1))
+		hasEnded := ctx.Err() != nil
+		if hasEnded && errors.Is(err, os.ErrDeadlineExceeded) && time.Now().Equal(deadline) {
+			inOrder.Add(1)
+		}
+	}
+	const rounds = 50
+	_, err := run(t, func(p *sim.Process) {
+		for range rounds {
+			ctx, cancel := context.WithTimeout(p.Context(), 100*time.Millisecond)
+			var reads sync.WaitGroup
+			for _, server := range p.Nodes() {
+				reads.Go(func() { read(ctx, p, server) })
+			}
+			reads.Wait()
+			cancel()
+		}
+	})
+	if want := int64(rounds * 2 * 3); err != nil || inOrder.Load() != want {
+		t.Errorf("%d of %d reads timed out at the deadline and after their context; error: %v", inOrder.Load(), want, err)
+	}
+}
