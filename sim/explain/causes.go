@@ -140,12 +140,30 @@ func (x *experiment) causes(sc scenario.Scenario) []change {
 	if calm := without(sc, free); len(free) > 0 && x.run(calm).failed {
 		sc, needed = calm, x.untilFailure(deviations(calm)) // they only decide when the code fails
 	}
+	spare := x.spare(sc, slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return d.usual || !has(fixed, d) }))
 	return slices.DeleteFunc(needed, func(d change) bool {
 		if d.usual {
 			return has(fixed, d) || x.failsAboutThen(d.changed(sc))
 		}
-		return has(fixed, d) && x.run(d.changed(sc)).failed
+		return has(spare, d)
 	})
+}
+
+// spare returns the deviations that the space fixes and the failure does not need. It is not enough to try each alone: if
+// all three servers are down, a quorum is lost without any one of the crashes, but two of them are needed. The earliest stay.
+func (x *experiment) spare(sc scenario.Scenario, fixed []change) (spare []change) {
+	candidates := slices.DeleteFunc(fixed, func(d change) bool { return !x.run(d.changed(sc)).failed })
+	if len(candidates) < 2 || x.run(without(sc, candidates)).failed {
+		return candidates
+	}
+	slices.SortStableFunc(candidates, func(a, b change) int { return cmp.Compare(a.at, b.at) })
+	for _, d := range slices.Backward(candidates) {
+		if smaller := without(sc, []change{d}); x.run(smaller).failed {
+			sc = smaller
+			spare = append(spare, d)
+		}
+	}
+	return spare
 }
 
 // untilFailure drops the deviations that begin after the failure, for which there may have been no time to experiment.

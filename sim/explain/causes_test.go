@@ -108,3 +108,39 @@ func TestThousandsOfCausesStopAtTheBound(t *testing.T) {
 		t.Errorf("%d experiments found %d causes", runs, len(why.Causes))
 	}
 }
+
+// The space fixes a crash of each of four servers, so the crashes are tried outside of it.
+func TestFixedFaultsThatStandInForEachOther(t *testing.T) {
+	t.Parallel()
+	sc := scenario.Plain(1, 4)
+	for i, n := range sc.Nodes {
+		sc.Faults = append(sc.Faults, scenario.Fault{Kind: "crash", On: n.Name, At: clock.Duration(i+1) * 1e9, For: 40e9})
+	}
+	for _, c := range []struct {
+		name  string
+		fails func(down string) bool
+		want  string
+	}{
+		{"none", func(string) bool { return true }, ""},
+		{"any two", func(down string) bool { return len(down) >= 2 }, "AB"},
+		{"only C", func(down string) bool { return strings.Contains(down, "C") }, "C"},
+		{"D and any other", func(down string) bool { return len(down) >= 2 && strings.Contains(down, "D") }, "AD"},
+		{"B, as long as D is down", func(down string) bool { return down != "" && down != "ACD" }, "B"},
+	} {
+		failure := atAnyTime(func(changed scenario.Scenario) bool {
+			down := ""
+			for _, f := range changed.Faults {
+				down += f.On
+			}
+			return c.fails(down)
+		})
+		failure.Inside = func(changed scenario.Scenario) bool { return slices.Equal(changed.Faults, sc.Faults) }
+		named := ""
+		for _, cause := range failure.Work(sc, false).Causes {
+			named += cause[:1]
+		}
+		if named != c.want {
+			t.Errorf("%s: the causes name the servers %q, want %q", c.name, named, c.want)
+		}
+	}
+}
