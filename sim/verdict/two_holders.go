@@ -22,8 +22,9 @@ func twoHolders(c *Checker) {
 				holders = early.Client + " held the lock twice"
 			}
 			c.report(Violation{Invariant: scenario.TwoHolders, At: late.Granted, Key: late.Key, Lease: late, Other: early, Margin: time.Duration(late.Granted - early.TrustEnds)}, both,
-				"%s on %q for %v, until %v: %s got it%s, and %s%s",
-				holders, late.Key, time.Duration(both), until, early.Client, c.grantedFrom(early, both), late.Client, c.grantedFrom(late, both))
+				"%s on %q for %s%v, until %v: %s got it%s, and %s%s",
+				holders, late.Key, c.atLeast(until, min(early.Deadline, late.Deadline)), time.Duration(both), until,
+				early.Client, c.grantedFrom(early, late.Granted, both), late.Client, c.grantedFrom(late, late.Granted, both))
 		}
 	}
 }
