@@ -68,7 +68,7 @@ func TestTraceKeepsTheRequestThatFailedTheCheck(t *testing.T) {
 		p.Fatalf("the session has outlived its TTL")
 	}), server)
 	report.fails(t, `c1 to api at 10\S*s: GET /me → 200 OK \(report_calls_test.go:\d+ from .*\) ← then the check`)
-	trace.fails(t, `\(8 more of these requests: GET to api → 200 OK\) #\d+ 10\.\d+ c1 to api: GET /me → 200 OK \S+ #\d+ 10\.\d+ c1 FAILS`)
+	trace.fails(t, `\(8 repeated requests: c1 to api: GET → 200 OK\) #\d+ 10\.\d+ c1 to api: GET /me → 200 OK \S+ #\d+ 10\.\d+ c1 FAILS`)
 }
 
 func TestTraceKeepsTheLastRequestBeforeALaterCheck(t *testing.T) {
@@ -82,7 +82,7 @@ func TestTraceKeepsTheLastRequestBeforeALaterCheck(t *testing.T) {
 		}
 		p.Fatalf("it is still there")
 	}))
-	trace.fails(t, `\(8 more of these requests: GET to A → nil\) #\d+ 9\.\d+ c1 to A: GET k0 .* c1 FAILS`)
+	trace.fails(t, `\(8 repeated requests: c1 to A: GET → nil\) #\d+ 9\.\d+ c1 to A: GET k0 .* c1 FAILS`)
 }
 
 func TestCauseNamesTheCallerOfAHelper(t *testing.T) {

@@ -12,6 +12,7 @@ var (
 	RunPage   = Kind{"the page of a run", isRunPage}
 	SweepPage = Kind{"the page of a sweep", isSweepPage}
 	PlayPage  = Kind{`the page of "replay play"`, isPlayPage}
+	Trace     = Kind{"the trace of a run", marked(marks{TraceHead})}
 
 	SweepCSV = Kind{"the table of a sweep", marked(
 		marks{"", "status,runs,violations,grants,near_deadline,"},
@@ -27,6 +28,9 @@ var (
 	PlayProgram = Kind{`the program of "replay play"`, besidePlayPage(marks{"\x00asm"})}
 	PlayRuntime = Kind{`the runtime of "replay play"`, besidePlayPage(marks{"", "globalThis.Go"})}
 )
+
+// TraceHead is the first line of a Trace.
+const TraceHead = " true time  event (a trace of Driftlock)\n"
 
 // marks are how a file begins, and then texts that it has near its beginning.
 type marks []string

@@ -34,7 +34,7 @@ func (t *formatter) commands(e history.Event) string {
 	var texts []string
 	for i, c := range t.calls[:min(len(t.calls), shown)] {
 		reply := cmp.Or(c.Reply, "no reply")
-		if r := t.timeline.Request(&t.calls[i]); r != nil && r.IsCommand() && hasLanding(r) {
+		if r := t.timeline.Request(&t.calls[i]); r != nil && r.IsCommand() && t.filter.hasLanding(r) {
 			reply = fmt.Sprint("in flight until ", time.Duration(r.Served.At).Round(time.Millisecond))
 		}
 		texts = append(texts, c.Text+" → "+reply)
@@ -69,7 +69,7 @@ type folder struct {
 	last    int64               // when the last of them was sent
 }
 
-func newFolder(h *history.History, v verdict.Verdict) *folder {
+func newFolder(h *history.History, v verdict.Verdict, filter Filter) *folder {
 	const mostDecisive = 20
 	var blamed *history.Call
 	if !v.OK() {
@@ -82,12 +82,15 @@ func newFolder(h *history.History, v verdict.Verdict) *folder {
 	}
 	hasLock := timeline.HasLock(h) // then other lines tell of its writes
 	f.decisive = f.timeline.Decisive(mostDecisive, func(r *timeline.Request) bool { return !hasLock || r.Struck })
-	f.late = slices.DeleteFunc(slices.Clone(f.timeline.Requests), func(r *timeline.Request) bool { return !hasLanding(r) })
+	f.late = slices.DeleteFunc(slices.Clone(f.timeline.Requests), func(r *timeline.Request) bool { return !filter.hasLanding(r) })
 	return f
 }
 
-// hasLanding reports whether a request gets a line where it takes effect.
-func hasLanding(r *timeline.Request) bool { return r.Late && (r.Rank > 0 || r.Writes) }
+// hasLanding reports whether a request gets a line where it takes effect. The rank depends on how the run ends, so an
+// unfolded trace ignores it.
+func (f Filter) hasLanding(r *timeline.Request) bool {
+	return r.Late && (f.Unfolded || r.Rank > 0 || r.Writes)
+}
 
 // landings adds a line for each late request that has taken effect before a step, since the line of its call is far away.
 func (f *folder) landings(pending []Line, step int, filter Filter) []Line {
@@ -159,7 +162,7 @@ func (f *folder) hides(calls []history.Call, e *history.Event, isLock func(key s
 	if known = known && !followsNews; known {
 		f.hidden, f.last = f.hidden+1, e.At
 		for _, c := range calls {
-			f.folded.add(c.Name, c.Reply, f.h.Scenario.Place(int(e.Node)))
+			f.folded.add(f.h.Scenario.Clients[c.Client].Name, c.Name, c.Reply, f.h.Scenario.Place(int(e.Node)))
 		}
 	}
 	return known

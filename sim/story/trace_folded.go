@@ -12,33 +12,40 @@ import (
 // foldedCalls are the calls that one line of a trace stands for.
 type foldedCalls []foldedCall
 
-// A foldedCall is a command, and the servers that have given it one reply.
+// A foldedCall is a client's command, and the servers that have given it one reply.
 type foldedCall struct {
-	name, reply string
-	servers     []string
+	client, name, reply string
+	servers             []string
 }
 
-func (list *foldedCalls) add(name, reply, server string) {
-	i := slices.IndexFunc(*list, func(c foldedCall) bool { return c.name == name && c.reply == reply })
+func (list *foldedCalls) add(client, name, reply, server string) {
+	i := slices.IndexFunc(*list, func(c foldedCall) bool { return c.client == client && c.name == name && c.reply == reply })
 	if i < 0 {
 		i = len(*list)
-		*list = append(*list, foldedCall{name: name, reply: reply})
+		*list = append(*list, foldedCall{client: client, name: name, reply: reply})
 	}
 	(*list)[i].servers = append((*list)[i].servers, server)
 }
 
 // summary returns the line for so many requests. It repeats the replies if they are short, as the votes of a lock are.
+// It names the clients, because the line above it may be a request of another client.
 func (list foldedCalls) summary(requests int) string {
-	const longestList = 100
-	var texts, servers []string
+	const longestList = 120
+	var texts, clients, servers []string
 	for _, c := range list {
-		texts = append(texts, fmt.Sprintf("%s to %s → %s", c.name, distinctNames(c.servers), cmp.Or(c.reply, "no reply")))
+		reply := cmp.Or(c.reply, "no reply")
+		texts = append(texts, fmt.Sprintf("%s to %s: %s → %s", c.client, distinctNames(c.servers), c.name, reply))
+		clients = append(clients, c.client)
 		servers = append(servers, c.servers...)
 	}
-	if text := strings.Join(texts, "; "); len(text) <= longestList {
-		return fmt.Sprintf("(%d more of these requests: %s)", requests, text)
+	count := fmt.Sprint(requests, " repeated request")
+	if requests > 1 {
+		count += "s"
 	}
-	return fmt.Sprintf("(%d more of these requests to %s, with the same replies)", requests, distinctNames(servers))
+	if text := strings.Join(texts, "; "); len(text) <= longestList {
+		return fmt.Sprintf("(%s: %s)", count, text)
+	}
+	return fmt.Sprintf("(%s of %s to %s, with the same replies as before)", count, distinctNames(clients), distinctNames(servers))
 }
 
 func distinctNames(names []string) string {

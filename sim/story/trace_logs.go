@@ -43,7 +43,8 @@ func (l *logs) before(step int) (lines []Line) {
 		}
 		last, seen := l.last[log.Client]
 		l.last[log.Client] = log.Text
-		if repeats := seen && last == log.Text; !repeats || l.f.All {
+		repeats := seen && last == log.Text && !l.f.Unfolded
+		if !repeats || l.f.All {
 			text := clean(l.h.Scenario.Clients[log.Client].Name + " logs: " + log.Text)
 			lines = append(lines, Line{At: log.At, Text: text, Detail: repeats})
 		}

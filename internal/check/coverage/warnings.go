@@ -165,6 +165,6 @@ func (c *Coverage) runWarnings() (w Warnings) {
 	w.addIf(len(c.Spared) > 0, rules.SparedPreemption, "The search stopped preempting in %s: another goroutine then ran for "+
 		"seconds without blocking. If that one spins on an atomic, call runtime.Gosched in its loop.", prose.Some(c.Spared))
 	w.addIf(c.DiffersAt > 0, rules.RunsDiffer, "Two runs of one scenario differed from step %d on, so a failure might not be "+
-		"repeatable. %s", c.DiffersAt, report.WhyRunsDiffer(c.OnMachines))
+		"repeatable. %s", c.DiffersAt, report.WhyRunsDiffer(c.OnMachines, c.OwnVariables))
 	return w
 }

@@ -124,7 +124,7 @@ func (d Diagnoser) unshrunk(o *outcome.Outcome, step int) Diagnosis {
 		o.Scenario = report.ForFile(o)
 		return Diagnosis{Outcome: o, IsCut: true}
 	}
-	return Diagnosis{Outcome: o, Unrepeatable: notRepeatable(step)}
+	return Diagnosis{Outcome: o, Unrepeatable: notRepeatable(o, step)}
 }
 
 // recurs reports whether a failure comes at the same instant in several more runs. Then they differ only in what does
@@ -148,10 +148,10 @@ func difference(a, b *outcome.Outcome) (step int) {
 
 // notRepeatable returns what to do about a failure that can't be repeated. Step is the first
 // one that differed, or 0.
-func notRepeatable(step int) string {
+func notRepeatable(o *outcome.Outcome, step int) string {
 	text := "Another run of this scenario was not the same"
 	if step > 0 {
 		text += fmt.Sprintf(" from step %d on", step)
 	}
-	return text + ", so the failure can't be shrunk or repeated. " + report.WhyRunsDiffer(hooks.Enabled())
+	return text + ", so the failure can't be shrunk or repeated. " + report.WhyRunsDiffer(hooks.Enabled(), o.OwnVariables)
 }

@@ -212,11 +212,16 @@ func Page(o *outcome.Outcome, title, command string, why *explain.Explanation) p
 }
 
 // WhyRunsDiffer names the usual reasons why two runs of one scenario differ, and their cures.
-func WhyRunsDiffer(onMachines bool) string {
+func WhyRunsDiffer(onMachines, hasOwnVariables bool) string {
 	if onMachines {
+		cure := "Pass the option simtest.OwnVariables(). In it, name"
+		if hasOwnVariables {
+			cure = "Dependencies still share their variables. In the option, name"
+		}
 		return "The code depends on something else than the run: on what an earlier run has left in a package " +
 			"variable, a map with pointer keys, a file, or a goroutine outside the run. " +
-			"Pass the option simtest.OwnVariables(), and keep the test's own state in p.Shared."
+			cure + " each dependency that keeps state, such as a generator of time-ordered IDs: " +
+			`simtest.OwnVariables("github.com/google/uuid"). Keep the test's own state in p.Shared.`
 	}
 	return "The code depends on something else than the run: on math/rand, the order of a map, " +
 		"a select with several cases that are ready, or on what an earlier run has left in a variable outside it. " +

@@ -52,16 +52,20 @@ func SavedCause(o *outcome.Outcome) *explain.Explanation {
 	_, start, _ := strings.Cut(o.Scenario.About[:i], startHead)
 	o.LateStart = strings.TrimSuffix(start, ".")
 	cause := o.Scenario.About[i+len(head):]
-	if none := new(explain.Explanation); cause == none.Cause() {
-		return none
+	why := &explain.Explanation{Notes: []string{savedCauseNote}}
+	if cause == why.Cause() {
+		return why
 	}
 	for _, a := range o.Located().Aimed {
 		now := a.Says()
 		a.Site = ""
 		cause = strings.Replace(cause, a.Says(), now, 1)
 	}
-	return &explain.Explanation{Causes: []string{strings.TrimSuffix(cause, ".")}}
+	why.Causes = []string{strings.TrimSuffix(cause, ".")}
+	return why
 }
+
+const savedCauseNote = "this cause was saved with the file. It may be out of date if the file or the code has changed since."
 
 // IsSavedUnshrunk reports whether Check has saved the scenario of a failure as ForFile returns it, and was then interrupted.
 func IsSavedUnshrunk(o *outcome.Outcome) bool {

@@ -10,6 +10,7 @@ import (
 
 	"driftlock/internal/check/outcome"
 	"driftlock/internal/cmdline"
+	"driftlock/internal/output"
 	"driftlock/internal/text/prose"
 	"driftlock/internal/text/timeline"
 	"driftlock/sim/history"
@@ -62,6 +63,24 @@ func WholeTrace(o *outcome.Outcome) string {
 		b.WriteString(e.String())
 	}
 	return framed(o, b.String())
+}
+
+var lineNumber = regexp.MustCompile(`(\.go):\d+`)
+
+// TraceForDiff returns the text of an output.Trace. Each event has one line, without what an unrelated edit of the code would
+// shift: steps, line numbers and folds. The last line has the result.
+func TraceForDiff(o *outcome.Outcome) string {
+	var b strings.Builder
+	b.WriteString(output.TraceHead)
+	for line := range story.Select(o.History, o.Blamed, story.Filter{Unfolded: true}) {
+		fmt.Fprintf(&b, "%10s  %s\n", line.Seconds(), line.Text)
+	}
+	result := "no failure in this run"
+	if o.Failed() {
+		result = Title(o, "in this run")
+	}
+	fmt.Fprintf(&b, "%10s  %s\n", "result", result)
+	return lineNumber.ReplaceAllString(b.String(), "$1")
 }
 
 // Trace is WholeTrace with only the lines around the faults and the failure.

@@ -78,7 +78,9 @@ func Of(h *history.History, p Position) (Moment, error) {
 		m.Step = sort.Search(h.Len(), func(i int) bool { return h.All[i].At > m.At })
 	}
 	m.IsOver = m.At > max(h.End, h.Scenario.Last())
-	namesLock := func(e history.Event) bool { return e.Kind == history.Named || e.Kind == history.Wanted }
+	namesLock := func(e history.Event) bool {
+		return e.Kind == history.Named || e.Kind == history.Wanted || e.Kind == history.Granted
+	}
 	m.KnowsLocks = len(h.Calls) == 0 || slices.ContainsFunc(h.All, namesLock)
 	past := *h
 	past.All, past.Calls, past.End = h.All[:m.Step], nil, max(h.End, m.At)
