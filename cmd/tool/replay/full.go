@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"driftlock/cmd/internal/gotest"
+	"driftlock/internal/cmdline"
 	"driftlock/internal/overlay"
 )
 
@@ -53,11 +55,18 @@ func goCommand(args ...string) ([]byte, error) {
 	return stdout.Bytes(), nil
 }
 
-// execProgram runs a program in place of this one. It gets this one's name too, so its messages say "go tool replay".
-func execProgram(program string) error {
-	if runtime.GOOS != "windows" {
-		return syscall.Exec(program, os.Args, os.Environ())
-	}
+// runProgram runs a program with this one's arguments, and returns the exit status. The program gets this one's name too, so
+// its messages say "go tool replay".
+//
+// It runs as a child, because "go tool" exits with 0 if a signal ends its tool. A search that is killed for lack of memory
+// would then seem to have found no violation.
+func runProgram(program string) (status int) {
 	child := &exec.Cmd{Path: program, Args: os.Args, Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
-	return gotest.RunWithSignals(child)
+	endWithParent(child)
+	err := gotest.RunWithSignals(child)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && !exit.Exited() {
+		fmt.Fprintf(os.Stderr, "replay: the command did not finish (%v)\n", exit)
+		return 128 + int(exit.Sys().(syscall.WaitStatus).Signal()) // as a shell reports it
+	}
+	return cmdline.ExitStatus(os.Stderr, err)
 }

@@ -26,5 +26,5 @@ func main() {
 		fmt.Fprintln(os.Stderr, "replay:", err)
 		os.Exit(2)
 	}
-	os.Exit(cmdline.ExitStatus(os.Stderr, execProgram(program)))
+	os.Exit(runProgram(program))
 }
