@@ -21,6 +21,9 @@ spec:
   backoffLimitPerIndex: 3
   podFailurePolicy:
     rules:
+      - action: Ignore # first, because an evicted pod may also exit with 1 or 2
+        onPodConditions:
+          - type: DisruptionTarget
       - action: FailIndex
         onExitCodes:
           operator: In

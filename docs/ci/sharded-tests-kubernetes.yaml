@@ -19,6 +19,9 @@ spec:
   backoffLimitPerIndex: 3
   podFailurePolicy:
     rules:
+      - action: Ignore # first, because an evicted pod may also exit with 1 or 2
+        onPodConditions:
+          - type: DisruptionTarget
       - action: FailIndex
         onExitCodes:
           operator: In
@@ -38,7 +41,7 @@ spec:
           args:
             - |
               DRIFTLOCK_SHARD="$((JOB_COMPLETION_INDEX + 1))/4" DRIFTLOCK_RECORDS="$RECORDS" \
-                go tool replay test -buildvcs=true -count=1 -timeout 1h ./...
+                go tool replay test -count=1 -timeout 1h ./...
           volumeMounts:
             - name: records
               mountPath: /records

@@ -5,7 +5,9 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"driftlock/internal/job"
@@ -31,8 +33,13 @@ func (l Line) RecordExit(dir string, run func() error) error {
 	if !filepath.IsAbs(folder) {
 		folder = filepath.Join(dir, folder)
 	}
-	plan := l.plan(dir)
-	file := filepath.Join(folder, fmt.Sprintf("go-test-%.4x.jsonl", sha256.Sum256([]byte(plan.Command()))))
+	absolute, err := filepath.Abs(dir)
+	if err != nil {
+		return err
+	}
+	os.Remove(recordFile(folder, l.plan(filepath.Base(absolute)))) // an earlier release may have left this shard's record there
+	plan := l.plan(importPath(absolute))
+	file := recordFile(folder, plan)
 	record := job.NewRecord[job.CheckPlan, exitResult](plan, job.Whole)
 	if err := record.Save(file); err != nil { // a kill leaves it unfinished
 		return err
@@ -50,12 +57,34 @@ func (l Line) RecordExit(dir string, run func() error) error {
 }
 
 // plan names the tests and the shard, so that the same shard replaces the record when it runs again.
-func (l Line) plan(dir string) job.CheckPlan {
+func (l Line) plan(place string) job.CheckPlan {
 	words := append([]string{"go test"}, l.Packages...)
 	if pattern := l.Value("run"); pattern != "" {
 		words = append(words, "-run", pattern)
 	}
-	absolute, _ := filepath.Abs(dir) // without a working folder, go test fails too
-	where := fmt.Sprintf("in %s, shard %s", filepath.Base(absolute), cmp.Or(l.setting("shard"), "1/1"))
+	where := fmt.Sprintf("in %s, shard %s", place, cmp.Or(l.setting("shard"), "1/1"))
 	return job.CheckPlan{Package: strings.Join(words, " "), Test: where, Call: 1}
+}
+
+func recordFile(folder string, plan job.CheckPlan) string {
+	return filepath.Join(folder, fmt.Sprintf("go-test-%.4x.jsonl", sha256.Sum256([]byte(plan.Command()))))
+}
+
+var moduleLine = regexp.MustCompile(`(?m)^\s*module[\s("]+([^\s"]+)`)
+
+// importPath returns a name for an absolute folder that is the same in every clone. Outside of a module, it begins at the
+// root of the workspace.
+func importPath(dir string) string {
+	goMod, _ := os.ReadFile(filepath.Join(dir, "go.mod")) // most folders have none
+	if match := moduleLine.FindSubmatch(goMod); match != nil {
+		return string(match[1])
+	}
+	if _, err := os.Stat(filepath.Join(dir, "go.work")); err == nil {
+		return "workspace"
+	}
+	parent := filepath.Dir(dir)
+	if parent == dir {
+		return filepath.ToSlash(dir)
+	}
+	return path.Join(importPath(parent), filepath.Base(dir))
 }

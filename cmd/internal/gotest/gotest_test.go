@@ -1,11 +1,14 @@
 package gotest
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"driftlock/internal/check/checkjob"
 	"driftlock/internal/job"
@@ -60,5 +63,33 @@ func TestFailedShardLeavesARecordUntilItPasses(t *testing.T) {
 	}
 	if err := line.RecordExit("", func() error { return nil }); err != nil || statuses() != nil {
 		t.Errorf("after a pass: %v %v", err, statuses())
+	}
+}
+
+func TestShardReplacesItsRecordFromAnotherClone(t *testing.T) {
+	repository := fstest.MapFS{
+		"go.work":  {},
+		"a/go.mod": {Data: []byte("// The module of a.\nmodule example.com/a // a comment\n")},
+		"b/go.mod": {Data: []byte(`module "example.com/b"`)},
+	}
+	first, second, records := t.TempDir(), t.TempDir(), t.TempDir()
+	if err := errors.Join(os.CopyFS(first, repository), os.CopyFS(second, repository)); err != nil {
+		t.Fatal(err)
+	}
+	line := Parse(nil, []string{"./...", "-driftlock.records", records, "-driftlock.shard=2/4"})
+	ofEarlierRelease := recordFile(records, line.plan(filepath.Base(first)))
+	if err := os.WriteFile(ofEarlierRelease, nil, 0o666); err != nil {
+		t.Fatal(err)
+	}
+	folders := []string{".", "a", "b", "a/worker", "b/worker"}
+	for _, folder := range folders {
+		line.RecordExit(filepath.Join(first, folder), func() error { return errors.New("killed") })
+	}
+	for i, folder := range folders {
+		err := line.RecordExit(filepath.Join(second, folder), func() error { return nil })
+		left, _ := os.ReadDir(records)
+		if want := len(folders) - i - 1; err != nil || len(left) != want {
+			t.Errorf("after a pass in %s, %d records are left, want %d; error: %v", folder, len(left), want, err)
+		}
 	}
 }
