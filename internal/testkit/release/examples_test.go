@@ -45,6 +45,7 @@ var correctExamples = []struct {
 	{"0dfaf381", "examples/mysql", ".", "^Test(ForUpdate|GetLockOnItsConnection|UniqueOrder)$", true},
 	{"9def6e02", "examples", "./guides/profiles", "^TestProfiles$", true},
 	{"6b4fa8af", "examples/postgres", ".", "^TestAdvisoryLockOnItsConnection$", true},
+	{"3a263ddb", "examples", "./guides/mutex", "^Test(SlowClock|Drift|Sweep)$", false},
 }
 
 // TestExamples runs the correct tests among the examples of a release, on today's simulator.
