@@ -24,6 +24,7 @@ type drawing struct {
 	counts      map[string]int64    // rapid's numbers of machines
 	keeps       map[deviation]int64 // how much rapid has kept of each deviation; what is missing is kept whole
 	worst       []string            // the machines whose clock has the worst rate of the space, whatever was chosen
+	words       int                 // how many of rapid's random words it has taken; 0: not known
 }
 
 // A deviation is what a space asks Keep about. Several may have one label, such as two partitions.
@@ -79,6 +80,9 @@ func (d drawing) drawnBy(by space.Drawer) sim.Scenario {
 	sc.Source = drawnSource
 	return sc
 }
+
+// choices returns a text that is equal for two drawings from one space if rapid has made the same choices.
+func (d drawing) choices() string { return fmt.Sprint(d.seed, d.counts, d.keeps) }
 
 // drawnSource marks the scenarios of Scenarios.
 const drawnSource = "simtest.Scenarios"

@@ -31,10 +31,12 @@ func Scenarios(sp sim.Space) *rapid.Generator[sim.Scenario] {
 	}
 	sp = sp.Without("fence")
 	return rapid.Custom(func(t *rapid.T) sim.Scenario {
+		before := wordsRead(t)
 		// Rapid prefers small numbers, so one draw alone would often repeat.
 		seed := rapid.Uint64().Draw(t, "timing") + 0x9e3779b97f4a7c15*rapid.Uint64().Draw(t, "more timing")
 		d := newDrawing(sp, space.Seeded(seed))
 		sc := d.drawnBy(shrinkable{d, t, numbering{}})
+		d.words = wordsRead(t) - before
 		rememberDrawing(t.Name(), d, sc)
 		return sc
 	})

@@ -17,12 +17,15 @@ import (
 	"pgregory.net/rapid"
 )
 
-// This file and rapid_draws.go have all that relies on behaviour which rapid does not promise. Their tests fail if that
-// changes.
+// This file, rapid_draws.go and run_finding.go have all that relies on behaviour which rapid does not promise. Their tests
+// fail if that changes.
 
 // isFinalCase reports whether rapid has shrunk a failure, and runs the property once more to show its log. It fails t
 // before that, and discards the log of all other cases.
-func isFinalCase(t testing.TB, rt *rapid.T) bool { return t.Failed() && rt.Output() != io.Discard }
+func isFinalCase(t testing.TB, rt *rapid.T) bool { return t.Failed() && isLogged(rt) }
+
+// isLogged is false while rapid searches or shrinks, unless a flag asks for the log of all cases.
+func isLogged(rt *rapid.T) bool { return rt.Output() != io.Discard }
 
 // isFuzzInput reports whether rapid.MakeFuzz has called the property that calls it.
 func isFuzzInput() bool {

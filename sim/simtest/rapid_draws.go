@@ -67,30 +67,47 @@ func failFiles(test string) []string {
 	return files
 }
 
-// storedWords returns how many random words a case has if they come from a file or from shrinking, and otherwise -1. Rapid
-// does not tell, so it reads two private counters, and also returns -1 if those are gone.
+// storedWords returns how many random words a case has if they come from a file or from shrinking, and otherwise -1.
 func storedWords(rt *rapid.T) int {
+	unread := streamField(rt, "buf")
+	if unread.Kind() != reflect.Slice {
+		return -1
+	}
+	return unread.Len() + wordsRead(rt)
+}
+
+// isStored reports whether a case comes from a file or from shrinking.
+func isStored(rt *rapid.T) bool { return storedWords(rt) >= 0 }
+
+// wordsRead returns a count that grows with each random word that a case draws. With stored words, it begins at 0. It stays 0
+// while rapid repeats a failure to record its words.
+func wordsRead(rt *rapid.T) int {
+	if read := streamField(rt, "dataLen"); read.CanInt() {
+		return int(read.Int())
+	}
+	return 0
+}
+
+// streamField returns a private field of the source of a case's words, or the zero Value if it has no such field.
+func streamField(rt *rapid.T, name string) reflect.Value {
 	stream := reflect.ValueOf(rt).Elem().FieldByName("s")
 	for stream.Kind() == reflect.Interface || stream.Kind() == reflect.Pointer {
 		stream = stream.Elem()
 	}
 	if stream.Kind() != reflect.Struct {
-		return -1
+		return reflect.Value{}
 	}
-	unread, read := stream.FieldByName("buf"), stream.FieldByName("dataLen")
-	if unread.Kind() != reflect.Slice || !read.CanInt() {
-		return -1
-	}
-	return unread.Len() + int(read.Int())
+	return stream.FieldByName(name)
 }
 
 // A caseLog follows the cases of one test, to find the fail file of the case that fails.
 type caseLog struct {
-	test      string
-	oldFiles  []string    // the fail files that were there before the first case
-	passed    int         // how many cases have passed
-	stored    map[int]int // how many of those had stored words, by the number of words
-	isRunning bool
+	test     string
+	oldFiles []string    // the fail files that were there before the first case
+	passed   int         // how many cases have passed
+	stored   map[int]int // how many of those had stored words, by the number of words
+	begun    int         // how many cases have called Run
+	calls    int         // of Run, in the case that is running
 }
 
 func newCaseLog(test string) *caseLog {
@@ -99,17 +116,24 @@ func newCaseLog(test string) *caseLog {
 
 // note counts a case when it ends. A case may call Run several times.
 func (l *caseLog) note(rt *rapid.T) {
-	if l.isRunning {
+	l.calls++
+	if l.calls > 1 {
 		return
 	}
-	l.isRunning = true
+	l.begun++
 	rt.Cleanup(func() {
-		l.isRunning = false
+		l.calls = 0
 		if !rt.Failed() {
 			l.passed++
 			l.stored[storedWords(rt)]++
 		}
 	})
+}
+
+// mayBeOfFile reports whether an old fail file has as many words as a case.
+func (l *caseLog) mayBeOfFile(rt *rapid.T) bool {
+	isAsLong := func(file string) bool { return readDraws(file).words() == storedWords(rt) }
+	return slices.ContainsFunc(l.oldFiles, isAsLong)
 }
 
 // hasPassed reports whether a case with these draws has passed.

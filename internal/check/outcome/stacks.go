@@ -58,6 +58,9 @@ func FollowsFromHang(v verdict.Violation) bool {
 	return v.Invariant == scenario.NoRecovery || v.Invariant == scenario.StuckShutdown
 }
 
+// PanicFrames returns the workload's part of the stack of a run that has failed by a panic or an assertion.
+func (o *Outcome) PanicFrames() []callsite.Frame { return ownFrames(o.Panic) }
+
 // origin returns the type of a panic's value, and the line of code where it happened.
 func origin(p *world.Panic) string { return fmt.Sprintf("%T %s", p.Value, place(p)) }
 

@@ -1,0 +1,138 @@
+package simtest
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"driftlock/internal/check/checkjob"
+	"driftlock/internal/check/coverage"
+	"driftlock/internal/check/outcome"
+	"driftlock/internal/check/progress"
+	"driftlock/internal/check/search"
+	"driftlock/internal/cmdline"
+	"driftlock/internal/job"
+
+	"pgregory.net/rapid"
+)
+
+// A property is what the calls of Run in one test share.
+type property struct {
+	coverage  coverage.Coverage
+	clocks    failedClocks
+	edits     edits
+	cases     *caseLog
+	firstPass *pass // of the scenario file that the user has chosen
+	isFuzzed  bool  // the test has one case, which is an input of a fuzz test
+	hasFailed bool  // a case has, so rapid is shrinking
+	reported  bool
+	progress  *progress.Meter
+	inFlight  string // the file with the scenario that is running, which only a crash leaves behind; "": none is written
+
+	found           *finding        // nil while rapid searches, or shrinks a failure of the property's own check
+	wasStuck        bool            // a run was, which takes ten seconds to notice
+	drawsInWorkload bool            // some run has drawn from rapid, so a scenario alone does not repeat a run
+	ownContext      context.Context // the last rt.Context that Run has asked for before the property did
+}
+
+// noteCall counts a call of Run.
+func (p *property) noteCall(rt *rapid.T) {
+	p.cases.note(rt)
+	rt.Cleanup(func() { p.hasFailed = p.hasFailed || rt.Failed() }) // the property may also fail by a check of its own
+	if p.found != nil && p.found.isOver(rt, p.cases.begun) {
+		p.found, p.wasStuck = nil, false
+	}
+}
+
+// isShrinking reports whether rapid has made a case from one that has failed. A panic of the property does not set hasFailed.
+func (p *property) isShrinking(rt *rapid.T) bool {
+	return isStored(rt) && (p.hasFailed || !p.cases.mayBeOfFile(rt))
+}
+
+// A pass is a run of a scenario file that has not failed. It is reported at the end, because other draws may still fail.
+type pass struct {
+	reporter
+	run   *outcome.Outcome
+	saved draws // those in the file
+}
+
+// again says how to repeat a failure of which no file is saved.
+func (p *property) again() string {
+	if p.isFuzzed {
+		return "with the same input of the fuzz test"
+	}
+	return "with the -rapid.seed that rapid names above"
+}
+
+// properties has the property of each *testing.T that is running.
+var properties sync.Map
+
+// showProgress prints lines of progress until its result is called.
+func (p *property) showProgress() (stop func()) {
+	text, verb := fmt.Sprint(p.coverage.Runs, " cases of rapid have passed"), "searching"
+	if p.hasFailed {
+		text, verb = "a case has failed, and rapid looks for a smaller one", "shrinking"
+	}
+	p.progress.Resume(verb)
+	p.progress.Show(progress.Stage{Text: text})
+	return p.progress.Stop
+}
+
+func propertyOf(t *testing.T, hasCode bool) *property {
+	t.Helper()
+	stored, known := properties.LoadOrStore(t, &property{edits: edits{}})
+	p := stored.(*property)
+	if !known {
+		p.cases, p.isFuzzed = newCaseLog(t.Name()), isFuzzInput()
+		if hasCode && !p.isFuzzed && flagOf[uint64]("seed") == 0 { // rapid does not tell a seed that it has chosen
+			p.inFlight = filepath.Join(t.TempDir(), "scenario.json")
+			announce(t, "if the test binary crashes, rerun with "+cmdline.OnlyScenario(p.inFlight))
+		}
+		p.progress = startProgress(t, "searching")
+		p.progress.Stop() // it runs only inside Run, or a test that looks for leaked goroutines would find its one
+		t.Cleanup(func() {
+			t.Helper()
+			properties.Delete(t)
+			forgetDrawings(t.Name())
+			p.conclude(t)
+		})
+	}
+	return p
+}
+
+// conclude says what the cases of a test have shown.
+func (p *property) conclude(t *testing.T) {
+	t.Helper()
+	switch {
+	case t.Failed(), t.Skipped():
+	case p.firstPass != nil:
+		t.Log(p.firstPass.passedText(p.firstPass.run, search.Nearby{}, chosenFile(), p.drawsNote()))
+	case p.isFuzzed, chosenFile() != "": // one run is no search
+	default:
+		p.concludeSearch(t)
+	}
+}
+
+// drawsNote says with which draws the chosen scenario file has passed.
+func (p *property) drawsNote() string {
+	if p.isFuzzed {
+		return ""
+	}
+	return p.cases.otherDrawsNote(p.firstPass.saved)
+}
+
+func (p *property) concludeSearch(t *testing.T) {
+	t.Helper()
+	result := checkjob.Result{Space: "drawn by rapid", Coverage: &p.coverage}
+	result.SetGate(readGate(t))
+	count, explicit := explicitCount()
+	deadline, limited := t.Deadline()
+	outOfTime := limited && time.Until(deadline) < reserve // rapid then stops early, and passes
+	if explicit && outOfTime && p.coverage.Runs < count {
+		result.Problem = search.CutShort(p.coverage.Runs, count)
+	}
+	tellVerdict(t, checkjob.Decide(&checkjob.Record{Shard: job.Whole, Finished: true, Result: result}))
+}

@@ -1,0 +1,194 @@
+package simtest
+
+import (
+	"os"
+	"testing"
+
+	"driftlock/internal/check/coverage"
+	"driftlock/internal/check/judge"
+	"driftlock/internal/check/outcome"
+	"driftlock/internal/check/report"
+	"driftlock/sim"
+	"driftlock/sim/internal/contexttree"
+
+	"pgregory.net/rapid"
+)
+
+// A runCall is one call of Run. This file has the steps that all phases of Run share.
+type runCall struct {
+	*property
+	t        *testing.T
+	rt       *rapid.T
+	scenario sim.Scenario
+	work     sim.Workload
+	options  []sim.Option
+
+	nth      int     // which call of its case it is, from 1
+	file     string  // the scenario file that the user has chosen, or ""
+	origin   *origin // nil: the scenario does not come from Scenarios
+	reporter reporter
+	account  coverage.Account // of its runs, which count only if rapid goes on after the case
+
+	contexts      contexttree.Snapshot // those of the test before the first run; nil without code
+	sharesContext bool                 // the property has called rt.Context before Run
+	hasFailedRun  bool
+}
+
+// beginCall checks the arguments of Run. Call end on the result.
+func beginCall(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts []sim.Option) *runCall {
+	t.Helper()
+	if w != nil || len(opts) > 0 { // steps need no bubble
+		refuseOuterBubble(rt)
+	}
+	if rt.Name() != t.Name() {
+		rt.Fatalf("simtest.Run needs the *testing.T of %s, not that of %s: call rapid.Check inside t.Run",
+			rt.Name(), t.Name())
+	}
+	file := chosenFile()
+	if file != "" {
+		sc = loadChosen(t, file)
+	}
+	if err := sc.Check(); err != nil {
+		rt.Fatalf("the scenario is not valid:\n%v", err)
+	}
+	r := newReporter(t, w, opts)
+	refuseControl(t, "Run", opts)
+	p := propertyOf(t, r.hasCode)
+	p.noteCall(rt)
+	c := &runCall{property: p, t: t, rt: rt, scenario: sc, work: w, options: opts, nth: p.cases.calls, file: file}
+	c.origin = originOf(t.Name(), sc, p.edits)
+	c.reporter = r.with(r.judge.WithProgress(p.progress))
+	return c
+}
+
+// end frees what the runs have needed.
+func (c *runCall) end() {
+	c.reporter.judge.Close()
+	// A goroutine outside of the simulation may have derived a context too. A test that passes may need its cancellation.
+	switch {
+	case c.contexts == nil:
+	case c.hasFailedRun:
+		c.contexts.DetachNew(c.t.Context())
+	case !c.sharesContext:
+		c.contexts.DetachNew(c.rt.Context())
+	}
+}
+
+// guardContexts lets the workload use the contexts of the test and of a case: see package contexttree.
+func (c *runCall) guardContexts(rt *rapid.T) {
+	if c.contexts == nil {
+		c.contexts = contexttree.Take(c.t.Context())
+	}
+	ctx := rt.Context() // rapid makes it at the first call
+	c.sharesContext = c.contexts[ctx] && ctx != c.ownContext
+	if !c.sharesContext {
+		c.ownContext = ctx
+	}
+	ctx.Done()
+	c.contexts[ctx] = true
+}
+
+// run runs the scenario. It does not return if the run ends the case or the test in a way that rapid cannot shrink.
+func (c *runCall) run() judge.Ruling {
+	c.t.Helper()
+	if c.hasGivenUpShrinking() {
+		c.rt.Fatal("a smaller case was stuck, so no more are tried")
+	}
+	defer c.showProgress()()
+	if c.reporter.hasCode {
+		c.guardContexts(c.rt)
+	}
+	scope := judge.OwnFaults
+	if c.file != "" {
+		scope = judge.AsItIs
+	}
+	words := wordsRead(c.rt)
+	ruling := c.judge().Rule(c.scenario, scope)
+	if isStuck(ruling.Final) {
+		c.wasStuck = true
+		contexttree.AbandonWaiters(c.rt.Context()) // or the run would go on beside the next case
+	} else if wordsRead(c.rt) != words {
+		c.drawsInWorkload = true
+	}
+	c.skipIfInvalid(ruling.Final)
+	c.hasFailedRun = ruling.Final.Failed()
+	c.stopIfUnshrinkable(ruling.Final)
+	return ruling
+}
+
+// hasGivenUpShrinking reports whether the case is a try of rapid after another try was stuck, on the way to a different failure.
+func (c *runCall) hasGivenUpShrinking() bool {
+	isFailureStuck := c.found != nil && isStuck(c.found.best)
+	return c.wasStuck && !isFailureStuck && isStored(c.rt) && !isLogged(c.rt)
+}
+
+func (c *runCall) judge() judge.Judge {
+	return c.reporter.judge.WithAccount(&c.account).Watched(judge.Watch{BeforeRun: c.keepInFlight})
+}
+
+func (c *runCall) keepInFlight(sc sim.Scenario) {
+	if c.inFlight == "" {
+		return
+	}
+	if err := os.WriteFile(c.inFlight, sc.AppendJSON(nil), 0o666); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// skipIfInvalid skips the case if the workload has asked for that, or if its failure is the scenario's fault.
+func (c *runCall) skipIfInvalid(o *outcome.Outcome) {
+	c.t.Helper()
+	switch {
+	case !o.Failed():
+	case c.scenario.Source == drawnSource && o.HasMismatchedTTL():
+		c.coverage.Mismatched++
+		c.judge().Settle(o)
+		c.coverage.Account.Join(&c.account)
+		c.rt.Skip("the scenario was drawn for another TTL than the code's")
+	case o.Panic != nil && isSkip(o.Panic.Value):
+		panic(o.Panic.Value)
+	}
+}
+
+// stopIfUnshrinkable ends the test after a failure with which rapid cannot help.
+func (c *runCall) stopIfUnshrinkable(o *outcome.Outcome) {
+	c.t.Helper()
+	isWrongTest := o.Failure == outcome.Unsimulated || o.Failure == outcome.Misused
+	switch {
+	case isWrongTest && c.found == nil:
+		c.t.Fatal(report.Of(o, inSomeCase, nil))
+	case o.Failure == outcome.Exited, o.Failure == outcome.Marked: // t has failed, so rapid could not go on
+		if c.found != nil {
+			c.t.Error(report.Of(c.found.best, inSomeCase, nil) + "The next failure has ended the shrinking of this one.")
+		}
+		_, footer := c.reporter.save(savedFile{}, o, nil, c.again())
+		c.t.Fatal(report.Of(o, inSomeCase, nil) + footer +
+			"Call p.Fatalf instead, so that rapid can shrink the case and save its inputs.")
+	}
+}
+
+// pass adds a run to what the property has covered.
+func (c *runCall) pass(ruling judge.Ruling) answer {
+	if !isFinalCase(c.t, c.rt) {
+		j := c.judge()
+		j.WarnOf(ruling.Final, true)
+		c.coverage.Add(j.Test(), ruling.Final)
+		c.coverage.Account.Join(&c.account)
+	}
+	if c.file != "" && c.firstPass == nil {
+		c.firstPass = &pass{c.reporter, ruling.Final.Keep(), parseDraws(c.scenario.RapidDraws)}
+	}
+	return answer{verdict: ruling.Original.Verdict}
+}
+
+// fail makes a run the failure that the property keeps.
+func (c *runCall) fail(o *outcome.Outcome) answer {
+	c.clocks.add(&o.Scenario, c.origin)
+	c.found.best, c.found.call = o, c
+	return answer{failure: o.Kind()}
+}
+
+// hasOnlyScenario reports whether the case has drawn nothing but its scenario so far. It is false if that is not known.
+func (c *runCall) hasOnlyScenario() bool {
+	return c.origin != nil && c.origin.words > 0 && c.origin.words == wordsRead(c.rt)
+}

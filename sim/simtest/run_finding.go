@@ -1,0 +1,120 @@
+package simtest
+
+// Rapid knows only the stack and the message of a failure, and all failures of Run have one stack. It also shrinks each
+// random word bit by bit, although few of those bits change the scenario: 4,000 cases may have 130 scenarios. So the
+// property keeps the failure itself, and answers from memory where a run would tell nothing new. Such an answer always
+// ends the case, because the code after Run may need what the workload has done.
+
+import (
+	"errors"
+	"slices"
+
+	"driftlock/internal/check/outcome"
+	"driftlock/sim/world"
+
+	"pgregory.net/rapid"
+)
+
+// rapidBudget is what rapid's runs may cost, in events, if Run can shrink the rest by itself.
+const rapidBudget = 100_000
+
+// A finding is the failure of Run that rapid shrinks.
+type finding struct {
+	best      *outcome.Outcome // the last run that has failed like the first
+	call      *runCall         // that has made it
+	firstCase int              // the number of the case that has failed first
+
+	// tried has the results of the first call in cases that have drawn only their scenario, by the choices of that draw. It is
+	// nil unless rapid is shrinking.
+	tried map[string]trial
+	cost  int // of the runs since the first failure
+}
+
+// A trial is what the runs of one scenario have shown.
+type trial struct {
+	failure string // "": the scenario passes, or fails in another way
+	runs    int
+}
+
+// newFinding is for the first failure. Rapid shrinks that of a random case, but not that of a fail file.
+func newFinding(firstCase int, isRandom bool) *finding {
+	f := &finding{firstCase: firstCase}
+	if isRandom {
+		f.tried = map[string]trial{}
+	}
+	return f
+}
+
+// isOver reports whether a case belongs to a later rapid.Check, as in a test that has expected the failure. Rapid makes only
+// one random case after a failure, to repeat it.
+func (f *finding) isOver(rt *rapid.T, number int) bool {
+	return !isStored(rt) && number > f.firstCase+1
+}
+
+// isLike reports whether a run may stand for the failure. Any violation may stand for another. An assertion must have the
+// same stack, as in rapid.
+func (f *finding) isLike(o *outcome.Outcome) bool {
+	switch {
+	case o.Failure != f.best.Failure:
+		return false
+	case o.Violation != nil:
+		return true
+	case o.Panic != nil:
+		return slices.Equal(o.PanicFrames(), f.best.PanicFrames())
+	}
+	return o.Kind() == f.best.Kind() && isStuck(o) == isStuck(f.best)
+}
+
+// wouldBeStuck reports whether a call repeats the one that was stuck. Rapid tries no other case after that: see recall.
+func (f *finding) wouldBeStuck(c *runCall) bool { return isStuck(f.best) && c.nth == f.call.nth }
+
+// recall returns the answer to a call that needs no run.
+func (f *finding) recall(c *runCall) (_ answer, isKnown bool) {
+	if f.wouldBeStuck(c) { // rapid does not shrink a failure that it repeats with another message
+		return answer{failure: "a run is stuck, and is not shrunk"}, true
+	}
+	if isStored(c.rt) && isLogged(c.rt) { // shrinking is over, or the user wants to see each run
+		f.tried = nil
+	}
+	if !f.mayRemember(c) {
+		return answer{}, false
+	}
+	earlier := f.tried[c.origin.choices()]
+	if earlier.failure != "" { // the second run is how rapid notices a failure that does not recur
+		return answer{failure: earlier.failure}, earlier.runs >= 2
+	}
+	isBeyondBudget := f.isSpent() && c.hasOnlyScenario()
+	return answer{refusal: "simtest.Run has left out this case"}, earlier.runs > 0 || isBeyondBudget
+}
+
+// note remembers a run. Equal choices lead to equal draws, so a case with the choices of a trial has drawn nothing else either.
+func (f *finding) note(c *runCall, o *outcome.Outcome) {
+	f.cost += c.reporter.judge.Cost()
+	if !f.mayRemember(c) {
+		return
+	}
+	choices := c.origin.choices()
+	earlier, isKnown := f.tried[choices]
+	if !isKnown && !c.hasOnlyScenario() {
+		return
+	}
+	result := trial{runs: earlier.runs + 1}
+	if f.isLike(o) {
+		result.failure = o.Kind()
+	}
+	f.tried[choices] = result
+}
+
+// mayRemember is false if the failure is that of a later call in its case, because the first call must then return.
+func (f *finding) mayRemember(c *runCall) bool {
+	areFirstCalls := c.nth == 1 && f.call.nth == 1
+	return f.tried != nil && areFirstCalls && c.origin != nil && !c.drawsInWorkload
+}
+
+// isSpent reports whether rapid has had its share of the shrinking. For a test's own check it has no limit, because only
+// rapid may take machines away then.
+func (f *finding) isSpent() bool {
+	return f.cost > rapidBudget && (&counterexample{Outcome: f.best}).isOfInvariant()
+}
+
+func isStuck(o *outcome.Outcome) bool { return errors.Is(o.Err, world.ErrStuck) }

@@ -1,0 +1,115 @@
+package simtest
+
+import (
+	"context"
+	"reflect"
+	"strings"
+
+	"driftlock/internal/check/diagnosis"
+	"driftlock/internal/check/outcome"
+	"driftlock/internal/check/report"
+	"driftlock/internal/text/prose"
+	"driftlock/sim"
+	"driftlock/sim/explain"
+	"driftlock/sim/story"
+)
+
+// inSomeCase is the place of a failure that was not shrunk to its end.
+const inSomeCase = "in a case of rapid"
+
+var drawBeforeRun = prose.RowOf("Hint:", "draw all values before Run, or use p.Rand. The workload draws from rapid, so another "+
+	"run of this scenario gets other values. Therefore the cause is not known, and no scenario is saved")
+
+// reportOf returns the report of a run that has failed in the final case.
+func (c *runCall) reportOf(o *outcome.Outcome) string {
+	c.t.Helper()
+	c.reported = true
+	if isFuzzWorker() { // the fuzzer shrinks its input by running it many times, for at most 10 s each
+		return report.Of(o, "in an input of the fuzzer", nil) + "Run the input again for the cause and a saved scenario."
+	}
+	if c.drawsInWorkload && c.file == "" {
+		return report.Of(o, inSomeCase, nil, drawBeforeRun)
+	}
+	defer c.showProgress()()
+	r := c.reporter
+	if c.rt.Failed() && c.found != nil && reflect.DeepEqual(c.found.best.Scenario, o.Scenario) {
+		// The code calls rt.Fatalf, so each experiment would add a line to the log. The same case has run silently.
+		silent := c.found.call
+		c.guardContexts(silent.rt)
+		r = newReporter(c.t, silent.work, c.options)
+		defer r.judge.Close()
+	}
+	if r.hasCode {
+		r.draws = c.cases.drawsOf(c.rt)
+	}
+	if c.file != "" {
+		return r.failedText(o, c.file)
+	}
+	return c.diagnose(r, counterexample{Outcome: o, origin: c.origin})
+}
+
+// reportOfVanished returns the report of the failure that the property keeps, if the final case has not shown it.
+func (c *runCall) reportOfVanished() string {
+	c.reported = true
+	if c.drawsInWorkload {
+		return report.Of(c.found.best, inSomeCase, nil, drawBeforeRun)
+	}
+	return report.Of(c.found.best, inSomeCase, nil) + diagnosis.Vanished(c.found.best).Unrepeatable
+}
+
+// diagnose shrinks the case that rapid has shrunk further, saves it, and returns its report.
+func (p *property) diagnose(r reporter, c counterexample) string {
+	where := "in the shrunk case"
+	if name := seedName(c.Scenario); name != "" {
+		where = "in " + name
+	} else if p.wasStuck {
+		where = inSomeCase
+	}
+	if p.wasStuck && !isStuck(c.Outcome) {
+		c.note("rapid has stopped shrinking, because a smaller case waited for something outside of the simulation")
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), shrinkTime(r.t))
+	defer cancel()
+	share, endShare := context.WithTimeout(ctx, shrinkTime(r.t)/3)
+	defer endShare()
+	c.preferDefaults(share, r.diagnoser)
+	c.preferWorstClocks(ctx, r.diagnoser)
+	c.noteDrawnBuffer(r.hasCode)
+	c.Scenario.ClockBound = widest(c.Scenario.ClockBound, p.clocks.boundAt(c.origin))
+	smallest := c.smallest(r.hasCode)
+	r.isProperty, r.isFuzzed = true, p.isFuzzed
+	shrink := func(d diagnosis.Diagnoser, f *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
+		return d.ShrinkWithin(ctx, smallest, f)
+	}
+	var b strings.Builder
+	b.WriteString(r.diagnose(c.Outcome, where, p.again(), shrink, nil).Report)
+	for _, note := range c.notes {
+		story.Para(&b, "Note:    ", note)
+	}
+	return b.String()
+}
+
+// reportAfterCase is for a run that has passed in the final case. If no later call of Run reports a failure, it reports the
+// failure that has vanished. Without one, the property has failed by a check of its own, and the run is saved and drawn.
+func (c *runCall) reportAfterCase(passed *outcome.Outcome) {
+	c.t.Helper()
+	c.rt.Cleanup(func() {
+		c.t.Helper()
+		isPassedInput := c.isFuzzed && !c.rt.Failed()
+		if c.reported || isPassedInput || isFuzzWorker() {
+			return
+		}
+		c.reported = true
+		r := c.reporter
+		switch {
+		case c.found != nil:
+			c.rt.Log(c.reportOfVanished())
+		case c.file != "":
+			c.rt.Log(r.trace(passed) + r.footer(passed, c.file, nil))
+		default:
+			r.draws = c.cases.drawsOf(c.rt)
+			_, footer := r.save(savedFile{}, passed, nil, c.again())
+			c.rt.Log("the property failed by a check of its own, which would be explained if it called p.Fatalf\n\n" + footer)
+		}
+	})
+}

@@ -1,0 +1,256 @@
+package simtest_test
+
+import (
+	"context"
+	"flag"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/child"
+	"driftlock/internal/testkit/machines"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+
+	"pgregory.net/rapid"
+)
+
+// onePercent draws clocks for which a factor of 0.01 is too small, and 0.02 is enough.
+func onePercent(rt *rapid.T, factor string) sim.Scenario {
+	space := sim.Drift(10_000 * clock.PPM).TTL(10 * time.Second).Buffer(2 * time.Millisecond)
+	return simtest.Scenarios(space.Factor(factor)).Draw(rt, "scenario")
+}
+
+func useWholeLease(p *sim.Process) {
+	if token, err := p.Lock().Acquire(p.Context(), "k", 10*time.Second); err == nil {
+		p.Sleep(token.Remaining())
+	}
+}
+
+// countingRuns returns a workload that also counts the runs in which it is used.
+func countingRuns(runs *int, work sim.Workload) sim.Workload {
+	return func(p *sim.Process) {
+		if p.Name() == "c1" {
+			*runs++
+		}
+		work(p)
+	}
+}
+
+func TestRunReportsViolationThatDoesNotRecur(t *testing.T) {
+	machines.Exclude(t)
+	for name, later := range map[string]sim.Workload{
+		"passes":  func(*sim.Process) {},
+		"differs": func(p *sim.Process) { p.Fatalf("another failure") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			child.Fails(t, func() {
+				next := func(p *sim.Process) {
+					defer p.Critical("work")()
+					p.Sleep(time.Second)
+				}
+				rapid.Check(t, func(rt *rapid.T) {
+					work := next
+					next = later
+					simtest.Run(t, rt, scenario.Plain(2, 1), work)
+				})
+			}, "Broken: c2 entered", "can't be shrunk or repeated", "simtest/full", "!check of its own")
+		})
+	}
+}
+
+func TestRunKeepsItsAssertion(t *testing.T) {
+	forbid := func(p *sim.Process, isWrong bool, what string) {
+		if isWrong {
+			p.Fatalf("%s", what)
+		}
+	}
+	child.Fails(t, func() {
+		isFound := false
+		rapid.Check(t, func(rt *rapid.T) {
+			before := rapid.IntRange(0, 100).Draw(rt, "before")
+			sc := simtest.Scenarios(sim.DriftCovered().Clients(1, 1).Nodes(1, 1)).Draw(rt, "scenario")
+			after := rapid.IntRange(0, 100).Draw(rt, "after")
+			losesMoney := before >= 7 && after >= 3
+			isFound = isFound || losesMoney
+			simtest.Run(t, rt, sc, func(p *sim.Process) {
+				forbid(p, losesMoney, "money is lost")
+				forbid(p, isFound && before == 0, "empty batch")
+				if isFound && after == 0 {
+					simredis.Client(p, "Z")
+				}
+			})
+		})
+	}, "draw before: 7 ", "draw after: 3 ", "money is lost", "!empty batch")
+}
+
+// Rapid meets a failure of Run while it shrinks a panic of the property.
+func TestRunLeavesOwnFailureToRapid(t *testing.T) {
+	child.Fails(t, func() {
+		isFound := false
+		rapid.Check(t, func(rt *rapid.T) {
+			n := rapid.IntRange(0, 100).Draw(rt, "n")
+			simtest.Run(t, rt, scenario.Plain(1, 1), func(p *sim.Process) {
+				if isFound && n == 0 {
+					p.Fatalf("empty batch")
+				}
+			})
+			if n >= 7 {
+				isFound = true
+				panic("too many")
+			}
+		})
+	}, "draw n: 7 ", "check of its own", "!empty batch")
+}
+
+func TestRunWaitsOnceForStuckRun(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	for name, want := range map[string]string{"first": `may not wait for t.Context\(\)`, "smaller": "too many.*stopped shrinking"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			child.Fails(t, func() {
+				waits, mayWait := make(chan bool, 100), name == "first"
+				defer func() { t.Log("waits:", len(waits)) }()
+				rapid.Check(t, func(rt *rapid.T) {
+					n := rapid.IntRange(0, 100).Draw(rt, "n")
+					simtest.Run(t, rt, scenario.Plain(1, 1), func(p *sim.Process) {
+						if name == "smaller" && n >= 7 {
+							mayWait = true
+							p.Fatalf("too many")
+							return
+						}
+						for mayWait {
+							waits <- true
+							ctx, cancel := context.WithTimeout(rt.Context(), time.Second)
+							select {
+							case <-rt.Context().Done():
+							case <-ctx.Done():
+							}
+							cancel()
+						}
+					})
+				})
+			}, want, "waits: 1 ", "!fatal error", "!flaky")
+		})
+	}
+}
+
+func TestRunSurvivesContextsOfRapid(t *testing.T) {
+	t.Run("uncancelled", func(t *testing.T) {
+		child.Prints(t, func() {
+			rapid.Check(t, func(rt *rapid.T) {
+				for range 2 {
+					simtest.Run(t, rt, scenario.Plain(1, 1), func(p *sim.Process) {
+						ctx, cancel := context.WithCancel(rt.Context())
+						if _, err := p.Lock().TryAcquire(ctx, "k", 10*time.Second); err != nil {
+							p.Fatalf("%v", err)
+						}
+						_, _ = ctx.Done(), cancel
+					})
+				}
+			})
+		}, "--- PASS", "!fatal error", "!--- FAIL")
+	})
+	t.Run("hang", func(t *testing.T) {
+		child.Fails(t, func() {
+			rapid.Check(t, func(rt *rapid.T) {
+				outer, cancel := context.WithCancel(rt.Context())
+				defer cancel()
+				simtest.Run(t, rt, scenario.Plain(1, 1), func(*sim.Process) {
+					ctx, cancel := context.WithCancel(outer)
+					defer cancel()
+					<-ctx.Done()
+				})
+			})
+		}, "did not reach its end", "Stack:", "!fatal error")
+	})
+	t.Run("experiments", func(t *testing.T) {
+		child.Fails(t, func() {
+			rapid.Check(t, func(rt *rapid.T) {
+				simtest.Run(t, rt, scenario.Plain(1, 1), func(*sim.Process) {
+					_, cancel := context.WithCancel(rt.Context())
+					defer cancel()
+					rt.Fatalf("wrong")
+				})
+			})
+		}, "Cause:", "!fatal error")
+	})
+}
+
+func TestRunAdvisesToDrawFirst(t *testing.T) {
+	child.Fails(t, func() {
+		rapid.Check(t, func(rt *rapid.T) {
+			simtest.Run(t, rt, scenario.Plain(1, 1), func(p *sim.Process) {
+				if n := rapid.IntRange(0, 100).Draw(rt, "n"); n >= 7 {
+					p.Fatalf("%d is too many", n)
+				}
+			})
+		})
+	}, " 7 is too many", "Hint: draw all values before Run", "!Cause:", "!overrun")
+}
+
+func TestRunSparesKnownScenarios(t *testing.T) {
+	child.Fails(t, func() {
+		runs := map[string]int{}
+		rapid.Check(t, func(rt *rapid.T) {
+			sc := onePercent(rt, "0.01")
+			text, isFinal, count := string(sc.AppendJSON(nil)), t.Failed(), 0
+			defer func() {
+				runs[text] += count
+				if !isFinal && runs[text] > 10 { // a few choices give the same scenario
+					t.Log("a scenario is repeated")
+				}
+			}()
+			simtest.Run(t, rt, sc, countingRuns(&count, useWholeLease))
+			if count == 0 {
+				t.Log("Run has returned without a run")
+			}
+		})
+	}, "Cause: the clock", "!is repeated", "!without a run", "!flaky")
+}
+
+func TestRunTakesOverFromRapidAtItsBudget(t *testing.T) {
+	testkit.Slow(t)
+	child.Fails(t, func() {
+		runs := 0
+		rapid.Check(t, func(rt *rapid.T) {
+			if t.Failed() {
+				t.Log("rapid has made fewer than 40 runs:", runs < 40, runs)
+			}
+			simtest.Run(t, rt, onePercent(rt, "0.01"), countingRuns(&runs, func(p *sim.Process) {
+				useWholeLease(p)
+				for range 3000 {
+					p.Logf("busy")
+				}
+			}))
+		})
+	}, "40 runs: true", "Cause: the clock", "!flaky")
+}
+
+// An expectedFailure lets a property fail without failing its test.
+type expectedFailure struct {
+	*testing.T
+	failed bool
+}
+
+func (t *expectedFailure) Errorf(string, ...any) { t.failed = true }
+func (t *expectedFailure) Logf(string, ...any)   {}
+func (t *expectedFailure) Log(...any)            {}
+func (t *expectedFailure) FailNow()              {}
+func (t *expectedFailure) Failed() bool          { return t.failed }
+
+// The second property begins with the fail file of the first.
+func TestRunForgetsFailureOfEarlierProperty(t *testing.T) {
+	child.Prints(t, func() {
+		t.Chdir(t.TempDir())
+		flag.Set("rapid.nofailfile", "false")
+		first := &expectedFailure{T: t}
+		rapid.Check(first, func(rt *rapid.T) { simtest.Run(t, rt, onePercent(rt, "0.01"), nil) })
+		rapid.Check(t, func(rt *rapid.T) { simtest.Run(t, rt, onePercent(rt, "0.02"), nil) })
+		t.Log("the first has failed:", first.failed)
+	}, "failed: true", "--- PASS")
+}
