@@ -45,11 +45,11 @@ func (f *diffFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	a, err := sources.A.Run(printPanics)
+	b, err := sources.B.Run(printPanics) // first, so that the refusal of a test's file says how to apply --set
 	if err != nil {
 		return err
 	}
-	b, err := sources.B.Run(printPanics)
+	a, err := sources.A.Run(printPanics)
 	if err != nil {
 		return err
 	}
@@ -57,6 +57,8 @@ func (f *diffFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	a.WriteLockNote(prose(cmd))
+	b.WriteLockNote(prose(cmd))
 	if f.json {
 		err = job.WriteJSON(cmd.OutOrStdout(), c)
 	} else {

@@ -55,6 +55,9 @@ func (r *Run) Report(program []string) Report {
 		Unexpected:  r.Unexpected(),
 		Argv:        append(program, r.RunArgs()...),
 	}
+	if note := r.lockNote(); note != "" {
+		report.Warnings = append([]string{note}, v.Warnings...)
+	}
 	if r.Scenario.Expect != nil {
 		report.Expected = new(report.Unexpected == nil)
 	}

@@ -75,6 +75,7 @@ func (r *Run) WriteSummary(w io.Writer) error {
 	if how := r.Unexpected(); how != nil {
 		story.Para(w, "Expect:  ", `The run differs from the file's "expect": `+strings.Join(how, "; ")+".")
 	}
+	r.WriteLockNote(w)
 	return story.Explanation(w, r.Why())
 }
 

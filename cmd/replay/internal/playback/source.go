@@ -31,6 +31,8 @@ type Source struct {
 	Set      []string // the changes that Scenario already has
 	Scenario scenario.Scenario
 	Recorded *history.History // not nil: the run has happened, and is only judged
+
+	unchanged *scenario.Scenario // Scenario without Set; nil: there are no changes
 }
 
 // Load reads a file, "-" for stdin, a name of the catalogue or its beginning, SPACE:SEED, RECORD:SEED,
@@ -46,10 +48,19 @@ func Load(name string, stdin io.Reader, set ...string) (s Source, err error) {
 // With returns a source in which more fields are set, each given as FIELD=VALUE.
 func (s Source) With(set []string) (_ Source, err error) {
 	if len(set) > 0 {
+		s.unchanged = new(s.original())
 		s.Set, s.Recorded = slices.Concat(s.Set, set), nil
 	}
 	s.Scenario, err = lookup.Change(s.Scenario, set)
 	return s, err
+}
+
+// original returns the scenario as it was read.
+func (s Source) original() scenario.Scenario {
+	if s.unchanged != nil {
+		return *s.unchanged
+	}
+	return s.Scenario
 }
 
 // AboutRapidsSeed is for a user who gives replay what rapid has printed.
@@ -141,21 +152,6 @@ func (s Source) RunArgs() []string {
 		args = append(args, "--set", change)
 	}
 	return args
-}
-
-// Runnable returns an error if the clients' code is in a test, and not in the scenario.
-func (s Source) Runnable() error {
-	if slices.ContainsFunc(s.Scenario.Clients, func(c scenario.Client) bool { return len(c.Steps) > 0 }) {
-		return nil
-	}
-	file := "FILE"
-	if path, err := filepath.Abs(s.Name); err == nil && s.Name != "-" {
-		file = path
-	}
-	test := cmdline.Test{Name: s.Scenario.Name, Platform: s.Scenario.ReplayTest}
-	test.Replay = cmdline.Join(cmdline.ReplayWords()...)
-	return fmt.Errorf("%s: no client has steps, so what they do is in the code of a test. "+
-		"Run it in the folder of that test: %s", s.Name, test.WithScenario(file))
 }
 
 var notInFileName = regexp.MustCompile(`[^\w.+-]+`)
