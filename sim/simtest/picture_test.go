@@ -26,7 +26,7 @@ func TestPictureFiles(t *testing.T) {
 		{"new/", "TestOne", "new/TestOne.html"},
 		{dir, "TestOne/x", filepath.ToSlash(dir) + "/TestOne-x.html"},
 	} {
-		if got := pictureOf(c.asked, strings.ReplaceAll(c.test, " ", "_")); got != c.want {
+		if got := outputOf(c.asked, strings.ReplaceAll(c.test, " ", "_"), ".html"); got != c.want {
 			t.Errorf("with -driftlock.html=%s, %s is drawn in %s, want %s", c.asked, c.test, got, c.want)
 		}
 	}

@@ -148,7 +148,7 @@ func (r reporter) saveAtOnce(where string, sc sim.Scenario) (file savedFile) {
 // save saves a scenario in place of an earlier one, unless rapid's flags forbid it. It returns the last lines of its report.
 func (r reporter) save(earlier savedFile, o *outcome.Outcome, why *explain.Explanation, again string) (_ savedFile, footer string) {
 	if !r.savesFailures() {
-		return earlier, "Rerun:   " + again + "\n" + r.picture(o, again, why)
+		return earlier, r.viewsOfFailure(o, "") + "Rerun:   " + again + "\n" + r.picture(o, again, why)
 	}
 	sc := r.labelled(o.Scenario)
 	file, err := earlier.replace(r.t.Name(), sc)
@@ -169,15 +169,16 @@ func (r reporter) save(earlier savedFile, o *outcome.Outcome, why *explain.Expla
 // footer returns the way back to a failure, and the file of its picture.
 func (r reporter) footer(o *outcome.Outcome, file string, why *explain.Explanation) string {
 	test := cmdline.TestNamed(r.t.Name())
+	views := r.viewsOfFailure(o, file)
 	if replay := test.ReplayRun(file); replay != "" && !r.hasCode && o.Failure == outcome.Violated && hasSteps(o.Scenario) {
-		text := r.moment(o) + "Replay:  " + replay + "\n"
+		text := views + "Replay:  " + replay + "\n"
 		if *htmlFlag != "" {
 			text += r.picture(o, replay, why)
 		}
 		return text
 	}
 	rerun := test.WithScenario(file)
-	return r.moment(o) + fmt.Sprintf("Rerun:   %s\nDebug:   %s\n", rerun, test.Debugger(file)) + r.picture(o, rerun, why)
+	return views + fmt.Sprintf("Rerun:   %s\nDebug:   %s\n", rerun, test.Debugger(file)) + r.picture(o, rerun, why)
 }
 
 func hasSteps(sc sim.Scenario) bool {

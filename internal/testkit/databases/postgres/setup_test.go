@@ -204,7 +204,7 @@ func TestPassOfAFailureFromAnotherVersionShowsNoFix(t *testing.T) {
 	childPrints(t, func() {
 		sc, file := plain(1), filepath.Join(t.TempDir(), "old.json")
 		sc.Clients[1].Store = "PostgreSQL 9"
-		sc.SavedBy = 1
+		sc.SavedBy, sc.About = 1, "c1 failed in this scenario."
 		os.WriteFile(file, sc.AppendJSON(nil), 0o666)
 		t.Setenv("DRIFTLOCK_SCENARIO", file)
 		simtest.Check(t, sim.Service(), execute("pgx", dsn, "SELECT 1"), host(t))
