@@ -23,10 +23,10 @@ type runCall struct {
 	work     sim.Workload
 	options  []sim.Option
 
-	nth      int     // which call of its case it is, from 1
-	file     string  // the scenario file that the user has chosen, or ""
-	origin   *origin // nil: the scenario does not come from Scenarios
-	reporter reporter
+	nth      int              // which call of its case it is, from 1
+	file     string           // the scenario file that the user has chosen, or ""
+	origin   *origin          // nil: the scenario does not come from Scenarios
+	reporter reporter         // the zero value until prepare
 	account  coverage.Account // of its runs, which count only if rapid goes on after the case
 
 	contexts      contexttree.Snapshot // those of the test before the first run; nil without code
@@ -37,7 +37,8 @@ type runCall struct {
 // beginCall checks the arguments of Run. Call end on the result.
 func beginCall(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts []sim.Option) *runCall {
 	t.Helper()
-	if w != nil || len(opts) > 0 { // steps need no bubble
+	hasCode := w != nil || len(opts) > 0
+	if hasCode { // steps need no bubble
 		refuseOuterBubble(rt)
 	}
 	if rt.Name() != t.Name() {
@@ -51,18 +52,30 @@ func beginCall(t *testing.T, rt *rapid.T, sc sim.Scenario, w sim.Workload, opts 
 	if err := sc.Check(); err != nil {
 		rt.Fatalf("the scenario is not valid:\n%v", err)
 	}
-	r := newReporter(t, w, opts)
 	refuseControl(t, "Run", opts)
-	p := propertyOf(t, r.hasCode)
+	p := propertyOf(t, hasCode)
 	p.noteCall(rt)
 	c := &runCall{property: p, t: t, rt: rt, scenario: sc, work: w, options: opts, nth: p.cases.calls, file: file}
 	c.origin = originOf(t.Name(), sc, p.edits)
-	c.reporter = r.with(r.judge.WithProgress(p.progress))
 	return c
 }
 
-// end frees what the runs have needed.
+// prepare makes what runs and reports need. An answer from memory does without.
+func (c *runCall) prepare() {
+	c.t.Helper()
+	r := newReporter(c.t, c.work, c.options)
+	c.reporter = r.with(r.judge.WithProgress(c.progress))
+	if r.hasCode {
+		c.contexts = contexttree.Take(c.t.Context())
+		c.guardContext(c.rt)
+	}
+}
+
+// end frees what prepare has made.
 func (c *runCall) end() {
+	if c.reporter.t == nil {
+		return
+	}
 	c.reporter.judge.Close()
 	// A goroutine outside of the simulation may have derived a context too. A test that passes may need its cancellation.
 	switch {
@@ -74,11 +87,8 @@ func (c *runCall) end() {
 	}
 }
 
-// guardContexts lets the workload use the contexts of the test and of a case: see package contexttree.
-func (c *runCall) guardContexts(rt *rapid.T) {
-	if c.contexts == nil {
-		c.contexts = contexttree.Take(c.t.Context())
-	}
+// guardContext lets the workload use the context of a case: see package contexttree.
+func (c *runCall) guardContext(rt *rapid.T) {
 	ctx := rt.Context() // rapid makes it at the first call
 	c.sharesContext = c.contexts[ctx] && ctx != c.ownContext
 	if !c.sharesContext {
@@ -95,9 +105,7 @@ func (c *runCall) run() judge.Ruling {
 		c.rt.Fatal("a smaller case was stuck, so no more are tried")
 	}
 	defer c.showProgress()()
-	if c.reporter.hasCode {
-		c.guardContexts(c.rt)
-	}
+	c.prepare()
 	scope := judge.OwnFaults
 	if c.file != "" {
 		scope = judge.AsItIs

@@ -32,10 +32,11 @@ func (c *runCall) reportOf(o *outcome.Outcome) string {
 	}
 	defer c.showProgress()()
 	r := c.reporter
-	if c.rt.Failed() && c.found != nil && reflect.DeepEqual(c.found.best.Scenario, o.Scenario) {
+	hasRunBefore := c.found != nil && reflect.DeepEqual(c.found.best.Scenario, o.Scenario)
+	if r.hasCode && c.rt.Failed() && hasRunBefore {
 		// The code calls rt.Fatalf, so each experiment would add a line to the log. The same case has run silently.
 		silent := c.found.call
-		c.guardContexts(silent.rt)
+		c.guardContext(silent.rt)
 		r = newReporter(c.t, silent.work, c.options)
 		defer r.judge.Close()
 	}
@@ -48,13 +49,17 @@ func (c *runCall) reportOf(o *outcome.Outcome) string {
 	return c.diagnose(r, counterexample{Outcome: o, origin: c.origin})
 }
 
-// reportOfVanished returns the report of the failure that the property keeps, if the final case has not shown it.
-func (c *runCall) reportOfVanished() string {
-	c.reported = true
-	if c.drawsInWorkload {
-		return report.Of(c.found.best, inSomeCase, nil, drawBeforeRun)
+// reportIfVanished reports the failure that the property keeps, if the final case has ended without showing it.
+func (c *runCall) reportIfVanished() {
+	if c.found == nil || c.reported {
+		return
 	}
-	return report.Of(c.found.best, inSomeCase, nil) + diagnosis.Vanished(c.found.best).Unrepeatable
+	c.reported = true
+	if o := c.found.best; c.drawsInWorkload {
+		c.rt.Log(report.Of(o, inSomeCase, nil, drawBeforeRun))
+	} else {
+		c.rt.Log(report.Of(o, inSomeCase, nil) + diagnosis.Vanished(o).Unrepeatable)
+	}
 }
 
 // diagnose shrinks the case that rapid has shrunk further, saves it, and returns its report.
@@ -89,27 +94,26 @@ func (p *property) diagnose(r reporter, c counterexample) string {
 	return b.String()
 }
 
-// reportAfterCase is for a run that has passed in the final case. If no later call of Run reports a failure, it reports the
-// failure that has vanished. Without one, the property has failed by a check of its own, and the run is saved and drawn.
-func (c *runCall) reportAfterCase(passed *outcome.Outcome) {
+// saveIfOwnCheckFails saves and draws a run that has passed, if the property then fails by a check of its own.
+func (c *runCall) saveIfOwnCheckFails(passed *outcome.Outcome) {
 	c.t.Helper()
+	if c.found != nil || isFuzzWorker() {
+		return
+	}
 	c.rt.Cleanup(func() {
 		c.t.Helper()
 		isPassedInput := c.isFuzzed && !c.rt.Failed()
-		if c.reported || isPassedInput || isFuzzWorker() {
+		if c.reported || isPassedInput {
 			return
 		}
 		c.reported = true
 		r := c.reporter
-		switch {
-		case c.found != nil:
-			c.rt.Log(c.reportOfVanished())
-		case c.file != "":
+		if c.file != "" {
 			c.rt.Log(r.trace(passed) + r.footer(passed, c.file, nil))
-		default:
-			r.draws = c.cases.drawsOf(c.rt)
-			_, footer := r.save(savedFile{}, passed, nil, c.again())
-			c.rt.Log("the property failed by a check of its own, which would be explained if it called p.Fatalf\n\n" + footer)
+			return
 		}
+		r.draws = c.cases.drawsOf(c.rt)
+		_, footer := r.save(savedFile{}, passed, nil, c.again())
+		c.rt.Log("the property failed by a check of its own, which would be explained if it called p.Fatalf\n\n" + footer)
 	})
 }

@@ -213,6 +213,26 @@ func TestRunSparesKnownScenarios(t *testing.T) {
 	}, "Cause: the clock", "!is repeated", "!without a run", "!flaky")
 }
 
+// A further draw turns off the memory of scenarios.
+func TestRunShrinksAlikeFromMemory(t *testing.T) {
+	child.Prints(t, func() {
+		shrunk := func(drawsMore bool) (last string) {
+			rapid.Check(&expectedFailure{T: t}, func(rt *rapid.T) {
+				sc := onePercent(rt, "0.01")
+				if drawsMore {
+					rapid.Bool().Draw(rt, "unused")
+				}
+				last = string(sc.AppendJSON(nil))
+				simtest.Run(t, rt, sc, nil)
+			})
+			return last
+		}
+		if with, without := shrunk(false), shrunk(true); with != without {
+			t.Errorf("rapid ends at\n%s\nand without the memory at\n%s", with, without)
+		}
+	}, "--- PASS")
+}
+
 func TestRunTakesOverFromRapidAtItsBudget(t *testing.T) {
 	testkit.Slow(t)
 	child.Fails(t, func() {
