@@ -1,9 +1,13 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"driftlock/cmd/replay/internal/lookup"
+	"driftlock/internal/sweep"
 )
 
 func fitsTerminal(t *testing.T, text string) {
@@ -15,9 +19,32 @@ func fitsTerminal(t *testing.T, text string) {
 	}
 }
 
-func TestScenariosFitATerminal(t *testing.T) {
-	list := expect(t, "scenarios", 0, "fencing token", "(s, with a number): s01-forward-step")
+func TestHighlightsFitOneScreen(t *testing.T) {
+	list := expect(t, "scenarios", 0, "fencing token", "--all lists", "(s, with a number)")
 	fitsTerminal(t, list)
+	if lines := strings.Count(list, "\n"); lines > 24 {
+		t.Errorf("the list has %d lines:\n%s", lines, list)
+	}
+	for _, h := range highlights {
+		sc, err := lookup.Scenario(h.name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.HasPrefix(h.lesson, "Passes") != sc.Expect.OK {
+			t.Errorf("%s expects ok=%v, but the list says %q", h.name, sc.Expect.OK, h.lesson)
+		}
+	}
+}
+
+func TestScenariosFitATerminal(t *testing.T) {
+	list := expect(t, "scenarios --all", 0, "(s, with a number): s01-forward-step", "ran as expected")
+	fitsTerminal(t, list)
+	words := strings.Fields(list)
+	for _, name := range lookup.Names() {
+		if !slices.Contains(words, name) {
+			t.Errorf("--all does not list %s", name)
+		}
+	}
 	if found := expect(t, "scenarios --find CHRONY", 0, "g4-slew"); strings.Contains(found, "Usual examples") {
 		t.Errorf("--find leaves other scenarios:\n%s", found)
 	}
@@ -46,4 +73,12 @@ func TestSweepEndsWithItsAnswer(t *testing.T) {
 	}
 	expect(t, "tune --clock chrony-limited --clock-error 1h --factor 0.01 --runs 1", 0,
 		"0.01 for chrony-limited clocks that are at most 1h0m0s off")
+}
+
+func TestEachAxisHasAFlag(t *testing.T) {
+	for _, p := range sweep.Parameters {
+		if f := tuneCommand().Flags().Lookup(p.Flag); f == nil || f.Usage == "" {
+			t.Errorf("tune lacks the flag --%s, or its help", p.Flag)
+		}
+	}
 }

@@ -28,9 +28,8 @@ func scenariosCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "scenarios",
 		Short: "List known failures of locks, and the usual examples of Redlock",
-		Long: `scenarios lists failures that locks have had, and the usual examples of Redlock that pass, each
-with a name and what happens. "replay run NAME" runs one. --find and --json also cover the
-other scenarios that pass.`,
+		Long: `scenarios lists a dozen built-in scenarios to begin with, and the groups of the others.
+"replay run NAME" runs one. --all, --find and --json cover the whole catalogue.`,
 		Example: `  {replay} scenarios --find restart`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE:    f.run,
@@ -38,9 +37,9 @@ other scenarios that pass.`,
 	f.view.add(cmd)
 	fl := cmd.Flags()
 	fl.StringVar(&f.find, "find", "", "only scenarios with this `text` in their name or description")
-	fl.BoolVar(&f.all, "all", false, "run the whole catalogue, and compare each run with its expect")
+	fl.BoolVar(&f.all, "all", false, "list the whole catalogue, and check that each scenario ends as expected")
 	fl.BoolVar(&f.print, "print", false, "print the scenario files")
-	cli.Hide(fl, "all", "print", "html")
+	cli.Hide(fl, "print", "html")
 	return cmd
 }
 
@@ -54,8 +53,15 @@ func (f *scenariosFlags) run(cmd *cobra.Command, args []string) error {
 		return errors.New("--html draws one run: use replay run NAME --html FILE")
 	}
 	listed := len(args) == 0 && !f.all && !f.print
-	if listed && !f.view.json {
-		return listScenarios(cmd.OutOrStdout(), chosen, f.find != "")
+	if isTextList := len(args) == 0 && !f.print && !f.view.json; isTextList {
+		switch {
+		case listed && f.find == "":
+			return listHighlights(cmd.OutOrStdout(), chosen)
+		case listed:
+			return listScenarios(cmd.OutOrStdout(), chosen)
+		case len(chosen) > 1:
+			return listAndCheck(cmd, chosen)
+		}
 	}
 	var status error
 	for _, s := range chosen {
@@ -78,6 +84,28 @@ func (f *scenariosFlags) run(cmd *cobra.Command, args []string) error {
 		if r != nil && r.Unexpected() != nil {
 			status = errViolation
 		}
+	}
+	return status
+}
+
+// listAndCheck lists scenarios, runs them, and names those that do not end as expected.
+func listAndCheck(cmd *cobra.Command, chosen []playback.Source) error {
+	if err := listScenarios(cmd.OutOrStdout(), chosen); err != nil {
+		return err
+	}
+	var status error
+	for _, s := range chosen {
+		r, err := s.Run(printPanics)
+		if err != nil {
+			return err
+		}
+		if unexpected := r.Unexpected(); unexpected != nil {
+			cmd.Printf("%s: %s\n", s.Name, strings.Join(unexpected, "; "))
+			status = errViolation
+		}
+	}
+	if status == nil {
+		cmd.Printf("All %d scenarios ran as expected.\n", len(chosen))
 	}
 	return status
 }
