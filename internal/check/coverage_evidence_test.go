@@ -35,10 +35,10 @@ func TestPassNeedsEvidenceOfWork(t *testing.T) {
 	}
 	const lacks = "called the Redis server %s, but no data command succeeded"
 	sp := sim.Service().Calm().Nodes(2, 2)
-	check(t, sp, 20, sends("A CLUSTER SLOTS")).fails(t, fmt.Sprintf(lacks, "A"), "CLUSTER: ")
-	check(t, sp, 20, sends("A PING", "A INCRBY k x")).fails(t, fmt.Sprintf(lacks, "A"), "not an integer")
-	check(t, sp, 20, sends("A SELECT 0")).fails(t, fmt.Sprintf(lacks, "A"))
-	check(t, sp, 20, sends("A GET k", "B INCRBY k x")).fails(t, fmt.Sprintf(lacks, "B"))
+	check(t, sp, 20, sends("A CLUSTER SLOTS")).isRejected(t, fmt.Sprintf(lacks, "A"), "CLUSTER: ")
+	check(t, sp, 20, sends("A PING", "A INCRBY k x")).isRejected(t, fmt.Sprintf(lacks, "A"), "not an integer")
+	check(t, sp, 20, sends("A SELECT 0")).isRejected(t, fmt.Sprintf(lacks, "A"))
+	check(t, sp, 20, sends("A GET k", "B INCRBY k x")).isRejected(t, fmt.Sprintf(lacks, "B"))
 	check(t, sp, 20, sends("A INCRBY k x"), simtest.AllowErrors("A")).passes(t)
 	check(t, sp, 20, sends("A INCRBY k x"), simtest.AllowErrors("INCRBY")).passes(t, "!Warning")
 	check(t, sp, 20, sends("A CLUSTER SLOTS", "A PING")).passes(t, "no-evidence")
@@ -57,7 +57,7 @@ func TestHandlerMustRun(t *testing.T) {
 			c.Close()
 		}
 	}
-	check(t, sim.Service().Calm(), 20, garbles, leaseHost).fails(t, "called leases, but its handler never ran")
+	check(t, sim.Service().Calm(), 20, garbles, leaseHost).isRejected(t, "called leases, but its handler never ran")
 	check(t, sim.Service().Calm(), 20, garbles, leaseHost, simtest.AllowErrors("leases")).passes(t)
 }
 
@@ -92,5 +92,8 @@ func TestLockThatProtectsNothingIsAWarning(t *testing.T) {
 	for seed := range uint64(coverage.EnoughRuns) {
 		s.Seed(seed)
 	}
-	result{failed: s.Control() != nil, text: s.Coverage.Warnings().String()}.passes(t, `also passes without its lock.*\[no-control\]`)
+	if err := s.Control(); err != nil {
+		t.Fatal(err)
+	}
+	says(t, s.Coverage.Warnings().String(), `also passes without its lock.*\[no-control\]`)
 }

@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/check/coverage"
+	"driftlock/internal/check/checkjob"
 	"driftlock/internal/check/diagnosis"
 	"driftlock/internal/check/judge"
 	"driftlock/internal/check/outcome"
 	"driftlock/internal/check/report"
 	"driftlock/internal/check/search"
+	"driftlock/internal/job"
 	"driftlock/internal/run/rules"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
@@ -86,11 +87,12 @@ func violates(o *outcome.Outcome, inv scenario.Invariant) bool {
 	return o.Violation != nil && o.Violation.Invariant == inv
 }
 
-// A result is what Check would make of a workload: the report of its shrunk failure, or the summary of its pass.
+// A result is how some runs have ended, with the report of their failure or else their summary.
 type result struct {
-	failed bool
-	text   string
-	small  sim.Scenario
+	failed  bool // a run has failed
+	text    string
+	small   sim.Scenario
+	verdict checkjob.Status // set only by finish, and only if no run has failed
 }
 
 // check makes the aimed search, and tries some random scenarios: at least one.
@@ -110,42 +112,86 @@ func checkGated(t *testing.T, sp sim.Space, random uint64, w sim.Workload, optio
 	return finish(t, search.New(j, sp.Hosts(j.Config().Hosts...), search.Config{}), random)
 }
 
+// finish goes through the phases of Search.Run with the seeds from 0 to random, and lets checkjob.Decide give the verdict.
 func finish(t *testing.T, s *search.Search, random uint64) result {
 	t.Helper()
 	o := s.Aim(func() bool { return true })
 	for seed := uint64(0); o == nil && seed <= random; seed++ {
 		o = s.Seed(seed)
 	}
-	if o == nil {
-		if failed := s.Coverage.FailedRuns; failed.Unexcused() != 0 {
-			t.Errorf("a pass has lost a failed run: %+v", failed)
-		}
-		if err := s.Coverage.Err("test"); err != nil && random >= coverage.EnoughRuns {
-			return result{failed: true, text: err.Error()}
-		}
-		return result{text: summary(s)}
+	if o != nil {
+		return diagnose(t, s, o)
 	}
-	return diagnose(t, s, o)
+	if err := s.Control(); err != nil {
+		t.Fatalf("the negative control could not run: %v", err)
+	}
+	if o := s.Repeat(); o != nil {
+		return diagnose(t, s, o)
+	}
+	record := checkjob.Record{Shard: job.Whole, Finished: true, Result: checkjob.Result{Space: "test", Coverage: &s.Coverage}}
+	record.Result.SetGate(s.Judge().Gate())
+	v := checkjob.Decide(&record)
+	if v.Status != checkjob.Passed {
+		return result{verdict: v.Status, text: strings.Join(v.Reports, "\n")}
+	}
+	return result{verdict: v.Status, text: summary(s)}
 }
 
 func diagnose(t *testing.T, s *search.Search, o *outcome.Outcome) result {
 	d := shrunk(t, s, o)
-	return result{true, report.Of(d.Outcome, "here", d.Why) + d.Unrepeatable, d.Scenario}
+	return result{failed: true, text: report.Of(d.Outcome, "here", d.Why) + d.Unrepeatable, small: d.Scenario}
 }
 
-// passes and fails check the verdict, and that the text matches each pattern, or none that begins with "!".
-func (r result) passes(t *testing.T, patterns ...string) { t.Helper(); r.is(t, false, patterns) }
-func (r result) fails(t *testing.T, patterns ...string)  { t.Helper(); r.is(t, true, patterns) }
-
-func (r result) is(t *testing.T, failed bool, patterns []string) {
+// passes checks that a user's test would pass. It and the next three methods take patterns for the text, as says does.
+func (r result) passes(t *testing.T, patterns ...string) {
 	t.Helper()
-	if r.failed != failed {
-		t.Fatalf("failed is %v:\n%s", r.failed, r.text)
+	r.hasVerdict(t, checkjob.Passed)
+	says(t, r.text, patterns...)
+}
+
+// isRejected checks that a user's test would fail although no run has: by a gate, a margin or a lack of evidence.
+func (r result) isRejected(t *testing.T, patterns ...string) {
+	t.Helper()
+	r.hasVerdict(t, checkjob.Failed)
+	says(t, r.text, patterns...)
+}
+
+// fails checks that a run has failed.
+func (r result) fails(t *testing.T, patterns ...string) {
+	t.Helper()
+	if !r.failed {
+		t.Errorf("no run has failed (verdict %q):\n%s", r.verdict, r.text)
 	}
-	text := strings.Join(strings.Fields(r.text), " ")
+	says(t, r.text, patterns...)
+}
+
+// hasNoFailedRun is for a single run or a part of a search, which has no verdict.
+func (r result) hasNoFailedRun(t *testing.T, patterns ...string) {
+	t.Helper()
+	if r.failed {
+		t.Fatalf("a run has failed:\n%s", r.text)
+	}
+	says(t, r.text, patterns...)
+}
+
+func (r result) hasVerdict(t *testing.T, want checkjob.Status) {
+	t.Helper()
+	r.hasNoFailedRun(t)
+	if r.verdict == "" {
+		t.Fatal("only a whole search has a verdict: use hasNoFailedRun or says")
+	}
+	if r.verdict != want {
+		t.Errorf("the verdict is %s, want %s:\n%s", r.verdict, want, r.text)
+	}
+}
+
+// says checks that a text matches each pattern, and none that begins with "!". Any white space counts as one space.
+func says(t *testing.T, text string, patterns ...string) {
+	t.Helper()
+	squeezed := strings.Join(strings.Fields(text), " ")
 	for _, pattern := range patterns {
-		if pattern, absent := strings.CutPrefix(pattern, "!"); regexp.MustCompile(pattern).MatchString(text) == absent {
-			t.Errorf("is it there: %v, of %q in\n%s", absent, pattern, r.text)
+		if pattern, absent := strings.CutPrefix(pattern, "!"); regexp.MustCompile(pattern).MatchString(squeezed) == absent {
+			t.Errorf("is it there: %v, of %q in\n%s", absent, pattern, text)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func TestBusyLoopIsNamedAfterItsFirstRun(t *testing.T) {
 		j := newJudge(t, first(work))
 		j = j.Watched(judge.Watch{OnBusyLoop: func(text string) { said.text = text }})
 		said.failed = j.Try(service()).Failed()
-		said.passes(t, want)
+		said.hasNoFailedRun(t, want)
 	}
 }
 

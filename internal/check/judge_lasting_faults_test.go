@@ -181,6 +181,6 @@ func TestPassRepeatsAScenario(t *testing.T) {
 			t.Fatal(report.Of(o, "", nil))
 		}
 		s.Repeat()
-		result{text: fmt.Sprint(s.Coverage.Warnings(), ".")}.passes(t, map[bool]string{false: "!"}[differs]+"Two runs of one scenario differed")
+		says(t, fmt.Sprint(s.Coverage.Warnings(), "."), map[bool]string{false: "!"}[differs]+"Two runs of one scenario differed")
 	}
 }

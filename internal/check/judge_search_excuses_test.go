@@ -96,7 +96,7 @@ var excusingSearches = map[rules.Excuse]func(t *testing.T) *search.Search{
 					p.Fatalf("the calm time is longer than the space says")
 				}
 			}
-		})
+		}, simtest.AllowWarnings("no-evidence"))
 	},
 	rules.InControl: func(t *testing.T) *search.Search {
 		testkit.Thorough(t)

@@ -27,7 +27,7 @@ func TestDrawnTTLHasItsLeastMargin(t *testing.T) {
 				briefly(p, takes(p, simredis.Client(p, "A"), ttl, c.validity(ttl)))
 			}, simtest.MinMargin(0)), sim.Service(), search.Config{})
 			o := s.Measure(func() bool { return true })
-			result{failed: o != nil || len(s.Coverage.Ledger.Unmeasured()) > 0, text: s.Coverage.Brief("test")}.passes(t, c.want)
+			result{failed: o != nil || len(s.Coverage.Ledger.Unmeasured()) > 0, text: s.Coverage.Brief("test")}.hasNoFailedRun(t, c.want)
 		})
 	}
 }

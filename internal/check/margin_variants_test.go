@@ -53,7 +53,7 @@ func TestFifthNameIsMeasured(t *testing.T) {
 		}
 	}
 	s.Coverage.MinMargin = new(second / 2)
-	result{text: fmt.Sprint(s.Coverage.MarginError())}.passes(t, `the drift margin is .*15\dms at most for "job-5"`)
+	says(t, fmt.Sprint(s.Coverage.MarginError()), `the drift margin is .*15\dms at most for "job-5"`)
 }
 
 func TestVariantsBeyondTheCapAreCounted(t *testing.T) {

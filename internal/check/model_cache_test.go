@@ -101,7 +101,7 @@ func TestCacheMayBeStaleForItsTTL(t *testing.T) {
 func TestRunsTooShortForTheCacheWarn(t *testing.T) {
 	onMachines(t)
 	s, _ := scripted(t, durable().Calm().Length(time.Minute), replica(cacheAside{}.start), readsAndWrites(time.Hour)...)
-	result{text: summary(s)}.passes(t, `No read came more than StaleFor.*\[unjudged-model\]`)
+	says(t, summary(s), `No read came more than StaleFor.*\[unjudged-model\]`)
 }
 
 // With a short TTL, faults outlast it.
@@ -154,7 +154,7 @@ func TestServiceThatNeverListensIsNamed(t *testing.T) {
 	onMachines(t)
 	s := newSearch(t, inMemory(), func(p *sim.Process) { <-p.Context().Done() }, shopUsers(asksFor("get"))...)
 	s.Seed(1)
-	result{text: fmt.Sprint(s.Coverage.Err("test"))}.passes(t, "the service never listened .* shop:80")
+	says(t, fmt.Sprint(s.Coverage.Err("test")), "the service never listened .* shop:80")
 }
 
 func TestScriptLosesTheDataOfAWrite(t *testing.T) {

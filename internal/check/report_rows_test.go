@@ -98,14 +98,14 @@ func TestCallWithADeadlineIsNotToldToGetOne(t *testing.T) {
 
 func TestNextSuggestsOnlyWhatTheTestCouldUse(t *testing.T) {
 	onMachines(t)
-	brief := func(w sim.Workload) result {
+	brief := func(w sim.Workload) string {
 		s := newSearch(t, sim.Service().Calm(), w, simtest.Control(false))
 		for seed := range uint64(coverage.EnoughRuns) {
 			if o := s.Seed(seed); o != nil {
 				t.Fatal(report.Of(o, "here", nil))
 			}
 		}
-		return result{text: s.Coverage.Brief("test")}
+		return s.Coverage.Brief("test")
 	}
 	repeats := func(command ...any) sim.Workload {
 		return func(p *sim.Process) {
@@ -113,8 +113,8 @@ func TestNextSuggestsOnlyWhatTheTestCouldUse(t *testing.T) {
 			simtest.Repeat(p, map[string]func(){"ask": func() { rdb.Do(p.Context(), command...) }})
 		}
 	}
-	brief(repeats("GET", "k")).passes(t, "Next: package sim/model")
-	brief(repeats("SET", "k", 1)).passes(t, "!sim/model")
+	says(t, brief(repeats("GET", "k")), "Next: package sim/model")
+	says(t, brief(repeats("SET", "k", 1)), "!sim/model")
 
 	setsKey := func(releases bool) sim.Workload {
 		return func(p *sim.Process) {
@@ -124,8 +124,8 @@ func TestNextSuggestsOnlyWhatTheTestCouldUse(t *testing.T) {
 			}
 		}
 	}
-	brief(setsKey(true)).passes(t, "Next: mark the work")
-	brief(setsKey(false)).passes(t, "!mark the work")
+	says(t, brief(setsKey(true)), "Next: mark the work")
+	says(t, brief(setsKey(false)), "!mark the work")
 }
 
 func TestStackLacksTheFramesOfRepeat(t *testing.T) {

@@ -35,7 +35,7 @@ func TestTraceTellsAnOverwriteFromADeletion(t *testing.T) {
 		Final
 	var all strings.Builder
 	story.Story(&all, o.History, o.Verdict, true)
-	result{failed: o.Failed(), text: all.String()}.passes(t,
+	result{failed: o.Failed(), text: all.String()}.hasNoFailedRun(t,
 		`SET set new .* c1 overwrites "set" .* the key "set" is overwritten on A`, `!deletes "set"`, `!"set" is gone from A: deleted`,
 		`the key "incr" is overwritten on A`, `c1 deletes "del" .* the key "del" is gone from A: deleted`)
 }
@@ -60,5 +60,5 @@ func TestTraceLeavesOutTheTeardownOfConnections(t *testing.T) {
 	}
 	var trace strings.Builder
 	story.Story(&trace, h, sim.Verdict{}, false)
-	result{text: trace.String()}.passes(t, `^1\.0+ c1 sends FIN to c2, which gets lost$`)
+	says(t, trace.String(), `^1\.0+ c1 sends FIN to c2, which gets lost$`)
 }

@@ -88,7 +88,7 @@ func TestRandomPreemptionGetsItsPlace(t *testing.T) {
 	s := search.New(newJudge(t, takeTogether(racy.ReadClock)), inMemory(), search.Config{})
 	for seed := range uint64(100) {
 		if o := s.Seed(seed); o != nil {
-			result{failed: true, text: string(o.Scenario.AppendJSON(nil)) + report.Trace(o)}.fails(t,
+			says(t, string(o.Scenario.AppendJSON(nil))+report.Trace(o),
 				`"call": "clock", "key": "driftlock/testdata/racy.ReadClock"`, `was preempted after it read the clock at racy.go`)
 			return
 		}

@@ -54,7 +54,7 @@ func TestOutageWhileUsersAct(t *testing.T) {
 	if !newJudge(t, spendsBudget(false), users...).Rule(r.small, judge.AsItIs).Final.Failed() {
 		t.Error("the shrunk scenario passes")
 	}
-	firstRuns(t, beforeCalls, durable(), spendsBudget(true), users...).passes(t, `all dependencies: 5; with a deploy: 4`)
+	firstRuns(t, beforeCalls, durable(), spendsBudget(true), users...).hasNoFailedRun(t, `all dependencies: 5; with a deploy: 4`)
 }
 
 // writesBehind accepts orders into memory, and stores them a second later.
@@ -78,7 +78,7 @@ func TestDeployJustAfterAnAction(t *testing.T) {
 	onMachines(t)
 	users := shopUsers(asksFor("order"))
 	firstRuns(t, beforeCalls, inMemory(), writesBehind(false), users...).fails(t, "accepted orders are lost", `Cause: c\d was shut down`)
-	firstRuns(t, beforeCalls, inMemory(), writesBehind(true), users...).passes(t, `with a deploy: 4`)
+	firstRuns(t, beforeCalls, inMemory(), writesBehind(true), users...).hasNoFailedRun(t, `with a deploy: 4`)
 }
 
 func TestDrillsAreFewAndInsideTheSpace(t *testing.T) {
@@ -148,7 +148,7 @@ func TestLeaderMustWorkAgain(t *testing.T) {
 	t.Parallel()
 	alone := durable().Clients(1, 1)
 	firstRuns(t, beforeCalls, alone, leadsUntilError(false)).fails(t, `stops-working here: the work "lead"`)
-	firstRuns(t, beforeCalls, alone, leadsUntilError(true)).passes(t, `this work resumed: "lead"`)
+	firstRuns(t, beforeCalls, alone, leadsUntilError(true)).hasNoFailedRun(t, `this work resumed: "lead"`)
 }
 
 // briefOf returns the short summary of the first runs of a search that passes.
@@ -161,7 +161,7 @@ func briefOf(t *testing.T, runs int, sp sim.Space, w sim.Workload, options ...si
 
 func TestPassNamesWorkThatNeedNotRecover(t *testing.T) {
 	t.Parallel()
-	briefOf(t, 10, durable().Clients(1, 1), stays(time.Second)).passes(t, `no recovery was demanded of "work"`, "!worked again")
+	briefOf(t, 10, durable().Clients(1, 1), stays(time.Second)).hasNoFailedRun(t, `no recovery was demanded of "work"`, "!worked again")
 }
 
 func TestRefusalIsNoRecovery(t *testing.T) {
@@ -187,9 +187,9 @@ func TestRefusalIsNoRecovery(t *testing.T) {
 	refuses := func(prefix string) result {
 		return briefOf(t, beforeCalls, durable(), refusesAfterError(func(path string) bool { return strings.HasPrefix(path, prefix) }), users...)
 	}
-	refuses("pay").passes(t, `after faults, "look" worked again; after some fault, the service only ever refused "pay" Tried`)
-	refuses("pay1").passes(t, `"look" worked again; after some fault, the service only ever refused "pay" with order = 1`)
-	refuses("nothing").passes(t, `"look", "pay" worked again`, "!refused")
+	refuses("pay").hasNoFailedRun(t, `after faults, "look" worked again; after some fault, the service only ever refused "pay" Tried`)
+	refuses("pay1").hasNoFailedRun(t, `"look" worked again; after some fault, the service only ever refused "pay" with order = 1`)
+	refuses("nothing").hasNoFailedRun(t, `"look", "pay" worked again`, "!refused")
 
 	neverPays := replica(func(_ *sim.Process, rdb *redis.Client) handler {
 		return func(ctx context.Context, path string) (int, string) {
@@ -200,5 +200,5 @@ func TestRefusalIsNoRecovery(t *testing.T) {
 		}
 	})
 	r := briefOf(t, beforeCalls, durable(), neverPays, users...)
-	r.passes(t, `"look" worked again; the service refused "pay" with and without faults`, "!after some fault")
+	r.hasNoFailedRun(t, `"look" worked again; the service refused "pay" with and without faults`, "!after some fault")
 }

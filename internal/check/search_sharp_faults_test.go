@@ -119,7 +119,7 @@ func TestClockReturnsToAReading(t *testing.T) {
 	sp := sim.Service().Nodes(0, 0)
 	aimedOnly(t, sp, stamps(false)).fails(t, "went back", "!crashed")
 	aimedOnly(t, sp, stamps(true)).fails(t, "went back", "crashed")
-	aimedOnly(t, sp.Without("step"), stamps(false)).passes(t)
+	aimedOnly(t, sp.Without("step"), stamps(false)).hasNoFailedRun(t)
 }
 
 // A voter is a peer that promises its vote for 3 s.

@@ -70,7 +70,7 @@ func TestMistakesOfAWatchdogAreAimedAt(t *testing.T) {
 	}
 	for work, pattern := range map[time.Duration]string{short: "No renewal was seen", long: "!No renewal"} {
 		s := newSearch(t, durable(), watchdog{work: work}.run)
-		result{failed: s.Measure(func() bool { return true }) != nil, text: summary(s)}.passes(t, `Margin: \d+ms`, pattern)
+		result{failed: s.Measure(func() bool { return true }) != nil, text: summary(s)}.hasNoFailedRun(t, `Margin: \d+ms`, pattern)
 	}
 	check(t, sim.Service().Calm(), 0, watchdog{work: short}.run).passes(t, "!no-margin")
 }
