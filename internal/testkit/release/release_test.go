@@ -64,9 +64,7 @@ func unpack(t *testing.T, commit, parent string) tree {
 		return tree(dir)
 	}
 	archive, err := exec.Command("git", "-C", string(current), "archive", "--format=zip", commit).Output()
-	if err != nil {
-		testservers.Need(t, "git", fmt.Errorf("git, with commit %s in its history: %w (%v)", commit, testservers.ErrMissing, err))
-	}
+	needCommit(t, commit, err)
 	files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
 	check(t, err)
 	check(t, os.MkdirAll(parent, 0o755))
@@ -78,6 +76,14 @@ func unpack(t *testing.T, commit, parent string) tree {
 		check(t, err)
 	}
 	return tree(dir)
+}
+
+// needCommit ends a test if git has failed to read a commit.
+func needCommit(t *testing.T, commit string, err error) {
+	t.Helper()
+	if err != nil {
+		testservers.Need(t, "git", fmt.Errorf("git, with commit %s in its history: %w (%v)", commit, testservers.ErrMissing, err))
+	}
 }
 
 var replayBinaries = map[tree]string{}
