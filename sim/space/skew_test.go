@@ -26,6 +26,17 @@ func TestSkewIsKeptAndUsedUp(t *testing.T) {
 	}
 }
 
+func TestSkewBoundsEachClass(t *testing.T) {
+	for _, class := range namesOf(allClasses) {
+		for seed := range uint64(20) {
+			sc := Generate(Service().With(class).Skew(time.Millisecond), seed)
+			if apart := skew.Of(&sc); apart > clock.Duration(time.Millisecond) {
+				t.Fatalf("With(%q), seed %d: clocks are %v apart despite Skew(1ms): see room.fit", class, seed, apart)
+			}
+		}
+	}
+}
+
 func TestSkewRefusesBadValues(t *testing.T) {
 	for _, most := range []time.Duration{-time.Second, 1 << 62} {
 		if Service().Skew(most).Check() == nil {

@@ -1,7 +1,6 @@
 // Package fault names the kinds of scenario.Fault, and has the table of their traits.
 //
-// A new kind needs a row here, and its words in Fault.Says. What it does belongs in sim/machine if it changes
-// clocks or stops a machine, and otherwise in sim/cluster/fault_effects.go. sim/space/faults.go draws it.
+// CONTRIBUTING.md has the steps to add a kind.
 package fault
 
 import "slices"
