@@ -98,7 +98,7 @@ func TestActionsAreShrunkSavedAndReplayed(t *testing.T) {
 		file  = "testdata/driftlock/TestSubject.json"
 		rerun = "DRIFTLOCK_SCENARIO=" + file + " $TEST"
 	)
-	d.shell("$TEST", "failed in aimed run", "got lost|arrived .* late", least)
+	d.shell("$TEST", "failed in aimed run", `HINCRBYFLOAT .* arrived \S+ late`, least)
 	d.shell("EDIT=add "+rerun+" -test.short -driftlock.html=run.html", least, "action pay .* input order = 1", "status 1")
 	d.shell("cat run.html", `did reserve\(order = 1\)`)
 	d.shell("FIXED=1 "+rerun+" -driftlock.strict", "!Warning", "status 0")
@@ -116,7 +116,7 @@ func TestPassCountsInputsAndActions(t *testing.T) {
 
 func TestAnyGeneratorIsShrunk(t *testing.T) {
 	for subject, want := range map[string]string{
-		"distinct": `the run drew v = \[(0, 1|1, 0)\] `,
+		"distinct": `the run drew v = \[1, 0\] `,
 		"filter":   "the run drew v = 1 ",
 		"pointer":  `the run drew v = "aa" `,
 		"context":  "the run drew v = true ",
