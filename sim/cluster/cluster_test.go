@@ -125,6 +125,23 @@ func TestWhoGetsTheKey(t *testing.T) {
 	}
 }
 
+// The negative control keeps clients apart, and their stores lose the key too.
+func TestStepAheadAndBackLosesTheKey(t *testing.T) {
+	for _, apart := range []bool{false, true} {
+		c := start(scenario.Fault{Kind: fault.Step, On: "A", At: 10 * ms, By: 20 * sec},
+			scenario.Fault{Kind: fault.Step, On: "A", At: 500 * ms, By: -20 * sec})
+		if apart {
+			c.KeepApart()
+		}
+		s := c.Servers[0].Facing(0)
+		s.Put(0, "k", "c1", 10_000)
+		c.runUntil(sec)
+		if _, _, isBack := s.Holder(s.Wall.At(c.Now), "k"); isBack {
+			t.Errorf("the key is back; clients are kept apart: %v", apart)
+		}
+	}
+}
+
 func TestFacingChangesNothing(t *testing.T) {
 	c := start()
 	c.KeepApart()

@@ -254,3 +254,40 @@ func TestVerdictFollowsALockInAHash(t *testing.T) {
 		t.Errorf("%+v; %v", v.Leases, v.Err())
 	}
 }
+
+// A key and a hash field expire at 2 s. At 5 s the server's clock steps back by 20 s.
+func TestWhatAStepBackBringsBack(t *testing.T) {
+	ahead := scenario.Fault{Kind: "step", On: "A", At: second, By: 10 * second}
+	pauseFrom := func(at clock.Duration) scenario.Fault {
+		return scenario.Fault{Kind: "pause", On: "A", At: at, For: 6*second - at}
+	}
+	for name, c := range map[string]struct {
+		faults []scenario.Fault
+		exists string
+	}{
+		"back alone":             {nil, "1"},
+		"ahead and back":         {[]scenario.Fault{ahead}, "0"},
+		"back and ahead":         {[]scenario.Fault{{Kind: "step", On: "A", At: 6 * second, By: second}}, "1"},
+		"a client steps ahead":   {[]scenario.Fault{{Kind: "step", On: "c1", At: second, By: 1}}, "1"},
+		"paused between steps":   {[]scenario.Fault{ahead, pauseFrom(2 * second)}, "0"},
+		"paused over both steps": {[]scenario.Fault{ahead, pauseFrom(second)}, "1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sc := plain(1)
+			sc.Faults = append(c.faults, scenario.Fault{Kind: "step", On: "A", At: 5 * second, By: -20 * second})
+			run(t, sc, func(p *world.Process) {
+				u := newUser(t, p)
+				u.do("set short v ex 2")
+				u.do("set long v ex 60")
+				u.do("hset h short v long v")
+				u.do("hexpire h 2 fields 1 short")
+				u.do("hexpire h 60 fields 1 long")
+				sleepUntil(p, 7*time.Second)
+				u.want("exists short", c.exists)
+				u.want("hexists h short", c.exists)
+				u.want("exists long", "1")
+				u.want("hexists h long", "1")
+			})
+		})
+	}
+}

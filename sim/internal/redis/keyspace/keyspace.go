@@ -157,7 +157,7 @@ func (ks *Keyspace) get(key Key) Entry {
 	if !e.Exists() {
 		ks.put(key, e)
 	}
-	return ks.expireFields(key, e)
+	return ks.expireFields(key, e, ks.Now())
 }
 
 func (ks *Keyspace) peek(key Key) Entry {
@@ -204,11 +204,20 @@ func (ks *Keyspace) storedValue(e Entry) string {
 	return placeholder
 }
 
-// expireFields deletes the fields of a hash that have expired, and returns what is left.
-func (ks *Keyspace) expireFields(key Key, e Entry) Entry {
+// ExpireFields deletes the fields of all hashes that have expired at a reading of the wall clock, in nanoseconds.
+// Package cluster calls it when that clock steps back.
+func (ks *Keyspace) ExpireFields(wall int64) {
+	for _, name := range ks.store.Names() {
+		key := ks.keyOf(name)
+		ks.expireFields(key, ks.peek(key), node.Milliseconds(wall)+ks.epoch())
+	}
+}
+
+// expireFields deletes the fields of a hash that have expired by now, and returns what is left.
+func (ks *Keyspace) expireFields(key Key, e Entry, now int64) Entry {
 	var expired []string
 	for field, when := range e.Fields { // the order of deletion does not show
-		if when < ks.Now() {
+		if when < now {
 			expired = append(expired, field)
 		}
 	}
