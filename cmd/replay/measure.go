@@ -95,7 +95,7 @@ func (f *measureFlags) run(cmd *cobra.Command, args []string) error {
 	var saveErr error
 	if file != "" && report.Distinct > 0 {
 		if saveErr = saveMeasurement(file, report.Result); saveErr == nil {
-			text += fmt.Sprintf("\nSaved for: %s\n", commandLine("tune", "--measured", file))
+			text += fmt.Sprintf("\nSaved for: %s\n", tuneCommandFor(cmd, file))
 		}
 	}
 	_, err = fmt.Fprint(prose(cmd), text)
@@ -103,6 +103,17 @@ func (f *measureFlags) run(cmd *cobra.Command, args []string) error {
 		err = json.NewEncoder(cmd.OutOrStdout()).Encode(report)
 	}
 	return cmp.Or(saveErr, err, report.outcome())
+}
+
+// tuneCommandFor returns the command that gives the same advice from a saved measurement.
+func tuneCommandFor(measure *cobra.Command, file string) string {
+	args := []string{"tune", "--measured", file}
+	for _, name := range []string{"clock", "clock-error", "ttl"} {
+		if flag := measure.Flag(name); flag.Changed {
+			args = append(args, "--"+name, flag.Value.String())
+		}
+	}
+	return commandLine(args...)
 }
 
 func (f *measureFlags) check(question advice.Question) error {

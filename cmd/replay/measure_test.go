@@ -139,6 +139,17 @@ func TestMeasureUsesTheRate(t *testing.T) {
 	}
 }
 
+func TestMeasureRepeatsTheClocksForTune(t *testing.T) {
+	testkit.Slow(t)
+	t.Chdir(t.TempDir())
+	for _, flags := range []string{"--clock chrony", "--clock ntpd --clock-error 100ms --ttl 20s"} {
+		_, out, _ := runMeasure(t, strings.Fields(fastShard(t)+" --every 10ms --out m.json "+flags)...)
+		if got, want := printed(t, out, "Saved for:"), "tune --measured m.json "+flags; got != want {
+			t.Errorf("measure prints %q, want %q", got, want)
+		}
+	}
+}
+
 func TestMeasureWithAServerDown(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
