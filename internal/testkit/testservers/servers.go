@@ -48,6 +48,7 @@ type Server struct {
 	Addr   string // host and port
 	dir    string
 	args   []string
+	env    []string       // added to the environment
 	cmd    *exec.Cmd      // nil while it does not run
 	reader sync.WaitGroup // reads the server's output
 }
@@ -131,12 +132,14 @@ func NeedAvailable(t testing.TB, k Kind, probeErr error) {
 // Start starts a server and waits until it is ready. Args are added to its usual arguments.
 // Redis and Valkey write nothing to disk unless args say so. If the program is missing, the
 // error is ErrMissing.
-func Start(k Kind, args ...string) (*Server, error) {
+func Start(k Kind, args ...string) (*Server, error) { return start(k, args, nil) }
+
+func start(k Kind, args, env []string) (*Server, error) {
 	dir, err := os.MkdirTemp("", "driftlock-"+string(k)+"-")
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{Kind: k, dir: dir, args: args}
+	s := &Server{Kind: k, dir: dir, args: args, env: env}
 	if err = s.prepare(); err == nil {
 		err = s.Run()
 	}
@@ -204,6 +207,7 @@ func (s *Server) run(addr string) error {
 		return err
 	}
 	cmd.Args = append(cmd.Args, s.args...)
+	cmd.Env = append(cmd.Environ(), s.env...)
 	output, out, err := os.Pipe()
 	if err != nil {
 		return err

@@ -1,0 +1,204 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/run/event"
+	"driftlock/internal/run/fault"
+	"driftlock/internal/testkit/testservers"
+	"driftlock/redlock"
+	"driftlock/sim/history"
+	"driftlock/sim/machine"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
+	"driftlock/sim/space"
+	"driftlock/sim/verdict"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// TestClocksAgainstRealRedis sends each request of a simulated server to a real Redis, whose clock it has stopped at the
+// same reading. The replies and the expiry times must be equal, and the real key must end when the verdict says so.
+func TestClocksAgainstRealRedis(t *testing.T) {
+	t.Parallel()
+	r := startRealRedis(t)
+	for seed := range uint64(300) {
+		r.compare(mustRun(t, withWrongClock(seed)))
+	}
+	t.Logf("compared %+v", r.seen)
+	if min(r.seen.expiries, r.seen.inLastMillisecond, r.seen.deletedByScan, r.seen.returned) == 0 {
+		t.Error("the scenarios no longer reach every case")
+	}
+}
+
+// withWrongClock draws a scenario whose first server's clock drifts, slews, and steps up to three times.
+// Short TTLs make it likely that a request arrives in a key's last millisecond.
+func withWrongClock(seed uint64) Scenario {
+	draw := space.Seeded(seed)
+	ttl := []time.Duration{20 * time.Millisecond, 100 * time.Millisecond, 10 * time.Second}[seed%3]
+	sc := Generate(Faulty().TTL(ttl), seed)
+
+	// An event has neither the fencing token nor the TTL of its request.
+	sc.Lock.Fencing = false
+	for _, c := range sc.Clients {
+		for i := range c.Steps {
+			c.Steps[i].TTL = 0
+		}
+	}
+
+	span := func(name string, low, high time.Duration) clock.Duration {
+		return clock.Duration(draw.Int(name, int64(low), int64(high)))
+	}
+	server, latest := &sc.Nodes[0], min(2*ttl, time.Duration(sc.Until))
+	drift := clock.Drift(draw.Int("drift", -20_000, 20_000)) * clock.PPM
+	slew := clock.Drift(2*draw.Int("slew", -50_000, 50_000)+1) * clock.PPM // odd, so never 0
+	server.Expiry, server.Clock = node.Strict, scenario.Clock{Rate: drift.Rate(), Offset: span("offset", -ttl, ttl)}
+	sc.ClockBound = scenario.ClockBound{}
+	sc.Faults = slices.DeleteFunc(sc.Faults, func(f Fault) bool { return f.On == server.Name })
+	sc.Faults = append(sc.Faults, Fault{
+		Kind: fault.Rate, On: server.Name, At: span("slew.at", 0, latest), For: span("slew.for", 1, ttl),
+		Rate: (drift + slew).Rate(),
+	})
+	for i := range draw.Int("steps", 0, 3) {
+		at, by := span(fmt.Sprint("at", i), 1, latest), span(fmt.Sprint("by", i), -2*ttl, 2*ttl)
+		sc.Faults = append(sc.Faults, Fault{Kind: fault.Step, On: server.Name, At: at, By: by})
+	}
+	return sc
+}
+
+// realEpoch is what the real server's clock shows when the simulated one shows 0.
+var realEpoch = time.Unix(1e9, 0)
+
+// A realRedis repeats what the first server of a run did.
+type realRedis struct {
+	t      *testing.T
+	client *redis.Client
+	node   redlock.Node
+	clock  testservers.Clock
+	seen   struct{ requests, expiries, inLastMillisecond, deletedByScan, returned int64 }
+
+	h       *History
+	machine machine.Machine
+}
+
+func startRealRedis(t *testing.T) *realRedis {
+	server, wall := testservers.NewWithClock(t, realEpoch, "--enable-debug-command", "local")
+	client := redis.NewClient(&redis.Options{Addr: server.Addr, ReadTimeout: time.Minute})
+	t.Cleanup(func() { client.Close() })
+	r := &realRedis{t: t, client: client, node: redlock.RedisNode(client), clock: wall}
+	r.do("debug", "set-active-expire", 0) // the background scan runs by real time, so stepBack stands in for it
+	if now := client.Time(t.Context()).Val(); !now.Equal(realEpoch) {
+		testservers.NeedAvailable(t, testservers.RedisClock, fmt.Errorf("this Redis ignores the preloaded clock: it shows %v", now))
+	}
+	return r
+}
+
+// do sends a command, and returns its reply if that is an integer.
+func (r *realRedis) do(args ...any) int64 {
+	reply, err := r.client.Do(r.t.Context(), args...).Result()
+	if err != nil {
+		r.t.Fatalf("%v: %v", args, err)
+	}
+	n, _ := reply.(int64)
+	return n
+}
+
+// setClock gives the real clock the reading that the simulated one has at a true time.
+func (r *realRedis) setClock(at int64) time.Time {
+	now := realEpoch.Add(time.Duration(r.machine.Wall.At(at)))
+	r.clock.Set(r.t, now)
+	return now
+}
+
+func (r *realRedis) compare(h *History) {
+	sc := &h.Scenario
+	r.h = h
+	r.machine.Set(sc.Nodes[0].Clock, sc.Faults, sc.Nodes[0].Name, nil)
+	r.do("flushall")
+	expiring := slices.DeleteFunc(Check(h).Blocks, func(b verdict.Block) bool { return b.Node != 0 || b.Ends != verdict.Expired })
+	hasSteppedAhead := false
+	for _, e := range h.All {
+		if e.Node != 0 {
+			continue
+		}
+		expiring = r.compareExpiries(expiring, e.At)
+		switch e.Kind {
+		case history.Executed:
+			r.compareRequest(&e)
+		case history.Faulted:
+			if by := event.Fault(sc, &e).By; by > 0 {
+				hasSteppedAhead = true
+			} else if by < 0 {
+				r.stepBack(e.At, hasSteppedAhead)
+			}
+		}
+	}
+	r.compareExpiries(expiring, scenario.Never)
+}
+
+// stepBack deletes the expired keys before a step back, as the background scan may, if the clock has stepped ahead.
+func (r *realRedis) stepBack(at int64, hasSteppedAhead bool) {
+	r.setClock(at - 1)
+	if hasSteppedAhead {
+		before := r.do("dbsize")
+		r.do("scan", 0, "count", 1000)
+		r.seen.deletedByScan += before - r.do("dbsize")
+		return
+	}
+	live := func() int64 { return int64(len(r.client.Keys(r.t.Context(), "*").Val())) } // KEYS deletes nothing
+	before := live()
+	r.setClock(at)
+	r.seen.returned += live() - before
+}
+
+func (r *realRedis) compareRequest(e *history.Event) {
+	now := r.setClock(e.At)
+	request := redlock.Request{Op: e.Op, Key: r.h.Text(e.Key), Owner: r.h.Text(e.Owner), TTL: time.Duration(r.h.Scenario.Lock.TTL)}
+	replies := make([]redlock.Reply, 1)
+	r.node.Do([]*redlock.Request{&request}, replies)
+	r.seen.requests++
+
+	status := e.Status
+	if status == redlock.Ours {
+		status = redlock.Others // SET NX doesn't tell whose the key is
+	}
+	const noKey = -2
+	expiry := r.do("pexpiretime", request.Key)
+	if expiry == now.UnixMilli() {
+		r.seen.inLastMillisecond++
+	}
+	if expiry == noKey {
+		expiry = 0
+	} else {
+		expiry -= realEpoch.UnixMilli()
+	}
+	if replies[0].Status != status || expiry != event.Expiry(e) {
+		r.t.Fatalf("seed %d, %v at %v: the simulator says %v until %d ms, and Redis %+v until %d ms",
+			r.h.Scenario.Seed, e.Op, time.Duration(e.At), status, event.Expiry(e), replies[0], expiry)
+	}
+}
+
+// compareExpiries checks the blocks that end by a true time, and returns the others.
+func (r *realRedis) compareExpiries(blocks []verdict.Block, until int64) (later []verdict.Block) {
+	for _, b := range blocks {
+		if b.To > until {
+			later = append(later, b)
+			continue
+		}
+		// Looking up an expired key deletes it, and then no step could bring it back. So look at a copy.
+		r.setClock(b.To - 1)
+		before := r.do("copy", b.Key, "probe")
+		r.setClock(b.To)
+		after := r.do("exists", "probe")
+		if before != 1 || after != 0 {
+			r.t.Fatalf("seed %d: the verdict says that %q expires at %v, but Redis has %d such keys 1 ns earlier, and %d then",
+				r.h.Scenario.Seed, b.Key, time.Duration(b.To), before, after)
+		}
+		r.seen.expiries++
+	}
+	return later
+}
