@@ -3,10 +3,10 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"math"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"driftlock/internal/testkit"
 	"driftlock/internal/text/advice"
@@ -50,13 +50,15 @@ func TestMeasurementNeverWeakensAdvice(t *testing.T) {
 		const measured = " --measured m.json"
 		create(t, "m.json", drawMeasurement(rt))
 		command := "tune --nodes 1 --runs 2" + drawTuneFlags(rt)
-		without, with := factorOf(rt, command), factorOf(rt, command+measured)
+		without, least := factorsOf(rt, command)
+		with, _ := factorsOf(rt, command+measured)
 		if with < without {
 			rt.Fatalf("%s advises %v, but %v with the measurement", command, without, with)
 		}
 
-		percent := rapid.SampledFrom([]float64{94, 90, 97, 50, 5}).Draw(rt, "percent of the advised factor")
-		command += fmt.Sprintf(" --factor %.6f", min(without, 1)*percent/100)
+		// Just below the formula's factor, latency often hides the drift from the runs.
+		percent := rapid.SampledFrom([]float64{99.9, 99, 90, 5}).Draw(rt, "percent of the formula's factor")
+		command += fmt.Sprintf(" --factor %.6f", least*percent/100)
 		if status, _, _ := replay(command); status != 1 {
 			return
 		}
@@ -70,34 +72,41 @@ func TestMeasurementNeverWeakensAdvice(t *testing.T) {
 	}
 }
 
-// factorOf returns the factor that a command advises, or infinity if it says that none helps.
-func factorOf(t *rapid.T, command string) float64 {
+// factorsOf returns the factor that a command advises, and the least that the formula allows. Both are 1 if none helps.
+func factorsOf(t *rapid.T, command string) (advised, least float64) {
 	_, out, errs := replay(command + " --json")
 	if out == "" && (strings.Contains(errs, "leaves nothing") || strings.Contains(errs, "takes half")) {
-		return math.Inf(1)
+		return 1, 1
 	}
 	var report tuneJSON
 	if err := json.Unmarshal([]byte(out), &report); err != nil {
 		t.Fatalf("%s: %v\n%s", command, err, errs)
 	}
-	factor, err := strconv.ParseFloat(report.Factor, 64)
+	advised, err := strconv.ParseFloat(report.Factor, 64)
 	if err != nil {
 		t.Fatalf("%s: %v", command, err)
 	}
-	return factor
+	formula := report.Cells[0].Formula
+	if formula == nil {
+		t.Fatalf("%s granted no lock with a factor of 0:\n%s", command, errs)
+	}
+	return advised, max(formula.Needed, formula.Sufficient)
 }
 
 func drawTuneFlags(t *rapid.T) (flags string) {
-	maybe := func(flag string, values ...string) {
-		if rapid.Bool().Draw(t, "has "+flag) {
-			flags += " " + flag + " " + rapid.SampledFrom(values).Draw(t, flag)
+	add := func(flag string, values ...string) {
+		if value := rapid.SampledFrom(values).Draw(t, flag); value != "" {
+			flags += " " + flag + " " + value
 		}
 	}
-	maybe("--clock", advice.Names(advice.Clocks)...)
-	maybe("--clock-error", "1ms", "100ms", "1s", "0s", "1h")
-	maybe("--drift", "2%", "1%", "200ppm", "16%")
-	maybe("--ttl", "10s", "60s", "1s", "200ms")
-	maybe("--delay", "20ms --node-timeout 2s", "0s")
+	add("--clock", append([]string{"chrony", ""}, advice.Names(advice.Clocks)...)...)
+	add("--drift", "2%", "", "1%", "200ppm", "16%")
+	if rapid.IntRange(0, 3).Draw(t, "3 for a clock error") == 3 {
+		add("--clock-error", "1ms", "100ms", "1s", "0s", "1h")
+	}
+	ttl := time.Duration(rapid.SampledFrom([]int{60_000, 10_000, 1000, 200}).Draw(t, "TTL in ms")) * time.Millisecond
+	flags += fmt.Sprint(" --ttl ", ttl, " --node-timeout ", ttl/2)
+	add("--delay", (ttl / 100).String(), "0s")
 	return flags
 }
 
