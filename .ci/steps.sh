@@ -172,7 +172,7 @@ tools() {
   # Debian keeps PostgreSQL's own programs off the PATH.
   [ -z "$(missing initdb)" ] || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || wanted+=(postgresql)
   [ ${#wanted[@]} = 0 ] || install "${wanted[@]}"
-  export DRIFTLOCK_REQUIRE=redis,postgres,mariadb,chromium,git # a test that finds no such program fails here
+  export DRIFTLOCK_REQUIRE=redis,redis-clock,postgres,mariadb,chromium,git # a test that finds no such program fails here
   require_if loopback grep -q ' lo$' /proc/net/if_inet6
   require_if mount unshare --mount mount -t tmpfs none "$scratch"
   GOFLAGS="$(go env GOFLAGS) -count=1" # the cache of results does not see what a test's own go commands read
