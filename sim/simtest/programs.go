@@ -23,6 +23,9 @@ import (
 // again at each start. A program therefore does not see a value that the test function has assigned to one of them, so
 // make such assignments in the workload.
 //
+// Name each dependency that keeps state. For example, uuid.NewV7 remembers its last timestamp. Unless you name
+// "github.com/google/uuid", the IDs of all machines are in order whatever their clocks read, and runs do not repeat.
+//
 // A program then also has its own flags, arguments, environment and default loggers, and what it prints goes into the
 // trace. os.Exit and log.Fatal end only that program, and it starts again after a backoff. An exit with an error fails
 // the test if the run has no fault.
