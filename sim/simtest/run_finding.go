@@ -7,6 +7,7 @@ package simtest
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"driftlock/internal/check/outcome"
@@ -70,8 +71,8 @@ func (f *finding) wouldBeStuck(c *runCall) bool { return isStuck(f.best) && c.nt
 
 // recall returns the answer to a call that needs no run.
 func (f *finding) recall(c *runCall) (_ answer, isKnown bool) {
-	if f.wouldBeStuck(c) { // rapid does not shrink a failure that it repeats with another message
-		return answer{failure: "a run is stuck, and is not shrunk"}, true
+	if f.wouldBeStuck(c) {
+		return c.stopShrinking("a run is stuck"), true
 	}
 	if isStored(c.rt) && isLogged(c.rt) { // shrinking is over, or the user wants to see each run
 		f.tried = nil
@@ -80,11 +81,19 @@ func (f *finding) recall(c *runCall) (_ answer, isKnown bool) {
 		return answer{}, false
 	}
 	earlier := f.tried[c.origin.choices()]
+	if earlier.failure != "" && f.isSpent() {
+		return c.stopShrinking(earlier.failure), true
+	}
 	if earlier.failure != "" { // the second run is how rapid notices a failure that does not recur
 		return answer{failure: earlier.failure}, earlier.runs >= 2
 	}
 	isBeyondBudget := f.isSpent() && c.hasOnlyScenario()
 	return answer{refusal: "simtest.Run has left out this case"}, earlier.runs > 0 || isBeyondBudget
+}
+
+// stopShrinking fails a case, and makes it rapid's last. Rapid repeats each failure, and stops if the message differs.
+func (c *runCall) stopShrinking(failure string) answer {
+	return answer{failure: fmt.Sprintf("%s (simtest.Run ends rapid's shrinking at case %d)", failure, c.cases.begun)}
 }
 
 // note remembers a run. Equal choices lead to equal draws, so a case with the choices of a trial has drawn nothing else either.

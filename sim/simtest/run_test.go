@@ -248,7 +248,7 @@ func TestRunTakesOverFromRapidAtItsBudget(t *testing.T) {
 				}
 			}))
 		})
-	}, "40 runs: true", "Cause: the clock", "!flaky")
+	}, "40 runs: true", "ends rapid's shrinking", "Cause: the clock", "!flaky")
 }
 
 // An expectedFailure lets a property fail without failing its test.
