@@ -9,6 +9,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/cmdline"
 	"driftlock/internal/input"
+	"driftlock/internal/run/config/topology"
 	"driftlock/internal/run/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/node"
@@ -80,10 +81,7 @@ func drawMachines(sc *scenario.Scenario, setting Setting) {
 		}
 	}
 	for i := range setting[Nodes] {
-		server := scenario.Node{Name: string(rune('A' + i)), Config: node.Config{Expiry: node.NonStrict}}
-		if i >= 26 {
-			server.Name = fmt.Sprint("n", i+1)
-		}
+		server := scenario.Node{Name: topology.ServerName(int(i)), Config: node.Config{Expiry: node.NonStrict}}
 		server.Clock = drawClock(server.Name, bound)
 		sc.Nodes = append(sc.Nodes, server)
 	}

@@ -14,6 +14,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/input/bytetext"
 	"driftlock/internal/run/clocks/arith"
+	"driftlock/internal/run/config/topology"
 	"driftlock/internal/run/inputs/drawn"
 	"driftlock/sim/flawed"
 	"driftlock/sim/network"
@@ -317,7 +318,7 @@ func Plain(clients, nodes int) Scenario {
 	d := network.Path{Delay: network.Delay{Law: network.Exponential, Min: ms / 5, Mean: 3 * ms / 10, Max: 100 * ms}}
 	sc.Network.Request, sc.Network.Reply = d, d
 	for i := range nodes {
-		sc.Nodes = append(sc.Nodes, Node{Name: string(rune('A' + i))})
+		sc.Nodes = append(sc.Nodes, Node{Name: topology.ServerName(i)})
 	}
 	for i := range clients {
 		sc.Clients = append(sc.Clients, Client{Name: fmt.Sprintf("c%d", i+1), Repeat: 3, Steps: []Step{

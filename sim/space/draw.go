@@ -10,6 +10,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/lock/defaults"
 	"driftlock/internal/run/config/settings"
+	"driftlock/internal/run/config/topology"
 	"driftlock/internal/run/fault"
 	"driftlock/redlock"
 	"driftlock/sim/draw"
@@ -203,10 +204,7 @@ func (d *draft) lock() {
 func (d *draft) machines() {
 	d.offsets = d.has("offset", 6)
 	for i := range d.count("nodes", d.sp.nodes) {
-		name := fmt.Sprintf("n%d", i+1)
-		if i < 26 {
-			name = string(rune('A' + i))
-		}
+		name := topology.ServerName(int(i))
 		d.sc.Nodes = append(d.sc.Nodes, scenario.Node{Name: name, Clock: d.startClock(name)})
 	}
 	clients := d.count("clients", d.sp.clients)

@@ -28,20 +28,22 @@ func (c *Checker) attemptOf(owner history.Text) *attempt { return &c.attempts[c.
 // A caller is a process that wants a lock.
 type caller struct {
 	event.Process
-	key     history.Text
 	calls   int  // of Acquire that have not returned
 	several bool // some of them overlap, so it is not known whose attempt is whose
 	attempt int  // the newest of a call that has not returned
+	before  int  // the caller before it of the same key, counted from 1; 0: none
 }
 
 // findOrAddCaller returns the process of an event.
 func (c *Checker) findOrAddCaller(e *history.Event) *caller {
-	for i := range c.callers {
-		if p := &c.callers[i]; p.Process == event.ProcessOf(e) && p.key == e.Key {
+	use := &c.keys[e.Key]
+	for n := use.caller; n > 0; n = c.callers[n-1].before {
+		if p := &c.callers[n-1]; p.Process == event.ProcessOf(e) {
 			return p
 		}
 	}
-	c.callers = append(c.callers, caller{Process: event.ProcessOf(e), key: e.Key})
+	c.callers = append(c.callers, caller{Process: event.ProcessOf(e), before: use.caller})
+	use.caller = len(c.callers)
 	return &c.callers[len(c.callers)-1]
 }
 

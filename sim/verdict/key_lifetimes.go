@@ -29,6 +29,7 @@ type Block struct {
 	lapse    int64         // when the key expires if nothing deletes it
 	when     int64         // the millisecond of the node's wall clock at which the key expires
 	before   int           // the block before it of the same owner, counted from 1; 0: none
+	sameKey  int           // the same, of the blocks of its key
 	overtook bool          // the request that set the key was sent after the release that freed it
 	lockKey  string        // what a redlock calls the key; "": not known
 }
@@ -73,8 +74,8 @@ func (c *Checker) blocksOf(owner history.Text) iter.Seq[*Block] {
 
 // newestBlock returns the last block of a key on a node, which may be over, or nil.
 func (c *Checker) newestBlock(e *history.Event) *Block {
-	for i := len(c.Blocks) - 1; i >= 0; i-- {
-		if b := &c.Blocks[i]; b.set.Node == e.Node && b.set.Key == e.Key {
+	for n := c.keys[e.Key].block; n > 0; n = c.Blocks[n-1].sameKey {
+		if b := &c.Blocks[n-1]; b.set.Node == e.Node {
 			return b
 		}
 	}
@@ -83,11 +84,12 @@ func (c *Checker) newestBlock(e *history.Event) *Block {
 
 // addBlock adds a block: a node has set a key, or got it back.
 func (c *Checker) addBlock(e *history.Event) {
-	of := &c.owners[e.Owner]
-	b := Block{Node: int(e.Node), Key: c.h.Text(e.Key), Owner: c.h.Text(e.Owner), From: e.At, set: *e, before: of.block}
+	of, use := &c.owners[e.Owner], &c.keys[e.Key]
+	b := Block{Node: int(e.Node), Key: c.h.Text(e.Key), Owner: c.h.Text(e.Owner), From: e.At, set: *e}
+	b.before, b.sameKey = of.block, use.block
 	c.expire(&b, e)
 	c.Blocks = append(c.Blocks, b)
-	of.block = len(c.Blocks)
+	of.block, use.block = len(c.Blocks), len(c.Blocks)
 }
 
 // expire calculates when the key of a block expires if no request deletes it. The node's wall clock

@@ -21,6 +21,9 @@ type keyUse struct {
 	granted    bool   // about its leases
 	ownRedlock bool   // the code has made that lock, with timeouts and retries that the scenario does not know
 	servers    uint64 // a bit for each server that was asked for it, if the test has named it
+	block      int    // the newest, counted from 1; 0: there is none
+	caller     int    // the same, of the callers
+	fence      int64  // the highest fencing token of the leases that staleWrite has checked
 }
 
 // isNamed reports whether the test has named a key as a lock.
@@ -75,10 +78,6 @@ func (c *Checker) origin(b *Block) *history.Event {
 func (c *Checker) leasesOfKeys() (leases []Lease) {
 	if len(c.patterns) == 0 {
 		return nil
-	}
-	type holder struct {
-		key    history.Text
-		client int16
 	}
 	servers, current := map[holder]int{}, map[holder]int{} // how many have its key; the index of its lease
 	for _, change := range c.keyChanges() {

@@ -24,13 +24,18 @@ func later(c *Checker, l, o *Lease) bool {
 func staleWrite(c *Checker) {
 	for i := range c.Leases {
 		l := &c.Leases[i]
+		use := &c.keys[l.grant.Key]
+		if l.fence <= 0 || l.fence > use.fence { // no earlier lease can have a token that is as high
+			use.fence = max(use.fence, l.fence)
+			continue
+		}
 		highest := int64(0) // the number that it should be above
 		for j := range c.Leases[:i] {
 			if o := &c.Leases[j]; o.grant.Key == l.grant.Key && (o.fence == l.fence || o.fence > l.fence && later(c, l, o)) {
 				highest = max(highest, o.fence)
 			}
 		}
-		if l.fence > 0 && highest > 0 {
+		if highest > 0 {
 			c.report(Violation{Invariant: scenario.StaleWrite, At: l.Granted, Key: l.Key, Lease: l}, 1e9,
 				"%s got the lock on %q at %v with fencing token %d, but an earlier lock had %d", l.Client, l.Key, l.Granted, uint64(l.fence), uint64(highest))
 		}
@@ -44,7 +49,7 @@ type write struct {
 	leases, asks int          // how many there were by then
 	key          history.Text // the lock that protects the resource, see protects
 	lease        *Lease       // the client's last lease of that lock, which may have ended; nil: none
-	set          []*Lease     // lease, and the leases that were held with it, see heldWith
+	set          []*Lease     // lease, and the leases that were held with it; see heldWith and leaseSet
 }
 
 // lateWrites finds writes that a resource accepted after one of a later holder.

@@ -2,18 +2,20 @@ package verdict
 
 import (
 	"driftlock/sim/scenario"
+	"slices"
 	"time"
 )
 
 // twoHolders finds two clients that trusted a lock on the same key at the same time. The margin
 // is the time between the two locks, which is then negative.
 func twoHolders(c *Checker) {
+	open := make([]*Lease, 0, 8) // the earlier leases that are still trusted
 	for i := range c.Leases {
 		late := &c.Leases[i]
-		for j := range c.Leases[:i] {
-			early := &c.Leases[j]
+		open = slices.DeleteFunc(open, func(early *Lease) bool { return early.TrustEnds <= late.Granted })
+		for _, early := range open {
 			sameLock := early.lock == late.lock // extended, or handed on to another client
-			if early.TrustEnds <= late.Granted || late.TrustEnds <= late.Granted || early.grant.Key != late.grant.Key || sameLock {
+			if late.TrustEnds <= late.Granted || early.grant.Key != late.grant.Key || sameLock {
 				continue
 			}
 			until := min(early.TrustEnds, late.TrustEnds)
@@ -26,5 +28,6 @@ func twoHolders(c *Checker) {
 				holders, late.Key, c.atLeast(until, min(early.Deadline, late.Deadline)), time.Duration(both), until,
 				early.Client, c.grantedFrom(early, late.Granted, both), late.Client, c.grantedFrom(late, late.Granted, both))
 		}
+		open = append(open, late)
 	}
 }

@@ -24,16 +24,13 @@ func writeWithoutLock(c *Checker) {
 	if len(writes) == 0 {
 		return
 	}
-	contended := contendedKeys(c)
+	asks := newAskLists(c)
 	for i := range writes {
 		w := &writes[i]
-		w.key = protects(c, w, contended)
+		w.key = protects(c, w, asks.before(c, w))
 		w.lease = latest(c, w, w.key)
 		if followsSection(c, w) {
 			w.key, w.lease = 0, nil
-		}
-		if w.lease != nil {
-			w.set = heldWith(w.lease, c.Leases, w.At)
 		}
 	}
 	for i := range writes {
@@ -44,13 +41,24 @@ func writeWithoutLock(c *Checker) {
 	noteUnjudged(c, writes)
 }
 
-// under returns the write as one that the lock on a key protects, or false if that key is not of its set.
-func (w write) under(key history.Text) (write, bool) {
-	if key == w.key {
-		return w, true
+// leaseSet returns w.set, which it finds on first use. That takes a search of all leases, and is needed only in a run
+// with a write that lacks its lock.
+func (w *write) leaseSet(c *Checker) []*Lease {
+	if w.set == nil && w.lease != nil {
+		w.set = heldWith(w.lease, c.Leases, w.At)
 	}
-	w.key, w.lease = key, leaseOn(key, w.set)
-	return w, w.lease != nil
+	return w.set
+}
+
+// under returns the write as one that the lock on a key protects, or false if that key is not of its set.
+func (w *write) under(c *Checker, key history.Text) (write, bool) {
+	if key == w.key {
+		return *w, true
+	}
+	lease := leaseOn(key, w.leaseSet(c))
+	other := *w
+	other.key, other.lease = key, lease
+	return other, lease != nil
 }
 
 // compareUnderEachKey reports a write without its lock once, if it is stale under any key of its set.
@@ -58,11 +66,11 @@ func compareUnderEachKey(c *Checker, w *write, writes []write) {
 	if compareWrites(c, w, writes) {
 		return
 	}
-	for _, l := range w.set {
+	for _, l := range w.leaseSet(c) {
 		if l == w.lease || c.leaseDuring(w.Event, l.grant.Key) != nil {
 			continue
 		}
-		if other, _ := w.under(l.grant.Key); compareWrites(c, &other, writes) {
+		if other, _ := w.under(c, l.grant.Key); compareWrites(c, &other, writes) {
 			return
 		}
 	}
@@ -97,18 +105,6 @@ func noteUnjudged(c *Checker, writes []write) {
 	}
 }
 
-// contendedKeys returns the keys that more than one client has asked for.
-func contendedKeys(c *Checker) map[history.Text]bool {
-	contended, last := map[history.Text]bool{}, map[history.Text]int16{}
-	for _, a := range c.asks {
-		if client, asked := last[a.Key]; asked && client != a.Client {
-			contended[a.Key] = true
-		}
-		last[a.Key] = a.Client
-	}
-	return contended
-}
-
 // protects returns the key of the lock that should protect a write, or 0 if its client has never asked
 // for a lock. The history does not say which lock that is. So it is the first of these that exists:
 //
@@ -119,30 +115,26 @@ func contendedKeys(c *Checker) map[history.Text]bool {
 //
 // If there are several of one kind, it is the one that was asked for last. Its rivals may share only a key that was held
 // with it, so see also heldWith.
-func protects(c *Checker, w *write, contended map[history.Text]bool) history.Text {
-	asks := c.asks[:w.asks]
-	bySections := len(c.Leases) > 0 && c.Leases[0].grant.Kind == history.Entered
-	client := func(a *history.Event) bool {
-		return a.Client == w.Client && (a.Kind == history.Entered) == bySections
+func protects(c *Checker, w *write, asks clientAsks) history.Text {
+	own := func(a *history.Event) bool {
+		return !asks.hasOwn || event.ProcessOf(a) == event.ProcessOf(w.Event) // or it works under the locks of its client
 	}
-	own := func(a *history.Event) bool { return client(a) && event.ProcessOf(a) == event.ProcessOf(w.Event) }
-	if !slices.ContainsFunc(asks, own) {
-		own = client // the process works under the locks of its client
-	}
-	has := func(a *history.Event) bool { return client(a) && c.leaseDuring(w.Event, a.Key) != nil }
-	shared := func(a *history.Event) bool { return own(a) && contended[a.Key] }
+	has := func(a *history.Event) bool { return c.leaseDuring(w.Event, a.Key) != nil }
 	lost := func(a *history.Event) bool { // and not released before the write, which takes a while
 		l := latest(c, w, a.Key)
 		return l != nil && l.dropped >= w.At
 	}
-	for _, is := range []func(*history.Event) bool{
-		func(a *history.Event) bool { return shared(a) && has(a) },
-		func(a *history.Event) bool { return shared(a) && lost(a) },
-		has,
-		own,
+	for _, kind := range []struct {
+		among []*history.Event
+		is    func(*history.Event) bool
+	}{
+		{asks.contended, func(a *history.Event) bool { return own(a) && has(a) }},
+		{asks.contended, func(a *history.Event) bool { return own(a) && lost(a) }},
+		{asks.all, has},
+		{asks.all, own},
 	} {
-		for _, a := range slices.Backward(asks) {
-			if is(a) {
+		for _, a := range slices.Backward(kind.among) {
+			if kind.is(a) {
 				return a.Key
 			}
 		}
@@ -152,11 +144,12 @@ func protects(c *Checker, w *write, contended map[history.Text]bool) history.Tex
 
 // latest returns the last lease on a key that the writing client had got, or nil.
 func latest(c *Checker, w *write, key history.Text) *Lease {
-	its := func(l *Lease) bool { return l.grant.Client == w.Client && l.grant.Key == key }
-	if l := lastLease(c.Leases[:w.leases], its); l != nil {
-		return l
+	for _, l := range slices.Backward(c.leasesUntil(w.Event, key)) {
+		if l.inferred || l.position < w.leases { // a grant may follow the write within one instant
+			return l.Lease
+		}
 	}
-	return lastLease(c.Leases, func(l *Lease) bool { return l.inferred && l.Granted <= w.At && its(l) })
+	return nil
 }
 
 // compareWrites reports a write without the lock if it is stale: another client has the lock, or
@@ -168,22 +161,27 @@ func compareWrites(c *Checker, w *write, writes []write) (isStale bool) {
 		if l.grant.Client == w.Client || w.key != 0 && l.grant.Key != w.key || l.Granted > w.At {
 			continue
 		}
-		for _, o := range writes {
-			if o.resource() != w.resource() || o.Client != l.grant.Client {
+		isHeld := w.At < l.TrustEnds && w.needsLock()
+		isLater := w.lease != nil && l.Granted >= w.lease.Granted
+		if !isHeld && !isLater {
+			continue
+		}
+		for j := range writes {
+			if o := &writes[j]; o.resource() != w.resource() || o.Client != l.grant.Client {
 				continue
 			}
-			o, isUnderKey := o.under(l.grant.Key)
+			o, isUnderKey := writes[j].under(c, l.grant.Key)
 			if !isUnderKey {
 				continue
 			}
 			if tokensDiffer := w.fenced() && o.token() != w.token(); tokensDiffer || keptApart(c, w, &o) {
 				continue
 			}
-			if w.At < l.TrustEnds && w.needsLock() {
+			if isHeld {
 				reportWrite(c, w, l, l.Client+" had the lock then")
 				return true
 			}
-			if tookOver := o.lease == l && w.lease != nil && l.Granted >= w.lease.Granted; !tookOver {
+			if o.lease != l {
 				continue
 			}
 			if o.At < w.At {

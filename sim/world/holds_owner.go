@@ -2,8 +2,6 @@ package world
 
 import (
 	"cmp"
-	"iter"
-	"slices"
 	"time"
 
 	"driftlock/internal/run/event"
@@ -15,21 +13,11 @@ import (
 // Holds is given only a key and a deadline. This file finds in the history which owner value the caller means, and
 // whether the call reports a grant or an extension.
 
-// eventsOn yields the events of the process about a key, the newest first.
-func (p *Process) eventsOn(key string) iter.Seq[*history.Event] {
-	h, self := &p.w.History, event.Process{Client: int16(p.client.ID), Number: int16(p.n)}
-	return func(yield func(*history.Event) bool) {
-		for i := range slices.Backward(h.All) {
-			e := &h.All[i]
-			if event.ProcessOf(e) == self && h.Text(e.Key) == key && !yield(e) {
-				return
-			}
-		}
-	}
-}
-
 // ownerOf returns the owner value of the lock that the process has on a key at a true time, or "".
 func (p *Process) ownerOf(key string, at int64) string {
+	if !p.recordOf(key).hasRequests {
+		return ""
+	}
 	owner := p.onMostServers(key, at)
 	if owner == 0 {
 		owner = p.lastSet(key)
@@ -76,20 +64,6 @@ func (p *Process) lastSet(key string) (asked history.Text) {
 		}
 	}
 	return asked
-}
-
-// isGranted reports whether the process got the lock on a key with an owner value, and has neither released nor lost it.
-func (p *Process) isGranted(key, owner string) bool {
-	for e := range p.eventsOn(key) {
-		switch {
-		case p.w.History.Text(e.Owner) != owner:
-		case e.Kind == history.Granted:
-			return true
-		case e.Kind == history.Releasing, e.Kind == history.Lost:
-			return false
-		}
-	}
-	return false
 }
 
 // isAcquiredAgain reports whether a lease has run out, and the process has since acquired a majority with the same

@@ -44,6 +44,7 @@ type World struct {
 	lockers  lockers
 
 	attemptIndex attemptIndex
+	holdsIndex   holdsIndex
 
 	limits   limits
 	watchdog watchdog
@@ -67,7 +68,7 @@ func (w *World) reset(most int) {
 	w.processes = make([][]*Process, len(w.Scenario.Clients))
 	w.programs, w.downs = make([]program, len(w.Clients)), make([]int, len(w.Clients))
 	w.backoffs, w.supervised = append(w.backoffs[:0], make([]clock.Duration, len(w.Clients))...), 0
-	w.lockers, w.attemptIndex = lockers{}, attemptIndex{}
+	w.lockers, w.attemptIndex, w.holdsIndex = lockers{}, attemptIndex{}, holdsIndex{}
 	w.inputs = nil
 	clear(w.tokens)
 	clear(w.databases)
