@@ -2,12 +2,17 @@ package check_test
 
 import (
 	"net/http"
+	"regexp"
 	"testing"
 	"time"
 
+	"driftlock/internal/check/coverage"
+	"driftlock/internal/check/judge"
 	"driftlock/internal/check/outcome"
+	"driftlock/internal/run/rules"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 )
 
@@ -61,6 +66,46 @@ func TestFailNowNeverReturns(t *testing.T) {
 	}))
 	if err != nil {
 		t.Error(err)
+	}
+}
+
+func TestLateAssertionWarns(t *testing.T) {
+	t.Parallel()
+	requireNoError := func(p *sim.Process, err error) {
+		p.Errorf("unexpected error: %v", err)
+		p.FailNow()
+	}
+	text := regexp.MustCompile(`judge_assertions_test.go:\d+ failed .* p.Cleanup`)
+	for name, c := range map[string]struct {
+		afterEnd sim.Workload
+		warnings int
+	}{
+		"Fatalf":        {func(p *sim.Process) { p.Fatalf("%s charged twice", p.Name()) }, 1},
+		"FailNow":       {func(p *sim.Process) { p.FailNow() }, 1},
+		"another error": {func(p *sim.Process) { requireNoError(p, http.ErrNoCookie) }, 1},
+		"context":       {func(p *sim.Process) { requireNoError(p, p.Context().Err()) }, 0},
+		"sleep":         {func(p *sim.Process) { requireNoError(p, p.Sleep(time.Second)) }, 0},
+		"Redis":         {func(p *sim.Process) { requireNoError(p, simredis.Client(p, "A").Ping(p.Context()).Err()) }, 0},
+		"two lines": {func(p *sim.Process) {
+			p.Errorf("charged twice")
+			p.Errorf("shipped twice")
+		}, 2},
+	} {
+		var account coverage.Account
+		j := newJudge(t, func(p *sim.Process) {
+			p.Sleep(1000 * time.Hour)
+			c.afterEnd(p)
+		}).WithAccount(&account)
+		o := j.Rule(service(), judge.OwnFaults).Final
+		j.WarnOf(o, false)
+		if o.Failed() || len(account.Seen) != c.warnings {
+			t.Errorf("%s: failure %v, want a pass with %d warnings:\n%v", name, o.Failure, c.warnings, account.Seen)
+		}
+		for _, w := range account.Seen {
+			if w.Gates(rules.FullGate) || !text.MatchString(w.Text) {
+				t.Errorf("%s: %+v", name, w)
+			}
+		}
 	}
 }
 

@@ -1,9 +1,13 @@
 package world
 
 import (
+	"context"
 	"fmt"
 	"runtime" // Deterministic: it only ends the calling goroutine.
+	"slices"
+	"strings"
 
+	"driftlock/internal/run/callsite"
 	"driftlock/sim/internal/assertion"
 )
 
@@ -14,9 +18,7 @@ import (
 //
 // The first assertion that fails ends the run, and the report names its line.
 func (p *Process) Errorf(format string, args ...any) {
-	if p.mayFail() {
-		p.fail(format, assertion.Message(fmt.Sprintf(format, args...)))
-	}
+	p.fail(format, assertion.Message(fmt.Sprintf(format, args...)))
 }
 
 // FailNow fails the run as [Process.Fatalf] does, and ends the calling goroutine after its deferred calls. Any goroutine may
@@ -25,11 +27,48 @@ func (p *Process) FailNow() {
 	if p.w.over.Load() {
 		p.w.failedNow.Store(true)
 	}
-	p.Fatalf("p.FailNow was called")
+	p.Fatalf(failNowMessage)
 	if _, onCoroutines := p.w.driver.(*coroutines); onCoroutines { // Goexit would end the simulator's goroutine too
 		panic(lateFailNow{})
 	}
 	runtime.Goexit()
+}
+
+const failNowMessage = "p.FailNow was called"
+
+// fail ends the run with a failure, unless the run has ended already.
+func (p *Process) fail(format, message string) {
+	if p.w.over.Load() && !p.w.cleaning.Load() {
+		p.dropFailure(message)
+		return
+	}
+	if tell := p.w.rules.OnFatalf; tell != nil {
+		tell(format, message)
+	}
+	p.w.driver.Fail(p, message)
+}
+
+// dropFailure tells the judge of a failure that comes too late to count.
+func (p *Process) dropFailure(message string) {
+	tell := p.w.rules.OnLateFailure
+	if tell == nil {
+		return
+	}
+	hasFailedBefore := p.failedLate.Swap(true)
+	isRepeat := hasFailedBefore && message == failNowMessage // package require calls Errorf, and then FailNow
+	line := ""
+	if !isRepeat && !p.client.Dead && !hasErrorOfEnd(message) {
+		line = callsite.Assertion(callsite.Here().Frames())
+	}
+	tell(p.TrueTime(), line)
+}
+
+// errorsOfEnd are the texts of the errors that calls return because the run has ended. The last is from a dial.
+var errorsOfEnd = []string{ErrEnded.Error(), context.Canceled.Error(), "operation was canceled"}
+
+// hasErrorOfEnd compares texts, because an assertion library passes on no error values.
+func hasErrorOfEnd(message string) bool {
+	return slices.ContainsFunc(errorsOfEnd, func(text string) bool { return strings.Contains(message, text) })
 }
 
 // lateFailNow is the panic with which FailNow ends a coroutine after the end of the run.

@@ -22,9 +22,9 @@ func (a *Account) Join(other *Account) {
 }
 
 // Warn adds a warning that does not follow from the counts, unless its text is "". The account keeps one of each name and
-// subject, but one for each stale file and for each line that is slow.
+// subject, but one for each stale file, each line that is slow and each late assertion.
 func (a *Account) Warn(w Warning) {
-	isByText := w.Name == rules.StaleFile || w.Name == rules.RecoversSlowly
+	isByText := w.Name == rules.StaleFile || w.Name == rules.RecoversSlowly || w.Name == rules.LateAssertion
 	i := slices.IndexFunc(a.Seen, func(other Warning) bool {
 		return other.Name == w.Name && other.About == w.About && (!isByText || other.Text == w.Text)
 	})

@@ -16,4 +16,9 @@ func (j Judge) WarnOf(o *outcome.Outcome, byChance bool) {
 	j.account.Warn(coverage.Warning{Name: rules.BusyLoop, Text: o.BusyLoop, ByChance: byChance})
 	j.account.Warn(coverage.Warning{Name: rules.SharedPath, Text: j.sharedPath(o), ByChance: byChance})
 	j.account.Warn(coverage.Warning{Name: rules.SilentWait, Text: j.silentWait(o), ByChance: byChance})
+	for _, line := range o.LateLines {
+		text := "The assertion at " + line + " failed after the run had ended, so it did not count. " +
+			"If it checks the outcome of the run, move it into p.Cleanup."
+		j.account.Warn(coverage.Warning{Name: rules.LateAssertion, Text: text, ByChance: byChance})
+	}
 }

@@ -59,6 +59,7 @@ type Outcome struct {
 	Spared       []string      // the functions in which no goroutine could be preempted
 	Refused      int           // writes that a resource refused, in this run and its reruns
 	LateFailure  int64         // the true time of the first p.Fatalf after the end; 0: none
+	LateLines    []string      // the lines of such calls that the end does not explain, sorted
 	LateWrite    bool          // the code tried to write to a resource after the end
 	OwnVariables bool          // each program had its own package variables
 

@@ -85,8 +85,8 @@ type Config struct {
 	IsInterrupted func() bool
 
 	// OnLateFailure is told the true time of each Process.Fatalf after the end of the run. It may be nil,
-	// and any goroutine may call it.
-	OnLateFailure func(at time.Duration)
+	// and any goroutine may call it. Line is the user's line, or "" if the end of the run explains the failure.
+	OnLateFailure func(at time.Duration, line string)
 
 	// OnFatalf is told the format and the message of each call before that end.
 	OnFatalf func(format, message string)

@@ -35,6 +35,7 @@ const (
 	UnjudgedCheck    Warning = "unjudged-check"
 	SparedPreemption Warning = "spared-preemption"
 	RunsDiffer       Warning = "runs-differ"
+	LateAssertion    Warning = "late-assertion"
 
 	UnacceptedMargin Warning = "unaccepted-margin"
 	NoDeadline       Warning = "no-deadline"
@@ -132,6 +133,7 @@ var Warnings = []WarningRow{
 	{UnjudgedCheck, NoGate},
 	{SparedPreemption, NoGate},
 	{RunsDiffer, NoGate},
+	{LateAssertion, NoGate},
 }
 
 // Row returns the number of the warning's row, or -1 if no warning has that name.
