@@ -49,6 +49,7 @@ func (c *Checker) findOrAddCaller(e *history.Event) *caller {
 
 // noteWanted notes that a process calls Acquire.
 func (c *Checker) noteWanted(e *history.Event) {
+	c.hasLocker = true
 	c.asks = append(c.asks, e)
 	c.keys[e.Key].ownRedlock = c.keys[e.Key].ownRedlock || event.WantsOwnLock(e)
 	p := c.findOrAddCaller(e)

@@ -72,6 +72,42 @@ func (c *Checker) blocksOf(owner history.Text) iter.Seq[*Block] {
 	}
 }
 
+// keepsOut returns how many nodes have the key of a lease at an instant, and when the first of them ceases to.
+func (c *Checker) keepsOut(l *Lease, at int64) (nodes int, until int64) {
+	until = scenario.Never
+	count := func(b *Block) {
+		if b.isOf(l.Key) && b.From <= at && at < b.To {
+			nodes++
+			until = min(until, b.To)
+		}
+	}
+	for b := range c.blocksOf(l.grant.Owner) {
+		count(b)
+	}
+	if !event.IsPlaceholder(l.Owner) {
+		return nodes, until
+	}
+	// A lock in a hash has no owner value, and each node numbers its own placeholders. So the lease also has the keys that
+	// its process has made under other numbers.
+	for n := c.keys[l.grant.Key].block; n > 0; n = c.Blocks[n-1].sameKey {
+		b := &c.Blocks[n-1]
+		if b.set.Owner != l.grant.Owner && c.makerOf(b) == event.ProcessOf(&l.grant) {
+			count(b)
+		}
+	}
+	return nodes, until
+}
+
+// makerOf returns the process that has set the key of a block on its node, also if a fault has brought the key back.
+func (c *Checker) makerOf(b *Block) event.Process {
+	for o := b; ; o = &c.Blocks[o.before-1] {
+		isRequest := o.set.Client >= 0 && o.Node == b.Node
+		if isRequest || o.before == 0 {
+			return event.ProcessOf(&o.set)
+		}
+	}
+}
+
 // newestBlock returns the last block of a key on a node, which may be over, or nil.
 func (c *Checker) newestBlock(e *history.Event) *Block {
 	for n := c.keys[e.Key].block; n > 0; n = c.Blocks[n-1].sameKey {

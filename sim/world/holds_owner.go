@@ -22,7 +22,26 @@ func (p *Process) ownerOf(key string, at int64) string {
 	if owner == 0 {
 		owner = p.lastSet(key)
 	}
-	return p.w.History.Text(owner)
+	value := p.w.History.Text(owner)
+	if held := p.claimOn(key); held != nil && event.IsPlaceholder(value) && !p.isCreatedAgain(key) {
+		return held.owner
+	}
+	return value
+}
+
+// isCreatedAgain reports whether the process has created a key on a majority since its last grant or extension. For a lock
+// in a hash, only that tells a new lease from an extension: each server has its own placeholder instead of an owner value.
+func (p *Process) isCreatedAgain(key string) bool {
+	created := map[int16]bool{}
+	for e := range p.eventsOn(key) {
+		if e.Kind == history.Granted || e.Kind == history.Extended {
+			break
+		}
+		if event.ChangesKey(e) && node.Acquires(e.Op) {
+			created[e.Node] = true
+		}
+	}
+	return p.isMajority(len(created))
 }
 
 // onMostServers returns the value of the process that is unexpired on the most servers, or 0. The value that was set
@@ -69,6 +88,9 @@ func (p *Process) lastSet(key string) (asked history.Text) {
 // isAcquiredAgain reports whether a lease has run out, and the process has since acquired a majority with the same
 // owner value. It must have used the command of its first acquire: an extension that sets lost keys again is no acquire.
 func (p *Process) isAcquiredAgain(key, owner string) bool {
+	if event.IsPlaceholder(owner) {
+		return p.isCreatedAgain(key)
+	}
 	var firstSet, lastSet, lease *history.Event
 	setAgain := map[int16]bool{}
 	for e := range p.eventsOn(key) {

@@ -3,6 +3,7 @@ package event
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"driftlock/redlock"
 	"driftlock/sim/history"
@@ -20,6 +21,12 @@ func BeginsOverwrite(h *history.History, step int) bool {
 	sets := IsCommand(next) && next.Op == node.OpAcquireForever
 	return deletes && sets && next.At == e.At && next.Client == e.Client && next.Node == e.Node && next.Key == e.Key
 }
+
+// PlaceholderPrefix begins the value that a server stores for a key that is no string, such as a hash.
+const PlaceholderPrefix = "‹simulated "
+
+// IsPlaceholder reports whether an owner value stands for a key that is no string.
+func IsPlaceholder(owner string) bool { return strings.HasPrefix(owner, PlaceholderPrefix) }
 
 // A Value is what a key has held on a server, and from when to when.
 type Value struct {

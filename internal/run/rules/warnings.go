@@ -55,6 +55,9 @@ const (
 	IdleAction       Warning = "idle-action"
 	UnjudgedModel    Warning = "unjudged-model"
 	UnknownOutcome   Warning = "unknown-outcome"
+
+	UnseenKey          Warning = "unseen-key"
+	OverstatedDeadline Warning = "overstated-deadline"
 )
 
 // A Gate is a setting of DRIFTLOCK_STRICT. Each fails a test on more warnings than the one before.
@@ -127,6 +130,8 @@ var Warnings = []WarningRow{
 	{IdleAction, FullGate},
 	{UnjudgedModel, FullGate},
 	{UnseenWrites, FullGate},
+	{UnseenKey, NoGate},
+	{OverstatedDeadline, NoGate},
 	{UnknownOutcome, NoGate},
 	{NeverAccepted, NoGate},
 	{RecoversSlowly, NoGate},
