@@ -4,11 +4,19 @@ import (
 	"fmt"
 	"strings"
 
+	"driftlock/internal/run/inputs/drawn"
+
 	"github.com/go-json-experiment/json"
 )
 
 // GoString returns the text of the scenario's file. Rapid logs what it has drawn with %#v.
-func (s Scenario) GoString() string { return strings.TrimSpace(string(s.AppendJSON(nil))) }
+// If the rerun of a file replaces the drawn scenario, GoString says only that.
+func (s Scenario) GoString() string {
+	if strings.HasPrefix(s.About, drawn.Replaced) {
+		return s.About
+	}
+	return strings.TrimSpace(string(s.AppendJSON(nil)))
+}
 
 // GoString returns the fault as it stands in a scenario file. Rapid logs what it has drawn with %#v.
 func (f Fault) GoString() string {

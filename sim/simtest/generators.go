@@ -8,6 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/run/fault"
+	"driftlock/internal/run/inputs/drawn"
 	"driftlock/sim"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -37,6 +38,9 @@ func Scenarios(sp sim.Space) *rapid.Generator[sim.Scenario] {
 		d := newDrawing(sp, space.Seeded(seed))
 		sc := d.drawnBy(shrinkable{d, t, numbering{}})
 		d.words = wordsRead(t) - before
+		if file := chosenFile(); file != "" { // the other fields stay, because later draws may depend on them
+			sc.About = drawn.Replaced + file
+		}
 		rememberDrawing(t.Name(), d, sc)
 		return sc
 	})

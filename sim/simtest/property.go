@@ -87,7 +87,8 @@ func propertyOf(t *testing.T, hasCode bool) *property {
 	p := stored.(*property)
 	if !known {
 		p.cases, p.isFuzzed = newCaseLog(t.Name()), isFuzzInput()
-		if hasCode && !p.isFuzzed && flagOf[uint64]("seed") == 0 { // rapid does not tell a seed that it has chosen
+		isSearch := !p.isFuzzed && chosenFile() == ""
+		if hasCode && isSearch && flagOf[uint64]("seed") == 0 { // rapid does not tell a seed that it has chosen
 			p.inFlight = filepath.Join(t.TempDir(), "scenario.json")
 			announce(t, "if the test binary crashes, rerun with "+cmdline.OnlyScenario(p.inFlight))
 		}
@@ -134,5 +135,8 @@ func (p *property) concludeSearch(t *testing.T) {
 	if explicit && outOfTime && p.coverage.Runs < count {
 		result.Problem = search.CutShort(p.coverage.Runs, count)
 	}
-	tellVerdict(t, checkjob.Decide(&checkjob.Record{Shard: job.Whole, Finished: true, Result: result}))
+	hasFailed := tellVerdict(t, checkjob.Decide(&checkjob.Record{Shard: job.Whole, Finished: true, Result: result}))
+	if !hasFailed {
+		noteMissingViews(t)
+	}
 }

@@ -235,13 +235,13 @@ func writeFailFile(folder string, text []byte) string {
 func (l *caseLog) otherDrawsNote(saved draws) string {
 	switch {
 	case l.hasPassed(saved):
-		return fmt.Sprintf("It has passed with rapid's draws from the file, and with %d other draws.", l.passed-1)
+		return "It has passed with rapid's draws from the file. Rapid's further cases only repeat this scenario."
 	case len(saved) > 0:
-		return fmt.Sprintf("It has passed with %d other draws, but rapid has not used the draws from the file: "+
+		return fmt.Sprintf("This one scenario has passed with %d other draws, but rapid has not used the draws from the file: "+
 			"the property draws other values now, or -rapid.failfile names another file. "+
 			"So this shows no fix if the failure needs a value that the property draws beside the scenario.", l.passed)
 	}
-	return fmt.Sprintf("It has passed with %d other draws of rapid. The file does not have the original draws, "+
+	return fmt.Sprintf("This one scenario has passed with %d other draws. The file does not have the original draws, "+
 		"so this shows no fix if the failure needs a value that the property draws beside the scenario. "+
 		"In that case, copy %s from the computer where the test has failed. "+
 		"Rapid has saved nothing there if the code has failed through the *testing.T instead of p.",

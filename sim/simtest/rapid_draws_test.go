@@ -38,7 +38,7 @@ func (m *module) savedDraws() {
 	m.wants(m.again("XDG_CACHE_HOME=$PWD go test -run TestBatch -rapid.checks=0 -rapid.failfile="+file), fails)
 	noCache := []string{"XDG_CACHE_HOME=" + filepath.Join(m.dir, file), "TMPDIR=" + m.TempDir()} // a file holds no folder
 	m.wants(m.test("TestBatch", false, append(noCache, "DRIFTLOCK_SCENARIO="+file, "RAPID_CHECKS=0")...), fails)
-	m.wants(rerun(true, "FIXED=1"), `passed with rapid's draws from the file, and with 3 other draws`)
+	m.wants(rerun(true, "FIXED=1"), `passed with rapid's draws from the file.* only repeat this scenario`)
 	m.wants(rerun(true, "MORE=1"), `passed with 3 other draws, but rapid has not used the draws from the file`)
 
 	// Earlier releases have saved no draws.

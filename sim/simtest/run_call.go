@@ -169,6 +169,9 @@ func (c *runCall) stopIfUnshrinkable(o *outcome.Outcome) {
 		if c.found != nil {
 			c.t.Error(report.Of(c.found.best, inSomeCase, nil) + "The next failure has ended the shrinking of this one.")
 		}
+		if c.file != "" {
+			c.t.Fatal(c.reporter.failedText(o, c.file))
+		}
 		_, footer := c.reporter.save(savedFile{}, o, nil, c.again())
 		c.t.Fatal(report.Of(o, inSomeCase, nil) + footer +
 			"Call p.Fatalf instead, so that rapid can shrink the case and save its inputs.")
