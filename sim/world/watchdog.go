@@ -20,8 +20,8 @@ import (
 var ErrStuck = errors.New("sim: some code waits for something outside of the simulation")
 
 const mayWait = "it may wait with p.Sleep and for p.Context(), and in tests with package simtest also for " +
-	"package time and for channels made there. It may not wait for t.Context(), a real connection, a file or a " +
-	`process, or spin. It may wait while it holds a mutex that others want only under "go tool replay test"`
+	"package time and for channels made there. It may not wait for t.Context() or rt.Context(), a real connection, " +
+	`a file or a process, or spin. It may wait while it holds a mutex that others want only under "go tool replay test"`
 
 const cureForSleep = "time.Sleep takes real time here, and no simulated time. Use p.Sleep, or run the workload " +
 	"in a bubble, where package time is simulated: with simtest.Check, or with the option simtest.InBubble(t)"
