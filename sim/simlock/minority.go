@@ -11,13 +11,10 @@ import (
 // minorityDown takes down one largest minority after another, until each server has been in one. A dead process
 // refuses connections and a dead machine is silent, so it tries both.
 func minorityDown(l Lock) (experiments []experiment) {
-	servers, size := scenario.Plain(1, l.Servers).Nodes, (l.Servers-1)/2
+	servers, size := l.serverNames(), l.largestMinority()
 	for _, refuses := range []bool{true, false} {
 		for first := 0; first < l.Servers; first += size {
-			var down []string
-			for _, server := range servers[min(first, l.Servers-size):][:size] {
-				down = append(down, server.Name)
-			}
+			down := servers[min(first, l.Servers-size):][:size]
 			experiments = append(experiments, l.withServersDown(down, refuses))
 		}
 	}

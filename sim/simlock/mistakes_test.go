@@ -50,6 +50,8 @@ func TestChild(t *testing.T) {
 	named := adapters()
 	maps.Copy(named, unusualAdapters())
 	maps.Copy(named, quorumAdapters())
+	maps.Copy(named, knownAdapters())
+	maps.Copy(named, notedAdapters())
 	lock, isNamed := named[name]
 	if !isNamed {
 		lock = small(mistake(name))
@@ -106,6 +108,10 @@ var mistakes = []struct {
 	{refusalKeepsSlot, simlock.FreeAfterRefusals, "a free lock is refused to a client that was refused 128 times"},
 	{reentrant, simlock.Contention, "two holders without a fault"},
 	{neverRenews, simlock.Renewal, "the lock is lost without a fault"},
+	{idleAfterWait, simlock.Renewal, "the lock is lost after a wait"},
+	{idleAfterLoss, simlock.Renewal, "the lock is lost after the loss of an earlier lease"},
+	{idleAfterErrors, simlock.Renewal, "the lock is lost after an outage"},
+	{loadsScriptOnce, simlock.Renewal, "the lock is lost after each server has restarted"},
 	{wholeSeconds, simlock.FractionalTTL, "two holders with a TTL of"},
 	{stopsAtOneError, simlock.FailedRenewal, "the lock is lost after one failed renewal"},
 	{blindRelease, simlock.StaleHolder, "two holders after the release of a lease that was lost"},
@@ -143,7 +149,7 @@ func TestMistakesWithOtherSeeds(t *testing.T) {
 	findMistakes(t, 3)
 }
 
-const allHeld = `(minority-down not promised |\S+ held (\d+ planned faults were left out |\d\S+ at most )?){16}`
+const allHeld = `(minority-down not promised |\S+ held (\d+ planned faults were left out |\d\S+ at most; for clocks .*? of 0.01 )?){16}`
 
 func TestCorrectLock(t *testing.T) {
 	run{lock: string(none), flags: []string{"-test.short"}}.expect(t, true, allHeld,

@@ -1,6 +1,7 @@
 package simlock_test
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -21,17 +22,27 @@ type quorumLock struct {
 	toRenew         int           // the same for a renewal
 	timeout         time.Duration // for one server
 	countsFromReply bool
+	renewal         string // its script, if that is not the correct one
 }
 
 func quorumAdapters() map[string]simlock.Lock {
 	const brief = 500 * time.Millisecond
 	return map[string]simlock.Lock{
-		"three-of-five":     quorumLock{servers: 5, toGrant: 3, toRenew: 3, timeout: 3 * brief}.adapter(),
-		"four-of-five":      quorumLock{servers: 5, toGrant: 4, toRenew: 4, timeout: brief}.adapter(),
-		"renews-on-all":     quorumLock{servers: 3, toGrant: 2, toRenew: 3, timeout: brief}.adapter(),
-		"waits-for-silence": quorumLock{servers: 3, toGrant: 2, toRenew: 2, timeout: 15 * time.Second}.adapter(),
-		"counts-from-reply": quorumLock{servers: 1, toGrant: 1, toRenew: 1, timeout: brief, countsFromReply: true}.adapter(),
+		"three-of-five":      quorumLock{servers: 5, toGrant: 3, toRenew: 3, timeout: 3 * brief}.adapter(),
+		"four-of-five":       quorumLock{servers: 5, toGrant: 4, toRenew: 4, timeout: brief}.adapter(),
+		"renews-on-all":      quorumLock{servers: 3, toGrant: 2, toRenew: 3, timeout: brief}.adapter(),
+		"waits-for-silence":  quorumLock{servers: 3, toGrant: 2, toRenew: 2, timeout: 15 * time.Second}.adapter(),
+		"counts-from-reply":  quorumLock{servers: 1, toGrant: 1, toRenew: 1, timeout: brief, countsFromReply: true}.adapter(),
+		"renews-any-key":     renewingWith(renewScript),
+		"counts-missing-key": renewingWith(missingKeyAgrees),
+		"sets-missing-key":   renewingWith(`redis.call("SET", KEYS[1], ARGV[1], "NX", "PX", ARGV[2]) ` + ifOwner + renewScript),
 	}
+}
+
+const missingKeyAgrees = `if redis.call("EXISTS", KEYS[1]) == 0 then return 1 end ` + ifOwner + renewScript
+
+func renewingWith(script string) simlock.Lock {
+	return quorumLock{servers: 3, toGrant: 2, toRenew: 2, timeout: 500 * time.Millisecond, renewal: script}.adapter()
 }
 
 func (q quorumLock) adapter() simlock.Lock {
@@ -41,6 +52,7 @@ func (q quorumLock) adapter() simlock.Lock {
 func (q quorumLock) open(p *sim.Process, ttl time.Duration) (simlock.Client, error) {
 	const setScript = `return redis.call("SET", KEYS[1], ARGV[1], "NX", "PX", ARGV[2]) and 1 or 0`
 	validity := ttl * 9 / 10 // which also covers a reply that takes a brief timeout
+	renewal := cmp.Or(q.renewal, ifOwner+renewScript)
 	var servers []*redis.Client
 	for _, name := range p.Nodes() {
 		options := simredis.Options(p, name)
@@ -64,11 +76,20 @@ func (q quorumLock) open(p *sim.Process, ttl time.Duration) (simlock.Client, err
 			deadline = start.Add(validity)
 			return nil
 		}
+		err := ask(ctx, setScript, q.toGrant)
+		if err != nil {
+			ask(context.WithoutCancel(ctx), ifOwner+releaseScript, q.servers)
+		}
 		return simlock.Lease{
-			Release:  func(ctx context.Context) error { return ask(ctx, ifOwner+releaseScript, q.toGrant) },
-			Renew:    func(ctx context.Context) error { return ask(ctx, ifOwner+renewScript, q.toRenew) },
+			Release: func(ctx context.Context) error { return ask(ctx, ifOwner+releaseScript, q.toGrant) },
+			Renew: func(ctx context.Context) error {
+				if time.Until(deadline) <= 0 {
+					return errors.New("expired")
+				}
+				return ask(ctx, renewal, q.toRenew)
+			},
 			Deadline: func() time.Time { return deadline },
-		}, ask(ctx, setScript, q.toGrant)
+		}, err
 	}}, nil
 }
 
@@ -86,6 +107,15 @@ func TestMinorityDown(t *testing.T) {
 		"waits-for-silence": "a free lock is refused with only A down and silent:",
 	} {
 		run{lock: lock, properties: simlock.MinorityDown}.expect(t, false, "minority-down failed "+detail)
+	}
+}
+
+func TestRenewalAtServersWithoutTheKey(t *testing.T) {
+	const failed = "stale-holder failed two holders after renewals at servers that "
+	run{lock: "counts-missing-key", properties: simlock.StaleHolder}.expect(t, false, failed+"lack the holder's key")
+	run{lock: "renews-any-key", properties: simlock.StaleHolder}.expect(t, false, failed+"have a rival's key")
+	for _, lock := range []string{"sets-missing-key", "three-of-five", "four-of-five", "renews-on-all"} {
+		run{lock: lock, properties: simlock.StaleHolder}.expect(t, true, "stale-holder held")
 	}
 }
 

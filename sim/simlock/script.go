@@ -37,6 +37,12 @@ func (l Lock) scripted(s script) experiment {
 	return experiment{space: space, workload: l.workload(play), scenarios: scriptScenarios}
 }
 
+// withFaults adds faults under which calls may fail or block. How the lock retries then is left to the other properties.
+func (e experiment) withFaults(add func(*sim.Scenario)) experiment {
+	e.space, e.allowsFailedCalls = e.space.Edit(add), true
+	return e
+}
+
 // at waits for an instant of the script, and reports whether the program goes on.
 func (c *client) at(instant percent) bool { return c.sleepFor(c.until(instant)) }
 
@@ -65,6 +71,8 @@ func (c *client) mustTakeOver(when string) {
 	h.release()
 }
 
+const twoHolders = "two holders %s: %s is granted the lock while %s holds it"
+
 // keepAlone is keep, and fails the run if another caller is in keepAlone too. It marks no critical section, because the search
 // would add faults to measure its margin.
 func (h *holding) keepAlone(d percent, when string) bool {
@@ -73,7 +81,7 @@ func (h *holding) keepAlone(d percent, when string) bool {
 	}
 	holder := h.soleHolder()
 	if other := holder.Swap(h); other != nil {
-		h.fail("two holders %s: %s is granted the lock while %s holds it", when, h.p.Client(), other.p.Client())
+		h.fail(twoHolders, when, h.p.Client(), other.p.Client())
 	}
 	defer holder.Store(nil)
 	return h.keep(h.lock.duration(d))

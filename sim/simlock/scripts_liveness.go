@@ -86,8 +86,8 @@ func cancellation(l Lock) []experiment {
 			cancel()
 		}
 		const wait = 7
-		ctx, cancel := context.WithCancel(c.p.Context())
-		time.AfterFunc(l.duration(wait), cancel)
+		ctx, cancel := cancelledAfter(c.p.Context(), l.duration(wait))
+		defer cancel()
 		c.mustReturnAfter(ctx, wait)
 	}
 	return []experiment{l.scripted(script{length: 8 * oneTTL, roles: []role{holder(oneTTL), waiter}})}

@@ -20,8 +20,8 @@ func contention(l Lock) []experiment {
 	return []experiment{l.scripted(script{length: 4 * oneTTL, roles: []role{crowd, crowd}})}
 }
 
-func keptWithoutFaults(l Lock) []experiment {
-	return []experiment{l.longHold("without a fault", 4*oneTTL)}
+func lastingLeases(l Lock) []experiment {
+	return append([]experiment{l.longHold("without a fault", 4*oneTTL)}, l.laterLeases()...)
 }
 
 // longHold has three leases, each against a rival. The first is not renewed, the second once, and the third for some time.
@@ -50,15 +50,19 @@ func (l Lock) longHold(when string, long percent) experiment {
 	return l.scripted(script{length: third + long + oneTTL, roles: []role{owner, rival, patientRival(third+oneTTL/4, long, when)}})
 }
 
-// patientRival makes one long call, because some locks take a lease over only after one call has watched it for a TTL.
 func patientRival(from, wait percent, when string) role {
 	return func(c *client) {
 		c.at(from)
-		if h, err := c.acquire(wait); err == nil {
-			h.asked = time.Now() // without faults, a grant is fresh
-			h.keepAlone(promptly, when)
-			h.release()
-		}
+		c.askPatiently(wait, when)
+	}
+}
+
+// askPatiently makes one long call, because some locks take a lease over only after one call has watched it for a TTL.
+func (c *client) askPatiently(wait percent, when string) {
+	if h, err := c.acquire(wait); err == nil {
+		h.asked = time.Now() // without faults, a grant is fresh
+		h.keepAlone(promptly, when)
+		h.release()
 	}
 }
 
@@ -81,7 +85,7 @@ const (
 )
 
 func staleHolder(l Lock) []experiment {
-	return []experiment{l.staleRelease(), l.staleRenewal(), l.staleReleaseInOneClient()}
+	return append([]experiment{l.staleRelease(), l.staleRenewal(), l.staleReleaseInOneClient()}, l.movingMajority()...)
 }
 
 // succeed takes the lock from the stale holder, and uses a fresh lease from just before that one wakes.

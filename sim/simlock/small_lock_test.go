@@ -46,6 +46,11 @@ const (
 	tokenFromClock     mistake = "token-from-clock"
 	tokenReused        mistake = "token-reused-after-release"
 	tokenPerCall       mistake = "token-shared-by-attempts"
+	idleAfterWait      mistake = "no-watchdog-after-wait"
+	idleAfterLoss      mistake = "no-watchdog-after-loss"
+	idleAfterErrors    mistake = "no-watchdog-after-errors"
+	loadsScriptOnce    mistake = "loads-script-once"
+	cleansUpWithCtx    mistake = "cleans-up-with-context"
 )
 
 const (
@@ -66,6 +71,9 @@ type smallLock struct {
 	released atomic.Pointer[string] // the token of the last lease
 	holders  atomic.Int64
 	slots    atomic.Int64 // the calls in flight, as in a pool
+
+	isIdle   atomic.Bool // new leases get no watchdog
+	isLoaded atomic.Bool // the script for renewals has been sent
 }
 
 const poolSize = 20
@@ -76,6 +84,7 @@ func smallWithFactor(m mistake, factor float64) simlock.Lock {
 	open := func(p *sim.Process, ttl time.Duration) (simlock.Client, error) {
 		options := simredis.Options(p, "A")
 		options.MaxRetries, options.ReadTimeout = -1, ttl/10
+		options.ContextTimeoutEnabled = m == cleansUpWithCtx
 		l := &smallLock{mistake: m, redis: redis.NewClient(options), ttl: ttl, factor: factor, started: time.Now()}
 		return simlock.Client{Acquire: l.acquire, Close: func() { l.redis.Close() }}, nil
 	}
@@ -137,7 +146,12 @@ func (l *smallLock) retry(ctx context.Context) (simlock.Lease, error) {
 		if err != nil && ctx.Err() == nil && l.mistake == errorKeepsSlot {
 			l.slots.Add(poolSize)
 		}
-		l.deleteKey(context.WithoutCancel(ctx), ifOwner, token) // as a lock on several servers must
+		cleanUp := context.WithoutCancel(ctx)
+		if l.mistake == cleansUpWithCtx {
+			cleanUp = ctx
+		}
+		l.deleteKey(cleanUp, ifOwner, token) // as a lock on several servers must
+		l.idleBy(idleAfterWait)
 		if l.mistake == givesUp && time.Since(began) > l.ttl {
 			return simlock.Lease{}, errors.New("not obtained")
 		}
@@ -150,6 +164,13 @@ func (l *smallLock) retry(ctx context.Context) (simlock.Lease, error) {
 		if l.mistake != tokenPerCall {
 			token = l.newToken()
 		}
+	}
+}
+
+// idleBy keeps later leases from being renewed, if the lock has that mistake.
+func (l *smallLock) idleBy(m mistake) {
+	if l.mistake == m {
+		l.isIdle.Store(true)
 	}
 }
 
@@ -207,6 +228,8 @@ func (l *smallLock) hold(acquiring context.Context, token string, asked time.Tim
 		}
 		if held.Err() == nil {
 			stop()
+		} else {
+			l.idleBy(idleAfterLoss)
 		}
 		end()
 		l.holders.Add(-1)
@@ -219,6 +242,10 @@ func (l *smallLock) hold(acquiring context.Context, token string, asked time.Tim
 }
 
 func (l *smallLock) renew(ctx context.Context, token string, deadline *time.Timer) {
+	if l.isIdle.Load() {
+		return
+	}
+	script := redis.NewScript(l.guardUnless(blindRenewal) + renewScript)
 	for {
 		select {
 		case <-time.After(l.ttl / 3):
@@ -226,7 +253,15 @@ func (l *smallLock) renew(ctx context.Context, token string, deadline *time.Time
 			return
 		}
 		asked := time.Now()
-		reply := l.redis.Eval(ctx, l.guardUnless(blindRenewal)+renewScript, []string{"lock"}, token, l.expiry().Milliseconds())
+		eval := script.Eval
+		if l.mistake == loadsScriptOnce && l.isLoaded.Load() {
+			eval = script.EvalSha
+		}
+		reply := eval(ctx, l.redis, []string{"lock"}, token, l.expiry().Milliseconds())
+		l.isLoaded.CompareAndSwap(false, reply.Err() == nil)
+		if redis.HasErrorPrefix(reply.Err(), "LOADING") {
+			l.idleBy(idleAfterErrors)
+		}
 		if l.mistake == renewalFromReply {
 			asked = time.Now()
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/world"
@@ -18,6 +17,16 @@ func (l Lock) baseSpace() sim.Space {
 	}
 	return sp
 }
+
+// serverNames returns "A", "B" and so on.
+func (l Lock) serverNames() (names []string) {
+	for _, server := range scenario.Plain(1, l.Servers).Nodes {
+		names = append(names, server.Name)
+	}
+	return names
+}
+
+func (l Lock) largestMinority() int { return (l.Servers - 1) / 2 }
 
 // faultySpace has all faults that a lock must withstand, and the clocks that the adapter states.
 func (l Lock) faultySpace() sim.Space {
@@ -40,7 +49,7 @@ func (l Lock) scriptedSpace(clients int, length percent, faults []scenario.Fault
 		}
 		for i := range sc.Clients {
 			if !sc.Clients[i].Host {
-				sc.Clients[i].Start = clock.Duration(l.duration(percent(i + 1)))
+				sc.Clients[i].Start = l.inScenario(percent(i + 1))
 			}
 		}
 	})
@@ -49,7 +58,7 @@ func (l Lock) scriptedSpace(clients int, length percent, faults []scenario.Fault
 // crash returns the faults that end a client for good. A server keeps the session of a machine that has vanished until
 // TCP gives up, so the holder of a session lock dies as a process does, whose connections are closed.
 func (l Lock) crash(client string, at percent) []scenario.Fault {
-	crash := scenario.Fault{Kind: "crash", On: client, At: clock.Duration(l.duration(at))}
+	crash := scenario.Fault{Kind: "crash", On: client, At: l.inScenario(at)}
 	if l.Session {
 		return []scenario.Fault{{Kind: "reset", On: client, At: crash.At - 1}, crash}
 	}
@@ -58,9 +67,9 @@ func (l Lock) crash(client string, at percent) []scenario.Fault {
 
 // loss returns a fault by which a holder loses its lock between two instants.
 func (l Lock) loss(client string, from, to percent) scenario.Fault {
-	at := clock.Duration(l.duration(from))
+	at := l.inScenario(from)
 	if l.Session {
 		return scenario.Fault{Kind: "reset", On: client, At: at}
 	}
-	return scenario.Fault{Kind: "pause", On: client, At: at, For: clock.Duration(l.duration(to - from))}
+	return scenario.Fault{Kind: "pause", On: client, At: at, For: l.inScenario(to - from)}
 }

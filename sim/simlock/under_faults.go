@@ -66,10 +66,10 @@ func drawnActions(c *client) {
 	})
 }
 
-// useLock waits for the lock, works, and releases it. A lock that notices a loss late still promises the TTL that it has granted.
+// useLock waits for the lock, works, and releases it.
 func (c *client) useLock(wait, work percent) {
 	if h, err := c.insist(wait); err == nil {
-		h.firstTTLOnly = c.lock.NoticesWithin > 0 && !c.lock.Session
+		h.firstTTLOnly = c.lock.promisesOnlyTTL()
 		h.work(0, c.lock.duration(work))
 		h.release()
 	}
@@ -93,9 +93,12 @@ func lossNoticed(l Lock) []experiment {
 	})}}
 }
 
+// recoveryTime is for how long a lock may refuse its clients when the faults are over.
+func (l Lock) recoveryTime() time.Duration { return max(12*l.TTL, time.Minute) }
+
 // freeAfterFaults demands a grant in the calm time, for each client that is up then.
 func freeAfterFaults(l Lock) []experiment {
-	sp := l.faultySpace().Length(4 * l.TTL).Recovery(max(12*l.TTL, time.Minute))
+	sp := l.faultySpace().Length(4 * l.TTL).Recovery(l.recoveryTime())
 	if l.Session { // the server keeps the lock of a silent connection
 		sp = sp.Without("silence")
 	}

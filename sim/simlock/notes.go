@@ -1,0 +1,117 @@
+package simlock
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"driftlock/internal/cmdline"
+)
+
+// A note reports a weakness that violates no promise of the adapter, so it fails no test.
+
+// printNotes prints the notes about the properties of a table, also without -v.
+func (s *suite) printNotes(t *testing.T, table Table) {
+	t.Helper()
+	var notes []string
+	for _, row := range table {
+		switch {
+		case row.Property == Cancellation:
+			notes = append(notes, s.noteOnCancelledCall(t))
+		case row.Property == Margin && s.AutoRenews && s.hasDeadlineAndLost.Load():
+			notes = append(notes, s.noteOnLostAlone(t))
+		}
+	}
+	const label, indent = "\nNote:      ", "\n           "
+	var text strings.Builder
+	for _, note := range notes {
+		if note != "" {
+			text.WriteString(label + strings.ReplaceAll(note, "\n", indent))
+		}
+	}
+	switch {
+	case text.Len() == 0:
+	case testing.Verbose() || t.Failed():
+		t.Log(text.String())
+	default:
+		fmt.Printf("%s: %s%s\n", t.Name(), cmdline.NoticeHead, &text)
+	}
+}
+
+// noteOnLostAlone measures the margin for a holder that ignores Deadline. The test's own holder stops at the earlier of
+// Deadline and Lost, which hides a watchdog that signals a loss late.
+func (l Lock) noteOnLostAlone(t *testing.T) string {
+	workload := l.workload(func(c *client) {
+		c.onGrant = func(h *holding) { h.lease.Deadline = nil }
+		workLong(c)
+	})
+	margin := l.tryMargin(t, workload)
+	switch {
+	case margin.Value == nil:
+		return "The margin by Lost alone was not measured: " + margin.Reason
+	case *margin.Value < 0:
+		return fmt.Sprintf("By Lost alone, the margin is %v at most: a rival can get the lock\n"+
+			"before Lost is closed. The test's holder also stops at Deadline.\n"+
+			"If your callers obey only Lost, leave Deadline out of the Lease.", *margin.Value)
+	}
+	return ""
+}
+
+// An ending derives a context that ends after some time.
+type ending func(context.Context, time.Duration) (context.Context, context.CancelFunc)
+
+func cancelledAfter(parent context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(parent)
+	time.AfterFunc(d, cancel)
+	return ctx, cancel
+}
+
+// noteOnCancelledCall ends a call for a free lock during each of its first round trips. It tries a deadline as well as
+// a cancel function, because some drivers notice only one of them while they wait for a reply.
+func (l Lock) noteOnCancelledCall(t *testing.T) string {
+	roundTrip := l.duration(promptly) / 50
+	for trips := range time.Duration(l.Servers + 3) { // a lock may ask its servers in turn, or use a transaction
+		after := trips*roundTrip + roundTrip*3/4 // the reply is in flight
+		leavesTaken := func(end ending) bool { return l.leavesLockTaken(t, end, after) }
+		if slices.ContainsFunc([]ending{context.WithTimeout, cancelledAfter}, leavesTaken) {
+			return fmt.Sprintf("An Acquire or Do that is cancelled before its replies leaves a free lock\n"+
+				"taken: it returns an error, and a rival is still refused %v later.\n"+
+				"Clean up a failed attempt on all servers, with context.WithoutCancel.", l.duration(cleanUpTime))
+		}
+	}
+	return ""
+}
+
+// cleanUpTime is how long a lock may take to free, in the background, what a cancelled call has taken.
+const cleanUpTime = oneTTL / 2
+
+// leavesLockTaken reports whether c2 is refused after a call of c1 has failed because its context has ended. The clients
+// first take turns, which opens their connections and shows that a release frees the lock.
+func (l Lock) leavesLockTaken(t *testing.T, end ending, after time.Duration) bool {
+	const asks = 3 * oneTTL
+	var hasFailed, isTaken atomic.Bool
+	cancelled := func(c *client) {
+		holder(promptly)(c)
+		c.at(asks)
+		ctx, cancel := end(c.p.Context(), after)
+		defer cancel()
+		h, err := c.acquireUntil(ctx)
+		hasFailed.Store(err != nil)
+		if err == nil {
+			h.release()
+		}
+	}
+	rival := func(c *client) {
+		c.at(oneTTL + oneTTL/4)
+		holder(promptly)(c)
+		if c.at(asks+cleanUpTime) && hasFailed.Load() {
+			isTaken.Store(c.ask(oneTTL/4) != nil)
+		}
+	}
+	trial := l.try(t, l.scripted(script{length: asks + oneTTL, roles: []role{cancelled, rival}}), 0)
+	return isTaken.Load() && !trial.Failed()
+}
