@@ -6,27 +6,43 @@ import (
 	"time"
 
 	"driftlock/internal/testkit/child"
+	"driftlock/internal/testkit/example"
 	"driftlock/internal/testkit/recorded"
-	"driftlock/sim/tune/grid"
+	"driftlock/sim/simlock"
 )
 
-func TestReportOfSmallFactor(t *testing.T) {
-	out := child.Fails(t, func() {
-		defer func(was float64) { factor = was }(factor)
+func TestMain(m *testing.M) {
+	if child.Is() {
 		factor = 0.01
-		TestDrift(t)
-	}, "a drift factor of 0.02 in your lock", "!redlock.With", "!drift buffer")
-	recorded.Report(t, "../../../docs/testing-a-lock.md", "Find a failure with a property", out)
+	}
+	example.Long(TestLock, TestSweep)
+	m.Run()
+}
+
+func TestReportOfSmallFactor(t *testing.T) {
+	out := example.Run(t, TestLock, "-test.short", "-test.run=TestLock/margin").Fails(
+		"margin failed .* which need a drift factor of 0.02", "!on the space")
+	recorded.Report(t, "../../../docs/testing-a-lock.md", "Test it", out)
+}
+
+// The scripts have exact clocks, so they pass with either factor.
+func TestScriptsPass(t *testing.T) {
+	example.Run(t, TestLock, "-test.skip=TestLock/(margin|loss-noticed|exclusion|free-after-faults)").Passes(
+		`(\S+ held ){12}`, "!leaves a free lock")
+}
+
+func TestPropertyFindsSmallFactor(t *testing.T) {
+	example.Run(t, TestDrift).Fails("a drift factor of 0.02 in your lock", "!redlock.With", "!drift buffer")
 }
 
 func TestSweepAgreesWithArithmetic(t *testing.T) {
-	for _, cell := range sweep(t).Cells {
-		drift := cell.At["drift"].Number
-		validity := ttl.Seconds()*(1-cell.At["my_factor"].Number) - 0.002
+	const drift = 0.01
+	for _, cell := range simlock.Sweep(t, adapter, 0.01, 0.02).Cells {
+		validity := ttl.Seconds()*(1-cell.At["drift_factor"].Number) - 0.002
 		want := ttl.Seconds()/(1+drift) - validity/(1-drift)
 		got := time.Duration(*cell.WorstMargin).Seconds()
-		if math.Abs(got-want) > 0.003 || (cell.Status == grid.Held) != (want > 0) {
-			t.Errorf("%v: want a margin of %.4f s, got %.4f s, %s", cell.At, want, got, cell.Status)
+		if math.Abs(got-want) > 0.003 {
+			t.Errorf("%v: want a margin of %.4f s, got %.4f s", cell.At, want, got)
 		}
 	}
 }

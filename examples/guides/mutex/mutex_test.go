@@ -1,15 +1,15 @@
 package mutex
 
 import (
+	"context"
+	"net"
+	"strings"
 	"testing"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
-	"driftlock/sim/tune"
-	"driftlock/sim/tune/grid"
 
 	"github.com/alicebob/miniredis/v2"
 	"github.com/jonboulle/clockwork"
@@ -19,18 +19,23 @@ import (
 
 const ttl = 10 * time.Second
 
-// factor is the drift factor under test. Set it to 0.01 to see TestDrift fail.
-var factor = 0.02
+// connect returns clients on real sockets. Only the lock's own timeout ends their wait for a reply.
+func connect(t *testing.T, addresses ...string) (servers []*redis.Client) {
+	for _, address := range addresses {
+		server := redis.NewClient(&redis.Options{Addr: address, ContextTimeoutEnabled: true, ReadTimeout: -1})
+		t.Cleanup(func() { server.Close() })
+		servers = append(servers, server)
+	}
+	return servers
+}
 
 func TestSlowClock(t *testing.T) {
 	server, trueTime := miniredis.RunT(t), clockwork.NewFakeClockAt(time.Now())
-	client := redis.NewClient(&redis.Options{Addr: server.Addr()})
-	defer client.Close()
 	slow := clock.Drifting(trueTime, clock.Ratio(99, 100))
-	m := &Mutex{Clock: slow, Servers: []*redis.Client{client}, Key: "job", TTL: ttl, Factor: factor}
-	_, deadline, ok := m.TryLock(t.Context())
-	if !ok {
-		t.Fatal("a free lock is refused")
+	m := &Mutex{Clock: slow, Servers: connect(t, server.Addr()), Key: "job", TTL: ttl, Factor: factor}
+	_, deadline, err := m.TryLock(t.Context())
+	if err != nil {
+		t.Fatal(err)
 	}
 	trueTime.Advance(ttl)
 	server.FastForward(ttl)
@@ -39,11 +44,42 @@ func TestSlowClock(t *testing.T) {
 	}
 }
 
+func TestSilentServer(t *testing.T) {
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts connections, and nothing replies
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	a, b := miniredis.RunT(t), miniredis.RunT(t)
+	servers := connect(t, a.Addr(), b.Addr(), silent.Addr().String())
+	m := &Mutex{Clock: clock.Boottime(), Servers: servers, Key: "job", TTL: ttl, Factor: factor}
+	ctx, cancel := context.WithTimeout(t.Context(), 2*ttl)
+	defer cancel()
+	lease, err := m.Lock(ctx)
+	if err != nil {
+		t.Fatal("a free lock is refused: ", err)
+	}
+	defer lease.Release(ctx)
+	if !a.Exists("job") || !b.Exists("job") {
+		t.Errorf("want the key on both servers that reply, got %q and %q", a.Keys(), b.Keys())
+	}
+}
+
+func TestClientThatIgnoresTimeouts(t *testing.T) {
+	server := redis.NewClient(&redis.Options{Addr: miniredis.RunT(t).Addr()})
+	defer server.Close()
+	m := &Mutex{Clock: clock.Boottime(), Servers: []*redis.Client{server}, Key: "job", TTL: ttl, Factor: factor}
+	_, err := m.Lock(t.Context())
+	if err == nil || !strings.Contains(err.Error(), "set ContextTimeoutEnabled") {
+		t.Errorf("want an error that names the option, got %v", err)
+	}
+}
+
 // hold takes the lock once, and trusts it up to its deadline.
-func hold(p *sim.Process, factor float64) {
-	m := &Mutex{Clock: p.Clock(), Servers: simredis.Clients(p), Key: "job", TTL: ttl, Factor: factor}
+func hold(p *sim.Process) {
+	m := newMutex(p, ttl, factor)
 	for p.Context().Err() == nil {
-		if _, deadline, ok := m.TryLock(p.Context()); ok {
+		if _, deadline, err := m.TryLock(p.Context()); err == nil {
 			p.Holds("job", deadline)
 			p.Sleep(m.Clock.Until(deadline))
 			p.Drops("job")
@@ -54,25 +90,8 @@ func hold(p *sim.Process, factor float64) {
 }
 
 func TestDrift(t *testing.T) {
-	space := sim.Drift(10_000*clock.PPM).Nodes(3, 5).TTL(ttl) // each clock is up to 1 % fast or slow
+	space := sim.Drift(10_000*clock.PPM).Nodes(3, 5).TTL(ttl)
 	rapid.Check(t, func(rt *rapid.T) {
-		sc := simtest.Scenarios(space).Draw(rt, "scenario")
-		simtest.Run(t, rt, sc, func(p *sim.Process) { hold(p, factor) })
+		simtest.Run(t, rt, simtest.Scenarios(space).Draw(rt, "scenario"), hold)
 	})
-}
-
-func TestSweep(t *testing.T) { t.Log("\n", sweep(t)) }
-
-func sweep(t *testing.T) *grid.Grid {
-	factors := tune.Vary("my_factor", 0.002, 0.01, 0.02)
-	result, err := tune.Experiment{
-		Axes:     []tune.Dimension{factors, tune.Drifts(500*clock.PPM, 10_000*clock.PPM), tune.TTLs(ttl), tune.Servers(3)},
-		Workload: func(p *sim.Process, s tune.Setting) { hold(p, factors.In(s)) },
-		Options:  []sim.Option{simtest.InBubble(t)},
-		Runs:     30,
-	}.Run(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return result
 }
