@@ -133,6 +133,14 @@ func TestFailureIsSavedAndHidesNoOther(t *testing.T) {
 	r.expect(t, true, "passes now")
 }
 
+func TestMarginIsReplayedAfterItsFix(t *testing.T) {
+	r := run{lock: string(noAllowance), properties: simlock.Margin, folder: t.TempDir()}
+	r.expect(t, false, "margin failed .* for clocks within ±0.5 % .the default of Lock.Drift., which need a drift factor of 0.01 ")
+	t.Setenv("DRIFTLOCK_SCENARIO", "testdata/driftlock/TestChild/margin.json")
+	r.lock = string(none)
+	r.expect(t, true, "passes now")
+}
+
 func TestWorkers(t *testing.T) {
 	run{lock: "known", properties: "stale|waiting", flags: []string{"-driftlock.workers=2"}}.expect(t, true, "stale-holder held waiting known")
 }
