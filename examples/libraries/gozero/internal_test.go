@@ -7,7 +7,7 @@ import (
 )
 
 func TestReportOfBeyondTheTTL(t *testing.T) {
-	example.Run(t, TestBeyondTheTTL).Fails(`(lost-update|stale-write) in .* Line: gozero_test.go:\d+`)
+	example.Run(t, TestBeyondTheTTL).Fails(`stale-write in .* Line: gozero_test.go:\d+`)
 }
 
 func TestReportOfSharedClients(t *testing.T) {

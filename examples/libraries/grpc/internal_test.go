@@ -10,7 +10,7 @@ import (
 func TestMain(m *testing.M) { example.LibraryMain(m) }
 
 func TestReportOfGRPCMisuse(t *testing.T) {
-	example.Run(t, TestGRPCMisuse, example.MisuseChecks).Fails(`(lost-update|stale-write) in .* Line: grpc_test.go:\d+`)
+	example.Run(t, TestGRPCMisuse, example.MisuseChecks).Fails(`lost-update in .* Line: grpc_test.go:\d+`)
 }
 
 func TestRunsOfGRPCRepeat(t *testing.T) {
