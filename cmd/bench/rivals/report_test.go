@@ -225,7 +225,7 @@ func cell(v *sim.Verdict) string {
 }
 
 // catalogueTable returns the table of known failures. It has a row for each scenario in which a
-// lock breaks a promise.
+// lock violates an invariant by its own fault. The log has the rows of all scenarios.
 func catalogueTable(t *testing.T) string {
 	var b strings.Builder
 	b.WriteString("| scenario |")
@@ -253,7 +253,7 @@ func catalogueTable(t *testing.T) string {
 		if strings.HasSuffix(sc.Name, "-strict") {
 			continue // the same scenario with another expiry
 		}
-		line, all, counts := "| "+sc.Name, true, !unequal(&sc)
+		line, hasBug, counts := "| "+sc.Name, false, !unequal(&sc)
 		if counts {
 			equal++
 		} else {
@@ -265,7 +265,7 @@ func catalogueTable(t *testing.T) string {
 				t.Fatalf("%s with %s: %v", sc.Name, c.name, err)
 			}
 			v := runners[i].Check()
-			all = all && v.OK()
+			hasBug = hasBug || len(v.Bugs()) > 0
 			if counts && v.OK() {
 				held[i]++
 			}
@@ -274,7 +274,8 @@ func catalogueTable(t *testing.T) string {
 			}
 			line += " " + cell(v) + " |"
 		}
-		if !all {
+		t.Log(line)
+		if hasBug {
 			b.WriteString(line + "\n")
 		}
 	}
