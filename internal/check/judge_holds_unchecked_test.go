@@ -70,8 +70,8 @@ func TestPassSaysThatNoDeadlineWasReached(t *testing.T) {
 		j := newJudge(t, w)
 		var c coverage.Coverage
 		c.Add(j.Test(), j.Try(scenario.Plain(1, 3)))
-		result{text: c.Brief("here")}.passes(t, pattern)
-		result{text: c.Summary("here")}.passes(t, pattern)
+		says(t, c.Brief("here"), pattern)
+		says(t, c.Summary("here"), pattern)
 	}
 }
 

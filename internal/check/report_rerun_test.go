@@ -55,6 +55,6 @@ func TestMomentKnowsALockThatCallsHolds(t *testing.T) {
 
 func TestAdviceOnRunsThatDifferNamesDependencies(t *testing.T) {
 	const example = `time-ordered IDs: simtest.OwnVariables\("github.com/google/uuid"\)`
-	result{text: report.WhyRunsDiffer(true, false)}.passes(t, example, "Pass the option")
-	result{text: report.WhyRunsDiffer(true, true)}.passes(t, example, "!Pass the option")
+	says(t, report.WhyRunsDiffer(true, false), example, "Pass the option")
+	says(t, report.WhyRunsDiffer(true, true), example, "!Pass the option")
 }
