@@ -40,7 +40,7 @@ func (s Source) rerunRows() (rows string) {
 	if len(s.Set) > 0 {
 		args := Source{Name: file, Set: s.Set}.RunArgs()
 		file = "changed-" + filepath.Base(file)
-		rows = fmt.Sprintf("Change:  %s %s --print > %s\n", cmdline.Replay(), cmdline.Join(args...), cmdline.Quote(file))
+		rows = fmt.Sprintf("Change:  %s %s --print > %s\n", s.test().Replay, cmdline.Join(args...), cmdline.Quote(file))
 	}
 	return rows + "Rerun:   " + s.test().WithScenario(file) + "\n"
 }
