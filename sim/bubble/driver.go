@@ -58,9 +58,13 @@ type core struct {
 	newProtocol func() Protocol
 	requests    requestCache
 
-	ended      chan struct{}       // closed at the end
-	transports []redlock.Transport // of each client, by its Slot
-	conns      *connections
+	ended chan struct{} // closed at the end
+	conns *connections
+
+	// The transport of each client, by its Slot, which has 8 bits. Code reads its own without a turn, so a restart must
+	// not move it.
+	transports [1 << 8]redlock.Transport
+	connected  int // how many clients have a transport
 
 	wakeup  chan struct{} // ends the sleep of the driver; has room for one
 	asleep  atomic.Bool
@@ -98,7 +102,8 @@ func (d *core) begin() {
 	d.turns, d.timers, d.onIdle = nil, nil, nil
 	d.late, d.mains = map[lateCaller]lateCalls{}, map[*world.Process]string{}
 	d.lateInAll.Store(0)
-	d.transports, d.conns = nil, newConnections(d)
+	clear(d.transports[:d.connected])
+	d.connected, d.conns = 0, newConnections(d)
 	d.connect()
 }
 

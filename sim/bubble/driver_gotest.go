@@ -9,6 +9,7 @@ import (
 
 	"driftlock/internal/run/callsite"
 	"driftlock/internal/run/clocks/date"
+	"driftlock/internal/run/racedetector"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/queue"
@@ -82,7 +83,10 @@ func (d *bubbleDriver) runCode(now int64, next queue.Event) bool {
 	return d.runTurn(now, next, anyStage)
 }
 
-func (d *bubbleDriver) awaitRest() { synctest.Wait() }
+func (d *bubbleDriver) awaitRest() {
+	synctest.Wait()
+	racedetector.Acquire(&d.w.History)
+}
 
 // awaitTimers returns when all other goroutines are blocked. Unlike a turn, it does not wait for the end of a pause, and
 // all its callers continue together.

@@ -104,7 +104,9 @@ func (d *machineDriver) Start(p *world.Process, run func()) {
 // Fail implements world.Driver.
 func (d *machineDriver) Fail(p *world.Process, why string) {
 	c, _ := d.w.Of(p)
-	d.process(c, p).Panicked(why)
+	if !d.IgnoresFailure() {
+		d.fail(c, p, why)
+	}
 }
 
 func (d *machineDriver) spawn(c *cluster.Client, p *world.Process, f func()) {

@@ -80,6 +80,7 @@ func (d *machineDriver) returned() bool {
 // Begins is called by World.Do. All functions given to Cleanup share a goroutine, which moves from client
 // to client.
 func (d *machineDriver) Begins(c *cluster.Client, p *world.Process) {
+	d.fleet.Acquire()
 	d.label(c)
 	if m := scheduler.Current(); m != nil && m != d.fleet.clients[c.Slot] {
 		d.fleet.cleaners[c.Slot].Join(d.process(c, p))

@@ -14,14 +14,15 @@ import (
 
 // connect gives each client that has none yet the transport that production uses.
 func (d *core) connect() {
-	for _, c := range d.w.Clients[len(d.transports):] {
+	for _, c := range d.w.Clients[d.connected:] {
 		var nodes []redlock.Node
 		for j := range d.w.Scenario.Nodes {
 			n := &node{d: d, client: c, server: j, answers: make(chan []redlock.Reply, 1)}
 			c.Connection(j).User = n
 			nodes = append(nodes, n)
 		}
-		d.transports = append(d.transports, redlock.NewTransport(nodes, clock{d, c, -1, nil}))
+		d.transports[c.Slot] = redlock.NewTransport(nodes, clock{d, c, -1, nil})
+		d.connected++
 	}
 }
 

@@ -5,8 +5,6 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
-	"runtime/debug"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -121,9 +119,7 @@ func TestExitPrintsTheLastLines(t *testing.T) {
 // Printing must not order goroutines for the race detector more than it has to.
 func TestRaceBesideLogLineIsFound(t *testing.T) {
 	machines.Need(t)
-	if info, _ := debug.ReadBuildInfo(); !slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		t.Skip("it needs -race")
-	}
+	needRaceDetector(t)
 	for name, racy := range map[string]func(count *int){
 		"logged":  func(count *int) { *count++; slog.Info("counted") },
 		"printed": func(count *int) { os.Stderr.WriteString("counting\n"); *count++ },

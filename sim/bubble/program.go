@@ -108,7 +108,7 @@ func (p process) Exit(code int) {
 
 // isCheck reports whether the caller runs a check of the test, which has no program to end.
 func (p process) isCheck() bool {
-	return scheduler.Current() != p.d.fleet.clients[p.client.Slot] || p.d.enterCheck()
+	return p.d.enterCheck() || scheduler.Current() != p.d.fleet.clients[p.client.Slot]
 }
 
 // quit ends the caller's program. The goroutine ends when its machine unwinds, as after a crash.

@@ -61,6 +61,9 @@ func (d *machineDriver) enterCheck() bool {
 	return slices.Contains(d.fleet.checking, m)
 }
 
+// EndsCheck implements supervision.Checks.
+func (d *core) EndsCheck(record func()) { d.atRest(record) }
+
 // serveCheck executes whole requests of a check. The caller must have exclusive access to the world.
 func (c *conn) serveCheck(data []byte) {
 	if c.ofChecks == nil {

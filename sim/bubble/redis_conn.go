@@ -113,6 +113,7 @@ func Dialer(p *world.Process, name string) func(ctx context.Context, network, ad
 }
 
 func (c *conn) connect(ctx context.Context, client *cluster.Client) error {
+	defer c.d.endTurn()
 	if c.d.driver.enterCheck() {
 		c.machine, c.hungUp = c.d.serverMachine(c.at, client), true // for all other code
 		return nil
@@ -152,6 +153,9 @@ func (c *conn) Write(b []byte) (int, error) {
 	c.out = append(c.out[:0], c.out[n:]...)
 	c.mu.Unlock()
 
+	if n > 0 {
+		defer c.d.endTurn()
+	}
 	if n > 0 && c.d.driver.enterCheck() {
 		c.serveCheck(data)
 		return len(b), nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"driftlock/internal/run/racedetector"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
 	"driftlock/sim/queue"
@@ -141,6 +142,9 @@ func (d *core) awaitTurn(p *world.Process, what history.EventKind, about string)
 	d.enqueue(turn{stage: codeRuns, client: c, process: n, what: what, about: about, begin: func() { close(goes) }})
 	<-goes
 }
+
+// endTurn is called after the last use of the world in a turn. See package racedetector.
+func (d *core) endTurn() { racedetector.Release(&d.w.History) }
 
 // Later implements world.Driver.
 func (d *core) Later(p *world.Process, f func()) {

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"driftlock/internal/run/fault"
+	"driftlock/internal/run/racedetector"
+	"driftlock/sim/machine"
 	"driftlock/sim/network"
 	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
@@ -15,8 +17,11 @@ import (
 // Inject adds a pause or a crash of a client, or errors of a server, which begins now or later.
 func (c *Cluster) Inject(f scenario.Fault) {
 	sc, i := &c.Scenario, c.addFault(f)
-	if m, client, server := c.machineOf(f.On); client >= 0 { // what it has shown so far stays
-		m.Set(sc.Clients[client].Clock, sc.Faults, f.On, nil)
+	if m, client, server := c.machineOf(f.On); client >= 0 {
+		// These faults change no clock. Code reads its clocks without a turn, so they must not be written again.
+		var struck machine.Machine
+		struck.Set(sc.Clients[client].Clock, sc.Faults, f.On, nil)
+		m.Paused, m.Down, m.Refusing, m.Away = struck.Paused, struck.Down, struck.Refusing, struck.Away
 	} else {
 		m.Set(sc.Nodes[server].Clock, sc.Faults, f.On, &sc.Nodes[server].Config)
 	}
@@ -29,10 +34,14 @@ func (c *Cluster) Inject(f scenario.Fault) {
 	c.planEnd(i, &f)
 }
 
-// addFault adds a fault to the scenario of the run, and returns its index.
+// addFault adds a fault to the scenario of the run, and returns its index. It is hidden from the race detector, because
+// code may have read the faults through Process.Scenario, without a turn.
+//
+//go:norace
 func (c *Cluster) addFault(f scenario.Fault) int {
 	sc := &c.Scenario
 	sc.Faults = append(slices.Clip(sc.Faults), f)
+	racedetector.Release(&sc.Faults)
 	c.History.Scenario.Faults = sc.Faults
 	c.History.Injected++
 	return len(sc.Faults) - 1

@@ -7,6 +7,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/run/clocks/staleness"
 	"driftlock/internal/run/config"
+	"driftlock/internal/run/racedetector"
 	"driftlock/sim/scenario"
 )
 
@@ -34,6 +35,7 @@ func (v *Var[T]) hiddenFrom(read *Call) func(write *Call) bool {
 	}
 	h := config.RunOf(read.p).History()
 	return func(write *Call) bool {
+		defer racedetector.Release(h)
 		if read.span.From <= write.span.To+v.staleFor {
 			return true
 		}

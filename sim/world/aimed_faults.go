@@ -203,6 +203,7 @@ func (w *World) strike(a *aim, p *Process, c *history.Call) (after func()) {
 
 func (w *World) strikeAfter(a *aim, p *Process) {
 	w.driver.Enter(p, history.Faulted, "")
+	defer w.endTurn()
 	a.awaited--
 	if a.awaited > 0 || w.over.Load() {
 		return

@@ -57,11 +57,16 @@ func (p *Process) dropFailure(message string) {
 	hasFailedBefore := p.failedLate.Swap(true)
 	isRepeat := hasFailedBefore && message == failNowMessage // package require calls Errorf, and then FailNow
 	line := ""
-	if !isRepeat && !p.client.Dead && !hasErrorOfEnd(message) {
+	if !isRepeat && !p.isDead() && !hasErrorOfEnd(message) {
 		line = callsite.Assertion(callsite.Here().Frames())
 	}
 	tell(p.TrueTime(), line)
 }
+
+// isDead reports whether the program has crashed or ended, to code that has no turn. See World.lastInstant.
+//
+//go:norace
+func (p *Process) isDead() bool { return p.client.Dead }
 
 // errorsOfEnd are the texts of the errors that calls return because the run has ended. The last is from a dial.
 var errorsOfEnd = []string{ErrEnded.Error(), context.Canceled.Error(), "operation was canceled"}

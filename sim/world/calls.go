@@ -137,6 +137,7 @@ func (p *Process) beginCall(name, key string) ownCall {
 	if len(p.w.calls.aims) > 0 {
 		p.w.driver.Enter(p, history.Asked, name+key)
 		c.returned = p.w.Aim(p, allServers, c.Call)
+		p.w.endTurn()
 	}
 	return c
 }
@@ -152,6 +153,7 @@ func (c ownCall) end(succeeded bool) {
 	if event.IsWork(c.Name) && w.rules.Notes != nil && !w.mode().NoLines && nth < len(w.History.Calls) {
 		w.rules.Notes.SetGoroutine(nth, callsite.Goroutine())
 	}
+	w.endTurn()
 	if c.returned != nil {
 		c.returned()
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/internal/run/clocks/date"
+	"driftlock/internal/run/racedetector"
 	"driftlock/redlock"
 	"driftlock/sim/cluster"
 	"driftlock/sim/history"
@@ -57,6 +58,15 @@ type Driver interface {
 
 // Of returns the client of a process, and its number there.
 func (w *World) Of(p *Process) (*cluster.Client, int) { return p.client, p.n }
+
+// endTurn is called after the last use of the world that follows Driver.Enter, unless that use is Record. See package
+// racedetector.
+func (w *World) endTurn() { racedetector.Release(&w.History) }
+
+// lastInstant returns w.Now to code that has no turn. The simulator changes it only while all code is blocked.
+//
+//go:norace
+func (w *World) lastInstant() int64 { return w.Now }
 
 // A supervisor is a Driver whose code may be on machines.
 type supervisor = supervision.Supervisor[*Process]
@@ -140,6 +150,7 @@ func (w *World) Record(p *Process, e history.Event, key, owner, text string) {
 	e.Client, e.Node, e.Proc = int16(p.client.ID), -1, int16(p.n)
 	e.Key, e.Owner, e.Note = w.History.Number(key), w.History.Number(owner), w.History.Number(text)
 	w.Note(&e)
+	w.endTurn()
 }
 
 // Asked notes that a process asks the servers for something.

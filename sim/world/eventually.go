@@ -37,6 +37,7 @@ func (p *Process) Eventually(what string, check func() error) {
 		p.w.driver.Enter(p, history.Unmet, what)
 		p.w.History.Expectations++
 		p.w.expected = append(p.w.expected, expectation{p, what, check, p.w.calls.noteStack()})
+		p.w.endTurn()
 	case !rules.BareLock.In(&p.w.Scenario):
 		p.misused(fmt.Sprintf("p.Eventually(%q) needs faults that end: use the space sim.Service()", what))
 	}
@@ -97,4 +98,13 @@ func (w *World) beginCheck(p, author *Process) {
 	if driver, ok := w.driver.(supervision.Checks[*Process]); ok {
 		driver.BeginsCheck(p, author)
 	}
+}
+
+// endCheck records how a function given to Cleanup has ended.
+func (w *World) endCheck(record func()) {
+	if driver, ok := w.driver.(supervision.Checks[*Process]); ok {
+		driver.EndsCheck(record)
+		return
+	}
+	record() // no coroutine runs any more
 }

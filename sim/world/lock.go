@@ -13,14 +13,14 @@ import (
 // simulator checks its invariants. With the option LockedBy it is your own lock; in the function that
 // makes that, Lock returns the usual one.
 func (p *Process) Lock(opts ...redlock.Option) redlock.Locker {
-	if p.inLockedBy { // the simulator checks your own lock, which uses this one
+	if p.inLockedBy.Load() { // the simulator checks your own lock, which uses this one
 		return p.locker(opts)
 	}
 	if p.w.locker == nil {
 		return &witness{inner: p.locker(opts), p: p}
 	}
-	p.inLockedBy = true
-	defer func() { p.inLockedBy = false }()
+	p.inLockedBy.Store(true)
+	defer p.inLockedBy.Store(false)
 	return p.Witness(p.w.locker(p))
 }
 

@@ -61,6 +61,7 @@ type Outcome struct {
 	LateFailure  int64         // the true time of the first p.Fatalf after the end; 0: none
 	LateLines    []string      // the lines of such calls that the end does not explain, sorted
 	LateWrite    bool          // the code tried to write to a resource after the end
+	HasDataRace  bool          // the race detector has reported one during the run, which fails the testing.T
 	OwnVariables bool          // each program had its own package variables
 
 	// LateStart says which replicas must start late for the failure, or is "". Package diagnosis finds that out.

@@ -56,6 +56,9 @@ func Headline(o *outcome.Outcome, where string) string {
 	case outcome.Interrupted:
 		return "the deadline of go test has interrupted the run" + where + ": raise -timeout, as with " + cmdline.LongerTimeout()
 	case outcome.Marked:
+		if o.HasDataRace {
+			return "the race detector has reported a data race" + where + `: see its stacks after "WARNING: DATA RACE"`
+		}
 		return fmt.Sprintf("the code failed the test%s (t.Errorf, t.Error or t.Fail)", where)
 	}
 	err := o.Err
@@ -159,7 +162,7 @@ func rowsOf(o *outcome.Outcome, why *explain.Explanation) (rows prose.Rows) {
 		add("Known:", fmt.Sprintf("if that is intended, pass the option simtest.AllowWarnings(%q)", o.Finding.Name.For(o.Finding.About)))
 	}
 	rows = append(rows, unaskedSilences(o)...)
-	if o.Failure == outcome.Exited || o.Failure == outcome.Marked {
+	if o.Failure == outcome.Exited || (o.Failure == outcome.Marked && !o.HasDataRace) {
 		add("Hint:", "pass p in place of t, as in require.Equal(p, want, got), or call p.Fatalf. Only then can "+
 			"the search shrink and explain the failure in full")
 	}

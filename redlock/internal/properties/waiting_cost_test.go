@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -111,7 +112,7 @@ func (w wait) run(p *sim.Process) {
 		defer stop()
 	}
 	impatient, giveUp := context.WithCancelCause(ctx)
-	var all waitGroup
+	var all sync.WaitGroup
 	join := func(place int) {
 		ctx, want, deadline := ctx, error(nil), w.end()+time.Duration(w.Waiters)*10*ms
 		if place == w.GivesUp {
@@ -158,7 +159,7 @@ func expectWakeUp(p *sim.Process, lock, holder redlock.Locker) {
 	ctx := p.Context()
 	held, _ := holder.Acquire(ctx, key, ttl)
 	releasedAt := p.TrueTime() + heldFor
-	var release waitGroup
+	var release sync.WaitGroup
 	release.Go(func() {
 		p.Sleep(heldFor)
 		holder.Release(ctx, key, held)

@@ -80,6 +80,9 @@ type Checks[P any] interface {
 	// BeginsCheck is told that the calling goroutine runs a check of Process.Eventually or Process.Cleanup from now on.
 	// It belongs to p, and was registered by author.
 	BeginsCheck(p, author P)
+
+	// EndsCheck calls record with exclusive access to the world, even if the check's client has crashed. It does not wait.
+	EndsCheck(record func())
 }
 
 // A Program is what a goroutine on a machine belongs to.
