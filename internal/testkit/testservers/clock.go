@@ -67,8 +67,20 @@ func checkClockSupport() error {
 		return err
 	}
 	version, err := exec.Command(path, "--version").Output()
-	if regexp.MustCompile(` v=[0-6]\.`).Match(version) {
-		return fmt.Errorf("%w: %s is older than Redis 7", ErrMissing, path)
+	if err != nil {
+		return err
 	}
-	return err
+	return checkClockVersion(string(version))
+}
+
+// checkClockVersion returns ErrMissing unless the server that prints this version suits NewWithClock.
+func checkClockVersion(version string) error {
+	switch {
+	case regexp.MustCompile(` v=[0-6]\.`).MatchString(version):
+		return fmt.Errorf("%w: redis-server is older than Redis 7", ErrMissing)
+	case regexp.MustCompile(`^Valkey server v=(9\.[1-9]|\d\d)`).MatchString(version):
+		// It reads the wall clock once a millisecond, and adds monotonic time in between. A probe could miss that.
+		return fmt.Errorf("%w: redis-server is Valkey 9.1 or later, whose clock cannot be stopped", ErrMissing)
+	}
+	return nil
 }
