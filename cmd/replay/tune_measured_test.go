@@ -107,6 +107,7 @@ func drawTuneFlags(t *rapid.T) (flags string) {
 	ttl := time.Duration(rapid.SampledFrom([]int{60_000, 10_000, 1000, 200}).Draw(t, "TTL in ms")) * time.Millisecond
 	flags += fmt.Sprint(" --ttl ", ttl, " --node-timeout ", ttl/2)
 	add("--delay", (ttl / 100).String(), "0s")
+	add("--buffer", "", "", "0s", (ttl * 3 / 4).String())
 	return flags
 }
 

@@ -126,6 +126,29 @@ func TestQuestionIsRefusedOnlyIfNoFactorIsEnough(t *testing.T) {
 	})
 }
 
+// A measurement raises the drift or the clock error. That must not lower the factor, however large the buffer is.
+func TestWorseClocksNeverGetASmallerFactor(t *testing.T) {
+	for _, ttl := range []time.Duration{10 * ms, 200 * ms, 10 * time.Second} {
+		for _, buffer := range []time.Duration{0, 2 * ms, ttl / 2, ttl * 89 / 100} {
+			for _, worsen := range []func(*advice.Question){
+				func(q *advice.Question) { q.Error += ttl / 4001 },
+				func(q *advice.Question) { q.Drift += 333 * clock.PPM },
+			} {
+				var before advice.Factor
+				for q := (advice.Question{TTL: ttl, Buffer: buffer}); q.Factor() != 0; worsen(&q) {
+					if q.Factor() < before {
+						t.Fatalf("%+v gets %v, and better clocks get %v", q, q.Factor(), before)
+					}
+					before = q.Factor()
+				}
+				if before == 0 {
+					t.Errorf("a TTL of %v with a buffer of %v gets no factor", ttl, buffer)
+				}
+			}
+		}
+	}
+}
+
 // With a short TTL the buffer covers the slew, and with a long one the error is a small share. In between, neither helps.
 func TestLeastCoversTheTTLsInBetween(t *testing.T) {
 	ntpd, _ := advice.FindClock("ntpd", advice.Clocks)
