@@ -12,13 +12,17 @@ import (
 	"driftlock/sim/scenario"
 )
 
+func isClass(name string) bool {
+	return slices.ContainsFunc(allClasses, func(c class) bool { return c.name == name })
+}
+
 // Check reports what is wrong with the arguments that the space was made with.
 func (sp Space) Check() error {
 	if sp.name == "" {
 		return errors.New("a space is made by Drift, DriftWide and the like: this one is empty")
 	}
 	for _, class := range slices.Concat(sp.without, sp.always) {
-		if slices.Contains(classNames, class) || slices.Contains(serviceNames, class) {
+		if isClass(class) {
 			continue
 		}
 		if classes := fault.Aimed(class).Classes; len(classes) > 0 { // a class has more than this one kind

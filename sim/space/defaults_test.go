@@ -37,6 +37,26 @@ func TestDefaultFaultsOfSpaces(t *testing.T) {
 	}
 }
 
+func TestWithDrawsEachKindOfFault(t *testing.T) {
+	for _, kind := range fault.With(fault.OnClients | fault.OnServers) {
+		sp := Service().With(kind)
+		if err := sp.Check(); err != nil {
+			t.Fatal(err)
+		}
+		isDrawn := false
+		for seed := range uint64(20) {
+			sc := Generate(sp, seed)
+			if err := sc.Check(); err != nil {
+				t.Fatalf("With(%q), seed %d: %v", kind, seed, err)
+			}
+			isDrawn = isDrawn || slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind == kind })
+		}
+		if !isDrawn {
+			t.Errorf("With(%q) draws no fault of that kind", kind)
+		}
+	}
+}
+
 func TestDefaultAimedFaults(t *testing.T) {
 	const want = "crash-after pause-before pause-before-reply pause-after-reply pause-before-check lost-reply lost-request " +
 		"late-request error-reply late-reply late-commit silence reset-after statement-timeout preempt tick"
