@@ -15,6 +15,7 @@ var (
 	codeBlock      = regexp.MustCompile("(?s)```.*?```|`[^`\n]*`") // or code within a line
 	link           = regexp.MustCompile(`\]\(([^):]+)\)`)          // without a colon, so not a URL
 	heading        = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	tableRows      = regexp.MustCompile(`(?m)(^\|.*\n)+`)
 	notInAnchor    = regexp.MustCompile(`[^\pL\pN _-]`)
 )
 
@@ -83,6 +84,17 @@ func TestDocsLinks(t *testing.T) {
 				t.Errorf("%s: %v", page, err)
 			} else if anchor != "" && !slices.Contains(anchors(readText(t, target)), anchor) {
 				t.Errorf("%s: %s has no heading #%s", page, target, anchor)
+			}
+		}
+	}
+}
+
+// Markdown shows a row that follows a paragraph or an empty line as plain text, unless it is a table's header.
+func TestDocsRowsAreInTables(t *testing.T) {
+	for _, page := range pages(t) {
+		for _, rows := range tableRows.FindAllString(codeBlock.ReplaceAllString(readText(t, page), "code"), -1) {
+			if first, rest, _ := strings.Cut(rows, "\n"); !strings.HasPrefix(rest, "|---") {
+				t.Errorf("%s: this row is outside a table: %s", page, first)
 			}
 		}
 	}
