@@ -87,7 +87,7 @@ func TestRerunShowsWhatWasAskedFor(t *testing.T) {
 		d.shell(shortRerun+" -driftlock.at=1s", "Cause:.*"+moment, "!"+trace, "status 1")
 		d.shell(shortRerun+" -driftlock.at=1s -driftlock.trace", moment, trace, "status 1")
 		d.shell("FIXED=1 "+shortRerun+" -driftlock.at=1s", moment, "!"+trace, "status 0")
-		d.shell("FIXED=1 "+shortRerun, "search again without the file", "!version of the code", "!other draws", "status 0")
+		d.shell("FIXED=1 "+shortRerun, "without DRIFTLOCK_SCENARIO", "!version of the code", "!other draws", "status 0")
 
 		d.shell(`sed -i.old '/"about"/d' `+savedSubject, "status 0") // as "replay run --set" does
 		d.shell("FIXED=1 "+shortRerun, "!passes now", "status 0")
