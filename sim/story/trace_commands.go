@@ -69,7 +69,7 @@ type folder struct {
 	last    int64               // when the last of them was sent
 }
 
-func newFolder(h *history.History, v verdict.Verdict, filter Filter) *folder {
+func newFolder(h *history.History, v verdict.Verdict, filter selection) *folder {
 	const mostDecisive = 20
 	var blamed *history.Call
 	if !v.OK() {
@@ -88,12 +88,12 @@ func newFolder(h *history.History, v verdict.Verdict, filter Filter) *folder {
 
 // hasLanding reports whether a request gets a line where it takes effect. The rank depends on how the run ends, so an
 // unfolded trace ignores it.
-func (f Filter) hasLanding(r *timeline.Request) bool {
-	return r.Late && (f.Unfolded || r.Rank > 0 || r.Writes)
+func (f selection) hasLanding(r *timeline.Request) bool {
+	return r.Late && (f.unfolded || r.Rank > 0 || r.Writes)
 }
 
 // landings adds a line for each late request that has taken effect before a step, since the line of its call is far away.
-func (f *folder) landings(pending []Line, step int, filter Filter) []Line {
+func (f *folder) landings(pending []Line, step int, filter selection) []Line {
 	for ; len(f.late) > 0 && f.late[0].Served.Step < step; f.late = f.late[1:] {
 		r, sc := f.late[0], &f.h.Scenario
 		if !filter.includes(r.Served.At) || !filter.includesStep(r.Served.Step) {

@@ -11,7 +11,7 @@ import (
 // logs has the lines that the clients' code has logged, and that a trace has not passed yet.
 type logs struct {
 	h    *history.History
-	f    Filter
+	f    selection
 	next int
 	last map[int]string // of each client
 }
@@ -43,7 +43,7 @@ func (l *logs) before(step int) (lines []Line) {
 		}
 		last, seen := l.last[log.Client]
 		l.last[log.Client] = log.Text
-		repeats := seen && last == log.Text && !l.f.Unfolded
+		repeats := seen && last == log.Text && !l.f.unfolded
 		if !repeats || l.f.All {
 			text := clean(l.h.Scenario.Clients[log.Client].Name + " logs: " + log.Text)
 			lines = append(lines, Line{At: log.At, Text: text, Detail: repeats})

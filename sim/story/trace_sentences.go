@@ -19,7 +19,7 @@ import (
 type formatter struct {
 	h        *history.History
 	v        verdict.Verdict
-	filter   Filter
+	filter   selection
 	timeline *timeline.Timeline
 	ownLocks bool                       // no lock reports to the simulator, so the commands tell what happens
 	attempts map[event.Process]int      // since the process called Acquire

@@ -13,6 +13,7 @@ import (
 	"driftlock/internal/output"
 	"driftlock/internal/text/prose"
 	"driftlock/internal/text/timeline"
+	"driftlock/internal/text/unfolded"
 	"driftlock/sim/history"
 	"driftlock/sim/story"
 )
@@ -72,9 +73,7 @@ var lineNumber = regexp.MustCompile(`(\.go):\d+`)
 func TraceForDiff(o *outcome.Outcome) string {
 	var b strings.Builder
 	b.WriteString(output.TraceHead)
-	for line := range story.Select(o.History, o.Blamed, story.Filter{Unfolded: true}) {
-		fmt.Fprintf(&b, "%10s  %s\n", line.Seconds(), line.Text)
-	}
+	b.WriteString(unfolded.Trace(o.History, o.Blamed))
 	result := "no failure in this run"
 	if o.Failed() {
 		result = Title(o, "in this run")
