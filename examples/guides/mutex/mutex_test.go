@@ -75,6 +75,26 @@ func TestClientThatIgnoresTimeouts(t *testing.T) {
 	}
 }
 
+// An operator deletes keys of a held lock. If a rival can then get a majority, the next renewal must end the lease.
+func TestDeletedKeys(t *testing.T) {
+	space := sim.Service().Calm().Clients(1, 1).Nodes(3, 3).TTL(ttl).Length(5 * ttl)
+	simtest.Check(t, space, func(p *sim.Process) {
+		m := newMutex(p, ttl, factor)
+		lease, err := m.Lock(p.Context())
+		if err != nil {
+			p.Fatalf("a free lock is refused: %v", err)
+		}
+		defer lease.Release(p.Context())
+		for i, want := range []error{nil, ErrLost} {
+			m.Servers[i].Del(p.Context(), m.Key)
+			p.Sleep(ttl / 3)
+			if got := context.Cause(lease.Context()); got != want {
+				p.Fatalf("with %d of 3 keys deleted, the lease's context has the cause %v, want %v", i+1, got, want)
+			}
+		}
+	})
+}
+
 // hold takes the lock once, and trusts it up to its deadline.
 func hold(p *sim.Process) {
 	m := newMutex(p, ttl, factor)
