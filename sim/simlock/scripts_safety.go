@@ -69,8 +69,12 @@ func (c *client) askPatiently(wait percent, when string) {
 // mustKeep fails the run if a lease that can be renewed ends early.
 func (h *holding) mustKeep(d percent, when string) {
 	isRenewable := h.lease.Renew != nil || h.lock.lastsUntilRelease()
+	isExpiredAtGrant := h.lease.Deadline != nil && time.Until(h.lease.Deadline()) <= 0
 	switch {
 	case h.keepAlone(d, when) || !isRenewable:
+	case isExpiredAtGrant:
+		h.fail("the lock is lost %s: Acquire has returned a lease whose Deadline has passed. Count it from before the attempt "+
+			"that succeeds, or leave Deadline out if the lock does not state one", when)
 	case h.renewErr != nil:
 		h.fail("the renewal of a held lock fails %s: %v", when, h.renewErr)
 	default:

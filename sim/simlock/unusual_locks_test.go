@@ -46,6 +46,7 @@ func unusualAdapters() map[string]simlock.Lock {
 		"listens-briefly":    allowing("KEYSPACE NOTIFICATIONS", limited(6*time.Second, listening(time.Second))),
 		"configures":         configuring(),
 		"configures-allowed": allowing("CONFIG", configuring()),
+		"counts-from-call":   countingFromCall(),
 		"grants-always":      grantingAlways(),
 		"listens":            listening(simlock.Never),
 		"listens-allowed":    allowing("KEYSPACE NOTIFICATIONS", listening(simlock.Never)),
@@ -249,6 +250,24 @@ func grantingAlways() simlock.Lock {
 func allowing(command string, lock simlock.Lock) simlock.Lock {
 	lock.Options = []sim.Option{simtest.AllowCommands(command)}
 	return lock
+}
+
+// countingFromCall returns a lock whose Deadline is early by the time for which Acquire has waited.
+func countingFromCall() simlock.Lock {
+	return around(small(none), func(_ *sim.Process, acquire acquireFunc) acquireFunc {
+		return func(ctx context.Context) (simlock.Lease, error) {
+			called := time.Now()
+			lease, err := acquire(ctx)
+			validity := 10*time.Second - time.Since(called)
+			lease.Deadline = func() time.Time { return time.Now().Add(validity) }
+			return lease, err
+		}
+	})
+}
+
+func TestDeadlineThatIncludesTheWait(t *testing.T) {
+	run{lock: "counts-from-call", properties: simlock.Renewal}.expect(t, false,
+		"renewal failed the lock is lost after a wait: .* Deadline has passed")
 }
 
 func TestLeaseThatEndsWithItsContext(t *testing.T) {
