@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"runtime"
 	"sync"
 	"time"
 
@@ -116,7 +117,7 @@ var workloadCalls = map[string]preparedCall{
 
 // machineCalls would reach the real operating system without machines.
 var machineCalls = map[string]preparedCall{
-	"time.Now":   alone(func(*sim.Process) { time.Now() }),
+	"time.Now":   alone(func(*sim.Process) { runtime.KeepAlive(time.Now()) }),
 	"Boottime":   alone(func(*sim.Process) { clock.Boottime().Now() }),
 	"long timer": alone(func(*sim.Process) { clock.Boottime().NewTimer(time.Hour).Stop() }),
 	"Hostname":   alone(func(*sim.Process) { os.Hostname() }),
