@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"context"
 	"net/http"
 	"regexp"
 	"testing"
@@ -86,6 +87,11 @@ func TestLateAssertionWarns(t *testing.T) {
 		"context":       {func(p *sim.Process) { requireNoError(p, p.Context().Err()) }, 0},
 		"sleep":         {func(p *sim.Process) { requireNoError(p, p.Sleep(time.Second)) }, 0},
 		"Redis":         {func(p *sim.Process) { requireNoError(p, simredis.Client(p, "A").Ping(p.Context()).Err()) }, 0},
+		"closed Redis client": {func(p *sim.Process) {
+			client := simredis.Client(p, "A")
+			client.Close()
+			requireNoError(p, client.Ping(context.Background()).Err())
+		}, 0},
 		"two lines": {func(p *sim.Process) {
 			p.Errorf("charged twice")
 			p.Errorf("shipped twice")

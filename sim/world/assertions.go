@@ -68,8 +68,13 @@ func (p *Process) dropFailure(message string) {
 //go:norace
 func (p *Process) isDead() bool { return p.client.Dead }
 
-// errorsOfEnd are the texts of the errors that calls return because the run has ended. The last is from a dial.
-var errorsOfEnd = []string{ErrEnded.Error(), context.Canceled.Error(), "operation was canceled"}
+// errorsOfEnd are the texts of the errors that calls return because the run has ended.
+var errorsOfEnd = []string{
+	ErrEnded.Error(),
+	context.Canceled.Error(),
+	"operation was canceled",  // a dial
+	"redis: client is closed", // go-redis retries a call, and a cleanup has closed the client meanwhile
+}
 
 // hasErrorOfEnd compares texts, because an assertion library passes on no error values.
 func hasErrorOfEnd(message string) bool {
