@@ -77,9 +77,13 @@ func (c *runCall) end() {
 		return
 	}
 	c.reporter.judge.Close()
+	if c.contexts == nil {
+		return
+	}
+	c.contexts.DetachSimulated(c.t.Context())
+	// Other new contexts, such as that of an AfterFunc, do not show who has made them.
 	// A goroutine outside of the simulation may have derived a context too. A test that passes may need its cancellation.
 	switch {
-	case c.contexts == nil:
 	case c.hasFailedRun:
 		c.contexts.DetachNew(c.t.Context())
 	case !c.sharesContext:

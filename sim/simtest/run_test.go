@@ -150,6 +150,23 @@ func TestRunSurvivesContextsOfRapid(t *testing.T) {
 							p.Fatalf("%v", err)
 						}
 						_, _ = ctx.Done(), cancel
+						ended := make(chan struct{})
+						context.AfterFunc(rt.Context(), func() { close(ended) })
+					})
+				}
+			})
+		}, "--- PASS", "!fatal error", "!--- FAIL")
+	})
+	t.Run("taken before Run", func(t *testing.T) {
+		child.Prints(t, func() {
+			rapid.Check(t, func(rt *rapid.T) {
+				for _, parent := range []context.Context{rt.Context(), t.Context()} {
+					simtest.Run(t, rt, scenario.Plain(1, 1), func(p *sim.Process) {
+						ctx, cancel := context.WithCancel(parent)
+						if _, err := p.Lock().TryAcquire(ctx, "k", 10*time.Second); err != nil {
+							p.Fatalf("%v", err)
+						}
+						_, _ = ctx.Done(), cancel
 					})
 				}
 			})

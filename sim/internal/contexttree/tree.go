@@ -3,7 +3,7 @@
 // Say that a workload calls context.WithCancel(rt.Context()), and hangs. The new context has a channel of the run's synctest
 // bubble. Rapid later cancels the parent, which closes that channel from outside the bubble, and the runtime ends the process
 // before the hang is reported. So the child must be taken from its parent first. Package context has no call for that, and this
-// package uses three of its private fields. If they change, it does nothing, and its tests fail.
+// package uses three of its private fields, and one of a channel. If they change, its tests fail.
 package contexttree
 
 import (
