@@ -50,3 +50,37 @@ func TestContextEndsBeforeRead(t *testing.T) {
 		t.Errorf("%d of %d reads timed out at the deadline and after their context; error: %v", inOrder.Load(), want, err)
 	}
 }
+
+// TestReadTimesOutUnderMutex: a watchdog holds a mutex while it waits for a reply, until the lease ends. The holder wakes at
+// that instant and wants the mutex. No time needs to pass while it waits, so the run must not hang.
+func TestReadTimesOutUnderMutex(t *testing.T) {
+	_, err := run(t, func(p *sim.Process) {
+		conn, err := bubble.Dialer(p, "A")(p.Context(), "tcp", "")
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer conn.Close()
+		lease, cancel := context.WithTimeout(p.Context(), time.Second)
+		defer cancel()
+		deadline, _ := lease.Deadline()
+		conn.SetReadDeadline(deadline)
+
+		var mu sync.Mutex
+		var renewalErr error
+		go func() {
+			mu.Lock()
+			defer mu.Unlock()
+			_, renewalErr = conn.Read(make([]byte, 1))
+		}()
+		<-lease.Done()
+		mu.Lock()
+		defer mu.Unlock()
+		if !errors.Is(renewalErr, os.ErrDeadlineExceeded) {
+			t.Errorf("the read returned %v, want a timeout", renewalErr)
+		}
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}

@@ -1,6 +1,8 @@
 package bubble
 
 import (
+	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/cryptotest"
@@ -95,22 +97,36 @@ func (d *bubbleDriver) awaitTimers(deadline time.Time) {
 		return
 	}
 	d.mu.Lock()
-	if d.timersFired == nil {
-		d.timersFired = make(chan struct{})
-		d.onIdle = append(d.onIdle, d.resumeAfterTimers)
+	if fired := d.timersFired; fired != nil {
+		d.mu.Unlock()
+		<-fired
+		return
 	}
-	fired := d.timersFired
+	d.timersFired = make(chan struct{})
 	d.mu.Unlock()
-	d.wake()
-	<-fired
-}
 
-func (d *bubbleDriver) resumeAfterTimers() {
+	yieldUntilAlone()
+
 	d.mu.Lock()
+	defer d.mu.Unlock()
 	close(d.timersFired)
 	d.timersFired = nil
-	d.mu.Unlock()
-	d.awaitRest()
+}
+
+// blockedState matches the first line of the stack of a goroutine that waits for another goroutine or for fake time.
+var blockedState = regexp.MustCompile(`\(durable\)|\[(sync\.|chan |select)`)
+
+// yieldUntilAlone returns when all other goroutines of the caller's bubble are blocked. synctest.Wait would hang if one of
+// them wants a mutex that the caller holds, so this function reads their states from their stacks.
+func yieldUntilAlone() {
+	bubble := callsite.Bubble()
+	isActive := func(head, _ string) bool { return callsite.BubbleOf(head) == bubble && !blockedState.MatchString(head) }
+	for {
+		runtime.Gosched()
+		if len(world.Stacks(isActive)) <= 1 {
+			return
+		}
+	}
 }
 
 func (d *bubbleDriver) sleep(now, until int64) {
