@@ -54,7 +54,7 @@ func TestLargeValueIsSavedAndOpened(t *testing.T) {
 	testkit.Thorough(t)
 	d := newDesk(t, "upload")
 	d.shell("$TEST -rapid.shrinktime=1ms; wc -c "+savedSubject, "!may not repeat", `\b\d{4} `+savedSubject)
-	d.shell("DRIFTLOCK_SCENARIO="+savedSubject+" $TEST", "failed in testdata", "!Note:", "status 1")
+	d.shell("DRIFTLOCK_SCENARIO="+savedSubject+" $TEST", "failed in testdata", "Note: this cause was saved", "!Note:.*Note:", "status 1")
 }
 
 func TestFixWithAHandleIsNotStale(t *testing.T) {
