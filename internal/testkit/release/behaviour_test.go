@@ -106,8 +106,13 @@ func checkGate(t *testing.T, setting, file string) {
 func TestSavedFailuresFail(t *testing.T) {
 	eachSuite(t, func(t *testing.T, s suite) {
 		saved := s.dir + "/testdata/driftlock/"
+		ofTests, _ := filepath.Glob(saved + "*.json")
 		ofSubtests, _ := filepath.Glob(saved + "*/*.json")
-		for _, path := range append(glob(t, saved+"*.json"), ofSubtests...) {
+		paths := append(ofTests, ofSubtests...)
+		if len(paths) == 0 {
+			t.Fatalf("%s has no saved failure", saved)
+		}
+		for _, path := range paths {
 			sc, err := scenario.Load(path)
 			check(t, err)
 			if sc.ReplayTest != "" && !s.onMachines {
