@@ -3,6 +3,7 @@ package simtest_test
 import (
 	"context"
 	"flag"
+	"strings"
 	"testing"
 	"time"
 
@@ -89,7 +90,7 @@ func TestRunKeepsItsAssertion(t *testing.T) {
 
 // Rapid meets a failure of Run while it shrinks a panic of the property.
 func TestRunLeavesOwnFailureToRapid(t *testing.T) {
-	child.Fails(t, func() {
+	out := child.Fails(t, func() {
 		isFound := false
 		rapid.Check(t, func(rt *rapid.T) {
 			n := rapid.IntRange(0, 100).Draw(rt, "n")
@@ -103,17 +104,20 @@ func TestRunLeavesOwnFailureToRapid(t *testing.T) {
 				panic("too many")
 			}
 		})
-	}, "draw n: 7 ", "check of its own", "!empty batch")
+	})
+	_, finalCase, _ := strings.Cut(out, "Failed test output:")
+	child.Match(t, finalCase, "draw n: 7 ", "check of its own", "!empty batch")
 }
 
 func TestRunWaitsOnceForStuckRun(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	for name, want := range map[string]string{"first": `may not wait for t.Context\(\)`, "smaller": "too many.*stopped shrinking"} {
+	wants := map[string]string{"first": `may not wait for t.Context\(\)`, "smaller": "too many.*stopped shrinking"}
+	for name, want := range wants {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			child.Fails(t, func() {
-				waits, mayWait := make(chan bool, 100), name == "first"
+				waits, mayWait := make(chan bool, 2), name == "first"
 				defer func() { t.Log("waits:", len(waits)) }()
 				rapid.Check(t, func(rt *rapid.T) {
 					n := rapid.IntRange(0, 100).Draw(rt, "n")
@@ -123,13 +127,11 @@ func TestRunWaitsOnceForStuckRun(t *testing.T) {
 							p.Fatalf("too many")
 							return
 						}
-						for mayWait {
+						for mayWait && len(waits) < cap(waits) {
 							waits <- true
 							ctx, cancel := context.WithTimeout(rt.Context(), time.Second)
-							select {
-							case <-rt.Context().Done():
-							case <-ctx.Done():
-							}
+							ctx.Done() // makes a channel of the bubble, which rapid must not close
+							<-rt.Context().Done()
 							cancel()
 						}
 					})
