@@ -110,6 +110,7 @@ func TestRunLeavesOwnFailureToRapid(t *testing.T) {
 }
 
 func TestRunWaitsOnceForStuckRun(t *testing.T) {
+	machines.Exclude(t) // there, the run goes on while the code waits for such a context
 	testkit.Slow(t)
 	t.Parallel()
 	wants := map[string]string{"first": `may not wait for t.Context\(\)`, "smaller": "too many.*stopped shrinking"}
