@@ -11,6 +11,7 @@ import (
 
 	"driftlock/internal/check/coverage"
 	"driftlock/internal/check/report"
+	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -134,4 +135,16 @@ func TestStackLacksTheFramesOfRepeat(t *testing.T) {
 		simtest.Repeat(p, map[string]func(){"pay": func() { panic("broken") }})
 	}))
 	report.fails(t, `Stack: \S+TestStackLacks`, `!sim/simtest\.`)
+}
+
+func TestEffectiveFactorIsMarked(t *testing.T) {
+	failsWith := func(factor float64) sim.Workload {
+		return func(p *sim.Process) {
+			if _, err := p.Lock(redlock.WithClockDriftFactor(factor)).Acquire(p.Context(), "k", time.Second); err == nil {
+				p.Fatalf("it has the lock")
+			}
+		}
+	}
+	explained(t, service(), failsWith(0.05)).fails(t, `drift factor 0.05 \(effective: `)
+	explained(t, service(), failsWith(0.01)).fails(t, "drift factor 0.01", "!effective")
 }

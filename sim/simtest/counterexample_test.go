@@ -25,7 +25,7 @@ func (m *module) counterexamples() {
 	}
 	for _, seed := range seeds {
 		out, sc := m.counterexample("TestWide", "", seed)
-		m.wants(out, `TTL 10s; drift factor 0.01\n`, `Seed: +-rapid.seed repeats the search`)
+		m.wants(out, `TTL 10s; drift factor 0.01\n`, `found a failure\. It is saved in testdata`)
 		if factor := m.factorIn(out); factor > 0.05 || (scenario.ClockBound{}).Including(&sc).DriftPPM > 30_000 {
 			m.Errorf("seed %d: the clocks or the factor are absurd:\n%s", seed, out)
 		}

@@ -84,6 +84,6 @@ func TestUnshrunkFailureIsShrunkByTheNextRun(t *testing.T) {
 	d.shell("$TEST -rapid.shrinktime=0s", "!v = 500 ", "status 1")
 	d.shell(`sed 's/ Cause: .*",$/",/' ` + savedSubject + " >unshrunk; mv unshrunk " + savedSubject) // as Ctrl-C leaves it
 	d.shell("$TEST", "is being shrunk now", "v = 500 ", "status 1")
-	d.shell("$TEST", "!being shrunk", "which an earlier run has saved", "v = 500 ", "status 1")
+	d.shell("$TEST", "!being shrunk", "!found a failure", "which an earlier run has saved", "v = 500 ", "status 1")
 	d.hasSaved(1)
 }
