@@ -152,9 +152,11 @@ func (r *Rate) UnmarshalText(text []byte) error {
 // clock with -200*PPM loses 200 µs in a second.
 type Drift int64
 
+// The units of a Drift. Write 2 % as 2*Percent, and 0.5 % as Percent/2.
 const (
-	PPB Drift = 1
-	PPM Drift = 1000
+	PPB     Drift = 1
+	PPM     Drift = 1000
+	Percent Drift = 10_000 * PPM
 )
 
 // Rate returns the rate of a clock with this drift. It panics if the clock would stand still.

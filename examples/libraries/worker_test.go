@@ -13,7 +13,7 @@ import (
 
 func TestWorker(t *testing.T) {
 	simtest.RequireMachines(t)
-	space := sim.Drift(20_000*clock.PPM).Nodes(1, 1).Clients(2, 3) // clocks within 2 %
+	space := sim.Drift(2*clock.Percent).Nodes(1, 1).Clients(2, 3) // clocks within 2 %
 	simtest.Check(t, space, func(p *sim.Process) {
 		client := redis.NewClient(&redis.Options{Addr: "A:6379"})
 		defer client.Close()

@@ -20,7 +20,7 @@ var typography = strings.NewReplacer("\u2212", "-", "\u00a0", " ", "\u202f", " "
 func clean(s string) string { return strings.ToLower(strings.TrimSpace(typography.Replace(s))) }
 
 var (
-	decimalNumber = regexp.MustCompile(`^(\d[\d_]*\.?[\d_]*|\.[\d_]+)(e[+-]?\d{1,2})?$`)
+	decimalNumber = regexp.MustCompile(`^(\d[\d_]*\.?[\d_]*|\.[\d_]+)(e[+-]?\d{1,3})?$`)
 	thousands     = regexp.MustCompile(`^[1-9]\d{0,2}([,_' ]\d{3})+$`)
 	eitherComma   = regexp.MustCompile(`(^|[^\d.])[1-9]\d{0,2},\d{3}($|\D)`)
 	eitherList    = regexp.MustCompile(`^[1-9]\d\d?([, ][1-9]\d\d)+$`)
@@ -119,6 +119,20 @@ func Factor(s string) (string, error) {
 		return "", fmt.Errorf(`%.40q: must be from 0 to below 1, such as "0.01" or "1%%"`, s)
 	}
 	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("0.%09d", ppb), "0"), "."), nil
+}
+
+// WithoutExponent returns a drift factor such as "2e-06" as a plain decimal: "0.000002". It returns any other text as
+// it is.
+func WithoutExponent(factor string) string {
+	hasExponent := strings.ContainsAny(factor, "eE") && decimalNumber.MatchString(strings.ToLower(factor))
+	if !hasExponent {
+		return factor
+	}
+	plain, err := Factor(factor)
+	if err != nil {
+		return factor
+	}
+	return plain
 }
 
 // Drift parses a bound on clock drift such as "200ppm", "±5 %" or "1/12", in parts per billion.

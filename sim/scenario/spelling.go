@@ -60,6 +60,7 @@ func readFactor(d *jsontext.Decoder, into *string) (err error) {
 	if *into, err = jsonfile.ScalarText(d); err != nil {
 		return err
 	}
+	*into = input.WithoutExponent(*into)
 	if _, err := FactorPPB(*into); err == nil { // a plain decimal prints as it was written
 		return nil
 	}

@@ -14,7 +14,7 @@
 //	result, err := tune.Experiment{
 //		Axes: []tune.Dimension{
 //			tune.Factors(0.001, 0.01, 0.02, 0.05), work,
-//			tune.TTLs(10 * time.Second), tune.Drifts(10_000 * clock.PPM), // one value: fixed
+//			tune.TTLs(10 * time.Second), tune.Drifts(1 * clock.Percent), // one value: fixed
 //		},
 //		Workload: func(p *sim.Process, s tune.Setting) {
 //			lock := p.Lock() // has the factor of the cell

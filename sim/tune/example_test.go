@@ -12,7 +12,7 @@ import (
 // Which drift factor is enough for clocks within ±1 %, and what does it cost?
 func Example() {
 	result, err := tune.Experiment{
-		Axes: []tune.Dimension{tune.Factors(0.01, 0.02, 0.1), tune.Drifts(10_000 * clock.PPM)},
+		Axes: []tune.Dimension{tune.Factors(0.01, 0.02, 0.1), tune.Drifts(1 * clock.Percent)},
 		Runs: 50,
 	}.Run(context.Background())
 	if err != nil {

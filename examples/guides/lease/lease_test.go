@@ -51,7 +51,7 @@ func TestMargin(t *testing.T) {
 func sweep(t *testing.T) *grid.Grid {
 	allowance := tune.Vary("allowance", 20*time.Millisecond, 80*time.Millisecond, 250*time.Millisecond)
 	result, err := tune.Experiment{
-		Axes:     []tune.Dimension{allowance, tune.Drifts(200*clock.PPM, 2000*clock.PPM, 10_000*clock.PPM)},
+		Axes:     []tune.Dimension{allowance, tune.Drifts(200*clock.PPM, 2000*clock.PPM, 1*clock.Percent)},
 		Workload: func(p *sim.Process, s tune.Setting) { export(allowance.In(s))(p) },
 		Options:  []sim.Option{simtest.InBubble(t)},
 	}.Margins(t.Context(), sim.Service())

@@ -42,7 +42,7 @@ func adapter(factor float64) simlock.Lock {
 	}
 	return simlock.Lock{
 		Open: open, Servers: 3,
-		Drift: 10_000 * clock.PPM, // each clock is up to 1 % fast or slow
+		Drift: 1 * clock.Percent, // each clock is up to 1 % fast or slow
 		Waits: true, AutoRenews: true, SurvivesMinority: true, SurvivesFailedRenewal: true,
 	}
 }

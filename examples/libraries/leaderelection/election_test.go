@@ -73,7 +73,7 @@ func cutOffLeader(sc *sim.Scenario) {
 }
 
 // drifting has no late or lost reply, because that can give two leaders: see TestSweep.
-var drifting = sim.Drift(50_000*clock.PPM).Nodes(1, 1).Clients(2, 3).Hosts("api").
+var drifting = sim.Drift(5*clock.Percent).Nodes(1, 1).Clients(2, 3).Hosts("api").
 	Latency(time.Millisecond, 5*time.Millisecond).Loss(0).Edit(cutOffLeader)
 
 func TestElection(t *testing.T) {

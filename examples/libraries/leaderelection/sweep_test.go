@@ -23,7 +23,7 @@ var cluster = sim.Service().Nodes(0, 0).Durable().TTL(leaseDuration)
 func TestSweep(t *testing.T) {
 	simtest.RequireMachines(t)
 	deadlines := []time.Duration{4 * time.Second, 6 * time.Second, 10 * time.Second}
-	drifts := []clock.Drift{200 * clock.PPM, 50_000 * clock.PPM}
+	drifts := []clock.Drift{200 * clock.PPM, 5 * clock.Percent}
 	renewDeadline := tune.Vary("RenewDeadline", deadlines...)
 	result, err := tune.Experiment{
 		Axes:     []tune.Dimension{renewDeadline, tune.Drifts(drifts...)},
