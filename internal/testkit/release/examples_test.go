@@ -46,6 +46,8 @@ var correctExamples = []struct {
 	{"9def6e02", "examples", "./guides/profiles", "^TestProfiles$", true},
 	{"6b4fa8af", "examples/postgres", ".", "^TestAdvisoryLockOnItsConnection$", true},
 	{"3a263ddb", "examples", "./guides/mutex", "^Test(SlowClock|Drift|Sweep)$", false},
+	{"6ebe3d35", "examples", "./guides/mutex", "^Test(SlowClock|SilentServer|DeletedKeys|Drift|Sweep)$", false},
+	{"6ebe3d35", "examples", "./guides/mutex -short", "^TestLock$", true},
 }
 
 // TestExamples runs the correct tests among the examples of a release, on today's simulator.

@@ -37,6 +37,7 @@ func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 		{"0dfaf381", "Allowed-*", 0, "PASS", "refund"},
 		{"0dfaf381", "Failed-*", 1, "FAIL", "stuck-action"},
 		{"0dfaf381", "Gated-*", 1, "FAIL", "idle-action"},
+		{"6ebe3d35", "UnseenKey-*", 0, "PASS", "unseen-key"},
 	} {
 		t.Run(c.release+"/"+c.files, func(t *testing.T) {
 			files := glob(t, recordsOf(c.release)+"/TestRecord"+c.files+".jsonl")
