@@ -136,9 +136,9 @@ func findToolchain(dir string) (tools toolchain, err error) {
 func (t toolchain) release() (string, error) {
 	version := regexp.MustCompile(`^go\d+\.\d+`).FindString(t.GOVERSION)
 	if !slices.Contains(versions, version) && os.Getenv(cmdline.UntestedVariable) != "1" {
-		return "", fmt.Errorf("machines are tested with %s, and this is %s. Set %s=1 to try it after a self-test, "+
+		return "", fmt.Errorf("machines are tested with %s to %s, and this is %s. Set %s=1 to try it after a self-test, "+
 			"or update Driftlock. If your go.mod allows a tested version, GOTOOLCHAIN can choose it",
-			strings.Join(versions, " and "), t.GOVERSION, cmdline.UntestedVariable)
+			versions[0], versions[len(versions)-1], t.GOVERSION, cmdline.UntestedVariable)
 	}
 	return version, nil
 }

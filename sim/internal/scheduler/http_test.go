@@ -66,6 +66,7 @@ func TestHandlerPanic(t *testing.T) {
 
 func TestHTTPGlobals(t *testing.T) {
 	t.Setenv("HTTP_PROXY", "http://proxy.invalid")
+	t.Setenv("GODEBUG", "httptransportcancelrequest=1") // from Go 1.28 on, CancelRequest does nothing without it
 	empty := func(http.ResponseWriter, *http.Request) {}
 	global := new(http.Transport)
 	for range 2 {
