@@ -17,6 +17,7 @@ const (
 
 // Trust returns the validity of a lock with that TTL, with a drift factor in parts per billion and a drift buffer.
 // Nodes get the TTL in whole milliseconds, so Trust first rounds ttl down to a whole millisecond.
+// A negative TTL counts as 0.
 func Trust(ttl time.Duration, factor int64, buffer time.Duration) time.Duration {
 	return lease.TermsFor(ttl, factor, buffer).Validity
 }
