@@ -97,6 +97,9 @@ func (g *Guard) Claim(ctx context.Context, key string, fence uint64) error {
 
 // Do runs write, unless a write for key with a higher token came before. Only one write runs at a
 // time. Read inside write, or after Claim. Do returns the error of write, a *Stale or ErrMissing.
+//
+// Nested calls of Do on one Guard deadlock, also with different keys. For a write under several keys, use a Guard for
+// each key, and always nest them in the same order.
 func (g *Guard) Do(key string, fence uint64, write func() error) error {
 	if err := g.enter(context.Background(), key, fence); err != nil {
 		return err

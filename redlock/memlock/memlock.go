@@ -103,7 +103,7 @@ func sweep[V any](m map[string]V, sweepAt *int, stale func(V) bool) {
 	}
 }
 
-// Extend implements redlock.Locker.
+// Extend holds the lock of token for ttl from now. See [redlock.Locker].
 func (l *Lock) Extend(ctx context.Context, key string, token redlock.Token, ttl time.Duration) error {
 	err := l.DistributedLock.Extend(ctx, key, token, ttl)
 	if err == nil {
@@ -112,7 +112,7 @@ func (l *Lock) Extend(ctx context.Context, key string, token redlock.Token, ttl 
 	return err
 }
 
-// TryExtend implements redlock.Locker.
+// TryExtend is Extend with a single attempt.
 func (l *Lock) TryExtend(ctx context.Context, key string, token redlock.Token, ttl time.Duration) error {
 	err := l.DistributedLock.TryExtend(ctx, key, token, ttl)
 	if err == nil {
@@ -121,19 +121,20 @@ func (l *Lock) TryExtend(ctx context.Context, key string, token redlock.Token, t
 	return err
 }
 
-// Acquire implements redlock.Locker.
+// Acquire takes the lock on key for ttl, and waits while another caller holds it. See [redlock.Locker].
 func (l *Lock) Acquire(ctx context.Context, key string, ttl time.Duration) (redlock.Token, error) {
 	token, err := l.DistributedLock.Acquire(ctx, key, ttl)
 	return l.grant(key, token), err
 }
 
-// TryAcquire implements redlock.Locker.
+// TryAcquire is Acquire with a single attempt: if the lock is held, it returns redlock.ErrLockAlreadyHeld.
 func (l *Lock) TryAcquire(ctx context.Context, key string, ttl time.Duration) (redlock.Token, error) {
 	token, err := l.DistributedLock.TryAcquire(ctx, key, ttl)
 	return l.grant(key, token), err
 }
 
-// AcquireOrExtend implements redlock.Locker.
+// AcquireOrExtend extends token. If the lock is lost, or token is the zero Token, it acquires the lock and
+// returns true.
 func (l *Lock) AcquireOrExtend(ctx context.Context, key string, token redlock.Token, ttl time.Duration) (redlock.Token, bool, error) {
 	token, again, err := l.DistributedLock.AcquireOrExtend(ctx, key, token, ttl)
 	return l.grant(key, token), again, err
