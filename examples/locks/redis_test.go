@@ -46,6 +46,7 @@ func openRedlock(p *sim.Process, ttl time.Duration) (simlock.Client, error) {
 func TestRedsync(t *testing.T) {
 	compare(t, "redsync", simlock.Lock{Open: openRedsync, Servers: 3, SurvivesMinority: true, Known: map[simlock.Property]string{
 		simlock.MinorityDown: "Extend waits for a silent server, and has no timeout of its own",
+		simlock.Lives:        "as for minority-down",
 		simlock.Exclusion:    "all attempts of a call store the same value, so a late clean-up deletes the key",
 	}})
 }

@@ -52,6 +52,7 @@ func TestChild(t *testing.T) {
 	maps.Copy(named, quorumAdapters())
 	maps.Copy(named, knownAdapters())
 	maps.Copy(named, notedAdapters())
+	maps.Copy(named, watchdogAdapters())
 	lock, isNamed := named[name]
 	if !isNamed {
 		lock = small(mistake(name))
@@ -149,7 +150,7 @@ func TestMistakesWithOtherSeeds(t *testing.T) {
 	findMistakes(t, 3)
 }
 
-const allHeld = `(minority-down not promised |\S+ held (\d+ planned faults were left out |\d\S+ at most; for clocks .*? of 0.01 )?){16}`
+const allHeld = `(minority-down not promised |\S+ held (\d+ planned faults were left out |\d\S+ at most; for clocks .*? of 0.01 )?){17}`
 
 func TestCorrectLock(t *testing.T) {
 	run{lock: string(none), flags: []string{"-test.short"}}.expect(t, true, allHeld,

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"net"
 	"testing"
 	"time"
 
@@ -22,6 +23,7 @@ type quorumLock struct {
 	toRenew         int           // the same for a renewal
 	timeout         time.Duration // for one server
 	countsFromReply bool
+	redials         bool   // its driver dials five times, as newer versions of go-redis do
 	renewal         string // its script, if that is not the correct one
 }
 
@@ -29,6 +31,7 @@ func quorumAdapters() map[string]simlock.Lock {
 	const brief = 500 * time.Millisecond
 	return map[string]simlock.Lock{
 		"three-of-five":      quorumLock{servers: 5, toGrant: 3, toRenew: 3, timeout: 3 * brief}.adapter(),
+		"redials":            quorumLock{servers: 5, toGrant: 3, toRenew: 3, timeout: 3 * brief, redials: true}.adapter(),
 		"four-of-five":       quorumLock{servers: 5, toGrant: 4, toRenew: 4, timeout: brief}.adapter(),
 		"renews-on-all":      quorumLock{servers: 3, toGrant: 2, toRenew: 3, timeout: brief}.adapter(),
 		"waits-for-silence":  quorumLock{servers: 3, toGrant: 2, toRenew: 2, timeout: 15 * time.Second}.adapter(),
@@ -57,6 +60,9 @@ func (q quorumLock) open(p *sim.Process, ttl time.Duration) (simlock.Client, err
 	for _, name := range p.Nodes() {
 		options := simredis.Options(p, name)
 		options.MaxRetries, options.ReadTimeout, options.DialTimeout = -1, q.timeout, q.timeout
+		if q.redials {
+			redial(options)
+		}
 		servers = append(servers, redis.NewClient(options))
 	}
 	return simlock.Client{Acquire: func(ctx context.Context) (simlock.Lease, error) {
@@ -64,7 +70,9 @@ func (q quorumLock) open(p *sim.Process, ttl time.Duration) (simlock.Client, err
 		ask := func(ctx context.Context, script string, missing int) error {
 			start := time.Now()
 			for i := 0; i < len(servers) && missing > 0; i++ {
+				ctx, cancel := context.WithTimeout(ctx, q.timeout) // DialTimeout limits only one of a driver's dials
 				vote, _ := servers[i].Eval(ctx, script, []string{"lock"}, owner, ttl.Milliseconds()).Int()
+				cancel()
 				missing -= vote
 			}
 			if q.countsFromReply && deadline.IsZero() {
@@ -93,10 +101,24 @@ func (q quorumLock) open(p *sim.Process, ttl time.Duration) (simlock.Client, err
 	}}, nil
 }
 
+func redial(options *redis.Options) {
+	dial := options.Dialer
+	options.Dialer = func(ctx context.Context, network, address string) (conn net.Conn, err error) {
+		for range 5 {
+			conn, err = dial(ctx, network, address)
+			if err == nil {
+				break
+			}
+		}
+		return conn, err
+	}
+}
+
 func TestMinorityDown(t *testing.T) {
 	for lock, row := range map[string]string{
 		"redlock-on-three": "held",
 		"three-of-five":    "held",
+		"redials":          "held",
 		"redlock":          "not promised",
 	} {
 		run{lock: lock, properties: simlock.MinorityDown}.expect(t, true, "minority-down "+row, "!Warning")
@@ -114,9 +136,13 @@ func TestRenewalAtServersWithoutTheKey(t *testing.T) {
 	const failed = "stale-holder failed two holders after renewals at servers that "
 	run{lock: "counts-missing-key", properties: simlock.StaleHolder}.expect(t, false, failed+"lack the holder's key")
 	run{lock: "renews-any-key", properties: simlock.StaleHolder}.expect(t, false, failed+"have a rival's key")
-	for _, lock := range []string{"sets-missing-key", "three-of-five", "four-of-five", "renews-on-all"} {
+	for _, lock := range []string{"sets-missing-key", "three-of-five", "four-of-five"} {
 		run{lock: lock, properties: simlock.StaleHolder}.expect(t, true, "stale-holder held")
 	}
+
+	// This lock can never renew. It passes those scripts, and fails only the last one, with its long hold.
+	run{lock: "renews-on-all", properties: simlock.StaleHolder}.expect(t, false,
+		"stale-holder failed the renewal of a held lock fails after the release of a lease that was lost")
 }
 
 // The rule is part of the full gate, and a saved failure keeps it under any gate.

@@ -76,15 +76,19 @@ const twoHolders = "two holders %s: %s is granted the lock while %s holds it"
 // keepAlone is keep, and fails the run if another caller is in keepAlone too. It marks no critical section, because the search
 // would add faults to measure its margin.
 func (h *holding) keepAlone(d percent, when string) bool {
+	return h.keepAloneFor(h.lock.duration(d), when)
+}
+
+func (h *holding) keepAloneFor(d time.Duration, when string) bool {
 	if !h.isValid() {
 		return false
 	}
 	holder := h.soleHolder()
 	if other := holder.Swap(h); other != nil {
-		h.fail(twoHolders, when, h.p.Client(), other.p.Client())
+		h.fail(twoHolders, when, h.caller, other.caller)
 	}
 	defer holder.Store(nil)
-	return h.keep(h.lock.duration(d))
+	return h.keep(d)
 }
 
 // soleHolder has the lease that is in keepAlone, or nil.

@@ -60,9 +60,14 @@ func (l Lock) scriptedSpace(clients int, length percent, faults []scenario.Fault
 func (l Lock) crash(client string, at percent) []scenario.Fault {
 	crash := scenario.Fault{Kind: "crash", On: client, At: l.inScenario(at)}
 	if l.Session {
-		return []scenario.Fault{{Kind: "reset", On: client, At: crash.At - 1}, crash}
+		return []scenario.Fault{resetBefore(crash), crash}
 	}
 	return []scenario.Fault{crash}
+}
+
+// resetBefore returns the fault that closes the connections of a client as it crashes.
+func resetBefore(crash scenario.Fault) scenario.Fault {
+	return scenario.Fault{Kind: "reset", On: crash.On, At: crash.At - 1}
 }
 
 // loss returns a fault by which a holder loses its lock between two instants.

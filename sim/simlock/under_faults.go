@@ -134,7 +134,7 @@ func (c *client) useUntilRecovered(state *recovery) {
 		}
 	}
 	c.awaitCalm()
-	for c.sleep(oneTTL/4 + percent(c.p.Rand("backoff", 1<<20))%oneTTL) {
+	for c.backOff() {
 		h, err := c.acquire(takeover)
 		if err == nil {
 			h.release()

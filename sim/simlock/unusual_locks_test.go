@@ -47,6 +47,7 @@ func unusualAdapters() map[string]simlock.Lock {
 		"configures":         configuring(),
 		"configures-allowed": allowing("CONFIG", configuring()),
 		"counts-from-call":   countingFromCall(),
+		"lost-after-wait":    lostAfterWait(),
 		"grants-always":      grantingAlways(),
 		"listens":            listening(simlock.Never),
 		"listens-allowed":    allowing("KEYSPACE NOTIFICATIONS", listening(simlock.Never)),
@@ -265,9 +266,35 @@ func countingFromCall() simlock.Lock {
 	})
 }
 
+// lostAfterWait is countingFromCall for a lock that only signals a loss.
+func lostAfterWait() simlock.Lock {
+	return around(small(none), func(_ *sim.Process, acquire acquireFunc) acquireFunc {
+		return func(ctx context.Context) (simlock.Lease, error) {
+			called := time.Now()
+			lease, err := acquire(ctx)
+			if time.Since(called) > 10*time.Second {
+				lost := make(chan struct{})
+				close(lost)
+				lease.Lost = lost
+			}
+			return lease, err
+		}
+	})
+}
+
 func TestDeadlineThatIncludesTheWait(t *testing.T) {
-	run{lock: "counts-from-call", properties: simlock.Renewal}.expect(t, false,
-		"renewal failed the lock is lost after a wait: .* Deadline has passed")
+	const cure = ". Count it from before the attempt that succeeds"
+	for lock, failure := range map[string]string{
+		"counts-from-call": "Deadline has passed",
+		"lost-after-wait":  "over as soon as it is granted",
+	} {
+		r := run{lock: lock, properties: simlock.Renewal, folder: t.TempDir(), gate: "1"}
+		r.expect(t, true, "renewal held", "Note: After a wait .* granted"+cure)
+		r.gate = "all"
+		r.expect(t, false, "renewal failed the lock is lost after a wait: .* "+failure+cure, "!Note: After a wait")
+		r.gate = "1"
+		r.expect(t, false, "which an earlier run has saved")
+	}
 }
 
 func TestLeaseThatEndsWithItsContext(t *testing.T) {
@@ -331,13 +358,13 @@ func TestIgnoredTTL(t *testing.T) {
 func TestWhatRedisLacksIsReportedOnce(t *testing.T) {
 	const once = "!lack.*lack"
 	run{lock: "configures"}.expect(t, false, `lacks CONFIG. That is no fault of the lock.* simtest.AllowCommands\("CONFIG"\)`,
-		once, "(minority-down not promised |\\S+ not tested ){16}")
+		once, "(minority-down not promised |\\S+ not tested ){17}")
 	run{lock: "configures", properties: "renewal|stale", flags: []string{"-driftlock.workers=2"}}.expect(t, false,
 		"lacks CONFIG")
 	run{lock: "configures-allowed", properties: simlock.Renewal}.expect(t, true, "renewal held")
 	run{lock: "listens"}.expect(t, false, "lacks KEYSPACE NOTIFICATIONS", once)
 	run{lock: "listens-allowed"}.expect(t, false,
-		"(minority-down not promised |\\S+ not tested ){16}This lock cannot be tested: .* no fault of the lock")
+		"(minority-down not promised |\\S+ not tested ){17}This lock cannot be tested: .* no fault of the lock")
 	run{lock: "listens-and-polls", properties: "free-after-crash|waiting"}.expect(t, true, "free-after-crash held waiting held")
 	run{lock: "listens-briefly", properties: simlock.FreeAfterCrash}.expect(t, true, "free-after-crash held")
 }

@@ -27,8 +27,8 @@ func TestReportOfSmallFactor(t *testing.T) {
 
 // The scripts have exact clocks, so they pass with either factor.
 func TestScriptsPass(t *testing.T) {
-	example.Run(t, TestLock, "-test.skip=TestLock/(margin|loss-noticed|exclusion|free-after-faults)").Passes(
-		`(\S+ held ){12}`, "!leaves a free lock")
+	example.Run(t, TestLock, "-test.short", "-test.skip=TestLock/(margin|loss-noticed|exclusion|free-after-faults)").Passes(
+		`(\S+ held ){13}`, "!leaves a free lock")
 }
 
 func TestPropertyFindsSmallFactor(t *testing.T) {

@@ -8,11 +8,18 @@ type Suite struct {
 	// Scenarios is the most random scenarios that the search tries. 0 means the usual number.
 	Scenarios int
 
+	// Draw, unless nil, adds the suite's own faults and inputs to the nth random scenario, from 1. Unlike an edit of the
+	// space, it leaves the calm runs alone, and shrinking may take away what it has added.
+	Draw func(sc *scenario.Scenario, nth uint64)
+
 	// ExpectsFailure makes Check log a failure, and neither save it nor fail the test.
 	ExpectsFailure bool
 
 	// FullGateEdit, unless nil, is applied under the full gate to each scenario that is drawn.
 	FullGateEdit func(*scenario.Scenario)
+
+	// OnFullGate, unless nil, is called before the first run if the test has the full gate.
+	OnFullGate func()
 
 	// OnLateReply, unless nil, is called by simtest.Margins if a late reply makes the holder stop later.
 	OnLateReply func()
