@@ -43,8 +43,27 @@ func wantFlag[T any](t *testing.T, name string) {
 	if f == nil {
 		t.Fatalf("there is no flag %s; %s", name, upgradeHint)
 	}
-	if _, ok := f.Value.(flag.Getter).Get().(T); !ok {
+	getter := getterOf(f)
+	if getter == nil {
+		t.Fatalf("the flag %s cannot be read; %s", name, upgradeHint)
+	}
+	if _, ok := getter.Get().(T); !ok {
 		t.Errorf("the flag %s has another type; %s", name, upgradeHint)
+	}
+}
+
+// A later rapid may declare a flag with flag.Func, whose value has no method Get.
+func TestUnreadableFlagOfRapidIsLeftAlone(t *testing.T) {
+	var flags flag.FlagSet
+	var got string
+	flags.Func("failfile", "", func(file string) error {
+		got = file
+		return nil
+	})
+	new(scenarioOrFailFile).replace(flags.Lookup("missing"))
+	new(scenarioOrFailFile).replace(flags.Lookup("failfile"))
+	if err := flags.Set("failfile", "a.json"); err != nil || got != "a.json" {
+		t.Errorf("rapid gets %q; error: %v", got, err)
 	}
 }
 
