@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -36,8 +37,13 @@ func TestContextEndsBeforeRead(t *testing.T) {
 	}
 	const rounds = 50
 	_, err := run(t, func(p *sim.Process) {
-		for range rounds {
+		for round := range rounds {
 			ctx, cancel := context.WithTimeout(p.Context(), 100*time.Millisecond)
+			for range round % 2 * 2000 { // the cancellation of so long a chain has a deep stack
+				derived, stop := context.WithCancel(ctx)
+				defer stop()
+				ctx = derived
+			}
 			var reads sync.WaitGroup
 			for _, server := range p.Nodes() {
 				reads.Go(func() { read(ctx, p, server) })
@@ -78,6 +84,42 @@ func TestReadTimesOutUnderMutex(t *testing.T) {
 		defer mu.Unlock()
 		if !errors.Is(renewalErr, os.ErrDeadlineExceeded) {
 			t.Errorf("the read returned %v, want a timeout", renewalErr)
+		}
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// TestReadTimesOutBesideSpin: a loop that collects answers selects on a context that has ended, and so spins until the
+// read with the same deadline has returned.
+func TestReadTimesOutBesideSpin(t *testing.T) {
+	_, err := run(t, func(p *sim.Process) {
+		conn, err := bubble.Dialer(p, "A")(p.Context(), "tcp", "")
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer conn.Close()
+		ctx, cancel := context.WithTimeout(p.Context(), time.Second)
+		defer cancel()
+		deadline, _ := ctx.Deadline()
+		conn.SetReadDeadline(deadline)
+
+		answer := make(chan error)
+		go func() {
+			_, err := conn.Read(make([]byte, 1))
+			answer <- err
+		}()
+		for err == nil {
+			select {
+			case err = <-answer:
+			case <-ctx.Done():
+				runtime.Gosched()
+			}
+		}
+		if !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("the read returned %v, want a timeout", err)
 		}
 	})
 	if err != nil {

@@ -32,9 +32,6 @@ type Supervisor[P any] interface {
 	// Visit calls f on the driver's goroutine, so that the goroutines that it starts belong to p.
 	Visit(p P, f func())
 
-	// OnStep registers a function that the driver calls whenever code has made progress.
-	OnStep(f func())
-
 	// OnCommit registers a function that says how late a store commits the writes of a call, by its number in the history.
 	OnCommit(delay func(caller P, call int) time.Duration)
 
@@ -125,4 +122,10 @@ type Exit struct {
 	How    string // such as "exited with status 1"
 	Failed bool
 	Stack  []byte // if it has failed
+}
+
+// A Stepper is a driver whose code may run for long between two turns of the world's loop, or after the last turn.
+type Stepper interface {
+	// OnStep registers a function that the driver calls when such code has made progress.
+	OnStep(f func())
 }
