@@ -3,35 +3,43 @@ package cluster
 import (
 	"slices"
 
-	"driftlock/internal/run/fault"
 	"driftlock/sim/node"
-	"driftlock/sim/scenario"
 )
 
 // Redis deletes an expired key when a request uses it, or earlier if its background scan finds it. So a clock that
 // steps back may or may not bring the key back, and the simulator takes the outcome that does harm:
 //
-//   - After a step ahead, the key stays deleted. With a TTL of 10 s, steps of +20 s and -20 s cost a holder its key.
-//   - After a step back alone, the key returns. A login code that expired on time is accepted again.
+//   - A key stays deleted if a step ahead has shortened its TTL. With a TTL of 10 s, steps of +20 s and -20 s cost a
+//     holder its key.
+//   - Any other key returns. A login code that expired on time is accepted again.
 
 // A fieldKeeper is a node.Observer that keeps the TTLs of hash fields, which a store does not have.
 type fieldKeeper interface {
-	ExpireFields(wall int64)
+	// ScanOfFields is scanOfKeys for hash fields.
+	ScanOfFields(before int64) func(wall int64)
 }
 
-// beforeStepBack deletes what had expired on a server whose clock steps back now, if that clock has stepped ahead before.
-func (c *Cluster) beforeStepBack(server int) {
-	s, name := c.Servers[server], c.Scenario.Nodes[server].Name
-	scanned := s.lastRan(c.Now)
-	isEarlierStepAhead := func(f scenario.Fault) bool {
-		isStepAhead := f.Kind == fault.Step && f.By > 0
-		return isStepAhead && f.On == name && int64(f.At) <= scanned
-	}
-	if !slices.ContainsFunc(c.Scenario.Faults, isEarlierStepAhead) {
-		return
-	}
+// A scan deletes some keys or hash fields if they have expired at a reading of the wall clock.
+type scan func(wall int64)
+
+// beforeStepAhead notes the TTLs that are running on a server whose clock steps ahead now.
+func (c *Cluster) beforeStepAhead(server int) {
+	s := c.Servers[server]
+	before := s.Wall.At(max(c.Now-1, 0))
 	for _, store := range append([]*node.Store{s.Store}, s.own...) {
-		deleteExpired(store, c.Now, s.Wall.At(scanned))
+		s.scans = append(s.scans, c.scanOfKeys(store, before))
+		if fields, ok := store.Observer.(fieldKeeper); ok {
+			s.scans = append(s.scans, fields.ScanOfFields(before))
+		}
+	}
+}
+
+// beforeStepBack deletes what has expired early on a server whose clock steps back now.
+func (c *Cluster) beforeStepBack(server int) {
+	s := c.Servers[server]
+	scanned := s.lastRan(c.Now)
+	for _, deleteExpired := range s.scans {
+		deleteExpired(s.Wall.At(max(scanned, 0)))
 	}
 }
 
@@ -46,14 +54,26 @@ func (s *Server) lastRan(now int64) int64 {
 	return last
 }
 
-// deleteExpired deletes the keys and hash fields that have expired at a reading of the wall clock.
-func deleteExpired(store *node.Store, now, wall int64) {
+// scanOfKeys returns a scan of the keys that are live at the reading before a step. It spares a key that has got
+// another TTL since.
+func (c *Cluster) scanOfKeys(store *node.Store, before int64) scan {
+	type key struct {
+		name    string
+		expires int64
+	}
+	var keys []key
 	for _, name := range store.Names() {
-		if _, _, isLive := store.Holder(wall, name); !isLive {
-			store.Evict(now, name)
+		if _, expires, isLive := store.Holder(before, name); isLive {
+			keys = append(keys, key{name, expires})
 		}
 	}
-	if fields, ok := store.Observer.(fieldKeeper); ok {
-		fields.ExpireFields(wall)
+	return func(wall int64) {
+		for _, k := range keys {
+			_, expires, _ := store.Holder(before, k.name)
+			_, _, isLive := store.Holder(wall, k.name)
+			if expires == k.expires && !isLive {
+				store.Evict(c.Now, k.name)
+			}
+		}
 	}
 }

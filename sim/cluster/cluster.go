@@ -44,7 +44,8 @@ type Server struct {
 	*node.Store
 	machine.Machine
 
-	own []*node.Store // of each client, if they are kept apart
+	own   []*node.Store // of each client, if they are kept apart
+	scans []scan        // of the keys and hash fields whose TTL a step of the clock has shortened
 }
 
 // A Cluster is one run: set its Scenario, and call Reset. It can be used for run after run, and keeps
@@ -114,7 +115,7 @@ func (c *Cluster) resetServer(i int) {
 	s, conf := c.Servers[i], &c.Scenario.Nodes[i]
 	s.Machine.Set(conf.Clock, c.Scenario.Faults, conf.Name, &conf.Config)
 	s.Store.Reset(conf.Config)
-	s.own = nil
+	s.own, s.scans = nil, nil
 	s.real = c.Scenario.Server(i)
 	s.aliased = slices.ContainsFunc(c.Scenario.Nodes, func(o scenario.Node) bool { return o.Alias == conf.Name })
 }

@@ -268,6 +268,8 @@ func TestWhatAStepBackBringsBack(t *testing.T) {
 		"back alone":             {nil, "1"},
 		"ahead and back":         {[]scenario.Fault{ahead}, "0"},
 		"back and ahead":         {[]scenario.Fault{{Kind: "step", On: "A", At: 6 * second, By: second}}, "1"},
+		"ahead after expiry":     {[]scenario.Fault{{Kind: "step", On: "A", At: 3 * second, By: second}}, "1"},
+		"twice ahead":            {[]scenario.Fault{ahead, {Kind: "step", On: "A", At: 3 * second, By: second}}, "0"},
 		"a client steps ahead":   {[]scenario.Fault{{Kind: "step", On: "c1", At: second, By: 1}}, "1"},
 		"paused between steps":   {[]scenario.Fault{ahead, pauseFrom(2 * second)}, "0"},
 		"paused over both steps": {[]scenario.Fault{ahead, pauseFrom(second)}, "1"},
@@ -290,4 +292,32 @@ func TestWhatAStepBackBringsBack(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TTLs that are set after a step ahead run in full. So a step back brings their keys back, even under an old name.
+func TestStepAheadSparesLaterKeys(t *testing.T) {
+	sc := plain(1)
+	sc.Faults = []scenario.Fault{
+		{Kind: "step", On: "A", At: second, By: second},
+		{Kind: "step", On: "A", At: 6 * second, By: -20 * second},
+	}
+	run(t, sc, func(p *world.Process) {
+		u := newUser(t, p)
+		set := func(name string) {
+			u.do("set " + name + " v ex 3")
+			u.do("hset h " + name + " v")
+			u.do("hexpire h 3 fields 1 " + name)
+		}
+		set("old")
+		set("again")
+		sleepUntil(p, 1500*time.Millisecond)
+		set("again")
+		set("new")
+		sleepUntil(p, 7*time.Second)
+		u.want("exists old", "0")
+		u.want("hexists h old", "0")
+		u.want("exists again new", "2")
+		u.want("hexists h again", "1")
+		u.want("hexists h new", "1")
+	})
 }

@@ -204,20 +204,39 @@ func (ks *Keyspace) storedValue(e Entry) string {
 	return placeholder
 }
 
-// ExpireFields deletes the fields of all hashes that have expired at a reading of the wall clock, in nanoseconds.
-// Package cluster calls it when that clock steps back.
-func (ks *Keyspace) ExpireFields(wall int64) {
+// ScanOfFields notes the hash fields whose TTL is running at a reading of the wall clock, in nanoseconds. Its result
+// deletes the noted fields that have expired at a later reading, unless they have got another TTL. Package cluster
+// calls the method when the clock steps ahead, and the result when it steps back.
+func (ks *Keyspace) ScanOfFields(before int64) func(wall int64) {
+	noted := map[Key]Entry{}
 	for _, name := range ks.store.Names() {
 		key := ks.keyOf(name)
-		ks.expireFields(key, ks.peek(key), node.Milliseconds(wall)+ks.epoch())
+		if e := ks.peek(key); len(e.Fields) > 0 {
+			noted[key] = e
+		}
+	}
+	return func(wall int64) {
+		from, to := node.Milliseconds(before)+ks.epoch(), node.Milliseconds(wall)+ks.epoch()
+		for _, name := range ks.store.Names() {
+			key := ks.keyOf(name)
+			ks.deleteFields(key, ks.peek(key), func(field string, when int64) bool {
+				wasRunning := when == noted[key].Fields[field] && when >= from
+				return wasRunning && when < to
+			})
+		}
 	}
 }
 
 // expireFields deletes the fields of a hash that have expired by now, and returns what is left.
 func (ks *Keyspace) expireFields(key Key, e Entry, now int64) Entry {
+	return ks.deleteFields(key, e, func(_ string, when int64) bool { return when < now })
+}
+
+// deleteFields deletes some of the fields of a hash that have a TTL, and returns what is left.
+func (ks *Keyspace) deleteFields(key Key, e Entry, hasExpired func(field string, when int64) bool) Entry {
 	var expired []string
 	for field, when := range e.Fields { // the order of deletion does not show
-		if when < now {
+		if hasExpired(field, when) {
 			expired = append(expired, field)
 		}
 	}
