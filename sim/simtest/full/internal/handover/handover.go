@@ -125,15 +125,19 @@ func announceBuild(typed cmdline.Arguments, isRebuild bool) {
 // leeway is how long after -timeout the go command lets a test binary live, less some time for a message.
 const leeway = 55 * time.Second
 
-var errTimeout = errors.New("the build for simulated machines has used up -timeout, so no test has run. " +
-	"Run the test again, and the build goes on from here. With -timeout 20m it needs no further attempt")
+var errTimeout = errors.New("the build for simulated machines has used up -timeout, so no test has run")
+
+// usualTimeout is the default of go test. A first build may outlast it, so no advice is that short.
+const usualTimeout = 10 * time.Minute
 
 // buildContext ends when the tests would have less than half of their time.
 func buildContext(began time.Time, timeout time.Duration) (context.Context, context.CancelFunc) {
 	if timeout <= 0 {
 		return context.WithCancel(context.Background())
 	}
-	return context.WithDeadlineCause(context.Background(), began.Add(leeway+timeout/2), errTimeout)
+	cause := fmt.Errorf("%w. Run the test again, and the build goes on from here. To give it more time, pass %s",
+		errTimeout, cmdline.TimeoutLongerThan(max(timeout, usualTimeout)))
+	return context.WithDeadlineCause(context.Background(), began.Add(leeway+timeout/2), cause)
 }
 
 // timeForTests returns the timeout with which the tests end before the go command kills them.

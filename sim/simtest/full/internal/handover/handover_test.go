@@ -116,6 +116,20 @@ func TestTimeForTests(t *testing.T) {
 	}
 }
 
+func TestSlowBuildAdvisesALongerTimeout(t *testing.T) {
+	for timeout, want := range map[time.Duration]string{
+		30 * time.Second: "-timeout 30m",
+		20 * time.Minute: "-timeout 60m",
+		time.Hour:        "-timeout 180m",
+	} {
+		ctx, cancel := buildContext(time.Now().Add(-24*time.Hour), timeout)
+		cancel()
+		if err := context.Cause(ctx); !errors.Is(err, errTimeout) || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("after %v: got %q, want the advice %s", timeout, err, want)
+		}
+	}
+}
+
 func TestStore(t *testing.T) {
 	s, now := store(t.TempDir()), time.Now()
 	entries := map[string]entry{}
