@@ -19,6 +19,9 @@ func (d Diagnoser) retryAdvice(b *budget, o *outcome.Outcome) string {
 	if o.Failure != outcome.Fatal && !o.FailsCheck() {
 		return ""
 	}
+	if d.judge.IsInterrupted() { // no experiment can run, and the timeline of a long run would delay the report
+		return ""
+	}
 	r := o.Timeline().Repeated()
 	if r == nil || !d.passesWithoutRepeats(b, o, *r.Call) {
 		return ""
