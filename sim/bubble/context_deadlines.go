@@ -36,10 +36,11 @@ func (c *contextDeadlines) await() {
 }
 
 // awaitDueTimers returns when the bubble has fired all timers of this instant. The runtime fires them in one loop that
-// cannot be preempted, and ReadMemStats stops the world, which has to wait for that loop.
+// cannot be preempted, so a stop of the world has to wait for it. The cheapest stop is a profile with too little room,
+// which only counts the goroutines.
 func awaitDueTimers() {
-	var unused runtime.MemStats
-	runtime.ReadMemStats(&unused)
+	var tooFew [1]runtime.StackRecord
+	runtime.GoroutineProfile(tooFew[:])
 }
 
 // goroutinesCreated returns how many goroutines the test binary has started so far.
