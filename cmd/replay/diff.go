@@ -26,12 +26,13 @@ func diffCommand() *cobra.Command {
 For each client it compares the results of acquire, extend and release, times aside, and
 shows the first that differs, with the events that led to it in each run.
 
---set changes B. With one scenario, B is that scenario with the changes.
+--set, --factor, --drift and --ttl change only B. With one scenario, B is that scenario
+with the changes.
 
 Exit status: 0 if results and violated invariants are the same, and 1 otherwise.
 
 ` + aboutScenario,
-		Example: `  {replay} diff chrony-slew --set lock.factor=0.17
+		Example: `  {replay} diff chrony-slew --factor 0.17
   {replay} diff doc-pause-30s doc-fenced-off`,
 		RunE: f.run,
 	}
@@ -71,20 +72,23 @@ func (f *diffFlags) run(cmd *cobra.Command, args []string) error {
 }
 
 func (f *diffFlags) load(cmd *cobra.Command, names []string) (sources compare.Pair[playback.Source], err error) {
-	changes := f.source.changes()
+	hasChanges := len(f.source.changes()) > 0 || !f.source.settings.IsZero()
 	switch {
-	case len(names) == 0, len(names) == 1 && len(changes) == 0:
-		return sources, errors.New("diff takes two scenarios, or one and --set FIELD=VALUE")
+	case len(names) == 0, len(names) == 1 && !hasChanges:
+		return sources, errors.New("diff takes two scenarios, or one and --set FIELD=VALUE or --factor")
 	case len(names) > 2:
 		return sources, fmt.Errorf("diff takes at most two scenarios, and got %q", names)
 	}
 	if sources.A, err = playback.Load(names[0], cmd.InOrStdin()); err != nil {
 		return sources, err
 	}
+	sources.B = sources.A // standard input can be read only once
 	if other := names[len(names)-1]; other != names[0] {
-		sources.B, err = playback.Load(other, cmd.InOrStdin(), changes...)
-		return sources, err
+		sources.B, err = playback.Load(other, cmd.InOrStdin())
+		if err != nil {
+			return sources, err
+		}
 	}
-	sources.B, err = sources.A.With(changes) // standard input can be read only once
+	sources.B, err = f.source.change(sources.B)
 	return sources, err
 }

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -88,6 +89,9 @@ func execute(args []string, stdout, stderr io.Writer) int {
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	cmd, err := root.ExecuteC()
+	if err != nil && cmd == root {
+		err = cmp.Or(explainBareSeed(args), err)
+	}
 	if cmd.Hidden {
 		cmd = root
 	}

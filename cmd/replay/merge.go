@@ -78,7 +78,7 @@ func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
 	if unlessClosed(err) != nil {
 		return err
 	}
-	fmt.Fprintln(w, result)
+	printCounts(w, record)
 	if result.Violated > uint64(len(result.Findings)) {
 		fmt.Fprintf(w, "A record keeps the first %d violations of each invariant.\n", searchjob.Kept)
 	}

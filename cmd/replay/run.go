@@ -49,7 +49,8 @@ the lock keys on each server, who trusts which lock until when, the stores with 
 tokens, the cuts of the network, and the messages in flight.
 
 ` + aboutScenario,
-		Example: `  {replay} run chrony-slew --set lock.factor=0.1
+		Example: `  {replay} run chrony-slew --factor 0.1
+  {replay} run chrony-slew --set lock.ttl=30s
   {replay} run chrony-slew --at 9.5s
   {replay} run drift-wide:22 --html run.html
   {replay} run chrony-slew --all --from 9s --until 10s

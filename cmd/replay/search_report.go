@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/cmd/replay/internal/lookup"
 	"driftlock/cmd/replay/internal/playback"
 	"driftlock/cmd/replay/internal/searchjob"
 	"driftlock/internal/job"
@@ -54,6 +55,22 @@ func (s *searcher) report(ctx context.Context, f searchjob.Finding) (err error) 
 	return r.WritePage(page)
 }
 
+// printCounts prints how many seeds had each outcome. If a search for bugs has found none in the default space, it
+// points to a better space for that.
+func printCounts(w io.Writer, record *searchjob.Record) {
+	fmt.Fprintln(w, &record.Result)
+	plan := record.Plan
+	if !plan.Bugs || plan.Space != lookup.DefaultSpace || record.Result.Violated > 0 {
+		return
+	}
+	args := []string{"search", "--space", "tame", "--bugs"}
+	for _, change := range plan.Set {
+		args = append(args, "--set", change)
+	}
+	fmt.Fprintf(w, "The space %s tests clock drift, and misses bugs that need other faults.\n", plan.Space)
+	fmt.Fprintf(w, "To find those:      %s\n", commandLine(args...))
+}
+
 // printFinding prints one line: the invariant, and the command that replays the violation.
 func printFinding(w io.Writer, f searchjob.Finding, args []string) error {
 	_, err := fmt.Fprintf(w, "%-17v %s\n", f.Invariant, commandLine(args...))
@@ -78,7 +95,7 @@ func (s *searcher) printExplained(w io.Writer, seed uint64, r *playback.Run) err
 	if s.noShrink {
 		saved = "Saved"
 	}
-	fmt.Fprintf(w, "\nSeed %d violates an invariant. %s in %s:\n\n", seed, saved, r.Name)
+	fmt.Fprintf(w, "\nSeed %s violates an invariant.\n%s in %s:\n\n", s.plan.SeedText(seed), saved, r.Name)
 	if err := r.WriteSummary(w); err != nil {
 		return err
 	}
@@ -88,6 +105,9 @@ func (s *searcher) printExplained(w io.Writer, seed uint64, r *playback.Run) err
 		page = replay + " --html run.html"
 	}
 	fmt.Fprintf(w, "\nSee every step:     %s\nIn the browser:     %s\n", replay, page)
+	if !s.noShrink {
+		fmt.Fprintf(w, "Before shrinking:   %s\n", commandLine(s.plan.RunArgs(seed)...))
+	}
 	if slices.Contains(r.Verdict.Unmet, verdict.TooMuchDrift) || slices.Contains(r.Verdict.Unmet, verdict.ClockJump) {
 		fmt.Fprintf(w, "For your clocks:    %s tune --clock-error 50ms --ttl 30s\n", self())
 	}

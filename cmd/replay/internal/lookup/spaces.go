@@ -1,14 +1,13 @@
 package lookup
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"strings"
-	"time"
 
-	"driftlock/clock"
 	"driftlock/cmd/replay/internal/cli"
-	"driftlock/internal/lock/defaults"
-	"driftlock/redlock"
+	"driftlock/internal/cmdline"
 	"driftlock/sim/scenario"
 	"driftlock/sim/space"
 	"driftlock/sim/spell"
@@ -30,33 +29,36 @@ func (s Space) Generate(seed uint64) scenario.Scenario {
 	return sc
 }
 
+// With returns the space with the settings. Only the default space takes any: the others draw a factor and a TTL for
+// each seed, and then clocks and faults to match.
+func (s Space) With(settings Settings) (Space, error) {
+	if settings.IsZero() {
+		return s, nil
+	}
+	if s.Name != DefaultSpace {
+		return s, fmt.Errorf("the space %s draws its own factor, clocks and TTL, so it does not take %s. "+
+			"Use --space %s, or change each scenario after it is drawn, as with %s",
+			s.Name, cmdline.Join(settings.Args()...), DefaultSpace, cmdline.Join(settings.AsSet()...))
+	}
+	h, err := defaultHandover.with(settings)
+	if err != nil {
+		return s, err
+	}
+	changed := h.space()
+	if err := changed.Space.Check(); err != nil {
+		reason := cmp.Or(errors.Unwrap(err), err) // without the name that the space has in Go
+		return s, fmt.Errorf("%s: %w", cmdline.Join(settings.Args()...), reason)
+	}
+	return changed, nil
+}
+
 // Spaces returns all spaces, the default first.
 func Spaces() []Space {
-	all := []Space{handover()}
+	all := []Space{defaultHandover.space()}
 	for _, sp := range space.Spaces() {
 		all = append(all, Space{sp.Name(), sp.About(), sp})
 	}
 	return all
-}
-
-// handover has the lock's default settings, and clocks that may be beyond them. A rival keeps asking
-// while the first lease ends, so that a lease whose validity is too long shows as two holders.
-func handover() Space {
-	const ttl = 10 * time.Second
-	acquire, release := scenario.Step{Do: "acquire", Key: "k"}, scenario.Step{Do: "release", Key: "k"}
-	hold := func(percent int) scenario.Step { return scenario.Step{Do: "hold", Key: "k", Percent: percent} }
-	wait := scenario.Step{Do: "sleep", For: clock.Duration(ttl * 98 / 100)}
-	sp := space.Drift(10_000*clock.PPM).TTL(ttl).Factor(defaults.Factor).Buffer(redlock.DefaultDriftBuffer).
-		Clients(2, 2).Without("loss").Without("cut").Latency(0, time.Millisecond).
-		Retry(0, 10*time.Millisecond, 50*time.Millisecond).
-		Edit(func(sc *scenario.Scenario) {
-			holder, rival := &sc.Clients[0], &sc.Clients[1]
-			holder.Repeat, holder.Steps = 0, []scenario.Step{acquire, hold(100)}
-			rival.Repeat, rival.Steps = 0, []scenario.Step{wait, acquire, hold(50), release}
-		})
-	const about = "one client waits for another's lock, with the default drift factor, a TTL of 10s, " +
-		"and clocks within ±1% of true time"
-	return Space{DefaultSpace, about, sp}
 }
 
 // FindSpace returns the space of that name.

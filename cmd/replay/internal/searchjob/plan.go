@@ -26,14 +26,25 @@ type Plan struct {
 	Bugs  bool     `json:"bugs"`          // excuse violations outside the lock's fault model
 	First uint64   `json:"first"`
 	Seeds uint64   `json:"seeds"` // 0: until the search is stopped
+
+	Settings lookup.Settings `json:"settings,omitzero"` // of the space
 }
 
 // Kind implements job.Plan.
 func (Plan) Kind() job.Kind { return job.Search }
 
+// FindSpace returns the plan's space, with its settings.
+func (p Plan) FindSpace() (lookup.Space, error) {
+	named, err := lookup.FindSpace(p.Space)
+	if err != nil {
+		return named, err
+	}
+	return named.With(p.Settings)
+}
+
 // Check reports what is wrong with the plan. Set need not fit every scenario, but must fit some.
 func (p Plan) Check() error {
-	sp, err := lookup.FindSpace(p.Space)
+	sp, err := p.FindSpace()
 	if err != nil {
 		return err
 	}
@@ -48,7 +59,7 @@ func (p Plan) Check() error {
 
 // Command implements job.Plan.
 func (p Plan) Command() string {
-	words := p.withSet("replay", "search", "--space", p.Space)
+	words := p.withFlags("replay", "search", "--space", p.Space)
 	if p.Bugs {
 		words = append(words, "--bugs")
 	}
@@ -57,10 +68,15 @@ func (p Plan) Command() string {
 
 // RunArgs returns the arguments with which replay runs a seed again.
 func (p Plan) RunArgs(seed uint64) []string {
-	return p.withSet("run", fmt.Sprintf("%s:%d", p.Space, seed))
+	return p.withFlags("run", fmt.Sprintf("%s:%d", p.Space, seed))
 }
 
-func (p Plan) withSet(words ...string) []string {
+// SeedText returns a seed as it can be pasted after "replay run", such as "handover:9 --drift 2%".
+func (p Plan) SeedText(seed uint64) string { return cmdline.Join(p.RunArgs(seed)[1:]...) }
+
+// withFlags appends the flags on which the scenario of a seed depends.
+func (p Plan) withFlags(words ...string) []string {
+	words = append(words, p.Settings.Args()...)
 	for _, s := range p.Set {
 		words = append(words, "--set", s)
 	}
@@ -72,7 +88,7 @@ func (p Plan) Run(
 	ctx context.Context, shard job.Shard, done uint64, jobs int, options ...world.Option,
 ) iter.Seq2[*Result, error] {
 	return func(yield func(*Result, error) bool) {
-		sp, err := lookup.FindSpace(p.Space)
+		sp, err := p.FindSpace()
 		if err != nil {
 			yield(nil, err)
 			return
@@ -112,7 +128,7 @@ func (w worker) Do(n uint64) (_ outcome, last bool) {
 		return outcome{result: r}, false
 	}
 	if _, err := w.Run(sc); err != nil {
-		return outcome{err: fmt.Errorf("seed %d of %s: %w", seed, w.plan.Space, err)}, true
+		return outcome{err: fmt.Errorf("seed %s: %w", w.plan.SeedText(seed), err)}, true
 	}
 	switch v := w.Check(); {
 	case v.OK() && len(v.Leases) == 0:
