@@ -104,7 +104,7 @@ func TestLatencyWithoutMaximumIsNoted(t *testing.T) {
 	expect(t, "run doc-pause-30s --set faults=[] --set lock.kind=flawed --set lock.flaws=[\"anchor-at-reply\"] "+
 		"--set lock.factor=0 --set clients.c1.steps=[{\"do\":\"acquire\",\"key\":\"k\"},{\"do\":\"sleep\",\"for\":\"40s\"}] "+
 		"--set lock.node_timeout=5s --set lock.give_up=5s --set network.reply.delay={\"law\":\"pareto\",\"min\":\"100ms\"}",
-		1, "messages took up to 100ms", "messages can take far longer")
+		1, "messages took up to 100ms", "is not an upper limit", "took at least 100ms")
 }
 
 func TestTraceHasTheLateRelease(t *testing.T) {

@@ -28,7 +28,7 @@ func TestSameClocksSameFactor(t *testing.T) {
 	for clocks, want := range map[string]string{
 		"--drift 200ppm --ttl 8s":                    "0.01",
 		"--clock chrony --ttl 8s":                    "0.21",
-		"--clock timesyncd --drift 0.1% --ttl 8s":    "0.015",
+		"--clock timesyncd --drift 0.1% --ttl 8s":    "0.21",
 		"--clock chrony --clock-error 25ms --ttl 8s": "0.013",
 		"--clock chrony --clock-error 1h --ttl 8s":   "0.21",  // beyond the default factors
 		"--clock-error 42.5ms --ttl 8s":              "0.022", // the default factors have 0.0215, which is safe too
@@ -56,7 +56,7 @@ func TestListedFactorsStay(t *testing.T) {
 
 // The runs have drift and corrections together, and the grid is labelled with the drifts that were given.
 func TestDriftAndCorrectionsAddUp(t *testing.T) {
-	report := tuneAsJSON(t, "--clock timesyncd --ttl 10s --drift 0,0.1% --factor 0.011")
+	report := tuneAsJSON(t, "--clock timesyncd --ttl 160s --drift 0,0.1% --factor 0.011")
 	last := report.Cell(1)
 	if report.Cell(0).Status != grid.Held || last.Status != grid.Violated || last.At["drift"].Text != "0.1%" {
 		t.Fatalf("the cells are %+v", report.Cells)
@@ -104,7 +104,7 @@ func TestEachAnswerStatesItsPremise(t *testing.T) {
 			"chronyd -q", "a drift of 200ppm"},
 		"--clock ntpd --ttl 5m --sweep factor": {"more than 180ms.", "for a TTL of 5m", "disable kernel", "tinker step 0"},
 		"--clock quartz":                       {"more than 3ms.", "100ppm", "--drift"},
-		"--clock timesyncd":                    {"25ms off (assumed)"},
+		"--clock timesyncd":                    {"400ms off (assumed: timesyncd's step threshold)"},
 		"--drift 1% --ttl 100ms --factor 0.01": {"1% of any interval", "for a TTL of 100ms", "no clock is stepped"},
 		"--clock ntpd --clock-error 25ms --ttl 1s,5m": {"50ms or 600ppm of the TTL", "TTLs that it names", "25ms off",
 			"disable kernel"},
@@ -148,7 +148,7 @@ func TestNoteSaysWhenTheSlewLimitsTheRuns(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--clock chrony-limited --clock-error 1h": "within one TTL, or as far as a rate of 0.11% takes them.",
 		"--clock chrony":    "run up to 10.01% fast or slow, which is the limit of chrony.",
-		"--clock timesyncd": "from up to 25ms behind to as much ahead, or back, within one TTL.",
+		"--clock timesyncd": "from up to 400ms behind to as much ahead, or back, within one TTL.",
 	} {
 		if text := strings.Join(strings.Fields(expect(t, "tune --runs 1 "+flags, 0)), " "); !strings.Contains(text, want) {
 			t.Errorf("%s: want %q in: %s", flags, want, text)

@@ -23,8 +23,8 @@ type clockFlags struct {
 
 func (f *clockFlags) add(fl *pflag.FlagSet) {
 	cli.Duration(fl, &f.clockError, "clock-error", 0, fmt.Sprintf("how far any clock is ever ahead or behind. "+
-		"A clock may gain or lose twice that (default: any error if --clock limits the corrections, else %v)",
-		advice.DefaultError))
+		"A clock may gain or lose twice that (default: any error if --clock limits the corrections, "+
+		"the threshold for steps with timesyncd, else %v)", advice.DefaultError))
 	fl.Var(&f.kind, "clock", "what corrects the clocks, if you know: "+strings.Join(advice.Names(advice.Clocks), ", "))
 }
 

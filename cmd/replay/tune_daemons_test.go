@@ -22,6 +22,21 @@ func TestAdviceCoversTracesOfChrony(t *testing.T) {
 	}
 }
 
+func TestAdviceForTimesyncd(t *testing.T) {
+	const tune, run = "tune --runs 1 --nodes 1 --clock timesyncd ", "run testdata/daemons/timesyncd-busy-uplink.json"
+	caveat := []string{
+		"400ms off (assumed: timesyncd's step threshold)", "Nothing ensures even that bound", "--clock chrony-limited",
+	}
+	expect(t, tune+"--ttl 10s", 0, append(caveat, "Factor(0.16)")...)
+	expect(t, run+" --factor 0.16", 0, "OK:")
+	expect(t, run+" --factor 0.01", 1, "both held the lock")
+
+	expect(t, tune+"--ttl 10s --factor 0.16", 0, caveat...)
+	expect(t, tune+"--ttl 10s --factor 0.155", 1, "Only the formula says so")
+	expect(t, tune+"--ttl 1s", 2, "leaves nothing of a TTL of 1s", "--clock chrony-limited")
+	expect(t, tune+"--ttl 10s --clock-error 25ms", 0, "Factor(0.01)")
+}
+
 // The manual's flags for a daemon that also steps must cover its slews, which the steps alone do not.
 func TestAdviceForStepsCoversSlewsToo(t *testing.T) {
 	manual := contentOf(t, "../../docs/tuning.md")
@@ -66,13 +81,16 @@ func TestMeasurementOfADaemonWithALimit(t *testing.T) {
 	}
 }
 
-// Release cd67039c wrote its record for --clock chrony alone, for which it assumed an error of 25 ms.
+// Release cd67039c wrote its record for --clock chrony alone, and 6ebe3d35 for --clock timesyncd alone. Both assumed an
+// error of 25 ms.
 func TestCommandOfARecordHasItsClocks(t *testing.T) {
 	released := contentOf(t, "testdata/cd67039c-chrony.jsonl")
+	timesyncd := contentOf(t, "testdata/6ebe3d35-timesyncd.jsonl")
 	t.Chdir(t.TempDir())
 	create(t, "released.jsonl", released)
+	create(t, "timesyncd.jsonl", timesyncd)
 	tuneAsJSON(t, "--clock ntpd --ttl 10m --factor 0.01,0.02 --records today.jsonl")
-	for _, record := range []string{"released.jsonl", "today.jsonl"} {
+	for _, record := range []string{"released.jsonl", "timesyncd.jsonl", "today.jsonl"} {
 		var merged tuneJSON
 		if err := json.Unmarshal([]byte(expect(t, "merge --json "+record, 0)), &merged); err != nil {
 			t.Fatal(err)

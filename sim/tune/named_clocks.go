@@ -16,7 +16,7 @@ type Clock struct {
 }
 
 // Clocks are the clocks that have a name: quartz, chrony, chrony-limited, ntpd and timesyncd. The limits are those
-// of docs/tuning.md.
+// of docs/reference/drift-math.md.
 var Clocks = convertClocks[Clock](advice.Clocks)
 
 // SlewFor returns the fastest rate at which the clock corrects an error of that size. It is 0 if

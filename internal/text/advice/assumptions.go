@@ -15,6 +15,9 @@ type Assumed struct {
 	TTL   bool `json:"ttl,omitzero"`
 }
 
+// unensuredBound is the caveat about a daemon's threshold for steps.
+const unensuredBound = "Nothing ensures even that bound. --clock chrony-limited needs none."
+
 // Assumptions returns a paragraph for each default on which the factor depends, with the factor without it.
 func (q Question) Assumptions() (paragraphs []string) {
 	factor := q.Factor()
@@ -50,8 +53,8 @@ func (q Question) withoutBound() string {
 		return lead + fmt.Sprintf("%s needs a factor of %v.", q.Clock.Name, factor)
 	}
 	if q.Clock.Jump > 0 {
-		return lead + fmt.Sprintf("no factor is enough: %s steps a clock that is more than %v from its source.",
-			q.Clock.Name, q.Clock.Jump)
+		return lead + fmt.Sprintf("no factor is enough: %s steps a clock that is more than %v from its source. %s",
+			q.Clock.Name, q.Clock.Jump, unensuredBound)
 	}
 	if q.Clock.Slew > 0 {
 		return lead + "no factor is enough for " + q.Clock.Name + "."

@@ -21,7 +21,7 @@ type Clock struct {
 // oscillator is the drift of an ordinary quartz crystal. A daemon's fastest correction may add to it.
 const oscillator = 100 * clock.PPM
 
-// Clocks are the clocks that have a name. The limits are those of docs/tuning.md.
+// Clocks are the clocks that have a name. The limits are those of docs/reference/drift-math.md.
 var Clocks = []Clock{
 	{Name: "quartz", About: "nothing corrects it", Slew: oscillator},
 	{Name: "chrony", About: "chrony on Linux, without makestep", Slew: 100_000*clock.PPM + oscillator},

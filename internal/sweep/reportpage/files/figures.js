@@ -1,5 +1,5 @@
 // The map of a figure that --show has asked for.
-import { setSize, stripes, threeDigits } from '../../../web/files/plot.js';
+import { setSize, stripes } from '../../../web/files/plot.js';
 import { metrics } from './costs.js';
 import { drawLegend, drawMap } from './map.js';
 
@@ -10,12 +10,7 @@ import { drawLegend, drawMap } from './map.js';
 /** @type {Metric[]} */
 const mappable = [
   ...metrics,
-  {
-    name: 'Smallest safe factor, by the formula',
-    figure: 'needed',
-    of: (c) => c.formula?.needed ?? NaN,
-    format: (factor) => String(threeDigits(factor)),
-  },
+  { name: 'Smallest safe factor, by the formula', figure: 'needed', of: (c) => c.least_factor ?? NaN, format: String },
   { name: 'Grants', figure: 'grants', of: (c) => c.grants, format: String },
 ];
 

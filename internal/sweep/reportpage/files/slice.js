@@ -23,7 +23,8 @@ import { fit, textWidth } from '../../../web/files/plot.js';
  * @property {number} lost_leases
  * @property {boolean} knows_failed
  * @property {boolean} knows_lost
- * @property {{needed: number, safe: boolean}} [formula]
+ * @property {{needed: number, safe: boolean}} [formula] for steady clocks
+ * @property {number} [least_factor] the smallest safe factor, rounded up; with a clock error it also covers steps
  * @property {string[]} figures
  * @property {string} [example]
  * @property {string} [replay]
