@@ -34,7 +34,7 @@ func TestRefusedSettingsNameWhatWorks(t *testing.T) {
 		"search --ttl 2ms":           "--ttl 2ms: a buffer of 2ms and a drift factor of 0.01 leave no validity",
 		"search --clock chrony":      "replay tune --clock",
 		"run handover:1 --ttl 2ms":   "leave no validity",
-		"run g3-tie --factor 0.9999": "--factor 0.9999: lock.ttl",
+		"run chrony --factor 0.9999": "--factor 0.9999: lock.ttl",
 		"run tame:1 --ttl 30s":       "only handover:SEED takes --ttl 30s",
 		"shrink g3-tie --drift 2%":   "--set nodes.A.clock.rate=+2%",
 		"diff chrony-slew --ttl 30s": "--set lock.ttl=30s",
@@ -59,7 +59,8 @@ func replayed(t *testing.T, line string) (hash, again string) {
 func TestPrintedSeedGivesItsFailure(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, flags := range []string{
-		"", "--space crash", "--space drift --set lock.factor=0", "--factor 3% --drift 0.02 --ttl 30s --set lock.buffer=0s",
+		"", "--space crash", "--space drift --set lock.factor=0",
+		"--factor 3% --drift 0.02 --ttl 30s --set lock.buffer=0s",
 	} {
 		out := expect(t, "search --no-shrink "+flags, 1)
 		seed := regexp.MustCompile(`Seed (.*) violates`).FindStringSubmatch(out)

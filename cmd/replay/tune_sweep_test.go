@@ -42,7 +42,8 @@ func TestFiguresCoverClockSteps(t *testing.T) {
 func TestAnswersNameWhatToChange(t *testing.T) {
 	for _, c := range []struct{ flags, sentence, cure string }{
 		{"--clock-error 120ms --sweep ttl=1s,5s,10s,30s,60s",
-			"by the formula: 0.48 for 1s, 0.096 for 5s, 0.048 for 10s, 0.016 for 30s, 0.01 for 1m0s.", "--clock-error 1ms"},
+			"by the formula: 0.48 for 1s, 0.096 for 5s, 0.048 for 10s, 0.016 for 30s, 0.01 for 1m0s.",
+			"--clock-error 1ms"},
 		{"--clock-error 120ms --sweep ttl=1s,5s,10s,30s,60s",
 			"0.01 is not safe for clocks that are at most 120ms off, with a TTL from 1s to 30s:", "--factor 0.48"},
 		{"--clock-error 120ms --ttl 400ms,10s --drift 0,1%",
@@ -51,8 +52,10 @@ func TestAnswersNameWhatToChange(t *testing.T) {
 			"before their holder was done with a TTL of 4s or 5s, but not with a TTL of 6s or 8s.", "--hold 3s"},
 		{"--clock chrony-limited --ttl 10s --pause 15s --clients 2 --factor 0.01",
 			"No factor covers a write after a pause", "--pause 0s"},
-		{"--ttl 1s --delay 35ms", "A timeout of 50ms is too short for a mean round trip of 70ms", "--node-timeout 200ms"},
-		{"--pause 2s --hold watch:1m", "near its deadline. Use --hold deadline, or a --pause as long as", "--hold deadline"},
+		{"--ttl 1s --delay 35ms",
+			"A timeout of 50ms is too short for a mean round trip of 70ms", "--node-timeout 200ms"},
+		{"--pause 2s --hold watch:1m",
+			"near its deadline. Use --hold deadline, or a --pause as long as", "--hold deadline"},
 		{"--pause 2s --hold watch:1m", "no lease came near its deadline", "--pause 30s"},
 		{"--clock chrony --factor 0.01 --ttl 10s,30s", "A list of values is no check", "--factor 0.21"},
 		{"--ttl 250ms --factor 0.35", "The clock error is only assumed, so the exit status is 0", "--factor 0.4"},
@@ -68,5 +71,6 @@ func TestAnswersNameWhatToChange(t *testing.T) {
 
 func TestEqualRowsOfAMapAreOne(t *testing.T) {
 	expect(t, "tune --runs 1 --ttl 10s --delay 0s --factor 0.01,0.1 --drift 0.1%,1% --show violations,usable", 0,
-		`violation: drift \ factor 0.01 0.1 0.1% 0 0 1% 1 0 Usable`, `TTL: drift \ factor 0.01 0.1 all 98.98% 89.98% Note:`)
+		`violation: drift \ factor 0.01 0.1 0.1% 0 0 1% 1 0 Usable`,
+		`TTL: drift \ factor 0.01 0.1 all 98.98% 89.98% Note:`)
 }
