@@ -114,6 +114,9 @@ func tryEachCall(t *testing.T, ttl time.Duration, options ...redlock.Option) (gr
 		check("TryExtend", token, l.TryExtend(ctx, "b", token, ttl))
 		token = handOver("c")
 		check("Extend", token, l.Extend(ctx, "c", token, ttl))
+		if violation != nil {
+			return // a renewal with a negative TTL would panic, and hide the report
+		}
 		held, stop := redlock.Watch(ctx, l, "c", token, ttl)
 		check("Watch", token, context.Cause(held))
 		stop()
