@@ -142,6 +142,9 @@ func label(sc, was *scenario.Scenario, keep scenario.Invariant, v *verdict.Verdi
 	}
 	sc.About = fmt.Sprintf("%v. Made smaller from %s, which had %s.", keep, cmp.Or(was.Name, "a scenario"), was.Size())
 	sc.Expect = &scenario.Expect{Breaks: v.Broken()}
+	if was.Expect != nil {
+		sc.Expect.Bug = was.Expect.Bug
+	}
 	if m, ok := v.Margin(); ok && max(m, -m) < time.Duration(scenario.MaxSpan) { // a larger one means that a lock never ends
 		sc.Expect.Margin = new(clock.Duration(m))
 	}

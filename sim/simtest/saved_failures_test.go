@@ -61,7 +61,7 @@ func TestSavedFaultAtLockIsTriedAtItsCommands(t *testing.T) {
 	const replay = "DRIFTLOCK_SCENARIO=testdata/driftlock/TestSubject.json $TEST"
 	// The saved fault must be an aimed one. With more random scenarios, one of those would find the bug first.
 	d.shell("PING=1 $TEST -rapid.checks=1", "Cause: .* before the reply to its acquire", "status 1")
-	d.shell("REPLAY=testdata/driftlock/TestSubject.json $TEST", "status 0")
+	d.shell("REPLAY=testdata/driftlock/TestSubject.json $TEST", "is not fixed", "status 1")
 	d.shell(replay, "Cause: .* before the reply to its ", "status 1")
 
 	// A file that expects to hold gets no run with a moved pause, so only the search near it can find the failure.

@@ -92,6 +92,9 @@ func Setup(sc scenario.Scenario, v verdict.Verdict) string {
 	if len(ttls) == 0 {
 		parts = append(parts, "TTL "+sc.Lock.TTL.String())
 	}
+	if event.OwnClocksOf(v).Drift { // the code may have set another factor, and the run does not show which
+		return strings.Join(parts, "; ")
+	}
 	parts = append(parts, "drift factor "+sc.Lock.Factor)
 	if time.Duration(sc.Lock.Buffer) != redlock.DefaultDriftBuffer {
 		parts = append(parts, "drift buffer "+sc.Lock.Buffer.String())

@@ -20,6 +20,7 @@ type attempt struct {
 	granted        int   // how many nodes granted it
 	held           int   // how many had another's key, or a higher fencing token
 	freed          int   // how many deleted its key when it was released
+	hasWitness     bool  // it belongs to a call whose result the history will have
 }
 
 // attemptOf returns the newest attempt of an owner.
@@ -67,7 +68,8 @@ func (c *Checker) noteAsked(e *history.Event) {
 		if !p.several {
 			c.end(p.attempt, e.At)
 		}
-		c.attempts = append(c.attempts, attempt{Event: e, before: of.attempt, over: scenario.Never})
+		a := attempt{Event: e, before: of.attempt, over: scenario.Never, hasWitness: p.calls > 0}
+		c.attempts = append(c.attempts, a)
 		of.attempt = len(c.attempts) - 1
 		p.attempt = of.attempt
 	case e.Op == redlock.OpRelease:

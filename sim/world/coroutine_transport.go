@@ -117,6 +117,9 @@ func (d *coroutines) Transport(p *Process) redlock.Transport {
 	return route{c, c.all(), false}
 }
 
+// World implements worldPart.
+func (c *coroutineClient) World() *World { return c.d.w }
+
 // Len returns the number of servers.
 func (c *coroutineClient) Len() int { return len(c.lanes) }
 

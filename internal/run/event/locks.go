@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"driftlock/internal/run/notes/tokens"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
@@ -93,10 +94,12 @@ func LastGrant(h *history.History, client int, by int64) *history.Event {
 }
 
 // GrantedFactor returns the drift factor that the validity of a grant shows, in parts per billion, with the scenario's drift
-// buffer. The code may have set another than the scenario's. It returns -1 if the history lacks the attempt or the TTL.
+// buffer. The code may have set another than the scenario's. It returns -1 if the history lacks the attempt or the TTL,
+// or if the lock is on a clock.Drifting.
 func GrantedFactor(h *history.History, grant *history.Event) (ppb int64) {
 	ttl := TTL(grant)
-	if ttl == 0 || Deadline(grant) == scenario.Never {
+	drifts := tokens.Of(h).Clocks[h.Text(grant.Owner)].Stretch != 0
+	if ttl == 0 || Deadline(grant) == scenario.Never || drifts {
 		return -1
 	}
 	for _, e := range slices.Backward(h.All) {

@@ -1,0 +1,47 @@
+package driftlock_test
+
+import (
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/redlock"
+	"driftlock/sim"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simtest"
+
+	"pgregory.net/rapid"
+)
+
+// This file runs the manual's examples of an injected clock and transport, and of a scripted fault.
+
+// TestInjectedClockAndTransport: the default drift factor covers a clock that is 0.5 % slow.
+func TestInjectedClockAndTransport(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		simtest.Run(t, rt, scenario.Plain(2, 3), func(p *sim.Process) { // 2 clients, 3 servers
+			slow := clock.Drifting(p.Clock(), clock.Ratio(995, 1000)) // 980 fails
+			lock, err := redlock.Over(p.Transport(), redlock.WithClock(slow))
+			if err != nil {
+				panic(err)
+			}
+			token, _ := p.Witness(lock).Acquire(p.Context(), "k", 10*time.Second)
+			slow.Sleep(token.Remaining())
+		})
+	})
+}
+
+// TestPauseEndsTheLease: a holder that wakes after its TTL finds its token invalid.
+func TestPauseEndsTheLease(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		const second = clock.Duration(time.Second)
+		sc := scenario.Plain(1, 3)
+		sc.Faults = []scenario.Fault{{Kind: "pause", On: "c1", At: second, For: 12 * second}}
+		simtest.Run(t, rt, sc, func(p *sim.Process) {
+			token, err := p.Lock().Acquire(p.Context(), "k", 10*time.Second)
+			p.Sleep(2 * time.Second) // returns at 13 s
+			if err != nil || token.Valid() {
+				p.Fatalf("want an expired token; error: %v", err)
+			}
+		})
+	})
+}

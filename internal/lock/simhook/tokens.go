@@ -1,0 +1,32 @@
+package simhook
+
+import (
+	"context"
+	"time"
+
+	"github.com/jonboulle/clockwork"
+)
+
+// A Token is a redlock.Token, whose package imports this one.
+type Token interface {
+	String() string
+	ValidUntil() time.Time
+}
+
+// A Transport is a redlock.Transport.
+type Transport interface{ Len() int }
+
+// Granted is nil, unless the program has the simulator. Every lock calls it before it returns a new token.
+var Granted func(ctx context.Context, key string, token Token, over Transport)
+
+// ClockOf returns the clock on which a token has its deadline, or nil if no lock has used it. Package redlock sets it.
+var ClockOf func(Token) clockwork.Clock
+
+// CurrentClock returns Process.Clock of a caller on a simulated machine, or nil. Package bubble replaces it.
+var CurrentClock = func() clockwork.Clock { return nil }
+
+// A Derived is a clock of clock.Drifting.
+type Derived interface {
+	// OnBase returns the base clock, and what that shows when this clock first shows t.
+	OnBase(t time.Time) (clockwork.Clock, time.Time)
+}

@@ -1,0 +1,31 @@
+package world
+
+import (
+	"context"
+
+	"driftlock/redlock"
+)
+
+// In p.Witness(withMetrics(p.Lock())), each call passes two witnesses, which would record one lease as two. So the outer
+// witness marks the call's context, and the inner witness only passes such a call on.
+
+// A witnessedCall is the context key of that mark.
+type witnessedCall struct {
+	p   *Process
+	key string
+}
+
+// marking returns the context for a call of the wrapped lock.
+func (w *witness) marking(ctx context.Context, key string) context.Context {
+	_, isBare := w.inner.(*redlock.DistributedLock)
+	mayWrapWitness := w.isOwn && !w.recognised && !isBare
+	if !mayWrapWitness || ctx == nil { // the lock reports a nil context
+		return ctx
+	}
+	return context.WithValue(ctx, witnessedCall{w.p, key}, true)
+}
+
+// isNested reports whether an outer witness records this call.
+func (w *witness) isNested(ctx context.Context, key string) bool {
+	return w.p.hasWitness.Load() && ctx != nil && ctx.Value(witnessedCall{w.p, key}) != nil
+}
