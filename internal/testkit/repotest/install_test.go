@@ -179,7 +179,7 @@ func installCommands(t *testing.T) (commands []string) {
 // writeExamples pastes the README's tests and its use of the lock into a module, and imports the module for OpenTelemetry.
 func writeExamples(t *testing.T, dir string) {
 	t.Helper()
-	examples := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(readText(t, "README.md"), -1)
+	examples := regexp.MustCompile("(?s)```go\n(package .*?)```").FindAllStringSubmatch(readText(t, "README.md"), -1)
 	if len(examples) != 3 {
 		t.Fatalf("README.md has %d examples, want 3", len(examples))
 	}
