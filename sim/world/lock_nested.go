@@ -6,8 +6,8 @@ import (
 	"driftlock/redlock"
 )
 
-// In p.Witness(withMetrics(p.Lock())), each call passes two witnesses, which would record one lease as two. So the outer
-// witness marks the call's context, and the inner witness only passes such a call on.
+// In p.Witness(withMetrics(p.Lock())), each call passes two witnesses, which would record one lease as two. So the
+// outer witness marks the call's context, and the inner witness only passes such a call on.
 
 // A witnessedCall is the context key of that mark.
 type witnessedCall struct {
