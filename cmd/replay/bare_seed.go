@@ -28,7 +28,7 @@ func explainBareSeed(args []string) error {
 	}
 	needsRun := func(words ...string) error {
 		command := commandLine(slices.Concat([]string{"run"}, words, flags)...)
-		return fmt.Errorf("%s is a seed, and no command.\nTo replay it: %s", seed, command)
+		return fmt.Errorf("%s is a seed, not a command.\nTo replay it: %s", seed, command)
 	}
 	switch {
 	case seedWithSpace.MatchString(seed):

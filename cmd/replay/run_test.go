@@ -194,5 +194,5 @@ func TestTraceMarksAValidityBeyondTheFormula(t *testing.T) {
 
 func TestSeedOfRapidIsNoSeedOfReplay(t *testing.T) {
 	expect(t, "run 11", 2, "-rapid.seed")
-	expect(t, "run -rapid.seed=11", 2, "is no seed of replay")
+	expect(t, "run -rapid.seed=11", 2, "replay cannot use it")
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -109,7 +110,8 @@ func (s *searcher) printExplained(w io.Writer, seed uint64, r *playback.Run) err
 		fmt.Fprintf(w, "Before shrinking:   %s\n", commandLine(s.plan.RunArgs(seed)...))
 	}
 	if slices.Contains(r.Verdict.Unmet, verdict.TooMuchDrift) || slices.Contains(r.Verdict.Unmet, verdict.ClockJump) {
-		fmt.Fprintf(w, "For your clocks:    %s tune --clock-error 50ms --ttl 30s\n", self())
+		ttl := cmp.Or(s.plan.Settings.TTL, "30s")
+		fmt.Fprintf(w, "For your clocks:    %s tune --clock-error 50ms --ttl %s\n", self(), ttl)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // AboutRapidsSeed is for a user who gives replay what rapid has printed.
-const AboutRapidsSeed = "a -rapid.seed repeats the search of a test, and is no seed of replay: " +
+const AboutRapidsSeed = "a -rapid.seed repeats the search of a test, and replay cannot use it: " +
 	`use the test's line "Replay", or its "Rerun"`
 
 // drawn is the two parts of SPACE:SEED.
