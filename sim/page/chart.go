@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/internal/run/event"
+	"driftlock/internal/run/notes/holders"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/story"
@@ -82,6 +83,7 @@ func chartOf(h *history.History, v verdict.Verdict, s subject, events int) (c ch
 	b.addLines()
 	b.addLanes()
 	b.addLeases()
+	b.addRecordedHolders()
 	b.addKeys()
 	b.addFaults()
 	b.addViolations()
@@ -241,6 +243,24 @@ func (b *builder) addLeases() {
 			Inferred:  l.Inferred(),
 			Terms:     terms[i],
 		})
+	}
+}
+
+// addRecordedHolders draws the leases that package simlock has recorded, unless critical sections show the holders.
+// The chart shows one key at a time, so the leases get the last key that a server has granted.
+func (b *builder) addRecordedHolders() {
+	holds := holders.Of(b.h).Holds(&b.h.Scenario)
+	if len(holds) == 0 || len(b.Leases) > 0 {
+		return
+	}
+	b.Key = "lock"
+	if blocks := b.v.Blocks; len(blocks) > 0 {
+		b.Key = clip(blocks[len(blocks)-1].Key)
+	}
+	distance := func(hold *holders.Hold) int64 { return span{hold.At, hold.Ends}.distance(b.At) }
+	for _, hold := range excerpt(b, "leases", holds, b.events/4, distance) {
+		held := b.within(hold.At, hold.Ends)
+		b.Leases = append(b.Leases, lease{span: held, Lane: hold.Client, Key: b.Key, Exclusive: held.To, Inferred: true})
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"driftlock/internal/run/event"
+	"driftlock/internal/run/notes/holders"
 	"driftlock/internal/text/headline"
 	"driftlock/internal/text/timeline"
 	"driftlock/internal/web"
@@ -82,7 +83,8 @@ func HTML(w io.Writer, h *history.History, v verdict.Verdict, o Options) error {
 	}
 	subject := subjectOf(h, v, o.Failure != "")
 	draw := func() { page.Data, page.Body.Omitted = chartOf(h, v, subject, events) }
-	if !o.Play && !timeline.HasLock(h) {
+	hasLeases := timeline.HasLock(h) || len(holders.Of(h).Changes) > 0
+	if !o.Play && !hasLeases {
 		layout = sequenceLayout
 		draw = func() { page.Body.Diagram, page.Body.Omitted = sequenceOf(h, v, o.Failure, events/4) }
 	}

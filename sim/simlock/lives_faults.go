@@ -58,7 +58,9 @@ func (l Lock) errorsUntil(end percent) addFault {
 func (l Lock) silenceUntil(end percent) addFault {
 	return func(sc *sim.Scenario) {
 		all := append(l.serverNames(), sc.Hosts()...)
-		sc.Network.Cuts = []network.Cut{{From: []string{"c1"}, To: all, At: l.beforePivot(), For: l.inScenario(end - pivot)}}
+		sc.Network.Cuts = []network.Cut{{
+			From: []string{"c1"}, To: all, At: l.beforePivot(), For: l.inScenario(end - pivot),
+		}}
 	}
 }
 

@@ -254,7 +254,8 @@ func TestAnyKnownBugCoversLives(t *testing.T) {
 		"known-elsewhere":    "known taken for the known failure of no-leak; two holders",
 		"accepted-elsewhere": `known taken for the known failure of simtest.Accept\("two-holders"\); two holders`,
 	} {
-		run{lock: lock, properties: "stale|lives"}.expect(t, true, "stale-holder "+reason, "lives "+reason)
+		run{lock: lock, properties: "stale|lives"}.expect(t, true, "stale-holder "+reason, "lives "+reason,
+			"Note: The property lives has failed: two holders")
 	}
 }
 

@@ -53,6 +53,7 @@ func TestChild(t *testing.T) {
 	maps.Copy(named, knownAdapters())
 	maps.Copy(named, notedAdapters())
 	maps.Copy(named, watchdogAdapters())
+	maps.Copy(named, adaptersForMessages())
 	lock, isNamed := named[name]
 	if !isNamed {
 		lock = small(mistake(name))
@@ -89,7 +90,7 @@ func (r run) expect(t *testing.T, passes bool, patterns ...string) {
 		t.Fatalf("seed %d: want a pass: %v, got %v:\n%s", r.seed, passes, err, out)
 	}
 	text := strings.Join(strings.Fields(string(out)), " ")
-	for _, pattern := range patterns {
+	for _, pattern := range append(patterns, "!"+foreignAdvice) {
 		expression, isBanned := strings.CutPrefix(pattern, "!")
 		if regexp.MustCompile(expression).MatchString(text) == isBanned {
 			t.Errorf("seed %d: want output that matches %q, got:\n%s", r.seed, pattern, out)

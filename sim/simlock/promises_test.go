@@ -184,7 +184,9 @@ func TestSweep(t *testing.T) {
 		lock.Drift = 20_000 * clock.PPM
 		return lock
 	}, 0.03, 0.05)
-	if text := result.String(); !strings.Contains(text, "0.039") {
-		t.Errorf("want a margin that crosses zero at 0.039, got:\n%s", text)
+	for _, want := range []string{"0.039", "drift ±2 %; ttl 10s; servers 1", "simlock.Test"} {
+		if text := result.String(); !strings.Contains(text, want) {
+			t.Errorf("want a sweep that says %q, got:\n%s", want, text)
+		}
 	}
 }

@@ -19,7 +19,7 @@ func siteOf(call *history.Call) string {
 	if call == nil || call.Site == "" {
 		return ""
 	}
-	if passesOn.MatchString(call.Trip.Function) {
+	if call.Script != "" || passesOn.MatchString(call.Trip.Function) { // one helper often runs all scripts
 		return " (" + call.Site + call.Trip.Callers + ")"
 	}
 	return " (" + call.Site + ")"
@@ -33,7 +33,7 @@ func (t *formatter) commands(e history.Event) string {
 	const shown = 8
 	var texts []string
 	for i, c := range t.calls[:min(len(t.calls), shown)] {
-		reply := cmp.Or(c.Reply, "no reply")
+		reply := cmp.Or(c.Reply, "no reply") + c.Trip.Effect.OfScript()
 		if r := t.timeline.Request(&t.calls[i]); r != nil && r.IsCommand() && t.filter.hasLanding(r) {
 			reply = fmt.Sprint("in flight until ", time.Duration(r.Served.At).Round(time.Millisecond))
 		}
@@ -54,7 +54,7 @@ func (t *formatter) commands(e history.Event) string {
 }
 
 // A folder hides commands that only repeat earlier ones, as those of a client that polls do, unless they have decided the run.
-// A hidden command has the reply that the trace has shown last for such a command.
+// A hidden command has the reply that the trace has shown last for such a command, and has changed no key's owner.
 type folder struct {
 	h        *history.History
 	timeline *timeline.Timeline
@@ -100,7 +100,7 @@ func (f *folder) landings(pending []Line, step int, filter selection) []Line {
 			continue
 		}
 		text := fmt.Sprintf("only now %s serves what %s has sent at %v: %s → %s", sc.Place(r.To), sc.Clients[r.Client].Name,
-			time.Duration(r.At).Round(time.Millisecond), r.Text, cmp.Or(r.Reply, "no reply"))
+			time.Duration(r.At).Round(time.Millisecond), r.Text, cmp.Or(r.Reply, "no reply")+r.Trip.Effect.OfScript())
 		landing := Line{At: r.Served.At, Text: clean(text + siteOf(r.Call))}
 		pending = f.end(pending)
 		isEffect := func(l Line) bool { return l.At == landing.At && l.after > r.Step }
@@ -149,12 +149,13 @@ func (f *folder) hides(calls []history.Call, e *history.Event, isLock func(key s
 		if !c.IsCommand() {
 			q.statement = c.Text
 		}
-		r := repeat{question: q, reply: c.Reply}
+		r := repeat{question: q, reply: c.Reply + c.Trip.Effect.OfScript()}
 		// An attempt that fails is the same with any random value, and a known lock has lines for its results.
 		if c.Result == history.Succeeded && !isLock(c.Key) {
 			r.text = c.Text
 		}
 		known = known && f.seen[r] && f.replies[q] == c.Reply
+		known = known && !c.Trip.Effect.ChangesOwner()
 		f.seen[r], f.replies[q] = true, c.Reply
 	}
 	followsNews := f.news[calls[0].Client] // as the COMMIT of a new write does

@@ -21,10 +21,21 @@ type assumption func(o *outcome.Outcome, vanishes func(scenario.Scenario) bool) 
 // setters returns the setters under which a failure vanishes, each with the assumption that it states. Failing are other
 // scenarios with that failure. If one of them meets an assumption already, its setter only helps by a shift in timing.
 func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Scenario) (found []string) {
-	for _, a := range []struct {
+	type candidate struct {
 		try      assumption
 		violates func(scenario.Scenario) bool // nil: any scenario may
-	}{{d.durable, target.Forgets}, {d.largestDrift, outcome.Drifts}, {awake, suspends}, {longerGrace, nil}, {longerRecovery, nil}} {
+	}
+	drift := candidate{d.largestDrift, outcome.Drifts}
+	candidates := []candidate{
+		{d.durable, target.Forgets}, drift, {awake, suspends}, {longerGrace, nil}, {longerRecovery, nil},
+	}
+	switch suite := d.judge.Config().Suite; {
+	case suite.LeaseCure != "": // the lock fails with exact clocks too
+		return nil
+	case suite.IsSet: // its user can state nothing else
+		candidates = []candidate{drift}
+	}
+	for _, a := range candidates {
 		if a.violates != nil && !allHave(failing, a.violates) {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"driftlock/internal/check/judge"
 	"driftlock/internal/check/report"
 	"driftlock/internal/run/rules"
+	"driftlock/internal/text/prose"
 	"driftlock/sim/space"
 	"driftlock/sim/tune/grid"
 )
@@ -26,11 +27,16 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 	if len(margins) == 0 && failure != nil {
 		return nil, errors.New(report.Of(failure, "in a run without faults", nil))
 	}
+	isInSuite := s.judge.Config().Suite.IsSet
+	if len(margins) == 0 && isInSuite {
+		return nil, coverage.ErrNoLease
+	}
 	if len(margins) == 0 {
 		return nil, coverage.ErrNoWork
 	}
 	if least := s.Coverage.Ledger.Least(ledger.Measured, ledger.Skipped); failure != nil && (least == nil || least.Is >= 0) {
-		reason := "the code has failed for another reason than drift, so run simtest.Check for a report: " +
+		reason := "the code has failed for another reason than drift" +
+			prose.If(!isInSuite, ", so run simtest.Check for a report") + ": " +
 			report.Title(failure, "in the measurement")
 		for i, m := range margins {
 			margins[i] = grid.Margin{Work: m.Work, Reason: reason, Scenario: new(report.ForFile(failure))}

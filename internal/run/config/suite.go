@@ -5,6 +5,15 @@ import "driftlock/sim/scenario"
 // A Suite makes a call of Check one part of a larger test, such as simlock.Test. A saved scenario is judged the
 // same without it.
 type Suite struct {
+	// IsSet is true in a suite. Its user has neither the space nor the workload, so no message advises changing them.
+	IsSet bool
+
+	// IsNews, unless nil, reports whether the suite has not yet printed a notice of some name.
+	IsNews func(name string) bool
+
+	// LeaseCure, unless it is "", takes the place of the advice that follows from a measured margin.
+	LeaseCure string
+
 	// Scenarios is the most random scenarios that the search tries. 0 means the usual number.
 	Scenarios int
 

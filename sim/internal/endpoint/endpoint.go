@@ -6,6 +6,7 @@ package endpoint
 import (
 	"time"
 
+	"driftlock/internal/run/notes/callinfo"
 	"driftlock/redlock"
 	"driftlock/sim/history"
 	"driftlock/sim/node"
@@ -58,6 +59,14 @@ type Machine interface {
 	// Unsimulated records that the server lacks a command, option or Lua function. Code takes the error reply for
 	// an outage, so without the record its test would pass having shown nothing.
 	Unsimulated(name string)
+}
+
+// Inspected is a Conn that can record what its requests have done, for reports.
+type Inspected interface {
+	WantsEffects() bool
+
+	// HadEffect records the effect of the oldest request without a reply.
+	HadEffect(callinfo.Effect)
 }
 
 // A Conn is the server's end of a connection. It can be the key of a map.

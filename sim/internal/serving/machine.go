@@ -32,6 +32,7 @@ type Machine struct {
 	locks       map[string]bool          // the keys that are locks
 	setBy       map[string]int           // the client that has set each key
 	used        map[ownValue]bool
+	lastSetter  map[string]string // as setBy, but also of keys that are no locks; only in a run for a report
 }
 
 // An ownValue is a value that a client has given to a key.

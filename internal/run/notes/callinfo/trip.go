@@ -8,6 +8,8 @@ type Trip struct {
 	Function string // that has the line of the call
 	Wrote    bool   // Redis or a store has changed data for it, or has committed or rolled back such changes
 
+	Effect *Effect // of a Redis command that a server has executed in a run for a report; otherwise nil
+
 	// IsRefused says that a store has answered with an error. IsAside says that the call was recorded only then, as when the
 	// statement has failed while it was prepared. No fault strikes such a call, and only reports read it.
 	IsRefused, IsAside bool

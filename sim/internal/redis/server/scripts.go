@@ -84,6 +84,7 @@ func (s *session) eval(args []string) resp.Value {
 	case s.srv.lua == nil:
 		s.srv.lua = script.New(s.srv.random.Next())
 	}
+	s.effects.noteScript()
 	s.keys.NoteScript(s.db, rest[:numKeys], rest[numKeys:])
 	db, atomic := s.db, s.atomic
 	s.atomic, s.wrote, s.keys.Known = true, false, rest[numKeys:]

@@ -109,6 +109,7 @@ func (srv *Server) session(conn endpoint.Conn) *session {
 func (srv *Server) used(key string) {
 	if s := srv.current; s != nil {
 		s.conn.Uses(key, s.writing)
+		s.effects.noteLookup(s.key(key))
 	}
 }
 
@@ -116,6 +117,7 @@ func (srv *Server) used(key string) {
 func (srv *Server) changed(key keyspace.Key) {
 	if s := srv.current; s != nil && s.writing { // any other command may find that a key has expired
 		s.conn.Wrote()
+		s.effects.noteWrite(key)
 		srv.used(key.Name)
 	}
 	for _, s := range srv.listeners {

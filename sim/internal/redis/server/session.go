@@ -23,11 +23,12 @@ type session struct {
 	texts   []string    // about the pushes in out
 	delayed []resp.Push // caused by its own command, and so sent after the reply
 
-	reading  bool // the command that runs only reads
-	writing  bool // it may change its keys
-	atomic   bool // it runs in a transaction or a script, and so must not block
-	wrote    bool // the script that runs has written
-	refused  bool // a fault has refused the command that runs, or a part of it
+	reading  bool       // the command that runs only reads
+	writing  bool       // it may change its keys
+	atomic   bool       // it runs in a transaction or a script, and so must not block
+	wrote    bool       // the script that runs has written
+	refused  bool       // a fault has refused the command that runs, or a part of it
+	effects  *effectLog // of the command that runs
 	wait     *wait
 	tx       transaction
 	channels [channelKinds][]string
@@ -53,9 +54,10 @@ func (s *session) resume() {
 }
 
 func (s *session) execute(args []string) {
-	s.srv.current = s
+	s.srv.current, s.effects = s, s.newEffectLog()
 	reply := s.dispatch(args)
-	s.srv.current = nil
+	s.effects.report()
+	s.srv.current, s.effects = nil, nil
 	if s.wait == nil {
 		s.answer(reply)
 	}
@@ -97,12 +99,16 @@ func (s *session) run(args []string) resp.Value {
 	c := commands[args[0]]
 	s.reading, s.writing = c.is(reads), c.is(writes)
 	defer func() { s.reading, s.writing = false, false }()
+	s.effects.noteCommand(args[0])
 	if key := c.firstKey(args); key != "" { // a command may be refused before it looks
 		s.srv.used(key)
 	}
 	reply := s.call(args...)
 	if c.is(groupsOnly) {
 		s.noteWrite(reply)
+		if result, _ := resultOf(reply); result == history.Succeeded {
+			s.effects.noteWrite(s.key(c.firstKey(args)))
+		}
 	}
 	return reply
 }
