@@ -90,3 +90,24 @@ func TestDrifting(t *testing.T) {
 		})
 	}
 }
+
+// A countingStarter counts the functions that it is asked to start.
+type countingStarter struct {
+	clockwork.Clock
+	started int
+}
+
+func (c *countingStarter) Go(func()) { c.started++ }
+
+func TestDriftingIsStarterOnlyOverStarter(t *testing.T) {
+	t.Parallel()
+	rate := Ratio(101, 100)
+	if _, is := Drifting(Boottime(), rate).(Starter); is {
+		t.Error("a drifting clock over a real clock is a Starter")
+	}
+	base := &countingStarter{Clock: clockwork.NewFakeClock()}
+	Go(Drifting(Drifting(base, rate), rate), func() {})
+	if base.started != 1 {
+		t.Errorf("the base clock has started %d functions, want 1", base.started)
+	}
+}
