@@ -1,4 +1,6 @@
-package simhook
+// Package tokenhook has the hooks by which the simulator follows the tokens of package redlock, and their clocks.
+// It is no part of package simhook, because the scheduler imports that and must build without clockwork.
+package tokenhook
 
 import (
 	"context"
