@@ -32,7 +32,7 @@ func fastrand64() uint64
 var globalMap, globalSyncMap = func() (map[string]int, *sync.Map) {
 	plain, concurrent := map[string]int{}, new(sync.Map)
 	for i := range 100 {
-		plain[fmt.Sprint(i)] = i
+		plain[fmt.Sprintf("%020d", i)] = i // from Go 1.28 on, only long keys are hashed with AES
 		concurrent.Store(i, i)
 	}
 	return plain, concurrent
