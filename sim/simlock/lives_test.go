@@ -178,7 +178,8 @@ var mistakesInLives = []struct {
 	{renewalsAddUp, stillRefused + ".* Cause: c1 crashed .* for twenty TTLs"},
 	{orphanedAttempt, stillRefused + ".* must release that lease"},
 	{renewalRearms, stillRefused + ".* when its first renewal is due"},
-	{errorKeepsRenewal, stillRefused + ` The release by goroutine 1 of c1 has returned "not released"`},
+	{errorKeepsRenewal, stillRefused + ` The release by goroutine 1 of c1 has returned "not released". ` +
+		"Even a release that fails must end the renewals, and let its own process take the lock again"},
 	{errorKeepsClient, "still refused to c1"},
 	{renewalNeedsAll, "two holders"},
 	{lastMillisecond, "two holders .* exactly one TTL after"},
