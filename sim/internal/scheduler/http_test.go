@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"testing/fstest"
 	"time"
 )
 
@@ -96,6 +97,20 @@ func TestHTTPGlobals(t *testing.T) {
 		global.CancelRequest(request)
 		time.Sleep(time.Second)
 	}), 1)
+}
+
+func TestRegisteredProtocolIsKept(t *testing.T) {
+	files := http.NewFileTransportFS(fstest.MapFS{"page": {}})
+	for _, scheme := range []string{"file", "https"} {
+		transport := new(http.Transport)
+		transport.RegisterProtocol(scheme, files)
+		dials := countCalls(t, webComputer(http.NotFound), "new", func() {
+			client := http.Client{Transport: transport, Timeout: time.Second}
+			_, err := client.Head(scheme + "://store.invalid/page")
+			equal(t, scheme, err, nil)
+		})
+		equal(t, "new connections", dials, 0)
+	}
 }
 
 // A stuckListener blocks in Accept, and fails the test if it is closed.
