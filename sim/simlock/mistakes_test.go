@@ -151,7 +151,8 @@ func TestMistakesWithOtherSeeds(t *testing.T) {
 	findMistakes(t, 3)
 }
 
-const allHeld = `(minority-down not promised |\S+ held (\d+ planned faults were left out |\d\S+ at most; for clocks .*? of 0.01 )?){17}`
+const allHeld = `(minority-down not promised |` +
+	`\S+ held (\d+ planned faults were left out |\d\S+ at most; for clocks .*? of 0.01 )?){17}`
 
 func TestCorrectLock(t *testing.T) {
 	run{lock: string(none), flags: []string{"-test.short"}}.expect(t, true, allHeld,
