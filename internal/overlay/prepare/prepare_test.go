@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"driftlock/internal/overlay/variables"
 	"driftlock/internal/testkit/recorded"
 )
 
@@ -22,6 +23,9 @@ func must(t *testing.T, err error) {
 // TestGolden runs the real compiler through the wrapper. A file testdata/NAME.txt has packages, each of which may import
 // those before it, and NAME.golden has the source that the wrapper adds to them.
 func TestGolden(t *testing.T) {
+	if err := variables.CheckGo(); err != nil {
+		t.Skip(err)
+	}
 	standard, err := exec.Command("go", "list", "-export", "-f", "packagefile {{.ImportPath}}={{.Export}}",
 		"embed", "errors", "fmt", "io", "os", "runtime", "strings", "sync/atomic", "unicode/utf8").Output()
 	must(t, err)

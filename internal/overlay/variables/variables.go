@@ -7,6 +7,7 @@ package variables
 import (
 	"errors"
 	"fmt"
+	"go/version"
 	"net/http"
 	"os"
 	"regexp"
@@ -64,8 +65,22 @@ func (c *Choice) has(p pkg) bool {
 	return named || p.standard || matches(callsite.MainModule()+"/...", p.path) || slices.Contains(c.Registries(), p.path)
 }
 
+// CheckGo returns an error from Go 1.28 on. The wrapper needs the types of a package's imports, and that compiler writes
+// them in a private format. Programs would share nearly all variables, so verdicts would be wrong.
+func CheckGo() error {
+	release, _, _ := strings.Cut(runtime.Version(), " ") // experiments may follow
+	if version.Compare(release, "go1.28") < 0 {
+		return nil
+	}
+	return fmt.Errorf("simtest.OwnVariables needs Go 1.26 or 1.27, and this is %s. "+
+		"If your go.mod allows it, run this test with GOTOOLCHAIN=go1.27.5", release)
+}
+
 // Check returns why the test binary cannot honour the choice. The hooks must be enabled.
 func (c *Choice) Check() error {
+	if err := CheckGo(); err != nil {
+		return err
+	}
 	if len(packages()) == 0 {
 		return errors.New(`simtest.OwnVariables needs the flag -toolexec of "replay test", and the go command takes only one: leave yours out`)
 	}
