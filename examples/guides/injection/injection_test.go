@@ -1,4 +1,5 @@
-package driftlock_test
+// Package injection has the manual's examples of an injected clock and transport, and of a scripted fault.
+package injection
 
 import (
 	"testing"
@@ -12,8 +13,6 @@ import (
 
 	"pgregory.net/rapid"
 )
-
-// This file runs the manual's examples of an injected clock and transport, and of a scripted fault.
 
 // TestInjectedClockAndTransport: the default drift factor covers a clock that is 0.5 % slow.
 func TestInjectedClockAndTransport(t *testing.T) {
