@@ -17,5 +17,5 @@
 //	checkjob   the record of a search, and the verdict on the test
 //	progress   the lines that a long search prints
 //
-// "The way of one Check" in docs/design.md follows a test through them.
+// "The way of one Check" in docs/dev/design.md follows a test through them.
 package check

@@ -4,7 +4,7 @@
 // The files edits*.go list the changes to the standard library. The folder added has the code that they call: a
 // file PACKAGE_TOPIC.go.txt becomes part of that package, in whose path a dash stands for a slash.
 // The folder prepare has the wrapper of the compiler, which lists the variables of each package.
-// docs/design.md has the whole picture.
+// docs/dev/design.md has the whole picture.
 package overlay
 
 import (

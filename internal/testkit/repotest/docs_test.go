@@ -23,7 +23,7 @@ var (
 func pages(t *testing.T) []string {
 	t.Helper()
 	var files []string
-	for _, pattern := range []string{"docs/*.md", "docs/reference/*.md"} {
+	for _, pattern := range []string{"docs/*.md", "docs/reference/*.md", "docs/dev/*.md"} {
 		found, err := filepath.Glob(pattern)
 		if len(found) == 0 {
 			t.Fatalf("no pages %s: %v", pattern, err)

@@ -11,6 +11,6 @@
 //     backwards for a lease, and one that was seen expired stays so.
 //   - It passes in each node's answer to the request that the Tally was made for, and no other.
 //
-// Read validity.go, quorum.go, lease.go and extend.go, and then probation.go and handover.go. docs/lock-rules.md
+// Read validity.go, quorum.go, lease.go and extend.go, and then probation.go and handover.go. docs/dev/lock-rules.md
 // lists the few other lines that an auditor must read.
 package lease

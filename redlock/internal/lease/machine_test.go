@@ -145,7 +145,7 @@ func (w *world) move(m *message) {
 			m.answer = Yes
 			w.expires[m.server] = slices.MaxFunc([]time.Time{expires, w.expires[m.server]}, time.Time.Compare)
 		}
-		if x != nil { // a backfill's answer comes at once: see the limits of "Another lock" in docs/lock-rules.md
+		if x != nil { // a backfill's answer comes at once: see the limits of "Another lock" in docs/dev/lock-rules.md
 			return
 		}
 	}
