@@ -54,7 +54,7 @@ func Prepare(dir string, progress io.Writer) (*Build, error) {
 	if err != nil || slices.Contains(versions, version) {
 		return build, err
 	}
-	fmt.Fprintf(progress, "Driftlock is not tested with %s. Running the self-test of machines.\n", tools.GOVERSION)
+	fmt.Fprintf(progress, "Driftlock is not tested with %s. Running the self-test of full simulation.\n", tools.GOVERSION)
 	err = build.selfTest(dir, version)
 	if err != nil {
 		return nil, err
@@ -136,7 +136,7 @@ func findToolchain(dir string) (tools toolchain, err error) {
 func (t toolchain) release() (string, error) {
 	version := regexp.MustCompile(`^go\d+\.\d+`).FindString(t.GOVERSION)
 	if !slices.Contains(versions, version) && os.Getenv(cmdline.UntestedVariable) != "1" {
-		return "", fmt.Errorf("machines are tested with %s to %s, and this is %s. Set %s=1 to try it after a self-test, "+
+		return "", fmt.Errorf("full simulation is tested with %s to %s, and this is %s. Set %s=1 to try it after a self-test, "+
 			"or update Driftlock. If your go.mod allows a tested version, GOTOOLCHAIN can choose it",
 			versions[0], versions[len(versions)-1], t.GOVERSION, cmdline.UntestedVariable)
 	}
@@ -177,7 +177,7 @@ func (t toolchain) build(files sources) (*Build, error) {
 }
 
 // ErrOtherOverlay means that the user has an overlay of their own.
-var ErrOtherOverlay = errors.New("machines need the flag -overlay, and the go command takes only one: leave yours out")
+var ErrOtherOverlay = errors.New("full simulation needs the flag -overlay, and the go command takes only one: leave yours out")
 
 // alias gives a downloaded toolchain a path outside the module cache, in which overlays do not apply.
 // It is a symbolic link, or a copy on systems that have none.

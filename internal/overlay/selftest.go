@@ -24,7 +24,7 @@ func (b *Build) selfTest(dir, release string) error {
 	if err == nil && result.passed > 0 {
 		return nil
 	}
-	return fmt.Errorf("the self-test of machines failed, so no test of yours was run. Update Driftlock, or choose "+
+	return fmt.Errorf("the self-test of full simulation failed, so no test of yours was run. Update Driftlock, or choose "+
 		"another Go.\n\n%s", strings.TrimSpace(result.report(release)+stderr.String()))
 }
 

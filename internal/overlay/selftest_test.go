@@ -37,7 +37,7 @@ func TestUntestedGoIsRefusedWithoutItsSelfTest(t *testing.T) {
 	installed(t)
 	untested(t)
 	_, err := Prepare(t.TempDir(), io.Discard)
-	if err == nil || !strings.Contains(err.Error(), "the self-test of machines failed") {
+	if err == nil || !strings.Contains(err.Error(), "the self-test of full simulation failed") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -33,7 +33,7 @@ func (b *Build) CheckCoverage(typed cmdline.Arguments) error {
 	if changed == "" {
 		return nil
 	}
-	return fmt.Errorf("-coverpkg=%s includes %s. Machines change that package, and Go cannot measure the coverage of a changed "+
+	return fmt.Errorf("-coverpkg=%s includes %s. Full simulation changes that package, and Go cannot measure the coverage of a changed "+
 		"package (golang/go#73802). Use -coverpkg=%s", patterns, changed, cmp.Or(strings.Join(others, ","), "./..."))
 }
 

@@ -106,6 +106,6 @@ func TestPassOfAFileFoundWithoutMachinesShowsNoFix(t *testing.T) {
 	afterShortKey(t, func(d desk) {
 		d.shell("FIXED=1 "+shortRerun, "!was found with", "status 0")
 		d.shell(`sed -i.old 's/"replay_test": "[^"]*"/"replay_test": ""/' `+savedSubject, "status 0")
-		d.shell("FIXED=1 "+shortRerun, "was found without simulated machines.* shows no fix", "status 0")
+		d.shell("FIXED=1 "+shortRerun, "was found in basic simulation.* shows no fix", "status 0")
 	})
 }

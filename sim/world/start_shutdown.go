@@ -65,7 +65,7 @@ func (w *World) booted(work Workload) Workload {
 	return func(p *Process) {
 		driver, onMachines := w.driver.(supervisor)
 		if !onMachines {
-			p.misused(`simtest.OwnVariables needs simulated machines: use package simtest, and "go tool replay test"`)
+			p.misused(`simtest.OwnVariables needs full simulation: use package simtest, and "go tool replay test"`)
 			return
 		}
 		driver.Boot(p)
@@ -84,7 +84,7 @@ func hosted(program Workload) Workload {
 		case program == nil:
 			p.misused(fmt.Sprintf("the host %q has no program: give it one with simtest.Host", p.Client()))
 		case !onMachines:
-			p.misused(fmt.Sprintf(`the host %q needs simulated machines: use package simtest, and "go tool replay test"`,
+			p.misused(fmt.Sprintf(`the host %q needs full simulation: use package simtest, and "go tool replay test"`,
 				p.Client()))
 		default:
 			program(p)

@@ -37,7 +37,7 @@ func CheckOptions(hasWorkload bool, options []world.Option) error {
 
 // checkProgramOptions checks the options that make a client like a process in production.
 func checkProgramOptions(r *config.Config) error {
-	const needsMachines = `simtest.%s needs simulated machines: add ` + fullmode.Import + ` to a test file, or run "go tool replay test"`
+	const needsMachines = `simtest.%s needs full simulation: add ` + fullmode.Import + ` to a test file, or run "go tool replay test"`
 	malformed := slices.IndexFunc(r.Env, func(setting string) bool { return strings.Index(setting, "=") < 1 })
 	switch {
 	case r.Variables != nil && !hooks.Enabled():

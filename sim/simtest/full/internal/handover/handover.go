@@ -29,7 +29,7 @@ func Run() error {
 		os.Exit(1)
 	}
 	os.Args = uncached(os.Args) // a test may skip without machines, and have them the next time
-	return fmt.Errorf("this package imports simtest/full, but has no simulated machines: %w\nRun this in its module:\n\t%s",
+	return fmt.Errorf("this package imports simtest/full, but could not start full simulation: %w\nRun this in its module:\n\t%s",
 		err, cmdline.TestNamed("").OnMachines())
 }
 
@@ -43,7 +43,7 @@ func replaceProcess() error {
 	folder, name := filepath.Split(os.Args[0])
 	switch {
 	case runtime.GOOS != "linux" && runtime.GOOS != "darwin":
-		return errors.New("the import can build them only on Linux and macOS")
+		return errors.New("importing that package works only on Linux and macOS")
 	case filepath.Base(folder) == successorFolder:
 		return errors.New("the go command has ignored the overlay of the standard library")
 	}
@@ -108,9 +108,9 @@ const silence = 5 * time.Second
 
 // announceBuild also writes to the terminal if the go command holds back the output of the test binary.
 func announceBuild(typed cmdline.Arguments, isRebuild bool) {
-	text := "driftlock: compiling for simulated machines. The first build takes minutes, and later ones compile only what has changed."
+	text := "driftlock: compiling for full simulation. The first build takes minutes, and later ones compile only what has changed."
 	if isRebuild {
-		text = "driftlock: compiling what has changed, for simulated machines."
+		text = "driftlock: compiling what has changed, for full simulation."
 	}
 	fmt.Fprintln(os.Stderr, text)
 	if !typed.HidesPasses() {
@@ -125,7 +125,7 @@ func announceBuild(typed cmdline.Arguments, isRebuild bool) {
 // leeway is how long after -timeout the go command lets a test binary live, less some time for a message.
 const leeway = 55 * time.Second
 
-var errTimeout = errors.New("the build for simulated machines has used up -timeout, so no test has run")
+var errTimeout = errors.New("the build for full simulation has used up -timeout, so no test has run")
 
 // usualTimeout is the default of go test. A first build may outlast it, so no advice is that short.
 const usualTimeout = 10 * time.Minute
