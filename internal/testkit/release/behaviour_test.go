@@ -123,6 +123,22 @@ func TestSavedFailuresFail(t *testing.T) {
 	})
 }
 
+// TestReplaysOfUnfixedCodeFail runs the regression tests that replay a saved failure with the code that still has the bug.
+func TestReplaysOfUnfixedCodeFail(t *testing.T) {
+	eachSuiteWith(t, "replay_test.go", func(t *testing.T, s suite) {
+		names := strings.Fields(succeed(t, s.dir, s.binary, "-test.list=^TestUnfixed"))
+		if len(names) == 0 {
+			t.Fatalf("%s has no TestUnfixed", s.dir)
+		}
+		for _, name := range names {
+			got := run(t, s.dir, s.binary, "-test.run=^"+name+"$")
+			if got.status == 0 || !strings.Contains(got.stdout, "is not fixed") {
+				t.Errorf("%s: want a failure that is not fixed, got %+v", name, got)
+			}
+		}
+	})
+}
+
 // movedFailures are the saved scenarios that pass as they are, so that Check finds their failure only near them. Each
 // has the reason.
 var movedFailures = map[savedFailure]string{

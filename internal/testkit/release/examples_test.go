@@ -48,6 +48,7 @@ var correctExamples = []struct {
 	{"3a263ddb", "examples", "./guides/mutex", "^Test(SlowClock|Drift|Sweep)$", false},
 	{"6ebe3d35", "examples", "./guides/mutex", "^Test(SlowClock|SilentServer|DeletedKeys|Drift|Sweep)$", false},
 	{"6ebe3d35", "examples", "./guides/mutex -short", "^TestLock$", true},
+	{"cdc40b55", "examples", "./guides/lease", "^TestMargin$", false},
 }
 
 // TestExamples runs the correct tests among the examples of a release, on today's simulator.
