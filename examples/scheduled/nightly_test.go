@@ -15,7 +15,7 @@ import (
 	"github.com/robfig/cron/v3"
 )
 
-// TestNightlyJob: the job of docs/lock.md runs once in the nights when summer time begins and ends.
+// TestNightlyJob: the job of docs/lock-recipes.md runs once in the nights when summer time begins and ends.
 func TestNightlyJob(t *testing.T) {
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {

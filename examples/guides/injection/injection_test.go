@@ -1,4 +1,4 @@
-// Package injection has the manual's examples of an injected clock and transport, and of a scripted fault.
+// Package injection has the manual's examples of an injected clock and transport, and of scenarios that are built by hand.
 package injection
 
 import (
@@ -40,6 +40,23 @@ func TestPauseEndsTheLease(t *testing.T) {
 			p.Sleep(2 * time.Second) // returns at 13 s
 			if err != nil || token.Valid() {
 				p.Fatalf("want an expired token; error: %v", err)
+			}
+		})
+	})
+}
+
+// TestValidityIsTheFormula: a token is valid for its TTL, less the time to acquire, 1 % of the TTL and 2 ms.
+func TestValidityIsTheFormula(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		sc := scenario.Plain(1, 3)
+		sc.Clients[0].Clock.Rate = simtest.Rates(5000*clock.PPM).Draw(rt, "the holder's clock")
+		sc.Network = simtest.Networks(20*time.Millisecond, 0).Draw(rt, "network") // latency, but no loss
+		simtest.Run(t, rt, sc, func(p *sim.Process) {
+			start := p.Clock().Now()
+			token, err := p.Lock().TryAcquire(p.Context(), "k", 10*time.Second)
+			want := 10*time.Second - p.Clock().Since(start) - 102*time.Millisecond
+			if err != nil || token.Remaining() != want {
+				p.Fatalf("valid for %v, want %v; error: %v", token.Remaining(), want, err)
 			}
 		})
 	})

@@ -26,13 +26,13 @@ func TestManualHasTheExcuses(t *testing.T) {
 	}
 }
 
-// TestManualHasEachWarning: docs/reference/warnings.md lists each warning under its gate, and has a cure for it.
+// TestManualHasEachWarning: docs/reference/warnings.md lists each warning under its gate, and has a fix for it.
 func TestManualHasEachWarning(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/warnings.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	groups := map[Gate]string{NoGate: "Never a failure", FixedGate: "The fixed list", FullGate: "Only under the full gate"}
+	groups := map[Gate]string{NoGate: "Never a failure", FixedGate: "The fixed list", FullGate: "Only in strict mode"}
 	for _, w := range Warnings {
 		group := regexp.MustCompile(groups[w.Gate] + `:[^.]*`).FindString(string(page))
 		if !strings.Contains(group, "`"+string(w.Name)+"`") {
@@ -40,8 +40,8 @@ func TestManualHasEachWarning(t *testing.T) {
 		}
 		_, entry, _ := strings.Cut(string(page), "### "+string(w.Name)+"\n")
 		entry, _, _ = strings.Cut(entry, "\n#")
-		if !strings.Contains(entry, "**Cure:**") {
-			t.Errorf("%s has no entry with a cure", w.Name)
+		if !strings.Contains(entry, "**Fix:**") {
+			t.Errorf("%s has no entry with a fix", w.Name)
 		}
 	}
 }

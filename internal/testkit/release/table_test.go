@@ -16,11 +16,11 @@ func TestTableOfReleases(t *testing.T) {
 	for i, commit := range append([]string{"2636878"}, releases...) {
 		at, err := exec.Command("git", "log", "-1", "--date=format-local:%F %T", "--format=format:%cd", commit).Output()
 		needCommit(t, commit, err)
-		rows = fmt.Sprintf("| [%d](#from-release-%[1]d) | %s | %s |\n", i+1, at, commit) + rows
+		rows = fmt.Sprintf("| %d | %s | %s |\n", i+1, at, commit) + rows
 	}
 	page, err := os.ReadFile(filepath.Join(string(current), "docs/upgrading.md"))
 	check(t, err)
-	if !strings.Contains(string(page), "|---|\n"+rows+"\n") {
+	if !strings.HasSuffix(string(page), "|---|\n"+rows) {
 		t.Errorf("the table in docs/upgrading.md should have these rows:\n%s", rows)
 	}
 }

@@ -1,6 +1,7 @@
 package repotest
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -17,7 +18,7 @@ var (
 
 // TestReadme follows README.md in an empty module. It installs Driftlock, builds the examples, and compares what the property and
 // the replay of its failure print. To use the build cache, it takes this folder for the repository; TestInstall takes a commit.
-// The tests of cmd/replay check the commands that need no file.
+// It follows the guide to properties in the same module. The tests of cmd/replay check the commands that need no file.
 func TestReadme(t *testing.T) {
 	testkit.Thorough(t)
 	t.Parallel()
@@ -48,5 +49,38 @@ func TestReadme(t *testing.T) {
 	}
 	yours.run(`sed -i.old 's/Factor("0.01")/Factor("0.02")/' drift_test.go && go test -vet=off . -rapid.seed=1`, 0)
 
+	followPropertiesGuide(yours)
+
 	yours.run("mv lease.txt lease_test.go && go test -vet=off . -run TestExport -rapid.seed=1", 1, "two-holders", "stop the work")
+}
+
+// followPropertiesGuide pastes the first property of docs/properties.md, compares its report and its trace with the page,
+// and checks that the page's regression test fails before the page's fix, and passes after it.
+func followPropertiesGuide(yours machine) {
+	const page = "docs/properties.md"
+	t, guide := yours.t, readText(yours.t, page)
+	block := func(beginning string) string {
+		match := regexp.MustCompile("(?s)```\\w*\n(" + regexp.QuoteMeta(beginning) + ".*?)```").FindStringSubmatch(guide)
+		if match == nil {
+			t.Fatalf("%s has no block that begins with %q", page, beginning)
+		}
+		return match[1]
+	}
+	save := func(code string) {
+		if err := os.WriteFile(filepath.Join(yours.dir, "job_test.go"), []byte(code), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	code := block("package shop") + "\n" + block("func TestJobRegression")
+	save(code)
+	recorded.Excerpt(t, page, block("With:"), yours.run("go test -vet=off -run '^TestJob$' -rapid.seed=1", 1))
+	rerun, trace, _ := strings.Cut(block("$ DRIFTLOCK_SCENARIO"), "\n")
+	recorded.Excerpt(t, page, trace, yours.run(strings.TrimPrefix(rerun, "$ ")+" -vet=off", 1))
+	yours.run("go test -vet=off -run TestJobRegression", 1, "the job has outlasted its lock")
+
+	code = strings.Replace(code, "lock := p.Lock()\n", block("lock := "), 1)
+	code = strings.Replace(code, `"driftlock/sim"`, `"driftlock/redlock"; "driftlock/sim"`, 1)
+	save(code)
+	yours.run("go test -vet=off -run TestJob -rapid.seed=1 && rm job_test.go", 0)
 }
