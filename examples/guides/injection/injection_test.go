@@ -18,13 +18,15 @@ import (
 func TestInjectedClockAndTransport(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		simtest.Run(t, rt, scenario.Plain(2, 3), func(p *sim.Process) { // 2 clients, 3 servers
-			slow := clock.Drifting(p.Clock(), clock.Ratio(995, 1000)) // 980 fails
+			slow := clock.Drifting(p.Clock(), clock.Ratio(995, 1000))
 			lock, err := redlock.Over(p.Transport(), redlock.WithClock(slow))
 			if err != nil {
-				panic(err)
+				p.Fatalf("%v", err)
+				return
 			}
-			token, _ := p.Witness(lock).Acquire(p.Context(), "k", 10*time.Second)
-			slow.Sleep(token.Remaining())
+			if token, err := p.Witness(lock).Acquire(p.Context(), "k", 10*time.Second); err == nil {
+				slow.Sleep(token.Remaining()) // use the lock to its end
+			}
 		})
 	})
 }
