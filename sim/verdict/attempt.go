@@ -62,6 +62,7 @@ func (c *Checker) noteWanted(e *history.Event) {
 func (c *Checker) noteAsked(e *history.Event) {
 	c.keys[e.Key].reported = true
 	of := &c.owners[e.Owner]
+	of.request = e
 	switch {
 	case node.Acquires(e.Op):
 		p := c.findOrAddCaller(e)

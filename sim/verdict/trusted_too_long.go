@@ -16,9 +16,9 @@ func trustedTooLong(c *Checker) {
 				Margin: l.Margin(), Excused: c.isDueToSlowClock(l),
 			}
 			c.report(v, over,
-				"%s got the lock on %q%s and trusted it until %v, %s%v too long: others could get it from %v on",
+				"%s got the lock on %q%s and trusted it until %v, %s%v too long: others could get it from %v on%s",
 				l.Client, l.Key, c.grantedFrom(l, l.ExclusionEnds, over), l.TrustEnds,
-				c.atLeast(l.TrustEnds, l.Deadline), time.Duration(over), l.ExclusionEnds)
+				c.atLeast(l.TrustEnds, l.Deadline), time.Duration(over), l.ExclusionEnds, l.overdueRemark(l.ExclusionEnds))
 		}
 	}
 }

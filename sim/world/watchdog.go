@@ -48,6 +48,9 @@ type watchdog struct {
 	// interrupt, unless nil, aborts the run if the test asks for that, and reports whether it does.
 	interrupt func() bool
 
+	// advice returns further sentences for the message about a stuck run, or "".
+	advice func() string
+
 	// sleepIsReal means that a user's code runs outside of a bubble.
 	sleepIsReal bool
 	mu          sync.Mutex
@@ -92,7 +95,8 @@ func (d *watchdog) watch(done <-chan struct{}) error {
 			}
 		}
 		if s.length > d.patience && !debugger.IsAttached() {
-			return callsite.WithStacks(fmt.Errorf("%w (%s)", ErrStuck, mayWait), strings.Join(Stacks(stuck), "\n\n"))
+			err := fmt.Errorf("%w (%s)%s", ErrStuck, mayWait, d.advice())
+			return callsite.WithStacks(err, strings.Join(Stacks(stuck), "\n\n"))
 		}
 	}
 }

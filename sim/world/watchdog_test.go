@@ -6,7 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/run/config"
+	"driftlock/internal/run/rules"
+	"driftlock/redlock"
 	"driftlock/sim/scenario"
+
+	"github.com/jonboulle/clockwork"
 )
 
 func TestRealSleepNamesTheCure(t *testing.T) {
@@ -62,5 +67,47 @@ func TestBreakpointIsNoStall(t *testing.T) {
 		if s.tick(s.lastTick.Add(step.gap), step.pulse); s.length != step.want {
 			t.Errorf("%+v: the stall lasts %v", step, s.length)
 		}
+	}
+}
+
+// A blockingClock blocks in Now once it is closed.
+type blockingClock struct {
+	clockwork.Clock
+	isClosed *bool
+	opens    <-chan struct{}
+}
+
+func (c blockingClock) Now() time.Time {
+	if *c.isClosed {
+		<-c.opens
+	}
+	return c.Clock.Now()
+}
+
+func TestStuckObserverNamesTheOption(t *testing.T) {
+	t.Parallel()
+	const option = `simtest.AllowWarnings("unjudged-clock")`
+	opens := make(chan struct{})
+	defer close(opens)
+	impatient := func(o *options) { o.patience = time.Second }
+	holdsTooLong := Do(func(p *Process) {
+		own := blockingClock{p.Clock(), new(false), opens}
+		p.Lock(redlock.WithClock(own)).TryAcquire(p.Context(), "k", 10*time.Second)
+		*own.isClosed = true
+		p.Sleep(11 * time.Second)
+	})
+	_, err := Run(scenario.Plain(1, 3), holdsTooLong, impatient)
+	if !errors.Is(err, ErrStuck) || !strings.Contains(err.Error(), option) {
+		t.Errorf("want a stuck run that names the option, got %v", err)
+	}
+
+	allowed := WithRules(func(c *config.Config) { c.AllowedWarnings = rules.Allowances{rules.UnjudgedClock} })
+	if _, err := Run(scenario.Plain(1, 3), holdsTooLong, allowed); err != nil {
+		t.Errorf("with the option: %v", err)
+	}
+
+	_, err = Run(scenario.Plain(1, 3), Do(func(*Process) { <-opens }), impatient)
+	if !errors.Is(err, ErrStuck) || strings.Contains(err.Error(), option) {
+		t.Errorf("want a stuck run that does not name the option, got %v", err)
 	}
 }

@@ -1,6 +1,10 @@
 package event
 
-import "driftlock/internal/run/notes/tokens"
+import (
+	"time"
+
+	"driftlock/internal/run/notes/tokens"
+)
 
 // OwnClocks is what a verdict knows about the locks that have another clock than their machine.
 type OwnClocks struct {
@@ -16,6 +20,9 @@ type Overrun struct {
 	Client       string
 	Clock        tokens.Clock
 	IsDueToClock bool // the clock is slow enough to account for all of the excess
+
+	// Overdue is for how long a token on a foreign clock was seen to be valid after its assumed deadline.
+	Overdue time.Duration
 }
 
 // OwnClocksOf returns what a verdict knows about such locks. Package verdict sets it.
