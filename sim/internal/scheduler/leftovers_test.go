@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"context"
 	"maps"
 	"runtime"
 	"slices"
@@ -88,4 +89,11 @@ func TestLeftoverChannel(t *testing.T) {
 		case <-time.After(time.Second):
 		}
 	})
+}
+
+func TestContextOfTheTestNamesTheFix(t *testing.T) {
+	outer, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	simulate(t, 1, func() { outer.Done() }) // a context makes its channel on first use, so this run owns it
+	wantError(t, ErrLimit, "use p.Context() in place of that context", func() { <-outer.Done() })
 }
