@@ -3,6 +3,8 @@ package playback
 import (
 	"strings"
 	"testing"
+
+	"driftlock/sim/scenario"
 )
 
 // early keeps what is written before the explanation of a run exists.
@@ -30,5 +32,36 @@ func TestVerdictComesBeforeTheExplanation(t *testing.T) {
 	w := early{run: r}
 	if err := r.WriteSummary(&w); err != nil || r.why == nil || !strings.Contains(w.text, "Broken:") {
 		t.Errorf("%v; written before the explanation %v: %q", err, r.why, w.text)
+	}
+}
+
+func TestSavedFailureThatPasses(t *testing.T) {
+	for name, c := range map[string]struct {
+		bug      *bool
+		lockedBy bool
+		want     string
+	}{
+		"fixed":          {bug: new(true), want: "The saved failure is fixed"},
+		"needs its test": {bug: new(true), lockedBy: true, want: "only that test can show"},
+		"intended":       {bug: new(false), want: "expected to break, but it held"},
+		"unmarked":       {want: "expected to break, but it held"},
+	} {
+		sc := scenario.Plain(2, 3)
+		sc.Expect = &scenario.Expect{Breaks: []scenario.Invariant{scenario.TwoHolders}, Bug: c.bug}
+		sc.CheckedWith.LockedBy = c.lockedBy
+		r, err := Source{Scenario: sc}.Run()
+		if err != nil {
+			t.Fatal(err)
+		}
+		var summary strings.Builder
+		if err := r.WriteSummary(&summary); err != nil {
+			t.Fatal(err)
+		}
+		if text := strings.Join(strings.Fields(summary.String()), " "); !strings.Contains(text, c.want) {
+			t.Errorf("%s: the summary lacks %q: %s", name, c.want, text)
+		}
+		if report := r.Report(nil); *report.Expected || report.Unexpected[0] != "expected to break, but it held" {
+			t.Errorf("%s: the JSON has expected %v, and unexpected %q", name, *report.Expected, report.Unexpected)
+		}
 	}
 }

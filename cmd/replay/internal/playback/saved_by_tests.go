@@ -45,8 +45,8 @@ func (s Source) rerunRows() (rows string) {
 	return rows + "Rerun:   " + s.test().WithScenario(file) + "\n"
 }
 
-// lockNote says which lock has run if a test has saved the file, and its failure may need the test's own lock. A file does not
-// record sim.LockedBy, so the note is "" only if Driftlock's lock gives the result that the file expects.
+// lockNote says which lock has run if a test has saved the file, and its failure may need the test's own lock. An older file does
+// not record sim.LockedBy, so the note is "" only if Driftlock's lock gives the result that the file expects.
 func (r *Run) lockNote() string {
 	saved := r.original()
 	if r.Recorded != nil || !cmdline.IsTestName(saved.Name) {

@@ -1,0 +1,16 @@
+// Package checked has the part of a saved failure that says what its run was checked with. It is a stored format.
+package checked
+
+// With has what a test has given to a run besides its scenario, as far as a replay could pass for want of it. Hosts and
+// users are not in it, because the scenario names them. The zero value is a run of the scenario's steps without such options.
+type With struct {
+	Workload       bool     `json:"workload,omitzero"`        // clients ran code of the test
+	LockedBy       bool     `json:"locked_by,omitzero"`       // sim.LockedBy
+	LockKeys       []string `json:"lock_keys,omitempty"`      // the patterns of simtest.LockKeys
+	ForCorrectness bool     `json:"for_correctness,omitzero"` // simtest.ForCorrectness
+}
+
+// IsZero reports whether nothing is recorded.
+func (w With) IsZero() bool {
+	return !w.Workload && !w.LockedBy && len(w.LockKeys) == 0 && !w.ForCorrectness
+}
