@@ -12,19 +12,28 @@ import (
 	"github.com/jonboulle/clockwork"
 )
 
-// Boottime returns a clock that also counts while the machine sleeps. Go's own clock stops then, so a
-// client would still trust its lock after the machine has slept through the end of it.
+// Boottime returns a real clock that keeps counting while the machine is suspended. Go's monotonic clock stops during
+// a suspend, so a client that relied on it would wake up and still trust a lock that has expired.
 //
-// Use it only for durations. Its Now is ahead of time.Now by all the time for which the machine has been suspended since
-// the process started. So do not read its times as dates, compare them with those of package time, or pass them to
-// time.Until or context.WithDeadline. Use the clock's own Since and Until.
+// Use Boottime only to measure durations, with its own methods:
 //
-// The clock's AfterFunc, and so [WithTimeout], also counts the time for which the machine is suspended. If its function
-// becomes due during a suspension, it is called within 100 ms after the machine wakes. [Sleep], and the clock's Sleep
-// method, timers and tickers come from package time, so they do not count a suspension. In a synctest bubble the clock
-// is the bubble's. On other systems than Linux it may stop while the machine sleeps.
+//	c := clock.Boottime()
+//	start := c.Now()
+//	work()
+//	elapsed := c.Since(start) // not time.Since(start)
 //
-// In the first millisecond after the machine wakes, the clock may not have noticed yet.
+// Its Now is ahead of time.Now by the total time for which the machine has been suspended since the process started.
+// So do not read its times as dates, compare them with those of package time, or pass them to time.Until or
+// context.WithDeadline.
+//
+// The clock's AfterFunc also counts suspended time, and so does [WithTimeout]. A function that becomes due during a
+// suspend is called within 100 ms after the machine wakes. These limits apply:
+//
+//   - [Sleep], and the clock's Sleep method, timers and tickers, come from package time. They do not count a suspend.
+//   - In the first millisecond after the machine wakes, the clock may not have noticed the suspend yet.
+//   - On systems other than Linux, the clock may stop during a suspend.
+//
+// Inside a testing/synctest bubble, the clock shows the bubble's fake time.
 func Boottime() clockwork.Clock { return boottime }
 
 // boottime exists once, because it has to begin outside of a synctest bubble.

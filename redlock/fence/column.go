@@ -21,9 +21,12 @@ type DB interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
 
-// A Column is a column of a table in which each row keeps the highest fencing token that has claimed
-// or written it. Its type is BIGINT NOT NULL DEFAULT 0. One statement compares the token and writes the
-// row, so a writer that is paused blocks no other.
+// A Column is a column of a table in which each row keeps the highest fencing token that has claimed or written it.
+// Its type is BIGINT NOT NULL DEFAULT 0. One statement compares the token and writes the row, so a writer that is
+// paused blocks no other.
+//
+// In PostgreSQL, the names are folded to lower case. A table that was created with a quoted name such as "Account"
+// therefore needs a view.
 type Column struct {
 	Dialect dialect.Dialect
 	Table   string // with or without its schema, such as "shop.account"

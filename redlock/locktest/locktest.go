@@ -1,15 +1,24 @@
-// Package locktest tests whether a store can be a node of a lock. Run it on a node of your own:
+// Package locktest tests whether a store can be a node of a lock. Run it on your own implementation of redlock.Node:
 //
 //	func TestNode(t *testing.T) {
-//		locktest.Node(t, func(t testing.TB) redlock.Node { return newEmptyStore(t) })
+//		locktest.Node(t, newNode)
 //	}
 //
 //	func TestLock(t *testing.T) {
-//		locktest.Lock(t, func(t testing.TB, n int) []redlock.Node { return newEmptyStores(t, n) })
+//		locktest.Lock(t, func(t testing.TB, n int) (nodes []redlock.Node) {
+//			for range n {
+//				nodes = append(nodes, newNode(t))
+//			}
+//			return nodes
+//		})
 //	}
 //
-// Keys expire in real time, so this takes a few seconds. Afterwards the stores have no keys, but
-// still have fencing tokens.
+//	func newNode(t testing.TB) redlock.Node {
+//		panic("return your node here, over an empty store of its own")
+//	}
+//
+// Keys expire in real time, so this takes a few seconds. Afterwards the stores have no keys, but still have fencing
+// tokens.
 package locktest
 
 import (

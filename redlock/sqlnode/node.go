@@ -1,41 +1,58 @@
-// Package sqlnode lets a lock use databases as nodes: PostgreSQL, MySQL or MariaDB, and SQLite. A
-// lock may use three databases, or Redis servers and databases together.
+// Package sqlnode lets a lock keep its keys in a SQL database instead of Redis. It supports PostgreSQL, MySQL,
+// MariaDB and SQLite.
 //
-//	a, err := sqlnode.New("db1:5432", db1, dialect.PostgreSQL)
-//	b, err := sqlnode.New("db2:5432", db2, dialect.PostgreSQL)
-//	lock, err := redlock.New([]redlock.Node{a, b, redlock.RedisNode(client)}, redlock.WithFencing())
+//	node, err := sqlnode.New("db1:5432", db, dialect.PostgreSQL) // db is a *sql.DB
+//	if err != nil {
+//		return err
+//	}
+//	if err := node.Create(ctx); err != nil { // or put sqlnode.Schema into a migration
+//		return err
+//	}
+//	lock, err := redlock.New([]redlock.Node{node})
 //
-// Create the table once in each database, with Create or with the statement from Schema. Import a
-// driver, because this package imports none.
+// Import a driver yourself, because this package imports none. A lock may have several independent databases as its
+// nodes, and may mix them with Redis servers.
 //
-// # The table
+// # Settings for safety
 //
-// Each key has a row with its owner, the time at which it expires, and its highest fencing token.
-// Keys of more than 255 bytes are stored as their SHA-256. A release deletes the row. With fencing
-// the row stays for ever, because the token must not come again. A key that expired without a
-// release leaves its row too. Tidy deletes such rows.
+// A lock is safe only if its nodes forget no key before it expires. Otherwise a crash can give the lock to two
+// holders. PostgreSQL, MySQL and MariaDB are safe with their default settings. Check that yours still has them:
 //
-// # What it needs
-//
-// A lock is safe only if its nodes forget no key before it expires. With their default settings
-// these databases keep their keys through a crash. They may lose some if an asynchronous replica
-// takes over, or with synchronous_commit=off, innodb_flush_log_at_trx_commit=0 or 2, or an UNLOGGED
-// table. SQLite survives a power loss only with PRAGMA synchronous=FULL in WAL mode, or EXTRA with a
-// rollback journal; mattn/go-sqlite3 sets NORMAL unless its data source name has _sync.
-//
-// Give the lock its own sql.DB if the application limits its pool with SetMaxOpenConns, and its own
-// file in SQLite. Otherwise the transactions of the protected work can block a renewal until the
-// lock is lost. With lib/pq leave that pool unlimited: a silent connection keeps its place in it
-// until TCP gives up.
-//
-// Each statement must commit by itself. A MySQL connection with autocommit=0 is refused. Never send
-// BEGIN through sql.DB.Exec, which leaves a transaction open on a pooled connection. With
-// go-sql-driver/mysql set interpolateParams=true. Otherwise each statement is prepared first, and
-// an acquire takes three round trips. After half a second without requests, a ping comes first.
+//   - PostgreSQL: keep synchronous_commit on, and do not make the table UNLOGGED.
+//   - MySQL and MariaDB: keep innodb_flush_log_at_trx_commit=1.
+//   - SQLite: to survive a power loss, set PRAGMA synchronous to FULL in WAL mode, or to EXTRA with a rollback
+//     journal. The driver mattn/go-sqlite3 sets NORMAL unless its data source name has _sync.
+//   - Do not fail over to an asynchronous replica, which may lack the latest keys.
 //
 // Keys expire by the wall clock of the database server.
 //
-// This package is tested with PostgreSQL 15 (pgx and lib/pq), MariaDB 10.11 and SQLite 3. MySQL
+// # Settings for availability
+//
+// A renewal that cannot reach the database in time loses the lock. To prevent that:
+//
+//   - If the application limits its pool with SetMaxOpenConns, give the lock its own sql.DB. Otherwise the
+//     transactions of the protected work can take every connection.
+//   - With SQLite, give the lock its own file, because a write transaction blocks all other writers.
+//   - With lib/pq, leave the lock's pool unlimited, or use pgx. A dead connection of lib/pq keeps its place in the
+//     pool until TCP gives up.
+//   - Keep [WithTimeout] below half of the TTL, because renewals wait behind a statement that hangs. The default is 5
+//     s.
+//
+// Each statement must commit by itself, so a MySQL connection with autocommit=0 is refused. Never send BEGIN through
+// sql.DB.Exec, which leaves a transaction open on a pooled connection.
+//
+// With go-sql-driver/mysql, set interpolateParams=true. Otherwise each statement is prepared first, and an acquire
+// takes three round trips. After half a second without requests, a node also pings the database first.
+//
+// # The table
+//
+// Each key has a row with its owner, the time at which it expires, and its highest fencing token. Keys of more than
+// 255 bytes are stored as their SHA-256.
+//
+// A release deletes the row, unless the lock uses fencing: then the row stays permanently, so that no token is
+// granted twice. A key that expires without a release also leaves its row, which [Node.Tidy] deletes.
+//
+// This package is tested with PostgreSQL 15 (pgx and lib/pq), MariaDB 10.11 and SQLite 3 (modernc.org/sqlite). MySQL
 // gets the same statements as MariaDB.
 package sqlnode
 

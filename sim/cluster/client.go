@@ -50,10 +50,9 @@ func (c *Client) reset(conf *scenario.Client, faults []scenario.Fault) {
 // Reading returns what the client's clock shows at a true time.
 func (c *Client) Reading(at int64) int64 { return c.clock.At(at) }
 
-// Local returns what the client's clock shows now. It remembers that, because most readings are
-// needed several times, which shows in "bench sim".
+// Local returns what the client's clock shows now.
 func (c *Client) Local() int64 {
-	if c.readAt != c.cluster.Now {
+	if c.readAt != c.cluster.Now { // most readings are needed several times, which shows in "bench sim"
 		c.readAt = c.cluster.Now
 		c.read = c.clock.At(c.readAt)
 	}

@@ -1,8 +1,34 @@
-// Package network decides when a message arrives, and whether it does. What chance does to
-// a message depends only on the seed and on the message's number. So a scenario can change
-// in one place, and the messages elsewhere still take the same time.
+// Package network describes the simulated network: how long messages take, which of them are lost, and which machines
+// cannot reach each other.
 //
-// A test imports it to describe the latency and loss of a scenario that it builds itself.
+// Most tests leave the network to a sim.Space, and bound it with the methods Latency and Loss. Import this package to
+// build a scenario by hand. Its field Network is a [Config]:
+//
+//	sc := scenario.Plain(2, 3) // clients c1 and c2; servers A, B and C
+//
+//	// Replies take from 1 to 20 ms, and 1% of them are lost.
+//	const ms = clock.Duration(time.Millisecond)
+//	sc.Network.Reply = network.Path{
+//		Delay:   network.Delay{Law: network.Uniform, Min: 1 * ms, Max: 20 * ms},
+//		LossPPM: 10_000,
+//	}
+//
+//	// For the first 500 ms, c1 cannot reach A or B.
+//	sc.Network.Cuts = []network.Cut{{From: []string{"c1"}, To: []string{"A", "B"}, For: 500 * ms}}
+//
+// # Index by task
+//
+//   - Set the latency and loss in one direction: [Path], [Delay], [Law].
+//   - Partition the network: [Cut].
+//   - Delay, drop or duplicate one particular message: [Rule].
+//   - Validate a configuration: [Config.Check].
+//   - Use the model without the simulator, as in a fake transport: [New], then [Network.Send], which returns the
+//     [Delivery] of a [Message].
+//
+// # Determinism
+//
+// The random choices for a message depend only on the seed, the two machines and the message's number. So if you
+// change a scenario in one place, the messages elsewhere still take the same time.
 package network
 
 import "driftlock/clock"

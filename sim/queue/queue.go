@@ -7,15 +7,14 @@ import "sort"
 //
 // Events of the same instant happen in the order of kind, client and node, and only then in that of Push.
 // So it makes no difference which of two goroutines is faster.
-//
-// An Event has only four fields, because Go keeps no larger struct in registers. With more, the simulator
-// was 5 % slower.
 type Event struct {
 	At    int64  // true time in nanoseconds
 	order uint64 // 8 bits for the kind, 8 for the client, 8 for the node, 40 for the number of the Push
 	A     int32
 	B     uint32
 }
+
+// An Event has only four fields, because Go keeps no larger struct in registers. With more, the simulator was 5 % slower.
 
 // Kind returns the kind of event.
 func (e Event) Kind() uint8 { return uint8(e.order >> 56) }

@@ -35,11 +35,9 @@ func Span(d clock.Duration) string {
 func about(d clock.Duration) string { return Span(clock.Duration(arith.RoundNearest(int64(d), 6))) }
 
 // Speed returns how fast a clock runs, such as "0.5 % slow", or "" if it is right.
-//
-// Not simulated: only people read it.
 func Speed(r clock.Rate) string {
 	num, den := r.Fraction()
-	percent, word := 100*(float64(num)/float64(den)-1), "fast"
+	percent, word := 100*(float64(num)/float64(den)-1), "fast" // Not simulated: only people read it.
 	switch {
 	case num == den:
 		return ""
@@ -47,7 +45,7 @@ func Speed(r clock.Rate) string {
 		percent, word = -percent, "slow"
 	}
 	if percent < 0.1 {
-		return fmt.Sprintf("%.3g ppm %s", percent*1e4, word)
+		return fmt.Sprintf("%.3g ppm %s", percent*1e4, word) // Not simulated: the same.
 	}
 	return fmt.Sprintf("%.3g %% %s", percent, word)
 }

@@ -17,11 +17,41 @@ import (
 	"driftlock/sim/internal/sqlhost/attach"
 )
 
-// Host starts a server that lasts until t ends, and returns the option that adds it as a host with that name. It listens
-// on port 5432, and accepts any user, password and database name.
+// Host starts a PostgreSQL server that lasts until t ends, and returns the option that adds it to the simulation
+// under that name. It listens on port 5432, and accepts any user, password and database name.
 //
-// Migrate is called once, outside the simulation, with a URL that pgx and lib/pq accept. Each run starts from its result.
-// It may be nil.
+// The function migrate is called once, outside the simulation, with a URL that pgx and lib/pq accept. Each run starts
+// from the database that it leaves. It may be nil.
+//
+// In this test, each client tries to buy the last ticket. The package must also import a driver, here
+// github.com/jackc/pgx/v5/stdlib:
+//
+//	import _ "driftlock/sim/simtest/full"
+//
+//	func TestLastTicket(t *testing.T) {
+//		if err := simpg.Available(); err != nil {
+//			t.Skip(err)
+//		}
+//		const schema = "CREATE TABLE stock (tickets int); INSERT INTO stock VALUES (1)"
+//		buy := func(p *sim.Process) {
+//			p.Cleanup(func() {
+//				if rows := simpg.Query(p, "db", "SELECT tickets FROM stock WHERE tickets < 0"); len(rows) > 0 {
+//					p.Fatalf("oversold: %v", rows)
+//				}
+//			})
+//			db, err := sql.Open("pgx", "postgres://shop@db:5432/shop")
+//			if err != nil {
+//				p.Fatalf("%v", err)
+//				return
+//			}
+//			defer db.Close()
+//			ctx, cancel := context.WithTimeout(p.Context(), 10*time.Second)
+//			defer cancel()
+//			db.ExecContext(ctx, "UPDATE stock SET tickets = tickets - 1 WHERE tickets > 0") // a fault may make it fail
+//		}
+//		withoutRedis := sim.Service().Nodes(0, 0)
+//		simtest.Check(t, withoutRedis, buy, simpg.Host(t, "db", simpg.SQL(schema)))
+//	}
 func Host(t *testing.T, name string, migrate func(dsn string) error) sim.Option {
 	t.Helper()
 	return attach.Host(t, name, postgres.Start, migrate)

@@ -1,51 +1,62 @@
-// Package simtest runs property tests of your code in the simulator. Call [Check] with the space [sim.Service]:
+// Package simtest runs your code in the simulator from a Go test. It searches for a combination of faults that breaks
+// the code, shrinks that to a small scenario, and reports the cause.
 //
-//	import _ "driftlock/sim/simtest/full"
+// # A first test
+//
+// This lease lasts for 10 seconds, but the work under it takes 12:
+//
+//	import _ "driftlock/sim/simtest/full" // simulates time, goroutines, randomness and TCP
 //
 //	func TestExport(t *testing.T) {
 //		simtest.Check(t, sim.Service(), func(p *sim.Process) {
-//			if simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), 10*time.Second).Val() {
-//				defer p.Critical("export")() // the test fails if two clients are in here at once
-//				p.Sleep(12 * time.Second)
+//			rdb := simredis.Client(p, "A") // go-redis, connected to the simulated server A
+//			if rdb.SetNX(p.Context(), "lock", p.Name(), 10*time.Second).Val() {
+//				defer p.Critical("export")() // two clients must never be in here at once
+//				p.Sleep(12 * time.Second)    // the bug: the key expires first
 //			}
 //		})
 //	}
 //
-// The function runs on several simulated machines whose clocks drift, whose messages get lost, and which pause and
-// crash. No real time passes. docs/tutorial.md walks through such a test.
+// The function is the workload. [Check] runs it on several simulated machines at once, called clients, each of which
+// stands for one replica of your service. It does so in many scenarios from the space [sim.Service], in which clocks
+// drift, messages are lost, and machines pause and crash. No real time passes. The test fails with two-holders, and
+// prints a command that replays the failure.
 //
-// [sim.Process] lists the calls that say what must hold, and [sim.Space] the setters that say what can go wrong. They
-// are aliases, so their methods are documented in the packages driftlock/sim/world and driftlock/sim/space.
+// See [sim.Process] for the ways to say what must hold, and [sim.Space] for the ways to say what can go wrong.
+// docs/tutorial.md walks through a first test, and docs/concepts.md explains the model.
 //
-// # Options
+// # Check, Run or Replay
 //
-//   - To demand more: [MinMargin], [ForCorrectness], [LockKeys], [Sometimes].
-//   - To accept something: [Accept], [AllowErrors], [AllowCommands], [AllowWarnings], [Control].
-//   - To add machines: [Users], [LoadBalancer], [Host], [HTTPHost], [driftlock/sim/simpg.Host] for PostgreSQL,
-//     and [driftlock/sim/simmysql.Host] for MySQL.
-//   - To run an application as it is: [OwnVariables], [Env] and [Addresses], with [Main] as the workload.
+//   - [Check] tests a service or a lease. It chooses the scenarios itself, and injects a fault at each request that
+//     your code makes.
+//   - [Run] is for a property that you write with rapid.Check. It runs one scenario, which your generators choose.
+//   - [Replay] runs one scenario from a file, as a regression test.
 //
-// The last two groups need the import of [driftlock/sim/simtest/full]. Without OwnVariables, the machines share package
-// variables.
+// To test a lock library, use the ready-made suite in [driftlock/sim/simlock].
 //
-// # Terms
+// # Basic and full simulation
 //
-//   - A scenario fixes everything in a run except your code: the machines, their clocks and the faults. A space is a
-//     family of scenarios.
-//   - A client is a machine that runs your workload, as one replica of your service. A server is a simulated Redis. A
-//     host is any other machine that the clients call, and a user is a machine that calls your service.
-//   - Marked work is code that a lock should protect, and that you mark with p.Critical or p.Resource.
-//   - The calm time is the last part of a run in [sim.Service], after its faults have ended.
-//   - The summary is what a test logs when it passes.
-//   - The full gate is the setting under which most warnings fail the test. The import of [driftlock/sim/simtest/full]
-//     turns it on, and so does DRIFTLOCK_STRICT=all.
+// By default, the simulator controls what your code gets from p: its clock, its lock and its Redis clients. Package
+// time is fake but never wrong, and net.Dial reaches the real network. This is basic simulation.
 //
-// docs/reference/glossary.md has the other terms.
+// Importing [driftlock/sim/simtest/full] turns on full simulation, which runs unmodified code: package time follows
+// each machine's own clocks, TCP is simulated, and the seed decides the order of goroutines. The first build takes
+// minutes. The import also turns on strict mode, in which most warnings fail the test: see [AllowWarnings].
 //
-// # With rapid
+// # Index by task
 //
-// Inside Check, [Input] and [SharedInput] draw from rapid's generators, and [Repeat] runs a drawn sequence of actions.
+//   - Generate scenarios for Run: [Scenarios], [Draw], or their parts with [Rates], [Networks] and [Faults].
+//   - Generate inputs inside a workload: [Input], [SharedInput], and sequences of actions with [Repeat] and
+//     [SkipAction].
+//   - Demand more of the code: [MinMargin], [ForCorrectness], [LockKeys], [Sometimes].
+//   - Let a known problem pass: [Accept], [AllowWarnings], [AllowErrors], [AllowCommands], [Control].
+//   - Measure how much time a lease has to spare: [Margins].
+//   - Add machines (full simulation): [Users], [LoadBalancer], [Host], [HTTPHost], [driftlock/sim/simpg.Host] for
+//     PostgreSQL, [driftlock/sim/simmysql.Host] for MySQL.
+//   - Run a whole application (full simulation): [Main], [OwnVariables], [Env], [Addresses].
+//   - Use a Redis Cluster client: [RedisCluster].
+//   - See the code's logs in the trace: [LogHandler].
+//   - Ask for or about the kind of simulation: [InBubble], [OnMachines], [RequireMachines].
 //
-// [Run] runs one scenario inside a rapid.Check of your own, and [Scenarios], [Rates], [Networks] and [Faults] are
-// generators for it. [Replay] runs a scenario file.
+// The names that are not in this index are deprecated.
 package simtest

@@ -12,29 +12,59 @@ import (
 	"driftlock/sim/world"
 )
 
-// Host adds a machine that runs a program of its own, and that the clients dial by its name:
+// Host adds a machine that runs a program of its own, such as another service that your code calls. The clients dial
+// it by its name:
 //
 //	simtest.Host("api", func(p *sim.Process) { http.ListenAndServe(":8080", newAPI()) })
 //
-// It needs the import of [driftlock/sim/simtest/full].
-// The program need not return. The test fails if it accepts no connection in any run,
-// unless it only dials.
+// The program does not have to return. The test fails if the host accepts no connection in any run, unless it only
+// dials. For an http.Handler, [HTTPHost] is shorter.
 //
-// A host is paused and cut off as clients are. In [sim.Service] a host also crashes or is shut down, and then always
-// starts again. Only the values of p.Shared survive such a restart. If the space is Durable, a host neither crashes nor
-// is shut down.
+// A host is paused and partitioned like a client. In [sim.Service] it also crashes or is shut down, and then always
+// restarts. Only the values of sim.Shared survive a restart. If the space is Durable, hosts neither crash nor shut
+// down.
+//
+// It needs full simulation: import [driftlock/sim/simtest/full].
 func Host(name string, program sim.Workload) sim.Option {
 	return world.DoAsHost(name, program)
 }
 
-// HTTPHost is [Host] for a handler. The address is a name with an optional port, such as "store" or "store:8080". The
-// default port is 80. NewHandler is called whenever the host starts, so each run has a state of its own.
+// HTTPHost adds a machine that serves HTTP, such as a fake of a service that your code calls. In this test, the
+// clients retry a payment, and the provider checks that it charges the order only once:
+//
+//	import _ "driftlock/sim/simtest/full"
+//
+//	func TestPayment(t *testing.T) {
+//		provider := func(p *sim.Process) http.Handler {
+//			var charges atomic.Int64
+//			return http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+//				if charges.Add(1) > 1 {
+//					p.Fatalf("the order was charged twice")
+//				}
+//			})
+//		}
+//		pay := func(p *sim.Process) {
+//			client := &http.Client{Timeout: 5 * time.Second}
+//			for p.Sleep(time.Second) == nil { // the bug: a retry without an idempotency key
+//				if resp, err := client.Post("http://payments/charge", "", nil); err == nil {
+//					resp.Body.Close()
+//					return
+//				}
+//			}
+//		}
+//		oneClient := sim.Service().Clients(1, 1).Nodes(0, 0)
+//		simtest.Check(t, oneClient, pay, simtest.HTTPHost("payments", provider))
+//	}
+//
+// The address is a name with an optional port, such as "payments" or "payments:8080". The default port is 80. The
+// function newHandler is called each time the host starts, so the handler's state is lost in a crash. Keep what must
+// survive in sim.Shared. [Host] describes the faults of a host. Like Host, HTTPHost needs full simulation.
 //
 // The host answers both http:// and https:// on its port, and port 443 leads to port 80. Simulated machines trust its
 // certificate. TLS ends before the handler, as at a load balancer, so Request.TLS is nil.
 //
-// If the handler reads or writes a p.Resource, the simulator attributes that to the client that has sent the request.
-// So the test detects a lost update even if the client reads in one request and writes in the next.
+// If the handler reads or writes a p.Resource, the simulator attributes that to the client that sent the request. So
+// the test detects a lost update even if the client reads in one request and writes in the next.
 func HTTPHost(address string, newHandler func(p *sim.Process) http.Handler) sim.Option {
 	name, port, _ := strings.Cut(address, ":")
 	if newHandler == nil {

@@ -7,11 +7,15 @@ import (
 	"driftlock/sim/bubble"
 )
 
-// LogHandler returns a handler that writes into the trace of the run, under the name of p's client. So the lines are
-// shown only with a failure. They are no part of the run's hash, and may hold addresses or real times. Any goroutine
-// may log. Options may be nil, as for [slog.NewTextHandler].
+// LogHandler returns a handler that writes log records into the trace of the run, under the name of p's client. You
+// then see them only for a failing run, among the simulator's events:
 //
-// On simulated machines, the default loggers of packages log and slog do the same without it.
+//	logger := slog.New(simtest.LogHandler(p, nil))
+//
+// The options may be nil, as for slog.NewTextHandler, and any goroutine may log. The lines are not a part of the
+// run's hash, so they may contain addresses or real times.
+//
+// In full simulation, the default loggers of packages log and slog already write into the trace.
 func LogHandler(p *sim.Process, options *slog.HandlerOptions) slog.Handler {
 	var o slog.HandlerOptions
 	if options != nil {

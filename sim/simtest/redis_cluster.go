@@ -6,12 +6,13 @@ import (
 	"driftlock/sim/world"
 )
 
-// RedisCluster makes servers a Redis Cluster of one shard, for code that has a Cluster client:
+// RedisCluster makes servers act as a Redis Cluster with one shard, for code that uses a Cluster client:
 //
 //	simtest.Check(t, sim.Service(), work, simtest.RedisCluster())
 //
-// Without names, it takes all servers of the scenario. The first server has all slots, and the others redirect to it.
-// A command, script or transaction with keys in several slots gets CROSSSLOT. For another cluster, pass the option again.
+// By default the cluster has all servers of the scenario. The first server owns all slots, and the others redirect to
+// it. A command, script or transaction with keys in several slots gets CROSSSLOT. For a second cluster, pass the
+// option again with other servers.
 //
 // A Sentinel client needs no option, because each server is its own sentinel. See docs/reference/simulated-redis.md.
 func RedisCluster(servers ...string) sim.Option {

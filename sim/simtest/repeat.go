@@ -16,46 +16,65 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// Repeat runs a drawn sequence of named actions, as rapid's Repeat does. An action draws its arguments with [Input]:
+// Repeat runs a random sequence of named actions, like the method Repeat of rapid.T. Use it to test a stateful
+// system. An action generates its arguments with [Input].
 //
-//	simtest.Repeat(p, map[string]func(){
-//		"deposit": func() { bank.Deposit(simtest.Input(p, amounts, "amount")) },
-//		"close":   func() { bank.Close() },
-//	})
+// In this test, two or three clients book and cancel seats. It fails, because both can see the last free seat:
 //
-// An action that does not apply in the current state calls [SkipAction]. The action with the empty name "" is for
-// checking an invariant. It is not drawn: it runs once at the start, and again after every other action.
+//	func TestSeats(t *testing.T) {
+//		simtest.Check(t, sim.Service().Durable(), func(p *sim.Process) {
+//			ctx, rdb := p.Context(), simredis.Client(p, "A")
+//			simtest.Repeat(p, map[string]func(){
+//				"book": func() {
+//					guest := simtest.Input(p, rapid.IntRange(1, 9), "guest")
+//					if n, err := rdb.SCard(ctx, "guests").Result(); err == nil && n < 2 {
+//						rdb.SAdd(ctx, "guests", guest) // the bug: the count may have changed
+//					}
+//				},
+//				"cancel": func() {
+//					rdb.SRem(ctx, "guests", simtest.Input(p, rapid.IntRange(1, 9), "guest"))
+//				},
+//				"": func() {
+//					if n := rdb.SCard(ctx, "guests").Val(); n > 2 {
+//						p.Fatalf("%d guests for 2 seats", n)
+//					}
+//				},
+//			})
+//		})
+//	}
+//
+// The action with the empty name checks an invariant: it runs once at the start, and again after every other action.
+// An action that does not apply in the current state calls [SkipAction].
+//
+// A failing sequence is shrunk to the actions that the failure needs. The summary of a passing test says how often
+// each action has run.
 //
 // # The sequences
 //
-// Repeat waits for a drawn time before each action. The sequences vary from run to run. Some use only a subset of the
-// actions, and some call the same action many times. Some are as long as the sequences of rapid's Repeat, whose length
-// -rapid.steps sets.
+// Repeat waits for a random time before each action. Some sequences use only a few of the actions, and some call one
+// action many times. Some are as long as rapid's own, whose length -rapid.steps sets.
 //
-// [Check] also constructs sequences, to find races. Two actions conflict if their requests use the same key, table or
-// host, and at least one of them writes. Check delays a request of one action, or its reply, while a conflicting action
-// runs. Then it looks for damage: it calls each action again, and Input returns the values that the delayed action
-// drew. So any action may run at any time, in any process that passes it to Repeat.
-//
-// The summary of a passing test says how often each action has run. A failing sequence is shrunk to the actions that
-// the failure needs.
+// [Check] also constructs sequences to find races. Two actions conflict if their requests use the same key, table or
+// host, and at least one of them writes. Check delays a request or reply of one action while a conflicting action
+// runs. It then looks for damage by calling each action again, and Input returns the values that the delayed action
+// got. So any action may run at any time, in any process that passes it to Repeat.
 //
 // # Start and end
 //
-// On a machine that [Users] has added, Repeat normally waits for the service to start before the first action. The wait
-// is as long as the service needs to begin listening in a run without faults. Some runs leave out this wait, so that
-// requests arrive during the start.
+// On a machine that [Users] has added, Repeat normally waits before the first action, for as long as the service
+// needs to begin listening in a fault-free run. Some runs leave out this wait, so that requests arrive during
+// startup.
 //
-// Repeat returns after the last action. It begins no drawn action after p.Context has ended, nor in the calm time,
-// which is the last part of a run in [sim.Service], after the faults have ended. An action that has not returned by the
-// end of the calm time gets the warning "stuck-action".
+// Repeat returns after the last action. It begins no random action after p.Context() has ended, or in the recovery
+// period with which a run of [sim.Service] ends. An action that has not returned by the end of that period gets the
+// warning stuck-action.
 //
 // # Recovery
 //
-// Under the full gate (see [AllowWarnings]), Check also tests that the actions work again after faults. It repeats some
-// runs with probes, which are a few extra calls of each action in the calm time. An action counts as answered if it
-// gets an HTTP status below 500, or reports a known outcome to package sim/model. If an action is always answered in
-// runs without faults, it must be answered again in the calm time. Otherwise the test fails with "stops-working".
+// In strict mode, Check also tests that the actions work again after the faults. It repeats some runs with probes: a
+// few extra calls of each action during the recovery period. An action counts as answered if it gets an HTTP status
+// below 500, or reports a known outcome to [driftlock/sim/model]. If an action is always answered in fault-free runs
+// but not during the recovery period, the test fails with stops-working.
 //
 // No other check counts in a run with probes. AllowWarnings("stops-working") turns those runs off.
 func Repeat(p *sim.Process, actions map[string]func()) {

@@ -65,9 +65,14 @@ func (r runOf) NoteModelUse(use notes.ModelUse) {
 // enough for the choices which lead to some work, and too few to give two clients the same token.
 const choiceBits = 16
 
-// Rand returns a random number from 0 to below-1. The nth number for a label depends only on the scenario,
-// the process, the label and n, so other draws don't change it. simtest.Check explores such choices, but only
-// those of simtest.Input are printed and shrunk.
+// Rand returns a random number from 0 to below-1, which is the same whenever the scenario is replayed:
+//
+//	p.Sleep(time.Duration(p.Rand("work", 8)) * time.Second)
+//
+// Each label has its own sequence in each process, so adding a call with another label does not change the numbers.
+//
+// simtest.Check explores these choices, but does not print or shrink them. For the inputs of a test, prefer
+// simtest.Input, which does both.
 func (p *Process) Rand(label string, below int64) int64 {
 	nth, chosenBits := p.countRand(label, below)
 	sc := &p.w.Scenario

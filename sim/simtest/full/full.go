@@ -1,16 +1,19 @@
-// Package full gives plain "go test" the full verdict. Import it in one test file of a package:
+// Package full turns on full simulation and strict mode for the tests of a package. Import it in one test file:
 //
 //	import _ "driftlock/sim/simtest/full"
 //
-// The package's tests then run on simulated machines, as under "replay test": package time drifts, a seed orders the goroutines,
-// and net.Dial reaches the simulated network. For that, the test binary builds itself again, and hands over to the result. The
-// first build takes minutes.
+// In full simulation, unmodified code runs on the simulated machines: package time follows each machine's clocks,
+// net.Dial reaches the simulated network, and the seed decides the order of goroutines and maps. To achieve that, the
+// test binary rebuilds itself with a modified standard library, and runs the result. The first build takes minutes.
+// Your Go installation is not changed, and outside a test binary the import does nothing. The command "go tool replay
+// test" gives full simulation without the import.
 //
-// The full gate becomes the default, so warnings fail a test. That gate grows with releases: after an upgrade, a test may fail on a
-// new warning. DRIFTLOCK_STRICT=1 lowers it to a fixed list, and DRIFTLOCK_STRICT=0 turns it off.
+// In strict mode, most warnings fail the test. Later releases may add warnings, so a test can start to fail after an
+// upgrade. The environment variable DRIFTLOCK_STRICT overrides the import: 1 limits strict mode to a fixed list of
+// warnings, and 0 turns it off.
 //
-// If the build can't be repeated exactly, simulated tests fail with the reason and a command that works, and the other tests
-// run as usual. Outside a test binary the import does nothing. See docs/machines.md.
+// If the build cannot be repeated exactly, the simulated tests fail with the reason and a command that works, and the
+// other tests run as usual. See docs/machines.md.
 package full
 
 import (
