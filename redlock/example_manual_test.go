@@ -18,8 +18,17 @@ import (
 )
 
 func Example_shipOnce() {
-	clients, stop := startMiniRedis(3)
-	defer stop()
+	var clients []*redis.Client
+	for range 3 {
+		server, err := miniredis.Run() // stands in for a real Redis
+		if err != nil {
+			log.Fatal(err)
+		}
+		defer server.Close()
+		client := redis.NewClient(&redis.Options{Addr: server.Addr()})
+		defer client.Close()
+		clients = append(clients, client)
+	}
 	ctx := context.Background()
 	shipped := func(context.Context, string) bool { return false }
 	ship := func(context.Context, string) error { return nil }
@@ -69,26 +78,36 @@ func ExampleDoAll() {
 	// <nil>
 }
 
-func isLocked(ctx context.Context, clients []redis.UniversalClient, key string) (locked bool, failed error) {
-	servers := map[string]int{} // by owner
-	for _, client := range clients {
-		owner, err := client.Get(ctx, key).Result()
-		if err == nil {
-			servers[owner]++
-			locked = locked || servers[owner] > len(clients)/2
-		} else if !errors.Is(err, redis.Nil) {
-			failed = err
-		}
-	}
-	if locked {
-		return true, nil
-	}
-	return false, failed
-}
-
+// A key is locked if a majority of the servers have it with the same owner.
 func Example_isLocked() {
-	clients, stop := startMiniRedis(3)
-	defer stop()
+	isLocked := func(ctx context.Context, clients []*redis.Client, key string) (locked bool, failed error) {
+		servers := map[string]int{} // by owner
+		for _, client := range clients {
+			owner, err := client.Get(ctx, key).Result()
+			if err == nil {
+				servers[owner]++
+				locked = locked || servers[owner] > len(clients)/2
+			} else if !errors.Is(err, redis.Nil) {
+				failed = err
+			}
+		}
+		if locked {
+			return true, nil
+		}
+		return false, failed
+	}
+
+	var clients []*redis.Client
+	for range 3 {
+		server, err := miniredis.Run() // stands in for a real Redis
+		if err != nil {
+			log.Fatal(err)
+		}
+		defer server.Close()
+		client := redis.NewClient(&redis.Options{Addr: server.Addr()})
+		defer client.Close()
+		clients = append(clients, client)
+	}
 	ctx := context.Background()
 	lock := redlock.NewDistributedLock([]*redlock.Lock{redlock.NewLock(clients[0]), redlock.NewLock(clients[1])})
 	defer lock.Close()

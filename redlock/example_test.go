@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"log/slog"
+	"os"
 	"time"
 
 	"driftlock/redlock"
+	"driftlock/redlock/memlock"
 
 	"github.com/alicebob/miniredis/v2"
 	"github.com/jonboulle/clockwork"
@@ -30,41 +33,16 @@ func Example() {
 	defer dl.Release(ctx, "orders", token)
 }
 
-// startMiniRedis starts n Redis servers inside this process.
-func startMiniRedis(n int) (clients []redis.UniversalClient, stop func()) {
-	var stops []func()
-	for range n {
-		s, err := miniredis.Run()
-		if err != nil {
-			log.Fatal(err)
-		}
-		c := redis.NewClient(&redis.Options{Addr: s.Addr()})
-		c.Ping(context.Background()) // in go-redis 9.17, the first handshake races with a probe
-		clients = append(clients, c)
-		stops = append(stops, func() { c.Close(); s.Close() })
-	}
-	return clients, func() {
-		for _, stop := range stops {
-			stop()
-		}
-	}
-}
-
-// newExample returns a lock over five such servers.
-func newExample(opts ...redlock.Option) (dl *redlock.DistributedLock, stop func()) {
-	clients, stopServers := startMiniRedis(5)
-	var locks []*redlock.Lock
-	for _, c := range clients {
-		locks = append(locks, redlock.NewLock(c))
-	}
-	dl = redlock.NewDistributedLock(locks, opts...)
-	return dl, func() { dl.Close(); stopServers() }
-}
-
 func ExampleNewLock() {
-	clients, stop := startMiniRedis(1)
-	defer stop()
-	lock := redlock.NewLock(clients[0])
+	server, err := miniredis.Run() // stands in for a real Redis
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer server.Close()
+	client := redis.NewClient(&redis.Options{Addr: server.Addr()})
+	defer client.Close()
+
+	lock := redlock.NewLock(client)
 	defer lock.Close()
 
 	ctx := context.Background()
@@ -76,7 +54,7 @@ func ExampleNewLock() {
 	// <nil>
 }
 
-// NewDistributedLock returns no error. Err does, and every call.
+// NewDistributedLock does not return an error. If its arguments are wrong, Err and every other method do.
 func ExampleNewDistributedLock() {
 	one := redis.NewClient(&redis.Options{Addr: "127.0.0.1:6379"})
 	defer one.Close()
@@ -90,11 +68,16 @@ func ExampleNewDistributedLock() {
 }
 
 func ExampleNew() {
-	clients, stop := startMiniRedis(3)
-	defer stop()
 	var nodes []redlock.Node
-	for _, c := range clients {
-		nodes = append(nodes, redlock.RedisNode(c))
+	for range 3 {
+		server, err := miniredis.Run() // stands in for a real Redis
+		if err != nil {
+			log.Fatal(err)
+		}
+		defer server.Close()
+		client := redis.NewClient(&redis.Options{Addr: server.Addr()})
+		defer client.Close()
+		nodes = append(nodes, redlock.RedisNode(client))
 	}
 	dl, err := redlock.New(nodes, redlock.WithMinValidity(5*time.Second))
 	if err != nil {
@@ -108,14 +91,14 @@ func ExampleNew() {
 }
 
 func ExampleDo() {
-	dl, stop := newExample(redlock.WithFencing())
-	defer stop()
+	dl := memlock.New(redlock.WithFencing()) // the real lock, over a server in memory
+	defer dl.Close()
 	err := redlock.Do(context.Background(), dl, "orders", 10*time.Second, func(ctx context.Context, token redlock.Token) error {
-		fence, _ := token.Fence()
+		number, _ := token.Fence()
 		// Claim the row before reading it, then read and write. Package fence has these statements.
-		fmt.Printf("UPDATE … SET fence = %d WHERE fence <= %[1]d\n", fence)
+		fmt.Printf("UPDATE … SET fence = %d WHERE fence <= %[1]d\n", number)
 		fmt.Println("SELECT …")
-		fmt.Println("UPDATE … WHERE fence <=", fence)
+		fmt.Println("UPDATE … WHERE fence <=", number)
 		return ctx.Err() // nil for as long as the lock is held
 	})
 	fmt.Println(err)
@@ -128,8 +111,8 @@ func ExampleDo() {
 
 // The context of the work ends when the lock is lost, and its cause says why.
 func ExampleWatch() {
-	dl, stop := newExample(redlock.WithMaxHold(200 * time.Millisecond))
-	defer stop()
+	dl := memlock.New(redlock.WithMaxHold(200 * time.Millisecond)) // the real lock, over a server in memory
+	defer dl.Close()
 	ctx := context.Background()
 	token, err := dl.Acquire(ctx, "orders", time.Minute)
 	if err != nil {
@@ -145,8 +128,8 @@ func ExampleWatch() {
 }
 
 func ExampleDistributedLock_TryAcquire() {
-	dl, stop := newExample()
-	defer stop()
+	dl := memlock.New() // the real lock, over a server in memory
+	defer dl.Close()
 	ctx := context.Background()
 	token, _ := dl.TryAcquire(ctx, "orders", 10*time.Second)
 	defer dl.Release(ctx, "orders", token)
@@ -157,8 +140,8 @@ func ExampleDistributedLock_TryAcquire() {
 }
 
 func ExampleDistributedLock_Extend() {
-	dl, stop := newExample()
-	defer stop()
+	dl := memlock.New() // the real lock, over a server in memory
+	defer dl.Close()
 	ctx := context.Background()
 	token, _ := dl.Acquire(ctx, "orders", 10*time.Second)
 	fmt.Println(dl.Extend(ctx, "orders", token, time.Minute), token.Remaining() > 50*time.Second)
@@ -172,8 +155,8 @@ func ExampleDistributedLock_Extend() {
 
 // A leader loads its state again whenever somebody else may have led in between.
 func ExampleDistributedLock_AcquireOrExtend() {
-	dl, stop := newExample()
-	defer stop()
+	dl := memlock.New() // the real lock, over a server in memory
+	defer dl.Close()
 	ctx := context.Background()
 	var token redlock.Token
 	for range 3 {
@@ -192,8 +175,8 @@ func ExampleDistributedLock_AcquireOrExtend() {
 
 func ExampleDistributedLock_Release() {
 	clock := clockwork.NewFakeClock()
-	dl, stop := newExample(redlock.WithClock(clock))
-	defer stop()
+	dl := memlock.New(redlock.WithClock(clock)) // the real lock, over a server in memory
+	defer dl.Close()
 	ctx := context.Background()
 	token, _ := dl.Acquire(ctx, "orders", 10*time.Second)
 	clock.Advance(11 * time.Second) // the work took too long
@@ -203,8 +186,8 @@ func ExampleDistributedLock_Release() {
 
 // One process hands its lock to another, which gets the text of the token.
 func ExampleParseToken() {
-	dl, stop := newExample()
-	defer stop()
+	dl := memlock.New() // the real lock, over a server in memory
+	defer dl.Close()
 	ctx := context.Background()
 	here, _ := dl.Acquire(ctx, "orders", 10*time.Second)
 
@@ -221,8 +204,9 @@ func ExampleParseToken() {
 
 // Five attempts in all, up to half a second apart.
 func ExampleBackoff() {
-	dl, stop := newExample(redlock.WithRetry(redlock.Backoff(time.Millisecond, 500*time.Millisecond).Times(5)))
-	defer stop()
+	policy := redlock.Backoff(time.Millisecond, 500*time.Millisecond).Times(5)
+	dl := memlock.New(redlock.WithRetry(policy)) // the real lock, over a server in memory
+	defer dl.Close()
 	ctx := context.Background()
 	token, _ := dl.Acquire(ctx, "orders", time.Minute)
 	defer dl.Release(ctx, "orders", token)
@@ -239,24 +223,94 @@ func ExampleRetryPolicy() {
 		}
 		return 20 * time.Millisecond, 40 * time.Millisecond, n < 3
 	}
-	dl, stop := newExample(redlock.WithRetry(policy))
-	defer stop()
-	fmt.Println(dl.Err())
-	// Output: <nil>
+	dl := memlock.New(redlock.WithRetry(policy)) // the real lock, over a server in memory
+	defer dl.Close()
+	dl.Occupy("orders") // by another client
+	_, err := dl.Acquire(context.Background(), "orders", time.Minute)
+	fmt.Println(errors.Is(err, redlock.ErrLockAlreadyHeld))
+	// Output: true
 }
 
-type printer struct{}
+// A holder is paused until its lock has expired. The store has seen a higher fencing token by then, and refuses the
+// late write.
+func ExampleWithFencing() {
+	ctx, fake := context.Background(), clockwork.NewFakeClock()
+	lock := memlock.New(redlock.WithFencing(), redlock.WithClock(fake))
+	defer lock.Close()
 
-func (printer) Observe(_ context.Context, e redlock.Event) { fmt.Println(e.Kind, e.Key, e.Err) }
+	var highest uint64 // kept by the store; package fence does this for SQL, Redis and HTTP
+	write := func(who string, token redlock.Token) {
+		number, _ := token.Fence()
+		if number < highest {
+			fmt.Println(who, "is refused")
+			return
+		}
+		highest = number
+		fmt.Println(who, "writes")
+	}
 
-func ExampleWithObserver() {
-	dl, stop := newExample(redlock.WithObserver(printer{}))
-	defer stop()
-	ctx := context.Background()
-	token, _ := dl.Acquire(ctx, "orders", time.Minute)
-	dl.Release(ctx, "orders", token)
+	first, err := lock.Acquire(ctx, "orders", 10*time.Second)
+	if err != nil {
+		log.Fatal(err)
+	}
+	fake.Advance(11 * time.Second) // the first holder is paused
+	second, err := lock.Acquire(ctx, "orders", 10*time.Second)
+	if err != nil {
+		log.Fatal(err)
+	}
+	write("the second holder", second)
+	write("the first holder", first)
 	// Output:
-	// attempted orders <nil>
-	// granted orders <nil>
-	// released orders <nil>
+	// the second holder writes
+	// the first holder is refused
+}
+
+// The schedulers of two replicas both call the job at 13:00, and only one of them runs it.
+func ExampleOncePerTick() {
+	lock := memlock.New() // in production, each replica has its own lock over the same servers
+	defer lock.Close()
+	report := func(context.Context, redlock.Token) error {
+		fmt.Println("building the report")
+		return nil
+	}
+
+	// OncePerTick reads the date from the clock in its context. Production code needs no such clock.
+	oneOClock := time.Date(2030, time.March, 1, 13, 0, 0, 0, time.UTC)
+	fake := clockwork.NewFakeClockAt(oneOClock)
+	ctx, cancel := context.WithCancel(clockwork.AddToContext(context.Background(), fake))
+	defer cancel()
+	go func() { // a replica that finds its tick taken has two timers: its deadline, and the wait for its next try
+		for fake.BlockUntilContext(ctx, 2) == nil {
+			fake.Advance(time.Second)
+		}
+	}()
+
+	for _, replica := range []string{"a", "b"} {
+		ran, err := redlock.OncePerTick(ctx, lock, "report", time.Hour, report)
+		fmt.Println("replica", replica, ran, err)
+	}
+	// Output:
+	// building the report
+	// replica a true <nil>
+	// replica b false <nil>
+}
+
+func ExampleSlog() {
+	logger := slog.New(slog.NewTextHandler(os.Stdout, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.TimeKey || a.Key == "took" || a.Key == "remaining" {
+			return slog.Attr{}
+		}
+		return a
+	}}))
+	l := memlock.New(redlock.WithObserver(redlock.Slog(logger)))
+	defer l.Close()
+	token, err := l.Acquire(context.Background(), "orders", 10*time.Second)
+	if err != nil {
+		log.Fatal(err)
+	}
+	l.Release(context.Background(), "orders", token)
+	// Output:
+	// level=DEBUG msg="lock attempted" key=orders attempt=1
+	// level=DEBUG msg="lock granted" key=orders attempt=1
+	// level=DEBUG msg="lock released" key=orders
 }
