@@ -22,17 +22,23 @@ func diffCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diff SCENARIO [SCENARIO]",
 		Short: "See why two runs end differently",
-		Long: `diff runs two scenarios, A and B, and prints both verdicts and the fields that differ.
-For each client it compares the results of acquire, extend and release, times aside, and
-shows the first that differs, with the events that led to it in each run.
+		Long: `diff shows what a change does to a run, for example whether a larger drift
+factor prevents a failure. It runs two scenarios, A and B, and prints both
+outcomes and the fields that differ. For each client it finds the first acquire,
+extend or release with another result, and shows the events that led to it in
+each run.
 
---set, --factor, --drift and --ttl change only B. With one scenario, B is that scenario
-with the changes.
+With one scenario, B is that scenario with the changes of --set, --factor,
+--drift and --ttl. With two scenarios, those flags also change only B.
 
-Exit status: 0 if results and violated invariants are the same, and 1 otherwise.
+` + aboutScenario + `
 
-` + aboutScenario,
-		Example: `  {replay} diff chrony-slew --factor 0.17
+Exit status: 0 if both runs have the same results and violate the same
+invariants, and 1 otherwise. Times are not compared.`,
+		Example: `  # Would a larger drift factor have prevented the failure?
+  {replay} diff chrony-slew --factor 0.17
+
+  # Compare a long pause without and with a fencing token.
   {replay} diff doc-pause-30s doc-fenced-off`,
 		RunE: f.run,
 	}
@@ -79,12 +85,12 @@ func (f *diffFlags) load(cmd *cobra.Command, names []string) (sources compare.Pa
 	case len(names) > 2:
 		return sources, fmt.Errorf("diff takes at most two scenarios, and got %q", names)
 	}
-	if sources.A, err = playback.Load(names[0], cmd.InOrStdin()); err != nil {
+	if sources.A, err = loadScenario(names[0], cmd.InOrStdin()); err != nil {
 		return sources, err
 	}
 	sources.B = sources.A // standard input can be read only once
 	if other := names[len(names)-1]; other != names[0] {
-		sources.B, err = playback.Load(other, cmd.InOrStdin())
+		sources.B, err = loadScenario(other, cmd.InOrStdin())
 		if err != nil {
 			return sources, err
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -79,6 +80,27 @@ func TestEachAxisHasAFlag(t *testing.T) {
 	for _, p := range sweep.Parameters {
 		if f := tuneCommand().Flags().Lookup(p.Flag); f == nil || f.Usage == "" {
 			t.Errorf("tune lacks the flag --%s, or its help", p.Flag)
+		}
+	}
+}
+
+var exampleLine = regexp.MustCompile(`(?m)^  (?:\w+=\S+ )?(?:go tool )?replay (.*)$`)
+
+func TestEachHelpHasExamplesThatParse(t *testing.T) {
+	root := rootCommand()
+	for _, cmd := range append(root.Commands(), root) {
+		if cmd.Hidden {
+			continue
+		}
+		fitsTerminal(t, cmd.Long)
+		examples := exampleLine.FindAllStringSubmatch(cmd.Example, -1)
+		if len(examples) == 0 {
+			t.Errorf("the help of %s has no example", cmd.Name())
+		}
+		for _, example := range examples {
+			if err := parseFlags(example[1]); err != nil {
+				t.Errorf("%s: %v", example[0], err)
+			}
 		}
 	}
 }

@@ -26,10 +26,10 @@ type longFlags struct {
 func (f *longFlags) add(cmd *cobra.Command) {
 	fl := cmd.Flags()
 	f.shard = job.Whole
-	cli.Duration(fl, &f.budget, "for", 0, "the time budget, such as 10m; without a count, all of it is used")
-	fl.Var(&f.shard, "shard", `run part I of N, and leave a record for "replay merge"`)
-	fl.StringVar(&f.records, "records", "", "keep the record in this `file`, and resume from it")
-	fl.Uint16Var(&f.jobs, "jobs", 0, "make `N` runs at once, instead of one for each processor")
+	cli.Duration(fl, &f.budget, "for", 0, "stop after this time, such as 10m; unless you also give a number of runs, all of it is used")
+	fl.Var(&f.shard, "shard", `run only part I of N, such as 2/4, and write a record for "replay merge"`)
+	fl.StringVar(&f.records, "records", "", "keep a record of progress and results in this `file`, and resume from it")
+	fl.Uint16Var(&f.jobs, "jobs", 0, "make `N` runs at once, instead of one for each CPU")
 }
 
 // recordName returns a file name that no other job, shard or version has.

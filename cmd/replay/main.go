@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,17 +49,32 @@ func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "replay",
 		Short: "Find out when and why a distributed lock fails",
-		Example: `  {replay} search                      find a violation, and see its cause
-  {replay} run FILE                    replay that scenario, step by step
-  {replay} run FILE --at 9.5s          see clocks, keys and holders at one moment
-  {replay} diff FILE --set FIELD=VALUE see why a variant ends differently
-  {replay} tune                        find the drift factor that your clocks need
-  {replay} tune --sweep factor,drift   measure safety and cost over a grid of settings`,
-		Long: `replay runs a real Redlock client in a deterministic simulation of Redis servers, in
-which clocks drift, messages get lost and machines crash.
+		Example: `  # Find a scenario in which two clients hold the lock, and see the cause.
+  {replay} search
 
-Exit status: 0 success; 1 a violation, a difference, or a problem that "measure" found;
-2 an error; 4 an incomplete result (interrupted, out of time, or a shard is missing).`,
+  # Replay the file that a search or a failed test has saved.
+  {replay} run testdata/driftlock/TestDrift.json
+
+  # See whether a larger drift factor prevents a failure.
+  {replay} diff chrony-slew --factor 0.17
+
+  # Choose the drift factor for servers that run chrony.
+  {replay} tune --clock chrony --ttl 10s`,
+		Long: `replay runs a real Redlock client in a deterministic simulation of Redis
+servers, in which clocks drift, messages get lost and machines crash. It needs
+no Redis.
+
+A scenario describes one run: the machines, their clocks, the network and the
+faults. The same scenario always gives the same run, so a failure can be saved
+as a JSON file and reproduced. Each run is checked against invariants, such as
+"no two clients hold the lock at once". A run that breaks one has a violation.
+
+Begin with "search", which finds such a scenario. Then "run" shows what
+happened, and "tune" chooses the setting that prevents it.
+
+Exit status: 0 for success; 1 for a violation, a difference, or a problem that
+"measure" found; 2 for an error; 4 for an incomplete result (interrupted, out of
+time, or a shard is missing).`,
 		Version:       "see the template", // job.Build may read the executable, so only on demand
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -90,7 +104,7 @@ func execute(args []string, stdout, stderr io.Writer) int {
 	root.SetErr(stderr)
 	cmd, err := root.ExecuteC()
 	if err != nil && cmd == root {
-		err = cmp.Or(explainBareSeed(args), err)
+		err = unknownCommand(root, args, err)
 	}
 	if cmd.Hidden {
 		cmd = root

@@ -38,20 +38,31 @@ func measureCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "measure HOST:PORT…",
 		Short: "Measure the clocks of your Redis servers",
-		Long: `measure polls each server's clock, and reports its offset, rate and clock steps relative to
-this machine's. It recommends a drift factor that covers --clock or --clock-error plus
-the measured rate over a whole TTL, and warns of settings that lose locks. It writes nothing
-to any server. A measurement shows what the clocks did, not the worst that they can do.
+		Long: `measure finds out how wrong the clocks of your real Redis servers are. It polls
+each server's clock, and reports its offset, rate and steps (jumps) relative to
+this machine's. It also warns of Redis settings that lose locks. It writes
+nothing to any server.
 
-A server is HOST:PORT, redis://HOST:PORT or rediss://HOST:PORT. Name every primary of a
-cluster. The password comes from ` + passwordFrom + `, as for redis-cli. Ctrl-C ends the
-measurement early.
+It then recommends a drift factor, the share of a lock's TTL that is set aside
+for wrong clocks. A measurement shows what the clocks did, and not the worst
+that they can do, so the factor covers --clock or --clock-error on top of the
+measured rate.
 
-Exit status: 1 if two addresses are one server, or --factor does not cover the measured
-rates; 2 if a server could not be measured, or no factor helps.`,
-		Example: `  {replay} measure 10.0.0.1:6379 10.0.0.2:6379 10.0.0.3:6379
-  ` + passwordFrom + `=secret {replay} measure --for 10m rediss://lock@a.example:6380
-  {replay} measure 10.0.0.1:6379 --out clocks.json && {replay} tune --measured clocks.json`,
+A server is HOST:PORT, redis://HOST:PORT or rediss://HOST:PORT. Name every
+primary of a cluster. The password comes from ` + passwordFrom + `, as for redis-cli.
+Ctrl-C ends the measurement early.
+
+Exit status: 1 if two addresses are one server, or --factor does not cover the
+measured rates; 2 if a server could not be measured, or no factor helps.`,
+		Example: `  # Measure three servers for ten seconds.
+  {replay} measure 10.0.0.1:6379 10.0.0.2:6379 10.0.0.3:6379
+
+  # Measure for longer, with TLS and a password.
+  ` + passwordFrom + `=secret {replay} measure --for 10m rediss://a.example:6380
+
+  # Save the measurement, and simulate the lock with those clocks.
+  {replay} measure 10.0.0.1:6379 --out clocks.json
+  {replay} tune --measured clocks.json`,
 		RunE: f.run,
 	}
 	fl := cmd.Flags()

@@ -20,14 +20,24 @@ func mergeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "merge RECORD...",
 		Short: "Join the shards of a search, a sweep or your tests",
-		Long: `merge joins the records that "search --shard" or "tune --shard" wrote. The result is the
-same as without shards. If a shard is missing or did not finish, merge prints what there
-is, names the shard, and exits with status 4.
+		Long: `merge joins the results of a long job that was split across several computers.
+"search --shard 2/4" or "tune --shard 2/4" runs one part, a shard, and writes
+its result to a file, a record. merge reads all the records, and prints the same
+result as one run without shards would.
 
-It also joins the records of tests that ran with DRIFTLOCK_SHARD, and judges each test.`,
-		Example: `  {replay} merge shard-*.jsonl --out all.jsonl    # of a search
-  {replay} merge shard-*.jsonl --out report       # of a sweep
-  {replay} merge records/*.jsonl --out failures   # of tests`,
+It also joins the records of tests that ran with DRIFTLOCK_SHARD, and says
+whether each test has passed.
+
+Exit status: that of the whole job. If a shard is missing or did not finish,
+merge prints what there is, names the shard, and exits with 4.`,
+		Example: `  # Split a search in two, and join the results.
+  {replay} search --space tame --shard 1/2 --records shard-1.jsonl
+  {replay} search --space tame --shard 2/2 --records shard-2.jsonl
+  {replay} merge shard-*.jsonl
+
+  # Write the report of a sweep, or the failures of tests, to a directory.
+  {replay} merge sweep-*.jsonl --out report
+  {replay} merge records/*.jsonl --out failures`,
 		RunE: func(cmd *cobra.Command, files []string) error {
 			if len(files) == 0 {
 				return errors.New("merge needs the records of the shards, as in: replay merge shard-*.jsonl")
@@ -51,7 +61,7 @@ It also joins the records of tests that ran with DRIFTLOCK_SHARD, and judges eac
 			return fmt.Errorf("%s is no record: search and tune write one with --shard or --records, and tests with DRIFTLOCK_RECORDS", files[0])
 		},
 	}
-	f.add(cmd, "write the result to this `path`: a record for a search, a folder for a sweep's report or the failures of tests")
+	f.add(cmd, "write the result to this `path`: a record for a search, a directory for a sweep's report or the failures of tests")
 	return cmd
 }
 

@@ -17,14 +17,20 @@ func playCommand() *cobra.Command {
 	var dir, address string
 	cmd := &cobra.Command{
 		Use:   "play",
-		Short: "Break the lock in your browser: slow down a clock, and see who holds the lock",
-		Long: `play serves a page on which you change clocks, pauses, servers and the drift factor, and
-see at once who holds the lock. It works in any folder.
+		Short: "Change a scenario with sliders in your browser",
+		Long: `play serves a web page on which you can try to break the lock. You change
+clocks, pauses, servers and the drift factor, and see at once who holds the
+lock. It works in any directory, and prints the address to open.
 
-With --out it writes a static site for any web server instead. That compiles the simulator
-to WebAssembly, so it needs Go, and a current folder in Driftlock's repository or in a
-module that requires Driftlock.`,
-		Args: cobra.NoArgs,
+With --out it writes a static site for any web server instead. That compiles the
+simulator to WebAssembly, so it needs Go, and must run in Driftlock's repository
+or in a module that requires Driftlock.`,
+		Example: `  # Serve the page at http://localhost:8080.
+  {replay} play
+
+  # Write a static site.
+  {replay} play --out site`,
+		Args: onlyFlags(playFlagFor),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			first, err := play.FirstPage()
 			if err != nil {
@@ -55,7 +61,7 @@ module that requires Driftlock.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&dir, "out", "", "write the page to this `folder` and end")
+	cmd.Flags().StringVar(&dir, "out", "", "write a static site to this `directory` instead of serving the page")
 	cmd.Flags().StringVar(&address, "listen", "localhost:8080", "the `address` to serve the page at")
 	return cmd
 }

@@ -26,7 +26,7 @@ type view struct {
 }
 
 func (v *view) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&v.html, "html", "", "also draw the run in this `file`, a page for the browser")
+	cmd.Flags().StringVar(&v.html, "html", "", "also write an HTML report of the run to this `file`")
 	cmd.Flags().BoolVar(&v.json, "json", false, "print the result as JSON")
 }
 
@@ -41,19 +41,27 @@ func runCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run SCENARIO",
 		Short: "Replay a scenario, and see what happened step by step",
-		Long: `run runs a scenario and prints the verdict, the cause of a violation, a picture of who
-held the lock when, and the trace. The output is the same on every computer.
+		Long: `run reproduces one scenario. It prints whether an invariant was violated, the
+cause, a chart of who held the lock when, and a trace of the main events. The
+output is the same on every computer.
 
-With --at it shows one moment instead: what each clock reads, the faults that are going on,
-the lock keys on each server, who trusts which lock until when, the stores with their fencing
-tokens, the cuts of the network, and the messages in flight.
+With --at it shows one moment instead: what each clock reads, which keys each
+server has, who trusts a lock until when, and the faults and messages under way.
+A step is the number of an event, and true time is what a perfect clock shows.
 
-` + aboutScenario,
-		Example: `  {replay} run chrony-slew --factor 0.1
-  {replay} run chrony-slew --set lock.ttl=30s
+` + aboutScenario + `
+
+Exit status: 0 if no invariant is violated, and 1 if one is.`,
+		Example: `  # See why two clients held the lock, and then look at one moment.
+  {replay} run chrony-slew
   {replay} run chrony-slew --at 9.5s
-  {replay} run drift-wide:22 --html run.html
+
+  # Show every event of one second, or render the run for the browser.
   {replay} run chrony-slew --all --from 9s --until 10s
+  {replay} run chrony-slew --html run.html
+
+  # Change a setting, or save a copy to edit.
+  {replay} run chrony-slew --factor 0.1 --set lock.ttl=30s
   {replay} run chrony-slew --print > mine.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := v.narrow(level, from, until); err != nil {
@@ -76,11 +84,11 @@ tokens, the cuts of the network, and the messages in flight.
 	source.add(cmd)
 	v.add(cmd)
 	fl := cmd.Flags()
-	fl.BoolVar(&printOnly, "print", false, "print the scenario instead of running it")
+	fl.BoolVar(&printOnly, "print", false, "print the scenario as JSON instead of running it")
 	fl.BoolVar(&v.filter.All, "all", false, "print every event, each with the number of its step")
 	fl.Var(&v.at, "at", "show the state after a step (20) or at a true time (9.5s)")
 	fl.Var(&from, "from", "begin the trace at a step (20) or at a true time (9.5s)")
-	fl.Var(&until, "until", "end the trace there")
+	fl.Var(&until, "until", "end the trace at a step or at a true time")
 	fl.StringVar(&level, "level", "story", "lanes, story, messages or all")
 	cli.Hide(fl, "level")
 	return cmd

@@ -27,17 +27,21 @@ func scenariosCommand() *cobra.Command {
 	var f scenariosFlags
 	cmd := &cobra.Command{
 		Use:   "scenarios",
-		Short: "List known failures of locks, and the usual examples of Redlock",
-		Long: `scenarios lists a dozen built-in scenarios to begin with, and the groups of the others.
-"replay run NAME" runs one. --all, --find and --json cover the whole catalogue.`,
-		Example: `  {replay} scenarios --find restart`,
-		Args:    cobra.MaximumNArgs(1),
-		RunE:    f.run,
+		Short: "List the built-in scenarios, which show how locks fail",
+		Long: `scenarios lists the built-in scenarios. Each is a small example of how a lock
+fails or holds, such as a slow clock, a paused holder or a server that restarts.
+Without flags it lists a dozen to begin with. "replay run NAME" runs one.`,
+		Example: `  # List the scenarios in which something restarts.
+  {replay} scenarios --find restart
+
+  # List them all.
+  {replay} scenarios --all`,
+		RunE: f.run,
 	}
 	f.view.add(cmd)
 	fl := cmd.Flags()
-	fl.StringVar(&f.find, "find", "", "only scenarios with this `text` in their name or description")
-	fl.BoolVar(&f.all, "all", false, "list the whole catalogue, and check that each scenario ends as expected")
+	fl.StringVar(&f.find, "find", "", "list only the scenarios with this `text` in their name or description")
+	fl.BoolVar(&f.all, "all", false, "list all scenarios, and check that each ends as expected")
 	fl.BoolVar(&f.print, "print", false, "print the scenario files")
 	cli.Hide(fl, "print", "html")
 	return cmd
@@ -113,9 +117,13 @@ func listAndCheck(cmd *cobra.Command, chosen []playback.Source) error {
 // choose returns the scenarios that the argument and --find leave.
 func (f *scenariosFlags) choose(args []string) (chosen []playback.Source, err error) {
 	names := lookup.Names()
+	next := fmt.Sprintf("To list the scenarios: %s\nTo run one: %s", commandLine("scenarios"), commandLine("run", "NAME"))
+	if len(args) > 1 {
+		return nil, fmt.Errorf("scenarios has no subcommands, and got %q.\n%s", args, next)
+	}
 	if len(args) > 0 {
 		if names = lookup.Match(args[0]); names == nil {
-			return nil, fmt.Errorf("no scenario is called %q%s", args[0], spell.Hint(args[0], lookup.Names()))
+			return nil, fmt.Errorf("no scenario is called %q%s.\n%s", args[0], spell.Hint(args[0], lookup.Names()), next)
 		}
 	}
 	for _, name := range names {

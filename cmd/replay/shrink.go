@@ -25,12 +25,21 @@ func shrinkCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "shrink SCENARIO",
 		Short: "Find the smallest scenario that violates the same invariant",
-		Long: `shrink removes the machines, faults and steps that a violation does not need, and rounds
-the numbers. It explains what is left, and saves it in the current folder. Ctrl-C ends it
-with the smallest scenario so far.
+		Long: `shrink minimizes a failing scenario, so that its cause is easier to see. It
+removes the machines, faults and steps that the violation does not need, and
+rounds the numbers. Then it explains what is left, and saves it in the current
+directory. Ctrl-C ends it with the smallest scenario so far.
 
-` + aboutScenario,
-		Example: `  {replay} shrink chrony-slew --nodes 3
+Searches and tests already shrink what they find, so you need this command
+mostly for a scenario that you have written, or for a seed.
+
+` + aboutScenario + `
+
+Exit status: 1 if the scenario violates an invariant, and 0 if it does not.`,
+		Example: `  # Shrink a scenario, but keep three servers.
+  {replay} shrink chrony-slew --nodes 3
+
+  # Keep another of its violations, and choose the file.
   {replay} shrink chrony-slew --keep trusted-too-long --print > small.json`,
 		RunE: f.run,
 	}

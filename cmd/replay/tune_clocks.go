@@ -22,10 +22,9 @@ type clockFlags struct {
 }
 
 func (f *clockFlags) add(fl *pflag.FlagSet) {
-	cli.Duration(fl, &f.clockError, "clock-error", 0, fmt.Sprintf("how far any clock is ever ahead or behind. "+
-		"A clock may gain or lose twice that (default: any error if --clock limits the corrections, "+
-		"the threshold for steps with timesyncd, else %v)", advice.DefaultError))
-	fl.Var(&f.kind, "clock", "what corrects the clocks, if you know: "+strings.Join(advice.Names(advice.Clocks), ", "))
+	cli.Duration(fl, &f.clockError, "clock-error", 0, fmt.Sprintf("how far any clock is ever ahead of or behind true time, such as 50ms. "+
+		"If you leave it out, %v is assumed, unless --clock names a daemon whose limits are known", advice.DefaultError))
+	fl.Var(&f.kind, "clock", "the time daemon that corrects the clocks, or quartz for none: "+strings.Join(advice.Names(advice.Clocks), ", "))
 }
 
 // question returns the question about these clocks, for a lock with the default buffer.

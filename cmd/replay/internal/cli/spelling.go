@@ -52,14 +52,50 @@ func (s Spellings) Apply(cmd *cobra.Command) {
 		if hint, ok := s.Hints[name]; ok {
 			return fmt.Errorf("%w: %s", err, hint)
 		}
-		var known []string
-		cmd.Flags().VisitAll(func(f *pflag.Flag) {
-			if !f.Hidden {
-				known = append(known, f.Name)
-			}
-		})
-		return fmt.Errorf("%w%s", err, spell.Hint(name, known))
+		return unknownFlag(cmd, name, err)
 	})
+}
+
+// unknownFlag adds to the error for a flag that has no hint of its own. The user may want something else than whatItIs
+// says, so the command's flags always follow.
+func unknownFlag(cmd *cobra.Command, name string, err error) error {
+	if !cmd.HasParent() {
+		return fmt.Errorf("%w%s. A command comes first", err, whatItIs(cmd, name))
+	}
+	return fmt.Errorf("%w%s\n%s", err, whatItIs(cmd, name), FlagList(cmd))
+}
+
+// whatItIs says, after a space, that a name is a command, another command's flag or a misspelling. It may return "".
+func whatItIs(cmd *cobra.Command, name string) string {
+	var owners []string
+	for _, other := range cmd.Root().Commands() {
+		if other.IsAvailableCommand() && other.Name() == name {
+			return " (" + name + " is a command, so it comes first and has no dashes)"
+		}
+		if slices.Contains(flagNames(other), name) {
+			owners = append(owners, other.Name())
+		}
+	}
+	if owners != nil {
+		return " (it is a flag of " + strings.Join(owners, ", ") + ")"
+	}
+	// Short words are alike by chance, as "strict" and "drift" are. A misspelling rarely has another first letter.
+	isUnrelated := func(flag string) bool { return !strings.HasPrefix(name, flag[:1]) && !strings.Contains(name, flag) }
+	return spell.Hint(name, slices.DeleteFunc(flagNames(cmd), isUnrelated))
+}
+
+// FlagList returns a sentence with the flags in a command's help.
+func FlagList(cmd *cobra.Command) string {
+	return fmt.Sprintf("The flags of %s are --%s", cmd.Name(), strings.Join(flagNames(cmd), ", --"))
+}
+
+func flagNames(cmd *cobra.Command) (names []string) {
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	})
+	return names
 }
 
 // Removed returns the error for something that an earlier release had.
