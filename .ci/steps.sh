@@ -211,6 +211,6 @@ on_machines() {
   go run ./cmd/replay test -vet=off -timeout "$timeout" "$@" $packages
 }
 
-# with_vet: runs an example as a user does. The other calls of "replay test" turn vet off to save time, so they would not
+# test_with_vet: runs an example as a user does. The other calls of "replay test" turn vet off to save time, so they would not
 # notice if the compiler's wrapper broke it.
-with_vet() { go tool -C examples replay test ./deposits; }
+test_with_vet() { go tool -C examples replay test ./deposits; }
