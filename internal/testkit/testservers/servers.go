@@ -42,6 +42,9 @@ const (
 // AsSentinel is the argument with which Redis or Valkey starts as a sentinel.
 const AsSentinel = "--sentinel"
 
+// WithCertificate is the argument that names the certificate of Redis or Valkey. The server's port then speaks only TLS.
+const WithCertificate = "--tls-cert-file"
+
 // A Server is a server that Start has started. Only one goroutine may use it at a time.
 type Server struct {
 	Kind   Kind
@@ -207,6 +210,9 @@ func (s *Server) run(addr string) error {
 		return err
 	}
 	cmd.Args = append(cmd.Args, s.args...)
+	if slices.Contains(s.args, WithCertificate) {
+		cmd.Args = append(cmd.Args, "--port", "0", "--tls-port", port)
+	}
 	cmd.Env = append(cmd.Environ(), s.env...)
 	output, out, err := os.Pipe()
 	if err != nil {
