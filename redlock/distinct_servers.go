@@ -114,15 +114,21 @@ func identity(n Node) any {
 	return n
 }
 
-// WithRunIDCheck detects one server under two names. The lock asks each node on first contact which
-// server it is: Redis for the run_id of INFO, any other node by its method
+// WithRunIDCheck detects one server that the lock was given under two names. Such a server would vote twice, so that a
+// minority of the servers could grant a lock:
+//
+//	lock := redlock.NewDistributedLock(locks, redlock.WithRunIDCheck())
+//
+// By default the lock compares only clients and addresses. With this option it also asks each node on first contact which
+// server it is. That costs one round trip, and on Redis the permission for INFO, which has the run_id. It asks any other
+// node by its method
 //
 //	RunID(ctx context.Context) (string, error)
 //
-// Of two nodes that are one server, the one that answered later fails every request with ErrBadArgument, so it counts
+// Of two nodes that are one server, the one that answered later fails every request with [ErrBadArgument], so it counts
 // for no quorum. Requests to a node also fail until the node has told its ID. Requests to a Redis replica, even a
-// writable one, fail until the replica is promoted. The check costs one round trip, and on Redis the permission for
-// INFO. Clusters, nodes without the method and the transport of Over are not checked.
+// writable one, fail until the replica is promoted. Clusters, nodes without the method and the transport of [Over] are
+// not checked.
 func WithRunIDCheck() Option { return func(c *config) { c.runIDs = true } }
 
 // An identifier is a node that can tell which server it is. The empty ID stands for none in particular.

@@ -58,6 +58,7 @@ func (s *lateSets) noteRelease(now time.Duration, release *Request, answer Statu
 	}
 	s.suspects[release.holding()] = owner
 	again := *release // the caller has its reply, and may reuse the request
+	again.Plea = ""
 	again.Wake = true // others may be waiting for the key of the late SET
 	s.releases = append(s.releases, item{req: &again, until: owner.until})
 }

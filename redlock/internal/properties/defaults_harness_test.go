@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"testing"
 	"time"
 
 	"driftlock/clock"
@@ -11,6 +12,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
+	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
 	"pgregory.net/rapid"
@@ -33,14 +35,21 @@ type setCommand struct {
 	owner string
 }
 
+// runProgram is simtest.Run for a workload of withLock. The simulator would warn that it checks no invariant of a lock that
+// the workload has made itself. These properties don't depend on that, because each has its own assertions.
+func runProgram(t *testing.T, rt *rapid.T, sc sim.Scenario, work sim.Workload) {
+	t.Helper()
+	simtest.Run(t, rt, sc, work, simtest.AllowWarnings("unjudged-lock"))
+}
+
 // withLock returns a workload that makes a lock, and closes it and its clients when work returns. Work must return well
 // before the run ends.
-func withLock(work func(p *sim.Process, lock *program)) sim.Workload {
-	return mustFinish(withLockUntilTheEnd(work))
+func withLock(work func(p *sim.Process, lock *program), options ...redlock.Option) sim.Workload {
+	return mustFinish(withLockUntilTheEnd(work, options...))
 }
 
 // withLockUntilTheEnd is withLock for work that may still be running when the run ends.
-func withLockUntilTheEnd(work func(p *sim.Process, lock *program)) sim.Workload {
+func withLockUntilTheEnd(work func(p *sim.Process, lock *program), options ...redlock.Option) sim.Workload {
 	return func(p *sim.Process) {
 		lock := &program{p: p}
 		var locks []*redlock.Lock
@@ -49,7 +58,7 @@ func withLockUntilTheEnd(work func(p *sim.Process, lock *program)) sim.Workload 
 			defer client.Close()
 			lock.clients, locks = append(lock.clients, client), append(locks, redlock.NewLock(client))
 		}
-		lock.DistributedLock = redlock.NewDistributedLock(locks)
+		lock.DistributedLock = redlock.NewDistributedLock(locks, options...)
 		defer lock.Close()
 		work(p, lock)
 	}

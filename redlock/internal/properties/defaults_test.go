@@ -27,8 +27,8 @@ func TestDefaultLockUnderFaults(t *testing.T) {
 	const ttl = 2500 * ms
 	space := sim.Service().Nodes(1, 3).TTL(ttl).With("suspend").With("step")
 	scenarios := simtest.Scenarios(space.Length(8 * ttl).Recovery(8 * ttl))
-	rapid.Check(t, func(rt *rapid.T) {
-		simtest.Run(t, rt, scenarios.Draw(rt, "scenario"), withLockUntilTheEnd(func(p *sim.Process, lock *program) {
+	checkEachVariant(t, func(t *testing.T, rt *rapid.T, variant ...redlock.Option) {
+		runProgram(t, rt, scenarios.Draw(rt, "scenario"), withLockUntilTheEnd(func(p *sim.Process, lock *program) {
 			latest := p.Shared("the latest holder", func() any { return new(redlock.Token) }).(*redlock.Token)
 			work := func(ctx context.Context, token redlock.Token) error {
 				if token.Valid() {
@@ -58,7 +58,7 @@ func TestDefaultLockUnderFaults(t *testing.T) {
 				}
 				stop()
 			}
-		}))
+		}, variant...))
 	})
 }
 
@@ -82,7 +82,7 @@ func TestDeadlineIsInTrueTime(t *testing.T) {
 		sc.Faults = []scenario.Fault{f}
 		extends := rapid.Bool().Draw(rt, "an extend sets the TTL")
 
-		simtest.Run(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
+		runProgram(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
 			lock.connect()
 			lock.keyTTLs() // which dials
 			sleepUntil(p, asks)
@@ -121,7 +121,7 @@ func TestDeadlineIsInTrueTime(t *testing.T) {
 // that was released.
 func TestNoKeyOutlivesItsCall(t *testing.T) {
 	machines.Need(t)
-	rapid.Check(t, func(rt *rapid.T) {
+	checkEachVariant(t, func(t *testing.T, rt *rapid.T, variant ...redlock.Option) {
 		const asks = time.Second
 		sc, ttl := steady(rt, 1), drawTTL(rt, time.Minute)
 		servers := serversOf(sc)
@@ -138,7 +138,7 @@ func TestNoKeyOutlivesItsCall(t *testing.T) {
 		patience := share(rt, "patience", rapid.SampledFrom([]time.Duration{5 * latency, 2 * time.Second}).Draw(rt, "scale"))
 		waits := rapid.Bool().Draw(rt, "Acquire, and not TryAcquire")
 
-		simtest.Run(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
+		runProgram(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
 			lock.connect()
 			sleepUntil(p, asks)
 			ctx, stop := end.after(patience, lock)
@@ -155,7 +155,7 @@ func TestNoKeyOutlivesItsCall(t *testing.T) {
 			if left := lock.keyTTLs(); len(left) > 0 {
 				p.Fatalf("keys with %v to live are left; the call has returned %v", left, err)
 			}
-		}))
+		}, variant...))
 	})
 }
 
@@ -167,7 +167,7 @@ func TestLostReplyRepeatsNoAcquire(t *testing.T) {
 		const asks = time.Second
 		sc, ttl := steady(rt, 1), drawTTL(rt, 10*time.Second)
 		sc.Faults = []scenario.Fault{{Kind: "reset", On: "c1", At: clock.Duration(asks + share(rt, "reset", 3*latency))}}
-		simtest.Run(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
+		runProgram(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
 			lock.connect()
 			sleepUntil(p, asks)
 			if _, err := lock.TryAcquire(p.Context(), "k", ttl); err != nil && !errors.Is(err, redlock.ErrNoQuorum) {
@@ -181,14 +181,14 @@ func TestLostReplyRepeatsNoAcquire(t *testing.T) {
 // promptly with that reason, and leaves no key and no subscription. A rival has the lock on some servers.
 func TestEndedCallLeavesNoKey(t *testing.T) {
 	machines.Need(t)
-	rapid.Check(t, func(rt *rapid.T) {
+	checkEachVariant(t, func(t *testing.T, rt *rapid.T, variant ...redlock.Option) {
 		const asks = time.Second
 		sc, ttl := steady(rt, 1), drawTTL(rt, 10*time.Second)
 		taken := rapid.IntRange(0, len(sc.Nodes)).Draw(rt, "servers of the rival")
 		end := rapid.SampledFrom([]ending{cancels, closes}).Draw(rt, "ending")
 		patience := share(rt, "patience", rapid.SampledFrom([]time.Duration{5 * latency, time.Second}).Draw(rt, "scale"))
 
-		simtest.Run(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
+		runProgram(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
 			lock.connect()
 			for _, client := range lock.clients[:taken] {
 				client.Set(p.Context(), "k", "the rival", time.Minute)
@@ -210,7 +210,7 @@ func TestEndedCallLeavesNoKey(t *testing.T) {
 				p.Fatalf("%d servers have the key, and the rival has %d", len(left), taken)
 			}
 			lock.expectNoSubscription()
-		}))
+		}, variant...))
 	})
 }
 
@@ -224,7 +224,7 @@ func TestWorkKeepsItsKeys(t *testing.T) {
 		end := rapid.SampledFrom([]ending{cancels, closes}).Draw(rt, "ending")
 		patience, windsDown := 100*ms+share(rt, "patience", 2*ttl), share(rt, "winding down", 3*ttl)
 
-		simtest.Run(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
+		runProgram(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
 			ctx, stop := end.after(patience, lock)
 			defer stop()
 			err := redlock.Do(ctx, lock, "k", ttl, func(ctx context.Context, token redlock.Token) error {
@@ -263,7 +263,7 @@ func TestDoReleasesHoweverWorkEnds(t *testing.T) {
 		f := rapid.SampledFrom([]fate{succeeds, fails, panics}).Draw(rt, "fate")
 		lasts := share(rt, "work", 2*ttl)
 
-		simtest.Run(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
+		runProgram(t, rt, sc, withLock(func(p *sim.Process, lock *program) {
 			got := catch(func() error {
 				return redlock.Do(p.Context(), lock, "k", ttl, func(ctx context.Context, token redlock.Token) error {
 					time.Sleep(lasts)

@@ -69,7 +69,7 @@ func (l *ledger) Release(ctx context.Context, key string, token redlock.Token) e
 func TestDoAllFinishes(t *testing.T) {
 	machines.Exclude(t)
 	testkit.Slow(t)
-	rapid.Check(t, func(rt *rapid.T) {
+	checkEachVariant(t, func(t *testing.T, rt *rapid.T, variant ...redlock.Option) {
 		sets := keySets(rt, 8)
 		setsOf := map[string][][]string{"c1": sets[:4], "c2": sets[4:]}
 		simtest.Run(t, rt, healthy.Draw(rt, "scenario"), func(p *sim.Process) {
@@ -77,7 +77,7 @@ func TestDoAllFinishes(t *testing.T) {
 				p.Go(func(p *sim.Process) {
 					ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), 5*ttl)
 					defer cancel()
-					lock := &ledger{Locker: p.Lock(), p: p}
+					lock := &ledger{Locker: p.Lock(variant...), p: p}
 					err := redlock.DoAll(ctx, lock, keys, ttl, func(ctx context.Context, tokens map[string]redlock.Token) error {
 						for _, key := range keys {
 							if granted, _ := lock.held.Load(key); granted != tokens[key] || !tokens[key].Valid() {
@@ -100,10 +100,10 @@ func TestDoAllFinishes(t *testing.T) {
 func TestDoAllUnderFaults(t *testing.T) {
 	machines.Exclude(t)
 	testkit.Slow(t)
-	rapid.Check(t, func(rt *rapid.T) {
+	checkEachVariant(t, func(t *testing.T, rt *rapid.T, variant ...redlock.Option) {
 		sets := keySets(rt, 2)
 		simtest.Run(t, rt, faulty.Draw(rt, "scenario"), func(p *sim.Process) {
-			lock := &ledger{Locker: p.Lock(), p: p}
+			lock := &ledger{Locker: p.Lock(variant...), p: p}
 			for range 2 {
 				keys, lost := sets[p.Rand("keys", 2)], false
 				ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), upTo(p, 6*ttl))
