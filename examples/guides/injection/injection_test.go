@@ -63,3 +63,18 @@ func TestValidityIsTheFormula(t *testing.T) {
 		})
 	})
 }
+
+// TestFactorCoversSteps confirms the factor that tune advises for a drift of 300 ppm and clock steps of 40 ms. It adds the
+// steps itself, because those of a space are never larger than its factor covers. With a factor of 0.005, it fails.
+func TestFactorCoversSteps(t *testing.T) {
+	space := sim.Drift(300 * clock.PPM).TTL(5 * time.Second).Factor("0.017")
+	rapid.Check(t, func(rt *rapid.T) {
+		const millisecond = clock.Duration(time.Millisecond)
+		sc := simtest.Scenarios(space).Draw(rt, "scenario")
+		at := clock.Duration(rapid.IntRange(100, 4500).Draw(rt, "time of the step")) * millisecond
+		for _, server := range sc.Nodes {
+			sc.Faults = append(sc.Faults, scenario.Fault{Kind: "step", On: server.Name, At: at, By: 40 * millisecond})
+		}
+		simtest.Run(t, rt, sc, nil)
+	})
+}
