@@ -38,7 +38,11 @@ func adding(faults ...scenario.Fault) addFault {
 }
 
 func (l Lock) crashAfterPivot() []scenario.Fault {
-	crash := scenario.Fault{Kind: fault.Crash, On: "c1", At: l.afterPivot()}
+	return l.closingSessions(scenario.Fault{Kind: fault.Crash, On: "c1", At: l.afterPivot()})
+}
+
+// closingSessions returns the faults of a crash that leaves no session of the client open.
+func (l Lock) closingSessions(crash scenario.Fault) []scenario.Fault {
 	if l.hasSessions() {
 		return []scenario.Fault{resetBefore(crash), crash}
 	}

@@ -35,6 +35,10 @@ const (
 	lastMillisecond   mistake = "last-millisecond"
 	releaseGivesUp    mistake = "release-gives-up"
 	closeIsSilent     mistake = "close-is-silent"
+	returnsEarly      mistake = "release-returns-early"
+	stopsHalfway      mistake = "watchdog-stops-halfway"
+	limitsHold        mistake = "limits-hold" // this is safe
+	blocksAndStops    mistake = "failed-release-blocks-and-slow-release-stops"
 )
 
 // A watchdogLock is a Redlock on three servers, with a mistake in how its leases begin or end.
@@ -125,8 +129,16 @@ func (l *watchedLease) watch() {
 	case renewalRearms:
 		script = `redis.call("SET", KEYS[1], ARGV[1], "NX") ` + script
 	}
+	granted := time.Now()
 	for clock.Sleep(l.p.Context(), l.p.Clock(), l.ttl*3/10) == nil && !l.isStopped.Load() {
 		asked := time.Now()
+		switch isLong := asked.Sub(granted) > 10*l.ttl; {
+		case isLong && l.mistake == stopsHalfway:
+			l.stopSilently()
+			return
+		case isLong && l.mistake == limitsHold:
+			return
+		}
 		votes := l.votes(script, l.servers)
 		switch {
 		case votes < 3 && l.mistake == renewalNeedsAll:
@@ -145,7 +157,10 @@ func (l *watchedLease) stopSilently() {
 	l.expiry.Stop()
 }
 
-func (l *watchedLease) release(context.Context) error {
+func (l *watchedLease) release(ctx context.Context) error {
+	if l.mistake == returnsEarly && ctx.Err() != nil {
+		return ctx.Err()
+	}
 	wasHeld := l.held.Err() == nil
 	l.end()
 	l.isStopped.Store(l.mistake != errorKeepsRenewal)
@@ -153,12 +168,14 @@ func (l *watchedLease) release(context.Context) error {
 		return errors.New("a server is down")
 	}
 	if l.votes(ifOwner+releaseScript, l.servers) < 2 && wasHeld {
-		l.isBlocked.Store(l.mistake == errorKeepsClient)
+		l.isBlocked.Store(l.mistake == errorKeepsClient || l.mistake == blocksAndStops)
 		return errors.New("not released")
 	}
 	l.isStopped.Store(true)
 	switch latest := l.latest.Load(); {
-	case l.mistake == slowReleaseStops && wasHeld, l.mistake == staleReleaseStops && !wasHeld:
+	case l.mistake == slowReleaseStops && wasHeld, l.mistake == blocksAndStops && wasHeld:
+		latest.stopSilently()
+	case l.mistake == staleReleaseStops && !wasHeld:
 		latest.stopSilently()
 	case l.mistake == slowReleaseEnds && wasHeld:
 		latest.end()
@@ -183,20 +200,46 @@ var mistakesInLives = []struct {
 	{errorKeepsClient, "still refused to c1"},
 	{renewalNeedsAll, "two holders"},
 	{lastMillisecond, "two holders .* exactly one TTL after"},
+	{returnsEarly, stillRefused + ".* releases it then with a context that has ended"},
+	{stopsHalfway, "two holders during a hold of twenty TTLs: c2 is granted the lock while c1 holds it"},
 }
 
 func watchdogAdapters() map[string]simlock.Lock {
 	known, accepted := withWatchdog(staleReleaseStops), withWatchdog(staleReleaseStops)
-	known.Known = map[simlock.Property]string{simlock.NoLeak: "a bug"}
+	known.Known = map[simlock.Property]string{simlock.Exclusion: "a bug"}
 	accepted.Options = []sim.Option{simtest.Accept("two-holders")}
-	named := map[string]simlock.Lock{"known-elsewhere": known, "accepted-elsewhere": accepted}
-	for _, m := range []mistake{soundWatchdog, releaseGivesUp, closeIsSilent} {
+	named := map[string]simlock.Lock{
+		"known-elsewhere": known, "accepted-elsewhere": accepted,
+		"limits-hold-late": noticingLate(withWatchdog(limitsHold)),
+		"stops-unnoticed":  noticingLate(withWatchdog(stopsHalfway)),
+	}
+	for _, m := range []mistake{soundWatchdog, releaseGivesUp, closeIsSilent, limitsHold} {
 		named[string(m)] = withWatchdog(m)
 	}
 	for _, m := range mistakesInLives {
 		named[string(m.mistake)] = withWatchdog(m.mistake)
 	}
 	return named
+}
+
+// noticingLate returns a lock that signals each loss eight TTLs after its deadline, and says so.
+func noticingLate(lock simlock.Lock) simlock.Lock {
+	const delay = 80 * time.Second
+	lock.NoticesWithin = delay
+	return around(lock, func(_ *sim.Process, acquire acquireFunc) acquireFunc {
+		return func(ctx context.Context) (simlock.Lease, error) {
+			lease, err := acquire(ctx)
+			if err != nil {
+				return lease, err
+			}
+			lost := make(chan struct{})
+			go func() {
+				<-lease.Lost
+				time.AfterFunc(delay, func() { close(lost) })
+			}()
+			return simlock.Lease{Release: lease.Release, Lost: lost}, nil
+		}
+	})
 }
 
 func livesOf(lock mistake, seed int) run {
@@ -210,9 +253,12 @@ func findMistakesInLives(t *testing.T, seed int) {
 }
 
 func passSafeLives(t *testing.T, seed int) {
-	for _, lock := range []mistake{soundWatchdog, "host", "election", "never", "no-deadline"} {
+	for _, lock := range []mistake{soundWatchdog, "host", "never", "no-deadline"} {
 		t.Run(string(lock), func(t *testing.T) { livesOf(lock, seed).expect(t, true, "lives held", "!Note:", "!Warning") })
 	}
+	t.Run("election", func(t *testing.T) {
+		livesOf("election", seed).expect(t, true, "lives held", "Note: "+slowShutdown, "!Note:.*Note:", "!Warning")
+	})
 }
 
 func TestLivesFindMistakes(t *testing.T) { findMistakesInLives(t, 1) }
@@ -250,13 +296,34 @@ func TestLeaseOutlastsAStaleRelease(t *testing.T) {
 		"stale-holder failed two holders after the release of a lease that was lost")
 }
 
-func TestAnyKnownBugCoversLives(t *testing.T) {
+func TestKnownTwoHoldersCoverLives(t *testing.T) {
 	for lock, reason := range map[string]string{
-		"known-elsewhere":    "known taken for the known failure of no-leak; two holders",
+		"known-elsewhere":    "known taken for the known failure of exclusion; two holders",
 		"accepted-elsewhere": `known taken for the known failure of simtest.Accept\("two-holders"\); two holders`,
 	} {
 		run{lock: lock, properties: "stale|lives"}.expect(t, true, "stale-holder "+reason, "lives "+reason,
 			"Note: The property lives has failed: two holders")
+	}
+}
+
+// oneLife leaves the time to the experiments and notes that follow the generated lives.
+var oneLife = []string{"-rapid.checks=1"}
+
+func TestLockMayLimitItsHold(t *testing.T) {
+	for _, lock := range []string{string(limitsHold), "limits-hold-late"} {
+		run{lock: lock, properties: simlock.Lives, flags: oneLife}.expect(t, true, "lives held")
+	}
+	run{lock: "stops-unnoticed", properties: simlock.Lives, flags: oneLife}.expect(t, false,
+		"lives failed two holders during a hold of twenty TTLs")
+}
+
+const slowShutdown = `Another client gets the lock \S+ after the context of Do has ended, although the work has not returned`
+
+func TestNoteOnSlowShutdown(t *testing.T) {
+	run{lock: "election", properties: simlock.Lives, flags: append(oneLife, quiet...)}.expect(t, true,
+		"passed, but Note: "+slowShutdown)
+	for _, lock := range []string{"redlock", "redlock-on-three", "stands-again"} {
+		run{lock: lock, properties: simlock.Lives, flags: oneLife}.expect(t, true, "lives held", "!Note:")
 	}
 }
 

@@ -54,6 +54,8 @@ func TestChild(t *testing.T) {
 	maps.Copy(named, notedAdapters())
 	maps.Copy(named, watchdogAdapters())
 	maps.Copy(named, adaptersForMessages())
+	maps.Copy(named, fencingAdapters())
+	maps.Copy(named, ownerAdapters())
 	lock, isNamed := named[name]
 	if !isNamed {
 		lock = small(mistake(name))

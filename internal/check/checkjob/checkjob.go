@@ -81,6 +81,7 @@ type Failure struct {
 	Scenario  *scenario.Scenario `json:"scenario,omitzero"`
 	HasCause  bool               `json:"has_cause,omitzero"` // it needs a fault or bad clocks
 	Lacking   []string           `json:"lacking,omitzero"`   // see outcome.Outcome.Lacking
+	Format    string             `json:"-"`                  // see outcome.Outcome.Format
 }
 
 // ErrOtherEntries is the problem of shards that have not split the same search.

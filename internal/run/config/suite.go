@@ -21,8 +21,9 @@ type Suite struct {
 	// space, it leaves the calm runs alone, and shrinking may take away what it has added.
 	Draw func(sc *scenario.Scenario, nth uint64)
 
-	// ExpectsFailure makes Check log a failure, and neither save it nor fail the test.
-	ExpectsFailure bool
+	// Expects, unless nil, reports whether a failure is known. Check logs such a failure, and neither saves it nor fails
+	// the test. The argument is the format of the call of Process.Fatalf, or "" for any other kind of failure.
+	Expects func(format string) bool
 
 	// FullGateEdit, unless nil, is applied under the full gate to each scenario that is drawn.
 	FullGateEdit func(*scenario.Scenario)
@@ -42,6 +43,8 @@ type Suite struct {
 type Result struct {
 	HasFailed   bool
 	Reason      string   // of the first failure, in one line
+	Format      string   // of the first failure: see Suite.Expects
+	IsExpected  bool     // Suite.Expects holds for all failures
 	HasAccepted bool     // a failure that the test accepts has occurred
 	HasCause    bool     // the first failure needs a fault or bad clocks
 	Lacking     []string // what the code has used in that failure, and the simulated Redis lacks

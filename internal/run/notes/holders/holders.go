@@ -26,13 +26,26 @@ const (
 	Released            // it has begun the release
 	ReleasedSlowly      // a release has returned, after many round trips
 	ReleaseFailed       // a release has returned an error
+	Fenced              // it has read a fencing token that is new for the lease
 )
+
+// A Token is a fencing token that a caller has read.
+type Token struct {
+	Value uint64
+
+	// The token was made after the true time Since. It takes the lock about so many Requests to make one.
+	Since    int64
+	Requests int
+
+	IsBlamed bool // the failure of the run is about this token
+}
 
 // A Change is one entry of a Log.
 type Change struct {
 	*Lease
 	Kind   Kind
 	Reason string // of Lost and ReleaseFailed
+	Token  *Token // of Fenced
 
 	Client int
 	After  int   // the step that it follows
@@ -50,6 +63,8 @@ func (c Change) String() string {
 		return fmt.Sprintf("%s trusts lease %d again", c.Caller, c.Number)
 	case Released:
 		return fmt.Sprintf("%s releases lease %d", c.Caller, c.Number)
+	case Fenced:
+		return fmt.Sprintf("%s has the fencing token %d (lease %d)", c.Caller, c.Token.Value, c.Number)
 	case ReleasedSlowly:
 		return fmt.Sprintf("only now the release of lease %d returns to %s", c.Number, c.Caller)
 	}
@@ -87,6 +102,9 @@ type Hold struct {
 func (l *Log) Holds(sc *scenario.Scenario) (holds []Hold) {
 	latest := map[*Lease]int{}
 	for _, c := range l.Changes {
+		if c.Kind == Fenced {
+			continue
+		}
 		if c.Kind == Granted || c.Kind == Regained {
 			latest[c.Lease] = len(holds)
 			holds = append(holds, Hold{Change: c, Ends: crashAfter(c, sc)})
