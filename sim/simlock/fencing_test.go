@@ -228,6 +228,7 @@ func fencingAdapters() map[string]simlock.Lock {
 		"fenced-redlock":       ourFencedLock(1, redlock.WithFencing()),
 		"fenced-redlock-three": ourFencedLock(3, redlock.WithFencing()),
 		"unfenced-redlock":     ourFencedLock(1),
+		"fence-panics":         withLeases(func(l *simlock.Lease) { l.Fence = func() (uint64, bool) { panic("no token") } }),
 		"tokens-known":         knowing(withTokens(countsAfter), simlock.Fencing),
 		"tokens-known-leak":    knowing(withTokens(countsAfter), simlock.NoLeak),
 		"tokens-known-overlap": knowing(withTokens(countsAfter), simlock.Exclusion),
@@ -321,6 +322,10 @@ func TestLockWithoutTokensHasNoRow(t *testing.T) {
 func TestFenceWithoutTokenIsNotTested(t *testing.T) {
 	run{lock: "unfenced-redlock", properties: simlock.Fencing, flags: quiet}.expect(t, true,
 		"Note: The property fencing was not tested: Lease.Fence returns false")
+}
+
+func TestFenceThatPanicsFails(t *testing.T) {
+	fencingOf("fence-panics", 1).expect(t, false, "fencing failed .*no token")
 }
 
 func TestOnlyItsOwnEntryExcusesABadToken(t *testing.T) {

@@ -31,6 +31,6 @@ func (l Lock) longestHold() experiment {
 		h.release()
 	}
 	e := l.scripted(script{length: held + toNotice + 2*oneTTL, roles: []role{owner, rival}})
-	e.scenarios, e.overlapsAll = 2, true
+	e.scenarios, e.allowsFailedCalls, e.overlapsAll = 2, true, true
 	return e
 }

@@ -8,8 +8,8 @@ import (
 	"driftlock/sim/tune/grid"
 )
 
-// A Table has a row for each property with a result. One that -run leaves out has none, nor has one that passes
-// in a replay or in a single shard.
+// A Table is the result of [Test], with a row for each property that has a result. A property has no row if -run leaves it
+// out, or if it passes in a replay or in a single shard. [Fencing] has no row for a lock without tokens.
 type Table []Row
 
 // A Row is the result of one property.
