@@ -94,6 +94,9 @@ func TestLeftoverChannel(t *testing.T) {
 func TestContextOfTheTestNamesTheFix(t *testing.T) {
 	outer, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	simulate(t, 1, func() { outer.Done() }) // a context makes its channel on first use, so this run owns it
+	simulate(t, 1, func() {
+		outer.Done() // a context makes its channel on first use, so this run owns it
+		cancel()     // from outside of the run, that would end the test binary
+	})
 	wantError(t, ErrLimit, "use p.Context() in place of that context", func() { <-outer.Done() })
 }
