@@ -2,7 +2,10 @@
 // testing.
 package simerr
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 // ErrLeft means that goroutines were left at the end of a run.
 var ErrLeft = errors.New("sim: some code never ends")
@@ -16,6 +19,10 @@ type Exit string
 
 // ErrLimit means that code did something that cannot be simulated.
 var ErrLimit = errors.New("sim: a limit of the simulator, not a bug in the code")
+
+// ErrOfOtherRun is the ErrLimit of code that uses a channel, timer or WaitGroup of another run. If that belongs to a
+// context of the test, the test binary dies as soon as the test cancels the context.
+var ErrOfOtherRun = fmt.Errorf("%w", ErrLimit)
 
 // ErrSpinsOnMemory means that a goroutine ran for seconds while another was preempted, as if it were spinning for
 // that one. A real machine would have run both, so the run shows nothing.
