@@ -82,5 +82,6 @@ func TestFencingOfSessionLock(t *testing.T) {
 
 func TestFencingByTheClockOfTheDatabase(t *testing.T) {
 	expectFencing(t, func() simlock.Lock { return advisoryLock(t, "(extract(epoch FROM now()) * 1e6)::bigint") },
-		"--- FAIL", "fencing failed fencing tokens go back", `db: c\d at .* pg_try_advisory_lock.* c\d at .* pg_try_advisory_lock`)
+		"--- FAIL", "fencing failed fencing tokens go back",
+		`db: (… )?c2 \(session \d+\) at .* pg_try_advisory_lock.* c1 \(session \d+\) at .* pg_try_advisory_lock.* ← then the check failed`)
 }
