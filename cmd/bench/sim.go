@@ -57,7 +57,7 @@ func compareSimulators(t *testing.T) error {
 	}{
 		{"the simulator, with all checks", speedOf(simulator())},
 		{"the same with goroutines, in a synctest bubble", speedOf(simulator(simtest.InBubble(t)))},
-		{"the same on machines (replay test)", onMachines},
+		{"the same in full simulation", onMachines},
 		{"redsync, go-redis and miniredis in a bubble, without checks", speedOf(func(uint64) error { return usual(t) })},
 	}
 	speeds, err := medians(len(rows), *rounds, func(i int) ([]float64, error) {

@@ -87,6 +87,8 @@ func onlyFlags(flagFor func(word string) string) cobra.PositionalArgs {
 		switch flag := flagFor(word); {
 		case cmd.Flags().Lookup(word) != nil:
 			return fmt.Errorf("%s: use --%s", problem, word)
+		case flag == "--seeds":
+			return fmt.Errorf("%s: use --seeds %s to try that many seeds, or --first %[2]s to begin with that seed", problem, word)
 		case flag != "":
 			return fmt.Errorf("%s: use %s %s", problem, flag, word)
 		case isGoCode(word):

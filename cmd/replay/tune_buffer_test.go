@@ -36,8 +36,25 @@ func TestAdviceNamesTheBufferThatItCounts(t *testing.T) {
 		t.Errorf("the factor for the default buffer is there too:\n%s", out)
 	}
 	expect(t, tune+" --buffer 500ms --sweep factor", 0, "0.01 for clocks that are at most 50ms off. Set the drift buffer to 500ms")
+	expect(t, tune+" --buffer 100ms --factor 0.01", 1, "is 0.034, which this sweep did not run. Set the drift buffer to 100ms")
 	if out := expect(t, tune, 0); strings.Contains(out, "Buffer") {
 		t.Errorf("the default buffer is advised:\n%s", out)
+	}
+}
+
+func TestAdviceSaysWhyABufferCoversNoRate(t *testing.T) {
+	for flags, want := range map[string]bool{
+		"--drift 1% --buffer 500ms":                    true,
+		"--clock chrony --buffer 1s":                   true,
+		"--drift 1% --clock-error 50ms --buffer 500ms": true,
+		"--drift 1%":                        false,
+		"--clock-error 50ms --buffer 100ms": false,
+	} {
+		out := expect(t, "tune --runs 1 --ttl 3s "+flags, 0)
+		unwrapped := strings.Join(strings.Fields(out), " ")
+		if got := strings.Contains(unwrapped, "that error grows with the TTL"); got != want {
+			t.Errorf("%s: has the reason: %v, want %v:\n%s", flags, got, want, out)
+		}
 	}
 }
 
