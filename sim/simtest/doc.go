@@ -58,5 +58,5 @@
 //   - See the code's logs in the trace: [LogHandler].
 //   - Ask for or about the kind of simulation: [InBubble], [OnMachines], [RequireMachines].
 //
-// The names that are not in this index are deprecated.
+// Bubble, Report, Cell and Row are deprecated.
 package simtest
