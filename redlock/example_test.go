@@ -238,7 +238,7 @@ func ExampleWithFencing() {
 	lock := memlock.New(redlock.WithFencing(), redlock.WithClock(fake))
 	defer lock.Close()
 
-	var highest uint64 // kept by the store; package fence does this for SQL, Redis and HTTP
+	var highest uint64 // kept by the store; package fence does this for SQL and HTTP
 	write := func(who string, token redlock.Token) {
 		number, _ := token.Fence()
 		if number < highest {

@@ -64,7 +64,8 @@ func Host(name string, program sim.Workload) sim.Option {
 // certificate. TLS ends before the handler, as at a load balancer, so Request.TLS is nil.
 //
 // If the handler reads or writes a p.Resource, the simulator attributes that to the client that sent the request. So
-// the test detects a lost update even if the client reads in one request and writes in the next.
+// the test detects a lost update even if the client reads in one request and writes in the next. If the handler
+// leaves that to a worker goroutine, pass the worker the request's context.
 func HTTPHost(address string, newHandler func(p *sim.Process) http.Handler) sim.Option {
 	name, port, _ := strings.Cut(address, ":")
 	if newHandler == nil {
