@@ -23,13 +23,13 @@ func Trust(ttl time.Duration, factor int64, buffer time.Duration) time.Duration 
 }
 
 // DriftAllowance returns how much of a TTL a drift factor in parts per billion
-// takes away: ⌈T·f⌉, but never more than T.
+// takes away: that share of ttl, rounded up, but never more than ttl.
 func DriftAllowance(ttl time.Duration, factor int64) time.Duration {
 	return lease.DriftAllowance(ttl, factor)
 }
 
-// DriftFactor is the inverse of DriftAllowance: the smallest factor f, in parts per
-// billion, with T·f at least the allowance. With 10⁹ or more, nothing of the TTL is left.
+// DriftFactor is the inverse of [DriftAllowance]. It returns the smallest factor, in parts per billion, whose share of
+// ttl is at least the allowance. A result of a billion or more means that nothing of the TTL would be left.
 func DriftFactor(ttl, allowance time.Duration) int64 {
 	// This is ⌈allowance·10⁹/ttl⌉. Reached divides without overflow, and rounds up.
 	return clock.Ratio(max(1, int64(ttl)), billion).Reached(max(0, int64(allowance)))

@@ -1,11 +1,11 @@
-// Package memlock is the real lock over a server in memory. Use it in unit tests of
+// Package memlock is the lock of package redlock over a server in memory. Use it in unit tests of
 // code that locks, and in programs that run on a single machine without Redis.
 //
 //	lock := memlock.New()
 //	err := redlock.Do(ctx, lock, "orders", 10*time.Second, work)
 //
 // A test can take the lock away from the code under test, at any moment and
-// without waiting: see Occupy and Lose.
+// without waiting: see [Lock.Occupy] and [Lock.Lose].
 //
 // # Fake time
 //
@@ -19,7 +19,7 @@
 //   - redlock.OncePerTick ignores the lock's clock. Also put the fake clock into its context, with clockwork.AddToContext.
 //   - A call of redlock.OncePerTick that finds its tick taken backs off on that clock, so it blocks until the clock moves.
 //
-// The file fake_time_test.go has a test of each kind to copy.
+// For a test to copy, see "Unit tests" in docs/lock-recipes.md.
 package memlock
 
 import (

@@ -3,7 +3,8 @@
 //
 // A server has strings, hashes, lists, sets, sorted sets and streams, which expire on its own wall clock and suffer
 // the scenario's faults. It has transactions, Lua scripts, pub/sub, blocking commands and client tracking, in RESP2
-// and RESP3. What it lacks fails the test by name; docs/reference/simulated-redis.md names the main gaps.
+// and RESP3. If your code uses a command that is not simulated, the test fails and names that command.
+// docs/reference/simulated-redis.md lists the main gaps.
 package simredis
 
 import (
@@ -13,7 +14,8 @@ import (
 	"driftlock/sim/internal/redis/server"
 )
 
-// New returns the protocol of one node, for bubble.In. It also silences the log of go-redis.
+// New returns one simulated Redis server, in the form that [bubble.In] takes. It also silences the log of go-redis.
+// Tests that use package simtest do not need to call it.
 func New() bubble.Protocol {
 	goredis.DiscardLog()
 	return &protocol{}

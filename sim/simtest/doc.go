@@ -19,8 +19,8 @@
 //
 // The function is the workload. [Check] runs it on several simulated machines at once, called clients, each of which
 // stands for one replica of your service. It does so in many scenarios from the space [sim.Service], in which clocks
-// drift, messages are lost, and machines pause and crash. No real time passes. The test fails with two-holders, and
-// prints a command that replays the failure.
+// drift, messages are lost, and machines pause and crash. No real time passes. The test reports a violation of the
+// invariant two-holders, and prints a command that replays the failure.
 //
 // See [sim.Process] for the ways to say what must hold, and [sim.Space] for the ways to say what can go wrong.
 // docs/tutorial.md walks through a first test, and docs/concepts.md explains the model.
@@ -32,12 +32,14 @@
 //   - [Run] is for a property that you write with rapid.Check. It runs one scenario, which your generators choose.
 //   - [Replay] runs one scenario from a file, as a regression test.
 //
-// To test a lock library, use the ready-made suite in [driftlock/sim/simlock].
+// To test code that takes its lock from another library, such as redislock or redsync, give that library a client from
+// [driftlock/sim/simredis.Client], and mark the protected work with p.Critical, as above. To test the library itself,
+// use the ready-made suite in [driftlock/sim/simlock].
 //
 // # Basic and full simulation
 //
 // By default, the simulator controls what your code gets from p: its clock, its lock and its Redis clients. Package
-// time is fake but never wrong, and net.Dial reaches the real network. This is basic simulation.
+// time shows simulated time without any drift or jumps, and net.Dial reaches the real network. This is basic simulation.
 //
 // Importing [driftlock/sim/simtest/full] turns on full simulation, which runs unmodified code: package time follows
 // each machine's own clocks, TCP is simulated, and the seed decides the order of goroutines. The first build takes
@@ -54,9 +56,11 @@
 //   - Add machines (full simulation): [Users], [LoadBalancer], [Host], [HTTPHost], [driftlock/sim/simpg.Host] for
 //     PostgreSQL, [driftlock/sim/simmysql.Host] for MySQL.
 //   - Run a whole application (full simulation): [Main], [OwnVariables], [Env], [Addresses].
-//   - Use a Redis Cluster client: [RedisCluster].
+//   - Connect to Redis: [driftlock/sim/simredis.Client] for go-redis. In full simulation, any client can dial "A:6379".
+//     A Cluster client also needs [RedisCluster].
 //   - See the code's logs in the trace: [LogHandler].
-//   - Ask for or about the kind of simulation: [InBubble], [OnMachines], [RequireMachines].
+//   - Detect or require full simulation: [OnMachines], [RequireMachines].
+//   - Use goroutines and package time under Replay or sim.Run: [InBubble].
 //
 // Bubble, Report, Cell and Row are deprecated.
 package simtest

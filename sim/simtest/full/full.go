@@ -9,8 +9,8 @@
 // test" gives full simulation without the import.
 //
 // In strict mode, most warnings fail the test. Later releases may add warnings, so a test can start to fail after an
-// upgrade. The environment variable DRIFTLOCK_STRICT overrides the import: 1 limits strict mode to a fixed list of
-// warnings, and 0 turns it off.
+// upgrade. The environment variable DRIFTLOCK_STRICT overrides the import: "all" is the same as the import, 1 limits
+// strict mode to a fixed list of warnings, and 0 turns it off.
 //
 // If the build cannot be repeated exactly, the simulated tests fail with the reason and a command that works, and the
 // other tests run as usual. See docs/machines.md.
