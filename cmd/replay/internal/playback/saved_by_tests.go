@@ -15,7 +15,7 @@ import (
 )
 
 const needsTest = `%s: no client has steps, so what they do is in the code of a test. In the folder of that test:
-%sMoment:  add -v -driftlock.at=9.5s
+%sMoment:  add -v -driftlock.at=WHEN, where WHEN is a time or the number of a step in the trace
 Diff:    add -driftlock.text=a.txt, and b.txt for the other code or scenario. Then: diff a.txt b.txt
 Shrink:  the test shrinks each failure that it finds. To give it more time, move the file away and run: %s`
 
