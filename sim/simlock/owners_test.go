@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -29,7 +30,7 @@ const (
 )
 
 func ownerAdapters() map[string]simlock.Lock {
-	named := map[string]simlock.Lock{}
+	named := map[string]simlock.Lock{"waits-a-ttl": waitingATTL()}
 	for _, m := range []mistake{randomOwner, ownerFromPID, inheritsKey} {
 		named[string(m)] = owned(m)
 	}
@@ -58,6 +59,24 @@ func owned(m mistake) simlock.Lock {
 			return simlock.Lease{Release: release}, run(ctx, acquireScript)
 		}}, nil
 	}}
+}
+
+// waitingATTL takes over a lock only after a whole TTL, as a lock does that watches a record for heartbeats. Its lease has no
+// Deadline, so the test's holder counts from the start of the call, and never trusts such a lease.
+func waitingATTL() simlock.Lock {
+	return around(owned(randomOwner), func(p *sim.Process, acquire acquireFunc) acquireFunc {
+		return func(ctx context.Context) (simlock.Lease, error) {
+			lease, err := acquire(ctx)
+			if err == nil || clock.Sleep(ctx, p.Clock(), 10*time.Second) != nil {
+				return lease, err
+			}
+			return acquire(ctx)
+		}
+	})
+}
+
+func TestRestartedHolderMayWaitATTL(t *testing.T) {
+	run{lock: "waits-a-ttl", properties: simlock.Renewal}.expect(t, true, "renewal held")
 }
 
 func TestOwnerNeedsMoreThanAProcessID(t *testing.T) {
