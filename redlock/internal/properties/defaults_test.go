@@ -209,6 +209,9 @@ func TestEndedCallLeavesNoKey(t *testing.T) {
 			if left := lock.keyTTLs(); len(left) != taken {
 				p.Fatalf("%d servers have the key, and the rival has %d", len(left), taken)
 			}
+			if takesTurns := len(variant) > 0; takesTurns && end != closes {
+				time.Sleep(10 * time.Second) // for so long, a lock with turns listens for pleas
+			}
 			lock.expectNoSubscription()
 		}, variant...))
 	})
