@@ -19,7 +19,7 @@ var samples = map[reflect.Type]reflect.Value{
 	reflect.TypeFor[scenario.Fault]():    reflect.ValueOf(scenario.Fault{Kind: "crash", On: "c1"}),
 }
 
-// fill gives each exported field below v a value that is not zero, unless its tag says that no record has it.
+// fill gives each exported field below v a value that is not zero.
 func fill(v reflect.Value) {
 	if sample, ok := samples[v.Type()]; ok {
 		v.Set(sample)
@@ -28,7 +28,7 @@ func fill(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for field, value := range v.Fields() {
-			if field.IsExported() && field.Tag.Get("json") != "-" {
+			if field.IsExported() {
 				fill(value)
 			}
 		}
@@ -89,6 +89,7 @@ func leavesOf(r *Result) map[string]reflect.Value {
 func filled(change func(*Result)) *Result {
 	r := new(Result)
 	fill(reflect.ValueOf(r).Elem())
+	r.Failures[0].Format = "" // no record has it, because only the process that has found the failure uses it
 	change(r)
 	return r
 }
