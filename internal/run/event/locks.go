@@ -49,6 +49,11 @@ func Refusal(e *history.Event) history.Refusal {
 	return history.Refusal(kinds(1 << history.Refused).must(e).Value)
 }
 
+// NodeTimeout returns how long a client waits for the answers to the request that it has asked.
+func NodeTimeout(e *history.Event) time.Duration {
+	return time.Duration(kinds(1 << history.Asked).must(e).Value)
+}
+
 // LearnsOfLoss reports whether an extend has failed in a way that tells the holder that its lock is gone.
 func LearnsOfLoss(e *history.Event) bool { return e.Kind == history.Unextended && e.Value == 1 }
 

@@ -21,7 +21,7 @@ func LateMessages(h *history.History) (lines []story.Line) {
 		e := &h.All[i]
 		switch {
 		case e.Kind == history.Asked:
-			timeouts[e.Client] = e.Value
+			timeouts[e.Client] = int64(event.NodeTimeout(e))
 			continue
 		case isLockRequest(e):
 			requests[event.MessageOf(e)] = node.OpName(e.Op)
