@@ -191,6 +191,9 @@ func (r *trial) awaitCallers(patience time.Duration) {
 
 // sleep reports whether d has passed before ctx ended.
 func (*trial) sleep(ctx context.Context, d time.Duration) bool {
+	if d <= 0 { // under the race detector, Go can crash in a bubble when a select finds a timer already due
+		return ctx.Err() == nil
+	}
 	select {
 	case <-time.After(d):
 		return true
