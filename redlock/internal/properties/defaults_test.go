@@ -210,7 +210,7 @@ func TestEndedCallLeavesNoKey(t *testing.T) {
 				p.Fatalf("%d servers have the key, and the rival has %d", len(left), taken)
 			}
 			if takesTurns := len(variant) > 0; takesTurns && end != closes {
-				time.Sleep(10 * time.Second) // for so long, a lock with turns listens for pleas
+				time.Sleep(10 * time.Second) // a lock with turns listens for pleas this long after its last call
 			}
 			lock.expectNoSubscription()
 		}, variant...))
