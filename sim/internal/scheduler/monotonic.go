@@ -3,29 +3,16 @@ package scheduler
 import (
 	"sync"
 	"time"
-	"unsafe"
 
 	"driftlock/internal/overlay/hooks"
+	"driftlock/sim/internal/monotonic"
 )
-
-// timeFields is the layout of time.Time in the versions of Go that package overlay knows.
-type timeFields struct {
-	wall     uint64 // a flag, 33 bits of seconds since 1885, 30 bits of nanoseconds
-	mono     int64
-	location *time.Location
-}
 
 // WithMonotonic returns t with its Unix time as a monotonic reading. Then package time compares it with
 // the monotonic clock of a machine, not with the wall clock, unless that machine has another Config.Program.
 // The hooks must be enabled.
 func WithMonotonic(t time.Time, program int) time.Time {
-	const hasMonotonic, from1885To1970 = 1 << 63, 2_682_288_000
-	seconds := uint64(t.Unix() + from1885To1970)
-	if seconds >= 1<<33 {
-		return t
-	}
-	fields := timeFields{hasMonotonic | seconds<<30 | uint64(t.Nanosecond()), t.UnixNano(), standIn(t.Location(), program)}
-	return *(*time.Time)(unsafe.Pointer(&fields))
+	return monotonic.With(t, t.UnixNano(), standIn(t.Location(), program))
 }
 
 type programZone struct {
@@ -50,6 +37,6 @@ func standIn(location *time.Location, program int) *time.Location {
 
 // sharesMonotonic reports whether package time compares t with the machine's monotonic clock.
 func (m *Machine) sharesMonotonic(t time.Time) bool {
-	program := any((*timeFields)(unsafe.Pointer(&t)).location).(hooks.Zone).Program()
+	program := any(monotonic.Location(t)).(hooks.Zone).Program()
 	return t != t.Round(0) && (program == 0 || program == m.Program)
 }
