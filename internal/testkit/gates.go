@@ -7,6 +7,7 @@ package testkit
 
 import (
 	"cmp"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -22,6 +23,20 @@ const ShrinkTime = "RAPID_SHRINKTIME=1h"
 
 // Seed is the default of -rapid.seed for a package that wants the same cases in each run. RAPID_SEED still chooses others.
 func Seed() string { return cmp.Or(os.Getenv("RAPID_SEED"), "1") }
+
+// FixSeed gives rapid the same cases in each run of one test, unless -rapid.seed or RAPID_SEED chooses others. It is
+// for a test of a figure that is measured and not guaranteed, which some rare seed would fail. A property of safety
+// keeps its random seed. The test must not be parallel, because the seed is a flag.
+func FixSeed(t testing.TB) {
+	t.Helper()
+	seed := flag.Lookup("rapid.seed").Value
+	if seed.String() != "0" {
+		return
+	}
+	t.Setenv("RAPID_SEED", "1") // for child processes; it also refuses a parallel test
+	seed.Set("1")
+	t.Cleanup(func() { seed.Set("0") })
+}
 
 // Slow skips a test that takes about a second or more, if only the quick ones are wanted.
 func Slow(t testing.TB) {
