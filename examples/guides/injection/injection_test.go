@@ -65,7 +65,7 @@ func TestValidityIsTheFormula(t *testing.T) {
 }
 
 // TestFactorCoversSteps confirms the factor that tune advises for a drift of 300 ppm and clock steps of 40 ms. It adds the
-// steps itself, because those of a space are never larger than its factor covers. With a factor of 0.005, it fails.
+// steps itself, because no method of a space sets the size of a server's step. With a factor of 0.005, it fails.
 func TestFactorCoversSteps(t *testing.T) {
 	space := sim.Drift(300 * clock.PPM).TTL(5 * time.Second).Factor("0.017")
 	rapid.Check(t, func(rt *rapid.T) {
