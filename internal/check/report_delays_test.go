@@ -16,7 +16,7 @@ import (
 
 const (
 	millisecond = clock.Duration(time.Millisecond)
-	timeoutHint = `Hint: c1's acquire timed out after 50ms.* for a TTL of 10s is 500ms.* set Lock.NodeTimeout`
+	timeoutHint = `Hint: c1's acquire timed out after 50ms.* for a TTL of 10s is 500ms.* set Lock.NodeTimeout.* Lock.GiveUp`
 )
 
 // withLatency returns scenario.Plain for one client, in which each message takes some time.

@@ -9,20 +9,28 @@ import (
 	"testing"
 )
 
-// TestManualHasTheExcuses: docs/reference/rules.md has a row for each excuse that covers an invariant.
+// TestManualHasTheExcuses: docs/reference/rules.md has a row for each excuse that covers an invariant, in the table that
+// says whether the test still fails.
 func TestManualHasTheExcuses(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/rules.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var rows strings.Builder
-	for _, x := range Excuses {
-		if len(x.Invariants) > 0 {
-			fmt.Fprintf(&rows, "| `%s` | %s | %s |\n", x.Name, covered(x), x.Sentence)
+	for heading, excuses := range map[string][]ExcuseRow{
+		"Excuses that still fail a test": Excuses[:PausedSection], // the lock's assumptions come first
+		"Excuses that fail no test":      Excuses[PausedSection:],
+	} {
+		var rows strings.Builder
+		for _, x := range excuses {
+			if len(x.Invariants) > 0 {
+				fmt.Fprintf(&rows, "| `%s` | %s | %s |\n", x.Name, covered(x), x.Sentence)
+			}
 		}
-	}
-	if !strings.Contains(string(page), "---|\n"+rows.String()+"\n") {
-		t.Errorf("docs/reference/rules.md has no table with just these rows:\n%s", &rows)
+		_, section, _ := strings.Cut(string(page), "### "+heading+"\n")
+		section, _, _ = strings.Cut(section, "\n#")
+		if !strings.Contains(section, "---|\n"+rows.String()+"\n") {
+			t.Errorf("the section %q of docs/reference/rules.md has no table with just these rows:\n%s", heading, &rows)
+		}
 	}
 }
 
