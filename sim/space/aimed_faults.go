@@ -54,6 +54,9 @@ func isPause(k scenario.AimedKind) bool { return fault.Aimed(k).Like == fault.Pa
 
 // allows reports whether a class of faults can happen.
 func (sp *Space) allows(class string) bool {
+	if class == "offset" && sp.skewAddsOffsets() {
+		return true
+	}
 	return slices.Contains(sp.classes, class) && !slices.Contains(sp.without, class)
 }
 

@@ -89,7 +89,13 @@ func (d *draft) faults() {
 	if d.withstood {
 		d.withstand()
 	}
+	if d.sp.boundsRates() { // they are drawn all the same, so that rapid's later draws stay as they are
+		d.sc.Faults = slices.DeleteFunc(d.sc.Faults, func(f scenario.Fault) bool { return f.Kind == fault.Rate })
+	}
 }
+
+// boundsRates reports whether the test has set a bound on drift that no fault may exceed.
+func (sp *Space) boundsRates() bool { return len(sp.beyond) == 0 && !sp.asks(fault.Rate) }
 
 // strike draws faults of a class on some machines, all at once or each at its own time.
 func (d *draft) strike(class string, machines []*scenario.Node) {

@@ -25,18 +25,36 @@ func (sp *Space) stillHas(sc, calm scenario.Scenario) bool {
 			calm.Until += was.Recovery - now.Recovery
 		}
 	}
-	isSmallEnough := len(sc.Nodes) <= sp.nodes[1] && len(sc.Clients)-len(sc.Hosts()) <= sp.clients[1]
-	isRuledOut := func(f scenario.Fault) bool { return !sp.allowsFault(&sc, &calm, f) }
-	return isSmallEnough && Contains(*sp, sc, calm) && !slices.ContainsFunc(sc.Faults, isRuledOut) &&
-		sp.allowsNetwork(&sc.Network) && sp.allowsClocks(sc, &calm)
+	isAlias := func(n scenario.Node) bool { return n.Alias != "" }
+	servers := slices.DeleteFunc(slices.Clone(sc.Nodes), isAlias)
+	isSmallEnough := len(servers) <= sp.nodes[1] && len(sc.Clients)-len(sc.Hosts()) <= sp.clients[1]
+	return isSmallEnough && Contains(*sp, sc, calm) && sp.allowsAllBut(sc, calm)
 }
 
-func (sp *Space) allowsFault(sc, calm *scenario.Scenario, f scenario.Fault) bool {
+// allowsAllBut reports whether the setters allow what a scenario has. What they would refuse in the calm scenario too
+// comes from an edit, and so belongs to the space.
+func (sp *Space) allowsAllBut(sc, calm scenario.Scenario) bool {
+	for _, f := range sc.Faults {
+		isAddedByEdit := func(other scenario.Fault) bool { return other.Kind == f.Kind && !sp.allowsFault(&calm, other) }
+		if !sp.allowsFault(&sc, f) && !slices.ContainsFunc(calm.Faults, isAddedByEdit) {
+			return false
+		}
+	}
+	allowsNetwork := sp.allowsNetwork(&sc.Network) || !sp.allowsNetwork(&calm.Network)
+	allowsClocks := sp.allowsClocks(sc) || !sp.allowsClocks(calm)
+	keepsFactor := keeps(sp.factor != "", sc.Lock.Factor, calm.Lock.Factor)
+	return allowsNetwork && allowsClocks && keepsFactor && keeps(sp.buffer != nil, sc.Lock.Buffer, calm.Lock.Buffer)
+}
+
+func (sp *Space) allowsFault(sc *scenario.Scenario, f scenario.Fault) bool {
 	endsProgram := fault.Of(f.Kind).Has(fault.EndsProgram) && !isServer(sc, f.On)
 	switch {
-	case losesData(f.Kind) && sp.withstood > 0:
-		isAddedByEdit := slices.ContainsFunc(calm.Faults, func(other scenario.Fault) bool { return other.Kind == f.Kind })
-		return sp.asksToLose(f.Kind) || isAddedByEdit
+	case losesData(f.Kind) && sp.withstood == 8:
+		return sp.asksToLose(f.Kind)
+	case f.Kind == fault.Rate && sp.boundsRates():
+		return !sp.isBeyondDrift(f)
+	case f.Kind == fault.Rate && sp.skew != nil: // the skew has turned the drift into a fault
+		return true
 	case f.Kind == fault.Pause && sp.pauses != nil:
 		return f.For <= sp.pauses.high
 	case endsProgram && isHost(sc, f.On) && !sp.hostsEnd() && sp.stores[f.On] == "":
@@ -47,6 +65,12 @@ func (sp *Space) allowsFault(sc, calm *scenario.Scenario, f scenario.Fault) bool
 	return sp.allows(f.Kind)
 }
 
+// isBeyondDrift reports whether a fault makes a clock faster or slower than a bound that the test has set allows.
+func (sp *Space) isBeyondDrift(f scenario.Fault) bool {
+	isWithin := f.Rate.Cmp((-sp.bound).Rate()) >= 0 && f.Rate.Cmp(sp.bound.Rate()) <= 0
+	return f.Kind == fault.Rate && sp.boundsRates() && !isWithin
+}
+
 func (sp *Space) allowsNetwork(n *network.Config) bool {
 	allowsCuts := sp.allows("partition") || sp.allows("cut") && sp.nodes[1] > 2
 	return (n.Request.LossPPM+n.Reply.LossPPM == 0 || sp.loss != nil || sp.allows("loss")) &&
@@ -54,12 +78,11 @@ func (sp *Space) allowsNetwork(n *network.Config) bool {
 		(len(n.Rules) == 0 || sp.allows("message")) && (len(n.Cuts) == 0 || allowsCuts)
 }
 
-func (sp *Space) allowsClocks(sc scenario.Scenario, calm *scenario.Scenario) bool {
+func (sp *Space) allowsClocks(sc scenario.Scenario) bool {
 	sc.Faults = nil // they may change a rate by more than the bound
 	drift := clock.Drift(scenario.ClockBound{}.Including(&sc).DriftPPM) * clock.PPM
 	isTooFarOff := func(c scenario.Client) bool {
 		return sp.offset != nil && max(c.Clock.Offset, -c.Clock.Offset) > *sp.offset
 	}
-	return (len(sp.beyond) > 0 || drift < sp.bound+clock.PPM) && !slices.ContainsFunc(sc.Clients, isTooFarOff) &&
-		keeps(sp.factor != "", sc.Lock.Factor, calm.Lock.Factor) && keeps(sp.buffer != nil, sc.Lock.Buffer, calm.Lock.Buffer)
+	return (len(sp.beyond) > 0 || drift < sp.bound+clock.PPM) && !slices.ContainsFunc(sc.Clients, isTooFarOff)
 }

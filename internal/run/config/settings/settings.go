@@ -32,6 +32,18 @@ type Space struct {
 	// Asks reports whether With has added a class of faults.
 	Asks func(class string) bool
 
+	// Asked has the classes that were given to With, and Hosts the names that were given to Hosts.
+	Asked, Hosts []string
+
+	// AsksDrift says that the test has given Drift a bound above 0, even if Calm has removed it since.
+	AsksDrift bool
+
+	// IsBeyondDrift reports whether a fault makes a clock faster or slower than the test's Drift allows.
+	IsBeyondDrift func(scenario.Fault) bool
+
+	// MostNodes and MostClients are the largest numbers of servers and clients that a scenario can have.
+	MostNodes, MostClients int
+
 	// AllowsAimed reports whether a kind of aimed fault can happen.
 	AllowsAimed func(scenario.AimedKind) bool
 

@@ -34,6 +34,9 @@ type baselineSpec struct {
 	// startsLate is true once a rival has waited for its schedule. A holder whose wall clock is behind may be due right at
 	// the start of a run, at a tick that no rival sees.
 	startsLate bool
+
+	// driftFrom is when the clocks begin to drift, if a Skew limits for how long they do. See withDriftAtGrant.
+	driftFrom clock.Duration
 }
 
 // findBaseline returns nil if no client does the work. It tries ever more participants, unless an earlier seed has
@@ -49,7 +52,7 @@ func (v *env) findBaseline(c *baselineSpec) *baseline {
 	for _, f := range options {
 		if b := v.baselineWith(f, c); b != nil {
 			c.participants = f
-			return b
+			return v.withDriftAtGrant(b, *c)
 		}
 	}
 	return nil
@@ -59,7 +62,7 @@ func (v *env) findBaseline(c *baselineSpec) *baseline {
 func (v *env) drawBaseline(c *baselineSpec, holder int) scenario.Scenario {
 	sc := v.runner.Calm(c.clients, holder)
 	sc.Seed = c.seed
-	return sc
+	return v.withDriftFrom(sc, c.driftFrom)
 }
 
 func (v *env) baselineWith(f participants, c *baselineSpec) *baseline {

@@ -55,7 +55,7 @@ func (r *cutResult) holdersLag() clock.Duration {
 	return lagAt(sc.Clients[r.holder].Clock.Rate, max(0, r.stopsAt-from))
 }
 
-// isHoldersDrift recognizes the fault into which a space with Skew turns the rate of a clock. It begins with the run.
+// isHoldersDrift recognizes the fault into which a space with Skew turns the rate of a clock. It begins before the grant.
 func (r *cutResult) isHoldersDrift(f scenario.Fault) bool {
 	return f.Kind == fault.Rate && f.On == r.sc.Clients[r.holder].Name
 }
@@ -70,7 +70,7 @@ func (r *cutResult) stopsSoonerWith(percent int64) (stops, isKnown bool) {
 	speedUp := scenario.Fault{Kind: fault.Rate, On: sc.Clients[r.holder].Name, At: from, For: r.stopsAt - from, Rate: fast}
 	sc.Faults = slices.Clone(sc.Faults)
 	if i := slices.IndexFunc(sc.Faults, r.isHoldersDrift); i >= 0 {
-		sc.Faults[i].For = min(sc.Faults[i].For, from-1)
+		sc.Faults[i].For = min(sc.Faults[i].For, from-1-sc.Faults[i].At)
 	}
 	sc.Faults = append(sc.Faults, speedUp)
 	run := r.runner.Probe(sc, rules.MeasuringOutage)
