@@ -26,11 +26,12 @@ jobs:
           key: go-${{ runner.os }}-${{ steps.go.outputs.go-version }}-${{ github.sha }}
           restore-keys: go-${{ runner.os }}-${{ steps.go.outputs.go-version }}-
       # Without -count=1, go would repeat a cached pass instead of trying new scenarios.
+      # Without -v, it would hide the warnings of a package that passes.
       # The tests import driftlock/sim/simtest/full. Its first build counts towards -timeout, and each search
       # gets a share of the time that is left.
       - name: Test
         shell: bash # with pipefail
-        run: go test -count=1 -timeout 30m ./... 2>&1 | tee test.log
+        run: go test -v -count=1 -timeout 30m ./... 2>&1 | tee test.log
       - uses: actions/cache/save@v4
         if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' }}
         with:
