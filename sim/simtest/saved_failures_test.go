@@ -27,6 +27,18 @@ func init() {
 			}
 		})
 	}
+	subjects["needs a fast clock"] = func(t *testing.T) {
+		space := small().Calm().Drift(100 * clock.PPM).Skew(time.Minute)
+		if os.Getenv("BOUNDED") == "" {
+			space = space.With("rate")
+		}
+		simtest.Check(t, space, func(p *sim.Process) {
+			began := p.TrueTime()
+			if p.Sleep(30*time.Second) == nil && p.TrueTime()-began < 29900*time.Millisecond {
+				p.Fatalf("it woke early")
+			}
+		})
+	}
 	subjects["other figures"] = replayOtherFigures
 	subjects["never renews"] = func(t *testing.T) {
 		if file := os.Getenv("REPLAY"); file != "" {
@@ -120,4 +132,11 @@ func TestSavedFailureSaysThatTheSpaceRulesItOut(t *testing.T) {
 	d.shell("$TEST", "it woke early", "status 1")
 	d.shell("$TEST", "which an earlier run has saved", "!"+note, "status 1")
 	d.shell("PREVENTED=1 $TEST", "which an earlier run has saved", note, "status 1")
+}
+
+func TestSavedFailureWithFastClockSuggestsWallClock(t *testing.T) {
+	d := newDesk(t, "needs a fast clock")
+	d.shell("$TEST", "it woke early", "status 1")
+	d.shell("$TEST", "which an earlier run has saved", "!delete the file", "status 1")
+	d.shell("BOUNDED=1 $TEST", "which an earlier run has saved", `exceeds the bound of Drift.*p.WallClock\(\).*delete the file`, "status 1")
 }

@@ -1,0 +1,172 @@
+package simtest_test
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
+	"driftlock/redlock"
+	"driftlock/sim"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+
+	"github.com/jonboulle/clockwork"
+	"pgregory.net/rapid"
+)
+
+func init() {
+	subjects["setting"] = func(t *testing.T) { settingCases[os.Getenv("CASE")].run(t, os.Getenv("FIXED") != "") }
+}
+
+// A settingTest is what a user gives to Run or Check.
+type settingTest struct {
+	space   sim.Space
+	work    sim.Workload
+	options []sim.Option
+}
+
+// A settingCase is a test with a setting that has no effect, and the fix that its warning names.
+type settingCase struct {
+	settingTest
+	fix     func(*settingTest)
+	warning string
+
+	isSearch      bool // it calls Check, and not Run
+	needsMachines bool
+}
+
+func (c settingCase) run(t *testing.T, isFixed bool) {
+	test := c.settingTest
+	if isFixed {
+		c.fix(&test)
+	}
+	if c.isSearch {
+		simtest.Check(t, test.space, test.work, test.options...)
+		return
+	}
+	rapid.Check(t, func(rt *rapid.T) {
+		simtest.Run(t, rt, simtest.Scenarios(test.space).Draw(rt, "scenario"), test.work, test.options...)
+	})
+}
+
+func inSpace(sp sim.Space) func(*settingTest) { return func(test *settingTest) { test.space = sp } }
+func withWork(w sim.Workload) func(*settingTest) {
+	return func(test *settingTest) { test.work = w }
+}
+
+// visits counts in Redis, and checks the count.
+func visits(p *sim.Process) {
+	n, err := simredis.Client(p, "A").Incr(p.Context(), "visits").Result()
+	if err == nil && n < 1 {
+		p.Fatalf("%d visits", n)
+	}
+	p.Reached("visited")
+}
+
+func datesVisit(p *sim.Process) {
+	p.WallClock().Now()
+	visits(p)
+}
+
+func locksOn(clockOf func(*sim.Process) clockwork.Clock) sim.Workload {
+	return func(p *sim.Process) {
+		p.Witness(overTransport(p, redlock.WithClock(clockOf(p)))).TryAcquire(p.Context(), "k", 10*time.Second)
+		p.Reached("visited")
+	}
+}
+
+var (
+	quiet      = sim.Service().Calm()
+	mustVisit  = []sim.Option{simtest.Sometimes("visited")}
+	visitsIn   = func(sp sim.Space) settingTest { return settingTest{sp, visits, mustVisit} }
+	smallDrift = quiet.Drift(2000 * clock.PPM)
+)
+
+var settingCases = map[string]settingCase{
+	"Calm after Drift": {
+		settingTest: visitsIn(smallDrift.Calm()), fix: inSpace(smallDrift),
+		warning: `Drift did not have its effect in 30 runs: no clock drifted. Calm .* \[unused-setting:Drift\]`,
+	},
+	"Calm after Drift in a search": {
+		settingTest: visitsIn(smallDrift.Calm()), fix: inSpace(smallDrift), isSearch: true,
+		warning: `Drift did not have its effect in 30 runs: no clock drifted`,
+	},
+	"default clock": {
+		settingTest: settingTest{smallDrift, locksOn(func(*sim.Process) clockwork.Clock { return clock.Boottime() }), mustVisit},
+		fix:         withWork(locksOn((*sim.Process).Clock)),
+		warning:     `Drift did not have its effect .* redlock.WithClock\(p.Clock\(\)\)`,
+	},
+	"brief drift": {
+		settingTest: settingTest{smallDrift.Skew(10 * time.Millisecond), datesVisit, mustVisit},
+		fix:         inSpace(smallDrift.Skew(500 * time.Millisecond)),
+		warning:     `The clocks drifted for only \d\.\d % of a run .* Raise Skew`,
+	},
+	"Skew": {
+		settingTest: visitsIn(quiet.Skew(time.Second)), fix: withWork(datesVisit),
+		warning: `Skew did not have its effect .* give p.WallClock\(\) to code`,
+	},
+	"Offsets": {
+		settingTest: visitsIn(quiet.Offsets(time.Second)), fix: withWork(datesVisit), isSearch: true,
+		warning: `Offsets did not have its effect .* give p.WallClock\(\) to code`,
+	},
+	"step": {
+		settingTest: visitsIn(quiet.With("step")), fix: withWork(datesVisit),
+		warning: `With\("step"\) did not have its effect .* give p.WallClock\(\) to code`,
+	},
+	"failover": {
+		settingTest: visitsIn(sim.Tame().ForWorkload().Calm().With("failover")), fix: inSpace(quiet.With("failover")),
+		warning: `With\("failover"\) did not have its effect .* add it with Edit`,
+	},
+	"cut": {
+		settingTest: visitsIn(quiet.With("cut")), fix: inSpace(quiet.With("cut").Nodes(1, 3)), isSearch: true,
+		warning: `With\("cut"\) did not have its effect .* at least three servers`,
+	},
+	"preempt": {
+		settingTest: visitsIn(quiet.With("preempt")), fix: inSpace(quiet),
+		warning: `With\("preempt"\) did not have its effect .* needs full simulation`,
+	},
+	"Pauses": {
+		settingTest: visitsIn(quiet.Pauses(15*time.Second, 20*time.Second).Length(10 * time.Second)),
+		fix:         func(test *settingTest) { test.space = test.space.Length(time.Minute) },
+		warning:     `Pauses did not have its effect .* Raise Length`,
+	},
+	"DoAs": {
+		settingTest: settingTest{quiet, visits, append(mustVisit, sim.DoAs("c8", visits))},
+		fix:         inSpace(quiet.Clients(1, 8)), // although few scenarios have that many
+		warning:     `DoAs\("c8"\) did not have its effect .* no client had that name`,
+	},
+	"Host": {
+		settingTest: settingTest{quiet.With("reset"), visits, append(mustVisit, simtest.Host("api", visits))},
+		fix:         inSpace(quiet.With("reset").Hosts("api")), needsMachines: true,
+		warning: `Host\("api"\) did not have its effect .* Add Hosts\("api"\)`,
+	},
+}
+
+// The warning comes with the slip, goes with the fix, and fails no test.
+func TestUnusedSettingWarns(t *testing.T) {
+	for name, c := range settingCases {
+		t.Run(name, func(t *testing.T) {
+			if c.needsMachines {
+				machines.Need(t)
+			} else {
+				machines.Exclude(t)
+			}
+			d := quickDesk(t, "setting")
+			test := "CASE='" + name + "' DRIFTLOCK_STRICT=all $TEST -rapid.checks="
+			d.shell(test+"30", "Warning: "+c.warning, "status 0")
+			d.shell("FIXED=1 "+test+"30", "!unused-setting", "status 0")
+		})
+	}
+}
+
+func TestUnusedSettingNeedsEnoughRuns(t *testing.T) {
+	d := quickDesk(t, "setting")
+	d.shell("CASE='Calm after Drift' $TEST -rapid.checks=19", "!unused-setting", "status 0")
+}
+
+func TestUnusedSettingCountsAllWorkers(t *testing.T) {
+	d := quickDesk(t, "setting")
+	d.shell("CASE='Calm after Drift in a search' $TEST -rapid.checks=30 -driftlock.workers=2", "did not have its effect in 30 runs")
+}
