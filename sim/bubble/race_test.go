@@ -137,6 +137,7 @@ func TestTrueRaceIsReported(t *testing.T) {
 			all.Go(func() {
 				time.Sleep(time.Second + time.Duration(i)*gap)
 				p.Clock().Now()
+				p.WallClock().Now()
 				p.Transport()
 				p.Scenario()
 				p.Drops("k")
