@@ -22,72 +22,165 @@ type cutResult struct {
 	isDiverted bool           // see divertsRival
 }
 
-// measureCutPoint returns the finding of a cut point, and its result if there is a margin. Last is the result of an earlier
-// cut point, or nil. Known are the findings of other seeds.
-func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, known []finding) (f finding, _ *cutResult) {
-	f = finding{seed: m.spec.seed, ttl: b.ttlAt(a.lastAnswered), alone: b.alone, bareMajority: len(b.unreachableVoters) > 0}
+// measureCutPoint returns the finding of a cut point, and its result if there is a margin. Last is the result of an
+// earlier cut point, or nil. Known are the findings of other seeds.
+//
+// Take a holder that sets a key for 10 s at time 0, trusts it for 9 s, and works for 2 s. Its clock is 0.5 % slow, and
+// the server's is 0.5 % fast. The cut point is the reply to its SET, and the steps find this:
+//
+//  1. changesNothing is skipped, because the grant is the first cut point. It would end the measurement of a later
+//     request that moves neither the lease nor the work, such as a read.
+//  2. measureRival finds that a rival begins at 9.950 s at the earliest, when the key has expired. The holder has
+//     stopped at 2.010 s in that run, but only because nothing has delayed it.
+//  3. reuseHolder finds no other seed that has measured this holder.
+//  4. measureHolder pauses the holder for longer and longer. It never works after 9.045 s, which is its deadline. So
+//     the margin is 9.950 s - 9.045 s = 905 ms.
+//  5. tryOverlap is skipped, because the margin is positive. A holder that trusted the key for all 10 s would work
+//     until 10.050 s, for a margin of -100 ms. This step would then run it together with the rival, to fail the test.
+//  6. keepForLater hands these runs to the searches that follow the measurement.
+func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, known []finding) (finding, *cutResult) {
+	f := m.newFinding(b, a)
+	f.idle = last != nil && m.changesNothing(last, a)
+	if f.idle {
+		return f, nil
+	}
+	r := m.measureRival(&f, b, a)
+	if f.skipReason != ledger.OK {
+		return f, nil
+	}
+	isReused := r.reuseHolder(&f, known)
+	if isReused {
+		return f, r
+	}
+	m.measureHolder(&f, r)
+	if f.isNegative() {
+		f.excused = m.tryOverlap(f, r, known)
+	}
+	m.keepForLater(r)
+	return f, r
+}
+
+// newFinding returns a finding with all that the baseline shows before any trial.
+func (m *measurement) newFinding(b *baseline, a cutPoint) finding {
+	f := finding{seed: m.spec.seed, ttl: b.ttlAt(a.lastAnswered), alone: b.alone}
+	f.bareMajority = len(b.unreachableVoters) > 0
 	if !f.alone && !f.bareMajority {
 		answered, all := b.voters()
 		f.hasSpareVoters, f.hasStandIn = len(all) > 0, answered < len(all)
 	}
-	if last != nil && m.changesNothing(last, a) {
-		f.idle = true
-		return f, nil
-	}
+	return f
+}
+
+// measureRival finds the earliest rival of a holder that is not delayed, and adds it to f. If no margin can be measured
+// against that rival, it sets f.skipReason instead.
+func (m *measurement) measureRival(f *finding, b *baseline, a cutPoint) *cutResult {
 	r, why := m.findLease(b, a)
-	f.skipReason = why
-	if f.skipReason == ledger.NoRivalGetsIn && b.followsUser {
-		f.skipReason = ledger.WaitsForUser
+	if why == ledger.NoRivalGetsIn {
+		why = r.whyNoRivalGetsIn()
 	}
-	if f.skipReason == ledger.NoRivalGetsIn && r.neverExpires() {
-		f.skipReason = ledger.NeverExpires
-	}
-	if f.skipReason != ledger.OK {
-		return f, nil
+	if why != ledger.OK {
+		f.skipReason = why
+		return r
 	}
 	m.reportLongLease(r)
-	if r.firstRival.isStillInside || r.firstRival.lastWorked() > r.horizon() {
+	rival := &r.firstRival
+	holderNeverStops := rival.isStillInside || rival.lastWorked() > r.horizon()
+	if holderNeverStops {
 		f.skipReason = ledger.NoDeadline
-		return f, nil
+		return r
 	}
-	lease := r.firstRival.rivalBegins - r.cut()
-	f.works, f.isPrompt, r.stopsAt = r.firstRival.lastWorked()-r.cut(), r.firstRival.isPrompt, r.firstRival.lastWorked()
+	r.stopsAt = rival.lastWorked()
+	f.works = r.stopsAt - r.cut()
+	f.isPrompt = rival.isPrompt
 	f.rivalWaits = r.firstRival.due > 0 && !r.firstRival.isAtExpiry
-	if i := slices.IndexFunc(known, func(other finding) bool { return other.hasHolderOf(f) }); i >= 0 {
-		same := *known[i].margin
-		same.Is, same.Lease, same.Ending = same.Is+lease-same.Lease, lease, r.firstRival.grantorFault
-		same.In, same.Holder = r.scenarioOf(r.firstRival.trial), b.holder
-		r.noteWait(&same)
-		if same.Is >= 0 { // or the holder must be delayed again, for an overlap
-			f.margin, f.skipReason, f.unmoved = &same, known[i].skipReason, true
-			f.result = known[i].result
-			return f, r
-		}
+	return r
+}
+
+// whyNoRivalGetsIn returns a more exact reason than NoRivalGetsIn, if there is one. That may take another trial.
+func (r *cutResult) whyNoRivalGetsIn() ledger.Reason {
+	if r.followsUser {
+		return ledger.WaitsForUser
 	}
+	neverExpires := r.neverExpires()
+	if neverExpires {
+		return ledger.NeverExpires
+	}
+	return ledger.NoRivalGetsIn
+}
+
+// lease returns for how long after the cut the earliest rival is kept out.
+func (r *cutResult) lease() clock.Duration { return r.firstRival.rivalBegins - r.cut() }
+
+// reuseHolder completes f without any trial, if another seed has shown that no delay makes this holder work later. The
+// margin is then that of the other seed, corrected by the difference between the two leases. It reports false, and
+// leaves f alone, if that margin is negative, because an overlap needs the holder's delays in this seed.
+func (r *cutResult) reuseHolder(f *finding, known []finding) bool {
+	i := slices.IndexFunc(known, func(other finding) bool { return other.hasHolderOf(*f) })
+	if i < 0 {
+		return false
+	}
+	margin := *known[i].margin
+	margin.Is += r.lease() - margin.Lease
+	margin.Lease, margin.Ending = r.lease(), r.firstRival.grantorFault
+	margin.In, margin.Holder = r.scenarioOf(r.firstRival.trial), r.holder
+	r.noteWait(&margin)
+	if margin.Is < 0 {
+		return false
+	}
+	f.margin, f.result, f.skipReason = &margin, known[i].result, known[i].skipReason
+	f.unmoved = true
+	return true
+}
+
+// measureHolder delays the holder until it works as late as it can, and adds the resulting margin to f.
+func (m *measurement) measureHolder(f *finding, r *cutResult) {
 	r.hasTicker = r.hasTicker || r.mayHaveTicker()
-	r.lastWork = r.cutSearch.findLastWork(r.firstRival.trialResult)
+	r.lastWork = r.findLastWork(r.firstRival.trialResult)
 	r.stopsAt = r.lastWork.lastWorked()
+	m.scale, m.lease, m.deadline = r.scale, r.lease(), r.deadline // later cut points begin with these guesses
 	f.unmoved = r.stopsAt == r.firstRival.lastWorked()
-	m.scale, m.lease, m.deadline = r.scale, lease, r.deadline
-	f.margin = &ledger.Margin{
-		Is: r.firstRival.rivalBegins - r.lastWork.lastWorked(), Lease: lease,
-		In: r.scenarioOf(r.lastWork.trial), Holder: b.holder, Ending: r.firstRival.grantorFault,
-		Work: b.work.Name, Unfenced: b.work.unfenced, FromReply: r.lastWork.byLateReplies > 0, ByReplies: r.lastWork.byLateReplies,
-		OwnTTL: b.ownTTL, OwnFactor: b.ownFactor, LacksDeadline: !r.hasShownDeadline(), FollowsRenewal: r.followsRenewal(),
+	f.margin, f.result = r.margin(), r
+	f.skipReason = r.skipReason(f.margin)
+}
+
+// margin returns the time from the holder's latest work to the rival's earliest, with what a report says about it.
+func (r *cutResult) margin() *ledger.Margin {
+	rival, holder := &r.firstRival, &r.lastWork
+	m := &ledger.Margin{
+		Is: rival.rivalBegins - holder.lastWorked(), Lease: r.lease(),
+		In: r.scenarioOf(holder.trial), Holder: r.holder, Ending: rival.grantorFault,
+		Work: r.work.Name, Unfenced: r.work.unfenced,
+		FromReply: holder.byLateReplies > 0, ByReplies: holder.byLateReplies,
+		OwnTTL: r.ownTTL, OwnFactor: r.ownFactor,
+		LacksDeadline: !r.hasShownDeadline(), FollowsRenewal: r.followsRenewal(),
 	}
-	r.noteWait(f.margin)
-	f.margin.EndsLease = r.isRenewal() && r.isAtOnce(r.firstRival.rivalBegins-f.margin.RivalWait) && !f.hasGrantorFault()
-	f.result, f.skipReason = r, r.skipReason(f.margin)
-	if f.isNegative() && f.mayDoWithoutGrantorFault(known) {
-		f.excused = true
-	} else if f.isNegative() && !m.OnlyMargin && !r.provokeOverlap() {
-		f.excused = b.work.unfenced && r.firstRival.rival.pause.For > 0 && r.lastWork.pause() == nil
+	r.noteWait(m)
+	isFreeAtOnce := r.isAtOnce(rival.rivalBegins - m.RivalWait)
+	m.EndsLease = r.isRenewal() && isFreeAtOnce && m.Ending.Kind == ""
+	return m
+}
+
+// tryOverlap tries to turn the negative margin of f into a run that fails. It reports whether the overlap is excused,
+// so that another seed must show it: one that needs no fault of a grantor, or no pause of the rival.
+func (m *measurement) tryOverlap(f finding, r *cutResult, known []finding) (isExcused bool) {
+	if f.mayDoWithoutGrantorFault(known) {
+		return true
 	}
+	if m.OnlyMargin {
+		return false
+	}
+	hasFailed := r.provokeOverlap()
+	onlyRivalIsPaused := r.firstRival.rival.pause.For > 0 && r.lastWork.pause() == nil
+	return !hasFailed && r.work.unfenced && onlyRivalIsPaused
+}
+
+// keepForLater keeps a result as a starting point of the refuter. For the first seed, it also keeps the faults that the
+// search should aim at this lease.
+func (m *measurement) keepForLater(r *cutResult) {
 	m.noteOrigin(r)
 	if !m.OnlyMargin && m.spec.seed == m.firstSeed() {
 		m.followUps = append(m.followUps, r.followUps()...)
 	}
-	return f, r
 }
 
 // followsRenewal reports whether the cut point comes after a renewal, and not after the first grant or a later one.
@@ -138,7 +231,7 @@ func (e *cutSearch) canAfford(scale clock.Duration) bool {
 
 // reportLongLease tells the Runner of a lease that no outage of the search outlasts.
 func (m *measurement) reportLongLease(r *cutResult) {
-	lease := r.firstRival.rivalBegins - r.cut()
+	lease := r.lease()
 	if r.firstRival.isAtExpiry && len(m.Options.LockKeys) == 0 && !m.runner.AimsOutageOf(lease) {
 		m.runner.FoundLease(lease)
 	}
@@ -303,7 +396,7 @@ func (r *cutResult) provokeOverlap() bool {
 		trials = append(trials, r.lateRivals(natural, r.firstRival.rivalBegins+r.precision())...)
 	}
 	trials = append(trials, r.punctualRivals(natural)...)
-	lease := r.firstRival.rivalBegins - r.cut()
+	lease := r.lease()
 	if r.lastWork.byLateReplies > lease { // the holder may begin only when the rival is done
 		trials = append(trials, natural.withDelaysUpTo(lease*3/4))
 	}
