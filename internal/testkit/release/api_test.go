@@ -21,6 +21,7 @@ var behindAlias = []string{"./sim/bubble.In", "./sim/bubble.Keys", "./sim/bubble
 
 func TestExportedNames(t *testing.T) {
 	eachRelease(t, func(t *testing.T, released tree) {
+		needRecent(t, released.commit()) // each release has kept the names of the one before
 		for _, dir := range importable {
 			for _, change := range apidiff.ModuleChanges(released.api(t, dir), current.api(t, dir)).Changes {
 				name, how, _ := strings.Cut(change.Message, ": changed from ")

@@ -49,6 +49,7 @@ var correctExamples = []struct {
 	{"6ebe3d35", "examples", "./guides/mutex", "^Test(SlowClock|SilentServer|DeletedKeys|Drift|Sweep)$", false},
 	{"6ebe3d35", "examples", "./guides/mutex -short", "^TestLock$", true},
 	{"cdc40b55", "examples", "./guides/lease", "^TestMargin$", false},
+	{"59fd829a", "examples", "./guides/injection", ".", false},
 }
 
 // TestExamples runs the correct tests among the examples of a release, on today's simulator.

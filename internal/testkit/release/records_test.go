@@ -38,6 +38,9 @@ func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 		{"0dfaf381", "Failed-*", 1, "FAIL", "stuck-action"},
 		{"0dfaf381", "Gated-*", 1, "FAIL", "idle-action"},
 		{"6ebe3d35", "UnseenKey-*", 0, "PASS", "unseen-key"},
+		{"59fd829a", "Paused-*", 0, "PASS", "734 scenarios"},
+		{"59fd829a", "Unpaused-*", 0, "PASS", "no-margin:job"},
+		{"59fd829a", "Skew-*", 0, "PASS", "872 scenarios"},
 	} {
 		t.Run(c.release+"/"+c.files, func(t *testing.T) {
 			files := glob(t, recordsOf(c.release)+"/TestRecord"+c.files+".jsonl")
