@@ -28,12 +28,12 @@ func (sp *Space) stillHas(sc, calm scenario.Scenario) bool {
 	isAlias := func(n scenario.Node) bool { return n.Alias != "" }
 	servers := slices.DeleteFunc(slices.Clone(sc.Nodes), isAlias)
 	isSmallEnough := len(servers) <= sp.nodes[1] && len(sc.Clients)-len(sc.Hosts()) <= sp.clients[1]
-	return isSmallEnough && Contains(*sp, sc, calm) && sp.allowsAllBut(sc, calm)
+	return isSmallEnough && Contains(*sp, sc, calm) && sp.settersAllow(sc, calm)
 }
 
-// allowsAllBut reports whether the setters allow what a scenario has. What they would refuse in the calm scenario too
+// settersAllow reports whether the setters allow what a scenario has. What they would refuse in the calm scenario too
 // comes from an edit, and so belongs to the space.
-func (sp *Space) allowsAllBut(sc, calm scenario.Scenario) bool {
+func (sp *Space) settersAllow(sc, calm scenario.Scenario) bool {
 	for _, f := range sc.Faults {
 		isAddedByEdit := func(other scenario.Fault) bool { return other.Kind == f.Kind && !sp.allowsFault(&calm, other) }
 		if !sp.allowsFault(&sc, f) && !slices.ContainsFunc(calm.Faults, isAddedByEdit) {
