@@ -54,7 +54,7 @@ func (f *scenariosFlags) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if f.view.html != "" && len(chosen) > 1 {
-		return errors.New("--html draws one run: use replay run NAME --html FILE")
+		return errors.New("--html renders one run: use replay run NAME --html FILE")
 	}
 	listed := len(args) == 0 && !f.all && !f.print
 	if isTextList := len(args) == 0 && !f.print && !f.view.json; isTextList {

@@ -25,7 +25,7 @@ func TestSearchFindsTheBoundaryOfItsSettings(t *testing.T) {
 
 func TestRefusedSettingsNameWhatWorks(t *testing.T) {
 	for line, want := range map[string]string{
-		"search --space tame --factor 0.02": "--space handover, or change each scenario after it is drawn, as with " +
+		"search --space tame --factor 0.02": "--space handover, or change each scenario after it is generated, as with " +
 			"--set lock.factor=0.02",
 		"search --factor 0.01,0.02":  "replay tune --factor 0.01,0.02",
 		"search --factor 1":          "must be from 0 to below 1",
@@ -123,7 +123,7 @@ func TestSeedInPlaceOfACommand(t *testing.T) {
 		expect(t, line, 2, self()+" "+want+" ")
 		expect(t, want+" --print", 0)
 	}
-	expect(t, "-rapid.seed=42", 2, "repeats the search of a test")
+	expect(t, "-rapid.seed=42", 2, "reproduces the search of a test")
 	expect(t, "serch", 2, "unknown command")
 	expect(t, "run --seed 9 --print", 0, "this is handover:9")
 }

@@ -36,8 +36,8 @@ func (s Space) With(settings Settings) (Space, error) {
 		return s, nil
 	}
 	if s.Name != DefaultSpace {
-		return s, fmt.Errorf("the space %s draws its own factor, clocks and TTL, so it does not take %s. "+
-			"Use --space %s, or change each scenario after it is drawn, as with %s",
+		return s, fmt.Errorf("the space %s generates its own factor, clocks and TTL, so it does not take %s. "+
+			"Use --space %s, or change each scenario after it is generated, as with %s",
 			s.Name, cmdline.Join(settings.Args()...), DefaultSpace, cmdline.Join(settings.AsSet()...))
 	}
 	h, err := defaultHandover.with(settings)

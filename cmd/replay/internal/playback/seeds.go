@@ -18,7 +18,7 @@ import (
 )
 
 // AboutRapidsSeed is for a user who gives replay what rapid has printed.
-const AboutRapidsSeed = "a -rapid.seed repeats the search of a test, and replay cannot use it: " +
+const AboutRapidsSeed = "a -rapid.seed reproduces the search of a test, and replay cannot use it: " +
 	`use the test's line "Replay", or its "Rerun"`
 
 // drawn is the two parts of SPACE:SEED.
@@ -58,7 +58,7 @@ func inRecord(file string, seed uint64) (sc scenario.Scenario, err error) {
 			return f.Scenario, f.Scenario.Check()
 		}
 	}
-	return sc, fmt.Errorf("%s has no scenario for seed %d. To draw it again: replay %s",
+	return sc, fmt.Errorf("%s has no scenario for seed %d. To generate it again: replay %s",
 		file, seed, cmdline.Join(record.Plan.RunArgs(seed)...))
 }
 
