@@ -43,7 +43,7 @@ func TestProgressBeyondTheRun(t *testing.T) {
 		"faults": `[{"kind":"crash","on":"c1","at":"10ms"},{"kind":"step","on":"A","at":"100ms","by":"-1h"}]`,
 		"live":   `{"from":"200ms"}`,
 	})
-	if !v.OK() || !strings.Contains(strings.Join(v.Warnings, "\n"), "progress is not judged: it may take 1h0m55s") {
+	if !v.OK() || !strings.Contains(strings.Join(v.Warnings, "\n"), "progress is not checked: it may take 1h0m55s") {
 		t.Error(v.Violations, v.Warnings)
 	}
 }

@@ -63,7 +63,7 @@ func TestHandlerMustRun(t *testing.T) {
 
 func TestWarningOfASilentWait(t *testing.T) {
 	onMachines(t)
-	for timeout, want := range map[time.Duration]string{-1: `waits for good.*"GET k".*\[silent-wait\]`, time.Second: "!Warning"} {
+	for timeout, want := range map[time.Duration]string{-1: `waits forever.*"GET k".*\[silent-wait\]`, time.Second: "!Warning"} {
 		check(t, sim.Service().Calm().With("silence"), 0, func(p *sim.Process) {
 			rdb := redis.NewClient(&redis.Options{Addr: "A:6379", ReadTimeout: timeout})
 			go rdb.Get(p.Context(), "k")

@@ -101,7 +101,7 @@ func needsVotes(needed int) sim.Workload {
 func TestSurvivors(t *testing.T) {
 	onMachines(t)
 	three := inMemory().Clients(3, 3).With("restart").Recovery(time.Minute)
-	const notTried = `a peer that crashes for good .*\(Survivors\)`
+	const notTried = `a peer that crashes permanently .*\(Survivors\)`
 	check(t, three, 0, needsVotes(3)).passes(t, notTried)
 	aimedOnly(t, three.Survivors(2), needsVotes(3)).fails(t, `c\d crashed for good as a GET at \S+ from \S+ was sent to it`)
 	check(t, three.Survivors(2), 30, needsVotes(2)).passes(t, "!"+notTried)

@@ -103,7 +103,7 @@ func TestChecksReadRedis(t *testing.T) {
 				p.Fatalf("%v", err)
 			}
 		})
-	}).passes(t, "!not judged")
+	}).passes(t, "!gave no result")
 	if read["check"] == 0 || read["clean-up"] == 0 {
 		t.Errorf("reads: %v", read)
 	}

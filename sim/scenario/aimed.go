@@ -83,7 +83,7 @@ func (c *checker) aimed() {
 		c.fields(kind.Name, kind.Fields, setField{"for", a.For != 0})
 		c.oneOf("on", a.On, c.names[:len(c.Clients)])
 		if c.isUser(a.On) && kind.StrikesProgram() {
-			c.problem("kind", "%s: %s is a user, so faults strike only its requests", kind.Name, a.On)
+			c.problem("kind", "%s: %s is a user, so faults can be injected only into its requests", kind.Name, a.On)
 		}
 		within(c, "from", a.From, 0, clock.Duration(c.Last()))
 		within(c, "for", a.For, 0, MaxSpan)

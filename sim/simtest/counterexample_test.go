@@ -44,7 +44,7 @@ func (m *module) counterexamples() {
 		m.Errorf("the clock that the test sets is wrong:\n%s", out)
 	}
 	out = m.test("TestTTLInClosure", false)
-	m.wants(out, `the code keeps the TTL that rapid has drawn`)
+	m.wants(out, `the code keeps the TTL that rapid has generated`)
 	rerun := strings.TrimSuffix(rerunLine.FindStringSubmatch(out)[1], "yours")
 	m.wants(m.again(rerun), `Moment: +add -driftlock.at=`)
 	m.wants(m.again(rerun+"-driftlock.at=500ms"), `At true time 500ms`, `c\d +trusts "k"`)

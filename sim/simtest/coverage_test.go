@@ -31,11 +31,11 @@ func TestShowedNothing(t *testing.T) {
 	}{
 		{sp, late, nil, `simtest.LockKeys("lock:orders")`},
 		{sp, late, []sim.Option{LockKeys("locks:*")}, `no client held a key that matches LockKeys("locks:*")`},
-		{sp, func(p *sim.Process) { book(p, p.Context()) }, nil, `no write to p.Resource("ledger") could be judged`},
+		{sp, func(p *sim.Process) { book(p, p.Context()) }, nil, `no write to p.Resource("ledger") could be checked`},
 		{sp, func(p *sim.Process) { p.Critical("k")() }, nil, "no critical section took any time"},
 		{sp, func(p *sim.Process) { p.Sleep(700 * time.Hour); book(p, p.Context()) }, nil, "a longer Length"},
 		{sp, func(*sim.Process) {}, []sim.Option{ForCorrectness()}, "no write to pause"},
-		{sp.Clients(1, 1), bill, nil, "had no rival"},
+		{sp.Clients(1, 1), bill, nil, "had no other client"},
 		{sp, ownKey, []sim.Option{LockKeys("lock:*")}, "must lock the same key"},
 	} {
 		c, f := searchedIn(t, test.sp, test.w, 20, test.opts...)
@@ -79,7 +79,7 @@ func TestCoverageCounts(t *testing.T) {
 	got := oneLine(summaryOf(&c))
 	for _, want := range []string{
 		"2 grants, of which 1 reached their deadline", "contention in 1 scenarios; clock drift in 0", " 1 writes",
-		"struck a holder: pause=1 Not tried: restarts, shutdowns and recovery after faults (sim.Service) these faults on a holder: suspend, a client's crash,",
+		"affected a holder: pause=1 Not tried: restarts, shutdowns and recovery after faults (sim.Service) these faults on a holder: suspend, a client's crash,",
 		"a step of its clock,", "a step of a server's clock", "simtest.ForCorrectness",
 	} {
 		if !strings.Contains(got, want) {

@@ -12,7 +12,8 @@ import (
 	"driftlock/sim/page"
 )
 
-var htmlFlag = flag.String(cmdline.PictureFlag, "", "draw the run in which a test fails as a page for the browser in this `file`; in a folder, a page for each test")
+var htmlFlag = flag.String(cmdline.PictureFlag, "",
+	"write an HTML report of the failed run to this `file`; if it is a folder, write a report for each test")
 
 // outputs has the pictures and traces that this process has written, and for which test.
 var outputs = struct {

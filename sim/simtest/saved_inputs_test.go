@@ -53,7 +53,7 @@ const savedSubject = "testdata/driftlock/TestSubject.json"
 func TestLargeValueIsSavedAndOpened(t *testing.T) {
 	testkit.Thorough(t)
 	d := newDesk(t, "upload")
-	d.shell("$TEST -rapid.shrinktime=1ms; wc -c "+savedSubject, "!may not repeat", `\b\d{4} `+savedSubject)
+	d.shell("$TEST -rapid.shrinktime=1ms; wc -c "+savedSubject, "!may not reproduce", `\b\d{4} `+savedSubject)
 	d.shell("DRIFTLOCK_SCENARIO="+savedSubject+" $TEST", "failed in testdata", "Note: this cause was saved", "!Note:.*Note:", "status 1")
 }
 

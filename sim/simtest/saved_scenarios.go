@@ -28,7 +28,7 @@ func chosenFile() string { return cmp.Or(failFileFlag.scenario, os.Getenv(cmdlin
 // warnOfOldVariables tells those who set the variables of an earlier release what to do instead.
 var warnOfOldVariables = sync.OnceFunc(func() {
 	for _, old := range []struct{ name, instead string }{
-		{"DRIFTLOCK_RECORD", "the saved scenario repeats the run; use DRIFTLOCK_SCENARIO=FILE"},
+		{"DRIFTLOCK_RECORD", "the saved scenario reproduces the run; use DRIFTLOCK_SCENARIO=FILE"},
 		{"DRIFTLOCK_STOP", "run the Debug line of the report, with DRIFTLOCK_BREAK=STEP"},
 	} {
 		if os.Getenv(old.name) != "" {
@@ -78,7 +78,7 @@ type savedFile struct {
 }
 
 // errTooLarge is the error for a scenario that could not be opened again.
-var errTooLarge = fmt.Errorf("its file would have more than %d MB: draw fewer inputs", input.MaxSize>>20)
+var errTooLarge = fmt.Errorf("its file would have more than %d MB: generate fewer inputs", input.MaxSize>>20)
 
 // fileText returns the text of a scenario's file. If that would be too large to open, it lacks the printed values of the
 // inputs, and rapid's draws.

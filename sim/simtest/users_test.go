@@ -105,11 +105,11 @@ func TestScenarioSparesItsUsers(t *testing.T) {
 	}
 	const second = clock.Duration(time.Second)
 	for want, edit := range map[string]func(*sim.Scenario){
-		"":                         func(sc *sim.Scenario) { sc.Aimed = []scenario.Aimed{{Kind: scenario.LostReply, On: "u1"}} },
-		`set "host" too`:           func(sc *sim.Scenario) { sc.Clients[2].Host = false },
-		"only fault is a reset":    func(sc *sim.Scenario) { sc.Faults = []scenario.Fault{{Kind: fault.Pause, On: "u1", For: second}} },
-		"strike only its requests": func(sc *sim.Scenario) { sc.Aimed = []scenario.Aimed{{Kind: scenario.CrashAfter, On: "u1"}} },
-		"preempt: u1 is a user":    func(sc *sim.Scenario) { sc.Aimed = []scenario.Aimed{{Kind: fault.Preempt, On: "u1"}} },
+		"":                                func(sc *sim.Scenario) { sc.Aimed = []scenario.Aimed{{Kind: scenario.LostReply, On: "u1"}} },
+		`set "host" too`:                  func(sc *sim.Scenario) { sc.Clients[2].Host = false },
+		"only fault is a reset":           func(sc *sim.Scenario) { sc.Faults = []scenario.Fault{{Kind: fault.Pause, On: "u1", For: second}} },
+		"injected only into its requests": func(sc *sim.Scenario) { sc.Aimed = []scenario.Aimed{{Kind: scenario.CrashAfter, On: "u1"}} },
+		"preempt: u1 is a user":           func(sc *sim.Scenario) { sc.Aimed = []scenario.Aimed{{Kind: fault.Preempt, On: "u1"}} },
 	} {
 		if err := withUser(edit); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("want %q, got %v", want, err)

@@ -25,7 +25,7 @@ func starvation(c *Checker) {
 		why = fmt.Sprintf("it may take %v, and the run ends before that", time.Duration(bound).Round(time.Second))
 	}
 	if why != "" {
-		c.Warnings = append(c.Warnings, "progress is not judged: "+why)
+		c.Warnings = append(c.Warnings, "progress is not checked: "+why)
 		return
 	}
 	for i := range c.h.All {

@@ -85,8 +85,9 @@ type Failure struct {
 }
 
 // ErrOtherEntries is the problem of shards that have not split the same search.
-var ErrOtherEntries = errors.New("the calm runs of the shards differ, so they have not split the same aimed faults among them. " +
-	"Does the test draw something at random before Check, or depend on its machine?")
+var ErrOtherEntries = errors.New("the fault-free runs of the shards differ, " +
+	"so they have not split the same aimed faults among them. " +
+	"Does the test generate something at random before Check, or depend on its machine?")
 
 // Fits reports whether another shard has split the same search.
 func (r *Result) Fits(other *Result) bool {

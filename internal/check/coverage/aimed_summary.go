@@ -28,7 +28,7 @@ func (c *Coverage) aimedCoverage() (r prose.Remarks) {
 	r.AddIf(len(places) > 0, "places at which a goroutine was preempted: %d", len(places))
 	outages, deploys := c.triedDrills(ledger.ServiceOutage), c.triedDrills(ledger.Deploy)
 	r.AddIf(outages+deploys > 0, "runs with an outage of all dependencies: %d; with a deploy: %d", outages, deploys)
-	r.AddIf(c.RivalReruns > 0, "reruns with a rival where work outlasted a key: %d", c.RivalReruns)
+	r.AddIf(c.RivalReruns > 0, "reruns with a competing client where work outlasted a key: %d", c.RivalReruns)
 	return r
 }
 
@@ -67,7 +67,7 @@ func (c *Coverage) skippedFaults() (r prose.Remarks) {
 	deep, ruledOut := distinct(skipped(ledger.TooDeep), targetOf), distinct(skipped(ledger.RuledOut), func(e *ledger.Entry) string { return e.Fault })
 	r.AddIf(len(deep) > 0, "faults at calls that the code makes only after %d other faults: %s", c.Ledger.Depth(), prose.Some(deep))
 	r.AddIf(len(ruledOut) > 0, "aimed faults that the space rules out: %s", prose.Some(ruledOut))
-	r.AddIf(c.LacksRivalReruns, "a rival in each further run in which work outlasted a key")
+	r.AddIf(c.LacksRivalReruns, "a competing client in each further run in which work outlasted a key")
 	return append(r, distinct(skipped(ledger.NotAsked), func(e *ledger.Entry) string { return fault.Aimed(e.Fault).OptIn })...)
 }
 

@@ -66,7 +66,7 @@ func (c *Coverage) isRefuted(w Warning) bool {
 func (t Test) WhyNoFix(o *outcome.Outcome) (why string, err error) {
 	if expects(o, scenario.WrongOwner, scenario.StaleWrite) && len(o.Verdict.Leases) == 0 {
 		if e := t.Evidence(o); len(e.Candidates) > 0 && len(t.Config.LockKeys) == 0 {
-			return "", errors.New("it can no longer be judged, because no lock is known. " + e.suggestion())
+			return "", errors.New("it can no longer be checked, because no lock is known. " + e.suggestion())
 		}
 	}
 	if missed := MissedCheck(o); missed != nil {

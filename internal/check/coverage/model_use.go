@@ -23,7 +23,7 @@ func (c *Coverage) modelWarnings() (w Warnings) {
 		"No read was compared with the model, so it could not fail. Call Saw with a call that has returned model.Done.")
 	w.addIf(sum.Judged > 0 && sum.Writes > 0 && sum.Seen == 0, rules.UnseenWrites,
 		"None of %d reads has seen a value that the test had written, so the model has checked only the initial values. "+
-			"Do writes and reads of stored data succeed? Do they use the same few IDs, drawn with simtest.Input?", sum.Judged)
+			"Do writes and reads of stored data succeed? Do they use the same few IDs, generated with simtest.Input?", sum.Judged)
 	w.addIf(sum.StaleFor > 0 && sum.Seen > 0 && sum.Expired == 0, rules.UnjudgedModel,
 		"No read came more than StaleFor(%v) after a write, so a value that stays stale for ever would pass. "+
 			"Read in an action of simtest.Repeat, and give the space a longer Length or none.", sum.StaleFor)

@@ -42,11 +42,12 @@ func (j Judge) ExcusesSilence(o *outcome.Outcome) bool {
 	if o.HasMismatchedTTL() {
 		return true
 	}
-	where, cure := "when a connection went silent for good", ""
+	where, cure := "when a connection went silent forever", ""
 	if o.History != nil && len(o.History.Strikes) > 0 {
 		where, cure = "when "+o.History.Strikes[len(o.History.Strikes)-1].Says(), DeadlineAdvice(o)
 	}
-	text := fmt.Sprintf("A run has failed: %s.%s%s", report.Title(o, where), prose.If(cure != "", " To cure it, "+cure+"."), j.howToSee())
+	advice := prose.If(cure != "", " To fix it, "+cure+".")
+	text := fmt.Sprintf("A run has failed: %s.%s%s", report.Title(o, where), advice, j.howToSee())
 	j.account.Warn(coverage.Warning{Name: rules.FailsInSilence, Text: text})
 	return true
 }
@@ -83,5 +84,5 @@ func (j Judge) silentWait(o *outcome.Outcome) string {
 		return ""
 	}
 	advice := DeadlineAdvice(o)
-	return prose.If(advice != "", "A request waits for good, so "+advice+".")
+	return prose.If(advice != "", "A request waits forever, so "+advice+".")
 }

@@ -53,7 +53,7 @@ func repeatedCauses(o *outcome.Outcome, why *explain.Explanation) (texts []strin
 			kinds := []scenario.AimedKind{fault.LateRequest, fault.LostRequest, fault.LateReply, fault.LostReply}
 			return a.Says() == cause && slices.Contains(kinds, a.Kind)
 		})
-		text := fmt.Sprintf("%s has struck %d times", subject, times)
+		text := fmt.Sprintf("%s was injected %d times", subject, times)
 		texts = append(texts, text+prose.If(isOfNetwork, ", as it can in one outage"))
 	}
 	return texts

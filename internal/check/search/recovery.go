@@ -198,7 +198,8 @@ func (s *Search) outlastsCalm(sc scenario.Scenario, probes int) (failure *outcom
 		}
 		failure = experiment.Try(sc)
 		if failure.Notes.Programs == nil {
-			text := fmt.Sprintf("A suspicion of %s could not be confirmed, because a run with a calm time of %s did not get to its end: %s.",
+			text := fmt.Sprintf("A suspicion of %s could not be confirmed, "+
+				"because a run with a recovery period of %s did not get to its end: %s.",
 				short.Finding.Name, scenario.Span(sc.Service.Recovery), short.Finding.Text)
 			s.Coverage.Warn(coverage.Warning{Name: rules.UnjudgedCheck, About: short.Finding.About, Text: text})
 			return nil, true

@@ -195,7 +195,7 @@ func (s *Source) Undrawn(pinned drawn.Inputs) string {
 		case in.IsSequence():
 			return in.On + " no longer calls simtest.Repeat"
 		default:
-			return fmt.Sprintf("%s no longer draws %q", cmp.Or(in.On, "the code"), in.Label)
+			return fmt.Sprintf("%s no longer generates %q", cmp.Or(in.On, "the code"), in.Label)
 		}
 	}
 	return ""

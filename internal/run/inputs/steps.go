@@ -102,7 +102,7 @@ func (step *Step) Begin(now clock.Duration) (end func(now clock.Duration)) {
 		step.phase.Store(ended)
 		for _, saved := range step.Args {
 			if step.count(saved.Label) == 0 {
-				s.undrawn = append(s.undrawn, fmt.Sprintf("the action %q no longer draws %q", step.Name, saved.Label))
+				s.undrawn = append(s.undrawn, fmt.Sprintf("the action %q no longer generates %q", step.Name, saved.Label))
 			}
 		}
 	}

@@ -207,7 +207,7 @@ func saveFailure(t *testing.T, seed int) (file string) {
 	}
 	out, _ := runEdited(t, folder, "", flags...)
 	files, _ := filepath.Glob(filepath.Join(folder, "testdata/driftlock/*/*.json"))
-	if len(files) != 1 || strings.Contains(out, "may not repeat") {
+	if len(files) != 1 || strings.Contains(out, "may not reproduce") {
 		t.Fatalf("seed %d has saved %q:\n%s", seed, files, out)
 	}
 	return files[0]
