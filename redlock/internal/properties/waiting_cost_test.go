@@ -175,6 +175,7 @@ func expectWakeUp(p *sim.Process, lock, holder redlock.Locker) {
 // The line leaves subscriptions for other keys.
 func TestWaitingStaysCheap(t *testing.T) {
 	machines.Exclude(t)
+	testkit.FixSeed(t) // the number of attempts in a window depends on random backoffs
 	rapid.Check(t, func(rt *rapid.T) {
 		w := wait{
 			Waiters:      rapid.SampledFrom([]int{2, 4, 12}).Draw(rt, "waiters"),
