@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"driftlock/redlock"
 
 	"github.com/jonboulle/clockwork"
+	"pgregory.net/rapid"
 )
 
 // A shiftedClock is ahead of real time. If that changes, the clock jumps, as after a pause of the
@@ -53,24 +55,64 @@ func TestWatchRenews(t *testing.T) {
 	})
 }
 
-// TestOutageIsNoPause: the last backoff lasts until the deadline, and a real timer is always a little late.
-func TestOutageIsNoPause(t *testing.T) {
-	t.Parallel()
+// A lateClock has timers that fire late, as real ones do.
+type lateClock struct {
+	clockwork.Clock
+	by time.Duration
+}
+
+type lateTimer struct {
+	clockwork.Timer
+	by time.Duration
+}
+
+func (c lateClock) AfterFunc(d time.Duration, f func()) clockwork.Timer {
+	return lateTimer{c.Clock.AfterFunc(d+c.by, f), c.by}
+}
+
+func (t lateTimer) Reset(d time.Duration) bool { return t.Timer.Reset(d + t.by) }
+
+// lossInOutage returns why a watch ends whose server is down. Meanwhile runs while the watch does.
+func lossInOutage(t *testing.T, ttl time.Duration, meanwhile func(), options ...redlock.Option) (cause string) {
 	inBubble(t, func(t *testing.T) {
-		c := &shiftedClock{Clock: clockwork.NewRealClock()}
-		l, nodes := newLock(t, 1, redlock.WithClock(c))
-		token := acquire(t, l, 10*time.Second)
-		held, stop := redlock.Watch(t.Context(), l, "k", token, 10*time.Second)
+		l, nodes := newLock(t, 1, options...)
+		held, stop := redlock.Watch(t.Context(), l, "k", acquire(t, l, ttl), ttl)
 		defer stop()
 		nodes.set(down)
-		time.Sleep(token.Remaining() - 1)
-		synctest.Wait()
-		c.ahead.Store(int64(ms))
+		meanwhile()
 		<-held.Done()
-		if text := context.Cause(held).Error(); strings.Contains(text, "paused") || !strings.Contains(text, "refused") {
-			t.Error(text)
+		cause = context.Cause(held).Error()
+	})
+	return cause
+}
+
+// TestOutageIsNoPause: the last backoffs end at the deadline or just before it, and a real timer is always a little late.
+func TestOutageIsNoPause(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(rt *rapid.T) {
+		ttl := time.Duration(rapid.IntRange(200, 3000).Draw(rt, "TTL in ms")) * ms
+		late := lateClock{clockwork.NewRealClock(), time.Duration(rapid.IntRange(1, 20).Draw(rt, "late by ms")) * ms}
+		random := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 1))
+		cause := lossInOutage(t, ttl, func() {}, redlock.WithClock(late), redlock.WithRand(random.Uint64))
+		if strings.Contains(cause, "paused") || !strings.Contains(cause, "refused") {
+			rt.Fatal(cause)
 		}
 	})
+}
+
+// TestPauseAfterAFailedRenewalIsNamed: the outage might have ended in time, had the process not been paused.
+func TestPauseAfterAFailedRenewalIsNamed(t *testing.T) {
+	t.Parallel()
+	c := newShiftedClock(0)
+	pause := func() {
+		time.Sleep(4 * time.Second)
+		synctest.Wait()
+		c.ahead.Store(int64(time.Minute))
+	}
+	cause := lossInOutage(t, 10*time.Second, pause, redlock.WithClock(c))
+	if !strings.Contains(cause, "paused") || !strings.Contains(cause, "refused") {
+		t.Error(cause)
+	}
 }
 
 // TestWatchNoticesLoss: whatever goes wrong, the holder's context ends in time and its cause
