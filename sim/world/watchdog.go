@@ -95,10 +95,24 @@ func (d *watchdog) watch(done <-chan struct{}) error {
 			}
 		}
 		if s.length > d.patience && !debugger.IsAttached() {
-			err := fmt.Errorf("%w (%s)%s", ErrStuck, mayWait, d.advice())
-			return callsite.WithStacks(err, strings.Join(Stacks(stuck), "\n\n"))
+			stacks := Stacks(stuck)
+			err := fmt.Errorf("%w (%s)%s%s", ErrStuck, mayWait, d.advice(), ifLockSubscribes(stacks))
+			return callsite.WithStacks(err, strings.Join(stacks, "\n\n"))
 		}
 	}
+}
+
+// ifLockSubscribes returns advice if a subscription of package redlock waits for a mutex, and otherwise "". go-redis
+// holds that mutex while it reconnects. On the simulator's clock, the lock does not subscribe through go-redis.
+func ifLockSubscribes(stacks []string) string {
+	for _, stack := range stacks {
+		waitsForMutex := strings.Contains(stack, "sync.(*Mutex).Lock(")
+		if waitsForMutex && strings.Contains(stack, "driftlock/redlock.(*redisNode).subscribe") {
+			return ". A subscription of the lock waits for a mutex of go-redis: build the lock with " +
+				"redlock.WithClock(p.Clock()), or use full simulation"
+		}
+	}
+	return ""
 }
 
 // asleep reports whether a goroutine belongs to this run and is in time.Sleep.
