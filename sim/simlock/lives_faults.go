@@ -144,7 +144,7 @@ func (c *client) isDisturbed(asked, ends time.Duration) bool {
 	byMessage := func(a scenario.Aimed) bool {
 		isSlight := 0 < a.For && a.For <= c.lock.inScenario(slightDelay)
 		hasStruckRelease := c.endings().hasReleaseBetween(time.Duration(a.From), asked)
-		isHarmless := isSlight && hasStruckRelease && recovers
+		isHarmless := isSlight && hasStruckRelease && (recovers || c.outlastsSlowRelease)
 		return time.Duration(a.From) <= ends && !isHarmless
 	}
 	return slices.ContainsFunc(sc.Faults, byFault) || slices.ContainsFunc(sc.Network.Cuts, byCut) ||

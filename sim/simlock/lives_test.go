@@ -212,6 +212,8 @@ func watchdogAdapters() map[string]simlock.Lock {
 		"known-elsewhere": known, "accepted-elsewhere": accepted,
 		"limits-hold-late": noticingLate(withWatchdog(limitsHold)),
 		"stops-unnoticed":  noticingLate(withWatchdog(stopsHalfway)),
+		"ends-unpromised":  promisingLess(withWatchdog(slowReleaseEnds)),
+		"sound-unpromised": promisingLess(withWatchdog(soundWatchdog)),
 	}
 	for _, m := range []mistake{soundWatchdog, releaseGivesUp, closeIsSilent, limitsHold} {
 		named[string(m)] = withWatchdog(m)
@@ -220,6 +222,11 @@ func watchdogAdapters() map[string]simlock.Lock {
 		named[string(m.mistake)] = withWatchdog(m.mistake)
 	}
 	return named
+}
+
+func promisingLess(lock simlock.Lock) simlock.Lock {
+	lock.SurvivesFailedRenewal = false
+	return lock
 }
 
 // noticingLate returns a lock that signals each loss eight TTLs after its deadline, and says so.
@@ -253,7 +260,7 @@ func findMistakesInLives(t *testing.T, seed int) {
 }
 
 func passSafeLives(t *testing.T, seed int) {
-	for _, lock := range []mistake{soundWatchdog, "host", "never", "no-deadline"} {
+	for _, lock := range []mistake{soundWatchdog, "sound-unpromised", "host", "never", "no-deadline"} {
 		t.Run(string(lock), func(t *testing.T) { livesOf(lock, seed).expect(t, true, "lives held", "!Note:", "!Warning") })
 	}
 	t.Run("election", func(t *testing.T) {
@@ -285,6 +292,17 @@ func TestLivesShrinkAndReplay(t *testing.T) {
 	r.expect(t, false, stillRefused)
 	r.lock = string(soundWatchdog)
 	r.expect(t, true, "passes now")
+}
+
+func TestSlowReleaseIsNoExcuseInStrictMode(t *testing.T) {
+	const lost = "goroutine 2 of c1 loses the lock .* no fault has disturbed that lease"
+	r := livesOf("ends-unpromised", 1)
+	r.folder, r.gate = t.TempDir(), "1"
+	r.expect(t, true, "lives held")
+	r.gate = "all"
+	r.expect(t, false, lost, "lives failed")
+	r.gate = "0"
+	r.expect(t, false, "which an earlier run has saved", lost)
 }
 
 func TestAdapterThatDropsALateGrant(t *testing.T) {
