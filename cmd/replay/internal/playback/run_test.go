@@ -41,7 +41,7 @@ func TestSavedFailureThatPasses(t *testing.T) {
 		lockedBy bool
 		want     string
 	}{
-		"fixed":          {bug: new(true), want: "The saved failure is fixed"},
+		"no record":      {bug: new(true), want: "shows a fix only if its test had no workload"},
 		"needs its test": {bug: new(true), lockedBy: true, want: "only that test can show"},
 		"intended":       {bug: new(false), want: "expected to break, but it held"},
 		"unmarked":       {want: "expected to break, but it held"},
