@@ -15,7 +15,7 @@ func TestPassOfAFileFromAnotherPlatformShowsNoFix(t *testing.T) {
 		rerun  = "DRIFTLOCK_SCENARIO=" + savedSubject + " " + search
 		caveat = `passes now.* But it was found with go1.9 mips, and this is go1\..* shows no fix`
 	)
-	d.shell(rerun, "passes now", "!found with", "status 0")
+	d.shell(rerun, "passes now", "(?s)edited.*package.*variable.*OwnVariables", "!found with", "status 0")
 	d.shell(`sed -i.old 's/"replay_test": "[^"]*"/"replay_test": "go1.9 mips"/' `+savedSubject, "status 0")
 	d.shell(rerun, caveat, "status 0")
 	d.shell(search, caveat, "status 0")
