@@ -11,7 +11,7 @@ const databaseTests = repository + "/internal/testkit/databases"
 // the same run in a small one.
 func measurePostgres() error {
 	const module = repository + "/examples/postgres"
-	os.Setenv("DRIFTLOCK_STRICT", "0") // the example imports simtest/full, whose gate would add runs
+	os.Setenv("DRIFTLOCK_STRICT", "0") // the example imports simtest/full, whose strict mode would add runs
 	if err := compareTests(module, ".", "TestVersionWithFake", "TestVersion", "-rapid.checks=100"); err != nil {
 		return err
 	}

@@ -23,9 +23,9 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 	if err != nil {
 		return err
 	}
-	var gate rules.Gate
+	var strictness rules.Strictness
 	strict := cmp.Or(os.Getenv("DRIFTLOCK_STRICT"), "0")
-	if err := gate.Set(strict); err != nil {
+	if err := strictness.Set(strict); err != nil {
 		return fmt.Errorf("DRIFTLOCK_STRICT=%s: %w", strict, err)
 	}
 	var allGaps []string
@@ -38,7 +38,7 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 		if gaps != "" {
 			allGaps = append(allGaps, name+": "+gaps)
 		}
-		record.Result.SetGate(gate)
+		record.Result.SetStrictness(strictness)
 		failed = printCheck(prose(cmd), record) || failed
 		if err := saveFailures(prose(cmd), f.out, record); err != nil {
 			return err

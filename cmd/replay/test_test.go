@@ -70,7 +70,7 @@ func TestSavedPreemptionRecursAfterLinesHaveMoved(t *testing.T) {
 	sh(rerun, 1, "taken twice", "quota.go:20")
 }
 
-func TestWarningsAreShownAndGate(t *testing.T) {
+func TestWarningsAreShownAndFailAStrictTest(t *testing.T) {
 	sh := newService(t)
 	const test = "go tool replay test -run TestIdle ./..."
 	if out := sh(test, 0, "TestIdle: passed, but", "[no-evidence]"); strings.Contains(out, "searching") {

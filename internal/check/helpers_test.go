@@ -38,12 +38,12 @@ func service(faults ...scenario.Fault) scenario.Scenario {
 }
 
 func newJudge(t *testing.T, w sim.Workload, options ...sim.Option) judge.Judge {
-	return newGatedJudge(t, rules.NoGate, w, options...)
+	return newJudgeUnder(t, rules.NotStrict, w, options...)
 }
 
-func newGatedJudge(t *testing.T, gate rules.Gate, w sim.Workload, options ...sim.Option) judge.Judge {
+func newJudgeUnder(t *testing.T, strictness rules.Strictness, w sim.Workload, options ...sim.Option) judge.Judge {
 	options = append(options, simtest.InBubble(t))
-	j := judge.New(judge.Case{Test: t, Workload: w, Options: options, Gate: gate, CauseOf: diagnosis.CauseOf})
+	j := judge.New(judge.Case{Test: t, Workload: w, Options: options, Strictness: strictness, CauseOf: diagnosis.CauseOf})
 	t.Cleanup(j.Close)
 	return j
 }
@@ -105,10 +105,10 @@ func newSearch(t *testing.T, sp sim.Space, w sim.Workload, options ...sim.Option
 	return search.New(newJudge(t, w, options...), sp.Hosts(world.RulesOf(options...).Hosts...), search.Config{})
 }
 
-// checkGated is check with the full gate.
-func checkGated(t *testing.T, sp sim.Space, random uint64, w sim.Workload, options ...sim.Option) result {
+// checkStrictly is check in strict mode.
+func checkStrictly(t *testing.T, sp sim.Space, random uint64, w sim.Workload, options ...sim.Option) result {
 	t.Helper()
-	j := newGatedJudge(t, rules.FullGate, w, options...)
+	j := newJudgeUnder(t, rules.StrictAll, w, options...)
 	return finish(t, search.New(j, sp.Hosts(j.Config().Hosts...), search.Config{}), random)
 }
 
@@ -129,7 +129,7 @@ func finish(t *testing.T, s *search.Search, random uint64) result {
 		return diagnose(t, s, o)
 	}
 	record := checkjob.Record{Shard: job.Whole, Finished: true, Result: checkjob.Result{Space: "test", Coverage: &s.Coverage}}
-	record.Result.SetGate(s.Judge().Gate())
+	record.Result.SetStrictness(s.Judge().Strictness())
 	v := checkjob.Decide(&record)
 	if v.Status != checkjob.Passed {
 		return result{verdict: v.Status, text: strings.Join(v.Reports, "\n")}
@@ -149,7 +149,7 @@ func (r result) passes(t *testing.T, patterns ...string) {
 	says(t, r.text, patterns...)
 }
 
-// isRejected checks that a user's test would fail although no run has: by a gate, a margin or a lack of evidence.
+// isRejected checks that a user's test would fail although no run has: by a warning, a margin or a lack of evidence.
 func (r result) isRejected(t *testing.T, patterns ...string) {
 	t.Helper()
 	r.hasVerdict(t, checkjob.Failed)

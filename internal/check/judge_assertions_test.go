@@ -108,7 +108,7 @@ func TestLateAssertionWarns(t *testing.T) {
 			t.Errorf("%s: failure %v, want a pass with %d warnings:\n%v", name, o.Failure, c.warnings, account.Seen)
 		}
 		for _, w := range account.Seen {
-			if w.Gates(rules.FullGate) || !text.MatchString(w.Text) {
+			if w.FailsUnder(rules.StrictAll) || !text.MatchString(w.Text) {
 				t.Errorf("%s: %+v", name, w)
 			}
 		}

@@ -51,7 +51,7 @@ func TestHoldsWarnsOfWhatIsUnchecked(t *testing.T) {
 		var names []rules.Warning
 		for _, w := range account.Seen {
 			names = append(names, w.Name)
-			if w.Gates(rules.FullGate) {
+			if w.FailsUnder(rules.StrictAll) {
 				t.Errorf("%s: %s fails a test", name, w.Name)
 			}
 		}

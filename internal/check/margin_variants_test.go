@@ -76,9 +76,9 @@ func TestVariantsBeyondTheCapAreCounted(t *testing.T) {
 }
 
 // Release 9284850c measured three names, so a strict test that passed with it must not fail by a later one.
-func TestOnlyEarlyVariantsGate(t *testing.T) {
+func TestOnlyEarlyVariantsFailAStrictTest(t *testing.T) {
 	thorough(t)
-	for odd, gates := range map[int]bool{3: true, 4: false} {
+	for odd, fails := range map[int]bool{3: true, 4: false} {
 		s := measured(t, numberedJobs(4, func(p *sim.Process, n int, name string) {
 			holding(p, name, time.Second, func(left func() time.Duration) {
 				if n == odd { // it never looks at the clock again
@@ -92,7 +92,8 @@ func TestOnlyEarlyVariantsGate(t *testing.T) {
 		}))
 		s.Coverage.MinMargin = new(second / 2)
 		got := s.Coverage.Warnings()
-		if len(got) == 0 || slices.ContainsFunc(got, func(w coverage.Warning) bool { return w.Gates(rules.FixedGate) }) != gates {
+		failsTest := func(w coverage.Warning) bool { return w.FailsUnder(rules.StrictFixed) }
+		if len(got) == 0 || slices.ContainsFunc(got, failsTest) != fails {
 			t.Errorf("job-%d writes too late, and the warnings are\n%v", odd, got)
 		}
 	}

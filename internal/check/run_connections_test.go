@@ -67,5 +67,6 @@ func TestSilentConnectionTimesOut(t *testing.T) {
 			}()
 		}
 	})
-	checkGated(t, oneClient().Durable().With("silence"), 0, sender, collector).passes(t, "but it did after 16m", "!no-evidence")
+	r := checkStrictly(t, oneClient().Durable().With("silence"), 0, sender, collector)
+	r.passes(t, "but it did after 16m", "!no-evidence")
 }

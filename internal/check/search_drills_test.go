@@ -84,19 +84,20 @@ func TestDeployJustAfterAnAction(t *testing.T) {
 func TestDrillsAreFewAndInsideTheSpace(t *testing.T) {
 	onMachines(t)
 	for name, c := range map[string]struct {
-		gate             rules.Gate
+		strictness       rules.Strictness
 		sp               sim.Space
 		outages, deploys int // runs, also those with probes
 	}{
-		"full gate":    {rules.FullGate, durable(), 16, 14},
-		"fixed gate":   {rules.FixedGate, durable(), 0, 0},
-		"no partition": {rules.FullGate, durable().Without("partition"), 0, 14},
-		"no restart":   {rules.FullGate, durable().Without("restart"), 16, 0},
-		"short":        {rules.FullGate, durable().Length(20 * time.Second), 16, 0},
+		"strict mode":  {rules.StrictAll, durable(), 16, 14},
+		"strict 1":     {rules.StrictFixed, durable(), 0, 0},
+		"no partition": {rules.StrictAll, durable().Without("partition"), 0, 14},
+		"no restart":   {rules.StrictAll, durable().Without("restart"), 16, 0},
+		"short":        {rules.StrictAll, durable().Length(20 * time.Second), 16, 0},
 	} {
 		var outages, deploys int
 		isOver := false
-		j := watched(newGatedJudge(t, c.gate, breaker(0), shopUsers(asksFor("a", "b", "c", "d"))...), func(sc sim.Scenario) {
+		users := shopUsers(asksFor("a", "b", "c", "d"))
+		j := watched(newJudgeUnder(t, c.strictness, breaker(0), users...), func(sc sim.Scenario) {
 			isOver = isOver || len(sc.Aimed) > 0 && sc.Aimed[0].Kind == fault.CrashAfter
 			if isDrill(sc) {
 				outages, deploys = outages+len(sc.Network.Cuts), deploys+min(len(sc.Faults), 1)
@@ -112,7 +113,7 @@ func TestDrillsAreFewAndInsideTheSpace(t *testing.T) {
 func TestCheapFaultsComeFirst(t *testing.T) {
 	t.Parallel()
 	var order []string
-	j := watched(newGatedJudge(t, rules.FullGate, everyTenSeconds(5*time.Second)), func(sc sim.Scenario) {
+	j := watched(newJudgeUnder(t, rules.StrictAll, everyTenSeconds(5*time.Second)), func(sc sim.Scenario) {
 		switch {
 		case isDrill(sc):
 			order = append(order, "drill")
@@ -153,7 +154,7 @@ func TestLeaderMustWorkAgain(t *testing.T) {
 
 // briefOf returns the short summary of the first runs of a search that passes.
 func briefOf(t *testing.T, runs int, sp sim.Space, w sim.Workload, options ...sim.Option) result {
-	j := newGatedJudge(t, rules.FullGate, w, options...)
+	j := newJudgeUnder(t, rules.StrictAll, w, options...)
 	s := search.New(j, sp.Hosts(j.Config().Hosts...), search.Config{})
 	o := s.Aim(func() bool { return s.Coverage.Aimed < runs })
 	return result{failed: o != nil, text: s.Coverage.Brief("test")}

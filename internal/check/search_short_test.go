@@ -48,7 +48,7 @@ func TestShortSearchMeasuresTheMargin(t *testing.T) {
 			s := searchShortly(t, shard)
 			isMeasured = isMeasured || s.Coverage.Ledger.Least(ledger.Measured) != nil
 			for _, w := range s.Coverage.Warnings() {
-				if w.Gates(rules.FixedGate) {
+				if w.FailsUnder(rules.StrictFixed) {
 					t.Errorf("shard %v would fail in strict mode: %s", shard, w.Text)
 				}
 			}

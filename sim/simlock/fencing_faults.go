@@ -16,16 +16,17 @@ func (l Lock) fencingFaults() [faultCount]addFault {
 	const idle = 40 * 24 * time.Hour // such a step stands for a lock that is seldom used
 	back := max(time.Hour, 100*l.TTL)
 	faults := l.allFaults()
-	faults[briefPause] = l.atNextRequest(fault.PauseAfterReply, 2*beat)
-	faults[longPause] = l.atNextRequest(fault.PauseAfterReply, healed-pivot)
+	faults[briefPause] = l.atNextRequest(fault.PauseAfterReply, 2*quarterTTL)
+	faults[longPause] = l.atNextRequest(fault.PauseAfterReply, healed-raceTime)
 	faults[suspended] = adding(scenario.Fault{
-		Kind: fault.Suspend, On: "c1", At: l.beforePivot() + clock.Duration(l.roundTrip()), For: l.inScenario(healed - pivot),
+		Kind: fault.Suspend, On: "c1", At: l.beforeRace() + clock.Duration(l.roundTrip()),
+		For: l.inScenario(healed - raceTime),
 	})
 	faults[clocksGoBack] = l.steppingAllClocks(-back)
 	faults[clocksGoAhead] = l.steppingAllClocks(idle)
 	faults[clocksGoAheadAndBack] = l.steppingAllClocks(idle, -idle-back)
 	if l.Servers >= 3 {
-		faults[partition] = l.partitionAtPivot
+		faults[partition] = l.partitionAtRace
 	}
 	return faults
 }
@@ -34,7 +35,7 @@ func (l Lock) fencingFaults() [faultCount]addFault {
 func (l Lock) steppingAllClocks(steps ...time.Duration) addFault {
 	return func(sc *sim.Scenario) {
 		for i, by := range steps {
-			at := l.inScenario(livesBegin - percent(len(steps)-i)*2*beat)
+			at := l.inScenario(livesBegin - percent(len(steps)-i)*2*quarterTTL)
 			for _, machine := range slices.Concat([]string{"c1", "c2"}, l.serverNames(), sc.Hosts()) {
 				sc.Faults = append(sc.Faults, scenario.Fault{Kind: fault.Step, On: machine, At: at, By: clock.Duration(by)})
 			}
@@ -42,11 +43,11 @@ func (l Lock) steppingAllClocks(steps ...time.Duration) addFault {
 	}
 }
 
-// partitionAtPivot leaves c1 only the minority that moveMajority takes from c2.
-func (l Lock) partitionAtPivot(sc *sim.Scenario) {
+// partitionAtRace leaves c1 only the minority that moveMajority takes from c2.
+func (l Lock) partitionAtRace(sc *sim.Scenario) {
 	kept := l.minority(sc, 2)
 	lost := slices.DeleteFunc(l.serverNames(), func(name string) bool { return slices.Contains(kept, name) })
-	l.refuse(sc, "c1", lost, l.beforePivot(), healed-pivot)
+	l.refuse(sc, "c1", lost, l.beforeRace(), healed-raceTime)
 }
 
 // delayFaults moves the faults of a scenario to a later round trip.
@@ -66,7 +67,7 @@ func delayFaults(sc *sim.Scenario, by clock.Duration) {
 // while c2 takes tokens from B and C. Then c1 reaches only A and C, and c2 only A and B. So a token that only C knows is
 // missing from the next grant.
 func (l Lock) moveMajority(sc *sim.Scenario) {
-	const from, moves = oneTTL + beat + beat/4, pivot - oneTTL
+	const from, moves = oneTTL + quarterTTL + quarterTTL/4, raceTime - oneTTL
 	l.refuse(sc, "c2", l.minority(sc, 0), l.inScenario(from), moves-from)
 	l.refuse(sc, "c1", l.minority(sc, 1), l.inScenario(moves), livesEnd-moves)
 	l.refuse(sc, "c2", l.minority(sc, 2), l.inScenario(moves), livesEnd-moves)

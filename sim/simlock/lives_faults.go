@@ -25,20 +25,20 @@ const refusing, silently = true, false
 // a fault of the network, the server keeps such a lock until TCP gives up, and no client can help that.
 func (l Lock) hasSessions() bool { return l.Session || len(world.RulesOf(l.Options...).Stores) > 0 }
 
-// beforePivot is when a fault begins that strikes the requests of the pivot.
-func (l Lock) beforePivot() clock.Duration {
-	return l.inScenario(pivot) - clock.Duration(l.roundTrip()/4)
+// beforeRace is when a fault begins that strikes the requests made at raceTime.
+func (l Lock) beforeRace() clock.Duration {
+	return l.inScenario(raceTime) - clock.Duration(l.roundTrip()/4)
 }
 
-// afterPivot is when the calls of the pivot have returned, and no successor has asked yet.
-func (l Lock) afterPivot() clock.Duration { return l.inScenario(pivot) + l.inScenario(promptly)/2 }
+// afterRace is when the calls made at raceTime have returned, and no successor has asked yet.
+func (l Lock) afterRace() clock.Duration { return l.inScenario(raceTime) + l.inScenario(promptly)/2 }
 
 func adding(faults ...scenario.Fault) addFault {
 	return func(sc *sim.Scenario) { sc.Faults = append(sc.Faults, faults...) }
 }
 
-func (l Lock) crashAfterPivot() []scenario.Fault {
-	return l.closingSessions(scenario.Fault{Kind: fault.Crash, On: "c1", At: l.afterPivot()})
+func (l Lock) crashAfterRace() []scenario.Fault {
+	return l.closingSessions(scenario.Fault{Kind: fault.Crash, On: "c1", At: l.afterRace()})
 }
 
 // closingSessions returns the faults of a crash that leaves no session of the client open.
@@ -49,35 +49,35 @@ func (l Lock) closingSessions(crash scenario.Fault) []scenario.Fault {
 	return []scenario.Fault{crash}
 }
 
-func (l Lock) lossAfterPivot() scenario.Fault {
-	loss := l.loss("c1", pivot, healed)
-	loss.At = l.afterPivot()
+func (l Lock) lossAfterRace() scenario.Fault {
+	loss := l.loss("c1", raceTime, healed)
+	loss.At = l.afterRace()
 	return loss
 }
 
 func (l Lock) errorsUntil(end percent) addFault {
-	return func(sc *sim.Scenario) { failRequests(sc, l.beforePivot(), l.inScenario(end)-l.beforePivot()) }
+	return func(sc *sim.Scenario) { failRequests(sc, l.beforeRace(), l.inScenario(end)-l.beforeRace()) }
 }
 
 func (l Lock) silenceUntil(end percent) addFault {
 	return func(sc *sim.Scenario) {
 		all := append(l.serverNames(), sc.Hosts()...)
 		sc.Network.Cuts = []network.Cut{{
-			From: []string{"c1"}, To: all, At: l.beforePivot(), For: l.inScenario(end - pivot),
+			From: []string{"c1"}, To: all, At: l.beforeRace(), For: l.inScenario(end - raceTime),
 		}}
 	}
 }
 
 func (l Lock) atNextRequest(kind scenario.AimedKind, delay percent) addFault {
 	return func(sc *sim.Scenario) {
-		sc.Aimed = []scenario.Aimed{{Kind: kind, On: "c1", From: l.beforePivot(), For: l.inScenario(delay)}}
+		sc.Aimed = []scenario.Aimed{{Kind: kind, On: "c1", From: l.beforeRace(), For: l.inScenario(delay)}}
 	}
 }
 
 func (l Lock) cutFromOneServer(length percent, refuses bool) addFault {
 	return func(sc *sim.Scenario) {
 		sc.Network.Cuts = []network.Cut{{
-			From: []string{"c1"}, To: l.pickServers(sc, 1), At: l.beforePivot(), For: l.inScenario(length), Refuse: refuses,
+			From: []string{"c1"}, To: l.pickServers(sc, 1), At: l.beforeRace(), For: l.inScenario(length), Refuse: refuses,
 		}}
 	}
 }

@@ -297,11 +297,11 @@ func TestLivesShrinkAndReplay(t *testing.T) {
 func TestSlowReleaseIsNoExcuseInStrictMode(t *testing.T) {
 	const lost = "goroutine 2 of c1 loses the lock .* no fault has disturbed that lease"
 	r := livesOf("ends-unpromised", 1)
-	r.folder, r.gate = t.TempDir(), "1"
+	r.folder, r.strictness = t.TempDir(), "1"
 	r.expect(t, true, "lives held")
-	r.gate = "all"
+	r.strictness = "all"
 	r.expect(t, false, lost, "lives failed")
-	r.gate = "0"
+	r.strictness = "0"
 	r.expect(t, false, "which an earlier run has saved", lost)
 }
 

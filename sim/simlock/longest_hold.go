@@ -8,10 +8,10 @@ package simlock
 // that polls. The call waits for some TTLs, because some locks take a lease over only after watching it for a TTL.
 func (l Lock) longestHold() experiment {
 	const held, wait, when = 20 * oneTTL, 3 * oneTTL, "during a hold of twenty TTLs"
-	const asks = oneTTL + held - wait - beat
+	const asks = oneTTL + held - wait - quarterTTL
 	toNotice := min(percent(l.NoticesWithin/l.duration(1))+1, held) // even with Never, AutoRenews promises no silent end
 	owner := func(c *client) {
-		if h, err := c.acquire(beat); err == nil {
+		if h, err := c.acquire(quarterTTL); err == nil {
 			h.keepAlone(held+toNotice, when)
 			h.release()
 		}

@@ -26,13 +26,13 @@ type Plan = job.CheckPlan
 
 // A Result is what some shards have shown.
 type Result struct {
-	Space     string             `json:"space"`
-	Seeds     []uint64           `json:"seeds"` // each shard may have drawn its own
-	Coverage  *coverage.Coverage `json:"coverage"`
-	Failures  []Failure          `json:"failures,omitempty"`
-	HasBudget bool               `json:"has_budget,omitzero"` // of time, so the search goes on after a failure
-	IsStrict  bool               `json:"strict,omitzero"`     // a warning fails the test
-	GatesAll  bool               `json:"strict_all,omitzero"` // also one that only rules.FullGate has
+	Space       string             `json:"space"`
+	Seeds       []uint64           `json:"seeds"` // each shard may have drawn its own
+	Coverage    *coverage.Coverage `json:"coverage"`
+	Failures    []Failure          `json:"failures,omitempty"`
+	HasBudget   bool               `json:"has_budget,omitzero"` // of time, so the search goes on after a failure
+	IsStrict    bool               `json:"strict,omitzero"`     // a warning fails the test
+	IsStrictAll bool               `json:"strict_all,omitzero"` // also one that only rules.StrictAll has
 
 	// Shares is among how many processes the search was split, and Searched how many of those shares were searched to their
 	// end. Records of release 295bd392 have neither.
@@ -43,21 +43,21 @@ type Result struct {
 	Problem string `json:"problem,omitzero"`
 }
 
-// Gate returns the strictest of any shard.
-func (r *Result) Gate() rules.Gate {
+// Strictness returns the strictest of any shard.
+func (r *Result) Strictness() rules.Strictness {
 	switch {
-	case r.GatesAll:
-		return rules.FullGate
+	case r.IsStrictAll:
+		return rules.StrictAll
 	case r.IsStrict:
-		return rules.FixedGate
+		return rules.StrictFixed
 	}
-	return rules.NoGate
+	return rules.NotStrict
 }
 
-// SetGate makes the gate at least as strict as another.
-func (r *Result) SetGate(g rules.Gate) {
-	r.IsStrict = r.IsStrict || g >= rules.FixedGate
-	r.GatesAll = r.GatesAll || g == rules.FullGate
+// SetStrictness raises the strictness to at least s.
+func (r *Result) SetStrictness(s rules.Strictness) {
+	r.IsStrict = r.IsStrict || s >= rules.StrictFixed
+	r.IsStrictAll = r.IsStrictAll || s == rules.StrictAll
 }
 
 type resultFields Result
@@ -109,7 +109,7 @@ func (r *Result) Add(other *Result) {
 		r.Problem = ErrOtherEntries.Error()
 	}
 	r.HasBudget = r.HasBudget || other.HasBudget
-	r.SetGate(other.Gate())
+	r.SetStrictness(other.Strictness())
 	r.Shares += other.Shares
 	r.Searched += other.Searched
 	r.Problem = max(r.Problem, other.Problem)

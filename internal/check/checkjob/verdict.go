@@ -62,7 +62,7 @@ func Decide(record *Record) Verdict {
 	if err := covered.Err(r.Source()); err != nil {
 		return failed(err.Error())
 	}
-	v := Gate(covered.Warnings(), r.Gate(), r.Source())
+	v := DecideWarnings(covered.Warnings(), r.Strictness(), r.Source())
 	if v.Status == Passed {
 		v.Brief = covered.Brief(r.Source())
 		v.Summary, v.IsWeak = covered.Summary(r.Source()), covered.Weak()
@@ -70,18 +70,18 @@ func Decide(record *Record) Verdict {
 	return v
 }
 
-// Gate is the last step of Decide. It is all that the replay of one file needs, once that has passed.
-func Gate(warnings coverage.Warnings, gate rules.Gate, source string) Verdict {
+// DecideWarnings is the last step of Decide. It is all that the replay of one file needs, once that has passed.
+func DecideWarnings(warnings coverage.Warnings, strictness rules.Strictness, source string) Verdict {
 	var allowances []string
 	for _, w := range warnings {
-		if allowance := strconv.Quote(w.Allowance()); w.Gates(gate) && !slices.Contains(allowances, allowance) {
+		if allowance := strconv.Quote(w.Allowance()); w.FailsUnder(strictness) && !slices.Contains(allowances, allowance) {
 			allowances = append(allowances, allowance)
 		}
 	}
 	if len(allowances) > 0 {
 		v := failed(fmt.Sprintf("no run has failed (%s), but a warning fails the test\n%v\n"+
 			"If that is intended, pass the option simtest.AllowWarnings(%s).", source, warnings, strings.Join(allowances, ", ")))
-		first := warnings[slices.IndexFunc(warnings, func(w coverage.Warning) bool { return w.Gates(gate) })]
+		first := warnings[slices.IndexFunc(warnings, func(w coverage.Warning) bool { return w.FailsUnder(strictness) })]
 		v.Reason += fmt.Sprintf(". Warning: %s [%s]", first.Text, first.Allowance())
 		return v
 	}

@@ -90,7 +90,8 @@ func TestDecide(t *testing.T) {
 
 func TestReasonNamesTheWarningThatFailsTheTest(t *testing.T) {
 	warnings := coverage.Warnings{{Name: rules.BusyLoop, Text: "A rare loop.", ByChance: true}, {Name: rules.BusyLoop, Text: "A loop."}}
-	if v := Gate(warnings, rules.FixedGate, "seed 1"); !strings.HasSuffix(v.Reason, "Warning: A loop. [busy-loop]") {
+	v := DecideWarnings(warnings, rules.StrictFixed, "seed 1")
+	if !strings.HasSuffix(v.Reason, "Warning: A loop. [busy-loop]") {
 		t.Errorf("the reason is %q", v.Reason)
 	}
 }

@@ -16,7 +16,7 @@ func (c *Coverage) modelSummary() (r prose.Remarks) {
 	return r
 }
 
-// modelWarnings does not gate on an action that is always Unknown, because a correct one may only queue its work.
+// modelWarnings fails no test for an action that is always Unknown, because a correct one may only queue its work.
 func (c *Coverage) modelWarnings() (w Warnings) {
 	sum := c.Model.Sum()
 	w.addIf(sum.Calls > 0 && sum.Judged == 0, rules.UnjudgedModel,

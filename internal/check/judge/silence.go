@@ -29,7 +29,7 @@ func (j Judge) hasUnaskedSilence(sc *scenario.Scenario) bool {
 
 // wouldExcuseSilence reports whether the test has allowed a failure of a scenario, because of its silence.
 func (j Judge) wouldExcuseSilence(sc *scenario.Scenario) bool {
-	return j.hasUnaskedSilence(sc) && (j.gate != rules.FullGate || j.Allows(rules.FailsInSilence))
+	return j.hasUnaskedSilence(sc) && (j.strictness != rules.StrictAll || j.Allows(rules.FailsInSilence))
 }
 
 // ExcusesSilence turns the failure of a run with an unasked silence into a warning, and reports whether it has.

@@ -25,11 +25,11 @@ type Suite struct {
 	// the test. The argument is the format of the call of Process.Fatalf, or "" for any other kind of failure.
 	Expects func(format string) bool
 
-	// FullGateEdit, unless nil, is applied under the full gate to each scenario that is drawn.
-	FullGateEdit func(*scenario.Scenario)
+	// StrictModeEdit, unless nil, is applied in strict mode to each scenario that is drawn.
+	StrictModeEdit func(*scenario.Scenario)
 
-	// OnFullGate, unless nil, is called before the first run if the test has the full gate.
-	OnFullGate func()
+	// OnStrictMode, unless nil, is called before the first run if the test runs in strict mode.
+	OnStrictMode func()
 
 	// OnLateReply, unless nil, is called by simtest.Margins if a late reply makes the holder stop later.
 	OnLateReply func()

@@ -34,17 +34,19 @@ func TestManualHasTheExcuses(t *testing.T) {
 	}
 }
 
-// TestManualHasEachWarning: docs/reference/warnings.md lists each warning under its gate, and has a fix for it.
+// TestManualHasEachWarning: docs/reference/warnings.md lists each warning under its strictness, and has a fix for it.
 func TestManualHasEachWarning(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/warnings.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	groups := map[Gate]string{NoGate: "Never a failure", FixedGate: "The fixed list", FullGate: "Only in strict mode"}
+	groups := map[Strictness]string{
+		NotStrict: "Never a failure", StrictFixed: "The fixed list", StrictAll: "Only in strict mode",
+	}
 	for _, w := range Warnings {
-		group := regexp.MustCompile(groups[w.Gate] + `:[^.]*`).FindString(string(page))
+		group := regexp.MustCompile(groups[w.Strictness] + `:[^.]*`).FindString(string(page))
 		if !strings.Contains(group, "`"+string(w.Name)+"`") {
-			t.Errorf("%s is not listed after %q", w.Name, groups[w.Gate])
+			t.Errorf("%s is not listed after %q", w.Name, groups[w.Strictness])
 		}
 		_, entry, _ := strings.Cut(string(page), "### "+string(w.Name)+"\n")
 		entry, _, _ = strings.Cut(entry, "\n#")

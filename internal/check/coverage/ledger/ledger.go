@@ -35,7 +35,7 @@ type Entry struct {
 	// MinMargin only warns if it has no margin.
 	IsVariant bool `json:"namesake,omitzero"`
 
-	// IsExtra is true for Work that release 9284850c would not have measured. DRIFTLOCK_STRICT=1 does not gate on its
+	// IsExtra is true for Work that release 9284850c would not have measured. DRIFTLOCK_STRICT=1 fails no test on its
 	// warnings.
 	IsExtra bool `json:"extra,omitzero"`
 

@@ -120,7 +120,7 @@ func (s *Search) planFaults(planned *plannedCall, t tier, isWanted func(fault.Ai
 			s.ruleOut(&e, kind)
 			continue
 		}
-		if kind.Victim == fault.Statement && !s.HasFullGate && !s.settings.Asks(kind.Name) {
+		if kind.Victim == fault.Statement && !s.IsStrictMode && !s.settings.Asks(kind.Name) {
 			s.add(&e).End(ledger.NotAsked)
 			continue
 		}

@@ -55,12 +55,12 @@ type piece struct {
 	rest     *ledger.Entry  // counts the others; nil: there are none
 }
 
-// DRIFTLOCK_STRICT=1 gates only on the variants that release 9284850c measured. These were its caps.
+// DRIFTLOCK_STRICT=1 fails a test only on the variants that release 9284850c measured. These were its caps.
 const (
-	gatedFirstNames = 12 // of all pieces together
-	gatedNames      = 3  // of one family
-	gatedTTLs       = 6  // names of one family, if the further ones have other TTLs
-	gatedInputs     = 6  // for one family
+	strictFirstNames = 12 // of all pieces together
+	strictNames      = 3  // of one family
+	strictTTLs       = 6  // names of one family, if the further ones have other TTLs
+	strictInputs     = 6  // for one family
 )
 
 // variantsBy returns the first variant of a family, and those that are measured for some differences from it.
@@ -79,11 +79,11 @@ func (s *Search) addVariant(v *workVariant) bool {
 			alike++
 		}
 	}
-	if alike >= MaxVariants && (v.isExtra || len(s.work.firsts) > gatedFirstNames) {
+	if alike >= MaxVariants && (v.isExtra || len(s.work.firsts) > strictFirstNames) {
 		s.countVariant(v)
 		return false
 	}
-	v.isExtra = v.isExtra || len(s.work.firsts) > gatedFirstNames
+	v.isExtra = v.isExtra || len(s.work.firsts) > strictFirstNames
 	p.variants = append(p.variants, v)
 	s.planMargin(v)
 	return true
@@ -119,7 +119,7 @@ func (s *Search) seeNewName(r *target.Run, w target.Mark) {
 	v.first, v.piece, v.values = v, s.work.pieces[w.Stack], map[drawn.Value]bool{}
 	hasFamily := func(other *workVariant) bool { return other.Family() == w.Family() }
 	v.isOptional = slices.ContainsFunc(s.work.firsts, hasFamily) || s.mayHaveDrawnName(r, w)
-	v.isExtra = len(s.work.firsts) >= gatedFirstNames
+	v.isExtra = len(s.work.firsts) >= strictFirstNames
 	isByOther := func(other target.Mark) bool { return v.Has(other) && !r.Scenario.Clients[other.Client].User }
 	v.isByUser = !slices.ContainsFunc(r.Marks(), isByOther)
 	v.inputs = s.inputsThatReach(r, w)
@@ -147,10 +147,10 @@ func (s *Search) seeSimilarName(first *workVariant, r *target.Run, w target.Mark
 	}
 	v.ttl = r.TTLBefore(w)
 	hasTTL := func(other *workVariant) bool { return other.ttl == v.ttl || isSimilar(other.ttl, v.ttl) }
-	gated := len(slices.DeleteFunc(slices.Clone(names), func(other *workVariant) bool { return other.isExtra }))
-	v.isExtra = gated >= gatedNames
+	counted := len(slices.DeleteFunc(slices.Clone(names), func(other *workVariant) bool { return other.isExtra }))
+	v.isExtra = counted >= strictNames
 	if !slices.ContainsFunc(names, hasTTL) {
-		v.difference, v.isExtra = otherTTL, gated >= gatedTTLs
+		v.difference, v.isExtra = otherTTL, counted >= strictTTLs
 	}
 	s.addVariant(v)
 }
@@ -169,7 +169,7 @@ func (s *Search) seeInputs(r *target.Run) {
 			continue
 		}
 		v := s.further(first, otherInputs, r, marks[i])
-		v.isExtra = len(first.variantsBy(otherInputs)) >= gatedInputs
+		v.isExtra = len(first.variantsBy(otherInputs)) >= strictInputs
 		s.addVariant(v)
 	}
 }

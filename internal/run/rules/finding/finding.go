@@ -1,5 +1,5 @@
 // Package finding names what a single run can show to be wrong although no invariant is violated. Each is a warning, and fails
-// the run under the full gate. A saved scenario has the name, so none may change.
+// the run in strict mode. A saved scenario has the name, so none may change.
 package finding
 
 const (
