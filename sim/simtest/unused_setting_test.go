@@ -101,7 +101,7 @@ var settingCases = map[string]settingCase{
 	"brief drift": {
 		settingTest: settingTest{smallDrift.Skew(10 * time.Millisecond), datesVisit, mustVisit},
 		fix:         inSpace(smallDrift.Skew(500 * time.Millisecond)),
-		warning:     `The clocks drifted for only \d\.\d % of a run .* Raise Skew`,
+		warning:     `The clocks drifted for only about \d % of a run .* Raise Skew`,
 	},
 	"Skew": {
 		settingTest: visitsIn(quiet.Skew(time.Second)), fix: withWork(datesVisit),

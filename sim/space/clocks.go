@@ -134,7 +134,7 @@ func (d *draft) startClock(name string) (c scenario.Clock) {
 	if most := d.sp.offset; most != nil {
 		c.Offset = d.span(name+".offset.any", -*most, *most)
 	} else if d.sp.skewAddsOffsets() {
-		c.Offset = d.bySeed().skewedOffset(name)
+		c.Offset = d.addedOffset(name)
 	} else if d.offsets && d.sp.skew != nil {
 		c.Offset = d.skewedOffset(name)
 	} else if d.offsets && d.sp.service { // a service that stores timestamps needs as long to recover

@@ -68,8 +68,9 @@ func (sp *Space) keepsCalmTime(sc, original *scenario.Scenario) bool {
 // disturbances counts what disturbs the calm time of a scenario. Only an edit can have drawn any.
 func (sp *Space) disturbances(sc *scenario.Scenario) (n int) {
 	var disturbs []bool
-	for i := range sc.Faults {
-		disturbs = append(disturbs, outlastsFaultPhase(sc, &sc.Faults[i]))
+	for i, f := range sc.Faults {
+		isDrift := f.Kind == fault.Rate && sp.skew != nil // without a skew, clocks drift in the calm time too
+		disturbs = append(disturbs, !isDrift && outlastsFaultPhase(sc, &sc.Faults[i]))
 	}
 	for _, a := range sc.Aimed {
 		disturbs = append(disturbs, leavesDown(a) && isHost(sc, a.On))

@@ -115,11 +115,15 @@ func (m *measurement) measureBaseline(b *baseline, wanted func(*entryFindings) b
 	var last *cutResult // the latest cut point that has a margin
 	note := func(t *entryFindings, a cutPoint) *cutResult {
 		if known, ok := t.lacksOnlyOverlap(m.runner.Status() == target.Violated); ok {
-			t.findings = append(t.findings, m.seekOverlap(b, a, known))
+			drifting, at, _ := m.withDriftAtRenewal(b, a, known.margin.Lease)
+			t.findings = append(t.findings, m.seekOverlap(drifting, at, known))
 			return nil
 		}
 		m.logCutPoint(a)
 		f, result := m.measureCutPoint(b, a, last, t.findings)
+		if result != nil {
+			f = m.remeasureWithDrift(f, result, t.findings)
+		}
 		m.logFinding(f)
 		if !m.mayRun() { // a bisection that was cut short has shown nothing
 			return nil

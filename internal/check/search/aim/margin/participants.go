@@ -35,7 +35,7 @@ type baselineSpec struct {
 	// the start of a run, at a tick that no rival sees.
 	startsLate bool
 
-	// driftFrom is when the clocks begin to drift, if a Skew limits for how long they do. See withDriftAtGrant.
+	// driftFrom is when the clocks begin to drift, if a Skew limits for how long they do. See withDriftAt.
 	driftFrom clock.Duration
 }
 
