@@ -33,10 +33,14 @@ var durationOptions = []struct {
 	{"outage budget", redlock.WithOutageBudget},
 	{"maximum hold", redlock.WithMaxHold},
 	{"renew interval", redlock.WithRenewInterval},
-	{"shortest pause", func(d time.Duration) redlock.Option { return redlock.WithRetry(redlock.Between(d, ms)) }},
-	{"longest pause", func(d time.Duration) redlock.Option { return redlock.WithRetry(redlock.Between(0, d)) }},
-	{"backoff", func(d time.Duration) redlock.Option { return redlock.WithRetry(redlock.Backoff(d, d)) }},
+	{"shortest pause", func(d time.Duration) redlock.Option { return withFewRetries(redlock.Between(d, ms)) }},
+	{"longest pause", func(d time.Duration) redlock.Option { return withFewRetries(redlock.Between(0, d)) }},
+	{"backoff", func(d time.Duration) redlock.Option { return withFewRetries(redlock.Backoff(d, d)) }},
 }
+
+// withFewRetries limits a policy. Without pauses, and with a node timeout of 1 ns and a long outage budget, a call would
+// make 400 million attempts before its context ends.
+func withFewRetries(p redlock.RetryPolicy) redlock.Option { return redlock.WithRetry(p.Times(100)) }
 
 // TestNoDurationOverflowsIntoValidity: whatever the TTL and the durations of the options, a call gives an error or a
 // deadline within the TTL. It tries each extreme of each option alone, and then drawn combinations.
