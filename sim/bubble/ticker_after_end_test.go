@@ -29,18 +29,27 @@ func TestAbandonedTickerFiresRarely(t *testing.T) {
 
 func TestTickerOutlastsTheSleepOfItsReader(t *testing.T) {
 	machines.Exclude(t) // on machines, no code runs after the end
-	var gap time.Duration
+	for period := time.Minute; period >= time.Microsecond; period /= 7 {
+		for sleep := time.Minute; sleep <= 50*time.Minute; sleep += 7 * time.Minute {
+			if gap, err := gapAfterSleep(t, period, sleep); err != nil || gap != period {
+				t.Fatalf("after a sleep of %v, ticks of %v are %v apart, and the error is %v", sleep, period, gap, err)
+			}
+		}
+	}
+}
+
+// gapAfterSleep returns the time between two ticks that a goroutine reads after the run, when it has slept.
+func gapAfterSleep(t *testing.T, period, sleep time.Duration) (gap time.Duration, err error) {
 	sleeps := sim.Do(func(p *sim.Process) {
-		ticker := p.Clock().NewTicker(time.Millisecond)
+		ticker := p.Clock().NewTicker(period)
 		go func() {
 			defer ticker.Stop()
-			time.Sleep(10 * time.Minute)
+			time.Sleep(sleep)
 			<-ticker.Chan() // the stale tick
 			last := <-ticker.Chan()
 			gap = (<-ticker.Chan()).Sub(last)
 		}()
 	})
-	if _, err := sim.Test(scenario.Plain(1, 1), sleeps, simtest.InBubble(t)); err != nil || gap != time.Millisecond {
-		t.Errorf("%v; the ticks are %v apart once they are read again", err, gap)
-	}
+	_, err = sim.Test(scenario.Plain(1, 1), sleeps, simtest.InBubble(t))
+	return gap, err
 }
