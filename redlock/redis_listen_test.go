@@ -9,6 +9,7 @@ import (
 
 	"driftlock/redlock"
 
+	"github.com/jonboulle/clockwork"
 	"github.com/redis/go-redis/v9"
 )
 
@@ -25,7 +26,7 @@ func (c watchedConn) Close() error {
 
 // subscribedLock returns a lock that has waited for a key, and is still subscribed to it. Closing is called before a
 // connection of its client closes.
-func subscribedLock(t *testing.T, closing func()) *redlock.Lock {
+func subscribedLock(t *testing.T, closing func(), opts ...redlock.Option) *redlock.Lock {
 	addr := startServers(t, 1)[0].Addr
 	rival := newClient(t, addr)
 	wantError(t, rival.Set(t.Context(), "orders", "another process", longTTL).Err())
@@ -34,7 +35,7 @@ func subscribedLock(t *testing.T, closing func()) *redlock.Lock {
 			conn, err := net.Dial(network, addr)
 			return watchedConn{conn, closing}, err
 		}
-	}), redlock.WithOutageBudget(longTTL))
+	}), append(opts, redlock.WithOutageBudget(longTTL))...)
 	go lock.Acquire(t.Context(), "orders", longTTL)
 	eventually(t, "the lock listens", func() bool {
 		return rival.PubSubShardNumSub(t.Context(), "orders").Val()["orders"] == 1
@@ -61,14 +62,16 @@ func TestCloseEndsSubscriptions(t *testing.T) {
 // TestCloseGivesUpOnASubscription: its connection does not close until Close has returned.
 func TestCloseGivesUpOnASubscription(t *testing.T) {
 	t.Parallel()
-	returned := make(chan struct{})
-	lock := subscribedLock(t, func() {
-		select {
-		case <-returned:
-		case <-time.After(longTTL / 2):
-			t.Error("Close still waits for the subscription")
-		}
-	})
-	lock.Close()
-	close(returned)
+	for name, k := range map[string]clockwork.Clock{"real": clockwork.NewRealClock(), "fake": clockwork.NewFakeClock()} {
+		returned := make(chan struct{})
+		lock := subscribedLock(t, func() {
+			select {
+			case <-returned:
+			case <-time.After(longTTL / 2):
+				t.Errorf("with a %s clock, Close still waits for the subscription", name)
+			}
+		}, redlock.WithClock(k))
+		lock.Close()
+		close(returned)
+	}
 }
