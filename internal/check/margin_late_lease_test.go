@@ -74,7 +74,8 @@ func TestMarginOfLastLeaseHasTheDrift(t *testing.T) {
 	})
 	sp := sim.Service().Drift(clock.Percent).DefaultRetry().Length(2 * time.Minute)
 	for _, skew := range []time.Duration{500 * time.Millisecond, time.Hour} {
-		check(t, sp.Skew(skew).Without("step"), 0, work).fails(t, "^(two-holders|trusted-too-long)", "Cause: the clock of c1 ran .* slow")
+		r := check(t, sp.Skew(skew).Without("step"), 0, work)
+		r.fails(t, "^(two-holders|trusted-too-long)", "Cause: the clock of c1 ran .* slow")
 	}
 }
 

@@ -138,5 +138,6 @@ func TestSavedFailureWithFastClockSuggestsWallClock(t *testing.T) {
 	d := newDesk(t, "needs a fast clock")
 	d.shell("$TEST", "it woke early", "status 1")
 	d.shell("$TEST", "which an earlier run has saved", "!delete the file", "status 1")
-	d.shell("BOUNDED=1 $TEST", "which an earlier run has saved", `drifts more than the space.*p.WallClock\(\).*delete the file`, "status 1")
+	d.shell("BOUNDED=1 $TEST", "which an earlier run has saved",
+		`drifts more than the space.*p.WallClock\(\).*delete the file`, "status 1")
 }

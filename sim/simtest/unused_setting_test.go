@@ -168,5 +168,6 @@ func TestUnusedSettingNeedsEnoughRuns(t *testing.T) {
 
 func TestUnusedSettingCountsAllWorkers(t *testing.T) {
 	d := quickDesk(t, "setting")
-	d.shell("CASE='Calm after Drift in a search' $TEST -rapid.checks=30 -driftlock.workers=2", "did not have its effect in 30 runs")
+	d.shell("CASE='Calm after Drift in a search' $TEST -rapid.checks=30 -driftlock.workers=2",
+		"did not have its effect in 30 runs")
 }

@@ -167,7 +167,8 @@ func (s setting) yieldsTo(other setting, isLater bool) bool {
 	case "With":
 		return isCalmed || isLater && other.is("Without", s.class)
 	case "Without":
-		setsClass := other.is("With", s.class) || s.class == fault.Pause && other.is("Pauses") || s.class == "offset" && other.is("Offsets")
+		setsClass := other.is("With", s.class) || s.class == fault.Pause && other.is("Pauses") ||
+			s.class == "offset" && other.is("Offsets")
 		return isLater && setsClass
 	}
 	return false
@@ -233,7 +234,8 @@ func promisingSpaces() []Space {
 func TestEachSettingKeepsItsPromise(t *testing.T) {
 	t.Parallel()
 	classes := []string{
-		"offset", "loss", "slow", "partition", "death", fault.Crash, fault.Pause, fault.Suspend, fault.Step, fault.Rate, fault.Freeze,
+		"offset", "loss", "slow", "partition", "death",
+		fault.Crash, fault.Pause, fault.Suspend, fault.Step, fault.Rate, fault.Freeze,
 	}
 	for _, base := range promisingSpaces() {
 		for seed := range Seeded(10) {
