@@ -94,6 +94,9 @@ func TestCorrectDeadlineFromValidUntil(t *testing.T) {
 
 // UTC strips the monotonic reading from the deadline.
 func TestCorrectHoldsInUTC(t *testing.T) {
+	if simtest.OnMachines() {
+		t.Skip("in full simulation, such a deadline is a time of the wall clock")
+	}
 	simtest.Check(t, skewed, func(p *sim.Process) {
 		rdb := simredis.Client(p, "A")
 		deadline := p.Clock().Now().UTC().Add(ttl - 200*ms)

@@ -29,7 +29,7 @@ const (
 func beside(t *testing.T, test func(p *sim.Process, lock *redlock.Lock, other *redis.Client)) {
 	hasEnded := false
 	_, err := sim.Run(scenario.Plain(1, 1), simtest.InBubble(t), sim.Do(func(p *sim.Process) {
-		lock := redlock.NewLock(simredis.Client(p, "A"), redlock.WithClock(p.Clock()), redlock.WithTurns())
+		lock := redlock.NewLock(simredis.Client(p, "A"), redlock.WithTurns()) // on p.Clock() it would only poll
 		defer lock.Close()
 		test(p, lock, simredis.Client(p, "A"))
 		hasEnded = true
