@@ -13,7 +13,7 @@ const commandLinePage = "../../docs/reference/command-line.md"
 var (
 	synopsis   = regexp.MustCompile("(?m)^\\| `replay (\\w+)([^`]*)`")
 	flagName   = regexp.MustCompile(`--[\w-]+`)
-	flagInHelp = regexp.MustCompile(`(?m)^ {6}(--[\w-]+) `)
+	flagInHelp = regexp.MustCompile(`(?m)^ {6}(--[\w-]+)`)
 )
 
 // The synopses of the reference have each command, with just the flags that its help lists.

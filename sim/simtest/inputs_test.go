@@ -94,11 +94,13 @@ func init() {
 func TestActionsAreShrunkSavedAndReplayed(t *testing.T) {
 	d := newDesk(t, "refunds")
 	const (
+		// The version of go-redis decides whether the request is late or its reply is lost. The effect is the same.
+		twice = `HINCRBYFLOAT \S+ credit 10 → "10" \(never read: the client timed out\) .* credit 10 → "20"`
 		least = `Inputs: c\d did reserve\(order = 1\), pay\(order = 1\), cancel\(order = 1\) [A-Z]`
 		file  = "testdata/driftlock/TestSubject.json"
 		rerun = "DRIFTLOCK_SCENARIO=" + file + " $TEST"
 	)
-	d.shell("$TEST", "failed in aimed run", `HINCRBYFLOAT .* arrived \S+ late`, least)
+	d.shell("$TEST", "failed in aimed run", twice, least)
 	d.shell("EDIT=add "+rerun+" -test.short -driftlock.html=run.html", least, "action pay .* input order = 1", "status 1")
 	d.shell("cat run.html", `did reserve\(order = 1\)`)
 	d.shell("FIXED=1 "+rerun+" -driftlock.strict", "!Warning", "status 0")

@@ -124,17 +124,21 @@ func firstWord(err error) string {
 	return strings.Fields(err.Error())[0]
 }
 
+// The error's text is not compared, because a newer go-redis drops the error of the reset, and then reads EOF.
 func TestResetEndsABlockedCall(t *testing.T) {
 	var d diary
 	mustPass(t, serviceWith(scenario.Fault{Kind: fault.Reset, On: "c1", At: seconds(5)}), func(p *sim.Process) {
 		if p.Name() == "c1" {
 			subscription := simredis.Client(p, "A").Subscribe(p.Context(), "news")
 			defer subscription.Close()
+			began := p.Clock().Now()
 			_, err := subscription.ReceiveMessage(p.Context())
-			d.add("%v", strings.Contains(fmt.Sprint(err), "reset"))
+			if err != nil {
+				d.add("failed after %v", p.Clock().Since(began).Round(time.Second))
+			}
 		}
 	})
-	d.mustBe(t, "true")
+	d.mustBe(t, "failed after 5s")
 }
 
 // queue has one job, which a worker takes and then does. If it leases the job, another takes it over after a crash.
