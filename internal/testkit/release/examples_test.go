@@ -50,6 +50,7 @@ var correctExamples = []struct {
 	{"6ebe3d35", "examples", "./guides/mutex -short", "^TestLock$", true},
 	{"cdc40b55", "examples", "./guides/lease", "^TestMargin$", false},
 	{"59fd829a", "examples", "./guides/injection", ".", false},
+	{"a6df39f3", "examples", "./guides/injection", "^TestAllowanceCoversSkew$", false},
 }
 
 // TestExamples runs the correct tests among the examples of a release, on today's simulator.

@@ -41,6 +41,8 @@ func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 		{"59fd829a", "Paused-*", 0, "PASS", "734 scenarios"},
 		{"59fd829a", "Unpaused-*", 0, "PASS", "no-margin:job"},
 		{"59fd829a", "Skew-*", 0, "PASS", "872 scenarios"},
+		{"a6df39f3", "WallClock-*", 0, "PASS", "654 scenarios"},
+		{"a6df39f3", "UnusedSkew-*", 0, "PASS", "unused-setting:Skew"},
 	} {
 		t.Run(c.release+"/"+c.files, func(t *testing.T) {
 			files := glob(t, recordsOf(c.release)+"/TestRecord"+c.files+".jsonl")

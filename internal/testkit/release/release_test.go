@@ -17,7 +17,7 @@ import (
 // programs and files are guarded; docs/upgrading.md says what has moved.
 var releases = []string{
 	"1258cc0", "e6fc82c", "c20d61c", "3d8ad19f", "295bd392", "9284850c", "0dfaf381", "9def6e02", "6b4fa8af", "cd67039c",
-	"3a263ddb", "6ebe3d35", "cdc40b55", "59fd829a",
+	"3a263ddb", "6ebe3d35", "cdc40b55", "59fd829a", "a6df39f3",
 }
 
 // A tree is the folder of one version of the repository.
