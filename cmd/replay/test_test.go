@@ -95,7 +95,7 @@ func TestTestFindsSavesAndReruns(t *testing.T) {
 	sh("cat "+saved, 0, `"replay_test": "`+runtime.Version())
 	rerun := regexp.MustCompile(`DRIFTLOCK_SCENARIO=\S+ GOTOOLCHAIN=.*`).FindString(report)
 	sh(rerun, 1, "the clock is wrong")
-	sh("go test"+search, 0, "so that package time drifts", `"go test" cannot reproduce it`)
+	sh("go test"+search, 0, "if the code calls time.Now, import", `"go test" cannot reproduce it`)
 	sh("DRIFTLOCK_SCENARIO="+saved+" go test -run TestClock", 1, "go tool replay test -run")
 	sh("go test -run TestDemands", 1, "go tool replay test -run")
 	sh(`eval "$(go tool replay test --env)"; go test -cover -run TestDemands`, 0)

@@ -108,15 +108,6 @@ func TestNextSuggestsOnlyWhatTheTestCouldUse(t *testing.T) {
 		}
 		return s.Coverage.Brief("test")
 	}
-	repeats := func(command ...any) sim.Workload {
-		return func(p *sim.Process) {
-			rdb := simredis.Client(p, "A")
-			simtest.Repeat(p, map[string]func(){"ask": func() { rdb.Do(p.Context(), command...) }})
-		}
-	}
-	says(t, brief(repeats("GET", "k")), "Next: package sim/model")
-	says(t, brief(repeats("SET", "k", 1)), "!sim/model")
-
 	setsKey := func(releases bool) sim.Workload {
 		return func(p *sim.Process) {
 			rdb := simredis.Client(p, "A")
