@@ -54,9 +54,20 @@ func (t *timers) note(line string, site timerSite) {
 	t.ByLine[line] = site
 }
 
-// unfired names the timers that no run has reached, and the Length that would. Those of libraries count only if the code
-// has done nothing else, because many keep one for their connections.
-func (t *timers) unfired(isIdle bool) (texts []string) {
+// An unfiredTimer is one that no run has reached.
+type unfiredTimer struct {
+	line   string
+	wait   clock.Duration
+	length clock.Duration // of a run that would reach it
+}
+
+func (t unfiredTimer) String() string {
+	return fmt.Sprintf("the timer of %s at %s, which never fired", scenario.Span(t.wait), t.line)
+}
+
+// unfired returns the timers that no run has reached. Those of libraries count only if the code has done nothing else,
+// because many keep one for their connections.
+func (t *timers) unfired(isIdle bool) (list []unfiredTimer) {
 	for _, line := range slices.Sorted(maps.Keys(t.ByLine)) {
 		site := t.ByLine[line]
 		wouldFireLater := site.Unfired && !site.Stopped && site.Due > int64(t.Longest)
@@ -65,9 +76,8 @@ func (t *timers) unfired(isIdle bool) (texts []string) {
 			if length > scenario.MaxSpan/2 || length < 0 {
 				continue // it stands for "never"
 			}
-			texts = append(texts, fmt.Sprintf("the timer of %s at %s, which never fired: Length(%s) on the space reaches it",
-				scenario.Span(site.Wait), line, prose.Literal(length)))
+			list = append(list, unfiredTimer{line, site.Wait, length})
 		}
 	}
-	return texts
+	return list
 }
