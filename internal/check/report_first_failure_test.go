@@ -118,7 +118,7 @@ func TestCheckThatWaitsSilencesNoOther(t *testing.T) {
 func TestTimersThatNeverFired(t *testing.T) {
 	t.Parallel()
 	nightly := func(p *sim.Process) { p.Sleep(6 * time.Hour) }
-	check(t, sim.Service(), 0, nightly).passes(t,
+	check(t, sim.Service().TTL(10*time.Second), 0, nightly).passes(t,
 		`the timer of 6h at report_first_failure_test.go:\d+, which never fired: Length\(3[67]0\*time.Minute\)`, "suspends", `!\block`)
 	check(t, sim.Service().Length(370*time.Minute), 0, nightly).passes(t, "!never fired")
 }
