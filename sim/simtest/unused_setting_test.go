@@ -1,6 +1,7 @@
 package simtest_test
 
 import (
+	"net/http"
 	"os"
 	"testing"
 	"time"
@@ -70,6 +71,19 @@ func datesVisit(p *sim.Process) {
 	visits(p)
 }
 
+func serves(address string) sim.Option {
+	return simtest.HTTPHost(address, func(*sim.Process) http.Handler { return http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}) })
+}
+
+// getsAPI needs full simulation.
+func getsAPI(p *sim.Process) {
+	p.Sleep(time.Second)
+	if resp, err := (&http.Client{Timeout: time.Second}).Get("http://api/"); err == nil {
+		resp.Body.Close()
+		p.Reached("visited")
+	}
+}
+
 func locksOn(clockOf func(*sim.Process) clockwork.Clock) sim.Workload {
 	return func(p *sim.Process) {
 		p.Witness(overTransport(p, redlock.WithClock(clockOf(p)))).TryAcquire(p.Context(), "k", 10*time.Second)
@@ -87,11 +101,37 @@ var (
 var settingCases = map[string]settingCase{
 	"Calm after Drift": {
 		settingTest: visitsIn(smallDrift.Calm()), fix: inSpace(smallDrift),
-		warning: `Drift did not have its effect in 30 runs: no clock drifted. Calm .* \[unused-setting:Drift\]`,
+		warning: `Drift did not have its effect in 30 runs: a later Calm has removed it. Call Calm first. \[unused-setting:Drift\]`,
 	},
 	"Calm after Drift in a search": {
 		settingTest: visitsIn(smallDrift.Calm()), fix: inSpace(smallDrift), isSearch: true,
-		warning: `Drift did not have its effect in 30 runs: no clock drifted`,
+		warning: `Drift did not have its effect in 30 runs: a later Calm has removed it`,
+	},
+	"no room for drift": {
+		settingTest: settingTest{smallDrift.Skew(0), datesVisit, mustVisit}, fix: inSpace(smallDrift.Skew(time.Second)),
+		warning: `Drift did not have its effect .* give Skew more than 0`,
+	},
+	"replaced Offsets": {
+		settingTest: settingTest{quiet.Offsets(time.Second).Skew(time.Second), datesVisit, mustVisit},
+		fix:         inSpace(quiet.Skew(time.Second)),
+		warning:     `Offsets did not have its effect .* a later Skew has replaced it.* \[unused-setting:Offsets\]`,
+	},
+	"no offsets": {
+		settingTest: visitsIn(quiet.Offsets(1)), fix: inSpace(quiet.Offsets(0)),
+		warning: `Offsets did not have its effect`,
+	},
+	"replaced DoAs": {
+		settingTest: settingTest{quiet, visits, append(mustVisit, sim.DoAs("c1", visits), sim.DoAs("c1", visits))},
+		fix: func(test *settingTest) {
+			test.options = append(mustVisit, sim.DoAs("c1", visits), sim.DoAs("c2", visits))
+		},
+		warning: `DoAs\("c1"\) did not have its effect in 30 runs: .* has replaced its code`,
+	},
+	"replaced HTTPHost": {
+		settingTest: settingTest{quiet, getsAPI, append(mustVisit, serves("api:9090"), serves("api:80"))},
+		fix:         func(test *settingTest) { test.options = append(mustVisit, serves("api:80")) },
+		warning:     `Host\("api"\) did not have its effect in 30 runs: .* has replaced its code`,
+		isSearch:    true, needsMachines: true,
 	},
 	"default clock": {
 		settingTest: settingTest{smallDrift, locksOn(func(*sim.Process) clockwork.Clock { return clock.Boottime() }), mustVisit},

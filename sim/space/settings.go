@@ -34,7 +34,8 @@ func (sp *Space) settings() settings.Space {
 		HasTTL: sp.ttl != 0, HasRecovery: sp.recovery != nil, HasOffsets: sp.offset != nil, Skew: sp.skew,
 		Survivors: *cmp.Or(sp.survivors, new(0)), Allows: sp.allows, AllowsAimed: sp.allowsAimed, Missing: sp.missing, Lengthen: sp.lengthen,
 		LosesData: slices.ContainsFunc(sp.always, sp.asksToLose), StillHas: sp.stillHas, Asks: sp.asks,
-		AsksDrift: sp.asksDrift, IsBeyondDrift: sp.isBeyondDrift, Asked: sp.always, Hosts: sp.hosts,
+		AsksDrift: sp.bound > 0, AsksOffsets: isAboveZero(sp.offset), Undone: sp.undone,
+		IsBeyondDrift: sp.isBeyondDrift, Asked: sp.always, Hosts: sp.hosts,
 		MostNodes: sp.nodes[1], MostClients: sp.clients[1],
 		IsCalm: len(sp.classes)+len(sp.always) == 0 && sp.bound == 0 && pauses.high == 0,
 	}

@@ -41,6 +41,9 @@ type Result struct {
 
 	// Problem is why the test fails although no run has failed, or "".
 	Problem string `json:"problem,omitzero"`
+
+	// FailureNotes follow the report of each failure. They are about the test, so all shards have the same.
+	FailureNotes []string `json:"failure_notes,omitempty"`
 }
 
 // Strictness returns the strictest of any shard.
@@ -113,6 +116,9 @@ func (r *Result) Add(other *Result) {
 	r.Shares += other.Shares
 	r.Searched += other.Searched
 	r.Problem = max(r.Problem, other.Problem)
+	if len(r.FailureNotes) == 0 {
+		r.FailureNotes = other.FailureNotes
+	}
 	r.Seeds = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Seeds, other.Seeds))))
 	if r.Coverage == nil {
 		r.Coverage = other.Coverage

@@ -10,6 +10,7 @@ import (
 	"driftlock/internal/check/coverage"
 	"driftlock/internal/job"
 	"driftlock/internal/run/rules"
+	"driftlock/internal/text/prose"
 )
 
 // A Status is the result of a test.
@@ -97,7 +98,15 @@ func failed(text string) Verdict {
 func (r *Result) failed(more ...string) Verdict {
 	var texts []string
 	for _, f := range r.Failures {
-		texts = append(texts, f.Report)
+		texts = append(texts, r.withNotes(f.Report))
 	}
 	return Verdict{Status: Failed, Reports: append(texts, more...), Reason: r.Failures[0].Brief}
+}
+
+// withNotes returns the report of a failure with the notes about the test.
+func (r *Result) withNotes(report string) string {
+	if len(r.FailureNotes) == 0 {
+		return report
+	}
+	return strings.TrimSuffix(report, "\n") + "\n" + prose.Rows{{Label: "Note:", Texts: r.FailureNotes}}.String()
 }
