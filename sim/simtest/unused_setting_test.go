@@ -145,15 +145,15 @@ var settingCases = map[string]settingCase{
 	},
 	"Skew": {
 		settingTest: visitsIn(quiet.Skew(time.Second)), fix: withWork(datesVisit),
-		warning: `Skew did not have its effect .* give p.WallClock\(\) to code`,
+		warning: `Skew did not have its effect .* pass p.WallClock\(\) where production`,
 	},
 	"Offsets": {
 		settingTest: visitsIn(quiet.Offsets(time.Second)), fix: withWork(datesVisit), isSearch: true,
-		warning: `Offsets did not have its effect .* give p.WallClock\(\) to code`,
+		warning: `Offsets did not have its effect .* pass p.WallClock\(\) where production`,
 	},
 	"step": {
 		settingTest: visitsIn(quiet.With("step")), fix: withWork(datesVisit),
-		warning: `With\("step"\) did not have its effect .* give p.WallClock\(\) to code`,
+		warning: `With\("step"\) did not have its effect .* pass p.WallClock\(\) where production`,
 	},
 	"failover": {
 		settingTest: visitsIn(sim.Tame().ForWorkload().Calm().With("failover")), fix: inSpace(quiet.With("failover")),

@@ -9,10 +9,12 @@ import (
 	"github.com/jonboulle/clockwork"
 )
 
-// WallClock returns the real clock of the client's machine, in place of clockwork.NewRealClock(). Pass it to code that
-// stores or sends times, such as a lease with an expiry date:
+// WallClock returns the real clock of the client's machine. Pass it wherever production passes
+// clockwork.NewRealClock(), even to code that is meant to measure only durations:
 //
-//	expires := p.WallClock().Now().Add(ttl).UnixMilli() // another machine compares this with its own clock
+//	began := p.WallClock().Now().UTC() // the bug: UTC drops the monotonic reading, so Since(began) shows a clock step
+//
+// Where production passes clock.Boottime(), or no clock to package redlock, pass [Process.Clock] instead.
 //
 // Its dates have the machine's offset, drift and steps, which Space.Skew bounds. Its times also have a monotonic
 // reading, as those of time.Now do. So its timers ignore steps, and so do Since, Sub and Before between two of its
@@ -22,14 +24,16 @@ import (
 // In full simulation it is the clock of package time. In basic simulation and under sim.Run alone, it waits as
 // [Process.Clock] does, and has these limits:
 //
-//   - Do not mix its times with those of package time or of another clock, because those lack the machine's offset. For
-//     example, context.WithDeadline(ctx, wall.Now().Add(d)) ends at the wrong time, so correct code may fail. Use
-//     clock.WithTimeout(ctx, wall, d). To compare it with a token's ValidUntil, give it to redlock.WithClock too.
+//   - Package time lacks the machine's offset, so correct code may fail if it gives a time of this clock to
+//     context.WithDeadline or time.Since. Such code needs full simulation, or else clock.WithTimeout(ctx, wall, d) and
+//     wall.Since.
+//   - A token's ValidUntil is a time of the lock's clock, which lacks that offset too. Use the token's Remaining.
 //   - A fake store that keeps a time.Time in memory must call Round(0), which drops the monotonic reading as a real
 //     store would. Otherwise the machines do not see each other's steps, and a broken lease may pass.
 //   - A time such as time.UnixMilli(expires) does not show which clock it is from. So once a client has called
 //     WallClock, [Process.Holds] takes each of its deadlines for a time of this clock, even one from time.Now. The
-//     exception is a time from Process.Clock that the code has not converted, as UTC does.
+//     exception is a time from Process.Clock that the code has not converted, as UTC does. So code that
+//     gives Holds a time of package time needs full simulation.
 //
 // [Process.Context] carries Process.Clock. So give code that takes its clock from a context, as redlock.OncePerTick
 // does, clockwork.AddToContext(p.Context(), p.WallClock()).
