@@ -28,12 +28,12 @@ func (l *core) gateOf(key string) *gate.Gate {
 }
 
 // gatedAttempt makes an attempt when it has a slot, for which it waits up to t.maxWait.
-func (l *core) gatedAttempt(ctx context.Context, key string, t terms) (*tokenState, time.Time, *failure) {
+func (l *core) gatedAttempt(ctx context.Context, key string, t *terms) (*tokenState, time.Time, *failure) {
 	g := l.gateOf(key)
 	if slot, ok := g.TryEnter(); ok {
 		return l.attempt(ctx, key, t, slot)
 	}
-	v := l.awaitSlot(ctx, g, key, &t)
+	v := l.awaitSlot(ctx, g, key, t)
 	if v.Admitted() {
 		return l.attempt(ctx, key, t, v.Slot)
 	}
@@ -46,6 +46,17 @@ func (l *core) gatedAttempt(ctx context.Context, key string, t terms) (*tokenSta
 		return nil, l.began(), &failure{op: OpAcquire.String(), key: key, class: ErrClosed}
 	}
 	return nil, l.began(), errAtGate(key)
+}
+
+// leaveAfterFailure gives up the slot of an attempt before its release, which also waits for a slow minority. If the
+// nodes did not answer, the attempts that wait at the gate fail too, instead of each waiting for its own timeout.
+func (l *core) leaveAfterFailure(
+	ctx context.Context, slot *gate.Slot, answers *tally, start time.Time, timeout time.Duration,
+) {
+	if answers.unreachable() && !broadcast.Ended(ctx) {
+		slot.ShareOutage(l.clock, &failure{op: OpAcquire.String(), class: ErrNoQuorum, tally: *answers}, start, timeout)
+	}
+	slot.Leave(nil)
 }
 
 func errAtGate(key string) *failure {
