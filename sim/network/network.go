@@ -23,7 +23,7 @@
 //   - Delay, drop or duplicate one particular message: [Rule].
 //   - Validate a configuration: [Config.Check].
 //   - Use the model without the simulator, as in a fake transport: [New], then [Network.Send], which returns the
-//     [Delivery] of a [Message].
+//     [Delivery] of a [Message]. The example "Transport" runs the real lock in this way.
 //
 // # Determinism
 //

@@ -87,8 +87,11 @@ type Delivery struct {
 	Again   int64 // when a copy of it arrives; 0: there is no copy
 }
 
-// Send returns what happens to a message that is sent now. Time must not go back from one call
-// to the next.
+// Send returns what happens to a message that is sent now. It delivers nothing: the caller lets the time pass, and hands
+// the message over. Time must not go back from one call to the next.
+//
+// m.Nth must rise with each request from a client to a node, and a reply has the Nth of its request. The random choices
+// are a hash of that number, so if it stays the same, each message takes the same time, and either all are lost or none.
 func (n *Network) Send(now int64, m Message) Delivery {
 	l, quiet := n.link(m), now >= n.quietFrom
 	d := Delivery{At: add(now, l.delay(n.random(m, draw.RequestDelay), quiet))}
