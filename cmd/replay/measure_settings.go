@@ -39,7 +39,8 @@ func (s *server) inspect(ctx context.Context, client *redis.Client) {
 
 // inspectPersistence warns if a restart may lose keys. Config is empty if CONFIG GET is not allowed.
 func (s *server) inspectPersistence(appendOnly bool, config map[string]string) {
-	const forgets = "may forget locks when it restarts: set %s, or wait for the longest TTL before you start it again"
+	const forgets = "may forget locks and fencing tokens when it restarts: set %s, or keep clients away after " +
+		"each restart, and follow docs/reference/operations.md#changing-the-servers"
 	fsync, known := config["appendfsync"]
 	switch {
 	case appendOnly && !known:

@@ -43,9 +43,10 @@ func TestMeasureServers(t *testing.T) {
 		t.Fatalf("status %d\n%s%s", status, out, errs)
 	}
 	for _, want := range []string{
-		"Warning: " + forgets + ": may forget locks when it restarts",
+		"Warning: " + forgets + ": may forget locks and fencing tokens when it restarts",
+		"and follow docs/reference/operations.md#changing-the-servers",
 		"Warning: " + evicts + ": deletes keys when its memory is full",
-		"Warning: " + rewrites + ": may forget locks when it restarts: set no-appendfsync-on-rewrite no",
+		"Warning: " + rewrites + ": may forget locks and fencing tokens when it restarts: set no-appendfsync-on-rewrite no",
 		"Warning: " + managed + ": does not allow CONFIG GET",
 		"redlock.WithClockDriftFactor(",
 	} {
