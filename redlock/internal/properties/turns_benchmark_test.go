@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"pgregory.net/rapid"
 )
 
 // BenchmarkWaitForATurn reports the longest wait of a distant process in each load of 30 s.
@@ -39,6 +41,10 @@ func BenchmarkCostOfTurns(b *testing.B) {
 		clear(l.Distances)
 	})
 	measure("some distant", func(*load) {})
+	measure("many distant", func(l *load) {
+		distances := rapid.SliceOfN(anyDistance, 3, 12)
+		l.Distances = distances.Example(int(l.Seed % 1000))
+	})
 }
 
 func reportSpread(b *testing.B, values []float64, unit string) {
