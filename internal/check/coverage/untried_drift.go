@@ -2,8 +2,10 @@ package coverage
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/check/coverage/ledger"
 	"driftlock/internal/fullmode"
 	"driftlock/internal/run/rules"
@@ -17,10 +19,18 @@ func (c *Coverage) driftCaveat(m *ledger.Margin) string {
 	case m.UntriedDrift > 0:
 		return fmt.Sprintf(". But the holder's deadline did not follow its clock, because package time did not drift. That drift "+
 			"would leave about %v. To try it, add this to a test file: %s", afterDrift(m), fullmode.Import)
-	case c.OnMachines, c.UsesLock, m.FollowsClock:
+	case c.OnMachines, c.UsesLock, m.FollowsClock, !c.MayLoseToDrift():
 		return ""
 	}
 	return ". Package time did not drift, so a deadline that is kept with it has less. To try that, " + fullmode.Import
+}
+
+// MayLoseToDrift reports whether some holder had a slow clock, and its deadline was not seen to follow that.
+func (c *Coverage) MayLoseToDrift() bool {
+	return slices.ContainsFunc(c.workEntries(), func(e *ledger.Entry) bool {
+		m := e.Margin
+		return m != nil && !m.FollowsClock && rateOf(&m.In, m.In.Clients[m.Holder]).Cmp(clock.Rate{}) < 0
+	})
 }
 
 // afterDrift returns what arithmetic leaves of a margin if the holder's deadline follows its clock.

@@ -68,13 +68,13 @@ func TestRivalOnSchedule(t *testing.T) {
 	}
 }
 
-// The first job is due after the faults of a run for a lease of 3 s. The advice to set Length must work.
+// The first job is due after the faults of a run for a lease of 3 s, so it needs a longer Length.
 func TestScheduleBeyondTheRun(t *testing.T) {
 	machines.Need(t)
 	l := lease{Name: "backup", TTL: 3 * time.Second, Allowance: 200 * time.Millisecond, Work: untilDeadline, Schedule: time.Minute}
 	workload := program{Leases: []lease{l}}.workload(placeNamed("key"))
 	sp := sim.Service().Drift(0).TTL(l.TTL)
-	if m := simtest.Margins(t, sp, workload)[0]; !strings.Contains(m.Reason, "Length") {
+	if m := simtest.Margins(t, sp, workload)[0]; !strings.Contains(m.Reason, "no client does it early") {
 		t.Errorf("without a Length: %v", m)
 	}
 	m := simtest.Margins(t, sp.Length(5*time.Minute), workload)[0]

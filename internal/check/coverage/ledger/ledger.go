@@ -39,12 +39,16 @@ type Entry struct {
 	// warnings.
 	IsExtra bool `json:"extra,omitzero"`
 
+	// IsOptional is true for Work whose space puts a fault of clients or of the network into every scenario. It gets no
+	// warning for a missing margin, because release a6df39f3 let such a test pass in strict mode without one.
+	IsOptional bool `json:"optional,omitzero"`
+
 	// Variants is how many of them are beyond the cap. One Counted entry has that for a piece of work, whose first name it
 	// bears.
 	Variants int `json:"variants,omitzero"`
 
 	State  State  `json:"state,omitzero"`
-	Reason Reason `json:"reason,omitzero"` // why it was skipped
+	Reason Reason `json:"reason,omitzero"` // why it was skipped, or why a harmless renewal is Measured without a Margin
 	Struck int    `json:"struck,omitzero"` // of a Call or a Place: the runs in which the fault has struck it
 
 	// Margin is that of measured Work. If it was skipped, there may be one that is known to be too large.
