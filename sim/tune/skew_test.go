@@ -148,7 +148,7 @@ func TestSweepSaysIfSkewReachesNoCode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if hasNote := strings.Contains(strings.Join(g.Notes, " "), "give p.WallClock()"); hasNote != c.wantNote {
+		if hasNote := strings.Contains(strings.Join(g.Notes, " "), "the code read no wall clock"); hasNote != c.wantNote {
 			t.Errorf("with %s, the notes are %q", name, g.Notes)
 		}
 	}
