@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -171,5 +172,31 @@ func TestAnswerComesFirst(t *testing.T) {
 			t.Errorf("%s: want %q, and the last condition within ten lines:\n%s", flags, first, out)
 		}
 		fitsTerminal(t, tenLines)
+	}
+}
+
+// A factor that is enough gets one answer, which depends on whether it is enough for longer TTLs too.
+func TestSafeFactorGetsOneAnswer(t *testing.T) {
+	const keep, onlyBuffer = "enough for longer TTLs too, so keep it.", "only because the drift buffer makes up the rest, so use "
+	for flags, want := range map[string]string{
+		"--drift 0.5% --ttl 10s --factor 0.01":                      keep,
+		"--drift 1% --ttl 10s --factor 0.05":                        keep,
+		"--drift 1% --ttl 500ms --factor 0.019802":                  keep, // 2d/(1+d) is 0.01980198
+		"--drift 1% --ttl 500ms --factor 0.019801":                  onlyBuffer + "0.021 for longer TTLs.",
+		"--drift 1% --ttl 500ms --factor 0.018":                     onlyBuffer + "0.021 for longer TTLs.",
+		"--drift 1% --ttl 30s --buffer 500ms --factor 0.01":         onlyBuffer + "0.02 for longer TTLs.",
+		"--clock-error 25ms --ttl 1s,10s --factor 0.2":              keep,
+		"--clock-error 50ms --drift 1% --ttl 3s --factor 0.0865":    keep,
+		"--clock chrony --ttl 3s --factor 0.205":                    keep,
+		"--clock chrony --ttl 3s --buffer 1s --factor 0.01":         onlyBuffer + "0.21 for longer TTLs.",
+		"--drift 1% --ttl 10s --factor 0.01,0.03":                   "is enough for longer TTLs too.",
+		"--clock-error 1ms --drift 1% --buffer 1s --factor 0.01999": onlyBuffer + "0.02 for longer TTLs.",
+	} {
+		answer := tuneAsJSON(t, flags).Answer
+		text := fmt.Sprint(answer)
+		namesOthers := strings.Contains(text, "factor to use") || strings.Count(text, "longer TTLs") != len(answer)
+		if !strings.Contains(text, want) || namesOthers {
+			t.Errorf("%s: the answer is %q, want only %q", flags, answer, want)
+		}
 	}
 }

@@ -95,7 +95,7 @@ func TestSweepFlags(t *testing.T) {
 		{"--clock-error 1s --ttl 10s --factor 0.36,0.5", 0, "0.5 is enough for clocks that are at most 1s off"},
 		{"--drift 1% --ttl 100ms --factor 0.01", 0, "is enough for clocks that drift by up to 1%, with a TTL of 100ms."},
 		{"--drift 1% --factor 0.01,0.03", 0, "0.03 is enough"},
-		{"--drift 1% --factor 0.01,0.03", 0, "is 0.02, which this sweep did not run"},
+		{"--drift 1% --factor 0.01", 1, "is 0.02, which this sweep did not run"},
 	} {
 		expect(t, "tune --runs 2 "+c.flags, c.status, c.want)
 	}
