@@ -48,6 +48,7 @@ func TestCommands(t *testing.T) {
 		{"run drift:7", 0, "OK:"},
 		{"run drift:x", 2, "a seed is a number"},
 		{"run nowhere", 2, "no such file"},
+		{"run lock/testdata/driftlock/TestLease.json", 2, "the seed in its log: see docs/replay.md#from-a-ci-log"},
 		{"run code.json", 2, string(os.PathSeparator) + "code.json"},
 		{"run code.json", 2, " go test -run '^TestShip$'"},
 		{"run chrony --print", 0, `"name": "chrony-slew"`},

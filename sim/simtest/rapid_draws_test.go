@@ -66,3 +66,24 @@ func (m *module) fuzzTests() {
 		m.Errorf("the report of a fuzz test speaks of a search:\n%s", out)
 	}
 }
+
+var seedLine = regexp.MustCompile(`(?m)^\s*Seed: +(go test -run \S+) yours (-rapid.seed=\d+)$`)
+
+// reproducesFromLog lets rapid choose the seed, as in CI, and then repeats the failure without any file of that run.
+func (m *module) reproducesFromLog(test string) {
+	m.Helper()
+	m.forgetFailure(test)
+	log := m.again("RAPID_SEED=0 go test -run '^" + test + "$' -rapid.checks=1000")
+	command := seedLine.FindStringSubmatch(log)
+	if command == nil || !strings.Contains(log, "(or "+command[2]+")") {
+		m.Fatalf("the report of %s lacks the command with rapid's seed:\n%s", test, log)
+	}
+	m.forgetFailure(test)
+	m.wants(m.again(command[1]+" "+command[2]), "failed after 0 tests", regexp.QuoteMeta(command[2]))
+}
+
+func (m *module) forgetFailure(test string) {
+	m.Helper()
+	m.remove("testdata/rapid/" + test)
+	m.remove("testdata/driftlock/" + test + ".json")
+}
