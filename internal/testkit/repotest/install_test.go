@@ -165,7 +165,7 @@ func followRecipe(ci machine, recipe string) {
 func installCommands(t *testing.T) (commands []string) {
 	t.Helper()
 	text := readText(t, "README.md") + readText(t, "docs/reference/operations.md")
-	for _, block := range regexp.MustCompile("(?s)```\\w*\n(.*?)\n```").FindAllStringSubmatch(text, -1) {
+	for _, block := range regexp.MustCompile("(?sm)^```\\w*\n(.*?)\n```").FindAllStringSubmatch(text, -1) {
 		if strings.Contains(block[1], "go mod edit") {
 			commands = append(commands, strings.Split(block[1], "\n")...)
 		}
