@@ -97,7 +97,7 @@ func (s *Stream) Hangup() {
 }
 
 // Close closes the client's end. If the news reaches the server, which is after all that the client has sent, it
-// calls closed there.
+// calls closed there, unless that is nil.
 func (s *Stream) Close(closed func()) {
 	c := s.client.cluster
 	if s.silent { // no code could get rid of what the server keeps for it
@@ -107,7 +107,7 @@ func (s *Stream) Close(closed func()) {
 		s.client.streams = slices.DeleteFunc(s.client.streams, func(open *Stream) bool { return open == s })
 	}
 	roundTrip, connected := c.net.RoundTrip(s.client.ID, s.server, c.Now, c.Now+1)
-	if connected && !s.cut {
+	if connected && !s.cut && closed != nil {
 		c.Schedule(s.receiver().notices(max(s.sent, c.Now+roundTrip/2)), closed)
 	}
 }

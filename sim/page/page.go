@@ -106,7 +106,7 @@ func bodyOf(h *history.History, v verdict.Verdict, o Options) body {
 		Headline: clip(headline.Of(h, v)),
 		Command:  o.Command,
 		About:    clip(h.Scenario.About),
-		Setup:    clip(story.Setup(event.Participants(h), timeline.WithLeaseTTLs(h, v))),
+		Setup:    clip(headline.Setup(h, event.Participants(h), timeline.WithLeaseTTLs(h, v))),
 		Hash:     v.Hash,
 	}
 	reasons := story.Reasons(v, o.Why)

@@ -94,8 +94,13 @@ func (s *sequencer) actors() (all []actor) {
 		all = append(all, actor{c.Name, cmp.Or(c.Store, roleOf(c)), clockError(c.Clock)})
 	}
 	slices.SortStableFunc(all, func(a, b actor) int { return side[a.Name] - side[b.Name] })
+	roles := event.RolesOf(s.h)
 	for _, n := range sc.Nodes {
-		all = append(all, actor{n.Name, "Redis", clockError(n.Clock)})
+		role := "server"
+		if roles.IsRedis(n.Name) {
+			role = "Redis"
+		}
+		all = append(all, actor{n.Name, role, clockError(n.Clock)})
 	}
 	for _, a := range all {
 		s.names = append(s.names, a.Name)

@@ -92,7 +92,7 @@ func (s *sequencer) addRequest(r *timeline.Request, hasNested bool) {
 	from, to := s.h.Scenario.Clients[r.Client].Name, s.h.Scenario.Place(r.To)
 	main := row{
 		at: r.Effect(), turn: ofEffect, matters: r.Rank > 0, Shape: roundTrip, Writes: r.Writes, From: s.lane(from), To: s.lane(to),
-		Label: r.Name, Route: from + " to " + to, Text: r.Text, Reply: r.Reply, Where: r.Where(),
+		Label: event.NameOf(r.Call), Route: from + " to " + to, Text: r.Text, Reply: r.Reply, Where: r.Where(),
 	}
 	if r.Struck || r.IsLost || r.Late && !event.IsToStore(s.h, r.Call) { // a store may have waited for a lock
 		main.Mark = faultMark

@@ -19,7 +19,8 @@ func siteOf(call *history.Call) string {
 	if call == nil || call.Site == "" {
 		return ""
 	}
-	if call.Script != "" || passesOn.MatchString(call.Trip.Function) { // one helper often runs all scripts
+	isInHelper := call.Script != "" || event.IsToFake(call) // one helper often runs all scripts, and a fake is one
+	if isInHelper || passesOn.MatchString(call.Trip.Function) {
 		return " (" + call.Site + call.Trip.Callers + ")"
 	}
 	return " (" + call.Site + ")"
@@ -163,7 +164,7 @@ func (f *folder) hides(calls []history.Call, e *history.Event, isLock func(key s
 	if known = known && !followsNews; known {
 		f.hidden, f.last = f.hidden+1, e.At
 		for _, c := range calls {
-			f.folded.add(f.h.Scenario.Clients[c.Client].Name, c.Name, c.Reply, f.h.Scenario.Place(int(e.Node)))
+			f.folded.add(f.h.Scenario.Clients[c.Client].Name, event.NameOf(&c), c.Reply, f.h.Scenario.Place(int(e.Node)))
 		}
 	}
 	return known

@@ -9,6 +9,7 @@ import (
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/sim/history"
+	"driftlock/sim/internal/supervision"
 	"driftlock/sim/scenario"
 )
 
@@ -25,6 +26,9 @@ import (
 //
 // For a lock other than [Process.Lock], the test must tell the simulator who holds it, with simtest.LockKeys,
 // [Process.Critical] or [Process.Holds].
+//
+// If the fake uses sim.Call, call the resource inside the function that you give to that. A write then counts when it
+// arrives, even if its caller has given up.
 //
 // If the scenario lists the resource in its field Resources, it is reached over the network, so writes take time and
 // can be lost. Such a resource cannot be read.
@@ -68,6 +72,9 @@ func (r *Resource) WriteFenced(ctx context.Context, fence uint64) error {
 	if tell := p.w.rules.OnLateWrite; tell != nil && p.w.over.Load() {
 		tell()
 	}
+	if served := r.servedCall(); served != nil {
+		return r.useInFake(served, scenario.CallWrite, history.Used, fence)
+	}
 	if r.n < 0 || p.w.rules.Correctness {
 		if err := r.lastCheck(ctx); err != nil {
 			return err
@@ -103,6 +110,9 @@ func (r *Resource) ReadFenced(ctx context.Context, fence uint64) error {
 	if r.n >= 0 {
 		r.p.Fatalf("the scenario declares the resource %q, so it can only be written", r.name)
 		return ErrStale
+	}
+	if served := r.servedCall(); served != nil {
+		return r.useInFake(served, scenario.CallRead, history.Looked, fence)
 	}
 	if err := r.lastCheck(ctx); err != nil {
 		return err
@@ -155,22 +165,11 @@ func (r *Resource) lastCheck(ctx context.Context) error {
 }
 
 // use reads (Looked) or writes (Used) a resource that the scenario does not declare.
-func (r *Resource) use(ctx context.Context, call ownCall, kind history.EventKind, fence uint64) (err error) {
+func (r *Resource) use(ctx context.Context, call ownCall, kind history.EventKind, fence uint64) error {
 	p := r.p
-	e := history.Event{Kind: kind, Status: redlock.Done, Value: int64(fence)}
 	p.w.driver.Enter(p, kind, "")
-	if fence >= p.w.tokens[r.name] {
-		p.w.tokens[r.name] = fence
-	} else if fence > 0 {
-		e.Status, err = redlock.Others, ErrStale
-	}
 	request := p.w.serving(ctx)
-	if kind == history.Used {
-		e.Nth = r.takeRead(request)
-	} else if err == nil {
-		r.noteRead(request)
-	}
-	e.Client, e.Proc, e.Node, e.Note = int16(p.client.ID), int16(p.n), -1, p.w.History.Number(r.name)
+	e, err := r.apply(kind, fence, request)
 	if request != nil && !p.w.hasLocked(p.client.ID) { // so it works under the lock of its caller
 		e.Client, e.Proc = int16(request.From.client.ID), int16(request.From.n)
 		e.Node = int16(p.w.Scenario.PlaceOf(p.client.ID))
@@ -178,4 +177,48 @@ func (r *Resource) use(ctx context.Context, call ownCall, kind history.EventKind
 	p.w.Note(&e)
 	call.end(err == nil)
 	return err
+}
+
+// servedCall returns the sim.Call in whose function the caller uses a resource that the scenario does not declare, or nil.
+func (r *Resource) servedCall() *supervision.ServedCall[*Process] {
+	driver, ok := r.p.w.driver.(supervision.Fakes[*Process])
+	if !ok || r.n >= 0 {
+		return nil
+	}
+	return driver.ServedCall()
+}
+
+// useInFake is use for the function of a sim.Call. Like a handler on a host, it works for its caller, whichever process has
+// made the Resource. What a check of the test does is no work.
+func (r *Resource) useInFake(served *supervision.ServedCall[*Process], name string, kind history.EventKind, fence uint64) error {
+	if served.Request == nil {
+		return nil
+	}
+	caller := served.Request.From
+	e, err := caller.Resource(r.name).apply(kind, fence, served.Request)
+	e.Node = int16(served.Server)
+	caller.w.Note(&e)
+
+	call := ownCall{Call: history.Call{Name: name, Key: r.name, At: caller.w.Now}, p: caller}
+	call.Trip.IsAside = true
+	call.end(err == nil)
+	return err
+}
+
+// apply makes the resource accept or refuse a read or a write, and returns the event that is to be the next.
+func (r *Resource) apply(kind history.EventKind, fence uint64, request *request) (e history.Event, err error) {
+	p := r.p
+	e = history.Event{Kind: kind, Status: redlock.Done, Value: int64(fence)}
+	if fence >= p.w.tokens[r.name] {
+		p.w.tokens[r.name] = fence
+	} else if fence > 0 {
+		e.Status, err = redlock.Others, ErrStale
+	}
+	if kind == history.Used {
+		e.Nth = r.takeRead(request)
+	} else if err == nil {
+		r.noteRead(request)
+	}
+	e.Client, e.Proc, e.Node, e.Note = int16(p.client.ID), int16(p.n), -1, p.w.History.Number(r.name)
+	return e, err
 }

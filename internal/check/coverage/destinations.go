@@ -39,6 +39,7 @@ type DestinationKind string
 const (
 	redisServer  DestinationKind = "server"
 	redisCommand DestinationKind = "command"
+	fakeServer   DestinationKind = "fake" // the fakes on one server
 	httpHost     DestinationKind = "http-host"
 	otherHost    DestinationKind = "host"
 )
@@ -85,6 +86,8 @@ func (t Test) addDestinations(e *Evidence, o *outcome.Outcome) {
 	called := calledServers(h)
 	for n := range h.Calls {
 		switch c := &h.Calls[n]; {
+		case event.IsToFake(c):
+			addFakeCall(&called, o, n)
 		case c.IsCommand():
 			t.addCommand(&called, o, n)
 		case c.ToPeer && !event.StaysOnMachine(h, c) && event.Callee(h, c).Host && !event.IsToStore(h, c):
@@ -111,9 +114,10 @@ func calledServers(h *history.History) (called destinations) {
 			servers[e.Node].HasWorked = true
 		}
 	}
+	roles := event.RolesOf(h)
 	for i, d := range servers {
-		if d.Kind != "" {
-			called.add(h.Scenario.Nodes[i].Name, d)
+		if name := h.Scenario.Nodes[i].Name; d.Kind != "" && roles.IsRedis(name) {
+			called.add(name, d)
 		}
 	}
 	return called
@@ -141,6 +145,17 @@ func (t Test) addCommand(called *destinations, o *outcome.Outcome, n int) {
 		}
 	}
 	called.add(h.Scenario.Place(int(h.Event(c.Step).Node)), d)
+}
+
+// addFakeCall adds the nth call of a run, which sim.Call has made. The fakes count apart from Redis on the same server.
+func addFakeCall(called *destinations, o *outcome.Outcome, n int) {
+	h, c := o.History, &o.History.Calls[n]
+	isAnswered := c.Result == history.Succeeded || c.Result == history.Nothing
+	d := Destination{Kind: fakeServer, HasWorked: isAnswered && !c.Trip.IsRefused && o.Notes.Call(n).GaveUp == 0}
+	if c.Trip.IsRefused {
+		d.Error = c.Key + " → " + c.Reply
+	}
+	called.add("the fake on "+h.Scenario.Place(int(h.Event(c.Step).Node)), d)
 }
 
 // isSentinelChannel reports whether a client only subscribes to the news of a sentinel.
@@ -172,6 +187,8 @@ func (all destinations) lack(name string) string {
 		return ""
 	case d.Kind == httpHost:
 		return fmt.Sprintf("the code called %s, but its handler never ran", name)
+	case d.Kind == fakeServer:
+		return fmt.Sprintf("the code called %s, but got only errors", name)
 	case d.Kind == otherHost:
 		return fmt.Sprintf("the code called %s, but never got a reply", name)
 	case d.Kind == redisCommand:
@@ -193,15 +210,16 @@ func (d Destination) cure(name string) string {
 		fmt.Sprintf("If the code works without it, pass the option simtest.AllowErrors(%q).", name)
 }
 
-// unworkedDestination fails a test for a server or an HTTPHost. One that the code calls only during faults may have been out
-// of reach each time, so it counts only if it has refused, or if the space has no run without faults.
+// unworkedDestination fails a test for a server, a fake or an HTTPHost. One that the code calls only during faults may have
+// been out of reach each time, so it counts only if it has refused, or if the space has no run without faults.
 func unworkedDestination(e *Evidence, _ Claim) *Inconclusive {
 	for _, name := range slices.Sorted(maps.Keys(e.Destinations)) {
 		d := e.Destinations[name]
 		isUsual := d.IsCalledCalm || d.Error != "" || d.Runs >= max(e.Runs, EnoughRuns) && e.CalmRuns == 0
 		mayBeMeant := !d.IsAsked && (d.IsPinged || d.Error == "" && e.Destinations.hasWorkingServer()) // a ping, or a spare
+		isNeeded := d.Kind == redisServer && !mayBeMeant || d.Kind == httpHost || d.Kind == fakeServer
 		lack := e.Destinations.lack(name)
-		if lack != "" && d.MustWork && isUsual && (d.Kind == redisServer && !mayBeMeant || d.Kind == httpHost) {
+		if lack != "" && d.MustWork && isUsual && isNeeded {
 			return &Inconclusive{lack, d.cure(name)}
 		}
 	}

@@ -1,6 +1,7 @@
 package coverage
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,6 +60,8 @@ func (t Test) addWhatWorked(e *Evidence, o *outcome.Outcome) {
 	for i := range h.Calls {
 		switch c := &h.Calls[i]; {
 		case event.IsPing(c):
+		case event.IsToFake(c):
+			e.UsedStore = cmp.Or(e.UsedStore, "the fake")
 		case event.IsToStore(h, c) && c.Result != history.Unanswered:
 			e.UsedStore = event.Callee(h, c).Name
 			note(&e.Hosts, e.UsedStore, true)

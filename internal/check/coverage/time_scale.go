@@ -21,11 +21,15 @@ const withSkew = "Set Skew too, or clocks step by three times that"
 // longestTTL is the most that a space accepts.
 const longestTTL = scenario.MaxSpan / 100
 
-// lacksTimeScale reports whether the code sees a wall clock in runs whose TTL is only the default, because neither the
-// space nor a key has given one.
-func (c *Coverage) lacksTimeScale() bool {
+// hasOnlyDefaultTTL reports whether neither the space nor a key has given the runs a TTL.
+func (c *Coverage) hasOnlyDefaultTTL() bool {
 	hasShownTTL := c.UsesLock || len(c.Candidates) > 0
-	return c.Code && c.Service && c.SeesWallClock && c.GuessedTTL > 0 && !hasShownTTL
+	return c.Code && c.Service && c.GuessedTTL > 0 && !hasShownTTL
+}
+
+// lacksTimeScale reports whether the code sees a wall clock in such runs. Code with a fake gets other advice.
+func (c *Coverage) lacksTimeScale() bool {
+	return c.hasOnlyDefaultTTL() && c.SeesWallClock && c.FakeCalls == 0
 }
 
 // beyondTheRuns says what in the code takes longer than the runs or their faults, and how to reach it.
@@ -33,6 +37,9 @@ func (c *Coverage) beyondTheRuns() (r prose.Remarks) {
 	if c.IsInSuite {
 		return nil
 	}
+	r.AddIf(c.hasOnlyDefaultTTL() && c.FakeCalls > 0,
+		"faults were scaled to the default TTL of %s. If a lease in the fake lasts longer, give its lifetime to "+
+			"TTL on the space%s", scenario.Span(c.GuessedTTL), prose.If(c.SeesWallClock, ". "+withSkew))
 	unfired := c.Timers.unfired(c.isIdle() || c.checksNothing())
 	if c.lacksTimeScale() && len(unfired) > 0 {
 		longest := slices.MaxFunc(unfired, func(a, b unfiredTimer) int { return cmp.Compare(a.wait, b.wait) })

@@ -60,7 +60,7 @@ func requestLoop(h *history.History) (_ *callsite.Loop, line string) {
 		}
 		if within := time.Duration(c.At - times[len(times)-busyRequests]); within < busyWithin {
 			client := h.Scenario.Clients[c.Client].Name
-			return &callsite.Loop{Machine: client, Does: "sent " + c.Name, Times: busyRequests, Within: within}, lines[q]
+			return &callsite.Loop{Machine: client, Does: "sent " + event.NameOf(c), Times: busyRequests, Within: within}, lines[q]
 		}
 	}
 	return nil, ""

@@ -54,7 +54,7 @@ func (j Judge) stuckCall(o *outcome.Outcome) []outcome.Finding {
 	f := j.waitAt(o, rules.StuckCall, waiting.Trace)
 	f.Line, f.Cure = c.Site, DeadlineAdvice(o)
 	f.Text = fmt.Sprintf("%s still waits for the reply to its %s%s, after %s without other faults",
-		client, c.Name, prose.If(c.Site != "", " at "+c.Site), calmSpan(o))
+		client, event.NameOf(c), prose.If(c.Site != "", " at "+c.Site), calmSpan(o))
 	if f.IsOnlyQuiet = c.Name == scenario.CallSend && !waiting.CallerReads; !f.IsOnlyQuiet {
 		return []outcome.Finding{f}
 	}

@@ -8,6 +8,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/run/event"
 	"driftlock/internal/run/fault"
+	"driftlock/internal/text/prose"
 	"driftlock/sim/history"
 	"driftlock/sim/scenario"
 )
@@ -106,7 +107,8 @@ func (t *Target) AfterCheck(lasts, ttl clock.Duration) (_ scenario.Scenario, ok 
 // IsStrikable reports whether a fault may be aimed at a call. One that only tells the client to send a script in full
 // belongs to a handshake, and one that a store can never execute may have failed in one.
 func IsStrikable(h *history.History, c *history.Call) bool {
-	known := (event.IsRequest(c) || event.IsLocal(c.Name)) && !(event.IsToStore(h, c) && c.Result == history.Errored)
+	isLocal := event.IsLocal(c.Name) && !c.Trip.IsAside
+	known := (event.IsRequest(c) || isLocal) && !(event.IsToStore(h, c) && c.Result == history.Errored)
 	return known && c.At < int64(h.Scenario.Until) && c.Result != history.Postponed && !event.StaysOnMachine(h, c)
 }
 
@@ -151,7 +153,10 @@ func (id CallID) Hash() uint64 {
 }
 
 func (id CallID) String() string {
-	if id.Site == "" {
+	switch {
+	case id.Name == fault.AtFake:
+		return id.Key + prose.If(id.Site != "", " at "+id.Site)
+	case id.Site == "":
 		return fmt.Sprintf("%s of %.40q", id.Name, id.Key)
 	}
 	return id.Name + " at " + id.Site

@@ -1,4 +1,4 @@
-// Package headline has the first sentence about a run for which a verdict is not enough, because no lock was granted.
+// Package headline has the first lines about a run, where a verdict is not enough and the history knows more.
 package headline
 
 import (

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"driftlock/internal/run/notes/callinfo"
+	"driftlock/internal/run/event"
 	"driftlock/sim/history"
 )
 
@@ -103,7 +104,7 @@ func Shape(text string) string { return number.ReplaceAllLiteralString(text, "0"
 func (c *Timeline) Repeated() *Request {
 	k := ranking{Timeline: c, before: c.Requests}
 	for _, r := range c.Requests {
-		if r.Rank == 0 || !r.IsCommand() || !r.Served.Happened() || r.Trip.Error == "" {
+		if r.Rank == 0 || !event.IsToRedis(r.Call) || !r.Served.Happened() || r.Trip.Error == "" {
 			continue
 		}
 		again := k.retry(r)

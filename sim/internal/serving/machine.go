@@ -264,6 +264,14 @@ func (c *Peer) Replied(result history.Result, text string) {
 	c.unanswered = c.unanswered[1:]
 }
 
+// Refused is Replied for an error of a user's fake. That is often an ordinary answer, such as "the lease is taken".
+func (c *Peer) Refused(text string) {
+	if len(c.unanswered) > 0 && c.unanswered[0] >= 0 {
+		c.machine.w.History.Calls[c.unanswered[0]].Trip.IsRefused = true
+	}
+	c.Replied(history.Nothing, text)
+}
+
 // Closed is called when the server learns that the client has closed the connection.
 func (c *Peer) Closed() {
 	if c.open && c.onClose != nil {

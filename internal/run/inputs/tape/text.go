@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // This file prints values. A generator may make what a pointer leads to, or pick a pointer that the test has: a handle, such as
@@ -33,6 +34,13 @@ type Text struct{ marked string }
 // Text prints the value that the decoder has made of some words.
 func (decode Decoder) Text(value any, words Tape) Text {
 	return Text{decode.print(&printer{isForPeople: true}, value, words)}
+}
+
+// Brief prints a value that no generator has made, such as the result of a fake. It follows each pointer, for about as
+// many bytes as a Text has.
+func Brief(value any) string {
+	p := &printer{isForPeople: true, isBrief: true, hasTwin: true, spent: budget - longest}
+	return Text{p.text(reflect.ValueOf(value), reflect.Value{}, 0)}.String()
 }
 
 // A fingerprint tells values apart within one process, also by what a String method may hide.
@@ -101,6 +109,7 @@ func (t Text) Matches(saved string) bool {
 // A printer prints one value.
 type printer struct {
 	isForPeople        bool
+	isBrief            bool
 	hasTwin, needsTwin bool
 	spent              int
 	seen               map[pointer]int // by the order in which they were first printed
@@ -135,6 +144,8 @@ func (p *printer) text(v, twin reflect.Value, depth int) string {
 		return p.spend(p.handle(v))
 	case p.isForPeople && isStringer(v):
 		return p.spend(fromMethod(v))
+	case p.isBrief && (kind == reflect.Uintptr || v.Type() == reflect.TypeFor[time.Time]()): // an unexported time has no text
+		return p.spend(elided)
 	case p.isForPeople && (kind == reflect.Func || kind == reflect.Chan || kind == reflect.UnsafePointer):
 		return p.spend(kind.String())
 	case kind == reflect.Pointer:
@@ -267,7 +278,7 @@ func (p *printer) entries(v, twin reflect.Value, depth int) (texts []string) {
 		if e.twin.IsValid() {
 			twinKey = key
 		}
-		ofKey := printer{isForPeople: p.isForPeople, hasTwin: p.hasTwin, spent: budget - longest}
+		ofKey := printer{isForPeople: p.isForPeople, isBrief: p.isBrief, hasTwin: p.hasTwin, spent: budget - longest}
 		e.key = ofKey.text(key, twinKey, depth) + ": "
 		p.needsTwin = p.needsTwin || ofKey.needsTwin
 		all = append(all, e)

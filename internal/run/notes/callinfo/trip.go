@@ -10,8 +10,8 @@ type Trip struct {
 
 	Effect *Effect // of a Redis command that a server has executed in a run for a report; otherwise nil
 
-	// IsRefused says that a store has answered with an error. IsAside says that the call was recorded only then, as when the
-	// statement has failed while it was prepared. No fault strikes such a call, and only reports read it.
+	// IsRefused says that a store or a fake has answered with an error. IsAside says that no fault can strike the call. It may
+	// be a statement that has failed while it was prepared, or a fake's use of a resource.
 	IsRefused, IsAside bool
 
 	// IsInAction says that an action of simtest.Repeat has made the call itself, and IsForAction that it has led to the call.

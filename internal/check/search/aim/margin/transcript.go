@@ -9,6 +9,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/check/coverage/ledger"
 	"driftlock/internal/check/target"
+	"driftlock/internal/run/event"
 	"driftlock/sim/scenario"
 )
 
@@ -136,17 +137,19 @@ func (e *cutSearch) describe(t trial) string {
 
 // place says where in the holder's code a pause begins. Several places may have the same true time.
 func (d holderDelay) place() string {
-	switch {
-	case len(d.calls) == 0:
+	if len(d.calls) == 0 {
 		return fmt.Sprint("at ", rounded(d.at))
+	}
+	call := event.NameOf(&d.calls[0].Call)
+	switch {
 	case d.calls[0].Name == scenario.CallSection:
 		return "inside its section"
 	case d.kind == pauseBeforeCheck:
-		return "between its " + d.calls[0].Name + " and its overdue timers"
+		return "between its " + call + " and its overdue timers"
 	case d.kind == pauseInFlight:
-		return "during its " + d.calls[0].Name
+		return "during its " + call
 	}
-	return "after its " + d.calls[0].Name
+	return "after its " + call
 }
 
 // describe says when the holder and a rival have worked.
