@@ -52,6 +52,16 @@ func TestReadme(t *testing.T) {
 	followPropertiesGuide(yours)
 
 	yours.run("mv lease.txt lease_test.go && go test -vet=off . -run TestExport -rapid.seed=1", 1, "two-holders", "stop the work")
+
+	// A copy of that test finds a key that gets its TTL in a second command, although the work now stops in time.
+	lease := strings.NewReplacer(
+		"9980*time.Millisecond", "9*time.Second",
+		`10*time.Second).Val() &&`, `0).Val() && rdb.PExpire(ctx, "lock", 10*time.Second).Val() &&`,
+	).Replace(readText(t, filepath.Join(yours.dir, "lease_test.go")))
+	if err := os.WriteFile(filepath.Join(yours.dir, "lease_test.go"), []byte(lease), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	yours.run("rm -r testdata && go test -vet=off . -run TestExport -rapid.seed=1", 1, "no-recovery", "SET with NX and PX")
 }
 
 // followPropertiesGuide pastes the first property of docs/properties.md, compares its report and its trace with the page,
