@@ -2,18 +2,19 @@ package simtest_test
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/child"
 	"driftlock/internal/testkit/machines"
 	"driftlock/internal/testkit/recorded"
 )
 
-// varies matches what may change without making the tutorial wrong: real times, the number of the run that failed,
-// the counts of a summary, and the version of Go.
-var varies = regexp.MustCompile(`\(\d+\.\d+s\)|\t\d+\.\d+s|in (scenario|aimed run) \d+|Tried: .*|GOTOOLCHAIN=\S+`)
+// varies matches what may change without making the tutorial wrong: real times, and the version of Go.
+var varies = regexp.MustCompile(`\(\d+\.\d+s\)|\t\d+\.\d+s|GOTOOLCHAIN=\S+`)
 
 // progressLine appears on a slow computer, or in the first build. The advice after a slow pass has further, indented lines.
 var progressLine = regexp.MustCompile(`(?m)^(driftlock: |.*still searching after|.*runs are slow, at).*\n|^.*: that took .*\n( {8}.*\n)*`)
@@ -56,6 +57,30 @@ func TestDocs(t *testing.T) {
 	if recorded.Rewriting() {
 		recorded.Write(t, page, strings.Join(blocks, "```"))
 	}
+}
+
+// TestGuideToTesting runs the first test of docs/testing.md with the go-redis that the install gives. The module of the
+// examples has a newer one, whose timeouts differ.
+func TestGuideToTesting(t *testing.T) {
+	machines.Exclude(t)
+	testkit.Thorough(t)
+	t.Parallel()
+	m := &module{t, t.TempDir()}
+	m.begin("profiles")
+	page, err := filepath.Abs("../../docs/testing.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, code, _ := strings.Cut(m.read(page), "```go\n")
+	code, _, _ = strings.Cut(code, "```")
+	run := func(code string) string {
+		m.write("profiles_test.go", code)
+		out, _ := m.command("go", "test", "-vet=off", "-v", "-rapid.nofailfile").CombinedOutput()
+		return string(out)
+	}
+
+	child.Match(t, run(code), "--- PASS: TestProfiles", `\[slow-recovery\]`)
+	recorded.Report(t, page, "Read a failure", run(strings.Replace(code, "maxRetries = -1", "maxRetries = 3", 1)))
 }
 
 // patch applies a diff without context. Each file begins with "--- NAME", and "@@" parts its hunks.

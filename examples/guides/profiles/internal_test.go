@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit/example"
-	"driftlock/internal/testkit/recorded"
 )
 
 const page = "../../../docs/testing.md"
@@ -25,7 +24,5 @@ func TestPageShowsTheWholeFile(t *testing.T) {
 	}
 }
 
-func TestReportOfWithRetries(t *testing.T) {
-	out := example.Run(t, TestWithRetries).Fails("but could only be")
-	recorded.Report(t, page, "Read a failure", out)
-}
+// The page's report is from the go-redis of the install: see TestGuideToTesting in sim/simtest.
+func TestWithRetriesFails(t *testing.T) { example.Run(t, TestWithRetries).Fails("but could only be") }

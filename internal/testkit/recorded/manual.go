@@ -31,12 +31,14 @@ func Excerpt(t testing.TB, page, shown, output string) {
 }
 
 var (
-	report          = regexp.MustCompile("(?s)\n(With: .*?\n)```")
+	report          = regexp.MustCompile("\n((?:.*-rapid.seed=.*\n\n)?With: (?s:.*?)\n)```")
+	lineOfTest      = regexp.MustCompile(`(?m)^    \w+_test\.go:\d+: `)
 	postgresVersion = regexp.MustCompile(`PostgreSQL \d+`)
 )
 
-// Report is Excerpt for the first report after a heading of a page, from its row "With" on. It runs as a subtest, which is
-// skipped on another platform than the manual's. The output is what child.Fails has returned, so the child compares nothing.
+// Report is Excerpt for the first report after a heading of a page, with its headline if the page shows that. It runs as a
+// subtest, which is skipped on another platform than the manual's. The output is what child.Fails has returned, so the child
+// compares nothing.
 func Report(t *testing.T, page, heading, output string) {
 	t.Helper()
 	if child.Is() {
@@ -54,7 +56,7 @@ func Report(t *testing.T, page, heading, output string) {
 		if shownVersion := postgresVersion.FindString(match[1]); shownVersion != "" {
 			output = postgresVersion.ReplaceAllLiteralString(output, shownVersion)
 		}
-		Excerpt(t, page, match[1], output)
+		Excerpt(t, page, match[1], lineOfTest.ReplaceAllLiteralString(output, "        ")) // as far in as the rows below it
 	})
 }
 
