@@ -18,7 +18,7 @@ import (
 // A laptopLease works under a key of 10 s, for 9 s on its clock.
 type laptopLease struct {
 	section    time.Duration // how long each critical section lasts
-	readsDate  bool          // it compares dates, which go on in a suspend, and not monotonic readings
+	readsDate  bool          // it compares dates, which go on in a suspend, besides monotonic readings
 	callsHolds bool
 }
 
@@ -26,16 +26,18 @@ func (l laptopLease) run(p *sim.Process) {
 	wall, rdb := p.WallClock(), simredis.Client(p, "A")
 	for p.Sleep(time.Second) == nil {
 		until := wall.Now().Add(9 * time.Second)
+		stated := until
 		if l.readsDate {
-			until = until.Round(0)
+			stated = until.Round(0)
 		}
-		if !rdb.SetNX(p.Context(), "lease", p.Name(), 10*time.Second).Val() || !wall.Now().Before(until) {
+		isValid := func() bool { return wall.Now().Before(until) && wall.Now().Before(stated) }
+		if !rdb.SetNX(p.Context(), "lease", p.Name(), 10*time.Second).Val() || !isValid() {
 			continue
 		}
 		if l.callsHolds {
-			p.Holds("lease", until)
+			p.Holds("lease", stated)
 		}
-		for wall.Now().Before(until) && p.Context().Err() == nil {
+		for isValid() && p.Context().Err() == nil {
 			leave := p.Critical("work")
 			clock.Sleep(p.Context(), wall, min(l.section, wall.Until(until)))
 			leave()
@@ -46,7 +48,7 @@ func (l laptopLease) run(p *sim.Process) {
 
 var suspends = sim.Service().With("suspend").Without("step").Without("freeze")
 
-const excusedSuspend = `"work" at once after a suspend.* p.Holds .* \[excused-overlap:suspend\]`
+const excusedSuspend = `"work" at once after a suspend.* p.Holds .* deadline.Round\(0\). \[excused-overlap:suspend\]`
 
 func TestAdvisedHoldsChecksASuspend(t *testing.T) {
 	for _, section := range []time.Duration{2 * time.Second, time.Minute} {
