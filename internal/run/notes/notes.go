@@ -27,6 +27,9 @@ type Notes struct {
 	// Wakeups has, for each client on a machine, the first instants at which its code has run.
 	Wakeups map[int][]int64
 
+	// TimerWaits stands in for Wakeups without machines. It has, for each client, the first waits that its timers have ended.
+	TimerWaits map[int][]TimerWait
+
 	// timersFired has, for each client on a machine, how often timers have woken it so far.
 	timersFired []int
 
@@ -158,6 +161,20 @@ func (n *Notes) AddWakeup(client int, at int64) {
 		n.Wakeups = map[int][]int64{}
 	}
 	n.Wakeups[client] = append(n.Wakeups[client], at)
+}
+
+// A TimerWait lasts from when a timer was set, or a ticker has ticked, until it fires. Both are true times.
+type TimerWait struct{ From, To int64 }
+
+// AddTimerWait notes that a timer of a client's code has fired.
+func (n *Notes) AddTimerWait(client int, wait TimerWait) {
+	if n == nil || len(n.TimerWaits[client]) >= maxNotes {
+		return
+	}
+	if n.TimerWaits == nil {
+		n.TimerWaits = map[int][]TimerWait{}
+	}
+	n.TimerWaits[client] = append(n.TimerWaits[client], wait)
 }
 
 // FireTimers notes that timers of a client fire.
