@@ -133,7 +133,7 @@ func TestUsersWaitForTheStart(t *testing.T) {
 		}
 	})
 	s := search.New(j, durable().Hosts(j.Config().Hosts...), search.Config{})
-	s.Aim(func() bool { return s.Coverage.Aimed < 36 }) // up to 16 steps of the clock come first
+	s.Aim(func() bool { return s.Coverage.Aimed < 52 }) // up to 32 steps of the clock come first
 	if !slices.Contains(struck, "GET") || slices.Contains(struck, "EXISTS") {
 		t.Errorf("the first faults have struck %v", struck)
 	}
