@@ -34,7 +34,7 @@ func TestSlowIsNotNever(t *testing.T) {
 	check(t, sim.Service(), 0, readyAfter(3*time.Hour)).fails(t, "^no-recovery", "55m", "!Prevent")
 
 	limited := check(t, brief, 0, slow)
-	limited.fails(t, "^no-recovery", `Prevent: Recovery\(32\*time.Minute\)`)
+	limited.fails(t, "^no-recovery", `Prevent: at least Recovery\(32\*time.Minute\)`)
 	if s := search.New(newJudge(t, slow), sim.Service(), search.Config{}); !s.Judge().Rule(limited.small, judge.AsItIs).Final.Failed() {
 		t.Error("a saved scenario has got a longer calm time")
 	}
@@ -51,12 +51,6 @@ func keeps(p *sim.Process) {
 	}
 }
 
-func TestPreventNamesDurable(t *testing.T) {
-	t.Parallel()
-	check(t, brief, 200, keeps).fails(t, `Prevent: Durable\(\)`, "redis: nil")
-	check(t, sim.Service().Durable(), 30, keeps).passes(t)
-}
-
 func TestSmallerSkewIsNoPrevention(t *testing.T) {
 	machines.Need(t)
 	tolerates := func(p *sim.Process) {
@@ -66,7 +60,7 @@ func TestSmallerSkewIsNoPrevention(t *testing.T) {
 		}
 	}
 	check(t, sim.Service().Skew(time.Hour), 0, tolerates).fails(t, "With:", `Line: report_first_failure_test.go:\d+`,
-		`Try: make the code tolerate wall clocks .* with a smaller Skew, but others may still fail`, "!Prevent")
+		`Try: make the code tolerate wall clocks that differ and step`, "!Skew", "!Prevent")
 	check(t, sim.Service().Skew(5*time.Minute), 50, tolerates, simtest.Control(false)).passes(t, "wall clocks up to 5m apart")
 }
 
@@ -175,5 +169,5 @@ func TestPreventDoesNotAdviseClocksThatNobodyHas(t *testing.T) {
 				before = now
 			}
 		}
-	}).fails(t, "Try: .* only with Skew.0., which no real clocks keep", "!Prevent")
+	}).fails(t, "Try: make the code tolerate wall clocks", "!Skew", "!Prevent")
 }

@@ -28,6 +28,10 @@ func slewChange(sc scenario.Scenario) change {
 	}}
 }
 
+// slewsFast reports whether a clock runs as fast or slow as one that chrony corrects, which is 1/12. A smaller change of rate
+// is plain drift, which a Skew limits to a part of the run.
+func slewsFast(sc scenario.Scenario) bool { return sc.ClockBound.Including(&sc).DriftPPM >= million/12 }
+
 // corrects reports whether a clock is stepped, or changes its rate.
 func corrects(sc scenario.Scenario) bool {
 	return slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind == fault.Step || f.Kind == fault.Rate })

@@ -145,7 +145,7 @@ func TestAimFindsValidityFromReply(t *testing.T) {
 	s, o := searchedIn(t, sim.Service(), usesKey(sharedKey, true), 0, namedKeys...)
 	_, report := reportOf(t, s, o)
 	mustMatch(t, report, `stale-write .* Cause: c\d was paused for \S+ before the reply to its SET at entries_test.go:\d+ `+
-		`Try: read the clock before`)
+		`Try: end the work at a deadline, a little less than a TTL`)
 }
 
 func TestAimRespectsTheSpace(t *testing.T) {

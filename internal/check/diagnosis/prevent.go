@@ -25,7 +25,7 @@ func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Sce
 		try      assumption
 		violates func(scenario.Scenario) bool // nil: any scenario may
 	}
-	drift := candidate{d.largestDrift, outcome.Drifts}
+	drift := candidate{d.driftBound, outcome.Drifts}
 	candidates := []candidate{
 		{d.durable, target.Forgets}, drift, {awake, suspends}, {longerGrace, nil}, {longerRecovery, nil},
 	}
@@ -86,20 +86,21 @@ func longerGrace(o *outcome.Outcome, vanishes func(scenario.Scenario) bool) stri
 	for grace := 2 * o.Scenario.Service.Shutdown; grace <= 16*o.Scenario.Service.Shutdown; grace *= 2 {
 		sc := o.Scenario.Clone()
 		if sc.Service.Shutdown, sc.Until = grace, sc.Until+grace; vanishes(sc) {
-			return fmt.Sprintf("ShutdownGrace(%s) on the space, if a shutdown may take that long", prose.Literal(grace))
+			return fmt.Sprintf("at least ShutdownGrace(%s) on the space, if a shutdown may take that long", prose.Literal(grace))
 		}
 	}
 	return ""
 }
 
-// longerRecovery tries to lengthen a calm time that the test has set, or that a scenario file has.
+// longerRecovery tries to lengthen a calm time that the test has set, or that a scenario file has. Another scenario may
+// need more, so the length is a lower bound.
 func longerRecovery(o *outcome.Outcome, vanishes func(scenario.Scenario) bool) string {
 	if !o.FailsCheck() {
 		return ""
 	}
 	for calm := o.Scenario.Service.Recovery; calm < judge.LongestRecovery; {
 		if calm = min(2*calm, judge.LongestRecovery); vanishes(judge.WithRecovery(o.Scenario, calm)) {
-			return fmt.Sprintf("Recovery(%s) on the space, if the code may take that long to recover", prose.Literal(calm))
+			return fmt.Sprintf("at least Recovery(%s) on the space, if the code may take that long to recover", prose.Literal(calm))
 		}
 	}
 	return ""

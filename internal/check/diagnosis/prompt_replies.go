@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"driftlock/internal/check/coverage"
 	"driftlock/internal/check/outcome"
 	"driftlock/internal/check/target"
 	"driftlock/internal/run/fault"
@@ -28,14 +29,12 @@ func (d Diagnoser) adviceWithPromptReplies(b *budget, o *outcome.Outcome) string
 	if slices.ContainsFunc(requests, func(r *timeline.Request) bool { return r.Trip.Error == "" && r.RepliesLate() }) {
 		return ""
 	}
-	const cure = "end the work at a deadline, a little less than a TTL after the start of the last request that has taken or " +
-		"renewed the lease"
 	r := lastingError(requests, prompt.At())
 	if r == nil {
-		return cure
+		return coverage.DeadlineCure
 	}
 	return fmt.Sprintf("%s. A request that fails must not move that deadline: %s has worked on after its %s at %s had failed",
-		cure, sc.Clients[r.Client].Name, r.Name, r.Where())
+		coverage.DeadlineCure, sc.Clients[r.Client].Name, r.Name, r.Where())
 }
 
 // withoutHolderDelays returns a scenario without the pauses and the late replies that it names.

@@ -149,14 +149,19 @@ func TestSharingIsNamed(t *testing.T) {
 		pings(p)
 		p.Fatalf("any failure")
 	}
+	keepsClient := func(p *sim.Process) {
+		shop.Redis = redis.NewClient(&redis.Options{Addr: "A:6379"})
+		for range 3 {
+			p.Sleep(time.Second)
+			shop.WithLock(p.Context(), update(p))
+		}
+	}
+	t.Run("own variable", func(t *testing.T) {
+		simtest.Check(t, sim.Service(), keepsClient, simtest.LockKeys("lock"), simtest.OwnVariables())
+	})
 	t.Run("variable", func(t *testing.T) {
 		prints(t, func() {
-			simtest.Check(t, sim.Service(), func(p *sim.Process) {
-				shop.Redis = redis.NewClient(&redis.Options{Addr: "A:6379"})
-				for p.Sleep(time.Second) == nil {
-					shop.WithLock(p.Context(), update(p))
-				}
-			}, simtest.LockKeys("lock"))
+			simtest.Check(t, sim.Service(), keepsClient, simtest.LockKeys("lock"))
 		}, "FAIL", `c\d used a connection to A:6379 that c\d had opened`, `Line: shop.go:\d+`, `simtest.OwnVariables\(\)`,
 			"says nothing about the code", "!Cause:", "!bug", "!found")
 	})
