@@ -288,7 +288,7 @@ func TestEditsBindAllPauses(t *testing.T) {
 		}
 		j := newJudge(t, textbook{}.work, namedKeys...).Watched(judge.Watch{BeforeRun: beforeRun})
 		s := search.New(j, sp, search.Config{})
-		s.Aim(func() bool { return runs < 30 })
+		s.Aim(func() bool { return runs < 45 })
 		for seed := range uint64(8) {
 			s.Seed(seed)
 		}
