@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/run/notes/callinfo"
 	"driftlock/internal/run/event"
+	"driftlock/internal/run/notes/callinfo"
 	"driftlock/sim/history"
 )
 
