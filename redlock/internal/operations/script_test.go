@@ -1,6 +1,7 @@
 package operations
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -69,7 +70,7 @@ func testScript(t *testing.T, term *terminal, clients []redis.Cmdable) {
 	const highest = 1<<53 + 1
 	listed := slices.Concat(slices.Sorted(maps.Keys(want)), []string{"only in the file"})
 	listed = slices.DeleteFunc(listed, func(name string) bool { // valkey-cli drops the byte 0xff from its input
-		return strings.Contains(name, "\n") || !utf8.ValidString(name)
+		return strings.Contains(name, "\n") || !utf8.ValidString(name) || strings.TrimSpace(name) != name
 	})
 	for _, name := range listed {
 		want[name] = max(want[name], highest+1e12)
@@ -120,6 +121,7 @@ func TestScriptReportsFailures(t *testing.T) {
 		spoil []any // a command for the first or the second server
 		on    int
 		args  string
+		locks string // "": one name
 		says  string
 	}{
 		"a server is down":    {spoil: []any{"shutdown", "nosave"}, says: "Could not connect"},
@@ -128,6 +130,10 @@ func TestScriptReportsFailures(t *testing.T) {
 		"a server is full":    {spoil: []any{"config", "set", "maxmemory", "1"}, on: 1, says: "OOM"},
 		"a key is no token":   {spoil: []any{"set", key, "many"}, says: "no token in " + key},
 		"the file is missing": {args: "missing.txt 41", says: "missing.txt"},
+		"no token is found":   {spoil: []any{"move", key, 2}, says: "the database of your clients"},
+		"the file is empty":   {args: "/dev/null 41", says: "is missing or empty"},
+		"names are padded":    {args: "locks.txt 41", locks: " k\n", says: "white space"},
+		"lines end with CRLF": {args: "locks.txt 41", locks: "k\r\n", says: "white space"},
 		"HIGHEST is empty":    {args: `locks.txt ""`, says: "is no token"},
 		"HIGHEST is too high": {args: "locks.txt 9223372036854775807", says: "is no token"},
 	} {
@@ -137,7 +143,7 @@ func TestScriptReportsFailures(t *testing.T) {
 			if c.spoil != nil {
 				servers[c.on].connect(t).Do(ctx, c.spoil...) // a shutdown has no reply
 			}
-			term.save("locks.txt", "k\n")
+			term.save("locks.txt", cmp.Or(c.locks, "k\n"))
 			term.exportServers(servers)
 			output, err := term.try("bash raise-tokens.sh " + c.args)
 			if err == nil || strings.Contains(output, "Done") || !strings.Contains(output, c.says) {
