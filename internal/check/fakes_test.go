@@ -201,6 +201,38 @@ func TestResourceInAFakeSeesALateWrite(t *testing.T) {
 	}
 }
 
+// writesInTime reads and writes the row until shortly before its lease ends.
+func writesInTime(p *sim.Process) {
+	c, row := fakeClient{p: p, ttl: 10 * time.Second}, p.Resource("row")
+	use := func(ctx context.Context, request string, report func(context.Context) error) error {
+		_, err := sim.Call(ctx, p, "A", request, func(time.Time) (bool, error) { return true, report(ctx) })
+		return err
+	}
+	for p.TrueTime() < time.Minute && p.Sleep(time.Second) == nil {
+		ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), 8*time.Second)
+		if c.acquire() != 0 {
+			leave := p.Critical("work")
+			for use(ctx, "Get", row.Read) == nil && use(ctx, "Put", row.Write) == nil {
+				clock.Sleep(ctx, p.Clock(), 3*time.Second)
+			}
+			leave()
+			p.Sleep(4 * time.Second)
+		}
+		cancel()
+	}
+}
+
+func TestOnlyForCorrectnessPausesBeforeAWriteInAFake(t *testing.T) {
+	thorough(t)
+	prompt := tenSecondSpace.Drift(500*clock.PPM).Latency(time.Millisecond, 10*time.Millisecond).Without("message").Without("slow")
+	checkStrictly(t, prompt, 20, writesInTime).passes(t, `Margin: 1\.9\d+s`)
+
+	unmarked := addsToRow(underFakeLease, false)
+	check(t, prompt.Without("pause"), 0, unmarked, simtest.ForCorrectness()).
+		fails(t, `paused for \S+ before its Put`, "Try: fence the writes", `sent at \S+ Put \d → true [^→]*← then the check failed`)
+	check(t, prompt.Without("pause"), 0, unmarked, simtest.MinMargin(time.Second)).isRejected(t, "inside sim.Call has no margin")
+}
+
 // Two goroutines of one process read, and then both write.
 func TestResourceInAFakeTellsGoroutinesApart(t *testing.T) {
 	withoutLock := func(_ fakeClient, work func(uint64)) { work(0) }
@@ -273,6 +305,9 @@ func TestReportsOfAFakeNameNoRedis(t *testing.T) {
 	} {
 		o := newJudge(t, waits).Try(sc)
 		says(t, report.Of(o, "here", nil), "a fake on A", "Get key → "+want, "!(?i)redis", "!Lost:")
+		if len(sc.Faults) > 0 {
+			says(t, report.Of(o, "here", nil), "The fake on A has kept its state")
+		}
 		for _, s := range o.History.Strikes {
 			says(t, s.Says(), `c1's Get at fakes_test.go:.* got an error`, "!(?i)redis")
 		}

@@ -218,11 +218,13 @@ func TestTraceShowsResultsWithoutAddresses(t *testing.T) {
 		Since   time.Time
 		byItem  map[*int]chan int
 		at      uintptr
+		body    []byte
+		Unset   *int
 	}
 	loop := &item{Owner: new("c1"), expires: time.Now(), byItem: map[*int]chan int{new(3): nil}, at: 0xc000012345}
-	loop.next = loop
+	loop.next, loop.Since, loop.body = loop, time.Unix(0, 0).UTC(), []byte("text")
 	for want, result := range map[string]any{
-		`→ item\{Owner: "c1", next: …, expires: …, Since: 0001-01-01 .* UTC, byItem: \[3: chan\], at: …\} \(`: loop,
+		`→ item\{Owner: "c1", next: …, expires: …, Since: 1970-.* UTC, byItem: \[3: chan\], at: …, body: "text"\} \(`: loop,
 		`→ \[5, 6\] \(`:    []*int{new(5), new(6)},
 		`→ nil \(`:         (*item)(nil),
 		`→ OK \(`:          struct{}{},

@@ -25,18 +25,18 @@ type fakes struct {
 	running atomic.Pointer[runningFake] // nil: none
 	idle    chan func(goroutine string) // in an ordinary build, a goroutine waits here for the next function
 
-	calls        int
-	usesResource bool // the function of some call has
+	calls       int
+	hasResource atomic.Bool // the code has called Process.Resource
 }
 
-// fewCalls is how many calls of a run note their goroutine in any case.
+// fewCalls is how many calls of a run note their goroutine in any case, because their function may be the first to name a resource.
 const fewCalls = 16
 
 // needsGoroutine counts a call, and reports whether it must note its goroutine. A resource needs that to pair a write with its
 // read. But it takes a stack trace, which costs as much as the rest of the call, so a run that uses no resource soon stops.
 func (f *fakes) needsGoroutine() bool {
 	f.calls++
-	return f.usesResource || f.calls <= fewCalls
+	return f.hasResource.Load() || f.calls <= fewCalls
 }
 
 // A runningFake is the call whose function is running.
@@ -52,9 +52,11 @@ func (d *core) ServedCall() *supervision.ServedCall[*world.Process] {
 	if !d.isInFake() {
 		return nil
 	}
-	d.fakes.usesResource = true
 	return &d.fakes.running.Load().ServedCall
 }
+
+// NoteResource implements supervision.Fakes.
+func (d *core) NoteResource() { d.fakes.hasResource.Store(true) }
 
 // isInFake reports whether the caller runs the function of a call. That may have woken other goroutines, which do not.
 func (d *core) isInFake() bool {

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"context"
 
 	"driftlock/internal/run/callsite"
@@ -115,7 +116,7 @@ func (w *World) record(p *Process, stack int, calls ...history.Call) {
 	}
 	for _, c := range calls {
 		c.Step, c.Client = w.History.Len(), p.client.ID
-		c.Trip.For, c.Trip.Timers = served, w.rules.Notes.TimersOf(c.Client)
+		c.Trip.For, c.Trip.Timers = cmp.Or(c.Trip.For, served), w.rules.Notes.TimersOf(c.Client)
 		if action != nil {
 			c.Trip.IsInAction, c.Trip.IsForAction = action.Process.Client() == p.Client(), true
 			w.rules.Notes.SetAction(len(w.History.Calls), action)

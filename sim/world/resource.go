@@ -49,6 +49,9 @@ type Resource struct {
 //
 // See [Resource] for the checks.
 func (p *Process) Resource(name string) *Resource {
+	if driver, ok := p.w.driver.(supervision.Fakes[*Process]); ok {
+		driver.NoteResource()
+	}
 	is := func(r scenario.ResourceConfig) bool { return r.Name == name }
 	return &Resource{p, slices.IndexFunc(p.w.Scenario.Resources, is), name}
 }
@@ -198,9 +201,12 @@ func (r *Resource) useInFake(served *supervision.ServedCall[*Process], name stri
 	e, err := caller.Resource(r.name).apply(kind, fence, served.Request)
 	e.Node = int16(served.Server)
 	caller.w.Note(&e)
+	if calls := caller.w.History.Calls; kind == history.Used && served.Request.Call < len(calls) {
+		calls[served.Request.Call].Trip.CarriesWrite = true
+	}
 
 	call := ownCall{Call: history.Call{Name: name, Key: r.name, At: caller.w.Now}, p: caller}
-	call.Trip.IsAside = true
+	call.Trip.IsAside, call.Trip.For = true, served.Request.Call+1
 	call.end(err == nil)
 	return err
 }

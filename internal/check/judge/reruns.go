@@ -141,7 +141,7 @@ func (j Judge) pausedAfterCheck(o *outcome.Outcome) (_ scenario.Scenario, ok boo
 	if !j.config.Correctness || !target.HasRivals(&o.Scenario) {
 		return o.Scenario, false
 	}
-	t, ok := pickTarget(o, func(c *history.Call) bool { return event.IsWork(c.Name) && !c.Trip.IsAside })
+	t, ok := pickTarget(o, event.BeginsWork)
 	if !ok {
 		return o.Scenario, false
 	}

@@ -107,7 +107,7 @@ func (t *Target) AfterCheck(lasts, ttl clock.Duration) (_ scenario.Scenario, ok 
 // IsStrikable reports whether a fault may be aimed at a call. One that only tells the client to send a script in full
 // belongs to a handshake, and one that a store can never execute may have failed in one.
 func IsStrikable(h *history.History, c *history.Call) bool {
-	isLocal := event.IsLocal(c.Name) && !c.Trip.IsAside
+	isLocal := event.IsLocal(c.Name) && !event.IsInFake(c)
 	known := (event.IsRequest(c) || isLocal) && !(event.IsToStore(h, c) && c.Result == history.Errored)
 	return known && c.At < int64(h.Scenario.Until) && c.Result != history.Postponed && !event.StaysOnMachine(h, c)
 }

@@ -49,6 +49,8 @@ type Mark struct {
 }
 
 // Marks returns the marks of a run. A write belongs to a section that its own goroutine is in.
+//
+// A write in a fake is no mark, because it has no margin. It counts when it arrives, and no deadline of its sender limits that.
 func (r *Run) Marks() (list []Mark) {
 	type section struct {
 		*history.Event
@@ -59,7 +61,7 @@ func (r *Run) Marks() (list []Mark) {
 	var open []section
 	for n := range h.Calls {
 		c := &h.Calls[n]
-		if !event.IsWork(c.Name) {
+		if !event.IsWork(c.Name) || event.IsInFake(c) {
 			continue
 		}
 		e, goroutine, stack := &h.All[c.Step-1], r.Notes.Call(n).Goroutine, r.Notes.Call(n).Caller.Stack

@@ -11,6 +11,9 @@ import (
 // IsToFake reports whether sim.Call has made a call. In most respects it counts as a Redis command.
 func IsToFake(c *history.Call) bool { return c.Name == fault.AtFake && c.IsCommand() }
 
+// IsInFake reports whether a call is a read or a write of a resource that a fake has made. Trip.For names the call of that fake.
+func IsInFake(c *history.Call) bool { return IsLocal(c.Name) && c.Trip.IsAside }
+
 // IsToRedis reports whether a call is a command that a Redis client has sent.
 func IsToRedis(c *history.Call) bool { return c.IsCommand() && !IsToFake(c) }
 

@@ -119,6 +119,9 @@ func (k *ranking) addEach(requests []*Request) {
 // lastSeen returns the last request that the failing machine has got, or got the reply to, or nil. It marks that as checked
 // if the failure came at once.
 func (k *ranking) lastSeen(blamed *history.Call) (seen *Request) {
+	if blamed != nil && event.IsInFake(blamed) {
+		blamed = &k.h.Calls[blamed.Trip.For-1]
+	}
 	if blamed != nil && event.IsMessage(blamed) {
 		seen = last(k.Requests, func(r *Request) bool { return r.Step == blamed.Step && r.Text == blamed.Text })
 	}

@@ -32,4 +32,7 @@ type Fakes[P any] interface {
 	// ServedCall returns the call whose function the calling goroutine runs, or nil. That goroutine has exclusive
 	// access to the world.
 	ServedCall() *ServedCall[P]
+
+	// NoteResource is told that the run has a resource. Any goroutine may call it.
+	NoteResource()
 }

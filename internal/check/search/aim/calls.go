@@ -180,13 +180,13 @@ func (s *Search) dropLast(is func(job) bool) bool {
 
 // isAfterCheck reports whether a fault is the pause of ForCorrectness.
 func (s *Search) isAfterCheck(kind fault.AimedKind, t *plannedCall) bool {
-	return s.Options.Correctness && kind.Moment == fault.BeforeCall && event.IsWork(t.Name)
+	return s.Options.Correctness && kind.Moment == fault.BeforeCall && event.BeginsWork(&t.Call)
 }
 
 // fits reports whether a kind of fault may be aimed at a call. A pause just before work comes after the code's last
 // check, which only ForCorrectness blames. Any Redis command may be such work. So tests of older spaces get a pause
 // before one only if it is about a lock, or if their space could as well deliver it late. A request to
-// another client is work.
+// another client is work, and so is one for which a fake writes to a resource.
 func (s *Search) fits(kind fault.AimedKind, t *plannedCall) bool {
 	switch {
 	case !event.IsRequest(&t.Call):
@@ -212,7 +212,7 @@ func (s *Search) fits(kind fault.AimedKind, t *plannedCall) bool {
 		return rules.Recovery.In(&t.Scenario) // no other space has such errors
 	case kind.Moment != fault.BeforeCall:
 		return true
-	case t.ToPeer:
+	case t.ToPeer, t.Trip.CarriesWrite:
 		return s.Options.Correctness
 	case rules.PauseBeforeAnyCommand.In(&t.Scenario), !t.IsCommand(), s.Options.IsLockKey(t.Key):
 		return true

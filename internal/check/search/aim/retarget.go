@@ -144,7 +144,7 @@ func likenessOf(c *history.Call, wanted scenario.Aimed) likeness {
 // admitAt adds a fault at a call, unless the space lacks it or the code need not withstand it there.
 func (s *Search) admitAt(t *plannedCall, wanted scenario.Aimed) (_ scenario.Scenario, ok bool) {
 	kind := fault.Aimed(wanted.Kind)
-	if kind.Like == fault.Pause && s.Options.Correctness && event.IsWork(t.Name) {
+	if kind.Like == fault.Pause && s.Options.Correctness && event.BeginsWork(&t.Call) {
 		return t.AfterCheck(wanted.For, t.Scenario.Lock.TTL)
 	}
 	if t.IsSpared(kind) || !s.fits(kind, t) || t.ToPeer && kind.Victim == fault.Server {

@@ -37,7 +37,7 @@ func (decode Decoder) Text(value any, words Tape) Text {
 }
 
 // Brief prints a value that no generator has made, such as the result of a fake. It follows each pointer, for about as
-// many bytes as a Text has.
+// many bytes as a Text has. It leaves out the fields that are zero, of which the structs of an SDK have dozens.
 func Brief(value any) string {
 	p := &printer{isForPeople: true, isBrief: true, hasTwin: true, spent: budget - longest}
 	return Text{p.text(reflect.ValueOf(value), reflect.Value{}, 0)}.String()
@@ -152,6 +152,8 @@ func (p *printer) text(v, twin reflect.Value, depth int) string {
 		return p.pointee(v, twin, depth+1)
 	case kind == reflect.String:
 		return p.spend(strconv.Quote(v.String()[:min(v.Len(), budget)]))
+	case p.isBrief && kind == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8:
+		return p.spend(strconv.Quote(string(v.Bytes()[:min(v.Len(), longest)])))
 	case kind == reflect.Struct:
 		return v.Type().Name() + "{" + strings.Join(p.fields(v, twin, depth+1), ", ") + "}"
 	case kind == reflect.Map:
@@ -239,6 +241,9 @@ func plainText(v reflect.Value) string {
 
 func (p *printer) fields(v, twin reflect.Value, depth int) (texts []string) {
 	for field, value := range v.Fields() {
+		if p.isBrief && value.IsZero() {
+			continue
+		}
 		same := part(twin, func(twin reflect.Value) reflect.Value { return twin.FieldByIndex(field.Index) })
 		texts = append(texts, p.spend(field.Name+": ")+p.text(value, same, depth))
 	}

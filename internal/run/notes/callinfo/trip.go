@@ -14,6 +14,9 @@ type Trip struct {
 	// be a statement that has failed while it was prepared, or a fake's use of a resource.
 	IsRefused, IsAside bool
 
+	// CarriesWrite says that a fake has written to a resource for the call, or that the resource has refused that write.
+	CarriesWrite bool
+
 	// IsInAction says that an action of simtest.Repeat has made the call itself, and IsForAction that it has led to the call.
 	// Both are false in a run that does not note its actions.
 	IsInAction, IsForAction bool

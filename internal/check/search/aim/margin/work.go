@@ -129,7 +129,9 @@ func (m *workMatcher) timesIn(h *history.History, holder int, from, until clock.
 // workplaces returns the hosts that read or write a resource for a client.
 func workplaces(h *history.History, client int) (hosts []string) {
 	for i := range h.All {
-		if e := &h.All[i]; event.ByHandler(e) && int(e.Client) == client {
+		e := &h.All[i]
+		isOnHost := event.ByHandler(e) && int(e.Node) >= len(h.Scenario.Nodes) // and not in a fake
+		if isOnHost && int(e.Client) == client {
 			hosts = append(hosts, h.Scenario.Place(int(e.Node)))
 		}
 	}
