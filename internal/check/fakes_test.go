@@ -208,7 +208,7 @@ func writesInTime(p *sim.Process) {
 		_, err := sim.Call(ctx, p, "A", request, func(time.Time) (bool, error) { return true, report(ctx) })
 		return err
 	}
-	for p.TrueTime() < time.Minute && p.Sleep(time.Second) == nil {
+	for p.Sleep(time.Second) == nil {
 		ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), 8*time.Second)
 		if c.acquire() != 0 {
 			leave := p.Critical("work")
