@@ -121,7 +121,7 @@ var adviceRows = []adviceRow{
 	},
 	{
 		name: "TTL for a fake", test: userTest{space: sim.Service(), work: holdsFakeLease(2 * time.Hour)},
-		head: "Next", advice: []string{"If a lease in the fake lasts longer, give its lifetime to TTL on the space"},
+		head: "Next", advice: []string{"If a lease or a token of the fake lasts longer, give its lifetime to TTL on the space"},
 		follow: func(u *userTest, _ []string) { u.space = u.space.TTL(time.Hour) },
 		finds:  "^two-holders", twin: holdsFakeLease(50 * time.Minute),
 	},

@@ -48,7 +48,7 @@ func (l laptopLease) run(p *sim.Process) {
 
 var suspends = sim.Service().With("suspend").Without("step").Without("freeze")
 
-const excusedSuspend = `"work" at once after a suspend.* p.Holds .* deadline.Round\(0\). \[excused-overlap:suspend\]`
+const excusedSuspend = `"work" at once after a suspend.* p.Holds .* deadline.Round\(0\).* Without\("freeze"\) .*\[excused-overlap:suspend\]`
 
 func TestAdvisedHoldsChecksASuspend(t *testing.T) {
 	for _, section := range []time.Duration{2 * time.Second, time.Minute} {

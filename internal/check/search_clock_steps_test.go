@@ -113,8 +113,8 @@ func TestAimedStepsStayInTheSpace(t *testing.T) {
 			t.Errorf("%s: a run with %v has failed", name, o.Scenario.Faults)
 		}
 	}
-	if o := aimClockSteps(t, sim.Service().Drift(2*clock.Percent), timesWait(ticker, isTimeout)); o != nil {
-		t.Errorf("a clock that drifts too much has stepped ahead: %v", o.Scenario.Faults)
+	if o := aimClockSteps(t, sim.Service().Drift(2*clock.Percent), timesWait(ticker, isTimeout)); o == nil {
+		t.Error("a large Drift has ruled out the steps ahead, although the random scenarios have some")
 	}
 }
 

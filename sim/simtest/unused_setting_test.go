@@ -211,3 +211,15 @@ func TestUnusedSettingCountsAllWorkers(t *testing.T) {
 	d.shell("CASE='Calm after Drift in a search' $TEST -rapid.checks=30 -driftlock.workers=2",
 		"did not have its effect in 30 runs")
 }
+
+func init() {
+	subjects["replaced"] = func(t *testing.T) {
+		idles := func(*sim.Process) {}
+		simtest.Check(t, quiet.Clients(1, 1), idles, append(mustVisit, sim.DoAs("c1", visits), sim.DoAs("c1", idles))...)
+	}
+}
+
+func TestReplacedWorkloadIsNamedIfTheTestThenShowsNothing(t *testing.T) {
+	d := quickDesk(t, "replaced")
+	d.shell("$TEST -rapid.checks=30", `"visited"`, `Note: DoAs\("c1"\) did not have its effect`, "status 1")
+}

@@ -61,7 +61,7 @@ func Decide(record *Record) Verdict {
 			"Search without workers; if that says the same, Driftlock has a bug", unexcused, r.Source()))
 	}
 	if err := covered.Err(r.Source()); err != nil {
-		return failed(err.Error())
+		return failed(r.withNotes(err.Error()))
 	}
 	v := DecideWarnings(covered.Warnings(), r.Strictness(), r.Source())
 	if v.Status == Passed {

@@ -25,7 +25,8 @@ func (c *Coverage) warnOfExcusedSuspend(t Test, o *outcome.Outcome) {
 	}
 	text := fmt.Sprintf("Two holders were in the critical section %q at once after a suspend. That was excused, because "+
 		"p.Critical cannot tell whether the code still trusted its lease. So a lease on Go's monotonic clock, which stops "+
-		"in a suspend, passes too. To check that, tell p.Holds the deadline with which the code compares its clock. "+
-		"If the code also compares dates, which go on in a suspend, pass deadline.Round(0).", section)
+		"in a suspend, passes too. To check that, tell p.Holds the deadline with which the code compares its clock, "+
+		"and call p.Drops when it stops. If the code also compares dates, which go on in a suspend, pass deadline.Round(0). "+
+		`A date is wrong after a clock step, so then add Without("step") and Without("freeze") to the space.`, section)
 	c.Warn(Warning{Name: rules.ExcusedOverlap, About: fault.Suspend, Text: text, ByChance: true})
 }

@@ -16,7 +16,7 @@ import (
 // code's timers, because a watchdog of ten minutes would then make clocks step by half an hour.
 
 // withSkew follows each advice to set the TTL. Without it, correct code that allows for minutes of skew would fail.
-const withSkew = "Set Skew too, or clocks step by three times that"
+const withSkew = "Set Skew too, because without it clocks step by three TTLs"
 
 // longestTTL is the most that a space accepts.
 const longestTTL = scenario.MaxSpan / 100
@@ -38,8 +38,8 @@ func (c *Coverage) beyondTheRuns() (r prose.Remarks) {
 		return nil
 	}
 	r.AddIf(c.hasOnlyDefaultTTL() && c.FakeCalls > 0,
-		"faults were scaled to the default TTL of %s. If a lease in the fake lasts longer, give its lifetime to "+
-			"TTL on the space%s", scenario.Span(c.GuessedTTL), prose.If(c.SeesWallClock, ". "+withSkew))
+		"faults were scaled to the default TTL of %s. If a lease or a token of the fake lasts longer, give its lifetime "+
+			"to TTL on the space%s", scenario.Span(c.GuessedTTL), prose.If(c.SeesWallClock, ". "+withSkew))
 	unfired := c.Timers.unfired(c.isIdle() || c.checksNothing())
 	if c.lacksTimeScale() && len(unfired) > 0 {
 		longest := slices.MaxFunc(unfired, func(a, b unfiredTimer) int { return cmp.Compare(a.wait, b.wait) })
@@ -52,7 +52,7 @@ func (c *Coverage) beyondTheRuns() (r prose.Remarks) {
 		r = append(r, fmt.Sprintf("%v: Length(%s) on the space reaches it", timer, prose.Literal(timer.length)))
 	}
 	// Code that only compares dates sets no timer, so nothing shows how long its tokens last.
-	r.AddIf(c.lacksTimeScale() && !c.HasMarks() && c.Requests == 0,
+	r.AddIf(c.lacksTimeScale() && !c.HasMarks() && !c.HasUsers,
 		"faults were scaled to the default TTL of %s. If a token or a cache entry lasts longer, give its lifetime to "+
 			"TTL on the space. %s", scenario.Span(c.GuessedTTL), withSkew)
 	return r
