@@ -188,6 +188,7 @@ func TestSafeFactorGetsOneAnswer(t *testing.T) {
 		"--clock-error 25ms --ttl 1s,10s --factor 0.2":              keep,
 		"--clock-error 50ms --drift 1% --ttl 3s --factor 0.0865":    keep,
 		"--clock chrony --ttl 3s --factor 0.205":                    keep,
+		"--clock chrony --ttl 10s --factor 0.2002":                  keep, // the formula's figure is rounded up to 0.201
 		"--clock chrony --ttl 3s --buffer 1s --factor 0.01":         onlyBuffer + "0.21 for longer TTLs.",
 		"--drift 1% --ttl 10s --factor 0.01,0.03":                   "is enough for longer TTLs too.",
 		"--clock-error 1ms --drift 1% --buffer 1s --factor 0.01999": onlyBuffer + "0.02 for longer TTLs.",
@@ -195,6 +196,7 @@ func TestSafeFactorGetsOneAnswer(t *testing.T) {
 		answer := tuneAsJSON(t, flags).Answer
 		text := fmt.Sprint(answer)
 		namesOthers := strings.Contains(text, "factor to use") || strings.Count(text, "longer TTLs") != len(answer)
+		namesOthers = namesOthers || strings.Contains(flags, "0.2002") && strings.Contains(text, "0.201")
 		if !strings.Contains(text, want) || namesOthers {
 			t.Errorf("%s: the answer is %q, want only %q", flags, answer, want)
 		}

@@ -166,6 +166,14 @@ func TestFollowingAdviceChangesTheVerdict(t *testing.T) {
 	}
 }
 
+// A skew ends the drift within the lease, so the bound that the margin suggests would still fail.
+func TestNoBoundOnTheDriftIsAdvisedUnderASkew(t *testing.T) {
+	t.Parallel()
+	skewed := sim.Service().Skew(20 * time.Millisecond).Drift(clock.Percent)
+	r, _ := userTest{space: skewed, work: tightLease}.run(t)
+	r.fails(t, "^two-holders", "!clock.PPM")
+}
+
 // The edit is an import, which changes how the test is built. So each build sees one of the two verdicts.
 func TestFollowingAdviceOnPackageTimeChangesTheVerdict(t *testing.T) {
 	t.Parallel()

@@ -191,6 +191,7 @@ func TestForcedFaultsDemandNoMargin(t *testing.T) {
 		{"death", unpaused.With("death"), false},
 		{"slow", unpaused.With("slow"), false},
 		{"loading", unpaused.With("loading"), true},
+		{"reset", unpaused.With("reset"), true},
 		{"none", unpaused, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -202,6 +203,21 @@ func TestForcedFaultsDemandNoMargin(t *testing.T) {
 			verdict(checkStrictly(t, c.space, 0, work), t, "the space rules out the pause", warning)
 		})
 	}
+}
+
+func TestForcedPartitionDemandsNoDeadline(t *testing.T) {
+	t.Parallel()
+	work := func(p *sim.Process) {
+		ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), time.Second)
+		defer cancel()
+		if simredis.Client(p, "A").SetNX(ctx, "lock", p.Name(), leaseTTL).Val() {
+			defer p.Critical("work")()
+			p.Sleep(100 * time.Millisecond)
+		}
+	}
+	durable := sim.Service().Durable()
+	checkStrictly(t, durable, 0, work).isRejected(t, string(rules.NoDeadline))
+	checkStrictly(t, durable.With("partition"), 0, work).passes(t, "Margin: .*deadline")
 }
 
 func TestExactClocksLoseNothingToPackageTime(t *testing.T) {

@@ -39,8 +39,8 @@ type Entry struct {
 	// warnings.
 	IsExtra bool `json:"extra,omitzero"`
 
-	// IsOptional is true for Work whose space puts a fault of clients or of the network into every scenario. It gets no
-	// warning for a missing margin, because release a6df39f3 let such a test pass in strict mode without one.
+	// IsOptional is true for Work whose space cuts a client off in every scenario. It gets no warning for a missing margin
+	// or deadline, because release a6df39f3 took its lock for one that never expires, and let it pass in strict mode.
 	IsOptional bool `json:"optional,omitzero"`
 
 	// Variants is how many of them are beyond the cap. One Counted entry has that for a piece of work, whose first name it
