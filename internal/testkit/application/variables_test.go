@@ -163,7 +163,7 @@ func TestSharingIsNamed(t *testing.T) {
 		prints(t, func() {
 			simtest.Check(t, sim.Service(), keepsClient, simtest.LockKeys("lock"))
 		}, "FAIL", `c\d used a connection to A:6379 that c\d had opened`, `Line: shop.go:\d+`, `simtest.OwnVariables\(\)`,
-			"says nothing about the code", "!Cause:", "!bug", "!found")
+			"says nothing about the code", "!Cause:", `!bug\b`, "!found") // the advice for a slow pass speaks of "bugs"
 	})
 	t.Run("dependency", func(t *testing.T) {
 		prints(t, func() { simtest.Check(t, sim.Service(), fails, simtest.OwnVariables()) },
