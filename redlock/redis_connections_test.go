@@ -34,7 +34,8 @@ func TestListenBacksOff(t *testing.T) {
 			end := time.Now().Add(time.Minute)
 			client := redis.NewClient(&redis.Options{
 				Addr: "127.0.0.1:1", ReadTimeout: 50 * time.Millisecond, MaxRetries: -1,
-				PoolSize: 1000, // after that many failed dials, older versions of go-redis dial each second by themselves
+				// After that many failed dials, older versions of go-redis fail at once, and dial each second by themselves.
+				PoolSize: 5000,
 				Dialer: func(context.Context, string, string) (net.Conn, error) {
 					if time.Now().After(end) { // go-redis dials under a mutex, and a bubble's time stands still while stop waits for it
 						return nil, net.ErrClosed
