@@ -2,9 +2,9 @@ package sim
 
 import (
 	"driftlock/clock"
+	"driftlock/sim/internal/verdict"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
-	"driftlock/sim/verdict"
 	"fmt"
 	"strings"
 	"testing"

@@ -14,10 +14,10 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/sim"
-	"driftlock/sim/bubble"
+	"driftlock/sim/internal/run/queue"
+	"driftlock/sim/internal/service/bubble"
 	"driftlock/sim/network"
 	"driftlock/sim/node"
-	"driftlock/sim/queue"
 	"driftlock/sim/scenario"
 )
 
@@ -103,7 +103,7 @@ func TestDeprecatedOptions(t *testing.T) {
 }
 
 func TestDeprecatedShrink(t *testing.T) {
-	sc := orPanic(sim.Load("../internal/catalog/chrony-slew.json"))
+	sc := orPanic(sim.Load("internal/base/catalog/chrony-slew.json"))
 	small, runs, err := sim.Shrink(t.Context(), sc, sim.I2)
 	if err != nil || runs < 2 || len(small.Nodes) != 1 || len(small.Clients) != 1 {
 		t.Errorf("%s after %d runs: %v", small.Size(), runs, err)

@@ -34,8 +34,8 @@ import (
 
 // simulated lists the packages that run in a simulation. What they import of this module is checked too.
 var simulated = []string{
-	"clock", "redlock", "sim/cluster", "sim/draw", "sim/flawed", "sim/history", "internal/run/rules", "sim/machine", "sim/network", "sim/node", "sim/queue",
-	"sim/scenario", "sim/space", "sim/spell", "sim/verdict", "sim/world",
+	"clock", "redlock", "sim/internal/run/cluster", "sim/internal/base/draw", "sim/internal/run/flawed", "sim/internal/run/history", "sim/internal/run/rules", "sim/internal/run/machine", "sim/network", "sim/node", "sim/internal/run/queue",
+	"sim/scenario", "sim/internal/space", "sim/internal/base/spell", "sim/internal/verdict", "sim/internal/run/world",
 }
 
 // harmless lists the packages that they may import, besides each other.

@@ -6,8 +6,8 @@ import (
 
 	"driftlock/internal/testkit"
 	"driftlock/sim"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
-	"driftlock/sim/space"
 )
 
 // If the clocks of replicas are less than a tick apart, they run a scheduled job at most once

@@ -8,10 +8,10 @@ import (
 
 	"driftlock/clock"
 	"driftlock/redlock"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/search"
+	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
-	"driftlock/sim/search"
-	"driftlock/sim/verdict"
-	"driftlock/sim/world"
 )
 
 // A server that is down or paused grants nothing. So a fault that takes its keys breaks nothing
@@ -50,7 +50,7 @@ func TestProgressBeyondTheRun(t *testing.T) {
 
 func edited(t *testing.T, name string, values map[string]string) verdict.Verdict {
 	t.Helper()
-	sc, err := scenario.Load("../internal/catalog/" + name + ".json")
+	sc, err := scenario.Load("internal/base/catalog/" + name + ".json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/check/judge"
-	"driftlock/internal/check/search"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/judge"
+	"driftlock/sim/internal/check/search"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 

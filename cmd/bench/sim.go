@@ -43,7 +43,7 @@ func compareSimulators(t *testing.T) error {
 		return err
 	}
 	onMachines := func() (float64, error) {
-		cmd := build.Command("run", "driftlock/cmd/bench", "sim")
+		cmd := build.Command("run", "driftlock/sim/bench", "sim")
 		cmd.Stderr = os.Stderr
 		out, err := cmd.Output()
 		if err != nil {

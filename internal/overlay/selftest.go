@@ -11,7 +11,7 @@ import (
 
 // schedulerPackage has a test for each purpose of the edits, among them that runs repeat. Its tests import nothing from
 // other modules, so they build in any module that requires Driftlock.
-const schedulerPackage = "driftlock/sim/internal/scheduler"
+const schedulerPackage = "driftlock/sim/internal/service/scheduler"
 
 // selfTest checks, from the module in dir, that machines work with the build's release. The go command caches a pass.
 func (b *Build) selfTest(dir, release string) error {

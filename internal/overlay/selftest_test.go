@@ -87,7 +87,7 @@ TestOther failed.
 `},
 		"the compiler": {`{"Action":"build-output","Output":"proc.go:1: undefined: bubble\n"}
 no JSON
-`, `The tests of driftlock/sim/internal/scheduler did not run:
+`, `The tests of driftlock/sim/internal/service/scheduler did not run:
 	proc.go:1: undefined: bubble
 	no JSON
 `},

@@ -27,11 +27,11 @@ import (
 	"sync"
 
 	"driftlock/clock"
-	"driftlock/internal/run/clocks/staleness"
-	"driftlock/internal/run/config"
-	"driftlock/internal/run/notes"
 	"driftlock/sim"
-	"driftlock/sim/internal/scheduler"
+	"driftlock/sim/internal/run/config"
+	"driftlock/sim/internal/run/notes"
+	"driftlock/sim/internal/service/scheduler"
+	"driftlock/sim/internal/verdict/staleness"
 )
 
 // An Outcome is what a caller knows about its call.

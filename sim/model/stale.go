@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/run/clocks/staleness"
-	"driftlock/internal/run/config"
-	"driftlock/internal/run/racedetector"
+	"driftlock/sim/internal/run/config"
+	"driftlock/sim/internal/run/racedetector"
+	"driftlock/sim/internal/verdict/staleness"
 	"driftlock/sim/scenario"
 )
 

@@ -3,7 +3,7 @@ package network
 import (
 	"cmp"
 	"driftlock/clock"
-	"driftlock/sim/spell"
+	"driftlock/sim/internal/base/spell"
 	"fmt"
 	"maps"
 	"slices"

@@ -2,7 +2,7 @@ package network
 
 import (
 	"driftlock/clock"
-	"driftlock/sim/draw"
+	"driftlock/sim/internal/base/draw"
 	"math"
 )
 

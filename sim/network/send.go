@@ -3,7 +3,7 @@ package network
 import (
 	"cmp"
 	"driftlock/clock"
-	"driftlock/sim/draw"
+	"driftlock/sim/internal/base/draw"
 	"math"
 	"slices"
 )

@@ -1,7 +1,7 @@
 package scenario
 
 import (
-	"driftlock/internal/run/fault"
+	"driftlock/sim/internal/base/fault"
 	"strings"
 	"testing"
 )

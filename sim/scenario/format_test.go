@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/run/fault"
-	"driftlock/sim/flawed"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/base/flaw"
 )
 
 // TestFormatIsDocumented: docs/reference/scenario-format.md has a row for each field and contains each
@@ -38,7 +38,7 @@ func TestFormatIsDocumented(t *testing.T) {
 			t.Errorf("the page describes %s, which is not a field", path)
 		}
 	}
-	known := slices.Concat(flawed.Flaws(), slices.Collect(maps.Keys(stepFields)), fault.With(fault.OnClients|fault.OnServers))
+	known := slices.Concat(flaw.Flaws(), slices.Collect(maps.Keys(stepFields)), fault.With(fault.OnClients|fault.OnServers))
 	for _, list := range words {
 		known = append(known, list...)
 	}

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/internal/run/fault"
-	"driftlock/internal/run/rules/finding"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/base/finding"
 )
 
 // Service marks a scenario of sim.Service. Its run ends with a calm time, after which the code must have recovered,

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"driftlock/clock"
-	"driftlock/internal/input"          // Not simulated: text is parsed before a run.
-	"driftlock/internal/input/jsonfile" // Not simulated: the same.
+	"driftlock/internal/input"             // Not simulated: text is parsed before a run.
+	"driftlock/sim/internal/base/jsonfile" // Not simulated: the same.
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"driftlock/clock"
-	"driftlock/internal/run/clocks/arith"
+	"driftlock/sim/internal/base/arith"
 )
 
 // This file writes times, speeds and machines for people.
@@ -26,13 +26,10 @@ func (s *Scenario) During(at, lasts clock.Duration) string {
 	return fmt.Sprintf(" from %s to %s", about(at), about(at+lasts))
 }
 
-// Span writes a duration without its zeros: "1m" instead of "1m0s".
-func Span(d clock.Duration) string {
-	return strings.Replace(strings.Replace(d.String(), "m0s", "m", 1), "h0m", "h", 1)
-}
-
 // about is Span with at most six digits. A bisection leaves more than a reader needs.
-func about(d clock.Duration) string { return Span(clock.Duration(arith.RoundNearest(int64(d), 6))) }
+func about(d clock.Duration) string {
+	return arith.Span(clock.Duration(arith.RoundNearest(int64(d), 6)))
+}
 
 // Speed returns how fast a clock runs, such as "0.5 % slow", or "" if it is right.
 func Speed(r clock.Rate) string {

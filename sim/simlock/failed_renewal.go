@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/run/event"
-	"driftlock/internal/run/fault"
 	"driftlock/sim"
-	"driftlock/sim/history"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )

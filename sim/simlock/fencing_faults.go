@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/run/fault"
 	"driftlock/sim"
+	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )

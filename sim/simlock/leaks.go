@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/check/judge"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/scenario"
 )
 

@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/run/fault"
 	"driftlock/sim"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
-	"driftlock/sim/world"
 )
 
 // This file builds the faults of Lives, and says what a lease still promises under them. Shrinking moves and shortens

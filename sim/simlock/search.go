@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/run/config"
 	"driftlock/sim"
+	"driftlock/sim/internal/run/config"
 	"driftlock/sim/simtest"
 )
 

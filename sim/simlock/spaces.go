@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"driftlock/sim"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
-	"driftlock/sim/world"
 )
 
 // baseSpace has the lock's machines. A host that is no database keeps its memory, as a replicated lock service does.

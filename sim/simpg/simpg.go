@@ -13,8 +13,9 @@ import (
 	"testing"
 
 	"driftlock/sim"
-	"driftlock/sim/internal/postgres"
-	"driftlock/sim/internal/sqlhost/attach"
+	"driftlock/sim/internal/service/sql/attach"
+	"driftlock/sim/internal/service/sql/postgres"
+	"driftlock/sim/simtest"
 )
 
 // Host starts a PostgreSQL server that lasts until t ends, and returns the option that adds it to the simulation
@@ -54,6 +55,7 @@ import (
 //	}
 func Host(t *testing.T, name string, migrate func(dsn string) error) sim.Option {
 	t.Helper()
+	simtest.RequireMachines(t)
 	return attach.Host(t, name, postgres.Start, migrate)
 }
 

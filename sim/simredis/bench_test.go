@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/simredis"
-	"driftlock/sim/world"
 
 	"github.com/redis/go-redis/v9"
 )

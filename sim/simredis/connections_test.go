@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/bubble"
-	"driftlock/sim/internal/redis/resp"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/service/bubble"
+	"driftlock/sim/internal/service/redis/resp"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
-	"driftlock/sim/world"
 )
 
 const ms = time.Millisecond

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/run/fault"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
-	"driftlock/sim/verdict"
-	"driftlock/sim/world"
 )
 
 func TestAimedFailoverLosesItsWrite(t *testing.T) {

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/verdict"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
-	"driftlock/sim/verdict"
-	"driftlock/sim/world"
 
 	"github.com/redis/go-redis/v9"
 )

@@ -9,9 +9,9 @@ package simredis
 
 import (
 	"driftlock/internal/goredis"
-	"driftlock/sim/bubble"
-	"driftlock/sim/internal/endpoint"
-	"driftlock/sim/internal/redis/server"
+	"driftlock/sim/internal/run/endpoint"
+	"driftlock/sim/internal/service/bubble"
+	"driftlock/sim/internal/service/redis/server"
 )
 
 // New returns one simulated Redis server, in the form that [bubble.In] takes. It also silences the log of go-redis.

@@ -12,14 +12,14 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
-	"driftlock/sim/history"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/search"
+	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
-	"driftlock/sim/search"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
-	"driftlock/sim/verdict"
-	"driftlock/sim/world"
 
 	"github.com/redis/go-redis/v9"
 )

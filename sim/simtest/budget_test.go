@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/check/coverage"
-	"driftlock/internal/check/search"
 	"driftlock/internal/job"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/internal/check/search"
 )
 
 // -timeout leaves the search nothing of its hour.

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/check/report"
-	"driftlock/internal/check/search"
 	"driftlock/internal/job"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/check/search"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 )

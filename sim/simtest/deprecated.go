@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/catalog"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/internal/base/catalog"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
-	"driftlock/sim/world"
 )
 
 // Bubble is Check for code that uses goroutines, channels, package time and go-redis.

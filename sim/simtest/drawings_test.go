@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"driftlock/sim"
-	"driftlock/sim/space"
+	"driftlock/sim/internal/space"
 
 	"pgregory.net/rapid"
 )

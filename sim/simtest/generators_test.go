@@ -9,8 +9,8 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
+	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
-	"driftlock/sim/verdict"
 )
 
 // TestScenariosStayInTheirSpace: whatever rapid takes away, a lock withstands the rest, and what is set stays.

@@ -11,7 +11,7 @@ import (
 	"driftlock/internal/testkit/recorded"
 	"driftlock/redlock"
 	"driftlock/sim"
-	"driftlock/sim/history"
+	"driftlock/sim/internal/run/history"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 

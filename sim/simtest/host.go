@@ -7,9 +7,9 @@ import (
 	"net/http"
 	"strings"
 
-	"driftlock/internal/run/config"
 	"driftlock/sim"
-	"driftlock/sim/world"
+	"driftlock/sim/internal/run/config"
+	"driftlock/sim/internal/run/world"
 )
 
 // Host adds a machine that runs a program of its own, such as another service that your code calls. The clients dial

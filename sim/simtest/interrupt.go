@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/check/checkjob"
-	"driftlock/internal/check/search"
+	"driftlock/sim/internal/check/checkjob"
+	"driftlock/sim/internal/check/search"
 )
 
 // This file lets Ctrl-C end a search without the loss of what it has found.

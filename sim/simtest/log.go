@@ -4,7 +4,7 @@ import (
 	"log/slog"
 
 	"driftlock/sim"
-	"driftlock/sim/bubble"
+	"driftlock/sim/internal/service/bubble"
 )
 
 // LogHandler returns a handler that writes log records into the trace of the run, under the name of p's client. You

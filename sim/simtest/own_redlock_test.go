@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/check/report"
-	"driftlock/internal/run/fault"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/check/report"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/tune"

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/check/diagnosis"
-	"driftlock/internal/check/report"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/check/report"
 )
 
 // TestOwnFrames: a printed stack contains only the code of the workload, from where it

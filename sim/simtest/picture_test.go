@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"driftlock/clock"
-	"driftlock/internal/check/report"
 	"driftlock/internal/cmdline"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/page"
+	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/text/page"
 )
 
 // The flag names a file, or a folder in which each test has a file. Two tests never use the

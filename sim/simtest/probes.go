@@ -3,13 +3,13 @@ package simtest
 import (
 	"time"
 
-	"driftlock/internal/run/config"
-	"driftlock/internal/run/inputs"
-	"driftlock/internal/run/rules"
 	"driftlock/sim"
-	"driftlock/sim/bubble"
-	"driftlock/sim/internal/scheduler"
-	"driftlock/sim/internal/supervision"
+	"driftlock/sim/internal/run/config"
+	"driftlock/sim/internal/run/inputs"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/internal/run/supervision"
+	"driftlock/sim/internal/service/bubble"
+	"driftlock/sim/internal/service/scheduler"
 )
 
 // probeGap is the least time before a probe. An HTTP client notices in it that its idle connections are gone.

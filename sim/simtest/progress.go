@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/check/progress"
+	"driftlock/sim/internal/check/progress"
 )
 
 // startProgress returns nil in a worker, whose output is not shown.

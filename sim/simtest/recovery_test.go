@@ -14,17 +14,17 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/check/diagnosis"
-	"driftlock/internal/check/judge"
-	"driftlock/internal/check/report"
-	"driftlock/internal/run/fault"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
-	"driftlock/sim/page"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/check/judge"
+	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/space"
+	"driftlock/sim/internal/text/page"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
-	"driftlock/sim/space"
 )
 
 // serviceWith returns a scenario of two clients and a server, with a minute of faults and a calm minute.

@@ -1,9 +1,9 @@
 package simtest
 
 import (
-	"driftlock/internal/run/config"
 	"driftlock/sim"
-	"driftlock/sim/world"
+	"driftlock/sim/internal/run/config"
+	"driftlock/sim/internal/run/world"
 )
 
 // RedisCluster makes servers act as a Redis Cluster with one shard, for code that uses a Cluster client:

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/run/config"
-	"driftlock/internal/run/inputs"
 	"driftlock/sim"
-	"driftlock/sim/bubble"
-	"driftlock/sim/internal/scheduler"
-	"driftlock/sim/internal/supervision"
+	"driftlock/sim/internal/run/config"
+	"driftlock/sim/internal/run/inputs"
+	"driftlock/sim/internal/run/supervision"
+	"driftlock/sim/internal/service/bubble"
+	"driftlock/sim/internal/service/scheduler"
 	"driftlock/sim/scenario"
 )
 

@@ -10,8 +10,8 @@ import (
 	"fmt"
 	"slices"
 
-	"driftlock/internal/check/outcome"
-	"driftlock/sim/world"
+	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/run/world"
 
 	"pgregory.net/rapid"
 )

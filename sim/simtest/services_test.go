@@ -11,14 +11,14 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/check/diagnosis"
-	"driftlock/internal/check/judge"
-	"driftlock/internal/check/outcome"
-	"driftlock/internal/check/report"
-	"driftlock/internal/check/search"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/check/judge"
+	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/check/search"
 	"driftlock/sim/scenario"
 )
 

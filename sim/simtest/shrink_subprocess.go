@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"driftlock/internal/check/outcome"
 	"driftlock/sim"
-	"driftlock/sim/explain"
+	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/explain"
 )
 
 // Shrinking runs the code again and again. If it calls t.Fatal, each run would write to the test's log. So another

@@ -3,11 +3,11 @@ package simtest
 import (
 	"fmt"
 
-	"driftlock/internal/run/config"
-	"driftlock/internal/run/config/topology"
 	"driftlock/sim"
+	"driftlock/sim/internal/base/topology"
+	"driftlock/sim/internal/run/config"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
-	"driftlock/sim/world"
 )
 
 // Users adds n machines, named u1, u2 and so on, that use your service from outside. Each runs w once, from the start

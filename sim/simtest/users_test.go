@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/run/fault"
 	"driftlock/internal/testkit/child"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"

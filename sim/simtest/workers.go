@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/check/checkjob"
-	"driftlock/internal/check/progress"
 	"driftlock/internal/job"
+	"driftlock/sim/internal/check/checkjob"
+	"driftlock/sim/internal/check/progress"
 )
 
 // This file runs the shards of a search as processes of the test binary. The test's own process takes the first.

@@ -9,15 +9,15 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/check/judge"
-	"driftlock/internal/check/progress"
 	"driftlock/internal/cmdline"
 	"driftlock/internal/job"
-	"driftlock/internal/sweep"
-	"driftlock/internal/text/advice"
 	"driftlock/sim"
+	"driftlock/sim/internal/base/advice"
+	"driftlock/sim/internal/check/judge"
+	"driftlock/sim/internal/check/progress"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/sweep"
 	"driftlock/sim/tune/grid"
-	"driftlock/sim/world"
 )
 
 // An Experiment is a sweep: it runs the same seeds with every combination of the values of its axes.

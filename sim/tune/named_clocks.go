@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/text/advice"
+	"driftlock/sim/internal/base/advice"
 )
 
 // A Clock is a kind of clock, and how it is corrected when it is wrong.

@@ -11,9 +11,9 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
-	"driftlock/sim/space"
 	"driftlock/sim/tune"
 	"driftlock/sim/tune/grid"
 

@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/run/config"
-	"driftlock/internal/sweep"
 	"driftlock/sim"
+	"driftlock/sim/internal/run/config"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/sweep"
 	"driftlock/sim/simtest"
 	"driftlock/sim/tune"
-	"driftlock/sim/world"
 )
 
 // A lateTest is one whose -timeout is over.

@@ -2,12 +2,12 @@ package rivals
 
 import (
 	"context"
-	"driftlock/internal/catalog"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/sim"
+	"driftlock/sim/internal/base/catalog"
+	"driftlock/sim/internal/search"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
-	"driftlock/sim/search"
 	"driftlock/sim/simtest"
 	"fmt"
 	"os"

@@ -37,7 +37,7 @@ DRIFTLOCK_SCENARIO=testdata/own-set-resent.json go test -v -run TestScenario .
 
 ## Known failures of locks
 
-The scenarios are in [internal/catalog](../../../internal/catalog). Each file says what happens in it. Some files are about a lock with a bug; here, driftlock, redsync and redislock take its place. The table has the scenarios in which a lock broke by its own fault, and its last two rows count the others too. In many of those, an assumption fails and driftlock breaks as well: ` + "`go test -v -run TestCatalogue`" + ` prints their rows.
+The scenarios are in [sim/internal/base/catalog](../../../internal/catalog). Each file says what happens in it. Some files are about a lock with a bug; here, driftlock, redsync and redislock take its place. The table has the scenarios in which a lock broke by its own fault, and its last two rows count the others too. In many of those, an assumption fails and driftlock breaks as well: ` + "`go test -v -run TestCatalogue`" + ` prints their rows.
 
 - **Brackets:** the scenario breaks an assumption that the lock relies on, so this is not the lock's fault. Whether clocks drift too much is judged by each lock's own allowance: 1 % of the TTL for redsync, nothing for redislock.
 - **†:** this row is easier for redsync and redislock, so the last two rows don't count it. Both use package ` + "`" + `time` + "`" + `, which is always right here, so they are spared faults of the client's clock. They also have no fencing tokens and no automatic renewal, and run without them.

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/cmd/internal/gotest"
 	"driftlock/internal/cmdline"
+	"driftlock/internal/gotest"
 	"driftlock/internal/overlay"
 )
 

@@ -10,8 +10,8 @@ import (
 	"os/signal"
 	"syscall"
 
-	"driftlock/cmd/internal/gotest"
 	"driftlock/internal/cmdline"
+	"driftlock/internal/gotest"
 )
 
 func main() {

@@ -9,7 +9,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/history"
+	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 	"driftlock/sim/tune"

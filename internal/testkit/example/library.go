@@ -13,7 +13,6 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
-	"driftlock/sim/verdict"
 )
 
 // MisuseChecks is the flag with which a misuse of a library must be found.
@@ -55,7 +54,7 @@ func printHashes(t *testing.T, backward bool, space sim.Space, options []sim.Opt
 		v := runner.Check()
 		for _, x := range v.Violations {
 			late := x.Invariant == scenario.StaleWrite || x.Invariant == scenario.LostUpdate
-			if !late || !verdict.Explained(scenario.StaleWrite, v.Unmet) { // Check too excuses lost fencing tokens
+			if !late || !v.IsExcused(sim.Violation{Invariant: scenario.StaleWrite}) { // Check too excuses lost fencing tokens
 				t.Fatalf("seed %d: %v", seed, x)
 			}
 		}

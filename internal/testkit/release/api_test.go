@@ -17,7 +17,7 @@ var importable = []string{".", "redlock/otel"}
 
 // behindAlias are names that apidiff takes for changed because their type is an alias now. Callers compile as
 // before, which testdata/programs/1258cc0/protocol checks for each.
-var behindAlias = []string{"./sim/bubble.In", "./sim/bubble.Keys", "./sim/bubble.Protocol", "./sim/simredis.New"}
+var behindAlias = []string{"./sim/internal/service/bubble.In", "./sim/internal/service/bubble.Keys", "./sim/internal/service/bubble.Protocol", "./sim/simredis.New"}
 
 func TestExportedNames(t *testing.T) {
 	eachRelease(t, func(t *testing.T, released tree) {
@@ -44,11 +44,11 @@ func onlyMoved(change string) bool {
 func TestOnlyInternalTypesMayMove(t *testing.T) {
 	const old = "func(int) *driftlock/internal/model/rules.Rules"
 	for today, want := range map[string]bool{
-		"func(int) *driftlock/sim/internal/rules.Rules":    true,
-		"func(int) *driftlock/internal/run/config.Config":  true,
-		"func(int) driftlock/internal/run/config.Config":   false,
-		"func(bool) *driftlock/internal/run/config.Config": false,
-		"func(int) *driftlock/sim/rules.Rules":             false,
+		"func(int) *driftlock/sim/internal/rules.Rules":        true,
+		"func(int) *driftlock/sim/internal/run/config.Config":  true,
+		"func(int) driftlock/sim/internal/run/config.Config":   false,
+		"func(bool) *driftlock/sim/internal/run/config.Config": false,
+		"func(int) *driftlock/sim/rules.Rules":                 false,
 	} {
 		if got := onlyMoved(old + " to " + today); got != want {
 			t.Errorf("%s: got %v, want %v", today, got, want)

@@ -42,7 +42,7 @@ func (tr tree) catalogue(t *testing.T) []string {
 	if files, _ := filepath.Glob(filepath.Join(string(tr), "testdata/scenarios/*.json")); len(files) > 0 {
 		return files // of a release before c20d61c
 	}
-	return glob(t, filepath.Join(string(tr), "internal/catalog/*.json"))
+	return glob(t, filepath.Join(string(tr), "sim/internal/base/catalog/*.json"))
 }
 
 // glob returns the files that match a pattern, of which there must be some.

@@ -12,7 +12,7 @@ import (
 // only because a release has exported them, and each name that they export has to stay for good.
 var forUsers = []string{
 	"./sim", "./sim/model", "./sim/scenario", "./sim/simlock", "./sim/simmysql", "./sim/simpg", "./sim/simredis",
-	"./sim/simtest", "./sim/simtest/full", "./sim/simtest/jobs", "./sim/tune", "./sim/tune/grid",
+	"./sim/simtest", "./sim/simtest/full", "./sim/internal/tests/jobs", "./sim/tune", "./sim/tune/grid",
 }
 
 func isPart(folder string) bool {

@@ -4,8 +4,6 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/sim"
-	"driftlock/sim/history"
-	"driftlock/sim/space"
 	"encoding/binary"
 	"fmt"
 	"hash/fnv"
@@ -44,14 +42,14 @@ func TestHashes(t *testing.T) {
 func hashes(t *testing.T, seeds uint64) (lines []string) {
 	r := sim.NewRunner()
 	defer r.Close()
-	run := func(sc sim.Scenario) history.Hash {
+	run := func(sc sim.Scenario) sim.Hash {
 		h, err := r.Run(sc)
 		if err != nil {
 			t.Fatalf("%s: %v", sc.Name, err)
 		}
 		return h.Hash()
 	}
-	files, err := filepath.Glob("internal/catalog/*.json")
+	files, err := filepath.Glob("sim/internal/base/catalog/*.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +60,7 @@ func hashes(t *testing.T, seeds uint64) (lines []string) {
 		}
 		lines = append(lines, fmt.Sprintf("%s %v\n", strings.TrimSuffix(filepath.Base(file), ".json"), run(sc)))
 	}
-	for _, space := range space.Spaces() {
+	for _, space := range sim.Spaces() {
 		for first := uint64(1); first <= seeds; first += 100 {
 			sum := fnv.New64a()
 			for seed := first; seed < first+100; seed++ {

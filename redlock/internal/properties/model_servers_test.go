@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/testkit/stepwise"
 	"driftlock/redlock"
+	"driftlock/redlock/internal/stepwise"
 
 	"pgregory.net/rapid"
 )

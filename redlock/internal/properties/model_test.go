@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"driftlock/internal/testkit/machines"
-	"driftlock/internal/testkit/stepwise"
 	"driftlock/redlock"
+	"driftlock/redlock/internal/stepwise"
 
 	"github.com/jonboulle/clockwork"
 	"pgregory.net/rapid"

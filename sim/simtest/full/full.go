@@ -19,8 +19,8 @@ package full
 import (
 	"testing"
 
-	"driftlock/internal/fullmode"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/sim/internal/run/fullmode"
 	"driftlock/sim/simtest/full/internal/handover"
 )
 

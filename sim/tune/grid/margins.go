@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/text/advice"
+	"driftlock/sim/internal/base/advice"
 	"driftlock/sim/scenario"
 )
 

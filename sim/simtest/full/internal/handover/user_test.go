@@ -138,7 +138,7 @@ func TestRefusal(t *testing.T) {
 
 func TestProgramIsLeftAlone(t *testing.T) {
 	testkit.Thorough(t)
-	const program = `package main; import (_ "driftlock/sim/simtest/full"; m "driftlock/internal/fullmode"); func main() { println(m.IsOn) }`
+	const program = `package main; import (_ "driftlock/sim/simtest/full"; m "driftlock/sim/internal/run/fullmode"); func main() { println(m.IsOn) }`
 	newUser(t).passes("echo '"+program+"' > main.go; go run .", "false")
 }
 

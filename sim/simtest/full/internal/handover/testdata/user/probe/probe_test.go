@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"driftlock/internal/cmdline"
-	"driftlock/internal/fullmode"
 	"driftlock/internal/overlay/hooks"
+	"driftlock/sim/internal/run/fullmode"
 	_ "driftlock/sim/simtest/full"
 	_ "driftlock/user/early"
 )

@@ -1,0 +1,56 @@
+package aim
+
+import (
+	"time"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/scenario"
+)
+
+// This file aims a failover after each distinct write to Redis, if the test has asked for failovers.
+
+// mayLose reports whether a failover is to be aimed at a call.
+func (s *Search) mayLose(c *history.Call) bool {
+	hasWritten := c.IsCommand() && c.Trip.Wrote || event.IsOfLock(c.Name) && c.Result == history.Succeeded
+	return hasWritten && s.settings.AllowsAimed(fault.FailoverAfter)
+}
+
+// failOver loses a write in three ways. A failover at once lets in a rival that asks at the same moment. One that comes
+// some round trips later also fools code that reads its write back. And a real failover ends the clients' connections.
+func (s *Search) failOver(e *ledger.Entry, t *plannedCall) ledger.Reason {
+	soon := 16*target.Latency(&t.Scenario) + clock.Duration(10*time.Millisecond)
+	after := func(delay clock.Duration) variant {
+		return func(clock.Duration) (scenario.Scenario, bool) {
+			return s.WithAimed(t.Scenario, &t.Target, fault.FailoverAfter, delay)
+		}
+	}
+	withResets := func(clock.Duration) (scenario.Scenario, bool) {
+		sc, ok := after(soon)(0)
+		if !ok || !s.settings.Allows(fault.Reset) {
+			return sc, false
+		}
+		return s.WithFaults(sc, resets(&sc, t.SentAt()+target.Latency(&sc)+soon)...)
+	}
+	why := s.tryLengths(e, t, 0, after(0))
+	for _, later := range []variant{after(soon), withResets} {
+		if why == ledger.OK && !s.hasFailed() && s.tryLengths(e, t, 0, later) == ledger.OutOfTime {
+			return ledger.OutOfTime
+		}
+	}
+	return why
+}
+
+// resets returns a reset of the connections of each client that is no host.
+func resets(sc *scenario.Scenario, at clock.Duration) (faults []scenario.Fault) {
+	for _, c := range sc.Clients {
+		if !c.Host {
+			faults = append(faults, scenario.Fault{Kind: fault.Reset, On: c.Name, At: at})
+		}
+	}
+	return faults
+}

@@ -1,0 +1,94 @@
+package margin
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/scenario"
+)
+
+const (
+	ms  = clock.Duration(time.Millisecond)
+	sec = clock.Duration(time.Second)
+)
+
+func TestLeaseScales(t *testing.T) {
+	for want, c := range map[string]struct {
+		first, last clock.Duration
+		known       []clock.Duration
+	}{
+		"[10s 40s 2m40s]":    {10 * sec, 160 * sec, []clock.Duration{10 * sec}},
+		"[250ms 1s 10s 40s]": {250 * ms, 40 * sec, []clock.Duration{10 * sec, 250 * ms}},
+		"[10s 30s 1m0s]":     {10 * sec, 60 * sec, []clock.Duration{10 * sec, 11 * sec, 30 * sec}},
+	} {
+		if got := fmt.Sprint(leaseScales(c.first, c.last, c.known)); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestWhichPanicOfAMeasurementCounts(t *testing.T) {
+	for _, c := range []struct {
+		name           string
+		precedesCheck  bool
+		panicAt, rival clock.Duration
+		want           bool
+	}{
+		{"after a pause before a check", true, 9 * sec, 10 * sec, true},
+		{"after the last check", false, 9 * sec, 10 * sec, false},
+		{"during the pause", true, 8 * sec, never, false},
+		{"after a rival has begun", true, 9 * sec, 8 * sec, false},
+		{"none", true, 0, never, false},
+	} {
+		s := trialResult{trial: trial{}.with(holderDelay{kind: pauseAtCut, precedesCheck: c.precedesCheck}, 9*sec), resumed: 9 * sec}
+		s.rivalBegins = c.rival
+		if got := s.blamesCodeFor(c.panicAt); got != c.want {
+			t.Errorf("%s: got %v", c.name, got)
+		}
+	}
+}
+
+func TestWhatFindingsShow(t *testing.T) {
+	found := func(seed uint64, is clock.Duration, why ledger.Reason) finding {
+		return finding{seed: seed, margin: &ledger.Margin{Is: is, Lease: 10 * sec}, skipReason: why, alone: true}
+	}
+	ofPeer := func(f finding, bare bool) finding {
+		f.alone, f.bareMajority, f.hasStandIn = false, bare, !bare
+		return f
+	}
+	first, second := found(1, 90*ms, ledger.OK), found(2, 91*ms, ledger.OK)
+	for _, c := range []struct {
+		name     string
+		findings []finding
+		want     ledger.Reason
+	}{
+		{"none", nil, ledger.NoCalmWork},
+		{"two seeds agree", []finding{second, first}, ledger.OK},
+		{"one seed twice", []finding{first, first}, ledger.Varies},
+		{"the least is seen once", []finding{first, second, found(3, 50*ms, ledger.OK)}, ledger.Varies},
+		{"a larger one is seen once", []finding{first, second, found(3, sec, ledger.OK)}, ledger.OK},
+		{"one seed has no deadline", []finding{first, second, found(3, sec, ledger.NoDeadline)}, ledger.NoDeadline},
+		{"the work ends early in the same lease", []finding{first, second, found(3, sec, ledger.EndsEarly)}, ledger.OK},
+		{"a peer could stand in", []finding{ofPeer(first, false), ofPeer(second, false)}, ledger.Missed},
+		{"a bare majority settles that", []finding{ofPeer(first, true), ofPeer(second, false)}, ledger.OK},
+	} {
+		one := &entryFindings{Entry: new(ledger.Entry), findings: c.findings}
+		conclude([]*entryFindings{one}, false)
+		if one.Reason != c.want || c.want == ledger.OK && one.Margin.Is != 90*ms {
+			t.Errorf("%s: got %+v", c.name, one.Entry)
+		}
+	}
+}
+
+func TestRefuterMovesFaultsWithAStart(t *testing.T) {
+	p := candidateRun{baseline: &baseline{sc: scenario.Plain(2, 1)}, lease: 10 * sec, cut: 3 * sec}
+	p.starts = []clock.Duration{sec, 5 * sec}
+	p.delays = []scenario.Aimed{{On: "c1", From: 2 * sec}, {On: "c2", From: 6 * sec}}
+	p.moveStart(0, -5*sec)
+	if got := fmt.Sprint(p.starts, p.cut, p.delays[0].From, p.delays[1].From); got != "[0s 5s] 2s 1s 6s" {
+		t.Error(got)
+	}
+}

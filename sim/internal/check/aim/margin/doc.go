@@ -1,0 +1,41 @@
+// Package margin measures the drift margin of marked work: the time from the last moment at which a holder that is cut
+// off still works, to the first at which a rival can. [Measure] is its entry. It makes its runs through a [Runner], and
+// plans nothing.
+//
+// # A measurement
+//
+// The margin is measured from outside, so nothing needs to know where the lease is kept. Take code that sets a key for 10
+// s, trusts it for 9 s, and works for up to 2 s. The holder's clock is 0.5 % slow, and all others are 0.5 % fast:
+//
+//	true time  holder                                    rival
+//	0          SET NX succeeds: the cut point
+//	0          is cut off from all machines, and paused
+//	7.1 s      wakes, has time left, and works
+//	9.045 s    its deadline ends the work
+//	9.949 s                                              would be refused
+//	9.950 s                                              gets the key, and works
+//
+// The margin is 9.950 s - 9.045 s = 905 ms. These steps find that run:
+//
+//  1. A baseline is a run without faults in which the holder does the work (participants.go). It shows the cut points:
+//     the ends of the requests that may grant or renew the lease (baseline.go).
+//  2. A trial is the baseline with the holder partitioned from one cut point on (trial.go). Its result is when the holder
+//     last worked, and when a rival began (work.go).
+//  3. A bisection over the rival's start finds its earliest entry (rival.go). A rival that waits for a timer of its own
+//     is paused and woken instead, as is one on a schedule (scheduled_rivals.go), and its requests are delayed
+//     (late_rivals.go). Its wait for a timer between its grant and its work is taken out (rival_wait.go). One
+//     that needs longer than a lease to reach its work starts before the holder's grant (early_rivals.go).
+//  4. A bisection over the length of a pause finds the holder's latest exit (holder.go). Above, no pause leads to work
+//     after 9.045 s, which shows a deadline, unless the pauses have only used up a sleep (late_entry.go). Then each reply
+//     is delayed, which moves the deadline of a holder that counts from a reply. If the work waits for a ticker, the pause
+//     begins at the last check, and follows the tick (holder_ticker.go).
+//  5. Entry minus exit is the finding of that cut point (cut_point.go). If it is negative, a run with both violates an
+//     invariant.
+//  6. The least finding is the margin, once two seeds agree on it (findings.go). A random search may then lower it
+//     (refuter.go).
+//
+// sim/internal/check/testdata/transcripts has five measurements, with a line for each trial. Begin with lease.txt.
+//
+// Each run shows a gap of at least the true margin, so a margin is the least that was found, and no proof. Timers,
+// random waits and inputs have no end of shapes, so add no step for another one: package overrun is the general answer.
+package margin

@@ -1,0 +1,248 @@
+package margin
+
+import (
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/target"
+)
+
+// This file decides what the findings of a measurement have shown.
+
+// The entryFindings are the findings about one entry of the ledger: a grant, or one distinct renewal.
+type entryFindings struct {
+	*ledger.Entry
+	renewal  target.CallID
+	findings []finding
+
+	hasExtremeTTLs bool // the code draws its TTL, and the findings have the shortest and the longest
+}
+
+// A finding is the margin that one cut point has shown with one seed, or the reason why it has shown none.
+type finding struct {
+	margin     *ledger.Margin // with a reason, it is too large or nil
+	result     *cutResult     // with the trial in which the holder of that margin has worked the latest
+	skipReason ledger.Reason
+	works      clock.Duration // for how long after the cut a holder works without a delay
+
+	ttl                 clock.Duration // of the last key that the holder has set as a lock before the cut point, or 0
+	seed                uint64
+	alone, bareMajority bool // see baseline.alone and baseline.unreachableVoters
+	hasSpareVoters      bool // the holder had peers, and could reach all of them
+	hasStandIn          bool // one of those had not answered, and might have in place of a late one
+
+	isPrompt bool // the rival began as soon as it asked: see rivalEntry.isPrompt
+	unmoved  bool // nothing could make the holder work later
+	excused  bool // the margin is negative, and a pause of the rival has excused the overlap
+	idle     bool // the cut point makes no difference to the work or its lease
+
+	rivalWaits bool // the rival asks on a schedule, and was not seen at the end of the lease, so the margin may include its wait
+}
+
+// near reports whether two times are the same, but for the precision and a server's rounding.
+func near(a, b clock.Duration) bool { return max(a-b, b-a) <= 6*precision }
+
+func (f finding) hasMargin() bool { return f.margin != nil && f.skipReason == ledger.OK }
+
+func (f finding) isNegative() bool { return f.margin != nil && f.margin.Is < 0 }
+
+// hasHolderOf reports whether a finding with a margin says all about the holder of another seed.
+func (f finding) hasHolderOf(other finding) bool {
+	sameWork := max(f.works-other.works, other.works-f.works) <= precision
+	return f.unmoved && f.seed != other.seed && f.bareMajority == other.bareMajority && sameWork
+}
+
+func (f finding) hasGrantorFault() bool { return f.margin != nil && f.margin.Ending.Kind != "" }
+
+// mayDoWithoutGrantorFault reports whether another seed may show the same margin without the fault that has ended the
+// lease. The restart of a peer also clears what its failed attempts have left, and a report should not blame it for that.
+func (f finding) mayDoWithoutGrantorFault(known []finding) bool {
+	const tries = 3 // the seed from which on the fault is blamed. Each earlier seed costs a measurement
+	isSame := func(other finding) bool {
+		return other.margin != nil && !other.hasGrantorFault() && near(other.margin.Is, f.margin.Is)
+	}
+	return f.hasGrantorFault() && !f.alone && (f.seed < tries || slices.ContainsFunc(known, isSame))
+}
+
+// least returns the finding with the least margin, or else the first. Of two that are the same, it prefers one without the
+// fault of a grantor, and then one with a bare majority.
+func (t *entryFindings) least() finding {
+	least := t.findings[0]
+	for _, f := range t.findings {
+		switch {
+		case f.margin == nil:
+		case least.margin == nil:
+			least = f
+		case f.hasGrantorFault() != least.hasGrantorFault() && near(f.margin.Is, least.margin.Is):
+			if least.hasGrantorFault() {
+				least = f
+			}
+		case f.bareMajority != least.bareMajority && near(f.margin.Is, least.margin.Is):
+			if f.bareMajority {
+				least = f
+			}
+		case f.margin.Is < least.margin.Is:
+			least = f
+		}
+	}
+	return least
+}
+
+// hasBareMajority reports whether a holder with a bare majority has shown a margin. That settles the doubts of runs in
+// which it had voters to spare.
+func (t *entryFindings) hasBareMajority() bool {
+	return slices.ContainsFunc(t.findings, func(f finding) bool {
+		return f.bareMajority && f.hasMargin()
+	})
+}
+
+// lacksBareMajority reports whether a margin is known only from a holder that may have had peers to spare. In any one
+// seed, chance may keep it from working with fewer.
+func (t *entryFindings) lacksBareMajority() bool {
+	least := t.least()
+	return least.margin != nil && least.hasSpareVoters && !t.hasBareMajority()
+}
+
+// wants reports whether a further seed should be measured with a bare majority, or without.
+func (t *entryFindings) wants(bare bool) bool {
+	least := t.least()
+	switch {
+	case least.excused, least.margin == nil, bare && !t.hasBareMajority():
+		return true
+	case t.lacksBareMajority() && t.isConfirmed():
+		return false
+	}
+	return least.bareMajority == bare
+}
+
+// isConfirmed reports whether the least margin was seen with two seeds, because code may draw its waits at random. So
+// must it be that no peer gets in. If the code draws its TTL, it is enough that the TTL explains the margins.
+func (t *entryFindings) isConfirmed() bool {
+	least := t.least()
+	return t.followsTTL() || slices.ContainsFunc(t.findings, func(f finding) bool {
+		if least.margin == nil {
+			isKeptOut := least.skipReason == ledger.NoRivalGetsIn || least.skipReason == ledger.NeverExpires
+			return !isKeptOut || least.alone || f.seed != least.seed
+		}
+		return f.margin != nil && near(f.margin.Is, least.margin.Is) && f.seed != least.seed
+	})
+}
+
+// seeksOverlap reports whether the margin is negative, and a pause of the rival has excused that each time.
+func (t *entryFindings) seeksOverlap() bool {
+	return t.least().excused && !slices.ContainsFunc(t.findings, func(f finding) bool { return f.isNegative() && !f.excused })
+}
+
+// lacksOnlyOverlap returns the least finding if further seeds are only for an overlap, and the holder needs no delay for
+// that. After a violation, the margin need not be confirmed.
+func (t *entryFindings) lacksOnlyOverlap(hasFailed bool) (_ finding, ok bool) {
+	if len(t.findings) == 0 || !t.seeksOverlap() {
+		return finding{}, false
+	}
+	least := t.least()
+	isPlain := !least.alone && !least.hasGrantorFault() && !least.margin.FromReply
+	return least, isPlain && (hasFailed || t.isConfirmed())
+}
+
+// isIdle reports whether its cut points have made no difference.
+func (t *entryFindings) isIdle() bool {
+	return len(t.findings) > 0 && !slices.ContainsFunc(t.findings, func(f finding) bool { return !f.idle })
+}
+
+// shown returns the margin, if it was shown.
+func (t *entryFindings) shown() *ledger.Margin {
+	if len(t.findings) == 0 || t.least().skipReason != ledger.OK || !t.isConfirmed() {
+		return nil
+	}
+	return t.least().margin
+}
+
+// seen returns the least margin that a finding has shown, whether or not another seed has confirmed it. With a drawn TTL, it
+// returns the margins of all findings, since each has another lease.
+func (t *entryFindings) seen() (margins []*ledger.Margin) {
+	for _, f := range t.findings {
+		if f.hasMargin() && (t.hasExtremeTTLs || f.margin == t.least().margin) {
+			margins = append(margins, f.margin)
+		}
+	}
+	return margins
+}
+
+// isHarmless reports whether a finding leaves no doubt about the margins that were shown. No work rests on a cut point
+// without a trace. A renewal whose deadline the work does not reach counts if it gives the same lease or margin as another.
+func (f finding) isHarmless(shown []*ledger.Margin) bool {
+	isLike := func(other *ledger.Margin) bool {
+		return near(f.margin.Lease, other.Lease) && f.margin.Is >= other.Is || near(f.margin.Is, other.Is)
+	}
+	switch f.skipReason {
+	case ledger.NoTrace:
+		return len(shown) > 0
+	case ledger.EndsEarly:
+		return slices.ContainsFunc(shown, isLike)
+	}
+	return f.skipReason == ledger.OK
+}
+
+// hasHiddenHolder reports whether each margin of some client includes a rival's wait for its schedule. The true margin of
+// that client may be the least of all.
+func (t *entryFindings) hasHiddenHolder() bool {
+	isShown := map[int]bool{}
+	for _, f := range t.findings {
+		if f.margin != nil && !f.rivalWaits {
+			isShown[f.margin.Holder] = true
+		}
+	}
+	return slices.ContainsFunc(t.findings, func(f finding) bool { return f.rivalWaits && !isShown[f.margin.Holder] })
+}
+
+// skipReason returns why the entry is not measured, or OK. Among peers, a seed may show nothing by chance.
+func (t *entryFindings) skipReason(shown []*ledger.Margin) ledger.Reason {
+	if len(t.findings) == 0 {
+		return ledger.NoCalmWork
+	}
+	least, hasBare := t.least(), t.hasBareMajority()
+	for _, f := range slices.Concat([]finding{least}, t.findings) {
+		counts := f.alone || f.bareMajority || f.skipReason.MayWorkLater()
+		if hasBare {
+			counts = f.bareMajority && f.alone || f.skipReason.MayWorkLater() && (f.bareMajority || f.margin == nil)
+		}
+		if (f == least || counts) && !f.isHarmless(shown) {
+			return f.skipReason
+		}
+	}
+	switch {
+	case least.rivalWaits || t.hasHiddenHolder():
+		return ledger.OnSchedule
+	case least.skipReason == ledger.OK && !t.isConfirmed():
+		return ledger.Varies
+	case least.margin != nil && least.hasStandIn && !hasBare:
+		return ledger.Missed
+	}
+	return ledger.OK
+}
+
+// conclude ends the entries of a measurement.
+func conclude(entries []*entryFindings, isLate bool) {
+	var shown []*ledger.Margin
+	for _, t := range entries {
+		shown = append(shown, t.seen()...)
+	}
+	for _, t := range entries {
+		why := t.skipReason(shown)
+		if isLate {
+			why = ledger.OutOfTime
+		}
+		if why == ledger.OK {
+			t.State, t.Margin = ledger.Measured, t.shown()
+			if t.least().skipReason == ledger.EndsEarly { // the other margins stand, but a pass says what they leave out
+				t.Reason = ledger.EndsEarly
+			}
+			continue
+		}
+		t.End(why)
+		if len(t.findings) > 0 {
+			t.Margin = t.least().margin
+		}
+	}
+}

@@ -1,0 +1,178 @@
+package margin
+
+import (
+	"cmp"
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/target"
+)
+
+// This file measures the drift margin of a piece of work, with one seed after another. The package comment has the method.
+
+const (
+	// maxRequests is how many distinct requests during the work are examined. Most renew nothing, which a few trials show.
+	maxRequests = 200
+
+	// maxSeedsToConfirm is within how many seeds the least margin must be seen twice. More would confirm more margins of code
+	// that draws its waits, and make each margin that never repeats cost more.
+	maxSeedsToConfirm = 8
+
+	// maxSeedsForOverlap is in how many seeds a negative margin may find a rival that asks at the right moment without a
+	// pause. More would turn more warnings into violations, and slow down each test that only warns.
+	maxSeedsForOverlap = 24
+)
+
+// A measurement is the state of one call of Measure.
+type measurement struct {
+	*env
+	spec      baselineSpec
+	origins   []candidateRun   // for the refuter
+	entries   []*entryFindings // the grant's, and those of the renewals
+	followUps []FollowUp
+
+	// The last cut point has shown these, so the bisections at the next one begin there.
+	scale           clock.Duration
+	lease, deadline clock.Duration
+}
+
+// isOpen reports whether another seed may show more. After a violation, only a better report is of use.
+func (m *measurement) isOpen(t *entryFindings) bool {
+	seeksOverlap := len(t.findings) > 0 && t.seeksOverlap()
+	if m.runner.Status() != target.Searching {
+		return seeksOverlap && m.spec.seed <= maxSeedsForOverlap && m.mayRun() && !m.hasShownOverlap()
+	}
+	isUnknown := len(t.findings) == 0 || !t.isConfirmed() || t.lacksBareMajority() || t.hasHiddenHolder()
+	return isUnknown && m.spec.seed <= maxSeedsToConfirm || seeksOverlap && m.spec.seed <= maxSeedsForOverlap
+}
+
+// run measures with one seed after another, for as long as an entry is open.
+func (m *measurement) run() {
+	var ttls seenTTLs
+	for ; slices.ContainsFunc(m.entries, m.isOpen); m.spec.seed++ {
+		b := m.findBaseline(&m.spec)
+		if b == nil {
+			m.logf("\nseed %d: no client does the work", m.spec.seed)
+			continue
+		}
+		m.measureSeed(b)
+		ttls.add(b)
+		m.spec.startsLate = m.spec.startsLate || m.entries[0].hasHiddenHolder()
+		grant := m.entries[0].findings
+		switch {
+		case len(grant) == 0:
+		case b.hasServices && grant[0].margin == nil: // one of those may renew the lease after all
+			m.spec.cutsOffServices = true
+			for _, t := range m.entries {
+				t.findings = nil
+			}
+		case b.alone && !grant[0].isPrompt:
+			m.spec.clients = max(m.spec.clients, 3) // a second rival may be earlier
+		}
+	}
+	if ttls.mayBeDrawn() && m.runner.Status() == target.Searching {
+		m.measureExtremeTTLs(ttls)
+	}
+	conclude(m.entries, m.runner.Status() == target.Late)
+	m.noteUntriedDrift()
+	m.logConclusion()
+}
+
+// measureSeed measures a baseline, and the same with a bare majority. A further seed needs only the baseline that has
+// had the least margin, once a bare majority has shown one.
+func (m *measurement) measureSeed(b *baseline) {
+	open := slices.DeleteFunc(slices.Clone(m.entries), func(t *entryFindings) bool { return !m.isOpen(t) })
+	wanted := func(bare bool) func(*entryFindings) bool {
+		return func(t *entryFindings) bool {
+			if len(t.findings) == 0 || t.findings[0].seed == m.spec.seed {
+				return true
+			}
+			return slices.Contains(open, t) && t.wants(bare)
+		}
+	}
+	m.measureBaseline(b, wanted(false))
+	if !slices.ContainsFunc(m.entries, wanted(true)) || m.hasShownOverlap() {
+		return
+	}
+	if bare := m.withBareMajority(b); bare != nil {
+		m.measureBaseline(bare, wanted(true))
+	}
+}
+
+// hasShownOverlap reports whether the search has failed in a run in which holder and rival overlap.
+func (m *measurement) hasShownOverlap() bool { return m.overlap > 0 }
+
+// measureBaseline measures the grant, and the first of each distinct renewal. Later ones are measured if they differ.
+func (m *measurement) measureBaseline(b *baseline, wanted func(*entryFindings) bool) {
+	m.logBaseline(b)
+	grant, ok := b.grant()
+	if !ok {
+		f := finding{skipReason: ledger.NoRequest, seed: m.spec.seed, alone: b.alone}
+		m.entries[0].findings = append(m.entries[0].findings, f)
+		return
+	}
+	var last *cutResult // the latest cut point that has a margin
+	note := func(t *entryFindings, a cutPoint) *cutResult {
+		if known, ok := t.lacksOnlyOverlap(m.runner.Status() == target.Violated); ok {
+			drifting, at, _ := m.withDriftAtRenewal(b, a, known.margin.Lease)
+			t.findings = append(t.findings, m.seekOverlap(drifting, at, known))
+			return nil
+		}
+		m.logCutPoint(a)
+		f, result := m.measureCutPoint(b, a, last, t.findings)
+		if result != nil {
+			f = m.remeasureWithDrift(f, result, t.findings)
+		}
+		m.logFinding(f)
+		if !m.mayRun() { // a bisection that was cut short has shown nothing
+			return nil
+		}
+		t.findings = append(t.findings, f)
+		last = cmp.Or(result, last)
+		return result
+	}
+	if wanted(m.entries[0]) {
+		note(m.entries[0], grant)
+	}
+	renewals := b.renewals()
+	for i, a := range renewals {
+		isSame := func(other cutPoint) bool { return other.renewal == a.renewal }
+		if slices.IndexFunc(renewals, isSame) < i || m.hasShownOverlap() {
+			continue
+		}
+		t := m.entryOf(a.renewal)
+		if t == nil || !wanted(t) {
+			continue
+		}
+		first := note(t, a)
+		for _, later := range b.samples(renewals[i+1:], isSame) {
+			if len(t.findings) > 0 && !t.findings[len(t.findings)-1].idle && (first == nil || !m.isLike(first, later)) {
+				first = cmp.Or(note(t, later), first)
+			}
+		}
+	}
+}
+
+// samples returns some of the later cut points of one sort: the next and the last. Among peers other seeds take their
+// place.
+func (b *baseline) samples(points []cutPoint, isSame func(cutPoint) bool) []cutPoint {
+	same := slices.DeleteFunc(slices.Clone(points), func(a cutPoint) bool { return !isSame(a) || !b.alone })
+	return slices.Delete(same, min(1, len(same)), max(min(1, len(same)), len(same)-1))
+}
+
+// entryOf returns the findings about a renewal, or nil if there are too many.
+func (m *measurement) entryOf(id target.CallID) *entryFindings {
+	i := slices.IndexFunc(m.entries, func(t *entryFindings) bool { return t.renewal == id })
+	if i < 0 {
+		i = len(m.entries)
+		e := &ledger.Entry{Subject: ledger.Work, Name: m.Work.Name, Renewal: id.String()}
+		m.entries = append(m.entries, &entryFindings{Entry: e, renewal: id})
+	}
+	busy := slices.DeleteFunc(slices.Clone(m.entries[:i]), (*entryFindings).isIdle)
+	if len(busy) > ledger.MaxRenewals || i > maxRequests {
+		m.entries[i].findings = []finding{{skipReason: ledger.Capped, alone: true}}
+		return nil
+	}
+	return m.entries[i]
+}

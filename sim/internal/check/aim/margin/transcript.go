@@ -1,0 +1,170 @@
+package margin
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/scenario"
+)
+
+// This file words the transcript of a measurement. Nothing here decides anything.
+
+func (v *env) logf(format string, args ...any) {
+	if v.Transcript != nil {
+		fmt.Fprintf(v.Transcript, format+"\n", args...)
+	}
+}
+
+// rounded returns a time with the digits that the precision of a bisection needs.
+func rounded(d clock.Duration) time.Duration { return time.Duration(d).Round(10 * time.Microsecond) }
+
+func (m *measurement) logBaseline(b *baseline) {
+	company := "among its peers"
+	if b.alone {
+		company = "alone"
+	}
+	if len(b.unreachableVoters) > 0 {
+		company += ", without " + strings.Join(b.unreachableVoters, " and ")
+	}
+	m.logf("\nseed %d: in the baseline, %s begins %q at %v, %s",
+		m.spec.seed, b.sc.Clients[b.holder].Name, b.work.Name, rounded(b.workBegins), company)
+}
+
+func (m *measurement) logCutPoint(p cutPoint) {
+	request := "the grant"
+	if p.isRenewal() {
+		request = "the " + p.renewal.String()
+	}
+	m.logf("  the holder is cut off at %v, after %s", rounded(p.lastAnswered), request)
+}
+
+func (e *cutSearch) logTrial(purpose string, s trialResult) {
+	if e.Transcript != nil {
+		e.logf("    %s: %s => %s", purpose, e.describe(s.trial), s.describe())
+	}
+}
+
+func (e *cutSearch) logOverlap(t trial, run *target.Run) {
+	if e.Transcript == nil {
+		return
+	}
+	outcome := "no failure"
+	if run != nil && run.Failed {
+		outcome = fmt.Sprintf("the run fails at %v", rounded(run.FailedAt))
+	}
+	e.logf("    run the latest holder with the earliest rival: %s => %s", e.describe(t), outcome)
+}
+
+func (m *measurement) logFinding(f finding) {
+	switch {
+	case f.idle:
+		m.logf("  finding: this request changes nothing")
+	case f.margin == nil:
+		m.logf("  finding: no margin%s", caveat(f.skipReason))
+	default:
+		m.logf("  finding: the lease keeps the rival out for %v, and the gap is %v%s",
+			rounded(f.margin.Lease), rounded(f.margin.Is), caveat(f.skipReason))
+	}
+}
+
+func (m *measurement) logConclusion() {
+	m.logf("")
+	for _, e := range m.entries {
+		request := "the grant"
+		if e.Renewal != "" {
+			request = "the " + e.Renewal
+		}
+		if e.Margin == nil {
+			m.logf("result after %s: no margin of its own%s", request, caveat(e.Reason))
+		} else {
+			m.logf("result after %s: the least gap is %v%s", request, e.Margin.Rounded(), caveat(e.Reason))
+		}
+	}
+}
+
+// caveats has the commonest reasons in a few words. Package coverage words them all for users.
+var caveats = map[ledger.Reason]string{
+	ledger.OutOfTime:     "the search has ended",
+	ledger.NoTrace:       "a holder that is cut off shows no work",
+	ledger.NoRivalGetsIn: "no rival gets in",
+	ledger.NeverExpires:  "no rival gets in, even after an hour",
+	ledger.Varies:        "no second seed agrees",
+	ledger.NoDeadline:    "the holder was not seen to stop at a deadline",
+	ledger.EndsEarly:     "the work ends before the deadline",
+	ledger.Retries:       "the holder counts from the reply to a retry",
+	ledger.Diverted:      "the rival takes similar work",
+	ledger.OnSchedule:    "the rival waits for its schedule",
+}
+
+func caveat(why ledger.Reason) string {
+	if why == ledger.OK {
+		return ""
+	}
+	return "; not measured: " + cmp.Or(caveats[why], fmt.Sprint("ledger.Reason ", why))
+}
+
+// describe says how a trial differs from the baseline with the cut.
+func (e *cutSearch) describe(t trial) string {
+	var parts []string
+	addIf := func(applies bool, format string, args ...any) {
+		if applies {
+			parts = append(parts, fmt.Sprintf(format, args...))
+		}
+	}
+	for _, d := range t.delays {
+		addIf(d.isPause(), "holder paused %s for %v", d.place(), rounded(d.by))
+		addIf(d.kind == lateStart, "holder starts %v late", rounded(d.by))
+		addIf(d.kind == lateReply, "holder's reply of %v is %v late", rounded(d.at), rounded(d.by))
+	}
+	rival := t.rival
+	addIf(t.cutLater > 0, "cut %v later", rounded(t.cutLater))
+	addIf(t.grantorFault.Kind != "", "%s of %s", t.grantorFault.Kind, t.grantorFault.On)
+	addIf(rival.starts[0] != never, "rival starts at %v", rounded(rival.starts[0]))
+	addIf(rival.isKeptOut, "rival kept out until the cut")
+	addIf(rival.starts[1] != never, "second rival starts at %v", rounded(rival.starts[1]))
+	addIf(rival.pause.For > 0, "rival paused from %v until %v", rounded(rival.pause.At), rounded(rival.pause.At+rival.pause.For))
+	addIf(rival.late.For > 0, "%s of %v at the rival's %s", rival.late.Kind, rounded(rival.late.For), rival.late.Call)
+	addIf(rival.setBack > 0, "rival's clock set back by %v", rounded(rival.setBack))
+	addIf(len(parts) == 0, "only the cut")
+	return strings.Join(parts, ", ")
+}
+
+// place says where in the holder's code a pause begins. Several places may have the same true time.
+func (d holderDelay) place() string {
+	if len(d.calls) == 0 {
+		return fmt.Sprint("at ", rounded(d.at))
+	}
+	call := event.NameOf(&d.calls[0].Call)
+	switch {
+	case d.calls[0].Name == scenario.CallSection:
+		return "inside its section"
+	case d.kind == pauseBeforeCheck:
+		return "between its " + call + " and its overdue timers"
+	case d.kind == pauseInFlight:
+		return "during its " + call
+	}
+	return "after its " + call
+}
+
+// describe says when the holder and a rival have worked.
+func (s trialResult) describe() string {
+	if !s.ran {
+		return "not run"
+	}
+	holder, rival := "holder does no work", "no rival"
+	if s.isStillInside {
+		holder = "holder never stops"
+	} else if s.lastWorked() > 0 {
+		holder = fmt.Sprintf("holder works until %v", rounded(s.lastWorked()))
+	}
+	if s.rivalBegins != never {
+		rival = fmt.Sprintf("rival begins at %v", rounded(s.rivalBegins))
+	}
+	return holder + ", " + rival
+}

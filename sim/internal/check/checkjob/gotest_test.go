@@ -1,0 +1,34 @@
+package checkjob_test
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	"driftlock/internal/gotest"
+	"driftlock/internal/job"
+	"driftlock/sim/internal/check/checkjob"
+)
+
+func TestFailedShardLeavesARecordUntilItPasses(t *testing.T) {
+	folder := t.TempDir()
+	line := gotest.Parse(nil, []string{"./...", "-driftlock.records", folder, "-driftlock.shard=2/4"})
+	statuses := func() (all []checkjob.Status) {
+		files, _ := filepath.Glob(filepath.Join(folder, "*.jsonl"))
+		for _, file := range files {
+			record, err := job.Load[checkjob.Plan, checkjob.Result](file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			all = append(all, checkjob.Decide(record).Status)
+		}
+		return all
+	}
+	err := line.RecordExit("", func() error { return fmt.Errorf("%v", statuses()) })
+	if got := fmt.Sprint(err, statuses()); got != "[INCOMPLETE] [FAIL]" {
+		t.Errorf("during the run and after it: %s", got)
+	}
+	if err := line.RecordExit("", func() error { return nil }); err != nil || statuses() != nil {
+		t.Errorf("after a pass: %v %v", err, statuses())
+	}
+}

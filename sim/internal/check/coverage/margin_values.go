@@ -1,0 +1,56 @@
+package coverage
+
+import (
+	"errors"
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/tune/grid"
+)
+
+// valueOf returns the margin that the entries of one piece of work show. If they are incomplete, the least gap is still worth
+// knowing if it is negative, if it only differs from seed to seed, or if it includes all retries of the holder
+// or the wait of a rival.
+func valueOf(work string, l *ledger.Ledger) grid.Margin {
+	value := grid.Margin{Work: work}
+	isBounded := true
+	for _, e := range l.Unmeasured() {
+		if isBounded {
+			value.Reason = whyNoMargin[e.Reason]
+		}
+		bounded := []ledger.Reason{ledger.Varies, ledger.Retries, ledger.OnSchedule, ledger.Diverted}
+		isBounded = isBounded && slices.Contains(bounded, e.Reason)
+	}
+	isByLuck := func(e *ledger.Entry) bool {
+		return e.Margin.IsByLuck() && e.Margin.Unfenced && e.Reason != ledger.Retries
+	}
+	if isBounded && slices.ContainsFunc(l.Entries, isByLuck) {
+		value.Reason, isBounded = whyNoMargin[ledger.NoDeadline], false
+	}
+	if m := l.Least(ledger.Measured, ledger.Skipped); m != nil && (isBounded || m.Rounded() < 0) {
+		value.Value, value.Scenario = new(clock.Duration(m.Rounded())), new(m.In)
+		value.AtMost = value.Reason != ""
+	}
+	return value
+}
+
+// ErrNoWork means that there is nothing to measure.
+var ErrNoWork = errors.New("in runs without faults, " + unmarked)
+
+// Margins returns the drift margin of each piece of work in the ledger.
+func (c *Coverage) Margins() (margins []grid.Margin) {
+	work := c.workEntries()
+	for _, name := range distinct(work, func(e *ledger.Entry) string { return e.Name }) {
+		own := slices.DeleteFunc(slices.Clone(work), func(e *ledger.Entry) bool { return e.Name != name })
+		margins = append(margins, valueOf(name, &ledger.Ledger{Entries: own}))
+	}
+	return margins
+}
+
+// MeasurementWarnings returns the warnings of a search that has only measured. A negative margin is a result there, and no warning.
+func (c *Coverage) MeasurementWarnings(allowed rules.Allowances) Warnings {
+	isAllowed := func(w Warning) bool { return allowed.Cover(w.Name, w.About) }
+	return slices.DeleteFunc(c.warningsNamed(rules.NoDeadline, rules.NoMargin, rules.UntriedDrift), isAllowed)
+}

@@ -1,0 +1,48 @@
+package diagnosis
+
+import (
+	"context"
+	"strings"
+
+	"driftlock/sim/internal/explain"
+)
+
+// A phase is a part of a diagnosis that takes many runs.
+type phase uint8
+
+const (
+	shrinking phase = iota
+	rulingOut
+	preventing
+	phaseCount
+)
+
+var phasePhrases = [phaseCount]string{"to finish shrinking", "to rule out causes", "to look for a setting that prevents it"}
+
+// A budget is the time that the phases of one failure share.
+type budget struct {
+	context.Context
+	timedOut [phaseCount]bool
+}
+
+// allows reports whether there is time for another run, and notes if not.
+func (b *budget) allows(part phase) bool {
+	b.timedOut[part] = b.timedOut[part] || b.Err() != nil
+	return !b.timedOut[part]
+}
+
+// noteTimeouts adds to an explanation what there was no time for.
+func (b *budget) noteTimeouts(why *explain.Explanation) {
+	var phrases []string
+	for part, timedOut := range b.timedOut {
+		if timedOut {
+			phrases = append(phrases, phasePhrases[part])
+		}
+	}
+	if last := len(why.Causes) - 1; b.timedOut[rulingOut] && last >= 0 {
+		why.Causes[last] += " (time ran out, so the failure may not need all of this)"
+	}
+	if len(phrases) > 0 {
+		why.Advice = append(why.Advice, "raise -rapid.shrinktime or -timeout: there was no time "+strings.Join(phrases, ", or "))
+	}
+}

@@ -1,0 +1,76 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/base/arith"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/base/prose"
+	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/run/machine"
+	"driftlock/sim/scenario"
+)
+
+// blameWallClocks adds to a cause that names a drift, if what matters is not the rate but the offset that has built up. A
+// drift of 0.5 % takes 50 ms from a lease of 10 s, but after ten minutes it has put a wall clock 3 s off.
+func (d Diagnoser) blameWallClocks(b *budget, o *outcome.Outcome, why *explain.Explanation) {
+	i := lastDrift(&o.Scenario, why.Causes)
+	if i < 0 {
+		return
+	}
+	sc, apart := withOffsetsForDrift(o.Scenario, o.At())
+	if apart > 0 && sc.Check() == nil && b.allows(rulingOut) && o.Like(d.judge.Try(sc)) {
+		why.Causes[i] += fmt.Sprintf(". By then that had moved the wall clocks %s apart, which is enough without any drift",
+			arith.Span(prose.RoundDown(apart)))
+	}
+}
+
+// lastDrift returns the number of the last cause that names the rate of a clock, or -1.
+func lastDrift(sc *scenario.Scenario, causes []string) int {
+	var rates []clock.Rate
+	for _, c := range sc.Clients {
+		rates = append(rates, c.Clock.Rate)
+	}
+	for _, n := range sc.Nodes {
+		rates = append(rates, n.Clock.Rate)
+	}
+	for _, f := range sc.Faults {
+		if f.Kind == fault.Rate {
+			rates = append(rates, f.Rate)
+		}
+	}
+	for i, cause := range slices.Backward(causes) {
+		isNamed := func(r clock.Rate) bool { return scenario.Speed(r) != "" && strings.Contains(cause, scenario.Speed(r)) }
+		if slices.ContainsFunc(rates, isNamed) {
+			return i
+		}
+	}
+	return -1
+}
+
+// withOffsetsForDrift returns a scenario without drift, whose wall clocks show the same at an instant, and how far drift
+// has moved them apart by then.
+func withOffsetsForDrift(drifting scenario.Scenario, at int64) (exact scenario.Scenario, apart clock.Duration) {
+	exact = withinDrift(drifting, 0)
+	var gains []clock.Duration
+	shift := func(name string, from scenario.Clock, to *scenario.Clock) {
+		var with, without machine.Machine
+		with.Set(from, drifting.Faults, name, nil)
+		without.Set(*to, exact.Faults, name, nil)
+		gain := clock.Duration(with.Wall.At(at) - without.Wall.At(at))
+		to.Offset, gains = to.Offset+gain, append(gains, gain)
+	}
+	for i, c := range drifting.Clients {
+		shift(c.Name, c.Clock, &exact.Clients[i].Clock)
+	}
+	for i, n := range drifting.Nodes {
+		if n.Alias == "" {
+			shift(n.Name, n.Clock, &exact.Nodes[i].Clock)
+		}
+	}
+	return exact, slices.Max(gains) - slices.Min(gains)
+}

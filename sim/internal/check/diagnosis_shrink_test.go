@@ -1,0 +1,102 @@
+package check_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/redlock"
+	"driftlock/sim"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/space"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+)
+
+// shortMarks is the lock with a bug of OncePerTick: the mark of a tick lives for a sixth of its time.
+type shortMarks struct{ redlock.Locker }
+
+func (l shortMarks) TryAcquire(ctx context.Context, key string, ttl time.Duration) (redlock.Token, error) {
+	if strings.Contains(key, "@") {
+		ttl /= 6
+	}
+	return l.Locker.TryAcquire(ctx, key, ttl)
+}
+
+// With Accept, each smaller scenario goes through the judge, and not through search.Shrink.
+func TestShrinkingUnderAcceptKeepsABug(t *testing.T) {
+	t.Parallel()
+	buggy := world.LockedBy(func(p *sim.Process) redlock.Locker { return shortMarks{p.Lock()} })
+	j := newJudge(t, nil, buggy, simtest.Accept("starvation"))
+	shrunk := 0
+	for seed := uint64(1); seed < 1000 && shrunk < 6; seed++ {
+		o := j.Try(sim.Generate(space.Schedules(), seed))
+		if o.Violation == nil || o.Blamed.IsExcused(*o.Violation) {
+			continue
+		}
+		shrunk++
+		small, _ := diagnosis.New(j).ShrinkWithin(t.Context(), space.Schedules(), o)
+		if v, err := sim.Test(small); err != nil || !v.OK() {
+			t.Errorf("seed %d shrinks to a scenario that the correct lock fails: %v, %v", seed, v.Err(), err)
+		}
+	}
+	if shrunk == 0 {
+		t.Error("no seed shows the bug")
+	}
+}
+
+func TestFailoverShrinksToTheWriteThatMatters(t *testing.T) {
+	t.Parallel()
+	check(t, sim.Service().Calm().Clients(1, 1).With("failover"), 1, func(p *sim.Process) {
+		ctx, rdb := p.Context(), simredis.Client(p, "A")
+		rdb.Incr(ctx, "stats")
+		if rdb.Set(ctx, "order", "paid", 0).Err() == nil {
+			p.Eventually("it is stored", func() error { return rdb.Get(context.Background(), "order").Err() })
+		}
+	}).fails(t, `lost c1's SET at diagnosis_shrink_test.go`, `Lost: c1 to A at \S+ SET order paid → OK \S+ [A-Z]`, `!lost c1's INCR`)
+}
+
+func TestLaterFaultIsNoCauseWithoutTime(t *testing.T) {
+	t.Parallel()
+	sc := service(scenario.Fault{Kind: fault.Pause, On: "c2", At: 30 * second, For: second})
+	sc.Aimed = []scenario.Aimed{{Kind: scenario.LateReply, On: "c2", Call: "GET", For: second}}
+	j := newJudge(t, first(func(p *sim.Process) {
+		_ = p.Sleep(time.Second)
+		p.Fatalf("early")
+	}))
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	if why := diagnosis.New(j).ExplainWithin(over, j.Inspect(sc)); strings.Contains(why.Cause(), "c2") {
+		t.Errorf("the cause is %s", why.Cause())
+	}
+}
+
+func pollsForEver(polls *int) sim.Workload {
+	return first(func(p *sim.Process) {
+		for p.Context().Err() == nil {
+			*polls++
+		}
+	})
+}
+
+func TestFailingSpinIsShrunkWithFewPolls(t *testing.T) {
+	onMachines(t)
+	polls := 0
+	j := newJudge(t, pollsForEver(&polls))
+	o := j.Try(service(scenario.Fault{Kind: fault.Pause, On: "c2", At: 0, For: second}))
+	inFull, runs := polls, 0
+	j = watched(j, func(sim.Scenario) { runs++ })
+	d := diagnosis.New(j).Diagnose(o, func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
+		return d.ShrinkWithin(t.Context(), sim.Space{}, o)
+	})
+	if d.Failure != outcome.Spins || len(d.Scenario.Faults) > 0 || runs < 5 || polls > 2*inFull+runs*inFull/50 {
+		t.Errorf("%d polls in %d runs, of which the first took %d:\n%s", polls, runs, inFull, report.Of(d.Outcome, "here", d.Why))
+	}
+}

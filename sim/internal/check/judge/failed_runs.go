@@ -1,0 +1,54 @@
+package judge
+
+import (
+	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/run/rules"
+)
+
+// This file accounts for the runs of a search that fail. Judge.Try counts each. Whatever then looks at the failure must
+// report, accept or excuse it, because a search passes only if the counts add up.
+
+// takeUnsettled returns for how many failed runs an outcome stands. The caller must count them.
+func takeUnsettled(o *outcome.Outcome) (runs int) {
+	runs, o.Unsettled = o.Unsettled, 0
+	return runs
+}
+
+// Excuse settles a run by a rule. It does nothing if the run has passed.
+func (j Judge) Excuse(o *outcome.Outcome, by rules.Excuse) {
+	j.account.FailedRuns.Excuse(takeUnsettled(o), by)
+}
+
+// Settle accounts for a run whose reruns are done, and reports whether the caller must report its failure.
+func (j Judge) Settle(o *outcome.Outcome) (isFailure bool) {
+	if !o.Failed() || o.HasMismatchedTTL() {
+		j.Excuse(o, rules.MismatchedTTL)
+		return false
+	}
+	j.account.FailedRuns.Reported += takeUnsettled(o)
+	if o.Failure == outcome.Found {
+		j.toldFindings[o.Finding.Signature()] = true
+	}
+	return true
+}
+
+// Supersede returns the outcome that stands for a run and its rerun. That is the rerun, whose pass excuses the run. But a
+// rerun that was interrupted has shown nothing, so a failure stays.
+func (j Judge) Supersede(o, rerun *outcome.Outcome, by rules.Excuse) *outcome.Outcome {
+	switch {
+	case !rerun.Failed():
+		j.Excuse(o, by)
+	case rerun.Failure == outcome.Interrupted && o.Failed():
+		o.Unsettled += takeUnsettled(rerun)
+		return o
+	default:
+		rerun.Unsettled += takeUnsettled(o)
+	}
+	return rerun
+}
+
+// Adopt counts the failure of an experiment in the judge's account, and returns it. The caller must settle it.
+func (j Judge) Adopt(o *outcome.Outcome) *outcome.Outcome {
+	j.account.FailedRuns.All += o.Unsettled
+	return o
+}

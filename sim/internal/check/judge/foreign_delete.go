@@ -1,0 +1,83 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"driftlock/redlock"
+	"driftlock/sim/internal/base/prose"
+	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/node"
+)
+
+// foreignDelete finds an unlock that does not compare the value: a client sets a key if it is free, does marked work, and deletes
+// the key when another client has it. A test with simtest.LockKeys has an invariant for that.
+func (j Judge) foreignDelete(o *outcome.Outcome) []outcome.Finding {
+	h := o.History
+	held := map[int16]map[history.Text]string{} // by client: the keys that it has set and not deleted, each with its work
+	isCalm := o.HasOnlyAimedFaults() && len(h.Strikes) == 0
+	var deletes []*history.Event
+	var works []string
+	for i := range h.All {
+		switch e := &h.All[i]; {
+		case e.Client < 0:
+		case e.Kind == history.Entered || e.Kind == history.Used:
+			var keys []string
+			for key, work := range held[e.Client] { // Deterministic: only the set of the keys is used
+				held[e.Client][key] = cmp.Or(work, event.WorkName(h, e))
+				keys = append(keys, target.Family(h.Text(key)))
+			}
+			if isCalm {
+				j.narrowLeaseKeys(target.Family(event.WorkName(h, e)), keys)
+			}
+		case e.Kind != history.Executed:
+		case e.Op == redlock.OpAcquire && e.Status == redlock.Done:
+			if held[e.Client] == nil {
+				held[e.Client] = map[history.Text]string{}
+			}
+			held[e.Client][e.Key] = ""
+		case (e.Op == node.OpDelete || e.Op == redlock.OpRelease) && !event.BeginsOverwrite(h, i):
+			if work := held[e.Client][e.Key]; work != "" && e.Op == node.OpDelete && e.Status == redlock.Done {
+				deletes, works = append(deletes, e), append(works, work)
+			}
+			delete(held[e.Client], e.Key)
+		}
+	}
+	for i, e := range deletes {
+		if keys, isKnown := j.leaseKeys[target.Family(works[i])]; !isKnown || slices.Contains(keys, target.Family(h.Text(e.Key))) {
+			return []outcome.Finding{foreignDeleteAt(h, e, works[i])}
+		}
+	}
+	return nil
+}
+
+// narrowLeaseKeys keeps the keys that a client has had at one more mark. Work that is also done without a key, as without an
+// entry of a cache, does not rest on it.
+func (j Judge) narrowLeaseKeys(work string, keys []string) {
+	if j.leaseKeys == nil {
+		j.leaseKeys = map[string][]string{}
+	}
+	if known, isKnown := j.leaseKeys[work]; isKnown {
+		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(known, key) })
+	}
+	j.leaseKeys[work] = keys
+}
+
+func foreignDeleteAt(h *history.History, e *history.Event, work string) outcome.Finding {
+	line := ""
+	for _, c := range h.Calls {
+		if c.IsCommand() && event.MessageOf(&h.All[c.Step-1]) == event.MessageOf(e) {
+			line = c.Site
+		}
+	}
+	text := fmt.Sprintf("%s has deleted the key %q%s at %v, when it had the value of another client. The work %q rests on that key",
+		h.Scenario.Clients[e.Client].Name, h.Text(e.Key), prose.If(line != "", " ("+line+")"), time.Duration(e.At), work)
+	const cure = "store a random value in the key, and compare and delete it in one script"
+	return outcome.Finding{Name: rules.ForeignDelete, About: target.Family(work), Text: text, Cure: cure, At: e.At}
+}

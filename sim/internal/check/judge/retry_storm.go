@@ -1,0 +1,77 @@
+package judge
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"driftlock/internal/overlay/hooks"
+	"driftlock/sim/internal/base/prose"
+	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/rules"
+)
+
+// stormRounds is how often one request must fail. A loop that backs off has a timer in each round, so the rounds count only if
+// timers have woken the machine in fewer than half of them.
+const stormRounds = 500
+
+// stormTime is the longest that those rounds may take. A slower loop waits for something else, such as a blocking read or its users.
+const stormTime = 25 * time.Second
+
+// retryStorm finds a loop that repeats a failing request at once, however many other requests a round has. Only machines see
+// all timers.
+func (j Judge) retryStorm(o *outcome.Outcome) []outcome.Finding {
+	h := o.History
+	if len(h.Calls) < stormRounds || !hooks.Enabled() {
+		return nil
+	}
+	type request struct {
+		client int
+		text   string
+	}
+	failures := map[request][]*history.Call{}
+	for i := range h.Calls {
+		c := &h.Calls[i]
+		isInPipeline := i > 0 && c.Step == h.Calls[i-1].Step
+		if isInPipeline || c.Trip.IsAside || !hasFailed(h, c) {
+			continue
+		}
+		if h.Scenario.Clients[c.Client].Host || c.At >= int64(o.Scenario.Until) {
+			continue
+		}
+		q := request{c.Client, event.Brief(c)}
+		failures[q] = append(failures[q], c)
+		if len(failures[q]) < stormRounds {
+			continue
+		}
+		first := failures[q][len(failures[q])-stormRounds]
+		took := time.Duration(c.At - first.At)
+		if isBurst := took == 0; !isBurst && took <= stormTime && 2*(c.Trip.Timers-first.Trip.Timers) < stormRounds {
+			return []outcome.Finding{stormOf(h, failures[q], took)}
+		}
+	}
+	return nil
+}
+
+// hasFailed reports whether a request has got an error, or an answer that asks the client to come back later.
+func hasFailed(h *history.History, c *history.Call) bool {
+	switch {
+	case c.Result == history.Errored || c.Result == history.Postponed || c.Trip.Error != "":
+		return true
+	case event.IsToStore(h, c):
+		return strings.HasPrefix(c.Reply, "ERROR")
+	}
+	return c.ToPeer && (strings.HasPrefix(c.Reply, "50") || strings.HasPrefix(c.Reply, "429 ")) && !strings.HasSuffix(c.Reply, " bytes")
+}
+
+func stormOf(h *history.History, failures []*history.Call, within time.Duration) outcome.Finding {
+	last, line := failures[len(failures)-1], ""
+	for _, c := range failures { // a random run has the lines of only a few calls
+		line = max(line, c.Site)
+	}
+	text := fmt.Sprintf("%s has sent %.60q%s %d times within %v without waiting for a timer, and it has failed each time",
+		h.Scenario.Clients[last.Client].Name, last.Text, prose.If(line != "", " at "+line), stormRounds, within.Round(time.Millisecond))
+	return outcome.Finding{Name: rules.RetryStorm, Text: text, Cure: "back off after an error", At: last.At}
+}

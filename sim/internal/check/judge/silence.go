@@ -1,0 +1,91 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/base/arith"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/base/prose"
+	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/run/callsite"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/scenario"
+)
+
+// This file judges the runs in which a connection goes silent for good.
+
+func hasSilence(sc *scenario.Scenario) bool {
+	return slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Kind == fault.Silence })
+}
+
+// hasUnaskedSilence reports whether the search has aimed a silence at a run, although its space lacks With("silence").
+func (j Judge) hasUnaskedSilence(sc *scenario.Scenario) bool {
+	return j.searched != nil && hasSilence(sc) && !j.SpaceSettings().Allows(fault.Silence) && j.SpaceSettings().AllowsAimed(fault.Silence)
+}
+
+// wouldExcuseSilence reports whether the test has allowed a failure of a scenario, because of its silence.
+func (j Judge) wouldExcuseSilence(sc *scenario.Scenario) bool {
+	return j.hasUnaskedSilence(sc) && (j.strictness != rules.StrictAll || j.Allows(rules.FailsInSilence))
+}
+
+// ExcusesSilence turns the failure of a run with an unasked silence into a warning, and reports whether it has.
+func (j Judge) ExcusesSilence(o *outcome.Outcome) bool {
+	isFinal := slices.Contains([]outcome.Failure{outcome.None, outcome.Found, outcome.Interrupted}, o.Failure) || o.HasFailedTest()
+	if isFinal || !j.wouldExcuseSilence(&o.Scenario) {
+		return false
+	}
+	j.Excuse(o, rules.UnaskedSilence)
+	if o.HasMismatchedTTL() {
+		return true
+	}
+	where, cure := "when a connection went silent forever", ""
+	if o.History != nil && len(o.History.Strikes) > 0 {
+		where, cure = "when "+o.History.Strikes[len(o.History.Strikes)-1].Says(), DeadlineAdvice(o)
+	}
+	advice := prose.If(cure != "", " To fix it, "+cure+".")
+	text := fmt.Sprintf("A run has failed: %s.%s%s", report.Title(o, where), advice, j.howToSee())
+	j.account.Warn(coverage.Warning{Name: rules.FailsInSilence, Text: text})
+	return true
+}
+
+// DeadlineAdvice names the call that was still waiting on a silent connection at the end of the calm time, or returns "".
+func DeadlineAdvice(o *outcome.Outcome) string {
+	waiting := o.Notes.Waits.Call
+	if waiting == nil {
+		return ""
+	}
+	c := &o.History.Calls[waiting.Call]
+	call := fmt.Sprintf("the call %.60q%s", c.Text, prose.If(c.Site != "", " at "+c.Site))
+	waited := arith.Span(prose.RoundDown(o.Scenario.Until - clock.Duration(c.At)))
+	isInPQ := strings.Contains(waiting.Trace, "/lib/pq.")
+	const ofPQ = ". lib/pq needs a dialer that sets deadlines: see docs/reference/warnings.md#stuck-call"
+	if d := waiting.Deadline; d != nil {
+		how := prose.If(isInPQ, ofPQ) + prose.If(event.IsToRedis(c), ". go-redis needs ContextTimeoutEnabled or a ReadTimeout")
+		return fmt.Sprintf("set a deadline on the connection: %s was made under a deadline of %s (%s), and still waited after %s. "+
+			"So its driver ignores the deadline, unless the call got another context%s",
+			call, arith.Span(prose.RoundUp(clock.Duration(d.Wait))), callsite.Line(d.Stack.Frames()), waited, how)
+	}
+	how := prose.If(isInPQ, ofPQ) +
+		prose.If(event.IsToRedis(c), ". go-redis needs a ReadTimeout or ContextTimeoutEnabled, and a subscription ReceiveTimeout") +
+		prose.If(event.IsToFake(c), ". If the real client has a timeout of its own, give the fake the same")
+	return fmt.Sprintf("give %s a deadline: it has none that ends a wait on its connection, which was still open after %s%s", call, waited, how)
+}
+
+// silentWait is the text of the warning of that name, or "". It is for a run that has passed although it has asked for a
+// silence. Another fault may have ended the wait. And of a protocol that the simulator does not know, it can't tell whether a
+// message awaits a reply.
+func (j Judge) silentWait(o *outcome.Outcome) string {
+	h := o.History
+	isOnlySilence := len(h.Strikes) == 1 && h.Strikes[0].Call != scenario.CallSend && o.HasOnlyAimedFaults()
+	if !isOnlySilence || j.hasUnaskedSilence(&o.Scenario) {
+		return ""
+	}
+	advice := DeadlineAdvice(o)
+	return prose.If(advice != "", "A request waits forever, so "+advice+".")
+}

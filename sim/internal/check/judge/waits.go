@@ -1,0 +1,103 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/base/arith"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/base/prose"
+	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/run/callsite"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/scenario"
+)
+
+// This file finds the code that still waits at the end of the calm time.
+
+// waitAt returns a finding about a goroutine that waits at the end of the calm time.
+func (j Judge) waitAt(o *outcome.Outcome, name rules.Warning, trace string) outcome.Finding {
+	line := callsite.InnermostLine(callsite.Parse(trace))
+	return outcome.Finding{Name: name, Line: line, Trace: trace, At: int64(o.Scenario.Until), LongestCalm: j.longestCalmFor(&o.Scenario)}
+}
+
+// calmSpan says for how long a run has had no fault.
+func calmSpan(o *outcome.Outcome) string {
+	return arith.Span(prose.RoundDown(o.Scenario.Service.Recovery))
+}
+
+func (j Judge) stuckActions(o *outcome.Outcome) (all []outcome.Finding) {
+	for _, a := range o.Notes.Waits.Actions {
+		f := j.waitAt(o, rules.StuckAction, a.Trace)
+		action := cmp.Or(prose.If(a.Name != "", fmt.Sprintf("the action %q", a.Name)), "the check of the invariant")
+		f.About = a.Name
+		f.Text = fmt.Sprintf("%s has begun %s at %v, which has not returned after %s without faults. It waits at %s",
+			a.Process, action, a.Since, calmSpan(o), f.Line)
+		f.Cure = "look at what the other goroutines wait for, such as a mutex or a slot that an error path has not given back"
+		all = append(all, f)
+	}
+	return all
+}
+
+// stuckCall finds a call that waits on a silent connection. In a protocol that the simulator does not know, a message may
+// await no reply. Then it counts if its own goroutine reads, or if its client has stopped making requests.
+func (j Judge) stuckCall(o *outcome.Outcome) []outcome.Finding {
+	waiting := o.Notes.Waits.Call
+	if waiting == nil || len(o.Notes.Waits.Actions) > 0 || j.silentWait(o) != "" { // those say the same
+		return nil
+	}
+	c := &o.History.Calls[waiting.Call]
+	client := o.Scenario.Clients[c.Client].Name
+	f := j.waitAt(o, rules.StuckCall, waiting.Trace)
+	f.Line, f.Cure = c.Site, DeadlineAdvice(o)
+	f.Text = fmt.Sprintf("%s still waits for the reply to its %s%s, after %s without other faults",
+		client, event.NameOf(c), prose.If(c.Site != "", " at "+c.Site), calmSpan(o))
+	if f.IsOnlyQuiet = c.Name == scenario.CallSend && !waiting.CallerReads; !f.IsOnlyQuiet {
+		return []outcome.Finding{f}
+	}
+	if makesRequestInCalmTime(o, c.Client) {
+		return nil
+	}
+	f.Text = fmt.Sprintf("%s has made no request in %s without other faults, and keeps the connection of its %s%s open",
+		client, calmSpan(o), c.Name, prose.If(c.Site != "", " at "+c.Site))
+	return []outcome.Finding{f}
+}
+
+func makesRequestInCalmTime(o *outcome.Outcome, client int) bool {
+	return slices.ContainsFunc(o.History.Calls, func(c history.Call) bool {
+		return c.Client == client && event.IsRequest(&c) && o.Scenario.CalmFrom() <= c.At && c.At < int64(o.Scenario.Until)
+	})
+}
+
+// getsOnWithoutSilence reports whether the client of a waiting call makes requests in the calm time if no connection goes silent.
+func (j Judge) getsOnWithoutSilence(o *outcome.Outcome) bool {
+	sc := o.Scenario.Clone()
+	sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Kind == fault.Silence })
+	j = j.Experiment()
+	without := j.Try(sc)
+	return without.History != nil && makesRequestInCalmTime(without, o.History.Calls[o.Notes.Waits.Call.Call].Client)
+}
+
+func (j Judge) leaks(o *outcome.Outcome) (all []outcome.Finding) {
+	for _, leak := range o.Notes.Waits.Leaks {
+		if j.config.IsEndless != nil && !j.config.IsEndless(leak.GoStatement) {
+			continue
+		}
+		f := j.waitAt(o, rules.GoroutineLeak, leak.Trace)
+		f.LongestCalm = max(f.LongestCalm, clock.Duration(fault.SilenceTimeout)/2) // a short Recovery does not tell a queue from a leak
+		f.Text = fmt.Sprintf("%d goroutines of %s have piled up at %s, and are still there after %s without faults",
+			leak.Count, leak.Client, f.Line, calmSpan(o))
+		f.Cure = "end each goroutine when its work is over"
+		if leak.Sends {
+			f.Cure = cureOfSend
+		}
+		all = append(all, f)
+	}
+	return all
+}
+
+const cureOfSend = "give the channel room for the value, or let the send select on a context: its receiver has gone"

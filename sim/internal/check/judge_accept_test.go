@@ -1,0 +1,73 @@
+package check_test
+
+import (
+	"testing"
+	"time"
+
+	"driftlock/sim"
+	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/check/report"
+	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+)
+
+// failsInHelper fails at one line in every run, but for another reason if its SET is held up.
+func failsInHelper(p *sim.Process) {
+	fail := func(format string, args ...any) { p.Fatalf(format, args...) }
+	simredis.Client(p, "A").Set(p.Context(), "k", 1, 0)
+	if took := p.TrueTime(); took > time.Second {
+		fail("the SET took %v", took)
+	}
+	fail("the SET was quick")
+}
+
+func pausedAtSET() sim.Scenario {
+	sc := service()
+	sc.Aimed = []scenario.Aimed{{Kind: scenario.PauseBefore, On: "c1", Call: "SET", For: 2 * second}}
+	return sc
+}
+
+func TestTwoFormatsAtOneLineAreTwoFailures(t *testing.T) {
+	j := newJudge(t, first(failsInHelper))
+	s := newSearch(t, sim.Service(), first(failsInHelper))
+	diagnose(t, s, j.Try(pausedAtSET())).fails(t, "the SET took", "Cause: c1 was paused", "!were fine")
+}
+
+// Each row has the result of release 9def6e02.
+func TestAcceptMatchesTheCausesOfTheRelease(t *testing.T) {
+	for _, c := range []struct {
+		work        sim.Workload
+		sc          sim.Scenario
+		name, cause string
+		isAccepted  bool
+	}{
+		{first(failsInHelper), pausedAtSET(), "the SET took", "network were fine", true},
+		{first(failsInHelper), pausedAtSET(), "the SET took", "paused", false},
+		{first(failsInHelper), pausedAtSET(), "the SET was quick", "network were fine", false},
+		{comesLate, withLateStart(), "ready already", "network were fine", true},
+		{comesLate, withLateStart(), "ready already", "late", false},
+	} {
+		if o := newJudge(t, c.work, simtest.Accept(c.name, c.cause)).Try(c.sc); o.IsAccepted() != c.isAccepted {
+			t.Errorf("Accept(%q, %q): accepted is %t", c.name, c.cause, o.IsAccepted())
+		}
+	}
+}
+
+func TestCauseOfALateStartCanBeAccepted(t *testing.T) {
+	j := newJudge(t, comesLate)
+	printed := diagnosis.New(j).Explain(j.Try(withLateStart())).Cause()
+	if !newJudge(t, comesLate, simtest.Accept("ready already", printed)).Try(withLateStart()).IsAccepted() {
+		t.Errorf("Accept does not match the cause %q", printed)
+	}
+}
+
+func TestReportSaysWhichCauseAcceptSees(t *testing.T) {
+	accepting := func(cause string) result {
+		j := newJudge(t, first(failsInHelper), simtest.Accept("the SET took", cause))
+		o := j.Try(pausedAtSET())
+		return result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.New(j).Explain(o))}
+	}
+	accepting("paused").fails(t, `to accept "the SET took", give simtest.Accept a part of this cause: "Clocks, servers and network`)
+	accepting("crashed").fails(t, "Cause: c1 was paused", "!to accept")
+}

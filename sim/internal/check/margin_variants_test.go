@@ -1,0 +1,143 @@
+package check_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"driftlock/sim"
+	"driftlock/sim/internal/check/aim"
+	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+)
+
+// numberedJobs does "job-1" and further jobs, all from the same lines.
+func numberedJobs(count int, do func(p *sim.Process, n int, name string)) sim.Workload {
+	return func(p *sim.Process) {
+		for n := 1; n <= count; n++ {
+			p.Go(func(p *sim.Process) { do(p, n, fmt.Sprint("job-", n)) })
+			p.Sleep(100 * time.Millisecond)
+		}
+	}
+}
+
+// measured returns a search that has only measured margins.
+func measured(t *testing.T, w sim.Workload) *search.Search {
+	s := search.New(newJudge(t, w), sim.Service(), search.Config{})
+	if o := s.Measure(func() bool { return true }); o != nil {
+		t.Fatal(report.Of(o, "here", nil))
+	}
+	return s
+}
+
+// The refuter of "job-1" may find the gap too, and must not blame that name.
+func TestFifthNameIsMeasured(t *testing.T) {
+	thorough(t)
+	jobs := numberedJobs(5, func(p *sim.Process, n int, name string) {
+		allowance := map[bool]time.Duration{false: time.Second, true: 250 * time.Millisecond}[n == 5]
+		holdFor(p, name, leaseTTL, leaseTTL-allowance)
+	})
+	s := search.New(newJudge(t, jobs, simtest.MinMargin(time.Second/2)), sim.Service(), search.Config{})
+	if o := s.Aim(s.OwesMargin); o != nil {
+		t.Fatal(report.Of(o, "here", nil))
+	}
+	for _, e := range s.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Margin != nil }) {
+		if isThin := e.Margin.Is < second/2; isThin != (e.Margin.Work == "job-5") {
+			t.Errorf("the margin of %q is %v", e.Margin.Work, e.Margin.Is)
+		}
+	}
+	s.Coverage.MinMargin = new(second / 2)
+	says(t, fmt.Sprint(s.Coverage.MarginError()), `the drift margin is .*15\dms at most for "job-5"`)
+}
+
+func TestVariantsBeyondTheCapAreCounted(t *testing.T) {
+	thorough(t)
+	const count = aim.MaxVariants + 5
+	s := measured(t, numberedJobs(count, func(p *sim.Process, n int, name string) {
+		ttl := map[bool]time.Duration{false: leaseTTL, true: leaseTTL / 2}[n == count]
+		holdFor(p, name, ttl, ttl-time.Second)
+	}))
+	s.Coverage.MinMargin = new(second / 2)
+	c := &s.Coverage
+	withMargin := c.Ledger.Where(func(e *ledger.Entry) bool { return e.Margin != nil && e.Renewal == "" })
+	hasLast := slices.ContainsFunc(withMargin, func(e *ledger.Entry) bool { return e.Name == fmt.Sprint("job-", count) })
+	if counted := c.Ledger.CountedVariants(); counted != 3 || len(withMargin) != count-3 || !hasLast {
+		t.Errorf("%d are measured and %d counted; the one with another TTL is measured: %v", len(withMargin), counted, hasLast)
+	}
+	if err := c.MarginError(); err != nil || len(c.Warnings()) > 0 {
+		t.Errorf("the error %v, and the warnings %v", err, c.Warnings())
+	}
+}
+
+// Release 9284850c measured three names, so a strict test that passed with it must not fail by a later one.
+func TestOnlyEarlyVariantsFailAStrictTest(t *testing.T) {
+	thorough(t)
+	for odd, fails := range map[int]bool{3: true, 4: false} {
+		s := measured(t, numberedJobs(4, func(p *sim.Process, n int, name string) {
+			holding(p, name, time.Second, func(left func() time.Duration) {
+				if n == odd { // it never looks at the clock again
+					left = func() time.Duration { return time.Second }
+				}
+				_ = p.Resource(name).Read(p.Context()) // the run may be over
+				if p.Sleep(time.Second) == nil && left() > 0 {
+					_ = p.Resource(name).Write(p.Context())
+				}
+			})
+		}))
+		s.Coverage.MinMargin = new(second / 2)
+		got := s.Coverage.Warnings()
+		failsTest := func(w coverage.Warning) bool { return w.FailsUnder(rules.StrictFixed) }
+		if len(got) == 0 || slices.ContainsFunc(got, failsTest) != fails {
+			t.Errorf("job-%d writes too late, and the warnings are\n%v", odd, got)
+		}
+	}
+}
+
+func TestVariantThatShowsNothingStaysInLedger(t *testing.T) {
+	t.Parallel()
+	s := measured(t, numberedJobs(2, func(p *sim.Process, n int, name string) {
+		holding(p, name, time.Second, func(left func() time.Duration) {
+			defer p.Critical(name)()
+			if n == 1 {
+				p.Sleep(left())
+			}
+		})
+	}))
+	if c := &s.Coverage; c.Ledger.CountedVariants() != 1 || len(c.Ledger.Unmeasured()) > 0 {
+		t.Errorf("%d are counted, and %d unmeasured", c.Ledger.CountedVariants(), len(c.Ledger.Unmeasured()))
+	}
+}
+
+// One line takes all jobs, with settings from a table.
+func TestNumberedWorkWithOtherSettings(t *testing.T) {
+	thorough(t)
+	jobs := func(odd int, oddTTL, oddAllowance time.Duration) sim.Workload {
+		return func(p *sim.Process) {
+			for n := range 5 {
+				name, ttl, allowance := fmt.Sprint("job-", n), leaseTTL, 200*time.Millisecond
+				if n == odd {
+					ttl, allowance = oddTTL, oddAllowance
+				}
+				p.Go(func(p *sim.Process) { holdFor(p, name, ttl, ttl-allowance) })
+				p.Sleep(10 * time.Millisecond)
+			}
+		}
+	}
+	sp := sim.Service().TTL(3 * leaseTTL)
+	check(t, sp, 0, jobs(1, leaseTTL, 90*time.Millisecond)).fails(t, `drift margin is -(9|10)ms at most for "job-1"`)
+	check(t, sp, 0, jobs(4, 3*leaseTTL, 200*time.Millisecond)).fails(t, `drift margin is -(99|100)ms at most for "job-4"`)
+}
+
+func holdFor(p *sim.Process, name string, ttl, trusted time.Duration) {
+	stop := p.Clock().Now().Add(trusted)
+	if simredis.Client(p, "A").SetNX(p.Context(), name, p.Name(), ttl).Val() && p.Clock().Until(stop) > 0 {
+		defer p.Critical(name)()
+		p.Sleep(p.Clock().Until(stop))
+	}
+}

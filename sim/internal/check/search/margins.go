@@ -1,0 +1,60 @@
+package search
+
+import (
+	"errors"
+
+	"driftlock/sim/internal/base/prose"
+	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/judge"
+	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/internal/space"
+	"driftlock/sim/tune/grid"
+)
+
+// Margins measures the drift margin of each piece of work for as long as goOn says, and makes no other search. It returns an
+// error if the code panics, does not end, or marks no work.
+func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
+	if !s.Has(rules.LeaseEdge) || !s.judge.HasWorkload() {
+		return nil, errors.New("the drift margin needs a workload, and the space sim.Service()")
+	}
+	if o := s.Measure(goOn); o != nil {
+		return nil, errors.New(report.Of(o, "in the measurement of the drift margin", nil))
+	}
+	margins := s.Coverage.Margins()
+	failure := s.lab.tolerated
+	if len(margins) == 0 && failure != nil {
+		return nil, errors.New(report.Of(failure, "in a run without faults", nil))
+	}
+	isInSuite := s.judge.Config().Suite.IsSet
+	if len(margins) == 0 && isInSuite {
+		return nil, coverage.ErrNoLease
+	}
+	if len(margins) == 0 {
+		return nil, coverage.ErrNoWork
+	}
+	if least := s.Coverage.Ledger.Least(ledger.Measured, ledger.Skipped); failure != nil && (least == nil || least.Is >= 0) {
+		reason := "the code has failed for another reason than drift" +
+			prose.If(!isInSuite, ", so run simtest.Check for a report") + ": " +
+			report.Title(failure, "in the measurement")
+		for i, m := range margins {
+			margins[i] = grid.Margin{Work: m.Work, Reason: reason, Scenario: new(report.ForFile(failure))}
+		}
+	}
+	return margins, nil
+}
+
+// Remeasure measures the margins of the same code and inputs in some space, with a search of its own. It returns nil if
+// that space has no margins, or if a failure has ended the measurement.
+func (s *Search) Remeasure(j judge.Judge, sp space.Space, goOn func() bool) *ledger.Ledger {
+	var c Config
+	if s.aimed != nil { // the report of a saved failure must not depend on the seed
+		c = Config{Seed: s.config.Seed, Sequences: s.config.Sequences}
+	}
+	other := New(j, sp, c)
+	if !other.Has(rules.LeaseEdge) || other.Measure(goOn) != nil {
+		return nil
+	}
+	return other.Coverage.Ledger
+}

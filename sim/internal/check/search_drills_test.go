@@ -1,0 +1,205 @@
+package check_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"pgregory.net/rapid"
+
+	"driftlock/sim"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/judge"
+	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
+)
+
+// beforeCalls is more runs than the search of these tests makes until it has done its drills.
+const beforeCalls = 30
+
+func isDrill(sc sim.Scenario) bool {
+	return strings.HasPrefix(sc.About, ledger.ServiceOutage) || strings.HasPrefix(sc.About, ledger.Deploy)
+}
+
+// spendsBudget refuses all requests once it has had more errors in a row than a fault at one call can cause.
+func spendsBudget(isRefilled bool) sim.Workload {
+	return replica(func(_ *sim.Process, rdb *redis.Client) handler {
+		errors := 0
+		return func(ctx context.Context, _ string) (int, string) {
+			if errors >= 6 && !isRefilled {
+				return http.StatusServiceUnavailable, ""
+			}
+			err := rdb.Incr(ctx, "n").Err()
+			if errors++; err == nil {
+				errors = 0
+			}
+			return statusOf(err)
+		}
+	})
+}
+
+func TestOutageWhileUsersAct(t *testing.T) {
+	onMachines(t)
+	users := shopUsers(asksFor("count"))
+	r := firstRuns(t, beforeCalls, durable(), spendsBudget(false), users...)
+	r.fails(t, `stops-working here: the action "count"`, `Cause: .*could not reach A`)
+	if !newJudge(t, spendsBudget(false), users...).Rule(r.small, judge.AsItIs).Final.Failed() {
+		t.Error("the shrunk scenario passes")
+	}
+	firstRuns(t, beforeCalls, durable(), spendsBudget(true), users...).hasNoFailedRun(t, `all dependencies: 5; with a deploy: 4`)
+}
+
+// writesBehind accepts orders into memory, and stores them a second later.
+func writesBehind(flushesAtShutdown bool) sim.Workload {
+	return func(p *sim.Process) {
+		waiting := sim.Shared(p, "waiting", func() map[string]int { return map[string]int{} })
+		replica(func(p *sim.Process, _ *redis.Client) handler {
+			return func(context.Context, string) (int, string) {
+				waiting[p.Name()]++
+				time.AfterFunc(time.Second, func() { delete(waiting, p.Name()) })
+				return http.StatusAccepted, ""
+			}
+		})(p)
+		if isDeploy := int64(p.TrueTime()) < p.Scenario().CalmFrom(); isDeploy && !flushesAtShutdown && waiting[p.Name()] > 0 {
+			p.Fatalf("accepted orders are lost")
+		}
+	}
+}
+
+func TestDeployJustAfterAnAction(t *testing.T) {
+	onMachines(t)
+	users := shopUsers(asksFor("order"))
+	firstRuns(t, beforeCalls, inMemory(), writesBehind(false), users...).fails(t, "accepted orders are lost", `Cause: c\d was shut down`)
+	firstRuns(t, beforeCalls, inMemory(), writesBehind(true), users...).hasNoFailedRun(t, `with a deploy: 4`)
+}
+
+func TestDrillsAreFewAndInsideTheSpace(t *testing.T) {
+	onMachines(t)
+	for name, c := range map[string]struct {
+		strictness       rules.Strictness
+		sp               sim.Space
+		outages, deploys int // runs, also those with probes
+	}{
+		"strict mode":  {rules.StrictAll, durable(), 16, 14},
+		"strict 1":     {rules.StrictFixed, durable(), 0, 0},
+		"no partition": {rules.StrictAll, durable().Without("partition"), 0, 14},
+		"no restart":   {rules.StrictAll, durable().Without("restart"), 16, 0},
+		"short":        {rules.StrictAll, durable().Length(20 * time.Second), 16, 0},
+	} {
+		var outages, deploys int
+		isOver := false
+		users := shopUsers(asksFor("a", "b", "c", "d"))
+		j := watched(newJudgeUnder(t, c.strictness, breaker(0), users...), func(sc sim.Scenario) {
+			isOver = isOver || len(sc.Aimed) > 0 && sc.Aimed[0].Kind == fault.CrashAfter
+			if isDrill(sc) {
+				outages, deploys = outages+len(sc.Network.Cuts), deploys+min(len(sc.Faults), 1)
+			}
+		})
+		o := search.New(j, c.sp.Hosts(j.Config().Hosts...), search.Config{}).Aim(func() bool { return !isOver })
+		if o != nil || outages != c.outages || deploys != c.deploys {
+			t.Errorf("%s: %d outages and %d deploys, want %d and %d; failed: %t", name, outages, deploys, c.outages, c.deploys, o != nil)
+		}
+	}
+}
+
+func TestCheapFaultsComeFirst(t *testing.T) {
+	t.Parallel()
+	var order []string
+	j := watched(newJudgeUnder(t, rules.StrictAll, everyTenSeconds(5*time.Second)), func(sc sim.Scenario) {
+		switch {
+		case isDrill(sc):
+			order = append(order, "drill")
+		case len(sc.Aimed) > 0 && sc.Aimed[0].Kind != fault.Tick:
+			order = append(order, string(sc.Aimed[0].Kind))
+		case len(sc.Network.Cuts) > 0:
+			order = append(order, "outage")
+		case len(sc.Faults) > 0:
+			order = append(order, "step")
+		}
+	})
+	search.New(j, durable(), search.Config{}).Aim(func() bool { return !slices.Contains(order, fault.CrashAfter) })
+	if got, want := slices.Compact(order), []string{"silence", "step", "drill", "outage", "crash-after"}; !slices.Equal(got, want) {
+		t.Errorf("the order is %v, want %v", got, want)
+	}
+}
+
+// leadsUntilError is in a section for as long as it can reach Redis, and then waits for its shutdown unless it tries again.
+func leadsUntilError(triesAgain bool) sim.Workload {
+	return func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		for isFirst := true; (isFirst || triesAgain) && p.Sleep(time.Second) == nil; isFirst = false {
+			leave := p.Critical("lead")
+			for rdb.Incr(p.Context(), "beat").Err() == nil && p.Sleep(5*time.Second) == nil {
+			}
+			leave()
+		}
+		<-p.Context().Done()
+	}
+}
+
+func TestLeaderMustWorkAgain(t *testing.T) {
+	t.Parallel()
+	alone := durable().Clients(1, 1)
+	firstRuns(t, beforeCalls, alone, leadsUntilError(false)).fails(t, `stops-working here: the work "lead"`)
+	firstRuns(t, beforeCalls, alone, leadsUntilError(true)).hasNoFailedRun(t, `this work resumed: "lead"`)
+}
+
+// briefOf returns the short summary of the first runs of a search that passes.
+func briefOf(t *testing.T, runs int, sp sim.Space, w sim.Workload, options ...sim.Option) result {
+	j := newJudgeUnder(t, rules.StrictAll, w, options...)
+	s := search.New(j, sp.Hosts(j.Config().Hosts...), search.Config{})
+	o := s.Aim(func() bool { return s.Coverage.Aimed < runs })
+	return result{failed: o != nil, text: s.Coverage.Brief("test")}
+}
+
+func TestPassNamesWorkThatNeedNotRecover(t *testing.T) {
+	t.Parallel()
+	briefOf(t, 10, durable().Clients(1, 1), stays(time.Second)).hasNoFailedRun(t, `no recovery was demanded of "work"`, "!worked again")
+}
+
+func TestRefusalIsNoRecovery(t *testing.T) {
+	onMachines(t)
+	refusesAfterError := func(isRefused func(path string) bool) sim.Workload {
+		return replica(func(p *sim.Process, rdb *redis.Client) handler {
+			hasFailed := sim.Shared(p, "failed", func() *bool { return new(bool) })
+			return func(ctx context.Context, path string) (int, string) {
+				err := rdb.Incr(ctx, "n").Err()
+				if *hasFailed = *hasFailed || err != nil; *hasFailed && isRefused(path) {
+					return http.StatusConflict, ""
+				}
+				return statusOf(err)
+			}
+		})
+	}
+	users := shopUsers(func(p *sim.Process) {
+		simtest.Repeat(p, map[string]func(){
+			"pay":  func() { askShop(fmt.Sprint("pay", simtest.Input(p, rapid.IntRange(1, 2), "order"))) },
+			"look": func() { askShop("look") },
+		})
+	})
+	refuses := func(prefix string) result {
+		return briefOf(t, beforeCalls, durable(), refusesAfterError(func(path string) bool { return strings.HasPrefix(path, prefix) }), users...)
+	}
+	refuses("pay").hasNoFailedRun(t, `after faults, "look" worked again; after some fault, the service only ever refused "pay" Tried`)
+	refuses("pay1").hasNoFailedRun(t, `"look" worked again; after some fault, the service only ever refused "pay" with order = 1`)
+	refuses("nothing").hasNoFailedRun(t, `"look", "pay" worked again`, "!refused")
+
+	neverPays := replica(func(_ *sim.Process, rdb *redis.Client) handler {
+		return func(ctx context.Context, path string) (int, string) {
+			if strings.HasPrefix(path, "pay") {
+				return http.StatusForbidden, ""
+			}
+			return statusOf(rdb.Incr(ctx, "n").Err())
+		}
+	})
+	r := briefOf(t, beforeCalls, durable(), neverPays, users...)
+	r.hasNoFailedRun(t, `"look" worked again; the service refused "pay" with and without faults`, "!after some fault")
+}

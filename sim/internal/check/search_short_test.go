@@ -1,0 +1,68 @@
+package check_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/job"
+	"driftlock/redlock"
+	"driftlock/sim"
+	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/run/config"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/internal/run/world"
+)
+
+// loopingWorker makes so many calls that a short search ends before it has aimed a fault at each.
+func loopingWorker(p *sim.Process) {
+	lock := p.Lock()
+	for p.Sleep(3*time.Second) == nil {
+		redlock.Do(p.Context(), lock, "job", 5*time.Second, func(ctx context.Context, _ redlock.Token) error {
+			defer p.Critical("work")()
+			return clock.Sleep(ctx, p.Clock(), 7*time.Second)
+		})
+	}
+}
+
+// searchShortly makes the search of "go test -short", which must pass.
+func searchShortly(t *testing.T, shard job.Shard, options ...sim.Option) *search.Search {
+	config := search.Config{Shard: shard, Seed: 1, IsShort: true}
+	w := &wholeSearch{Search: search.New(newJudge(t, loopingWorker, options...), sim.Service(), config)}
+	if err := w.Run(search.NewBudget(search.Wish{IsFull: true, IsShort: true}), w); err != nil || w.Stops() {
+		t.Fatalf("the error %v, and a failure %q", err, w.foundIn)
+	}
+	if len(w.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Reason == ledger.BeyondSize })) == 0 {
+		t.Fatalf("the search has not reached its size:\n%s", summary(w.Search))
+	}
+	return w.Search
+}
+
+func TestShortSearchMeasuresTheMargin(t *testing.T) {
+	thorough(t)
+	for _, shards := range [][]job.Shard{{job.Whole}, {{Index: 1, Of: 2}, {Index: 2, Of: 2}}} {
+		isMeasured := false
+		for _, shard := range shards {
+			s := searchShortly(t, shard)
+			isMeasured = isMeasured || s.Coverage.Ledger.Least(ledger.Measured) != nil
+			for _, w := range s.Coverage.Warnings() {
+				if w.FailsUnder(rules.StrictFixed) {
+					t.Errorf("shard %v would fail in strict mode: %s", shard, w.Text)
+				}
+			}
+		}
+		if !isMeasured {
+			t.Errorf("none of %d shards has measured the margin", len(shards))
+		}
+	}
+}
+
+func TestShortSearchOfASuiteLeavesTheMargin(t *testing.T) {
+	thorough(t)
+	s := searchShortly(t, job.Whole, world.WithRules(func(c *config.Config) { c.Suite.IsSet = true }))
+	if s.Coverage.Ledger.Least(ledger.Measured) != nil {
+		t.Errorf("each property of a suite would measure the margin again:\n%s", summary(s))
+	}
+}

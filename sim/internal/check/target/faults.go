@@ -1,0 +1,59 @@
+package target
+
+import (
+	"slices"
+
+	"driftlock/clock"
+	"driftlock/redlock"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/notes"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
+)
+
+// Preemption returns the fault that strikes a visit of a scenario's run.
+func Preemption(sc *scenario.Scenario, v notes.Visit) scenario.Aimed {
+	return scenario.Aimed{
+		Kind: fault.Preempt, On: sc.Clients[v.Client].Name, Call: v.Call, Key: v.Function, From: clock.Duration(v.From), Nth: v.Nth,
+	}
+}
+
+// TakesLock reports whether a call that has succeeded gave its client a lock, as far as the history shows.
+func TakesLock(h *history.History, c *history.Call) bool {
+	if !c.IsCommand() {
+		return !c.ToPeer && c.Name != scenario.CallExtend && c.Name != scenario.CallRelease
+	}
+	sent := event.MessageOf(&h.All[c.Step-1])
+	for _, e := range h.All[c.Step:] {
+		if m := event.MessageOf(&e); m.Client != sent.Client || m.Number != sent.Number {
+			continue
+		}
+		if e.Kind == history.Executed && e.Status == redlock.Done && node.Acquires(e.Op) {
+			return true
+		}
+		if e.Kind == history.Answered {
+			break
+		}
+	}
+	return false
+}
+
+// Reaimed returns variants of a scenario, of which h is the history. In each, one of the faults that struck in an earlier run
+// is aimed at another call from the same lines. Later calls come first.
+func Reaimed(sc scenario.Scenario, h *history.History, earlier []history.Strike) (variants []scenario.Scenario) {
+	for n, c := range slices.Backward(h.Calls) {
+		for _, was := range earlier {
+			isStruck := func(s history.Strike) bool { return s.Index == was.Index && int64(s.From) == c.At }
+			isAlike := c.Name == was.Call && c.Site+c.Trip.Callers == was.Site && sc.Clients[c.Client].Name == was.On
+			if !isAlike || slices.ContainsFunc(h.Strikes, isStruck) || c.At+int64(was.For) >= int64(FaultsEnd(&sc)) {
+				continue
+			}
+			variant := sc.Clone()
+			variant.Aimed[was.Index] = new(New(sc, h, n)).Aim(was.Kind, sc.Aimed[was.Index].For)
+			variants = append(variants, variant)
+		}
+	}
+	return variants
+}

@@ -1,0 +1,60 @@
+package world
+
+import (
+	"slices"
+	"strings"
+
+	"driftlock/redlock"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
+)
+
+// An attemptIndex has the locks that processes have wanted and their attempts, as of some event. A waiter makes thousands of
+// attempts, so a search of the history for each would take quadratic time.
+type attemptIndex struct {
+	wanted map[event.Process][]string
+	asked  map[indexedAttempt]bool
+	seen   map[string]bool // the owner values of attempts and grants
+	events int
+}
+
+type indexedAttempt struct {
+	by         event.Process
+	key, owner string
+}
+
+func (x *attemptIndex) catchUp(h *history.History) {
+	if x.asked == nil {
+		x.wanted, x.asked = map[event.Process][]string{}, map[indexedAttempt]bool{}
+		x.seen = map[string]bool{}
+	}
+	for ; x.events < h.Len(); x.events++ {
+		switch e := &h.All[x.events]; e.Kind {
+		case history.Wanted:
+			by := event.ProcessOf(e)
+			x.wanted[by] = append(x.wanted[by], h.Text(e.Key))
+		case history.Granted:
+			x.seen[h.Text(e.Owner)] = true
+		case history.Asked:
+			x.seen[h.Text(e.Owner)] = true
+			x.asked[indexedAttempt{event.ProcessOf(e), h.Text(e.Key), h.Text(e.Owner)}] = true
+		}
+	}
+}
+
+// isNewAttempt reports whether a request is the first of an attempt at a lock that the process has wanted.
+func (w *World) isNewAttempt(p *Process, req *redlock.Request) bool {
+	x, by := &w.attemptIndex, event.Process{Client: int16(p.client.ID), Number: int16(p.n)}
+	x.catchUp(&w.History)
+	// A redlock makes one attempt with each value, whatever the key's name on a server. With fencing tokens, its first
+	// SET NX is a backfill.
+	if _, isOwner := w.rules.RedlockOwners.Load(req.Owner); isOwner && x.seen[req.Owner] {
+		return false
+	}
+	for _, key := range slices.Backward(x.wanted[by]) {
+		if strings.Contains(req.Key, key) { // the lock may add a prefix
+			return !x.asked[indexedAttempt{by, req.Key, req.Owner}]
+		}
+	}
+	return false
+}

@@ -1,0 +1,113 @@
+package world
+
+import (
+	"fmt"
+	"time"
+
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/internal/run/supervision"
+)
+
+// An expectation is something that must hold after the calm time.
+type expectation struct {
+	by    *Process
+	what  string
+	check func() error
+	stack int // see callLog
+}
+
+// Eventually registers a check that must pass at the end of the run, when the faults are over and the code has had
+// time to recover:
+//
+//	p.Eventually("each accepted job is done", jobs.AllDone)
+//
+// The function check is not polled. It is called once, at the end of the recovery period, even if p has crashed or
+// was shut down. If it returns an error, the run fails with no-recovery. Before simtest.Check reports that, it tries
+// a longer recovery period, unless the space sets one with Recovery.
+//
+// The check may read the test's own state, such as values of [Process.Shared]. It may also read Redis, through any
+// client of the workload that is still open or a new one from simredis.Client. Those commands take no time and meet
+// no faults. Pass them context.Background(), because p.Context() may have ended. The check must not wait for anything
+// else, such as a client or a host, because the run would end meanwhile.
+//
+// Only sim.Service has a recovery period. In other spaces Eventually fails the test, and a sweep ignores it.
+func (p *Process) Eventually(what string, check func() error) {
+	switch {
+	case check == nil:
+		p.misused(fmt.Sprintf("p.Eventually(%q): the function is nil", what))
+	case rules.Recovery.In(&p.w.Scenario):
+		p.w.driver.Enter(p, history.Unmet, what)
+		p.w.History.Expectations++
+		p.w.expected = append(p.w.expected, expectation{p, what, check, p.w.calls.noteStack()})
+		p.w.endTurn()
+	case !rules.BareLock.In(&p.w.Scenario):
+		p.misused(fmt.Sprintf("p.Eventually(%q) needs faults that end: use the space sim.Service()", what))
+	}
+}
+
+// misused fails the run, without blaming the code under test.
+func (p *Process) misused(message string) {
+	if !p.w.rules.Misused(message) {
+		p.Fatalf("%s", message)
+	}
+}
+
+// planRecovery makes a run with a calm time last until its end, and judges the expectations then.
+func (w *World) planRecovery() {
+	if !rules.Recovery.In(&w.Scenario) {
+		return
+	}
+	w.Await(int64(w.Scenario.Until), func() {
+		w.inspect(w.Clients...)
+		if w.mode().Inspect {
+			w.noteWaiting()
+		}
+		w.rules.Notes.EndTimers()
+		w.noteWaits()
+		if len(w.expected) == 0 {
+			return
+		}
+		c := w.Observer()
+		for _, x := range w.expected { // each in a process of its own, so that one that waits holds up no other
+			observer, judged := w.newProcess(c, c.Conf.Name), w.rules.Notes.BeginCheck(x.what)
+			c.Begin()
+			w.driver.Start(observer, func() { w.check(observer, x, judged) })
+		}
+	})
+}
+
+func (w *World) check(observer *Process, x expectation, judged func()) {
+	w.beginCheck(observer, x.by)
+	began := w.driver.Now()
+	err := x.check()
+	if w.driver.Enter(observer, history.Unmet, x.what); w.History.Closed {
+		return
+	}
+	if judged(); err == nil {
+		return
+	}
+	if w.over.Load() {
+		err = fmt.Errorf("%w (the check has waited for %v, and the run has ended meanwhile: a check cannot call a client or a host, "+
+			"so call it in the workload and keep the result in p.Shared)", err, time.Duration(w.Now-began))
+	}
+	w.noteWaiting()
+	w.Record(x.by, history.Event{Kind: history.Unmet}, x.what, "", err.Error())
+	w.record(x.by, x.stack, history.Call{Name: history.Unmet.String(), Key: x.what, At: w.Now})
+}
+
+// beginCheck tells the driver that the calling goroutine runs a check of the test.
+func (w *World) beginCheck(p, author *Process) {
+	if driver, ok := w.driver.(supervision.Checks[*Process]); ok {
+		driver.BeginsCheck(p, author)
+	}
+}
+
+// endCheck records how a function given to Cleanup has ended.
+func (w *World) endCheck(record func()) {
+	if driver, ok := w.driver.(supervision.Checks[*Process]); ok {
+		driver.EndsCheck(record)
+		return
+	}
+	record() // no coroutine runs any more
+}

@@ -1,0 +1,106 @@
+package world
+
+import (
+	"cmp"
+	"math/bits"
+	"slices"
+
+	"driftlock/sim/internal/base/draw"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/inputs"
+	"driftlock/sim/internal/run/notes"
+	"driftlock/sim/scenario"
+)
+
+// This file has what the code draws in a run.
+
+func (r runOf) Inputs() *inputs.Source {
+	w := r.p.w
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.inputs != nil {
+		return w.inputs
+	}
+	w.inputs = inputs.New(&w.Scenario)
+	w.inputs.Test, w.inputs.Misused = w.rules.Test, w.rules.OnMisuse
+	if w.rules.Notes != nil {
+		w.rules.Notes.Inputs = w.inputs
+	}
+	return w.inputs
+}
+
+// actionOfCaller returns the step of simtest.Repeat for which the calling goroutine works, if the run is to note that.
+func (w *World) actionOfCaller() *inputs.Step {
+	if driver, onMachines := w.driver.(supervisor); onMachines {
+		return driver.Action()
+	}
+	if !w.mode().Survey { // it would take a stack for each call
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.inputs.StepOfCaller()
+}
+
+// NoteModelUse counts nothing after the end of the run, except in a function given to Cleanup.
+func (r runOf) NoteModelUse(use notes.ModelUse) {
+	w := r.p.w
+	if w.rules.Notes == nil || w.over.Load() && !w.cleaning.Load() {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	action := ""
+	if step := w.inputs.StepOfCaller(); step != nil {
+		action = step.Name
+		if told := &step.Told; use.Calls > 0 {
+			told.IsUnknown, told.IsRefused = use.Unknown > 0, use.Refused > 0
+			told.IsDone = !told.IsUnknown && !told.IsRefused
+		}
+	}
+	w.rules.Notes.Model.Add(action, use)
+}
+
+// choiceBits is how many bits of their first choices clients repeat from each other, if the scenario's inputs say so. That is
+// enough for the choices which lead to some work, and too few to give two clients the same token.
+const choiceBits = 16
+
+// Rand returns a random number from 0 to below-1, which is the same whenever the scenario is replayed:
+//
+//	p.Sleep(time.Duration(p.Rand("work", 8)) * time.Second)
+//
+// Each label has its own sequence in each process, so adding a call with another label does not change the numbers.
+//
+// simtest.Check explores these choices, but does not print or shrink them. For the inputs of a test, prefer
+// simtest.Input, which does both.
+func (p *Process) Rand(label string, below int64) int64 {
+	nth, chosenBits := p.countRand(label, below)
+	sc := &p.w.Scenario
+	seed, client := sc.Seed, p.client.ID
+	if below <= inputs.MostChoices && sc.Inputs.Seed != 0 {
+		seed = sc.Inputs.Seed
+		like := slices.IndexFunc(sc.Clients, func(c scenario.Client) bool { return c.Name == sc.Inputs.Like })
+		if like >= 0 && !p.client.Conf.Host && chosenBits <= choiceBits {
+			client = like
+		}
+	}
+	hash := uint64(history.Hash(0).Text(label))
+	return draw.Below(draw.Key(seed, draw.ProcessRand, uint64(client)<<16|uint64(p.n), hash, nth), below)
+}
+
+// countRand returns the number of a draw among those with its label, and how many bits the choices of the process have so far.
+func (p *Process) countRand(label string, below int64) (nth uint64, chosenBits int) {
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	if p.drawn == nil {
+		p.drawn = map[string]uint64{}
+	}
+	p.drawn[label]++
+	if below <= inputs.MostChoices {
+		p.chosenBits += bits.Len64(uint64(below - 1))
+	}
+	if notes := p.w.rules.Notes; notes != nil && below > 1 {
+		notes.FewestChoices = min(cmp.Or(notes.FewestChoices, below), below)
+	}
+	return p.drawn[label], p.chosenBits
+}

@@ -1,0 +1,249 @@
+// Not simulated: this file starts a run and watches over it, and decides nothing in it.
+
+package world
+
+import (
+	"errors"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"driftlock/redlock"
+	"driftlock/sim/internal/run/callsite"
+	"driftlock/sim/internal/run/cluster"
+	"driftlock/sim/internal/run/config"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/simerr"
+	"driftlock/sim/scenario"
+)
+
+// An Option changes how a scenario is run.
+type Option func(*options)
+
+type options struct {
+	every    Workload
+	of       map[string]Workload
+	locker   func(p *Process) redlock.Locker
+	panics   []func(Panic)
+	driver   func(w *World) Driver
+	rules    config.Config
+	most     int           // events
+	patience time.Duration // stuckAfter, except in tests
+}
+
+// Do lets every client run w instead of its steps. Outside of a bubble, w must wait with p.Sleep: if it is
+// seen in time.Sleep, the run ends with [ErrStuck].
+func Do(w Workload) Option { return func(o *options) { o.every, o.rules.HasWorkload = w, w != nil } }
+
+// DoAs lets one client run w. It does nothing if the scenario has no such client. If no scenario has one, or if a later
+// call with that name replaces w, a test of package simtest gets the warning unused-setting.
+func DoAs(client string, w Workload) Option {
+	return func(o *options) {
+		if o.of == nil {
+			o.of = make(map[string]Workload)
+		}
+		o.of[client] = w
+		o.rules.Named = append(o.rules.Named, client)
+	}
+}
+
+// DoAsHost lets a host run w, and adds it to a scenario that lacks it. See simtest.Host.
+func DoAsHost(name string, w Workload) Option {
+	return func(o *options) {
+		DoAs(name, w)(o)
+		o.rules.Hosts = append(o.rules.Hosts, name)
+	}
+}
+
+// LockedBy lets Process.Lock return a lock of your own.
+func LockedBy(f func(p *Process) redlock.Locker) Option {
+	return func(o *options) { o.locker, o.rules.HasOwnLocker = f, f != nil }
+}
+
+// OnPanic calls f when a process panics, before Run passes the panic on. A search may call it from
+// several goroutines.
+func OnPanic(f func(Panic)) Option {
+	return func(o *options) {
+		if f != nil {
+			o.panics = append(o.panics, f)
+		}
+	}
+}
+
+// DrivenBy lets another Driver run the code of the clients.
+func DrivenBy(f func(w *World) Driver) Option { return func(o *options) { o.driver = f } }
+
+// workload returns the code that a client runs.
+func (o *options) workload(c *scenario.Client) Workload {
+	if c.Host || slices.Contains(o.rules.Hosts, c.Name) {
+		return hosted(o.of[c.Name])
+	}
+	if w := o.of[c.Name]; w != nil {
+		return w
+	}
+	if o.every != nil {
+		return o.every
+	}
+	return steps
+}
+
+// Run runs a scenario to its end. A violation is no error: the verdict tells of it. Run passes on
+// a panic of a process, and also runtime.Goexit, which t.FailNow calls.
+func Run(sc scenario.Scenario, opts ...Option) (*history.History, error) {
+	r := NewRunner(opts...)
+	defer r.Close()
+	return r.Run(sc)
+}
+
+// A Runner runs one scenario after another, and keeps its memory. Only one goroutine may use it at a
+// time.
+type Runner struct {
+	opts options
+	w    *World
+	last *history.History
+}
+
+// NewRunner returns a Runner. Close it when you don't need it any more.
+func NewRunner(opts ...Option) *Runner {
+	r := &Runner{opts: options{driver: newCoroutines, most: maxEvents, patience: stuckAfter}}
+	for _, f := range opts {
+		f(&r.opts)
+	}
+	return r
+}
+
+// Close ends the coroutines.
+func (r *Runner) Close() {
+	if r.w != nil {
+		r.w.driver.Close()
+		r.w = nil
+	}
+}
+
+// keepEvents is for how many events a Runner always keeps the memory.
+const keepEvents = 4096
+
+// oversized reports whether a history has much more memory than its run needed. If a Runner kept that, the
+// memory of a search would grow with its longest run.
+func oversized(h *history.History) bool { return cap(h.All) > max(keepEvents, 8*len(h.All)) }
+
+// Run runs a scenario, as the function Run does. The history is valid until the next call.
+func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
+	w := r.w
+	r.w, r.last = nil, nil // a run that ends badly leaves nothing to use again
+	if w != nil && oversized(&w.History) {
+		w.driver.Close()
+		w = nil
+	}
+	if w == nil {
+		w = r.newWorld()
+	}
+	w.Scenario = r.opts.rules.WithHosts(sc)
+	if err := w.Scenario.Check(); err != nil {
+		r.w = w
+		return nil, err
+	}
+	w.reset(r.opts.most)
+	if err := r.drive(w); w.adoptsRegistry(err) {
+		w.driver.Close()
+		w.rules.Notes.Reset()
+		return r.Run(sc)
+	} else if err != nil {
+		return nil, err
+	}
+	r.last = &w.History
+	if !w.stopped {
+		r.w = w
+		return r.last, nil
+	}
+	w.driver.Close()
+	if w.failure == nil {
+		runtime.Goexit()
+	}
+	for _, tell := range r.opts.panics {
+		tell(*w.failure)
+	}
+	panic(w.failure.Value)
+}
+
+// adoptsRegistry reports whether a run has failed in a shared package, of which programs now have their own variables.
+func (w *World) adoptsRegistry(err error) bool {
+	if w.rules.Variables == nil {
+		return false
+	}
+	if limit, ok := errors.AsType[*callsite.StackError](err); ok && errors.Is(err, simerr.ErrLimit) {
+		return w.rules.Variables.Adopt(limit, limit.Traces)
+	}
+	return err == nil && w.failure != nil && w.rules.Variables.Adopt(w.failure.Value, w.failure.Stack)
+}
+
+func (r *Runner) newWorld() *World {
+	w := &World{Cluster: new(cluster.Cluster), locker: r.opts.locker, rules: r.opts.rules}
+	w.tokens, w.databases, w.rules.RedlockOwners = map[string]uint64{}, map[string]int{}, new(sync.Map)
+	w.driver = r.opts.driver(w)
+	w.calls = callLog{recorded: !r.Steps(), numbers: map[callsite.Stack]int{}, byPath: map[callsite.Path]int{}}
+	if driver, ok := w.driver.(supervisor); ok {
+		driver.Watch(w.watch)
+	}
+	_, onCoroutines := w.driver.(*coroutines)
+	w.watchdog.patience, w.watchdog.interrupt = r.opts.patience, w.interruptIfAsked
+	w.watchdog.advice = w.ifClockBlocks
+	w.watchdog.sleepIsReal = onCoroutines && !r.Steps()
+	w.limits.atOneInstant = maxAtOneInstant
+	if r.Steps() { // they end by themselves, however many share an instant
+		w.limits.atOneInstant = maxEvents
+	}
+	return w
+}
+
+// drive runs the world on another goroutine, and watches it. Of several errors it returns the first, because
+// code that is ended halfway may well panic, hang or be left over.
+func (r *Runner) drive(w *World) (failure error) {
+	for _, name := range w.rules.StoreNames() {
+		release, err := w.rules.Stores[name].Reserve()
+		if err != nil {
+			return err
+		}
+		defer func() {
+			if err := release(); err != nil { // the code's own failure may follow from it
+				failure, r.last = err, nil
+			}
+		}()
+	}
+	if driver, ok := w.driver.(supervisor); ok {
+		defer driver.Reserve()()
+	}
+	w.watchSteps()
+	var err error
+	done := make(chan struct{})
+	go func() {
+		defer close(done) // a process may end the goroutine
+		err = w.driver.Run(func() { w.loop(r.opts.workload) }, w.cleanUp)
+	}()
+	if stuck := w.watchdog.watch(done); stuck != nil {
+		w.abort(stuck)
+		return *w.aborted.Load()
+	}
+	w.calls.locate(&w.History, w.rules.Notes)
+	if aborted := w.aborted.Load(); aborted != nil {
+		w.driver.Close()
+		r.last = &w.History
+		return *aborted
+	}
+	if w.failure != nil {
+		return nil // Run passes the panic on
+	}
+	r.last = &w.History
+	if w.failedNow.Load() && errors.Is(err, simerr.ErrLeft) {
+		return nil
+	}
+	return err
+}
+
+// Steps reports whether all clients run the steps of their scenario.
+func (r *Runner) Steps() bool { return r.opts.every == nil && r.opts.of == nil && r.opts.locker == nil }
+
+// History returns the history of the last run, even if that ended with a panic or an error. It is nil if the
+// scenario is not valid, or if the code is stuck outside of the simulation.
+func (r *Runner) History() *history.History { return r.last }

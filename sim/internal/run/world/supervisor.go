@@ -1,0 +1,86 @@
+package world
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/run/cluster"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/simerr"
+	"driftlock/sim/internal/run/supervision"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+)
+
+// This file is the supervisor of programs that end by themselves: it starts them again, with backoff.
+
+const (
+	firstBackoff   = clock.Duration(time.Second)
+	longestBackoff = clock.Duration(5 * time.Minute)
+	healthyAfter   = int64(time.Minute) // a program that has run for so long gets the first backoff again
+
+	maxPrograms = 254 // the queue has 8 bits for them, and the checks need one
+)
+
+// Quit ends a program that has exited, or that a signal has ended. It is for a Driver.
+func (w *World) Quit(c *cluster.Client, exit supervision.Exit) {
+	if c.Dead || w.History.Closed {
+		c.Stop()
+		return
+	}
+	program := &w.programs[c.Slot]
+	switch wasAsked := program.stopping || w.over.Load(); {
+	case wasAsked:
+	case exit.Failed && isFaultless(&w.Scenario):
+		w.Failed(c, nil, simerr.Exit(exit.How), exit.Stack)
+		return
+	case w.plannedPrograms()+w.supervised >= maxPrograms:
+		w.abort(fmt.Errorf("%w: programs have exited and were started again %d times; give the space a shorter Length",
+			ErrTooLong, w.supervised))
+		return
+	default:
+		if w.supervised++; exit.Failed {
+			w.rules.Notes.AddExit(c.ID, exit.How)
+		}
+		program.restart = w.backoff(c.ID, program.began)
+	}
+	w.exit(c, history.Event{Kind: history.Ended, Value: 1, Note: w.History.Number("its program " + exit.How)})
+}
+
+// Exited ends a program that has called os.Exit.
+//
+// Deprecated: It is a part of the simulator, which no longer calls it.
+func (w *World) Exited(c *cluster.Client) { w.Quit(c, supervision.Exit{How: "has called os.Exit"}) }
+
+// plannedPrograms returns how many the scenario itself may start.
+func (w *World) plannedPrograms() int {
+	const mostRestarts = 128 // that a scenario may have
+	return len(w.Scenario.Clients) + min(len(w.Scenario.Faults)+len(w.Scenario.Aimed), mostRestarts)
+}
+
+// backoff returns after how long a client starts again. No backoff from the time of the faults holds up its recovery.
+func (w *World) backoff(id int, began int64) clock.Duration {
+	calm, next := w.Scenario.CalmFrom(), min(max(2*w.backoffs[id], firstBackoff), longestBackoff)
+	if w.Now-began >= healthyAfter || began <= calm && calm <= w.Now {
+		next = firstBackoff
+	}
+	if w.backoffs[id] = next; w.Now < calm {
+		return min(next, clock.Duration(calm-w.Now))
+	}
+	return next
+}
+
+// isFaultless reports whether a program has no excuse to exit: all machines start together with clocks that agree, and
+// nothing happens to them or to their messages.
+func isFaultless(sc *scenario.Scenario) bool {
+	n, fast := &sc.Network, max(clock.Duration(50*time.Millisecond), sc.Lock.TTL/10_000)
+	isPerfect := func(p network.Path) bool {
+		isBounded := p.Delay.Max > 0 || p.Delay.Law == "" || p.Delay.Law == network.Constant
+		return p.LossPPM+p.SlowPPM == 0 && isBounded && max(p.Delay.Min, p.Delay.Max) <= fast
+	}
+	return len(sc.Faults)+len(sc.Aimed)+len(n.Cuts)+len(n.Rules)+len(n.Paths) == 0 && isPerfect(n.Request) && isPerfect(n.Reply) &&
+		!slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return c.Start > 0 || c.Clock.Offset != 0 }) &&
+		!slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Clock.Offset != 0 })
+}

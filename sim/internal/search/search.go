@@ -1,0 +1,87 @@
+// Package search (engine) runs random scenarios until one violates an invariant, and shrinks such a scenario.
+package search
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"math"
+
+	"driftlock/internal/job"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/space"
+	"driftlock/sim/internal/verdict"
+	"driftlock/sim/scenario"
+)
+
+// A Search looks for violations in a space. Only Space must be set.
+//
+// It runs each scenario once, as it is drawn, and yields what its verdict has. That suits the steps of a scenario. To
+// test code, use simtest.Check, to which it leaves the rest:
+//
+//   - It aims no faults, not even the pause of simtest.ForCorrectness, and does not fit the scenarios to the code's TTLs.
+//   - It keeps the faults that no lock withstands, unless the space is Withstood.
+//   - It has no negative control, and does not ask whether the runs have shown anything. So code that only gets errors,
+//     as for a command that is not simulated, yields nothing.
+type Search struct {
+	Space space.Space
+	First uint64             // the first seed
+	Seeds uint64             // how many; 0: no limit
+	Jobs  int                // how many run at the same time; 0: one for each processor
+	Bugs  bool               // ignore violations that no lock can prevent
+	On    func(seeds uint64) // called now and then with how many have run, by the goroutine that ranges over Run
+}
+
+// A Break is a seed that violated an invariant, or that could not be run.
+type Break struct {
+	Seed      uint64
+	Scenario  scenario.Scenario
+	Violation verdict.Violation // the worst
+	Err       error             // not nil: the run failed, for example with ErrStuck
+}
+
+// Run yields violations in the order of their seeds, so a search finds the same with any number of
+// jobs. It ends after the last seed, after a Break with Err, or when ctx ends. It passes on a panic
+// of a workload.
+func (s Search) Run(ctx context.Context, opts ...world.Option) iter.Seq[Break] {
+	if err := s.Space.Check(); err != nil {
+		panic("sim: " + err.Error())
+	}
+	newWorker := func() job.Worker[*Break] { return worker{NewRunner(opts...), s} }
+	return func(yield func(Break) bool) {
+		var done uint64
+		for found := range job.Parallel(ctx, s.Jobs, 0, cmp.Or(s.Seeds, math.MaxUint64), newWorker) {
+			if ctx.Err() != nil {
+				return
+			}
+			if found != nil && (!yield(*found) || found.Err != nil) {
+				return
+			}
+			done++
+			if s.On != nil && (done%job.Wave == 0 || done == s.Seeds) {
+				s.On(done)
+			}
+		}
+	}
+}
+
+// A worker runs seeds of a search.
+type worker struct {
+	*Runner
+	search Search
+}
+
+// Do returns what the nth seed violates, or nil.
+func (w worker) Do(n uint64) (found *Break, last bool) {
+	seed := w.search.First + n
+	sc := space.Generate(w.search.Space, seed)
+	if _, err := w.Run(sc); err != nil {
+		return &Break{Seed: seed, Scenario: sc, Err: err}, true
+	}
+	v := w.Check()
+	excused := w.search.Bugs && len(v.Bugs()) == 0
+	if v.OK() || excused {
+		return nil, false
+	}
+	return &Break{Seed: seed, Scenario: sc, Violation: v.Worst()}, false
+}

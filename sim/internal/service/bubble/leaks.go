@@ -1,0 +1,145 @@
+package bubble
+
+import (
+	"slices"
+	"strings"
+
+	"driftlock/sim/internal/run/callsite"
+	"driftlock/sim/internal/run/notes"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/internal/service/scheduler"
+)
+
+// This file finds goroutines that pile up. A library's workers wait for good too, but they start together, and wait to receive.
+// So a leak is several goroutines at one line that have started at different times and are there to stay, and that either
+//
+//   - have been blocked in a send for half of the calm time, or
+//   - have still become more in its second quarter, when no action runs and no fault.
+//
+// The judge believes that only if it holds in ever longer calm times.
+//
+// A test that can repeat its workload at will needs neither sign: see config.Config.IsEndless. It is told of all
+// goroutines of one go statement that have started at different times, wherever they wait, and finds out by itself whether
+// they are a pool.
+
+// fewestLeaked is at how many instants the goroutines of a leak must have started.
+const fewestLeaked = 3
+
+// Leaks implements supervision.Supervisor.
+func (d *machineDriver) Leaks() (leaks []notes.Leak) {
+	calm := d.w.Scenario.CalmFrom()
+	p := pileFinder{quarter: calm + (d.Now()-calm)/4, half: calm + (d.Now()-calm)/2}
+	leaksAmong := p.leaksAmong
+	if d.w.Rules().IsEndless != nil {
+		leaksAmong = suspectsAmong
+	}
+	all := d.fleet.Lives()
+	for i, m := range d.fleet.clients {
+		c := d.w.Clients[i]
+		if c.Dead || c.Conf.Host {
+			continue
+		}
+		old := slices.DeleteFunc(slices.Clone(all), func(g scheduler.Life) bool { return g.Machine != m || g.Began > p.half })
+		for _, pile := range groupsOf(old, func(g scheduler.Life) uintptr { return g.CreatedAt }) {
+			leaks = append(leaks, leaksAmong(pile, c.Conf.Name)...)
+		}
+	}
+	return leaks
+}
+
+// Piles implements supervision.Supervisor. A goroutine that only sleeps ends by itself.
+func (d *machineDriver) Piles() (piles []notes.Pile) {
+	sc := &d.w.Scenario
+	if sc.Service.Probes == 0 {
+		return nil
+	}
+	young := slices.DeleteFunc(d.fleet.Lives(), func(g scheduler.Life) bool {
+		i := slices.Index(d.fleet.clients, g.Machine)
+		return i < 0 || d.w.Clients[i].Conf.Host || g.Began < int64(rules.RecoveredBy(sc))
+	})
+	for _, pile := range groupsOf(young, func(g scheduler.Life) uintptr { return g.CreatedAt }) {
+		if len(pile) < sc.Service.Probes {
+			continue
+		}
+		first, last := pile[0], pile[len(pile)-1]
+		trace := scheduler.Traces(pile[:1])[first.ID]
+		isOfStandardLibrary := callsite.InnermostLine(callsite.Parse(trace)) == ""
+		if !isOfStandardLibrary && !strings.Contains(trace, "\ntime.Sleep(") {
+			piles = append(piles, notes.Pile{Count: len(pile), Sends: first.Sends, First: first.Began, Last: last.Began, Trace: trace})
+		}
+	}
+	return piles
+}
+
+// A pileFinder has two instants of the calm time.
+type pileFinder struct{ quarter, half int64 }
+
+// leaksAmong looks at goroutines of one go statement. It takes their stacks only if there may be a leak, because that is slow.
+func (p pileFinder) leaksAmong(goroutines []scheduler.Life, client string) (leaks []notes.Leak) {
+	if p.leaked(goroutines) == nil {
+		return nil
+	}
+	traces := scheduler.Traces(goroutines)
+	lineOf := func(g scheduler.Life) string { return callsite.InnermostLine(callsite.Parse(traces[g.ID])) }
+	for _, atLine := range groupsOf(goroutines, lineOf) {
+		isOfStandardLibrary := lineOf(atLine[0]) == ""
+		if leaked := p.leaked(atLine); leaked != nil && !isOfStandardLibrary {
+			leaks = append(leaks, leakOf(client, len(leaked), leaked[0], traces))
+		}
+	}
+	return leaks
+}
+
+// leaked returns those of some goroutines that make a leak, or nil.
+func (p pileFinder) leaked(goroutines []scheduler.Life) []scheduler.Life {
+	isGrowing := slices.ContainsFunc(goroutines, func(g scheduler.Life) bool { return g.Began > p.quarter })
+	if !isGrowing {
+		goroutines = slices.DeleteFunc(slices.Clone(goroutines), func(g scheduler.Life) bool { return !g.Sends || g.LastRan > p.half })
+	}
+	if !beganApart(goroutines) {
+		return nil
+	}
+	return goroutines
+}
+
+// suspectsAmong returns the goroutines of one go statement as at most one leak. Its trace is from the line at which most
+// of them wait.
+func suspectsAmong(goroutines []scheduler.Life, client string) []notes.Leak {
+	if !beganApart(goroutines) {
+		return nil
+	}
+	traces := scheduler.Traces(goroutines)
+	lineOf := func(g scheduler.Life) string { return callsite.InnermostLine(callsite.Parse(traces[g.ID])) }
+	isOfStandardLibrary := func(g scheduler.Life) bool { return lineOf(g) == "" }
+	goroutines = slices.DeleteFunc(goroutines, isOfStandardLibrary)
+	if !beganApart(goroutines) {
+		return nil
+	}
+	most := slices.MaxFunc(groupsOf(goroutines, lineOf), func(a, b []scheduler.Life) int { return len(a) - len(b) })
+	return []notes.Leak{leakOf(client, len(goroutines), most[0], traces)}
+}
+
+func leakOf(client string, count int, example scheduler.Life, traces map[uint64]string) notes.Leak {
+	return notes.Leak{
+		Client: client, GoStatement: example.CreatedAt,
+		Count: count, Sends: example.Sends, Trace: traces[example.ID],
+	}
+}
+
+// beganApart reports whether some goroutines have started at enough different instants for a leak.
+func beganApart(goroutines []scheduler.Life) bool {
+	return len(groupsOf(goroutines, func(g scheduler.Life) int64 { return g.Began })) >= fewestLeaked
+}
+
+// groupsOf returns the goroutines that have the same key, in the order of their first.
+func groupsOf[Key comparable](goroutines []scheduler.Life, keyOf func(scheduler.Life) Key) (groups [][]scheduler.Life) {
+	numbers := map[Key]int{}
+	for _, g := range goroutines {
+		key := keyOf(g)
+		if _, isKnown := numbers[key]; !isKnown {
+			numbers[key], groups = len(groups), append(groups, nil)
+		}
+		groups[numbers[key]] = append(groups[numbers[key]], g)
+	}
+	return groups
+}

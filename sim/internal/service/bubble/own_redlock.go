@@ -1,0 +1,40 @@
+package bubble
+
+import (
+	"driftlock/internal/lock/simhook"
+	"driftlock/internal/lock/tokenhook"
+	"driftlock/redlock"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/internal/service/scheduler"
+
+	"github.com/jonboulle/clockwork"
+)
+
+func init() {
+	simhook.Witness, simhook.NoteOwner = witnessOnMachine, noteOwnerOnMachine
+	tokenhook.CurrentClock = clockOnMachine
+}
+
+// clockOnMachine returns the clock of the caller's process, or nil if the caller is on no machine.
+func clockOnMachine() clockwork.Clock {
+	if p, ok := scheduler.CurrentProcess().(process); ok && p.p != nil {
+		return p.p.Clock()
+	}
+	return nil
+}
+
+// noteOwnerOnMachine passes on the owner value of a lock that code has made itself, if the caller is on a machine.
+// That includes a lock behind a witness, which may share its key with a recognised one.
+func noteOwnerOnMachine(owner string, servers int) {
+	if p, ok := scheduler.CurrentProcess().(process); ok && p.p != nil && rules.JudgesRedlockOver(&p.d.w.Scenario, servers) {
+		p.d.w.Rules().RedlockOwners.Store(owner, true)
+	}
+}
+
+// witnessOnMachine returns the witness of a lock that code has made itself, or nil if the caller is on no machine.
+func witnessOnMachine(lock any, servers, db int, key string) any {
+	if p, ok := scheduler.CurrentProcess().(process); ok && p.p != nil {
+		return p.d.w.Recognise(p.p, lock.(redlock.Locker), servers, db, key)
+	}
+	return nil
+}

@@ -1,0 +1,186 @@
+package bubble
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"time"
+
+	"driftlock/sim/internal/base/date"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/run/callinfo"
+	"driftlock/sim/internal/run/config"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/supervision"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/scenario"
+)
+
+// This file records the calls on a connection to a store. A reply is recorded when the store sends it, because a statement
+// that has committed matters also if its client never learns that.
+
+// storeCalls are those of the end that has dialled.
+type storeCalls struct {
+	config.Conversation
+	open    []*storeCall // that the store has not answered
+	unread  []func()     // what is left to do for the others when the client reads
+	session int          // see callinfo.Trip
+
+	timesOut *storeCall // the open call that a statement timeout has struck, until the store has learned that; mostly nil
+}
+
+type storeCall struct {
+	n        int                // in the history
+	answered func(reply string) // nil while a pause holds up the call, which the store may end meanwhile
+}
+
+// slowAnswer is the time after which an answer says how long it has taken.
+const slowAnswer = 250 * time.Millisecond
+
+// callsTo returns nil unless a port of a client is that of a store.
+func (d *machineDriver) callsTo(client, port int) *storeCalls {
+	if store := d.w.Rules().Stores[d.w.Scenario.Clients[client].Name]; store != nil && store.Port() == port {
+		return &storeCalls{Conversation: store.Converse()}
+	}
+	return nil
+}
+
+// callStore is for a write of the client.
+func (s *socket) callStore(b []byte) {
+	if call, ok := s.calls.Sent(b); ok {
+		c := new(storeCall)
+		s.calls.open = append(s.calls.open, c)
+		*c = *s.announce(call)
+	}
+}
+
+func (s *socket) announce(call history.Call) *storeCall {
+	answered := s.request(context.Background(), call, "")
+	h := &s.d.w.History
+	if !h.Closed {
+		s.calls.session = cmp.Or(s.calls.session, len(h.Calls))
+		h.Calls[len(h.Calls)-1].Trip.Session = s.calls.session
+	}
+	return &storeCall{len(h.Calls) - 1, answered}
+}
+
+// endSession is for the store's end of a connection, when that is closed.
+func (s *socket) endSession() {
+	caller, h := s.peers.dialled[s.kernel.Remote], &s.d.w.History
+	if caller != nil && caller.calls != nil && caller.calls.session > 0 && !h.Closed {
+		first := &h.Calls[caller.calls.session-1].Trip
+		first.Closed = cmp.Or(first.Closed, callinfo.Instant{Step: h.Len(), At: s.d.Now()})
+	}
+}
+
+// answerCalls is for a write of the store to this socket.
+func (s *socket) answerCalls(b []byte) {
+	w, calls := s.d.w, s.calls
+	for _, answer := range calls.Answered(b) {
+		if call := answer.Unannounced; call != nil {
+			// A statement that can never work counts as a request, so that the search notices it.
+			call.Trip.IsRefused, call.Trip.IsAside = true, answer.Result != history.Errored
+			calls.unread = append(calls.unread, func() { s.finish(s.announce(*call), answer) })
+			continue
+		}
+		c := calls.open[0]
+		if !w.History.Closed && c.answered != nil {
+			call := &w.History.Calls[c.n]
+			if took := time.Duration(s.d.Now() - call.At); took > slowAnswer {
+				answer.Reply += fmt.Sprint(" after ", took.Round(time.Millisecond))
+			}
+			call.Reply, call.Result = answer.Reply+" (not received)", answer.Result
+			call.Trip.Wrote, call.Trip.IsRefused = call.Trip.Wrote || answer.Wrote, answer.IsRefused
+			s.d.noteServed(c.n)
+		}
+		calls.open, calls.unread = calls.open[1:], append(calls.unread, func() { s.finish(c, answer) })
+	}
+}
+
+func (s *socket) finish(c *storeCall, answer config.Answer) {
+	if c.answered == nil {
+		return
+	}
+	if h := &s.d.w.History; !h.Closed {
+		h.Calls[c.n].Result = answer.Result
+	}
+	if answer.Unannounced != nil {
+		s.d.noteServed(c.n)
+	}
+	c.answered(answer.Reply)
+}
+
+// read is for a read of the client that has returned data.
+func (calls *storeCalls) read() {
+	unread := calls.unread
+	calls.unread = nil
+	for _, finish := range unread {
+		finish()
+	}
+}
+
+// OnCommit implements supervision.Supervisor.
+func (d *machineDriver) OnCommit(delay func(*world.Process, int) time.Duration) {
+	d.commitDelay = delay
+}
+
+// Commits implements supervision.Program. The store works on the oldest call that it has not answered.
+func (p process) Commits(client fmt.Stringer) <-chan struct{} {
+	address, _ := client.(*net.TCPAddr)
+	w, s := p.d.w, p.acquirePeers().dialled[address]
+	if w.History.Closed || s == nil || s.calls == nil || len(s.calls.open) == 0 || s.calls.open[0].answered == nil {
+		return nil
+	}
+	n := s.calls.open[0].n
+	delay := p.d.commitDelay(s.p, n)
+	if delay == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("has executed the %s of %s, and commits it %v later", w.History.Calls[n].Name, s.kernel.Client.Conf.Name, delay)
+	w.Record(p.p, history.Event{Kind: history.Noted}, "", "", text)
+	due := make(chan struct{})
+	w.Schedule(p.d.Now()+int64(delay), func() { close(due) })
+	return due
+}
+
+// disturb applies an aimed fault to the request that the socket is about to send.
+func (s *socket) disturb(a scenario.Aimed) {
+	if fault.Aimed(a.Kind).Victim != fault.Statement {
+		s.kernel.Disturb(a)
+	} else if open := s.calls.open; len(open) > 0 && open[len(open)-1].answered == nil { // or it has failed as it was prepared
+		s.calls.timesOut = open[len(open)-1]
+	}
+}
+
+// TimesOut implements supervision.Program. The store works on the oldest call that it has not answered.
+func (p process) TimesOut(client fmt.Stringer) bool {
+	address, _ := client.(*net.TCPAddr)
+	s := p.acquirePeers().dialled[address]
+	if s == nil || s.calls == nil || len(s.calls.open) == 0 || s.calls.open[0] != s.calls.timesOut {
+		return false
+	}
+	s.calls.timesOut = nil
+	return true
+}
+
+// Store implements supervision.Program.
+func (p process) Store(host string) (state supervision.StoreState) {
+	p.d.fleet.Acquire()
+	w := p.d.w
+	w.Rules().Notes.ReadStore()
+	for id, c := range w.Scenario.Clients {
+		if c.Name == host {
+			state.Now = time.Unix(0, date.Epoch(w.Scenario.Date)+w.Current(id).Wall.At(p.d.Now()))
+			state.Store, state.Down = w.Rules().Stores[host], w.Current(id).Dead
+		}
+	}
+	return state
+}
+
+// Misused implements supervision.Program.
+func (p process) Misused(message string) {
+	if !p.d.w.Rules().Misused(message) {
+		p.Panicked(message)
+	}
+}

@@ -1,0 +1,42 @@
+package scheduler
+
+import (
+	"sync"
+	"time"
+
+	"driftlock/internal/overlay/hooks"
+	"driftlock/sim/internal/base/monotonic"
+)
+
+// WithMonotonic returns t with its Unix time as a monotonic reading. Then package time compares it with
+// the monotonic clock of a machine, not with the wall clock, unless that machine has another Config.Program.
+// The hooks must be enabled.
+func WithMonotonic(t time.Time, program int) time.Time {
+	return monotonic.With(t, t.UnixNano(), standIn(t.Location(), program))
+}
+
+type programZone struct {
+	location *time.Location
+	program  int
+}
+
+// standIns has a *time.Location for each programZone, so that == holds for two readings of one instant.
+var standIns sync.Map
+
+func standIn(location *time.Location, program int) *time.Location {
+	if program == 0 {
+		return location
+	}
+	key := programZone{location, program}
+	found, ok := standIns.Load(key)
+	if !ok {
+		found, _ = standIns.LoadOrStore(key, any(location).(hooks.Zone).InProgram(program))
+	}
+	return found.(*time.Location)
+}
+
+// sharesMonotonic reports whether package time compares t with the machine's monotonic clock.
+func (m *Machine) sharesMonotonic(t time.Time) bool {
+	program := any(monotonic.Location(t)).(hooks.Zone).Program()
+	return t != t.Round(0) && (program == 0 || program == m.Program)
+}

@@ -1,0 +1,288 @@
+package space
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/run/clocks/skew"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+)
+
+// A setting is one call of a method of Space, with what its godoc promises.
+type setting struct {
+	method, class string
+	args          string
+	set           func(Space) Space
+
+	always    func(*scenario.Scenario) bool // nil: it promises nothing of a single scenario
+	sometimes func(*scenario.Scenario) bool // shows that scenarios use what it allows; nil: it only forbids
+}
+
+func (s setting) String() string { return s.method + "(" + s.class + s.args + ")" }
+
+func (s setting) is(method string, classes ...string) bool {
+	return s.method == method && (len(classes) == 0 || slices.Contains(classes, s.class))
+}
+
+// magnitude generates a number from low to high, of any order of magnitude.
+func magnitude[T ~int64](by Seeded, label string, low, high T) T {
+	return max(low, T(by.Int(label, int64(high/2), int64(high))>>by.Int(label+".shift", 0, 10)))
+}
+
+// settingsOf returns a call of each method, with arguments from a seed.
+func settingsOf(by Seeded, classes []string) []setting {
+	pause := magnitude(by, "pause", time.Millisecond, 10*time.Second)
+	all := []setting{
+		driftSetting(magnitude(by, "drift", 4*clock.PPM, 4000*clock.PPM)),
+		skewSetting(2 * magnitude(by, "skew", 10*time.Millisecond, 10*time.Second)),
+		offsetsSetting(magnitude(by, "offsets", time.Millisecond, time.Minute)),
+		pausesSetting(pause, 2*pause),
+		lengthSetting(magnitude(by, "length", 5*time.Second, 10*time.Minute)),
+		{method: "Calm", set: Space.Calm, always: isCalm},
+	}
+	for _, class := range classes {
+		has := func(sc *scenario.Scenario) bool { return hasClass(sc, class) }
+		lacks := func(sc *scenario.Scenario) bool { return !hasClass(sc, class) }
+		all = append(all,
+			setting{method: "With", class: class, set: func(sp Space) Space { return sp.With(class) }, sometimes: has},
+			setting{method: "Without", class: class, set: func(sp Space) Space { return sp.Without(class) }, always: lacks})
+	}
+	return all
+}
+
+func driftSetting(bound clock.Drift) setting {
+	drift := func(sc *scenario.Scenario) clock.Drift {
+		return clock.Drift(scenario.ClockBound{}.Including(sc).DriftPPM) * clock.PPM // rounded up
+	}
+	return setting{
+		method: "Drift", args: bound.String(),
+		set:       func(sp Space) Space { return sp.Drift(bound) },
+		always:    func(sc *scenario.Scenario) bool { return drift(sc) < bound+clock.PPM },
+		sometimes: func(sc *scenario.Scenario) bool { return max(drift(sc)-bound, bound-drift(sc)) <= clock.PPM },
+	}
+}
+
+func skewSetting(most time.Duration) setting {
+	return setting{
+		method: "Skew", args: most.String(),
+		set:       func(sp Space) Space { return sp.Skew(most) },
+		always:    func(sc *scenario.Scenario) bool { return skew.Of(sc) <= clock.Duration(most) },
+		sometimes: func(sc *scenario.Scenario) bool { return skew.Of(sc) == clock.Duration(most) },
+	}
+}
+
+func offsetsSetting(most time.Duration) setting {
+	return setting{
+		method: "Offsets", args: most.String(),
+		set:       func(sp Space) Space { return sp.Offsets(most) },
+		always:    func(sc *scenario.Scenario) bool { return largestOffset(sc) <= clock.Duration(most) },
+		sometimes: func(sc *scenario.Scenario) bool { return largestOffset(sc) > clock.Duration(most)*9/10 },
+	}
+}
+
+func pausesSetting(low, high time.Duration) setting {
+	holds := func(sc *scenario.Scenario) bool {
+		shortest := min(clock.Duration(low), faultsEndOf(sc)) // a shorter run cuts a pause
+		isWrong := func(f scenario.Fault) bool {
+			isOnClient := !isServer(sc, f.On) && !isHost(sc, f.On)
+			return f.Kind == fault.Pause && (!isOnClient || f.For < shortest || f.For > clock.Duration(high))
+		}
+		return hasClass(sc, fault.Pause) && !slices.ContainsFunc(sc.Faults, isWrong)
+	}
+	set := func(sp Space) Space { return sp.Pauses(low, high) }
+	return setting{method: "Pauses", args: fmt.Sprint(low, ", ", high), set: set, always: holds}
+}
+
+func lengthSetting(d time.Duration) setting {
+	return setting{
+		method: "Length", args: d.String(),
+		set:    func(sp Space) Space { return sp.Length(d) },
+		always: func(sc *scenario.Scenario) bool { return faultsEndOf(sc) == clock.Duration(d) },
+	}
+}
+
+func largestOffset(sc *scenario.Scenario) (most clock.Duration) {
+	for _, c := range sc.Clients {
+		most = max(most, c.Clock.Offset, -c.Clock.Offset)
+	}
+	for _, n := range sc.Nodes {
+		most = max(most, n.Clock.Offset, -n.Clock.Offset)
+	}
+	return most
+}
+
+func isCalm(sc *scenario.Scenario) bool {
+	n := &sc.Network
+	faults := len(sc.Faults) + len(sc.Aimed) + len(n.Cuts) + len(n.Rules)
+	chances := n.Request.LossPPM + n.Reply.LossPPM + n.Request.SlowPPM + n.Reply.SlowPPM
+	return faults+chances == 0 && skew.Of(sc) == 0 && largestOffset(sc) == 0
+}
+
+// hasClass reports whether a scenario has a fault of a class.
+func hasClass(sc *scenario.Scenario, class string) bool {
+	is := func(f scenario.Fault) bool { return f.Kind == class }
+	switch class {
+	case "offset":
+		return largestOffset(sc) > 0
+	case "loss":
+		return sc.Network.Request.LossPPM > 0
+	case "slow":
+		return sc.Network.Request.SlowPPM > 0
+	case "partition":
+		return slices.ContainsFunc(sc.Network.Cuts, func(c network.Cut) bool { return c.At > 0 })
+	case "death", fault.Crash:
+		is = func(f scenario.Fault) bool {
+			return f.Kind == fault.Crash && isServer(sc, f.On) == (class == fault.Crash)
+		}
+	case fault.Rate: // a Skew turns the drift into such a fault too, but no drift here is near that of the class
+		is = func(f scenario.Fault) bool {
+			return slices.Contains([]clock.Rate{clock.Ratio(13, 12), clock.Ratio(11, 12), clock.Ratio(11, 10)}, f.Rate)
+		}
+	}
+	return slices.ContainsFunc(sc.Faults, is)
+}
+
+// yieldsTo reports whether the godoc lets another setting win over this one. IsLater says that the other is called later.
+func (s setting) yieldsTo(other setting, isLater bool) bool {
+	if s.method == other.method && s.class == other.class {
+		return isLater
+	}
+	isCalmed := isLater && other.is("Calm")
+	switch s.method {
+	case "Drift":
+		return isCalmed || other.is("With", fault.Rate)
+	case "Skew":
+		return isCalmed || isLater && other.is("Offsets")
+	case "Offsets":
+		return isCalmed || isLater && (other.is("Skew") || other.is("Without", "offset"))
+	case "Pauses":
+		return isCalmed || isLater && other.is("Without", fault.Pause)
+	case "Calm":
+		return isLater && !other.is("Without") && !other.is("Length")
+	case "With":
+		return isCalmed || isLater && other.is("Without", s.class)
+	case "Without":
+		setsClass := other.is("With", s.class) || s.class == fault.Pause && other.is("Pauses") ||
+			s.class == "offset" && other.is("Offsets")
+		return isLater && setsClass
+	}
+	return false
+}
+
+// calmest is the Drawer of the scenario with which Check compares a saved failure.
+type calmest struct{}
+
+func (calmest) Int(_ string, low, _ int64) int64   { return low }
+func (calmest) Count(_ string, low, _ int64) int64 { return low }
+func (calmest) Keep(string) int64                  { return 0 }
+
+// checkPromises generates scenarios with some settings, until they have shown all that is promised of some.
+func checkPromises(t *testing.T, base Space, first Seeded, calls ...setting) {
+	t.Helper()
+	const fewest, most = 6, 400
+	sp := base
+	var promised []setting
+	for i, s := range calls {
+		sp = s.set(sp)
+		yields := false
+		for j, other := range calls {
+			yields = yields || i != j && s.yieldsTo(other, j > i)
+		}
+		if !yields {
+			promised = append(promised, s)
+		}
+	}
+	calm := Draw(sp, calmest{})
+	unseen := slices.DeleteFunc(slices.Clone(promised), func(s setting) bool {
+		startsTogether := s.is("Skew") && !sp.allows("offset") // and only a step or a long drift uses the whole range
+		return s.sometimes == nil || startsTogether
+	})
+	for n := range Seeded(most) {
+		if n >= fewest && len(unseen) == 0 {
+			return
+		}
+		sc := Generate(sp, uint64(first+n))
+		if err := sc.Check(); err != nil {
+			t.Errorf("%s with %v: %v", sc.Name, calls, err)
+			return
+		}
+		for _, s := range promised {
+			if s.always != nil && !s.always(&sc) {
+				t.Errorf("%s with %v breaks the promise of %v", sc.Name, calls, s)
+				return
+			}
+		}
+		if !sp.stillHas(sc, calm) {
+			t.Errorf("%s with %v: Check would advise deleting this scenario, which the space has generated", sc.Name, calls)
+			return
+		}
+		unseen = slices.DeleteFunc(unseen, func(s setting) bool { return s.sometimes(&sc) })
+	}
+	t.Errorf("%s with %v: none of %d scenarios shows %v", base.name, calls, most, unseen)
+}
+
+// promisingSpaces are the spaces from which tests start.
+func promisingSpaces() []Space {
+	return []Space{Service(), Service().Nodes(3, 3).Hosts("db"), Tame(), Faulty(), DriftCovered()}
+}
+
+func TestEachSettingKeepsItsPromise(t *testing.T) {
+	t.Parallel()
+	classes := []string{
+		"offset", "loss", "slow", "partition", "death",
+		fault.Crash, fault.Pause, fault.Suspend, fault.Step, fault.Rate, fault.Freeze,
+	}
+	for _, base := range promisingSpaces() {
+		for seed := range Seeded(10) {
+			for _, s := range settingsOf(seed, classes) {
+				checkPromises(t, base, 1000*seed, s)
+			}
+		}
+	}
+}
+
+func TestPairsOfSettingsKeepTheirPromises(t *testing.T) {
+	t.Parallel()
+	classes := []string{"offset", "loss", "death", fault.Pause, fault.Step, fault.Rate, fault.Freeze}
+	calls := len(settingsOf(0, classes))
+	var seed Seeded
+	for _, base := range promisingSpaces() {
+		for pair := range calls * calls {
+			seed += 1000
+			first, second := settingsOf(seed, classes)[pair/calls], settingsOf(seed+1, classes)[pair%calls]
+			checkPromises(t, base, seed, first, second)
+		}
+	}
+}
+
+// What an edit adds belongs to the space, even if a setter rules it out.
+func TestSpaceStillHasWhatItsEditsAdd(t *testing.T) {
+	t.Parallel()
+	fast := clock.Ratio(11, 10)
+	for name, edit := range map[string]func(*scenario.Scenario){
+		"a pause": func(sc *scenario.Scenario) { sc.Faults = []scenario.Fault{{Kind: fault.Pause, On: "c1", For: 1}} },
+		"a flush": func(sc *scenario.Scenario) { sc.Faults = []scenario.Fault{{Kind: fault.Flush, On: "A", At: 1}} },
+		"a rate": func(sc *scenario.Scenario) {
+			sc.Faults = []scenario.Fault{{Kind: fault.Rate, On: "c1", For: 1, Rate: fast}}
+		},
+		"a fast clock": func(sc *scenario.Scenario) { sc.Clients[0].Clock.Rate = fast },
+		"loss":         func(sc *scenario.Scenario) { sc.Network.Request.LossPPM = 1 },
+	} {
+		plain := Service().Calm().Drift(clock.Percent)
+		sp := plain.Edit(edit)
+		for seed := range uint64(20) {
+			sc := Generate(sp, seed)
+			if !sp.stillHas(sc, Draw(sp, calmest{})) {
+				t.Errorf("seed %d: the space disowns %s", seed, name)
+			}
+			if plain.stillHas(sc, Draw(plain, calmest{})) {
+				t.Errorf("seed %d: the space without the edit has %s", seed, name)
+			}
+		}
+	}
+}

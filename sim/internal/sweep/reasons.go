@@ -1,0 +1,85 @@
+package sweep
+
+// Why a cell shows nothing or its acquires fail, and which setting to change.
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"driftlock/sim/internal/base/advice"
+	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/tune/grid"
+)
+
+// status says what the runs show. Held needs evidence: the absence of violations is not enough.
+func (t *Tally) status(setting Setting, hold string) (status grid.Status, reason string) {
+	switch {
+	case t.Violations > 0:
+		return grid.Violated, ""
+	case t.Obstacle != "":
+		return grid.ShowsNothing, t.Obstacle
+	case t.Runs == 0:
+		return grid.ShowsNothing, "it did not run"
+	}
+	s := t.Inconclusive(coverage.DeadlinesHold)
+	if s == nil {
+		return grid.Held, ""
+	}
+	if why := t.whyNoGrant(setting); why != "" {
+		return grid.ShowsNothing, "no lock was granted: " + why
+	}
+	if s.What == coverage.FarFromDeadline {
+		s.Cure = cmp.Or(howToReachDeadline(setting, hold), s.Cure)
+	}
+	return grid.ShowsNothing, s.What + ". " + strings.TrimSuffix(strings.Join(strings.Fields(s.Cure), " "), ".")
+}
+
+// whyNoGrant returns what in a setting keeps every client out, or "".
+func (t *Tally) whyNoGrant(setting Setting) string {
+	switch {
+	case t.Grants > 0:
+	case 2*setting[Down] >= setting[Nodes]:
+		return "the servers that are up are no quorum"
+	case t.Failed > 0 && 2*setting[Delay] >= setting[Timeout]:
+		return "a round trip exceeds the node timeout"
+	case t.Failed > 0:
+		return "every acquire failed"
+	}
+	return ""
+}
+
+// howToReachDeadline returns advice for a cell that already has a hold, pauses or loss, and whose leases all ended
+// early. It returns "" for any other cell.
+func howToReachDeadline(setting Setting, hold string) string {
+	endsEarly := hold != "" && hold != "deadline"
+	switch {
+	case endsEarly && setting[Pause] < setting[TTL]:
+		return "Use --hold deadline, or a --pause as long as the TTL."
+	case endsEarly:
+		return "Use --hold deadline."
+	case setting[Pause] > 0 && setting[Loss] > 0:
+		return "Hold it for longer, lengthen the pauses, or raise the loss."
+	case setting[Pause] > 0:
+		return "Hold it for longer, lengthen the pauses, or add loss."
+	case setting[Loss] > 0:
+		return "Hold it for longer, add pauses, or raise the loss."
+	}
+	return ""
+}
+
+// timeoutNotes returns a note about the first cell in which acquires failed and the node timeout is too short.
+func (s *Sweep) timeoutNotes(g *grid.Grid) []string {
+	if s.Workload != nil || s.Edit != nil { // either may have set another timeout than the cell's
+		return nil
+	}
+	for i, cell := range g.Cells {
+		setting := s.Setting(i)
+		delay, timeout := time.Duration(setting[Delay]), time.Duration(setting[Timeout])
+		isOftenExceeded := timeout <= 3*delay // one round trip in eight takes longer than three mean one-way latencies
+		if isOftenExceeded && cell.FailedAcquires > 0 {
+			return []string{advice.SlowRoundTrips(2*delay, timeout)}
+		}
+	}
+	return nil
+}

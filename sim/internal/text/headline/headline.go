@@ -1,0 +1,53 @@
+// Package headline has the first lines about a run, where a verdict is not enough and the history knows more.
+package headline
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/redlock"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/text/story"
+	"driftlock/sim/internal/verdict"
+	"driftlock/sim/node"
+)
+
+// Of is story.Headline, which also knows a run in which the lock has refused a quorum that came too late.
+func Of(h *history.History, v verdict.Verdict) string {
+	for i := 0; v.OK() && len(v.Leases) == 0 && i < h.Len(); i++ {
+		refused := &h.All[i]
+		if refused.Kind != history.Refused || event.Refusal(refused) != history.RefusedTooLate {
+			continue
+		}
+		took, ttl := lastAttempt(h, i)
+		validity := time.Duration(h.Scenario.Lock.Trust(clock.Duration(ttl)))
+		if needed := max(time.Duration(h.Scenario.Lock.MinValidity), 1); ttl > 0 && validity-took < needed {
+			const text = "The lock rightly refused %s: its quorum took %v, which left too little of a validity of %v."
+			return fmt.Sprintf(text, h.Scenario.Clients[refused.Client].Name, took.Round(time.Microsecond), validity)
+		}
+	}
+	return story.Headline(v)
+}
+
+// lastAttempt returns how long the attempt before a refusal has waited, on its client's clock, and the TTL that it asked for.
+// Both are 0 if the history lacks them.
+func lastAttempt(h *history.History, refused int) (took, ttl time.Duration) {
+	var release *history.Event // with which the attempt has ended
+	for i := range slices.Backward(h.All[:refused]) {
+		e := &h.All[i]
+		isOwn := e.Kind == history.Asked && event.ProcessOf(e) == event.ProcessOf(&h.All[refused])
+		switch {
+		case release == nil && isOwn && e.Op == redlock.OpRelease:
+			release = e
+		case release == nil || e.Owner != release.Owner || !node.Acquires(e.Op):
+		case e.Kind == history.Executed && e.Status == redlock.Done:
+			ttl = event.KeyTTL(e)
+		case isOwn:
+			return time.Duration(release.Local - e.Local), ttl
+		}
+	}
+	return 0, 0
+}

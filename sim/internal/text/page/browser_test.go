@@ -1,0 +1,58 @@
+package page
+
+import (
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"driftlock/internal/testkit/webtest"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/verdict"
+	"driftlock/sim/scenario"
+)
+
+func TestInBrowser(t *testing.T) {
+	t.Parallel()
+	webtest.Run(t, func() http.Handler {
+		files, err := filepath.Glob("../../base/catalog/*.json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		pages := webtest.Pages{"/others": "/long"}
+		pages["/long"], _ = longPage(t)
+		pages["/lost-update"] = lostUpdatePage(t)
+		for i, file := range files {
+			name := strings.TrimSuffix(filepath.Base(file), ".json")
+			var b strings.Builder
+			if err := write(t, &b, name, Options{}, nil); err != nil {
+				t.Fatal(err)
+			}
+			pages["/"+name] = b.String()
+			if i%6 == 0 { // a sample: each takes a quarter of a second
+				pages["/others"] += " /" + name
+			}
+		}
+		return pages
+	}, "testdata/run.test.js")
+}
+
+// lostUpdatePage returns a page with one key, and a violation that belongs to no key.
+func lostUpdatePage(t *testing.T) string {
+	t.Helper()
+	sc, err := scenario.Load("../../base/catalog/doc-pause-30s.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, err := world.Run(sc)
+	if err != nil {
+		t.Fatal(err)
+	}
+	v := verdict.Check(h)
+	v.Violations = []verdict.Violation{{Invariant: scenario.LostUpdate, At: v.Worst().At, Key: "balance"}}
+	var b strings.Builder
+	if err := HTML(&b, h, v, Options{}); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}

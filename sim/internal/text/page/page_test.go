@@ -1,0 +1,66 @@
+package page
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"strings"
+	"testing"
+
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/verdict"
+	"driftlock/sim/scenario"
+)
+
+// write changes a scenario of the catalogue, runs it, and writes its page.
+func write(t *testing.T, w io.Writer, name string, o Options, change func(*scenario.Scenario)) error {
+	t.Helper()
+	sc, err := scenario.Load("../../base/catalog/" + name + ".json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if change != nil {
+		change(&sc)
+	}
+	h, err := world.Run(sc)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return HTML(w, h, verdict.Check(h), o)
+}
+
+// Strings of a run never become markup or scripts.
+func TestHostileStringsStayText(t *testing.T) {
+	t.Parallel()
+	const hostile = "</script><script>alert(1)</script><img src=x onerror=alert(1)>"
+	var b bytes.Buffer
+	err := write(t, &b, "chrony-slew", Options{Title: hostile, Command: hostile, Failure: hostile}, func(sc *scenario.Scenario) {
+		sc.About = hostile
+		for i := range sc.Clients {
+			for j := range sc.Clients[i].Steps {
+				if sc.Clients[i].Steps[j].Key != "" {
+					sc.Clients[i].Steps[j].Key = hostile
+				}
+			}
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if n := strings.Count(b.String(), "<script"); n != 2 || strings.Contains(b.String(), "<img") {
+		t.Errorf("the page has %d scripts, or a string of the run is markup", n)
+	}
+}
+
+type full struct{}
+
+var errFull = errors.New("disk full")
+
+func (full) Write([]byte) (int, error) { return 0, errFull }
+
+func TestWritersErrorIsReturned(t *testing.T) {
+	t.Parallel()
+	if err := write(t, full{}, "chrony-slew", Options{}, nil); !errors.Is(err, errFull) {
+		t.Errorf("HTML returns %v", err)
+	}
+}

@@ -1,0 +1,214 @@
+package story
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"driftlock/sim/internal/base/prose"
+	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/verdict"
+	"driftlock/sim/scenario"
+)
+
+// A Picture shows who held the lock when, and when the servers kept others out.
+type Picture struct {
+	From int64  `json:"from"` // the part of the run that is shown, in true time
+	To   int64  `json:"to"`
+	Rows []Row  `json:"rows"`
+	key  string // the lock that is shown
+}
+
+// A Row is a line of the picture.
+type Row struct {
+	Name string `json:"name"`
+	Sort Sort   `json:"sort"`
+	Bars []Bar  `json:"bars"`
+	key  string // the lock that it is about; "": all of them
+}
+
+// A Sort says what the bars of a row mean.
+type Sort string
+
+const (
+	Trust   Sort = "trust"   // a client trusts its lock
+	Blocked Sort = "blocked" // and the servers keep others out
+	Wrong   Sort = "fault"   // something is wrong with machines or the network
+	Broken  Sort = "broken"  // an invariant is violated
+)
+
+// A Bar is a stretch of true time, without its end.
+type Bar struct {
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+}
+
+// Draw makes the picture of a run. It looks at the first violation or, if there is
+// none, at the lock that came closest to one.
+func Draw(h *history.History, v verdict.Verdict) *Picture {
+	p := &Picture{}
+	p.look(h, v)
+	end := max(p.To, h.End)
+	for _, c := range h.Scenario.Clients {
+		for _, key := range keys(v) {
+			trust := Row{Name: fmt.Sprintf("%s trusts %q", c.Name, key), Sort: Trust, key: key}
+			blocked := Row{Name: "others can't get it", Sort: Blocked, key: key}
+			for _, l := range v.Leases {
+				if l.Client == c.Name && l.Key == key {
+					trust.Bars = append(trust.Bars, Bar{l.Granted, min(l.TrustEnds, end)})
+					blocked.Bars = append(blocked.Bars, Bar{l.Granted, min(l.ExclusionEnds, end)})
+				}
+			}
+			if len(trust.Bars) > 0 {
+				p.Rows = append(p.Rows, trust, blocked)
+			}
+		}
+	}
+	for _, f := range explain.Faults(h.Scenario) {
+		p.Rows = append(p.Rows, Row{Name: f.Text, Sort: Wrong, Bars: []Bar{{int64(f.At), min(int64(f.At+f.For), end)}}})
+	}
+	broken := map[string]int{} // where each invariant has its row
+	for _, x := range v.Violations {
+		name := strings.ReplaceAll(x.Invariant.String(), "-", " ")
+		if _, ok := broken[name+x.Key]; !ok {
+			broken[name+x.Key] = len(p.Rows)
+			p.Rows = append(p.Rows, Row{Name: name, Sort: Broken, key: x.Key})
+		}
+		over := x.At + max(0, -int64(x.Margin))
+		if x.Invariant == scenario.TwoHolders {
+			over = x.End()
+		}
+		r := &p.Rows[broken[name+x.Key]]
+		r.Bars = append(r.Bars, Bar{x.At, min(over, end)})
+	}
+	return p
+}
+
+func keys(v verdict.Verdict) (keys []string) {
+	for _, l := range v.Leases {
+		if !slices.Contains(keys, l.Key) {
+			keys = append(keys, l.Key)
+		}
+	}
+	return keys
+}
+
+// look finds the part of the run and the lock that the picture is about.
+func (p *Picture) look(h *history.History, v verdict.Verdict) {
+	var leases []verdict.Lease
+	p.From, p.To = scenario.Never, 0
+	wrong := int64(0) // how long an invariant was violated
+	if v.OK() {
+		best, _ := closest(v)
+		leases = slices.DeleteFunc(slices.Clone(v.Leases), func(l verdict.Lease) bool { return l.Key != best.Key })
+	} else {
+		x := v.Worst()
+		p.key, p.From, wrong = x.Key, x.At, max(0, -int64(x.Margin))
+		p.To = x.At + wrong
+		for _, l := range []*verdict.Lease{x.Lease, x.Other} {
+			if l != nil {
+				leases = append(leases, *l)
+			}
+		}
+	}
+	for _, l := range leases {
+		p.key, p.From = l.Key, min(p.From, l.Granted)
+		for _, end := range []int64{l.TrustEnds, l.ExclusionEnds} {
+			if end < scenario.Never {
+				p.To = max(p.To, end)
+			}
+		}
+	}
+	if len(leases) == 0 {
+		p.From, p.To = 0, max(p.To, h.End)
+	}
+	if size := p.To - p.From; wrong > 0 && wrong < size/60 { // too short to be seen
+		at := v.Worst().At
+		p.From, p.To = max(p.From, at-10*wrong), at+5*wrong
+	}
+	if v.OK() {
+		p.To = max(p.To, h.End) // a late write may have been refused
+	}
+	p.To += max(1, (p.To-p.From)/20)
+}
+
+const (
+	labels = 20 // columns
+	lane   = 60
+)
+
+// Write writes the picture as text, 80 columns wide.
+func (p *Picture) Write(w io.Writer) error {
+	var b strings.Builder
+	p.axis(&b)
+	marks := map[Sort]rune{Trust: '█', Blocked: '━', Wrong: '▒', Broken: '!'}
+	for _, r := range p.Rows {
+		cells := []rune(strings.Repeat(" ", lane))
+		seen := false
+		for _, bar := range r.Bars {
+			if (r.key == "" || r.key == p.key) && bar.From < p.To && max(bar.To, bar.From+1) > p.From {
+				seen = true
+				from := min(p.column(bar.From), lane-1)
+				for i := from; i < max(from+1, p.column(bar.To)); i++ {
+					cells[i] = marks[r.Sort]
+				}
+			}
+		}
+		name := []rune(prose.Clean(r.Name))
+		if r.Sort == Wrong {
+			write(cells, name)
+			name = nil
+		}
+		if len(name) >= labels {
+			name = append(name[:labels-2], '…')
+		}
+		if seen {
+			b.WriteString(strings.TrimRight(fmt.Sprintf("%-*s%s", labels, string(name), string(cells)), " ") + "\n")
+		}
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// write writes the name of a fault, which is a sentence, beside its bar, or on it if
+// there is no room.
+func write(cells, name []rune) {
+	text := strings.TrimRight(string(cells), " ")
+	end := utf8.RuneCountInString(text)
+	start := end - utf8.RuneCountInString(strings.TrimLeft(text, " "))
+	switch {
+	case end+1+len(name) <= lane:
+		copy(cells[end+1:], name)
+	case start > len(name):
+		copy(cells[start-1-len(name):], name)
+	default:
+		copy(cells[min(start+1, max(0, lane-len(name))):], name)
+	}
+}
+
+// column returns the column of an instant; what is outside is at the edge.
+func (p *Picture) column(at int64) int {
+	return int(float64(min(max(at, p.From), p.To)-p.From) / float64(p.To-p.From) * lane)
+}
+
+// axis writes round instants above the lanes.
+func (p *Picture) axis(b *strings.Builder) {
+	step, decimals := int64(1), 9
+	for i := 0; step*5 < p.To-p.From; i++ { // 1, 2, 5, 10, 20, ...
+		step = step * []int64{2, 5, 2}[i%3] / []int64{1, 2, 1}[i%3]
+	}
+	for size := step; size%1000 == 0 && decimals > 0; size /= 1000 {
+		decimals -= 3
+	}
+	line := []rune(strings.Repeat(" ", lane+16))
+	for at := (p.From + step - 1) / step * step; at < p.To; at += step {
+		text := strings.TrimSuffix(seconds(at, decimals), ".") + "s"
+		if p.column(at)+len(text) <= lane {
+			copy(line[p.column(at):], []rune(text))
+		}
+	}
+	fmt.Fprintf(b, "%-*s%s\n", labels, "true time", strings.TrimRight(string(line[:lane]), " "))
+}

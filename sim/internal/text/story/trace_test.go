@@ -1,0 +1,46 @@
+package story
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
+)
+
+func TestFiltersSelectPartOfTheWholeTrace(t *testing.T) {
+	t.Parallel()
+	h, v := run(t, "testdata/slewed-nodes.json", nil)
+	for filter, keep := range map[Filter]func(Line) bool{
+		{}: func(l Line) bool { return !l.Detail },
+		{From: 9 * time.Second, Until: 9500 * time.Millisecond, All: true}: func(l Line) bool {
+			return 9e9 <= l.At && l.At <= 9.5e9
+		},
+		{FirstStep: 40, LastStep: 45, All: true}: func(l Line) bool {
+			if l.Step == 0 {
+				return h.Event(40).At <= l.At && l.At <= h.Event(45).At
+			}
+			return 40 <= l.Step && l.Step <= 45
+		},
+		{FirstStep: h.Len() + 1}: func(Line) bool { return false },
+	} {
+		want := slices.DeleteFunc(Lines(h, v), func(l Line) bool { return !keep(l) })
+		if got := slices.Collect(Select(h, v, filter)); !slices.Equal(got, want) {
+			t.Errorf("%+v selects\n%v, want\n%v", filter, got, want)
+		}
+	}
+}
+
+func TestTraceNamesThePauseBeforeALateGrant(t *testing.T) {
+	t.Parallel()
+	h, v := run(t, "testdata/slewed-nodes.json", nil)
+	grant := slices.IndexFunc(h.All, func(e history.Event) bool { return e.Kind == history.Granted })
+	h.Closed = false // a closed history takes no new text
+	h.All[grant].Note = h.Number(event.LateNote(time.Microsecond))
+	const want = "of its own clock: the lock returned this result before a pause of 1µs"
+	if !slices.ContainsFunc(Lines(h, v), func(l Line) bool { return strings.Contains(l.Text, want) }) {
+		t.Errorf("no line of the trace has %q", want)
+	}
+}

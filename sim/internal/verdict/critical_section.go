@@ -1,0 +1,137 @@
+package verdict
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"driftlock/sim/internal/base/arith"
+	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/machine"
+	"driftlock/sim/scenario"
+)
+
+// A critical section (Process.Critical) is a lease without a deadline, of a lock that asks no server.
+
+// enter begins a section. Unless its code leaves it, it lasts until its machine crashes or the run ends.
+func (c *Checker) enter(e *history.Event) {
+	end := c.clients[e.Client].Crashes(e.At, c.h.End)
+	c.sections = append(c.sections, Lease{
+		Client: c.client(e), Key: c.h.Text(e.Key), Owner: fmt.Sprint("section ", len(c.sections)+1),
+		Granted: e.At, TrustEnds: end, ExclusionEnds: end, Deadline: scenario.Never,
+		grant: *e, dropped: scenario.Never, inferred: true,
+	})
+}
+
+// leave ends a section.
+func (c *Checker) leave(e *history.Event) {
+	s := lastLease(c.sections, func(s *Lease) bool { return event.SectionOf(&s.grant) == event.SectionOf(e) })
+	if s != nil && e.At <= s.TrustEnds {
+		s.TrustEnds, s.ExclusionEnds, s.dropped, s.Released = e.At, e.At, e.At, true
+	}
+}
+
+// endSections ends those of a program that has been shut down.
+func (c *Checker) endSections(e *history.Event) {
+	for i := 0; c.exits(e) && i < len(c.sections); i++ {
+		if s := &c.sections[i]; s.grant.Client == e.Client && e.At < s.TrustEnds {
+			s.TrustEnds, s.ExclusionEnds = e.At, e.At
+		}
+	}
+}
+
+// longestTTL returns the longest TTL that the lock of a section may have. If it was entered without a known lock, a key
+// that outlives half of the time of faults is none, because that time is drawn to fit those.
+func (c *Checker) longestTTL(s *Lease) int64 {
+	var known int64
+	for i := range c.Blocks {
+		b := &c.Blocks[i]
+		if b.From <= s.Granted && s.Granted < b.To && c.origin(b).Client == s.grant.Client && c.isLock(b.set.Key) {
+			known = max(known, b.longest)
+		}
+	}
+	if known > 0 {
+		return known
+	}
+	longest := int64(c.sc.Lock.TTL)
+	for _, ttl := range c.TTLs {
+		if int64(ttl) <= c.sc.CalmFrom()/2 {
+			longest = max(longest, int64(ttl))
+		}
+	}
+	return longest
+}
+
+// overlapBegins returns the first instant at which two sections overlap without an excuse. That is when the second
+// begins, or when an excuse ends.
+func (c *Checker) overlapBegins(early, late *Lease) (at int64, found bool) {
+	both, instants := [2]*Lease{early, late}, []int64{late.Granted}
+	for _, pause := range c.pauses(both) {
+		if late.Granted < pause.To && pause.To < min(early.TrustEnds, late.TrustEnds) {
+			instants = append(instants, pause.To)
+		}
+	}
+	for _, at := range slices.Sorted(slices.Values(instants)) {
+		if !c.isExcused(scenario.TwoHolders, suspect{sections: both, from: at}) {
+			return at, true
+		}
+	}
+	return 0, false
+}
+
+// overlappingSections finds code that was in a section while other code was in it.
+func overlappingSections(c *Checker) {
+	var open []*Lease
+	for i := range c.sections {
+		late := &c.sections[i]
+		open = slices.DeleteFunc(open, func(s *Lease) bool { return s.TrustEnds <= late.Granted })
+		for _, early := range open {
+			if early.Key != late.Key {
+				continue
+			}
+			if at, found := c.overlapBegins(early, late); found {
+				reportOverlap(c, early, late, at)
+				break
+			}
+			if late.Granted < int64(c.sc.Until) { // before the end of the run, only a pause is an excuse
+				c.unchecked.PausedSection = cmp.Or(c.unchecked.PausedSection, late.Key)
+				if c.isExcusedBySuspend([2]*Lease{early, late}, late.Granted) {
+					c.unchecked.SuspendedSection = cmp.Or(c.unchecked.SuspendedSection, late.Key)
+				}
+			}
+		}
+		open = append(open, late)
+	}
+}
+
+// isExcusedBySuspend reports whether one of the pauses that let two sections overlap at an instant is a suspend.
+func (c *Checker) isExcusedBySuspend(both [2]*Lease, at int64) bool {
+	return slices.ContainsFunc(c.pauses(both), func(excused machine.Interval) bool {
+		isItsSuspend := func(f scenario.Fault) bool {
+			isOnHolder := f.On == both[0].Client || f.On == both[1].Client
+			return f.Kind == fault.Suspend && isOnHolder && int64(f.At) == excused.From
+		}
+		return excused.From <= at && at < excused.To && slices.ContainsFunc(c.sc.Faults, isItsSuspend)
+	})
+}
+
+func reportOverlap(c *Checker, early, late *Lease, at int64) {
+	v := Violation{
+		Invariant: scenario.TwoHolders, At: at, Key: late.Key, Lease: late, Other: early,
+		Margin: time.Duration(late.Granted - early.TrustEnds),
+	}
+	other := early.Client
+	if other == late.Client {
+		other = "other code of " + other
+	}
+	still := ""
+	if at > late.Granted {
+		still = fmt.Sprintf(". Both were still in it at %v, a TTL after the pause", arith.Near(at, at))
+	}
+	c.report(v, early.TrustEnds-late.Granted,
+		"%s entered the critical section %q at %v, while %s had been in it since %v%s",
+		late.Client, late.Key, late.Granted, other, early.Granted, still)
+}

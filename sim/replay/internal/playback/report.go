@@ -1,0 +1,90 @@
+package playback
+
+import (
+	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/text/moment"
+	"driftlock/sim/internal/text/story"
+	"driftlock/sim/scenario"
+)
+
+// A Report is what --json prints about a run. Times are nanoseconds of true time, and null is one
+// that never comes.
+type Report struct {
+	Scenario   string      `json:"scenario"`
+	Hash       string      `json:"hash"`
+	OK         bool        `json:"ok"`
+	Margin     *int64      `json:"margin_ns"` // the smallest of the leases
+	Leases     []lease     `json:"leases"`
+	Violations []violation `json:"violations"`
+	Warnings   []string    `json:"warnings,omitempty"`
+	*explain.Explanation
+	Expected   *bool          `json:"expected,omitzero"` // the run is as the scenario's "expect" says
+	Unexpected []string       `json:"unexpected,omitempty"`
+	Argv       []string       `json:"argv"` // replays the run
+	Trace      []story.Line   `json:"trace,omitempty"`
+	Moment     *moment.Moment `json:"moment,omitzero"`
+}
+
+type lease struct {
+	Client       string `json:"client"`
+	Key          string `json:"key"`
+	Granted      int64  `json:"granted_ns"`
+	TrustEnd     *int64 `json:"trust_end_ns"`
+	ExclusionEnd *int64 `json:"exclusion_end_ns"`
+	Margin       *int64 `json:"margin_ns"`
+}
+
+type violation struct {
+	Invariant scenario.Invariant `json:"invariant"`
+	At        int64              `json:"at_ns"`
+	Client    string             `json:"client"`
+	Key       string             `json:"key"`
+	Margin    *int64             `json:"margin_ns"`
+	Text      string             `json:"text"`
+}
+
+// Report returns the report on the run, without a trace. Program is the start of a call of replay.
+func (r *Run) Report(program []string) Report {
+	v := r.Verdict
+	report := Report{
+		Scenario:    r.Scenario.Name,
+		Hash:        v.Hash.String(),
+		OK:          v.OK(),
+		Warnings:    v.Warnings,
+		Explanation: r.Why(),
+		Unexpected:  r.Unexpected(),
+		Argv:        append(program, r.RunArgs()...),
+	}
+	if note := r.lockNote(); note != "" {
+		report.Warnings = append([]string{note}, v.Warnings...)
+	}
+	if r.Scenario.Expect != nil {
+		report.Expected = new(report.Unexpected == nil)
+	}
+	if margin, ok := v.Margin(); ok {
+		report.Margin = finite(int64(margin))
+	}
+	for _, l := range v.Leases {
+		report.Leases = append(report.Leases, lease{
+			l.Client, l.Key, l.Granted, finite(l.TrustEnds), finite(l.ExclusionEnds), finite(int64(l.Margin())),
+		})
+	}
+	for _, x := range v.Violations {
+		entry := violation{Invariant: x.Invariant, At: x.At, Key: x.Key, Text: x.Text}
+		if x.Lease != nil {
+			entry.Client = x.Lease.Client
+		}
+		if x.Margin != 0 {
+			entry.Margin = finite(int64(x.Margin))
+		}
+		report.Violations = append(report.Violations, entry)
+	}
+	return report
+}
+
+func finite(ns int64) *int64 {
+	if max(ns, -ns) > scenario.Never/2 {
+		return nil
+	}
+	return &ns
+}
