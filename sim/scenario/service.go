@@ -5,7 +5,6 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/base/finding"
 )
 
 // Service marks a scenario of sim.Service. Its run ends with a calm time, after which the code must have recovered,
@@ -68,7 +67,7 @@ func (c *checker) service() {
 		within(c, "service.probes", s.Probes, 0, maxList)
 		within(c, "service.up_at", s.UpAt, 0, MaxSpan)
 		if s.FailsOn != "" {
-			c.oneOf("service.fails_on", s.FailsOn, finding.Names())
+			c.oneOf("service.fails_on", s.FailsOn, Findings())
 		}
 	}
 	within(c, "saved_by", c.SavedBy, 0, maxList)

@@ -7,7 +7,7 @@ import (
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/inputs"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/run/supervision"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/bubble"
 	"driftlock/sim/internal/service/scheduler"
 )
@@ -19,7 +19,7 @@ const probeGap = 10 * time.Millisecond
 // within a round. Each call gets a new connection, or a user would stay with a replica that works.
 func probe(p *sim.Process, names []string, actions map[string]func()) {
 	sc := p.Scenario()
-	program, onMachine := scheduler.CurrentProcess().(supervision.Program)
+	program, onMachine := scheduler.CurrentProcess().(world.Program)
 	if sc.Service == nil || sc.Service.Probes == 0 || !onMachine {
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/inputs"
-	"driftlock/sim/internal/run/supervision"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/bubble"
 	"driftlock/sim/internal/service/scheduler"
 	"driftlock/sim/scenario"
@@ -187,7 +187,7 @@ func callAction(step *inputs.Step, action func()) {
 
 // worksFor lets the calls of the goroutine, and of those that it starts, count for a step while that runs.
 func worksFor(step *inputs.Step) {
-	if program, onMachine := scheduler.CurrentProcess().(supervision.Program); onMachine {
+	if program, onMachine := scheduler.CurrentProcess().(world.Program); onMachine {
 		program.WorksFor(step)
 	}
 }

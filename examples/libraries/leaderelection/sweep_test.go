@@ -9,7 +9,6 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 	"driftlock/sim/tune"
@@ -73,10 +72,10 @@ func TestWhatTakesFromTheMargin(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			first := func(kind history.EventKind, client int16) int64 {
-				return h.All[slices.IndexFunc(h.All, func(e history.Event) bool { return e.Kind == kind && e.Client == client })].At
+			first := func(kind sim.EventKind, client int16) int64 {
+				return h.All[slices.IndexFunc(h.All, func(e sim.Event) bool { return e.Kind == kind && e.Client == client })].At
 			}
-			gap := clock.Duration(first(history.Entered, 1) - first(history.Left, 0))
+			gap := clock.Duration(first(sim.Entered, 1) - first(sim.Left, 0))
 			if time.Duration(gap-c.gap*ms).Abs() > 5*time.Millisecond {
 				t.Errorf("c2 leads %v after c1 has stopped, want %v", gap, c.gap*ms)
 			}

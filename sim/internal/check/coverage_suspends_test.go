@@ -9,8 +9,6 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/internal/run/config/settings"
-	"driftlock/sim/internal/run/event"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 )
@@ -95,11 +93,11 @@ func TestExcusedSuspendIsNamedOnlyIfItIsUnchecked(t *testing.T) {
 			sc.Clients[1].Start = second / 2
 			j := newJudge(t, c.work)
 			o := j.Try(sc)
-			if o.Failed() || event.UncheckedBy(o.Verdict).PausedSection == "" {
+			if o.Failed() || o.Verdict.Unchecked().PausedSection == "" {
 				t.Fatalf("want an excused overlap, got the failure %v", o.Failure)
 			}
 			test := j.Test()
-			test.DrawnFrom = new(settings.Of(c.space))
+			test.DrawnFrom = new(c.space.Settings())
 			var covered coverage.Coverage
 			covered.Add(test, o)
 			says(t, covered.Warnings().String(), prose.If(!c.isNamed, "!")+excusedSuspend)

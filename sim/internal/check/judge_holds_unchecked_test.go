@@ -55,7 +55,7 @@ func TestHoldsWarnsOfWhatIsUnchecked(t *testing.T) {
 				t.Errorf("%s: %s fails a test", name, w.Name)
 			}
 		}
-		if got := event.UncheckedBy(o.Verdict); o.Failed() || got != c.want || fmt.Sprint(names) != c.warnings {
+		if got := o.Verdict.Unchecked(); o.Failed() || got != c.want || fmt.Sprint(names) != c.warnings {
 			t.Errorf("%s: got %+v and %v, want %+v and %s; %v", name, got, names, c.want, c.warnings, o.Verdict.Err())
 		}
 	}

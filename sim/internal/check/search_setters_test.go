@@ -10,7 +10,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/search"
-	"driftlock/sim/internal/run/clocks/skew"
+	"driftlock/sim/internal/run/machine"
 	"driftlock/sim/scenario"
 
 	"pgregory.net/rapid"
@@ -64,7 +64,7 @@ var setters = []setter{
 	{"Latency", "latency", func(sp sim.Space) sim.Space { return sp.Latency(time.Millisecond, 3*time.Millisecond) },
 		func(sc *scenario.Scenario) bool { return time.Duration(sc.Network.Reply.Delay.Min) == time.Millisecond }},
 	{"Skew", "skew", func(sp sim.Space) sim.Space { return sp.Skew(300 * time.Millisecond) },
-		func(sc *scenario.Scenario) bool { return time.Duration(skew.Of(sc)) <= 300*time.Millisecond }},
+		func(sc *scenario.Scenario) bool { return time.Duration(machine.Skew(sc)) <= 300*time.Millisecond }},
 	{"Drift", "drift", func(sp sim.Space) sim.Space { return sp.Drift(100 * clock.PPM) },
 		func(sc *scenario.Scenario) bool { return scenario.ClockBound{}.Including(sc).DriftPPM <= 100 }},
 	{"Clients", "clients", func(sp sim.Space) sim.Space { return sp.Clients(2, 2) },

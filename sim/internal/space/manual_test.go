@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/date"
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 )
@@ -203,7 +203,7 @@ func usualOffsetsInMinutes(sp space.Space) string {
 }
 
 func usualDate(sp space.Space) string {
-	return time.Unix(0, date.Epoch(space.Generate(sp, 1).Date)).UTC().Format("2006-01-02 15:04 MST")
+	return time.Unix(0, arith.Epoch(space.Generate(sp, 1).Date)).UTC().Format("2006-01-02 15:04 MST")
 }
 
 func usualLatency(sp space.Space) string {

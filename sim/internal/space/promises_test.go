@@ -8,7 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/clocks/skew"
+	"driftlock/sim/internal/run/machine"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -71,8 +71,8 @@ func skewSetting(most time.Duration) setting {
 	return setting{
 		method: "Skew", args: most.String(),
 		set:       func(sp Space) Space { return sp.Skew(most) },
-		always:    func(sc *scenario.Scenario) bool { return skew.Of(sc) <= clock.Duration(most) },
-		sometimes: func(sc *scenario.Scenario) bool { return skew.Of(sc) == clock.Duration(most) },
+		always:    func(sc *scenario.Scenario) bool { return machine.Skew(sc) <= clock.Duration(most) },
+		sometimes: func(sc *scenario.Scenario) bool { return machine.Skew(sc) == clock.Duration(most) },
 	}
 }
 
@@ -120,7 +120,7 @@ func isCalm(sc *scenario.Scenario) bool {
 	n := &sc.Network
 	faults := len(sc.Faults) + len(sc.Aimed) + len(n.Cuts) + len(n.Rules)
 	chances := n.Request.LossPPM + n.Reply.LossPPM + n.Request.SlowPPM + n.Reply.SlowPPM
-	return faults+chances == 0 && skew.Of(sc) == 0 && largestOffset(sc) == 0
+	return faults+chances == 0 && machine.Skew(sc) == 0 && largestOffset(sc) == 0
 }
 
 // hasClass reports whether a scenario has a fault of a class.

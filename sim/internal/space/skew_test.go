@@ -7,7 +7,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/clocks/skew"
+	"driftlock/sim/internal/run/machine"
 	"driftlock/sim/scenario"
 )
 
@@ -20,7 +20,7 @@ func TestSkewIsKeptAndUsedUp(t *testing.T) {
 				if err := sc.Check(); err != nil {
 					t.Fatalf("Skew(%v), seed %d: %v", most, seed, err)
 				}
-				widest = max(widest, skew.Of(&sc))
+				widest = max(widest, machine.Skew(&sc))
 			}
 			if widest != clock.Duration(most) {
 				t.Errorf("with Skew(%v), clocks are up to %v apart", most, widest)
@@ -33,7 +33,7 @@ func TestSkewBoundsEachClass(t *testing.T) {
 	for _, class := range namesOf(allClasses) {
 		for seed := range uint64(20) {
 			sc := Generate(Service().With(class).Skew(time.Millisecond), seed)
-			if apart := skew.Of(&sc); apart > clock.Duration(time.Millisecond) {
+			if apart := machine.Skew(&sc); apart > clock.Duration(time.Millisecond) {
 				t.Fatalf("With(%q), seed %d: clocks are %v apart despite Skew(1ms): see room.fit", class, seed, apart)
 			}
 		}

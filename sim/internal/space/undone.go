@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/run/config/settings"
 )
 
 // This file remembers the calls that a later one has undone, so that a test can name them. In
@@ -28,13 +27,13 @@ func isAboveZero[N int | clock.Duration](n *N) bool { return n != nil && *n > 0 
 
 func (sp *Space) noteUndoneIf(isUndone bool, method, class, by string) {
 	if isUndone {
-		sp.undone = append(slices.Clip(sp.undone), settings.Undone{Method: method, Class: class, By: by})
+		sp.undone = append(slices.Clip(sp.undone), Undone{Method: method, Class: class, By: by})
 	}
 }
 
 // noteCall forgets that an earlier call of a method was undone, because the test has made that call again.
 func (sp *Space) noteCall(method, class string) {
-	var others []settings.Undone // nil if there are none, so that equal spaces stay deeply equal
+	var others []Undone // nil if there are none, so that equal spaces stay deeply equal
 	for _, call := range sp.undone {
 		if call.Method != method || call.Class != class {
 			others = append(others, call)

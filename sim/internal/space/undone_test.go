@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/run/config/settings"
 
 	"pgregory.net/rapid"
 )
@@ -52,15 +51,15 @@ func (c call) undoneBy(later []call) string {
 func TestUndoneCalls(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		calls := rapid.SliceOfN(rapid.SampledFrom(callsThatUndo), 0, 8).Draw(rt, "calls")
-		sp, want := Service(), []settings.Undone{}
+		sp, want := Service(), []Undone{}
 		for i, c := range calls {
 			sp = c.apply(sp)
 			if by := c.undoneBy(calls[i+1:]); by != "" && c.method != "Calm" {
-				want = append(want, settings.Undone{Method: c.method, Class: c.class, By: by})
+				want = append(want, Undone{Method: c.method, Class: c.class, By: by})
 			}
 		}
-		got := settings.Of(sp).Undone
-		isMissing := func(call settings.Undone) bool { return !slices.Contains(got, call) }
+		got := sp.Settings().Undone
+		isMissing := func(call Undone) bool { return !slices.Contains(got, call) }
 		if len(got) != len(want) || slices.ContainsFunc(want, isMissing) {
 			rt.Errorf("got %v, want %v", got, want)
 		}
@@ -73,7 +72,7 @@ func TestCallThatIsMadeAgainLeavesNoTrace(t *testing.T) {
 			t.Errorf("the spaces with %s differ", c.method)
 		}
 	}
-	if undone := settings.Of(Service().With("step").Without("step").Calm()).Undone; undone != nil {
+	if undone := Service().With("step").Without("step").Calm().Settings().Undone; undone != nil {
 		t.Errorf("the test has taken back %v itself", undone)
 	}
 }

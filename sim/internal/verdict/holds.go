@@ -5,16 +5,11 @@ import (
 	"time"
 
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"
 )
 
 // What a pass does not show about a lock that reports its leases with Process.Holds alone. None of it is a violation.
-
-func init() {
-	event.UncheckedBy = func(v event.Verdict) event.Unchecked { return v.(Verdict).unchecked }
-}
 
 // noteOverstated notes a deadline that the keys would not reach as they are now. Say a holder states a deadline of 10 s, and
 // its keys expire at 9.9 s. A renewal at 3 s lets the run pass, but without that renewal the lock is trusted too long.

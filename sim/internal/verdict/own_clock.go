@@ -7,15 +7,10 @@ import (
 
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/notes/tokens"
 	"driftlock/sim/internal/run/rules"
 )
 
 // What follows from a redlock that has a clock of its own.
-
-func init() {
-	event.OwnClocksOf = func(v event.Verdict) event.OwnClocks { return v.(Verdict).ownClocks }
-}
 
 // A clockLag says how far a foreign clock, whose speed the simulator cannot know, has fallen behind its machine's clock
 // during a lease. Both fields are nanoseconds of true time.
@@ -32,11 +27,11 @@ type clockLag struct {
 // later than the event says.
 func (c *Checker) deadlineOf(l *Lease, grant *history.Event) int64 {
 	stated := c.clock(int(grant.Client)).Reach(l.Granted, event.Deadline(grant))
-	notes := tokens.Of(c.h)
+	notes := c.h.Tokens()
 	if !notes.Clocks[l.Owner].IsForeign {
 		return stated
 	}
-	seen := notes.ValidUntil[tokens.Holder{Owner: l.Owner, Client: int(grant.Client)}]
+	seen := notes.ValidUntil[history.TokenHolder{Owner: l.Owner, Client: int(grant.Client)}]
 	l.lag.overdue = max(0, seen-stated)
 
 	of := &c.owners[grant.Owner]
@@ -52,7 +47,7 @@ func (c *Checker) deadlineOf(l *Lease, grant *history.Event) int64 {
 
 // noteOwnClocks notes the leases whose lock has a clock of its own.
 func (c *Checker) noteOwnClocks() {
-	clocks := tokens.Of(c.h).Clocks
+	clocks := c.h.Tokens().Clocks
 	for i := range c.Leases {
 		l := &c.Leases[i]
 		own, hasOwn := clocks[l.Owner]
@@ -75,7 +70,7 @@ func (c *Checker) noteOwnClocks() {
 // it. That is a violation, but no bug of the lock.
 func (c *Checker) isDueToSlowClock(l *Lease) bool {
 	excess := -l.Margin()
-	added := tokens.Of(c.h).Clocks[l.Owner].Stretch + time.Duration(l.lag.overdue+l.lag.inRequest)
+	added := c.h.Tokens().Clocks[l.Owner].Stretch + time.Duration(l.lag.overdue+l.lag.inRequest)
 	return 0 < excess && excess <= added
 }
 

@@ -9,10 +9,6 @@ import (
 	"driftlock/sim/scenario"
 )
 
-func init() {
-	event.UsesRedlock = func(v event.Verdict) bool { return !v.(Verdict).lacksRedlock }
-}
-
 func (c *Checker) usesRedlock() bool {
 	if len(c.callers) == 0 { // no client has asked for a lock, but its steps would ask for ours
 		hasSteps := slices.ContainsFunc(c.sc.Clients, func(client scenario.Client) bool { return len(client.Steps) > 0 })

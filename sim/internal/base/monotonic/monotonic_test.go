@@ -4,12 +4,12 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/sim/internal/base/date"
+	"driftlock/sim/internal/base/arith"
 )
 
 func TestLayoutOfTime(t *testing.T) {
 	zone := time.FixedZone("east", 3600)
-	for _, d := range []time.Time{date.Usual, date.Latest} {
+	for _, d := range []time.Time{arith.UsualDate, arith.LatestDate} {
 		// The date goes back by 7 ns while the monotonic reading advances by 11 ns.
 		before, after := With(d.Add(5), -3, zone), With(d.Add(-2), 8, zone)
 		if !before.Round(0).Equal(d.Add(5)) || after.Sub(before) != 11 || after.Round(0).Sub(before) != -7 {

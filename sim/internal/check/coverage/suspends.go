@@ -5,7 +5,6 @@ import (
 
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/outcome"
-	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/rules"
 )
@@ -16,7 +15,7 @@ import (
 // its lease just before, and critical sections do not show the difference. A stated deadline does, so code that has told
 // the simulator of its lease, with p.Holds or with a token, needs no warning.
 func (c *Coverage) warnOfExcusedSuspend(t Test, o *outcome.Outcome) {
-	section, sp := event.UncheckedBy(o.Verdict).SuspendedSection, t.anySpace()
+	section, sp := o.Verdict.Unchecked().SuspendedSection, t.anySpace()
 	if section == "" || sp == nil || !sp.Asks(fault.Suspend) || t.Config.Suite.IsSet {
 		return
 	}

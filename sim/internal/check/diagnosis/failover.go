@@ -9,7 +9,6 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/target"
-	"driftlock/sim/internal/run/config/settings"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/network"
@@ -27,7 +26,7 @@ func (d Diagnoser) withFewerLostWrites(ctx context.Context, sp space.Space, o *o
 	if !d.judge.HasWorkload() || !slices.ContainsFunc(o.History.Scenario.Faults, isTimed) {
 		return nil
 	}
-	if !slices.ContainsFunc(o.Scenario.Aimed, isAimed) && !settings.Of(sp).AllowsAimed(fault.FailoverAfter) {
+	if !slices.ContainsFunc(o.Scenario.Aimed, isAimed) && !sp.Settings().AllowsAimed(fault.FailoverAfter) {
 		return nil
 	}
 	lost := o.LostWrites()

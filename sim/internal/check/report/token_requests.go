@@ -15,7 +15,7 @@ import (
 // not about tokens.
 func tokenRequests(o *outcome.Outcome, all *timeline.Timeline) []*timeline.Request {
 	var producers []*timeline.Request
-	for _, change := range holders.Of(o.History).Changes {
+	for _, change := range o.History.Holders().Changes {
 		if change.Kind == holders.Fenced && change.Token.IsBlamed {
 			producers = append(producers, producersOf(change, all)...)
 		}

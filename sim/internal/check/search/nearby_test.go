@@ -7,7 +7,6 @@ import (
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/aim"
-	"driftlock/sim/internal/run/config/settings"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
@@ -32,7 +31,7 @@ func TestFaultsKeepTheirProportionToTheTTL(t *testing.T) {
 		sc := space.Draw(c.space.Fit(10*time.Second), aim.Calmest{Machines: 1})
 		sc.Nodes[0].Persistence = c.saves
 		sc.Faults = []scenario.Fault{{Kind: c.kind, On: c.on, At: 2 * sec, By: c.by}}
-		s := Search{space: c.space, settings: settings.Of(c.space)}
+		s := Search{space: c.space, settings: c.space.Settings()}
 		if got := s.scaledTo(sc, 30*sec).Faults[0]; got.At != 6*sec || got.By != c.want {
 			t.Errorf("%s: got %+v, want it at 6s and by %v", name, got, c.want)
 		}

@@ -20,12 +20,6 @@ const (
 	FirstFault Break = -1
 )
 
-// A Cluster is a *cluster.Cluster. That package is public, so a field would have to stay for good.
-type Cluster interface{ Busy() bool }
-
-// Of returns the break of a cluster's run. Package cluster sets it.
-var Of func(Cluster) *Break
-
 // Set reads "fault", or the number of a step as a trace shows it.
 func (b *Break) Set(text string) error {
 	if text == "fault" {

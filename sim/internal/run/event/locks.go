@@ -7,7 +7,6 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/notes/tokens"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
@@ -103,7 +102,7 @@ func LastGrant(h *history.History, client int, by int64) *history.Event {
 // or if the lock is on a clock.Drifting.
 func GrantedFactor(h *history.History, grant *history.Event) (ppb int64) {
 	ttl := TTL(grant)
-	drifts := tokens.Of(h).Clocks[h.Text(grant.Owner)].Stretch != 0
+	drifts := h.Tokens().Clocks[h.Text(grant.Owner)].Stretch != 0
 	if ttl == 0 || Deadline(grant) == scenario.Never || drifts {
 		return -1
 	}

@@ -3,7 +3,7 @@ package event
 import (
 	"time"
 
-	"driftlock/sim/internal/run/notes/tokens"
+	"driftlock/sim/internal/run/history"
 )
 
 // OwnClocks is what a verdict knows about the locks that have another clock than their machine.
@@ -18,12 +18,9 @@ type OwnClocks struct {
 // An Overrun is a lease that has outlasted its keys.
 type Overrun struct {
 	Client       string
-	Clock        tokens.Clock
+	Clock        history.TokenClock
 	IsDueToClock bool // the clock is slow enough to account for all of the excess
 
 	// Overdue is for how long a token on a foreign clock was seen to be valid after its assumed deadline.
 	Overdue time.Duration
 }
-
-// OwnClocksOf returns what a verdict knows about such locks. Package verdict sets it.
-var OwnClocksOf func(Verdict) OwnClocks

@@ -3,14 +3,8 @@ package history
 
 import (
 	"driftlock/sim/internal/run/holders"
-	"driftlock/sim/internal/run/notes/tokens"
 	"driftlock/sim/scenario"
 )
-
-func init() {
-	tokens.Of = func(h tokens.History) *tokens.Notes { return &h.(*History).tokens }
-	holders.Of = func(h holders.History) *holders.Log { return &h.(*History).holders }
-}
 
 // A History is what happened in one run.
 type History struct {
@@ -39,7 +33,7 @@ type History struct {
 
 	numbers map[string]Text // of Texts
 	hash    Hash
-	tokens  tokens.Notes
+	tokens  TokenNotes
 	holders holders.Log
 }
 
@@ -133,3 +127,9 @@ func FirstDifference(a, b *History) (step int) {
 	}
 	return 0
 }
+
+// Tokens returns the notes about the tokens of the run. No hash covers them.
+func (h *History) Tokens() *TokenNotes { return &h.tokens }
+
+// Holders returns what the callers of a lock have seen. No hash covers it.
+func (h *History) Holders() *holders.Log { return &h.holders }

@@ -130,9 +130,3 @@ func crashAfter(c Change, sc *scenario.Scenario) int64 {
 // A Recorder adds a change to the log of its run, with the client, the step and the time. It waits for no turn, so it
 // changes nothing in the run. The clock of a process in a bubble is a Recorder.
 type Recorder interface{ RecordHolder(Change) }
-
-// A History is a *history.History, whose package imports this one.
-type History interface{ Len() int }
-
-// Of returns the log of a history. Package history sets it.
-var Of func(History) *Log

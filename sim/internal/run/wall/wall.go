@@ -11,7 +11,7 @@ package wall
 import (
 	"time"
 
-	"driftlock/sim/internal/base/date"
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/monotonic"
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/machine"
@@ -58,7 +58,7 @@ func Reading(c *cluster.Client, start time.Time, now int64, t time.Time) int64 {
 }
 
 // epoch returns what a correct clock shows at the start of a scenario with that Date.
-func epoch(start time.Time) time.Time { return time.Unix(0, date.Epoch(start)).In(location) }
+func epoch(start time.Time) time.Time { return time.Unix(0, arith.Epoch(start)).In(location) }
 
 // origin returns the monotonic reading of a time at the start of the run.
 func origin(c *cluster.Client) int64 { return c.Wall.At(0) }

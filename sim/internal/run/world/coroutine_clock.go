@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"driftlock/sim/internal/base/date"
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/history"
 
@@ -16,7 +16,7 @@ import (
 var ofClients = time.FixedZone("UTC", 0)
 
 // Reading returns the time that a client's clock shows when it has counted ns nanoseconds, in a scenario without a Date.
-func Reading(ns int64) time.Time { return date.Usual.Add(time.Duration(ns)).In(ofClients) }
+func Reading(ns int64) time.Time { return arith.UsualDate.Add(time.Duration(ns)).In(ofClients) }
 
 // A coroutineClock is the clock of a client's code. Code can't wait for it on a channel.
 type coroutineClock struct{ c *coroutineClient }
@@ -30,7 +30,7 @@ func (k coroutineClock) World() *World { return k.c.d.w }
 // Now reads the clock, and notes that in the history.
 func (k coroutineClock) Now() time.Time {
 	k.noteRead()
-	return date.Shifted(Reading(k.c.Local()), k.c.d.w.Scenario.Date)
+	return arith.Shifted(Reading(k.c.Local()), k.c.d.w.Scenario.Date)
 }
 
 func (k coroutineClock) noteRead() {

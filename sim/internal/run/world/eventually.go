@@ -6,7 +6,6 @@ import (
 
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/run/supervision"
 )
 
 // An expectation is something that must hold after the calm time.
@@ -98,14 +97,14 @@ func (w *World) check(observer *Process, x expectation, judged func()) {
 
 // beginCheck tells the driver that the calling goroutine runs a check of the test.
 func (w *World) beginCheck(p, author *Process) {
-	if driver, ok := w.driver.(supervision.Checks[*Process]); ok {
+	if driver, ok := w.driver.(Checks); ok {
 		driver.BeginsCheck(p, author)
 	}
 }
 
 // endCheck records how a function given to Cleanup has ended.
 func (w *World) endCheck(record func()) {
-	if driver, ok := w.driver.(supervision.Checks[*Process]); ok {
+	if driver, ok := w.driver.(Checks); ok {
 		driver.EndsCheck(record)
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/lock/tokenhook"
 	"driftlock/redlock"
-	"driftlock/sim/internal/run/notes/tokens"
+	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/wall"
 	"driftlock/sim/scenario"
 
@@ -54,14 +54,14 @@ func hasForeignClock(t redlock.Token) bool {
 }
 
 // ownClock returns how the clock of a token with some TTL differs from the clocks of its machine.
-func ownClock(t redlock.Token, ttl time.Duration) (_ tokens.Clock, differs bool) {
+func ownClock(t redlock.Token, ttl time.Duration) (_ history.TokenClock, differs bool) {
 	lockClock, deadline := tokenhook.ClockOf(t), t.ValidUntil()
 	if _, isSimulated := lockClock.(worldPart); isSimulated || deadline.IsZero() {
-		return tokens.Clock{}, false
+		return history.TokenClock{}, false
 	}
 	base, end := onBaseClock(lockClock, deadline)
 	_, start := onBaseClock(lockClock, deadline.Add(-ttl))
-	own := tokens.Clock{IsForeign: isForeign(base), TTL: ttl, Stretch: end.Sub(start) - ttl}
+	own := history.TokenClock{IsForeign: isForeign(base), TTL: ttl, Stretch: end.Sub(start) - ttl}
 	return own, own.IsForeign || own.Stretch != 0
 }
 

@@ -6,14 +6,13 @@ import (
 
 	"driftlock/sim/internal/run/callsite"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/supervision"
 	"driftlock/sim/node"
 )
 
 // This file decides on which read of a resource a write rests, and for whom a handler makes them.
 
 // A request is what another process has sent to the machine that uses a resource.
-type request = supervision.Request[*Process]
+type request = Request
 
 // serving returns the request on which the calling goroutine works, or nil. It looks through proxies, which are
 // senders without a lock that have served a request themselves.

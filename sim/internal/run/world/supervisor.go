@@ -9,7 +9,6 @@ import (
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/simerr"
-	"driftlock/sim/internal/run/supervision"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -25,7 +24,7 @@ const (
 )
 
 // Quit ends a program that has exited, or that a signal has ended. It is for a Driver.
-func (w *World) Quit(c *cluster.Client, exit supervision.Exit) {
+func (w *World) Quit(c *cluster.Client, exit Exit) {
 	if c.Dead || w.History.Closed {
 		c.Stop()
 		return
@@ -52,7 +51,7 @@ func (w *World) Quit(c *cluster.Client, exit supervision.Exit) {
 // Exited ends a program that has called os.Exit.
 //
 // Deprecated: It is a part of the simulator, which no longer calls it.
-func (w *World) Exited(c *cluster.Client) { w.Quit(c, supervision.Exit{How: "has called os.Exit"}) }
+func (w *World) Exited(c *cluster.Client) { w.Quit(c, Exit{How: "has called os.Exit"}) }
 
 // plannedPrograms returns how many the scenario itself may start.
 func (w *World) plannedPrograms() int {

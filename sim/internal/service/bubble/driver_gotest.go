@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"driftlock/sim/internal/base/date"
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/run/callsite"
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/history"
@@ -140,5 +140,5 @@ func (d *bubbleDriver) nextRun(c *cluster.Client, now int64) int64 {
 }
 
 func (d *bubbleDriver) timeOf(_ *cluster.Client, reading int64) time.Time {
-	return date.Shifted(world.Reading(reading), d.w.Scenario.Date)
+	return arith.Shifted(world.Reading(reading), d.w.Scenario.Date)
 }

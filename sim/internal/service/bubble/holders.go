@@ -11,7 +11,7 @@ func (k clock) RecordHolder(change holders.Change) {
 	k.d.atRest(func() {
 		if h := &k.d.w.History; !h.Closed {
 			change.After = h.Len()
-			holders.Of(h).Add(change)
+			h.Holders().Add(change)
 		}
 	})
 }

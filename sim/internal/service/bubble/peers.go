@@ -12,7 +12,6 @@ import (
 	"driftlock/sim/internal/run/callinfo"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/run/supervision"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/scheduler"
 	"driftlock/sim/internal/service/tcp"
@@ -21,7 +20,7 @@ import (
 // This file has what machines do with each other: they listen, and make requests.
 
 // A request goes along with its data, so that a handler is known to work for the sender.
-type request = supervision.Request[*world.Process]
+type request = world.Request
 
 // peers has the sockets of a run on machines.
 type peers struct {

@@ -11,7 +11,6 @@ import (
 
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/internal/run/cluster"
-	"driftlock/sim/internal/run/supervision"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/scheduler"
 	"driftlock/sim/internal/service/variables"
@@ -77,20 +76,20 @@ func (d *machineDriver) Boot(p *world.Process) {
 	d.variables.Initialize(p.Client())
 }
 
-var _ supervision.Program = process{}
+var _ world.Program = process{}
 
-// RunMain implements supervision.Program.
+// RunMain implements world.Program.
 func (p process) RunMain(main func()) {
 	defer p.endOnSIGTERM()()
 	main()
-	p.quit(supervision.Exit{How: "returned from main"})
+	p.quit(world.Exit{How: "returned from main"})
 }
 
 // endOnSIGTERM gives that signal its default action, until the result is called.
 func (p process) endOnSIGTERM() (stop func() bool) {
 	return context.AfterFunc(p.p.Context(), func() {
 		if p.d.fleet.Acquire(); !p.program.signals.handleShutdown() {
-			p.quit(supervision.Exit{How: "was ended by SIGTERM"})
+			p.quit(world.Exit{How: "was ended by SIGTERM"})
 		}
 	})
 }
@@ -102,7 +101,7 @@ func (p process) Exit(code int) {
 		panic(fmt.Sprintf("os.Exit(%d) in a check of the test", code))
 	case isCheck:
 	case p.OwnsVariables(), p.getsSIGTERM() && p.p.Context().Err() != nil:
-		p.quit(supervision.Exit{How: fmt.Sprint("exited with status ", code), Failed: code != 0})
+		p.quit(world.Exit{How: fmt.Sprint("exited with status ", code), Failed: code != 0})
 	}
 }
 
@@ -112,7 +111,7 @@ func (p process) isCheck() bool {
 }
 
 // quit ends the caller's program. The goroutine ends when its machine unwinds, as after a crash.
-func (p process) quit(exit supervision.Exit) {
+func (p process) quit(exit world.Exit) {
 	if exit.Failed = exit.Failed && !p.program.signals.raisedSIGTERM; exit.Failed {
 		exit.Stack = debug.Stack()
 	}

@@ -18,7 +18,6 @@ import (
 	"driftlock/sim/internal/run/endpoint"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/notes"
-	"driftlock/sim/internal/run/streams"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/serving"
 	"driftlock/sim/internal/service/tcp"
@@ -178,7 +177,7 @@ func (c *conn) Write(b []byte) (int, error) {
 	for i := range m.Calls {
 		m.Calls[i].At = c.d.driver.Now()
 	}
-	if n > 0 && c.open() && streams.TimesOut(c.stream) {
+	if n > 0 && c.open() && c.stream.TimesOut() {
 		c.receive(nil, true)
 		return 0, c.failed("write", syscall.ETIMEDOUT)
 	}

@@ -8,7 +8,7 @@ import (
 	"syscall"
 
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/run/supervision"
+	"driftlock/sim/internal/run/world"
 )
 
 // signals says which of them a program handles.
@@ -116,6 +116,6 @@ func (p process) Raise(signal os.Signal) {
 	all := &p.program.signals
 	all.raisedSIGTERM = all.raisedSIGTERM || signal == syscall.SIGTERM
 	if !all.send(signal) && slices.Contains(fatalSignals, signal) && !p.isCheck() {
-		p.quit(supervision.Exit{How: fmt.Sprintf("ended itself with a signal (%v)", signal), Failed: true})
+		p.quit(world.Exit{How: fmt.Sprintf("ended itself with a signal (%v)", signal), Failed: true})
 	}
 }

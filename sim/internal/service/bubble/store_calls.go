@@ -7,12 +7,11 @@ import (
 	"net"
 	"time"
 
-	"driftlock/sim/internal/base/date"
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/run/callinfo"
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/supervision"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
 )
@@ -120,12 +119,12 @@ func (calls *storeCalls) read() {
 	}
 }
 
-// OnCommit implements supervision.Supervisor.
+// OnCommit implements world.Supervisor.
 func (d *machineDriver) OnCommit(delay func(*world.Process, int) time.Duration) {
 	d.commitDelay = delay
 }
 
-// Commits implements supervision.Program. The store works on the oldest call that it has not answered.
+// Commits implements world.Program. The store works on the oldest call that it has not answered.
 func (p process) Commits(client fmt.Stringer) <-chan struct{} {
 	address, _ := client.(*net.TCPAddr)
 	w, s := p.d.w, p.acquirePeers().dialled[address]
@@ -153,7 +152,7 @@ func (s *socket) disturb(a scenario.Aimed) {
 	}
 }
 
-// TimesOut implements supervision.Program. The store works on the oldest call that it has not answered.
+// TimesOut implements world.Program. The store works on the oldest call that it has not answered.
 func (p process) TimesOut(client fmt.Stringer) bool {
 	address, _ := client.(*net.TCPAddr)
 	s := p.acquirePeers().dialled[address]
@@ -164,21 +163,21 @@ func (p process) TimesOut(client fmt.Stringer) bool {
 	return true
 }
 
-// Store implements supervision.Program.
-func (p process) Store(host string) (state supervision.StoreState) {
+// Store implements world.Program.
+func (p process) Store(host string) (state world.StoreState) {
 	p.d.fleet.Acquire()
 	w := p.d.w
 	w.Rules().Notes.ReadStore()
 	for id, c := range w.Scenario.Clients {
 		if c.Name == host {
-			state.Now = time.Unix(0, date.Epoch(w.Scenario.Date)+w.Current(id).Wall.At(p.d.Now()))
+			state.Now = time.Unix(0, arith.Epoch(w.Scenario.Date)+w.Current(id).Wall.At(p.d.Now()))
 			state.Store, state.Down = w.Rules().Stores[host], w.Current(id).Dead
 		}
 	}
 	return state
 }
 
-// Misused implements supervision.Program.
+// Misused implements world.Program.
 func (p process) Misused(message string) {
 	if !p.d.w.Rules().Misused(message) {
 		p.Panicked(message)

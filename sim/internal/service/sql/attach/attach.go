@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"driftlock/sim/internal/run/config"
-	"driftlock/sim/internal/run/supervision"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/scheduler"
 	"driftlock/sim/internal/service/sql/sqlhost"
@@ -59,7 +58,7 @@ func stopAtEnd(t test, server sqlhost.Store) {
 
 // Query is the function Query of the package with the name pkg.
 func Query(pkg string, p *world.Process, host, sql string) [][]string {
-	program, ok := scheduler.CurrentProcess().(supervision.Program)
+	program, ok := scheduler.CurrentProcess().(world.Program)
 	if !ok {
 		p.Fatalf(`%s.Query needs full simulation: use package simtest, and "go tool replay test"`, pkg)
 		return nil

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/sim/internal/base/date"
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/service/sql/sqlhost"
 )
 
@@ -22,7 +22,7 @@ func (s *server) selfTest() error {
 }
 
 func (s *server) testControl() error {
-	s.Memory.Clocks = sqlhost.StartedAt(date.Usual)
+	s.Memory.Clocks = sqlhost.StartedAt(arith.UsualDate)
 	if s.isOracle {
 		b, err := s.AwaitHelper(s.admin.socket)
 		if err != nil {
@@ -57,7 +57,7 @@ func testValues(clients []*client) error {
 		}
 		now, id, random := rows[0][0], rows[0][1], strings.Join(rows[0][2:], " ")
 		switch {
-		case now != fmt.Sprint(date.Usual.Unix()):
+		case now != fmt.Sprint(arith.UsualDate.Unix()):
 			return errors.New("its sessions do not read the simulated clock")
 		case id != fmt.Sprint(sqlhost.FirstID+slot):
 			return errors.New("the IDs of its connections cannot be set")

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"driftlock/sim/internal/base/draw"
-	"driftlock/sim/internal/run/supervision"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/scheduler"
 )
@@ -19,7 +18,7 @@ import (
 // A Host is the server's program on its simulated machine, from its start until it crashes or is shut down.
 type Host struct {
 	*Server
-	program supervision.Program
+	program world.Program
 	ended   <-chan struct{}
 	seed    uint64
 	started time.Time
@@ -35,7 +34,7 @@ func (s *Server) Serve(p *world.Process) {
 		return
 	}
 	h := &Host{Server: s, seed: p.Scenario().Seed, started: time.Now(), random: rand.New(rand.NewPCG(rand.Uint64(), 0))}
-	h.program, h.ended = scheduler.CurrentProcess().(supervision.Program), p.Context().Done()
+	h.program, h.ended = scheduler.CurrentProcess().(world.Program), p.Context().Done()
 	h.Do(h.startUp)
 	context.AfterFunc(p.Context(), func() {
 		if !errors.Is(context.Cause(p.Context()), world.ErrEnded) { // at the end, clients need it for their own shutdown

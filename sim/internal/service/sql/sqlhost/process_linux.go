@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/sim/internal/base/date"
-
 	"golang.org/x/sys/unix"
+
+	"driftlock/sim/internal/base/arith"
 )
 
 var (
@@ -151,7 +151,7 @@ func (p *Process) Migrate(migrate func(socket string) error) error {
 	if err := os.Symlink(p.Socket(), link); err != nil {
 		return err
 	}
-	p.Memory.Clocks, p.Memory.Next = StartedAt(date.Usual), Migration
+	p.Memory.Clocks, p.Memory.Next = StartedAt(arith.UsualDate), Migration
 	p.startupLog = len(p.log())
 	if err := migrate(link); err != nil {
 		return fmt.Errorf("the migration has failed: %w", err)

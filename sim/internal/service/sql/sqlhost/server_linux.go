@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/sim/internal/base/date"
-	"driftlock/sim/internal/run/supervision"
+	"driftlock/sim/internal/base/arith"
+	"driftlock/sim/internal/run/world"
 )
 
 // A Dialect is what differs between servers. All its methods but Attend are called with the server to themselves.
@@ -111,7 +111,7 @@ func (s *Server) Reserve() (release func() error, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.failure == nil {
-		s.Memory.Clocks = StartedAt(date.Usual)
+		s.Memory.Clocks = StartedAt(arith.UsualDate)
 		s.opened, s.isDirty = [Slots]int{}, false
 		s.Fail(s.dialect.Reset())
 	}
@@ -152,7 +152,7 @@ func (s *Server) Fail(err error) {
 }
 
 // Query implements [Store].
-func (s *Server) Query(host supervision.StoreState, sql string) ([][]string, error) {
+func (s *Server) Query(host world.StoreState, sql string) ([][]string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.failure == nil && host.Down { // its program could not tell of a crash

@@ -8,7 +8,6 @@ package sqlhost
 
 import (
 	"driftlock/sim/internal/run/config"
-	"driftlock/sim/internal/run/supervision"
 	"driftlock/sim/internal/run/world"
 )
 
@@ -23,7 +22,7 @@ type Store interface {
 	Serve(*world.Process)
 
 	// Query returns the rows that are committed. It leaves nothing behind in the server, such as an advisory lock.
-	Query(host supervision.StoreState, sql string) ([][]string, error)
+	Query(host world.StoreState, sql string) ([][]string, error)
 
 	// Stop returns when no process and no file is left.
 	Stop()

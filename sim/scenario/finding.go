@@ -1,6 +1,4 @@
-// Package finding names what a single run can show to be wrong although no invariant is violated. Each is a warning, and fails
-// the run in strict mode. A saved scenario has the name, so none may change.
-package finding
+package scenario
 
 const (
 	StuckAction   = "stuck-action"
@@ -11,7 +9,7 @@ const (
 	StopsWorking  = "stops-working"
 )
 
-// Names returns them all.
-func Names() []string {
+// Findings returns them all.
+func Findings() []string {
 	return []string{StuckAction, StuckCall, GoroutineLeak, RetryStorm, ForeignDelete, StopsWorking}
 }

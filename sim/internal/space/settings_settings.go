@@ -1,27 +1,12 @@
-// Package settings lets the stages of a test ask what a space.Space allows, and what its user has set. That package is
-// public, so a method would have to stay for good.
-package settings
+package space
 
 import (
 	"driftlock/clock"
 	"driftlock/sim/scenario"
 )
 
-// Whole is a space.Space, whose package imports this one.
-type Whole interface{ Fewest() (nodes, clients int) }
-
-// Of returns the settings of a space.Space. Package space sets it.
-var Of func(sp Whole) Space
-
-// WithRoles returns a space.Space in which some hosts are stores, each with its product, and some are users. Package
-// space sets it.
-var WithRoles func(sp Whole, products map[string]string, users []string) Whole
-
-// WithoutLength returns a space.Space whose Length is not set. Package space sets it.
-var WithoutLength func(sp Whole) Whole
-
-// A Space has the settings of one.
-type Space struct {
+// A Settings has the settings of one.
+type Settings struct {
 	IsService                                  bool
 	HasTTL, HasRecovery, HasOffsets, HasBuffer bool
 	Skew                                       *clock.Duration // nil: not set
@@ -82,7 +67,7 @@ type Undone struct {
 	By     string // the later method
 }
 
-// A ClockDrawer is a space.Drawer that wants the clocks at the limits of the space.
+// A ClockDrawer is a Drawer that wants the clocks at the limits of the space.
 type ClockDrawer interface{ Clocks() Clocks }
 
 // Clocks name the machine at one limit. All others are at the opposite one. "" leaves the rates, or the offsets, alone.

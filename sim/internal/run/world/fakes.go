@@ -1,4 +1,4 @@
-package supervision
+package world
 
 import (
 	"context"
@@ -22,16 +22,16 @@ type FakeCaller interface {
 }
 
 // A ServedCall is a FakeCall whose function is running.
-type ServedCall[P any] struct {
-	Request *Request[P] // nil: a check of the test has made the call
-	Server  int         // its place in the scenario
+type ServedCall struct {
+	Request *Request // nil: a check of the test has made the call
+	Server  int      // its place in the scenario
 }
 
 // Fakes is a driver that carries such calls.
-type Fakes[P any] interface {
+type Fakes interface {
 	// ServedCall returns the call whose function the calling goroutine runs, or nil. That goroutine has exclusive
 	// access to the world.
-	ServedCall() *ServedCall[P]
+	ServedCall() *ServedCall
 
 	// NoteResource is told that the run has a resource. Any goroutine may call it.
 	NoteResource()

@@ -1,9 +1,8 @@
-// Package checked has the part of a saved failure that says what its run was checked with. It is a stored format.
-package checked
+package scenario
 
-// With has what a test has given to a run besides its scenario, as far as a replay could pass for want of it. Hosts and
+// CheckedWith has what a test has given to a run besides its scenario, as far as a replay could pass for want of it. Hosts and
 // users are not in it, because the scenario names them. The zero value is a run of the scenario's steps without such options.
-type With struct {
+type CheckedWith struct {
 	Workload       bool     `json:"workload,omitzero"`        // clients ran code of the test
 	LockedBy       bool     `json:"locked_by,omitzero"`       // sim.LockedBy
 	LockKeys       []string `json:"lock_keys,omitempty"`      // the patterns of simtest.LockKeys
@@ -11,6 +10,6 @@ type With struct {
 }
 
 // IsZero reports whether nothing is recorded.
-func (w With) IsZero() bool {
+func (w CheckedWith) IsZero() bool {
 	return !w.Workload && !w.LockedBy && len(w.LockKeys) == 0 && !w.ForCorrectness
 }

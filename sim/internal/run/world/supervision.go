@@ -1,6 +1,4 @@
-// Package supervision declares what a world.Driver does besides if its code runs on machines. The released interface
-// Driver cannot grow, so the world finds these methods by a type assertion.
-package supervision
+package world
 
 import (
 	"context"
@@ -14,26 +12,26 @@ import (
 	"driftlock/sim/internal/run/notes"
 )
 
-// A Supervisor is such a driver. P is *world.Process, whose package imports this one.
-type Supervisor[P any] interface {
+// A Supervisor is such a driver.
+type Supervisor interface {
 	// Reserve waits until the run can have the package variables that it needs. Release gives them back to the test, also
 	// if the run is stuck.
 	Reserve() (release func())
 
 	// Boot is called by the first process of a program, before its workload.
-	Boot(p P)
+	Boot(p *Process)
 
 	// Begins is told that the calling goroutine is about to run code of a process.
-	Begins(c *cluster.Client, p P)
+	Begins(c *cluster.Client, p *Process)
 
 	// IgnoresFailure reports whether it is no failure that the calling goroutine ends without returning.
 	IgnoresFailure() bool
 
 	// Visit calls f on the driver's goroutine, so that the goroutines that it starts belong to p.
-	Visit(p P, f func())
+	Visit(p *Process, f func())
 
 	// OnCommit registers a function that says how late a store commits the writes of a call, by its number in the history.
-	OnCommit(delay func(caller P, call int) time.Duration)
+	OnCommit(delay func(caller *Process, call int) time.Duration)
 
 	// Watch registers a function that returns the Watcher of a program, or nil.
 	Watch(watch func(*cluster.Client) callsite.Watcher)
@@ -42,7 +40,7 @@ type Supervisor[P any] interface {
 	Stacks(c *cluster.Client) string
 
 	// Serving returns the request on which the calling goroutine works with a context, or nil.
-	Serving(ctx context.Context) *Request[P]
+	Serving(ctx context.Context) *Request
 
 	// Deadline returns the timer of a context that the calling goroutine has made and that has not ended, or nil. Only a run
 	// with a silence knows those.
@@ -62,21 +60,21 @@ type Supervisor[P any] interface {
 }
 
 // A Request is what one machine has sent to another that listens.
-type Request[P any] struct {
-	From      P
+type Request struct {
+	From      *Process
 	Goroutine string // that made it, if that is known
 	Step      int    // of its event
 	Call      int    // its number in the history, if it takes effect when it is read; otherwise -1
 
-	For    *Request[P]  // that its sender was serving, as a proxy does; nil: none
+	For    *Request     // that its sender was serving, as a proxy does; nil: none
 	Action *inputs.Step // for which its sender was working; nil: none
 }
 
 // Checks is a driver with connections to Redis.
-type Checks[P any] interface {
+type Checks interface {
 	// BeginsCheck is told that the calling goroutine runs a check of Process.Eventually or Process.Cleanup from now on.
 	// It belongs to p, and was registered by author.
-	BeginsCheck(p, author P)
+	BeginsCheck(p, author *Process)
 
 	// EndsCheck calls record with exclusive access to the world, even if the check's client has crashed. It does not wait.
 	EndsCheck(record func())

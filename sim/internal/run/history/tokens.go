@@ -1,0 +1,35 @@
+package history
+
+import "time"
+
+// TokenNotes are about the tokens of one run, by their owner values. The tokens of a plain p.Lock() leave none.
+type TokenNotes struct {
+	Unwitnessed map[string]string     // the key of each token that its lock has not returned to a witness
+	Clocks      map[string]TokenClock // of the witnessed tokens whose lock has a clock of its own
+
+	// ValidUntil has, for a token on a foreign clock, the true time just after it was last seen to be valid. A token that
+	// has never outlasted its assumed deadline has no entry.
+	ValidUntil map[TokenHolder]int64
+
+	// OnRealClock says that some lock has the default clock, which drifts only in full simulation.
+	OnRealClock bool
+}
+
+// A TokenHolder is a token on one client. Another client may take the token over, with another clock.
+type TokenHolder struct {
+	Owner  string
+	Client int
+}
+
+// A TokenClock says how the clock of a lock differs from the clocks of its machine. The zero TokenClock does not.
+type TokenClock struct {
+	// IsForeign is true if the simulator does not know the clock's type, and so its speed.
+	IsForeign bool
+
+	// IsUnchecked is true for a foreign clock whose tokens were not observed, because the test has turned that off.
+	IsUnchecked bool
+
+	// Stretch is how much longer clock.Drifting makes TTL, which is the token's longest. At half speed, a TTL of 10 s
+	// has a Stretch of 10 s. It is negative for a fast clock.
+	TTL, Stretch time.Duration
+}
