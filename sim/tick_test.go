@@ -18,7 +18,7 @@ func TestOncePerTickInAnyScenario(t *testing.T) {
 	t.Parallel()
 	twice := 0
 	for seed := range uint64(500) {
-		v, err := sim.Test(sim.Generate(space.Schedules(), seed))
+		v, err := sim.Test(sim.Generate(sim.Space(space.Schedules()), seed))
 		if err != nil || len(v.Bugs()) > 0 {
 			t.Errorf("seed %d: %v %v", seed, v.Err(), err)
 		}

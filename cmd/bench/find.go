@@ -11,6 +11,8 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 
@@ -86,10 +88,10 @@ const giveUp = 2000
 // runsToFind searches sim.Service for a mistake, with the aimed runs first or without them.
 func runsToFind(t *testing.T, m mistake, aimed bool, seed uint64) (runs int) {
 	options := []sim.Option{simtest.InBubble(t), simtest.LockKeys(orderKey)}
-	j := judge.New(judge.Case{Test: t, Workload: m.work, Options: options})
+	j := judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(m.work)), Options: options})
 	defer j.Close()
 	counting := judge.Watch{BeforeRun: func(sim.Scenario) { runs++ }}
-	s := search.New(j.Watched(counting), sim.Service(), search.Config{})
+	s := search.New(j.Watched(counting), space.Space(sim.Service()), search.Config{})
 	found := aimed && s.Aim(func() bool { return true }) != nil
 	for n := uint64(0); !found && runs < giveUp; n++ {
 		found = s.Seed(seed<<32+n) != nil

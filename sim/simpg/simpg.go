@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"driftlock/sim"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/sql/attach"
 	"driftlock/sim/internal/service/sql/postgres"
 	"driftlock/sim/simtest"
@@ -76,7 +77,7 @@ func SQL(scripts ...string) func(dsn string) error {
 // It sees what is committed, takes no simulated time, meets no fault, and works while the host is down. A query that
 // writes, waits or has an error fails the test.
 func Query(p *sim.Process, host, sql string) [][]string {
-	return attach.Query("simpg", p, host, sql)
+	return attach.Query("simpg", (*world.Process)(p), host, sql)
 }
 
 // Available returns nil if this computer has what [Host] needs, and otherwise says what to install. Host fails the test

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/sim/internal/run/world"
+	"driftlock/sim"
 	"driftlock/sim/simredis"
 
 	"github.com/redis/go-redis/v9"
@@ -23,7 +23,7 @@ func TestBenchmarkStrings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			start, runs := time.Now(), 4000/rounds
 			for range runs {
-				run(t, plain(1), func(p *world.Process) {
+				run(t, plain(1), func(p *sim.Process) {
 					c, ctx := simredis.Client(p, "A"), p.Context()
 					for range rounds {
 						c.SetNX(ctx, "lock", "me", time.Second)

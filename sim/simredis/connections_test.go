@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/sim"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/bubble"
 	"driftlock/sim/internal/service/redis/resp"
@@ -26,13 +27,13 @@ const ms = time.Millisecond
 type wire struct {
 	net.Conn
 	t *testing.T
-	p *world.Process
+	p *sim.Process
 	r *bufio.Reader
 }
 
 // dial connects, sends commands and drops their replies.
-func dial(t *testing.T, p *world.Process, commands ...string) wire {
-	c, err := bubble.Dialer(p, "A")(p.Context(), "tcp", "")
+func dial(t *testing.T, p *sim.Process, commands ...string) wire {
+	c, err := bubble.Dialer((*world.Process)(p), "A")(p.Context(), "tcp", "")
 	if err != nil {
 		p.Fatalf("%v", err)
 	}
@@ -73,7 +74,7 @@ func (w wire) want(want string, at time.Duration) {
 }
 
 func TestClosedConnections(t *testing.T) {
-	run(t, plain(1), func(p *world.Process) {
+	run(t, plain(1), func(p *sim.Process) {
 		byClient, byServer := dial(t, p), dial(t, p, "quit")
 		byServer.want("EOF", 6*ms)
 		byClient.send("blpop l 0")
@@ -94,7 +95,7 @@ func TestBlockedCommands(t *testing.T) {
 	sc := plain(1)
 	sc.Nodes[0].Clock.Rate = halfAgain
 	sc.Faults = []scenario.Fault{{Kind: "failover", On: "A", At: 9 * second, By: 3 * second}}
-	run(t, sc, func(p *world.Process) {
+	run(t, sc, func(p *sim.Process) {
 		late, early, other := dial(t, p), dial(t, p), dial(t, p)
 		sleepUntil(p, time.Second)
 		early.send("blpop l 0\nping")
@@ -115,7 +116,7 @@ func TestBlockedCommands(t *testing.T) {
 
 func TestExpiryOfAStreamEndsTheWaitOfItsGroup(t *testing.T) {
 	const noGroup = "NOGROUP No such key '%s' or consumer group 'g' in XREADGROUP with GROUP option"
-	run(t, plain(1), func(p *world.Process) {
+	run(t, plain(1), func(p *sim.Process) {
 		admin, early, late, plainReader := dial(t, p), dial(t, p), dial(t, p), dial(t, p)
 		sleepUntil(p, time.Second)
 		admin.send("xgroup create s g $ mkstream\nxgroup create later g $ mkstream\npexpire s 2000")
@@ -160,7 +161,7 @@ func TestPushesTravelOverTheNetwork(t *testing.T) {
 			sc := plain(1)
 			sc.Clients = append(sc.Clients, scenario.Client{Name: "c2"})
 			c.edit(&sc)
-			run(t, sc, func(p *world.Process) {
+			run(t, sc, func(p *sim.Process) {
 				if p.Client() == "c1" {
 					dial(t, p, "subscribe c").want(c.want, c.at)
 					return
@@ -178,7 +179,7 @@ func TestPushesTravelOverTheNetwork(t *testing.T) {
 func TestExpiryAndEvictionAreChanges(t *testing.T) {
 	sc := plain(1)
 	sc.Faults = []scenario.Fault{{Kind: "evict", On: "A", At: 2 * second, Key: "h"}}
-	run(t, sc, func(p *world.Process) {
+	run(t, sc, func(p *sim.Process) {
 		dial(t, p, "set k v px 1000", "set l v px 1000", "hset h a 1")
 		watchers := []wire{dial(t, p, "watch l", "multi"), dial(t, p, "watch h", "multi")}
 		tracker := dial(t, p, "hello 3", "client tracking on optin",
@@ -196,7 +197,7 @@ func TestExpiryAndEvictionAreChanges(t *testing.T) {
 }
 
 func TestHistoryHasGapsAndNoPasswords(t *testing.T) {
-	h := run(t, plain(1), func(p *world.Process) {
+	h := run(t, plain(1), func(p *sim.Process) {
 		dial(t, p, "AUTH secret", "auth me secret", "hello 3 auth me secret", "hello auth secret",
 			"config set requirepass secret", "acl setuser me >secret", "migrate machine 1 k 0 1 auth2 me secret")
 	})
@@ -226,7 +227,7 @@ func (c counter) Serve(k *bubble.Keys, b []byte) []byte {
 func TestWrappedProtocol(t *testing.T) {
 	messages := 0
 	wrapped := bubble.In(t, func() bubble.Protocol { return counter{simredis.New(), &messages} })
-	_, err := world.Run(plain(1), wrapped, world.Do(func(p *world.Process) {
+	_, err := world.Run(plain(1), wrapped, sim.Do(func(p *sim.Process) {
 		subscriber := dial(t, p, "subscribe c")
 		dial(t, p, "publish c m")
 		subscriber.want("[message c m]", 8*ms)

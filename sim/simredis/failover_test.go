@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -29,7 +29,7 @@ func TestAimedFailoverLosesItsWrite(t *testing.T) {
 		sc := plain(1)
 		sc.Faults = row.faults
 		sc.Aimed = []scenario.Aimed{{Kind: fault.FailoverAfter, On: "c1", Call: "INCR", Key: "b", For: row.after}}
-		run(t, sc, func(p *world.Process) {
+		run(t, sc, func(p *sim.Process) {
 			c, ctx := simredis.Client(p, "A"), p.Context()
 			c.Incr(ctx, "a")
 			p.Sleep(time.Second)

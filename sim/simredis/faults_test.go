@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/sim"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/node"
@@ -23,10 +24,10 @@ const second = clock.Duration(time.Second)
 type user struct {
 	client *redis.Client
 	t      *testing.T
-	p      *world.Process
+	p      *sim.Process
 }
 
-func newUser(t *testing.T, p *world.Process) user { return user{simredis.Client(p, "A"), t, p} }
+func newUser(t *testing.T, p *sim.Process) user { return user{simredis.Client(p, "A"), t, p} }
 
 func (u user) do(command string) string {
 	var args []any
@@ -47,7 +48,7 @@ func (u user) want(command, want string) {
 	}
 }
 
-func sleepUntil(p *world.Process, at time.Duration) { time.Sleep(at - p.TrueTime()) }
+func sleepUntil(p *sim.Process, at time.Duration) { time.Sleep(at - p.TrueTime()) }
 
 // types has, for each type, the commands that add an item to the key k and that count the items.
 var types = []struct{ add, count string }{
@@ -84,7 +85,7 @@ func TestFaultsStrikeEveryType(t *testing.T) {
 			c.fault.On, c.fault.At = "A", 3*second
 			sc.Faults, sc.Nodes[0].Persistence = []scenario.Fault{c.fault}, c.persistence
 			for db, kind := range types {
-				run(t, sc, func(p *world.Process) {
+				run(t, sc, func(p *sim.Process) {
 					o := simredis.Options(p, "A")
 					o.DB = db
 					u := user{redis.NewClient(o), t, p}
@@ -112,7 +113,7 @@ func TestFailoverRestoresWhatWasReplaced(t *testing.T) {
 		{Kind: "failover", On: "A", At: 3 * second, By: 2 * second},
 		{Kind: "evict", On: "A", At: 4 * second, Key: "*"},
 	}
-	run(t, sc, func(p *world.Process) {
+	run(t, sc, func(p *sim.Process) {
 		u := newUser(t, p)
 		u.do("sadd k a b c d e f g h")
 		u.do("srandmember k 3")
@@ -128,7 +129,7 @@ func TestFailoverRestoresWhatWasReplaced(t *testing.T) {
 }
 
 func TestLastMillisecond(t *testing.T) {
-	run(t, plain(1), func(p *world.Process) {
+	run(t, plain(1), func(p *sim.Process) {
 		u := newUser(t, p)
 		for _, set := range []string{"set k 1 px 2", "set k 1 nx px 2"} { // a round trip takes 2 ms
 			for _, c := range [][2]string{{"incr k", "2"}, {"append k x", "2"}, {"set k 2 keepttl get", "1"}} {
@@ -143,7 +144,7 @@ func TestLastMillisecond(t *testing.T) {
 func TestFieldsExpire(t *testing.T) {
 	sc := plain(1)
 	sc.Nodes[0].Clock.Rate = halfAgain
-	run(t, sc, func(p *world.Process) {
+	run(t, sc, func(p *sim.Process) {
 		u := newUser(t, p)
 		u.do("hset k a 1 b 2")
 		u.do("hpexpire k 1400 fields 1 a")
@@ -156,7 +157,7 @@ func TestFieldsExpire(t *testing.T) {
 }
 
 func TestOneKeyspaceWithTheLockOfTheProcess(t *testing.T) {
-	run(t, plain(1), func(p *world.Process) {
+	run(t, plain(1), func(p *sim.Process) {
 		u := newUser(t, p)
 		if _, err := p.Lock().Acquire(p.Context(), "k", time.Second); err != nil {
 			t.Error(err)
@@ -169,7 +170,7 @@ func TestOneKeyspaceWithTheLockOfTheProcess(t *testing.T) {
 }
 
 func TestScanWhileDeleting(t *testing.T) {
-	run(t, plain(1), func(p *world.Process) {
+	run(t, plain(1), func(p *sim.Process) {
 		u := newUser(t, p)
 		for i := range 25 {
 			u.do(fmt.Sprintf("sadd k%d a", i))
@@ -187,7 +188,7 @@ func TestSeedDecidesRandomReplies(t *testing.T) {
 	replies := func(seed uint64) (list []string) {
 		sc := plain(1)
 		sc.Seed = seed
-		run(t, sc, func(p *world.Process) {
+		run(t, sc, func(p *sim.Process) {
 			u := newUser(t, p)
 			for i := range 12 {
 				for _, add := range adds {
@@ -214,7 +215,7 @@ func TestSeedDecidesRandomReplies(t *testing.T) {
 }
 
 func TestCommandsWithoutExactCounterpart(t *testing.T) {
-	run(t, plain(1), func(p *world.Process) {
+	run(t, plain(1), func(p *sim.Process) {
 		u := newUser(t, p)
 		u.do("geoadd g 0 0 near 0 1 far")
 		u.want("geosearch g fromlonlat 0 0.1 byradius 50 km", "[near]")
@@ -238,7 +239,7 @@ func TestCommandsWithoutExactCounterpart(t *testing.T) {
 }
 
 func TestVerdictFollowsALockInAHash(t *testing.T) {
-	h, err := world.Run(plain(1), simtest.InBubble(t), simtest.LockKeys("k"), world.Do(func(p *world.Process) {
+	h, err := world.Run(plain(1), simtest.InBubble(t), simtest.LockKeys("k"), sim.Do(func(p *sim.Process) {
 		u := newUser(t, p)
 		for range 2 {
 			u.do("hincrby k me 1")
@@ -277,7 +278,7 @@ func TestWhatAStepBackBringsBack(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			sc := plain(1)
 			sc.Faults = append(c.faults, scenario.Fault{Kind: "step", On: "A", At: 5 * second, By: -20 * second})
-			run(t, sc, func(p *world.Process) {
+			run(t, sc, func(p *sim.Process) {
 				u := newUser(t, p)
 				u.do("set short v ex 2")
 				u.do("set long v ex 60")
@@ -301,7 +302,7 @@ func TestStepAheadSparesLaterKeys(t *testing.T) {
 		{Kind: "step", On: "A", At: second, By: second},
 		{Kind: "step", On: "A", At: 6 * second, By: -20 * second},
 	}
-	run(t, sc, func(p *world.Process) {
+	run(t, sc, func(p *sim.Process) {
 		u := newUser(t, p)
 		set := func(name string) {
 			u.do("set " + name + " v ex 3")

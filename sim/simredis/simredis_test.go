@@ -12,6 +12,7 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
+	"driftlock/sim"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/search"
@@ -39,9 +40,9 @@ func plain(nodes int) scenario.Scenario {
 	return sc
 }
 
-func run(t *testing.T, sc scenario.Scenario, w world.Workload) *history.History {
+func run(t *testing.T, sc scenario.Scenario, w sim.Workload) *history.History {
 	t.Helper()
-	h, err := world.Run(sc, simtest.InBubble(t), world.Do(w))
+	h, err := world.Run(sc, simtest.InBubble(t), sim.Do(w))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +94,7 @@ func answers(ctx context.Context, c *redis.Client) (list []string) {
 // TestCommands checks the answers of a simulated node. It ignores what follows a colon, because
 // Redis compiles scripts with another version of Lua.
 func TestCommands(t *testing.T) {
-	run(t, plain(1), func(p *world.Process) {
+	run(t, plain(1), func(p *sim.Process) {
 		c := simredis.Client(p, "A")
 		defer c.Close()
 		compare(t, answers(p.Context(), c))
@@ -125,7 +126,7 @@ func compare(t *testing.T, got []string) {
 // TestLockOverGoRedis runs the lock with its real transport and go-redis, on simulated servers.
 func TestLockOverGoRedis(t *testing.T) {
 	testkit.Thorough(t)
-	work := func(p *world.Process) {
+	work := func(p *sim.Process) {
 		var nodes []redlock.Node
 		for _, c := range simredis.Clients(p) {
 			defer c.Close()
@@ -150,7 +151,7 @@ func TestLockOverGoRedis(t *testing.T) {
 			}
 		}
 	}
-	r, again := search.NewRunner(simtest.InBubble(t), world.Do(work)), search.NewRunner(simtest.InBubble(t), world.Do(work))
+	r, again := search.NewRunner(simtest.InBubble(t), sim.Do(work)), search.NewRunner(simtest.InBubble(t), sim.Do(work))
 	defer r.Close()
 	defer again.Close()
 	leases := 0
@@ -181,10 +182,10 @@ func TestConnections(t *testing.T) {
 	sc.Faults = []scenario.Fault{{Kind: "crash", On: "A", At: clock.Duration(time.Second), For: clock.Duration(time.Second), Refuse: true}}
 	sc.Network.Rules = []network.Rule{{From: "A", To: "c1", Nth: 2, Drop: true}}
 	var log []string
-	record := func(p *world.Process, begin time.Time, what string, err error) {
+	record := func(p *sim.Process, begin time.Time, what string, err error) {
 		log = append(log, fmt.Sprint(what, " after ", time.Since(begin), ": ", err))
 	}
-	run(t, sc, func(p *world.Process) {
+	run(t, sc, func(p *sim.Process) {
 		once := simredis.Options(p, "A")
 		once.MaxRetries, once.ReadTimeout = -1, 300*time.Millisecond
 		// Versions of go-redis differ in how they back off.
@@ -217,7 +218,7 @@ func TestConnections(t *testing.T) {
 func TestLateCopy(t *testing.T) {
 	sc := plain(1)
 	sc.Network.Rules = []network.Rule{{From: "c1", To: "A", Nth: 1, Late: clock.Duration(time.Second)}}
-	h := run(t, sc, func(p *world.Process) {
+	h := run(t, sc, func(p *sim.Process) {
 		o := simredis.Options(p, "A")
 		o.MaxRetries, o.ReadTimeout = -1, 300*time.Millisecond
 		c := redis.NewClient(o)

@@ -11,6 +11,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 )
@@ -32,7 +33,7 @@ func TestScenariosFitTheCode(t *testing.T) {
 	})
 	for seed := range uint64(scenarioCount(100, 300)) {
 		if seed%10 == 0 { // as at the beginning of a test
-			c = search.New(j, sim.Tame(), search.Config{})
+			c = search.New(j, space.Space(sim.Tame()), search.Config{})
 		}
 		if f := c.Seed(seed); f != nil {
 			t.Fatalf("seed %d: %s", seed, report.Of(f, "here", nil))

@@ -13,11 +13,11 @@ import (
 // With unchanged choices, a drawing gives the scenario that rapid has drawn.
 func TestRedrawingChangesNothing(t *testing.T) {
 	t.Parallel()
-	for _, sp := range append(space.Spaces(), sim.Service(), sim.Service().With("partition")) {
+	for _, sp := range append(space.Spaces(), space.Space(sim.Service()), space.Space(sim.Service().With("partition"))) {
 		t.Run(sp.Name(), func(t *testing.T) {
 			defer forgetDrawings(t.Name())
 			rapid.Check(t, func(rt *rapid.T) {
-				sc := Scenarios(sp).Draw(rt, "scenario")
+				sc := Scenarios(sim.Space(sp)).Draw(rt, "scenario")
 				o := originOf(t.Name(), sc, edits{})
 				if again := o.redrawn(o.drawing).AppendJSON(nil); !bytes.Equal(again, sc.AppendJSON(nil)) {
 					rt.Fatalf("drawn again, it is\n%s", again)

@@ -28,7 +28,7 @@ import (
 //
 // It needs full simulation: import [driftlock/sim/simtest/full].
 func Host(name string, program sim.Workload) sim.Option {
-	return world.DoAsHost(name, program)
+	return world.DoAsHost(name, world.WorkloadOf(sim.Do(program)))
 }
 
 // HTTPHost adds a machine that serves HTTP, such as a fake of a service that your code calls. In this test, the

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 
 	"driftlock/sim"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/bubble"
 )
 
@@ -37,6 +38,6 @@ func LogHandler(p *sim.Process, options *slog.HandlerOptions) slog.Handler {
 type traceWriter struct{ p *sim.Process }
 
 func (w traceWriter) Write(line []byte) (int, error) {
-	bubble.Log(w.p, string(line))
+	bubble.Log((*world.Process)(w.p), string(line))
 	return len(line), nil
 }

@@ -9,6 +9,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/space"
 )
 
 // TestOwnFrames: a printed stack contains only the code of the workload, from where it
@@ -43,7 +44,7 @@ func TestPanicsAreNotMixedUp(t *testing.T) {
 		}
 	})
 	sc := sim.Generate(sim.Drift(0).Nodes(6, 6).Clients(3, 3), 1)
-	small, _ := diagnosis.New(x).ShrinkWithin(t.Context(), sim.Space{}, x.Try(sc))
+	small, _ := diagnosis.New(x).ShrinkWithin(t.Context(), space.Space(sim.Space{}), x.Try(sc))
 	if len(small.Nodes) != 6 || len(small.Clients) != 1 {
 		t.Errorf("%s left", small.Size())
 	}

@@ -40,8 +40,8 @@ func probe(p *sim.Process, names []string, actions map[string]func()) {
 			}
 			var step *inputs.Step
 			scheduler.Aside(func() {
-				step = config.RunOf(p).Inputs().Probe(p, name, round+1)
-				bubble.Log(p, "probe "+name)
+				step = config.RunOf(p).Inputs().Probe((*world.Process)(p), name, round+1)
+				bubble.Log((*world.Process)(p), "probe "+name)
 			})
 			runStep(p, step, actions[name])
 		}

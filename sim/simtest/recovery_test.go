@@ -190,7 +190,7 @@ func TestShrinkingStaysInside(t *testing.T) {
 	fails := func(p *sim.Process) { p.Eventually("x", func() error { return errors.New("never") }) }
 	for seed := range uint64(scenarioCount(8, 200)) {
 		j := newJudge(t, fails)
-		o := j.Try(space.Generate(sp, seed))
+		o := j.Try(space.Generate(space.Space(sp), seed))
 		isShrunk := false
 		staysInside := func(sc scenario.Scenario) {
 			isShrunk = isShrunk || sc.Service.Recovery > seconds(7) // later runs look for a setter that prevents the failure
@@ -206,7 +206,7 @@ func TestShrinkingStaysInside(t *testing.T) {
 			}
 		}
 		j = j.Watched(judge.Watch{BeforeRun: staysInside})
-		if small, _ := diagnosis.New(j).ShrinkWithin(t.Context(), sp, o); len(small.Faults) > 0 {
+		if small, _ := diagnosis.New(j).ShrinkWithin(t.Context(), space.Space(sp), o); len(small.Faults) > 0 {
 			t.Errorf("seed %d: faults are left:\n%s", seed, small.GoString())
 		}
 	}

@@ -91,14 +91,14 @@ func Repeat(p *sim.Process, actions map[string]func()) {
 		misuse(p, "simtest.Repeat needs an action with a name")
 	}
 	var steps []*inputs.Step
-	scheduler.Aside(func() { steps = config.RunOf(p).Inputs().Sequence(p, names) })
+	scheduler.Aside(func() { steps = config.RunOf(p).Inputs().Sequence((*world.Process)(p), names) })
 	awaitService(p)
 	checkInvariant(p, nil, actions[""])
 	for _, step := range steps {
 		if !awaitStep(p, step) {
 			break
 		}
-		scheduler.Aside(func() { bubble.Log(p, "action "+step.Name) })
+		scheduler.Aside(func() { bubble.Log((*world.Process)(p), "action "+step.Name) })
 		runStep(p, step, actions[step.Name])
 		checkInvariant(p, step, actions[""])
 	}
@@ -158,7 +158,7 @@ func checkInvariant(p *sim.Process, after *inputs.Step, check func()) {
 		return
 	}
 	var step *inputs.Step
-	scheduler.Aside(func() { step = config.RunOf(p).Inputs().Check(p, after) })
+	scheduler.Aside(func() { step = config.RunOf(p).Inputs().Check((*world.Process)(p), after) })
 	runStep(p, step, check)
 }
 

@@ -19,6 +19,7 @@ import (
 	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 )
 
@@ -94,7 +95,7 @@ func searchedBriefly(t *testing.T, w sim.Workload, n int, opts ...sim.Option) (*
 }
 
 func searchedUpTo(t *testing.T, sp sim.Space, w sim.Workload, aimed, n int, opts ...sim.Option) (*search.Search, *outcome.Outcome) {
-	s := search.New(newJudge(t, w, opts...), sp, search.Config{})
+	s := search.New(newJudge(t, w, opts...), space.Space(sp), search.Config{})
 	if f := s.Aim(func() bool { return s.Coverage.Aimed < aimed }); f != nil {
 		return s, f
 	}

@@ -16,6 +16,7 @@ import (
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/progress"
 	"driftlock/sim/internal/run/world"
+	engine "driftlock/sim/internal/space"
 	"driftlock/sim/internal/sweep"
 	"driftlock/sim/tune/grid"
 )
@@ -118,7 +119,7 @@ func (e Experiment) Margins(ctx context.Context, space sim.Space) (*grid.Grid, e
 	defer cancel()
 	s.Progress = progress.Start("measuring", progress.ToStderr("tune"))
 	defer s.Progress.Stop()
-	g, err := s.Margins(ctx, space)
+	g, err := s.Margins(ctx, engine.Space(space))
 	showIfCut(g, err)
 	if err != nil {
 		err = fmt.Errorf("tune: %w", err)
@@ -159,7 +160,7 @@ func (e Experiment) sweep() (*sweep.Sweep, error) {
 			"leave out simtest.MinMargin and simtest.Accept")
 	}
 	if e.Workload != nil {
-		s.Workload = func(p *sim.Process, values sweep.Setting) { e.Workload(p, Setting{values}) }
+		s.Workload = func(p *world.Process, values sweep.Setting) { e.Workload((*sim.Process)(p), Setting{values}) }
 	}
 	if e.Edit != nil {
 		s.Edit = func(sc *sim.Scenario, values sweep.Setting) { e.Edit(sc, Setting{values}) }

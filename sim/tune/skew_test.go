@@ -124,7 +124,7 @@ func TestSettingOutsideOfExperiment(t *testing.T) {
 			t.Errorf("got the panic %s", got)
 		}
 	}()
-	sim.Run(space.Generate(sim.Service(), 1), sim.Do(func(p *sim.Process) { tune.SettingOf(p) }))
+	sim.Run(space.Generate(space.Space(sim.Service()), 1), sim.Do(func(p *sim.Process) { tune.SettingOf(p) }))
 }
 
 func TestSweepSaysIfSkewReachesNoCode(t *testing.T) {

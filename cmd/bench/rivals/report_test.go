@@ -6,6 +6,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/base/catalog"
 	"driftlock/sim/internal/search"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
@@ -342,7 +343,7 @@ func keep(t *testing.T, sp sim.Space, c contender, sc sim.Scenario, i sim.Invari
 	if recorded.Rewriting() {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		small, err := search.Shrink(ctx, sim.Space{}, sc, i, simtest.InBubble(t), c.opt)
+		small, err := search.Shrink(ctx, space.Space(sim.Space{}), sc, i, simtest.InBubble(t), c.opt)
 		if err != nil {
 			t.Logf("%s: %v", name, err)
 			small = sc

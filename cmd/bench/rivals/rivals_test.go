@@ -4,7 +4,6 @@ import (
 	"context"
 	"driftlock/sim"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/node"
 	"driftlock/sim/simtest"
@@ -30,10 +29,10 @@ func TestMain(m *testing.M) {
 
 // The rivals, with all settings as their documentation recommends.
 var (
-	redsyncWaits  = world.LockedBy(Redsync())
-	redsyncReturn = world.LockedBy(Redsync(redsync.WithFailFast(true)))
-	redsyncTries1 = world.LockedBy(Redsync(redsync.WithTries(1)))
-	redislockOne  = world.LockedBy(Redislock)
+	redsyncWaits  = sim.LockedBy(Redsync())
+	redsyncReturn = sim.LockedBy(Redsync(redsync.WithFailFast(true)))
+	redsyncTries1 = sim.LockedBy(Redsync(redsync.WithTries(1)))
+	redislockOne  = sim.LockedBy(Redislock)
 )
 
 // extends is a workload of TestBehaviours, in which c1 extends its lock by half a millisecond.

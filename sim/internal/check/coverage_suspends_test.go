@@ -9,6 +9,7 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 )
@@ -97,7 +98,7 @@ func TestExcusedSuspendIsNamedOnlyIfItIsUnchecked(t *testing.T) {
 				t.Fatalf("want an excused overlap, got the failure %v", o.Failure)
 			}
 			test := j.Test()
-			test.DrawnFrom = new(c.space.Settings())
+			test.DrawnFrom = new(space.Space(c.space).Settings())
 			var covered coverage.Coverage
 			covered.Add(test, o)
 			says(t, covered.Warnings().String(), prose.If(!c.isNamed, "!")+excusedSuspend)

@@ -13,7 +13,6 @@ import (
 	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/explain"
-	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -33,11 +32,11 @@ func (l shortMarks) TryAcquire(ctx context.Context, key string, ttl time.Duratio
 // With Accept, each smaller scenario goes through the judge, and not through search.Shrink.
 func TestShrinkingUnderAcceptKeepsABug(t *testing.T) {
 	t.Parallel()
-	buggy := world.LockedBy(func(p *sim.Process) redlock.Locker { return shortMarks{p.Lock()} })
+	buggy := sim.LockedBy(func(p *sim.Process) redlock.Locker { return shortMarks{p.Lock()} })
 	j := newJudge(t, nil, buggy, simtest.Accept("starvation"))
 	shrunk := 0
 	for seed := uint64(1); seed < 1000 && shrunk < 6; seed++ {
-		o := j.Try(sim.Generate(space.Schedules(), seed))
+		o := j.Try(sim.Generate(sim.Space(space.Schedules()), seed))
 		if o.Violation == nil || o.Blamed.IsExcused(*o.Violation) {
 			continue
 		}
@@ -94,7 +93,7 @@ func TestFailingSpinIsShrunkWithFewPolls(t *testing.T) {
 	inFull, runs := polls, 0
 	j = watched(j, func(sim.Scenario) { runs++ })
 	d := diagnosis.New(j).Diagnose(o, func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
-		return d.ShrinkWithin(t.Context(), sim.Space{}, o)
+		return d.ShrinkWithin(t.Context(), space.Space(sim.Space{}), o)
 	})
 	if d.Failure != outcome.Spins || len(d.Scenario.Faults) > 0 || runs < 5 || polls > 2*inFull+runs*inFull/50 {
 		t.Errorf("%d polls in %d runs, of which the first took %d:\n%s", polls, runs, inFull, report.Of(d.Outcome, "here", d.Why))

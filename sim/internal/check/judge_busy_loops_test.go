@@ -9,6 +9,7 @@ import (
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 )
@@ -71,7 +72,7 @@ func TestKnownSpinIsNotCountedOutAgain(t *testing.T) {
 		for polls = 0; time.Now().Before(due); {
 			polls++
 		}
-	})), sim.Service(), search.Config{})
+	})), space.Space(sim.Service()), search.Config{})
 
 	if o := s.Calm(); o.Failed() || polls == 0 || polls > 100_000 {
 		t.Errorf("%d polls, and the failure %v", polls, o.Failure)

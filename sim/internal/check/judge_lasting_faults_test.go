@@ -12,6 +12,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 
@@ -176,7 +177,7 @@ func TestPassRepeatsAScenario(t *testing.T) {
 		false: func() time.Duration { return time.Second },
 		true:  func() time.Duration { return time.Duration(runs.Add(1)) },
 	} {
-		s := search.New(newJudge(t, func(p *sim.Process) { p.Sleep(sleep()) }), inMemory(), search.Config{})
+		s := search.New(newJudge(t, func(p *sim.Process) { p.Sleep(sleep()) }), space.Space(inMemory()), search.Config{})
 		if o := s.Seed(1); o != nil {
 			t.Fatal(report.Of(o, "", nil))
 		}

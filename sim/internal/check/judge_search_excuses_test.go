@@ -10,6 +10,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/run/rules"
+	engine "driftlock/sim/internal/space"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 	"driftlock/testdata/racy"
@@ -119,7 +120,7 @@ func passedSearch(
 	t *testing.T, strictness rules.Strictness, sp sim.Space, w sim.Workload, options ...sim.Option,
 ) *search.Search {
 	t.Helper()
-	s := search.New(newJudgeUnder(t, strictness, w, options...), sp, search.Config{})
+	s := search.New(newJudgeUnder(t, strictness, w, options...), engine.Space(sp), search.Config{})
 	finish(t, s, 0).passes(t)
 	return s
 }

@@ -17,6 +17,7 @@ import (
 	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
@@ -118,7 +119,7 @@ func TestCausePrefersAStep(t *testing.T) {
 		}
 	}))
 	o := j.Try(service(scenario.Fault{Kind: fault.Freeze, On: "c1", At: second, For: 15 * second}))
-	if _, why := diagnosis.New(j).ShrinkWithin(t.Context(), sim.Service(), o); !strings.Contains(why.Cause(), "went back") {
+	if _, why := diagnosis.New(j).ShrinkWithin(t.Context(), space.Space(sim.Service()), o); !strings.Contains(why.Cause(), "went back") {
 		t.Errorf("the cause is %q", why.Cause())
 	}
 }

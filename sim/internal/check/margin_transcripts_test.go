@@ -12,6 +12,7 @@ import (
 	"driftlock/internal/testkit/recorded"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/space"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -96,7 +97,7 @@ func TestTranscripts(t *testing.T) {
 
 func transcriptOf(t *testing.T, code sim.Workload) string {
 	var transcript strings.Builder
-	s := search.New(newJudge(t, code), sim.Service(), search.Config{Transcript: &transcript})
+	s := search.New(newJudge(t, code), space.Space(sim.Service()), search.Config{Transcript: &transcript})
 	if _, err := s.Margins(func() bool { return true }); err != nil {
 		t.Fatal(err)
 	}

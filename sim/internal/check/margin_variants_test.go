@@ -13,6 +13,7 @@ import (
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 )
@@ -29,7 +30,7 @@ func numberedJobs(count int, do func(p *sim.Process, n int, name string)) sim.Wo
 
 // measured returns a search that has only measured margins.
 func measured(t *testing.T, w sim.Workload) *search.Search {
-	s := search.New(newJudge(t, w), sim.Service(), search.Config{})
+	s := search.New(newJudge(t, w), space.Space(sim.Service()), search.Config{})
 	if o := s.Measure(func() bool { return true }); o != nil {
 		t.Fatal(report.Of(o, "here", nil))
 	}
@@ -43,7 +44,7 @@ func TestFifthNameIsMeasured(t *testing.T) {
 		allowance := map[bool]time.Duration{false: time.Second, true: 250 * time.Millisecond}[n == 5]
 		holdFor(p, name, leaseTTL, leaseTTL-allowance)
 	})
-	s := search.New(newJudge(t, jobs, simtest.MinMargin(time.Second/2)), sim.Service(), search.Config{})
+	s := search.New(newJudge(t, jobs, simtest.MinMargin(time.Second/2)), space.Space(sim.Service()), search.Config{})
 	if o := s.Aim(s.OwesMargin); o != nil {
 		t.Fatal(report.Of(o, "here", nil))
 	}

@@ -22,6 +22,7 @@ import (
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/model"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -79,7 +80,7 @@ func readsAndWrites(staleFor time.Duration) []sim.Option {
 // scripted makes the first written races of a search.
 func scripted(t *testing.T, sp sim.Space, w sim.Workload, options ...sim.Option) (*search.Search, *outcome.Outcome) {
 	j := newJudge(t, w, options...)
-	s := search.New(j, sp.Hosts(j.Config().Hosts...), search.Config{IsShort: true, Seed: 1})
+	s := search.New(j, space.Space(sp.Hosts(j.Config().Hosts...)), search.Config{IsShort: true, Seed: 1})
 	return s, s.Aim(func() bool { return s.Coverage.Aimed < 10 || s.HasOwnSize() })
 }
 
@@ -132,7 +133,7 @@ func TestUsersWaitForTheStart(t *testing.T) {
 			struck = append(struck, sc.Aimed[0].Call)
 		}
 	})
-	s := search.New(j, durable().Hosts(j.Config().Hosts...), search.Config{})
+	s := search.New(j, space.Space(durable().Hosts(j.Config().Hosts...)), search.Config{})
 	s.Aim(func() bool { return s.Coverage.Aimed < 52 }) // up to 32 steps of the clock come first
 	if !slices.Contains(struck, "GET") || slices.Contains(struck, "EXISTS") {
 		t.Errorf("the first faults have struck %v", struck)
@@ -204,7 +205,7 @@ func TestEachKindOfActionGetsItsConflicts(t *testing.T) {
 			struck[sc.Aimed[0].Key] = true
 		}
 	})
-	s := search.New(j, durable(), search.Config{IsShort: true, Seed: 1})
+	s := search.New(j, space.Space(durable()), search.Config{IsShort: true, Seed: 1})
 	s.Aim(func() bool { return s.Coverage.Aimed < 10 || s.HasOwnSize() })
 	if len(struck) != kinds {
 		t.Errorf("%d of %d actions were held up in a conflict", len(struck), kinds)

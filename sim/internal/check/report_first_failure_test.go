@@ -11,6 +11,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 )
@@ -35,7 +36,7 @@ func TestSlowIsNotNever(t *testing.T) {
 
 	limited := check(t, brief, 0, slow)
 	limited.fails(t, "^no-recovery", `Prevent: at least Recovery\(32\*time.Minute\)`)
-	if s := search.New(newJudge(t, slow), sim.Service(), search.Config{}); !s.Judge().Rule(limited.small, judge.AsItIs).Final.Failed() {
+	if s := search.New(newJudge(t, slow), space.Space(sim.Service()), search.Config{}); !s.Judge().Rule(limited.small, judge.AsItIs).Final.Failed() {
 		t.Error("a saved scenario has got a longer calm time")
 	}
 }

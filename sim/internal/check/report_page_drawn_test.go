@@ -10,6 +10,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/text/page"
 	"driftlock/sim/internal/text/timeline"
@@ -37,10 +38,10 @@ func TestSequenceHasEachRequestOfADrawnRun(t *testing.T) {
 			p.Sleep(3 * time.Second)
 		}
 	}
-	j := judge.New(judge.Case{Test: t, Workload: work, Options: []sim.Option{counter, simtest.InBubble(t)}})
+	j := judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(work)), Options: []sim.Option{counter, simtest.InBubble(t)}})
 	defer j.Close()
 	for seed := range uint64(60) {
-		o := j.Inspect(space.Generate(sim.Service().Hosts("api"), seed))
+		o := j.Inspect(space.Generate(space.Space(sim.Service().Hosts("api")), seed))
 		requests := timeline.Of(o.History, nil).Requests
 		for _, r := range requests {
 			inOrder := r.At <= r.Effect().At && (!r.Returned.Happened() || r.Effect().Step <= r.Returned.Step)

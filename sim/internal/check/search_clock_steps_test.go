@@ -11,6 +11,7 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 
@@ -84,7 +85,7 @@ func isTimeout(d time.Duration) bool  { return d > 20*time.Second }
 func aimClockSteps(t *testing.T, sp sim.Space, w sim.Workload) *outcome.Outcome {
 	isOver := false
 	j := watched(newJudge(t, w), func(sc sim.Scenario) { isOver = isOver || len(sc.Aimed) > 0 })
-	return search.New(j, sp, search.Config{}).Aim(func() bool { return !isOver })
+	return search.New(j, space.Space(sp), search.Config{}).Aim(func() bool { return !isOver })
 }
 
 func TestStepsBothWaysDuringEachKindOfWait(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 )
@@ -103,7 +104,7 @@ func TestDrillsAreFewAndInsideTheSpace(t *testing.T) {
 				outages, deploys = outages+len(sc.Network.Cuts), deploys+min(len(sc.Faults), 1)
 			}
 		})
-		o := search.New(j, c.sp.Hosts(j.Config().Hosts...), search.Config{}).Aim(func() bool { return !isOver })
+		o := search.New(j, space.Space(c.sp.Hosts(j.Config().Hosts...)), search.Config{}).Aim(func() bool { return !isOver })
 		if o != nil || outages != c.outages || deploys != c.deploys {
 			t.Errorf("%s: %d outages and %d deploys, want %d and %d; failed: %t", name, outages, deploys, c.outages, c.deploys, o != nil)
 		}
@@ -125,7 +126,7 @@ func TestCheapFaultsComeFirst(t *testing.T) {
 			order = append(order, "step")
 		}
 	})
-	search.New(j, durable(), search.Config{}).Aim(func() bool { return !slices.Contains(order, fault.CrashAfter) })
+	search.New(j, space.Space(durable()), search.Config{}).Aim(func() bool { return !slices.Contains(order, fault.CrashAfter) })
 	if got, want := slices.Compact(order), []string{"silence", "step", "drill", "outage", "crash-after"}; !slices.Equal(got, want) {
 		t.Errorf("the order is %v, want %v", got, want)
 	}
@@ -155,7 +156,7 @@ func TestLeaderMustWorkAgain(t *testing.T) {
 // briefOf returns the short summary of the first runs of a search that passes.
 func briefOf(t *testing.T, runs int, sp sim.Space, w sim.Workload, options ...sim.Option) result {
 	j := newJudgeUnder(t, rules.StrictAll, w, options...)
-	s := search.New(j, sp.Hosts(j.Config().Hosts...), search.Config{})
+	s := search.New(j, space.Space(sp.Hosts(j.Config().Hosts...)), search.Config{})
 	o := s.Aim(func() bool { return s.Coverage.Aimed < runs })
 	return result{failed: o != nil, text: s.Coverage.Brief("test")}
 }

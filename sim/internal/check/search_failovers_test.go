@@ -13,6 +13,7 @@ import (
 	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simredis"
 
 	"github.com/redis/go-redis/v9"
@@ -64,7 +65,7 @@ func TestFailoverIsAimedAtEachWrite(t *testing.T) {
 		c.XGroupCreate(ctx, "jobs", "workers", "0")
 	}
 	struck := func(sp sim.Space) (commands string) {
-		s := search.New(newJudge(t, work), sp, search.Config{})
+		s := search.New(newJudge(t, work), space.Space(sp), search.Config{})
 		if o := s.Aim(func() bool { return true }); o != nil {
 			t.Fatal(report.Of(o, "here", nil))
 		}

@@ -10,6 +10,7 @@ import (
 	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
@@ -40,7 +41,7 @@ func (w *wholeSearch) Stops() bool { return w.foundIn != "" }
 func searchWhole(t *testing.T, work sim.Workload, shard job.Shard, isShort bool, options ...sim.Option) *wholeSearch {
 	w := new(wholeSearch)
 	j := watched(newJudge(t, work, options...), func(sim.Scenario) { w.runs++ })
-	w.Search = search.New(j, sim.Service(), search.Config{Shard: shard, Seed: 1})
+	w.Search = search.New(j, space.Space(sim.Service()), search.Config{Shard: shard, Seed: 1})
 	if err := w.Run(search.NewBudget(search.Wish{Count: 24, HasCount: true, IsShort: isShort}), w); err != nil {
 		t.Fatal(err)
 	}

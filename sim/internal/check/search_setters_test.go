@@ -11,6 +11,7 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/run/machine"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 
 	"pgregory.net/rapid"
@@ -105,7 +106,7 @@ func TestAimedScenariosKeepTheSetters(t *testing.T) {
 				}
 			}
 		})
-		s := search.New(j, sp, search.Config{})
+		s := search.New(j, space.Space(sp), search.Config{})
 		if o := s.Aim(func() bool { return true }); o != nil || s.Coverage.Aimed < 5 {
 			t.Fatalf("space %d: %d runs, and the failure %v", seed, s.Coverage.Aimed, o)
 		}

@@ -14,6 +14,7 @@ import (
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/space"
 )
 
 // loopingWorker makes so many calls that a short search ends before it has aimed a fault at each.
@@ -30,7 +31,7 @@ func loopingWorker(p *sim.Process) {
 // searchShortly makes the search of "go test -short", which must pass.
 func searchShortly(t *testing.T, shard job.Shard, options ...sim.Option) *search.Search {
 	config := search.Config{Shard: shard, Seed: 1, IsShort: true}
-	w := &wholeSearch{Search: search.New(newJudge(t, loopingWorker, options...), sim.Service(), config)}
+	w := &wholeSearch{Search: search.New(newJudge(t, loopingWorker, options...), space.Space(sim.Service()), config)}
 	if err := w.Run(search.NewBudget(search.Wish{IsFull: true, IsShort: true}), w); err != nil || w.Stops() {
 		t.Fatalf("the error %v, and a failure %q", err, w.foundIn)
 	}

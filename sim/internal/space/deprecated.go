@@ -1,6 +1,4 @@
 package space
 
-// String returns the name and the description of the space.
-//
-// Deprecated: Use [Space.Name] and [Space.About].
+// String is documented in package sim.
 func (sp Space) String() string { return sp.Name() + ": " + sp.About() }

@@ -9,8 +9,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// Hosts adds machines with these names to every scenario, and injects faults into them too. simtest.Check does that
-// for each simtest.Host, so you need this method only if you generate scenarios yourself, as with simtest.Scenarios.
+// Hosts is documented in package sim.
 func (sp Space) Hosts(names ...string) Space {
 	for _, name := range names {
 		if !slices.Contains(sp.hosts, name) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/sim"
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
@@ -39,7 +40,7 @@ func readDefaults(t *testing.T) map[string]statedDefaults {
 
 func TestManualHasEachMethod(t *testing.T) {
 	var setters []string
-	spaceType := reflect.TypeFor[space.Space]()
+	spaceType := reflect.TypeFor[sim.Space]()
 	for method := range spaceType.Methods() {
 		if method.Type.Out(0) == spaceType {
 			setters = append(setters, method.Name)

@@ -39,12 +39,7 @@ func Service() Space {
 	return sp
 }
 
-// SocketBuffers sets how many bytes a connection between two machines holds in each direction before a write blocks.
-// Each scenario has a size from low to high. A small buffer shows what your code does when its peer falls behind:
-//
-//	sim.Service().SocketBuffers(4<<10, 64<<10)
-//
-// The default is 10 MB, the most that Linux allows by default. Only [Service] supports this method.
+// SocketBuffers is documented in package sim.
 func (sp Space) SocketBuffers(low, high int) Space {
 	sp.socketBuffers = &[2]int{low, high}
 	return sp
@@ -59,31 +54,19 @@ func (sp *Space) checkSocketBuffers() error {
 	return nil
 }
 
-// Recovery sets the length of the recovery period: the last part of a run, in which no new fault is injected. The
-// checks given to p.Eventually run at its end, so use this method to demand recovery within a time limit.
-//
-// The default is six TTLs, and at least a minute. Unless you set a length, simtest.Check also tries a longer period
-// before it reports that the code does not recover. Only [Service] supports this method.
+// Recovery is documented in package sim.
 func (sp Space) Recovery(d time.Duration) Space {
 	sp.recovery = new(clock.Duration(d))
 	return sp
 }
 
-// ShutdownGrace sets how long a client has to return from its workload after it is shut down. A shutdown ends
-// p.Context(), and a client that takes longer violates the invariant stuck-shutdown.
-//
-// The default is three TTLs, and at least 30 s. Only [Service] supports this method.
+// ShutdownGrace is documented in package sim.
 func (sp Space) ShutdownGrace(d time.Duration) Space {
 	sp.grace = new(clock.Duration(d))
 	return sp
 }
 
-// Durable makes servers keep their data: they write every change to disk, and never fail over, evict or flush. They
-// still crash, and then forget their Lua scripts. Hosts keep their memory too, because they are never crashed or shut
-// down.
-//
-// By default, a server that crashes may lose data. Use Durable if your code relies on what it has stored, as fencing
-// tokens do.
+// Durable is documented in package sim.
 func (sp Space) Durable() Space {
 	sp.durable = true
 	return sp.Without(fault.Failover).Without(fault.Evict).Without(fault.Flush)

@@ -10,21 +10,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// Skew sets how far apart the wall clocks of any two machines can be, at any time in a run:
-//
-//	sim.Service().Skew(500 * time.Millisecond)
-//
-// Scenarios use the whole range: clocks start that far apart, and those of clients and hosts jump forward and back by
-// that much. By default, the clocks of [Service] start up to a TTL off, and jump by up to three TTLs. Code sees this
-// through p.WallClock(), and in full simulation through package time. In Service, p.Clock() does not show it.
-//
-// The limit wins over [Space.Drift] and over With("step"), With("freeze") and With("rate"). For example, a clock that
-// is 1% fast crosses a skew of 500 ms in 50 s, so it drifts for at most that long. simtest.Check starts the drift just
-// before the grant or renewal whose margin it measures. In a random scenario, the clocks drift at the start or at a
-// random moment.
-//
-// A large skew does not make a Redis server's clock jump further, because that would expire its keys early. After
-// [Space.Calm], clocks start apart but do not jump. If you also call [Space.Offsets], the later call wins.
+// Skew is documented in package sim.
 func (sp Space) Skew(most time.Duration) Space {
 	sp.noteCall("Skew", "")
 	sp.noteUndoneIf(sp.offset != nil, "Offsets", "", "Skew")

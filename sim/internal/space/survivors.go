@@ -8,14 +8,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// Survivors sets how many clients are up at the end of a run, at least. The others may crash and stay down. Use it to
-// test that a quorum protocol makes progress without a minority:
-//
-//	sim.Service().Clients(3, 3).Survivors(2)
-//
-// The default is 1. If you call Survivors, simtest.Check also tries crashing the receiver of each request
-// permanently, and With("restart") no longer restarts every client. Hosts are not counted, because they always
-// restart. Only [Service] supports this method.
+// Survivors is documented in package sim.
 func (sp Space) Survivors(n int) Space {
 	sp.survivors = &n
 	return sp

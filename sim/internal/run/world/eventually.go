@@ -16,21 +16,7 @@ type expectation struct {
 	stack int // see callLog
 }
 
-// Eventually registers a check that must pass at the end of the run, when the faults are over and the code has had
-// time to recover:
-//
-//	p.Eventually("each accepted job is done", jobs.AllDone)
-//
-// The function check is not polled. It is called once, at the end of the recovery period, even if p has crashed or
-// was shut down. If it returns an error, the run fails with no-recovery. Before simtest.Check reports that, it tries
-// a longer recovery period, unless the space sets one with Recovery.
-//
-// The check may read the test's own state, such as values of [Process.Shared]. It may also read Redis, through any
-// client of the workload that is still open or a new one from simredis.Client. Those commands take no time and meet
-// no faults. Pass them context.Background(), because p.Context() may have ended. The check must not wait for anything
-// else, such as a client or a host, because the run would end meanwhile.
-//
-// Only sim.Service has a recovery period. In other spaces Eventually fails the test, and a sweep ignores it.
+// Eventually is documented in package sim.
 func (p *Process) Eventually(what string, check func() error) {
 	switch {
 	case check == nil:

@@ -65,14 +65,7 @@ func (r runOf) NoteModelUse(use notes.ModelUse) {
 // enough for the choices which lead to some work, and too few to give two clients the same token.
 const choiceBits = 16
 
-// Rand returns a random number from 0 to below-1, which is the same whenever the scenario is replayed:
-//
-//	p.Sleep(time.Duration(p.Rand("work", 8)) * time.Second)
-//
-// Each label has its own sequence in each process, so adding a call with another label does not change the numbers.
-//
-// simtest.Check explores these choices, but does not print or shrink them. For the inputs of a test, prefer
-// simtest.Input, which does both.
+// Rand is documented in package sim.
 func (p *Process) Rand(label string, below int64) int64 {
 	nth, chosenBits := p.countRand(label, below)
 	sc := &p.w.Scenario

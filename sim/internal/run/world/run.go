@@ -247,3 +247,10 @@ func (r *Runner) Steps() bool { return r.opts.every == nil && r.opts.of == nil &
 // History returns the history of the last run, even if that ended with a panic or an error. It is nil if the
 // scenario is not valid, or if the code is stuck outside of the simulation.
 func (r *Runner) History() *history.History { return r.last }
+
+// WorkloadOf returns the workload of an option Do. So the packages beside sim can convert a sim.Workload.
+func WorkloadOf(do Option) Workload {
+	var o options
+	do(&o)
+	return o.every
+}

@@ -22,6 +22,7 @@ import (
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simtest"
 
 	"pgregory.net/rapid"
@@ -66,9 +67,9 @@ func (a advised) workload(p *sim.Process) {
 // report returns that of the program's test on one line, or "" if it passes without a negative margin.
 func (a advised) report(t *testing.T) string {
 	options := placeNamed(a.Place).optionsFor(t)
-	j := judge.New(judge.Case{Test: t, Workload: a.workload, Options: append(options, simtest.InBubble(t))})
+	j := judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(a.workload)), Options: append(options, simtest.InBubble(t))})
 	defer j.Close()
-	s := search.New(j, sim.Service().Durable().Without("step").Drift(a.Drift).Hosts(world.RulesOf(options...).Hosts...), search.Config{})
+	s := search.New(j, space.Space(sim.Service().Durable().Without("step").Drift(a.Drift).Hosts(world.RulesOf(options...).Hosts...)), search.Config{})
 	o := s.Aim(func() bool { return true })
 	for seed := uint64(0); o == nil && seed < coverage.EnoughRuns; seed++ {
 		o = s.Seed(seed)

@@ -20,6 +20,7 @@ import (
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
 
@@ -164,7 +165,7 @@ func measure(t *testing.T, pr program, at place, options []sim.Option) (*ledger.
 	// Some leases lack a margin. And a write is blamed on any section that its client is in, also one of another lease.
 	options = append(options, simtest.Accept("two-holders"), simtest.Accept("lost-update"), simtest.Accept("stale-write"))
 	options = append(options, pr.Form.options()...)
-	j := judge.New(judge.Case{Test: t, Workload: pr.workload(at), Options: append(options, simtest.InBubble(t))})
+	j := judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(pr.workload(at))), Options: append(options, simtest.InBubble(t))})
 	defer j.Close()
 	sp := at.space.Drift(pr.Drift).Hosts(world.RulesOf(options...).Hosts...)
 	if pr.Form == withRoles {
@@ -173,7 +174,7 @@ func measure(t *testing.T, pr program, at place, options []sim.Option) (*ledger.
 	if pr.SetsTTL {
 		sp = sp.TTL(pr.Leases[0].TTL)
 	}
-	s := search.New(j, sp, search.Config{})
+	s := search.New(j, space.Space(sp), search.Config{})
 	failure := s.Measure(func() bool { return true })
 	if failure == nil && pr.MeetsRefuter {
 		failure = s.Deepen(func() bool { return true })

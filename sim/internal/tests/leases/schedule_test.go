@@ -14,6 +14,8 @@ import (
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 	"driftlock/sim/tune/grid"
@@ -51,7 +53,7 @@ func TestRivalOnSchedule(t *testing.T) {
 			t.Errorf("%s: want %v, got %v", name, want, m)
 		}
 	}
-	s := search.New(judge.New(judge.Case{Test: t, Workload: workload, Options: []sim.Option{simtest.InBubble(t)}}), sp, search.Config{})
+	s := search.New(judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(workload)), Options: []sim.Option{simtest.InBubble(t)}}), space.Space(sp), search.Config{})
 	defer s.Judge().Close()
 	if o := s.Aim(func() bool { return true }); o == nil || o.Violation == nil {
 		t.Errorf("no aimed run has two holders: %v", o)

@@ -20,6 +20,7 @@ import (
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 
@@ -106,9 +107,9 @@ func (f flawed) verdict(t *testing.T) (checkjob.Status, string) {
 	if f.Place == "host" {
 		options = append(options, simtest.AllowWarnings("no-control"))
 	}
-	j := judge.New(judge.Case{Test: t, Workload: f.workload, Options: options, Strictness: rules.StrictAll})
+	j := judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(f.workload)), Options: options, Strictness: rules.StrictAll})
 	defer j.Close()
-	s := search.New(j, placeNamed(f.Place).space.Durable().Without("step").Hosts(world.RulesOf(options...).Hosts...), search.Config{})
+	s := search.New(j, space.Space(placeNamed(f.Place).space.Durable().Without("step").Hosts(world.RulesOf(options...).Hosts...)), search.Config{})
 	o := s.Aim(func() bool { return true })
 	for seed := uint64(0); o == nil && seed < coverage.EnoughRuns; seed++ {
 		o = s.Seed(seed)
