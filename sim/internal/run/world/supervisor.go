@@ -48,11 +48,6 @@ func (w *World) Quit(c *cluster.Client, exit Exit) {
 	w.exit(c, history.Event{Kind: history.Ended, Value: 1, Note: w.History.Number("its program " + exit.How)})
 }
 
-// Exited ends a program that has called os.Exit.
-//
-// Deprecated: It is a part of the simulator, which no longer calls it.
-func (w *World) Exited(c *cluster.Client) { w.Quit(c, Exit{How: "has called os.Exit"}) }
-
 // plannedPrograms returns how many the scenario itself may start.
 func (w *World) plannedPrograms() int {
 	const mostRestarts = 128 // that a scenario may have

@@ -274,7 +274,7 @@ func dialError(ctx context.Context) error {
 	}
 }
 
-// A canceledDial is also its cause, such as sim.ErrEnded, because tests ask for that.
+// A canceledDial is also its cause, such as world.ErrEnded, because tests ask for that.
 type canceledDial struct{ cause error }
 
 func (canceledDial) Error() string     { return "operation was canceled" }

@@ -33,7 +33,7 @@ func throughPowerShell(text string) string {
 }
 
 // verdicts.txt has what that release found in each history: events, violated invariants, margin,
-// slack, and the hash, which covers every field of every event.
+// and the hash, which covers every field of every event.
 func TestHistoriesOpenWhole(t *testing.T) {
 	for want := range strings.Lines(read(t, "verdicts.txt")) {
 		name := strings.Fields(want)[0]
@@ -44,8 +44,7 @@ func TestHistoriesOpenWhole(t *testing.T) {
 			}
 			v := verdict.Check(h)
 			margin, _ := v.Margin()
-			slack, _ := v.Slack()
-			got := fmt.Sprintf("%s %d %d %v %v %v\n", name, h.Len(), v.Broken(), margin, slack, h.Hash())
+			got := fmt.Sprintf("%s %d %d %v %v\n", name, h.Len(), v.Broken(), margin, h.Hash())
 			if got != want {
 				t.Errorf("got  %swant %s", got, want)
 			}

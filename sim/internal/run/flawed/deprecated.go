@@ -1,6 +1,0 @@
-package flawed
-
-// A Flaw is the name of a bug.
-//
-// Deprecated: Use string.
-type Flaw = string
