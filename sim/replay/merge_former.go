@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"driftlock/internal/input"
 	"driftlock/internal/job"
 	"driftlock/internal/output"
+	"driftlock/internal/textfile"
 	"driftlock/sim/replay/internal/legacy"
 
 	"github.com/spf13/cobra"
@@ -87,7 +87,7 @@ func saveFormer(out string, all *legacy.Findings, files []string, parts []*legac
 
 // copyScenario copies a file between folders, if it was kept. It replaces no other text.
 func copyScenario(name, from, to string) error {
-	text, err := input.ReadFile(filepath.Join(from, name))
+	text, err := textfile.ReadFile(filepath.Join(from, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -95,7 +95,7 @@ func copyScenario(name, from, to string) error {
 		return err
 	}
 	target := filepath.Join(to, name)
-	old, err := input.ReadFile(target)
+	old, err := textfile.ReadFile(target)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return os.WriteFile(target, text, 0o666)

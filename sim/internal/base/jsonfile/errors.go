@@ -1,6 +1,7 @@
 package jsonfile
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -9,8 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/internal/input"
-
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 )
@@ -18,7 +17,7 @@ import (
 // readable returns an error that names the field, and says what it expects.
 func (r Reader) readable(text []byte, err error) error {
 	if bad, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
-		line := input.Line(text, int(bad.ByteOffset))
+		line := 1 + bytes.Count(text[:bad.ByteOffset], []byte("\n"))
 		return fmt.Errorf("%sline %d: %w%s", pathOf(bad.JSONPointer), line, bad.Err, syntaxHint(bad))
 	}
 	bad, ok := errors.AsType[*json.SemanticError](err)

@@ -46,7 +46,7 @@ func (r Reader) Options() json.Options {
 	)
 }
 
-// Decode decodes the result of input.JSON into the struct that v points to.
+// Decode decodes the result of textfile.JSON into the struct that v points to.
 func (r Reader) Decode(text []byte, v any) error {
 	if err := json.Unmarshal(text, v, r.Options(), json.RejectUnknownMembers(!r.AllowForeign)); err != nil {
 		return r.readable(text, err)

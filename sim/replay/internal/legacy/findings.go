@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"driftlock/internal/cmdline"
-	"driftlock/internal/input"
+	"driftlock/internal/textfile"
 	"driftlock/sim/scenario"
 
 	"github.com/go-json-experiment/json"
@@ -71,7 +71,7 @@ type findingsLine struct {
 
 // IsFindings reports whether a file that begins with head has search records.
 func IsFindings(head []byte) bool {
-	text, _ := input.NewReader(bytes.NewReader(head)).Peek(32)
+	text, _ := io.ReadAll(textfile.NewReader(bytes.NewReader(head)))
 	return findingsStart.Match(text)
 }
 
@@ -79,7 +79,7 @@ func IsFindings(head []byte) bool {
 // behind if its machine goes down; Missing then reports that the search has no totals.
 func ReadFindings(name string, r io.Reader) (*Findings, error) {
 	f, cutOff := new(Findings), false
-	err := eachLine(input.NewReader(r), func(text []byte) error {
+	err := eachLine(textfile.NewReader(r), func(text []byte) error {
 		if cutOff {
 			return errors.New("the record before this one is cut off")
 		}

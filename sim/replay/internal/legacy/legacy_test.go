@@ -12,7 +12,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"driftlock/internal/input"
+	"driftlock/internal/textfile"
 	"driftlock/sim/internal/verdict"
 )
 
@@ -82,7 +82,7 @@ func (zeros) Read(p []byte) (int, error) {
 func TestEndlessInput(t *testing.T) {
 	for _, start := range []string{"", `{"history":`} {
 		_, _, err := Open("x", io.MultiReader(strings.NewReader(start), zeros{}))
-		if !errors.Is(err, input.ErrTooLarge) {
+		if !errors.Is(err, textfile.ErrTooLarge) {
 			t.Errorf("after %q: %v", start, err)
 		}
 	}

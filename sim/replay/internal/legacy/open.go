@@ -10,7 +10,7 @@ import (
 	"regexp"
 
 	"driftlock/internal/cmdline"
-	"driftlock/internal/input"
+	"driftlock/internal/textfile"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"
 )
@@ -28,7 +28,7 @@ func Open(name string, r io.Reader) (scenario.Scenario, *history.History, error)
 	fail := func(err error) (scenario.Scenario, *history.History, error) {
 		return scenario.Scenario{}, nil, fmt.Errorf("%s: %w", name, err)
 	}
-	text := input.NewReader(r)
+	text := bufio.NewReader(textfile.NewReader(r))
 	head, err := text.Peek(128)
 	switch {
 	case err != nil && err != io.EOF:
@@ -46,7 +46,7 @@ func Open(name string, r io.Reader) (scenario.Scenario, *history.History, error)
 		}
 		return h.Scenario, h, nil
 	}
-	all, err := input.ReadAll(text)
+	all, err := textfile.ReadAll(text)
 	if err != nil {
 		return fail(err)
 	}
@@ -60,7 +60,7 @@ const maxFileSize = 1 << 30
 // eachLine calls f with each line that is not empty, and adds the line's number to its error.
 func eachLine(r io.Reader, f func(line []byte) error) error {
 	lines := bufio.NewScanner(r)
-	lines.Buffer(nil, input.MaxSize)
+	lines.Buffer(nil, textfile.MaxSize)
 	for n, size := 1, 0; lines.Scan(); n++ {
 		if size += len(lines.Bytes()) + 1; size > maxFileSize {
 			return errors.New("too large: the limit is 1 GiB")
@@ -73,7 +73,7 @@ func eachLine(r io.Reader, f func(line []byte) error) error {
 		}
 	}
 	if errors.Is(lines.Err(), bufio.ErrTooLong) {
-		return fmt.Errorf("a line is %w", input.ErrTooLarge)
+		return fmt.Errorf("a line is %w", textfile.ErrTooLarge)
 	}
 	return lines.Err()
 }

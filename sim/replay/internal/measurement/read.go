@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"driftlock/internal/input"
 	"driftlock/internal/output"
+	"driftlock/internal/textfile"
 	"driftlock/sim/internal/base/jsonfile"
 	"driftlock/sim/internal/base/spell"
 
@@ -31,7 +31,7 @@ var Output = output.Kind{Name: "a measurement", Is: func(file string) bool {
 
 // Load reads a measurement file, or the output of "measure --json".
 func Load(file string) (*Result, error) {
-	text, err := input.ReadFile(file)
+	text, err := textfile.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func Load(file string) (*Result, error) {
 }
 
 func (r *Result) decode(file []byte) error {
-	text, err := input.JSON(file)
+	text, err := textfile.JSON(file)
 	if err != nil {
 		return err
 	}
