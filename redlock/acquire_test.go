@@ -13,8 +13,6 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/redlock/memlock"
-
-	"pgregory.net/rapid"
 )
 
 // TestAnswers gives five nodes every combination of answers, in every order. Only the counts
@@ -150,26 +148,6 @@ func TestDeadline(t *testing.T) {
 				t.Errorf("TTL %v: valid before the deadline: %v, at the deadline: %v", c.ttl, before, token.Valid())
 			}
 		})
-	}
-}
-
-// TestDriftFactor: DriftFactor returns the smallest factor that DriftAllowance needs.
-func TestDriftFactor(t *testing.T) {
-	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
-		ttl := time.Duration(rapid.Int64Range(1, int64(365*24*time.Hour)).Draw(t, "ttl"))
-		allowance := time.Duration(rapid.Int64Range(0, int64(ttl)).Draw(t, "allowance"))
-		factor := redlock.DriftFactor(ttl, allowance)
-		if got := redlock.DriftAllowance(ttl, factor); got < allowance {
-			t.Fatalf("factor %d allows for %v, want at least %v", factor, got, allowance)
-		}
-		// One less is too little before rounding: T·f < allowance, so ⌈T·f⌉ ≤ allowance.
-		if got := redlock.DriftAllowance(ttl, max(0, factor-1)); got > allowance {
-			t.Fatalf("factor %d is not the smallest: %d allows for %v", factor, factor-1, got)
-		}
-	})
-	if f := redlock.DriftFactor(time.Second, 1<<62); f < 1e9 {
-		t.Errorf("an allowance longer than the TTL needs factor %d, want 1 or more", f)
 	}
 }
 

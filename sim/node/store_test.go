@@ -8,6 +8,7 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/node"
 
 	"github.com/alicebob/miniredis/v2"
@@ -142,12 +143,12 @@ func TestOperationsOfOthers(t *testing.T) {
 	t.Parallel()
 	const done, gone, others, ours = redlock.Done, redlock.Gone, redlock.Others, redlock.Ours
 	for op, want := range map[redlock.Op][3]redlock.Status{
-		node.OpDelete:          {gone, done, done},
-		node.OpExpire:          {gone, done, done},
-		node.OpExpireOwn:       {gone, done, others},
-		node.OpExtendOrAcquire: {done, done, others},
-		node.OpAcquireForever:  {done, ours, others},
-		node.OpAcquireCount:    {done, ours, others},
+		lockop.OpDelete:          {gone, done, done},
+		lockop.OpExpire:          {gone, done, done},
+		lockop.OpExpireOwn:       {gone, done, others},
+		lockop.OpExtendOrAcquire: {done, done, others},
+		lockop.OpAcquireForever:  {done, ours, others},
+		lockop.OpAcquireCount:    {done, ours, others},
 	} {
 		for i, holder := range []string{"", "alice", "bob"} {
 			s := node.New(node.Config{})
@@ -155,7 +156,7 @@ func TestOperationsOfOthers(t *testing.T) {
 				do(s, 0, 0, &redlock.Request{Op: redlock.OpAcquire, Key: "k", Owner: holder, TTL: time.Second})
 			}
 			if got := do(s, 0, 0, &redlock.Request{Op: op, Key: "k", Owner: "alice", TTL: time.Second}); got.Status != want[i] {
-				t.Errorf("%s, held by %q: %v, want %v", node.OpName(op), holder, got.Status, want[i])
+				t.Errorf("%s, held by %q: %v, want %v", lockop.OpName(op), holder, got.Status, want[i])
 			}
 		}
 	}

@@ -45,14 +45,6 @@ type Service struct {
 	UpAt clock.Duration `json:"up_at,omitzero"`
 }
 
-// CalmFrom returns the true time at which the calm time begins, or Never if the scenario has none.
-func (s *Scenario) CalmFrom() int64 {
-	if s.Service == nil {
-		return Never
-	}
-	return int64(s.Until - s.Service.Recovery)
-}
-
 const maxSocketBuffer = 1 << 30
 
 // maxRestarts keeps the number of programs in a run within the 8 bits that the event queue has for it.

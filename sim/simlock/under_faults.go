@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/simtest"
 )
 
@@ -148,7 +149,7 @@ func (c *client) useUntilRecovered(state *recovery) {
 
 // awaitCalm waits until the faults are over, and reports whether the program goes on.
 func (c *client) awaitCalm() bool {
-	calm := time.Duration(c.p.Scenario().CalmFrom())
+	calm := time.Duration(rules.CalmFrom(c.p.Scenario()))
 	for c.isRunning() && c.p.TrueTime() <= calm {
 		c.sleepFor(calm - c.p.TrueTime() + c.lock.duration(promptly))
 	}

@@ -15,10 +15,10 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/bubble"
+	"driftlock/sim/internal/service/redis/protocol"
 	"driftlock/sim/internal/service/redis/resp"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
-	"driftlock/sim/simredis"
 )
 
 const ms = time.Millisecond
@@ -226,7 +226,7 @@ func (c counter) Serve(k *bubble.Keys, b []byte) []byte {
 
 func TestWrappedProtocol(t *testing.T) {
 	messages := 0
-	wrapped := bubble.In(t, func() bubble.Protocol { return counter{simredis.New(), &messages} })
+	wrapped := bubble.In(t, func() bubble.Protocol { return counter{protocol.New(), &messages} })
 	_, err := world.Run(plain(1), wrapped, sim.Do(func(p *sim.Process) {
 		subscriber := dial(t, p, "subscribe c")
 		dial(t, p, "publish c m")

@@ -10,6 +10,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/inputs"
+	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/bubble"
 	"driftlock/sim/internal/service/scheduler"
@@ -149,7 +150,7 @@ func clientNumber(p *sim.Process) int {
 func awaitStep(p *sim.Process, step *inputs.Step) bool {
 	now := clock.Duration(p.TrueTime())
 	scheduler.Aside(func() { step.Schedule(now) })
-	return p.Sleep(time.Duration(step.After)) == nil && int64(p.TrueTime()) < p.Scenario().CalmFrom()
+	return p.Sleep(time.Duration(step.After)) == nil && int64(p.TrueTime()) < rules.CalmFrom(p.Scenario())
 }
 
 // checkInvariant runs the action without a name, if there is one. After is the step before it, or nil.

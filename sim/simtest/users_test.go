@@ -18,6 +18,7 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
@@ -79,7 +80,7 @@ func TestUsersMeetFaultsOnlyInTheirRequests(t *testing.T) {
 			}
 			if visit("http://shop:8080") == "" {
 				p.Reached("a request fails")
-			} else if int64(p.TrueTime()) > sc.CalmFrom() {
+			} else if int64(p.TrueTime()) > rules.CalmFrom(sc) {
 				isBack = true
 			}
 		}

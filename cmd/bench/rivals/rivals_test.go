@@ -3,9 +3,9 @@ package rivals
 import (
 	"context"
 	"driftlock/sim"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/verdict"
-	"driftlock/sim/node"
 	"driftlock/sim/simtest"
 	"os"
 	"path/filepath"
@@ -151,7 +151,7 @@ func toldExtended(t *testing.T, h *sim.History, _ *sim.Verdict) {
 		switch {
 		case e.Kind == history.Noted && h.Text(e.Note) == "extend by 500µs: <nil>":
 			told, at = true, e.At
-		case e.Kind == history.Executed && node.EffectOf(e.Op, true) == node.Deletes && at == 0:
+		case e.Kind == history.Executed && lockop.EffectOf(e.Op, true) == lockop.Deletes && at == 0:
 			deleted++
 		}
 	}
@@ -164,7 +164,7 @@ func toldExtended(t *testing.T, h *sim.History, _ *sim.Verdict) {
 func resent(t *testing.T, h *sim.History, _ *sim.Verdict) {
 	done := map[string]bool{}
 	for _, e := range h.All {
-		if e.Kind != history.Executed || !node.Acquires(e.Op) {
+		if e.Kind != history.Executed || !lockop.Acquires(e.Op) {
 			continue
 		}
 		if owner := h.Text(e.Owner); done[owner] {

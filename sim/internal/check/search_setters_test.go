@@ -11,6 +11,7 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/run/machine"
+	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 
@@ -29,7 +30,7 @@ func faultsOf(sc *scenario.Scenario) []scenario.Fault {
 	all := slices.Clone(sc.Faults)
 	for _, a := range sc.Aimed {
 		f := scenario.Fault{Kind: fault.Aimed(a.Kind).Like, On: a.On, For: a.For}
-		if a.Kind.StrikesMessage() {
+		if fault.Aimed(a.Kind).OnMessage() {
 			f.Kind = "message"
 		}
 		all = append(all, f)
@@ -61,7 +62,7 @@ var setters = []setter{
 	{"Pauses", "pause", func(sp sim.Space) sim.Space { return sp.Pauses(2*time.Second, 12*time.Second) },
 		none(func(f scenario.Fault) bool { return f.Kind == fault.Pause && (f.For < 2*second || f.For > 12*second) })},
 	{"Length", "length", func(sp sim.Space) sim.Space { return sp.Length(40 * time.Second) },
-		func(sc *scenario.Scenario) bool { return sc.CalmFrom() == int64(40*second) }},
+		func(sc *scenario.Scenario) bool { return rules.CalmFrom(sc) == int64(40*second) }},
 	{"Latency", "latency", func(sp sim.Space) sim.Space { return sp.Latency(time.Millisecond, 3*time.Millisecond) },
 		func(sc *scenario.Scenario) bool { return time.Duration(sc.Network.Reply.Delay.Min) == time.Millisecond }},
 	{"Skew", "skew", func(sp sim.Space) sim.Space { return sp.Skew(300 * time.Millisecond) },
@@ -75,12 +76,12 @@ var setters = []setter{
 // endsInTime is what every space of a service promises: no fault reaches into the calm time.
 func endsInTime(sc *scenario.Scenario) bool {
 	for _, cut := range sc.Network.Cuts {
-		if cut.For == 0 || int64(cut.At+cut.For) > sc.CalmFrom() {
+		if cut.For == 0 || int64(cut.At+cut.For) > rules.CalmFrom(sc) {
 			return false
 		}
 	}
 	return !slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool {
-		return f.Kind != fault.Rate && int64(f.At+f.For) > sc.CalmFrom()
+		return f.Kind != fault.Rate && int64(f.At+f.For) > rules.CalmFrom(sc)
 	})
 }
 

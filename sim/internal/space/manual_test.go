@@ -15,6 +15,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/arith"
+	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 )
@@ -277,7 +278,7 @@ func usualPauses(sp space.Space) string {
 func usualLength(sp space.Space) string {
 	shortest := func(clients int) clock.Duration {
 		return durationsIn(scaled(sp).Clients(clients, clients), func(sc *scenario.Scenario) clock.Duration {
-			return clock.Duration(min(sc.CalmFrom(), int64(sc.Until)))
+			return clock.Duration(min(rules.CalmFrom(sc), int64(sc.Until)))
 		})[0]
 	}
 	perClient := shortest(3) - shortest(2)

@@ -10,6 +10,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/run/notes"
+	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
@@ -244,5 +245,5 @@ func lingers(sc *scenario.Scenario, f *scenario.Fault) clock.Duration {
 
 // outlastsFaultPhase reports whether a fault reaches into the calm time, other than by a client that stays down.
 func outlastsFaultPhase(sc *scenario.Scenario, f *scenario.Fault) bool {
-	return int64(f.At+f.For+lingers(sc, f)) > sc.CalmFrom() || staysDown(f) && (isServer(sc, f.On) || isHost(sc, f.On))
+	return int64(f.At+f.For+lingers(sc, f)) > rules.CalmFrom(sc) || staysDown(f) && (isServer(sc, f.On) || isHost(sc, f.On))
 }

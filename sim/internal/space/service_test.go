@@ -7,6 +7,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
@@ -33,12 +34,12 @@ func TestServiceEndsItsFaults(t *testing.T) {
 				if ends && f.For == 0 {
 					down[f.On] = true
 				}
-				if int64(f.At+f.For) > sc.CalmFrom() || down[f.On] && f.On[0] != 'c' {
+				if int64(f.At+f.For) > rules.CalmFrom(&sc) || down[f.On] && f.On[0] != 'c' {
 					t.Fatalf("seed %d: %+v reaches into the calm time", seed, f)
 				}
 			}
 			for _, c := range sc.Network.Cuts {
-				if c.For == 0 || int64(c.At+c.For) > sc.CalmFrom() {
+				if c.For == 0 || int64(c.At+c.For) > rules.CalmFrom(&sc) {
 					t.Fatalf("seed %d: %+v reaches into the calm time", seed, c)
 				}
 			}

@@ -11,6 +11,7 @@ import (
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/machine"
+	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/scenario"
 )
 
@@ -58,7 +59,7 @@ func (c *Checker) longestTTL(s *Lease) int64 {
 	}
 	longest := int64(c.sc.Lock.TTL)
 	for _, ttl := range c.TTLs {
-		if int64(ttl) <= c.sc.CalmFrom()/2 {
+		if int64(ttl) <= rules.CalmFrom(c.sc)/2 {
 			longest = max(longest, int64(ttl))
 		}
 	}

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"driftlock/sim/internal/base/arith"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
 
@@ -39,8 +39,8 @@ func takenForGood(c *Checker, end int64) {
 	for i := range c.Blocks {
 		b := &c.Blocks[i]
 		set := c.origin(b)
-		lasts := b.when >= node.Forever && b.From <= end && end < b.To
-		if !lasts || set.Client < 0 || set.Op == node.OpChange || !c.isLock(set.Key) || !c.isGone(set, end) {
+		lasts := b.when >= lockop.Forever && b.From <= end && end < b.To
+		if !lasts || set.Client < 0 || set.Op == lockop.OpChange || !c.isLock(set.Key) || !c.isGone(set, end) {
 			continue
 		}
 		asked := cmp.Or(bits.OnesCount64(c.keys[set.Key].servers), len(c.nodes))

@@ -3,9 +3,9 @@ package verdict
 import (
 	"slices"
 
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
 
@@ -18,7 +18,7 @@ func (c *Checker) usesRedlock() bool {
 	for i := range c.h.All {
 		e := &c.h.All[i]
 		callsLocker = callsLocker || e.Kind == history.Wanted
-		usesTransport := e.Kind == history.Sent && e.Op != node.OpCommand
+		usesTransport := e.Kind == history.Sent && e.Op != lockop.OpCommand
 		if callsLocker && usesTransport || event.WantsOwnLock(e) {
 			return true
 		}

@@ -49,7 +49,8 @@ func host(t *testing.T) sim.Option {
 func plain(clients int) sim.Scenario {
 	sc := scenario.Plain(clients, 1)
 	sc.Network.Request.Delay, sc.Network.Reply.Delay = network.Delay{}, network.Delay{}
-	return sc.WithHosts("db")
+	sc.Clients = append(sc.Clients, scenario.Client{Name: "db", Host: true})
+	return sc
 }
 
 // fault returns one from 2 s to 22 s.

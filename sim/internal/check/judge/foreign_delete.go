@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"driftlock/redlock"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/target"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/node"
 )
 
 // foreignDelete finds an unlock that does not compare the value: a client sets a key if it is free, does marked work, and deletes
@@ -42,8 +42,8 @@ func (j Judge) foreignDelete(o *outcome.Outcome) []outcome.Finding {
 				held[e.Client] = map[history.Text]string{}
 			}
 			held[e.Client][e.Key] = ""
-		case (e.Op == node.OpDelete || e.Op == redlock.OpRelease) && !event.BeginsOverwrite(h, i):
-			if work := held[e.Client][e.Key]; work != "" && e.Op == node.OpDelete && e.Status == redlock.Done {
+		case (e.Op == lockop.OpDelete || e.Op == redlock.OpRelease) && !event.BeginsOverwrite(h, i):
+			if work := held[e.Client][e.Key]; work != "" && e.Op == lockop.OpDelete && e.Status == redlock.Done {
 				deletes, works = append(deletes, e), append(works, work)
 			}
 			delete(held[e.Client], e.Key)

@@ -69,7 +69,7 @@ func (j Judge) stuckCall(o *outcome.Outcome) []outcome.Finding {
 
 func makesRequestInCalmTime(o *outcome.Outcome, client int) bool {
 	return slices.ContainsFunc(o.History.Calls, func(c history.Call) bool {
-		return c.Client == client && event.IsRequest(&c) && o.Scenario.CalmFrom() <= c.At && c.At < int64(o.Scenario.Until)
+		return c.Client == client && event.IsRequest(&c) && rules.CalmFrom(&o.Scenario) <= c.At && c.At < int64(o.Scenario.Until)
 	})
 }
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/target"
 	"driftlock/sim/internal/verdict"
-	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
 
@@ -66,7 +66,7 @@ func changesOf(o *outcome.Outcome) (changes []change) {
 	for _, b := range o.Verdict.Blocks {
 		for ; len(events) > 0 && events[0].At <= b.From; events = events[1:] {
 			e := &events[0]
-			if _, sets := target.LockTTL(e); sets && e.Op != node.OpChange {
+			if _, sets := target.LockTTL(e); sets && e.Op != lockop.OpChange {
 				setter[value{h.Text(e.Key), h.Text(e.Owner)}] = int(e.Client)
 			}
 		}

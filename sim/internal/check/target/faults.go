@@ -6,10 +6,10 @@ import (
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/notes"
-	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
 
@@ -30,7 +30,7 @@ func TakesLock(h *history.History, c *history.Call) bool {
 		if m := event.MessageOf(&e); m.Client != sent.Client || m.Number != sent.Number {
 			continue
 		}
-		if e.Kind == history.Executed && e.Status == redlock.Done && node.Acquires(e.Op) {
+		if e.Kind == history.Executed && e.Status == redlock.Done && lockop.Acquires(e.Op) {
 			return true
 		}
 		if e.Kind == history.Answered {

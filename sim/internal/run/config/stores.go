@@ -71,7 +71,11 @@ func (r *Config) Products() map[string]string {
 
 // WithHosts returns a scenario that has the hosts of the test, and says which of them are stores and users.
 func (r *Config) WithHosts(sc scenario.Scenario) scenario.Scenario {
-	sc = sc.WithHosts(r.Hosts...)
+	for _, name := range r.Hosts {
+		if !slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return c.Name == name }) {
+			sc.Clients = append(slices.Clip(sc.Clients), scenario.Client{Name: name, Host: true}) // it has no faults
+		}
+	}
 	for i, c := range sc.Clients {
 		if c.Host && c.Store != r.Products()[c.Name] {
 			sc.Clients = slices.Clone(sc.Clients)

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"driftlock/redlock"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/node"
 )
 
 // BeginsOverwrite reports whether the event of a step deletes a key only because the same message gives it a new value.
@@ -17,8 +17,8 @@ func BeginsOverwrite(h *history.History, step int) bool {
 		return false
 	}
 	e, next := &h.All[step-1], &h.All[step]
-	deletes := IsCommand(e) && node.EffectOf(e.Op, true) == node.Deletes
-	sets := IsCommand(next) && next.Op == node.OpAcquireForever
+	deletes := IsCommand(e) && lockop.EffectOf(e.Op, true) == lockop.Deletes
+	sets := IsCommand(next) && next.Op == lockop.OpAcquireForever
 	return deletes && sets && next.At == e.At && next.Client == e.Client && next.Node == e.Node && next.Key == e.Key
 }
 
@@ -44,12 +44,12 @@ func Removal(h *history.History, v Value) (step int, overwritten bool) {
 		if e.Kind != history.Executed || e.Status != redlock.Done || int(e.Node) != v.Node || h.Text(e.Key) != v.Key {
 			continue
 		}
-		switch effect := node.EffectOf(e.Op, true); {
+		switch effect := lockop.EffectOf(e.Op, true); {
 		case !isSet:
-			isSet = effect == node.Sets && h.Text(e.Owner) == v.Owner
-		case effect == node.Sets:
+			isSet = effect == lockop.Sets && h.Text(e.Owner) == v.Owner
+		case effect == lockop.Sets:
 			return i + 1, true
-		case effect == node.Deletes:
+		case effect == lockop.Deletes:
 			return i + 1, BeginsOverwrite(h, i+1)
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"driftlock/redlock"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
 
@@ -70,7 +70,7 @@ func FencingToken(e *history.Event) uint64 { return uint64(fenced.must(e).Value)
 func ProposedToken(e *history.Event) uint32 { return kinds(1 << history.Asked).must(e).Nth }
 
 // Expiry returns the millisecond of a server's wall clock at which a key expires: 0 if the server has no such key, and
-// node.Forever or more if it has no TTL.
+// lockop.Forever or more if it has no TTL.
 func Expiry(e *history.Event) (millisecond int64) { return ofKey.must(e).Value }
 
 // Lifetime returns for how long from now that key lives, on the server's clock.
@@ -107,7 +107,7 @@ func GrantedFactor(h *history.History, grant *history.Event) (ppb int64) {
 		return -1
 	}
 	for _, e := range slices.Backward(h.All) {
-		if e.Kind == history.Asked && e.Owner == grant.Owner && e.At <= grant.At && node.Acquires(e.Op) {
+		if e.Kind == history.Asked && e.Owner == grant.Owner && e.At <= grant.At && lockop.Acquires(e.Op) {
 			allowance := int64(ttl) - int64(h.Scenario.Lock.Buffer) - (Deadline(grant) - e.Local)
 			return max(0, allowance*1000/ttl.Milliseconds())
 		}

@@ -4,20 +4,20 @@ import (
 	"time"
 
 	"driftlock/redlock"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
 
 // ChangesKey reports whether a server sets, extends or deletes a lock key with the event.
 func ChangesKey(e *history.Event) bool {
 	isDone := e.Kind == history.Executed && e.Status == redlock.Done
-	return isDone && node.EffectOf(e.Op, true) != node.Nothing
+	return isDone && lockop.EffectOf(e.Op, true) != lockop.Nothing
 }
 
 // KeepsKey reports whether a server sets or extends a lock key with the event.
 func KeepsKey(e *history.Event) bool {
-	return ChangesKey(e) && node.EffectOf(e.Op, true) != node.Deletes
+	return ChangesKey(e) && lockop.EffectOf(e.Op, true) != lockop.Deletes
 }
 
 // A Term is what one acquire or extension has given a lease.
@@ -48,7 +48,7 @@ func TermOf(h *history.History, i int) (_ Term, ok bool) {
 			missing--
 			if missing == 0 {
 				term := Term{Request: e, TTL: KeyTTL(executed), Validity: time.Duration(Deadline(grant) - e.Local)}
-				return term, Expiry(executed) < node.Forever
+				return term, Expiry(executed) < lockop.Forever
 			}
 		}
 	}

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/flaw"
-	"driftlock/sim/node"
+	"driftlock/sim/internal/base/lockop"
 )
 
 // Acquire implements redlock.Locker.
@@ -120,9 +120,9 @@ func (l *Lock) set(ctx context.Context, v *votes, s *lease, t terms) {
 	req := redlock.Request{Op: redlock.OpAcquire, Key: s.key, Owner: s.owner, TTL: t.ttl, Fence: s.fence}
 	switch {
 	case l.has(flaw.NoTTL), l.has(flaw.SetNXThenExpire):
-		req.Op = node.OpAcquireForever
+		req.Op = lockop.OpAcquireForever
 	case l.Fencing && l.has(flaw.FenceInSetRound):
-		req.Op, req.Fence = node.OpAcquireCount, 0
+		req.Op, req.Fence = lockop.OpAcquireCount, 0
 	case l.Fencing && l.has(flaw.FenceByClock):
 		req.Fence = 0
 	}
@@ -140,7 +140,7 @@ func (l *Lock) set(ctx context.Context, v *votes, s *lease, t terms) {
 		l.ask(ctx, v, req, l.all, l.NodeTimeout, enough)
 	}
 	if l.has(flaw.SetNXThenExpire) && v.won() {
-		req.Op = node.OpExpireOwn
+		req.Op = lockop.OpExpireOwn
 		l.ask(ctx, l.votes(), req, l.all, l.NodeTimeout, (*votes).decided)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/flaw"
-	"driftlock/sim/node"
+	"driftlock/sim/internal/base/lockop"
 	"time"
 
 	"github.com/jonboulle/clockwork"
@@ -100,11 +100,11 @@ func (l *Lock) checkExpired(s *lease, now time.Time) error {
 func (l *Lock) extendOp() redlock.Op {
 	switch {
 	case l.has(flaw.ExtendRecreates):
-		return node.OpExtendOrAcquire
+		return lockop.OpExtendOrAcquire
 	case l.has(flaw.ExtendWithoutOwner):
-		return node.OpExpire
+		return lockop.OpExpire
 	case l.has(flaw.ExtendShortens):
-		return node.OpExpireOwn
+		return lockop.OpExpireOwn
 	}
 	return redlock.OpExtend
 }

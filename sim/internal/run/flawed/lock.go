@@ -13,7 +13,7 @@ import (
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/flaw"
-	"driftlock/sim/node"
+	"driftlock/sim/internal/base/lockop"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -208,9 +208,9 @@ func (l *Lock) ask(ctx context.Context, v *votes, req redlock.Request, which uin
 // history, so another text changes the hashes of runs.
 func newError(op redlock.Op, class error, v *votes) error {
 	if v == nil {
-		return fmt.Errorf("flawed: %s: %w", node.OpName(op), class)
+		return fmt.Errorf("flawed: %s: %w", lockop.OpName(op), class)
 	}
-	return fmt.Errorf("flawed: %s: %w: of %d nodes %d did it, %d said no, %d failed", node.OpName(op), class, v.n, count(v.done), v.refused(), count(v.failed))
+	return fmt.Errorf("flawed: %s: %w: of %d nodes %d did it, %d said no, %d failed", lockop.OpName(op), class, v.n, count(v.done), v.refused(), count(v.failed))
 }
 
 func isLoss(err error) bool {

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/flaw"
-	"driftlock/sim/node"
+	"driftlock/sim/internal/base/lockop"
 )
 
 // giveBack releases a failed attempt. It waits for a quorum of answers, or until ctx ends.
@@ -47,7 +47,7 @@ func (l *Lock) Release(ctx context.Context, key string, token redlock.Token) err
 func (l *Lock) release(ctx context.Context, s *lease) error {
 	req := redlock.Request{Op: redlock.OpRelease, Key: s.key, Owner: s.owner, TTL: s.longest}
 	if l.has(flaw.ReleaseWithoutCompare) {
-		req.Op = node.OpDelete
+		req.Op = lockop.OpDelete
 	}
 	v := l.votes()
 	l.ask(context.WithoutCancel(ctx), v, req, l.all, l.NodeTimeout, (*votes).decided)

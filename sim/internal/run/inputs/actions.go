@@ -7,6 +7,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim/internal/base/draw"
 	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/run/rules"
 )
 
 // This file draws sequences of actions. A bug may need one action many times, or a state that another action keeps
@@ -32,7 +33,7 @@ func (s *Source) mixOf(names []string) mix {
 	m := mix{longest: 16, pace: clock.Duration(paces[below("pace", len(paces))])}
 	if m.mean = int64(s.sc.Inputs.Steps); m.mean > 0 {
 		const meansToFit = 4
-		faultsEnd := min(s.sc.CalmFrom(), int64(s.sc.Until))
+		faultsEnd := min(rules.CalmFrom(s.sc), int64(s.sc.Until))
 		m.pace = min(m.pace, clock.Duration(time.Duration(faultsEnd/(2*meansToFit*m.mean)).Truncate(time.Millisecond)))
 		if below("even", 2) == 0 { // as in rapid
 			form = all

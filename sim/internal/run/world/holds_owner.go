@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"driftlock/redlock"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/node"
 )
 
 // Holds is given only a key and a deadline. This file finds in the history which owner value the caller means, and
@@ -37,7 +37,7 @@ func (p *Process) isCreatedAgain(key string) bool {
 		if e.Kind == history.Granted || e.Kind == history.Extended {
 			break
 		}
-		if event.ChangesKey(e) && node.Acquires(e.Op) {
+		if event.ChangesKey(e) && lockop.Acquires(e.Op) {
 			created[e.Node] = true
 		}
 	}
@@ -75,7 +75,7 @@ func (p *Process) isMajority(servers int) bool { return 2*servers > len(p.w.Scen
 func (p *Process) lastSet(key string) (asked history.Text) {
 	for e := range p.eventsOn(key) {
 		switch {
-		case !node.Acquires(e.Op):
+		case !lockop.Acquires(e.Op):
 		case event.ChangesKey(e):
 			return e.Owner
 		case e.Kind == history.Asked:

@@ -9,6 +9,7 @@ import (
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/notes"
+	"driftlock/sim/internal/run/rules"
 )
 
 // This file strikes the places where code reads the clock or locks a mutex with the scenario's aimed faults.
@@ -53,7 +54,7 @@ func (w *World) watch(c *cluster.Client) callsite.Watcher {
 // IsActive implements callsite.Watcher.
 func (x *watcher) IsActive(call string) bool {
 	w := x.w
-	if w.over.Load() || w.Now >= w.Scenario.CalmFrom() {
+	if w.over.Load() || w.Now >= rules.CalmFrom(&w.Scenario) {
 		return false
 	}
 	return w.mode().Survey || slices.ContainsFunc(x.aims, func(i int) bool {

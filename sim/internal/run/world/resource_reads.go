@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/callsite"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/node"
 )
 
 // This file decides on which read of a resource a write rests, and for whom a handler makes them.
@@ -39,7 +39,7 @@ func (w *World) hasLocked(client int) bool {
 	for ; l.events < h.Len(); l.events++ {
 		switch e := &h.All[l.events]; {
 		case e.Kind == history.Wanted, e.Kind == history.Granted, e.Kind == history.Entered && !h.Scenario.Clients[e.Client].Host,
-			e.Kind == history.Executed && e.Client >= 0 && node.Acquires(e.Op) && w.rules.IsLockKey(h.Text(e.Key)):
+			e.Kind == history.Executed && e.Client >= 0 && lockop.Acquires(e.Op) && w.rules.IsLockKey(h.Text(e.Key)):
 			l.clients |= 1 << e.Client
 		}
 	}

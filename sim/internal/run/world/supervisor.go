@@ -8,6 +8,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/simerr"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -56,7 +57,7 @@ func (w *World) plannedPrograms() int {
 
 // backoff returns after how long a client starts again. No backoff from the time of the faults holds up its recovery.
 func (w *World) backoff(id int, began int64) clock.Duration {
-	calm, next := w.Scenario.CalmFrom(), min(max(2*w.backoffs[id], firstBackoff), longestBackoff)
+	calm, next := rules.CalmFrom(&w.Scenario), min(max(2*w.backoffs[id], firstBackoff), longestBackoff)
 	if w.Now-began >= healthyAfter || began <= calm && calm <= w.Now {
 		next = firstBackoff
 	}

@@ -27,7 +27,7 @@ const fewestLeaked = 3
 
 // Leaks implements supervision.Supervisor.
 func (d *machineDriver) Leaks() (leaks []notes.Leak) {
-	calm := d.w.Scenario.CalmFrom()
+	calm := rules.CalmFrom(&d.w.Scenario)
 	p := pileFinder{quarter: calm + (d.Now()-calm)/4, half: calm + (d.Now()-calm)/2}
 	leaksAmong := p.leaksAmong
 	if d.w.Rules().IsEndless != nil {

@@ -6,7 +6,7 @@ import (
 )
 
 // A Protocol executes the requests of one server's connections. That of Redis is in package
-// redis/server, and simredis.New returns it.
+// redis/server, and protocol.New returns it.
 type Protocol interface {
 	// Split returns how many bytes at the beginning of b are whole requests, whether these only
 	// prepare the connection, and a text about them for the history.
@@ -25,13 +25,10 @@ type Keys struct {
 func (k *Keys) Wall() int64 { return k.peer.machine.Wall() }
 
 // Get returns the value of a key, and when it expires, in whole milliseconds of the wall clock.
-// A time of node.Forever or more means never.
+// A time of lockop.Forever or more means never.
 func (k *Keys) Get(key string) (value string, when int64, ok bool) {
 	return k.peer.machine.Store().Holder(k.Wall(), key)
 }
-
-// Mine reports whether the client that sent the message has set the key.
-func (k *Keys) Mine(key string) bool { return k.peer.Mine(key) }
 
 // Do executes a request. If it sets a key with a TTL, and only if the key is free, the key
 // counts as a lock. From then on the verdict follows it.

@@ -3,6 +3,8 @@ package tcp
 import (
 	"syscall"
 	"time"
+
+	"driftlock/sim/internal/run/rules"
 )
 
 // These are about those of Linux.
@@ -26,7 +28,7 @@ func (g *segment) retry() {
 	}
 	s, c := g.from, g.from.network.cluster
 	at := s.Client.After(c.Now, min(wait<<g.tries, longestRetry))
-	if calm := c.Scenario.CalmFrom(); c.Now < calm {
+	if calm := rules.CalmFrom(&c.Scenario); c.Now < calm {
 		at = min(at, calm)
 	}
 	c.Schedule(at, func() {

@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	"driftlock/sim/internal/base/arith"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/text/story"
-	"driftlock/sim/node"
 )
 
 // LateMessages returns a line of a trace for each request or answer that takes more than half of the node timeout. One
@@ -24,7 +24,7 @@ func LateMessages(h *history.History) (lines []story.Line) {
 			timeouts[e.Client] = int64(event.NodeTimeout(e))
 			continue
 		case isLockRequest(e):
-			requests[event.MessageOf(e)] = node.OpName(e.Op)
+			requests[event.MessageOf(e)] = lockop.OpName(e.Op)
 		case e.Kind != history.Answered:
 			continue
 		}
@@ -37,7 +37,7 @@ func LateMessages(h *history.History) (lines []story.Line) {
 }
 
 // isLockRequest reports whether the simulator's transport sends a request with an event.
-func isLockRequest(e *history.Event) bool { return e.Kind == history.Sent && e.Op != node.OpCommand }
+func isLockRequest(e *history.Event) bool { return e.Kind == history.Sent && e.Op != lockop.OpCommand }
 
 // travelTime returns how long the message takes that departs with an event. It is negative if the message never arrives.
 func travelTime(e *history.Event) int64 { return event.Arrival(e) - e.At }

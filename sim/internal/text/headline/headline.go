@@ -8,11 +8,11 @@ import (
 
 	"driftlock/clock"
 	"driftlock/redlock"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/text/story"
 	"driftlock/sim/internal/verdict"
-	"driftlock/sim/node"
 )
 
 // Of is story.Headline, which also knows a run in which the lock has refused a quorum that came too late.
@@ -42,7 +42,7 @@ func lastAttempt(h *history.History, refused int) (took, ttl time.Duration) {
 		switch {
 		case release == nil && isOwn && e.Op == redlock.OpRelease:
 			release = e
-		case release == nil || e.Owner != release.Owner || !node.Acquires(e.Op):
+		case release == nil || e.Owner != release.Owner || !lockop.Acquires(e.Op):
 		case e.Kind == history.Executed && e.Status == redlock.Done:
 			ttl = event.KeyTTL(e)
 		case isOwn:

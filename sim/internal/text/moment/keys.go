@@ -8,6 +8,7 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/rules"
@@ -71,11 +72,11 @@ func (r *reader) keyOf(b verdict.Block) (_ Key, isThere bool) {
 			isThere = true
 		}
 		expiry = cmp.Or(event.Expiry(e), expiry)
-		if e.Kind == history.Executed && node.Acquires(e.Op) && r.h.Text(e.Owner) == b.Owner {
+		if e.Kind == history.Executed && lockop.Acquires(e.Op) && r.h.Text(e.Owner) == b.Owner {
 			key.Client = r.h.Scenario.Clients[e.Client].Name
 		}
 	}
-	if expiry < node.Forever {
+	if expiry < lockop.Forever {
 		key.Left = new(max(0, expiry*int64(time.Millisecond)-r.machines[key.Server].Wall.At(r.at)))
 	}
 	return key, isThere

@@ -3,10 +3,10 @@ package page
 import (
 	"time"
 
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/verdict"
-	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
 
@@ -35,7 +35,7 @@ func (b *builder) termsOf(leases []verdict.Lease) [][]term {
 	deadlines := map[int]int64{}
 	for i := range b.h.All {
 		e := &b.h.All[i]
-		asks := e.Kind == history.Asked && node.EffectOf(e.Op, true) != node.Deletes
+		asks := e.Kind == history.Asked && lockop.EffectOf(e.Op, true) != lockop.Deletes
 		if !asks && e.Kind != history.Granted && e.Kind != history.Extended {
 			continue
 		}

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"time"
 
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/verdict"
-	"driftlock/sim/node"
 )
 
 // LateRelease describes the release that has deleted a key of a lease while its holder still relied on that key. That
@@ -41,9 +41,9 @@ func followsWinningAcquire(h *history.History, l verdict.Lease, step int) (follo
 		switch {
 		case e.Kind == history.Granted && e.At >= l.Granted:
 			return follows || i < step
-		case e.Kind == history.Asked && node.Acquires(e.Op):
+		case e.Kind == history.Asked && lockop.Acquires(e.Op):
 			follows = false
-		case e.Kind == history.Executed && node.Acquires(e.Op) && e.Node == h.All[step-1].Node && i < step:
+		case e.Kind == history.Executed && lockop.Acquires(e.Op) && e.Node == h.All[step-1].Node && i < step:
 			follows = true
 		}
 	}

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/verdict"
-	"driftlock/sim/node"
 )
 
 // This file tells the TTLs of leases from those of other keys that are set with NX, such as markers and nonces.
@@ -28,7 +28,7 @@ func WithLeaseTTLs(h *history.History, v verdict.Verdict) verdict.Verdict {
 	if len(ttls) == 0 && HasLock(h) {
 		isRetaken := map[string]bool{}
 		for i := range h.All {
-			if e := &h.All[i]; e.Kind == history.Executed && node.Acquires(e.Op) {
+			if e := &h.All[i]; e.Kind == history.Executed && lockop.Acquires(e.Op) {
 				_, wasAsked := isRetaken[h.Text(e.Key)]
 				isRetaken[h.Text(e.Key)] = wasAsked
 			}

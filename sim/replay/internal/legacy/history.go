@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"driftlock/redlock"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 
 	"github.com/go-json-experiment/json"
@@ -71,9 +71,9 @@ var (
 	}
 	operations = map[string]redlock.Op{
 		"": 0, "acquire": redlock.OpAcquire, "extend": redlock.OpExtend, "release": redlock.OpRelease,
-		"delete": node.OpDelete, "expire": node.OpExpire, "expire own": node.OpExpireOwn,
-		"extend or set": node.OpExtendOrAcquire, "set for good": node.OpAcquireForever,
-		"acquire and count": node.OpAcquireCount, "command": node.OpCommand,
+		"delete": lockop.OpDelete, "expire": lockop.OpExpire, "expire own": lockop.OpExpireOwn,
+		"extend or set": lockop.OpExtendOrAcquire, "set for good": lockop.OpAcquireForever,
+		"acquire and count": lockop.OpAcquireCount, "command": lockop.OpCommand,
 	}
 )
 

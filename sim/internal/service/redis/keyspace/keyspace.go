@@ -12,6 +12,7 @@ import (
 	"math"
 	"slices"
 
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/callinfo"
 	"driftlock/sim/internal/run/endpoint"
 	"driftlock/sim/node"
@@ -136,11 +137,11 @@ func (ks *Keyspace) keyOf(name string) Key {
 func (ks *Keyspace) epoch() int64 { return ks.machine.Epoch() / 1e6 }
 
 // Now returns what the server's clock shows.
-func (ks *Keyspace) Now() int64 { return node.Milliseconds(ks.machine.Wall()) + ks.epoch() }
+func (ks *Keyspace) Now() int64 { return lockop.Milliseconds(ks.machine.Wall()) + ks.epoch() }
 
 // At calls f when the server's clock shows a time.
 func (ks *Keyspace) At(when int64, f func()) {
-	if when-ks.epoch() < node.Forever {
+	if when-ks.epoch() < lockop.Forever {
 		ks.machine.At((when-ks.epoch())*1e6, f)
 	}
 }
@@ -166,7 +167,7 @@ func (ks *Keyspace) peek(key Key) Entry {
 		return Entry{Expires: Never}
 	}
 	e := Entry{Type: String, Value: value, Expires: expires + ks.epoch()}
-	if expires == node.Forever {
+	if expires == lockop.Forever {
 		e.Expires = Never
 	}
 	if meant, ok := ks.placeholders[value]; ok {
@@ -185,8 +186,8 @@ func (ks *Keyspace) put(key Key, e Entry) {
 	expires := e.Expires - ks.epoch()
 	switch {
 	case e.Expires == Never:
-		expires = node.Forever
-	case expires == node.Forever: // a TTL of a hundred years, set at the start of the run
+		expires = lockop.Forever
+	case expires == lockop.Forever: // a TTL of a hundred years, set at the start of the run
 		expires++
 	}
 	ks.store.Put(ks.machine.Now(), name, ks.storedValue(e), expires)
@@ -216,7 +217,7 @@ func (ks *Keyspace) ScanOfFields(before int64) func(wall int64) {
 		}
 	}
 	return func(wall int64) {
-		from, to := node.Milliseconds(before)+ks.epoch(), node.Milliseconds(wall)+ks.epoch()
+		from, to := lockop.Milliseconds(before)+ks.epoch(), lockop.Milliseconds(wall)+ks.epoch()
 		for _, name := range ks.store.Names() {
 			key := ks.keyOf(name)
 			ks.deleteFields(key, ks.peek(key), func(field string, when int64) bool {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"driftlock/redlock"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/endpoint"
-	"driftlock/sim/node"
 )
 
 // A Writer changes keys for one connection. If a key is a lock, it tells the verdict what the change means: an
@@ -58,10 +58,10 @@ func (w *Writer) Put(key Key, e Entry) {
 		// A string is always set anew. Other types keep their placeholder, and so their holder, until they go.
 		if e.Type == String || e.Value != w.Get(key).Value {
 			w.Delete(key)
-			w.Conn.Do(&redlock.Request{Op: node.OpAcquireForever, Key: w.storedName(key), Owner: e.Value, TTL: anyTTL})
+			w.Conn.Do(&redlock.Request{Op: lockop.OpAcquireForever, Key: w.storedName(key), Owner: e.Value, TTL: anyTTL})
 		}
 		if w.Get(key).Expires != e.Expires {
-			w.request(key, node.OpExpireOwn, node.OpExpire, w.ttl(e.Expires))
+			w.request(key, lockop.OpExpireOwn, lockop.OpExpire, w.ttl(e.Expires))
 		}
 	}
 	w.put(key, e)
@@ -78,7 +78,7 @@ func (w *Writer) Change(key Key, e Entry) {
 	e.Value = w.storedValue(e)
 	if e.Value != w.Get(key).Value || !w.Conn.Owns(name, e.Value, false) {
 		w.store.Evict(w.machine.Now(), name)
-		w.Conn.Do(&redlock.Request{Op: node.OpChange, Key: name, Owner: e.Value, TTL: anyTTL})
+		w.Conn.Do(&redlock.Request{Op: lockop.OpChange, Key: name, Owner: e.Value, TTL: anyTTL})
 	}
 	w.put(key, e)
 }
@@ -93,7 +93,7 @@ func (w *Writer) remove(key Key, ttl time.Duration) bool {
 	if !w.Get(key).Exists() {
 		return false
 	}
-	w.request(key, redlock.OpRelease, node.OpDelete, ttl)
+	w.request(key, redlock.OpRelease, lockop.OpDelete, ttl)
 	w.put(key, Entry{})
 	return true
 }
@@ -110,7 +110,7 @@ func (w *Writer) Expire(key Key, when int64) {
 	}
 	e.Expires = when
 	w.noteRenewal(key, e) // before the request, which changes the expiry of a lock key
-	w.request(key, node.OpExpireOwn, node.OpExpire, w.ttl(when))
+	w.request(key, lockop.OpExpireOwn, lockop.OpExpire, w.ttl(when))
 	w.put(key, e)
 }
 
@@ -137,6 +137,6 @@ func (w *Writer) request(key Key, asOwner, asOther redlock.Op, ttl time.Duration
 
 // ttl returns the nearest TTL that a request can have. The put after the request sets the exact time.
 func (w *Writer) ttl(expires int64) time.Duration {
-	left := min(expires, w.epoch()+node.Forever) - w.Now()
+	left := min(expires, w.epoch()+lockop.Forever) - w.Now()
 	return time.Duration(max(1, left)) * time.Millisecond
 }
