@@ -9,6 +9,8 @@ import (
 
 // This file measures what options of a test cost.
 
+const repository = "../.."
+
 // measureVariables compares a test with and without simtest.OwnVariables, and a first build with and without the wrapper
 // of the compiler that it needs.
 func measureVariables() error {

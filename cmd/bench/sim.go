@@ -180,3 +180,16 @@ func (slow) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 		return next(ctx, cmd)
 	}
 }
+
+// inTest runs a measurement on one core, and ends the program. A synctest bubble needs a test.
+func inTest(measure func(*testing.T) error) error {
+	test := testing.InternalTest{Name: "bench", F: func(t *testing.T) {
+		runtime.GOMAXPROCS(1)
+		if err := measure(t); err != nil {
+			t.Fatal(err)
+		}
+		os.Exit(0)
+	}}
+	testing.Main(func(string, string) (bool, error) { return true, nil }, []testing.InternalTest{test}, nil, nil)
+	return nil
+}

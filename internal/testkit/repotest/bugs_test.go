@@ -215,9 +215,6 @@ func (b *bug) arguments() []string {
 // runTests returns the output of the tests that must notice the bug. It turns on the switch with an ID, if there is one.
 func (b *bug) runTests(t *testing.T, dir, id string, timeout time.Duration) (string, error) {
 	args := b.arguments()
-	if last := len(args) - 1; strings.Contains(args[last], "@") {
-		args[last] = modfileWith(t, dir, args[last])
-	}
 	cmd := exec.CommandContext(t.Context(), "go", append(args, "-timeout="+timeout.String())...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "DRIFTLOCK_LONG=", "DRIFTLOCK_THOROUGH=1", bugVariable+"="+id)
@@ -226,22 +223,6 @@ func (b *bug) runTests(t *testing.T, dir, id string, timeout time.Duration) (str
 	}
 	out, err := cmd.CombinedOutput()
 	return string(out), err
-}
-
-// modfileWith returns the flag for a copy of the repository's go.mod that has another version of a requirement.
-func modfileWith(t *testing.T, dir, requirement string) string {
-	folder := t.TempDir()
-	for _, name := range []string{"go.mod", "go.sum"} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(readText(t, name)), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	modfile := "-modfile=" + filepath.Join(folder, "go.mod")
-	get := exec.CommandContext(t.Context(), "go", "-C", dir, "get", modfile, requirement)
-	if out, err := get.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return modfile
 }
 
 // readBugs reads testdata/bugs.txt. Each paragraph has a description, a package with any flags

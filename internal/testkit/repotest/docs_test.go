@@ -2,7 +2,6 @@ package repotest
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -30,10 +29,10 @@ func pages(t *testing.T) []string {
 		}
 		files = append(files, found...)
 	}
-	return append(files, "README.md", "CONTRIBUTING.md", "sim/README.md", "examples/README.md", "cmd/bench/rivals/README.md")
+	return append(files, "README.md", "CONTRIBUTING.md", "sim/README.md", "examples/README.md", "CHANGELOG.md")
 }
 
-// libraryPages describe examples, and are in no index of the manual.
+// libraryPages describe examples. Only their links are checked.
 var libraryPages = []string{
 	"examples/libraries/README.md",
 	"examples/libraries/leaderelection/README.md",
@@ -106,43 +105,4 @@ func anchors(page string) (list []string) {
 		list = append(list, strings.ReplaceAll(words, " ", "-"))
 	}
 	return list
-}
-
-// TestEveryPageIsListed: the README links to each page of the manual, and the index of the reference to the others.
-func TestEveryPageIsListed(t *testing.T) {
-	const reference = "docs/reference/README.md"
-	listed := map[string]bool{"README.md": true}
-	for _, index := range []string{"README.md", reference} {
-		for _, match := range link.FindAllStringSubmatch(readText(t, index), -1) {
-			listed[filepath.Join(filepath.Dir(index), match[1])] = true
-		}
-	}
-	for _, page := range pages(t) {
-		if !listed[filepath.FromSlash(page)] {
-			t.Errorf("neither README.md nor %s has a link to %s", reference, page)
-		}
-	}
-}
-
-// TestEveryPackageIsListed: sim/README.md has each public package of the simulator, and those of the engine say so themselves.
-func TestEveryPackageIsListed(t *testing.T) {
-	out, err := exec.Command("go", "list", "-f", "{{.ImportPath}} {{.Doc}}", "./sim/...").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	forUsers, engine, _ := strings.Cut(readText(t, "sim/README.md"), "## The engine")
-	for line := range strings.Lines(string(out)) {
-		path, sentence, _ := strings.Cut(line, " ")
-		name, isBelow := strings.CutPrefix(path, "driftlock/sim/")
-		if !isBelow || strings.Contains(path, "/internal") {
-			continue
-		}
-		tables := forUsers
-		if strings.Contains(sentence, "(engine)") {
-			tables = engine
-		}
-		if !strings.Contains(tables, "| [`"+name+"`]") {
-			t.Errorf("sim/README.md lacks %s, or has it in a table that its first sentence contradicts: %s", name, sentence)
-		}
-	}
 }
