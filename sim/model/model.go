@@ -28,8 +28,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/notes"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/scheduler"
 	"driftlock/sim/internal/verdict/staleness"
 )
@@ -95,7 +95,7 @@ func Do(p *sim.Process, call func() Outcome, changes ...Change) *Call {
 
 // count adds to what a pass says about its model.
 func (c *Call) count(use notes.ModelUse) {
-	scheduler.Aside(func() { config.RunOf(c.p).NoteModelUse(use) })
+	scheduler.Aside(func() { (*world.Process)(c.p).NoteModelUse(use) })
 }
 
 // never is the end of a call that has not returned.

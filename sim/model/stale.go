@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/racedetector"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/verdict/staleness"
 	"driftlock/sim/scenario"
 )
@@ -33,7 +33,7 @@ func (v *Var[T]) hiddenFrom(read *Call) func(write *Call) bool {
 	if v.staleFor == 0 {
 		return func(*Call) bool { return false }
 	}
-	h := config.RunOf(read.p).History()
+	h := (*world.Process)(read.p).History()
 	return func(write *Call) bool {
 		defer racedetector.Release(h)
 		if read.span.From <= write.span.To+v.staleFor {

@@ -13,12 +13,10 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/service/bubble"
-	"driftlock/sim/internal/service/redis/protocol"
 	"driftlock/sim/internal/service/redis/resp"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
 )
 
 const ms = time.Millisecond
@@ -33,7 +31,7 @@ type wire struct {
 
 // dial connects, sends commands and drops their replies.
 func dial(t *testing.T, p *sim.Process, commands ...string) wire {
-	c, err := bubble.Dialer((*world.Process)(p), "A")(p.Context(), "tcp", "")
+	c, err := simredis.Dialer(p, "A")(p.Context(), "tcp", "")
 	if err != nil {
 		p.Fatalf("%v", err)
 	}
@@ -210,29 +208,5 @@ func TestHistoryHasGapsAndNoPasswords(t *testing.T) {
 	}
 	if got = slices.Compact(got); !slices.Equal(got, []string{"CONFIG", "ACL", "MIGRATE"}) {
 		t.Errorf("not simulated: %q", got)
-	}
-}
-
-// A counter is a protocol of a user's own, which wraps ours.
-type counter struct {
-	bubble.Protocol
-	messages *int
-}
-
-func (c counter) Serve(k *bubble.Keys, b []byte) []byte {
-	*c.messages++
-	return c.Protocol.Serve(k, b)
-}
-
-func TestWrappedProtocol(t *testing.T) {
-	messages := 0
-	wrapped := bubble.In(t, func() bubble.Protocol { return counter{protocol.New(), &messages} })
-	_, err := world.Run(plain(1), wrapped, sim.Do(func(p *sim.Process) {
-		subscriber := dial(t, p, "subscribe c")
-		dial(t, p, "publish c m")
-		subscriber.want("[message c m]", 8*ms)
-	}))
-	if err != nil || messages != 2 {
-		t.Errorf("%d messages; %v", messages, err)
 	}
 }

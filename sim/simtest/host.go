@@ -93,5 +93,5 @@ func HTTPHost(address string, newHandler func(p *sim.Process) http.Handler) sim.
 		}
 		<-stopped
 	})
-	return config.All(host, servesHTTP)
+	return world.All(host, servesHTTP)
 }

@@ -5,7 +5,6 @@ import (
 
 	"driftlock/sim"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/service/bubble"
 )
 
 // LogHandler returns a handler that writes log records into the trace of the run, under the name of p's client. You
@@ -38,6 +37,6 @@ func LogHandler(p *sim.Process, options *slog.HandlerOptions) slog.Handler {
 type traceWriter struct{ p *sim.Process }
 
 func (w traceWriter) Write(line []byte) (int, error) {
-	bubble.Log((*world.Process)(w.p), string(line))
+	(*world.Process)(w.p).Log(string(line))
 	return len(line), nil
 }

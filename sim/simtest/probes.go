@@ -4,11 +4,9 @@ import (
 	"time"
 
 	"driftlock/sim"
-	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/inputs"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/service/bubble"
 	"driftlock/sim/internal/service/scheduler"
 )
 
@@ -24,7 +22,7 @@ func probe(p *sim.Process, names []string, actions map[string]func()) {
 		return
 	}
 	var outer *inputs.Step
-	scheduler.Aside(func() { outer = config.RunOf(p).Inputs().StepOfCaller() })
+	scheduler.Aside(func() { outer = (*world.Process)(p).Inputs().StepOfCaller() })
 	from := time.Duration(rules.RecoveredBy(sc))
 	if outer != nil || p.TrueTime() > from { // another call of Repeat has the probes
 		return
@@ -40,8 +38,8 @@ func probe(p *sim.Process, names []string, actions map[string]func()) {
 			}
 			var step *inputs.Step
 			scheduler.Aside(func() {
-				step = config.RunOf(p).Inputs().Probe((*world.Process)(p), name, round+1)
-				bubble.Log((*world.Process)(p), "probe "+name)
+				step = (*world.Process)(p).Inputs().Probe((*world.Process)(p), name, round+1)
+				(*world.Process)(p).Log("probe " + name)
 			})
 			runStep(p, step, actions[name])
 		}

@@ -8,11 +8,9 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/inputs"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/service/bubble"
 	"driftlock/sim/internal/service/scheduler"
 	"driftlock/sim/scenario"
 )
@@ -92,14 +90,14 @@ func Repeat(p *sim.Process, actions map[string]func()) {
 		misuse(p, "simtest.Repeat needs an action with a name")
 	}
 	var steps []*inputs.Step
-	scheduler.Aside(func() { steps = config.RunOf(p).Inputs().Sequence((*world.Process)(p), names) })
+	scheduler.Aside(func() { steps = (*world.Process)(p).Inputs().Sequence((*world.Process)(p), names) })
 	awaitService(p)
 	checkInvariant(p, nil, actions[""])
 	for _, step := range steps {
 		if !awaitStep(p, step) {
 			break
 		}
-		scheduler.Aside(func() { bubble.Log((*world.Process)(p), "action "+step.Name) })
+		scheduler.Aside(func() { (*world.Process)(p).Log("action " + step.Name) })
 		runStep(p, step, actions[step.Name])
 		checkInvariant(p, step, actions[""])
 	}
@@ -119,7 +117,7 @@ func Repeat(p *sim.Process, actions map[string]func()) {
 // that was skipped every time.
 func SkipAction(p *sim.Process) {
 	var step *inputs.Step
-	scheduler.Aside(func() { step = config.RunOf(p).Inputs().StepOfCaller() })
+	scheduler.Aside(func() { step = (*world.Process)(p).Inputs().StepOfCaller() })
 	if step == nil || step.Name == "" {
 		misuse(p, "simtest.SkipAction must be called by a named action of simtest.Repeat, on the goroutine that runs it")
 	}
@@ -159,7 +157,7 @@ func checkInvariant(p *sim.Process, after *inputs.Step, check func()) {
 		return
 	}
 	var step *inputs.Step
-	scheduler.Aside(func() { step = config.RunOf(p).Inputs().Check((*world.Process)(p), after) })
+	scheduler.Aside(func() { step = (*world.Process)(p).Inputs().Check((*world.Process)(p), after) })
 	runStep(p, step, check)
 }
 

@@ -66,7 +66,7 @@ func Users(n int, w sim.Workload) sim.Option {
 		asUser := world.WithRules(func(r *config.Config) { r.Users = append(r.Users, name) })
 		options = append(options, Host(name, w), asUser)
 	}
-	return config.All(options...)
+	return world.All(options...)
 }
 
 // LoadBalancer gives the replicas of your service, which the simulator calls clients, a common address such as

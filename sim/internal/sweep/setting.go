@@ -17,7 +17,7 @@ func (s *Sweep) optionsFor(setting *Setting) []world.Option {
 
 // SettingOf returns the setting of the cell in which a process runs. Ok is false outside of a sweep.
 func SettingOf(p *world.Process) (_ Setting, ok bool) {
-	if cell := config.RunOf(p).Config().Cell; cell != nil {
+	if cell := p.Rules().Cell; cell != nil {
 		return cell(), true
 	}
 	return nil, false

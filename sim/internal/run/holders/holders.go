@@ -126,7 +126,3 @@ func crashAfter(c Change, sc *scenario.Scenario) int64 {
 	}
 	return at
 }
-
-// A Recorder adds a change to the log of its run, with the client, the step and the time. It waits for no turn, so it
-// changes nothing in the run. The clock of a process in a bubble is a Recorder.
-type Recorder interface{ RecordHolder(Change) }

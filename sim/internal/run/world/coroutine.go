@@ -21,6 +21,7 @@ const (
 // coroutines is a Driver that runs one process at a time. A process gives way only in
 // park: when it sleeps, asks the servers or waits for an answer.
 type coroutines struct {
+	NoMachines
 	w       *World
 	clients []*coroutineClient
 
@@ -63,6 +64,9 @@ func newCoroutines(w *World) Driver {
 	w.Code = d.fire
 	return d
 }
+
+// Kind implements Driver.
+func (*coroutines) Kind() DriverKind { return OnCoroutines }
 
 // Run implements Driver.
 //
@@ -283,6 +287,9 @@ func (d *coroutines) Later(p *Process, f func()) {
 	d.Enter(p, 0, "")
 	f()
 }
+
+// AtRest implements Driver. Only one coroutine runs at a time, so the caller has exclusive access.
+func (*coroutines) AtRest(f func()) { f() }
 
 // Now implements Driver.
 func (d *coroutines) Now() int64 { return d.w.Now }

@@ -22,7 +22,7 @@ func Reading(ns int64) time.Time { return arith.UsualDate.Add(time.Duration(ns))
 type coroutineClock struct{ c *coroutineClient }
 
 // Clock implements Driver.
-func (d *coroutines) Clock(p *Process) clockwork.Clock { return coroutineClock{d.client(p.client)} }
+func (d *coroutines) Clock(p *Process) Clock { return coroutineClock{d.client(p.client)} }
 
 // World implements worldPart.
 func (k coroutineClock) World() *World { return k.c.d.w }

@@ -63,7 +63,7 @@ func (w *World) planRecovery() {
 }
 
 func (w *World) check(observer *Process, x expectation, judged func()) {
-	w.beginCheck(observer, x.by)
+	w.driver.BeginsCheck(observer, x.by)
 	began := w.driver.Now()
 	err := x.check()
 	if w.driver.Enter(observer, history.Unmet, x.what); w.History.Closed {
@@ -79,20 +79,4 @@ func (w *World) check(observer *Process, x expectation, judged func()) {
 	w.noteWaiting()
 	w.Record(x.by, history.Event{Kind: history.Unmet}, x.what, "", err.Error())
 	w.record(x.by, x.stack, history.Call{Name: history.Unmet.String(), Key: x.what, At: w.Now})
-}
-
-// beginCheck tells the driver that the calling goroutine runs a check of the test.
-func (w *World) beginCheck(p, author *Process) {
-	if driver, ok := w.driver.(Checks); ok {
-		driver.BeginsCheck(p, author)
-	}
-}
-
-// endCheck records how a function given to Cleanup has ended.
-func (w *World) endCheck(record func()) {
-	if driver, ok := w.driver.(Checks); ok {
-		driver.EndsCheck(record)
-		return
-	}
-	record() // no coroutine runs any more
 }

@@ -14,8 +14,9 @@ import (
 
 // This file has what the code draws in a run.
 
-func (r runOf) Inputs() *inputs.Source {
-	w := r.p.w
+// Inputs returns the source of the values and actions that the run draws.
+func (p *Process) Inputs() *inputs.Source {
+	w := p.w
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.inputs != nil {
@@ -31,8 +32,8 @@ func (r runOf) Inputs() *inputs.Source {
 
 // actionOfCaller returns the step of simtest.Repeat for which the calling goroutine works, if the run is to note that.
 func (w *World) actionOfCaller() *inputs.Step {
-	if driver, onMachines := w.driver.(supervisor); onMachines {
-		return driver.Action()
+	if w.onMachines() {
+		return w.driver.Action()
 	}
 	if !w.mode().Survey { // it would take a stack for each call
 		return nil
@@ -42,9 +43,10 @@ func (w *World) actionOfCaller() *inputs.Step {
 	return w.inputs.StepOfCaller()
 }
 
-// NoteModelUse counts nothing after the end of the run, except in a function given to Cleanup.
-func (r runOf) NoteModelUse(use notes.ModelUse) {
-	w := r.p.w
+// NoteModelUse counts a use of package model for the action of the calling goroutine. It counts nothing after the end of
+// the run, except in a function given to Cleanup.
+func (p *Process) NoteModelUse(use notes.ModelUse) {
+	w := p.w
 	if w.rules.Notes == nil || w.over.Load() && !w.cleaning.Load() {
 		return
 	}

@@ -82,11 +82,7 @@ func (p *Process) deadline(t redlock.Token) int64 {
 
 // bootReading is reading for a time of clock.Boottime. That clock counts a suspend, which package time does not.
 func (p *Process) bootReading(t time.Time) int64 {
-	driver, isSupervisor := p.w.driver.(supervisor)
-	if !isSupervisor {
-		return p.reading(t)
-	}
-	at, isOnMachine := driver.TrueTime(t)
+	at, isOnMachine := p.w.driver.TrueTime(t)
 	if !isOnMachine || at == scenario.Never {
 		return p.reading(t)
 	}
@@ -99,7 +95,7 @@ func (p *Process) bootReading(t time.Time) int64 {
 // the same speed, until an observer sees otherwise.
 func (p *Process) withoutOffset(foreign clockwork.Clock, t time.Time) time.Time {
 	base := p.Clock()
-	if _, onCoroutines := p.w.driver.(*coroutines); !onCoroutines && t.Location() != ofClients {
+	if !p.w.onCoroutines() && t.Location() != ofClients {
 		base = realClock // which is simulated in a bubble
 	}
 	if wall.Made(t) {

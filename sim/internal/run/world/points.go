@@ -37,8 +37,8 @@ type visitCount struct {
 // maxUncontended bounds the visits that a watcher remembers of one instant.
 const maxUncontended = 1000
 
-// watch returns the watcher of a program, or nil if it needs none.
-func (w *World) watch(c *cluster.Client) callsite.Watcher {
+// Watcher returns the watcher of a program, or nil if it needs none.
+func (w *World) Watcher(c *cluster.Client) callsite.Watcher {
 	x := &watcher{w: w, client: c, counts: map[visitKey]visitCount{}}
 	for i, a := range w.calls.aims {
 		if a.kind.InCode() && a.On == c.Conf.Name {

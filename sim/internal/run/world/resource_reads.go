@@ -11,15 +11,10 @@ import (
 
 // This file decides on which read of a resource a write rests, and for whom a handler makes them.
 
-// A request is what another process has sent to the machine that uses a resource.
-type request = Request
-
 // serving returns the request on which the calling goroutine works, or nil. It looks through proxies, which are
 // senders without a lock that have served a request themselves.
-func (w *World) serving(ctx context.Context) (r *request) {
-	if driver, ok := w.driver.(supervisor); ok {
-		r = driver.Serving(ctx)
-	}
+func (w *World) serving(ctx context.Context) *Request {
+	r := w.driver.Serving(ctx)
 	for r != nil && r.For != nil && !w.hasLocked(r.From.client.ID) {
 		r = r.For
 	}
@@ -55,13 +50,13 @@ type reader struct {
 
 type read struct {
 	step     int
-	request  *request // for which it was made, if any
+	request  *Request // for which it was made, if any
 	used     bool     // a write rests on it
 	repeated bool     // its goroutine has read again
 }
 
 // noteRead notes the read that is the next event.
-func (r *Resource) noteRead(request *request) {
+func (r *Resource) noteRead(request *Request) {
 	w, own := r.p.w, reader{r.name, r.p, callsite.Goroutine()}
 	if w.reads == nil {
 		w.reads = map[reader][]*read{}
@@ -80,7 +75,7 @@ func (r *Resource) noteRead(request *request) {
 }
 
 // takeRead returns the step of the read on which a write of the caller rests, or 0.
-func (r *Resource) takeRead(request *request) (step uint32) {
+func (r *Resource) takeRead(request *Request) (step uint32) {
 	if len(r.p.w.reads) == 0 {
 		return 0
 	}
@@ -93,7 +88,7 @@ func (r *Resource) takeRead(request *request) (step uint32) {
 }
 
 // basis returns the latest read that a write of the caller can know of, or nil.
-func (r *Resource) basis(request *request) *read {
+func (r *Resource) basis(request *Request) *read {
 	reads := r.p.w.reads
 	var own *read
 	if list := reads[reader{r.name, r.p, callsite.Goroutine()}]; len(list) > 0 {
@@ -117,7 +112,7 @@ func (r *Resource) basis(request *request) *read {
 }
 
 // unused returns the latest read of the process for a request, or for none, on which no write rests yet.
-func (r *Resource) unused(request *request) *read {
+func (r *Resource) unused(request *Request) *read {
 	reads, all := r.p.w.reads, reader{r.name, r.p, ""}
 	if list, ok := reads[all]; ok && request == nil {
 		reads[all] = slices.DeleteFunc(list, func(x *read) bool { return x.request == nil && (x.used || x.repeated) })

@@ -5,17 +5,16 @@ import (
 	"driftlock/sim/internal/run/history"
 )
 
-// runOf implements config.Run.
-type runOf struct{ p *Process }
+// Rules returns what the options of package simtest have set for the run.
+func (p *Process) Rules() *config.Config { return p.w.Rules() }
 
-func (r runOf) Config() *config.Config { return r.p.w.Rules() }
-
-func (r runOf) History() *history.History {
-	r.p.w.driver.Enter(r.p, history.Looked, "the faults so far")
-	return &r.p.w.History
+// History returns the history so far. It is valid until the caller blocks.
+func (p *Process) History() *history.History {
+	p.w.driver.Enter(p, history.Looked, "the faults so far")
+	return &p.w.History
 }
 
-// WithRules changes how a run is judged. Only package simtest can use it: see its options.
+// WithRules changes how a run is judged. The options of package simtest are made with it.
 func WithRules(change func(*config.Config)) Option { return func(o *options) { change(&o.rules) } }
 
 // RulesOf returns what the options of package simtest among opts have set.

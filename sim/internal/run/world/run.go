@@ -32,6 +32,15 @@ type options struct {
 	patience time.Duration // stuckAfter, except in tests
 }
 
+// All makes one option of several.
+func All(list ...Option) Option {
+	return func(o *options) {
+		for _, apply := range list {
+			apply(o)
+		}
+	}
+}
+
 // Do lets every client run w instead of its steps. Outside of a bubble, w must wait with p.Sleep: if it is
 // seen in time.Sleep, the run ends with [ErrStuck].
 func Do(w Workload) Option { return func(o *options) { o.every, o.rules.HasWorkload = w, w != nil } }
@@ -183,13 +192,9 @@ func (r *Runner) newWorld() *World {
 	w.tokens, w.databases, w.rules.RedlockOwners = map[string]uint64{}, map[string]int{}, new(sync.Map)
 	w.driver = r.opts.driver(w)
 	w.calls = callLog{recorded: !r.Steps(), numbers: map[callsite.Stack]int{}, byPath: map[callsite.Path]int{}}
-	if driver, ok := w.driver.(supervisor); ok {
-		driver.Watch(w.watch)
-	}
-	_, onCoroutines := w.driver.(*coroutines)
 	w.watchdog.patience, w.watchdog.interrupt = r.opts.patience, w.interruptIfAsked
 	w.watchdog.advice = w.ifClockBlocks
-	w.watchdog.sleepIsReal = onCoroutines && !r.Steps()
+	w.watchdog.sleepIsReal = w.onCoroutines() && !r.Steps()
 	w.limits.atOneInstant = maxAtOneInstant
 	if r.Steps() { // they end by themselves, however many share an instant
 		w.limits.atOneInstant = maxEvents
@@ -211,10 +216,8 @@ func (r *Runner) drive(w *World) (failure error) {
 			}
 		}()
 	}
-	if driver, ok := w.driver.(supervisor); ok {
-		defer driver.Reserve()()
-	}
-	w.watchSteps()
+	defer w.driver.Reserve()()
+	w.driver.OnStep(func() { w.watchdog.pulse.Add(1) })
 	var err error
 	done := make(chan struct{})
 	go func() {

@@ -63,12 +63,11 @@ func (w *World) booted(work Workload) Workload {
 		return work
 	}
 	return func(p *Process) {
-		driver, onMachines := w.driver.(supervisor)
-		if !onMachines {
+		if !w.onMachines() {
 			p.misused(`simtest.OwnVariables needs full simulation: use package simtest, and "go tool replay test"`)
 			return
 		}
-		driver.Boot(p)
+		w.driver.Boot(p)
 		work(p)
 	}
 }
@@ -76,14 +75,14 @@ func (w *World) booted(work Workload) Workload {
 // hosted returns the program of a host, which may be nil, if it can run.
 func hosted(program Workload) Workload {
 	return func(p *Process) {
-		switch _, onMachines := p.w.driver.(supervisor); {
+		switch {
 		case !p.client.Conf.Host:
 			p.misused(fmt.Sprintf("the host %q has the name of a client", p.Client()))
 		case program == nil && p.client.Conf.User:
 			p.misused(fmt.Sprintf("the scenario has the user %q, and the test has not: add it with simtest.Users", p.Client()))
 		case program == nil:
 			p.misused(fmt.Sprintf("the host %q has no program: give it one with simtest.Host", p.Client()))
-		case !onMachines:
+		case !p.w.onMachines():
 			p.misused(fmt.Sprintf(`the host %q needs full simulation: use package simtest, and "go tool replay test"`,
 				p.Client()))
 		default:

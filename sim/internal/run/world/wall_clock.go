@@ -14,26 +14,14 @@ func (p *Process) WallClock() clockwork.Clock {
 	if !p.hasCalledWallClock() { // to the race detector, each write would order the callers, and hide their own races
 		p.w.wallReaders.Or(1 << p.client.ID)
 	}
-	if p.isOnMachine() {
-		return realClock
-	}
-	return p.Clock().(wallSource).Wall()
+	return p.w.driver.WallClock(p)
 }
-
-// A wallSource is the clock of a Driver. Without machines, it also provides the client's real clock.
-type wallSource interface{ Wall() clockwork.Clock }
 
 func (p *Process) hasCalledWallClock() bool { return p.w.wallReaders.Load()&(1<<p.client.ID) != 0 }
 
-// isOnMachine reports whether package time shows the clocks of the client's machine.
-func (p *Process) isOnMachine() bool {
-	_, isSupervisor := p.w.driver.(supervisor)
-	return isSupervisor
-}
-
 // heldReading is reading for Holds, whose caller may have rebuilt a time of WallClock from a number.
 func (p *Process) heldReading(t time.Time) int64 {
-	isWallTime := p.hasCalledWallClock() && !p.isOnMachine() && t.Location() != ofClients
+	isWallTime := p.hasCalledWallClock() && !p.w.onMachines() && t.Location() != ofClients
 	if isWallTime {
 		return p.wallReading(t)
 	}
@@ -48,8 +36,10 @@ func (p *Process) wallReading(t time.Time) int64 {
 // A coroutineWall is Process.WallClock for coroutines.
 type coroutineWall struct{ coroutineClock }
 
-// Wall implements wallSource.
-func (k coroutineClock) Wall() clockwork.Clock { return coroutineWall{k} }
+// WallClock implements Driver.
+func (d *coroutines) WallClock(p *Process) clockwork.Clock {
+	return coroutineWall{coroutineClock{d.client(p.client)}}
+}
 
 // Now reads the clock, and notes that in the history.
 func (k coroutineWall) Now() time.Time {

@@ -11,13 +11,13 @@ import (
 
 // This file follows an action of simtest.Repeat through the goroutines that it starts, and the requests that they make.
 
-// WorksFor implements supervision.Program.
+// WorksFor implements world.Program.
 func (p process) WorksFor(step *inputs.Step) {
 	p.action = step
 	scheduler.Current().Join(p)
 }
 
-// Action implements supervision.Supervisor. A goroutine that outlives its action no longer works for it, because the first
+// Action implements world.Driver. A goroutine that outlives its action no longer works for it, because the first
 // action may have started a worker for all.
 func (d *machineDriver) Action() *inputs.Step {
 	p, _ := scheduler.CurrentProcess().(process)
@@ -50,7 +50,7 @@ func (p process) noteFailedDial() {
 	}
 }
 
-// DropIdleConnections implements supervision.Program.
+// DropIdleConnections implements world.Program.
 func (p process) DropIdleConnections() {
 	n, h := p.acquirePeers(), &p.d.w.History
 	n.ofUsers = slices.DeleteFunc(n.ofUsers, func(s *socket) bool { return s.kernel.Closed() })

@@ -105,7 +105,7 @@ func (p process) Lookup(host string) (net.IP, error) {
 	if ip := p.ipOf(host); ip != nil {
 		return ip, nil
 	}
-	p.d.atRest(func() {
+	p.d.AtRest(func() {
 		p.d.w.Rules().Notes.AddUnreached(host, "the look-up of that name failed, because "+p.unknown())
 	})
 	return nil, &net.DNSError{Err: p.unknown(), Name: host, IsNotFound: true}

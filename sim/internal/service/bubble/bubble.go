@@ -26,15 +26,15 @@ import (
 	"driftlock/sim/internal/run/world"
 )
 
-// In makes runs happen in bubbles. The servers speak a protocol, which newProtocol returns for each.
-func In(t *testing.T, newProtocol func() Protocol) world.Option {
+// In makes runs happen in bubbles. Each server of the scenario is then a simulated Redis.
+func In(t *testing.T) world.Option {
 	return world.DrivenBy(func(w *world.World) world.Driver {
 		if hooks.Enabled() {
-			d := &machineDriver{core: core{w: w, t: t, newProtocol: newProtocol}}
+			d := &machineDriver{core: core{w: w, t: t}}
 			d.driver = d
 			return d
 		}
-		d := &bubbleDriver{core: core{w: w, t: t, newProtocol: newProtocol}}
+		d := &bubbleDriver{core: core{w: w, t: t}}
 		d.driver = d
 		return d
 	})

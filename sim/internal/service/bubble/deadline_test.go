@@ -12,8 +12,7 @@ import (
 
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/service/bubble"
+	"driftlock/sim/simredis"
 )
 
 // TestContextEndsBeforeRead: a read has the deadline of a context, as with go-redis' ContextTimeoutEnabled. Whether the
@@ -22,7 +21,7 @@ func TestContextEndsBeforeRead(t *testing.T) {
 	machines.Exclude(t)
 	var inOrder atomic.Int64
 	read := func(ctx context.Context, p *sim.Process, server string) {
-		conn, err := bubble.Dialer((*world.Process)(p), server)(ctx, "tcp", "")
+		conn, err := simredis.Dialer(p, server)(ctx, "tcp", "")
 		if err != nil {
 			t.Error(err)
 			return
@@ -62,7 +61,7 @@ func TestContextEndsBeforeRead(t *testing.T) {
 // that instant and wants the mutex. No time needs to pass while it waits, so the run must not hang.
 func TestReadTimesOutUnderMutex(t *testing.T) {
 	_, err := run(t, func(p *sim.Process) {
-		conn, err := bubble.Dialer((*world.Process)(p), "A")(p.Context(), "tcp", "")
+		conn, err := simredis.Dialer(p, "A")(p.Context(), "tcp", "")
 		if err != nil {
 			t.Error(err)
 			return
@@ -96,7 +95,7 @@ func TestReadTimesOutUnderMutex(t *testing.T) {
 // read with the same deadline has returned.
 func TestReadTimesOutBesideSpin(t *testing.T) {
 	_, err := run(t, func(p *sim.Process) {
-		conn, err := bubble.Dialer((*world.Process)(p), "A")(p.Context(), "tcp", "")
+		conn, err := simredis.Dialer(p, "A")(p.Context(), "tcp", "")
 		if err != nil {
 			t.Error(err)
 			return

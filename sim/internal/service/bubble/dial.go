@@ -194,7 +194,7 @@ func (p process) refuseUnknown(d *dial) error {
 }
 
 func (p process) dialRedis(ctx context.Context, d *dial, server, port int) (net.Conn, error) {
-	dialled, err := Dialer(p.p, p.p.Nodes()[server])(ctx, d.network, d.address)
+	dialled, err := p.d.Dial(ctx, p.p, p.p.Nodes()[server])
 	if op, ok := err.(*net.OpError); ok {
 		return nil, d.failed(op.Addr, op.Err)
 	} else if err != nil {

@@ -5,30 +5,12 @@ import (
 	"os"
 	"strings"
 	"sync"
-
-	"driftlock/sim/internal/run/cluster"
-	"driftlock/sim/internal/run/world"
 )
-
-// Log adds a line to the Logs of the run's history. Any goroutine may call it. It waits for no turn, so it changes
-// nothing in the run.
-func Log(p *world.Process, text string) {
-	k, ok := p.Clock().(clock)
-	if !ok {
-		panic("sim: logs go into the trace only in a bubble: use simtest.Check, or the option simtest.InBubble(t)")
-	}
-	k.d.log(k.client, text)
-}
-
-func (d *core) log(c *cluster.Client, text string) {
-	now := d.driver.Now()
-	d.atRest(func() { d.w.History.AddLog(now, c.ID, text) })
-}
 
 // Logged implements scheduler.Process.
 func (p process) Logged(text string) {
 	p.d.fleet.logged.add(p.client.Conf.Name + ": " + text)
-	p.d.log(p.client, text)
+	p.d.w.Log(p.client, text)
 }
 
 // Prints implements scheduler.Process. With -v, t.Log writes to standard output too, and that stays real. So does what a

@@ -36,7 +36,7 @@ type peers struct {
 func (p process) acquirePeers() *peers {
 	d := p.d
 	if d.fleet.Acquire(); d.peers == nil {
-		d.peers = &peers{Network: tcp.New(d.w.Cluster, d.atRest), dialled: map[*net.TCPAddr]*socket{}}
+		d.peers = &peers{Network: tcp.New(d.w.Cluster, d.AtRest), dialled: map[*net.TCPAddr]*socket{}}
 		if d.w.History.Closed {
 			d.peers.End()
 		}

@@ -116,7 +116,7 @@ func (p process) quit(exit world.Exit) {
 		exit.Stack = debug.Stack()
 	}
 	p.finishLine()
-	p.d.atRest(func() { p.d.w.Quit(p.client, exit) })
+	p.d.AtRest(func() { p.d.w.Quit(p.client, exit) })
 	p.d.fleet.Yield()
 	runtime.Goexit()
 }

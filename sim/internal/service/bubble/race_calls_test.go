@@ -15,8 +15,6 @@ import (
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/sim"
-	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/service/bubble"
 	"driftlock/sim/model"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -96,7 +94,7 @@ var workloadCalls = map[string]preparedCall{
 	"cancelled dial": alone(func(p *sim.Process) {
 		ctx, cancel := context.WithCancel(p.Context())
 		cancel()
-		bubble.Dialer((*world.Process)(p), "A")(ctx, "tcp", "")
+		simredis.Dialer(p, "A")(ctx, "tcp", "")
 	}),
 	"Eventually": withRedis(func(p *sim.Process, c *redis.Client) {
 		p.Eventually("Redis is read", func() error {

@@ -34,7 +34,7 @@ type connections struct {
 func newConnections(d *core) *connections {
 	cs := &connections{machines: map[*simnode.Store]*serving.Machine{}}
 	for i := range d.w.Scenario.Nodes {
-		cs.machines[d.w.Servers[i].Store] = serving.NewMachine(d.w, i, d.w.Servers[i].Store, d.newProtocol)
+		cs.machines[d.w.Servers[i].Store] = serving.NewMachine(d.w, i, d.w.Servers[i].Store)
 	}
 	return cs
 }
@@ -44,7 +44,7 @@ func (d *core) serverMachine(server int, c *cluster.Client) *serving.Machine {
 	at := d.w.Scenario.Server(server)
 	store := d.w.Servers[at].Facing(c.ID).Store
 	if d.conns.machines[store] == nil {
-		d.conns.machines[store] = serving.NewMachine(d.w, at, store, d.newProtocol)
+		d.conns.machines[store] = serving.NewMachine(d.w, at, store)
 	}
 	return d.conns.machines[store]
 }
@@ -89,26 +89,20 @@ type conn struct {
 	writeDeadline   time.Time
 }
 
-// Dialer returns a function that connects a process to a server of the scenario, whatever
-// the address.
-func Dialer(p *world.Process, name string) func(ctx context.Context, network, addr string) (net.Conn, error) {
-	return func(ctx context.Context, network, addr string) (net.Conn, error) {
-		k, ok := p.Clock().(clock)
-		if !ok {
-			return nil, errors.New("sim: connections are for tests with package simtest")
-		}
-		c := &conn{d: k.d, p: p, name: name, at: slices.Index(p.Nodes(), name), connected: make(chan bool, 1)}
-		if c.at < 0 {
-			why := fmt.Sprintf("sim: the scenario has no server %q, only %q", name, p.Nodes())
-			k.d.driver.Fail(p, why) // the code would take an error for an outage
-			return nil, errors.New(why)
-		}
-		if err := c.connect(ctx, k.client); err != nil {
-			c.Close()
-			return nil, c.failed("dial", err)
-		}
-		return c, nil
+// Dial implements world.Driver.
+func (d *core) Dial(ctx context.Context, p *world.Process, name string) (net.Conn, error) {
+	c := &conn{d: d, p: p, name: name, at: slices.Index(p.Nodes(), name), connected: make(chan bool, 1)}
+	if c.at < 0 {
+		why := fmt.Sprintf("sim: the scenario has no server %q, only %q", name, p.Nodes())
+		d.driver.Fail(p, why) // the code would take an error for an outage
+		return nil, errors.New(why)
 	}
+	client, _ := d.w.Of(p)
+	if err := c.connect(ctx, client); err != nil {
+		c.Close()
+		return nil, c.failed("dial", err)
+	}
+	return c, nil
 }
 
 func (c *conn) connect(ctx context.Context, client *cluster.Client) error {
@@ -227,8 +221,8 @@ func (c *conn) refuseData(calls []history.Call) {
 // split returns the whole requests among what has been written. Bytes of another protocol are none, so a trace shows
 // only their number. The caller holds the mutex.
 func (c *conn) split() endpoint.Message {
-	m := c.d.requests.split(c.machine, c.out)
-	if !c.used && c.machine.SpeaksRedis() {
+	m := c.d.requests.parse(c.out)
+	if !c.used {
 		c.used, c.foreign = true, serving.Foreign(c.out)
 	}
 	if c.foreign != "" {
@@ -250,14 +244,14 @@ func (c *conn) Read(b []byte) (int, error) {
 	n, err := c.read(b)
 	if errors.Is(err, os.ErrDeadlineExceeded) && c.peer != nil {
 		at := c.d.driver.Now()
-		c.d.atRest(func() { c.peer.TimedOut(at) })
+		c.d.AtRest(func() { c.peer.TimedOut(at) })
 	}
 	if err != nil {
 		c.silence.End()
 	}
 	if err != nil && c.awaitsReply {
 		at := c.d.driver.Now()
-		c.d.atRest(func() { c.peer.ReadFailed(innermost(err), at) })
+		c.d.AtRest(func() { c.peer.ReadFailed(innermost(err), at) })
 	}
 	if n > 0 {
 		onReply, c.onReply = c.onReply, nil

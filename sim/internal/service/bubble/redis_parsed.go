@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"driftlock/sim/internal/run/endpoint"
-	"driftlock/sim/internal/service/serving"
+	"driftlock/sim/internal/service/redis/server"
 )
 
 // A requestCache keeps parsed Redis requests from one run to the next, because handshakes and polls repeat the same
@@ -19,16 +19,16 @@ type parsedRequest struct {
 	message endpoint.Message
 }
 
-// split returns what server.Split would.
-func (cache *requestCache) split(server *serving.Machine, b []byte) endpoint.Message {
+// parse returns what server.Parse would.
+func (cache *requestCache) parse(b []byte) endpoint.Message {
 	const longest = 1024
-	if len(b) > longest || !server.SpeaksRedis() {
-		return server.Split(b)
+	if len(b) > longest {
+		return server.Parse(b)
 	}
 	slot := &cache[maphash.Bytes(requestSeed, b)%uint64(len(cache))]
 	parsed := slot.Load()
 	if parsed == nil || parsed.bytes != string(b) {
-		parsed = &parsedRequest{string(b), server.Split(b)}
+		parsed = &parsedRequest{string(b), server.Parse(b)}
 		slot.Store(parsed)
 	}
 	m := parsed.message

@@ -119,11 +119,6 @@ func (calls *storeCalls) read() {
 	}
 }
 
-// OnCommit implements world.Supervisor.
-func (d *machineDriver) OnCommit(delay func(*world.Process, int) time.Duration) {
-	d.commitDelay = delay
-}
-
 // Commits implements world.Program. The store works on the oldest call that it has not answered.
 func (p process) Commits(client fmt.Stringer) <-chan struct{} {
 	address, _ := client.(*net.TCPAddr)
@@ -132,7 +127,7 @@ func (p process) Commits(client fmt.Stringer) <-chan struct{} {
 		return nil
 	}
 	n := s.calls.open[0].n
-	delay := p.d.commitDelay(s.p, n)
+	delay := p.d.w.DelayCommit(s.p, n)
 	if delay == 0 {
 		return nil
 	}

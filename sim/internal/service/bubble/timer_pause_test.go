@@ -9,9 +9,8 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/service/bubble"
 	"driftlock/sim/scenario"
+	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 
 	"github.com/jonboulle/clockwork"
@@ -64,7 +63,7 @@ type timerStep struct {
 
 // runTimerSteps runs a program on a clock, and returns what each step has observed, and when.
 func runTimerSteps(p *sim.Process, c clockwork.Clock, program []timerStep) (seen []string) {
-	conn, err := bubble.Dialer((*world.Process)(p), "A")(p.Context(), "", "")
+	conn, err := simredis.Dialer(p, "A")(p.Context(), "", "")
 	if err != nil {
 		p.Fatalf("%v", err)
 	}

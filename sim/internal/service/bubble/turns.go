@@ -118,8 +118,8 @@ func (d *core) enqueue(t turn) {
 	d.wake()
 }
 
-// atRest makes Until call f when all goroutines wait.
-func (d *core) atRest(f func()) {
+// AtRest makes Until call f when all goroutines wait.
+func (d *core) AtRest(f func()) {
 	d.mu.Lock()
 	d.onIdle = append(d.onIdle, f)
 	d.mu.Unlock()

@@ -26,7 +26,7 @@ func Host(t *testing.T, name string, start func(Migration) (sqlhost.Store, error
 		t.Fatal(err)
 	}
 	stopAtEnd(t, server)
-	return config.All(world.DoAsHost(name, server.Serve), world.WithRules(func(r *config.Config) { r.AddStore(name, server) }))
+	return world.All(world.DoAsHost(name, server.Serve), world.WithRules(func(r *config.Config) { r.AddStore(name, server) }))
 }
 
 // A test is the part of a *testing.T that stopAtEnd uses.
