@@ -57,13 +57,17 @@ func checkClient(node int, client any) error {
 // A ringClient is a *redis.Ring, or a wrapper that embeds one.
 type ringClient interface{ Options() *redis.RingOptions }
 
-// A multiDBClient is a *redis.MultiDBClient, which go-redis has from 9.24 on, or a wrapper that embeds one.
+// A multiDBClient is a *redis.MultiDBClient, or a wrapper that embeds one.
 type multiDBClient interface{ ActiveDatabaseID() int }
+
+// This line also keeps the package from compiling with go-redis before 9.24, which lacks the type. Some of those versions
+// can give one command the reply to another, so that a refused SET reads OK.
+var _ multiDBClient = (*redis.MultiDBClient)(nil)
 
 // clientType returns the type of client, or of the client behind it if it is a *redis.AutoPipeliner.
 func clientType(client any) reflect.Type {
-	if !isNil(client) && reflect.TypeOf(client).String() == "*redis.AutoPipeliner" {
-		behind := reflect.ValueOf(client).Elem().FieldByName("pipeliner")
+	if pipeliner, ok := client.(*redis.AutoPipeliner); ok && pipeliner != nil {
+		behind := reflect.ValueOf(pipeliner).Elem().FieldByName("pipeliner")
 		if behind.Kind() == reflect.Interface && !behind.IsNil() {
 			return behind.Elem().Type()
 		}

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/goredis"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
@@ -58,12 +57,9 @@ func TestClusterShardFails(t *testing.T) {
 			all, admins := startCluster(t)
 			newLock := func() *redlock.Lock {
 				options := &redis.ClusterOptions{
-					Addrs: addresses(all[:3]), Username: "app", Password: "secret", ReadTimeout: time.Hour,
+					Addrs: addresses(all[:3]), Username: "app", Password: "secret", ReadTimeout: advisedReadTimeout,
 				}
-				if sharesReloads() {
-					options.ReadTimeout = advisedReadTimeout
-				}
-				goredis.SetIfSupported(options, "ClusterStateReloadInterval", time.Hour)
+				options.ClusterStateReloadInterval = time.Hour
 				c := redis.NewClusterClient(options)
 				l := redlock.NewLock(c, redlock.WithFencing())
 				t.Cleanup(func() {

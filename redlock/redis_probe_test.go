@@ -53,7 +53,7 @@ func TestProbesLeaveNoConnection(t *testing.T) {
 	})
 }
 
-// TestClientFromWithTimeout: in go-redis 9.17, the Subscribe and PoolStats of such a client panic.
+// TestClientFromWithTimeout: the lock also works with such a copy of a client.
 func TestClientFromWithTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s frozenServer

@@ -5,12 +5,10 @@ import (
 	"errors"
 	"math"
 	"net"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
 
-	"driftlock/internal/goredis"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
@@ -86,11 +84,7 @@ func ask(n redlock.Node, op redlock.Op, fence uint64) redlock.Reply {
 func TestClientCache(t *testing.T) {
 	t.Parallel()
 	c := newClient(t, startServers(t, 1)[0].Addr, func(o *redis.Options) {
-		cache := reflect.ValueOf(o).Elem().FieldByName("ClientSideCacheConfig")
-		if !cache.IsValid() {
-			t.Skipf("go-redis %s has no client-side cache", redis.Version())
-		}
-		cache.Set(reflect.New(cache.Type().Elem()))
+		o.ClientSideCacheConfig = &redis.ClientSideCacheConfig{}
 	})
 	wantError(t, redlock.Do(t.Context(), redlock.NewLock(c), "k", longTTL, func(ctx context.Context, _ redlock.Token) error {
 		return c.Del(ctx, "k").Err()
@@ -178,7 +172,7 @@ func TestOutages(t *testing.T) {
 		"no free connection": {func(t *testing.T) *redis.Client {
 			c := server(nil, none, func(o *redis.Options) {
 				o.PoolSize, o.PoolTimeout = 1, 50*ms
-				goredis.SetIfSupported(o, "PipelinePoolSize", -1)
+				o.PipelinePoolSize = -1
 			})(t)
 			conn := c.Conn()
 			t.Cleanup(func() { conn.Close() })

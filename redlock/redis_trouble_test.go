@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/goredis"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 
@@ -57,7 +56,7 @@ func TestConnectionTrouble(t *testing.T) {
 		"capped pool":                       {client: capPool},
 		"capped pool, side lanes":           {client: capPool, sideLanes: redlock.WithSideLanes()},
 		"idle connections closed, one pool": {client: onePool, before: (*sharedClient).idleOut},
-		"blocking commands fill the pool":   {client: needTwoPools, begin: (*sharedClient).fillPool},
+		"blocking commands fill the pool":   {begin: (*sharedClient).fillPool},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -83,13 +82,7 @@ func TestConnectionTrouble(t *testing.T) {
 
 func capPool(_ *testing.T, o *redis.Options) { o.MaxActiveConns = appWorkers + 1 }
 
-func onePool(_ *testing.T, o *redis.Options) { goredis.SetIfSupported(o, "PipelinePoolSize", -1) }
-
-func needTwoPools(t *testing.T, o *redis.Options) {
-	if !goredis.SetIfSupported(o, "PipelinePoolSize", 0) {
-		t.Skip("this go-redis has no pool for pipelines")
-	}
-}
+func onePool(_ *testing.T, o *redis.Options) { o.PipelinePoolSize = -1 }
 
 // idleOut closes every connection, as the server's timeout does between two calls of a rarely used lock. The application
 // fills its pool again, and from then on dials hang.

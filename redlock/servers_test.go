@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/goredis"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 
@@ -26,7 +25,7 @@ func startServers(t testing.TB, n int, args ...string) (all []*testservers.Serve
 
 func newClient(t testing.TB, addr string, options ...func(*redis.Options)) *redis.Client {
 	o := &redis.Options{Addr: addr}
-	goredis.SetIfSupported(o, "DialerRetryTimeout", time.Millisecond)
+	o.DialerRetryTimeout = time.Millisecond
 	for _, f := range options {
 		f(o)
 	}

@@ -1,3 +1,4 @@
+// Package goredis silences the log of go-redis.
 package goredis
 
 import (

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/goredis"
 	"driftlock/sim/replay/internal/measurement"
 
 	"github.com/redis/go-redis/v9"
@@ -54,7 +53,7 @@ func newServer(address string) (*server, error) {
 		o.Password = os.Getenv(passwordFrom)
 	}
 	o.PoolSize, o.MaxRetries, o.DisableIdentity = 1, -1, true
-	goredis.SetIfSupported(o, "DialerRetries", 1)
+	o.DialerRetries = 1
 	o.DialTimeout, o.ReadTimeout, o.WriteTimeout = answerTimeout, answerTimeout, answerTimeout
 	return &server{Server: measurement.Server{Name: o.Addr}, options: o}, nil
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/goredis"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
@@ -189,8 +188,8 @@ func TestConnections(t *testing.T) {
 		once := simredis.Options(p, "A")
 		once.MaxRetries, once.ReadTimeout = -1, 300*time.Millisecond
 		// Versions of go-redis differ in how they back off.
-		goredis.SetIfSupported(once, "DialerRetries", 1)
-		goredis.SetIfSupported(once, "DialerRetryTimeout", time.Nanosecond)
+		once.DialerRetries = 1
+		once.DialerRetryTimeout = time.Nanosecond
 		c := redis.NewClient(once)
 		defer c.Close()
 		begin := time.Now()

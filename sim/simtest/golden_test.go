@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/goredis"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/redlock"
 	"driftlock/sim"
@@ -63,7 +62,7 @@ func unmodified(p *sim.Process) {
 	client := anonymousClient(&redis.Options{Addr: p.Nodes()[0] + ":6379", PoolSize: 4})
 	defer client.Close()
 	once := &redis.Options{Addr: p.Nodes()[0] + ":9091", MaxRetries: -1}
-	goredis.SetIfSupported(once, "DialerRetries", 1)
+	once.DialerRetries = 1
 	elsewhere := anonymousClient(once)
 	defer elsewhere.Close()
 	elsewhere.Ping(p.Context())

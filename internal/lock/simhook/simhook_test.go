@@ -40,7 +40,7 @@ func acquireFails(p *sim.Process) bool {
 }
 
 // TestSavedFailureAtTheLocksSET: release 0dfaf381 saved each file with that go-redis. Its fault is aimed at a SET, so it
-// would miss if the lock sent a script with a nonce.
+// would miss if the lock sent a script instead.
 func TestSavedFailureAtTheLocksSET(t *testing.T) {
 	machines.Need(t)
 	for _, file := range []string{"testdata/go-redis-9.17.json", "testdata/go-redis-9.23.json"} {

@@ -93,8 +93,8 @@ func TestInstallInApplication(t *testing.T) {
 	}
 	app := machine{t, t.TempDir(), []string{"GOWORK=off", "DRIFTLOCK=" + root}}
 	dependencies := []struct{ module, pkg, before, after string }{
-		{"github.com/redis/go-redis/v9", "", "v9.6.3", "v9.6.3"},
-		{"golang.org/x/sys", "/cpu", "v0.20.0", "v0.20.0"},
+		{"github.com/redis/go-redis/v9", "", "v9.6.3", "v9.24.1"},
+		{"golang.org/x/sys", "/cpu", "v0.20.0", "v0.50.0"},
 		{"go.yaml.in/yaml/v3", "", "v3.0.3", "v3.0.3"},
 		{"go.opentelemetry.io/otel", "/attribute", "v1.11.1", "v1.24.0"},
 		// We import nothing of this one, so "go get" alone raises it and leaves go.sum incomplete.

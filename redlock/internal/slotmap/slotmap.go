@@ -77,7 +77,7 @@ func (m *Map) AwaitFirstLoad(ctx context.Context, timeout time.Duration) {
 // Reload loads the map in the background, unless it has just done so.
 //
 // The client asks a random server, which may be the one that hangs, and ReloadState would wait for that.
-// ForEachMaster loads the map as well, and before go-redis 9.24 several calls of it may run at once.
+// ForEachMaster loads the map as well.
 func (m *Map) Reload() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
