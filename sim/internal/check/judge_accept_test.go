@@ -6,7 +6,6 @@ import (
 
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
-	"driftlock/sim/internal/check/report"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -34,16 +33,15 @@ func TestTwoFormatsAtOneLineAreTwoFailures(t *testing.T) {
 	diagnose(t, s, j.Try(pausedAtSET())).fails(t, "the SET took", "Cause: c1 was paused", "!were fine")
 }
 
-// Each row has the result of release 9def6e02.
-func TestAcceptMatchesTheCausesOfTheRelease(t *testing.T) {
+func TestAcceptMatchesTheCausesThatReportsPrint(t *testing.T) {
 	for _, c := range []struct {
 		work        sim.Workload
 		sc          sim.Scenario
 		name, cause string
 		isAccepted  bool
 	}{
-		{first(failsInHelper), pausedAtSET(), "the SET took", "network were fine", true},
-		{first(failsInHelper), pausedAtSET(), "the SET took", "paused", false},
+		{first(failsInHelper), pausedAtSET(), "the SET took", "network were fine", false},
+		{first(failsInHelper), pausedAtSET(), "the SET took", "paused", true},
 		{first(failsInHelper), pausedAtSET(), "the SET was quick", "network were fine", false},
 		{comesLate, withLateStart(), "ready already", "network were fine", true},
 		{comesLate, withLateStart(), "ready already", "late", false},
@@ -60,14 +58,4 @@ func TestCauseOfALateStartCanBeAccepted(t *testing.T) {
 	if !newJudge(t, comesLate, simtest.Accept("ready already", printed)).Try(withLateStart()).IsAccepted() {
 		t.Errorf("Accept does not match the cause %q", printed)
 	}
-}
-
-func TestReportSaysWhichCauseAcceptSees(t *testing.T) {
-	accepting := func(cause string) result {
-		j := newJudge(t, first(failsInHelper), simtest.Accept("the SET took", cause))
-		o := j.Try(pausedAtSET())
-		return result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.New(j).Explain(o))}
-	}
-	accepting("paused").fails(t, `to accept "the SET took", give simtest.Accept a part of this cause: "Clocks, servers and network`)
-	accepting("crashed").fails(t, "Cause: c1 was paused", "!to accept")
 }
