@@ -1,7 +1,7 @@
 package replay
 
 // This file has what new users type in place of the real commands and flags. A guess is never accepted as an alias, because
-// each alias would be one more name that every later release has to keep. Its error names the real thing instead.
+// each alias would be one more name to learn. Its error names the real thing instead.
 
 import (
 	"slices"

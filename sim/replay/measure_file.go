@@ -10,18 +10,6 @@ import (
 	"driftlock/sim/replay/internal/measurement"
 )
 
-// freeMeasurementFile returns the first of driftlock-clocks.json, driftlock-clocks-2.json, … that
-// does not exist.
-func freeMeasurementFile() string {
-	file := "driftlock-clocks.json"
-	for n := 2; ; n++ {
-		if _, err := os.Lstat(file); err != nil {
-			return file
-		}
-		file = fmt.Sprintf("driftlock-clocks-%d.json", n)
-	}
-}
-
 // checkMeasurementFile finds out before a long measurement whether file may and can be written.
 func checkMeasurementFile(file string) error {
 	if file == "" {

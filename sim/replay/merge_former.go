@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// mergeFormer joins search records of release 2636878, as that release did: the records go to standard
+// mergeFormer joins search records of the format that has no version. The records go to standard
 // output or to a file, and the summary goes elsewhere.
 func mergeFormer(cmd *cobra.Command, files []string, f resultFlags) error {
 	var parts []*legacy.Findings

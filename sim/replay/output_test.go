@@ -16,17 +16,16 @@ func TestNoCommandReplacesAFileOfTheUser(t *testing.T) {
 	expect(t, tinySweep+" --records sweep.jsonl", 0)
 	report := []string{"index.html", "sweep.csv", "sweep.json"}
 	for line, files := range map[string][]string{
-		"play --out .":                      {"index.html", "play.wasm", "wasm_exec.js"},
-		tinySweep + " --out .":              report,
-		"merge sweep.jsonl --out .":         report,
-		tinySweep + " --records mine":       {"mine"},
-		"search --records mine":             {"mine"},
-		"search --space drift --html mine":  {"mine"},
-		"run chrony-slew --html mine":       {"mine"},
-		"shrink slow-clock --html mine":     {"mine"},
-		"scenarios chrony-slew --html mine": {"mine"},
-		"merge search.jsonl --out mine":     {"mine"},
-		"merge former.jsonl --out mine":     {"mine"},
+		"play --out .":                     {"index.html", "play.wasm", "wasm_exec.js"},
+		tinySweep + " --out .":             report,
+		"merge sweep.jsonl --out .":        report,
+		tinySweep + " --records mine":      {"mine"},
+		"search --records mine":            {"mine"},
+		"search --space drift --html mine": {"mine"},
+		"run chrony-slew --html mine":      {"mine"},
+		"shrink slow-clock --html mine":    {"mine"},
+		"merge search.jsonl --out mine":    {"mine"},
+		"merge former.jsonl --out mine":    {"mine"},
 	} {
 		for _, file := range files {
 			for _, text := range []string{`{"command":"make"}`, `{"record":"search"}`, `{"sum": 3}`} {

@@ -110,7 +110,7 @@ func TestLatencyWithoutMaximumIsNoted(t *testing.T) {
 func TestTraceHasTheLateRelease(t *testing.T) {
 	const line = `is gone from n2: deleted by a release of c1`
 	expect(t, "run s33-late-release-kills-retry", 1, line)
-	expect(t, "diff s33-late-release-kills-retry --lock redlock", 1, `is gone from n2: deleted by a release of`)
+	expect(t, "diff s33-late-release-kills-retry --set lock.kind=redlock --set lock.flaws=[]", 1, `is gone from n2: deleted by a release of`)
 }
 
 func TestPageHasTheWholeCommand(t *testing.T) {

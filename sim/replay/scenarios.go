@@ -1,15 +1,11 @@
 package replay
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
 
 	"driftlock/internal/job"
-	"driftlock/sim/internal/base/spell"
-	"driftlock/sim/replay/internal/cli"
 	"driftlock/sim/replay/internal/lookup"
 	"driftlock/sim/replay/internal/playback"
 	"driftlock/sim/scenario"
@@ -18,9 +14,8 @@ import (
 )
 
 type scenariosFlags struct {
-	view       view
-	all, print bool
-	find       string
+	all, json bool
+	find      string
 }
 
 func scenariosCommand() *cobra.Command {
@@ -38,54 +33,44 @@ Without flags it lists a dozen to begin with. "replay run NAME" runs one.`,
   {replay} scenarios --all`,
 		RunE: f.run,
 	}
-	f.view.add(cmd)
 	fl := cmd.Flags()
 	fl.StringVar(&f.find, "find", "", "list only the scenarios with this `text` in their name or description")
 	fl.BoolVar(&f.all, "all", false, "list all scenarios, and check that each ends as expected")
-	fl.BoolVar(&f.print, "print", false, "print the scenario files")
-	cli.Hide(fl, "print", "html")
+	fl.BoolVar(&f.json, "json", false, "print the result as JSON")
 	return cmd
 }
 
-// run lists the catalogue. With a name or --all it runs scenarios, and fails if one is not as expected.
+// run lists the catalogue. With --all it runs the scenarios too, and fails if one is not as expected.
 func (f *scenariosFlags) run(cmd *cobra.Command, args []string) error {
-	chosen, err := f.choose(args)
-	if err != nil {
+	if len(args) > 0 {
+		return fmt.Errorf("scenarios takes no argument, and got %q.\nTo list the scenarios: %s\nTo run one: %s",
+			args, commandLine("scenarios"), commandLine("run", "NAME"))
+	}
+	chosen, err := f.choose()
+	switch {
+	case err != nil:
 		return err
+	case f.json && f.all:
+		return checkAsJSON(cmd, chosen)
+	case f.json:
+		return listAsJSON(cmd.OutOrStdout(), chosen)
+	case f.all:
+		return listAndCheck(cmd, chosen)
+	case f.find != "":
+		return listScenarios(cmd.OutOrStdout(), chosen)
 	}
-	if f.view.html != "" && len(chosen) > 1 {
-		return errors.New("--html renders one run: use replay run NAME --html FILE")
-	}
-	listed := len(args) == 0 && !f.all && !f.print
-	if isTextList := len(args) == 0 && !f.print && !f.view.json; isTextList {
-		switch {
-		case listed && f.find == "":
-			return listHighlights(cmd.OutOrStdout(), chosen)
-		case listed:
-			return listScenarios(cmd.OutOrStdout(), chosen)
-		case len(chosen) > 1:
-			return listAndCheck(cmd, chosen)
-		}
-	}
+	return listHighlights(cmd.OutOrStdout(), chosen)
+}
+
+// checkAsJSON runs scenarios, and prints for each what "run --json" does.
+func checkAsJSON(cmd *cobra.Command, chosen []playback.Source) error {
 	var status error
 	for _, s := range chosen {
-		var r *playback.Run
-		switch {
-		case f.print:
-			err = printScenario(cmd, s.Scenario)
-		case listed:
-			err = listAsJSON(cmd.OutOrStdout(), s)
-		case len(chosen) == 1 || f.view.json:
-			r, err = f.view.show(cmd, s)
-		default:
-			if r, err = s.Run(printPanics); err == nil {
-				cmd.Printf("%-32s %s\n", s.Name, cmp.Or(strings.Join(r.Unexpected(), "; "), "as expected"))
-			}
-		}
+		r, err := view{json: true}.show(cmd, s)
 		if err != nil {
 			return err
 		}
-		if r != nil && r.Unexpected() != nil {
+		if r.Unexpected() != nil {
 			status = errViolation
 		}
 	}
@@ -114,19 +99,9 @@ func listAndCheck(cmd *cobra.Command, chosen []playback.Source) error {
 	return status
 }
 
-// choose returns the scenarios that the argument and --find leave.
-func (f *scenariosFlags) choose(args []string) (chosen []playback.Source, err error) {
-	names := lookup.Names()
-	next := fmt.Sprintf("To list the scenarios: %s\nTo run one: %s", commandLine("scenarios"), commandLine("run", "NAME"))
-	if len(args) > 1 {
-		return nil, fmt.Errorf("scenarios has no subcommands, and got %q.\n%s", args, next)
-	}
-	if len(args) > 0 {
-		if names = lookup.Match(args[0]); names == nil {
-			return nil, fmt.Errorf("no scenario is called %q%s.\n%s", args[0], spell.Hint(args[0], lookup.Names()), next)
-		}
-	}
-	for _, name := range names {
+// choose returns the scenarios that --find leaves.
+func (f *scenariosFlags) choose() (chosen []playback.Source, err error) {
+	for _, name := range lookup.Names() {
 		sc, err := lookup.Scenario(name)
 		if err != nil {
 			return nil, err
@@ -141,13 +116,19 @@ func (f *scenariosFlags) choose(args []string) (chosen []playback.Source, err er
 	return chosen, nil
 }
 
-func listAsJSON(w io.Writer, s playback.Source) error {
-	sc := s.Scenario
-	return job.WriteJSON(w, struct {
-		Scenario string           `json:"scenario"`
-		About    string           `json:"about"`
-		Source   string           `json:"source"`
-		Expect   *scenario.Expect `json:"expect"`
-		Argv     []string         `json:"argv"`
-	}{s.Name, sc.About, sc.Source, sc.Expect, argv(s.RunArgs()...)})
+func listAsJSON(w io.Writer, chosen []playback.Source) error {
+	for _, s := range chosen {
+		sc := s.Scenario
+		err := job.WriteJSON(w, struct {
+			Scenario string           `json:"scenario"`
+			About    string           `json:"about"`
+			Source   string           `json:"source"`
+			Expect   *scenario.Expect `json:"expect"`
+			Argv     []string         `json:"argv"`
+		}{s.Name, sc.About, sc.Source, sc.Expect, argv(s.RunArgs()...)})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

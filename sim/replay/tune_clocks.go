@@ -46,15 +46,9 @@ func (k *clockKind) Type() string   { return "kind" }
 func (k *clockKind) String() string { return k.Name }
 
 func (k *clockKind) Set(name string) error {
-	switch name = cli.Keyword(name); name {
-	case "chrony-default":
-		name = "chrony"
-	case "systemd-timesyncd":
+	name = cli.Keyword(name)
+	if name == "systemd-timesyncd" {
 		name = "timesyncd"
-	case "leap-smear":
-		return cli.Removed(name, "use --drift 12ppm")
-	case "cloud-ptp":
-		return cli.Removed(name, "use --clock-error 100us")
 	}
 	kind, err := advice.FindClock(name, advice.Clocks)
 	*k = clockKind(kind)

@@ -19,12 +19,6 @@ type Clock struct {
 // of docs/reference/drift-math.md.
 var Clocks = convertClocks[Clock](advice.Clocks)
 
-// SlewFor returns the fastest rate at which the clock corrects an error of that size. It is 0 if
-// there is no limit, because the clock may jump.
-func (c Clock) SlewFor(clockError time.Duration) clock.Drift {
-	return advice.Clock(c).SlewFor(clockError)
-}
-
 // ClockNames are the names of Clocks.
 func ClockNames() (names []string) { return advice.Names(convertClocks[advice.Clock](Clocks)) }
 

@@ -83,10 +83,10 @@ func TestThousandsOfFaultsTakeFewExperiments(t *testing.T) {
 		sc.Faults = append(sc.Faults, scenario.Fault{Kind: "step", On: "c1", At: clock.Duration(i + 1), By: 1})
 	}
 	guilty, runs := sc.Faults[1234], 0
-	why := Work(sc, false, func(sc scenario.Scenario) bool {
+	why := atAnyTime(func(sc scenario.Scenario) bool {
 		runs++
 		return slices.Contains(sc.Faults, guilty)
-	})
+	}).Work(sc, false)
 	if len(why.Causes) != 1 || runs > 100 {
 		t.Errorf("%d experiments found %q", runs, why.Causes)
 	}
@@ -100,10 +100,10 @@ func TestThousandsOfCausesStopAtTheBound(t *testing.T) {
 		sc.Faults = append(sc.Faults, scenario.Fault{Kind: "step", On: "c1", At: at, By: 1})
 	}
 	runs := 0
-	why := Work(sc, false, func(sc scenario.Scenario) bool {
+	why := atAnyTime(func(sc scenario.Scenario) bool {
 		runs++
 		return len(sc.Faults) == 2000
-	})
+	}).Work(sc, false)
 	if len(why.Causes) != fewFaults+1 || runs > 200 {
 		t.Errorf("%d experiments found %d causes", runs, len(why.Causes))
 	}
@@ -143,4 +143,9 @@ func TestFixedFaultsThatStandInForEachOther(t *testing.T) {
 			t.Errorf("%s: the causes name the servers %q, want %q", c.name, named, c.want)
 		}
 	}
+}
+
+func atAnyTime(fails func(scenario.Scenario) bool) Failure {
+	rerun := func(sc scenario.Scenario) (int64, bool) { return scenario.Never, fails(sc) }
+	return Failure{At: scenario.Never, Rerun: rerun}
 }

@@ -81,7 +81,7 @@ func (t Text) String() string {
 
 var cutOff = regexp.MustCompile(`\??… \(\d+ bytes, hash [0-9a-f]+\)$`)
 
-// Matches reports whether a file's text is of the same value. Any text matches a handle, which earlier releases have printed with
+// Matches reports whether a file's text is of the same value. Any text matches a handle, which some saved files show with
 // all that is behind it.
 func (t Text) Matches(saved string) bool {
 	if !strings.Contains(t.marked, openLoose) {

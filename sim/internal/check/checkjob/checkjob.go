@@ -35,7 +35,7 @@ type Result struct {
 	IsStrictAll bool               `json:"strict_all,omitzero"` // also one that only rules.StrictAll has
 
 	// Shares is among how many processes the search was split, and Searched how many of those shares were searched to their
-	// end. Records of release 295bd392 have neither.
+	// end. Some stored records have neither.
 	Shares   int `json:"shares,omitzero"`
 	Searched int `json:"searched,omitzero"`
 

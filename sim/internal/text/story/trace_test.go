@@ -26,7 +26,7 @@ func TestFiltersSelectPartOfTheWholeTrace(t *testing.T) {
 		},
 		{FirstStep: h.Len() + 1}: func(Line) bool { return false },
 	} {
-		want := slices.DeleteFunc(Lines(h, v), func(l Line) bool { return !keep(l) })
+		want := slices.DeleteFunc(slices.Collect(Select(h, v, Filter{All: true})), func(l Line) bool { return !keep(l) })
 		if got := slices.Collect(Select(h, v, filter)); !slices.Equal(got, want) {
 			t.Errorf("%+v selects\n%v, want\n%v", filter, got, want)
 		}
@@ -40,7 +40,7 @@ func TestTraceNamesThePauseBeforeALateGrant(t *testing.T) {
 	h.Closed = false // a closed history takes no new text
 	h.All[grant].Note = h.Number(event.LateNote(time.Microsecond))
 	const want = "of its own clock: the lock returned this result before a pause of 1µs"
-	if !slices.ContainsFunc(Lines(h, v), func(l Line) bool { return strings.Contains(l.Text, want) }) {
+	if !slices.ContainsFunc(slices.Collect(Select(h, v, Filter{All: true})), func(l Line) bool { return strings.Contains(l.Text, want) }) {
 		t.Errorf("no line of the trace has %q", want)
 	}
 }

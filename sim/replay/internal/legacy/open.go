@@ -1,4 +1,4 @@
-// Package legacy reads what release 2636878 recorded: histories of runs, and the findings of
+// Package legacy reads the formats that Driftlock no longer writes: histories of runs, and the findings of
 // searches. Both formats are JSON Lines, and neither changes any more.
 package legacy
 

@@ -31,9 +31,6 @@ func Match(name string) []string {
 	if slices.Contains(Names(), name) {
 		return []string{name}
 	}
-	if name != "" && strings.HasPrefix("chrony-", name) { // scripts rely on these abbreviations
-		return []string{"chrony-slew"}
-	}
 	prefixes := []string{name + "-", name}
 	if n, err := strconv.Atoi(name); err == nil {
 		prefixes = []string{fmt.Sprintf("s%d-", n), fmt.Sprintf("s%02d-", n)}
