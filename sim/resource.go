@@ -27,6 +27,9 @@ import (
 // can be lost. Such a resource cannot be read.
 type Resource world.Resource
 
+// ErrStale means that a [Resource] has refused a write without a fencing token, or a call with an old one.
+var ErrStale = world.ErrStale
+
 func (r *Resource) engine() *world.Resource { return (*world.Resource)(r) }
 
 // Write records a write without a fencing token. It returns nil if the resource has accepted the write. Otherwise it

@@ -8,11 +8,13 @@
 //	report     the text of a failure
 //	coverage   what a pass has shown, and its warnings
 //	judge      runs one scenario, with its reruns
-//	search     chooses the scenarios; the heuristics of the aimed search are below it, and only it imports them
+//	search     chooses the scenarios; only it imports aim
 //	diagnosis  shrinks and explains a failure
 //
-// The first three cannot start a run. Three more folders serve the stages:
+// The first three cannot start a run. Five more folders serve the stages:
 //
+//	aim        the heuristics of the aimed search, and the measurement of margins
+//	overrun    finds marked work that outlasts its key
 //	target     names a call, so that a fault cannot miss it
 //	checkjob   the record of a search, and the verdict on the test
 //	progress   the lines that a long search prints

@@ -1,15 +1,25 @@
-// Package run has no code. Its folders have the data of one run, which the simulator and the code above it share:
+// Package run has no code. Its folders turn a scenario into a history. These make the run:
 //
-//	config     the input of a run besides its scenario: the options of a test
+//	world      runs the code of the clients; start here
+//	cluster    the servers, the messages and the faults
+//	machine    what a machine's clocks show, and when it runs
+//	queue      the events to come, in order
+//	wall       the times of Process.WallClock outside full simulation
+//	flawed     a lock with bugs that can be switched on, to test the simulator
+//	endpoint   what a simulated Redis gets from its machine
+//
+// These are its input and its output:
+//
+//	config     the options of a test
 //	inputs     the values and actions that a run draws
-//	fault      the kinds of fault, and their traits
-//	clocks     arithmetic about the clocks of a scenario
 //	rules      the policy by which a run is judged: rules, excuses and warnings
-//	event      the meaning of the fields of a history's events
-//	notes      the output of a run besides its history
-//	callsite   finds the user's code in a stack
+//	history    the events and calls of a run
+//	event      the meaning of their fields
+//	callinfo   what a call has read and written, and what became of it
+//	holders    what the callers of a lock have seen of their leases
+//	notes      what a run tells its judge besides the history
 //	simerr     the errors of a run
 //
-// A package belongs here if both the simulator and a package of text, check or sweep need it. Of sim it may import only
-// plain data, such as scenario and history, so nothing here can start a run.
+// The rest connect a run with the Go process that it is in: callsite finds the user's code in a stack, debugger stops at a
+// step, racedetector tells the race detector of the simulator's order, and fullmode knows whether full simulation is on.
 package run

@@ -1,4 +1,4 @@
-// Package search (engine) runs random scenarios until one violates an invariant, and shrinks such a scenario.
+// Package search runs random scenarios until one violates an invariant, and shrinks such a scenario.
 package search
 
 import (
@@ -14,15 +14,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// A Search looks for violations in a space. Only Space must be set.
-//
-// It runs each scenario once, as it is drawn, and yields what its verdict has. That suits the steps of a scenario. To
-// test code, use simtest.Check, to which it leaves the rest:
-//
-//   - It aims no faults, not even the pause of simtest.ForCorrectness, and does not fit the scenarios to the code's TTLs.
-//   - It keeps the faults that no lock withstands, unless the space is Withstood.
-//   - It has no negative control, and does not ask whether the runs have shown anything. So code that only gets errors,
-//     as for a command that is not simulated, yields nothing.
+// Search is documented in package sim.
 type Search struct {
 	Space space.Space
 	First uint64             // the first seed

@@ -15,23 +15,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// Service returns the space "service", for testing code that runs as several replicas. By default it has two or three
-// clients and one Redis server.
-//
-// A run has two phases. Faults are injected during the first: see [Space.Length]. The second is a recovery period
-// without new faults: see [Space.Recovery]. At its end, the checks given to p.Eventually must pass.
-//
-// Service has the faults of [Tame], except that no machine is suspended. It adds these:
-//
-//   - Clients start at different times. A client that crashes may restart, or stay down while the others go on.
-//   - A client is shut down, and must return within a grace period: see [Space.ShutdownGrace].
-//   - Connections are reset, and servers answer LOADING, READONLY or OOM for a while.
-//   - In full simulation, a goroutine is preempted, and successive readings of a clock differ by nanoseconds.
-//   - In strict mode, or with With("silence"), a connection stays open but permanently stops carrying data. Unless
-//     you have called With, a failure that needs this fault is reported as a warning.
-//   - In strict mode, or with With("statement-timeout"), a PostgreSQL statement times out.
-//
-// docs/concepts.md explains full simulation and strict mode.
+// Service is documented in package sim.
 func Service() Space {
 	sp := Tame().ForWorkload().Nodes(1, 1).Clients(2, 3).Without(fault.Suspend).Without(fault.Silence)
 	sp.name, sp.about = "service", "faults that end, and then a calm time in which a service must recover"

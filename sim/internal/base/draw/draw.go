@@ -1,4 +1,4 @@
-// Package draw (engine) makes the random numbers of the simulator. They do not come from one stream: the delay of
+// Package draw makes the random numbers of the simulator. They do not come from one stream: the delay of
 // the 3rd request from client 2 to node 4 is a hash of (seed, RequestDelay, 2, 4, 3). So a change to one
 // part of a scenario leaves the others as they were.
 //

@@ -14,7 +14,7 @@ import (
 
 // A Reader decodes one kind of file. It needs only Hint.
 type Reader struct {
-	Hint func(word string, known []string) string // spell.Hint, which a shared package may not import
+	Hint func(word string, known []string) string // suggests a field for an unknown one, as spell.Hint does
 
 	Scalars  *json.Unmarshalers // tried before those of this package
 	Expected map[string]string  // what a field expects, by the name of its type

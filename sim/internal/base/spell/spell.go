@@ -1,4 +1,4 @@
-// Package spell (engine) suggests the right word for a misspelt one.
+// Package spell suggests the right word for a misspelt one.
 package spell
 
 import (

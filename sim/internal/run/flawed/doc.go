@@ -1,4 +1,4 @@
-// Package flawed (engine) is a quorum lock whose bugs can be switched on one by one. Each is a bug that
+// Package flawed is a quorum lock whose bugs can be switched on one by one. Each is a bug that
 // a real lock has or had. Without any, the lock follows the rules of docs/dev/lock-rules.md,
 // as package redlock does. So whatever breaks in a run with one bug is the effect of that bug.
 //

@@ -1,4 +1,5 @@
-// Package history (engine) records what happens in a run.
+// Package history records what happens in a run: the events, which its hash covers, and what the verdict and the reports
+// need besides, such as the calls of the code and notes about the tokens of package redlock.
 package history
 
 import (

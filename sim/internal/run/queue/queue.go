@@ -1,4 +1,4 @@
-// Package queue (engine) keeps the events of a run in the order in which they will happen.
+// Package queue keeps the events of a run in the order in which they will happen.
 package queue
 
 import "sort"

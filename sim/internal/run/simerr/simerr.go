@@ -1,5 +1,4 @@
-// Package simerr has the errors of a run that several packages need. Package sim cannot import sim/internal/service/bubble, which imports
-// testing.
+// Package simerr has the errors of a run that several packages need.
 package simerr
 
 import (

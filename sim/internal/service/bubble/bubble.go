@@ -1,4 +1,4 @@
-// Package bubble (engine) runs services in the simulator as they are: with goroutines, channels,
+// Package bubble runs services in the simulator as they are: with goroutines, channels,
 // package time, and clients of Redis that connect by themselves. Package simtest has it
 // ready for use.
 //
