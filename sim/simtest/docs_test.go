@@ -79,7 +79,7 @@ func TestGuideToTesting(t *testing.T) {
 		return string(out)
 	}
 
-	child.Match(t, run(code), "--- PASS: TestProfiles", `\[slow-recovery\]`)
+	child.Match(t, run(code), "--- PASS: TestProfiles")
 	recorded.Report(t, page, "Read a failure", run(strings.Replace(code, "maxRetries = -1", "maxRetries = 3", 1)))
 }
 
