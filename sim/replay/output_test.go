@@ -9,7 +9,7 @@ import (
 const tinySweep = "tune --factor 0.01,0.02 --nodes 1 --runs 1"
 
 func TestNoCommandReplacesAFileOfTheUser(t *testing.T) {
-	former, _ := filepath.Abs("../../internal/testkit/release/testdata/files/2636878/search/whole.jsonl")
+	former, _ := filepath.Abs("../../internal/testkit/stored/testdata/files/2636878/search/whole.jsonl")
 	t.Chdir(t.TempDir())
 	create(t, "former.jsonl", contentOf(t, former))
 	expect(t, "search --space drift --seeds 2 --records search.jsonl", 0)

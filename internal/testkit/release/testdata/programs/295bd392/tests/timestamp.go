@@ -1,5 +1,0 @@
-package tests
-
-import "time"
-
-func timestamp() int64 { return time.Now().UnixNano() }

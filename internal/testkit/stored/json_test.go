@@ -1,0 +1,41 @@
+package stored
+
+import (
+	"errors"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// leaves returns every string, number and boolean of a JSON document by its path.
+func leaves(t *testing.T, document string) map[jsontext.Pointer]string {
+	t.Helper()
+	values := map[jsontext.Pointer]string{}
+	decoder := jsontext.NewDecoder(strings.NewReader(document))
+	for {
+		token, err := decoder.ReadToken()
+		if errors.Is(err, io.EOF) {
+			return values
+		}
+		check(t, err)
+		parent, tokensRead := decoder.StackIndex(decoder.StackDepth())
+		isKey := parent == '{' && tokensRead%2 == 1
+		isBracket := strings.ContainsRune("{}[]", rune(token.Kind()))
+		if !isKey && !isBracket {
+			values[decoder.StackPointer()] = token.Kind().String() + " " + token.String()
+		}
+	}
+}
+
+// wantValues checks that a JSON document has each value of a kept one. It may have more.
+func wantValues(t *testing.T, document, kept string) {
+	t.Helper()
+	got := leaves(t, document)
+	for path, want := range leaves(t, kept) {
+		if got[path] != want {
+			t.Errorf("%s is %q, was %q", path, got[path], want)
+		}
+	}
+}
