@@ -19,7 +19,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the release guard builds earlier commits
+          fetch-depth: 0 # internal/testkit/stored builds the lock of earlier commits
       - uses: actions/setup-node@v4
         with:
           node-version: 20
