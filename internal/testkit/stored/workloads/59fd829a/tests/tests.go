@@ -54,7 +54,4 @@ func TestUnfixedLockedBy(t *testing.T) {
 	simtest.Replay(t, savedLockedBy, nil, sim.LockedBy(onClock(90)))
 }
 
-var (
-	skewed = sim.Service().TTL(ttl).Drift(200 * clock.PPM).Without("rate").Skew(500 * ms)
-	tight  = sim.Service().TTL(ttl).Durable().Drift(100 * clock.PPM).Without("rate").Skew(time.Second)
-)
+var tight = sim.Service().TTL(ttl).Durable().Drift(100 * clock.PPM).Without("rate").Skew(time.Second)

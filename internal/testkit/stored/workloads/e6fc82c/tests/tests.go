@@ -91,10 +91,7 @@ func TestBuggyOnMachinesDrift(t *testing.T) {
 
 const ttl = 10 * time.Second
 
-var (
-	oneServer = sim.Faulty().Nodes(1, 1).Clients(2, 3).Without("suspend")
-	calm      = oneServer.Calm().TTL(ttl)
-)
+var oneServer = sim.Faulty().Nodes(1, 1).Clients(2, 3).Without("suspend")
 
 func dial(p *sim.Process) *redis.Client {
 	c := redis.NewClient(&redis.Options{Addr: "A:6379"})
@@ -121,18 +118,14 @@ func textbook(release func(ctx context.Context, c *redis.Client, owner string)) 
 	}
 }
 
-const (
-	unlockScript = `if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0`
-	renewScript  = `if redis.call('get', KEYS[1]) ~= ARGV[1] then return 0 end
-		redis.call('set', KEYS[1], ARGV[1], 'px', ARGV[2]) return 1`
-)
+const unlockScript = `if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0`
 
 // A setNX is a lock on one server, as services write it for themselves.
 type setNX struct {
 	p     *sim.Process
 	redis *redis.Client
 	ttl   time.Duration
-	asked time.Time // for the lock or its last renewal
+	asked time.Time // for the lock
 }
 
 const setNXKey = "lock:orders"
@@ -151,21 +144,6 @@ func withSetNX(ttl time.Duration, work func(l *setNX)) sim.Workload {
 			p.Sleep(ttl / 3)
 		}
 	}
-}
-
-// whileValid runs work with a context that ends in time.
-func (l *setNX) whileValid(work func(ctx context.Context)) {
-	if left := l.ttl*9/10 - l.p.Clock().Since(l.asked); left > 0 {
-		ctx, cancel := clock.WithTimeout(l.p.Context(), l.p.Clock(), left)
-		defer cancel()
-		work(ctx)
-	}
-}
-
-func (l *setNX) renew() bool {
-	l.asked = l.p.Clock().Now()
-	n, _ := l.redis.Eval(l.p.Context(), renewScript, []string{setNXKey}, l.p.Name(), l.ttl.Milliseconds()).Int()
-	return n == 1
 }
 
 func writesLate(l *setNX) {
