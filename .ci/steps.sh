@@ -184,18 +184,12 @@ tools() {
 # modules: the folders of the nested modules.
 modules() { find . -mindepth 2 -name go.mod -not -path '*/testdata/*' -exec dirname {} \; | cut -c3- | sort; }
 
-# test_module FOLDER [FLAG...]: runs the tests of a nested module, on machines if it has replay as a tool. The examples
-# of the manual and the tests of the databases must pass the gate on warnings. The variable packages can name fewer
-# than all.
+# test_module FOLDER [FLAG...]: runs the tests of a nested module, on machines if it has replay as a tool. The variable
+# packages can name fewer than all.
 test_module() {
   local folder=$1 command=(go test)
   shift
   if grep -qE '^(tool)?\s+driftlock/cmd/tool/replay$' "$folder/go.mod"; then command=(go tool replay test); fi
-  case $folder in
-    examples | examples/postgres | examples/mysql | internal/testkit/databases)
-      command=(env DRIFTLOCK_STRICT=all "${command[@]}")
-      ;;
-  esac
   if [ "$folder" = internal/testkit/application ]; then # it has a user's module path, so it can't import testkit.ShrinkTime
     command=(env "$(sed -n 's/^const ShrinkTime = "\(.*\)"$/\1/p' internal/testkit/*.go)" "${command[@]}")
   fi

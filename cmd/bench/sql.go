@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 )
 
 const databaseTests = repository + "/internal/testkit/databases"
@@ -11,7 +10,6 @@ const databaseTests = repository + "/internal/testkit/databases"
 // the same run in a small one.
 func measurePostgres() error {
 	const module = repository + "/examples/postgres"
-	os.Setenv("DRIFTLOCK_STRICT", "0") // the example imports simtest/full, whose strict mode would add runs
 	if err := compareTests(module, ".", "TestVersionWithFake", "TestVersion", "-rapid.checks=100"); err != nil {
 		return err
 	}

@@ -1,18 +1,15 @@
 package replay
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"driftlock/internal/job"
 	"driftlock/sim/internal/check/checkjob"
-	"driftlock/sim/internal/run/rules"
 
 	"github.com/spf13/cobra"
 )
@@ -22,11 +19,6 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 	byCheck, err := groupByCheck(files)
 	if err != nil {
 		return err
-	}
-	var strictness rules.Strictness
-	strict := cmp.Or(os.Getenv("DRIFTLOCK_STRICT"), "0")
-	if err := strictness.Set(strict); err != nil {
-		return fmt.Errorf("DRIFTLOCK_STRICT=%s: %w", strict, err)
 	}
 	var allGaps []string
 	failed := false
@@ -38,7 +30,6 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 		if gaps != "" {
 			allGaps = append(allGaps, name+": "+gaps)
 		}
-		record.Result.SetStrictness(strictness)
 		failed = printCheck(paragraphs(cmd), record) || failed
 		if err := saveFailures(paragraphs(cmd), f.out, record); err != nil {
 			return err

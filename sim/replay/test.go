@@ -22,10 +22,6 @@ decides goroutine order and randomness, and the default logger writes into the
 trace. With simtest.OwnVariables, each program also has its own package
 variables.
 
-Strict mode tries more faults, and fails a test on a warning. Importing
-simtest/full turns it on; with this command alone, set DRIFTLOCK_STRICT=all. The
-warnings of tests that pass are printed, even without -v or for a cached result.
-
 Full simulation uses a build overlay of the standard library, so your Go
 installation is not changed. The first run takes minutes, because it compiles
 the standard library and your dependencies again. The overlay is kept in your
@@ -33,9 +29,8 @@ cache directory, or in DRIFTLOCK_CACHE. A version of Go that Driftlock is not
 tested with is refused; DRIFTLOCK_UNTESTED_GO=1 tries it after a self-test.
 
 The exit status is that of "go test".`,
-		Example: `  # Run all tests in full simulation, and then in strict mode too.
+		Example: `  # Run all tests in full simulation.
   {replay} test ./...
-  DRIFTLOCK_STRICT=all {replay} test ./...
 
   # Pass any flags of go test and rapid.
   {replay} test -race -run TestWorker ./worker -rapid.checks=10000

@@ -31,7 +31,7 @@ type Service struct {
 	// pause then excuses the section only if the client leaves at once. Otherwise it excuses the section for a TTL.
 	NoticesPauses bool `json:"notices_pauses,omitzero"`
 
-	// FailsOn names a warning, such as "stuck-action", that fails this scenario with any setting of DRIFTLOCK_STRICT.
+	// FailsOn names a warning, such as "stuck-action", that fails this scenario.
 	FailsOn string `json:"fails_on,omitzero"`
 
 	// Demands is what must work in the second half of the calm time if FailsOn is "stops-working": with Probes the name of an

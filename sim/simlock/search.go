@@ -65,14 +65,14 @@ func (p *propertySearch) check(e experiment, excused excuses, record func(config
 	property := p.row.Property
 	part := config.Suite{
 		IsSet: true, IsNews: p.isNews, LeaseCure: p.leaseCure(p.t, property),
-		Scenarios: e.scenarios, Draw: e.draw, OnStrictMode: e.onStrictMode,
+		Scenarios: e.scenarios, Draw: e.draw,
 		OnResult: func(r config.Result) { record(r, excused) },
 	}
 	if excused != (excuses{}) {
 		part.Expects = func(format string) bool { return excused.of(format) != "" }
 	}
 	if p.mustNoticePauses(property) {
-		part.StrictModeEdit = func(sc *sim.Scenario) { sc.Service.NoticesPauses = true }
+		e.space = e.space.Edit(func(sc *sim.Scenario) { sc.Service.NoticesPauses = true })
 	}
 	simtest.Check(p.t, e.space, e.workload, append(e.options(property, part), p.Options...)...)
 }

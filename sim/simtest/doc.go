@@ -43,7 +43,7 @@
 //
 // Importing [driftlock/sim/simtest/full] turns on full simulation, which runs unmodified code: package time follows
 // each machine's own clocks, TCP is simulated, and the seed decides the order of goroutines. The first build takes
-// minutes. The import also turns on strict mode, in which most warnings fail the test: see [AllowWarnings].
+// minutes.
 //
 // # Index by task
 //

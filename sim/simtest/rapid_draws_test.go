@@ -59,7 +59,7 @@ func (m *module) remove(file string) {
 
 // fuzzTests: an input need not show anything, and one that fails gets a whole report.
 func (m *module) fuzzTests() {
-	m.test("FuzzSafe", true, "DRIFTLOCK_STRICT=1")
+	m.test("FuzzSafe", true)
 	out := m.test("FuzzUnsafe", false)
 	m.wants(out, `Cause: +the clock`, `Replay: +go tool replay run testdata/driftlock/FuzzUnsafe/seed`)
 	if strings.Contains(out, "shows nothing") || strings.Contains(out, "-rapid.seed") {

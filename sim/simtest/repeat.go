@@ -70,7 +70,7 @@ import (
 //
 // # Recovery
 //
-// In strict mode, Check also tests that the actions work again after the faults. It repeats some runs with probes: a
+// Check also tests that the actions work again after the faults. It repeats some runs with probes: a
 // few extra calls of each action during the recovery period. An action counts as answered if it gets an HTTP status
 // below 500, or reports a known outcome to [driftlock/sim/model]. If an action is always answered in fault-free runs
 // but not during the recovery period, the test fails with stops-working.

@@ -60,7 +60,7 @@ func TestLargeValueIsSavedAndOpened(t *testing.T) {
 func TestFixWithAHandleIsNotStale(t *testing.T) {
 	d := newDesk(t, "handle")
 	d.shell("$TEST", `drew shard = shard\{name: "orders", …\}`, "status 1")
-	d.shell("FIXED=1 DRIFTLOCK_SCENARIO="+savedSubject+" $TEST -driftlock.strict", "passes now", "!stale-file", "status 0")
+	d.shell("FIXED=1 DRIFTLOCK_SCENARIO="+savedSubject+" $TEST", "passes now", "!stale-file", "status 0")
 }
 
 // The fix refuses the request that the saved fault strikes, and so does not get to the check.
@@ -68,7 +68,7 @@ func TestFixThatAvoidsTheCheckIsNotStale(t *testing.T) {
 	d := newDesk(t, "refusal")
 	d.shell("$TEST", "no-recovery", "status 1")
 	d.shell("FIXED=1 $TEST -test.v=false -test.short", `(?s)stays as a regression test.*searching \(`, "!stale-file", "status 0")
-	d.shell("FIXED=1 DRIFTLOCK_SCENARIO="+savedSubject+" $TEST -driftlock.strict", "Other runs get there", "status 0")
+	d.shell("FIXED=1 DRIFTLOCK_SCENARIO="+savedSubject+" $TEST", "Other runs get there", "status 0")
 	d.shell("GONE=1 $TEST -test.short", `(?s)if the search gets there.*searching \(.*\[stale-file\]`)
 }
 

@@ -66,7 +66,7 @@ func TestSettingThatCalmHasRemovedIsNamed(t *testing.T) {
 	for method := range disturbances {
 		t.Run(method, func(t *testing.T) {
 			d := quickDesk(t, "undone")
-			const test = " DRIFTLOCK_STRICT=all $TEST -rapid.checks=30 -rapid.nofailfile"
+			const test = " $TEST -rapid.checks=30 -rapid.nofailfile"
 			d.shell("SPACE=CalmLast"+method+test, `Call Calm first. \[unused-setting:`+method+`\]`, "status 0")
 			d.shell("SPACE=CalmFirst"+method+test, "disturbed", "!did not have its effect", "status 1")
 		})

@@ -238,7 +238,7 @@ func (s *searcher) standIn(shard job.Shard) *checkjob.Result {
 	s.t.Helper()
 	from := s.start
 	from.Limits.Budget = time.Time{}
-	other := s.newSearcher(searchFlags{time: s.how.time, shard: shard, strictness: s.how.strictness}, from)
+	other := s.newSearcher(searchFlags{time: s.how.time, shard: shard}, from)
 	other.search.MarkReported(s.search.Reported()...)
 	other.searchShare()
 	other.Result.Coverage.NoteEnd(other.isDone, 0)

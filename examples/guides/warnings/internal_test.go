@@ -27,7 +27,7 @@ func TestEachGetsItsWarning(t *testing.T) {
 		name := match[1]
 		warning := strings.ToLower(strings.Join(word.FindAllString(name, -1), "-"))
 		t.Run(warning, func(t *testing.T) {
-			result := example.RunNamed(t, "Test"+name, "-rapid.checks=20", "-rapid.shrinktime=1ms", "-driftlock.strict=all")
+			result := example.RunNamed(t, "Test"+name, "-rapid.checks=20", "-rapid.shrinktime=1ms")
 			child.Match(t, result.Output, `\[`+warning+`[]:]|: `+warning+` in `)
 		})
 	}

@@ -39,7 +39,7 @@ type setCommand struct {
 // the workload has made itself. These properties don't depend on that, because each has its own assertions.
 func runProgram(t *testing.T, rt *rapid.T, sc sim.Scenario, work sim.Workload) {
 	t.Helper()
-	simtest.Run(t, rt, sc, work, simtest.AllowWarnings("unjudged-lock"))
+	simtest.Run(t, rt, sc, work)
 }
 
 // withLock returns a workload that makes a lock, and closes it and its clients when work returns. Work must return well

@@ -11,7 +11,6 @@ import (
 	"driftlock/sim/internal/check/coverage"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/outcome"
-	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -103,12 +102,12 @@ func TestLateAssertionWarns(t *testing.T) {
 			c.afterEnd(p)
 		}).WithAccount(&account)
 		o := j.Rule(service(), judge.OwnFaults).Final
-		j.WarnOf(o, false)
+		j.WarnOf(o)
 		if o.Failed() || len(account.Seen) != c.warnings {
 			t.Errorf("%s: failure %v, want a pass with %d warnings:\n%v", name, o.Failure, c.warnings, account.Seen)
 		}
 		for _, w := range account.Seen {
-			if w.FailsUnder(rules.StrictAll) || !text.MatchString(w.Text) {
+			if !w.Fails() || !text.MatchString(w.Text) {
 				t.Errorf("%s: %+v", name, w)
 			}
 		}

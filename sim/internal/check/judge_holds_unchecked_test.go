@@ -47,12 +47,12 @@ func TestHoldsWarnsOfWhatIsUnchecked(t *testing.T) {
 		var account coverage.Account
 		j := newJudge(t, renewsAndDrops(c.key)).WithAccount(&account)
 		o := j.Try(sc)
-		j.WarnOf(o, false)
+		j.WarnOf(o)
 		var names []rules.Warning
 		for _, w := range account.Seen {
 			names = append(names, w.Name)
-			if w.FailsUnder(rules.StrictAll) {
-				t.Errorf("%s: %s fails a test", name, w.Name)
+			if !w.Fails() {
+				t.Errorf("%s: %s fails no test", name, w.Name)
 			}
 		}
 		if got := o.Verdict.Unchecked(); o.Failed() || got != c.want || fmt.Sprint(names) != c.warnings {

@@ -63,7 +63,7 @@ func TestSilence(t *testing.T) {
 	}
 	one := sim.Service().Clients(1, 1).With("restart").Without("shutdown").Recovery(time.Minute)
 	const warning = `\[fails-in-silence\]`
-	checkStrictly(t, one, 0, redisWith(-1), simtest.AllowWarnings("fails-in-silence")).passes(t, warning)
+	check(t, one, 0, redisWith(-1), simtest.AllowWarnings("fails-in-silence")).passes(t, warning)
 	check(t, one.With("silence"), 0, redisWith(-1)).fails(t, `INCR at \S+ from \S+ went silent for good`,
 		`Try: give the call "INCR.* a deadline: it has none`)
 	check(t, one.With("silence"), 20, redisWith(time.Second)).passes(t, "!"+warning)

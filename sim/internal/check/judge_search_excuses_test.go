@@ -22,13 +22,13 @@ import (
 // a run has failed in the way that the excuse describes.
 var excusingSearches = map[rules.Excuse]func(t *testing.T) *search.Search{
 	rules.NewTTL: func(t *testing.T) *search.Search {
-		return passedSearch(t, rules.NotStrict, sim.Service().Calm(), func(p *sim.Process) {
+		return passedSearch(t, sim.Service().Calm(), func(p *sim.Process) {
 			simredis.Client(p, "A").SetNX(p.Context(), "lock", 1, time.Second)
 			p.Eventually("the run fits the TTL", func() error { return errUnless(p.Scenario().Lock.TTL == second) })
 		})
 	},
 	rules.LateRecovery: func(t *testing.T) *search.Search {
-		return passedSearch(t, rules.NotStrict, oneClient().Calm(), func(p *sim.Process) {
+		return passedSearch(t, oneClient().Calm(), func(p *sim.Process) {
 			p.Eventually("it is ready", func() error { return errUnless(p.TrueTime() > 20*time.Minute) })
 			<-p.Context().Done()
 		})
@@ -58,7 +58,7 @@ var excusingSearches = map[rules.Excuse]func(t *testing.T) *search.Search{
 	},
 	rules.MeasuringPause: func(t *testing.T) *search.Search {
 		testkit.Thorough(t)
-		return passedSearch(t, rules.NotStrict, sim.Service(), func(p *sim.Process) {
+		return passedSearch(t, sim.Service(), func(p *sim.Process) {
 			holding(p, "lock", time.Second, func(left func() time.Duration) {
 				defer p.Critical("work")()
 				if left() < 0 && p.Context().Err() == nil {
@@ -70,7 +70,7 @@ var excusingSearches = map[rules.Excuse]func(t *testing.T) *search.Search{
 	},
 	rules.MeasuringOutage: func(t *testing.T) *search.Search {
 		testkit.Thorough(t)
-		return passedSearch(t, rules.NotStrict, sim.Service().Length(3*time.Second), func(p *sim.Process) {
+		return passedSearch(t, sim.Service().Length(3*time.Second), func(p *sim.Process) {
 			holding(p, "lock", 0, func(left func() time.Duration) {
 				defer p.Critical("work")()
 				p.Sleep(left())
@@ -86,11 +86,11 @@ var excusingSearches = map[rules.Excuse]func(t *testing.T) *search.Search{
 			return func() error { return rdb.Incr(p.Context(), "k").Err() }
 		})
 		space := sim.Service().Clients(1, 1).Without("shutdown").Recovery(time.Minute)
-		return passedSearch(t, rules.StrictAll, space, withoutTimeout, simtest.AllowWarnings("fails-in-silence"))
+		return passedSearch(t, space, withoutTimeout, simtest.AllowWarnings("fails-in-silence"))
 	},
 	rules.LongerWait: func(t *testing.T) *search.Search {
 		onMachines(t)
-		return passedSearch(t, rules.StrictAll, oneClient().Calm().Recovery(time.Minute), func(p *sim.Process) {
+		return passedSearch(t, oneClient().Calm().Recovery(time.Minute), func(p *sim.Process) {
 			for p.Sleep(time.Second) == nil {
 				go func() { time.Sleep(5 * time.Minute) }() // it looks like a leak, until a longer run sees it end
 				if p.Scenario().Service.Recovery > minute {
@@ -101,7 +101,7 @@ var excusingSearches = map[rules.Excuse]func(t *testing.T) *search.Search{
 	},
 	rules.InControl: func(t *testing.T) *search.Search {
 		testkit.Thorough(t)
-		s := passedSearch(t, rules.NotStrict, sim.Service().Calm(), func(p *sim.Process) {
+		s := passedSearch(t, sim.Service().Calm(), func(p *sim.Process) {
 			holding(p, "lock", time.Second, func(left func() time.Duration) { stays(min(left(), time.Second))(p) })
 		})
 		if err := s.Control(); err != nil {
@@ -111,16 +111,14 @@ var excusingSearches = map[rules.Excuse]func(t *testing.T) *search.Search{
 	},
 	rules.RealTime: func(t *testing.T) *search.Search {
 		onMachines(t)
-		return passedSearch(t, rules.NotStrict, inMemory(), takesSpinLock())
+		return passedSearch(t, inMemory(), takesSpinLock())
 	},
 }
 
 // passedSearch makes the aimed search, which must pass.
-func passedSearch(
-	t *testing.T, strictness rules.Strictness, sp sim.Space, w sim.Workload, options ...sim.Option,
-) *search.Search {
+func passedSearch(t *testing.T, sp sim.Space, w sim.Workload, options ...sim.Option) *search.Search {
 	t.Helper()
-	s := search.New(newJudgeUnder(t, strictness, w, options...), engine.Space(sp), search.Config{})
+	s := search.New(newJudge(t, w, options...), engine.Space(sp), search.Config{})
 	finish(t, s, 0).passes(t)
 	return s
 }

@@ -12,7 +12,6 @@ import (
 	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
-	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -76,11 +75,10 @@ func TestVariantsBeyondTheCapAreCounted(t *testing.T) {
 	}
 }
 
-// Release 9284850c measured three names, so a strict test that passed with it must not fail by a later one.
-func TestOnlyEarlyVariantsFailAStrictTest(t *testing.T) {
+func TestEachMeasuredVariantCanFailATest(t *testing.T) {
 	thorough(t)
-	for odd, fails := range map[int]bool{3: true, 4: false} {
-		s := measured(t, numberedJobs(4, func(p *sim.Process, n int, name string) {
+	for _, odd := range []int{2, 6} {
+		s := measured(t, numberedJobs(6, func(p *sim.Process, n int, name string) {
 			holding(p, name, time.Second, func(left func() time.Duration) {
 				if n == odd { // it never looks at the clock again
 					left = func() time.Duration { return time.Second }
@@ -93,8 +91,7 @@ func TestOnlyEarlyVariantsFailAStrictTest(t *testing.T) {
 		}))
 		s.Coverage.MinMargin = new(second / 2)
 		got := s.Coverage.Warnings()
-		failsTest := func(w coverage.Warning) bool { return w.FailsUnder(rules.StrictFixed) }
-		if len(got) == 0 || slices.ContainsFunc(got, failsTest) != fails {
+		if !slices.ContainsFunc(got, coverage.Warning.Fails) {
 			t.Errorf("job-%d writes too late, and the warnings are\n%v", odd, got)
 		}
 	}

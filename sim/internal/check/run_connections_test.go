@@ -67,6 +67,6 @@ func TestSilentConnectionTimesOut(t *testing.T) {
 			}()
 		}
 	})
-	r := checkStrictly(t, oneClient().Durable().With("silence"), 0, sender, collector)
+	r := check(t, oneClient().Durable().With("silence"), 0, sender, collector)
 	r.passes(t, "but it did after 16m", "!no-evidence")
 }

@@ -85,20 +85,18 @@ func TestDeployJustAfterAnAction(t *testing.T) {
 func TestDrillsAreFewAndInsideTheSpace(t *testing.T) {
 	onMachines(t)
 	for name, c := range map[string]struct {
-		strictness       rules.Strictness
 		sp               sim.Space
 		outages, deploys int // runs, also those with probes
 	}{
-		"strict mode":  {rules.StrictAll, durable(), 16, 14},
-		"strict 1":     {rules.StrictFixed, durable(), 0, 0},
-		"no partition": {rules.StrictAll, durable().Without("partition"), 0, 14},
-		"no restart":   {rules.StrictAll, durable().Without("restart"), 16, 0},
-		"short":        {rules.StrictAll, durable().Length(20 * time.Second), 16, 0},
+		"all faults":   {durable(), 16, 14},
+		"no partition": {durable().Without("partition"), 0, 14},
+		"no restart":   {durable().Without("restart"), 16, 0},
+		"short":        {durable().Length(20 * time.Second), 16, 0},
 	} {
 		var outages, deploys int
 		isOver := false
 		users := shopUsers(asksFor("a", "b", "c", "d"))
-		j := watched(newJudgeUnder(t, c.strictness, breaker(0), users...), func(sc sim.Scenario) {
+		j := watched(newJudge(t, breaker(0), users...), func(sc sim.Scenario) {
 			isOver = isOver || len(sc.Aimed) > 0 && sc.Aimed[0].Kind == fault.CrashAfter
 			if isDrill(sc) {
 				outages, deploys = outages+len(sc.Network.Cuts), deploys+min(len(sc.Faults), 1)
@@ -114,7 +112,7 @@ func TestDrillsAreFewAndInsideTheSpace(t *testing.T) {
 func TestCheapFaultsComeFirst(t *testing.T) {
 	t.Parallel()
 	var order []string
-	j := watched(newJudgeUnder(t, rules.StrictAll, everyTenSeconds(5*time.Second)), func(sc sim.Scenario) {
+	j := watched(newJudge(t, everyTenSeconds(5*time.Second)), func(sc sim.Scenario) {
 		switch {
 		case isDrill(sc):
 			order = append(order, "drill")
@@ -155,7 +153,7 @@ func TestLeaderMustWorkAgain(t *testing.T) {
 
 // briefOf returns the short summary of the first runs of a search that passes.
 func briefOf(t *testing.T, runs int, sp sim.Space, w sim.Workload, options ...sim.Option) result {
-	j := newJudgeUnder(t, rules.StrictAll, w, options...)
+	j := newJudge(t, w, options...)
 	s := search.New(j, space.Space(sp.Hosts(j.Config().Hosts...)), search.Config{})
 	o := s.Aim(func() bool { return s.Coverage.Aimed < runs })
 	return result{failed: o != nil, text: s.Coverage.Brief("test")}

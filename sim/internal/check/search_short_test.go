@@ -12,7 +12,6 @@ import (
 	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/run/config"
-	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
 )
@@ -49,8 +48,8 @@ func TestShortSearchMeasuresTheMargin(t *testing.T) {
 			s := searchShortly(t, shard)
 			isMeasured = isMeasured || s.Coverage.Ledger.Least(ledger.Measured) != nil
 			for _, w := range s.Coverage.Warnings() {
-				if w.FailsUnder(rules.StrictFixed) {
-					t.Errorf("shard %v would fail in strict mode: %s", shard, w.Text)
+				if w.Fails() {
+					t.Errorf("shard %v would fail: %s", shard, w.Text)
 				}
 			}
 		}

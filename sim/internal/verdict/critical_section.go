@@ -7,10 +7,8 @@ import (
 	"time"
 
 	"driftlock/sim/internal/base/arith"
-	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/machine"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/scenario"
 )
@@ -99,24 +97,10 @@ func overlappingSections(c *Checker) {
 			}
 			if late.Granted < int64(c.sc.Until) { // before the end of the run, only a pause is an excuse
 				c.unchecked.PausedSection = cmp.Or(c.unchecked.PausedSection, late.Key)
-				if c.isExcusedBySuspend([2]*Lease{early, late}, late.Granted) {
-					c.unchecked.SuspendedSection = cmp.Or(c.unchecked.SuspendedSection, late.Key)
-				}
 			}
 		}
 		open = append(open, late)
 	}
-}
-
-// isExcusedBySuspend reports whether one of the pauses that let two sections overlap at an instant is a suspend.
-func (c *Checker) isExcusedBySuspend(both [2]*Lease, at int64) bool {
-	return slices.ContainsFunc(c.pauses(both), func(excused machine.Interval) bool {
-		isItsSuspend := func(f scenario.Fault) bool {
-			isOnHolder := f.On == both[0].Client || f.On == both[1].Client
-			return f.Kind == fault.Suspend && isOnHolder && int64(f.At) == excused.From
-		}
-		return excused.From <= at && at < excused.To && slices.ContainsFunc(c.sc.Faults, isItsSuspend)
-	})
 }
 
 func reportOverlap(c *Checker, early, late *Lease, at int64) {

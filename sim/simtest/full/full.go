@@ -1,4 +1,4 @@
-// Package full turns on full simulation and strict mode for the tests of a package. Import it in one test file:
+// Package full turns on full simulation for the tests of a package. Import it in one test file:
 //
 //	import _ "driftlock/sim/simtest/full"
 //
@@ -7,10 +7,6 @@
 // test binary rebuilds itself with a modified standard library, and runs the result. The first build takes minutes.
 // Your Go installation is not changed, and outside a test binary the import does nothing. The command "go tool replay
 // test" gives full simulation without the import.
-//
-// In strict mode, most warnings fail the test. Later releases may add warnings, so a test can start to fail after an
-// upgrade. The environment variable DRIFTLOCK_STRICT overrides the import: "all" is the same as the import, 1 limits
-// strict mode to a fixed list of warnings, and 0 turns it off.
 //
 // If the build cannot be repeated exactly, the simulated tests fail with the reason and a command that works, and the
 // other tests run as usual. See docs/machines.md.
@@ -25,11 +21,7 @@ import (
 )
 
 func init() {
-	if !testing.Testing() {
-		return
-	}
-	fullmode.IsOn = true
-	if !hooks.Enabled() {
+	if testing.Testing() && !hooks.Enabled() {
 		fullmode.Refusal = handover.Run()
 	}
 }

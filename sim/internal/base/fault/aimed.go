@@ -179,7 +179,7 @@ var AimedKinds = []AimedKind{
 	{
 		Name: Silence, Victim: Connection, Classes: []string{Silence},
 		Says: "the connection of {client}'s {call} went silent for good",
-		Rank: 1, PeerRank: 1, OptIn: `a connection that stays silent forever (With("silence"), or DRIFTLOCK_STRICT=all)`,
+		Rank: 1, PeerRank: 1, OptIn: `a connection that stays silent forever (With("silence"))`,
 	},
 	{
 		Name: CrashReceiver, Victim: Receiver, Like: Crash, Classes: []string{"death"},
@@ -199,7 +199,7 @@ var AimedKinds = []AimedKind{
 	{
 		Name: StatementTimeout, Victim: Statement, Classes: []string{StatementTimeout},
 		Says:     "{client}'s {call} failed with a statement timeout",
-		PeerRank: 4, OptIn: `a statement that times out in a session that lives on (With("statement-timeout"), or DRIFTLOCK_STRICT=all)`,
+		PeerRank: 4, OptIn: `a statement that times out in a session that lives on (With("statement-timeout"))`,
 	},
 	{
 		Name: Preempt, Victim: Goroutine, Classes: []string{Preempt},

@@ -11,7 +11,6 @@ import (
 	"driftlock/internal/job"
 	"driftlock/sim/internal/base/bytetext"
 	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/scenario"
 
 	"github.com/go-json-experiment/json"
@@ -26,13 +25,11 @@ type Plan = job.CheckPlan
 
 // A Result is what some shards have shown.
 type Result struct {
-	Space       string             `json:"space"`
-	Seeds       []uint64           `json:"seeds"` // each shard may have drawn its own
-	Coverage    *coverage.Coverage `json:"coverage"`
-	Failures    []Failure          `json:"failures,omitempty"`
-	HasBudget   bool               `json:"has_budget,omitzero"` // of time, so the search goes on after a failure
-	IsStrict    bool               `json:"strict,omitzero"`     // a warning fails the test
-	IsStrictAll bool               `json:"strict_all,omitzero"` // also one that only rules.StrictAll has
+	Space     string             `json:"space"`
+	Seeds     []uint64           `json:"seeds"` // each shard may have drawn its own
+	Coverage  *coverage.Coverage `json:"coverage"`
+	Failures  []Failure          `json:"failures,omitempty"`
+	HasBudget bool               `json:"has_budget,omitzero"` // of time, so the search goes on after a failure
 
 	// Shares is among how many processes the search was split, and Searched how many of those shares were searched to their
 	// end. Some stored records have neither.
@@ -44,23 +41,6 @@ type Result struct {
 
 	// FailureNotes follow the report of each failure. They are about the test, so all shards have the same.
 	FailureNotes []string `json:"failure_notes,omitempty"`
-}
-
-// Strictness returns the strictest of any shard.
-func (r *Result) Strictness() rules.Strictness {
-	switch {
-	case r.IsStrictAll:
-		return rules.StrictAll
-	case r.IsStrict:
-		return rules.StrictFixed
-	}
-	return rules.NotStrict
-}
-
-// SetStrictness raises the strictness to at least s.
-func (r *Result) SetStrictness(s rules.Strictness) {
-	r.IsStrict = r.IsStrict || s >= rules.StrictFixed
-	r.IsStrictAll = r.IsStrictAll || s == rules.StrictAll
 }
 
 type resultFields Result
@@ -112,7 +92,6 @@ func (r *Result) Add(other *Result) {
 		r.Problem = ErrOtherEntries.Error()
 	}
 	r.HasBudget = r.HasBudget || other.HasBudget
-	r.SetStrictness(other.Strictness())
 	r.Shares += other.Shares
 	r.Searched += other.Searched
 	r.Problem = max(r.Problem, other.Problem)

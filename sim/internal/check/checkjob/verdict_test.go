@@ -35,11 +35,12 @@ func TestDecide(t *testing.T) {
 		empty      = func(r *Record) { r.Result.Coverage = nil }
 		unreached  = func(r *Record) { r.Result.Coverage.Reached = map[string]int{"sold": 0} }
 		margin     = func(r *Record) { r.Result.Coverage.MinMargin = new(clock.Duration) }
-		strict     = func(r *Record) { r.Result.IsStrict = true }
-		allows     = func(r *Record) { r.Result.Coverage.AllowedWarnings = []rules.Warning{rules.BusyLoop} }
+		allows     = func(r *Record) { r.Result.Coverage.AllowedWarnings = []rules.Warning{rules.NoEvidence} }
 		slow       = func(r *Record) { r.Result.Coverage.SlowRuns = 1 }
 		loop       = warns(coverage.Warning{Name: rules.BusyLoop, Text: "A loop."})
-		rareLoop   = warns(coverage.Warning{Name: rules.BusyLoop, Text: "A rare loop.", ByChance: true})
+		idle       = warns(coverage.Warning{Name: rules.NoEvidence, Text: "No reply."})
+		mayBeIdle  = warns(coverage.Warning{Name: rules.NoEvidence, Text: "No reply yet.", ByChance: true})
+		gone       = warns(coverage.Warning{Name: "excused-overlap", Text: "Two holders."})
 		excused    = map[string]int{"new-ttl": 2}
 	)
 	for _, c := range []struct {
@@ -54,7 +55,7 @@ func TestDecide(t *testing.T) {
 		{"a failure under a budget", []change{fails, budget}, Failed, "in all, 100"},
 		{"a failure in a killed shard", []change{fails, shard, unfinished}, Failed, "two-holders"},
 		{"a problem of a shard", []change{problem, shard, loop}, Failed, "A loop."},
-		{"a shard", []change{shard, unreached, margin, strict, loop}, Incomplete, ""},
+		{"a shard", []change{shard, unreached, margin, loop}, Incomplete, ""},
 		{"a missing shard", []change{unfinished}, Incomplete, ""},
 		{"an unsearched share", []change{unsearched}, Failed, "1 of the 2 shares"},
 		{"no scenario", []change{empty}, Failed, "no scenario ran"},
@@ -63,11 +64,11 @@ func TestDecide(t *testing.T) {
 		{"a lost report", []change{hasRuns(coverage.FailedRuns{All: 1, Reported: 1})}, Failed, "no rule excuses"},
 		{"Sometimes", []change{unreached}, Failed, `"sold" must happen`},
 		{"MinMargin", []change{margin}, Failed, "not measured"},
-		{"a warning", []change{loop}, Passed, "A loop. [busy-loop]"},
-		{"strict", []change{strict}, Passed, ""},
-		{"strict with a warning", []change{strict, rareLoop, loop}, Failed, `AllowWarnings("busy-loop")`},
-		{"strict with an allowed warning", []change{strict, loop, allows}, Passed, "Accepted:  A loop."},
-		{"strict with warnings by chance", []change{strict, rareLoop, slow}, Passed, "[slow-recovery]"},
+		{"a harmless warning", []change{loop}, Passed, "Note:      A loop. [busy-loop]"},
+		{"a warning", []change{mayBeIdle, idle, loop}, Failed, `AllowWarnings("no-evidence")`},
+		{"an allowed warning", []change{idle, allows}, Passed, "Accepted:  No reply."},
+		{"warnings by chance", []change{mayBeIdle, slow}, Passed, "[slow-recovery]"},
+		{"a name that only a stored record has", []change{gone}, Passed, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			record := earned()
@@ -89,9 +90,9 @@ func TestDecide(t *testing.T) {
 }
 
 func TestReasonNamesTheWarningThatFailsTheTest(t *testing.T) {
-	warnings := coverage.Warnings{{Name: rules.BusyLoop, Text: "A rare loop.", ByChance: true}, {Name: rules.BusyLoop, Text: "A loop."}}
-	v := DecideWarnings(warnings, rules.StrictFixed, "seed 1")
-	if !strings.HasSuffix(v.Reason, "Warning: A loop. [busy-loop]") {
+	warnings := coverage.Warnings{{Name: rules.BusyLoop, Text: "A loop."}, {Name: rules.NoEvidence, Text: "No reply."}}
+	v := DecideWarnings(warnings, "seed 1")
+	if !strings.HasSuffix(v.Reason, "Warning: No reply. [no-evidence]") {
 		t.Errorf("the reason is %q", v.Reason)
 	}
 }

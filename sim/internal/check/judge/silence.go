@@ -31,7 +31,7 @@ func (j Judge) hasUnaskedSilence(sc *scenario.Scenario) bool {
 
 // wouldExcuseSilence reports whether the test has allowed a failure of a scenario, because of its silence.
 func (j Judge) wouldExcuseSilence(sc *scenario.Scenario) bool {
-	return j.hasUnaskedSilence(sc) && (j.strictness != rules.StrictAll || j.Allows(rules.FailsInSilence))
+	return j.hasUnaskedSilence(sc) && j.Allows(rules.FailsInSilence)
 }
 
 // ExcusesSilence turns the failure of a run with an unasked silence into a warning, and reports whether it has.
@@ -49,7 +49,7 @@ func (j Judge) ExcusesSilence(o *outcome.Outcome) bool {
 		where, cure = "when "+o.History.Strikes[len(o.History.Strikes)-1].Says(), DeadlineAdvice(o)
 	}
 	advice := prose.If(cure != "", " To fix it, "+cure+".")
-	text := fmt.Sprintf("A run has failed: %s.%s%s", report.Title(o, where), advice, j.howToSee())
+	text := fmt.Sprintf("A run has failed: %s.%s", report.Title(o, where), advice)
 	j.account.Warn(coverage.Warning{Name: rules.FailsInSilence, Text: text})
 	return true
 }

@@ -25,12 +25,6 @@ type Suite struct {
 	// the test. The argument is the format of the call of Process.Fatalf, or "" for any other kind of failure.
 	Expects func(format string) bool
 
-	// StrictModeEdit, unless nil, is applied in strict mode to each scenario that is drawn.
-	StrictModeEdit func(*scenario.Scenario)
-
-	// OnStrictMode, unless nil, is called before the first run if the test runs in strict mode.
-	OnStrictMode func()
-
 	// OnLateReply, unless nil, is called by simtest.Margins if a late reply makes the holder stop later.
 	OnLateReply func()
 

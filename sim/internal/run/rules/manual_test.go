@@ -34,24 +34,25 @@ func TestManualHasTheExcuses(t *testing.T) {
 	}
 }
 
-// TestManualHasEachWarning: docs/reference/warnings.md lists each warning under its strictness, and has a fix for it.
+// TestManualHasEachWarning: docs/reference/warnings.md lists each warning in its group, and has a fix for it.
 func TestManualHasEachWarning(t *testing.T) {
 	page, err := os.ReadFile("../../../../docs/reference/warnings.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	groups := map[Strictness]string{
-		NotStrict: "Never a failure", StrictFixed: "The fixed list", StrictAll: "Only in strict mode",
-	}
 	for _, w := range Warnings {
-		group := regexp.MustCompile(groups[w.Strictness] + `:[^.]*`).FindString(string(page))
-		if !strings.Contains(group, "`"+string(w.Name)+"`") {
-			t.Errorf("%s is not listed after %q", w.Name, groups[w.Strictness])
+		label := "These are notes"
+		if slices.Contains(Failing, w) {
+			label = "These fail a test"
 		}
-		_, entry, _ := strings.Cut(string(page), "### "+string(w.Name)+"\n")
+		group := regexp.MustCompile(label + `:[^.]*`).FindString(string(page))
+		if !strings.Contains(group, "`"+string(w)+"`") {
+			t.Errorf("%s is not listed after %q", w, label)
+		}
+		_, entry, _ := strings.Cut(string(page), "### "+string(w)+"\n")
 		entry, _, _ = strings.Cut(entry, "\n#")
 		if !strings.Contains(entry, "**Fix:**") {
-			t.Errorf("%s has no entry with a fix", w.Name)
+			t.Errorf("%s has no entry with a fix", w)
 		}
 	}
 }

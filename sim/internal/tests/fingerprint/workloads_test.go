@@ -28,7 +28,6 @@ var (
 	shortRuns    = sim.Service().TTL(ttl).Length(8 * ttl).Recovery(ttl)
 	demandMargin = []sim.Option{simtest.MinMargin(0)}
 
-	strictMode = []string{"-driftlock.strict=all"}
 	longSearch = []string{"-driftlock.time=1h"} // it ends with the aimed search, because the random scenarios are counted
 )
 
@@ -43,9 +42,9 @@ var workloads = []workload{
 	{name: "lease-skew", space: service.Skew(200 * time.Millisecond), code: lease("export", safe)},
 	{name: "lease-failover", space: service.With("failover"), code: lease("export", safe), saves: 1},
 	{name: "no-allowance", space: service, code: lease("export", ttl), edited: lease("export", ttl), saves: 1},
-	{name: "fixed", space: service, code: lease("export", ttl), edited: lease("export", safe), flags: strictMode, saves: 1},
+	{name: "fixed", space: service, code: lease("export", ttl), edited: lease("export", safe), saves: 1},
 	{name: "second-failure", space: service, code: twoWrongLeases, flags: longSearch, saves: 2},
-	{name: "leak-in-first-run", space: service, code: leaks, flags: strictMode, saves: 1, needsMachines: true},
+	{name: "leak-in-first-run", space: service, code: leaks, saves: 1, needsMachines: true},
 	{name: "accepted-cause", space: service.Without("step"), code: countsOnce, options: acceptRetries, saves: 1},
 	{name: "from-reply", space: service, code: countsFromReply, onlyMargins: true},
 	{name: "renewals", space: service, code: renews},

@@ -229,7 +229,7 @@ func TestSavedFailureSurvivesEdits(t *testing.T) {
 			}
 			for seed := 1; seed <= seeds; seed++ {
 				file := saveFailure(t, seed)
-				rerun := []string{"-rapid.failfile=" + file, "-rapid.shrinktime=0s", "-driftlock.strict"}
+				rerun := []string{"-rapid.failfile=" + file, "-rapid.shrinktime=0s"}
 				for range editsPerFile {
 					replays++
 					edits := strings.Join(drawEdits.Example(replays), " ")

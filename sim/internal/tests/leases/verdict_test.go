@@ -191,7 +191,7 @@ func (s subject) search(t *testing.T) *checkjob.Record {
 		cmd := child.Command(t)
 		cmd.Args = append(cmd.Args, fmt.Sprint("-cases=", *cases), "-rapid.shrinktime=0s",
 			fmt.Sprint("-rapid.seed=", s.Seed), fmt.Sprint("-driftlock.workers=", s.Workers),
-			fmt.Sprintf("-driftlock.shard=%d/%d", shard+1, s.Shards), "-driftlock.records="+folder, "-driftlock.strict=all")
+			fmt.Sprintf("-driftlock.shard=%d/%d", shard+1, s.Shards), "-driftlock.records="+folder)
 		cmd.Args = append(cmd.Args, strings.Fields(s.Size)...)
 		cmd.Args = append(cmd.Args, "-test.run="+cmdline.RunPattern(t.Name()))
 		if out, _ := cmd.CombinedOutput(); !bytes.Contains(out, []byte("--- ")) {

@@ -18,7 +18,6 @@ import (
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
-	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/simredis"
@@ -27,11 +26,11 @@ import (
 	"pgregory.net/rapid"
 )
 
-// This file tests that a correct program passes in strict mode, and that making it worse never improves its verdict.
+// This file tests that a correct program passes, and that making it worse never improves its verdict.
 
-var strictCases = flag.Int("gated", defaultStrictCases(), "how many programs to make worse")
+var worsenedCases = flag.Int("gated", defaultWorsenedCases(), "how many programs to make worse")
 
-func defaultStrictCases() int {
+func defaultWorsenedCases() int {
 	if testkit.IsLong() {
 		return 60
 	}
@@ -101,13 +100,13 @@ func (f flawed) workload(p *sim.Process) {
 	}
 }
 
-// verdict returns that of strict mode, with its reason.
+// verdict returns that of a search, with its reason.
 func (f flawed) verdict(t *testing.T) (checkjob.Status, string) {
 	options := append(placeNamed(f.Place).optionsFor(t), simtest.InBubble(t))
 	if f.Place == "host" {
 		options = append(options, simtest.AllowWarnings("no-control"))
 	}
-	j := judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(f.workload)), Options: options, Strictness: rules.StrictAll})
+	j := judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(f.workload)), Options: options})
 	defer j.Close()
 	s := search.New(j, space.Space(placeNamed(f.Place).space.Durable().Without("step").Hosts(world.RulesOf(options...).Hosts...)), search.Config{})
 	o := s.Aim(func() bool { return true })
@@ -121,14 +120,13 @@ func (f flawed) verdict(t *testing.T) (checkjob.Status, string) {
 		t.Fatal(err)
 	}
 	record := &checkjob.Record{Shard: job.Whole, Finished: true, Result: checkjob.Result{Coverage: &s.Coverage}}
-	record.Result.SetStrictness(rules.StrictAll)
 	v := checkjob.Decide(record)
 	return v.Status, strings.Join(v.Reports, "\n") + v.Summary
 }
 
 func TestWorseProgramNeverGetsABetterVerdict(t *testing.T) {
 	machines.Need(t)
-	for seed := range *strictCases {
+	for seed := range *worsenedCases {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			own := []flaw{flaws[2*seed%len(flaws)], flaws[(2*seed+1)%len(flaws)]}
 			f := rapid.Custom(func(t *rapid.T) flawed { return drawCorrect(t, own) }).Example(seed)
