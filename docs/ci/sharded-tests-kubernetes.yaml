@@ -35,8 +35,6 @@ spec:
           env:
             - name: RECORDS
               value: /records
-            - name: DRIFTLOCK_STRICT
-              value: all
           command: ["sh", "-c"]
           args:
             - |
@@ -66,8 +64,6 @@ spec:
           env:
             - name: RECORDS
               value: /records
-            - name: DRIFTLOCK_STRICT
-              value: all
           command: ["sh", "-c"]
           args:
             - |

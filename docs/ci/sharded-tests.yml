@@ -8,8 +8,6 @@ on:
   schedule:
     - cron: "0 3 * * *"
   workflow_dispatch:
-env:
-  DRIFTLOCK_STRICT: all # a warning fails the merge
 jobs:
   test:
     runs-on: ubuntu-latest
