@@ -15,6 +15,9 @@ import (
 
 // A critical section (Process.Critical) is a lease without a deadline, of a lock that asks no server.
 
+// Sections returns the critical sections of a run, whether or not their lock is known.
+func Sections(v *Verdict) []Lease { return v.sections }
+
 // enter begins a section. Unless its code leaves it, it lasts until its machine crashes or the run ends.
 func (c *Checker) enter(e *history.Event) {
 	end := c.clients[e.Client].Crashes(e.At, c.h.End)
@@ -92,18 +95,20 @@ func overlappingSections(c *Checker) {
 				continue
 			}
 			if at, found := c.overlapBegins(early, late); found {
-				reportOverlap(c, early, late, at)
+				c.Violations = append(c.Violations, c.overlap(early, late, at))
 				break
 			}
 			if late.Granted < int64(c.sc.Until) { // before the end of the run, only a pause is an excuse
 				c.unchecked.PausedSection = cmp.Or(c.unchecked.PausedSection, late.Key)
+				c.noteLateWork(early, late)
 			}
 		}
 		open = append(open, late)
 	}
 }
 
-func reportOverlap(c *Checker, early, late *Lease, at int64) {
+// overlap returns the violation of two sections that overlap without an excuse from some instant on.
+func (c *Checker) overlap(early, late *Lease, at int64) Violation {
 	v := Violation{
 		Invariant: scenario.TwoHolders, At: at, Key: late.Key, Lease: late, Other: early,
 		Margin: time.Duration(late.Granted - early.TrustEnds),
@@ -116,7 +121,7 @@ func reportOverlap(c *Checker, early, late *Lease, at int64) {
 	if at > late.Granted {
 		still = fmt.Sprintf(". Both were still in it at %v, a TTL after the pause", arith.Near(at, at))
 	}
-	c.report(v, early.TrustEnds-late.Granted,
+	return c.describe(v, early.TrustEnds-late.Granted,
 		"%s entered the critical section %q at %v, while %s had been in it since %v%s",
 		late.Client, late.Key, late.Granted, other, early.Granted, still)
 }

@@ -53,6 +53,9 @@ func (w *Writer) Put(key Key, e Entry) {
 		return
 	}
 	e.Value = w.storedValue(e)
+	if isInScript := w.Known != nil; isInScript && e.Expires != Never && !w.Get(key).Exists() {
+		w.Conn.Limited(w.ttl(e.Expires))
+	}
 	w.noteRenewal(key, e)
 	if w.isLock(key) {
 		// A string is always set anew. Other types keep their placeholder, and so their holder, until they go.
