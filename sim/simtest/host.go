@@ -24,7 +24,7 @@ import (
 // restarts. Only the values of sim.Shared survive a restart. If the space is Durable, hosts neither crash nor shut
 // down.
 //
-// A machine runs one program, so a later Host or HTTPHost with the same name replaces this one, even with another port.
+// A machine runs one program, so a second Host or HTTPHost with the same name is an error, even with another port.
 //
 // It needs full simulation: import [driftlock/sim/simtest/full].
 func Host(name string, program sim.Workload) sim.Option {

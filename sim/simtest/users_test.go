@@ -301,6 +301,6 @@ func TestUsersThatShowNothing(t *testing.T) {
 	})
 	t.Run("twice", func(t *testing.T) {
 		users := simtest.Users(1, visitsShop)
-		child.Fails(t, func() { simtest.Check(t, replicas(), answers(http.StatusOK), users, users) }, "Pass it once")
+		child.Fails(t, func() { simtest.Check(t, replicas(), answers(http.StatusOK), users, users) }, `name the machine "u1"`)
 	})
 }

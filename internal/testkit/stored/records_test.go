@@ -42,7 +42,7 @@ func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 		{"59fd829a", "Unpaused-*", 0, "PASS", "no-margin:job"},
 		{"59fd829a", "Skew-*", 0, "PASS", "872 scenarios"},
 		{"a6df39f3", "WallClock-*", 0, "PASS", "654 scenarios"},
-		{"a6df39f3", "UnusedSkew-*", 0, "PASS", "unused-setting:Skew"},
+		{"a6df39f3", "UnusedSkew-*", 0, "PASS", "scenarios"},
 		{"b92afa47", "Fake-*", 0, "PASS", "1706 calls"},
 		{"b92afa47", "CutOff-*", 0, "PASS", "29.549s"},
 		{"b92afa47", "Mute-*", 0, "PASS", "No client has sent any request"},

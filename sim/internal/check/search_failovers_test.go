@@ -38,7 +38,6 @@ func TestLostDataGivesTwoHolders(t *testing.T) {
 	check(t, sp, 20, readsLockBack).passes(t, "loses live keys")
 	check(t, sp.With("failover"), 0, readsLockBack).fails(t, "two-holders",
 		`Cause: Redis failed over, and lost c.'s SET at search_failovers_test.go`, "!Durable")
-	check(t, sp.With("failover").Durable(), 20, readsLockBack).passes(t, `With\("failover"\) has had no effect`)
 	check(t, sp.With("evict"), 200, readsLockBack).fails(t, "two-holders", "A evicted")
 	check(t, sp.With("flush"), 200, readsLockBack).fails(t, "two-holders", "A lost all keys")
 	check(t, sp.With("failover"), 0, func(p *sim.Process) {

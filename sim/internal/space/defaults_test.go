@@ -21,7 +21,7 @@ func TestDefaultFaultsOfSpaces(t *testing.T) {
 		want string
 	}{
 		{DriftCovered(), drift}, {Faulty(), faulty}, {Tame(), faulty}, {Schedules(), faulty},
-		{Service(), strings.Replace(faulty, " suspend", "", 1) + service},
+		{Service(), strings.NewReplacer(" suspend", "", " rate", "").Replace(faulty) + service},
 	} {
 		allowed := slices.DeleteFunc(namesOf(allClasses), func(class string) bool { return !c.sp.allows(class) })
 		if got := strings.Join(allowed, " "); got != c.want {

@@ -12,9 +12,7 @@ import (
 // Hosts is documented in package sim.
 func (sp Space) Hosts(names ...string) Space {
 	for _, name := range names {
-		if !slices.Contains(sp.hosts, name) {
-			sp.hosts = append(slices.Clip(sp.hosts), name)
-		}
+		sp.hosts = including(sp.hosts, name)
 	}
 	return sp
 }

@@ -26,7 +26,7 @@ func TestServiceLosesDataOnlyIfAsked(t *testing.T) {
 			t.Errorf("%s is in %d of %d scenarios", kind, n, seeds)
 		}
 		other := kinds[(i+1)%len(kinds)]
-		for row, sp := range []Space{Service(), Service().With(other), asked.Without(kind), asked.Durable(), Faulty().With(kind)} {
+		for row, sp := range []Space{Service(), Service().With(other), asked.Without(kind), asked.Without(kind).Durable(), Faulty().With(kind)} {
 			if n := count(sp, kind); n > 0 {
 				t.Errorf("%s is in %d scenarios of space %d", kind, n, row)
 			}

@@ -2,7 +2,9 @@ package space
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -152,20 +154,17 @@ func (s setting) yieldsTo(other setting, isLater bool) bool {
 	if s.method == other.method && s.class == other.class {
 		return isLater
 	}
-	isCalmed := isLater && other.is("Calm")
 	switch s.method {
 	case "Drift":
-		return isCalmed || other.is("With", fault.Rate)
-	case "Skew":
-		return isCalmed || isLater && other.is("Offsets")
+		return other.is("With", fault.Rate)
 	case "Offsets":
-		return isCalmed || isLater && (other.is("Skew") || other.is("Without", "offset"))
+		return isLater && other.is("Without", "offset")
 	case "Pauses":
-		return isCalmed || isLater && other.is("Without", fault.Pause)
+		return isLater && other.is("Without", fault.Pause)
 	case "Calm":
-		return isLater && !other.is("Without") && !other.is("Length")
+		return !other.is("Without") && !other.is("Length")
 	case "With":
-		return isCalmed || isLater && other.is("Without", s.class)
+		return isLater && other.is("Without", s.class)
 	case "Without":
 		setsClass := other.is("With", s.class) || s.class == fault.Pause && other.is("Pauses") ||
 			s.class == "offset" && other.is("Offsets")
@@ -255,7 +254,63 @@ func TestPairsOfSettingsKeepTheirPromises(t *testing.T) {
 		for pair := range calls * calls {
 			seed += 1000
 			first, second := settingsOf(seed, classes)[pair/calls], settingsOf(seed+1, classes)[pair%calls]
-			checkPromises(t, base, seed, first, second)
+			contradict := first.is("Skew") && second.is("Offsets") || first.is("Offsets") && second.is("Skew")
+			if !contradict {
+				checkPromises(t, base, seed, first, second)
+			}
+		}
+	}
+}
+
+func TestCalmMayStandAnywhere(t *testing.T) {
+	t.Parallel()
+	calls := append(settingsOf(1, []string{"offset", "loss", fault.Pause, fault.Step}),
+		setting{method: "Latency", set: func(sp Space) Space { return sp.Latency(time.Millisecond, time.Second) }},
+		setting{method: "Loss", set: func(sp Space) Space { return sp.Loss(0.1) }})
+	for _, base := range promisingSpaces() {
+		for _, s := range calls {
+			if first, last := s.set(base.Calm()), s.set(base).Calm(); !reflect.DeepEqual(Generate(first, 1), Generate(last, 1)) {
+				t.Errorf("%s: it matters whether Calm comes before or after %v", base.name, s)
+			}
+		}
+	}
+}
+
+func TestContradictionsAreErrors(t *testing.T) {
+	for _, c := range []struct {
+		sp   Space
+		want string
+	}{
+		{Service().Skew(time.Second).Offsets(time.Millisecond), "Skew(1s) contradicts Offsets(1ms)"},
+		{Service().Offsets(time.Millisecond).Calm().Skew(time.Second), "Skew(1s) contradicts Offsets(1ms)"},
+		{Service().Durable().With("failover"), `Durable() contradicts With("failover")`},
+		{Service().With("failover").Durable(), `Durable() contradicts With("failover")`},
+		{Service().With("evict").Durable(), `Durable() contradicts With("evict")`},
+		{Service().Durable().With("flush"), `Durable() contradicts With("flush")`},
+		{Service().With("cut"), `With("cut") contradicts Nodes(1, 1)`},
+	} {
+		if err := c.sp.Check(); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("got %v, want %s", err, c.want)
+		}
+	}
+	for i, sp := range []Space{
+		Service().Offsets(time.Second).Without("offset").Skew(time.Second),
+		Service().Durable().With("failover").Without("failover"),
+		Service().With("cut").Nodes(1, 3),
+	} {
+		if err := sp.Check(); err != nil {
+			t.Errorf("space %d: %v", i, err)
+		}
+	}
+}
+
+// A lease whose next holder times the expiry itself relies on this bound.
+func TestServiceDriftsNoMoreThanItsFactorCovers(t *testing.T) {
+	const mostPPM = 11_000 // the factor of 0.01, and the buffer
+	for seed := range uint64(500) {
+		sc := Generate(Service(), seed)
+		if ppm := (scenario.ClockBound{}).Including(&sc).DriftPPM; ppm > mostPPM {
+			t.Fatalf("a clock of %s drifts by %d ppm", sc.Name, ppm)
 		}
 	}
 }

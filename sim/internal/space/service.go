@@ -17,7 +17,8 @@ import (
 
 // Service is documented in package sim.
 func Service() Space {
-	sp := Tame().ForWorkload().Nodes(1, 1).Clients(2, 3).Without(fault.Suspend).Without(fault.Silence)
+	sp := Tame().ForWorkload().Nodes(1, 1).Clients(2, 3)
+	sp = sp.Without(fault.Suspend).Without(fault.Rate).Without(fault.Silence)
 	sp.name, sp.about = "service", "faults that end, and then a calm time in which a service must recover"
 	sp.service, sp.classes = true, slices.Concat(classNames, serviceNames)
 	sp.aimsSilence = true
@@ -54,7 +55,10 @@ func (sp Space) ShutdownGrace(d time.Duration) Space {
 // Durable is documented in package sim.
 func (sp Space) Durable() Space {
 	sp.durable = true
-	return sp.Without(fault.Failover).Without(fault.Evict).Without(fault.Flush)
+	for _, class := range dataLosses { // Without would take back a With, which Check must refuse
+		sp.without = including(sp.without, class)
+	}
+	return sp
 }
 
 // asksToLose reports whether a class makes a running server lose data, and With has added it to a service.
@@ -62,9 +66,10 @@ func (sp *Space) asksToLose(class string) bool {
 	return losesData(class) && sp.service && sp.asks(class)
 }
 
-func losesData(class string) bool {
-	return class == fault.Failover || class == fault.Evict || class == fault.Flush
-}
+// dataLosses are the classes that make a running server lose data.
+var dataLosses = []string{fault.Failover, fault.Evict, fault.Flush}
+
+func losesData(class string) bool { return slices.Contains(dataLosses, class) }
 
 // restartClass lets clients start again after a crash or a shutdown.
 const restartClass = "restart"

@@ -20,17 +20,11 @@ type Settings struct {
 	// Asked has the classes that were given to With, and Hosts the names that were given to Hosts.
 	Asked, Hosts []string
 
-	// AsksDrift says that the test has given Drift a bound above 0, and AsksOffsets the same of Offsets.
-	AsksDrift, AsksOffsets bool
-
-	// Undone has the calls that a later one has removed or replaced.
-	Undone []Undone
-
 	// IsBeyondDrift reports whether a fault makes a clock faster or slower than the test's Drift allows.
 	IsBeyondDrift func(scenario.Fault) bool
 
-	// MostNodes and MostClients are the largest numbers of servers and clients that a scenario can have.
-	MostNodes, MostClients int
+	// MostClients is the largest number of clients that a scenario can have.
+	MostClients int
 
 	// AllowsAimed reports whether a kind of aimed fault can happen.
 	AllowsAimed func(scenario.AimedKind) bool
@@ -58,13 +52,6 @@ type Settings struct {
 
 	// Lengthen returns a scenario whose faults may go on until some time, unless a setter or an edit fixes its length.
 	Lengthen func(sc scenario.Scenario, faultsEnd clock.Duration) scenario.Scenario
-}
-
-// Undone is a call of a space's method whose effect a later call has taken away.
-type Undone struct {
-	Method string // such as "With"
-	Class  string // the argument of With, or ""
-	By     string // the later method
 }
 
 // A ClockDrawer is a Drawer that wants the clocks at the limits of the space.

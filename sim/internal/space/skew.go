@@ -12,9 +12,7 @@ import (
 
 // Skew is documented in package sim.
 func (sp Space) Skew(most time.Duration) Space {
-	sp.noteCall("Skew", "")
-	sp.noteUndoneIf(sp.offset != nil, "Offsets", "", "Skew")
-	sp.skew, sp.offset = new(clock.Duration(most)), nil
+	sp.skew = new(clock.Duration(most))
 	return sp
 }
 

@@ -32,7 +32,7 @@ func TestSkewIsKeptAndUsedUp(t *testing.T) {
 func TestSkewBoundsEachClass(t *testing.T) {
 	for _, class := range namesOf(allClasses) {
 		for seed := range uint64(20) {
-			sc := Generate(Service().With(class).Skew(time.Millisecond), seed)
+			sc := Generate(Service().Nodes(1, 3).With(class).Skew(time.Millisecond), seed)
 			if apart := machine.Skew(&sc); apart > clock.Duration(time.Millisecond) {
 				t.Fatalf("With(%q), seed %d: clocks are %v apart despite Skew(1ms): see room.fit", class, seed, apart)
 			}

@@ -39,7 +39,7 @@ type Result struct {
 	// Problem is why the test fails although no run has failed, or "".
 	Problem string `json:"problem,omitzero"`
 
-	// FailureNotes follow the report of each failure. They are about the test, so all shards have the same.
+	// FailureNotes follow the report of each failure. Only stored records have them, and all shards the same.
 	FailureNotes []string `json:"failure_notes,omitempty"`
 }
 

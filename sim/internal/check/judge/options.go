@@ -46,9 +46,6 @@ func checkProgramOptions(r *config.Config) error {
 		return fmt.Errorf(needsMachines, r.Aliases[0].Option())
 	case len(r.Users) > 0 && !hooks.Enabled():
 		return fmt.Errorf(needsMachines, "Users")
-	case namesUserTwice(r):
-		return errors.New("simtest.Users names its machines u1, u2 and so on, and another option has taken such a name. " +
-			"Pass it once, and tell the users apart by p.Name()")
 	case malformed >= 0:
 		return fmt.Errorf(`simtest.Env: %q must have the form "KEY=value"`, r.Env[malformed])
 	case r.Variables != nil:
@@ -57,10 +54,4 @@ func checkProgramOptions(r *config.Config) error {
 		return errors.New("simtest.Env needs the option simtest.OwnVariables(), without which programs share the test's environment")
 	}
 	return topology.CheckAliases(r.Aliases)
-}
-
-func namesUserTwice(r *config.Config) bool {
-	return slices.ContainsFunc(r.Users, func(user string) bool {
-		return slices.Contains(r.Hosts[slices.Index(r.Hosts, user)+1:], user)
-	})
 }

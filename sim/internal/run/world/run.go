@@ -4,6 +4,7 @@ package world
 
 import (
 	"errors"
+	"fmt"
 	"runtime"
 	"slices"
 	"sync"
@@ -45,12 +46,15 @@ func All(list ...Option) Option {
 // seen in time.Sleep, the run ends with [ErrStuck].
 func Do(w Workload) Option { return func(o *options) { o.every, o.rules.HasWorkload = w, w != nil } }
 
-// DoAs lets one client run w. It does nothing if the scenario has no such client. If no scenario has one, or if a later
-// call with that name replaces w, a test of package simtest gets the warning unused-setting.
+// DoAs lets one client run w. It does nothing if the scenario has no such client.
 func DoAs(client string, w Workload) Option {
 	return func(o *options) {
 		if o.of == nil {
 			o.of = make(map[string]Workload)
+		}
+		if _, isTaken := o.of[client]; isTaken {
+			o.rules.Invalid = fmt.Errorf("two of the options DoAs, Host, HTTPHost and Users, or of those for a database, name the "+
+				"machine %q: a machine runs one program, so use another name, or let one program do both", client)
 		}
 		o.of[client] = w
 		o.rules.Named = append(o.rules.Named, client)
@@ -139,6 +143,9 @@ func oversized(h *history.History) bool { return cap(h.All) > max(keepEvents, 8*
 
 // Run runs a scenario, as the function Run does. The history is valid until the next call.
 func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
+	if err := r.opts.rules.Invalid; err != nil {
+		return nil, err
+	}
 	w := r.w
 	r.w, r.last = nil, nil // a run that ends badly leaves nothing to use again
 	if w != nil && oversized(&w.History) {
