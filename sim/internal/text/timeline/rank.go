@@ -136,7 +136,8 @@ func (k *ranking) lastSeen(blamed *history.Call) (seen *Request) {
 	step, at := 0, int64(0)
 	for _, r := range k.Requests {
 		when := r.Returned
-		if r.Client != f.client {
+		isFailingInFake := event.IsToFake(r.Call) && r.Served.At == f.At && (!when.Happened() || when.Step > f.Step)
+		if r.Client != f.client || isFailingInFake {
 			when = r.Served
 		}
 		involved := r.Client == f.client || r.To == k.h.Scenario.PlaceOf(f.client)
