@@ -26,7 +26,7 @@ for v in v1 v2; do
 	echo 'module example.invalid/dependency' > $v/go.mod
 	echo "package dependency; const Version = \"$v\"" > $v/dependency.go
 done
-go mod edit -module=driftlock/user -droptool=driftlock/cmd/replay -require=driftlock@v0.0.0 -replace="driftlock=$root" \
+go mod edit -module=driftlock/sim/user -droptool=driftlock/cmd/replay -require=driftlock@v0.0.0 -replace="driftlock=$root" \
 	-require=example.invalid/dependency@v0.0.0 -replace=example.invalid/dependency=./v1
 sed 's,=> ./v1,=> ./v2,' go.mod > alt.mod
 cp go.sum alt.sum
@@ -87,13 +87,13 @@ func TestBuildIsRepeated(t *testing.T) {
 	u := newUser(t)
 	u.passes("go test -v ./probe", "machines=true dependency=v1 stamp=none tag=none")
 	u.passes("go test -v ./probe", "(cached)")
-	u.passes("go test -C probe -json", `"Action":"pass","Package":"driftlock/user/probe","Test":"TestProbe"`, "machines=true")
+	u.passes("go test -C probe -json", `"Action":"pass","Package":"driftlock/sim/user/probe","Test":"TestProbe"`, "machines=true")
 	u.passes("go test -v probe/probe.go probe/probe_test.go", "machines=true")
 
 	const flagged = "machines=true dependency=v2 stamp=x tag=extra"
-	out := u.passes("go test -v -tags extra -modfile alt.mod -ldflags '-X driftlock/user/probe.stamp=x' -gcflags=-l ./probe ./early", flagged)
+	out := u.passes("go test -v -tags extra -modfile alt.mod -ldflags '-X driftlock/sim/user/probe.stamp=x' -gcflags=-l ./probe ./early", flagged)
 	u.passes(u.command(out, "Rerun")+" -v", flagged)
-	u.passes(`GOFLAGS="$GOFLAGS -tags=extra -modfile=alt.mod -ldflags=-X=driftlock/user/probe.stamp=x" go test -v ./probe`, flagged)
+	u.passes(`GOFLAGS="$GOFLAGS -tags=extra -modfile=alt.mod -ldflags=-X=driftlock/sim/user/probe.stamp=x" go test -v ./probe`, flagged)
 	u.passes("go test -v -coverprofile c.out -covermode count -coverpkg ./... ./probe; cat c.out", "machines=true", "75.0%", "mode: count", "early.go")
 
 	u.passes("go work init . v2; go test -v ./probe; rm go.work", "machines=true dependency=v2")
@@ -105,7 +105,7 @@ func TestBuildIsRepeated(t *testing.T) {
 
 func TestRaceIsKept(t *testing.T) {
 	testkit.Long(t)
-	newUser(t).passes("go test -v -race ./probe", "machines=true", "tag=race", "driftlock/user/probe -race")
+	newUser(t).passes("go test -v -race ./probe", "machines=true", "tag=race", "driftlock/sim/user/probe -race")
 }
 
 func TestVerdicts(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/internal/run/fullmode"
 	_ "driftlock/sim/simtest/full"
-	_ "driftlock/user/early"
+	_ "driftlock/sim/user/early"
 )
 
 func TestProbe(t *testing.T) {
