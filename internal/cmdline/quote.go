@@ -1,7 +1,13 @@
 // Package cmdline writes the commands that reports print, so that they work when a user pastes them into a POSIX shell.
 package cmdline
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"driftlock/internal/terminal"
+)
 
 // Join returns a command line from which a shell reads exactly these words.
 func Join(words ...string) string {
@@ -18,7 +24,24 @@ func Quote(word string) string {
 	if word != "" && !expands && !strings.ContainsFunc(word, special) {
 		return word
 	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	return "'" + withoutControls(strings.ReplaceAll(word, "'", `'\''`)) + "'"
+}
+
+// withoutControls lets printf make the control characters of a text in single quotes, because a report does not print them.
+func withoutControls(text string) string {
+	var b strings.Builder
+	for len(text) > 0 {
+		r, size := utf8.DecodeRuneInString(text)
+		if terminal.IsControl(r) || r == utf8.RuneError {
+			for _, c := range []byte(text[:size]) {
+				fmt.Fprintf(&b, `'"$(printf '\%03o')"'`, c)
+			}
+		} else {
+			b.WriteRune(r)
+		}
+		text = text[size:]
+	}
+	return b.String()
 }
 
 // special reports whether a shell may give r a meaning.

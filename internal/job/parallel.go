@@ -18,16 +18,21 @@ type Worker[T any] interface {
 // Wave is how many tasks run before their results are yielded. No task runs during a yield.
 const Wave = 256
 
+// Workers returns how many workers Parallel starts for a number of jobs.
+func Workers(jobs int) int {
+	if jobs <= 0 {
+		jobs = runtime.GOMAXPROCS(0)
+	}
+	return min(jobs, Wave)
+}
+
 // Parallel runs the tasks from first up to, and without, end, and yields their results in order, so that they do not
 // depend on the number of workers. Jobs is the number of
 // workers; 0 means one for each processor. When ctx ends, the tasks that have begun are finished
 // and yielded, so the results have no gap. A task's panic or runtime.Goexit is passed on.
 func Parallel[T any](ctx context.Context, jobs int, first, end uint64, newWorker func() Worker[T]) iter.Seq[T] {
-	if jobs <= 0 {
-		jobs = runtime.GOMAXPROCS(0)
-	}
 	return func(yield func(T) bool) {
-		workers := make([]Worker[T], min(jobs, Wave))
+		workers := make([]Worker[T], Workers(jobs))
 		for i := range workers {
 			workers[i] = newWorker()
 			defer workers[i].Close()

@@ -5,6 +5,8 @@ import (
 	"io"
 	"os"
 	"time"
+
+	"driftlock/internal/terminal"
 )
 
 // Progress keeps one line of a terminal up to date. A nil Progress shows nothing.
@@ -26,6 +28,7 @@ const (
 // NewProgress returns the progress of a job that has done from runs, and ends after to runs or when
 // its budget is spent; 0 means no limit. It returns nil unless w is a terminal.
 func NewProgress(w io.Writer, from, to uint64, budget time.Duration) *Progress {
+	w = terminal.Raw(w)
 	file, ok := w.(*os.File)
 	if !ok || os.Getenv("TERM") == "dumb" {
 		return nil

@@ -1,12 +1,12 @@
 package job
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -77,28 +77,14 @@ func (r *Record[P, R]) Save(file string) error {
 	if file == "" {
 		return nil
 	}
-	if err := r.Kind.output().Check(file); err != nil {
+	if err := checkRegular(file); err != nil {
 		return err
 	}
-	if target, err := filepath.EvalSymlinks(file); err == nil { // or the rename would replace the link
-		file = target
-	}
-	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
-		return fmt.Errorf("%s is no regular file, which a record needs: choose another name", file)
-	}
-	if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
+	var text bytes.Buffer
+	if err := WriteJSON(&text, r); err != nil {
 		return err
 	}
-	draft, err := os.CreateTemp(filepath.Dir(file), ".driftlock-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(draft.Name())
-	_ = draft.Chmod(0o644) // for a merge by another user; some shared volumes have no modes
-	if err := errors.Join(WriteJSON(draft, r), draft.Close()); err != nil {
-		return err
-	}
-	return os.Rename(draft.Name(), file)
+	return r.Kind.output().Write(file, text.Bytes())
 }
 
 // WriteJSON writes a value as one line. The same value always has the same text.

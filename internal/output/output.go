@@ -1,5 +1,5 @@
-// Package output decides which files Driftlock may replace: only its own earlier output of the same
-// kind, from any release. Every command that writes to a name of the user's choice asks here.
+// Package output writes Driftlock's files, each whole or not at all. It also decides which files Driftlock may replace: only its
+// own earlier output of the same kind, from any release. Every command that writes to a name of the user's choice asks here.
 package output
 
 import (
@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 )
 
 // A Kind is a kind of file that Driftlock writes.
@@ -39,10 +38,7 @@ func (k Kind) Write(file string, text []byte) error {
 	if err := k.Check(file); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
-		return err
-	}
-	return os.WriteFile(file, text, 0o666)
+	return WriteFile(file, text)
 }
 
 // Head returns the first bytes of a regular file, or none if it cannot be read.

@@ -18,9 +18,10 @@ type longFlags struct {
 	budget  time.Duration
 	shard   job.Shard
 	records string
-	jobs    uint16
+	jobs    uint64
 
-	saved time.Time // when the record was written last
+	saved   time.Time // when the record was written last
+	release func()    // ends the claim on the record; nil: there is none
 }
 
 func (f *longFlags) add(cmd *cobra.Command) {
@@ -29,13 +30,28 @@ func (f *longFlags) add(cmd *cobra.Command) {
 	cli.Duration(fl, &f.budget, "for", 0, "stop after this time, such as 10m; unless you also give a number of runs, all of it is used")
 	fl.Var(&f.shard, "shard", `run only part I of N, such as 2/4, and write a record for "replay merge"`)
 	fl.StringVar(&f.records, "records", "", "keep a record of progress and results in this `file`, and resume from it")
-	fl.Uint16Var(&f.jobs, "jobs", 0, "make `N` runs at once, instead of one for each CPU")
+	cli.Count(fl, &f.jobs, "jobs", 0, "make `N` runs at once, instead of one for each CPU")
 }
 
 // recordName returns a file name that no other job, shard or version has.
 func (f *longFlags) recordName(plan job.Plan) string {
 	id := sha256.Sum256([]byte(job.Build() + plan.Command()))
 	return fmt.Sprintf("driftlock-%s-%.4x-%d-of-%d.jsonl", plan.Kind(), id, f.shard.Index, f.shard.Of)
+}
+
+// openRecord claims the record of a job, and reads it. The caller defers closeRecord.
+func openRecord[P job.Plan, R any](f *longFlags, plan P) (_ *job.Record[P, R], err error) {
+	if f.release, err = job.Claim(f.records); err != nil {
+		return nil, err
+	}
+	return job.Open[P, R](f.records, plan, f.shard)
+}
+
+// closeRecord lets other processes use the record.
+func (f *longFlags) closeRecord() {
+	if f.release != nil {
+		f.release()
+	}
 }
 
 // withBudget returns a context that also ends when the budget is spent.

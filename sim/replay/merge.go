@@ -74,9 +74,7 @@ func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
 	if old, err := job.Load[searchjob.Plan, searchjob.Result](f.out); err == nil && old.Shard != job.Whole {
 		return fmt.Errorf("--out %s would replace shard %v: choose another name", f.out, old.Shard)
 	}
-	if err := record.Save(f.out); err != nil {
-		return err
-	}
+	unsaved := saveMerged(record, f.out)
 	w, result := paragraphs(cmd), &record.Result
 	if f.json {
 		err = job.WriteJSON(cmd.OutOrStdout(), record)
@@ -86,7 +84,7 @@ func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
 		}
 	}
 	if unlessClosed(err) != nil {
-		return err
+		return errors.Join(err, unsaved)
 	}
 	printCounts(w, record)
 	if result.Violated > uint64(len(result.Findings)) {
@@ -96,6 +94,8 @@ func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
 		fmt.Fprintf(w, "The seeds are those of version %s. In any other: %s run RECORD:SEED\n", record.Build, self())
 	}
 	switch {
+	case unsaved != nil:
+		return unsaved
 	case gaps != "":
 		return incomplete(cmd, gaps)
 	case result.Violated > 0:
@@ -104,6 +104,16 @@ func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
 		return searchjob.ErrShowsNothing
 	}
 	return nil
+}
+
+// saveMerged writes a record, unless a search is using that file.
+func saveMerged(record *searchjob.Record, file string) error {
+	release, err := job.Claim(file)
+	if err != nil {
+		return err
+	}
+	defer release()
+	return record.Save(file)
 }
 
 func mergeSweep(cmd *cobra.Command, files []string, f resultFlags) error {

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -21,6 +22,7 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 		return err
 	}
 	var allGaps []string
+	var unsaved error
 	failed := false
 	for _, name := range slices.Sorted(maps.Keys(byCheck)) {
 		record, gaps, err := job.Merge[checkjob.Plan](byCheck[name], (*checkjob.Result).Add)
@@ -31,9 +33,7 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 			allGaps = append(allGaps, name+": "+gaps)
 		}
 		failed = printCheck(paragraphs(cmd), record) || failed
-		if err := saveFailures(paragraphs(cmd), f.out, record); err != nil {
-			return err
-		}
+		unsaved = errors.Join(unsaved, saveFailures(paragraphs(cmd), f.out, record))
 		if f.json {
 			if err := unlessClosed(job.WriteJSON(cmd.OutOrStdout(), record)); err != nil {
 				return err
@@ -41,6 +41,8 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 		}
 	}
 	switch {
+	case unsaved != nil:
+		return unsaved
 	case len(allGaps) > 0:
 		return incomplete(cmd, strings.Join(allGaps, "; "))
 	case failed:

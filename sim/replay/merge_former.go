@@ -32,6 +32,7 @@ func mergeFormer(cmd *cobra.Command, files []string, f resultFlags) error {
 	if f.out == "" {
 		fmt.Fprint(cmd.ErrOrStderr(), all.Summary(filepath.Dir(files[0])))
 	} else if err := saveFormer(f.out, all, files, parts); err != nil {
+		fmt.Fprint(paragraphs(cmd), all.Summary(filepath.Dir(files[0])))
 		return err
 	} else {
 		fmt.Fprint(paragraphs(cmd), all.Summary(filepath.Dir(f.out)))
@@ -72,9 +73,6 @@ func saveFormer(out string, all *legacy.Findings, files []string, parts []*legac
 	if err := formerRecords.Check(out); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(out), 0o777); err != nil {
-		return err
-	}
 	for i, part := range parts {
 		for _, b := range part.Violations {
 			if err := copyScenario(filepath.Base(b.File), filepath.Dir(files[i]), filepath.Dir(out)); err != nil {
@@ -98,7 +96,7 @@ func copyScenario(name, from, to string) error {
 	old, err := textfile.ReadFile(target)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return os.WriteFile(target, text, 0o666)
+		return output.WriteFile(target, text)
 	case err == nil && !bytes.Equal(old, text):
 		return fmt.Errorf("%s has another scenario: choose another folder", target)
 	}

@@ -16,7 +16,6 @@ func writeSite(dir, firstPage string) error {
 		name string
 		kind output.Kind
 		make func() ([]byte, error)
-		text []byte
 	}{ // the page is first, because it marks the others as ours
 		{name: "index.html", kind: output.PlayPage, make: func() ([]byte, error) { return []byte(firstPage), nil }},
 		{name: "play.wasm", kind: output.PlayProgram, make: compilePlay},
@@ -27,19 +26,15 @@ func writeSite(dir, firstPage string) error {
 			return err
 		}
 	}
-	for i, f := range files {
+	var site []output.File
+	for _, f := range files {
 		text, err := f.make()
 		if err != nil {
 			return err
 		}
-		files[i].text = text
+		site = append(site, output.File{Name: filepath.Join(dir, f.name), Text: text})
 	}
-	for _, f := range files {
-		if err := f.kind.Write(filepath.Join(dir, f.name), f.text); err != nil {
-			return err
-		}
-	}
-	return nil
+	return output.Write(site...)
 }
 
 // compilePlay compiles the lock and the simulator to WebAssembly.

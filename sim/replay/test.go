@@ -2,6 +2,7 @@ package replay
 
 import (
 	"driftlock/internal/gotest"
+	"driftlock/internal/terminal"
 
 	"github.com/spf13/cobra"
 )
@@ -49,5 +50,6 @@ func runGoTest(cmd *cobra.Command, args []string) error {
 	if gotest.AsksForHelp(args) {
 		return cmd.Help()
 	}
-	return gotest.Run(args, cmd.OutOrStdout(), cmd.ErrOrStderr())
+	// What tests print is passed on as go test would, with its colours.
+	return gotest.Run(args, terminal.Raw(cmd.OutOrStdout()), terminal.Raw(cmd.ErrOrStderr()))
 }

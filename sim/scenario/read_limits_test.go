@@ -18,6 +18,8 @@ func TestLongListIsRefusedBeforeItsEnd(t *testing.T) {
 	for opening, want := range map[string]string{
 		`{"clients":[`:              "x: clients[64]: a scenario has at most 64 clients",
 		`{"clients":[{},{"steps":[`: "x: clients[1].steps[10000]: a client has at most 10000 steps",
+		`{"network":{"rules":[`:     "x: network.rules[10000]: a network has at most 10000 rules",
+		`{"network":{"cuts":[`:      "x: network.cuts[10000]: a network has at most 10000 cuts",
 	} {
 		if _, err := Parse("x", withList(opening, 2_000_000)); fmt.Sprint(err) != want {
 			t.Errorf("got %v, want %s", err, want)

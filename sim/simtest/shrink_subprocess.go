@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"driftlock/internal/output"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/explain"
@@ -66,7 +67,7 @@ func (c *check) shrinkForParent(file string) {
 	c.search.Learn(f)
 	small, why := c.shrinkHere(c.diagnoser, f)
 	text, err := json.Marshal(why)
-	if err := errors.Join(err, keep(file, small), os.WriteFile(file+".why", text, 0o666)); err != nil {
+	if err := errors.Join(err, keep(file, small), output.WriteFile(file+".why", text)); err != nil {
 		c.t.Fatal(err)
 	}
 	c.t.FailNow()

@@ -52,14 +52,13 @@ func Save(dir string, g *grid.Grid, show ...string) error {
 	if err := Prepare(dir); err != nil {
 		return err
 	}
+	var files []output.File
 	for _, f := range reportFiles {
 		var text bytes.Buffer
 		if err := f.write(&text, g, show...); err != nil {
 			return err
 		}
-		if err := f.kind.Write(filepath.Join(dir, f.name), text.Bytes()); err != nil {
-			return err
-		}
+		files = append(files, output.File{Name: filepath.Join(dir, f.name), Text: text.Bytes()})
 	}
-	return nil
+	return output.Write(files...)
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"driftlock/internal/terminal"
 )
 
 // Para writes text in lines of at most 80 columns, the first after head and the others
@@ -28,7 +30,7 @@ func Para(w io.Writer, head, text string) error {
 		b.WriteString(word)
 		used += n
 	}
-	_, err := fmt.Fprintln(w, b.String())
+	_, err := fmt.Fprintln(w, terminal.Text(b.String())) // any word may begin a line
 	return err
 }
 

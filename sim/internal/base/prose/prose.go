@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"driftlock/internal/terminal"
 )
 
 // If returns a clause if a condition holds, and otherwise "".
@@ -69,7 +71,7 @@ func (rows Rows) String() string {
 	for _, r := range rows {
 		for _, text := range r.Texts {
 			if head := fmt.Sprintf("%-8s ", r.Label); r.IsVerbatim {
-				b.WriteString(head + indenter.Replace(text) + "\n")
+				b.WriteString(head + indenter.Replace(terminal.Text(text)) + "\n")
 			} else {
 				Para(&b, head, text) // a Builder takes everything
 			}

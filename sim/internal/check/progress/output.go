@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"sync"
+
+	"driftlock/internal/terminal"
 )
 
 // These are other handles than os.Stdout and os.Stderr. Code in a run may print, and must not wait for a lock that a goroutine
@@ -15,7 +17,7 @@ var (
 
 // ToStderr returns a function that prints lines with a prefix.
 func ToStderr(prefix string) func(line string) {
-	return func(line string) { fmt.Fprintf(stderr(), "%s: %s\n", prefix, line) }
+	return func(line string) { fmt.Fprintf(stderr(), "%s: %s\n", prefix, terminal.Text(line)) }
 }
 
 // ToTestOutput is ToStderr for a test. Without -v, go test holds its output back until the package ends, so the lines go to the
@@ -24,11 +26,11 @@ func ToTestOutput(prefix string, isVerbose bool) func(line string) {
 	return func(line string) {
 		to := stdout()
 		if !isVerbose {
-			if terminal, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0); err == nil {
-				defer terminal.Close()
-				to = terminal
+			if tty, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0); err == nil {
+				defer tty.Close()
+				to = tty
 			}
 		}
-		fmt.Fprintf(to, "%s: %s\n", prefix, line)
+		fmt.Fprintf(to, "%s: %s\n", prefix, terminal.Text(line))
 	}
 }

@@ -85,7 +85,7 @@ func (h *History) Add(e *Event) {
 	}
 	if !h.Closed {
 		if len(h.All) == cap(h.All) && len(h.All) >= longHistory {
-			h.All = append(make([]Event, 0, h.nextCapacity(e.At)), h.All...)
+			h.All = append(make([]Event, 0, h.nextCapacity()), h.All...)
 		}
 		h.All = append(h.All, *e)
 		h.hash = h.hash.event(e)
@@ -96,13 +96,18 @@ func (h *History) Add(e *Event) {
 // memory of a program.
 const longHistory = 1 << 16
 
-// nextCapacity returns room for the events that the whole run will have at its rate so far. It gets there in
+// Expected returns how many events the whole run will have at its rate so far. The history must not be empty.
+func (h *History) Expected() int64 {
+	have := len(h.All)
+	timePerEvent := max(1, h.All[have-1].At/int64(have))
+	return int64(h.Scenario.Until) / timePerEvent
+}
+
+// nextCapacity returns room for the events that are expected. It gets there in
 // bounded steps, because the run may calm down, and with a large last step, so that the last copy is small.
-func (h *History) nextCapacity(now int64) int {
+func (h *History) nextCapacity() int {
 	const largestStep = 16
-	have := int64(len(h.All))
-	timePerEvent := max(1, now/have)
-	expected := int64(h.Scenario.Until) / timePerEvent
+	have, expected := int64(len(h.All)), h.Expected()
 	want := max(expected+expected/8, 2*have)
 	if h.Most > 0 && want > int64(h.Most)/2 {
 		want = int64(h.Most)

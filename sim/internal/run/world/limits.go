@@ -16,8 +16,8 @@ import (
 var ErrTooLong = errors.New("sim: the run is too long")
 
 const (
-	// maxEvents is how many events a run may have. They take 560 MB.
-	maxEvents = 10_000_000
+	// MaxEvents is how many events a run may have. They take 560 MB.
+	MaxEvents = 10_000_000
 
 	// maxCalls is how many calls the code may make. With their texts and events, and with the copy for a report, they
 	// take up to 1.5 GB.
@@ -27,6 +27,12 @@ const (
 	// of round trips on a network without latency.
 	maxAtOneInstant = 200_000
 )
+
+// WithFewerEvents lowers the limit on events, for runs that share the memory with others. A run that reaches it ends with
+// [ErrTooLong], after reached has been told how many events the whole run would have at its rate so far.
+func WithFewerEvents(most int, reached func(expected int64)) Option {
+	return func(o *options) { o.most, o.reachedMost = most, reached }
+}
 
 // limits counts what a run has used up.
 type limits struct {

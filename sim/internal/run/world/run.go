@@ -31,6 +31,8 @@ type options struct {
 	rules    config.Config
 	most     int           // events
 	patience time.Duration // stuckAfter, except in tests
+
+	reachedMost func(expected int64) // may be nil
 }
 
 // All makes one option of several.
@@ -119,7 +121,7 @@ type Runner struct {
 
 // NewRunner returns a Runner. Close it when you don't need it any more.
 func NewRunner(opts ...Option) *Runner {
-	r := &Runner{opts: options{driver: newCoroutines, most: maxEvents, patience: stuckAfter}}
+	r := &Runner{opts: options{driver: newCoroutines, most: MaxEvents, patience: stuckAfter}}
 	for _, f := range opts {
 		f(&r.opts)
 	}
@@ -204,7 +206,7 @@ func (r *Runner) newWorld() *World {
 	w.watchdog.sleepIsReal = w.onCoroutines() && !r.Steps()
 	w.limits.atOneInstant = maxAtOneInstant
 	if r.Steps() { // they end by themselves, however many share an instant
-		w.limits.atOneInstant = maxEvents
+		w.limits.atOneInstant = MaxEvents
 	}
 	return w
 }
@@ -234,6 +236,9 @@ func (r *Runner) drive(w *World) (failure error) {
 	if stuck := w.watchdog.watch(done); stuck != nil {
 		w.abort(stuck)
 		return *w.aborted.Load()
+	}
+	if r.opts.reachedMost != nil && w.History.Len() == r.opts.most {
+		r.opts.reachedMost(w.History.Expected())
 	}
 	w.calls.locate(&w.History, w.rules.Notes)
 	if aborted := w.aborted.Load(); aborted != nil {

@@ -75,8 +75,10 @@ func (r *Result) Measured() []Server {
 
 // Distinct is Measured without second addresses of the same server.
 func (r *Result) Distinct() (list []Server) {
+	names, runIDs := map[string]bool{}, map[string]bool{}
 	for _, s := range r.Measured() {
-		if !slices.ContainsFunc(list, s.Is) {
+		if !names[s.Name] && !runIDs[s.RunID] {
+			names[s.Name], runIDs[s.RunID] = true, s.RunID != ""
 			list = append(list, s)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/internal/filelock"
 	"driftlock/internal/overlay"
 )
 
@@ -67,17 +68,11 @@ func tryLock(dir string) (entry, error) {
 	if err != nil {
 		return entry{}, err
 	}
-	if !flock(folder) || wasRemoved(folder) {
+	if !filelock.Try(folder) {
 		folder.Close()
 		return entry{}, errBusy
 	}
 	return entry{folder}, nil
-}
-
-func wasRemoved(folder *os.File) bool {
-	opened, _ := folder.Stat() // SameFile is false after an error
-	current, _ := os.Stat(folder.Name())
-	return !os.SameFile(opened, current)
 }
 
 // prune removes old entries that no process has locked. An error only leaves them for the next time.

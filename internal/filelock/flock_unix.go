@@ -1,14 +1,13 @@
 //go:build linux || darwin
 
-package handover
+package filelock
 
 import (
 	"os"
 	"syscall"
 )
 
-// flock locks a file until it is closed, and reports false if another process has it. On a file system without locks, builds
-// run side by side.
+// flock reports false if another process has the file. On a file system without locks, every process gets it.
 func flock(f *os.File) bool {
 	return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != syscall.EWOULDBLOCK
 }

@@ -1,0 +1,49 @@
+package replay
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestTextOfTheUserStaysText(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, c := range []struct {
+		args []string
+		want string
+	}{
+		{[]string{"run", "a\x1b[35m\nb.json"}, `a\x1b[35m\nb.json: no such file`},
+		{[]string{"tune", "--measured=a\n::notice::b"}, `a\n::notice::b`},
+		{[]string{"run", "chrony-slew", "--set", "about=::notice::a"}, "\n" + `\::notice::a`},
+		{[]string{"run", "chrony-slew", "--html", "a\x1b.html"}, `browser is a\x1b.html`},
+	} {
+		var out strings.Builder
+		execute(c.args, &out, &out)
+		if text := out.String(); !strings.Contains(text, c.want) || strings.Contains(text, "\x1b") {
+			t.Errorf("replay %q prints %q, want %q", c.args, text, c.want)
+		}
+	}
+}
+
+func TestJobsIsACount(t *testing.T) {
+	expect(t, "search --space drift --seeds 2 --jobs 1k", 0)
+}
+
+func TestRecordThatWouldFillTheMemoryIsRefused(t *testing.T) {
+	t.Chdir(t.TempDir())
+	expect(t, "search --space drift --seeds 2 --records r.jsonl", 0)
+	head, _, _ := strings.Cut(contentOf(t, "r.jsonl"), `"findings":[`)
+	create(t, "r.jsonl", head+`"findings":[`+strings.Repeat("{},", 200_000)+"{}]}}")
+	expect(t, "merge r.jsonl", 2, "at most 16 times its size in memory")
+}
+
+func TestMoreMeasuredServersThanALockHas(t *testing.T) {
+	t.Chdir(t.TempDir())
+	var servers []string
+	for i := range 65 {
+		servers = append(servers, fmt.Sprintf(`{"name": "db:%d", "rate_ppm": {"value": 1}}`, i))
+	}
+	create(t, "m.json", `{"format": "driftlock-clocks-1", "for": "4s", "servers": [`+strings.Join(servers, ",")+"]}")
+	expect(t, "tune --measured m.json", 2, "has 65 servers", "at most 64", "--nodes 5")
+	expect(t, "tune --measured m.json --nodes 1 --runs 1", 0)
+}

@@ -1,0 +1,82 @@
+//go:build linux || darwin
+
+package replay
+
+import (
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"driftlock/internal/job"
+)
+
+const lineVariable = "REPLAY_ON_A_FULL_DISK"
+
+// Each command prints its result and then the error, and leaves all files as they were.
+func TestFullDisk(t *testing.T) {
+	if line := os.Getenv(lineVariable); line != "" {
+		os.Exit(execute(strings.Fields(line), os.Stdout, os.Stderr))
+	}
+	binary, _ := os.Executable()
+	t.Chdir(t.TempDir())
+	expect(t, tinySweep+" --out report", 0)
+	expect(t, "run chrony-slew --html page.html", 1)
+	expect(t, "search --seeds 10 --records search.jsonl", 1)
+	before := filesHere(t)
+	for _, c := range []struct{ line, blocks, result string }{
+		{"search", "0", "Before shrinking:"},
+		{"search --seeds 50 --records ../new.jsonl", "1", "Of 50 seeds"},
+		{"shrink slow-clock", "0", `"clients":`},
+		{"run slow-clock --html page.html --json", "1", `"violations":`},
+		{"merge search.jsonl --out merged.jsonl", "0", "Of 10 seeds"},
+		{"tune --factor 0.03,0.04 --nodes 1 --runs 1 --out report", "8", "0.04"}, // the CSV fits, and the page does not
+	} {
+		cmd := exec.Command("sh", "-c", `ulimit -f "$1" && exec "$0" -test.run='^TestFullDisk$'`, binary, c.blocks)
+		cmd.Env = append(os.Environ(), lineVariable+"="+c.line)
+		out, _ := cmd.CombinedOutput()
+		result, failure, _ := strings.Cut(string(out), "replay: write ")
+		if cmd.ProcessState.ExitCode() != 2 || !strings.Contains(result, c.result) || !strings.Contains(failure, "too large") {
+			t.Errorf("replay %s: %v, want status 2, %q and then the error:\n%s", c.line, cmd.ProcessState, c.result, out)
+		}
+		if !maps.Equal(filesHere(t), before) {
+			t.Fatalf("replay %s has changed the files", c.line)
+		}
+	}
+}
+
+// filesHere returns the text of each file below the current folder.
+func filesHere(t *testing.T) map[string]string {
+	texts := map[string]string{}
+	filepath.WalkDir(".", func(file string, entry fs.DirEntry, _ error) error {
+		if !entry.IsDir() {
+			texts[file] = contentOf(t, file)
+		}
+		return nil
+	})
+	return texts
+}
+
+func TestRecordInUseIsRefused(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const search = "search --space drift --seeds 2 --records "
+	expect(t, search+"other.jsonl", 0)
+	release, err := job.Claim("both.jsonl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	os.Symlink("both.jsonl", "link.jsonl")
+	for _, line := range []string{search + "both.jsonl", search + "link.jsonl", tinySweep + " --records both.jsonl", "merge other.jsonl --out both.jsonl"} {
+		expect(t, line, 2, "is in use")
+	}
+	release()
+
+	create(t, ".both.jsonl.lock", "") // as a kill leaves it
+	expect(t, search+"both.jsonl", 0)
+	if left, _ := filepath.Glob(".*"); len(left) > 0 {
+		t.Errorf("%q is left", left)
+	}
+}
