@@ -40,15 +40,16 @@ type terminal struct {
 	env []string
 }
 
-// newTerminal returns a terminal whose folder has the manual's script. The block before that script is never run,
-// because it has only examples of the variables.
+// newTerminal returns a terminal whose folder has a copy of raise-tokens.sh.
 func newTerminal(t *testing.T) *terminal {
 	testkit.Slow(t)
 	testkit.Unix(t)
 	_, err := exec.LookPath("redis-cli")
 	testservers.NeedAvailable(t, testservers.Redis, err)
 	term := &terminal{t: t, dir: t.TempDir()}
-	term.save("raise-tokens.sh", blocks(t, "Before you start", 2)[1])
+	script, err := os.ReadFile("../../raise-tokens.sh")
+	must(t, err)
+	term.save("raise-tokens.sh", string(script))
 	return term
 }
 

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"driftlock/redlock"
@@ -73,7 +74,7 @@ func testScript(t *testing.T, term *terminal, clients []redis.Cmdable) {
 		return strings.Contains(name, "\n") || !utf8.ValidString(name) || strings.TrimSpace(name) != name
 	})
 	for _, name := range listed {
-		want[name] = max(want[name], highest+1e12)
+		want[name] = max(want[name], highest+1e9)
 	}
 	term.save("locks.txt", strings.Join(listed, "\n")) // without a last line break
 	term.paste(fmt.Sprint("bash raise-tokens.sh locks.txt ", highest))
@@ -90,6 +91,60 @@ func TestScriptGivesAllTheHighestToken(t *testing.T) {
 	}
 	term.exportServers(servers)
 	testScript(t, term, clients)
+}
+
+// TestScriptStartsAboveTheDate: the stores have seen no token for a long time, but a paused holder may have a new one.
+func TestScriptStartsAboveTheDate(t *testing.T) {
+	t.Parallel()
+	term, servers := newTerminal(t), startServers(t, 1)
+	term.exportServers(servers)
+	term.save("locks.txt", "k\n")
+	const perSecond, margin = 10_000, 1e9
+	least := time.Now().Unix()*perSecond + margin
+	term.paste("bash raise-tokens.sh locks.txt 41")
+	most := time.Now().Unix()*perSecond + margin
+	token, err := servers[0].connect(t).Get(t.Context(), redlock.FenceKey("k")).Int64()
+	if err != nil || token < least || token > most {
+		t.Errorf("the token is %d, want %d to %d; error: %v", token, least, most, err)
+	}
+}
+
+// TestScriptLeavesOtherKeysAlone: the servers are shared with an application. The script needs its flags to log in, as a
+// user with just the commands that the manual lists.
+func TestScriptLeavesOtherKeysAlone(t *testing.T) {
+	t.Parallel()
+	ctx, term, servers := t.Context(), newTerminal(t), startServers(t, 2)
+	first, second := servers[0].connect(t), servers[1].connect(t)
+	must(t, first.Set(ctx, "{app:job}:fence", 41, 0).Err())
+	must(t, first.Set(ctx, "{app:geo}:fence", 20, time.Hour).Err())
+	must(t, second.Set(ctx, "{app:geo}:fence", 500, 0).Err())
+	must(t, first.Set(ctx, "{app:cached}:fence", 7, time.Hour).Err())
+	must(t, first.HSet(ctx, "{app:shape}:fence", "radius", 3).Err())
+	must(t, first.Set(ctx, "{app:job}:count", 9, 0).Err())
+	must(t, first.Set(ctx, "{shop}:fence", "a polygon", 0).Err())
+	for _, client := range []*redis.Client{first, second} {
+		must(t, client.Do(ctx, "acl", "setuser", "operator", "on", ">secret", "~*",
+			"+select", "+scan", "+type", "+pttl", "+get", "+set", "+eval").Err())
+		must(t, client.Do(ctx, "config", "set", "requirepass", "another").Err()) // open connections stay logged in
+	}
+	term.exportServers(servers)
+	term.export("REDIS_FLAGS", "--user operator --pass secret --no-auth-warning")
+	term.export("PATTERN", "{app:*")
+
+	output, err := term.try("bash raise-tokens.sh")
+	const left = "Left alone where it has a TTL or is no string: "
+	want := left + `"{app:cached}:fence"` + "\n" + left + `"{app:geo}:fence"` + "\n" + left + `"{app:shape}:fence"` + "\n" +
+		"Done: all servers have the highest token of 1 locks.\n"
+	if err != nil || output != want {
+		t.Errorf("the script ends with %v and prints\n%swant\n%s", err, output, want)
+	}
+	wantTokens(t, []redis.Cmdable{first, second}, map[string]uint64{"app:job": 41})
+	if geo := first.Get(ctx, "{app:geo}:fence").Val(); geo != "20" || first.TTL(ctx, "{app:geo}:fence").Val() <= 0 {
+		t.Errorf("the key with a TTL is now %q, or has lost its TTL", geo)
+	}
+	if keys := second.Keys(ctx, "*").Val(); len(keys) != 2 {
+		t.Errorf("the second server has the keys %q, want its own and one token", keys)
+	}
 }
 
 // TestScriptWithACluster has a lock over a cluster of two primaries and a plain server.
