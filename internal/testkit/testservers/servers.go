@@ -42,6 +42,10 @@ const (
 // AsSentinel is the argument with which Redis or Valkey starts as a sentinel.
 const AsSentinel = "--sentinel"
 
+// WithConfigFile, as the only argument, gives Redis or Valkey its stock settings and a file to which CONFIG REWRITE can
+// save others.
+const WithConfigFile = "with a config file"
+
 // WithCertificate is the argument that names the certificate of Redis or Valkey. The server's port then speaks only TLS.
 const WithCertificate = "--tls-cert-file"
 
@@ -182,6 +186,14 @@ func (s *Server) command(port string) (cmd *exec.Cmd, ready string, err error) {
 		cmd = exec.Command(path, config, "--port", port, "--bind", "127.0.0.1", "--dir", s.dir)
 		return cmd, "Sentinel ID is", os.WriteFile(config, nil, 0o600)
 	}
+	if slices.Contains(s.args, WithConfigFile) {
+		config, err := os.OpenFile(filepath.Join(s.dir, "redis.conf"), os.O_CREATE, 0o600)
+		if err != nil {
+			return nil, "", err
+		}
+		cmd = exec.Command(path, config.Name(), "--port", port, "--bind", "127.0.0.1", "--dir", s.dir)
+		return cmd, "Ready to accept connections", config.Close()
+	}
 	return exec.Command(path, "--port", port, "--bind", "127.0.0.1", "--dir", s.dir, "--save", "", "--appendonly", "no"), "Ready to accept connections", nil
 }
 
@@ -209,7 +221,9 @@ func (s *Server) run(addr string) error {
 	if err != nil {
 		return err
 	}
-	cmd.Args = append(cmd.Args, s.args...)
+	if !slices.Contains(s.args, WithConfigFile) {
+		cmd.Args = append(cmd.Args, s.args...)
+	}
 	if slices.Contains(s.args, WithCertificate) {
 		cmd.Args = append(cmd.Args, "--port", "0", "--tls-port", port)
 	}
