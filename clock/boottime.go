@@ -93,6 +93,22 @@ func (c *bootClock) Now() time.Time {
 	return now.Add(time.Duration(c.slept.Load()))
 }
 
+// AheadOfPackageTime implements tokenhook.Ahead.
+func (c *bootClock) AheadOfPackageTime() time.Duration {
+	if bubbled(time.Now()) {
+		return 0
+	}
+	if m := simhook.CurrentMachine(); m != nil {
+		return m.Suspended()
+	}
+	c.Now() // updates slept
+	slept := time.Duration(c.slept.Load())
+	if slept < askAgain { // the noise of reading two clocks must not move a deadline from one call to the next
+		return 0
+	}
+	return slept
+}
+
 // bubbled reports whether now was read in a synctest bubble. Only there it has no monotonic part.
 func bubbled(now time.Time) bool { return now == now.Round(0) }
 

@@ -28,6 +28,9 @@ func TestBoottimeCountsSleep(t *testing.T) {
 	if counted, ahead := now.Sub(began), time.Until(now); counted < time.Minute || ahead > time.Minute {
 		t.Errorf("after a suspend of a minute, the clock has counted %v, and is %v ahead of time.Now", counted, ahead)
 	}
+	if ahead := c.AheadOfPackageTime(); ahead != time.Minute {
+		t.Errorf("after a suspend of a minute, the clock says that it is %v ahead", ahead)
+	}
 }
 
 func TestBoottimeCallsAfterSleep(t *testing.T) {

@@ -66,3 +66,19 @@ func TestSkippedFencingTokens(t *testing.T) {
 		})
 	}
 }
+
+// TestNameOfAFenceKeyIsRefused: such a lock would look held forever. The suffix alone does no harm.
+func TestNameOfAFenceKeyIsRefused(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, _ := newLock(t, 1)
+		for _, key := range []string{"app:job", "{app}:job", "}odd", "a{}b"} {
+			_, err := l.Acquire(t.Context(), redlock.FenceKey(key), time.Second)
+			wantError(t, err, redlock.ErrBadArgument)
+		}
+		for _, key := range []string{"app:job:fence", ":fence", "{app}:fences", "a{}b:fence"} {
+			_, err := l.Acquire(t.Context(), key, time.Second)
+			wantError(t, err)
+		}
+	})
+}

@@ -2,40 +2,74 @@ package redlock_test
 
 import (
 	"context"
-	"errors"
 	"testing"
 	"time"
 
 	"driftlock/redlock"
 )
 
-// TestRollingMaintenance checks the limit that the manual states, and its advice: one server after the
-// other is away for longer than the TTL. A lease is lost unless it is replaced in between.
+// watched returns the context of a lock of 10 s that all three nodes have granted.
+func watched(t *testing.T) (held context.Context, nodes fakeNodes) {
+	l, nodes := newLock(t, 3)
+	held, _ = redlock.Watch(t.Context(), l, "k", acquire(t, l, 10*time.Second), 10*time.Second)
+	time.Sleep(time.Second)
+	return held, nodes
+}
+
+// TestRollingMaintenance: one server after the other is away for longer than the TTL, or restarts without its keys. The
+// next follows a TTL later. The server is slow meanwhile, so its answers come after those of a quorum.
 func TestRollingMaintenance(t *testing.T) {
 	t.Parallel()
-	for maxHold, wantLosses := range map[time.Duration]int{time.Hour: 1, 9 * time.Minute: 0} {
+	for _, away := range []time.Duration{0, 15 * time.Second} {
 		inBubble(t, func(t *testing.T) {
-			l, nodes := newLock(t, 3, redlock.WithMaxHold(maxHold))
-			ctx, cancel := context.WithCancel(t.Context())
-			go func() {
-				defer cancel()
-				for i := range nodes {
-					time.Sleep(10 * time.Minute)
-					nodes.set(down, i)
-					time.Sleep(15 * time.Second)
-					nodes.set(healthy, i)
-				}
-			}()
-			lead := func(ctx context.Context, _ redlock.Token) error { <-ctx.Done(); return nil }
-			losses := 0
-			for ctx.Err() == nil {
-				if err := redlock.Do(ctx, l, "k", 10*time.Second, lead); errors.Is(err, redlock.ErrLockExpired) {
-					losses++
-				}
+			held, nodes := watched(t)
+			for _, i := range []int{0, 1, 2, 0} {
+				nodes.set(down, i)
+				time.Sleep(away)
+				nodes.set(flushed, i)
+				nodes.set(healthy)
+				nodes.set(slow(20*ms), i)
+				time.Sleep(10 * time.Second)
 			}
-			if losses != wantLosses {
-				t.Errorf("with a maximum hold of %v the leader lost its lock %d times", maxHold, losses)
-			}
+			wantError(t, context.Cause(held))
 		})
 	}
+}
+
+// TestRefillHidesNoLoss: node 1 loses the key before node 0 has it back, so another client may have had both.
+func TestRefillHidesNoLoss(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		held, nodes := watched(t)
+		nodes.set(flushed, 0)
+		nodes.set(slow(100*ms), 0)
+		for nodes.count("extend k") < 5 { // the second renewal has its quorum, and the key is on its way to node 0
+			time.Sleep(ms)
+		}
+		nodes.set(flushed, 1)
+		time.Sleep(time.Second)
+		wantError(t, context.Cause(held), redlock.ErrLockNotHeld)
+		if sets := nodes.count("acquire k"); sets != 4 {
+			t.Errorf("%d SETs, want those of the grant and one more", sets)
+		}
+	})
+}
+
+// TestRefillWhoseReplyIsLost: the next SET is refused by the holder's own key. The node must count again all the same.
+func TestRefillWhoseReplyIsLost(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		held, nodes := watched(t)
+		nodes.set(flushed, 0)
+		nodes.set(slow(100*ms), 0)
+		time.Sleep(4 * time.Second) // the first renewal finds that the key is gone
+		nodes.set(mute, 0)
+		time.Sleep(3 * time.Second) // the second sets it
+		nodes.set(healthy, 0)
+		nodes.set(slow(100*ms), 0)
+		time.Sleep(10 * time.Second)
+		nodes.set(down, 1)
+		time.Sleep(time.Minute)
+		wantError(t, context.Cause(held))
+	})
 }

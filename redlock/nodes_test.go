@@ -84,7 +84,7 @@ func TestConstructors(t *testing.T) {
 	odd := redlock.NewLock(b, redlock.WithClockDriftFactor(2))
 	wantError(t, odd.Err(), redlock.ErrBadArgument)
 	wantError(t, redlock.NewLock((*redis.Client)(nil)).Err(), redlock.ErrBadArgument)
-	wantError(t, redlock.NewDistributedLock([]*redlock.Lock{redlock.NewLock(a), odd}).Err()) // its options do not count here
+	wantError(t, redlock.NewDistributedLock([]*redlock.Lock{redlock.NewLock(a), odd}).Err(), redlock.ErrBadArgument)
 	for _, locks := range [][]*redlock.Lock{nil, {nil}, {redlock.NewLock(nil)}, {new(redlock.Lock)}, {redlock.NewLock(a), redlock.NewLock(a)}} {
 		l := redlock.NewDistributedLock(locks)
 		wantError(t, l.Err(), redlock.ErrBadArgument)

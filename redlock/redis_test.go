@@ -105,6 +105,41 @@ func TestWithoutScripts(t *testing.T) {
 	wantError(t, l.Release(t.Context(), "k", token))
 }
 
+// TestBatchKeepsItsOrderWithoutCachedScripts: a script that must be sent again is not overtaken by a request for its key.
+func TestBatchKeepsItsOrderWithoutCachedScripts(t *testing.T) {
+	t.Parallel()
+	ctx, client := t.Context(), newClient(t, startServers(t, 1)[0].Addr)
+	node := redlock.RedisNode(client)
+	do := func(reqs ...*redlock.Request) []redlock.Reply {
+		replies := make([]redlock.Reply, len(reqs))
+		node.Do(reqs, replies)
+		return replies
+	}
+	request := func(op redlock.Op, owner string, fence uint64) *redlock.Request {
+		return &redlock.Request{Op: op, Key: "k", Owner: owner, TTL: longTTL, Fence: fence}
+	}
+	release := request(redlock.OpRelease, "first", 0)
+	for name, c := range map[string]struct {
+		cached *redlock.Request // its script is the only one that the server knows
+		batch  []*redlock.Request
+	}{
+		"SET":            {request(redlock.OpExtend, "other", 0), []*redlock.Request{release, request(redlock.OpAcquire, "second", 0)}},
+		"fenced acquire": {request(redlock.OpAcquire, "other", 1), []*redlock.Request{release, request(redlock.OpAcquire, "second", 2)}},
+		"release": {request(redlock.OpRelease, "other", 0), []*redlock.Request{
+			release, request(redlock.OpAcquire, "second", 3), request(redlock.OpRelease, "second", 0),
+		}},
+	} {
+		wantError(t, client.FlushAll(ctx).Err())
+		wantError(t, client.ScriptFlush(ctx).Err())
+		do(request(redlock.OpAcquire, "first", 0), c.cached)
+		for i, reply := range do(c.batch...) {
+			if reply.Status != redlock.Done {
+				t.Errorf("%s: request %d gets %+v", name, i, reply)
+			}
+		}
+	}
+}
+
 // TestOptionalCommands: a server may lack the commands that the manual calls optional.
 func TestOptionalCommands(t *testing.T) {
 	t.Parallel()

@@ -12,6 +12,74 @@ import (
 	"driftlock/redlock"
 )
 
+// TestNestedCallFailsAtOnce: each hold is nested in the one before, and the last asks for k again.
+func TestNestedCallFailsAtOnce(t *testing.T) {
+	t.Parallel()
+	type work = func(context.Context) error
+	type hold = func(context.Context, redlock.Locker, work) error
+	do := func(key string) hold {
+		return func(ctx context.Context, l redlock.Locker, inner work) error {
+			return redlock.Do(ctx, l, key, time.Minute, func(ctx context.Context, _ redlock.Token) error { return inner(ctx) })
+		}
+	}
+	doAll := func(keys ...string) hold {
+		return func(ctx context.Context, l redlock.Locker, inner work) error {
+			return redlock.DoAll(ctx, l, keys, time.Minute, func(ctx context.Context, _ map[string]redlock.Token) error {
+				return inner(ctx)
+			})
+		}
+	}
+	watch := func(ctx context.Context, l redlock.Locker, inner work) error {
+		token, _ := l.Acquire(ctx, "k", time.Minute)
+		held, stop := redlock.Watch(ctx, l, "k", token, time.Minute)
+		defer stop()
+		return inner(held)
+	}
+	for name, holds := range map[string][]hold{
+		"Do in Do":            {do("k"), do("k")},
+		"Do in DoAll":         {doAll("a", "k"), do("k")},
+		"Do in Watch":         {watch, do("k")},
+		"DoAll in Do":         {do("k"), doAll("a", "k")},
+		"other holds between": {do("k"), do("a"), doAll("b", "c"), do("k")},
+	} {
+		inBubble(t, func(t *testing.T) {
+			l, _ := newLock(t, 3)
+			var from func(i int) work
+			from = func(i int) work {
+				return func(ctx context.Context) error { return holds[i](ctx, l, from(i+1)) }
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+			defer cancel()
+			began := time.Now()
+			err := from(0)(ctx)
+			wantError(t, err, redlock.ErrLockAlreadyHeld)
+			wantWords(t, err, "not reentrant")
+			if took := time.Since(began); took > 0 {
+				t.Errorf("%s fails after %v", name, took)
+			}
+		})
+	}
+}
+
+// TestFollowUpJobWaits: its context outlives the hold, also if the job takes another lock first.
+func TestFollowUpJobWaits(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T) {
+		l, _ := newLock(t, 3)
+		again := func(ctx context.Context, _ redlock.Token) error { return redlock.Do(ctx, l, "k", time.Minute, noWork) }
+		results := make(chan error, 2)
+		wantError(t, redlock.Do(t.Context(), l, "k", time.Minute, func(ctx context.Context, token redlock.Token) error {
+			later := context.WithoutCancel(ctx)
+			go func() { results <- again(later, token) }()
+			go func() { results <- redlock.Do(later, l, "other", time.Minute, again) }()
+			time.Sleep(time.Second)
+			return nil
+		}))
+		wantError(t, <-results)
+		wantError(t, <-results)
+	})
+}
+
 func TestCallThatWaitsForItselfSaysSo(t *testing.T) {
 	t.Parallel()
 	const roundTrip = 10 * ms
@@ -81,6 +149,8 @@ func TestLockWithoutSlogWarnsOnceOfWaitingForItself(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			err := redlock.Do(ctx, l, "k", time.Minute, func(ctx context.Context, _ redlock.Token) error {
+				ctx, cancel := context.WithCancel(ctx)
+				defer cancel()
 				return redlock.Do(ctx, l, "k", time.Minute, noWork)
 			})
 			wantError(t, err, context.DeadlineExceeded, redlock.ErrLockAlreadyHeld)

@@ -10,10 +10,7 @@ import (
 )
 
 // A Token is a redlock.Token, whose package imports this one.
-type Token interface {
-	String() string
-	ValidUntil() time.Time
-}
+type Token interface{ String() string }
 
 // A Transport is a redlock.Transport.
 type Transport interface{ Len() int }
@@ -24,6 +21,9 @@ var Granted func(ctx context.Context, key string, token Token, over Transport)
 // ClockOf returns the clock on which a token has its deadline, or nil if no lock has used it. Package redlock sets it.
 var ClockOf func(Token) clockwork.Clock
 
+// DeadlineOf returns the deadline of a token on that clock, or the zero Time. Package redlock sets it.
+var DeadlineOf func(Token) time.Time
+
 // CurrentClock returns Process.Clock of a caller on a simulated machine, or nil. Package bubble replaces it.
 var CurrentClock = func() clockwork.Clock { return nil }
 
@@ -31,4 +31,10 @@ var CurrentClock = func() clockwork.Clock { return nil }
 type Derived interface {
 	// OnBase returns the base clock, and what that shows when this clock first shows t.
 	OnBase(t time.Time) (clockwork.Clock, time.Time)
+}
+
+// An Ahead is the clock of clock.Boottime.
+type Ahead interface {
+	// AheadOfPackageTime returns for how long the machine has been suspended, which package time does not count.
+	AheadOfPackageTime() time.Duration
 }

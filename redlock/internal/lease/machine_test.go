@@ -105,11 +105,7 @@ func (w *world) beginExtend(t *rapid.T) {
 	}
 }
 
-// backfill sends none while another is in flight. A lane keeps their order, and a late SET is a stated limit.
 func (w *world) backfill(t *rapid.T) {
-	if slices.ContainsFunc(w.messages, func(m *message) bool { return m.extend == nil }) {
-		return
-	}
 	ttl := drawTerms(t).TTL
 	nodes := w.lease.BeginBackfill(ttl, w.now)
 	for server := range w.expires {
@@ -150,7 +146,10 @@ func (w *world) move(m *message) {
 		}
 	}
 	w.messages = slices.DeleteFunc(w.messages, func(other *message) bool { return other == m })
-	if x == nil || x.pool.via.Granted {
+	if x == nil && m.answer == Yes {
+		w.lease.RecordBackfill(m.node)
+	}
+	if x != nil && x.pool.via.Granted {
 		w.lease.Record(m.node, m.answer == Yes)
 	}
 	if x != nil {

@@ -29,7 +29,7 @@ func BenchmarkCostOfTurns(b *testing.B) {
 			for b.Loop() {
 				l := busyLoads(20 * time.Second).Example(len(costs))
 				place(&l)
-				without, with := l.run(b).jobs, l.run(b, withTurns).jobs
+				without, with := l.run(b, withoutTurns).jobs, l.run(b, withTurns).jobs
 				costs = append(costs, 100*float64(without-with)/float64(without))
 			}
 			reportSpread(b, costs, "%")

@@ -29,12 +29,14 @@ func (c *Client) Unsubscribe(s *Subscription) {
 	c.cluster.subscriptions = slices.DeleteFunc(c.cluster.subscriptions, func(o *Subscription) bool { return o == s })
 }
 
-// publish sends a server's notification of a plea, or of a release if plea is empty.
-func (c *Cluster) publish(server int, key, plea string) {
+// publish sends a server's notification of a plea, or of a release if plea is empty. It returns the number
+// of subscribers, as SPUBLISH does.
+func (c *Cluster) publish(server int, key, plea string) (listeners int) {
 	for _, s := range c.subscriptions {
 		if s.Key != key || plea != "" && s.Pleaded == nil {
 			continue
 		}
+		listeners++
 		arrive := s.Released
 		if plea != "" {
 			arrive = func() { s.Pleaded(plea) }
@@ -45,4 +47,5 @@ func (c *Cluster) publish(server int, key, plea string) {
 			c.Schedule(delivery.At, arrive)
 		}
 	}
+	return listeners
 }

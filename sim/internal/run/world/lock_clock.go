@@ -45,7 +45,7 @@ func hasForeignClock(t redlock.Token) bool {
 	if !isForeign(lockClock) { // the usual case, which needs no look at the token
 		return false
 	}
-	deadline := t.ValidUntil()
+	deadline := tokenhook.DeadlineOf(t)
 	if deadline.IsZero() {
 		return false
 	}
@@ -55,7 +55,7 @@ func hasForeignClock(t redlock.Token) bool {
 
 // ownClock returns how the clock of a token with some TTL differs from the clocks of its machine.
 func ownClock(t redlock.Token, ttl time.Duration) (_ history.TokenClock, differs bool) {
-	lockClock, deadline := tokenhook.ClockOf(t), t.ValidUntil()
+	lockClock, deadline := tokenhook.ClockOf(t), tokenhook.DeadlineOf(t)
 	if _, isSimulated := lockClock.(worldPart); isSimulated || deadline.IsZero() {
 		return history.TokenClock{}, false
 	}
@@ -67,7 +67,7 @@ func ownClock(t redlock.Token, ttl time.Duration) (_ history.TokenClock, differs
 
 // deadline returns what the client's clock shows at the deadline of a token.
 func (p *Process) deadline(t redlock.Token) int64 {
-	lockClock, deadline := tokenhook.ClockOf(t), t.ValidUntil()
+	lockClock, deadline := tokenhook.ClockOf(t), tokenhook.DeadlineOf(t)
 	if !deadline.IsZero() {
 		lockClock, deadline = onBaseClock(lockClock, deadline)
 	}
