@@ -96,7 +96,7 @@ var guesses = []guess{
 	{"run", "verbose v trace debug full", "use --all to print every event"},
 	{"search diff shrink", "verbose v trace debug", "to see every event of a scenario, use {replay} run SCENARIO --all"},
 	{"tune", "verbose v", "use --show all for a line about each combination of settings"},
-	{"run", "time step moment", "use --at with a time or the number of a step, as in --at 9.5s or --at 20"},
+	{"run", "time moment", "use --at with a time or the number of a step, as in --at 9.5s or --at 20"},
 	{"run", "since start", "use --from"},
 	{"run", "to end", "use --until"},
 	{withSet, "quiet q silent", "redirect the output, because the exit status has the result. For a script, use --json"},

@@ -40,6 +40,8 @@ func (m *module) counterexamples() {
 
 	out, _ := m.counterexample("TestOwnTTL", "", 1)
 	m.wants(out, `TTL 7s; drift factor 0.01; drift\s+buffer\s+0s`)
+	out, _ = m.counterexample("TestSteps", "", 1) // shrinking would round this TTL to 10 s, which needs another factor
+	m.wants(out, `TTL 15s`, `ahead by 200ms`, `Prevent: a drift factor of 0.014 `)
 	if out, sc := m.counterexample("TestExactClient", "", 1); sc.Clients[0].Clock != (scenario.Clock{}) {
 		m.Errorf("the clock that the test sets is wrong:\n%s", out)
 	}

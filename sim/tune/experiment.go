@@ -59,6 +59,7 @@ func (e Experiment) Run(ctx context.Context) (*grid.Grid, error) {
 	if err != nil {
 		return nil, fmt.Errorf("tune: %w", err)
 	}
+	s.AssumeOscillators()
 	if s.Axis(sweep.Drift).Values == nil {
 		s.SetClocks(advice.Question{Error: advice.DefaultError})
 	}

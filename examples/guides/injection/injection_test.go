@@ -8,6 +8,7 @@ import (
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
@@ -64,17 +65,28 @@ func TestValidityIsTheFormula(t *testing.T) {
 	})
 }
 
-// TestFactorCoversSteps confirms the factor that tune advises for a drift of 300 ppm and clock steps of 40 ms. It adds the
-// steps itself, because no method of a space sets the size of a server's step. With a factor of 0.005, it fails.
+// TestFactorCoversSteps confirms the factor that tune advises for a drift of 300 ppm, clock steps of 200 ms and a TTL of
+// 15 s, in two regions. With a factor of 0.013, it fails.
 func TestFactorCoversSteps(t *testing.T) {
-	space := sim.Drift(300 * clock.PPM).TTL(5 * time.Second).Factor("0.017")
+	space := sim.Drift(300 * clock.PPM).Step(200 * time.Millisecond)
+	space = space.TTL(15 * time.Second).Factor("0.014").Buffer(2 * time.Millisecond)
+	space = space.Nodes(5, 5).Clients(2, 2).Latency(0, time.Millisecond).Edit(twoRegions)
 	rapid.Check(t, func(rt *rapid.T) {
-		const millisecond = clock.Duration(time.Millisecond)
-		sc := simtest.Scenarios(space).Draw(rt, "scenario")
-		at := clock.Duration(rapid.IntRange(100, 4500).Draw(rt, "time of the step")) * millisecond
-		for _, server := range sc.Nodes {
-			sc.Faults = append(sc.Faults, scenario.Fault{Kind: "step", On: server.Name, At: at, By: 40 * millisecond})
-		}
-		simtest.Run(t, rt, sc, nil)
+		simtest.Run(t, rt, simtest.Scenarios(space).Draw(rt, "scenario"), nil)
 	})
+}
+
+// twoRegions puts c2, D and E 35 ms from the other machines.
+func twoRegions(sc *sim.Scenario) {
+	west := map[string]bool{"c2": true, "D": true, "E": true}
+	far := network.Path{Delay: network.Delay{Min: clock.Duration(35 * time.Millisecond)}}
+	sc.Network.Paths = map[string]network.Path{}
+	for _, c := range sc.Clients {
+		for _, n := range sc.Nodes {
+			if west[c.Name] != west[n.Name] {
+				sc.Network.Paths[c.Name+">"+n.Name] = far
+				sc.Network.Paths[n.Name+">"+c.Name] = far
+			}
+		}
+	}
 }

@@ -44,7 +44,11 @@ func ShrinkWhile(ctx context.Context, sp space.Space, sc scenario.Scenario, run 
 	r := &shrinker{ctx: ctx, run: run, best: sc, least: map[string]int{"Nodes": nodes, "Clients": clients}}
 	// Code may rely on all that its space has fixed. Steps are shrunk along with the rest, whatever has set them.
 	hasSteps := slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return len(c.Steps) > 0 })
+	hasTTL := sp.Settings().HasTTL // advice depends on it, so it stays with steps too
 	r.inside = func(c scenario.Scenario) bool {
+		if hasTTL && c.Lock.TTL != sc.Lock.TTL {
+			return false
+		}
 		return hasSteps && !rules.OnlyCode.In(&sc) || space.Contains(sp, c, sc)
 	}
 	r.shortest, _ = run(sc)

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/arith"
@@ -139,8 +140,11 @@ func candidates(path string, v reflect.Value) (list []reflect.Value) {
 			list = append(list, reflect.ValueOf(rate))
 		}
 	case clock.Duration:
-		if path == "until" {
+		switch path {
+		case "until":
 			numbers = shorter(int64(x))
+		case "faults.by": // a reader dismisses a step of a minute, and also one of a nanosecond
+			numbers = slices.DeleteFunc(shorter(int64(x)), func(n int64) bool { return time.Duration(n).Abs() < time.Millisecond })
 		}
 		numbers = append(numbers, rounded(int64(x), larger)...)
 	case int:

@@ -9,7 +9,7 @@ import (
 type Settings struct {
 	IsService                                  bool
 	HasTTL, HasRecovery, HasOffsets, HasBuffer bool
-	Skew                                       *clock.Duration // nil: not set
+	Skew, Step                                 *clock.Duration // nil: not set
 
 	// Allows reports whether a class of faults can happen.
 	Allows func(class string) bool

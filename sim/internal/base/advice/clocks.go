@@ -19,7 +19,7 @@ type Clock struct {
 }
 
 // oscillator is the drift of an ordinary quartz crystal. A daemon's fastest correction may add to it.
-const oscillator = 100 * clock.PPM
+const oscillator clock.Drift = arith.Oscillator
 
 // Clocks are the clocks that have a name. The limits are those of docs/reference/drift-math.md.
 var Clocks = []Clock{
@@ -32,17 +32,32 @@ var Clocks = []Clock{
 	{Name: "timesyncd", About: "systemd-timesyncd; it steps beyond 400ms", Jump: 400 * time.Millisecond},
 }
 
-// slewConditions says what must hold for a kind of clock to keep to its Slew, apart from the drift of its oscillator.
-var slewConditions = map[string][]string{
-	"quartz": {"no time daemon or hypervisor sets a clock"},
-	"chrony": {`chrony runs on Linux, without "makestep" (Debian has it) or "initstepslew"`, onlyStepAtBoot},
-	"chrony-limited": {
-		`chrony.conf has "maxslewrate 500" and "maxdrift 500"`,
-		`chrony.conf has neither "makestep" (Debian has it) nor "initstepslew"`,
-		onlyStepAtBoot,
-	},
-	"ntpd": {`ntp.conf has "disable kernel" and "tinker step 0"`, "nothing steps a clock once Redis or a client has started"},
+// A setup is what must hold for a kind of clock to keep to its Slew, apart from the drift of its oscillator.
+type setup struct {
+	withoutSteps []string // these also rule out steps
+	withSteps    string   // for a user who bounds the steps instead
 }
+
+var setups = map[string]setup{
+	"quartz": {
+		withoutSteps: []string{"no time daemon or hypervisor sets a clock"},
+		withSteps:    "no time daemon or hypervisor changes the speed of a clock",
+	},
+	"chrony": {
+		withoutSteps: []string{`chrony runs on Linux, without "makestep" (Debian has it) or "initstepslew"`, onlyStepAtBoot},
+		withSteps:    "chrony runs on Linux",
+	},
+	"chrony-limited": {
+		withoutSteps: []string{limitsChrony, `chrony.conf has neither "makestep" (Debian has it) nor "initstepslew"`, onlyStepAtBoot},
+		withSteps:    limitsChrony,
+	},
+	"ntpd": {
+		withoutSteps: []string{`ntp.conf has "disable kernel" and "tinker step 0"`, "nothing steps a clock once Redis or a client has started"},
+		withSteps:    `ntp.conf has "disable kernel"`,
+	},
+}
+
+const limitsChrony = `chrony.conf has "maxslewrate 500" and "maxdrift 500"`
 
 const onlyStepAtBoot = `only "chronyd -q" steps a clock: once, before Redis and the clients start`
 

@@ -44,6 +44,38 @@ func TestFactorIsEnoughWithinThePrintedBounds(t *testing.T) {
 	})
 }
 
+// Steps add to any other error: a server may step ahead on top of its corrections, and a holder's steps may hide that its
+// monotonic clock has lost more than the clock error.
+func TestFactorCoversStepsOnTopOfCorrections(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		q := drawAnswer(rt).Question
+		q.Step = q.TTL / 1000 * oneOf[time.Duration](rt, "step in thousandths of the TTL", 13, 1, 200)
+		a, err := q.Answer()
+		if err != nil {
+			rt.Skip(err)
+		}
+		gain, loss := a.Shift+q.Step, a.Shift
+		if q.Error > 0 && rapid.Bool().Draw(rt, "the holder steps") {
+			gain, loss = loss, gain
+		}
+		server, holder := path{on: "A", now: 1, drift: q.Drift}, path{on: "c1", drift: -q.Drift}
+		if q.Error == 0 { // drift is gradual
+			server.step(q.Step)
+			server.slew(0, q.Step, q.TTL)
+			holder.slew(0, 0, 2*q.TTL)
+		} else {
+			server.step(gain)
+			holder.drift = 0
+			holder.slew(990_000*clock.PPM, -loss, loss+loss/90+1)
+		}
+		sc := oneHolder(q, a.Factor)
+		sc.Faults = append(server.faults, holder.faults...)
+		if err := violation(rt, sc); err != nil {
+			rt.Fatalf("%v\n%v", err, a)
+		}
+	})
+}
+
 // The first sentence of a premise is enough by itself: the server's clock is stepped by all that it may gain, and the
 // holder's loses as much almost at once.
 func TestFactorIsEnoughForThePrintedGainOrLoss(t *testing.T) {

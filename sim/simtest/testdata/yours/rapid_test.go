@@ -68,6 +68,13 @@ func TestOwnTTL(t *testing.T) {
 	})
 }
 
+func TestSteps(t *testing.T) {
+	space := sim.Drift(300 * clock.PPM).Step(200 * time.Millisecond).TTL(15 * time.Second).Buffer(2 * time.Millisecond)
+	rapid.Check(t, func(rt *rapid.T) {
+		simtest.Run(t, rt, simtest.Scenarios(space).Draw(rt, "scenario"), nil)
+	})
+}
+
 // TestExactClient has a clock that rapid shrinks to the value which the test sets.
 func TestExactClient(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
