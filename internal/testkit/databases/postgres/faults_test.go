@@ -90,7 +90,7 @@ func holdToTheEnd(p *sim.Process) {
 	}
 }
 
-// withoutControl lets a test that expects this warning pass under DRIFTLOCK_STRICT.
+// withoutControl lets a test that expects this warning pass.
 var withoutControl = simtest.AllowWarnings("no-control")
 
 func TestSQLNodeWithinItsFactor(t *testing.T) {
