@@ -28,7 +28,7 @@ func fill(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for field, value := range v.Fields() {
-			if field.IsExported() {
+			if field.IsExported() || field.Anonymous {
 				fill(value)
 			}
 		}
@@ -62,7 +62,7 @@ func addLeaves(leaves map[string]reflect.Value, path string, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for field, value := range v.Fields() {
-			if field.IsExported() {
+			if field.IsExported() || field.Anonymous {
 				addLeaves(leaves, path+"."+field.Name, value)
 			}
 		}

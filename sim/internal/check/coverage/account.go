@@ -15,7 +15,7 @@ type Account struct {
 
 // Join adds another account.
 func (a *Account) Join(other *Account) {
-	a.FailedRuns.join(&other.FailedRuns)
+	addTo(&a.FailedRuns, &other.FailedRuns)
 	for _, w := range other.Seen {
 		a.Warn(w)
 	}
@@ -55,16 +55,9 @@ func (f *FailedRuns) Unexcused() int {
 	return n
 }
 
-func (f *FailedRuns) join(other *FailedRuns) {
-	f.All += other.All
-	f.Reported += other.Reported
-	f.Accepted += other.Accepted
-	addCounts(&f.Excused, other.Excused)
-}
-
 // Excuse counts failed runs that a rule excuses.
 func (f *FailedRuns) Excuse(runs int, by rules.Excuse) {
 	if runs > 0 {
-		addCounts(&f.Excused, map[string]int{rules.Excuses[by].Name: runs})
+		addAt(&f.Excused, rules.Excuses[by].Name, runs)
 	}
 }

@@ -13,6 +13,8 @@ import (
 
 // This file says what a margin lacks if it was measured without machines, where package time does not drift.
 
+var driftAnalyzer = analyzer{warnings: (*Coverage).driftWarnings}
+
 // driftCaveat returns the sentences that follow a margin, or "".
 func (c *Coverage) driftCaveat(m *ledger.Margin) string {
 	switch {

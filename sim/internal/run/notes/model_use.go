@@ -39,13 +39,6 @@ func (all *ModelUses) Add(action string, use ModelUse) {
 	(*all)[action] = (*all)[action].Plus(use)
 }
 
-// Join adds the counts of another run or shard.
-func (all *ModelUses) Join(other ModelUses) {
-	for action, use := range other { // Deterministic: the order does not show in a sum.
-		all.Add(action, use)
-	}
-}
-
 // Sum returns the counts of all actions together.
 func (all ModelUses) Sum() (sum ModelUse) {
 	for _, use := range all { // Deterministic: the order does not show in a sum.
