@@ -50,6 +50,11 @@ func TestHoldsChecksALongSectionInASuspend(t *testing.T) {
 	check(t, suspends, 50, laptopLease{time.Minute, true, true}.run).passes(t)
 }
 
+func TestMonotonicLeaseGetsAdvice(t *testing.T) {
+	thorough(t)
+	check(t, suspends, 50, laptopLease{section: 500 * time.Millisecond}.run).fails(t, "Cause: the machine of c. slept", "Try: .*clock.Boottime")
+}
+
 // In each run c1 stalls from 2 s to 14 s, and c2 gets the key when it has expired.
 func TestNewWorkAfterASuspend(t *testing.T) {
 	t.Parallel()

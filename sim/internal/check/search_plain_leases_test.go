@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"driftlock/clock"
+	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/judge"
@@ -151,4 +152,15 @@ func TestLeaderThatNeverLeadsAgain(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestWorkThatIgnoresItsContextGetsAdvice(t *testing.T) {
+	thorough(t)
+	ignores := func(p *sim.Process) {
+		redlock.Do(p.Context(), p.Lock(), "k", 10*time.Second, func(context.Context, redlock.Token) error {
+			defer p.Critical("job")()
+			return p.Sleep(time.Second)
+		})
+	}
+	check(t, sim.Service(), 20, ignores).isRejected(t, "To fix it, stop when the lock ends: in redlock.Do, give the context")
 }

@@ -45,9 +45,13 @@ func takenForGood(c *Checker, end int64) {
 		}
 		asked := cmp.Or(bits.OnesCount64(c.keys[set.Key].servers), len(c.nodes))
 		if stuck[set.Key]++; stuck[set.Key] == asked-asked/2 { // no rival can get a majority
+			lifetime := "it has no TTL"
+			if event.SetsEndlessTTL(set) {
+				lifetime = "its TTL is a century or more"
+			}
 			c.report(Violation{Invariant: scenario.NoRecovery, At: end, Key: b.Key, Call: c.callOf(set)}, set.At,
-				"the lock on %q stays taken for good: %s set its key at %v, it has no TTL, and that program has ended",
-				b.Key, c.client(set), set.At)
+				"the lock on %q stays taken for good: %s set its key at %v, %s, and that program has ended",
+				b.Key, c.client(set), set.At, lifetime)
 		}
 	}
 }

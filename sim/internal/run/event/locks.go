@@ -84,6 +84,11 @@ func KeyTTL(e *history.Event) time.Duration {
 	return (Lifetime(e) + time.Millisecond - 1).Truncate(time.Millisecond)
 }
 
+// SetsEndlessTTL reports whether a server sets a key with a TTL that is so long that the key counts as having none.
+func SetsEndlessTTL(e *history.Event) bool {
+	return e.Kind == history.Executed && e.Op == redlock.OpAcquire && Expiry(e) >= lockop.Forever
+}
+
 // ExpiresAtOnce reports whether a server deletes a key because it was given a time of expiry in the past.
 func ExpiresAtOnce(e *history.Event) bool { return e.Kind == history.Executed && e.Note != 0 }
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/scenario"
+	"driftlock/sim/internal/space"
 )
 
 // This file says for how long to cut a holder off, since the length of its lease is not known.
@@ -31,7 +31,7 @@ func (v *env) knownTTLs(drawn clock.Duration) []clock.Duration {
 		return ttls
 	}
 	for _, ttl := range v.TTLs {
-		ttls = append(ttls, min(clock.Duration(ttl), scenario.MaxSpan/100))
+		ttls = append(ttls, min(clock.Duration(ttl), space.MaxTTL))
 	}
 	return ttls
 }
