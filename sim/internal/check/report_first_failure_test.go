@@ -31,7 +31,7 @@ func readyAfter(d time.Duration) sim.Workload {
 func TestSlowIsNotNever(t *testing.T) {
 	t.Parallel()
 	slow := readyAfter(20 * time.Minute)
-	check(t, sim.Service(), 0, slow).passes(t, `Warning: Recovery is slow in \d+ runs: "ready" did not hold after`)
+	check(t, sim.Service(), 0, slow).passes(t, `Note: Recovery is slow in \d+ runs: "ready" did not hold after`)
 	check(t, sim.Service(), 0, readyAfter(3*time.Hour)).fails(t, "^no-recovery", "55m", "!Prevent")
 
 	limited := check(t, brief, 0, slow)
@@ -113,14 +113,14 @@ func TestCheckThatWaitsSilencesNoOther(t *testing.T) {
 func TestTimersThatNeverFired(t *testing.T) {
 	t.Parallel()
 	nightly := func(p *sim.Process) { p.Sleep(6 * time.Hour) }
-	check(t, sim.Service().TTL(10*time.Second), 0, nightly).passes(t,
-		`the timer of 6h at report_first_failure_test.go:\d+, which never fired: Length\(3[67]0\*time.Minute\)`, "suspends", `!\block`)
-	check(t, sim.Service().Length(370*time.Minute), 0, nightly).passes(t, "!never fired")
+	check(t, sim.Service().TTL(10*time.Second), 0, nightly).isRejected(t,
+		`the timer of 6h at report_first_failure_test.go:\d+, which never fired: Length\(3[67]0\*time.Minute\)`, `!\block`)
+	check(t, sim.Service().Length(370*time.Minute), 0, nightly).isRejected(t, "!never fired")
 }
 
 func TestDroppedClassIsNamed(t *testing.T) {
 	t.Parallel()
-	check(t, sim.Service().With("alias"), 20, count, simtest.Control(false)).passes(t, `With\("alias"\) has had no effect`)
+	check(t, sim.Service().With("alias"), 20, count, simtest.Control(false)).isRejected(t, `With\("alias"\) has had no effect`)
 }
 
 func TestOneReportForEveryFailure(t *testing.T) {

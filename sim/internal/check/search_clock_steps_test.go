@@ -84,7 +84,9 @@ func isTimeout(d time.Duration) bool  { return d > 20*time.Second }
 // aimClockSteps makes the aimed search until its first run with another fault than a clock step, or its failure.
 func aimClockSteps(t *testing.T, sp sim.Space, w sim.Workload) *outcome.Outcome {
 	isOver := false
-	j := watched(newJudge(t, w), func(sc sim.Scenario) { isOver = isOver || len(sc.Aimed) > 0 })
+	j := watched(newJudge(t, w), func(sc sim.Scenario) {
+		isOver = isOver || len(sc.Aimed) > 0 && sc.Aimed[0].Kind != fault.Silence // the first silence comes before the steps
+	})
 	return search.New(j, space.Space(sp), search.Config{}).Aim(func() bool { return !isOver })
 }
 

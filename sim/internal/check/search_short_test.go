@@ -14,6 +14,7 @@ import (
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
+	"driftlock/sim/simtest"
 )
 
 // loopingWorker makes so many calls that a short search ends before it has aimed a fault at each.
@@ -64,5 +65,19 @@ func TestShortSearchOfASuiteLeavesTheMargin(t *testing.T) {
 	s := searchShortly(t, job.Whole, world.WithRules(func(c *config.Config) { c.Suite.IsSet = true }))
 	if s.Coverage.Ledger.Least(ledger.Measured) != nil {
 		t.Errorf("each property of a suite would measure the margin again:\n%s", summary(s))
+	}
+}
+
+func TestShortSearchGoesOnForWhatItHasNotSeen(t *testing.T) {
+	thorough(t)
+	const shards = 10
+	j := newJudge(t, loopingWorker, simtest.Sometimes("a rare event"))
+	w := &wholeSearch{Search: search.New(j, space.Space(sim.Service()), search.Config{Shard: job.Shard{Index: 1, Of: shards}, IsShort: true})}
+	if err := w.Run(search.NewBudget(search.Wish{IsFull: true, IsShort: true}), w); err != nil {
+		t.Fatal(err)
+	}
+	left := w.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Reason == ledger.BeyondSize })
+	if len(left) > 0 || w.Coverage.Runs < 100/shards {
+		t.Errorf("the search has left out %d faults, and ended after %d random scenarios", len(left), w.Coverage.Runs)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/run/callsite"
 	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/notes"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/scenario"
 )
@@ -54,9 +55,25 @@ func (j Judge) ExcusesSilence(o *outcome.Outcome) bool {
 	return true
 }
 
+// endlessCall returns the call that still waits on a silent connection at the end of the calm time, or nil. A deadline that
+// is yet to come may end that wait, as when the code bounds the call by a lease of an hour.
+func endlessCall(o *outcome.Outcome) *notes.WaitingCall {
+	waiting := o.Notes.Waits.Call
+	if waiting == nil {
+		return nil
+	}
+	c := &o.History.Calls[waiting.Call]
+	isAhead := waiting.Deadline != nil && c.At+int64(waiting.Deadline.Wait) > int64(o.Scenario.Until)
+	isTimeout := func(t notes.Timer) bool { return t.Unfired && t.Stack.Within("driftlock/clock.WithTimeout") } // it has no Deadline
+	if isAhead || event.IsToFake(c) && slices.ContainsFunc(o.Notes.Timers, isTimeout) {
+		return nil
+	}
+	return waiting
+}
+
 // DeadlineAdvice names the call that was still waiting on a silent connection at the end of the calm time, or returns "".
 func DeadlineAdvice(o *outcome.Outcome) string {
-	waiting := o.Notes.Waits.Call
+	waiting := endlessCall(o)
 	if waiting == nil {
 		return ""
 	}
@@ -83,9 +100,8 @@ func DeadlineAdvice(o *outcome.Outcome) string {
 func (j Judge) silentWait(o *outcome.Outcome) string {
 	h := o.History
 	isOnlySilence := len(h.Strikes) == 1 && h.Strikes[0].Call != scenario.CallSend && o.HasOnlyAimedFaults()
-	if !isOnlySilence || j.hasUnaskedSilence(&o.Scenario) {
+	if !isOnlySilence || endlessCall(o) == nil || j.hasUnaskedSilence(&o.Scenario) {
 		return ""
 	}
-	advice := DeadlineAdvice(o)
-	return prose.If(advice != "", "A request waits forever, so "+advice+".")
+	return "A request waits forever, so " + DeadlineAdvice(o) + "."
 }

@@ -46,7 +46,7 @@ func (j Judge) stuckActions(o *outcome.Outcome) (all []outcome.Finding) {
 // stuckCall finds a call that waits on a silent connection. In a protocol that the simulator does not know, a message may
 // await no reply. Then it counts if its own goroutine reads, or if its client has stopped making requests.
 func (j Judge) stuckCall(o *outcome.Outcome) []outcome.Finding {
-	waiting := o.Notes.Waits.Call
+	waiting := endlessCall(o)
 	if waiting == nil || len(o.Notes.Waits.Actions) > 0 || j.silentWait(o) != "" { // those say the same
 		return nil
 	}
