@@ -3,6 +3,7 @@ package verdict
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -84,7 +85,7 @@ func (c *Checker) overlapBegins(early, late *Lease) (at int64, found bool) {
 	return 0, false
 }
 
-// overlappingSections finds code that was in a section while other code was in it.
+// overlappingSections finds code that was in a section while more code was in it than its limit allows.
 func overlappingSections(c *Checker) {
 	var open []*Lease
 	for i := range c.sections {
@@ -94,21 +95,59 @@ func overlappingSections(c *Checker) {
 			if early.Key != late.Key {
 				continue
 			}
-			if at, found := c.overlapBegins(early, late); found {
-				c.Violations = append(c.Violations, c.overlap(early, late, at))
+			at, found := c.overlapBegins(early, late)
+			crowd := c.crowdAt(max(at, late.Granted), early, late, open)
+			if len(crowd.sections) <= crowd.limit {
+				continue
+			}
+			if found {
+				c.Violations = append(c.Violations, c.overlap(crowd, at))
 				break
 			}
 			if late.Granted < int64(c.sc.Until) { // before the end of the run, only a pause is an excuse
 				c.unchecked.PausedSection = cmp.Or(c.unchecked.PausedSection, late.Key)
-				c.noteLateWork(early, late)
+				c.noteLateWork(crowd)
 			}
 		}
 		open = append(open, late)
 	}
 }
 
-// overlap returns the violation of two sections that overlap without an excuse from some instant on.
-func (c *Checker) overlap(early, late *Lease, at int64) Violation {
+// A crowd is some sections of one name that are open at once. The first two are the pair that is being judged, of which
+// the second began last.
+type crowd struct {
+	sections []*Lease
+	limit    int // the smallest that one of them has
+}
+
+func (cr *crowd) add(s *Lease, limit int) {
+	cr.sections = append(cr.sections, s)
+	cr.limit = min(cr.limit, limit)
+}
+
+// crowdAt returns two sections, and those others that are open at an instant without the excuse of a pause. It stops
+// as soon as they are too many.
+func (c *Checker) crowdAt(at int64, early, late *Lease, open []*Lease) crowd {
+	cr := crowd{limit: math.MaxInt}
+	cr.add(early, event.SectionLimit(c.h, &early.grant))
+	cr.add(late, event.SectionLimit(c.h, &late.grant))
+	for _, s := range open {
+		if len(cr.sections) > cr.limit {
+			break
+		}
+		isOpen := s != early && s.Key == late.Key && at < s.TrustEnds
+		if isOpen && !c.isExcused(scenario.TwoHolders, suspect{sections: [2]*Lease{s, s}, from: at}) {
+			cr.add(s, event.SectionLimit(c.h, &s.grant))
+		}
+	}
+	return cr
+}
+
+// overlap returns the violation of a crowd that is too large, without an excuse from some instant on.
+func (c *Checker) overlap(cr crowd, at int64) Violation {
+	late := cr.sections[1]
+	others := slices.Delete(slices.Clone(cr.sections), 1, 2)
+	early := slices.MinFunc(others, func(a, b *Lease) int { return cmp.Compare(a.TrustEnds, b.TrustEnds) }) // its end makes room
 	v := Violation{
 		Invariant: scenario.TwoHolders, At: at, Key: late.Key, Lease: late, Other: early,
 		Margin: time.Duration(late.Granted - early.TrustEnds),
@@ -120,6 +159,9 @@ func (c *Checker) overlap(early, late *Lease, at int64) Violation {
 	still := ""
 	if at > late.Granted {
 		still = fmt.Sprintf(". Both were still in it at %v, a TTL after the pause", arith.Near(at, at))
+	}
+	if cr.limit > 1 {
+		still += fmt.Sprintf(". That makes %d holders, and %d are allowed", len(cr.sections), cr.limit)
 	}
 	return c.describe(v, early.TrustEnds-late.Granted,
 		"%s entered the critical section %q at %v, while %s had been in it since %v%s",
