@@ -24,6 +24,10 @@ var ClockOf func(Token) clockwork.Clock
 // DeadlineOf returns the deadline of a token on that clock, or the zero Time. Package redlock sets it.
 var DeadlineOf func(Token) time.Time
 
+// FirstLives returns the first run ID that the lock of a new token has seen of each server. HasDefaultWait is false if
+// no lock of package redlock has granted the token, or one with WithRestartWait. Package redlock sets it.
+var FirstLives func(Token) (runIDs []string, hasDefaultWait bool)
+
 // CurrentClock returns Process.Clock of a caller on a simulated machine, or nil. Package bubble replaces it.
 var CurrentClock = func() clockwork.Clock { return nil }
 

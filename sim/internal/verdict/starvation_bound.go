@@ -13,6 +13,7 @@ import (
 // waits may have to wait for
 //
 //   - keys that were left behind, until they expire;
+//   - servers that have just restarted, until the lock counts them again;
 //   - the end of what it is doing at that moment: an attempt, a pause, or waiting for an answer
 //     that was lost;
 //   - rounds in which several clients get some of the nodes, and none a quorum. The pauses
@@ -31,6 +32,7 @@ func LiveBound(sc *scenario.Scenario, asked []time.Duration) (bound int64, why s
 	ttls, timeout := sc.TTLs(asked), int64(sc.Lock.NodeTimeout)
 	trust := sc.Lock.Trust(clock.Duration(slices.Min(ttls)))
 	patience := min(timeout-1, int64(trust-sc.Lock.MinValidity)) // later answers don't count
+	wait := restartWait(sc, &m, ttls)
 	least, most := sc.Lock.Retry.Pauses()
 	waiting, rounds := 0, int64(0)        // how many clients wait, and for how long the slowest tries
 	reached := make([]int, len(sc.Nodes)) // by how many of them
@@ -40,7 +42,7 @@ func LiveBound(sc *scenario.Scenario, asked []time.Duration) (bound int64, why s
 		}
 		line := m.clock(i)
 		waiting++
-		rounds = max(rounds, line.AtMost(from, int64(sc.Lock.GiveUp)+timeout+liveTries*(int64(most)+2*timeout+2e6)))
+		rounds = max(rounds, line.AtMost(from, wait+int64(sc.Lock.GiveUp)+timeout+liveTries*(int64(most)+2*timeout+2e6)))
 		for j := range reached {
 			if trip, ok := net.RoundTrip(i, j, from, last); ok && trip <= int64(scenario.MaxSpan) && line.At(from+trip)-line.At(from) < patience {
 				reached[j]++

@@ -2,7 +2,8 @@ package history
 
 import "time"
 
-// TokenNotes are about the tokens of one run, by their owner values. The tokens of a plain p.Lock() leave none.
+// TokenNotes are about the tokens of one run, by their owner values. The tokens of a plain p.Lock() leave none, unless a
+// server crashes.
 type TokenNotes struct {
 	Unwitnessed map[string]string     // the key of each token that its lock has not returned to a witness
 	Clocks      map[string]TokenClock // of the witnessed tokens whose lock has a clock of its own
@@ -10,6 +11,9 @@ type TokenNotes struct {
 	// ValidUntil has, for a token on a foreign clock, the true time just after it was last seen to be valid. A token that
 	// has never outlasted its assumed deadline has no entry.
 	ValidUntil map[TokenHolder]int64
+
+	// Guarded has the tokens whose lock had used each server before its first crash. It is empty if no server crashes.
+	Guarded map[string]bool
 
 	// OnRealClock says that some lock has the default clock, which drifts only in full simulation.
 	OnRealClock bool

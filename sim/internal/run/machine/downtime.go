@@ -73,6 +73,16 @@ func (m *Machine) Serves(t int64) int64 {
 	return t
 }
 
+// Booted returns when the machine came up last before a true time, or 0 if it has not restarted.
+func (m *Machine) Booted(now int64) (at int64) {
+	for _, down := range m.Down {
+		if down.To <= now {
+			at = max(at, down.To)
+		}
+	}
+	return at
+}
+
 // An Interval is a part of true time. It does not include To.
 type Interval struct{ From, To int64 }
 

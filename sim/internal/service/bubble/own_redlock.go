@@ -12,7 +12,16 @@ import (
 
 func init() {
 	simhook.Witness, simhook.NoteOwner = witnessOnMachine, noteOwnerOnMachine
+	simhook.CurrentServers = serversOfMachine
 	tokenhook.CurrentClock = clockOnMachine
+}
+
+// serversOfMachine returns the servers of the caller's run, or nil if the caller is on no machine.
+func serversOfMachine() simhook.Servers {
+	if p, ok := scheduler.CurrentProcess().(process); ok && p.p != nil {
+		return p.d.w
+	}
+	return nil
 }
 
 // clockOnMachine returns the clock of the caller's process, or nil if the caller is on no machine.
