@@ -13,86 +13,71 @@ import (
 	"time"
 
 	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 )
 
 var chaosFor = flag.Duration("chaos", 2*time.Second, "how long TestChaos runs")
 
-// TestChaos locks over five real servers that write each key to disk, while they are paused,
-// killed and restarted, delayed and cut off. Nobody may get a lock that somebody else still
-// trusts. When all is quiet again, no key may be left.
+// TestChaos locks over real servers while they are paused, killed and restarted, delayed and cut off. Nobody may get a
+// lock that somebody else still trusts. When all is quiet again, no key may be left.
 //
 //	go test ./redlock -run Chaos -chaos 10m -timeout 15m -v
 func TestChaos(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	servers := startServers(t, 5, "--appendonly", "yes", "--appendfsync", "always")
+	t.Run("durable", func(t *testing.T) {
+		t.Parallel()
+		chaos{servers: startServers(t, 5, "--appendonly", "yes", "--appendfsync", "always"), longestHold: 20 * ms}.run(t)
+	})
+	t.Run("stock", func(t *testing.T) {
+		t.Parallel()
+		chaos{servers: startServers(t, 3), forgets: true, longestHold: 800 * ms}.run(t)
+	})
+}
+
+// A chaos is one part of TestChaos.
+type chaos struct {
+	servers     []*testservers.Server
+	forgets     bool // a server that is killed is back at once, without its keys
+	longestHold time.Duration
+}
+
+func (c chaos) run(t *testing.T) {
+	var proxies []*proxy
 	var addrs []string
-	var faults [4]atomic.Int32
+	for _, s := range c.servers {
+		p := startProxy(t, s.Addr)
+		proxies, addrs = append(proxies, p), append(addrs, p.Addr().String())
+	}
+	timeout := redlock.WithNodeTimeout(time.Second)
+	locks := []*redlock.DistributedLock{newRedisLock(t, addrs, timeout), newRedisLock(t, addrs, timeout, redlock.WithSideLanes())}
+	for _, l := range locks {
+		useOnce(t, l, "earlier") // a lock waits out the restarts of servers that it has used
+	}
+
 	var all sync.WaitGroup
 	ctx, cancel := context.WithCancel(t.Context())
 	defer all.Wait()
 	defer cancel()
-	for _, s := range servers {
-		p := startProxy(t, s.Addr)
-		addrs = append(addrs, p.Addr().String())
+	var faults [4]atomic.Int32
+	for i, s := range c.servers {
 		all.Go(func() {
 			for ctx.Err() == nil {
 				time.Sleep(rand.N(time.Second))
-				fault, lasts := rand.N(len(faults)), rand.N(500*ms)
+				fault := rand.N(len(faults))
 				faults[fault].Add(1)
-				switch fault {
-				case 0:
-					p.delay.Store(int64(lasts))
-				case 1:
-					s.Kill()
-				case 2:
-					p.delay.Store(int64(rand.N(60 * ms)))
-				case 3:
-					p.cut()
-				}
-				time.Sleep(lasts)
-				p.delay.Store(0)
-				if !s.Running() {
-					if err := s.Run(); err != nil {
-						t.Error(err)
-					}
-				}
+				c.strike(t, fault, s, proxies[i])
 			}
 		})
 	}
-
-	timeout := redlock.WithNodeTimeout(time.Second)
-	locks := []*redlock.DistributedLock{newRedisLock(t, addrs, timeout), newRedisLock(t, addrs, timeout, redlock.WithSideLanes())}
 	holders, held := [4]atomic.Pointer[redlock.Token]{}, atomic.Int32{}
 	for caller := range 8 {
-		l := locks[caller%len(locks)]
 		all.Go(func() {
 			for ctx.Err() == nil {
-				i := rand.N(len(holders))
-				key, ttl := fmt.Sprint("k", i), *chaosFor+10*time.Minute // it does not expire
-				if i == 0 {
-					ttl = time.Second
-				}
-				token, err := l.Acquire(ctx, key, ttl)
-				if err != nil {
-					if !errors.Is(err, redlock.ErrNoQuorum) && !errors.Is(err, redlock.ErrValidityExpired) && ctx.Err() == nil {
-						t.Errorf("acquire: %v", err)
-					}
-					continue
-				}
-				held.Add(1)
-				if before := holders[i].Swap(&token); before != nil && before.Valid() && token.Valid() {
-					t.Errorf("two have the lock on %s", key)
-				}
-				time.Sleep(rand.N(20 * ms))
-				if i == 0 {
-					l.TryExtend(ctx, key, token, ttl)
-					time.Sleep(rand.N(20 * ms))
-				}
-				err = l.Release(t.Context(), key, token)
-				if err != nil && !errors.Is(err, redlock.ErrReleaseUnknown) && !(i == 0 && errors.Is(err, redlock.ErrLockExpired)) {
-					t.Errorf("release of %s: %v", key, err)
+				key := rand.N(len(holders))
+				if c.hold(ctx, t, locks[caller%len(locks)], key, &holders[key]) {
+					held.Add(1)
 				}
 			}
 		})
@@ -103,7 +88,64 @@ func TestChaos(t *testing.T) {
 	all.Wait()
 	t.Logf("servers were paused %d times, killed %d times, delayed %d times and cut off %d times; the lock was held %d times",
 		faults[0].Load(), faults[1].Load(), faults[2].Load(), faults[3].Load(), held.Load())
-	wantNoKeys(t, newClients(t, addresses(servers)))
+	wantNoKeys(t, newClients(t, addresses(c.servers)))
+}
+
+// strike pauses, kills, delays or cuts off a server, and returns when that is over.
+func (c chaos) strike(t *testing.T, fault int, s *testservers.Server, p *proxy) {
+	lasts := rand.N(500 * ms)
+	switch fault {
+	case 0:
+		p.delay.Store(int64(lasts))
+	case 1:
+		s.Kill()
+		if c.forgets {
+			lasts = 0
+		}
+	case 2:
+		p.delay.Store(int64(rand.N(60 * ms)))
+	case 3:
+		p.cut()
+	}
+	time.Sleep(lasts)
+	p.delay.Store(0)
+	if !s.Running() {
+		if err := s.Run(); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// hold takes the i-th key for a moment, and reports whether it got it. Latest has the token of its latest holder.
+func (c chaos) hold(ctx context.Context, t *testing.T, l redlock.Locker, i int, latest *atomic.Pointer[redlock.Token]) bool {
+	key, ttl := fmt.Sprint("k", i), *chaosFor+10*time.Minute
+	expires := i == 0 || c.forgets
+	if expires {
+		ttl = time.Second
+	}
+	token, err := l.Acquire(ctx, key, ttl)
+	if err != nil {
+		if !errors.Is(err, redlock.ErrNoQuorum) && !errors.Is(err, redlock.ErrValidityExpired) && ctx.Err() == nil {
+			t.Errorf("acquire: %v", err)
+		}
+		return false
+	}
+	if before := latest.Swap(&token); before != nil && before.Valid() && token.Valid() {
+		t.Errorf("two have the lock on %s", key)
+	}
+	time.Sleep(rand.N(c.longestHold))
+	if expires {
+		l.TryExtend(ctx, key, token, ttl)
+		time.Sleep(rand.N(c.longestHold))
+	}
+	switch err := l.Release(t.Context(), key, token); {
+	case err == nil, errors.Is(err, redlock.ErrReleaseUnknown):
+	case expires && errors.Is(err, redlock.ErrLockExpired):
+	case c.forgets && errors.Is(err, redlock.ErrLockNotHeld):
+	default:
+		t.Errorf("release of %s: %v", key, err)
+	}
+	return true
 }
 
 // A proxy forwards connections to a server, and can delay or cut them.
