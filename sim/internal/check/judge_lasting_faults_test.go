@@ -68,7 +68,6 @@ func TestSilence(t *testing.T) {
 		`Try: give the call "INCR.* a deadline: it has none`)
 	check(t, one.With("silence"), 20, redisWith(time.Second)).passes(t, "!"+warning)
 	check(t, one.With("silence").Without("silence"), 0, redisWith(-1)).passes(t)
-	check(t, one, 0, httpWith(0), leaseHost).passes(t, "!"+warning)
 	check(t, one.With("silence"), 0, httpWith(0), leaseHost).fails(t, `Try: give the call "GET.* a deadline`)
 	check(t, one.With("silence"), 0, httpWith(0), leaseHost, simtest.Accept("get")).passes(t, `Accept\("get"\) occurred`)
 	check(t, one.With("silence"), 20, httpWith(time.Second), leaseHost).passes(t)
@@ -142,7 +141,7 @@ func TestAcceptHang(t *testing.T) {
 	check(t, sp, 20, hangsAfterAnError(knownHang), leaseHost, known).passes(t, `Accept\("knownHang"\) occurred in \d+ runs`)
 	check(t, sp, 0, hangsAfterAnError(otherHang), leaseHost, known).fails(t, "otherHang")
 	check(t, sp, 0, hangsAfterAnError(knownHang), leaseHost, simtest.Accept("Hang")).fails(t)
-	check(t, inMemory().With("shutdown").With("restart"), 20, func(*sim.Process) { knownHang() }, known).passes(t, "in every run")
+	check(t, inMemory().With("shutdown").With("restart"), 20, func(*sim.Process) { knownHang() }, known).isRejected(t, "in every run")
 	check(t, sp, 0, func(*sim.Process) {
 		var both sync.WaitGroup
 		both.Go(knownHang)

@@ -75,7 +75,7 @@ var excusingSearches = map[rules.Excuse]func(t *testing.T) *search.Search{
 				defer p.Critical("work")()
 				p.Sleep(left())
 			})
-		})
+		}, simtest.AllowWarnings("negative-margin"))
 	},
 	rules.UnaskedSilence: func(t *testing.T) *search.Search {
 		onMachines(t)

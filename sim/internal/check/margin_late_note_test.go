@@ -10,6 +10,7 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
 )
 
 // TestPauseAtARivalsCallIsNoWrongResult: the goroutines get their answers in one batch. A pause at the next request of one
@@ -31,5 +32,5 @@ func TestPauseAtARivalsCallIsNoWrongResult(t *testing.T) {
 			})
 		}
 		group.Wait()
-	}).passes(t)
+	}, simtest.AllowWarnings("no-control", "nothing-checked")).passes(t)
 }

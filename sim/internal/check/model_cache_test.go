@@ -129,12 +129,12 @@ func TestUsersWaitForTheStart(t *testing.T) {
 	waits := map[bool]int{}
 	j = watched(j, func(sc sim.Scenario) {
 		waits[sc.Service.UpAt >= 5*second && sc.Service.UpAt < 6*second]++
-		if len(sc.Aimed) > 0 {
+		if len(sc.Aimed) > 0 && sc.Aimed[0].Kind != fault.Silence {
 			struck = append(struck, sc.Aimed[0].Call)
 		}
 	})
 	s := search.New(j, space.Space(durable().Hosts(j.Config().Hosts...)), search.Config{})
-	s.Aim(func() bool { return s.Coverage.Aimed < 52 }) // up to 32 steps of the clock come first
+	s.Aim(func() bool { return s.Coverage.Aimed < 85 }) // a silence, the steps of the clock and the drills come first
 	if !slices.Contains(struck, "GET") || slices.Contains(struck, "EXISTS") {
 		t.Errorf("the first faults have struck %v", struck)
 	}

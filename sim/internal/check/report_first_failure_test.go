@@ -71,7 +71,7 @@ func TestAccept(t *testing.T) {
 	check(t, brief, 60, keeps, known).passes(t, `Accepted: Accept\("kept", "without keys"\) occurred in \d+ runs`)
 	check(t, brief, 200, keeps, simtest.Accept("kept", "was paused")).fails(t, "^no-recovery")
 	check(t, brief, 200, keeps, simtest.Accept("two-holders")).fails(t, "^no-recovery")
-	check(t, sim.Service().Durable(), 20, keeps, known).passes(t, `Warning: The failure of Accept\("kept", "without keys"\) did not occur`)
+	check(t, sim.Service().Durable(), 20, keeps, known).passes(t, `Note: The failure of Accept\("kept", "without keys"\) did not occur`)
 
 	twoBugs := func(p *sim.Process) {
 		readyAfter(3 * time.Hour)(p)

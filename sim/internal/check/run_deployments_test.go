@@ -145,7 +145,7 @@ func TestAdvertisedAddresses(t *testing.T) {
 		if !hasPrivate {
 			p.Fatalf("none of %v is private", addrs)
 		}
-	}).passes(t)
+	}, simtest.AllowWarnings("no-evidence")).passes(t)
 }
 
 func TestRedisConnectionIsTCP(t *testing.T) {

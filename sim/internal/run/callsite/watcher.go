@@ -20,6 +20,9 @@ type Watcher interface {
 	// Ticks is told of a reading that is not the first of its instant.
 	Ticks(at Point) bool
 
+	// ReadsClock is told that the code reads the clock.
+	ReadsClock()
+
 	// Wakes is told that a timer or a message has woken a goroutine.
 	Wakes()
 }

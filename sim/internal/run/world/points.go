@@ -94,6 +94,13 @@ func (x *watcher) Preempts(at callsite.Point, contended bool) (preempts bool) {
 	return preempts
 }
 
+// ReadsClock implements callsite.Watcher.
+func (x *watcher) ReadsClock() {
+	if bit := uint64(1) << x.client.ID; x.w.wallReaders.Load()&bit == 0 { // see Process.WallClock
+		x.w.wallReaders.Or(bit)
+	}
+}
+
 // Ticks implements callsite.Watcher.
 func (x *watcher) Ticks(at callsite.Point) (ticks bool) {
 	for _, i := range x.aims {

@@ -42,6 +42,7 @@ func (sys *system) ReadsClock(holdsMutex bool) (ahead int64, preempts bool) {
 	case !watches || !at.IsCode():
 		return m.ticks.ahead, false
 	}
+	m.Watcher.ReadsClock()
 	if m.ticks.wasRead && m.ticks.ahead < maxTicks && !m.isFrozen() && m.Watcher.Ticks(at) {
 		m.ticks.ahead++
 		m.kernel.DelayTimers(m.ticks.ahead)
