@@ -294,14 +294,11 @@ func TestLivesShrinkAndReplay(t *testing.T) {
 	r.expect(t, true, "passes now")
 }
 
-func TestSlowReleaseIsNoExcuseInStrictMode(t *testing.T) {
+func TestSlowReleaseIsNoExcuse(t *testing.T) {
 	const lost = "goroutine 2 of c1 loses the lock .* no fault has disturbed that lease"
 	r := livesOf("ends-unpromised", 1)
-	r.folder, r.strictness = t.TempDir(), "1"
-	r.expect(t, true, "lives held")
-	r.strictness = "all"
+	r.folder = t.TempDir()
 	r.expect(t, false, lost, "lives failed")
-	r.strictness = "0"
 	r.expect(t, false, "which an earlier run has saved", lost)
 }
 

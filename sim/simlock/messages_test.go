@@ -100,8 +100,7 @@ func countingOpens() simlock.Lock {
 func TestPassIsQuiet(t *testing.T) {
 	const some = "free-after-release|contention|stale"
 	run{lock: string(none), properties: some, flags: quiet}.expect(t, true, "!searching [(]|passed|Margin|that took")
-	run{lock: "runs-differ", properties: some, flags: quiet, strictness: "0"}.expect(t, true,
-		`\[runs-differ\]`, "!runs-differ.*runs-differ")
+	run{lock: "runs-differ", properties: "free-after-release"}.expect(t, true, `Note: .*\[runs-differ\]`)
 }
 
 func TestFailureShowsTheHolders(t *testing.T) {

@@ -1,7 +1,6 @@
 package simlock_test
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -70,7 +69,6 @@ type run struct {
 	seed       int
 	folder     string // in which it saves failures
 	flags      []string
-	strictness string // DRIFTLOCK_STRICT; "" means all
 }
 
 // expect checks the result and the output, in which any white space is one space. A pattern after "!" must not match.
@@ -83,7 +81,7 @@ func (r run) expect(t *testing.T, passes bool, patterns ...string) {
 	}
 	cmd := exec.Command(binary, "-test.v", "-test.run=^TestChild$/^("+string(r.properties)+")", fmt.Sprint("-rapid.seed=", max(r.seed, 1)))
 	cmd.Args = append(cmd.Args, r.flags...)
-	cmd.Env = append(os.Environ(), "LOCK="+r.lock, "DRIFTLOCK_STRICT="+cmp.Or(r.strictness, "all"), testkit.ShrinkTime)
+	cmd.Env = append(os.Environ(), "LOCK="+r.lock, testkit.ShrinkTime)
 	if cmd.Dir = r.folder; r.folder == "" {
 		cmd.Dir = t.TempDir()
 	}

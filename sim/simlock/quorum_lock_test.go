@@ -145,13 +145,8 @@ func TestRenewalAtServersWithoutTheKey(t *testing.T) {
 		"stale-holder failed the renewal of a held lock fails after the release of a lease that was lost")
 }
 
-// The rule is part of strict mode, and a saved failure keeps it in any mode.
 func TestPauseInsideAcquire(t *testing.T) {
 	r := run{lock: "counts-from-reply", properties: simlock.LossNoticed, folder: t.TempDir(), flags: []string{"-test.short"}}
-	r.strictness = "1"
-	r.expect(t, true, "loss-noticed held")
-	r.strictness = "all"
 	r.expect(t, false, `loss-noticed failed two-holders. Cause: c\d was paused`)
-	r.strictness = "1"
 	r.expect(t, false, "which an earlier run has saved")
 }

@@ -288,11 +288,8 @@ func TestDeadlineThatIncludesTheWait(t *testing.T) {
 		"counts-from-call": "Deadline has passed",
 		"lost-after-wait":  "over as soon as it is granted",
 	} {
-		r := run{lock: lock, properties: simlock.Renewal, folder: t.TempDir(), strictness: "1"}
-		r.expect(t, true, "renewal held", "Note: After a wait .* granted"+cure)
-		r.strictness = "all"
-		r.expect(t, false, "renewal failed the lock is lost after a wait: .* "+failure+cure, "!Note: After a wait")
-		r.strictness = "1"
+		r := run{lock: lock, properties: simlock.Renewal, folder: t.TempDir()}
+		r.expect(t, false, "renewal failed the lock is lost after a wait: .* "+failure+cure)
 		r.expect(t, false, "which an earlier run has saved")
 	}
 }

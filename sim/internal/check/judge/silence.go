@@ -100,7 +100,7 @@ func DeadlineAdvice(o *outcome.Outcome) string {
 func (j Judge) silentWait(o *outcome.Outcome) string {
 	h := o.History
 	isOnlySilence := len(h.Strikes) == 1 && h.Strikes[0].Call != scenario.CallSend && o.HasOnlyAimedFaults()
-	if !isOnlySilence || endlessCall(o) == nil || j.hasUnaskedSilence(&o.Scenario) {
+	if !isOnlySilence || o.IsAccepted() || endlessCall(o) == nil || j.hasUnaskedSilence(&o.Scenario) {
 		return ""
 	}
 	return "A request waits forever, so " + DeadlineAdvice(o) + "."

@@ -58,7 +58,7 @@ func (u user) run(script string, passes bool, texts []string) string {
 	root, _ := filepath.Abs("../../../../..")
 	cmd := exec.Command("sh", "-ec", script)
 	cmd.Dir = u.dir
-	cmd.Env = append(cmd.Environ(), "root="+root, "GOPROXY=off", "GOWORK=", "DRIFTLOCK_STRICT=", "RAPID_SEED=1",
+	cmd.Env = append(cmd.Environ(), "root="+root, "GOPROXY=off", "GOWORK=", "RAPID_SEED=1",
 		"GOFLAGS=-vet=off -buildvcs=false")
 	out, err := cmd.CombinedOutput()
 	isRight := passes == (err == nil)
@@ -117,7 +117,6 @@ func TestVerdicts(t *testing.T) {
 
 	out := u.fails("go test -run 'Tight|NoDeadline' ./lease", "two-holders", "-9ms", "[no-deadline:export]", "a warning fails the test")
 	u.fails(u.command(out, "Rerun"), "two-holders in testdata")
-	u.passes("DRIFTLOCK_STRICT=1 go test -run NoDeadline ./lease")
 	u.fails("RAPID_SHRINKTIME=0s go test -run 'ThroughT|ContextOfT' ./lease", "pass p in place of t", "t.Context() outlasts")
 
 	out = u.fails("go test -run Preempted ./lease", "sent 2 times")
