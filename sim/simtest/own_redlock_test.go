@@ -73,7 +73,7 @@ func TestOwnRedlockOnMachines(t *testing.T) {
 		leases int
 	}{
 		"witnessed by the test": {witnessed, serviceWith(), 2},
-		"in an older space":     {correct, scenario.Plain(2, 1), 0},
+		"outside of Service":    {correct, scenario.Plain(2, 1), 2},
 	} {
 		if o := newJudge(t, c.work).Try(c.sc); o.Failed() || len(o.Verdict.Leases) != c.leases {
 			t.Errorf("%s: %d leases\n%s", name, len(o.Verdict.Leases), report.Of(o, "", nil))

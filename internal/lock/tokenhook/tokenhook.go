@@ -42,3 +42,14 @@ type Ahead interface {
 	// AheadOfPackageTime returns for how long the machine has been suspended, which package time does not count.
 	AheadOfPackageTime() time.Duration
 }
+
+// A Process is the simulated process on which a lock is built. A lock finds it in its transport, or in the option Limiter
+// of its go-redis clients, which is the one field there that can carry a value of any type.
+type Process interface {
+	// DefaultClock returns what stands for clock.Boottime on the process.
+	DefaultClock() clockwork.Clock
+
+	// Witness and NoteOwner are as in package simhook, for this process.
+	Witness(lock any, servers, db int, key string) any
+	NoteOwner(owner string, servers int)
+}

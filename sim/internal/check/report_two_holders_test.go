@@ -2,10 +2,13 @@ package check_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/text/page"
 	"driftlock/sim/simredis"
 )
 
@@ -30,6 +33,16 @@ func TestTwoHoldersShowTheWritesOfTheirKey(t *testing.T) {
 	own.fails(t, `Writes: c1 to A at \S+ SET lock c1 .* c2 to A at 11\S* SET lock c2`, "!visits", "!Value:")
 	same, _ := reportOf(t, service(), overstays(func(*sim.Process) string { return "1" }))
 	same.fails(t, `Value: the grants to c1 at \S+ and to c2 at 11\S* stored the same value`)
+}
+
+func TestPageNamesAReusedValue(t *testing.T) {
+	t.Parallel()
+	o := newJudge(t, overstays(func(*sim.Process) string { return "1" })).Inspect(service())
+	var html strings.Builder
+	if err := page.HTML(&html, o.History, o.Blamed, report.Page(o, "", "", nil)); err != nil {
+		t.Fatal(err)
+	}
+	says(t, html.String(), "stored the same value")
 }
 
 func TestHangIsNotReportedAsAnotherFailure(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 )
 
 // UnseenWallClocks says why code has not seen the wall clocks of its machines, and names the fix.
-const UnseenWallClocks = "the code read no wall clock. p.Clock() has no offset and never steps, so pass p.WallClock() " +
-	"where production passes clockwork.NewRealClock(). If the code calls time.Now, add this to a test file: " + fullmode.Import
+const UnseenWallClocks = "the code read no wall clock. Give it p.Clock() or p.WallClock(). " +
+	"If it calls time.Now, add this to a test file: " + fullmode.Import
 
 // seesWallClock reports whether the code of a run has had a clock with the offset and the steps of its machine.
 func seesWallClock(o *outcome.Outcome) bool {

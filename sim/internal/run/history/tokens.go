@@ -14,9 +14,6 @@ type TokenNotes struct {
 
 	// Guarded has the tokens whose lock had used each server before its first crash. It is empty if no server crashes.
 	Guarded map[string]bool
-
-	// OnRealClock says that some lock has the default clock, which drifts only in full simulation.
-	OnRealClock bool
 }
 
 // A TokenHolder is a token on one client. Another client may take the token over, with another clock.

@@ -32,7 +32,7 @@ func After(c *cluster.Client, from int64, d time.Duration) int64 {
 // Now returns what the real clock of c shows at the true time now. Start is the Date of the scenario.
 func Now(c *cluster.Client, start time.Time, now int64) time.Time {
 	shown := epoch(start).Add(time.Duration(c.Wall.At(now)))
-	return monotonic.With(shown, origin(c)+Count(c, now), location)
+	return monotonic.With(shown, Origin(c)+Count(c, now), location)
 }
 
 // Made reports whether t is from [Now], or was calculated from such a time.
@@ -45,7 +45,7 @@ func Reading(c *cluster.Client, start time.Time, now int64, t time.Time) int64 {
 	reading, isMonotonic := monotonic.Reading(t)
 	clock, target := &c.Wall, int64(t.Sub(epoch(start)))
 	if isMonotonic {
-		clock, target = c.Clock(scenario.Monotonic), reading-origin(c)
+		clock, target = c.Clock(scenario.Monotonic), reading-Origin(c)
 	}
 	at := clock.Reach(now, target)
 	switch {
@@ -60,5 +60,5 @@ func Reading(c *cluster.Client, start time.Time, now int64, t time.Time) int64 {
 // epoch returns what a correct clock shows at the start of a scenario with that Date.
 func epoch(start time.Time) time.Time { return time.Unix(0, arith.Epoch(start)).In(location) }
 
-// origin returns the monotonic reading of a time at the start of the run.
-func origin(c *cluster.Client) int64 { return c.Wall.At(0) }
+// Origin returns the monotonic reading of a time at the start of the run.
+func Origin(c *cluster.Client) int64 { return c.Wall.At(0) }

@@ -4,19 +4,11 @@ import (
 	"context"
 	"time"
 
-	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/history"
 
 	"github.com/jonboulle/clockwork"
 )
-
-// ofClients is the location of times that were read from clients' clocks. Other times come from
-// package time, and are true.
-var ofClients = time.FixedZone("UTC", 0)
-
-// Reading returns the time that a client's clock shows when it has counted ns nanoseconds, in a scenario without a Date.
-func Reading(ns int64) time.Time { return arith.UsualDate.Add(time.Duration(ns)).In(ofClients) }
 
 // A coroutineClock is the clock of a client's code. Code can't wait for it on a channel.
 type coroutineClock struct{ c *coroutineClient }
@@ -30,7 +22,9 @@ func (k coroutineClock) World() *World { return k.c.d.w }
 // Now reads the clock, and notes that in the history.
 func (k coroutineClock) Now() time.Time {
 	k.noteRead()
-	return arith.Shifted(Reading(k.c.Local()), k.c.d.w.Scenario.Date)
+	w := k.World()
+	w.NoteDateRead()
+	return w.ClockTime(k.c.Client, w.Now, k.c.Local())
 }
 
 func (k coroutineClock) noteRead() {

@@ -56,7 +56,7 @@ func (p *Process) locker(opts []redlock.Option) redlock.Locker {
 	if s.Retry.Outage > 0 {
 		all = append(all, redlock.WithOutageBudget(time.Duration(s.Retry.Outage)))
 	}
-	transport := p.Transport()
+	transport := p.w.driver.Transport(p)
 	if s.Retry.Default {
 		transport = listener{transport.(driverTransport), p}
 	} else {
@@ -73,7 +73,7 @@ func (p *Process) locker(opts []redlock.Option) redlock.Locker {
 func (p *Process) flawed() *flawed.Lock {
 	l := &p.w.Scenario.Lock
 	c := flawed.Config{
-		Flaws: l.Flaws, Nodes: p.Transport().(flawed.Nodes), Clock: p.Clock(), Rand: p.rand, Tell: p,
+		Flaws: l.Flaws, Nodes: p.w.driver.Transport(p).(flawed.Nodes), Clock: p.Clock(), Rand: p.rand, Tell: p,
 		Buffer: time.Duration(l.Buffer), NodeTimeout: time.Duration(l.NodeTimeout), MinValidity: time.Duration(l.MinValidity),
 		Retry: retryPolicy(l.Retry), Fencing: l.Fencing,
 	}

@@ -3,7 +3,7 @@ package world
 import (
 	"context"
 
-	"driftlock/redlock"
+	"driftlock/sim/internal/run/cluster"
 )
 
 // In p.Witness(withMetrics(p.Lock())), each call passes two witnesses, which would record one lease as two. So the
@@ -11,21 +11,21 @@ import (
 
 // A witnessedCall is the context key of that mark.
 type witnessedCall struct {
-	p   *Process
-	key string
+	client *cluster.Client // one process may build the lock, and another give it a witness
+	key    string
 }
 
 // marking returns the context for a call of the wrapped lock.
 func (w *witness) marking(ctx context.Context, key string) context.Context {
-	_, isBare := w.inner.(*redlock.DistributedLock)
-	mayWrapWitness := w.isOwn && !w.recognised && !isBare
+	mayWrapWitness := w.isOwn && !w.recognised
 	if !mayWrapWitness || ctx == nil { // the lock reports a nil context
 		return ctx
 	}
-	return context.WithValue(ctx, witnessedCall{w.p, key}, true)
+	return context.WithValue(ctx, witnessedCall{w.p.client, key}, true)
 }
 
 // isNested reports whether an outer witness records this call.
 func (w *witness) isNested(ctx context.Context, key string) bool {
-	return w.p.hasWitness.Load() && ctx != nil && ctx.Value(witnessedCall{w.p, key}) != nil
+	mayBeWrapped := w.recognised || w.p.hasWitness.Load()
+	return mayBeWrapped && ctx != nil && ctx.Value(witnessedCall{w.p.client, key}) != nil
 }

@@ -1,22 +1,58 @@
 package world
 
 import (
+	"driftlock/clock"
+	"driftlock/internal/lock/tokenhook"
 	"driftlock/redlock"
-	"driftlock/sim/internal/run/rules"
+
+	"github.com/jonboulle/clockwork"
 )
 
-// Recognise returns a witness for a call of a lock of package redlock that the code of p has made itself, or nil. It
-// is for a Driver. A quorum is judged among all servers, and a witness of the test's own may wrap this very lock. A
-// history knows keys by their names, so of those with one name it follows the first database.
-func (w *World) Recognise(p *Process, l redlock.Locker, servers, db int, key string) redlock.Locker {
-	if !rules.JudgesRedlockOver(&w.Scenario, servers) || p.hasWitness.Load() {
-		return nil
+// A LockBuilder is a process whose code builds a lock of package redlock itself. It gives that lock its clock and a
+// witness, so that a test which forgets either still checks the lock.
+type LockBuilder struct{ p *Process }
+
+var _ tokenhook.Process = LockBuilder{}
+
+// LockBuilder returns the process as a lock sees it.
+func (p *Process) LockBuilder() LockBuilder { return LockBuilder{p} }
+
+// DefaultClock implements tokenhook.Process. On a machine, the clock of production follows the scenario by itself.
+func (b LockBuilder) DefaultClock() clockwork.Clock {
+	if b.p.w.onMachines() {
+		return clock.Boottime()
 	}
-	if w.firstDatabase(key, db) != db {
-		return nil
-	}
-	return &witness{inner: l, p: p, isOwn: true, recognised: true}
+	return b.p.Clock()
 }
+
+// Witness implements tokenhook.Process. It returns nil if the lock cannot be judged, or if a witness of the test's own may
+// wrap this very lock. A history knows keys by their names, so of those with one name it follows the first database.
+func (b LockBuilder) Witness(lock any, servers, db int, key string) any {
+	if !b.isQuorumJudged(servers) || b.p.hasWitness.Load() || b.p.w.firstDatabase(key, db) != db {
+		return nil
+	}
+	return &witness{inner: lock.(redlock.Locker), p: b.p, isOwn: true, recognised: true}
+}
+
+// NoteOwner implements tokenhook.Process. That includes a lock behind a witness, which may share its key with a
+// recognised one.
+func (b LockBuilder) NoteOwner(owner string, servers int) {
+	if b.isQuorumJudged(servers) {
+		b.p.w.rules.RedlockOwners.Store(owner, true)
+	}
+}
+
+// isQuorumJudged reports whether a lock uses all servers, among which the verdict counts a quorum.
+func (b LockBuilder) isQuorumJudged(servers int) bool { return servers == len(b.p.w.Scenario.Nodes) }
+
+// An ownTransport is the result of Process.Transport.
+type ownTransport struct {
+	driverTransport
+	LockBuilder
+}
+
+// World implements worldPart.
+func (t ownTransport) World() *World { return t.p.w }
 
 // firstDatabase returns the database in which a key was first locked, which may be this one.
 func (w *World) firstDatabase(key string, db int) int {

@@ -19,11 +19,16 @@ func (p *Process) WallClock() clockwork.Clock {
 
 func (p *Process) hasCalledWallClock() bool { return p.w.wallReaders.Load()&(1<<p.client.ID) != 0 }
 
-// heldReading is reading for Holds, whose caller may have rebuilt a time of WallClock from a number.
+// heldReading is reading for Holds, whose caller may have rebuilt a time from a number. Such a time does not show which
+// clock it is from.
 func (p *Process) heldReading(t time.Time) int64 {
-	isWallTime := p.hasCalledWallClock() && !p.w.onMachines() && t.Location() != ofClients
-	if isWallTime {
+	switch {
+	case t.Location() == ofClients || wall.Made(t) || p.w.onMachines():
+		return p.reading(t)
+	case p.hasCalledWallClock():
 		return p.wallReading(t)
+	case p.w.onCoroutines(): // package time is not simulated there
+		return p.clockReading(t.Round(0))
 	}
 	return p.reading(t)
 }

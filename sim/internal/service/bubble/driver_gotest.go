@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/run/callsite"
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/history"
@@ -143,6 +142,6 @@ func (d *bubbleDriver) nextRun(c *cluster.Client, now int64) int64 {
 	return c.NextRun(now)
 }
 
-func (d *bubbleDriver) timeOf(_ *cluster.Client, reading int64) time.Time {
-	return arith.Shifted(world.Reading(reading), d.w.Scenario.Date)
+func (d *bubbleDriver) timeOf(c *cluster.Client, reading int64) time.Time {
+	return d.w.ClockTime(c, d.Now(), reading)
 }

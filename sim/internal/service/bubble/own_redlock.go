@@ -3,8 +3,6 @@ package bubble
 import (
 	"driftlock/internal/lock/simhook"
 	"driftlock/internal/lock/tokenhook"
-	"driftlock/redlock"
-	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/service/scheduler"
 
 	"github.com/jonboulle/clockwork"
@@ -33,17 +31,16 @@ func clockOnMachine() clockwork.Clock {
 }
 
 // noteOwnerOnMachine passes on the owner value of a lock that code has made itself, if the caller is on a machine.
-// That includes a lock behind a witness, which may share its key with a recognised one.
 func noteOwnerOnMachine(owner string, servers int) {
-	if p, ok := scheduler.CurrentProcess().(process); ok && p.p != nil && rules.JudgesRedlockOver(&p.d.w.Scenario, servers) {
-		p.d.w.Rules().RedlockOwners.Store(owner, true)
+	if p, ok := scheduler.CurrentProcess().(process); ok && p.p != nil {
+		p.p.LockBuilder().NoteOwner(owner, servers)
 	}
 }
 
 // witnessOnMachine returns the witness of a lock that code has made itself, or nil if the caller is on no machine.
 func witnessOnMachine(lock any, servers, db int, key string) any {
 	if p, ok := scheduler.CurrentProcess().(process); ok && p.p != nil {
-		return p.d.w.Recognise(p.p, lock.(redlock.Locker), servers, db, key)
+		return p.p.LockBuilder().Witness(lock, servers, db, key)
 	}
 	return nil
 }

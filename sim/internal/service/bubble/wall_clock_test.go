@@ -48,28 +48,29 @@ func TestWallClockShowsOffsetAndStep(t *testing.T) {
 		if _, err := sim.Run(sc, append(driver, sim.Do(code))...); err != nil {
 			t.Fatal(err)
 		}
-		if want := (seen{time.Hour, 0, 10 * time.Second, -50 * time.Second}); got != want {
+		if want := (seen{time.Hour, time.Hour, 10 * time.Second, -50 * time.Second}); got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	})
 }
 
-func TestNotesSayWhetherWallClockWasCalled(t *testing.T) {
+func TestNotesSayWhetherADateWasRead(t *testing.T) {
 	onEachDriver(t, func(t *testing.T, driver ...sim.Option) {
-		for _, calls := range []bool{true, false} {
+		for name, c := range map[string]struct {
+			code  sim.Workload
+			reads bool
+		}{
+			"Sleep":     {func(p *sim.Process) { p.Clock().Sleep(time.Second) }, false},
+			"Now":       {func(p *sim.Process) { p.Clock().Now() }, true},
+			"WallClock": {func(p *sim.Process) { p.WallClock() }, true},
+		} {
 			var noted notes.Notes
 			withNotes := world.WithRules(func(c *config.Config) { c.Notes, c.Mode = &noted, new(config.Mode) })
-			code := func(p *sim.Process) {
-				p.Clock().Now()
-				if calls && p.Client() == "c2" {
-					p.WallClock()
-				}
-			}
-			if _, err := sim.Run(scenario.Plain(2, 1), append(driver, withNotes, sim.Do(code))...); err != nil {
+			if _, err := sim.Run(scenario.Plain(2, 1), append(driver, withNotes, sim.Do(c.code))...); err != nil {
 				t.Fatal(err)
 			}
-			if noted.ReadsWall != calls {
-				t.Errorf("ReadsWall is %v, want %v", noted.ReadsWall, calls)
+			if noted.ReadsWall != c.reads {
+				t.Errorf("with %s, ReadsWall is %v", name, noted.ReadsWall)
 			}
 		}
 	})

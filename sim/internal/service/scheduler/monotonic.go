@@ -8,11 +8,15 @@ import (
 	"driftlock/sim/internal/base/monotonic"
 )
 
-// WithMonotonic returns t with its Unix time as a monotonic reading. Then package time compares it with
+// WithMonotonic returns t with a monotonic reading: its own, or else its Unix time. Then package time compares it with
 // the monotonic clock of a machine, not with the wall clock, unless that machine has another Config.Program.
 // The hooks must be enabled.
 func WithMonotonic(t time.Time, program int) time.Time {
-	return monotonic.With(t, t.UnixNano(), standIn(t.Location(), program))
+	reading, ok := monotonic.Reading(t)
+	if !ok {
+		reading = t.UnixNano()
+	}
+	return monotonic.With(t, reading, standIn(t.Location(), program))
 }
 
 type programZone struct {
