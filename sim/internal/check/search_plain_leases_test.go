@@ -65,6 +65,20 @@ func TestTTLOfAScriptIsLearned(t *testing.T) {
 	}
 }
 
+func TestScriptLeaseBesideACache(t *testing.T) {
+	t.Parallel()
+	const script = `if redis.call("exists", KEYS[1]) == 1 then return 0 end redis.call("set", KEYS[1], ARGV[1], "px", 5000) return 1`
+	take := func(ctx context.Context, rdb *redis.Client, owner string) bool {
+		rdb.HSet(ctx, "cache", owner, 1)
+		rdb.Expire(ctx, "cache", 2*time.Minute)
+		won, _ := rdb.Eval(ctx, script, []string{"lock"}, owner).Bool()
+		return won
+	}
+	if ttl := newSearch(t, sim.Service(), worksOnce(take, 4*time.Second)).Calm().Scenario.Lock.TTL; ttl != 5*second {
+		t.Errorf("the first scenario is for a TTL of %v", ttl)
+	}
+}
+
 func TestKeyThatMissesItsTTLFails(t *testing.T) {
 	t.Parallel()
 	inTwoSteps := func(ctx context.Context, rdb *redis.Client, owner string) bool {
