@@ -65,12 +65,7 @@ func withTests(module, pkg string, measure func(runTest) error) error {
 	}
 	defer os.RemoveAll(dir)
 	binary := filepath.Join(dir, "x.test")
-	module, err = filepath.Abs(module)
-	if err != nil {
-		return err
-	}
-	_, err = processorTime(repository, "go", "tool", "replay", "test", "-C", module, "-vet=off", "-c", "-o", binary, pkg)
-	if err != nil {
+	if err := compileTests(module, pkg, binary); err != nil {
 		return err
 	}
 	os.Setenv("DRIFTLOCK_LONG", "1") // a test that is skipped would cost nothing
@@ -78,6 +73,16 @@ func withTests(module, pkg string, measure func(runTest) error) error {
 	return measure(func(name string, flags ...string) (float64, error) {
 		return processorTime(dir, binary, append([]string{"-test.run=^" + name + "$", "-rapid.seed=1"}, flags...)...)
 	})
+}
+
+// compileTests compiles the tests of a package for full simulation.
+func compileTests(module, pkg, binary string) error {
+	module, err := filepath.Abs(module)
+	if err != nil {
+		return err
+	}
+	_, err = processorTime(repository, "go", "tool", "replay", "test", "-C", module, "-vet=off", "-c", "-o", binary, pkg)
+	return err
 }
 
 func printRatio(base, other string, a, b float64) {

@@ -29,9 +29,10 @@ func (c *checker) machines() {
 		}
 		within(c, "repeat", cl.Repeat, 0, maxRepeat)
 		within(c, "steps", len(cl.Steps), 0, maxList)
+		acquired := map[string]bool{} // the keys of the steps so far
 		for j := range cl.Steps[:min(len(cl.Steps), maxList)] {
 			c.place, c.j = "clients[%d].steps[%d].", j
-			c.step(&cl.Steps[j], cl.Steps[:j])
+			c.step(&cl.Steps[j], acquired)
 		}
 	}
 	for i := range c.Nodes {
@@ -103,7 +104,7 @@ func (c *checker) fields(kind, fields string, all ...setField) {
 }
 
 // step checks a step that comes after others.
-func (c *checker) step(s *Step, before []Step) {
+func (c *checker) step(s *Step, acquired map[string]bool) {
 	fields, ok := stepFields[s.Do]
 	if !ok {
 		c.oneOf("do", s.Do, slices.Sorted(maps.Keys(stepFields)))
@@ -118,7 +119,10 @@ func (c *checker) step(s *Step, before []Step) {
 		c.ttl("ttl", s.TTL)
 	}
 	switch s.Do {
-	case "acquire", "sleep", "delete", "exit":
+	case "acquire":
+		acquired[s.Key] = true
+		return
+	case "sleep", "delete", "exit":
 		return
 	case "tick":
 		within(c, "every", s.Every, 1e8, day)
@@ -130,7 +134,7 @@ func (c *checker) step(s *Step, before []Step) {
 			c.problem("for", "a hold takes either for or percent")
 		}
 	}
-	if !slices.ContainsFunc(before, func(b Step) bool { return b.Do == "acquire" && b.Key == s.Key }) {
+	if !acquired[s.Key] {
 		c.problem("key", "no step before this one acquires %.40q; keys must match byte for byte", s.Key)
 	}
 }

@@ -282,7 +282,7 @@ func usualLength(sp space.Space) string {
 		})[0]
 	}
 	perClient := shortest(3) - shortest(2)
-	return fmt.Sprintf("%s for each client plus %s", inTTLs(perClient), inTTLs(shortest(2)-2*perClient))
+	return fmt.Sprintf("%s for each client plus %s, up to %s", inTTLs(perClient), inTTLs(shortest(2)-2*perClient), inTTLs(shortest(20)))
 }
 
 // multipleWithMinimum describes a duration that grows with the TTL, but is never below some minimum.

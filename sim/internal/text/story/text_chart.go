@@ -52,19 +52,20 @@ func Draw(h *history.History, v verdict.Verdict) *Picture {
 	p := &Picture{}
 	p.look(h, v)
 	end := max(p.To, h.End)
+	keys, byHolder := groupLeases(v.Leases)
 	for _, c := range h.Scenario.Clients {
-		for _, key := range keys(v) {
+		for _, key := range keys {
+			leases := byHolder[holder{c.Name, key}]
+			if len(leases) == 0 {
+				continue
+			}
 			trust := Row{Name: fmt.Sprintf("%s trusts %q", c.Name, key), Sort: Trust, key: key}
 			blocked := Row{Name: "others can't get it", Sort: Blocked, key: key}
-			for _, l := range v.Leases {
-				if l.Client == c.Name && l.Key == key {
-					trust.Bars = append(trust.Bars, Bar{l.Granted, min(l.TrustEnds, end)})
-					blocked.Bars = append(blocked.Bars, Bar{l.Granted, min(l.ExclusionEnds, end)})
-				}
+			for _, l := range leases {
+				trust.Bars = append(trust.Bars, Bar{l.Granted, min(l.TrustEnds, end)})
+				blocked.Bars = append(blocked.Bars, Bar{l.Granted, min(l.ExclusionEnds, end)})
 			}
-			if len(trust.Bars) > 0 {
-				p.Rows = append(p.Rows, trust, blocked)
-			}
+			p.Rows = append(p.Rows, trust, blocked)
 		}
 	}
 	for _, f := range explain.Faults(h.Scenario) {
@@ -87,13 +88,21 @@ func Draw(h *history.History, v verdict.Verdict) *Picture {
 	return p
 }
 
-func keys(v verdict.Verdict) (keys []string) {
-	for _, l := range v.Leases {
-		if !slices.Contains(keys, l.Key) {
-			keys = append(keys, l.Key)
+type holder struct{ client, key string }
+
+// groupLeases returns the keys in the order of their first grants, and the leases of each client on each key.
+func groupLeases(leases []verdict.Lease) (keys []string, byHolder map[holder][]*verdict.Lease) {
+	byHolder = map[holder][]*verdict.Lease{}
+	isListed := map[string]bool{}
+	for i := range leases {
+		l := &leases[i]
+		if !isListed[l.Key] {
+			keys, isListed[l.Key] = append(keys, l.Key), true
 		}
+		who := holder{l.Client, l.Key}
+		byHolder[who] = append(byHolder[who], l)
 	}
-	return keys
+	return keys, byHolder
 }
 
 // look finds the part of the run and the lock that the picture is about.

@@ -1,0 +1,24 @@
+package space
+
+import (
+	"testing"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/run/world"
+)
+
+func TestEventsGrowWithTheClientsAndNotWithTheirSquare(t *testing.T) {
+	events := func(clients int) (sum int) {
+		for seed := range uint64(40) {
+			h, err := world.Run(Generate(Drift(clock.Percent).Clients(clients, clients), seed))
+			if err != nil {
+				t.Fatal(err)
+			}
+			sum += h.Len()
+		}
+		return sum
+	}
+	if few, many := events(3), events(30); many > 13*few {
+		t.Errorf("3 clients have %d events, and 30 have %d", few, many)
+	}
+}
