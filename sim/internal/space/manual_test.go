@@ -212,7 +212,12 @@ func usualLatency(sp space.Space) string {
 	return rangeOf(valuesIn(scaled(sp), func(sc *scenario.Scenario) []clock.Duration {
 		delay := sc.Network.Request.Delay
 		return []clock.Duration{delay.Min, max(delay.Min, delay.Max)}
-	}), inTTLs)
+	}), func(d clock.Duration) string {
+		if d == clock.Duration(time.Millisecond) { // the least latency does not grow beyond that
+			return withUnit(d)
+		}
+		return inTTLs(d)
+	})
 }
 
 func usualLoss(sp space.Space) string {
