@@ -108,7 +108,7 @@ func TestRunCountsItsFailedRuns(t *testing.T) {
 	cases := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		cases++
-		Run(t, rt, sc, overlaps, Accept("two-holders"))
+		Run(t, rt, sc, overlaps, Accept("two-holders"), AllowWarnings("always-accepted"))
 	})
 	if failed := propertyOf(t, true).coverage.FailedRuns; failed.All != cases || failed.Accepted != cases {
 		t.Errorf("%d cases have failed, and the counts are %+v", cases, failed)

@@ -162,7 +162,7 @@ func queue(leases bool) sim.Workload {
 }
 
 func TestEventually(t *testing.T) {
-	s, o := searchedIn(t, sim.Service(), queue(false), 0)
+	s, o := searchedIn(t, sim.Service().Without("shutdown"), queue(false), 0)
 	d, reported := reportOf(t, s, o)
 	mustMatch(t, reported, `^no-recovery .* "the job is done" did not hold after 55m without faults: it is not\. `+
 		`Line: recovery_test.go:\d+ Cause: c\d crashed after its SET(NX)? at recovery_test.go:\d+( from \S+)* Redis: A: "job" .* Waits:`)
