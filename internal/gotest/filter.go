@@ -64,7 +64,7 @@ func (f *Filter) Flush() error {
 }
 
 // paragraph matches the lines of a notice after its first.
-var paragraph = regexp.MustCompile(`^(Warning:   |Note:      | {11,})\S`)
+var paragraph = regexp.MustCompile(`^(Note:      | {11,})\S`)
 
 // notices returns the lines that belong to one.
 func notices(lines []string) (kept []string) {

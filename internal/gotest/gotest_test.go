@@ -26,7 +26,7 @@ func TestHidesPasses(t *testing.T) {
 }
 
 func TestFilterLeavesNoticesAndFailures(t *testing.T) {
-	const notice = "TestA: passed, but\nWarning:   one\n           two [busy-loop]\n                    a row of a moment\n"
+	const notice = "TestA: passed, but\nNote:      one\n           two\n                    a row of a moment\n"
 	const rest = "ok  \ta\t(cached)\n?   \tb\t[no test files]\nlog\n--- FAIL: TestC\nFAIL\nFAIL\tc\t1s\nFAIL"
 	var got strings.Builder
 	f := NewFilter(&got)
