@@ -7,6 +7,7 @@ import (
 	"driftlock/sim/internal/run/world"
 )
 
+// Each of many clients waits for a little longer than each of a few, so it may have up to twice their events.
 func TestEventsGrowWithTheClientsAndNotWithTheirSquare(t *testing.T) {
 	events := func(clients int) (sum int) {
 		for seed := range uint64(40) {
@@ -18,7 +19,7 @@ func TestEventsGrowWithTheClientsAndNotWithTheirSquare(t *testing.T) {
 		}
 		return sum
 	}
-	if few, many := events(3), events(30); many > 13*few {
+	if few, many := events(3), events(30); many > 20*few {
 		t.Errorf("3 clients have %d events, and 30 have %d", few, many)
 	}
 }
