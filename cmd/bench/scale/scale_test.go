@@ -20,7 +20,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-const ttl = 10 * time.Second
+const (
+	ttl = 10 * time.Second
+
+	// length is for clients that are busy throughout. By default each of the first ten lengthens the run, so ten times the clients
+	// would have more than ten times the work.
+	length = 12 * ttl
+)
 
 var sizeFlag = flag.Int("size", 0, "how much work a test has")
 
@@ -85,7 +91,7 @@ func worker(p *sim.Process) {
 	}
 }
 
-func TestWorkers(t *testing.T) { simtest.Check(t, service(size(t)), worker) }
+func TestWorkers(t *testing.T) { simtest.Check(t, service(size(t)).Length(length), worker) }
 
 func TestLength(t *testing.T) {
 	simtest.Check(t, service(2).Length(time.Duration(size(t))*time.Minute), worker)
@@ -95,6 +101,7 @@ func TestSweep(t *testing.T) {
 	_, err := tune.Experiment{
 		Axes: []tune.Dimension{tune.Clients(size(t)), tune.TTLs(ttl)}, Runs: 20, Options: []sim.Option{simtest.InBubble(t)},
 		Workload: func(p *sim.Process, _ tune.Setting) { worker(p) },
+		Edit:     func(sc *sim.Scenario, _ tune.Setting) { sc.Until = clock.Duration(length) },
 	}.Run(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -127,7 +134,7 @@ func TestCalls(t *testing.T) {
 // TestSemaphore has a lease for each holder, and half as many clients again.
 func TestSemaphore(t *testing.T) {
 	holders := size(t)
-	simtest.Check(t, service(holders*3/2), func(p *sim.Process) {
+	simtest.Check(t, service(holders*3/2).Length(length), func(p *sim.Process) {
 		rdb := simredis.Client(p, "A")
 		for p.Context().Err() == nil {
 			ctx, cancel := context.WithTimeout(p.Context(), ttl*8/10)
