@@ -93,7 +93,7 @@ func (c *bootClock) Now() time.Time {
 	return now.Add(time.Duration(c.slept.Load()))
 }
 
-// AheadOfPackageTime implements tokenhook.Ahead.
+// AheadOfPackageTime returns for how long the machine has been suspended. Package redlock takes that off ValidUntil.
 func (c *bootClock) AheadOfPackageTime() time.Duration {
 	if bubbled(time.Now()) {
 		return 0

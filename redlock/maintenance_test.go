@@ -10,7 +10,8 @@ import (
 
 // watched returns the context of a lock of 10 s that all three nodes have granted.
 func watched(t *testing.T) (held context.Context, nodes fakeNodes) {
-	l, nodes := newLock(t, 3)
+	nodes = newFakeNodes(3)
+	l := lockOver(t, []redlock.Node{plainSetNode{nodes[0]}, plainSetNode{nodes[1]}, plainSetNode{nodes[2]}})
 	held, _ = redlock.Watch(t.Context(), l, "k", acquire(t, l, 10*time.Second), 10*time.Second)
 	time.Sleep(time.Second)
 	return held, nodes
@@ -53,6 +54,18 @@ func TestRefillHidesNoLoss(t *testing.T) {
 			t.Errorf("%d SETs, want those of the grant and one more", sets)
 		}
 	})
+}
+
+// A plainSetNode refuses a SET of its owner's own key like any other, as Redis does.
+type plainSetNode struct{ *fakeNode }
+
+func (n plainSetNode) Do(reqs []*redlock.Request, replies []redlock.Reply) {
+	n.fakeNode.Do(reqs, replies)
+	for i := range replies {
+		if replies[i].Status == redlock.Ours {
+			replies[i].Status = redlock.Others
+		}
+	}
 }
 
 // TestRefillWhoseReplyIsLost: the next SET is refused by the holder's own key. The node must count again all the same.

@@ -37,12 +37,6 @@ type Derived interface {
 	OnBase(t time.Time) (clockwork.Clock, time.Time)
 }
 
-// An Ahead is the clock of clock.Boottime.
-type Ahead interface {
-	// AheadOfPackageTime returns for how long the machine has been suspended, which package time does not count.
-	AheadOfPackageTime() time.Duration
-}
-
 // A Process is the simulated process on which a lock is built. A lock finds it in its transport, or in the option Limiter
 // of its go-redis clients, which is the one field there that can carry a value of any type.
 type Process interface {

@@ -124,7 +124,7 @@ func TestDoAllUnderFaults(t *testing.T) {
 					p.Fatalf("DoAll returned %v, and still holds %v", err, lock.keys())
 				}
 			}
-		})
+		}, simtest.AllowWarnings("late-assertion")) // once a run has ended, no call of the lock works
 	})
 }
 
