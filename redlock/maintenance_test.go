@@ -75,9 +75,12 @@ func TestRefillWhoseReplyIsLost(t *testing.T) {
 		held, nodes := watched(t)
 		nodes.set(flushed, 0)
 		nodes.set(slow(100*ms), 0)
-		time.Sleep(4 * time.Second) // the first renewal finds that the key is gone
+		for nodes.count("extend k") < 6 { // the first renewal finds that the key is gone, and the second sets it
+			time.Sleep(ms)
+		}
+		time.Sleep(75 * ms) // the SET is in flight
 		nodes.set(mute, 0)
-		time.Sleep(3 * time.Second) // the second sets it
+		time.Sleep(time.Second)
 		nodes.set(healthy, 0)
 		nodes.set(slow(100*ms), 0)
 		time.Sleep(10 * time.Second)

@@ -85,6 +85,9 @@ func (l *program) keyTTLs() (ttls []time.Duration) {
 	return ttls
 }
 
+// listensForPleas is for how long a lock that takes turns stays subscribed after it has competed for a key.
+const listensForPleas = 10 * time.Second
+
 // expectNoSubscription fails the run if a client still listens for releases of the lock key, after the second for which a
 // lock keeps an unused subscription. Each subscription takes a connection of the server.
 func (l *program) expectNoSubscription() {

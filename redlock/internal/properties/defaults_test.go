@@ -209,8 +209,8 @@ func TestEndedCallLeavesNoKey(t *testing.T) {
 			if left := lock.keyTTLs(); len(left) != taken {
 				p.Fatalf("%d servers have the key, and the rival has %d", len(left), taken)
 			}
-			if takesTurns := len(variant) > 0; takesTurns && end != closes {
-				time.Sleep(10 * time.Second) // a lock with turns listens for pleas this long after its last call
+			if end != closes {
+				time.Sleep(listensForPleas)
 			}
 			lock.expectNoSubscription()
 		}, variant...))
