@@ -60,9 +60,10 @@ func TestRefillHidesNoLoss(t *testing.T) {
 type plainSetNode struct{ *fakeNode }
 
 func (n plainSetNode) Do(reqs []*redlock.Request, replies []redlock.Reply) {
+	hadKey := fakeNodes{n.fakeNode}.holding() > 0
 	n.fakeNode.Do(reqs, replies)
-	for i := range replies {
-		if replies[i].Status == redlock.Ours {
+	for i, r := range reqs {
+		if hadKey && r.Op == redlock.OpAcquire && replies[i].Status == redlock.Done {
 			replies[i].Status = redlock.Others
 		}
 	}
