@@ -7,6 +7,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 )
@@ -88,6 +89,23 @@ func TestNewWorkAfterASuspend(t *testing.T) {
 				t.Errorf("the violation is %v, want one: %v", o.Violation, c.fails)
 			}
 		})
+	}
+}
+
+// Both machines fall asleep at once. c2 wakes first and gets the key, while c1 still sleeps in its section.
+func TestSuspendOfTheOtherHolderStillExcuses(t *testing.T) {
+	t.Parallel()
+	sc := service(
+		scenario.Fault{Kind: fault.Suspend, On: "c1", At: 2*second + second/4, For: 22 * second},
+		scenario.Fault{Kind: fault.Suspend, On: "c2", At: 2*second + second/4, For: 11 * second},
+	)
+	sc.Clients[1].Start = second / 2
+	o := newJudge(t, laptopLease{section: 500 * time.Millisecond, readsDate: true}.run).Try(sc)
+	if o.Verdict.Unchecked().PausedSection == "" {
+		t.Fatal("no sections have overlapped")
+	}
+	if late := verdict.LateWorkOf(&o.Verdict); o.Failed() || len(late) > 0 {
+		t.Errorf("the violation is %v, and %d sections are suspected", o.Violation, len(late))
 	}
 }
 
