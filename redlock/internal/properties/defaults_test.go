@@ -33,6 +33,7 @@ func TestDefaultLockUnderFaults(t *testing.T) {
 			work := func(ctx context.Context, token redlock.Token) error {
 				if token.Valid() {
 					*latest = token
+					p.Reached("work under the lock")
 				}
 				for range p.Rand("steps", 8) {
 					time.Sleep(min(ttl/4, token.Remaining()-time.Microsecond))
