@@ -102,6 +102,9 @@ func newDraft(f File) (*draft, error) {
 		d.discard()
 		return nil, f.failed(err)
 	}
+	if exists {
+		_ = os.Chmod(d.path, mode) // the umask has removed bits; some shared volumes have no modes
+	}
 	return d, nil
 }
 

@@ -44,6 +44,13 @@ func TestWriteKeepsLinksAndModes(t *testing.T) {
 		}
 		os.Chmod("target", 0o600)
 	}
+	os.Chmod("target", 0o666) // more than the usual umask allows
+	if err := WriteFile("link", nil); err != nil {
+		t.Fatal(err)
+	}
+	if info, _ := os.Stat("target"); info.Mode().Perm() != 0o666 {
+		t.Errorf("a shared file now has the mode %v", info.Mode())
+	}
 	os.Chmod("target", 0o400)
 	if err := WriteFile("link", nil); err == nil {
 		t.Error("a read-only file was replaced")
