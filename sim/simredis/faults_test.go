@@ -176,8 +176,8 @@ func TestScanWhileDeleting(t *testing.T) {
 			u.do(fmt.Sprintf("sadd k%d a", i))
 		}
 		u.do("mset k 1 other 1")
-		for keys := u.client.ScanType(p.Context(), 0, "k*", 4, "set").Iterator(); keys.Next(p.Context()); {
-			u.want("del "+keys.Val(), "1")
+		for key := range u.client.ScanType(p.Context(), 0, "k*", 4, "set").Iterator().Vals(p.Context()) {
+			u.want("del "+key, "1")
 		}
 		u.want("keys *", "[k other]")
 	})

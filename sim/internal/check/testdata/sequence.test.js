@@ -1,4 +1,4 @@
-/** @import { Open } from '../../testkit/webtest/harness.js' */
+/** @import { Open } from '../../../../internal/testkit/webtest/harness.js' */
 
 /** @param {Open} open */
 export default async function (open) {

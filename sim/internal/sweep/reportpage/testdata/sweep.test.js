@@ -1,4 +1,4 @@
-/** @param {import('../../../testkit/webtest/harness.js').Open} open */
+/** @param {import('../../../../../internal/testkit/webtest/harness.js').Open} open */
 export default async function (open) {
   for (const [path, cells] of Object.entries({ '/0': 1, '/1': 3, '/own': 3, '/2': 9, '/3': 27, '/4': 27 })) {
     const page = await open(path, 360);

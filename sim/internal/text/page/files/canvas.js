@@ -1,8 +1,8 @@
-import { svg } from '../../../internal/web/files/dom.js';
-import { clamp, clipped, fit, stripes, textWidth } from '../../../internal/web/files/plot.js';
+import { svg } from '../../web/files/dom.js';
+import { clamp, clipped, fit, stripes, textWidth } from '../../web/files/plot.js';
 import { view } from './view.js';
 
-/** @import { Attributes } from '../../../internal/web/files/dom.js' */
+/** @import { Attributes } from '../../web/files/dom.js' */
 /** @import { Span } from './view.js' */
 
 /** @param {number} lane */

@@ -1,6 +1,6 @@
 // The chart as a whole: its overview and time axis, and what pointer and keys do to it.
-import { byId, download, html, onKeys, onWidthChange, svg, typed } from '../../../internal/web/files/dom.js';
-import { duration, savePlot, setSize, textWidth, ticks } from '../../../internal/web/files/plot.js';
+import { byId, download, html, onKeys, onWidthChange, svg, typed } from '../../web/files/dom.js';
+import { duration, savePlot, setSize, textWidth, ticks } from '../../web/files/plot.js';
 import { Canvas, colourOf } from './canvas.js';
 import { drawDrift, hasDrift } from './drift.js';
 import { drawLeases, violationsInSight } from './leases.js';

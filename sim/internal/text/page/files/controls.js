@@ -1,5 +1,5 @@
 // What the controls of play read from a scenario and write to it.
-import { parseDuration, threeDigits } from '../../../internal/web/files/plot.js';
+import { parseDuration, threeDigits } from '../../web/files/plot.js';
 
 /**
  * The fields of docs/reference/scenario-format.md that the controls use.

@@ -1,7 +1,7 @@
 // The section of the chart with each clock's error during one lease. The drift allowance is a band on top of the
 // holder's line. A server whose line leaves it may drop the key while the holder still counts on it.
-import { svg } from '../../../internal/web/files/dom.js';
-import { duration, textWidth, ticks } from '../../../internal/web/files/plot.js';
+import { svg } from '../../web/files/dom.js';
+import { duration, textWidth, ticks } from '../../web/files/plot.js';
 import { colourOf } from './canvas.js';
 import { gain, inSight, view } from './view.js';
 

@@ -1,5 +1,5 @@
 // The section of the chart with the leases of one key, and their violations.
-import { clamp, duration, textWidth } from '../../../internal/web/files/plot.js';
+import { clamp, duration, textWidth } from '../../web/files/plot.js';
 import { colourOf } from './canvas.js';
 import { inSight, seconds, view } from './view.js';
 

@@ -1,6 +1,6 @@
 // The section of the chart with a lane for each machine: its faults, its keys, and the messages between them.
-import { svg } from '../../../internal/web/files/dom.js';
-import { clamp, textWidth } from '../../../internal/web/files/plot.js';
+import { svg } from '../../web/files/dom.js';
+import { clamp, textWidth } from '../../web/files/plot.js';
 import { colourOf } from './canvas.js';
 import { inSight, seconds, view } from './view.js';
 

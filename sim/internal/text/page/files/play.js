@@ -1,5 +1,5 @@
 // The controls change a scenario. The simulator runs it, and returns the page of that run.
-import { byId, html, typed } from '../../../internal/web/files/dom.js';
+import { byId, html, typed } from '../../web/files/dom.js';
 import { presets, sliders } from './controls.js';
 import { load } from './view.js';
 

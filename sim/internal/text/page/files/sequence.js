@@ -1,5 +1,5 @@
 // The page of a run without a lock. The diagram itself needs no script.
-import { byId, download, onKeys } from '../../../internal/web/files/dom.js';
+import { byId, download, onKeys } from '../../web/files/dom.js';
 
 const sequence = byId('sequence');
 const folds = [...sequence.querySelectorAll('details')];

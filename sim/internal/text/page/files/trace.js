@@ -1,6 +1,6 @@
 // The trace beside the chart. Both show the same chosen line.
-import { byId, html, onKeys, typed } from '../../../internal/web/files/dom.js';
-import { clamp } from '../../../internal/web/files/plot.js';
+import { byId, html, onKeys, typed } from '../../web/files/dom.js';
+import { clamp } from '../../web/files/plot.js';
 import { signed } from './drift.js';
 import { changes, gain, seconds, select, view } from './view.js';
 

@@ -1,6 +1,6 @@
 // The run, and the part of it that the reader looks at. Times are nanoseconds of true time.
-import { byId } from '../../../internal/web/files/dom.js';
-import { clamp } from '../../../internal/web/files/plot.js';
+import { byId } from '../../web/files/dom.js';
+import { clamp } from '../../web/files/plot.js';
 
 /**
  * The Go types of the same names explain the fields.

@@ -1,4 +1,4 @@
-/** @import { Open, Page } from '../../../internal/testkit/webtest/harness.js' */
+/** @import { Open, Page } from '../../../../../internal/testkit/webtest/harness.js' */
 
 /** @param {Open} open */
 export default async function (open) {

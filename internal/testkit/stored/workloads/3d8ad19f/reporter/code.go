@@ -41,6 +41,7 @@ func main() {
 // claim reports whether this replica is the first to ask for a day.
 func claim(ctx context.Context, day string) bool {
 	// The bug: after midnight, a replica that was paused, or whose clock is behind, takes yesterday for a new day.
+	//lint:ignore SA1019 The saved failure names the command GETSET.
 	last, err := rdb.GetSet(ctx, "report:last", day).Result()
 	return err == redis.Nil || err == nil && last != day
 }
