@@ -1,4 +1,4 @@
-// Package locks has adapters of simlock for well-known Go locks, and makes the table of docs/reference/simlock.md:
+// Package locks has adapters of simlock for well-known Go locks, and makes the table of docs/reference/benchmarks.md:
 //
 //	DRIFTLOCK_LONG=1 go tool replay test -short -v -timeout 1h
 //

@@ -14,7 +14,7 @@ import (
 	"driftlock/sim/simlock"
 )
 
-const page = "../../docs/reference/simlock.md"
+const page = "../../docs/reference/benchmarks.md"
 
 // TestMain fixes the seed and the size of the search, unless flags set others.
 func TestMain(m *testing.M) {
@@ -35,7 +35,7 @@ func checkColumn(t *testing.T, name string, table simlock.Table) {
 	}
 	lines := strings.Split(string(text), "\n")
 	top, heads := findRow(t, lines, "property")
-	results := lines[top:] // an earlier table of the page also has a row for each property
+	results := lines[top:]
 	column := slices.Index(heads, " "+name+" ")
 	if column < 0 {
 		t.Fatalf("%s has no column %q", page, name)

@@ -32,7 +32,7 @@ func TestReportOfAdvisoryLockOnAnotherConnection(t *testing.T) {
 func TestReportOfLostUpdate(t *testing.T) {
 	requireServer(t)
 	out := example.Run(t, TestLostUpdate).Fails("the balance and the ledger differ")
-	recorded.Report(t, "../../docs/databases.md", "PostgreSQL and MySQL", out)
+	recorded.Report(t, "../../docs/machines.md", "PostgreSQL and MySQL", out)
 }
 
 func TestReportOfVersionNeverChanges(t *testing.T) {
@@ -49,7 +49,7 @@ func TestReportOfFencedWithoutClaim(t *testing.T) {
 
 func TestReportOfFailoverGivesTwoHolders(t *testing.T) {
 	out := example.Run(t, TestFailoverGivesTwoHolders).Fails("two-holders")
-	recorded.Report(t, "../../docs/databases.md", "When Redis fails over", out)
+	recorded.Report(t, "../../docs/machines.md", "When Redis fails over", out)
 }
 
 func TestReportOfFailoverLosesUpdate(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"driftlock/internal/testkit"
 )
 
-// table is that of docs/reference/real-bugs.md. A report is a regular expression, or "" for a pass. It names the
+// table is that of docs/reference/benchmarks.md. A report is a regular expression, or "" for a pass. It names the
 // invariant and the place of the bug, and no fault, because a stronger search may find the bug with another.
 var table = []struct {
 	test   string

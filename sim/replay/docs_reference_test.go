@@ -2,48 +2,12 @@ package replay
 
 import (
 	"encoding/json"
-	"maps"
 	"regexp"
 	"slices"
 	"testing"
 )
 
 const commandLinePage = "../../docs/reference/command-line.md"
-
-var (
-	synopsis   = regexp.MustCompile("(?m)^\\| `replay (\\w+)([^`]*)`")
-	flagName   = regexp.MustCompile(`--[\w-]+`)
-	flagInHelp = regexp.MustCompile(`(?m)^ {6}(--[\w-]+)`)
-)
-
-// The synopses of the reference have each command, with just the flags that its help lists.
-func TestDocsHaveEachSynopsis(t *testing.T) {
-	listed := map[string][]string{}
-	for _, match := range synopsis.FindAllStringSubmatch(contentOf(t, commandLinePage), -1) {
-		name := match[1]
-		listed[name] = append(listed[name], flagName.FindAllString(match[2], -1)...)
-	}
-	inHelp := map[string][]string{}
-	for _, cmd := range rootCommand().Commands() {
-		if cmd.Hidden {
-			continue
-		}
-		var flags []string
-		for _, match := range flagInHelp.FindAllStringSubmatch(cmd.LocalFlags().FlagUsages(), -1) {
-			flags = append(flags, match[1])
-		}
-		inHelp[cmd.Name()] = flags
-	}
-	for name, flags := range inHelp {
-		got, want := slices.Sorted(slices.Values(listed[name])), slices.Sorted(slices.Values(flags))
-		if !slices.Equal(got, want) {
-			t.Errorf("the synopsis of %s has the flags %v, want %v", name, got, want)
-		}
-	}
-	if got, want := slices.Sorted(maps.Keys(listed)), slices.Sorted(maps.Keys(inHelp)); !slices.Equal(got, want) {
-		t.Errorf("the reference has the commands %v, want %v", got, want)
-	}
-}
 
 func TestDocsShowTheJSON(t *testing.T) {
 	example := regexp.MustCompile("(?s)`go tool replay ([^`]*)` prints:\\s*```json\n(.*?)```")

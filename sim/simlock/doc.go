@@ -55,5 +55,5 @@
 //   - Let the test pass despite a bug that you cannot fix: [Lock.Known].
 //   - Choose a drift factor: [Sweep].
 //
-// The guide is docs/testing-a-lock.md. What each property checks, and what is not tested, is in docs/reference/simlock.md.
+// The guide is docs/testing-a-lock.md. It also says what each property checks, and what is not tested.
 package simlock

@@ -6,7 +6,7 @@
 // other hosts. Faults are aimed at each statement, and a check reads the tables with [Query].
 //
 // It needs the import of [driftlock/sim/simtest/full] or "replay test".
-// It also needs Linux with glibc, a C compiler, and PostgreSQL 15 or later: see [Available], and docs/databases.md.
+// It also needs Linux with glibc, a C compiler, and PostgreSQL 15 or later: see [Available], and docs/machines.md.
 package simpg
 
 import (

@@ -61,6 +61,4 @@
 //   - See the code's logs in the trace: [LogHandler].
 //   - Detect or require full simulation: [OnMachines], [RequireMachines].
 //   - Use goroutines and package time under sim.Run or in a sweep: [InBubble].
-//
-// Bubble, Report, Cell and Row are deprecated.
 package simtest

@@ -1,4 +1,4 @@
-// Package gobreaker shows a bug of docs/reference/real-bugs.md. It needs a newer redsync than examples/realbugs has.
+// Package gobreaker shows a bug of docs/reference/benchmarks.md. It needs a newer redsync than examples/realbugs has.
 package gobreaker
 
 import (

@@ -105,7 +105,7 @@ func TestInstallInApplication(t *testing.T) {
 		app.run(fmt.Sprintf(`go mod edit -require=%s@%s && echo 'import _ "%s"' >> app.go`, d.module, d.before, d.module+d.pkg), 0)
 	}
 	app.run("go mod tidy && go mod edit -tool=driftlock/cmd/replay", 0) // as an earlier release has installed it
-	app.run(regexp.MustCompile("go mod edit -droptool=[^`]+").FindString(readText(t, "docs/upgrading.md")), 0)
+	app.run(regexp.MustCompile("go mod edit -droptool=[^`]+").FindString(readText(t, "CHANGELOG.md")), 0)
 
 	for i, command := range installCommands(t) {
 		app.run(strings.ReplaceAll(command, "@$COMMIT", ""), 0)

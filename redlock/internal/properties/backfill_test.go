@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Backfill, in the simulator. Each run is also judged by the invariants of docs/reference/rules.md.
+// Backfill, in the simulator. Each run is also judged by the invariants of docs/reference/warnings.md.
 
 // bareQuorum draws a scenario in which A and B grant the lock to c1, because c2 has C for the first 100 ms.
 // Then c1 works for three TTLs, and check gets what Do returned.

@@ -3,16 +3,15 @@ package rules
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// TestManualHasTheExcuses: docs/reference/rules.md has a row for each excuse that covers an invariant, in the table that
+// TestManualHasTheExcuses: docs/reference/warnings.md has a row for each excuse that covers an invariant, in the table that
 // says whether the test still fails.
 func TestManualHasTheExcuses(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/reference/rules.md")
+	page, err := os.ReadFile("../../../../docs/reference/warnings.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +28,7 @@ func TestManualHasTheExcuses(t *testing.T) {
 		_, section, _ := strings.Cut(string(page), "### "+heading+"\n")
 		section, _, _ = strings.Cut(section, "\n#")
 		if !strings.Contains(section, "---|\n"+rows.String()+"\n") {
-			t.Errorf("the section %q of docs/reference/rules.md has no table with just these rows:\n%s", heading, &rows)
+			t.Errorf("the section %q of docs/reference/warnings.md has no table with just these rows:\n%s", heading, &rows)
 		}
 	}
 }
@@ -40,14 +39,11 @@ func TestManualHasEachWarning(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	_, notes, _ := strings.Cut(string(page), "\n## Notes\n")
 	for _, w := range Warnings {
-		label := "These are notes"
-		if slices.Contains(Failing, w) {
-			label = "These fail a test"
-		}
-		group := regexp.MustCompile(label + `:[^.]*`).FindString(string(page))
-		if !strings.Contains(group, "`"+string(w)+"`") {
-			t.Errorf("%s is not listed after %q", w, label)
+		isAmongNotes := strings.Contains(notes, "### "+string(w)+"\n")
+		if fails := slices.Contains(Failing, w); fails == isAmongNotes {
+			t.Errorf("%s is in the wrong section: only a warning that fails no test belongs under Notes", w)
 		}
 		_, entry, _ := strings.Cut(string(page), "### "+string(w)+"\n")
 		entry, _, _ = strings.Cut(entry, "\n#")
