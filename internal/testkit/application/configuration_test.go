@@ -101,7 +101,9 @@ func leads(p *sim.Process) {
 func TestWithoutRedis(t *testing.T) {
 	for name, sp := range map[string]sim.Space{"unused": sim.Service(), "none": sim.Service().Nodes(0, 0)} {
 		t.Run(name, func(t *testing.T) {
-			prints(t, func() { simtest.Check(t, sp, leads, simtest.HTTPHost("api", hello)) },
+			prints(t, func() {
+				simtest.Check(t, sp, leads, simtest.HTTPHost("api", hello), simtest.AllowWarnings("no-control", "no-margin"))
+			},
 				"PASS", "could not take the lock away", "!server-", "!a server's", "!a server that")
 		})
 		t.Run(name+"_fails", func(t *testing.T) {

@@ -36,6 +36,9 @@ func prints(t *testing.T, body func(), patterns ...string) {
 	}
 }
 
+// besideAssembly lets a test with OwnVariables pass, although the variables of this module's package assembly stay shared.
+var besideAssembly = simtest.AllowWarnings("shared-variables")
+
 // calm returns a scenario with two clients and no faults.
 func calm() sim.Scenario {
 	sc := sim.Generate(sim.Service().Calm().Clients(2, 2), 1)

@@ -173,7 +173,7 @@ func TestExitsInOutagesPass(t *testing.T) {
 				running.Store(int64(p.TrueTime()))
 			}
 		})
-	}, simtest.OwnVariables())
+	}, simtest.OwnVariables(), besideAssembly)
 }
 
 func TestSIGTERM(t *testing.T) {

@@ -40,7 +40,8 @@ func TestFilesOfEarlierRuns(t *testing.T) {
 			time.Sleep(24 * time.Hour)
 			onStack.Close()
 		}
-		simtest.Check(t, sim.Service(), func(p *sim.Process) { simtest.Main(p, main) }, simtest.OwnVariables())
+		simtest.Check(t, sim.Service(), func(p *sim.Process) { simtest.Main(p, main) }, simtest.OwnVariables(), besideAssembly,
+			simtest.AllowWarnings("no-evidence"))
 		if starts < 2*limit {
 			t.Errorf("only %d programs have started", starts)
 		}

@@ -42,7 +42,7 @@ func TestOnlyRefusals(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			prints(t, func() {
-				simtest.Check(t, sim.Service().Calm(), guarded(c.status), simtest.OwnVariables(),
+				simtest.Check(t, sim.Service().Calm(), guarded(c.status), simtest.OwnVariables(), besideAssembly,
 					simtest.LoadBalancer("shop:8080"), simtest.Users(2, user), simtest.AllowErrors(c.allowed...))
 			}, c.want, map[bool]string{true: "FAIL", false: "PASS"}[c.want == notice])
 		})

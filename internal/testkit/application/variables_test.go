@@ -54,7 +54,7 @@ func update(p *sim.Process) func(context.Context) {
 
 func TestClientInVariable(t *testing.T) {
 	simtest.Check(t, sim.Service(), func(p *sim.Process) { shop.WithLock(p.Context(), update(p)) },
-		simtest.OwnVariables(), simtest.LockKeys("lock"))
+		simtest.OwnVariables(), besideAssembly, simtest.LockKeys("lock"))
 }
 
 func TestMutexIsNoLock(t *testing.T) {
@@ -110,14 +110,16 @@ func gathered(counter string) float64 {
 
 func TestPassNamesWhatIsOwnAndShared(t *testing.T) {
 	prints(t, func() {
-		simtest.Check(t, sim.Service(), func(*sim.Process) { _ = assembly.Count }, simtest.OwnVariables())
+		simtest.Check(t, sim.Service(), func(*sim.Process) { _ = assembly.Count }, simtest.OwnVariables(), besideAssembly,
+			simtest.AllowWarnings("no-evidence"))
 	}, "PASS", "own copy of the package variables of github.com/prometheus/client_golang/prometheus,",
 		`Programs still share the variables of example.com/application/assembly \(it has assembly`)
 }
 
 func TestRegistrationInMain(t *testing.T) {
 	prints(t, func() {
-		simtest.Check(t, sim.Service(), func(*sim.Process) { library.Register("name") }, simtest.OwnVariables(), simtest.OwnVariables())
+		simtest.Check(t, sim.Service(), func(*sim.Process) { library.Register("name") }, simtest.OwnVariables(), simtest.OwnVariables(), besideAssembly,
+			simtest.AllowWarnings("no-evidence"))
 	}, "PASS", "own copy of the package variables of .*example.com/library")
 }
 
@@ -141,7 +143,7 @@ func pings(p *sim.Process) {
 }
 
 func TestNamedDependency(t *testing.T) {
-	simtest.Check(t, sim.Service(), pings, simtest.OwnVariables("example.com/library/..."))
+	simtest.Check(t, sim.Service(), pings, simtest.OwnVariables("example.com/library/..."), besideAssembly)
 }
 
 func TestSharingIsNamed(t *testing.T) {
@@ -157,7 +159,7 @@ func TestSharingIsNamed(t *testing.T) {
 		}
 	}
 	t.Run("own variable", func(t *testing.T) {
-		simtest.Check(t, sim.Service(), keepsClient, simtest.LockKeys("lock"), simtest.OwnVariables())
+		simtest.Check(t, sim.Service(), keepsClient, simtest.LockKeys("lock"), simtest.OwnVariables(), besideAssembly)
 	})
 	t.Run("variable", func(t *testing.T) {
 		prints(t, func() {

@@ -37,15 +37,15 @@ func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 		{"0dfaf381", "Allowed-*", 0, "PASS", "refund"},
 		{"0dfaf381", "Failed-*", 1, "FAIL", "stuck-action"},
 		{"0dfaf381", "Gated-*", 1, "FAIL", "idle-action"},
-		{"6ebe3d35", "UnseenKey-*", 0, "PASS", "unseen-key"},
+		{"6ebe3d35", "UnseenKey-*", 1, "FAIL", "unseen-key"},
 		{"59fd829a", "Paused-*", 0, "PASS", "734 scenarios"},
-		{"59fd829a", "Unpaused-*", 0, "PASS", "no-margin:job"},
+		{"59fd829a", "Unpaused-*", 0, "PASS", "the space rules out the pause"},
 		{"59fd829a", "Skew-*", 0, "PASS", "872 scenarios"},
 		{"a6df39f3", "WallClock-*", 0, "PASS", "654 scenarios"},
 		{"a6df39f3", "UnusedSkew-*", 0, "PASS", "scenarios"},
 		{"b92afa47", "Fake-*", 0, "PASS", "1706 calls"},
 		{"b92afa47", "CutOff-*", 0, "PASS", "29.549s"},
-		{"b92afa47", "Mute-*", 0, "PASS", "No client has sent any request"},
+		{"b92afa47", "Mute-*", 1, "FAIL", "No client has sent any request"},
 		{"b92afa47", "Undone-*", 1, "FAIL", "a later Offsets has replaced it"},
 	} {
 		t.Run(c.release+"/"+c.files, func(t *testing.T) {

@@ -32,5 +32,5 @@ func TestPauseAtARivalsCallIsNoWrongResult(t *testing.T) {
 			})
 		}
 		group.Wait()
-	}, simtest.AllowWarnings("no-control", "nothing-checked")).passes(t)
+	}, simtest.AllowWarnings("no-control")).passes(t)
 }

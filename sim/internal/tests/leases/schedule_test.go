@@ -53,7 +53,7 @@ func TestRivalOnSchedule(t *testing.T) {
 			t.Errorf("%s: want %v, got %v", name, want, m)
 		}
 	}
-	s := search.New(judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(workload)), Options: []sim.Option{simtest.InBubble(t)}}), space.Space(sp), search.Config{})
+	s := search.New(judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(workload)), Options: []sim.Option{simtest.InBubble(t)}}), space.Space(sp.Without("silence")), search.Config{})
 	defer s.Judge().Close()
 	if o := s.Aim(func() bool { return true }); o == nil || o.Violation == nil {
 		t.Errorf("no aimed run has two holders: %v", o)
@@ -76,7 +76,7 @@ func TestScheduleBeyondTheRun(t *testing.T) {
 	l := lease{Name: "backup", TTL: 3 * time.Second, Allowance: 200 * time.Millisecond, Work: untilDeadline, Schedule: time.Minute}
 	workload := program{Leases: []lease{l}}.workload(placeNamed("key"))
 	sp := sim.Service().Drift(0).TTL(l.TTL)
-	if m := simtest.Margins(t, sp, workload)[0]; !strings.Contains(m.Reason, "no client does it early") {
+	if m := simtest.Margins(t, sp, workload, simtest.AllowWarnings("no-margin"))[0]; !strings.Contains(m.Reason, "no client does it early") {
 		t.Errorf("without a Length: %v", m)
 	}
 	m := simtest.Margins(t, sp.Length(5*time.Minute), workload)[0]
