@@ -31,8 +31,8 @@ type Experiment struct {
 	// after a lease's deadline does only if Process.Resource or Process.Critical marks it. If Workload
 	// is nil, a client holds one lease to its deadline and renews another.
 	//
-	// A run lasts for two turns of each client, and two more. A turn is the longest of the TTL and
-	// the durations on your own axes.
+	// A run lasts for two turns of each client, up to ten clients, and two more. A turn is the
+	// longest of the TTL and the durations on your own axes. For longer runs, set Until in Edit.
 	Workload func(p *sim.Process, s Setting)
 
 	// Edit changes each scenario before it runs, for example to add a fault or to set Until.

@@ -39,7 +39,7 @@ func acquireFails(p *sim.Process) bool {
 	return err != nil && !errors.Is(err, redlock.ErrLockAlreadyHeld)
 }
 
-// TestSavedFailureAtTheLocksSET: release 0dfaf381 saved each file with that go-redis. Its fault is aimed at a SET, so it
+// TestSavedFailureAtTheLocksSET: an earlier release saved each file with that go-redis. Its fault is aimed at a SET, so it
 // would miss if the lock sent a script instead.
 func TestSavedFailureAtTheLocksSET(t *testing.T) {
 	machines.Need(t)

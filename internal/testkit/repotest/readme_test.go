@@ -32,7 +32,7 @@ func TestReadme(t *testing.T) {
 	writeExamples(t, yours.dir)
 	readme := readText(t, "README.md")
 
-	// One failure goes through the three jobs. The lease's import would make the property compile twice.
+	// One failure goes through the three jobs, so the lease, which fails too, waits until later.
 	yours.run("mv lease_test.go lease.txt", 0)
 	got := yours.run("go test -vet=off . -rapid.seed=1", 1, "trusted-too-long")
 	shown := shownReport.FindStringSubmatch(readme)

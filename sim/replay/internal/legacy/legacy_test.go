@@ -16,7 +16,7 @@ import (
 	"driftlock/sim/internal/verdict"
 )
 
-// read returns a file of testdata. Release 2636878 wrote them all.
+// read returns a file of testdata. An earlier release wrote them all.
 func read(t *testing.T, name string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", name))
