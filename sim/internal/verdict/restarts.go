@@ -46,7 +46,7 @@ func (c *Checker) leaseTTLs() (ttls []time.Duration) {
 }
 
 // canTimeRestartWait reports whether a TTL on the clock of any client outlasts the trust of any other. A rival counts the
-// wait on its own clock, which so takes the place of the server's.
+// wait on its own clock, which so takes the place of the server's. Until it first asks, the uptime counts, in true time.
 func (a *assumptionChecker) canTimeRestartWait() bool {
 	for i, c := range a.Clients {
 		jumpsAhead := func(f scenario.Fault) bool { return f.On == c.Name && f.Kind == fault.Step && f.By > 0 }
@@ -54,7 +54,9 @@ func (a *assumptionChecker) canTimeRestartWait() bool {
 			return false
 		}
 	}
-	slowest, fastest := slices.MinFunc(a.rates, clock.Rate.Cmp), slices.MaxFunc(a.rates, clock.Rate.Cmp)
+	var trueTime clock.Rate
+	slowest := slices.MinFunc(a.rates, clock.Rate.Cmp)
+	fastest := slices.MaxFunc(append(slices.Clip(a.rates), trueTime), clock.Rate.Cmp)
 	return !slices.ContainsFunc(a.ttls, func(ttl time.Duration) bool {
 		trust := int64(a.Lock.Trust(clock.Duration(ttl)))
 		return fastest.Reached(int64(ttl)) < slowest.Reached(trust+a.bends)
