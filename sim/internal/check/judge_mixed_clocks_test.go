@@ -2,12 +2,14 @@ package check_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -37,6 +39,24 @@ func TestCodeThatMixesClocksIsNotBlamed(t *testing.T) {
 		result.passes(t)
 	} else {
 		result.fails(t, "the code needs full simulation", "!two-holders")
+	}
+}
+
+func TestDeadlineOfATokenInPackageContextIsNotBlamed(t *testing.T) {
+	sc := scenario.Plain(2, 1)
+	sc.Clients[0].ProgramClock, sc.Clients[0].Clock.Offset, sc.Clients[1].Start = scenario.Wall, 60*minute, 2*second
+	o := newJudge(t, func(p *sim.Process) {
+		token, _ := p.Lock().Acquire(p.Context(), "k", time.Second)
+		ctx, cancel := context.WithDeadline(p.Context(), token.ValidUntil())
+		defer cancel()
+		for range 4 {
+			p.Resource("stock").Write(ctx)
+			p.Sleep(time.Second)
+		}
+	}).Rule(sc, judge.Aimed).Final
+	needsImport := !simtest.OnMachines()
+	if o.Failed() != needsImport || errors.Is(o.Err, judge.ErrMixedClocks) != needsImport {
+		t.Errorf("failed: %v, with %v", o.Failed(), o.Err)
 	}
 }
 

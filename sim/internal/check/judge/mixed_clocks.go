@@ -9,6 +9,7 @@ import (
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/fullmode"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"
@@ -101,7 +102,7 @@ func courseOf(o *outcome.Outcome) (course []move) {
 	for _, e := range o.History.All {
 		m := move{kind: e.Kind, client: e.Client, at: e.At}
 		if e.Kind == history.Granted || e.Kind == history.Extended {
-			m.deadline = e.Value
+			m.deadline = event.Deadline(&e)
 		}
 		course = append(course, m)
 	}

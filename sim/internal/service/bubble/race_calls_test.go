@@ -56,6 +56,7 @@ var workloadCalls = map[string]preparedCall{
 	"Ticker":    func(p *sim.Process) func() { return p.Clock().NewTicker(time.Second).Stop },
 
 	"Critical":     alone(func(p *sim.Process) { p.Critical("job") }),
+	"CriticalUpTo": alone(func(p *sim.Process) { p.CriticalUpTo("pool", 2) }),
 	"leave":        func(p *sim.Process) func() { return p.Critical("job") },
 	"Resource":     alone(func(p *sim.Process) { p.Resource("local").Read(p.Context()) }),
 	"local write":  alone(func(p *sim.Process) { p.Resource("local").Write(p.Context()) }),

@@ -81,15 +81,17 @@ func TestTimesOfTwoPrograms(t *testing.T) {
 		equal(t, "without the reading", now.Round(0), time.Unix(now.Unix(), 0))
 
 		// By its monotonic reading, each of these is an hour or so after now.
-		earlier, same := WithMonotonic(now.Add(-time.Minute), 2), WithMonotonic(now, 2)
+		date := now.Round(0)
+		earlier, same := WithMonotonic(date.Add(-time.Minute), 2), WithMonotonic(date, 2)
 		equal(t, "After", earlier.After(now), false)
 		equal(t, "Before", earlier.Before(now), true)
 		equal(t, "Compare", earlier.Compare(now), -1)
 		equal(t, "Equal", same.Equal(now), true)
 		equal(t, "Sub", earlier.Sub(now), -time.Minute)
 		equal(t, "Sub, a century on", earlier.Add(1e6*time.Hour).Sub(now), 1e6*time.Hour-time.Minute)
-		equal(t, "two readings", same, WithMonotonic(now, 2))
-		equal(t, "in one program", WithMonotonic(now, 1).Sub(now), time.Hour)
+		equal(t, "two readings", same, WithMonotonic(date, 2))
+		equal(t, "in one program", WithMonotonic(date, 1).Sub(now), time.Hour)
+		equal(t, "with a reading of its own", WithMonotonic(now, 1).Sub(now), 0)
 	})
 }
 

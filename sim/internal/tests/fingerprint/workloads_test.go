@@ -50,7 +50,7 @@ var workloads = []workload{
 	{name: "renewals", space: service, code: renews},
 	{name: "write", space: service, code: writes, options: demandMargin},
 	{name: "schedule", space: shortRuns, code: onSchedule(lease("export", safe)), onlyMargins: true},
-	{name: "schedule-no-allowance", space: shortRuns, code: onSchedule(lease("export", ttl))},
+	{name: "schedule-no-allowance", space: shortRuns, code: onSchedule(lease("export", ttl)), saves: 1},
 	{name: "two-ttls", space: service, code: limitsItsRate},
 	{name: "numbered-jobs", space: service, code: numberedJobs, onlyMargins: true},
 	{name: "roles", space: service.Clients(3, 3), code: thirdClientDiffers, onlyMargins: true},
