@@ -30,6 +30,26 @@ func asksOnce(seconds int64, validity time.Duration) sim.Workload {
 	}
 }
 
+// keepsForADay does two jobs, each under a lease of 10 s. It gives that key a TTL of a day after the work, to say that
+// the job is done, or by mistake in the middle of the work.
+func keepsForADay(isDuringWork bool) sim.Workload {
+	return func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		for _, key := range []string{"lock", "lock-of-next-job"} {
+			if !rdb.SetNX(p.Context(), key, p.Name(), 10*time.Second).Val() {
+				continue
+			}
+			leave := p.Critical(key)
+			if isDuringWork {
+				rdb.Expire(p.Context(), key, 24*time.Hour)
+			}
+			p.Sleep(time.Second)
+			leave()
+			rdb.Expire(p.Context(), key, 24*time.Hour)
+		}
+	}
+}
+
 func TestLeaseOfADay(t *testing.T) {
 	thorough(t)
 	const day = 24 * time.Hour
@@ -47,7 +67,7 @@ func TestTTLOfCenturiesIsNamed(t *testing.T) {
 
 func TestTTLInTheWrongUnitFails(t *testing.T) {
 	t.Parallel()
-	stated, named := sim.Service().Calm().TTL(10*time.Second), simtest.LockKeys("lock")
+	stated, named := sim.Service().Calm().TTL(10*time.Second), simtest.LockKeys("lock*")
 	unmarked := func(p *sim.Process) { simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), time.Hour) }
 	for name, c := range map[string]struct {
 		space   sim.Space
@@ -60,11 +80,13 @@ func TestTTLInTheWrongUnitFails(t *testing.T) {
 		"no stated TTL":  {sim.Service().Calm(), asksOnce(10_000, 9*time.Second), []sim.Option{named}, false},
 		"no named key":   {stated, asksOnce(10_000, 9*time.Second), nil, false},
 		"no marked work": {stated, unmarked, []sim.Option{named}, false},
+		"in a renewal":   {stated, keepsForADay(true), []sim.Option{named}, true},
+		"after the work": {stated, keepsForADay(false), []sim.Option{named}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSearch(t, c.space, c.work, c.options...)
 			s.Seed(0)
-			says(t, s.Coverage.Warnings().String(), prose.If(!c.isFound, "!")+`check the unit .*\[long-ttl:lock\]`)
+			says(t, s.Coverage.Warnings().String(), prose.If(!c.isFound, "!")+`check the unit .*\[long-ttl:lock`)
 		})
 	}
 }

@@ -6,25 +6,41 @@ import (
 
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
+	"driftlock/sim/scenario"
 )
 
 // longKeyFactor is how many times the TTL of the scenario a key must last to be a mistake. A wrong unit gives 1,000 times.
 const longKeyFactor = 100
 
-// noteLongKey notes the first named key with such a TTL under which its client does marked work.
+func (c *Checker) isLong(ttl int64) bool { return ttl/longKeyFactor >= int64(c.sc.Lock.TTL) }
+
+// noteLongKey notes the first named key with such a TTL under which its client does marked work. A key that gets that TTL
+// only after the work is no mistake: it has become the mark of a finished job.
 func (c *Checker) noteLongKey() {
 	for i := range c.Blocks {
 		b := &c.Blocks[i]
-		if b.longest/longKeyFactor < int64(c.sc.Lock.TTL) || !c.isNamed(b.set.Key) {
+		if !c.isLong(b.longest) || !c.isNamed(b.set.Key) {
 			continue
 		}
-		holder := c.origin(b).Client
-		isUnder := func(e *history.Event) bool { return e.Client == holder && b.From <= e.At && e.At < b.To }
-		hasSection := slices.ContainsFunc(c.sections, func(s Lease) bool { return isUnder(&s.grant) })
-		hasWrite := slices.ContainsFunc(c.writes, func(w write) bool { return isUnder(w.Event) })
+		holder, until := c.origin(b).Client, min(b.To, c.nextNamedKey(i))
+		isUnder := func(e *history.Event) bool { return e.Client == holder && b.From <= e.At && e.At < until }
+		hasSection := slices.ContainsFunc(c.sections, func(s Lease) bool { return isUnder(&s.grant) && b.longFrom < s.TrustEnds })
+		hasWrite := slices.ContainsFunc(c.writes, func(w write) bool { return isUnder(w.Event) && b.longFrom < w.At })
 		if hasSection || hasWrite {
 			c.unchecked.LongKey = event.LongKey{Name: b.Key, TTL: time.Duration(b.longest)}
 			return
 		}
 	}
+}
+
+// nextNamedKey returns when the client of the nth block next sets another named key, or Never. Its later work rests on that key.
+func (c *Checker) nextNamedKey(n int) int64 {
+	b := &c.Blocks[n]
+	for i := n + 1; i < len(c.Blocks); i++ {
+		next := &c.Blocks[i]
+		if next.Key != b.Key && c.origin(next).Client == c.origin(b).Client && c.isNamed(next.set.Key) {
+			return next.From
+		}
+	}
+	return scenario.Never
 }
