@@ -68,6 +68,19 @@ func TestCodeThatKeepsClocksApartIsBlamed(t *testing.T) {
 	check(t, sim.Service(), 50, overstays).fails(t, "two-holders", "!needs full simulation")
 }
 
+// The experiment changes the offset of each clock, and so the readings of a program that lives on its wall clock.
+func TestLockOnAWallClockMixesNoClocks(t *testing.T) {
+	sc := scenario.Plain(1, 1)
+	sc.Clients[0].ProgramClock = scenario.Wall
+	j := newJudge(t, func(p *sim.Process) {
+		p.Lock().Acquire(p.Context(), "k", time.Second)
+		p.Holds("endless", time.Time{})
+	})
+	if j.MixesClocks(sc) {
+		t.Error("the code is said to mix clocks")
+	}
+}
+
 func TestClockIsTheBoottimeOfItsMachine(t *testing.T) {
 	sc := scenario.Plain(1, 1)
 	sc.Clients[0].Clock.Offset = minute

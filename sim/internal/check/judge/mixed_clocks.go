@@ -49,6 +49,14 @@ func (j Judge) spareMixedClocks(o *outcome.Outcome) {
 	o.Violation, o.Panic, o.Blamed.Violations = nil, nil, nil
 }
 
+// RepeatsFailure tells the judge that it runs code for which another judge has found a failure. Unless that failure is
+// ErrMixedClocks, the experiment has cleared the code, and would only triple the cost of each failing run.
+func (j Judge) RepeatsFailure(o *outcome.Outcome) {
+	if !errors.Is(o.Err, ErrMixedClocks) {
+		j.clockExperiments = mostClockExperiments
+	}
+}
+
 // MixesClocks reports whether what the code does in a scenario depends on the difference between package time and the
 // clock of its machine.
 func (j Judge) MixesClocks(sc scenario.Scenario) bool {
@@ -94,15 +102,16 @@ type move struct {
 	kind     history.EventKind
 	client   int16
 	at       int64
-	deadline int64 // of a lease
+	validity time.Duration // of a lease with a deadline; the deadline itself has the offset of a wall clock
 }
 
 // courseOf returns what has happened in a run.
 func courseOf(o *outcome.Outcome) (course []move) {
 	for _, e := range o.History.All {
 		m := move{kind: e.Kind, client: e.Client, at: e.At}
-		if e.Kind == history.Granted || e.Kind == history.Extended {
-			m.deadline = event.Deadline(&e)
+		isGrant := e.Kind == history.Granted || e.Kind == history.Extended
+		if isGrant && event.Deadline(&e) != scenario.Never {
+			m.validity = event.Validity(&e)
 		}
 		course = append(course, m)
 	}
