@@ -42,6 +42,12 @@ func TestShrinkingUnderAcceptKeepsABug(t *testing.T) {
 		}
 		shrunk++
 		small, _ := diagnosis.New(j).ShrinkWithin(t.Context(), space.Schedules(), o)
+		if len(j.Try(small).Blamed.Bugs()) == 0 {
+			t.Errorf("seed %d shrinks to a scenario that excuses the bug", seed)
+		}
+		if before, err := sim.Test(o.Scenario); err == nil && !before.OK() { // a clock that stops lets any lock run a job twice
+			continue
+		}
 		if v, err := sim.Test(small); err != nil || !v.OK() {
 			t.Errorf("seed %d shrinks to a scenario that the correct lock fails: %v, %v", seed, v.Err(), err)
 		}

@@ -45,7 +45,7 @@ var workloads = []workload{
 	{name: "fixed", space: service, code: lease("export", ttl), edited: lease("export", safe), saves: 1},
 	{name: "second-failure", space: service, code: twoWrongLeases, flags: longSearch, saves: 2},
 	{name: "leak-in-first-run", space: service, code: leaks, saves: 1, needsMachines: true},
-	{name: "accepted-cause", space: service.Without("step"), code: countsOnce, options: acceptRetries, saves: 1},
+	{name: "accepted-cause", space: service.Without("step"), code: countsOnce, options: acceptShutdowns, saves: 1},
 	{name: "from-reply", space: service, code: countsFromReply, onlyMargins: true},
 	{name: "renewals", space: service, code: renews},
 	{name: "write", space: service, code: writes, options: demandMargin},
@@ -112,11 +112,10 @@ func leaks(p *sim.Process) {
 	}
 }
 
-// acceptRetries accepts one of the two causes for which countsOnce fails. The other is a restart, which must come later:
-// the search restarts a client early if it may step its clock.
-var acceptRetries = []sim.Option{simtest.Accept("twice", "INCR")}
+// acceptShutdowns accepts the first cause for which the search makes countsOnce fail, so that it goes on to another.
+var acceptShutdowns = []sim.Option{simtest.Accept("twice", "shut down")}
 
-// countsOnce does not expect the retries of go-redis.
+// countsOnce expects neither a restart nor the retries of go-redis.
 func countsOnce(p *sim.Process) {
 	if simredis.Client(p, "A").Incr(p.Context(), p.Name()).Val() > 1 {
 		p.Fatalf("counted twice")

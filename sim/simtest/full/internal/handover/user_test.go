@@ -111,6 +111,7 @@ func TestRaceIsKept(t *testing.T) {
 func TestVerdicts(t *testing.T) {
 	testkit.Thorough(t)
 	u := newUser(t)
+	u.passes("go mod edit -module=example.invalid/user") // code below driftlock/sim is the simulator's, and is never preempted
 	u.passes("go test -run Safe ./lease", "!(cached)")
 	u.passes("go test -run Safe ./lease", "(cached)")
 	u.passes("RAPID_SEED=2 go test -run Safe ./lease", "!(cached)")
@@ -137,8 +138,10 @@ func TestRefusal(t *testing.T) {
 
 func TestProgramIsLeftAlone(t *testing.T) {
 	testkit.Thorough(t)
-	const program = `package main; import (_ "driftlock/sim/simtest/full"; m "driftlock/sim/internal/run/fullmode"); func main() { println(m.IsOn) }`
-	newUser(t).passes("echo '"+program+"' > main.go; go run .", "false")
+	const program = `package main
+import (_ "driftlock/sim/simtest/full"; "driftlock/internal/overlay/hooks"; "driftlock/sim/internal/run/fullmode")
+func main() { println("machines", hooks.Enabled(), "refused", fullmode.Refusal != nil) }`
+	newUser(t).passes("echo '"+program+"' > main.go; go run .", "machines false refused false")
 }
 
 func TestResultOfEditedSourceIsNotCached(t *testing.T) {
