@@ -102,12 +102,6 @@ func NewBudget(w Wish) Budget {
 	return b
 }
 
-// Within returns the budget with other time limits, such as those of a worker's parent.
-func (b Budget) Within(l TimeLimits) Budget {
-	b.TimeLimits = l
-	return b
-}
-
 // IsShort reports whether the aimed search ends at some cost, and not when its plan is done.
 func (b Budget) IsShort() bool { return b.aimCost < math.MaxInt }
 
