@@ -47,10 +47,8 @@ func (s *Search) failOver(e *ledger.Entry, t *plannedCall) ledger.Reason {
 
 // resets returns a reset of the connections of each client that is no host.
 func resets(sc *scenario.Scenario, at clock.Duration) (faults []scenario.Fault) {
-	for _, c := range sc.Clients {
-		if !c.Host {
-			faults = append(faults, scenario.Fault{Kind: fault.Reset, On: c.Name, At: at})
-		}
+	for _, name := range replicasOf(sc) {
+		faults = append(faults, scenario.Fault{Kind: fault.Reset, On: name, At: at})
 	}
 	return faults
 }

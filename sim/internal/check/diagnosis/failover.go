@@ -9,7 +9,6 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/target"
-	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -47,7 +46,7 @@ func (d Diagnoser) withFewerLostWrites(ctx context.Context, sp space.Space, o *o
 				after = clock.Duration(r.LostAt-r.Served.At) + 4*target.Latency(&base)
 			}
 			sc := base.Clone()
-			sc.Aimed = append(sc.Aimed, new(target.New(base, o.History, indexOf(o.History, r.Call))).Aim(fault.FailoverAfter, after))
+			sc.Aimed = append(sc.Aimed, new(target.New(base, o.History, slices.Index(o.History.Calls, *r.Call))).Aim(fault.FailoverAfter, after))
 			if ctx.Err() != nil || sc.Check() != nil {
 				continue
 			}
@@ -58,14 +57,4 @@ func (d Diagnoser) withFewerLostWrites(ctx context.Context, sp space.Space, o *o
 		}
 	}
 	return nil
-}
-
-// indexOf returns the number of one of a history's calls.
-func indexOf(h *history.History, call *history.Call) int {
-	for n := range h.Calls {
-		if &h.Calls[n] == call {
-			return n
-		}
-	}
-	return -1
 }

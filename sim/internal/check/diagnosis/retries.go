@@ -52,7 +52,7 @@ func (d Diagnoser) passesWithoutRepeats(b *budget, o *outcome.Outcome, first his
 // withLostRequest returns the scenario of a run in which a request gets lost, in place of the fault of its message.
 func withLostRequest(o *outcome.Outcome, r *timeline.Request) scenario.Scenario {
 	h, sc := o.History, o.Scenario.Clone()
-	n := slices.IndexFunc(h.Calls, func(c history.Call) bool { return c == *r.Call })
+	n := slices.Index(h.Calls, *r.Call)
 	lost := new(target.New(sc, h, n)).Aim(fault.LostRequest, 0)
 	for _, s := range h.Strikes {
 		isSameCall := s.On == lost.On && s.Call == r.Name && s.Key == r.Key && int64(s.From) == r.At

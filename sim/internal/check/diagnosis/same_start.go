@@ -19,7 +19,7 @@ func (d Diagnoser) sameStartAdvice(b *budget, o *outcome.Outcome) string {
 	}
 	isCuredBy := func(nanoseconds clock.Duration) bool {
 		sc, moved := withStartsApart(o.Scenario, nanoseconds)
-		return moved != "" && sc.Check() == nil && b.allows(preventing) && !d.judge.Try(sc).Failed()
+		return moved != "" && d.vanishes(b, sc)
 	}
 	if !isCuredBy(1) || !isCuredBy(-1) {
 		return ""
