@@ -36,9 +36,6 @@ func (s *Search) deal(e *ledger.Entry, p priority) bool {
 	if e.Subject == ledger.Place { // each shard has surveyed them after other runs, so a cache of the code may have hidden some
 		return s.Shard.Of == 0 || target.Hash(e.Name)%s.Shard.Of == s.Shard.Index-1
 	}
-	if d.dealt == nil {
-		d.dealt = map[priority]uint64{}
-	}
 	turn := d.dealt[p] + uint64(p.tier) + uint64(p.rank)
 	d.dealt[p]++
 	d.hash = target.Hash(fmt.Sprint(d.hash, e.Subject, e.Name, e.Fault, p))

@@ -60,9 +60,6 @@ func (j Judge) foreignDelete(o *outcome.Outcome) []outcome.Finding {
 // narrowLeaseKeys keeps the keys that a client has had at one more mark. Work that is also done without a key, as without an
 // entry of a cache, does not rest on it.
 func (j Judge) narrowLeaseKeys(work string, keys []string) {
-	if j.leaseKeys == nil {
-		j.leaseKeys = map[string][]string{}
-	}
 	if known, isKnown := j.leaseKeys[work]; isKnown {
 		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(known, key) })
 	}

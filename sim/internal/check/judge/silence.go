@@ -27,7 +27,7 @@ func hasSilence(sc *scenario.Scenario) bool {
 
 // hasUnaskedSilence reports whether the search has aimed a silence at a run, although its space lacks With("silence").
 func (j Judge) hasUnaskedSilence(sc *scenario.Scenario) bool {
-	return j.searched != nil && hasSilence(sc) && !j.SpaceSettings().Allows(fault.Silence) && j.SpaceSettings().AllowsAimed(fault.Silence)
+	return j.searched.isSet && hasSilence(sc) && !j.SpaceSettings().Allows(fault.Silence) && j.SpaceSettings().AllowsAimed(fault.Silence)
 }
 
 // wouldExcuseSilence reports whether the test has allowed a failure of a scenario, because of its silence.

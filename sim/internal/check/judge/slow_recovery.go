@@ -18,7 +18,7 @@ const LongestRecovery = clock.Duration(55 * time.Minute)
 
 // mayWait reports whether the failure of a run may be a slow recovery that the test has not ruled out.
 func (j Judge) mayWait(o *outcome.Outcome) bool {
-	return j.searched != nil && !j.SpaceSettings().HasRecovery && rules.SlowRecovery.In(&o.Scenario) && o.FailsCheck()
+	return j.searched.isSet && !j.SpaceSettings().HasRecovery && rules.SlowRecovery.In(&o.Scenario) && o.FailsCheck()
 }
 
 // WithRecovery returns a scenario with another calm time after the same faults.
