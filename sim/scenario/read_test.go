@@ -132,6 +132,8 @@ func TestParseBad(t *testing.T) {
 		{`"seed": 7`, `"seed": 7, "Seed": 8`, `Seed: line 4: duplicate`},
 		{`"seed": 7`, `"factor": 0.1`, `factor: no such field (did you mean "lock.factor"?)`},
 		{`"seed": 7`, "/*\n*/ 'seed': 7", `line 5: invalid character '\'' at start of value: names and text need`},
+		{`"seed": 7`, `"seed": 7 # mine`, `line 4: invalid character '#' after object value (expecting ',' or '}'): a comment begins with //`},
+		{good, "{\x00}\x00", `line 1: invalid character '\x00' at start of value: save the file as UTF-8`}, // UTF-16 without a mark
 		{good, `{"version": 1, "lock": {"ttl": "1s"}}`, `network: missing: how long messages take`},
 		{`"lock": {`, `"lock": {"kind": "redloc", `, `lock.kind: "redloc" is not one of redlock, flawed (did you mean "redlock"?)`},
 		{`"0.01"`, `"1"`, `lock.factor: "1": must be from 0 to below 1`},

@@ -38,8 +38,10 @@ func (r Reader) readable(text []byte, err error) error {
 // syntaxHint returns the cure for a common mistake in JSON, or "".
 func syntaxHint(bad *jsontext.SyntacticError) string {
 	switch text := bad.Err.Error(); {
-	case strings.Contains(text, "invalid UTF-8"):
+	case strings.Contains(text, "invalid UTF-8"), strings.Contains(text, `'\x00'`):
 		return ": save the file as UTF-8"
+	case strings.Contains(text, "'#'"):
+		return ": a comment begins with //"
 	case strings.ContainsAny(text, "“”„‘’"), strings.Contains(text, `'\''`), strings.Contains(text, `expecting '"'`):
 		return `: names and text need straight double quotes, as in "ttl": "10s"`
 	case strings.Contains(text, "invalid character"), errors.Is(bad.Err, jsontext.ErrNonStringName):
