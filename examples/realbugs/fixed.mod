@@ -14,7 +14,7 @@ require (
 	github.com/gomodule/redigo v1.9.3
 	github.com/hashicorp/raft v1.8.0
 	github.com/hibiken/asynq v0.26.0
-	github.com/redis/go-redis/v9 v9.23.0
+	github.com/redis/go-redis/v9 v9.24.1
 	github.com/throttled/throttled/v2 v2.15.0
 )
 
@@ -38,6 +38,7 @@ require (
 	github.com/jsuar/go-cron-descriptor v0.1.0 // indirect
 	github.com/mattn/go-colorable v0.1.12 // indirect
 	github.com/mattn/go-isatty v0.0.16 // indirect
+	github.com/tidwall/jsonc v0.3.3 // indirect
 	go.uber.org/multierr v1.9.0 // indirect
 	go.uber.org/zap v1.24.0 // indirect
 	golang.org/x/crypto v0.36.0 // indirect
