@@ -15,6 +15,8 @@ import (
 func TestAsynqDoesEachTask(t *testing.T) {
 	onRequest(t)
 	needsJobs(t)
+	// asynq waits without a deadline for Redis to confirm its subscription to cancellations. Tasks run all the same.
+	stuckSubscriber := simtest.AllowWarnings("stuck-call")
 	simtest.Check(t, sim.Service().Durable().Recovery(5*time.Minute), func(p *sim.Process) {
 		jobs, redis := bookOf(p), asynq.RedisClientOpt{Addr: "A:6379"}
 		server := asynq.NewServer(redis, asynq.Config{Concurrency: 2, LogLevel: asynq.FatalLevel})
@@ -31,5 +33,5 @@ func TestAsynqDoesEachTask(t *testing.T) {
 			jobs.accepted(task.ID)
 		}
 		<-p.Context().Done()
-	})
+	}, stuckSubscriber)
 }

@@ -31,6 +31,8 @@ func migrateNeoq(dsn string) error {
 // Start returns, at the latest when its context ends.
 func TestNeoqStarts(t *testing.T) {
 	onRequest(t)
+	// neoq.New hangs too, if a connection goes silent, because its migration ignores the context. That would end the search.
+	stuckMigration := simtest.AllowWarnings("stuck-call")
 	simtest.Check(t, sim.Service().Nodes(0, 0), func(p *sim.Process) {
 		ctx := p.Context()
 		for ; ctx.Err() == nil; p.Sleep(time.Second) {
@@ -43,5 +45,5 @@ func TestNeoqStarts(t *testing.T) {
 			}
 			queue.Shutdown(ctx)
 		}
-	}, simpg.Host(t, "db", migrateNeoq))
+	}, simpg.Host(t, "db", migrateNeoq), stuckMigration)
 }

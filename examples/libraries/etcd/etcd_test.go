@@ -36,7 +36,7 @@ func server(t *testing.T) sim.Option {
 }
 
 // worksAlone works for some time under a mutex whose lease has a TTL in seconds.
-func worksAlone(t *testing.T, ttl int, work time.Duration) {
+func worksAlone(t *testing.T, ttl int, work time.Duration, options ...sim.Option) {
 	simtest.RequireMachines(t)
 	simtest.Check(t, sim.Service().Nodes(0, 0).Durable(), func(p *sim.Process) {
 		config := clientv3.Config{Endpoints: []string{"etcd:2379"}, Context: p.Context(), Logger: zap.NewNop()}
@@ -57,7 +57,7 @@ func worksAlone(t *testing.T, ttl int, work time.Duration) {
 		defer mutex.Unlock(p.Context())
 		defer p.Critical("work")()
 		p.Sleep(work)
-	}, server(t))
+	}, append(options, server(t))...)
 }
 
 // A holder that is cut off from etcd works on after its lease has ended.
@@ -70,4 +70,8 @@ func TestWorkOutlastsLease(t *testing.T) {
 	worksAlone(t, 10, 20*time.Second)
 }
 
-func TestLeaseOutlastsRun(t *testing.T) { worksAlone(t, 3600, 2*time.Second) }
+// No lease ends within a run, so there is no margin to measure. The simulator cannot take away a lock in etcd, but
+// TestWorkOutlastsLease shows that this workload can fail.
+func TestLeaseOutlastsRun(t *testing.T) {
+	worksAlone(t, 3600, 2*time.Second, simtest.AllowWarnings("no-margin:work"), simtest.Control(false))
+}

@@ -2,6 +2,7 @@ package redislibs
 
 import (
 	"context"
+	"net"
 	"testing"
 	"time"
 
@@ -17,9 +18,9 @@ type taker func(ctx context.Context, owner string) (taken bool)
 
 func withRueidis(master, address string) taker {
 	return func(ctx context.Context, owner string) bool {
-		client, err := rueidis.NewClient(rueidis.ClientOption{
-			InitAddress: []string{address}, Sentinel: rueidis.SentinelOption{MasterSet: master},
-		})
+		// rueidis pings a sentinel only if this KeepAlive is set. Without it, NewClient waits forever on a silent connection.
+		sentinel := rueidis.SentinelOption{MasterSet: master, Dialer: net.Dialer{KeepAlive: time.Second}}
+		client, err := rueidis.NewClient(rueidis.ClientOption{InitAddress: []string{address}, Sentinel: sentinel})
 		if err != nil {
 			return false
 		}
