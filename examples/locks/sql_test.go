@@ -3,6 +3,7 @@ package locks
 import (
 	"context"
 	"database/sql"
+	"net"
 	"testing"
 	"time"
 
@@ -13,7 +14,7 @@ import (
 
 	"cirello.io/pglock"
 	_ "github.com/go-sql-driver/mysql"
-	_ "github.com/lib/pq"
+	"github.com/lib/pq"
 	mysqllock "github.com/sanketplus/go-mysql-lock"
 )
 
@@ -38,7 +39,12 @@ func createLockTable(dsn string) error {
 }
 
 func openPglock(_ *sim.Process, ttl time.Duration) (simlock.Client, error) {
-	db, _ := sql.Open("postgres", "postgres://app@db:5432/app?sslmode=disable")
+	connector, err := pq.NewConnector("postgres://app@db:5432/app?sslmode=disable")
+	if err != nil {
+		return simlock.Client{}, err
+	}
+	connector.Dialer(limitingDialer{})
+	db := sql.OpenDB(connector)
 	client, err := pglock.New(db, pglock.WithLeaseDuration(ttl), pglock.WithHeartbeatFrequency(ttl/4))
 	return simlock.Client{Close: func() { db.Close() }, Do: func(ctx context.Context, work func(context.Context)) error {
 		return client.Do(ctx, "job", func(held context.Context, _ *pglock.Lock) error {
@@ -46,6 +52,26 @@ func openPglock(_ *sim.Process, ttl time.Duration) (simlock.Client, error) {
 			return nil
 		})
 	}}, err
+}
+
+// A limitingDialer limits each statement, because lib/pq does not end a read when its context ends. Without it, a call of
+// pglock waits forever on a silent connection.
+type limitingDialer struct{}
+
+func (d limitingDialer) Dial(network, address string) (net.Conn, error) {
+	return d.DialTimeout(network, address, 5*time.Second)
+}
+
+func (limitingDialer) DialTimeout(network, address string, timeout time.Duration) (net.Conn, error) {
+	conn, err := net.DialTimeout(network, address, timeout)
+	return limitedConn{conn}, err
+}
+
+type limitedConn struct{ net.Conn }
+
+func (c limitedConn) Write(b []byte) (int, error) {
+	c.SetDeadline(time.Now().Add(10 * time.Second))
+	return c.Conn.Write(b)
 }
 
 // go-mysql-lock waits a second between pings, and gives each a second. So a loss just after the server has answered one
