@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -32,11 +33,8 @@ func (d Diagnoser) blameWallClocks(b *budget, o *outcome.Outcome, why *explain.E
 // lastDrift returns the number of the last cause that names the rate of a clock, or -1.
 func lastDrift(sc *scenario.Scenario, causes []string) int {
 	var rates []clock.Rate
-	for _, c := range sc.Clients {
-		rates = append(rates, c.Clock.Rate)
-	}
-	for _, n := range sc.Nodes {
-		rates = append(rates, n.Clock.Rate)
+	for _, c := range machine.Clocks(sc) {
+		rates = append(rates, c.Rate)
 	}
 	for _, f := range sc.Faults {
 		if f.Kind == fault.Rate {
@@ -57,20 +55,13 @@ func lastDrift(sc *scenario.Scenario, causes []string) int {
 func withOffsetsForDrift(drifting scenario.Scenario, at int64) (exact scenario.Scenario, apart clock.Duration) {
 	exact = withinDrift(drifting, 0)
 	var gains []clock.Duration
-	shift := func(name string, from scenario.Clock, to *scenario.Clock) {
+	clocks := maps.Collect(machine.Clocks(&drifting))
+	for name, c := range machine.Clocks(&exact) {
 		var with, without machine.Machine
-		with.Set(from, drifting.Faults, name, nil)
-		without.Set(*to, exact.Faults, name, nil)
+		with.Set(*clocks[name], drifting.Faults, name, nil)
+		without.Set(*c, exact.Faults, name, nil)
 		gain := clock.Duration(with.Wall.At(at) - without.Wall.At(at))
-		to.Offset, gains = to.Offset+gain, append(gains, gain)
-	}
-	for i, c := range drifting.Clients {
-		shift(c.Name, c.Clock, &exact.Clients[i].Clock)
-	}
-	for i, n := range drifting.Nodes {
-		if n.Alias == "" {
-			shift(n.Name, n.Clock, &exact.Nodes[i].Clock)
-		}
+		c.Offset, gains = c.Offset+gain, append(gains, gain)
 	}
 	return exact, slices.Max(gains) - slices.Min(gains)
 }

@@ -12,6 +12,7 @@ import (
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/fullmode"
 	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/machine"
 	"driftlock/sim/scenario"
 )
 
@@ -86,13 +87,8 @@ const week = 7 * 24 * time.Hour
 func withPackageTimeAhead(sc scenario.Scenario, by time.Duration) scenario.Scenario {
 	sc = sc.Clone()
 	sc.Date = time.Unix(0, arith.Epoch(sc.Date)).UTC().Add(week + by)
-	for i := range sc.Clients {
-		sc.Clients[i].Clock.Offset -= clock.Duration(by)
-	}
-	for i := range sc.Nodes {
-		if sc.Nodes[i].Alias == "" {
-			sc.Nodes[i].Clock.Offset -= clock.Duration(by)
-		}
+	for _, c := range machine.Clocks(&sc) {
+		c.Offset -= clock.Duration(by)
 	}
 	return sc
 }

@@ -34,7 +34,7 @@
 //  6. The least finding is the margin, once two seeds agree on it (findings.go). A random search may then lower it
 //     (refuter.go).
 //
-// sim/internal/check/testdata/transcripts has five measurements, with a line for each trial. Begin with lease.txt.
+// testdata/transcripts has five measurements, with a line for each trial. Begin with lease.txt.
 //
 // Each run shows a gap of at least the true margin, so a margin is the least that was found, and no proof. Timers,
 // random waits and inputs have no end of shapes, so add no step for another one: package overrun is the general answer.

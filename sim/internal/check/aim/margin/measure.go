@@ -53,7 +53,6 @@ func (m *measurement) run() {
 	for ; slices.ContainsFunc(m.entries, m.isOpen); m.spec.seed++ {
 		b := m.findBaseline(&m.spec)
 		if b == nil {
-			m.logf("\nseed %d: no client does the work", m.spec.seed)
 			continue
 		}
 		m.measureSeed(b)
@@ -76,7 +75,6 @@ func (m *measurement) run() {
 	}
 	conclude(m.entries, m.runner.Status() == target.Late)
 	m.noteUntriedDrift()
-	m.logConclusion()
 }
 
 // measureSeed measures a baseline, and the same with a bare majority. A further seed needs only the baseline that has
@@ -105,7 +103,7 @@ func (m *measurement) hasShownOverlap() bool { return m.overlap > 0 }
 
 // measureBaseline measures the grant, and the first of each distinct renewal. Later ones are measured if they differ.
 func (m *measurement) measureBaseline(b *baseline, wanted func(*entryFindings) bool) {
-	m.logBaseline(b)
+	m.show(func(o Observer) { o.seeBaseline(b) })
 	grant, ok := b.grant()
 	if !ok {
 		f := finding{skipReason: ledger.NoRequest, seed: m.spec.seed, alone: b.alone}
@@ -119,12 +117,12 @@ func (m *measurement) measureBaseline(b *baseline, wanted func(*entryFindings) b
 			t.findings = append(t.findings, m.seekOverlap(drifting, at, known))
 			return nil
 		}
-		m.logCutPoint(a)
+		m.show(func(o Observer) { o.seeCutPoint(a) })
 		f, result := m.measureCutPoint(b, a, last, t.findings)
 		if result != nil {
 			f = m.remeasureWithDrift(f, result, t.findings)
 		}
-		m.logFinding(f)
+		m.show(func(o Observer) { o.seeFinding(f) })
 		if !m.mayRun() { // a bisection that was cut short has shown nothing
 			return nil
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/check/target"
 )
 
 // This file lists what may race in a run.
@@ -67,8 +68,8 @@ var singleFaults = []string{
 // DataLoss is a kind of fault that only scripts have: the Redis server crashes after a write, and comes back without its data.
 const DataLoss = "data-loss"
 
-// See notes the candidates of a run without faults.
-func (s *Search) See(r *Run) {
+// See notes the candidates of a run without faults, whose notes have the action of each call. TargetAt returns its nth call.
+func (s *Search) See(r *target.Run, targetAt func(n int) Target) {
 	if r.Notes.Inputs == nil {
 		return
 	}
@@ -76,17 +77,17 @@ func (s *Search) See(r *Run) {
 	t := s.code.traceOf(r)
 	for i, own := range t.steps {
 		for _, c := range own.calls {
-			s.offerCall(r, example{trace: t, call: c, own: i, rival: i, isOwned: true}, own)
+			s.offerCall(targetAt, example{trace: t, call: c, own: i, rival: i, isOwned: true}, own)
 		}
 	}
-	s.offerBackground(r, t)
+	s.offerBackground(targetAt, t)
 	t.dropCalls()
 }
 
 // offerCall offers all candidates at one call. Own is its step, or else the result of workerStep.
-func (s *Search) offerCall(r *Run, at example, own *step) {
+func (s *Search) offerCall(targetAt func(int) Target, at example, own *step) {
 	c := at.call
-	c.target = r.Calls.Target(c.n)
+	c.target = targetAt(c.n)
 	at.score = -at.own / 4
 	state := own.behaviour
 	if !at.isOwned { // a worker's call is in a new state after another action

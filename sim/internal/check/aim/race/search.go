@@ -6,31 +6,12 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/job"
 	"driftlock/sim/internal/base/draw"
-	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/notes"
 	"driftlock/sim/scenario"
 )
 
 // triesPerCandidate bounds the scripts of one candidate. Each has another example, fault or audit.
 const triesPerCandidate = 8
-
-// A Run is one without faults, whose notes have the action of each call.
-type Run struct {
-	Scenario scenario.Scenario
-	History  *history.History
-	Notes    *notes.Notes
-	Calls    Calls
-}
-
-// Calls says more about those of a run, by their number.
-type Calls interface {
-	IsStrikable(n int) bool
-
-	// Line returns what calls from the same lines have in common whatever their key, and a name for them.
-	Line(n int) (id uint64, name string)
-
-	Target(n int) Target
-}
 
 // A Target is a call at which faults can be aimed, also after its run.
 type Target interface {

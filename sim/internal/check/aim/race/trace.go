@@ -2,7 +2,6 @@ package race
 
 import (
 	"fmt"
-	"hash/fnv"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/check/target"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/inputs"
@@ -90,7 +90,7 @@ func newCodeIndex() codeIndex {
 const maxSamples = 200
 
 // traceOf reads a run, and adds it to the index.
-func (x *codeIndex) traceOf(r *Run) *trace {
+func (x *codeIndex) traceOf(r *target.Run) *trace {
 	t := &trace{sc: r.Scenario}
 	t.sc.Inputs = r.Notes.Inputs.Pinned(r.Scenario.Inputs)
 	steps := map[*inputs.Step]*step{}
@@ -99,14 +99,16 @@ func (x *codeIndex) traceOf(r *Run) *trace {
 		t.steps, steps[p.Step] = append(t.steps, s), s
 	}
 	for n := range r.History.Calls {
-		isLastOfMessage := n+1 == len(r.History.Calls) || !areOneMessage(&r.History.Calls[n], &r.History.Calls[n+1])
-		if !isLastOfMessage || !r.Calls.IsStrikable(n) {
+		c := &r.History.Calls[n]
+		isLastOfMessage := n+1 == len(r.History.Calls) || !areOneMessage(c, &r.History.Calls[n+1])
+		isInTime := clock.Duration(c.At) < target.FaultsEnd(&r.Scenario)
+		if !isLastOfMessage || !isInTime || !target.IsStrikable(r.History, c) || event.IsPing(c) {
 			continue
 		}
 		cause := r.Notes.Call(n).Action
 		if s := steps[cause]; s != nil {
 			s.calls = append(s.calls, x.callOf(r, n))
-		} else if cause == nil && !r.Scenario.Clients[r.History.Calls[n].Client].User { // and not the check of an invariant
+		} else if cause == nil && !r.Scenario.Clients[c.Client].User { // and not the check of an invariant
 			t.background = append(t.background, x.callOf(r, n))
 		}
 	}
@@ -116,11 +118,15 @@ func (x *codeIndex) traceOf(r *Run) *trace {
 	return t
 }
 
-func (x *codeIndex) callOf(r *Run, n int) *call {
+func (x *codeIndex) callOf(r *target.Run, n int) *call {
 	h, made := r.History, &r.History.Calls[n]
 	c := &call{n: n, at: clock.Duration(made.At), client: made.Client, footprint: FootprintOf(h, n)}
 	c.done = c.at + 2*roundTrip(&r.Scenario)
-	c.line, c.name = r.Calls.Line(n)
+	id := r.IDOf(n)
+	if !event.IsToStore(h, made) { // the key of a statement is its text without values
+		id.Key = ""
+	}
+	c.line, c.name = id.Hash(), id.String()
 	c.behaviour = hashOf(c.line, made.Result, made.Trip.Wrote, statusOf(made))
 	c.succeeded, c.isOfUser = made.Result == history.Succeeded, r.Scenario.Clients[made.Client].User
 	if x.writers[c.line] && !c.footprint.Writes() { // a script that has found nothing to do
@@ -206,8 +212,4 @@ func roundTrip(sc *scenario.Scenario) clock.Duration {
 	return max(request.Min, request.Max) + max(reply.Min, reply.Max)
 }
 
-func hashOf(parts ...any) uint64 {
-	h := fnv.New64a()
-	fmt.Fprintln(h, parts...)
-	return h.Sum64()
-}
+func hashOf(parts ...any) uint64 { return target.Hash(fmt.Sprintln(parts...)) }

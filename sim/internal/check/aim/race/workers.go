@@ -26,13 +26,13 @@ func (s *Search) offerWorkers(at example, own *step) {
 }
 
 // offerBackground offers the candidates at the calls of workers. A call that a poll repeats between two actions counts once.
-func (s *Search) offerBackground(r *Run, t *trace) {
+func (s *Search) offerBackground(targetAt func(int) Target, t *trace) {
 	isOffered := map[uint64]bool{}
 	for i, c := range t.background {
 		own, last := workerStep(c, t.background[i+1:]), t.firstAfter(c.at)-1
 		if id := hashOf(last, own.behaviour, c.footprint); last >= 0 && !isOffered[id] {
 			isOffered[id] = true
-			s.offerCall(r, example{trace: t, call: c, own: last, rival: last}, own)
+			s.offerCall(targetAt, example{trace: t, call: c, own: last, rival: last}, own)
 		}
 	}
 }

@@ -1,46 +1,51 @@
-package check_test
+package margin_test
 
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"driftlock/internal/testkit/machines"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/aim/margin"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
+	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
 )
 
-const leaseValidity = 9 * time.Second
+const leaseTTL, leaseValidity = 10 * time.Second, 9 * time.Second
 
 // transcripts has the code of each file in testdata/transcripts.
 var transcripts = map[string]sim.Workload{
 	"lease": func(p *sim.Process) {
 		deadline := p.Clock().Now().Add(leaseValidity)
-		if setsLock(p, clientWithTimeout(p, 3*time.Second)) && p.Clock().Until(deadline) > 0 {
+		if setsLock(p, client(p)) && p.Clock().Until(deadline) > 0 {
 			exportsFor(p, min(2*time.Second, p.Clock().Until(deadline)))
 		}
 	},
 	"no-deadline": func(p *sim.Process) {
-		if setsLock(p, clientWithTimeout(p, 3*time.Second)) {
+		if setsLock(p, client(p)) {
 			exportsFor(p, 2*time.Second)
 		}
 	},
 	"from-reply": func(p *sim.Process) {
-		if setsLock(p, clientWithTimeout(p, 3*time.Second)) {
+		if setsLock(p, client(p)) {
 			exportsFor(p, leaseValidity)
 		}
 	},
 	"renewal": renewsOnce,
 	"schedule": func(p *sim.Process) {
 		const period = 15 * time.Second
-		rdb := clientWithTimeout(p, 3*time.Second)
+		rdb := client(p)
 		for p.Sleep(p.Clock().Until(p.Clock().Now().Truncate(period).Add(period))) == nil {
 			deadline := p.Clock().Now().Add(leaseValidity)
 			if setsLock(p, rdb) && p.Clock().Until(deadline) > 0 {
@@ -49,6 +54,14 @@ var transcripts = map[string]sim.Workload{
 			}
 		}
 	},
+}
+
+func client(p *sim.Process) *redis.Client {
+	options := simredis.Options(p, "A")
+	options.ReadTimeout, options.DialTimeout, options.MaxRetries = 3*time.Second, 3*time.Second, -1
+	rdb := redis.NewClient(options)
+	p.Cleanup(func() { rdb.Close() })
+	return rdb
 }
 
 func setsLock(p *sim.Process, rdb *redis.Client) bool {
@@ -62,7 +75,7 @@ func exportsFor(p *sim.Process, lasts time.Duration) {
 
 func renewsOnce(p *sim.Process) {
 	const renew = `if redis.call("GET", KEYS[1]) ~= ARGV[1] then return 0 end return redis.call("PEXPIRE", KEYS[1], 10000)`
-	rdb, deadline := clientWithTimeout(p, 3*time.Second), p.Clock().Now().Add(leaseValidity)
+	rdb, deadline := client(p), p.Clock().Now().Add(leaseValidity)
 	if !setsLock(p, rdb) || p.Clock().Until(deadline) <= 0 {
 		return
 	}
@@ -81,7 +94,6 @@ func renewsOnce(p *sim.Process) {
 const separator = "----\n"
 
 func TestTranscripts(t *testing.T) {
-	machines.Exclude(t) // there the timeouts of go-redis drift, which moves some trials
 	for name, code := range transcripts {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join("testdata", "transcripts", name+".txt")
@@ -96,10 +108,13 @@ func TestTranscripts(t *testing.T) {
 }
 
 func transcriptOf(t *testing.T, code sim.Workload) string {
-	var transcript strings.Builder
-	s := search.New(newJudge(t, code), space.Space(sim.Service()), search.Config{Transcript: &transcript})
+	j := judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(code)), Options: []sim.Option{simtest.InBubble(t)}})
+	defer j.Close()
+	transcript := new(margin.Transcript)
+	s := search.New(j, space.Space(sim.Service()), search.Config{Observer: transcript})
 	if _, err := s.Margins(func() bool { return true }); err != nil {
 		t.Fatal(err)
 	}
-	return lineNumbers.ReplaceAllString(transcript.String(), ".go")
+	transcript.Conclude(s.Coverage.Ledger.Entries)
+	return regexp.MustCompile(`\.go:\d+`).ReplaceAllString(transcript.String(), ".go")
 }

@@ -13,18 +13,15 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file words the transcript of a measurement. Nothing here decides anything.
+// A Transcript is an Observer that words each step of a measurement.
+type Transcript struct{ strings.Builder }
 
-func (v *env) logf(format string, args ...any) {
-	if v.Transcript != nil {
-		fmt.Fprintf(v.Transcript, format+"\n", args...)
-	}
-}
+func (w *Transcript) logf(format string, args ...any) { fmt.Fprintf(w, format+"\n", args...) }
 
 // rounded returns a time with the digits that the precision of a bisection needs.
 func rounded(d clock.Duration) time.Duration { return time.Duration(d).Round(10 * time.Microsecond) }
 
-func (m *measurement) logBaseline(b *baseline) {
+func (w *Transcript) seeBaseline(b *baseline) {
 	company := "among its peers"
 	if b.alone {
 		company = "alone"
@@ -32,58 +29,54 @@ func (m *measurement) logBaseline(b *baseline) {
 	if len(b.unreachableVoters) > 0 {
 		company += ", without " + strings.Join(b.unreachableVoters, " and ")
 	}
-	m.logf("\nseed %d: in the baseline, %s begins %q at %v, %s",
-		m.spec.seed, b.sc.Clients[b.holder].Name, b.work.Name, rounded(b.workBegins), company)
+	w.logf("\nseed %d: in the baseline, %s begins %q at %v, %s",
+		b.sc.Seed, b.sc.Clients[b.holder].Name, b.work.Name, rounded(b.workBegins), company)
 }
 
-func (m *measurement) logCutPoint(p cutPoint) {
+func (w *Transcript) seeCutPoint(p cutPoint) {
 	request := "the grant"
 	if p.isRenewal() {
 		request = "the " + p.renewal.String()
 	}
-	m.logf("  the holder is cut off at %v, after %s", rounded(p.lastAnswered), request)
+	w.logf("  the holder is cut off at %v, after %s", rounded(p.lastAnswered), request)
 }
 
-func (e *cutSearch) logTrial(purpose string, s trialResult) {
-	if e.Transcript != nil {
-		e.logf("    %s: %s => %s", purpose, e.describe(s.trial), s.describe())
-	}
+func (w *Transcript) seeTrial(purpose string, s trialResult) {
+	w.logf("    %s: %s => %s", purpose, s.trial.describe(), s.describe())
 }
 
-func (e *cutSearch) logOverlap(t trial, run *target.Run) {
-	if e.Transcript == nil {
-		return
-	}
+func (w *Transcript) seeOverlap(t trial, run *target.Run) {
 	outcome := "no failure"
 	if run != nil && run.Failed {
 		outcome = fmt.Sprintf("the run fails at %v", rounded(run.FailedAt))
 	}
-	e.logf("    run the latest holder with the earliest rival: %s => %s", e.describe(t), outcome)
+	w.logf("    run the latest holder with the earliest rival: %s => %s", t.describe(), outcome)
 }
 
-func (m *measurement) logFinding(f finding) {
+func (w *Transcript) seeFinding(f finding) {
 	switch {
 	case f.idle:
-		m.logf("  finding: this request changes nothing")
+		w.logf("  finding: this request changes nothing")
 	case f.margin == nil:
-		m.logf("  finding: no margin%s", caveat(f.skipReason))
+		w.logf("  finding: no margin%s", caveat(f.skipReason))
 	default:
-		m.logf("  finding: the lease keeps the rival out for %v, and the gap is %v%s",
+		w.logf("  finding: the lease keeps the rival out for %v, and the gap is %v%s",
 			rounded(f.margin.Lease), rounded(f.margin.Is), caveat(f.skipReason))
 	}
 }
 
-func (m *measurement) logConclusion() {
-	m.logf("")
-	for _, e := range m.entries {
+// Conclude adds the entries in which the measurement has ended.
+func (w *Transcript) Conclude(entries []*ledger.Entry) {
+	w.logf("")
+	for _, e := range entries {
 		request := "the grant"
 		if e.Renewal != "" {
 			request = "the " + e.Renewal
 		}
 		if e.Margin == nil {
-			m.logf("result after %s: no margin of its own%s", request, caveat(e.Reason))
+			w.logf("result after %s: no margin of its own%s", request, caveat(e.Reason))
 		} else {
-			m.logf("result after %s: the least gap is %v%s", request, e.Margin.Rounded(), caveat(e.Reason))
+			w.logf("result after %s: the least gap is %v%s", request, e.Margin.Rounded(), caveat(e.Reason))
 		}
 	}
 }
@@ -110,7 +103,7 @@ func caveat(why ledger.Reason) string {
 }
 
 // describe says how a trial differs from the baseline with the cut.
-func (e *cutSearch) describe(t trial) string {
+func (t trial) describe() string {
 	var parts []string
 	addIf := func(applies bool, format string, args ...any) {
 		if applies {
