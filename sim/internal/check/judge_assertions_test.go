@@ -54,7 +54,7 @@ func TestFailNowNeverReturns(t *testing.T) {
 		switch {
 		case hasReturned || !isCleanedUp || o.Failure != c.want:
 			t.Errorf("%s: returned %v, cleaned up %v, failure %v: %v", name, hasReturned, isCleanedUp, o.Failure, o.Err)
-		case o.Failed() && o.Panic.Value != "got 2", !o.Failed() && o.LateFailure == 0:
+		case o.Failed() && o.Panic.Value != "got 2", !o.Failed() && o.AfterEnd.FailedAt == 0:
 			t.Errorf("%s: the failure is lost: %+v", name, o.Panic)
 		}
 	}

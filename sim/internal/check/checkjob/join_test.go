@@ -86,11 +86,10 @@ func leavesOf(r *Result) map[string]reflect.Value {
 }
 
 // filled returns a result in which each field is set, after a change.
-func filled(change func(*Result)) *Result {
+func filled() *Result {
 	r := new(Result)
 	fill(reflect.ValueOf(r).Elem())
 	r.Failures[0].Format = "" // no record has it, because only the process that has found the failure uses it
-	change(r)
 	return r
 }
 
@@ -109,27 +108,21 @@ func stored(t *testing.T, r *Result) (read *Result) {
 // A new field of Result, Coverage, Evidence or Ledger fails this test until it is stored and joined.
 func TestEachFieldSurvivesAJoin(t *testing.T) {
 	idle := func() *Result { return &Result{Space: "x", Coverage: new(coverage.Coverage)} }
-	for name, change := range map[string]func(*Result){
-		"a lock in Redis":  func(r *Result) { r.Coverage.LacksControl = false },
-		"a lock elsewhere": func(r *Result) { r.Coverage.UsedRedis, r.Coverage.OfUsers = 0, 0 }, // which LacksControl needs
-	} {
-		for order, shards := range map[string][2]*Result{"first": {filled(change), idle()}, "last": {idle(), filled(change)}} {
-			joined := stored(t, shards[0])
-			joined.Add(stored(t, shards[1]))
-			got, want := leavesOf(joined), leavesOf(filled(change))
-			for _, path := range slices.Sorted(maps.Keys(want)) {
-				if !got[path].IsValid() || !got[path].Equal(want[path]) {
-					t.Errorf("with %s, %s of the %s shard is lost: got %v, want %v", name, path, order, got[path], want[path])
-				}
+	for order, shards := range map[string][2]*Result{"first": {filled(), idle()}, "last": {idle(), filled()}} {
+		joined := stored(t, shards[0])
+		joined.Add(stored(t, shards[1]))
+		got, want := leavesOf(joined), leavesOf(filled())
+		for _, path := range slices.Sorted(maps.Keys(want)) {
+			if !got[path].IsValid() || !got[path].Equal(want[path]) {
+				t.Errorf("%s of the %s shard is lost: got %v, want %v", path, order, got[path], want[path])
 			}
 		}
 	}
 }
 
 func TestCountsOfShardsAddUp(t *testing.T) {
-	keep := func(*Result) {}
-	joined := filled(keep)
-	joined.Add(filled(keep))
+	joined := filled()
+	joined.Add(filled())
 	for path, got := range leavesOf(joined) {
 		isCount := got.Type() == reflect.TypeFor[int]() && !strings.Contains(path, ".Entries[]") && !strings.HasSuffix(path, ".DiffersAt")
 		if isCount && got.Int() != 2 {

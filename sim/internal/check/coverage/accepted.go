@@ -20,9 +20,9 @@ func (c *acceptedRuns) addAccepted(r run) { countOnce(&c.Accepted, r.Accepted) }
 
 func (c *Coverage) acceptWarnings() (w Warnings) {
 	for n, known := range c.Known {
-		w.addIf(c.Accepted[n] == 0, rules.NeverAccepted,
+		w.AddIf(c.Accepted[n] == 0, rules.NeverAccepted,
 			"The failure of %s did not occur. If it is fixed, remove the option.", describe(known))
-		w.addIf(c.Runs >= EnoughRuns && c.Accepted[n] >= c.Runs+c.Aimed, rules.AlwaysAccepted,
+		w.AddIf(c.Runs >= EnoughRuns && c.Accepted[n] >= c.Runs+c.Aimed, rules.AlwaysAccepted,
 			"The failure of %s occurred in every run, so it may hide all others.", describe(known))
 	}
 	return w

@@ -16,24 +16,24 @@ type Account struct {
 // Join adds another account.
 func (a *Account) Join(other *Account) {
 	addTo(&a.FailedRuns, &other.FailedRuns)
-	for _, w := range other.Seen {
-		a.Warn(w)
-	}
+	a.Warn(other.Seen...)
 }
 
-// Warn adds a warning that does not follow from the counts, unless its text is "". The account keeps one of each name and
+// Warn adds warnings that do not follow from the counts, unless their text is "". The account keeps one of each name and
 // subject, but one for each stale file, each line that is slow and each late assertion.
-func (a *Account) Warn(w Warning) {
-	isByText := w.Name == rules.StaleFile || w.Name == rules.RecoversSlowly || w.Name == rules.LateAssertion
-	i := slices.IndexFunc(a.Seen, func(other Warning) bool {
-		return other.Name == w.Name && other.About == w.About && (!isByText || other.Text == w.Text)
-	})
-	switch {
-	case w.Text == "":
-	case i < 0:
-		a.Seen = append(a.Seen, w)
-	case a.Seen[i].ByChance && !w.ByChance:
-		a.Seen[i] = w
+func (a *Account) Warn(warnings ...Warning) {
+	for _, w := range warnings {
+		isByText := w.Name == rules.StaleFile || w.Name == rules.RecoversSlowly || w.Name == rules.LateAssertion
+		i := slices.IndexFunc(a.Seen, func(other Warning) bool {
+			return other.Name == w.Name && other.About == w.About && (!isByText || other.Text == w.Text)
+		})
+		switch {
+		case w.Text == "":
+		case i < 0:
+			a.Seen = append(a.Seen, w)
+		case a.Seen[i].ByChance && !w.ByChance:
+			a.Seen[i] = w
+		}
 	}
 }
 

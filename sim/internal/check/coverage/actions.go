@@ -45,7 +45,7 @@ func (c *actionUse) addActions(r run) {
 func (c *actionUse) actionWarnings() (w Warnings) {
 	for _, name := range slices.Sorted(maps.Keys(c.Actions)) {
 		skipped := c.SkippedActions[name]
-		w.addIf(c.Actions[name]+skipped == 0, rules.NoEvidence, "The action %q never ran. Does the code get to simtest.Repeat only "+
+		w.AddIf(c.Actions[name]+skipped == 0, rules.NoEvidence, "The action %q never ran. Does the code get to simtest.Repeat only "+
 			"in the recovery period?", name)
 		w.addAbout(name, c.Actions[name] == 0 && skipped > 0, rules.IdleAction,
 			"The action %q never applied: it has called simtest.SkipAction each of %d times.", name, skipped)

@@ -38,7 +38,7 @@ func (e *admissions) addAdmissions(r run) {
 
 func (e *admissions) admissionWarnings() (w Warnings) {
 	for _, address := range slices.Sorted(maps.Keys(e.Admitted)) {
-		w.addIf(!e.Admitted[address], rules.RefusedRequests, "Every request to %s got 401 or 403, unless it failed, so the code "+
+		w.AddIf(!e.Admitted[address], rules.RefusedRequests, "Every request to %s got 401 or 403, unless it failed, so the code "+
 			"behind that check was not tested. If that is the purpose, pass the option simtest.AllowErrors(%q).",
 			address, "HTTP to "+address)
 	}

@@ -1,7 +1,6 @@
 package coverage
 
 import (
-	"slices"
 	"time"
 
 	"driftlock/clock"
@@ -12,21 +11,13 @@ import (
 
 // This file says where the search has met a limit of the simulator, or of time.
 
-var limitAnalyzer = analyzer{
-	add:      func(c *Coverage, r run) { c.addSpared(r.Spared) },
-	join:     func(c, other *Coverage) { c.addSpared(other.Spared) },
-	warnings: (*Coverage).limitWarnings,
-}
+var limitAnalyzer = analyzer{add: func(c *Coverage, r run) { addTo(&c.Spared, &r.Spared) }, warnings: (*Coverage).limitWarnings}
 
 type limits struct {
-	TimeCut   clock.Duration `json:"time_cut,omitzero"`        // the most that -timeout has taken from a shard's time budget
-	Stopped   bool           `json:"stopped,omitzero"`         // a failure has ended the search of a shard
-	DiffersAt int            `json:"differs_at,omitzero"`      // the step at which two runs of one scenario did; one shard looks for it
-	Spared    []string       `json:"spared,omitzero" join:"-"` // functions in which the search has stopped preempting
-}
-
-func (c *limits) addSpared(functions []string) {
-	c.Spared = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Spared, functions))))
+	TimeCut   clock.Duration `json:"time_cut,omitzero"`   // the most that -timeout has taken from a shard's time budget
+	Stopped   bool           `json:"stopped,omitzero"`    // a failure has ended the search of a shard
+	DiffersAt int            `json:"differs_at,omitzero"` // the step at which two runs of one scenario did; one shard looks for it
+	Spared    []string       `json:"spared,omitzero"`     // functions in which the search has stopped preempting
 }
 
 // NoteEnd notes how the search of a shard has ended: whether a failure has stopped it, and how much of its time budget -timeout
@@ -37,12 +28,12 @@ func (c *limits) NoteEnd(isStopped bool, timeCut time.Duration) {
 }
 
 func (c *Coverage) limitWarnings() (w Warnings) {
-	w.addIf(c.TimeCut > 0, rules.BudgetCut, "-timeout has taken up to %v from the time budget. A budget that does not fit gets "+
+	w.AddIf(c.TimeCut > 0, rules.BudgetCut, "-timeout has taken up to %v from the time budget. A budget that does not fit gets "+
 		"half of the time that is left.", c.TimeCut)
-	w.addIf(len(c.Unprepared) > 0, rules.SharedVariables, "Programs still share the variables of %s.", prose.Some(c.Unprepared))
-	w.addIf(len(c.Spared) > 0, rules.SparedPreemption, "The search stopped preempting in %s: another goroutine then ran for "+
+	w.AddIf(len(c.Unprepared) > 0, rules.SharedVariables, "Programs still share the variables of %s.", prose.Some(c.Unprepared))
+	w.AddIf(len(c.Spared) > 0, rules.SparedPreemption, "The search stopped preempting in %s: another goroutine then ran for "+
 		"seconds without blocking. If that one spins on an atomic, call runtime.Gosched in its loop.", prose.Some(c.Spared))
-	w.addIf(c.DiffersAt > 0, rules.RunsDiffer, "Two runs of one scenario differed from step %d on, so a failure might not be "+
+	w.AddIf(c.DiffersAt > 0, rules.RunsDiffer, "Two runs of one scenario differed from step %d on, so a failure might not be "+
 		"reproducible. %s", c.DiffersAt, report.WhyRunsDiffer(c.OnMachines, c.OwnVariables))
 	return w
 }

@@ -13,9 +13,10 @@ import (
 //   - An int is a count, and is added.
 //   - A bool is true if either is.
 //   - Of any other number, such as a duration, and of a string, the greater one is kept.
+//   - A list of strings is a set, and is kept sorted.
 //   - A map is added key by key, and a struct field by field.
 //
-// The owner of a field with the tag join:"-" adds it in another way. A slice needs that tag.
+// The owner of a field with the tag join:"-" adds it in another way. Any other slice needs that tag.
 func addTo[T any](sum, more *T) { addValue(reflect.ValueOf(sum).Elem(), reflect.ValueOf(more).Elem()) }
 
 // addAt is addTo for one key of a map, which may be nil.
@@ -50,6 +51,9 @@ func addValue(sum, more reflect.Value) {
 		sum.SetUint(max(sum.Uint(), more.Uint()))
 	case reflect.String:
 		sum.SetString(max(sum.String(), more.String()))
+	case reflect.Slice:
+		all := slices.Concat(sum.Interface().([]string), more.Interface().([]string))
+		sum.Set(reflect.ValueOf(slices.Compact(slices.Sorted(slices.Values(all)))))
 	case reflect.Pointer:
 		if sum.IsNil() {
 			sum.Set(reflect.New(sum.Type().Elem()))

@@ -19,6 +19,9 @@ import (
 // floodProbes is the number of rounds in that flood. A pool that grows beyond it, although its workers are idle, counts as a leak.
 const floodProbes = 300
 
+// endlessPiles has, by the line at which goroutines wait, whether they have kept piling up in a flood of probes.
+type endlessPiles map[string]bool
+
 // leftByActions finds the leaks of a run with probes.
 func (j Judge) leftByActions(o *outcome.Outcome) (all []outcome.Finding) {
 	for _, pile := range GrowingPiles(o) {

@@ -16,6 +16,10 @@ import (
 	"driftlock/sim/internal/run/rules"
 )
 
+// leaseKeys has, by the family of marked work, the families of the keys that its client has held at each of its marks in
+// runs without faults. A list only gets shorter.
+type leaseKeys map[string][]string
+
 // foreignDelete finds an unlock that does not compare the value: a client sets a key if it is free, does marked work, and deletes
 // the key when another client has it. A test with simtest.LockKeys has an invariant for that.
 func (j Judge) foreignDelete(o *outcome.Outcome) []outcome.Finding {

@@ -94,14 +94,13 @@ func DeadlineAdvice(o *outcome.Outcome) string {
 	return fmt.Sprintf("give %s a deadline: it has none that ends a wait on its connection, which was still open after %s%s", call, waited, how)
 }
 
-// silentWait is the text of the warning of that name, or "". It is for a run that has passed although it has asked for a
-// silence. Another fault may have ended the wait. And of a protocol that the simulator does not know, it can't tell whether a
-// message awaits a reply.
-func (j Judge) silentWait(o *outcome.Outcome) string {
+// silentWait finds a request that waits forever in a run that has passed although it has asked for a silence. Another fault
+// may have ended the wait. And of a protocol that the simulator does not know, it can't tell whether a message awaits a reply.
+func (j Judge) silentWait(o *outcome.Outcome) coverage.Warnings {
 	h := o.History
 	isOnlySilence := len(h.Strikes) == 1 && h.Strikes[0].Call != scenario.CallSend && o.HasOnlyAimedFaults()
 	if !isOnlySilence || o.IsAccepted() || endlessCall(o) == nil || j.hasUnaskedSilence(&o.Scenario) {
-		return ""
+		return nil
 	}
-	return "A request waits forever, so " + DeadlineAdvice(o) + "."
+	return coverage.Warnings{{Name: rules.SilentWait, Text: "A request waits forever, so " + DeadlineAdvice(o) + "."}}
 }

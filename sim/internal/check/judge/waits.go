@@ -47,7 +47,7 @@ func (j Judge) stuckActions(o *outcome.Outcome) (all []outcome.Finding) {
 // await no reply. Then it counts if its own goroutine reads, or if its client has stopped making requests.
 func (j Judge) stuckCall(o *outcome.Outcome) []outcome.Finding {
 	waiting := endlessCall(o)
-	if waiting == nil || len(o.Notes.Waits.Actions) > 0 || j.silentWait(o) != "" { // those say the same
+	if waiting == nil || len(o.Notes.Waits.Actions) > 0 || j.silentWait(o) != nil { // those say the same
 		return nil
 	}
 	c := &o.History.Calls[waiting.Call]

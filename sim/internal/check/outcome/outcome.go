@@ -39,6 +39,7 @@ type Outcome struct {
 	Scenario scenario.Scenario
 	History  *history.History // nil if the run was given up; the run has then failed
 	Notes    notes.Notes
+	AfterEnd notes.AfterEnd
 	Verdict  verdict.Verdict
 	Blamed   verdict.Verdict // Verdict without the violations that no code can prevent, or that the test accepts
 
@@ -54,13 +55,9 @@ type Outcome struct {
 	Accepted   []int // the known failures that the run has had, as indexes of config.Config.Accepted
 	KnownHangs int   // how many of the first Hangs the test has accepted
 
-	BusyLoop     string        // describes the run's busy loop, or is ""
 	Slow         *SlowRecovery // nil, unless the run has passed only with a longer calm time
 	Spared       []string      // the functions in which no goroutine could be preempted
 	Refused      int           // writes that a resource refused, in this run and its reruns
-	LateFailure  int64         // the true time of the first p.Fatalf after the end; 0: none
-	LateLines    []string      // the lines of such calls that the end does not explain, sorted
-	LateWrite    bool          // the code tried to write to a resource after the end
 	HasDataRace  bool          // the race detector has reported one during the run, which fails the testing.T
 	OwnVariables bool          // each program had its own package variables
 

@@ -23,7 +23,10 @@ func (p *Process) Inputs() *inputs.Source {
 		return w.inputs
 	}
 	w.inputs = inputs.New(&w.Scenario)
-	w.inputs.Test, w.inputs.Misused = w.rules.Test, w.rules.OnMisuse
+	w.inputs.Test = w.rules.Test
+	if alarms := w.rules.Alarms; alarms != nil {
+		w.inputs.Misused = alarms.Misused
+	}
 	if w.rules.Notes != nil {
 		w.rules.Notes.Inputs = w.inputs
 	}

@@ -1,4 +1,4 @@
-package judge
+package report
 
 import (
 	"cmp"
@@ -19,8 +19,8 @@ const (
 	busyWithin   = 10 * time.Second
 )
 
-// busyLoop describes the busy loop of a run, with its line and its rate. It returns "" if there is none.
-func busyLoop(o *outcome.Outcome) string {
+// BusyLoop describes the busy loop of a run, with its line and its rate. It returns "" if there is none.
+func BusyLoop(o *outcome.Outcome) string {
 	loop, line := requestLoop(o.History)
 	if loop == nil && o.Notes.Loop != nil {
 		loop = o.Notes.Loop

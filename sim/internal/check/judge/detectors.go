@@ -1,0 +1,43 @@
+package judge
+
+import (
+	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/run/rules"
+)
+
+// A detector looks for one kind of problem that a single run can show. Its file has all of it: what it remembers of earlier
+// runs, its condition and its words. A problem that takes the sum of many runs has an analyzer in package coverage instead.
+
+// findingDetectors returns those whose result becomes a failure, which shrinks: see findings.go.
+func (j Judge) findingDetectors() []func(*outcome.Outcome) []outcome.Finding {
+	return []func(*outcome.Outcome) []outcome.Finding{j.lostTTL, j.stuckActions, j.stuckCall, j.leaks, j.retryStorm, j.foreignDelete}
+}
+
+// warningDetectors are those whose result is only a text.
+var warningDetectors = []func(Judge, *outcome.Outcome) coverage.Warnings{
+	Judge.busyLoop, Judge.sharedPath, Judge.silentWait, Judge.uncheckedLeases, Judge.lateAssertions,
+}
+
+// detected has what the detectors remember.
+type detected struct {
+	createdPaths createdPaths
+	leaseKeys    leaseKeys
+	guardedWork  guardedWork
+	endlessPiles endlessPiles
+}
+
+// WarnOf adds the warnings of a run to the account, if the run has passed.
+func (j Judge) WarnOf(o *outcome.Outcome) {
+	for _, detect := range warningDetectors {
+		if !o.Failed() {
+			j.account.Warn(detect(j, o)...)
+		}
+	}
+}
+
+// busyLoop has the words of the report, because a failure names its loop too.
+func (Judge) busyLoop(o *outcome.Outcome) coverage.Warnings {
+	return coverage.Warnings{{Name: rules.BusyLoop, Text: report.BusyLoop(o)}}
+}
