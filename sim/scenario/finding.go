@@ -3,6 +3,7 @@ package scenario
 const (
 	StuckAction   = "stuck-action"
 	StuckCall     = "stuck-call"
+	SilentWait    = "silent-wait"
 	GoroutineLeak = "goroutine-leak"
 	RetryStorm    = "retry-storm"
 	ForeignDelete = "foreign-delete"
@@ -11,5 +12,5 @@ const (
 
 // Findings returns them all.
 func Findings() []string {
-	return []string{StuckAction, StuckCall, GoroutineLeak, RetryStorm, ForeignDelete, StopsWorking}
+	return []string{StuckAction, StuckCall, SilentWait, GoroutineLeak, RetryStorm, ForeignDelete, StopsWorking}
 }

@@ -17,7 +17,7 @@ func (j Judge) findingDetectors() []func(*outcome.Outcome) []outcome.Finding {
 
 // warningDetectors are those whose result is only a text.
 var warningDetectors = []func(Judge, *outcome.Outcome) coverage.Warnings{
-	Judge.busyLoop, Judge.sharedPath, Judge.silentWait, Judge.uncheckedLeases, Judge.lateAssertions,
+	Judge.busyLoop, Judge.sharedPath, Judge.uncheckedLeases, Judge.lateAssertions,
 }
 
 // detected has what the detectors remember.

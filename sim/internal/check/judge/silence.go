@@ -94,13 +94,16 @@ func DeadlineAdvice(o *outcome.Outcome) string {
 	return fmt.Sprintf("give %s a deadline: it has none that ends a wait on its connection, which was still open after %s%s", call, waited, how)
 }
 
-// silentWait finds a request that waits forever in a run that has passed although it has asked for a silence. Another fault
-// may have ended the wait. And of a protocol that the simulator does not know, it can't tell whether a message awaits a reply.
-func (j Judge) silentWait(o *outcome.Outcome) coverage.Warnings {
-	h := o.History
-	isOnlySilence := len(h.Strikes) == 1 && h.Strikes[0].Call != scenario.CallSend && o.HasOnlyAimedFaults()
-	if !isOnlySilence || o.IsAccepted() || endlessCall(o) == nil || j.hasUnaskedSilence(&o.Scenario) {
-		return nil
+// nameOfWait returns the name of the finding about a call that waits on a silent connection. It is a silent wait if the test
+// has asked for that silence, and nothing else has gone wrong. A saved failure keeps the name with which it was found.
+func nameOfWait(o *outcome.Outcome) rules.Warning {
+	if saved := rules.Warning(o.Scenario.Service.FailsOn); saved == rules.StuckCall || saved == rules.SilentWait {
+		return saved
 	}
-	return coverage.Warnings{{Name: rules.SilentWait, Text: "A request waits forever, so " + DeadlineAdvice(o) + "."}}
+	strikes := o.History.Strikes
+	isOnlySilence := len(strikes) == 1 && strikes[0].Call != scenario.CallSend && o.HasOnlyAimedFaults()
+	if isOnlySilence && !o.HasUnaskedSilence {
+		return rules.SilentWait
+	}
+	return rules.StuckCall
 }

@@ -47,12 +47,12 @@ func (j Judge) stuckActions(o *outcome.Outcome) (all []outcome.Finding) {
 // await no reply. Then it counts if its own goroutine reads, or if its client has stopped making requests.
 func (j Judge) stuckCall(o *outcome.Outcome) []outcome.Finding {
 	waiting := endlessCall(o)
-	if waiting == nil || len(o.Notes.Waits.Actions) > 0 || j.silentWait(o) != nil { // those say the same
+	if waiting == nil || len(o.Notes.Waits.Actions) > 0 { // those say the same
 		return nil
 	}
 	c := &o.History.Calls[waiting.Call]
 	client := o.Scenario.Clients[c.Client].Name
-	f := j.waitAt(o, rules.StuckCall, waiting.Trace)
+	f := j.waitAt(o, nameOfWait(o), waiting.Trace)
 	f.Line, f.Cure = c.Site, DeadlineAdvice(o)
 	f.Text = fmt.Sprintf("%s still waits for the reply to its %s%s, after %s without other faults",
 		client, event.NameOf(c), prose.If(c.Site != "", " at "+c.Site), calmSpan(o))
