@@ -81,15 +81,16 @@ func DeadlineAdvice(o *outcome.Outcome) string {
 	call := fmt.Sprintf("the call %.60q%s", c.Text, prose.If(c.Site != "", " at "+c.Site))
 	waited := arith.Span(prose.RoundDown(o.Scenario.Until - clock.Duration(c.At)))
 	isInPQ := strings.Contains(waiting.Trace, "/lib/pq.")
+	isInGoRedis := strings.Contains(waiting.Trace, "/go-redis/")
 	const ofPQ = ". lib/pq needs a dialer that sets deadlines: see docs/reference/warnings.md#stuck-call"
 	if d := waiting.Deadline; d != nil {
-		how := prose.If(isInPQ, ofPQ) + prose.If(event.IsToRedis(c), ". go-redis needs ContextTimeoutEnabled or a ReadTimeout")
+		how := prose.If(isInPQ, ofPQ) + prose.If(isInGoRedis, ". go-redis needs ContextTimeoutEnabled or a ReadTimeout")
 		return fmt.Sprintf("set a deadline on the connection: %s was made under a deadline of %s (%s), and still waited after %s. "+
 			"So its driver ignores the deadline, unless the call got another context%s",
 			call, arith.Span(prose.RoundUp(clock.Duration(d.Wait))), callsite.Line(d.Stack.Frames()), waited, how)
 	}
 	how := prose.If(isInPQ, ofPQ) +
-		prose.If(event.IsToRedis(c), ". go-redis needs a ReadTimeout or ContextTimeoutEnabled, and a subscription ReceiveTimeout") +
+		prose.If(isInGoRedis, ". go-redis needs a ReadTimeout or ContextTimeoutEnabled, and a subscription ReceiveTimeout") +
 		prose.If(event.IsToFake(c), ". If the real client has a timeout of its own, give the fake the same")
 	return fmt.Sprintf("give %s a deadline: it has none that ends a wait on its connection, which was still open after %s%s", call, waited, how)
 }
