@@ -33,6 +33,8 @@ type Budget struct {
 	cost     int  // the cost at which the search ends, once it has tried least
 	aimCost  int  // the cost at which the aimed search ends, for each of its parts
 	parts    int  // how many shards share the scenarios; 0: one
+
+	allowsCut bool // the test can pass although time has cut its aimed search
 }
 
 // TimeLimits are the instants at which the parts of a search end. The zero Time never comes.
@@ -138,12 +140,12 @@ const (
 	deadlineNear
 )
 
-// stopAiming says whether the aimed search ends after some runs and their cost. Before the deadline it leaves time for the
-// random scenarios without which the test would fail.
+// stopAiming says whether the aimed search ends after some runs and their cost. A test that allows that cut leaves time
+// for the random scenarios without which it would fail. Any other goes on until the deadline, because the estimate may be too high.
 func (b Budget) stopAiming(runs, cost int, owesMargin bool) stopReason {
 	const runsPerScenario = 2 // with its reruns, and its share of the control
 	var needed time.Duration
-	if runs >= coverage.EnoughRuns && !owesMargin && b.Budget.IsZero() { // the first runs are slow, and so few cost little
+	if b.allowsCut && runs >= coverage.EnoughRuns && !owesMargin && b.Budget.IsZero() { // the first runs are slow, and so few cost little
 		needed = time.Since(b.began) / time.Duration(runs) * runsPerScenario * time.Duration(b.atLeast(fewest))
 	}
 	switch {

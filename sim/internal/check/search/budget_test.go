@@ -15,17 +15,19 @@ import (
 )
 
 func TestAimingLeavesTimeForScenarios(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := Budget{began: time.Now(), count: defaultCount}
-		b.Deadline = time.Now().Add(500 * time.Second)
-		runs := 0
-		for ; b.stopAiming(runs, 0, false) == goOn; runs++ {
-			time.Sleep(time.Second)
-		}
-		if left := time.Until(b.Deadline); left < 199*time.Second || left > 201*time.Second {
-			t.Errorf("after %d runs of a second, %v are left for %d scenarios", runs, left, fewest)
-		}
-	})
+	for allowsCut, want := range map[bool]time.Duration{true: 200 * time.Second, false: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			b := Budget{began: time.Now(), count: defaultCount, allowsCut: allowsCut}
+			b.Deadline = time.Now().Add(500 * time.Second)
+			runs := 0
+			for ; b.stopAiming(runs, 0, false) == goOn; runs++ {
+				time.Sleep(time.Second)
+			}
+			if left := time.Until(b.Deadline); (left - want).Abs() > time.Second {
+				t.Errorf("after %d runs of a second, %v are left for %d scenarios, want %v", runs, left, fewest, want)
+			}
+		})
+	}
 }
 
 func TestWhatEndsASearch(t *testing.T) {
