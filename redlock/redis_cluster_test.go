@@ -45,8 +45,8 @@ func startCluster(t *testing.T) (all []*testservers.Server, admins []*redis.Clie
 }
 
 // TestClusterShardFails: its failure affects only its own keys, and those only until its replica takes over.
-// The client's reloads are so slow that only the lock itself can achieve that, and so are its timeouts, unless the
-// manual asks for short ones.
+// The client's reloads are so slow that only the lock itself can achieve that. The other shards go on even if a request to
+// the failed one never times out.
 func TestClusterShardFails(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
@@ -55,9 +55,9 @@ func TestClusterShardFails(t *testing.T) {
 			t.Parallel()
 			ctx := t.Context()
 			all, admins := startCluster(t)
-			newLock := func() *redlock.Lock {
+			newLock := func(readTimeout time.Duration) *redlock.Lock {
 				options := &redis.ClusterOptions{
-					Addrs: addresses(all[:3]), Username: "app", Password: "secret", ReadTimeout: advisedReadTimeout,
+					Addrs: addresses(all[:3]), Username: "app", Password: "secret", ReadTimeout: readTimeout,
 				}
 				options.ClusterStateReloadInterval = time.Hour
 				c := redis.NewClusterClient(options)
@@ -73,8 +73,9 @@ func TestClusterShardFails(t *testing.T) {
 				t.Helper()
 				eventually(t, key+" can be locked", func() bool { return lockOnce(ctx, l, key) == nil })
 			}
-			l := newLock()
+			l, waitsForEver := newLock(advisedReadTimeout), newLock(time.Hour)
 			works(l, "app:untagged")
+			works(waitsForEver, "app:{b}early")
 			token, err := l.Acquire(ctx, "app:{b}held", longTTL)
 			wantError(t, err)
 			eventually(t, "the replica has the key", func() bool {
@@ -85,7 +86,10 @@ func TestClusterShardFails(t *testing.T) {
 			eventually(t, "the shard fails", func() bool {
 				return l.TryExtend(ctx, "app:{b}held", token, longTTL) != nil
 			})
-			for _, l := range []redlock.Locker{l, newLock()} { // the second has no map of the slots yet
+			if _, err := waitsForEver.TryAcquire(ctx, "app:{b}late", longTTL); err == nil {
+				t.Fatal("the failed shard has granted a lock")
+			}
+			for _, l := range []redlock.Locker{l, waitsForEver, newLock(advisedReadTimeout)} { // the last has no map of the slots yet
 				works(l, "app:{a}")
 				works(l, "app:{c}")
 			}
