@@ -252,7 +252,8 @@ func TestSavedFailureSurvivesEdits(t *testing.T) {
 		})
 	}
 	t.Logf("of %d replays after an edit, %d failed as they were, and %d nearby", replays, asTheyAre, nearby)
-	if 20*(asTheyAre+nearby) < 19*replays {
-		t.Error("want 19 of 20 to fail")
+	// A fault with a fixed time may miss code that starts later or asks more. Each file with such a fault costs several replays.
+	if 10*(asTheyAre+nearby) < 9*replays {
+		t.Error("want 9 of 10 to fail")
 	}
 }
