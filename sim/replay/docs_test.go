@@ -143,7 +143,7 @@ func installReplay(t *testing.T) {
 		testservers.Need(t, "parallel", fmt.Errorf("GNU parallel: %w", testservers.ErrMissing))
 	}
 	dir := t.TempDir()
-	if out, err := exec.Command("go", "build", "-o", dir, ".").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-o", dir, "driftlock/cmd/replay").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
