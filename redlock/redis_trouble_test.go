@@ -55,6 +55,7 @@ func TestConnectionTrouble(t *testing.T) {
 		"rotated password":                  {begin: func(c *sharedClient) { c.configure("acl", "setuser", "app", "resetpass", ">new") }},
 		"capped pool":                       {client: capPool},
 		"capped pool, side lanes":           {client: capPool, sideLanes: redlock.WithSideLanes()},
+		"one capped pool, side lanes":       {client: oneCappedPool, sideLanes: redlock.WithSideLanes()},
 		"idle connections closed, one pool": {client: onePool, before: (*sharedClient).idleOut},
 		"blocking commands fill the pool":   {begin: (*sharedClient).fillPool},
 	} {
@@ -83,6 +84,11 @@ func TestConnectionTrouble(t *testing.T) {
 func capPool(_ *testing.T, o *redis.Options) { o.MaxActiveConns = appWorkers + 1 }
 
 func onePool(_ *testing.T, o *redis.Options) { o.PipelinePoolSize = -1 }
+
+func oneCappedPool(t *testing.T, o *redis.Options) {
+	onePool(t, o)
+	capPool(t, o)
+}
 
 // idleOut closes every connection, as the server's timeout does between two calls of a rarely used lock. The application
 // fills its pool again, and from then on dials hang.
