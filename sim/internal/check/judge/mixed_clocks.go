@@ -64,7 +64,7 @@ func (j Judge) MixesClocks(sc scenario.Scenario) bool {
 	if hooks.Enabled() {
 		return false
 	}
-	j = j.Experiment().SparingTest()
+	j = j.aside()
 	behind, ahead := withPackageTimeAhead(sc, -week), withPackageTimeAhead(sc, week)
 	first := j.run(behind)
 	if first.History == nil || !first.Notes.ReadsWall {
