@@ -22,7 +22,7 @@ import (
 // waitAt returns a finding about a goroutine that waits at the end of the calm time.
 func (j Judge) waitAt(o *outcome.Outcome, name rules.Warning, trace string) outcome.Finding {
 	line := callsite.InnermostLine(callsite.Parse(trace))
-	return outcome.Finding{Name: name, Line: line, Trace: trace, At: int64(o.Scenario.Until), LongestCalm: j.longestCalmFor(&o.Scenario)}
+	return outcome.Finding{Name: name, Line: line, Trace: trace, At: int64(o.Scenario.Until), LongestCalm: j.longestCalmFor(o)}
 }
 
 // calmSpan says for how long a run has had no fault.
@@ -53,7 +53,8 @@ func (j Judge) stuckCall(o *outcome.Outcome) []outcome.Finding {
 	c := &o.History.Calls[waiting.Call]
 	client := o.Scenario.Clients[c.Client].Name
 	f := j.waitAt(o, nameOfWait(o), waiting.Trace)
-	f.Line, f.Cure = c.Site, DeadlineAdvice(o)
+	f.Cure = DeadlineAdvice(o)
+	f.LongestCalm = longestCalmInSilence(o) // a short Recovery does not tell a long timeout from none
 	f.Text = fmt.Sprintf("%s still waits for the reply to its %s%s, after %s without other faults",
 		client, event.NameOf(c), prose.If(c.Site != "", " at "+c.Site), calmSpan(o))
 	if f.IsOnlyQuiet = c.Name == scenario.CallSend && !waiting.CallerReads; !f.IsOnlyQuiet {
@@ -62,6 +63,7 @@ func (j Judge) stuckCall(o *outcome.Outcome) []outcome.Finding {
 	if makesRequestInCalmTime(o, c.Client) {
 		return nil
 	}
+	f.Line = "" // the goroutine has not waited for a reply, so it may be anywhere by now
 	f.Text = fmt.Sprintf("%s has made no request in %s without other faults, and keeps the connection of its %s%s open",
 		client, calmSpan(o), c.Name, prose.If(c.Site != "", " at "+c.Site))
 	return []outcome.Finding{f}

@@ -253,7 +253,7 @@ func TestSavedFailureSurvivesEdits(t *testing.T) {
 	}
 	t.Logf("of %d replays after an edit, %d failed as they were, and %d nearby", replays, asTheyAre, nearby)
 	// A fault with a fixed time may miss code that starts later or asks more. Each file with such a fault costs several replays.
-	if 10*(asTheyAre+nearby) < 9*replays {
-		t.Error("want 9 of 10 to fail")
+	if 100*(asTheyAre+nearby) < 93*replays {
+		t.Error("want 93 of 100 to fail")
 	}
 }
