@@ -94,7 +94,7 @@ func TestCallWithADeadlineIsNotToldToGetOne(t *testing.T) {
 		defer cancel()
 		go rdb.Incr(ctx, "visits")
 		<-p.Context().Done()
-	}).isRejected(t, `under a deadline of 5s .* its driver ignores the deadline.* ContextTimeoutEnabled`, "!give the call")
+	}).fails(t, `under a deadline of 5s .* its driver ignores the deadline.* ContextTimeoutEnabled`, "!give the call")
 }
 
 func TestNextSuggestsOnlyWhatTheTestCouldUse(t *testing.T) {
