@@ -85,6 +85,7 @@ func runTimerSteps(p *sim.Process, c clockwork.Clock, program []timerStep) (seen
 			see("nothing")
 		}
 	}
+	hasSelected := false
 	for _, s := range program {
 		switch timer, d := timers[s.Timer], about(s.Seconds); s.Op {
 		case "poll":
@@ -102,6 +103,7 @@ func runTimerSteps(p *sim.Process, c clockwork.Clock, program []timerStep) (seen
 				see("timeout")
 			}
 			cancel()
+			hasSelected = true
 		case "sleep":
 			c.Sleep(d)
 		case "func":
@@ -112,6 +114,11 @@ func runTimerSteps(p *sim.Process, c clockwork.Clock, program []timerStep) (seen
 			fmt.Fprint(conn, "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n")
 			_, err := conn.Read(make([]byte, 16))
 			see(err)
+			// A timer that has lost a select stays in the runtime's heap, and a poll does not fire it there. So in real
+			// Go too, a goroutine that a reply wakes after a pause may find the channel of an overdue timer empty.
+			if hasSelected {
+				c.Sleep(time.Millisecond)
+			}
 		case "reset":
 			see(timer.Reset(d))
 		case "stop":
