@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -36,6 +37,25 @@ func FixSeed(t testing.TB) {
 	t.Setenv("RAPID_SEED", "1") // for child processes; it also refuses a parallel test
 	seed.Set("1")
 	t.Cleanup(func() { seed.Set("0") })
+}
+
+// FewerCases lowers the default of -rapid.checks, unless the thorough tests are wanted or RAPID_CHECKS is set. Call it in
+// the TestMain of a package whose properties are costly.
+func FewerCases(n int) {
+	if !IsThorough() && os.Getenv("RAPID_CHECKS") == "" {
+		flag.Set("rapid.checks", strconv.Itoa(n))
+	}
+}
+
+// SetFlag sets a flag until the test ends. The test must not be parallel.
+func SetFlag(t testing.TB, name, value string) {
+	t.Helper()
+	f := flag.Lookup(name).Value
+	old := f.String()
+	if err := f.Set(value); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { f.Set(old) })
 }
 
 // Slow skips a test that takes about a second or more, if only the quick ones are wanted.

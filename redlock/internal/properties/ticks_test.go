@@ -13,12 +13,76 @@ import (
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
+	"github.com/jonboulle/clockwork"
 	"pgregory.net/rapid"
 )
 
-// OncePerTick when a replica fails, in the simulator. properties_test.go has replicas whose clocks differ.
+// OncePerTick when clocks differ, or a job or a replica fails, in the simulator.
 
 const tick = 10 * time.Second
+
+// TestEachTickRunsOnce: replicas share a schedule. If their wall clocks are less than a tick apart, OncePerTick runs the job
+// exactly once for each tick, however late in the tick a replica calls it.
+func TestEachTickRunsOnce(t *testing.T) {
+	machines.Exclude(t)
+	partOfTick := rapid.SampledFrom([]time.Duration{0, tick * 9 / 10, tick / 2, tick / 5})
+	rapid.Check(t, func(rt *rapid.T) {
+		sc := scenario.Plain(rapid.IntRange(2, 3).Draw(rt, "replicas"), 3)
+		ticks := rapid.SampledFrom([]int{2, 2, 2, 3, 12}).Draw(rt, "ticks")
+		sc.Until = clock.Duration(time.Duration(ticks+2) * tick)
+		late := map[string]time.Duration{}
+		for i := range sc.Clients {
+			c := &sc.Clients[i]
+			c.ProgramClock = scenario.Wall
+			c.Clock.Offset = clock.Duration(partOfTick.Draw(rt, "the clock of "+c.Name+" is ahead by"))
+			late[c.Name] = partOfTick.Draw(rt, c.Name+" calls late by") + time.Duration(i)*100*ms
+		}
+		simtest.Run(t, rt, sc, func(p *sim.Process) {
+			runs := p.Shared("runs of each tick", func() any { return make([]int, ticks) }).([]int)
+			ctx, lock := clockwork.AddToContext(p.Context(), p.Clock()), p.Lock()
+			first := p.Clock().Now().Truncate(tick).Add(tick)
+			for n := range ticks {
+				p.Sleep(p.Clock().Until(first.Add(time.Duration(n)*tick + late[p.Client()])))
+				_, err := redlock.OncePerTick(ctx, lock, "report", tick, func(context.Context, redlock.Token) error {
+					runs[n]++
+					return nil
+				})
+				if ctx.Err() == nil && (err != nil || runs[n] != 1) {
+					p.Fatalf("the job has run %d times for tick %d; error: %v", runs[n], n, err)
+				}
+			}
+		})
+	})
+}
+
+// TestLongJobNeverOverlaps: a job may take longer than a tick. OncePerTick keeps its lock until the job returns, and the
+// other replica leaves out the ticks in between.
+func TestLongJobNeverOverlaps(t *testing.T) {
+	machines.Exclude(t)
+	const tick = 2 * time.Second
+	rapid.Check(t, func(rt *rapid.T) {
+		lasts := time.Duration(rapid.IntRange(1, 50).Draw(rt, "the job in tenths of a tick")) * tick / 10
+		simtest.Run(t, rt, scenario.Plain(2, 3), func(p *sim.Process) {
+			isRunning := p.Shared("whether the job runs", func() any { return new(bool) }).(*bool)
+			job := func(context.Context, redlock.Token) error {
+				if *isRunning {
+					p.Fatalf("the job begins while its last run has not ended")
+				}
+				*isRunning = true
+				p.Sleep(lasts)
+				*isRunning = false
+				return nil
+			}
+			ctx, lock := clockwork.AddToContext(p.Context(), p.Clock()), p.Lock()
+			for range 3 {
+				p.Sleep(p.Clock().Until(p.Clock().Now().Truncate(tick).Add(tick)))
+				if _, err := redlock.OncePerTick(ctx, lock, "report", tick, job); err != nil {
+					p.Fatalf("OncePerTick returns %v", err)
+				}
+			}
+		})
+	})
+}
 
 // awaitSlot waits until a replica calls in the n-th tick of the run: c1 after a second, and c2 when c1 is done.
 func awaitSlot(p *sim.Process, n int) {
