@@ -12,7 +12,7 @@ import (
 func recordsOf(commit string) string { return "testdata/files/" + commit + "/records" }
 
 // TestRecordsOfTestsKeepTheirVerdicts merges the records. The result must have each value of the record in the folder
-// merged, which b92afa47 has made of the same shards.
+// merged, which b92afa47, or the later release that wrote the shards, has made of them.
 func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 	for _, c := range []struct {
 		release, files  string
@@ -47,6 +47,8 @@ func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 		{"b92afa47", "CutOff-*", 0, "PASS", "29.549s"},
 		{"b92afa47", "Mute-*", 1, "FAIL", "No client has sent any request"},
 		{"b92afa47", "Undone-*", 1, "FAIL", "a later Offsets has replaced it"},
+		{"e9bceb38", "Step-*", 0, "PASS", "869 scenarios"},
+		{"e9bceb38", "Semaphore-*", 1, "FAIL", "That makes 3 holders"},
 	} {
 		t.Run(c.release+"/"+c.files, func(t *testing.T) {
 			files := glob(t, recordsOf(c.release)+"/TestRecord"+c.files+".jsonl")

@@ -32,6 +32,7 @@ import (
 	testsCd67039c "driftlock/stored/workloads/cd67039c/tests"
 	testsCdc40b55 "driftlock/stored/workloads/cdc40b55/tests"
 	testsE6fc82c "driftlock/stored/workloads/e6fc82c/tests"
+	testsE9bceb38 "driftlock/stored/workloads/e9bceb38/tests"
 )
 
 var testsByFolder = map[string][]testing.InternalTest{
@@ -59,6 +60,7 @@ var testsByFolder = map[string][]testing.InternalTest{
 	"cd67039c/tests":        testsCd67039c.Tests,
 	"cdc40b55/tests":        testsCdc40b55.Tests,
 	"e6fc82c/tests":         testsE6fc82c.Tests,
+	"e9bceb38/tests":        testsE9bceb38.Tests,
 }
 
 func TestMain(*testing.M) {

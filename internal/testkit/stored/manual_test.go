@@ -1,0 +1,61 @@
+package stored
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"driftlock/internal/testkit"
+)
+
+var wholeProgram = regexp.MustCompile("(?s)```go\n(?://[^\n]*\n)?(package .*?)```")
+
+// TestManualOfLastRelease builds the whole programs in the manual of the last release with today's code. Each test must
+// have the verdict that its page promises, also after the edit that the page describes.
+func TestManualOfLastRelease(t *testing.T) {
+	testkit.Long(t)
+	manual := checkOut(t, releases[len(releases)-1])
+	for _, c := range []struct {
+		page, test string
+		edit       []string // pairs of old and new text
+		failure    string   // empty if the test passes
+	}{
+		{"README.md", "TestDrift", nil, "trusted-too-long"},
+		{"README.md", "TestDrift", []string{`Factor("0.01")`, `Factor("0.02")`}, ""},
+		{"README.md", "TestExport", nil, "two-holders"},
+		{"README.md", "TestExport", []string{"9980*", "9800*"}, ""},
+		{"docs/properties.md", "TestJob", nil, "the job has outlasted its lock"},
+		{"docs/tutorial.md", "TestTopUp", nil, "foreign-delete"},
+		{"docs/testing.md", "TestProfiles", nil, ""},
+	} {
+		t.Run(c.test, func(t *testing.T) {
+			page := strings.NewReplacer(c.edit...).Replace(read(t, filepath.Join(manual, c.page)))
+			dir := moduleOfPrograms(t, page)
+			got := run(t, dir, "go", "test", "-vet=off", "-v", "-run=^"+c.test+"$", "-rapid.seed=1")
+			want := "--- PASS: " + c.test + " "
+			if c.failure != "" {
+				want = c.failure
+			}
+			if (got.status == 0) != (c.failure == "") || !strings.Contains(got.stdout, want) {
+				t.Errorf("want %q, got status %d and\n%s%s", want, got.status, got.stdout, got.stderr)
+			}
+		})
+	}
+}
+
+// moduleOfPrograms returns a new module that uses today's code, with each whole program of a page as a test file.
+func moduleOfPrograms(t *testing.T, page string) (dir string) {
+	dir = t.TempDir()
+	for i, program := range wholeProgram.FindAllStringSubmatch(page, -1) {
+		name := string(rune('a'+i)) + "_test.go"
+		check(t, os.WriteFile(filepath.Join(dir, name), []byte(program[1]), 0o644))
+	}
+	today, err := filepath.Abs(repository)
+	check(t, err)
+	succeed(t, dir, "go", "mod", "init", "example.com/manual")
+	succeed(t, dir, "go", "mod", "edit", "-require=driftlock@v0.0.0", "-replace=driftlock="+today)
+	succeed(t, dir, "go", "mod", "tidy")
+	return dir
+}
