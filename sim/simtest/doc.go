@@ -52,6 +52,7 @@
 //     [SkipAction].
 //   - Demand more of the code: [MinMargin], [ForCorrectness], [LockKeys], [Sometimes].
 //   - Let a known problem pass: [Accept], [AllowWarnings], [AllowErrors], [AllowCommands], [Control].
+//   - Check the work where no lock can hold: [LockMayBreak].
 //   - Measure how much time a lease has to spare: [Margins].
 //   - Add machines (full simulation): [Users], [LoadBalancer], [Host], [HTTPHost], [driftlock/sim/simpg.Host] for
 //     PostgreSQL, [driftlock/sim/simmysql.Host] for MySQL.

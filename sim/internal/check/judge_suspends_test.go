@@ -82,7 +82,7 @@ func TestNewWorkAfterASuspend(t *testing.T) {
 			sc := service(scenario.Fault{Kind: c.stall, On: "c1", At: 2 * second, For: 12 * second})
 			sc.Clients[1].Start = second / 2
 			o := newJudge(t, c.work).Try(sc)
-			if o.Verdict.Unchecked().PausedSection == "" {
+			if o.Overlaps.Paused == 0 {
 				t.Fatal("no sections have overlapped")
 			}
 			if violates(o, scenario.TwoHolders) != c.fails {
@@ -101,7 +101,7 @@ func TestSuspendOfTheOtherHolderStillExcuses(t *testing.T) {
 	)
 	sc.Clients[1].Start = second / 2
 	o := newJudge(t, laptopLease{section: 500 * time.Millisecond, readsDate: true}.run).Try(sc)
-	if o.Verdict.Unchecked().PausedSection == "" {
+	if o.Overlaps.Paused == 0 {
 		t.Fatal("no sections have overlapped")
 	}
 	if late := verdict.LateWorkOf(&o.Verdict); o.Failed() || len(late) > 0 {

@@ -91,6 +91,7 @@ func overlappingSections(c *Checker) {
 	for i := range c.sections {
 		late := &c.sections[i]
 		open = slices.DeleteFunc(open, func(s *Lease) bool { return s.TrustEnds <= late.Granted })
+		var excused event.ExcusedOverlaps // an entry counts once, however many are inside
 		for _, early := range open {
 			if early.Key != late.Key {
 				continue
@@ -105,10 +106,13 @@ func overlappingSections(c *Checker) {
 				break
 			}
 			if late.Granted < int64(c.sc.Until) { // before the end of the run, only a pause is an excuse
-				c.unchecked.PausedSection = cmp.Or(c.unchecked.PausedSection, late.Key)
+				excused.Paused = 1
 				c.noteLateWork(crowd)
+			} else {
+				excused.AfterEnd = 1
 			}
 		}
+		c.unchecked.Overlaps.Add(excused)
 		open = append(open, late)
 	}
 }

@@ -34,7 +34,7 @@ const startHead = " It needs a late start: "
 // ForFile returns the scenario of a failure that has not been shrunk, with what it expects.
 func ForFile(o *outcome.Outcome) scenario.Scenario {
 	sc := o.Scenario
-	sc.About, sc.Inputs = About(o, nil), o.PinnedInputs()
+	sc.About, sc.FailedCheck, sc.Inputs = About(o, nil), o.FailedCheck(), o.PinnedInputs()
 	if o.Violation != nil {
 		sc.Expect = &scenario.Expect{Breaks: o.Verdict.Broken()}
 	}
