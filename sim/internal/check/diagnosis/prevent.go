@@ -18,16 +18,27 @@ import (
 // An assumption returns a setter with what it states, or "". Vanishes runs a changed scenario.
 type assumption func(o *outcome.Outcome, vanishes func(scenario.Scenario) bool) string
 
+// A setter is a way to take a failure out of the space.
+type setter struct {
+	text string
+	cure string // the change of the code that would make it needless
+}
+
 // setters returns the setters under which a failure vanishes, each with the assumption that it states. Failing are other
 // scenarios with that failure. If one of them meets an assumption already, its setter only helps by a shift in timing.
-func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Scenario) (found []string) {
+func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Scenario) (found []setter) {
 	type candidate struct {
 		try      assumption
 		violates func(scenario.Scenario) bool // nil: any scenario may
+		cure     string
 	}
-	drift := candidate{d.driftBound, outcome.Drifts}
+	drift := candidate{d.driftBound, outcome.Drifts, "stop the work earlier in each lease, to leave room for clocks that drift"}
 	candidates := []candidate{
-		{d.durable, target.Forgets}, drift, {awake, suspends}, {longerGrace, nil}, {longerRecovery, nil},
+		{d.durable, target.Forgets, "make the code tolerate a server that has lost its keys, or keep them in a store that loses none"},
+		drift,
+		{awake, suspends, suspendCure},
+		{longerGrace, nil, "return sooner after a shutdown: give each call and wait a context that ends with it"},
+		{longerRecovery, nil, "make the code recover sooner, as with a shorter timeout, backoff or TTL"},
 	}
 	switch suite := d.judge.Config().Suite; {
 	case suite.LeaseCure != "": // the lock fails with exact clocks too
@@ -39,9 +50,9 @@ func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Sce
 		if a.violates != nil && !allHave(failing, a.violates) {
 			continue
 		}
-		setter := a.try(o, func(sc scenario.Scenario) bool { return d.vanishes(b, sc) })
-		if setter != "" && !b.timedOut[preventing] { // a bisection that was cut short shows nothing
-			found = append(found, setter)
+		text := a.try(o, func(sc scenario.Scenario) bool { return d.vanishes(b, sc) })
+		if text != "" && !b.timedOut[preventing] { // a bisection that was cut short shows nothing
+			found = append(found, setter{text, a.cure})
 		}
 	}
 	return found
