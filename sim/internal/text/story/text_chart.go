@@ -168,7 +168,7 @@ func (p *Picture) Write(w io.Writer) error {
 		}
 		name := []rune(prose.Clean(r.Name))
 		if r.Sort == Wrong {
-			write(cells, name)
+			write(cells, shortened(name, lane))
 			name = nil
 		}
 		if len(name) >= labels {
@@ -180,6 +180,18 @@ func (p *Picture) Write(w io.Writer) error {
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// shortened cuts a sentence to a width. It cuts between words, because a part of a number would read as another number.
+func shortened(sentence []rune, width int) []rune {
+	if len(sentence) <= width {
+		return sentence
+	}
+	text := string(sentence[:width-1])
+	if space := strings.LastIndex(text, " "); space >= 0 {
+		text = text[:space+1]
+	}
+	return []rune(text + "…")
 }
 
 // write writes the name of a fault, which is a sentence, beside its bar, or on it if
