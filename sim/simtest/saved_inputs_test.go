@@ -82,7 +82,7 @@ func TestEditedValueIsNamed(t *testing.T) {
 func TestUnshrunkFailureIsShrunkByTheNextRun(t *testing.T) {
 	d := newDesk(t, "amount")
 	d.shell("$TEST -rapid.shrinktime=0s", "!v = 500 ", "status 1")
-	d.shell(`sed 's/ Cause: .*",$/",/' ` + savedSubject + " >unshrunk; mv unshrunk " + savedSubject) // as Ctrl-C leaves it
+	d.shell(`sed -i.old 's/"cause": {}/"cause": null/' ` + savedSubject + "; rm " + savedSubject + ".old") // as Ctrl-C leaves it
 	d.shell("$TEST", "is being shrunk now", "v = 500 ", "status 1")
 	d.shell("$TEST", "!being shrunk", "!found a failure", "which an earlier run has saved", "v = 500 ", "status 1")
 	d.hasSaved(1)

@@ -93,7 +93,7 @@ func TestSavedFailuresFail(t *testing.T) {
 // TestSavedDrawsFail reruns the scenarios that have the draws of their property. Each message names a drawn value.
 func TestSavedDrawsFail(t *testing.T) {
 	eachFile(t, "testdata/draws/*.json", func(t *testing.T, w workload, file string, sc scenario.Scenario) {
-		headline, _, _ := strings.Cut(sc.About, ". Cause:")
+		headline, _, _ := strings.Cut(strings.TrimSuffix(sc.About, "."), ". Cause:")
 		_, message, _ := strings.Cut(headline, ": ")
 		t.Setenv("DRIFTLOCK_SCENARIO", file)
 		got := w.run(t, sc.ReplayTest != "", "^"+sc.Name+"$")

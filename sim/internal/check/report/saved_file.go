@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -13,64 +14,82 @@ import (
 
 // This file writes and reads what a scenario file says about its failure.
 
-// About returns how and why a run failed, for the file of the scenario.
-func About(o *outcome.Outcome, why *explain.Explanation) string {
-	what := strings.Join(strings.FieldsFunc(Title(o, "in this scenario"), unicode.IsControl), " ") + "."
-	if why == nil {
-		return what
-	}
-	saved := explain.Explanation{Causes: slices.Clone(why.Causes)}
-	for _, a := range o.Located().Aimed { // a file has no line numbers, because they change
-		if i := slices.Index(saved.Causes, a.Says()); i >= 0 {
-			a.Site = ""
-			saved.Causes[i] = a.Says()
-		}
-	}
-	return what + prose.If(o.LateStart != "", startHead+o.LateStart+".") + " Cause: " + saved.Cause()
+// about returns how a run failed, for the file of its scenario.
+func about(o *outcome.Outcome) string {
+	return strings.Join(strings.FieldsFunc(Title(o, "in this scenario"), unicode.IsControl), " ") + "."
 }
 
-const startHead = " It needs a late start: "
+// Described returns the scenario of a failure, with how and why it has failed. Why may be nil.
+func Described(o *outcome.Outcome, why *explain.Explanation) scenario.Scenario {
+	sc := o.Scenario
+	sc.About, sc.FailedCheck, sc.Cause = about(o), o.FailedCheck(), nil
+	if why == nil {
+		return sc
+	}
+	sc.Cause = &scenario.Cause{Faults: slices.Clone(why.Causes), LateStart: o.LateStart}
+	for _, a := range o.Located().Aimed { // a file has no line numbers, because they change
+		if i := slices.Index(sc.Cause.Faults, a.Says()); i >= 0 {
+			a.Site = ""
+			sc.Cause.Faults[i] = a.Says()
+		}
+	}
+	return sc
+}
 
 // ForFile returns the scenario of a failure that has not been shrunk, with what it expects.
 func ForFile(o *outcome.Outcome) scenario.Scenario {
-	sc := o.Scenario
-	sc.About, sc.FailedCheck, sc.Inputs = About(o, nil), o.FailedCheck(), o.PinnedInputs()
+	sc := Described(o, nil)
+	sc.Inputs = o.PinnedInputs()
 	if o.Violation != nil {
 		sc.Expect = &scenario.Expect{Breaks: o.Verdict.Broken()}
 	}
 	return sc
 }
 
-// SavedCause returns the cause that About has written into the run's scenario, with the lines that are struck now, or nil.
+// SavedCause returns the cause that the run's scenario was saved with, with the lines that are struck now, or nil.
 // It also gives the outcome its LateStart.
 func SavedCause(o *outcome.Outcome) *explain.Explanation {
-	const head = " Cause: "
-	i := strings.LastIndex(o.Scenario.About, head)
-	if i < 0 || o.History == nil {
+	if o.History == nil {
 		return nil
 	}
-	_, start, _ := strings.Cut(o.Scenario.About[:i], startHead)
-	o.LateStart = strings.TrimSuffix(start, ".")
-	cause := o.Scenario.About[i+len(head):]
-	why := &explain.Explanation{Notes: []string{savedCauseNote}}
-	if cause == why.Cause() {
-		return why
+	saved := cmp.Or(o.Scenario.Cause, causeOfOlderFile(o))
+	if saved == nil {
+		return nil
 	}
+	o.LateStart = saved.LateStart
+	why := &explain.Explanation{Causes: slices.Clone(saved.Faults), Notes: []string{savedCauseNote}}
 	for _, a := range o.Located().Aimed {
 		now := a.Says()
 		a.Site = ""
-		cause = strings.Replace(cause, a.Says(), now, 1)
+		if i := slices.Index(why.Causes, a.Says()); i >= 0 {
+			why.Causes[i] = now
+		}
 	}
-	why.Causes = []string{strings.TrimSuffix(cause, ".")}
 	return why
+}
+
+// causeOfOlderFile returns the cause that earlier releases have appended to the text "about", or nil.
+func causeOfOlderFile(o *outcome.Outcome) *scenario.Cause {
+	const head = " Cause: "
+	text := o.Scenario.About
+	i := strings.LastIndex(text, head)
+	if i < 0 || text == about(o) { // the message of a failure may have that word too
+		return nil
+	}
+	_, start, _ := strings.Cut(text[:i], " It needs a late start: ")
+	saved := &scenario.Cause{LateStart: strings.TrimSuffix(start, ".")}
+	if faults := text[i+len(head):]; faults != new(explain.Explanation).Cause() {
+		saved.Faults = strings.Split(strings.TrimSuffix(faults, "."), ", and ")
+	}
+	return saved
 }
 
 const savedCauseNote = "this cause was saved with the file. It may be out of date if the file or the code has changed since."
 
 // IsSavedUnshrunk reports whether Check has saved the scenario of a failure as ForFile returns it, and was then interrupted.
 func IsSavedUnshrunk(o *outcome.Outcome) bool {
-	isTheSame := o.Scenario.SavedBy > 0 && o.Scenario.About == About(o, nil) // or shrinking would lose the saved one
-	return isTheSame && o.Shrinkable() && o.Failure != outcome.Exited
+	isTheSame := o.Scenario.SavedBy > 0 && o.Scenario.About == about(o) // or shrinking would lose the saved one
+	return isTheSame && o.Scenario.Cause == nil && o.Shrinkable() && o.Failure != outcome.Exited
 }
 
 // StaleNote is StaleInputs as a row, for the report of a file that still fails.

@@ -66,7 +66,7 @@ func Change(sc scenario.Scenario, set []string) (scenario.Scenario, error) {
 		}
 		values[field] = value
 	}
-	sc.Expect, sc.About, sc.FailedCheck = nil, "", "" // they describe the scenario before the change
+	sc.Expect, sc.Cause, sc.About, sc.FailedCheck = nil, nil, "", "" // they describe the scenario before the change
 	sc, err := sc.With(values)
 	if err != nil {
 		return sc, fmt.Errorf("after --set: %w", err)
