@@ -40,7 +40,7 @@ jobs:
             ~/.cache/driftlock
             ~/go/pkg/mod
           key: ${{ steps.cache.outputs.cache-primary-key }}
-      # Unpack it in your checkout of the same commit, and the log's command Rerun works.
+      # Unpack it in your checkout of the same commit, and the log's command Replay works.
       - uses: actions/upload-artifact@v4
         if: failure()
         with:

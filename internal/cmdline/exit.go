@@ -1,17 +1,15 @@
 package cmdline
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"syscall"
 )
 
 // ExitStatus returns the status for the error of one of replay's commands. It prints the error, unless that has an exit
 // status of its own: such a command has said why it failed.
 func ExitStatus(stderr io.Writer, err error, command ...string) int {
-	if err == nil || errors.Is(err, syscall.EPIPE) {
+	if err == nil {
 		return 0
 	}
 	// A wrapped status has more to say, and that of a process which was killed is negative.

@@ -1,6 +1,7 @@
 package gotest
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -53,7 +54,13 @@ func Run(args []string, stdout, stderr io.Writer) error {
 	test := build.Command("test", args...)
 	test.Dir = dir
 	test.Stdin, test.Stdout, test.Stderr = os.Stdin, stdout, stderr
-	return line.RecordExit(dir, func() error { return RunWithSignals(test) })
+	return line.RecordExit(dir, func() error {
+		err := RunWithSignals(test)
+		if errors.Is(err, syscall.EPIPE) { // exec returns the error of its copy only if the tests have passed
+			return nil
+		}
+		return err
+	})
 }
 
 // prepare is overlay.Prepare, and turns a signal that comes meanwhile into an error.

@@ -15,7 +15,7 @@ func TestTextOfTheUserStaysText(t *testing.T) {
 		{[]string{"run", "a\x1b[35m\nb.json"}, `a\x1b[35m\nb.json: no such file`},
 		{[]string{"tune", "--measured=a\n::notice::b"}, `a\n::notice::b`},
 		{[]string{"run", "chrony-slew", "--set", "about=::notice::a"}, "\n" + `\::notice::a`},
-		{[]string{"run", "chrony-slew", "--html", "a\x1b.html"}, `browser is a\x1b.html`},
+		{[]string{"run", "chrony-slew", "--html", "a\x1b.html"}, `Picture: a\x1b.html`},
 	} {
 		var out strings.Builder
 		execute(c.args, &out, &out)

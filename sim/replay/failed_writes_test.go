@@ -3,12 +3,14 @@
 package replay
 
 import (
+	"io"
 	"io/fs"
 	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"driftlock/internal/job"
@@ -28,7 +30,7 @@ func TestFullDisk(t *testing.T) {
 	expect(t, "search --seeds 10 --records search.jsonl", 1)
 	before := filesHere(t)
 	for _, c := range []struct{ line, blocks, result string }{
-		{"search", "0", "Before shrinking:"},
+		{"search", "0", "Replay:"},
 		{"search --seeds 50 --records ../new.jsonl", "1", "Of 50 seeds"},
 		{"shrink slow-clock", "0", `"clients":`},
 		{"run slow-clock --html page.html --json", "1", `"violations":`},
@@ -45,6 +47,51 @@ func TestFullDisk(t *testing.T) {
 		if !maps.Equal(filesHere(t), before) {
 			t.Fatalf("replay %s has changed the files", c.line)
 		}
+	}
+}
+
+// A failingWriter has lost its reader, or its disk is full.
+type failingWriter syscall.Errno
+
+func (w failingWriter) Write([]byte) (int, error) { return 0, syscall.Errno(w) }
+
+func TestLostOutputIsNoPass(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for line, status := range map[string]int{
+		"run slow-clock --all":               1,
+		"run slow-clock --json":              1,
+		"run slow-clock --factor 0.5":        0,
+		"shrink slow-clock":                  1,
+		"shrink slow-clock --print":          1,
+		"diff slow-clock --factor 0.5":       1,
+		"search --all --seeds 0":             1, // it ends when nobody reads it
+		"search --space drift --seeds 2":     0,
+		"tune --clock chrony --ttl 2h":       0,
+		"tune --drift 2% --factor 1% --json": 1,
+		"scenarios":                          0,
+	} {
+		if got := execute(strings.Fields(line), failingWriter(syscall.EPIPE), io.Discard); got != status {
+			t.Errorf("replay %s: status %d with a closed pipe, want %d", line, got, status)
+		}
+		var errs strings.Builder
+		got := execute(strings.Fields(line), failingWriter(syscall.ENOSPC), &errs)
+		if got != 2 || !strings.Contains(errs.String(), "no space left") {
+			t.Errorf("replay %s: status %d on a full disk, want 2 and the error:\n%s", line, got, &errs)
+		}
+	}
+}
+
+func TestPageDoesNotReplaceTheJSON(t *testing.T) {
+	t.Chdir(t.TempDir())
+	stdout, err := os.Create("out")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stdout.Close()
+	var errs strings.Builder
+	status := execute(strings.Fields("run slow-clock --json --html out"), stdout, &errs)
+	if status != 2 || !strings.Contains(errs.String(), "choose another name") {
+		t.Errorf("status %d, want a refusal:\n%s", status, &errs)
 	}
 }
 

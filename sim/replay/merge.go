@@ -83,7 +83,7 @@ func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
 			err = printFinding(w, finding, record.Plan.RunArgs(finding.Seed))
 		}
 	}
-	if unlessClosed(err) != nil {
+	if err != nil {
 		return errors.Join(err, unsaved)
 	}
 	printCounts(w, record)

@@ -35,7 +35,7 @@ func mergeChecks(cmd *cobra.Command, files []string, f resultFlags) error {
 		failed = printCheck(paragraphs(cmd), record) || failed
 		unsaved = errors.Join(unsaved, saveFailures(paragraphs(cmd), f.out, record))
 		if f.json {
-			if err := unlessClosed(job.WriteJSON(cmd.OutOrStdout(), record)); err != nil {
+			if err := job.WriteJSON(cmd.OutOrStdout(), record); err != nil {
 				return err
 			}
 		}

@@ -38,7 +38,7 @@ func mergeFormer(cmd *cobra.Command, files []string, f resultFlags) error {
 		fmt.Fprint(paragraphs(cmd), all.Summary(filepath.Dir(f.out)))
 	}
 	if f.out == "" || f.json {
-		if _, err := cmd.OutOrStdout().Write(all.Text()); unlessClosed(err) != nil {
+		if _, err := cmd.OutOrStdout().Write(all.Text()); err != nil {
 			return err
 		}
 	}

@@ -31,11 +31,18 @@ func TestRefusalOfATestsFileNamesTheWay(t *testing.T) {
 			sc.Clients[i].Steps = nil
 		}
 	})
-	expect(t, "run saved.json", 2, "go test -run '^TestShip$'", "-driftlock.at=")
-	expect(t, "shrink saved.json", 2, "go test -run '^TestShip$' -rapid.shrinktime=")
-	expect(t, "diff saved.json --set seed=2", 2,
-		"--set seed=2 --print > changed-saved.json", "DRIFTLOCK_SCENARIO=changed-saved.json go test", "-driftlock.text=")
+	for _, command := range []string{"run", "shrink", "diff"} {
+		expect(t, command+" saved.json", 2, "run saved.json --test=TestShip")
+	}
+	expect(t, "diff saved.json --set seed=2", 2, "run saved.json --set seed=2 --test=TestShip")
 	expect(t, "run saved.json --set seed=2 --print", 0, `"seed": 2`)
+}
+
+func TestDownloadWithStepsRunsWithoutItsTest(t *testing.T) {
+	saveAsTest(t, func(sc *scenario.Scenario) { sc.CheckedWith.LockedBy = true })
+	for _, command := range []string{"run", "shrink --print", "diff --factor 0.2"} {
+		expect(t, command+" saved.json", 1, "has used Driftlock's lock", "run saved.json --test=TestShip")
+	}
 }
 
 func TestCommandsSayWhichLockRan(t *testing.T) {

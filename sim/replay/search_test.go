@@ -18,9 +18,12 @@ func TestPlainSearch(t *testing.T) {
 	if explicit := expect(t, "search --first 1", 1); explicit != out {
 		t.Errorf("--first 1 changes the search:\n%s", explicit)
 	}
-	file := strings.TrimPrefix(printed(t, out, "See every step:"), "run ")
+	file := strings.TrimPrefix(printed(t, out, "Replay:"), "run ")
+	if strings.Count(out, "Replay:") != 1 || !strings.HasSuffix(out, " run "+file+"\n") {
+		t.Errorf("the report does not end with its one line Replay:\n%s", out)
+	}
 	create(t, file, "mine")
-	expect(t, printed(t, expect(t, "search", 1), "See every step:"), 1, "both held the lock")
+	expect(t, printed(t, expect(t, "search", 1), "Replay:"), 1, "both held the lock")
 	if contentOf(t, file) != "mine" {
 		t.Error("the search has replaced a file")
 	}

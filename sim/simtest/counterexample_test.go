@@ -29,8 +29,8 @@ func (m *module) counterexamples() {
 		if factor := m.factorIn(out); factor > 0.05 || (scenario.ClockBound{}).Including(&sc).DriftPPM > 30_000 {
 			m.Errorf("seed %d: the clocks or the factor are absurd:\n%s", seed, out)
 		}
-		if strings.Contains(out, "Rerun:") || strings.Contains(out, "crashes") || len(sc.Clients) > 2 {
-			m.Errorf("seed %d: the report has a second way back, or an idle client:\n%s", seed, out)
+		if strings.Contains(out, "--test") || strings.Contains(out, "crashes") || len(sc.Clients) > 2 {
+			m.Errorf("seed %d: the command needs the test, or a client is idle:\n%s", seed, out)
 		}
 		if strings.Contains(out, "µs too long") {
 			m.Errorf("seed %d: the violation is at a knife's edge:\n%s", seed, out)
@@ -47,9 +47,8 @@ func (m *module) counterexamples() {
 	}
 	out = m.test("TestTTLInClosure", false)
 	m.wants(out, `the code keeps the TTL that rapid has generated`)
-	rerun := strings.TrimSuffix(rerunLine.FindStringSubmatch(out)[1], "yours")
-	m.wants(m.again(rerun), `Moment: +add -driftlock.at=`)
-	m.wants(m.again(rerun+"-driftlock.at=500ms"), `At true time 500ms`, `c\d +trusts "k"`)
+	m.wants(m.rerun("TestTTLInClosure", out), `Moment: +go tool replay run \S+ --at \d`)
+	m.wants(m.rerun("TestTTLInClosure", out, "-driftlock.at=500ms"), `At true time 500ms`, `c\d +trusts "k"`)
 	out, _ = m.counterexample("TestGenerated", "", 1)
 	m.wants(out, `in drift-wide:\d+\n`)
 

@@ -154,9 +154,9 @@ func followRecipe(ci machine, recipe string) {
 	_, uploaded, _ := strings.Cut(recipe[strings.Index(recipe, "upload-artifact"):], "path: |")
 	ci.run("shopt -s globstar nullglob; tar -cf ../failures.tar "+strings.Join(strings.Fields(uploaded), " "), 0)
 	ci.run("git clean -qfd && tar -xf ../failures.tar && cat test.log", 0, "two-holders")
-	rerun := regexp.MustCompile(`Rerun: +(.*go test .*)`).FindStringSubmatch(log)
+	rerun := regexp.MustCompile(`Replay: +(.*)`).FindStringSubmatch(log)
 	if rerun == nil {
-		ci.t.Fatalf("the log has no command Rerun with go test:\n%s", log)
+		ci.t.Fatalf("the log has no command Replay:\n%s", log)
 	}
 	ci.run(rerun[1], 1, "two-holders")
 }

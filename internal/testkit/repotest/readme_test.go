@@ -85,8 +85,8 @@ func followPropertiesGuide(yours machine) {
 	code := block("package shop") + "\n" + block("func TestJobRegression")
 	save(code)
 	recorded.Excerpt(t, page, block("With:"), yours.run("go test -vet=off -run '^TestJob$' -rapid.seed=1", 1))
-	rerun, trace, _ := strings.Cut(block("$ DRIFTLOCK_SCENARIO"), "\n")
-	recorded.Excerpt(t, page, trace, yours.run(strings.TrimPrefix(rerun, "$ ")+" -vet=off", 1))
+	rerun, trace, _ := strings.Cut(block("$ go tool replay run"), "\n")
+	recorded.Excerpt(t, page, trace, yours.run(strings.TrimPrefix(rerun, "$ "), 1))
 	yours.run("go test -vet=off -run TestJobRegression", 1, "the job has outlasted its lock")
 
 	code = strings.Replace(code, "lock := p.Lock()\n", block("lock := "), 1)

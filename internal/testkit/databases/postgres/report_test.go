@@ -47,7 +47,7 @@ func TestReportNamesTheSessionOfAnAdvisoryLock(t *testing.T) {
 		other.Close(p.Context())
 		p.Sleep(time.Second)
 	}, `c1 \(session 2\) at \S+ SELECT pg_advisory_unlock\(7\) → 1 row \(f\)`,
-		`Locks: c1 \(session 1\) still has the lock that it took on db at \S+ SELECT pg_advisory_lock\(7\) \([^)]*\) Rerun:`)
+		`Locks: c1 \(session 1\) still has the lock that it took on db at \S+ SELECT pg_advisory_lock\(7\) \([^)]*\) Replay:`)
 }
 
 // A batch may leave its errors to the COMMIT. The trace has the statements that could not be prepared, but no rule counts them.

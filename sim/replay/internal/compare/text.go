@@ -9,6 +9,7 @@ import (
 	"driftlock/internal/cmdline"
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/prose"
+	"driftlock/sim/internal/explain/fields"
 	"driftlock/sim/scenario"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -19,7 +20,7 @@ func (c Comparison) String() string {
 	var b strings.Builder
 	c.Runs.A.write(&b, "Run A:")
 	c.Runs.B.write(&b, "Run B:")
-	c.writeFields(&b)
+	writeFields(&b, c.Fields)
 	var agreeing []string
 	for _, client := range c.Clients {
 		if client.First == nil {
@@ -52,6 +53,8 @@ func (v Verdict) write(b *strings.Builder, head string) {
 	text := "OK"
 	if len(broken) > 0 {
 		text = "violates " + scenario.Names(broken)
+	} else if v.Grants == 0 {
+		text = "no violation"
 	}
 	switch {
 	case v.Grants == 0:
@@ -67,21 +70,21 @@ func (v Verdict) write(b *strings.Builder, head string) {
 	prose.Para(b, "         ", text)
 }
 
-func (c Comparison) writeFields(b *strings.Builder) {
+func writeFields(b *strings.Builder, differing []fields.Field) {
 	const shown = 8
 	head := "Fields:"
 	row := func(format string, args ...any) {
 		fmt.Fprintf(b, "%-9s%s\n", head, fmt.Sprintf(format, args...))
 		head = ""
 	}
-	for _, f := range c.Fields[:min(shown, len(c.Fields))] {
+	for _, f := range differing[:min(shown, len(differing))] {
 		row("%s: %s → %s", f.Path, short(f.A), short(f.B))
 	}
-	if len(c.Fields) == 0 {
+	if len(differing) == 0 {
 		row("the scenarios are the same")
 	}
-	if len(c.Fields) > shown {
-		row("and %d more, which --json lists", len(c.Fields)-shown)
+	if len(differing) > shown {
+		row("and %d more, which --json lists", len(differing)-shown)
 	}
 }
 

@@ -117,11 +117,11 @@ func TestVerdicts(t *testing.T) {
 	u.passes("RAPID_SEED=2 go test -run Safe ./lease", "!(cached)")
 
 	out := u.fails("go test -run 'Tight|NoDeadline' ./lease", "two-holders", "-9ms", "[no-deadline:export]", "a warning fails the test")
-	u.fails(u.command(out, "Rerun"), "two-holders in testdata")
+	u.fails(u.command(out, "Replay"), "two-holders in testdata")
 	u.fails("RAPID_SHRINKTIME=0s go test -run 'ThroughT|ContextOfT' ./lease", "pass p in place of t", "t.Context() outlasts")
 
 	out = u.fails("go test -run Preempted ./lease", "sent 2 times")
-	u.fails(u.command(out, "Rerun")+" -gcflags=-l", "failed in testdata", "!near")
+	u.fails(u.command(out, "Replay")+" -gcflags=-l", "failed in testdata", "!near")
 }
 
 func TestRefusal(t *testing.T) {

@@ -1,0 +1,188 @@
+package replay
+
+// This file starts a test of the user's module, and prints its answer.
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"driftlock/internal/cmdline"
+	"driftlock/internal/gotest"
+	"driftlock/internal/job"
+	"driftlock/internal/output"
+	"driftlock/sim/internal/text/exchange"
+
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
+)
+
+// show prints what the test says about its scenario.
+func (t *ownTest) show(cmd *cobra.Command, v view, task exchange.Task) error {
+	if err := output.RunPage.Check(v.html); err != nil {
+		return err
+	}
+	a, err := t.ask(cmd, v, task)
+	if err != nil {
+		return err
+	}
+	io.WriteString(paragraphs(cmd), a.Text) // execute reports a failed write
+	if v.json {
+		if err := t.printJSON(cmd.OutOrStdout(), a.Answer); err != nil {
+			return err
+		}
+	}
+	if v.html != "" {
+		if a.page == nil {
+			return fmt.Errorf("--html %s: %s has left no run to draw", v.html, t.name)
+		}
+		if err := output.RunPage.Write(v.html, a.page); err != nil {
+			return err
+		}
+		fmt.Fprintf(paragraphs(cmd), "Picture: %s\n", v.html)
+	}
+	if a.Failure != "" {
+		return errViolation
+	}
+	return nil
+}
+
+// printJSON prints the test's report with the final result. The test may have failed after its report, or have made none.
+func (t *ownTest) printJSON(w io.Writer, a exchange.Answer) error {
+	var reported map[string]json.RawMessage
+	if err := json.Unmarshal(a.Report, &reported); err != nil { // null if there is none
+		return err
+	}
+	report := map[string]any{"scenario": t.source.Scenario.Name, "argv": argv(t.runArgs()...)}
+	for key, value := range reported {
+		report[key] = value
+	}
+	report["ok"] = a.Failure == ""
+	if a.Failure != "" {
+		report["failure"] = a.Failure
+	}
+	text, err := json.Marshal(report)
+	if err != nil {
+		return err
+	}
+	return job.WriteJSON(w, jsontext.Value(text))
+}
+
+// An answer is all that a test has left.
+type answer struct {
+	exchange.Answer
+	page []byte // nil: there is none
+}
+
+// ask starts the test, and returns an error unless that has run the scenario.
+func (t *ownTest) ask(cmd *cobra.Command, v view, task exchange.Task) (a answer, err error) {
+	temp, err := os.MkdirTemp("", "driftlock-replay")
+	if err != nil {
+		return a, err
+	}
+	defer os.RemoveAll(temp)
+	answerFile, pageFile, copied := filepath.Join(temp, "answer"), filepath.Join(temp, "page"), filepath.Join(temp, "scenario.json")
+	if err := os.WriteFile(copied, t.source.Scenario.AppendJSON(nil), 0o600); err != nil {
+		return a, err
+	}
+	flags, err := t.testFlags(v, task, answerFile)
+	if err != nil {
+		return a, err
+	}
+	flags = append(flags, "-rapid.failfile="+cmp.Or(t.savedFile(), copied))
+	if v.html != "" {
+		flags = append(flags, "-"+cmdline.PictureFlag+"="+pageFile)
+	}
+
+	ctx, stop := untilInterrupted(cmd.Context())
+	defer stop()
+	exit := t.goTest(cmd.ErrOrStderr(), flags)
+	if ctx.Err() != nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Interrupted: %s has not ended.\n", t.name)
+		return a, errIncomplete
+	}
+	if a.Answer, err = t.readAnswer(answerFile, exit); err != nil {
+		return a, err
+	}
+	a.Text = strings.ReplaceAll(a.Text, copied, cmdline.Join(t.source.RunArgs()[1:]...))
+	a.page, _ = os.ReadFile(pageFile)
+	return a, nil
+}
+
+// savedFile returns the scenario's file from the folder of the test, or "" if the scenario is changed or lies elsewhere.
+func (t *ownTest) savedFile() string {
+	place := exchange.Locate(t.source.Name)
+	if place.Dir != t.dir || len(t.source.Set) > 0 {
+		return ""
+	}
+	return place.File
+}
+
+// testFlags returns the flags that tell the test binary what to do.
+func (t *ownTest) testFlags(v view, task exchange.Task, answerFile string) ([]string, error) {
+	origin, err := filepath.Abs(t.source.Name)
+	if err != nil {
+		return nil, err
+	}
+	request, err := json.Marshal(exchange.Request{
+		Task: task, Test: t.name, AnswerFile: answerFile, Origin: origin, Program: argv(), Args: t.runArgs(), Filter: v.filter,
+	})
+	flags := []string{"-" + exchange.Flag + "=" + string(request), "-driftlock.at=" + v.at.String()}
+	if task != exchange.Diff {
+		return flags, err
+	}
+	if t.source.Scenario.RapidDraws != "" { // rapid tries the saved draws before its random cases
+		return append(flags, "-rapid.checks=0"), err
+	}
+	return append(flags, "-rapid.checks=1", "-rapid.seed=1"), err
+}
+
+// goTest runs the test. The package is the working directory of go, and no shell reads the arguments.
+func (t *ownTest) goTest(log io.Writer, flags []string) error {
+	shown := slices.Concat([]string{"test", "-C", t.dir}, t.goFlags, []string{"-run=" + cmdline.RunPattern(t.name)})
+	args := slices.Concat(shown, []string{"-vet=off"}, flags)
+	defer fmt.Fprintln(log)
+	if t.source.Scenario.ReplayTest != "" {
+		fmt.Fprintln(log, "Starting:", commandLine(shown...))
+		return gotest.Run(args[1:], log, log)
+	}
+	fmt.Fprintln(log, "Starting: go", cmdline.Join(shown...))
+	test := exec.Command("go", args...)
+	test.Stdout, test.Stderr = log, log
+	return gotest.RunWithSignals(test)
+}
+
+const notRun = `%s has not run %s, so nothing is known about the failure.
+If the test has a new name, rename the file or add --test=NAME. If it has a build tag, add --go=-tags=TAG`
+
+// readAnswer returns what the test has answered. Exit is the result of go test.
+func (t *ownTest) readAnswer(file string, exit error) (a exchange.Answer, err error) {
+	_, hasFailed := errors.AsType[*exec.ExitError](exit)
+	if exit != nil && !hasFailed {
+		return a, exit
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return a, fmt.Errorf(notRun, t.name, t.source.Name)
+	}
+	if err := json.Unmarshal(text, &a); err != nil {
+		return a, fmt.Errorf("the answer of %s cannot be read: %w", t.name, err)
+	}
+	switch {
+	case a.Problem != "":
+		return a, errors.New(a.Problem)
+	case hasFailed && a.Failure == "":
+		a.FailedOutside()
+		a.Text += fmt.Sprintf("%s has failed outside of the checks of the run: see its output above.\n", t.name)
+	case a.Text == "":
+		return a, fmt.Errorf("%s was skipped before it had run %s to its end", t.name, t.source.Name)
+	}
+	return a, nil
+}

@@ -1,0 +1,71 @@
+// Package shop has the failing tests of a user. Variables of the environment stand for edits of its code.
+package shop
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"driftlock/sim"
+	"driftlock/sim/simtest"
+
+	"pgregory.net/rapid"
+)
+
+var space = sim.Service().Calm().Clients(1, 1)
+
+func is(variable string) bool { return os.Getenv(variable) != "" }
+
+func sells(p *sim.Process) {
+	if is("EXITS") {
+		os.Exit(3)
+	}
+	if is("SLOWER") {
+		p.Sleep(time.Second)
+	}
+	p.Logf("the balance is 1%s after %v", os.Getenv("DIGIT"), p.TrueTime())
+	p.Sleep(time.Second)
+	if !is("FIXED") {
+		p.Fatalf("oversold")
+	}
+}
+
+func TestStock(t *testing.T) {
+	if is("SKIPS") {
+		t.Skip()
+	}
+	simtest.Check(t, space, sells)
+}
+
+func TestStockRegression(t *testing.T) { simtest.Replay(t, "testdata/driftlock/TestStock.json", sells) }
+
+func TestOrders(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		sc, orders := simtest.Scenarios(space).Draw(rt, "scenario"), rapid.IntRange(1, 20).Draw(rt, "orders")
+		simtest.Run(t, rt, sc, func(p *sim.Process) {
+			if orders >= 12 && !is("FIXED") {
+				p.Fatalf("no room for %d orders", orders)
+			}
+		})
+	})
+}
+
+func TestOwnCheck(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		simtest.Run(t, rt, simtest.Scenarios(space).Draw(rt, "scenario"), func(*sim.Process) {})
+		if !is("FIXED") {
+			rt.Fatal("wrong total")
+		}
+	})
+}
+
+func TestParent(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		simtest.Run(t, rt, simtest.Scenarios(space).Draw(rt, "scenario"), func(p *sim.Process) {
+			if p.Scenario().SavedBy > 0 {
+				p.Fatalf("the parent runs the file of its subtest")
+			}
+		})
+	})
+	t.Run("-exec=x, $(a)+b", func(t *testing.T) { simtest.Check(t, space, sells) })
+}
