@@ -60,7 +60,8 @@ func TestPrevention(t *testing.T) {
 			"with the default drift buffer it covers every clock within ±8.34 % of true time"},
 		"fence-numbers-lost-by-crash":             {"servers that write every change to disk (appendfsync always)"},
 		"jump-ends-quarantine":                    {"correcting all clocks slowly (chrony: maxslewrate 500, maxdrift 500, no makestep; set the clock once with chronyd -q, before Redis and the clients start)", "starting a crashed server again only after 10s, the longest TTL"},
-		"sleeping-holder":                         {"the lock's default clock (no redlock.WithClock), which never jumps and counts a suspend on Linux; only a hypervisor can stop it"},
+		"sleeping-holder":                         {"the lock's default clock (no redlock.WithClock), which never jumps and counts a suspend on Linux. " +
+			"If the scenario's ProgramClock stands for a hypervisor that stops it, only fencing tokens help"},
 		"stopped-clock":                           {"no setting that was tried helps: take away one of the causes"},
 		"fence-from-wrong-clock":                  nil, // the lock has a bug
 		"../../base/catalog/scheduled-job-locked": {"redlock.OncePerTick, whose lock outlives the job"},
