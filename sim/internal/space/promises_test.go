@@ -44,7 +44,7 @@ func settingsOf(by Seeded, classes []string) []setting {
 		skewSetting(2 * magnitude(by, "skew", 10*time.Millisecond, 10*time.Second)),
 		offsetsSetting(magnitude(by, "offsets", time.Millisecond, time.Minute)),
 		pausesSetting(pause, 2*pause),
-		lengthSetting(magnitude(by, "length", 5*time.Second, 10*time.Minute)),
+		lengthSetting(magnitude(by, "length", 20*time.Second, 10*time.Minute)),
 		{method: "Calm", set: Space.Calm, always: isCalm},
 	}
 	for _, class := range classes {
@@ -89,10 +89,9 @@ func offsetsSetting(most time.Duration) setting {
 
 func pausesSetting(low, high time.Duration) setting {
 	holds := func(sc *scenario.Scenario) bool {
-		shortest := min(clock.Duration(low), faultsEndOf(sc)) // a shorter run cuts a pause
 		isWrong := func(f scenario.Fault) bool {
 			isOnClient := !isServer(sc, f.On) && !isHost(sc, f.On)
-			return f.Kind == fault.Pause && (!isOnClient || f.For < shortest || f.For > clock.Duration(high))
+			return f.Kind == fault.Pause && (!isOnClient || f.For < clock.Duration(low) || f.For > clock.Duration(high))
 		}
 		return hasClass(sc, fault.Pause) && !slices.ContainsFunc(sc.Faults, isWrong)
 	}
@@ -287,6 +286,8 @@ func TestContradictionsAreErrors(t *testing.T) {
 		{Service().With("failover").Durable(), `Durable() contradicts With("failover")`},
 		{Service().With("evict").Durable(), `Durable() contradicts With("evict")`},
 		{Service().Durable().With("flush"), `Durable() contradicts With("flush")`},
+		{Service().Pauses(15*time.Second, 20*time.Second).Length(10 * time.Second), "Length(10s) contradicts Pauses(15s, 20s)"},
+		{Tame().Length(19*time.Second).Pauses(0, 20*time.Second), "Length(19s) contradicts Pauses(0s, 20s)"},
 		{Service().With("cut"), `With("cut") contradicts Nodes(1, 1)`},
 	} {
 		if err := c.sp.Check(); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -297,6 +298,7 @@ func TestContradictionsAreErrors(t *testing.T) {
 		Service().Offsets(time.Second).Without("offset").Skew(time.Second),
 		Service().Durable().With("failover").Without("failover"),
 		Service().With("cut").Nodes(1, 3),
+		Service().Pauses(0, time.Second).Length(time.Second),
 	} {
 		if err := sp.Check(); err != nil {
 			t.Errorf("space %d: %v", i, err)
