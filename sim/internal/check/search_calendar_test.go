@@ -58,6 +58,50 @@ func TestSearchReachesAScheduledJob(t *testing.T) {
 	check(t, sp.Date(newYear.Add(3*time.Hour)), 20, onSchedule(nextNight, false)).passes(t, "!Date: moved", "never fired")
 }
 
+func TestSearchReachesAMonthlyJobOnAnyDay(t *testing.T) {
+	t.Parallel()
+	firstOf := func(weekday time.Weekday) func(time.Time) bool {
+		return func(t time.Time) bool { return t.Day() <= 7 && t.Weekday() == weekday }
+	}
+	for due, isDue := range map[string]func(time.Time) bool{
+		"2000-01-03": firstOf(time.Monday),                            // and again after 35 days
+		"2000-02-05": firstOf(time.Saturday),                          // 35 days after the start
+		"2000-01-31": func(t time.Time) bool { return t.Day() == 31 }, // and again after 60 days
+	} {
+		next := func(now time.Time) time.Time {
+			midnight := now.Truncate(day).Add(day)
+			for !isDue(midnight) {
+				midnight = midnight.Add(day)
+			}
+			return midnight
+		}
+		t.Run(due, func(t *testing.T) {
+			check(t, sim.Service(), 5, func(p *sim.Process) {
+				wall := p.WallClock()
+				for clock.Sleep(p.Context(), wall, wall.Until(next(wall.Now().UTC()))) == nil {
+					leave := p.Critical("invoices")
+					p.Sleep(20 * time.Second)
+					leave()
+				}
+			}).fails(t, "two-holders", "the date moved to")
+		})
+	}
+}
+
+func TestDateStaysForAMarkerWithAFixedTTL(t *testing.T) {
+	t.Parallel()
+	const every = 10 * time.Second
+	check(t, sim.Service().Calm(), 1, func(p *sim.Process) {
+		wall, rdb := p.WallClock(), simredis.Client(p, "A")
+		for p.Context().Err() == nil {
+			tick := wall.Now().Truncate(every).Add(every)
+			clock.Sleep(p.Context(), wall, wall.Until(tick))
+			rdb.Set(p.Context(), "done:"+tick.String(), 1, time.Hour)
+			p.Reached("tick")
+		}
+	}, simtest.Control(false)).passes(t, "!Date: moved")
+}
+
 // A short TTL makes runs short, so they must start nearer to the job.
 func TestMovedDateFitsTheTTL(t *testing.T) {
 	t.Parallel()

@@ -18,7 +18,9 @@ import (
 // Faults keep their sizes, so the code meets nothing that the space does not allow.
 
 const (
-	horizon   = 32 * 24 * time.Hour // reaches a monthly job
+	// horizon reaches the next run of any monthly job. One on the 31st skips the shorter months, so it waits for up to 61 days.
+	horizon = 63 * 24 * time.Hour
+
 	mostDates = 3
 )
 
@@ -66,7 +68,7 @@ func (s *Search) learnDates(o *outcome.Outcome) bool {
 	sc := s.CalmScenario(1, 2)
 	for _, d := range s.appointments(sc, arith.UsualDate) {
 		isNew := !slices.ContainsFunc(s.calendar.due, d.at.Equal)
-		if isNew && (len(s.calendar.due) == mostDates || !s.recurs(sc, d)) {
+		if isNew && (len(s.calendar.due) == mostDates || s.isFixedTTL(sc, d) || !s.recurs(sc, d)) {
 			continue
 		}
 		if isNew {
@@ -92,6 +94,18 @@ func (s *Search) fitLead() {
 	s.calendar.lead = time.Duration(min(target.OutlastingTTLs*ttl, target.FaultsEnd(&sc)/2))
 }
 
+// isFixedTTL reports whether a key expires at a round time only because it was set at one, such as the marker of a job that
+// runs every 10 s, with a TTL of an hour. A run that starts halfway to that time has no key that expires then.
+func (s *Search) isFixedTTL(sc scenario.Scenario, d deadline) bool {
+	halfway := d.at.Sub(arith.UsualDate) / 2
+	isTooNear := halfway <= time.Duration(target.FaultsEnd(&sc)) // the deadline would no longer count as distant
+	if d.line != "" || isTooNear {
+		return false
+	}
+	later := s.deadlinesFrom(sc, arith.UsualDate.Add(halfway).Truncate(time.Second))
+	return !slices.ContainsFunc(later, func(other deadline) bool { return other.at.Equal(d.at) })
+}
+
 // recurs reports whether the code waits for a further date once that of a deadline has passed. If not, the deadline is
 // more likely the end of a fixture, such as a certificate, which no run was meant to reach.
 func (s *Search) recurs(sc scenario.Scenario, d deadline) bool {
@@ -105,11 +119,7 @@ func (s *Search) recurs(sc scenario.Scenario, d deadline) bool {
 // are a fixed time from now, as for a cache entry or a watchdog.
 func (s *Search) appointments(sc scenario.Scenario, start time.Time) (list []deadline) {
 	const later = 7 * time.Second // which divides no usual period
-	from := func(start time.Time) []deadline {
-		sc.Date = start
-		return distantDeadlines(s.Judge().SparingTest().Try(sc))
-	}
-	first, second := from(start), from(start.Add(later))
+	first, second := s.deadlinesFrom(sc, start), s.deadlinesFrom(sc, start.Add(later))
 	for i := range min(len(first), len(second)) {
 		if first[i].at.Equal(second[i].at) && !slices.Contains(list, first[i]) {
 			list = append(list, first[i])
@@ -117,6 +127,12 @@ func (s *Search) appointments(sc scenario.Scenario, start time.Time) (list []dea
 	}
 	slices.SortStableFunc(list, func(a, b deadline) int { return a.at.Compare(b.at) })
 	return list[:min(len(list), 2*mostDates)]
+}
+
+// deadlinesFrom returns the distant deadlines of a run that starts at a date.
+func (s *Search) deadlinesFrom(sc scenario.Scenario, start time.Time) []deadline {
+	sc.Date = start
+	return distantDeadlines(s.Judge().SparingTest().Try(sc))
 }
 
 // distantDeadlines returns the deadlines of a run that lie beyond its faults, and within the horizon.
