@@ -22,6 +22,8 @@ var scaleRows = []scaleRow{
 	{"run --at", "turns", 300, 0, onScenario(turns, "run", "--at", "5s")},
 	{"run that fails", "turns", 30, 1, onScenario(failingTurns, "run")},
 	{"run, restarts", "crashes", 50, 0, onScenario(restarts, "run")},
+	{"run, pauses", "faults", 1000, 0, onScenario(withFaults(scenario.Fault{Kind: "pause", For: millisecond}), "run")},
+	{"run, clock steps", "faults", 1000, 0, onScenario(withFaults(scenario.Fault{Kind: "step", By: 1000}), "run")},
 	{"diff", "turns", 300, 0, onScenario(turns, "diff", "--factor", "0.05")},
 	{"shrink", "faults", 20, 1, onScenario(manyFaults, "shrink", "--print")},
 	{"search", "seeds", 300, 0, replayWith("search --space drift --seeds %d")},
@@ -40,6 +42,7 @@ var scaleRows = []scaleRow{
 	{"Check, length", "minutes", 1, 0, inTestNamed("TestLength")},
 	{"Check, requests", "requests", 30, 0, inTestNamed("TestRequests")},
 	{"CriticalUpTo, fixed length", "holders", 2, 0, inTestNamed("TestSemaphore")},
+	{"CriticalUpTo, one run", "open sections", 2000, 0, inTestNamed("TestOpenSections", "-rapid.checks=1")},
 	{"Space.Step", "clients", 3, 0, inTestNamed("TestSteps")},
 	{"calendar", "daily jobs", 2, 0, inTestNamed("TestCalendar")},
 	{"sim.Call", "calls", 10, 0, inTestNamed("TestCalls")},
@@ -130,6 +133,18 @@ func manyFaults(n int) scenario.Scenario {
 		sc.Faults = append(sc.Faults, pause)
 	}
 	return sc
+}
+
+// withFaults returns a function that repeats a fault n times on one server, while the clients take turns.
+func withFaults(f scenario.Fault) func(n int) scenario.Scenario {
+	return func(n int) scenario.Scenario {
+		sc := turns(n / 50)
+		for i := range n {
+			f.On, f.At = sc.Nodes[0].Name, clock.Duration(2*i)*millisecond
+			sc.Faults = append(sc.Faults, f)
+		}
+		return sc
+	}
 }
 
 // restarts has a server crash and lose its keys once a minute, while the clients take turns.

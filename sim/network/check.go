@@ -122,10 +122,16 @@ func (m machines) checkPath(field, key string) error {
 	return nil
 }
 
+// maxSide is as many names as a scenario can have: 64 each of clients, servers and resources.
+const maxSide = 192
+
 // checkSide checks the machines on one side of a cut.
 func (m machines) checkSide(field string, names []string) error {
 	if len(names) == 0 {
 		return fmt.Errorf("%s: no machine; have %s", field, strings.Join(m.all, ", "))
+	}
+	if len(names) > maxSide {
+		return fmt.Errorf("%s: %d names: the limit is %d, so name each machine once", field, len(names), maxSide)
 	}
 	for i, name := range names {
 		if !slices.Contains(m.all, name) {

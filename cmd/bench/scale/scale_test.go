@@ -149,6 +149,27 @@ func TestSemaphore(t *testing.T) {
 	}, simtest.LockKeys("slot:*"))
 }
 
+// TestOpenSections fills a large pool. Then each new holder replaces the oldest, so that the pool stays full.
+func TestOpenSections(t *testing.T) {
+	slots := size(t)
+	scenarios := simtest.Scenarios(service(2).Calm())
+	rapid.Check(t, func(rt *rapid.T) {
+		simtest.Run(t, rt, scenarios.Draw(rt, "scenario"), func(p *sim.Process) {
+			var leaves []func()
+			for i := range slots {
+				if i >= slots/2 {
+					leaves[i-slots/2]()
+				}
+				leaves = append(leaves, p.CriticalUpTo("pool", slots))
+				p.Sleep(time.Millisecond)
+			}
+			for _, leave := range leaves[slots/2:] {
+				leave()
+			}
+		})
+	})
+}
+
 func TestSteps(t *testing.T) {
 	simtest.Check(t, service(size(t)).Step(200*time.Millisecond), leases(1), simtest.LockKeys("lock:*"))
 }

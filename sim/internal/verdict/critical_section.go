@@ -22,6 +22,10 @@ func Sections(v *Verdict) []Lease { return v.sections }
 // enter begins a section. Unless its code leaves it, it lasts until its machine crashes or the run ends.
 func (c *Checker) enter(e *history.Event) {
 	end := c.clients[e.Client].Crashes(e.At, c.h.End)
+	if c.sectionIndex == nil {
+		c.sectionIndex = map[event.Section]int{}
+	}
+	c.sectionIndex[event.SectionOf(e)] = len(c.sections)
 	c.sections = append(c.sections, Lease{
 		Client: c.client(e), Key: c.h.Text(e.Key), Owner: fmt.Sprint("section ", len(c.sections)+1),
 		Granted: e.At, TrustEnds: end, ExclusionEnds: end, Deadline: scenario.Never,
@@ -31,8 +35,9 @@ func (c *Checker) enter(e *history.Event) {
 
 // leave ends a section.
 func (c *Checker) leave(e *history.Event) {
-	s := lastLease(c.sections, func(s *Lease) bool { return event.SectionOf(&s.grant) == event.SectionOf(e) })
-	if s != nil && e.At <= s.TrustEnds {
+	i, isKnown := c.sectionIndex[event.SectionOf(e)]
+	if isKnown && e.At <= c.sections[i].TrustEnds {
+		s := &c.sections[i]
 		s.TrustEnds, s.ExclusionEnds, s.dropped, s.Released = e.At, e.At, e.At, true
 	}
 }
@@ -87,15 +92,12 @@ func (c *Checker) overlapBegins(early, late *Lease) (at int64, found bool) {
 
 // overlappingSections finds code that was in a section while more code was in it than its limit allows.
 func overlappingSections(c *Checker) {
-	var open []*Lease
+	pools := c.pools()
 	for i := range c.sections {
 		late := &c.sections[i]
-		open = slices.DeleteFunc(open, func(s *Lease) bool { return s.TrustEnds <= late.Granted })
+		open := pools[late.Key].enter(late)
 		var excused event.ExcusedOverlaps // an entry counts once, however many are inside
 		for _, early := range open {
-			if early.Key != late.Key {
-				continue
-			}
 			at, found := c.overlapBegins(early, late)
 			crowd := c.crowdAt(max(at, late.Granted), early, late, open)
 			if len(crowd.sections) <= crowd.limit {
@@ -113,7 +115,6 @@ func overlappingSections(c *Checker) {
 			}
 		}
 		c.unchecked.Overlaps.Add(excused)
-		open = append(open, late)
 	}
 }
 
@@ -139,7 +140,7 @@ func (c *Checker) crowdAt(at int64, early, late *Lease, open []*Lease) crowd {
 		if len(cr.sections) > cr.limit {
 			break
 		}
-		isOpen := s != early && s.Key == late.Key && at < s.TrustEnds
+		isOpen := s != early && at < s.TrustEnds
 		if isOpen && !c.isExcused(scenario.TwoHolders, suspect{sections: [2]*Lease{s, s}, from: at}) {
 			cr.add(s, event.SectionLimit(c.h, &s.grant))
 		}
