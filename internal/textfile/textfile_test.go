@@ -38,15 +38,16 @@ func TestJSON(t *testing.T) {
 		return string(text), err
 	}
 	const plain = `["ü🔒","//",",]","\"/*#\\"]`
+	deepest := strings.Repeat("[", maxDepth) + `"["` + strings.Repeat("]", maxDepth)
 	little := inUTF16(binary.LittleEndian, "\ufeff"+plain)
 	table(t, compact, map[string]string{
-		plain: plain, "\ufeff" + plain: plain, little: plain,
+		deepest: deepest, plain: plain, "\ufeff" + plain: plain, little: plain,
 		inUTF16(binary.BigEndian, "\ufeff"+plain):    plain,
 		"// \"\n{\"a\": [1, /* ] */ ], // x\r\n} //": `{"a":[1]}`,
 	}, map[string]string{
 		"": "empty", "// only": "empty", "[1,,]": "invalid", "[1/**/2]": "invalid",
 		"[\n/*/": "invalid", little + "x": "invalid", little + "\x00\xd8": "invalid",
-		strings.Repeat(" ", MaxSize+1): "8 MiB",
+		strings.Repeat(" ", MaxSize+1): "8 MiB", `{"a":` + deepest + "}": "the limit is 10000 levels",
 	})
 }
 
