@@ -3,7 +3,9 @@ package gotest
 import (
 	"cmp"
 	"crypto/sha256"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -41,19 +43,33 @@ func (l Line) RecordExit(dir string, run func() error) error {
 	plan := l.plan(importPath(absolute))
 	file := recordFile(folder, plan)
 	record := job.NewRecord[job.CheckPlan, exitResult](plan, job.Whole)
-	if err := record.Save(file); err != nil { // a kill leaves it unfinished
+	save := func() error { return record.Save(file) }
+	if err := job.Update(file, save); err != nil { // a kill leaves it unfinished
 		return err
 	}
 	failure := run()
 	if failure == nil {
-		return os.Remove(file)
+		return job.Update(file, func() error { return removeUnlessFailed(file) })
 	}
 	record.Finished = true
 	record.Result.Problem = fmt.Sprintf("go test has failed (%v). If no other record says why, the log of that shard does.", failure)
-	if err := record.Save(file); err != nil {
+	if err := job.Update(file, save); err != nil {
 		return err
 	}
 	return failure
+}
+
+// removeUnlessFailed removes the record of a shard that has passed. If the shard has run twice at once, the other run may have
+// removed it already, or have recorded a failure, which must stay.
+func removeUnlessFailed(file string) error {
+	record, err := job.Load[job.CheckPlan, exitResult](file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil || record.Result.Problem != "":
+		return err
+	}
+	return os.Remove(file)
 }
 
 // plan names the tests and the shard, so that the same shard replaces the record when it runs again.

@@ -19,6 +19,7 @@ type File struct {
 
 // Write creates or replaces files, and creates their folders. A failed write or a kill never leaves a part of a file. Write
 // replaces none before it has drafts of all, so that a full disk does not leave a report that is half new and half old.
+// The exception is a file whose folder allows no draft, which is overwritten in place.
 func Write(files ...File) error {
 	var drafts []*draft
 	for _, f := range files {
@@ -76,7 +77,7 @@ func createOnly(f File) error {
 type draft struct {
 	File
 	target string // Name without symbolic links, because a rename would replace the link
-	path   string // "" for a pipe or a device, which gets the text directly
+	path   string // "" if the file gets the text directly: a pipe, a device, or a file in a folder that is read-only
 }
 
 func newDraft(f File) (*draft, error) {
@@ -98,7 +99,11 @@ func newDraft(f File) (*draft, error) {
 	if exists {
 		mode = old.Mode().Perm()
 	}
-	if err := os.WriteFile(d.path, f.Text, mode); err != nil {
+	err = os.WriteFile(d.path, f.Text, mode)
+	if exists && errors.Is(err, fs.ErrPermission) {
+		return &draft{File: f}, nil
+	}
+	if err != nil {
 		d.discard()
 		return nil, f.failed(err)
 	}

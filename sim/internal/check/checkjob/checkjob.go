@@ -104,7 +104,12 @@ func (r *Result) Add(other *Result) {
 	} else if other.Coverage != nil {
 		r.Coverage.Join(other.Coverage)
 	}
-	for _, f := range other.Failures {
+	r.addFailures(other.Failures)
+}
+
+// addFailures adds those that are new.
+func (r *Result) addFailures(failures []Failure) {
+	for _, f := range failures {
 		if !slices.ContainsFunc(r.Failures, func(known Failure) bool { return known.Signature == f.Signature }) {
 			r.Failures = append(r.Failures, f)
 		}

@@ -31,4 +31,13 @@ func TestFailedShardLeavesARecordUntilItPasses(t *testing.T) {
 	if err := line.RecordExit("", func() error { return nil }); err != nil || statuses() != nil {
 		t.Errorf("after a pass: %v %v", err, statuses())
 	}
+	for want, other := range []error{nil, fmt.Errorf("exit status 1")} {
+		err := line.RecordExit("", func() error {
+			line.RecordExit("", func() error { return other })
+			return nil
+		})
+		if got := statuses(); err != nil || len(got) != want || want == 1 && got[0] != checkjob.Failed {
+			t.Errorf("after a pass, beside a run of the same shard with the error %v: %v %v", other, err, got)
+		}
+	}
 }
