@@ -20,9 +20,16 @@ var hourLong = &scenario.Scenario{Until: clock.Duration(time.Hour)}
 
 // wantLines compares the beginnings of what a Meter prints during a search.
 func wantLines(t *testing.T, search func(m *Meter), want ...string) {
+	wantLinesAtLoad(t, 1, search, want...)
+}
+
+// wantLinesAtLoad is wantLines for a search that shares its core with other processes.
+func wantLinesAtLoad(t *testing.T, load time.Duration, search func(m *Meter), want ...string) {
 	synctest.Test(t, func(t *testing.T) {
 		var lines []string
-		m := Start("searching", func(line string) { lines = append(lines, line) })
+		began := time.Now()
+		cpuTime := func() time.Duration { return time.Since(began) / load }
+		m := start("searching", func(line string) { lines = append(lines, line) }, cpuTime)
 		search(m)
 		m.Stop()
 		if !slices.EqualFunc(lines, want, strings.HasPrefix) {
@@ -49,6 +56,18 @@ func TestSpeaksInsideARun(t *testing.T) {
 		"still searching after 10s: the first run; this run is at 10m of 1h; at least 10m to go",
 		"runs are slow, at about 1m for 1h of simulated time: a goroutine of c1 wakes every 1ms at poll.go:12. Let the test",
 		"still searching after 20s: the first run; this run is at 20m of 1h; at least 10m to go")
+}
+
+func TestBusyComputerMakesNoRunSlow(t *testing.T) {
+	search := func(m *Meter) {
+		for range 30 {
+			m.BeginRun(hourLong)
+			time.Sleep(373 * time.Millisecond)
+			m.EndRun(nil)
+		}
+	}
+	wantLinesAtLoad(t, 40, search, "still searching after 10s")
+	wantLinesAtLoad(t, 4, search, "still searching after 10s", "runs are slow, at about 93ms")
 }
 
 func TestNamesTheFrequentRequest(t *testing.T) {
