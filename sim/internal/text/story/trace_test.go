@@ -44,3 +44,20 @@ func TestTraceNamesThePauseBeforeALateGrant(t *testing.T) {
 		t.Errorf("no line of the trace has %q", want)
 	}
 }
+
+func TestTraceHidesAnExtendThatOnlyRepeatsTheLast(t *testing.T) {
+	t.Parallel()
+	h, v := run(t, "testdata/stepped-node.json", nil)
+	extends := func() (n int) {
+		for l := range Select(h, v, Filter{}) {
+			n += strings.Count(l.Text, "extends its lock")
+		}
+		return n
+	}
+	before := extends()
+	i := slices.IndexFunc(h.All, func(e history.Event) bool { return e.Kind == history.Extended })
+	h.All = slices.Insert(h.All, i, h.All[i])
+	if after := extends(); before == 0 || after != before {
+		t.Errorf("the trace had %d extends, and has %d", before, after)
+	}
+}
