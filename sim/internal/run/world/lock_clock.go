@@ -8,7 +8,6 @@ import (
 	"driftlock/internal/lock/tokenhook"
 	"driftlock/redlock"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/wall"
 	"driftlock/sim/scenario"
 
 	"github.com/jonboulle/clockwork"
@@ -98,7 +97,7 @@ func (p *Process) withoutOffset(foreign clockwork.Clock, t time.Time) time.Time 
 	if !p.w.onCoroutines() && t.Location() != ofClients {
 		base = realClock // which is simulated in a bubble
 	}
-	if wall.Made(t) {
+	if isFromWallClock(t) {
 		base = p.WallClock()
 	}
 	now := base.Now()

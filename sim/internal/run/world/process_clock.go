@@ -7,7 +7,6 @@ import (
 	"driftlock/sim/internal/base/monotonic"
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/machine"
-	"driftlock/sim/internal/run/wall"
 	"driftlock/sim/scenario"
 )
 
@@ -28,7 +27,7 @@ func (w *World) ClockTime(c *cluster.Client, now, reading int64) time.Time {
 	if w.showsBareReadings(c) {
 		return epoch.Add(time.Duration(reading))
 	}
-	date := epoch.Add(time.Duration(c.Wall.At(now))).Add(time.Duration(reading - wall.Count(c, now)))
+	date := epoch.Add(time.Duration(c.Wall.At(now))).Add(time.Duration(reading - WallCount(c, now)))
 	return monotonic.With(date, w.monotonicOrigin(c)+reading, ofClients)
 }
 
@@ -44,7 +43,7 @@ func (w *World) monotonicOrigin(c *cluster.Client) int64 {
 	if w.onMachines() {
 		return arith.Epoch(w.Scenario.Date)
 	}
-	return wall.Origin(c)
+	return wallOrigin(c)
 }
 
 // clockReading returns the reading at which Process.Clock shows t.
@@ -56,7 +55,7 @@ func (p *Process) clockReading(t time.Time) int64 {
 		return count - p.w.monotonicOrigin(p.client)
 	}
 	now := p.w.driver.Now()
-	suspended := time.Duration(p.client.Reading(now) - wall.Count(p.client, now))
+	suspended := time.Duration(p.client.Reading(now) - WallCount(p.client, now))
 	return p.wallReading(t.Add(-suspended))
 }
 

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"driftlock/sim/internal/run/wall"
-
 	"github.com/jonboulle/clockwork"
 )
 
@@ -23,7 +21,7 @@ func (p *Process) hasCalledWallClock() bool { return p.w.wallReaders.Load()&(1<<
 // clock it is from.
 func (p *Process) heldReading(t time.Time) int64 {
 	switch {
-	case t.Location() == ofClients || wall.Made(t) || p.w.onMachines():
+	case t.Location() == ofClients || isFromWallClock(t) || p.w.onMachines():
 		return p.reading(t)
 	case p.hasCalledWallClock():
 		return p.wallReading(t)
@@ -35,7 +33,7 @@ func (p *Process) heldReading(t time.Time) int64 {
 
 // wallReading is reading for a time of WallClock.
 func (p *Process) wallReading(t time.Time) int64 {
-	return wall.Reading(p.client, p.w.Scenario.Date, p.w.driver.Now(), t)
+	return wallReading(p.client, p.w.Scenario.Date, p.w.driver.Now(), t)
 }
 
 // A coroutineWall is Process.WallClock for coroutines.
@@ -50,7 +48,7 @@ func (d *coroutines) WallClock(p *Process) clockwork.Clock {
 func (k coroutineWall) Now() time.Time {
 	k.noteRead()
 	w := k.World()
-	return wall.Now(k.c.Client, w.Scenario.Date, w.Now)
+	return WallNow(k.c.Client, w.Scenario.Date, w.Now)
 }
 
 func (k coroutineWall) Since(t time.Time) time.Duration { return k.Now().Sub(t) }
@@ -60,7 +58,7 @@ func (k coroutineWall) Sleep(d time.Duration)           { k.SleepContext(context
 // SleepContext implements clock.Sleeper.
 func (k coroutineWall) SleepContext(ctx context.Context, d time.Duration) error {
 	r := k.noteSleep(d)
-	return r.waitUntil(ctx, d, wall.After(k.c.Client, k.World().Now, d))
+	return r.waitUntil(ctx, d, WallAfter(k.c.Client, k.World().Now, d))
 }
 
 // AfterFunc implements clockwork.Clock.
@@ -74,5 +72,5 @@ func (k coroutineWall) AfterFunc(d time.Duration, f func()) clockwork.Timer {
 type wallTimer struct{ *timer }
 
 func (t wallTimer) Reset(d time.Duration) bool {
-	return t.fireAt(wall.After(t.c.Client, t.c.d.w.Now, d))
+	return t.fireAt(WallAfter(t.c.Client, t.c.d.w.Now, d))
 }

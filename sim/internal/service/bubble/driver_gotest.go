@@ -100,6 +100,12 @@ func (d *bubbleDriver) awaitRest() {
 	racedetector.Acquire(&d.w.History)
 }
 
+func (d *bubbleDriver) resume(c *cluster.Client, nth int64) {
+	goes := make(chan struct{})
+	d.enqueue(turn{stage: codeRuns, client: c, process: justWoken, nth: nth, begin: func() { close(goes) }})
+	<-goes
+}
+
 // awaitTimers returns when the contexts with this deadline have ended. Unlike a turn, it does not wait for the end of
 // a pause, and all its callers continue together.
 func (d *bubbleDriver) awaitTimers(deadline time.Time) {

@@ -2,6 +2,7 @@ package bubble
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"driftlock/sim/internal/run/cluster"
@@ -38,6 +39,9 @@ const (
 // That may have woken others too, which would race. So they continue one by one, after all
 // others.
 const contextEnded history.EventKind = 255
+
+// justWoken stands for the process in the turns of bubbleDriver.resume, which come before the client's other turns.
+const justWoken = math.MinInt
 
 func (t *turn) before(u *turn) bool {
 	return cmp.Or(
@@ -76,13 +80,18 @@ func (d *core) takeTurn(now int64, next queue.Event, wanted func(stage uint8) bo
 	d.queueDueTimers(now)
 	for i := range d.turns {
 		t := &d.turns[i]
-		if wanted(t.stage) && precedes(t.stage, now, next) && d.driver.nextRun(t.client, now) == now {
+		if wanted(t.stage) && precedes(t.stage, now, next) && d.mayRun(t, now) {
 			begin = t.begin
 			d.turns = slices.Delete(d.turns, i, i+1)
 			break
 		}
 	}
 	return begin
+}
+
+// mayRun reports whether no pause holds a turn back. Code that has woken runs on until it uses the world, even in a pause.
+func (d *core) mayRun(t *turn, now int64) bool {
+	return t.process == justWoken || d.driver.nextRun(t.client, now) == now
 }
 
 // nextTurn returns when a timer is due, or a pause ends for which a turn waits.
