@@ -2,9 +2,13 @@ package redlock_test
 
 import (
 	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 )
 
@@ -35,6 +39,46 @@ func TestRollingMaintenance(t *testing.T) {
 			wantError(t, context.Cause(held))
 		})
 	}
+}
+
+// TestRollingRestartsCostNoneOfManyLocks: far more locks want a refill at once than may be in flight.
+func TestRollingRestartsCostNoneOfManyLocks(t *testing.T) {
+	t.Parallel()
+	locks := 1000
+	if testkit.IsThorough() {
+		locks = 5000
+	}
+	inBubble(t, func(t *testing.T) {
+		const ttl = 10 * time.Second
+		l, nodes := newLock(t, 3)
+		for i := range nodes {
+			nodes.set(slow(ms+time.Duration(2-i)*ms/20), i)
+		}
+		ctx, stop := context.WithCancel(t.Context())
+		var all sync.WaitGroup
+		var lost atomic.Int64
+		for i := range locks {
+			all.Go(func() {
+				err := redlock.Do(ctx, l, fmt.Sprint(i), ttl, func(ctx context.Context, _ redlock.Token) error {
+					<-ctx.Done()
+					return nil
+				})
+				if err != nil {
+					lost.Add(1)
+				}
+			})
+		}
+		time.Sleep(time.Second)
+		for i := range nodes {
+			nodes.set(flushed, i)
+			time.Sleep(ttl)
+		}
+		if keys := nodes.holding(); lost.Load() > 0 || keys != 3*locks {
+			t.Errorf("%d of %d locks are lost, and the servers have %d keys", lost.Load(), locks, keys)
+		}
+		stop()
+		all.Wait()
+	})
 }
 
 // TestRefillHidesNoLoss: node 1 loses the key before node 0 has it back, so another client may have had both.

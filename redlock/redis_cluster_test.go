@@ -3,9 +3,13 @@
 package redlock_test
 
 import (
+	"context"
+	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -18,7 +22,7 @@ import (
 )
 
 // startCluster starts three primaries, which have the hash tags {b}, {c} and {a}, and a replica of the first.
-func startCluster(t *testing.T) (all []*testservers.Server, admins []*redis.Client) {
+func startCluster(t testing.TB) (all []*testservers.Server, admins []*redis.Client) {
 	ctx := t.Context()
 	all = startServers(t, 4, "--cluster-enabled", "yes", "--cluster-require-full-coverage", "no",
 		"--cluster-node-timeout", "60000", "--repl-diskless-sync-delay", "0")
@@ -169,7 +173,73 @@ func TestRedirectionsAreFollowed(t *testing.T) {
 	acquire("{a}moved-in-batch", stays)
 }
 
-func clusterID(t *testing.T, c *redis.Client) string {
+// TestWaiterListensAtThePrimary: a release counts only the subscribers of its own server, and turns need that count.
+func TestWaiterListensAtThePrimary(t *testing.T) {
+	t.Parallel()
+	servers := startServers(t, 2)
+	primary := newClient(t, servers[0].Addr)
+	skipWithoutShardChannels(t, primary)
+	c := redis.NewClusterClient(&redis.ClusterOptions{
+		ReadOnly: true,
+		ClusterSlots: func(context.Context) ([]redis.ClusterSlot, error) {
+			primaryAndReplica := []redis.ClusterNode{{Addr: servers[0].Addr}, {Addr: servers[1].Addr}}
+			return []redis.ClusterSlot{{End: 16383, Nodes: primaryAndReplica}}, nil
+		},
+	})
+	defer c.Close()
+	l := redlock.NewLock(c, patient)
+	defer l.Close()
+	wantError(t, primary.Set(t.Context(), "k", "another", 0).Err())
+	result := make(chan error, 1)
+	go func() { result <- lockOnce(t.Context(), l, "k") }()
+	eventually(t, "the waiter listens at the primary", func() bool {
+		return primary.PubSubShardNumSub(t.Context(), "k").Val()["k"] > 0
+	})
+	wantError(t, primary.Del(t.Context(), "k").Err())
+	wantError(t, <-result)
+}
+
+// BenchmarkCluster shows what it costs to see the restarts of shards, for one caller and for 64.
+func BenchmarkCluster(b *testing.B) {
+	all, _ := startCluster(b)
+	for _, callers := range []int{1, 64} {
+		b.Run(fmt.Sprint("callers=", callers), func(b *testing.B) {
+			var locks [2]*redlock.Lock
+			for i, option := range []redlock.Option{nil, redlock.WithRestartWait(0)} {
+				c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addresses(all[:3])})
+				defer c.Close()
+				locks[i] = redlock.NewLock(c, patient, option)
+				defer locks[i].Close()
+			}
+			var ratios []float64
+			for b.Loop() { // the two alternate, because the machine's speed varies
+				ratios = append(ratios, timeJobs(b, locks[0], callers).Seconds()/timeJobs(b, locks[1], callers).Seconds())
+			}
+			slices.Sort(ratios)
+			b.ReportMetric(ratios[len(ratios)/2], "time/time-without-INFO")
+		})
+	}
+}
+
+// timeJobs returns how long the callers take to acquire and release 50 keys each.
+func timeJobs(b *testing.B, l redlock.Locker, callers int) time.Duration {
+	began := time.Now()
+	var all sync.WaitGroup
+	for caller := range callers {
+		all.Go(func() {
+			for i := range 50 {
+				key := fmt.Sprint(caller, "-", i)
+				token, err := l.TryAcquire(b.Context(), key, longTTL)
+				wantError(b, err)
+				l.Release(b.Context(), key, token)
+			}
+		})
+	}
+	all.Wait()
+	return time.Since(began)
+}
+
+func clusterID(t testing.TB, c *redis.Client) string {
 	t.Helper()
 	id, err := c.Do(t.Context(), "cluster", "myid").Text()
 	wantError(t, err)

@@ -1,0 +1,71 @@
+// Not simulated: the lock in production.
+
+package redlock
+
+// What a process remembers of its Redis servers beyond one lock, because a program may build a lock for each request.
+
+import (
+	"log/slog"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+	"weak"
+
+	"github.com/redis/go-redis/v9"
+
+	"driftlock/internal/lock/simhook"
+)
+
+// A lifeCache is what the nodes over one client have learned from INFO.
+type lifeCache struct {
+	since  time.Time            // when the first of them was built; zero in a simulation
+	latest atomic.Pointer[Life] // nil until the server has told its run ID
+	isMute atomic.Bool          // it will not tell it, because of an ACL, or because it is a proxy, a cluster or a fake
+}
+
+// lifeCaches has a *lifeCache for each client. The key is a weak pointer to the client's options, which a wrapper that
+// embeds the client shows too.
+var lifeCaches sync.Map
+
+// lifeCacheOf returns the cache that the nodes over a client share, or a new one if a wrapper hides the client.
+func lifeCacheOf(client redis.UniversalClient) *lifeCache {
+	if isNil(client) || simhook.InSimulation() {
+		return new(lifeCache)
+	}
+	switch c := client.(type) {
+	case interface{ Options() *redis.Options }:
+		return lifeCacheFor(c.Options())
+	case interface{ Options() *redis.ClusterOptions }:
+		return lifeCacheFor(c.Options())
+	}
+	return &lifeCache{since: time.Now()}
+}
+
+func lifeCacheFor[Options any](options *Options) *lifeCache {
+	key := any(weak.Make(options))
+	cache, isKnown := lifeCaches.Load(key)
+	if !isKnown {
+		cache, isKnown = lifeCaches.LoadOrStore(key, &lifeCache{since: time.Now()})
+	}
+	if !isKnown {
+		runtime.AddCleanup(options, lifeCaches.Delete, key)
+	}
+	return cache.(*lifeCache)
+}
+
+// A warning is a message about the server with that name.
+type warning struct{ message, node string }
+
+// warnings has each warning that this process has logged.
+var warnings sync.Map
+
+// warnOnce logs a message once for each server.
+func warnOnce(message, node string, why error) {
+	if simhook.InSimulation() {
+		return
+	}
+	if _, wasLogged := warnings.LoadOrStore(warning{message, node}, true); !wasLogged {
+		slog.Warn(message, "node", node, "err", why)
+	}
+}
