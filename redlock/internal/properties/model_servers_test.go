@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"driftlock/redlock"
-	"driftlock/redlock/internal/stepwise"
 
 	"pgregory.net/rapid"
 )
@@ -43,22 +42,22 @@ var everyServer quorum
 
 // A call is one of the lock, with its name in the story.
 type call struct {
-	*stepwise.Call
+	*steppedCall
 	name  string
 	story *story
-	told  *stepwise.Question // the last request that the story has
+	told  *broadcast // the last request that the story has
 }
 
 // A question is a request of a call.
 type question struct {
-	*stepwise.Question
+	*broadcast
 	call *call
 }
 
 func (m *model) start(t *rapid.T, what string, f func(context.Context) error) *call {
 	c := &call{name: m.story.nextCall(), story: m.story}
 	m.story.add("%s is %s", c.name, what)
-	c.Call = stepwise.Start(t, f)
+	c.steppedCall = startCall(t, f)
 	c.tellProgress()
 	return c
 }

@@ -10,7 +10,6 @@ import (
 
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
-	"driftlock/redlock/internal/stepwise"
 
 	"github.com/jonboulle/clockwork"
 	"pgregory.net/rapid"
@@ -305,7 +304,7 @@ func newModel(t *rapid.T, servers int, s *story) *model {
 		servers, float64(m.factor)/1e9, m.buffer, m.minValidity, m.fencing)
 	m.locks = make([]redlock.Locker, servers+1)
 	for n := 1; n <= servers; n++ {
-		lock, err := redlock.Over(stepwise.Servers(n), options...)
+		lock, err := redlock.Over(playedServers(n), options...)
 		if err != nil {
 			t.Fatal(err)
 		}
