@@ -1,4 +1,4 @@
-package sentinel
+package operations
 
 import (
 	"crypto/tls"

@@ -1,4 +1,4 @@
-package sentinel
+package operations
 
 import (
 	"crypto/ed25519"
@@ -27,26 +27,26 @@ const (
 	backlog    = "8" // connections that the kernel accepts for a frozen server
 )
 
-// A server is a Redis server or a sentinel, with a patient client for the test's own commands.
-type server struct {
+// A member is a Redis server or a sentinel, with a patient client for the test's own commands.
+type member struct {
 	*testservers.Server
 	admin *redis.Client
 }
 
-// A deployment is a primary, its replica and three sentinels, all on loopback. The first sentinel counts as being on the
+// A sentinelDeployment is a primary, its replica and three sentinels, all on loopback. The first sentinel counts as being on the
 // primary's host.
-type deployment struct {
+type sentinelDeployment struct {
 	t                *testing.T
 	tls              *tls.Config // nil: plain TCP
 	tlsArgs          []string
-	primary, replica server
-	sentinels        []server
+	primary, replica member
+	sentinels        []member
 }
 
-// newDeployment starts the servers. Only the first sentinel knows the primary yet, so each client that connects now
+// newSentinelDeployment starts the servers. Only the first sentinel knows the primary yet, so each client that connects now
 // chooses that one, as a third of all clients would by chance.
-func newDeployment(t *testing.T, useTLS bool) *deployment {
-	d := &deployment{t: t}
+func newSentinelDeployment(t *testing.T, useTLS bool) *sentinelDeployment {
+	d := &sentinelDeployment{t: t}
 	if useTLS {
 		d.makeCertificate()
 	}
@@ -61,14 +61,14 @@ func newDeployment(t *testing.T, useTLS bool) *deployment {
 	return d
 }
 
-func (d *deployment) start(args ...string) server {
+func (d *sentinelDeployment) start(args ...string) member {
 	s := testservers.New(d.t, testservers.Redis, slices.Concat(args, []string{"--tcp-backlog", backlog}, d.tlsArgs)...)
 	admin := redis.NewClient(&redis.Options{Addr: s.Addr, TLSConfig: d.tls, DialTimeout: time.Minute, ReadTimeout: time.Minute})
 	d.t.Cleanup(func() { admin.Close() })
-	return server{s, admin}
+	return member{s, admin}
 }
 
-func (d *deployment) sentinelAddrs() (addrs []string) {
+func (d *sentinelDeployment) sentinelAddrs() (addrs []string) {
 	for _, s := range d.sentinels {
 		addrs = append(addrs, s.Addr)
 	}
@@ -76,14 +76,14 @@ func (d *deployment) sentinelAddrs() (addrs []string) {
 }
 
 // monitor tells a sentinel of the primary. It is very patient, so that a busy machine causes no failover.
-func (d *deployment) monitor(sentinel server) {
+func (d *sentinelDeployment) monitor(sentinel member) {
 	host, port, _ := net.SplitHostPort(d.primary.Addr)
 	d.do(sentinel, "sentinel", "monitor", masterName, host, port, 1)
 	d.do(sentinel, "sentinel", "set", masterName, "down-after-milliseconds", time.Hour.Milliseconds())
 }
 
 // completeSentinels tells the other sentinels of the primary, and waits until all know each other and the replica.
-func (d *deployment) completeSentinels() {
+func (d *sentinelDeployment) completeSentinels() {
 	for _, s := range d.sentinels[1:] {
 		d.monitor(s)
 	}
@@ -93,7 +93,7 @@ func (d *deployment) completeSentinels() {
 }
 
 // loseHost makes the primary and the first sentinel vanish.
-func (d *deployment) loseHost() {
+func (d *sentinelDeployment) loseHost() {
 	var host sync.WaitGroup
 	host.Go(func() { d.vanish(d.primary) })
 	host.Go(func() { d.vanish(d.sentinels[0]) })
@@ -102,14 +102,14 @@ func (d *deployment) loseHost() {
 
 // promoteReplica lets the sentinels fail over, and waits until they have. Only the second sentinel takes the primary for
 // dead, and the third votes for it. With two candidates, the election could need several rounds, and outlast any lock.
-func (d *deployment) promoteReplica() {
+func (d *sentinelDeployment) promoteReplica() {
 	d.do(d.sentinels[1], "sentinel", "set", masterName, "down-after-milliseconds", 2000)
 	d.awaitInfo(d.replica, "role:master")
 }
 
 // vanish freezes a server and fills its queue of new connections. Linux then drops further connection requests, so dials
 // hang as they do when a host is gone.
-func (d *deployment) vanish(s server) {
+func (d *sentinelDeployment) vanish(s member) {
 	err := s.Signal(syscall.SIGSTOP)
 	if err != nil {
 		d.t.Error(err)
@@ -128,11 +128,11 @@ func (d *deployment) vanish(s server) {
 	}
 	dials.Wait()
 	if !hasHung.Load() {
-		d.t.Errorf("dials to the frozen server %s do not hang", s.Addr)
+		d.t.Errorf("dials to the frozen member %s do not hang", s.Addr)
 	}
 }
 
-func (d *deployment) do(s server, command ...any) {
+func (d *sentinelDeployment) do(s member, command ...any) {
 	d.t.Helper()
 	err := s.admin.Do(d.t.Context(), command...).Err()
 	if err != nil {
@@ -141,23 +141,13 @@ func (d *deployment) do(s server, command ...any) {
 }
 
 // awaitInfo waits until the server's INFO contains text.
-func (d *deployment) awaitInfo(s server, text string) {
+func (d *sentinelDeployment) awaitInfo(s member, text string) {
 	d.t.Helper()
-	eventually(d.t, s.Addr+" reports "+text, func() bool { return strings.Contains(s.admin.Info(d.t.Context()).Val(), text) })
-}
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	const patience = 2 * time.Minute
-	for began := time.Now(); !ok(); time.Sleep(20 * time.Millisecond) {
-		if time.Since(began) > patience {
-			t.Fatalf("after %v still not true: %s", patience, what)
-		}
-	}
+	await(d.t, s.Addr+" reports "+text, func() bool { return strings.Contains(s.admin.Info(d.t.Context()).Val(), text) })
 }
 
 // makeCertificate makes a self-signed certificate for 127.0.0.1, which all servers present and all clients trust.
-func (d *deployment) makeCertificate() {
+func (d *sentinelDeployment) makeCertificate() {
 	check := func(err error) {
 		if err != nil {
 			d.t.Fatal(err)
