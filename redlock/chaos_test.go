@@ -22,9 +22,9 @@ var chaosFor = flag.Duration("chaos", 2*time.Second, "how long TestChaos runs")
 // TestChaos locks over real servers while they are paused, killed and restarted, delayed and cut off. Nobody may get a
 // lock that somebody else still trusts. When all is quiet again, no key may be left.
 //
-//	go test ./redlock -run Chaos -chaos 10m -timeout 15m -v
+//	DRIFTLOCK_THOROUGH=1 go test ./redlock -run Chaos -chaos 10m -timeout 15m -v
 func TestChaos(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	t.Run("durable", func(t *testing.T) {
 		t.Parallel()

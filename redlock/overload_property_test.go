@@ -142,7 +142,7 @@ func (w workload) mayExceedCapacity() bool {
 
 // TestOverloadCases are workloads that each need one rule of the gate or the backlog.
 func TestOverloadCases(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	for name, w := range map[string]workload{
 		"a long TTL among short ones": {Groups: []group{

@@ -23,7 +23,7 @@ var programs = flag.Int("programs", 30, "how many programs TestProgramsLeaveNoKe
 // TestProgramsLeaveNoKey: a program that ends right after its last call leaves no key behind,
 // although it never calls Close.
 func TestProgramsLeaveNoKey(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	const env = "DRIFTLOCK_TEST_PROGRAM"
 	if args := strings.Fields(os.Getenv(env)); len(args) > 0 {
 		program(args[0], args[1:])

@@ -52,7 +52,7 @@ func startCluster(t testing.TB) (all []*testservers.Server, admins []*redis.Clie
 // The client's reloads are so slow that only the lock itself can achieve that. The other shards go on even if a request to
 // the failed one never times out.
 func TestClusterShardFails(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	for name, signal := range map[string]os.Signal{"frozen": syscall.SIGSTOP, "dead": syscall.SIGKILL} {
 		t.Run(name, func(t *testing.T) {

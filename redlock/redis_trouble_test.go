@@ -39,7 +39,7 @@ type sharedClient struct {
 
 // TestConnectionTrouble: the connections in use stay healthy, and no further one works. No call may notice.
 func TestConnectionTrouble(t *testing.T) {
-	testkit.Slow(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	for name, row := range map[string]struct {
 		client    func(*testing.T, *redis.Options)

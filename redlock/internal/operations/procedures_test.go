@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"driftlock/internal/testkit"
 )
 
 // follow runs a procedure as it is written, which must do no harm, and once with each mistake, which must.
@@ -18,6 +20,9 @@ func follow(t *testing.T, procedure func(t *testing.T, d *deployment)) {
 		noWait:    {overlap, repeatedTick},
 	} {
 		t.Run(string(m), func(t *testing.T) {
+			if m != noMistake {
+				testkit.Thorough(t)
+			}
 			t.Parallel()
 			d := newDeployment(t, m)
 			procedure(t, d)
@@ -58,6 +63,7 @@ func TestReplaceAtTheSameAddress(t *testing.T) {
 }
 
 func TestReplaceAtAnotherAddress(t *testing.T) {
+	testkit.Thorough(t)
 	follow(t, func(t *testing.T, d *deployment) {
 		all := startServers(t, 4)
 		list, next := all[:3], []*server{all[0], all[3], all[2]}
@@ -73,8 +79,15 @@ func TestReplaceAtAnotherAddress(t *testing.T) {
 	})
 }
 
-func TestLoseTheOnlyServer(t *testing.T) { follow(t, loseMajorityOf(1)) }
-func TestLoseAMajority(t *testing.T)     { follow(t, loseMajorityOf(3)) }
+func TestLoseTheOnlyServer(t *testing.T) {
+	testkit.Thorough(t)
+	follow(t, loseMajorityOf(1))
+}
+
+func TestLoseAMajority(t *testing.T) {
+	testkit.Thorough(t)
+	follow(t, loseMajorityOf(3))
+}
 
 // loseMajorityOf loses the first majority of n servers. The workers keep trying throughout.
 func loseMajorityOf(n int) func(*testing.T, *deployment) {
@@ -109,6 +122,7 @@ func loseMajorityOf(n int) func(*testing.T, *deployment) {
 
 // TestAddAndRemove goes through lists of one to four servers, until the first two servers are gone.
 func TestAddAndRemove(t *testing.T) {
+	testkit.Thorough(t)
 	follow(t, func(t *testing.T, d *deployment) {
 		all := startServers(t, 4)
 		lists := [][]*server{all[:1], all[:2], all[:3], all[:4], all[1:], all[2:]}

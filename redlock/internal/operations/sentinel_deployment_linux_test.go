@@ -128,7 +128,7 @@ func (d *sentinelDeployment) vanish(s member) {
 	}
 	dials.Wait()
 	if !hasHung.Load() {
-		d.t.Errorf("dials to the frozen member %s do not hang", s.Addr)
+		d.t.Errorf("dials to the frozen server %s do not hang", s.Addr)
 	}
 }
 
