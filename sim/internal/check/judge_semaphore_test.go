@@ -87,3 +87,29 @@ func TestSemaphore(t *testing.T) {
 	check(t, three, 100, usesSemaphore(false)).passes(t, "it may have several holders")
 	check(t, three.Clients(2, 2), 100, usesSemaphore(false)).isRejected(t, "no more than p.CriticalUpTo allows")
 }
+
+// holdsSlotBriefly works for 100 ms in a slot that lasts 3 s. A late reply takes from that unless it counts from its request.
+func holdsSlotBriefly(countsFromReply bool) sim.Workload {
+	const take = `local t = redis.call("time") local now = t[1] * 1000 + math.floor(t[2] / 1000)
+redis.call("zremrangebyscore", KEYS[1], "-inf", now - 3000)
+if redis.call("zcard", KEYS[1]) >= 2 then return 0 end
+redis.call("zadd", KEYS[1], now, ARGV[1]) return 1`
+	return func(p *sim.Process) {
+		began := p.Clock().Now()
+		got, _ := simredis.Client(p, "A").Eval(p.Context(), take, []string{"gateway"}, p.Name()).Int()
+		if countsFromReply {
+			began = p.Clock().Now()
+		}
+		if got == 1 && p.Clock().Since(began) < 2*time.Second {
+			defer p.CriticalUpTo("gateway", 2)()
+			p.Sleep(100 * time.Millisecond)
+		}
+	}
+}
+
+func TestSlowReplyOverfillsASemaphore(t *testing.T) {
+	thorough(t)
+	three := sim.Service().TTL(3*time.Second).Clients(3, 3)
+	check(t, three, 0, holdsSlotBriefly(true)).fails(t, "3 holders, and 2 are allowed", "Cause: the reply to .* late")
+	check(t, three, 0, holdsSlotBriefly(false)).passes(t, "no deadline was checked")
+}

@@ -108,12 +108,7 @@ func TestKeyThatMissesItsTTLFails(t *testing.T) {
 
 func TestNoDeadlineCountsUnderLastingFaults(t *testing.T) {
 	thorough(t)
-	noDeadline := func(p *sim.Process) {
-		if simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), 10*time.Second).Val() {
-			defer p.Critical("job")()
-			p.Sleep(time.Second)
-		}
-	}
+	noDeadline := func(p *sim.Process) { onceAtLength(p, "job", 0) }
 	for _, class := range []string{"partition", "death"} {
 		s := newSearch(t, sim.Service().With(class), noDeadline)
 		s.Aim(func() bool { return true })

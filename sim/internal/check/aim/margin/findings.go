@@ -229,6 +229,9 @@ func conclude(entries []*entryFindings, isLate bool) {
 		shown = append(shown, t.seen()...)
 	}
 	for _, t := range entries {
+		if len(t.findings) > 0 && t.least().margin != nil && !t.isBrief() {
+			t.least().margin.NeedsPause = 0
+		}
 		why := t.skipReason(shown)
 		if isLate {
 			why = ledger.OutOfTime

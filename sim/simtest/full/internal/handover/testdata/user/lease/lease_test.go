@@ -36,7 +36,7 @@ func TestNoDeadline(t *testing.T) {
 	simtest.Check(t, sim.Service(), func(p *sim.Process) {
 		if simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), time.Minute).Val() {
 			defer p.Critical("export")()
-			time.Sleep(time.Second)
+			time.Sleep(40 * time.Second)
 		}
 	})
 }
