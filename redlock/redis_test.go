@@ -86,7 +86,7 @@ func TestClientCache(t *testing.T) {
 	c := newClient(t, startServers(t, 1)[0].Addr, func(o *redis.Options) {
 		o.ClientSideCacheConfig = &redis.ClientSideCacheConfig{}
 	})
-	wantError(t, redlock.Do(t.Context(), redlock.NewLock(c), "k", longTTL, func(ctx context.Context, _ redlock.Token) error {
+	wantError(t, redlock.Do(t.Context(), redlock.NewLock(c, patient), "k", longTTL, func(ctx context.Context, _ redlock.Token) error {
 		return c.Del(ctx, "k").Err()
 	}), redlock.ErrLockNotHeld)
 }
@@ -99,7 +99,7 @@ func TestWithoutScripts(t *testing.T) {
 	if err := admin.Do(t.Context(), "acl", "setuser", "u", "on", ">p", "~*", "+@all", "-evalsha").Err(); err != nil {
 		t.Fatal(err)
 	}
-	l := redlock.NewLock(newClient(t, s.Addr, func(o *redis.Options) { o.Username, o.Password = "u", "p" }))
+	l := redlock.NewLock(newClient(t, s.Addr, func(o *redis.Options) { o.Username, o.Password = "u", "p" }), patient)
 	token, err := l.Acquire(t.Context(), "k", longTTL)
 	wantError(t, err)
 	wantError(t, l.Release(t.Context(), "k", token))
