@@ -135,8 +135,8 @@ func WithoutExponent(factor string) string {
 	return plain
 }
 
-// Drift parses a bound on clock drift such as "200ppm", "±5 %" or "1/12", in parts per billion.
-func Drift(s string) (int64, error) {
+// Share parses a proportion below 1, such as "200ppm", "±5 %" or "1/12", in parts per billion.
+func Share(s string) (int64, error) {
 	p, err := ParseProportion(strings.NewReplacer("±", "+", "+/-", "+", "+-", "+").Replace(s))
 	if err != nil {
 		return 0, err
@@ -147,6 +147,17 @@ func Drift(s string) (int64, error) {
 	}
 	return ppb, nil
 }
+
+// Drift is Share for a bound on how fast or slow a clock runs. It also takes a rate with its direction, as chrony prints
+// it: "-12.5ppm" or "12.5 ppm slow". That needs its unit, because chrony's logs have bare numbers that mean ppm.
+func Drift(s string) (int64, error) {
+	if match := directedRate.FindStringSubmatch(clean(s)); match != nil {
+		s = match[1]
+	}
+	return Share(s)
+}
+
+var directedRate = regexp.MustCompile(`^-?([\d.].*(?:ppm|ppb|%))(?: *slow| *fast)?$`)
 
 // Count parses a whole number such as "10000", "10,000", "10k", "1.5M" or "1e4". Leading zeros do
 // not make it octal. "50,100" may well be a list, and is refused; "1,500" has thousands.

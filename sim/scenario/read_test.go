@@ -156,7 +156,7 @@ func TestParseBad(t *testing.T) {
 		{`"percent": 100`, `"percent": 101`, `clients[0].steps[1].percent: 101: must be from 0 to 100`},
 		{`"ttl": "20s"`, `"ttl": "1ms"`, `clients[0].steps[2].ttl: 1ms: -1.01ms is left of it`},
 		// Faults.
-		{`"kind": "step"`, `"kind": "stpe"`, `faults[2].kind: "stpe" is not one of crash, freeze, pause, rate, reset, shutdown, step, suspend (did you mean "step"?)`},
+		{`"kind": "step"`, `"kind": "stpe"`, `faults[2].kind: "stpe" is not one of blackout, crash, freeze, pause, rate, reset, shutdown, step, suspend (did you mean "step"?)`},
 		{`"on": "A"`, `"on": "a"`, `faults[0].on: "a": must be a client, or a server that is no alias (did you mean "A"?)`},
 		{`"at": "2s"`, `"at": "31.1s"`, `faults[2].at: 31.1s: must be from 0s to 31s`},
 		{`"for": "1s", "rate"`, `"rate"`, `faults[0].for: missing for rate`},

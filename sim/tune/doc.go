@@ -1,9 +1,10 @@
 // Package tune chooses the settings of a lock, by formula and by experiment.
 //
-// # Which drift factor do my clocks need?
+// # Which TTL and drift factor?
 //
-// [Question.Answer] calculates it from the TTL and the largest clock error. [Answer.Try] runs the lock
-// in the simulator with that factor, and with smaller ones. "replay tune" does both.
+// A [Question] describes your clocks. [Question.Settings] chooses a TTL and the lock's options for a piece of work, and
+// [Question.Answer] calculates the drift factor for a TTL that you have chosen. "replay tune" gives the same answers.
+// [Answer.Try] runs the lock in the simulator with that factor, and with smaller ones.
 //
 // # Experiments
 //
@@ -31,6 +32,7 @@
 //
 // Each [grid.Cell] of the result (package driftlock/sim/tune/grid) has safety (violations, worst margin,
 // a command that replays a violation) and cost (usable share of the TTL, acquire latency, lost leases).
+// It also counts the workload's calls of p.Reached, with a column for each name.
 // A cell in which no lease came near its deadline shows nothing, and is marked so: add [Pauses] or
 // [Losses] if your code renews its leases. The scenarios are adversarial, so a rate of violations is
 // not a probability in production.

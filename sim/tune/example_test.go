@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"time"
 
 	"driftlock/clock"
 	"driftlock/sim/tune"
@@ -25,4 +26,16 @@ func Example() {
 	// 0.01: violated, 99 % usable
 	// 0.02: held, 98 % usable
 	// 0.1: held, 90 % usable
+}
+
+// Which TTL does work of 400 ms need, on virtual machines that may stand still for 2 s?
+func ExampleQuestion_Settings() {
+	clocks := tune.Question{Clock: "chrony-limited", Blackout: 2 * time.Second}
+	s, err := clocks.Settings(tune.Work{Length: 400 * time.Millisecond, RoundTrip: time.Millisecond})
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("TTL", s.TTL, "factor", s.Factor, "buffer", s.Buffer, "node timeout", s.NodeTimeout)
+	// Output:
+	// TTL 5.1s factor 0.01 buffer 4.002s node timeout 255ms
 }

@@ -40,6 +40,12 @@ func TestDefaultFaultsOfSpaces(t *testing.T) {
 func TestWithDrawsEachKindOfFault(t *testing.T) {
 	for _, kind := range fault.With(fault.OnClients | fault.OnServers) {
 		sp := Service().With(kind)
+		if kind == fault.Blackout {
+			if err := sp.Check(); err == nil || !strings.Contains(err.Error(), "write Blackout(") {
+				t.Errorf("With(%q): %v", kind, err)
+			}
+			sp = Service().Blackout(1e9)
+		}
 		if err := sp.Check(); err != nil {
 			t.Fatal(err)
 		}

@@ -111,7 +111,7 @@ func (r *room) fit(f *scenario.Fault) bool {
 	case fault.Step:
 		f.By = take(f.By)
 		return f.By != 0
-	case fault.Freeze:
+	case fault.Freeze, fault.Blackout:
 		f.For = -take(-f.For)
 	case fault.Rate:
 		const billion = 1_000_000_000

@@ -200,7 +200,7 @@ func TestAnswerTakesAtMostTenLines(t *testing.T) {
 			rt.Fatalf("the factor is not first:\n%v", a)
 		}
 		for _, text := range []string{a.String(), a.Overview()} {
-			if strings.Count(text, "\n") > 10 || !strings.Contains(text, "paused virtual machine") {
+			if strings.Count(text, "\n") > 10 || !strings.Contains(text, "add --blackout") {
 				rt.Fatalf("this is too long, or allows a clock that stops:\n%s", text)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -22,7 +23,7 @@ type Reader struct {
 	// Elsewhere returns the path at which an unknown field belongs, or "".
 	Elsewhere func(jsontext.Pointer) string
 
-	// AllowForeign ignores unknown fields, unless they look like a misspelling of a known one.
+	// AllowForeign ignores unknown fields, unless they look like a misspelling of one that their object lacks.
 	AllowForeign bool
 }
 
@@ -59,17 +60,20 @@ func (r Reader) Decode(text []byte, v any) error {
 
 // checkNames looks for misspelt fields in the next value, which has been decoded as a t before.
 func (r Reader) checkNames(d *jsontext.Decoder, t reflect.Type) error {
-	isList, isStruct := d.PeekKind() == '[', d.PeekKind() == '{' && t.Kind() == reflect.Struct
-	if !isList && !isStruct {
-		return d.SkipValue()
+	switch {
+	case d.PeekKind() == '[':
+		return eachMember(d, func() error { return r.checkNames(d, t.Elem()) })
+	case d.PeekKind() == '{' && t.Kind() == reflect.Struct:
+		return r.checkFields(d, t)
 	}
+	return d.SkipValue()
+}
+
+// eachMember reads a list or an object, of which read takes one member at a time.
+func eachMember(d *jsontext.Decoder, read func() error) error {
 	_, err := d.ReadToken()
 	for err == nil && d.PeekKind() != ']' && d.PeekKind() != '}' {
-		if isList {
-			err = r.checkNames(d, t.Elem())
-		} else {
-			err = r.checkField(d, t)
-		}
+		err = read()
 	}
 	if err == nil {
 		_, err = d.ReadToken()
@@ -77,20 +81,32 @@ func (r Reader) checkNames(d *jsontext.Decoder, t reflect.Type) error {
 	return err
 }
 
-// checkField is checkNames for the next member of an object.
-func (r Reader) checkField(d *jsontext.Decoder, t reflect.Type) error {
-	token, err := d.ReadToken()
+// checkFields is checkNames for an object.
+func (r Reader) checkFields(d *jsontext.Decoder, t reflect.Type) error {
+	missing := FieldNames(t)
+	var foreign []jsontext.Pointer
+	err := eachMember(d, func() error {
+		token, err := d.ReadToken()
+		if err != nil {
+			return err
+		}
+		name := Folded(token.String())
+		for known, fieldType := range fields(t) {
+			if Folded(known) == name {
+				missing = slices.DeleteFunc(missing, func(other string) bool { return other == known })
+				return r.checkNames(d, fieldType)
+			}
+		}
+		foreign = append(foreign, d.StackPointer())
+		return d.SkipValue()
+	})
 	if err != nil {
 		return err
 	}
-	name := token.String()
-	for known, fieldType := range fields(t) {
-		if Folded(known) == Folded(name) {
-			return r.checkNames(d, fieldType)
+	for _, field := range foreign {
+		if r.nearMiss(field.LastToken(), missing) != "" {
+			return r.unknownField(field, missing)
 		}
 	}
-	if known := FieldNames(t); r.nearMiss(name, known) != "" {
-		return r.unknownField(d.StackPointer(), known)
-	}
-	return d.SkipValue()
+	return nil
 }

@@ -28,6 +28,27 @@ func Hint(word string, known []string) string {
 	return fmt.Sprintf(" (did you mean %q?)", best)
 }
 
+// Typo is Hint for a word that may well be meant as it is. It suggests a known word only if the two differ in one letter,
+// in the order of two neighbours, or in the unit "_ppm".
+func Typo(word string, known []string) string {
+	for _, k := range known {
+		if distance(word, k) == 1 || isSwapped(word, k) || k == word+"_ppm" {
+			return fmt.Sprintf(" (did you mean %q?)", k)
+		}
+	}
+	return ""
+}
+
+// isSwapped reports whether a becomes b if two neighbouring letters change places.
+func isSwapped(a, b string) bool {
+	for i := 1; i < len(a) && len(a) == len(b); i++ {
+		if a[:i-1]+a[i:i+1]+a[i-1:i]+a[i+1:] == b {
+			return true
+		}
+	}
+	return false
+}
+
 // distance returns how many letters must be inserted, removed or changed to turn a into b.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)

@@ -18,7 +18,7 @@ const maxServers = 10_000
 
 // files allows foreign fields, because "measure --json" prints its advice beside the measurement.
 var files = jsonfile.Reader{
-	Hint:         spell.Hint,
+	Hint:         spell.Typo,
 	AllowForeign: true,
 	Scalars:      jsonfile.AtMost[Server]("a measurement", maxServers, "servers"),
 }
@@ -36,11 +36,18 @@ func Load(file string) (*Result, error) {
 		return nil, err
 	}
 	r := new(Result)
-	if err := r.decode(text); err != nil {
+	err = r.decode(text)
+	switch {
+	case err == nil:
+		return r, nil
+	case r.hasFormat():
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	return r, nil
+	return nil, fmt.Errorf(`%s: %w. A measurement is the file that "replay measure --out" writes. `+
+		"If you have a rate from elsewhere, such as a log of chrony, give it as in --drift 12ppm", file, err)
 }
+
+func (r *Result) hasFormat() bool { return strings.EqualFold(strings.TrimSpace(r.Format), Format) }
 
 func (r *Result) decode(file []byte) error {
 	text, err := textfile.JSON(file)
@@ -58,8 +65,8 @@ func (r *Result) decode(file []byte) error {
 
 func (r *Result) check() error {
 	switch {
-	case !strings.EqualFold(strings.TrimSpace(r.Format), Format):
-		return fmt.Errorf(`not a measurement of "replay measure": format is %.40q, and must be %q`, r.Format, Format)
+	case !r.hasFormat():
+		return fmt.Errorf(`not a measurement: format is %.40q, and must be %q`, r.Format, Format)
 	case r.For <= 0:
 		return fmt.Errorf("for: is %v, and must be above 0", r.For)
 	case len(r.Measured()) == 0:

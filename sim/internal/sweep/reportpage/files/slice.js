@@ -4,7 +4,7 @@ import { fit, textWidth } from '../../../text/web/files/plot.js';
 
 /**
  * @typedef {{name: string, values: {text: string, number: number}[], marked?: string[]}} Axis marked: texts to stress
- * @typedef {{axes?: Axis[], columns: string[], cells: Cell[], maps: string[], answers?: string[]}} Sweep
+ * @typedef {{axes?: Axis[], columns: string[], cells: Cell[], maps: string[], answers?: string[], counts?: string[]}} Sweep
  */
 
 /**
@@ -23,8 +23,9 @@ import { fit, textWidth } from '../../../text/web/files/plot.js';
  * @property {number} lost_leases
  * @property {boolean} knows_failed
  * @property {boolean} knows_lost
- * @property {{needed: number, safe: boolean}} [formula] for steady clocks
+ * @property {{factor: number, needed: number, safe: boolean, sufficient?: number}} [formula] see grid.Formula
  * @property {number} [least_factor] the smallest safe factor, rounded up; with a clock error it also covers steps
+ * @property {number[]} [means] of the workload's counts
  * @property {string[]} figures
  * @property {string} [example]
  * @property {string} [replay]

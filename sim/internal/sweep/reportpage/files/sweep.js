@@ -21,6 +21,11 @@ const maps = sweep.maps.flatMap((figure) => {
   }));
 });
 
+sweep.counts?.forEach((name, i) => {
+  const metric = { name, figure: 'count', of: (/** @type {Cell} */ cell) => cell.means?.[i] ?? NaN, format: String };
+  maps.push({ id: `count-${i + 1}`, label: name, draw: (plot, slice) => drawFigure(plot, slice, metric, sweep.cells) });
+});
+
 /** @type {Axis[]} */
 const axes = [...named];
 while (axes.length < 3) axes.push({ name: '', values: [{ text: '', number: 0 }] });
