@@ -10,7 +10,7 @@ import (
 	"driftlock/sim"
 )
 
-func TestCheckAdvisesTheFactorForItsSteps(t *testing.T) {
+func TestCheckAdvisesTheFactorForItsStepsAndBlackouts(t *testing.T) {
 	thorough(t)
 	bills := func(p *sim.Process) {
 		redlock.Do(p.Context(), p.Lock(), "billing", 15*time.Second, func(ctx context.Context, _ redlock.Token) error {
@@ -21,6 +21,10 @@ func TestCheckAdvisesTheFactorForItsSteps(t *testing.T) {
 	sp := sim.Service().Drift(300 * clock.PPM).Step(200 * time.Millisecond)
 	check(t, sp, 300, bills).fails(t, "the clock of A jumped ahead by 200ms", "Prevent: a drift factor of 0.014 ")
 	check(t, sp.Factor("0.014"), 100, bills).passes(t)
+
+	sp = sim.Service().Drift(300 * clock.PPM).Blackout(200 * time.Millisecond)
+	check(t, sp, 300, bills).fails(t, "Prevent: a drift factor of 0.028 ")
+	check(t, sp.Factor("0.028"), 100, bills).passes(t)
 }
 
 // Neither drawn steps nor aimed ones exceed the bound, so code may rely on it.
