@@ -27,6 +27,23 @@ func TestCheckAdvisesTheFactorForItsStepsAndBlackouts(t *testing.T) {
 	check(t, sp.Factor("0.028"), 100, bills).passes(t)
 }
 
+// No change of the scenario helps code that sets its own TTL and options, so the advice is calculated.
+func TestCheckAdvisesCodeWithItsOwnSettingsOnBlackouts(t *testing.T) {
+	thorough(t)
+	reports := func(ttl time.Duration, options ...redlock.Option) sim.Workload {
+		return func(p *sim.Process) {
+			redlock.Do(p.Context(), p.Lock(options...), "report", ttl, func(ctx context.Context, _ redlock.Token) error {
+				defer p.Critical("report")()
+				return clock.Sleep(ctx, p.Clock(), 9*time.Second)
+			})
+		}
+	}
+	sp := sim.Service().Drift(600 * clock.PPM).Blackout(300 * time.Millisecond)
+	check(t, sp, 100, reports(10*time.Second, redlock.WithClockDriftFactor(0.02))).fails(t, "a drift factor of 0.062 ")
+	check(t, sp, 100, reports(500*time.Millisecond)).fails(t, "a TTL of 1.1s with a drift buffer of 602ms")
+	check(t, sp, 100, reports(1100*time.Millisecond, redlock.WithClockDriftBuffer(602*time.Millisecond))).passes(t)
+}
+
 // Neither drawn steps nor aimed ones exceed the bound, so code may rely on it.
 func TestCodeMayRelyOnTheBoundOnSteps(t *testing.T) {
 	t.Parallel()
