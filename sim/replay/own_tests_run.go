@@ -88,7 +88,8 @@ func (t *ownTest) ask(cmd *cobra.Command, v view, task exchange.Task) (a answer,
 		return a, err
 	}
 	defer os.RemoveAll(temp)
-	answerFile, pageFile, copied := filepath.Join(temp, "answer"), filepath.Join(temp, "page"), filepath.Join(temp, "scenario.json")
+	answerFile, pageFile := filepath.Join(temp, "answer"), filepath.Join(temp, "page")
+	copied := filepath.Join(temp, "scenario.json")
 	if err := os.WriteFile(copied, t.source.Scenario.AppendJSON(nil), 0o600); err != nil {
 		return a, err
 	}

@@ -62,6 +62,9 @@ func (m *module) fuzzTests() {
 	m.test("FuzzSafe", true)
 	out := m.test("FuzzUnsafe", false)
 	m.wants(out, `Cause: +the clock`, `Replay: +go tool replay run testdata/driftlock/FuzzUnsafe/seed`)
+	if strings.Count(out, "Replay:") != strings.Count(out, "--- FAIL: FuzzUnsafe/") {
+		m.Errorf("want one line Replay for each input that fails:\n%s", out)
+	}
 	if strings.Contains(out, "shows nothing") || strings.Contains(out, "-rapid.seed") {
 		m.Errorf("the report of a fuzz test speaks of a search:\n%s", out)
 	}
