@@ -96,7 +96,7 @@ func TestDateStaysForAMarkerWithAFixedTTL(t *testing.T) {
 		for p.Context().Err() == nil {
 			tick := wall.Now().Truncate(every).Add(every)
 			clock.Sleep(p.Context(), wall, wall.Until(tick))
-			rdb.Set(p.Context(), "done:"+tick.String(), 1, time.Hour)
+			rdb.SetNX(p.Context(), "done:"+tick.String(), 1, time.Hour)
 			p.Reached("tick")
 		}
 	}, simtest.Control(false)).passes(t, "!Date: moved")
