@@ -34,7 +34,7 @@ func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Sce
 	}
 	drift := candidate{d.driftBound, outcome.Drifts, "stop the work earlier in each lease, to leave room for clocks that drift"}
 	candidates := []candidate{
-		{d.durable, target.Forgets, "make the code tolerate a server that has lost its keys, or keep them in a store that loses none"},
+		{d.durable, target.Forgets, "make the code tolerate a server that has lost its keys"},
 		drift,
 		{awake, suspends, suspendCure},
 		{longerGrace, nil, "return sooner after a shutdown: give each call and wait a context that ends with it"},
