@@ -166,9 +166,9 @@ func TestLeaderThatNeverLeadsAgain(t *testing.T) {
 func TestWorkThatIgnoresItsContextGetsAdvice(t *testing.T) {
 	thorough(t)
 	ignores := func(p *sim.Process) {
-		redlock.Do(p.Context(), p.Lock(), "k", 10*time.Second, func(context.Context, redlock.Token) error {
+		redlock.Do(p.Context(), p.Lock(), "k", 30*time.Second, func(context.Context, redlock.Token) error {
 			defer p.Critical("job")()
-			return p.Sleep(time.Second)
+			return p.Sleep(20 * time.Second)
 		})
 	}
 	check(t, sim.Service(), 20, ignores).isRejected(t, "To fix it, stop when the lock ends: in redlock.Do, give the context")
