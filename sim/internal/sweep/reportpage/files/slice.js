@@ -4,7 +4,16 @@ import { fit, textWidth } from '../../../text/web/files/plot.js';
 
 /**
  * @typedef {{name: string, values: {text: string, number: number}[], marked?: string[]}} Axis marked: texts to stress
- * @typedef {{axes?: Axis[], columns: string[], cells: Cell[], maps: string[], answers?: string[], counts?: string[]}} Sweep
+ */
+
+/**
+ * @typedef {object} Sweep
+ * @property {Axis[]} [axes]
+ * @property {string[]} columns
+ * @property {Cell[]} cells
+ * @property {string[]} maps
+ * @property {string[]} [answers]
+ * @property {string[]} [counts] the titles of the workload's counts
  */
 
 /**
