@@ -8,8 +8,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/redlock"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/search"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
@@ -57,7 +57,7 @@ func edited(t *testing.T, name string, values map[string]string) verdict.Verdict
 	if sc, err = sc.With(values); err != nil {
 		t.Fatal(err)
 	}
-	v, err := search.Test(sc)
+	v, err := outcome.Test(sc)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +78,7 @@ func TestTokenInOtherHands(t *testing.T) {
 		sc := scenario.Plain(3, 3)
 		sc.Clients[1].Clock, sc.Clients[1].ProgramClock = c.clock, scenario.Wall
 		handed := ""
-		v, err := search.Test(sc,
+		v, err := outcome.Test(sc,
 			world.DoAs("c1", func(p *world.Process) {
 				token, _ := p.Lock().Acquire(p.Context(), "k", 10*time.Second)
 				handed = token.String()

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/redis/server"

@@ -12,9 +12,9 @@ import (
 	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/search"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -150,7 +150,7 @@ func TestLockOverGoRedis(t *testing.T) {
 			}
 		}
 	}
-	r, again := search.NewRunner(simtest.InBubble(t), sim.Do(work)), search.NewRunner(simtest.InBubble(t), sim.Do(work))
+	r, again := outcome.NewTester(simtest.InBubble(t), sim.Do(work)), outcome.NewTester(simtest.InBubble(t), sim.Do(work))
 	defer r.Close()
 	defer again.Close()
 	leases := 0

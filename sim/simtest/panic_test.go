@@ -9,7 +9,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/check/report"
-	"driftlock/sim/internal/search"
+	"driftlock/sim/internal/shrink"
 	"driftlock/sim/internal/space"
 )
 
@@ -47,7 +47,7 @@ func TestPanicsAreNotMixedUp(t *testing.T) {
 	sc := sim.Generate(sim.Drift(0).Nodes(6, 6).Clients(3, 3), 1)
 	small, _ := diagnosis.New(x).ShrinkWithin(t.Context(), space.Space(sim.Space{}), x.Try(sc))
 	if len(small.Nodes) != 6 || len(small.Clients) != 1 {
-		t.Errorf("%s left", search.SizeOf(small))
+		t.Errorf("%s left", shrink.SizeOf(small))
 	}
 	if f := x.Try(small); f.Panic == nil || f.Panic.Value != "six" {
 		t.Errorf("it does not fail, or in another way: %+v", f)

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"slices"
 
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
 
 	"pgregory.net/rapid"

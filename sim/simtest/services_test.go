@@ -16,10 +16,10 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/check/judge"
-	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
-	seeds "driftlock/sim/internal/search"
+	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/shrink"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 )
@@ -186,7 +186,7 @@ func TestPlantedBugs(t *testing.T) {
 				t.Fatal("not found")
 			}
 			small, why := diagnosis.OfSearch(c).Shrink(t.Context(), f)
-			t.Logf("%s\n%s", report.Of(c.Judge().Try(small), "", why), seeds.SizeOf(small))
+			t.Logf("%s\n%s", report.Of(c.Judge().Try(small), "", why), shrink.SizeOf(small))
 			if f.Violation == nil || f.Violation.Invariant != scenario.StaleWrite || !strings.Contains(why.Cause(), bug.cause) || !strings.Contains(strings.Join(why.Advice, ""), bug.advice) {
 				t.Errorf("want stale-write, cause %q and advice %q", bug.cause, bug.advice)
 			}
@@ -505,7 +505,7 @@ func TestFatalfIsExplained(t *testing.T) {
 		t.Fatal("not found")
 	}
 	small, why := diagnosis.OfSearch(c).Shrink(t.Context(), f)
-	t.Log(seeds.SizeOf(small), why.Paragraphs())
+	t.Log(shrink.SizeOf(small), why.Paragraphs())
 	if len(why.Causes) == 0 || len(why.Advice) > 0 {
 		t.Errorf("%+v", why)
 	}

@@ -9,8 +9,8 @@ import (
 
 	"driftlock/internal/output"
 	"driftlock/sim"
-	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/outcome"
 )
 
 // Shrinking runs the code again and again. If it calls t.Fatal, each run would write to the test's log. So another

@@ -2,20 +2,18 @@
 // The tests in this folder drive the stages together. The name of a test file begins with the stage that it is about,
 // or with margin, model (package sim/model) or run (what code meets within one run).
 //
-// A call of simtest.Check has six stages, each of which imports only the stages before it:
+// A call of simtest.Check has five stages. They pass each other an outcome.Outcome, and each imports only those before it:
 //
-//	outcome    what came of one run
 //	report     the text of a failure
 //	coverage   what a pass has shown, and its warnings
 //	judge      runs one scenario, with its reruns
 //	search     chooses the scenarios; only it imports aim
 //	diagnosis  shrinks and explains a failure
 //
-// The first three cannot start a run. Five more folders serve the stages:
+// The first two cannot start a run. Four more folders serve the stages:
 //
 //	aim        the heuristics of the aimed search, and the measurement of margins
 //	overrun    finds marked work that outlasts its key
-//	target     names a call, so that a fault cannot miss it
 //	checkjob   the record of a search, and the verdict on the test
 //	progress   the lines that a long search prints
 //

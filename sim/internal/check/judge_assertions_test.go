@@ -10,7 +10,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/coverage"
 	"driftlock/sim/internal/check/judge"
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"

@@ -11,7 +11,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/check/report"
-	"driftlock/sim/internal/text/timeline"
+	"driftlock/sim/internal/outcome/timeline"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"

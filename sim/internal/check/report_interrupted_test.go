@@ -9,9 +9,9 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/check/judge"
-	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 )

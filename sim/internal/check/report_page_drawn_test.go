@@ -10,10 +10,10 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/outcome/timeline"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/text/page"
-	"driftlock/sim/internal/text/timeline"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 )

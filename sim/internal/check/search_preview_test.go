@@ -8,8 +8,8 @@ import (
 	"driftlock/internal/job"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/coverage/ledger"
-	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/simtest"
 

@@ -15,20 +15,20 @@ import (
 // An experiment reruns a failure without some of its scenario's deviations.
 type experiment struct {
 	Failure
-	sc       scenario.Scenario             // without what began after the failure
-	certain  []scenario.Fault              // causes that no experiment can rule out
-	outcomes map[[sha256.Size]byte]outcome // by the hash of the scenario: a long run takes seconds
+	sc      scenario.Scenario            // without what began after the failure
+	certain []scenario.Fault             // causes that no experiment can rule out
+	results map[[sha256.Size]byte]result // by the hash of the scenario: a long run takes seconds
 
 	faultsRun int
 }
 
-type outcome struct {
+type result struct {
 	at     int64
 	failed bool
 }
 
 func newExperiment(f Failure, sc scenario.Scenario) *experiment {
-	x := &experiment{Failure: f, sc: sc, certain: tookKeys(sc, f.Verdict), outcomes: map[[sha256.Size]byte]outcome{}}
+	x := &experiment{Failure: f, sc: sc, certain: tookKeys(sc, f.Verdict), results: map[[sha256.Size]byte]result{}}
 	past := sc.Clone()
 	past.Faults = slices.DeleteFunc(past.Faults, func(g scenario.Fault) bool { return int64(g.At) > f.At })
 	past.Network.Cuts = slices.DeleteFunc(past.Network.Cuts, func(c network.Cut) bool { return int64(c.At) > f.At })
@@ -98,15 +98,15 @@ const maxExperiments = 2000
 const maxFaultsRun = 200_000
 
 func (x *experiment) spent() bool {
-	return len(x.outcomes) >= maxExperiments || x.faultsRun >= maxFaultsRun
+	return len(x.results) >= maxExperiments || x.faultsRun >= maxFaultsRun
 }
 
-func (x *experiment) run(sc scenario.Scenario) outcome {
+func (x *experiment) run(sc scenario.Scenario) result {
 	hash := sha256.Sum256(sc.AppendJSON(nil))
-	o, known := x.outcomes[hash]
+	o, known := x.results[hash]
 	if !known {
 		o.at, o.failed = x.Rerun(sc)
-		x.outcomes[hash] = o
+		x.results[hash] = o
 		x.faultsRun += len(sc.Faults)
 	}
 	return o
@@ -114,7 +114,7 @@ func (x *experiment) run(sc scenario.Scenario) outcome {
 
 // failsThen reports whether a scenario has the failure at the very same instant.
 func (x *experiment) failsThen(sc scenario.Scenario) bool {
-	return x.run(sc) == outcome{at: x.At, failed: true}
+	return x.run(sc) == result{at: x.At, failed: true}
 }
 
 // failsAboutThen reports whether a scenario has the failure, and not much later. A harmless deviation may
@@ -259,5 +259,5 @@ func (x *experiment) bounded(causes []string) []string {
 		return causes
 	}
 	return append(causes[:fewFaults], fmt.Sprintf("%d more that were not ruled out: the search stopped after %d experiments",
-		len(causes)-fewFaults, len(x.outcomes)))
+		len(causes)-fewFaults, len(x.results)))
 }

@@ -3,8 +3,8 @@ package explain
 import (
 	"driftlock/clock"
 	"driftlock/internal/testkit"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/search"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"path/filepath"
@@ -44,7 +44,7 @@ func test(t *testing.T, file string) (scenario.Scenario, verdict.Verdict) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := search.Test(sc)
+	v, err := outcome.Test(sc)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,9 +58,9 @@ func TestPrevention(t *testing.T) {
 		"extension-lost-by-crash": {"servers that write every change to disk (appendfsync always)", "starting a crashed server again only after 10s, the longest TTL"},
 		"fast-servers": {"a drift factor of 0.17 (redlock.WithClockDriftFactor): " +
 			"with the default drift buffer it covers every clock within ±8.34 % of true time"},
-		"fence-numbers-lost-by-crash":             {"servers that write every change to disk (appendfsync always)"},
-		"jump-ends-quarantine":                    {"correcting all clocks slowly (chrony: maxslewrate 500, maxdrift 500, no makestep; set the clock once with chronyd -q, before Redis and the clients start)", "starting a crashed server again only after 10s, the longest TTL"},
-		"sleeping-holder":                         {"the lock's default clock (no redlock.WithClock), which never jumps and counts a suspend on Linux. " +
+		"fence-numbers-lost-by-crash": {"servers that write every change to disk (appendfsync always)"},
+		"jump-ends-quarantine":        {"correcting all clocks slowly (chrony: maxslewrate 500, maxdrift 500, no makestep; set the clock once with chronyd -q, before Redis and the clients start)", "starting a crashed server again only after 10s, the longest TTL"},
+		"sleeping-holder": {"the lock's default clock (no redlock.WithClock), which never jumps and counts a suspend on Linux. " +
 			"If the scenario's ProgramClock stands for a hypervisor that stops it, only fencing tokens help"},
 		"stopped-clock":                           {"no setting that was tried helps: take away one of the causes"},
 		"fence-from-wrong-clock":                  nil, // the lock has a bug
@@ -86,7 +86,7 @@ func TestTheBugIsInTheCode(t *testing.T) {
 			p.Sleep(6e9)
 		}
 	})
-	v, err := search.Test(sc, work)
+	v, err := outcome.Test(sc, work)
 	if err != nil || v.OK() {
 		t.Fatal(v.OK(), err)
 	}

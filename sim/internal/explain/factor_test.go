@@ -10,8 +10,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/redlock"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/search"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
@@ -21,7 +21,7 @@ var factorPattern = regexp.MustCompile(`a drift factor of ([\d.]+)`)
 
 func judge(t *testing.T, sc scenario.Scenario) verdict.Verdict {
 	t.Helper()
-	v, err := search.Test(sc)
+	v, err := outcome.Test(sc)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func TestCodeWithItsOwnFactorGetsAdvice(t *testing.T) {
 		p.Lock(redlock.WithClockDriftFactor(0.001)).Acquire(p.Context(), "k", 10*time.Second)
 		p.Sleep(20 * time.Second)
 	})
-	v, err := search.Test(sc, work)
+	v, err := outcome.Test(sc, work)
 	if err != nil {
 		t.Fatal(err)
 	}

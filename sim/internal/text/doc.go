@@ -3,7 +3,6 @@
 //	story      a run as text: the violation, who held the lock when, and the trace
 //	page       a run as a page for the browser
 //	web        the frame, the style and the scripts that all pages share
-//	timeline   the requests of a run in the order in which they took effect, and those that matter for a failure
 //	moment     the state of a run at one step or time
 //	delays     the late messages and timeouts of a lock, for which a history has no events
 //	headline   the first sentence about a run in which no lock was granted

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"driftlock/sim/internal/check/coverage/ledger"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 )
 
 // This file splits a search. Each shard makes the calm runs, and plans the same entries from them. It keeps its share of

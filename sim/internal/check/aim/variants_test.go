@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"driftlock/sim/internal/check/coverage/ledger"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 )
 
 func TestVariantThatTimeCutsIsNotRedundant(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"driftlock/clock"
 	factors "driftlock/sim/internal/base/advice"
 	"driftlock/sim/internal/base/arith"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/rules"
 )
 

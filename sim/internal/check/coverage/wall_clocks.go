@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/internal/overlay/hooks"
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/fullmode"
 	"driftlock/sim/scenario"
 )

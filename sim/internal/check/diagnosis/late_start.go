@@ -8,8 +8,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/arith"
-	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/scenario"
 )
 

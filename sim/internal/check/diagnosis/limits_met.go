@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"driftlock/sim/internal/base/topology"
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/history"
 )
 

@@ -7,8 +7,8 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/check/judge"
-	"driftlock/sim/internal/check/outcome"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/scenario"
 )
 

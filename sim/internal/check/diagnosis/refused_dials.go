@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"

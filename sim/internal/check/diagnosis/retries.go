@@ -6,10 +6,10 @@ import (
 
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/check/outcome"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/outcome/target"
+	"driftlock/sim/internal/outcome/timeline"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/text/timeline"
 	"driftlock/sim/scenario"
 )
 

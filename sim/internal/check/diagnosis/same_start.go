@@ -5,7 +5,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/overlay/hooks"
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/scenario"
 )
 

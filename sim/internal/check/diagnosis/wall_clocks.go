@@ -10,8 +10,8 @@ import (
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/machine"
 	"driftlock/sim/scenario"
 )

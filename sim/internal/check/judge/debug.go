@@ -3,7 +3,7 @@ package judge
 import (
 	"slices"
 
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/debugger"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"

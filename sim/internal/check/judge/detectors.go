@@ -2,8 +2,8 @@ package judge
 
 import (
 	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/rules"
 )
 

@@ -1,7 +1,7 @@
 package judge
 
 import (
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/rules"
 )
 

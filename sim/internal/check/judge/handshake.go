@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"

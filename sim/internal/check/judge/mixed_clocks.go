@@ -8,7 +8,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/internal/base/arith"
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/fullmode"
 	"driftlock/sim/internal/run/history"

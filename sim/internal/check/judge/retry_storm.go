@@ -7,7 +7,7 @@ import (
 
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/rules"

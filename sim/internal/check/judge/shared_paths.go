@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/rules"
 )
 

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/check/outcome"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/scenario"
 )

@@ -4,7 +4,7 @@ import (
 	"driftlock/sim/internal/base/advice"
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/rules"
 )

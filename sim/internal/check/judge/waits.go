@@ -9,7 +9,7 @@ import (
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/callsite"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"

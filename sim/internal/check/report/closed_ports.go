@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/history"
 )
 

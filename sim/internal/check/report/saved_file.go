@@ -7,8 +7,8 @@ import (
 	"unicode"
 
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/check/outcome"
 	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/scenario"
 )
 

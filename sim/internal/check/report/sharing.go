@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/callsite"
 )
 

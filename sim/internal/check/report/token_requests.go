@@ -3,11 +3,11 @@ package report
 import (
 	"slices"
 
-	"driftlock/sim/internal/check/outcome"
+	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/outcome/timeline"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/holders"
-	"driftlock/sim/internal/text/timeline"
 )
 
 // tokenRequests returns the requests that have produced the fencing tokens of a failure, in the order of their effects.

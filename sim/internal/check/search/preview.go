@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 )
 
 // previewScenarios runs the first random scenarios before the margins, which can take thousands of runs. A copy of the search

@@ -2,8 +2,8 @@ package search
 
 import (
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/check/outcome"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/scenario"
 )
 

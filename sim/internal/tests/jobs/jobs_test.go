@@ -14,7 +14,7 @@ import (
 
 	"driftlock/internal/testkit"
 	"driftlock/sim"
-	"driftlock/sim/internal/search"
+	"driftlock/sim/internal/shrink"
 	"driftlock/sim/internal/tests/jobs"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -117,6 +117,6 @@ func TestFindsIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(sc.Faults)+len(sc.Network.Cuts) > 0 {
-		t.Errorf("not small: %s", search.SizeOf(sc))
+		t.Errorf("not small: %s", shrink.SizeOf(sc))
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/base/lockop"
+	"driftlock/sim/internal/outcome/timeline"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/text/timeline"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/node"
 )

@@ -12,9 +12,9 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/arith"
+	"driftlock/sim/internal/outcome/timeline"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/text/timeline"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 )
 
 // This file notices a rival that has a choice. The holder of the second slot of a semaphore needs a peer that fills the first.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/network"
 )
 

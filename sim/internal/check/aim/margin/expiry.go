@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/rules"
 )
 

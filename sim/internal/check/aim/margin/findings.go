@@ -5,7 +5,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/check/coverage/ledger"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 )
 
 // This file decides what the findings of a measurement have shown.

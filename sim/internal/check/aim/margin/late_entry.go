@@ -2,7 +2,7 @@ package margin
 
 import (
 	"driftlock/clock"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/event"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/coverage/ledger"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/event"
 )
 

@@ -3,7 +3,7 @@ package margin
 import (
 	"slices"
 
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/check/coverage/ledger"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 )
 
 // This file measures the drift margin of a piece of work, with one seed after another. The package comment has the method.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/check/coverage/ledger"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 )
 
 // This file follows a holder that sends a request again when it gives up on the reply. If the lease ends no later for

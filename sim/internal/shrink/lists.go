@@ -1,4 +1,4 @@
-package search
+package shrink
 
 import (
 	"context"
@@ -33,9 +33,9 @@ type shrinker struct {
 	runs     int
 }
 
-// ShrinkWhile is Shrink for another kind of failure. Run runs a scenario and reports how many events it
+// While is Shrink for another kind of failure. Run runs a scenario and reports how many events it
 // had and whether it fails.
-func ShrinkWhile(ctx context.Context, sp space.Space, sc scenario.Scenario, run func(scenario.Scenario) (events int, fails bool)) scenario.Scenario {
+func While(ctx context.Context, sp space.Space, sc scenario.Scenario, run func(scenario.Scenario) (events int, fails bool)) scenario.Scenario {
 	sc.Claim, sc.Expect = "", nil // they describe the first scenario
 
 	// Advice must cover the clocks that shrinking takes away.

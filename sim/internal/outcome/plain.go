@@ -1,4 +1,4 @@
-package search
+package outcome
 
 import (
 	"driftlock/sim/internal/run/world"
@@ -15,15 +15,15 @@ func Test(sc scenario.Scenario, opts ...world.Option) (verdict.Verdict, error) {
 	return verdict.Check(h), nil
 }
 
-// A Runner runs and checks one scenario after another, and keeps its memory. Only one goroutine may use
+// A Tester runs and checks one scenario after another, and keeps its memory. Only one goroutine may use
 // it at a time. Close it when you don't need it any more.
-type Runner struct {
+type Tester struct {
 	*world.Runner
 	checker verdict.Checker
 }
 
-// NewRunner returns a Runner whose runs have these options.
-func NewRunner(opts ...world.Option) *Runner { return &Runner{Runner: world.NewRunner(opts...)} }
+// NewTester returns a Tester whose runs have these options.
+func NewTester(opts ...world.Option) *Tester { return &Tester{Runner: world.NewRunner(opts...)} }
 
 // Check checks the history of the last run. The verdict is valid until the next call.
-func (r *Runner) Check() *verdict.Verdict { return r.checker.Check(r.History()) }
+func (r *Tester) Check() *verdict.Verdict { return r.checker.Check(r.History()) }

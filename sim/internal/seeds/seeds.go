@@ -1,5 +1,5 @@
-// Package search runs random scenarios until one violates an invariant, and shrinks such a scenario.
-package search
+// Package seeds runs the scenarios of a space, seed by seed, until one violates an invariant.
+package seeds
 
 import (
 	"cmp"
@@ -8,14 +8,15 @@ import (
 	"math"
 
 	"driftlock/internal/job"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
-// Search is documented in package sim.
-type Search struct {
+// A Scan is documented as sim.Search.
+type Scan struct {
 	Space space.Space
 	First uint64             // the first seed
 	Seeds uint64             // how many; 0: no limit
@@ -35,11 +36,11 @@ type Break struct {
 // Run yields violations in the order of their seeds, so a search finds the same with any number of
 // jobs. It ends after the last seed, after a Break with Err, or when ctx ends. It passes on a panic
 // of a workload.
-func (s Search) Run(ctx context.Context, opts ...world.Option) iter.Seq[Break] {
+func (s Scan) Run(ctx context.Context, opts ...world.Option) iter.Seq[Break] {
 	if err := s.Space.Check(); err != nil {
 		panic("sim: " + err.Error())
 	}
-	newWorker := func() job.Worker[*Break] { return worker{NewRunner(opts...), s} }
+	newWorker := func() job.Worker[*Break] { return worker{outcome.NewTester(opts...), s} }
 	return func(yield func(Break) bool) {
 		var done uint64
 		for found := range job.Parallel(ctx, s.Jobs, 0, cmp.Or(s.Seeds, math.MaxUint64), newWorker) {
@@ -59,8 +60,8 @@ func (s Search) Run(ctx context.Context, opts ...world.Option) iter.Seq[Break] {
 
 // A worker runs seeds of a search.
 type worker struct {
-	*Runner
-	search Search
+	*outcome.Tester
+	search Scan
 }
 
 // Do returns what the nth seed violates, or nil.

@@ -1,4 +1,5 @@
-package search
+// Package shrink makes a failing scenario smaller.
+package shrink
 
 import (
 	"driftlock/sim/scenario"
@@ -7,8 +8,8 @@ import (
 )
 
 // Shrink edits a scenario again and again, and keeps each edit with which the invariant is still
-// violated. It removes parts (shrink_lists.go), and sets fields to their defaults and to round
-// numbers (shrink_values.go). An edit doesn't change the random numbers of the rest, because
+// violated. It removes parts (lists.go), and sets fields to their defaults and to round
+// numbers (values.go). An edit doesn't change the random numbers of the rest, because
 // each is a hash of what it is for.
 
 // SizeOf returns a summary of a scenario, such as "3 servers, 2 clients, 1 fault".

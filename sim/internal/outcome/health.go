@@ -8,7 +8,7 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/lockop"
-	"driftlock/sim/internal/check/target"
+	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/inputs"

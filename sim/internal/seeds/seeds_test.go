@@ -1,9 +1,10 @@
-package search_test
+package seeds_test
 
 import (
 	"context"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
-	. "driftlock/sim/internal/search"
+	. "driftlock/sim/internal/seeds"
 	"driftlock/sim/internal/space"
 	"fmt"
 	"reflect"
@@ -16,7 +17,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-func found(s Search, opts ...world.Option) (all []Break) {
+func found(s Scan, opts ...world.Option) (all []Break) {
 	return slices.Collect(s.Run(context.Background(), opts...))
 }
 
@@ -28,12 +29,12 @@ func TestSearchIsTheSameWithAnyJobs(t *testing.T) {
 		breaks  []Break
 		reports []uint64
 	}
-	of := func(s Search) (o outcome) {
+	of := func(s Scan) (o outcome) {
 		s.On = func(seeds uint64) { o.reports = append(o.reports, seeds) }
 		o.breaks = found(s)
 		return o
 	}
-	for name, s := range map[string]Search{
+	for name, s := range map[string]Scan{
 		"all":  {Space: space.DriftWide(), Seeds: 600},
 		"from": {Space: space.DriftWide(), First: 1000, Seeds: 33},
 	} {
@@ -61,7 +62,7 @@ func TestSearchFinds(t *testing.T) {
 	var want []Break
 	for seed := range uint64(seeds) {
 		sc := space.Generate(space.DriftWide(), seed)
-		v, err := Test(sc)
+		v, err := outcome.Test(sc)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -69,7 +70,7 @@ func TestSearchFinds(t *testing.T) {
 			want = append(want, Break{Seed: seed, Scenario: sc, Violation: v.Worst()})
 		}
 	}
-	if got := found(Search{Space: space.DriftWide(), Seeds: seeds}); !reflect.DeepEqual(got, want) {
+	if got := found(Scan{Space: space.DriftWide(), Seeds: seeds}); !reflect.DeepEqual(got, want) {
 		t.Errorf("found %v, want %v", got, want)
 	}
 }
@@ -80,7 +81,7 @@ func TestSearchEnds(t *testing.T) {
 		t.Parallel()
 		ctx, cancel := context.WithCancel(context.Background())
 		reports := 0
-		s := Search{Space: space.DriftCovered(), Jobs: 3, On: func(uint64) {
+		s := Scan{Space: space.DriftCovered(), Jobs: 3, On: func(uint64) {
 			if reports++; reports == 5 {
 				cancel()
 			}
@@ -98,7 +99,7 @@ func TestSearchEnds(t *testing.T) {
 	t.Run("when its caller has enough", func(t *testing.T) {
 		t.Parallel()
 		n := 0
-		for range (Search{Space: space.DriftWide()}).Run(context.Background()) {
+		for range (Scan{Space: space.DriftWide()}).Run(context.Background()) {
 			if n++; n == 7 {
 				break
 			}
@@ -114,7 +115,7 @@ func TestSearchEnds(t *testing.T) {
 				t.Errorf("passed on: %v", got)
 			}
 		}()
-		found(Search{Space: space.DriftCovered(), Jobs: 2}, world.Do(func(p *world.Process) {
+		found(Scan{Space: space.DriftCovered(), Jobs: 2}, world.Do(func(p *world.Process) {
 			if seed := p.Scenario().Seed; seed == 40 || seed == 60 {
 				panic(fmt.Sprintf("of seed %d", seed))
 			}
@@ -127,7 +128,7 @@ func TestSearchEnds(t *testing.T) {
 		go func() {
 			wentOn := false
 			defer func() { ended <- wentOn }()
-			found(Search{Space: space.DriftCovered(), Jobs: 2}, world.Do(func(p *world.Process) { runtime.Goexit() }))
+			found(Scan{Space: space.DriftCovered(), Jobs: 2}, world.Do(func(p *world.Process) { runtime.Goexit() }))
 			wentOn = true
 		}()
 		if <-ended {
@@ -141,15 +142,15 @@ func TestSearchEnds(t *testing.T) {
 				t.Errorf("%v", got)
 			}
 		}()
-		found(Search{Space: space.DriftWide().Nodes(0, 3)})
+		found(Scan{Space: space.DriftWide().Nodes(0, 3)})
 	})
 }
 
 // TestSearchLeavesNothing does not run in parallel, because it looks at every goroutine.
 func TestSearchLeavesNothing(t *testing.T) {
 	before, running := goleak.IgnoreCurrent(), runtime.NumGoroutine()
-	found(Search{Space: space.DriftWide(), Seeds: 50, Jobs: 4})
-	for range (Search{Space: space.DriftWide(), Jobs: 4}).Run(context.Background()) {
+	found(Scan{Space: space.DriftWide(), Seeds: 50, Jobs: 4})
+	for range (Scan{Space: space.DriftWide(), Jobs: 4}).Run(context.Background()) {
 		break
 	}
 	// A goroutine ends a moment after its job.

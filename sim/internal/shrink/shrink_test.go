@@ -1,11 +1,13 @@
-package search_test
+package shrink_test
 
 import (
 	"context"
 	"driftlock/clock"
 	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
-	. "driftlock/sim/internal/search"
+	"driftlock/sim/internal/shrink"
+
 	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
@@ -41,7 +43,7 @@ func checkShrunk(t *testing.T, was, small scenario.Scenario, keep scenario.Invar
 	if err != nil || string(read.AppendJSON(nil)) != string(text) {
 		t.Fatalf("does not read back: %v\n%s", err, text)
 	}
-	v, err := Test(small)
+	v, err := outcome.Test(small)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,12 +56,12 @@ func checkShrunk(t *testing.T, was, small scenario.Scenario, keep scenario.Invar
 		}
 	}
 	if len(small.Nodes) > len(was.Nodes) || len(small.Clients) > len(was.Clients) || len(small.Faults) > len(was.Faults) || small.Until > was.Until {
-		t.Errorf("%s and %v from %s and %v", SizeOf(small), small.Until, SizeOf(was), was.Until)
+		t.Errorf("%s and %v from %s and %v", shrink.SizeOf(small), small.Until, shrink.SizeOf(was), was.Until)
 	}
 	if inTime(t, was, keep) && !inTime(t, small, keep) {
 		t.Errorf("the run ends at %v, before the break does:\n%s", small.Until, text)
 	}
-	if again, err := diagnosis.Shrink(t.Context(), space.Space{}, small, keep); err != nil || SizeOf(again) != SizeOf(small) || len(again.AppendJSON(nil)) > len(text)+20 {
+	if again, err := diagnosis.Shrink(t.Context(), space.Space{}, small, keep); err != nil || shrink.SizeOf(again) != shrink.SizeOf(small) || len(again.AppendJSON(nil)) > len(text)+20 {
 		t.Errorf("shrinks further: %v\n%s\n%s", err, text, again.AppendJSON(nil))
 	}
 }
@@ -67,7 +69,7 @@ func checkShrunk(t *testing.T, was, small scenario.Scenario, keep scenario.Invar
 // inTime reports whether a violation of the promise ends before the run.
 func inTime(t *testing.T, sc scenario.Scenario, keep scenario.Invariant) bool {
 	t.Helper()
-	v, err := Test(sc)
+	v, err := outcome.Test(sc)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +92,7 @@ func TestShrinkCatalogue(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := Test(sc)
+		v, err := outcome.Test(sc)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -117,7 +119,7 @@ func TestShrinkKeepsABug(t *testing.T) {
 			for seed := range uint64(5000) {
 				sc := space.Generate(space.DriftCovered().Without("loss"), seed)
 				sc.Lock.Kind, sc.Lock.Flaws = scenario.KindFlawed, []string{"lockstep-retry", flaw, "anchor-at-first-try"}
-				v, err := Test(sc)
+				v, err := outcome.Test(sc)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -162,9 +164,9 @@ func TestShrinkCode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(small.Nodes) != 3 || len(small.Clients) != 1 || len(small.Faults) != 1 || small.Until < 9898*ms || small.Until > 11*sec {
-		t.Errorf("%s and %v left", SizeOf(small), small.Until)
+		t.Errorf("%s and %v left", shrink.SizeOf(small), small.Until)
 	}
-	v, err := Test(small, work)
+	v, err := outcome.Test(small, work)
 	if err != nil || len(v.Mismatch(small.Expect)) > 0 {
 		t.Errorf("%v %v", err, v.Mismatch(small.Expect))
 	}
@@ -198,7 +200,7 @@ func TestShrinkErrors(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	got, err := diagnosis.Shrink(ended, space.Space{}, broken, scenario.TrustedTooLong)
-	if err != nil || SizeOf(got) != SizeOf(broken) || got.Expect == nil {
-		t.Errorf("a context that has ended: %s, %v", SizeOf(got), err)
+	if err != nil || shrink.SizeOf(got) != shrink.SizeOf(broken) || got.Expect == nil {
+		t.Errorf("a context that has ended: %s, %v", shrink.SizeOf(got), err)
 	}
 }

@@ -1,9 +1,9 @@
-package search_test
+package shrink_test
 
 import (
 	"context"
 	"driftlock/sim/internal/check/diagnosis"
-	. "driftlock/sim/internal/search"
+
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +12,7 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/flaw"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/verdict"
@@ -105,7 +106,7 @@ func withCorrectLock(sc scenario.Scenario) scenario.Scenario {
 
 func verdictOf(t *testing.T, sc scenario.Scenario, options ...world.Option) verdict.Verdict {
 	t.Helper()
-	v, err := Test(sc, options...)
+	v, err := outcome.Test(sc, options...)
 	if err != nil {
 		t.Fatal(err)
 	}
