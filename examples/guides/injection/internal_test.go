@@ -9,8 +9,12 @@ import (
 )
 
 func TestReportOfSmallAllowance(t *testing.T) {
-	output := example.Run(t, TestSmallAllowance).Fails("two-holders")
-	recorded.Report(t, "../../../docs/properties.md", "Choose the clock", output)
+	example.Run(t, TestSmallAllowance).Fails(`(?s)two-holders.*Cause: +the clock of c\d is \S+ (behind|ahead)`)
+}
+
+func TestReportOfOversell(t *testing.T) {
+	output := example.Run(t, TestOversell).Fails("never oversold")
+	recorded.Report(t, "../../../docs/properties.md", "State your own invariant", output)
 }
 
 func TestRegressionKeepsItsInput(t *testing.T) {

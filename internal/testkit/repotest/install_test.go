@@ -63,7 +63,7 @@ func TestInstall(t *testing.T) {
 	author.run("git init -q && go mod init yours", 0)
 	author.run(strings.Join(installCommands(t), "\n"), 0)
 	writeExamples(t, author.dir)
-	author.run("rm drift_test.go", 0) // the recipe for CI is followed with one failure
+	author.run("rm drift_test.go pause_test.go", 0) // the recipe for CI is followed with one failure
 	author.run("go mod tidy && git add . && git commit -qm service && cat go.mod", 0, address+" v0.0.0-", commit[:12])
 	author.run(`mv "$GOMODCACHE/cache/download" "$TOP/proxy" && rm -r "$GOMODCACHE"`, 0)
 
@@ -180,13 +180,14 @@ func installCommands(t *testing.T) (commands []string) {
 func writeExamples(t *testing.T, dir string) {
 	t.Helper()
 	examples := regexp.MustCompile("(?s)```go\n(package .*?)```").FindAllStringSubmatch(readText(t, "README.md"), -1)
-	if len(examples) != 3 {
-		t.Fatalf("README.md has %d examples, want 3", len(examples))
+	if len(examples) != 4 {
+		t.Fatalf("README.md has %d examples, want 4", len(examples))
 	}
 	for file, code := range map[string]string{
 		"drift_test.go": examples[0][1],
-		"lease_test.go": examples[2][1],
-		"ship.go":       examples[1][1],
+		"pause_test.go": examples[1][1],
+		"ship.go":       examples[2][1],
+		"lease_test.go": examples[3][1],
 		"otel.go":       "package shop\n\nimport _ \"driftlock/redlock/otel\"\n",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, file), []byte(code), 0o644); err != nil {

@@ -32,14 +32,17 @@ func TestReadme(t *testing.T) {
 	writeExamples(t, yours.dir)
 	readme := readText(t, "README.md")
 
-	// One failure goes through the three jobs, so the lease, which fails too, waits until later.
-	yours.run("mv lease_test.go lease.txt", 0)
+	// One failure goes through the three jobs, so the other tests, which fail too, wait until later.
+	yours.run("mv lease_test.go lease.txt && mv pause_test.go pause.txt", 0)
 	got := yours.run("go test -vet=off . -rapid.seed=1", 1, "trusted-too-long")
 	shown := shownReport.FindStringSubmatch(readme)
 	if shown == nil {
 		t.Fatal("README.md shows no report")
 	}
 	recorded.Excerpt(t, "README.md", shown[1], got)
+	if !strings.Contains(got, "Replay:  go tool replay run testdata/driftlock/TestDrift.json") {
+		t.Errorf("the report lacks the command that README.md goes on with:\n%s", got)
+	}
 	commands := shownCommand.FindAllStringSubmatch(readme, -1)
 	if len(commands) == 0 {
 		t.Error("README.md does not replay the saved scenario")
@@ -49,6 +52,7 @@ func TestReadme(t *testing.T) {
 	}
 	yours.run(`sed -i.old 's/Factor("0.01")/Factor("0.02")/' drift_test.go && go test -vet=off . -rapid.seed=1`, 0)
 
+	followPauseExample(yours)
 	followPropertiesGuide(yours)
 
 	yours.run("mv lease.txt lease_test.go && go test -vet=off . -run TestExport -rapid.seed=1", 1, "two-holders", "stop the work")
@@ -58,29 +62,55 @@ func TestReadme(t *testing.T) {
 		"9980*time.Millisecond", "9*time.Second",
 		`10*time.Second).Val() &&`, `0).Val() && rdb.PExpire(ctx, "lock", 10*time.Second).Val() &&`,
 	).Replace(readText(t, filepath.Join(yours.dir, "lease_test.go")))
-	if err := os.WriteFile(filepath.Join(yours.dir, "lease_test.go"), []byte(lease), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	yours.save("lease_test.go", lease)
 	yours.run("rm -r testdata && go test -vet=off . -run TestExport -rapid.seed=1", 1, "no-recovery", "SET with NX and PX")
+}
+
+// followPauseExample checks that the README's paused holder fails with the report that the page shows, that it passes with
+// the page's fencing token, and that it is the token which makes it pass.
+func followPauseExample(yours machine) {
+	const page, test = "README.md", "go test -vet=off -run TestPause"
+	t := yours.t
+	yours.run("mv pause.txt pause_test.go", 0)
+	recorded.Excerpt(t, page, codeBlockOf(t, page, "Broken:"), yours.run(test, 1, "two-holders", "redlock.WithFencing"))
+
+	start, _, _ := strings.Cut(readText(t, filepath.Join(yours.dir, "pause_test.go")), "func work(")
+	fenced := start + codeBlockOf(t, page, "func work(")
+	yours.save("pause_test.go", fenced)
+	yours.run(test, 0)
+
+	plain := strings.NewReplacer("fence, _ := token.Fence()", "", "WriteFenced(p.Context(), fence)", "Write(p.Context())")
+	yours.save("pause_test.go", plain.Replace(fenced))
+	yours.run(test, 1, "stale-write")
+	yours.run("rm pause_test.go", 0)
+}
+
+// codeBlockOf returns the first code block of a page that has this beginning.
+func codeBlockOf(t *testing.T, page, beginning string) string {
+	t.Helper()
+	block := regexp.MustCompile("(?s)```\\w*\n(" + regexp.QuoteMeta(beginning) + ".*?)```")
+	match := block.FindStringSubmatch(readText(t, page))
+	if match == nil {
+		t.Fatalf("%s has no block that begins with %q", page, beginning)
+	}
+	return match[1]
+}
+
+// save writes a file in the machine's folder.
+func (m machine) save(file, text string) {
+	m.t.Helper()
+	if err := os.WriteFile(filepath.Join(m.dir, file), []byte(text), 0o644); err != nil {
+		m.t.Fatal(err)
+	}
 }
 
 // followPropertiesGuide pastes the first property of docs/properties.md, compares its report and its trace with the page,
 // and checks that the page's regression test fails before the page's fix, and passes after it.
 func followPropertiesGuide(yours machine) {
 	const page = "docs/properties.md"
-	t, guide := yours.t, readText(yours.t, page)
-	block := func(beginning string) string {
-		match := regexp.MustCompile("(?s)```\\w*\n(" + regexp.QuoteMeta(beginning) + ".*?)```").FindStringSubmatch(guide)
-		if match == nil {
-			t.Fatalf("%s has no block that begins with %q", page, beginning)
-		}
-		return match[1]
-	}
-	save := func(code string) {
-		if err := os.WriteFile(filepath.Join(yours.dir, "job_test.go"), []byte(code), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
+	t := yours.t
+	block := func(beginning string) string { return codeBlockOf(t, page, beginning) }
+	save := func(code string) { yours.save("job_test.go", code) }
 
 	code := block("package shop") + "\n" + block("func TestJobRegression")
 	save(code)
