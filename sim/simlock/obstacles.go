@@ -72,7 +72,7 @@ func (l Lock) endsWithContext(t *testing.T) bool {
 	for seed := range uint64(seeds) {
 		var isGranted atomic.Bool
 		ended := l.try(t, l.holdAfterAcquire(false, &isGranted), seed)
-		if ended.Failure != outcome.Fatal || !isGranted.Load() {
+		if ended.Kind != outcome.Fatal || !isGranted.Load() {
 			return false
 		}
 		isGranted.Store(false)

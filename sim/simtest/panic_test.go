@@ -24,8 +24,8 @@ func TestOwnFrames(t *testing.T) {
 	if len(lines) != 4 || !strings.HasSuffix(lines[0], ".index") || !strings.HasSuffix(lines[2], ".TestOwnFrames.func1") {
 		t.Errorf("%q of\n%s", lines, f.Panic.Stack)
 	}
-	if !strings.Contains(f.Kind(), "panic_test.go:") {
-		t.Error(f.Kind())
+	if !strings.Contains(f.Label(), "panic_test.go:") {
+		t.Error(f.Label())
 	}
 }
 

@@ -57,14 +57,14 @@ func (f *finding) isOver(rt *rapid.T, number int) bool {
 // same stack, as in rapid.
 func (f *finding) isLike(o *outcome.Outcome) bool {
 	switch {
-	case o.Failure != f.best.Failure:
+	case o.Kind != f.best.Kind:
 		return false
 	case o.Violation != nil:
 		return true
 	case o.Panic != nil:
 		return slices.Equal(o.PanicFrames(), f.best.PanicFrames())
 	}
-	return o.Kind() == f.best.Kind() && isStuck(o) == isStuck(f.best)
+	return o.Label() == f.best.Label() && isStuck(o) == isStuck(f.best)
 }
 
 // wouldBeStuck reports whether a call repeats the one that was stuck. Rapid tries no other case after that: see recall.
@@ -110,7 +110,7 @@ func (f *finding) note(c *runCall, o *outcome.Outcome) {
 	}
 	result := trial{runs: earlier.runs + 1}
 	if f.isLike(o) {
-		result.failure = o.Kind()
+		result.failure = o.Label()
 	}
 	f.tried[choices] = result
 }

@@ -61,7 +61,7 @@ func (c *check) shrinkForParent(file string) {
 		c.t.Fatal(err)
 	}
 	f := c.search.Judge().Try(sc)
-	if f.Failure != outcome.Exited {
+	if f.Kind != outcome.Exited {
 		return // a later Check of this test is meant
 	}
 	c.search.Learn(f)

@@ -101,7 +101,7 @@ func TestFailingSpinIsShrunkWithFewPolls(t *testing.T) {
 	d := diagnosis.New(j).Diagnose(o, func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
 		return d.ShrinkWithin(t.Context(), space.Space(sim.Space{}), o)
 	})
-	if d.Failure != outcome.Spins || len(d.Scenario.Faults) > 0 || runs < 5 || polls > 2*inFull+runs*inFull/50 {
+	if d.Kind != outcome.Spins || len(d.Scenario.Faults) > 0 || runs < 5 || polls > 2*inFull+runs*inFull/50 {
 		t.Errorf("%d polls in %d runs, of which the first took %d:\n%s", polls, runs, inFull, report.Of(d.Outcome, "here", d.Why))
 	}
 }

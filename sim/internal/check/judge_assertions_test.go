@@ -34,7 +34,7 @@ func TestFailNowNeverReturns(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		call func(p *sim.Process, fail func())
-		want outcome.Failure
+		want outcome.Kind
 	}{
 		"process":        {func(_ *sim.Process, fail func()) { fail() }, outcome.Fatal},
 		"goroutine":      {func(_ *sim.Process, fail func()) { inGoroutine(fail) }, outcome.Fatal},
@@ -52,8 +52,8 @@ func TestFailNowNeverReturns(t *testing.T) {
 			})
 		})).Try(service())
 		switch {
-		case hasReturned || !isCleanedUp || o.Failure != c.want:
-			t.Errorf("%s: returned %v, cleaned up %v, failure %v: %v", name, hasReturned, isCleanedUp, o.Failure, o.Err)
+		case hasReturned || !isCleanedUp || o.Kind != c.want:
+			t.Errorf("%s: returned %v, cleaned up %v, failure %v: %v", name, hasReturned, isCleanedUp, o.Kind, o.Err)
 		case o.Failed() && o.Panic.Value != "got 2", !o.Failed() && o.AfterEnd.FailedAt == 0:
 			t.Errorf("%s: the failure is lost: %+v", name, o.Panic)
 		}
@@ -104,7 +104,7 @@ func TestLateAssertionWarns(t *testing.T) {
 		o := j.Rule(service(), judge.OwnFaults).Final
 		j.WarnOf(o)
 		if o.Failed() || len(account.Seen) != c.warnings {
-			t.Errorf("%s: failure %v, want a pass with %d warnings:\n%v", name, o.Failure, c.warnings, account.Seen)
+			t.Errorf("%s: failure %v, want a pass with %d warnings:\n%v", name, o.Kind, c.warnings, account.Seen)
 		}
 		for _, w := range account.Seen {
 			if !w.Fails() || !text.MatchString(w.Text) {
@@ -128,7 +128,7 @@ func TestFailNowInHandler(t *testing.T) {
 		p.Sleep(time.Second)
 		head("http://api")
 	}
-	if o := newJudge(t, asks, api).Try(service()); o.Failure != outcome.Fatal || hasReturned {
-		t.Errorf("failure %v, returned %v: %v", o.Failure, hasReturned, o.Err)
+	if o := newJudge(t, asks, api).Try(service()); o.Kind != outcome.Fatal || hasReturned {
+		t.Errorf("failure %v, returned %v: %v", o.Kind, hasReturned, o.Err)
 	}
 }

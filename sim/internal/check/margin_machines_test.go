@@ -138,7 +138,7 @@ func TestLongSpinHasACause(t *testing.T) {
 		t.Errorf("a short spin fails: %s", report.Of(o, "", nil))
 	}
 	o := stepBack(20 * second)
-	result{failed: o.Failure == outcome.Spins, text: report.Of(o, "", diagnosis.New(j).Explain(o))}.fails(t,
+	result{failed: o.Kind == outcome.Spins, text: report.Of(o, "", diagnosis.New(j).Explain(o))}.fails(t,
 		`Line: margin_machines_test.go:\d+`, "Cause: the clock of c1 went back", "!set a latency")
 }
 

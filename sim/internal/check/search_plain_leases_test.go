@@ -157,7 +157,7 @@ func TestLeaderThatNeverLeadsAgain(t *testing.T) {
 			sc := service(scenario.Fault{Kind: fault.Pause, On: "c1", At: 5 * second, For: 3 * second})
 			sc.Service.FailsOn, sc.Service.Demands = "stops-working", section
 			if o := newJudge(t, first(leader(section)), options...).Try(sc); o.Finding == nil {
-				t.Errorf("with the section %q and %d options, the failure is %v", section, len(options), o.Failure)
+				t.Errorf("with the section %q and %d options, the failure is %v", section, len(options), o.Kind)
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func (o *Outcome) HasMismatchedTTL() bool {
 // SharesMemory reports whether one program has used a connection of another. Whatever has failed then could not happen
 // to real processes in that way, so it gets no cause.
 func (o *Outcome) SharesMemory() bool {
-	return o.Notes.Sharing != nil && o.Failure != Unsimulated && o.Failure != Misused
+	return o.Notes.Sharing != nil && !o.Is(NoVerdict)
 }
 
 // OwnFactor returns the drift factor of the first lock of a run, if the code has set that itself or has built the lock.
@@ -90,7 +90,7 @@ func (o *Outcome) Timeline() *timeline.Timeline {
 	if o.Violation != nil {
 		return timeline.Of(o.History, o.Violation.Call)
 	}
-	if o.Failure == Found {
+	if o.Kind == Found {
 		return timeline.Until(o.History, cmp.Or(o.Finding.FirstSeen, o.At()), o.Finding.Text)
 	}
 	return timeline.Of(o.History, nil)
@@ -149,7 +149,7 @@ func (o *Outcome) IsFaultless() bool {
 // Shown returns the verdict for a trace or a picture. Unless a violation has failed the run, it has the tolerated ones
 // too, so that nothing says that no invariant was violated.
 func (o *Outcome) Shown() verdict.Verdict {
-	if o.Failure == Violated {
+	if o.Kind == Violated {
 		return o.Blamed
 	}
 	return o.Verdict
@@ -160,9 +160,9 @@ func (o *Outcome) FailedCheck() string {
 	switch {
 	case o.FailsCheck():
 		return o.Violation.Key
-	case o.Failure == Violated:
+	case o.Kind == Violated:
 		return o.Violation.Invariant.String()
-	case o.Failure != Fatal:
+	case o.Kind != Fatal:
 		return ""
 	case slices.Contains(o.Notes.Asserted, o.Format):
 		return o.Format

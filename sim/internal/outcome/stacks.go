@@ -31,10 +31,10 @@ func (o *Outcome) Line() string {
 
 // Hangs returns the processes that a run has failed by, because they did not return at its end or at a shutdown.
 func (o *Outcome) Hangs() (hangs []callsite.Hang) {
-	if o.Failure == NeverEnds {
+	if o.Kind == NeverEnds {
 		hangs = callsite.Hangs(o.Stacks().Traces)
 	}
-	if o.Failure != NeverEnds && (o.Violation == nil || !FollowsFromHang(*o.Violation)) {
+	if o.Kind != NeverEnds && (o.Violation == nil || !FollowsFromHang(*o.Violation)) {
 		return nil
 	}
 	for _, v := range o.Blamed.Violations {

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"context"
 	"strings"
+	"time"
 
 	"driftlock/sim/internal/explain"
 )
@@ -23,6 +24,19 @@ var phasePhrases = [phaseCount]string{"to finish shrinking", "to rule out causes
 type budget struct {
 	context.Context
 	timedOut [phaseCount]bool
+}
+
+// shareOfShrinking keeps a third of the time that ctx has for the causes.
+func shareOfShrinking(ctx context.Context) (context.Context, context.CancelFunc) {
+	if end, ok := ctx.Deadline(); ok {
+		return context.WithTimeout(ctx, time.Until(end)*2/3)
+	}
+	return context.WithCancel(ctx)
+}
+
+// budgetAfter returns what is left of ctx when shrinking has used its share.
+func budgetAfter(ctx, share context.Context) *budget {
+	return &budget{ctx, [phaseCount]bool{shrinking: share.Err() != nil}}
 }
 
 // allows reports whether there is time for another run, and notes if not.

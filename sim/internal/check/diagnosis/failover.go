@@ -51,8 +51,8 @@ func (d Diagnoser) withFewerLostWrites(ctx context.Context, sp space.Space, o *o
 				continue
 			}
 			again := d.judge.Try(sc)
-			if o.Like(again) && len(again.LostWrites()) < len(lost) && (o.Keeps == nil || o.Keeps(again.History)) {
-				return inPlaceOf(again, o)
+			if d.mayReplace(o, again) && len(again.LostWrites()) < len(lost) {
+				return again
 			}
 		}
 	}

@@ -20,9 +20,6 @@ const onlyLateStart = "the bug is in the clients' code"
 // noteLateStart finds the replicas that must start after another for a failure, as in a deployment. It leaves out a lease that a
 // fault has broken, because that violation already says when the rival came.
 func (d Diagnoser) noteLateStart(o *outcome.Outcome, why *explain.Explanation) {
-	if why == nil || !d.judge.HasWorkload() || o.Failure == outcome.Exited {
-		return
-	}
 	if o.Violation != nil && slices.Contains(leaseInvariants, o.Violation.Invariant) && len(why.Causes) > 0 {
 		return
 	}
@@ -39,9 +36,9 @@ func (d Diagnoser) noteLateStart(o *outcome.Outcome, why *explain.Explanation) {
 			continue
 		}
 		switch again := d.judge.Try(earlier); {
-		case again.Failure == outcome.Interrupted:
+		case again.Kind == outcome.Interrupted:
 			return
-		case o.Like(again):
+		case d.isSame(o, again):
 			sc = earlier
 		default:
 			texts = append(texts, fmt.Sprintf("%s starts %s after %s", c.Name, arith.Span(c.Start-first.Start), first.Name))
@@ -50,7 +47,7 @@ func (d Diagnoser) noteLateStart(o *outcome.Outcome, why *explain.Explanation) {
 	if len(texts) == 0 {
 		return
 	}
-	o.LateStart = strings.Join(texts, ", and ") + ". If they start together, the run does not have this failure"
+	why.LateStart = strings.Join(texts, ", and ") + ". If they start together, the run does not have this failure"
 	if len(why.Causes) == 0 {
 		why.Causes = []string{onlyLateStart}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
+	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/network"
@@ -14,21 +15,18 @@ import (
 // This file finds the line of a dial that an outage has refused. Such a dial leaves no call in the history, and a library often
 // makes it in a goroutine of its own. So the run is repeated with an outage that ends at the dial, and shows the call.
 
-// noteRefusedDials lists the refused dials before a failure, for each client and destination.
-func (d Diagnoser) noteRefusedDials(o *outcome.Outcome) {
+// namedDials lists the refused dials before a failure, for each client and destination.
+func (d Diagnoser) namedDials(o *outcome.Outcome) []explain.RefusedDial {
 	const most = 3 // each costs a run
-	if o.History == nil || !d.judge.HasWorkload() || o.Failure == outcome.Exited {
-		return
-	}
-	o.RefusedDials = nil
 	dials := refusedDials(o)
-	for _, dial := range dials[:min(len(dials), most)] {
-		dial.Call = d.callBehind(o, dial)
-		o.RefusedDials = append(o.RefusedDials, dial)
+	dials = dials[:min(len(dials), most)]
+	for i := range dials {
+		dials[i].Call = d.callBehind(o, dials[i])
 	}
+	return dials
 }
 
-func refusedDials(o *outcome.Outcome) (dials []outcome.RefusedDial) {
+func refusedDials(o *outcome.Outcome) (dials []explain.RefusedDial) {
 	h := o.History
 	for i := range h.All {
 		e := &h.All[i]
@@ -36,9 +34,9 @@ func refusedDials(o *outcome.Outcome) (dials []outcome.RefusedDial) {
 			continue
 		}
 		from, to := int(e.Client), int(e.Node)
-		n := slices.IndexFunc(dials, func(dial outcome.RefusedDial) bool { return dial.Client == from && dial.To == to })
+		n := slices.IndexFunc(dials, func(dial explain.RefusedDial) bool { return dial.Client == from && dial.To == to })
 		if n < 0 {
-			n, dials = len(dials), append(dials, outcome.RefusedDial{Client: from, To: to, At: e.At})
+			n, dials = len(dials), append(dials, explain.RefusedDial{Client: from, To: to, At: e.At})
 		}
 		dials[n].Times++
 	}
@@ -46,7 +44,7 @@ func refusedDials(o *outcome.Outcome) (dials []outcome.RefusedDial) {
 }
 
 // callBehind returns the call that a client makes if its dial succeeds, with its line, or "".
-func (d Diagnoser) callBehind(o *outcome.Outcome, dial outcome.RefusedDial) string {
+func (d Diagnoser) callBehind(o *outcome.Outcome, dial explain.RefusedDial) string {
 	sc := withoutRefusalsFrom(o.Scenario, clock.Duration(dial.At))
 	if sc.Check() != nil {
 		return ""

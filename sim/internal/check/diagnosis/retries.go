@@ -16,7 +16,7 @@ import (
 // retryAdvice names a command that took effect twice before a check of the test failed, if the run passes without the
 // retries. Otherwise it returns "".
 func (d Diagnoser) retryAdvice(b *budget, o *outcome.Outcome) string {
-	if o.Failure != outcome.Fatal && !o.FailsCheck() {
+	if o.Kind != outcome.Fatal && !o.FailsCheck() {
 		return ""
 	}
 	if d.judge.IsInterrupted() { // no experiment can run, and the timeline of a long run would delay the report

@@ -14,7 +14,7 @@ import (
 // The experiment moves a wall clock and not the start, which would also undo any race in a scenario without latency. It moves the
 // clock both ways, because one way may undo a failure that has been shrunk to an overlap of a nanosecond.
 func (d Diagnoser) sameStartAdvice(b *budget, o *outcome.Outcome) string {
-	if !hooks.Enabled() || o.Failure == outcome.Exited { // without machines, package time ignores the wall clock
+	if !hooks.Enabled() || o.Kind == outcome.Exited { // without machines, package time ignores the wall clock
 		return ""
 	}
 	isCuredBy := func(nanoseconds clock.Duration) bool {

@@ -26,7 +26,7 @@ func (j Judge) Settle(o *outcome.Outcome) (isFailure bool) {
 		return false
 	}
 	j.account.FailedRuns.Reported += takeUnsettled(o)
-	if o.Failure == outcome.Found {
+	if o.Kind == outcome.Found {
 		j.toldFindings[o.Finding.Signature()] = true
 	}
 	return true
@@ -38,7 +38,7 @@ func (j Judge) Supersede(o, rerun *outcome.Outcome, by rules.Excuse) *outcome.Ou
 	switch {
 	case !rerun.Failed():
 		j.Excuse(o, by)
-	case rerun.Failure == outcome.Interrupted && o.Failed():
+	case rerun.Kind == outcome.Interrupted && o.Failed():
 		o.Unsettled += takeUnsettled(rerun)
 		return o
 	default:

@@ -31,14 +31,9 @@ var ErrMixedClocks = errors.New("the code needs full simulation, because it comp
 // mostClockExperiments limits the cost for a judge that meets many failures, as in a sweep.
 const mostClockExperiments = 5
 
-// failuresByClocks are those that a wrong comparison of times can cause, and that another run can safely repeat.
-var failuresByClocks = []outcome.Failure{
-	outcome.Violated, outcome.Found, outcome.Fatal, outcome.Panicked, outcome.NeverEnds, outcome.Spins, outcome.TooLong,
-}
-
 // spareMixedClocks lets a run fail by ErrMixedClocks in place of its own failure, if its code mixes clocks.
 func (j Judge) spareMixedClocks(o *outcome.Outcome) {
-	mayBeDue := o.Notes.ReadsWall && slices.Contains(failuresByClocks, o.Failure)
+	mayBeDue := o.Notes.ReadsWall && o.Is(outcome.OfTiming)
 	if !mayBeDue || j.clockExperiments == mostClockExperiments {
 		return
 	}
@@ -46,8 +41,8 @@ func (j Judge) spareMixedClocks(o *outcome.Outcome) {
 		j.clockExperiments++
 		return
 	}
-	o.Failure, o.Err = outcome.Misused, ErrMixedClocks
-	o.Violation, o.Panic, o.Blamed.Violations = nil, nil, nil
+	o.Failure = outcome.Failure{Kind: outcome.Misused, Err: ErrMixedClocks}
+	o.Blamed.Violations = nil
 }
 
 // RepeatsFailure tells the judge that it runs code for which another judge has found a failure. Unless that failure is

@@ -22,7 +22,7 @@ func withPlacedPreemptions(o *outcome.Outcome) (_ scenario.Scenario, ok bool) {
 			sc.Aimed[i], ok = target.Preemption(&sc, visits[0]), true
 		}
 	}
-	return sc, ok && o.Shrinkable() && o.Failure != outcome.Exited
+	return sc, ok && o.MayRerun()
 }
 
 // lastPreempted returns the function of a run's last preemption. The run must have had one.

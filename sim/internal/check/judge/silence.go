@@ -37,7 +37,7 @@ func (j Judge) wouldExcuseSilence(sc *scenario.Scenario) bool {
 
 // ExcusesSilence turns the failure of a run with an unasked silence into a warning, and reports whether it has.
 func (j Judge) ExcusesSilence(o *outcome.Outcome) bool {
-	isFinal := slices.Contains([]outcome.Failure{outcome.None, outcome.Found, outcome.Interrupted}, o.Failure) || o.HasFailedTest()
+	isFinal := slices.Contains([]outcome.Kind{outcome.None, outcome.Found, outcome.Interrupted}, o.Kind) || o.HasFailedTest()
 	if isFinal || !j.wouldExcuseSilence(&o.Scenario) {
 		return false
 	}

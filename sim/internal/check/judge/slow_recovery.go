@@ -38,7 +38,7 @@ func (j Judge) awaitRecovery(o *outcome.Outcome, try func(scenario.Scenario) *ou
 		slow := outcome.SlowRecovery{Check: o.Violation.Key, Failed: o.Scenario.Service.Recovery}
 		slow.Enough = min(max(2*slow.Failed, j.enoughRecovery), LongestRecovery) // most such runs need the same
 		longer := try(WithRecovery(o.Scenario, slow.Enough))
-		if longer.Failure == outcome.TooLong || longer.Failure == outcome.Interrupted {
+		if longer.Kind == outcome.TooLong || longer.Kind == outcome.Interrupted {
 			o.Unsettled += takeUnsettled(longer)
 			break
 		}

@@ -26,7 +26,7 @@ func Described(o *outcome.Outcome, why *explain.Explanation) scenario.Scenario {
 	if why == nil {
 		return sc
 	}
-	sc.Cause = &scenario.Cause{Faults: slices.Clone(why.Causes), LateStart: o.LateStart}
+	sc.Cause = &scenario.Cause{Faults: slices.Clone(why.Causes), LateStart: why.LateStart}
 	for _, a := range o.Located().Aimed { // a file has no line numbers, because they change
 		if i := slices.Index(sc.Cause.Faults, a.Says()); i >= 0 {
 			a.Site = ""
@@ -47,7 +47,6 @@ func ForFile(o *outcome.Outcome) scenario.Scenario {
 }
 
 // SavedCause returns the cause that the run's scenario was saved with, with the lines that are struck now, or nil.
-// It also gives the outcome its LateStart.
 func SavedCause(o *outcome.Outcome) *explain.Explanation {
 	if o.History == nil {
 		return nil
@@ -56,8 +55,7 @@ func SavedCause(o *outcome.Outcome) *explain.Explanation {
 	if saved == nil {
 		return nil
 	}
-	o.LateStart = saved.LateStart
-	why := &explain.Explanation{Causes: slices.Clone(saved.Faults), Notes: []string{savedCauseNote}}
+	why := &explain.Explanation{Causes: slices.Clone(saved.Faults), Notes: []string{savedCauseNote}, LateStart: saved.LateStart}
 	for _, a := range o.Located().Aimed {
 		now := a.Says()
 		a.Site = ""
@@ -89,7 +87,7 @@ const savedCauseNote = "this cause was saved with the file. It may be out of dat
 // IsSavedUnshrunk reports whether Check has saved the scenario of a failure as ForFile returns it, and was then interrupted.
 func IsSavedUnshrunk(o *outcome.Outcome) bool {
 	isTheSame := o.Scenario.SavedBy > 0 && o.Scenario.About == about(o) // or shrinking would lose the saved one
-	return isTheSame && o.Scenario.Cause == nil && o.Shrinkable() && o.Failure != outcome.Exited
+	return isTheSame && o.Scenario.Cause == nil && o.MayRerun()
 }
 
 // StaleNote is StaleInputs as a row, for the report of a file that still fails.
