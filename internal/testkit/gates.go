@@ -1,8 +1,8 @@
 // Package testkit has what Driftlock's own tests share. The folders below it have servers and a browser for them, and
 // the tests of the repository as a whole.
 //
-// A test says what it costs or needs by calling a gate first: Slow, Thorough, Long, Unix, or machines.Need. A script names
-// tests only to run them again in a special way.
+// A test says what it costs or needs by calling a gate first: Slow, Thorough, Long, Unix, or one of package machines.
+// A script names tests only to run them again in a special way.
 package testkit
 
 import (
@@ -66,7 +66,8 @@ func Slow(t testing.TB) {
 	}
 }
 
-// Thorough skips a test that is too slow for each "go test ./...". Both .ci/run and .ci/long run it.
+// Thorough skips a test that is too slow for each "go test ./...". Both .ci/run and .ci/long run it, but
+// .ci/run not on machines: see machines.Thorough.
 func Thorough(t testing.TB) {
 	t.Helper()
 	if !IsThorough() {

@@ -1,33 +1,15 @@
 package node_test
 
 import (
-	"context"
 	"testing"
 	"time"
 
-	"driftlock/internal/testkit"
-	"driftlock/internal/testkit/testservers"
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/node"
 
-	"github.com/alicebob/miniredis/v2"
-	"github.com/redis/go-redis/v9"
 	"pgregory.net/rapid"
 )
-
-// TestConformance sends random requests to a Store and to Redis, and compares the replies. Run more of
-// them with -rapid.checks=10000.
-func TestConformance(t *testing.T) {
-	testkit.Slow(t)
-	t.Run("miniredis", func(t *testing.T) { conforms(t, miniredis.RunT(t).Addr()) })
-	for _, kind := range []testservers.Kind{testservers.Redis, testservers.NewerRedis, testservers.NewerValkey} {
-		t.Run(string(kind), func(t *testing.T) {
-			t.Parallel()
-			conforms(t, testservers.New(t, kind).Addr)
-		})
-	}
-}
 
 var keys = []string{"k", "l"}
 
@@ -45,51 +27,6 @@ var requests = rapid.Custom(func(t *rapid.T) *redlock.Request {
 func do(s *node.Store, at, wall time.Duration, r *redlock.Request) (reply redlock.Reply) {
 	s.Do(int64(at), int64(wall), r, &reply)
 	return reply
-}
-
-func conforms(t *testing.T, addr string) {
-	ctx := context.Background()
-	client := redis.NewClient(&redis.Options{Addr: addr})
-	defer client.Close()
-	server := redlock.RedisNode(client)
-	rapid.Check(t, func(t *rapid.T) {
-		client.FlushDB(ctx)
-		store := node.New(node.Config{Expiry: node.NonStrict})
-		now := time.Duration(0)
-		for range 30 {
-			switch r := requests.Draw(t, "request"); rapid.IntRange(0, 19).Draw(t, "action") {
-			case 0:
-				store.Flush(int64(now))
-				client.FlushDB(ctx)
-			case 1:
-				store.Evict(int64(now), r.Key)
-				client.Del(ctx, r.Key)
-			case 2, 3, 4:
-				now += r.TTL
-				for _, key := range keys { // nobody can move the server's clock
-					if ttl := client.PTTL(ctx, key).Val(); ttl > 0 {
-						client.PExpire(ctx, key, ttl-r.TTL)
-					}
-				}
-			default:
-				got, want := do(store, now, now, r), make([]redlock.Reply, 1)
-				server.Do([]*redlock.Request{r}, want)
-				if got.Status == redlock.Ours && r.Fence == 0 {
-					got.Status = redlock.Others // SET NX doesn't tell whose the key is
-				}
-				if got != want[0] {
-					t.Fatalf("%v: the store replies %+v, the server %+v", r.Op, got, want[0])
-				}
-			}
-			for _, key := range keys {
-				owner, expires, _ := store.Holder(int64(now), key)
-				ttl := max(0, time.Duration(expires)*time.Millisecond-now)
-				if o, left := client.Get(ctx, key).Val(), max(0, client.PTTL(ctx, key).Val()); o != owner || left.Round(time.Hour) != ttl {
-					t.Fatalf("%s: the store has %q for %v, the server %q for %v", key, owner, ttl, o, left)
-				}
-			}
-		}
-	})
 }
 
 // After a rollback, a store replies like one that never executed the later requests.

@@ -8,16 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/clock"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/space"
-	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 	"driftlock/sim/tune"
 	"driftlock/sim/tune/grid"
-
-	"github.com/jonboulle/clockwork"
 )
 
 // newQueue has one message. A receive hides it for a visibility timeout, and answers with the wall time at which that ends.
@@ -125,31 +121,4 @@ func TestSettingOutsideOfExperiment(t *testing.T) {
 		}
 	}()
 	sim.Run(space.Generate(space.Space(sim.Service()), 1), sim.Do(func(p *sim.Process) { tune.SettingOf(p) }))
-}
-
-func TestSweepSaysIfSkewReachesNoCode(t *testing.T) {
-	machines.Exclude(t)
-	for name, c := range map[string]struct {
-		clockOf  func(*sim.Process) clockwork.Clock
-		wantNote bool
-	}{"Clock": {(*sim.Process).Clock, true}, "WallClock": {(*sim.Process).WallClock, false}} {
-		g, err := tune.Experiment{
-			Axes: []tune.Dimension{tune.Skews(time.Second)},
-			Workload: func(p *sim.Process, _ tune.Setting) {
-				ctx, cancel := clock.WithTimeout(p.Context(), c.clockOf(p), 4*time.Second)
-				defer cancel()
-				if simredis.Client(p, "A").SetNX(ctx, "lock", p.Name(), 5*time.Second).Val() && ctx.Err() == nil {
-					defer p.Critical("work")()
-					<-ctx.Done()
-				}
-			},
-			Options: []sim.Option{simtest.InBubble(t)},
-		}.Margins(t.Context(), queueSpace.Nodes(1, 1))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if hasNote := strings.Contains(strings.Join(g.Notes, " "), "the code read no wall clock"); hasNote != c.wantNote {
-			t.Errorf("with %s, the notes are %q", name, g.Notes)
-		}
-	}
 }

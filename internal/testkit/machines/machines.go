@@ -24,3 +24,11 @@ func Exclude(t testing.TB) {
 		t.Skip(`it is about "go test"`)
 	}
 }
+
+// Thorough is testkit.Thorough for a test that .ci/run is to run on machines too. There it never skips.
+func Thorough(t testing.TB) {
+	t.Helper()
+	if !hooks.Enabled() {
+		testkit.Thorough(t)
+	}
+}

@@ -1,6 +1,7 @@
 // Package check has no code. Its folders are what simtest.Check does: they choose scenarios, run them, and judge the test.
 // The tests in this folder drive the stages together. The name of a test file begins with the stage that it is about,
-// or with margin, model (package sim/model) or run (what code meets within one run).
+// or with margin, model (package sim/model), tune (package sim/tune) or run (what code meets within one run).
+// Other packages put their few tests with a client of go-redis here, because that adds seconds to compiling each test package.
 //
 // A call of simtest.Check has five stages. They pass each other an outcome.Outcome, and each imports only those before it:
 //

@@ -1,81 +1,14 @@
 package explain
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"driftlock/clock"
 	"driftlock/internal/testkit"
-	"driftlock/sim/internal/space"
-	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
-
-// In five-crashes the third crash lets c2 in. The others would have done so later, whatever kind they are of,
-// and wherever the file lists them.
-func TestLaterFaultsAreNoCause(t *testing.T) {
-	t.Parallel()
-	for name, edit := range map[string]func(*scenario.Scenario){
-		"reversed": func(sc *scenario.Scenario) { slices.Reverse(sc.Faults) },
-		"latency":  func(sc *scenario.Scenario) { sc.Network = scenario.Plain(1, 1).Network },
-		"flushes": func(sc *scenario.Scenario) {
-			for i, f := range sc.Faults {
-				sc.Faults[i] = scenario.Fault{Kind: "flush", On: f.On, At: clock.Duration(i+1) * 6e8}
-			}
-		},
-		"a slow clock that would tell later": func(sc *scenario.Scenario) {
-			sc.Clients[0].Clock.Rate = clock.Ratio(9, 10)
-			sc.Clients[0].Steps[1] = scenario.Step{Do: "hold", Key: "k", Percent: 100}
-		},
-		"a late message": func(sc *scenario.Scenario) {
-			sc.Network.Rules = []network.Rule{{From: "c1", Nth: 3, Late: 9e9}}
-		},
-	} {
-		sc, _ := test(t, "testdata/five-crashes.json")
-		edit(&sc)
-		causes := Why(sc, judge(t, sc)).Causes
-		slices.Sort(causes)
-		names := func(cause, server string) bool {
-			return strings.HasPrefix(cause, server+" ") && !strings.Contains(cause, ", or ")
-		}
-		if !slices.EqualFunc(causes, []string{"A", "B", "C"}, names) {
-			t.Errorf("%s: the causes are %q, want the faults of A, B and C", name, causes)
-		}
-	}
-}
-
-// In random scenarios, the causes alone bring the violation about, and none begins after it.
-func TestCausesAreEnoughAndEarlier(t *testing.T) {
-	t.Parallel()
-	count := 20
-	if os.Getenv("DRIFTLOCK_LONG") == "1" {
-		count = 300
-	}
-	for seed, explained := uint64(1), 0; explained < count; seed++ {
-		sc := space.Generate(space.Faulty(), seed)
-		v := judge(t, sc)
-		if v.OK() {
-			continue
-		}
-		explained++
-		worst, cause := v.Worst(), Why(sc, v).Cause()
-		var others []change
-		for _, d := range deviations(sc) {
-			named := strings.Contains(cause, d.text)
-			if named && int64(d.at) > worst.At {
-				t.Errorf("seed %d: %q comes after %q", seed, d.text, worst.Text)
-			}
-			if !named && !d.usual {
-				others = append(others, d)
-			}
-		}
-		if _, found := Recurrence(worst, judge(t, without(sc, others))); !found {
-			t.Errorf("seed %d: %q is not enough for %q", seed, cause, worst.Text)
-		}
-	}
-}
 
 func TestThousandsOfFaultsTakeFewExperiments(t *testing.T) {
 	sc := scenario.Plain(1, 1)

@@ -45,8 +45,8 @@ type fingerprint struct {
 
 func TestFingerprints(t *testing.T) {
 	testkit.Slow(t)
-	if !recorded.Rewriting() && !simtest.OnMachines() {
-		testkit.Thorough(t)
+	if !recorded.Rewriting() {
+		machines.Thorough(t)
 	}
 	for _, w := range workloads {
 		t.Run(w.name, func(t *testing.T) {

@@ -1,4 +1,4 @@
-package story
+package story_test
 
 import (
 	"slices"
@@ -8,26 +8,27 @@ import (
 
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/text/story"
 )
 
 func TestFiltersSelectPartOfTheWholeTrace(t *testing.T) {
 	t.Parallel()
 	h, v := run(t, "testdata/slewed-nodes.json", nil)
-	for filter, keep := range map[Filter]func(Line) bool{
-		{}: func(l Line) bool { return !l.Detail },
-		{From: 9 * time.Second, Until: 9500 * time.Millisecond, All: true}: func(l Line) bool {
+	for filter, keep := range map[story.Filter]func(story.Line) bool{
+		{}: func(l story.Line) bool { return !l.Detail },
+		{From: 9 * time.Second, Until: 9500 * time.Millisecond, All: true}: func(l story.Line) bool {
 			return 9e9 <= l.At && l.At <= 9.5e9
 		},
-		{FirstStep: 40, LastStep: 45, All: true}: func(l Line) bool {
+		{FirstStep: 40, LastStep: 45, All: true}: func(l story.Line) bool {
 			if l.Step == 0 {
 				return h.Event(40).At <= l.At && l.At <= h.Event(45).At
 			}
 			return 40 <= l.Step && l.Step <= 45
 		},
-		{FirstStep: h.Len() + 1}: func(Line) bool { return false },
+		{FirstStep: h.Len() + 1}: func(story.Line) bool { return false },
 	} {
-		want := slices.DeleteFunc(slices.Collect(Select(h, v, Filter{All: true})), func(l Line) bool { return !keep(l) })
-		if got := slices.Collect(Select(h, v, filter)); !slices.Equal(got, want) {
+		want := slices.DeleteFunc(slices.Collect(story.Select(h, v, story.Filter{All: true})), func(l story.Line) bool { return !keep(l) })
+		if got := slices.Collect(story.Select(h, v, filter)); !slices.Equal(got, want) {
 			t.Errorf("%+v selects\n%v, want\n%v", filter, got, want)
 		}
 	}
@@ -40,7 +41,7 @@ func TestTraceNamesThePauseBeforeALateGrant(t *testing.T) {
 	h.Closed = false // a closed history takes no new text
 	h.All[grant].Note = h.Number(event.LateNote(time.Microsecond))
 	const want = "of its own clock: the lock returned this result before a pause of 1µs"
-	if !slices.ContainsFunc(slices.Collect(Select(h, v, Filter{All: true})), func(l Line) bool { return strings.Contains(l.Text, want) }) {
+	if !slices.ContainsFunc(slices.Collect(story.Select(h, v, story.Filter{All: true})), func(l story.Line) bool { return strings.Contains(l.Text, want) }) {
 		t.Errorf("no line of the trace has %q", want)
 	}
 }
@@ -49,7 +50,7 @@ func TestTraceHidesAnExtendThatOnlyRepeatsTheLast(t *testing.T) {
 	t.Parallel()
 	h, v := run(t, "testdata/stepped-node.json", nil)
 	extends := func() (n int) {
-		for l := range Select(h, v, Filter{}) {
+		for l := range story.Select(h, v, story.Filter{}) {
 			n += strings.Count(l.Text, "extends its lock")
 		}
 		return n

@@ -1,4 +1,4 @@
-package explain
+package check_test
 
 import (
 	"regexp"
@@ -6,27 +6,18 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"driftlock/clock"
 	"driftlock/redlock"
+	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
+
+	"pgregory.net/rapid"
 )
 
 var factorPattern = regexp.MustCompile(`a drift factor of ([\d.]+)`)
-
-func judge(t *testing.T, sc scenario.Scenario) verdict.Verdict {
-	t.Helper()
-	v, err := outcome.Test(sc)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return v
-}
 
 // wholeLease returns a scenario without latency in which one client uses all of its lease.
 func wholeLease(ttl time.Duration) scenario.Scenario {
@@ -38,14 +29,14 @@ func wholeLease(ttl time.Duration) scenario.Scenario {
 	return sc
 }
 
-// advise saves a failing scenario, reads it back, and returns the factor that is recommended for it.
-func advise(t *testing.T, sc scenario.Scenario) (factor, text string) {
+// advisedFactor saves a failing scenario, reads it back, and returns the factor that is recommended for it.
+func advisedFactor(t *testing.T, sc scenario.Scenario) (factor, text string) {
 	t.Helper()
 	sc, err := scenario.Parse("saved", sc.AppendJSON(nil))
 	if err != nil {
 		t.Fatal(err)
 	}
-	text = strings.Join(Why(sc, judge(t, sc)).Prevention, "\n")
+	text = strings.Join(diagnosis.Why(sc, verdictOf(t, sc)).Prevention, "\n")
 	match := factorPattern.FindStringSubmatch(text)
 	if match == nil {
 		t.Fatalf("no factor in %q for\n%s", text, sc.AppendJSON(nil))
@@ -63,12 +54,12 @@ func TestAdviceHoldsWithinItsBound(t *testing.T) {
 		failure := wholeLease(10 * time.Second)
 		failure.ClockBound.DriftPPM = ppm
 		failure.Clients[0].Clock.Rate = (-bound / 2).Rate()
-		factor, _ := advise(t, failure)
+		factor, _ := advisedFactor(t, failure)
 		for seed := range 20 {
 			ttl := time.Duration(rapid.IntRange(10, 60_000).Example(seed)) * time.Millisecond
 			sc := space.Generate(space.Drift(bound).Factor(factor).TTL(ttl), uint64(20*example+seed))
-			sc.Lock.Buffer = defaultBuffer
-			if err := judge(t, sc).Err(); err != nil {
+			sc.Lock.Buffer = clock.Duration(redlock.DefaultDriftBuffer)
+			if err := verdictOf(t, sc).Err(); err != nil {
 				t.Fatalf("%s with the recommended factor %s: %v", sc.Name, factor, err)
 			}
 		}
@@ -80,7 +71,7 @@ func TestAdviceCoversJumpsAtAnyTime(t *testing.T) {
 	sc := wholeLease(10 * time.Second)
 	sc.ClockBound = scenario.ClockBound{DriftPPM: 50_000, Jump: 1e9}
 	sc.Faults = []scenario.Fault{{Kind: "step", On: "A", At: 1e9, By: 1e8}}
-	factor, text := advise(t, sc)
+	factor, text := advisedFactor(t, sc)
 	if factor != "0.2" || !strings.Contains(text, "±5 %") || !strings.Contains(text, "by 1s in all, for a TTL of 10s") {
 		t.Errorf("the advice is %q", text)
 	}
@@ -88,7 +79,7 @@ func TestAdviceCoversJumpsAtAnyTime(t *testing.T) {
 	sc.Clients[0].Clock.Rate, sc.Nodes[0].Clock.Rate = clock.Ratio(95, 100), clock.Ratio(105, 100)
 	for at := clock.Duration(0); at < 10e9; at += 5e8 {
 		sc.Faults[0].At, sc.Faults[0].By = at, 1e9
-		if err := judge(t, sc).Err(); err != nil {
+		if err := verdictOf(t, sc).Err(); err != nil {
 			t.Errorf("a jump at %v: %v", at, err)
 		}
 	}
@@ -106,7 +97,7 @@ func TestCodeWithItsOwnFactorGetsAdvice(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	why := Why(sc, v, work)
+	why := diagnosis.Why(sc, v, work)
 	if len(why.Prevention) > 0 || !strings.HasPrefix(strings.Join(why.Advice, ""), "a drift factor of 0.1 ") {
 		t.Errorf("%+v, want a factor that is not said to be tried", why)
 	}

@@ -1,4 +1,4 @@
-package jobs_test
+package bubble_test
 
 import (
 	"context"
@@ -13,23 +13,23 @@ import (
 	"time"
 
 	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/shrink"
-	"driftlock/sim/internal/tests/jobs"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 )
 
-// ledger counts how often each job of a run was done.
-type ledger struct {
+// jobLedger counts how often each job of a run was done.
+type jobLedger struct {
 	mu  sync.Mutex
 	ran map[string]int
 }
 
-// service returns an instance on the machine of p. A job that runs twice fails the test.
-func service(p *sim.Process, lookFirst bool) *jobs.Service {
-	book := p.Shared("ledger", func() any { return &ledger{ran: map[string]int{}} }).(*ledger)
-	return &jobs.Service{
+// newJobService returns an instance on the machine of p. A job that runs twice fails the test.
+func newJobService(p *sim.Process, lookFirst bool) *jobService {
+	book := p.Shared("ledger", func() any { return &jobLedger{ran: map[string]int{}} }).(*jobLedger)
+	return &jobService{
 		Redis: simredis.Client(p, p.Nodes()[0]), TTL: time.Minute, Poll: 100 * time.Millisecond, LookFirst: lookFirst,
 		Run: func(ctx context.Context, id string) error {
 			book.mu.Lock()
@@ -50,10 +50,10 @@ func service(p *sim.Process, lookFirst bool) *jobs.Service {
 	}
 }
 
-// use is what happens on each machine: a worker runs, and somebody queues jobs.
-func use(lookFirst bool) sim.Workload {
+// usesJobService is what happens on each machine: a worker runs, and somebody queues jobs.
+func usesJobService(lookFirst bool) sim.Workload {
 	return func(p *sim.Process) {
-		s := service(p, lookFirst)
+		s := newJobService(p, lookFirst)
 		p.Go(func(p *sim.Process) {
 			for _, id := range []string{"7", "8", "7"} {
 				time.Sleep(time.Duration(p.Rand("think", 200)) * time.Millisecond)
@@ -72,24 +72,29 @@ func use(lookFirst bool) sim.Workload {
 	}
 }
 
-// space has one Redis server, two or three machines, and clocks that are nearly right. No
+// jobsSpace has one Redis server, two or three machines, and clocks that are nearly right. No
 // message gets lost: if Redis does not hear that a job is done, the job has to run again.
-func space() sim.Space { return sim.DriftCovered().Nodes(1, 1).Clients(2, 3).Without("loss") }
+func jobsSpace() sim.Space { return sim.DriftCovered().Nodes(1, 1).Clients(2, 3).Without("loss") }
 
 // TestJobs: each job runs once.
-func TestJobs(t *testing.T) { simtest.Check(t, space(), use(false)) }
-
-// TestPlanted is TestJobs for a service with a bug. TestFindsIt runs it.
-func TestPlanted(t *testing.T) {
-	if os.Getenv("DRIFTLOCK_PLANTED") == "" {
-		t.Skip("run by TestFindsIt")
-	}
-	simtest.Check(t, space(), use(true))
+func TestJobs(t *testing.T) {
+	machines.Exclude(t)
+	testkit.Thorough(t)
+	simtest.Check(t, jobsSpace(), usesJobService(false))
 }
 
-// TestFindsIt: Check finds a job that runs twice, makes the scenario small, and repeats the
+// TestJobsWithABug is TestJobs for a service with a bug. TestBugInJobsIsFound runs it.
+func TestJobsWithABug(t *testing.T) {
+	if os.Getenv("DRIFTLOCK_PLANTED") == "" {
+		t.Skip("run by TestBugInJobsIsFound")
+	}
+	simtest.Check(t, jobsSpace(), usesJobService(true))
+}
+
+// TestBugInJobsIsFound: Check finds a job that runs twice, makes the scenario small, and repeats the
 // failure from its file.
-func TestFindsIt(t *testing.T) {
+func TestBugInJobsIsFound(t *testing.T) {
+	machines.Exclude(t)
 	testkit.Thorough(t)
 	binary, err := os.Executable()
 	if err != nil {
@@ -97,7 +102,7 @@ func TestFindsIt(t *testing.T) {
 	}
 	dir := t.TempDir()
 	run := func(env ...string) string {
-		cmd := exec.Command(binary, "-test.run=^TestPlanted$", "-rapid.checks=2000", "-rapid.seed=1")
+		cmd := exec.Command(binary, "-test.run=^TestJobsWithABug$", "-rapid.checks=2000", "-rapid.seed=1")
 		cmd.Dir, cmd.Env = dir, append(append(os.Environ(), "DRIFTLOCK_PLANTED=1", testkit.ShrinkTime), env...)
 		out, err := cmd.CombinedOutput()
 		if err == nil {
@@ -105,7 +110,7 @@ func TestFindsIt(t *testing.T) {
 		}
 		return string(out)
 	}
-	file := filepath.Join("testdata", "driftlock", "TestPlanted.json")
+	file := filepath.Join("testdata", "driftlock", "TestJobsWithABug.json")
 	for _, text := range []string{run(), run("DRIFTLOCK_SCENARIO=" + file)} {
 		if !strings.Contains(text, "runs again") || !strings.Contains(text, file) {
 			t.Errorf("the output does not say that a job runs again, or names no file:\n%s", text)

@@ -1,4 +1,4 @@
-package margin_test
+package check_test
 
 import (
 	"os"
@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit/machines"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/aim/margin"
@@ -22,30 +23,30 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-const leaseTTL, leaseValidity = 10 * time.Second, 9 * time.Second
+const leaseValidity = 9 * time.Second
 
-// transcripts has the code of each file in testdata/transcripts.
+// transcripts has the code of each file in aim/margin/testdata/transcripts.
 var transcripts = map[string]sim.Workload{
 	"lease": func(p *sim.Process) {
 		deadline := p.Clock().Now().Add(leaseValidity)
-		if setsLock(p, client(p)) && p.Clock().Until(deadline) > 0 {
+		if setsLock(p, clientWithoutRetries(p)) && p.Clock().Until(deadline) > 0 {
 			exportsFor(p, min(2*time.Second, p.Clock().Until(deadline)))
 		}
 	},
 	"no-deadline": func(p *sim.Process) {
-		if setsLock(p, client(p)) {
+		if setsLock(p, clientWithoutRetries(p)) {
 			exportsFor(p, 2*time.Second)
 		}
 	},
 	"from-reply": func(p *sim.Process) {
-		if setsLock(p, client(p)) {
+		if setsLock(p, clientWithoutRetries(p)) {
 			exportsFor(p, leaseValidity)
 		}
 	},
 	"renewal": renewsOnce,
 	"schedule": func(p *sim.Process) {
 		const period = 15 * time.Second
-		rdb := client(p)
+		rdb := clientWithoutRetries(p)
 		for p.Sleep(p.Clock().Until(p.Clock().Now().Truncate(period).Add(period))) == nil {
 			deadline := p.Clock().Now().Add(leaseValidity)
 			if setsLock(p, rdb) && p.Clock().Until(deadline) > 0 {
@@ -56,16 +57,12 @@ var transcripts = map[string]sim.Workload{
 	},
 }
 
-func client(p *sim.Process) *redis.Client {
+func clientWithoutRetries(p *sim.Process) *redis.Client {
 	options := simredis.Options(p, "A")
 	options.ReadTimeout, options.DialTimeout, options.MaxRetries = 3*time.Second, 3*time.Second, -1
 	rdb := redis.NewClient(options)
 	p.Cleanup(func() { rdb.Close() })
 	return rdb
-}
-
-func setsLock(p *sim.Process, rdb *redis.Client) bool {
-	return rdb.SetNX(p.Context(), "lock", p.Name(), leaseTTL).Val()
 }
 
 func exportsFor(p *sim.Process, lasts time.Duration) {
@@ -75,7 +72,7 @@ func exportsFor(p *sim.Process, lasts time.Duration) {
 
 func renewsOnce(p *sim.Process) {
 	const renew = `if redis.call("GET", KEYS[1]) ~= ARGV[1] then return 0 end return redis.call("PEXPIRE", KEYS[1], 10000)`
-	rdb, deadline := client(p), p.Clock().Now().Add(leaseValidity)
+	rdb, deadline := clientWithoutRetries(p), p.Clock().Now().Add(leaseValidity)
 	if !setsLock(p, rdb) || p.Clock().Until(deadline) <= 0 {
 		return
 	}
@@ -90,19 +87,20 @@ func renewsOnce(p *sim.Process) {
 	p.Sleep(p.Clock().Until(deadline))
 }
 
-// separator ends the description at the top of a file, which is written by hand.
-const separator = "----\n"
+// transcriptSeparator ends the description at the top of a file, which is written by hand.
+const transcriptSeparator = "----\n"
 
 func TestTranscripts(t *testing.T) {
+	machines.Exclude(t)
 	for name, code := range transcripts {
 		t.Run(name, func(t *testing.T) {
-			file := filepath.Join("testdata", "transcripts", name+".txt")
+			file := filepath.Join("aim", "margin", "testdata", "transcripts", name+".txt")
 			text, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
 			}
-			description, _, _ := strings.Cut(string(text), separator)
-			recorded.Run(t, file, func() string { return description + separator + transcriptOf(t, code) })
+			description, _, _ := strings.Cut(string(text), transcriptSeparator)
+			recorded.Run(t, file, func() string { return description + transcriptSeparator + transcriptOf(t, code) })
 		})
 	}
 }

@@ -1,4 +1,4 @@
-package sim_test
+package check_test
 
 import (
 	"context"

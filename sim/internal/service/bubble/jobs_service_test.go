@@ -1,7 +1,4 @@
-// Package jobs is a small service that accepts jobs over HTTP. Its workers run each job once.
-// It knows nothing of the simulator. Its tests show how it runs
-// there unchanged.
-package jobs
+package bubble_test
 
 import (
 	"context"
@@ -15,8 +12,9 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// A Service is one instance. Several share one Redis server.
-type Service struct {
+// A jobService is one instance of a small service that accepts jobs over HTTP, and whose workers run each job once.
+// Several share one Redis server. It knows nothing of the simulator, where TestJobs runs it unchanged.
+type jobService struct {
 	Redis *redis.Client
 	Run   func(ctx context.Context, id string) error // runs a job
 	TTL   time.Duration                              // of the lock on a job that runs
@@ -28,7 +26,7 @@ type Service struct {
 }
 
 // ServeHTTP accepts jobs (PUT /jobs/ID) and returns their state (GET /jobs/ID).
-func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (s *jobService) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	id, ok := strings.CutPrefix(r.URL.Path, "/jobs/")
 	if !ok || id == "" {
 		http.NotFound(w, r)
@@ -58,7 +56,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // add queues a job. It may be in the queue several times, but its state says whether it must
 // still run.
-func (s *Service) add(ctx context.Context, id string) error {
+func (s *jobService) add(ctx context.Context, id string) error {
 	n, err := s.Redis.Incr(ctx, "queue:last").Result()
 	if err != nil {
 		return err
@@ -70,7 +68,7 @@ func (s *Service) add(ctx context.Context, id string) error {
 }
 
 // Work runs jobs until ctx ends.
-func (s *Service) Work(ctx context.Context) {
+func (s *jobService) Work(ctx context.Context) {
 	ticker := time.NewTicker(s.Poll)
 	defer ticker.Stop()
 	for {
@@ -89,7 +87,7 @@ func (s *Service) Work(ctx context.Context) {
 }
 
 // attend runs a job, unless it is done or another worker runs it.
-func (s *Service) attend(ctx context.Context, id string) {
+func (s *jobService) attend(ctx context.Context, id string) {
 	if s.LookFirst && !s.open(ctx, id) {
 		return
 	}
@@ -116,7 +114,7 @@ func (s *Service) attend(ctx context.Context, id string) {
 }
 
 // open reports whether a job must still run.
-func (s *Service) open(ctx context.Context, id string) bool {
+func (s *jobService) open(ctx context.Context, id string) bool {
 	state, err := s.Redis.Get(ctx, "state:"+id).Result()
 	return err == nil && state == "queued"
 }
