@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/sim"
 	"driftlock/sim/model"
@@ -51,7 +52,10 @@ func checkProfiles(t *testing.T, keyOf func(id int) int) {
 	})
 }
 
-func TestGuide(t *testing.T) { checkProfiles(t, func(id int) int { return id }) }
+func TestGuide(t *testing.T) {
+	testkit.Thorough(t)
+	checkProfiles(t, func(id int) int { return id })
+}
 
 func TestGuideWithOneKeyForAll(t *testing.T) {
 	child.Fails(t, func() { checkProfiles(t, func(int) int { return 0 }) }, `profile \d was "\d+", but could only be`)

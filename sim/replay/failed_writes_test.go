@@ -14,12 +14,14 @@ import (
 	"testing"
 
 	"driftlock/internal/job"
+	"driftlock/internal/testkit/machines"
 )
 
 const lineVariable = "REPLAY_ON_A_FULL_DISK"
 
 // Each command prints its result and then the error, and leaves all files as they were.
 func TestFullDisk(t *testing.T) {
+	machines.Thorough(t)
 	if line := os.Getenv(lineVariable); line != "" {
 		os.Exit(execute(strings.Fields(line), os.Stdout, os.Stderr))
 	}

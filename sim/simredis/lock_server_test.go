@@ -22,6 +22,7 @@ func TestConformanceOfLockServer(t *testing.T) {
 	t.Run("miniredis", func(t *testing.T) { conforms(t, miniredis.RunT(t).Addr()) })
 	for _, kind := range []testservers.Kind{testservers.Redis, testservers.NewerRedis, testservers.NewerValkey} {
 		t.Run(string(kind), func(t *testing.T) {
+			testkit.Thorough(t)
 			t.Parallel()
 			conforms(t, testservers.New(t, kind).Addr)
 		})
@@ -43,7 +44,7 @@ var requests = rapid.Custom(func(t *rapid.T) *redlock.Request {
 
 func conforms(t *testing.T, addr string) {
 	ctx := context.Background()
-	client := redis.NewClient(&redis.Options{Addr: addr})
+	client := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: time.Minute})
 	defer client.Close()
 	server := redlock.RedisNode(client)
 	rapid.Check(t, func(t *rapid.T) {

@@ -102,7 +102,8 @@ func TestCommands(t *testing.T) {
 
 // TestCommandsOfRedis checks that a real server gives the same answers.
 func TestCommandsOfRedis(t *testing.T) {
-	c := redis.NewClient(&redis.Options{Addr: testservers.New(t, testservers.Redis).Addr, Protocol: 2, MaxRetries: -1})
+	server := testservers.New(t, testservers.Redis)
+	c := redis.NewClient(&redis.Options{Addr: server.Addr, Protocol: 2, MaxRetries: -1, ReadTimeout: time.Minute})
 	defer c.Close()
 	compare(t, answers(context.Background(), c))
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/space"
 
@@ -12,6 +13,7 @@ import (
 
 // With unchanged choices, a drawing gives the scenario that rapid has drawn.
 func TestRedrawingChangesNothing(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	for _, sp := range append(space.Spaces(), space.Space(sim.Service()), space.Space(sim.Service().With("partition"))) {
 		t.Run(sp.Name(), func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 	"driftlock/sim/tune"
@@ -52,6 +53,7 @@ func findsOrReplaysFake(t *testing.T) {
 }
 
 func TestFailureWithAFakeIsSavedAndReplayed(t *testing.T) {
+	machines.Thorough(t)
 	d := quickDesk(t, "fake")
 	d.shell("$TEST", "two-holders", "a fake on A", "!Redis", "status 1")
 	d.shell("TRUST=11s $TEST", "is not fixed", `to A: Acquire → true \(fakes_test.go:\d+`, "!Redis", "status 1")
@@ -59,6 +61,7 @@ func TestFailureWithAFakeIsSavedAndReplayed(t *testing.T) {
 }
 
 func TestSweepWithAFake(t *testing.T) {
+	machines.Thorough(t)
 	g, err := tune.Experiment{
 		Axes:     []tune.Dimension{tune.Drifts(clock.Percent, 10*clock.Percent)},
 		Runs:     10,

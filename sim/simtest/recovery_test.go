@@ -16,6 +16,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
@@ -163,6 +164,7 @@ func queue(leases bool) sim.Workload {
 }
 
 func TestEventually(t *testing.T) {
+	machines.Thorough(t)
 	s, o := searchedIn(t, sim.Service().Without("shutdown"), queue(false), 0)
 	d, reported := reportOf(t, s, o)
 	mustMatch(t, reported, `^no-recovery .* "the job is done" did not hold after 55m without faults: it is not\. `+

@@ -65,6 +65,7 @@ func afterShortKey(t *testing.T, test func(desk)) {
 }
 
 func TestTraceForDiff(t *testing.T) {
+	machines.Thorough(t)
 	afterShortKey(t, func(d desk) {
 		d.shell(shortRerun+" -driftlock.text=a.txt", "Trace: a.txt", "!c1 FAILS", "status 1")
 		d.shell("MOVED=1 "+shortRerun+" -driftlock.text=b.txt", "status 1")
@@ -81,6 +82,7 @@ func TestTraceForDiff(t *testing.T) {
 }
 
 func TestRerunShowsWhatWasAskedFor(t *testing.T) {
+	machines.Thorough(t)
 	afterShortKey(t, func(d desk) {
 		const moment, trace = "At true time 1s", `#\d+ \S+ c1 to A`
 		d.shell(shortRerun, trace, "this cause was saved with the file", `!"nodes"`, "status 1",

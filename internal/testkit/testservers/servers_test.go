@@ -16,6 +16,9 @@ func TestServers(t *testing.T) {
 	t.Parallel()
 	for _, k := range []Kind{Redis, Postgres, MariaDB} {
 		t.Run(string(k), func(t *testing.T) {
+			if k != Redis {
+				testkit.Thorough(t)
+			}
 			t.Parallel()
 			var shared Shared
 			s := shared.Server(t, k)

@@ -22,6 +22,7 @@ import (
 // Each scenario that breaks a promise lists the causes. The ones in explain/testdata were once
 // explained wrongly, when the program argued instead of trying.
 func TestCauses(t *testing.T) {
+	testkit.Thorough(t)
 	testkit.Slow(t)
 	t.Parallel()
 	for _, pattern := range []string{"../explain/testdata/*.json", "../base/catalog/*.json"} {

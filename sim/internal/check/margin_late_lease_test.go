@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/space"
 )
@@ -58,6 +59,7 @@ func TestMarginOfLateLeaseHasTheDrift(t *testing.T) {
 }
 
 func TestMarginOfRenewalHasTheDrift(t *testing.T) {
+	machines.Thorough(t)
 	eachSkewedSpace(t, 3, func(t *testing.T, sp sim.Space, drift clock.Drift, seed space.Seeded) {
 		renewals := int(seed.Int("renewals", 1, 6))
 		expectDriftInMargin(t, sp, drift, lease{allowance: lateAllowance, moreForGrant: time.Second, renewals: renewals}.work)
@@ -66,6 +68,7 @@ func TestMarginOfRenewalHasTheDrift(t *testing.T) {
 
 // The faults end while this lease is still held. A large skew would let the clocks drift until then, but no longer.
 func TestMarginOfLastLeaseHasTheDrift(t *testing.T) {
+	machines.Thorough(t)
 	work := beginsAt(116*time.Second, func(p *sim.Process) {
 		if token, err := p.Lock().Acquire(p.Context(), "k", leaseTTL); err == nil {
 			defer p.Critical("work")()
@@ -80,6 +83,7 @@ func TestMarginOfLastLeaseHasTheDrift(t *testing.T) {
 }
 
 func TestLateLeaseFailsDespiteSkew(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	work := beginsAt(time.Minute, lease{allowance: 20 * time.Millisecond}.work)
 	r := check(t, sim.Service().Skew(250*time.Millisecond), 0, work)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
@@ -42,6 +43,7 @@ func rewriting(change func(*sim.Process, *redlock.Request), job holderJob) sim.O
 func addPrefix(_ *sim.Process, r *redlock.Request) { r.Key = "app:" + r.Key }
 
 func TestCorrectRewriterPasses(t *testing.T) {
+	testkit.Thorough(t)
 	triesAgain := func(p *sim.Process, l redlock.Locker, token redlock.Token) {
 		l.TryAcquire(p.Context(), "k", leaseTTL)
 		outlives(p, l, token)

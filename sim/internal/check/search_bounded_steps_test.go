@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 )
@@ -46,6 +47,7 @@ func TestCheckAdvisesCodeWithItsOwnSettingsOnBlackouts(t *testing.T) {
 
 // Neither drawn steps nor aimed ones exceed the bound, so code may rely on it.
 func TestCodeMayRelyOnTheBoundOnSteps(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	tolerates := func(most time.Duration) sim.Workload {
 		return func(p *sim.Process) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -113,6 +114,7 @@ func TestMovedDateFitsTheTTL(t *testing.T) {
 }
 
 func TestSearchReachesTheExpiryOfAMarker(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	bills := func(p *sim.Process) {
 		billed := sim.Shared(p, "billed", func() map[time.Time]bool { return map[time.Time]bool{} })

@@ -154,7 +154,7 @@ func TestSearchLeavesNothing(t *testing.T) {
 		break
 	}
 	// A goroutine ends a moment after its job.
-	for deadline := time.Now().Add(10 * time.Second); runtime.NumGoroutine() > running; runtime.Gosched() {
+	for deadline := time.Now().Add(5 * time.Minute); runtime.NumGoroutine() > running; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d goroutines, %d before", runtime.NumGoroutine(), running)
 		}

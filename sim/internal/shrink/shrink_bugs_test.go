@@ -32,6 +32,7 @@ func (l shortMarks) TryAcquire(ctx context.Context, key string, ttl time.Duratio
 // Whatever bug is planted in the lock, shrinking leaves a scenario in which nothing excuses it, and which the correct
 // lock passes.
 func TestShrunkBugsAreNotExcused(t *testing.T) {
+	testkit.Thorough(t)
 	withShortMarks := world.LockedBy(func(p *world.Process) redlock.Locker { return shortMarks{p.Lock()} })
 	bugs := []plantedBug{
 		{name: "short marks", space: space.Schedules(), options: []world.Option{withShortMarks}},

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/run/machine"
 	"driftlock/sim/network"
@@ -245,6 +246,7 @@ func TestEachSettingKeepsItsPromise(t *testing.T) {
 }
 
 func TestPairsOfSettingsKeepTheirPromises(t *testing.T) {
+	testkit.Thorough(t)
 	t.Parallel()
 	classes := []string{"offset", "loss", "death", fault.Pause, fault.Step, fault.Rate, fault.Freeze}
 	calls := len(settingsOf(0, classes))

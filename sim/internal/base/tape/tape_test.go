@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"driftlock/internal/testkit"
 	"driftlock/sim/internal/base/draw"
 
 	"pgregory.net/rapid"
@@ -98,6 +99,7 @@ func TestHandleIsNotIdentifiedByItsState(t *testing.T) {
 }
 
 func TestPrintingHasABudget(t *testing.T) {
+	testkit.Thorough(t)
 	var wide any = "leaf"
 	for range 30 {
 		wide = []any{wide, wide, wide}

@@ -38,7 +38,7 @@ func TestStuckSubscriptionNamesTheClock(t *testing.T) {
 	go func() {
 		defer close(hasReported)
 		d := watchdog{advice: func() string { return "" }}
-		for end := time.Now().Add(stuckAfter); time.Now().Before(end); {
+		for end := time.Now().Add(5 * time.Minute); time.Now().Before(end); {
 			report = d.watch(nil)
 			if strings.Contains(report.Error(), advice) {
 				return

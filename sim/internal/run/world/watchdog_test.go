@@ -17,14 +17,14 @@ import (
 func TestRealSleepNamesTheCure(t *testing.T) {
 	t.Parallel()
 	for name, work := range map[string]Workload{
-		"once": func(*Process) { time.Sleep(5 * time.Second) },
+		"once": func(*Process) { time.Sleep(time.Hour) },
 		"short and often": func(p *Process) {
 			for p.Sleep(10*time.Microsecond) == nil {
 				time.Sleep(100 * time.Microsecond)
 			}
 		},
 		"in a timer": func(p *Process) {
-			p.Clock().AfterFunc(0, func() { time.Sleep(5 * time.Second) })
+			p.Clock().AfterFunc(0, func() { time.Sleep(time.Hour) })
 			p.Sleep(time.Second)
 		},
 	} {
