@@ -48,8 +48,7 @@ func TestReportOfFencedWithoutClaim(t *testing.T) {
 }
 
 func TestReportOfFailoverGivesTwoHolders(t *testing.T) {
-	out := example.Run(t, TestFailoverGivesTwoHolders).Fails("two-holders")
-	recorded.Report(t, "../../docs/machines.md", "When Redis fails over", out)
+	example.Run(t, TestFailoverGivesTwoHolders).Fails("two-holders", `Cause: Redis failed over, and lost c1's SET at failover_test.go`)
 }
 
 func TestReportOfFailoverLosesUpdate(t *testing.T) {

@@ -15,15 +15,19 @@ import (
 	"driftlock/sim/internal/base/flaw"
 )
 
-// TestFormatIsDocumented: docs/reference/scenario-format.md has a row for each field and contains each
-// word that a field may have.
+// TestFormatIsDocumented: docs/reference/scenario-format.md and docs/dev/saved-fields.md have a row for each field, and
+// contain each word that a field may have.
 func TestFormatIsDocumented(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/reference/scenario-format.md")
-	if err != nil {
-		t.Fatal(err)
+	var page string
+	for _, file := range []string{"reference/scenario-format.md", "dev/saved-fields.md"} {
+		text, err := os.ReadFile("../../docs/" + file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		page += string(text)
 	}
-	page, fields := string(text), map[string]bool{"remedies": true}
+	fields := map[string]bool{"remedies": true}
 	collect(reflect.TypeFor[Scenario](), "", fields)
 	for path := range fields {
 		for _, same := range []string{"network.reply.", "network.paths."} {

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit/example"
-	"driftlock/internal/testkit/recorded"
 )
 
 func TestMain(m *testing.M) {
@@ -13,6 +12,6 @@ func TestMain(m *testing.M) {
 }
 
 func TestReportOfNoMargin(t *testing.T) {
-	out := example.Run(t, TestNoMargin).Fails("two-holders")
-	recorded.Report(t, "../../../docs/machines.md", "A protocol among peers", out)
+	example.Run(t, TestNoMargin).Fails("two-holders", `Line: election.go:\d+`, `the clock of c\d runs \S+ % slow`,
+		`stop the work at least \d+ms earlier in each lease`)
 }

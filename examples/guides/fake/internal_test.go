@@ -4,10 +4,9 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit/example"
-	"driftlock/internal/testkit/recorded"
 )
 
 func TestReportOfFromReply(t *testing.T) {
-	out := example.Run(t, TestFromReply).Fails("two-holders", "!Redis")
-	recorded.Report(t, "../../../docs/testing.md", "Fakes", out)
+	example.Run(t, TestFromReply).Fails("two-holders", "!Redis", "With: clients c1, c2; a fake on A", `Line: lease.go:\d+`,
+		`Cause: the reply to c1's Put at lease.go:\d+ arrived \S+ late`)
 }

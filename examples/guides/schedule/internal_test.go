@@ -4,10 +4,9 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit/example"
-	"driftlock/internal/testkit/recorded"
 )
 
 func TestReportOfEvery(t *testing.T) {
-	out := example.Run(t, TestEvery).Fails("ran twice")
-	recorded.Report(t, "../../../docs/testing.md", "Schedulers, caches and tokens", out)
+	example.Run(t, TestEvery).Fails("ran twice", `Line: schedule.go:\d+ from schedule_test.go:\d+`,
+		"Cause: the clock of c1 went back by 1ms", "Try: make the code tolerate wall clocks that differ and step")
 }
