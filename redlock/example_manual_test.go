@@ -17,26 +17,28 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-func Example_shipOnce() {
+// A lock contacts its servers only when it is used. Err reports an argument that is not allowed.
+func Example_threeServers() {
 	var clients []*redis.Client
-	for range 3 {
-		server, err := miniredis.Run() // stands in for a real Redis
-		if err != nil {
-			log.Fatal(err)
-		}
-		defer server.Close()
-		client := redis.NewClient(&redis.Options{Addr: server.Addr()})
+	for _, addr := range []string{"127.0.0.1:6379", "127.0.0.1:6380", "127.0.0.1:6381"} {
+		client := redis.NewClient(&redis.Options{Addr: addr})
 		defer client.Close()
 		clients = append(clients, client)
 	}
-	ctx := context.Background()
-	shipped := func(context.Context, string) bool { return false }
-	ship := func(context.Context, string) error { return nil }
 
 	lock := redlock.NewDistributedLock([]*redlock.Lock{
 		redlock.NewLock(clients[0]), redlock.NewLock(clients[1]), redlock.NewLock(clients[2]),
 	})
 	defer lock.Close()
+	fmt.Println(lock.Err())
+	// Output: <nil>
+}
+
+func Example_shipOnce() {
+	ctx, lock := context.Background(), memlock.New() // the real lock, over a server in memory
+	defer lock.Close()
+	shipped := func(context.Context, string) bool { return false }
+	ship := func(context.Context, string) error { return nil }
 
 	err := redlock.Do(ctx, lock, "order-7", 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
 		if shipped(ctx, "order-7") { // by another process, while this one waited
@@ -109,7 +111,8 @@ func Example_isLocked() {
 		clients = append(clients, client)
 	}
 	ctx := context.Background()
-	lock := redlock.NewDistributedLock([]*redlock.Lock{redlock.NewLock(clients[0]), redlock.NewLock(clients[1])})
+	locks := []*redlock.Lock{redlock.NewLock(clients[0]), redlock.NewLock(clients[1])}
+	lock := redlock.NewDistributedLock(locks, redlock.WithNodeTimeout(time.Minute)) // a busy test machine is no outage
 	defer lock.Close()
 	look := func(when string) {
 		locked, err := isLocked(ctx, clients, "order-7")

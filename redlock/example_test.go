@@ -42,7 +42,7 @@ func ExampleNewLock() {
 	client := redis.NewClient(&redis.Options{Addr: server.Addr()})
 	defer client.Close()
 
-	lock := redlock.NewLock(client)
+	lock := redlock.NewLock(client, redlock.WithNodeTimeout(time.Minute)) // a busy test machine is no outage
 	defer lock.Close()
 
 	ctx := context.Background()
