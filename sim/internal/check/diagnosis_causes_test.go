@@ -9,7 +9,6 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/testkit"
-	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
@@ -37,7 +36,7 @@ func TestCauses(t *testing.T) {
 				if how := v.Mismatch(sc.Expect); len(how) > 0 {
 					t.Fatal(strings.Join(how, "; "))
 				}
-				if why := diagnosis.Why(sc, v); why != nil && !slices.Equal(why.Causes, sc.Expect.Causes) {
+				if why := explain.Why(sc, v); why != nil && !slices.Equal(why.Causes, sc.Expect.Causes) {
 					t.Errorf("causes\n%q, want\n%q", why.Causes, sc.Expect.Causes)
 				}
 			})
@@ -74,7 +73,7 @@ func TestPrevention(t *testing.T) {
 		"../../base/catalog/scheduled-job-locked": {"redlock.OncePerTick, whose lock outlives the job"},
 	} {
 		sc, v := testFile(t, "../explain/testdata/"+name+".json")
-		if got := diagnosis.Why(sc, v).Prevention; !slices.Equal(got, want) {
+		if got := explain.Why(sc, v).Prevention; !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
@@ -97,7 +96,7 @@ func TestTheBugIsInTheCode(t *testing.T) {
 	if err != nil || v.OK() {
 		t.Fatal(v.OK(), err)
 	}
-	lines := diagnosis.Why(sc, v, work).Paragraphs()
+	lines := explain.Why(sc, v, work).Paragraphs()
 	if len(lines) != 1 || !strings.Contains(lines[0].Text, "the bug is in the clients' code") {
 		t.Errorf("%q", lines)
 	}
@@ -125,7 +124,7 @@ func TestLaterFaultsAreNoCause(t *testing.T) {
 	} {
 		sc, _ := testFile(t, "../explain/testdata/five-crashes.json")
 		edit(&sc)
-		causes := diagnosis.Why(sc, verdictOf(t, sc)).Causes
+		causes := explain.Why(sc, verdictOf(t, sc)).Causes
 		slices.Sort(causes)
 		names := func(cause, server string) bool {
 			return strings.HasPrefix(cause, server+" ") && !strings.Contains(cause, ", or ")
@@ -150,7 +149,7 @@ func TestCausesAreEnoughAndEarlier(t *testing.T) {
 			continue
 		}
 		explained++
-		worst, cause := v.Worst(), diagnosis.Why(sc, v).Cause()
+		worst, cause := v.Worst(), explain.Why(sc, v).Cause()
 		onlyCauses := explain.Without(sc, func(d explain.Deviation) bool {
 			named := strings.Contains(cause, d.Text)
 			if named && int64(d.At) > worst.At {

@@ -8,7 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/redlock"
-	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
@@ -36,7 +36,7 @@ func advisedFactor(t *testing.T, sc scenario.Scenario) (factor, text string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text = strings.Join(diagnosis.Why(sc, verdictOf(t, sc)).Prevention, "\n")
+	text = strings.Join(explain.Why(sc, verdictOf(t, sc)).Prevention, "\n")
 	match := factorPattern.FindStringSubmatch(text)
 	if match == nil {
 		t.Fatalf("no factor in %q for\n%s", text, sc.AppendJSON(nil))
@@ -97,7 +97,7 @@ func TestCodeWithItsOwnFactorGetsAdvice(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	why := diagnosis.Why(sc, v, work)
+	why := explain.Why(sc, v, work)
 	if len(why.Prevention) > 0 || !strings.HasPrefix(strings.Join(why.Advice, ""), "a drift factor of 0.1 ") {
 		t.Errorf("%+v, want a factor that is not said to be tried", why)
 	}

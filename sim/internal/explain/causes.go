@@ -14,7 +14,7 @@ import (
 
 // An experiment reruns a failure without some of its scenario's deviations.
 type experiment struct {
-	Failure
+	failure
 	sc      scenario.Scenario            // without what began after the failure
 	certain []scenario.Fault             // causes that no experiment can rule out
 	results map[[sha256.Size]byte]result // by the hash of the scenario: a long run takes seconds
@@ -27,8 +27,8 @@ type result struct {
 	failed bool
 }
 
-func newExperiment(f Failure, sc scenario.Scenario) *experiment {
-	x := &experiment{Failure: f, sc: sc, certain: tookKeys(sc, f.Verdict), results: map[[sha256.Size]byte]result{}}
+func newExperiment(f failure, sc scenario.Scenario) *experiment {
+	x := &experiment{failure: f, sc: sc, certain: tookKeys(sc, f.Verdict), results: map[[sha256.Size]byte]result{}}
 	past := sc.Clone()
 	past.Faults = slices.DeleteFunc(past.Faults, func(g scenario.Fault) bool { return int64(g.At) > f.At })
 	past.Network.Cuts = slices.DeleteFunc(past.Network.Cuts, func(c network.Cut) bool { return int64(c.At) > f.At })

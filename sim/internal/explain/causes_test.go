@@ -19,7 +19,7 @@ func TestThousandsOfFaultsTakeFewExperiments(t *testing.T) {
 	why := atAnyTime(func(sc scenario.Scenario) bool {
 		runs++
 		return slices.Contains(sc.Faults, guilty)
-	}).Work(sc, false)
+	}).ofWork(sc)
 	if len(why.Causes) != 1 || runs > 100 {
 		t.Errorf("%d experiments found %q", runs, why.Causes)
 	}
@@ -36,7 +36,7 @@ func TestThousandsOfCausesStopAtTheBound(t *testing.T) {
 	why := atAnyTime(func(sc scenario.Scenario) bool {
 		runs++
 		return len(sc.Faults) == 2000
-	}).Work(sc, false)
+	}).ofWork(sc)
 	if len(why.Causes) != fewFaults+1 || runs > 200 {
 		t.Errorf("%d experiments found %d causes", runs, len(why.Causes))
 	}
@@ -69,7 +69,7 @@ func TestFixedFaultsThatStandInForEachOther(t *testing.T) {
 		})
 		failure.Inside = func(changed scenario.Scenario) bool { return slices.Equal(changed.Faults, sc.Faults) }
 		named := ""
-		for _, cause := range failure.Work(sc, false).Causes {
+		for _, cause := range failure.ofWork(sc).Causes {
 			named += cause[:1]
 		}
 		if named != c.want {
@@ -78,7 +78,7 @@ func TestFixedFaultsThatStandInForEachOther(t *testing.T) {
 	}
 }
 
-func atAnyTime(fails func(scenario.Scenario) bool) Failure {
+func atAnyTime(fails func(scenario.Scenario) bool) failure {
 	rerun := func(sc scenario.Scenario) (int64, bool) { return scenario.Never, fails(sc) }
-	return Failure{At: scenario.Never, Rerun: rerun}
+	return failure{At: scenario.Never, Rerun: rerun}
 }

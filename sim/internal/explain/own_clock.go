@@ -45,7 +45,7 @@ const (
 
 // needsStoppedClock reports whether a lock of package redlock fails by a suspend, and not by a pause in its place. The two
 // differ only in that a suspend stops the monotonic clock, which the lock does not use unless the code passes it.
-func (f Failure) needsStoppedClock(sc scenario.Scenario, causes []change) bool {
+func (f failure) needsStoppedClock(sc scenario.Scenario, causes []change) bool {
 	if !f.Verdict.UsesRedlock() || !slices.ContainsFunc(causes, func(c change) bool { return c.sleeps }) {
 		return false
 	}

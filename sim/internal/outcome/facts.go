@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"driftlock/sim/internal/base/drawn"
 	"driftlock/sim/internal/base/fault"
@@ -178,4 +179,9 @@ func (o *Outcome) Tolerated() string {
 		names = append(names, i.String())
 	}
 	return prose.If(len(names) > 0, strings.Join(names, " and ")+", which the test tolerates")
+}
+
+// UsesTTL reports whether the run has set a key for the TTL of a scenario.
+func (o *Outcome) UsesTTL(sc scenario.Scenario) bool {
+	return slices.Contains(o.Verdict.TTLs, time.Duration(sc.Lock.TTL).Truncate(time.Millisecond))
 }

@@ -1,65 +1,20 @@
 package shrink
 
 import (
-	"context"
 	"maps"
 	"math/bits"
 	"reflect"
 	"slices"
 	"strings"
 
-	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/space"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
 
-// Shrink removes parts of a scenario. In a list, it tries to remove large pieces before small
+// Smallest removes parts of a scenario. In a list, it tries to remove large pieces before small
 // ones. If there are few machines, it tries every subset of them, the smallest first. That can
 // remove two nodes where one alone must stay: 5 nodes and 4 nodes both have a quorum of 3, but
 // 3 nodes have one of 2.
-
-// maxRuns is how many scenarios Shrink runs at most.
-const maxRuns = 20_000
-
-// A shrinker shrinks one scenario.
-type shrinker struct {
-	ctx      context.Context
-	run      func(scenario.Scenario) (events int, fails bool)
-	least    map[string]int // how many clients and nodes must be left
-	inside   func(scenario.Scenario) bool
-	best     scenario.Scenario
-	shortest int // how many events the shortest run had
-	runs     int
-}
-
-// While is Shrink for another kind of failure. Run runs a scenario and reports how many events it
-// had and whether it fails.
-func While(ctx context.Context, sp space.Space, sc scenario.Scenario, run func(scenario.Scenario) (events int, fails bool)) scenario.Scenario {
-	sc.Claim, sc.Expect = "", nil // they describe the first scenario
-
-	// Advice must cover the clocks that shrinking takes away.
-	sc.ClockBound = sc.ClockBound.Including(&sc)
-	nodes, clients := sp.Fewest()
-	r := &shrinker{ctx: ctx, run: run, best: sc, least: map[string]int{"Nodes": nodes, "Clients": clients}}
-	// Code may rely on all that its space has fixed. Steps are shrunk along with the rest, whatever has set them.
-	hasSteps := slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return len(c.Steps) > 0 })
-	hasTTL := sp.Settings().HasTTL // advice depends on it, so it stays with steps too
-	r.inside = func(c scenario.Scenario) bool {
-		if hasTTL && c.Lock.TTL != sc.Lock.TTL {
-			return false
-		}
-		return hasSteps && !rules.OnlyCode.In(&sc) || space.Contains(sp, c, sc)
-	}
-	r.shortest, _ = run(sc)
-	for again := true; again; {
-		again = r.removeParts()
-		again = r.useDefaults() || again
-		again = r.roundNumbers() || again
-		again = again || r.tryOtherSeeds()
-	}
-	return r.best
-}
 
 // tryOtherSeeds removes machines and changes the seed at the same time. Random numbers depend
 // on the number of a machine: without the first client, the second gets the delays of the
@@ -71,26 +26,6 @@ func (r *shrinker) tryOtherSeeds() bool {
 		}
 	}
 	return false
-}
-
-// try edits a copy of the best scenario. If the copy is valid, still fails and is not much
-// longer to run, it becomes the best.
-func (r *shrinker) try(edit func(*scenario.Scenario)) bool {
-	if r.runs >= maxRuns || r.ctx.Err() != nil {
-		return false
-	}
-	c := r.best.Clone()
-	edit(&c)
-	if c.Check() != nil || reflect.DeepEqual(c, r.best) || !r.inside(c) {
-		return false
-	}
-	r.runs++
-	events, fails := r.run(c)
-	if !fails || events > r.shortest+r.shortest/4+8 {
-		return false
-	}
-	r.best, r.shortest = c, min(r.shortest, events)
-	return true
 }
 
 // removeParts removes what the failure doesn't need.

@@ -2,15 +2,148 @@
 package shrink
 
 import (
-	"driftlock/sim/scenario"
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
+	"reflect"
+	"slices"
 	"strings"
+	"time"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/space"
+	"driftlock/sim/internal/verdict"
+	"driftlock/sim/scenario"
 )
 
-// Shrink edits a scenario again and again, and keeps each edit with which the invariant is still
-// violated. It removes parts (lists.go), and sets fields to their defaults and to round
-// numbers (values.go). An edit doesn't change the random numbers of the rest, because
-// each is a hash of what it is for.
+// Smallest returns the smallest scenario that it can find whose run may be reported in place of a failure. Nothing
+// else can be taken away, unless ctx has ended or 20,000 runs were not enough.
+//
+// It edits the scenario again and again, and keeps each edit with which the failure stays, as isSame says. It
+// removes parts (lists.go), and sets fields to their defaults and to round numbers (values.go). An edit doesn't change
+// the random numbers of the rest, because each is a hash of what it is for.
+func Smallest(
+	ctx context.Context, try outcome.Try, sp space.Space, failed *outcome.Outcome, isSame outcome.Sameness,
+) scenario.Scenario {
+	r := &shrinker{ctx: ctx, space: sp, keepsTTL: sp.Settings().HasTTL, run: try, failed: failed, isSame: isSame}
+	r.best = failed.Scenario
+	r.best.Claim, r.best.Expect = "", nil // they describe the first scenario
+
+	// Advice must cover the clocks that shrinking takes away.
+	r.best.ClockBound = r.best.ClockBound.Including(&r.best)
+	r.first = r.best
+	nodes, clients := sp.Fewest()
+	r.least = map[string]int{"Nodes": nodes, "Clients": clients}
+	r.shortest, _ = r.fails(r.best)
+	for again := true; again; {
+		again = r.removeParts()
+		again = r.useDefaults() || again
+		again = r.roundNumbers() || again
+		again = again || r.tryOtherSeeds()
+	}
+	if v := failed.Violation; v != nil {
+		label(&r.best, &failed.Scenario, v.Invariant, &try(r.best).Verdict)
+	}
+	return r.best
+}
+
+// Violation is Smallest for callers that have no test. The result still violates the invariant keep.
+func Violation(
+	ctx context.Context, sp space.Space, sc scenario.Scenario, keep scenario.Invariant, opts ...world.Option,
+) (scenario.Scenario, error) {
+	tester := outcome.NewTester(opts...)
+	defer tester.Close()
+	o := tester.Plain(sc)
+	i := slices.IndexFunc(o.Blamed.Violations, func(x verdict.Violation) bool { return x.Invariant == keep })
+	if i < 0 {
+		return sc, cmp.Or(o.Err, fmt.Errorf("sim: the scenario does not break %v", keep))
+	}
+	o.Violation = &o.Blamed.Violations[i]
+	if !o.RecursIn(tester.Plain(sc)) {
+		return sc, errors.New("sim: two runs of one scenario differ: the code depends on something outside of the simulation")
+	}
+	return Smallest(ctx, tester.Plain, sp, o, (*outcome.Outcome).RecursIn), nil
+}
+
+// maxRuns is how many scenarios Smallest runs at most.
+const maxRuns = 20_000
+
+// A shrinker shrinks one scenario.
+type shrinker struct {
+	ctx         context.Context
+	space       space.Space
+	keepsTTL    bool
+	run         outcome.Try
+	failed      *outcome.Outcome
+	isSame      outcome.Sameness
+	least       map[string]int // how many clients and nodes must be left
+	first, best scenario.Scenario
+	shortest    int // how many events the shortest run had
+	runs        int
+}
+
+// try edits a copy of the best scenario. If the copy is valid, still fails and is not much
+// longer to run, it becomes the best.
+func (r *shrinker) try(edit func(*scenario.Scenario)) bool {
+	if r.runs >= maxRuns || r.ctx.Err() != nil {
+		return false
+	}
+	c := r.best.Clone()
+	edit(&c)
+	if c.Check() != nil || reflect.DeepEqual(c, r.best) || !r.inside(c) {
+		return false
+	}
+	r.runs++
+	events, fails := r.fails(c)
+	if !fails || events > r.shortest+r.shortest/4+8 {
+		return false
+	}
+	r.best, r.shortest = c, min(r.shortest, events)
+	return true
+}
+
+// fails reports whether a scenario has the failure, and how many events its run then has.
+func (r *shrinker) fails(c scenario.Scenario) (events int, fails bool) {
+	if IsHarder(c, r.failed.Scenario) {
+		return 0, false
+	}
+	small := r.run(c)
+	if !r.isSame(r.failed, small) || r.failed.Violation != nil && !keepsViolation(r.failed, small) {
+		return 0, false
+	}
+	return small.History.Len(), true
+}
+
+// inside reports whether a scenario is still of the space. Code may rely on all that its space has fixed. Steps are
+// shrunk along with the rest, whatever has set them.
+func (r *shrinker) inside(c scenario.Scenario) bool {
+	if r.keepsTTL && c.Lock.TTL != r.first.Lock.TTL { // advice depends on it, so it stays with steps too
+		return false
+	}
+	hasSteps := slices.ContainsFunc(r.first.Clients, func(c scenario.Client) bool { return len(c.Steps) > 0 })
+	return hasSteps && !rules.OnlyCode.In(&r.first) || space.Contains(r.space, c, r.first)
+}
+
+// label sets the name, the description and the expectations of a scenario that was made
+// smaller.
+func label(sc, was *scenario.Scenario, keep scenario.Invariant, v *verdict.Verdict) {
+	const shrunk = "-shrunk"
+	if was.Name != "" {
+		sc.Name = strings.TrimSuffix(was.Name, shrunk) + shrunk
+	}
+	sc.About = fmt.Sprintf("%v. Made smaller from %s, which had %s.", keep, cmp.Or(was.Name, "a scenario"), SizeOf(*was))
+	sc.Expect, sc.Cause = &scenario.Expect{Breaks: v.Broken()}, nil
+	if was.Expect != nil {
+		sc.Expect.Bug = was.Expect.Bug
+	}
+	if m, ok := v.Margin(); ok && max(m, -m) < time.Duration(scenario.MaxSpan) { // a larger one means that a lock never ends
+		sc.Expect.Margin = new(clock.Duration(m))
+	}
+}
 
 // SizeOf returns a summary of a scenario, such as "3 servers, 2 clients, 1 fault".
 func SizeOf(s scenario.Scenario) (text string) {

@@ -2,8 +2,6 @@ package shrink_test
 
 import (
 	"context"
-	"driftlock/sim/internal/check/diagnosis"
-
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +12,7 @@ import (
 	"driftlock/sim/internal/base/flaw"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/shrink"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
@@ -82,7 +81,7 @@ func (bug plantedBug) checkShrinking(t *testing.T, first uint64) {
 			continue
 		}
 		keep := v.Worst().Invariant
-		small, err := diagnosis.Shrink(t.Context(), space.Space{}, sc, keep, bug.options...)
+		small, err := shrink.Violation(t.Context(), space.Space{}, sc, keep, bug.options...)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -2,16 +2,6 @@ package shrink_test
 
 import (
 	"context"
-	"driftlock/clock"
-	"driftlock/sim/internal/check/diagnosis"
-	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/shrink"
-
-	"driftlock/sim/internal/space"
-	"driftlock/sim/internal/verdict"
-	"driftlock/sim/network"
-	"driftlock/sim/scenario"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
@@ -19,7 +9,15 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/testkit"
+	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/shrink"
+	"driftlock/sim/internal/space"
+	"driftlock/sim/internal/verdict"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
 )
 
 const (
@@ -61,7 +59,7 @@ func checkShrunk(t *testing.T, was, small scenario.Scenario, keep scenario.Invar
 	if inTime(t, was, keep) && !inTime(t, small, keep) {
 		t.Errorf("the run ends at %v, before the break does:\n%s", small.Until, text)
 	}
-	if again, err := diagnosis.Shrink(t.Context(), space.Space{}, small, keep); err != nil || shrink.SizeOf(again) != shrink.SizeOf(small) || len(again.AppendJSON(nil)) > len(text)+20 {
+	if again, err := shrink.Violation(t.Context(), space.Space{}, small, keep); err != nil || shrink.SizeOf(again) != shrink.SizeOf(small) || len(again.AppendJSON(nil)) > len(text)+20 {
 		t.Errorf("shrinks further: %v\n%s\n%s", err, text, again.AppendJSON(nil))
 	}
 }
@@ -99,7 +97,7 @@ func TestShrinkCatalogue(t *testing.T) {
 		for _, keep := range v.Broken() {
 			t.Run(sc.Name+"/"+keep.String(), func(t *testing.T) {
 				t.Parallel()
-				small, err := diagnosis.Shrink(t.Context(), space.Space{}, sc, keep)
+				small, err := shrink.Violation(t.Context(), space.Space{}, sc, keep)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -126,7 +124,7 @@ func TestShrinkKeepsABug(t *testing.T) {
 				if !slices.ContainsFunc(v.Bugs(), func(x verdict.Violation) bool { return x.Invariant == keep }) {
 					continue
 				}
-				small, err := diagnosis.Shrink(t.Context(), space.Space{}, sc, keep)
+				small, err := shrink.Violation(t.Context(), space.Space{}, sc, keep)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -159,7 +157,7 @@ func TestShrinkCode(t *testing.T) {
 	sc := scenario.Plain(4, 7)
 	sc.Network.Cuts = []network.Cut{{From: []string{"c1"}, To: []string{"E", "F", "G"}}}
 	sc.Faults = []scenario.Fault{{Kind: "flush", On: "A", At: 3 * sec}, {Kind: "pause", On: "B", At: 5 * sec, For: ms}, {Kind: "step", On: "c2", At: sec, By: sec}}
-	small, err := diagnosis.Shrink(t.Context(), space.Space{}, sc, scenario.TrustedTooLong, work)
+	small, err := shrink.Violation(t.Context(), space.Space{}, sc, scenario.TrustedTooLong, work)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -193,13 +191,13 @@ func TestShrinkErrors(t *testing.T) {
 		{bad, nil, "until"},
 		{broken, []world.Option{unsteady}, "two runs of one scenario differ"},
 	} {
-		if _, err := diagnosis.Shrink(t.Context(), space.Space{}, c.sc, scenario.TrustedTooLong, c.opts...); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := shrink.Violation(t.Context(), space.Space{}, c.sc, scenario.TrustedTooLong, c.opts...); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v, want %q", err, c.want)
 		}
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	got, err := diagnosis.Shrink(ended, space.Space{}, broken, scenario.TrustedTooLong)
+	got, err := shrink.Violation(ended, space.Space{}, broken, scenario.TrustedTooLong)
 	if err != nil || shrink.SizeOf(got) != shrink.SizeOf(broken) || got.Expect == nil {
 		t.Errorf("a context that has ended: %s, %v", shrink.SizeOf(got), err)
 	}

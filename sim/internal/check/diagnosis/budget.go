@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/outcome"
+	"driftlock/sim/scenario"
 )
 
 // A phase is a part of a diagnosis that takes many runs.
@@ -43,6 +45,16 @@ func budgetAfter(ctx, share context.Context) *budget {
 func (b *budget) allows(part phase) bool {
 	b.timedOut[part] = b.timedOut[part] || b.Err() != nil
 	return !b.timedOut[part]
+}
+
+// limit returns a Try that gives nil once there is no time for another run.
+func (b *budget) limit(part phase, try outcome.Try) outcome.Try {
+	return func(sc scenario.Scenario) *outcome.Outcome {
+		if !b.allows(part) {
+			return nil
+		}
+		return try(sc)
+	}
 }
 
 // noteTimeouts adds to an explanation what there was no time for.

@@ -40,7 +40,7 @@ type measurement struct {
 // isOpen reports whether another seed may show more. After a violation, only a better report is of use.
 func (m *measurement) isOpen(t *entryFindings) bool {
 	seeksOverlap := len(t.findings) > 0 && t.seeksOverlap()
-	if m.runner.Status() != target.Searching {
+	if m.lab.Status() != target.Searching {
 		return seeksOverlap && m.spec.seed <= maxSeedsForOverlap && m.mayRun() && !m.hasShownOverlap()
 	}
 	isUnknown := len(t.findings) == 0 || !t.isConfirmed() || t.lacksBareMajority() || t.hasHiddenHolder()
@@ -70,10 +70,10 @@ func (m *measurement) run() {
 			m.spec.clients = max(m.spec.clients, 3) // a second rival may be earlier
 		}
 	}
-	if ttls.mayBeDrawn() && m.runner.Status() == target.Searching {
+	if ttls.mayBeDrawn() && m.lab.Status() == target.Searching {
 		m.measureExtremeTTLs(ttls)
 	}
-	conclude(m.entries, m.runner.Status() == target.Late)
+	conclude(m.entries, m.lab.Status() == target.Late)
 	m.noteUntriedDrift()
 }
 
@@ -112,7 +112,7 @@ func (m *measurement) measureBaseline(b *baseline, wanted func(*entryFindings) b
 	}
 	var last *cutResult // the latest cut point that has a margin
 	note := func(t *entryFindings, a cutPoint) *cutResult {
-		if known, ok := t.lacksOnlyOverlap(m.runner.Status() == target.Violated); ok {
+		if known, ok := t.lacksOnlyOverlap(m.lab.Status() == target.Violated); ok {
 			drifting, at, _ := m.withDriftAtRenewal(b, a, known.margin.Lease)
 			t.findings = append(t.findings, m.seekOverlap(drifting, at, known))
 			return nil
