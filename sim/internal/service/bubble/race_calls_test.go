@@ -39,6 +39,7 @@ var workloadCalls = map[string]preparedCall{
 	"TrueTime":   alone(func(p *sim.Process) { p.TrueTime() }),
 	"Rand":       alone(func(p *sim.Process) { p.Rand("n", 10) }),
 	"Reached":    alone(func(p *sim.Process) { p.Reached("here") }),
+	"Assert":     alone(func(p *sim.Process) { p.Assert("it holds", true, "") }),
 	"Shared":     alone(func(p *sim.Process) { p.Shared("n", func() any { return 1 }) }),
 	"Logf":       alone(func(p *sim.Process) { p.Logf("here") }),
 	"LogHandler": alone(func(p *sim.Process) { slog.New(simtest.LogHandler(p, nil)).Info("here") }),
