@@ -163,3 +163,26 @@ func TestSweepSaysIfSkewReachesNoCode(t *testing.T) {
 		}
 	}
 }
+
+// A holder that stands still trusts its lease for too long, and a server that catches up ends it early. A lease that
+// allows for only one of the two must fail, although the simulator knows no formula for it.
+func TestBlackoutIsNoExcuseForALeaseOfYourOwn(t *testing.T) {
+	const ms = time.Millisecond
+	allowance := tune.Vary("allowance", 900*ms, 1600*ms)
+	g, err := tune.Experiment{
+		Axes:    []tune.Dimension{allowance, tune.TTLs(8 * time.Second), tune.Blackouts(750 * ms), tune.Servers(1)},
+		Runs:    8,
+		Options: []sim.Option{simtest.InBubble(t), simtest.LockKeys("job")},
+		Workload: func(p *sim.Process, s tune.Setting) {
+			ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), s.TTL()-allowance.In(s))
+			defer cancel()
+			if simredis.Client(p, "A").SetNX(ctx, "job", "owner", s.TTL()).Val() && ctx.Err() == nil {
+				defer p.Critical("job")()
+				<-ctx.Done()
+			}
+		},
+	}.Run(t.Context())
+	if err != nil || g.Cell(0).Status != grid.Violated || g.Cell(1).Status != grid.Held {
+		t.Errorf("only the smaller allowance should fail; error: %v\n%v", err, g)
+	}
+}
