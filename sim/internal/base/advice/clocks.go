@@ -36,6 +36,7 @@ var Clocks = []Clock{
 type setup struct {
 	withoutSteps []string // these also rule out steps
 	withSteps    string   // for a user who bounds the steps instead
+	stockSteps   string   // a clause about the steps that it takes unless it is told otherwise
 }
 
 var setups = map[string]setup{
@@ -46,18 +47,23 @@ var setups = map[string]setup{
 	"chrony": {
 		withoutSteps: []string{`chrony runs on Linux, without "makestep" (Debian has it) or "initstepslew"`, onlyStepAtBoot},
 		withSteps:    "chrony runs on Linux",
+		stockSteps:   makestep,
 	},
 	"chrony-limited": {
 		withoutSteps: []string{limitsChrony, `chrony.conf has neither "makestep" (Debian has it) nor "initstepslew"`, onlyStepAtBoot},
 		withSteps:    limitsChrony,
+		stockSteps:   makestep,
 	},
 	"ntpd": {
 		withoutSteps: []string{`ntp.conf has "disable kernel" and "tinker step 0"`, "nothing steps a clock once Redis or a client has started"},
 		withSteps:    `ntp.conf has "disable kernel"`,
+		stockSteps:   ", as ntpd does by default",
 	},
 }
 
 const limitsChrony = `chrony.conf has "maxslewrate 500" and "maxdrift 500"`
+
+const makestep = `, as Debian's "makestep" does`
 
 const onlyStepAtBoot = `only "chronyd -q" steps a clock: once, before Redis and the clients start`
 
@@ -79,6 +85,10 @@ func FindClock(name string, among []Clock) (Clock, error) {
 		if c.Name == name {
 			return c, nil
 		}
+	}
+	if strings.Contains(name, ",") {
+		return Clock{}, fmt.Errorf("%q names several clocks: ask about each, "+
+			"and use the largest factor together with the largest buffer", name)
 	}
 	names := Names(among)
 	return Clock{}, fmt.Errorf("no clock is called %q%s; choose one of %s",

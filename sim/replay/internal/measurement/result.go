@@ -5,6 +5,7 @@ package measurement
 import (
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"driftlock/clock"
@@ -90,15 +91,31 @@ func (s Server) Is(other Server) bool {
 	return s.Name == other.Name || s.RunID != "" && s.RunID == other.RunID
 }
 
-// Warnings returns the warnings of all servers, each after the server's name.
+// Warnings returns each warning once, after the names of the servers that have it.
 func (r *Result) Warnings() (list []string) {
+	servers := make(map[string][]string) // by warning
 	for _, s := range r.Servers {
+		warnings := s.Warnings
 		if s.Failed != "" {
-			list = append(list, s.Name+": could not be measured: "+s.Failed)
+			warnings = append([]string{"could not be measured: " + s.Failed}, warnings...)
 		}
-		for _, w := range s.Warnings {
-			list = append(list, s.Name+": "+w)
+		for _, w := range warnings {
+			if servers[w] == nil {
+				list = append(list, w)
+			}
+			servers[w] = append(servers[w], s.Name)
 		}
 	}
+	for i, w := range list {
+		list[i] = strings.Join(servers[w], ", ") + ": " + w
+	}
 	return list
+}
+
+// SlowestTrip returns the round trip to the most distant server.
+func (r *Result) SlowestTrip() (most time.Duration) {
+	for _, s := range r.Measured() {
+		most = max(most, time.Duration(s.Trip))
+	}
+	return most
 }
