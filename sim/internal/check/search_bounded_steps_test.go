@@ -9,6 +9,7 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/simredis"
 )
 
 func TestCheckAdvisesTheFactorForItsStepsAndBlackouts(t *testing.T) {
@@ -43,6 +44,25 @@ func TestCheckAdvisesCodeWithItsOwnSettingsOnBlackouts(t *testing.T) {
 	check(t, sp, 100, reports(10*time.Second, redlock.WithClockDriftFactor(0.02))).fails(t, "a drift factor of 0.062 ")
 	check(t, sp, 100, reports(500*time.Millisecond)).fails(t, "a TTL of 1.1s with a drift buffer of 602ms")
 	check(t, sp, 100, reports(1100*time.Millisecond, redlock.WithClockDriftBuffer(602*time.Millisecond))).passes(t)
+}
+
+// A blackout counts twice for a lease of the user's own too, and a search that misses the rare run with both halves says so.
+func TestCheckAdvisesALeaseOfYourOwnOnBlackouts(t *testing.T) {
+	thorough(t)
+	exports := func(allowance time.Duration) sim.Workload {
+		return func(p *sim.Process) {
+			ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), 8*time.Second-allowance)
+			defer cancel()
+			if simredis.Client(p, "A").SetNX(ctx, "lock", "owner", 8*time.Second).Val() && ctx.Err() == nil {
+				defer p.Critical("export")()
+				<-ctx.Done()
+			}
+		}
+	}
+	sp := sim.Service().Nodes(1, 1).Drift(100 * clock.PPM).Blackout(2 * time.Second)
+	check(t, sp, 300, exports(100*time.Millisecond)).fails(t, "end the work at least 4s before its key expires")
+	check(t, sp, 20, exports(3900*time.Millisecond)).passes(t, "too little for blackouts, which can take 4s")
+	check(t, sp, 300, exports(4100*time.Millisecond)).passes(t, "!too little")
 }
 
 // Neither drawn steps nor aimed ones exceed the bound, so code may rely on it.
