@@ -505,7 +505,7 @@ func TestFatalfIsExplained(t *testing.T) {
 		t.Fatal("not found")
 	}
 	small, why := diagnosis.OfSearch(c).Shrink(t.Context(), f)
-	t.Log(shrink.SizeOf(small), why.Paragraphs())
+	t.Log(shrink.SizeOf(small), why.Rows())
 	if len(why.Causes) == 0 || len(why.Advice) > 0 {
 		t.Errorf("%+v", why)
 	}

@@ -96,9 +96,9 @@ func TestTheBugIsInTheCode(t *testing.T) {
 	if err != nil || v.OK() {
 		t.Fatal(v.OK(), err)
 	}
-	lines := explain.Why(sc, v, work).Paragraphs()
-	if len(lines) != 1 || !strings.Contains(lines[0].Text, "the bug is in the clients' code") {
-		t.Errorf("%q", lines)
+	lines := explain.Why(sc, v, work).Rows()
+	if len(lines) != 1 || !strings.Contains(lines[0].Texts[0], "the bug is in the clients' code") {
+		t.Error(lines)
 	}
 }
 

@@ -5,7 +5,6 @@
 //	web        the frame, the style and the scripts that all pages share
 //	moment     the state of a run at one step or time
 //	delays     the late messages and timeouts of a lock, for which a history has no events
-//	headline   the first sentence about a run in which no lock was granted
 //
 // A package belongs here if the reports of more than one of check, sweep and replay use it.
 package text
