@@ -135,7 +135,7 @@ func (x *experiment) causes(sc scenario.Scenario) []change {
 	if x.spent() {
 		return needed
 	}
-	fixed := slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return x.inside(d.changed(sc)) })
+	fixed := slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return x.inside(d.make.on(sc)) })
 	free := slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return has(fixed, d) })
 	if calm := without(sc, free); len(free) > 0 && x.run(calm).failed {
 		sc, needed = calm, x.untilFailure(deviations(calm)) // they only decide when the code fails
@@ -143,7 +143,7 @@ func (x *experiment) causes(sc scenario.Scenario) []change {
 	spare := x.spare(sc, slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return d.usual || !has(fixed, d) }))
 	return slices.DeleteFunc(needed, func(d change) bool {
 		if d.usual {
-			return has(fixed, d) || x.failsAboutThen(d.changed(sc))
+			return has(fixed, d) || x.failsAboutThen(d.make.on(sc))
 		}
 		return has(spare, d)
 	})
@@ -152,7 +152,7 @@ func (x *experiment) causes(sc scenario.Scenario) []change {
 // spare returns the deviations that the space fixes and the failure does not need. It is not enough to try each alone: if
 // all three servers are down, a quorum is lost without any one of the crashes, but two of them are needed. The earliest stay.
 func (x *experiment) spare(sc scenario.Scenario, fixed []change) (spare []change) {
-	candidates := slices.DeleteFunc(fixed, func(d change) bool { return !x.run(d.changed(sc)).failed })
+	candidates := slices.DeleteFunc(fixed, func(d change) bool { return !x.run(d.make.on(sc)).failed })
 	if len(candidates) < 2 || x.run(without(sc, candidates)).failed {
 		return candidates
 	}
@@ -245,7 +245,7 @@ func without(sc scenario.Scenario, gone []change) scenario.Scenario {
 		if i < 0 {
 			return sc
 		}
-		sc = all[i].changed(sc)
+		sc = all[i].make.on(sc)
 	}
 }
 

@@ -49,7 +49,7 @@ func (f failure) needsStoppedClock(sc scenario.Scenario, causes []change) bool {
 	if !f.Verdict.UsesRedlock() || !slices.ContainsFunc(causes, func(c change) bool { return c.sleeps }) {
 		return false
 	}
-	_, fails := f.Rerun(change{make: pauseInsteadOfSuspend}.changed(sc))
+	_, fails := f.Rerun(edit(pauseInsteadOfSuspend).on(sc))
 	return !fails
 }
 

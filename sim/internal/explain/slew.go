@@ -12,16 +12,16 @@ import (
 
 // slewChange returns the settings of chrony that limit every correction. If the lock's drift factor and buffer do not cover
 // clocks at that limit, the defaults are a part of the change.
-func slewChange(sc scenario.Scenario) change {
+func slewChange(sc scenario.Scenario) remedy {
 	const text = "correcting all clocks slowly (chrony: maxslewrate 500, maxdrift 500, no makestep; " +
 		"set the clock once with chronyd -q, before Redis and the clients start)"
 	limited := arith.Clocks{Drift: arith.LimitedChrony, Shift: arith.ExpiryRounding}
 	factor, _ := scenario.FactorPPB(sc.Lock.Factor) // if it is not valid, it covers nothing
 	uncovered := func(ttl time.Duration) bool { return factor < limited.Factor(ttl, time.Duration(sc.Lock.Buffer)) }
 	if !corrects(sc) || !slices.ContainsFunc(sc.TTLs(nil), uncovered) { // without a correction, slew changes nothing
-		return change{text: text, make: slew}
+		return remedy{text: text, make: slew}
 	}
-	return change{text: text + ", with at least the default drift factor and buffer", make: func(sc *scenario.Scenario) {
+	return remedy{text: text + ", with at least the default drift factor and buffer", make: func(sc *scenario.Scenario) {
 		slew(sc)
 		sc.Lock.Factor = decimal(max(factor, redlock.DefaultDriftPPB), billion)
 		sc.Lock.Buffer = max(sc.Lock.Buffer, defaultBuffer)

@@ -15,7 +15,7 @@ func TestSlowCorrectionComesWithAFactorThatCoversIt(t *testing.T) {
 		sc.Lock.TTL, sc.Lock.Factor = clock.Duration(10*time.Second), factor
 		sc.Faults = []scenario.Fault{{Kind: "step", On: sc.Nodes[0].Name, By: clock.Duration(time.Second)}}
 		c := slewChange(sc)
-		got := c.changed(sc).Lock.Factor
+		got := c.make.on(sc).Lock.Factor
 		if got != want || strings.Contains(c.text, "default drift factor") != (want != factor) {
 			t.Errorf("with a factor of %s, %q runs with %s; want %s", factor, c.text, got, want)
 		}
