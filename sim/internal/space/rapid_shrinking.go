@@ -56,7 +56,7 @@ func (d *draft) softenPath(k shrinkingDrawer, name string, p *network.Path) {
 }
 
 func (d *draft) softenClock(k shrinkingDrawer, name string, c *scenario.Clock) {
-	switch k.Keep("clock error of " + name) {
+	switch k.Keep(ClockErrorOf(name)) {
 	case 0:
 		*c = scenario.Clock{}
 	case 1:
@@ -66,3 +66,6 @@ func (d *draft) softenClock(k shrinkingDrawer, name string, c *scenario.Clock) {
 		return f.Kind == fault.Rate && f.On == name && f.Rate == c.Rate // it would change nothing
 	})
 }
+
+// ClockErrorOf returns the label with which a space asks how much to keep of the error of a machine's clock.
+func ClockErrorOf(machine string) string { return "clock error of " + machine }
