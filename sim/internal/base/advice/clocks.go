@@ -57,13 +57,13 @@ var setups = map[string]setup{
 	"ntpd": {
 		withoutSteps: []string{`ntp.conf has "disable kernel" and "tinker step 0"`, "nothing steps a clock once Redis or a client has started"},
 		withSteps:    `ntp.conf has "disable kernel"`,
-		stockSteps:   ", as ntpd does by default",
+		stockSteps:   ", not even by ntpd",
 	},
 }
 
 const limitsChrony = `chrony.conf has "maxslewrate 500" and "maxdrift 500"`
 
-const makestep = `, as Debian's "makestep" does`
+const makestep = `, not even by "makestep"`
 
 const onlyStepAtBoot = `only "chronyd -q" steps a clock: once, before Redis and the clients start`
 
