@@ -9,6 +9,7 @@ import (
 	"driftlock/internal/job"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/space"
@@ -60,7 +61,7 @@ func TestKeptForAnotherTTL(t *testing.T) {
 				p.Sleep(2 * ttl)
 			}
 		})
-		if f := x.Try(sc); !f.Failed() || f.HasMismatchedTTL() != want {
+		if f := x.Try(sc, judge.How{}); !f.Failed() || f.HasMismatchedTTL() != want {
 			t.Errorf("a TTL of %v: %+v", ttl, f)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -41,7 +42,7 @@ func TestLeaseOfOwnRedlockIsComparedWithItsKey(t *testing.T) {
 				_, _ = lock.TryAcquire(p.Context(), "k", ttl) // the verdict has the result
 				p.Sleep(2 * ttl)
 			}, append(c.options, redlock.WithClockDriftFactor(0.1))...)
-		}, c.rules...).Try(c.sc)
+		}, c.rules...).Try(c.sc, judge.How{})
 		if o.Failed() || len(o.Verdict.Leases) != 1 {
 			t.Fatalf("%s: %d leases\n%s", name, len(o.Verdict.Leases), report.Of(o, "", nil))
 		}
@@ -251,7 +252,7 @@ func TestEachServerShowsItsOwnKeyOfARedlock(t *testing.T) {
 			_, _ = lock.TryAcquire(p.Context(), "k", ttl) // the verdict has the result
 			data.Del(p.Context(), "k")
 			p.Sleep(2 * ttl)
-		}).Try(sc)
+		}).Try(sc, judge.How{})
 		if o.Failed() || len(o.Verdict.Leases) != 1 {
 			t.Errorf("%s: %d leases\n%s", name, len(o.Verdict.Leases), report.Of(o, "", nil))
 		} else if margin := o.Verdict.Leases[0].Margin(); margin.Round(ttl/100) != ttl/10 {
@@ -326,7 +327,7 @@ func TestOtherLockOfARecognisedKeyNeedsAQuorum(t *testing.T) {
 			return
 		}
 		trustsOneServer(p)
-	}).Try(sc)
+	}).Try(sc, judge.How{})
 	mustMatch(t, report.Of(o, "", nil), `^trusted-too-long`)
 }
 
@@ -344,7 +345,7 @@ func TestLockThatFollowsARecognisedRedlockNeedsAQuorum(t *testing.T) {
 				}
 				p.Sleep(2 * time.Second)
 				trustsOneServer(p)
-			}).Try(sc)
+			}).Try(sc, judge.How{})
 			mustMatch(t, report.Of(o, "", nil), `^trusted-too-long`)
 		})
 	}

@@ -12,6 +12,7 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -75,7 +76,7 @@ func TestOwnRedlockOnMachines(t *testing.T) {
 		"witnessed by the test": {witnessed, serviceWith(), 2},
 		"outside of Service":    {correct, scenario.Plain(2, 1), 2},
 	} {
-		if o := newJudge(t, c.work).Try(c.sc); o.Failed() || len(o.Verdict.Leases) != c.leases {
+		if o := newJudge(t, c.work).Try(c.sc, judge.How{}); o.Failed() || len(o.Verdict.Leases) != c.leases {
 			t.Errorf("%s: %d leases\n%s", name, len(o.Verdict.Leases), report.Of(o, "", nil))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/shrink"
 	"driftlock/sim/internal/space"
@@ -18,7 +19,7 @@ import (
 func TestOwnFrames(t *testing.T) {
 	t.Parallel()
 	x := newJudge(t, func(p *sim.Process) { index(nil) })
-	f := x.Try(sim.Generate(sim.Drift(0), 1))
+	f := x.Try(sim.Generate(sim.Drift(0), 1), judge.How{})
 	_, stack, _ := strings.Cut(report.Of(f, "", nil), "Stack:")
 	lines := strings.Split(strings.TrimSpace(stack), "\n")
 	if len(lines) != 4 || !strings.HasSuffix(lines[0], ".index") || !strings.HasSuffix(lines[2], ".TestOwnFrames.func1") {
@@ -45,11 +46,11 @@ func TestPanicsAreNotMixedUp(t *testing.T) {
 		}
 	})
 	sc := sim.Generate(sim.Drift(0).Nodes(6, 6).Clients(3, 3), 1)
-	small, _ := diagnosis.New(x).ShrinkWithin(t.Context(), space.Space(sim.Space{}), x.Try(sc))
+	small, _ := diagnosis.New(x).ShrinkWithin(t.Context(), space.Space(sim.Space{}), x.Try(sc, judge.How{}))
 	if len(small.Nodes) != 6 || len(small.Clients) != 1 {
 		t.Errorf("%s left", shrink.SizeOf(small))
 	}
-	if f := x.Try(small); f.Panic == nil || f.Panic.Value != "six" {
+	if f := x.Try(small, judge.How{}); f.Panic == nil || f.Panic.Value != "six" {
 		t.Errorf("it does not fail, or in another way: %+v", f)
 	}
 }

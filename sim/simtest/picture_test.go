@@ -10,6 +10,7 @@ import (
 	"driftlock/internal/cmdline"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/text/page"
 )
@@ -47,7 +48,7 @@ func TestFailuresAreDrawn(t *testing.T) {
 	} {
 		x := newJudge(t, w)
 		sc := sim.Generate(sim.Drift(0*clock.PPM).Nodes(3, 3).Clients(1, 1), 1)
-		f := x.Try(sc)
+		f := x.Try(sc, judge.How{})
 		if !f.Failed() {
 			t.Fatalf("%s does not fail", name)
 		}

@@ -19,5 +19,5 @@ func startProgress(t *testing.T, verb string) *progress.Meter {
 // showDiagnosis names the failure that is being shrunk, until the result is called.
 func (r reporter) showDiagnosis(headline string) (restore func()) {
 	headline, _, _ = strings.Cut(headline, "\n")
-	return r.judge.Progress().Show(progress.Stage{Text: "shrinking and explaining: " + headline, Ends: time.Now().Add(shrinkTime(r.t))})
+	return r.judge.Progress.Show(progress.Stage{Text: "shrinking and explaining: " + headline, Ends: time.Now().Add(shrinkTime(r.t))})
 }

@@ -63,7 +63,7 @@ func (d *diary) mustBe(t *testing.T, want ...string) {
 
 func mustPass(t *testing.T, sc scenario.Scenario, w sim.Workload) {
 	t.Helper()
-	if o := newJudge(t, w).Try(sc); o.Failed() {
+	if o := newJudge(t, w).Try(sc, judge.How{}); o.Failed() {
 		t.Fatal(report.Of(o, "", nil))
 	}
 }
@@ -97,7 +97,7 @@ func TestStuckShutdown(t *testing.T) {
 		}
 	}
 	mustPass(t, sc, stopsIn(9*time.Second))
-	reported := oneLine(report.Of(newJudge(t, stopsIn(11*time.Second)).Inspect(sc), "here", nil))
+	reported := oneLine(report.Of(newJudge(t, stopsIn(11*time.Second)).Try(sc, judge.How{Inspect: true}), "here", nil))
 	mustMatch(t, reported, `^stuck-shutdown .* c1 was shut down at 5s, and had not returned 10s later.* Waits: .*_test.go:\d+`)
 }
 
@@ -172,7 +172,7 @@ func TestEventually(t *testing.T) {
 	if sc := d.Scenario; len(sc.Clients) < 2 || sc.Service.Recovery < seconds(60) {
 		t.Errorf("shrinking left the space: %s", sc.GoString())
 	}
-	mustMatch(t, oneLine(report.Of(newJudge(t, queue(true)).Try(scenario.Plain(1, 1)), "", nil)), `^p.Eventually.* end: [^:]*$`)
+	mustMatch(t, oneLine(report.Of(newJudge(t, queue(true)).Try(scenario.Plain(1, 1), judge.How{}), "", nil)), `^p.Eventually.* end: [^:]*$`)
 }
 
 func TestEventuallyOutlivesItsMachine(t *testing.T) {
@@ -181,7 +181,7 @@ func TestEventuallyOutlivesItsMachine(t *testing.T) {
 			p.Eventually("x", func() error { return errors.New("never") })
 		}
 		p.Sleep(time.Hour)
-	}).Try(serviceWith(scenario.Fault{Kind: fault.Crash, On: "c1", At: seconds(5)}))
+	}).Try(serviceWith(scenario.Fault{Kind: fault.Crash, On: "c1", At: seconds(5)}), judge.How{})
 	if o.Violation == nil || o.Violation.Invariant != scenario.NoRecovery || o.Violation.At != int64(seconds(120)) {
 		t.Errorf("got %+v", o.Violation)
 	}
@@ -194,7 +194,7 @@ func TestShrinkingStaysInside(t *testing.T) {
 	fails := func(p *sim.Process) { p.Eventually("x", func() error { return errors.New("never") }) }
 	for seed := range uint64(scenarioCount(8, 200)) {
 		j := newJudge(t, fails)
-		o := j.Try(space.Generate(space.Space(sp), seed))
+		o := j.Try(space.Generate(space.Space(sp), seed), judge.How{})
 		isShrunk := false
 		staysInside := func(sc scenario.Scenario) {
 			isShrunk = isShrunk || sc.Service.Recovery > seconds(7) // later runs look for a setter that prevents the failure
@@ -209,7 +209,7 @@ func TestShrinkingStaysInside(t *testing.T) {
 				t.Fatalf("seed %d: outside the space:\n%s", seed, sc.GoString())
 			}
 		}
-		j = j.Watched(judge.Watch{BeforeRun: staysInside})
+		j.Watch.BeforeRun = staysInside
 		if small, _ := diagnosis.New(j).ShrinkWithin(t.Context(), space.Space(sp), o); len(small.Faults) > 0 {
 			t.Errorf("seed %d: faults are left:\n%s", seed, small.GoString())
 		}
@@ -275,7 +275,7 @@ func (neverWakes) Acquire(ctx context.Context, _ string, _ time.Duration) (redlo
 }
 
 func TestAcquireWaitsForAFreeLock(t *testing.T) {
-	o := newJudge(t, func(p *sim.Process) { p.Witness(neverWakes{}).Acquire(p.Context(), "k", time.Second) }).Inspect(serviceWith())
+	o := newJudge(t, func(p *sim.Process) { p.Witness(neverWakes{}).Acquire(p.Context(), "k", time.Second) }).Try(serviceWith(), judge.How{Inspect: true})
 	mustMatch(t, oneLine(report.Of(o, "here", nil)), `^no-recovery .* has waited for the lock on "k" .* Waits: .*recovery_test.go`)
 }
 
@@ -286,7 +286,7 @@ func TestFaultsOfAServiceAreShown(t *testing.T) {
 		scenario.Fault{Kind: fault.OOM, On: "A", At: seconds(50), For: seconds(1)},
 	)
 	sc.Aimed = []scenario.Aimed{{Kind: scenario.PauseBefore, On: "c1", Call: "DEL", For: seconds(12)}}
-	o := newJudge(t, getThenDelete.work, namedKeys...).Inspect(sc)
+	o := newJudge(t, getThenDelete.work, namedKeys...).Try(sc, judge.How{Inspect: true})
 	file := filepath.Join(t.TempDir(), "run.html")
 	if err := page.Write(file, o.History, o.Blamed, report.Page(o, "", "", nil)); err != nil {
 		t.Fatal(err)
@@ -310,7 +310,7 @@ func TestLongKeyDoesNotLengthenTheExcuse(t *testing.T) {
 		c.SetNX(p.Context(), "lock", p.Name(), 2*time.Second)
 		defer p.Critical("work")()
 		p.Sleep(8 * time.Second)
-	}, LockKeys("lock")).Try(sc)
+	}, LockKeys("lock")).Try(sc, judge.How{})
 	mustMatch(t, oneLine(report.Of(o, "", nil)), `Both were still in it at 6s`)
 }
 

@@ -186,7 +186,7 @@ func TestPlantedBugs(t *testing.T) {
 				t.Fatal("not found")
 			}
 			small, why := diagnosis.OfSearch(c).Shrink(t.Context(), f)
-			t.Logf("%s\n%s", report.Of(c.Judge().Try(small), "", why), shrink.SizeOf(small))
+			t.Logf("%s\n%s", report.Of(c.Judge().Try(small, judge.How{}), "", why), shrink.SizeOf(small))
 			if f.Violation == nil || f.Violation.Invariant != scenario.StaleWrite || !strings.Contains(why.Cause(), bug.cause) || !strings.Contains(strings.Join(why.Advice, ""), bug.advice) {
 				t.Errorf("want stale-write, cause %q and advice %q", bug.cause, bug.advice)
 			}
@@ -217,7 +217,7 @@ func TestCorrectServices(t *testing.T) {
 			c, f := searchedBriefly(t, w, scenarioCount(20, long), opts...)
 			if f != nil {
 				small, why := diagnosis.OfSearch(c).Shrink(t.Context(), f)
-				t.Fatalf("%s\n%#v", report.Of(c.Judge().Try(small), "", why), small)
+				t.Fatalf("%s\n%#v", report.Of(c.Judge().Try(small, judge.How{}), "", why), small)
 			}
 			if err := c.Coverage.Err(name); err != nil {
 				t.Error(err)

@@ -9,6 +9,7 @@ import (
 
 	"driftlock/internal/output"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
 )
@@ -60,7 +61,7 @@ func (c *check) shrinkForParent(file string) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	f := c.search.Judge().Try(sc)
+	f := c.search.Judge().Try(sc, judge.How{})
 	if f.Kind != outcome.Exited {
 		return // a later Check of this test is meant
 	}

@@ -100,7 +100,7 @@ func (s *searcher) searchShares() {
 		return
 	}
 	for _, w := range workers {
-		s.judge.Progress().Show(progress.Stage{Text: fmt.Sprint("waiting for worker ", w.shard), Ends: s.budget.Budget})
+		s.judge.Progress.Show(progress.Stage{Text: fmt.Sprint("waiting for worker ", w.shard), Ends: s.budget.Budget})
 		s.await(w)
 		s.join(w)
 	}

@@ -8,6 +8,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 )
@@ -87,7 +88,7 @@ func TestReaperNeedsATestThatChecksItsWork(t *testing.T) {
 		"neither":      {work: func(*sim.Process) {}, fails: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if o := newJudge(t, reaps(c.work), named).Try(service()); o.Failed() != c.fails || o.Verdict.OK() == c.fails {
+			if o := newJudge(t, reaps(c.work), named).Try(service(), judge.How{}); o.Failed() != c.fails || o.Verdict.OK() == c.fails {
 				t.Errorf("the run has failed: %v, with the violations %v", o.Failed(), o.Verdict.Violations)
 			}
 		})
@@ -99,9 +100,9 @@ func TestReaperNeedsATestThatChecksItsWork(t *testing.T) {
 				asserts(p)
 			}
 		}), named)
-		j.Try(service())
+		j.Try(service(), judge.How{})
 		hasWork = false
-		if o := j.Try(service()); o.Failed() {
+		if o := j.Try(service(), judge.How{}); o.Failed() {
 			t.Errorf("a run without work has failed: %v", o.Violation)
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -17,7 +18,7 @@ import (
 func explained(t *testing.T, sc sim.Scenario, w sim.Workload) result {
 	t.Helper()
 	j := newJudge(t, w)
-	o := j.Inspect(sc)
+	o := j.Try(sc, judge.How{Inspect: true})
 	return result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.New(j).Explain(o))}
 }
 

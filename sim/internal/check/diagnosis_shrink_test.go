@@ -10,6 +10,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
@@ -36,13 +37,13 @@ func TestShrinkingUnderAcceptKeepsABug(t *testing.T) {
 	j := newJudge(t, nil, buggy, simtest.Accept("starvation"))
 	shrunk := 0
 	for seed := uint64(1); seed < 1000 && shrunk < 6; seed++ {
-		o := j.Try(sim.Generate(sim.Space(space.Schedules()), seed))
+		o := j.Try(sim.Generate(sim.Space(space.Schedules()), seed), judge.How{})
 		if o.Violation == nil || o.Blamed.IsExcused(*o.Violation) {
 			continue
 		}
 		shrunk++
 		small, _ := diagnosis.New(j).ShrinkWithin(t.Context(), space.Schedules(), o)
-		if len(j.Try(small).Blamed.Bugs()) == 0 {
+		if len(j.Try(small, judge.How{}).Blamed.Bugs()) == 0 {
 			t.Errorf("seed %d shrinks to a scenario that excuses the bug", seed)
 		}
 		if before, err := sim.Test(o.Scenario); err == nil && !before.OK() { // a clock that stops lets any lock run a job twice
@@ -78,7 +79,7 @@ func TestLaterFaultIsNoCauseWithoutTime(t *testing.T) {
 	}))
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	if why := diagnosis.New(j).ExplainWithin(over, j.Inspect(sc)); strings.Contains(why.Cause(), "c2") {
+	if why := diagnosis.New(j).ExplainWithin(over, j.Try(sc, judge.How{Inspect: true})); strings.Contains(why.Cause(), "c2") {
 		t.Errorf("the cause is %s", why.Cause())
 	}
 }
@@ -95,7 +96,7 @@ func TestFailingSpinIsShrunkWithFewPolls(t *testing.T) {
 	onMachines(t)
 	polls := 0
 	j := newJudge(t, pollsForEver(&polls))
-	o := j.Try(service(scenario.Fault{Kind: fault.Pause, On: "c2", At: 0, For: second}))
+	o := j.Try(service(scenario.Fault{Kind: fault.Pause, On: "c2", At: 0, For: second}), judge.How{})
 	inFull, runs := polls, 0
 	j = watched(j, func(sim.Scenario) { runs++ })
 	d := diagnosis.New(j).Diagnose(o, func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {

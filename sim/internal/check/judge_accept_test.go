@@ -6,6 +6,7 @@ import (
 
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -30,7 +31,7 @@ func pausedAtSET() sim.Scenario {
 func TestTwoFormatsAtOneLineAreTwoFailures(t *testing.T) {
 	j := newJudge(t, first(failsInHelper))
 	s := newSearch(t, sim.Service(), first(failsInHelper))
-	diagnose(t, s, j.Try(pausedAtSET())).fails(t, "the SET took", "Cause: c1 was paused", "!were fine")
+	diagnose(t, s, j.Try(pausedAtSET(), judge.How{})).fails(t, "the SET took", "Cause: c1 was paused", "!were fine")
 }
 
 func TestAcceptMatchesTheCausesThatReportsPrint(t *testing.T) {
@@ -46,7 +47,7 @@ func TestAcceptMatchesTheCausesThatReportsPrint(t *testing.T) {
 		{comesLate, withLateStart(), "ready already", "network were fine", true},
 		{comesLate, withLateStart(), "ready already", "late", false},
 	} {
-		if o := newJudge(t, c.work, simtest.Accept(c.name, c.cause)).Try(c.sc); o.IsAccepted() != c.isAccepted {
+		if o := newJudge(t, c.work, simtest.Accept(c.name, c.cause)).Try(c.sc, judge.How{}); o.IsAccepted() != c.isAccepted {
 			t.Errorf("Accept(%q, %q): accepted is %t", c.name, c.cause, o.IsAccepted())
 		}
 	}
@@ -54,8 +55,8 @@ func TestAcceptMatchesTheCausesThatReportsPrint(t *testing.T) {
 
 func TestCauseOfALateStartCanBeAccepted(t *testing.T) {
 	j := newJudge(t, comesLate)
-	printed := diagnosis.New(j).Explain(j.Try(withLateStart())).Cause()
-	if !newJudge(t, comesLate, simtest.Accept("ready already", printed)).Try(withLateStart()).IsAccepted() {
+	printed := diagnosis.New(j).Explain(j.Try(withLateStart(), judge.How{})).Cause()
+	if !newJudge(t, comesLate, simtest.Accept("ready already", printed)).Try(withLateStart(), judge.How{}).IsAccepted() {
 		t.Errorf("Accept does not match the cause %q", printed)
 	}
 }

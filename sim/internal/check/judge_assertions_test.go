@@ -50,7 +50,7 @@ func TestFailNowNeverReturns(t *testing.T) {
 				p.FailNow()
 				hasReturned = true
 			})
-		})).Try(service())
+		})).Try(service(), judge.How{})
 		switch {
 		case hasReturned || !isCleanedUp || o.Kind != c.want:
 			t.Errorf("%s: returned %v, cleaned up %v, failure %v: %v", name, hasReturned, isCleanedUp, o.Kind, o.Err)
@@ -100,8 +100,9 @@ func TestLateAssertionWarns(t *testing.T) {
 		j := newJudge(t, func(p *sim.Process) {
 			p.Sleep(1000 * time.Hour)
 			c.afterEnd(p)
-		}).WithAccount(&account)
-		o := j.Rule(service(), judge.OwnFaults).Final
+		})
+		j.Account = &account
+		o := j.Rule(service(), judge.OwnFaults, judge.How{}).Final
 		j.WarnOf(o)
 		if o.Failed() || len(account.Seen) != c.warnings {
 			t.Errorf("%s: failure %v, want a pass with %d warnings:\n%v", name, o.Kind, c.warnings, account.Seen)
@@ -128,7 +129,7 @@ func TestFailNowInHandler(t *testing.T) {
 		p.Sleep(time.Second)
 		head("http://api")
 	}
-	if o := newJudge(t, asks, api).Try(service()); o.Kind != outcome.Fatal || hasReturned {
+	if o := newJudge(t, asks, api).Try(service(), judge.How{}); o.Kind != outcome.Fatal || hasReturned {
 		t.Errorf("failure %v, returned %v: %v", o.Kind, hasReturned, o.Err)
 	}
 }

@@ -40,8 +40,8 @@ func TestBusyLoopIsNamedAfterItsFirstRun(t *testing.T) {
 	} {
 		var said result
 		j := newJudge(t, first(work))
-		j = j.Watched(judge.Watch{OnBusyLoop: func(text string) { said.text = text }})
-		said.failed = j.Try(service()).Failed()
+		j.Watch.OnBusyLoop = func(text string) { said.text = text }
+		said.failed = j.Try(service(), judge.How{}).Failed()
 		said.hasNoFailedRun(t, want)
 	}
 }
@@ -55,8 +55,8 @@ func TestRunThatRealTimeEndsIsStillChecked(t *testing.T) {
 		}
 	})
 	// If the interrupt lasted, the watchdog would abandon the run on a busy computer before it has ended in order.
-	j = j.Watched(judge.Watch{IsInterrupted: func() bool { return overlaps.Swap(false) }})
-	if o := j.Try(service()); !violates(o, scenario.TwoHolders) {
+	j.Watch.IsInterrupted = func() bool { return overlaps.Swap(false) }
+	if o := j.Try(service(), judge.How{}); !violates(o, scenario.TwoHolders) {
 		t.Error(report.Of(o, "here", nil))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/network"
@@ -45,8 +46,9 @@ func TestHoldsWarnsOfWhatIsUnchecked(t *testing.T) {
 		sc := scenario.Plain(1, 3)
 		sc.Network, sc.Faults, sc.Clients[0].Clock.Rate = network.Config{}, c.faults, clock.Ratio(c.rate, 100)
 		var account coverage.Account
-		j := newJudge(t, renewsAndDrops(c.key)).WithAccount(&account)
-		o := j.Try(sc)
+		j := newJudge(t, renewsAndDrops(c.key))
+		j.Account = &account
+		o := j.Try(sc, judge.How{})
 		j.WarnOf(o)
 		var names []rules.Warning
 		for _, w := range account.Seen {
@@ -69,7 +71,7 @@ func TestPassSaysThatNoDeadlineWasReached(t *testing.T) {
 	} {
 		j := newJudge(t, w)
 		var c coverage.Coverage
-		c.Add(j.Test(), j.Try(scenario.Plain(1, 3)))
+		c.Add(j.Test(), j.Try(scenario.Plain(1, 3), judge.How{}))
 		says(t, c.Brief("here"), pattern)
 		says(t, c.Summary("here"), pattern)
 	}
@@ -101,7 +103,7 @@ func TestHoldsOfALockInAHash(t *testing.T) {
 			p.Sleep(c.after)
 			p.Holds("k", evalOn(p, c.servers, c.script, heldTTL))
 			p.Sleep(heldTTL)
-		}, simtest.LockKeys("k")).Try(scenario.Plain(1, 3)).Verdict
+		}, simtest.LockKeys("k")).Try(scenario.Plain(1, 3), judge.How{}).Verdict
 		if got := fmt.Sprint(len(v.Leases), v.Broken()); got != c.want {
 			t.Errorf("%+v: got %s", c, got)
 		}

@@ -53,7 +53,7 @@ func TestDeadlineOfATokenInPackageContextIsNotBlamed(t *testing.T) {
 			p.Resource("stock").Write(ctx)
 			p.Sleep(time.Second)
 		}
-	}).Rule(sc, judge.Aimed).Final
+	}).Rule(sc, judge.Aimed, judge.How{}).Final
 	needsImport := !simtest.OnMachines()
 	if o.Failed() != needsImport || errors.Is(o.Err, judge.ErrMixedClocks) != needsImport {
 		t.Errorf("failed: %v, with %v", o.Failed(), o.Err)
@@ -96,7 +96,7 @@ func TestClockIsTheBoottimeOfItsMachine(t *testing.T) {
 		p.Sleep(10 * time.Second)
 		aheadAfter = c.Now().UTC().Sub(wall.Now().UTC())
 		elapsed, byDates = c.Since(start), c.Now().UTC().Sub(start.UTC())
-	}).Try(sc)
+	}).Try(sc, judge.How{})
 	if aheadBefore != 0 || aheadAfter != 5*time.Second {
 		t.Errorf("it is %v ahead of the wall clock at first, and %v after a suspend of 5s", aheadBefore, aheadAfter)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 )
@@ -40,7 +41,7 @@ func TestCriticalUpToCountsHolders(t *testing.T) {
 				p.Sleep(time.Duration(n) * time.Second)
 				defer p.CriticalUpTo("gateway", c.limits[n-1])()
 				p.Sleep(c.stay)
-			}).Try(sc)
+			}).Try(sc, judge.How{})
 			if violates(o, scenario.TwoHolders) != (c.want != "") {
 				t.Fatalf("violation: %v, want %q", o.Violation, c.want)
 			}

@@ -7,6 +7,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -81,7 +82,7 @@ func TestNewWorkAfterASuspend(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			sc := service(scenario.Fault{Kind: c.stall, On: "c1", At: 2 * second, For: 12 * second})
 			sc.Clients[1].Start = second / 2
-			o := newJudge(t, c.work).Try(sc)
+			o := newJudge(t, c.work).Try(sc, judge.How{})
 			if o.Overlaps.Paused == 0 {
 				t.Fatal("no sections have overlapped")
 			}
@@ -100,7 +101,7 @@ func TestSuspendOfTheOtherHolderStillExcuses(t *testing.T) {
 		scenario.Fault{Kind: fault.Suspend, On: "c2", At: 2*second + second/4, For: 11 * second},
 	)
 	sc.Clients[1].Start = second / 2
-	o := newJudge(t, laptopLease{section: 500 * time.Millisecond, readsDate: true}.run).Try(sc)
+	o := newJudge(t, laptopLease{section: 500 * time.Millisecond, readsDate: true}.run).Try(sc, judge.How{})
 	if o.Overlaps.Paused == 0 {
 		t.Fatal("no sections have overlapped")
 	}
@@ -114,7 +115,7 @@ func TestPauseExcusesASectionForOneTTLInAnySpace(t *testing.T) {
 	for start, fails := range map[clock.Duration]bool{5 * second: false, 30 * second: true} {
 		sc := service(scenario.Fault{Kind: fault.Pause, On: "c1", At: second, For: second})
 		sc.Service, sc.Clients[1].Start = nil, start
-		o := newJudge(t, stays(time.Duration(start+second))).Try(sc)
+		o := newJudge(t, stays(time.Duration(start+second))).Try(sc, judge.How{})
 		if violates(o, scenario.TwoHolders) != fails {
 			t.Errorf("with a rival at %v, the violation is %v, want one: %v", start, o.Violation, fails)
 		}

@@ -15,6 +15,7 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/coverage"
 	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/space"
@@ -118,7 +119,7 @@ func TestCausePrefersAStep(t *testing.T) {
 			p.Fatalf("too early")
 		}
 	}))
-	o := j.Try(service(scenario.Fault{Kind: fault.Freeze, On: "c1", At: second, For: 15 * second}))
+	o := j.Try(service(scenario.Fault{Kind: fault.Freeze, On: "c1", At: second, For: 15 * second}), judge.How{})
 	if _, why := diagnosis.New(j).ShrinkWithin(t.Context(), space.Space(sim.Service()), o); !strings.Contains(why.Cause(), "went back") {
 		t.Errorf("the cause is %q", why.Cause())
 	}
@@ -132,7 +133,7 @@ func TestLongSpinHasACause(t *testing.T) {
 		}
 	}))
 	stepBack := func(by clock.Duration) *outcome.Outcome {
-		return j.Try(service(scenario.Fault{Kind: fault.Step, On: "c1", At: second, By: -by}))
+		return j.Try(service(scenario.Fault{Kind: fault.Step, On: "c1", At: second, By: -by}), judge.How{})
 	}
 	if o := stepBack(2 * second); o.Failed() {
 		t.Errorf("a short spin fails: %s", report.Of(o, "", nil))

@@ -18,6 +18,7 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/outcome"
@@ -179,7 +180,7 @@ func TestReportNamesTheHiddenRetryAndTheLoggedError(t *testing.T) {
 			p.Fatalf("counted twice")
 		}
 	}))
-	o := j.Inspect(sc)
+	o := j.Try(sc, judge.How{Inspect: true})
 	result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.New(j).Explain(o))}.
 		fails(t, "INCR at model_cache_test.go.* executed it twice.* MaxRetries: -1", "Logs: .* error: too many")
 }

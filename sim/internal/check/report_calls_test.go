@@ -10,6 +10,7 @@ import (
 
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/outcome/timeline"
 	"driftlock/sim/scenario"
@@ -20,7 +21,7 @@ import (
 // reportOf returns the report and the trace of one run.
 func reportOf(t *testing.T, sc sim.Scenario, w sim.Workload, options ...sim.Option) (reported, trace result) {
 	t.Helper()
-	o := newJudge(t, w, options...).Inspect(sc)
+	o := newJudge(t, w, options...).Try(sc, judge.How{Inspect: true})
 	return result{failed: o.Failed(), text: report.Of(o, "here", nil)}, result{failed: o.Failed(), text: report.Trace(o)}
 }
 
@@ -97,12 +98,12 @@ func TestCauseNamesTheCallerOfAHelper(t *testing.T) {
 	sc := service()
 	sc.Aimed = []scenario.Aimed{{Kind: scenario.ErrorReply, On: "c1", Call: "INCR", For: 30 * second}}
 	j := newJudge(t, first(w))
-	o := j.Inspect(sc)
+	o := j.Try(sc, judge.How{Inspect: true})
 	result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.New(j).Explain(o))}.
 		fails(t, `Cause: c1's INCR at report_calls_test.go:\d+ from report_calls_test.go:\d+ from helpers_test.go:\d+ got an error`)
 	call := o.History.Calls[0]
 	for _, line := range []string{call.Site, call.Site + call.Trip.Callers} {
-		if newJudge(t, first(w), simtest.Accept("no", line+" got an error")).Try(sc).Failed() {
+		if newJudge(t, first(w), simtest.Accept("no", line+" got an error")).Try(sc, judge.How{}).Failed() {
 			t.Errorf("the cause is not accepted as %q", line)
 		}
 	}
@@ -117,7 +118,7 @@ func TestFailedCheckHasItsCallsWhateverTheKeys(t *testing.T) {
 		p.Fatalf("it is there")
 	})
 	for isNamed, options := range map[bool][]sim.Option{false: nil, true: {simtest.LockKeys("record")}} {
-		o := newJudge(t, w, options...).Inspect(service())
+		o := newJudge(t, w, options...).Try(service(), judge.How{Inspect: true})
 		result{failed: o.Failed(), text: report.Of(o, "here", nil)}.fails(t, `Calls: c1 to A at \S+ SET record .* GET record`)
 		if timeline.HasLock(o.History) != isNamed {
 			t.Errorf("the key is named: %v, but the run has a lock: %v", isNamed, !isNamed)

@@ -36,7 +36,7 @@ func TestSlowIsNotNever(t *testing.T) {
 
 	limited := check(t, brief, 0, slow)
 	limited.fails(t, "^no-recovery", `Prevent: at least Recovery\(32\*time.Minute\)`)
-	if s := search.New(newJudge(t, slow), space.Space(sim.Service()), search.Config{}); !s.Judge().Rule(limited.small, judge.AsItIs).Final.Failed() {
+	if s := search.New(newJudge(t, slow), space.Space(sim.Service()), search.Config{}); !s.Judge().Rule(limited.small, judge.AsItIs, judge.How{}).Final.Failed() {
 		t.Error("a saved scenario has got a longer calm time")
 	}
 }
@@ -153,7 +153,7 @@ func TestSavedFailureRecursInANewProcess(t *testing.T) {
 		isSetUp = true
 	}))
 	sc := service()
-	if sc.SavedBy = 1; !j.Rule(sc, judge.AsItIs).Final.Failed() {
+	if sc.SavedBy = 1; !j.Rule(sc, judge.AsItIs, judge.How{}).Final.Failed() {
 		t.Error("the failure does not recur")
 	}
 }

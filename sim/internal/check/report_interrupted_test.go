@@ -34,8 +34,8 @@ func TestInterruptedLongRunGetsNoTimeline(t *testing.T) {
 		}
 	})
 	// If the interrupt lasted, the watchdog would abandon the run on a busy computer before it has ended in order.
-	j = j.Watched(judge.Watch{IsInterrupted: func() bool { return isLong.Swap(false) }})
-	text := report.Of(j.Try(scenario.Plain(1, 1)), "here", nil)
+	j.Watch.IsInterrupted = func() bool { return isLong.Swap(false) }
+	text := report.Of(j.Try(scenario.Plain(1, 1), judge.How{}), "here", nil)
 	if !strings.Contains(text, "raise -timeout") || !strings.Contains(text, withoutTimeline) {
 		t.Error(text)
 	}
@@ -50,11 +50,11 @@ func TestFailureWithInterruptedRerunGetsOnlyAShortTimeline(t *testing.T) {
 			increment(p, calls)
 			p.Fatalf("wrong")
 		})
-		o := j.Try(scenario.Plain(1, 1))
+		o := j.Try(scenario.Plain(1, 1), judge.How{})
 		if text := report.Of(o, "here", nil); strings.Contains(text, withoutTimeline) {
 			t.Errorf("%d calls, before the interrupt: %s", calls, text)
 		}
-		j = j.Watched(judge.Watch{IsInterrupted: func() bool { return true }})
+		j.Watch.IsInterrupted = func() bool { return true }
 		text := report.Of(diagnosis.New(j).Diagnose(o, keep).Outcome, "here", nil)
 		if !strings.Contains(strings.Join(strings.Fields(text), " "), want) {
 			t.Errorf("%d calls: want %q in %s", calls, want, text)

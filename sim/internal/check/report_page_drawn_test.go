@@ -41,7 +41,7 @@ func TestSequenceHasEachRequestOfADrawnRun(t *testing.T) {
 	j := judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(work)), Options: []sim.Option{counter, simtest.InBubble(t)}})
 	defer j.Close()
 	for seed := range uint64(60) {
-		o := j.Inspect(space.Generate(space.Space(sim.Service().Hosts("api")), seed))
+		o := j.Try(space.Generate(space.Space(sim.Service().Hosts("api")), seed), judge.How{Inspect: true})
 		requests := timeline.Of(o.History, nil).Requests
 		for _, r := range requests {
 			inOrder := r.At <= r.Effect().At && (!r.Returned.Happened() || r.Effect().Step <= r.Returned.Step)

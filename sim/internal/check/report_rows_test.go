@@ -12,6 +12,7 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -39,8 +40,8 @@ func TestLateStartHasItsRow(t *testing.T) {
 	const row = `Cause: the bug is in the clients' code Start: c2 starts 10s after c1\. If`
 	explained(t, withLateStart(), comesLate).fails(t, row, "!were fine", "With: clients c1, c2; Redis server A Line:")
 
-	saved := diagnose(t, newSearch(t, sim.Service(), comesLate), j.Try(withLateStart())).small
-	again := j.Inspect(saved)
+	saved := diagnose(t, newSearch(t, sim.Service(), comesLate), j.Try(withLateStart(), judge.How{})).small
+	again := j.Try(saved, judge.How{Inspect: true})
 	result{failed: again.Failed(), text: report.Of(again, "here", report.SavedCause(again))}.fails(t, `Cause: the bug.* Start: c2 starts \S+ after c1`)
 
 	always := func(p *sim.Process) {

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"driftlock/sim"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/text/page"
 	"driftlock/sim/simredis"
@@ -42,7 +43,7 @@ func forgetsJob2(p *sim.Process) {
 
 func TestCallsFollowTheMessage(t *testing.T) {
 	t.Parallel()
-	o := newJudge(t, forgetsJob2).Inspect(service())
+	o := newJudge(t, forgetsJob2).Try(service(), judge.How{Inspect: true})
 	result{failed: o.Failed(), text: report.Of(o, "here", nil)}.fails(t, `Calls: .*SET state:job2 new`, "!sent at", "!Errors:")
 	var b strings.Builder
 	if err := page.HTML(&b, o.History, o.Blamed, report.Page(o, "jobs", "", nil)); err != nil {

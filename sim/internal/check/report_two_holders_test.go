@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/text/page"
 	"driftlock/sim/simredis"
@@ -37,7 +38,7 @@ func TestTwoHoldersShowTheWritesOfTheirKey(t *testing.T) {
 
 func TestPageNamesAReusedValue(t *testing.T) {
 	t.Parallel()
-	o := newJudge(t, overstays(func(*sim.Process) string { return "1" })).Inspect(service())
+	o := newJudge(t, overstays(func(*sim.Process) string { return "1" })).Try(service(), judge.How{Inspect: true})
 	var html strings.Builder
 	if err := page.HTML(&html, o.History, o.Blamed, report.Page(o, "", "", nil)); err != nil {
 		t.Fatal(err)

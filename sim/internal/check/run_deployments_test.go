@@ -15,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"driftlock/sim"
+	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/simtest"
 )
@@ -110,11 +111,11 @@ func TestHTTPSReachesHost(t *testing.T) {
 	} {
 		j := newJudge(t, postsUpTo(1, url), simtest.HTTPHost(host, chargesOnce), simtest.Addresses("pay", "api.example.com"))
 		sc := sim.Generate(twoCalmClients().Hosts("pay"), 1)
-		h := j.Try(sc).History
+		h := j.Try(sc, judge.How{}).History
 		if !slices.ContainsFunc(h.Calls, func(c history.Call) bool { return c.Text == "POST /charge" && c.Reply == "200 OK" }) {
 			t.Errorf("%s: the calls are %+v", url, h.Calls)
 		}
-		if hash := h.Hash(); j.Try(sc).History.Hash() != hash {
+		if hash := h.Hash(); j.Try(sc, judge.How{}).History.Hash() != hash {
 			t.Errorf("%s: the run does not repeat", url)
 		}
 	}

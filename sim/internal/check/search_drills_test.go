@@ -52,7 +52,7 @@ func TestOutageWhileUsersAct(t *testing.T) {
 	users := shopUsers(asksFor("count"))
 	r := firstRuns(t, beforeCalls, durable(), spendsBudget(false), users...)
 	r.fails(t, `stops-working here: the action "count"`, `Cause: .*could not reach A`)
-	if !newJudge(t, spendsBudget(false), users...).Rule(r.small, judge.AsItIs).Final.Failed() {
+	if !newJudge(t, spendsBudget(false), users...).Rule(r.small, judge.AsItIs, judge.How{}).Final.Failed() {
 		t.Error("the shrunk scenario passes")
 	}
 	firstRuns(t, beforeCalls, durable(), spendsBudget(true), users...).hasNoFailedRun(t, `all dependencies: 5; with a deploy: 4`)

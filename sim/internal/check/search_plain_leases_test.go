@@ -87,7 +87,7 @@ func TestKeyThatMissesItsTTLFails(t *testing.T) {
 	broken := worksOnce(inTwoSteps, 9*time.Second)
 	r := firstRuns(t, 30, durable(), broken)
 	r.fails(t, `the work "job" has stopped for good: c\d set the key "lock"`, "SET with NX and PX")
-	if !newJudge(t, broken).Rule(r.small, judge.AsItIs).Final.Failed() {
+	if !newJudge(t, broken).Rule(r.small, judge.AsItIs, judge.How{}).Final.Failed() {
 		t.Error("the saved failure passes")
 	}
 
@@ -156,7 +156,7 @@ func TestLeaderThatNeverLeadsAgain(t *testing.T) {
 		for _, options := range [][]sim.Option{nil, {simtest.LockKeys("lock")}} {
 			sc := service(scenario.Fault{Kind: fault.Pause, On: "c1", At: 5 * second, For: 3 * second})
 			sc.Service.FailsOn, sc.Service.Demands = "stops-working", section
-			if o := newJudge(t, first(leader(section)), options...).Try(sc); o.Finding == nil {
+			if o := newJudge(t, first(leader(section)), options...).Try(sc, judge.How{}); o.Finding == nil {
 				t.Errorf("with the section %q and %d options, the failure is %v", section, len(options), o.Kind)
 			}
 		}

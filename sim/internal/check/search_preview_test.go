@@ -67,7 +67,7 @@ func TestEarlyScenariosChangeNoPass(t *testing.T) {
 	}
 	for _, shard := range []job.Shard{job.Whole, {Index: 1, Of: 4}, {Index: 2, Of: 4}, {Index: 3, Of: 4}, {Index: 4, Of: 4}} {
 		got, want := searchWhole(t, work, shard, false), searchWhole(t, work, shard, true)
-		if got.Stops() || got.runs != want.runs || summary(got.Search) != summary(want.Search) {
+		if got.Stops() || got.runs != want.runs+got.early || summary(got.Search) != summary(want.Search) {
 			t.Errorf("shard %v: %d runs and\n%s\nwant %d and\n%s", shard, got.runs, summary(got.Search), want.runs, summary(want.Search))
 		}
 		if shard == job.Whole && (got.early != 20 || want.early != 0) {

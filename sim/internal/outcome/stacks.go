@@ -29,6 +29,14 @@ func (o *Outcome) Line() string {
 	return ""
 }
 
+// EndlessLoop returns the lines of the loop in which a run spins, or "".
+func (o *Outcome) EndlessLoop() string {
+	if stacks := o.Stacks(); o.Kind == Spins && stacks != nil {
+		return callsite.InnermostLines(callsite.Parse(stacks.Traces))
+	}
+	return ""
+}
+
 // Hangs returns the processes that a run has failed by, because they did not return at its end or at a shutdown.
 func (o *Outcome) Hangs() (hangs []callsite.Hang) {
 	if o.Kind == NeverEnds {

@@ -50,7 +50,7 @@ func (d Diagnoser) withFewerLostWrites(ctx context.Context, sp space.Space, o *o
 			if ctx.Err() != nil || sc.Check() != nil {
 				continue
 			}
-			again := d.judge.Try(sc)
+			again := d.try(sc)
 			if d.mayReplace(o, again) && len(again.LostWrites()) < len(lost) {
 				return again
 			}

@@ -35,7 +35,7 @@ func (d Diagnoser) noteLateStart(o *outcome.Outcome, why *explain.Explanation) {
 		if c.Start == first.Start || earlier.Check() != nil {
 			continue
 		}
-		switch again := d.judge.Try(earlier); {
+		switch again := d.try(earlier); {
 		case again.Kind == outcome.Interrupted:
 			return
 		case d.isSame(o, again):

@@ -60,7 +60,7 @@ func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Sce
 
 // vanishes reports whether a changed scenario is legal and passes.
 func (d Diagnoser) vanishes(b *budget, sc scenario.Scenario) bool {
-	return sc.Check() == nil && b.allows(preventing) && !d.judge.Try(sc).Failed()
+	return sc.Check() == nil && b.allows(preventing) && !d.try(sc).Failed()
 }
 
 func allHave(scenarios []scenario.Scenario, has func(scenario.Scenario) bool) bool {
@@ -109,8 +109,8 @@ func longerRecovery(o *outcome.Outcome, vanishes func(scenario.Scenario) bool) s
 	if !o.FailsCheck() {
 		return ""
 	}
-	for calm := o.Scenario.Service.Recovery; calm < judge.LongestRecovery; {
-		if calm = min(2*calm, judge.LongestRecovery); vanishes(judge.WithRecovery(o.Scenario, calm)) {
+	for calm := range judge.LongerRecoveries(o.Scenario.Service.Recovery, judge.LongestRecovery, 2) {
+		if vanishes(judge.WithRecovery(o.Scenario, calm)) {
 			return fmt.Sprintf("at least Recovery(%s) on the space, if the code may take that long to recover", prose.Literal(calm))
 		}
 	}

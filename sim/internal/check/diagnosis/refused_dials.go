@@ -49,7 +49,7 @@ func (d Diagnoser) callBehind(o *outcome.Outcome, dial explain.RefusedDial) stri
 	if sc.Check() != nil {
 		return ""
 	}
-	again := d.judge.Inspect(sc)
+	again := d.inspect(sc)
 	if again.History == nil {
 		return ""
 	}

@@ -42,7 +42,7 @@ func (d Diagnoser) passesWithoutRepeats(b *budget, o *outcome.Outcome, first his
 		if sc.Check() != nil || !b.allows(preventing) {
 			return false
 		}
-		if o = d.judge.Try(sc); o.History == nil {
+		if o = d.try(sc); o.History == nil {
 			return false
 		}
 	}

@@ -24,7 +24,7 @@ func (d Diagnoser) blameWallClocks(b *budget, o *outcome.Outcome, why *explain.E
 		return
 	}
 	sc, apart := withOffsetsForDrift(o.Scenario, o.At())
-	if apart > 0 && sc.Check() == nil && b.allows(rulingOut) && d.isSame(o, d.judge.Try(sc)) {
+	if apart > 0 && sc.Check() == nil && b.allows(rulingOut) && d.isSame(o, d.try(sc)) {
 		why.Causes[i] += fmt.Sprintf(". By then that had moved the wall clocks %s apart, which is enough without any drift",
 			arith.Span(prose.RoundDown(apart)))
 	}

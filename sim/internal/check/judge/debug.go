@@ -12,13 +12,10 @@ import (
 // Debug judges a scenario as it is, and stops in a debugger. A run without a fault stops at its failure. Some failures are known
 // only after the run, such as a violation or a finding. Then it is made again, to stop at that step.
 func (j Judge) Debug(sc scenario.Scenario, at debugger.Break) *outcome.Outcome {
-	j.mode.Break = at
 	stops := debugger.Stops()
-	o := j.Rule(sc, AsItIs).Final
+	o := j.Rule(sc, AsItIs, How{breakAt: at}).Final
 	if at == debugger.FirstFault && debugger.Stops() == stops && o.Failed() && o.History != nil {
-		j = j.Experiment()
-		j.mode.Break = debugger.Break(failingStep(o))
-		j.Try(o.Scenario)
+		j.Experiment().Try(o.Scenario, How{breakAt: debugger.Break(failingStep(o))})
 	}
 	return o
 }

@@ -11,8 +11,8 @@ import (
 // runs, its condition and its words. A problem that takes the sum of many runs has an analyzer in package coverage instead.
 
 // findingDetectors returns those whose result becomes a failure, which shrinks: see findings.go.
-func (j Judge) findingDetectors() []func(*outcome.Outcome) []outcome.Finding {
-	return []func(*outcome.Outcome) []outcome.Finding{j.lostTTL, j.stuckActions, j.stuckCall, j.leaks, j.retryStorm, j.foreignDelete}
+func (t trial) findingDetectors() []func(*outcome.Outcome) []outcome.Finding {
+	return []func(*outcome.Outcome) []outcome.Finding{t.lostTTL, t.stuckActions, t.stuckCall, t.leaks, t.retryStorm, t.foreignDelete}
 }
 
 // warningDetectors are those whose result is only a text.
@@ -32,7 +32,7 @@ type detected struct {
 func (j Judge) WarnOf(o *outcome.Outcome) {
 	for _, detect := range warningDetectors {
 		if !o.Failed() {
-			j.account.Warn(detect(j, o)...)
+			j.account().Warn(detect(j, o)...)
 		}
 	}
 }
@@ -40,4 +40,15 @@ func (j Judge) WarnOf(o *outcome.Outcome) {
 // busyLoop has the words of the report, because a failure names its loop too.
 func (Judge) busyLoop(o *outcome.Outcome) coverage.Warnings {
 	return coverage.Warnings{{Name: rules.BusyLoop, Text: report.BusyLoop(o)}}
+}
+
+// announceBusyLoop tells the judge's Watch of the first run that has one.
+func (j Judge) announceBusyLoop(o *outcome.Outcome) {
+	if j.Watch.OnBusyLoop == nil || j.hasToldOfLoop {
+		return
+	}
+	if text := report.BusyLoop(o); text != "" {
+		j.Watch.OnBusyLoop(text)
+		j.hasToldOfLoop = true
+	}
 }

@@ -1,12 +1,30 @@
 package judge
 
 import (
+	"cmp"
+
+	"driftlock/sim/internal/check/coverage"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/rules"
 )
 
 // This file accounts for the runs of a search that fail. Judge.Try counts each. Whatever then looks at the failure must
 // report, accept or excuse it, because a search passes only if the counts add up.
+
+// account returns the judge's account, or one that nobody reads.
+func (j Judge) account() *coverage.Account { return cmp.Or(j.Account, new(coverage.Account)) }
+
+// count enters a run that has failed, even if the test accepts that.
+func (j Judge) count(o *outcome.Outcome) {
+	switch runs := &j.account().FailedRuns; {
+	case o.Failed():
+		runs.All++
+		o.Unsettled = 1
+	case o.IsAccepted():
+		runs.All++
+		runs.Accepted++
+	}
+}
 
 // takeUnsettled returns for how many failed runs an outcome stands. The caller must count them.
 func takeUnsettled(o *outcome.Outcome) (runs int) {
@@ -16,20 +34,7 @@ func takeUnsettled(o *outcome.Outcome) (runs int) {
 
 // Excuse settles a run by a rule. It does nothing if the run has passed.
 func (j Judge) Excuse(o *outcome.Outcome, by rules.Excuse) {
-	j.account.FailedRuns.Excuse(takeUnsettled(o), by)
-}
-
-// Settle accounts for a run whose reruns are done, and reports whether the caller must report its failure.
-func (j Judge) Settle(o *outcome.Outcome) (isFailure bool) {
-	if !o.Failed() || o.HasMismatchedTTL() {
-		j.Excuse(o, rules.MismatchedTTL)
-		return false
-	}
-	j.account.FailedRuns.Reported += takeUnsettled(o)
-	if o.Kind == outcome.Found {
-		j.toldFindings[o.Finding.Signature()] = true
-	}
-	return true
+	j.account().FailedRuns.Excuse(takeUnsettled(o), by)
 }
 
 // Supersede returns the outcome that stands for a run and its rerun. That is the rerun, whose pass excuses the run. But a
@@ -49,6 +54,6 @@ func (j Judge) Supersede(o, rerun *outcome.Outcome, by rules.Excuse) *outcome.Ou
 
 // Adopt counts the failure of an experiment in the judge's account, and returns it. The caller must settle it.
 func (j Judge) Adopt(o *outcome.Outcome) *outcome.Outcome {
-	j.account.FailedRuns.All += o.Unsettled
+	j.account().FailedRuns.All += o.Unsettled
 	return o
 }

@@ -32,13 +32,13 @@ var ErrMixedClocks = errors.New("the code needs full simulation, because it comp
 const mostClockExperiments = 5
 
 // spareMixedClocks lets a run fail by ErrMixedClocks in place of its own failure, if its code mixes clocks.
-func (j Judge) spareMixedClocks(o *outcome.Outcome) {
+func (t trial) spareMixedClocks(o *outcome.Outcome) {
 	mayBeDue := o.Notes.ReadsWall && o.Is(outcome.OfTiming)
-	if !mayBeDue || j.clockExperiments == mostClockExperiments {
+	if !mayBeDue || t.clockExperiments == mostClockExperiments {
 		return
 	}
-	if !j.MixesClocks(o.Scenario) {
-		j.clockExperiments++
+	if !t.mixesClocks(o.Scenario) {
+		t.clockExperiments++
 		return
 	}
 	o.Failure = outcome.Failure{Kind: outcome.Misused, Err: ErrMixedClocks}
@@ -55,23 +55,25 @@ func (j Judge) RepeatsFailure(o *outcome.Outcome) {
 
 // MixesClocks reports whether what the code does in a scenario depends on the difference between package time and the
 // clock of its machine.
-func (j Judge) MixesClocks(sc scenario.Scenario) bool {
+func (j Judge) MixesClocks(sc scenario.Scenario) bool { return trial{Judge: j}.mixesClocks(sc) }
+
+func (t trial) mixesClocks(sc scenario.Scenario) bool {
 	if hooks.Enabled() {
 		return false
 	}
-	j = j.aside()
+	t = t.aside()
 	behind, ahead := withPackageTimeAhead(sc, -week), withPackageTimeAhead(sc, week)
-	first := j.run(behind)
+	first, _ := t.simulate(behind)
 	if first.History == nil || !first.Notes.ReadsWall {
 		return false
 	}
 	course := courseOf(first)
-	second := j.run(ahead)
+	second, _ := t.simulate(ahead)
 	if second.History == nil || slices.Equal(course, courseOf(second)) {
 		return false
 	}
-	third := j.run(behind) // runs may also differ by chance, as with math/rand
-	return third.History != nil && slices.Equal(course, courseOf(third)) && !j.IsInterrupted()
+	third, _ := t.simulate(behind) // runs may also differ by chance, as with math/rand
+	return third.History != nil && slices.Equal(course, courseOf(third)) && !t.IsInterrupted()
 }
 
 // week is longer than nearly any offset of a clock, and moves no daily or weekly schedule.

@@ -51,7 +51,7 @@ func (j Judge) ExcusesSilence(o *outcome.Outcome) bool {
 	}
 	advice := prose.If(cure != "", " To fix it, "+cure+".")
 	text := fmt.Sprintf("A run has failed: %s.%s", report.Title(o, where), advice)
-	j.account.Warn(coverage.Warning{Name: rules.FailsInSilence, Text: text})
+	j.account().Warn(coverage.Warning{Name: rules.FailsInSilence, Text: text})
 	return true
 }
 

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"iter"
 	"time"
 
 	"driftlock/clock"
@@ -21,6 +22,18 @@ func (j Judge) mayWait(o *outcome.Outcome) bool {
 	return j.searched.isSet && !j.SpaceSettings().HasRecovery && rules.SlowRecovery.In(&o.Scenario) && o.FailsCheck()
 }
 
+// LongerRecoveries yields twice a calm time, and then each time the last one times a factor. It ends with longest.
+func LongerRecoveries(from, longest, factor clock.Duration) iter.Seq[clock.Duration] {
+	return func(yield func(clock.Duration) bool) {
+		for next := 2 * from; from < longest; next *= factor {
+			from = min(next, longest)
+			if !yield(from) {
+				return
+			}
+		}
+	}
+}
+
 // WithRecovery returns a scenario with another calm time after the same faults.
 func WithRecovery(sc scenario.Scenario, recovery clock.Duration) scenario.Scenario {
 	sc = sc.Clone()
@@ -29,25 +42,28 @@ func WithRecovery(sc scenario.Scenario, recovery clock.Duration) scenario.Scenar
 }
 
 // awaitRecovery doubles the calm time of a run for as long as a check fails, and returns the last run.
-func (j Judge) awaitRecovery(o *outcome.Outcome, try func(scenario.Scenario) *outcome.Outcome) *outcome.Outcome {
-	if !j.mayWait(o) {
+func (t trial) awaitRecovery(o *outcome.Outcome) *outcome.Outcome {
+	if !t.mayWait(o) {
 		return o
 	}
 	first := o
-	for o.FailsCheck() && o.Scenario.Service.Recovery < LongestRecovery {
-		slow := outcome.SlowRecovery{Check: o.Violation.Key, Failed: o.Scenario.Service.Recovery}
-		slow.Enough = min(max(2*slow.Failed, j.enoughRecovery), LongestRecovery) // most such runs need the same
-		longer := try(WithRecovery(o.Scenario, slow.Enough))
+	from := max(o.Scenario.Service.Recovery, t.enoughRecovery/2) // most such runs need the same
+	for recovery := range LongerRecoveries(from, LongestRecovery, 2) {
+		slow := outcome.SlowRecovery{Check: o.Violation.Key, Failed: o.Scenario.Service.Recovery, Enough: recovery}
+		longer := t.runOrReplace(WithRecovery(o.Scenario, recovery)).Final
 		if longer.Kind == outcome.TooLong || longer.Kind == outcome.Interrupted {
 			o.Unsettled += takeUnsettled(longer)
 			break
 		}
-		o = j.Supersede(o, longer, rules.LateRecovery)
+		o = t.Supersede(o, longer, rules.LateRecovery)
 		if !o.Failed() {
-			o.Slow, j.enoughRecovery = &slow, slow.Enough
+			o.Slow, t.enoughRecovery = &slow, recovery
+		}
+		if !o.FailsCheck() {
+			return o
 		}
 	}
-	if o != first && o.FailsCheck() {
+	if o != first {
 		o.Short = first
 	}
 	return o

@@ -76,11 +76,11 @@ func makesRequestInCalmTime(o *outcome.Outcome, client int) bool {
 }
 
 // getsOnWithoutSilence reports whether the client of a waiting call makes requests in the calm time if no connection goes silent.
-func (j Judge) getsOnWithoutSilence(o *outcome.Outcome) bool {
+func (t trial) getsOnWithoutSilence(o *outcome.Outcome) bool {
 	sc := o.Scenario.Clone()
 	sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Kind == fault.Silence })
-	j = j.Experiment()
-	without := j.Try(sc)
+	t.Account = nil
+	without := t.run(sc)
 	return without.History != nil && makesRequestInCalmTime(without, o.History.Calls[o.Notes.Waits.Call.Call].Client)
 }
 

@@ -132,7 +132,7 @@ func (s *Search) appointments(sc scenario.Scenario, start time.Time) (list []dea
 // deadlinesFrom returns the distant deadlines of a run that starts at a date.
 func (s *Search) deadlinesFrom(sc scenario.Scenario, start time.Time) []deadline {
 	sc.Date = start
-	return distantDeadlines(s.Judge().SparingTest().Try(sc))
+	return distantDeadlines(s.try(sc))
 }
 
 // distantDeadlines returns the deadlines of a run that lie beyond its faults, and within the horizon.

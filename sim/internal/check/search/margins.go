@@ -47,11 +47,12 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 
 // Remeasure measures the margins of the same code and inputs in some space, with a search of its own. It returns nil if
 // that space has no margins, or if a failure has ended the measurement.
-func (s *Search) Remeasure(j judge.Judge, sp space.Space, goOn func() bool) *ledger.Ledger {
+func (s *Search) Remeasure(j judge.Judge, how judge.How, sp space.Space, goOn func() bool) *ledger.Ledger {
 	var c Config
 	if s.aimed != nil { // the report of a saved failure must not depend on the seed
 		c = Config{Seed: s.config.Seed, Sequences: s.config.Sequences}
 	}
+	c.How = how
 	other := New(j, sp, c)
 	if !other.Has(rules.LeaseEdge) || other.Measure(goOn) != nil {
 		return nil

@@ -8,16 +8,16 @@ import (
 )
 
 // previewScenarios runs the first random scenarios before the margins, which can take thousands of runs. A copy of the search
-// does that, so only a failure has any effect now. A run that passes is kept, and counts when its turn comes. Findings and
+// does that, so only a failure has any effect now. A run that passes is made again when its turn comes. Findings and
 // recovery are judged only then, because they depend on all that the aimed search learns.
 func (r *phases) previewScenarios() {
 	ahead := *r.Search
 	ahead.Coverage, ahead.ttls = coverage.Coverage{}, slices.Clip(r.ttls)
-	j := r.judge.Previewing(&r.preview)
+	j := r.judge.Preview()
 	r.isPreviewing = true
 	defer func() { r.isPreviewing = false }()
-	hasMemory := func() bool { return j.Cost() < defaultCost }
-	for r.previewed < r.budget.early && hasMemory() && r.lab.Status() == target.Searching {
+	isCheap := func() bool { return j.Cost() < defaultCost }
+	for r.previewed < r.budget.early && isCheap() && r.lab.Status() == target.Searching {
 		n, seed, where := r.scenarioAt(r.previewed)
 		r.listener.Draws(where)
 		o := ahead.judgeSeed(j, seed)
