@@ -4,11 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/arith"
-	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
@@ -19,35 +17,14 @@ import (
 // blameWallClocks adds to a cause that names a drift, if what matters is not the rate but the offset that has built up. A
 // drift of 0.5 % takes 50 ms from a lease of 10 s, but after ten minutes it has put a wall clock 3 s off.
 func (d Diagnoser) blameWallClocks(b *budget, o *outcome.Outcome, why *explain.Explanation) {
-	i := lastDrift(&o.Scenario, why.Causes)
-	if i < 0 {
+	if why.LastDrift == 0 {
 		return
 	}
 	sc, apart := withOffsetsForDrift(o.Scenario, o.At())
 	if apart > 0 && sc.Check() == nil && b.allows(rulingOut) && d.isSame(o, d.try(sc)) {
-		why.Causes[i] += fmt.Sprintf(". By then that had moved the wall clocks %s apart, which is enough without any drift",
+		why.Causes[why.LastDrift-1] += fmt.Sprintf(". By then that had moved the wall clocks %s apart, which is enough without any drift",
 			arith.Span(prose.RoundDown(apart)))
 	}
-}
-
-// lastDrift returns the number of the last cause that names the rate of a clock, or -1.
-func lastDrift(sc *scenario.Scenario, causes []string) int {
-	var rates []clock.Rate
-	for _, c := range machine.Clocks(sc) {
-		rates = append(rates, c.Rate)
-	}
-	for _, f := range sc.Faults {
-		if f.Kind == fault.Rate {
-			rates = append(rates, f.Rate)
-		}
-	}
-	for i, cause := range slices.Backward(causes) {
-		isNamed := func(r clock.Rate) bool { return scenario.Speed(r) != "" && strings.Contains(cause, scenario.Speed(r)) }
-		if slices.ContainsFunc(rates, isNamed) {
-			return i
-		}
-	}
-	return -1
 }
 
 // withOffsetsForDrift returns a scenario without drift, whose wall clocks show the same at an instant, and how far drift
