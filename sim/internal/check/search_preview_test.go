@@ -2,6 +2,7 @@ package check_test
 
 import (
 	"fmt"
+	"maps"
 	"testing"
 	"time"
 
@@ -19,9 +20,9 @@ import (
 // A wholeSearch is the listener of a search that ends at its first failure.
 type wholeSearch struct {
 	*search.Search
-	runs    int    // of the code
-	early   int    // the random scenarios that have begun while the aimed search had entries left
-	foundIn string // "": the search has passed
+	ran     map[string]bool // the scenarios that the code has run in, as JSON
+	early   int             // the random scenarios that have begun while the aimed search had entries left
+	foundIn string          // "": the search has passed
 }
 
 func (w *wholeSearch) Draws(string) {
@@ -39,8 +40,8 @@ func (w *wholeSearch) Stops() bool { return w.foundIn != "" }
 
 // searchWhole asks for 24 random scenarios. With a count, -short changes nothing but the order.
 func searchWhole(t *testing.T, work sim.Workload, shard job.Shard, isShort bool, options ...sim.Option) *wholeSearch {
-	w := new(wholeSearch)
-	j := watched(newJudge(t, work, options...), func(sim.Scenario) { w.runs++ })
+	w := &wholeSearch{ran: map[string]bool{}}
+	j := watched(newJudge(t, work, options...), func(sc sim.Scenario) { w.ran[string(sc.AppendJSON(nil))] = true })
 	w.Search = search.New(j, space.Space(sim.Service()), search.Config{Shard: shard, Seed: 1})
 	if err := w.Run(search.NewBudget(search.Wish{Count: 24, HasCount: true, IsShort: isShort}), w); err != nil {
 		t.Fatal(err)
@@ -67,8 +68,8 @@ func TestEarlyScenariosChangeNoPass(t *testing.T) {
 	}
 	for _, shard := range []job.Shard{job.Whole, {Index: 1, Of: 4}, {Index: 2, Of: 4}, {Index: 3, Of: 4}, {Index: 4, Of: 4}} {
 		got, want := searchWhole(t, work, shard, false), searchWhole(t, work, shard, true)
-		if got.Stops() || got.runs != want.runs+got.early || summary(got.Search) != summary(want.Search) {
-			t.Errorf("shard %v: %d runs and\n%s\nwant %d and\n%s", shard, got.runs, summary(got.Search), want.runs, summary(want.Search))
+		if got.Stops() || !maps.Equal(got.ran, want.ran) || summary(got.Search) != summary(want.Search) {
+			t.Errorf("shard %v: %d scenarios and\n%s\nwant %d and\n%s", shard, len(got.ran), summary(got.Search), len(want.ran), summary(want.Search))
 		}
 		if shard == job.Whole && (got.early != 20 || want.early != 0) {
 			t.Errorf("%d scenarios came early, and %d with -short", got.early, want.early)
