@@ -121,20 +121,6 @@ func TestAimedStepsStayInTheSpace(t *testing.T) {
 	}
 }
 
-// drawCounter is a search.Listener that counts the random scenarios, and ends the search at a failure.
-type drawCounter struct {
-	draws     int
-	hasFailed bool
-}
-
-func (c *drawCounter) Draws(string) { c.draws++ }
-func (c *drawCounter) Stops() bool  { return c.hasFailed }
-
-func (c *drawCounter) Found(*outcome.Outcome, string, uint64) (goesOn bool) {
-	c.hasFailed = true
-	return false
-}
-
 // Both workloads make the same random runs, whose cost ends the search. Only one of them gets steps ahead and at timers.
 func TestAimedStepsTakeNoRandomScenarios(t *testing.T) {
 	machines.Exclude(t)
@@ -146,11 +132,10 @@ func TestAimedStepsTakeNoRandomScenarios(t *testing.T) {
 			for i := 0; p.Sleep(100*time.Millisecond<<(i%4)) == nil; i++ {
 			}
 		})
-		var counter drawCounter
-		if err := s.Run(search.NewBudget(search.Wish{IsFull: true}), &counter); err != nil || counter.hasFailed {
-			t.Fatalf("the search has failed: %v", err)
+		for found, err := range s.Failures(t.Context(), search.NewBudget(search.Wish{IsFull: true})) {
+			t.Fatalf("the search has failed %s: %v", found.Where, err)
 		}
-		return s.Coverage.Aimed, counter.draws
+		return s.Coverage.Aimed, s.Coverage.Runs
 	}
 	aimedBefore, randomBefore := run((*sim.Process).Clock)
 	aimed, random := run((*sim.Process).WallClock)

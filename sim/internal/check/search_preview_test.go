@@ -10,14 +10,13 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/search"
-	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
 )
 
-// A wholeSearch is the listener of a search that ends at its first failure.
+// A wholeSearch ends at its first failure.
 type wholeSearch struct {
 	*search.Search
 	ran     map[string]bool // the scenarios that the code has run in, as JSON
@@ -25,27 +24,30 @@ type wholeSearch struct {
 	foundIn string          // "": the search has passed
 }
 
-func (w *wholeSearch) Draws(string) {
+func (w *wholeSearch) noteDraw(string) {
 	if done, all := w.Coverage.Ledger.Progress(); done < all {
 		w.early++
 	}
 }
 
-func (w *wholeSearch) Found(_ *outcome.Outcome, where string, _ uint64) bool {
-	w.foundIn = where
-	return false
+// run makes the search, and fails t if that ends with an error.
+func (w *wholeSearch) run(t *testing.T, wish search.Wish) {
+	t.Helper()
+	for found, err := range w.Failures(t.Context(), search.NewBudget(wish)) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.foundIn = found.Where
+		break
+	}
 }
-
-func (w *wholeSearch) Stops() bool { return w.foundIn != "" }
 
 // searchWhole asks for 24 random scenarios. With a count, -short changes nothing but the order.
 func searchWhole(t *testing.T, work sim.Workload, shard job.Shard, isShort bool, options ...sim.Option) *wholeSearch {
 	w := &wholeSearch{ran: map[string]bool{}}
 	j := watched(newJudge(t, work, options...), func(sc sim.Scenario) { w.ran[string(sc.AppendJSON(nil))] = true })
-	w.Search = search.New(j, space.Space(sim.Service()), search.Config{Shard: shard, Seed: 1})
-	if err := w.Run(search.NewBudget(search.Wish{Count: 24, HasCount: true, IsShort: isShort}), w); err != nil {
-		t.Fatal(err)
-	}
+	w.Search = search.New(j, space.Space(sim.Service()), search.Config{Shard: shard, Seed: 1, OnDraw: w.noteDraw})
+	w.run(t, search.Wish{Count: 24, HasCount: true, IsShort: isShort})
 	return w
 }
 
@@ -68,7 +70,7 @@ func TestEarlyScenariosChangeNoPass(t *testing.T) {
 	}
 	for _, shard := range []job.Shard{job.Whole, {Index: 1, Of: 4}, {Index: 2, Of: 4}, {Index: 3, Of: 4}, {Index: 4, Of: 4}} {
 		got, want := searchWhole(t, work, shard, false), searchWhole(t, work, shard, true)
-		if got.Stops() || !maps.Equal(got.ran, want.ran) || summary(got.Search) != summary(want.Search) {
+		if got.foundIn != "" || !maps.Equal(got.ran, want.ran) || summary(got.Search) != summary(want.Search) {
 			t.Errorf("shard %v: %d scenarios and\n%s\nwant %d and\n%s", shard, len(got.ran), summary(got.Search), len(want.ran), summary(want.Search))
 		}
 		if shard == job.Whole && (got.early != 20 || want.early != 0) {

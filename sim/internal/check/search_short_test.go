@@ -32,8 +32,9 @@ func loopingWorker(p *sim.Process) {
 func searchShortly(t *testing.T, shard job.Shard, options ...sim.Option) *search.Search {
 	config := search.Config{Shard: shard, Seed: 1, IsShort: true}
 	w := &wholeSearch{Search: search.New(newJudge(t, loopingWorker, options...), space.Space(sim.Service()), config)}
-	if err := w.Run(search.NewBudget(search.Wish{IsFull: true, IsShort: true}), w); err != nil || w.Stops() {
-		t.Fatalf("the error %v, and a failure %q", err, w.foundIn)
+	w.run(t, search.Wish{IsFull: true, IsShort: true})
+	if w.foundIn != "" {
+		t.Fatal("a failure", w.foundIn)
 	}
 	if len(w.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Reason == ledger.BeyondSize })) == 0 {
 		t.Fatalf("the search has not reached its size:\n%s", summary(w.Search))
@@ -73,9 +74,7 @@ func TestShortSearchGoesOnForWhatItHasNotSeen(t *testing.T) {
 	const shards = 10
 	j := newJudge(t, loopingWorker, simtest.Sometimes("a rare event"))
 	w := &wholeSearch{Search: search.New(j, space.Space(sim.Service()), search.Config{Shard: job.Shard{Index: 1, Of: shards}, IsShort: true})}
-	if err := w.Run(search.NewBudget(search.Wish{IsFull: true, IsShort: true}), w); err != nil {
-		t.Fatal(err)
-	}
+	w.run(t, search.Wish{IsFull: true, IsShort: true})
 	left := w.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Reason == ledger.BeyondSize })
 	if len(left) > 0 || w.Coverage.Runs < 100/shards {
 		t.Errorf("the search has left out %d faults, and ended after %d random scenarios", len(left), w.Coverage.Runs)

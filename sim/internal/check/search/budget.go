@@ -134,10 +134,11 @@ func (b Budget) TimeCut() time.Duration {
 type stopReason int
 
 const (
-	goOn stopReason = iota
+	notYet stopReason = iota
 	sizeReached
 	budgetOver
 	deadlineNear
+	cancelled // by the caller
 )
 
 // stopAiming says whether the aimed search ends after some runs and their cost. A test that allows that cut leaves time
@@ -152,13 +153,13 @@ func (b Budget) stopAiming(runs, cost int, owesMargin bool) stopReason {
 	case !b.Deadline.IsZero() && time.Until(b.Deadline) < needed:
 		return deadlineNear
 	case owesMargin:
-		return goOn
+		return notYet
 	case cost > b.aimCost:
 		return sizeReached
 	case IsPast(b.Budget):
 		return budgetOver
 	}
-	return goOn
+	return notYet
 }
 
 // stopDrawing says whether the usual search ends after n random scenarios. Undecided means that they are too few to tell
@@ -173,7 +174,7 @@ func (b Budget) stopDrawing(n, cost int, undecided bool) stopReason {
 	case IsPast(b.Deadline), hasEnough && IsPast(b.Extra):
 		return deadlineNear
 	}
-	return goOn
+	return notYet
 }
 
 // CutShort is the failure of a test whose deadline has left time for too few scenarios.

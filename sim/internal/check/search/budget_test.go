@@ -20,7 +20,7 @@ func TestAimingLeavesTimeForScenarios(t *testing.T) {
 			b := Budget{began: time.Now(), count: defaultCount, allowsCut: allowsCut}
 			b.Deadline = time.Now().Add(500 * time.Second)
 			runs := 0
-			for ; b.stopAiming(runs, 0, false) == goOn; runs++ {
+			for ; b.stopAiming(runs, 0, false) == notYet; runs++ {
 				time.Sleep(time.Second)
 			}
 			if left := time.Until(b.Deadline); (left - want).Abs() > time.Second {
@@ -90,7 +90,7 @@ func TestProgressNamesItsStage(t *testing.T) {
 func TestCostlyCodeGetsItsFewestScenarios(t *testing.T) {
 	for wish, want := range map[Wish]int{{}: 20, {IsFull: true}: 100, {IsFull: true, IsShort: true}: 20} {
 		drawn := 0
-		for NewBudget(wish).stopDrawing(drawn, math.MaxInt, false) == goOn {
+		for NewBudget(wish).stopDrawing(drawn, math.MaxInt, false) == notYet {
 			drawn++
 		}
 		if drawn != want {
@@ -102,7 +102,7 @@ func TestCostlyCodeGetsItsFewestScenarios(t *testing.T) {
 func TestShardsShareTheCost(t *testing.T) {
 	const costOfRun = 1000
 	drawnBy := func(shard job.Shard) (n int) {
-		for b := NewBudget(Wish{IsFull: true}).shareOf(shard); b.stopDrawing(n, n*costOfRun, false) == goOn; {
+		for b := NewBudget(Wish{IsFull: true}).shareOf(shard); b.stopDrawing(n, n*costOfRun, false) == notYet; {
 			n++
 		}
 		return n

@@ -19,7 +19,7 @@ func (r *phases) previewScenarios() {
 	isCheap := func() bool { return j.Cost() < defaultCost }
 	for r.previewed < r.budget.early && isCheap() && r.lab.Status() == target.Searching {
 		n, seed, where := r.scenarioAt(r.previewed)
-		r.listener.Draws(where)
+		r.announce(where)
 		o := ahead.judgeSeed(j, seed)
 		r.previewed++
 		switch {

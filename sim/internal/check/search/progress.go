@@ -36,7 +36,7 @@ func (r *phases) usualStage() progress.Stage {
 
 // randomStage extrapolates from the runs so far, and from what the budget has left.
 func (r *phases) randomStage() progress.Stage {
-	b, aimed, cost := r.budget, r.Coverage.Aimed, r.cost()
+	b, aimed, cost := r.budget, r.Coverage.Aimed, r.spent()
 	affordable := (b.cost - cost) / max(1, cost/(aimed+r.drawn))
 	left := max(1, b.least-r.drawn, min(b.count-r.drawn, affordable))
 	text := fmt.Sprintf("random scenarios, %d passed after %d aimed runs", r.Coverage.Runs, aimed)
