@@ -99,7 +99,7 @@ func TestFailingSpinIsShrunkWithFewPolls(t *testing.T) {
 	o := j.Try(service(scenario.Fault{Kind: fault.Pause, On: "c2", At: 0, For: second}), judge.How{})
 	inFull, runs := polls, 0
 	j = watched(j, func(sim.Scenario) { runs++ })
-	d := diagnosis.New(j).Diagnose(o, func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
+	d := diagnosis.New(j).Confirm(o).Diagnose(func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
 		return d.ShrinkWithin(t.Context(), space.Space(sim.Space{}), o)
 	})
 	if d.Kind != outcome.Spins || len(d.Scenario.Faults) > 0 || runs < 5 || polls > 2*inFull+runs*inFull/50 {

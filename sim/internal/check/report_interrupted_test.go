@@ -55,7 +55,7 @@ func TestFailureWithInterruptedRerunGetsOnlyAShortTimeline(t *testing.T) {
 			t.Errorf("%d calls, before the interrupt: %s", calls, text)
 		}
 		j.Watch.IsInterrupted = func() bool { return true }
-		text := report.Of(diagnosis.New(j).Diagnose(o, keep).Outcome, "here", nil)
+		text := report.Of(diagnosis.New(j).Confirm(o).Diagnose(keep).Outcome, "here", nil)
 		if !strings.Contains(strings.Join(strings.Fields(text), " "), want) {
 			t.Errorf("%d calls: want %q in %s", calls, want, text)
 		}

@@ -77,7 +77,7 @@ func (a advised) report(t *testing.T) string {
 	if o == nil {
 		return s.Coverage.Warnings().String()
 	}
-	d := diagnosis.OfSearch(s).Diagnose(o, func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
+	d := diagnosis.OfSearch(s).Confirm(o).Diagnose(func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
 		return d.Shrink(t.Context(), o)
 	})
 	return strings.Join(strings.Fields(report.Of(d.Outcome, "here", d.Why)), " ")
