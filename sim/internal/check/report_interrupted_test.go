@@ -59,5 +59,8 @@ func TestFailureWithInterruptedRerunGetsOnlyAShortTimeline(t *testing.T) {
 		if !strings.Contains(strings.Join(strings.Fields(text), " "), want) {
 			t.Errorf("%d calls: want %q in %s", calls, want, text)
 		}
+		if o.IsUrgent || o.Scenario.FailedCheck != "" {
+			t.Errorf("%d calls: the diagnosis has written into the outcome that it was given", calls)
+		}
 	}
 }
