@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
@@ -32,6 +33,7 @@ func (l shortMarks) TryAcquire(ctx context.Context, key string, ttl time.Duratio
 
 // With Accept, each smaller scenario goes through the judge, and not through search.Shrink.
 func TestShrinkingUnderAcceptKeepsABug(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	buggy := sim.LockedBy(func(p *sim.Process) redlock.Locker { return shortMarks{p.Lock()} })
 	j := newJudge(t, nil, buggy, simtest.Accept("starvation"))

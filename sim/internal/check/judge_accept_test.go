@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/check/judge"
@@ -29,6 +30,7 @@ func pausedAtSET() sim.Scenario {
 }
 
 func TestTwoFormatsAtOneLineAreTwoFailures(t *testing.T) {
+	machines.Thorough(t)
 	j := newJudge(t, first(failsInHelper))
 	s := newSearch(t, sim.Service(), first(failsInHelper))
 	diagnose(t, s, j.Try(pausedAtSET(), judge.How{})).fails(t, "the SET took", "Cause: c1 was paused", "!were fine")

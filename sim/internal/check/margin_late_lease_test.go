@@ -52,6 +52,7 @@ func expectDriftInMargin(t *testing.T, sp sim.Space, drift clock.Drift, work sim
 }
 
 func TestMarginOfLateLeaseHasTheDrift(t *testing.T) {
+	machines.Thorough(t)
 	eachSkewedSpace(t, 4, func(t *testing.T, sp sim.Space, drift clock.Drift, seed space.Seeded) {
 		begins := time.Duration(seed.Int("begins", 1, 50)) * time.Minute
 		expectDriftInMargin(t, sp.Length(3*time.Hour), drift, beginsAt(begins, lease{allowance: lateAllowance}.work))

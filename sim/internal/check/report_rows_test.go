@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/coverage"
@@ -36,6 +37,7 @@ func withLateStart() sim.Scenario {
 }
 
 func TestLateStartHasItsRow(t *testing.T) {
+	machines.Thorough(t)
 	j := newJudge(t, comesLate)
 	const row = `Cause: the bug is in the clients' code Start: c2 starts 10s after c1\. If`
 	explained(t, withLateStart(), comesLate).fails(t, row, "!were fine", "With: clients c1, c2; Redis server A Line:")

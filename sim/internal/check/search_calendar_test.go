@@ -45,6 +45,7 @@ func onSchedule(next func(time.Time) time.Time, remembers bool) sim.Workload {
 }
 
 func TestSearchReachesAScheduledJob(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	sp := sim.Service().Skew(time.Second)
 	for due, next := range map[string]func(time.Time) time.Time{
@@ -105,6 +106,7 @@ func TestDateStaysForAMarkerWithAFixedTTL(t *testing.T) {
 
 // A short TTL makes runs short, so they must start nearer to the job.
 func TestMovedDateFitsTheTTL(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	locksFirst := func(p *sim.Process) {
 		simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), time.Second)

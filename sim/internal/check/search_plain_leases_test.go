@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
@@ -80,6 +81,7 @@ func TestScriptLeaseBesideACache(t *testing.T) {
 }
 
 func TestKeyThatMissesItsTTLFails(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	inTwoSteps := func(ctx context.Context, rdb *redis.Client, owner string) bool {
 		return rdb.SetNX(ctx, "lock", owner, 0).Val() && rdb.Expire(ctx, "lock", 10*time.Second).Val()
