@@ -46,7 +46,7 @@ func TestCheckAdvisesCodeWithItsOwnSettingsOnBlackouts(t *testing.T) {
 	check(t, sp, 100, reports(1100*time.Millisecond, redlock.WithClockDriftBuffer(602*time.Millisecond))).passes(t)
 }
 
-// A blackout counts twice for a lease of the user's own too, and a search that misses the rare run with both halves says so.
+// A blackout counts twice for a lease of the user's own too, even if the search misses the rare run with both halves.
 func TestCheckAdvisesALeaseOfYourOwnOnBlackouts(t *testing.T) {
 	thorough(t)
 	exports := func(allowance time.Duration) sim.Workload {
@@ -61,8 +61,8 @@ func TestCheckAdvisesALeaseOfYourOwnOnBlackouts(t *testing.T) {
 	}
 	sp := sim.Service().Nodes(1, 1).Drift(100 * clock.PPM).Blackout(2 * time.Second)
 	check(t, sp, 300, exports(100*time.Millisecond)).fails(t, "end the work at least 4s before its key expires")
-	check(t, sp, 20, exports(3900*time.Millisecond)).passes(t, "too little for blackouts, which can take 4s")
-	check(t, sp, 300, exports(4100*time.Millisecond)).passes(t, "!too little")
+	check(t, sp, 20, exports(3900*time.Millisecond)).isRejected(t, "the blackouts of the space can take 4s")
+	check(t, sp, 300, exports(4100*time.Millisecond)).passes(t)
 }
 
 // Neither drawn steps nor aimed ones exceed the bound, so code may rely on it.
