@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/check/judge"
@@ -35,6 +36,7 @@ func index(list []int) int { return list[len(list)] }
 
 // TestPanicsAreNotMixedUp: in the smaller scenario, the code panics in the same line.
 func TestPanicsAreNotMixedUp(t *testing.T) {
+	machines.Thorough(t)
 	testkit.Slow(t)
 	t.Parallel()
 	x := newJudge(t, func(p *sim.Process) {
