@@ -9,6 +9,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/coverage"
 	"driftlock/sim/internal/check/judge"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 )
@@ -59,6 +60,16 @@ func TestMarkBehindATimerFails(t *testing.T) {
 	after(takesOwnLock, time.Hour, func(*sim.Process) {}).passes(t, "only the lock was checked")
 }
 
+// An assertion in a cleanup is reached although the work is not, so the pass must point at the timer.
+func TestPassNamesATimerBeforeAnAssertionThatNeverFailed(t *testing.T) {
+	thorough(t)
+	says(t, passOf(t, sim.Service().TTL(leaseTTL), func(p *sim.Process) {
+		p.Cleanup(func() { p.Assert("paid once", true, "it is not") })
+		simredis.Client(p, "A").Ping(p.Context())
+		clock.Sleep(p.Context(), p.Clock(), time.Hour)
+	}), "Next: the timer of 1h .* never fired")
+}
+
 // reaps takes a lock without a TTL, and deletes the key of a holder whose heartbeat has expired.
 func reaps(work func(*sim.Process)) sim.Workload {
 	const take = `local owner = redis.call("GET", KEYS[1])
@@ -104,6 +115,19 @@ func TestReaperNeedsATestThatChecksItsWork(t *testing.T) {
 		hasWork = false
 		if o := j.Try(service(), judge.How{}); o.Failed() {
 			t.Errorf("a run without work has failed: %v", o.Violation)
+		}
+	})
+	t.Run("a key with a TTL", func(t *testing.T) {
+		o := newJudge(t, func(p *sim.Process) {
+			rdb := simredis.Client(p, "A")
+			if setsLock(p, rdb) {
+				stays(time.Second)(p)
+			} else {
+				rdb.Del(p.Context(), "lock")
+			}
+		}, named).Try(service(), judge.How{})
+		if !violates(o, scenario.WrongOwner) {
+			t.Errorf("the violation is %v, want wrong-owner", o.Violation)
 		}
 	})
 	t.Run("the summary", func(t *testing.T) {
