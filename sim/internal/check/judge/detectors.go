@@ -1,6 +1,8 @@
 package judge
 
 import (
+	"slices"
+
 	"driftlock/sim/internal/check/coverage"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/outcome"
@@ -15,11 +17,6 @@ func (t trial) findingDetectors() []func(*outcome.Outcome) []outcome.Finding {
 	return []func(*outcome.Outcome) []outcome.Finding{t.lostTTL, t.stuckActions, t.stuckCall, t.leaks, t.retryStorm, t.foreignDelete}
 }
 
-// warningDetectors are those whose result is only a text.
-var warningDetectors = []func(Judge, *outcome.Outcome) coverage.Warnings{
-	Judge.busyLoop, Judge.sharedPath, Judge.uncheckedLeases, Judge.lateAssertions,
-}
-
 // detected has what the detectors remember.
 type detected struct {
 	createdPaths createdPaths
@@ -28,18 +25,12 @@ type detected struct {
 	endlessPiles endlessPiles
 }
 
-// WarnOf adds the warnings of a run to the account, if the run has passed.
+// WarnOf adds the warnings of a run to the account, if the run has passed. Their detectors give only a text.
 func (j Judge) WarnOf(o *outcome.Outcome) {
-	for _, detect := range warningDetectors {
-		if !o.Failed() {
-			j.account().Warn(detect(j, o)...)
-		}
+	if !o.Failed() {
+		busyLoop := coverage.Warnings{{Name: rules.BusyLoop, Text: report.BusyLoop(o)}}
+		j.account().Warn(slices.Concat(busyLoop, j.sharedPath(o), uncheckedLeases(o), lateAssertions(o))...)
 	}
-}
-
-// busyLoop has the words of the report, because a failure names its loop too.
-func (Judge) busyLoop(o *outcome.Outcome) coverage.Warnings {
-	return coverage.Warnings{{Name: rules.BusyLoop, Text: report.BusyLoop(o)}}
 }
 
 // announceBusyLoop tells the judge's Watch of the first run that has one.

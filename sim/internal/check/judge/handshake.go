@@ -20,10 +20,10 @@ func wasFailure(sc *scenario.Scenario) bool {
 // A pause before the reply to an acquire begins as soon as the call has sent something. If the lock had a connection when
 // the file was saved, that was its SET. If it has to dial in this run, the pause is over before the key exists. The file
 // does not tell which it was, so it runs as it is first.
-func (j Judge) pausedAfterHandshake(o *outcome.Outcome) (_ scenario.Scenario, ok bool) {
+func (j Judge) pausedAfterHandshake(o *outcome.Outcome) (variants []scenario.Scenario) {
 	expectsPass := o.Scenario.Expect != nil && o.Scenario.Expect.OK
 	if !wasFailure(&o.Scenario) || expectsPass || o.IsAccepted() {
-		return o.Scenario, false
+		return nil
 	}
 	sc := o.Scenario.Clone()
 	for _, s := range o.History.Strikes {
@@ -33,10 +33,10 @@ func (j Judge) pausedAfterHandshake(o *outcome.Outcome) (_ scenario.Scenario, ok
 		if command := firstCommand(o.History, s); command != nil && command.At > int64(s.From) {
 			a := &sc.Aimed[s.Index]
 			a.Call, a.Key, a.From, a.Nth = command.Name, command.Key, s.From, 0
-			ok = true
+			variants = []scenario.Scenario{sc} // it shares the aimed faults, so it gets the later edits too
 		}
 	}
-	return sc, ok
+	return variants
 }
 
 // firstCommand returns the first Redis command that the client of a strike has sent for its key from then on, or nil.

@@ -12,7 +12,7 @@ import (
 // This file warns of what the verdict of a run has left unchecked.
 
 // lateAssertions finds the checks of the test that have failed too late to count.
-func (Judge) lateAssertions(o *outcome.Outcome) (w coverage.Warnings) {
+func lateAssertions(o *outcome.Outcome) (w coverage.Warnings) {
 	for _, line := range o.AfterEnd.Lines {
 		w.AddIf(true, rules.LateAssertion, "The assertion at %s failed after the run had ended, so it did not count. "+
 			"If it checks the outcome of the run, move it into p.Cleanup.", line)
@@ -21,7 +21,7 @@ func (Judge) lateAssertions(o *outcome.Outcome) (w coverage.Warnings) {
 }
 
 // uncheckedLeases finds the leases whose keys, deadline or clock the verdict could not vouch for.
-func (Judge) uncheckedLeases(o *outcome.Outcome) (w coverage.Warnings) {
+func uncheckedLeases(o *outcome.Outcome) (w coverage.Warnings) {
 	u := o.Verdict.Unchecked()
 	if u.UnseenKey != "" {
 		mayBeRight := !o.OnlyDrifts() || len(event.RolesOf(o.History).Redis) == 0 // a fault has taken the key, or the lock is elsewhere
