@@ -53,8 +53,8 @@ func (f *finding) isOver(rt *rapid.T, number int) bool {
 	return !isStored(rt) && number > f.firstCase+1
 }
 
-// isLike reports whether a run may stand for the failure. Any violation may stand for another. An assertion must have the
-// same stack, as in rapid.
+// isLike reports whether rapid may shrink the failure into a run. It follows rapid's rule, and not Outcome.RecursIn: any
+// violation may stand for another, and an assertion must have the same stack.
 func (f *finding) isLike(o *outcome.Outcome) bool {
 	switch {
 	case o.Kind != f.best.Kind:

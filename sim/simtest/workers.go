@@ -114,7 +114,7 @@ func (s *searcher) startWorker(shard job.Shard) *worker {
 	w := &worker{shard: shard}
 	w.subprocess = testAgain(s.t, timeout, fmt.Sprint("-rapid.seed=", s.start.Seed),
 		fmt.Sprintf("-%s=%v", shardSetting.name, shard), fmt.Sprintf("-%s=%s", recordsSetting.name, s.group.folder))
-	text, _ := json.Marshal(order{s.t.Name(), s.reporter.check, s.start}) // its types can't fail
+	text, _ := json.Marshal(order{s.t.Name(), s.nthCheck, s.start}) // its types can't fail
 	w.cmd.Env = append(w.cmd.Env, workerVariable+"="+string(text))
 	w.cmd.Stdout, w.cmd.Stderr, w.cmd.WaitDelay = &w.output, &w.output, time.Second
 	w.start()
@@ -248,7 +248,7 @@ func (s *searcher) standIn(shard job.Shard) *checkjob.Result {
 // workForParent is Check in a worker. It ends the test if this is the call that is meant. Only the record counts, because
 // what the test does besides may well fail without the other calls.
 func (c *check) workForParent(how searchFlags) {
-	if ownOrder.Test != c.t.Name() || ownOrder.Call != c.check {
+	if ownOrder.Test != c.t.Name() || ownOrder.Call != c.nthCheck {
 		return
 	}
 	how.workers = 0 // the worker has the flags of its parent

@@ -31,8 +31,8 @@ var ErrMixedClocks = errors.New("the code needs full simulation, because it comp
 // mostClockExperiments limits the cost for a judge that meets many failures, as in a sweep.
 const mostClockExperiments = 5
 
-// spareMixedClocks lets a run fail by ErrMixedClocks in place of its own failure, if its code mixes clocks.
-func (t trial) spareMixedClocks(o *outcome.Outcome) {
+// blameMixedClocks lets a run fail by ErrMixedClocks in place of its own failure, if its code mixes clocks.
+func (t trial) blameMixedClocks(o *outcome.Outcome) {
 	mayBeDue := o.Notes.ReadsWall && o.Is(outcome.OfTiming)
 	if !mayBeDue || t.clockExperiments == mostClockExperiments {
 		return
