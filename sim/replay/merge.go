@@ -80,7 +80,7 @@ func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
 		err = job.WriteJSON(cmd.OutOrStdout(), record)
 	} else {
 		for _, finding := range result.Findings {
-			err = printFinding(w, finding, record.Plan.RunArgs(finding.Seed))
+			err = printFailedSeed(w, finding, record.Plan.RunArgs(finding.Seed))
 		}
 	}
 	if err != nil {

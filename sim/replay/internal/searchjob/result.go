@@ -20,14 +20,14 @@ type Result struct {
 
 	// Findings are sorted by kind, then by seed, and are the first Kept of each kind. So memory is
 	// bounded, a common kind hides no rare one, and shards merge into exactly the whole.
-	Findings []Finding `json:"findings"`
+	Findings []FailedSeed `json:"findings"`
 }
 
 // Kept is how many findings of each kind a result keeps.
 const Kept = 500
 
-// A Finding is a seed with a violation. Invariant and Bug are its kind.
-type Finding struct {
+// A FailedSeed is a seed with a violation. Invariant and Bug are its kind.
+type FailedSeed struct {
 	Seed      uint64             `json:"seed"`
 	Invariant scenario.Invariant `json:"invariant"`
 	Bug       bool               `json:"bug"` // the scenario is within the lock's fault model
@@ -36,7 +36,7 @@ type Finding struct {
 }
 
 // byKind sorts bugs first.
-func byKind(a, b Finding) int {
+func byKind(a, b FailedSeed) int {
 	switch {
 	case a.Bug == b.Bug:
 		return cmp.Compare(a.Invariant, b.Invariant)
@@ -59,9 +59,9 @@ func (r *Result) Add(other *Result) {
 	}
 }
 
-func (r *Result) keep(f Finding) {
+func (r *Result) keep(f FailedSeed) {
 	first, _ := slices.BinarySearchFunc(r.Findings, f, byKind)
-	at, _ := slices.BinarySearchFunc(r.Findings, f, func(a, b Finding) int {
+	at, _ := slices.BinarySearchFunc(r.Findings, f, func(a, b FailedSeed) int {
 		return cmp.Or(byKind(a, b), cmp.Compare(a.Seed, b.Seed))
 	})
 	limit := first + Kept

@@ -13,8 +13,8 @@ func TestKeptFindings(t *testing.T) {
 	var whole Result
 	var shards [2]Result
 	for seed := range uint64(seeds) {
-		f := Finding{Seed: seed, Invariant: scenario.TwoHolders, Bug: seed == seeds-1}
-		one := Result{Seeds: 1, Violated: 1, Findings: []Finding{f}}
+		f := FailedSeed{Seed: seed, Invariant: scenario.TwoHolders, Bug: seed == seeds-1}
+		one := Result{Seeds: 1, Violated: 1, Findings: []FailedSeed{f}}
 		whole.Add(&one)
 		shards[seed%2].Add(&one)
 	}

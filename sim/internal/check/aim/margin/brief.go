@@ -20,8 +20,8 @@ func (v *env) demandsDeadline() bool {
 	return v.OnlyMargin || v.Options.MinMargin != nil || v.Options.Correctness
 }
 
-// pauseForOverlap returns ledger.Margin.NeedsPause for a finding with a margin.
-func (r *cutResult) pauseForOverlap(f *finding) clock.Duration {
+// pauseForOverlap returns ledger.Margin.NeedsPause for an estimate with a margin.
+func (r *cutResult) pauseForOverlap(f *estimate) clock.Duration {
 	pause := f.margin.Is + r.lastWork.totalDelay(holderDelay.isPause)
 	if pause <= 0 || f.rivalWaits || !r.isBrief(r.lease()-f.margin.RivalWait) {
 		return 0
@@ -60,6 +60,6 @@ func (r *cutResult) followsGrant(plain trialResult) bool {
 }
 
 // isBrief reports whether the work was brief in each seed, and after each cut point, that has shown a margin.
-func (t *entryFindings) isBrief() bool {
-	return !slices.ContainsFunc(t.findings, func(f finding) bool { return f.margin != nil && f.margin.NeedsPause == 0 })
+func (t *entryEstimates) isBrief() bool {
+	return !slices.ContainsFunc(t.estimates, func(f estimate) bool { return f.margin != nil && f.margin.NeedsPause == 0 })
 }

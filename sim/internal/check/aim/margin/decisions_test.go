@@ -51,32 +51,32 @@ func TestWhichPanicOfAMeasurementCounts(t *testing.T) {
 	}
 }
 
-func TestWhatFindingsShow(t *testing.T) {
-	found := func(seed uint64, is clock.Duration, why ledger.Reason) finding {
-		return finding{seed: seed, margin: &ledger.Margin{Is: is, Lease: 10 * sec}, skipReason: why, alone: true}
+func TestWhatEstimatesShow(t *testing.T) {
+	found := func(seed uint64, is clock.Duration, why ledger.Reason) estimate {
+		return estimate{seed: seed, margin: &ledger.Margin{Is: is, Lease: 10 * sec}, skipReason: why, alone: true}
 	}
-	ofPeer := func(f finding, bare bool) finding {
+	ofPeer := func(f estimate, bare bool) estimate {
 		f.alone, f.bareMajority, f.hasStandIn = false, bare, !bare
 		return f
 	}
 	first, second := found(1, 90*ms, ledger.OK), found(2, 91*ms, ledger.OK)
 	for _, c := range []struct {
-		name     string
-		findings []finding
-		want     ledger.Reason
+		name      string
+		estimates []estimate
+		want      ledger.Reason
 	}{
 		{"none", nil, ledger.NoCalmWork},
-		{"two seeds agree", []finding{second, first}, ledger.OK},
-		{"one seed twice", []finding{first, first}, ledger.Varies},
-		{"the least is seen once", []finding{first, second, found(3, 50*ms, ledger.OK)}, ledger.Varies},
-		{"a larger one is seen once", []finding{first, second, found(3, sec, ledger.OK)}, ledger.OK},
-		{"one seed has no deadline", []finding{first, second, found(3, sec, ledger.NoDeadline)}, ledger.NoDeadline},
-		{"the work ends early in the same lease", []finding{first, second, found(3, sec, ledger.EndsEarly)}, ledger.OK},
-		{"a peer could stand in", []finding{ofPeer(first, false), ofPeer(second, false)}, ledger.Missed},
-		{"a bare majority settles that", []finding{ofPeer(first, true), ofPeer(second, false)}, ledger.OK},
+		{"two seeds agree", []estimate{second, first}, ledger.OK},
+		{"one seed twice", []estimate{first, first}, ledger.Varies},
+		{"the least is seen once", []estimate{first, second, found(3, 50*ms, ledger.OK)}, ledger.Varies},
+		{"a larger one is seen once", []estimate{first, second, found(3, sec, ledger.OK)}, ledger.OK},
+		{"one seed has no deadline", []estimate{first, second, found(3, sec, ledger.NoDeadline)}, ledger.NoDeadline},
+		{"the work ends early in the same lease", []estimate{first, second, found(3, sec, ledger.EndsEarly)}, ledger.OK},
+		{"a peer could stand in", []estimate{ofPeer(first, false), ofPeer(second, false)}, ledger.Missed},
+		{"a bare majority settles that", []estimate{ofPeer(first, true), ofPeer(second, false)}, ledger.OK},
 	} {
-		one := &entryFindings{Entry: new(ledger.Entry), findings: c.findings}
-		conclude([]*entryFindings{one}, false)
+		one := &entryEstimates{Entry: new(ledger.Entry), estimates: c.estimates}
+		conclude([]*entryEstimates{one}, false)
 		if one.Reason != c.want || c.want == ledger.OK && one.Margin.Is != 90*ms {
 			t.Errorf("%s: got %+v", c.name, one.Entry)
 		}

@@ -29,9 +29,9 @@
 //     after 9.045 s, which shows a deadline, unless the pauses have only used up a sleep (late_entry.go). Then each reply
 //     is delayed, which moves the deadline of a holder that counts from a reply. If the work waits for a ticker, the pause
 //     begins at the last check, and follows the tick (holder_ticker.go).
-//  5. Entry minus exit is the finding of that cut point (cut_point.go). If it is negative, a run with both violates an
+//  5. Entry minus exit is the estimate of that cut point (cut_point.go). If it is negative, a run with both violates an
 //     invariant.
-//  6. The least finding is the margin, once two seeds agree on it (findings.go). A random search may then lower it
+//  6. The least estimate is the margin, once two seeds agree on it (estimates.go). A random search may then lower it
 //     (refuter.go).
 //
 // testdata/transcripts has five measurements, with a line for each trial. Begin with lease.txt.

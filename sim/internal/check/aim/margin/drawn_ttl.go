@@ -79,33 +79,33 @@ func (m *measurement) measureExtremeTTLs(ttls seenTTLs) {
 	}
 	for _, b := range []*baseline{shortest, longest} {
 		m.spec.seed = b.sc.Seed
-		m.measureBaseline(b, func(*entryFindings) bool { return true })
+		m.measureBaseline(b, func(*entryEstimates) bool { return true })
 	}
 	for _, t := range m.entries {
 		t.noteExtremeTTLs()
 	}
 }
 
-func (t *entryFindings) noteExtremeTTLs() {
+func (t *entryEstimates) noteExtremeTTLs() {
 	t.hasExtremeTTLs = true
-	for _, f := range t.findings {
+	for _, f := range t.estimates {
 		if f.margin != nil {
 			f.margin.DrawnTTL = f.ttl
 		}
 	}
 }
 
-// followsTTL reports whether the TTL alone decides the margin. Most other findings then lie on the line from the least
+// followsTTL reports whether the TTL alone decides the margin. Most other estimates then lie on the line from the least
 // margin to the margin with the farthest TTL. The rest may be of a rival that was delayed.
-func (t *entryFindings) followsTTL() bool {
+func (t *entryEstimates) followsTTL() bool {
 	least := t.least()
 	if !t.hasExtremeTTLs || !least.hasMargin() {
 		return false
 	}
-	all := slices.DeleteFunc(slices.Clone(t.findings), func(f finding) bool { return !f.hasMargin() })
-	distance := func(f finding) clock.Duration { return max(f.ttl-least.ttl, least.ttl-f.ttl) }
-	farthest := slices.MaxFunc(all, func(a, b finding) int { return cmp.Compare(distance(a), distance(b)) })
-	others := slices.DeleteFunc(all, func(f finding) bool { return f.seed == least.seed || f.seed == farthest.seed })
+	all := slices.DeleteFunc(slices.Clone(t.estimates), func(f estimate) bool { return !f.hasMargin() })
+	distance := func(f estimate) clock.Duration { return max(f.ttl-least.ttl, least.ttl-f.ttl) }
+	farthest := slices.MaxFunc(all, func(a, b estimate) int { return cmp.Compare(distance(a), distance(b)) })
+	others := slices.DeleteFunc(all, func(f estimate) bool { return f.seed == least.seed || f.seed == farthest.seed })
 	onLine := 0
 	for _, f := range others {
 		var rise int64

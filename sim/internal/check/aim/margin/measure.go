@@ -28,8 +28,8 @@ const (
 type measurement struct {
 	*env
 	spec      baselineSpec
-	origins   []candidateRun   // for the refuter
-	entries   []*entryFindings // the grant's, and those of the renewals
+	origins   []candidateRun    // for the refuter
+	entries   []*entryEstimates // the grant's, and those of the renewals
 	followUps []FollowUp
 
 	// The last cut point has shown these, so the bisections at the next one begin there.
@@ -38,12 +38,12 @@ type measurement struct {
 }
 
 // isOpen reports whether another seed may show more. After a violation, only a better report is of use.
-func (m *measurement) isOpen(t *entryFindings) bool {
-	seeksOverlap := len(t.findings) > 0 && t.seeksOverlap()
+func (m *measurement) isOpen(t *entryEstimates) bool {
+	seeksOverlap := len(t.estimates) > 0 && t.seeksOverlap()
 	if m.lab.Status() != target.Searching {
 		return seeksOverlap && m.spec.seed <= maxSeedsForOverlap && m.mayRun() && !m.hasShownOverlap()
 	}
-	isUnknown := len(t.findings) == 0 || !t.isConfirmed() || t.lacksBareMajority() || t.hasHiddenHolder()
+	isUnknown := len(t.estimates) == 0 || !t.isConfirmed() || t.lacksBareMajority() || t.hasHiddenHolder()
 	return isUnknown && m.spec.seed <= maxSeedsToConfirm || seeksOverlap && m.spec.seed <= maxSeedsForOverlap
 }
 
@@ -58,13 +58,13 @@ func (m *measurement) run() {
 		m.measureSeed(b)
 		ttls.add(b)
 		m.spec.startsLate = m.spec.startsLate || m.entries[0].hasHiddenHolder()
-		grant := m.entries[0].findings
+		grant := m.entries[0].estimates
 		switch {
 		case len(grant) == 0:
 		case b.hasServices && grant[0].margin == nil: // one of those may renew the lease after all
 			m.spec.cutsOffServices = true
 			for _, t := range m.entries {
-				t.findings = nil
+				t.estimates = nil
 			}
 		case b.alone && !grant[0].isPrompt:
 			m.spec.clients = max(m.spec.clients, 3) // a second rival may be earlier
@@ -80,10 +80,10 @@ func (m *measurement) run() {
 // measureSeed measures a baseline, and the same with a bare majority. A further seed needs only the baseline that has
 // had the least margin, once a bare majority has shown one.
 func (m *measurement) measureSeed(b *baseline) {
-	open := slices.DeleteFunc(slices.Clone(m.entries), func(t *entryFindings) bool { return !m.isOpen(t) })
-	wanted := func(bare bool) func(*entryFindings) bool {
-		return func(t *entryFindings) bool {
-			if len(t.findings) == 0 || t.findings[0].seed == m.spec.seed {
+	open := slices.DeleteFunc(slices.Clone(m.entries), func(t *entryEstimates) bool { return !m.isOpen(t) })
+	wanted := func(bare bool) func(*entryEstimates) bool {
+		return func(t *entryEstimates) bool {
+			if len(t.estimates) == 0 || t.estimates[0].seed == m.spec.seed {
 				return true
 			}
 			return slices.Contains(open, t) && t.wants(bare)
@@ -102,31 +102,31 @@ func (m *measurement) measureSeed(b *baseline) {
 func (m *measurement) hasShownOverlap() bool { return m.overlap > 0 }
 
 // measureBaseline measures the grant, and the first of each distinct renewal. Later ones are measured if they differ.
-func (m *measurement) measureBaseline(b *baseline, wanted func(*entryFindings) bool) {
+func (m *measurement) measureBaseline(b *baseline, wanted func(*entryEstimates) bool) {
 	m.show(func(o Observer) { o.seeBaseline(b) })
 	grant, ok := b.grant()
 	if !ok {
-		f := finding{skipReason: ledger.NoRequest, seed: m.spec.seed, alone: b.alone}
-		m.entries[0].findings = append(m.entries[0].findings, f)
+		f := estimate{skipReason: ledger.NoRequest, seed: m.spec.seed, alone: b.alone}
+		m.entries[0].estimates = append(m.entries[0].estimates, f)
 		return
 	}
 	var last *cutResult // the latest cut point that has a margin
-	note := func(t *entryFindings, a cutPoint) *cutResult {
+	note := func(t *entryEstimates, a cutPoint) *cutResult {
 		if known, ok := t.lacksOnlyOverlap(m.lab.Status() == target.Violated); ok {
 			drifting, at, _ := m.withDriftAtRenewal(b, a, known.margin.Lease)
-			t.findings = append(t.findings, m.seekOverlap(drifting, at, known))
+			t.estimates = append(t.estimates, m.seekOverlap(drifting, at, known))
 			return nil
 		}
 		m.show(func(o Observer) { o.seeCutPoint(a) })
-		f, result := m.measureCutPoint(b, a, last, t.findings)
+		f, result := m.measureCutPoint(b, a, last, t.estimates)
 		if result != nil {
-			f = m.remeasureWithDrift(f, result, t.findings)
+			f = m.remeasureWithDrift(f, result, t.estimates)
 		}
-		m.show(func(o Observer) { o.seeFinding(f) })
+		m.show(func(o Observer) { o.seeEstimate(f) })
 		if !m.mayRun() { // a bisection that was cut short has shown nothing
 			return nil
 		}
-		t.findings = append(t.findings, f)
+		t.estimates = append(t.estimates, f)
 		last = cmp.Or(result, last)
 		return result
 	}
@@ -145,7 +145,7 @@ func (m *measurement) measureBaseline(b *baseline, wanted func(*entryFindings) b
 		}
 		first := note(t, a)
 		for _, later := range b.samples(renewals[i+1:], isSame) {
-			if len(t.findings) > 0 && !t.findings[len(t.findings)-1].idle && (first == nil || !m.isLike(first, later)) {
+			if len(t.estimates) > 0 && !t.estimates[len(t.estimates)-1].idle && (first == nil || !m.isLike(first, later)) {
 				first = cmp.Or(note(t, later), first)
 			}
 		}
@@ -159,17 +159,17 @@ func (b *baseline) samples(points []cutPoint, isSame func(cutPoint) bool) []cutP
 	return slices.Delete(same, min(1, len(same)), max(min(1, len(same)), len(same)-1))
 }
 
-// entryOf returns the findings about a renewal, or nil if there are too many.
-func (m *measurement) entryOf(id target.CallID) *entryFindings {
-	i := slices.IndexFunc(m.entries, func(t *entryFindings) bool { return t.renewal == id })
+// entryOf returns the estimates about a renewal, or nil if there are too many.
+func (m *measurement) entryOf(id target.CallID) *entryEstimates {
+	i := slices.IndexFunc(m.entries, func(t *entryEstimates) bool { return t.renewal == id })
 	if i < 0 {
 		i = len(m.entries)
 		e := &ledger.Entry{Subject: ledger.Work, Name: m.Work.Name, Renewal: id.String()}
-		m.entries = append(m.entries, &entryFindings{Entry: e, renewal: id})
+		m.entries = append(m.entries, &entryEstimates{Entry: e, renewal: id})
 	}
-	busy := slices.DeleteFunc(slices.Clone(m.entries[:i]), (*entryFindings).isIdle)
+	busy := slices.DeleteFunc(slices.Clone(m.entries[:i]), (*entryEstimates).isIdle)
 	if len(busy) > ledger.MaxRenewals || i > maxRequests {
-		m.entries[i].findings = []finding{{skipReason: ledger.Capped, alone: true}}
+		m.entries[i].estimates = []estimate{{skipReason: ledger.Capped, alone: true}}
 		return nil
 	}
 	return m.entries[i]

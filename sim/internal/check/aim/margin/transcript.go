@@ -54,14 +54,14 @@ func (w *Transcript) seeOverlap(t trial, run *outcome.Outcome) {
 	w.logf("    run the latest holder with the earliest rival: %s => %s", t.describe(), outcome)
 }
 
-func (w *Transcript) seeFinding(f finding) {
+func (w *Transcript) seeEstimate(f estimate) {
 	switch {
 	case f.idle:
-		w.logf("  finding: this request changes nothing")
+		w.logf("  estimate: this request changes nothing")
 	case f.margin == nil:
-		w.logf("  finding: no margin%s", caveat(f.skipReason))
+		w.logf("  estimate: no margin%s", caveat(f.skipReason))
 	default:
-		w.logf("  finding: the lease keeps the rival out for %v, and the gap is %v%s",
+		w.logf("  estimate: the lease keeps the rival out for %v, and the gap is %v%s",
 			rounded(f.margin.Lease), rounded(f.margin.Is), caveat(f.skipReason))
 	}
 }

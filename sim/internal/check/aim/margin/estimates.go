@@ -8,19 +8,19 @@ import (
 	"driftlock/sim/internal/outcome/target"
 )
 
-// This file decides what the findings of a measurement have shown.
+// This file decides what the estimates of a measurement have shown.
 
-// The entryFindings are the findings about one entry of the ledger: a grant, or one distinct renewal.
-type entryFindings struct {
+// The entryEstimates are the estimates about one entry of the ledger: a grant, or one distinct renewal.
+type entryEstimates struct {
 	*ledger.Entry
-	renewal  target.CallID
-	findings []finding
+	renewal   target.CallID
+	estimates []estimate
 
-	hasExtremeTTLs bool // the code draws its TTL, and the findings have the shortest and the longest
+	hasExtremeTTLs bool // the code draws its TTL, and the estimates have the shortest and the longest
 }
 
-// A finding is the margin that one cut point has shown with one seed, or the reason why it has shown none.
-type finding struct {
+// An estimate is the margin that one cut point has shown with one seed, or the reason why it has shown none.
+type estimate struct {
 	margin     *ledger.Margin // with a reason, it is too large or nil
 	result     *cutResult     // with the trial in which the holder of that margin has worked the latest
 	skipReason ledger.Reason
@@ -43,33 +43,33 @@ type finding struct {
 // near reports whether two times are the same, but for the precision and a server's rounding.
 func near(a, b clock.Duration) bool { return max(a-b, b-a) <= 6*precision }
 
-func (f finding) hasMargin() bool { return f.margin != nil && f.skipReason == ledger.OK }
+func (f estimate) hasMargin() bool { return f.margin != nil && f.skipReason == ledger.OK }
 
-func (f finding) isNegative() bool { return f.margin != nil && f.margin.Is < 0 }
+func (f estimate) isNegative() bool { return f.margin != nil && f.margin.Is < 0 }
 
-// hasHolderOf reports whether a finding with a margin says all about the holder of another seed.
-func (f finding) hasHolderOf(other finding) bool {
+// hasHolderOf reports whether an estimate with a margin says all about the holder of another seed.
+func (f estimate) hasHolderOf(other estimate) bool {
 	sameWork := max(f.works-other.works, other.works-f.works) <= precision
 	return f.unmoved && f.seed != other.seed && f.bareMajority == other.bareMajority && sameWork
 }
 
-func (f finding) hasGrantorFault() bool { return f.margin != nil && f.margin.Ending.Kind != "" }
+func (f estimate) hasGrantorFault() bool { return f.margin != nil && f.margin.Ending.Kind != "" }
 
 // mayDoWithoutGrantorFault reports whether another seed may show the same margin without the fault that has ended the
 // lease. The restart of a peer also clears what its failed attempts have left, and a report should not blame it for that.
-func (f finding) mayDoWithoutGrantorFault(known []finding) bool {
+func (f estimate) mayDoWithoutGrantorFault(known []estimate) bool {
 	const tries = 3 // the seed from which on the fault is blamed. Each earlier seed costs a measurement
-	isSame := func(other finding) bool {
+	isSame := func(other estimate) bool {
 		return other.margin != nil && !other.hasGrantorFault() && near(other.margin.Is, f.margin.Is)
 	}
 	return f.hasGrantorFault() && !f.alone && (f.seed < tries || slices.ContainsFunc(known, isSame))
 }
 
-// least returns the finding with the least margin, or else the first. Of two that are the same, it prefers one without the
+// least returns the estimate with the least margin, or else the first. Of two that are the same, it prefers one without the
 // fault of a grantor, and then one with a bare majority.
-func (t *entryFindings) least() finding {
-	least := t.findings[0]
-	for _, f := range t.findings {
+func (t *entryEstimates) least() estimate {
+	least := t.estimates[0]
+	for _, f := range t.estimates {
 		switch {
 		case f.margin == nil:
 		case least.margin == nil:
@@ -91,21 +91,21 @@ func (t *entryFindings) least() finding {
 
 // hasBareMajority reports whether a holder with a bare majority has shown a margin. That settles the doubts of runs in
 // which it had voters to spare.
-func (t *entryFindings) hasBareMajority() bool {
-	return slices.ContainsFunc(t.findings, func(f finding) bool {
+func (t *entryEstimates) hasBareMajority() bool {
+	return slices.ContainsFunc(t.estimates, func(f estimate) bool {
 		return f.bareMajority && f.hasMargin()
 	})
 }
 
 // lacksBareMajority reports whether a margin is known only from a holder that may have had peers to spare. In any one
 // seed, chance may keep it from working with fewer.
-func (t *entryFindings) lacksBareMajority() bool {
+func (t *entryEstimates) lacksBareMajority() bool {
 	least := t.least()
 	return least.margin != nil && least.hasSpareVoters && !t.hasBareMajority()
 }
 
 // wants reports whether a further seed should be measured with a bare majority, or without.
-func (t *entryFindings) wants(bare bool) bool {
+func (t *entryEstimates) wants(bare bool) bool {
 	least := t.least()
 	switch {
 	case least.excused, least.margin == nil, bare && !t.hasBareMajority():
@@ -118,9 +118,9 @@ func (t *entryFindings) wants(bare bool) bool {
 
 // isConfirmed reports whether the least margin was seen with two seeds, because code may draw its waits at random. So
 // must it be that no peer gets in. If the code draws its TTL, it is enough that the TTL explains the margins.
-func (t *entryFindings) isConfirmed() bool {
+func (t *entryEstimates) isConfirmed() bool {
 	least := t.least()
-	return t.followsTTL() || slices.ContainsFunc(t.findings, func(f finding) bool {
+	return t.followsTTL() || slices.ContainsFunc(t.estimates, func(f estimate) bool {
 		if least.margin == nil {
 			isKeptOut := least.skipReason == ledger.NoRivalGetsIn || least.skipReason == ledger.NeverExpires
 			return !isKeptOut || least.alone || f.seed != least.seed
@@ -130,15 +130,15 @@ func (t *entryFindings) isConfirmed() bool {
 }
 
 // seeksOverlap reports whether the margin is negative, and a pause of the rival has excused that each time.
-func (t *entryFindings) seeksOverlap() bool {
-	return t.least().excused && !slices.ContainsFunc(t.findings, func(f finding) bool { return f.isNegative() && !f.excused })
+func (t *entryEstimates) seeksOverlap() bool {
+	return t.least().excused && !slices.ContainsFunc(t.estimates, func(f estimate) bool { return f.isNegative() && !f.excused })
 }
 
-// lacksOnlyOverlap returns the least finding if further seeds are only for an overlap, and the holder needs no delay for
+// lacksOnlyOverlap returns the least estimate if further seeds are only for an overlap, and the holder needs no delay for
 // that. After a violation, the margin need not be confirmed.
-func (t *entryFindings) lacksOnlyOverlap(hasFailed bool) (_ finding, ok bool) {
-	if len(t.findings) == 0 || !t.seeksOverlap() {
-		return finding{}, false
+func (t *entryEstimates) lacksOnlyOverlap(hasFailed bool) (_ estimate, ok bool) {
+	if len(t.estimates) == 0 || !t.seeksOverlap() {
+		return estimate{}, false
 	}
 	least := t.least()
 	isPlain := !least.alone && !least.hasGrantorFault() && !least.margin.FromReply
@@ -146,22 +146,22 @@ func (t *entryFindings) lacksOnlyOverlap(hasFailed bool) (_ finding, ok bool) {
 }
 
 // isIdle reports whether its cut points have made no difference.
-func (t *entryFindings) isIdle() bool {
-	return len(t.findings) > 0 && !slices.ContainsFunc(t.findings, func(f finding) bool { return !f.idle })
+func (t *entryEstimates) isIdle() bool {
+	return len(t.estimates) > 0 && !slices.ContainsFunc(t.estimates, func(f estimate) bool { return !f.idle })
 }
 
 // shown returns the margin, if it was shown.
-func (t *entryFindings) shown() *ledger.Margin {
-	if len(t.findings) == 0 || t.least().skipReason != ledger.OK || !t.isConfirmed() {
+func (t *entryEstimates) shown() *ledger.Margin {
+	if len(t.estimates) == 0 || t.least().skipReason != ledger.OK || !t.isConfirmed() {
 		return nil
 	}
 	return t.least().margin
 }
 
-// seen returns the least margin that a finding has shown, whether or not another seed has confirmed it. With a drawn TTL, it
-// returns the margins of all findings, since each has another lease.
-func (t *entryFindings) seen() (margins []*ledger.Margin) {
-	for _, f := range t.findings {
+// seen returns the least margin that an estimate has shown, whether or not another seed has confirmed it. With a drawn TTL, it
+// returns the margins of all estimates, since each has another lease.
+func (t *entryEstimates) seen() (margins []*ledger.Margin) {
+	for _, f := range t.estimates {
 		if f.hasMargin() && (t.hasExtremeTTLs || f.margin == t.least().margin) {
 			margins = append(margins, f.margin)
 		}
@@ -169,9 +169,9 @@ func (t *entryFindings) seen() (margins []*ledger.Margin) {
 	return margins
 }
 
-// isHarmless reports whether a finding leaves no doubt about the margins that were shown. No work rests on a cut point
+// isHarmless reports whether an estimate leaves no doubt about the margins that were shown. No work rests on a cut point
 // without a trace. A renewal whose deadline the work does not reach counts if it gives the same lease or margin as another.
-func (f finding) isHarmless(shown []*ledger.Margin) bool {
+func (f estimate) isHarmless(shown []*ledger.Margin) bool {
 	isLike := func(other *ledger.Margin) bool {
 		return near(f.margin.Lease, other.Lease) && f.margin.Is >= other.Is || near(f.margin.Is, other.Is)
 	}
@@ -186,23 +186,23 @@ func (f finding) isHarmless(shown []*ledger.Margin) bool {
 
 // hasHiddenHolder reports whether each margin of some client includes a rival's wait for its schedule. The true margin of
 // that client may be the least of all.
-func (t *entryFindings) hasHiddenHolder() bool {
+func (t *entryEstimates) hasHiddenHolder() bool {
 	isShown := map[int]bool{}
-	for _, f := range t.findings {
+	for _, f := range t.estimates {
 		if f.margin != nil && !f.rivalWaits {
 			isShown[f.margin.Holder] = true
 		}
 	}
-	return slices.ContainsFunc(t.findings, func(f finding) bool { return f.rivalWaits && !isShown[f.margin.Holder] })
+	return slices.ContainsFunc(t.estimates, func(f estimate) bool { return f.rivalWaits && !isShown[f.margin.Holder] })
 }
 
 // skipReason returns why the entry is not measured, or OK. Among peers, a seed may show nothing by chance.
-func (t *entryFindings) skipReason(shown []*ledger.Margin) ledger.Reason {
-	if len(t.findings) == 0 {
+func (t *entryEstimates) skipReason(shown []*ledger.Margin) ledger.Reason {
+	if len(t.estimates) == 0 {
 		return ledger.NoCalmWork
 	}
 	least, hasBare := t.least(), t.hasBareMajority()
-	for _, f := range slices.Concat([]finding{least}, t.findings) {
+	for _, f := range slices.Concat([]estimate{least}, t.estimates) {
 		counts := f.alone || f.bareMajority || f.skipReason.MayWorkLater()
 		if hasBare {
 			counts = f.bareMajority && f.alone || f.skipReason.MayWorkLater() && (f.bareMajority || f.margin == nil)
@@ -223,13 +223,13 @@ func (t *entryFindings) skipReason(shown []*ledger.Margin) ledger.Reason {
 }
 
 // conclude ends the entries of a measurement.
-func conclude(entries []*entryFindings, isLate bool) {
+func conclude(entries []*entryEstimates, isLate bool) {
 	var shown []*ledger.Margin
 	for _, t := range entries {
 		shown = append(shown, t.seen()...)
 	}
 	for _, t := range entries {
-		if len(t.findings) > 0 && t.least().margin != nil && !t.isBrief() {
+		if len(t.estimates) > 0 && t.least().margin != nil && !t.isBrief() {
 			t.least().margin.NeedsPause = 0
 		}
 		why := t.skipReason(shown)
@@ -244,7 +244,7 @@ func conclude(entries []*entryFindings, isLate bool) {
 			continue
 		}
 		t.End(why)
-		if len(t.findings) > 0 {
+		if len(t.estimates) > 0 {
 			t.Margin = t.least().margin
 		}
 	}
