@@ -27,9 +27,9 @@ const cureOfOverrun = "end the lease at a deadline that counts from before its l
 func (o overrun) String() string {
 	const head = "the holder does not stop when it is cut off: "
 	if o.isEndless {
-		return head + "it still trusts its lease long after a rival's grant"
+		return head + "it still trusts its lease long after another client's grant"
 	}
-	return fmt.Sprintf("%sin one run it trusts its lease for %v after a rival's grant",
+	return fmt.Sprintf("%sin one run it trusts its lease for %v after another client's grant",
 		head, o.length.Round(time.Millisecond))
 }
 

@@ -134,8 +134,8 @@ func TestTraceShowsALoss(t *testing.T) {
 func TestHolderThatDoesNotStop(t *testing.T) {
 	const head, cures = "the holder does not stop when it is cut off: ", "; end the lease at a deadline .* NoticesWithin"
 	for lock, detail := range map[string]string{
-		"stops-at-error":   `in one run it trusts its lease for 24\.\d+s after a rival's grant`,
-		string(silentLoss): "it still trusts its lease long after a rival's grant",
+		"stops-at-error":   `in one run it trusts its lease for 24\.\d+s after another client's grant`,
+		string(silentLoss): "it still trusts its lease long after another client's grant",
 	} {
 		run{lock: lock, properties: simlock.Margin, flags: []string{"-test.short"}}.expect(t, false,
 			"margin failed "+head+detail+cures, `!s at most|not from its reply|not count from the reply`)

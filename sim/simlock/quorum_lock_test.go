@@ -135,7 +135,7 @@ func TestMinorityDown(t *testing.T) {
 func TestRenewalAtServersWithoutTheKey(t *testing.T) {
 	const failed = "stale-holder failed two holders after renewals at servers that "
 	run{lock: "counts-missing-key", properties: simlock.StaleHolder}.expect(t, false, failed+"lack the holder's key")
-	run{lock: "renews-any-key", properties: simlock.StaleHolder}.expect(t, false, failed+"have a rival's key")
+	run{lock: "renews-any-key", properties: simlock.StaleHolder}.expect(t, false, failed+"have another client's key")
 	for _, lock := range []string{"sets-missing-key", "three-of-five", "four-of-five"} {
 		run{lock: lock, properties: simlock.StaleHolder}.expect(t, true, "stale-holder held")
 	}

@@ -54,7 +54,7 @@ func freeAfterRefusals(l Lock) []experiment {
 	owner := func(c *client) {
 		for round := range percent(rounds) {
 			c.at((round + 1) * oneTTL)
-			c.withFreeLock("after a rival has given up", keeping(oneTTL*3/4))
+			c.withFreeLock("after another client has given up", keeping(oneTTL*3/4))
 		}
 	}
 	refused := func(c *client) {

@@ -161,7 +161,7 @@ func briefOf(t *testing.T, runs int, sp sim.Space, w sim.Workload, options ...si
 
 func TestPassNamesWorkThatNeedNotRecover(t *testing.T) {
 	t.Parallel()
-	briefOf(t, 10, durable().Clients(1, 1), stays(time.Second)).hasNoFailedRun(t, `no recovery was demanded of "work"`, "!worked again")
+	briefOf(t, 10, durable().Clients(1, 1), stays(time.Second)).hasNoFailedRun(t, `recovery was not checked for "work"`, "!worked again")
 }
 
 func TestRefusalIsNoRecovery(t *testing.T) {

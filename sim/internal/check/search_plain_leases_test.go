@@ -88,7 +88,7 @@ func TestKeyThatMissesItsTTLFails(t *testing.T) {
 	}
 	broken := worksOnce(inTwoSteps, 9*time.Second)
 	r := firstRuns(t, 30, durable(), broken)
-	r.fails(t, `the work "job" has stopped for good: c\d set the key "lock"`, "SET with NX and PX")
+	r.fails(t, `the work "job" has stopped permanently: c\d set the key "lock"`, "SET with NX and PX")
 	if !newJudge(t, broken).Rule(r.small, judge.AsItIs, judge.How{}).Final.Failed() {
 		t.Error("the saved failure passes")
 	}

@@ -50,7 +50,7 @@ func takenForGood(c *Checker, end int64) {
 				lifetime = "its TTL is a century or more"
 			}
 			c.report(Violation{Invariant: scenario.NoRecovery, At: end, Key: b.Key, Call: c.callOf(set)}, set.At,
-				"the lock on %q stays taken for good: %s set its key at %v, %s, and that program has ended",
+				"the lock on %q stays taken forever: %s set its key at %v, %s, and that program has ended",
 				b.Key, c.client(set), set.At, lifetime)
 		}
 	}

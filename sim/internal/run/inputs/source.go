@@ -131,7 +131,7 @@ func (s *Source) Draw(on, label string, decode tape.Decoder) (_ any, text string
 	*into = value{drawn.Value{Label: label, Text: text, Tape: words.String()}, decode}
 	if was := from.saved; was.Text != "" && !printed.Matches(was.Text) {
 		const change = "the generator of %q has changed, and gives %.200s in place of %.200s " +
-			"(or that value was edited: only its tape counts)"
+			`(or that value was edited: only its field "tape" counts)`
 		s.changes = append(s.changes, fmt.Sprintf(change, label, text, was.Text))
 	}
 	return made, text, nil

@@ -87,7 +87,7 @@ export function drawDrift(canvas) {
     return;
   }
   const since = `since ${holder} ${terms.length > 1 ? 'last renewed' : 'asked for'} the lock`;
-  canvas.heading('Clock error', lease.terms ? since : `during the lease of ${holder}, whose allowance is not known`);
+  canvas.heading('Clock error', lease.terms ? since : `during the lease of ${holder}, whose validity is not known`);
   canvas.y = bottom + 14;
 
   const errors = stretches.flatMap((s) => s.shown.flatMap((at) => {

@@ -29,7 +29,7 @@ export function drawLeases(canvas, title = 'Leases') {
       canvas.bar(l, bar, `${run.lanes[lane].name} holds the lock from ${seconds(l.from)} s to ${seconds(l.to)} s`);
       if (l.inferred) continue;
       canvas.bar({ from: l.from, to: l.exclusive }, { class: 'exclusive', y: y + 20, height: 4 },
-        `The servers keep rivals out until ${seconds(l.exclusive)} s`);
+        `The servers keep other clients out until ${seconds(l.exclusive)} s`);
     }
     canvas.y += 31 + drawViolations(canvas, violations.filter((x) => x.lane === lane));
   }
@@ -86,7 +86,7 @@ function drawViolation(canvas, violation, y) {
 /** @param {Violation} violation */
 function violationLabel({ from, to, invariant, late }) {
   const name = invariant.replaceAll('-', ' ');
-  const since = invariant === 'stale-write' ? 'the next grant' : 'a rival\'s read';
+  const since = invariant === 'stale-write' ? 'the next grant' : 'another client\'s read';
   if (late) return `${name}: ${duration(late.to - late.from)} after ${since}`;
   return to > from && to <= Number.MAX_SAFE_INTEGER ? `${name}: ${duration(to - from)}` : name;
 }
