@@ -157,7 +157,8 @@ func TestCausesAreEnoughAndEarlier(t *testing.T) {
 			}
 			return !named && !d.IsUsual
 		})
-		if _, found := explain.Recurrence(worst, verdictOf(t, onlyCauses)); !found {
+		again := outcome.Outcome{Blamed: verdictOf(t, onlyCauses)}
+		if _, found := (outcome.Outcome{}).FailingBy(worst).RecursAt(&again); !found {
 			t.Errorf("seed %d: %q is not enough for %q", seed, cause, worst.Text)
 		}
 	}

@@ -50,7 +50,7 @@ func tookKeys(sc scenario.Scenario, v verdict.Verdict) (took []scenario.Fault) {
 	worst := v.Worst()
 	lease := cmp.Or(worst.Other, worst.Lease)
 	for _, b := range v.Blocks {
-		if offender(worst) == "" || b.Ends != verdict.Forgotten || b.Owner != lease.Owner || b.To != lease.ExclusionEnds {
+		if verdict.Offender(worst) == "" || b.Ends != verdict.Forgotten || b.Owner != lease.Owner || b.To != lease.ExclusionEnds {
 			continue
 		}
 		n, last := &sc.Nodes[b.Node], scenario.Fault{}

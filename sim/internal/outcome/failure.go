@@ -1,11 +1,6 @@
 package outcome
 
 import (
-	"fmt"
-	"slices"
-
-	"driftlock/sim/internal/outcome/target"
-	"driftlock/sim/internal/outcome/timeline"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/verdict"
 )
@@ -119,39 +114,7 @@ func (o *Outcome) Label() string {
 	return "the run did not reach its end"
 }
 
-// Signature returns what the failures have in common that are reported as one. A hang stands for the checks that fail with it.
-func (o *Outcome) Signature() string {
-	switch hang := o.UnknownHang(); {
-	case hang != nil:
-		return "a hang in " + hang.Function()
-	case o.Violation != nil:
-		return fmt.Sprintf("%v of %q", o.Violation.Invariant, target.Family(o.Violation.Key))
-	case o.Panic != nil:
-		return origin(o.Panic)
-	case o.Kind == Found:
-		return o.Finding.Signature()
-	}
-	return fmt.Sprint("failure ", o.Kind, " ", o.Line())
-}
-
 // LetsSearchGoOn reports whether other runs can still be judged after this failure.
 func (o *Outcome) LetsSearchGoOn() bool {
 	return o.Is(Contained) && !o.SharesMemory()
-}
-
-// RecursIn reports whether another run has the same failure.
-func (o *Outcome) RecursIn(other *Outcome) bool {
-	switch {
-	case !other.Failed():
-		return false
-	case o.Violation != nil:
-		return slices.Contains(other.Blamed.Broken(), o.Violation.Invariant)
-	case o.Panic != nil:
-		// A helper may fail for many checks at one line. A format that is no constant mostly differs only in its numbers.
-		isSameCheck := timeline.Shape(other.Format) == timeline.Shape(o.Format)
-		return other.Panic != nil && origin(other.Panic) == origin(o.Panic) && isSameCheck
-	case o.Kind == Found:
-		return other.Signature() == o.Signature()
-	}
-	return o.Is(Recognizable) && other.Kind == o.Kind && other.History != nil
 }

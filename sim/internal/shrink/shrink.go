@@ -23,13 +23,13 @@ import (
 // Smallest returns the smallest scenario that it can find whose run may be reported in place of a failure. Nothing
 // else can be taken away, unless ctx has ended or 20,000 runs were not enough.
 //
-// It edits the scenario again and again, and keeps each edit with which the failure stays, as isSame says. It
+// It edits the scenario again and again, and keeps each edit with which the failure stays, as shrinksTo says. It
 // removes parts (lists.go), and sets fields to their defaults and to round numbers (values.go). An edit doesn't change
 // the random numbers of the rest, because each is a hash of what it is for.
 func Smallest(
-	ctx context.Context, try outcome.Try, sp space.Space, failed *outcome.Outcome, isSame outcome.Sameness,
+	ctx context.Context, try outcome.Try, sp space.Space, failed *outcome.Outcome, shrinksTo outcome.Sameness,
 ) scenario.Scenario {
-	r := &shrinker{ctx: ctx, space: sp, keepsTTL: sp.Settings().HasTTL, run: try, failed: failed, isSame: isSame}
+	r := &shrinker{ctx: ctx, space: sp, keepsTTL: sp.Settings().HasTTL, run: try, failed: failed, shrinksTo: shrinksTo}
 	r.best = failed.Scenario
 	r.best.Claim, r.best.Expect = "", nil // they describe the first scenario
 
@@ -62,11 +62,11 @@ func Violation(
 	if i < 0 {
 		return sc, cmp.Or(o.Err, fmt.Errorf("sim: the scenario does not break %v", keep))
 	}
-	o.Violation = &o.Blamed.Violations[i]
+	o = o.FailingBy(o.Blamed.Violations[i])
 	if !o.RecursIn(tester.Plain(sc)) {
 		return sc, errors.New("sim: two runs of one scenario differ: the code depends on something outside of the simulation")
 	}
-	return Smallest(ctx, tester.Plain, sp, o, (*outcome.Outcome).RecursIn), nil
+	return Smallest(ctx, tester.Plain, sp, o, (*outcome.Outcome).ShrinksTo), nil
 }
 
 // maxRuns is how many scenarios Smallest runs at most.
@@ -79,7 +79,7 @@ type shrinker struct {
 	keepsTTL    bool
 	run         outcome.Try
 	failed      *outcome.Outcome
-	isSame      outcome.Sameness
+	shrinksTo   outcome.Sameness
 	least       map[string]int // how many clients and nodes must be left
 	first, best scenario.Scenario
 	shortest    int // how many events the shortest run had
@@ -112,7 +112,7 @@ func (r *shrinker) fails(c scenario.Scenario) (events int, fails bool) {
 		return 0, false
 	}
 	small := r.run(c)
-	if !r.isSame(r.failed, small) || r.failed.Violation != nil && !keepsViolation(r.failed, small) {
+	if !r.shrinksTo(r.failed, small) || isArtifact(r.failed, small) {
 		return 0, false
 	}
 	return small.History.Len(), true

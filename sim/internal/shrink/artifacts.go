@@ -10,29 +10,30 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// keepsViolation reports whether a smaller run has the violation of o, and is no harder on a lock. So a bug stays a bug.
-func keepsViolation(o, small *outcome.Outcome) bool {
-	keep, was, now := o.Violation.Invariant, &o.Blamed, &small.Blamed
-	isSame := func(x verdict.Violation) bool { return x.Invariant == keep }
-	isBug := slices.ContainsFunc(was.Bugs(), isSame)
-	shows := func(o *outcome.Outcome, inTime bool) bool {
+// isArtifact reports whether the edits themselves may have brought about the violation of a smaller run. They may have ended
+// it too early, given it an excuse, kept its servers from healing, or changed a TTL that the code goes on using.
+func isArtifact(o, small *outcome.Outcome) bool {
+	if o.Violation == nil {
+		return false
+	}
+	keep := o.Violation.Invariant
+	isBug := slices.ContainsFunc(o.Blamed.Bugs(), func(x verdict.Violation) bool { return x.Invariant == keep })
+	showsInTime := func(o *outcome.Outcome) bool {
 		return slices.ContainsFunc(o.Blamed.Violations, func(x verdict.Violation) bool {
-			return isSame(x) && !(isBug && o.Blamed.IsExcused(x)) && !(inTime && x.End() > int64(o.Scenario.Until))
+			return x.Invariant == keep && !(isBug && o.Blamed.IsExcused(x)) && x.End() <= int64(o.Scenario.Until)
 		})
 	}
-	newlyUnmet := func(u verdict.Assumption) bool { return !slices.Contains(was.Unmet, u) }
-	newlyExcused := func(x verdict.Violation) bool {
-		return x.Excused && !slices.ContainsFunc(was.Violations, func(y verdict.Violation) bool { return y.Excused && y.Invariant == x.Invariant })
+	isNewlyExcused := func(x verdict.Violation) bool {
+		wasExcused := func(y verdict.Violation) bool { return y.Excused && y.Invariant == x.Invariant }
+		return x.Excused && !slices.ContainsFunc(o.Blamed.Violations, wasExcused)
 	}
 	switch {
-	case small.Violation == nil, !shows(small, shows(o, true)):
-		return false
-	case slices.ContainsFunc(now.Unmet, newlyUnmet), slices.ContainsFunc(now.Violations, newlyExcused):
-		return false
+	case showsInTime(o) && !showsInTime(small), slices.ContainsFunc(small.Blamed.Violations, isNewlyExcused):
+		return true
 	case keep == scenario.Starvation && heals(&o.Scenario) && !heals(&small.Scenario):
-		return false
+		return true
 	}
-	return o.RunsSteps || !o.UsesTTL(o.Scenario) || small.UsesTTL(small.Scenario)
+	return !o.RunsSteps && o.UsesTTL(o.Scenario) && !small.UsesTTL(small.Scenario)
 }
 
 // heals reports whether a quorum of nodes works and can be reached when a client must get the lock.
