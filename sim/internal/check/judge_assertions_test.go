@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"driftlock/sim/internal/check/coverage"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -66,6 +68,33 @@ func TestFailNowNeverReturns(t *testing.T) {
 	}))
 	if err != nil {
 		t.Error(err)
+	}
+}
+
+func TestLogBeforeAFailureIsInTheTrace(t *testing.T) {
+	t.Parallel()
+	for name, fail := range map[string]sim.Workload{
+		"Fatalf": func(p *sim.Process) { p.Fatalf("oversold") },
+		"Assert": func(p *sim.Process) { p.Assert("never oversold", false, "2 of 1") },
+		"panic":  func(*sim.Process) { panic("oversold") },
+	} {
+		h := newJudge(t, first(func(p *sim.Process) {
+			p.Logf("stock 1")
+			p.Logf("sold 2")
+			fail(p)
+		})).Try(service(), judge.How{}).History
+		var logged []string
+		for _, e := range h.All {
+			if e.Kind == history.Failed {
+				break
+			}
+			if e.Kind == history.Noted {
+				logged = append(logged, h.Text(e.Note))
+			}
+		}
+		if want := []string{"stock 1", "sold 2"}; !slices.Equal(logged, want) {
+			t.Errorf("%s: the trace has %q before the failure, want %q", name, logged, want)
+		}
 	}
 }
 
