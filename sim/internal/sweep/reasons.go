@@ -29,7 +29,7 @@ func (t *Tally) status(setting Setting, hold string) (status grid.Status, reason
 	if why := t.whyNoGrant(setting); why != "" {
 		return grid.ShowsNothing, "no lock was granted: " + why
 	}
-	if s.What == coverage.FarFromDeadline {
+	if s.IsFarFromDeadline {
 		s.Cure = cmp.Or(howToReachDeadline(setting, hold), s.Cure)
 	}
 	return grid.ShowsNothing, s.What + ". " + strings.TrimSuffix(strings.Join(strings.Fields(s.Cure), " "), ".")

@@ -42,12 +42,16 @@ func TestReportNamesTheSessionOfAnAdvisoryLock(t *testing.T) {
 		one.Exec(p.Context(), "SELECT pg_advisory_lock(7)")
 		one.Exec(p.Context(), "SELECT pg_advisory_lock(8)")
 		one.Exec(p.Context(), "SELECT pg_advisory_unlock(8)")
+		one.Exec(p.Context(), "SELECT pg_advisory_lock($1)", 10)
+		one.Exec(p.Context(), "SELECT pg_advisory_lock($1)", 11)
+		one.Exec(p.Context(), "SELECT pg_advisory_unlock($1)", 11)
 		other.Exec(p.Context(), "SELECT pg_advisory_unlock(7)")
 		other.Exec(p.Context(), "SELECT pg_advisory_lock(9)")
 		other.Close(p.Context())
 		p.Sleep(time.Second)
 	}, `c1 \(session 2\) at \S+ SELECT pg_advisory_unlock\(7\) → 1 row \(f\)`,
-		`Locks: c1 \(session 1\) still has the lock that it took on db at \S+ SELECT pg_advisory_lock\(7\) \([^)]*\) Replay:`)
+		`Locks: c1 \(session 1\) still has the lock that it took on db at \S+ SELECT pg_advisory_lock\(7\) \([^)]*\) `+
+			`c1 \(session 1\) still has the lock that it took on db at \S+ SELECT pg_advisory_lock\(\$1\) with \(10\) \([^)]*\) Replay:`)
 }
 
 // A batch may leave its errors to the COMMIT. The trace has the statements that could not be prepared, but no rule counts them.

@@ -18,7 +18,7 @@ func valueOf(work string, l *ledger.Ledger) grid.Margin {
 	isBounded := true
 	for _, e := range l.Unmeasured() {
 		if isBounded {
-			value.Reason = whyNoMargin[e.Reason]
+			value.Reason = whyAndCure(e.Reason)
 		}
 		bounded := []ledger.Reason{ledger.Varies, ledger.Retries, ledger.OnSchedule, ledger.Diverted}
 		isBounded = isBounded && slices.Contains(bounded, e.Reason)

@@ -3,7 +3,6 @@ package coverage
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/check/coverage/ledger"
@@ -14,21 +13,30 @@ import (
 // outsideSuite returns some advice, or "" in a suite.
 func (c *Coverage) outsideSuite(advice string) string { return prose.If(!c.IsInSuite, advice) }
 
-// whyUnmeasured is whyNoMargin as the user of this test should read it.
+// whyUnmeasured returns a reason as the user of this test should read it.
 func (c *Coverage) whyUnmeasured(reason ledger.Reason) string {
 	if c.IsInSuite {
-		return WithoutAdvice(whyNoMargin[reason])
+		return whyInSuite(reason)
+	}
+	return whyAndCure(reason)
+}
+
+func whyInSuite(reason ledger.Reason) string {
+	if reason == ledger.NoTrace {
+		return "once the holder is cut off, nothing shows when it stops"
 	}
 	return whyNoMargin[reason]
 }
 
-// WithoutAdvice returns why a margin was not measured, without the second sentence that says how to change the test.
-func WithoutAdvice(reason string) string {
-	if reason == whyNoMargin[ledger.NoTrace] {
-		return "once the holder is cut off, nothing shows when it stops"
+// WithoutAdvice returns the Reason of a grid.Margin as the user of a suite should read it. That type has only the text,
+// which is therefore looked up whole.
+func WithoutAdvice(text string) string {
+	for reason := range whyNoMargin {
+		if text == whyAndCure(reason) {
+			return whyInSuite(reason)
+		}
 	}
-	first, _, _ := strings.Cut(reason, ". ")
-	return first
+	return text
 }
 
 // ErrNoLease is ErrNoWork for a suite.

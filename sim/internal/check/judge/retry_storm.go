@@ -11,6 +11,7 @@ import (
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/scenario"
 )
 
 // stormRounds is how often one request must fail. A loop that backs off has a timer in each round, so the rounds count only if
@@ -63,7 +64,8 @@ func hasFailed(h *history.History, c *history.Call) bool {
 	case event.IsToStore(h, c):
 		return strings.HasPrefix(c.Reply, "ERROR")
 	}
-	return c.ToPeer && (strings.HasPrefix(c.Reply, "50") || strings.HasPrefix(c.Reply, "429 ")) && !strings.HasSuffix(c.Reply, " bytes")
+	isHTTP := c.ToPeer && c.Name != scenario.CallSend
+	return isHTTP && (strings.HasPrefix(c.Reply, "50") || strings.HasPrefix(c.Reply, "429 "))
 }
 
 func stormOf(h *history.History, failures []*history.Call, within time.Duration) outcome.Finding {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 
 	"driftlock/sim/internal/run/callinfo"
 	"driftlock/sim/internal/run/history"
@@ -56,7 +55,6 @@ func (c *Timeline) isOpen(session, step int) bool {
 func (r *Request) usesLocks() bool { return r.Access.Writes.Has(callinfo.Locks) && !ends(r) }
 
 var (
-	saysNo   = regexp.MustCompile(`^1 row \((f|false|0|NULL)\)`)
 	freesAll = regexp.MustCompile(`(?i)unlock_all|release_all_locks|^DISCARD ALL`)
 	frees    = regexp.MustCompile(`(?i)advisory_unlock|release_lock`)
 
@@ -64,11 +62,10 @@ var (
 	lockName = regexp.MustCompile(`(?i)lock\w*\(([^,)]*)`)
 )
 
-// lock returns what names the lock of a statement: the argument of its function, or else its first parameter.
+// lock returns what names the lock of a statement: its first parameter, or else the argument of its function.
 func (r *Request) lock() string {
-	if _, parameters, found := strings.Cut(r.Text, " with ("); found {
-		first, _, _ := strings.Cut(strings.TrimSuffix(parameters, ")"), ",")
-		return first
+	if r.Trip.Parameter != "" {
+		return r.Trip.Parameter
 	}
 	if match := lockName.FindStringSubmatch(r.Text); match != nil {
 		return match[1]
@@ -78,7 +75,7 @@ func (r *Request) lock() string {
 
 // isConfirmed reports whether the store has said yes to a statement about one lock.
 func (r *Request) isConfirmed() bool {
-	return r.Result == history.Succeeded && strings.HasPrefix(r.Reply, "1 row") && !saysNo.MatchString(r.Reply)
+	return r.Result == history.Succeeded && r.Trip.Truth == callinfo.Yes
 }
 
 // AdvisoryLocks returns the statements that have taken the advisory locks which sessions still have at the failure. It leaves out
@@ -127,7 +124,7 @@ func (k *ranking) addRefusals() {
 	const most = 3
 	refused := slices.DeleteFunc(slices.Clone(k.before), func(r *Request) bool { return !r.Trip.IsRefused })
 	inVain := slices.DeleteFunc(slices.Clone(k.before), func(r *Request) bool {
-		return !r.usesLocks() || !frees.MatchString(r.Text) || !saysNo.MatchString(r.Reply)
+		return !r.usesLocks() || !frees.MatchString(r.Text) || r.Trip.Truth != callinfo.No
 	})
 	k.addEach(representatives(refused, most))
 	k.addEach(representatives(inVain, most))

@@ -14,6 +14,13 @@ type Trip struct {
 	// be a statement that has failed while it was prepared, or a fake's use of a resource.
 	IsRefused, IsAside bool
 
+	// LacksCluster says that a standalone Redis has refused a command of Redis Cluster.
+	LacksCluster bool
+
+	// Parameter is the first parameter of a SQL statement, or "". Truth is what its result says.
+	Parameter string
+	Truth     Truth
+
 	// CarriesWrite says that a fake has written to a resource for the call, or that the resource has refused that write.
 	CarriesWrite bool
 
@@ -45,6 +52,15 @@ type Trip struct {
 	Error  string
 	Failed Instant
 }
+
+// A Truth is the result of a SQL statement, read as the answer of a function such as pg_try_advisory_lock or GET_LOCK.
+type Truth uint8
+
+const (
+	Neither Truth = iota // the result is not a single row
+	No                   // its only value is false, 0 or NULL
+	Yes                  // it is any other row
+)
 
 // Fail notes the first error, unless the sender has read a reply.
 func (t *Trip) Fail(err error, at Instant) {

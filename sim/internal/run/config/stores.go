@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/run/callinfo"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"
 )
@@ -42,8 +43,9 @@ type Conversation interface {
 type Answer struct {
 	Reply     string
 	Result    history.Result
-	Wrote     bool // it has changed rows, or has rolled back such changes
-	IsRefused bool // the reply is an error
+	Wrote     bool           // it has changed rows, or has rolled back such changes
+	IsRefused bool           // the reply is an error
+	Truth     callinfo.Truth // of the first statement
 
 	// Unannounced is a call that has failed and that Sent has not returned, as when it was prepared. It is mostly nil.
 	Unannounced *history.Call

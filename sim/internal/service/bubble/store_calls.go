@@ -91,6 +91,7 @@ func (s *socket) answerCalls(b []byte) {
 			}
 			call.Reply, call.Result = answer.Reply+" (not received)", answer.Result
 			call.Trip.Wrote, call.Trip.IsRefused = call.Trip.Wrote || answer.Wrote, answer.IsRefused
+			call.Trip.Truth = answer.Truth
 			s.d.noteServed(c.n)
 		}
 		calls.open, calls.unread = calls.open[1:], append(calls.unread, func() { s.finish(c, answer) })

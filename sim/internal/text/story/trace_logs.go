@@ -46,8 +46,9 @@ func (l *logs) before(step int) (lines []Line) {
 		l.last[log.Client] = log.Text
 		repeats := seen && last == log.Text && !l.f.unfolded
 		if !repeats || l.f.All {
-			text := prose.Clean(l.h.Scenario.Clients[log.Client].Name + " logs: " + log.Text)
-			lines = append(lines, Line{At: log.At, Text: text, Detail: repeats})
+			name := l.h.Scenario.Clients[log.Client].Name
+			text := prose.Clean(name + " logs: " + log.Text)
+			lines = append(lines, Line{At: log.At, Text: text, Detail: repeats, Logger: name})
 		}
 	}
 	return lines

@@ -34,6 +34,7 @@ func (srv *Server) mode() string {
 func onlyInCluster(do handler) handler {
 	return func(s *session, args []string) resp.Value {
 		if !s.srv.inCluster() {
+			s.conn.LacksCluster()
 			return errNoCluster
 		}
 		return do(s, args)

@@ -77,7 +77,8 @@ func (c *command) call(args []string) history.Call {
 		shown[1] = fmt.Sprintf("<script %.8s>", call.Script)
 	}
 	call.Text = cmp.Or(describe(shown), `""`)
-	if isCut := strings.Contains(call.Text, "…") || strings.Contains(call.Text, "<script>"); isCut {
+	mayBeCut := func(a string) bool { return len(a) > longestInEvent || !isPrintableASCII(a) }
+	if slices.ContainsFunc(shown, mayBeCut) {
 		call.Trip.Brief = call.Text
 		call.Text = describeUpTo(shown, endpoint.LongestValue, call.Name == "SCRIPT" || call.Name == "FUNCTION")
 	}

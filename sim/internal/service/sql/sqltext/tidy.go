@@ -1,7 +1,6 @@
 package sqltext
 
 import (
-	"cmp"
 	"regexp"
 	"strings"
 	"unicode"
@@ -83,19 +82,6 @@ func Some(texts []string) string {
 		texts = append(texts[:shown:shown], "…")
 	}
 	return strings.Join(texts, "; ")
-}
-
-// List returns the first few of n values in parentheses.
-func List(n int, value func(i int) string) string {
-	const shown, longest = 8, 40
-	var texts []string
-	for i := range min(n, shown) {
-		texts = append(texts, cmp.Or(clip(value(i), longest), "''"))
-	}
-	if n > shown {
-		texts = append(texts, "…")
-	}
-	return "(" + strings.Join(texts, ", ") + ")"
 }
 
 func clip(text string, longest int) string {

@@ -58,8 +58,7 @@ func (c *Conversation) Sent(b []byte) (call history.Call, isCall bool) {
 		}
 		touched = touched.With(c.transaction.Run(s))
 		if !isCall {
-			call, isCall, x.isCall = s.Call, true, true
-			call.Text += arguments
+			call, isCall, x.isCall = s.CallWith(arguments), true, true
 		}
 	}
 	call.Access = touched
@@ -139,9 +138,9 @@ func (c *Conversation) follow(p Packet, s *sqltext.Statement) *exchange {
 }
 
 // arguments reads those with which a packet executes a prepared statement, for a trace.
-func (c *Conversation) arguments(p Packet) string {
+func (c *Conversation) arguments(p Packet) sqltext.Values {
 	if !c.isCommand() || p.first() != comExecute || len(c.preparedOf(p).types) == 0 {
-		return ""
+		return nil
 	}
 	s, r := c.preparedOf(p), p.body()
 	r.take(10) // the command, the ID, flags and a count
@@ -163,7 +162,7 @@ func (c *Conversation) arguments(p Packet) string {
 		}
 	}
 	clear(s.isLong)
-	return " with " + list(values)
+	return list(values)
 }
 
 // Answered implements config.Conversation.
@@ -216,6 +215,9 @@ func (x *exchange) answer() config.Answer {
 	s := cmp.Or(x.statement, sqltext.Ping)
 	answer := config.Answer{Reply: x.text(s), IsRefused: x.Err != nil}
 	for i, r := range x.results {
+		if i == 0 && r.hasRows && r.count == 1 {
+			answer.Truth = r.lastRow.Truth()
+		}
 		changesRows := i < len(s.Parts) && s.Parts[i].ChangesRows()
 		answer.Wrote = answer.Wrote || r.count > 0 && (changesRows || !r.hasRows && s.Call.Name != "SELECT")
 		if answer.Result = history.Succeeded; r.count == 0 && (changesRows || r.hasRows) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"driftlock/sim/internal/run/callinfo"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/service/sql/sqltext"
 
@@ -78,6 +79,17 @@ func TestCallsAndReplies(t *testing.T) {
 	} {
 		if got := c.exchange(step.request, step.answer...); got != step.want {
 			t.Errorf("got  %s\nwant %s", got, step.want)
+		}
+	}
+}
+
+func TestSingleRowSaysYesOrNo(t *testing.T) {
+	c, one, zero := loggedIn(t), packet("\x011"), packet("\x010")
+	for want, rows := range map[callinfo.Truth][]Packet{callinfo.Yes: {one}, callinfo.No: {zero}, callinfo.Neither: {one, one}} {
+		c.Sent(NewQuery("SELECT GET_LOCK('a', 0) FROM t"))
+		answers := c.Answered(slices.Concat(packet("\x01"), column, eof, slices.Concat(rows...), eof))
+		if got := answers[0]; got.Truth != want {
+			t.Errorf("%q has the Truth %d, want %d", got.Reply, got.Truth, want)
 		}
 	}
 }

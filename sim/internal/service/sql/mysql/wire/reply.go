@@ -41,8 +41,9 @@ type Reply struct {
 // A result is that of one statement of SQL.
 type result struct {
 	hasRows bool
-	count   int      // of the rows that it has returned, or else changed
-	shown   []string // the first rows
+	count   int            // of the rows that it has returned, or else changed
+	shown   []string       // the first rows
+	lastRow sqltext.Values // of those
 }
 
 func (r result) String() string {
@@ -125,7 +126,8 @@ func (x *Reply) hearRow(r reader) {
 	case x.KeepsRows:
 		x.Rows = append(x.Rows, x.readRow(r))
 	case x.current.count <= shownRows:
-		x.current.shown = append(x.current.shown, list(x.readRow(r)))
+		x.current.lastRow = list(x.readRow(r))
+		x.current.shown = append(x.current.shown, x.current.lastRow.String())
 	case x.current.count == shownRows+1:
 		x.current.shown = append(x.current.shown, "…")
 	}

@@ -82,7 +82,7 @@ func (r *reader) timeOfDay(days uint64) string {
 func hasBit(bitmap []byte, n int) bool { return n/8 < len(bitmap) && bitmap[n/8]>>(n%8)&1 != 0 }
 
 // list returns values for a trace.
-func list(values []string) string {
+func list(values []string) sqltext.Values {
 	return sqltext.List(len(values), func(i int) string {
 		const enough = 100
 		if text := values[i]; !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl) {

@@ -47,7 +47,7 @@ func noStatement() *statement { return &statement{Statement: sqltext.Ping} }
 // A portal is a statement with its parameters.
 type portal struct {
 	*statement
-	arguments string
+	arguments sqltext.Values
 	formats   []int // of its columns
 }
 
@@ -60,6 +60,8 @@ type exchange struct {
 
 	rows, replies []string
 	result        history.Result
+	lastRow       sqltext.Values
+	truth         callinfo.Truth // of the first statement
 
 	wrote, rolledBack, isRefused bool
 }
@@ -79,7 +81,9 @@ func (c *Conversation) Sent(b []byte) (call history.Call, isCall bool) {
 			if announced == nil {
 				announced, x.isCall, call = x, true, p.Call
 			}
-			texts = append(texts, p.Call.Text+p.arguments)
+			own := p.CallWith(p.arguments)
+			texts = append(texts, own.Text)
+			call.Trip.Parameter = cmp.Or(call.Trip.Parameter, own.Trip.Parameter)
 		}
 		if m.AsksForReady() {
 			c.exchanges = append(c.exchanges, new(exchange))
@@ -118,9 +122,8 @@ func (c *Conversation) follow(m Message, x *exchange) (executed *portal) {
 		x.parsed = append(x.parsed, c.statements[name])
 	case Bind:
 		name, p := r.text(), &portal{statement: cmp.Or(c.statements[r.text()], noStatement())}
-		if formats, values := r.numbers(2), r.values(); len(values) > 0 {
-			p.arguments = " with " + list(values, formats, p.parameters)
-		}
+		formats, values := r.numbers(2), r.values()
+		p.arguments = list(values, formats, p.parameters)
 		p.formats, c.portals[name] = r.numbers(2), p
 	case Describe:
 		what, name := string(r.take(1)), r.text()
@@ -151,6 +154,7 @@ func (c *Conversation) Answered(b []byte) (answers []config.Answer) {
 			continue
 		}
 		answer := config.Answer{Reply: cmp.Or(sqltext.Some(x.replies), "done"), Result: cmp.Or(x.result, history.Succeeded)}
+		answer.Truth = x.truth
 		answer.Wrote = x.wrote || x.rolledBack && c.hasWritten
 		c.hasWritten = (c.hasWritten || x.wrote) && !isFatal && string(m.body().take(1)) != "I" // which means idle
 		if answer.IsRefused = x.isRefused; !x.isCall && x.isRefused {
@@ -175,8 +179,7 @@ func (x *exchange) refused() (call *history.Call) {
 	case len(x.parsed) > 0:
 		call = new(x.parsed[0].Call)
 	case len(x.executed) > 0:
-		call = new(x.executed[0].Call)
-		call.Text += x.executed[0].arguments
+		call = new(x.executed[0].CallWith(x.executed[0].arguments))
 	default:
 		return nil
 	}
@@ -204,7 +207,8 @@ func (x *exchange) hear(m Message) {
 			p = x.executed[0]
 		}
 		if len(x.rows) < shownRows {
-			x.rows = append(x.rows, list(r.values(), p.formats, p.columns))
+			x.lastRow = list(r.values(), p.formats, p.columns)
+			x.rows = append(x.rows, x.lastRow.String())
 		} else if len(x.rows) == shownRows {
 			x.rows = append(x.rows, "…")
 		}
@@ -216,6 +220,9 @@ func (x *exchange) hear(m Message) {
 		changesRows := slices.Contains([]string{"INSERT", "UPDATE", "DELETE", "MERGE"}, sqltext.Verb(tag))
 		x.wrote = x.wrote || changesRows && x.result == history.Succeeded
 		x.rolledBack = x.rolledBack || tag == "ROLLBACK"
+		if tag == "SELECT 1" && len(x.replies) == 0 {
+			x.truth = x.lastRow.Truth()
+		}
 		if rows, selected := strings.CutPrefix(tag, "SELECT "); selected && rows == "1" {
 			tag = "1 row"
 		} else if selected {

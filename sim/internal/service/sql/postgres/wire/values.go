@@ -57,8 +57,8 @@ func decode(value []byte, format, oid int) string {
 	return fmt.Sprintf(`\x%x`, value)
 }
 
-// list returns values in parentheses. One format stands for all, and none for text.
-func list(values [][]byte, formats, oids []int) string {
+// list returns values for a trace. One format stands for all, and none for text.
+func list(values [][]byte, formats, oids []int) sqltext.Values {
 	return sqltext.List(len(values), func(i int) string {
 		format, oid := textFormat, 0
 		if len(formats) > 0 {
