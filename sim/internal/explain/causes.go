@@ -140,9 +140,9 @@ func (x *experiment) causes(sc scenario.Scenario) []change {
 	if calm := without(sc, free); len(free) > 0 && x.run(calm).failed {
 		sc, needed = calm, x.untilFailure(deviations(calm)) // they only decide when the code fails
 	}
-	spare := x.spare(sc, slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return d.usual || !has(fixed, d) }))
+	spare := x.spare(sc, slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return d.isUsual() || !has(fixed, d) }))
 	return slices.DeleteFunc(needed, func(d change) bool {
-		if d.usual {
+		if d.isUsual() {
 			return has(fixed, d) || x.failsAboutThen(d.make.on(sc))
 		}
 		return has(spare, d)
@@ -182,7 +182,7 @@ func (x *experiment) minimize(sc scenario.Scenario, fails func(scenario.Scenario
 			if x.spent() {
 				return sc
 			}
-			if gone := !has(deviations(sc), d); gone || d.usual { // it may have gone with another that reads the same
+			if gone := !has(deviations(sc), d); gone || d.isUsual() { // it may have gone with another that reads the same
 				continue
 			}
 			if smaller := without(sc, []change{d}); x.mayTry(smaller) && fails(smaller) {
@@ -215,7 +215,7 @@ func (x *experiment) describe(needed []change) []string {
 // substitute names what brings the failure about just as early without one of its causes, as ", or ...".
 // A bug has no substitute, because it must be repaired anyway.
 func (x *experiment) substitute(cause change, needed []change) (text string) {
-	if cause.bug || cause.usual {
+	if cause.kind == lockBug || cause.isUsual() {
 		return ""
 	}
 	sc := x.sc

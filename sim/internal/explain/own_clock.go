@@ -2,7 +2,6 @@ package explain
 
 import (
 	"fmt"
-	"slices"
 
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/fault"
@@ -46,7 +45,7 @@ const (
 // needsStoppedClock reports whether a lock of package redlock fails by a suspend, and not by a pause in its place. The two
 // differ only in that a suspend stops the monotonic clock, which the lock does not use unless the code passes it.
 func (f failure) needsStoppedClock(sc scenario.Scenario, causes []change) bool {
-	if !f.Verdict.UsesRedlock() || !slices.ContainsFunc(causes, func(c change) bool { return c.sleeps }) {
+	if !f.Verdict.UsesRedlock() || !hasKind(causes, suspend) {
 		return false
 	}
 	_, fails := f.Rerun(edit(pauseInsteadOfSuspend).on(sc))
