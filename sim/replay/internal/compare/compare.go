@@ -67,7 +67,7 @@ func Runs(a, b *playback.Run, program []string) (Comparison, error) {
 	differing, err := fields.Differing(a.Scenario, b.Scenario)
 	c := Comparison{Fields: differing, Clients: clients(runs), Violated: violated(runs)}
 	c.Runs = each(runs, func(r *playback.Run) Verdict {
-		argv, broken := slices.Concat(program, r.RunArgs()), append([]scenario.Invariant{}, r.Verdict.Broken()...)
+		argv, broken := slices.Concat(program, r.Source.RunArgs()), append([]scenario.Invariant{}, r.Verdict.Broken()...)
 		v := Verdict{Argv: argv, Broken: broken, Grants: len(r.Verdict.Leases), Headline: story.Headline(r.History, r.Verdict)}
 		v.Margin, v.ByRelease = marginOf(r.Verdict)
 		return v
