@@ -15,14 +15,14 @@ import (
 // This file aims a failover after each distinct write to Redis, if the test has asked for failovers.
 
 // mayLose reports whether a failover is to be aimed at a call.
-func (s *Search) mayLose(c *history.Call) bool {
+func (s *Strategy) mayLose(c *history.Call) bool {
 	hasWritten := c.IsCommand() && c.Trip.Wrote || event.IsOfLock(c.Name) && c.Result == history.Succeeded
 	return hasWritten && s.settings.AllowsAimed(fault.FailoverAfter)
 }
 
 // failOver loses a write in three ways. A failover at once lets in a rival that asks at the same moment. One that comes
 // some round trips later also fools code that reads its write back. And a real failover ends the clients' connections.
-func (s *Search) failOver(e *ledger.Entry, t *plannedCall) ledger.Reason {
+func (s *Strategy) failOver(e *ledger.Entry, t *plannedCall) ledger.Reason {
 	soon := 16*target.Latency(&t.Scenario) + clock.Duration(10*time.Millisecond)
 	after := func(delay clock.Duration) variant {
 		return func(clock.Duration) (scenario.Scenario, bool) {

@@ -18,7 +18,7 @@ type dealer struct {
 }
 
 // inEachShard calls a function that plans the same entries in all shards.
-func (s *Search) inEachShard(plan func()) {
+func (s *Strategy) inEachShard(plan func()) {
 	s.dealer.isDealing = true
 	plan()
 	s.dealer.isDealing = false
@@ -28,7 +28,7 @@ func (s *Search) inEachShard(plan func()) {
 }
 
 // deal reports whether an entry belongs to this shard. Those of one priority cost about the same, so each is dealt apart.
-func (s *Search) deal(e *ledger.Entry, p priority) bool {
+func (s *Strategy) deal(e *ledger.Entry, p priority) bool {
 	d := &s.dealer
 	if !d.isDealing {
 		return true
@@ -43,7 +43,7 @@ func (s *Search) deal(e *ledger.Entry, p priority) bool {
 }
 
 // add adds an entry that needs no job. If all shards plan it, only the first keeps it.
-func (s *Search) add(e *ledger.Entry) *ledger.Entry {
+func (s *Strategy) add(e *ledger.Entry) *ledger.Entry {
 	if s.dealer.isDealing && s.Shard.Index > 1 {
 		return e
 	}

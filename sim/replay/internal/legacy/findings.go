@@ -23,8 +23,8 @@ type Findings struct {
 	Sums       []Sum
 }
 
-// A Search identifies a search. All its shards have the same.
-type Search struct {
+// A SearchID identifies a search. All its shards have the same.
+type SearchID struct {
 	Code     string `json:"code"` // the version that ran
 	Space    string `json:"space"`
 	Sampling string `json:"sampling"`
@@ -37,7 +37,7 @@ type Search struct {
 
 // A Violation is a seed that violated an invariant.
 type Violation struct {
-	Search
+	SearchID
 	Seed      uint64   `json:"seed"`
 	Invariant string   `json:"invariant"` // "I1" to "I7"
 	Margin    *int64   `json:"margin_ns"`
@@ -48,7 +48,7 @@ type Violation struct {
 
 // A Sum has the totals of a search or of one shard.
 type Sum struct {
-	Search
+	SearchID
 	Shard    string         `json:"shard,omitzero"`   // such as "2/4"
 	Stopped  bool           `json:"stopped,omitzero"` // before its last seed
 	Held     uint64         `json:"held"`

@@ -11,7 +11,7 @@ import (
 // are complete, the result is what the search would have written without sharding.
 func MergeFindings(all ...*Findings) *Findings {
 	merged := new(Findings)
-	searches := map[Search]shardSet{}
+	searches := map[SearchID]shardSet{}
 	for _, f := range all {
 		merged.Violations = append(merged.Violations, f.Violations...)
 		addSums(searches, f.Sums)
@@ -26,24 +26,24 @@ func MergeFindings(all ...*Findings) *Findings {
 
 // Missing names the shards and searches that are absent or were stopped early.
 func (f *Findings) Missing() (missing []string) {
-	searches := map[Search]shardSet{}
+	searches := map[SearchID]shardSet{}
 	addSums(searches, f.Sums)
 	for _, s := range f.Sums {
 		if s.Stopped && s.Seeds > 0 {
 			missing = append(missing, fmt.Sprintf("%s: stopped after %d runs", s.name(), s.runs()))
 		}
 		for i := range s.shards() {
-			sibling := Sum{Search: s.Search, Shard: shardName(i, s.shards())}
-			if _, known := searches[s.Search][sibling.Shard]; !known {
-				searches[s.Search][sibling.Shard] = sibling // so that it is named once
+			sibling := Sum{SearchID: s.SearchID, Shard: shardName(i, s.shards())}
+			if _, known := searches[s.SearchID][sibling.Shard]; !known {
+				searches[s.SearchID][sibling.Shard] = sibling // so that it is named once
 				missing = append(missing, sibling.name())
 			}
 		}
 	}
 	for _, b := range f.Violations {
-		if searches[b.Search] == nil {
-			searches[b.Search] = shardSet{}
-			missing = append(missing, "the totals of "+(&Sum{Search: b.Search}).name())
+		if searches[b.SearchID] == nil {
+			searches[b.SearchID] = shardSet{}
+			missing = append(missing, "the totals of "+(&Sum{SearchID: b.SearchID}).name())
 		}
 	}
 	return missing
@@ -53,15 +53,15 @@ func (f *Findings) Missing() (missing []string) {
 type shardSet map[string]Sum
 
 // addSums keeps, of each shard, the sum that got furthest.
-func addSums(searches map[Search]shardSet, sums []Sum) {
+func addSums(searches map[SearchID]shardSet, sums []Sum) {
 	for _, s := range sums {
-		if searches[s.Search] == nil {
-			searches[s.Search] = shardSet{}
+		if searches[s.SearchID] == nil {
+			searches[s.SearchID] = shardSet{}
 		}
-		kept, ok := searches[s.Search][s.Shard]
+		kept, ok := searches[s.SearchID][s.Shard]
 		further := cmp.Or(compareBools(kept.Stopped, s.Stopped), cmp.Compare(s.runs(), kept.runs())) > 0
 		if !ok || further {
-			searches[s.Search][s.Shard] = s
+			searches[s.SearchID][s.Shard] = s
 		}
 	}
 }
@@ -73,7 +73,7 @@ func (set shardSet) joined() []Sum {
 		if s.Shard == "" && !s.Stopped {
 			return []Sum{s}
 		}
-		if whole, complete := set.total(s.Search, s.shards()); complete {
+		if whole, complete := set.total(s.SearchID, s.shards()); complete {
 			return []Sum{whole}
 		}
 	}
@@ -81,8 +81,8 @@ func (set shardSet) joined() []Sum {
 }
 
 // total adds up shards 1/n to n/n.
-func (set shardSet) total(search Search, n int) (whole Sum, complete bool) {
-	whole = Sum{Search: search, Probes: map[string]int{}}
+func (set shardSet) total(search SearchID, n int) (whole Sum, complete bool) {
+	whole = Sum{SearchID: search, Probes: map[string]int{}}
 	for i := range n {
 		s, ok := set[shardName(i, n)]
 		if !ok || s.Stopped {
@@ -122,16 +122,16 @@ func (s *Sum) shards() int {
 }
 
 func compareViolations(a, b Violation) int {
-	return cmp.Or(compareRuns(a.Search, b.Search), cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Invariant, b.Invariant))
+	return cmp.Or(compareRuns(a.SearchID, b.SearchID), cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Invariant, b.Invariant))
 }
 
-func compareSearches(a, b Search) int {
+func compareSearches(a, b SearchID) int {
 	seeds := cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.Seeds, b.Seeds))
 	return cmp.Or(compareRuns(a, b), seeds, cmp.Compare(a.Code, b.Code))
 }
 
 // compareRuns returns 0 if a seed means the same run in both searches.
-func compareRuns(a, b Search) int {
+func compareRuns(a, b SearchID) int {
 	samplings := []string{"informed", "bounds", "uniform"}
 	start := 0
 	if a.Guided { // a guided run depends on the runs before it

@@ -1,5 +1,5 @@
 // Package margin measures the drift margin of marked work: the time from the last moment at which a holder that is cut
-// off still works, to the first at which a rival can. [Measure] is its entry. It makes its runs through a [Lab], and
+// off still works, to the first at which a rival can. [Measure] is its entry. It makes its runs through a [Testbed], and
 // plans nothing.
 //
 // # A measurement

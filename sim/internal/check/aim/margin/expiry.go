@@ -35,7 +35,7 @@ func (r *cutResult) neverExpires() bool {
 	if r.firstRival.isStillInside { // the work may outlast any lease
 		skipped = target.Ages
 	}
-	run := e.lab.Probe(target.WithTimeSkipped(sc, e.holder, e.cut(), skipped), rules.MeasuringOutage)
+	run := e.testbed.Probe(target.WithTimeSkipped(sc, e.holder, e.cut(), skipped), rules.MeasuringOutage)
 	_, until := e.outage(t)
 	return run != nil && e.work.timesIn(run.History, e.holder, e.cut(), until).rivalBegins == never
 }

@@ -22,14 +22,14 @@ func (r *cutResult) releaseLate() (_ ledger.Reason, more []FollowUp) {
 	start(&sc, r.lateStarters, min(lost+2*r.scale, target.FaultsEnd(&sc)), target.FaultsEnd(&sc))
 	run := r.try(sc, ok)
 	if run == nil {
-		return r.lab.Once(sc, ok), nil
+		return r.testbed.Once(sc, ok), nil
 	}
 	targets := run.DistinctRequests(r.holder, lost)
 	if len(targets) == 0 {
 		return ledger.OK, nil
 	}
 	strike := func(t target.Target) ledger.Reason {
-		return r.lab.Once(r.WithAimed(sc, &t, fault.LateRequest, target.OutlastingTTLs*r.scale))
+		return r.testbed.Once(r.WithAimed(sc, &t, fault.LateRequest, target.OutlastingTTLs*r.scale))
 	}
 	for i, t := range targets[1:] {
 		e := &ledger.Entry{Subject: ledger.Machine, Name: r.sc.Clients[r.holder].Name, Fault: ledger.LateRelease}
@@ -55,7 +55,7 @@ func (r *cutResult) releaseInsideNextWork() ledger.Reason {
 	sc, ok := r.WithAimed(long, release, fault.LateRequest, longest)
 	run := r.try(sc, ok)
 	if run == nil {
-		return r.lab.Once(sc, ok)
+		return r.testbed.Once(sc, ok)
 	}
 	const nobody = -1 // so that each client counts as a rival
 	next := r.work.timesIn(run.History, nobody, release.SentAt()+1, release.SentAt()+longest).rivalBegins
@@ -65,5 +65,5 @@ func (r *cutResult) releaseInsideNextWork() ledger.Reason {
 	lag := max(0, r.firstRival.unpaused.rivalBegins-r.firstRival.unpaused.rival.starts[0])
 	arrives := next + r.connectTime()
 	start(&long, r.lateStarters, max(0, arrives+2*r.connectTime()-lag), target.FaultsEnd(&long))
-	return r.lab.Once(r.WithAimed(long, release, fault.LateRequest, arrives-release.SentAt()))
+	return r.testbed.Once(r.WithAimed(long, release, fault.LateRequest, arrives-release.SentAt()))
 }

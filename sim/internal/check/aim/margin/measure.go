@@ -40,7 +40,7 @@ type measurement struct {
 // isOpen reports whether another seed may show more. After a violation, only a better report is of use.
 func (m *measurement) isOpen(t *entryEstimates) bool {
 	seeksOverlap := len(t.estimates) > 0 && t.seeksOverlap()
-	if m.lab.Status() != target.Searching {
+	if m.testbed.Status() != target.Searching {
 		return seeksOverlap && m.spec.seed <= maxSeedsForOverlap && m.mayRun() && !m.hasShownOverlap()
 	}
 	isUnknown := len(t.estimates) == 0 || !t.isConfirmed() || t.lacksBareMajority() || t.hasHiddenHolder()
@@ -70,10 +70,10 @@ func (m *measurement) run() {
 			m.spec.clients = max(m.spec.clients, 3) // a second rival may be earlier
 		}
 	}
-	if ttls.mayBeDrawn() && m.lab.Status() == target.Searching {
+	if ttls.mayBeDrawn() && m.testbed.Status() == target.Searching {
 		m.measureExtremeTTLs(ttls)
 	}
-	conclude(m.entries, m.lab.Status() == target.Late)
+	conclude(m.entries, m.testbed.Status() == target.Late)
 	m.noteUntriedDrift()
 }
 
@@ -112,7 +112,7 @@ func (m *measurement) measureBaseline(b *baseline, wanted func(*entryEstimates) 
 	}
 	var last *cutResult // the latest cut point that has a margin
 	note := func(t *entryEstimates, a cutPoint) *cutResult {
-		if known, ok := t.lacksOnlyOverlap(m.lab.Status() == target.Violated); ok {
+		if known, ok := t.lacksOnlyOverlap(m.testbed.Status() == target.Violated); ok {
 			drifting, at, _ := m.withDriftAtRenewal(b, a, known.margin.Lease)
 			t.estimates = append(t.estimates, m.seekOverlap(drifting, at, known))
 			return nil

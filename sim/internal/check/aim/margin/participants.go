@@ -60,7 +60,7 @@ func (v *env) findBaseline(c *baselineSpec) *baseline {
 
 // drawBaseline returns a calm scenario with the worst clocks for a holder.
 func (v *env) drawBaseline(c *baselineSpec, holder int) scenario.Scenario {
-	sc := v.lab.Calm(c.clients, holder)
+	sc := v.testbed.Calm(c.clients, holder)
 	sc.Seed = c.seed
 	return v.withDriftFrom(sc, c.driftFrom)
 }

@@ -12,8 +12,8 @@ import (
 // It cuts a holder off, and delays the reply to its grant for as long as the holder tolerates. Then it starts all other
 // clients so that they enter just before that holder leaves. If its slot has expired by then, they fill all slots, and the
 // run violates an invariant.
-func FillSlots(lab Lab, c Config) ledger.Reason {
-	v := newEnv(lab, c)
+func FillSlots(testbed Testbed, c Config) ledger.Reason {
+	v := newEnv(testbed, c)
 	b := v.findBaseline(&baselineSpec{seed: 1, holder: c.Holder, clients: c.Clients, participants: holderAlone})
 	if b == nil {
 		return ledger.NoCalmWork
@@ -40,7 +40,7 @@ func FillSlots(lab Lab, c Config) ledger.Reason {
 			start(sc, []int{rival}, max(e.cut(), enter-sameLag(lag, sc.Clients[b.holder], sc.Clients[rival])))
 		}
 	})
-	return lab.Once(crowded, ok && isAllowed)
+	return testbed.Once(crowded, ok && isAllowed)
 }
 
 // latestWithoutPause returns the trial in which the holder leaves its section the latest, by a late reply to its grant.

@@ -18,7 +18,7 @@ const auditors = 3
 
 // audit lets each process do each action, twice with a TTL in between. An action may destroy the evidence, as a new login does.
 // So the readers take turns to come first, and in half of the audits the first one is repeated before any other runs.
-func (s *Search) audit(sp *script, turn int) {
+func (s *Scripter) audit(sp *script, turn int) {
 	cast, names := s.auditCast(sp), s.auditOrder(turn)
 	round := func(names ...string) {
 		for _, name := range names {
@@ -48,7 +48,7 @@ func (s *Search) audit(sp *script, turn int) {
 }
 
 // awaitExpiry waits until what was set just now has expired, and the model allows no stale value any more.
-func (s *Search) awaitExpiry(sp *script) {
+func (s *Scripter) awaitExpiry(sp *script) {
 	const longOneIn, longTTLs = 16, 7 // data may expire that should not
 	sp.outlast()
 	if s.below(longOneIn) == 0 {
@@ -61,7 +61,7 @@ func (s *Search) awaitExpiry(sp *script) {
 }
 
 // auditCast returns a step of each process that takes part, beginning with the struck process or its rival.
-func (s *Search) auditCast(sp *script) []*step {
+func (s *Scripter) auditCast(sp *script) []*step {
 	first, cast := sp.steps[[]int{sp.own, sp.rival}[s.below(2)]].process, slices.Clone(sp.cast)
 	i := slices.IndexFunc(cast, func(other *step) bool { return other.process == first })
 	cast[0], cast[i] = cast[i], cast[0]
@@ -69,7 +69,7 @@ func (s *Search) auditCast(sp *script) []*step {
 }
 
 // auditOrder returns the names of all actions in a random order that favours the readers.
-func (s *Search) auditOrder(turn int) []string {
+func (s *Scripter) auditOrder(turn int) []string {
 	const readersFavour, otherFirstOneIn = 6, 8
 	names, ranks := slices.Sorted(maps.Keys(s.code.samples)), map[string]int{}
 	readers := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !s.code.readers[name] })
@@ -86,7 +86,7 @@ func (s *Search) auditOrder(turn int) []string {
 }
 
 // addAction adds an action whose arguments are those of the struck step or of its rival, as far as it can draw them.
-func (s *Search) addAction(sp *script, by *step, name string) {
+func (s *Scripter) addAction(sp *script, by *step, name string) {
 	samples := s.code.samples[name]
 	sample := samples[s.below(len(samples))]
 	used := slices.Concat(sp.steps[sp.own].Args, sp.steps[sp.rival].Args)

@@ -78,7 +78,7 @@ func (sp *script) replay(steps []*step, busy string, keepsWaits bool) (ok bool) 
 }
 
 // write writes the script of a candidate up to its audit, and reports whether there is one.
-func (s *Search) write(c *Candidate, sp *script) (ok bool) {
+func (s *Scripter) write(c *Candidate, sp *script) (ok bool) {
 	switch c.form {
 	case single:
 		s.writeSingle(sp, c.kind)
@@ -89,7 +89,7 @@ func (s *Search) write(c *Candidate, sp *script) (ok bool) {
 	return s.writeStraggle(sp)
 }
 
-func (s *Search) writeSingle(sp *script, kind string) {
+func (s *Scripter) writeSingle(sp *script, kind string) {
 	sp.kind = kind
 	if kind == DataLoss {
 		sp.lasts = s.longestDelay
@@ -102,7 +102,7 @@ func (s *Search) writeSingle(sp *script, kind string) {
 	sp.now += max(sp.lasts, s.stalls[stallOf(sp)]) + sp.steps[sp.own].lasted + 4*gap
 }
 
-func (s *Search) writeInside(sp *script) (ok bool) {
+func (s *Scripter) writeInside(sp *script) (ok bool) {
 	kinds := []string{fault.LateReply, fault.PauseBeforeReply}
 	if sp.worker != nil && sp.worker.client != sp.call.client { // no timeout ends a pause
 		slices.Reverse(kinds)
@@ -118,7 +118,7 @@ func (s *Search) writeInside(sp *script) (ok bool) {
 
 // writeCopy repeats the action that a worker is copying. No run has shown when the worker gives up and makes the next copy,
 // so the delay is the longest.
-func (s *Search) writeCopy(sp *script) (ok bool) {
+func (s *Scripter) writeCopy(sp *script) (ok bool) {
 	sp.kind, sp.lasts = fault.LateRequest, s.longestDelay
 	sp.now += gap
 	ok = sp.replay(sp.steps[sp.own:sp.own+1], "", false)
@@ -126,7 +126,7 @@ func (s *Search) writeCopy(sp *script) (ok bool) {
 	return ok
 }
 
-func (s *Search) writeStraggle(sp *script) (ok bool) {
+func (s *Scripter) writeStraggle(sp *script) (ok bool) {
 	if sp.isCopy {
 		return s.writeCopy(sp)
 	}
@@ -147,7 +147,7 @@ func (s *Search) writeStraggle(sp *script) (ok bool) {
 }
 
 // writeRival adds what happens during the delay, and ends the delay just after that. Busy is a process that can't act, or "".
-func (s *Search) writeRival(sp *script, busy string) (ok bool) {
+func (s *Scripter) writeRival(sp *script, busy string) (ok bool) {
 	switch {
 	case sp.worker != nil:
 		sp.now, ok = max(sp.now, sp.worker.done), true
@@ -167,14 +167,14 @@ func (s *Search) writeRival(sp *script, busy string) (ok bool) {
 
 // readAgain often lets another process repeat a read whose reply is still held, after the rival's write. It may get the result of
 // the held read, as with singleflight.
-func (s *Search) readAgain(sp *script, busy string) {
+func (s *Scripter) readAgain(sp *script, busy string) {
 	if sp.isOwned && sp.kind == fault.LateReply && sp.call.isRead && s.below(2) == 0 {
 		sp.replay(sp.steps[sp.own:sp.own+1], busy, false)
 	}
 }
 
 // writeTwin lets another process repeat the last steps that have led to the call, often after what they have set has expired.
-func (s *Search) writeTwin(sp *script) (ok bool) {
+func (s *Scripter) writeTwin(sp *script) (ok bool) {
 	own := sp.steps[sp.own]
 	past := slices.DeleteFunc(slices.Clone(sp.steps[:sp.own+1]), func(other *step) bool {
 		return other != own && (other.process != own.process || !other.conflicts(own.footprint))

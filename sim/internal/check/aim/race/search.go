@@ -22,8 +22,8 @@ type Target interface {
 	Strike(sc scenario.Scenario, kind string, lasts, faultsEnd clock.Duration) *notes.Notes
 }
 
-// A Search writes and runs scripts, from the runs that it has seen.
-type Search struct {
+// A Scripter writes and runs scripts, from the runs that it has seen.
+type Scripter struct {
 	Candidates []*Candidate
 
 	shard      job.Shard
@@ -57,14 +57,14 @@ type stall struct {
 func stallOf(sp *script) stall { return stall{sp.call.line, sp.kind} }
 
 // New returns the search of a shard.
-func New(seed uint64, shard job.Shard) *Search {
-	return &Search{
+func New(seed uint64, shard job.Shard) *Scripter {
+	return &Scripter{
 		shard: shard, random: draw.NewStream(draw.Key(seed, draw.Choice, shard.Index, 1, 0)),
 		code: newCodeIndex(), byID: map[uint64]*Candidate{}, stalls: map[stall]clock.Duration{}, tries: map[share]int{},
 	}
 }
 
-func (s *Search) below(n int) int { return int(draw.Below(s.random.Next(), int64(n))) }
+func (s *Scripter) below(n int) int { return int(draw.Below(s.random.Next(), int64(n))) }
 
 // A Budget says how far a search goes.
 type Budget struct {
@@ -75,7 +75,7 @@ type Budget struct {
 }
 
 // Run makes scripts until the budget ends, or each candidate has had all its tries. The forms get equal shares.
-func (s *Search) Run(b Budget) {
+func (s *Scripter) Run(b Budget) {
 	s.ttls, s.longestDelay = b.TTLs, b.LongestDelay
 	s.leastTries = max(1, b.Runs/int(formCount)/(2*len(s.code.samples)+1)) // about half of the budget
 	for b.GoesOn() {
@@ -99,7 +99,7 @@ func (s *Search) Run(b Budget) {
 }
 
 // next returns the candidate to try, or nil. It is of the form with the fewest runs, and has had the fewest tries.
-func (s *Search) next(budget int) (best *Candidate) {
+func (s *Scripter) next(budget int) (best *Candidate) {
 	ties := 0
 	for _, c := range s.Candidates {
 		if c.Tries >= triesPerCandidate || s.runs[c.form] >= (budget+int(formCount)-1)/int(formCount) {
@@ -118,7 +118,7 @@ func (s *Search) next(budget int) (best *Candidate) {
 }
 
 // compare orders two candidates, of which the second may be nil.
-func (s *Search) compare(a, b *Candidate) int {
+func (s *Scripter) compare(a, b *Candidate) int {
 	if b == nil {
 		return -1
 	}
@@ -128,7 +128,7 @@ func (s *Search) compare(a, b *Candidate) int {
 
 // turnOf lets the untried candidates of an action that has not had its share come first. Otherwise a few actions with many
 // calls would crowd out the others.
-func (s *Search) turnOf(c *Candidate) int {
+func (s *Scripter) turnOf(c *Candidate) int {
 	if c.Tries == 0 && s.tries[c.share] < s.leastTries {
 		return 0
 	}
@@ -137,7 +137,7 @@ func (s *Search) turnOf(c *Candidate) int {
 
 // cost orders the next tries of the candidates of one form. Shards see many of the same, so each puts off those of the others.
 // It does not leave them out, because no other shard may have seen them.
-func (s *Search) cost(c *Candidate) int {
+func (s *Scripter) cost(c *Candidate) int {
 	cost := c.Tries
 	if s.shard.Of > 1 && c.ID%s.shard.Of != s.shard.Index-1 {
 		cost = 2*cost + 2
@@ -149,7 +149,7 @@ func (s *Search) cost(c *Candidate) int {
 }
 
 // play runs a script. It returns nil unless its fault has struck.
-func (s *Search) play(f form, sp *script) *notes.Notes {
+func (s *Scripter) play(f form, sp *script) *notes.Notes {
 	s.runs[f]++
 	sc := sp.sc
 	sc.Inputs = sp.inputs
@@ -161,7 +161,7 @@ func (s *Search) play(f form, sp *script) *notes.Notes {
 }
 
 // measureStall holds a request for as long as it may, to see when its action gives up.
-func (s *Search) measureStall(of *script) clock.Duration {
+func (s *Scripter) measureStall(of *script) clock.Duration {
 	sp := cut(of.example, of.ttl)
 	sp.kind, sp.lasts, sp.now = of.kind, s.longestDelay, of.call.at+s.longestDelay
 	s.stalls[stallOf(sp)] = 0

@@ -11,7 +11,7 @@ import (
 // This file lists the races between an action and a background worker, whose calls no action has caused.
 
 // offerWorkers holds up an action until a conflicting call of the background is done.
-func (s *Search) offerWorkers(at example, own *step) {
+func (s *Scripter) offerWorkers(at example, own *step) {
 	next, _ := slices.BinarySearchFunc(at.background, at.call.at, func(c *call, at clock.Duration) int { return cmp.Compare(c.at, at+1) })
 	for _, worker := range at.background[next:min(len(at.background), next+farthestRival)] {
 		if !worker.footprint.Conflicts(own.footprint) {
@@ -26,7 +26,7 @@ func (s *Search) offerWorkers(at example, own *step) {
 }
 
 // offerBackground offers the candidates at the calls of workers. A call that a poll repeats between two actions counts once.
-func (s *Search) offerBackground(targetAt func(int) Target, t *trace) {
+func (s *Scripter) offerBackground(targetAt func(int) Target, t *trace) {
 	isOffered := map[uint64]bool{}
 	for i, c := range t.background {
 		own, last := workerStep(c, t.background[i+1:]), t.firstAfter(c.at)-1
@@ -57,7 +57,7 @@ func workerStep(first *call, later []*call) *step {
 
 // offerRepetition holds up a worker's call while the last action that has written its objects runs again. A worker often acts
 // on what has been left alone for a while, so its run may have no later action on those objects.
-func (s *Search) offerRepetition(at example, own *step) {
+func (s *Scripter) offerRepetition(at example, own *step) {
 	for i, earlier := range slices.Backward(at.steps[:at.own+1]) {
 		if earlier.footprint.overwrites(own.footprint.asWrites()) {
 			at.own, at.rival = i, i
@@ -70,7 +70,7 @@ func (s *Search) offerRepetition(at example, own *step) {
 
 // offerCopy lets a newer copy overtake a worker's write, as to a search index. No action writes such an object itself, so
 // only an ID that they share ties the write to the action that has led to it.
-func (s *Search) offerCopy(at example) {
+func (s *Scripter) offerCopy(at example) {
 	if at.call.isRead || !at.call.target.Allows(fault.LateRequest) {
 		return
 	}
