@@ -1,4 +1,4 @@
-package simtest
+package simtest_test
 
 import (
 	"strings"
@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/job"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/judge"
@@ -15,6 +14,7 @@ import (
 	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
 )
 
 // TestScenariosFitTheCode: correct code does not fail because it uses other TTLs than the space
@@ -87,12 +87,7 @@ func TestSearchGoesOnWhileUndecided(t *testing.T) {
 			p.Resource("ledger").Write(p.Context())
 		}
 	}
-	c := newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, []sim.Option{LockKeys("lock:*")})
-	defer c.judge.Close()
-	s := c.newSearcher(searchFlags{shard: job.Whole}, start{Seed: 1})
-	s.budget = search.NewBudget(search.Wish{Count: 5, HasCount: true})
-	s.searchShare()
-	covered := s.Result.Coverage
+	covered := simtest.CoverageOf(t, 5, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, simtest.LockKeys("lock:*"))
 	if err := covered.Err("test"); err == nil || !strings.Contains(err.Error(), "no two clients competed") {
 		t.Errorf("after %d scenarios: %v", covered.Runs, err)
 	}
@@ -100,7 +95,7 @@ func TestSearchGoesOnWhileUndecided(t *testing.T) {
 
 func TestSlowPassSuggestsParallelWhereItIsAllowed(t *testing.T) {
 	for _, isAllowed := range []bool{true, false} {
-		if advice := slowPassAdvice(time.Minute, 2, true, isAllowed); strings.Contains(advice, "t.Parallel()") != isAllowed {
+		if advice := simtest.SlowPassAdvice(time.Minute, 2, true, isAllowed); strings.Contains(advice, "t.Parallel()") != isAllowed {
 			t.Errorf("allowed: %v, and the advice is %s", isAllowed, advice)
 		}
 	}

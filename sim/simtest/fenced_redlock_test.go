@@ -1,4 +1,4 @@
-package simtest
+package simtest_test
 
 import (
 	"context"
@@ -17,6 +17,7 @@ import (
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -35,7 +36,7 @@ func TestLeaseOfOwnRedlockIsComparedWithItsKey(t *testing.T) {
 	}{
 		"plain":                       {sc: serviceWith()},
 		"fenced":                      {sc: serviceWith(), options: fenced},
-		"named, two servers of three": {sc: twoOfThree, options: fenced, rules: []sim.Option{LockKeys("k")}},
+		"named, two servers of three": {sc: twoOfThree, options: fenced, rules: []sim.Option{simtest.LockKeys("k")}},
 	} {
 		o := newJudge(t, func(p *sim.Process) {
 			ownRedlock(p, func(lock redlock.Locker) {

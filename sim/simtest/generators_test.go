@@ -1,4 +1,4 @@
-package simtest
+package simtest_test
 
 import (
 	"fmt"
@@ -11,13 +11,14 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
+	"driftlock/sim/simtest"
 )
 
 // TestScenariosStayInTheirSpace: whatever rapid takes away, a lock withstands the rest, and what is set stays.
 func TestScenariosStayInTheirSpace(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	tame, slow := Scenarios(sim.Tame()), Scenarios(sim.Tame().Latency(time.Second, time.Second))
+	tame, slow := simtest.Scenarios(sim.Tame()), simtest.Scenarios(sim.Tame().Latency(time.Second, time.Second))
 	for seed := range scenarioCount(200, 5000) {
 		sc := tame.Example(seed)
 		if err, unmet := sc.Check(), verdict.Assumptions(&sc); err != nil || len(unmet) > 0 {
@@ -38,12 +39,12 @@ func TestGeneratorsOfParts(t *testing.T) {
 	var log strings.Builder
 	for seed := range 200 {
 		sc := scenario.Plain(2, 3)
-		rate := Rates(20_000 * clock.PPM).Example(seed)
+		rate := simtest.Rates(20_000 * clock.PPM).Example(seed)
 		sc.Clients[0].Clock.Rate = rate
-		sc.Network = Networks(50*time.Millisecond, 0.1).Example(seed)
+		sc.Network = simtest.Networks(50*time.Millisecond, 0.1).Example(seed)
 		path := sc.Network.Request
 		drift := scenario.ClockBound{}.Including(&sc).DriftPPM
-		sc.Faults = Faults(sc).Example(seed)
+		sc.Faults = simtest.Faults(sc).Example(seed)
 		beyond := drift > 20_000 || max(path.Delay.Min, path.Delay.Max) > 50e6 || path.LossPPM > 100_000
 		if err := sc.Check(); err != nil || beyond {
 			t.Fatalf("%v in %#v", err, sc)

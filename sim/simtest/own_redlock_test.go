@@ -1,4 +1,4 @@
-package simtest
+package simtest_test
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
 	"driftlock/sim/tune"
 	"driftlock/sim/tune/grid"
 
@@ -89,7 +90,7 @@ func TestSweepOfOwnRedlockOnMachines(t *testing.T) {
 			tune.Factors(0.001, 0.01), tune.Drifts(2000 * clock.PPM), tune.TTLs(5 * time.Second), tune.Servers(1),
 			tune.Pauses(5 * time.Second),
 		},
-		Runs: 30, Options: []sim.Option{InBubble(t)},
+		Runs: 30, Options: []sim.Option{simtest.InBubble(t)},
 		Workload: func(p *sim.Process, s tune.Setting) {
 			ownRedlock(p, shipsUnder(p), redlock.WithClockDriftFactor(s.Factor()))
 		},

@@ -46,7 +46,7 @@ func TestFailuresAreDrawn(t *testing.T) {
 		},
 		"c1 panicked in this run, at step": func(p *sim.Process) { panic("oh") },
 	} {
-		x := newJudge(t, w)
+		x := NewJudge(t, w)
 		sc := sim.Generate(sim.Drift(0*clock.PPM).Nodes(3, 3).Clients(1, 1), 1)
 		f := x.Try(sc, judge.How{})
 		if !f.Failed() {

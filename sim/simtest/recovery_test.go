@@ -1,4 +1,4 @@
-package simtest
+package simtest_test
 
 import (
 	"context"
@@ -28,6 +28,7 @@ import (
 	"driftlock/sim/internal/text/page"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
+	"driftlock/sim/simtest"
 )
 
 // serviceWith returns a scenario of two clients and a server, with a minute of faults and a calm minute.
@@ -250,7 +251,7 @@ func TestCorrectServicesRecover(t *testing.T) {
 		stuck := name == "sleeps without a context" || name == "another machine ends the work"
 		needsImport := name == "a deadline of package context" && !hooks.Enabled() // it mixes the machine's clock with package time
 		if !stuck && !needsImport && scenarioCount(0, 1) > 0 {
-			passes(name, w, Control(false))
+			passes(name, w, simtest.Control(false))
 		}
 	}
 }
@@ -310,7 +311,7 @@ func TestLongKeyDoesNotLengthenTheExcuse(t *testing.T) {
 		c.SetNX(p.Context(), "lock", p.Name(), 2*time.Second)
 		defer p.Critical("work")()
 		p.Sleep(8 * time.Second)
-	}, LockKeys("lock")).Try(sc, judge.How{})
+	}, simtest.LockKeys("lock")).Try(sc, judge.How{})
 	mustMatch(t, oneLine(report.Of(o, "", nil)), `Both were still in it at 6s`)
 }
 

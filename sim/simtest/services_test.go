@@ -1,4 +1,4 @@
-package simtest
+package simtest_test
 
 import (
 	"context"
@@ -22,6 +22,7 @@ import (
 	"driftlock/sim/internal/shrink"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
+	"driftlock/sim/simtest"
 )
 
 // These services take a lock, call a bank for up to 9 s, and write to what the lock protects.
@@ -108,11 +109,7 @@ func searchedUpTo(t *testing.T, sp sim.Space, w sim.Workload, aimed, n int, opts
 	return s, nil
 }
 
-func newJudge(t *testing.T, w sim.Workload, opts ...sim.Option) judge.Judge {
-	j := newReporter(t, w, opts).judge
-	t.Cleanup(j.Close)
-	return j
-}
+var newJudge = simtest.NewJudge
 
 // TestPlantedBugs: Check finds each bug and names the right cause and advice. Without the bug,
 // the service passes.
@@ -230,10 +227,10 @@ func TestCorrectServices(t *testing.T) {
 	}
 	passes("deduplication", deduplicates, 2000)
 	passes("cache fill", fillsCache, 2000)
-	passes("renewal by script", withSetNX(5*time.Second, renewsByScript), 2000, LockKeys("lock:*"))
+	passes("renewal by script", withSetNX(5*time.Second, renewsByScript), 2000, simtest.LockKeys("lock:*"))
 	passes("fenced overlap", overlapsFenced(func(n uint64) uint64 { return n }), 2000)
 	passes("critical section", withSetNX(5*time.Second, worksInTime), 1000)
-	passes("key on a majority", onMajority(3*time.Second), 500, LockKeys(setNXKey))
+	passes("key on a majority", onMajority(3*time.Second), 500, simtest.LockKeys(setNXKey))
 }
 
 // pay calls the bank and writes to the ledger, with the context of the lock.

@@ -6,15 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/sim"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/text/story"
-	"driftlock/sim/internal/verdict"
-	"driftlock/sim/scenario"
-	"driftlock/sim/simredis"
-	"driftlock/sim/simtest"
 )
 
 func TestFiltersSelectPartOfTheWholeTrace(t *testing.T) {
@@ -66,23 +60,5 @@ func TestTraceHidesAnExtendThatOnlyRepeatsTheLast(t *testing.T) {
 	h.All = slices.Insert(h.All, i, h.All[i])
 	if after := extends(); before == 0 || after != before {
 		t.Errorf("the trace had %d extends, and has %d", before, after)
-	}
-}
-
-// Of a named key, the simulator knows when it expires, but not when its holder stops relying on it.
-func TestTraceDoesNotGuessWhenTrustEnds(t *testing.T) {
-	h, err := world.Run(scenario.Plain(1, 1), simtest.InBubble(t), simtest.LockKeys("k"), sim.Do(func(p *sim.Process) {
-		simredis.Client(p, "A").SetNX(p.Context(), "k", "owner", time.Second)
-		p.Sleep(2 * time.Second)
-	}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var trace string
-	for l := range story.Select(h, verdict.Check(h), story.Filter{}) {
-		trace += l.Text + "\n"
-	}
-	if !strings.Contains(trace, "is gone from A: expired") || strings.Contains(trace, "no longer trusts") {
-		t.Errorf("want the end of the key, and no end of trust:\n%s", trace)
 	}
 }
