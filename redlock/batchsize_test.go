@@ -48,6 +48,7 @@ func TestSlowBatchesLimitNothingLater(t *testing.T) {
 }
 
 func TestBatchesFitNode(t *testing.T) {
+	testkit.Thorough(t)
 	testkit.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/redlock/memlock"
 )
@@ -191,6 +192,7 @@ func TestDoAllUnderContentionSendsLinearly(t *testing.T) {
 
 // TestDoAllFinishesUnderOverload: together the jobs want several times as many keys as the lock can renew.
 func TestDoAllFinishesUnderOverload(t *testing.T) {
+	testkit.Thorough(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		l, _ := smallLock(t)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 )
 
@@ -96,6 +97,7 @@ func besideWorkers(t *testing.T, l redlock.Locker, workers int, ttls func(worker
 
 // TestDoAllOutlastsLongJobs: workers take the next job whenever there is room, so the set must keep what it has.
 func TestDoAllOutlastsLongJobs(t *testing.T) {
+	testkit.Thorough(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		l, _ := newSlowLock(t)
@@ -113,6 +115,7 @@ func TestDoAllOutlastsLongJobs(t *testing.T) {
 // The node timeout is the default. With that of newSlowLock, a sixth of the TTL, a full lock may grant little but acquires
 // whose callers have given up: see "Load" in docs/reference/operations.md.
 func TestDoAllGetsThroughFullLock(t *testing.T) {
+	testkit.Thorough(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		l, _ := pacedLock(t, slowStore)

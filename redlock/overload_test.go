@@ -33,6 +33,7 @@ func crowd(n int, call func(key string)) {
 
 // TestOverloadCostsNoLock: more locks are asked for than can be renewed. The lock stops granting.
 func TestOverloadCostsNoLock(t *testing.T) {
+	testkit.Thorough(t)
 	testkit.Slow(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -62,6 +63,7 @@ func TestOverloadCostsNoLock(t *testing.T) {
 // TestLossIsNearTheExcess: a database can renew 165 locks in a third of their TTL. It has granted far more
 // before the first is due.
 func TestLossIsNearTheExcess(t *testing.T) {
+	testkit.Thorough(t)
 	t.Parallel()
 	const ttl = 5 * time.Second
 	fastAtFirst := []phase{{Batches: 20, EachPercent: 1}}
@@ -141,6 +143,7 @@ func (l *countingLocker) TryExtend(ctx context.Context, key string, token redloc
 }
 
 func TestOverloadServesAllWaiters(t *testing.T) {
+	testkit.Thorough(t)
 	testkit.Slow(t)
 	t.Parallel()
 	for _, oneKey := range []bool{false, true} {

@@ -159,6 +159,7 @@ func TestOptionalCommands(t *testing.T) {
 // TestOutages: whatever an operator gets wrong, the error is an outage and has the server's own
 // words. Nobody waits for a lock that nobody holds.
 func TestOutages(t *testing.T) {
+	testkit.Thorough(t)
 	testkit.Slow(t)
 	t.Parallel()
 	// a server with these arguments and this setting, and a client with these options

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 
 	"pgregory.net/rapid"
@@ -45,6 +46,7 @@ func withFewRetries(p redlock.RetryPolicy) redlock.Option { return redlock.WithR
 // TestNoDurationOverflowsIntoValidity: whatever the TTL and the durations of the options, a call gives an error or a
 // deadline within the TTL. It tries each extreme of each option alone, and then drawn combinations.
 func TestNoDurationOverflowsIntoValidity(t *testing.T) {
+	testkit.Thorough(t)
 	t.Parallel()
 	if granted, err := tryEachCall(t, time.Second); err != nil || granted != 9 {
 		t.Fatalf("with ordinary durations, %d of 9 calls give a valid token; error: %v", granted, err)

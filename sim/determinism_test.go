@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"driftlock/internal/testkit"
 )
 
 // The same scenario has the same history on every machine only if nothing else decides what
@@ -54,6 +56,7 @@ func isExcuse(comment string) bool {
 }
 
 func TestSimulatedCodeIsDeterministic(t *testing.T) {
+	testkit.Thorough(t)
 	for _, breach := range breaches(t, simulated) {
 		t.Error(breach)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -90,6 +91,7 @@ func TestWriteUnderASetIsStaleInAnyOrder(t *testing.T) {
 
 // Each write is made under a valid lock on "row". The lock on "other" may have expired, and another client may have it.
 func TestOneValidLockKeepsWritesApart(t *testing.T) {
+	testkit.Thorough(t)
 	t.Parallel()
 	seconds := rapid.Map(rapid.IntRange(0, 25), func(n int) time.Duration { return time.Duration(n) * time.Second })
 	rapid.Check(t, func(t *rapid.T) {

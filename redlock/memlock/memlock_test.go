@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/redlock/memlock"
 
@@ -64,6 +65,7 @@ func TestFreeTwice(t *testing.T) {
 
 // TestLoseWhileHoldersChange: a holder's token has ended before anybody else gets the lock.
 func TestLoseWhileHoldersChange(t *testing.T) {
+	testkit.Thorough(t)
 	lock := memlock.New(redlock.WithRetry(redlock.Between(0, 10*time.Microsecond)))
 	var workers sync.WaitGroup
 	var holder atomic.Pointer[redlock.Token]

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"driftlock/internal/testkit/machines"
 )
 
 func TestTextOfTheUserStaysText(t *testing.T) {
@@ -30,6 +32,7 @@ func TestJobsIsACount(t *testing.T) {
 }
 
 func TestRecordThatWouldFillTheMemoryIsRefused(t *testing.T) {
+	machines.Thorough(t)
 	t.Chdir(t.TempDir())
 	expect(t, "search --space drift --seeds 2 --records r.jsonl", 0)
 	head, _, _ := strings.Cut(contentOf(t, "r.jsonl"), `"findings":[`)

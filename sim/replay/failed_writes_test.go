@@ -58,6 +58,7 @@ type failingWriter syscall.Errno
 func (w failingWriter) Write([]byte) (int, error) { return 0, syscall.Errno(w) }
 
 func TestLostOutputIsNoPass(t *testing.T) {
+	machines.Thorough(t)
 	t.Chdir(t.TempDir())
 	for line, status := range map[string]int{
 		"run slow-clock --all":               1,

@@ -3,9 +3,12 @@ package replay
 import (
 	"strings"
 	"testing"
+
+	"driftlock/internal/testkit/machines"
 )
 
 func TestBufferCoversAClockError(t *testing.T) {
+	machines.Thorough(t)
 	const clocks = "--clock-error 50ms --ttl 3s"
 	for flags, want := range map[string]string{
 		clocks:                                "0.067",

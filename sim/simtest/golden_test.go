@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/redlock"
 	"driftlock/sim"
@@ -79,6 +80,7 @@ func unmodified(p *sim.Process) {
 // TestRecordedHashes compares runs in bubbles, and on machines under "replay test", with those recorded in
 // testdata/hashes. A change that only moves code must not change them.
 func TestRecordedHashes(t *testing.T) {
+	machines.Thorough(t)
 	file := "testdata/hashes/bubble.txt"
 	if simtest.OnMachines() {
 		file = "testdata/hashes/machines.txt"

@@ -12,6 +12,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
@@ -487,6 +488,7 @@ func TestForgottenFenceNumbers(t *testing.T) {
 
 // TestFatalfIsExplained: if a service calls Fatalf, the test explains that failure too.
 func TestFatalfIsExplained(t *testing.T) {
+	machines.Thorough(t)
 	testkit.Slow(t)
 	t.Parallel()
 	c, f := searched(t, func(p *sim.Process) {

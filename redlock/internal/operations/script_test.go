@@ -13,6 +13,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 
 	"github.com/redis/go-redis/v9"
@@ -149,6 +150,7 @@ func TestScriptLeavesOtherKeysAlone(t *testing.T) {
 
 // TestScriptWithACluster has a lock over a cluster of two primaries and a plain server.
 func TestScriptWithACluster(t *testing.T) {
+	testkit.Thorough(t)
 	t.Parallel()
 	ctx, term := t.Context(), newTerminal(t)
 	primaries := startServers(t, 2, "--cluster-enabled", "yes", "--cluster-node-timeout", "600000")
@@ -170,6 +172,7 @@ func TestScriptWithACluster(t *testing.T) {
 
 // TestScriptReportsFailures: the script never says "Done" unless all servers have the tokens.
 func TestScriptReportsFailures(t *testing.T) {
+	testkit.Thorough(t)
 	t.Parallel()
 	const key = "{k}:fence"
 	for name, c := range map[string]struct {

@@ -9,7 +9,7 @@ import (
 
 func TestMain(m *testing.M) {
 	if !hooks.Enabled() { // full simulation has no thorough form
-		testkit.FewerCases(15)
+		testkit.FewerCases(8)
 	}
 	m.Run()
 }

@@ -67,6 +67,7 @@ func (l *ledger) Release(ctx context.Context, key string, token redlock.Token) e
 // TestDoAllFinishes: each of eight callers with overlapping keys gets them all, and loses none, although many wait for
 // longer than a TTL.
 func TestDoAllFinishes(t *testing.T) {
+	testkit.Thorough(t)
 	machines.Exclude(t)
 	testkit.Slow(t)
 	testkit.FixSeed(t) // any race can be lost, so five TTLs are no bound
@@ -99,6 +100,7 @@ func TestDoAllFinishes(t *testing.T) {
 // TestDoAllUnderFaults: the loss of any key ends the context, and DoAll reports it. However a call ends, it has released
 // every key that it got.
 func TestDoAllUnderFaults(t *testing.T) {
+	testkit.Thorough(t)
 	machines.Exclude(t)
 	testkit.Slow(t)
 	checkEachVariant(t, func(t *testing.T, rt *rapid.T, variant ...redlock.Option) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/coverage"
 	"driftlock/sim/internal/check/judge"
@@ -36,6 +37,7 @@ func TestPassSaysThatOnlyTheLockWasChecked(t *testing.T) {
 }
 
 func TestMarkBehindATimerFails(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	locks := map[string]sim.Workload{
 		"known":   takesOwnLock,

@@ -9,6 +9,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
@@ -105,6 +106,7 @@ func TestTheBugIsInTheCode(t *testing.T) {
 // In five-crashes the third crash lets c2 in. The others would have done so later, whatever kind they are of,
 // and wherever the file lists them.
 func TestLaterFaultsAreNoCause(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	for name, edit := range map[string]func(*scenario.Scenario){
 		"reversed": func(sc *scenario.Scenario) { slices.Reverse(sc.Faults) },
@@ -137,6 +139,7 @@ func TestLaterFaultsAreNoCause(t *testing.T) {
 
 // In random scenarios, the causes alone bring the violation about, and none begins after it.
 func TestCausesAreEnoughAndEarlier(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	count := 20
 	if os.Getenv("DRIFTLOCK_LONG") == "1" {

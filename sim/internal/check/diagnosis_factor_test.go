@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
@@ -47,6 +48,7 @@ func advisedFactor(t *testing.T, sc scenario.Scenario) (factor, text string) {
 // The failure has one clock that drifts by half of the bound. Its advice must hold for all clocks within the
 // bound, with any TTL, latency and workload.
 func TestAdviceHoldsWithinItsBound(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	for example := range 30 {
 		ppm := rapid.Int64Range(2, 300).Example(example)*1000 + int64(example)

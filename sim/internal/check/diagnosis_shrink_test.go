@@ -61,6 +61,7 @@ func TestShrinkingUnderAcceptKeepsABug(t *testing.T) {
 }
 
 func TestFailoverShrinksToTheWriteThatMatters(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	check(t, sim.Service().Calm().Clients(1, 1).With("failover"), 1, func(p *sim.Process) {
 		ctx, rdb := p.Context(), simredis.Client(p, "A")

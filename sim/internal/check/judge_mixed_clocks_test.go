@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/judge"
@@ -62,6 +63,7 @@ func TestDeadlineOfATokenInPackageContextIsNotBlamed(t *testing.T) {
 
 // This code also reads both clocks, but compares neither with the other.
 func TestCodeThatKeepsClocksApartIsBlamed(t *testing.T) {
+	machines.Thorough(t)
 	overstays := leasesUntil(func(p *sim.Process) (context.Context, context.CancelFunc) {
 		return clock.WithTimeout(p.Context(), p.Clock(), p.Clock().Until(p.Clock().Now().Add(12*time.Second)))
 	})

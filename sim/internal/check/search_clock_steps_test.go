@@ -91,6 +91,7 @@ func aimClockSteps(t *testing.T, sp sim.Space, w sim.Workload) *outcome.Outcome 
 }
 
 func TestStepsBothWaysDuringEachKindOfWait(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	for timed := range wallWaits {
 		for way, isWrong := range map[string]func(time.Duration) bool{"back": isNegative, "ahead": isTimeout} {

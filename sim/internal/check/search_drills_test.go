@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"pgregory.net/rapid"
 
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/coverage/ledger"
@@ -145,6 +146,7 @@ func leadsUntilError(triesAgain bool) sim.Workload {
 }
 
 func TestLeaderMustWorkAgain(t *testing.T) {
+	machines.Thorough(t)
 	t.Parallel()
 	alone := durable().Clients(1, 1)
 	firstRuns(t, beforeCalls, alone, leadsUntilError(false)).fails(t, `stops-working here: the work "lead"`)

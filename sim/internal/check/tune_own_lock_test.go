@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
@@ -137,6 +138,7 @@ func TestLeaseShorterThanTheWork(t *testing.T) {
 }
 
 func TestSweepSaysIfSkewReachesNoCode(t *testing.T) {
+	testkit.Thorough(t)
 	machines.Exclude(t)
 	for name, c := range map[string]struct {
 		clockOf  func(*sim.Process) clockwork.Clock

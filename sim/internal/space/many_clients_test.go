@@ -4,11 +4,13 @@ import (
 	"testing"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit"
 	"driftlock/sim/internal/run/world"
 )
 
 // Each of many clients waits for a little longer than each of a few, so it may have up to twice their events.
 func TestEventsGrowWithTheClientsAndNotWithTheirSquare(t *testing.T) {
+	testkit.Thorough(t)
 	events := func(clients int) (sum int) {
 		for seed := range uint64(40) {
 			h, err := world.Run(Generate(Drift(clock.Percent).Clients(clients, clients), seed))

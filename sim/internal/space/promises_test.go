@@ -231,6 +231,7 @@ func promisingSpaces() []Space {
 }
 
 func TestEachSettingKeepsItsPromise(t *testing.T) {
+	testkit.Thorough(t)
 	t.Parallel()
 	classes := []string{
 		"offset", "loss", "slow", "partition", "death",

@@ -160,6 +160,7 @@ func TestQuestionIsRefusedOnlyIfNoFactorIsEnough(t *testing.T) {
 
 // A measurement raises the drift or the clock error. That must not lower the factor, however large the buffer is.
 func TestWorseClocksNeverGetASmallerFactor(t *testing.T) {
+	testkit.Thorough(t)
 	for _, ttl := range []time.Duration{10 * ms, 200 * ms, 10 * time.Second} {
 		for _, buffer := range []time.Duration{0, 2 * ms, ttl / 2, ttl * 89 / 100} {
 			for _, worsen := range []func(*advice.Question){

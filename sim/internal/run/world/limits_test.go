@@ -3,6 +3,7 @@ package world
 import (
 	"driftlock/clock"
 	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim/scenario"
 	"errors"
 	"strings"
@@ -14,6 +15,7 @@ import (
 // TestStuck: if a process blocks on something outside of the simulation, the error shows its
 // stack.
 func TestStuck(t *testing.T) {
+	machines.Thorough(t)
 	testkit.Slow(t)
 	t.Parallel()
 	var mu sync.Mutex

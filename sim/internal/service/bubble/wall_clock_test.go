@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
@@ -145,6 +146,7 @@ func readWallClock(t *testing.T, sc scenario.Scenario, driver ...sim.Option) (re
 // Compared with the same machine without its offset and steps, each date is off by exactly those, and all waits and
 // durations are the same.
 func TestWallClockOfGeneratedMachines(t *testing.T) {
+	machines.Thorough(t)
 	onEachDriver(t, func(t *testing.T, driver ...sim.Option) {
 		for _, sc := range generatedMachines(t) {
 			steady := sc.Clone()
@@ -275,6 +277,7 @@ func TestLockOnWallClock(t *testing.T) {
 
 // A lease whose rivals compare its expiry date with their own clocks loses the whole skew from its margin.
 func TestSkewReachesWallClock(t *testing.T) {
+	machines.Thorough(t)
 	const ttl, allowance, skew = 5 * time.Second, 1500 * time.Millisecond, time.Second
 	const take = `if tonumber(redis.call("GET", KEYS[1]) or "0") > tonumber(ARGV[1]) then return 0 end
 		redis.call("SET", KEYS[1], ARGV[2]) return 1`
