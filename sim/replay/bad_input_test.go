@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/testkit/machines"
+	"driftlock/internal/testkit"
 )
 
 func TestTextOfTheUserStaysText(t *testing.T) {
@@ -32,7 +32,7 @@ func TestJobsIsACount(t *testing.T) {
 }
 
 func TestRecordThatWouldFillTheMemoryIsRefused(t *testing.T) {
-	machines.Thorough(t)
+	testkit.Thorough(t)
 	t.Chdir(t.TempDir())
 	expect(t, "search --space drift --seeds 2 --records r.jsonl", 0)
 	head, _, _ := strings.Cut(contentOf(t, "r.jsonl"), `"findings":[`)

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit"
-	"driftlock/internal/testkit/machines"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/internal/testkit/testservers"
 	"driftlock/sim/replay/internal/cli"
@@ -43,7 +42,7 @@ var documented = regexp.MustCompile(`(?m)^(?:\$ )?(parallel )?(?:go tool )?repla
 
 // A block that begins with a prompt shows a part of what the program prints.
 func TestDocsShowTheOutput(t *testing.T) {
-	machines.Thorough(t)
+	testkit.Thorough(t)
 	shown := 0
 	eachDocument(t, func(t *testing.T, page string, blocks []string) {
 		for _, block := range blocks {

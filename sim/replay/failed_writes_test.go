@@ -14,14 +14,14 @@ import (
 	"testing"
 
 	"driftlock/internal/job"
-	"driftlock/internal/testkit/machines"
+	"driftlock/internal/testkit"
 )
 
 const lineVariable = "REPLAY_ON_A_FULL_DISK"
 
 // Each command prints its result and then the error, and leaves all files as they were.
 func TestFullDisk(t *testing.T) {
-	machines.Thorough(t)
+	testkit.Thorough(t)
 	if line := os.Getenv(lineVariable); line != "" {
 		os.Exit(execute(strings.Fields(line), os.Stdout, os.Stderr))
 	}
@@ -58,7 +58,7 @@ type failingWriter syscall.Errno
 func (w failingWriter) Write([]byte) (int, error) { return 0, syscall.Errno(w) }
 
 func TestLostOutputIsNoPass(t *testing.T) {
-	machines.Thorough(t)
+	testkit.Thorough(t)
 	t.Chdir(t.TempDir())
 	for line, status := range map[string]int{
 		"run slow-clock --all":               1,

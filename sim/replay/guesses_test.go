@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/testkit/machines"
+	"driftlock/internal/testkit"
 
 	"github.com/spf13/cobra"
 )
@@ -34,7 +34,7 @@ func inPackageWithFailures(t *testing.T) (saved string) {
 }
 
 func TestWrongGuessNamesTheRightOne(t *testing.T) {
-	machines.Thorough(t)
+	testkit.Thorough(t)
 	lines := contentOf(t, "testdata/guesses.txt")
 	lines = strings.ReplaceAll(lines, "FILE", inPackageWithFailures(t))
 	// Advice may have the placeholder FILE where the test has a real file, and calls the program by its path.

@@ -5,13 +5,13 @@ import (
 	"path/filepath"
 	"testing"
 
-	"driftlock/internal/testkit/machines"
+	"driftlock/internal/testkit"
 )
 
 const tinySweep = "tune --factor 0.01,0.02 --nodes 1 --runs 1"
 
 func TestNoCommandReplacesAFileOfTheUser(t *testing.T) {
-	machines.Thorough(t)
+	testkit.Thorough(t)
 	former, _ := filepath.Abs("../../internal/testkit/stored/testdata/files/2636878/search/whole.jsonl")
 	t.Chdir(t.TempDir())
 	create(t, "former.jsonl", contentOf(t, former))

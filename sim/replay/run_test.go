@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/testkit/machines"
+	"driftlock/internal/testkit"
 	"driftlock/sim/replay/internal/lookup"
 	"driftlock/sim/replay/internal/playback"
 )
@@ -69,7 +69,7 @@ func TestEmptyRangeSaysSo(t *testing.T) {
 
 // With the settings that a prevention names, and no others, the scenario passes.
 func TestPreventNamesItsSettings(t *testing.T) {
-	machines.Thorough(t)
+	testkit.Thorough(t)
 	tried := 0
 	for _, name := range append(lookup.Names(), "drift-wide:7", "drift-wide:22") {
 		s, err := playback.Load(name, nil)

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit"
-	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 )
 
@@ -49,7 +48,7 @@ func TestSearchCountsWhatItExcused(t *testing.T) {
 }
 
 func TestSearchSet(t *testing.T) {
-	machines.Thorough(t)
+	testkit.Thorough(t)
 	t.Chdir(t.TempDir())
 	expect(t, "search --seeds 30 --set lock.factor=0.02", 0, "30 held")
 	expect(t, "search --seeds 30 --set lock.factor=0.02 --set nodes.E.clock.rate=1", 0, "--set does not fit")

@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/testkit/machines"
+	"driftlock/internal/testkit"
 )
 
 func TestBufferCoversAClockError(t *testing.T) {
-	machines.Thorough(t)
+	testkit.Thorough(t)
 	const clocks = "--clock-error 50ms --ttl 3s"
 	for flags, want := range map[string]string{
 		clocks:                                "0.067",
