@@ -44,7 +44,7 @@ func TestRollingMaintenance(t *testing.T) {
 // TestRollingRestartsCostNoneOfManyLocks: far more locks want a refill at once than may be in flight.
 func TestRollingRestartsCostNoneOfManyLocks(t *testing.T) {
 	t.Parallel()
-	locks := 600
+	locks := 1000
 	if testkit.IsThorough() {
 		locks = 5000
 	}

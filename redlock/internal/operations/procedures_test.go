@@ -45,7 +45,6 @@ func follow(t *testing.T, procedure func(t *testing.T, d *deployment)) {
 // share no server that has kept its data.
 
 func TestReplaceAtTheSameAddress(t *testing.T) {
-	testkit.Thorough(t)
 	follow(t, func(t *testing.T, d *deployment) {
 		all := startServers(t, 4)
 		list, fresh := all[:3], all[3]
