@@ -90,6 +90,8 @@ func filled() *Result {
 	r := new(Result)
 	fill(reflect.ValueOf(r).Elem())
 	r.Failures[0].Format = "" // no record has it, because only the process that has found the failure uses it
+
+	r.Coverage.CalmExit.IsFarFromDeadline = false // an exit is never about that
 	return r
 }
 
