@@ -100,11 +100,21 @@ func (f flawed) workload(p *sim.Process) {
 	}
 }
 
+// needsMinMargin reports whether the work is brief and only its deadline is flawed, which is no failure by default.
+func (f flawed) needsMinMargin() bool {
+	isBrief := f.Lease.Work == shortBounded || f.Lease.Work == shortChecked
+	isOther := func(x flaw) bool { return x != laterDeadline && x != noDeadline }
+	return isBrief && len(f.Flaws) > 0 && !slices.ContainsFunc(f.Flaws, isOther)
+}
+
 // verdict returns that of a search, with its reason.
 func (f flawed) verdict(t *testing.T) (checkjob.Status, string) {
 	options := append(placeNamed(f.Place).optionsFor(t), simtest.InBubble(t))
 	if f.Place == "host" {
 		options = append(options, simtest.AllowWarnings("no-control"))
+	}
+	if f.needsMinMargin() {
+		options = append(options, simtest.MinMargin(0))
 	}
 	j := judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(f.workload)), Options: options})
 	defer j.Close()
