@@ -2,6 +2,7 @@ package check_test
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -84,6 +85,27 @@ func TestLaterFaultIsNoCauseWithoutTime(t *testing.T) {
 	cancel()
 	if why := diagnosis.New(j).ExplainWithin(over, j.Try(sc, judge.How{Inspect: true})); strings.Contains(why.Cause(), "c2") {
 		t.Errorf("the cause is %s", why.Cause())
+	}
+}
+
+// Code with several TTLs may not use that of a calm scenario. That ends only the search of a property, whose scenarios
+// are not fitted to the code.
+func TestSearchForCalmRunGoesOnAfterAnUnusedTTL(t *testing.T) {
+	t.Parallel()
+	j := newJudge(t, first(func(p *sim.Process) {
+		simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), 30*time.Second)
+		p.Fatalf("whatever the faults")
+	}))
+	paused, calm := service(scenario.Fault{Kind: fault.Pause, On: "c2", For: second}), service()
+	paused.Lock.TTL, calm.Lock.TTL = 30*second, 10*second
+	o := j.Try(paused, judge.How{})
+	candidates := slices.Values([]scenario.Scenario{calm})
+
+	if alike := diagnosis.New(j).FirstAlike(t.Context(), o, judge.Aimed, candidates); alike.Found == nil {
+		t.Errorf("a search finds no calm run: %+v", alike)
+	}
+	if alike := diagnosis.New(j).FirstAlike(t.Context(), o, judge.OwnFaults, candidates); !alike.KeepsTTL {
+		t.Errorf("a property does not notice that the code keeps its TTL: %+v", alike)
 	}
 }
 
