@@ -17,13 +17,13 @@ jobs:
     container: golang:1.27-bookworm # the scripts install Debian's packages
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # internal/testkit/stored builds the lock of earlier commits
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 26
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: |
             /go/pkg/mod
@@ -39,7 +39,7 @@ jobs:
     outputs:
       steps: ${{ steps.list.outputs.steps }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - id: list
         shell: bash
         run: |
@@ -57,13 +57,13 @@ jobs:
     container: golang:1.27-bookworm
     timeout-minutes: 200
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 26
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         with:
           path: |
             /go/pkg/mod

@@ -10,13 +10,13 @@ jobs:
   test:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v6
+      - uses: actions/setup-go@v6
         id: go
         with:
           go-version-file: go.mod
           cache: false # it would be saved only after a pass, and only when go.sum changes
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         id: cache
         with:
           path: |
@@ -32,7 +32,7 @@ jobs:
       - name: Test
         shell: bash # with pipefail
         run: go test -v -count=1 -timeout 30m ./... 2>&1 | tee test.log
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v5
         if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' }}
         with:
           path: |
@@ -41,7 +41,7 @@ jobs:
             ~/go/pkg/mod
           key: ${{ steps.cache.outputs.cache-primary-key }}
       # Unpack it in your checkout of the same commit, and the log's command Replay works.
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: failures
