@@ -39,8 +39,8 @@ func (w pager) run(p *sim.Process) {
 	}
 }
 
-// With clocks that are 0.5 % off, a key of 12 s expires at 11.94 s. The deadline is at 8.04 s, so a request that is sent just
-// before the deadline lasts until 11.04 s, or 11.06 s in full simulation, where its timeout drifts too. Three
+// With clocks that are 0.5 % off, a key of 12 s expires at 11.94 s. The deadline is at 8.04 s, so a request that is
+// sent just before the deadline lasts until 11.04 s, or 11.06 s in full simulation, where its timeout drifts too. Three
 // requests can only last until 9 s.
 func TestMarginCountsARequestThatIgnoresTheDeadline(t *testing.T) {
 	thorough(t)
@@ -64,5 +64,6 @@ func TestMarginCountsARequestThatIgnoresTheDeadline(t *testing.T) {
 
 func TestRequestThatIgnoresTheDeadlineOutlastsTheLease(t *testing.T) {
 	thorough(t)
-	check(t, sim.Service(), 0, pager{ttl: 10 * time.Second, pages: 4}.run).fails(t, `entered the critical section "export"`, "!paused")
+	w := pager{ttl: 10 * time.Second, pages: 4}
+	check(t, sim.Service(), 0, w.run).fails(t, `entered the critical section "export"`, "!paused")
 }
